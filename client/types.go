@@ -452,7 +452,7 @@ const (
 //	type JobStatus struct {
 //		Job       JobID
 //		Name      string
-//		User      string // who submitted it, by the token or the certificate
+//		User      string // the name in the token or certificate, else the user of the system
 //		State     JobState
 //		Detail    string // the reason for waiting, or the publish step
 //		Submitted time.Time
@@ -462,6 +462,8 @@ const (
 //		RowsTotal int64 // rows to read
 //		Failure   *Failure
 //		Receipt   *Receipt
+//		// TraceParent is the span of the program that submitted the job, in the form of the W3C header; "" for none.
+//		TraceParent string
 //
 //		// What follows shows whether the job did what was planned, and why it was slow. Lists of jobs do not contain it.
 //		Plan    *PlanFigures
@@ -553,10 +555,10 @@ type PartitionKey = model.PartitionKey
 //
 //	type PartitionStatus struct {
 //		Stage int
-//		Value string // of the partition columns, such as type=push; or the number of the partition
+//		Value string // its directory, such as type=push; or its number; or both: "type=push, 7"
 //		Rows  int64
 //		Bytes int64
-//		// Share is the part of the rows of all partitions.
+//		// Share is the part of the rows of all partitions of its stage.
 //		Share float64
 //	}
 type PartitionStatus = model.PartitionStatus
@@ -838,9 +840,9 @@ const (
 //		Stage    int
 //		Task     int
 //		Executor ExecutorID
-//		Running  bool // it is not done, and Seconds is its time so far
+//		Running  bool // it runs, or ran when the job stopped; Seconds is its time so far
 //		Attempts int
-//		Seconds  float64 // of the attempt that counts
+//		Seconds  float64 // of its longest attempt that finished or runs
 //		Rows     int64
 //		Bytes    int64
 //		Spills   int
@@ -910,15 +912,22 @@ const (
 	VerifyContent VerifyLevel = model.VerifyContent
 )
 
-// WorkTime is how attempts spent their time, in seconds. Times of several attempts are added, so the sum can be longer
-// than the job.
+// WorkTime is how attempts spent their time, in seconds. The parts of one attempt add up to its duration. Times of
+// several attempts are added, so the sum can be longer than the job.
 //
 //	type WorkTime struct {
-//		Reading   float64 // input files
-//		Shuffling float64 // partitioning rows, and bringing them to the tasks that write them
-//		Writing   float64 // output files
-//		Waiting   float64 // for a thread, memory, or the data of other tasks
+//		Reading   float64 // loading and decoding input files
+//		Shuffling float64 // partitioning and encoding rows, and writing them to scratch
+//		Writing   float64 // merging, assembling and storing output files
+//		Waiting   float64 // for the map outputs of other tasks, or for rows of another program
+//		Computing float64 // in queries and commands
 //	}
+//
+//	// Add adds the times of o.
+//	func (w *WorkTime) Add(o WorkTime)
+//
+//	// Total returns the sum of all parts.
+//	func (w WorkTime) Total() float64
 type WorkTime = model.WorkTime
 
 // Suspended is the error of a job that was interrupted and that Resume can continue.

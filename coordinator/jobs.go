@@ -41,8 +41,13 @@ func (co *Coordinator) Submit(ctx context.Context, spec model.JobSpec, call stri
 		}
 	}
 	job := NewJobID(co.c.Now())
-	who, _ := transport.Calling(ctx)
-	asked := core.Submit{Job: job, UUID: uuid.NewString(), Request: call, User: who.Name, Spec: spec}
+	who, remote := transport.Calling(ctx)
+	origin := transport.OriginOf(ctx)
+	if !remote || who.Role >= transport.Administer { // such a caller may cancel every job, so a name grants nothing
+		who.Name = cmp.Or(who.Name, origin.User)
+	}
+	asked := core.Submit{Job: job, UUID: uuid.NewString(), Request: call, User: who.Name, Spec: spec,
+		TraceParent: origin.TraceParent}
 	err := co.call(ctx, request{event: asked, onAction: func(a core.Action) {
 		if s, ok := a.(core.Submitted); ok && s.Asked == asked.Job {
 			job = s.Job

@@ -37,13 +37,28 @@ type Quantiles struct {
 	Max    float64 `json:"max"`
 }
 
-// WorkTime is how attempts spent their time, in seconds. Times of several attempts are added, so the sum can be longer
-// than the job.
+// WorkTime is how attempts spent their time, in seconds. The parts of one attempt add up to its duration. Times of
+// several attempts are added, so the sum can be longer than the job.
 type WorkTime struct {
-	Reading   float64 `json:"reading"`   // input files
-	Shuffling float64 `json:"shuffling"` // partitioning rows, and bringing them to the tasks that write them
-	Writing   float64 `json:"writing"`   // output files
-	Waiting   float64 `json:"waiting"`   // for a thread, memory, or the data of other tasks
+	Reading   float64 `json:"reading"`             // loading and decoding input files
+	Shuffling float64 `json:"shuffling"`           // partitioning and encoding rows, and writing them to scratch
+	Writing   float64 `json:"writing"`             // merging, assembling and storing output files
+	Waiting   float64 `json:"waiting"`             // for the map outputs of other tasks, or for rows of another program
+	Computing float64 `json:"computing,omitempty"` // in queries and commands
+}
+
+// Add adds the times of o.
+func (w *WorkTime) Add(o WorkTime) {
+	w.Reading += o.Reading
+	w.Shuffling += o.Shuffling
+	w.Writing += o.Writing
+	w.Waiting += o.Waiting
+	w.Computing += o.Computing
+}
+
+// Total returns the sum of all parts.
+func (w WorkTime) Total() float64 {
+	return w.Reading + w.Shuffling + w.Writing + w.Waiting + w.Computing
 }
 
 // TaskStatus describes one task.
@@ -51,9 +66,9 @@ type TaskStatus struct {
 	Stage    int        `json:"stage"`
 	Task     int        `json:"task"`
 	Executor ExecutorID `json:"executor"`
-	Running  bool       `json:"running,omitempty"` // it is not done, and Seconds is its time so far
+	Running  bool       `json:"running,omitempty"` // it runs, or ran when the job stopped; Seconds is its time so far
 	Attempts int        `json:"attempts"`
-	Seconds  float64    `json:"seconds"` // of the attempt that counts
+	Seconds  float64    `json:"seconds"` // of its longest attempt that finished or runs
 	Rows     int64      `json:"rows"`
 	Bytes    int64      `json:"bytes"`
 	Spills   int        `json:"spills,omitempty"`
@@ -62,10 +77,10 @@ type TaskStatus struct {
 // PartitionStatus is the size of one partition.
 type PartitionStatus struct {
 	Stage int    `json:"stage"`
-	Value string `json:"value"` // of the partition columns, such as type=push; or the number of the partition
+	Value string `json:"value"` // its directory, such as type=push; or its number; or both: "type=push, 7"
 	Rows  int64  `json:"rows"`
 	Bytes int64  `json:"bytes"`
-	// Share is the part of the rows of all partitions.
+	// Share is the part of the rows of all partitions of its stage.
 	Share float64 `json:"share"`
 }
 

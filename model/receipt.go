@@ -113,7 +113,7 @@ type FileReceipt struct {
 type JobStatus struct {
 	Job       JobID         `json:"id"`
 	Name      string        `json:"name"`
-	User      string        `json:"user,omitempty"` // who submitted it, by the token or the certificate
+	User      string        `json:"user,omitempty"` // the name in the token or certificate, else the user of the system
 	State     JobState      `json:"state"`
 	Detail    string        `json:"detail,omitempty"` // the reason for waiting, or the publish step
 	Submitted time.Time     `json:"submitted"`
@@ -123,6 +123,8 @@ type JobStatus struct {
 	RowsTotal int64         `json:"rows_total"` // rows to read
 	Failure   *Failure      `json:"failure,omitempty"`
 	Receipt   *Receipt      `json:"receipt,omitempty"`
+	// TraceParent is the span of the program that submitted the job, in the form of the W3C header; "" for none.
+	TraceParent string `json:"traceparent,omitempty"`
 
 	// What follows shows whether the job did what was planned, and why it was slow. Lists of jobs do not contain it.
 	Plan    *PlanFigures      `json:"plan,omitempty"`

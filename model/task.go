@@ -363,6 +363,9 @@ type MapOutput struct {
 	BadRecords BadRecords `json:"bad_records"`
 	// WholeRows is the number of rows in the tables that every task of the stage reads. InRows does not contain them.
 	WholeRows int64 `json:"whole_rows,omitempty"`
+	// SpilledBytes is the size of what Spills wrote. It and Work are only shown, and zero in earlier versions.
+	SpilledBytes int64    `json:"spilled_bytes,omitempty"`
+	Work         WorkTime `json:"work,omitzero"`
 }
 
 // WriteOutput is the report of a finished reduce or direct attempt. The manifest next to the staged files lists them.
@@ -381,13 +384,16 @@ type WriteOutput struct {
 	Hot       []ValueSize   `json:"hot"`  // largest partitions written, at most MaxHotKeys, by bytes
 	EmptyText int64         `json:"empty_text"`
 	Fetch     FetchCounters `json:"fetch"`
-	Spills    int           `json:"spills,omitempty"`    // fused: writes to scratch because the memory budget was used up
+	Spills    int           `json:"spills,omitempty"`    // writes to scratch because the memory budget was used up
 	Filtered  int64         `json:"filtered,omitempty"`  // direct tasks: rows of InRows that JobConf.Where excluded
 	BadFiles  []BadFile     `json:"bad_files,omitempty"` // direct tasks
 	Store     StoreUse      `json:"store,omitzero"`
 	// BadRecords has the meaning of MapOutput.BadRecords, for direct tasks.
 	BadRecords BadRecords `json:"bad_records"`
 	WholeRows  int64      `json:"whole_rows,omitempty"` // as in MapOutput
+	// SpilledBytes and Work have the meaning that they have in MapOutput.
+	SpilledBytes int64    `json:"spilled_bytes,omitempty"`
+	Work         WorkTime `json:"work,omitzero"`
 }
 
 // AttemptResult is the result of a finished attempt. Exactly one field is set: Map for map tasks, Write for reduce and

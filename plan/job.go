@@ -33,6 +33,8 @@ type Job struct {
 	// SparkSQL are statements for the receipt; see model.Receipt.
 	SparkSQL []string
 	Store    model.StoreUse // of planning
+	// Figures are what the plan expects; they are only shown.
+	Figures *model.PlanFigures
 }
 
 // OldFile is a data file that was in the output before the job.

@@ -84,6 +84,10 @@ func (s *Survey) toCompact(c *Compaction) (chosen []parquet.Found, read map[stri
 	}
 	read = map[string]*parquet.File{}
 	for _, p := range c.Partitions {
+		if len(p.Chosen) > 0 {
+			s.compacted.partitions++
+			s.compacted.files += int64(p.After)
+		}
 		for _, i := range p.Chosen {
 			chosen = append(chosen, c.found[i])
 			if c.opened[i] != nil {

@@ -70,6 +70,8 @@ type Survey struct {
 	output     *existing.DataSet // the data set that the job adds files to; nil if there is none
 	rows       bool              // see LookAtRows
 	memory     int64             // of an attempt; 0 if unknown
+	// compacted has the directories that a compaction changes, and the files that it expects to write.
+	compacted struct{ partitions, files int64 }
 }
 
 // Look lists the input and reads every footer. The error names the file, the column or the flag.

@@ -82,7 +82,7 @@ func (s *JobSubmitted) apply(c *Core, _ *job, now time.Time) error {
 		return fmt.Errorf("job %s was submitted twice", s.Job)
 	}
 	j := &job{ID: s.Job, UUID: s.UUID, Request: s.Request, User: s.User, Spec: s.Spec, State: model.JobPlanning,
-		Submitted: now, Continues: s.Continues}
+		Submitted: now, Continues: s.Continues, TraceParent: s.TraceParent}
 	if before := c.jobs[s.Continues]; before != nil {
 		before.by = j
 	}
@@ -137,6 +137,7 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	j.Skipped = p.Skipped
 	j.Notes = p.Notes
 	j.Spark = p.Spark
+	j.Profile.Plan = p.Figures
 	j.Published.Store = p.Store
 	j.shapes = shapesOf(j.Conf, j.Planned)
 	j.State, j.Running = model.JobRunning, now
@@ -196,12 +197,17 @@ func (s *StageStarted) apply(c *Core, j *job, now time.Time) error {
 	if n := len(started.Weights); n != s.Tasks || st.Kind != s.Kind {
 		return fmt.Errorf("stage %s has %d %s tasks, its parts have %d %s tasks", s.Stage, s.Tasks, s.Kind, n, st.Kind)
 	}
+	for _, n := range j.shapes[s.Stage.Stage].Needs {
+		j.notePartitions(n)
+	}
+	st.Profile.Started = now
 	st.Fixed = true
 	st.Tasks = make([]taskResult, s.Tasks)
 	j.dropSizes(s.Stage.Stage)
 	if err := c.sched.Apply(now, started); err != nil {
 		return err
 	}
+	c.noteFinished(j, s.Stage.Stage, now)
 	return c.publishWhenDone(j, now)
 }
 
@@ -210,7 +216,11 @@ func (a *AttemptStarted) apply(c *Core, j *job, now time.Time) error {
 	if j.Started.IsZero() {
 		j.Started = now
 	}
-	return c.sched.Apply(now, scheduler.AttemptStarted(*a))
+	if err := c.sched.Apply(now, scheduler.AttemptStarted(*a)); err != nil {
+		return err
+	}
+	j.Stages[a.Attempt.Task.Stage].Profile.Attempts++
+	return nil
 }
 
 func (f *AttemptFailure) apply(c *Core, j *job, now time.Time) error {
@@ -239,6 +249,10 @@ func (m *MapCommitted) apply(c *Core, j *job, now time.Time) error {
 	j.full, j.lastFailed = fullDisks{}, ""
 	id := m.Output.Attempt
 	replaced := c.sched.Replaces(id)
+	if _, known := c.sched.Attempt(id); known && j.Stages[id.Task.Stage].result(id) == nil { // else it was found again
+		o := &m.Output
+		c.noteEffort(j, id, effort{o.InRows, o.InBytes, o.Spills, o.SpilledBytes, o.Work}, now)
+	}
 	if err := c.sched.Apply(now, scheduler.Committed{Attempt: id, On: m.On, Bytes: m.Output.Bytes}); err != nil {
 		return err
 	}
@@ -268,11 +282,13 @@ func (m *MapCommitted) apply(c *Core, j *job, now time.Time) error {
 	kept.Buckets = nil
 	kept.Hot = nil
 	kept.Segments = nil
+	kept.Work = model.WorkTime{} // the profile has the sum
 	if t.index(id) < 0 {
 		t.Outputs = append(t.Outputs, mapResult{Output: kept})
 	}
 	t.Current = t.index(id) + 1
 	t.result().hold(m.On, m.Output.Segments)
+	c.noteFinished(j, id.Task.Stage, now)
 	return nil
 }
 
@@ -325,6 +341,14 @@ func (t *TaskCommitted) apply(c *Core, j *job, now time.Time) error {
 	j.full, j.lastFailed = fullDisks{}, ""
 	o := t.Output
 	id := o.Attempt
+	e := effort{o.Rows, o.Bytes, o.Spills, o.SpilledBytes, o.Work}
+	if _, known := c.sched.Attempt(id); known {
+		if n := id.Task.Stage; j.Stages[n].Kind == model.TaskDirect || j.runsProgram(n) {
+			e.rows, e.bytes = o.InRows, o.InBytes
+		}
+		c.noteEffort(j, id, e, now)
+	}
+	o.Work = model.WorkTime{} // the profile has the sum
 	if err := c.sched.Apply(now, scheduler.Committed{Attempt: id, On: t.On}); err != nil {
 		return err
 	}
@@ -332,14 +356,10 @@ func (t *TaskCommitted) apply(c *Core, j *job, now time.Time) error {
 	delete(j.progress, id)
 	st := j.Stages[id.Task.Stage]
 	st.Tasks[id.Task.Index].Write = &o
-	if st.Kind == model.TaskDirect || j.runsProgram(id.Task.Stage) {
-		st.Rows += o.InRows
-		st.Bytes += o.InBytes
-	} else {
-		st.Rows += o.Rows
-		st.Bytes += o.Bytes
-	}
+	st.Rows += e.rows
+	st.Bytes += e.bytes
 	st.Files += o.Files
+	c.noteFinished(j, id.Task.Stage, now)
 	return c.publishWhenDone(j, now)
 }
 
@@ -370,6 +390,8 @@ func (c *Core) countTasks(j *job) {
 		if st.Counts = c.sched.Counts(j.stageID(n)); st.Fixed && st.Counts.Tasks > 0 {
 			st.Counts.Running = 0
 			j.Retries += c.sched.Retries(j.stageID(n))
+			st.Profile.Seconds = c.sched.TaskSeconds(j.stageID(n))
+			j.notePartitions(n)
 		}
 	}
 	j.progress = nil
@@ -482,6 +504,7 @@ func (c *Core) writeAgain(j *job, now time.Time, store model.StoreUse) (err erro
 		st.Rows = 0
 		st.Bytes = 0
 		st.Files = 0
+		st.Profile.Finished = time.Time{}
 		for i := range st.Tasks {
 			st.Tasks[i].Write = nil
 		}
@@ -498,7 +521,11 @@ func (s *JobStopping) apply(c *Core, j *job, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	j.Stopping, j.next = s, next
+	j.Stopping = &JobStopping{Job: s.Job, State: s.State, Failure: s.Failure}
+	j.next = next
+	if s.Slowest != nil {
+		j.Profile.Slowest = s.Slowest
+	}
 	return nil
 }
 

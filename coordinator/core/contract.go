@@ -25,6 +25,8 @@ type Submit struct {
 	Request string
 	User    string // who submits it; "" if unknown
 	Spec    model.JobSpec
+	// TraceParent is the span of the caller; see model.JobStatus.
+	TraceParent string
 }
 
 // Planned answers PlanJob: the shell listed the input, read the footers, claimed the output and called package plan.

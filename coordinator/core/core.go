@@ -293,13 +293,15 @@ func (c *Core) deadline() (at time.Time, ok bool) {
 	return at, ok
 }
 
-// Job returns a job's status.
+// Job returns a job's status. Unlike those of Jobs it has the plan, the slowest tasks and the largest partitions.
 func (c *Core) Job(id model.JobID) (model.JobStatus, bool) {
 	j := c.jobs[id]
 	if j == nil {
 		return model.JobStatus{}, false
 	}
-	return c.status(j), true
+	s := c.status(j)
+	c.showProfile(j.working(), &s)
+	return s, true
 }
 
 // Jobs returns the status of all stored jobs, in the order in which they were submitted.

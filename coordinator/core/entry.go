@@ -164,7 +164,8 @@ type JobSubmitted struct {
 	User    string        `json:"user,omitempty"` // who submitted it
 	Spec    model.JobSpec `json:"spec"`
 	// Continues is the failed job whose work this one continues; see followup.go.
-	Continues model.JobID `json:"continues,omitempty"`
+	Continues   model.JobID `json:"continues,omitempty"`
+	TraceParent string      `json:"traceparent,omitempty"`
 }
 
 // JobReopened lets an ended job continue a publish that was neither finished nor undone.
@@ -197,6 +198,8 @@ type JobPlanned struct {
 	Notes   []string        `json:"notes,omitempty"`
 	Spark   []string        `json:"spark_sql,omitempty"`
 	Store   model.StoreUse  `json:"store,omitzero"`
+
+	Figures *model.PlanFigures `json:"figures,omitempty"`
 }
 
 // ReducePart contains some of a reduce stage's ranges, in order. Seq has the same meaning as in PlanPart.
@@ -306,6 +309,8 @@ type JobStopping struct {
 	Job     model.JobID    `json:"job"`
 	State   model.JobState `json:"state"`
 	Failure *model.Failure `json:"failure,omitempty"`
+	// Slowest are the slowest tasks, with those that are stopped. No other entry has their progress.
+	Slowest []model.TaskStatus `json:"slowest,omitempty"`
 }
 
 // JobEnded is the last entry of a job. Its Cleanup is done.

@@ -89,6 +89,7 @@ func (c *Core) takeResult(j *job) {
 	j.InRows = by.InRows
 	j.Final = by.Final
 	j.Retries = by.Retries
+	j.Profile = by.Profile
 	j.Unsettled = by.Unsettled
 	c.forget(by)
 }

@@ -52,6 +52,9 @@ type job struct {
 	Undoing   []model.ManifestRef `json:"undoing,omitempty"` // of a job that was reopened
 	// the failed job whose work it continues; see followup.go
 	Continues model.JobID `json:"continues,omitempty"`
+	// TraceParent and Profile are only shown.
+	TraceParent string  `json:"traceparent,omitempty"`
+	Profile     profile `json:"profile,omitzero"`
 
 	shapes     []scheduler.Shape // follow from Conf and Planned
 	by         *job              // the job that continues this one
@@ -98,6 +101,7 @@ type stage struct {
 	// Expected is the number of rows in the splits of a stage, in a job with programs.
 	Expected int64            `json:"expected,omitempty"`
 	Counts   scheduler.Counts `json:"counts,omitzero"` // when the tasks are over
+	Profile  stageProfile     `json:"profile,omitzero"`
 
 	// The locations of its outputs for readers; see sources.go.
 	sourcesChanged bool
@@ -204,7 +208,7 @@ func (e Submit) handle(c *Core) {
 		e.Spec = model.JobSpec{Name: cut(e.Spec.Name, maxFailureText), Out: cut(e.Spec.Out, maxFailureText)}
 	}
 	c.append(Entry{JobSubmitted: &JobSubmitted{Job: e.Job, UUID: e.UUID, Request: e.Request, User: e.User,
-		Spec: e.Spec}})
+		TraceParent: e.TraceParent, Spec: e.Spec}})
 	c.emit(Submitted{Asked: e.Job, Job: e.Job})
 	j := c.jobs[e.Job]
 	if tooLong != nil {
@@ -258,6 +262,7 @@ func (e Planned) handle(c *Core) {
 		Notes:   model.ShortNotes(e.Plan.Notes),
 		Spark:   e.Plan.SparkSQL,
 		Store:   e.Plan.Store,
+		Figures: e.Plan.Figures,
 	}})
 	c.advance(j)
 }
@@ -313,7 +318,7 @@ func (c *Core) stop(j *job, state model.JobState, f *model.Failure) {
 		f = &model.Failure{Reason: f.Reason, Message: cut(f.Message, maxFailureText), Fetch: f.Fetch, Type: f.Type,
 			Busy: f.Busy}
 	}
-	c.append(Entry{JobStopping: &JobStopping{Job: j.ID, State: state, Failure: f}})
+	c.append(Entry{JobStopping: &JobStopping{Job: j.ID, State: state, Failure: f, Slowest: c.withRunning(j)}})
 	c.forgetJob(j)
 }
 

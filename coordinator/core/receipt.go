@@ -142,6 +142,9 @@ func (j *job) addWritten(r *model.Receipt, st *stage, hot *plan.Sizes) {
 		if st.Kind == model.TaskDirect || len(j.Planned) > 0 {
 			hot.Add(nil, w.Hot)
 		}
+		if st.Kind == model.TaskReduce && !j.runsProgram(len(j.Stages)-1) { // else job.input has counted them
+			r.Spills += w.Spills
+		}
 		r.Store.Add(w.Store)
 		r.Fetch.LocalBytes += w.Fetch.LocalBytes
 		r.Fetch.RemoteBytes += w.Fetch.RemoteBytes

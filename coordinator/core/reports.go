@@ -82,6 +82,7 @@ func (c *Core) mapFinished(e message.MapFinished) {
 		c.badReport(x, id, a, err)
 		return
 	}
+	e.Output.Work = plausible(e.Output.Work)
 	entry := MapCommitted{On: e.Incarnation, Output: e.Output}
 	entry.Output.Buckets, entry.Output.Hot = nil, nil
 	n := id.Task.Stage
@@ -134,6 +135,7 @@ func (c *Core) writeFinished(e message.WriteFinished) {
 		c.badReport(x, id, a, fmt.Errorf("negative counts, or more than %d hot keys", model.MaxHotKeys))
 		return
 	}
+	e.Output.Work = plausible(e.Output.Work)
 	c.append(Entry{TaskCommitted: &TaskCommitted{On: e.Incarnation, Output: e.Output}})
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
@@ -259,6 +260,7 @@ func (j *job) discardResults(n int) {
 	st.Bytes = 0
 	st.Files = 0
 	st.Scratch = 0
+	st.Profile.Finished = time.Time{}
 	clear(st.Tasks)
 	st.sourcesChanged = true
 }

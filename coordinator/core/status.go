@@ -13,7 +13,7 @@ func (c *Core) status(first *job) model.JobStatus {
 	s := model.JobStatus{
 		Job: first.ID, Name: j.Spec.Name, User: first.User, State: j.State, Detail: c.detail(j),
 		Submitted: first.Submitted, Ended: j.Ended, Spec: j.Spec,
-		Stages: j.Final, RowsTotal: j.InRows, Failure: j.Failure, Receipt: j.Receipt,
+		Stages: j.Final, RowsTotal: j.InRows, Failure: j.Failure, Receipt: j.Receipt, TraceParent: first.TraceParent,
 	}
 	if !j.State.Terminal() {
 		if j.Final == nil {
@@ -79,6 +79,10 @@ func (c *Core) stageStatuses(j *job) []model.StageStatus {
 		s := model.StageStatus{
 			Stage: n, Kind: st.Kind, Tasks: k.Tasks, Done: k.Done, Running: k.Running, Failed: k.Failed, Lost: k.Lost,
 			Rows: st.Rows, Bytes: st.Bytes, Files: st.Files, RowsGoal: j.rowsGoal(n),
+		}
+		st.Profile.show(&s)
+		if j.live() {
+			s.TaskSeconds = c.sched.TaskSeconds(j.stageID(n))
 		}
 		if len(j.Planned) > 0 {
 			s.Name = j.Planned[n].Name

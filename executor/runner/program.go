@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/input"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // A task with a program has three steps. The rows that it reads become tables, which are local files. The program
@@ -34,10 +35,17 @@ func (r *attempt) compute(ctx context.Context, dir string) (model.AttemptResult,
 	if err := r.FS.MkdirAll(dir); err != nil {
 		return model.AttemptResult{}, err
 	}
-	in, err := r.tables(ctx, dir)
+	// The operators that make the tables write no output files, so all of their time is that of one activity.
+	unmetered := *r
+	unmetered.meter = nil
+	if r.Spec.Split != nil {
+		r.meter.Enter(resources.Reading)
+	}
+	in, err := unmetered.tables(ctx, dir)
 	if err != nil {
 		return model.AttemptResult{}, err
 	}
+	r.meter.Enter(resources.Computing)
 	if r.Program.Command != "" {
 		chunks, err := r.command(ctx, dir, in)
 		if err != nil {
@@ -56,6 +64,7 @@ func (r *attempt) compute(ctx context.Context, dir string) (model.AttemptResult,
 // task. A reduce task has no pieces of partitions any more, so it writes its files as a direct task does.
 func (r *attempt) write(ctx context.Context, dir string, in *tableSet, chunks []model.SplitChunk,
 	res *result) (model.AttemptResult, error) {
+	r.meter.Enter(resources.Shuffling)
 	next := *r
 	next.Program = nil
 	next.Source = nil

@@ -63,9 +63,14 @@ func Run(ctx context.Context, env Env, a model.Assignment) (model.AttemptResult,
 	if env.Log == nil {
 		env.Log = slog.Default()
 	}
-	r := attempt{Env: env, Assignment: a}
+	r := attempt{Env: env, Assignment: a, meter: resources.NewMeter(a.Threads)}
 	res, err := r.run(ctx)
 	if err == nil {
+		if res.Map != nil {
+			res.Map.Work = r.meter.Work()
+		} else {
+			res.Write.Work = r.meter.Work()
+		}
 		return res, nil
 	}
 	var p *parallel.PanicError
@@ -79,6 +84,7 @@ func Run(ctx context.Context, env Env, a model.Assignment) (model.AttemptResult,
 type attempt struct {
 	Env
 	model.Assignment
+	meter *resources.Meter
 	// computed states that the rows are the result of a program, which can be another one in each attempt.
 	computed bool
 	// drained, if set, is called when all rows of the split have been read.
@@ -92,6 +98,18 @@ type drainedSource struct {
 }
 
 func (s drainedSource) Close() error { return errors.Join(s.Source.Close(), s.then()) }
+
+// meteredSource counts the time in which the operator waits for rows as an activity.
+type meteredSource struct {
+	input.Source
+	meter    *resources.Meter
+	activity resources.Activity
+}
+
+func (s meteredSource) Load(ctx context.Context, want input.Want) ([]*input.RowGroup, error) {
+	defer s.meter.Enter(s.meter.Enter(s.activity))
+	return s.Source.Load(ctx, want)
+}
 
 func (r *attempt) run(ctx context.Context) (res model.AttemptResult, err error) {
 	defer parallel.Recover(&err)
@@ -141,7 +159,8 @@ func (r *attempt) dir() string { return filepath.Join(r.ScratchDir, r.Attempt.St
 
 // resources returns what the attempt may use, with the given scratch directory.
 func (r *attempt) resources(dir string) resources.Resources {
-	return resources.Resources{FS: r.FS, Dir: dir, Threads: r.Threads, MemoryBytes: r.MemoryBytes, Buffers: r.Buffers}
+	return resources.Resources{FS: r.FS, Dir: dir, Threads: r.Threads, MemoryBytes: r.MemoryBytes, Buffers: r.Buffers,
+		Meter: r.meter}
 }
 
 // mapping returns the configuration of the map operator, which reads the files of the split.
@@ -149,8 +168,12 @@ func (r *attempt) mapping(ctx context.Context, progress func(rows, bytes int64))
 	var source input.Source
 	var err error
 	rows := r.Spec.Split.Rows
+	loading := resources.Reading
 	if r.Source != nil {
-		rows = 0
+		rows, loading = 0, resources.Waiting
+		if r.computed {
+			loading = resources.Computing
+		}
 		source, err = r.Source(ctx, &r.Conf)
 	} else {
 		source, err = files.New(files.Config{FS: r.FS, Conf: &r.Conf, Split: *r.Spec.Split, Threads: r.Threads})
@@ -158,6 +181,7 @@ func (r *attempt) mapping(ctx context.Context, progress func(rows, bytes int64))
 	if err != nil {
 		return write.Config{}, err
 	}
+	source = meteredSource{source, r.meter, loading}
 	if r.drained != nil {
 		source = drainedSource{source, r.drained}
 	}
@@ -220,6 +244,8 @@ func (r *attempt) direct(ctx context.Context) (model.WriteOutput, error) {
 	res.Filtered = out.Filtered
 	res.BadFiles = out.BadFiles
 	res.BadRecords = out.BadRecords
+	res.Spills += out.Spills
+	res.SpilledBytes += out.SpilledBytes
 	return res, nil
 }
 

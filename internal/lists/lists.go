@@ -1,6 +1,8 @@
 // Package lists has functions for lists that package slices lacks.
 package lists
 
+import "slices"
+
 // Of returns the result of a function for each item of a list. It returns nil for an empty list.
 func Of[A, B any](in []A, of func(A) B) []B {
 	if len(in) == 0 {
@@ -32,4 +34,13 @@ func TrueFirst(a, b bool) int {
 		return -1
 	}
 	return 1
+}
+
+// InsertFirst inserts a value into a sorted list, and keeps the first n values. It changes the list.
+func InsertFirst[T any](sorted []T, v T, n int, compare func(a, b T) int) []T {
+	at, _ := slices.BinarySearchFunc(sorted, v, compare)
+	if at >= n {
+		return sorted
+	}
+	return slices.Insert(sorted[:min(len(sorted), n-1)], at, v)
 }

@@ -121,7 +121,8 @@ func NewJobsClient(conn grpc.ClientConnInterface) *JobsClient {
 // Submit submits a job and returns its id when the job is durable. request is an id of this submission: a caller that
 // repeats a call because the answer was lost must pass the same one, so that the job is not started twice.
 func (c *JobsClient) Submit(ctx context.Context, spec model.JobSpec, request string) (model.JobID, error) {
-	r, err := c.client.Submit(ctx, &jobsv1.SubmitRequest{Spec: wire.Message[modelv1.JobSpec](spec), Request: request})
+	r, err := c.client.Submit(sendOrigin(ctx),
+		&jobsv1.SubmitRequest{Spec: wire.Message[modelv1.JobSpec](spec), Request: request})
 	return model.JobID(r.GetJob()), fromStatus(err)
 }
 

@@ -41,6 +41,7 @@ func (m Metrics) Resources(scratch Scratch, memory int64) {
 type attempts struct {
 	ended, readRows, readBytes, shuffled, fetched, refetched, spills *prometheus.CounterVec
 	writtenRows, writtenBytes, writtenFiles, requests, requestBytes  *prometheus.CounterVec
+	spilled                                                          *prometheus.CounterVec
 	time                                                             *prometheus.HistogramVec
 	running                                                          prometheus.Gauge
 }
@@ -55,6 +56,7 @@ func (m Metrics) Attempts(run executor.RunFunc) executor.RunFunc {
 		fetched:      m.counter("shuffle_read_bytes_total", "Bytes of map outputs read by later tasks.", "from"),
 		refetched:    m.counter("fetch_errors_total", "Blocks of map outputs that were damaged or could not be read."),
 		spills:       m.counter("spills_total", "Times that a task wrote rows to scratch because its memory was used up."),
+		spilled:      m.counter("spilled_bytes_total", "Bytes that tasks wrote to scratch because their memory was used up."),
 		writtenRows:  m.counter("written_rows_total", "Rows written to output files."),
 		writtenBytes: m.counter("written_bytes_total", "Bytes written to output files."),
 		writtenFiles: m.counter("written_files_total", "Output files written."),
@@ -65,7 +67,7 @@ func (m Metrics) Attempts(run executor.RunFunc) executor.RunFunc {
 			Help: "Attempts that run on this executor."}),
 	}
 	for _, c := range []*prometheus.CounterVec{x.readRows, x.readBytes, x.shuffled, x.refetched, x.spills, x.writtenRows,
-		x.writtenBytes, x.writtenFiles} {
+		x.writtenBytes, x.writtenFiles, x.spilled} {
 		c.WithLabelValues()
 	}
 	m.MustRegister(x.running)
@@ -105,6 +107,7 @@ func (x *attempts) done(ctx context.Context, a model.Assignment, r model.Attempt
 		add(x.readBytes, o.InBytes)
 		add(x.shuffled, o.Bytes)
 		add(x.spills, int64(o.Spills))
+		add(x.spilled, o.SpilledBytes)
 		x.stores(o.Store)
 	}
 	if o := r.Write; o != nil {
@@ -114,6 +117,7 @@ func (x *attempts) done(ctx context.Context, a model.Assignment, r model.Attempt
 		add(x.fetched, o.Fetch.RemoteBytes, "network")
 		add(x.refetched, o.Fetch.Refetches)
 		add(x.spills, int64(o.Spills))
+		add(x.spilled, o.SpilledBytes)
 		add(x.writtenRows, o.Rows)
 		add(x.writtenBytes, o.Bytes)
 		add(x.writtenFiles, o.Files)

@@ -20,8 +20,12 @@ func (w *Work) lookAtPrograms(ctx context.Context, a core.PlanJob, slots int,
 	_ int64) (s *planner.Survey, j plan.Job, err error) {
 	err = w.programs(ctx, a.Spec, slots, func(job *stages.Job) error {
 		s = job.Result
-		j, err = job.Plan(ctx, a.Job, a.UUID, slots)
-		return err
+		if j, err = job.Plan(ctx, a.Job, a.UUID, slots); err != nil {
+			return err
+		}
+		q := job.Explain(j)
+		j.Figures = &model.PlanFigures{FilesIn: new(q.FilesIn), RowsIn: new(q.RowsIn), BytesIn: new(q.BytesIn)}
+		return nil
 	})
 	return s, j, err
 }

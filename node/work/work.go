@@ -144,6 +144,9 @@ func (w *Work) look(ctx context.Context, a core.PlanJob, slots int, memory int64
 	}
 	j, err := s.Job(a.Job, a.UUID, slots, w.Execution)
 	j.Store = store
+	if err == nil {
+		j.Figures, err = s.Figures(j)
+	}
 	return s, j, err
 }
 

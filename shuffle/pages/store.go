@@ -296,6 +296,14 @@ func (s *Store) ReadBack() (c model.FetchCounters) {
 	return c
 }
 
+// FileBytes returns how much PageOut has written to files.
+func (s *Store) FileBytes() (n int64) {
+	for _, f := range s.files {
+		n += f.size
+	}
+	return n
+}
+
 // RemoveFiles removes the files of PageOut.
 func (s *Store) RemoveFiles() error {
 	var errs []error

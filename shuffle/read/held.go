@@ -72,6 +72,8 @@ func (h *held) spill() (err error) {
 		return err
 	}
 	h.files = append(h.files, f)
+	h.r.counters.spills++
+	h.r.counters.spilledBytes += f.seg.DataBytes
 	if f.reader, err = store.Open(h.r.FS, f.seg); err != nil {
 		return err
 	}

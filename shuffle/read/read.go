@@ -48,6 +48,7 @@ func (c *Config) writers() int {
 
 // Run stages the output files of the range and reports them. If it fails or is cancelled, no staged file is left.
 func Run(ctx context.Context, c Config) (model.WriteOutput, error) {
+	c.Meter.Enter(resources.Writing)
 	if c.MemoryBytes > 0 {
 		c.Buffers.Shrink(c.MemoryBytes / 2) // the buffers of map tasks have other sizes
 	}
@@ -70,7 +71,7 @@ func Run(ctx context.Context, c Config) (model.WriteOutput, error) {
 	if err != nil {
 		return model.WriteOutput{}, err
 	}
-	counters, err := c.copy(ctx, w, out)
+	n, err := c.copy(ctx, w, out)
 	if err == nil && c.Drained != nil {
 		err = c.Drained()
 	}
@@ -81,15 +82,23 @@ func Run(ctx context.Context, c Config) (model.WriteOutput, error) {
 	if err != nil {
 		return model.WriteOutput{}, errors.Join(err, w.Abort())
 	}
-	res.Fetch = counters
+	res.Fetch = n.fetch
+	res.Spills, res.SpilledBytes = n.spills, n.spilledBytes
 	if c.Range.Slice > 0 {
 		res.Values = 0 // the first slice counts the value
 	}
 	return res, nil
 }
 
+// counters describe where the pieces of a range came from, and how many had to wait in files.
+type counters struct {
+	fetch        model.FetchCounters
+	spills       int
+	spilledBytes int64
+}
+
 // copy passes every piece of the range to the sink.
-func (c *Config) copy(ctx context.Context, w *sink.Writer, out *schema.Schema) (n model.FetchCounters, err error) {
+func (c *Config) copy(ctx context.Context, w *sink.Writer, out *schema.Schema) (n counters, err error) {
 	defer parallel.Recover(&err)
 	o := c.Fetch
 	o.Buffers = c.Buffers
@@ -97,7 +106,9 @@ func (c *Config) copy(ctx context.Context, w *sink.Writer, out *schema.Schema) (
 	if len(c.Conf.SortBy) == 0 {
 		o.PieceRows = c.Conf.PieceRows
 	}
+	before := c.Meter.Enter(resources.Waiting)
 	stream, err := fetch.Open(ctx, o, c.Range, c.Sources)
+	c.Meter.Enter(before)
 	if err != nil {
 		return n, err
 	}
@@ -109,5 +120,6 @@ func (c *Config) copy(ctx context.Context, w *sink.Writer, out *schema.Schema) (
 	}
 	defer func() { err = errors.Join(err, r.close()) }()
 	err = parallel.EachCrew(ctx, c.Threads, 1, func(_ int, crew *parallel.Crew) error { return r.copy(ctx, crew) })
-	return stream.Counters(), err
+	r.counters.fetch = stream.Counters()
+	return r.counters, err
 }

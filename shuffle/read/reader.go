@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/merge"
 	"github.com/sluice-engine/sluice/shuffle/order"
 	"github.com/sluice-engine/sluice/shuffle/partition"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/shuffle/sink"
 )
 
@@ -37,6 +38,7 @@ type reader struct {
 	sorter    *merge.Merger
 	bucket    *bucket // the current bucket, if rows are put into order when all have arrived
 	files     int     // number of scratch files
+	counters  counters
 
 	left int64 // rows left of a partition that is read alone; 0 if unknown
 }
@@ -208,7 +210,9 @@ func (r *reader) peek(ctx context.Context) (*fetched, error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
+	before := r.Meter.Enter(resources.Waiting)
 	item, err := r.stream.Next(ctx)
+	r.Meter.Enter(before)
 	if errors.Is(err, io.EOF) {
 		return nil, nil
 	}

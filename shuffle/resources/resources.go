@@ -19,4 +19,6 @@ type Resources struct {
 	MemoryBytes int64
 	// Buffers provide the memory of pages, also for several attempts; nil means the heap.
 	Buffers *memory.Buffers
+	// Meter records how the attempt spends its time; it may be nil.
+	Meter *Meter
 }

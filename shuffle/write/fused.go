@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/pages"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/shuffle/sink"
 )
 
@@ -55,6 +57,7 @@ func Fuse(ctx context.Context, c Config) (model.WriteOutput, error) {
 	out.Hash = m.hash.Sum()
 	out.EmptyText = a.assign.EmptyText()
 	out.Spills, out.Fetch = d.spills, d.counters
+	out.SpilledBytes = a.pages.FileBytes() + d.sealer.bytes()
 	return out, nil
 }
 
@@ -120,6 +123,7 @@ func (d *fused) held() int64 { return d.pages.Bytes() + d.openBytes() }
 // writePartition writes a row group that seems to be a whole partition. If more rows follow, they are written to
 // another file.
 func (d *fused) writePartition(id uint32, b *block.Piece) error {
+	defer d.Meter.Part(resources.Writing, time.Now())
 	p := d.w.Partition(d.key(id))
 	d.mu.Lock()
 	d.ended[id] = p
@@ -193,6 +197,7 @@ func (d *fused) pass(ctx context.Context, ready []uint32, takes func(p *sink.Par
 	if len(ready) == 0 {
 		return nil
 	}
+	defer d.Meter.Enter(d.Meter.Enter(resources.Writing))
 	taken := make([]int, len(ready))
 	writing := make(chan struct{}, d.writers(ready))
 	err := parallel.EachCrew(ctx, d.Threads, len(ready), func(i int, crew *parallel.Crew) error {
@@ -369,6 +374,7 @@ func (d *fused) writers(ids []uint32) int {
 // finish completes every partition, in the order of the keys. It removes the scratch files before the output is
 // complete.
 func (d *fused) finish(ctx context.Context) (err error) {
+	d.Meter.Enter(resources.Writing)
 	ids := d.remaining()
 	byKey(ids, d.key)
 	back, err := openSpills(d.FS, d.out, d.Attempt, d.sealer.segments)

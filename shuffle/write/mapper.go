@@ -77,7 +77,7 @@ type leaf struct {
 func newMapper(a *attempt, files outputFiles) (*mapper, error) {
 	m := &mapper{
 		attempt: a, files: files,
-		queue:   queue{source: a.Source, leaves: a.in.NumColumns()},
+		queue:   queue{source: a.Source, meter: a.Meter, leaves: a.in.NumColumns()},
 		readers: &readers{most: a.Threads * (maxAhead + 1)},
 		waiting: waiting{limit: a.MemoryBytes / waitingShare},
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/arrange"
 	"github.com/sluice-engine/sluice/shuffle/block"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/shuffle/sink"
 )
 
@@ -36,6 +37,7 @@ func (d *parted) relieve(ctx context.Context) error {
 }
 
 func (d *parted) finish(ctx context.Context) error {
+	d.Meter.Enter(resources.Writing)
 	ids := d.remaining()
 	byKey(ids, d.key)
 	if err := d.pages.Close(ctx, d.pages.Partitions()); err != nil {

@@ -7,12 +7,14 @@ import (
 
 	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/partition"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // queue returns the rows of a source in order. It keeps each row group until the end of the run that reads its last
 // row.
 type queue struct {
 	source input.Source
+	meter  *resources.Meter
 	leaves int // of the job's schema
 	ended  bool
 
@@ -31,6 +33,7 @@ type queue struct {
 // rowGroup is a row group with data of the operator.
 type rowGroup struct {
 	*input.RowGroup
+	meter *resources.Meter
 	// rowBytes estimates the decoded size of a row, and leafBytes its size in the widest leaf.
 	rowBytes  int64
 	leafBytes int64
@@ -91,7 +94,7 @@ func (q *queue) fill(ctx context.Context, rows, bytes int64) error {
 }
 
 func (q *queue) add(g *input.RowGroup) {
-	r := &rowGroup{RowGroup: g}
+	r := &rowGroup{RowGroup: g, meter: q.meter}
 	for leaf := range q.leaves {
 		n := g.Leaves.LeafBytes(leaf)
 		r.rowBytes += n

@@ -4,12 +4,14 @@ import (
 	"errors"
 	"io"
 	"sync/atomic"
+	"time"
 
 	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/input"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // leafReader reads one leaf, extent after extent. Its buffers can be used for any leaf.
@@ -86,6 +88,7 @@ func (p *readers) put(r *leafReader) {
 
 // read sets vec to the rows of the extent. The extent must begin its row group, or follow the previous one.
 func (r *leafReader) read(e extent) (err error) {
+	defer e.group.meter.Part(resources.Reading, time.Now())
 	if r.group != e.group {
 		if r.rd, err = e.group.Leaves.ReadLeaf(r.leaf, r.rd); err != nil {
 			return err

@@ -104,6 +104,14 @@ func (s *sealer) seal(ctx context.Context, ids []uint32) (err error) {
 	return nil
 }
 
+// bytes returns the size of all segments.
+func (s *sealer) bytes() (n int64) {
+	for _, seg := range s.segments {
+		n += seg.DataBytes
+	}
+	return n
+}
+
 // byKey sorts partitions by their keys.
 func byKey(ids []uint32, key func(uint32) model.PartitionKey) {
 	slices.SortFunc(ids, func(a, b uint32) int { return key(a).Compare(key(b)) })

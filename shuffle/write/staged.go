@@ -30,8 +30,9 @@ func Run(ctx context.Context, c Config) (model.MapOutput, error) {
 // staged writes the page store to a map output: at the end, and whenever the page store holds too much.
 type staged struct {
 	*attempt
-	sealer *sealer
-	spills int
+	sealer       *sealer
+	spills       int
+	spilledBytes int64
 }
 
 func (d *staged) relieve(ctx context.Context) error {
@@ -39,7 +40,9 @@ func (d *staged) relieve(ctx context.Context) error {
 		return nil
 	}
 	d.spills++
-	return d.finish(ctx)
+	err := d.finish(ctx)
+	d.spilledBytes = d.sealer.bytes()
+	return err
 }
 
 func (d *staged) finish(ctx context.Context) error {
@@ -70,8 +73,6 @@ func (d *staged) output(m *mapper) model.MapOutput {
 	for _, b := range out.Buckets {
 		out.Rows += b.Rows
 	}
-	for _, s := range out.Segments {
-		out.Bytes += s.DataBytes
-	}
+	out.Bytes, out.SpilledBytes = d.sealer.bytes(), d.spilledBytes
 	return out
 }

@@ -3,6 +3,7 @@ package write
 import (
 	"bytes"
 	"hash/crc32"
+	"time"
 
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/parquet"
@@ -11,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/pages"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // A row group is pure if all of its rows belong to one partition. If it is also large enough for a row group of the
@@ -112,7 +114,9 @@ func (u *leafUnit) takePure(g pages.Gathering, b *batch) error {
 func (m *mapper) pureChunk(l *leaf, b *batch, crew *parallel.Crew) (block.Chunk, error) {
 	r := m.readers.get(l.input)
 	defer m.readers.put(r)
+	began := time.Now()
 	c, ok, err := m.stored(l, b, r)
+	m.Meter.Part(resources.Reading, began)
 	if ok || err != nil {
 		return c, err
 	}

@@ -1010,79 +1010,6 @@ func (x *Quantiles) GetMax() float64 {
 	return 0
 }
 
-// WorkTime is how attempts spent their time, in seconds.
-type WorkTime struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// Reading input files.
-	Reading float64 `protobuf:"fixed64,1,opt,name=reading" json:"reading,omitempty"`
-	// Partitioning rows, and bringing them to the tasks that write them.
-	Shuffling float64 `protobuf:"fixed64,2,opt,name=shuffling" json:"shuffling,omitempty"`
-	// Writing output files.
-	Writing float64 `protobuf:"fixed64,3,opt,name=writing" json:"writing,omitempty"`
-	// Waiting for a thread, memory, or the data of other tasks.
-	Waiting       float64 `protobuf:"fixed64,4,opt,name=waiting" json:"waiting,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *WorkTime) Reset() {
-	*x = WorkTime{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[5]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *WorkTime) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*WorkTime) ProtoMessage() {}
-
-func (x *WorkTime) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[5]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use WorkTime.ProtoReflect.Descriptor instead.
-func (*WorkTime) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{5}
-}
-
-func (x *WorkTime) GetReading() float64 {
-	if x != nil {
-		return x.Reading
-	}
-	return 0
-}
-
-func (x *WorkTime) GetShuffling() float64 {
-	if x != nil {
-		return x.Shuffling
-	}
-	return 0
-}
-
-func (x *WorkTime) GetWriting() float64 {
-	if x != nil {
-		return x.Writing
-	}
-	return 0
-}
-
-func (x *WorkTime) GetWaiting() float64 {
-	if x != nil {
-		return x.Waiting
-	}
-	return 0
-}
-
 // TaskStatus describes one task.
 type TaskStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1090,13 +1017,13 @@ type TaskStatus struct {
 	Stage int64 `protobuf:"varint,1,opt,name=stage" json:"stage,omitempty"`
 	// Its number in the stage, counted from 0.
 	Task int64 `protobuf:"varint,2,opt,name=task" json:"task,omitempty"`
-	// The executor of the attempt that counts.
+	// The executor of its longest attempt.
 	Executor string `protobuf:"bytes,3,opt,name=executor" json:"executor,omitempty"`
 	// Whether it is not done yet.
 	Running bool `protobuf:"varint,4,opt,name=running" json:"running,omitempty"`
 	// Number of attempts.
 	Attempts int64 `protobuf:"varint,5,opt,name=attempts" json:"attempts,omitempty"`
-	// The time of the attempt that counts.
+	// The time of its longest attempt that finished or runs.
 	Seconds float64 `protobuf:"fixed64,6,opt,name=seconds" json:"seconds,omitempty"`
 	// Rows processed.
 	Rows int64 `protobuf:"varint,7,opt,name=rows" json:"rows,omitempty"`
@@ -1110,7 +1037,7 @@ type TaskStatus struct {
 
 func (x *TaskStatus) Reset() {
 	*x = TaskStatus{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[6]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1122,7 +1049,7 @@ func (x *TaskStatus) String() string {
 func (*TaskStatus) ProtoMessage() {}
 
 func (x *TaskStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[6]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1135,7 +1062,7 @@ func (x *TaskStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskStatus.ProtoReflect.Descriptor instead.
 func (*TaskStatus) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{6}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *TaskStatus) GetStage() int64 {
@@ -1220,7 +1147,7 @@ type PartitionStatus struct {
 
 func (x *PartitionStatus) Reset() {
 	*x = PartitionStatus{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[7]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1232,7 +1159,7 @@ func (x *PartitionStatus) String() string {
 func (*PartitionStatus) ProtoMessage() {}
 
 func (x *PartitionStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[7]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1245,7 +1172,7 @@ func (x *PartitionStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionStatus.ProtoReflect.Descriptor instead.
 func (*PartitionStatus) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{7}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PartitionStatus) GetStage() int64 {
@@ -1296,7 +1223,7 @@ type Figure struct {
 
 func (x *Figure) Reset() {
 	*x = Figure{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1308,7 +1235,7 @@ func (x *Figure) String() string {
 func (*Figure) ProtoMessage() {}
 
 func (x *Figure) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1321,7 +1248,7 @@ func (x *Figure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Figure.ProtoReflect.Descriptor instead.
 func (*Figure) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{8}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Figure) GetValue() int64 {
@@ -1361,7 +1288,7 @@ type PlanFigures struct {
 
 func (x *PlanFigures) Reset() {
 	*x = PlanFigures{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1373,7 +1300,7 @@ func (x *PlanFigures) String() string {
 func (*PlanFigures) ProtoMessage() {}
 
 func (x *PlanFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1386,7 +1313,7 @@ func (x *PlanFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanFigures.ProtoReflect.Descriptor instead.
 func (*PlanFigures) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{9}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PlanFigures) GetFilesIn() *Figure {
@@ -1470,14 +1397,16 @@ type JobStatus struct {
 	// The slowest tasks, longest first.
 	Slowest []*TaskStatus `protobuf:"bytes,14,rep,name=slowest" json:"slowest,omitempty"`
 	// The largest partitions, largest first.
-	Largest       []*PartitionStatus `protobuf:"bytes,15,rep,name=largest" json:"largest,omitempty"`
+	Largest []*PartitionStatus `protobuf:"bytes,15,rep,name=largest" json:"largest,omitempty"`
+	// The span of the program that submitted it, in the form of the W3C header traceparent; empty for none.
+	TraceParent   string `protobuf:"bytes,110,opt,name=trace_parent,json=traceParent" json:"trace_parent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *JobStatus) Reset() {
 	*x = JobStatus{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1489,7 +1418,7 @@ func (x *JobStatus) String() string {
 func (*JobStatus) ProtoMessage() {}
 
 func (x *JobStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1502,7 +1431,7 @@ func (x *JobStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobStatus.ProtoReflect.Descriptor instead.
 func (*JobStatus) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{10}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *JobStatus) GetJob() string {
@@ -1610,6 +1539,13 @@ func (x *JobStatus) GetLargest() []*PartitionStatus {
 	return nil
 }
 
+func (x *JobStatus) GetTraceParent() string {
+	if x != nil {
+		return x.TraceParent
+	}
+	return ""
+}
+
 // Receipt is the summary of a finished job.
 type Receipt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1697,7 +1633,7 @@ type Receipt struct {
 
 func (x *Receipt) Reset() {
 	*x = Receipt{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1709,7 +1645,7 @@ func (x *Receipt) String() string {
 func (*Receipt) ProtoMessage() {}
 
 func (x *Receipt) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1722,7 +1658,7 @@ func (x *Receipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Receipt.ProtoReflect.Descriptor instead.
 func (*Receipt) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{11}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Receipt) GetJob() string {
@@ -2035,7 +1971,7 @@ type ExecutorStatus struct {
 
 func (x *ExecutorStatus) Reset() {
 	*x = ExecutorStatus{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2047,7 +1983,7 @@ func (x *ExecutorStatus) String() string {
 func (*ExecutorStatus) ProtoMessage() {}
 
 func (x *ExecutorStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2060,7 +1996,7 @@ func (x *ExecutorStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorStatus.ProtoReflect.Descriptor instead.
 func (*ExecutorStatus) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{12}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ExecutorStatus) GetExecutor() string {
@@ -2272,12 +2208,7 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x03min\x18\x01 \x01(\x01R\x03min\x12\x16\n" +
 	"\x06median\x18\x02 \x01(\x01R\x06median\x12\x10\n" +
 	"\x03p90\x18\x03 \x01(\x01R\x03p90\x12\x10\n" +
-	"\x03max\x18\x04 \x01(\x01R\x03max\"v\n" +
-	"\bWorkTime\x12\x18\n" +
-	"\areading\x18\x01 \x01(\x01R\areading\x12\x1c\n" +
-	"\tshuffling\x18\x02 \x01(\x01R\tshuffling\x12\x18\n" +
-	"\awriting\x18\x03 \x01(\x01R\awriting\x12\x18\n" +
-	"\awaiting\x18\x04 \x01(\x01R\awaiting\"\xe4\x01\n" +
+	"\x03max\x18\x04 \x01(\x01R\x03max\"\xe4\x01\n" +
 	"\n" +
 	"TaskStatus\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x03R\x05stage\x12\x12\n" +
@@ -2307,7 +2238,7 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"partitions\x12<\n" +
 	"\rshuffle_bytes\x18\x05 \x01(\v2\x17.sluice.model.v1.FigureR\fshuffleBytes\x124\n" +
 	"\tfiles_out\x18\x06 \x01(\v2\x17.sluice.model.v1.FigureR\bfilesOut\x124\n" +
-	"\tbytes_out\x18\a \x01(\v2\x17.sluice.model.v1.FigureR\bbytesOut\"\xef\x04\n" +
+	"\tbytes_out\x18\a \x01(\v2\x17.sluice.model.v1.FigureR\bbytesOut\"\x92\x05\n" +
 	"\tJobStatus\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2325,7 +2256,8 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x04user\x18\f \x01(\tR\x04user\x120\n" +
 	"\x04plan\x18\r \x01(\v2\x1c.sluice.model.v1.PlanFiguresR\x04plan\x125\n" +
 	"\aslowest\x18\x0e \x03(\v2\x1b.sluice.model.v1.TaskStatusR\aslowest\x12:\n" +
-	"\alargest\x18\x0f \x03(\v2 .sluice.model.v1.PartitionStatusR\alargest\"\xa3\n" +
+	"\alargest\x18\x0f \x03(\v2 .sluice.model.v1.PartitionStatusR\alargest\x12!\n" +
+	"\ftrace_parent\x18n \x01(\tR\vtraceParent\"\xa3\n" +
 	"\n" +
 	"\aReceipt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
@@ -2404,23 +2336,23 @@ func file_sluice_model_v1_job_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_job_proto_rawDescData
 }
 
-var file_sluice_model_v1_job_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_sluice_model_v1_job_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_sluice_model_v1_job_proto_goTypes = []any{
 	(*JobSpec)(nil),               // 0: sluice.model.v1.JobSpec
 	(*NamedInput)(nil),            // 1: sluice.model.v1.NamedInput
 	(*StageSpec)(nil),             // 2: sluice.model.v1.StageSpec
 	(*StageStatus)(nil),           // 3: sluice.model.v1.StageStatus
 	(*Quantiles)(nil),             // 4: sluice.model.v1.Quantiles
-	(*WorkTime)(nil),              // 5: sluice.model.v1.WorkTime
-	(*TaskStatus)(nil),            // 6: sluice.model.v1.TaskStatus
-	(*PartitionStatus)(nil),       // 7: sluice.model.v1.PartitionStatus
-	(*Figure)(nil),                // 8: sluice.model.v1.Figure
-	(*PlanFigures)(nil),           // 9: sluice.model.v1.PlanFigures
-	(*JobStatus)(nil),             // 10: sluice.model.v1.JobStatus
-	(*Receipt)(nil),               // 11: sluice.model.v1.Receipt
-	(*ExecutorStatus)(nil),        // 12: sluice.model.v1.ExecutorStatus
-	(*TextOptions)(nil),           // 13: sluice.model.v1.TextOptions
-	(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
+	(*TaskStatus)(nil),            // 5: sluice.model.v1.TaskStatus
+	(*PartitionStatus)(nil),       // 6: sluice.model.v1.PartitionStatus
+	(*Figure)(nil),                // 7: sluice.model.v1.Figure
+	(*PlanFigures)(nil),           // 8: sluice.model.v1.PlanFigures
+	(*JobStatus)(nil),             // 9: sluice.model.v1.JobStatus
+	(*Receipt)(nil),               // 10: sluice.model.v1.Receipt
+	(*ExecutorStatus)(nil),        // 11: sluice.model.v1.ExecutorStatus
+	(*TextOptions)(nil),           // 12: sluice.model.v1.TextOptions
+	(*timestamppb.Timestamp)(nil), // 13: google.protobuf.Timestamp
+	(*WorkTime)(nil),              // 14: sluice.model.v1.WorkTime
 	(*Failure)(nil),               // 15: sluice.model.v1.Failure
 	(*FetchCounters)(nil),         // 16: sluice.model.v1.FetchCounters
 	(*ValueSize)(nil),             // 17: sluice.model.v1.ValueSize
@@ -2430,32 +2362,32 @@ var file_sluice_model_v1_job_proto_goTypes = []any{
 	(*BadRecords)(nil),            // 21: sluice.model.v1.BadRecords
 }
 var file_sluice_model_v1_job_proto_depIdxs = []int32{
-	13, // 0: sluice.model.v1.JobSpec.text:type_name -> sluice.model.v1.TextOptions
+	12, // 0: sluice.model.v1.JobSpec.text:type_name -> sluice.model.v1.TextOptions
 	1,  // 1: sluice.model.v1.JobSpec.inputs:type_name -> sluice.model.v1.NamedInput
 	2,  // 2: sluice.model.v1.JobSpec.stages:type_name -> sluice.model.v1.StageSpec
-	14, // 3: sluice.model.v1.StageStatus.started:type_name -> google.protobuf.Timestamp
-	14, // 4: sluice.model.v1.StageStatus.finished:type_name -> google.protobuf.Timestamp
+	13, // 3: sluice.model.v1.StageStatus.started:type_name -> google.protobuf.Timestamp
+	13, // 4: sluice.model.v1.StageStatus.finished:type_name -> google.protobuf.Timestamp
 	4,  // 5: sluice.model.v1.StageStatus.task_seconds:type_name -> sluice.model.v1.Quantiles
-	5,  // 6: sluice.model.v1.StageStatus.work_seconds:type_name -> sluice.model.v1.WorkTime
-	8,  // 7: sluice.model.v1.PlanFigures.files_in:type_name -> sluice.model.v1.Figure
-	8,  // 8: sluice.model.v1.PlanFigures.rows_in:type_name -> sluice.model.v1.Figure
-	8,  // 9: sluice.model.v1.PlanFigures.bytes_in:type_name -> sluice.model.v1.Figure
-	8,  // 10: sluice.model.v1.PlanFigures.partitions:type_name -> sluice.model.v1.Figure
-	8,  // 11: sluice.model.v1.PlanFigures.shuffle_bytes:type_name -> sluice.model.v1.Figure
-	8,  // 12: sluice.model.v1.PlanFigures.files_out:type_name -> sluice.model.v1.Figure
-	8,  // 13: sluice.model.v1.PlanFigures.bytes_out:type_name -> sluice.model.v1.Figure
-	14, // 14: sluice.model.v1.JobStatus.submitted:type_name -> google.protobuf.Timestamp
-	14, // 15: sluice.model.v1.JobStatus.ended:type_name -> google.protobuf.Timestamp
+	14, // 6: sluice.model.v1.StageStatus.work_seconds:type_name -> sluice.model.v1.WorkTime
+	7,  // 7: sluice.model.v1.PlanFigures.files_in:type_name -> sluice.model.v1.Figure
+	7,  // 8: sluice.model.v1.PlanFigures.rows_in:type_name -> sluice.model.v1.Figure
+	7,  // 9: sluice.model.v1.PlanFigures.bytes_in:type_name -> sluice.model.v1.Figure
+	7,  // 10: sluice.model.v1.PlanFigures.partitions:type_name -> sluice.model.v1.Figure
+	7,  // 11: sluice.model.v1.PlanFigures.shuffle_bytes:type_name -> sluice.model.v1.Figure
+	7,  // 12: sluice.model.v1.PlanFigures.files_out:type_name -> sluice.model.v1.Figure
+	7,  // 13: sluice.model.v1.PlanFigures.bytes_out:type_name -> sluice.model.v1.Figure
+	13, // 14: sluice.model.v1.JobStatus.submitted:type_name -> google.protobuf.Timestamp
+	13, // 15: sluice.model.v1.JobStatus.ended:type_name -> google.protobuf.Timestamp
 	0,  // 16: sluice.model.v1.JobStatus.spec:type_name -> sluice.model.v1.JobSpec
 	3,  // 17: sluice.model.v1.JobStatus.stages:type_name -> sluice.model.v1.StageStatus
 	15, // 18: sluice.model.v1.JobStatus.failure:type_name -> sluice.model.v1.Failure
-	11, // 19: sluice.model.v1.JobStatus.receipt:type_name -> sluice.model.v1.Receipt
-	9,  // 20: sluice.model.v1.JobStatus.plan:type_name -> sluice.model.v1.PlanFigures
-	6,  // 21: sluice.model.v1.JobStatus.slowest:type_name -> sluice.model.v1.TaskStatus
-	7,  // 22: sluice.model.v1.JobStatus.largest:type_name -> sluice.model.v1.PartitionStatus
-	14, // 23: sluice.model.v1.Receipt.submitted:type_name -> google.protobuf.Timestamp
-	14, // 24: sluice.model.v1.Receipt.started:type_name -> google.protobuf.Timestamp
-	14, // 25: sluice.model.v1.Receipt.ended:type_name -> google.protobuf.Timestamp
+	10, // 19: sluice.model.v1.JobStatus.receipt:type_name -> sluice.model.v1.Receipt
+	8,  // 20: sluice.model.v1.JobStatus.plan:type_name -> sluice.model.v1.PlanFigures
+	5,  // 21: sluice.model.v1.JobStatus.slowest:type_name -> sluice.model.v1.TaskStatus
+	6,  // 22: sluice.model.v1.JobStatus.largest:type_name -> sluice.model.v1.PartitionStatus
+	13, // 23: sluice.model.v1.Receipt.submitted:type_name -> google.protobuf.Timestamp
+	13, // 24: sluice.model.v1.Receipt.started:type_name -> google.protobuf.Timestamp
+	13, // 25: sluice.model.v1.Receipt.ended:type_name -> google.protobuf.Timestamp
 	16, // 26: sluice.model.v1.Receipt.fetch:type_name -> sluice.model.v1.FetchCounters
 	17, // 27: sluice.model.v1.Receipt.hot_keys:type_name -> sluice.model.v1.ValueSize
 	18, // 28: sluice.model.v1.Receipt.hash:type_name -> sluice.model.v1.ContentHash
@@ -2463,7 +2395,7 @@ var file_sluice_model_v1_job_proto_depIdxs = []int32{
 	19, // 30: sluice.model.v1.Receipt.bad_files:type_name -> sluice.model.v1.BadFile
 	20, // 31: sluice.model.v1.Receipt.store:type_name -> sluice.model.v1.StoreUse
 	21, // 32: sluice.model.v1.Receipt.bad_records:type_name -> sluice.model.v1.BadRecords
-	14, // 33: sluice.model.v1.ExecutorStatus.last_heard:type_name -> google.protobuf.Timestamp
+	13, // 33: sluice.model.v1.ExecutorStatus.last_heard:type_name -> google.protobuf.Timestamp
 	34, // [34:34] is the sub-list for method output_type
 	34, // [34:34] is the sub-list for method input_type
 	34, // [34:34] is the sub-list for extension type_name
@@ -2484,7 +2416,7 @@ func file_sluice_model_v1_job_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_job_proto_rawDesc), len(file_sluice_model_v1_job_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1822,7 +1822,11 @@ type MapOutput struct {
 	// Records of text files that did not fit their schema.
 	BadRecords *BadRecords `protobuf:"bytes,71,opt,name=bad_records,json=badRecords" json:"bad_records,omitempty"`
 	// Rows in the tables that every task of the stage reads. in_rows does not contain them.
-	WholeRows     int64 `protobuf:"varint,72,opt,name=whole_rows,json=wholeRows" json:"whole_rows,omitempty"`
+	WholeRows int64 `protobuf:"varint,72,opt,name=whole_rows,json=wholeRows" json:"whole_rows,omitempty"`
+	// Bytes that the spills wrote. It is only shown.
+	SpilledBytes int64 `protobuf:"varint,110,opt,name=spilled_bytes,json=spilledBytes" json:"spilled_bytes,omitempty"`
+	// How the attempt spent its time; absent in earlier versions. It is only shown.
+	Work          *WorkTime `protobuf:"bytes,111,opt,name=work" json:"work,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1974,6 +1978,20 @@ func (x *MapOutput) GetWholeRows() int64 {
 		return x.WholeRows
 	}
 	return 0
+}
+
+func (x *MapOutput) GetSpilledBytes() int64 {
+	if x != nil {
+		return x.SpilledBytes
+	}
+	return 0
+}
+
+func (x *MapOutput) GetWork() *WorkTime {
+	if x != nil {
+		return x.Work
+	}
+	return nil
 }
 
 // ManifestRef identifies a manifest, which lists the files that an attempt staged.
@@ -2133,7 +2151,7 @@ type WriteOutput struct {
 	EmptyText int64 `protobuf:"varint,12,opt,name=empty_text,json=emptyText" json:"empty_text,omitempty"`
 	// How the map outputs were read.
 	Fetch *FetchCounters `protobuf:"bytes,13,opt,name=fetch" json:"fetch,omitempty"`
-	// Number of times that the attempt wrote data to scratch because its memory was used up; fused jobs only.
+	// Number of times that the attempt wrote data to scratch because its memory was used up.
 	Spills int64 `protobuf:"varint,14,opt,name=spills" json:"spills,omitempty"`
 	// Rows of in_rows that were not written because they did not match the job's condition (where).
 	Filtered int64 `protobuf:"varint,50,opt,name=filtered" json:"filtered,omitempty"`
@@ -2144,7 +2162,11 @@ type WriteOutput struct {
 	// Records of text files that did not fit their schema.
 	BadRecords *BadRecords `protobuf:"bytes,71,opt,name=bad_records,json=badRecords" json:"bad_records,omitempty"`
 	// Rows in the tables that every task of the stage reads. in_rows does not contain them.
-	WholeRows     int64 `protobuf:"varint,72,opt,name=whole_rows,json=wholeRows" json:"whole_rows,omitempty"`
+	WholeRows int64 `protobuf:"varint,72,opt,name=whole_rows,json=wholeRows" json:"whole_rows,omitempty"`
+	// Bytes that the spills wrote. It is only shown.
+	SpilledBytes int64 `protobuf:"varint,110,opt,name=spilled_bytes,json=spilledBytes" json:"spilled_bytes,omitempty"`
+	// How the attempt spent its time; absent in earlier versions. It is only shown.
+	Work          *WorkTime `protobuf:"bytes,111,opt,name=work" json:"work,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2312,6 +2334,102 @@ func (x *WriteOutput) GetWholeRows() int64 {
 	return 0
 }
 
+func (x *WriteOutput) GetSpilledBytes() int64 {
+	if x != nil {
+		return x.SpilledBytes
+	}
+	return 0
+}
+
+func (x *WriteOutput) GetWork() *WorkTime {
+	if x != nil {
+		return x.Work
+	}
+	return nil
+}
+
+// WorkTime is how attempts spent their time, in seconds.
+type WorkTime struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Reading input files.
+	Reading float64 `protobuf:"fixed64,1,opt,name=reading" json:"reading,omitempty"`
+	// Partitioning and encoding rows, and writing them to scratch.
+	Shuffling float64 `protobuf:"fixed64,2,opt,name=shuffling" json:"shuffling,omitempty"`
+	// Writing output files.
+	Writing float64 `protobuf:"fixed64,3,opt,name=writing" json:"writing,omitempty"`
+	// Waiting for the map outputs of other tasks, or for rows of another program.
+	Waiting float64 `protobuf:"fixed64,4,opt,name=waiting" json:"waiting,omitempty"`
+	// Running queries and commands.
+	Computing     float64 `protobuf:"fixed64,5,opt,name=computing" json:"computing,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WorkTime) Reset() {
+	*x = WorkTime{}
+	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WorkTime) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WorkTime) ProtoMessage() {}
+
+func (x *WorkTime) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WorkTime.ProtoReflect.Descriptor instead.
+func (*WorkTime) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *WorkTime) GetReading() float64 {
+	if x != nil {
+		return x.Reading
+	}
+	return 0
+}
+
+func (x *WorkTime) GetShuffling() float64 {
+	if x != nil {
+		return x.Shuffling
+	}
+	return 0
+}
+
+func (x *WorkTime) GetWriting() float64 {
+	if x != nil {
+		return x.Writing
+	}
+	return 0
+}
+
+func (x *WorkTime) GetWaiting() float64 {
+	if x != nil {
+		return x.Waiting
+	}
+	return 0
+}
+
+func (x *WorkTime) GetComputing() float64 {
+	if x != nil {
+		return x.Computing
+	}
+	return 0
+}
+
 // StoreUse counts the requests to object stores, in the groups in which the stores bill them.
 type StoreUse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2335,7 +2453,7 @@ type StoreUse struct {
 
 func (x *StoreUse) Reset() {
 	*x = StoreUse{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2347,7 +2465,7 @@ func (x *StoreUse) String() string {
 func (*StoreUse) ProtoMessage() {}
 
 func (x *StoreUse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2360,7 +2478,7 @@ func (x *StoreUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreUse.ProtoReflect.Descriptor instead.
 func (*StoreUse) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{22}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *StoreUse) GetReads() int64 {
@@ -2429,7 +2547,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2441,7 +2559,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2454,7 +2572,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{23}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Progress) GetAttempt() *AttemptID {
@@ -2650,7 +2768,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\aBadFile\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"\x9c\x05\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\xf0\x05\n" +
 	"\tMapOutput\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x124\n" +
 	"\bsegments\x18\x02 \x03(\v2\x18.sluice.model.v1.SegmentR\bsegments\x12\x17\n" +
@@ -2672,7 +2790,9 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\vbad_records\x18G \x01(\v2\x1b.sluice.model.v1.BadRecordsR\n" +
 	"badRecords\x12\x1d\n" +
 	"\n" +
-	"whole_rows\x18H \x01(\x03R\twholeRows\"I\n" +
+	"whole_rows\x18H \x01(\x03R\twholeRows\x12#\n" +
+	"\rspilled_bytes\x18n \x01(\x03R\fspilledBytes\x12-\n" +
+	"\x04work\x18o \x01(\v2\x19.sluice.model.v1.WorkTimeR\x04work\"I\n" +
 	"\vManifestRef\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x10\n" +
@@ -2681,7 +2801,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\vlocal_bytes\x18\x01 \x01(\x03R\n" +
 	"localBytes\x12!\n" +
 	"\fremote_bytes\x18\x02 \x01(\x03R\vremoteBytes\x12\x1c\n" +
-	"\trefetches\x18\x03 \x01(\x03R\trefetches\"\xcd\x05\n" +
+	"\trefetches\x18\x03 \x01(\x03R\trefetches\"\xa1\x06\n" +
 	"\vWriteOutput\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x128\n" +
 	"\bmanifest\x18\x02 \x01(\v2\x1c.sluice.model.v1.ManifestRefR\bmanifest\x12\x17\n" +
@@ -2705,7 +2825,15 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\vbad_records\x18G \x01(\v2\x1b.sluice.model.v1.BadRecordsR\n" +
 	"badRecords\x12\x1d\n" +
 	"\n" +
-	"whole_rows\x18H \x01(\x03R\twholeRows\"\xc6\x01\n" +
+	"whole_rows\x18H \x01(\x03R\twholeRows\x12#\n" +
+	"\rspilled_bytes\x18n \x01(\x03R\fspilledBytes\x12-\n" +
+	"\x04work\x18o \x01(\v2\x19.sluice.model.v1.WorkTimeR\x04work\"\x94\x01\n" +
+	"\bWorkTime\x12\x18\n" +
+	"\areading\x18\x01 \x01(\x01R\areading\x12\x1c\n" +
+	"\tshuffling\x18\x02 \x01(\x01R\tshuffling\x12\x18\n" +
+	"\awriting\x18\x03 \x01(\x01R\awriting\x12\x18\n" +
+	"\awaiting\x18\x04 \x01(\x01R\awaiting\x12\x1c\n" +
+	"\tcomputing\x18\x05 \x01(\x01R\tcomputing\"\xc6\x01\n" +
 	"\bStoreUse\x12\x14\n" +
 	"\x05reads\x18\x01 \x01(\x03R\x05reads\x12\x14\n" +
 	"\x05lists\x18\x02 \x01(\x03R\x05lists\x12\x16\n" +
@@ -2733,7 +2861,7 @@ func file_sluice_model_v1_task_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_task_proto_rawDescData
 }
 
-var file_sluice_model_v1_task_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_sluice_model_v1_task_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_sluice_model_v1_task_proto_goTypes = []any{
 	(*SplitChunk)(nil),    // 0: sluice.model.v1.SplitChunk
 	(*ByteRange)(nil),     // 1: sluice.model.v1.ByteRange
@@ -2757,50 +2885,53 @@ var file_sluice_model_v1_task_proto_goTypes = []any{
 	(*ManifestRef)(nil),   // 19: sluice.model.v1.ManifestRef
 	(*FetchCounters)(nil), // 20: sluice.model.v1.FetchCounters
 	(*WriteOutput)(nil),   // 21: sluice.model.v1.WriteOutput
-	(*StoreUse)(nil),      // 22: sluice.model.v1.StoreUse
-	(*Progress)(nil),      // 23: sluice.model.v1.Progress
-	(*PartitionKey)(nil),  // 24: sluice.model.v1.PartitionKey
-	(*TaskID)(nil),        // 25: sluice.model.v1.TaskID
-	(*AttemptID)(nil),     // 26: sluice.model.v1.AttemptID
-	(*Incarnation)(nil),   // 27: sluice.model.v1.Incarnation
+	(*WorkTime)(nil),      // 22: sluice.model.v1.WorkTime
+	(*StoreUse)(nil),      // 23: sluice.model.v1.StoreUse
+	(*Progress)(nil),      // 24: sluice.model.v1.Progress
+	(*PartitionKey)(nil),  // 25: sluice.model.v1.PartitionKey
+	(*TaskID)(nil),        // 26: sluice.model.v1.TaskID
+	(*AttemptID)(nil),     // 27: sluice.model.v1.AttemptID
+	(*Incarnation)(nil),   // 28: sluice.model.v1.Incarnation
 }
 var file_sluice_model_v1_task_proto_depIdxs = []int32{
 	1,  // 0: sluice.model.v1.SplitChunk.ranges:type_name -> sluice.model.v1.ByteRange
 	0,  // 1: sluice.model.v1.Split.chunks:type_name -> sluice.model.v1.SplitChunk
 	4,  // 2: sluice.model.v1.Partitioning.grid:type_name -> sluice.model.v1.Steps
 	6,  // 3: sluice.model.v1.Dialect.columns:type_name -> sluice.model.v1.ColumnForm
-	24, // 4: sluice.model.v1.ReduceRange.except:type_name -> sluice.model.v1.PartitionKey
-	24, // 5: sluice.model.v1.ReduceRange.only:type_name -> sluice.model.v1.PartitionKey
-	25, // 6: sluice.model.v1.TaskSpec.task:type_name -> sluice.model.v1.TaskID
+	25, // 4: sluice.model.v1.ReduceRange.except:type_name -> sluice.model.v1.PartitionKey
+	25, // 5: sluice.model.v1.ReduceRange.only:type_name -> sluice.model.v1.PartitionKey
+	26, // 6: sluice.model.v1.TaskSpec.task:type_name -> sluice.model.v1.TaskID
 	2,  // 7: sluice.model.v1.TaskSpec.split:type_name -> sluice.model.v1.Split
 	8,  // 8: sluice.model.v1.TaskSpec.range:type_name -> sluice.model.v1.ReduceRange
-	26, // 9: sluice.model.v1.MapSource.attempt:type_name -> sluice.model.v1.AttemptID
-	27, // 10: sluice.model.v1.MapSource.holder:type_name -> sluice.model.v1.Incarnation
+	27, // 9: sluice.model.v1.MapSource.attempt:type_name -> sluice.model.v1.AttemptID
+	28, // 10: sluice.model.v1.MapSource.holder:type_name -> sluice.model.v1.Incarnation
 	10, // 11: sluice.model.v1.MapSource.segments:type_name -> sluice.model.v1.Segment
-	24, // 12: sluice.model.v1.ValueSize.key:type_name -> sluice.model.v1.PartitionKey
+	25, // 12: sluice.model.v1.ValueSize.key:type_name -> sluice.model.v1.PartitionKey
 	14, // 13: sluice.model.v1.ContentHash.columns:type_name -> sluice.model.v1.ColumnHash
-	26, // 14: sluice.model.v1.MapOutput.attempt:type_name -> sluice.model.v1.AttemptID
+	27, // 14: sluice.model.v1.MapOutput.attempt:type_name -> sluice.model.v1.AttemptID
 	10, // 15: sluice.model.v1.MapOutput.segments:type_name -> sluice.model.v1.Segment
 	12, // 16: sluice.model.v1.MapOutput.buckets:type_name -> sluice.model.v1.BucketSize
 	13, // 17: sluice.model.v1.MapOutput.hot:type_name -> sluice.model.v1.ValueSize
 	15, // 18: sluice.model.v1.MapOutput.hash:type_name -> sluice.model.v1.ContentHash
 	17, // 19: sluice.model.v1.MapOutput.bad_files:type_name -> sluice.model.v1.BadFile
-	22, // 20: sluice.model.v1.MapOutput.store:type_name -> sluice.model.v1.StoreUse
+	23, // 20: sluice.model.v1.MapOutput.store:type_name -> sluice.model.v1.StoreUse
 	16, // 21: sluice.model.v1.MapOutput.bad_records:type_name -> sluice.model.v1.BadRecords
-	26, // 22: sluice.model.v1.WriteOutput.attempt:type_name -> sluice.model.v1.AttemptID
-	19, // 23: sluice.model.v1.WriteOutput.manifest:type_name -> sluice.model.v1.ManifestRef
-	15, // 24: sluice.model.v1.WriteOutput.hash:type_name -> sluice.model.v1.ContentHash
-	13, // 25: sluice.model.v1.WriteOutput.hot:type_name -> sluice.model.v1.ValueSize
-	20, // 26: sluice.model.v1.WriteOutput.fetch:type_name -> sluice.model.v1.FetchCounters
-	17, // 27: sluice.model.v1.WriteOutput.bad_files:type_name -> sluice.model.v1.BadFile
-	22, // 28: sluice.model.v1.WriteOutput.store:type_name -> sluice.model.v1.StoreUse
-	16, // 29: sluice.model.v1.WriteOutput.bad_records:type_name -> sluice.model.v1.BadRecords
-	26, // 30: sluice.model.v1.Progress.attempt:type_name -> sluice.model.v1.AttemptID
-	31, // [31:31] is the sub-list for method output_type
-	31, // [31:31] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	22, // 22: sluice.model.v1.MapOutput.work:type_name -> sluice.model.v1.WorkTime
+	27, // 23: sluice.model.v1.WriteOutput.attempt:type_name -> sluice.model.v1.AttemptID
+	19, // 24: sluice.model.v1.WriteOutput.manifest:type_name -> sluice.model.v1.ManifestRef
+	15, // 25: sluice.model.v1.WriteOutput.hash:type_name -> sluice.model.v1.ContentHash
+	13, // 26: sluice.model.v1.WriteOutput.hot:type_name -> sluice.model.v1.ValueSize
+	20, // 27: sluice.model.v1.WriteOutput.fetch:type_name -> sluice.model.v1.FetchCounters
+	17, // 28: sluice.model.v1.WriteOutput.bad_files:type_name -> sluice.model.v1.BadFile
+	23, // 29: sluice.model.v1.WriteOutput.store:type_name -> sluice.model.v1.StoreUse
+	16, // 30: sluice.model.v1.WriteOutput.bad_records:type_name -> sluice.model.v1.BadRecords
+	22, // 31: sluice.model.v1.WriteOutput.work:type_name -> sluice.model.v1.WorkTime
+	27, // 32: sluice.model.v1.Progress.attempt:type_name -> sluice.model.v1.AttemptID
+	33, // [33:33] is the sub-list for method output_type
+	33, // [33:33] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_task_proto_init() }
@@ -2815,7 +2946,7 @@ func file_sluice_model_v1_task_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_task_proto_rawDesc), len(file_sluice_model_v1_task_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   24,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

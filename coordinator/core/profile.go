@@ -1,0 +1,187 @@
+package core
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan"
+	"github.com/sluice-engine/sluice/scheduler"
+)
+
+// A profile shows why a job is slow. No decision depends on it. It consists of sums and short lists that each entry
+// updates, so neither its size nor the cost of a status depends on the number of tasks. It is durable, and so has the
+// work under earlier leaders, too.
+
+// profile is the part that belongs to a job. It is kept when the job has ended.
+type profile struct {
+	Plan    *model.PlanFigures      `json:"plan,omitempty"`
+	Slowest []model.TaskStatus      `json:"slowest,omitempty"`
+	Largest []model.PartitionStatus `json:"largest,omitempty"`
+}
+
+// stageProfile is the part that belongs to a stage. Its sums contain each finished attempt, also if its result is lost.
+type stageProfile struct {
+	Started      time.Time        `json:"started,omitzero"`
+	Finished     time.Time        `json:"finished,omitzero"` // when all tasks were done for the first time
+	Attempts     int              `json:"attempts,omitempty"`
+	Spills       int              `json:"spills,omitempty"`
+	SpilledBytes int64            `json:"spilled_bytes,omitempty"`
+	Work         model.WorkTime   `json:"work,omitzero"`
+	Seconds      *model.Quantiles `json:"seconds,omitempty"` // when the tasks are over
+}
+
+// show sets the figures of a status.
+func (p *stageProfile) show(s *model.StageStatus) {
+	s.Started, s.Finished = p.Started, p.Finished
+	s.Attempts, s.TaskSeconds = p.Attempts, p.Seconds
+	s.Spills, s.SpilledBytes = p.Spills, p.SpilledBytes
+	if work := p.Work; work.Total() > 0 {
+		s.WorkSeconds = &work
+	}
+}
+
+// effort is what the report of an attempt adds to a profile.
+type effort struct {
+	rows, bytes  int64
+	spills       int
+	spilledBytes int64
+	work         model.WorkTime
+}
+
+// maxWorkSeconds is above the time of any attempt.
+const maxWorkSeconds = 1e9
+
+// plausible returns the times of a report, or none if they are not numbers that can be added and stored as JSON.
+func plausible(w model.WorkTime) model.WorkTime {
+	least := min(w.Reading, w.Shuffling, w.Writing, w.Waiting, w.Computing)
+	if math.IsNaN(least) || least < 0 || w.Total() > maxWorkSeconds {
+		return model.WorkTime{}
+	}
+	return w
+}
+
+// noteEffort adds the first report of an attempt. It must be called before the scheduler ends the attempt.
+func (c *Core) noteEffort(j *job, id model.AttemptID, e effort, now time.Time) {
+	p := &j.Stages[id.Task.Stage].Profile
+	p.Spills += e.spills
+	p.SpilledBytes += e.spilledBytes
+	p.Work.Add(e.work)
+	if a, runs := c.sched.Timed(id); runs { // else its executor was lost, and the time of its end is not known
+		t := taskStatus(a, now)
+		t.Rows, t.Bytes = e.rows, e.bytes
+		t.Spills = e.spills
+		j.Profile.Slowest = withTask(j.Profile.Slowest, t)
+	}
+}
+
+// noteFinished records the time at which the last task of a stage is done.
+func (c *Core) noteFinished(j *job, n int, now time.Time) {
+	if p, k := &j.Stages[n].Profile, c.sched.Counts(j.stageID(n)); p.Finished.IsZero() && k.Done == k.Tasks {
+		p.Finished = now
+	}
+}
+
+func taskStatus(a scheduler.Timed, now time.Time) model.TaskStatus {
+	return model.TaskStatus{Stage: a.Attempt.Task.Stage, Task: a.Attempt.Task.Index, Executor: a.Executor,
+		Attempts: a.Attempts, Seconds: now.Sub(a.Started).Seconds()}
+}
+
+func slower(a, b model.TaskStatus) int {
+	return cmp.Or(cmp.Compare(b.Seconds, a.Seconds), cmp.Compare(a.Stage, b.Stage), cmp.Compare(a.Task, b.Task),
+		cmp.Compare(a.Executor, b.Executor))
+}
+
+// withTask returns the slowest tasks with one more attempt. A task is listed once, with its longest attempt. It changes
+// the list.
+func withTask(slowest []model.TaskStatus, t model.TaskStatus) []model.TaskStatus {
+	same := func(o model.TaskStatus) bool { return o.Stage == t.Stage && o.Task == t.Task }
+	if i := slices.IndexFunc(slowest, same); i >= 0 {
+		t.Attempts = max(t.Attempts, slowest[i].Attempts)
+		if slower(slowest[i], t) <= 0 {
+			slowest[i].Attempts = t.Attempts
+			return slowest
+		}
+		slowest = slices.Delete(slowest, i, i+1)
+	}
+	return lists.InsertFirst(slowest, t, model.MaxSlowestTasks, slower)
+}
+
+// withRunning returns a copy of the slowest tasks of a job, with the attempts that run.
+func (c *Core) withRunning(j *job) []model.TaskStatus {
+	slowest := slices.Clone(j.Profile.Slowest)
+	for a := range c.sched.RunningOf(j.ID) {
+		t := taskStatus(a, c.now)
+		t.Running = true
+		p := j.progress[a.Attempt]
+		t.Rows, t.Bytes = p.Rows, p.Bytes
+		slowest = withTask(slowest, t)
+	}
+	return slowest
+}
+
+// showProfile adds the profile to the status of a job. The status shares no list that the core changes later.
+func (c *Core) showProfile(j *job, s *model.JobStatus) {
+	s.Plan, s.Largest = j.Profile.Plan, j.Profile.Largest
+	if j.live() {
+		s.Slowest = c.withRunning(j)
+	} else {
+		s.Slowest = slices.Clone(j.Profile.Slowest)
+	}
+}
+
+// notePartitions records the largest partitions that a stage has made so far. A stage without a program that reads a
+// shuffle has the partitions of that shuffle, and makes none.
+func (j *job) notePartitions(n int) {
+	st, p := j.Stages[n], j.partitioningOf(n)
+	if len(p.PartitionBy) == 0 && !p.InPlace() && (!p.Numbered() || p.N < 2) {
+		return // all rows have one partition
+	}
+	var values []model.ValueSize
+	var rows int64
+	switch {
+	case st.Kind == model.TaskMap && j.varies(n) && !j.toPlan(n):
+		return // its sizes were noted, and are removed
+	case st.Kind == model.TaskMap:
+		values, rows = j.sizesOf(n).Largest(p, model.MaxLargestPartitions)
+	case st.Kind == model.TaskDirect || j.runsProgram(n):
+		var written plan.Sizes
+		for i := range st.Tasks {
+			if w := st.Tasks[i].Write; w != nil {
+				written.Add(nil, w.Hot)
+				rows += w.Rows
+			}
+		}
+		values = written.LargestHot(model.MaxLargestPartitions)
+	}
+	largest := slices.DeleteFunc(slices.Clone(j.Profile.Largest),
+		func(o model.PartitionStatus) bool { return o.Stage == n })
+	for _, v := range values {
+		largest = append(largest, model.PartitionStatus{Stage: n, Value: partitionText(&p, v.Key), Rows: v.Rows,
+			Bytes: v.Bytes, Share: float64(v.Rows) / float64(max(rows, 1))})
+	}
+	slices.SortStableFunc(largest, func(a, b model.PartitionStatus) int {
+		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Stage, b.Stage))
+	})
+	j.Profile.Largest = slices.Clone(largest[:min(len(largest), model.MaxLargestPartitions)])
+}
+
+// maxPartitionText limits the value of a partition in a profile.
+const maxPartitionText = 200
+
+// partitionText returns the value of a model.PartitionStatus.
+func partitionText(p *model.Partitioning, k model.PartitionKey) string {
+	path := cut(model.ReadablePath(k.Path), maxPartitionText)
+	switch number := strconv.FormatUint(uint64(k.Bucket), 10); {
+	case !p.Numbered():
+		return cmp.Or(path, ".")
+	case path == "":
+		return number
+	default:
+		return path + ", " + number
+	}
+}
