@@ -1,6 +1,9 @@
 package order
 
-import "sort"
+import (
+	"math/bits"
+	"sort"
+)
 
 // Bounds separate ranges of keys, in ascending order: range i has the keys above bound i-1, up to and including bound
 // i.
@@ -21,12 +24,24 @@ func NewBounds(keys [][]byte) *Bounds {
 // Find returns the range that contains the key of a row.
 func (b *Bounds) Find(k *Keys, row uint32) int {
 	n := k.number[row]
-	return sort.Search(len(b.keys), func(i int) bool {
-		if b.heads[i] != n {
-			return b.heads[i] > n
-		}
-		return k.CompareKey(row, b.keys[i]) <= 0
+	first := b.below(n)
+	if first == len(b.heads) || b.heads[first] != n {
+		return first
+	}
+	return first + sort.Search(len(b.keys)-first, func(i int) bool {
+		return b.heads[first+i] > n || k.CompareKey(row, b.keys[first+i]) <= 0
 	})
+}
+
+// below returns the number of heads below n. The search has no branch that depends on n: for rows in random order the
+// processor would predict half of them wrongly.
+func (b *Bounds) below(n uint64) int {
+	first := 0
+	for left := len(b.heads); left > 0; left /= 2 {
+		_, less := bits.Sub64(b.heads[first+left/2], n, 0)
+		first += (left - left/2) & -int(less)
+	}
+	return first
 }
 
 // Divide returns the bounds that divide sorted rows into n ranges of about the same number of rows. Rows with equal

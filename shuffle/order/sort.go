@@ -2,6 +2,7 @@ package order
 
 import (
 	"cmp"
+	"math/bits"
 	"slices"
 )
 
@@ -36,7 +37,8 @@ func (s *Sorter) Sort(k *Keys, rows []uint32) {
 			return cmp.Or(k.Compare(a.row, k, b.row), cmp.Compare(a.row, b.row))
 		})
 	} else {
-		s.radix()
+		s.other = slices.Grow(s.other[:0], len(rows))[:len(rows)]
+		radix(s.rows, s.other)
 		s.ties(k)
 	}
 	for i := range rows {
@@ -55,31 +57,78 @@ func (k *Keys) Sorted(rows []uint32) bool {
 	return true
 }
 
-// radix sorts by number: one stable counting sort for each byte in which the numbers differ, beginning with the least
-// significant one.
-func (s *Sorter) radix() {
-	var counts [8][256]uint32
-	for _, r := range s.rows {
-		for d := range counts {
-			counts[d][byte(r.number>>(8*d))]++
-		}
+// A radix sort looks at digits of digitBits bits, and at windowDigits of them at a time. Two digits separate some
+// millions of numbers that are spread evenly.
+const (
+	digitBits    = 11
+	windowDigits = 2
+	// insertionRows is the number of rows up to which inserting is faster than comparing.
+	insertionRows = 24
+)
+
+// radix sorts rows by number and keeps the order of equal ones. It sorts by the highest bits in which the numbers
+// differ, with one counting sort for each digit, and then each run of rows in which these bits are equal. other is a
+// buffer of the same length.
+func radix(rows, other []keyed) {
+	least, most := rows[0].number, rows[0].number
+	for _, r := range rows {
+		least, most = min(least, r.number), max(most, r.number)
 	}
-	s.other = slices.Grow(s.other[:0], len(s.rows))[:len(s.rows)]
-	for d := range counts {
-		c, shift := &counts[d], 8*d
-		if c[byte(s.rows[0].number>>shift)] == uint32(len(s.rows)) {
-			continue // all numbers have the same byte here
-		}
-		at := uint32(0)
+	if least == most {
+		return
+	}
+	shift := max(bits.Len64(most-least)-windowDigits*digitBits, 0)
+	const mask = 1<<digitBits - 1
+	var counts [windowDigits][mask + 1]uint32
+	for _, r := range rows {
+		window := (r.number - least) >> shift
+		counts[0][window&mask]++
+		counts[1][window>>digitBits&mask]++
+	}
+	from, to := rows, other
+	for d := range counts { // an even number of passes ends in rows
+		c, at := &counts[d], uint32(0)
 		for i, n := range c {
 			c[i], at = at, at+n
 		}
-		for _, r := range s.rows {
-			b := byte(r.number >> shift)
-			s.other[c[b]] = r
-			c[b]++
+		below := (shift + d*digitBits) & 63
+		for _, r := range from {
+			digit := (r.number - least) >> below & mask
+			to[c[digit]] = r
+			c[digit]++
 		}
-		s.rows, s.other = s.other, s.rows
+		from, to = to, from
+	}
+	if shift == 0 {
+		return
+	}
+	for first := 0; first < len(rows); {
+		end, window := first+1, (rows[first].number-least)>>shift
+		for end < len(rows) && (rows[end].number-least)>>shift == window {
+			end++
+		}
+		if end-first > 1 {
+			sortRun(rows[first:end], other[first:end])
+		}
+		first = end
+	}
+}
+
+// sortRun is radix for any number of rows. Rows with equal numbers are in ascending order.
+func sortRun(rows, other []keyed) {
+	switch {
+	case len(rows) >= radixRows:
+		radix(rows, other)
+	case len(rows) > insertionRows:
+		slices.SortFunc(rows, func(a, b keyed) int {
+			return cmp.Or(cmp.Compare(a.number, b.number), cmp.Compare(a.row, b.row))
+		})
+	default:
+		for i := 1; i < len(rows); i++ {
+			for k := i; k > 0 && rows[k-1].number > rows[k].number; k-- {
+				rows[k-1], rows[k] = rows[k], rows[k-1]
+			}
+		}
 	}
 }
 
