@@ -93,12 +93,25 @@ const WriteBytes = 64 << 10
 // WriteBack asks the system to start writing a part of a file to its disk, and does not wait. A later Sync then takes
 // less time. It has no effect on files that are not those of the operating system.
 func WriteBack(f File, off, n int64) {
+	hint(f, func(fd int) error { return unix.SyncFileRange(fd, off, n, unix.SYNC_FILE_RANGE_WRITE) })
+}
+
+// Uncache asks the system to remove the first n bytes of a file from the page cache, as far as they are on the disk. It
+// has no effect on files that are not those of the operating system.
+func Uncache(f File, n int64) {
+	if n > 0 {
+		hint(f, func(fd int) error { return unix.Fadvise(fd, 0, n, unix.FADV_DONTNEED) })
+	}
+}
+
+// hint makes a system call that changes no content of a file, so that its error does not matter.
+func hint(f File, call func(fd int) error) {
 	file, ok := f.(syscall.Conn)
 	if !ok {
 		return
 	}
 	if conn, err := file.SyscallConn(); err == nil {
-		_ = conn.Control(func(fd uintptr) { _ = unix.SyncFileRange(int(fd), off, n, unix.SYNC_FILE_RANGE_WRITE) })
+		_ = conn.Control(func(fd uintptr) { _ = call(int(fd)) })
 	}
 }
 

@@ -39,6 +39,7 @@ func (w *Writer) waits(bytes int64) bool {
 // keep syncs a finished file, closes it and adds it to the manifest, in the background. Until then the file keeps the
 // place for writers that its assembler had.
 func (w *Writer) keep(f vfs.File, staged model.StagedFile) {
+	large := w.finished.Add(staged.Bytes) > cachedBytes
 	w.syncs.Go(func() (err error) {
 		defer func() { <-w.writers }()
 		defer parallel.Recover(&err)
@@ -50,7 +51,9 @@ func (w *Writer) keep(f vfs.File, staged model.StagedFile) {
 			vfs.WriteBack(f, 0, staged.Bytes)
 			err = w.syncEarly(staged.Bytes)
 		default:
-			err = f.Sync()
+			if err = f.Sync(); large {
+				vfs.Uncache(f, staged.Bytes-footerBytes)
+			}
 		}
 		if err = errors.Join(err, f.Close()); err == nil {
 			err = w.manifest.add(staged)

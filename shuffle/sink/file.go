@@ -21,6 +21,14 @@ const magic = "PAR1"
 // memory for seconds while the disk is idle, and the sync at the end would wait for all of it.
 const writeBackBytes = 1 << 20
 
+// cachedBytes is how much of its output an attempt leaves in the page cache. Later bytes are removed from it when they
+// are on the disk. The next writes then use the same memory again, and do not displace the input. In virtual machines,
+// the first write to unused memory takes several times as long as copying into it.
+const cachedBytes = 16 << 20
+
+// footerBytes is the end of a file that stays in the page cache, because the publish reads the footer.
+const footerBytes = 64 << 10
+
 // outFile is an open file under its staged name. It is a Parquet file unless records is set.
 type outFile struct {
 	fs     vfs.FS
@@ -35,6 +43,8 @@ type outFile struct {
 	from int64
 	// forget reports that the file is not synced.
 	forget bool
+	// uncached reports that the attempt had written cachedBytes when it began the file.
+	uncached bool
 
 	records record.Writer // for other formats
 }
@@ -47,7 +57,7 @@ func (w *Writer) create(final string) (*outFile, error) {
 	}
 	o := &outFile{
 		fs: w.cfg.FS, path: w.names.staged(number), final: final, forget: w.cfg.Conf.Spec.NoFsync,
-		footer: footer{common: w.footers},
+		footer: footer{common: w.footers}, uncached: w.finished.Load() > cachedBytes,
 	}
 	o.buf = w.buffer(opener{o})
 	var err error
@@ -121,6 +131,9 @@ func (o *outFile) writeGroup(chunks []block.Chunk, rows int64, filters map[strin
 		return err
 	}
 	vfs.WriteBack(o.f, start, o.pos-start)
+	if o.uncached || o.pos > cachedBytes {
+		vfs.Uncache(o.f, start)
+	}
 	return nil
 }
 

@@ -74,6 +74,7 @@ type Writer struct {
 	failed  atomic.Bool
 
 	files    atomic.Int64   // numbers staged files
+	finished atomic.Int64   // bytes of finished files
 	writers  chan struct{}  // has one element for every file that is being written: by a caller, a lane or syncs
 	syncs    errgroup.Group // syncs finished files
 	syncErr  error          // of syncs, after it has ended
