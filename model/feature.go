@@ -25,6 +25,8 @@ const (
 	FeatureRewrites Feature = "rewrites"
 	// FeatureParts also requires coordinators that know it, because they assign whole partitions to reduce tasks.
 	FeatureParts Feature = "parts"
+	// FeatureSortedParts is optional: the plan has it only if all executors know it.
+	FeatureSortedParts Feature = "sorted_parts"
 )
 
 // Features are all features that this version knows, with a description for messages.
@@ -44,6 +46,7 @@ var Features = map[Feature]string{
 	FeatureDatasetTypes: "rows that get the types of the dataset to which they are added",
 	FeatureRewrites:     "appends that write files of the dataset again (--widen)",
 	FeatureParts:        "rows that are put into order when all have arrived (--shuffle-rows)",
+	FeatureSortedParts:  "global sorts whose reduce tasks sort in memory",
 }
 
 // EarlyFeatures are the features of the first executors that run jobs with queries. They announce no features.

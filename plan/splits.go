@@ -31,12 +31,21 @@ const (
 	smallSplit  = 128 << 20
 )
 
+// ShuffleSlots returns the number of slots for which the input of a shuffle is packed on every cluster. The bytes of
+// the output depend on the splits, so the splits must not depend on the executors. Text and Arrow files take longer to
+// read than Parquet files of their size, so their splits stay small.
+func ShuffleSlots(inputBytes int64, records bool) int {
+	if records {
+		return int(max(largeSplits, inputBytes/smallSplit))
+	}
+	return largeSplits
+}
+
 // limits returns the largest size of the first splits, and of those that read the last third of the input.
 //
 // A reduce task encodes the pieces of a partition together, so a shuffle costs less if it has few splits. To repeat one
 // of 512 MiB takes seconds. The last splits have half the size, so that executors of different speed end at about the
-// same time. Both sizes depend on the number of slots only if there are more slots than large splits: otherwise the
-// output has the same bytes on every cluster.
+// same time.
 func (p Packing) limits(sizes []int64) (first, last int64) {
 	first = p.MaxSplitBytes(sizes)
 	if !p.Large {

@@ -77,6 +77,14 @@ func (s *Survey) outBytes() (int64, error) {
 	return n, nil
 }
 
+// ClusterSlots returns the slots that Job gets on a cluster with a number of slots; see plan.ShuffleSlots.
+func (s *Survey) ClusterSlots(slots int) int {
+	if s.partitions.Kind == model.PartitionNone {
+		return slots
+	}
+	return plan.ShuffleSlots(s.Bytes, s.records != nil)
+}
+
 func (s *Survey) packing(slots int) plan.Packing {
 	return plan.Packing{SplitSize: int64(s.Spec.SplitSize), OpenCost: int64(s.Spec.OpenCost), Slots: slots,
 		Sorted: s.keyer != nil, Ordered: s.Spec.Mode == model.ModeCompact,

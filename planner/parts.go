@@ -55,13 +55,17 @@ func (s *Survey) leastKeys() (keys [][]byte) {
 	return keys
 }
 
-// partitioningFor returns the partitioning for an execution. Released executors sort ranges only without parts.
+// AllowSortedParts permits a staged job to have model.FeatureSortedParts. Without it, map tasks sort and reduce tasks
+// merge, which all versions can do.
+func (s *Survey) AllowSortedParts() { s.sortedParts = true }
+
+// partitioningFor returns the partitioning for an execution.
 func (s *Survey) partitioningFor(execution model.Execution) (model.Partitioning, error) {
 	p := s.partitions
 	switch {
 	case p.Parts == 0:
 		return p, nil
-	case p.Kind == model.PartitionRange && execution != model.ExecutionFused:
+	case p.Kind == model.PartitionRange && execution != model.ExecutionFused && !s.sortedParts:
 		return p.WithParts(0), nil
 	}
 	parts, err := s.parts(&p, s.rowGroupBytes())

@@ -56,20 +56,21 @@ type Survey struct {
 	// Notes are lines for the plan and the receipt; see model.Receipt.
 	Notes []string
 
-	fs         vfs.FS
-	input      *contents
-	records    *records // nil if the input is Parquet
-	metadata   *filemeta.Collector
-	partitions model.Partitioning
-	target     *filemeta.Target // for the columns that are read
-	placing    placing
-	reading    *schema.Schema    // Schema, followed by the columns that only the filter needs
-	hidden     []string          // the columns that only the filter needs
-	timeParts  []string          // partition columns that are computed from timestamps
-	keyer      *order.Keyer      // for sort_within; nil if rows are not sorted
-	output     *existing.DataSet // the data set that the job adds files to; nil if there is none
-	rows       bool              // see LookAtRows
-	memory     int64             // of an attempt; 0 if unknown
+	fs          vfs.FS
+	input       *contents
+	records     *records // nil if the input is Parquet
+	metadata    *filemeta.Collector
+	partitions  model.Partitioning
+	target      *filemeta.Target // for the columns that are read
+	placing     placing
+	reading     *schema.Schema    // Schema, followed by the columns that only the filter needs
+	hidden      []string          // the columns that only the filter needs
+	sortedParts bool              // see AllowSortedParts
+	timeParts   []string          // partition columns that are computed from timestamps
+	keyer       *order.Keyer      // for sort_within; nil if rows are not sorted
+	output      *existing.DataSet // the data set that the job adds files to; nil if there is none
+	rows        bool              // see LookAtRows
+	memory      int64             // of an attempt; 0 if unknown
 	// compacted has the directories that a compaction changes, and the files that it expects to write.
 	compacted struct{ partitions, files int64 }
 }

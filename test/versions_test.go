@@ -22,6 +22,7 @@ var versionJobs = []versionJob{
 	{"values", "events", []string{"--partition-by", "kind"}, false, ""},
 	{"hash", "events", []string{"--by", "id", "-n", "3"}, false, ""},
 	{"wider integers", "wider", []string{"--merge-schema", "--no-shuffle"}, false, ""},
+	{"global sort", "events", []string{"--range-by", "id", "--sort-within", "id", "-n", "2"}, false, ""},
 	{"days", "events", []string{"--partition-by", "day(ts)"}, true, ""},
 	{"scales", "scales", []string{"--merge-schema", "--no-shuffle"}, true, ""},
 	{"names in other case", "names", []string{"--merge-schema", "--no-shuffle"}, true, ""},

@@ -98,6 +98,8 @@ type PlanJob struct {
 	Job  model.JobID
 	UUID string
 	Spec model.JobSpec
+	// SortedParts reports that there are live executors, and all of them know model.FeatureSortedParts.
+	SortedParts bool
 }
 
 // Send asks the shell to send a message on a session. The shell drops a message for a closed session.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/message"
 )
 
 // TestTasksWaitForAnExecutorThatKnowsTheirFeatures checks that executors of earlier versions get no task whose plan
@@ -46,4 +47,32 @@ func TestTasksWaitForAnExecutorThatKnowsTheirFeatures(t *testing.T) {
 		t.Error("the job does not run on an executor that knows its features")
 	}
 	e.checkReplay()
+}
+
+// TestOptionalFeatureNeedsAllExecutors checks that a plan may sort parts only if its tasks can run on every executor.
+func TestOptionalFeatureNeedsAllExecutors(t *testing.T) {
+	e := newEnv(t, Config{})
+	allowed := func(id model.JobID) bool {
+		for _, a := range e.handle(Submit{Job: id, Spec: model.JobSpec{Name: string(id)}}) {
+			if p, ok := a.(PlanJob); ok {
+				return p.SortedParts
+			}
+		}
+		t.Fatalf("job %s is not planned", id)
+		return false
+	}
+	if allowed("j1") {
+		t.Error("the feature is allowed without executors")
+	}
+	e.handle(Received{Session: 100, Message: message.Register{
+		Executor: "new", Addr: "new:1", HostID: "h", Threads: 1, Slots: 1, Stages: true,
+		Features: []model.Feature{model.FeatureParts, model.FeatureSortedParts},
+	}})
+	if !allowed("j2") {
+		t.Error("the feature is not allowed although the only executor knows it")
+	}
+	e.command("register early")
+	if allowed("j3") {
+		t.Error("the feature is allowed although an executor lacks it")
+	}
 }

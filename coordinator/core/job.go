@@ -220,7 +220,7 @@ func (e Submit) handle(c *Core) {
 
 func (c *Core) askPlan(j *job) {
 	j.planning = true
-	c.emit(PlanJob{Job: j.ID, UUID: j.UUID, Spec: j.Spec})
+	c.emit(PlanJob{Job: j.ID, UUID: j.UUID, Spec: j.Spec, SortedParts: c.allKnow(model.FeatureSortedParts)})
 }
 
 func (e Planned) handle(c *Core) {

@@ -139,7 +139,7 @@ func (j *job) addWritten(r *model.Receipt, st *stage, hot *plan.Sizes) {
 		if w == nil {
 			continue
 		}
-		if st.Kind == model.TaskDirect || len(j.Planned) > 0 {
+		if st.Kind == model.TaskDirect || len(j.Planned) > 0 || j.Conf.Partitioning.Parts > 0 {
 			hot.Add(nil, w.Hot)
 		}
 		if st.Kind == model.TaskReduce && !j.runsProgram(len(j.Stages)-1) { // else job.input has counted them

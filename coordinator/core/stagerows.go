@@ -82,7 +82,9 @@ func (j *job) countStages(r *model.Receipt) {
 			r.BadRecords.Add(in.badRecords)
 		}
 		if len(j.Planned) == 0 {
-			hot.Add(nil, st.Sizes.Hot())
+			if j.Conf.Partitioning.Parts == 0 { // otherwise map tasks report parts of partitions
+				hot.Add(nil, st.Sizes.Hot())
+			}
 		} else if p := j.Planned[n].Program; p != nil && len(p.Reads) > 0 && st.Fixed {
 			// All tasks read these rows. The plan only has an estimate for text, but tasks of older versions report none.
 			var planned int64

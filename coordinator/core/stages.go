@@ -291,6 +291,18 @@ func (c *Core) lacksPrograms(j *job) (lack scheduler.Programs, ok bool) {
 	return scheduler.Programs{}, false
 }
 
+// allKnow reports whether there are live executors, and all of them have announced a feature.
+func (c *Core) allKnow(f model.Feature) bool {
+	need, some := scheduler.NewFeatures([]model.Feature{f}), false
+	for _, x := range c.list {
+		if x.alive && !x.programs.Features.Covers(need) {
+			return false
+		}
+		some = some || x.alive
+	}
+	return some
+}
+
 // noProgramsText describes what executors need to run the programs, and which executors have an older version.
 func (c *Core) noProgramsText(lack scheduler.Programs) string {
 	var old []string

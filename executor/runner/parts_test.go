@@ -106,7 +106,7 @@ func (j *job) sortParts(t *testing.T, file, by string, least ...string) {
 	}
 	j.conf.Partitioning = p
 	j.conf.SortBy = []string{by}
-	j.fuse()
+	j.planned = true
 }
 
 // TestPartsAreSorted sorts ranges part by part. With little memory, the parts do not fit, and their pieces are merged.
@@ -115,19 +115,24 @@ func TestPartsAreSorted(t *testing.T) {
 	files, want := oneGroup(t, 5, 300)
 	for _, least := range [][]string{{"10", "20", "3", "8", "9"}, {"x", "x", "x", "y", "z"}} {
 		for _, memory := range []int64{40_000, 64 << 20} {
-			var jobs []*job
-			for _, threads := range []int{1, 8} {
-				j := newJob(t, files, 5, model.Partitioning{})
-				j.sortParts(t, files[0], "text", least...)
-				j.threads, j.env.MemoryBytes = threads, memory
-				j.conf.PieceRows = 50
-				j.conf.RowGroupBytes, j.conf.TargetFileBytes = 5_000, 30_000
-				j.runAll(t)
-				j.checkOutput(t, want)
-				j.checkSorted(t)
-				jobs = append(jobs, j)
+			for _, perSplit := range []int{5, 2} { // one split is fused
+				var jobs []*job
+				for _, threads := range []int{1, 8} {
+					j := newJob(t, files, perSplit, model.Partitioning{})
+					j.sortParts(t, files[0], "text", least...)
+					if len(j.splits) == 1 {
+						j.fuse()
+					}
+					j.threads, j.env.MemoryBytes = threads, memory
+					j.conf.PieceRows = 50
+					j.conf.RowGroupBytes, j.conf.TargetFileBytes = 5_000, 30_000
+					j.runAll(t)
+					j.checkOutput(t, want)
+					j.checkSorted(t)
+					jobs = append(jobs, j)
+				}
+				sameFiles(t, jobs[0].conf.Out, jobs[1].conf.Out)
 			}
-			sameFiles(t, jobs[0].conf.Out, jobs[1].conf.Out)
 		}
 	}
 }
@@ -144,8 +149,25 @@ func TestFaultsInPartsSurfaceAndLeaveNothing(t *testing.T) {
 	t.Run("sorted", func(t *testing.T) { // one part is too large
 		j := newJob(t, files, 2, model.Partitioning{})
 		j.sortParts(t, files[0], "text", "x", "x", "x", "y", "z")
+		j.fuse()
 		j.env.MemoryBytes = 10_000
 		j.conf.PieceRows = 10
 		j.sweep(t, unix.ENOSPC, 0, func() (model.AttemptResult, error) { return j.runMap(t.Context(), 0) })
+	})
+	t.Run("reduce task", func(t *testing.T) { // the same part is merged from runs in files
+		j := newJob(t, files, 1, model.Partitioning{})
+		j.sortParts(t, files[0], "text", "x", "x", "x", "y", "z")
+		j.env.MemoryBytes = 10_000
+		j.conf.PieceRows = 10
+		for i := range j.splits {
+			res, err := j.runMap(t.Context(), i)
+			if err != nil {
+				t.Fatal(err)
+			}
+			j.maps = append(j.maps, *res.Map)
+		}
+		rg := j.ranges()[0]
+		j.sweep(t, unix.ENOSPC, len(j.leftover(t)),
+			func() (model.AttemptResult, error) { return j.runReduce(t.Context(), 0, rg) })
 	})
 }

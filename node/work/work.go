@@ -142,6 +142,13 @@ func (w *Work) look(ctx context.Context, a core.PlanJob, slots int, memory int64
 			w.Warn(n)
 		}
 	}
+	parts := core.PlanVersion([]model.Feature{model.FeatureParts}, false)
+	if a.SortedParts && (w.NoneOlder == nil || w.NoneOlder(parts) == nil) {
+		s.AllowSortedParts()
+	}
+	if w.Memory == 0 {
+		slots = s.ClusterSlots(slots)
+	}
 	j, err := s.Job(a.Job, a.UUID, slots, w.Execution)
 	j.Store = store
 	if err == nil {

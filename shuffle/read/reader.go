@@ -79,7 +79,7 @@ func newReader(c *Config, w *sink.Writer, stream fetch.Stream, out *schema.Schem
 	}
 	r.shared = &held{r: r, leaves: r.sharing}
 	if c.Conf.Partitioning.Parts > 0 {
-		if r.bucket, err = newBucket(r, out, conf.Block); err != nil {
+		if r.bucket, err = newBucket(r, out, conf); err != nil {
 			return nil, err
 		}
 	}
@@ -161,15 +161,8 @@ func (r *reader) separate(ctx context.Context, crew *parallel.Crew) error {
 
 // give passes on a piece of a value, and owns it.
 func (r *reader) give(ctx context.Context, crew *parallel.Crew, p *fetched) error {
-	if b := r.bucket; b != nil {
-		if len(b.pieces) > 0 && p.key != b.key {
-			if err := b.flush(crew); err != nil {
-				p.Release()
-				return err
-			}
-		}
-		b.add(p)
-		return nil
+	if r.bucket != nil {
+		return r.bucket.add(ctx, crew, p)
 	}
 	if r.value == nil {
 		p.Left = r.left
@@ -188,7 +181,7 @@ func (r *reader) give(ctx context.Context, crew *parallel.Crew, p *fetched) erro
 // flush passes the pieces of the current bucket, or of the current value of a sorted job, to the sink.
 func (r *reader) flush(ctx context.Context, crew *parallel.Crew) error {
 	if r.bucket != nil {
-		return r.bucket.flush(crew)
+		return r.bucket.flush(ctx, crew)
 	}
 	if r.value == nil || !r.value.any() {
 		return nil
@@ -261,7 +254,7 @@ func (r *reader) close() error {
 		err = errors.Join(err, r.value.clear())
 	}
 	if r.bucket != nil {
-		r.bucket.clear()
+		err = errors.Join(err, r.bucket.clear())
 	}
 	if r.head != nil {
 		r.head.Release()
