@@ -62,7 +62,8 @@ func (o Options) embedded() (embedded.Options, error) {
 }
 
 // Run re-partitions a dataset, as `sluice repartition` does, and returns when it is published. The fields of spec are
-// the flags of that command.
+// the flags of that command. With spec.Every it runs jobs until ctx is cancelled, and then returns the error of ctx;
+// Options.Watch receives the states of these jobs, with their receipts.
 func Run(ctx context.Context, spec JobSpec, o Options) (*Receipt, error) {
 	spec.Normalize()
 	if err := spec.Validate(); err != nil {
@@ -72,7 +73,24 @@ func Run(ctx context.Context, spec JobSpec, o Options) (*Receipt, error) {
 	if err != nil {
 		return nil, err
 	}
-	return receipt(embedded.Run(ctx, e, spec, o.Watch))
+	if !spec.IsSchedule() {
+		return receipt(embedded.Run(ctx, e, spec, o.Watch))
+	}
+	e.NoResume = spec.Every != ""
+	st, err := embedded.RunSchedule(ctx, spec, func(ctx context.Context, run JobSpec) (JobStatus, error) {
+		return embedded.Run(ctx, e, run, o.Watch)
+	}, func(run embedded.RunEnded) {
+		if f := run.Receipt.Failure; f != nil && !run.Next.IsZero() {
+			e.Logger.Warn("a run has failed", "job", run.Receipt.Job, "error", f, "next", run.Next)
+		}
+		if run.Err != nil {
+			e.Logger.Warn("a run has ended with an error", "job", run.Receipt.Job, "error", run.Err)
+		}
+	})
+	if err == nil && st.Receipt == nil {
+		err = ctx.Err()
+	}
+	return receipt(st, err)
 }
 
 // readingMemory limits the bytes that are read ahead from object stores.

@@ -291,6 +291,9 @@ type JobID = model.JobID
 //		// Prefer selects the source of columns that are both in a file and in the name of its directory; empty means
 //		// PreferPath. A job that replaces its input must set it.
 //		Prefer Prefer
+//		// FileNameColumn is the name of an additional column with the path of the file that contains the row; empty means
+//		// none.
+//		FileNameColumn string
 //
 //		MergeSchema bool     // accept files with missing columns and different types
 //		HiveTypes   []string // "column=type" for columns from directory names
@@ -366,6 +369,14 @@ type JobID = model.JobID
 //		// to wait, such as "10m". Empty means that it fails.
 //		Wait string
 //
+//		// Every repeats the job at an interval, such as "5m"; see schedule.go. Empty means that it runs once.
+//		Every string
+//		// Compact merges small files of the output after the job, in the partitions whose newest file is older than
+//		// CompactAfter, such as "30m"; empty means DefaultCompactAfter. With ModeCompact, CompactAfter alone selects these
+//		// partitions.
+//		Compact      bool
+//		CompactAfter string
+//
 //		// Pool is the pool of the job on a cluster. Pools share the threads by weight, and the jobs of a pool share them
 //		// evenly.
 //		Pool string
@@ -379,14 +390,27 @@ type JobID = model.JobID
 //		Replicas int
 //	}
 //
+//	// CompactingRun returns the job of a schedule that compacts the output. Its files are like those of ReadingRun.
+//	func (s JobSpec) CompactingRun() JobSpec
+//
 //	// HasLayout reports whether the options select a partitioner.
 //	func (s *JobSpec) HasLayout() bool
 //
 //	// HiveColumns are the types of HiveTypes by column. The error is a *SpecError.
 //	func (s *JobSpec) HiveColumns() (map[string]string, error)
 //
+//	// Interval returns the time of Every; 0 if the job runs once.
+//	func (s *JobSpec) Interval() time.Duration
+//
+//	// IsSchedule reports whether the spec starts several jobs.
+//	func (s *JobSpec) IsSchedule() bool
+//
 //	// Layout is how the job lays out its rows, for people: the partitioner, and the order within partitions.
 //	func (s *JobSpec) Layout() string
+//
+//	// NewerOptions returns the flags of the job that released coordinators do not know. They would run the job without
+//	// these options, so a client submits it by a call that they refuse.
+//	func (s *JobSpec) NewerOptions() []string
 //
 //	// Next returns the job that continues the work of a job that has failed: a compaction without the damaged partitions,
 //	// or a job with the type that a column needs. ok is false for any other end. The coordinator runs that job under the
@@ -398,6 +422,12 @@ type JobID = model.JobID
 //
 //	// Normalize sets the defaults.
 //	func (s *JobSpec) Normalize()
+//
+//	// QuietTime returns the time of CompactAfter; ok is false if it is not set.
+//	func (s *JobSpec) QuietTime() (d time.Duration, ok bool)
+//
+//	// ReadingRun returns the job of a schedule that reads the new files.
+//	func (s JobSpec) ReadingRun() JobSpec
 //
 //	// RowGroupBytes is the size of row groups in files of that many leaves.
 //	func (s *JobSpec) RowGroupBytes(leaves int) int64
@@ -464,6 +494,10 @@ const (
 //		Receipt   *Receipt
 //		// TraceParent is the span of the program that submitted the job, in the form of the W3C header; "" for none.
 //		TraceParent string
+//
+//		// Schedule is set if this is the state of a schedule, whose runs are jobs. RunOf is the schedule of such a job.
+//		Schedule *ScheduleStatus
+//		RunOf    JobID
 //
 //		// What follows shows whether the job did what was planned, and why it was slow. Lists of jobs do not contain it.
 //		Plan    *PlanFigures
@@ -685,7 +719,46 @@ const (
 //		Hash     ContentHash
 //		Failure  *Failure
 //	}
+//
+//	// Run returns the figures of the receipt that a schedule stores.
+//	func (r *Receipt) Run() ScheduleRun
 type Receipt = model.Receipt
+
+// ScheduleRun is the result of one run of a schedule.
+//
+//	type ScheduleRun struct {
+//		Job        JobID // empty if the run had nothing to do
+//		Compaction bool
+//		State      JobState
+//		Began      time.Time
+//		Ended      time.Time
+//		FilesIn    int64
+//		Rows       int64
+//		FilesOut   int64
+//		Nothing    string // the reason if it had nothing to do
+//		Failure    string
+//		Notes      []string // the first ones of its receipt
+//	}
+type ScheduleRun = model.ScheduleRun
+
+// ScheduleStatus is the state of a schedule.
+//
+//	type ScheduleStatus struct {
+//		Next    time.Time // when the next run begins; zero during a run, and after the end
+//		Current JobID     // the job that runs now
+//		// Failures is the number of runs that have failed since new files were last looked for with success.
+//		Failures int
+//		// Jobs is the number of runs that were jobs; Files are the input files that they have read, and Rows those that they
+//		// have added.
+//		Jobs  int64
+//		Files int64
+//		Rows  int64
+//		// Runs are the last runs that were jobs, oldest first; at most MaxRuns.
+//		Runs []ScheduleRun
+//		// Idle is the last run that looked for new files, if it found none.
+//		Idle *ScheduleRun
+//	}
+type ScheduleStatus = model.ScheduleStatus
 
 // Seed selects one of the orders of --shuffle-rows: a whole number from 0 to 2^64-1 in decimal form. Empty means that
 // there is none.

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -35,7 +36,7 @@ func (co *Coordinator) Submit(ctx context.Context, spec model.JobSpec, call stri
 	if err := spec.Validate(); err != nil {
 		return "", &model.Failure{Reason: model.ReasonUser, Message: err.Error()}
 	}
-	if co.c.AllRead != nil && (len(spec.Stages) > 0 || spec.ShuffleRows != "") {
+	if co.c.AllRead != nil && (len(spec.Stages) > 0 || spec.ShuffleRows != "" || len(spec.NewerOptions()) > 0) {
 		if err := co.c.AllRead(core.SpecVersion(&spec)); err != nil {
 			return "", err
 		}
@@ -48,11 +49,18 @@ func (co *Coordinator) Submit(ctx context.Context, spec model.JobSpec, call stri
 	}
 	asked := core.Submit{Job: job, UUID: uuid.NewString(), Request: call, User: who.Name, Spec: spec,
 		TraceParent: origin.TraceParent}
+	var refused error
 	err := co.call(ctx, request{event: asked, onAction: func(a core.Action) {
 		if s, ok := a.(core.Submitted); ok && s.Asked == asked.Job {
 			job = s.Job
 		}
+		if r, ok := a.(core.SubmitRefused); ok && r.Asked == asked.Job {
+			refused = r.Failure
+		}
 	}})
+	if err == nil && refused != nil {
+		return "", refused
+	}
 	co.logCall(ctx, "a job was submitted", job, err)
 	return job, err
 }
@@ -80,6 +88,11 @@ func (co *Coordinator) Job(ctx context.Context, id model.JobID) (model.JobStatus
 
 // explainPlanning replaces the detail of a job whose plan waits for another job.
 func (co *Coordinator) explainPlanning(st *model.JobStatus) {
+	if s := st.Schedule; s != nil {
+		if why := co.c.Work.Waiting(s.Current); why != "" {
+			st.Detail = "waiting: " + why
+		}
+	}
 	if st.State == model.JobPlanning {
 		if why := co.c.Work.Waiting(st.Job); why != "" {
 			st.Detail = "waiting: " + why
@@ -87,9 +100,13 @@ func (co *Coordinator) explainPlanning(st *model.JobStatus) {
 	}
 }
 
-// Jobs returns every job, oldest first.
+// Jobs returns every job and every schedule, oldest first.
 func (co *Coordinator) Jobs(ctx context.Context) (js []model.JobStatus, err error) {
-	err = co.call(ctx, request{read: func(c *core.Core) { js = c.Jobs() }})
+	err = co.call(ctx, request{read: func(c *core.Core) { js = append(c.Schedules(), c.Jobs()...) }})
+	if err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(js, func(a, b model.JobStatus) int { return a.Submitted.Compare(b.Submitted) })
 	for i := range js {
 		co.explainPlanning(&js[i])
 	}

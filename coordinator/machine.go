@@ -44,6 +44,7 @@ func (m *Machine) Apply(entry []byte) error {
 		return err
 	}
 	m.log.note(&e)
+	m.log.noteSchedule(&e, m.core)
 	return nil
 }
 

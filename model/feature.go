@@ -21,6 +21,7 @@ const (
 	FeatureTextLayouts  Feature = "text_layouts"
 	FeaturePeriods      Feature = "periods"
 	FeatureDatasetTypes Feature = "dataset_types"
+	FeatureFileColumns  Feature = "file_columns"
 	// FeatureRewrites also requires coordinators that know it, because they remove the files that are written again.
 	FeatureRewrites Feature = "rewrites"
 	// FeatureParts also requires coordinators that know it, because they assign whole partitions to reduce tasks.
@@ -44,6 +45,7 @@ var Features = map[Feature]string{
 	FeatureTextLayouts:  "logs of servers and exports of phpMyAdmin",
 	FeaturePeriods:      "periods of pandas as texts, such as 2024Q1",
 	FeatureDatasetTypes: "rows that get the types of the dataset to which they are added",
+	FeatureFileColumns:  "columns from the paths of files (--file-name-column, {name} in an input)",
 	FeatureRewrites:     "appends that write files of the dataset again (--widen)",
 	FeatureParts:        "rows that are put into order when all have arrived (--shuffle-rows)",
 	FeatureSortedParts:  "global sorts whose reduce tasks sort in memory",

@@ -124,6 +124,9 @@ type JobSpec struct {
 	// Prefer selects the source of columns that are both in a file and in the name of its directory; empty means
 	// PreferPath. A job that replaces its input must set it.
 	Prefer Prefer `json:"prefer,omitempty"`
+	// FileNameColumn is the name of an additional column with the path of the file that contains the row; empty means
+	// none.
+	FileNameColumn string `json:"file_name_column,omitempty"`
 
 	MergeSchema bool     `json:"merge_schema,omitempty"` // accept files with missing columns and different types
 	HiveTypes   []string `json:"hive_types,omitempty"`   // "column=type" for columns from directory names
@@ -198,6 +201,14 @@ type JobSpec struct {
 	// Wait lets the job begin after another one that writes to the output, instead of failing: "true", or the longest time
 	// to wait, such as "10m". Empty means that it fails.
 	Wait string `json:"wait,omitempty"`
+
+	// Every repeats the job at an interval, such as "5m"; see schedule.go. Empty means that it runs once.
+	Every string `json:"every,omitempty"`
+	// Compact merges small files of the output after the job, in the partitions whose newest file is older than
+	// CompactAfter, such as "30m"; empty means DefaultCompactAfter. With ModeCompact, CompactAfter alone selects these
+	// partitions.
+	Compact      bool   `json:"compact,omitempty"`
+	CompactAfter string `json:"compact_after,omitempty"`
 
 	// Pool is the pool of the job on a cluster. Pools share the threads by weight, and the jobs of a pool share them
 	// evenly.
@@ -346,6 +357,8 @@ func (s *JobSpec) Validate() error {
 		}
 	}
 	s.validateSparkTable(bad)
+	s.validateFileNameColumn(bad)
+	s.validateSchedule(bad)
 	if s.WritersPerTask < 0 || s.WritersPerTask > MaxWritersPerTask {
 		bad("writers_per_task", "%d: want 1 to %d", s.WritersPerTask, MaxWritersPerTask)
 	}
@@ -421,6 +434,17 @@ func (s *JobSpec) Validate() error {
 	}
 	slices.SortFunc(errs, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
 	return errors.Join(errs...)
+}
+
+// validateFileNameColumn refuses the column in jobs whose rows do not come from the files of an input.
+func (s *JobSpec) validateFileNameColumn(bad func(field, format string, a ...any)) {
+	switch {
+	case s.FileNameColumn == "":
+	case s.Mode == ModeCompact:
+		bad("file_name_column", "a compaction keeps the columns of the files: remove it")
+	case slices.Contains(s.Input, "-"):
+		bad("file_name_column", "the rows of standard input or of a command come from no file: remove it")
+	}
 }
 
 // HiveColumns are the types of HiveTypes by column. The error is a *SpecError.

@@ -126,6 +126,10 @@ type JobStatus struct {
 	// TraceParent is the span of the program that submitted the job, in the form of the W3C header; "" for none.
 	TraceParent string `json:"traceparent,omitempty"`
 
+	// Schedule is set if this is the state of a schedule, whose runs are jobs. RunOf is the schedule of such a job.
+	Schedule *ScheduleStatus `json:"schedule,omitempty"`
+	RunOf    JobID           `json:"run_of,omitempty"`
+
 	// What follows shows whether the job did what was planned, and why it was slow. Lists of jobs do not contain it.
 	Plan    *PlanFigures      `json:"plan,omitempty"`
 	Slowest []TaskStatus      `json:"slowest_tasks,omitempty"`      // longest first, at most MaxSlowestTasks

@@ -38,6 +38,9 @@ const (
 	smallRowGroup = 1.0 / 8 // of the configured size of row groups
 )
 
+// IsSmall reports whether a compaction merges a file of a size with other small files.
+func IsSmall(size, target int64) bool { return float64(size) < smallFile*float64(target) }
+
 // Compact chooses the files of an output that are written again. RelPath of each file is relative to the output.
 // Compactions are ordered by directory. In a bucketed Spark table only files of the same bucket are merged.
 //
@@ -111,7 +114,7 @@ func compactBucket(dir string, in []int, files []File, target, rowGroup int64) C
 			large = append(large, i)
 		case unhealthy(f, rowGroup):
 			split = append(split, i)
-		case float64(f.Size) < smallFile*float64(target):
+		case IsSmall(f.Size, target):
 			small = append(small, i)
 			smallBytes += f.Size
 		}

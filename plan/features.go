@@ -52,6 +52,9 @@ func (found featureSet) ofConf(c *model.JobConf) {
 	}) {
 		found[model.FeatureTextLayouts] = true
 	}
+	if c.Spec.FileNameColumn != "" {
+		found[model.FeatureFileColumns] = true
+	}
 	p := &c.Partitioning
 	if len(p.Periods) > 0 {
 		found[model.FeaturePeriods] = true

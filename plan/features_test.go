@@ -36,6 +36,8 @@ const (
 	formats  = "it matters for other formats than Parquet only, and these need a feature themselves"
 )
 
+const schedules = "only a schedule has it, and not the jobs that are its runs"
+
 // decisions has an entry for each field of a plan, and for each constant for a field, that testdata/released.txt does
 // not have. That file has those of the first release, and those that the second release added for queries and for other
 // formats than Parquet: tasks of such jobs need a feature in any case, and executors that know it know these fields.
@@ -79,6 +81,11 @@ var decisions = map[string]decision{
 	"OnBadFile=leave":     ignored(planned),
 	"Prefer=file":         ignored(planned),
 	"Prefer=path":         ignored(planned),
+
+	"JobSpec.FileNameColumn": needs(model.FeatureFileColumns),
+	"JobSpec.Every":          ignored(schedules),
+	"JobSpec.Compact":        ignored(schedules),
+	"JobSpec.CompactAfter":   ignored(planned),
 
 	"FileName=" + string(model.BucketFileName): ignored("it is a pattern like all others"),
 }

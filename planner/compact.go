@@ -3,10 +3,13 @@ package planner
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/dataset/hive"
@@ -30,7 +33,14 @@ func Compactions(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Compact
 		return nil, err
 	}
 	c := &Compaction{}
-	if c.found, c.notes, err = files(ctx, fsys, &spec); err != nil {
+	c.found, c.notes, err = files(ctx, fsys, &spec)
+	if quiet, ok := spec.QuietTime(); ok {
+		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, model.ErrNoFiles) {
+			return c, nil // the landing zone has had no files yet
+		}
+		c.found = inQuietPartitions(c.found, time.Now().Add(-quiet), int64(spec.TargetFileSize))
+	}
+	if err != nil {
 		return nil, err
 	}
 	if err := c.read(ctx, fsys, &spec); err != nil {
@@ -50,6 +60,25 @@ func Compactions(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Compact
 			return c, err
 		}
 	}
+}
+
+// inQuietPartitions returns the files of the partitions that have got no file after a time, and have several small
+// files. The listing shows both, so a schedule does not read the footers of the other partitions in each run.
+func inQuietPartitions(found []parquet.Found, since time.Time, target int64) []parquet.Found {
+	written, small := map[string]bool{}, map[string]int{}
+	for _, f := range found {
+		dir := path.Dir(f.RelPath)
+		if f.ModTime > since.UnixNano() {
+			written[dir] = true
+		}
+		if plan.IsSmall(f.Size, target) {
+			small[dir]++
+		}
+	}
+	return slices.DeleteFunc(found, func(f parquet.Found) bool {
+		dir := path.Dir(f.RelPath)
+		return written[dir] || small[dir] < 2
+	})
 }
 
 // Look is the function Look for the job of a compaction. It does not read the footers again that are still in memory.

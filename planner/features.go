@@ -22,6 +22,9 @@ func (s *Survey) features() ([]model.Feature, error) {
 			found[f] = true
 		}
 	}
+	if s.placing.fileColumns {
+		found[model.FeatureFileColumns] = true
+	}
 	converts := false
 	for leaf := range s.readSchema().NumColumns() {
 		converts = converts || s.metadata.Converts(s.target, leaf)

@@ -34,6 +34,11 @@ func (s *Survey) addDirectories() error {
 	}
 	var more schema.FieldList
 	for _, c := range found {
+		if types[c.Name] == "" {
+			if c, err = s.typeOfOutput(c); err != nil {
+				return err
+			}
+		}
 		delete(types, c.Name)
 		i := fieldNamed(s.Schema.Root(), c.Name)
 		if i < 0 {
@@ -46,7 +51,7 @@ func (s *Survey) addDirectories() error {
 	}
 	for name := range types {
 		return model.Failf(model.ReasonUser,
-			"hive_types: no directory of the input makes a column %q: directories are named COLUMN=VALUE", name)
+			"hive_types: no directory of the input makes a column %q: directories are named COLUMN=VALUE, or match {COLUMN} in a pattern", name)
 	}
 	if len(more) > 0 {
 		s.Schema, err = unify.Add(s.Schema, more)

@@ -16,13 +16,24 @@ import (
 type placing struct {
 	unused []string // the name=value directories at the end of an input's path that are not columns
 	below  string   // the directory that contains the first of them, for the message
+	// fileColumns reports that RelPath has directories that do not exist; see addFileColumns.
+	fileColumns bool
 }
 
-// place sets the RelPath of files, and with it the directories that are columns. If the job has a base, RelPath begins
-// there. Otherwise name=value directories at the end of an input's own path are columns if several inputs are given, as
-// when a shell expands day=2024-05-*: then they distinguish the rows. A single input is one partition, and a directory
-// that the output's path contains too needs no column.
+// place sets the RelPath of files, which determines the columns that their paths make.
 func place(spec *model.JobSpec, found []parquet.Found) (placing, error) {
+	p, err := placeDirectories(spec, found)
+	if err == nil {
+		p.fileColumns, err = addFileColumns(spec, found)
+	}
+	return p, err
+}
+
+// placeDirectories selects the directories that are columns. If the job has a base, RelPath begins there. Otherwise
+// name=value directories at the end of an input's own path are columns if several inputs are given, as when a shell
+// expands day=2024-05-*: then they distinguish the rows. A single input is one partition, and a directory that the
+// output's path contains too needs no column.
+func placeDirectories(spec *model.JobSpec, found []parquet.Found) (placing, error) {
 	var p placing
 	if spec.Base != "" {
 		return p, placeBelow(strings.TrimSuffix(spec.Base, "/"), found)

@@ -31,6 +31,9 @@ func (s *Survey) joinSchemas(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := s.checkFileNameColumn(); err != nil {
+		return err
+	}
 	if err := s.addTimeParts(); err != nil {
 		return err
 	}

@@ -4,7 +4,7 @@
 // Look does most of it. Its steps, in their order, are in these files:
 //
 //	input.go         the job's paths, and the list of input files
-//	placing.go       which directories in the paths of the files are columns
+//	placing.go       which directories in the paths of the files are columns; filecolumns.go adds other parts
 //	compact*.go      a compaction only: which files are rewritten
 //	output.go        the data set that the job adds files to, if any (package existing)
 //	footers.go       the footers of Parquet files; records.go does the same for text and Arrow files
@@ -124,6 +124,7 @@ func (s *Survey) read(ctx context.Context, found []parquet.Found, known map[stri
 	if err := s.lookAtOutput(ctx); err != nil {
 		return err
 	}
+	s.selectFileNameColumn()
 	r := &reader{fs: s.fs, spec: &s.Spec, output: s.output, read: known}
 	if err := r.readInput(ctx, found); err != nil {
 		return err

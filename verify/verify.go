@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/contenthash"
 	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/dataset/filemeta"
+	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/internal/vfs"
@@ -158,6 +159,10 @@ func settled(ctx context.Context, fsys vfs.FS, path string, plain bool) ([]parqu
 			return parquet.List(ctx, fsys, []string{path})
 		})
 	})
+	templates := hive.TemplatesOf([]string{abs})
+	for i := range found {
+		found[i].RelPath = templates.Apply(found[i].Path, found[i].RelPath)
+	}
 	return found, err
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
 	"github.com/sluice-engine/sluice/internal/vfs"
+	"github.com/sluice-engine/sluice/node/monitor"
 )
 
 // app is one call of the program with its streams, environment and file system, so that tests can replace them.
@@ -26,6 +27,8 @@ type app struct {
 
 	logLevel string // --log-level
 	output   string // -o
+
+	metrics *monitor.File // of --metrics-file; nil before the first job
 
 	// interrupted reports whether a signal was received. It is true before the context is cancelled.
 	interrupted func() bool

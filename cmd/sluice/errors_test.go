@@ -184,7 +184,7 @@ func TestMistakesGetOneClearLine(t *testing.T) {
 			"job.yaml: input: landing is a relative path: a job on a cluster needs an absolute path that is the same on all machines"},
 		{"verify landing", 2, "verify: B is missing"},
 		{"verify landing landing landing", 2, `verify: unexpected argument "landing"`},
-		{"get", 2, "get needs a subcommand: jobs, executors or coordinators"},
+		{"get", 2, "get needs a subcommand: jobs, schedules, executors or coordinators"},
 		{"get job", 1, "coordinator 127.0.0.1:1 cannot be reached: connection refused"},
 		{"get jbos", 2, `unknown command "jbos": did you mean "jobs"?`},
 		{"wait", 2, "wait: ID is missing"},

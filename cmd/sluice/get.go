@@ -18,10 +18,12 @@ func (a *app) newGet() *cobra.Command {
 		slices.SortStableFunc(all, func(x, y model.JobStatus) int { return y.Submitted.Compare(x.Submitted) })
 		return all, err
 	}
-	c := &cobra.Command{Use: "get", Short: "List jobs, executors or coordinators", GroupID: groupCluster}
-	return a.group(c, "jobs, executors or coordinators",
+	c := &cobra.Command{Use: "get", Short: "List jobs, schedules, executors or coordinators", GroupID: groupCluster}
+	return a.group(c, "jobs, schedules, executors or coordinators",
 		newList(a, "job", "List the jobs of a cluster, newest first", newest,
 			func(w io.Writer, all []model.JobStatus) error { return ui.Jobs(w, all, a.stderr.Now()) }),
+		newList(a, "schedule", "List the schedules of a cluster (jobs with --every), newest first", listSchedules,
+			func(w io.Writer, all []model.JobStatus) error { return ui.Schedules(w, all, a.stderr.Now()) }),
 		newList(a, "executor", "List the executors of a cluster, alive ones first", (*client.Cluster).Executors,
 			func(w io.Writer, all []model.ExecutorStatus) error { return ui.Executors(w, all, a.stderr.Now()) }),
 		newList(a, "coordinator", "List the coordinators of a cluster and their states", (*client.Cluster).Coordinators,
@@ -69,6 +71,8 @@ func (a *app) newDescribe() *cobra.Command {
 func (a *app) newDescribeJob() *cobra.Command {
 	return a.asking(&cobra.Command{
 		Use: "job ID [flags]", Short: "Show the specification, the stages and the result of a job", Args: jobArgs,
+		Aliases: []string{"schedule"},
+		Long:    "Shows the specification, the stages and the result of a job. For a schedule it shows the last runs, too.",
 	}, func(ctx context.Context, cluster *client.Cluster, args []string) error {
 		id := model.JobID(args[0])
 		st, err := cluster.Job(ctx, id)

@@ -18,10 +18,12 @@ func (a *app) openMetrics(path string, o *embedded.Options) (write func(st model
 	if err := a.checkFile("--metrics-file", path); err != nil {
 		return nil, err
 	}
-	f, err := monitor.OpenFile(a.fs, path)
-	if err != nil {
-		return nil, usagef("--metrics-file: %w", err)
+	if a.metrics == nil { // the counters have the sums of all jobs of this process
+		if a.metrics, err = monitor.OpenFile(a.fs, path); err != nil {
+			return nil, usagef("--metrics-file: %w", err)
+		}
 	}
+	f := a.metrics
 	o.Metrics = &f.Metrics
 	return func(st model.JobStatus, name string) {
 		if st.State != model.JobSucceeded {

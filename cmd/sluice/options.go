@@ -112,6 +112,7 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 		fmt.Sprintf("hash partition values into `N` ranges for the shuffle (default %d)", model.DefaultBuckets))
 	j.option(c, sectionAdvanced, "max_partition_values",
 		fmt.Sprintf("keep separate memory pages for `N` partition values in a process; further values share pages until they are written (default %d)", model.DefaultMaxPartitionValues))
+	j.bindSchedule(c)
 	j.bindFormats(c)
 	j.bindShare(c)
 }
@@ -125,9 +126,16 @@ func (j *jobFlags) bindInput(c *cobra.Command) {
 		valuesOf(model.PreferPath, model.PreferFile)...)
 	j.option(c, sectionInput, "hive_types",
 		"`COLUMN=TYPE` for columns that come from directory names: string, int, bigint, float, double, boolean, date, timestamp or decimal(p,s); default is the first of int, bigint, double, date and timestamp that represents every value exactly, else string")
+	j.bindFileNameColumn(c)
 	j.option(c, sectionInput, "select", "read only `COLUMNS`, in this order (default all)")
 	j.option(c, sectionInput, "where",
 		"read only rows that match `EXPRESSION`, such as \"type = 'x' and ts >= '2024-01-01'\"; operators: =, <>, <, <=, >, >=, in, between, is null, and, or, not")
+}
+
+// bindFileNameColumn defines --file-name-column.
+func (j *jobFlags) bindFileNameColumn(c *cobra.Command) {
+	j.option(c, sectionInput, "file_name_column",
+		"add a column `NAME` with the absolute path or the URL of the file that contains the row; parts of the path become columns by a pattern such as 'landing/{year}/{month}/*.json'")
 }
 
 // bindShare defines the flags that name a job on a cluster, and limit what it uses there.

@@ -68,10 +68,12 @@ func TestPythonOptionsFollowFromTheFlags(t *testing.T) {
 		}
 	}
 	all := func(*pflag.Flag) bool { return true }
-	class("JobOptions", "repartition", "The options of a job that reads files.", all)
+	class("JobOptions", "repartition", "The options of a job that reads files.",
+		func(f *pflag.Flag) bool { return f.Name != "every" }) // a call returns one receipt
 	class("LayoutOptions", "repartition", "The layout of an output: where rows go, and what the files are like.",
 		func(f *pflag.Flag) bool {
-			return f.Name != "mode" && f.Name != "partition-by" &&
+			return f.Name != "mode" && f.Name != "partition-by" && f.Name != "every" &&
+				!strings.HasPrefix(f.Name, "compact") &&
 				(f.Annotations[sectionKey][0] != sectionInput || slices.Contains(ofRows, keyOf(f.Name)))
 		})
 	class("QueryKeys", "query", "The options of a query that are keys of a job file, too.", all)

@@ -50,6 +50,7 @@ func (q *queryFlags) bind(c *cobra.Command) {
 	section(f, sectionAdvanced, "whole", "exec", "columns")
 	q.option(c, sectionInput, "merge_schema", "accept input files with different schemas")
 	q.option(c, sectionInput, "hive_types", "`COLUMN=TYPE` for columns that come from directory names")
+	q.bindFileNameColumn(c)
 	q.option(c, sectionInput, "plain_files",
 		"read all files of a table, such as one of Delta or Iceberg, without its log, and so also deleted rows")
 	q.bindFiles(c)

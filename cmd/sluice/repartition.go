@@ -148,6 +148,9 @@ func (a *app) runJob(c *cobra.Command, j *jobFlags, cl clusterFlags, job job, fr
 
 // runHere runs a job in this process and prints its receipt.
 func (a *app) runHere(ctx context.Context, j job, from arrival, progress string) error {
+	if j.IsSchedule() {
+		return a.scheduleHere(ctx, j, from, progress)
+	}
 	st, files, err := a.runEmbedded(ctx, j, from, progress)
 	return a.finish(st, err, j.Receipt, files...)
 }
@@ -206,6 +209,9 @@ func (a *app) runThere(ctx context.Context, f clusterFlags, j job, from arrival,
 	if err := a.checkReceipt(j.Receipt); err != nil {
 		return err
 	}
+	if j.Every != "" {
+		return a.withCluster(f, func(c *client.Cluster) error { return a.scheduleThere(ctx, c, j) })
+	}
 	p, err := a.progress(progress)
 	if err != nil {
 		return err
@@ -221,7 +227,7 @@ func (a *app) runThere(ctx context.Context, f clusterFlags, j job, from arrival,
 			for given := spec; ; {
 				st, err := submitAndFollow(ctx, c, spec, each)
 				next, again := given.NextOf(spec, st)
-				if err != nil || ctx.Err() != nil || !again || hasContinued(spec, st) {
+				if err != nil || ctx.Err() != nil || !again || spec.IsSchedule() || hasContinued(spec, st) {
 					return st, err
 				}
 				spec = next // the coordinator has an earlier version, or another one of the cluster has

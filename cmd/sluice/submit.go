@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -26,6 +27,9 @@ func (a *app) newSubmit() *cobra.Command {
 snake_case, and ` + "`input`" + ` for the list of inputs. Paths must be absolute, and the same on the coordinator and on all executors.
 
 If another job writes to the output, the job fails, unless the file has the key ` + "`wait`" + `: then it begins after the other one.
+
+With the key ` + "`every`" + ` the job becomes a schedule, which runs until it is cancelled; ` + "`sluice get schedules`" + ` lists them. Submitting
+the same schedule again prints the id of the first.
 
 With --wait or --watch the command waits for the end of the job, and its exit code is that of the job. It also waits up to two
 minutes for a cluster that is still starting. Ctrl-C ends the waiting, not the job; ` + "`sluice cancel`" + ` cancels the job.`,
@@ -111,11 +115,14 @@ func (a *app) waitFor(ctx context.Context, c *client.Cluster, id model.JobID, pr
 	if err != nil {
 		return err
 	}
-	st, err := c.Wait(ctx, id, func(s model.JobStatus) { p.Update(ui.Of(s)) })
+	st, err := c.Wait(ctx, id, a.followRuns(ctx, c, receipt, func(s model.JobStatus) { p.Update(ui.Of(s)) }))
 	p.Close()
 	if errors.Is(err, context.Canceled) && a.interrupted() {
 		a.stderr.Line("sluice: job %s continues; `sluice wait %s` waits for it again, `sluice cancel %s` cancels it", id, id,
 			id)
+	}
+	if st.Spec.Every != "" && err == nil { // each run has had its receipt
+		return stateError(st)
 	}
 	return a.finish(st, noJob(id, err), receipt)
 }
@@ -149,7 +156,9 @@ func (a *app) newCancel() *cobra.Command {
 	c := &cobra.Command{
 		Use: "cancel ID [flags]", Short: "Cancel a job; its output does not change", GroupID: groupCluster, Args: jobArgs,
 		Long: `Cancels a job and removes its staged files. The output stays as it was before the job. A job that has ended, or whose
-output is already committed, cannot be cancelled.`,
+output is already committed, cannot be cancelled.
+
+With the id of a schedule, no further run begins, and the current one is cancelled. The rows of earlier runs stay.`,
 	}
 	c.Flags().StringVar(&reason, "reason", "cancelled by sluice cancel",
 		"`TEXT` that is shown to users who wait for the job")
@@ -166,6 +175,9 @@ output is already committed, cannot be cancelled.`,
 			text := "job %s is being cancelled (%s)\n"
 			if st.State.Terminal() {
 				text = "job %s has ended: %s\n"
+			}
+			if st.Schedule != nil {
+				text = "schedule" + strings.TrimPrefix(text, "job")
 			}
 			_, err := fmt.Fprintf(w, text, id, st.State)
 			return err

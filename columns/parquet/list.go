@@ -19,6 +19,9 @@ import (
 // maxListDepth limits the nesting of directories below an input: symbolic links can form a cycle.
 const maxListDepth = 64
 
+// errNoMatch is wrapped by the error of a pattern that matches no name.
+var errNoMatch = errors.New("matches nothing")
+
 // Found is a data file below an input.
 type Found struct {
 	Path string // absolute
@@ -46,7 +49,8 @@ type Finder interface {
 	Find(ctx context.Context, input string) (found Listing, ours bool, err error)
 }
 
-// List finds the data files of inputs: directories with everything below them, patterns (filenames.Pattern), and files.
+// List finds the data files of inputs: directories with everything below them, patterns (filenames.Pattern, also with
+// the placeholders of filenames.Template), and files.
 //
 // Below a directory it ignores files that are not data by their names (filenames.Class), and empty files. A pattern
 // matches such names only if it begins or ends in the same way, as _* does. A file that is named as an input is always
@@ -70,7 +74,7 @@ func ListAll(ctx context.Context, fsys vfs.FS, inputs []string, unwanted func(re
 		before := l.taken
 		without := len(l.Empty)
 		leftOut := len(l.LeftOut)
-		if err := l.input(in); err != nil {
+		if err := l.template(in); err != nil {
 			return Listing{}, err
 		}
 		if l.taken == before && (len(l.Empty) == without || !l.several) {
@@ -232,7 +236,7 @@ func (l *lister) glob(in, text string) error {
 		}
 	}
 	if len(paths) == 0 && len(l.LeftOut) == leftOut {
-		return model.Failf(model.ReasonUser, "input %s matches nothing", in)
+		return model.Failf(model.ReasonUser, "input %s %w", in, errNoMatch)
 	}
 	return nil
 }
@@ -255,7 +259,7 @@ func (l *lister) allLevels(in string, dirs []string, base string, pattern filena
 		}
 	}
 	if l.taken+len(l.Empty)+len(l.LeftOut) == before {
-		return model.Failf(model.ReasonUser, "input %s matches nothing", in)
+		return model.Failf(model.ReasonUser, "input %s %w", in, errNoMatch)
 	}
 	return nil
 }

@@ -86,6 +86,9 @@ func (s *JobSubmitted) apply(c *Core, _ *job, now time.Time) error {
 	if before := c.jobs[s.Continues]; before != nil {
 		before.by = j
 	}
+	if err := c.runBegan(j, s.RunOf); err != nil {
+		return err
+	}
 	if n := len(c.order); n > 0 {
 		j.Seq = c.order[n-1].Seq + 1
 	}
@@ -556,6 +559,7 @@ func (d *JobEnded) apply(c *Core, j *job, now time.Time) error {
 	if j.by != nil {
 		c.takeResult(j)
 	}
+	c.runEnded(j, d.Receipt)
 	j.EndedBytes = textBytes(j.Spec) + textBytes(j.Receipt) + textBytes(j.Failure)
 	c.endedBytes += j.EndedBytes
 	c.forgetBeyondLimits()

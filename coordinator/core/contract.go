@@ -18,7 +18,7 @@ type Event interface {
 
 // Submit asks for a new job. The shell generates the random id and UUID, and normalizes and validates the spec. Request
 // identifies the submission, "" if the caller gave none: a repeated call has the same Request. The core answers with
-// the id of an earlier job if this is the same job (see again.go).
+// the id of an earlier job if this is the same job (see again.go). The spec can be a schedule (see schedule.go).
 type Submit struct {
 	Job     model.JobID
 	UUID    string
@@ -122,6 +122,12 @@ type JobChanged struct{ Job model.JobID }
 // with the same name and key existed. Submitted follows the Append that makes the job durable.
 type Submitted struct{ Asked, Job model.JobID }
 
+// SubmitRefused answers Submit instead of Submitted for a schedule that is not accepted.
+type SubmitRefused struct {
+	Asked   model.JobID
+	Failure *model.Failure
+}
+
 // CancelAnswer answers Cancel. Why is the reason if the request was refused.
 type CancelAnswer struct {
 	Job      model.JobID
@@ -141,3 +147,5 @@ func (JobChanged) action()   {}
 func (Submitted) action()    {}
 func (CancelAnswer) action() {}
 func (StopPlan) action()     {}
+
+func (SubmitRefused) action() {}

@@ -31,6 +31,8 @@ type Core struct {
 	endedBytes int
 	sched      *scheduler.Scheduler
 
+	schedules []*schedule // in the order they were submitted
+
 	executors map[model.ExecutorID]*executor
 	list      []*executor        // the same, by id
 	lost      []model.ExecutorID // in the order they were lost, each once
@@ -246,6 +248,7 @@ func (Tick) handle(c *Core) {
 	for _, j := range c.active {
 		c.retryPublish(j)
 	}
+	c.tendSchedules()
 	c.forgetOld()
 }
 
@@ -284,6 +287,11 @@ func (c *Core) deadline() (at time.Time, ok bool) {
 			sooner(t)
 		}
 	}
+	for _, s := range c.schedules {
+		if t, waits := s.deadline(c.now); waits {
+			sooner(t)
+		}
+	}
 	if t, waits := c.fullDeadline(); waits {
 		sooner(t)
 	}
@@ -293,8 +301,12 @@ func (c *Core) deadline() (at time.Time, ok bool) {
 	return at, ok
 }
 
-// Job returns a job's status. Unlike those of Jobs it has the plan, the slowest tasks and the largest partitions.
+// Job returns the status of a job or a schedule. Unlike those of Jobs it has the plan, the slowest tasks and the
+// largest partitions.
 func (c *Core) Job(id model.JobID) (model.JobStatus, bool) {
+	if s := c.schedule(id); s != nil {
+		return c.scheduleStatus(s), true
+	}
 	j := c.jobs[id]
 	if j == nil {
 		return model.JobStatus{}, false
@@ -308,7 +320,7 @@ func (c *Core) Job(id model.JobID) (model.JobStatus, bool) {
 func (c *Core) Jobs() []model.JobStatus {
 	out := make([]model.JobStatus, 0, len(c.order))
 	for _, j := range c.order {
-		if c.jobs[j.Continues] == nil {
+		if c.jobs[j.Continues] == nil && !j.mayBeSkipped() {
 			out = append(out, c.status(j))
 		}
 	}

@@ -20,7 +20,7 @@ func TestApplyRefusesWhatItCannotKnow(t *testing.T) {
 		entry Entry
 		want  string
 	}{
-		"newer version": {Entry{Version: Version + 1, JobSubmitted: submitted}, "versions 2 to 6"},
+		"newer version": {Entry{Version: Version + 1, JobSubmitted: submitted}, fmt.Sprint("versions 2 to ", Version)},
 		"early version": {Entry{Version: 1, JobSubmitted: submitted}, "version 1"},
 		"no version":    {Entry{JobSubmitted: submitted}, "version 0"},
 		"no fact":       {Entry{Version: 2}, "0 facts"},

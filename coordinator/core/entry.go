@@ -18,11 +18,12 @@ import (
 //	5  jobs that continue others; appends that write files of the dataset again, which the coordinator removes
 //	   (model.FeatureRewrites)
 //	6  partitions of several buckets (model.FeatureParts)
+//	8  schedules and their runs; jobs with a column for the paths of files
 //
 // Only entries that need a newer version have it, so that coordinators which know version 2 can still be members of the
 // cluster while there are no such jobs. If such a coordinator continued a job, it would send its tasks without the
 // fields that it does not know.
-const Version = 6
+const Version = 8
 
 // ordinaryVersion is the version of entries that do not need a newer one.
 const ordinaryVersion = 2
@@ -34,12 +35,17 @@ const (
 	featuresVersion = 4
 	// ContinuesVersion is the version of entries for jobs that continue others, or write files of the dataset again.
 	ContinuesVersion = 5
+	partsVersion     = 6
+	schedulesVersion = 8
 )
 
 // versionOf returns the version that an entry needs.
 func (e *Entry) versionOf() int {
 	if p := e.JobPlanned; p != nil {
 		return PlanVersion(p.Conf.Features, len(p.Stages) > 0)
+	}
+	if e.ofSchedule() {
+		return schedulesVersion
 	}
 	if s := e.JobSubmitted; s != nil {
 		return specVersion(&s.Spec, s.Continues)
@@ -61,8 +67,10 @@ func specVersion(s *model.JobSpec, continues model.JobID) int {
 // option would plan the job without it.
 func SpecVersion(s *model.JobSpec) int {
 	switch {
+	case s.IsSchedule() || s.CompactAfter != "" || s.FileNameColumn != "":
+		return schedulesVersion
 	case s.ShuffleRows != "":
-		return Version
+		return partsVersion
 	case len(s.Stages) > 0:
 		return programsVersion
 	}
@@ -73,7 +81,7 @@ func SpecVersion(s *model.JobSpec) int {
 func PlanVersion(features []model.Feature, programs bool) int {
 	switch {
 	case slices.Contains(features, model.FeatureParts):
-		return Version
+		return partsVersion
 	case slices.Contains(features, model.FeatureRewrites):
 		return ContinuesVersion
 	case slices.ContainsFunc(features, func(f model.Feature) bool { return !slices.Contains(model.EarlyFeatures, f) }):
@@ -115,6 +123,11 @@ type Entry struct {
 	JobReopened    *JobReopened    `json:"job_reopened,omitempty"`
 
 	ExecutorRegistered *ExecutorRegistered `json:"executor_registered,omitempty"`
+
+	ScheduleSubmitted *ScheduleSubmitted `json:"schedule_submitted,omitempty"`
+	RunSkipped        *RunSkipped        `json:"run_skipped,omitempty"`
+	ScheduleCancelled *ScheduleCancelled `json:"schedule_cancelled,omitempty"`
+	ScheduleEnded     *ScheduleEnded     `json:"schedule_ended,omitempty"`
 
 	EntryPart *EntryPart `json:"entry_part,omitempty"`
 }
@@ -166,6 +179,8 @@ type JobSubmitted struct {
 	// Continues is the failed job whose work this one continues; see followup.go.
 	Continues   model.JobID `json:"continues,omitempty"`
 	TraceParent string      `json:"traceparent,omitempty"`
+	// RunOf is the schedule that starts the job; see schedule.go.
+	RunOf model.JobID `json:"run_of,omitempty"`
 }
 
 // JobReopened lets an ended job continue a publish that was neither finished nor undone.

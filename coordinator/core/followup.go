@@ -48,14 +48,19 @@ func (c *Core) follow(j *job, spec model.JobSpec) *job {
 		n++
 	}
 	id := model.JobID(fmt.Sprintf("%s-%d", first.ID, n))
-	random := sha256.Sum256([]byte(first.UUID + string(id))) // as random as the UUID of the first job
 	c.append(Entry{JobSubmitted: &JobSubmitted{
 		Job:       id,
-		UUID:      fmt.Sprintf("%x-%x-%x-%x-%x", random[:4], random[4:6], random[6:8], random[8:10], random[10:16]),
+		UUID:      derivedUUID(first.UUID, string(id)),
 		Spec:      spec,
 		Continues: j.ID,
 	}})
 	return j.by
+}
+
+// derivedUUID returns a UUID for each name that is as random as the given one.
+func derivedUUID(uuid, name string) string {
+	random := sha256.Sum256([]byte(uuid + name))
+	return fmt.Sprintf("%x-%x-%x-%x-%x", random[:4], random[4:6], random[6:8], random[8:10], random[10:16])
 }
 
 // stopped is called when the cleanup of a stopped job is done.

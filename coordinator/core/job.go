@@ -52,6 +52,7 @@ type job struct {
 	Undoing   []model.ManifestRef `json:"undoing,omitempty"` // of a job that was reopened
 	// the failed job whose work it continues; see followup.go
 	Continues model.JobID `json:"continues,omitempty"`
+	RunOf     model.JobID `json:"run_of,omitempty"` // the schedule that has started it; see schedule.go
 	// TraceParent and Profile are only shown.
 	TraceParent string  `json:"traceparent,omitempty"`
 	Profile     profile `json:"profile,omitzero"`
@@ -192,6 +193,10 @@ func (j *job) fixedStages() int {
 func (j *job) live() bool { return j.State == model.JobRunning && j.Stopping == nil }
 
 func (e Submit) handle(c *Core) {
+	if e.Spec.IsSchedule() {
+		c.submitSchedule(e)
+		return
+	}
 	if j := c.earlier(e); j != nil {
 		c.emit(Submitted{Asked: e.Job, Job: c.first(j).ID})
 		c.continuePublish(j)
@@ -235,6 +240,10 @@ func (e Planned) handle(c *Core) {
 	}
 	if e.Plan.Nothing != "" {
 		j.nothing, j.Notes = e.Plan.Nothing, model.ShortNotes(e.Plan.Notes)
+		if j.RunOf != "" {
+			c.skipRun(j)
+			return
+		}
 		c.end(j, model.JobSucceeded, nil)
 		return
 	}
@@ -279,6 +288,10 @@ func (e PlanFailed) handle(c *Core) {
 }
 
 func (e Cancel) handle(c *Core) {
+	if s := c.schedule(e.Job); s != nil {
+		c.cancelSchedule(s, e)
+		return
+	}
 	j := c.jobs[e.Job]
 	if j != nil {
 		j = j.working()

@@ -43,6 +43,7 @@ type snapshot struct {
 	Executors []executorSnapshot `json:"executors,omitempty"`
 	Lost      []model.ExecutorID `json:"lost,omitempty"`
 	Scheduler scheduler.Snapshot `json:"scheduler"`
+	Schedules []*schedule        `json:"schedules,omitempty"`
 	// Parts is the number of applied parts of an incomplete entry, and Part is their JSON.
 	Parts int    `json:"parts,omitempty"`
 	Part  []byte `json:"part,omitempty"`
@@ -77,6 +78,7 @@ func (c *Core) durable() snapshot {
 		Version:   c.snapshotVersion(),
 		Now:       c.now,
 		Jobs:      c.order,
+		Schedules: c.schedules,
 		Lost:      c.lost,
 		Scheduler: c.sched.Snapshot(),
 		Parts:     c.part.seq,
@@ -93,6 +95,9 @@ func (c *Core) snapshotVersion() int {
 	version := ordinaryVersion
 	for _, j := range c.active {
 		version = max(version, PlanVersion(j.Conf.Features, len(j.Planned) > 0), specVersion(&j.Spec, j.Continues))
+	}
+	if c.activeSchedules() > 0 {
+		version = max(version, schedulesVersion)
 	}
 	return version
 }
@@ -160,6 +165,9 @@ func Restore(cfg Config, b []byte) (*Core, error) {
 		if err := c.restoreJob(j); err != nil {
 			return nil, fmt.Errorf("%w: job %s: %w", errSnapshot, j.ID, err)
 		}
+	}
+	if err := c.restoreSchedules(s.Schedules); err != nil {
+		return nil, fmt.Errorf("%w: %w", errSnapshot, err)
 	}
 	return c, nil
 }

@@ -5,8 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/sluice-engine/sluice/model"
 	jobsv1 "github.com/sluice-engine/sluice/proto/gen/sluice/jobs/v1"
@@ -52,6 +55,19 @@ func (s *jobsServer) Submit(ctx context.Context, r *jobsv1.SubmitRequest) (*jobs
 		return nil, toStatus(err)
 	}
 	return &jobsv1.SubmitResponse{Job: string(id)}, nil
+}
+
+func (s *jobsServer) SubmitExact(ctx context.Context,
+	r *jobsv1.SubmitExactRequest) (*jobsv1.SubmitExactResponse, error) {
+	if len(r.GetSpec().ProtoReflect().GetUnknown()) > 0 {
+		return nil, toStatus(model.Failf(model.ReasonUser,
+			"the job has an option that the coordinator does not know, because it has an older version of sluice than this client: replace the coordinators first"))
+	}
+	answer, err := s.Submit(ctx, &jobsv1.SubmitRequest{Spec: r.GetSpec(), Request: r.GetRequest()})
+	if err != nil {
+		return nil, err
+	}
+	return &jobsv1.SubmitExactResponse{Job: answer.GetJob()}, nil
 }
 
 func (s *jobsServer) Get(ctx context.Context, r *jobsv1.GetRequest) (*jobsv1.GetResponse, error) {
@@ -121,6 +137,16 @@ func NewJobsClient(conn grpc.ClientConnInterface) *JobsClient {
 // Submit submits a job and returns its id when the job is durable. request is an id of this submission: a caller that
 // repeats a call because the answer was lost must pass the same one, so that the job is not started twice.
 func (c *JobsClient) Submit(ctx context.Context, spec model.JobSpec, request string) (model.JobID, error) {
+	if newer := spec.NewerOptions(); len(newer) > 0 {
+		r, err := c.client.SubmitExact(sendOrigin(ctx),
+			&jobsv1.SubmitExactRequest{Spec: wire.Message[modelv1.JobSpec](spec), Request: request})
+		if status.Code(err) == codes.Unimplemented {
+			return "", model.Failf(model.ReasonUser,
+				"the coordinator has an older version of sluice, which does not know %s: replace the coordinators first",
+				strings.Join(newer, ", "))
+		}
+		return model.JobID(r.GetJob()), fromStatus(err)
+	}
 	r, err := c.client.Submit(sendOrigin(ctx),
 		&jobsv1.SubmitRequest{Spec: wire.Message[modelv1.JobSpec](spec), Request: request})
 	return model.JobID(r.GetJob()), fromStatus(err)

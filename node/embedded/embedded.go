@@ -78,6 +78,9 @@ const journalFile = "journal.db"
 // job that has ended leaves no files in the temporary directories or next to the output.
 func Run(ctx context.Context, o Options, spec model.JobSpec,
 	watch func(model.JobStatus)) (st model.JobStatus, err error) {
+	if spec.IsSchedule() {
+		return st, model.Failf(model.ReasonUser, "the options every and compact are for jobs that read files")
+	}
 	e, err := o.open()
 	if err != nil {
 		return st, err

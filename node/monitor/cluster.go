@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -76,6 +77,7 @@ func (c *clusterState) Collect(ch chan<- prometheus.Metric) {
 	if err != nil {
 		return
 	}
+	jobs = slices.DeleteFunc(jobs, func(j model.JobStatus) bool { return j.Schedule != nil }) // their runs are the jobs
 	states := map[model.JobState]int{model.JobPlanning: 0, model.JobRunning: 0, model.JobPublishing: 0}
 	for _, j := range jobs {
 		if !j.State.Terminal() {

@@ -70,7 +70,7 @@ func (m Metrics) Attempts(run executor.RunFunc) executor.RunFunc {
 		x.writtenBytes, x.writtenFiles, x.spilled} {
 		c.WithLabelValues()
 	}
-	m.MustRegister(x.running)
+	x.running = register(m, x.running)
 	return x.count(run)
 }
 

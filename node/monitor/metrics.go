@@ -3,6 +3,8 @@
 package monitor
 
 import (
+	"errors"
+
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
@@ -44,8 +46,7 @@ func (m Metrics) Process() {
 // counter registers a counter with labels.
 func (m Metrics) counter(name, help string, labels ...string) *prometheus.CounterVec {
 	c := prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + name, Help: help}, labels)
-	m.MustRegister(c)
-	return c
+	return register(m, c)
 }
 
 // seconds registers a histogram of times from 0.1 s to about 9 hours.
@@ -53,8 +54,21 @@ func (m Metrics) seconds(name, help string, labels ...string) *prometheus.Histog
 	h := prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name: prefix + name, Help: help, Buckets: prometheus.ExponentialBucketsRange(0.1, 32768, 19),
 	}, labels)
-	m.MustRegister(h)
-	return h
+	return register(m, h)
+}
+
+// register registers a metric, or returns the one with its name: a process can run several jobs, one after the other.
+func register[T prometheus.Collector](m Metrics, metric T) T {
+	err := m.Register(metric)
+	if err == nil {
+		return metric
+	}
+	if known := new(prometheus.AlreadyRegisteredError); errors.As(err, known) {
+		if earlier, ok := known.ExistingCollector.(T); ok {
+			return earlier
+		}
+	}
+	panic(err) // a mistake in this package
 }
 
 // gauge is a metric whose value is read when the metrics are requested.

@@ -31,6 +31,7 @@ class JobOptions(TLSOptions, total=False):
     exclude: Names
     base: Path | None
     prefer: Literal["path", "file"]
+    file_name_column: str
     merge_schema: bool
     hive_types: Names
     select: Names
@@ -90,6 +91,8 @@ class JobOptions(TLSOptions, total=False):
     csv_bom: bool
     buckets: int
     max_partition_values: int
+    compact: bool
+    compact_after: str
     pool: str
     max_threads: int
     max_memory: Size
@@ -183,6 +186,7 @@ class QueryKeys(TLSOptions, total=False):
     name: str
     key: str
     exclude: Names
+    file_name_column: str
     merge_schema: bool
     hive_types: Names
     plain_files: bool
@@ -272,6 +276,7 @@ class ReadOptions(TypedDict, total=False):
     exclude: Names
     base: Path | None
     prefer: Literal["path", "file"]
+    file_name_column: str
     hive_types: Names
     plain_files: bool
     input_format: Literal["parquet", "csv", "ndjson", "arrow"]

@@ -23,7 +23,12 @@ func Jobs(w io.Writer, jobs []model.JobStatus, now time.Time) error {
 		for _, g := range j.Stages {
 			done, all = done+g.Done, all+g.Tasks
 		}
-		t.AppendRow([]any{j.Job, j.Name, j.State, since(now, j.Submitted), Seconds(age(j, now)),
+		state := string(j.State)
+		if j.Schedule != nil && j.Spec.Every != "" {
+			state += " (every " + j.Spec.Every + ")"
+			j.RowsTotal = j.Schedule.Rows
+		}
+		t.AppendRow([]any{j.Job, j.Name, state, since(now, j.Submitted), Seconds(age(j, now)),
 			fmt.Sprintf("%d/%d", done, all), Count(j.RowsTotal)})
 	}
 	return block(w, "", t)
@@ -63,7 +68,14 @@ func Coordinators(w io.Writer, coordinators []model.CoordinatorStatus) error {
 // Job prints a job: its job file, its stages, and its receipt or failure.
 func Job(w io.Writer, j model.JobStatus, now time.Time) error {
 	p := &printer{w: w}
-	p.line("job %s\n", j.Job)
+	if j.Schedule != nil {
+		p.line("schedule %s\n", j.Job)
+	} else {
+		p.line("job %s\n", j.Job)
+	}
+	if j.RunOf != "" {
+		p.pair("schedule", "%s", j.RunOf)
+	}
 	p.pair("name", "%s", j.Name)
 	state := string(j.State)
 	if j.Detail != "" {
@@ -75,6 +87,7 @@ func Job(w io.Writer, j model.JobStatus, now time.Time) error {
 	if j.Failure != nil {
 		p.pair("failure", "%s (%s)", strings.ReplaceAll(j.Failure.Message, "\n", "; "), j.Failure.Reason)
 	}
+	p.schedule(j.Schedule, now)
 	p.spec(j.Spec)
 	p.stages(j.Stages)
 	if p.err == nil && j.Receipt != nil && j.State == model.JobSucceeded {

@@ -22,6 +22,7 @@ const _ = grpc.SupportPackageIsVersion9
 
 const (
 	JobService_Submit_FullMethodName           = "/sluice.jobs.v1.JobService/Submit"
+	JobService_SubmitExact_FullMethodName      = "/sluice.jobs.v1.JobService/SubmitExact"
 	JobService_Get_FullMethodName              = "/sluice.jobs.v1.JobService/Get"
 	JobService_List_FullMethodName             = "/sluice.jobs.v1.JobService/List"
 	JobService_Watch_FullMethodName            = "/sluice.jobs.v1.JobService/Watch"
@@ -43,6 +44,10 @@ type JobServiceClient interface {
 	// Submit submits a job. It returns when the job is durable, before it is planned. A client that retries must set
 	// request; without it, a retry can run the job twice.
 	Submit(ctx context.Context, in *SubmitRequest, opts ...grpc.CallOption) (*SubmitResponse, error)
+	// SubmitExact is Submit for a job that must not run without one of its options. The coordinator refuses a job with an
+	// option that it does not know, where Submit ignores the option. UNIMPLEMENTED: the coordinator has an older version.
+	// A job with every or compact becomes a schedule, which the other calls treat as a job.
+	SubmitExact(ctx context.Context, in *SubmitExactRequest, opts ...grpc.CallOption) (*SubmitExactResponse, error)
 	// Get returns the state of a job. It may be retried. NOT_FOUND: the coordinator does not know the job.
 	Get(ctx context.Context, in *GetRequest, opts ...grpc.CallOption) (*GetResponse, error)
 	// List returns all jobs that the coordinator knows, in the order in which they were submitted. It may be retried.
@@ -76,6 +81,16 @@ func (c *jobServiceClient) Submit(ctx context.Context, in *SubmitRequest, opts .
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(SubmitResponse)
 	err := c.cc.Invoke(ctx, JobService_Submit_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *jobServiceClient) SubmitExact(ctx context.Context, in *SubmitExactRequest, opts ...grpc.CallOption) (*SubmitExactResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SubmitExactResponse)
+	err := c.cc.Invoke(ctx, JobService_SubmitExact_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -182,6 +197,10 @@ type JobServiceServer interface {
 	// Submit submits a job. It returns when the job is durable, before it is planned. A client that retries must set
 	// request; without it, a retry can run the job twice.
 	Submit(context.Context, *SubmitRequest) (*SubmitResponse, error)
+	// SubmitExact is Submit for a job that must not run without one of its options. The coordinator refuses a job with an
+	// option that it does not know, where Submit ignores the option. UNIMPLEMENTED: the coordinator has an older version.
+	// A job with every or compact becomes a schedule, which the other calls treat as a job.
+	SubmitExact(context.Context, *SubmitExactRequest) (*SubmitExactResponse, error)
 	// Get returns the state of a job. It may be retried. NOT_FOUND: the coordinator does not know the job.
 	Get(context.Context, *GetRequest) (*GetResponse, error)
 	// List returns all jobs that the coordinator knows, in the order in which they were submitted. It may be retried.
@@ -213,6 +232,9 @@ type UnimplementedJobServiceServer struct{}
 
 func (UnimplementedJobServiceServer) Submit(context.Context, *SubmitRequest) (*SubmitResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Submit not implemented")
+}
+func (UnimplementedJobServiceServer) SubmitExact(context.Context, *SubmitExactRequest) (*SubmitExactResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SubmitExact not implemented")
 }
 func (UnimplementedJobServiceServer) Get(context.Context, *GetRequest) (*GetResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Get not implemented")
@@ -270,6 +292,24 @@ func _JobService_Submit_Handler(srv interface{}, ctx context.Context, dec func(i
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(JobServiceServer).Submit(ctx, req.(*SubmitRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _JobService_SubmitExact_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SubmitExactRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(JobServiceServer).SubmitExact(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: JobService_SubmitExact_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(JobServiceServer).SubmitExact(ctx, req.(*SubmitExactRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -396,6 +436,10 @@ var JobService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Submit",
 			Handler:    _JobService_Submit_Handler,
+		},
+		{
+			MethodName: "SubmitExact",
+			Handler:    _JobService_SubmitExact_Handler,
 		},
 		{
 			MethodName: "Get",

@@ -138,7 +138,15 @@ type JobSpec struct {
 	// The programs that compute the rows of the output.
 	Stages []*StageSpec `protobuf:"bytes,401,rep,name=stages" json:"stages,omitempty"`
 	// The seed of the random order in which all rows are written; empty means that rows are not shuffled.
-	ShuffleRows   string `protobuf:"bytes,460,opt,name=shuffle_rows,json=shuffleRows" json:"shuffle_rows,omitempty"`
+	ShuffleRows string `protobuf:"bytes,460,opt,name=shuffle_rows,json=shuffleRows" json:"shuffle_rows,omitempty"`
+	// The name of an additional column with the path of the file that contains the row.
+	FileNameColumn string `protobuf:"bytes,140,opt,name=file_name_column,json=fileNameColumn" json:"file_name_column,omitempty"`
+	// The interval at which the job is repeated, such as "5m". Empty means that it runs once.
+	Every string `protobuf:"bytes,141,opt,name=every" json:"every,omitempty"`
+	// Whether small files of the output are merged after the job.
+	Compact bool `protobuf:"varint,142,opt,name=compact" json:"compact,omitempty"`
+	// The age of the newest file from which on a partition is compacted, such as "1h".
+	CompactAfter  string `protobuf:"bytes,143,opt,name=compact_after,json=compactAfter" json:"compact_after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -561,6 +569,34 @@ func (x *JobSpec) GetStages() []*StageSpec {
 func (x *JobSpec) GetShuffleRows() string {
 	if x != nil {
 		return x.ShuffleRows
+	}
+	return ""
+}
+
+func (x *JobSpec) GetFileNameColumn() string {
+	if x != nil {
+		return x.FileNameColumn
+	}
+	return ""
+}
+
+func (x *JobSpec) GetEvery() string {
+	if x != nil {
+		return x.Every
+	}
+	return ""
+}
+
+func (x *JobSpec) GetCompact() bool {
+	if x != nil {
+		return x.Compact
+	}
+	return false
+}
+
+func (x *JobSpec) GetCompactAfter() string {
+	if x != nil {
+		return x.CompactAfter
 	}
 	return ""
 }
@@ -1399,7 +1435,11 @@ type JobStatus struct {
 	// The largest partitions, largest first.
 	Largest []*PartitionStatus `protobuf:"bytes,15,rep,name=largest" json:"largest,omitempty"`
 	// The span of the program that submitted it, in the form of the W3C header traceparent; empty for none.
-	TraceParent   string `protobuf:"bytes,110,opt,name=trace_parent,json=traceParent" json:"trace_parent,omitempty"`
+	TraceParent string `protobuf:"bytes,110,opt,name=trace_parent,json=traceParent" json:"trace_parent,omitempty"`
+	// Present if this is the state of a schedule, whose runs are jobs.
+	Schedule *ScheduleStatus `protobuf:"bytes,140,opt,name=schedule" json:"schedule,omitempty"`
+	// The schedule that started this job; empty for other jobs.
+	RunOf         string `protobuf:"bytes,141,opt,name=run_of,json=runOf" json:"run_of,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1546,6 +1586,265 @@ func (x *JobStatus) GetTraceParent() string {
 	return ""
 }
 
+func (x *JobStatus) GetSchedule() *ScheduleStatus {
+	if x != nil {
+		return x.Schedule
+	}
+	return nil
+}
+
+func (x *JobStatus) GetRunOf() string {
+	if x != nil {
+		return x.RunOf
+	}
+	return ""
+}
+
+// ScheduleStatus is the state of a schedule.
+type ScheduleStatus struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// When the next run begins; absent during a run, and after the end.
+	Next *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=next" json:"next,omitempty"`
+	// The job that runs now; empty if there is none.
+	Current string `protobuf:"bytes,2,opt,name=current" json:"current,omitempty"`
+	// Runs that have failed since the last one that succeeded.
+	Failures int64 `protobuf:"varint,3,opt,name=failures" json:"failures,omitempty"`
+	// The number of runs that were jobs.
+	Jobs int64 `protobuf:"varint,4,opt,name=jobs" json:"jobs,omitempty"`
+	// Input files that all runs have read.
+	Files int64 `protobuf:"varint,5,opt,name=files" json:"files,omitempty"`
+	// Rows that all runs have added.
+	Rows int64 `protobuf:"varint,6,opt,name=rows" json:"rows,omitempty"`
+	// The last runs that were jobs, oldest first.
+	Runs []*ScheduleRun `protobuf:"bytes,7,rep,name=runs" json:"runs,omitempty"`
+	// The last run, if it found no new files; absent otherwise.
+	Idle          *ScheduleRun `protobuf:"bytes,8,opt,name=idle" json:"idle,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScheduleStatus) Reset() {
+	*x = ScheduleStatus{}
+	mi := &file_sluice_model_v1_job_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScheduleStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScheduleStatus) ProtoMessage() {}
+
+func (x *ScheduleStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_job_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScheduleStatus.ProtoReflect.Descriptor instead.
+func (*ScheduleStatus) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ScheduleStatus) GetNext() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Next
+	}
+	return nil
+}
+
+func (x *ScheduleStatus) GetCurrent() string {
+	if x != nil {
+		return x.Current
+	}
+	return ""
+}
+
+func (x *ScheduleStatus) GetFailures() int64 {
+	if x != nil {
+		return x.Failures
+	}
+	return 0
+}
+
+func (x *ScheduleStatus) GetJobs() int64 {
+	if x != nil {
+		return x.Jobs
+	}
+	return 0
+}
+
+func (x *ScheduleStatus) GetFiles() int64 {
+	if x != nil {
+		return x.Files
+	}
+	return 0
+}
+
+func (x *ScheduleStatus) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *ScheduleStatus) GetRuns() []*ScheduleRun {
+	if x != nil {
+		return x.Runs
+	}
+	return nil
+}
+
+func (x *ScheduleStatus) GetIdle() *ScheduleRun {
+	if x != nil {
+		return x.Idle
+	}
+	return nil
+}
+
+// ScheduleRun is the result of one run of a schedule.
+type ScheduleRun struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its job; empty if it had nothing to do.
+	Job string `protobuf:"bytes,1,opt,name=job" json:"job,omitempty"`
+	// Whether it is a compaction.
+	Compaction bool `protobuf:"varint,2,opt,name=compaction" json:"compaction,omitempty"`
+	// The state in which it ended.
+	State string `protobuf:"bytes,3,opt,name=state" json:"state,omitempty"`
+	// When it began.
+	Began *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=began" json:"began,omitempty"`
+	// When it ended.
+	Ended *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=ended" json:"ended,omitempty"`
+	// Files read.
+	FilesIn int64 `protobuf:"varint,6,opt,name=files_in,json=filesIn" json:"files_in,omitempty"`
+	// Rows written.
+	Rows int64 `protobuf:"varint,7,opt,name=rows" json:"rows,omitempty"`
+	// Files written.
+	FilesOut int64 `protobuf:"varint,8,opt,name=files_out,json=filesOut" json:"files_out,omitempty"`
+	// The reason if it had nothing to do.
+	Nothing string `protobuf:"bytes,9,opt,name=nothing" json:"nothing,omitempty"`
+	// The message of its failure.
+	Failure string `protobuf:"bytes,10,opt,name=failure" json:"failure,omitempty"`
+	// The first notes of its receipt.
+	Notes         []string `protobuf:"bytes,11,rep,name=notes" json:"notes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScheduleRun) Reset() {
+	*x = ScheduleRun{}
+	mi := &file_sluice_model_v1_job_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScheduleRun) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScheduleRun) ProtoMessage() {}
+
+func (x *ScheduleRun) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_job_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScheduleRun.ProtoReflect.Descriptor instead.
+func (*ScheduleRun) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ScheduleRun) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *ScheduleRun) GetCompaction() bool {
+	if x != nil {
+		return x.Compaction
+	}
+	return false
+}
+
+func (x *ScheduleRun) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *ScheduleRun) GetBegan() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Began
+	}
+	return nil
+}
+
+func (x *ScheduleRun) GetEnded() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Ended
+	}
+	return nil
+}
+
+func (x *ScheduleRun) GetFilesIn() int64 {
+	if x != nil {
+		return x.FilesIn
+	}
+	return 0
+}
+
+func (x *ScheduleRun) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *ScheduleRun) GetFilesOut() int64 {
+	if x != nil {
+		return x.FilesOut
+	}
+	return 0
+}
+
+func (x *ScheduleRun) GetNothing() string {
+	if x != nil {
+		return x.Nothing
+	}
+	return ""
+}
+
+func (x *ScheduleRun) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
+func (x *ScheduleRun) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
 // Receipt is the summary of a finished job.
 type Receipt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1633,7 +1932,7 @@ type Receipt struct {
 
 func (x *Receipt) Reset() {
 	*x = Receipt{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1645,7 +1944,7 @@ func (x *Receipt) String() string {
 func (*Receipt) ProtoMessage() {}
 
 func (x *Receipt) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1658,7 +1957,7 @@ func (x *Receipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Receipt.ProtoReflect.Descriptor instead.
 func (*Receipt) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{10}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Receipt) GetJob() string {
@@ -1971,7 +2270,7 @@ type ExecutorStatus struct {
 
 func (x *ExecutorStatus) Reset() {
 	*x = ExecutorStatus{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1983,7 +2282,7 @@ func (x *ExecutorStatus) String() string {
 func (*ExecutorStatus) ProtoMessage() {}
 
 func (x *ExecutorStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1996,7 +2295,7 @@ func (x *ExecutorStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorStatus.ProtoReflect.Descriptor instead.
 func (*ExecutorStatus) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{11}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ExecutorStatus) GetExecutor() string {
@@ -2101,7 +2400,7 @@ var File_sluice_model_v1_job_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1asluice/model/v1/task.proto\"\xf4\r\n" +
+	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1asluice/model/v1/task.proto\"\xf7\x0e\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -2169,7 +2468,11 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\aexclude\x18\xe6\x01 \x03(\tR\aexclude\x124\n" +
 	"\x06inputs\x18\x90\x03 \x03(\v2\x1b.sluice.model.v1.NamedInputR\x06inputs\x123\n" +
 	"\x06stages\x18\x91\x03 \x03(\v2\x1a.sluice.model.v1.StageSpecR\x06stages\x12\"\n" +
-	"\fshuffle_rows\x18\xcc\x03 \x01(\tR\vshuffleRows\"6\n" +
+	"\fshuffle_rows\x18\xcc\x03 \x01(\tR\vshuffleRows\x12)\n" +
+	"\x10file_name_column\x18\x8c\x01 \x01(\tR\x0efileNameColumn\x12\x15\n" +
+	"\x05every\x18\x8d\x01 \x01(\tR\x05every\x12\x19\n" +
+	"\acompact\x18\x8e\x01 \x01(\bR\acompact\x12$\n" +
+	"\rcompact_after\x18\x8f\x01 \x01(\tR\fcompactAfter\"6\n" +
 	"\n" +
 	"NamedInput\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
@@ -2238,7 +2541,7 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"partitions\x12<\n" +
 	"\rshuffle_bytes\x18\x05 \x01(\v2\x17.sluice.model.v1.FigureR\fshuffleBytes\x124\n" +
 	"\tfiles_out\x18\x06 \x01(\v2\x17.sluice.model.v1.FigureR\bfilesOut\x124\n" +
-	"\tbytes_out\x18\a \x01(\v2\x17.sluice.model.v1.FigureR\bbytesOut\"\x92\x05\n" +
+	"\tbytes_out\x18\a \x01(\v2\x17.sluice.model.v1.FigureR\bbytesOut\"\xe8\x05\n" +
 	"\tJobStatus\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2257,7 +2560,33 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x04plan\x18\r \x01(\v2\x1c.sluice.model.v1.PlanFiguresR\x04plan\x125\n" +
 	"\aslowest\x18\x0e \x03(\v2\x1b.sluice.model.v1.TaskStatusR\aslowest\x12:\n" +
 	"\alargest\x18\x0f \x03(\v2 .sluice.model.v1.PartitionStatusR\alargest\x12!\n" +
-	"\ftrace_parent\x18n \x01(\tR\vtraceParent\"\xa3\n" +
+	"\ftrace_parent\x18n \x01(\tR\vtraceParent\x12<\n" +
+	"\bschedule\x18\x8c\x01 \x01(\v2\x1f.sluice.model.v1.ScheduleStatusR\bschedule\x12\x16\n" +
+	"\x06run_of\x18\x8d\x01 \x01(\tR\x05runOf\"\x98\x02\n" +
+	"\x0eScheduleStatus\x12.\n" +
+	"\x04next\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04next\x12\x18\n" +
+	"\acurrent\x18\x02 \x01(\tR\acurrent\x12\x1a\n" +
+	"\bfailures\x18\x03 \x01(\x03R\bfailures\x12\x12\n" +
+	"\x04jobs\x18\x04 \x01(\x03R\x04jobs\x12\x14\n" +
+	"\x05files\x18\x05 \x01(\x03R\x05files\x12\x12\n" +
+	"\x04rows\x18\x06 \x01(\x03R\x04rows\x120\n" +
+	"\x04runs\x18\a \x03(\v2\x1c.sluice.model.v1.ScheduleRunR\x04runs\x120\n" +
+	"\x04idle\x18\b \x01(\v2\x1c.sluice.model.v1.ScheduleRunR\x04idle\"\xcf\x02\n" +
+	"\vScheduleRun\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12\x1e\n" +
+	"\n" +
+	"compaction\x18\x02 \x01(\bR\n" +
+	"compaction\x12\x14\n" +
+	"\x05state\x18\x03 \x01(\tR\x05state\x120\n" +
+	"\x05began\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05began\x120\n" +
+	"\x05ended\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05ended\x12\x19\n" +
+	"\bfiles_in\x18\x06 \x01(\x03R\afilesIn\x12\x12\n" +
+	"\x04rows\x18\a \x01(\x03R\x04rows\x12\x1b\n" +
+	"\tfiles_out\x18\b \x01(\x03R\bfilesOut\x12\x18\n" +
+	"\anothing\x18\t \x01(\tR\anothing\x12\x18\n" +
+	"\afailure\x18\n" +
+	" \x01(\tR\afailure\x12\x14\n" +
+	"\x05notes\x18\v \x03(\tR\x05notes\"\xa3\n" +
 	"\n" +
 	"\aReceipt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
@@ -2336,7 +2665,7 @@ func file_sluice_model_v1_job_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_job_proto_rawDescData
 }
 
-var file_sluice_model_v1_job_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_sluice_model_v1_job_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_sluice_model_v1_job_proto_goTypes = []any{
 	(*JobSpec)(nil),               // 0: sluice.model.v1.JobSpec
 	(*NamedInput)(nil),            // 1: sluice.model.v1.NamedInput
@@ -2348,27 +2677,29 @@ var file_sluice_model_v1_job_proto_goTypes = []any{
 	(*Figure)(nil),                // 7: sluice.model.v1.Figure
 	(*PlanFigures)(nil),           // 8: sluice.model.v1.PlanFigures
 	(*JobStatus)(nil),             // 9: sluice.model.v1.JobStatus
-	(*Receipt)(nil),               // 10: sluice.model.v1.Receipt
-	(*ExecutorStatus)(nil),        // 11: sluice.model.v1.ExecutorStatus
-	(*TextOptions)(nil),           // 12: sluice.model.v1.TextOptions
-	(*timestamppb.Timestamp)(nil), // 13: google.protobuf.Timestamp
-	(*WorkTime)(nil),              // 14: sluice.model.v1.WorkTime
-	(*Failure)(nil),               // 15: sluice.model.v1.Failure
-	(*FetchCounters)(nil),         // 16: sluice.model.v1.FetchCounters
-	(*ValueSize)(nil),             // 17: sluice.model.v1.ValueSize
-	(*ContentHash)(nil),           // 18: sluice.model.v1.ContentHash
-	(*BadFile)(nil),               // 19: sluice.model.v1.BadFile
-	(*StoreUse)(nil),              // 20: sluice.model.v1.StoreUse
-	(*BadRecords)(nil),            // 21: sluice.model.v1.BadRecords
+	(*ScheduleStatus)(nil),        // 10: sluice.model.v1.ScheduleStatus
+	(*ScheduleRun)(nil),           // 11: sluice.model.v1.ScheduleRun
+	(*Receipt)(nil),               // 12: sluice.model.v1.Receipt
+	(*ExecutorStatus)(nil),        // 13: sluice.model.v1.ExecutorStatus
+	(*TextOptions)(nil),           // 14: sluice.model.v1.TextOptions
+	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
+	(*WorkTime)(nil),              // 16: sluice.model.v1.WorkTime
+	(*Failure)(nil),               // 17: sluice.model.v1.Failure
+	(*FetchCounters)(nil),         // 18: sluice.model.v1.FetchCounters
+	(*ValueSize)(nil),             // 19: sluice.model.v1.ValueSize
+	(*ContentHash)(nil),           // 20: sluice.model.v1.ContentHash
+	(*BadFile)(nil),               // 21: sluice.model.v1.BadFile
+	(*StoreUse)(nil),              // 22: sluice.model.v1.StoreUse
+	(*BadRecords)(nil),            // 23: sluice.model.v1.BadRecords
 }
 var file_sluice_model_v1_job_proto_depIdxs = []int32{
-	12, // 0: sluice.model.v1.JobSpec.text:type_name -> sluice.model.v1.TextOptions
+	14, // 0: sluice.model.v1.JobSpec.text:type_name -> sluice.model.v1.TextOptions
 	1,  // 1: sluice.model.v1.JobSpec.inputs:type_name -> sluice.model.v1.NamedInput
 	2,  // 2: sluice.model.v1.JobSpec.stages:type_name -> sluice.model.v1.StageSpec
-	13, // 3: sluice.model.v1.StageStatus.started:type_name -> google.protobuf.Timestamp
-	13, // 4: sluice.model.v1.StageStatus.finished:type_name -> google.protobuf.Timestamp
+	15, // 3: sluice.model.v1.StageStatus.started:type_name -> google.protobuf.Timestamp
+	15, // 4: sluice.model.v1.StageStatus.finished:type_name -> google.protobuf.Timestamp
 	4,  // 5: sluice.model.v1.StageStatus.task_seconds:type_name -> sluice.model.v1.Quantiles
-	14, // 6: sluice.model.v1.StageStatus.work_seconds:type_name -> sluice.model.v1.WorkTime
+	16, // 6: sluice.model.v1.StageStatus.work_seconds:type_name -> sluice.model.v1.WorkTime
 	7,  // 7: sluice.model.v1.PlanFigures.files_in:type_name -> sluice.model.v1.Figure
 	7,  // 8: sluice.model.v1.PlanFigures.rows_in:type_name -> sluice.model.v1.Figure
 	7,  // 9: sluice.model.v1.PlanFigures.bytes_in:type_name -> sluice.model.v1.Figure
@@ -2376,31 +2707,37 @@ var file_sluice_model_v1_job_proto_depIdxs = []int32{
 	7,  // 11: sluice.model.v1.PlanFigures.shuffle_bytes:type_name -> sluice.model.v1.Figure
 	7,  // 12: sluice.model.v1.PlanFigures.files_out:type_name -> sluice.model.v1.Figure
 	7,  // 13: sluice.model.v1.PlanFigures.bytes_out:type_name -> sluice.model.v1.Figure
-	13, // 14: sluice.model.v1.JobStatus.submitted:type_name -> google.protobuf.Timestamp
-	13, // 15: sluice.model.v1.JobStatus.ended:type_name -> google.protobuf.Timestamp
+	15, // 14: sluice.model.v1.JobStatus.submitted:type_name -> google.protobuf.Timestamp
+	15, // 15: sluice.model.v1.JobStatus.ended:type_name -> google.protobuf.Timestamp
 	0,  // 16: sluice.model.v1.JobStatus.spec:type_name -> sluice.model.v1.JobSpec
 	3,  // 17: sluice.model.v1.JobStatus.stages:type_name -> sluice.model.v1.StageStatus
-	15, // 18: sluice.model.v1.JobStatus.failure:type_name -> sluice.model.v1.Failure
-	10, // 19: sluice.model.v1.JobStatus.receipt:type_name -> sluice.model.v1.Receipt
+	17, // 18: sluice.model.v1.JobStatus.failure:type_name -> sluice.model.v1.Failure
+	12, // 19: sluice.model.v1.JobStatus.receipt:type_name -> sluice.model.v1.Receipt
 	8,  // 20: sluice.model.v1.JobStatus.plan:type_name -> sluice.model.v1.PlanFigures
 	5,  // 21: sluice.model.v1.JobStatus.slowest:type_name -> sluice.model.v1.TaskStatus
 	6,  // 22: sluice.model.v1.JobStatus.largest:type_name -> sluice.model.v1.PartitionStatus
-	13, // 23: sluice.model.v1.Receipt.submitted:type_name -> google.protobuf.Timestamp
-	13, // 24: sluice.model.v1.Receipt.started:type_name -> google.protobuf.Timestamp
-	13, // 25: sluice.model.v1.Receipt.ended:type_name -> google.protobuf.Timestamp
-	16, // 26: sluice.model.v1.Receipt.fetch:type_name -> sluice.model.v1.FetchCounters
-	17, // 27: sluice.model.v1.Receipt.hot_keys:type_name -> sluice.model.v1.ValueSize
-	18, // 28: sluice.model.v1.Receipt.hash:type_name -> sluice.model.v1.ContentHash
-	15, // 29: sluice.model.v1.Receipt.failure:type_name -> sluice.model.v1.Failure
-	19, // 30: sluice.model.v1.Receipt.bad_files:type_name -> sluice.model.v1.BadFile
-	20, // 31: sluice.model.v1.Receipt.store:type_name -> sluice.model.v1.StoreUse
-	21, // 32: sluice.model.v1.Receipt.bad_records:type_name -> sluice.model.v1.BadRecords
-	13, // 33: sluice.model.v1.ExecutorStatus.last_heard:type_name -> google.protobuf.Timestamp
-	34, // [34:34] is the sub-list for method output_type
-	34, // [34:34] is the sub-list for method input_type
-	34, // [34:34] is the sub-list for extension type_name
-	34, // [34:34] is the sub-list for extension extendee
-	0,  // [0:34] is the sub-list for field type_name
+	10, // 23: sluice.model.v1.JobStatus.schedule:type_name -> sluice.model.v1.ScheduleStatus
+	15, // 24: sluice.model.v1.ScheduleStatus.next:type_name -> google.protobuf.Timestamp
+	11, // 25: sluice.model.v1.ScheduleStatus.runs:type_name -> sluice.model.v1.ScheduleRun
+	11, // 26: sluice.model.v1.ScheduleStatus.idle:type_name -> sluice.model.v1.ScheduleRun
+	15, // 27: sluice.model.v1.ScheduleRun.began:type_name -> google.protobuf.Timestamp
+	15, // 28: sluice.model.v1.ScheduleRun.ended:type_name -> google.protobuf.Timestamp
+	15, // 29: sluice.model.v1.Receipt.submitted:type_name -> google.protobuf.Timestamp
+	15, // 30: sluice.model.v1.Receipt.started:type_name -> google.protobuf.Timestamp
+	15, // 31: sluice.model.v1.Receipt.ended:type_name -> google.protobuf.Timestamp
+	18, // 32: sluice.model.v1.Receipt.fetch:type_name -> sluice.model.v1.FetchCounters
+	19, // 33: sluice.model.v1.Receipt.hot_keys:type_name -> sluice.model.v1.ValueSize
+	20, // 34: sluice.model.v1.Receipt.hash:type_name -> sluice.model.v1.ContentHash
+	17, // 35: sluice.model.v1.Receipt.failure:type_name -> sluice.model.v1.Failure
+	21, // 36: sluice.model.v1.Receipt.bad_files:type_name -> sluice.model.v1.BadFile
+	22, // 37: sluice.model.v1.Receipt.store:type_name -> sluice.model.v1.StoreUse
+	23, // 38: sluice.model.v1.Receipt.bad_records:type_name -> sluice.model.v1.BadRecords
+	15, // 39: sluice.model.v1.ExecutorStatus.last_heard:type_name -> google.protobuf.Timestamp
+	40, // [40:40] is the sub-list for method output_type
+	40, // [40:40] is the sub-list for method input_type
+	40, // [40:40] is the sub-list for extension type_name
+	40, // [40:40] is the sub-list for extension extendee
+	0,  // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_job_proto_init() }
@@ -2416,7 +2753,7 @@ func file_sluice_model_v1_job_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_job_proto_rawDesc), len(file_sluice_model_v1_job_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

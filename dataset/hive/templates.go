@@ -1,0 +1,70 @@
+package hive
+
+import (
+	"path"
+	"strings"
+
+	"github.com/sluice-engine/sluice/internal/filenames"
+)
+
+// Templates are the inputs of a job that have placeholders, such as landing/{year}/*.json.
+type Templates []filenames.Template
+
+// TemplatesOf returns the templates among absolute inputs.
+func TemplatesOf(inputs []string) (all Templates) {
+	for _, in := range inputs {
+		if t, ok := filenames.ParseTemplate(in); ok {
+			all = append(all, t)
+		}
+	}
+	return all
+}
+
+// Apply returns the relative path of a file with a directory column=value for each placeholder of the first template
+// that selects the file. So the values are read like those in the names of real directories. file is the absolute path.
+func (all Templates) Apply(file, relPath string) string {
+	for _, t := range all {
+		values, ok := t.Values(file)
+		if !ok {
+			continue
+		}
+		for _, v := range values {
+			text, null, known := Value(relPath, v.Column)
+			if !known || text != v.Text && !null && text != unescape(v.Text) { // day={day} is one column
+				relPath = With(relPath, v.Column, v.Text)
+			}
+		}
+		break
+	}
+	return relPath
+}
+
+// With returns the relative path of a file with one more directory, which has a value for a column. The empty value is
+// null. No such directory exists, so the length of its name has no limit. Bytes that are not UTF-8 are stored as %XX in
+// the value, because readers refuse such text.
+func With(relPath, column, value string) string {
+	dir, name := path.Split(relPath)
+	b := append(AppendEscaped([]byte(dir), []byte(column)), '=')
+	switch value {
+	case "":
+		b = append(b, DefaultPartition...)
+	case DefaultPartition:
+		b = append(append(b, "%5F"...), DefaultPartition[1:]...)
+	default:
+		b = AppendEscaped(b, []byte(asText(value)))
+	}
+	return string(b) + "/" + name
+}
+
+// asText writes the bytes that are not UTF-8 as %XX.
+func asText(s string) string {
+	var b strings.Builder
+	for i, r := range s {
+		if r == '\uFFFD' && !strings.HasPrefix(s[i:], "\uFFFD") {
+			b.Write(AppendEscaped(nil, []byte{s[i]}))
+		} else {
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
+}

@@ -1,0 +1,61 @@
+package transport
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/sluice-engine/sluice/model"
+	jobsv1 "github.com/sluice-engine/sluice/proto/gen/sluice/jobs/v1"
+	modelv1 "github.com/sluice-engine/sluice/proto/gen/sluice/model/v1"
+)
+
+// releasedJobs answers as a coordinator without SubmitExact does.
+type releasedJobs struct {
+	jobsv1.JobServiceClient
+	submitted int
+}
+
+func (r *releasedJobs) Submit(context.Context, *jobsv1.SubmitRequest,
+	...grpc.CallOption) (*jobsv1.SubmitResponse, error) {
+	r.submitted++
+	return &jobsv1.SubmitResponse{Job: "job-1"}, nil
+}
+
+func (*releasedJobs) SubmitExact(context.Context, *jobsv1.SubmitExactRequest,
+	...grpc.CallOption) (*jobsv1.SubmitExactResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "unknown method SubmitExact")
+}
+
+func TestAReleasedCoordinatorGetsNoOptionThatItIgnores(t *testing.T) {
+	old := &releasedJobs{}
+	c := &JobsClient{client: old}
+	for flag, spec := range map[string]model.JobSpec{
+		"--every": {Every: "5m"}, "--compact": {Compact: true}, "--file-name-column": {FileNameColumn: "source"},
+	} {
+		if _, err := c.Submit(t.Context(), spec, ""); err == nil || !strings.Contains(err.Error(), "does not know "+flag) {
+			t.Errorf("%s: %v", flag, err)
+		}
+	}
+	if _, err := c.Submit(t.Context(), model.JobSpec{N: 3}, ""); err != nil || old.submitted != 1 {
+		t.Errorf("%d jobs were submitted, want only the one with released options: %v", old.submitted, err)
+	}
+}
+
+func TestAnOptionOfALaterVersionIsRefused(t *testing.T) {
+	s := &jobsServer{backend: &fakeJobs{}}
+	request := &jobsv1.SubmitExactRequest{Spec: &modelv1.JobSpec{Every: "5m"}}
+	if r, err := s.SubmitExact(t.Context(), request); err != nil || r.GetJob() != "job-1" {
+		t.Fatalf("%v, %v", r, err)
+	}
+	request.GetSpec().ProtoReflect().SetUnknown(
+		protowire.AppendVarint(protowire.AppendTag(nil, 9999, protowire.VarintType), 1))
+	if _, err := s.SubmitExact(t.Context(), request); status.Code(err) != codes.InvalidArgument {
+		t.Errorf("an unknown option: %v", err)
+	}
+}

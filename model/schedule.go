@@ -1,0 +1,147 @@
+package model
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+)
+
+// A schedule is a JobSpec with Every or Compact. It is no job itself, but starts jobs, its runs: one that reads the new
+// files, then a compaction if Compact is set, and both again after the interval if Every is set.
+
+// Times and limits of schedules.
+const (
+	// DefaultCompactAfter is the default of JobSpec.CompactAfter.
+	DefaultCompactAfter = "1h"
+	// MinEvery is the shortest interval.
+	MinEvery = time.Second
+	// MaxRuns is the number of runs in a ScheduleStatus.
+	MaxRuns = 20
+
+	maxRunNotes = 5
+	maxRunText  = 1000
+)
+
+// IsSchedule reports whether the spec starts several jobs.
+func (s *JobSpec) IsSchedule() bool { return s.Every != "" || s.Compact }
+
+// Interval returns the time of Every; 0 if the job runs once.
+func (s *JobSpec) Interval() time.Duration {
+	d, _ := time.ParseDuration(s.Every) // Validate has checked it
+	return d
+}
+
+// QuietTime returns the time of CompactAfter; ok is false if it is not set.
+func (s *JobSpec) QuietTime() (d time.Duration, ok bool) {
+	d, err := time.ParseDuration(s.CompactAfter)
+	return d, err == nil && d >= 0
+}
+
+// ReadingRun returns the job of a schedule that reads the new files.
+func (s JobSpec) ReadingRun() JobSpec {
+	s.Key = ""
+	s.Every = ""
+	s.Compact = false
+	s.CompactAfter = ""
+	return s
+}
+
+// CompactingRun returns the job of a schedule that compacts the output. Its files are like those of ReadingRun.
+func (s JobSpec) CompactingRun() JobSpec {
+	c := JobSpec{
+		Name: s.Name, Input: []string{s.Out}, Out: s.Out, Mode: ModeCompact,
+		CompactAfter: cmp.Or(s.CompactAfter, DefaultCompactAfter), SortWithin: s.SortColumns(),
+		TargetFileSize: s.TargetFileSize, RowGroupSize: s.RowGroupSize, Compression: s.Compression,
+		CompressionLevel: s.CompressionLevel, BloomFilter: s.BloomFilter, Delta: s.Delta, Verify: s.Verify,
+		FileName: s.FileName, WritersPerTask: s.WritersPerTask, Wait: s.Wait,
+		Pool: s.Pool, MaxThreads: s.MaxThreads, MaxMemory: s.MaxMemory, MaxScratch: s.MaxScratch, Replicas: s.Replicas,
+	}
+	c.Normalize()
+	return c
+}
+
+// validateSchedule checks Every, Compact and CompactAfter.
+func (s *JobSpec) validateSchedule(bad func(field, format string, a ...any)) {
+	if _, ok := s.QuietTime(); !ok && s.CompactAfter != "" {
+		bad("compact_after", "%q: want a time with its unit, such as 30m or 24h", s.CompactAfter)
+	} else if ok && !s.Compact && s.Mode != ModeCompact {
+		bad("compact_after", "it selects the partitions for --compact: add that")
+	}
+	switch {
+	case s.Every == "":
+	case s.Interval() < MinEvery:
+		bad("every", "%q: want a time of at least %v with its unit, such as 5m or 24h", s.Every, MinEvery)
+	default: // NEW
+		bad("every", "each run would read all files again: add --new")
+	}
+	switch {
+	case !s.Compact:
+	case s.Format != FormatParquet:
+		bad("compact", "a compaction merges only Parquet files, and the format is %s: remove one of them", s.Format)
+	case s.MaxRowsPerFile > 0:
+		bad("compact", "it merges files by their size, and --max-rows-per-file keeps them small: remove one of them")
+	default: // NEW
+		bad("compact", "it follows a job with --new: add that, or run `sluice compact %s` afterwards", s.Out)
+	}
+}
+
+// ScheduleStatus is the state of a schedule.
+type ScheduleStatus struct {
+	Next    time.Time `json:"next,omitzero"`     // when the next run begins; zero during a run, and after the end
+	Current JobID     `json:"current,omitempty"` // the job that runs now
+	// Failures is the number of runs that have failed since new files were last looked for with success.
+	Failures int `json:"failures"`
+	// Jobs is the number of runs that were jobs; Files are the input files that they have read, and Rows those that they
+	// have added.
+	Jobs  int64 `json:"jobs"`
+	Files int64 `json:"files"`
+	Rows  int64 `json:"rows"`
+	// Runs are the last runs that were jobs, oldest first; at most MaxRuns.
+	Runs []ScheduleRun `json:"runs"`
+	// Idle is the last run that looked for new files, if it found none.
+	Idle *ScheduleRun `json:"idle,omitempty"`
+}
+
+// ScheduleRun is the result of one run of a schedule.
+type ScheduleRun struct {
+	Job        JobID     `json:"job,omitempty"` // empty if the run had nothing to do
+	Compaction bool      `json:"compaction,omitempty"`
+	State      JobState  `json:"state"`
+	Began      time.Time `json:"began"`
+	Ended      time.Time `json:"ended"`
+	FilesIn    int64     `json:"files_in"`
+	Rows       int64     `json:"rows"`
+	FilesOut   int64     `json:"files_out"`
+	Nothing    string    `json:"nothing_to_do,omitempty"` // the reason if it had nothing to do
+	Failure    string    `json:"failure,omitempty"`
+	Notes      []string  `json:"notes,omitempty"` // the first ones of its receipt
+}
+
+// Run returns the figures of the receipt that a schedule stores.
+func (r *Receipt) Run() ScheduleRun {
+	run := ScheduleRun{
+		Job: r.Job, Compaction: r.Mode == ModeCompact, State: r.State, Began: r.Submitted, Ended: r.Ended,
+		FilesIn: r.FilesIn, Rows: r.RowsOut, FilesOut: r.FilesOut, Nothing: shortText(r.Nothing),
+	}
+	if r.Nothing != "" {
+		run.Job = ""
+	}
+	if r.Failure != nil {
+		run.Failure = shortText(r.Failure.Message)
+	}
+	for _, n := range r.Notes[:min(len(r.Notes), maxRunNotes)] {
+		run.Notes = append(run.Notes, shortText(n))
+	}
+	if more := len(r.Notes) - maxRunNotes; more > 0 {
+		run.Notes = append(run.Notes, fmt.Sprintf("%d more notes", more))
+	}
+	return run
+}
+
+// shortText limits a text of a ScheduleRun.
+func shortText(text string) string {
+	if len(text) <= maxRunText {
+		return text
+	}
+	return string([]rune(text[:maxRunText])) + "..." // the conversion replaces an incomplete character
+}

@@ -1,0 +1,91 @@
+package planner
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/sluice-engine/sluice/columns/parquet"
+	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan"
+)
+
+// addFileColumns adds the columns that the paths of files make: the placeholders of the inputs, and the path itself.
+// Each becomes a directory column=value in RelPath, so that all later steps treat it as the column of a directory.
+// added reports whether there is such a column.
+func addFileColumns(spec *model.JobSpec, found []parquet.Found) (added bool, err error) {
+	templates, column := hive.TemplatesOf(spec.Input), spec.FileNameColumn
+	if len(templates) == 0 && column == "" {
+		return false, nil
+	}
+	for i := range found {
+		f := &found[i]
+		rel := templates.Apply(f.Path, f.RelPath)
+		if column != "" {
+			if _, _, taken := hive.Value(rel, column); taken {
+				return false, model.Failf(model.ReasonUser,
+					"file_name_column: the path of %s makes a column %q already: choose another name", f.Path, column)
+			}
+			rel = hive.With(rel, column, f.Path)
+		}
+		added = added || rel != f.RelPath
+		f.RelPath = rel
+	}
+	return added, nil
+}
+
+// selectFileNameColumn adds the column of the paths to the columns that the user has selected.
+func (s *Survey) selectFileNameColumn() {
+	if c := s.Spec.FileNameColumn; c != "" && len(s.Spec.Select) > 0 && !slices.Contains(s.Spec.Select, c) {
+		s.Spec.Select = append(slices.Clip(s.Spec.Select), c)
+	}
+}
+
+// checkFileNameColumn refuses a name that the files use for a column: its values would be lost.
+func (s *Survey) checkFileNameColumn() error {
+	root := s.Schema.Root()
+	for i := range root.NumFields() {
+		if name := root.Field(i).Name(); s.Spec.FileNameColumn != "" && strings.EqualFold(name, s.Spec.FileNameColumn) {
+			return model.Failf(model.ReasonUser, "file_name_column: the input has a column %q already: choose another name",
+				name)
+		}
+	}
+	return nil
+}
+
+// typeOfOutput gives a column from paths the type that it has in the files of the output, where the values of one job
+// suggest another one: the months 10 to 12 are numbers, and 01 to 09 are text.
+func (s *Survey) typeOfOutput(c hive.Found) (hive.Found, error) {
+	if s.output == nil || s.output.Text() || !s.placing.fileColumns {
+		return c, nil
+	}
+	leaf := leafOf(s.output.Schema, c.Name)
+	if leaf < 0 || slices.Contains(s.Spec.Partitioning().Dropped(), c.Name) {
+		return c, nil
+	}
+	for _, typ := range []string{"string", "int", "bigint"} {
+		node, err := hive.Node(c.Name, typ)
+		if err != nil {
+			return c, err
+		}
+		old := s.output.Schema.Column(leaf)
+		if typ == c.Type || old.PhysicalType() != node.PhysicalType() || !old.LogicalType().Equals(node.LogicalType()) ||
+			typ != "string" && (!s.onlyDigits(c.Name) || !s.fitsPaths(old)) {
+			continue
+		}
+		if c.Type == "string" {
+			s.note("column %q has numbers in the output, so the zeros at the beginning of its values in paths are not kept",
+				c.Name)
+		}
+		return hive.Found{Name: c.Name, Type: typ, Node: node}, nil
+	}
+	return c, nil
+}
+
+// onlyDigits reports whether all values of a column in the paths consist of digits.
+func (s *Survey) onlyDigits(column string) bool {
+	return !slices.ContainsFunc(s.Files, func(f plan.File) bool {
+		text, _, _ := hive.Value(f.RelPath, column)
+		return strings.Trim(text, "0123456789") != ""
+	})
+}
