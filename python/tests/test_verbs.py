@@ -44,7 +44,17 @@ def test_every_key_of_a_job_file_is_an_argument(tmp_path: Path) -> None:
         sluice.run(job)
     keys = str(e.value).partition("the keys are ")[2].split(", ")
     options = set(names_of(JobOptions)) - set(names_of(TLSOptions))  # those are about the connection
-    assert set(keys) - {"input", "out", "inputs", "stages"} == options
+    assert set(keys) - {"input", "out", "inputs", "stages", "every"} == options  # a call returns one receipt
+
+
+def test_columns_from_paths(tmp_path: Path, out: Path) -> None:
+    paths = [tmp_path / "landing" / str(year) / "a.csv" for year in (2023, 2024)]
+    for i, path in enumerate(paths):
+        path.parent.mkdir(parents=True)
+        path.write_text(f"id,v\n{i},x\n")
+    sluice.repartition(tmp_path / "landing/{year}/*.csv", out, partition_by="year", file_name_column="source")
+    rows = pl.read_parquet(out / "**/*.parquet", hive_partitioning=True).sort("id").select("year", "source").rows()
+    assert rows == [(2023, str(paths[0])), (2024, str(paths[1]))]
 
 
 @pytest.mark.parametrize(
