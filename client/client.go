@@ -22,6 +22,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/embedded"
+	"github.com/sluice-engine/sluice/node/report"
 	"github.com/sluice-engine/sluice/node/work"
 	"github.com/sluice-engine/sluice/planner"
 	"github.com/sluice-engine/sluice/publish"
@@ -38,6 +39,10 @@ type Options struct {
 	// Memory is how many bytes Sluice may use; 0 is a quarter of the memory of the process or the machine. Unless
 	// GOMEMLIMIT is set, the memory limit of the Go runtime is set from it, for the whole process.
 	Memory int64
+	// History is a directory or an s3:// URL to which a record of the job is added, also if it fails; "" is none. If it
+	// cannot be written, the receipt has a note. Records older than HistoryKeep are removed; 0 is 90 days.
+	History     string
+	HistoryKeep time.Duration
 	// Watch is called with every state of a job; it may be nil.
 	Watch func(JobStatus)
 	// Logger receives the messages that the program writes to stderr; nil discards them.
@@ -73,12 +78,22 @@ func Run(ctx context.Context, spec JobSpec, o Options) (*Receipt, error) {
 	if err != nil {
 		return nil, err
 	}
+	h, err := o.history(spec.Out)
+	if err != nil {
+		return nil, err
+	}
 	if !spec.IsSchedule() {
-		return receipt(embedded.Run(ctx, e, spec, o.Watch))
+		st, err := embedded.Run(ctx, e, spec, o.Watch)
+		h.Add(ctx, &st)
+		return receipt(st, err)
 	}
 	e.NoResume = spec.Every != ""
 	st, err := embedded.RunSchedule(ctx, spec, func(ctx context.Context, run JobSpec) (JobStatus, error) {
-		return embedded.Run(ctx, e, run, o.Watch)
+		st, err := embedded.Run(ctx, e, run, o.Watch)
+		if !report.Idle(&st) {
+			h.Add(ctx, &st)
+		}
+		return st, err
 	}, func(run embedded.RunEnded) {
 		if f := run.Receipt.Failure; f != nil && !run.Next.IsZero() {
 			e.Logger.Warn("a run has failed", "job", run.Receipt.Job, "error", f, "next", run.Next)
@@ -91,6 +106,18 @@ func Run(ctx context.Context, spec JobSpec, o Options) (*Receipt, error) {
 		err = ctx.Err()
 	}
 	return receipt(st, err)
+}
+
+// history returns the history of a job with an output, which is "" if it is not known.
+func (o Options) history(out string) (report.History, error) {
+	h := report.History{Place: o.History, Keep: o.HistoryKeep}
+	if h.Keep < 0 {
+		return h, model.Failf(ReasonUser, "Options.HistoryKeep %v: want more than 0, or 0 for the default", h.Keep)
+	}
+	if err := h.Check(out); err != nil {
+		return h, model.Failf(ReasonUser, "Options.History %w", err)
+	}
+	return h, nil
 }
 
 // readingMemory limits the bytes that are read ahead from object stores.
@@ -130,7 +157,13 @@ func Resume(ctx context.Context, id JobID, o Options) (*Receipt, error) {
 	if err != nil {
 		return nil, err
 	}
-	return receipt(embedded.Resume(ctx, e, id, o.Watch))
+	h, err := o.history("")
+	if err != nil {
+		return nil, err
+	}
+	st, err := embedded.Resume(ctx, e, id, o.Watch)
+	h.Add(ctx, &st)
+	return receipt(st, err)
 }
 
 // Compact merges the small files of each partition of a dataset, in place. target is the size of a file, 0 the default.

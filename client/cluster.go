@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/transport"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/node/process"
 )
 
 // callTimeout limits a call to a cluster, tryTimeout one attempt of it: a coordinator that is stopped or isolated
@@ -107,7 +108,7 @@ func (c *Cluster) SubmitWhenReady(ctx context.Context, spec JobSpec, waiting fun
 func (c *Cluster) submit(ctx context.Context, spec JobSpec, request string) (JobID, error) {
 	spec.Key = cmp.Or(spec.Key, request) // for coordinators that do not know requests
 	return result(ctx, c, func(jobs *transport.JobsClient, ctx context.Context) (JobID, error) {
-		return jobs.Submit(ctx, spec, request)
+		return jobs.Submit(process.WithOrigin(ctx), spec, request)
 	})
 }
 

@@ -504,6 +504,9 @@ const (
 //		Slowest []TaskStatus      // longest first, at most MaxSlowestTasks
 //		Largest []PartitionStatus // largest first, at most MaxLargestPartitions
 //	}
+//
+//	// AddNote adds a note to the receipt of an ended job. It replaces the receipt by a copy, because others share it.
+//	func (s *JobStatus) AddNote(note string)
 type JobStatus = model.JobStatus
 
 // LogLine is an event of a job, as text.

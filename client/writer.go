@@ -47,6 +47,9 @@ func NewWriter(schema *arrow.Schema, spec JobSpec, o Options) (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
+	if _, err := o.history(spec.Out); err != nil { // before the rows are written
+		return nil, err
+	}
 	w := &Writer{o: o, spec: spec, schema: schema, free: make(chan *spool.Batches, e.Threads)}
 	if w.spool, err = embedded.NewSpool(context.Background(), e.TempDirs, &w.spec, e.Logger); err != nil {
 		return nil, err

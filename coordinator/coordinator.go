@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -67,6 +68,10 @@ type Config struct {
 	// Observe is called with each action of the core after its entries are durable, by the goroutine of the event loop;
 	// nil means not at all. It must return quickly.
 	Observe func(time.Time, core.Action)
+	// History, if set, gets a record of each ended job.
+	History History
+	// Ended, if set, is called with each job that ends while this coordinator leads, under the rules of Observe.
+	Ended func(model.JobStatus)
 	// Now returns the current time. If it is nil, time.Now is used.
 	Now    func() time.Time
 	Logger *slog.Logger
@@ -89,6 +94,8 @@ type Coordinator struct {
 	// recovered are the actions that core.Recovered returned. Run carries them out first.
 	recovered []core.Action
 	plans     map[model.JobID]context.CancelFunc // cancel the planning in progress; owned by Run's goroutine
+
+	records *recorder // nil without a history
 
 	stopped  chan struct{} // closed when the event loop has ended
 	work     context.Context
@@ -139,6 +146,10 @@ func New(c Config) (*Coordinator, error) {
 		return nil, err
 	}
 	co.core = m.core
+	if c.History != nil {
+		co.records = newRecorder(c.History, c.Logger, co.wake)
+		co.records.inherit(co.core, c.Now())
+	}
 	if n > 0 {
 		co.recovered = co.core.Recovered(c.Now())
 		c.Logger.Info("journal replayed", "jobs", len(co.core.Jobs()))
@@ -149,6 +160,9 @@ func New(c Config) (*Coordinator, error) {
 // Run handles events until ctx is cancelled, another server owns the journal (ErrLost), or the journal fails. When it
 // returns, all goroutines of the coordinator have ended and the journal is closed.
 func (co *Coordinator) Run(ctx context.Context) error {
+	if co.records != nil {
+		co.workers.Go(func() { co.records.run(co.work) })
+	}
 	co.adopt(ctx)
 	err := co.loop(ctx)
 	close(co.stopped)
@@ -275,6 +289,7 @@ func (co *Coordinator) perform(actions []core.Action) error {
 	if err := co.c.Log.Append(entries...); err != nil {
 		return err
 	}
+	co.reportEnded(actions)
 	for _, a := range actions {
 		if co.c.Observe != nil {
 			co.c.Observe(co.c.Now(), a)
@@ -295,6 +310,30 @@ func (co *Coordinator) perform(actions []core.Action) error {
 		}
 	}
 	return nil
+}
+
+// reportEnded passes on the jobs that ended with some actions. A job that continued another one is left out: its
+// changes are those of the first job.
+func (co *Coordinator) reportEnded(actions []core.Action) {
+	var ended []model.JobID
+	for _, a := range actions {
+		if ap, ok := a.(core.Append); ok && ap.Entry.JobEnded != nil {
+			ended = append(ended, ap.Entry.JobEnded.Job)
+		}
+	}
+	for _, id := range ended {
+		isChanged := func(a core.Action) bool { c, ok := a.(core.JobChanged); return ok && c.Job == id }
+		st, ok := co.core.Job(id)
+		if !ok || !st.State.Terminal() || !slices.ContainsFunc(actions, isChanged) {
+			continue
+		}
+		if co.records != nil {
+			co.records.ended(st)
+		}
+		if co.c.Ended != nil {
+			co.c.Ended(st)
+		}
+	}
 }
 
 // plan plans a job in a new goroutine.

@@ -92,11 +92,17 @@ func start(t *testing.T, path string, work *fakeWork) *rig {
 
 func startLogging(t *testing.T, path string, work *fakeWork, logger *slog.Logger) *rig {
 	t.Helper()
+	return startWith(t, path, work, Config{Logger: logger})
+}
+
+func startWith(t *testing.T, path string, work *fakeWork, c Config) *rig {
+	t.Helper()
 	log, err := journal.Open(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	co, err := New(Config{Log: log, Work: work, Logger: logger})
+	c.Log, c.Work = log, work
+	co, err := New(c)
 	if err != nil {
 		t.Fatal(err)
 	}

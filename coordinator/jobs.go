@@ -74,16 +74,23 @@ func (co *Coordinator) logCall(ctx context.Context, what string, job model.JobID
 
 // Job returns the state of a job.
 func (co *Coordinator) Job(ctx context.Context, id model.JobID) (model.JobStatus, error) {
+	st, _, err := co.job(ctx, id)
+	return st, err
+}
+
+// job is Job. held reports that the job has ended, and its record is being written.
+func (co *Coordinator) job(ctx context.Context, id model.JobID) (_ model.JobStatus, held bool, _ error) {
 	var st model.JobStatus
 	var ok bool
 	if err := co.call(ctx, request{read: func(c *core.Core) { st, ok = c.Job(id) }}); err != nil {
-		return st, err
+		return model.JobStatus{}, false, err
 	}
 	if !ok {
-		return st, fmt.Errorf("%w: %q (sluice get jobs lists them)", transport.ErrNoJob, id)
+		return st, false, fmt.Errorf("%w: %q (sluice get jobs lists them)", transport.ErrNoJob, id)
 	}
 	co.explainPlanning(&st)
-	return st, nil
+	held = co.records.holds(&st)
+	return st, held, nil
 }
 
 // explainPlanning replaces the detail of a job whose plan waits for another job.
@@ -144,6 +151,7 @@ func (co *Coordinator) Cancel(ctx context.Context, id model.JobID, reason string
 }
 
 // Watch calls fn with the state of a job, then again after each change, and returns after the terminal state.
+// That state follows when the job has its record in the history, or its receipt has a note why it has none.
 func (co *Coordinator) Watch(ctx context.Context, id model.JobID, fn func(model.JobStatus) error) error {
 	changed := make(chan struct{}, 1)
 	co.mu.Lock()
@@ -162,13 +170,18 @@ func (co *Coordinator) Watch(ctx context.Context, id model.JobID, fn func(model.
 	}()
 	poll := time.NewTicker(watchEvery)
 	defer poll.Stop()
-	for {
-		st, err := co.Job(ctx, id)
+	for last := (model.JobStatus{}); ; {
+		st, held, err := co.job(ctx, id)
 		if err != nil {
 			return err
 		}
-		if err := fn(st); err != nil || st.State.Terminal() {
-			return err
+		if !held {
+			last = st
+		}
+		if last.Job != "" { // also if it is the same: clients leave a coordinator that sends nothing
+			if err := fn(last); err != nil || last.State.Terminal() {
+				return err
+			}
 		}
 		select {
 		case <-ctx.Done():

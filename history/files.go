@@ -18,7 +18,7 @@ import (
 )
 
 // files is the place of a history: a directory, or a prefix of a bucket. It has directories with files, and nothing
-// below them. A missing file or directory is fs.ErrNotExist. Methods may be called concurrently.
+// below them. A missing file is fs.ErrNotExist, and a missing directory is empty. Methods may be called concurrently.
 type files interface {
 	dirs(ctx context.Context) ([]string, error)
 	list(ctx context.Context, dir string) ([]file, error)
@@ -51,9 +51,11 @@ func (l local) dirs(context.Context) ([]string, error) {
 	entries, err := l.fs.ReadDir(l.root)
 	var names []string
 	for _, e := range entries {
-		names = append(names, e.Name())
+		if !e.Type().IsRegular() { // a link may lead to a directory
+			names = append(names, e.Name())
+		}
 	}
-	return names, err
+	return names, ignoreMissing(err) // the first record creates the directory
 }
 
 func (l local) list(_ context.Context, dir string) ([]file, error) {

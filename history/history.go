@@ -317,7 +317,11 @@ func parseIndex(text []byte) (map[model.JobID]Summary, error) {
 	for line := range bytes.Lines(text) {
 		n++
 		var s Summary
-		if err := json.Unmarshal(line, &s); err != nil {
+		err := json.Unmarshal(line, &s)
+		if err == nil {
+			_, err = dayOf(s.Job)
+		}
+		if err != nil {
 			damaged = cmp.Or(damaged, fmt.Errorf("line %d: %w", n, err))
 			continue
 		}

@@ -5,11 +5,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage/s3test"
 )
 
 var noon = time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
@@ -127,5 +131,125 @@ func TestDamagedFilesAreNamed(t *testing.T) {
 	}
 	if _, err := h.Get(t.Context(), ended(noon, 2).Job); err == nil || !strings.Contains(err.Error(), record) {
 		t.Errorf("the file is not named: %v", err)
+	}
+}
+
+func TestOldDaysAreRemoved(t *testing.T) {
+	dir := t.TempDir()
+	w := writer(t, dir)
+	long := ended(noon.Add(-100*oneDay), 3)
+	long.Ended = noon.Add(-oneDay)
+	if err := w.Add(t.Context(), ended(noon.Add(-DefaultKeep), 1), ended(noon.Add(-92*oneDay), 2), long); err != nil {
+		t.Fatal(err)
+	}
+	foreign := filepath.Join(dir, "2020-01-01", indexFile)
+	if err := errors.Join(os.Mkdir(filepath.Dir(foreign), 0o700), os.WriteFile(foreign, []byte("{}\n"), 0o600),
+		w.Add(t.Context(), ended(noon.Add(-200*oneDay), 4)), w.Tidy(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	if got := names(list(t, reader(t, dir), Query{})); got != "1 3" {
+		t.Errorf("left are %s", got)
+	}
+	if b, err := os.ReadFile(foreign); string(b) != "{}\n" {
+		t.Errorf("the file of another program has %q: %v", b, err)
+	}
+	if left, err := os.ReadDir(dir); len(left) != 3 {
+		t.Errorf("%v: %v", left, err)
+	}
+}
+
+func TestMissingRecordsAreFound(t *testing.T) {
+	w := writer(t, filepath.Join(t.TempDir(), "not yet"))
+	if l := list(t, w.History(), Query{}); len(l.Jobs) > 0 {
+		t.Errorf("%+v", l)
+	}
+	if err := w.Add(t.Context(), ended(noon, 0), ended(noon, 1)); err != nil {
+		t.Fatal(err)
+	}
+	var jobs []model.JobStatus
+	for n, at := range []time.Time{noon, noon, noon, noon.Add(-oneDay), noon.Add(-91 * oneDay)} {
+		r := ended(at, n)
+		jobs = append(jobs, model.JobStatus{Job: r.Job, Ended: r.Ended})
+	}
+	jobs[1].Ended = jobs[1].Ended.Add(time.Hour) // its publish was continued
+	if got, err := w.Lacks(t.Context(), jobs); err != nil || !reflect.DeepEqual(got, jobs[1:4]) {
+		t.Errorf("%+v: %v", got, err)
+	}
+}
+
+func TestManyProcessesWriteOneHistory(t *testing.T) {
+	const writers, each = 4, 5
+	for name, place := range map[string]func(*testing.T) string{
+		"directory": func(t *testing.T) string { return t.TempDir() },
+		"bucket": func(t *testing.T) string {
+			s := s3test.Start(t)
+			s.Bucket(t, "lake")
+			s3test.Env(t, s.URL)
+			return "s3://lake/history"
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			place := place(t)
+			var wg sync.WaitGroup
+			for i := range writers {
+				w := writer(t, place)
+				wg.Go(func() {
+					for n := range each {
+						if err := w.Add(t.Context(), ended(noon, i*each+n)); err != nil {
+							t.Error(err)
+						}
+					}
+				})
+			}
+			wg.Wait()
+			w := writer(t, place)
+			index, _, err := w.history.files.read(t.Context(), "2026-05-01", indexFile)
+			if jobs, damaged := parseIndex(index); err != nil || damaged != nil || len(jobs) != writers*each {
+				t.Errorf("the index has %d jobs: %v, %v", len(jobs), err, damaged)
+			}
+			again, old := ended(noon, 0), ended(noon.Add(-100*oneDay), 99)
+			again.State = model.JobFailed
+			if err := errors.Join(w.Add(t.Context(), again, old), w.Tidy(t.Context())); err != nil {
+				t.Fatal(err)
+			}
+			l := list(t, reader(t, place), Query{})
+			if n := len(l.Jobs); n != writers*each || l.Jobs[n-1].State != model.JobFailed || len(l.Damaged) > 0 {
+				t.Errorf("%+v", l)
+			}
+		})
+	}
+}
+
+func TestARecordHasAtMost256KiB(t *testing.T) {
+	r := ended(noon, 1)
+	paths := slices.Repeat([]string{strings.Repeat("<ä", 500)}, 2000)
+	r.Spec.Input, r.Receipt.Input = paths, paths
+	r.Spec.Inputs = map[string]model.InputPaths{"events": paths}
+	r.Failure = &model.Failure{Message: strings.Repeat("x", 1<<20)}
+	dir := t.TempDir()
+	if err := writer(t, dir).Add(t.Context(), r); err != nil {
+		t.Fatal(err)
+	}
+	info, err := os.Stat(filepath.Join(dir, "2026-05-01", string(r.Job)+recordFile))
+	if err != nil || info.Size() > 256<<10 {
+		t.Fatalf("%d bytes: %v", info.Size(), err)
+	}
+	got, err := reader(t, dir).Get(t.Context(), r.Job)
+	if err != nil || !got.Shortened || got.Receipt.RowsOut != 7 || len(got.Spec.Inputs["events"]) == 0 {
+		t.Errorf("%+v: %v", got, err)
+	}
+	if r.Shortened || len(r.Spec.Inputs["events"]) != len(paths) || len(paths[0]) != 1500 {
+		t.Error("the record of the caller has changed")
+	}
+}
+
+func TestTimesToKeep(t *testing.T) {
+	for text, want := range map[string]time.Duration{
+		"": DefaultKeep, "7d": 7 * oneDay, "36h": 36 * time.Hour,
+		"0d": 0, "-1d": 0, "90": 0, "6m": 0, "1.5d": 0, "1y": 0, "999999999d": 0,
+	} {
+		if got, err := ParseKeep(text); got != want || (err == nil) != (want > 0) {
+			t.Errorf("%q: %v, %v", text, got, err)
+		}
 	}
 }

@@ -30,8 +30,9 @@ type Record struct {
 	Name   string         `json:"name"`
 	Kind   Kind           `json:"kind"`
 	User   string         `json:"user,omitempty"` // who submitted the job, or started its command
-	Host   string         `json:"host,omitempty"` // the machine of the command, or of the leading coordinator
+	Host   string         `json:"host,omitempty"` // the machine that wrote the record
 	Pool   string         `json:"pool,omitempty"`
+	RunOf  model.JobID    `json:"run_of,omitempty"` // the schedule that began it, on a cluster
 	State  model.JobState `json:"state"`
 	Detail string         `json:"detail,omitempty"` // what an unfinished job waits for
 
@@ -39,6 +40,8 @@ type Record struct {
 	Started   time.Time `json:"started,omitzero"` // its first attempt
 	Ended     time.Time `json:"ended,omitzero"`   // zero for an unfinished job
 
+	// Cluster reports that the job ran on a cluster, and not in one process.
+	Cluster bool `json:"cluster,omitempty"`
 	// Command is the command line of a job that ran in one process.
 	Command []string `json:"command,omitempty"`
 	// Spec are the options of the job, with the keys of a job file.
@@ -56,13 +59,13 @@ type Record struct {
 	Shortened bool `json:"shortened,omitempty"`
 }
 
-// Of returns the record of a job in its present state, running or ended. User, Host and Command are those that the
-// status has.
+// Of returns the record of a job in its present state, running or ended. The caller sets Host, Cluster and Command.
 func Of(st model.JobStatus) Record {
 	r := Record{
 		Format: Format, Job: st.Job, Name: st.Name, Kind: kindOf(&st.Spec), User: st.User, Pool: st.Spec.Pool,
 		State: st.State, Detail: st.Detail, Submitted: st.Submitted, Ended: st.Ended, Spec: st.Spec, Plan: st.Plan,
 		Stages: st.Stages, Slowest: st.Slowest, Largest: st.Largest, Receipt: st.Receipt, Failure: st.Failure,
+		RunOf: st.RunOf,
 	}
 	if r.Receipt != nil {
 		r.Started = r.Receipt.Started

@@ -43,9 +43,13 @@ func (l limit) cut(v reflect.Value) {
 		}
 	case reflect.Map:
 		for n, key := range v.MapKeys() {
-			if n >= l.items {
-				v.SetMapIndex(key, reflect.Value{})
+			var item reflect.Value // without a value the key is removed
+			if n < l.items && len(key.String()) <= l.bytes {
+				item = reflect.New(v.Type().Elem()).Elem()
+				item.Set(v.MapIndex(key))
+				l.cut(item)
 			}
+			v.SetMapIndex(key, item)
 		}
 	case reflect.String:
 		v.SetString(cut(v.String(), l.bytes))

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"slices"
@@ -14,9 +13,6 @@ import (
 
 	"github.com/sluice-engine/sluice/model"
 )
-
-// DefaultKeep is how long records are kept.
-const DefaultKeep = 90 * 24 * time.Hour
 
 // Writer adds jobs to a history. Many processes may add jobs to the same history.
 //
@@ -29,8 +25,8 @@ type Writer struct {
 	keep    time.Duration
 }
 
-// OpenWriter returns a Writer for a directory or an s3:// URL. It creates the directory with the first record, and
-// removes records that are older than keep.
+// OpenWriter returns a Writer for a directory or an s3:// URL. It creates the directory with the first record. Tidy
+// removes the records that are older than keep.
 func OpenWriter(place string, keep time.Duration) (*Writer, error) {
 	h, err := open(place)
 	if err != nil {
@@ -42,11 +38,59 @@ func OpenWriter(place string, keep time.Duration) (*Writer, error) {
 // Close releases the connections to the bucket.
 func (w *Writer) Close() error { return w.history.Close() }
 
-// Add stores the records of ended jobs. A record that exists is replaced, so that Add can be repeated. It returns when
-// ctx ends, even if the file system does not answer.
+// History returns the reader of the same history. It is closed with the Writer.
+func (w *Writer) History() *History { return w.history }
+
+// Add stores the records of ended jobs. A record that exists is replaced, so that Add can be repeated.
 func (w *Writer) Add(ctx context.Context, records ...*Record) error {
+	return w.until(ctx, func() error { return w.add(ctx, records) })
+}
+
+// Tidy removes the days whose jobs are older than the time for which records are kept.
+func (w *Writer) Tidy(ctx context.Context) error {
+	return w.until(ctx, func() error { return w.removeOld(ctx) })
+}
+
+// Lacks returns those of some ended jobs that have no record, or one of an earlier end, and that are not too old for
+// one.
+func (w *Writer) Lacks(ctx context.Context, jobs []model.JobStatus) ([]model.JobStatus, error) {
+	since := w.history.now().Add(-w.keep)
+	var lacks []model.JobStatus
+	err := w.until(ctx, func() error {
+		ends := map[model.JobID]time.Time{}
+		read := map[string]bool{}
+		for _, j := range jobs {
+			name, err := dayOf(j.Job)
+			if err != nil || j.Ended.Before(since) {
+				continue // it cannot have a record
+			}
+			if !read[name] {
+				d, err := w.history.day(ctx, name)
+				if err != nil {
+					return err
+				}
+				for _, s := range d.jobs {
+					ends[s.Job] = s.Ended
+				}
+				read[name] = true
+			}
+			if ends[j.Job].Before(j.Ended) {
+				lacks = append(lacks, j)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return lacks, nil
+}
+
+// until returns the error of f, or earlier that of ctx. A call of a file system cannot be interrupted, so f continues
+// then until the file system answers.
+func (w *Writer) until(ctx context.Context, f func() error) error {
 	done := make(chan error, 1)
-	go func() { done <- w.add(ctx, records) }() // ends after Add if the file system does not answer
+	go func() { done <- f() }()
 	select {
 	case err := <-done:
 		if err == nil {
@@ -83,7 +127,7 @@ func (w *Writer) add(ctx context.Context, records []*Record) error {
 			return err
 		}
 	}
-	return w.removeOld(ctx)
+	return nil
 }
 
 // maxRaces limits how often a file is written again because other processes write it at the same time.
@@ -119,7 +163,7 @@ func (w *Writer) index(ctx context.Context, day string, added []Summary) (first 
 			return first, err
 		}
 		content, err := encodeIndex(jobs)
-		if err != nil || bytes.Equal(old, content) {
+		if err != nil || len(jobs) == 0 || bytes.Equal(old, content) {
 			return first, err
 		}
 		if err := w.history.files.write(ctx, day, indexFile, content, version); err != nil && !errors.Is(err, errChanged) {
@@ -180,13 +224,13 @@ func (w *Writer) completeBefore(ctx context.Context, day string) error {
 // removeOld removes the days whose jobs are older than keep.
 func (w *Writer) removeOld(ctx context.Context) error {
 	since := w.history.now().Add(-w.keep)
-	days, err := w.history.dayNames(ctx, Query{To: since.Add(-24 * time.Hour)}) // a day has 24 hours
+	days, err := w.history.dayNames(ctx, Query{To: since.Add(-oneDay)}) // the days that ended before
 	if err != nil {
 		return err
 	}
 	for _, day := range days {
 		if err := w.removeDay(ctx, day, since); err != nil {
-			return fmt.Errorf("records older than --history-keep cannot be removed: %w", err)
+			return err
 		}
 	}
 	return nil
@@ -209,10 +253,15 @@ func (w *Writer) removeDay(ctx context.Context, day string, since time.Time) err
 		return err
 	}
 	var names []string
+	ours := len(jobs) > 0
 	for _, f := range list {
-		if _, ok := jobOf(f.name); ok || f.name == indexFile || strings.HasPrefix(f.name, temporary) {
+		_, isRecord := jobOf(f.name)
+		if ours = ours || isRecord; isRecord || f.name == indexFile || strings.HasPrefix(f.name, temporary) {
 			names = append(names, f.name)
 		}
+	}
+	if !ours {
+		return nil // another program has named the directory after a day
 	}
 	return w.history.files.remove(ctx, day, names)
 }

@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -32,6 +33,15 @@ func ShortNotes(notes []string) []string {
 		out = append(out, fmt.Sprintf("%d more notes are left out", more))
 	}
 	return out
+}
+
+// AddNote adds a note to the receipt of an ended job. It replaces the receipt by a copy, because others share it.
+func (s *JobStatus) AddNote(note string) {
+	if s.Receipt != nil {
+		r := *s.Receipt
+		r.Notes = slices.Concat(r.Notes, ShortNotes([]string{strings.ReplaceAll(note, "\n", "; ")}))
+		s.Receipt = &r
+	}
 }
 
 // NameSome lists the first names, and the number of the others, for a note or an error.

@@ -49,6 +49,7 @@ type coordinators struct {
 	// executorTimeout is CoordinatorOptions.ExecutorTimeout.
 	executorTimeout time.Duration
 	tls             *certs.Store // nil: without TLS
+	histories       []string     // by coordinator; nil: none
 }
 
 func newCoordinators(t *testing.T, n int) *coordinators {
@@ -80,12 +81,16 @@ func (c *coordinators) start(i int) {
 	ended := make(chan error, 1)
 	c.stop[i], c.ended[i] = cancel, ended
 	join := slices.Delete(slices.Clone(c.ports), i, i+1)
+	history := ""
+	if c.histories != nil {
+		history = c.histories[i]
+	}
 	go func() {
 		ended <- RunCoordinator(ctx, CoordinatorOptions{
 			Listen: c.ports[i], DataDir: c.dirs[i], Servers: len(c.ports), Join: join,
 			Protection: transport.Protection{Tokens: transport.NewTokens(token), TLS: c.tls},
 			Timing:     journal.Timing{Heartbeat: 300 * time.Millisecond}, Logger: nodetest.Quiet(),
-			ExecutorTimeout: c.executorTimeout,
+			ExecutorTimeout: c.executorTimeout, History: history,
 		})
 	}()
 }

@@ -22,6 +22,7 @@ import (
 
 	"github.com/sluice-engine/sluice/coordinator"
 	"github.com/sluice-engine/sluice/coordinator/core"
+	"github.com/sluice-engine/sluice/history"
 	"github.com/sluice-engine/sluice/internal/journal"
 	"github.com/sluice-engine/sluice/internal/membership"
 	"github.com/sluice-engine/sluice/internal/transport"
@@ -30,6 +31,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/monitor"
 	"github.com/sluice-engine/sluice/node/process"
+	"github.com/sluice-engine/sluice/node/report"
 	"github.com/sluice-engine/sluice/node/work"
 )
 
@@ -57,8 +59,12 @@ type CoordinatorOptions struct {
 	HTTP   string
 	Allow  []string // prefixes of the paths that jobs may use; empty = all
 	DuckDB string   // path of the program that binds the queries of jobs; empty = the one in PATH
-	Timing journal.Timing
-	Logger *slog.Logger
+	// History is the directory or s3:// URL to which the leader adds a record of each ended job; "" = none. HistoryKeep is
+	// how long records are kept; 0 = history.DefaultKeep.
+	History     string
+	HistoryKeep time.Duration
+	Timing      journal.Timing
+	Logger      *slog.Logger
 	// Listening is called once when the process listens, Ready once when a leader is known, both with the address of the
 	// listener. They may be nil.
 	Listening, Ready func(addr string)
@@ -83,7 +89,9 @@ type server struct {
 	health  *transport.Health
 	web     net.Listener // of o.HTTP, or nil
 	jobs    *monitor.Jobs
-	elected func() // counts that this server has become the leader
+	history *history.History    // of o.History, or nil
+	records coordinator.History // writes that history
+	elected func()              // counts that this server has become the leader
 	ready   sync.Once
 	// greeted is the text of the errors of the last search for the other coordinators.
 	greeted atomic.Pointer[string]
@@ -119,6 +127,14 @@ func RunCoordinator(ctx context.Context, o CoordinatorOptions) (err error) {
 	}
 	if s.addr, err = serverAddr(lis, o.Listen, o.Advertise); err != nil {
 		return err
+	}
+	if o.History != "" {
+		var w *history.Writer
+		if w, err = history.OpenWriter(o.History, cmp.Or(o.HistoryKeep, history.DefaultKeep)); err != nil {
+			return model.Failf(model.ReasonUser, "--history %w", err)
+		}
+		defer func() { err = errors.Join(err, w.Close()) }()
+		s.history, s.records = w.History(), report.Cluster{Writer: w}
 	}
 	s.pool = transport.NewPool(s.dial)
 	defer func() { err = errors.Join(err, s.pool.Close()) }()
@@ -272,6 +288,7 @@ func (s *server) leadTerm(ctx context.Context, term *journal.Term) (err error) {
 	})
 	co, err := coordinator.New(coordinator.Config{
 		Core: s.coreConfig(), Log: term, Work: files, Logger: s.o.Logger, AllRead: s.allRead, Observe: s.jobs.Observe,
+		History: s.records,
 	})
 	if err != nil {
 		return err

@@ -32,11 +32,12 @@ func (s *Sizes) Largest(p model.Partitioning, n int) (values []model.ValueSize, 
 		sums[len(sums)-1].Bytes += b.Bytes
 	}
 	if !p.Numbered() || len(p.PartitionBy) > 0 {
-		values = s.LargestHot(n)
-		for i := range values {
-			values[i].Key.Bucket = p.PartitionOf(values[i].Key.Bucket)
+		var whole Sizes
+		for _, v := range s.hot {
+			v.Key.Bucket = p.PartitionOf(v.Key.Bucket)
+			whole.Add(nil, []model.ValueSize{v})
 		}
-		return values, rows
+		return whole.LargestHot(n), rows
 	}
 	for _, v := range sums {
 		values = lists.InsertFirst(values, v, n, larger)

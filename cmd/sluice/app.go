@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/node/monitor"
+	"github.com/sluice-engine/sluice/node/report"
 )
 
 // app is one call of the program with its streams, environment and file system, so that tests can replace them.
@@ -28,7 +29,10 @@ type app struct {
 	logLevel string // --log-level
 	output   string // -o
 
-	metrics *monitor.File // of --metrics-file; nil before the first job
+	metrics      *monitor.File  // of --metrics-file; nil before the first job
+	args         []string       // of the command line
+	history      report.History // to which the jobs of the command are added
+	reportedRuns int64          // jobs of a schedule on a cluster that were added
 
 	// interrupted reports whether a signal was received. It is true before the context is cancelled.
 	interrupted func() bool
@@ -61,6 +65,7 @@ func (a *app) run(args []string) int {
 
 // execute is run without the handling of signals.
 func (a *app) execute(ctx context.Context, args []string) int {
+	a.args = args
 	root := a.newRoot()
 	root.SetArgs(commentsFirst(args))
 	c, err := root.ExecuteContextC(ctx)

@@ -25,6 +25,8 @@ var envFlags = map[string]string{
 	"node":            "SLUICE_NODE",
 	"slots":           "SLUICE_SLOTS",
 	"duckdb":          "SLUICE_DUCKDB",
+	"history":         "SLUICE_HISTORY",
+	"history-keep":    "SLUICE_HISTORY_KEEP",
 	"log-level":       "SLUICE_LOG_LEVEL",
 	"progress":        "SLUICE_PROGRESS",
 }

@@ -26,6 +26,7 @@ type job struct {
 	Wait      waiting `json:"wait,omitempty"`
 	// MetricsFile is a file for the textfile collector of node_exporter.
 	MetricsFile string `json:"metrics_file,omitempty"`
+	historyOptions
 
 	name string // that the user gave to the job; Name has a default
 

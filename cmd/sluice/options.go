@@ -232,8 +232,9 @@ func (j *jobFlags) bindExecution(c *cobra.Command) {
 // metricsFileHelp describes --metrics-file.
 const metricsFileHelp = "write metrics to `FILE` at the end of the job, also if it fails; node_exporter collects files whose names end in .prom"
 
-// bindReceipt defines --receipt.
+// bindReceipt defines --receipt, and the flags of the history.
 func (j *jobFlags) bindReceipt(c *cobra.Command) {
 	j.option(c, sectionHere, "receipt",
 		"also write the receipt to `FILE` as JSON, even if the job fails; for a job in this process it lists every output file")
+	j.flags.bindHistory(c, sectionHere, "the job")
 }

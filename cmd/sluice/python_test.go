@@ -127,7 +127,7 @@ func pathKeys() (keys []string) {
 			keys = append(keys, keyOf(name))
 		}
 	}
-	return keys
+	return append(keys, "history")
 }
 
 // pythonType returns the type of the argument for a flag.

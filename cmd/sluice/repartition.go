@@ -159,7 +159,7 @@ func (a *app) runHere(ctx context.Context, j job, from arrival, progress string)
 func (a *app) runEmbedded(ctx context.Context, j job, from arrival,
 	progress string) (st model.JobStatus, files []model.FileReceipt, err error) {
 	limited := j.MemoryLimit != 0
-	if err := errors.Join(j.settle(), a.checkReceipt(j.Receipt)); err != nil {
+	if err := errors.Join(j.settle(), a.checkReceipt(j.Receipt), a.reportHere(j.historyOptions, j.Out)); err != nil {
 		return st, nil, err
 	}
 	arrives, err := from.applies(&j)
@@ -206,7 +206,7 @@ func (a *app) runEmbedded(ctx context.Context, j job, from arrival,
 
 // runThere runs a job on a cluster and waits for it. The first Ctrl-C cancels the job.
 func (a *app) runThere(ctx context.Context, f clusterFlags, j job, from arrival, progress string) error {
-	if err := a.checkReceipt(j.Receipt); err != nil {
+	if err := errors.Join(a.checkReceipt(j.Receipt), a.reportThere(j.historyOptions, j.Out)); err != nil {
 		return err
 	}
 	if j.Every != "" {
@@ -220,6 +220,7 @@ func (a *app) runThere(ctx context.Context, f clusterFlags, j job, from arrival,
 		run := func(ctx context.Context, spec model.JobSpec, watch func(model.JobStatus)) (model.JobStatus, error) {
 			update := a.update(p)
 			each := func(s model.JobStatus) {
+				a.reportRuns(ctx, c, s)
 				watch(s)
 				update(s)
 			}
@@ -281,6 +282,7 @@ func (a *app) finish(st model.JobStatus, err error, receiptPath string, files ..
 	if st.Job == "" || !st.State.Terminal() {
 		return err
 	}
+	a.reportEnd(&st)
 	r := receiptOf(st)
 	a.warnUncompacted(r)
 	errs := []error{stateError(st), err}

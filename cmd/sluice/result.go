@@ -152,7 +152,7 @@ func (to *rowsOut) printed(chosen bool, s *model.JobSpec, set func(name, value s
 
 // runRows runs a query in this process and writes its rows. They are complete: nothing is written if the query fails.
 func (a *app) runRows(ctx context.Context, j job, to *rowsOut, progress string) error {
-	mode := j.Mode
+	given, mode := j.JobSpec, j.Mode
 	replace := mode == model.ModeOverwrite
 	if to.file != "" {
 		around := model.JobSpec{Out: filepath.Dir(to.file)}
@@ -177,7 +177,9 @@ func (a *app) runRows(ctx context.Context, j job, to *rowsOut, progress string) 
 			err = a.deliver(ctx, to, path, replace, &conf)
 		}
 	}
-	st.Spec.Mode = mode
+	st.Spec.Mode, st.Spec.Out = mode, cmp.Or(to.file, stdoutOut) // the job as the user gave it
+	st.Spec.N, st.Spec.TargetFileSize = given.N, given.TargetFileSize
+	st.Spec.NoFsync = given.NoFsync
 	return a.finishRows(st, to, result.Close(err), j.Receipt)
 }
 
@@ -217,6 +219,9 @@ func (a *app) finishRows(st model.JobStatus, to *rowsOut, err error, receiptPath
 		return a.finish(st, err, receiptPath)
 	}
 	r.Out = stdoutOut
+	st.Receipt = &r
+	a.reportEnd(&st)
+	r = *st.Receipt
 	errs := []error{stateError(st), err}
 	if receiptPath != "" {
 		errs = append(errs, a.writeReceipt(receiptPath, r, nil))

@@ -15,6 +15,7 @@ import (
 
 func (a *app) newResume() *cobra.Command {
 	var r resources
+	var h historyOptions
 	var receipt, metrics, progress string
 	c := &cobra.Command{
 		Use: "resume ID [flags]", Short: "Continue a job that was interrupted", GroupID: groupJobs, Args: exactArgs("ID"),
@@ -34,7 +35,7 @@ A job on a cluster continues without this command.`,
 			if !id.Valid() {
 				return usagef("%q is not a job id: an interrupted job prints its id, such as 20260102-150405-1a2b3c4d", args[0])
 			}
-			if err := errors.Join(r.settle(), a.checkReceipt(receipt)); err != nil {
+			if err := errors.Join(r.settle(), a.checkReceipt(receipt), a.reportHere(h, "")); err != nil {
 				return err
 			}
 			return a.resume(c.Context(), id, r, receipt, metrics, progress)
@@ -44,6 +45,7 @@ A job on a cluster continues without this command.`,
 	c.Flags().StringVar(&receipt, "receipt", "", "also write the receipt to `FILE` as JSON, even if the job fails")
 	c.Flags().StringVar(&metrics, "metrics-file", "", metricsFileHelp)
 	section(c.Flags(), sectionHere, "receipt", "metrics-file")
+	h.bindHistory(c, sectionHere, "the job")
 	progressFlag(c, &progress)
 	a.outputFlag(c)
 	return c

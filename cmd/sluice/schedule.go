@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/embedded"
+	"github.com/sluice-engine/sluice/node/report"
 )
 
 // bindSchedule defines the flags that make a job a schedule.
@@ -39,6 +40,9 @@ func (a *app) scheduleHere(ctx context.Context, j job, from arrival, progress st
 		one.JobSpec = spec
 		one.temporary = repeats // the next start reads the files of an interrupted run
 		st, written, err := a.runEmbedded(ctx, one, from, progress)
+		if !report.Idle(&st) {
+			a.reportEnd(&st)
+		}
 		if spec.Mode != model.ModeCompact {
 			files = written
 		}
@@ -93,6 +97,7 @@ func (a *app) followRuns(ctx context.Context, c *client.Cluster, receiptPath str
 	ctx = context.WithoutCancel(ctx)
 	log, seen := &runLog{a: a}, int64(0)
 	return func(st model.JobStatus) {
+		a.reportRuns(ctx, c, st)
 		s := st.Schedule
 		if s == nil || st.Spec.Every == "" {
 			other(st)

@@ -28,6 +28,7 @@ const defaultAddr = "127.0.0.1:7400"
 
 func (a *app) newCoordinator() *cobra.Command {
 	var o node.CoordinatorOptions
+	var h historyOptions
 	var cl clusterFlags
 	c := &cobra.Command{
 		Use: "coordinator [flags]", Short: "Run a coordinator, which plans and publishes jobs", GroupID: groupServe,
@@ -46,7 +47,14 @@ Clients and executors must send the token. Without a token and without --tls-ca 
       --data-dir /var/lib/sluice --allow /lake
   sluice coordinator --listen 0.0.0.0:7400 --token-file token \
       --servers 3 --join coordinator-2:7400,coordinator-3:7400`,
-		RunE: func(c *cobra.Command, _ []string) error { return a.serveCoordinator(c.Context(), o, cl) },
+		RunE: func(c *cobra.Command, _ []string) error {
+			place, err := h.checked("")
+			if err != nil {
+				return err
+			}
+			o.History, o.HistoryKeep = place.Place, place.Keep
+			return a.serveCoordinator(c.Context(), o, cl)
+		},
 	}
 	f := c.Flags()
 	f.SortFlags = false
@@ -65,6 +73,7 @@ Clients and executors must send the token. Without a token and without --tls-ca 
 		"fail a job after `TIME` without any executor in the cluster (default 1m0s)")
 	f.StringArrayVar(&o.Allow, "allow", nil,
 		"accept only jobs whose paths and URLs begin with `PREFIX`; may be repeated (default all)")
+	h.bindHistory(c, "", "each job that ends")
 	duckDBFlag(f, &o.DuckDB)
 	cl.bindAccess(c)
 	cl.bindProcess(c)

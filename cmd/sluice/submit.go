@@ -54,6 +54,9 @@ minutes for a cluster that is still starting. Ctrl-C ends the waiting, not the j
 				if givenByUser(c.Flags().Lookup("receipt")) {
 					return usagef("--receipt: the receipt exists only after the end of the job: add --wait")
 				}
+				if givenByUser(c.Flags().Lookup("history")) {
+					return usagef("--history: the record exists only after the end of the job: add --wait, or start the coordinators with --history")
+				}
 				return a.submit(c.Context(), cl, job.JobSpec)
 			}
 			if !watch && !c.Flags().Changed("progress") && a.stderr.Terminal() {
@@ -96,7 +99,7 @@ func (a *app) submit(ctx context.Context, f clusterFlags, spec model.JobSpec) er
 }
 
 func (a *app) submitAndWait(ctx context.Context, f clusterFlags, j job, progress string) error {
-	if err := a.checkReceipt(j.Receipt); err != nil {
+	if err := errors.Join(a.checkReceipt(j.Receipt), a.reportThere(j.historyOptions, j.Out)); err != nil {
 		return err
 	}
 	return a.withCluster(f, func(c *client.Cluster) error {
@@ -136,7 +139,7 @@ func (a *app) newWait() *cobra.Command {
 		Long: `Waits until a job has ended, and shows its receipt. The exit code is the same as if the job had run in this process. Ctrl-C ends
 the waiting, not the job.`,
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := a.checkReceipt(j.flags.Receipt); err != nil {
+			if err := errors.Join(a.checkReceipt(j.flags.Receipt), a.reportThere(j.flags.historyOptions, "")); err != nil {
 				return err
 			}
 			return a.withCluster(cl, func(cc *client.Cluster) error {

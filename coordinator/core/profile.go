@@ -96,8 +96,8 @@ func slower(a, b model.TaskStatus) int {
 		cmp.Compare(a.Executor, b.Executor))
 }
 
-// withTask returns the slowest tasks with one more attempt. A task is listed once, with its longest attempt. It changes
-// the list.
+// withTask returns the slowest tasks with one more attempt. A task is listed once, with its longest attempt. The
+// slowest task of each stage stays in the list, as long as there is room for those. It changes the list.
 func withTask(slowest []model.TaskStatus, t model.TaskStatus) []model.TaskStatus {
 	same := func(o model.TaskStatus) bool { return o.Stage == t.Stage && o.Task == t.Task }
 	if i := slices.IndexFunc(slowest, same); i >= 0 {
@@ -108,7 +108,16 @@ func withTask(slowest []model.TaskStatus, t model.TaskStatus) []model.TaskStatus
 		}
 		slowest = slices.Delete(slowest, i, i+1)
 	}
-	return lists.InsertFirst(slowest, t, model.MaxSlowestTasks, slower)
+	slowest = lists.InsertFirst(slowest, t, model.MaxSlowestTasks+1, slower)
+	if len(slowest) <= model.MaxSlowestTasks {
+		return slowest
+	}
+	for i, last := range slices.Backward(slowest) {
+		if slices.ContainsFunc(slowest[:i], func(o model.TaskStatus) bool { return o.Stage == last.Stage }) {
+			return slices.Delete(slowest, i, i+1)
+		}
+	}
+	return slowest[:model.MaxSlowestTasks]
 }
 
 // withRunning returns a copy of the slowest tasks of a job, with the attempts that run.

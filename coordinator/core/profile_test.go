@@ -61,7 +61,7 @@ func TestTheProfileOfAJobSurvivesItsLeaderAndItsEnd(t *testing.T) {
 	}
 	slowest := model.TaskStatus{Task: 29, Executor: "a", Attempts: 1, Seconds: 30, Rows: splitRows, Bytes: 10 * mib,
 		Spills: 1}
-	if len(st.Slowest) != model.MaxSlowestTasks || st.Slowest[0] != slowest || st.Slowest[19].Seconds != 11 {
+	if len(st.Slowest) != model.MaxSlowestTasks || st.Slowest[0] != slowest || st.Slowest[18].Seconds != 12 {
 		t.Errorf("slowest tasks: %+v", st.Slowest)
 	}
 	largest := []model.PartitionStatus{{Value: "type=a", Rows: tasks * splitRows / 2, Bytes: tasks * 10 * mib, Share: 0.5}}
@@ -98,6 +98,20 @@ func TestATaskThatDoesNotEndIsTheSlowest(t *testing.T) {
 	st := e.status()
 	if len(st.Slowest) != 2 || st.Slowest[0] != want || len(st.Largest) != 1 || !st.Stages[0].Finished.IsZero() {
 		t.Errorf("after it was cancelled: %+v", st)
+	}
+}
+
+func TestTheSlowestTaskOfEachStageIsListed(t *testing.T) {
+	var slowest []model.TaskStatus
+	for stage, seconds := range []float64{1, 1000, 100} {
+		for task := range 50 {
+			slowest = withTask(slowest, model.TaskStatus{Stage: stage, Task: task, Seconds: seconds + float64(task)})
+		}
+	}
+	want := []model.TaskStatus{{Stage: 1, Task: 32, Seconds: 1032}, {Stage: 2, Task: 49, Seconds: 149},
+		{Task: 49, Seconds: 50}}
+	if len(slowest) != model.MaxSlowestTasks || !reflect.DeepEqual(slowest[17:], want) {
+		t.Errorf("%+v", slowest)
 	}
 }
 

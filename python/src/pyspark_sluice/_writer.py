@@ -45,7 +45,7 @@ class Writer(DataSourceArrowWriter):
         try:
             # Wrong options and columns are reported before the first task runs.
             self._empty = self._staging.write("schema", columns, [])
-            self._call(["plan", "--output=json"], [self._empty], without="receipt")
+            self._call(["plan", "--output=json"], [self._empty], without=("receipt", "history", "history_keep"))
         except BaseException:
             self._staging.remove()
             raise
@@ -71,11 +71,11 @@ class Writer(DataSourceArrowWriter):
     def abort(self, messages: list[WriterCommitMessage | None]) -> None:
         self._staging.remove()
 
-    def _call(self, command: list[str], inputs: list[str], without: str = "") -> Any:
+    def _call(self, command: list[str], inputs: list[str], without: tuple[str, ...] = ()) -> Any:
         """Runs the job. A job file names the inputs, because a command line has a limited length."""
         with tempfile.TemporaryDirectory(prefix="sluice-") as directory:
             file = os.path.join(directory, "job.yaml")
             with open(file, "w", encoding="utf-8") as f:
                 json.dump({"input": inputs, "out": self._job.out}, f)
-            options = {name: value for name, value in self._job.options.items() if name != without}
+            options = {name: value for name, value in self._job.options.items() if name not in without}
             return run([*command, f"--file={file}", *flags(options)])

@@ -107,6 +107,8 @@ class JobOptions(TLSOptions, total=False):
     receipt: Path | None
     wait: bool | str
     metrics_file: Path | None
+    history: Path | None
+    history_keep: str
 
 
 class LayoutOptions(TLSOptions, total=False):
@@ -178,6 +180,8 @@ class LayoutOptions(TLSOptions, total=False):
     receipt: Path | None
     wait: bool | str
     metrics_file: Path | None
+    history: Path | None
+    history_keep: str
 
 
 class QueryKeys(TLSOptions, total=False):
@@ -242,6 +246,8 @@ class QueryKeys(TLSOptions, total=False):
     receipt: Path | None
     wait: bool | str
     metrics_file: Path | None
+    history: Path | None
+    history_keep: str
 
 
 class CompactOptions(TLSOptions, total=False):
@@ -268,6 +274,8 @@ class CompactOptions(TLSOptions, total=False):
     receipt: Path | None
     wait: bool | str
     metrics_file: Path | None
+    history: Path | None
+    history_keep: str
 
 
 class ReadOptions(TypedDict, total=False):
@@ -309,4 +317,4 @@ class ReadOptions(TypedDict, total=False):
 WHOLE = {"csv_null", "exclude", "temp_dir", "type"}
 
 # Options whose values are paths.
-PATHS = {"base", "duckdb", "metrics_file", "receipt", "schema", "temp_dir", "tls_ca", "tls_cert", "tls_key"}
+PATHS = {"base", "duckdb", "history", "metrics_file", "receipt", "schema", "temp_dir", "tls_ca", "tls_cert", "tls_key"}

@@ -1,0 +1,83 @@
+package main
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-engine/sluice/client"
+	"github.com/sluice-engine/sluice/history"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/node/report"
+)
+
+// historyOptions are the flags, and the keys of a job file, that name a history.
+type historyOptions struct {
+	History     string `json:"history,omitempty"`
+	HistoryKeep string `json:"history_keep,omitempty"`
+}
+
+// bindHistory defines the flags. what names the jobs that get a record.
+func (o *historyOptions) bindHistory(c *cobra.Command, group, what string) {
+	f := c.Flags()
+	f.StringVar(&o.History, "history", "",
+		"add a record of "+what+" to the history in `DIR`, a directory or an s3:// URL, also if it fails (SLUICE_HISTORY)")
+	f.StringVar(&o.HistoryKeep, "history-keep", "",
+		"remove records from the history after `TIME`, such as 30d (SLUICE_HISTORY_KEEP; default 90d)")
+	if group != "" {
+		section(f, group, "history", "history-keep")
+	}
+}
+
+// checked returns the history of the options. out is the output of the job, "" if there is none.
+func (o historyOptions) checked(out string) (h report.History, err error) {
+	if h.Keep, err = history.ParseKeep(o.HistoryKeep); err != nil {
+		return h, usagef("--history-keep %w", err)
+	}
+	if h.Place, err = inHome(o.History); err == nil {
+		err = h.Check(out)
+	}
+	if err != nil {
+		return h, usagef("--history %w", err)
+	}
+	return h, nil
+}
+
+// reportHere prepares the reports of a job that runs in this process; see reportEnd.
+func (a *app) reportHere(o historyOptions, out string) (err error) {
+	a.history, err = o.checked(out)
+	a.history.Command = append([]string{"sluice"}, a.args...)
+	return err
+}
+
+// reportThere prepares the reports of a job that runs on a cluster.
+func (a *app) reportThere(o historyOptions, out string) (err error) {
+	a.history, err = o.checked(out)
+	a.history.Cluster = true
+	return err
+}
+
+// reportEnd adds an ended job to the history. If that fails, the receipt has a note, and stderr has it if the receipt
+// is not printed.
+func (a *app) reportEnd(st *model.JobStatus) {
+	if note := a.history.Add(context.Background(), st); note != "" && st.State != model.JobSucceeded {
+		a.stderr.Line("sluice: %s", note)
+	}
+}
+
+// reportRuns adds to the history those jobs of a schedule on a cluster that have ended since its last state.
+func (a *app) reportRuns(ctx context.Context, c *client.Cluster, of model.JobStatus) {
+	s := of.Schedule
+	if s == nil || a.history.Place == "" {
+		return
+	}
+	ctx = context.WithoutCancel(ctx)
+	for _, r := range s.Runs[max(int64(len(s.Runs))-max(s.Jobs-a.reportedRuns, 0), 0):] {
+		if st, err := c.Job(ctx, r.Job); err != nil {
+			a.stderr.Line("sluice: job %s has no record in the history: %v", r.Job, err)
+		} else if note := a.history.Add(ctx, &st); note != "" {
+			a.stderr.Line("sluice: %s: %s", r.Job, note)
+		}
+	}
+	a.reportedRuns = max(a.reportedRuns, s.Jobs)
+}
