@@ -34,6 +34,15 @@ func addFileColumns(spec *model.JobSpec, found []parquet.Found) (added bool, err
 	return added, nil
 }
 
+// nameOf returns a name of a file for messages: its RelPath, unless that has directories that do not exist.
+func (s *Survey) nameOf(relPath string) string {
+	i := slices.IndexFunc(s.Files, func(f plan.File) bool { return f.RelPath == relPath })
+	if i < 0 || !s.placing.fileColumns {
+		return relPath
+	}
+	return s.Files[i].Path
+}
+
 // selectFileNameColumn adds the column of the paths to the columns that the user has selected.
 func (s *Survey) selectFileNameColumn() {
 	if c := s.Spec.FileNameColumn; c != "" && len(s.Spec.Select) > 0 && !slices.Contains(s.Spec.Select, c) {

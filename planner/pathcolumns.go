@@ -23,7 +23,7 @@ func (s *Survey) addDirectories() error {
 	if err != nil {
 		return err
 	}
-	found, err := hive.Columns(s.relPaths(), types, s.Spec.MergeSchema)
+	found, err := hive.NamedColumns(s.relPaths(), types, s.Spec.MergeSchema, s.nameOf)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
 )
 
 // csvRows returns the header and the sorted rows of a dataset, with the columns of its directories.
@@ -78,6 +80,23 @@ func TestColumnsFromPathsKeepTheTypeOfTheOutput(t *testing.T) {
 	}
 }
 
+func TestColumnsFromPathsInAQuery(t *testing.T) {
+	duckdb := duckdbtest.Program(t).Path
+	dir := t.TempDir()
+	paths := monthly(t, dir, "parquet")
+	for query, want := range map[string]string{
+		"select year, max(source) as last from t group by year order by year": fmt.Sprintf("year,last\n2023,%s\n2024,%s\n",
+			paths[0], paths[2]),
+		"select source from t where id = 2": "source\n" + paths[1] + "\n",
+		"select count(*) as n from t":       "n\n3\n",
+	} {
+		got := must(t, "query", query, "--input", "t="+dir+"/{year}/*/*", "--file-name-column", "source", "--duckdb", duckdb)
+		if got != want {
+			t.Errorf("%s:\n%s, want\n%s", query, got, want)
+		}
+	}
+}
+
 func TestBracesInNamesAreNoPlaceholders(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeFile(t, "{project}/in/{year}/a.csv", "id,v\n1,x\n")
@@ -102,6 +121,7 @@ func TestColumnsFromPathsThatAreRefused(t *testing.T) {
 		`the input has a column "id" already`: {"in", "--file-name-column", "ID"},
 		`makes a column "year" already`:       {"in/{year}", "--file-name-column", "year"},
 		"come from no file":                   {"-", "--file-name-column", "source"},
+		"in/2024/a.csv: the value":            {"in/{year}", "--hive-types", "year=boolean"},
 		"{year} is next to *":                 {"in/{year}*"},
 		"{year} occurs twice":                 {"in/{year}/{year}.csv"},
 		"in/{year}/*.json":                    {"in/{year}/*.json"},

@@ -116,7 +116,14 @@ type Found struct {
 // The error is a *model.Failure. It names two files if only one of them is in a directory of a column, unless someLack
 // is set, or it names the directory whose value does not have the type of the column.
 func Columns(relPaths []string, types map[string]string, someLack bool) ([]Found, error) {
-	c := &columns{types: types}
+	return NamedColumns(relPaths, types, someLack, func(relPath string) string { return relPath })
+}
+
+// NamedColumns is Columns for paths with directories that do not exist (see With). Errors contain the result of name
+// instead of the path.
+func NamedColumns(relPaths []string, types map[string]string, someLack bool,
+	name func(relPath string) string) ([]Found, error) {
+	c := &columns{types: types, name: name}
 	last := ""
 	for i, p := range relPaths {
 		dir := path.Dir(p)
@@ -133,7 +140,7 @@ func Columns(relPaths []string, types map[string]string, someLack bool) ([]Found
 		if other := c.without(col, relPaths); other != "" && !someLack {
 			return nil, model.Failf(model.ReasonUser,
 				"%s is in a directory of column %q, but %s is not: read the files in separate jobs, or use --merge-schema, which makes the column null for the files without it",
-				col.first, col.name, other)
+				name(col.first), col.name, name(other))
 		}
 		out[i] = Found{Name: col.name, Type: col.typ()}
 		var err error
@@ -146,6 +153,7 @@ func Columns(relPaths []string, types map[string]string, someLack bool) ([]Found
 
 type columns struct {
 	types map[string]string
+	name  func(relPath string) string
 	found []*foundColumn
 	dirs  int // number of directories so far, without repetitions
 }
@@ -180,11 +188,13 @@ func (c *columns) add(relPath string) error {
 			return err
 		}
 		if col.seen == c.dirs {
-			return model.Failf(model.ReasonUser, "%s: the path has two directories of column %q", relPath, name)
+			return model.Failf(model.ReasonUser, "%s: the path has two directories of column %q", c.name(relPath), name)
 		}
 		col.seen = c.dirs
-		if err := col.take(value, null, relPath); err != nil {
-			return err
+		if !col.take(value, null) {
+			return model.Failf(model.ReasonUser,
+				"%s: the value %q does not have the type %s that --hive-types specifies for column %q", c.name(relPath), value,
+				col.given, col.name)
 		}
 	}
 	return nil
@@ -218,19 +228,16 @@ func (c *columns) column(name, relPath string) (*foundColumn, error) {
 	return col, nil
 }
 
-// take removes the types that a value does not have.
-func (c *foundColumn) take(value string, null bool, relPath string) error {
+// take removes the types that a value does not have. It reports whether the value has the type that the user has
+// specified, if any.
+func (c *foundColumn) take(value string, null bool) bool {
 	if null || c.some && value == c.last {
-		return nil
+		return true
 	}
 	c.some, c.last = true, value
 	if c.given != "" {
-		if _, err := c.left[0].leaf.ParseString(nil, value); err != nil {
-			return model.Failf(model.ReasonUser,
-				"%s: the value %q does not have the type %s that --hive-types specifies for column %q", relPath, value, c.given,
-				c.name)
-		}
-		return nil
+		_, err := c.left[0].leaf.ParseString(nil, value)
+		return err == nil
 	}
 	c.left = slices.DeleteFunc(c.left, func(k candidate) bool {
 		v, err := k.leaf.ParseString(nil, value)
@@ -240,7 +247,7 @@ func (c *foundColumn) take(value string, null bool, relPath string) error {
 		back, err := k.leaf.AppendString(nil, v)
 		return err != nil || string(back) != value
 	})
-	return nil
+	return true
 }
 
 // typ returns the type of the column after all values were processed.

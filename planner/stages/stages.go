@@ -422,6 +422,7 @@ func (j *Job) output(path string) model.JobSpec {
 	s.Exclude = nil
 	s.Base = ""
 	s.Prefer = ""
+	s.FileNameColumn = ""
 	s.MergeSchema = false
 	s.HiveTypes = nil
 	s.InputFormat = ""
