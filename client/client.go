@@ -1,9 +1,9 @@
 // Package client is the Go API of Sluice: it re-partitions, compacts and compares datasets in this process or on a
 // cluster, and publishes Arrow record batches as a partitioned dataset. Programs need no other package of this module.
 //
-// Run, Plan, Compact, Verify, Collect and Resume work in this process, as the verbs of the program do. A Cluster
-// submits jobs to coordinators and executors that run elsewhere. A Writer makes a dataset of rows that the program
-// itself has.
+// Run, Plan, Compact, Verify, Status, Collect and Resume work in this process, as the verbs of the program do. A
+// Cluster submits jobs to coordinators and executors that run elsewhere. A Writer makes a dataset of rows that the
+// program itself has.
 //
 // A job that fails returns a *Failure with a Reason; mistakes in a JobSpec are *SpecError. A job that was interrupted
 // after some of its tasks had finished returns a *Suspended, which has the id to pass to Resume. Use errors.As to find
@@ -185,6 +185,23 @@ func Compactions(ctx context.Context, dir string, target Size) ([]Compaction, er
 
 func compaction(dir string, target Size) JobSpec {
 	return JobSpec{Input: []string{dir}, Out: dir, Mode: ModeCompact, TargetFileSize: target}
+}
+
+// StatusOptions are the options of Status. The zero value is usable.
+type StatusOptions struct {
+	ReadList       string // as in the JobSpec of the jobs that write the output
+	TargetFileSize Size   // with which files are compared to find the partitions to compact; 0 is the default
+}
+
+// Status returns what the jobs with JobSpec.New have read into an output, and what it contains, as `sluice status`
+// does. It changes nothing.
+func Status(ctx context.Context, dir string, o StatusOptions) (*OutputStatus, error) {
+	var s *OutputStatus
+	_, err := work.Reading(ctx, vfs.OS, readingMemory, func(fsys vfs.FS) (err error) {
+		s, err = planner.Status(ctx, fsys, dir, o.ReadList, o.TargetFileSize)
+		return err
+	})
+	return s, err
 }
 
 // ParseSize reads a size with an SI or IEC unit, such as "128MiB".

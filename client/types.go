@@ -8,7 +8,9 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/embedded"
 	"github.com/sluice-engine/sluice/plan"
+	"github.com/sluice-engine/sluice/planner/landing"
 	"github.com/sluice-engine/sluice/publish"
+	"github.com/sluice-engine/sluice/publish/readlist"
 	"github.com/sluice-engine/sluice/verify"
 )
 
@@ -66,6 +68,17 @@ type BadFile = model.BadFile
 //	// Add adds those of other files.
 //	func (b *BadRecords) Add(o BadRecords)
 type BadRecords = model.BadRecords
+
+// Changed selects what a job with JobSpec.New does with a file that was read before and has other content now.
+//
+//	type Changed string
+type Changed = model.Changed
+
+// With ChangedAside the file is set aside. With ChangedRead all its rows are read, also those that were read before.
+const (
+	ChangedAside Changed = model.ChangedAside
+	ChangedRead  Changed = model.ChangedRead
+)
 
 // ColumnHash is the sum of the cell hashes of one leaf column.
 //
@@ -285,6 +298,22 @@ type JobID = model.JobID
 //		// Exclude leaves out input files and directories whose name, or path below the input, matches one of these patterns.
 //		Exclude []string
 //
+//		// New reads only the input files that earlier jobs with this output have not read, and appends their rows. It implies
+//		// MergeSchema.
+//		New bool
+//		// ReadList is the directory of the list of the files that were read; empty means one next to the output.
+//		ReadList string
+//		// FromNow marks the files of the input as read, and reads none. It implies New.
+//		FromNow bool
+//		Changed Changed // empty means ChangedAside
+//		// Settle is how long a local file must be unchanged before it is read, such as "5m" or "0"; empty means DefaultSettle.
+//		Settle string
+//		// MovedFrom is the path under which earlier jobs have read the input, or NotMoved.
+//		MovedFrom string
+//		// Again reads the files of the list instead of the new ones, and replaces the partitions that Where selects. It
+//		// implies New.
+//		Again bool
+//
 //		// Base is the directory below which directories named column=value are read as columns; empty means the inputs
 //		// themselves.
 //		Base string
@@ -413,8 +442,9 @@ type JobID = model.JobID
 //	func (s *JobSpec) NewerOptions() []string
 //
 //	// Next returns the job that continues the work of a job that has failed: a compaction without the damaged partitions,
-//	// or a job with the type that a column needs. ok is false for any other end. The coordinator runs that job under the
-//	// same id, so a client needs it only for coordinators of earlier versions.
+//	// a job with the type that a column needs, or one that sets aside new files that cannot be read. ok is false for any
+//	// other end. The coordinator runs that job under the same id, so a client needs it only for coordinators of earlier
+//	// versions.
 //	func (s JobSpec) Next(end JobStatus) (next JobSpec, ok bool)
 //
 //	// NextOf is Next for a job that continues the work of s itself.
@@ -431,6 +461,9 @@ type JobID = model.JobID
 //
 //	// RowGroupBytes is the size of row groups in files of that many leaves.
 //	func (s *JobSpec) RowGroupBytes(leaves int) int64
+//
+//	// SettleTime returns how long a local file must be unchanged before a job with New reads it.
+//	func (s *JobSpec) SettleTime() time.Duration
 //
 //	// SortColumns are the columns that rows are sorted by within their partition. Partition columns, which
 //	// have one value there, are not among them.
@@ -509,6 +542,21 @@ const (
 //	func (s *JobStatus) AddNote(note string)
 type JobStatus = model.JobStatus
 
+// LandingReceipt is what a job with JobSpec.New has found in its input, apart from the files that it has read.
+//
+//	type LandingReceipt struct {
+//		ReadList string // the directory of the read list
+//		// Version is the number of the list's version that counts after the job; 0 if there is none yet.
+//		Version  int64
+//		Known    int64 // files that earlier jobs have read
+//		Settling int64 // files that changed too recently; a later job reads them
+//		Marked   int64 // files that FromNow has marked as read
+//		// NumSetAside counts the files that are new or changed and were not read. SetAside has the first MaxSetAside.
+//		NumSetAside int64
+//		SetAside    []SetAside
+//	}
+type LandingReceipt = model.LandingReceipt
+
 // LogLine is an event of a job, as text.
 //
 //	type LogLine struct {
@@ -548,7 +596,7 @@ const (
 	BadFileFail OnBadFile = model.BadFileFail
 	BadFileSkip OnBadFile = model.BadFileSkip
 	// BadFileLeave is for compactions: all files are read before the job begins, and a partition with a damaged file does
-	// not change.
+	// not change. For a job with New it is the same as BadFileSkip: damaged files are set aside before the job begins.
 	BadFileLeave OnBadFile = model.BadFileLeave
 )
 
@@ -716,6 +764,8 @@ const (
 //		Store StoreUse
 //		// BadRecords counts the text records that did not match their schema. RowsIn does not include skipped ones.
 //		BadRecords BadRecords
+//		// Landing is set for a job that reads only new files.
+//		Landing *LandingReceipt
 //
 //		Verified VerifyLevel
 //		NoFsync  bool // the files may not have been on the disk when the job ended
@@ -779,6 +829,14 @@ type ScheduleStatus = model.ScheduleStatus
 //	// Type returns the name of the value in help texts.
 //	func (s *Seed) Type() string
 type Seed = model.Seed
+
+// SetAside is an input file that was not read. Each job with JobSpec.New tries it again.
+//
+//	type SetAside struct {
+//		Path string
+//		Why  string
+//	}
+type SetAside = model.SetAside
 
 // Size is a number of bytes. As text it may have an SI or IEC unit ("64MB", "512MiB", "1.5 GiB", "1000").
 //
@@ -1066,6 +1124,9 @@ type Directory = plan.Directory
 // Explanation describes what a job would do, before it runs.
 //
 //	type Explanation struct {
+//		// Nothing is the reason if the job has no file to read. Only Input, Out and Notes are set then.
+//		Nothing string
+//
 //		Input        []string
 //		Out          string
 //		Partitioning string
@@ -1111,6 +1172,48 @@ type InputColumn = plan.InputColumn
 //	}
 type Warning = plan.Warning
 
+// AsideFile is an input file that is set aside.
+//
+//	type AsideFile struct {
+//		Path  string
+//		Why   string
+//		Since time.Time
+//	}
+type AsideFile = landing.AsideFile
+
+// OutputStatus describes an output: what it has read, and what it contains.
+//
+//	type OutputStatus struct {
+//		Out string
+//		// ReadList is the directory of the read list, and Version the version that counts. Without a list both are empty, as
+//		// are the fields up to SetAside.
+//		ReadList string
+//		Version  int64
+//		// Inputs are the directories below which files were read, with all their paths.
+//		Inputs       []string
+//		Partitioning string // the flags of the last job that has read new files
+//		// FilesKnown is the number of the files in the list: those that were read, or marked as read.
+//		FilesKnown int64
+//		Totals     ReadTotals
+//		// LastRead is when the last job that has read new files was published, if it is among Runs.
+//		LastRead time.Time
+//		Runs     []ReadRun // the last 100, newest first
+//		// NumSetAside counts the files that the last job has not read. SetAside has the first 1,000.
+//		NumSetAside int64
+//		SetAside    []AsideFile
+//
+//		// Claimed reports that a job writes to the output, or has died there.
+//		Claimed bool
+//		// The data files of the output. Rows is -1 unless all of them are Parquet files that can be read.
+//		Files      int64
+//		Bytes      int64
+//		Rows       int64
+//		Partitions int64
+//		// Compact has the partitions that a compaction would change.
+//		Compact []Compaction
+//	}
+type OutputStatus = landing.Status
+
 // Fate is what Collect did with a leftover, or, in a dry run, what it would do.
 //
 //	type Fate string
@@ -1139,6 +1242,32 @@ const (
 //		Seen  time.Time
 //	}
 type Leftover = publish.Leftover
+
+// ReadRun is a job that has committed a version.
+//
+//	type ReadRun struct {
+//		Version int64
+//		Job     JobID
+//		Time    time.Time
+//		// Again has the condition if the job has read the files of the list again, and has replaced partitions.
+//		Again        string
+//		FilesRead    int64
+//		BytesRead    int64
+//		FilesMarked  int64 // as read, by --from-now
+//		Rows         int64 // written
+//		FilesWritten int64
+//	}
+type ReadRun = readlist.Run
+
+// ReadTotals are sums over the runs that have read new files.
+//
+//	type ReadTotals struct {
+//		Runs      int64
+//		FilesRead int64
+//		BytesRead int64
+//		Rows      int64
+//	}
+type ReadTotals = readlist.Totals
 
 // VerifyColumn compares one leaf column that both sides have.
 //

@@ -28,7 +28,7 @@ var rewrite = flag.Bool("rewrite", false, "write types.go again")
 // functions are the functions of this package.
 var functions = map[string]any{
 	"Run": Run, "Plan": Plan, "Resume": Resume, "Compact": Compact, "Compactions": Compactions, "Verify": Verify,
-	"Collect":   Collect,
+	"Collect": Collect, "Status": Status,
 	"NewWriter": NewWriter, "Connect": Connect, "ConnectTLS": ConnectTLS, "ParseSize": ParseSize,
 }
 
@@ -38,6 +38,7 @@ var errorTypes = []any{model.Failure{}, model.SpecError{}, embedded.Suspended{}}
 // ownNames are the names that differ from those in the packages that declare them.
 var ownNames = map[string]string{
 	"verify.Result": "VerifyResult", "verify.Side": "VerifySide", "verify.Column": "VerifyColumn",
+	"landing.Status": "OutputStatus", "readlist.Run": "ReadRun", "readlist.Totals": "ReadTotals",
 }
 
 const (

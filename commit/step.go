@@ -34,6 +34,10 @@ type StepArgs struct {
 	ExpectedHash model.ContentHash
 	// empty strings in partition columns, which are read back as null: the content check treats them as equal
 	EmptyText int64
+	// List is the version of the read list that is published with the files; nil for most jobs. NumFiles, the number of
+	// the staged files, is set with it.
+	List     *plan.ListChange
+	NumFiles int64
 }
 
 // RecordRef names the publish record. The journal contains it.
@@ -41,6 +45,8 @@ type RecordRef struct {
 	Path  string `json:"path"`
 	Bytes int64  `json:"bytes"`
 	CRC   uint32 `json:"crc"`
+	// Markers is the last manifest of the record, if it lists the markers of StepArgs.List.
+	Markers model.ManifestRef `json:"markers,omitzero"`
 }
 
 // StepResult is the result of a step. The journal contains it under these field names.

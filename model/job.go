@@ -55,7 +55,7 @@ const (
 	BadFileFail OnBadFile = "fail"
 	BadFileSkip OnBadFile = "skip"
 	// BadFileLeave is for compactions: all files are read before the job begins, and a partition with a damaged file does
-	// not change.
+	// not change. For a job with New it is the same as BadFileSkip: damaged files are set aside before the job begins.
 	BadFileLeave OnBadFile = "leave"
 )
 
@@ -117,6 +117,22 @@ type JobSpec struct {
 
 	// Exclude leaves out input files and directories whose name, or path below the input, matches one of these patterns.
 	Exclude []string `json:"exclude,omitempty"`
+
+	// New reads only the input files that earlier jobs with this output have not read, and appends their rows. It implies
+	// MergeSchema.
+	New bool `json:"new,omitempty"`
+	// ReadList is the directory of the list of the files that were read; empty means one next to the output.
+	ReadList string `json:"read_list,omitempty"`
+	// FromNow marks the files of the input as read, and reads none. It implies New.
+	FromNow bool    `json:"from_now,omitempty"`
+	Changed Changed `json:"changed,omitempty"` // empty means ChangedAside
+	// Settle is how long a local file must be unchanged before it is read, such as "5m" or "0"; empty means DefaultSettle.
+	Settle string `json:"settle,omitempty"`
+	// MovedFrom is the path under which earlier jobs have read the input, or NotMoved.
+	MovedFrom string `json:"moved_from,omitempty"`
+	// Again reads the files of the list instead of the new ones, and replaces the partitions that Where selects. It
+	// implies New.
+	Again bool `json:"again,omitempty"`
 
 	// Base is the directory below which directories named column=value are read as columns; empty means the inputs
 	// themselves.
@@ -253,6 +269,7 @@ func (s *JobSpec) Normalize() {
 	s.TargetFileSize = cmp.Or(s.TargetFileSize, DefaultTargetFileSize)
 	s.SplitSize = cmp.Or(s.SplitSize, DefaultSplitSize)
 	s.OpenCost = cmp.Or(s.OpenCost, DefaultOpenCost)
+	s.normalizeLanding()
 	s.Mode = cmp.Or(s.Mode, ModeError)
 	s.Compression = cmp.Or(s.Compression, "keep")
 	s.OnBadFile = cmp.Or(s.OnBadFile, BadFileFail)
@@ -268,8 +285,9 @@ func (s *JobSpec) Normalize() {
 }
 
 // Next returns the job that continues the work of a job that has failed: a compaction without the damaged partitions,
-// or a job with the type that a column needs. ok is false for any other end. The coordinator runs that job under the
-// same id, so a client needs it only for coordinators of earlier versions.
+// a job with the type that a column needs, or one that sets aside new files that cannot be read. ok is false for any
+// other end. The coordinator runs that job under the same id, so a client needs it only for coordinators of earlier
+// versions.
 func (s JobSpec) Next(end JobStatus) (next JobSpec, ok bool) { return s.NextOf(s, end) }
 
 // NextOf is Next for a job that continues the work of s itself.
@@ -277,7 +295,10 @@ func (s JobSpec) NextOf(last JobSpec, end JobStatus) (next JobSpec, ok bool) {
 	if next, ok = last.WithoutDamaged(end); ok {
 		return next, true
 	}
-	return last.withType(end, s.Types)
+	if next, ok = last.withType(end, s.Types); ok {
+		return next, true
+	}
+	return last.checkingFirst(end)
 }
 
 // maxLateTypes bounds the types that are added after a failure, and with it the number of jobs.
@@ -357,6 +378,7 @@ func (s *JobSpec) Validate() error {
 		}
 	}
 	s.validateSparkTable(bad)
+	s.validateLanding(bad)
 	s.validateFileNameColumn(bad)
 	s.validateSchedule(bad)
 	if s.WritersPerTask < 0 || s.WritersPerTask > MaxWritersPerTask {
@@ -375,7 +397,7 @@ func (s *JobSpec) Validate() error {
 		bad("split_size", "%s is too small: want at least 64KiB", s.SplitSize)
 	}
 	switch {
-	case s.OnBadFile == BadFileLeave && s.Mode != ModeCompact:
+	case s.OnBadFile == BadFileLeave && s.Mode != ModeCompact && !s.New:
 		bad("on_bad_file", "%s is for compactions only: want fail or skip", s.OnBadFile)
 	case s.OnBadFile != BadFileFail && s.OnBadFile != BadFileSkip && s.OnBadFile != BadFileLeave:
 		bad("on_bad_file", "%q: want fail or skip", s.OnBadFile)

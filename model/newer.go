@@ -8,6 +8,7 @@ func (s *JobSpec) NewerOptions() []string {
 		flag string
 		set  bool
 	}{
+		{"--new", s.New || s.FromNow || s.Again},
 		{"--file-name-column", s.FileNameColumn != ""},
 		{"--every", s.Every != ""},
 		{"--compact", s.Compact || s.CompactAfter != ""},

@@ -38,5 +38,9 @@ func (s JobSpec) WithPaths(replace func(key, path string) (string, error)) (JobS
 	s.Out = one("out", s.Out)
 	s.Base = one("base", s.Base)
 	s.Schema = one("schema", s.Schema)
+	s.ReadList = one("read_list", s.ReadList)
+	if s.MovedFrom != NotMoved {
+		s.MovedFrom = one("moved_from", s.MovedFrom)
+	}
 	return s, errors.Join(errs...)
 }

@@ -70,6 +70,8 @@ type Receipt struct {
 	Store StoreUse `json:"store,omitzero"`
 	// BadRecords counts the text records that did not match their schema. RowsIn does not include skipped ones.
 	BadRecords BadRecords `json:"bad_records"`
+	// Landing is set for a job that reads only new files.
+	Landing *LandingReceipt `json:"landing,omitempty"`
 
 	Verified VerifyLevel `json:"verified"`
 	NoFsync  bool        `json:"no_fsync,omitempty"` // the files may not have been on the disk when the job ended

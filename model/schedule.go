@@ -71,7 +71,11 @@ func (s *JobSpec) validateSchedule(bad func(field, format string, a ...any)) {
 	case s.Every == "":
 	case s.Interval() < MinEvery:
 		bad("every", "%q: want a time of at least %v with its unit, such as 5m or 24h", s.Every, MinEvery)
-	default: // NEW
+	case s.FromNow:
+		bad("every", "each run would mark the new files as read, and read none: run the job once with --from-now, and then with --every")
+	case s.Again:
+		bad("every", "each run would read all files again: remove --again")
+	case !s.New:
 		bad("every", "each run would read all files again: add --new")
 	}
 	switch {
@@ -80,7 +84,7 @@ func (s *JobSpec) validateSchedule(bad func(field, format string, a ...any)) {
 		bad("compact", "a compaction merges only Parquet files, and the format is %s: remove one of them", s.Format)
 	case s.MaxRowsPerFile > 0:
 		bad("compact", "it merges files by their size, and --max-rows-per-file keeps them small: remove one of them")
-	default: // NEW
+	case !s.New:
 		bad("compact", "it follows a job with --new: add that, or run `sluice compact %s` afterwards", s.Out)
 	}
 }

@@ -65,6 +65,9 @@ type ExplainInput struct {
 
 // Explanation describes what a job would do, before it runs.
 type Explanation struct {
+	// Nothing is the reason if the job has no file to read. Only Input, Out and Notes are set then.
+	Nothing string `json:"nothing_to_do,omitempty"`
+
 	Input        []string        `json:"input"`
 	Out          string          `json:"out"`
 	Partitioning string          `json:"partitioning"`

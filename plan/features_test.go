@@ -68,6 +68,16 @@ var decisions = map[string]decision{
 	"Partitioning.Rows":            ignored(shuffled),
 	"SplitChunk.Numbers":           ignored(shuffled),
 
+	"JobSpec.Again":     ignored(planned),
+	"JobSpec.Changed":   ignored(planned),
+	"JobSpec.FromNow":   ignored(planned),
+	"JobSpec.MovedFrom": ignored(planned),
+	"JobSpec.New":       ignored(planned),
+	"JobSpec.ReadList":  ignored(planned),
+	"JobSpec.Settle":    ignored(planned),
+	"Changed=aside":     ignored(planned),
+	"Changed=read":      ignored(planned),
+
 	"JobSpec.Base":        ignored(planned),
 	"JobSpec.Exclude":     ignored(planned),
 	"JobSpec.Inputs":      ignored(planned),

@@ -35,6 +35,10 @@ type Job struct {
 	Store    model.StoreUse // of planning
 	// Figures are what the plan expects; they are only shown.
 	Figures *model.PlanFigures
+	// List is the version of the read list that the job publishes; nil unless it reads only new files. Landing is for its
+	// receipt, and is set also if there is nothing to do.
+	List    *ListChange
+	Landing *model.LandingReceipt
 }
 
 // OldFile is a data file that was in the output before the job.

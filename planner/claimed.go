@@ -2,6 +2,7 @@ package planner
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/sluice-engine/sluice/columns/parquet"
@@ -11,12 +12,14 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/planner/existing"
+	"github.com/sluice-engine/sluice/publish"
 )
 
 // OutputStillEmpty returns a conflict if the job was planned for an output without files and the output has files now.
 // The caller holds the claim on the output, so no other job adds files between this check and the end of this job.
 func (s *Survey) OutputStillEmpty(ctx context.Context, fsys vfs.FS) error {
-	if s.output != nil || s.Spec.Mode != model.ModeAppend && s.Spec.Mode != model.ModeOverwritePartitions {
+	if s.output != nil || s.Nothing != "" ||
+		s.Spec.Mode != model.ModeAppend && s.Spec.Mode != model.ModeOverwritePartitions {
 		return nil
 	}
 	now, err := existing.Look(ctx, fsys, s.Spec.Out, s.Spec.Format, s.Spec.TextOptions)
@@ -33,6 +36,12 @@ func (s *Survey) OutputStillEmpty(ctx context.Context, fsys vfs.FS) error {
 // again. A job that overwrites its input must have read all of it: a data file that was added after the job listed its
 // input and before it claimed the output would be lost.
 func (s *Survey) Replaces(old []plan.OldFile) ([]plan.OldFile, error) {
+	if s.Nothing != "" { // it changes only its read list
+		return nil, nil
+	}
+	if s.Spec.Again {
+		return s.replacedAgain(old)
+	}
 	if s.Rewrites() {
 		if err := s.sameDataset(old); err != nil {
 			return nil, err
@@ -61,7 +70,11 @@ func (s *Survey) Replaces(old []plan.OldFile) ([]plan.OldFile, error) {
 					f.Path, s.Spec.Out)
 			}
 		}
-		break
+		if len(s.Spec.Input) > 1 || len(s.Spec.Stages) > 0 {
+			break
+		}
+		// The output keeps its rows, so its read list stays valid.
+		return slices.DeleteFunc(old, func(f plan.OldFile) bool { return publish.IsListMarker(f.Path) }), nil
 	}
 	return old, nil
 }

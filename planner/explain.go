@@ -15,6 +15,12 @@ import (
 // counters is above 0, that many threads read the key columns of all rows to count the rows of each partition.
 func (s *Survey) Explain(ctx context.Context, slots, threads int, execution model.Execution,
 	counters int) (plan.Explanation, error) {
+	if s.Landing != nil {
+		s.Notes = append(s.Notes, notesOnAside(s.Landing.Receipt())...)
+		if s.Nothing != "" {
+			return plan.Explanation{Nothing: s.Nothing, Input: s.Spec.Input, Out: s.Spec.Out, Notes: s.Notes}, nil
+		}
+	}
 	values, err := s.Values(ctx)
 	if err != nil {
 		return plan.Explanation{}, err
@@ -36,6 +42,17 @@ func (s *Survey) Explain(ctx context.Context, slots, threads int, execution mode
 	e := plan.Explain(in)
 	s.explainRecords(&e)
 	return e, nil
+}
+
+// notesOnAside describes the files that a job would set aside.
+func notesOnAside(r *model.LandingReceipt) (notes []string) {
+	for _, a := range r.SetAside {
+		notes = append(notes, fmt.Sprintf("set aside: %s: %s", a.Path, a.Why))
+	}
+	if more := r.NumSetAside - int64(len(r.SetAside)); more > 0 {
+		notes = append(notes, fmt.Sprintf("set aside: %d more files", more))
+	}
+	return notes
 }
 
 // explainRecords adds to the plan the columns of the files, and how their types were determined.

@@ -6,6 +6,7 @@
 //	input.go         the job's paths, and the list of input files
 //	placing.go       which directories in the paths of the files are columns; filecolumns.go adds other parts
 //	compact*.go      a compaction only: which files are rewritten
+//	newfiles.go      --new only: the files that were not read before; fitting.go sets some aside; again.go
 //	output.go        the data set that the job adds files to, if any (package existing)
 //	footers.go       the footers of Parquet files; records.go does the same for text and Arrow files
 //	schema.go        the schema of the job: join.go merges those of the files, pathcolumns.go adds directories
@@ -29,10 +30,12 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/dataset/filemeta"
+	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/planner/existing"
+	"github.com/sluice-engine/sluice/planner/landing"
 	"github.com/sluice-engine/sluice/shuffle/order"
 )
 
@@ -56,6 +59,10 @@ type Survey struct {
 	// Notes are lines for the plan and the receipt; see model.Receipt.
 	Notes []string
 
+	// Landing is the comparison of the input with the read list of the output; nil unless the job reads only new files.
+	// It is set also if there is nothing to do.
+	Landing *landing.Run
+
 	fs          vfs.FS
 	input       *contents
 	records     *records // nil if the input is Parquet
@@ -71,6 +78,8 @@ type Survey struct {
 	output      *existing.DataSet // the data set that the job adds files to; nil if there is none
 	rows        bool              // see LookAtRows
 	memory      int64             // of an attempt; 0 if unknown
+	// replacing selects the partitions of a job that reads files again.
+	replacing *filter.Expr
 	// compacted has the directories that a compaction changes, and the files that it expects to write.
 	compacted struct{ partitions, files int64 }
 }
@@ -87,6 +96,9 @@ func lookAt(ctx context.Context, fsys vfs.FS, spec model.JobSpec, rows bool) (*S
 			return nil, err
 		}
 		return c.Look(ctx, fsys, spec)
+	}
+	if spec.New {
+		return lookAtNew(ctx, fsys, spec)
 	}
 	spec, err := absolute(spec)
 	if err != nil {
@@ -124,6 +136,11 @@ func (s *Survey) read(ctx context.Context, found []parquet.Found, known map[stri
 	if err := s.lookAtOutput(ctx); err != nil {
 		return err
 	}
+	return s.readInput(ctx, found, known)
+}
+
+// readInput is read for a survey that has examined the output.
+func (s *Survey) readInput(ctx context.Context, found []parquet.Found, known map[string]*parquet.File) error {
 	s.selectFileNameColumn()
 	r := &reader{fs: s.fs, spec: &s.Spec, output: s.output, read: known}
 	if err := r.readInput(ctx, found); err != nil {

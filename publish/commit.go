@@ -27,12 +27,18 @@ func (l layout) commitFiles(ctx context.Context, a commit.StepArgs) error {
 	if err := l.refuseLateFiles(a); err != nil {
 		return err
 	}
+	if err := l.permitList(a.List); err != nil {
+		return err
+	}
 	rec, err := l.findRecord()
 	if err != nil {
 		return err
 	}
 	if rec != nil {
 		if err := l.prepareOthers(a, rec.Remove); err != nil {
+			return err
+		}
+		if err := l.keepMarkers(rec.Remove); err != nil {
 			return err
 		}
 	}

@@ -37,6 +37,8 @@ type Prepared struct {
 	Old []plan.OldFile
 	// Tables are the tables below an output in a bucket. In a directory, tables are searched for before the claim.
 	Tables []tableformat.Table
+	// Marked reports that the output has a read list.
+	Marked bool
 	// Nothing is the reason why there is nothing to do. If it is set, nothing is claimed.
 	Nothing string
 }
@@ -69,6 +71,7 @@ func Prepare(ctx context.Context, fsys vfs.FS, o Order) (c *Claim, p Prepared, e
 	if p.Old, err = listFiles(fsys, o.Out); err != nil {
 		return c, p, err
 	}
+	p.Marked = HasListMarker(p.Old)
 	if p.Nothing, err = Admit(o.Mode, o.Out, p.Old); err != nil || p.Nothing != "" {
 		return c, p, err
 	}

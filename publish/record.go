@@ -29,6 +29,17 @@ type record struct {
 
 // writeRecord is step 1: it writes the publish record.
 func (l layout) writeRecord(a commit.StepArgs) (commit.StepResult, error) {
+	var markers model.ManifestRef
+	if a.List != nil {
+		err := l.permitList(a.List)
+		if err == nil {
+			markers, err = l.stageMarkers(a.List)
+		}
+		if err != nil {
+			return commit.StepResult{}, err
+		}
+		a.Manifests = append(slices.Clip(a.Manifests), markers)
+	}
 	r := record{Job: l.job, Side: model.TextOfPath(l.side), Manifests: a.Manifests}
 	if len(a.Old) > 0 {
 		added, err := l.added(a.Manifests)
@@ -48,8 +59,9 @@ func (l layout) writeRecord(a commit.StepArgs) (commit.StepResult, error) {
 		return commit.StepResult{}, err
 	}
 	return commit.StepResult{
-		Record:  commit.RecordRef{Path: l.record(), Bytes: int64(len(b)), CRC: crc32.Checksum(b, castagnoli)},
-		Removed: int64(len(r.Remove)),
+		Record: commit.RecordRef{Path: l.record(), Bytes: int64(len(b)), CRC: crc32.Checksum(b, castagnoli),
+			Markers: markers},
+		Removed: NumRemoved(r.Remove),
 	}, nil
 }
 

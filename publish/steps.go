@@ -31,6 +31,7 @@ type Publisher struct {
 // Do performs one step.
 func (p *Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs) (res commit.StepResult, err error) {
 	l := layoutOf(p.FS, a.Conf)
+	a = WithMarkers(step, a)
 	switch step {
 	case commit.Record:
 		res, err = l.writeRecord(a)
@@ -43,7 +44,9 @@ func (p *Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs)
 	case commit.Commit:
 		err = l.commitFiles(ctx, a)
 	case commit.Finish:
-		err = l.finish(ctx)
+		if err = l.finish(ctx); err == nil {
+			err = l.removeOutdated(a.List)
+		}
 	case commit.Undo:
 		// A commit step that failed may have created its commit object nevertheless: then the publication must be
 		// finished.

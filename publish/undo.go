@@ -3,6 +3,7 @@ package publish
 import (
 	"errors"
 	"path/filepath"
+	"strings"
 
 	"github.com/sluice-engine/sluice/model"
 )
@@ -39,7 +40,29 @@ func (l layout) undo(manifests []model.ManifestRef) error {
 	if err := l.removeEmpty(l.out, dirs); err != nil {
 		return err
 	}
+	if err := l.syncRemovals(dirs); err != nil {
+		return err
+	}
 	return l.removeRecord()
+}
+
+// syncRemovals makes it durable that files were removed from some directories of the output, which may be removed as
+// well. Otherwise a power failure could bring files back whose record is gone.
+func (l layout) syncRemovals(dirs map[string]bool) error {
+	synced := map[string]bool{}
+	for dir := range dirs {
+		for ; !synced[dir] && strings.HasPrefix(dir, l.out); dir = filepath.Dir(dir) {
+			synced[dir] = true
+			err := l.fs.SyncDir(dir)
+			if err == nil {
+				break
+			}
+			if !missing(err) {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // removeRecord must be called before the commit object is removed: a record without a commit object means that the

@@ -45,8 +45,17 @@ func Settled(fsys vfs.FS, inputs []string, list func() ([]parquet.Found, error))
 		}
 		before = after
 	}
-	return nil, model.Failf(model.ReasonIO,
-		"jobs keep publishing in %s while it is listed: try again when they have ended", strings.Join(inputs, ", "))
+	return nil, KeepsChanging(inputs...)
+}
+
+// Committed removes the files from a listing that a publication in progress hides. In contrast to Settled it accepts a
+// listing that lacks some files of a publication, so the inputs may change all the time.
+func Committed(fsys vfs.FS, inputs []string, found []parquet.Found) ([]parquet.Found, error) {
+	v, err := look(fsys, inputs, found)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(found, v.hides), nil
 }
 
 // view contains the files that publications in progress hide.
@@ -54,6 +63,10 @@ type view struct {
 	signs map[string]int64 // states of publications and modification times of directories, to detect changes
 	old   map[string]plan.OldFile
 	added map[string]bool
+}
+
+func newView() *view {
+	return &view{signs: map[string]int64{}, old: map[string]plan.OldFile{}, added: map[string]bool{}}
 }
 
 func (v *view) hides(f parquet.Found) bool {
@@ -64,7 +77,7 @@ func (v *view) hides(f parquet.Found) bool {
 // look finds the publications in the outputs that contain the inputs, and in outputs below the inputs that contain the
 // found files.
 func look(fsys vfs.FS, inputs []string, found []parquet.Found) (*view, error) {
-	v := &view{signs: map[string]int64{}, old: map[string]plan.OldFile{}, added: map[string]bool{}}
+	v := newView()
 	seen := map[string]bool{}
 	up := func(dir string) error {
 		for ; !seen[dir]; dir = filepath.Dir(dir) {
@@ -111,6 +124,9 @@ func (v *view) lookAt(fsys vfs.FS, out string) error {
 	if err != nil {
 		return err
 	}
+	if err := v.noteMarkers(fsys, out, entries); err != nil {
+		return err
+	}
 	found, err := claims(fsys, filepath.Join(out, controlDir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -137,6 +153,25 @@ func (v *view) lookAt(fsys vfs.FS, out string) error {
 		}
 	}
 	return nil
+}
+
+// noteMarkers adds the signs of an output with a read list. Its control directory stays when a job ends, so the time of
+// the output does not show a job that begins and ends during a listing.
+func (v *view) noteMarkers(fsys vfs.FS, out string, control []fs.DirEntry) error {
+	marked := false
+	for _, e := range control {
+		if rel := filepath.Join(controlDir, e.Name()); strings.HasPrefix(rel, versionPrefix) {
+			v.signs[filepath.Join(out, rel)], marked = 1, true
+		}
+	}
+	if !marked {
+		return nil
+	}
+	info, err := fsys.Stat(filepath.Join(out, controlDir))
+	if err == nil {
+		v.signs[filepath.Join(out, controlDir)] = info.ModTime().UnixNano()
+	}
+	return notIf(missing, err)
 }
 
 // add records the files that one publication hides. If the whole output is exchanged, it hides none. A record or

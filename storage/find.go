@@ -35,6 +35,10 @@ type Finding struct {
 	// Listed are the directories that were listed recursively. Hidden are the directories found there that readers of
 	// data lakes ignore, such as _delta_log. All end with '/', except the root of the bucket.
 	Listed, Hidden []string
+	// Unwanted is the number of the objects that FindSome has left out.
+	Unwanted int64
+
+	wanted func(Info) bool // nil for all
 }
 
 // Find finds the data files of an input, by the same rules as for local inputs. An input is an object, a directory with
@@ -44,7 +48,14 @@ type Finding struct {
 //
 // An input without data files is a *model.Failure of ReasonUser.
 func (b *Bucket) Find(ctx context.Context, input string) (Finding, error) {
-	var f Finding
+	return b.FindSome(ctx, input, nil)
+}
+
+// FindSome is Find for a caller that needs few of the files. Objects for which wanted returns false are only counted,
+// and take no memory; it may be called concurrently. The result can still contain some of them. An input without files
+// is no error. If wanted is nil, FindSome is Find.
+func (b *Bucket) FindSome(ctx context.Context, input string, wanted func(Info) bool) (Finding, error) {
+	f := Finding{wanted: wanted}
 	if err := b.find(ctx, input, &f); err != nil {
 		return f, failure(err)
 	}
@@ -52,6 +63,9 @@ func (b *Bucket) Find(ctx context.Context, input string) (Finding, error) {
 	f.Files = slices.CompactFunc(f.Files, func(x, y Found) bool { return x.Key == y.Key })
 	slices.Sort(f.Outputs)
 	f.Outputs = slices.Compact(f.Outputs)
+	if wanted != nil {
+		return f, nil
+	}
 	if len(f.Files) == 0 && len(f.LeftOut) > 0 {
 		return f, model.Failf(model.ReasonUser, "input %s %w: %s", b.URL(input), model.ErrNoFiles,
 			filenames.Notes([]string{b.URL(f.LeftOut[0].Key)})[0])
@@ -74,7 +88,7 @@ func (b *Bucket) find(ctx context.Context, input string, f *Finding) error {
 		}
 	}
 	err := b.below(ctx, asDirectory(input), asDirectory(input), filenames.Pattern{}, f)
-	if err != nil || len(f.Files) > 0 || !strings.ContainsAny(input, filenames.Wildcards) {
+	if err != nil || len(f.Files) > 0 || f.Unwanted > 0 || !strings.ContainsAny(input, filenames.Wildcards) {
 		return err
 	}
 	base, rest := fixedPart(input)
@@ -88,10 +102,11 @@ func (b *Bucket) find(ctx context.Context, input string, f *Finding) error {
 // below lists the data files below a directory that a pattern matches; the zero pattern matches all. Their RelPath
 // begins below base.
 func (b *Bucket) below(ctx context.Context, dir, base string, pattern filenames.Pattern, f *Finding) error {
-	all, err := b.List(ctx, dir)
+	all, unwanted, err := b.listSome(ctx, dir, f.wanted)
 	if err != nil {
 		return err
 	}
+	f.Unwanted += unwanted
 	f.Files = slices.Grow(f.Files, len(all))
 	f.Listed = append(f.Listed, dir)
 	for _, info := range all {

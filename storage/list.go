@@ -23,7 +23,13 @@ const beyond = "\U0010FFFF"
 // it for other prefixes, which may differ within names as well as between directories. Each prefix is listed separately
 // and may be divided again. If a store cannot begin a listing after a key, the listing is divided by directories.
 func (b *Bucket) List(ctx context.Context, prefix string) ([]Info, error) {
-	l := &lister{b: b, prefix: prefix, slots: make(chan struct{}, b.cfg.ListParallel-1)}
+	all, _, err := b.listSome(ctx, prefix, nil)
+	return all, err
+}
+
+// listSome is List without the objects for which wanted, which may be nil, returns false. It returns their number.
+func (b *Bucket) listSome(ctx context.Context, prefix string, wanted func(Info) bool) ([]Info, int64, error) {
+	l := &lister{b: b, prefix: prefix, wanted: wanted, slots: make(chan struct{}, b.cfg.ListParallel-1)}
 	l.ctx, l.cancel = context.WithCancelCause(ctx)
 	defer l.cancel(nil)
 	if b.backend.ListsFrom() && !b.ignoresAfter.Load() {
@@ -34,14 +40,14 @@ func (b *Bucket) List(ctx context.Context, prefix string) ([]Info, error) {
 	l.wg.Wait()
 	if err := context.Cause(l.ctx); errors.Is(err, errIgnoresAfter) {
 		b.ignoresAfter.Store(true)
-		return b.List(ctx, prefix)
+		return b.listSome(ctx, prefix, wanted)
 	} else if err != nil {
-		return nil, failure(err)
+		return nil, 0, failure(err)
 	}
 	all := slices.Concat(l.found...)
 	slices.SortFunc(all, func(x, y Info) int { return cmp.Compare(x.Key, y.Key) })
 	// Sections may overlap at keys that contain the highest Unicode character.
-	return slices.CompactFunc(all, func(x, y Info) bool { return x.Key == y.Key }), nil
+	return slices.CompactFunc(all, func(x, y Info) bool { return x.Key == y.Key }), l.unwanted.Load(), nil
 }
 
 // errIgnoresAfter ends a listing from a store that ignores ListRequest.After, as some compatible stores do. The bucket
@@ -57,6 +63,9 @@ type lister struct {
 	slots  chan struct{} // for goroutines in addition to the first one
 	wg     sync.WaitGroup
 	total  atomic.Int64
+
+	wanted   func(Info) bool // nil for all
+	unwanted atomic.Int64
 
 	mu    sync.Mutex // guards found
 	found [][]Info
@@ -107,6 +116,15 @@ func (l *lister) page(req ListRequest) (p Page, ok bool) {
 }
 
 func (l *lister) keep(objects []Info) {
+	if page := objects; l.wanted != nil {
+		objects = nil
+		for _, o := range page {
+			if l.wanted(o) {
+				objects = append(objects, o)
+			}
+		}
+		l.unwanted.Add(int64(len(page) - len(objects)))
+	}
 	if len(objects) == 0 {
 		return
 	}

@@ -133,7 +133,7 @@ func (a *app) newRoot() *cobra.Command {
 	section(f, sectionHere, "log-level")
 	root.AddCommand(
 		a.newGen(), a.newRepartition(), a.newQuery(), a.newRead(), a.newCompact(), a.newRun(), a.newResume(), a.newPlan(),
-		a.newVerify(), a.newGC(),
+		a.newVerify(), a.newStatus(), a.newGC(),
 		a.newSubmit(), a.newGet(), a.newDescribe(), a.newWait(), a.newLogs(), a.newCancel(), a.newHealth(),
 		a.newCoordinator(), a.newExecutor(), a.newTLS(),
 		a.newVersion(), a.newHoldRows(),

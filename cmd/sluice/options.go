@@ -112,9 +112,29 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 		fmt.Sprintf("hash partition values into `N` ranges for the shuffle (default %d)", model.DefaultBuckets))
 	j.option(c, sectionAdvanced, "max_partition_values",
 		fmt.Sprintf("keep separate memory pages for `N` partition values in a process; further values share pages until they are written (default %d)", model.DefaultMaxPartitionValues))
+	j.bindLanding(c)
 	j.bindSchedule(c)
 	j.bindFormats(c)
 	j.bindShare(c)
+}
+
+// bindLanding defines the flags of jobs that read only new files.
+func (j *jobFlags) bindLanding(c *cobra.Command) {
+	j.option(c, sectionLanding, "new",
+		"read only the input files that earlier jobs with this output have not read, and append their rows, exactly once; schemas are merged, and a file that does not fit is set aside")
+	j.option(c, sectionLanding, "read_list",
+		"keep the list of the files that were read in `DIR` (default _NAME.read-list next to the output NAME)")
+	j.option(c, sectionLanding, "from_now",
+		"mark the files that are in the input now as read, and read none: for an output that has their rows already")
+	j.option(c, sectionLanding, "changed",
+		"`HOW` to treat a file that was read and has other content now: aside (default) does not read it; read reads all its rows, which is right only for a new file under an old name",
+		valuesOf(model.ChangedAside, model.ChangedRead)...)
+	j.option(c, sectionLanding, "settle",
+		fmt.Sprintf("read a local file only after it has not changed for `TIME`; 0 if files get their names when they are complete (default %s)", model.DefaultSettle))
+	j.option(c, sectionLanding, "moved_from",
+		"the input is the one that earlier jobs have read at the path `OLD`; none: it is another one, although files have the same names and content")
+	j.option(c, sectionLanding, "again",
+		"read the files of the list again, and no new ones, and replace the partitions that --where selects")
 }
 
 // bindInput defines the flags that select columns and rows of the input.

@@ -99,7 +99,7 @@ func (a *app) plan(ctx context.Context, f clusterFlags, j job, exact bool, schem
 		if err != nil {
 			return err
 		}
-		if f.coordinator == "" {
+		if f.coordinator == "" && s.Nothing == "" {
 			if err := s.FitMemory(ctx, int64(j.MemoryLimit), threads); err != nil {
 				return err
 			}

@@ -73,7 +73,7 @@ func TestPythonOptionsFollowFromTheFlags(t *testing.T) {
 	class("LayoutOptions", "repartition", "The layout of an output: where rows go, and what the files are like.",
 		func(f *pflag.Flag) bool {
 			return f.Name != "mode" && f.Name != "partition-by" && f.Name != "every" &&
-				!strings.HasPrefix(f.Name, "compact") &&
+				!strings.HasPrefix(f.Name, "compact") && f.Annotations[sectionKey][0] != sectionLanding &&
 				(f.Annotations[sectionKey][0] != sectionInput || slices.Contains(ofRows, keyOf(f.Name)))
 		})
 	class("QueryKeys", "query", "The options of a query that are keys of a job file, too.", all)
@@ -89,7 +89,8 @@ func TestPythonOptionsFollowFromTheFlags(t *testing.T) {
 		}
 	})
 	fmt.Fprintf(&b, "\n\n# Options whose values are not split at commas.\nWHOLE = {%s}\n", quoted(whole))
-	fmt.Fprintf(&b, "\n# Options whose values are paths.\nPATHS = {%s}\n", quoted(append(pathKeys(), tlsKeys...)))
+	fmt.Fprintf(&b, "\n# Options whose values are paths.\nPATHS = {\n    %s,\n}\n",
+		strings.ReplaceAll(quoted(append(pathKeys(), tlsKeys...)), ", ", ",\n    "))
 
 	old, err := os.ReadFile(pythonPath)
 	if err == nil && b.String() == string(old) {

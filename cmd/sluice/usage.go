@@ -13,6 +13,7 @@ import (
 const (
 	sectionMain     = ""
 	sectionInput    = "Input"
+	sectionLanding  = "Landing zones"
 	sectionFiles    = "Files"
 	sectionText     = "Text files, read and written"
 	sectionAdvanced = "Advanced"
@@ -21,8 +22,8 @@ const (
 	sectionHere     = "Output of this command"
 )
 
-var sections = []string{sectionMain, sectionInput, sectionFiles, sectionText, sectionProcess, sectionCluster,
-	sectionHere, sectionAdvanced}
+var sections = []string{sectionMain, sectionInput, sectionLanding, sectionFiles, sectionText, sectionProcess,
+	sectionCluster, sectionHere, sectionAdvanced}
 
 // sectionKey marks a flag with its section.
 const sectionKey = "sluice_section"

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
+	"iter"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -41,12 +43,16 @@ type Listing struct {
 	// LeftOut are files that are not data by their names, such as those that are still being copied. Hidden files, such as
 	// _SUCCESS, are not among them.
 	LeftOut []Found
+	// Unwanted is the number of the data files that ListSome has left out.
+	Unwanted int64
 }
 
 // Finder is implemented by file systems that also find the objects of an object store.
 type Finder interface {
 	// Find lists the files of one input by the rules of List. ours is false if the input is a local path.
 	Find(ctx context.Context, input string) (found Listing, ours bool, err error)
+	// FindSome is Find by the rules of ListSome.
+	FindSome(ctx context.Context, input string, wanted func(Found) bool) (found Listing, ours bool, err error)
 }
 
 // List finds the data files of inputs: directories with everything below them, patterns (filenames.Pattern, also with
@@ -68,7 +74,17 @@ func List(ctx context.Context, fsys vfs.FS, inputs []string) ([]Found, error) {
 // of them, because a shell may have expanded a pattern. unwanted, which may be nil, reports whether the caller needs
 // nothing from a directory, given by its RelPath: then it is no error if this process may not list it.
 func ListAll(ctx context.Context, fsys vfs.FS, inputs []string, unwanted func(rel string) bool) (Listing, error) {
-	l := &lister{ctx: ctx, fsys: fsys, seen: map[string]bool{}, several: len(inputs) > 1, unwanted: unwanted}
+	return ListSome(ctx, fsys, inputs, unwanted, nil)
+}
+
+// ListSome is ListAll for an input that changes all the time, and of whose files the caller needs few. Data files for
+// which wanted returns false are only counted, and take no memory; it may be called concurrently, and gets no RelPath.
+// The result can still contain some of these files. An input without files is no error, nor is a file or directory that
+// is removed during the listing. If wanted is nil, ListSome is ListAll.
+func ListSome(ctx context.Context, fsys vfs.FS, inputs []string, unwanted func(rel string) bool,
+	wanted func(Found) bool) (Listing, error) {
+	l := &lister{ctx: ctx, fsys: fsys, seen: map[string]bool{}, several: len(inputs) > 1, unwanted: unwanted,
+		wanted: wanted}
 	l.expanded = l.several && slices.ContainsFunc(inputs, func(in string) bool { return !isExtra(filepath.Base(in)) })
 	for _, in := range inputs {
 		before := l.taken
@@ -77,11 +93,11 @@ func ListAll(ctx context.Context, fsys vfs.FS, inputs []string, unwanted func(re
 		if err := l.template(in); err != nil {
 			return Listing{}, err
 		}
-		if l.taken == before && (len(l.Empty) == without || !l.several) {
+		if wanted == nil && l.taken == before && (len(l.Empty) == without || !l.several) {
 			return Listing{}, nothing(in, l.Empty[without:], l.LeftOut[leftOut:])
 		}
 	}
-	if len(l.Files) == 0 {
+	if wanted == nil && len(l.Files) == 0 {
 		return Listing{}, nothing(strings.Join(inputs, ", "), l.Empty, l.LeftOut)
 	}
 	byPath := func(a, b Found) int { return cmp.Compare(a.Path, b.Path) }
@@ -118,6 +134,7 @@ type lister struct {
 	ctx      context.Context
 	fsys     vfs.FS
 	unwanted func(rel string) bool
+	wanted   func(Found) bool // nil unless the caller is ListSome
 	seen     map[string]bool
 	taken    int // number of files found, including those found before
 	// several reports that there is more than one input. Then expanded reports that a shell may have made them from a
@@ -131,8 +148,13 @@ type lister struct {
 // input lists one input. A name that exists is not treated as a pattern.
 func (l *lister) input(in string) error {
 	if finder, ok := l.fsys.(Finder); ok {
-		found, ours, err := finder.Find(l.ctx, in)
+		find := finder.Find
+		if l.wanted != nil {
+			find = func(ctx context.Context, in string) (Listing, bool, error) { return finder.FindSome(ctx, in, l.wanted) }
+		}
+		found, ours, err := find(l.ctx, in)
 		if ours || err != nil {
+			l.Unwanted, l.taken = l.Unwanted+found.Unwanted, l.taken+int(found.Unwanted)
 			l.take(in, found)
 			return err
 		}
@@ -220,6 +242,9 @@ func (l *lister) glob(in, text string) error {
 	}
 	for _, p := range paths {
 		st, err := l.fsys.Stat(p)
+		if l.isGone(p, err) {
+			continue
+		}
 		if err != nil {
 			return listFailure(p, err)
 		}
@@ -236,9 +261,27 @@ func (l *lister) glob(in, text string) error {
 		}
 	}
 	if len(paths) == 0 && len(l.LeftOut) == leftOut {
-		return model.Failf(model.ReasonUser, "input %s %w", in, errNoMatch)
+		return l.noMatch(in, base)
 	}
 	return nil
+}
+
+// noMatch returns the error of a pattern that matches nothing below its fixed part, base.
+func (l *lister) noMatch(in, base string) error {
+	if _, err := l.fsys.Stat(base); l.wanted != nil && err == nil {
+		return nil
+	}
+	return model.Failf(model.ReasonUser, "input %s %w", in, errNoMatch)
+}
+
+// isGone reports whether ListSome ignores an error, because a name was removed since it was listed. A symbolic link
+// without a target is still there.
+func (l *lister) isGone(path string, err error) bool {
+	if l.wanted == nil || !errors.Is(err, fs.ErrNotExist) {
+		return false
+	}
+	_, err = l.fsys.Lstat(path)
+	return errors.Is(err, fs.ErrNotExist)
 }
 
 // allLevels adds the files below directories that the rest of a pattern matches, which begins with "**".
@@ -259,7 +302,7 @@ func (l *lister) allLevels(in string, dirs []string, base string, pattern filena
 		}
 	}
 	if l.taken+len(l.Empty)+len(l.LeftOut) == before {
-		return model.Failf(model.ReasonUser, "input %s %w", in, errNoMatch)
+		return l.noMatch(in, base)
 	}
 	return nil
 }
@@ -317,6 +360,10 @@ func (l *lister) add(path, base string, st fs.FileInfo) error {
 		return model.Failf(model.ReasonUser, "input %s is not a regular file", path)
 	}
 	l.taken++
+	if l.wanted != nil && !l.wanted(Found{Path: path, Size: st.Size(), ModTime: st.ModTime().UnixNano()}) {
+		l.Unwanted++
+		return nil
+	}
 	return l.keep(&l.Files, path, base, st)
 }
 
@@ -350,14 +397,56 @@ func (l *lister) walk(dir, base string, depth int) error {
 			"input %s: directories are nested more than %d deep; check for a symbolic link to a parent directory", dir,
 			maxListDepth)
 	}
-	entries, err := l.fsys.ReadDir(dir)
-	if err != nil {
+	for entries, err := range l.readDir(dir) {
+		if err == nil {
+			if err := l.walkEntries(dir, base, depth, entries); err != nil {
+				return err
+			}
+			continue
+		}
+		if l.isGone(dir, err) {
+			return nil
+		}
 		if rel, rerr := filepath.Rel(base, dir); errors.Is(err, fs.ErrPermission) && l.unwanted != nil && rerr == nil &&
 			l.unwanted(filepath.ToSlash(rel)) {
 			return nil
 		}
 		return listFailure(dir, err)
 	}
+	return nil
+}
+
+// entriesAtOnce is how many entries of a directory ListSome has in memory.
+const entriesAtOnce = 4096
+
+// readDir returns the entries of a directory, for ListSome in parts and in no order.
+func (l *lister) readDir(dir string) iter.Seq2[[]fs.DirEntry, error] {
+	return func(yield func([]fs.DirEntry, error) bool) {
+		if l.wanted == nil {
+			yield(l.fsys.ReadDir(dir))
+			return
+		}
+		f, err := l.fsys.Open(dir)
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		defer func() { _ = f.Close() }() // nothing was written
+		parts, ok := f.(fs.ReadDirFile)
+		if !ok {
+			yield(l.fsys.ReadDir(dir))
+			return
+		}
+		for {
+			entries, err := parts.ReadDir(entriesAtOnce)
+			if errors.Is(err, io.EOF) || !yield(entries, cmp.Or(err, l.ctx.Err())) {
+				return
+			}
+		}
+	}
+}
+
+func (l *lister) walkEntries(dir, base string, depth int, entries []fs.DirEntry) error {
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
 		class := filenames.Of(e.Name(), e.IsDir())
@@ -368,7 +457,7 @@ func (l *lister) walk(dir, base string, depth int) error {
 			continue
 		}
 		st, err := l.fsys.Stat(path) // follows symbolic links
-		if class != filenames.Data && errors.Is(err, fs.ErrNotExist) {
+		if class != filenames.Data && errors.Is(err, fs.ErrNotExist) || l.isGone(path, err) {
 			continue // it has got its final name since
 		}
 		if err != nil {

@@ -141,6 +141,7 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	j.Notes = p.Notes
 	j.Spark = p.Spark
 	j.Profile.Plan = p.Figures
+	j.List, j.Landing = p.List, p.Landing
 	j.Published.Store = p.Store
 	j.shapes = shapesOf(j.Conf, j.Planned)
 	j.State, j.Running = model.JobRunning, now
@@ -548,6 +549,7 @@ func (d *JobEnded) apply(c *Core, j *job, now time.Time) error {
 	j.Splits, j.Old = longList[model.Split]{}, longList[plan.OldFile]{}
 	j.Conf = model.JobConf{}
 	j.Planned = nil
+	j.List, j.Landing = nil, nil
 	j.Stages = nil
 	j.Parts = planParts{}
 	j.SizePart = sizeParts{}

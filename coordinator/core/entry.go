@@ -18,6 +18,7 @@ import (
 //	5  jobs that continue others; appends that write files of the dataset again, which the coordinator removes
 //	   (model.FeatureRewrites)
 //	6  partitions of several buckets (model.FeatureParts)
+//	7  jobs that read only new files
 //	8  schedules and their runs; jobs with a column for the paths of files
 //
 // Only entries that need a newer version have it, so that coordinators which know version 2 can still be members of the
@@ -36,6 +37,7 @@ const (
 	// ContinuesVersion is the version of entries for jobs that continue others, or write files of the dataset again.
 	ContinuesVersion = 5
 	partsVersion     = 6
+	newFilesVersion  = 7
 	schedulesVersion = 8
 )
 
@@ -69,6 +71,8 @@ func SpecVersion(s *model.JobSpec) int {
 	switch {
 	case s.IsSchedule() || s.CompactAfter != "" || s.FileNameColumn != "":
 		return schedulesVersion
+	case s.New:
+		return newFilesVersion
 	case s.ShuffleRows != "":
 		return partsVersion
 	case len(s.Stages) > 0:
@@ -214,7 +218,9 @@ type JobPlanned struct {
 	Spark   []string        `json:"spark_sql,omitempty"`
 	Store   model.StoreUse  `json:"store,omitzero"`
 
-	Figures *model.PlanFigures `json:"figures,omitempty"`
+	Figures *model.PlanFigures    `json:"figures,omitempty"`
+	List    *plan.ListChange      `json:"list,omitempty"`
+	Landing *model.LandingReceipt `json:"landing,omitempty"`
 }
 
 // ReducePart contains some of a reduce stage's ranges, in order. Seq has the same meaning as in PlanPart.

@@ -40,6 +40,10 @@ type job struct {
 	Stages   []*stage               `json:"stages,omitempty"`
 	SizePart sizeParts              `json:"size_part,omitzero"` // of a map output that is not complete
 
+	// of a job that reads only new files; see plan.Job
+	List    *plan.ListChange      `json:"list,omitempty"`
+	Landing *model.LandingReceipt `json:"landing,omitempty"`
+
 	Pub        commit.Publication  `json:"pub,omitzero"`
 	Published  commit.StepResult   `json:"published,omitzero"` // sums over the results of the steps
 	Receipt    *model.Receipt      `json:"receipt,omitempty"`
@@ -240,6 +244,7 @@ func (e Planned) handle(c *Core) {
 	}
 	if e.Plan.Nothing != "" {
 		j.nothing, j.Notes = e.Plan.Nothing, model.ShortNotes(e.Plan.Notes)
+		j.Landing = e.Plan.Landing
 		if j.RunOf != "" {
 			c.skipRun(j)
 			return
@@ -272,6 +277,8 @@ func (e Planned) handle(c *Core) {
 		Spark:   e.Plan.SparkSQL,
 		Store:   e.Plan.Store,
 		Figures: e.Plan.Figures,
+		List:    e.Plan.List,
+		Landing: e.Plan.Landing,
 	}})
 	c.advance(j)
 }

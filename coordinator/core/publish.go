@@ -78,9 +78,9 @@ func (c *Core) end(j *job, state model.JobState, f *model.Failure) {
 }
 
 // publishMode returns the mode of the publication. An append that writes files again replaces those that it has read,
-// as a compaction does.
+// as a compaction does. A job that reads files again replaces those that its plan has selected.
 func publishMode(j *job) model.Mode {
-	if slices.Contains(j.Conf.Features, model.FeatureRewrites) {
+	if j.Spec.Again || slices.Contains(j.Conf.Features, model.FeatureRewrites) {
 		return model.ModeCompact
 	}
 	return j.Spec.Mode
@@ -101,6 +101,11 @@ func (c *Core) publishArgs(j *job) commit.StepArgs {
 	}
 	args.Manifests = j.manifests()
 	j.expectResult(&args)
+	if args.List = j.List; j.List != nil {
+		for _, st := range j.Stages {
+			args.NumFiles += st.Files
+		}
+	}
 	return args
 }
 

@@ -123,7 +123,21 @@ func (j *job) makeReceipt(now time.Time, state model.JobState, f *model.Failure)
 		r.Verified = model.VerifyContent
 	}
 	j.countStages(r)
+	j.addLanding(r)
 	return r
+}
+
+// addLanding adds what a job that reads only new files has found.
+func (j *job) addLanding(r *model.Receipt) {
+	if j.Landing == nil {
+		return
+	}
+	found := *j.Landing
+	r.Landing = &found
+	if j.List != nil && j.Pub.Committed() {
+		found.Version = j.List.Version.Number
+		r.Nothing = j.List.Nothing
+	}
 }
 
 // addWritten adds the results of a stage that writes files. Values of different reduce tasks are

@@ -15,6 +15,9 @@ type Input struct {
 	Paths []string // absolute paths, patterns or URLs
 	// Plain reads the files of tables like any other files: all of them, whether they are current or not.
 	Plain bool
+	// Whole, if set, lists all files, whereas the argument of List leaves some out. The current files of a table can only
+	// be found among all of them.
+	Whole func() ([]parquet.Found, error)
 }
 
 // InputOf returns the input of a job.
@@ -46,6 +49,12 @@ func (in Input) List(ctx context.Context, fsys vfs.FS,
 	}
 	if err := in.refuse(f.found); err != nil {
 		return nil, nil, err
+	}
+	if len(f.found) > 0 && in.Whole != nil {
+		list = in.Whole
+		if found, err = list(); err != nil {
+			return nil, nil, err
+		}
 	}
 	var sinks, transactional []Table
 	for _, t := range f.found {

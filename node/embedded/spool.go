@@ -36,6 +36,9 @@ func NewSpool(ctx context.Context, tempDirs []string, spec *model.JobSpec, log *
 	spec.Input, spec.PlainFiles = []string{s.Path}, true // the scratch directory may be located in a table
 	spec.Normalize()
 	err = spec.Validate()
+	if err == nil && spec.New {
+		err = &model.SpecError{Field: "new", Problem: "rows that arrive have no files that could be remembered: use mode append"}
+	}
 	if err == nil {
 		err = work.CheckOutput(ctx, vfs.OS, spec)
 	}

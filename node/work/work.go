@@ -68,6 +68,17 @@ func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 	}
 	var tally storage.Tally
 	ctx = storage.WithTally(ctx, &tally)
+	planJob := w.planAll
+	if a.Spec.New {
+		planJob = w.planNew
+	}
+	j, err := planJob(ctx, a, slots, memory)
+	j.Store.Add(tally.Counts().Use())
+	return j, err
+}
+
+// planAll is plan for a job that reads all files of its input.
+func (w *Work) planAll(ctx context.Context, a core.PlanJob, slots int, memory int64) (plan.Job, error) {
 	look := w.look
 	if len(a.Spec.Stages) > 0 {
 		look = w.lookAtPrograms
@@ -76,13 +87,21 @@ func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 	if err != nil || j.Nothing != "" {
 		return j, err
 	}
+	return w.claimFor(ctx, a, s, j, func(*plan.Job) error { return nil })
+}
+
+// claimFor claims the output for a plan, and checks that the plan is still valid. last completes the plan when all else
+// has succeeded.
+func (w *Work) claimFor(ctx context.Context, a core.PlanJob, s *planner.Survey, j plan.Job,
+	last func(*plan.Job) error) (plan.Job, error) {
 	if w.NoneOlder != nil {
 		if err := w.NoneOlder(core.PlanVersion(plan.Features(&j), len(j.Stages) > 0)); err != nil {
 			return plan.Job{}, err
 		}
 	}
 	mode := s.Spec.Mode
-	if s.Rewrites() { // it replaces files as a compaction does
+	replaces := s.Rewrites() || s.Spec.Again
+	if replaces { // it replaces files as a compaction does
 		mode = model.ModeCompact
 	}
 	claim, p, err := w.prepare(ctx, a, s.Spec.Out, mode)
@@ -94,7 +113,7 @@ func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 		!storage.IsURL(p.Out) {
 		err = publish.MayReplace(p.Out, old)
 	}
-	if s.Rewrites() && storage.IsURL(p.Out) {
+	if replaces && storage.IsURL(p.Out) {
 		p.Tables = tableformat.Among(p.Out, p.Old)
 	}
 	if err == nil {
@@ -102,13 +121,18 @@ func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 	}
 	if err == nil {
 		output := readfs.New(ctx, w.FS, w.Stores)
-		err = errors.Join(s.OutputStillEmpty(ctx, output), output.Close())
+		if err = s.OutputStillEmpty(ctx, output); err == nil && p.Marked {
+			err = s.CheckZone(ctx, output)
+		}
+		err = errors.Join(err, output.Close())
+	}
+	if err == nil {
+		err = last(&j)
 	}
 	if err != nil {
 		return plan.Job{}, errors.Join(err, claim.Abandon(p.StagingDir))
 	}
 	w.keep(a.Job, claim)
-	j.Store.Add(tally.Counts().Use())
 	j.Conf.Out = p.Out
 	j.Conf.StagingDir = p.StagingDir
 	j.Conf.ShareToken = p.ShareToken
@@ -177,7 +201,7 @@ func (w *Work) allowed(s model.JobSpec) error {
 	}
 	_, err := s.WithPaths(func(key, path string) (string, error) {
 		path, err := storage.Absolute(path)
-		if err == nil && key != "base" && !w.isAllowed(path) { // a job reads nothing at base
+		if err == nil && key != "base" && key != "moved_from" && !w.isAllowed(path) { // a job reads nothing at these
 			err = fmt.Errorf("jobs on this cluster may not use %s: its coordinators were started with --allow %s", path,
 				strings.Join(w.Allow, ", "))
 		}
@@ -216,7 +240,7 @@ func (w *Work) Publish(ctx context.Context, step commit.Step, args commit.StepAr
 		return commit.StepResult{}, err
 	}
 	var tally storage.Tally
-	res, err := w.publisherOf(args.Conf).Do(storage.WithTally(ctx, &tally), step, args)
+	res, err := w.publishStep(storage.WithTally(ctx, &tally), step, args)
 	res.Store = tally.Counts().Use()
 	if err != nil || step != commit.Cleanup {
 		return res, err

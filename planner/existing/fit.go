@@ -32,7 +32,7 @@ func (e *OtherType) Unwrap() error { return e.error }
 // difference is a *model.Failure of ReasonUser, because readers assume that all files have the types of one file.
 func (d *DataSet) Fit(rows unify.Input, p model.Partitioning) (*schema.Schema, []string, error) {
 	job := rows.Schema
-	if err := d.checkPartitions(model.DirectoryColumns(p.PartitionBy)); err != nil {
+	if err := d.CheckPartitions(model.DirectoryColumns(p.PartitionBy)); err != nil {
 		return nil, nil, err
 	}
 	dropped := p.Dropped()
@@ -73,8 +73,8 @@ func (d *DataSet) Fit(rows unify.Input, p model.Partitioning) (*schema.Schema, [
 	return out, notes, err
 }
 
-// checkPartitions returns an error if the partition columns of a job differ from those of the directories.
-func (d *DataSet) checkPartitions(by []string) error {
+// CheckPartitions returns an error if the partition columns of a job differ from those of the directories.
+func (d *DataSet) CheckPartitions(by []string) error {
 	if slices.ContainsFunc(d.layouts, func(l []string) bool { return slices.Equal(l, by) }) {
 		return nil
 	}

@@ -64,6 +64,12 @@ func (f *FS) Know(u storage.URL, info storage.Info) {
 
 // Find implements parquet.Finder. It records the properties of the objects that it finds, as Know does.
 func (f *FS) Find(ctx context.Context, input string) (found parquet.Listing, ours bool, err error) {
+	return f.FindSome(ctx, input, nil)
+}
+
+// FindSome implements parquet.Finder.
+func (f *FS) FindSome(ctx context.Context, input string,
+	wanted func(parquet.Found) bool) (found parquet.Listing, ours bool, err error) {
 	if !storage.IsURL(input) {
 		return found, false, nil
 	}
@@ -75,11 +81,17 @@ func (f *FS) Find(ctx context.Context, input string) (found parquet.Listing, our
 	if err != nil {
 		return found, true, err
 	}
+	var objects func(storage.Info) bool
+	if wanted != nil {
+		objects = func(o storage.Info) bool {
+			return wanted(parquet.Found{Path: b.URL(o.Key), Size: o.Size, ModTime: o.ModTime, ETag: o.ETag})
+		}
+	}
 	var all storage.Finding
 	if storage.CheckOutput(u) == nil {
-		all, err = remote.Find(ctx, b, u.Key)
+		all, err = remote.FindSome(ctx, b, u.Key, objects)
 	} else {
-		all, err = b.Find(ctx, u.Key)
+		all, err = b.FindSome(ctx, u.Key, objects)
 	}
 	if err != nil {
 		return found, true, err
@@ -96,7 +108,8 @@ func (f *FS) Find(ctx context.Context, input string) (found parquet.Listing, our
 		}
 		return files
 	}
-	return parquet.Listing{Files: know(all.Files), Empty: know(all.Empty), LeftOut: know(all.LeftOut)}, true, nil
+	return parquet.Listing{Files: know(all.Files), Empty: know(all.Empty), LeftOut: know(all.LeftOut),
+		Unwanted: all.Unwanted}, true, nil
 }
 
 // Prefetch implements vfs.Prefetcher: while a file is used, the files that follow it are fetched in advance.

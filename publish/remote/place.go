@@ -15,6 +15,8 @@
 //	_sluice/commit-<job>           the commit object (step 4), or the marker of a job that was undone; see outcome
 //	_sluice/finished-<job>         the publication was finished by another job
 //	_sluice/stage-<job>/*.tmp      the manifests of attempts
+//
+// An output with a read list also has its markers; see publish.Markers.
 package remote
 
 import (

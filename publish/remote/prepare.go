@@ -42,6 +42,7 @@ func Prepare(ctx context.Context, buckets Buckets, out string, job model.JobID, 
 	if mode != model.ModeCompact { // a compaction checks the tables among the files that it reads
 		r.Tables = tableformat.Among(r.Out, r.Old)
 	}
+	r.Marked = publish.HasListMarker(r.Old)
 	if r.Nothing, err = publish.Admit(mode, r.Out, r.Old); err != nil {
 		return c, r, err
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"strings"
 
 	"github.com/sluice-engine/sluice/commit"
@@ -46,6 +47,7 @@ func (p *Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs)
 	if err != nil {
 		return res, err
 	}
+	a = publish.WithMarkers(step, a)
 	switch step {
 	case commit.Record:
 		return l.writeRecord(ctx, a)
@@ -59,9 +61,13 @@ func (p *Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs)
 		a.Conf.Out = l.at(strings.TrimSuffix(l.prefix, "/")).Path()
 		return p.Check(ctx, found, a)
 	case commit.Commit:
-		err = l.commitJob(ctx)
+		if err = l.permitList(ctx, a.List); err == nil {
+			err = l.commitJob(ctx)
+		}
 	case commit.Finish:
-		err = l.finish(ctx)
+		if err = l.finish(ctx); err == nil {
+			err = l.removeOutdated(ctx, a.List)
+		}
 	case commit.Undo:
 		res.Committed, err = l.undo(ctx)
 	case commit.Cleanup:
@@ -74,6 +80,17 @@ func (p *Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs)
 
 // writeRecord is step 1: it writes the publish record.
 func (p place) writeRecord(ctx context.Context, a commit.StepArgs) (commit.StepResult, error) {
+	var markers model.ManifestRef
+	if a.List != nil {
+		err := p.permitList(ctx, a.List)
+		if err == nil {
+			markers, err = p.stageMarkers(ctx, a.List)
+		}
+		if err != nil {
+			return commit.StepResult{}, err
+		}
+		a.Manifests = append(slices.Clip(a.Manifests), markers)
+	}
 	files, err := p.added(ctx, a.Manifests)
 	if err != nil {
 		return commit.StepResult{}, err
@@ -87,8 +104,9 @@ func (p place) writeRecord(ctx context.Context, a commit.StepArgs) (commit.StepR
 		return commit.StepResult{}, err
 	}
 	return commit.StepResult{
-		Record:  commit.RecordRef{Path: p.at(p.record()).String(), Bytes: int64(len(b)), CRC: crc32.Checksum(b, castagnoli)},
-		Removed: int64(len(r.Remove)),
+		Record: commit.RecordRef{Path: p.at(p.record()).String(), Bytes: int64(len(b)), CRC: crc32.Checksum(b, castagnoli),
+			Markers: markers},
+		Removed: publish.NumRemoved(r.Remove),
 	}, nil
 }
 

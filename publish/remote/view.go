@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
+	"github.com/sluice-engine/sluice/publish"
 	"github.com/sluice-engine/sluice/storage"
 )
 
@@ -22,8 +23,14 @@ const maxLists = 10
 // Find finds the files of an input as the bucket does, and removes those that a publication in progress hides, in an
 // output that contains the input or is below it: its new files before its commit point, and the files that it replaces
 // after it. So a reader sees either the old or the new data, never both. Only a job that begins and ends during the
-// listing is not detected.
-func Find(ctx context.Context, b *storage.Bucket, input string) (found storage.Finding, err error) {
+// listing is not detected, unless it has a read list.
+func Find(ctx context.Context, b *storage.Bucket, input string) (storage.Finding, error) {
+	return FindSome(ctx, b, input, nil)
+}
+
+// FindSome is Find for storage.Bucket.FindSome.
+func FindSome(ctx context.Context, b *storage.Bucket, input string,
+	wanted func(storage.Info) bool) (found storage.Finding, err error) {
 	outs := storage.Ancestors(input)
 	var last []storage.Found
 	for range maxLists {
@@ -31,7 +38,7 @@ func Find(ctx context.Context, b *storage.Bucket, input string) (found storage.F
 		if err != nil {
 			return found, err
 		}
-		if found, err = b.Find(ctx, input); err != nil {
+		if found, err = b.FindSome(ctx, input, wanted); err != nil {
 			return found, err
 		}
 		known := len(outs)
@@ -48,7 +55,7 @@ func Find(ctx context.Context, b *storage.Bucket, input string) (found storage.F
 			return found, err
 		}
 		// A job in progress may publish all files between two pages of the listing. Then the next listing differs.
-		stable := maps.Equal(before, after) && (len(after) == 0 || slices.Equal(found.Files, last))
+		stable := maps.Equal(before, after) && (after.idle() || slices.Equal(found.Files, last))
 		if last = found.Files; !stable {
 			continue
 		}
@@ -61,14 +68,40 @@ func Find(ctx context.Context, b *storage.Bucket, input string) (found storage.F
 			return found, nil
 		}
 	}
-	return found, model.Failf(model.ReasonIO,
-		"jobs keep publishing in %s while it is listed: try again when they have ended", b.URL(input))
+	return found, publish.KeepsChanging(b.URL(input))
 }
 
 // state describes the control objects of some outputs: the keys of claims, records and commit objects. Records also
 // have their ETag, because only they are rewritten when a job is taken over. Empty objects are missing: they only show
-// a suspended process that its job was taken over, and an uncommitted job is the same as one that is undone.
+// a suspended process that its job was taken over, and an uncommitted job is the same as one that is undone. The
+// exception are the version markers of a read list, which show a job that has begun and ended since.
 type state map[string]string
+
+// isMarker is the value of a version marker in a state.
+const isMarker = "marker"
+
+// add records a control object of the output with a prefix.
+func (s state) add(out string, o storage.Info) {
+	switch {
+	case len(publish.MarkersAmong([]string{strings.TrimPrefix(o.Key, out)}).Versions) > 0:
+		s[o.Key] = isMarker
+	case o.Size == 0:
+	case strings.HasSuffix(o.Key, recordSuffix):
+		s[o.Key] = o.ETag
+	default:
+		s[o.Key] = ""
+	}
+}
+
+// idle reports whether no job has claimed one of the outputs.
+func (s state) idle() bool {
+	for _, value := range s {
+		if value != isMarker {
+			return false
+		}
+	}
+	return true
+}
 
 // published reads the state of some outputs.
 func published(ctx context.Context, b *storage.Bucket, outs []string) (state, error) {
@@ -82,13 +115,7 @@ func published(ctx context.Context, b *storage.Bucket, outs []string) (state, er
 		mu.Lock()
 		defer mu.Unlock()
 		for _, o := range level.Objects {
-			if o.Size == 0 {
-				continue
-			}
-			all[o.Key] = ""
-			if strings.HasSuffix(o.Key, recordSuffix) {
-				all[o.Key] = o.ETag
-			}
+			all.add(outs[i], o)
 		}
 		return err
 	})

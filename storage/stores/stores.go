@@ -19,6 +19,8 @@ type Options struct {
 	// Memory is the common budget of all buckets for prefetched data. If it is nil, each bucket has a budget of
 	// Config.AheadBytes.
 	Memory storage.Memory
+	// Backend, if set, is the store of all buckets. Simulations set it.
+	Backend storage.Backend
 }
 
 // Set has the open buckets of a process. It may be used concurrently.
@@ -73,8 +75,10 @@ func (s *Set) Bucket(ctx context.Context, u storage.URL) (*storage.Bucket, error
 func (s *Set) open(ctx context.Context, u storage.URL, e *entry) {
 	var backend storage.Backend
 	e.close = func() error { return nil }
-	switch u.Scheme {
-	case storage.S3:
+	switch {
+	case s.opt.Backend != nil:
+		backend = s.opt.Backend
+	case u.Scheme == storage.S3:
 		backend, e.err = s3store.Open(ctx, u.Bucket, s.opt.S3)
 	default:
 		var c *cloud.Store

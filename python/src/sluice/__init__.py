@@ -11,7 +11,7 @@ from sluice._errors import ConflictError, DifferenceError, InterruptedJobError, 
 from sluice._query import query
 from sluice._read import read
 from sluice._receipt import Receipt
-from sluice._verbs import compact, gc, plan, repartition, run, verify
+from sluice._verbs import compact, gc, plan, repartition, run, status, verify
 from sluice._write import Writer, write_dataset
 
 try:
@@ -35,6 +35,7 @@ __all__ = [
     "read",
     "repartition",
     "run",
+    "status",
     "verify",
     "write_dataset",
 ]

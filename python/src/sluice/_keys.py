@@ -29,6 +29,13 @@ class JobOptions(TLSOptions, total=False):
     name: str
     key: str
     exclude: Names
+    new: bool
+    read_list: Path | None
+    from_now: bool
+    changed: Literal["aside", "read"]
+    settle: str
+    moved_from: Path | None
+    again: bool
     base: Path | None
     prefer: Literal["path", "file"]
     file_name_column: str
@@ -317,4 +324,17 @@ class ReadOptions(TypedDict, total=False):
 WHOLE = {"csv_null", "exclude", "temp_dir", "type"}
 
 # Options whose values are paths.
-PATHS = {"base", "duckdb", "history", "metrics_file", "receipt", "schema", "temp_dir", "tls_ca", "tls_cert", "tls_key"}
+PATHS = {
+    "base",
+    "duckdb",
+    "history",
+    "metrics_file",
+    "moved_from",
+    "read_list",
+    "receipt",
+    "schema",
+    "temp_dir",
+    "tls_ca",
+    "tls_cert",
+    "tls_key",
+}

@@ -51,9 +51,15 @@ class Receipt(dict[str, Any]):
             notes.append(f"{rows} an empty text as partition value, which readers see as null")
         return notes
 
+    @property
+    def set_aside(self) -> dict[str, str]:
+        """The first 100 new files that a job with new=True has not read, each with the reason."""
+        return {f["path"]: f["why"] for f in (self.get("landing") or {}).get("set_aside") or []}
+
     def _lines(self) -> list[tuple[str, str]]:
+        aside = [("set aside", f"{path}: {why}") for path, why in self.set_aside.items()]
         if self.get("nothing_to_do"):
-            return [("output", self.out), ("nothing to do", str(self["nothing_to_do"]))]
+            return [("output", self.out), ("nothing to do", str(self["nothing_to_do"])), *aside]
         size = self.bytes / max(self.files, 1)
         partitions = "1 partition" if self.partitions == 1 else f"{self.partitions:,} partitions"
         lines = [
@@ -63,7 +69,7 @@ class Receipt(dict[str, Any]):
             ("bytes", f"{readable(self.bytes)} ({self['codec']})"),
             ("layout", f"{self['partitioning'] or 'files of the target size'}, mode {self['mode']}"),
         ]
-        return lines + [("note", n) for n in self.notes]
+        return lines + aside + [("note", n) for n in self.notes]
 
     def __repr__(self) -> str:
         return "\n".join([f"job {self.job} {self['state']}"] + [f"  {name:<8} {value}" for name, value in self._lines()])

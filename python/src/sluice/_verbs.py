@@ -26,7 +26,9 @@ def repartition(
     progress: Progress = None,
     **options: Unpack[JobOptions],
 ) -> Receipt:
-    """Reads files and publishes them in another layout. With coordinator (HOST:PORT) a cluster does it."""
+    """Reads files and publishes them in another layout. With coordinator (HOST:PORT) a cluster does it.
+
+    With new=True it reads only the files that earlier jobs with this output have not read, and appends their rows."""
     check("repartition", options, [*names_of(JobOptions), "coordinator", "token_file", "progress", "out"])
     args = ["repartition", f"--out={text_of(out)}", "--output=json", "--progress=json"]
     return Receipt(
@@ -73,6 +75,13 @@ def verify(a: Path, b: Path, *, threads: int | None = None) -> bool:
         codes=(0, 3),
     )
     return bool(result["equal"])
+
+
+def status(path: Path, *, read_list: Path | None = None, target_file_size: int | str | None = None) -> Mapping[str, Any]:
+    """Returns what the jobs with new=True have read into an output, what is set aside, and which partitions to compact."""
+    options = {"read_list": read_list, "target_file_size": target_file_size}
+    result: Mapping[str, Any] = call(["status", "--output=json", *flags(options), "--", text_of(path)])
+    return result
 
 
 def gc(path: Path, *, dry_run: bool = False, older_than: str | None = None) -> list[Mapping[str, Any]]:

@@ -13,6 +13,11 @@ import (
 func Plan(w io.Writer, e plan.Explanation) error {
 	p := &printer{w: w}
 	p.line("%s -> %s", strings.Join(e.Input, " "), e.Out)
+	if e.Nothing != "" {
+		p.line("nothing to read: %s", e.Nothing)
+		p.notes(e.Notes)
+		return p.err
+	}
 	p.line("%s, %s execution, codec %s", e.Partitioning, e.Execution, e.Codec)
 	t := columns("", ">", "", "")
 	figure := func(name string, f plan.Figure, show func(int64) string, note string) {

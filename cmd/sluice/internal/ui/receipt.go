@@ -39,7 +39,12 @@ func Receipt(w io.Writer, r model.Receipt) error {
 		head += fmt.Sprintf(", %s rows/s", Count(rate))
 	}
 	if r.Nothing != "" {
-		p.line("job %s had nothing to do: %s", r.Job, r.Nothing)
+		if r.Landing != nil && r.Landing.Marked > 0 {
+			p.line("job %s: %s", r.Job, r.Nothing)
+		} else {
+			p.line("job %s had nothing to do: %s", r.Job, r.Nothing)
+		}
+		p.setAside(r.Landing)
 		p.notes(r.Notes)
 		return p.err
 	}
@@ -55,6 +60,7 @@ func Receipt(w io.Writer, r model.Receipt) error {
 		files += ", " + counted(r.FilesGone, "old file") + " replaced"
 	}
 	p.pair("files", "%s", files)
+	p.landing(r.Landing)
 	if r.Partitioning != "" { // the result of a query can have no layout
 		p.pair("partitions", "%s, %s", Count(r.Partitions), r.Partitioning)
 	}
@@ -80,6 +86,39 @@ func Receipt(w io.Writer, r model.Receipt) error {
 	p.notes(r.Notes)
 	p.sparkSQL(r)
 	return p.err
+}
+
+// landing prints what a job that reads only new files has not read.
+func (p *printer) landing(r *model.LandingReceipt) {
+	if r == nil {
+		return
+	}
+	text := counted(r.Known, "file") + " read before"
+	if r.Settling > 0 {
+		text += fmt.Sprintf(", %s changed too recently (--settle)", Count(r.Settling))
+	}
+	if r.NumSetAside > 0 {
+		text += fmt.Sprintf(", %s set aside", Count(r.NumSetAside))
+	}
+	p.pair("landing zone", "%s", text)
+	p.setAside(r)
+	p.pair("read list", "%s, version %d", r.ReadList, r.Version)
+}
+
+// shownSetAside is the number of the files that a receipt names as set aside.
+const shownSetAside = 10
+
+func (p *printer) setAside(r *model.LandingReceipt) {
+	if r == nil {
+		return
+	}
+	shown := r.SetAside[:min(len(r.SetAside), shownSetAside)]
+	for _, a := range shown {
+		p.pair("set aside", "%s: %s", a.Path, a.Why)
+	}
+	if more := r.NumSetAside - int64(len(shown)); more > 0 {
+		p.pair("set aside", "%s more: see `sluice status`", Count(more))
+	}
 }
 
 // leftOut prints which files and records were not read, or not completely.

@@ -139,6 +139,20 @@ type JobSpec struct {
 	Stages []*StageSpec `protobuf:"bytes,401,rep,name=stages" json:"stages,omitempty"`
 	// The seed of the random order in which all rows are written; empty means that rows are not shuffled.
 	ShuffleRows string `protobuf:"bytes,460,opt,name=shuffle_rows,json=shuffleRows" json:"shuffle_rows,omitempty"`
+	// Whether only the input files are read that earlier jobs with this output have not read.
+	New bool `protobuf:"varint,120,opt,name=new" json:"new,omitempty"`
+	// Directory of the list of the files that were read; empty means one next to the output.
+	ReadList string `protobuf:"bytes,121,opt,name=read_list,json=readList" json:"read_list,omitempty"`
+	// Whether the files of the input are marked as read, and none is read.
+	FromNow bool `protobuf:"varint,122,opt,name=from_now,json=fromNow" json:"from_now,omitempty"`
+	// What happens to a file that was read and has other content now, one of the values of model.Changed.
+	Changed string `protobuf:"bytes,123,opt,name=changed" json:"changed,omitempty"`
+	// How long a local file must be unchanged before it is read; empty means the default.
+	Settle string `protobuf:"bytes,124,opt,name=settle" json:"settle,omitempty"`
+	// The path under which earlier jobs have read the input.
+	MovedFrom string `protobuf:"bytes,125,opt,name=moved_from,json=movedFrom" json:"moved_from,omitempty"`
+	// Whether the files of the list are read again, and the partitions that match where are replaced.
+	Again bool `protobuf:"varint,126,opt,name=again" json:"again,omitempty"`
 	// The name of an additional column with the path of the file that contains the row.
 	FileNameColumn string `protobuf:"bytes,140,opt,name=file_name_column,json=fileNameColumn" json:"file_name_column,omitempty"`
 	// The interval at which the job is repeated, such as "5m". Empty means that it runs once.
@@ -571,6 +585,55 @@ func (x *JobSpec) GetShuffleRows() string {
 		return x.ShuffleRows
 	}
 	return ""
+}
+
+func (x *JobSpec) GetNew() bool {
+	if x != nil {
+		return x.New
+	}
+	return false
+}
+
+func (x *JobSpec) GetReadList() string {
+	if x != nil {
+		return x.ReadList
+	}
+	return ""
+}
+
+func (x *JobSpec) GetFromNow() bool {
+	if x != nil {
+		return x.FromNow
+	}
+	return false
+}
+
+func (x *JobSpec) GetChanged() string {
+	if x != nil {
+		return x.Changed
+	}
+	return ""
+}
+
+func (x *JobSpec) GetSettle() string {
+	if x != nil {
+		return x.Settle
+	}
+	return ""
+}
+
+func (x *JobSpec) GetMovedFrom() string {
+	if x != nil {
+		return x.MovedFrom
+	}
+	return ""
+}
+
+func (x *JobSpec) GetAgain() bool {
+	if x != nil {
+		return x.Again
+	}
+	return false
 }
 
 func (x *JobSpec) GetFileNameColumn() string {
@@ -1925,7 +1988,9 @@ type Receipt struct {
 	// Facts about the input or the output that the user may not expect, one line each.
 	Notes []string `protobuf:"bytes,150,rep,name=notes" json:"notes,omitempty"`
 	// Statements that create the table of spark_table in Spark.
-	SparkSql      []string `protobuf:"bytes,301,rep,name=spark_sql,json=sparkSql" json:"spark_sql,omitempty"`
+	SparkSql []string `protobuf:"bytes,301,rep,name=spark_sql,json=sparkSql" json:"spark_sql,omitempty"`
+	// What a job that reads only new files has found; absent for other jobs.
+	Landing       *LandingReceipt `protobuf:"bytes,120,opt,name=landing" json:"landing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2233,6 +2298,168 @@ func (x *Receipt) GetSparkSql() []string {
 	return nil
 }
 
+func (x *Receipt) GetLanding() *LandingReceipt {
+	if x != nil {
+		return x.Landing
+	}
+	return nil
+}
+
+// LandingReceipt is what a job that reads only new files has found in its input.
+type LandingReceipt struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The directory of the list of the files that were read.
+	ReadList string `protobuf:"bytes,1,opt,name=read_list,json=readList" json:"read_list,omitempty"`
+	// The version of the list that counts after the job.
+	Version int64 `protobuf:"varint,2,opt,name=version" json:"version,omitempty"`
+	// Number of files that earlier jobs have read.
+	Known int64 `protobuf:"varint,3,opt,name=known" json:"known,omitempty"`
+	// Number of files that changed too recently.
+	Settling int64 `protobuf:"varint,4,opt,name=settling" json:"settling,omitempty"`
+	// Number of files that were marked as read.
+	Marked int64 `protobuf:"varint,5,opt,name=marked" json:"marked,omitempty"`
+	// Number of files that were set aside.
+	NumSetAside int64 `protobuf:"varint,6,opt,name=num_set_aside,json=numSetAside" json:"num_set_aside,omitempty"`
+	// The first of these files.
+	SetAside      []*SetAside `protobuf:"bytes,7,rep,name=set_aside,json=setAside" json:"set_aside,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LandingReceipt) Reset() {
+	*x = LandingReceipt{}
+	mi := &file_sluice_model_v1_job_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LandingReceipt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LandingReceipt) ProtoMessage() {}
+
+func (x *LandingReceipt) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_job_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LandingReceipt.ProtoReflect.Descriptor instead.
+func (*LandingReceipt) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *LandingReceipt) GetReadList() string {
+	if x != nil {
+		return x.ReadList
+	}
+	return ""
+}
+
+func (x *LandingReceipt) GetVersion() int64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *LandingReceipt) GetKnown() int64 {
+	if x != nil {
+		return x.Known
+	}
+	return 0
+}
+
+func (x *LandingReceipt) GetSettling() int64 {
+	if x != nil {
+		return x.Settling
+	}
+	return 0
+}
+
+func (x *LandingReceipt) GetMarked() int64 {
+	if x != nil {
+		return x.Marked
+	}
+	return 0
+}
+
+func (x *LandingReceipt) GetNumSetAside() int64 {
+	if x != nil {
+		return x.NumSetAside
+	}
+	return 0
+}
+
+func (x *LandingReceipt) GetSetAside() []*SetAside {
+	if x != nil {
+		return x.SetAside
+	}
+	return nil
+}
+
+// SetAside is an input file that was not read, and that the next job tries again.
+type SetAside struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The file.
+	Path string `protobuf:"bytes,1,opt,name=path" json:"path,omitempty"`
+	// The reason.
+	Why           string `protobuf:"bytes,2,opt,name=why" json:"why,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetAside) Reset() {
+	*x = SetAside{}
+	mi := &file_sluice_model_v1_job_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetAside) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetAside) ProtoMessage() {}
+
+func (x *SetAside) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_job_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetAside.ProtoReflect.Descriptor instead.
+func (*SetAside) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *SetAside) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *SetAside) GetWhy() string {
+	if x != nil {
+		return x.Why
+	}
+	return ""
+}
+
 // ExecutorStatus is the state of an executor.
 type ExecutorStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2270,7 +2497,7 @@ type ExecutorStatus struct {
 
 func (x *ExecutorStatus) Reset() {
 	*x = ExecutorStatus{}
-	mi := &file_sluice_model_v1_job_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2282,7 +2509,7 @@ func (x *ExecutorStatus) String() string {
 func (*ExecutorStatus) ProtoMessage() {}
 
 func (x *ExecutorStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_job_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_job_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2295,7 +2522,7 @@ func (x *ExecutorStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorStatus.ProtoReflect.Descriptor instead.
 func (*ExecutorStatus) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{13}
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ExecutorStatus) GetExecutor() string {
@@ -2400,7 +2627,7 @@ var File_sluice_model_v1_job_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1asluice/model/v1/task.proto\"\xf7\x0e\n" +
+	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1asluice/model/v1/task.proto\"\xa8\x10\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -2468,7 +2695,15 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\aexclude\x18\xe6\x01 \x03(\tR\aexclude\x124\n" +
 	"\x06inputs\x18\x90\x03 \x03(\v2\x1b.sluice.model.v1.NamedInputR\x06inputs\x123\n" +
 	"\x06stages\x18\x91\x03 \x03(\v2\x1a.sluice.model.v1.StageSpecR\x06stages\x12\"\n" +
-	"\fshuffle_rows\x18\xcc\x03 \x01(\tR\vshuffleRows\x12)\n" +
+	"\fshuffle_rows\x18\xcc\x03 \x01(\tR\vshuffleRows\x12\x10\n" +
+	"\x03new\x18x \x01(\bR\x03new\x12\x1b\n" +
+	"\tread_list\x18y \x01(\tR\breadList\x12\x19\n" +
+	"\bfrom_now\x18z \x01(\bR\afromNow\x12\x18\n" +
+	"\achanged\x18{ \x01(\tR\achanged\x12\x16\n" +
+	"\x06settle\x18| \x01(\tR\x06settle\x12\x1d\n" +
+	"\n" +
+	"moved_from\x18} \x01(\tR\tmovedFrom\x12\x14\n" +
+	"\x05again\x18~ \x01(\bR\x05again\x12)\n" +
 	"\x10file_name_column\x18\x8c\x01 \x01(\tR\x0efileNameColumn\x12\x15\n" +
 	"\x05every\x18\x8d\x01 \x01(\tR\x05every\x12\x19\n" +
 	"\acompact\x18\x8e\x01 \x01(\bR\acompact\x12$\n" +
@@ -2586,7 +2821,7 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\anothing\x18\t \x01(\tR\anothing\x12\x18\n" +
 	"\afailure\x18\n" +
 	" \x01(\tR\afailure\x12\x14\n" +
-	"\x05notes\x18\v \x03(\tR\x05notes\"\xa3\n" +
+	"\x05notes\x18\v \x03(\tR\x05notes\"\xde\n" +
 	"\n" +
 	"\aReceipt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
@@ -2634,7 +2869,19 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\vbad_records\x18G \x01(\v2\x1b.sluice.model.v1.BadRecordsR\n" +
 	"badRecords\x12\x15\n" +
 	"\x05notes\x18\x96\x01 \x03(\tR\x05notes\x12\x1c\n" +
-	"\tspark_sql\x18\xad\x02 \x03(\tR\bsparkSql\"\xa0\x03\n" +
+	"\tspark_sql\x18\xad\x02 \x03(\tR\bsparkSql\x129\n" +
+	"\alanding\x18x \x01(\v2\x1f.sluice.model.v1.LandingReceiptR\alanding\"\xed\x01\n" +
+	"\x0eLandingReceipt\x12\x1b\n" +
+	"\tread_list\x18\x01 \x01(\tR\breadList\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\x03R\aversion\x12\x14\n" +
+	"\x05known\x18\x03 \x01(\x03R\x05known\x12\x1a\n" +
+	"\bsettling\x18\x04 \x01(\x03R\bsettling\x12\x16\n" +
+	"\x06marked\x18\x05 \x01(\x03R\x06marked\x12\"\n" +
+	"\rnum_set_aside\x18\x06 \x01(\x03R\vnumSetAside\x126\n" +
+	"\tset_aside\x18\a \x03(\v2\x19.sluice.model.v1.SetAsideR\bsetAside\"0\n" +
+	"\bSetAside\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x12\x10\n" +
+	"\x03why\x18\x02 \x01(\tR\x03why\"\xa0\x03\n" +
 	"\x0eExecutorStatus\x12\x1a\n" +
 	"\bexecutor\x18\x01 \x01(\tR\bexecutor\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x04R\vincarnation\x12\x14\n" +
@@ -2665,7 +2912,7 @@ func file_sluice_model_v1_job_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_job_proto_rawDescData
 }
 
-var file_sluice_model_v1_job_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_sluice_model_v1_job_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_sluice_model_v1_job_proto_goTypes = []any{
 	(*JobSpec)(nil),               // 0: sluice.model.v1.JobSpec
 	(*NamedInput)(nil),            // 1: sluice.model.v1.NamedInput
@@ -2680,26 +2927,28 @@ var file_sluice_model_v1_job_proto_goTypes = []any{
 	(*ScheduleStatus)(nil),        // 10: sluice.model.v1.ScheduleStatus
 	(*ScheduleRun)(nil),           // 11: sluice.model.v1.ScheduleRun
 	(*Receipt)(nil),               // 12: sluice.model.v1.Receipt
-	(*ExecutorStatus)(nil),        // 13: sluice.model.v1.ExecutorStatus
-	(*TextOptions)(nil),           // 14: sluice.model.v1.TextOptions
-	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
-	(*WorkTime)(nil),              // 16: sluice.model.v1.WorkTime
-	(*Failure)(nil),               // 17: sluice.model.v1.Failure
-	(*FetchCounters)(nil),         // 18: sluice.model.v1.FetchCounters
-	(*ValueSize)(nil),             // 19: sluice.model.v1.ValueSize
-	(*ContentHash)(nil),           // 20: sluice.model.v1.ContentHash
-	(*BadFile)(nil),               // 21: sluice.model.v1.BadFile
-	(*StoreUse)(nil),              // 22: sluice.model.v1.StoreUse
-	(*BadRecords)(nil),            // 23: sluice.model.v1.BadRecords
+	(*LandingReceipt)(nil),        // 13: sluice.model.v1.LandingReceipt
+	(*SetAside)(nil),              // 14: sluice.model.v1.SetAside
+	(*ExecutorStatus)(nil),        // 15: sluice.model.v1.ExecutorStatus
+	(*TextOptions)(nil),           // 16: sluice.model.v1.TextOptions
+	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
+	(*WorkTime)(nil),              // 18: sluice.model.v1.WorkTime
+	(*Failure)(nil),               // 19: sluice.model.v1.Failure
+	(*FetchCounters)(nil),         // 20: sluice.model.v1.FetchCounters
+	(*ValueSize)(nil),             // 21: sluice.model.v1.ValueSize
+	(*ContentHash)(nil),           // 22: sluice.model.v1.ContentHash
+	(*BadFile)(nil),               // 23: sluice.model.v1.BadFile
+	(*StoreUse)(nil),              // 24: sluice.model.v1.StoreUse
+	(*BadRecords)(nil),            // 25: sluice.model.v1.BadRecords
 }
 var file_sluice_model_v1_job_proto_depIdxs = []int32{
-	14, // 0: sluice.model.v1.JobSpec.text:type_name -> sluice.model.v1.TextOptions
+	16, // 0: sluice.model.v1.JobSpec.text:type_name -> sluice.model.v1.TextOptions
 	1,  // 1: sluice.model.v1.JobSpec.inputs:type_name -> sluice.model.v1.NamedInput
 	2,  // 2: sluice.model.v1.JobSpec.stages:type_name -> sluice.model.v1.StageSpec
-	15, // 3: sluice.model.v1.StageStatus.started:type_name -> google.protobuf.Timestamp
-	15, // 4: sluice.model.v1.StageStatus.finished:type_name -> google.protobuf.Timestamp
+	17, // 3: sluice.model.v1.StageStatus.started:type_name -> google.protobuf.Timestamp
+	17, // 4: sluice.model.v1.StageStatus.finished:type_name -> google.protobuf.Timestamp
 	4,  // 5: sluice.model.v1.StageStatus.task_seconds:type_name -> sluice.model.v1.Quantiles
-	16, // 6: sluice.model.v1.StageStatus.work_seconds:type_name -> sluice.model.v1.WorkTime
+	18, // 6: sluice.model.v1.StageStatus.work_seconds:type_name -> sluice.model.v1.WorkTime
 	7,  // 7: sluice.model.v1.PlanFigures.files_in:type_name -> sluice.model.v1.Figure
 	7,  // 8: sluice.model.v1.PlanFigures.rows_in:type_name -> sluice.model.v1.Figure
 	7,  // 9: sluice.model.v1.PlanFigures.bytes_in:type_name -> sluice.model.v1.Figure
@@ -2707,37 +2956,39 @@ var file_sluice_model_v1_job_proto_depIdxs = []int32{
 	7,  // 11: sluice.model.v1.PlanFigures.shuffle_bytes:type_name -> sluice.model.v1.Figure
 	7,  // 12: sluice.model.v1.PlanFigures.files_out:type_name -> sluice.model.v1.Figure
 	7,  // 13: sluice.model.v1.PlanFigures.bytes_out:type_name -> sluice.model.v1.Figure
-	15, // 14: sluice.model.v1.JobStatus.submitted:type_name -> google.protobuf.Timestamp
-	15, // 15: sluice.model.v1.JobStatus.ended:type_name -> google.protobuf.Timestamp
+	17, // 14: sluice.model.v1.JobStatus.submitted:type_name -> google.protobuf.Timestamp
+	17, // 15: sluice.model.v1.JobStatus.ended:type_name -> google.protobuf.Timestamp
 	0,  // 16: sluice.model.v1.JobStatus.spec:type_name -> sluice.model.v1.JobSpec
 	3,  // 17: sluice.model.v1.JobStatus.stages:type_name -> sluice.model.v1.StageStatus
-	17, // 18: sluice.model.v1.JobStatus.failure:type_name -> sluice.model.v1.Failure
+	19, // 18: sluice.model.v1.JobStatus.failure:type_name -> sluice.model.v1.Failure
 	12, // 19: sluice.model.v1.JobStatus.receipt:type_name -> sluice.model.v1.Receipt
 	8,  // 20: sluice.model.v1.JobStatus.plan:type_name -> sluice.model.v1.PlanFigures
 	5,  // 21: sluice.model.v1.JobStatus.slowest:type_name -> sluice.model.v1.TaskStatus
 	6,  // 22: sluice.model.v1.JobStatus.largest:type_name -> sluice.model.v1.PartitionStatus
 	10, // 23: sluice.model.v1.JobStatus.schedule:type_name -> sluice.model.v1.ScheduleStatus
-	15, // 24: sluice.model.v1.ScheduleStatus.next:type_name -> google.protobuf.Timestamp
+	17, // 24: sluice.model.v1.ScheduleStatus.next:type_name -> google.protobuf.Timestamp
 	11, // 25: sluice.model.v1.ScheduleStatus.runs:type_name -> sluice.model.v1.ScheduleRun
 	11, // 26: sluice.model.v1.ScheduleStatus.idle:type_name -> sluice.model.v1.ScheduleRun
-	15, // 27: sluice.model.v1.ScheduleRun.began:type_name -> google.protobuf.Timestamp
-	15, // 28: sluice.model.v1.ScheduleRun.ended:type_name -> google.protobuf.Timestamp
-	15, // 29: sluice.model.v1.Receipt.submitted:type_name -> google.protobuf.Timestamp
-	15, // 30: sluice.model.v1.Receipt.started:type_name -> google.protobuf.Timestamp
-	15, // 31: sluice.model.v1.Receipt.ended:type_name -> google.protobuf.Timestamp
-	18, // 32: sluice.model.v1.Receipt.fetch:type_name -> sluice.model.v1.FetchCounters
-	19, // 33: sluice.model.v1.Receipt.hot_keys:type_name -> sluice.model.v1.ValueSize
-	20, // 34: sluice.model.v1.Receipt.hash:type_name -> sluice.model.v1.ContentHash
-	17, // 35: sluice.model.v1.Receipt.failure:type_name -> sluice.model.v1.Failure
-	21, // 36: sluice.model.v1.Receipt.bad_files:type_name -> sluice.model.v1.BadFile
-	22, // 37: sluice.model.v1.Receipt.store:type_name -> sluice.model.v1.StoreUse
-	23, // 38: sluice.model.v1.Receipt.bad_records:type_name -> sluice.model.v1.BadRecords
-	15, // 39: sluice.model.v1.ExecutorStatus.last_heard:type_name -> google.protobuf.Timestamp
-	40, // [40:40] is the sub-list for method output_type
-	40, // [40:40] is the sub-list for method input_type
-	40, // [40:40] is the sub-list for extension type_name
-	40, // [40:40] is the sub-list for extension extendee
-	0,  // [0:40] is the sub-list for field type_name
+	17, // 27: sluice.model.v1.ScheduleRun.began:type_name -> google.protobuf.Timestamp
+	17, // 28: sluice.model.v1.ScheduleRun.ended:type_name -> google.protobuf.Timestamp
+	17, // 29: sluice.model.v1.Receipt.submitted:type_name -> google.protobuf.Timestamp
+	17, // 30: sluice.model.v1.Receipt.started:type_name -> google.protobuf.Timestamp
+	17, // 31: sluice.model.v1.Receipt.ended:type_name -> google.protobuf.Timestamp
+	20, // 32: sluice.model.v1.Receipt.fetch:type_name -> sluice.model.v1.FetchCounters
+	21, // 33: sluice.model.v1.Receipt.hot_keys:type_name -> sluice.model.v1.ValueSize
+	22, // 34: sluice.model.v1.Receipt.hash:type_name -> sluice.model.v1.ContentHash
+	19, // 35: sluice.model.v1.Receipt.failure:type_name -> sluice.model.v1.Failure
+	23, // 36: sluice.model.v1.Receipt.bad_files:type_name -> sluice.model.v1.BadFile
+	24, // 37: sluice.model.v1.Receipt.store:type_name -> sluice.model.v1.StoreUse
+	25, // 38: sluice.model.v1.Receipt.bad_records:type_name -> sluice.model.v1.BadRecords
+	13, // 39: sluice.model.v1.Receipt.landing:type_name -> sluice.model.v1.LandingReceipt
+	14, // 40: sluice.model.v1.LandingReceipt.set_aside:type_name -> sluice.model.v1.SetAside
+	17, // 41: sluice.model.v1.ExecutorStatus.last_heard:type_name -> google.protobuf.Timestamp
+	42, // [42:42] is the sub-list for method output_type
+	42, // [42:42] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_job_proto_init() }
@@ -2753,7 +3004,7 @@ func file_sluice_model_v1_job_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_job_proto_rawDesc), len(file_sluice_model_v1_job_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

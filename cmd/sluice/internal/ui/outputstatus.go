@@ -1,0 +1,105 @@
+package ui
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan"
+	"github.com/sluice-engine/sluice/planner/landing"
+	"github.com/sluice-engine/sluice/publish/readlist"
+)
+
+// shownRows is the number of runs, files and partitions in the tables of a status. The JSON document has more.
+const shownRows = 10
+
+// OutputStatus prints what an output has read, and what it contains.
+func OutputStatus(w io.Writer, s *landing.Status) error {
+	p := &printer{w: w}
+	p.line("%s\n", s.Out)
+	content := fmt.Sprintf("%s with %s in %s", counted(s.Files, "file"), Size(s.Bytes), counted(s.Partitions, "partition"))
+	if s.Rows >= 0 {
+		content = counted(s.Rows, "row") + ", " + content
+	}
+	p.pair("contains", "%s", content)
+	if s.Claimed {
+		p.pair("claimed", "a job is writing to it, or has died; its rows count when it has committed")
+	}
+	if s.Version == 0 {
+		p.pair("read list", "none: no job with --new has written this output")
+	} else {
+		p.readList(s)
+	}
+	p.toCompact(s)
+	return p.err
+}
+
+func moment(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }
+
+func (p *printer) readList(s *landing.Status) {
+	if len(s.Inputs) > 0 {
+		p.pair("input", "%s", model.NameSome(s.Inputs))
+	}
+	if s.Partitioning != "" {
+		p.pair("partitioning", "%s", s.Partitioning)
+	}
+	p.pair("read", "%s with %s in %s; %s written", counted(s.Totals.FilesRead, "file"), Size(s.Totals.BytesRead),
+		counted(s.Totals.Runs, "run"), counted(s.Totals.Rows, "row"))
+	if !s.LastRead.IsZero() {
+		p.pair("last read", "%s", moment(s.LastRead))
+	}
+	p.pair("set aside", "%s", counted(s.NumSetAside, "file"))
+	p.pair("read list", "%s, version %d, %s", s.ReadList, s.Version, counted(s.FilesKnown, "file"))
+	t := columns(">version", "published", ">files read", ">rows", ">files written", "note")
+	for _, run := range s.Runs[:min(len(s.Runs), shownRows)] {
+		t.AppendRow([]any{run.Version, moment(run.Time), Count(run.FilesRead), Count(run.Rows), Count(run.FilesWritten),
+			noteOnRun(run)})
+	}
+	p.line("\n%s", t.Render())
+	if s.NumSetAside > 0 {
+		p.line("\nSet aside, and tried again by each job with --new:")
+	}
+	for _, a := range s.SetAside[:min(len(s.SetAside), shownRows)] {
+		p.line("  %s (since %s)\n    %s", a.Path, moment(a.Since), a.Why)
+	}
+	p.more(s.NumSetAside)
+}
+
+func noteOnRun(run readlist.Run) string {
+	switch {
+	case run.Again != "":
+		return "again: " + run.Again
+	case run.FilesMarked > 0:
+		return counted(run.FilesMarked, "file") + " marked as read"
+	case run.FilesRead == 0:
+		return "only the list changed"
+	}
+	return ""
+}
+
+// toCompact prints the partitions that would lose most files.
+func (p *printer) toCompact(s *landing.Status) {
+	if len(s.Compact) == 0 {
+		p.line("\nNo partition would gain from compaction.")
+		return
+	}
+	parts := slices.SortedStableFunc(slices.Values(s.Compact),
+		func(a, b plan.Compaction) int { return cmp.Compare(b.Rewrite-b.After, a.Rewrite-a.After) })
+	p.line("\n%s would gain from `sluice compact %s`:", counted(int64(len(parts)), "partition"), plan.Quote(s.Out))
+	t := columns("partition", ">files", ">size", "rewritten files")
+	for _, c := range parts[:min(len(parts), shownRows)] {
+		t.AppendRow([]any{c.Dir, Count(int64(c.Files)), Size(c.Bytes), fmt.Sprintf("%d into about %d", c.Rewrite, c.After)})
+	}
+	p.line("%s", t.Render())
+	p.more(int64(len(parts)))
+}
+
+// more prints how many of some rows are not shown.
+func (p *printer) more(rows int64) {
+	if rows > shownRows {
+		p.line("  and %s more: see -o json", Count(rows-shownRows))
+	}
+}

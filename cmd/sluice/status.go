@@ -1,0 +1,47 @@
+package main
+
+import (
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-engine/sluice/client"
+	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
+	"github.com/sluice-engine/sluice/model"
+)
+
+func (a *app) newStatus() *cobra.Command {
+	var o client.StatusOptions
+	c := &cobra.Command{
+		Use: "status DIR [flags]", Short: "Show what an output has read with --new, and what it contains",
+		GroupID: groupJobs, Args: exactArgs("DIR"),
+		Long: `Shows what the jobs with --new have read into the output DIR, and when; which files are set aside, and why; and which
+partitions would gain from ` + "`sluice compact`" + `. DIR is a directory or an s3:// URL. The command reads the read list and the
+footers of the output, and changes nothing. It fails if a job with --new would refuse the read list.
+
+The state of a job on a cluster is shown by ` + "`sluice describe`" + `.`,
+		Example: `  sluice status mart
+  sluice status s3://lake/mart -o json`,
+		RunE: func(c *cobra.Command, args []string) error {
+			dir, err := inHome(args[0])
+			if err == nil {
+				o.ReadList, err = inHome(o.ReadList)
+			}
+			if err != nil {
+				return usageError{err}
+			}
+			s, err := client.Status(c.Context(), dir, o)
+			if err != nil {
+				return err
+			}
+			return a.print(s, func(w io.Writer) error { return ui.OutputStatus(w, s) })
+		},
+	}
+	f := c.Flags()
+	f.StringVar(&o.ReadList, "read-list", "", "the `DIR` of the read list, if the jobs have --read-list")
+	f.Var(&o.TargetFileSize, "target-file-size",
+		"compare the files with `SIZE` to find the partitions to compact (default "+
+			ui.Size(int64(model.DefaultTargetFileSize))+")")
+	a.outputFlag(c)
+	return c
+}

@@ -1,0 +1,131 @@
+package model
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Changed selects what a job with JobSpec.New does with a file that was read before and has other content now.
+type Changed string
+
+// With ChangedAside the file is set aside. With ChangedRead all its rows are read, also those that were read before.
+const (
+	ChangedAside Changed = "aside"
+	ChangedRead  Changed = "read"
+)
+
+// DefaultSettle is the default of JobSpec.Settle.
+const DefaultSettle = 30 * time.Second
+
+// NotMoved is the value of JobSpec.MovedFrom for files that only look like those of another input.
+const NotMoved = "none"
+
+// MaxSetAside is the number of files that a receipt names as set aside.
+const MaxSetAside = 100
+
+// LandingReceipt is what a job with JobSpec.New has found in its input, apart from the files that it has read.
+type LandingReceipt struct {
+	ReadList string `json:"read_list"` // the directory of the read list
+	// Version is the number of the list's version that counts after the job; 0 if there is none yet.
+	Version  int64 `json:"version"`
+	Known    int64 `json:"files_known"`    // files that earlier jobs have read
+	Settling int64 `json:"files_settling"` // files that changed too recently; a later job reads them
+	Marked   int64 `json:"files_marked"`   // files that FromNow has marked as read
+	// NumSetAside counts the files that are new or changed and were not read. SetAside has the first MaxSetAside.
+	NumSetAside int64      `json:"files_set_aside"`
+	SetAside    []SetAside `json:"set_aside,omitempty"`
+}
+
+// SetAside is an input file that was not read. Each job with JobSpec.New tries it again.
+type SetAside struct {
+	Path string `json:"path"`
+	Why  string `json:"why"`
+}
+
+// SettleTime returns how long a local file must be unchanged before a job with New reads it.
+func (s *JobSpec) SettleTime() time.Duration {
+	if d, err := time.ParseDuration(s.Settle); err == nil {
+		return d
+	}
+	return DefaultSettle
+}
+
+// normalizeLanding sets the defaults of a job that reads new files.
+func (s *JobSpec) normalizeLanding() {
+	if s.New = s.New || s.FromNow || s.Again; s.New {
+		s.Mode = cmp.Or(s.Mode, ModeAppend)
+		s.MergeSchema = true
+	}
+}
+
+// validateLanding checks the options of a job that reads new files.
+func (s *JobSpec) validateLanding(bad func(field, format string, a ...any)) {
+	if !s.New {
+		for field, value := range map[string]string{
+			"read_list": s.ReadList, "changed": string(s.Changed), "settle": s.Settle, "moved_from": s.MovedFrom,
+		} {
+			if value != "" {
+				bad(field, "it is for jobs that read only new files: add --new")
+			}
+		}
+		return
+	}
+	switch {
+	case s.Mode.Removes():
+		bad("mode", "%s would replace the rows of the files that were read before, and --new does not read these again: remove --mode; --again --where replaces partitions, and without --new the job writes everything again", s.Mode)
+	case s.Mode != ModeAppend:
+		bad("mode", "--new adds rows to the output, which mode %s does not: remove --mode", s.Mode)
+	}
+	if len(s.Stages) > 0 {
+		bad("new", "a query needs all rows of its inputs: collect the new files in a dataset with sluice repartition --new, and query that")
+	}
+	if slices.Contains(s.Input, "-") {
+		bad("new", "standard input has no files that could be remembered: use --mode append instead")
+	}
+	if s.NoFsync {
+		bad("no_fsync", "not with --new: after a power failure files could count as read whose rows are lost")
+	}
+	if s.Changed != "" && s.Changed != ChangedAside && s.Changed != ChangedRead {
+		bad("changed", "%q: want aside or read", s.Changed)
+	}
+	if d, err := time.ParseDuration(s.Settle); s.Settle != "" && (err != nil || d < 0) {
+		bad("settle", "%q: want a time such as 30s or 5m, or 0", s.Settle)
+	}
+	if strings.Contains(s.ReadList, "://") && !strings.HasPrefix(s.ReadList, "s3") &&
+		!strings.HasPrefix(s.ReadList, "file:") {
+		bad("read_list", "%s cannot be written: want a directory or an s3:// URL", s.ReadList)
+	}
+	s.validateAgain(bad)
+}
+
+func (s *JobSpec) validateAgain(bad func(field, format string, a ...any)) {
+	switch {
+	case !s.Again:
+	case s.FromNow:
+		bad("again", "it reads the files of the list, and --from-now reads none: remove one of them")
+	case len(s.PartitionBy) == 0:
+		bad("again", "it replaces partitions: give their columns with --partition-by, as in the jobs with --new")
+	case s.Where == "":
+		bad("again", "select the partitions to replace with --where, such as \"%s = '...'\"",
+			DirectoryColumn(s.PartitionBy[0]))
+	case s.Widen:
+		bad("widen", "not with --again, which keeps the types of the output: remove it")
+	case s.Changed == ChangedRead:
+		bad("changed", "--again reads only files that are as they were read before: remove --changed")
+	case s.OnBadFile != BadFileFail:
+		bad("on_bad_file", "not with --again, which would remove the rows of a skipped file from the output: remove it")
+	}
+}
+
+// checkingFirst returns the job that reads all new files before it begins, and sets aside those that cannot be read,
+// after this job has failed because of one. ok is false for any other job or result.
+func (s JobSpec) checkingFirst(end JobStatus) (next JobSpec, ok bool) {
+	if !s.New || s.Again || s.OnBadFile != BadFileFail ||
+		end.State != JobFailed || end.Failure == nil || end.Failure.Reason != ReasonInput {
+		return s, false
+	}
+	s.OnBadFile = BadFileLeave
+	return s, true
+}

@@ -1,0 +1,132 @@
+package work
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/sluice-engine/sluice/commit"
+	"github.com/sluice-engine/sluice/coordinator/core"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan"
+	"github.com/sluice-engine/sluice/planner"
+	"github.com/sluice-engine/sluice/planner/landing"
+	"github.com/sluice-engine/sluice/publish"
+	"github.com/sluice-engine/sluice/publish/readfs"
+	"github.com/sluice-engine/sluice/publish/readlist"
+	"github.com/sluice-engine/sluice/storage"
+)
+
+// maxPlans limits how often a job is planned because other jobs have changed its output in the meantime.
+const maxPlans = 5
+
+// errOutdated reports that the output has changed since its read list was read.
+var errOutdated = errors.New("the read list has changed")
+
+// Pending reports whether a job that reads only new files has work, also that of recovering a dead job. It changes
+// nothing and opens no input file. Files that are set aside and have not changed since do not count.
+func (w *Work) Pending(ctx context.Context, spec model.JobSpec) (bool, error) {
+	if err := w.allowed(spec); err != nil {
+		return false, err
+	}
+	fsys := readfs.New(ctx, w.FS, w.Stores)
+	pending, err := planner.Pending(ctx, fsys, spec)
+	return pending, errors.Join(err, fsys.Close())
+}
+
+// planNew is plan for a job that reads only new files. A plan counts only if the output has the same version of its
+// read list when the job has claimed it. A job without new files claims nothing, so it writes nothing.
+func (w *Work) planNew(ctx context.Context, a core.PlanJob, slots int, memory int64) (plan.Job, error) {
+	out, err := storage.Absolute(a.Spec.Out)
+	if err != nil {
+		return plan.Job{}, err
+	}
+	if dir := landing.Dir(out, a.Spec.ReadList); a.Spec.ReadList == "" && dir != "" && !w.mayTouch(dir) {
+		return plan.Job{}, model.Failf(model.ReasonUser,
+			"jobs on this cluster may not use %s, the place of the read list (--allow): name another one with --read-list", dir)
+	}
+	for range maxPlans {
+		j, err := w.tryNew(ctx, a, out, slots, memory)
+		if !errors.Is(err, errOutdated) {
+			return j, err
+		}
+	}
+	f := model.Failf(model.ReasonConflict,
+		"output %s is being written by other jobs: use --wait to begin after them, or choose another --out", out)
+	f.Busy = true
+	return plan.Job{}, f
+}
+
+// tryNew plans the job once.
+func (w *Work) tryNew(ctx context.Context, a core.PlanJob, out string, slots int, memory int64) (plan.Job, error) {
+	markers := func() (publish.Markers, error) { return readfs.Markers(ctx, readfs.New(ctx, w.FS, w.Stores), out) }
+	before, err := markers()
+	if err != nil {
+		return plan.Job{}, err
+	}
+	if before.Claimed { // the claim fails if that job is alive, and finishes or undoes its publication otherwise
+		claim, p, err := w.prepare(ctx, a, out, model.ModeAppend)
+		if err == nil {
+			err = claim.Abandon(p.StagingDir)
+		}
+		if err == nil {
+			before, err = markers()
+		}
+		if err != nil {
+			return plan.Job{}, err
+		}
+	}
+	s, j, err := w.look(ctx, a, slots, memory)
+	if err != nil {
+		// A job that has published in the meantime can be the cause.
+		if now, nerr := markers(); nerr == nil && (now.Claimed || !now.Same(before)) && ctx.Err() == nil {
+			return plan.Job{}, errOutdated
+		}
+		return plan.Job{}, err
+	}
+	j.Landing = s.Landing.Receipt()
+	if s.Nothing != "" {
+		if !s.Landing.Changes() {
+			return j, nil
+		}
+		j.Nothing, j.Conf = "", model.JobConf{Job: a.Job, UUID: a.UUID, Execution: model.ExecutionStaged,
+			Partitioning: model.Partitioning{Kind: model.PartitionNone}}
+	}
+	return w.claimFor(ctx, a, s, j, func(j *plan.Job) error {
+		now, err := markers()
+		if err != nil {
+			return err
+		}
+		if !now.Same(s.Landing.Markers) {
+			return errOutdated
+		}
+		file, change, err := s.NextList(a.Job, a.UUID)
+		if err == nil {
+			change.Draft, err = w.lists().WriteDraft(ctx, change.Dir, file)
+		}
+		j.List = change
+		return err
+	})
+}
+
+func (w *Work) lists() readlist.Store { return readlist.Store{FS: w.FS, Buckets: w.Stores} }
+
+// publishStep carries out a step. The file of a version of a read list is durable before the record, which lists its
+// marker.
+func (w *Work) publishStep(ctx context.Context, step commit.Step, a commit.StepArgs) (commit.StepResult, error) {
+	if a.List != nil && step == commit.Record {
+		if err := w.lists().Complete(ctx, a.List, a.ExpectedRows, a.NumFiles, time.Now()); err != nil {
+			return commit.StepResult{}, err
+		}
+	}
+	res, err := w.publisherOf(a.Conf).Do(ctx, step, a)
+	switch {
+	case a.List == nil || err != nil:
+	case step == commit.Finish:
+		// The rows are published. Files that stay are useless but harmless, and the next job removes them.
+		_ = w.lists().Prune(ctx, a.List)
+	case step == commit.Cleanup:
+		_ = w.lists().RemoveDraft(ctx, a.List) // as above
+	}
+	return res, err
+}

@@ -1,0 +1,160 @@
+package readlist
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/internal/vfs"
+	"github.com/sluice-engine/sluice/plan"
+)
+
+const (
+	// maxChain is the number of files that a version consists of, at most. With more, each job sends more requests; with
+	// fewer, all entries are written more often.
+	maxChain = 64
+	// maxChainRead leaves room for later versions of Sluice.
+	maxChainRead = 4096
+	// MaxRuns is the number of the last runs that a list has.
+	MaxRuns = 100
+	// maxFileBytes is the size of a file with 200 million entries.
+	maxFileBytes = 4 << 30
+	// readAtOnce limits the files that are read at the same time.
+	readAtOnce = 16
+)
+
+// List is a version with all its entries. The zero value is a list without versions. It may be read concurrently.
+type List struct {
+	// Header is that of the version. Its Runs are the last MaxRuns.
+	Header
+	entries []Entry
+}
+
+// Damaged is the error of a file that a version needs, and that is missing or has other content than it should.
+type Damaged struct {
+	Path string
+	Err  error
+}
+
+func (d *Damaged) Error() string {
+	if errors.Is(d.Err, fs.ErrNotExist) {
+		return d.Path + " is missing"
+	}
+	return fmt.Sprintf("%s is damaged: %v", d.Path, d.Err)
+}
+
+// Load reads a version of the list in a directory. fsys must be able to open URLs if dir is one.
+func Load(ctx context.Context, fsys vfs.FS, dir string, v plan.ListVersion) (*List, error) {
+	newest, err := loadVersion(fsys, dir, v)
+	if err != nil {
+		return nil, err
+	}
+	chain := make([]*File, len(newest.Chain))
+	err = parallel.Each(ctx, readAtOnce, len(chain), func(i int) (err error) {
+		chain[i], err = loadVersion(fsys, dir, newest.Chain[i])
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	l := &List{Header: newest.Header, entries: newest.Entries}
+	for _, f := range slices.Backward(chain) { // the oldest file is the large one
+		l.entries = merge(f.Entries, l.entries)
+		l.Runs = slices.Concat(f.Runs, l.Runs)
+	}
+	l.Runs = l.Runs[max(len(l.Runs)-MaxRuns, 0):]
+	return l, nil
+}
+
+func loadVersion(fsys vfs.FS, dir string, v plan.ListVersion) (*File, error) {
+	path := dir + "/" + FileName(v)
+	f, err := load(fsys, path)
+	if err == nil && f.Version != v {
+		return nil, &Damaged{Path: path, Err: fmt.Errorf("it has the content of %s", FileName(f.Version))}
+	}
+	return f, err
+}
+
+func load(fsys vfs.FS, path string) (*File, error) {
+	b, err := vfs.ReadFile(fsys, path, maxFileBytes)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, &Damaged{Path: path, Err: err}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("reading the read list: %w", err)
+	}
+	f, err := Decode(b)
+	switch {
+	case errors.Is(err, ErrNewer):
+		return nil, fmt.Errorf("%s cannot be read: %w; use that version", path, err)
+	case err != nil:
+		return nil, &Damaged{Path: path, Err: err}
+	}
+	return f, nil
+}
+
+// merge joins two ordered lists of entries. Those of newer replace those of older with the same path.
+func merge(older, newer []Entry) []Entry {
+	if len(newer) == 0 {
+		return older
+	}
+	out := make([]Entry, 0, len(older)+len(newer))
+	for _, e := range newer {
+		at, found := search(older, e.Path)
+		out = append(append(out, older[:at]...), e)
+		if older = older[at:]; found {
+			older = older[1:]
+		}
+	}
+	return append(out, older...)
+}
+
+func search(entries []Entry, path uint64) (int, bool) {
+	return slices.BinarySearchFunc(entries, path, func(e Entry, path uint64) int { return cmp.Compare(e.Path, path) })
+}
+
+// Len returns the number of the files that were read.
+func (l *List) Len() int { return len(l.entries) }
+
+// Find returns the entry with a PathHash.
+func (l *List) Find(path uint64) (Entry, bool) {
+	at, found := search(l.entries, path)
+	if !found {
+		return Entry{}, false
+	}
+	return l.entries[at], true
+}
+
+// Contents returns the ContentHash of all entries, in ascending order.
+func (l *List) Contents() []uint64 {
+	contents := make([]uint64, len(l.entries))
+	for i, e := range l.entries {
+		contents[i] = e.Content
+	}
+	slices.Sort(contents)
+	return contents
+}
+
+// Next returns the file of the version that follows the list. It has the header of the list, which the caller changes
+// further. entries are new or replace others, and have different paths; Next sorts them.
+func (l *List) Next(v plan.ListVersion, run Run, entries []Entry) *File {
+	slices.SortFunc(entries, func(a, b Entry) int { return cmp.Compare(a.Path, b.Path) })
+	run.Version = v.Number
+	f := &File{Header: l.Header, Entries: entries}
+	f.Version, f.List = v, cmp.Or(l.List, v.ID)
+	f.Before, f.Runs = l.Totals(), []Run{run}
+	if l.List == "" {
+		return f
+	}
+	f.Chain = append(slices.Clone(l.Chain), l.Version)
+	if len(f.Chain) >= maxChain {
+		f.Kept, f.Chain = f.Chain, nil
+		f.Entries = merge(l.entries, entries)
+		f.Runs = slices.Concat(l.Runs[max(len(l.Runs)-MaxRuns+1, 0):], f.Runs)
+	}
+	return f
+}
