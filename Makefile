@@ -18,6 +18,8 @@ GOLANGCI_LINT      := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.
 BUF                := github.com/bufbuild/buf/cmd/buf@v1.73.0
 PROTOC_GEN_GO      := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
 PROTOC_GEN_GO_GRPC := google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.2
+# The generator of the page; go.mod has the same version of its library.
+TEMPL              := github.com/a-h/templ/cmd/templ@v0.3.1020
 # The S3 server of the tests, which build it if it is missing (storage/s3test has
 # the same version).
 VERSITYGW          := github.com/versity/versitygw/cmd/versitygw@v1.8.0
@@ -156,8 +158,11 @@ cluster-demo: image token ## Start a cluster, run the event job on it, print the
 # test/ is a separate module, because DuckDB needs cgo and the product does not.
 GOTESTFLAGS ?=
 
+# `make test` drives the page if the machine has a browser, or if SLUICE_TEST_BROWSER=1 requires it.
+TEST_BROWSER := $(if $(SLUICE_TEST_BROWSER)$(SLUICE_CHROMIUM)$(shell command -v npm >/dev/null && command -v chromium),test-browser)
+
 .PHONY: test test-unit test-e2e test-python
-test: test-unit test-e2e test-python ## Run all tests, including the end-to-end tests, which need a C compiler, and those of the Python package
+test: $(TEST_BROWSER) test-unit test-e2e test-python ## Run all tests, including the end-to-end tests, which need a C compiler, and those of the Python package
 test-unit: tool-versitygw tool-duckdb
 	go test $(GOTESTFLAGS) ./...
 # All packages share one binary; otherwise each would build its own.
@@ -167,6 +172,18 @@ test-e2e: build python/.venv/.installed
 # The wheel is tested in environments of its own, everything else with the sources.
 test-python: build wheel tool-versitygw tool-duckdb
 	cd python && SLUICE_BINARY=$(BIN)/sluice SLUICE_WHEEL=$$(ls $(CURDIR)/dist/sluice_engine-*.whl) PYTHONPATH=src .venv/bin/pytest
+
+# The tests of the page need Node.js 20 or later, and Chromium: chromium in PATH, or SLUICE_CHROMIUM=PATH.
+BROWSER := test/browser
+$(BROWSER)/node_modules/.installed: $(BROWSER)/package-lock.json
+	cd $(BROWSER) && npm ci --ignore-scripts --no-audit --no-fund
+	touch $@
+
+.PHONY: test-browser screenshot
+test-browser: build $(BROWSER)/node_modules/.installed ## Check the types of the page's script, and drive every screen in Chromium
+	cd $(BROWSER) && node_modules/.bin/tsc && SLUICE_BIN=$(BIN)/sluice node --test --test-reporter=spec page.test.js
+screenshot: build $(BROWSER)/node_modules/.installed ## Make the picture of the page again, docs/images/job.png
+	cd $(BROWSER) && SLUICE_BIN=$(BIN)/sluice node screenshot.js $(CURDIR)/docs/images/job.png
 
 .PHONY: race race-unit race-e2e
 race: race-unit race-e2e ## Run all tests with the race detector
@@ -266,15 +283,20 @@ bench/.venv/.installed bench/.venv-daft/.installed:
 ##@ Develop
 
 .PHONY: generate
-generate: tool-buf tool-protoc-gen-go tool-protoc-gen-go-grpc ## Generate the Go code of the protocols, proto/gen
+generate: tool-buf tool-protoc-gen-go tool-protoc-gen-go-grpc tool-templ ## Generate the Go code of the protocols (proto/gen) and of the page (web/*_templ.go)
 	$(BIN)/buf generate
+	cd web && $(BIN)/templ generate -log-level warn
 
 # Compares with a second generation, not with git, so uncommitted changes are checked, too.
 .PHONY: generate-check
-generate-check: tool-buf tool-protoc-gen-go tool-protoc-gen-go-grpc ## Check that proto/gen is up to date
+generate-check: tool-buf tool-protoc-gen-go tool-protoc-gen-go-grpc tool-templ ## Check that the generated code is up to date
 	@fresh=$$(mktemp -d); trap 'rm -rf "$$fresh"' EXIT; \
 	  $(BIN)/buf generate -o "$$fresh"; \
-	  diff -r "$$fresh/proto/gen" proto/gen || { echo 'proto/gen is out of date: run make generate'; exit 1; }
+	  diff -r "$$fresh/proto/gen" proto/gen || { echo 'proto/gen is out of date: run make generate'; exit 1; }; \
+	  mkdir "$$fresh/web" && cp go.mod "$$fresh" && cp web/*.templ "$$fresh/web"; \
+	  (cd "$$fresh/web" && $(BIN)/templ generate -log-level warn); \
+	  diff <(cd "$$fresh/web" && tail -n +1 *_templ.go) <(cd web && tail -n +1 *_templ.go) || \
+	    { echo 'web/*_templ.go are out of date: run make generate'; exit 1; }
 
 .PHONY: lint
 lint: tool-golangci-lint tool-buf lint-python ## Check formatting, vet, golangci-lint, the protocols and the Python package
@@ -295,7 +317,7 @@ ci: ## Run everything that CI runs
 
 .PHONY: clean
 clean: ## Remove binaries and packages, and the data of demos, benchmarks and clusters
-	rm -rf bin dist demo bench/data bench/.venv bench/.venv-daft python/.venv python/src/sluice/_bin .cluster deploy/s3/bin
+	rm -rf bin dist demo bench/data bench/.venv bench/.venv-daft python/.venv python/src/sluice/_bin $(BROWSER)/node_modules .cluster deploy/s3/bin
 
 # tool-NAME installs the tool pinned above as bin/NAME. The stamp has the
 # version, so a new version is installed.
@@ -311,6 +333,7 @@ $(eval $(call tool,golangci-lint,$(GOLANGCI_LINT)))
 $(eval $(call tool,buf,$(BUF)))
 $(eval $(call tool,protoc-gen-go,$(PROTOC_GEN_GO)))
 $(eval $(call tool,protoc-gen-go-grpc,$(PROTOC_GEN_GO_GRPC)))
+$(eval $(call tool,templ,$(TEMPL)))
 $(eval $(call tool,versitygw,$(VERSITYGW)))
 
 # DuckDB's command-line program, from its Python package. The script that pip installs is not used: it starts the program

@@ -39,6 +39,9 @@ const (
 // jobID is the form of the ids of all jobs. It begins with the time of the submission.
 var jobID = regexp.MustCompile(`^(\d{4})(\d\d)(\d\d)-\d{6}-[0-9a-f]{8}$`)
 
+// IsID reports whether a text has the form of the id of a job.
+func IsID(id model.JobID) bool { return jobID.MatchString(string(id)) }
+
 // dayOf returns the directory with the record of a job. It depends on nothing but the id, so that a record that is
 // written again replaces itself.
 func dayOf(id model.JobID) (string, error) {

@@ -55,10 +55,12 @@ type CoordinatorOptions struct {
 	GossipPort int
 	// ExecutorTimeout is how long a job waits while there is no executor; 0 is the core's default.
 	ExecutorTimeout time.Duration
-	// HTTP is the host:port for health checks and metrics; "" = none.
-	HTTP   string
-	Allow  []string // prefixes of the paths that jobs may use; empty = all
-	DuckDB string   // path of the program that binds the queries of jobs; empty = the one in PATH
+	// HTTP is the host:port for health checks, metrics and the page; "" = none. HTTPHosts are further names under which
+	// browsers may call it.
+	HTTP      string
+	HTTPHosts []string
+	Allow     []string // prefixes of the paths that jobs may use; empty = all
+	DuckDB    string   // path of the program that binds the queries of jobs; empty = the one in PATH
 	// History is the directory or s3:// URL to which the leader adds a record of each ended job; "" = none. HistoryKeep is
 	// how long records are kept; 0 = history.DefaultKeep.
 	History     string
@@ -215,7 +217,8 @@ func (s *server) serve(ctx context.Context) error {
 	s.elected = metrics.Cluster(s.watched())
 	wg.Go(func() {
 		defer stop()
-		webErr = serveHTTP(ctx, s.web, s.o.Protection, func() bool { return s.leader() != "" }, metrics, s.o.Logger)
+		webErr = serveHTTP(ctx, s.web, s.o.Protection, func() bool { return s.leader() != "" }, metrics, s.page(),
+			s.o.Logger)
 	})
 	wg.Go(func() { s.watchMembers(ctx) })
 	wg.Go(func() { s.findOthers(ctx) })

@@ -184,7 +184,7 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 	})
 	wg.Go(func() {
 		defer stop()
-		webErr = serveHTTP(all, web, o.Protection, up.Load, metrics, o.Logger)
+		webErr = serveHTTP(all, web, o.Protection, up.Load, metrics, nil, o.Logger)
 	})
 	wg.Go(func() { keepScratch(all, space, o.Logger) })
 	wg.Go(func() { follow(all, o.Protection, members, o.Logger) })

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"net/http"
 
 	"github.com/sluice-engine/sluice/internal/transport"
 	"github.com/sluice-engine/sluice/model"
@@ -35,15 +36,22 @@ func closeListener(lis net.Listener) error {
 }
 
 // serveHTTP answers the requests for the state of a process until ctx is cancelled. Without a listener it only waits.
+// page may be nil.
 func serveHTTP(ctx context.Context, lis net.Listener, p transport.Protection, ready func() bool, m monitor.Metrics,
-	log *slog.Logger) error {
+	page http.Handler, log *slog.Logger) error {
 	if lis == nil {
 		<-ctx.Done()
 		return nil
 	}
 	log.Info("serving health checks and metrics", "http", lis.Addr().String())
-	access := transport.Access{Tokens: p.Tokens, TLS: p.TLS != nil}
-	return monitor.Serve(ctx, lis, monitor.Config{Ready: ready, Access: access, Metrics: m, Log: log})
+	if page != nil {
+		log.Info("serving the page", "url", urlOf(lis, p.TLS != nil))
+	}
+	return monitor.Serve(ctx, lis, monitor.Config{Ready: ready, Access: accessOf(p), Metrics: m, Page: page, Log: log})
+}
+
+func accessOf(p transport.Protection) transport.Access {
+	return transport.Access{Tokens: p.Tokens, TLS: p.TLS != nil}
 }
 
 // watched is the state of a coordinator for its metrics.

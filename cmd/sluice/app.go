@@ -136,7 +136,7 @@ func (a *app) newRoot() *cobra.Command {
 		a.newVerify(), a.newStatus(), a.newGC(),
 		a.newSubmit(), a.newGet(), a.newDescribe(), a.newWait(), a.newLogs(), a.newCancel(), a.newHealth(),
 		a.newCoordinator(), a.newExecutor(), a.newTLS(),
-		a.newVersion(), a.newHoldRows(),
+		a.newUI(), a.newVersion(), a.newHoldRows(),
 	)
 	wrapHelp(root)
 	return root

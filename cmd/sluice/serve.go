@@ -68,7 +68,8 @@ Clients and executors must send the token. Without a token and without --tls-ca 
 	f.StringVar(&o.Advertise, "advertise", "",
 		"`HOST` name under which other processes reach this coordinator (default the host of --listen, or the host name if it listens on all interfaces)")
 	gossipPortFlag(c, &o.GossipPort)
-	httpFlag(c, &o.HTTP)
+	httpFlag(c, &o.HTTP, "the page (/), health checks")
+	httpHostFlag(c, &o.HTTPHosts)
 	f.DurationVar(&o.ExecutorTimeout, "executor-timeout", core.DefaultNoExecutorGrace,
 		"fail a job after `TIME` without any executor in the cluster (default 1m0s)")
 	f.StringArrayVar(&o.Allow, "allow", nil,
@@ -85,9 +86,9 @@ func gossipPortFlag(c *cobra.Command, v *int) {
 		"use `PORT` for gossip between the processes of a cluster, TCP and UDP (default any free port)")
 }
 
-func httpFlag(c *cobra.Command, v *string) {
+func httpFlag(c *cobra.Command, v *string, what string) {
 	c.Flags().StringVar(v, "http", "",
-		"serve health checks (/livez, /readyz) and metrics (/metrics) on `HOST:PORT`; without a host on loopback (default none)")
+		"serve "+what+" (/livez, /readyz) and metrics (/metrics) on `HOST:PORT`; without a host on loopback (default none)")
 }
 
 func checkGossipPort(port int) error {
@@ -112,6 +113,12 @@ func (a *app) serveCoordinator(ctx context.Context, o node.CoordinatorOptions, c
 	}
 	if err := checkGossipPort(o.GossipPort); err != nil {
 		return err
+	}
+	if err := transport.CheckHosts(o.HTTPHosts); err != nil {
+		return usageError{err}
+	}
+	if len(o.HTTPHosts) > 0 && o.HTTP == "" {
+		return usagef("--http-host is a name for the page, which needs a port: give --http HOST:PORT")
 	}
 	if o.ExecutorTimeout < time.Second {
 		return usagef("--executor-timeout %v: want at least 1s", o.ExecutorTimeout)
@@ -165,7 +172,7 @@ An executor uses the finished map outputs that an executor whose process died le
 	f.StringVar(&o.Advertise, "advertise", "",
 		"`HOST` name or address under which other executors reach this one (default the address that it listens on)")
 	gossipPortFlag(c, &o.GossipPort)
-	httpFlag(c, &o.HTTP)
+	httpFlag(c, &o.HTTP, "health checks")
 	f.StringVar(&o.ID, "id", "", "`NAME` of this executor, unique in the cluster (default made from the host name)")
 	f.StringVar(&o.Node, "node", "",
 		"`NAME` of the machine; copies of a map output are stored on different machines (SLUICE_NODE; default detected; in Kubernetes the name of the node)")

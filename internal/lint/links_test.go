@@ -75,7 +75,8 @@ func filesWithDocs(t *testing.T, root string) map[string]string {
 		case err != nil:
 			return err
 		case d.IsDir() && p != root &&
-			(strings.HasPrefix(d.Name(), ".") || d.Name() == "testdata" || p == filepath.Join(root, "bench", "data")):
+			(strings.HasPrefix(d.Name(), ".") || d.Name() == "testdata" || d.Name() == "node_modules" ||
+				p == filepath.Join(root, "bench", "data")):
 			return fs.SkipDir
 		case d.IsDir() || !slices.Contains([]string{".md", ".go", ".py", ".proto", ".yaml", ".yml"}, filepath.Ext(p)) &&
 			d.Name() != "Makefile":

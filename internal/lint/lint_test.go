@@ -40,7 +40,7 @@ var floors = []floor{
 	{"words and seams", []string{"model", "proto", "internal/vfs", "internal/clock", "internal/memory",
 		"internal/parallel", "internal/version", "internal/planted", "internal/propertyseed", "internal/snappy",
 		"internal/thrift", "internal/inputerr", "internal/civil", "internal/period", "internal/half", "internal/filenames",
-		"internal/nearest", "internal/lists", "internal/permutation", "internal/crc32c"}},
+		"internal/nearest", "internal/lists", "internal/permutation", "internal/crc32c", "internal/units"}},
 }
 
 // formerPaths are deprecated import paths that programs may still use. They contain aliases, and no package of this

@@ -82,9 +82,17 @@ func (a Access) Authorize(route, token string, cert *x509.Certificate) (Caller, 
 	}
 	if c.Role < needed {
 		return c, status.Errorf(codes.PermissionDenied, "%s requires the role %s, and %s the role %s: %s",
-			path.Base(route), needed, holder, c.Role, advice)
+			nameOf(route), needed, holder, c.Role, advice)
 	}
 	return c, nil
+}
+
+// nameOf returns the name of a route for messages.
+func nameOf(route string) string {
+	if _, ok := HTTPRoutes()[route]; ok {
+		return "this request"
+	}
+	return path.Base(route)
 }
 
 // byCertificate returns the name and the role of a certificate. Without one a caller is no member of the cluster, and

@@ -29,8 +29,11 @@ func newRefusals(log *slog.Logger) *refusals {
 }
 
 // report logs that a caller was refused. user is its name, "" if it is unknown.
-func (r *refusals) report(caller net.Addr, why, user string) {
-	host, _, err := net.SplitHostPort(caller.String())
+func (r *refusals) report(caller net.Addr, why, user string) { r.reportOf(caller.String(), why, user) }
+
+// reportOf is report for the caller at host:port.
+func (r *refusals) reportOf(addr, why, user string) {
+	host, _, err := net.SplitHostPort(addr)
 	if err != nil {
 		return
 	}

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -70,5 +71,19 @@ var routes = map[string]Role{
 	"GET /livez":   Anyone,
 	"GET /readyz":  Anyone,
 	"GET /metrics": Read,
-	"/":            Read, // paths that do not exist
+
+	"GET /login":     Anyone,
+	"POST /login":    Anyone,
+	"POST /logout":   Read,
+	"GET /{$}":       Read,
+	"GET /jobs/{id}": Read,
+	"GET /cluster":   Read,
+	"/":              Read, // paths that do not exist
+}
+
+// HTTPRoutes returns the role of each HTTP route.
+func HTTPRoutes() map[string]Role {
+	found := maps.Clone(routes)
+	maps.DeleteFunc(found, func(route string, _ Role) bool { return route != "/" && strings.HasPrefix(route, "/") })
+	return found
 }

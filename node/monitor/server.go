@@ -19,10 +19,12 @@ type Config struct {
 	Ready   func() bool
 	Access  transport.Access
 	Metrics Metrics
-	Log     *slog.Logger
+	// Page answers all other paths, and checks the roles of their callers; nil for none.
+	Page http.Handler
+	Log  *slog.Logger
 }
 
-// Limits of a connection. Requests have no body, and every answer is small.
+// Limits of a connection. Requests and answers are small.
 const (
 	headerTimeout  = 5 * time.Second
 	answerTimeout  = 30 * time.Second
@@ -33,7 +35,8 @@ const (
 // Handler returns the routes of a process. Health checks answer with a status only, because they answer everybody.
 func Handler(c Config) http.Handler {
 	mux := http.NewServeMux()
-	serve := func(route string, h http.Handler) { mux.Handle(route, c.Access.Guard(route, h)) }
+	gate := transport.NewGate(c.Access, c.Log)
+	serve := func(route string, h http.Handler) { mux.Handle(route, gate.Guard(route, h)) }
 	serve("GET /livez", http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	serve("GET /readyz", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if !c.Ready() {
@@ -43,14 +46,19 @@ func Handler(c Config) http.Handler {
 	serve("GET /metrics", promhttp.HandlerFor(c.Metrics, promhttp.HandlerOpts{
 		ErrorLog: slog.NewLogLogger(c.Log.Handler(), slog.LevelWarn), ErrorHandling: promhttp.ContinueOnError,
 	}))
-	serve("/", http.NotFoundHandler())
+	if c.Page != nil {
+		mux.Handle("/", c.Page)
+	} else {
+		serve("/", http.NotFoundHandler())
+	}
 	return mux
 }
 
 // Serve answers HTTP requests until ctx is cancelled. It closes the listener.
 func Serve(ctx context.Context, lis net.Listener, c Config) error {
 	srv := &http.Server{
-		Handler: Handler(c), ReadHeaderTimeout: headerTimeout, WriteTimeout: answerTimeout, IdleTimeout: idleTimeout,
+		Handler: Handler(c), ReadHeaderTimeout: headerTimeout, ReadTimeout: answerTimeout, WriteTimeout: answerTimeout,
+		IdleTimeout:    idleTimeout,
 		MaxHeaderBytes: maxHeaderBytes, ErrorLog: slog.NewLogLogger(c.Log.Handler(), slog.LevelDebug),
 	}
 	defer context.AfterFunc(ctx, func() {

@@ -1,53 +1,25 @@
 package ui
 
 import (
-	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
-	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/plan"
+	"github.com/sluice-engine/sluice/internal/units"
 )
 
 // Count formats a number with separated thousands.
-func Count(n int64) string { return plan.Count(n) }
+func Count(n int64) string { return units.Count(n) }
 
 // counted formats a number with its noun: "1 file", "200 files".
-func counted(n int64, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return Count(n) + " " + noun
-}
+func counted(n int64, noun string) string { return units.Counted(n, noun) }
 
 // Duration formats a time with three digits, or in whole seconds from a minute on.
-func Duration(d time.Duration) string {
-	switch {
-	case d < 0:
-		return "0 s"
-	case d < time.Second:
-		return strconv.FormatInt(d.Milliseconds(), 10) + " ms"
-	case d < 10*time.Second:
-		return strconv.FormatFloat(d.Seconds(), 'f', 2, 64) + " s"
-	case d < time.Minute:
-		return strconv.FormatFloat(d.Seconds(), 'f', 1, 64) + " s"
-	case d < time.Hour:
-		return fmt.Sprintf("%dm%02ds", int(d.Minutes()), int(d.Seconds())%60)
-	}
-	return fmt.Sprintf("%dh%02dm", int(d.Hours()), int(d.Minutes())%60)
-}
+func Duration(d time.Duration) string { return units.Duration(d) }
 
 // Seconds formats a time in whole seconds.
-func Seconds(d time.Duration) string {
-	if d = d.Round(time.Second); d < time.Minute {
-		return strconv.Itoa(int(d.Seconds())) + " s"
-	}
-	return Duration(d)
-}
+func Seconds(d time.Duration) string { return units.Seconds(d) }
 
 // Size formats a number of bytes with an IEC unit.
-func Size(n int64) string { return strings.Replace(model.Size(n).String(), ".0 ", " ", 1) }
+func Size(n int64) string { return units.Size(n) }
 
 // perSecond returns a rate, or 0 for less than a millisecond, in which a rate has no meaning.
 func perSecond(n int64, d time.Duration) int64 {
@@ -58,18 +30,4 @@ func perSecond(n int64, d time.Duration) int64 {
 }
 
 // percent formats a part of a whole, with a decimal digit below 10 %.
-func percent(part, whole int64) string {
-	if whole <= 0 {
-		return "0 %"
-	}
-	p := 100 * float64(part) / float64(whole)
-	switch {
-	case p >= 99.95 && part < whole:
-		return "> 99.9 %"
-	case p >= 10 || p == 0:
-		return strconv.FormatFloat(p, 'f', 0, 64) + " %"
-	case p < 0.1:
-		return "< 0.1 %"
-	}
-	return strconv.FormatFloat(p, 'f', 1, 64) + " %"
-}
+func percent(part, whole int64) string { return units.Percent(part, whole) }

@@ -1,0 +1,173 @@
+package web
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"time"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/sluice-engine/sluice/history"
+	"github.com/sluice-engine/sluice/internal/transport"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/web/advice"
+	"github.com/sluice-engine/sluice/web/shell"
+)
+
+// jobView is the content of the screen of a job.
+type jobView struct {
+	*history.Record
+	summary  history.Summary
+	schedule *model.ScheduleStatus // nil for a job
+	// findings explain the time of a job that has succeeded. delayed is false if the only one names no delay.
+	findings []finding
+	delayed  bool
+	commands []command
+	jobFile  string
+	notices  []notice
+	now      time.Time
+}
+
+// finding is a reason for the time of a job. command is the job with the options that help, or nil.
+type finding struct {
+	advice.Finding
+	command *command
+}
+
+// command is a command line that the user can copy.
+type command struct{ purpose, line, warning string }
+
+func (s *server) job(_ http.ResponseWriter, r *http.Request) *screen {
+	id := model.JobID(r.PathValue("id"))
+	if !history.IsID(id) {
+		return problem(http.StatusNotFound, "There is no such job",
+			string(id)+" is not the id of a job, such as 20260102-150405-1a2b3c4d. The list of jobs finds a job by its name.")
+	}
+	v := &jobView{}
+	onCluster := s.find(r.Context(), id, v)
+	switch {
+	case v.Record == nil && len(v.notices) > 0:
+		return &screen{status: http.StatusServiceUnavailable, title: string(id), section: "/", refresh: often,
+			body: unavailable("Job "+string(id), v.notices)}
+	case v.Record == nil && s.History == nil:
+		return problem(http.StatusNotFound, "There is no such job", "The cluster has no job "+string(id)+
+			". It removes old jobs; a coordinator with --history keeps their records.")
+	case v.Record == nil:
+		return problem(http.StatusNotFound, "There is no such job", "The history has no job "+string(id)+
+			". A job is added when it ends, and removed after --history-keep.")
+	}
+	v.now, v.summary = s.Now(), v.Summary()
+	s.explain(v, onCluster)
+	sc := &screen{title: line(v.summary.Name), section: "/", body: jobScreen(v)}
+	if v.schedule != nil {
+		sc.body = scheduleScreen(v, v.schedule)
+	}
+	if !v.State.Terminal() {
+		sc.refresh = often
+	}
+	return sc
+}
+
+// find sets the record of a job, from the cluster or else from the history, and the notices about sources that failed.
+// It reports whether the cluster has the job.
+func (s *server) find(ctx context.Context, id model.JobID, v *jobView) (onCluster bool) {
+	var unanswered error
+	if s.Cluster != nil {
+		half, cancel := context.WithTimeout(ctx, sourceTimeout/2) // the rest is for the history
+		st, err := s.Cluster.Job(half, id)
+		cancel()
+		if err == nil {
+			r := history.Of(st)
+			r.Cluster = true
+			v.Record, v.schedule = &r, st.Schedule
+			return true
+		}
+		if !errors.Is(err, transport.ErrNoJob) {
+			unanswered = err
+		}
+	}
+	if s.History != nil {
+		var err error
+		if v.Record, err = s.History.Get(ctx, id); err == nil {
+			return false
+		}
+		if !errors.Is(err, history.ErrNoJob) {
+			v.notices = append(v.notices, notice{"The record of this job cannot be read", []string{err.Error()}})
+		}
+	}
+	if unanswered != nil {
+		v.notices = append(v.notices, notice{"The cluster does not answer", []string{clusterError(unanswered)}})
+	}
+	return false
+}
+
+// explain adds the findings, the commands and the job file.
+func (s *server) explain(v *jobView, onCluster bool) {
+	if v.State == model.JobSucceeded {
+		for _, f := range advice.Of(v.Record) {
+			found := finding{Finding: f}
+			if f.Better != nil {
+				found.command = s.again(v.Record, *f.Better, "The job with this change")
+			}
+			v.findings = append(v.findings, found)
+		}
+		if v.delayed = len(v.findings) > 0; !v.delayed {
+			v.findings = []finding{{Finding: advice.Otherwise(v.Record)}}
+		}
+	}
+	ask := func(purpose string, words ...string) {
+		line := shell.Join(slices.Concat([]string{"sluice"}, words, []string{"--coordinator", s.Addr})...)
+		v.commands = append(v.commands, command{purpose: purpose, line: line})
+	}
+	switch id := string(v.Job); {
+	case !v.State.Terminal() && v.schedule != nil:
+		ask("End the schedule", "cancel", id)
+	case !v.State.Terminal():
+		ask("Follow its events", "logs", id, "--follow")
+		ask("Cancel it; the output does not change", "cancel", id)
+	case onCluster && v.schedule == nil:
+		ask("Show its events", "logs", id)
+	}
+	if c := s.again(v.Record, v.Spec, "Run it again"); c != nil && v.State.Terminal() {
+		v.commands = append(v.commands, *c)
+	}
+	if len(v.Command) > 0 && !v.Shortened {
+		v.commands = append(v.commands, command{purpose: "The command that ran it", line: shell.Join(v.Command...)})
+	}
+	if v.Shortened {
+		v.notices = append(v.notices, notice{"The record of this job is shortened",
+			[]string{"Long lists and texts were cut to limit the size of its file. The job file below is not complete."}})
+	}
+	spec := v.Spec
+	spec.Key = "" // with it a cluster would not start the job again
+	text, err := yaml.Marshal(spec)
+	if err != nil {
+		v.notices = append(v.notices, notice{"The job file cannot be shown", []string{err.Error()}})
+	}
+	v.jobFile = string(text)
+}
+
+// again returns the command that runs a job once more with the given options, or nil if there is none.
+func (s *server) again(r *history.Record, spec model.JobSpec, purpose string) *command {
+	words := shell.Job(spec)
+	if words == nil || r.Shortened {
+		return nil
+	}
+	c := &command{purpose: purpose}
+	if r.Cluster && s.Cluster != nil {
+		words = append(words, "--coordinator", s.Addr)
+	} else if r.Cluster {
+		c.warning = "Add --coordinator HOST:PORT to run it on a cluster. "
+	}
+	if r.State == model.JobSucceeded && !spec.New { // which reads no file twice
+		c.warning += map[model.Mode]string{
+			model.ModeError:  "The output exists now: give another --out, or --mode overwrite.",
+			model.ModeIgnore: "The output exists now: give another --out, or --mode overwrite.",
+			model.ModeAppend: "This job has appended its rows: a second run on the same input can add them again.",
+		}[spec.Mode]
+	}
+	c.line = shell.Join(words...)
+	return c
+}
