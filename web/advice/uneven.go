@@ -191,5 +191,6 @@ func rebalanced(s model.JobSpec, p model.PartitionStatus, one bool) (Text, *mode
 		return text("%v instead of %v divides large partitions among several tasks; the rows of a key are then in several "+
 			"files.", options, n), &s
 	}
-	return text("%v divides large partitions among several tasks; the rows of a key are then in several files.", options), &s
+	return text("%v divides large partitions among several tasks; the rows of a key are then in several files.",
+		options), &s
 }
