@@ -8,12 +8,15 @@
 // A job that fails returns a *Failure with a Reason; mistakes in a JobSpec are *SpecError. A job that was interrupted
 // after some of its tasks had finished returns a *Suspended, which has the id to pass to Resume. Use errors.As to find
 // them.
+//
+// With the variable OTEL_EXPORTER_OTLP_ENDPOINT each job is a trace, below the span of OpenTelemetry in its context.
 package client
 
 import (
 	"cmp"
 	"context"
 	"log/slog"
+	"os"
 	"runtime"
 	"time"
 
@@ -84,14 +87,14 @@ func Run(ctx context.Context, spec JobSpec, o Options) (*Receipt, error) {
 	}
 	if !spec.IsSchedule() {
 		st, err := embedded.Run(ctx, e, spec, o.Watch)
-		h.Add(ctx, &st)
+		o.report(ctx, h, &st)
 		return receipt(st, err)
 	}
 	e.NoResume = spec.Every != ""
 	st, err := embedded.RunSchedule(ctx, spec, func(ctx context.Context, run JobSpec) (JobStatus, error) {
 		st, err := embedded.Run(ctx, e, run, o.Watch)
 		if !report.Idle(&st) {
-			h.Add(ctx, &st)
+			o.report(ctx, h, &st)
 		}
 		return st, err
 	}, func(run embedded.RunEnded) {
@@ -106,6 +109,14 @@ func Run(ctx context.Context, spec JobSpec, o Options) (*Receipt, error) {
 		err = ctx.Err()
 	}
 	return receipt(st, err)
+}
+
+// report adds an ended job to the history, and sends its trace.
+func (o Options) report(ctx context.Context, h report.History, st *JobStatus) {
+	h.Add(ctx, st)
+	if err := report.Trace(ctx, os.Getenv, st); err != nil && o.Logger != nil {
+		o.Logger.Warn(err.Error())
+	}
 }
 
 // history returns the history of a job with an output, which is "" if it is not known.
@@ -162,7 +173,7 @@ func Resume(ctx context.Context, id JobID, o Options) (*Receipt, error) {
 		return nil, err
 	}
 	st, err := embedded.Resume(ctx, e, id, o.Watch)
-	h.Add(ctx, &st)
+	o.report(ctx, h, &st)
 	return receipt(st, err)
 }
 

@@ -91,9 +91,10 @@ type server struct {
 	health  *transport.Health
 	web     net.Listener // of o.HTTP, or nil
 	jobs    *monitor.Jobs
-	history *history.History    // of o.History, or nil
-	records coordinator.History // writes that history
-	elected func()              // counts that this server has become the leader
+	history *history.History      // of o.History, or nil
+	records coordinator.History   // writes that history
+	ended   func(model.JobStatus) // sends the trace of a job; nil without a receiver
+	elected func()                // counts that this server has become the leader
 	ready   sync.Once
 	// greeted is the text of the errors of the last search for the other coordinators.
 	greeted atomic.Pointer[string]
@@ -138,6 +139,7 @@ func RunCoordinator(ctx context.Context, o CoordinatorOptions) (err error) {
 		defer func() { err = errors.Join(err, w.Close()) }()
 		s.history, s.records = w.History(), report.Cluster{Writer: w}
 	}
+	defer s.sendTraces()()
 	s.pool = transport.NewPool(s.dial)
 	defer func() { err = errors.Join(err, s.pool.Close()) }()
 	return s.open(ctx)
@@ -291,7 +293,7 @@ func (s *server) leadTerm(ctx context.Context, term *journal.Term) (err error) {
 	})
 	co, err := coordinator.New(coordinator.Config{
 		Core: s.coreConfig(), Log: term, Work: files, Logger: s.o.Logger, AllRead: s.allRead, Observe: s.jobs.Observe,
-		History: s.records,
+		History: s.records, Ended: s.ended,
 	})
 	if err != nil {
 		return err

@@ -57,11 +57,18 @@ func (a *app) reportThere(o historyOptions, out string) (err error) {
 	return err
 }
 
-// reportEnd adds an ended job to the history. If that fails, the receipt has a note, and stderr has it if the receipt
-// is not printed.
+// reportEnd adds an ended job to the history, and sends its trace unless a coordinator does. If the history fails the
+// receipt has a note, and stderr has it if the receipt is not printed.
 func (a *app) reportEnd(st *model.JobStatus) {
-	if note := a.history.Add(context.Background(), st); note != "" && st.State != model.JobSucceeded {
+	ctx := context.Background()
+	if note := a.history.Add(ctx, st); note != "" && st.State != model.JobSucceeded {
 		a.stderr.Line("sluice: %s", note)
+	}
+	if a.history.Cluster {
+		return
+	}
+	if err := report.Trace(ctx, a.getenv, st); err != nil {
+		a.stderr.Line("sluice: %v", err)
 	}
 }
 

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"math"
 	"reflect"
+	"runtime"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -139,5 +142,39 @@ func TestPartitionsAreNamedByTheirValuesAndNumbers(t *testing.T) {
 		if got != want {
 			t.Errorf("%+v: %q, want %q", c, got, want)
 		}
+	}
+}
+
+// BenchmarkEndedJobs reports the memory of as many ended jobs as a core stores, each with a full profile.
+func BenchmarkEndedJobs(b *testing.B) {
+	heap := func() float64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return float64(m.HeapAlloc) / mib
+	}
+	e := newEnv(b, Config{})
+	for _, c := range []string{"submit j1", "plan j1 splits=2", "cancel j1", "done j1 cleanup"} {
+		e.command(c)
+	}
+	j, figure := *e.core.order[0], &model.Figure{Kind: model.FigureEstimate}
+	j.Profile.Plan = &model.PlanFigures{FilesIn: figure, RowsIn: figure, BytesIn: figure, Partitions: figure,
+		ShuffleBytes: figure, FilesOut: figure, BytesOut: figure}
+	j.Profile.Slowest = slices.Repeat([]model.TaskStatus{{Executor: "sluice-executor-7d9f8b6c5d-x2x7q"}},
+		model.MaxSlowestTasks)
+	j.Profile.Largest = slices.Repeat([]model.PartitionStatus{{Value: strings.Repeat("x", maxPartitionText)}},
+		model.MaxLargestPartitions)
+	j.Final = slices.Repeat([]model.StageStatus{{TaskSeconds: &model.Quantiles{}, WorkSeconds: &model.WorkTime{}}}, 2)
+	e.core.order = nil
+	for i := range maxEndedJobs {
+		one := j
+		one.ID = model.JobID(fmt.Sprint("j", i))
+		e.core.order = append(e.core.order, &one)
+	}
+	for b.Loop() {
+		before := heap()
+		c := e.restored()
+		b.ReportMetric(heap()-before, "MiB")
+		runtime.KeepAlive(c)
 	}
 }

@@ -43,6 +43,8 @@ type schedule struct {
 	Begun     int64          `json:"begun,omitempty"`   // number of runs, skipped ones included
 	Current   model.JobID    `json:"current,omitempty"` // the run that has not ended
 	Cancelled *model.Failure `json:"cancelled,omitempty"`
+	// TraceParent is that of its runs. A schedule with an interval has none, because a trace would never end.
+	TraceParent string `json:"traceparent,omitempty"`
 }
 
 // ScheduleSubmitted is the first entry of a schedule. Its fields are those of JobSubmitted.
@@ -52,6 +54,8 @@ type ScheduleSubmitted struct {
 	Request  string        `json:"request,omitempty"`
 	User     string        `json:"user,omitempty"`
 	Spec     model.JobSpec `json:"spec"`
+
+	TraceParent string `json:"traceparent,omitempty"`
 }
 
 // RunSkipped is the last entry of a run that has nothing to do, instead of JobEnded. It removes the job.
@@ -129,8 +133,11 @@ func (c *Core) submitSchedule(e Submit) {
 		c.emit(SubmitRefused{Asked: e.Job, Failure: refused})
 		return
 	}
+	if e.Spec.Every != "" {
+		e.TraceParent = ""
+	}
 	c.append(Entry{ScheduleSubmitted: &ScheduleSubmitted{Schedule: e.Job, UUID: e.UUID, Request: e.Request, User: e.User,
-		Spec: e.Spec}})
+		Spec: e.Spec, TraceParent: e.TraceParent}})
 	c.emit(Submitted{Asked: e.Job, Job: e.Job})
 	c.tend(c.schedule(e.Job))
 }
@@ -177,7 +184,7 @@ func (e *ScheduleSubmitted) apply(c *Core, _ *job, now time.Time) error {
 		return fmt.Errorf("schedule %s was submitted twice", e.Schedule)
 	}
 	c.schedules = append(c.schedules, &schedule{ID: e.Schedule, UUID: e.UUID, Request: e.Request, User: e.User,
-		Spec: e.Spec, State: model.JobRunning, Submitted: now})
+		Spec: e.Spec, State: model.JobRunning, Submitted: now, TraceParent: e.TraceParent})
 	return nil
 }
 
@@ -212,7 +219,8 @@ func (c *Core) tend(s *schedule) {
 	for c.jobs[id] != nil || c.schedule(id) != nil {
 		id += "0"
 	}
-	c.append(Entry{JobSubmitted: &JobSubmitted{Job: id, UUID: uuid, User: s.User, Spec: s.Plan.Job(&s.Spec), RunOf: s.ID}})
+	c.append(Entry{JobSubmitted: &JobSubmitted{Job: id, UUID: uuid, User: s.User, Spec: s.Plan.Job(&s.Spec), RunOf: s.ID,
+		TraceParent: s.TraceParent}})
 	c.askPlan(c.jobs[id])
 }
 

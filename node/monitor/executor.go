@@ -41,7 +41,7 @@ func (m Metrics) Resources(scratch Scratch, memory int64) {
 type attempts struct {
 	ended, readRows, readBytes, shuffled, fetched, refetched, spills *prometheus.CounterVec
 	writtenRows, writtenBytes, writtenFiles, requests, requestBytes  *prometheus.CounterVec
-	spilled                                                          *prometheus.CounterVec
+	shuffledRows, spilled                                            *prometheus.CounterVec
 	time                                                             *prometheus.HistogramVec
 	running                                                          prometheus.Gauge
 }
@@ -53,6 +53,7 @@ func (m Metrics) Attempts(run executor.RunFunc) executor.RunFunc {
 		readRows:     m.counter("read_rows_total", "Rows read from input files."),
 		readBytes:    m.counter("read_bytes_total", "Bytes read from input files, as stored."),
 		shuffled:     m.counter("shuffle_written_bytes_total", "Bytes of map outputs written to scratch disks."),
+		shuffledRows: m.counter("shuffle_written_rows_total", "Rows of map outputs written to scratch disks."),
 		fetched:      m.counter("shuffle_read_bytes_total", "Bytes of map outputs read by later tasks.", "from"),
 		refetched:    m.counter("fetch_errors_total", "Blocks of map outputs that were damaged or could not be read."),
 		spills:       m.counter("spills_total", "Times that a task wrote rows to scratch because its memory was used up."),
@@ -67,7 +68,7 @@ func (m Metrics) Attempts(run executor.RunFunc) executor.RunFunc {
 			Help: "Attempts that run on this executor."}),
 	}
 	for _, c := range []*prometheus.CounterVec{x.readRows, x.readBytes, x.shuffled, x.refetched, x.spills, x.writtenRows,
-		x.writtenBytes, x.writtenFiles, x.spilled} {
+		x.writtenBytes, x.writtenFiles, x.spilled, x.shuffledRows} {
 		c.WithLabelValues()
 	}
 	x.running = register(m, x.running)
@@ -106,6 +107,7 @@ func (x *attempts) done(ctx context.Context, a model.Assignment, r model.Attempt
 		add(x.readRows, o.InRows)
 		add(x.readBytes, o.InBytes)
 		add(x.shuffled, o.Bytes)
+		add(x.shuffledRows, o.Rows)
 		add(x.spills, int64(o.Spills))
 		add(x.spilled, o.SpilledBytes)
 		x.stores(o.Store)

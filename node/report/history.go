@@ -1,4 +1,4 @@
-// Package report adds ended jobs to a history, for commands and for coordinators.
+// Package report reports ended jobs to a history and to a receiver of traces.
 //
 // It is internal to Sluice. Programs use package client.
 package report

@@ -111,6 +111,13 @@ func run(out io.Writer, c config) error {
 		}
 	})
 	cl.phase("first half of reduce", func() { cl.work(model.TaskReduce, c.reduces/2) })
+	cl.phase("1,000 states for clients", func() {
+		began := cpuTime()
+		for range 1000 {
+			cl.core.Job(job)
+		}
+		cl.inCore, cl.events = cpuTime()-began, 1000
+	})
 	cl.snapshot()
 	cl.phase("one executor is lost", func() {
 		x := cl.list[len(cl.list)/2]

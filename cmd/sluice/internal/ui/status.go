@@ -90,6 +90,7 @@ func Job(w io.Writer, j model.JobStatus, now time.Time) error {
 	p.schedule(j.Schedule, now)
 	p.spec(j.Spec)
 	p.stages(j.Stages)
+	p.profile(&j)
 	if p.err == nil && j.Receipt != nil && j.State == model.JobSucceeded {
 		p.line("")
 		return Receipt(w, *j.Receipt)

@@ -1,0 +1,59 @@
+package ui
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/sluice-engine/sluice/model"
+)
+
+// shownTasks is the number of the slowest tasks that are printed. The JSON document has all.
+const shownTasks = 5
+
+// profile prints where the time of a job went. A receipt has the largest partitions, too, so they are printed only for
+// jobs whose receipt is not.
+func (p *printer) profile(j *model.JobStatus) {
+	p.times(j.Stages)
+	if len(j.Slowest) > 0 {
+		t := columns("slowest tasks", "executor", ">time", ">attempts", ">rows", ">spills")
+		for _, s := range j.Slowest[:min(len(j.Slowest), shownTasks)] {
+			name := fmt.Sprintf("stage %d, task %d", s.Stage, s.Task)
+			if s.Running {
+				name += " (not done)"
+			}
+			t.AppendRow([]any{name, s.Executor, inSeconds(s.Seconds), s.Attempts, Count(s.Rows), s.Spills})
+		}
+		p.table(t.Render())
+	}
+	if len(j.Largest) > 0 && j.State != model.JobSucceeded {
+		t := columns("largest partitions", ">stage", ">rows", ">share", ">size")
+		for _, v := range j.Largest[:min(len(j.Largest), shownHotKeys)] {
+			t.AppendRow([]any{v.Value, v.Stage, Count(v.Rows), fmt.Sprintf("%.0f %%", 100*v.Share), Size(v.Bytes)})
+		}
+		p.table(t.Render())
+	}
+}
+
+// times prints the times of the stages that have finished tasks.
+func (p *printer) times(stages []model.StageStatus) {
+	t := columns("stage", ">median task", ">slowest", ">reading", ">shuffling", ">writing", ">waiting", ">computing",
+		">spilled")
+	for _, g := range stages {
+		if g.TaskSeconds == nil {
+			continue
+		}
+		row := []any{g.Stage, inSeconds(g.TaskSeconds.Median), inSeconds(g.TaskSeconds.Max)}
+		if w := g.WorkSeconds; w != nil {
+			for _, part := range []float64{w.Reading, w.Shuffling, w.Writing, w.Waiting, w.Computing} {
+				row = append(row, fmt.Sprintf("%.0f %%", 100*part/w.Total()))
+			}
+			row = append(row, Size(g.SpilledBytes))
+		}
+		t.AppendRow(row)
+	}
+	if t.Length() > 0 {
+		p.table(t.Render())
+	}
+}
+
+func inSeconds(s float64) string { return Duration(time.Duration(s * float64(time.Second))) }
