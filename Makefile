@@ -200,6 +200,13 @@ CHAOS_SEED ?= 1
 chaos: tool-versitygw ## Inject every fault that Sluice survives into a cluster, CHAOS_RUNS (20) times each: hours
 	cd test && CGO_ENABLED=1 SLUICE_CHAOS=$(CHAOS_RUNS) SLUICE_CHAOS_ONLY='$(CHAOS_ONLY)' SLUICE_CHAOS_SEED=$(CHAOS_SEED) go test -count=1 -timeout 6h -run TestChaos ./chaos -v | grep -v '^=== '
 
+LANDING_KILLS ?= 100
+LANDING_TIME ?= 10m
+
+.PHONY: chaos-landing
+chaos-landing: tool-versitygw ## Add files for LANDING_TIME (10m) while --every runs, and kill its processes LANDING_KILLS (100) times
+	cd test && CGO_ENABLED=1 SLUICE_LANDING_KILLS=$(LANDING_KILLS) SLUICE_LANDING_TIME=$(LANDING_TIME) SLUICE_CHAOS_SEED=$(CHAOS_SEED) go test -count=1 -timeout 6h -run TestLandingZone ./chaos -v
+
 SEEDS ?= 10000
 
 .PHONY: sim

@@ -37,8 +37,10 @@ func describeRun(r *model.Receipt) string {
 	switch {
 	case r.Failure != nil:
 		return fmt.Sprintf("job %s ended as %s: %s", r.Job, r.State, r.Failure.Message)
+	case r.Nothing != "":
+		return fmt.Sprintf("job %s added no rows: %s", r.Job, r.Nothing)
 	case r.Mode == model.ModeCompact:
 		return fmt.Sprintf("job %s compacted %d files into %d", r.Job, r.FilesIn, r.FilesOut)
 	}
-	return fmt.Sprintf("job %s added %d rows of %d files", r.Job, r.RowsOut, r.FilesIn)
+	return fmt.Sprintf("job %s succeeded: files read %d, rows added %d", r.Job, r.FilesIn, r.RowsOut)
 }

@@ -133,6 +133,14 @@ func (r *Receipt) Run() ScheduleRun {
 	if r.Failure != nil {
 		run.Failure = shortText(r.Failure.Message)
 	}
+	if l := r.Landing; l != nil && len(l.SetAside) > 0 {
+		text := fmt.Sprintf("%s is set aside: %s", l.SetAside[0].Path, l.SetAside[0].Why)
+		if l.NumSetAside > 1 {
+			text = fmt.Sprintf("%d files are set aside (`sluice status %s` lists them), such as %s: %s", l.NumSetAside, r.Out,
+				l.SetAside[0].Path, l.SetAside[0].Why)
+		}
+		run.Notes = append(run.Notes, shortText(text))
+	}
 	for _, n := range r.Notes[:min(len(r.Notes), maxRunNotes)] {
 		run.Notes = append(run.Notes, shortText(n))
 	}

@@ -27,6 +27,8 @@ var versionJobs = []versionJob{
 	{"scales", "scales", []string{"--merge-schema", "--no-shuffle"}, true, ""},
 	{"names in other case", "names", []string{"--merge-schema", "--no-shuffle"}, true, ""},
 	{"columns of directories", "hive", []string{"--no-shuffle"}, true, ""},
+	{"parts of paths", "events/{part}.parquet", []string{"--no-shuffle"}, true, ""},
+	{"names of files", "events", []string{"--file-name-column", "source", "--no-shuffle"}, true, ""},
 	{"comments", "comments", []string{"--csv-comment", "#", "--no-shuffle"}, true, ""},
 	{"rows in an object", "page", []string{"--no-shuffle"}, true, ""},
 	{"no header", "rows", []string{"--no-shuffle"}, true, ""},
@@ -123,6 +125,23 @@ func TestReleasedPlansOnNewExecutors(t *testing.T) {
 					j.flags...)...).wait().mustExit(t, 0)
 			compareRows(t, "the output of the new executor", filesOf(t, out+"/cluster"), filesOf(t, out+"/here"))
 		})
+	}
+}
+
+// TestNewOptionsOnAReleasedCoordinator requires that no job runs without an option that the coordinator does not know.
+func TestNewOptionsOnAReleasedCoordinator(t *testing.T) {
+	c := startVersions(t, released.Program(t, "..", released.First), program)
+	in, out := filepath.Join(versionInputs(t), "events"), filepath.Join(t.TempDir(), "out")
+	for _, flags := range [][]string{
+		{"--file-name-column", "source"}, {"--new", "--every", "5m"}, {"--new", "--compact"},
+	} {
+		r := sluice(t, append([]string{"repartition", in, "--no-shuffle", "--out", out, "--coordinator", c}, flags...)...)
+		if r.mustExit(t, 2); !strings.Contains(r.stderr, "older version of sluice, which does not know") {
+			t.Errorf("want a message that names the option\n%s", r)
+		}
+	}
+	if r := mustSluice(t, "get", "jobs", "--coordinator", c); !strings.Contains(r.stdout, "no jobs") {
+		t.Errorf("a job was submitted\n%s", r)
 	}
 }
 
