@@ -1,19 +1,22 @@
-# Alerts for Prometheus. docs/operations.md says what to do for each.
+# Alerts for Prometheus. docs/operations.md states what to do for each. The labels namespace and job separate clusters.
 #
 #   rule_files: [alerts.yaml]          in prometheus.yml; a PrometheusRule of the operator has the same groups
 groups:
   - name: sluice
     rules:
+      # A cluster is known for a day after its last coordinator has answered, so the alert also fires if none runs.
       - alert: SluiceNoLeader
-        expr: max by (namespace) (sluice_leader) == 0 or absent(sluice_leader)
+        expr: >-
+          max by (namespace, job) (max_over_time(sluice_leader[1d]))
+          unless max by (namespace, job) (sluice_leader) == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: No coordinator of Sluice leads the cluster; jobs do not continue
       - alert: SluiceTasksWait
         expr: >-
-          max by (namespace) (sluice_tasks{state="waiting"}) > 0
-          unless max by (namespace) (sluice_tasks{state="running"}) > 0
+          max by (namespace, job) (sluice_tasks{state="waiting"}) > 0
+          unless max by (namespace, job) (sluice_tasks{state="running"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -24,8 +27,10 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The scratch disks of {{ $labels.instance }} have {{ $value | humanizePercentage }} free'
+      # A daily job may end an hour later than on the day before. Its last success counts, on whichever machine it ran.
       - alert: SluiceJobOverdue
-        expr: time() - sluice_job_last_success_timestamp_seconds > 86400
+        expr: time() - max by (namespace, name) (sluice_job_last_success_timestamp_seconds) > 86400
+        for: 1h
         labels: {severity: warning}
         annotations:
           summary: 'The job {{ $labels.name }} has not succeeded for {{ $value | humanizeDuration }}'

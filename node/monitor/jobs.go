@@ -30,9 +30,17 @@ func (m Metrics) Jobs() *Jobs {
 		publishing:  map[model.JobID]time.Time{},
 		continued:   map[model.JobID]model.JobID{},
 	}
+	// The series exist before their first event. Otherwise rate() and increase() do not count that event.
 	for _, s := range []model.JobState{model.JobSucceeded, model.JobFailed, model.JobCancelled} {
 		j.ended.WithLabelValues(string(s))
+		j.time.WithLabelValues(string(s))
 	}
+	for _, r := range []model.Reason{model.ReasonUser, model.ReasonInput, model.ReasonFetchFailed,
+		model.ReasonExecutorLost, model.ReasonCorruption, model.ReasonIO, model.ReasonDiskFull, model.ReasonOutOfMemory,
+		model.ReasonKilled, model.ReasonInternal, model.ReasonProgram} {
+		j.failures.WithLabelValues(string(r))
+	}
+	j.publishTime.WithLabelValues()
 	j.lost.WithLabelValues()
 	return j
 }
