@@ -3,6 +3,7 @@ package e2e
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -58,4 +59,68 @@ func TestSecureCluster(t *testing.T) {
 	r = sluice(t, "get", "jobs", "--coordinator", address)
 	r.mustExit(t, 1)
 	oneClearLine(t, r, "--tls-ca")
+}
+
+// All certificates are replaced by those of a new CA in the middle of a job, as docs/operations.md describes it. Then
+// the job needs new connections of every kind: Raft, sessions and block fetches.
+func TestAllCertificatesAreReplacedDuringAJob(t *testing.T) {
+	t.Parallel() // it mostly waits until the processes read their files
+	c := startSecureCluster(t)
+	c.startExecutor(0, smallScratch...)
+	id, finish := c.submit()
+	mapped := func() (bool, string) {
+		var s jobStatus
+		r := mustSluice(t, c.client("describe", "job", id, "-o", "json")...)
+		r.decode(t, &s)
+		return s.State == "running" && s.stage("map").Done > 0 && s.stage("map").Done < s.stage("map").Tasks, r.String()
+	}
+	waitFor(t, "some map outputs", stateDeadline, mapped)
+
+	next := filepath.Join(c.dir, "next")
+	mustSluice(t, "tls", "create", next)
+	oldCA, newCA := readText(t, filepath.Join(c.certs, "ca.pem")), readText(t, filepath.Join(next, "ca.pem"))
+	running := slices.Concat(c.coordinators, c.executors[:1])
+	for i, step := range []func(){
+		func() { c.write("tls/ca.pem", oldCA+newCA) },
+		func() {
+			for _, name := range []string{"coordinator.pem", "coordinator-key.pem", "executor.pem", "executor-key.pem"} {
+				c.write("tls/"+name, readText(t, filepath.Join(next, name)))
+			}
+		},
+		func() { c.write("tls/ca.pem", newCA) },
+	} {
+		step()
+		for _, s := range running {
+			waitFor(t, "the new files in "+s.String(), stateDeadline, func() (bool, string) {
+				log := s.stderr.String()
+				return strings.Count(log, "the certificate files have changed") > i, log
+			})
+		}
+	}
+	waitFor(t, "a job that has not ended", stateDeadline, mapped)
+
+	// With one coordinator stopped and another restarted, a majority needs a connection with the new certificates.
+	leader := c.leader()
+	for _, i := range []int{leader, (leader + 1) % 3} {
+		c.coordinators[i].kill()
+		c.coordinators[i].wait()
+	}
+	c.startCoordinator(leader)
+	c.leader()
+	c.startExecutor(1)
+	if r := finish(); r.Fetch.RemoteBytes == 0 || !c.executors[0].running() {
+		t.Errorf("no blocks were fetched, or the first executor has ended: %+v", r)
+	}
+	r := sluice(t, append(c.client("get", "jobs"), "--tls-ca", c.write("old.pem", oldCA))...)
+	r.mustExit(t, 1)
+	oneClearLine(t, r, "another CA")
+}
+
+func readText(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
 }
