@@ -185,6 +185,14 @@ test-browser: build $(BROWSER)/node_modules/.installed ## Check the types of the
 screenshot: build $(BROWSER)/node_modules/.installed ## Make the picture of the page again, docs/images/job.png
 	cd $(BROWSER) && SLUICE_BIN=$(BIN)/sluice node screenshot.js $(CURDIR)/docs/images/job.png
 
+# The cluster needs a default storage class, or nine free volumes of 10Gi. Without a registry, LOAD is the command that
+# loads an image into the cluster, such as "kind load docker-image".
+.PHONY: test-kubernetes
+test-kubernetes: build image image-s3 ## Install the chart and the manifests on the cluster that kubectl uses: REGISTRY=HOST or LOAD=COMMAND
+	@[[ -n '$(REGISTRY)$(LOAD)' ]] || { echo 'give REGISTRY=HOST for docker push, or LOAD=COMMAND that loads an image into the cluster'; exit 1; } >&2
+	cd test && SLUICE_TEST_KUBERNETES=1 SLUICE_TEST_TOOLS=1 SLUICE_TEST_REGISTRY='$(REGISTRY)' SLUICE_TEST_LOAD='$(LOAD)' \
+	  go test -count=1 -timeout 1h -v $(GOTESTFLAGS) ./kubernetes
+
 .PHONY: race race-unit race-e2e
 race: race-unit race-e2e ## Run all tests with the race detector
 race-unit: tool-versitygw tool-duckdb
@@ -268,6 +276,10 @@ roundtrip: build bench/.venv/.installed ## Check that DuckDB, Polars, pandas, py
 bench-objects: tool-versitygw ## Measure reading and writing with a slow S3 server
 	go test ./storage/s3store -run '^$$' -bench SmallObjects -benchtime 1x
 	cd test && CGO_ENABLED=1 go test -run '^$$' -bench 'WritersPerTask|InputOnS3' -benchtime 1x .
+
+.PHONY: bench-tls
+bench-tls: build ## Measure shuffles on a cluster with and without TLS, in BENCH_PAIRS (7) pairs
+	cd test && CGO_ENABLED=1 SLUICE_BIN=$(BIN)/sluice SLUICE_TEST_TLS_PAIRS=$(or $(BENCH_PAIRS),7) go test -count=1 -timeout 1h -v -run TestCostOfTLS .
 
 .PHONY: bench-tpch
 bench-tpch: build tool-duckdb bench/.venv/.installed ## Compare the answers to the 22 queries of TPC-H at scale factor 1 with DuckDB's

@@ -1,4 +1,5 @@
-# Sluice on Kubernetes: three coordinators and any number of executors.
+# Sluice on Kubernetes: three coordinators and any number of executors. The chart in deploy/helm/sluice installs the same
+# objects (docs/kubernetes.md).
 #
 #   kubectl create secret generic sluice-token --from-file=token=.cluster/token     (make token writes the file)
 #   kubectl create secret generic sluice-store --from-env-file=store.env            (AWS_REGION, AWS_ACCESS_KEY_ID, ...)
@@ -26,11 +27,10 @@
 # Jobs: deploy/kubernetes/job-events.yaml, or from outside `kubectl port-forward service/sluice 7400` and
 # `sluice submit -f job.yaml --token-file .cluster/token`.
 #
-# The image sluice:latest is only for a first try: nodes that have it do not pull it again. docs/operations.md has the steps of an
-# upgrade. Data is in an object store; sluice-store may be
-# missing where the nodes' own role gives access. For a shared file system mount one claim (ReadWriteMany) at the same
-# path in coordinators and executors. Pods reach each other on the ports 7400 (gRPC) and 7401 (gossip, TCP and UDP). Port 7402
-# serves health checks, and metrics to those who have the token.
+# The image sluice:latest is only for a first try: nodes that have it do not pull it again. docs/kubernetes.md has the steps of an
+# upgrade. Data is in an object store; sluice-store may be missing where the nodes' own role gives access. For a shared file system
+# mount one claim (ReadWriteMany) at the same path in coordinators and executors. Pods reach each other on the ports 7400 (gRPC) and
+# 7401 (gossip, TCP and UDP). Port 7402 serves health checks, and metrics to those who have the token.
 
 # The names by which coordinators and executors find each other. They include coordinators that are not ready yet.
 apiVersion: v1
@@ -71,6 +71,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: sluice-coordinator
+  labels: {app.kubernetes.io/name: sluice}
 spec:
   maxUnavailable: 1
   selector:

@@ -1,0 +1,159 @@
+{{/* Parts of pods. The argument of each is (list $ COMPONENT), and a component is coordinator, executor or job. */}}
+
+{{- define "sluice.podMetadata" -}}
+{{- $ := first . -}}
+labels:
+  {{- include "sluice.selector" . | nindent 2 }}
+  {{- with $.Values.podLabels }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- with $.Values.podAnnotations }}
+annotations: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/* The fields of a pod that all components have. */}}
+{{- define "sluice.pod" -}}
+{{- $ := first . -}}
+{{- $own := get $.Values (last .) -}}
+automountServiceAccountToken: false
+{{- with include "sluice.account" $ }}
+serviceAccountName: {{ quote . }}
+{{- end }}
+{{- with $.Values.podSecurityContext }}
+securityContext: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- range $key := list "imagePullSecrets" "priorityClassName" "nodeSelector" "tolerations" "affinity" }}
+{{- with get $own $key | default (get $.Values $key) }}
+{{ $key }}: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The fields of a container that all components have. */}}
+{{- define "sluice.container" -}}
+{{- $ := first . -}}
+{{- $image := $.Values.image -}}
+name: {{ last . }}
+image: "{{ $image.repository }}{{ with $image.digest }}@{{ . }}{{ else }}:{{ $image.tag }}{{ end }}"
+imagePullPolicy: {{ $image.pullPolicy }}
+envFrom:
+  {{- with $.Values.store.existingSecret }}
+  - secretRef: {name: {{ quote . }}}
+  {{- else }}
+  - secretRef: {name: sluice-store, optional: true}
+  {{- end }}
+  {{- if and (eq $.Values.mode "cluster") (not $.Values.tls.existingSecret) }}
+  {{- /* A cluster that got its TLS as the plain manifests describe keeps it. */}}
+  - configMapRef: {name: {{ include "sluice.name" $ }}-tls, optional: true}
+  {{- end }}
+  {{- with $.Values.extraEnvFrom }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- with (get $.Values (last .)).resources }}
+resources: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with $.Values.securityContext }}
+securityContext: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/* The ports and probes of a coordinator or an executor. Health checks answer without TLS, too. */}}
+{{- define "sluice.server" -}}
+ports:
+  - {name: grpc, containerPort: 7400}
+  - {name: gossip, containerPort: 7401}
+  - {name: gossip-udp, containerPort: 7401, protocol: UDP}
+  - {name: http, containerPort: 7402}
+readinessProbe:
+  httpGet: {path: /readyz, port: http}
+  periodSeconds: 5
+livenessProbe:
+  httpGet: {path: /livez, port: http}
+  initialDelaySeconds: 30
+  failureThreshold: 6
+{{- end }}
+
+{{/* The last arguments of a command. Executors write no history. */}}
+{{- define "sluice.args" -}}
+{{- $ := first . -}}
+{{- if eq $.Values.mode "cluster" }}
+- --token-file=/run/secrets/sluice/token
+{{- if $.Values.auth.gossipSecret }}
+- --gossip-key-file=/run/secrets/gossip/key
+{{- end }}
+{{- end }}
+{{- $history := $.Values.history }}
+{{- if and (ne (last .) "executor") (or $history.url $history.existingClaim) }}
+- {{ printf "--history=%s" ($history.url | default "/history") | quote }}
+- --history-keep={{ $history.keep }}
+{{- end }}
+{{- range (get $.Values (last .)).extraArgs }}
+- {{ quote . }}
+{{- end }}
+{{- end }}
+
+{{/* The last environment variables. */}}
+{{- define "sluice.env" -}}
+{{- $ := first . -}}
+{{- if ne (last .) "coordinator" }}
+{{- /* Without a CPU limit a pod sees all CPUs of its node; only the request, rounded up, is guaranteed. */}}
+- name: SLUICE_THREADS
+  valueFrom: {resourceFieldRef: {resource: requests.cpu}}
+{{- end }}
+{{- if $.Values.tls.existingSecret }}
+- {name: SLUICE_TLS_CA, value: /run/secrets/tls/ca.crt}
+- {name: SLUICE_TLS_CERT, value: /run/secrets/tls/tls.crt}
+- {name: SLUICE_TLS_KEY, value: /run/secrets/tls/tls.key}
+{{- end }}
+{{- with $.Values.extraEnv }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{/* The last mounts. */}}
+{{- define "sluice.mounts" -}}
+{{- $ := first . -}}
+{{- if eq $.Values.mode "cluster" }}
+- {name: token, mountPath: /run/secrets/sluice, readOnly: true}
+- {name: tls, mountPath: /run/secrets/tls, readOnly: true}
+{{- if $.Values.auth.gossipSecret }}
+- {name: gossip, mountPath: /run/secrets/gossip, readOnly: true}
+{{- end }}
+{{- end }}
+- {name: tmp, mountPath: /tmp}
+{{- if and (ne (last .) "executor") $.Values.history.existingClaim }}
+- {name: history, mountPath: /history}
+{{- end }}
+{{- with $.Values.extraVolumeMounts }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{/* The volumes of these mounts. 288 is the mode 0440. */}}
+{{- define "sluice.volumes" -}}
+{{- $ := first . -}}
+{{- if eq $.Values.mode "cluster" }}
+- name: token
+  secret: {secretName: {{ quote $.Values.auth.existingSecret }}, defaultMode: 288}
+- name: tls
+  {{- with include "sluice.tlsSecret" . }}
+  secret: {secretName: {{ quote . }}, defaultMode: 288}
+  {{- else }}
+  secret: {secretName: {{ include "sluice.name" $ }}-{{ last . }}-tls, defaultMode: 288, optional: true}
+  {{- end }}
+{{- with $.Values.auth.gossipSecret }}
+- name: gossip
+  secret: {secretName: {{ quote . }}, defaultMode: 288}
+{{- end }}
+{{- end }}
+- name: tmp
+  emptyDir: {}
+{{- if and (ne (last .) "executor") $.Values.history.existingClaim }}
+- name: history
+  persistentVolumeClaim: {claimName: {{ quote $.Values.history.existingClaim }}}
+{{- end }}
+{{- with $.Values.extraVolumes }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,70 @@
+{{- if eq .Values.mode "job" }}
+{{- $name := include "sluice.name" . }}
+{{- $pod := list . "job" }}
+{{- $v := .Values.job }}
+{{- with $v.spec }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-job
+  {{- include "sluice.metadata" $pod | nindent 2 }}
+data:
+  job.yaml: {{ toYaml . | printf "%s\n" | quote }}
+---
+{{- end }}
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ quote $name }}
+  {{- include "sluice.metadata" $pod | nindent 2 }}
+spec:
+  schedule: {{ quote $v.schedule }}
+  {{- with $v.timeZone }}
+  timeZone: {{ quote . }}
+  {{- end }}
+  suspend: {{ $v.suspend | default false }}
+  # A second run on the same output would fail with a conflict.
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: {{ int $v.backoffLimit }}
+      {{- with $v.activeDeadlineSeconds }}
+      activeDeadlineSeconds: {{ int . }}
+      {{- end }}
+      podFailurePolicy:
+        rules:
+          # Wrong arguments stay wrong.
+          - action: FailJob
+            onExitCodes: {containerName: job, operator: In, values: [2]}
+      template:
+        metadata: {{- include "sluice.podMetadata" $pod | nindent 10 }}
+        spec:
+          {{- include "sluice.pod" $pod | nindent 10 }}
+          restartPolicy: Never
+          containers:
+            - {{ include "sluice.container" $pod | indent 14 | trim }}
+              args:
+                {{- range $v.args | default (list "run" "-f=/jobs/job.yaml") }}
+                - {{ quote . }}
+                {{- end }}
+                {{- include "sluice.args" $pod | trim | nindent 16 }}
+              env:
+                - {name: SLUICE_TEMP_DIR, value: /scratch}
+                {{- include "sluice.env" $pod | trim | nindent 16 }}
+              # `kubectl describe pod` shows the error of a run that failed.
+              terminationMessagePolicy: FallbackToLogsOnError
+              volumeMounts:
+                - {name: scratch, mountPath: /scratch}
+                {{- if $v.spec }}
+                - {name: job, mountPath: /jobs, readOnly: true}
+                {{- end }}
+                {{- include "sluice.mounts" $pod | trim | nindent 16 }}
+          volumes:
+            - name: scratch
+              emptyDir: {sizeLimit: {{ $v.scratch.size }}}
+            {{- if $v.spec }}
+            - name: job
+              configMap: {name: {{ $name }}-job}
+            {{- end }}
+            {{- include "sluice.volumes" $pod | trim | nindent 12 }}
+{{- end }}

@@ -1,0 +1,29 @@
+{{- if eq .Values.mode "cluster" }}
+{{- range $component := list "coordinator" "executor" }}
+# Gives each pod a name, also before it is ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "sluice.name" $ }}-{{ $component }}
+  {{- include "sluice.metadata" (list $ $component) | nindent 2 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {{- include "sluice.selector" (list $ $component) | nindent 4 }}
+  ports: [{name: grpc, port: 7400}]
+---
+{{- end }}
+# For clients: any coordinator that knows a leader.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "sluice.name" . | quote }}
+  {{- include "sluice.metadata" (list . "") | nindent 2 }}
+spec:
+  selector: {{- include "sluice.selector" (list . "coordinator") | nindent 4 }}
+  ports:
+    - {name: grpc, port: 7400}
+    {{- if .Values.coordinator.httpHosts }}
+    - {name: http, port: 7402}
+    {{- end }}
+{{- end }}

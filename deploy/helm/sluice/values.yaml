@@ -1,0 +1,169 @@
+# The values of the chart. docs/kubernetes.md has examples; values.schema.json refuses other keys.
+
+# cluster: coordinators and executors, as in deploy/kubernetes/sluice.yaml.
+# job: a CronJob that runs one process.
+mode: cluster
+
+# The prefix of all names, and the label app.kubernetes.io/name. Default: the name of the release, with "-sluice" unless it
+# contains "sluice".
+fullnameOverride: ""
+
+# Both modes
+
+image:
+  repository: sluice
+  # Give each version a tag of its own: a node that has an image does not pull it again.
+  tag: latest
+  # sha256:..., which replaces the tag.
+  digest: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+store:
+  # A Secret whose keys become environment variables: AWS_REGION, AWS_ACCESS_KEY_ID, ... Default: sluice-store, if it exists.
+  existingSecret: ""
+
+# The history of jobs: in a bucket or on a volume. Default: none.
+history:
+  # s3://BUCKET/PREFIX, or a directory of extraVolumeMounts.
+  url: ""
+  # A PersistentVolumeClaim. Coordinators on several nodes need the access mode ReadWriteMany.
+  existingClaim: ""
+  # How long the record of a job is kept.
+  keep: 90d
+
+serviceAccount:
+  # Default: true if there are annotations.
+  create: null
+  # Default: the prefix of all names if the account is created, else the default account of the namespace.
+  name: ""
+  # For the role of a cloud, such as eks.amazonaws.com/role-arn.
+  annotations: {}
+
+extraEnv: []
+extraEnvFrom: []
+# For data on a shared file system. All pods mount it at the same path.
+extraVolumes: []
+extraVolumeMounts: []
+podAnnotations: {}
+podLabels: {}
+priorityClassName: ""
+# coordinator and executor have these three keys too, which replace them.
+nodeSelector: {}
+tolerations: []
+affinity: {}
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+
+# Limits incoming connections; the pod of mode job accepts none. Outgoing connections are not limited.
+networkPolicy:
+  enabled: false
+  # The peers that reach the coordinators on port 7400. Default: the pods of this namespace.
+  clients: [{podSelector: {}}]
+  # The peers that reach port 7402, for metrics and the page. Default: the pods of all namespaces.
+  monitoring: [{namespaceSelector: {}}]
+
+# Mode job
+
+job:
+  schedule: "0 2 * * *"
+  # Such as Europe/Berlin. Default: that of the controller manager.
+  timeZone: ""
+  suspend: false
+  # The arguments of sluice, such as [compact, "s3://lake/mart"].
+  args: []
+  # In place of args: the keys of a job file, for `sluice run`.
+  spec: {}
+  # How often a run that failed is repeated. A run with wrong arguments (exit code 2) is not. The third repetition
+  # begins after 70 s, when the claim that a killed run has left on its output has expired.
+  backoffLimit: 3
+  # The time after which a run is stopped. Default: none.
+  activeDeadlineSeconds: null
+  # The process derives its threads from the CPU request, and its memory from the limit.
+  resources:
+    requests: {cpu: "2", memory: 4Gi}
+    limits: {memory: 4Gi}
+  scratch:
+    size: 100Gi
+
+# Mode cluster
+
+auth:
+  # A Secret with the token file in the key "token".
+  existingSecret: sluice-token
+  # A Secret with the keys for gossip in the key "key". Default: they are derived from the token.
+  gossipSecret: ""
+
+tls:
+  # A Secret with ca.crt, tls.crt and tls.key, as cert-manager writes it. The certificate needs the DNS name
+  # coordinator.sluice, and executor.sluice unless executors have their own.
+  existingSecret: ""
+  executor:
+    existingSecret: ""
+
+coordinator:
+  # 1, 3 or 5. The number cannot change after the installation.
+  replicas: 3
+  # How long a job waits while there is no executor: nodes may have to start first.
+  executorTimeout: 10m
+  # The names under which browsers open the page, such as that of an Ingress. `kubectl port-forward` needs none.
+  httpHosts: []
+  extraArgs: []
+  resources:
+    requests: {cpu: 500m, memory: 1Gi}
+    limits: {memory: 1Gi}
+  # The volume of the journal. It cannot change after the installation.
+  persistence:
+    size: 10Gi
+    storageClass: ""
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+
+executor:
+  # Default: 1 at the installation; upgrades keep the number that `kubectl scale` has set.
+  replicas: null
+  # The time in which an executor that stops copies its map outputs to others.
+  leaveTimeoutSeconds: 50
+  extraArgs: []
+  # An executor derives its threads from the CPU request, and its memory from the limit.
+  resources:
+    requests: {cpu: "4", memory: 8Gi}
+    limits: {memory: 8Gi}
+  scratch:
+    # In Gi. An executor uses nine tenths of it, because Kubernetes evicts a pod that exceeds it.
+    size: 100Gi
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+
+# For the Prometheus operator.
+podMonitor:
+  enabled: false
+  # The labels by which Prometheus selects its monitors.
+  labels: {}
+  # Such as 30s. Default: that of Prometheus.
+  interval: ""
+  # A Secret with one token in the key "token"; the role read is enough. Default: auth.existingSecret, which works only
+  # while that contains one line without a role.
+  existingSecret: ""
+
+# A HorizontalPodAutoscaler for the executors. An adapter must provide sluice_executors_wanted as an external metric.
+autoscaling:
+  enabled: false
+  # Default: 0 with Kubernetes 1.37 or later, else 1.
+  minReplicas: null
+  maxReplicas: 10
+  # The labels of the metric. Default: app_kubernetes_io_name with the prefix of all names, which the PodMonitor adds.
+  metricLabels: null
+  # As in a HorizontalPodAutoscaler.
+  behavior: {}
