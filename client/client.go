@@ -81,7 +81,7 @@ func Run(ctx context.Context, spec JobSpec, o Options) (*Receipt, error) {
 	if err != nil {
 		return nil, err
 	}
-	h, err := o.history(spec.Out)
+	h, err := o.history(spec)
 	if err != nil {
 		return nil, err
 	}
@@ -119,13 +119,13 @@ func (o Options) report(ctx context.Context, h report.History, st *JobStatus) {
 	}
 }
 
-// history returns the history of a job with an output, which is "" if it is not known.
-func (o Options) history(out string) (report.History, error) {
+// history returns the history of a job. spec is empty if the job is not known.
+func (o Options) history(spec JobSpec) (report.History, error) {
 	h := report.History{Place: o.History, Keep: o.HistoryKeep}
 	if h.Keep < 0 {
 		return h, model.Failf(ReasonUser, "Options.HistoryKeep %v: want more than 0, or 0 for the default", h.Keep)
 	}
-	if err := h.Check(out); err != nil {
+	if err := h.Check(spec); err != nil {
 		return h, model.Failf(ReasonUser, "Options.History %w", err)
 	}
 	return h, nil
@@ -168,7 +168,7 @@ func Resume(ctx context.Context, id JobID, o Options) (*Receipt, error) {
 	if err != nil {
 		return nil, err
 	}
-	h, err := o.history("")
+	h, err := o.history(JobSpec{})
 	if err != nil {
 		return nil, err
 	}

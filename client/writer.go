@@ -47,7 +47,7 @@ func NewWriter(schema *arrow.Schema, spec JobSpec, o Options) (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := o.history(spec.Out); err != nil { // before the rows are written
+	if _, err := o.history(spec); err != nil { // before the rows are written
 		return nil, err
 	}
 	w := &Writer{o: o, spec: spec, schema: schema, free: make(chan *spool.Batches, e.Threads)}

@@ -29,13 +29,13 @@ func (o *historyOptions) bindHistory(c *cobra.Command, group, what string) {
 	}
 }
 
-// checked returns the history of the options. out is the output of the job, "" if there is none.
-func (o historyOptions) checked(out string) (h report.History, err error) {
+// checked returns the history of the options. spec is empty if the job is not known.
+func (o historyOptions) checked(spec model.JobSpec) (h report.History, err error) {
 	if h.Keep, err = history.ParseKeep(o.HistoryKeep); err != nil {
 		return h, usagef("--history-keep %w", err)
 	}
 	if h.Place, err = inHome(o.History); err == nil {
-		err = h.Check(out)
+		err = h.Check(spec)
 	}
 	if err != nil {
 		return h, usagef("--history %w", err)
@@ -44,15 +44,15 @@ func (o historyOptions) checked(out string) (h report.History, err error) {
 }
 
 // reportHere prepares the reports of a job that runs in this process; see reportEnd.
-func (a *app) reportHere(o historyOptions, out string) (err error) {
-	a.history, err = o.checked(out)
+func (a *app) reportHere(o historyOptions, spec model.JobSpec) (err error) {
+	a.history, err = o.checked(spec)
 	a.history.Command = append([]string{"sluice"}, a.args...)
 	return err
 }
 
 // reportThere prepares the reports of a job that runs on a cluster.
-func (a *app) reportThere(o historyOptions, out string) (err error) {
-	a.history, err = o.checked(out)
+func (a *app) reportThere(o historyOptions, spec model.JobSpec) (err error) {
+	a.history, err = o.checked(spec)
 	a.history.Cluster = true
 	return err
 }

@@ -159,7 +159,8 @@ func (a *app) runHere(ctx context.Context, j job, from arrival, progress string)
 func (a *app) runEmbedded(ctx context.Context, j job, from arrival,
 	progress string) (st model.JobStatus, files []model.FileReceipt, err error) {
 	limited := j.MemoryLimit != 0
-	if err := errors.Join(j.settle(), a.checkReceipt(j.Receipt), a.reportHere(j.historyOptions, j.Out)); err != nil {
+	if err := errors.Join(j.settle(), a.checkReceipt(j.Receipt),
+		a.reportHere(j.historyOptions, j.JobSpec)); err != nil {
 		return st, nil, err
 	}
 	arrives, err := from.applies(&j)
@@ -206,7 +207,7 @@ func (a *app) runEmbedded(ctx context.Context, j job, from arrival,
 
 // runThere runs a job on a cluster and waits for it. The first Ctrl-C cancels the job.
 func (a *app) runThere(ctx context.Context, f clusterFlags, j job, from arrival, progress string) error {
-	if err := errors.Join(a.checkReceipt(j.Receipt), a.reportThere(j.historyOptions, j.Out)); err != nil {
+	if err := errors.Join(a.checkReceipt(j.Receipt), a.reportThere(j.historyOptions, j.JobSpec)); err != nil {
 		return err
 	}
 	if j.Every != "" {

@@ -35,7 +35,7 @@ A job on a cluster continues without this command.`,
 			if !id.Valid() {
 				return usagef("%q is not a job id: an interrupted job prints its id, such as 20260102-150405-1a2b3c4d", args[0])
 			}
-			if err := errors.Join(r.settle(), a.checkReceipt(receipt), a.reportHere(h, "")); err != nil {
+			if err := errors.Join(r.settle(), a.checkReceipt(receipt), a.reportHere(h, model.JobSpec{})); err != nil {
 				return err
 			}
 			return a.resume(c.Context(), id, r, receipt, metrics, progress)

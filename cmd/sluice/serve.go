@@ -48,7 +48,7 @@ Clients and executors must send the token. Without a token and without --tls-ca 
   sluice coordinator --listen 0.0.0.0:7400 --token-file token \
       --servers 3 --join coordinator-2:7400,coordinator-3:7400`,
 		RunE: func(c *cobra.Command, _ []string) error {
-			place, err := h.checked("")
+			place, err := h.checked(model.JobSpec{})
 			if err != nil {
 				return err
 			}

@@ -99,7 +99,7 @@ func (a *app) submit(ctx context.Context, f clusterFlags, spec model.JobSpec) er
 }
 
 func (a *app) submitAndWait(ctx context.Context, f clusterFlags, j job, progress string) error {
-	if err := errors.Join(a.checkReceipt(j.Receipt), a.reportThere(j.historyOptions, j.Out)); err != nil {
+	if err := errors.Join(a.checkReceipt(j.Receipt), a.reportThere(j.historyOptions, j.JobSpec)); err != nil {
 		return err
 	}
 	return a.withCluster(f, func(c *client.Cluster) error {
@@ -139,7 +139,8 @@ func (a *app) newWait() *cobra.Command {
 		Long: `Waits until a job has ended, and shows its receipt. The exit code is the same as if the job had run in this process. Ctrl-C ends
 the waiting, not the job.`,
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := errors.Join(a.checkReceipt(j.flags.Receipt), a.reportThere(j.flags.historyOptions, "")); err != nil {
+			if err := errors.Join(a.checkReceipt(j.flags.Receipt),
+				a.reportThere(j.flags.historyOptions, model.JobSpec{})); err != nil {
 				return err
 			}
 			return a.withCluster(cl, func(cc *client.Cluster) error {

@@ -199,7 +199,7 @@ func TestClosedPagesWaitInFiles(t *testing.T) {
 			j.conf.PieceRows = 120
 			j.runAll(t)
 			j.checkOutput(t, want)
-			if w := &j.writes[0]; w.Spills == 0 || w.Fetch.LocalBytes == 0 || w.Fetch.Refetches != 0 {
+			if w := &j.writes[0]; w.Spills == 0 || w.SpilledBytes == 0 || w.Fetch.LocalBytes == 0 || w.Fetch.Refetches != 0 {
 				t.Errorf("%d bytes of memory, %d threads: %d spills, %+v", memory, threads, w.Spills, w.Fetch)
 			}
 			if left, err := os.ReadDir(j.env.ScratchDir); err != nil || len(left) > 0 {

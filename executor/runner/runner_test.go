@@ -197,7 +197,7 @@ func TestManyValuesInASmallBudget(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := res.Map
-	if m.Spills == 0 || m.Rows != j.inputRows || m.Values < values/2 {
+	if m.Spills == 0 || m.SpilledBytes == 0 || m.SpilledBytes > m.Bytes || m.Rows != j.inputRows || m.Values < values/2 {
 		t.Errorf("%d spills, %d rows of %d, %d values", m.Spills, m.Rows, j.inputRows, m.Values)
 	}
 	if len(m.Hot) != 1 || m.Hot[0].Key.Path != "kind=hot" {

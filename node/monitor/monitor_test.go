@@ -126,7 +126,7 @@ func TestMetricsFollowTheWork(t *testing.T) {
 		Job: "j", State: model.JobSucceeded, Receipt: &model.Receipt{Submitted: began.Add(-8 * time.Second)}}}})
 
 	results := []model.AttemptResult{
-		{Map: &model.MapOutput{InRows: 7, InBytes: 70, Bytes: 50, Spills: 1}},
+		{Map: &model.MapOutput{InRows: 7, InBytes: 70, Rows: 6, Bytes: 50, Spills: 1, SpilledBytes: 30}},
 		{Write: &model.WriteOutput{Rows: 7, Bytes: 60, Files: 2, Fetch: model.FetchCounters{RemoteBytes: 50, Refetches: 1}}},
 	}
 	m.Resources(disk{}, 1<<30)
@@ -153,6 +153,7 @@ func TestMetricsFollowTheWork(t *testing.T) {
 		`sluice_attempts_failed_total{reason="io"} 1`, `sluice_attempts_total{kind="map",result="failed"} 1`,
 		`sluice_read_rows_total 7`, `sluice_read_bytes_total 70`, `sluice_shuffle_written_bytes_total 50`,
 		`sluice_shuffle_read_bytes_total{from="network"} 50`, `sluice_fetch_errors_total 2`, `sluice_spills_total 1`,
+		`sluice_spilled_bytes_total 30`, `sluice_shuffle_written_rows_total 6`,
 		`sluice_written_rows_total 7`, `sluice_written_files_total 2`, `sluice_scratch_free_bytes 70`,
 		`sluice_scratch_size_bytes 100`, `sluice_scratch_used_bytes 30`,
 	} {

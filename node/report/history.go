@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/history"
+	"github.com/sluice-engine/sluice/internal/filenames"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
@@ -26,21 +27,27 @@ type History struct {
 	Cluster bool          // the job runs on a cluster
 }
 
-// Check makes the place absolute. It returns an error if the place cannot be that of a history, or is located in the
-// output of the job: readers of a dataset take all files in it for data. out is "" if it is not known.
-func (h *History) Check(out string) (err error) {
+// Check makes the place absolute. It returns an error if the place cannot be that of a history, or is located in a
+// dataset of the job: readers would take its files for data. spec is empty if the job is not known.
+func (h *History) Check(spec model.JobSpec) (err error) {
 	if h.Place == "" {
 		return nil
 	}
-	if h.Place, err = history.Check(h.Place); err != nil || out == "" {
+	if h.Place, err = history.Check(h.Place); err != nil {
 		return err
 	}
-	if abs, err := storage.Absolute(out); err == nil && strings.HasPrefix(h.Place+"/", strings.TrimSuffix(abs, "/")+"/") {
-		return model.Failf(model.ReasonUser,
-			"%s is located in the output %s, whose readers would take its files for data: choose a place next to it",
-			h.Place, out)
-	}
-	return nil
+	_, _ = spec.WithPaths(func(key, path string) (string, error) { // the job reports paths that are invalid
+		abs, invalid := storage.Absolute(path)
+		below, inside := strings.CutPrefix(h.Place+"/", strings.TrimSuffix(abs, "/")+"/")
+		read := (key == "input" || key == "inputs") && filenames.Classify(below+"a.json") == filenames.Data
+		if invalid == nil && inside && (key == "out" || read) {
+			err = model.Failf(model.ReasonUser,
+				"%s is located in the dataset %s, whose readers would take its files for data: choose a place next to it",
+				h.Place, path)
+		}
+		return path, nil
+	})
+	return err
 }
 
 // Idle reports whether a run of a schedule had nothing to do. Such a run is not reported, as on a cluster.

@@ -37,6 +37,15 @@ def test_verbs(tmp_path: Path, out: Path) -> None:
     assert sluice.gc(tmp_path) == []
 
 
+def test_history(tmp_path: Path, out: Path) -> None:
+    history = tmp_path / "history"
+    receipt = sluice.write_dataset(pl.DataFrame({"id": range(10)}), out, history=history, history_keep="7d")
+    sluice.compact(out, history=history)
+    jobs = pl.read_ndjson(history / "*" / "index.ndjson")
+    assert sorted(jobs["kind"]) == ["compact", "repartition"]
+    assert jobs.filter(id=receipt["job"])["rows_out"].item() == 10
+
+
 def test_every_key_of_a_job_file_is_an_argument(tmp_path: Path) -> None:
     job = tmp_path / "job.yaml"
     job.write_text("no_such_key: 1\n")
