@@ -61,6 +61,8 @@ only list directories can see both for a short time at the end.`,
 		"`HOW` to treat a damaged file: fail (default) leaves its partition unchanged; leave does the same, and reads all files before the job begins; skip reads them, too, and leaves only that file unchanged", valuesOf(model.BadFileFail, model.BadFileLeave, model.BadFileSkip)...)
 	j.option(c, sectionMain, "sort_within",
 		"sort the rewritten rows of each partition by `COLUMNS`, ascending, nulls first (default the order that all files record)")
+	j.option(c, sectionAdvanced, "name",
+		"`NAME` of the job in lists, receipts and --metrics-file (default the last part of DIR)")
 	j.bindFiles(c)
 	j.flags.bind(c.Flags())
 	cl.bind(c, "", "`HOST:PORT`: let a cluster do it, and wait (SLUICE_COORDINATOR)")

@@ -240,3 +240,16 @@ func TestMetricsFileThatCannotBeWritten(t *testing.T) {
 		t.Errorf("exit code %d, %s", r.code, r.stderr)
 	}
 }
+
+// The alert about a nightly compaction needs the time of each success, also of a run that has nothing to do.
+func TestCompactionWithANameRecordsItsSuccess(t *testing.T) {
+	t.Chdir(t.TempDir())
+	must(t, "gen", "events", "--out", "mart", "--rows", "100", "--files", "4")
+	for _, file := range []string{"merges.prom", "idle.prom"} {
+		must(t, "compact", "mart", "--name", "nightly", "--temp-dir", "temp", "--metrics-file", file, "--progress", "none")
+		text, err := os.ReadFile(file)
+		if err != nil || !strings.Contains(string(text), `sluice_job_last_success_timestamp_seconds{name="nightly"} `) {
+			t.Errorf("%s: %v\n%s", file, err, text)
+		}
+	}
+}

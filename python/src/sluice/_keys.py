@@ -260,6 +260,7 @@ class QueryKeys(TLSOptions, total=False):
 class CompactOptions(TLSOptions, total=False):
     """The options of `compact`."""
 
+    name: str
     where: str
     on_bad_file: Literal["fail", "leave", "skip"]
     sort_within: Names
