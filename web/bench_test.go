@@ -10,7 +10,7 @@ import (
 
 // BenchmarkScreens measures the screens with 10,000 jobs in a history on the disk, and a cluster with the 1,000 ended
 // jobs that it keeps at most, 1,000 executors and a job of 100,000 tasks. A first request finds nothing in memory.
-// The cluster answers at once: the time of a real coordinator for such a job is measured by sim/scale.
+// The cluster answers at once: the status of a job has sums and short lists, whatever the number of its tasks.
 func BenchmarkScreens(b *testing.B) {
 	var jobs []model.JobStatus
 	for n := range 10_000 {

@@ -73,7 +73,7 @@ func Of(r *history.Record) []Finding {
 		return nil
 	}
 	j := job{Record: r, seconds: r.Ended.Sub(r.Submitted).Seconds()}
-	found := []Finding{j.planning(), j.queued(), j.repeated(), j.spilled(), j.smallFiles()}
+	found := []Finding{j.planning(), j.queued(), j.repeated(), j.spilled(), j.publishing()}
 	for i := range r.Stages {
 		found = append(found, j.uneven(&r.Stages[i]))
 	}

@@ -115,13 +115,14 @@ func TestOtherDelays(t *testing.T) {
 			r.Spec.N, r.Stages[1].Tasks = 0, 1
 			r.Slowest[0].Seconds, r.Slowest[0].Rows = 59, 1000
 		},
-		"--replicas 2":   func(r *history.Record) { r.Stages[0].Lost = 8 },
-		"sluice logs j":  func(r *history.Record) { r.Stages[1].Failed = 8 },
-		"--memory-limit": func(r *history.Record) { r.Stages[1].Spills, r.Stages[1].SpilledBytes = 9, 1<<30 },
-		"--pool NAME":    func(r *history.Record) { r.Started = at(30) },
-		"sluice compact": func(r *history.Record) { r.Submitted, r.Receipt.FilesIn = at(-60), 50_000 },
-		"A smaller -n":   func(r *history.Record) { r.Ended, r.Receipt.FilesOut = at(160), 50_000 },
-		"--verify rows":  func(r *history.Record) { r.Ended, r.Spec.Verify = at(160), model.VerifyContent },
+		"--replicas 2":     func(r *history.Record) { r.Stages[0].Lost = 8 },
+		"sluice logs j":    func(r *history.Record) { r.Stages[1].Failed = 8 },
+		"--memory-limit":   func(r *history.Record) { r.Stages[1].Spills, r.Stages[1].SpilledBytes = 9, 1<<30 },
+		"--pool NAME":      func(r *history.Record) { r.Started = at(30) },
+		"sluice compact":   func(r *history.Record) { r.Submitted, r.Receipt.FilesIn = at(-60), 50_000 },
+		"A smaller -n":     func(r *history.Record) { r.Ended, r.Receipt.FilesOut = at(160), 50_000 },
+		"--format parquet": func(r *history.Record) { r.Ended, r.Spec.Format = at(160), model.FormatCSV },
+		"--verify rows":    func(r *history.Record) { r.Ended, r.Spec.Verify = at(160), model.VerifyContent },
 	} {
 		r := even(byKey)
 		change(r)

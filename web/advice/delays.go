@@ -109,8 +109,8 @@ func (j job) spilled() Finding {
 	return f
 }
 
-// smallFiles finds the time for publishing many small files.
-func (j job) smallFiles() Finding {
+// publishing finds the time after the last task.
+func (j job) publishing() Finding {
 	c := j.Receipt
 	if len(j.Stages) == 0 || j.Stages[len(j.Stages)-1].Finished.IsZero() {
 		return Finding{}
@@ -129,6 +129,9 @@ func (j job) smallFiles() Finding {
 	case c.FilesOut >= manyFiles && c.BytesOut/c.FilesOut < smallFile:
 		f.Title = "Many small output files delayed the end"
 		f.Remedy = j.fewerFiles()
+	case j.Spec.Format != model.FormatParquet:
+		f.Remedy = text("The job reads %v files back to count their rows; with %v it reads only their footers.",
+			j.Spec.Format, literal("--format parquet"))
 	default:
 		f.Remedy = text("No option of the job changes that: check the disk or the store of the output.")
 	}
