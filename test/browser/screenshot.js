@@ -8,7 +8,7 @@ const browser = await launch();
 try {
   await site.startCoordinators(1);
   await site.startExecutors(2);
-  const id = await runSkewedJob(site, 2_000_000, "--mode", "overwrite");
+  const id = await runSkewedJob(site, 1_000_000, "--mode", "overwrite");
   const { url } = await site.startUI();
   await waitFor("the record of the job", async () => (await fetch(`${url}/jobs/${id}`)).ok);
   await site.deleteCluster();

@@ -55,6 +55,10 @@ func quote(word string) string {
 // repeated are the lists whose values may contain commas: their flags are repeated.
 var repeated = []string{"csv_null", "exclude", "type"}
 
+// ofCompact are the options for which `sluice compact` has flags. A compaction with others needs a job file.
+var ofCompact = []string{"where", "on_bad_file", "sort_within", "target_file_size", "row_group_size",
+	"max_rows_per_file", "compression", "compression_level", "bloom_filter", "delta", "verify", "writers_per_task", "wait"}
+
 // Job returns the words of the command that runs a job, without the options that have their default. It leaves out the
 // key of the job, with which a cluster would not start it again. It returns nil for a job that needs a job file.
 func Job(s model.JobSpec) []string {
@@ -79,7 +83,7 @@ func Job(s model.JobSpec) []string {
 			continue
 		}
 		more, ok := option(key, v)
-		if !ok {
+		if !ok || verb == "compact" && !slices.Contains(ofCompact, key) {
 			return nil
 		}
 		words = append(words, more...)

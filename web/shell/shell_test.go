@@ -25,6 +25,14 @@ func TestAShellReadsTheSameWords(t *testing.T) {
 	}
 }
 
+func TestACompactionInAPoolNeedsAJobFile(t *testing.T) {
+	spec := model.JobSpec{Input: []string{"d"}, Out: "d", Mode: model.ModeCompact, Pool: "p"}
+	spec.Normalize()
+	if got := Job(spec); got != nil {
+		t.Error(got)
+	}
+}
+
 func TestJobsHaveOnlyTheirOwnOptions(t *testing.T) {
 	for want, spec := range map[string]model.JobSpec{
 		"sluice repartition a b --out o --by x,y -n 4 --target-file-size 64MiB --wait=10m": {Input: []string{"a", "b"},
