@@ -75,13 +75,22 @@ func takeClaim(ctx context.Context, l layout, body claimBody) (*Claim, error) {
 	return c, c.Take(ctx)
 }
 
-// Take also releases the lock if another job has the output.
+// Take also releases the lock if another job has the output. If it finishes the publication of a dead job by an
+// exchange of directories, the new claim is removed with the old output; then it claims the new one.
 func (c *Claim) Take(ctx context.Context) error {
-	err := c.Lease.Take(ctx)
-	if err != nil {
-		err = errors.Join(err, c.unlock())
+	for {
+		if err := c.Lease.Take(ctx); err != nil {
+			return errors.Join(err, c.unlock())
+		}
+		held, err := exists(c.fs, c.files[0].owner)
+		if held {
+			return nil
+		}
+		if err = errors.Join(err, c.Close()); err != nil {
+			return err
+		}
+		c.files, c.dead = nil, 0
 	}
-	return err
 }
 
 // claimFiles implements Claims with the files in an output's control directory.
@@ -143,7 +152,8 @@ func (f *claimFiles) Create(_ context.Context, number int) error {
 	if errors.Is(err, fs.ErrExist) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, vfs.ErrLocked) {
 		return ErrClaimed // or another job removed the directory when it ended
 	}
-	if err == nil && f.other != "" && isLocked(f.fs, f.other) {
+	// If the other claim is gone, this one can have its name.
+	if err == nil && f.other != "" && f.other != f.own.files[0].path && isLocked(f.fs, f.other) {
 		// The other job locked its claim after Alive had examined it, so it is the owner.
 		if err = errors.Join(f.own.unlock(), f.own.files[0].remove(f.fs)); err == nil {
 			f.own.files = nil
