@@ -14,6 +14,7 @@ import (
 
 	"github.com/sluice-engine/sluice/internal/filenames"
 	"github.com/sluice-engine/sluice/internal/inputerr"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -416,7 +417,7 @@ func (l *lister) walk(dir, base string, depth int) error {
 	return nil
 }
 
-// entriesAtOnce is how many entries of a directory ListSome has in memory.
+// entriesAtOnce is how many entries of a directory are examined together. ListSome has no more in memory.
 const entriesAtOnce = 4096
 
 // readDir returns the entries of a directory, for ListSome in parts and in no order.
@@ -447,16 +448,62 @@ func (l *lister) readDir(dir string) iter.Seq2[[]fs.DirEntry, error] {
 }
 
 func (l *lister) walkEntries(dir, base string, depth int, entries []fs.DirEntry) error {
-	for _, e := range entries {
-		path := filepath.Join(dir, e.Name())
-		class := filenames.Of(e.Name(), e.IsDir())
-		if class != filenames.Data && l.pattern.Asks(e.Name(), e.IsDir()) {
-			class = filenames.Data
+	for part := range slices.Chunk(entries, entriesAtOnce) {
+		examined, err := l.examineAll(dir, part)
+		if err == nil {
+			err = l.takeAll(base, depth, examined)
 		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// entry is a name in a directory, with what the system reports about it.
+type entry struct {
+	path  string
+	class filenames.Class
+	info  fs.FileInfo // nil if it is hidden
+	err   error
+}
+
+// The entries of a directory are examined in groups of statsInGroup, on up to statThreads goroutines. These calls take
+// most of the time of a listing.
+const (
+	statsInGroup = 128
+	statThreads  = 8
+)
+
+func (l *lister) examineAll(dir string, entries []fs.DirEntry) ([]entry, error) {
+	all := make([]entry, len(entries))
+	examine := func(group int) error {
+		for i := group * statsInGroup; i < min((group+1)*statsInGroup, len(all)); i++ {
+			name, isDir := entries[i].Name(), entries[i].IsDir()
+			e := &all[i]
+			e.path, e.class = filepath.Join(dir, name), filenames.Of(name, isDir)
+			if e.class != filenames.Data && l.pattern.Asks(name, isDir) {
+				e.class = filenames.Data
+			}
+			if e.class != filenames.Hidden {
+				e.info, e.err = l.fsys.Stat(e.path) // follows symbolic links
+			}
+		}
+		return nil
+	}
+	if len(all) <= statsInGroup {
+		return all, examine(0)
+	}
+	return all, parallel.Each(l.ctx, statThreads, (len(all)+statsInGroup-1)/statsInGroup, examine)
+}
+
+func (l *lister) takeAll(base string, depth int, entries []entry) error {
+	for _, e := range entries {
+		path, class := e.path, e.class
+		st, err := e.info, e.err
 		if class == filenames.Hidden {
 			continue
 		}
-		st, err := l.fsys.Stat(path) // follows symbolic links
 		if class != filenames.Data && errors.Is(err, fs.ErrNotExist) || l.isGone(path, err) {
 			continue // it has got its final name since
 		}

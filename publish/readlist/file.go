@@ -51,19 +51,26 @@ type Entry struct {
 }
 
 // PathHash identifies a file by its zone (Root) and its path below the root.
-func PathHash(zone uint32, rel string) uint64 { return xxh3.HashStringSeed(rel, uint64(zone)) }
+func PathHash(zone uint32, rel string) uint64 { return pair(uint64(zone), xxh3.HashString(rel)) }
 
 // ContentHash identifies the content of a file by its size and its last TailBytes.
-func ContentHash(size int64, tail []byte) uint64 { return xxh3.HashSeed(tail, uint64(size)) }
+func ContentHash(size int64, tail []byte) uint64 { return pair(uint64(size), xxh3.Hash(tail)) }
 
 // VersionHash identifies what a listing shows of a file. The time counts only for files without an ETag.
 func VersionHash(size, modTime int64, etag string) uint32 {
 	if etag != "" {
-		return uint32(xxh3.HashStringSeed(etag, uint64(size)))
+		return uint32(pair(uint64(size), xxh3.HashString(etag)))
 	}
-	var b [8]byte
-	binary.LittleEndian.PutUint64(b[:], uint64(modTime))
-	return uint32(xxh3.HashSeed(b[:], uint64(size)))
+	return uint32(pair(uint64(size), uint64(modTime)))
+}
+
+// pair returns the hash of two numbers. Neither is used as a seed: with near seeds, XXH3 gives near short texts the
+// same hash.
+func pair(a, b uint64) uint64 {
+	var both [16]byte
+	binary.LittleEndian.PutUint64(both[:], a)
+	binary.LittleEndian.PutUint64(both[8:], b)
+	return xxh3.Hash(both[:])
 }
 
 // Header describes a version. Except for Runs, the newest header has all that applies to the list.

@@ -25,6 +25,7 @@ const (
 	maxFileBytes = 4 << 30
 	// readAtOnce limits the files that are read at the same time.
 	readAtOnce = 16
+	indexBits  = 16
 )
 
 // List is a version with all its entries. The zero value is a list without versions. It may be read concurrently.
@@ -32,6 +33,9 @@ type List struct {
 	// Header is that of the version. Its Runs are the last MaxRuns.
 	Header
 	entries []Entry
+	// starts has the index of the first entry for each value of the highest indexBits of a path, and then the number of
+	// entries. It saves most of the cache misses of a search. It is nil for a short list.
+	starts []int32
 }
 
 // Damaged is the error of a file that a version needs, and that is missing or has other content than it should.
@@ -67,7 +71,21 @@ func Load(ctx context.Context, fsys vfs.FS, dir string, v plan.ListVersion) (*Li
 		l.Runs = slices.Concat(f.Runs, l.Runs)
 	}
 	l.Runs = l.Runs[max(len(l.Runs)-MaxRuns, 0):]
+	l.index()
 	return l, nil
+}
+
+func (l *List) index() {
+	if len(l.entries) < 1<<indexBits {
+		return
+	}
+	l.starts = make([]int32, 1<<indexBits+1)
+	for _, e := range l.entries {
+		l.starts[e.Path>>(64-indexBits)+1]++
+	}
+	for i := range 1 << indexBits {
+		l.starts[i+1] += l.starts[i]
+	}
 }
 
 func loadVersion(fsys vfs.FS, dir string, v plan.ListVersion) (*File, error) {
@@ -122,11 +140,15 @@ func (l *List) Len() int { return len(l.entries) }
 
 // Find returns the entry with a PathHash.
 func (l *List) Find(path uint64) (Entry, bool) {
-	at, found := search(l.entries, path)
+	entries := l.entries
+	if top := path >> (64 - indexBits); l.starts != nil {
+		entries = entries[l.starts[top]:l.starts[top+1]]
+	}
+	at, found := search(entries, path)
 	if !found {
 		return Entry{}, false
 	}
-	return l.entries[at], true
+	return entries[at], true
 }
 
 // Contents returns the ContentHash of all entries, in ascending order.
