@@ -222,6 +222,12 @@ sim: ## Simulate SEEDS (10000) clusters with random faults, then check that buil
 	go run ./sim/simulate -seeds $(SEEDS)
 	go test -count=1 -tags plantedbugs -run Planted -v ./sim
 
+KILLS ?= 10000
+
+.PHONY: sim-landing
+sim-landing: ## Kill jobs with --new KILLS (10000) times, on a disk and in a simulated bucket
+	go test -count=1 -timeout 3h -run TestKills -v ./node/work -kills $(KILLS) | grep -Ev '^=== |^ +--- PASS| killed (true|false) at '
+
 .PHONY: scale
 scale: ## Measure the coordinator with 1,000 simulated executors (docs/scale.md)
 	go run ./sim/scale
@@ -280,6 +286,10 @@ bench-objects: tool-versitygw ## Measure reading and writing with a slow S3 serv
 .PHONY: bench-tls
 bench-tls: build ## Measure shuffles on a cluster with and without TLS, in BENCH_PAIRS (7) pairs
 	cd test && CGO_ENABLED=1 SLUICE_BIN=$(BIN)/sluice SLUICE_TEST_TLS_PAIRS=$(or $(BENCH_PAIRS),7) go test -count=1 -timeout 1h -v -run TestCostOfTLS .
+
+.PHONY: bench-landing
+bench-landing: build ## Measure --new with 1,000,000 files that were read before, and 100 new ones
+	python3 bench/landing.py --sluice $(BIN)/sluice
 
 .PHONY: bench-tpch
 bench-tpch: build tool-duckdb bench/.venv/.installed ## Compare the answers to the 22 queries of TPC-H at scale factor 1 with DuckDB's

@@ -23,13 +23,7 @@ const crashStride = 9
 // claim to the last deletion. After `sluice gc --older-than 0` or a second run of the job, DuckDB must find either the
 // old or the new rows, and no other files may remain.
 func TestKilledAtEveryChange(t *testing.T) {
-	killable := filepath.Join(t.TempDir(), "sluice")
-	build := exec.Command("go", "build", "-trimpath", "-tags", "crashpoints,grpcnotrace,disable_grpc_modules", "-o",
-		killable, "./cmd/sluice")
-	build.Dir, build.Env = "..", append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	killable := killableProgram(t)
 	stride := crashStride
 	if os.Getenv("SLUICE_CRASHES") == "all" {
 		stride = 1
@@ -47,6 +41,23 @@ func TestKilledAtEveryChange(t *testing.T) {
 			}
 		})
 	}
+}
+
+// killableProgram returns a program that kills itself at a change of the file system; see cmd/sluice/crashpoints.go.
+// It is built once.
+func killableProgram(t *testing.T) string {
+	t.Helper()
+	killable := filepath.Join(scratch, "sluice-killable")
+	if _, err := os.Stat(killable); err == nil {
+		return killable
+	}
+	build := exec.Command("go", "build", "-trimpath", "-tags", "crashpoints,grpcnotrace,disable_grpc_modules", "-o",
+		killable, "./cmd/sluice")
+	build.Dir, build.Env = "..", append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return killable
 }
 
 // killedAt runs a job that is killed at some change, then the recovery. It returns false if the job ended before that

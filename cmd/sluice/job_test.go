@@ -215,6 +215,13 @@ func TestJobFileFromStandardInput(t *testing.T) {
 }
 
 // TestZeroIsTheDefaultOfResources has the values that Kubernetes passes for a container without a request or limit.
+func TestSettleOfAJobFileMayBeZero(t *testing.T) {
+	var j job
+	if err := setKey("settle", reflect.ValueOf(&j.Settle).Elem(), []byte("0")); err != nil || j.SettleTime() != 0 {
+		t.Errorf("settle is %v: %v", j.SettleTime(), err)
+	}
+}
+
 func TestZeroIsTheDefaultOfResources(t *testing.T) {
 	want := runtime.GOMAXPROCS(0)
 	file := writeFile(t, filepath.Join(t.TempDir(), "job.yaml"), "input: [a]\nout: b\nn: 1\nthreads: 0\n")

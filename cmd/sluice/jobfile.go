@@ -130,6 +130,9 @@ func setKey(key string, field reflect.Value, raw json.RawMessage) error {
 		}
 		return errors.New("the value is missing")
 	}
+	if key == "settle" && string(raw) == "0" { // the only time without a unit
+		raw = []byte(`"0"`)
+	}
 	err := json.Unmarshal(raw, field.Addr().Interface())
 	var wrong *json.UnmarshalTypeError
 	if errors.As(err, &wrong) {

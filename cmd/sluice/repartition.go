@@ -56,6 +56,7 @@ machines. Rows from standard input or of a command are then stored next to DIR, 
 		Example: `  sluice repartition landing --partition-by type --out mart
   sluice repartition 'landing/*.parquet' --by device_id -n 16 --out by-device \
       --mode overwrite
+  sluice repartition landing --partition-by 'type,day(ts)' --out mart --new
   sluice repartition --input-command 'python score.py' --partition-by day \
       --out scores`,
 		RunE: func(c *cobra.Command, args []string) error {

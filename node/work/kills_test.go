@@ -3,6 +3,7 @@ package work
 import (
 	"flag"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -29,8 +30,11 @@ const killsInWorld = 25
 // The seed determines what is done, and after how many operations a process is killed. Which of the concurrent
 // operations of one step have happened by then is up to the Go runtime.
 func TestKillsLoseAndDoubleNoRow(t *testing.T) {
-	killedIn := map[string]int{}
-	for i := range (*numKills + killsInWorld - 1) / killsInWorld {
+	killedIn, kills := map[string]int{}, *numKills
+	if testing.Short() {
+		kills = 100
+	}
+	for i := range (kills + killsInWorld - 1) / killsInWorld {
 		seed := *firstSeed + uint64(i)
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			s := &simulation{world: newWorld(t, seed%2 == 0), rand: rand.New(rand.NewPCG(seed, 0)), killedIn: killedIn,
@@ -40,7 +44,7 @@ func TestKillsLoseAndDoubleNoRow(t *testing.T) {
 	}
 	t.Logf("kills by the step that was next: %v", killedIn)
 	for _, step := range []string{"plan", "tasks", "record", "rename", "commit", "finish", "cleanup"} {
-		if *numKills >= 300 && killedIn[step] == 0 {
+		if kills >= 300 && killedIn[step] == 0 {
 			t.Errorf("no process was killed in the step %s", step)
 		}
 	}
@@ -48,6 +52,8 @@ func TestKillsLoseAndDoubleNoRow(t *testing.T) {
 
 // rowsInFile is the number of the rows of each input file. The file with the number n has the ids from n*rowsInFile on.
 const rowsInFile = 3
+
+var steps = []commit.Step{commit.Record, commit.Rename, commit.Commit, commit.Commit, commit.Finish, commit.Cleanup}
 
 type simulation struct {
 	*world
@@ -136,6 +142,15 @@ func (s *simulation) act() bool {
 		spec.Again, spec.Where = true, "ts_day <= '2024-05-02'"
 	}
 	p := s.start(s.rand.Int64N(max(s.length[kind], 200) * 5 / 4))
+	if s.rand.IntN(2) == 0 && kind != "gc" { // most operations are those of the plan, and the steps matter most
+		p = s.start(math.MaxInt64)
+		in, after := steps[s.rand.IntN(len(steps))], s.rand.Int64N(40)
+		p.before = func(step commit.Step) {
+			if step == in {
+				p.killAfter(after)
+			}
+		}
+	}
 	step := "gc"
 	if kind == "gc" {
 		if err := p.collect(); !p.dead() {

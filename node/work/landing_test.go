@@ -3,6 +3,7 @@ package work
 import (
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"slices"
 	"strings"
@@ -408,6 +409,23 @@ func TestTwoJobsArePlannedAtOnce(t *testing.T) {
 	}
 	first.run(w.submit(w.spec()))
 	w.wantIDs(1, 2, 3, 4, 5)
+}
+
+// The recovery of the first job exchanges the mart, with the claim of the job that recovers.
+func TestAJobThatFinishesAnExchangeHasItsClaim(t *testing.T) {
+	w := newWorld(t, false)
+	w.put("landing/a.json", events(1))
+	first := w.start(math.MaxInt64)
+	first.before = func(step commit.Step) {
+		if step == commit.Finish {
+			first.killAfter(0)
+		}
+	}
+	first.run(w.submit(w.spec()))
+	w.wantIDs()
+	w.put("other/a.json", events(2))
+	w.run(w.spec(inMode(model.ModeOverwrite), from(w.path("other"))))
+	w.wantIDs(2)
 }
 
 // A job that begins and ends during a listing changes neither the time of the mart nor its claims.

@@ -219,6 +219,14 @@ func (p *proc) step() bool { return p.ops.Add(1) > p.killAt && p.killAt >= 0 }
 
 func (p *proc) dead() bool { return p.ops.Load() > p.killAt && p.killAt >= 0 }
 
+// killAfter kills the process after some more operations, unless it is killed before.
+func (p *proc) killAfter(ops int64) {
+	p.killAt = min(p.killAt, p.ops.Load()+ops)
+	if f, ok := p.FS.(*vfs.FaultFS); ok {
+		f.FailAt = p.killAt
+	}
+}
+
 // disk returns the file system of the process.
 func (p *proc) disk() vfs.FS {
 	if _, remote := p.w.key(""); remote || p.killAt < 0 {

@@ -149,7 +149,7 @@ func Load(ctx context.Context, fsys vfs.FS, out, dir string, m publish.Markers) 
 	list, err := readlist.Load(ctx, fsys, dir, m.Newest())
 	if damaged := new(readlist.Damaged); errors.As(err, &damaged) {
 		return nil, unusable("the read list of the output "+out+" cannot be used, because "+damaged.Error(),
-			"restore this file, or name the directory that has it with --read-list; without it, "+fromNowAdvice)
+			"restore this file, or name the directory that has it with --read-list, as after the output was moved; if it is lost: "+fromNowAdvice)
 	}
 	if err != nil {
 		return nil, model.AsFailure(err, model.ReasonIO)

@@ -107,3 +107,24 @@ def test_queries(tmp_path: Path, out: Path) -> None:
 def test_the_command_line() -> None:
     done = subprocess.run([sys.executable, "-m", "sluice", "version"], capture_output=True, text=True, check=True)
     assert done.stdout.startswith("sluice ")
+
+
+def test_only_new_files_are_read(tmp_path: Path, out: Path) -> None:
+    landing = tmp_path / "landing"
+    landing.mkdir()
+
+    def collect() -> sluice.Receipt:
+        return sluice.repartition(landing, out, partition_by="kind", new=True, settle="0")
+
+    (landing / "a.csv").write_text("id,kind\n1,x\n2,y\n")
+    assert collect().rows == 2
+    assert "no new files" in collect()["nothing_to_do"]
+    (landing / "b.csv").write_text("id,kind\n3,x\n")
+    (landing / "c.csv").write_text("id,kind\nfour,x\n")
+    receipt = collect()
+    assert (receipt.rows, list(receipt.set_aside)) == (1, [str(landing / "c.csv")])
+    assert sorted(pl.read_parquet(out)["id"]) == [1, 2, 3]
+    status = sluice.status(out)
+    assert (status["rows"], status["totals"]["files_read"], status["files_set_aside"]) == (3, 2, 1)
+    with pytest.raises(TypeError, match="no argument 'new'"):
+        sluice.write_dataset(pl.DataFrame({"id": [1]}), out, new=True)  # type: ignore[call-arg]

@@ -13,6 +13,9 @@ import (
 // First is the commit of the first release. Its clusters must be upgradable without an interruption.
 const First = "3c0681b"
 
+// Second is the commit of the second release.
+const Second = "7dff75a"
+
 // Program returns the program of a commit. It is built once and stored in bin/released. The test is skipped if the
 // history of this repository does not contain the commit.
 func Program(t *testing.T, root, commit string) string {
