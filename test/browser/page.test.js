@@ -4,7 +4,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
@@ -252,6 +252,21 @@ test("a failed job shows its error", async () => {
   await looksRight(page, "job-failed");
 });
 
+test("a schedule shows its runs", async () => {
+  mkdirSync(site.path("zone"));
+  writeFileSync(site.path("zone/a.ndjson"), `{"kind":"a","n":1}\n`);
+  const job = { input: [site.path("zone")], out: site.path("hourly"), partition_by: ["kind"], new: true, settle: "0", every: "1h" };
+  writeFileSync(site.path("hourly.yaml"), JSON.stringify(job));
+  await site.client("submit", "-f", "hourly.yaml").output();
+  const page = await signIn(await open(follower.url));
+  await page.locator("#schedules").getByRole("link", { name: "hourly" }).click();
+  await shows(page, "#runs", /new files.*succeeded/s);
+  await looksRight(page, "schedule");
+  await page.locator("#runs a").click();
+  await shows(page, ".about", "run of a schedule");
+  await fileOf(page.url().split("/").at(-1) ?? "");
+});
+
 test("the cluster shows who leads, who left and why", async () => {
   const page = await signIn(await open(`${follower.url}/cluster`));
   await shows(page, "#verdict", "The cluster is healthy");
@@ -299,7 +314,7 @@ test("the page works without its script, and with TLS", async () => {
   await page.getByLabel("State").selectOption("succeeded");
   await page.getByRole("button", { name: "Search" }).click();
   await page.waitForURL(/state=succeeded/);
-  assert.equal(await page.locator("#ended tbody tr").count(), 4);
+  assert.equal(await page.locator("#ended tbody tr").count(), 5);
   await page.getByRole("link", { name: "export-by-amount" }).click();
   await shows(page, "#verdict", "--rebalance");
   assert.ok(await page.locator("#partitions svg").first().isVisible());
@@ -312,6 +327,6 @@ test("a damaged file is named, and the other jobs are shown", async () => {
   writeFileSync(join(file, "..", "index.ndjson"), "");
   const page = await open((await site.startUI()).url);
   await shows(page, ".notice", file);
-  assert.equal(await page.locator("#ended tbody tr").count(), 4);
+  assert.equal(await page.locator("#ended tbody tr").count(), 5);
   await looksRight(page, "jobs-damaged");
 });

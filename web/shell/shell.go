@@ -56,7 +56,7 @@ func quote(word string) string {
 var repeated = []string{"csv_null", "exclude", "type"}
 
 // ofCompact are the options for which `sluice compact` has flags. A compaction with others needs a job file.
-var ofCompact = []string{"where", "on_bad_file", "sort_within", "target_file_size", "row_group_size",
+var ofCompact = []string{"name", "where", "on_bad_file", "sort_within", "target_file_size", "row_group_size",
 	"max_rows_per_file", "compression", "compression_level", "bloom_filter", "delta", "verify", "writers_per_task", "wait"}
 
 // Job returns the words of the command that runs a job, without the options that have their default. It leaves out the
