@@ -42,7 +42,7 @@ func quote(word string) string {
 			b.WriteString(`\\`)
 		case r == '\'' || r == '!' || r == utf8.RuneError || !unicode.IsPrint(r):
 			for _, c := range []byte(word[:n]) {
-				b.WriteString(fmt.Sprintf(`\%03o`, c))
+				fmt.Fprintf(&b, `\%03o`, c)
 			}
 		default:
 			b.WriteRune(r)
