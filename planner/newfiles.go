@@ -162,7 +162,7 @@ func (n *newFiles) checkPartitioner(ctx context.Context) error {
 	}
 	if !slices.Equal(last.PartitionBy, n.Spec.PartitionBy) &&
 		n.output.CheckPartitions(model.DirectoryColumns(last.PartitionBy)) != nil {
-		return nil // neither fits the directories; the later check names these
+		return nil //nolint:nilerr // neither fits the directories; the later check names these
 	}
 	out := plan.Quote(n.Spec.Out)
 	return model.Failf(model.ReasonUser,

@@ -172,7 +172,7 @@ func (l *runLog) add(r model.ScheduleRun, next time.Time, receipt func() model.R
 		return
 	}
 	var errs []error
-	var text io.Writer = l.a.stdout
+	text := l.a.stdout
 	if l.a.output == outputJSON {
 		errs = append(errs, json.NewEncoder(l.a.stdout).Encode(receipt()))
 		text = io.Discard

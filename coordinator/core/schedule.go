@@ -76,7 +76,7 @@ type ScheduleEnded struct {
 }
 
 func (*ScheduleSubmitted) subject() model.JobID { return "" }
-func (r *RunSkipped) subject() model.JobID      { return r.Job }
+func (e *RunSkipped) subject() model.JobID      { return e.Job }
 func (*ScheduleCancelled) subject() model.JobID { return "" }
 func (*ScheduleEnded) subject() model.JobID     { return "" }
 
