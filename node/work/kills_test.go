@@ -174,11 +174,16 @@ func (s *simulation) act() bool {
 }
 
 // after keeps a job that has not ended, and returns its next step. A job that has ended must have succeeded, unless it
-// has met a bad file, or was continued after another one had taken over.
+// was resumed after another one had taken over, or a coordinator would continue it as another job: it has met a bad
+// file, or is a compaction of files that the recovery of a dead job has replaced.
 func (s *simulation) after(kind string, j *job) string {
 	switch {
 	case j.ended:
-		if j.err != nil && kind != "resume" && !strings.Contains(j.err.Error(), "landing/bad") {
+		if j.err == nil || kind == "resume" {
+			return "ended"
+		}
+		failed := model.JobStatus{State: model.JobFailed, Failure: model.AsFailure(j.err, model.ReasonInternal)}
+		if _, continues := j.Spec.Next(failed); !continues {
 			s.Fatalf("%s: %v", kind, j.err)
 		}
 		return "ended"
