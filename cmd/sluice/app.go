@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -226,7 +227,9 @@ func (a *app) noSuchCommand(c *cobra.Command, args []string) error {
 		return nil
 	}
 	c.SuggestionsMinimumDistance = 2
-	near := c.SuggestionsFor(args[0])
+	near := slices.DeleteFunc(c.SuggestionsFor(args[0]), func(name string) bool {
+		return !strings.ContainsAny(name, strings.ToLower(args[0])) // any two letters are near a name of two
+	})
 	for i, n := range near {
 		near[i] = fmt.Sprintf("%q", n)
 	}
