@@ -152,7 +152,7 @@ func (f *claimFiles) Create(_ context.Context, number int) error {
 	if errors.Is(err, fs.ErrExist) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, vfs.ErrLocked) {
 		return ErrClaimed // or another job removed the directory when it ended
 	}
-	// If the other claim is gone, this one can have its name.
+	// If the other claim was removed, this one can have its name.
 	if err == nil && f.other != "" && f.other != f.own.files[0].path && isLocked(f.fs, f.other) {
 		// The other job locked its claim after Alive had examined it, so it is the owner.
 		if err = errors.Join(f.own.unlock(), f.own.files[0].remove(f.fs)); err == nil {

@@ -47,7 +47,7 @@ func (l layout) undo(manifests []model.ManifestRef) error {
 }
 
 // syncRemovals makes it durable that files were removed from some directories of the output, which may be removed as
-// well. Otherwise a power failure could bring files back whose record is gone.
+// well. Otherwise a power failure could bring files back whose record was removed.
 func (l layout) syncRemovals(dirs map[string]bool) error {
 	synced := map[string]bool{}
 	for dir := range dirs {
