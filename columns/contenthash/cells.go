@@ -3,7 +3,6 @@ package contenthash
 import (
 	"slices"
 
-	"github.com/sluice-engine/sluice/columns/spark"
 	"github.com/sluice-engine/sluice/columns/vector"
 )
 
@@ -73,39 +72,4 @@ func (l *leaf) nulls(v *vector.Vector, from int, cells []uint64) {
 		}
 		cells[i] = cell
 	}
-}
-
-// nestedCells computes the cells of rows from, from+1, ... of a leaf in a group or list.
-func (l *leaf) nestedCells(v *vector.Vector, from int, cells []uint64) {
-	maxDef := uint8(v.Leaf.MaxDefinitionLevel())
-	var one [1]uint64
-	for i := range cells {
-		cell := l.seed
-		for level, end := v.LevelRange(from + i); level < end; level++ {
-			def, rep := maxDef, uint8(0)
-			if len(v.Def) > 0 {
-				def = v.Def[level]
-			}
-			if len(v.Rep) > 0 {
-				rep = v.Rep[level]
-			}
-			cell = entry(rep, def, cell)
-			if def != maxDef {
-				continue
-			}
-			if l.bytes {
-				cell = spark.XXHashBytes(v.Values.At(level), cell)
-				continue
-			}
-			one[0] = cell
-			l.eval.XXHash64(&v.Values, level, one[:])
-			cell = one[0]
-		}
-		cells[i] = cell
-	}
-}
-
-// entry adds one level entry to a nested cell.
-func entry(rep, def uint8, seed uint64) uint64 {
-	return spark.XXHashInt(uint32(rep)<<16|uint32(def), seed)
 }

@@ -57,7 +57,6 @@ type leaf struct {
 	seed      uint64 // xxhash64(name): the cell of a null
 	eval      *spark.Leaf
 	flat      bool
-	bytes     bool // values are hashed in their stored form
 	emptyNull bool
 
 	boolean  bool
@@ -81,11 +80,10 @@ func New(names []string, leaves []*schema.Column) (*Hasher, error) {
 			return nil, err
 		}
 		l := leaf{
-			name:  name,
-			seed:  spark.XXHashBytes([]byte(name), spark.Seed),
-			eval:  eval,
-			flat:  eval.Flat(),
-			bytes: eval.Bytes(),
+			name: name,
+			seed: spark.XXHashBytes([]byte(name), spark.Seed),
+			eval: eval,
+			flat: eval.Flat(),
 		}
 		if l.boolean = sc.PhysicalType() == parquet.Types.Boolean; l.boolean {
 			l.booleans = [2]uint64{l.seed, l.seed}

@@ -1,6 +1,7 @@
 package contenthash
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"math/rand/v2"
@@ -109,6 +110,45 @@ func TestNestedHashesNeverChange(t *testing.T) {
 		}
 		if sum := dumbNested(leaf.Path(), l, data[i]); model.HashSum(sum) != got.Columns[i].Sum {
 			t.Errorf("%s: got %d, by definition %d", leaf.Path(), got.Columns[i].Sum, sum)
+		}
+	}
+}
+
+// Rows of many lengths, in several stripes, with and without a dictionary.
+func TestLongListsEqualTheirDefinition(t *testing.T) {
+	rng := rand.New(rand.NewPCG(5, 6))
+	for _, typ := range []parquet.Type{parquet.Types.ByteArray, parquet.Types.Int32, parquet.Types.Double,
+		parquet.Types.Boolean, parquet.Types.FixedLenByteArray} {
+		element := schema.MustPrimitive(schema.NewPrimitiveNode("element", parquet.Repetitions.Optional, typ, -1, 5))
+		list := schema.MustGroup(schema.ListOfWithName("l", element, parquet.Repetitions.Optional, -1))
+		root := schema.MustGroup(schema.NewGroupNode("schema", parquet.Repetitions.Required, schema.FieldList{list}, -1))
+		leaf := schema.NewSchema(root).Column(0)
+		v := vector.New(leaf)
+		for v.Rows = 0; v.Rows < 2*stripeRows+77; v.Rows++ {
+			n := rng.IntN(1 << rng.IntN(7))
+			if n == 0 {
+				v.Rep, v.Def = append(v.Rep, 0), append(v.Def, uint8(rng.IntN(2)))
+				v.Values.AppendNone()
+			}
+			for k := range n {
+				v.Rep, v.Def = append(v.Rep, uint8(min(k, 1))), append(v.Def, uint8(min(2+rng.IntN(5), 3)))
+				value := make([]byte, cmp.Or(v.Values.Width, rng.IntN(70)))
+				for i := range value {
+					value[i] = byte(rng.IntN(2))
+				}
+				v.Values.Append(value)
+			}
+		}
+		v.Index()
+		l, err := spark.NewLeaf(leaf)
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := model.HashSum(dumbNested(leaf.Path(), l, v))
+		for _, v := range []*vector.Vector{v, parquettest.Coded(v)} {
+			if got := hashOf(t, []*schema.Column{leaf}, []*vector.Vector{v}).Columns[0].Sum; got != want {
+				t.Errorf("%s, coded %t: got %d, by definition %d", typ, v.Values.Dict != nil, got, want)
+			}
 		}
 	}
 }

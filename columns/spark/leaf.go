@@ -221,9 +221,6 @@ func (l *Leaf) Flat() bool {
 	return len(l.column.ColumnPath()) == 1 && l.column.MaxRepetitionLevel() == 0
 }
 
-// Bytes reports whether values are hashed byte by byte in the form of the vector (XXHashBytes).
-func (l *Leaf) Bytes() bool { return l.form == formBytes }
-
 // int32At returns the value of a leaf of formInt.
 func (l *Leaf) int32At(b []byte) int32 {
 	switch l.kind {

@@ -39,14 +39,21 @@ func (l *Leaf) XXHash64(vals *vector.Values, from int, h []uint64) {
 		}
 		return
 	case l.form == formBytes && plain && vals.Width == 0:
-		pos := vals.Pos[from : from+len(h)]
-		for i, at := range pos {
-			h[i] = XXHashBytes(vector.PlainAt(vals.Data, at), h[i])
-		}
+		xxHashArrays(vals.Data, vals.Pos[from:from+len(h)], h)
 		return
 	}
 	for i := range h {
 		h[i] = l.xxHash64(vals.At(from+i), h[i])
+	}
+}
+
+// xxHashArrays hashes the byte arrays at some positions of data, each into the hash at the same index.
+func xxHashArrays(data []byte, pos []uint32, h []uint64) {
+	for i := 0; i < len(pos); {
+		i += foldArrays(data, pos[i:], h[i:])
+		for end := min(i+8, len(pos)); i < end; i++ {
+			h[i] = XXHashBytes(vector.PlainAt(data, pos[i]), h[i])
+		}
 	}
 }
 
@@ -94,6 +101,15 @@ func XXHashInt(v uint32, seed uint64) uint64 {
 // XXHashLong returns Spark's xxhash64 of a bigint; seed is the hash so far.
 func XXHashLong(v uint64, seed uint64) uint64 {
 	return xxFinish(xxWord(seed+prime5+8, v))
+}
+
+// XXHashInts hashes each int into the hash at the same index.
+func XXHashInts(vals []uint32, h []uint64) {
+	vals = vals[:len(h)]
+	data := unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(vals))), 4*len(vals))
+	for i := foldNumbers(formRawInt, data, h); i < len(h); i++ {
+		h[i] = XXHashInt(vals[i], h[i])
+	}
 }
 
 // XXHashLongs hashes each bigint into the hash at the same index.

@@ -71,3 +71,18 @@ func foldNumbers(f form, data []byte, h []uint64) int {
 	}
 	return n
 }
+
+// arrays8 is foldArrays for n byte arrays, a positive multiple of 8, within size bytes.
+//
+//go:noescape
+func arrays8(data *byte, size int, pos *uint32, h *uint64, n int) int
+
+// foldArrays hashes the first byte arrays into h, eight at a time, and returns their number. It reads beyond the end
+// of the arrays, and stops before eight for which the capacity of data is not sufficient.
+func foldArrays(data []byte, pos []uint32, h []uint64) int {
+	n := len(pos) &^ 7
+	if n == 0 || !lanes {
+		return 0
+	}
+	return arrays8(unsafe.SliceData(data), cap(data), &pos[0], &h[:n][0], n)
+}

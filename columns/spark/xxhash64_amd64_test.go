@@ -5,6 +5,10 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/sluice-engine/sluice/columns/vector"
 )
 
 // Processors with AVX-512 do not use the functions for AVX2, and the other way round.
@@ -52,6 +56,55 @@ func TestVectorsHashAsSingleNumbers(t *testing.T) {
 			for i := range h {
 				if want := c.want(data[i*c.width:], uint64(i)*prime1); h[i] != want {
 					t.Fatalf("form %d, lanes %t, number %d: %x, want %x", c.form, lanes, i, h[i], want)
+				}
+			}
+		}
+	}
+}
+
+// The arrays end before a page that cannot be read, so that a read beyond their memory fails.
+func TestVectorsHashAsSingleArrays(t *testing.T) {
+	if !lanes {
+		t.Skip("the processor has no AVX-512")
+	}
+	const size = 1 << 20
+	memory, err := unix.Mmap(-1, 0, 2*size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
+	if err == nil {
+		err = unix.Mprotect(memory[size:], unix.PROT_NONE)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = unix.Munmap(memory) })
+	rng := rand.New(rand.NewPCG(3, 4))
+	for _, longest := range []int{0, 3, 7, 31, 32, 33, 64, 200, 1000} {
+		for _, shuffled := range []bool{false, true} {
+			var plain []byte
+			pos := make([]uint32, 803)
+			for i := range pos {
+				pos[i] = uint32(len(plain))
+				n := rng.IntN(longest + 1)
+				plain = binary.LittleEndian.AppendUint32(plain, uint32(n))
+				for range n {
+					plain = append(plain, byte(rng.Uint32()))
+				}
+			}
+			if shuffled {
+				rng.Shuffle(len(pos), func(i, j int) { pos[i], pos[j] = pos[j], pos[i] })
+			}
+			data := append(memory[size-len(plain):size-len(plain):size], plain...)
+			h := make([]uint64, len(pos))
+			if n := foldArrays(data, pos, h); !shuffled && n < 780 {
+				t.Errorf("up to %d bytes: only %d arrays were hashed together", longest, n)
+			}
+			for i := range h {
+				h[i] = uint64(i) * prime1
+			}
+			xxHashArrays(data, pos, h)
+			for i, at := range pos {
+				value := vector.PlainAt(data, at)
+				if want := XXHashBytes(value, uint64(i)*prime1); h[i] != want {
+					t.Fatalf("array %d of %d bytes: %x, want %x", i, len(value), h[i], want)
 				}
 			}
 		}

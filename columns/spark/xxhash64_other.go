@@ -4,3 +4,6 @@ package spark
 
 // foldNumbers processes nothing: only amd64 has vector instructions here.
 func foldNumbers(form, []byte, []uint64) int { return 0 }
+
+// foldArrays processes nothing either.
+func foldArrays([]byte, []uint32, []uint64) int { return 0 }
