@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 	"math"
 	"slices"
+	"unsafe"
 
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -332,7 +333,7 @@ func (d *Decoder) coded(p *open, v *vector.Vector) error {
 	return d.appendEntries(v, d.numbers)
 }
 
-// codes decodes a page of codes into out, one slot per level. Slots without a value get an arbitrary valid code.
+// codes decodes a page of codes into out, one slot per level. Slots without a value get code 0.
 func (d *Decoder) codes(p *open, out []uint32) error {
 	if p.present == 0 {
 		clear(out)
@@ -341,7 +342,7 @@ func (d *Decoder) codes(p *open, out []uint32) error {
 	if len(p.values) == 0 {
 		return corruptf("the width of dictionary codes is missing")
 	}
-	dense := out[:p.present]
+	dense := out[p.n-p.present : p.n]
 	if _, err := DecodeHybrid(dense, p.values[1:], int(p.values[0])); err != nil {
 		return err
 	}
@@ -352,17 +353,15 @@ func (d *Decoder) codes(p *open, out []uint32) error {
 	if uint64(highest) >= uint64(d.dict.N) {
 		return corruptf("code %d of a dictionary with %d entries", highest, d.dict.N)
 	}
-	// The loop runs backwards, so that it does not overwrite codes that it still needs.
 	if p.def != nil {
-		k := p.present
-		for i := p.n - 1; i >= 0; i-- {
-			if p.def[i] == d.maxDef {
-				k--
-			}
-			out[i] = out[min(k, p.present-1)]
-		}
+		expand(bytesOf(out), bytesOf(dense), 4, p.def, d.maxDef)
 	}
 	return nil
+}
+
+// bytesOf returns the memory of codes.
+func bytesOf(codes []uint32) []byte {
+	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(codes))), 4*len(codes))
 }
 
 // uncode replaces the codes of a vector by their values.
@@ -420,34 +419,8 @@ func (d *Decoder) spread(p *open, v *vector.Vector, packed []byte) error {
 		clear(out)
 		return nil
 	}
-	// Slots without a value get the next value, so that the loop has no branch.
-	last := (p.present - 1) * w
-	switch k := 0; w {
-	case 4:
-		for i, l := range p.def {
-			binary.LittleEndian.PutUint32(out[i*4:], binary.LittleEndian.Uint32(packed[k:]))
-			k = min(k+step(l, d.maxDef, 4), last)
-		}
-	case 8:
-		for i, l := range p.def {
-			binary.LittleEndian.PutUint64(out[i*8:], binary.LittleEndian.Uint64(packed[k:]))
-			k = min(k+step(l, d.maxDef, 8), last)
-		}
-	default:
-		for i, l := range p.def {
-			copy(out[i*w:i*w+w], packed[k:])
-			k = min(k+step(l, d.maxDef, w), last)
-		}
-	}
+	expand(out, packed[:p.present*w], w, p.def, d.maxDef)
 	return nil
-}
-
-// step returns w if a level has a value, else 0.
-func step(l, maxDef uint8, w int) int {
-	if l == maxDef {
-		return w
-	}
-	return 0
 }
 
 // plain appends a page of PLAIN values.

@@ -51,21 +51,29 @@ func appendPacked[T uint8 | uint32](dst []byte, vals []T, width int) []byte {
 	groups := (len(vals) + 7) / 8
 	dst = binary.AppendUvarint(dst, uint64(groups)<<1|1)
 	end := len(dst) + groups*width
-	dst = grow(dst, groups*width+8)
+	at := len(dst)
+	dst = grow(dst, groups*width+8)[:end+8]
+	// Each step stores eight bytes, and the next one begins at the first of them that is not complete. So no branch
+	// depends on the number of bits.
 	var acc uint64
-	n := 0 // number of bits in acc, below 32 between values
+	w, n := uint(width), uint(0) // n is the number of bits in acc, below 8 between steps
+	for ; w <= 14 && len(vals) >= 4; vals = vals[4:] {
+		low, high := uint64(vals[0])|uint64(vals[1])<<(w&63), uint64(vals[2])|uint64(vals[3])<<(w&63)
+		acc |= (low | high<<(2*w&63)) << (n & 7)
+		binary.LittleEndian.PutUint64(dst[at:], acc)
+		n += 4 * w
+		at += int(n >> 3)
+		acc, n = acc>>(n&56), n&7
+	}
 	for _, v := range vals {
-		acc |= uint64(v) << n
-		if n += width; n >= 32 {
-			dst = binary.LittleEndian.AppendUint32(dst, uint32(acc))
-			acc >>= 32
-			n -= 32
-		}
+		acc |= uint64(v) << (n & 7)
+		binary.LittleEndian.PutUint64(dst[at:], acc)
+		n += w
+		at += int(n >> 3)
+		acc, n = acc>>(n&56), n&7
 	}
-	for len(dst) < end {
-		dst = append(dst, byte(acc))
-		acc >>= 8
-	}
+	dst[at] = byte(acc)
+	clear(dst[at+1:])
 	return dst[:end]
 }
 
@@ -142,7 +150,9 @@ func unpack[T uint8 | uint32](dst []T, src []byte, width int) {
 			return
 		}
 	case []uint32:
-		if width == 8 {
+		n := unpackFirst(d, src, width)
+		d, dst = d[n:], dst[n:]
+		if src = src[n/8*width:]; width == 8 {
 			for i, b := range src[:len(d)] {
 				d[i] = uint32(b)
 			}

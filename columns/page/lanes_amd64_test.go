@@ -1,0 +1,71 @@
+package page
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"slices"
+	"testing"
+)
+
+// withAndWithoutLanes runs a test with the vector instructions of this processor, and without them.
+func withAndWithoutLanes(t *testing.T, test func(rng *rand.Rand)) {
+	t.Helper()
+	defer func(has bool) { lanes = has }(lanes)
+	for _, lanes = range []bool{false, lanes} {
+		test(rand.New(rand.NewPCG(1, 2)))
+	}
+}
+
+func TestExpandFillsSlotsAlsoInPlace(t *testing.T) {
+	withAndWithoutLanes(t, func(rng *rand.Rand) {
+		for range 2000 {
+			width, nulls := []int{1, 4, 8, 12}[rng.IntN(4)], rng.Float64()
+			def := make([]uint8, 1+rng.IntN(100))
+			var packed, want []byte
+			for i := range def {
+				slot := make([]byte, width)
+				if def[i] = uint8(rng.IntN(2)); rng.Float64() > nulls || packed == nil && i == len(def)-1 {
+					def[i] = 2
+					for k := range slot {
+						slot[k] = byte(rng.Uint32())
+					}
+					packed = append(packed, slot...)
+				}
+				want = append(want, slot...)
+			}
+			apart, inPlace := bytes.Repeat([]byte{9}, len(want)), bytes.Repeat([]byte{9}, len(want))
+			expand(apart, packed, width, def, 2)
+			end := inPlace[len(want)-len(packed):]
+			copy(end, packed)
+			expand(inPlace, end, width, def, 2)
+			if !bytes.Equal(apart, want) || !bytes.Equal(inPlace, want) {
+				t.Fatalf("lanes %t, width %d, levels %v:\n%v, in place\n%v, want\n%v", lanes, width, def, apart, inPlace, want)
+			}
+		}
+	})
+}
+
+func TestPackedValuesOfEveryWidthAndNumber(t *testing.T) {
+	withAndWithoutLanes(t, func(rng *rand.Rand) {
+		for width := 1; width <= 32; width++ {
+			for n := 1; n < 70; n++ {
+				vals := make([]uint32, n)
+				want := make([]byte, (n+7)/8*width)
+				for i := range vals {
+					vals[i] = rng.Uint32() >> (32 - width)
+					for k := range width {
+						want[(i*width+k)/8] |= byte(vals[i]>>k&1) << ((i*width + k) % 8)
+					}
+				}
+				used := bytes.Repeat([]byte{0xff}, 400)
+				if got := appendPacked(used[:0], vals, width)[1:]; !bytes.Equal(got, want) {
+					t.Fatalf("%d values of %d bits: packed as %x, want %x", n, width, got, want)
+				}
+				got := make([]uint32, n)
+				if unpack(got, slices.Clip(want[:(n*width+7)/8]), width); !slices.Equal(got, vals) {
+					t.Fatalf("lanes %t, %d values of %d bits: unpacked as %v, want %v", lanes, n, width, got, vals)
+				}
+			}
+		}
+	})
+}

@@ -1,0 +1,9 @@
+//go:build !amd64
+
+package page
+
+// These functions process nothing: only amd64 has vector instructions here.
+
+func expandFirst(_, _ []byte, _ int, _ []uint8, _ uint8) (levels, values int) { return 0, 0 }
+
+func unpackFirst([]uint32, []byte, int) int { return 0 }
