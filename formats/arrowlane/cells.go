@@ -143,6 +143,9 @@ func bytesAt[T int32 | int64](a arrow.ArrayData, offsets []T) func(i int) []byte
 	return func(i int) []byte { return data[offsets[i]:offsets[i+1]] }
 }
 
+// shortText is the size in which short strings are copied: two moves take less time than a call.
+const shortText = 32
+
 // allTexts appends the strings of an array at once, with one check of the size for all.
 func allTexts[T int32 | int64](a arrow.ArrayData, offsets []T) func(*vector.Values, []uint8, uint8) bool {
 	var data []byte
@@ -157,18 +160,29 @@ func allTexts[T int32 | int64](a arrow.ArrayData, offsets []T) func(*vector.Valu
 			return false
 		}
 		to.Begin()
-		out, pos := slices.Grow(to.Data, int(size)), slices.Grow(to.Pos, n)
-		for i := range n {
+		at, first := len(to.Data), len(to.Pos)
+		out := slices.Grow(to.Data, int(size)+shortText)[:at+int(size)+shortText]
+		to.Pos = slices.Grow(to.Pos, n)[:first+n]
+		pos := to.Pos[first:]
+		for i := range pos {
 			if levels != nil && levels[i] != maximum {
-				pos = append(pos, 0)
+				pos[i] = 0
 				continue
 			}
-			value := data[offsets[i]:offsets[i+1]]
-			pos = append(pos, uint32(len(out)))
-			out = binary.LittleEndian.AppendUint32(out, uint32(len(value)))
-			out = append(out, value...)
+			from, length := int(offsets[i]), int(offsets[i+1]-offsets[i])
+			pos[i] = uint32(at)
+			slot := (*[prefix + shortText]byte)(out[at:])
+			binary.LittleEndian.PutUint32(slot[:], uint32(length))
+			if length <= shortText && from+shortText <= len(data) {
+				text := (*[shortText]byte)(data[from:])
+				*(*[shortText / 2]byte)(slot[prefix:]) = [shortText / 2]byte(text[:])
+				*(*[shortText / 2]byte)(slot[prefix+shortText/2:]) = [shortText / 2]byte(text[shortText/2:])
+			} else {
+				copy(out[at+prefix:], data[from:from+length])
+			}
+			at += prefix + length
 		}
-		to.Data, to.Pos = out, pos
+		to.Data = out[:at]
 		return true
 	}
 }

@@ -144,13 +144,19 @@ func (e *Encoder) recode(v *vector.Vector, from, to int) {
 		e.seen += int64(len(source))
 		return
 	}
-	fresh := s.fresh[:0]
+	// The loops have no branch that depends on a slot: nulls and new values are in no order.
+	fresh := slices.Grow(s.fresh[:0], len(source))[:len(source)]
+	n := 0
 	for i, c := range source {
-		if known[c] == 0 && (def == nil || def[i] == e.maxDef) {
-			known[c] = 1 // until its code is known
-			fresh = append(fresh, c)
+		isNew := equal(known[c], 0)
+		if def != nil {
+			isNew &= equal(def[i], e.maxDef)
 		}
+		known[c] |= isNew // until its code is known
+		fresh[n] = c
+		n += int(isNew)
 	}
+	fresh = fresh[:n]
 	s.found = e.dict.codes(s.found[:0], &d.Values, fresh)
 	for i, c := range fresh {
 		known[c] = s.found[i] + 1
@@ -163,13 +169,21 @@ func (e *Encoder) recode(v *vector.Vector, from, to int) {
 		e.seen += int64(len(source))
 		return
 	}
+	present := uint32(0)
 	for i, c := range source {
-		codes[i] = 0
-		if def[i] == e.maxDef {
-			codes[i] = known[c] - 1
-			e.seen++
-		}
+		has := equal(def[i], e.maxDef)
+		codes[i] = (known[c] - 1) & -has
+		present += has
 	}
+	e.seen += int64(present)
+}
+
+// equal returns 1 if two numbers are equal, else 0.
+func equal[T uint8 | uint32](a, b T) uint32 {
+	if a == b {
+		return 1
+	}
+	return 0
 }
 
 // recodeKnown maps codes by known, and reports whether it has all of them.
@@ -186,6 +200,10 @@ func recodeKnown(codes, source, known []uint32) bool {
 
 // lookUp finds the codes of values.
 func (e *Encoder) lookUp(v *vector.Vector, from, to int) {
+	if e.width == 0 {
+		e.lookUpArrays(v, from, to)
+		return
+	}
 	codes, data := e.batch.codes, v.Values.Data
 	for i := from; i < to; i++ {
 		if e.batch.def != nil && e.batch.def[i] != e.maxDef {
@@ -202,6 +220,27 @@ func (e *Encoder) lookUp(v *vector.Vector, from, to int) {
 		}
 		e.seen++
 	}
+}
+
+// lookUpArrays is lookUp for byte arrays, which are looked up together.
+func (e *Encoder) lookUpArrays(v *vector.Vector, from, to int) {
+	s, codes := e.s, e.batch.codes
+	if e.batch.def == nil {
+		e.dict.codes(codes[from:from], &v.Values, s.everything(to)[from:])
+		e.seen += int64(to - from)
+		return
+	}
+	s.fresh = s.fresh[:0]
+	for i := from; i < to; i++ {
+		if codes[i] = 0; e.batch.def[i] == e.maxDef {
+			s.fresh = append(s.fresh, uint32(i))
+		}
+	}
+	s.found = e.dict.codes(s.found[:0], &v.Values, s.fresh)
+	for i, slot := range s.fresh {
+		codes[slot] = s.found[i]
+	}
+	e.seen += int64(len(s.fresh))
 }
 
 // everything returns the indices of n rows.

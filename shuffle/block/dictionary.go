@@ -76,7 +76,7 @@ func (d *dictionary) entry(code uint32) []byte {
 	return d.vals.Data[at : at+4+binary.LittleEndian.Uint32(d.vals.Data[at:])]
 }
 
-// code returns the number of a value, and adds the value if it is new. Byte arrays have no length prefix here.
+// code returns the number of a value, and adds the value if it is new. The value has a fixed width.
 func (d *dictionary) code(v []byte) uint32 {
 	switch d.width {
 	case 4:
@@ -103,13 +103,7 @@ func (d *dictionary) codeOf(h uint64, v []byte) uint32 {
 	}
 }
 
-// lookAhead is the number of values that are looked up together.
-const lookAhead = 64
-
-// codes appends the numbers of some slots of src. The result is that of code for one slot after another.
-//
-// Slots and values of a large dictionary are not in the processor's caches. So each step is done for many values before
-// the next step: then no read depends on another one, and the processor waits for all of them together.
+// codes appends the numbers of some slots of src. The result is that of one look-up after another.
 func (d *dictionary) codes(dst []uint32, src *vector.Values, slots []uint32) []uint32 {
 	if d.width > 0 {
 		for _, i := range slots {
@@ -117,26 +111,8 @@ func (d *dictionary) codes(dst []uint32, src *vector.Values, slots []uint32) []u
 		}
 		return dst
 	}
-	var (
-		hashes [lookAhead]uint64
-		found  [lookAhead]uint32 // the value that is compared first, or any
-	)
-	for len(slots) > 0 {
-		some := slots[:min(lookAhead, len(slots))]
-		slots = slots[len(some):]
-		mask := uint64(len(d.slots) - 1)
-		for i, slot := range some {
-			hashes[i] = maphash.Bytes(seed, src.At(int(slot)))
-		}
-		for i := range some {
-			found[i] = max(uint32(d.slots[hashes[i]>>32&mask]), 1) - 1
-		}
-		if ahead := fetchSize(d.vals.Data, d.vals.Pos); ahead > 0 {
-			d.touched = fetch(d.vals.Data, d.vals.Pos, found[:len(some)], ahead)
-		}
-		for i, slot := range some {
-			dst = append(dst, d.codeOf(hashes[i], src.At(int(slot))))
-		}
+	for some := range slices.Chunk(slots, lookAhead) {
+		dst = d.arrayCodes(dst, src, some)
 	}
 	return dst
 }
@@ -191,7 +167,7 @@ func mix(x uint64) uint64 {
 // add puts a new value in a free slot.
 func (d *dictionary) add(slot, hash uint64, v []byte) uint32 {
 	d.slots[slot] = hash&^(1<<32-1) | uint64(d.n+1)
-	if need := len(v) + 4; cap(d.vals.Data)-len(d.vals.Data) < need {
+	if need := len(v) + 4 + shortBytes; cap(d.vals.Data)-len(d.vals.Data) < need {
 		d.vals.Data = slices.Grow(d.vals.Data, max(need, len(d.vals.Data))) // twice the size, so that it is copied less often
 	}
 	d.vals.Append(v)

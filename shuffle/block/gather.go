@@ -21,6 +21,9 @@ const maxAnnounced = 512
 // announce prefetches the end of an open page to which rows will be appended soon. With many partitions, each write
 // goes to another part of the memory, and the processor would wait for each of them.
 func (e *Encoder) announce(o *Open, rows int) {
+	if len(o.def) > 0 {
+		prefetch(&o.def[len(o.def)-1], 1)
+	}
 	if len(o.vals) == 0 {
 		return
 	}
