@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/sluice-engine/sluice/columns/parquet"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/pages"
 )
@@ -64,18 +66,33 @@ func (s *Survey) FitPartitions(memory int64, execution model.Execution) {
 		n, columns, model.Size(need), model.Size(memory), limit>>20)
 }
 
+// To read all page headers of a file takes about as long as to read the file. So only wholeFiles are searched
+// completely. In the others, a dictionary and the first data page show whether their writer limits its pages.
+const (
+	wholeFiles = 4
+	firstPages = 2
+)
+
 // noteMemory adds a note if a page of the input does not fit into the memory limit of a process with this number of
 // threads. The note states a limit that is enough.
 func (s *Survey) noteMemory(ctx context.Context, limit int64, threads int) error {
+	paths := slices.Sorted(slices.Values(s.input.large))
+	sizes, columns := make([]int64, len(paths)), make([]string, len(paths))
+	err := parallel.Each(ctx, s.readers(rangeReaders), len(paths), func(i int) error {
+		n, column, err := s.largestPage(paths[i], (limit-otherMemory)/pageCopies/int64(threads), i < wholeFiles)
+		if err == nil { // the job itself reports a file that cannot be read
+			sizes[i], columns[i] = n, column
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
 	var most int64
 	var where string
-	for _, path := range slices.Sorted(slices.Values(s.input.large)) {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		n, column, err := s.largestPage(path, max(most, (limit-otherMemory)/pageCopies/int64(threads)))
-		if err == nil && n > most { // the job itself reports a file that cannot be read
-			most, where = n, fmt.Sprintf("%s: column %q", path, column)
+	for i, n := range sizes {
+		if n > most {
+			most, where = n, fmt.Sprintf("%s: column %q", paths[i], columns[i])
 		}
 	}
 	need := otherMemory + most*pageCopies*int64(threads)
@@ -88,19 +105,24 @@ func (s *Survey) noteMemory(ctx context.Context, limit int64, threads int) error
 	return nil
 }
 
-// largestPage returns the size and the column of the largest page of a file above a size; 0 if there is none.
-func (s *Survey) largestPage(path string, above int64) (most int64, column string, err error) {
+// largestPage returns the size and the column of the largest page of a file above a size; 0 if there is none. Unless
+// whole is set, it looks at the first pages of each column chunk only.
+func (s *Survey) largestPage(path string, above int64, whole bool) (most int64, column string, err error) {
 	f, err := parquet.Open(s.fs, path)
 	if err != nil {
 		return 0, "", err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
+	pages := firstPages
+	if whole {
+		pages = math.MaxInt
+	}
 	for rg := range f.NumRowGroups() {
 		for leaf, info := range f.RowGroup(rg).Leaves {
 			if info.Uncompressed+info.Compressed <= max(above, largeChunk) {
 				continue
 			}
-			n, err := f.LargestPage(rg, leaf)
+			n, err := f.LargestPage(rg, leaf, pages)
 			if err != nil {
 				return 0, "", err
 			}

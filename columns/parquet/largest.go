@@ -3,8 +3,8 @@ package parquet
 import "github.com/sluice-engine/sluice/columns/page"
 
 // LargestPage returns the most memory that a page of a column chunk needs while it is decoded. It reads only the
-// headers of the pages.
-func (f *File) LargestPage(rg, leaf int) (largest int64, err error) {
+// headers of the pages, and at most a number of them.
+func (f *File) LargestPage(rg, leaf, pages int) (largest int64, err error) {
 	info := &f.groups[rg].Leaves[leaf]
 	if info.NumValues == 0 {
 		return 0, nil
@@ -16,7 +16,7 @@ func (f *File) LargestPage(rg, leaf int) (largest int64, err error) {
 	if err := s.open(f, rg, leaf); err != nil {
 		return 0, inputFailure(f.where(rg, leaf), err)
 	}
-	for s.left() > 0 {
+	for ; pages > 0 && s.left() > 0; pages-- {
 		h, n, err := s.header()
 		if err == nil {
 			err = s.check(&h, n)
