@@ -29,6 +29,10 @@ func (s *Survey) partitionRows(ctx context.Context, j plan.Job, threads int) ([]
 	}
 	p = p.WithParts(0)
 	p.MaxValues = 0
+	files := map[string]int{} // index by path
+	for i := range s.Files {
+		files[s.Files[i].Path] = i
+	}
 	var mu sync.Mutex // guards rows
 	rows := map[model.PartitionKey]int64{}
 	err := parallel.Each(ctx, s.readers(threads), len(j.Splits), func(i int) error {
@@ -36,7 +40,7 @@ func (s *Survey) partitionRows(ctx context.Context, j plan.Job, threads int) ([]
 		if err != nil {
 			return err
 		}
-		counts, err := s.countRows(ctx, j.Splits[i].Chunks, assign)
+		counts, err := s.countRows(ctx, j.Splits[i].Chunks, files, assign)
 		if err != nil {
 			return err
 		}
@@ -79,14 +83,15 @@ func shuffledRows(p model.Partitioning) []plan.PartitionRows {
 }
 
 // countRows returns the number of rows for each partition ID that the partitioner assigns.
-func (s *Survey) countRows(ctx context.Context, chunks []model.SplitChunk,
+func (s *Survey) countRows(ctx context.Context, chunks []model.SplitChunk, files map[string]int,
 	assign *partition.Assigner) ([]int64, error) {
 	var counts []int64
-	ids := make([]uint32, batchRows)
+	var ids []uint32
 	for k := range chunks {
 		c := &chunks[k]
-		err := s.eachBatch(ctx, c, assign.Leaves(), func(rg int, b *batch) error {
+		err := s.eachOfChunk(ctx, c, files[c.Path], assign.Leaves(), func(rg int, b *batch) error {
 			source := partition.Source{RelPath: c.RelPath, RowGroup: rg, FirstRow: b.first}
+			ids = slices.Grow(ids[:0], b.rows)[:b.rows]
 			if err := assign.Assign(source, b.vecs, b.rows, ids); err != nil {
 				return err
 			}

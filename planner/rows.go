@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
@@ -99,6 +100,23 @@ func (s *Survey) eachOf(ctx context.Context, ref chunkRef, leaves []int, do func
 	}
 	chunk := model.SplitChunk{Path: f.Path, RelPath: f.RelPath, FromPath: f.FromPath, RowGroups: []int{ref.rowGroup}}
 	return s.eachBatch(ctx, &chunk, leaves, do)
+}
+
+// eachOfChunk does the same as eachBatch for a chunk of any format. file is its index in Files.
+func (s *Survey) eachOfChunk(ctx context.Context, c *model.SplitChunk, file int, leaves []int,
+	do func(rg int, b *batch) error) error {
+	if s.records == nil || c.Rewritten {
+		return s.eachBatch(ctx, c, leaves, do)
+	}
+	for rg, g := range s.Files[file].RowGroups {
+		if !slices.Contains(c.Ranges, model.ByteRange{Offset: g.Start, Length: g.Bytes}) {
+			continue
+		}
+		if err := s.eachRecordRows(ctx, chunkRef{file, rg}, leaves, do); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // eachRecordRows does the same as eachBatch for a range of a file that is not Parquet.

@@ -8,12 +8,22 @@ import (
 
 // TestPlanExactCountsWhatTheJobWrites compares the directories of `plan --exact` with those that DuckDB finds.
 func TestPlanExactCountsWhatTheJobWrites(t *testing.T) {
-	in := events(t, eventRows, eventFiles)
-	for _, flags := range [][]string{
-		{"--partition-by", "type", "--target-file-size", "1MiB"},
-		{"--partition-by", "country", "--by", "device_id", "-n", "3"},
+	parquet, texts := events(t, eventRows, eventFiles), t.TempDir()
+	for _, name := range []string{"rows.csv", "rows.ndjson"} {
+		const rows = "SELECT i AS id, 'k' || (i * i % 37) AS k FROM range(200000) t(i)"
+		err := judge.Exec(t.Context(), fmt.Sprintf("COPY (%s) TO '%s'", rows, filepath.Join(texts, name)))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, args := range [][]string{
+		{parquet, "--partition-by", "type", "--target-file-size", "1MiB"},
+		{parquet, "--partition-by", "country", "--by", "device_id", "-n", "3"},
+		{filepath.Join(texts, "rows.csv"), "--partition-by", "k", "--where", "id > 1000"},
+		{filepath.Join(texts, "rows.ndjson"), "--partition-by", "k", "--split-size", "1MiB"},
 	} {
 		j := newJob(t)
+		in, flags := args[0], args[1:]
 		var plan struct {
 			Directories []struct {
 				Path        string
