@@ -42,3 +42,6 @@ func (f *File) PinDictionaries(leaf int) {
 	}
 	remote.Pin(ranges)
 }
+
+// Uncache removes a local file from the page cache, up to the end of a row group.
+func (f *File) Uncache(rg int) { vfs.Uncache(f.file, f.RowGroupStart(rg)+f.groups[rg].Bytes) }

@@ -160,7 +160,16 @@ func (r *attempt) dir() string { return filepath.Join(r.ScratchDir, r.Attempt.St
 // resources returns what the attempt may use, with the given scratch directory.
 func (r *attempt) resources(dir string) resources.Resources {
 	return resources.Resources{FS: r.FS, Dir: dir, Threads: r.Threads, MemoryBytes: r.MemoryBytes, Buffers: r.Buffers,
-		Meter: r.meter}
+		Uncached: r.uncached(), Meter: r.meter}
+}
+
+// uncached reports whether the split has more bytes than half of the machine's memory; see Resources.Uncached.
+func (r *attempt) uncached() bool {
+	if r.Spec.Split == nil {
+		return false
+	}
+	machine, err := memory.Find()
+	return err == nil && r.Spec.Split.Bytes > machine.Bytes/2
 }
 
 // mapping returns the configuration of the map operator, which reads the files of the split.
@@ -176,7 +185,8 @@ func (r *attempt) mapping(ctx context.Context, progress func(rows, bytes int64))
 		}
 		source, err = r.Source(ctx, &r.Conf)
 	} else {
-		source, err = files.New(files.Config{FS: r.FS, Conf: &r.Conf, Split: *r.Spec.Split, Threads: r.Threads})
+		source, err = files.New(files.Config{FS: r.FS, Conf: &r.Conf, Split: *r.Spec.Split, Threads: r.Threads,
+			Uncached: r.uncached()})
 	}
 	if err != nil {
 		return write.Config{}, err

@@ -1,8 +1,10 @@
 package scratch
 
 import (
+	"errors"
 	"io"
 	"io/fs"
+	"syscall"
 
 	"github.com/sluice-engine/sluice/internal/vfs"
 )
@@ -105,6 +107,14 @@ func (f *countedFile) Fd() uintptr {
 		return fd.Fd()
 	}
 	return ^uintptr(0)
+}
+
+// SyscallConn returns the connection of the underlying file, for the hints of package vfs.
+func (f *countedFile) SyscallConn() (syscall.RawConn, error) {
+	if c, ok := f.File.(syscall.Conn); ok {
+		return c.SyscallConn()
+	}
+	return nil, errors.ErrUnsupported
 }
 
 // ReadFrom prevents io.Copy from bypassing Write.

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -104,7 +105,21 @@ func Uncache(f File, n int64) {
 	}
 }
 
-// hint makes a system call that changes no content of a file, so that its error does not matter.
+// Discard asks the system to release the disk space of the first n bytes of a file, which must not be read again. The
+// size of the file does not change. It has no effect on file systems without sparse files.
+func Discard(f File, n int64) {
+	hint(f, func(fd int) error {
+		// f may be open for reading only.
+		same, err := unix.Open("/proc/self/fd/"+strconv.Itoa(fd), unix.O_WRONLY|unix.O_CLOEXEC, 0)
+		if err != nil {
+			return err
+		}
+		err = unix.Fallocate(same, unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, 0, n)
+		return errors.Join(err, unix.Close(same))
+	})
+}
+
+// hint makes a system call whose effect no reader depends on, so that its error does not matter.
 func hint(f File, call func(fd int) error) {
 	file, ok := f.(syscall.Conn)
 	if !ok {

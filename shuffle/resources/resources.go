@@ -19,6 +19,9 @@ type Resources struct {
 	MemoryBytes int64
 	// Buffers provide the memory of pages, also for several attempts; nil means the heap.
 	Buffers *memory.Buffers
+	// Uncached reports that the input and its spills are too large for the page cache. They are then removed from it after
+	// their use, so that the system need not search for memory all the time, and other programs keep their files there.
+	Uncached bool
 	// Meter records how the attempt spends its time; it may be nil.
 	Meter *Meter
 }

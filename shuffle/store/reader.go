@@ -13,9 +13,10 @@ import (
 
 // Reader reads the pieces of a sealed segment. Its methods may be called concurrently, except Close.
 type Reader struct {
-	seg     model.Segment
-	file    vfs.File
-	entries []Entry
+	seg       model.Segment
+	file      vfs.File
+	entries   []Entry
+	discarded int64 // bytes at the beginning of the file
 }
 
 // Open reads the index of a segment, compares it with seg and with the size of the data file, and opens the data file.
@@ -137,6 +138,22 @@ func (r *Reader) Read(e Entry, buf []byte) ([]byte, error) {
 		return nil, corruptf(r.seg.DataPath, "the CRC32C of piece %d of partition %s does not match its bytes", e.Seq, e.Key)
 	}
 	return buf, nil
+}
+
+// discardBytes is the least that Discard releases at a time.
+const discardBytes = 4 << 20
+
+// Discard releases the disk space of the partitions below k, which nobody may read again. One goroutine at a time
+// calls it.
+func (r *Reader) Discard(k model.PartitionKey) {
+	end := r.seg.DataBytes
+	if i := r.search(k); i < len(r.entries) {
+		end = r.entries[i].Offset
+	}
+	if end -= end % discardBytes; end > r.discarded {
+		vfs.Discard(r.file, end)
+		r.discarded = end
+	}
 }
 
 // Close closes the data file.

@@ -151,6 +151,32 @@ func TestWhatWasSealedIsRead(t *testing.T) {
 	}
 }
 
+func TestDiscardKeepsLaterPartitions(t *testing.T) {
+	var ps []piece
+	for i := range 12 {
+		ps = append(ps, piece{key: model.PartitionKey{Bucket: uint32(i / 2 * 2)}, rows: 1,
+			data: bytes.Repeat([]byte{byte(i + 1)}, discardBytes/3+i)})
+	}
+	seg := mustWrite(t, ps)
+	r, err := Open(vfs.OS, seg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	for bucket := range uint32(12) {
+		r.Discard(model.PartitionKey{Bucket: bucket})
+		for _, e := range r.Select(model.ReduceRange{Lo: bucket, Hi: 12}) {
+			if _, err := r.Read(e, nil); err != nil {
+				t.Fatalf("after the partitions below %d were discarded: %v", bucket, err)
+			}
+		}
+	}
+	var st unix.Stat_t
+	if err := unix.Stat(seg.DataPath, &st); err != nil || st.Size != seg.DataBytes || st.Blocks*512 > discardBytes {
+		t.Errorf("the file has %d of %d bytes and takes %d: %v", st.Size, seg.DataBytes, st.Blocks*512, err)
+	}
+}
+
 func filesIn(t *testing.T, dir string) (names []string) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {

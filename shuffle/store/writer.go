@@ -17,12 +17,16 @@ import (
 // Writer writes one segment of a map attempt. One goroutine uses it. After an error of any method only Abort may be
 // called.
 type Writer struct {
+	// Uncached sends the data to the disk while it is written, and removes it from the page cache.
+	Uncached bool
+
 	fs          vfs.FS
 	data, index string // final names
 	file        vfs.File
 	buf         []byte
 	offset      int64
-	paths       int // bytes of all paths
+	sent        int64 // bytes that were sent to the disk, if Uncached
+	paths       int   // bytes of all paths
 	entries     []Entry
 	sealed      bool
 }
@@ -94,8 +98,16 @@ func (w *Writer) add(e Entry, parts ...[]byte) error {
 	}
 	w.offset += e.Length
 	w.entries = append(w.entries, e)
+	if w.Uncached && w.offset-w.sent >= sendBytes {
+		vfs.WriteBack(w.file, w.sent, w.offset-w.sent)
+		vfs.Uncache(w.file, w.sent)
+		w.sent = w.offset
+	}
 	return nil
 }
+
+// sendBytes is how much an uncached writer sends to the disk at a time.
+const sendBytes = 4 << 20
 
 // write buffers small pieces and writes large ones directly.
 func (w *Writer) write(b []byte) error {

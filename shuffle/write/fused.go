@@ -35,7 +35,7 @@ func Fuse(ctx context.Context, c Config) (model.WriteOutput, error) {
 	var to destination = d
 	var files outputFiles = d
 	if a.Conf.Partitioning.Parts > 0 {
-		to, files = &parted{fused: d}, nil
+		to, files = newParted(d), nil
 	}
 	m, err := newMapper(a, files)
 	if err != nil {

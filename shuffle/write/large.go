@@ -22,7 +22,7 @@ import (
 // isLarge reports whether a bucket does not fit into memory, and is merged.
 func (d *parted) isLarge(id uint32) bool {
 	return d.Conf.Partitioning.Kind != model.PartitionShuffled &&
-		bucketCopies*max(d.size(id), d.pages.Partition(id).Widest()) > d.MemoryBytes
+		bucketCopies*max(d.size(id), d.widest[id]+d.pages.Partition(id).Widest()) > d.MemoryBytes
 }
 
 // merge writes the rows of a large bucket. All of its pages must be in files, so that they can be loaded twice.

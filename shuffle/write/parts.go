@@ -10,17 +10,19 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/arrange"
 	"github.com/sluice-engine/sluice/shuffle/block"
+	"github.com/sluice-engine/sluice/shuffle/pages"
 	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/shuffle/sink"
 )
 
 // parted writes partitions that consist of several buckets, each small enough to be put into order in memory; see
-// model.Partitioning.Parts. During mapping it only spills pages. At the end it loads one bucket after another, arranges
-// its rows, and writes them. Several buckets are arranged at the same time, and written in their order.
+// model.Partitioning.Parts. During mapping it only seals segments. At the end it loads one bucket after another,
+// arranges its rows, and writes them. Several buckets are arranged at the same time, and written in their order.
 type parted struct {
 	*fused
 	arrangers parallel.Spares[arrange.Arranger]
 	collected parallel.Spares[block.Collected]
+	widest    map[uint32]int64 // see pages.Partition.Widest; of the sealed rows of each bucket
 
 	// The partition that is written.
 	partition *sink.Partition
@@ -28,12 +30,32 @@ type parted struct {
 	left      map[uint32]int64 // rows that are not written yet, by partition
 }
 
+// maxSealedFiles limits the segments of one spill. All segments are open at the end.
+const maxSealedFiles = 4
+
+func newParted(f *fused) *parted {
+	d := &parted{fused: f, widest: map[uint32]int64{}}
+	d.sealer.files = min(d.Threads, maxSealedFiles)
+	d.sealer.closed = func(id uint32, p pages.Partition) {
+		d.widest[id] += p.Widest()
+		for i := range p.NumPieces() {
+			d.sealed[id] += p.PieceSize(i)
+		}
+	}
+	return d
+}
+
+// relieve seals all buckets. Unlike pages in files, a segment needs no memory for each page, and is read from its
+// beginning to its end.
 func (d *parted) relieve(ctx context.Context) error {
 	defer d.shrink()
 	if d.pages.Bytes() <= d.MemoryBytes/2 {
 		return nil
 	}
-	return d.spill(ctx)
+	d.spills++
+	err := d.sealer.sealAll(ctx, d.pages.Partitions())
+	d.sealer.entries = nil // the segments have an index
+	return err
 }
 
 func (d *parted) finish(ctx context.Context) error {
@@ -104,6 +126,9 @@ func (d *parted) writeAll(ctx context.Context, ids []uint32, back *spills) error
 			err = d.write(crew, d.key(ids[i]), pieces, recycle)
 		}
 		failed.Store(err != nil)
+		if d.Uncached {
+			back.discard(d.key(ids[i]))
+		}
 		d.shrink()
 		return err
 	})

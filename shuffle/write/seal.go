@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
+	"github.com/sluice-engine/sluice/shuffle/pages"
 	"github.com/sluice-engine/sluice/shuffle/store"
 )
 
@@ -16,10 +18,13 @@ type sealer struct {
 	*attempt
 	segments []model.Segment
 	entries  [][]store.Entry // of each segment
-	parts    [][]byte        // of a piece
+	// files is the number of segments that one seal writes at the same time, each with other partitions.
+	files int
+	// closed, if set, is called for each partition before it is written.
+	closed func(id uint32, p pages.Partition)
 }
 
-func newSealer(a *attempt) *sealer { return &sealer{attempt: a} }
+func newSealer(a *attempt) *sealer { return &sealer{attempt: a, files: 1} }
 
 // sealAll closes the open chunks of some partitions, seals the partitions and removes them from the page store.
 func (s *sealer) sealAll(ctx context.Context, ids []uint32) error {
@@ -47,60 +52,84 @@ func (s *sealer) closeSome(ctx context.Context, ids []uint32) (n int, err error)
 	return n, s.pages.Close(ctx, ids[:n])
 }
 
-// seal closes partitions and writes them to a new segment: partitions in the order of their keys, pieces in the order
-// of their rows. It sorts ids in the same order. Without partitions it writes nothing. It releases the memory of the
+// seal closes partitions and writes them to new segments: partitions in the order of their keys, pieces in the order of
+// their rows. It sorts ids in the same order. Without partitions it writes nothing. It releases the memory of the
 // pages; the caller must then drop the pieces from the page store.
 func (s *sealer) seal(ctx context.Context, ids []uint32) (err error) {
-	if len(ids) == 0 {
-		return nil
-	}
 	byKey(ids, s.key)
-
-	w, err := store.NewWriter(s.FS, s.Dir, s.Attempt, len(s.segments))
-	if err != nil {
-		return err
-	}
+	var writers []*store.Writer
 	defer func() {
-		if err != nil {
+		for _, w := range writers {
 			err = errors.Join(err, w.Abort())
 		}
 	}()
+	for i := range min(s.files, len(ids)) {
+		w, err := store.NewWriter(s.FS, s.Dir, s.Attempt, len(s.segments)+i)
+		if err != nil {
+			return err
+		}
+		w.Uncached = s.Uncached
+		writers = append(writers, w)
+	}
+	for len(ids) > 0 {
+		s.shrink()
+		n, err := s.closeSome(ctx, ids)
+		if err != nil {
+			return err
+		}
+		if err := s.writeAll(ctx, writers, ids[:n]); err != nil {
+			return err
+		}
+		ids = ids[n:]
+	}
+	for _, w := range writers {
+		seg, err := w.Seal()
+		if err != nil {
+			return err
+		}
+		s.segments = append(s.segments, seg)
+		s.entries = append(s.entries, w.Entries())
+	}
+	return nil
+}
+
+// writeAll divides closed partitions among the writers.
+func (s *sealer) writeAll(ctx context.Context, writers []*store.Writer, ids []uint32) error {
+	if s.closed != nil {
+		for _, id := range ids {
+			s.closed(id, s.pages.Partition(id))
+		}
+	}
+	return parallel.Each(ctx, len(writers), len(writers), func(first int) error {
+		for i := first; i < len(ids); i += len(writers) {
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
+			}
+			if err := s.write(writers[first], ids[i]); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// write appends the pieces of a closed partition to a segment.
+func (s *sealer) write(w *store.Writer, id uint32) error {
+	p := s.pages.Partition(id)
 	var piece block.Piece
-	closed := 0
-	for at, id := range ids {
-		if err := ctx.Err(); err != nil {
-			return context.Cause(ctx)
+	for i := range p.NumPieces() {
+		if err := p.Load(i, &piece); err != nil {
+			return fmt.Errorf("partition %s: %w", s.key(id), err)
 		}
-		if at == closed {
-			s.shrink()
-			n, err := s.closeSome(ctx, ids[at:])
-			if err != nil {
-				return err
-			}
-			closed += n
+		parts, crc, err := piece.Parts(make([][]byte, 0, 2*len(piece.Chunks)+2))
+		if err != nil {
+			return err
 		}
-		p := s.pages.Partition(id)
-		for i := range p.NumPieces() {
-			if err := p.Load(i, &piece); err != nil {
-				return fmt.Errorf("partition %s: %w", s.key(id), err)
-			}
-			parts, crc, err := piece.Parts(s.parts[:0])
-			if err != nil {
-				return err
-			}
-			if err := w.AppendParts(s.key(id), parts, crc, piece.Rows, piece.Span); err != nil {
-				return err
-			}
-			s.parts = parts
-			s.pages.Recycle(&piece)
+		if err := w.AppendParts(s.key(id), parts, crc, piece.Rows, piece.Span); err != nil {
+			return err
 		}
+		s.pages.Recycle(&piece)
 	}
-	seg, err := w.Seal()
-	if err != nil {
-		return err
-	}
-	s.segments = append(s.segments, seg)
-	s.entries = append(s.entries, w.Entries())
 	return nil
 }
 

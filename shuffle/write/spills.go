@@ -88,12 +88,19 @@ func (s *spills) read(r *store.Reader, e store.Entry) (sink.Piece, error) {
 	if e.Key.Shared() {
 		leaves = append(leaves[:len(leaves):len(leaves)], partition.PathLeaf)
 	}
-	p, err := block.DecodePiece(leaves, data)
+	p, err := block.DecodeVerified(leaves, data, e.CRC)
 	if err != nil {
 		return sink.Piece{}, model.Failf(model.ReasonCorruption, "spilled data of attempt %s: partition %s, piece %d: %w",
 			s.attempt, e.Key, e.Seq, err)
 	}
 	return sink.Piece{Piece: p, From: s.attempt, Release: func() { s.buffers.Put(buf) }}, nil
+}
+
+// discard releases the disk space of the partitions below key.
+func (s *spills) discard(key model.PartitionKey) {
+	for _, r := range s.readers {
+		r.Discard(key)
+	}
 }
 
 func (s *spills) counters() model.FetchCounters {

@@ -1,6 +1,7 @@
 package write
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io/fs"
@@ -35,7 +36,7 @@ type job struct {
 // config returns the Config with a new source.
 func (j job) config() (Config, error) {
 	source, err := files.New(files.Config{FS: j.FS, Conf: &j.Conf, Split: j.Split, Threads: j.Threads,
-		MaxOpen: j.RunFiles})
+		MaxOpen: j.RunFiles, Uncached: j.Uncached})
 	c := j.Config
 	c.Source, c.Rows = source, j.Split.Rows
 	return c, err
@@ -274,6 +275,38 @@ func TestSmallGroupsInsteadOfScratch(t *testing.T) {
 		if out.Rows != 60_000 || out.Files != out.Values || (out.Spills == 0) != small {
 			t.Errorf("small row groups %v: %d rows, %d files of %d values, %d spills", small, out.Rows, out.Files, out.Values,
 				out.Spills)
+		}
+	}
+}
+
+// The segments are large enough to be discarded in parts while later buckets are read.
+func TestUncachedPartsWriteTheSameBytes(t *testing.T) {
+	c := landing(t, 150_000, 6, 5)
+	c.Conf.Partitioning = model.Partitioning{Kind: model.PartitionShuffled, N: 1, Parts: 16, Seed: "1"}
+	for i := range c.Split.Chunks {
+		chunk := &c.Split.Chunks[i]
+		chunk.Numbers = []int64{c.Conf.Partitioning.Rows}
+		c.Conf.Partitioning.Rows += chunk.Rows
+	}
+	c.Conf.TargetFileBytes, c.Conf.RowGroupBytes = 1<<40, 2<<20
+	c.MemoryBytes = 32 << 20
+	var first []byte
+	for _, c.Threads = range []int{1, 2, 3} {
+		c.Uncached, c.Conf.StagingDir = c.Threads != 3, t.TempDir()
+		out, err := fuseJob(t.Context(), c)
+		if err != nil || out.Rows != 150_000 || out.Spills == 0 || out.Files != 1 {
+			t.Fatalf("%d threads: %d rows, %d spills, %d files: %v", c.Threads, out.Rows, out.Spills, out.Files, err)
+		}
+		staged, _ := filepath.Glob(filepath.Join(c.Conf.StagingDir, "*-0.tmp"))
+		if len(staged) != 1 {
+			t.Fatalf("staged files: %v", staged)
+		}
+		got, err := os.ReadFile(staged[0])
+		if first == nil {
+			first = got
+		}
+		if err != nil || !bytes.Equal(got, first) {
+			t.Errorf("%d threads write other bytes than one: %v", c.Threads, err)
 		}
 	}
 }

@@ -35,6 +35,8 @@ type Config struct {
 	// MaxOpen limits the files that are open at the same time, and so the files of one run of the operator. 0 means
 	// DefaultOpen, or more in a job that sorts.
 	MaxOpen int
+	// Uncached removes the row groups of local Parquet files from the page cache after they were read.
+	Uncached bool
 }
 
 // Source returns the row groups of a split in order.
@@ -88,6 +90,7 @@ func New(c Config) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
+	o.uncached = c.Uncached
 	s := &Source{threads: max(c.Threads, 1), maxOpen: c.MaxOpen, opener: o, chunks: c.Split.Chunks}
 	if o.records != nil {
 		s.chunks = inBatches(s.chunks)

@@ -21,11 +21,12 @@ import (
 type opener struct {
 	fs vfs.FS
 	// schema is what files are read as: the job's schema, followed by columns that only the condition needs.
-	schema  *schema.Schema
-	target  *filemeta.Target
-	where   *input.Filter // nil for all rows
-	skipBad bool
-	dataset unify.Dataset
+	schema   *schema.Schema
+	target   *filemeta.Target
+	where    *input.Filter // nil for all rows
+	skipBad  bool
+	uncached bool // see Config.Uncached
+	dataset  unify.Dataset
 
 	records    *recordfile.Input                 // how files of records are read; nil for Parquet
 	spare      parallel.Spares[recordfile.Batch] // released, to be used again

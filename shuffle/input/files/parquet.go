@@ -21,6 +21,7 @@ type parquetFile struct {
 	where     *input.Filter
 	rows      *input.Selector
 	rowGroups []int // not returned yet
+	uncached  bool  // see Config.Uncached
 }
 
 // openParquet opens the file of a chunk and checks that it is the one that was planned.
@@ -57,7 +58,8 @@ func (o *opener) openParquet(c *model.SplitChunk) (_ *parquetFile, err error) {
 		as.Dataset.Rewritten = true
 		where = nil
 	}
-	return &parquetFile{File: as, chunk: c, where: where, rows: where.Selector(), rowGroups: c.RowGroups}, nil
+	return &parquetFile{File: as, chunk: c, where: where, rows: where.Selector(), rowGroups: c.RowGroups,
+		uncached: o.uncached}, nil
 }
 
 func (f *parquetFile) Next(ctx context.Context) (*input.RowGroup, error) {
@@ -92,6 +94,9 @@ func (f *parquetFile) next() (*input.RowGroup, error) {
 func (f *parquetFile) rowGroup(leaves *parquetGroup) *input.RowGroup {
 	meta := f.RowGroup(leaves.index)
 	memory, release := f.Pin(leaves.index, nil)
+	if f.uncached && memory == 0 {
+		release = func() { f.Uncache(leaves.index) }
+	}
 	return &input.RowGroup{
 		Path: f.chunk.Path, RelPath: f.chunk.RelPath, Index: leaves.index, Rows: meta.Rows, Bytes: meta.Bytes,
 		Memory: memory, Background: memory > 0, Alone: slices.Contains(f.chunk.Alone, leaves.index), Leaves: leaves,
