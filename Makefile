@@ -268,7 +268,7 @@ BENCH = bench/.venv/bin/python bench/run.py \
 .PHONY: bench bench-all bench-smoke
 bench: build bench/.venv/.installed bench/.venv-daft/.installed ## Compare speed and memory with other engines: SCENARIO=... (see bench/README.md)
 	$(BENCH) $(SCENARIO)
-bench-all: build bench/.venv/.installed bench/.venv-daft/.installed ## Run all scenarios of the benchmarks: hours, and 30 GB of disk
+bench-all: build bench/.venv/.installed bench/.venv-daft/.installed ## Run all scenarios of the benchmarks: hours, and 100 GB of disk
 	$(BENCH) all
 bench-smoke: build bench/.venv/.installed bench/.venv-daft/.installed ## Check that all scenarios run, with very little data
 	bench/.venv/bin/python bench/run.py --rows 20000 --files 4 --pairs 1 --work bench/data/smoke all

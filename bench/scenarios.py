@@ -107,6 +107,13 @@ def sort_job() -> Scenario:
                   tuple((base, peer) for base in bases for peer in ("duckdb-order", "polars-order")), *bars)
 
 
+def large_sort_job() -> Scenario:
+    """Ten times the data of sort_job: more than the page cache holds. A pair takes minutes, so only one is compared."""
+    small = sort_job()
+    return replace(small, name="sort-large", data=DataSet("noise", 200_000_000, 200), pairs=against("duckdb-order"),
+                   bars={"snappy": tuple(bar for bar in small.bars["snappy"] if bar.base == "sluice")})
+
+
 def query_job(name: str, about: str, data: DataSet, sql: str, other: DataSet | None = None) -> Scenario:
     """Spark's time is at least four times Sluice's, and Sluice's at most 1.3 times that of DuckDB alone."""
     def run(scenario: Scenario, codec: str, made: Made, options: Namespace) -> Outcome:
@@ -162,6 +169,7 @@ LIST = (
            Bar("cpu", "cluster", at_most=1.25), Bar("cpu", "cluster-grpc", at_most=1.25),
            Bar("wall", FASTEST, 1, base="cluster")),
     sort_job(),
+    large_sort_job(),
     text("csv", "CSV"),
     text("csv-gz", "compressed CSV"),
     text("ndjson", "NDJSON"),
