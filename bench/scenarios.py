@@ -108,9 +108,9 @@ def sort_job() -> Scenario:
 
 
 def large_sort_job() -> Scenario:
-    """Ten times the data of sort_job: more than the page cache holds. A pair takes minutes, so only one is compared."""
+    """20 GB: more than the page cache holds. A pair takes minutes, so only one is compared."""
     small = sort_job()
-    return replace(small, name="sort-large", data=DataSet("noise", 200_000_000, 200), pairs=against("duckdb-order"),
+    return replace(small, name="sort-large", data=DataSet("noise", 180_000_000, 180), pairs=against("duckdb-order"),
                    bars={"snappy": tuple(bar for bar in small.bars["snappy"] if bar.base == "sluice")})
 
 
