@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
@@ -110,7 +111,8 @@ func openCursor(fsys vfs.FS, pick *picker, source, segment int, seg model.Segmen
 	if err != nil {
 		return nil, err
 	}
-	c := &cursor{source: source, segment: segment, reader: r, entries: pick.from(r)}
+	c := &cursor{source: source, segment: segment, reader: r, entries: slices.Clone(pick.from(r))}
+	r.DropIndex() // all segments are open at the same time, and their indexes have the pieces of all reduce tasks
 	for i := range c.entries {
 		sum.add(c.entries[i].Rows, c.entries[i].Length)
 	}

@@ -102,6 +102,10 @@ func (r *Reader) Partition(k model.PartitionKey) []Entry {
 	return r.entries[from:to:to]
 }
 
+// DropIndex releases the memory of the entries. The reader has none afterwards, but still reads those that the caller
+// has copied. It must not be called concurrently with other methods.
+func (r *Reader) DropIndex() { r.entries = nil }
+
 // ReadPart reads the bytes of a piece from an offset on until buf is full. It does not verify them: the checksum covers
 // the whole piece.
 func (r *Reader) ReadPart(e Entry, from int64, buf []byte) error {
