@@ -51,7 +51,7 @@ PYTHON := python/.venv/bin/python
 
 python/.venv/.installed: python/requirements-dev.txt
 	python3 -m venv python/.venv
-	$(PYTHON) -m pip install --quiet --disable-pip-version-check --no-compile -r $<
+	$(PYTHON) -m pip install --quiet --disable-pip-version-check -r $<
 	touch $@
 
 # Other platforms: SLUICE_GOARCH=arm64 make wheel
