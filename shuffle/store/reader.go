@@ -11,7 +11,8 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// Reader reads the pieces of a sealed segment. Its methods may be called concurrently, except Close.
+// Reader reads the pieces of a sealed segment. Its methods may be called concurrently, except Close and
+// DropIndex.
 type Reader struct {
 	seg       model.Segment
 	file      vfs.File
@@ -103,7 +104,7 @@ func (r *Reader) Partition(k model.PartitionKey) []Entry {
 }
 
 // DropIndex releases the memory of the entries. The reader has none afterwards, but still reads those that the caller
-// has copied. It must not be called concurrently with other methods.
+// has copied.
 func (r *Reader) DropIndex() { r.entries = nil }
 
 // ReadPart reads the bytes of a piece from an offset on until buf is full. It does not verify them: the checksum covers
@@ -147,7 +148,7 @@ func (r *Reader) Read(e Entry, buf []byte) ([]byte, error) {
 // discardBytes is the least that Discard releases at a time.
 const discardBytes = 4 << 20
 
-// Discard releases the disk space of the partitions below k, which nobody may read again. One goroutine at a time
+// Discard releases the disk space of the partitions below k, which must not be read again. One goroutine at a time
 // calls it.
 func (r *Reader) Discard(k model.PartitionKey) {
 	end := r.seg.DataBytes
