@@ -8,6 +8,8 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/bitutil"
+
+	"github.com/sluice-engine/sluice/formats/charset"
 )
 
 // walk visits the parts of a batch in the order in which arrow-go decodes them. It checks that every part has as many
@@ -239,25 +241,11 @@ func (w *walk) bytes(dt arrow.DataType, n int64, valid []byte) error {
 	return checkUTF8(data, offsets, n, width, valid)
 }
 
-// isASCII reports whether no byte has its highest bit set.
-func isASCII(b []byte) bool {
-	const highest = 0x8080808080808080
-	le := binary.LittleEndian
-	all := uint64(0)
-	for ; len(b) >= 32 && all&highest == 0; b = b[32:] {
-		all = le.Uint64(b) | le.Uint64(b[8:]) | le.Uint64(b[16:]) | le.Uint64(b[24:])
-	}
-	for _, c := range b[:min(len(b), 32)] {
-		all |= uint64(c)
-	}
-	return all&highest == 0
-}
-
 // checkUTF8 checks that every text that is not null is UTF-8. All of them are if their bytes together
 // are and none begins within a character.
 func checkUTF8(data, offsets []byte, n, width int64, valid []byte) error {
 	from, to := offset(offsets, 0, width), offset(offsets, n, width)
-	if isASCII(data[from:to]) {
+	if charset.ASCII(data[from:to]) {
 		return nil
 	}
 	fine := utf8.Valid(data[from:to])
