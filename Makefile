@@ -157,6 +157,8 @@ cluster-demo: image token ## Start a cluster, run the event job on it, print the
 
 # test/ is a separate module, because DuckDB needs cgo and the product does not.
 GOTESTFLAGS ?=
+# For each package, as in CI. On two cores the end-to-end tests take longer than the ten minutes that Go allows.
+TEST_TIME := 40m
 
 # `make test` drives the page if the machine has a browser, or if SLUICE_TEST_BROWSER=1 requires it.
 TEST_BROWSER := $(if $(SLUICE_TEST_BROWSER)$(SLUICE_CHROMIUM)$(shell command -v npm >/dev/null && command -v chromium),test-browser)
@@ -164,10 +166,10 @@ TEST_BROWSER := $(if $(SLUICE_TEST_BROWSER)$(SLUICE_CHROMIUM)$(shell command -v 
 .PHONY: test test-unit test-e2e test-python
 test: $(TEST_BROWSER) test-unit test-e2e test-python ## Run all tests, including the end-to-end tests, which need a C compiler, and those of the Python package
 test-unit: tool-versitygw tool-duckdb
-	go test $(GOTESTFLAGS) ./...
+	go test -timeout $(TEST_TIME) $(GOTESTFLAGS) ./...
 # All packages share one binary; otherwise each would build its own.
 test-e2e: build python/.venv/.installed
-	cd test && CGO_ENABLED=1 SLUICE_BIN=$(BIN)/sluice go test $(GOTESTFLAGS) ./...
+	cd test && CGO_ENABLED=1 SLUICE_BIN=$(BIN)/sluice go test -timeout $(TEST_TIME) $(GOTESTFLAGS) ./...
 
 # The wheel is tested in environments of its own, everything else with the sources.
 test-python: build wheel tool-versitygw tool-duckdb
@@ -196,9 +198,9 @@ test-kubernetes: build image image-s3 ## Install the chart and the manifests on 
 .PHONY: race race-unit race-e2e
 race: race-unit race-e2e ## Run all tests with the race detector
 race-unit: tool-versitygw tool-duckdb
-	CGO_ENABLED=1 go test -race $(GOTESTFLAGS) ./...
+	CGO_ENABLED=1 go test -race -timeout $(TEST_TIME) $(GOTESTFLAGS) ./...
 race-e2e: build
-	cd test && CGO_ENABLED=1 SLUICE_BIN=$(BIN)/sluice go test -race $(GOTESTFLAGS) ./...
+	cd test && CGO_ENABLED=1 SLUICE_BIN=$(BIN)/sluice go test -race -timeout $(TEST_TIME) $(GOTESTFLAGS) ./...
 
 CHAOS_RUNS ?= 20
 CHAOS_ONLY ?=
