@@ -11,11 +11,13 @@ import (
 // counts nor zeroes it. It is allocated in slabs, which are kept until Trim or Close.
 //
 // There are eight sizes per power of two, and two below 16 KiB, so that equal requests always get the same capacity.
-// often a buffer was used. All methods may be called concurrently.
+// All methods may be called concurrently.
 type Buffers struct {
 	// Changed, if set, is called with Taken after that has changed. Calls are not concurrent. Changed must not use the
 	// buffers.
 	Changed func(taken int64)
+	// Most, if set, is the memory beyond which Get shrinks the buffers before it takes more; see Shrink.
+	Most int64
 
 	mu    sync.Mutex // guards the following fields
 	free  [numClasses][][]byte
@@ -28,6 +30,7 @@ type Buffers struct {
 	region  []byte
 	taken   int64 // bytes of slabs, without the buffers in empty
 	told    int64 // the last value passed to Changed
+	shrunk  int64 // taken after the buffers were last shrunk
 	out     int64 // bytes in use
 	users   int
 }
@@ -44,6 +47,10 @@ const (
 	largeBits   = 14
 	largeBuffer = 1 << largeBits
 	smallStep   = 4
+
+	// shrinkStep is the part of Most by which the memory grows before Get shrinks again. Small buffers between used ones
+	// cannot be returned, and to search them for every request would take long.
+	shrinkStep = 8
 )
 
 // bufferClass returns the class for n bytes and its size. n is at most 1<<maxBufferBits.
@@ -75,6 +82,9 @@ func (b *Buffers) Get(n int) []byte {
 			buf := l[len(l)-1]
 			b.free[class] = l[:len(l)-1]
 			return buf
+		}
+		if b.Most > 0 && b.taken > b.shrunk+b.Most/shrinkStep {
+			b.shrink(b.Most)
 		}
 		if l := b.empty[class]; len(l) > 0 {
 			buf := l[len(l)-1]
@@ -184,6 +194,10 @@ func (b *Buffers) Shrink(most int64) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	b.shrink(most)
+}
+
+func (b *Buffers) shrink(most int64) {
 	if b.taken <= most || b.taken-b.out < b.taken/4 {
 		return
 	}
@@ -197,6 +211,7 @@ func (b *Buffers) Shrink(most int64) {
 		b.free[class] = nil
 	}
 	b.merge()
+	b.shrunk = b.taken
 	b.tell(0)
 }
 
@@ -263,6 +278,7 @@ func (b *Buffers) giveBack() error {
 	b.regions = nil
 	b.region = nil
 	b.taken = 0
+	b.shrunk = 0
 	b.out = 0
 	b.tell(0)
 	return errors.Join(errs...)

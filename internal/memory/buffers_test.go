@@ -212,3 +212,24 @@ func TestShrinkMergesSmallBuffers(t *testing.T) {
 		t.Errorf("%v, %d bytes taken after Close", err, b.Taken())
 	}
 }
+
+// The pieces of a reduce task have many sizes, but few of them are in use at a time.
+func TestBuffersOfManySizesStayNearMost(t *testing.T) {
+	b := Buffers{Most: 32 << 20}
+	defer b.Close()
+	for size := 1 << 20; size <= 4<<20; size += 64 << 10 {
+		var held [][]byte
+		for i := range 4 {
+			held = append(held, append(b.Get(size), byte(i)))
+			if b.Taken() > b.Most+b.Most/shrinkStep+slabBytes {
+				t.Fatalf("buffers of %d bytes: %d bytes are taken and %d in use", size, b.Taken(), b.InUse())
+			}
+		}
+		for i, buf := range held {
+			if buf[0] != byte(i) {
+				t.Fatalf("buffer %d of %d bytes was overwritten", i, size)
+			}
+			b.Put(buf)
+		}
+	}
+}

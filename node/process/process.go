@@ -41,7 +41,7 @@ func limitMemory(limit, buffers int64) {
 
 // LimitedBuffers returns the buffers of the process. Their size reduces the limit of the heap.
 func LimitedBuffers(limit int64) *memory.Buffers {
-	return &memory.Buffers{Changed: func(taken int64) { limitMemory(limit, taken) }}
+	return &memory.Buffers{Changed: func(taken int64) { limitMemory(limit, taken) }, Most: AttemptMemory(limit)}
 }
 
 // AttemptMemory returns the part of the memory limit for the data of attempts: half of it. The other half is for the Go

@@ -145,17 +145,13 @@ func (r *Reader) Read(e Entry, buf []byte) ([]byte, error) {
 	return buf, nil
 }
 
-// discardBytes is the least that Discard releases at a time.
+// discardBytes is the least that DiscardBefore releases at a time.
 const discardBytes = 4 << 20
 
-// Discard releases the disk space of the partitions below k, which must not be read again. One goroutine at a time
+// DiscardBefore releases the disk space of the pieces before e, which must not be read again. One goroutine at a time
 // calls it.
-func (r *Reader) Discard(k model.PartitionKey) {
-	end := r.seg.DataBytes
-	if i := r.search(k); i < len(r.entries) {
-		end = r.entries[i].Offset
-	}
-	if end -= end % discardBytes; end > r.discarded {
+func (r *Reader) DiscardBefore(e Entry) {
+	if end := e.Offset - e.Offset%discardBytes; end > r.discarded {
 		vfs.Discard(r.file, end)
 		r.discarded = end
 	}

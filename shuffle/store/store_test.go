@@ -163,16 +163,16 @@ func TestDiscardKeepsLaterPartitions(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	for bucket := range uint32(12) {
-		r.Discard(model.PartitionKey{Bucket: bucket})
-		for _, e := range r.Select(model.ReduceRange{Lo: bucket, Hi: 12}) {
+	for i, first := range r.Entries() {
+		r.DiscardBefore(first)
+		for _, e := range r.Entries()[i:] {
 			if _, err := r.Read(e, nil); err != nil {
-				t.Fatalf("after the partitions below %d were discarded: %v", bucket, err)
+				t.Fatalf("after the pieces before %d were discarded: %v", i, err)
 			}
 		}
 	}
 	var st unix.Stat_t
-	if err := unix.Stat(seg.DataPath, &st); err != nil || st.Size != seg.DataBytes || st.Blocks*512 > discardBytes {
+	if err := unix.Stat(seg.DataPath, &st); err != nil || st.Size != seg.DataBytes || st.Blocks*512 > discardBytes*3/2 {
 		t.Errorf("the file has %d of %d bytes and takes %d: %v", st.Size, seg.DataBytes, st.Blocks*512, err)
 	}
 }

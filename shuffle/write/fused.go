@@ -377,14 +377,14 @@ func (d *fused) finish(ctx context.Context) (err error) {
 	d.Meter.Enter(resources.Writing)
 	ids := d.remaining()
 	byKey(ids, d.key)
-	back, err := openSpills(d.FS, d.out, d.Attempt, d.sealer.segments)
-	if err != nil {
-		return err
-	}
+	back := d.spilled()
 	// While the partitions of one group are written, the pages of the next group are closed.
 	var group, next []uint32
 	for err == nil && len(group)+len(ids) > 0 {
 		next, ids = d.nextGroup(ids)
+		if err = back.open(d.sealer, group); err != nil {
+			break
+		}
 		err = d.closeAndWrite(ctx, next, group, back)
 		for _, id := range group {
 			p := d.pages.Partition(id)
@@ -440,7 +440,7 @@ const (
 	finishShare = 4
 )
 
-// nextGroup returns the first partitions of ids, with a total size of about finishBytes, and the others.
+// nextGroup returns the first partitions of ids, with a total size of up to about finishBytes, and the others.
 func (d *fused) nextGroup(ids []uint32) (group, rest []uint32) {
 	n := 0
 	size := int64(0)
@@ -450,6 +450,7 @@ func (d *fused) nextGroup(ids []uint32) (group, rest []uint32) {
 		size += p.Memory() + p.ClosedMemory()
 		n++
 	}
+	n = d.openable(ids[:n])
 	return ids[:n], ids[n:]
 }
 
@@ -484,7 +485,7 @@ func (d *fused) complete(ctx context.Context, crew *parallel.Crew, id uint32, ba
 	}
 	p.Share(crew)
 	key := d.key(id)
-	left := back.rows(key) + held.ClosedRows()
+	left := d.sealer.counts[id].rows + held.ClosedRows()
 	err := back.each(ctx, key, func(piece sink.Piece) error {
 		piece.Left = left
 		left -= piece.Rows

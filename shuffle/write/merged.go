@@ -12,7 +12,6 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/order"
 	"github.com/sluice-engine/sluice/shuffle/partition"
 	"github.com/sluice-engine/sluice/shuffle/sink"
-	"github.com/sluice-engine/sluice/shuffle/store"
 )
 
 // mergers has unused mergers. Their scratch files are numbered after the segments of the attempt.
@@ -148,20 +147,14 @@ func (d *fused) sortedPieces(id uint32, back *spills) []merge.Piece {
 	return pieces
 }
 
-// pieces returns the spilled pieces of a partition.
+// pieces returns the spilled pieces of an open partition.
 func (s *spills) pieces(key model.PartitionKey) (out []merge.Piece) {
-	for _, r := range s.readers {
-		for _, e := range r.Partition(key) {
-			out = append(out, s.piece(r, e))
-		}
+	for _, e := range s.partitions[key] {
+		out = append(out, merge.Piece{Span: *e.Span, Rows: e.Rows, Bytes: merge.Decoded(e.Length),
+			Load: func() (*block.Piece, func(), error) {
+				p, err := s.read(e)
+				return p.Piece, p.Release, err
+			}})
 	}
 	return out
-}
-
-func (s *spills) piece(r *store.Reader, e store.Entry) merge.Piece {
-	return merge.Piece{Span: *e.Span, Rows: e.Rows, Bytes: merge.Decoded(e.Length),
-		Load: func() (*block.Piece, func(), error) {
-			p, err := s.read(r, e)
-			return p.Piece, p.Release, err
-		}}
 }

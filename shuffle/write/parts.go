@@ -53,9 +53,7 @@ func (d *parted) relieve(ctx context.Context) error {
 		return nil
 	}
 	d.spills++
-	err := d.sealer.sealAll(ctx, d.pages.Partitions())
-	d.sealer.entries = nil // the segments have an index
-	return err
+	return d.sealer.sealAll(ctx, d.pages.Partitions())
 }
 
 func (d *parted) finish(ctx context.Context) error {
@@ -67,21 +65,23 @@ func (d *parted) finish(ctx context.Context) error {
 	}
 	d.pages.ReleaseDictionaries()
 	d.shrink()
-	back, err := openSpills(d.FS, d.out, d.Attempt, d.sealer.segments)
-	if err != nil {
-		return err
-	}
 	d.left = map[uint32]int64{}
 	for _, id := range ids {
-		key := d.key(id)
-		d.left[d.Conf.Partitioning.PartitionOf(key.Bucket)] += back.rows(key) + d.pages.Partition(id).ClosedRows()
+		rows := d.sealer.counts[id].rows + d.pages.Partition(id).ClosedRows()
+		d.left[d.Conf.Partitioning.PartitionOf(d.key(id).Bucket)] += rows
 	}
+	var err error
 	if slices.ContainsFunc(ids, d.isLarge) {
 		err = d.pages.PageOut(ctx)
 		d.spills++
 	}
-	if err == nil {
-		err = d.writeAll(ctx, ids, back)
+	back := d.spilled()
+	for err == nil && len(ids) > 0 {
+		n := d.openable(ids)
+		if err = back.open(d.sealer, ids[:n]); err == nil {
+			err = d.writeAll(ctx, ids[:n], back)
+		}
+		ids = ids[n:]
 	}
 	if err == nil && d.partition != nil {
 		err = d.partition.Close()
@@ -186,13 +186,11 @@ func (d *parted) arranger() (*arrange.Arranger, error) {
 
 // loads returns the functions that load the pieces of a bucket, in the order of the input.
 func (d *parted) loads(id uint32, back *spills) (all []func() (*block.Piece, func(), error)) {
-	for _, r := range back.readers {
-		for _, e := range r.Partition(d.key(id)) {
-			all = append(all, func() (*block.Piece, func(), error) {
-				p, err := back.read(r, e)
-				return p.Piece, p.Release, err
-			})
-		}
+	for _, e := range back.partitions[d.key(id)] {
+		all = append(all, func() (*block.Piece, func(), error) {
+			p, err := back.read(e)
+			return p.Piece, p.Release, err
+		})
 	}
 	for i := range d.pages.Partition(id).NumPieces() {
 		all = append(all, func() (*block.Piece, func(), error) { return d.load(id, i) })

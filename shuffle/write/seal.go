@@ -17,14 +17,19 @@ import (
 type sealer struct {
 	*attempt
 	segments []model.Segment
-	entries  [][]store.Entry // of each segment
+	counts   map[uint32]count // in all segments, by partition
 	// files is the number of segments that one seal writes at the same time, each with other partitions.
 	files int
 	// closed, if set, is called for each partition before it is written.
 	closed func(id uint32, p pages.Partition)
+	// sealed, if set, is called with the pieces of each segment.
+	sealed func([]store.Entry)
 }
 
-func newSealer(a *attempt) *sealer { return &sealer{attempt: a, files: 1} }
+// count is the size of a partition.
+type count struct{ pieces, rows int64 }
+
+func newSealer(a *attempt) *sealer { return &sealer{attempt: a, counts: map[uint32]count{}, files: 1} }
 
 // sealAll closes the open chunks of some partitions, seals the partitions and removes them from the page store.
 func (s *sealer) sealAll(ctx context.Context, ids []uint32) error {
@@ -88,16 +93,20 @@ func (s *sealer) seal(ctx context.Context, ids []uint32) (err error) {
 			return err
 		}
 		s.segments = append(s.segments, seg)
-		s.entries = append(s.entries, w.Entries())
+		if s.sealed != nil {
+			s.sealed(w.Entries())
+		}
 	}
 	return nil
 }
 
 // writeAll divides closed partitions among the writers.
 func (s *sealer) writeAll(ctx context.Context, writers []*store.Writer, ids []uint32) error {
-	if s.closed != nil {
-		for _, id := range ids {
-			s.closed(id, s.pages.Partition(id))
+	for _, id := range ids {
+		p, before := s.pages.Partition(id), s.counts[id]
+		s.counts[id] = count{pieces: before.pieces + int64(p.NumPieces()), rows: before.rows + p.ClosedRows()}
+		if s.closed != nil {
+			s.closed(id, p)
 		}
 	}
 	return parallel.Each(ctx, len(writers), len(writers), func(first int) error {

@@ -17,68 +17,111 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/store"
 )
 
-// spills reads the segments that an attempt has sealed because memory was short. Several goroutines may use it.
+// spills reads the segments that an attempt has sealed because memory was short. The number of their pieces grows with
+// the input, so only those of some partitions are in memory at a time; see open. Several goroutines may read them.
 type spills struct {
+	fs               vfs.FS
 	attempt          model.AttemptID
 	leaves           []*schema.Column
+	segments         []model.Segment
 	readers          []*store.Reader
-	buffers          sync.Pool // *[]byte
+	partitions       map[model.PartitionKey][]spilled // in the order of their rows
+	buffers          sync.Pool                        // *[]byte
 	bytes, refetches atomic.Int64
 }
 
-// openSpills opens every segment.
-func openSpills(fsys vfs.FS, out *schema.Schema, attempt model.AttemptID, segments []model.Segment) (*spills, error) {
-	s := &spills{attempt: attempt, leaves: parquet.Leaves(out)}
-	for _, seg := range segments {
-		r, err := store.Open(fsys, seg)
+// spilled is a piece in a segment.
+type spilled struct {
+	reader *store.Reader
+	store.Entry
+}
+
+const (
+	// spilledPieceBytes is the memory of a spilled, rounded up for its sort keys.
+	spilledPieceBytes = 128
+	// spilledShare is the part of the budget for the pieces of the open partitions.
+	spilledShare = 16
+)
+
+// spilled returns the reader of the segments that were sealed. No partition is open.
+func (d *fused) spilled() *spills {
+	return &spills{fs: d.FS, attempt: d.Attempt, leaves: parquet.Leaves(d.out), segments: d.sealer.segments}
+}
+
+// openable returns how many of the first partitions can be open together: at least one, if there is one.
+func (d *fused) openable(ids []uint32) int {
+	room := d.MemoryBytes / spilledShare / spilledPieceBytes
+	for n, id := range ids {
+		if room -= d.sealer.counts[id].pieces; room < 0 {
+			return max(n, 1)
+		}
+	}
+	return len(ids)
+}
+
+// open finds the pieces of some partitions, in place of those that were open. It reads the index of every segment.
+func (s *spills) open(sealer *sealer, ids []uint32) error {
+	if err := s.close(); err != nil {
+		return err
+	}
+	s.partitions = map[model.PartitionKey][]spilled{}
+	for _, id := range ids {
+		if n := sealer.counts[id].pieces; n > 0 {
+			s.partitions[sealer.key(id)] = make([]spilled, 0, n)
+		}
+	}
+	if len(s.partitions) == 0 {
+		return nil
+	}
+	for _, seg := range s.segments {
+		r, err := store.Open(s.fs, seg)
 		if err != nil {
-			return nil, errors.Join(err, s.close())
+			return err
 		}
 		s.readers = append(s.readers, r)
-	}
-	return s, nil
-}
-
-// rows is the number of spilled rows of a partition.
-func (s *spills) rows(key model.PartitionKey) (n int64) {
-	for _, r := range s.readers {
-		for _, e := range r.Partition(key) {
-			n += e.Rows
+		for _, e := range r.Entries() {
+			pieces, ok := s.partitions[e.Key]
+			if !ok {
+				continue
+			}
+			if len(pieces) > 0 {
+				e.Key = pieces[0].Key // one path for all pieces
+			}
+			s.partitions[e.Key] = append(pieces, spilled{r, e})
 		}
+		r.DropIndex()
 	}
-	return n
+	return nil
 }
 
-// each calls do with every piece of a partition, in the order of the rows.
+// each calls do with every piece of an open partition, in the order of the rows.
 func (s *spills) each(ctx context.Context, key model.PartitionKey, do func(sink.Piece) error) error {
-	for _, r := range s.readers {
-		for _, e := range r.Partition(key) {
-			if ctx.Err() != nil {
-				return context.Cause(ctx)
-			}
-			p, err := s.read(r, e)
-			if err != nil {
-				return err
-			}
-			if err := do(p); err != nil {
-				return err
-			}
+	for _, e := range s.partitions[key] {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		p, err := s.read(e)
+		if err != nil {
+			return err
+		}
+		if err := do(p); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
 // read returns one piece. Its Release returns the memory to the pool.
-func (s *spills) read(r *store.Reader, e store.Entry) (sink.Piece, error) {
+func (s *spills) read(e spilled) (sink.Piece, error) {
 	buf, ok := s.buffers.Get().(*[]byte)
 	if !ok {
 		buf = new([]byte)
 	}
-	data, err := r.Read(e, *buf)
+	data, err := e.reader.Read(e.Entry, *buf)
 	if err != nil {
 		// Read again: the bytes can be wrong in memory and right on the disk.
 		s.refetches.Add(1)
-		if data, err = r.Read(e, *buf); err != nil {
+		if data, err = e.reader.Read(e.Entry, *buf); err != nil {
 			return sink.Piece{}, err
 		}
 	}
@@ -96,10 +139,12 @@ func (s *spills) read(r *store.Reader, e store.Entry) (sink.Piece, error) {
 	return sink.Piece{Piece: p, From: s.attempt, Release: func() { s.buffers.Put(buf) }}, nil
 }
 
-// discard releases the disk space of the partitions below key.
+// discard releases the disk space of the partitions below an open one, in the segments that have pieces of it.
 func (s *spills) discard(key model.PartitionKey) {
-	for _, r := range s.readers {
-		r.Discard(key)
+	for _, e := range s.partitions[key] {
+		if e.Seq == 0 {
+			e.reader.DiscardBefore(e.Entry)
+		}
 	}
 }
 
@@ -112,6 +157,6 @@ func (s *spills) close() error {
 	for _, r := range s.readers {
 		errs = append(errs, r.Close())
 	}
-	s.readers = nil
+	s.readers, s.partitions = nil, nil
 	return errors.Join(errs...)
 }

@@ -21,6 +21,7 @@ func Run(ctx context.Context, c Config) (model.MapOutput, error) {
 		return model.MapOutput{}, errors.Join(err, c.Source.Close())
 	}
 	d := &staged{attempt: a, sealer: newSealer(a)}
+	d.sealer.sealed = func(entries []store.Entry) { d.entries = append(d.entries, entries) }
 	if err := m.run(ctx, d); err != nil {
 		return model.MapOutput{}, err
 	}
@@ -31,6 +32,7 @@ func Run(ctx context.Context, c Config) (model.MapOutput, error) {
 type staged struct {
 	*attempt
 	sealer       *sealer
+	entries      [][]store.Entry // of each segment
 	spills       int
 	spilledBytes int64
 }
@@ -53,7 +55,7 @@ func (d *staged) abort(context.Context) error { return d.sealer.remove() }
 
 // output returns the report of the finished attempt.
 func (d *staged) output(m *mapper) model.MapOutput {
-	buckets, hot, values := store.Summarize(d.sealer.entries...)
+	buckets, hot, values := store.Summarize(d.entries...)
 	left := d.Source.LeftOut()
 	out := model.MapOutput{
 		Attempt:    d.Attempt,
