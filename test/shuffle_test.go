@@ -12,7 +12,7 @@ import (
 
 // TestShuffledRowsAreIndependent checks by statistics that neighbours in the output are not neighbours in the input
 // more often than by chance. SLUICE_TEST_SHUFFLED_ROWS sets another number of rows, such as 100000000, which takes
-// minutes and some 10 GB of disk.
+// two minutes and 5 GB of disk.
 func TestShuffledRowsAreIndependent(t *testing.T) {
 	const files = 4
 	rows, err := strconv.Atoi(cmp.Or(os.Getenv("SLUICE_TEST_SHUFFLED_ROWS"), "200000"))
@@ -33,7 +33,8 @@ func TestShuffledRowsAreIndependent(t *testing.T) {
 		t.Errorf("the job used %d MiB, but its limit is 1024", peak)
 	}
 	table := fmt.Sprintf("read_parquet('%s/*.parquet', filename = true, file_row_number = true)", j.out)
-	if n := number(t, "SELECT count(DISTINCT id) FROM "+table); n != float64(rows) {
+	different := fmt.Sprintf("SELECT bit_count(bitstring_agg(id, 0, %d)) FROM %s", rows-1, table)
+	if n := number(t, different); n != float64(rows) {
 		t.Errorf("%v different rows of %d", n, rows)
 	}
 	if n := number(t, "SELECT max(n) - min(n) FROM (SELECT count(*) AS n FROM "+table+" GROUP BY filename)"); n > 1 {
@@ -41,7 +42,12 @@ func TestShuffledRowsAreIndependent(t *testing.T) {
 	}
 	// Of each row and the next one: the correlation of their places in the input, how many were at most 1,000 rows apart
 	// there, and how often the places ascend. Each figure is expressed in deviations from its mean in a random order.
-	pairs := "(SELECT id, lag(id) OVER (ORDER BY filename, file_row_number) AS last FROM " + table + ")"
+	// The window has no ORDER BY, because DuckDB would sort all rows; the first query proves that it reads them in order.
+	pairs := "(SELECT id, lag(id) OVER () AS last, place, lag(place) OVER () AS before FROM " +
+		"(SELECT id, (file_index::BIGINT << 32) + file_row_number AS place FROM " + table + "))"
+	if n := number(t, "SELECT count(*) FROM "+pairs+" WHERE place <= before"); n != 0 {
+		t.Fatalf("DuckDB reads %v rows out of their order", n)
+	}
 	n, near := float64(rows), 2000.0
 	for name, of := range map[string]struct {
 		query           string

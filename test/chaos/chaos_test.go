@@ -46,7 +46,8 @@ func runAll(m *testing.M) (code int, err error) {
 	}()
 	if program = os.Getenv("SLUICE_BIN"); program == "" {
 		program = filepath.Join(dir, "sluice")
-		build := exec.Command("go", "build", "-trimpath", "-tags", "grpcnotrace", "-o", program, "./cmd/sluice")
+		build := exec.Command("go", "build", "-trimpath", "-tags", "grpcnotrace,disable_grpc_modules", "-o", program,
+			"./cmd/sluice")
 		build.Dir = filepath.Join("..", "..")
 		build.Env = append(os.Environ(), "CGO_ENABLED=0")
 		if out, err := build.CombinedOutput(); err != nil {
