@@ -51,7 +51,7 @@ PYTHON := python/.venv/bin/python
 
 python/.venv/.installed: python/requirements-dev.txt
 	python3 -m venv python/.venv
-	$(PYTHON) -m pip install --quiet --disable-pip-version-check -r $<
+	$(PYTHON) -m pip install --quiet --disable-pip-version-check --no-compile -r $<
 	touch $@
 
 # Other platforms: SLUICE_GOARCH=arm64 make wheel
@@ -167,9 +167,9 @@ TEST_BROWSER := $(if $(SLUICE_TEST_BROWSER)$(SLUICE_CHROMIUM)$(shell command -v 
 test: $(TEST_BROWSER) test-unit test-e2e test-python ## Run all tests, including the end-to-end tests, which need a C compiler, and those of the Python package
 test-unit: tool-versitygw tool-duckdb
 	go test -timeout $(TEST_TIME) $(GOTESTFLAGS) ./...
-# All packages share one binary; otherwise each would build its own.
-test-e2e: build python/.venv/.installed
-	cd test && CGO_ENABLED=1 SLUICE_BIN=$(BIN)/sluice go test -timeout $(TEST_TIME) $(GOTESTFLAGS) ./...
+# All packages share one binary; otherwise each would build its own. Tests call make, which must not get these options.
+test-e2e: build python/.venv/.installed tool-versitygw tool-duckdb
+	cd test && MAKEFLAGS= CGO_ENABLED=1 SLUICE_BIN=$(BIN)/sluice go test -timeout $(TEST_TIME) $(GOTESTFLAGS) ./...
 
 # The wheel is tested in environments of its own, everything else with the sources.
 test-python: build wheel tool-versitygw tool-duckdb
@@ -361,11 +361,23 @@ $$(BIN)/.tools/$(1)@$$(lastword $$(subst @, ,$(2))):
 	@mkdir -p $$(@D) && rm -f $$(@D)/$(1)@* && touch $$@
 endef
 $(eval $(call tool,golangci-lint,$(GOLANGCI_LINT)))
-$(eval $(call tool,buf,$(BUF)))
 $(eval $(call tool,protoc-gen-go,$(PROTOC_GEN_GO)))
 $(eval $(call tool,protoc-gen-go-grpc,$(PROTOC_GEN_GO_GRPC)))
 $(eval $(call tool,templ,$(TEMPL)))
 $(eval $(call tool,versitygw,$(VERSITYGW)))
+
+# buf takes minutes to compile. Where npm works, it is the binary that its makers publish there.
+BUF_VERSION := $(lastword $(subst @v, ,$(BUF)))
+BUF_PACKAGE  = @bufbuild/buf-$(shell go env GOHOSTOS)-$(subst amd64,x64,$(shell go env GOHOSTARCH))@$(BUF_VERSION)
+
+.PHONY: tool-buf
+tool-buf: $(BIN)/.tools/buf@v$(BUF_VERSION)
+$(BIN)/.tools/buf@v$(BUF_VERSION):
+	@echo 'installing buf $(BUF_VERSION) into bin/'
+	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && mkdir -p $(BIN) && \
+	  if (cd "$$dir" && npm pack --silent $(BUF_PACKAGE) && tar -xzf *.tgz) >/dev/null 2>&1; \
+	  then install -m 755 "$$dir/package/bin/buf" $(BIN)/buf; else GOBIN=$(BIN) go install $(BUF); fi
+	@mkdir -p $(@D) && rm -f $(@D)/buf@* && touch $@
 
 # DuckDB's command-line program, from its Python package. The script that pip installs is not used: it starts the program
 # as another process.
