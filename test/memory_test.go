@@ -31,6 +31,7 @@ func TestMemoryLimitHolds(t *testing.T) {
 		{"long texts", longTexts(t), []string{"--by", "id", "-n", "16"}},
 		// These outputs are not compared, because it would take DuckDB longer than the jobs.
 		{"many columns", manyColumns(t), []string{"-n", "2", "--verify", "content"}},
+		{"many sorted columns", randomColumns(t), []string{"-n", "2", "--sort-within", "c0", "--verify", "content"}},
 		{"constants", constants(t), []string{"--by", "k", "-n", "2", "--verify", "content"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -125,6 +126,19 @@ func manyColumns(t *testing.T) string {
 		writeParquet(t, filepath.Join(dir, fmt.Sprintf("%d.parquet", f)),
 			fmt.Sprintf("SELECT %s FROM range(%d, %d) t(i)", strings.Join(columns, ", "), f*8000, f*8000+8000))
 	}
+	return dir
+}
+
+// randomColumns returns a file with 1,600 columns of numbers that do not repeat.
+func randomColumns(t *testing.T) string {
+	t.Helper()
+	columns := make([]string, 1600)
+	for i := range columns {
+		columns[i] = fmt.Sprintf("hash(i + %d) AS c%d", i<<20, i)
+	}
+	dir := t.TempDir()
+	writeParquet(t, filepath.Join(dir, "random.parquet"),
+		fmt.Sprintf("SELECT %s FROM range(12000) t(i)", strings.Join(columns, ", ")))
 	return dir
 }
 

@@ -23,8 +23,9 @@ type cursor struct {
 
 // decoded is one leaf of the piece.
 type decoded struct {
-	dec page.Decoder
-	vec vector.Vector
+	dec    page.Decoder
+	vec    vector.Vector
+	varied bool // see block.Chunk.Varied
 }
 
 func newCursor(m *Merger, pieces []Piece) *cursor {
@@ -61,6 +62,7 @@ func (c *cursor) decode(p *Piece, b *block.Piece) error {
 			return model.Failf(model.ReasonCorruption, "column %s: %w", c.m.Leaves[i].Path(), err)
 		}
 		d.vec.Index()
+		d.varied = b.Chunks[i].Varied
 		return nil
 	})
 	if err != nil {

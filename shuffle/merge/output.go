@@ -119,11 +119,18 @@ func (o *output) end() {
 	o.rows = 0
 }
 
+// ManyLeaves is the number of leaves beyond which values that had no dictionary get none. Sorted values can repeat more
+// often than before, but to find that out takes some 80 kB for each leaf.
+const ManyLeaves = 256
+
 // gather appends the rows of a round to the open chunk, and closes the chunk before the rows in cuts.
 func (l *leaf) gather(i int, parts []part, rows []uint32, cuts []int) error {
 	return l.enc.Encode(nil, func(s block.Session) error {
 		all := s.Collect(&l.rows, len(rows))
 		for _, p := range parts {
+			if p.leaves[i].varied && len(p.leaves) > ManyLeaves {
+				l.enc.GiveUp()
+			}
 			p.leaves[i].vec.Slice(&l.view, p.from, p.to)
 			r, err := s.Rows(&l.view)
 			if err != nil {

@@ -92,7 +92,7 @@ func newFused(a *attempt) (*fused, error) {
 		return nil, err
 	}
 	return &fused{
-		attempt: a, sealer: newSealer(a), w: w, merging: make(chan struct{}, largeMerges),
+		attempt: a, sealer: newSealer(a), w: w, merging: make(chan struct{}, mergesAtOnce(a)),
 		writing: map[uint32]*sink.Partition{}, ended: map[uint32]*sink.Partition{}, sealed: map[uint32]int64{},
 	}, nil
 }
@@ -374,6 +374,9 @@ func (d *fused) writers(ids []uint32) int {
 // finish completes every partition, in the order of the keys. It removes the scratch files before the output is
 // complete.
 func (d *fused) finish(ctx context.Context) (err error) {
+	if err := d.makeRoomForMerges(ctx); err != nil {
+		return err
+	}
 	d.Meter.Enter(resources.Writing)
 	ids := d.remaining()
 	byKey(ids, d.key)

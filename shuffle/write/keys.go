@@ -20,6 +20,7 @@ type run struct {
 	batches []batch
 	rows    int64
 	bytes   int64 // in the input files
+	decoded int64 // estimated size of its values
 	memory  int64 // estimated
 	held    int64 // memory of its row groups until the end of the run
 	limit   int64 // of rows
@@ -144,6 +145,7 @@ func (m *mapper) planBatches(r *run) bool {
 		if m.sorter != nil {
 			r.memory += int64(e.rows) * (g.leafBytes + sortBytes)
 		}
+		r.decoded += int64(e.rows) * g.rowBytes
 		r.leafBytes += int64(e.rows) * g.leafBytes
 		r.rows += int64(e.rows)
 		r.bytes += e.bytes()

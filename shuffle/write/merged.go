@@ -2,6 +2,7 @@ package write
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 
 	"github.com/sluice-engine/sluice/columns/parquet"
@@ -76,13 +77,38 @@ const (
 	mergedRuns  = 32
 )
 
+// mergesAtOnce is how many large merges run at the same time. With many leaves it is one: each merge has buffers and
+// encoders for all of them, and the leaves of one merge are enough work for all threads.
+func mergesAtOnce(a *attempt) int {
+	if a.out.NumColumns() > merge.ManyLeaves {
+		return 1
+	}
+	return largeMerges
+}
+
+// minMergedChunk is the least mean size of the chunks in a piece that will be merged. With many columns, smaller chunks
+// would need more memory for their descriptions than for their values.
+const minMergedChunk = 1 << 10
+
 // mergedRows is the number of rows in a piece that will be merged.
 func (m *mapper) mergedRows(r *run) int64 {
 	if !m.rules.AnyCut {
 		return m.Conf.PieceRows
 	}
 	rows := m.mergeBytes() / mergedRuns * r.rows / max(r.memory, 1)
-	return min(max(rows, 1), m.Conf.PieceRows)
+	least := minMergedChunk * int64(len(m.leaves)) * r.rows / max(r.decoded, 1)
+	return min(max(rows, min(least, minMergedChunk), 1), m.Conf.PieceRows)
+}
+
+// makeRoomForMerges spills after the last run too, if memory was short before and partitions must be merged. Merges
+// need their share of the budget in addition to the page store, and encoders for each leaf.
+func (d *fused) makeRoomForMerges(ctx context.Context) error {
+	overlaps := func(id uint32) bool { return d.pages.Partition(id).Overlaps() }
+	if d.spills == 0 || d.held() <= d.MemoryBytes/2 || !slices.ContainsFunc(d.pages.Partitions(), overlaps) {
+		return nil
+	}
+	defer d.shrink()
+	return d.spill(ctx)
 }
 
 // merge merges the pieces of a partition, in memory and spilled, and passes them to the sink.
