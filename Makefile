@@ -195,10 +195,12 @@ test-kubernetes: build image image-s3 ## Install the chart and the manifests on 
 	cd test && SLUICE_TEST_KUBERNETES=1 SLUICE_TEST_TOOLS=1 SLUICE_TEST_REGISTRY='$(REGISTRY)' SLUICE_TEST_LOAD='$(LOAD)' \
 	  go test -count=1 -timeout 1h -v $(GOTESTFLAGS) ./kubernetes
 
+PACKAGES ?= ./...
+
 .PHONY: race race-unit race-e2e
 race: race-unit race-e2e ## Run all tests with the race detector
 race-unit: tool-versitygw tool-duckdb
-	CGO_ENABLED=1 go test -race -timeout $(TEST_TIME) $(GOTESTFLAGS) ./...
+	CGO_ENABLED=1 go test -race -timeout $(TEST_TIME) $(GOTESTFLAGS) $(PACKAGES)
 race-e2e: build
 	cd test && CGO_ENABLED=1 SLUICE_BIN=$(BIN)/sluice go test -race -timeout $(TEST_TIME) $(GOTESTFLAGS) ./...
 
