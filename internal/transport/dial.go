@@ -39,13 +39,13 @@ func Dial(addr string, o DialOptions) (*grpc.ClientConn, error) {
 	if o.MaxMessageBytes == 0 {
 		o.MaxMessageBytes = DefaultMaxMessageBytes
 	}
-	creds := insecure.NewCredentials()
+	creds, first := insecure.NewCredentials(), new(tlsFirst)
 	if o.TLS != nil {
 		names := o.Peers
 		if len(names) == 0 {
 			names = []string{certs.Coordinator}
 		}
-		creds = tlsCredentials{certs: o.TLS, names: names}
+		creds = tlsCredentials{certs: o.TLS, names: names, first: first}
 	}
 	opts := []grpc.DialOption{
 		grpc.WithTransportCredentials(creds),
@@ -73,6 +73,9 @@ func Dial(addr string, o DialOptions) (*grpc.ClientConn, error) {
 				MaxDelay: 2 * time.Second},
 			MinConnectTimeout: 5 * time.Second,
 		}),
+	}
+	if o.TLS != nil {
+		opts = append(opts, grpc.WithUnaryInterceptor(first.unary), grpc.WithStreamInterceptor(first.stream))
 	}
 	if o.Tokens != nil {
 		opts = append(opts, grpc.WithPerRPCCredentials(tokenCredentials{o.Tokens}))

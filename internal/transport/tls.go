@@ -21,7 +21,8 @@ const tlsProblem = "TLS: "
 type tlsCredentials struct {
 	certs *certs.Store
 
-	names []string // client: the server's certificate must have one of them
+	names []string  // client: the server's certificate must have one of them
+	first *tlsFirst // client: gets the errors of TLS
 
 	required bool // server: clients must have a certificate
 	refusals *refusals
@@ -33,6 +34,7 @@ func (c tlsCredentials) ClientHandshake(ctx context.Context, authority string, r
 	if err != nil {
 		return nil, nil, c.explain(err)
 	}
+	c.first.record(nil)
 	return &explained{Conn: conn, explain: c.explain, failed: make(chan struct{})}, info, nil
 }
 
@@ -43,7 +45,9 @@ func (c tlsCredentials) explain(err error) error {
 	if errors.Is(why, io.EOF) || errors.As(why, &network) || errors.Is(why, context.Canceled) {
 		return why
 	}
-	return fmt.Errorf(tlsProblem+"%w", why)
+	err = fmt.Errorf(tlsProblem+"%w", why)
+	c.first.record(err)
+	return err
 }
 
 func (c tlsCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {

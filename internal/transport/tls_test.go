@@ -3,6 +3,7 @@ package transport
 import (
 	"errors"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -50,6 +51,11 @@ func TestErrorsOfTLS(t *testing.T) {
 	encrypted := serve(t, ServerOptions{TLS: ours.open("coordinator"), Log: slog.New(slog.DiscardHandler)},
 		registerEverything)
 	plain := serve(t, ServerOptions{}, registerEverything)
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil || listener.Close() != nil {
+		t.Fatal(err)
+	}
+	stopped := listener.Addr().String()
 	strange := others.open("read")
 	foreign := filepath.Join(others.dir, "ca.pem")
 	ca, err := os.ReadFile(filepath.Join(ours.dir, "ca.pem"))
@@ -70,6 +76,10 @@ func TestErrorsOfTLS(t *testing.T) {
 		{encrypted, ours.open(""), ": the server requires a certificate: give --tls-cert and --tls-key", ErrTLS},
 		{encrypted, strange, ": the certificate of the server was issued by another CA", ErrTLS},
 		{encrypted, others.open("read"), "its --tls-ca does not contain the CA that issued it", ErrTLS},
+		{encrypted + "," + stopped, strange, ": the certificate of the server was issued by another CA", ErrTLS},
+		{stopped + "," + encrypted, strange, ": the certificate of the server was issued by another CA", ErrTLS},
+		{stopped + "," + encrypted, ours.open("read"), "", nil},
+		{stopped, ours.open("read"), "connection refused", ErrUnavailable},
 		{plain, ours.open("read"), ": the server does not use TLS", ErrTLS},
 	} {
 		_, err := NewJobsClient(dial(t, c.addr, DialOptions{TLS: c.client})).List(t.Context())
