@@ -12,7 +12,7 @@ import (
 
 // TestShuffledRowsAreIndependent checks by statistics that neighbours in the output are not neighbours in the input
 // more often than by chance. SLUICE_TEST_SHUFFLED_ROWS sets another number of rows, such as 100000000, which takes
-// two minutes and 5 GB of disk.
+// two minutes and some 10 GB of disk.
 func TestShuffledRowsAreIndependent(t *testing.T) {
 	const files = 4
 	rows, err := strconv.Atoi(cmp.Or(os.Getenv("SLUICE_TEST_SHUFFLED_ROWS"), "200000"))

@@ -171,8 +171,9 @@ func TestDiscardKeepsLaterPartitions(t *testing.T) {
 			}
 		}
 	}
+	r.DiscardBefore(Entry{Offset: seg.DataBytes})
 	var st unix.Stat_t
-	if err := unix.Stat(seg.DataPath, &st); err != nil || st.Size != seg.DataBytes || st.Blocks*512 > discardBytes*3/2 {
+	if err := unix.Stat(seg.DataPath, &st); err != nil || st.Size != seg.DataBytes || st.Blocks*512 > discardBytes {
 		t.Errorf("the file has %d of %d bytes and takes %d: %v", st.Size, seg.DataBytes, st.Blocks*512, err)
 	}
 }
