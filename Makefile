@@ -34,11 +34,17 @@ help: ## List the targets
 	  /^##@/ { printf "\n%s\n", substr($$0, 5) } \
 	  /^[a-z-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
-# Static and reproducible: no C, no paths of this machine, the version from git.
-# The symbol table is kept (no -s): it has 7 MB, and profilers and debuggers need it.
-# The tags leave out the trace pages of gRPC (6 MB) and the gRPC transport of Google's
-# storage client (13 MB), which Sluice does not use.
-GOBUILD = CGO_ENABLED=0 go build -tags grpcnotrace,disable_grpc_modules -trimpath -buildvcs=false -ldflags '-w \
+# One set of flags for the binary, the tests, the linter and the tools, so that each package is compiled once.
+# - The first two tags leave out the trace pages of gRPC (6 MB) and the gRPC transport of Google's storage client
+#   (13 MB), which Sluice does not use. With the other two, the standard library is the same with and without cgo.
+# - No paths of this machine, and no DWARF. The symbol table is kept (no -s): it has 7 MB, and profilers need it.
+# - The linter includes vet.
+export GOFLAGS := -tags=grpcnotrace,disable_grpc_modules,netgo,osusergo -trimpath -buildvcs=false -vet=off \
+  -gcflags=all=-dwarf=false -ldflags=-w
+export CGO_ENABLED := 0
+
+# The version is that of git.
+GOBUILD = go build -ldflags '-w \
   -X $(MODULE)/internal/version.Version=$(VERSION) \
   -X $(MODULE)/internal/version.Commit=$(COMMIT)'
 
