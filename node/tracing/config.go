@@ -38,6 +38,9 @@ type environment func(string) string
 
 func (e environment) get(name string) string { return strings.TrimSpace(e(name)) }
 
+// keyword returns a variable with one of several fixed values, whose case does not matter.
+func (e environment) keyword(name string) string { return strings.ToLower(e.get(name)) }
+
 // exporter returns a setting of the exporter, and the name of its variable. The variable for traces overrides the one
 // for all signals.
 func (e environment) exporter(setting string) (name, value string) {
@@ -50,9 +53,9 @@ func (e environment) exporter(setting string) (name, value string) {
 // FromEnvironment returns the configuration, or nil if no traces are to be sent. An error names the variable.
 func FromEnvironment(getenv func(string) string) (*Config, error) {
 	env := environment(getenv)
-	exporters := strings.Split(strings.ReplaceAll(cmp.Or(env.get("OTEL_TRACES_EXPORTER"), "otlp"), " ", ""), ",")
+	exporters := strings.Split(strings.ReplaceAll(cmp.Or(env.keyword("OTEL_TRACES_EXPORTER"), "otlp"), " ", ""), ",")
 	if _, endpoint := env.exporter("ENDPOINT"); endpoint == "" || !slices.Contains(exporters, "otlp") ||
-		strings.EqualFold(env.get("OTEL_SDK_DISABLED"), "true") {
+		env.keyword("OTEL_SDK_DISABLED") == "true" {
 		return nil, nil
 	}
 	c := &Config{}
@@ -66,7 +69,7 @@ func FromEnvironment(getenv func(string) string) (*Config, error) {
 }
 
 func (c *Config) readEndpoint(env environment) (err error) {
-	switch name, protocol := env.exporter("PROTOCOL"); protocol {
+	switch name, protocol := env.exporter("PROTOCOL"); env.keyword(name) {
 	case "", "http/protobuf", "http/json": // receivers of JSON accept protobuf at the same URL
 	case "grpc":
 		c.grpc = true
@@ -139,7 +142,7 @@ func (c *Config) readResource(env environment) (err error) {
 }
 
 func (c *Config) readSampler(env environment) (err error) {
-	sampler := cmp.Or(env.get("OTEL_TRACES_SAMPLER"), "parentbased_always_on")
+	sampler := cmp.Or(env.keyword("OTEL_TRACES_SAMPLER"), "parentbased_always_on")
 	var root string
 	switch root, c.byParent = strings.CutPrefix(sampler, "parentbased_"); root {
 	case "always_on":

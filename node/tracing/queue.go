@@ -2,6 +2,7 @@ package tracing
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"time"
 
@@ -10,6 +11,9 @@ import (
 
 // queueSize limits the jobs whose traces wait for the receiver.
 const queueSize = 256
+
+// maxPause limits the pause that a receiver can ask for, because the traces of other jobs wait meanwhile.
+const maxPause = time.Minute
 
 // Queue sends the traces of a coordinator's jobs, so that no job waits for the receiver.
 type Queue struct {
@@ -56,7 +60,8 @@ func (q *Queue) Run(ctx context.Context) {
 	}
 }
 
-// send sends the trace of a job with the context sending. It tries again unless ctx is cancelled.
+// send sends the trace of a job with the context sending. It tries again if the receiver permits that, unless ctx
+// is cancelled.
 func (q *Queue) send(ctx, sending context.Context, st *model.JobStatus) error {
 	trace := q.config.traceOf(st)
 	if trace == nil {
@@ -67,8 +72,15 @@ func (q *Queue) send(ctx, sending context.Context, st *model.JobStatus) error {
 		if err == nil || try == len(q.pauses) {
 			return err
 		}
+		pause := q.pauses[try]
+		if r := new(refusal); errors.As(err, &r) {
+			if !r.retryable || r.pause > maxPause {
+				return err
+			}
+			pause = max(pause, r.pause)
+		}
 		select {
-		case <-time.After(q.pauses[try]):
+		case <-time.After(pause):
 		case <-ctx.Done():
 			return err
 		}

@@ -86,7 +86,7 @@ func (c *Config) post(ctx context.Context, trace *tracev1.TracesData) error {
 		return err
 	}
 	if resp.StatusCode/100 != 2 {
-		err = fmt.Errorf("it answers %d %s", resp.StatusCode, http.StatusText(resp.StatusCode))
+		err = httpRefusal(resp)
 	}
 	return errors.Join(err, resp.Body.Close())
 }
@@ -108,5 +108,8 @@ func (c *Config) call(ctx context.Context, trace *tracev1.TracesData) error {
 		return err
 	}
 	err = conn.Invoke(metadata.NewOutgoingContext(ctx, metadata.New(c.headers)), exportMethod, trace, &emptypb.Empty{})
+	if err != nil {
+		err = grpcRefusal(err)
+	}
 	return errors.Join(err, conn.Close())
 }
