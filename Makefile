@@ -132,7 +132,7 @@ token: ## Make the cluster's token and data directory, .cluster/
 	@deploy/token.sh
 
 .PHONY: up
-up: image token ## Start a coordinator (127.0.0.1:7400) and three executors
+up: image token ## Start a coordinator (127.0.0.1:7400, its page on 7420) and three executors
 	@deploy/compose.sh up -d coordinator executor-1 executor-2 executor-3
 	@printf '%s\n' '' 'The directory .cluster/lake is /lake in the cluster. Ask it:' \
 	  '  deploy/compose.sh run --rm client get executors'

@@ -3,6 +3,7 @@
 # docker-compose.yml says about `version:` and about variables holds here too, and besides:
 #
 #   SLUICE_PORT, SLUICE_PORT_2, SLUICE_PORT_3  the coordinators' ports on this machine's loopback (7400 to 7402)
+#   SLUICE_PAGE_PORT, …_2, …_3                 those of their pages (7420 to 7422), which all show the same
 #   SLUICE_S3_PORT                             the S3 server's (7070)
 #
 # Nobody leads before all three coordinators have found each other; after that two are enough. They know each
@@ -55,6 +56,7 @@ services:
     command: &coordinate
       - coordinator
       - --listen=0.0.0.0:7400
+      - --http=0.0.0.0:7402
       - --servers=3
       - --join=coordinator-1:7400,coordinator-2:7400,coordinator-3:7400
       - --data-dir=/data
@@ -63,6 +65,7 @@ services:
       # Any coordinator answers clients. Who names all three outlives the loss of one:
       #   sluice get jobs --coordinator 127.0.0.1:7400,127.0.0.1:7401,127.0.0.1:7402 --token-file .cluster/token
       - "127.0.0.1:${SLUICE_PORT-7400}:7400"
+      - "127.0.0.1:${SLUICE_PAGE_PORT-7420}:7402"
     volumes:
       - ${SLUICE_LAKE:-./.cluster/lake}:/lake
       - journal-1:/data
@@ -73,6 +76,7 @@ services:
     command: *coordinate
     ports:
       - "127.0.0.1:${SLUICE_PORT_2-7401}:7400"
+      - "127.0.0.1:${SLUICE_PAGE_PORT_2-7421}:7402"
     volumes:
       - ${SLUICE_LAKE:-./.cluster/lake}:/lake
       - journal-2:/data
@@ -83,6 +87,7 @@ services:
     command: *coordinate
     ports:
       - "127.0.0.1:${SLUICE_PORT_3-7402}:7400"
+      - "127.0.0.1:${SLUICE_PAGE_PORT_3-7422}:7402"
     volumes:
       - ${SLUICE_LAKE:-./.cluster/lake}:/lake
       - journal-3:/data

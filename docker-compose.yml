@@ -12,6 +12,8 @@
 #   SLUICE_LAKE  the directory that holds input and output data
 #   SLUICE_PORT  the coordinator's port on this machine's loopback; empty means
 #                any free one
+#   SLUICE_PAGE_PORT  the same for the page, the metrics and the health checks:
+#                http://127.0.0.1:7420/ asks for the token in .cluster/token
 
 x-sluice: &sluice
   image: "${SLUICE_IMAGE:-sluice:latest}"
@@ -54,6 +56,7 @@ services:
     command:
       - coordinator
       - --listen=0.0.0.0:7400
+      - --http=0.0.0.0:7402
       - --data-dir=/data
       - --token-file=/run/secrets/token
     restart: unless-stopped
@@ -61,6 +64,7 @@ services:
     healthcheck: *health
     ports:
       - "127.0.0.1:${SLUICE_PORT-7400}:7400"
+      - "127.0.0.1:${SLUICE_PAGE_PORT-7420}:7402"
     volumes:
       # The coordinator plans from footers and publishes, so it needs the data too.
       - ${SLUICE_LAKE:-./.cluster/lake}:/lake

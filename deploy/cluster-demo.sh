@@ -15,6 +15,7 @@ lake=.cluster/lake
 # Uses a separate project on any free port, so that a cluster of `make up` is
 # neither used nor stopped.
 export COMPOSE_PROJECT_NAME=sluice-demo SLUICE_PORT= SLUICE_PORT_2= SLUICE_PORT_3= SLUICE_S3_PORT=
+export SLUICE_PAGE_PORT= SLUICE_PAGE_PORT_2= SLUICE_PAGE_PORT_3=
 compose=deploy/compose.sh
 services=(coordinator executor-1 executor-2 executor-3)
 more=()

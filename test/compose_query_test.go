@@ -26,7 +26,8 @@ func TestQueriesOnTheComposeCluster(t *testing.T) {
 	}
 	compose := func(args ...string) *exec.Cmd {
 		c := exec.Command(filepath.Join(root, "deploy", "compose.sh"), args...)
-		c.Env = append(environment(), "COMPOSE_PROJECT_NAME=sluice-queries", "SLUICE_PORT=", "SLUICE_IMAGE=sluice:duckdb",
+		c.Env = append(environment(), "COMPOSE_PROJECT_NAME=sluice-queries", "SLUICE_PORT=", "SLUICE_PAGE_PORT=",
+			"SLUICE_IMAGE=sluice:duckdb",
 			"SLUICE_LAKE="+lake)
 		return c
 	}
