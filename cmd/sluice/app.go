@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -27,8 +28,9 @@ type app struct {
 	getenv func(string) string
 	fs     vfs.FS
 
-	logLevel string // --log-level
-	output   string // -o
+	logLevel  string // --log-level
+	logFormat string // --log-format
+	output    string // -o
 
 	metrics      *monitor.File  // of --metrics-file; nil before the first job
 	args         []string       // of the command line
@@ -70,9 +72,11 @@ func (a *app) execute(ctx context.Context, args []string) int {
 	root := a.newRoot()
 	root.SetArgs(commentsFirst(args))
 	c, err := root.ExecuteContextC(ctx)
+	a.useLogFormat() // an error of the command line comes before settle
+	a.stderr.Flush()
 	a.report(err, c)
 	if text := adviceFor(root, c, err); text != "" {
-		a.stderr.Line("sluice: %s", text)
+		a.stderr.Error(text)
 	}
 	return a.exitCode(err)
 }
@@ -131,7 +135,9 @@ func (a *app) newRoot() *cobra.Command {
 	f := root.PersistentFlags()
 	f.StringVar(&a.logLevel, "log-level", "",
 		"write log messages from `LEVEL` up to stderr: debug, info, warn or error (default warn; info for coordinator and executor)")
-	section(f, sectionHere, "log-level")
+	f.StringVar(&a.logFormat, "log-format", "",
+		"`FORMAT` of all lines on stderr: text (default), or json for one object per line")
+	section(f, sectionHere, "log-level", "log-format")
 	root.AddCommand(
 		a.newGen(), a.newRepartition(), a.newQuery(), a.newRead(), a.newCompact(), a.newRun(), a.newResume(), a.newPlan(),
 		a.newVerify(), a.newStatus(), a.newGC(),
@@ -175,7 +181,14 @@ func (a *app) logger(quiet slog.Level) *slog.Logger {
 	if a.logLevel != "" {
 		_ = level.UnmarshalText([]byte(a.logLevel)) // settle has checked it
 	}
-	return slog.New(slog.NewTextHandler(a.stderr, &slog.HandlerOptions{Level: level}))
+	return a.stderr.Logger(level)
+}
+
+// useLogFormat applies --log-format.
+func (a *app) useLogFormat() {
+	if cmp.Or(a.logFormat, strings.TrimSpace(a.getenv(envFlags["log-format"]))) == outputJSON {
+		a.stderr.LogAsJSON()
+	}
 }
 
 // settle runs before every command: it sets flags from the environment, and checks those that all commands have.
@@ -191,6 +204,12 @@ func (a *app) settle(c *cobra.Command) error {
 	default:
 		return usagef("--log-level %s: want debug, info, warn or error", a.logLevel)
 	}
+	switch a.logFormat {
+	case "", outputText, outputJSON:
+		a.useLogFormat()
+	default:
+		return usagef("--log-format %s: want text or json", a.logFormat)
+	}
 	switch a.output {
 	case "", outputText, outputJSON:
 	default:
@@ -199,7 +218,7 @@ func (a *app) settle(c *cobra.Command) error {
 	return nil
 }
 
-// The values of -o.
+// The values of -o and --log-format.
 const (
 	outputText = "text"
 	outputJSON = "json"

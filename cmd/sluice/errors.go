@@ -105,7 +105,7 @@ func (a *app) report(err error, c *cobra.Command) {
 		}
 		for line := range strings.Lines(e.Error()) {
 			if line = strings.TrimSpace(line); line != "" {
-				a.stderr.Line("sluice: %s", asTyped(c.Flags(), line))
+				a.stderr.Error(asTyped(c.Flags(), line))
 			}
 		}
 	}

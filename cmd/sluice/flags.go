@@ -28,6 +28,7 @@ var envFlags = map[string]string{
 	"history":         "SLUICE_HISTORY",
 	"history-keep":    "SLUICE_HISTORY_KEEP",
 	"log-level":       "SLUICE_LOG_LEVEL",
+	"log-format":      "SLUICE_LOG_FORMAT",
 	"progress":        "SLUICE_PROGRESS",
 }
 

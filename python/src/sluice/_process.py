@@ -64,6 +64,7 @@ class Process:
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,
                 bufsize=0,
+                env={**os.environ, "SLUICE_LOG_FORMAT": "text"},  # in which messages are read
                 pass_fds=inherited,
                 start_new_session=True,
             )

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -17,6 +18,7 @@ type Console struct {
 
 	out      io.Writer
 	terminal bool
+	json     atomic.Pointer[jsonLog] // nil for text
 
 	mu    sync.Mutex // guards above, and writes to out
 	above io.Writer  // prints above the bars; nil if there are none
@@ -32,6 +34,10 @@ func (c *Console) Terminal() bool { return c.terminal }
 
 // Write writes whole lines. A terminal gets them as Screen writes them.
 func (c *Console) Write(b []byte) (int, error) {
+	if l := c.json.Load(); l != nil {
+		l.write(b)
+		return len(b), nil
+	}
 	if c.terminal {
 		_, err := c.write([]byte(visible(string(b), "\n\t")))
 		return len(b), err
@@ -57,6 +63,10 @@ func (c *Console) Line(format string, a ...any) {
 
 // Interrupted writes a line after Ctrl-C. The terminal shows ^C, which the line overwrites.
 func (c *Console) Interrupted(line string) {
+	if c.json.Load() != nil {
+		c.Line("%s", line)
+		return
+	}
 	if c.terminal {
 		line = "\r" + line
 	}

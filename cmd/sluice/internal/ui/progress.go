@@ -87,7 +87,7 @@ func NewProgress(kind string, c *Console) (Progress, error) {
 	clock := newClock(c.Now)
 	if kind == ProgressAuto {
 		kind = ProgressPlain
-		if c.terminal {
+		if c.terminal && c.json.Load() == nil {
 			return &bars{console: c, clock: clock}, nil
 		}
 	}
@@ -260,5 +260,9 @@ func (p *jsonLines) Update(s Snapshot) {
 		Elapsed float64   `json:"elapsed_seconds"`
 		Lanes   []Lane    `json:"stages"`
 	}{p.last, s.What, s.State, s.Detail, p.clock.elapsed().Seconds(), append([]Lane{}, s.Lanes...)}
+	if p.out.json.Load() != nil {
+		writeLine(unchanged{p.out}, line)
+		return
+	}
 	writeLine(p.out, line)
 }
