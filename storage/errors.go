@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-engine/sluice/internal/redact"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -122,7 +123,7 @@ func (e *Error) Error() string {
 		fmt.Fprintf(&b, "%d: ", e.Status)
 	}
 	if e.Err != nil {
-		b.WriteString(e.Err.Error())
+		b.WriteString(redact.Error(e.Err).Error())
 	} else {
 		b.WriteString(e.Kind.String())
 	}
@@ -132,7 +133,7 @@ func (e *Error) Error() string {
 	if e.Advice != "" {
 		b.WriteString("; " + e.Advice)
 	}
-	return b.String()
+	return redact.URLs(b.String())
 }
 
 // Unwrap returns the cause.

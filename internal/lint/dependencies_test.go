@@ -10,7 +10,7 @@ import (
 )
 
 var (
-	requirement = regexp.MustCompile(`(?m)^\s*(?:require\s+)?(\S+\.\S+/\S+|gocloud\.dev) v\S+( // indirect)?$`)
+	requirement = regexp.MustCompile(`(?m)^\s*(?:require\s+)?(\S+\.\S+) v\S+( // indirect)?$`)
 	codeInRow   = regexp.MustCompile("(?m)^\\| `([^`]+)` \\|")
 )
 
@@ -56,8 +56,8 @@ func TestDependenciesAreExplained(t *testing.T) {
 
 func TestDirectRequirementsAreFound(t *testing.T) {
 	found := directRequirements("module example.com/m\n\ngo 1.26.0\n\nrequire example.com/a v1.0.0\n\n" +
-		"require (\n\texample.com/b/v2 v2.0.0\n\tgocloud.dev v0.1.0\n\texample.com/c v1.0.0 // indirect\n)\n")
-	if got, want := strings.Join(found, " "), "example.com/a example.com/b/v2 gocloud.dev"; got != want {
+		"require (\n\texample.com/b/v2 v2.0.0\n\texample.dev v0.1.0\n\texample.com/c v1.0.0 // indirect\n)\n")
+	if got, want := strings.Join(found, " "), "example.com/a example.com/b/v2 example.dev"; got != want {
 		t.Errorf("found %s, want %s", got, want)
 	}
 }

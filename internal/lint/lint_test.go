@@ -39,6 +39,7 @@ var floors = []floor{
 	{deciderFloor, []string{"plan", "scheduler", "commit", "coordinator/core"}},
 	{"words and seams", []string{"model", "proto", "internal/vfs", "internal/clock", "internal/memory",
 		"internal/parallel", "internal/version", "internal/planted", "internal/propertyseed", "internal/snappy",
+		"internal/redact",
 		"internal/thrift", "internal/inputerr", "internal/civil", "internal/period", "internal/half", "internal/filenames",
 		"internal/nearest", "internal/lists", "internal/permutation", "internal/crc32c", "internal/units"}},
 }

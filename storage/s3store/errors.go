@@ -1,18 +1,14 @@
 package s3store
 
 import (
-	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
-	"net"
 	"net/http"
-	"net/url"
 
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/smithy-go"
 
 	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/internal/request"
 )
 
 // codes are the error codes of stores that are more precise than their HTTP status.
@@ -100,31 +96,9 @@ func text(api smithy.APIError) error {
 	return errors.New(api.ErrorMessage())
 }
 
-// connection classifies an error without an answer. Most are temporary; unknown host names and untrusted certificates
-// are not.
+// connection classifies an error without an answer.
 func connection(e *storage.Error) error {
-	var (
-		dns    *net.DNSError
-		cert   *tls.CertificateVerificationError
-		signer x509.UnknownAuthorityError
-		host   x509.HostnameError
-	)
-	switch {
-	case errors.Is(e.Err, context.DeadlineExceeded):
-		e.Kind = storage.Timeout
-	case errors.As(e.Err, &dns) && dns.IsNotFound:
-		e.Kind, e.Advice = storage.Invalid, "check the endpoint and the bucket's name"
-	case errors.As(e.Err, &signer):
-		e.Kind, e.Advice = storage.Invalid,
-			"set AWS_CA_BUNDLE or SSL_CERT_FILE to a file with the certificate of the authority that signed the server's"
-	case errors.As(e.Err, &cert), errors.As(e.Err, &host):
-		e.Kind = storage.Invalid
-	default:
-		e.Kind, e.Advice = storage.Unavailable, "check AWS_ENDPOINT_URL, and the network between this machine and the store"
-	}
-	var request *url.Error
-	if errors.As(e.Err, &request) {
-		e.Err = request.Err // without the text of the SDK and without the query
-	}
-	return e
+	lost := request.Unanswered(e.Err, "AWS_ENDPOINT_URL", "AWS_CA_BUNDLE or SSL_CERT_FILE")
+	lost.Code = e.Code
+	return lost
 }

@@ -22,8 +22,10 @@ import (
 	"github.com/aws/smithy-go/logging"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"github.com/sluice-engine/sluice/internal/redact"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/internal/request"
 )
 
 // Options override the environment. With the zero value the AWS_* variables and profiles determine everything.
@@ -55,9 +57,6 @@ func envTrue(name string) bool {
 	return err == nil && on
 }
 
-// credentialTime limits the search for credentials: the last source is a network address that only answers on EC2.
-const credentialTime = 15 * time.Second
-
 // Store is one bucket. It may be used concurrently.
 type Store struct {
 	client    atomic.Pointer[s3.Client] // see api
@@ -85,7 +84,8 @@ func Open(ctx context.Context, bucket string, opt Options) (*Store, error) {
 	}
 	cfg, err := config.LoadDefaultConfig(ctx, loads...)
 	if err != nil {
-		return nil, model.Failf(model.ReasonUser, "s3://%s: the AWS configuration cannot be read: %w", bucket, err)
+		return nil, model.Failf(model.ReasonUser, "s3://%s: the AWS configuration cannot be read: %w", bucket,
+			redact.Error(err))
 	}
 	if err := checkCredentials(ctx, bucket, cfg, opt.Anonymous); err != nil {
 		return nil, err
@@ -124,14 +124,15 @@ func checkCredentials(ctx context.Context, bucket string, cfg aws.Config, anonym
 	if anonymous {
 		return nil
 	}
-	tctx, cancel := context.WithTimeout(ctx, credentialTime)
+	tctx, cancel := context.WithTimeout(ctx, request.CredentialTime)
 	defer cancel()
 	if _, err := cfg.Credentials.Retrieve(tctx); err != nil {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 		return model.Failf(model.ReasonUser,
-			"s3://%s: no AWS credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give this machine a role (%w)", bucket, err)
+			"s3://%s: no AWS credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give this machine a role (%w)",
+			bucket, redact.Error(err))
 	}
 	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/internal/request"
 )
 
 // tokenName is the metadata field with the token of a staged upload.
@@ -61,27 +61,10 @@ func (s *Store) Get(ctx context.Context, key string, r storage.Range,
 	}
 	info := storage.Info{Key: key, Size: aws.ToInt64(out.ContentLength), ETag: trim(out.ETag),
 		ModTime: nanos(out.LastModified), Token: out.Metadata[tokenName]}
-	switch {
-	case r.Bytes < 0:
-	case out.ContentRange == nil && r.Offset == 0 && info.Size <= r.Bytes:
-		// The whole object was requested, and some stores then answer without a range.
-	default:
-		if info.Size, err = total(out.ContentRange, r); err != nil {
-			return nil, storage.Info{}, errors.Join(&storage.Error{Kind: storage.Invalid, Err: err}, out.Body.Close())
-		}
+	if info.Size, err = request.ObjectSize(r, aws.ToString(out.ContentRange), info.Size); err != nil {
+		return nil, storage.Info{}, errors.Join(err, out.Body.Close())
 	}
 	return out.Body, info, nil
-}
-
-// total returns the size of the whole object, and checks that the answer has the requested range.
-func total(header *string, asked storage.Range) (int64, error) {
-	span, size, found := strings.Cut(strings.TrimPrefix(aws.ToString(header), "bytes "), "/")
-	n, err := strconv.ParseInt(size, 10, 64)
-	if !found || err != nil || !strings.HasPrefix(span, strconv.FormatInt(asked.Offset, 10)+"-") {
-		return 0, fmt.Errorf("bytes %d to %d were requested, but the store returned %q", asked.Offset, asked.End(),
-			aws.ToString(header))
-	}
-	return n, nil
 }
 
 // ListsFrom implements storage.Backend.
@@ -110,12 +93,11 @@ func (s *Store) List(ctx context.Context, req storage.ListRequest) (storage.Page
 	p := storage.Page{More: aws.ToBool(out.IsTruncated), Token: aws.ToString(out.NextContinuationToken)}
 	p.Objects = make([]storage.Info, 0, len(out.Contents))
 	for _, o := range out.Contents {
-		key := decode(aws.ToString(o.Key))
-		if strings.HasSuffix(key, "/") && aws.ToInt64(o.Size) == 0 {
-			continue // consoles create such objects to show a directory
+		info := storage.Info{Key: decode(aws.ToString(o.Key)), Size: aws.ToInt64(o.Size), ETag: trim(o.ETag),
+			ModTime: nanos(o.LastModified)}
+		if !request.IsMarker(info) {
+			p.Objects = append(p.Objects, info)
 		}
-		p.Objects = append(p.Objects,
-			storage.Info{Key: key, Size: aws.ToInt64(o.Size), ETag: trim(o.ETag), ModTime: nanos(o.LastModified)})
 	}
 	for _, c := range out.CommonPrefixes {
 		p.Prefixes = append(p.Prefixes, decode(aws.ToString(c.Prefix)))

@@ -8,7 +8,8 @@ import (
 	"sync"
 
 	"github.com/sluice-engine/sluice/storage"
-	"github.com/sluice-engine/sluice/storage/cloud"
+	"github.com/sluice-engine/sluice/storage/azurestore"
+	"github.com/sluice-engine/sluice/storage/gcsstore"
 	"github.com/sluice-engine/sluice/storage/s3store"
 )
 
@@ -80,10 +81,15 @@ func (s *Set) open(ctx context.Context, u storage.URL, e *entry) {
 		backend = s.opt.Backend
 	case u.Scheme == storage.S3:
 		backend, e.err = s3store.Open(ctx, u.Bucket, s.opt.S3)
+	case u.Scheme == storage.GCS:
+		var store *gcsstore.Store
+		if store, e.err = gcsstore.Open(u.Bucket, s.opt.Config.MaxInFlight); e.err == nil {
+			backend, e.close = store, store.Close
+		}
 	default:
-		var c *cloud.Store
-		if c, e.err = cloud.Open(ctx, u.Scheme, u.Bucket); e.err == nil {
-			backend, e.close = c, c.Close
+		var store *azurestore.Store
+		if store, e.err = azurestore.Open(u.Bucket, s.opt.Config.MaxInFlight); e.err == nil {
+			backend, e.close = store, store.Close
 		}
 	}
 	if e.err == nil {

@@ -36,6 +36,9 @@ func (t *suite) stage(key string, content []byte) storage.Staged {
 // big writes an object of any size, in the way that jobs do.
 func (t *suite) big(key string, content []byte) storage.Info {
 	t.Helper()
+	if t.write != nil {
+		return t.put(key, string(content))
+	}
 	info, err := t.out.Complete(t.Context(), t.stage(key, content))
 	t.must(err)
 	return info

@@ -20,19 +20,35 @@ import (
 	"github.com/sluice-engine/sluice/storage"
 )
 
+type test struct {
+	name string
+	run  func(t *suite)
+}
+
+// reading are the tests that only need a storage.Backend.
+var reading = []test{
+	{"List", (*suite).list},
+	{"OddKeys", (*suite).oddKeys},
+	{"Find", (*suite).find},
+	{"ReadAt", (*suite).readAt},
+	{"ReadChanged", (*suite).readChanged},
+	{"ReadCompressed", (*suite).readCompressed},
+	{"Prefetch", (*suite).readAhead},
+}
+
+// RunReading runs the tests for a store that can only be read. in is empty. put writes or replaces one of its objects,
+// and may be called concurrently.
+func RunReading(t *testing.T, in *storage.Bucket, put func(key string, content []byte)) {
+	for _, c := range reading {
+		t.Run(c.name, func(t *testing.T) { c.run(&suite{T: t, out: in, prefix: c.name + "/", write: put}) })
+	}
+}
+
 // Run runs the whole test. open returns an output that is empty below prefix. Pages of its listings should have few
 // objects, so that few objects are enough to test listings.
 func Run(t *testing.T, open func(t *testing.T) (out *storage.Bucket, prefix string)) {
-	for _, c := range []struct {
-		name string
-		run  func(t *suite)
-	}{
-		{"List", (*suite).list},
-		{"ListOddKeys", (*suite).listOddKeys},
-		{"Find", (*suite).find},
-		{"ReadAt", (*suite).readAt},
-		{"ReadChanged", (*suite).readChanged},
-		{"Prefetch", (*suite).readAhead},
+	for _, c := range slices.Concat(reading, []test{
+		{"DeleteOddKeys", (*suite).deleteOddKeys},
 		{"PutAbsent", (*suite).putAbsent},
 		{"OneWinner", (*suite).oneWinner},
 		{"Replace", (*suite).replace},
@@ -46,7 +62,7 @@ func Run(t *testing.T, open func(t *testing.T) (out *storage.Bucket, prefix stri
 		{"CompleteTaken", (*suite).completeTaken},
 		{"Sweep", (*suite).sweep},
 		{"Cancelled", (*suite).cancelled},
-	} {
+	}) {
 		t.Run(c.name, func(t *testing.T) {
 			out, prefix := open(t)
 			c.run(&suite{T: t, out: out, prefix: prefix + c.name + "/", buffers: storage.NewBuffers(64 << 20)})
@@ -59,6 +75,7 @@ type suite struct {
 	out     *storage.Bucket
 	prefix  string
 	buffers storage.Buffers
+	write   func(key string, content []byte) // nil if out can be written
 }
 
 func (t *suite) must(err error) {
@@ -80,9 +97,17 @@ func (t *suite) wantKind(err error, kind storage.Kind, reason model.Reason) {
 // put writes an object.
 func (t *suite) put(key, content string) storage.Info {
 	t.Helper()
-	info, err := t.out.PutAbsent(t.Context(), t.prefix+key, []byte(content), nil)
+	info, err := t.create(key, []byte(content))
 	t.must(err)
 	return info
+}
+
+func (t *suite) create(key string, content []byte) (storage.Info, error) {
+	if t.write == nil {
+		return t.out.PutAbsent(t.Context(), t.prefix+key, content, nil)
+	}
+	t.write(t.prefix+key, content)
+	return t.out.Stat(t.Context(), t.prefix+key)
 }
 
 func (t *suite) content(key string) string {
@@ -107,7 +132,7 @@ func (t *suite) many(keys []string, content func(key string) string) {
 	for range 16 {
 		wg.Go(func() {
 			for key := range work {
-				if _, err := t.out.PutAbsent(t.Context(), t.prefix+key, []byte(content(key)), nil); err != nil {
+				if _, err := t.create(key, []byte(content(key))); err != nil {
 					t.Error(err)
 				}
 			}
@@ -160,34 +185,6 @@ func (t *suite) list() {
 		if !slices.Equal(got, want) {
 			t.Errorf("prefix %q: got %d keys %q, want %d keys %q", prefix, len(got), got, len(want), want)
 		}
-	}
-}
-
-// listOddKeys uses names that occur in Hive paths or that contain unusual characters.
-func (t *suite) listOddKeys() {
-	keys := []string{
-		"a b/c+d.parquet", "p=%2F%25/x?y#z.parquet", "p=é/ü.parquet", "p=日本/🦆.parquet", "quote\"'&<>.parquet",
-		"semi;colon,comma.parquet", "tilde~(paren)[x]{y}|^`.parquet", "__0x41__.parquet", "dots..parquet",
-	}
-	slices.Sort(keys)
-	for _, key := range keys {
-		t.put(key, key)
-	}
-	infos, err := t.out.List(t.Context(), t.prefix)
-	t.must(err)
-	var got []string
-	for _, info := range infos {
-		key := strings.TrimPrefix(info.Key, t.prefix)
-		got = append(got, key)
-		if t.content(key) != key {
-			t.Errorf("%q has another object's content", key)
-		}
-		if outcome, err := t.out.DeleteIf(t.Context(), info); err != nil || outcome != storage.Deleted {
-			t.Errorf("deleting %q: %v, %v", key, outcome, err)
-		}
-	}
-	if !slices.Equal(got, keys) {
-		t.Errorf("got %q, want %q", got, keys)
 	}
 }
 

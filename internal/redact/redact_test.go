@@ -1,0 +1,52 @@
+package redact
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+)
+
+// In these tests "…" stands for a secret in the text, and for Mark in the result.
+const secret = "Zq7%2Bab+c/d.e="
+
+func TestURLs(t *testing.T) {
+	for _, text := range []string{
+		`Get "http://h/lake?comp=list&sig=…&sp=rl": EOF`,
+		"azblob://lake/in?sig=…: head: 404",
+		"s3://b/k?X-Amz-Credential=AKIA&X-Amz-Security-Token=…&X-Amz-Signature=…, and more",
+		"s3://b/k?AWSAccessKeyId=AKIA&Signature=…",
+		"(gs://b/k?x-goog-signature=…) https://h/o?access_token=… https://h/o?upload_id=…",
+		`{"input":["azblob://lake/in?sv=1\u0026sig=…"],"text":"\"a?sig=…\""}`,
+		"<Url>/a?b=c&amp;sig=…</Url>",
+		"s3a://AKIA:…@bucket/key",
+		// Without secrets.
+		"s3://lake/token=abc/sig=1/a@b:c.csv http://127.0.0.1:9000/lake/a@b abfss://lake@account.example/a?design=1",
+	} {
+		got, want := URLs(strings.ReplaceAll(text, "…", secret)), strings.ReplaceAll(text, "…", Mark)
+		if got != want || URLs(got) != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+	if got, want := URLs("https://user:p@ss@host/a@b"), "https://user:"+Mark+"@host/a@b"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestError(t *testing.T) {
+	t.Setenv("AWS_SESSION_TOKEN", "the/session+token")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "access")
+	for text, secret := range map[string]string{
+		"the token … is not valid for access":                          "the/session+token",
+		"the request had …":                                            "the%2Fsession%2Btoken",
+		`output: {"SecretAccessKey": "…", "SessionToken":"…"`:          secret,
+		"export AWS_SECRET_ACCESS_KEY=…\nexport AWS_SESSION_TOKEN='…'": secret,
+		"AccountName=a;AccountKey=…;SharedAccessSignature=sv=1&sig=…":  secret,
+	} {
+		err := Error(fmt.Errorf("%s: %w", strings.ReplaceAll(text, "…", secret)+" ", io.EOF))
+		if want := strings.ReplaceAll(text, "…", Mark) + " : EOF"; err.Error() != want || !errors.Is(err, io.EOF) {
+			t.Errorf("got %s, want %s with its cause", err, want)
+		}
+	}
+}

@@ -1,0 +1,263 @@
+package azurestore
+
+import (
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/storetest"
+)
+
+// fake answers as Azure Blob Storage does for the container "lake". Blobs whose names end with "folder" are marked as
+// directories.
+type fake struct{ storetest.Objects }
+
+func (f *fake) list(w http.ResponseWriter, q url.Values) {
+	objects, dirs, next := f.Page(q.Get("prefix"), q.Get("delimiter"), q.Get("marker"))
+	fmt.Fprint(w, `<?xml version="1.0" encoding="utf-8"?><EnumerationResults><Blobs>`)
+	for _, o := range objects {
+		fmt.Fprintf(w, `<Blob><Name Encoded="true">%s</Name><Properties><Last-Modified>%s</Last-Modified>`+
+			"<Etag>0x%s</Etag><Content-Length>%d</Content-Length></Properties>",
+			url.QueryEscape(o.Key), storetest.Modified.Format(http.TimeFormat), o.Version, len(o.Content))
+		if strings.HasSuffix(o.Key, "folder") && q.Get("include") == "metadata" {
+			fmt.Fprint(w, "<Metadata><hdi_isfolder>true</hdi_isfolder></Metadata>")
+		}
+		fmt.Fprint(w, "</Blob>")
+	}
+	for _, dir := range dirs {
+		fmt.Fprintf(w, `<BlobPrefix><Name Encoded="true">%s</Name></BlobPrefix>`, url.QueryEscape(dir))
+	}
+	fmt.Fprintf(w, "</Blobs><NextMarker>%s</NextMarker></EnumerationResults>", next)
+}
+
+func refuse(w http.ResponseWriter, status int, code string) {
+	w.Header().Set("X-Ms-Error-Code", code)
+	w.WriteHeader(status)
+}
+
+func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path == "/account/lake" {
+		f.list(w, r.URL.Query())
+		return
+	}
+	o, ok := f.Get(strings.TrimPrefix(r.URL.Path, "/account/lake/"))
+	etag := `"0x` + o.Version + `"`
+	switch match := r.Header.Get("If-Match"); {
+	case !ok:
+		refuse(w, http.StatusNotFound, "BlobNotFound")
+	case match != "" && match != etag:
+		refuse(w, http.StatusPreconditionFailed, "ConditionNotMet")
+	default:
+		w.Header().Set("ETag", etag)
+		if strings.HasSuffix(o.Key, "folder") {
+			w.Header().Set("X-Ms-Meta-Hdi_isfolder", "true")
+		}
+		o.Serve(w, r.Header.Get("X-Ms-Range")+r.Header.Get("Range"))
+	}
+}
+
+const (
+	signature = "c2lnbmF0dXJlIG9mIHRoZSB0ZXN0"
+	sas       = "sv=2022-11-02&sp=rl&sig=" + signature
+)
+
+var key = base64.StdEncoding.EncodeToString([]byte("the key of the test"))
+
+// setEnv replaces all variables of Azure by some, whose names lack "AZURE_STORAGE".
+func setEnv(t *testing.T, variables map[string]string) {
+	for _, v := range os.Environ() {
+		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "AZURE_") {
+			t.Setenv(name, "")
+		}
+	}
+	for name, value := range variables {
+		t.Setenv("AZURE_STORAGE"+name, value)
+	}
+}
+
+func serve(t *testing.T, h http.HandlerFunc) (host string) {
+	server := httptest.NewServer(h)
+	t.Cleanup(server.Close)
+	host = strings.TrimPrefix(server.URL, "http://")
+	setEnv(t, map[string]string{"_ACCOUNT": "account", "_SAS_TOKEN": sas, "_DOMAIN": host, "_PROTOCOL": "http"})
+	return host
+}
+
+const maxTries = 2
+
+func bucket(t *testing.T, store *Store) *storage.Bucket {
+	t.Helper()
+	t.Cleanup(func() { _ = store.Close() })
+	cfg := storage.Default()
+	cfg.FirstPause, cfg.MaxPause = 1, 1
+	cfg.MaxTries = maxTries
+	b, err := storage.New(storage.Azure, "lake", store, cfg, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
+}
+
+func open(t *testing.T) *storage.Bucket {
+	t.Helper()
+	store, err := Open("lake", 16)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return bucket(t, store)
+}
+
+func TestConformance(t *testing.T) {
+	var f fake
+	serve(t, f.ServeHTTP)
+	storetest.RunReading(t, open(t), f.Put)
+}
+
+func TestDirectoriesAreNotFiles(t *testing.T) {
+	var f fake
+	serve(t, f.ServeHTTP)
+	for _, dir := range []string{"folder", "folder/folder", "folder/marker/"} {
+		f.Put(dir, nil)
+	}
+	f.Put("folder/folder/a.parquet", []byte("rows"))
+	found, err := open(t).Find(t.Context(), "folder")
+	if err != nil || len(found.Files) != 1 || found.Files[0].RelPath != "folder/a.parquet" || len(found.Empty) > 0 {
+		t.Errorf("found %+v, %v; want only folder/a.parquet", found, err)
+	}
+}
+
+func TestErrors(t *testing.T) {
+	for _, c := range []struct {
+		status     int // 0 for a broken connection
+		code, text string
+		kind       storage.Kind
+		requests   int64
+	}{
+		{503, "ServerBusy", "503 ServerBusy", storage.Throttled, maxTries},
+		{500, "", "500", storage.Unavailable, maxTries},
+		{403, "AuthenticationFailed", "expiry of the SAS token", storage.Denied, 1},
+		{404, "ContainerNotFound", "AZURE_STORAGE_ACCOUNT", storage.NoBucket, 1},
+		{409, "BlobArchived", "rehydrate", storage.Denied, 1},
+		{200, "", "lacks the list of blobs", storage.Unavailable, maxTries},
+		{0, "", "AZURE_STORAGE_DOMAIN", storage.Unavailable, maxTries},
+	} {
+		var requests atomic.Int64
+		serve(t, func(w http.ResponseWriter, _ *http.Request) {
+			requests.Add(1)
+			if c.status == 0 {
+				panic(http.ErrAbortHandler)
+			}
+			refuse(w, c.status, c.code)
+		})
+		_, err := open(t).List(t.Context(), "")
+		if !storage.IsKind(err, c.kind) || !strings.Contains(err.Error(), c.text) || requests.Load() != c.requests {
+			t.Errorf("%d: got %v after %d requests, want the kind %q and %q after %d", c.status, err, requests.Load(), c.kind,
+				c.text, c.requests)
+		}
+		if strings.Contains(fmt.Sprint(err), signature) {
+			t.Errorf("%d: %v, want no signature in it", c.status, err)
+		}
+	}
+}
+
+// TestAddresses sends no request.
+func TestAddresses(t *testing.T) {
+	connection := "DefaultEndpointsProtocol=http;AccountName=c;AccountKey=" + key + ";EndpointSuffix=example.test"
+	for want, env := range map[string]map[string]string{
+		"https://a.blob.core.windows.net/lake":        {"_ACCOUNT": "a", "_KEY": key, "_CONNECTION_STRING": "AccountName=c"},
+		"https://a.blob.core.windows.net/lake?" + sas: {"_ACCOUNT": "a", "_SAS_TOKEN": "?" + sas},
+		"http://c.blob.core.windows.net/lake?" + sas:  {"_CONNECTION_STRING": connection, "_SAS_TOKEN": sas},
+		"https://a.example.test/lake":                 {"_ACCOUNT": "a", "_KEY": key, "_DOMAIN": "example.test"},
+		"https://cdn.test/lake":                       {"_ACCOUNT": "a", "_KEY": key, "_DOMAIN": "cdn.test", "_IS_CDN": "1"},
+		"https://localhost:1/a/lake":                  {"_ACCOUNT": "a", "_KEY": key, "_DOMAIN": "localhost:1"},
+		"http://c.blob.example.test/lake":             {"BLOB_CONNECTIONSTRING": connection, "_KEY": "not applied"},
+		"https://e.test/lake?" + sas: {
+			"_CONNECTION_STRING": "BlobEndpoint=https://e.test;SharedAccessSignature=" + sas},
+		"http://azurite:1/a/lake": {
+			"_ACCOUNT": "a", "_KEY": key, "_DOMAIN": "azurite:1", "_IS_LOCAL_EMULATOR": "true", "_PROTOCOL": "http"},
+	} {
+		setEnv(t, env)
+		if store, err := Open("lake", 1); err != nil {
+			t.Errorf("%v: %v, want %s", env, err, want)
+		} else if got := store.container.URL(); got != want {
+			t.Errorf("%v: the address is %s, want %s", env, got, want)
+		}
+	}
+}
+
+func TestWrongSettings(t *testing.T) {
+	for want, env := range map[string]map[string]string{
+		"no account is set":      {"_SAS_TOKEN": sas},
+		"AZURE_STORAGE_KEY: ":    {"_ACCOUNT": "a", "_KEY": "?" + signature},
+		"AZURE_STORAGE_PROTOCOL": {"_ACCOUNT": "a", "_SAS_TOKEN": sas, "_PROTOCOL": "ftp"},
+		"invalid port":           {"_ACCOUNT": "a", "_SAS_TOKEN": sas, "_DOMAIN": "localhost:port"},
+		"connection string":      {"_CONNECTION_STRING": signature},
+	} {
+		setEnv(t, env)
+		_, err := Open("lake", 1)
+		if text := fmt.Sprint(err); !strings.Contains(text, want) || strings.Contains(text, signature) {
+			t.Errorf("got %v, want %q and no secret", err, want)
+		}
+	}
+}
+
+func TestKeySignsRequests(t *testing.T) {
+	var f fake
+	host := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if got := r.Header.Get("Authorization"); !strings.HasPrefix(got, "SharedKey account:") {
+			t.Errorf("the request is authorized by %q, want the key of the account", got)
+		}
+		f.ServeHTTP(w, r)
+	})
+	for _, env := range []map[string]string{
+		{"_ACCOUNT": "account", "_KEY": key, "_DOMAIN": host, "_PROTOCOL": "http"},
+		{"_CONNECTION_STRING": "AccountName=account;AccountKey=" + key + ";BlobEndpoint=http://" + host + "/account"},
+	} {
+		setEnv(t, env)
+		if _, err := open(t).List(t.Context(), ""); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// TestIdentity gets the token of a managed identity from a server like that of App Service.
+func TestIdentity(t *testing.T) {
+	var f fake
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if got := r.Header.Get("Authorization"); got != "Bearer granted" {
+			t.Errorf("the request is authorized by %q, want the token of the identity", got)
+		}
+		f.ServeHTTP(w, r)
+	}))
+	defer server.Close()
+	tokens := "http://" + serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/unknown" {
+			http.Error(w, "no such identity", http.StatusBadRequest)
+			return
+		}
+		fmt.Fprint(w, `{"access_token":"granted","token_type":"Bearer","expires_on":"32503680000"}`)
+	})
+	setEnv(t, map[string]string{"_ACCOUNT": "account", "_DOMAIN": strings.TrimPrefix(server.URL, "https://")})
+	t.Setenv("AZURE_TOKEN_CREDENTIALS", "ManagedIdentityCredential")
+	t.Setenv("AZURE_POD_IDENTITY_AUTHORITY_HOST", tokens)
+	t.Setenv("IDENTITY_HEADER", "secret")
+	for _, path := range []string{"/unknown", "/known"} { // in this order, because the SDK caches tokens
+		t.Setenv("IDENTITY_ENDPOINT", tokens+path)
+		store, err := Open("lake", 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		store.client.Transport = server.Client().Transport
+		_, err = bucket(t, store).List(t.Context(), "")
+		if denied := path == "/unknown"; (err != nil) != denied || storage.IsKind(err, storage.Denied) != denied {
+			t.Errorf("%s: %v; want it denied: %v", path, err, denied)
+		}
+	}
+}

@@ -1,0 +1,120 @@
+package gcsstore
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/internal/request"
+)
+
+// objectFields selects the fields of object in an answer.
+const objectFields = "name,size,generation,updated"
+
+// object is the JSON API's resource for an object.
+type object struct {
+	Name       string      `json:"name"`
+	Size       json.Number `json:"size"`
+	Generation json.Number `json:"generation"`
+	Updated    time.Time   `json:"updated"`
+}
+
+func (o object) info() (storage.Info, error) {
+	size, err := o.Size.Int64()
+	if err != nil || o.Name == "" {
+		return storage.Info{}, request.Incomplete("the name or the size of an object")
+	}
+	return storage.Info{Key: o.Name, Size: size, ETag: o.Generation.String(), ModTime: o.Updated.UnixNano()}, nil
+}
+
+// Head implements storage.Backend.
+func (s *Store) Head(ctx context.Context, key string) (storage.Info, error) {
+	var o object
+	if err := s.getJSON(ctx, "/o/"+url.PathEscape(key), url.Values{"fields": {objectFields}}, &o); err != nil {
+		return storage.Info{}, err
+	}
+	return o.info()
+}
+
+// Get implements storage.Backend.
+func (s *Store) Get(ctx context.Context, key string, r storage.Range,
+	etag string) (io.ReadCloser, storage.Info, error) {
+	// Without this header Google decompresses an object with "Content-Encoding: gzip", and ignores the range.
+	header := http.Header{"Accept-Encoding": {"gzip"}}
+	if r.Bytes >= 0 {
+		header.Set("Range", fmt.Sprintf("bytes=%d-%d", r.Offset, r.End()-1))
+	}
+	if etag != "" {
+		header.Set("X-Goog-If-Generation-Match", etag)
+	}
+	resp, err := s.send(ctx, http.MethodGet, "/"+url.PathEscape(s.bucket)+"/"+url.PathEscape(key), header)
+	if err != nil {
+		return nil, storage.Info{}, err
+	}
+	info, err := infoOf(resp, r)
+	if err != nil {
+		return nil, storage.Info{}, errors.Join(err, resp.Body.Close())
+	}
+	info.Key = key
+	return resp.Body, info, nil
+}
+
+// infoOf returns the metadata in the answer to a read.
+func infoOf(resp *http.Response, asked storage.Range) (info storage.Info, err error) {
+	length := resp.ContentLength
+	if stored, err := strconv.ParseInt(resp.Header.Get("X-Goog-Stored-Content-Length"), 10, 64); err == nil && length < 0 {
+		length = stored
+	}
+	if modified, err := http.ParseTime(resp.Header.Get("Last-Modified")); err == nil {
+		info.ModTime = modified.UnixNano()
+	}
+	info.ETag = resp.Header.Get("X-Goog-Generation")
+	info.Size, err = request.ObjectSize(asked, resp.Header.Get("Content-Range"), length)
+	return info, err
+}
+
+// ListsFrom implements storage.Backend. Listings are divided by directories.
+func (s *Store) ListsFrom() bool { return false }
+
+// List implements storage.Backend.
+func (s *Store) List(ctx context.Context, req storage.ListRequest) (storage.Page, error) {
+	query := url.Values{"fields": {"nextPageToken,prefixes,items(" + objectFields + ")"}}
+	for name, value := range map[string]string{"prefix": req.Prefix, "delimiter": req.Delimiter, "pageToken": req.Token} {
+		if value != "" {
+			query.Set(name, value)
+		}
+	}
+	if req.Max > 0 {
+		query.Set("maxResults", strconv.Itoa(req.Max))
+	}
+	var answer struct {
+		Items         []object `json:"items"`
+		Prefixes      []string `json:"prefixes"`
+		NextPageToken string   `json:"nextPageToken"`
+	}
+	if err := s.getJSON(ctx, "/o", query, &answer); err != nil {
+		var e *storage.Error
+		if errors.As(err, &e) && e.Kind == storage.NotFound {
+			e.Kind = storage.NoBucket // a prefix without objects is an empty page
+		}
+		return storage.Page{}, err
+	}
+	page := storage.Page{Prefixes: answer.Prefixes, More: answer.NextPageToken != "", Token: answer.NextPageToken}
+	for _, o := range answer.Items {
+		info, err := o.info()
+		if err != nil {
+			return storage.Page{}, err
+		}
+		if !request.IsMarker(info) {
+			page.Objects = append(page.Objects, info)
+		}
+	}
+	return page, nil
+}
