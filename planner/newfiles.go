@@ -69,7 +69,7 @@ func lookAtNew(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Survey, e
 		return nil, err
 	}
 	run := n.Landing
-	if err := run.Compare(ctx, all.Files, all.Unwanted); err != nil {
+	if err := run.Compare(ctx, all); err != nil {
 		return nil, err
 	}
 	n.Notes = slices.Concat(run.Notes, n.Notes, filenames.Notes(paths(all.LeftOut)))
@@ -91,7 +91,7 @@ func lookAtNew(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Survey, e
 			return s, err
 		}
 	}
-	n.Nothing, n.Notes = nothingNew(&n.Spec, run.Receipt()), run.Notes
+	n.Nothing, n.Notes = nothingNew(&n.Spec, run), run.Notes
 	return &n.Survey, nil
 }
 
@@ -129,7 +129,8 @@ func (n *newFiles) list(ctx context.Context) (all parquet.Listing, err error) {
 }
 
 // nothingNew returns why a job reads no file.
-func nothingNew(spec *model.JobSpec, r *model.LandingReceipt) string {
+func nothingNew(spec *model.JobSpec, run *landing.Run) string {
+	r := run.Receipt()
 	if spec.FromNow {
 		return fmt.Sprintf("%s marked as read; without --from-now the next job reads the files that arrive from now on",
 			counted(r.Marked, "file"))
@@ -141,7 +142,10 @@ func nothingNew(spec *model.JobSpec, r *model.LandingReceipt) string {
 	if r.NumSetAside > 0 {
 		parts = append(parts, fmt.Sprintf("%d set aside", r.NumSetAside))
 	}
-	if r.Known+r.Settling+r.NumSetAside == 0 {
+	if len(run.Missing) > 0 {
+		parts = append(parts, fmt.Sprintf("%d listed but not found", len(run.Missing)))
+	}
+	if r.Known == 0 && len(parts) == 1 {
 		return "no new files: the input is empty"
 	}
 	return "no new files: " + strings.Join(parts, ", ")

@@ -46,6 +46,8 @@ type Listing struct {
 	LeftOut []Found
 	// Unwanted is the number of the data files that ListSome has left out.
 	Unwanted int64
+	// Missing are the paths that ListSome has left out because they were in their directory, but then not found.
+	Missing []string
 }
 
 // Finder is implemented by file systems that also find the objects of an object store.
@@ -244,6 +246,7 @@ func (l *lister) glob(in, text string) error {
 	for _, p := range paths {
 		st, err := l.fsys.Stat(p)
 		if l.isGone(p, err) {
+			l.Missing = append(l.Missing, p)
 			continue
 		}
 		if err != nil {
@@ -406,6 +409,7 @@ func (l *lister) walk(dir, base string, depth int) error {
 			continue
 		}
 		if l.isGone(dir, err) {
+			l.Missing = append(l.Missing, dir)
 			return nil
 		}
 		if rel, rerr := filepath.Rel(base, dir); errors.Is(err, fs.ErrPermission) && l.unwanted != nil && rerr == nil &&
@@ -504,8 +508,12 @@ func (l *lister) takeAll(base string, depth int, entries []entry) error {
 		if class == filenames.Hidden {
 			continue
 		}
-		if class != filenames.Data && errors.Is(err, fs.ErrNotExist) || l.isGone(path, err) {
+		if class != filenames.Data && errors.Is(err, fs.ErrNotExist) {
 			continue // it has got its final name since
+		}
+		if l.isGone(path, err) {
+			l.Missing = append(l.Missing, path)
+			continue
 		}
 		if err != nil {
 			return listFailure(path, err)

@@ -68,10 +68,11 @@ func (r *Run) settled(f parquet.Found) bool {
 	return r.now.Sub(changed) >= wait
 }
 
-// Compare sorts the files of a listing, which is ordered by path. unwanted is the number of those that it lacks because
-// of Wanted.
-func (r *Run) Compare(ctx context.Context, found []parquet.Found, unwanted int64) error {
-	r.known = unwanted
+// Compare sorts the files of a listing that was made with Wanted.
+func (r *Run) Compare(ctx context.Context, all parquet.Listing) error {
+	found := all.Files
+	r.known = all.Unwanted
+	r.Missing = all.Missing
 	c := &comparison{Run: r, listed: map[uint64]bool{}, contents: sync.OnceValue(r.List.Contents)}
 	if err := c.checkMovedFrom(); err != nil {
 		return err
@@ -105,6 +106,9 @@ func (r *Run) Compare(ctx context.Context, found []parquet.Found, unwanted int64
 	}
 	c.assumeMove()
 	c.sortAll(files)
+	if len(r.Missing) > 0 {
+		r.Notes = append(r.Notes, "listed, but then not found, and not read by this job: "+model.NameSome(r.Missing))
+	}
 	return c.checkListed()
 }
 
@@ -158,7 +162,8 @@ func (c *comparison) readTails(ctx context.Context, found []parquet.Found) ([]Fi
 		switch {
 		case err == nil:
 			read = append(read, files[i])
-		case errors.Is(err, fs.ErrNotExist):
+		case errors.Is(err, fs.ErrNotExist) && !storage.IsKind(err, storage.NoBucket):
+			c.Missing = append(c.Missing, found[i].Path)
 		case errors.Is(err, errChanged) || storage.IsKind(err, storage.Changed):
 			c.settling++
 		case errors.Is(err, fs.ErrPermission) && !c.spec.FromNow:

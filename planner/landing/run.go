@@ -37,6 +37,8 @@ type Run struct {
 	New    []File
 	Listed []parquet.Found
 	Notes  []string
+	// Missing are the paths that were listed, but then not found. Most often they were moved or deleted in between.
+	Missing []string
 
 	spec     model.JobSpec
 	fs       vfs.FS
