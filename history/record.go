@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/redact"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -139,9 +140,15 @@ func (r *Record) Summary() Summary {
 	return s
 }
 
+// marshal returns JSON without the secrets of URLs, which the options, the name and the command line of a job can have.
+func marshal(v any) ([]byte, error) {
+	b, err := json.Marshal(v)
+	return []byte(redact.URLs(string(b))), err
+}
+
 // encode returns the content of a job's file, with at most maxRecordBytes.
 func encode(r *Record) ([]byte, error) {
-	b, err := json.Marshal(r)
+	b, err := marshal(r)
 	for _, l := range limits {
 		if err != nil || len(b) < maxRecordBytes {
 			break
@@ -150,7 +157,7 @@ func encode(r *Record) ([]byte, error) {
 		if err = json.Unmarshal(b, &short); err == nil {
 			l.apply(&short)
 			short.Shortened = true
-			b, err = json.Marshal(&short)
+			b, err = marshal(&short)
 		}
 	}
 	return append(b, '\n'), err

@@ -3,7 +3,6 @@ package history
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"maps"
@@ -198,7 +197,7 @@ func (w *Writer) complete(ctx context.Context, day string, jobs map[model.JobID]
 func encodeIndex(jobs map[model.JobID]Summary) ([]byte, error) {
 	var b bytes.Buffer
 	for _, id := range slices.Sorted(maps.Keys(jobs)) {
-		line, err := json.Marshal(jobs[id])
+		line, err := marshal(jobs[id])
 		if err != nil {
 			return nil, err
 		}

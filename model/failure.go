@@ -3,6 +3,8 @@ package model
 import (
 	"errors"
 	"fmt"
+
+	"github.com/sluice-engine/sluice/internal/redact"
 )
 
 // Reason classifies a failure. It is set where the failure occurs and does not change afterwards.
@@ -53,7 +55,8 @@ func (r Reason) CountsTowardLimit() bool {
 // MaxTaskFailures is the number of counted failures of a task after which the job fails.
 const MaxTaskFailures = 4
 
-// Failure is the error of a job or a task. Processes pass it on without loss.
+// Failure is the error of a job or a task. Processes pass it on without loss. Failf and AsFailure remove the secrets
+// of URLs from the message, because other users read it.
 type Failure struct {
 	Reason  Reason       `json:"reason"`
 	Message string       `json:"message"`
@@ -84,14 +87,15 @@ func (f *Failure) Unwrap() error { return f.cause }
 // Failf makes a failure from a reason and a message; %w keeps the cause.
 func Failf(r Reason, format string, a ...any) *Failure {
 	err := fmt.Errorf(format, a...)
-	return &Failure{Reason: r, Message: err.Error(), cause: errors.Unwrap(err)}
+	return &Failure{Reason: r, Message: redact.URLs(err.Error()), cause: errors.Unwrap(err)}
 }
 
 // AsFailure returns the failure in err's chain with err's full text, or wraps err as otherwise.
 func AsFailure(err error, otherwise Reason) *Failure {
+	message := redact.URLs(err.Error())
 	var f *Failure
 	if errors.As(err, &f) {
-		return &Failure{Reason: f.Reason, Message: err.Error(), Fetch: f.Fetch, Type: f.Type, Busy: f.Busy, cause: err}
+		return &Failure{Reason: f.Reason, Message: message, Fetch: f.Fetch, Type: f.Type, Busy: f.Busy, cause: err}
 	}
-	return &Failure{Reason: otherwise, Message: err.Error(), cause: err}
+	return &Failure{Reason: otherwise, Message: message, cause: err}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/redact"
 )
 
 // Mode selects what happens if the output already contains data.
@@ -254,7 +255,7 @@ type SpecError struct {
 	Problem string
 }
 
-func (e *SpecError) Error() string { return e.Field + ": " + e.Problem }
+func (e *SpecError) Error() string { return e.Field + ": " + redact.URLs(e.Problem) }
 
 // Flag returns the flag for the field.
 func (e *SpecError) Flag() string {
@@ -345,6 +346,7 @@ func (s *JobSpec) Validate() error {
 	if s.Out == "" {
 		bad("out", "name the directory to write")
 	}
+	s.validateSecrets(bad)
 	if _, ok := s.Waits(); !ok && s.Wait != "" {
 		bad("wait", "%q: want true, or a time such as 10m", s.Wait)
 	}

@@ -4,6 +4,9 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
+
+	"github.com/sluice-engine/sluice/internal/redact"
 )
 
 // WithPaths returns the job with each path replaced by the result of replace, which receives the key of the option as
@@ -43,4 +46,18 @@ func (s JobSpec) WithPaths(replace func(key, path string) (string, error)) (JobS
 		s.MovedFrom = one("moved_from", s.MovedFrom)
 	}
 	return s, errors.Join(errs...)
+}
+
+// validateSecrets refuses a URL with a signature or a password. No store would get it, because all text after the
+// bucket is the key, and every user who may list jobs could read it.
+func (s *JobSpec) validateSecrets(bad func(field, format string, a ...any)) {
+	_, _ = s.WithPaths(func(key, path string) (string, error) { // other checks report empty paths
+		remote := strings.Contains(path, "://") && !strings.HasPrefix(path, "file://")
+		if shown := redact.URLs(path); remote && shown != path && strings.ContainsAny(path, "?@") {
+			bad(key, "%s has a signature or a password, which Sluice does not take from URLs: remove it, and set "+
+				"AZURE_STORAGE_SAS_TOKEN, AWS_SECRET_ACCESS_KEY or GOOGLE_APPLICATION_CREDENTIALS; "+
+				"if it is part of the name of an input, write * in its place", shown)
+		}
+		return path, nil
+	})
 }

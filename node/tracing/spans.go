@@ -16,6 +16,7 @@ import (
 	tracev1 "go.opentelemetry.io/proto/otlp/trace/v1"
 
 	"github.com/sluice-engine/sluice/history"
+	"github.com/sluice-engine/sluice/internal/redact"
 	"github.com/sluice-engine/sluice/internal/version"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -183,5 +184,5 @@ func (a *attributes) seconds(key string, v float64) {
 	a.add(key, &commonv1.AnyValue{Value: &commonv1.AnyValue_DoubleValue{DoubleValue: v}})
 }
 
-// valid returns a text that the protocol accepts. Paths need not be UTF-8.
-func valid(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }
+// valid returns a text that the protocol accepts, without the secrets of URLs. Paths need not be UTF-8.
+func valid(s string) string { return strings.ToValidUTF8(redact.URLs(s), "\uFFFD") }

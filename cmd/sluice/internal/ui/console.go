@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/sluice-engine/sluice/internal/redact"
 )
 
 // Console is standard error, which log lines, errors and progress share. Lines that are written while bars are shown
@@ -45,15 +47,20 @@ func (c *Console) Write(b []byte) (int, error) {
 	return c.write(b)
 }
 
+// write removes the secrets of URLs: standard error is often kept as a log.
 func (c *Console) write(b []byte) (int, error) {
+	text := redact.URLs(string(b))
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.above != nil {
-		if n, err := c.above.Write(b); err == nil {
-			return n, nil
+		if _, err := io.WriteString(c.above, text); err == nil {
+			return len(b), nil
 		}
 	}
-	return c.out.Write(b)
+	if _, err := io.WriteString(c.out, text); err != nil {
+		return 0, err
+	}
+	return len(b), nil
 }
 
 // Line writes one line. It ignores errors, because there is no other place to report them.
