@@ -64,7 +64,7 @@ func (r *records) keyValue(reading *schema.Schema) (metadata.KeyValueMetadata, e
 			fields[i].Type = r.Encoded()
 		}
 	}
-	meta := r.columns.Schema.Metadata()
+	meta := filemeta.WithGeo(r.columns.Schema.Metadata(), fields)
 	var b bytes.Buffer
 	if err := ipc.NewWriter(&b, ipc.WithSchema(arrow.NewSchema(fields, &meta))).Close(); err != nil {
 		return nil, model.Failf(model.ReasonInternal, "encoding the Arrow schema: %w", err)

@@ -37,6 +37,9 @@ func (s *Survey) joinMetadata() (err error) {
 	}
 	s.describeNullLists()
 	s.Notes = append(s.Notes, s.metadata.Notes()...)
+	if s.Spec.Format == model.FormatParquet {
+		s.Notes = append(s.Notes, filemeta.GeoNotes(s.KeyValue)...)
+	}
 	s.target = filemeta.NewTarget(s.readSchema(), s.KeyValue)
 	for _, name := range s.Spec.PartitionBy {
 		if unit := s.target.Unit(name); unit != "" {

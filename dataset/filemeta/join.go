@@ -110,6 +110,9 @@ func describeFile(kv metadata.KeyValueMetadata) described {
 			d.pairs[key] = v
 		}
 	}
+	if _, stated := all[keyGeo]; !stated {
+		d.deriveGeo()
+	}
 	for _, key := range slices.Sorted(maps.Keys(d.pairs)) {
 		d.key += fmt.Sprintf("\n%q %q", key, d.pairs[key])
 	}
