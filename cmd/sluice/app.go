@@ -143,7 +143,7 @@ func (a *app) newRoot() *cobra.Command {
 		a.newVerify(), a.newStatus(), a.newGC(),
 		a.newSubmit(), a.newGet(), a.newDescribe(), a.newWait(), a.newLogs(), a.newCancel(), a.newHealth(),
 		a.newCoordinator(), a.newExecutor(), a.newTLS(),
-		a.newUI(), a.newVersion(), a.newHoldRows(),
+		a.newUI(), a.newVersion(), a.newHoldRows(), a.newOutputColumns(),
 	)
 	wrapHelp(root)
 	return root

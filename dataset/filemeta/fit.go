@@ -64,6 +64,9 @@ func fit(want *schema.Schema, kv metadata.KeyValueMetadata, have []Existing,
 		return nil, err
 	}
 	own := newSource("this job", want, d.pairs) // for the columns that the data set lacks
+	if len(from) > 0 {
+		own.pandas = own.pandas.withIndexOf(from[0].pandas)
+	}
 	if own.only = missing(want, from); len(own.only) > 0 {
 		from = append(from, own)
 	}
@@ -92,7 +95,8 @@ func fit(want *schema.Schema, kv metadata.KeyValueMetadata, have []Existing,
 			delete(out, key)
 		}
 	}
-	addCopies(out, d.copied)
+	// pyarrow finds the index of the data set only in this copy, also if the rows are not from pandas.
+	addCopies(out, append(slices.Clone(d.copied), keyPandas))
 	if len(out) == 0 {
 		return nil, nil
 	}

@@ -30,6 +30,15 @@ func decodePandas(value string) pandasColumns {
 	return p
 }
 
+// withIndexOf returns the description with the index columns of another one.
+func (p pandasColumns) withIndexOf(other pandasColumns) pandasColumns {
+	if other.all != nil {
+		p.all = clone(p.all)
+		p.all["index_columns"] = other.all["index_columns"]
+	}
+	return p
+}
+
 // withoutRange removes an index that is stored as a range of numbers and not as a column, because it numbers the rows
 // of a single file. stated reports whether the index had a name, a start or a step, which are lost.
 func withoutRange(value string) (rest string, stated bool) {

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"io/fs"
 
+	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/process"
 	"github.com/sluice-engine/sluice/planner"
+	"github.com/sluice-engine/sluice/planner/existing"
 	"github.com/sluice-engine/sluice/publish"
 	"github.com/sluice-engine/sluice/publish/readfs"
 	"github.com/sluice-engine/sluice/publish/remote"
@@ -38,6 +40,24 @@ func Compactions(ctx context.Context, local vfs.FS, memory int64, spec model.Job
 	}
 	c.Store = use
 	return c, nil
+}
+
+// OutputColumns returns the names of the columns that an append finds in the files of an output; none if it has no
+// files.
+func OutputColumns(ctx context.Context, dir string, format model.Format) ([]string, error) {
+	dir, err := storage.Absolute(dir)
+	if err != nil {
+		return nil, err
+	}
+	names := []string{}
+	_, err = Reading(ctx, vfs.OS, CollectMemory, func(fsys vfs.FS) error {
+		d, err := existing.Look(ctx, fsys, dir, format, model.TextOptions{})
+		if err == nil && d != nil && d.Schema != nil {
+			names = parquet.ColumnNames(d.Schema)
+		}
+		return err
+	})
+	return names, err
 }
 
 // CollectMemory is the memory limit for listings and small objects.

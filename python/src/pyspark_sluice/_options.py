@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from sluice._keys import JobOptions
-from sluice._options import names_of
+from sluice._options import has_layout, names_of
 
 # Keys that describe the input, which is the DataFrame.
 _INPUT = {"base", "input_format", "schema"}
@@ -45,7 +45,7 @@ def job_of(given: Mapping[str, str], overwrite: bool) -> Job:
     if not path:
         raise ValueError("the output is missing: give its path to save()")
     options["mode"] = _mode(options.get("mode"), overwrite)
-    if not any(options.get(k) for k in ("partition_by", "by", "n", "range_by", "cluster_by", "no_shuffle")):
+    if not has_layout(options):
         options["no_shuffle"] = "true"  # one partition: files of the target size in one directory
     return Job(output(path), options, options.pop("coordinator", None), options.pop("token_file", None))
 

@@ -37,6 +37,12 @@ def check(function: str, given: Mapping[str, Any], known: Iterable[str]) -> None
             raise TypeError(f"{function}() has no argument {name!r}: {hint}")
 
 
+def has_layout(options: Mapping[str, Any]) -> bool:
+    """Reports whether options select a partitioner."""
+    seeded = options.get("shuffle_rows") is not None  # 0 is a seed
+    return seeded or any(options.get(k) for k in ("partition_by", "by", "n", "range_by", "cluster_by", "no_shuffle"))
+
+
 def flags(options: Mapping[str, Any]) -> list[str]:
     """Returns the flags of the binary for options. None is the default."""
     out = []

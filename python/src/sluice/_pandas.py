@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import functools
 import json
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from sluice._errors import InvalidJobError
@@ -13,15 +14,40 @@ UNNAMED_INDEX = "__index_level_0__"
 """The name that pyarrow gives the column of an index without a name."""
 
 
-class PandasFrames:
-    """Converts the frames of one data set, and names the value of a column that does not fit.
+class IndexRule:
+    """Decides whether the index of a frame becomes a column.
 
-    index is whether the index becomes a column. By default only an index of whole numbers without a name is left out: it is
-    the position of the row, also after rows were removed.
+    given is the choice of the user. By default only an index of whole numbers without a name is left out: it is the position
+    of the row, also after rows were removed. If the data set that gets the rows has such an index, it is written, too.
+    in_output reports that, and is called at most once.
     """
 
-    def __init__(self, pyarrow: Any, index: bool | None) -> None:
+    def __init__(self, given: bool | None = None, in_output: Callable[[], bool] = lambda: False) -> None:
         self.notes: list[str] = []
+        self._given = given
+        self._in_output = functools.cache(in_output)
+
+    def preserve(self, index: Any) -> bool | None:
+        """Returns pyarrow's argument preserve_index. None leaves out a RangeIndex, and notes its range in the metadata."""
+        import pandas
+
+        if self._given is not None:
+            return self._given
+        positions = index.nlevels == 1 and index.name is None and pandas.api.types.is_integer_dtype(index.dtype)
+        if not positions or self._in_output():
+            return True
+        if isinstance(index, pandas.RangeIndex):
+            return None
+        self.notes = [
+            "the index of the DataFrame is not written, as it has no name and only whole numbers: index=True writes it"
+        ]
+        return False
+
+
+class PandasFrames:
+    """Converts the frames of one data set, and names the value of a column that does not fit."""
+
+    def __init__(self, pyarrow: Any, index: IndexRule) -> None:
         self._pa = pyarrow
         self._index = index
         self._geo: str | None = None
@@ -79,7 +105,7 @@ class PandasFrames:
         try:
             if schema is not None:
                 return self._pa.Table.from_pandas(frame.reset_index() if index else frame, schema=schema)
-            return self._pa.Table.from_pandas(frame, preserve_index=self._keeps_index(frame.index))
+            return self._pa.Table.from_pandas(frame, preserve_index=self._index.preserve(frame.index))
         except self._errors as e:
             for name in frame.columns:
                 want = schema.field(str(name)).type if schema is not None else None
@@ -87,21 +113,6 @@ class PandasFrames:
                 if found is not None:
                     raise InvalidJobError(f"chunk {number}: column {name!r}: {found}; nothing is published") from e
             raise InvalidJobError(f"chunk {number}: {e}") from e
-
-    def _keeps_index(self, index: Any) -> bool | None:
-        """Returns pyarrow's argument preserve_index. None leaves out a RangeIndex, and notes its range in the metadata."""
-        import pandas
-
-        if self._index is not None:
-            return self._index
-        if any(name is not None for name in index.names):
-            return True
-        if isinstance(index, pandas.RangeIndex) or index.nlevels > 1 or not pandas.api.types.is_integer_dtype(index.dtype):
-            return None
-        note = "the index of the DataFrame is not written, as it has no name and only whole numbers: index=True writes it"
-        if note not in self.notes:
-            self.notes.append(note)
-        return False
 
     def _first_misfit(self, column: Any, want: Any) -> str | None:
         """Finds the first value that has another type than those before it, or than the schema wants."""

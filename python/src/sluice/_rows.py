@@ -9,7 +9,7 @@ from typing import IO, Any
 
 from sluice._errors import InvalidJobError
 from sluice._misfits import check_names, misfit
-from sluice._pandas import PandasFrames
+from sluice._pandas import IndexRule, PandasFrames
 
 BATCH_ROWS = 32_768
 """The most rows of a record batch. The binary holds several in memory: those that wait, and those that it processes."""
@@ -83,10 +83,10 @@ class Rows:
     write may be called by several threads.
     """
 
-    def __init__(self, to: IO[bytes], schema: object = None, index: bool | None = None) -> None:
+    def __init__(self, to: IO[bytes], schema: object = None, index: IndexRule | None = None) -> None:
         self.rows = 0
         self.chunks = 0
-        self._index = index
+        self._index = index or IndexRule()
         self._to = to
         self._schema = schema
         self._form: PolarsForm | ArrowForm | None = None
@@ -110,7 +110,7 @@ class Rows:
     @property
     def notes(self) -> list[str]:
         """What the receipt adds to the notes of the binary."""
-        return self._form.frames.notes if isinstance(self._form, ArrowForm) else []
+        return self._index.notes
 
     def close(self) -> None:
         """Ends the last stream. Without any chunk the schema makes an empty data set."""
@@ -188,9 +188,9 @@ class ArrowForm:
     A mapping as schema has the types of all columns or of some. The first chunk decides everything else.
     """
 
-    def __init__(self, to: IO[bytes], schema: Any, index: bool | None) -> None:
+    def __init__(self, to: IO[bytes], schema: Any, index: IndexRule) -> None:
         self._pa = import_pyarrow("a schema" if schema is not None else "this kind of rows")
-        self.frames = PandasFrames(self._pa, index)
+        self._frames = PandasFrames(self._pa, index)
         self._to = to
         self._schema: Any = None
         self._types: dict[str, Any] = {}
@@ -222,7 +222,7 @@ class ArrowForm:
     def _batches(self, chunk: Any, number: int) -> Iterator[Any]:
         """Returns the record batches of a chunk, as far as possible while they are produced."""
         if library(chunk) in ("pandas", "geopandas"):
-            source = self.frames.table(chunk, number, self._schema if self._fixed else None, self._types)
+            source = self._frames.table(chunk, number, self._schema if self._fixed else None, self._types)
             schema, batches = source.schema, source.to_batches(max_chunksize=BATCH_ROWS)
         else:
             try:

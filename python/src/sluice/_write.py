@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from types import TracebackType
 from typing import TYPE_CHECKING, Any
 
+from sluice._errors import SluiceError
 from sluice._keys import LayoutOptions, Names
-from sluice._options import Mode, check, cluster, flags, names_of
+from sluice._options import Mode, check, cluster, flags, has_layout, names_of
+from sluice._pandas import UNNAMED_INDEX, IndexRule
 from sluice._paths import Path, text_of
-from sluice._process import Process
+from sluice._process import Process, run
 from sluice._progress import Progress
 from sluice._receipt import Receipt
 from sluice._rows import Rows, chunks_of, rows_of
@@ -43,8 +45,8 @@ def write_dataset(
     out is a directory or an s3:// URL. partition_by names the columns that become directories. mode states what happens to
     rows that the output has already. schema fixes names and types (a schema of pyarrow or Polars), or the types of single
     columns (a mapping): a chunk that does not fit is refused. index states whether the index of a pandas DataFrame becomes
-    a column; by default it does, unless it has no name and only whole numbers. All other options are those of
-    `sluice repartition`.
+    a column; by default it does, unless it has no name and only whole numbers, and is not added to a data set with such an
+    index. All other options are those of `sluice repartition`.
 
     With coordinator (HOST:PORT) a cluster runs the job. The rows are stored next to the output until the end of the job, so
     the output must be a directory that all executors reach, or an s3:// URL.
@@ -66,6 +68,16 @@ def write_dataset(
         for chunk in chunks:
             w.write(chunk)
     return w.receipt
+
+
+def _has_index(out: Path, options: Mapping[str, Any]) -> bool:
+    """Reports whether a job adds rows to a data set that has a column for an index without a name."""
+    if options["mode"] not in ("append", "overwrite_partitions"):
+        return False
+    try:
+        return UNNAMED_INDEX in run(["output-columns", *flags({"format": options.get("format")}), "--", text_of(out)])
+    except SluiceError:  # the job reads the same files: it reports the cause, or a column that its rows lack
+        return False
 
 
 class Writer:
@@ -92,12 +104,12 @@ class Writer:
     ) -> None:
         check("Writer", options, [*names_of(LayoutOptions), *_ARGUMENTS])
         given: dict[str, Any] = {"partition_by": partition_by, "mode": mode, **options}
-        if not any(given.get(k) for k in ("partition_by", "by", "n", "range_by", "cluster_by", "no_shuffle")):
+        if not has_layout(given):
             given["no_shuffle"] = True  # one partition: files of the target size in one directory
         command = ["repartition", "-", f"--out={text_of(out)}", "--output=json", "--progress=json"]
         command += [*cluster(coordinator, token_file), *flags(given)]
         self._process = Process(command, rows=True, progress=progress)
-        self._rows = Rows(self._process.stdin, schema, index)
+        self._rows = Rows(self._process.stdin, schema, IndexRule(index, lambda: _has_index(out, given)))
         self._lock = threading.Lock()
         self._ended = False
 
