@@ -1,7 +1,11 @@
 package storage
 
 import (
+	"errors"
+	"io/fs"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/sluice-engine/sluice/model"
@@ -43,9 +47,12 @@ func IsURL(path string) bool {
 }
 
 // LocalPath returns the local path for a file:// URL or a path without a scheme. ok is false for the URL of an object
-// store. A file:// URL with a host is an error.
+// store. A file:// URL with a host is an error, and so is a URL that has lost a slash.
 func LocalPath(path string) (local string, ok bool, err error) {
 	if !IsURL(path) {
+		if err := refuseCleanedURL(path); err != nil {
+			return "", false, err
+		}
 		return path, true, nil
 	}
 	rest, ok := strings.CutPrefix(path, file+"://")
@@ -58,6 +65,37 @@ func LocalPath(path string) (local string, ok bool, err error) {
 			"%s: write a file URL with three slashes and without a host: file:///dir/name", path)
 	}
 	return rest, true, nil
+}
+
+// knownSchemes are the schemes that programs for data lakes use.
+var knownSchemes = []string{S3, "s3a", "s3n", GCS, "gcs", Azure, "az", "abfs", "abfss", "wasb", "wasbs", "adl", "hdfs",
+	"dbfs", "oss", "r2", "http", "https", file}
+
+// refuseCleanedURL returns an error for a URL that a program has treated as a local path: normpath makes s3:/lake of
+// s3://lake, and abspath puts the current directory before that. A job would create a directory named "s3:". Such a
+// directory can be used if it exists, and if the path does not begin with its name.
+func refuseCleanedURL(path string) error {
+	if _, isObject := FromPath(path); isObject || !strings.Contains(path, ":/") {
+		return nil
+	}
+	end := 0 // of the directories that were examined
+	for dir := range strings.SplitAfterSeq(path, "/") {
+		end += len(dir)
+		scheme, ok := strings.CutSuffix(strings.ToLower(dir), ":/")
+		if !ok || !slices.Contains(knownSchemes, scheme) {
+			continue
+		}
+		if _, err := os.Stat(path[:end]); end > len(dir) && !errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		url := scheme + "://" + path[end:]
+		if scheme == file {
+			url = "file:///" + path[end:]
+		}
+		return model.Failf(model.ReasonUser,
+			"%s looks like a URL that has lost a slash: write %s; for a local directory named %s, create it and begin the path with ./ or /", path, url, strings.TrimSuffix(dir, "/"))
+	}
+	return nil
 }
 
 // CheckOutput returns a failure of ReasonUser for a URL that a job cannot write to. Only S3 can be written.

@@ -1,6 +1,7 @@
 package storage_test
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -54,5 +55,26 @@ func TestLocalPath(t *testing.T) {
 	}
 	if _, _, err := storage.LocalPath("file://data/x"); err == nil {
 		t.Error("file://data/x names a host, not a directory")
+	}
+}
+
+func TestURLsThatHaveLostASlashAreRefused(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.Mkdir("gs:", 0o777); err != nil {
+		t.Fatal(err)
+	}
+	for path, want := range map[string]string{
+		"s3:/lake/mart": "s3://lake/mart", "S3A:/lake": "s3a://lake", "gs:/lake/a": "gs://lake/a",
+		"azblob:/box/a": "azblob://box/a", "abfss:/box/a": "abfss://box/a", "file:/data/a": "file:///data/a",
+		"/home/ann/s3:/lake/mart": "s3://lake/mart", "./s3:/lake": "s3://lake",
+	} {
+		if _, err := storage.Absolute(path); err == nil || !strings.Contains(err.Error(), "write "+want+";") {
+			t.Errorf("%s: the error is %v, want one that suggests %s", path, err, want)
+		}
+	}
+	for _, path := range []string{"./gs:/a", "10:/a", "backup:/a", "s3:a", "mys3:/a", "s3://lake/s3:/a"} {
+		if _, err := storage.Absolute(path); err != nil {
+			t.Errorf("%s is refused, want a path: %v", path, err)
+		}
 	}
 }
