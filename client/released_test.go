@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish" //nolint:staticcheck // deprecated, and still there
 	"github.com/sluice-engine/sluice/dataset/verify"  //nolint:staticcheck // deprecated, and still there
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/node/embedded"
+	"github.com/sluice-engine/sluice/node"
 	"github.com/sluice-engine/sluice/plan"
 )
 
@@ -99,7 +99,7 @@ func TestReleasedFunctions(t *testing.T) {
 	if left, err = client.Collect(t.Context(), dir, time.Hour); err != nil || len(left) != 0 {
 		t.Errorf("collect: %+v, %v", left, err)
 	}
-	var suspended *embedded.Suspended
+	var suspended *node.Suspended
 	if _, err = client.Resume(t.Context(), model.JobID("20210828-120000-0a1b2c3d"), o); err == nil ||
 		errors.As(err, &suspended) {
 		t.Errorf("resume of a job that never was: %v", err)

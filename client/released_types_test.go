@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish" //nolint:staticcheck // deprecated, and still there
 	"github.com/sluice-engine/sluice/dataset/verify"  //nolint:staticcheck // deprecated, and still there
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/node/embedded"
+	"github.com/sluice-engine/sluice/node"
 	"github.com/sluice-engine/sluice/plan"
 )
 
@@ -371,7 +371,7 @@ func _(x *model.VerifyLevel) {
 	_ = string(*x)
 }
 
-func _(x *embedded.Suspended) {
+func _(x *node.Suspended) {
 	is[model.JobID](x.Job)
 	is[func() string](x.Error)
 	is[func() error](x.Unwrap)
