@@ -78,28 +78,47 @@ func ConnectTLS(coordinators, token string, files TLSFiles, log *slog.Logger) (*
 }
 
 // Submit submits a job and returns its id once the cluster has stored it. Paths are paths of the executors. A lost
-// answer does not start the job twice. For a spec with the name and key of an earlier job Submit returns the id of that
-// job, unless it failed or was cancelled and left its output unchanged.
+// answer does not start the job twice. For a spec with the output, name and key of an earlier job Submit returns the id
+// of that job, unless it failed or was cancelled and left its output unchanged, or is an append whose rows were
+// overwritten.
 func (c *Cluster) Submit(ctx context.Context, spec JobSpec) (JobID, error) {
-	return c.submit(ctx, spec, uuid.NewString())
+	s, err := c.Start(ctx, spec, nil)
+	return s.Job, err
 }
 
 // SubmitWhenReady is Submit for a cluster that may still be starting: it tries again for up to two minutes while no
 // coordinator answers. waiting is called once, with the reason, before the second try.
 func (c *Cluster) SubmitWhenReady(ctx context.Context, spec JobSpec, waiting func(error)) (JobID, error) {
+	s, err := c.Start(ctx, spec, waiting)
+	return s.Job, err
+}
+
+// Started is the result of Cluster.Start.
+type Started struct {
+	Job JobID
+	// Earlier is the state of the job if it has the same output, name and key, so that no job was started. It is nil for
+	// a new job, and if the coordinator has an older version that does not report the difference.
+	Earlier *JobStatus
+}
+
+// Start is SubmitWhenReady, or Submit if waiting is nil. It also reports whether the job repeats an earlier one.
+func (c *Cluster) Start(ctx context.Context, spec JobSpec, waiting func(error)) (Started, error) {
 	request := uuid.NewString()
 	deadline := time.Now().Add(c.retryFor)
 	for first := true; ; first = false {
 		id, err := c.submit(ctx, spec, request)
-		if err == nil || !errors.Is(err, ErrUnavailable) || time.Now().After(deadline) {
-			return id, err
+		if err == nil {
+			return c.started(ctx, id, spec, request)
+		}
+		if waiting == nil || !errors.Is(err, ErrUnavailable) || time.Now().After(deadline) {
+			return Started{}, err
 		}
 		if first {
 			waiting(err)
 		}
 		select {
 		case <-ctx.Done():
-			return "", ctx.Err()
+			return Started{}, ctx.Err()
 		case <-time.After(4 * c.retryEvery):
 		}
 	}
@@ -110,6 +129,28 @@ func (c *Cluster) submit(ctx context.Context, spec JobSpec, request string) (Job
 	return result(ctx, c, func(jobs *transport.JobsClient, ctx context.Context) (JobID, error) {
 		return jobs.Submit(process.WithOrigin(ctx), spec, request)
 	})
+}
+
+// started examines the job that a submission has returned. Coordinators of older versions compare only name and key, so
+// it can be a job with another output.
+func (c *Cluster) started(ctx context.Context, id JobID, spec JobSpec, request string) (Started, error) {
+	s := Started{Job: id}
+	if spec.Key == "" {
+		return s, nil
+	}
+	st, err := c.Job(ctx, id)
+	if err != nil {
+		return s, nil //nolint:nilerr // the job is submitted, and the caller needs its id
+	}
+	spec.Normalize()
+	if st.Spec.Key == spec.Key && st.Spec.Name == spec.Name && !spec.Repeats(&st.Spec) {
+		return Started{}, model.Failf(model.ReasonUser,
+			"no job was started: job %s, which writes to %s, has the same name and key %q, and the coordinator has an older version of sluice, which does not compare outputs: give another --name or --key", id, st.Spec.Out, spec.Key)
+	}
+	if st.Request != "" && st.Request != request {
+		s.Earlier = &st
+	}
+	return s, nil
 }
 
 // result is call for a method of the client that returns a value.

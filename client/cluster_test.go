@@ -47,6 +47,13 @@ func (f *backend) Coordinators(context.Context) ([]model.CoordinatorStatus, erro
 	return []model.CoordinatorStatus{{ID: "c1", State: model.CoordinatorLeader}}, f.refuse()
 }
 
+// Job returns the first job that was submitted, as an older coordinator does for all jobs with its name and key.
+func (f *backend) Job(_ context.Context, id model.JobID) (model.JobStatus, error) {
+	st := model.JobStatus{Job: id, Spec: f.submitted[0]}
+	st.Spec.Normalize()
+	return st, nil
+}
+
 func (f *backend) Jobs(context.Context) ([]model.JobStatus, error) { return nil, f.refuse() }
 
 func (f *backend) Watch(ctx context.Context, id model.JobID, send func(model.JobStatus) error) error {
@@ -163,6 +170,19 @@ func TestSubmittingAgainIsSubmittingOnce(t *testing.T) {
 	if _, err := c.Submit(t.Context(), model.JobSpec{Out: "/out", Key: "mine"}); err != nil ||
 		f.submitted[3].Key != "mine" {
 		t.Errorf("submitted %+v, %v", f.submitted[3], err)
+	}
+}
+
+func TestTheJobOfAnotherOutputIsRefused(t *testing.T) {
+	c := testCluster(t, new(backend).serve(t))
+	for range 2 {
+		if _, err := c.Submit(t.Context(), model.JobSpec{Out: "/orders/day=1", Key: "1"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, err := c.Submit(t.Context(), model.JobSpec{Out: "/clicks/day=1", Key: "1"})
+	if err == nil || !strings.Contains(err.Error(), "/orders/day=1") || !strings.Contains(err.Error(), "--key") {
+		t.Errorf("the error is %v, want one with the other output and --key", err)
 	}
 }
 

@@ -282,8 +282,9 @@ type JobID = model.JobID
 // A zero value means the default, which Normalize sets.
 //
 //	type JobSpec struct {
-//		// Name is the name of the job in lists and receipts. Key makes submitting to a cluster idempotent: a second job with
-//		// the same name and key is not started.
+//		// Name is the name of the job in lists and receipts. Key makes a job repeatable: an append without New adds nothing
+//		// if the output has the rows of this name and key, and a cluster starts no second job with the same output, name and
+//		// key.
 //		Name string
 //		Key  string
 //
@@ -419,6 +420,13 @@ type JobID = model.JobID
 //		Replicas int
 //	}
 //
+//	// AppendedBefore returns the reason why a repeated append has nothing to do.
+//	func (s *JobSpec) AppendedBefore() string
+//
+//	// AppendsOnce reports whether the job is an append that stores its key in the output, so that it adds nothing when it
+//	// is repeated. A job with New needs no key for that.
+//	func (s *JobSpec) AppendsOnce() bool
+//
 //	// CompactingRun returns the job of a schedule that compacts the output. Its files are like those of ReadingRun.
 //	func (s JobSpec) CompactingRun() JobSpec
 //
@@ -434,11 +442,14 @@ type JobID = model.JobID
 //	// IsSchedule reports whether the spec starts several jobs.
 //	func (s *JobSpec) IsSchedule() bool
 //
+//	// KeyHash returns the hash of the name and the key of a job. It is durable: outputs contain it.
+//	func (s *JobSpec) KeyHash() string
+//
 //	// Layout is how the job lays out its rows, for people: the partitioner, and the order within partitions.
 //	func (s *JobSpec) Layout() string
 //
-//	// NewerOptions returns the flags of the job that released coordinators do not know. They would run the job without
-//	// these options, so a client submits it by a call that they refuse.
+//	// NewerOptions returns the flags of the job that the coordinator of some release does not know. It would run the job
+//	// without these options, so a client submits it by a call that it refuses.
 //	func (s *JobSpec) NewerOptions() []string
 //
 //	// Next returns the job that continues the work of a job that has failed: a compaction without the damaged partitions,
@@ -453,11 +464,17 @@ type JobID = model.JobID
 //	// Normalize sets the defaults.
 //	func (s *JobSpec) Normalize()
 //
+//	// OptionsAfter returns the flags of the job that a coordinator of a version does not know.
+//	func (s *JobSpec) OptionsAfter(version int) (flags []string)
+//
 //	// QuietTime returns the time of CompactAfter; ok is false if it is not set.
 //	func (s *JobSpec) QuietTime() (d time.Duration, ok bool)
 //
 //	// ReadingRun returns the job of a schedule that reads the new files.
 //	func (s JobSpec) ReadingRun() JobSpec
+//
+//	// Repeats reports whether two jobs have a key, and the same output, name and key.
+//	func (s *JobSpec) Repeats(earlier *JobSpec) bool
 //
 //	// RowGroupBytes is the size of row groups in files of that many leaves.
 //	func (s *JobSpec) RowGroupBytes(leaves int) int64
@@ -476,6 +493,10 @@ type JobID = model.JobID
 //	// Validate returns an error for all invalid values that can be found without reading files. Each of the joined errors
 //	// is a *SpecError. Call Normalize first.
 //	func (s *JobSpec) Validate() error
+//
+//	// Version returns the version that a coordinator must read to run the job with all its options. With exclusive it is
+//	// the version that every member of the cluster must be known to read.
+//	func (s *JobSpec) Version(exclusive bool) int
 //
 //	// Waits returns whether the job waits for its output, and how long; 0 means without a limit.
 //	func (s *JobSpec) Waits() (limit time.Duration, ok bool)
@@ -527,6 +548,9 @@ const (
 //		Receipt   *Receipt
 //		// TraceParent is the span of the program that submitted the job, in the form of the W3C header; "" for none.
 //		TraceParent string
+//		// Request identifies the call that submitted the job; "" if it is not known. It shows a client whether its call has
+//		// started the job.
+//		Request string
 //
 //		// Schedule is set if this is the state of a schedule, whose runs are jobs. RunOf is the schedule of such a job.
 //		Schedule *ScheduleStatus

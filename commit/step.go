@@ -38,14 +38,19 @@ type StepArgs struct {
 	// the staged files, is set with it.
 	List     *plan.ListChange
 	NumFiles int64
+	// KeyMarker is the marker of a key that is published with the files; "" for most jobs.
+	KeyMarker string
 }
+
+// HasMarkers reports whether the job publishes markers.
+func (a *StepArgs) HasMarkers() bool { return a.List != nil || a.KeyMarker != "" }
 
 // RecordRef names the publish record. The journal contains it.
 type RecordRef struct {
 	Path  string `json:"path"`
 	Bytes int64  `json:"bytes"`
 	CRC   uint32 `json:"crc"`
-	// Markers is the last manifest of the record, if it lists the markers of StepArgs.List.
+	// Markers is the last manifest of the record, if it lists markers; see StepArgs.HasMarkers.
 	Markers model.ManifestRef `json:"markers,omitzero"`
 }
 

@@ -65,6 +65,11 @@ type Config struct {
 	// AllRead returns an error if another coordinator of the cluster cannot read journal entries of a version. It is
 	// called before such entries are written, by any goroutine. nil means that there are no others.
 	AllRead func(version int) error
+	// NoneOlder is AllRead without the coordinators whose version is not known.
+	NoneOlder func(version int) error
+	// LacksKey reports whether the output of an append with a key is known not to have this key. Any goroutine may call
+	// it. nil means that it is never known.
+	LacksKey func(context.Context, model.JobSpec) bool
 	// Observe is called with each action of the core after its entries are durable, by the goroutine of the event loop;
 	// nil means not at all. It must return quickly.
 	Observe func(time.Time, core.Action)
@@ -379,7 +384,7 @@ func (co *Coordinator) publish(a core.PublishStep) {
 
 // allRead reports whether all coordinators of the cluster can read the entries of a job that continues another one.
 func (co *Coordinator) allRead() bool {
-	return co.c.AllRead == nil || co.c.AllRead(core.ContinuesVersion) == nil
+	return co.c.AllRead == nil || co.c.AllRead(model.VersionContinues) == nil
 }
 
 // enqueue queues an event without waiting until it is handled. If the event loop has ended, the event is dropped, as in

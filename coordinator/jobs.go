@@ -29,17 +29,15 @@ func NewJobID(now time.Time) model.JobID {
 }
 
 // Submit starts a job and returns its id. call is a unique id of the submission, or "". If an earlier job has the same
-// call, or the same name and key, no job is started, and the id of the earlier job is returned. An earlier job with the
-// same name and key is ignored if it failed and left the output unchanged.
+// call, or the same output, name and key, no job is started, and the id of the earlier job is returned. The latter is
+// ignored if it failed and left the output unchanged, or if it is an append whose key the output has lost.
 func (co *Coordinator) Submit(ctx context.Context, spec model.JobSpec, call string) (model.JobID, error) {
 	spec.Normalize()
 	if err := spec.Validate(); err != nil {
 		return "", &model.Failure{Reason: model.ReasonUser, Message: err.Error()}
 	}
-	if co.c.AllRead != nil && (len(spec.Stages) > 0 || spec.ShuffleRows != "" || len(spec.NewerOptions()) > 0) {
-		if err := co.c.AllRead(core.SpecVersion(&spec)); err != nil {
-			return "", err
-		}
+	if err := co.membersKnow(&spec); err != nil {
+		return "", err
 	}
 	job := NewJobID(co.c.Now())
 	who, remote := transport.Calling(ctx)
@@ -48,7 +46,7 @@ func (co *Coordinator) Submit(ctx context.Context, spec model.JobSpec, call stri
 		who.Name = cmp.Or(who.Name, origin.User)
 	}
 	asked := core.Submit{Job: job, UUID: uuid.NewString(), Request: call, User: who.Name, Spec: spec,
-		TraceParent: origin.TraceParent}
+		TraceParent: origin.TraceParent, LacksKey: spec.Key != call && co.lacksKey(ctx, spec)}
 	var refused error
 	err := co.call(ctx, request{event: asked, onAction: func(a core.Action) {
 		if s, ok := a.(core.Submitted); ok && s.Asked == asked.Job {
@@ -63,6 +61,32 @@ func (co *Coordinator) Submit(ctx context.Context, spec model.JobSpec, call stri
 	}
 	co.logCall(ctx, "a job was submitted", job, err)
 	return job, err
+}
+
+// membersKnow returns an error if another coordinator of the cluster would ignore an option of a job.
+func (co *Coordinator) membersKnow(spec *model.JobSpec) error {
+	if v := spec.Version(true); v > model.VersionFirst && co.c.AllRead != nil {
+		if err := co.c.AllRead(v); err != nil {
+			return err
+		}
+	}
+	if v := spec.Version(false); v > model.VersionFirst && co.c.NoneOlder != nil {
+		return co.c.NoneOlder(v)
+	}
+	return nil
+}
+
+// keyTimeout limits the search for a key while a job is submitted: a client repeats its call after three seconds.
+const keyTimeout = 2 * time.Second
+
+// lacksKey returns core.Submit.LacksKey.
+func (co *Coordinator) lacksKey(ctx context.Context, spec model.JobSpec) bool {
+	if co.c.LacksKey == nil || !spec.AppendsOnce() {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, keyTimeout)
+	defer cancel()
+	return co.c.LacksKey(ctx, spec)
 }
 
 // logCall logs who changed a job, if another process did.

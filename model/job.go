@@ -103,8 +103,9 @@ const (
 // JobSpec specifies a job. Its fields are the flags of `sluice repartition` and, in snake_case, the keys of a job file.
 // A zero value means the default, which Normalize sets.
 type JobSpec struct {
-	// Name is the name of the job in lists and receipts. Key makes submitting to a cluster idempotent: a second job with
-	// the same name and key is not started.
+	// Name is the name of the job in lists and receipts. Key makes a job repeatable: an append without New adds nothing
+	// if the output has the rows of this name and key, and a cluster starts no second job with the same output, name and
+	// key.
 	Name string `json:"name,omitempty"`
 	Key  string `json:"key,omitempty"`
 
@@ -354,16 +355,19 @@ func (s *JobSpec) Validate() error {
 		bad("n", "%d partitions: want 1 to %d", s.N, MaxPartitions)
 	}
 	s.validatePartitioner(bad)
+	directories := lists.Set(s.PartitionBy)
 	for _, c := range s.BloomFilter {
-		if slices.Contains(s.PartitionBy, c) && !s.WritePartitionColumns {
+		if directories[c] && !s.WritePartitionColumns {
 			bad("bloom_filter", "column %q is only in the names of directories, and not in the files: use --write-partition-columns, too", c)
 		}
 	}
 	for _, o := range append(s.ColumnOptions(), ColumnOption{"select", s.Select}) {
-		for i, c := range o.Columns {
-			if c == "" {
+		named := make(map[string]int, len(o.Columns))
+		for _, c := range o.Columns {
+			named[c]++
+			if c == "" && named[c] == 1 {
 				bad(o.Field, "empty column name")
-			} else if slices.Contains(o.Columns[:i], c) {
+			} else if c != "" && named[c] == 2 {
 				bad(o.Field, "column %q is named twice", c)
 			}
 		}
@@ -613,8 +617,9 @@ func (s *JobSpec) ColumnOptions() []ColumnOption {
 // have one value there, are not among them.
 func (s *JobSpec) SortColumns() []string {
 	var cols []string
+	directories := lists.Set(s.PartitionBy)
 	for _, c := range s.SortWithin {
-		if !slices.Contains(s.PartitionBy, c) {
+		if !directories[c] {
 			cols = append(cols, c)
 		}
 	}

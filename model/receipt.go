@@ -127,6 +127,9 @@ type JobStatus struct {
 	Receipt   *Receipt      `json:"receipt,omitempty"`
 	// TraceParent is the span of the program that submitted the job, in the form of the W3C header; "" for none.
 	TraceParent string `json:"traceparent,omitempty"`
+	// Request identifies the call that submitted the job; "" if it is not known. It shows a client whether its call has
+	// started the job.
+	Request string `json:"-"`
 
 	// Schedule is set if this is the state of a schedule, whose runs are jobs. RunOf is the schedule of such a job.
 	Schedule *ScheduleStatus `json:"schedule,omitempty"`

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"path"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -110,8 +109,9 @@ func (s *JobSpec) validateSparkTable(bad func(field, format string, a ...any)) {
 	case s.N > maxSparkBuckets:
 		refuse("%d buckets: Spark reads at most %d; choose a smaller -n", s.N, maxSparkBuckets)
 	}
+	directories := lists.Set(s.PartitionBy)
 	for _, c := range s.By {
-		if slices.Contains(s.PartitionBy, c) {
+		if directories[c] {
 			refuse("column %q is in --by and in --partition-by: Spark does not accept a partition column as bucket column; remove it from one of them", c)
 		}
 	}

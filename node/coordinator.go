@@ -1,7 +1,8 @@
 // Package node runs the processes of a cluster: coordinators, which find each other and replicate the journal, and
 // executors.
 //
-// It is internal to Sluice. Programs use package client.
+// It is internal to Sluice. Programs use package client; Suspended remains for those that were written before it had
+// this type.
 package node
 
 import (
@@ -293,7 +294,7 @@ func (s *server) leadTerm(ctx context.Context, term *journal.Term) (err error) {
 	})
 	co, err := coordinator.New(coordinator.Config{
 		Core: s.coreConfig(), Log: term, Work: files, Logger: s.o.Logger, AllRead: s.allRead, Observe: s.jobs.Observe,
-		History: s.records, Ended: s.ended,
+		History: s.records, Ended: s.ended, NoneOlder: s.noneOlder, LacksKey: files.LacksKey,
 	})
 	if err != nil {
 		return err

@@ -14,7 +14,7 @@ import (
 )
 
 // firstEntries is the version of journal entries that coordinators read which do not publish one.
-const firstEntries = 2
+const firstEntries = model.VersionFirst
 
 // readers contains the newest version of journal entries that each coordinator reads, also of coordinators that are
 // lost now. The zero value is empty.
@@ -47,8 +47,8 @@ func (s *server) allRead(version int) error {
 	return allRead(s.id.server, s.log.Servers(), s.readers.known(), version)
 }
 
-// noneOlder is allRead for plans, which a cluster must accept while a coordinator is lost: members whose version is not
-// known are ignored. If one of them has an older version, it stops at the first entry of the plan.
+// noneOlder is allRead for plans and most options, which a cluster must accept while a coordinator is lost: members
+// whose version is not known are ignored. If one of them has an older version, it stops at the first such entry.
 func (s *server) noneOlder(version int) error {
 	for _, m := range s.members.Coordinators() {
 		s.readers.note(m)

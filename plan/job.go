@@ -39,6 +39,8 @@ type Job struct {
 	// receipt, and is set also if there is nothing to do.
 	List    *ListChange
 	Landing *model.LandingReceipt
+	// KeyMarker is the name of the empty file that an append with a key publishes with its rows; else "".
+	KeyMarker string
 }
 
 // OldFile is a data file that was in the output before the job.

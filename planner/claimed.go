@@ -73,8 +73,8 @@ func (s *Survey) Replaces(old []plan.OldFile) ([]plan.OldFile, error) {
 		if len(s.Spec.Input) > 1 || len(s.Spec.Stages) > 0 {
 			break
 		}
-		// The output keeps its rows, so its read list stays valid.
-		return slices.DeleteFunc(old, func(f plan.OldFile) bool { return publish.IsListMarker(f.Path) }), nil
+		// The output keeps its rows, so its read list and its keys stay valid.
+		return slices.DeleteFunc(old, func(f plan.OldFile) bool { return publish.IsMarker(f.Path) }), nil
 	}
 	return old, nil
 }

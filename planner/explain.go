@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
+	"github.com/sluice-engine/sluice/publish/readfs"
 )
 
 // Explain plans the job without changing anything, and returns the plan with its figures.
@@ -19,6 +20,12 @@ func (s *Survey) Explain(ctx context.Context, slots, threads int, execution mode
 		s.Notes = append(s.Notes, notesOnAside(s.Landing.Receipt())...)
 		if s.Nothing != "" {
 			return plan.Explanation{Nothing: s.Nothing, Input: s.Spec.Input, Out: s.Spec.Out, Notes: s.Notes}, nil
+		}
+	}
+	if s.Spec.AppendsOnce() {
+		m, err := readfs.Markers(ctx, s.fs, s.Spec.Out)
+		if err != nil || m.HasKey(s.Spec.KeyHash()) {
+			return plan.Explanation{Nothing: s.Spec.AppendedBefore(), Input: s.Spec.Input, Out: s.Spec.Out}, err
 		}
 	}
 	values, err := s.Values(ctx)

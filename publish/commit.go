@@ -27,7 +27,7 @@ func (l layout) commitFiles(ctx context.Context, a commit.StepArgs) error {
 	if err := l.refuseLateFiles(a); err != nil {
 		return err
 	}
-	if err := l.permitList(a.List); err != nil {
+	if err := l.permitMarkers(a); err != nil {
 		return err
 	}
 	rec, err := l.findRecord()

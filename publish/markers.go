@@ -30,7 +30,7 @@ import (
 //	out/_sluice-read-<list>      the list marker
 //
 // The list marker is outside of the control directory, so that an overwrite by any version removes it. The names are
-// durable.
+// durable. keys.go describes a third kind of marker.
 const (
 	versionPrefix = controlDir + "/read-"
 	listPrefix    = controlDir + "-read-"
@@ -49,6 +49,21 @@ func IsListMarker(rel string) bool {
 	return strings.HasPrefix(rel, listPrefix) && !strings.Contains(rel, "/")
 }
 
+// IsMarker reports whether a file of an output is one of its own markers. They describe its rows, so they stay as long
+// as the rows do.
+func IsMarker(rel string) bool {
+	_, isKey := parseKeyMarker(rel)
+	return isKey || IsListMarker(rel)
+}
+
+// Replaced returns the files that a job removes; see commit.Replaced. added may contain markers, which make no summary
+// outdated.
+func Replaced(a commit.StepArgs, added []string) []plan.OldFile {
+	markers := NewMarkers(a)
+	return commit.Replaced(a.Mode, a.Old,
+		slices.DeleteFunc(added, func(rel string) bool { return slices.Contains(markers, rel) }))
+}
+
 // HasListMarker reports whether a list marker is among some files of an output.
 func HasListMarker(files []plan.OldFile) bool {
 	return slices.ContainsFunc(files, func(f plan.OldFile) bool { return IsListMarker(f.Path) })
@@ -56,13 +71,15 @@ func HasListMarker(files []plan.OldFile) bool {
 
 // NumRemoved returns the number of the files that a job removes, for its receipt. Markers do not count.
 func NumRemoved(files []plan.OldFile) int64 {
-	return int64(lists.Count(files, func(f plan.OldFile) bool { return !IsListMarker(f.Path) }))
+	isData := func(f plan.OldFile) bool { return !IsListMarker(f.Path) && !isKeyMarker(f.Path) }
+	return int64(lists.Count(files, isData))
 }
 
 // Markers are the committed markers of an output.
 type Markers struct {
 	Versions []plan.ListVersion // ascending
 	Lists    []string           // ascending
+	Keys     []KeyMarker        // oldest first
 	// Claimed reports that a job, which may be dead, has claimed the output.
 	Claimed bool
 }
@@ -75,6 +92,9 @@ func MarkersAmong(paths []string) Markers {
 		if IsListMarker(rel) {
 			m.Lists = append(m.Lists, strings.TrimPrefix(rel, listPrefix))
 		}
+		if k, ok := parseKeyMarker(rel); ok {
+			m.Keys = append(m.Keys, k)
+		}
 		text, ok := strings.CutPrefix(rel, versionPrefix)
 		number, id, _ := strings.Cut(text, "-")
 		n, err := strconv.ParseInt(number, 10, 64)
@@ -83,6 +103,7 @@ func MarkersAmong(paths []string) Markers {
 		}
 	}
 	slices.Sort(m.Lists)
+	slices.SortFunc(m.Keys, compareKeys)
 	slices.SortFunc(m.Versions, func(a, b plan.ListVersion) int {
 		return cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.ID, b.ID))
 	})
@@ -97,14 +118,22 @@ func (m Markers) Newest() plan.ListVersion {
 	return m.Versions[len(m.Versions)-1]
 }
 
-// Same reports whether both have the same markers.
+// Same reports whether both have the same markers of a read list.
 func (m Markers) Same(o Markers) bool {
 	return slices.Equal(m.Versions, o.Versions) && slices.Equal(m.Lists, o.Lists)
 }
 
-// Permit returns a conflict unless the output has the version for which a change was planned. A job that was suspended,
-// or whose coordinator was, can find another one: its files may have been read in the meantime.
-func (m Markers) Permit(out string, c *plan.ListChange) error {
+// Permit returns a conflict if a job with markers may not commit.
+func (m Markers) Permit(out string, a commit.StepArgs) error {
+	if a.List == nil {
+		return m.permitKey(out, a.KeyMarker)
+	}
+	return m.permitList(out, a.List)
+}
+
+// permitList returns a conflict unless the output has the version for which a change was planned. A job that was
+// suspended, or whose coordinator was, can find another one: its files may have been read in the meantime.
+func (m Markers) permitList(out string, c *plan.ListChange) error {
 	m.Versions = slices.DeleteFunc(slices.Clone(m.Versions), func(v plan.ListVersion) bool { return v == c.Version })
 	if m.Newest() == c.Base && (c.Starts() || slices.Contains(m.Lists, c.List)) {
 		return nil
@@ -113,8 +142,12 @@ func (m Markers) Permit(out string, c *plan.ListChange) error {
 		"another job has changed the output %s and its read list since this job was planned: run the job again", out)
 }
 
-// Outdated returns the paths of the markers that a committed change makes useless.
-func (m Markers) Outdated(c *plan.ListChange) (paths []string) {
+// Outdated returns the paths of the markers that a committed job with markers makes useless.
+func (m Markers) Outdated(a commit.StepArgs) (paths []string) {
+	c := a.List
+	if c == nil {
+		return m.oldKeys()
+	}
 	if m.Newest() != c.Version {
 		return nil // a later job has the output
 	}
@@ -129,12 +162,18 @@ func (m Markers) Outdated(c *plan.ListChange) (paths []string) {
 	return paths
 }
 
-// NewMarkers returns the paths of the markers that a change adds.
-func NewMarkers(c *plan.ListChange) []string {
-	if c.Starts() {
+// NewMarkers returns the paths of the markers that a job adds.
+func NewMarkers(a commit.StepArgs) []string {
+	switch c := a.List; {
+	case !a.HasMarkers():
+		return nil
+	case c == nil:
+		return []string{a.KeyMarker}
+	case c.Starts():
 		return []string{VersionMarker(c.Version), ListMarker(c.List)}
+	default:
+		return []string{VersionMarker(c.Version)}
 	}
-	return []string{VersionMarker(c.Version)}
 }
 
 // MarkerManifest returns the manifest of staged markers, and its reference in a staging directory. The name contains
@@ -200,10 +239,10 @@ func controlPaths(fsys vfs.FS, out string) (paths []string, err error) {
 	return paths, nil
 }
 
-// stageMarkers stages the markers of a change, and returns their manifest.
-func (l layout) stageMarkers(c *plan.ListChange) (model.ManifestRef, error) {
+// stageMarkers stages the markers of a job, and returns their manifest.
+func (l layout) stageMarkers(a commit.StepArgs) (model.ManifestRef, error) {
 	var files []model.StagedFile
-	for i, rel := range NewMarkers(c) {
+	for i, rel := range NewMarkers(a) {
 		f := model.StagedFile{Staged: filepath.Join(l.stage(), fmt.Sprintf("marker-%d.tmp", i)), Final: rel}
 		if err := vfs.ReplaceFile(l.fs, f.Staged, nil); err != nil {
 			return model.ManifestRef{}, err
@@ -217,33 +256,28 @@ func (l layout) stageMarkers(c *plan.ListChange) (model.ManifestRef, error) {
 	return ref, vfs.ReplaceFile(l.fs, ref.Path, b)
 }
 
-// permitList returns a conflict if a job with a read list may not commit.
-func (l layout) permitList(c *plan.ListChange) error {
-	if c == nil {
+// permitMarkers returns a conflict if a job with markers may not commit.
+func (l layout) permitMarkers(a commit.StepArgs) error {
+	if !a.HasMarkers() {
 		return nil
 	}
 	paths, err := controlPaths(l.fs, l.out)
 	if err != nil {
 		return err
 	}
-	return MarkersAmong(paths).Permit(l.out, c)
+	return MarkersAmong(paths).Permit(l.out, a)
 }
 
-// keepMarkers links the markers into the directory that is exchanged with the output, unless the job removes the list
-// marker.
+// keepMarkers links the markers that the job does not remove into the directory that is exchanged with the output.
 func (l layout) keepMarkers(remove []plan.OldFile) error {
 	whole, err := l.exchanges()
-	if err != nil || !whole || HasListMarker(remove) {
+	if err != nil || !whole {
 		return err
 	}
 	paths, err := controlPaths(l.fs, l.out)
-	m := MarkersAmong(paths)
-	if err != nil || len(m.Lists) == 0 || len(m.Versions) == 0 {
+	keep := MarkersAmong(paths).keptBy(remove)
+	if err != nil || len(keep) == 0 {
 		return err
-	}
-	keep := []string{VersionMarker(m.Newest())}
-	for _, list := range m.Lists {
-		keep = append(keep, ListMarker(list))
 	}
 	for _, rel := range keep {
 		err := l.fs.Link(filepath.Join(l.out, rel), filepath.Join(l.next(), rel))
@@ -257,13 +291,32 @@ func (l layout) keepMarkers(remove []plan.OldFile) error {
 	return errors.Join(l.fs.SyncDir(l.nextControl()), l.fs.SyncDir(l.next()))
 }
 
-// removeOutdated removes the markers that a committed change makes useless.
-func (l layout) removeOutdated(c *plan.ListChange) error {
-	if c == nil {
+// keptBy returns the paths of the markers that count after a job has removed some files.
+func (m Markers) keptBy(remove []plan.OldFile) (keep []string) {
+	removed := map[string]bool{}
+	for _, f := range remove {
+		if IsMarker(f.Path) {
+			removed[f.Path] = true
+		}
+	}
+	for _, k := range m.Keys {
+		if !removed[k.String()] {
+			keep = append(keep, k.String())
+		}
+	}
+	if len(m.Lists) == 0 || len(m.Versions) == 0 || HasListMarker(remove) {
+		return keep
+	}
+	return slices.Concat(keep, []string{VersionMarker(m.Newest())}, lists.Of(m.Lists, ListMarker))
+}
+
+// removeOutdated removes the markers that a committed job makes useless.
+func (l layout) removeOutdated(a commit.StepArgs) error {
+	if !a.HasMarkers() {
 		return nil
 	}
 	m, err := ReadMarkers(l.fs, l.out)
-	for _, rel := range m.Outdated(c) {
+	for _, rel := range m.Outdated(a) {
 		// In a directory with the sticky bit the marker of another user stays. Only the newest one counts.
 		err = errors.Join(err, notIf(cannotBe, removeIfThere(l.fs, filepath.Join(l.out, rel))))
 	}

@@ -30,10 +30,10 @@ type record struct {
 // writeRecord is step 1: it writes the publish record.
 func (l layout) writeRecord(a commit.StepArgs) (commit.StepResult, error) {
 	var markers model.ManifestRef
-	if a.List != nil {
-		err := l.permitList(a.List)
+	if a.HasMarkers() {
+		err := l.permitMarkers(a)
 		if err == nil {
-			markers, err = l.stageMarkers(a.List)
+			markers, err = l.stageMarkers(a)
 		}
 		if err != nil {
 			return commit.StepResult{}, err
@@ -46,7 +46,7 @@ func (l layout) writeRecord(a commit.StepArgs) (commit.StepResult, error) {
 		if err != nil {
 			return commit.StepResult{}, err
 		}
-		r.Remove = commit.Replaced(a.Mode, a.Old, added)
+		r.Remove = Replaced(a, added)
 		if err := MayReplace(l.out, r.Remove); err != nil {
 			return commit.StepResult{}, err
 		}

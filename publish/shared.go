@@ -53,8 +53,8 @@ func KeepsChanging(inputs ...string) error {
 // CheckLate returns a conflict if a file that was added or changed since the plan keeps the job from publishing. now
 // are the files in the output, and added the new files of the job.
 func CheckLate(a commit.StepArgs, out string, now []plan.OldFile, added []string) error {
-	// Only a job with the claim adds a list marker. One that is not among the old files is kept on purpose.
-	now = slices.DeleteFunc(slices.Clone(now), func(f plan.OldFile) bool { return IsListMarker(f.Path) })
+	// Only a job with the claim adds a marker. One that is not among the old files is kept on purpose.
+	now = slices.DeleteFunc(slices.Clone(now), func(f plan.OldFile) bool { return IsMarker(f.Path) })
 	if f, late := commit.Late(a.Mode, a.Old, now, added); late {
 		return model.Failf(model.ReasonConflict,
 			"%s in the output %s was added or changed while the job ran: nothing was published; run the job again", f.Path, out)

@@ -45,7 +45,7 @@ func (p *Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs)
 		err = l.commitFiles(ctx, a)
 	case commit.Finish:
 		if err = l.finish(ctx); err == nil {
-			err = l.removeOutdated(a.List)
+			err = l.removeOutdated(a)
 		}
 	case commit.Undo:
 		// A commit step that failed may have created its commit object nevertheless: then the publication must be

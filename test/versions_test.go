@@ -145,6 +145,49 @@ func TestNewOptionsOnAReleasedCoordinator(t *testing.T) {
 	}
 }
 
+// TestEachReleasedCoordinatorAppliesOrRefusesAnOption submits the options that each release has added to the
+// coordinators of all releases.
+func TestEachReleasedCoordinatorAppliesOrRefusesAnOption(t *testing.T) {
+	t.Parallel()
+	in := versionInputs(t)
+	options := []struct {
+		since int // index in released.All
+		input string
+		flags []string
+	}{
+		{0, "events", []string{"--mode", "append", "--key", "k", "--wait", "--no-shuffle"}},
+		{1, "wider", []string{"--exclude", "a.parquet", "--no-shuffle"}},
+		{1, "hive/k=1", []string{"--base", in + "/hive", "--no-shuffle"}},
+		{1, "hive", []string{"--prefer", "file", "--no-shuffle"}},
+		{1, "comments", []string{"--csv-comment", "#", "--no-shuffle"}},
+		{1, "rows", []string{"--csv-header", "--no-shuffle"}},
+		{1, "spaces", []string{"--type", "id=string", "--no-shuffle"}},
+		{2, "page", []string{"--json-rows", "results", "--no-shuffle"}},
+		{2, "events", []string{"--widen", "--mode", "append", "--no-shuffle"}},
+		{2, "events", []string{"--shuffle-rows", "42", "-n", "2"}},
+		{2, "events", []string{"--file-name-column", "source", "--no-shuffle"}},
+	}
+	for release, commit := range released.All {
+		t.Run(commit, func(t *testing.T) {
+			c := startVersions(t, released.Program(t, "..", commit), program)
+			for _, o := range options {
+				out := t.TempDir()
+				job := append([]string{"repartition", filepath.Join(in, o.input)}, o.flags...)
+				r := sluice(t, append(job, "--out", out+"/cluster", "--coordinator", c)...)
+				if release < o.since {
+					if r.code != 2 || !strings.Contains(r.stderr, "does not know "+o.flags[0]) {
+						t.Errorf("want exit code 2, and a message that names %s\n%s", o.flags[0], r)
+					}
+					continue
+				}
+				r.mustExit(t, 0)
+				mustSluice(t, append(job, "--out", out+"/here")...)
+				compareRows(t, "the output with "+o.flags[0], filesOf(t, out+"/cluster"), filesOf(t, out+"/here"))
+			}
+		})
+	}
+}
+
 // filesOf returns the rows of an output with their directories.
 func filesOf(t *testing.T, out string) []string {
 	t.Helper()

@@ -15,6 +15,7 @@ import (
 
 	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
 	"github.com/sluice-engine/sluice/internal/vfs"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/monitor"
 	"github.com/sluice-engine/sluice/node/report"
 )
@@ -36,6 +37,8 @@ type app struct {
 	args         []string       // of the command line
 	history      report.History // to which the jobs of the command are added
 	reportedRuns int64          // jobs of a schedule on a cluster that were added
+
+	repeated *model.JobStatus // the append on a cluster that the command has submitted again; else nil
 
 	// interrupted reports whether a signal was received. It is true before the context is cancelled.
 	interrupted func() bool

@@ -33,6 +33,7 @@ type confirmed struct {
 	ended  chan struct{}
 	in     pipe
 	broken chan os.Signal
+	unread *arrowipc.Pipe // the rows, until an attempt takes them from the pipe
 }
 
 // maxConfirmation is above the length of any confirmation.
@@ -153,13 +154,13 @@ func readOnce(s *model.JobSpec, o *embedded.Options) bool {
 
 // source returns the rows to the first attempt. They cannot be read again.
 func (c *confirmed) source(rows *arrowipc.Pipe) func(context.Context, *model.JobConf) (input.Source, error) {
-	taken := false
+	c.unread = rows
 	return func(ctx context.Context, conf *model.JobConf) (input.Source, error) {
-		if taken {
+		if c.unread == nil {
 			return nil, model.Failf(model.ReasonInput,
 				"the rows from standard input were read by an attempt that failed, and cannot be read again: run the job again")
 		}
-		taken = true
+		c.unread = nil
 		rd, err := rows.Read(ctx, "standard input", memory.DefaultAllocator)
 		if err != nil {
 			return nil, err
@@ -168,3 +169,21 @@ func (c *confirmed) source(rows *arrowipc.Pipe) func(context.Context, *model.Job
 			stream.Config{Conf: conf, Name: "standard input", Reader: rd, Interrupt: c.in.interrupt, End: c.check})
 	}
 }
+
+// skipRows reads the rows of a job that had nothing to do. Otherwise the program could not write them.
+func (c *confirmed) skipRows() error {
+	if c.unread == nil {
+		return nil
+	}
+	n, err := c.unread.Copy(c.lost, func() (io.WriteCloser, error) { return nowhere{}, nil })
+	if err != nil {
+		return err
+	}
+	return c.check(n)
+}
+
+// nowhere discards what is written.
+type nowhere struct{}
+
+func (nowhere) Write(p []byte) (int, error) { return len(p), nil }
+func (nowhere) Close() error                { return nil }

@@ -162,7 +162,7 @@ func (j *jobFlags) bindFileNameColumn(c *cobra.Command) {
 func (j *jobFlags) bindShare(c *cobra.Command) {
 	j.option(c, sectionAdvanced, "name", "`NAME` of the job in lists and receipts (default the last part of --out)")
 	j.option(c, sectionAdvanced, "key",
-		"`KEY` that makes submitting repeatable: a second job with the same name and key is not started; its id is that of the first")
+		"`KEY` that makes the job repeatable: an append adds nothing if the output has the rows of this name and key; a cluster starts no second job with the same output, name and key, and returns the id of the first")
 	j.option(c, sectionAdvanced, "pool",
 		"run the job in `POOL` of the cluster: pools share threads by weight, the jobs of a pool evenly")
 	j.option(c, sectionAdvanced, "max_threads", "use at most `N` threads at a time, over all executors")

@@ -228,7 +228,7 @@ func (a *app) runThere(ctx context.Context, f clusterFlags, j job, from arrival,
 			}
 			spec.Wait = string(j.Wait)
 			for given := spec; ; {
-				st, err := submitAndFollow(ctx, c, spec, each)
+				st, err := a.submitAndFollow(ctx, c, spec, each)
 				next, again := given.NextOf(spec, st)
 				if err != nil || ctx.Err() != nil || !again || spec.IsSchedule() || hasContinued(spec, st) {
 					return st, err
@@ -256,9 +256,9 @@ func hasContinued(spec model.JobSpec, end model.JobStatus) bool {
 	return end.Spec.OnBadFile != spec.OnBadFile || len(end.Spec.Types) != len(spec.Types)
 }
 
-func submitAndFollow(ctx context.Context, c *client.Cluster, spec model.JobSpec,
+func (a *app) submitAndFollow(ctx context.Context, c *client.Cluster, spec model.JobSpec,
 	each func(model.JobStatus)) (model.JobStatus, error) {
-	id, err := c.Submit(ctx, spec)
+	id, err := a.start(ctx, c, spec, nil)
 	if err != nil {
 		return model.JobStatus{}, err
 	}
@@ -285,7 +285,7 @@ func (a *app) finish(st model.JobStatus, err error, receiptPath string, files ..
 		return err
 	}
 	a.reportEnd(&st)
-	r := receiptOf(st)
+	r := a.ofRepetition(receiptOf(st))
 	a.warnUncompacted(r)
 	errs := []error{stateError(st), err}
 	if receiptPath != "" {

@@ -112,6 +112,9 @@ func (a *app) runArriving(ctx context.Context, o embedded.Options, j job, from a
 		spec.InputFormat = got.Format
 		st, err = embedded.Run(ctx, o, spec, s.Watch(watch))
 	}
+	if err == nil && c != nil && st.State == model.JobSucceeded {
+		err = c.reason(ctx, c.skipRows())
+	}
 	a.unconfirmed(&st)
 	err = s.Done(err)
 	return st, rows.rename(&st, err)

@@ -87,9 +87,12 @@ type idOnly struct {
 
 func (a *app) submit(ctx context.Context, f clusterFlags, spec model.JobSpec) error {
 	return a.withCluster(f, func(c *client.Cluster) error {
-		id, err := c.Submit(ctx, spec)
+		id, err := a.start(ctx, c, spec, nil)
 		if err != nil {
 			return err
+		}
+		if a.repeated != nil {
+			a.stderr.Line("sluice: %s", sameJob(id))
 		}
 		return a.print(idOnly{Job: id}, func(w io.Writer) error {
 			_, err := fmt.Fprintln(w, id)
@@ -103,7 +106,7 @@ func (a *app) submitAndWait(ctx context.Context, f clusterFlags, j job, progress
 		return err
 	}
 	return a.withCluster(f, func(c *client.Cluster) error {
-		id, err := c.SubmitWhenReady(ctx, j.JobSpec,
+		id, err := a.start(ctx, c, j.JobSpec,
 			func(err error) { a.stderr.Line("sluice: waiting for the cluster: %v", err) })
 		if err != nil {
 			return err

@@ -13,10 +13,13 @@ import (
 // A repeated submission returns the earlier job instead of a second job that writes the same rows, unless the earlier
 // job certainly left the output unchanged:
 //
-//	the same request       the earlier job in any state: the caller lost the answer
-//	the same name and key  the earlier job while it runs, and if it succeeded;
-//	                       a new job if it failed or was cancelled, and its publish is undone;
-//	                       the earlier job, which continues its publish, if that is neither finished nor undone
+//	the same request   the earlier job in any state: the caller lost the answer
+//	the same output,   the earlier job while it runs, and if it succeeded;
+//	name and key       a new job if it failed or was cancelled, and its publish is undone;
+//	                   the earlier job, which continues its publish, if that is neither finished nor undone
+//
+// An append stores its key in the output, where the plan of a new job finds it. So a new job is also started if the
+// output has lost the key, or if the outcome of the earlier append is unknown.
 
 // unsettled is the state of a job that ended while its publish was neither finished nor undone.
 type unsettled struct {
@@ -51,15 +54,22 @@ func (c *Core) earlier(e Submit) *job {
 			return j
 		}
 	}
-	if e.Spec.Key == "" {
-		return nil
-	}
 	for _, j := range slices.Backward(c.order) {
-		if j.Spec.Key == e.Spec.Key && j.Spec.Name == e.Spec.Name && !j.leftNothing() {
-			return j
+		if !e.Spec.Repeats(&j.Spec) || j.leftNothing() {
+			continue
 		}
+		if e.Spec.AppendsOnce() && j.outputDecides() && (e.LacksKey || j.State != model.JobSucceeded) {
+			return nil
+		}
+		return j
 	}
 	return nil
+}
+
+// outputDecides reports whether the job is an ended append whose output has its key as long as it has its rows.
+func (j *job) outputDecides() bool {
+	foundKey := j.Spec.AppendsOnce() && j.Receipt != nil && j.Receipt.Nothing != ""
+	return j.State.Terminal() && !j.canContinue() && (j.KeyMarker != "" || foundKey)
 }
 
 // leftNothing reports whether the job has ended and its output is certainly unchanged.

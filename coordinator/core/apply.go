@@ -20,9 +20,9 @@ import (
 var ErrVersion = errors.New("journal entry of another version")
 
 func (e *Entry) checkVersion() error {
-	if e.Version < ordinaryVersion || e.Version > Version {
+	if e.Version < model.VersionFirst || e.Version > Version {
 		return fmt.Errorf("%w: it has version %d, this sluice knows versions %d to %d; start the version of sluice that wrote it, or a later one",
-			ErrVersion, e.Version, ordinaryVersion, Version)
+			ErrVersion, e.Version, model.VersionFirst, Version)
 	}
 	return nil
 }
@@ -142,6 +142,7 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	j.Spark = p.Spark
 	j.Profile.Plan = p.Figures
 	j.List, j.Landing = p.List, p.Landing
+	j.KeyMarker = p.KeyMarker
 	j.Published.Store = p.Store
 	j.shapes = shapesOf(j.Conf, j.Planned)
 	j.State, j.Running = model.JobRunning, now

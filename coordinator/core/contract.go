@@ -27,6 +27,8 @@ type Submit struct {
 	Spec    model.JobSpec
 	// TraceParent is the span of the caller; see model.JobStatus.
 	TraceParent string
+	// LacksKey reports that the job is an append with a key, and that its output does not have this key.
+	LacksKey bool
 }
 
 // Planned answers PlanJob: the shell listed the input, read the footers, claimed the output and called package plan.

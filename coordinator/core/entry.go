@@ -1,7 +1,6 @@
 package core
 
 import (
-	"slices"
 	"time"
 
 	"github.com/sluice-engine/sluice/commit"
@@ -18,82 +17,57 @@ import (
 //	5  jobs that continue others; appends that write files of the dataset again, which the coordinator removes
 //	   (model.FeatureRewrites)
 //	6  partitions of several buckets (model.FeatureParts)
-//	7  jobs that read only new files
+//	7  jobs that read only new files; plans with the marker of a key
 //	8  schedules and their runs; jobs with a column for the paths of files
 //
 // Only entries that need a newer version have it, so that coordinators which know version 2 can still be members of the
 // cluster while there are no such jobs. If such a coordinator continued a job, it would send its tasks without the
-// fields that it does not know.
-const Version = 8
-
-// ordinaryVersion is the version of entries that do not need a newer one.
-const ordinaryVersion = 2
-
-// programsVersion is the version of entries for jobs with programs, and featuresVersion of those for plans with other
-// features.
-const (
-	programsVersion = 3
-	featuresVersion = 4
-	// ContinuesVersion is the version of entries for jobs that continue others, or write files of the dataset again.
-	ContinuesVersion = 5
-	partsVersion     = 6
-	newFilesVersion  = 7
-	schedulesVersion = 8
-)
+// fields that it does not know. Package model lists the options and features of each version.
+const Version = model.VersionSchedules
 
 // versionOf returns the version that an entry needs.
 func (e *Entry) versionOf() int {
 	if p := e.JobPlanned; p != nil {
-		return PlanVersion(p.Conf.Features, len(p.Stages) > 0)
+		return max(PlanVersion(p.Conf.Features, len(p.Stages) > 0), keyVersion(p.KeyMarker))
 	}
 	if e.ofSchedule() {
-		return schedulesVersion
+		return model.VersionSchedules
 	}
 	if s := e.JobSubmitted; s != nil {
 		return specVersion(&s.Spec, s.Continues)
 	}
-	return ordinaryVersion
+	return model.VersionFirst
 }
 
 // specVersion returns the version of the entries for a job that was submitted, and continues another one unless
 // continues is empty.
 func specVersion(s *model.JobSpec, continues model.JobID) int {
-	version := SpecVersion(s)
+	version := s.Version(false)
 	if continues != "" {
-		version = max(version, ContinuesVersion)
+		version = max(version, model.VersionContinues)
 	}
 	return version
 }
 
-// SpecVersion returns the version of the entries for a job that was submitted. A coordinator that does not know an
-// option would plan the job without it.
-func SpecVersion(s *model.JobSpec) int {
-	switch {
-	case s.IsSchedule() || s.CompactAfter != "" || s.FileNameColumn != "":
-		return schedulesVersion
-	case s.New:
-		return newFilesVersion
-	case s.ShuffleRows != "":
-		return partsVersion
-	case len(s.Stages) > 0:
-		return programsVersion
-	}
-	return ordinaryVersion
-}
-
 // PlanVersion returns the version of the entries for a plan with features, or with programs.
 func PlanVersion(features []model.Feature, programs bool) int {
-	switch {
-	case slices.Contains(features, model.FeatureParts):
-		return partsVersion
-	case slices.Contains(features, model.FeatureRewrites):
-		return ContinuesVersion
-	case slices.ContainsFunc(features, func(f model.Feature) bool { return !slices.Contains(model.EarlyFeatures, f) }):
-		return featuresVersion
-	case programs || len(features) > 0:
-		return programsVersion
+	version := model.VersionFirst
+	if programs {
+		version = model.VersionPrograms
 	}
-	return ordinaryVersion
+	for _, f := range features {
+		version = max(version, f.Version())
+	}
+	return version
+}
+
+// keyVersion returns the version of the entries for a plan with the marker of a key, or with "". A coordinator of that
+// version may not know keys. It then publishes or undoes the marker if the publish record lists it.
+func keyVersion(marker string) int {
+	if marker == "" {
+		return model.VersionFirst
+	}
+	return model.VersionMarkers
 }
 
 // MaxEntryBytes limits an encoded entry. Long lists are stored in parts (PlanPart, ReducePart, SizesPart) before the
@@ -221,6 +195,8 @@ type JobPlanned struct {
 	Figures *model.PlanFigures    `json:"figures,omitempty"`
 	List    *plan.ListChange      `json:"list,omitempty"`
 	Landing *model.LandingReceipt `json:"landing,omitempty"`
+
+	KeyMarker string `json:"key_marker,omitempty"`
 }
 
 // ReducePart contains some of a reduce stage's ranges, in order. Seq has the same meaning as in PlanPart.

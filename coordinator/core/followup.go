@@ -91,6 +91,7 @@ func (c *Core) ended(j *job) {
 func (c *Core) takeResult(j *job) {
 	by := j.by
 	j.Spec = by.Spec
+	j.KeyMarker = by.KeyMarker
 	j.InRows = by.InRows
 	j.Final = by.Final
 	j.Retries = by.Retries

@@ -43,6 +43,8 @@ type job struct {
 	// of a job that reads only new files; see plan.Job
 	List    *plan.ListChange      `json:"list,omitempty"`
 	Landing *model.LandingReceipt `json:"landing,omitempty"`
+	// of an append that stores its key in the output; it stays when the job ends
+	KeyMarker string `json:"key_marker,omitempty"`
 
 	Pub        commit.Publication  `json:"pub,omitzero"`
 	Published  commit.StepResult   `json:"published,omitzero"` // sums over the results of the steps
@@ -229,7 +231,11 @@ func (e Submit) handle(c *Core) {
 
 func (c *Core) askPlan(j *job) {
 	j.planning = true
-	c.emit(PlanJob{Job: j.ID, UUID: j.UUID, Spec: j.Spec, SortedParts: c.allKnow(model.FeatureSortedParts)})
+	spec := j.Spec
+	if spec.Key == c.first(j).Request { // a client sets this key for coordinators that do not know requests
+		spec.Key = ""
+	}
+	c.emit(PlanJob{Job: j.ID, UUID: j.UUID, Spec: spec, SortedParts: c.allKnow(model.FeatureSortedParts)})
 }
 
 func (e Planned) handle(c *Core) {
@@ -279,6 +285,8 @@ func (e Planned) handle(c *Core) {
 		Figures: e.Plan.Figures,
 		List:    e.Plan.List,
 		Landing: e.Plan.Landing,
+
+		KeyMarker: e.Plan.KeyMarker,
 	}})
 	c.advance(j)
 }

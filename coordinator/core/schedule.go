@@ -162,8 +162,7 @@ func (c *Core) earlierSchedule(e Submit) (*schedule, *model.Failure) {
 			return nil, model.Failf(model.ReasonConflict,
 				"schedule %s reads this input into %s already, with other options: end it with `sluice cancel %s`, and submit this one again",
 				s.ID, s.Spec.Out, s.ID)
-		case e.Spec.Key != "" && s.Spec.Key == e.Spec.Key && s.Spec.Name == e.Spec.Name &&
-			(continues || s.State == model.JobSucceeded):
+		case e.Spec.Repeats(&s.Spec) && (continues || s.State == model.JobSucceeded):
 			return s, nil
 		}
 	}

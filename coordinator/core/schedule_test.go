@@ -202,12 +202,12 @@ func TestSchedulesNeedTheirVersionUntilTheyEnd(t *testing.T) {
 	e.nothingNew(among[PlanJob](t, e.handle(Submit{Job: "s", UUID: "u", Spec: every("5m")})))
 	active := e.core.snapshotVersion()
 	e.handle(Cancel{Job: "s"})
-	if ended := e.core.snapshotVersion(); active != schedulesVersion || ended != ordinaryVersion {
+	if ended := e.core.snapshotVersion(); active != model.VersionSchedules || ended != model.VersionFirst {
 		t.Errorf("snapshots have version %d with a schedule, and %d after its end", active, ended)
 	}
 	for _, b := range e.journal {
 		var entry Entry
-		if err := json.Unmarshal(b, &entry); err != nil || entry.Version != schedulesVersion {
+		if err := json.Unmarshal(b, &entry); err != nil || entry.Version != model.VersionSchedules {
 			t.Errorf("%s: %v", b, err)
 		}
 	}

@@ -92,12 +92,13 @@ func (c *Core) durable() snapshot {
 
 // snapshotVersion returns the version that the state needs; see Version.
 func (c *Core) snapshotVersion() int {
-	version := ordinaryVersion
+	version := model.VersionFirst
 	for _, j := range c.active {
-		version = max(version, PlanVersion(j.Conf.Features, len(j.Planned) > 0), specVersion(&j.Spec, j.Continues))
+		version = max(version, PlanVersion(j.Conf.Features, len(j.Planned) > 0), specVersion(&j.Spec, j.Continues),
+			keyVersion(j.KeyMarker))
 	}
 	if c.activeSchedules() > 0 {
-		version = max(version, schedulesVersion)
+		version = max(version, model.VersionSchedules)
 	}
 	return version
 }
@@ -138,9 +139,9 @@ func Restore(cfg Config, b []byte) (*Core, error) {
 	if err := json.Unmarshal(text, &s); err != nil {
 		return nil, fmt.Errorf("%w: %w", errSnapshot, err)
 	}
-	if s.Version < ordinaryVersion || s.Version > Version {
+	if s.Version < model.VersionFirst || s.Version > Version {
 		return nil, fmt.Errorf("%w: the snapshot has version %d, this sluice knows versions %d to %d", ErrVersion, s.Version,
-			ordinaryVersion, Version)
+			model.VersionFirst, Version)
 	}
 	c := New(cfg)
 	if c.sched, err = scheduler.Restore(c.cfg.Scheduler, s.Scheduler); err != nil {

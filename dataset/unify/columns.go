@@ -2,13 +2,14 @@ package unify
 
 import (
 	"fmt"
-	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	pq "github.com/sluice-engine/sluice/columns/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 )
 
 // Fields returns the top-level columns of a schema.
@@ -23,9 +24,18 @@ func Fields(sc *schema.Schema) schema.FieldList {
 // Select returns a schema with some of the top-level columns, in the order of names.
 func Select(sc *schema.Schema, names []string) (*schema.Schema, error) {
 	var fields schema.FieldList
+	index := make(map[string]int, sc.Root().NumFields()) // -1 for a name that several columns have
+	for i := range sc.Root().NumFields() {
+		name := sc.Root().Field(i).Name()
+		if _, twice := index[name]; twice {
+			i = -1
+		}
+		index[name] = i
+	}
 	for _, name := range names {
-		i, err := pq.Field(sc, name)
-		if err != nil {
+		i, found := index[name]
+		if !found || i < 0 {
+			_, err := pq.Field(sc, name) // it explains both cases
 			return nil, err
 		}
 		n, err := copyNode(sc.Root().Field(i), sc.Root().Field(i).RepetitionType())
@@ -43,8 +53,9 @@ func Keep(in Input, names []string) (Input, error) {
 	m.note(in)
 	var fields schema.FieldList
 	root := in.Schema.Root()
+	kept := lists.Set(lists.Of(names, caseless))
 	for i := range root.NumFields() {
-		if !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, root.Field(i).Name()) }) {
+		if !kept[caseless(root.Field(i).Name())] {
 			continue
 		}
 		n, err := m.copy(root.Field(i), root.Field(i).RepetitionType())
@@ -58,6 +69,17 @@ func Keep(in Input, names []string) (Input, error) {
 		return in, err
 	}
 	return m.input(sc), nil
+}
+
+// caseless returns the same text for all names that differ only in case, as strings.EqualFold defines it.
+func caseless(name string) string {
+	return strings.Map(func(r rune) rune {
+		least := r
+		for other := unicode.SimpleFold(r); other != r; other = unicode.SimpleFold(other) {
+			least = min(least, other)
+		}
+		return least
+	}, name)
 }
 
 // Replace returns the schema with another node for a column. If with is nil, the column keeps its type and becomes

@@ -15,6 +15,15 @@ func Of[A, B any](in []A, of func(A) B) []B {
 	return out
 }
 
+// Set returns the items of a list as a set.
+func Set[A comparable](in []A) map[A]bool {
+	set := make(map[A]bool, len(in))
+	for _, v := range in {
+		set[v] = true
+	}
+	return set
+}
+
 // Count returns the number of items that fulfil a condition.
 func Count[A any](in []A, is func(A) bool) (n int) {
 	for _, v := range in {

@@ -137,19 +137,37 @@ func NewJobsClient(conn grpc.ClientConnInterface) *JobsClient {
 // Submit submits a job and returns its id when the job is durable. request is an id of this submission: a caller that
 // repeats a call because the answer was lost must pass the same one, so that the job is not started twice.
 func (c *JobsClient) Submit(ctx context.Context, spec model.JobSpec, request string) (model.JobID, error) {
-	if newer := spec.NewerOptions(); len(newer) > 0 {
+	if spec.Version(false) > model.VersionFirst {
 		r, err := c.client.SubmitExact(sendOrigin(ctx),
 			&jobsv1.SubmitExactRequest{Spec: wire.Message[modelv1.JobSpec](spec), Request: request})
-		if status.Code(err) == codes.Unimplemented {
-			return "", model.Failf(model.ReasonUser,
-				"the coordinator has an older version of sluice, which does not know %s: replace the coordinators first",
-				strings.Join(newer, ", "))
+		if status.Code(err) != codes.Unimplemented {
+			return model.JobID(r.GetJob()), fromStatus(err)
 		}
-		return model.JobID(r.GetJob()), fromStatus(err)
+		if err := c.knows(ctx, &spec); err != nil {
+			return "", err
+		}
 	}
 	r, err := c.client.Submit(sendOrigin(ctx),
 		&jobsv1.SubmitRequest{Spec: wire.Message[modelv1.JobSpec](spec), Request: request})
 	return model.JobID(r.GetJob()), fromStatus(err)
+}
+
+// knows returns an error if a coordinator without SubmitExact would ignore an option of a job. Two releases lack this
+// call, and only the second one has ListCoordinators.
+func (c *JobsClient) knows(ctx context.Context, spec *model.JobSpec) error {
+	version := model.VersionPrograms
+	_, err := c.client.ListCoordinators(ctx, &jobsv1.ListCoordinatorsRequest{})
+	if status.Code(err) == codes.Unimplemented {
+		version = model.VersionFirst
+	} else if err != nil {
+		return fromStatus(err)
+	}
+	if unknown := spec.OptionsAfter(version); len(unknown) > 0 {
+		return model.Failf(model.ReasonUser,
+			"the coordinator has an older version of sluice, which does not know %s: replace the coordinators first",
+			strings.Join(unknown, ", "))
+	}
+	return nil
 }
 
 // Get returns the state of a job.

@@ -20,8 +20,8 @@ import (
 // maxPlans limits how often a job is planned because other jobs have changed its output in the meantime.
 const maxPlans = 5
 
-// errOutdated reports that the output has changed since its read list was read.
-var errOutdated = errors.New("the read list has changed")
+// errOutdated reports that the output has changed since its markers were read.
+var errOutdated = errors.New("the markers of the output have changed")
 
 // Pending reports whether a job that reads only new files has work, also that of recovering a dead job. It changes
 // nothing and opens no input file. Files that are set aside and have not changed since do not count.
@@ -57,29 +57,38 @@ func (w *Work) planNew(ctx context.Context, a core.PlanJob, slots int, memory in
 	return plan.Job{}, f
 }
 
+// markers returns the committed markers of an output.
+func (w *Work) markers(ctx context.Context, out string) (publish.Markers, error) {
+	return readfs.Markers(ctx, readfs.New(ctx, w.FS, w.Stores), out)
+}
+
+// settledMarkers is markers after the publication of a dead job is finished or undone. If a job that is alive has the
+// output, the markers are returned with the conflict.
+func (w *Work) settledMarkers(ctx context.Context, a core.PlanJob, out string) (publish.Markers, error) {
+	m, err := w.markers(ctx, out)
+	if err != nil || !m.Claimed {
+		return m, err
+	}
+	claim, p, err := w.prepare(ctx, a, out, model.ModeAppend)
+	if err == nil {
+		err = claim.Abandon(p.StagingDir)
+	}
+	if err != nil {
+		return m, err
+	}
+	return w.markers(ctx, out)
+}
+
 // tryNew plans the job once.
 func (w *Work) tryNew(ctx context.Context, a core.PlanJob, out string, slots int, memory int64) (plan.Job, error) {
-	markers := func() (publish.Markers, error) { return readfs.Markers(ctx, readfs.New(ctx, w.FS, w.Stores), out) }
-	before, err := markers()
+	before, err := w.settledMarkers(ctx, a, out)
 	if err != nil {
 		return plan.Job{}, err
-	}
-	if before.Claimed { // the claim fails if that job is alive, and finishes or undoes its publication otherwise
-		claim, p, err := w.prepare(ctx, a, out, model.ModeAppend)
-		if err == nil {
-			err = claim.Abandon(p.StagingDir)
-		}
-		if err == nil {
-			before, err = markers()
-		}
-		if err != nil {
-			return plan.Job{}, err
-		}
 	}
 	s, j, err := w.look(ctx, a, slots, memory)
 	if err != nil {
 		// A job that has published in the meantime can be the cause.
-		if now, nerr := markers(); nerr == nil && (now.Claimed || !now.Same(before)) && ctx.Err() == nil {
+		if now, nerr := w.markers(ctx, out); nerr == nil && (now.Claimed || !now.Same(before)) && ctx.Err() == nil {
 			return plan.Job{}, errOutdated
 		}
 		return plan.Job{}, err
@@ -93,7 +102,7 @@ func (w *Work) tryNew(ctx context.Context, a core.PlanJob, out string, slots int
 			Partitioning: model.Partitioning{Kind: model.PartitionNone}}
 	}
 	return w.claimFor(ctx, a, s, j, func(j *plan.Job) error {
-		now, err := markers()
+		now, err := w.markers(ctx, out)
 		if err != nil {
 			return err
 		}

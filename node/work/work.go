@@ -71,6 +71,8 @@ func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 	planJob := w.planAll
 	if a.Spec.New {
 		planJob = w.planNew
+	} else if a.Spec.AppendsOnce() {
+		planJob = w.planOnce
 	}
 	j, err := planJob(ctx, a, slots, memory)
 	j.Store.Add(tally.Counts().Use())
@@ -79,6 +81,12 @@ func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 
 // planAll is plan for a job that reads all files of its input.
 func (w *Work) planAll(ctx context.Context, a core.PlanJob, slots int, memory int64) (plan.Job, error) {
+	return w.planWith(ctx, a, slots, memory, func(*plan.Job) error { return nil })
+}
+
+// planWith is planAll with the argument last of claimFor.
+func (w *Work) planWith(ctx context.Context, a core.PlanJob, slots int, memory int64,
+	last func(*plan.Job) error) (plan.Job, error) {
 	look := w.look
 	if len(a.Spec.Stages) > 0 {
 		look = w.lookAtPrograms
@@ -87,7 +95,7 @@ func (w *Work) planAll(ctx context.Context, a core.PlanJob, slots int, memory in
 	if err != nil || j.Nothing != "" {
 		return j, err
 	}
-	return w.claimFor(ctx, a, s, j, func(*plan.Job) error { return nil })
+	return w.claimFor(ctx, a, s, j, last)
 }
 
 // claimFor claims the output for a plan, and checks that the plan is still valid. last completes the plan when all else
@@ -166,8 +174,7 @@ func (w *Work) look(ctx context.Context, a core.PlanJob, slots int, memory int64
 			w.Warn(n)
 		}
 	}
-	parts := core.PlanVersion([]model.Feature{model.FeatureParts}, false)
-	if a.SortedParts && (w.NoneOlder == nil || w.NoneOlder(parts) == nil) {
+	if a.SortedParts && (w.NoneOlder == nil || w.NoneOlder(model.FeatureSortedParts.Version()) == nil) {
 		s.AllowSortedParts()
 	}
 	if w.Memory == 0 {

@@ -398,7 +398,8 @@ func (p *proc) runTasks(ctx context.Context, j *job) {
 }
 
 func (j *job) args() commit.StepArgs {
-	a := commit.StepArgs{Conf: j.plan.Conf, Mode: j.Spec.Mode, Old: j.plan.Old, Record: j.record, List: j.plan.List}
+	a := commit.StepArgs{Conf: j.plan.Conf, Mode: j.Spec.Mode, Old: j.plan.Old, Record: j.record, List: j.plan.List,
+		KeyMarker: j.plan.KeyMarker}
 	if j.Spec.Again || slices.Contains(a.Conf.Features, model.FeatureRewrites) {
 		a.Mode = model.ModeCompact
 	}

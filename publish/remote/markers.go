@@ -8,15 +8,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-engine/sluice/commit"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/publish"
 	"github.com/sluice-engine/sluice/storage"
 )
 
-// ReadMarkers returns the markers of the read list of an output, without those of a job that has not committed. key is
-// that of the output.
+// ReadMarkers returns the markers of an output, without those of a job that has not committed. key is that of the
+// output.
 func ReadMarkers(ctx context.Context, b *storage.Bucket, key string) (publish.Markers, error) {
 	p := place{bucket: b, prefix: strings.TrimPrefix(strings.TrimSuffix(key, "/")+"/", "/")}
 	return p.markers(ctx)
@@ -58,9 +58,9 @@ func (p place) controlObjects(ctx context.Context) (s state, paths []string, err
 	return s, paths, err
 }
 
-// stageMarkers stages the markers of a change, and returns their manifest. A step that is repeated after it has written
+// stageMarkers stages the markers of a job, and returns their manifest. A step that is repeated after it has written
 // the record returns the manifest of that record.
-func (p place) stageMarkers(ctx context.Context, c *plan.ListChange) (ref model.ManifestRef, err error) {
+func (p place) stageMarkers(ctx context.Context, a commit.StepArgs) (ref model.ManifestRef, err error) {
 	r, _, err := p.readRecord(ctx)
 	if err != nil {
 		return ref, err
@@ -70,7 +70,7 @@ func (p place) stageMarkers(ctx context.Context, c *plan.ListChange) (ref model.
 	}
 	stage := p.at(p.stage()).Path()
 	var files []model.StagedFile
-	for _, rel := range publish.NewMarkers(c) {
+	for _, rel := range publish.NewMarkers(a) {
 		f := model.StagedFile{Staged: stage + "marker.tmp", Final: rel}
 		if f.Upload, err = p.stageEmpty(ctx, rel); err != nil {
 			return ref, err
@@ -100,26 +100,26 @@ func (p place) stageEmpty(ctx context.Context, rel string) ([]byte, error) {
 	return json.Marshal(sealed)
 }
 
-// permitList returns a conflict if a job with a read list may not commit.
-func (p place) permitList(ctx context.Context, c *plan.ListChange) error {
-	if c == nil {
+// permitMarkers returns a conflict if a job with markers may not commit.
+func (p place) permitMarkers(ctx context.Context, a commit.StepArgs) error {
+	if !a.HasMarkers() {
 		return nil
 	}
 	_, paths, err := p.controlObjects(ctx)
 	if err != nil {
 		return err
 	}
-	return publish.MarkersAmong(paths).Permit(p.url.String(), c)
+	return publish.MarkersAmong(paths).Permit(p.url.String(), a)
 }
 
-// removeOutdated removes the markers that a committed change makes useless.
-func (p place) removeOutdated(ctx context.Context, c *plan.ListChange) error {
-	if c == nil {
+// removeOutdated removes the markers that a committed job makes useless.
+func (p place) removeOutdated(ctx context.Context, a commit.StepArgs) error {
+	if !a.HasMarkers() {
 		return nil
 	}
 	m, err := p.markers(ctx)
 	if err != nil {
 		return err
 	}
-	return p.bucket.DeleteAll(ctx, lists.Of(m.Outdated(c), func(rel string) string { return p.prefix + rel }))
+	return p.bucket.DeleteAll(ctx, lists.Of(m.Outdated(a), func(rel string) string { return p.prefix + rel }))
 }

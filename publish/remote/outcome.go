@@ -54,7 +54,7 @@ func (p place) outcome(ctx context.Context) (outcome, error) {
 func (p place) unknown() error {
 	return model.Failf(model.ReasonUnknownOutcome,
 		"the outcome of job %s is unknown: while its process did not run, another one ended its publication in %s, "+
-			"and nothing shows how: check whether the output contains the rows before you run the job again, with another --key if it has one", p.job, p.url)
+			"and nothing shows how: an append with --key can be repeated; otherwise check whether the output contains the rows before you run the job again, with another --key if it has one", p.job, p.url)
 }
 
 // commitJob is step 4.

@@ -16,7 +16,7 @@
 //	_sluice/finished-<job>         the publication was finished by another job
 //	_sluice/stage-<job>/*.tmp      the manifests of attempts
 //
-// An output with a read list also has its markers; see publish.Markers.
+// An output with a read list or with keys also has their markers; see publish.Markers.
 package remote
 
 import (

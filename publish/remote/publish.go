@@ -61,12 +61,12 @@ func (p *Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs)
 		a.Conf.Out = l.at(strings.TrimSuffix(l.prefix, "/")).Path()
 		return p.Check(ctx, found, a)
 	case commit.Commit:
-		if err = l.permitList(ctx, a.List); err == nil {
+		if err = l.permitMarkers(ctx, a); err == nil {
 			err = l.commitJob(ctx)
 		}
 	case commit.Finish:
 		if err = l.finish(ctx); err == nil {
-			err = l.removeOutdated(ctx, a.List)
+			err = l.removeOutdated(ctx, a)
 		}
 	case commit.Undo:
 		res.Committed, err = l.undo(ctx)
@@ -81,10 +81,10 @@ func (p *Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs)
 // writeRecord is step 1: it writes the publish record.
 func (p place) writeRecord(ctx context.Context, a commit.StepArgs) (commit.StepResult, error) {
 	var markers model.ManifestRef
-	if a.List != nil {
-		err := p.permitList(ctx, a.List)
+	if a.HasMarkers() {
+		err := p.permitMarkers(ctx, a)
 		if err == nil {
-			markers, err = p.stageMarkers(ctx, a.List)
+			markers, err = p.stageMarkers(ctx, a)
 		}
 		if err != nil {
 			return commit.StepResult{}, err
@@ -95,7 +95,7 @@ func (p place) writeRecord(ctx context.Context, a commit.StepArgs) (commit.StepR
 	if err != nil {
 		return commit.StepResult{}, err
 	}
-	r := record{Job: p.job, UUID: p.uuid, Manifests: a.Manifests, Remove: commit.Replaced(a.Mode, a.Old, finals(files))}
+	r := record{Job: p.job, UUID: p.uuid, Manifests: a.Manifests, Remove: publish.Replaced(a, finals(files))}
 	b, err := json.Marshal(r)
 	if err != nil {
 		return commit.StepResult{}, err

@@ -133,6 +133,16 @@ def test_a_frame(cluster: Cluster, lake: Path) -> None:
     assert [p.name for p in lake.iterdir()] == ["mart"]
 
 
+def test_a_repeated_append(cluster: Cluster, lake: Path) -> None:
+    receipts = [
+        sluice.write_dataset(FRAME, lake / "mart", mode="append", key="a", coordinator=cluster.address) for _ in range(2)
+    ]
+    assert [r.rows for r in receipts] == [FRAME.height, 0]
+    assert "key" in receipts[1]["nothing_to_do"]
+    assert ds.dataset(lake / "mart").count_rows() == FRAME.height
+    assert [p.name for p in lake.iterdir()] == ["mart"]
+
+
 def test_rows_that_are_not_confirmed(cluster: Cluster, lake: Path) -> None:
     before = len(cluster.jobs())
     with pytest.raises(RuntimeError, match="no"), sluice.Writer(lake / "mart", coordinator=cluster.address) as w:  # noqa: PT012

@@ -16,6 +16,12 @@ const First = "3c0681b"
 // Second is the commit of the second release.
 const Second = "7dff75a"
 
+// Third is the commit of the third release.
+const Third = "e260973c"
+
+// All are the commits of all releases, oldest first.
+var All = []string{First, Second, Third}
+
 // Program returns the program of a commit. It is built once and stored in bin/released. The test is skipped if the
 // history of this repository does not contain the commit.
 func Program(t *testing.T, root, commit string) string {

@@ -84,8 +84,8 @@ func (x *SubmitRequest) GetRequest() string {
 // SubmitResponse contains the id of the job.
 type SubmitResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The id of the new job, or of an earlier job with the same request, or with the same name and key. An earlier job with
-	// the same name and key is ignored if it failed and left the output unchanged.
+	// The id of the new job, or of an earlier job with the same request, or with the same output, name and key. The latter
+	// is ignored if it failed and left the output unchanged, or if it is an append whose key the output has lost.
 	Job           string `protobuf:"bytes,1,opt,name=job" json:"job,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -1502,7 +1502,9 @@ type JobStatus struct {
 	// Present if this is the state of a schedule, whose runs are jobs.
 	Schedule *ScheduleStatus `protobuf:"bytes,140,opt,name=schedule" json:"schedule,omitempty"`
 	// The schedule that started this job; empty for other jobs.
-	RunOf         string `protobuf:"bytes,141,opt,name=run_of,json=runOf" json:"run_of,omitempty"`
+	RunOf string `protobuf:"bytes,141,opt,name=run_of,json=runOf" json:"run_of,omitempty"`
+	// The id of the submission that started the job; empty if it had none, or if the coordinator has an older version.
+	Request       string `protobuf:"bytes,170,opt,name=request" json:"request,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1659,6 +1661,13 @@ func (x *JobStatus) GetSchedule() *ScheduleStatus {
 func (x *JobStatus) GetRunOf() string {
 	if x != nil {
 		return x.RunOf
+	}
+	return ""
+}
+
+func (x *JobStatus) GetRequest() string {
+	if x != nil {
+		return x.Request
 	}
 	return ""
 }
@@ -2776,7 +2785,7 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"partitions\x12<\n" +
 	"\rshuffle_bytes\x18\x05 \x01(\v2\x17.sluice.model.v1.FigureR\fshuffleBytes\x124\n" +
 	"\tfiles_out\x18\x06 \x01(\v2\x17.sluice.model.v1.FigureR\bfilesOut\x124\n" +
-	"\tbytes_out\x18\a \x01(\v2\x17.sluice.model.v1.FigureR\bbytesOut\"\xe8\x05\n" +
+	"\tbytes_out\x18\a \x01(\v2\x17.sluice.model.v1.FigureR\bbytesOut\"\x83\x06\n" +
 	"\tJobStatus\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2797,7 +2806,8 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\alargest\x18\x0f \x03(\v2 .sluice.model.v1.PartitionStatusR\alargest\x12!\n" +
 	"\ftrace_parent\x18n \x01(\tR\vtraceParent\x12<\n" +
 	"\bschedule\x18\x8c\x01 \x01(\v2\x1f.sluice.model.v1.ScheduleStatusR\bschedule\x12\x16\n" +
-	"\x06run_of\x18\x8d\x01 \x01(\tR\x05runOf\"\x98\x02\n" +
+	"\x06run_of\x18\x8d\x01 \x01(\tR\x05runOf\x12\x19\n" +
+	"\arequest\x18\xaa\x01 \x01(\tR\arequest\"\x98\x02\n" +
 	"\x0eScheduleStatus\x12.\n" +
 	"\x04next\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04next\x12\x18\n" +
 	"\acurrent\x18\x02 \x01(\tR\acurrent\x12\x1a\n" +

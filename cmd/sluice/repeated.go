@@ -1,0 +1,43 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/sluice-engine/sluice/client"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// start is client.Cluster.Start. It records for the receipt whether the job repeats an append.
+func (a *app) start(ctx context.Context, c *client.Cluster, spec model.JobSpec,
+	waiting func(error)) (model.JobID, error) {
+	s, err := c.Start(ctx, spec, waiting)
+	if a.repeated = nil; spec.AppendsOnce() {
+		a.repeated = s.Earlier
+	}
+	return s.Job, err
+}
+
+// sameJob describes the job that a submission has repeated.
+func sameJob(id model.JobID) string {
+	return fmt.Sprintf("job %s has the same output, name and key, so no other job was started and nothing is added again",
+		id)
+}
+
+// ofRepetition returns the receipt of this command for the receipt of its job. An append that had succeeded before the
+// command began gets the receipt of a job without work, as in one process.
+func (a *app) ofRepetition(r model.Receipt) model.Receipt {
+	switch earlier := a.repeated; {
+	case earlier == nil || earlier.Job != r.Job:
+	case earlier.State == model.JobSucceeded:
+		return model.Receipt{
+			Job: r.Job, Name: r.Name, State: r.State, Input: r.Input, Out: r.Out, Partitioning: r.Partitioning, Mode: r.Mode,
+			Submitted: r.Submitted, Ended: r.Ended, Verified: r.Verified, Nothing: earlier.Spec.AppendedBefore(),
+			Notes: []string{sameJob(r.Job)},
+		}
+	default:
+		r.Notes = append(slices.Clip(r.Notes), sameJob(r.Job))
+	}
+	return r
+}

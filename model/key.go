@@ -1,0 +1,44 @@
+package model
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"path"
+	"strings"
+)
+
+// AppendsOnce reports whether the job is an append that stores its key in the output, so that it adds nothing when it
+// is repeated. A job with New needs no key for that.
+func (s *JobSpec) AppendsOnce() bool { return s.Key != "" && s.Mode == ModeAppend && !s.New }
+
+// KeyHash returns the hash of the name and the key of a job. It is durable: outputs contain it.
+func (s *JobSpec) KeyHash() string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%d:%s%s", len(s.Name), s.Name, s.Key))
+	return hex.EncodeToString(sum[:16])
+}
+
+// AppendedBefore returns the reason why a repeated append has nothing to do.
+func (s *JobSpec) AppendedBefore() string {
+	return fmt.Sprintf("the rows of the name %q and the key %q were already appended to the output, so no rows are added",
+		s.Name, s.Key)
+}
+
+// Repeats reports whether two jobs have a key, and the same output, name and key.
+func (s *JobSpec) Repeats(earlier *JobSpec) bool {
+	return s.Key != "" && s.Key == earlier.Key && s.Name == earlier.Name && outputOf(s.Out) == outputOf(earlier.Out)
+}
+
+// outputOf returns the same text for all spellings of a path or a URL. It does not resolve links.
+func outputOf(out string) string {
+	scheme, rest, isURL := strings.Cut(out, "://")
+	switch scheme = strings.ToLower(scheme); {
+	case !isURL:
+		return path.Clean(out)
+	case scheme == "file":
+		return path.Clean(strings.TrimPrefix(rest, "localhost"))
+	case scheme == "s3a" || scheme == "s3n":
+		scheme = "s3"
+	}
+	return scheme + "://" + path.Clean(rest)
+}

@@ -1,0 +1,179 @@
+package model
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// Versions of the entries of a coordinator's journal. A coordinator that reads a version knows all options and features
+// of that version and of earlier ones. The numbers are durable.
+const (
+	VersionFirst     = 2 // the first release
+	VersionPrograms  = 3 // the second release
+	VersionFeatures  = 4
+	VersionContinues = 5 // also for jobs that continue others
+	VersionParts     = 6
+	VersionMarkers   = 7 // also for plans that publish the marker of a key
+	VersionSchedules = 8 // the third release
+)
+
+// addition lists what a version has added to jobs and plans.
+type addition struct {
+	version int
+	// options are keys of a job file. An older coordinator would run the job without them, so it must refuse the job.
+	options string
+	// exclusive are options whose job is also refused while the version of a member of the cluster is not known.
+	exclusive string
+	// ignorable are options that an older coordinator may ignore: its job writes the same rows, or fails.
+	ignorable string
+	// features have their description for messages.
+	features map[Feature]string
+}
+
+// additions is the only list of what released versions know. Each field of JobSpec and each Feature is in one row.
+var additions = []addition{
+	{
+		version: VersionFirst,
+		options: `name key input out merge_schema hive_types select where on_bad_file partition_by by n range_by cluster_by
+			no_shuffle sort_within rebalance initial_partition_num min_partition_size write_partition_columns
+			target_file_size max_rows_per_file row_group_size split_size open_cost mode compression compression_level verify
+			bloom_filter delta no_fsync file_name writers_per_task format input_format schema on_bad_record buckets
+			max_partition_values pool max_threads max_memory max_scratch replicas csv_delimiter csv_quote csv_escape
+			csv_no_header csv_null csv_one_line date_format timestamp_format`,
+	},
+	{
+		version: VersionPrograms,
+		options: `exclude base prefer spark_table encoding csv_header csv_skip_lines csv_comment decimal csv_boolean
+			csv_trim type max_record_size csv_bom`,
+		exclusive: "inputs stages",
+		// The first release reads the files of every table, and fails if the output is in use.
+		ignorable: "plain_files wait",
+		features: map[Feature]string{
+			FeatureOtherFormats: "CSV, NDJSON and Arrow files as this version reads and writes them",
+			FeatureTimeParts:    "partitions by day(…) and other parts of timestamps",
+			FeaturePathColumns:  "columns that are both in the files and in the names of their directories",
+			FeatureJoinedTypes:  "files whose columns have different types or names",
+			FeatureTypeMetadata: "durations, time zones and calendars in the metadata of files",
+			FeatureSparkBuckets: "compactions of bucketed Spark tables",
+		},
+	},
+	{
+		version: VersionFeatures,
+		options: "json_rows",
+		features: map[Feature]string{
+			FeatureTextNumbers:  "comparisons of text with a number (--where 'month = 1')",
+			FeatureJSONRows:     "rows in a list of a JSON object (--json-rows)",
+			FeatureShortYears:   "dates whose years have two digits, from 1969 to 2068",
+			FeatureTextForms:    "CSV files whose content shows that they have no header, or lines that end with two carriage returns",
+			FeatureTextLayouts:  "logs of servers and exports of phpMyAdmin",
+			FeaturePeriods:      "periods of pandas as texts, such as 2024Q1",
+			FeatureDatasetTypes: "rows that get the types of the dataset to which they are added",
+			FeatureFileColumns:  "columns from the paths of files (--file-name-column, {name} in an input)",
+		},
+	},
+	{
+		version:  VersionContinues,
+		options:  "widen",
+		features: map[Feature]string{FeatureRewrites: "appends that write files of the dataset again (--widen)"},
+	},
+	{
+		version:   VersionParts,
+		exclusive: "shuffle_rows",
+		features: map[Feature]string{
+			FeatureParts:       "rows that are put into order when all have arrived (--shuffle-rows)",
+			FeatureSortedParts: "global sorts whose reduce tasks sort in memory",
+		},
+	},
+	{version: VersionMarkers, exclusive: "new from_now again read_list changed settle moved_from"},
+	{version: VersionSchedules, exclusive: "file_name_column every compact compact_after"},
+}
+
+// Features are all features that this version knows, with a description for messages.
+var Features = func() map[Feature]string {
+	all := map[Feature]string{}
+	for _, a := range additions {
+		maps.Copy(all, a.features)
+	}
+	return all
+}()
+
+// EarlyFeatures are the features of the first executors that run jobs with queries. They announce no features.
+var EarlyFeatures = slices.DeleteFunc(slices.Sorted(maps.Keys(Features)),
+	func(f Feature) bool { return f.Version() > VersionPrograms })
+
+// Version returns the version that a coordinator must read to run a plan with the feature.
+func (f Feature) Version() int {
+	for _, a := range additions {
+		if _, ok := a.features[f]; ok {
+			return a.version
+		}
+	}
+	return VersionFeatures // only a newer coordinator, whose entries state their version, plans such a feature
+}
+
+// newerOption is an option that the first release must not ignore.
+type newerOption struct {
+	key       string
+	field     []int // its index in JobSpec
+	version   int
+	exclusive bool
+}
+
+var newerOptions = func() (all []newerOption) {
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[JobSpec]()) {
+		key, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		for _, a := range additions[1:] {
+			exclusive := slices.Contains(strings.Fields(a.exclusive), key)
+			if exclusive || slices.Contains(strings.Fields(a.options), key) {
+				all = append(all, newerOption{key: key, field: f.Index, version: a.version, exclusive: exclusive})
+			}
+		}
+	}
+	return all
+}()
+
+// optionsAfter returns the options of the job that a coordinator of a version would ignore.
+func (s *JobSpec) optionsAfter(version int) (set []newerOption) {
+	spec := reflect.ValueOf(s).Elem()
+	for _, o := range newerOptions {
+		v := spec.FieldByIndex(o.field)
+		isList := v.Kind() == reflect.Slice || v.Kind() == reflect.Map
+		empty := v.IsZero() || (isList && v.Len() == 0)
+		if o.version > version && !empty {
+			set = append(set, o)
+		}
+	}
+	return set
+}
+
+// Version returns the version that a coordinator must read to run the job with all its options. With exclusive it is
+// the version that every member of the cluster must be known to read.
+func (s *JobSpec) Version(exclusive bool) int {
+	version := VersionFirst
+	for _, o := range s.optionsAfter(VersionFirst) {
+		if o.exclusive || !exclusive {
+			version = max(version, o.version)
+		}
+	}
+	return version
+}
+
+// NewerOptions returns the flags of the job that the coordinator of some release does not know. It would run the job
+// without these options, so a client submits it by a call that it refuses.
+func (s *JobSpec) NewerOptions() []string { return s.OptionsAfter(VersionFirst) }
+
+// OptionsAfter returns the flags of the job that a coordinator of a version does not know.
+func (s *JobSpec) OptionsAfter(version int) (flags []string) {
+	for _, o := range s.optionsAfter(version) {
+		switch o.key {
+		case "inputs": // it implies stages
+		case "stages":
+			flags = append(flags, "queries and commands (stages)")
+		default:
+			flags = append(flags, (&SpecError{Field: o.key}).Flag())
+		}
+	}
+	return flags
+}

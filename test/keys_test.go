@@ -1,0 +1,125 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/sluice-engine/sluice/test/released"
+)
+
+// keyedReceipt is the part of a receipt that shows what a job with a key has done.
+type keyedReceipt struct {
+	Job     string `json:"id"`
+	Rows    int64  `json:"rows_out"`
+	Nothing string `json:"nothing_to_do"`
+}
+
+// keyedLoad appends two rows to an output.
+type keyedLoad struct {
+	t       *testing.T
+	in, out string
+	where   []string // flags of the cluster
+}
+
+func newKeyedLoad(t *testing.T, where ...string) keyedLoad {
+	t.Helper()
+	dir := t.TempDir()
+	l := keyedLoad{t: t, in: dir + "/in.parquet", out: dir + "/orders/day=1", where: where}
+	writeParquet(t, l.in, "SELECT i AS id FROM range(2) t(i)")
+	return l
+}
+
+func (l keyedLoad) job(flags ...string) []string {
+	return slices.Concat([]string{"repartition", l.in, "--no-shuffle", "--out", l.out, "--mode", "append"}, flags)
+}
+
+func (l keyedLoad) run(args []string) (r keyedReceipt) {
+	l.t.Helper()
+	mustSluice(l.t, slices.Concat(args, l.where, []string{"-o", "json"})...).decode(l.t, &r)
+	return r
+}
+
+// once runs a job twice. The first one must add two rows, and the second one report the key.
+func (l keyedLoad) once(args []string) (first, second keyedReceipt) {
+	l.t.Helper()
+	first, second = l.run(args), l.run(args)
+	if first.Rows != 2 || second.Rows != 0 || !strings.Contains(second.Nothing, "key") {
+		l.t.Fatalf("the receipts are %+v and %+v, want 2 rows, and then none because of the key", first, second)
+	}
+	return first, second
+}
+
+func (l keyedLoad) hasRows(n int) {
+	l.t.Helper()
+	if got := filesOf(l.t, l.out); len(got) != n {
+		l.t.Fatalf("the output has the rows %q, want %d", got, n)
+	}
+}
+
+func TestRepeatedAppendsInOneProcess(t *testing.T) {
+	t.Parallel()
+	l := newKeyedLoad(t)
+	l.once(l.job("--key", "a"))
+	l.once([]string{"repartition", "--input-command", `printf 'id\n5\n6\n'`, "--no-shuffle", "--out", l.out, "--mode",
+		"append", "--key", "b"})
+	l.hasRows(4)
+	plan := append([]string{"plan"}, l.job("--key", "a")[1:]...)
+	if r := mustSluice(t, plan...); !strings.Contains(r.stdout, "already appended") {
+		t.Errorf("want a plan that reports the key\n%s", r)
+	}
+}
+
+func TestRepeatedAppendsOnACluster(t *testing.T) {
+	t.Parallel()
+	l := newKeyedLoad(t, "--coordinator", startVersions(t, program, program))
+	job := l.job("--key", "a")
+	first, second := l.once(job)
+	if first.Job != second.Job {
+		t.Errorf("the repeated job has the id %s, want that of the first, %s", second.Job, first.Job)
+	}
+	here := l
+	here.where = nil
+	if r := here.run(job); r.Nothing == "" {
+		t.Errorf("the same job in one process has the receipt %+v, want nothing to do", r)
+	}
+	l.hasRows(2)
+
+	clicks := l
+	clicks.out = strings.Replace(l.out, "orders", "clicks", 1)
+	clicks.once(clicks.job("--key", "a"))
+
+	here.run(l.job("--mode", "overwrite"))
+	l.once(job)
+	l.hasRows(4)
+
+	l.run(l.job()) // the client sets a key for older coordinators
+	if markers, err := filepath.Glob(l.out + "/_sluice*"); err != nil || len(markers) != 1 {
+		t.Errorf("the output has the markers %q (%v), want only that of the key a", markers, err)
+	}
+}
+
+// TestReleasesKeepAndRemoveKeys requires that a key stays exactly as long as its rows, whichever version changes them.
+func TestReleasesKeepAndRemoveKeys(t *testing.T) {
+	t.Parallel()
+	for _, commit := range released.All {
+		t.Run(commit, func(t *testing.T) {
+			old, l := released.Program(t, "..", commit), newKeyedLoad(t)
+			for i := range 2 {
+				l.run(l.job("--key", fmt.Sprint(i)))
+			}
+			startProgram(t, old, commandDeadline, "compact", l.out).wait().mustExit(t, 0)
+			if entries, err := os.ReadDir(l.out); err != nil || len(entries) != 4 {
+				t.Fatalf("the output has %v (%v), want one file, two markers and _SUCCESS", entries, err)
+			}
+			l.run(l.job("--key", "0"))
+			l.hasRows(4)
+			startProgram(t, old, commandDeadline, l.job("--mode", "overwrite")...).wait().mustExit(t, 0)
+			l.once(l.job("--key", "0"))
+			l.hasRows(4)
+		})
+	}
+}
