@@ -157,7 +157,9 @@ func (co *Coordinator) Cancel(ctx context.Context, id model.JobID, reason string
 	if err != nil {
 		return err
 	}
-	if who, ok := transport.Calling(ctx); ok && who.Role < transport.Administer && who.Name != st.User {
+	who, remote := transport.Calling(ctx)
+	isOwn := who.Name != "" && who.Name == st.User // earlier coordinators forward calls without a name
+	if remote && who.Role < transport.Administer && !isOwn {
 		co.c.Logger.Warn("refused to cancel a job of another user", "job", id, "user", who.Name)
 		return fmt.Errorf("%w: %s submitted job %s, and cancelling the jobs of others requires the role %s",
 			transport.ErrDenied, cmp.Or(st.User, "another user"), id, transport.Administer)

@@ -1,8 +1,11 @@
 package transport
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"crypto/x509"
+	"encoding/hex"
 	"errors"
 	"path"
 	"strings"
@@ -101,11 +104,18 @@ func byCertificate(cert *x509.Certificate) Caller {
 	if cert == nil {
 		return Caller{Role: Administer}
 	}
-	c := Caller{Name: cert.Subject.CommonName}
+	c := Caller{Name: cmp.Or(cert.Subject.CommonName, keyName(cert))}
 	for _, n := range cert.DNSNames {
 		c.Role = max(c.Role, certificateRoles[n])
 	}
 	return c
+}
+
+// keyName returns the name of the user of a certificate without a common name. Only the holder of the same private key
+// has the same name.
+func keyName(cert *x509.Certificate) string {
+	digest := sha256.Sum256(cert.RawSubjectPublicKeyInfo)
+	return "key-" + hex.EncodeToString(digest[:12])
 }
 
 // guard checks every RPC.

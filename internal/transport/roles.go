@@ -31,12 +31,16 @@ func (r Role) String() string {
 	return roleNames[r]
 }
 
-// parseRole returns the role with a name.
+// parseRole returns the role with a name. The error contains no name that is long enough to be a token.
 func parseRole(name string) (Role, error) {
 	if i := slices.Index(roleNames, name); i > 0 {
 		return Role(i), nil
 	}
-	return Anyone, fmt.Errorf("the role %q does not exist: want %s", name, strings.Join(roleNames[1:], ", "))
+	roles := strings.Join(roleNames[1:], ", ")
+	if len(name) >= minTokenBytes {
+		return Anyone, fmt.Errorf("the second word is no role: want TOKEN ROLE NAME, with one of the roles %s", roles)
+	}
+	return Anyone, fmt.Errorf("the role %q does not exist: want %s", name, roles)
 }
 
 // certificateRoles are the roles of the names in certificates.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -36,6 +37,8 @@ const tokensEvery = 5 * time.Second
 // all roles. The first token with the most rights is sent, all are accepted. So a token is replaced without a restart:
 // every process first accepts the new token, then sends it, then refuses the old one. nil means that the cluster has no
 // token. The methods may be called concurrently.
+//
+// A line that begins with '#' is a comment. No error contains a word of a line that can be a token.
 type Tokens struct {
 	kind tokenKind
 	file string // "" if the tokens never change
@@ -48,6 +51,7 @@ type tokenKind struct {
 	flag  string
 	name  string // in the log
 	roles bool   // lines may have a role
+	bare  bool   // the text is one token, and no file with comments
 }
 
 var (
@@ -100,10 +104,31 @@ func newTokenSet(raw []byte, tokens []granted) *tokenSet {
 // with a warning, because mounted secrets of containers often have that mode.
 func LoadTokens(fsys vfs.FS, file string, log *slog.Logger) (*Tokens, error) {
 	if file == "" {
-		tokens, err := clusterTokens.parse([]byte(os.Getenv(TokenEnv)), TokenEnv)
-		return fixedTokens(tokens), err
+		return tokensOfVariable(os.Getenv(TokenEnv))
 	}
 	return clusterTokens.open(fsys, file, log)
+}
+
+// tokensOfVariable returns the tokens in the value of SLUICE_TOKEN: a token, which may begin with '#', or the lines of
+// a token file.
+func tokensOfVariable(value string) (*Tokens, error) {
+	text := strings.TrimSpace(value)
+	kind := clusterTokens
+	kind.bare = len(strings.Fields(text)) == 1
+	tokens, err := kind.parse([]byte(value), TokenEnv)
+	if err == nil && text != "" && len(tokens) == 0 { // a server would accept every caller
+		err = noTokens(TokenEnv, text)
+	}
+	return fixedTokens(tokens), err
+}
+
+// noTokens returns the error for a text without tokens.
+func noTokens(from, text string) error {
+	problem := "is empty"
+	if strings.TrimSpace(text) != "" {
+		problem = "has only comments, which are lines that begin with #"
+	}
+	return fmt.Errorf("%s %s: write a token into it (openssl rand -hex 32 makes one)", from, problem)
 }
 
 // LoadGossipKeys reads the keys for gossip from a file, which is like a token file without roles. It returns nil if
@@ -115,8 +140,15 @@ func LoadGossipKeys(fsys vfs.FS, file string, log *slog.Logger) (*Tokens, error)
 	return gossipKeys.open(fsys, file, log)
 }
 
+// likeToken matches what random bytes look like in hexadecimal digits or base64, and names of files seldom do.
+var likeToken = regexp.MustCompile(`^([0-9A-Za-z]{24,}|[0-9A-Za-z+/_-]{22,}==?)$`)
+
 func (k tokenKind) open(fsys vfs.FS, file string, log *slog.Logger) (*Tokens, error) {
 	st, err := fsys.Stat(file)
+	if err != nil && likeToken.MatchString(file) {
+		return nil, fmt.Errorf("%s names no file, and its value looks like a token: write it into a file, and give the "+
+			"path of that file", k.flag)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", k.flag, err)
 	}
@@ -140,7 +172,7 @@ func (t *Tokens) load() (changed bool, err error) {
 	}
 	tokens, err := t.kind.parse(raw, t.source())
 	if err == nil && len(tokens) == 0 {
-		err = fmt.Errorf("%s is empty: write a token into it (openssl rand -hex 32 makes one)", t.source())
+		err = noTokens(t.source(), string(raw))
 	}
 	if err == nil && old != nil && old.strongest().Role == Member && newTokenSet(nil, tokens).strongest().Role < Member {
 		err = t.noMember()
@@ -182,7 +214,7 @@ func (k tokenKind) parse(raw []byte, from string) ([]granted, error) {
 	for line := range strings.Lines(string(raw)) {
 		n++
 		fields := strings.Fields(line)
-		if len(fields) == 0 {
+		if len(fields) == 0 || (!k.bare && strings.HasPrefix(fields[0], "#")) {
 			continue
 		}
 		t, err := k.parseLine(fields)
@@ -292,6 +324,15 @@ func (t *Tokens) Members() (tokens []string) {
 		}
 	}
 	return tokens
+}
+
+// has reports whether a word is one of the tokens.
+func (t *Tokens) has(word string) bool {
+	if t == nil || len(word) < minTokenBytes {
+		return false
+	}
+	_, ok := t.find(word)
+	return ok
 }
 
 // find returns whose token it is.
