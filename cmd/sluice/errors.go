@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
 	"github.com/sluice-engine/sluice/internal/gen"
 	"github.com/sluice-engine/sluice/internal/nearest"
 	"github.com/sluice-engine/sluice/model"
@@ -105,7 +106,7 @@ func (a *app) report(err error, c *cobra.Command) {
 		}
 		for line := range strings.Lines(e.Error()) {
 			if line = strings.TrimSpace(line); line != "" {
-				a.stderr.Error(asTyped(c.Flags(), line))
+				a.stderr.Error(ui.Escaped(asTyped(c.Flags(), line)))
 			}
 		}
 	}

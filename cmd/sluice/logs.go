@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-engine/sluice/client"
+	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -33,7 +34,7 @@ func (a *app) logs(ctx context.Context, c *client.Cluster, id model.JobID, follo
 			all = append(all, l)
 			return nil
 		}
-		_, err := fmt.Fprintf(a.stdout, "%s  %s\n", l.At.UTC().Format("2006-01-02 15:04:05"), l.Text)
+		_, err := fmt.Fprintf(a.stdout, "%s  %s\n", l.At.UTC().Format("2006-01-02 15:04:05"), ui.Escaped(l.Text))
 		return err
 	})
 	if err != nil {

@@ -72,7 +72,7 @@ func (l Lane) fraction() float64 {
 
 // Of returns the snapshot of a job.
 func Of(st model.JobStatus) Snapshot {
-	s := Snapshot{What: string(st.Job), State: string(st.State), Detail: st.Detail, Ended: st.State.Terminal()}
+	s := Snapshot{What: string(st.Job), State: string(st.State), Detail: Escaped(st.Detail), Ended: st.State.Terminal()}
 	for _, g := range st.Stages {
 		s.Lanes = append(s.Lanes, Lane{
 			Name: string(g.Kind), Unit: "tasks", Tasks: g.Tasks, Done: g.Done, Running: g.Running,

@@ -19,9 +19,10 @@ type printer struct {
 	err error
 }
 
+// line writes a line. Only the format and layouts can add line ends.
 func (p *printer) line(format string, a ...any) {
 	if p.err == nil {
-		_, p.err = fmt.Fprintf(p.w, format+"\n", a...)
+		_, p.err = fmt.Fprintf(p.w, format+"\n", escapedValues(a)...)
 	}
 }
 
@@ -151,7 +152,7 @@ func (p *printer) sparkSQL(r model.Receipt) {
 	}
 	p.line("\nThe table in Spark:\n")
 	for _, s := range r.SparkSQL {
-		p.line("%s;", s)
+		p.line("%s;", layout(visible(s, "\n")))
 	}
 }
 
@@ -276,9 +277,9 @@ func (p *printer) hotKeys(r model.Receipt) {
 }
 
 // table writes a rendered table, indented, after a blank line.
-func (p *printer) table(text string) {
+func (p *printer) table(text layout) {
 	p.line("")
-	for _, l := range strings.Split(text, "\n") {
+	for _, l := range strings.Split(string(text), "\n") {
 		p.line("%s", strings.TrimRight("  "+l, " "))
 	}
 }

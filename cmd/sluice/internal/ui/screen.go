@@ -3,9 +3,12 @@ package ui
 import (
 	"fmt"
 	"io"
+	"reflect"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/sluice-engine/sluice/internal/lists"
 )
 
 // Screen is a terminal that shows text from data. Control characters, which could move the cursor, change colours or
@@ -33,6 +36,25 @@ func (s *Screen) Write(b []byte) (int, error) {
 		return 0, err
 	}
 	return len(b), nil
+}
+
+// Escaped returns a name, a path or a message for one line: its control characters are escapes, also line ends.
+func Escaped(text string) string { return visible(text, "") }
+
+// layout is text whose line ends belong to the output, and whose other parts are escaped already.
+type layout string
+
+// escapedValues returns values for printing, in which all texts but layouts are escaped. Names, paths and messages can
+// come from other users, and output that is no terminal often reaches one later.
+func escapedValues(values []any) []any {
+	return lists.Of(values, func(v any) any {
+		_, isError := v.(error)
+		_, isLayout := v.(layout)
+		if isError || (!isLayout && reflect.ValueOf(v).Kind() == reflect.String) {
+			return Escaped(fmt.Sprint(v))
+		}
+		return v
+	})
 }
 
 // visible returns a text with escapes in place of all control characters but those in keep.

@@ -8,9 +8,18 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 )
 
+// grid is a table whose cells are escaped, so that a row is one line.
+type grid struct{ table.Writer }
+
+// AppendRow adds a row.
+func (g grid) AppendRow(cells []any) { g.Writer.AppendRow(escapedValues(cells)) }
+
+// Render returns the lines of the table.
+func (g grid) Render() layout { return layout(g.Writer.Render()) }
+
 // columns returns a table without borders, like those of kubectl. A name that begins with '>' marks a column of
 // numbers, which is aligned to the right.
-func columns(header ...string) table.Writer {
+func columns(header ...string) grid {
 	t := table.NewWriter()
 	t.SetStyle(table.Style{
 		Name:   "sluice",
@@ -33,13 +42,13 @@ func columns(header ...string) table.Writer {
 		t.AppendHeader(row)
 	}
 	t.SetColumnConfigs(configs)
-	return t
+	return grid{t}
 }
 
 // block writes a rendered table with an indentation.
-func block(w io.Writer, indent string, t table.Writer) error {
+func block(w io.Writer, indent string, t grid) error {
 	var b strings.Builder
-	for _, line := range strings.Split(t.Render(), "\n") {
+	for _, line := range strings.Split(string(t.Render()), "\n") {
 		b.WriteString(strings.TrimRight(indent+line, " ") + "\n")
 	}
 	_, err := io.WriteString(w, b.String())
