@@ -60,6 +60,8 @@ services:
       - --servers=3
       - --join=coordinator-1:7400,coordinator-2:7400,coordinator-3:7400
       - --data-dir=/data
+      - --allow=/lake
+      - --allow=s3://lake
       - --token-file=/run/secrets/token
     ports:
       # Any coordinator answers clients. Who names all three outlives the loss of one:

@@ -58,6 +58,7 @@ services:
       - --listen=0.0.0.0:7400
       - --http=0.0.0.0:7402
       - --data-dir=/data
+      - --allow=/lake
       - --token-file=/run/secrets/token
     restart: unless-stopped
     mem_limit: 512m

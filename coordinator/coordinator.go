@@ -57,6 +57,14 @@ type Work interface {
 	Close() error
 }
 
+// Guard has the limits for the paths of jobs. Its methods are called concurrently.
+type Guard interface {
+	// Protect adds the paths of an executor that no job may use. It may do I/O.
+	Protect(model.Access)
+	// Access returns the current limits at once. The caller does not change them.
+	Access() model.Access
+}
+
 // Config of a coordinator.
 type Config struct {
 	Core core.Config
@@ -77,6 +85,8 @@ type Config struct {
 	History History
 	// Ended, if set, is called with each job that ends while this coordinator leads, under the rules of Observe.
 	Ended func(model.JobStatus)
+	// Guard, if set, gets the protected paths of executors, and has the limits that they receive.
+	Guard Guard
 	// Now returns the current time. If it is nil, time.Now is used.
 	Now    func() time.Time
 	Logger *slog.Logger

@@ -62,6 +62,9 @@ func (co *Coordinator) receive(s transport.CoordinatorSession, ses *session) err
 		if err != nil {
 			return err
 		}
+		if r, ok := m.(message.Register); ok && co.c.Guard != nil {
+			co.c.Guard.Protect(r.Protected)
+		}
 		co.enqueue(core.Received{Session: ses.id, Message: m})
 	}
 }
@@ -93,6 +96,10 @@ func (co *Coordinator) send(a core.Send) {
 	co.mu.Unlock()
 	if s == nil {
 		return
+	}
+	if m, ok := a.Message.(message.Assign); ok && co.c.Guard != nil {
+		m.Assignment.Access = co.c.Guard.Access()
+		a.Message = m
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

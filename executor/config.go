@@ -54,6 +54,8 @@ type Config struct {
 	// also starts commands.
 	DuckDB   string
 	Commands bool
+	// Protected are the paths of this executor that no job may use. It reports them to the coordinator.
+	Protected model.Access
 	// Up is called with true when a session begins and with false when it ends. It may be nil.
 	Up func(bool)
 }

@@ -86,7 +86,7 @@ func (e *Executor) register() message.Register {
 		Executor: e.c.ID, Previous: e.incarnation, Addr: e.c.Addr, HostID: e.c.HostID, Node: e.c.Node,
 		Threads: e.c.Threads, Slots: e.c.Slots, Memory: e.c.Memory, Scratch: space, Leaving: e.leave != nil, Stages: true,
 		Features: slices.Sorted(maps.Keys(model.Features)),
-		DuckDB:   e.c.DuckDB, Commands: e.c.Commands,
+		DuckDB:   e.c.DuckDB, Commands: e.c.Commands, Protected: e.c.Protected,
 	}
 	r.Running = slices.AppendSeq(slices.Collect(maps.Keys(e.running)), maps.Keys(e.reports))
 	for id, out := range e.outputs {

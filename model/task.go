@@ -270,6 +270,8 @@ type Assignment struct {
 	// Reads are the stages whose shuffles the program reads, in the order of Program.Reads. It is empty if the task reads
 	// a split.
 	Reads []ReadStage
+	// Access limits the paths that the attempt may use. It is empty in one process, and from earlier coordinators.
+	Access Access
 }
 
 // MapSource is the location of one map output.

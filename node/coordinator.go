@@ -24,6 +24,7 @@ import (
 	"github.com/sluice-engine/sluice/coordinator"
 	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/history"
+	"github.com/sluice-engine/sluice/internal/confine"
 	"github.com/sluice-engine/sluice/internal/journal"
 	"github.com/sluice-engine/sluice/internal/membership"
 	"github.com/sluice-engine/sluice/internal/transport"
@@ -83,6 +84,7 @@ type server struct {
 	locator locator
 	readers readers
 	dial    transport.DialOptions
+	guard   *confine.Guard
 	id      *identity
 	members *membership.Members
 	links   *transport.Links
@@ -139,6 +141,9 @@ func RunCoordinator(ctx context.Context, o CoordinatorOptions) (err error) {
 		}
 		defer func() { err = errors.Join(err, w.Close()) }()
 		s.history, s.records = w.History(), report.Cluster{Writer: w}
+	}
+	if s.guard, err = o.guard(); err != nil {
+		return err
 	}
 	defer s.sendTraces()()
 	s.pool = transport.NewPool(s.dial)
@@ -289,12 +294,12 @@ func (s *server) leadTerm(ctx context.Context, term *journal.Term) (err error) {
 	set := process.OpenStores(coordinatorMemory)
 	defer func() { err = errors.Join(err, set.Close()) }()
 	files := work.New(work.Config{
-		FS: vfs.OS, Stores: set, Allow: s.o.Allow, Threads: runtime.GOMAXPROCS(0), Execution: model.ExecutionStaged,
+		FS: vfs.OS, Stores: set, Guard: s.guard, Threads: runtime.GOMAXPROCS(0), Execution: model.ExecutionStaged,
 		DuckDB: &process.DuckDB{Path: s.o.DuckDB}, NoneOlder: s.noneOlder,
 	})
 	co, err := coordinator.New(coordinator.Config{
 		Core: s.coreConfig(), Log: term, Work: files, Logger: s.o.Logger, AllRead: s.allRead, Observe: s.jobs.Observe,
-		History: s.records, Ended: s.ended, NoneOlder: s.noneOlder, LacksKey: files.LacksKey,
+		History: s.records, Ended: s.ended, NoneOlder: s.noneOlder, LacksKey: files.LacksKey, Guard: s.guard,
 	})
 	if err != nil {
 		return err

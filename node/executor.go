@@ -69,6 +69,9 @@ func RunExecutor(ctx context.Context, o ExecutorOptions) (err error) {
 	if len(o.Coordinators) == 0 {
 		return model.Failf(model.ReasonUser, "--coordinator: give at least one HOST:PORT")
 	}
+	if err := o.prepareCommands(); err != nil {
+		return err
+	}
 	lis, err := listen(o.Listen, o.Protection, o.Logger)
 	if err != nil {
 		return err
@@ -111,6 +114,10 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 	if id == "" {
 		id = executorID(o.Advertise)
 	}
+	protected, err := o.protected(space.Dirs())
+	if err != nil {
+		return err
+	}
 	db := &process.DuckDB{Path: o.DuckDB}
 	version, err := db.Version(ctx, o.Logger)
 	if err != nil {
@@ -149,7 +156,7 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 		Open: find.open,
 		Run: metrics.Attempts(process.Attempts{
 			Executor: id, Scratch: space, Stores: set, Buffers: buffers, Idle: idle, HostID: hostID, Pool: pool,
-			Remote: o.RemoteBlocks,
+			Remote: o.RemoteBlocks, Protected: &protected, IsSecret: o.IsSecret,
 			DuckDB: db, Commands: o.AllowExec, Log: o.Logger,
 		}.Run()),
 		Copy: copyOutputs(pool),
@@ -157,7 +164,7 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 			up.Store(connected)
 			health.SetReady(connected)
 		},
-		DuckDB: version, Commands: o.AllowExec,
+		DuckDB: version, Commands: o.AllowExec, Protected: protected,
 	})
 	if err != nil {
 		return errors.Join(err, members.Close())

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/sluice-engine/sluice/internal/confine"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -18,7 +19,7 @@ import (
 // The files with the ids of a coordinator and its cluster in a data directory. Both are written once.
 const (
 	clusterFile = "cluster-id"
-	serverFile  = "server-id"
+	serverFile  = confine.ServerFile
 	// oldJournal is the journal of versions that had only one coordinator.
 	oldJournal = "journal.db"
 )

@@ -46,7 +46,7 @@ Clients and executors must send the token. Without a token and without --tls-ca 
   sluice coordinator --listen 0.0.0.0:7400 --token-file token \
       --data-dir /var/lib/sluice --allow /lake
   sluice coordinator --listen 0.0.0.0:7400 --token-file token \
-      --servers 3 --join coordinator-2:7400,coordinator-3:7400`,
+      --allow s3://lake --servers 3 --join coordinator-2:7400,coordinator-3:7400`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			place, err := h.checked(model.JobSpec{})
 			if err != nil {
@@ -73,7 +73,7 @@ Clients and executors must send the token. Without a token and without --tls-ca 
 	f.DurationVar(&o.ExecutorTimeout, "executor-timeout", core.DefaultNoExecutorGrace,
 		"fail a job after `TIME` without any executor in the cluster (default 1m0s)")
 	f.StringArrayVar(&o.Allow, "allow", nil,
-		"accept only jobs whose paths and URLs begin with `PREFIX`; may be repeated (default all)")
+		"let jobs use only paths and URLs below `PREFIX`, after symbolic links are resolved; may be repeated (default all but the secrets of the cluster)")
 	h.bindHistory(c, "", "each job that ends")
 	duckDBFlag(f, &o.DuckDB)
 	cl.bindAccess(c)

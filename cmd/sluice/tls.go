@@ -27,7 +27,7 @@ read them.
 Files that exist are kept: a second call makes those that are missing. Give each process ca.pem, its certificate and its key. Keep
 ca-key.pem where no process of the cluster runs: with it everybody can make certificates.`,
 		`  sluice tls create tls
-  sluice coordinator --listen 0.0.0.0:7400 --tls-ca tls/ca.pem \
+  sluice coordinator --listen 0.0.0.0:7400 --allow /lake --tls-ca tls/ca.pem \
       --tls-cert tls/coordinator.pem --tls-key tls/coordinator-key.pem \
       --token-file token`, certs.Create)
 }

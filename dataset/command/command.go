@@ -40,6 +40,8 @@ type Config struct {
 	Inputs           []Input
 	// Create makes the files for the result; see arrowipc.Copy.
 	Create func() (io.WriteCloser, error)
+	// Confine, if set, calls a function such that the processes which it starts cannot read secrets, and can use Dir.
+	Confine func(dir string, start func() error) error
 }
 
 // Input is a table in one or several Arrow files with the same schema.
@@ -98,7 +100,7 @@ func Run(ctx context.Context, c Config) (rows int64, err error) {
 		// After an error the command cannot write any more, and ends.
 		read <- errors.Join(err, result.Close())
 	}()
-	ended := child.Run(ctx, cmd)
+	ended := c.run(ctx, cmd)
 	// These are the ends of the command. It need not read its whole input.
 	err = errors.Join(stdin.Close(), stdout.Close())
 	fedErr, readErr := <-fed, <-read
@@ -115,6 +117,14 @@ func Run(ctx context.Context, c Config) (rows int64, err error) {
 		return 0, &Error{readErr, stderr.String()}
 	}
 	return rows, ended
+}
+
+// run runs the processes of the command.
+func (c *Config) run(ctx context.Context, cmd *exec.Cmd) error {
+	if c.Confine == nil {
+		return child.Run(ctx, cmd)
+	}
+	return c.Confine(c.Dir, func() error { return child.Run(ctx, cmd) })
 }
 
 // pipeBytes is the size of a pipe. With the default of 64 KiB, both processes wait for each other more often.

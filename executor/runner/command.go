@@ -23,7 +23,7 @@ func (r *attempt) command(ctx context.Context, dir string, in *tableSet) ([]mode
 		return nil, err
 	}
 	c := command.Config{FS: r.FS, Command: r.Program.Command, Dir: work, Stage: r.Spec.Task.Stage,
-		Partition: r.Spec.Task.Index}
+		Partition: r.Spec.Task.Index, Confine: r.Confine}
 	for _, t := range in.tables {
 		c.Inputs = append(c.Inputs, command.Input{Name: t.name, Files: t.files})
 	}

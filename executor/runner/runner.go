@@ -52,6 +52,8 @@ type Env struct {
 	ScratchFree func() int64
 	// AllowExec permits programs that are commands.
 	AllowExec bool
+	// Confine limits the files of commands; see command.Config.
+	Confine func(dir string, start func() error) error
 	// Log receives the stack of a recovered panic; nil means slog's default.
 	Log *slog.Logger
 }

@@ -44,6 +44,14 @@ type Store struct {
 	content  atomic.Pointer[content]
 }
 
+// Files returns the paths of the files; none for nil.
+func (s *Store) Files() []string {
+	if s == nil {
+		return nil
+	}
+	return []string{s.files.CA, s.files.Cert, s.files.Key}
+}
+
 // Open reads the files. It returns nil if none is given: the process then does not use TLS. name is the name that the
 // certificate must have; "" for clients, which may have none.
 func Open(fsys vfs.FS, files TLSFiles, name string, log *slog.Logger) (*Store, error) {

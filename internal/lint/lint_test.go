@@ -34,7 +34,7 @@ var floors = []floor{
 	{"formats", []string{"formats"}},
 	{"columns", []string{"columns"}},
 	{"storage", []string{"storage", "history", "internal/scratch", "internal/journal", "internal/child",
-		"internal/duckdb", "internal/certs"}},
+		"internal/duckdb", "internal/certs", "internal/confine"}},
 	{simulationFloor, []string{"sim"}},
 	{deciderFloor, []string{"plan", "scheduler", "commit", "coordinator/core"}},
 	{"words and seams", []string{"model", "proto", "internal/vfs", "internal/clock", "internal/memory",

@@ -41,6 +41,15 @@ func (s *Space) AdoptKind(kind, cluster string) []string {
 // runName matches the names of run directories of every kind.
 var runName = regexp.MustCompile(`^[a-z]+-[0-9]{8}-[0-9]{6}-[0-9a-f]{12}$`)
 
+// IsRun reports whether a directory is the run directory of a process, which may be dead.
+func IsRun(dir string) bool {
+	if !runName.MatchString(filepath.Base(dir)) {
+		return false
+	}
+	_, err := os.Lstat(filepath.Join(dir, lockFile))
+	return err == nil
+}
+
 // Sweep removes the run directories of processes that have been dead for longer than Config.Keep, of every kind and
 // cluster. Errors are only logged.
 func (s *Space) Sweep() {

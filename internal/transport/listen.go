@@ -32,6 +32,26 @@ type Protection struct {
 	Insecure bool
 }
 
+// Files returns the paths of the files with tokens, keys and certificates. Some may be "".
+func (p Protection) Files() []string {
+	files := p.TLS.Files()
+	for _, t := range []*Tokens{p.Tokens, p.GossipKeys} {
+		if t != nil {
+			files = append(files, t.file)
+		}
+	}
+	return files
+}
+
+// IsSecret reports whether a word is a token or a key of gossip.
+func (p Protection) IsSecret(word string) bool { return p.Tokens.has(word) || p.GossipKeys.has(word) }
+
+// HasRoles reports whether callers can have fewer rights than the processes of the cluster.
+func (p Protection) HasRoles() bool {
+	isUser := func(g granted) bool { return g.Role < Member }
+	return p.TLS != nil || p.Tokens != nil && slices.ContainsFunc(p.Tokens.set.Load().tokens, isUser)
+}
+
 // checkListen returns an error if other machines could reach the address, and the gRPC port or gossip is not protected,
 // unless that is permitted. A host name counts as loopback if all its addresses are loopback addresses.
 func checkListen(addr string, p Protection) error {

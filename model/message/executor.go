@@ -32,6 +32,8 @@ type Register struct {
 	Leaving  bool            // the executor sent Leaving on a session that broke
 	Held     []HeldOutput
 	Running  []model.AttemptID // running attempts, and finished ones whose report was not sent on any session yet
+	// Protected are its secret paths and temporary directories; empty in earlier versions.
+	Protected model.Access
 }
 
 // Scratch is the state of an executor's scratch disks.

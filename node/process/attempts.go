@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-engine/sluice/executor"
 	"github.com/sluice-engine/sluice/executor/runner"
+	"github.com/sluice-engine/sluice/internal/confine"
 	"github.com/sluice-engine/sluice/internal/duckdb"
 	"github.com/sluice-engine/sluice/internal/memory"
 	"github.com/sluice-engine/sluice/internal/scratch"
@@ -36,7 +37,20 @@ type Attempts struct {
 	Source   func(context.Context, *model.JobConf) (input.Source, error)
 	DuckDB   *DuckDB
 	Commands bool // attempts may run commands
-	Log      *slog.Logger
+	// Protected are the paths of an executor that no job may use; nil in a process that runs the job of its own user.
+	// IsSecret reports whether a word is one of its tokens.
+	Protected *model.Access
+	IsSecret  func(string) bool
+	Log       *slog.Logger
+}
+
+// guard returns what confines an attempt.
+func (o Attempts) guard(a model.Assignment) *confine.Guard {
+	if o.Protected == nil {
+		return nil
+	}
+	access, _ := a.Access.Protecting(*o.Protected)
+	return confine.New(access, o.IsSecret)
 }
 
 // Run returns the function with which an executor runs attempts.
@@ -75,7 +89,8 @@ func (o Attempts) Run() executor.RunFunc {
 				return model.AttemptResult{}, err
 			}
 		}
-		input := inputOf(ctx, o.Scratch.FS(), o.Stores, a)
+		guard := o.guard(a)
+		input := inputOf(ctx, guard.AttemptFS(o.Scratch.FS(), dir), o.Stores, a)
 		files, err := filesOf(ctx, input, o.Stores, a, parts)
 		if err != nil {
 			return model.AttemptResult{}, errors.Join(err, input.Close())
@@ -87,7 +102,7 @@ func (o Attempts) Run() executor.RunFunc {
 		res, err := runner.Run(ctx, runner.Env{
 			FS: files, ScratchDir: dir, MemoryBytes: budget, Buffers: o.Buffers, Executor: o.Executor, Host: host,
 			Fetch: blocks, Progress: progress, Source: o.Source, DuckDB: db, AllowExec: o.Commands, ScratchFree: free,
-			Log: o.Log,
+			Confine: guard.Command, Log: o.Log,
 		}, a)
 		err = errors.Join(err, input.Close())
 		use := tally.Counts().Use()

@@ -62,7 +62,7 @@ func (w *Work) planOnce(ctx context.Context, a core.PlanJob, slots int, memory i
 // key. It implements coordinator.Config.LacksKey.
 func (w *Work) LacksKey(ctx context.Context, spec model.JobSpec) bool {
 	out, err := storage.Absolute(spec.Out)
-	if err != nil || w.allowed(spec) != nil {
+	if err != nil || w.Guard.CheckJob(spec) != nil {
 		return false
 	}
 	m, err := w.markers(ctx, out)

@@ -3,6 +3,7 @@ package work
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/sluice-engine/sluice/commit"
@@ -26,7 +27,7 @@ var errOutdated = errors.New("the markers of the output have changed")
 // Pending reports whether a job that reads only new files has work, also that of recovering a dead job. It changes
 // nothing and opens no input file. Files that are set aside and have not changed since do not count.
 func (w *Work) Pending(ctx context.Context, spec model.JobSpec) (bool, error) {
-	if err := w.allowed(spec); err != nil {
+	if err := w.Guard.CheckJob(spec); err != nil {
 		return false, err
 	}
 	fsys := readfs.New(ctx, w.FS, w.Stores)
@@ -41,9 +42,10 @@ func (w *Work) planNew(ctx context.Context, a core.PlanJob, slots int, memory in
 	if err != nil {
 		return plan.Job{}, err
 	}
-	if dir := landing.Dir(out, a.Spec.ReadList); a.Spec.ReadList == "" && dir != "" && !w.mayTouch(dir) {
-		return plan.Job{}, model.Failf(model.ReasonUser,
-			"jobs on this cluster may not use %s, the place of the read list (--allow): name another one with --read-list", dir)
+	if dir := landing.Dir(out, a.Spec.ReadList); a.Spec.ReadList == "" && dir != "" {
+		if err := w.Guard.CheckOutput(dir); err != nil {
+			return plan.Job{}, fmt.Errorf("the read list needs another place (--read-list): %w", err)
+		}
 	}
 	for range maxPlans {
 		j, err := w.tryNew(ctx, a, out, slots, memory)

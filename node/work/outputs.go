@@ -45,7 +45,7 @@ func (w *Work) prepare(ctx context.Context, a core.PlanJob, out string,
 		return c, p, nil
 	}
 	c, p, err := publish.Prepare(ctx, w.FS,
-		publish.Order{Job: a.Job, Token: uuid.NewString(), Out: out, Mode: mode, Allowed: w.mayTouch})
+		publish.Order{Job: a.Job, Token: uuid.NewString(), Out: out, Mode: mode, Allowed: w.Guard.Allows})
 	if err != nil || c == nil { // nothing to do
 		return nil, p, err
 	}

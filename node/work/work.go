@@ -5,12 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 
 	"github.com/sluice-engine/sluice/commit"
 	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
+	"github.com/sluice-engine/sluice/internal/confine"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/process"
@@ -26,8 +26,8 @@ import (
 type Config struct {
 	FS     vfs.FS
 	Stores *stores.Set
-	// Allow are the prefixes of the paths that jobs may use; empty means all.
-	Allow     []string
+	// Guard limits the paths that jobs may use; nil permits all.
+	Guard     *confine.Guard
 	Threads   int                       // for reading outputs back
 	Execution model.Execution           // of the planned jobs
 	Files     func([]model.FileReceipt) // called with the files that a job publishes; may be nil
@@ -53,6 +53,7 @@ type Work struct {
 
 // New returns the work of a coordinator.
 func New(c Config) *Work {
+	c.FS = c.Guard.FS(c.FS)
 	return &Work{Config: c, claims: map[model.JobID]claim{}, waiting: map[model.JobID]string{}}
 }
 
@@ -63,7 +64,7 @@ func (w *Work) Plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 
 // plan is Plan for an output that no other job writes to.
 func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64) (plan.Job, error) {
-	if err := w.allowed(a.Spec); err != nil {
+	if err := w.Guard.CheckJob(a.Spec); err != nil {
 		return plan.Job{}, err
 	}
 	var tally storage.Tally
@@ -201,44 +202,16 @@ func (w *Work) checkMemory(ctx context.Context, s *planner.Survey) error {
 	return err
 }
 
-// allowed returns an error for paths that jobs may not use.
-func (w *Work) allowed(s model.JobSpec) error {
-	if len(w.Allow) == 0 {
-		return nil
-	}
-	_, err := s.WithPaths(func(key, path string) (string, error) {
-		path, err := storage.Absolute(path)
-		if err == nil && key != "base" && key != "moved_from" && !w.isAllowed(path) { // a job reads nothing at these
-			err = fmt.Errorf("jobs on this cluster may not use %s: its coordinators were started with --allow %s", path,
-				strings.Join(w.Allow, ", "))
-		}
-		return path, err
-	})
-	if err != nil {
-		return model.AsFailure(err, model.ReasonUser)
-	}
-	return nil
-}
-
-// mayTouch reports whether jobs may use a path.
-func (w *Work) mayTouch(path string) bool { return len(w.Allow) == 0 || w.isAllowed(path) }
-
-func (w *Work) isAllowed(path string) bool {
-	for _, a := range w.Allow {
-		a = strings.TrimSuffix(a, "/")
-		if path == a || strings.HasPrefix(path, a+"/") {
-			return true
-		}
-	}
-	return false
-}
-
 // Publish implements coordinator.Work. It removes the claim after the last step.
 func (w *Work) Publish(ctx context.Context, step commit.Step, args commit.StepArgs) (commit.StepResult, error) {
 	if err := w.mayPublish(ctx, step, args.Conf); err != nil {
 		return commit.StepResult{}, err
 	}
 	if step == commit.Record {
+		// Executors that have registered since the plan may have files in the output.
+		if err := w.Guard.CheckOutput(args.Conf.Out); err != nil {
+			return commit.StepResult{}, err
+		}
 		if err := w.refuseTable(ctx, args); err != nil {
 			return commit.StepResult{}, err
 		}

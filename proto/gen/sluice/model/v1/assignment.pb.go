@@ -40,7 +40,9 @@ type Assignment struct {
 	// The program that computes the rows which the task writes; absent if the rows do not change.
 	Program *Program `protobuf:"bytes,400,opt,name=program" json:"program,omitempty"`
 	// The stages whose shuffles the program reads, in the order of program.reads.
-	Reads         []*ReadStage `protobuf:"bytes,401,rep,name=reads" json:"reads,omitempty"`
+	Reads []*ReadStage `protobuf:"bytes,401,rep,name=reads" json:"reads,omitempty"`
+	// The paths that the attempt may use. Earlier coordinators send none.
+	Access        *Access `protobuf:"bytes,470,opt,name=access" json:"access,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -131,6 +133,86 @@ func (x *Assignment) GetReads() []*ReadStage {
 	return nil
 }
 
+func (x *Assignment) GetAccess() *Access {
+	if x != nil {
+		return x.Access
+	}
+	return nil
+}
+
+// Access limits the paths that jobs may use. Each process resolves symbolic links on its own machine.
+type Access struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The prefixes of the paths and URLs that jobs may use; empty means all.
+	Allow []string `protobuf:"bytes,1,rep,name=allow" json:"allow,omitempty"`
+	// Files and directories that no job reads or changes.
+	Secret []string `protobuf:"bytes,2,rep,name=secret" json:"secret,omitempty"`
+	// Temporary directories of executors. No output contains one.
+	Temp []string `protobuf:"bytes,3,rep,name=temp" json:"temp,omitempty"`
+	// Places that jobs may read, and never write.
+	History       []string `protobuf:"bytes,4,rep,name=history" json:"history,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Access) Reset() {
+	*x = Access{}
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Access) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Access) ProtoMessage() {}
+
+func (x *Access) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Access.ProtoReflect.Descriptor instead.
+func (*Access) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Access) GetAllow() []string {
+	if x != nil {
+		return x.Allow
+	}
+	return nil
+}
+
+func (x *Access) GetSecret() []string {
+	if x != nil {
+		return x.Secret
+	}
+	return nil
+}
+
+func (x *Access) GetTemp() []string {
+	if x != nil {
+		return x.Temp
+	}
+	return nil
+}
+
+func (x *Access) GetHistory() []string {
+	if x != nil {
+		return x.History
+	}
+	return nil
+}
+
 // Program computes new rows from the rows of a task. Either sql or command is set.
 type Program struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -154,7 +236,7 @@ type Program struct {
 
 func (x *Program) Reset() {
 	*x = Program{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[1]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -166,7 +248,7 @@ func (x *Program) String() string {
 func (*Program) ProtoMessage() {}
 
 func (x *Program) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[1]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -179,7 +261,7 @@ func (x *Program) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Program.ProtoReflect.Descriptor instead.
 func (*Program) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{1}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Program) GetSql() string {
@@ -246,7 +328,7 @@ type ProgramTable struct {
 
 func (x *ProgramTable) Reset() {
 	*x = ProgramTable{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[2]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -258,7 +340,7 @@ func (x *ProgramTable) String() string {
 func (*ProgramTable) ProtoMessage() {}
 
 func (x *ProgramTable) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[2]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -271,7 +353,7 @@ func (x *ProgramTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProgramTable.ProtoReflect.Descriptor instead.
 func (*ProgramTable) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{2}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ProgramTable) GetName() string {
@@ -312,7 +394,7 @@ type WholeTable struct {
 
 func (x *WholeTable) Reset() {
 	*x = WholeTable{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[3]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -324,7 +406,7 @@ func (x *WholeTable) String() string {
 func (*WholeTable) ProtoMessage() {}
 
 func (x *WholeTable) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[3]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -337,7 +419,7 @@ func (x *WholeTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WholeTable.ProtoReflect.Descriptor instead.
 func (*WholeTable) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{3}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *WholeTable) GetName() string {
@@ -381,7 +463,7 @@ type ReadStage struct {
 
 func (x *ReadStage) Reset() {
 	*x = ReadStage{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[4]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -393,7 +475,7 @@ func (x *ReadStage) String() string {
 func (*ReadStage) ProtoMessage() {}
 
 func (x *ReadStage) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[4]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -406,7 +488,7 @@ func (x *ReadStage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadStage.ProtoReflect.Descriptor instead.
 func (*ReadStage) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{4}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ReadStage) GetStage() int64 {
@@ -514,7 +596,7 @@ type JobConf struct {
 
 func (x *JobConf) Reset() {
 	*x = JobConf{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[5]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -526,7 +608,7 @@ func (x *JobConf) String() string {
 func (*JobConf) ProtoMessage() {}
 
 func (x *JobConf) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[5]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -539,7 +621,7 @@ func (x *JobConf) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobConf.ProtoReflect.Descriptor instead.
 func (*JobConf) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{5}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *JobConf) GetJob() string {
@@ -819,7 +901,7 @@ var File_sluice_model_v1_assignment_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\n" +
-	" sluice/model/v1/assignment.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x19sluice/model/v1/job.proto\x1a\x1asluice/model/v1/task.proto\"\xef\x02\n" +
+	" sluice/model/v1/assignment.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x19sluice/model/v1/job.proto\x1a\x1asluice/model/v1/task.proto\"\xa1\x03\n" +
 	"\n" +
 	"Assignment\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x12-\n" +
@@ -829,7 +911,13 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\athreads\x18\x05 \x01(\x03R\athreads\x12\x16\n" +
 	"\x06memory\x18\x06 \x01(\x03R\x06memory\x123\n" +
 	"\aprogram\x18\x90\x03 \x01(\v2\x18.sluice.model.v1.ProgramR\aprogram\x121\n" +
-	"\x05reads\x18\x91\x03 \x03(\v2\x1a.sluice.model.v1.ReadStageR\x05reads\"\x87\x02\n" +
+	"\x05reads\x18\x91\x03 \x03(\v2\x1a.sluice.model.v1.ReadStageR\x05reads\x120\n" +
+	"\x06access\x18\xd6\x03 \x01(\v2\x17.sluice.model.v1.AccessR\x06access\"d\n" +
+	"\x06Access\x12\x14\n" +
+	"\x05allow\x18\x01 \x03(\tR\x05allow\x12\x16\n" +
+	"\x06secret\x18\x02 \x03(\tR\x06secret\x12\x12\n" +
+	"\x04temp\x18\x03 \x03(\tR\x04temp\x12\x18\n" +
+	"\ahistory\x18\x04 \x03(\tR\ahistory\"\x87\x02\n" +
 	"\aProgram\x12\x10\n" +
 	"\x03sql\x18\x01 \x01(\tR\x03sql\x12\x18\n" +
 	"\acommand\x18\x02 \x01(\tR\acommand\x123\n" +
@@ -909,46 +997,48 @@ func file_sluice_model_v1_assignment_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_assignment_proto_rawDescData
 }
 
-var file_sluice_model_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_sluice_model_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_sluice_model_v1_assignment_proto_goTypes = []any{
 	(*Assignment)(nil),            // 0: sluice.model.v1.Assignment
-	(*Program)(nil),               // 1: sluice.model.v1.Program
-	(*ProgramTable)(nil),          // 2: sluice.model.v1.ProgramTable
-	(*WholeTable)(nil),            // 3: sluice.model.v1.WholeTable
-	(*ReadStage)(nil),             // 4: sluice.model.v1.ReadStage
-	(*JobConf)(nil),               // 5: sluice.model.v1.JobConf
-	(*AttemptID)(nil),             // 6: sluice.model.v1.AttemptID
-	(*TaskSpec)(nil),              // 7: sluice.model.v1.TaskSpec
-	(*MapSource)(nil),             // 8: sluice.model.v1.MapSource
-	(*timestamppb.Timestamp)(nil), // 9: google.protobuf.Timestamp
-	(*Split)(nil),                 // 10: sluice.model.v1.Split
-	(*Partitioning)(nil),          // 11: sluice.model.v1.Partitioning
-	(*TextOptions)(nil),           // 12: sluice.model.v1.TextOptions
-	(*Dialect)(nil),               // 13: sluice.model.v1.Dialect
-	(*JobSpec)(nil),               // 14: sluice.model.v1.JobSpec
+	(*Access)(nil),                // 1: sluice.model.v1.Access
+	(*Program)(nil),               // 2: sluice.model.v1.Program
+	(*ProgramTable)(nil),          // 3: sluice.model.v1.ProgramTable
+	(*WholeTable)(nil),            // 4: sluice.model.v1.WholeTable
+	(*ReadStage)(nil),             // 5: sluice.model.v1.ReadStage
+	(*JobConf)(nil),               // 6: sluice.model.v1.JobConf
+	(*AttemptID)(nil),             // 7: sluice.model.v1.AttemptID
+	(*TaskSpec)(nil),              // 8: sluice.model.v1.TaskSpec
+	(*MapSource)(nil),             // 9: sluice.model.v1.MapSource
+	(*timestamppb.Timestamp)(nil), // 10: google.protobuf.Timestamp
+	(*Split)(nil),                 // 11: sluice.model.v1.Split
+	(*Partitioning)(nil),          // 12: sluice.model.v1.Partitioning
+	(*TextOptions)(nil),           // 13: sluice.model.v1.TextOptions
+	(*Dialect)(nil),               // 14: sluice.model.v1.Dialect
+	(*JobSpec)(nil),               // 15: sluice.model.v1.JobSpec
 }
 var file_sluice_model_v1_assignment_proto_depIdxs = []int32{
-	6,  // 0: sluice.model.v1.Assignment.attempt:type_name -> sluice.model.v1.AttemptID
-	7,  // 1: sluice.model.v1.Assignment.spec:type_name -> sluice.model.v1.TaskSpec
-	5,  // 2: sluice.model.v1.Assignment.conf:type_name -> sluice.model.v1.JobConf
-	8,  // 3: sluice.model.v1.Assignment.sources:type_name -> sluice.model.v1.MapSource
-	1,  // 4: sluice.model.v1.Assignment.program:type_name -> sluice.model.v1.Program
-	4,  // 5: sluice.model.v1.Assignment.reads:type_name -> sluice.model.v1.ReadStage
-	2,  // 6: sluice.model.v1.Program.reads:type_name -> sluice.model.v1.ProgramTable
-	3,  // 7: sluice.model.v1.Program.tables:type_name -> sluice.model.v1.WholeTable
-	9,  // 8: sluice.model.v1.Program.now:type_name -> google.protobuf.Timestamp
-	5,  // 9: sluice.model.v1.WholeTable.conf:type_name -> sluice.model.v1.JobConf
-	10, // 10: sluice.model.v1.WholeTable.splits:type_name -> sluice.model.v1.Split
-	5,  // 11: sluice.model.v1.ReadStage.conf:type_name -> sluice.model.v1.JobConf
-	11, // 12: sluice.model.v1.JobConf.partitioning:type_name -> sluice.model.v1.Partitioning
-	12, // 13: sluice.model.v1.JobConf.text:type_name -> sluice.model.v1.TextOptions
-	13, // 14: sluice.model.v1.JobConf.dialects:type_name -> sluice.model.v1.Dialect
-	14, // 15: sluice.model.v1.JobConf.spec:type_name -> sluice.model.v1.JobSpec
-	16, // [16:16] is the sub-list for method output_type
-	16, // [16:16] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	7,  // 0: sluice.model.v1.Assignment.attempt:type_name -> sluice.model.v1.AttemptID
+	8,  // 1: sluice.model.v1.Assignment.spec:type_name -> sluice.model.v1.TaskSpec
+	6,  // 2: sluice.model.v1.Assignment.conf:type_name -> sluice.model.v1.JobConf
+	9,  // 3: sluice.model.v1.Assignment.sources:type_name -> sluice.model.v1.MapSource
+	2,  // 4: sluice.model.v1.Assignment.program:type_name -> sluice.model.v1.Program
+	5,  // 5: sluice.model.v1.Assignment.reads:type_name -> sluice.model.v1.ReadStage
+	1,  // 6: sluice.model.v1.Assignment.access:type_name -> sluice.model.v1.Access
+	3,  // 7: sluice.model.v1.Program.reads:type_name -> sluice.model.v1.ProgramTable
+	4,  // 8: sluice.model.v1.Program.tables:type_name -> sluice.model.v1.WholeTable
+	10, // 9: sluice.model.v1.Program.now:type_name -> google.protobuf.Timestamp
+	6,  // 10: sluice.model.v1.WholeTable.conf:type_name -> sluice.model.v1.JobConf
+	11, // 11: sluice.model.v1.WholeTable.splits:type_name -> sluice.model.v1.Split
+	6,  // 12: sluice.model.v1.ReadStage.conf:type_name -> sluice.model.v1.JobConf
+	12, // 13: sluice.model.v1.JobConf.partitioning:type_name -> sluice.model.v1.Partitioning
+	13, // 14: sluice.model.v1.JobConf.text:type_name -> sluice.model.v1.TextOptions
+	14, // 15: sluice.model.v1.JobConf.dialects:type_name -> sluice.model.v1.Dialect
+	15, // 16: sluice.model.v1.JobConf.spec:type_name -> sluice.model.v1.JobSpec
+	17, // [17:17] is the sub-list for method output_type
+	17, // [17:17] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_assignment_proto_init() }
@@ -965,7 +1055,7 @@ func file_sluice_model_v1_assignment_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_assignment_proto_rawDesc), len(file_sluice_model_v1_assignment_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -382,7 +382,9 @@ type Register struct {
 	Stages bool `protobuf:"varint,412,opt,name=stages" json:"stages,omitempty"`
 	// The features of plans that it knows, values of model.Feature. Executors of the version that introduced the field stages know
 	// those in model.EarlyFeatures, and earlier ones none.
-	Features      []string `protobuf:"bytes,440,rep,name=features" json:"features,omitempty"`
+	Features []string `protobuf:"bytes,440,rep,name=features" json:"features,omitempty"`
+	// Its secret paths and temporary directories, which can be on a shared file system. Earlier versions send none.
+	Protected     *v1.Access `protobuf:"bytes,470,opt,name=protected" json:"protected,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -539,6 +541,13 @@ func (x *Register) GetStages() bool {
 func (x *Register) GetFeatures() []string {
 	if x != nil {
 		return x.Features
+	}
+	return nil
+}
+
+func (x *Register) GetProtected() *v1.Access {
+	if x != nil {
+		return x.Protected
 	}
 	return nil
 }
@@ -1858,7 +1867,7 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"\routput_copied\x18\a \x01(\v2\x1f.sluice.session.v1.OutputCopiedH\x00R\foutputCopied\x12@\n" +
 	"\vcopy_failed\x18\b \x01(\v2\x1d.sluice.session.v1.CopyFailedH\x00R\n" +
 	"copyFailedB\t\n" +
-	"\amessage\"\x98\x04\n" +
+	"\amessage\"\xd0\x04\n" +
 	"\bRegister\x12\x1a\n" +
 	"\bexecutor\x18\x01 \x01(\tR\bexecutor\x12\x1a\n" +
 	"\bprevious\x18\x02 \x01(\x04R\bprevious\x12\x12\n" +
@@ -1879,7 +1888,8 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"\x06duckdb\x18\x9a\x03 \x01(\tR\x06duckdb\x12\x1b\n" +
 	"\bcommands\x18\x9b\x03 \x01(\bR\bcommands\x12\x17\n" +
 	"\x06stages\x18\x9c\x03 \x01(\bR\x06stages\x12\x1b\n" +
-	"\bfeatures\x18\xb8\x03 \x03(\tR\bfeatures\"x\n" +
+	"\bfeatures\x18\xb8\x03 \x03(\tR\bfeatures\x126\n" +
+	"\tprotected\x18\xd6\x03 \x01(\v2\x17.sluice.model.v1.AccessR\tprotected\"x\n" +
 	"\n" +
 	"HeldOutput\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x124\n" +
@@ -2006,15 +2016,16 @@ var file_sluice_session_v1_session_proto_goTypes = []any{
 	(*ForgetJob)(nil),           // 22: sluice.session.v1.ForgetJob
 	(*Refused)(nil),             // 23: sluice.session.v1.Refused
 	(*v1.AttemptID)(nil),        // 24: sluice.model.v1.AttemptID
-	(*v1.Segment)(nil),          // 25: sluice.model.v1.Segment
-	(*v1.Incarnation)(nil),      // 26: sluice.model.v1.Incarnation
-	(*v1.Progress)(nil),         // 27: sluice.model.v1.Progress
-	(*v1.MapOutput)(nil),        // 28: sluice.model.v1.MapOutput
-	(*v1.WriteOutput)(nil),      // 29: sluice.model.v1.WriteOutput
-	(*v1.Failure)(nil),          // 30: sluice.model.v1.Failure
-	(*durationpb.Duration)(nil), // 31: google.protobuf.Duration
-	(*v1.Assignment)(nil),       // 32: sluice.model.v1.Assignment
-	(*v1.MapSource)(nil),        // 33: sluice.model.v1.MapSource
+	(*v1.Access)(nil),           // 25: sluice.model.v1.Access
+	(*v1.Segment)(nil),          // 26: sluice.model.v1.Segment
+	(*v1.Incarnation)(nil),      // 27: sluice.model.v1.Incarnation
+	(*v1.Progress)(nil),         // 28: sluice.model.v1.Progress
+	(*v1.MapOutput)(nil),        // 29: sluice.model.v1.MapOutput
+	(*v1.WriteOutput)(nil),      // 30: sluice.model.v1.WriteOutput
+	(*v1.Failure)(nil),          // 31: sluice.model.v1.Failure
+	(*durationpb.Duration)(nil), // 32: google.protobuf.Duration
+	(*v1.Assignment)(nil),       // 33: sluice.model.v1.Assignment
+	(*v1.MapSource)(nil),        // 34: sluice.model.v1.MapSource
 }
 var file_sluice_session_v1_session_proto_depIdxs = []int32{
 	3,  // 0: sluice.session.v1.OpenRequest.register:type_name -> sluice.session.v1.Register
@@ -2027,50 +2038,51 @@ var file_sluice_session_v1_session_proto_depIdxs = []int32{
 	11, // 7: sluice.session.v1.OpenRequest.copy_failed:type_name -> sluice.session.v1.CopyFailed
 	4,  // 8: sluice.session.v1.Register.held:type_name -> sluice.session.v1.HeldOutput
 	24, // 9: sluice.session.v1.Register.running:type_name -> sluice.model.v1.AttemptID
-	24, // 10: sluice.session.v1.HeldOutput.attempt:type_name -> sluice.model.v1.AttemptID
-	25, // 11: sluice.session.v1.HeldOutput.segments:type_name -> sluice.model.v1.Segment
-	26, // 12: sluice.session.v1.Heartbeat.incarnation:type_name -> sluice.model.v1.Incarnation
-	27, // 13: sluice.session.v1.Heartbeat.progress:type_name -> sluice.model.v1.Progress
-	26, // 14: sluice.session.v1.MapFinished.incarnation:type_name -> sluice.model.v1.Incarnation
-	28, // 15: sluice.session.v1.MapFinished.output:type_name -> sluice.model.v1.MapOutput
-	26, // 16: sluice.session.v1.WriteFinished.incarnation:type_name -> sluice.model.v1.Incarnation
-	29, // 17: sluice.session.v1.WriteFinished.output:type_name -> sluice.model.v1.WriteOutput
-	26, // 18: sluice.session.v1.AttemptFailed.incarnation:type_name -> sluice.model.v1.Incarnation
-	24, // 19: sluice.session.v1.AttemptFailed.attempt:type_name -> sluice.model.v1.AttemptID
-	30, // 20: sluice.session.v1.AttemptFailed.failure:type_name -> sluice.model.v1.Failure
-	26, // 21: sluice.session.v1.Leaving.incarnation:type_name -> sluice.model.v1.Incarnation
-	26, // 22: sluice.session.v1.OutputCopied.incarnation:type_name -> sluice.model.v1.Incarnation
-	4,  // 23: sluice.session.v1.OutputCopied.output:type_name -> sluice.session.v1.HeldOutput
-	26, // 24: sluice.session.v1.CopyFailed.incarnation:type_name -> sluice.model.v1.Incarnation
-	24, // 25: sluice.session.v1.CopyFailed.attempt:type_name -> sluice.model.v1.AttemptID
-	30, // 26: sluice.session.v1.CopyFailed.failure:type_name -> sluice.model.v1.Failure
-	13, // 27: sluice.session.v1.OpenResponse.registered:type_name -> sluice.session.v1.Registered
-	14, // 28: sluice.session.v1.OpenResponse.assign:type_name -> sluice.session.v1.Assign
-	21, // 29: sluice.session.v1.OpenResponse.revoke:type_name -> sluice.session.v1.Revoke
-	22, // 30: sluice.session.v1.OpenResponse.forget_job:type_name -> sluice.session.v1.ForgetJob
-	23, // 31: sluice.session.v1.OpenResponse.refused:type_name -> sluice.session.v1.Refused
-	15, // 32: sluice.session.v1.OpenResponse.sources:type_name -> sluice.session.v1.Sources
-	18, // 33: sluice.session.v1.OpenResponse.copy_output:type_name -> sluice.session.v1.CopyOutput
-	19, // 34: sluice.session.v1.OpenResponse.ping:type_name -> sluice.session.v1.Ping
-	20, // 35: sluice.session.v1.OpenResponse.may_leave:type_name -> sluice.session.v1.MayLeave
-	26, // 36: sluice.session.v1.Registered.incarnation:type_name -> sluice.model.v1.Incarnation
-	31, // 37: sluice.session.v1.Registered.lease:type_name -> google.protobuf.Duration
-	32, // 38: sluice.session.v1.Assign.assignment:type_name -> sluice.model.v1.Assignment
-	16, // 39: sluice.session.v1.Sources.holders:type_name -> sluice.session.v1.SourceHolder
-	17, // 40: sluice.session.v1.Sources.outputs:type_name -> sluice.session.v1.SourceOutput
-	26, // 41: sluice.session.v1.SourceHolder.incarnation:type_name -> sluice.model.v1.Incarnation
-	25, // 42: sluice.session.v1.SourceOutput.segments:type_name -> sluice.model.v1.Segment
-	33, // 43: sluice.session.v1.CopyOutput.source:type_name -> sluice.model.v1.MapSource
-	24, // 44: sluice.session.v1.Revoke.attempt:type_name -> sluice.model.v1.AttemptID
-	0,  // 45: sluice.session.v1.SessionService.Discover:input_type -> sluice.session.v1.DiscoverRequest
-	2,  // 46: sluice.session.v1.SessionService.Open:input_type -> sluice.session.v1.OpenRequest
-	1,  // 47: sluice.session.v1.SessionService.Discover:output_type -> sluice.session.v1.DiscoverResponse
-	12, // 48: sluice.session.v1.SessionService.Open:output_type -> sluice.session.v1.OpenResponse
-	47, // [47:49] is the sub-list for method output_type
-	45, // [45:47] is the sub-list for method input_type
-	45, // [45:45] is the sub-list for extension type_name
-	45, // [45:45] is the sub-list for extension extendee
-	0,  // [0:45] is the sub-list for field type_name
+	25, // 10: sluice.session.v1.Register.protected:type_name -> sluice.model.v1.Access
+	24, // 11: sluice.session.v1.HeldOutput.attempt:type_name -> sluice.model.v1.AttemptID
+	26, // 12: sluice.session.v1.HeldOutput.segments:type_name -> sluice.model.v1.Segment
+	27, // 13: sluice.session.v1.Heartbeat.incarnation:type_name -> sluice.model.v1.Incarnation
+	28, // 14: sluice.session.v1.Heartbeat.progress:type_name -> sluice.model.v1.Progress
+	27, // 15: sluice.session.v1.MapFinished.incarnation:type_name -> sluice.model.v1.Incarnation
+	29, // 16: sluice.session.v1.MapFinished.output:type_name -> sluice.model.v1.MapOutput
+	27, // 17: sluice.session.v1.WriteFinished.incarnation:type_name -> sluice.model.v1.Incarnation
+	30, // 18: sluice.session.v1.WriteFinished.output:type_name -> sluice.model.v1.WriteOutput
+	27, // 19: sluice.session.v1.AttemptFailed.incarnation:type_name -> sluice.model.v1.Incarnation
+	24, // 20: sluice.session.v1.AttemptFailed.attempt:type_name -> sluice.model.v1.AttemptID
+	31, // 21: sluice.session.v1.AttemptFailed.failure:type_name -> sluice.model.v1.Failure
+	27, // 22: sluice.session.v1.Leaving.incarnation:type_name -> sluice.model.v1.Incarnation
+	27, // 23: sluice.session.v1.OutputCopied.incarnation:type_name -> sluice.model.v1.Incarnation
+	4,  // 24: sluice.session.v1.OutputCopied.output:type_name -> sluice.session.v1.HeldOutput
+	27, // 25: sluice.session.v1.CopyFailed.incarnation:type_name -> sluice.model.v1.Incarnation
+	24, // 26: sluice.session.v1.CopyFailed.attempt:type_name -> sluice.model.v1.AttemptID
+	31, // 27: sluice.session.v1.CopyFailed.failure:type_name -> sluice.model.v1.Failure
+	13, // 28: sluice.session.v1.OpenResponse.registered:type_name -> sluice.session.v1.Registered
+	14, // 29: sluice.session.v1.OpenResponse.assign:type_name -> sluice.session.v1.Assign
+	21, // 30: sluice.session.v1.OpenResponse.revoke:type_name -> sluice.session.v1.Revoke
+	22, // 31: sluice.session.v1.OpenResponse.forget_job:type_name -> sluice.session.v1.ForgetJob
+	23, // 32: sluice.session.v1.OpenResponse.refused:type_name -> sluice.session.v1.Refused
+	15, // 33: sluice.session.v1.OpenResponse.sources:type_name -> sluice.session.v1.Sources
+	18, // 34: sluice.session.v1.OpenResponse.copy_output:type_name -> sluice.session.v1.CopyOutput
+	19, // 35: sluice.session.v1.OpenResponse.ping:type_name -> sluice.session.v1.Ping
+	20, // 36: sluice.session.v1.OpenResponse.may_leave:type_name -> sluice.session.v1.MayLeave
+	27, // 37: sluice.session.v1.Registered.incarnation:type_name -> sluice.model.v1.Incarnation
+	32, // 38: sluice.session.v1.Registered.lease:type_name -> google.protobuf.Duration
+	33, // 39: sluice.session.v1.Assign.assignment:type_name -> sluice.model.v1.Assignment
+	16, // 40: sluice.session.v1.Sources.holders:type_name -> sluice.session.v1.SourceHolder
+	17, // 41: sluice.session.v1.Sources.outputs:type_name -> sluice.session.v1.SourceOutput
+	27, // 42: sluice.session.v1.SourceHolder.incarnation:type_name -> sluice.model.v1.Incarnation
+	26, // 43: sluice.session.v1.SourceOutput.segments:type_name -> sluice.model.v1.Segment
+	34, // 44: sluice.session.v1.CopyOutput.source:type_name -> sluice.model.v1.MapSource
+	24, // 45: sluice.session.v1.Revoke.attempt:type_name -> sluice.model.v1.AttemptID
+	0,  // 46: sluice.session.v1.SessionService.Discover:input_type -> sluice.session.v1.DiscoverRequest
+	2,  // 47: sluice.session.v1.SessionService.Open:input_type -> sluice.session.v1.OpenRequest
+	1,  // 48: sluice.session.v1.SessionService.Discover:output_type -> sluice.session.v1.DiscoverResponse
+	12, // 49: sluice.session.v1.SessionService.Open:output_type -> sluice.session.v1.OpenResponse
+	48, // [48:50] is the sub-list for method output_type
+	46, // [46:48] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_sluice_session_v1_session_proto_init() }

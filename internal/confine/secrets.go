@@ -1,0 +1,85 @@
+package confine
+
+import (
+	"bytes"
+	"io"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// kernelDirs contain the memory, the environment and the open files of processes.
+var kernelDirs = []string{"/proc", "/sys"}
+
+// secretDirs are where container engines mount secrets.
+var secretDirs = []string{"/run/secrets", "/var/run/secrets"}
+
+// credentialVariables name the files and directories with credentials for object stores and receivers of traces.
+var credentialVariables = []string{
+	"AWS_SHARED_CREDENTIALS_FILE", "AWS_CONFIG_FILE", "AWS_WEB_IDENTITY_TOKEN_FILE",
+	"AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE",
+	"GOOGLE_APPLICATION_CREDENTIALS", "CLOUDSDK_CONFIG",
+	"AZURE_FEDERATED_TOKEN_FILE", "AZURE_CLIENT_CERTIFICATE_PATH", "AZURE_CONFIG_DIR",
+	"OTEL_EXPORTER_OTLP_CLIENT_KEY", "OTEL_EXPORTER_OTLP_TRACES_CLIENT_KEY",
+}
+
+// homeCredentials are the usual places of credentials in a home directory.
+var homeCredentials = []string{".aws", ".azure", ".config/gcloud", ".kube", ".ssh", ".netrc"}
+
+// Secrets returns the secret paths of a process: the given ones, of which it ignores empty ones, and those with the
+// credentials of its environment. The result includes the targets of links, which other machines may see without the
+// links.
+func Secrets(getenv func(string) string, paths ...string) []string {
+	paths = slices.Clone(paths)
+	for _, name := range credentialVariables {
+		paths = append(paths, getenv(name))
+	}
+	if home := getenv("HOME"); home != "" {
+		for _, name := range homeCredentials {
+			paths = append(paths, filepath.Join(home, name))
+		}
+	}
+	var all []string
+	for _, path := range paths {
+		abs, err := filepath.Abs(path)
+		if path == "" || err != nil { // without a working directory, the process cannot open the file either
+			continue
+		}
+		for _, name := range routeOf(abs) {
+			// Kubernetes keeps all keys of a Secret, in several versions, in the directory with the link "..data".
+			volume, _, inVolume := strings.Cut(name, "/..data/")
+			all = append(all, volume)
+			if inVolume {
+				break
+			}
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// headBytes is how much of a file is searched for secrets.
+const headBytes = 4 << 10
+
+var privateKey = regexp.MustCompile(`^-----BEGIN [A-Z ]*PRIVATE KEY-----`)
+
+// hasSecret reports whether a file begins as a private key does, or has a token of the cluster at the beginning of one
+// of its first lines. No process knows the paths of the files of users, or of the key of the CA.
+func (g *Guard) hasSecret(f io.ReaderAt) bool {
+	var buffer [headBytes]byte
+	n, _ := f.ReadAt(buffer[:], 0) // the reader of the file reports errors
+	head := buffer[:n]
+	if privateKey.Match(head) {
+		return true
+	}
+	if g.isToken == nil || bytes.IndexByte(head, 0) >= 0 {
+		return false
+	}
+	for line := range strings.Lines(string(head)) {
+		if words := strings.Fields(line); len(words) > 0 && g.isToken(words[0]) {
+			return true
+		}
+	}
+	return false
+}
