@@ -19,6 +19,7 @@ var codes = map[string]struct {
 	"BlobArchived":         {storage.Denied, "the blob is archived: rehydrate it first"},
 	"BlobBeingRehydrated":  {storage.Denied, "run the job again when the blob has left the archive"},
 	"AuthenticationFailed": {storage.Denied, "check the key, or the expiry of the SAS token, and this machine's clock"},
+	"AuthorizationFailure": {storage.Denied, "check the credentials, and the firewall of the account"},
 	"AuthorizationPermissionMismatch": {storage.Denied,
 		"an identity needs the role Storage Blob Data Reader, a SAS token the permissions r and l"},
 }
