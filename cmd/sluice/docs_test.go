@@ -77,6 +77,7 @@ func docsKeys(t *testing.T) string {
 func docsEnvironment() string {
 	var b strings.Builder
 	b.WriteString("| variable | flag |\n|---|---|\n| `SLUICE_TOKEN` | the token itself, where `--token-file` is not given |\n")
+	b.WriteString("| `SLUICE_DEFAULT_KEY` | `--key` of `repartition`, `run`, `plan` and `submit`, where the job file has no `key` either |\n")
 	c := testRoot()
 	seen := map[string]bool{}
 	add := func(f *pflag.Flag) {

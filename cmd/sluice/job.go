@@ -65,6 +65,10 @@ func (j *jobFlags) bindFile(c *cobra.Command) {
 	}
 }
 
+// defaultKeyEnv is the key of a job that has none. In contrast to the variables of flags, it does not override the job
+// file: a scheduler sets it without reading that file.
+const defaultKeyEnv = "SLUICE_DEFAULT_KEY"
+
 // resolve returns the job. Flags override the environment, which overrides the job file, which overrides the defaults.
 // Errors name the flag or the key of the file that the user wrote.
 func (j *jobFlags) resolve(a *app, c *cobra.Command, inputs []string) (job, error) {
@@ -94,6 +98,9 @@ func (j *jobFlags) resolve(a *app, c *cobra.Command, inputs []string) (job, erro
 	j.given(c.Flags(), &out)
 	if len(inputs) > 0 {
 		out.Input = inputs
+	}
+	if out.Key == "" {
+		out.Key = strings.TrimSpace(a.getenv(defaultKeyEnv))
 	}
 	return j.check(c, out)
 }

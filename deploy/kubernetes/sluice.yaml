@@ -7,6 +7,9 @@
 #   sed "s|sluice:latest|$IMAGE|" deploy/kubernetes/sluice.yaml | kubectl apply -f -
 #   kubectl scale statefulset sluice-executor --replicas=3                          (also while jobs run)
 #
+# Add an argument --allow=s3://BUCKET/PREFIX to the coordinators for each place with data. Without it, jobs may read and
+# overwrite all data that the pods can reach.
+#
 # With TLS (docs/operations.md), before kubectl apply:
 #
 #   sluice tls create tls

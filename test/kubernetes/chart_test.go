@@ -1,10 +1,8 @@
 package kubernetes
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -132,6 +130,7 @@ var effects = []effect{
 	{"image.pullPolicy", `"Always"`, "", everyPod + container + ".imagePullPolicy", "Always"},
 	{"imagePullSecrets", `[{"name":"p"}]`, "", everyPod + ".spec.imagePullSecrets", `[{"name":"p"}]`},
 	{"store.existingSecret", `"aws"`, "", everyPod + container + ".envFrom", `{"secretRef":{"name":"aws"}}`},
+	{"logFormat", `"json"`, "", everyPod + container + ".args", `"--log-format=json"`},
 	{"history.url", `"s3://b/h"`, "", writerPod + container + ".args", `"--history=s3://b/h","--history-keep=90d"`},
 	{"history.url", `"/lake/h"`, "extraVolumeMounts: [{name: l, mountPath: /lake}]\n", writerPod + container + ".args",
 		`"--history=/lake/h"`},
@@ -180,6 +179,7 @@ var effects = []effect{
 	{"job.resources.limits", `{"cpu":7}`, asJob, jobPod + container + ".resources.limits.cpu", "7"},
 	{"job.scratch.size", `"7Gi"`, asJob, jobPod + ".spec.volumes.0.emptyDir.sizeLimit", "7Gi"},
 
+	{"allow", `["s3://b/a b","/l"]`, "", coordinatorPod + container + ".args", `"--allow=s3://b/a b","--allow=/l"`},
 	{"auth.existingSecret", `"t"`, "", clusterPod + ".spec.volumes", `"secretName":"t"`},
 	{"auth.existingSecret", `"t"`, monitored, monitor + ".spec.podMetricsEndpoints.0.authorization", `"name":"t"`},
 	{"auth.gossipSecret", `"g"`, "", clusterPod + ".spec.volumes", `"gossip","secret":{"defaultMode":288,"secretName":"g"}`},
@@ -264,6 +264,9 @@ func TestEachValueHasItsEffect(t *testing.T) {
 	}
 }
 
+// withoutEffect are the values that other tests cover. tls.allowRemoval needs a running cluster.
+var withoutEffect = []string{"mode", "global", "tls.allowRemoval"}
+
 // values.yaml, the schema and the list of effects have the same keys. Helm refuses a key that only values.yaml has.
 func TestEachValueIsDescribedAndTested(t *testing.T) {
 	schema := decode(t, read(t, chart+"/values.schema.json"))
@@ -279,7 +282,7 @@ func TestEachValueIsDescribedAndTested(t *testing.T) {
 			}
 			if at(property, "properties") != nil {
 				walk(key+".", property, fields(defaults, name))
-			} else if key != "mode" && key != "global" &&
+			} else if !slices.Contains(withoutEffect, key) &&
 				!slices.ContainsFunc(effects, func(e effect) bool { return e.key == key }) {
 				t.Errorf("the list effects lacks %s", key)
 			}
@@ -304,6 +307,9 @@ func TestAutoscalingBeginsAtZeroWhereKubernetesCan(t *testing.T) {
 
 func TestBadValuesAreRefused(t *testing.T) {
 	for values, want := range map[string]string{
+		"allow: [lake]":                         "allow",
+		"logFormat: yaml":                       "logFormat",
+		asJob + "allow: [/l]":                   "allow has no effect in mode job",
 		"mode: cron":                            "mode",
 		"toleration: []":                        "toleration",
 		"tls: {existingsecret: c}":              "existingsecret",
@@ -346,20 +352,15 @@ func TestBadValuesAreRefused(t *testing.T) {
 
 // The program accepts all flags that the chart can pass to it. With --help it parses them and does nothing else.
 func TestChartUsesFlagsThatExist(t *testing.T) {
-	program := cmp.Or(os.Getenv("SLUICE_BIN"), root+"/bin/sluice")
-	if _, err := os.Stat(program); err != nil {
-		t.Skipf("make build builds the program: %v", err)
-	}
-	const history = "history: {url: s3://b/h}\n"
-	cluster := render(t, history+"auth: {gossipSecret: g}\ncoordinator: {httpHosts: [a]}\nexecutor: {scratch: {size: 5Gi}}")
+	program := theProgram(t)
+	const history = "history: {url: s3://b/h}\nlogFormat: json\n"
+	cluster := render(t, history+"allow: [/l]\nauth: {gossipSecret: g}\ncoordinator: {httpHosts: [a]}\n"+
+		"executor: {scratch: {size: 5Gi}}")
 	for _, pod := range []any{
 		at(cluster, coordinatorPod), at(cluster, executorPod), at(render(t, history+asJob), jobPod),
 		at(render(t, history+"mode: job\njob: {spec: {out: o}}"), jobPod),
 	} {
-		var args []string
-		for _, a := range list(pod, container[1:]+".args") {
-			args = append(args, a.(string))
-		}
+		args := argsOf(pod)
 		if out := mustRun(t, "", program, append(args, "--help")...); !strings.Contains(out, "sluice "+args[0]+" ") {
 			t.Errorf("%v: %s", args, out)
 		}

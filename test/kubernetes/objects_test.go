@@ -1,5 +1,5 @@
-// Package kubernetes tests the Helm chart and the plain manifests. The tests in chart_test.go need only Helm. Those in
-// cluster_test.go install both on the cluster that kubectl uses, and run only in `make test-kubernetes`.
+// Package kubernetes tests the Helm chart and the plain manifests. The tests in chart_test.go and command_test.go need
+// only Helm. The others install both on the cluster that kubectl uses, and run only in `make test-kubernetes`.
 package kubernetes
 
 import (

@@ -23,7 +23,10 @@ store:
   # A Secret whose keys become environment variables: AWS_REGION, AWS_ACCESS_KEY_ID, ... Default: sluice-store, if it exists.
   existingSecret: ""
 
-# The history of jobs: in a bucket or on a volume. Default: none.
+# text, or json for one object on each line of the logs.
+logFormat: text
+
+# The history of jobs: in a bucket or on a volume. Default: none. Commands that run no job, such as gc, do not use it.
 history:
   # s3://BUCKET/PREFIX, or a directory of extraVolumeMounts.
   url: ""
@@ -79,7 +82,8 @@ job:
   # Such as Europe/Berlin. Default: that of the controller manager.
   timeZone: ""
   suspend: false
-  # The arguments of sluice, such as [compact, "s3://lake/mart"].
+  # The arguments of sluice, such as [compact, "s3://lake/mart"]. A command that has --key gets the uid of the run's Job
+  # as its key, unless the arguments or the job file have one.
   args: []
   # In place of args: the keys of a job file, for `sluice run`.
   spec: {}
@@ -97,6 +101,10 @@ job:
 
 # Mode cluster
 
+# The directories and URLs below which jobs may read and write, such as [s3://lake]. Default: all that the pods can reach,
+# except their secrets.
+allow: []
+
 auth:
   # A Secret with the token file in the key "token".
   existingSecret: sluice-token
@@ -109,6 +117,8 @@ tls:
   existingSecret: ""
   executor:
     existingSecret: ""
+  # Permits an upgrade that switches TLS off. Set it for this upgrade only.
+  allowRemoval: false
 
 coordinator:
   # 1, 3 or 5. The number cannot change after the installation.

@@ -84,9 +84,13 @@ livenessProbe:
 {{- end }}
 {{- end }}
 {{- $history := $.Values.history }}
-{{- if and (ne (last .) "executor") (or $history.url $history.existingClaim) }}
+{{- $records := eq (last .) "job" | ternary (include "sluice.job.hasHistory" $) (eq (last .) "coordinator") }}
+{{- if and $records (or $history.url $history.existingClaim) }}
 - {{ printf "--history=%s" ($history.url | default "/history") | quote }}
 - --history-keep={{ $history.keep }}
+{{- end }}
+{{- if eq (toString $.Values.logFormat) "json" }}
+- --log-format=json
 {{- end }}
 {{- range (get $.Values (last .)).extraArgs }}
 - {{ quote . }}

@@ -39,6 +39,9 @@
 {{- fail (printf "%s has no effect in mode job, whose process has no port: remove it, or set mode to cluster" $key) }}
 {{- end }}
 {{- end }}
+{{- if $v.allow }}
+{{- fail "allow has no effect in mode job, which accepts no jobs of others: remove it, or set mode to cluster" }}
+{{- end }}
 
 {{- else }}
 
@@ -65,6 +68,14 @@
 {{- /* Helm removes no fields that kubectl has set, and a probe cannot have two handlers. */}}
 {{- if dig "readinessProbe" "exec" "" $running }}
 {{- fail "the cluster runs with earlier plain manifests, whose probes Helm cannot replace: run `helm template` with these values into `kubectl apply -f -`, then `helm install --take-ownership --server-side=false` (docs/kubernetes.md)" }}
+{{- end }}
+{{- /* An upgrade with values forgets those of earlier commands, and would expose tokens and data without a message. */}}
+{{- $certificate := `"SLUICE_TLS_CERT"|"--tls-cert[="]` }}
+{{- $hasTLS := regexMatch $certificate (toJson (list $running.env $running.args)) }}
+{{- $shared := lookup "v1" "ConfigMap" $.Release.Namespace (printf "%s-tls" $name) }}
+{{- $keepsTLS := or $v.tls.existingSecret (regexMatch $certificate (toJson (list $v.extraEnv $v.coordinator.extraArgs $shared.data))) }}
+{{- if and $hasTLS (not $keepsTLS) (not $v.tls.allowRemoval) }}
+{{- fail "the cluster runs with TLS, and these values would switch it off: add tls.existingSecret and tls.executor.existingSecret to the file of values (`helm get values RELEASE` prints those in use), or set tls.allowRemoval=true for this upgrade" }}
 {{- end }}
 {{- /* Fewer coordinators would lose the majority, and the running ones would refuse more. */}}
 {{- range $running.args }}

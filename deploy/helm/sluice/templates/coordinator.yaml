@@ -50,6 +50,9 @@ spec:
             - --executor-timeout={{ $v.executorTimeout }}
             - --join={{ $name }}:7400
             - --data-dir=/data
+            {{- range .Values.allow }}
+            - {{ printf "--allow=%s" . | quote }}
+            {{- end }}
             {{- include "sluice.args" $pod | trim | nindent 12 }}
           env:
             - name: POD_NAME

@@ -44,12 +44,14 @@ spec:
           containers:
             - {{ include "sluice.container" $pod | indent 14 | trim }}
               args:
-                {{- range $v.args | default (list "run" "-f=/jobs/job.yaml") }}
-                - {{ quote . }}
-                {{- end }}
-                {{- include "sluice.args" $pod | trim | nindent 16 }}
+                {{- include "sluice.job.args" . | trim | nindent 16 }}
               env:
                 - {name: SLUICE_TEMP_DIR, value: /scratch}
+                {{- with include "sluice.job.key" . }}
+                # All pods of a run have the same key, so that an append is not repeated after its commit.
+                - name: {{ eq . "flag" | ternary "SLUICE_JOB_UID" "SLUICE_DEFAULT_KEY" }}
+                  valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/controller-uid']"}}
+                {{- end }}
                 {{- include "sluice.env" $pod | trim | nindent 16 }}
               # `kubectl describe pod` shows the error of a run that failed.
               terminationMessagePolicy: FallbackToLogsOnError
