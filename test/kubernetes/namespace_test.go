@@ -26,7 +26,7 @@ const (
 )
 
 // images are the names under which the cluster finds the images of this run.
-type images struct{ repository, previous, current, next, s3 string }
+type images struct{ repository, previous, current, next, s3, receiver string }
 
 var (
 	loadImages sync.Once
@@ -43,7 +43,7 @@ func theImages(t *testing.T) images {
 			prefix = strings.TrimSuffix(prefix, "/") + "/"
 		}
 		i := images{repository: prefix + "sluice", previous: run + "-previous", current: run + "-current",
-			next: run + "-next", s3: prefix + "sluice-s3:" + run}
+			next: run + "-next", s3: prefix + "sluice-s3:" + run, receiver: prefix + "sluice-receiver:" + run}
 		context := t.TempDir()
 		mustRun(t, "", "cp", released.Program(t, root, previous), filepath.Join(context, "sluice"))
 		mustRun(t, "FROM sluice:latest\nCOPY sluice /sluice\n", "docker", "build", "-t", i.sluice(i.previous), "-f", "-",
@@ -51,7 +51,11 @@ func theImages(t *testing.T) images {
 		mustRun(t, "", "docker", "tag", "sluice:latest", i.sluice(i.current))
 		mustRun(t, "FROM sluice:latest\nLABEL test=next\n", "docker", "build", "-t", i.sluice(i.next), "-")
 		mustRun(t, "", "docker", "tag", "sluice-s3:latest", i.s3)
-		for _, image := range []string{i.sluice(i.previous), i.sluice(i.current), i.sluice(i.next), i.s3} {
+		context = t.TempDir()
+		mustRun(t, "", "env", "CGO_ENABLED=0", "go", "build", "-o", context, "./testdata/receiver")
+		mustRun(t, "FROM scratch\nCOPY receiver /\nUSER 65532\nENTRYPOINT [\"/receiver\"]\n", "docker", "build", "-t",
+			i.receiver, "-f", "-", context)
+		for _, image := range []string{i.sluice(i.previous), i.sluice(i.current), i.sluice(i.next), i.s3, i.receiver} {
 			mustRun(t, "", "sh", "-c", cmp.Or(os.Getenv("SLUICE_TEST_LOAD"), "docker push")+` "$0"`, image)
 			mustRun(t, "", "docker", "rmi", image)
 		}
