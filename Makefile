@@ -254,6 +254,13 @@ CHECKS ?= 5000
 properties: tool-duckdb ## Run every property test with CHECKS (5000) random values: an hour
 	go test -count=1 -timeout 3h $$(grep -rlE --include='*_test.go' '^\s+"pgregory.net/rapid"' . | xargs -n1 dirname | sort -u) -rapid.checks=$(CHECKS)
 
+QUERIES    ?= 5000
+QUERY_SEED ?= 0
+
+.PHONY: random-queries
+random-queries: tool-duckdb ## Compare QUERIES (5000) random queries, divided, with DuckDB's answers: a quarter of an hour
+	SLUICE_TEST_QUERIES=$(QUERIES) SLUICE_TEST_QUERY_SEED=$(QUERY_SEED) go test -count=1 -timeout 3h -run TestRandomQueries -v ./planner/query
+
 FUZZTIME ?= 30s
 
 # `go test -fuzz` runs one test of one package.

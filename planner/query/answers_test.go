@@ -20,6 +20,17 @@ var subtleQueries = []string{
 	`SELECT kind % 2 AS k, weighted_avg(v, id) AS p, count(*) AS n FROM events GROUP BY k ORDER BY k`,
 	`SELECT count(*) AS n, json_array_length(json_group_array(id)) AS c, geomean(id + 1) > 1 AS g FROM events`,
 	`SELECT kind % 2 AS k, count(*) AS n FROM events GROUP BY k HAVING wavg(v, id) > 0 ORDER BY WAVG(v, id)`,
+	// expressions that depend on names
+	`SELECT 'EU' AS region, city, count(*) AS n FROM events GROUP BY ROLLUP (region, city)`,
+	`SELECT kind + 1 AS k, count(*) AS n FROM events e GROUP BY ROLLUP (e.kind + 1, kind)`,
+	`SELECT to_json(struct_pack(city, n := count(*)))::VARCHAR AS doc, sum(count(*)) OVER () AS n FROM events GROUP BY city`,
+	`SELECT kind % 2 AS k, alias(count(*)) AS a, sum(id) AS s FROM events GROUP BY k`,
+	`SELECT upper(city) AS user, count(*) AS n FROM events WHERE user <> 'CITY 1' GROUP BY user`,
+	`SELECT current_user AS u, count(DISTINCT city) AS n FROM events WHERE v < 0`,
+	// an expression that fails for the groups that HAVING removes
+	`SELECT upper(city)::INTEGER AS c FROM events GROUP BY upper(city) HAVING count(*) < 0`,
+	// the order of a subquery
+	`WITH t AS (SELECT id, city FROM events ORDER BY id DESC) SELECT * FROM t LIMIT 3`,
 	// numbers that JSON does not have
 	`SELECT city, max(coalesce(v, '-infinity'::DOUBLE)) AS p FROM events WHERE v <> 'nan'::DOUBLE GROUP BY city`,
 	// parts that are never true

@@ -118,17 +118,23 @@ func (a *analysis) bind() error {
 	if name := a.rowNumber(a.bound); name != "" && a.namesRowNumber() {
 		return fmt.Errorf("the query reads rowid of table %s, and the rows of a dataset have no numbers: use row_number() OVER ()", name)
 	}
+	a.collated = hasCollation(row.Tree) || hasCollation(a.boundText)
+	if err := a.findCollations(); err != nil {
+		return err
+	}
 	if a.options.One != "" {
 		a.one = a.options.One
 		return nil
 	}
-	if err := a.checkPlan(); err != nil || a.one != "" {
+	if err := a.learnDialect(); err != nil {
 		return err
 	}
-	if err := a.checkKnown(); err != nil || a.one != "" {
-		return err
+	if a.one, a.note = a.dialect.refusal(); a.one != "" {
+		return nil
 	}
-	a.original = a.tree.copy()
+	if a.checkPlan(); a.one == "" {
+		a.original = a.tree.copy()
+	}
 	return nil
 }
 
@@ -172,28 +178,28 @@ func (a *analysis) resultOf(sql string) ([]Column, error) {
 	return row.Columns, err
 }
 
-// checkPlan finds out why the query cannot be divided, as far as its plan shows that before it is optimized.
-func (a *analysis) checkPlan() error {
+// boundColumns returns the columns of a statement, and nil if DuckDB cannot bind it. That does not end the session.
+func (a *analysis) boundColumns(sql string) ([]Column, error) {
 	var row struct {
-		// Changing are the functions that can return other values in each process: random ones, and those that return a state
-		// or a time that Limits.Now does not set.
-		Changing   []string `json:"changing"`
-		Aggregates []string `json:"aggregates"`
+		Refused bool `json:"refused"`
 	}
-	err := a.run(`SELECT list(DISTINCT function_name) FILTER (stability = 'VOLATILE' OR stability = 'CONSISTENT_WITHIN_QUERY' AND len(parameters) = 0) AS changing,
-		list(DISTINCT function_name) FILTER (function_type = 'aggregate') AS aggregates FROM duckdb_functions()`, &row)
-	if err != nil {
-		return err
+	err := a.run("SELECT starts_with("+planOf(duckdb.Literal(sql), false)+`, '{"error":true') AS refused`, &row)
+	if err != nil || row.Refused {
+		return nil, err
 	}
-	a.aggregates = map[string]bool{}
-	for _, name := range row.Aggregates {
-		a.aggregates[name] = true
-	}
+	return a.resultOf(sql)
+}
+
+// checkPlan finds out why the query cannot be divided, as far as its plan shows that before it is optimized.
+func (a *analysis) checkPlan() {
 	called := calls(a.boundText)
-	for _, name := range row.Changing {
+	for _, name := range a.dialect.changing {
 		if called[name] && name != "error" { // DuckDB adds it to subqueries that can have one row only
 			a.one = name + "() returns other values in each task"
 		}
+	}
+	if followOrder(a.bound).limited {
+		a.one = "LIMIT chooses rows by the order of a subquery"
 	}
 	f, err := a.tree.final()
 	if err == nil {
@@ -203,7 +209,6 @@ func (a *analysis) checkPlan() error {
 	if err != nil {
 		a.one = err.Error()
 	}
-	return nil
 }
 
 // rowNumberName is the column with the number of a row, which DuckDB's own tables have.
@@ -308,8 +313,20 @@ func (a *analysis) optimize(ctx context.Context) error {
 		a.one = "DuckDB does not describe its optimized plan"
 		return nil //nolint:nilerr // one task runs the query
 	}
+	if a.taskResult, err = a.resultOf(row.SQL); err != nil {
+		return err
+	}
+	if n := len(a.result); len(a.taskResult) < n || !sameColumns(a.taskResult[:n], a.result) {
+		a.one = "the statement for the tasks has other columns"
+		return nil
+	}
 	a.text, a.plan = row.SQL, plan
 	return nil
+}
+
+// sameColumns reports whether two results have the same names and types.
+func sameColumns(a, b []Column) bool {
+	return slices.EqualFunc(a, b, func(x, y Column) bool { return x.Name == y.Name && x.Type == y.Type })
 }
 
 // undividedText notes that DuckDB refuses the statement for the tasks, although it accepts the query. It returns other

@@ -314,6 +314,10 @@ func (a *analysis) prove(c *choice) error {
 			if err := t.checkKey(); err != nil {
 				return &obstacle{reason: fmt.Sprintf("%s.%s cannot be a key: %s", r.table.Name, r.names[column], err)}
 			}
+			if a.collated && t.ID == "VARCHAR" {
+				return &obstacle{reason: fmt.Sprintf("%s.%s cannot be a key: a collation can make different texts equal",
+					r.table.Name, r.names[column])}
+			}
 			if as.ID == "" {
 				as = t
 				continue

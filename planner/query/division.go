@@ -1,7 +1,6 @@
 package query
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -22,9 +21,6 @@ func (a *analysis) division() (*Division, error) {
 		direct, steps, reason, err = a.ways()
 	}
 	if err != nil {
-		return nil, err
-	}
-	if err := a.findResults(steps); err != nil {
 		return nil, err
 	}
 	switch {
@@ -76,17 +72,6 @@ func (a *analysis) ways() (direct *choice, two *steps, reason *obstacle, err err
 	return direct, two, reason, err
 }
 
-// findResults finds the columns of the statements for tasks: those of the result and of ORDER BY, and the partial
-// results.
-func (a *analysis) findResults(s *steps) (err error) {
-	if a.taskResult, err = a.resultOf(a.text); err != nil || s == nil {
-		return err
-	}
-	s.taskResult = a.taskResult
-	s.partialResult, err = a.resultOf(s.text)
-	return err
-}
-
 // why returns the decisions of a division as sentences. merged states that the last task merges partial results.
 func why(d *Division, merged bool) []string {
 	var list []string
@@ -128,9 +113,8 @@ func (a *analysis) undivided(d *Division, reason string) (*Division, error) {
 	return d, err
 }
 
-// root returns the operator that makes the columns of the result.
-func (a *analysis) root() *operator {
-	o := a.plan
+// root returns the operator of a plan that makes the columns of the result.
+func (o *operator) root() *operator {
 	for o.Type == "LOGICAL_MATERIALIZED_CTE" && len(o.Children) == 2 {
 		o = o.Children[1]
 	}
@@ -164,7 +148,11 @@ type steps struct {
 // twoSteps analyses the query as an aggregation in two steps. It returns nil if the query is none, or if its first step
 // cannot be divided either. constants are the subqueries that the second step computes, as plain texts.
 func (a *analysis) twoSteps(constants map[string]bool) (*steps, error) {
-	s, err := a.tree.split(a.result, a.aggregates, a.columnNames(), constants)
+	names, err := a.scopeOf(a.tree)
+	if err != nil || names == nil {
+		return nil, err
+	}
+	s, err := a.tree.split(a.result, names, constants)
 	if err != nil {
 		return nil, nil //nolint:nilerr // other queries have one step
 	}
@@ -198,36 +186,26 @@ func (a *analysis) twoSteps(constants map[string]bool) (*steps, error) {
 		}
 		return nil, err
 	}
+	if ok, err := p.check(); !ok {
+		return nil, err
+	}
 	return p, nil
 }
 
-// columnNames returns the lower-case names of all columns of tables, and all names that the query gives to columns of
-// subqueries.
-func (a *analysis) columnNames() map[string]bool {
-	names := map[string]bool{}
-	for _, r := range a.reads {
-		for _, name := range r.names {
-			names[strings.ToLower(name)] = true
-		}
+// check finds the columns of the partial results. It reports whether DuckDB accepts the second step, and gives its
+// columns the names and types of those of the query.
+func (p *steps) check() (ok bool, err error) {
+	if p.partialResult, err = p.resultOf(p.text); err != nil {
+		return false, err
 	}
-	each([]any{a.tree.node["from_table"], a.tree.node["cte_map"]}, func(part map[string]any) {
-		if alias, ok := part["alias"].(string); ok {
-			names[strings.ToLower(alias)] = true
-		}
-		for _, key := range []string{"column_name_alias", "aliases"} {
-			list, _ := part[key].([]any)
-			for _, name := range list {
-				names[strings.ToLower(fmt.Sprint(name))] = true
-			}
-		}
-	})
-	return names
+	columns, err := p.boundColumns(p.second("("+p.text+")", "SELECT * FROM ("+p.restText+")"))
+	return sameColumns(columns, p.taskResult), err
 }
 
 // bindSlots finds the partial results and their types in the plan. It returns false if one is something else than its
 // statement names, or if it cannot be merged.
 func (p *steps) bindSlots() bool {
-	o := p.root()
+	o := p.plan.root()
 	list, err := o.expressionList()
 	if o.Type != "LOGICAL_PROJECTION" || err != nil || len(list) != len(p.slots) ||
 		o.Children[0].Type != "LOGICAL_AGGREGATE_AND_GROUP_BY" {
@@ -235,13 +213,19 @@ func (p *steps) bindSlots() bool {
 	}
 	merged := o.Children[0]
 	aggregates, err := merged.expressionList()
-	var texts []any
-	if err != nil || json.Unmarshal(o.Expressions, &texts) != nil {
+	if err != nil {
 		return false
 	}
 	merged.partial = true
+	groups := map[int]bool{} // the columns of the aggregate that are groups of the query
 	for i := range list {
-		if !p.slots[i].computes(&list[i], lastColumn(texts[i]), len(merged.Groups), aggregates) {
+		if !p.slots[i].computes(&list[i], len(merged.Groups), aggregates) {
+			return false
+		}
+		if p.slots[i].kind == group {
+			groups[list[i].Index] = true
+		}
+		if p.slots[i].kind == same && !groups[list[i].Index] {
 			return false
 		}
 		p.slots[i].typ = list[i].ReturnType

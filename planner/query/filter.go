@@ -154,7 +154,7 @@ func columnName(e *expression, columns []string) (string, bool) {
 	if e.Type != "BOUND_REF" || e.Index < 0 || e.Index >= len(columns) || columns[e.Index] == "" {
 		return "", false
 	}
-	return duckdb.Name(columns[e.Index]), true
+	return duckdb.Name(columns[e.Index]), e.ReturnType.Info == nil || e.ReturnType.Info.Collation == ""
 }
 
 // literal returns a constant of a type that has the same text in SQL and in --where.
@@ -165,7 +165,7 @@ func (c *constant) literal() (string, bool) {
 	if c.Type.ID == "VARCHAR" {
 		var s string
 		err := json.Unmarshal(c.Value, &s)
-		return duckdb.Literal(s), err == nil && c.Type.checkKey() == nil
+		return quote(s), err == nil && c.Type.checkKey() == nil
 	}
 	n, err := strconv.ParseInt(string(c.Value), 10, 64)
 	if err != nil {
@@ -185,10 +185,13 @@ func (c *constant) literal() (string, bool) {
 	return "", false
 }
 
+// quote returns a text in the language of --where, which has no escapes.
+func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
+
 // instant returns a number of seconds since 1970 as text. Other years than those with four digits have several forms.
 func instant(seconds int64, layout string) (string, bool) {
 	t := time.Unix(seconds, 0).UTC()
-	return duckdb.Literal(t.Format(layout)), t.Year() >= 1000 && t.Year() <= 9999
+	return quote(t.Format(layout)), t.Year() >= 1000 && t.Year() <= 9999
 }
 
 // fixed returns n / 10^scale.

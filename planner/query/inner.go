@@ -42,6 +42,9 @@ func (a *analysis) stages() ([]Stage, error) {
 	if a.original == nil || a.options.Name == "" || a.inexact() {
 		return nil, nil
 	}
+	if a.collated || followOrder(a.bound).read { // the result of a stage has neither a collation nor an order
+		return nil, nil
+	}
 	if ok, err := a.faithful(); !ok || err != nil {
 		return nil, err
 	}
@@ -95,7 +98,7 @@ func (a *analysis) constants() (map[string]bool, error) {
 		inner["cte_map"] = map[string]any{"map": append(list, more...)}
 		s := a.tree.copy()
 		s.replace(inner)
-		text, _, err := a.textOf(s)
+		text, err := a.textOf(s)
 		if text != "" {
 			found[plainText(e)] = true
 		}
@@ -124,7 +127,7 @@ func (a *analysis) innerStages() ([]Stage, error) {
 		return nil, err
 	}
 	removeUnused(x.tree.node)
-	text, _, err := x.textOf(x.tree)
+	text, err := x.textOf(x.tree)
 	if err != nil || text == "" {
 		return nil, err
 	}
@@ -180,22 +183,21 @@ func (a *analysis) faithful() (bool, error) {
 	return err == nil && reflect.DeepEqual(got, want), nil
 }
 
-// textOf returns the statement of a tree, and its plan. The text is empty if DuckDB cannot bind it, as it cannot bind a
-// subquery that reads columns of the outer query.
-func (a *analysis) textOf(s *statement) (text string, plan *operator, err error) {
+// textOf returns the statement of a tree. The text is empty if DuckDB cannot bind it, as it cannot bind a subquery that
+// reads columns of the outer query.
+func (a *analysis) textOf(s *statement) (string, error) {
 	var row struct {
 		SQL  string `json:"sql"`
 		Plan string `json:"plan"`
 	}
 	tree := "json_deserialize_sql(" + duckdb.Literal(s.String()) + ")"
 	if err := a.run("SELECT "+tree+" AS sql, "+planOf(tree, false)+" AS plan", &row); err != nil {
-		return "", nil, err
+		return "", err
 	}
-	plan, err = a.parsePlan(plainJSON(row.Plan))
-	if err != nil {
-		return "", nil, nil //nolint:nilerr // it stays in the query
+	if _, err := a.parsePlan(plainJSON(row.Plan)); err != nil {
+		return "", nil //nolint:nilerr // it stays in the query
 	}
-	return row.SQL, plan, nil
+	return row.SQL, nil
 }
 
 // visit replaces the inner queries of a node, the common table expressions first.
@@ -218,7 +220,7 @@ func (x *extractor) visit(node map[string]any) error {
 			continue
 		}
 		if k != "children" || node["type"] != "SET_OPERATION_NODE" {
-			if err := x.subqueries(node[k]); err != nil {
+			if err := x.subqueries(replaceable(node, k)); err != nil {
 				return err
 			}
 			continue
@@ -230,6 +232,21 @@ func (x *extractor) visit(node map[string]any) error {
 		}
 	}
 	return nil
+}
+
+// replaceable returns the parts of a field of a query in which subqueries can be replaced. The name of a column
+// without AS is the text of its expression, so that has to remain.
+func replaceable(node map[string]any, field string) any {
+	if field != "select_list" {
+		return node[field]
+	}
+	var named []any
+	for _, item := range expressions(node[field]) {
+		if item["alias"] != "" {
+			named = append(named, item)
+		}
+	}
+	return named
 }
 
 // subqueries replaces the queries in expressions and in FROM.
@@ -303,7 +320,7 @@ func (x *extractor) aggregates(node map[string]any) bool {
 		node["aggregate_handling"] == "FORCE_AGGREGATES" ||
 		contains([]any{node["select_list"], node["having"]}, func(e map[string]any) bool {
 			name, _ := e["function_name"].(string)
-			return e["class"] == "FUNCTION" && x.analysis.aggregates[name]
+			return e["class"] == "FUNCTION" && x.dialect.aggregates[name]
 		}))
 }
 
@@ -364,12 +381,12 @@ func (x *extractor) extract(node map[string]any, distinct bool) (bool, error) {
 	}
 	s.replace(inner)
 	x.define(inner)
-	sql, plan, err := x.textOf(s)
+	sql, err := x.textOf(s)
 	if err != nil || sql == "" {
 		return false, err
 	}
 	if x.results[sql] == nil {
-		if err := x.create(sql, plan); err != nil || x.results[sql] == nil {
+		if err := x.create(sql); err != nil || x.results[sql] == nil {
 			return false, err
 		}
 	}
@@ -411,7 +428,7 @@ func (x *extractor) define(node map[string]any) {
 }
 
 // create makes a stage, unless a table can have other columns than the query.
-func (x *extractor) create(sql string, plan *operator) error {
+func (x *extractor) create(sql string) error {
 	columns, err := x.resultOf(sql)
 	if err != nil {
 		return err
@@ -434,7 +451,7 @@ func (x *extractor) create(sql string, plan *operator) error {
 			return nil
 		}
 	}
-	if len(names) < len(columns) || collated(plan) {
+	if len(names) < len(columns) {
 		return nil
 	}
 	name := x.newName(len(x.stages) + 1)
@@ -445,7 +462,7 @@ func (x *extractor) create(sql string, plan *operator) error {
 	var row struct {
 		Tree string `json:"tree"`
 	}
-	err = x.run("CREATE TABLE "+duckdb.Name(name)+" AS FROM "+duckdb.Query(sql)+" LIMIT 0; SELECT json_serialize_sql("+
+	err = x.run(createEmpty(name, sql)+"; SELECT json_serialize_sql("+
 		duckdb.Literal(result+" FROM "+duckdb.Name(name))+")::VARCHAR AS tree", &row)
 	if err != nil {
 		return err
@@ -472,14 +489,6 @@ func (a *analysis) newName(n int) string {
 		name += "_"
 	}
 	return name
-}
-
-// collated reports whether a plan has a column with a collation, which files lack.
-func collated(o *operator) bool {
-	has := func(t typ) bool { return t.Info != nil && t.Info.Collation != "" }
-	list, err := o.expressionList()
-	return err != nil || slices.ContainsFunc(list, func(e expression) bool { return has(e.ReturnType) }) ||
-		slices.ContainsFunc(o.ReturnedTypes, has) || slices.ContainsFunc(o.Children, collated)
 }
 
 // removeUnused removes the common table expressions that are not read any more.

@@ -59,12 +59,16 @@ func TestQueriesWithoutStages(t *testing.T) {
 		"averages are compared":          `SELECT city FROM events GROUP BY city HAVING avg(price) = (SELECT max(a) FROM (SELECT avg(price) AS a FROM events GROUP BY city, kind // 100))`,
 		"two stages choose rows":         `WITH t AS (SELECT id FROM events LIMIT 5) SELECT (SELECT sum(id) FROM t) = (SELECT sum(id) FROM t) AS same, (SELECT count(*) FROM events) AS n`,
 		"a collation":                    `SELECT c, (SELECT count(*) FROM events) AS n FROM (SELECT city COLLATE nocase AS c, count(*) AS n FROM events GROUP BY 1) WHERE c = 'CITY 1'`,
+		"a collation in a join":          `SELECT count(*) AS n, median(v) AS m FROM (SELECT city COLLATE nocase AS town, device_id, v FROM events) JOIN devices USING (device_id) GROUP BY town`,
+		"a name in a join":               `SELECT struct_pack(model) AS s, median(v) AS m FROM events JOIN devices USING (device_id) GROUP BY model`,
+		"the order of a subquery":        `SELECT list(kind) AS l FROM (SELECT kind FROM events GROUP BY kind ORDER BY sum(id))`,
+		"the name of a subquery":         `SELECT to_json(s)::VARCHAR AS j FROM (SELECT (SELECT count(*) FROM events)) s`,
 		"random values":                  `SELECT (SELECT count(*) FROM events WHERE random() > 2) AS n, (SELECT count(*) FROM events) AS m`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w.stages(t, Stage{Name: "q", SQL: sql}, Options{}, func(w *world, s Stage, d *Division) {
-				if name != "a collation" && d.Stages != nil {
+				if d.Stages != nil {
 					t.Errorf("the query has the stages %v", d.Stages)
 				}
 				w.check(t, s.SQL, d)

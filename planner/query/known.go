@@ -32,8 +32,9 @@ var known = []struct {
 }
 
 const (
-	knownTables = `CREATE SCHEMA sluice_known; CREATE TABLE sluice_known.a(k INTEGER, s VARCHAR, d DECIMAL(9,2), t TIMESTAMP, r STRUCT(x INTEGER));
-		CREATE TABLE sluice_known.b(k BIGINT, s VARCHAR, t DATE)`
+	knownTables = `CREATE SCHEMA sluice_known; ` +
+		`CREATE TABLE sluice_known.a(k INTEGER, s VARCHAR, d DECIMAL(9,2), t TIMESTAMP, r STRUCT(x INTEGER)); ` +
+		`CREATE TABLE sluice_known.b(k BIGINT, s VARCHAR, t DATE)`
 	knownEnd    = `SELECT DISTINCT ON (k) k, s FROM sluice_known.a ORDER BY k DESC NULLS FIRST, upper(s) NULLS LAST LIMIT 3 OFFSET 2`
 	knownGroups = `SELECT s, count(*) AS n, count(DISTINCT k) AS c, sum(d) FILTER (k > 3) AS f, avg(d) AS a, list(k ORDER BY t) AS l FROM sluice_known.a
 		GROUP BY GROUPING SETS ((s), (s, k)) HAVING min(k) > 1 AND max(k) < 9 AND bool_and(k > 2) AND bool_or(k > 3)`
@@ -61,23 +62,50 @@ const (
 //go:embed known.jsonl
 var knownAnswers string
 
-// checkKnown prevents that the query is divided if this DuckDB describes the known queries in another way than the
-// tested one.
-func (a *analysis) checkKnown() error {
+// dialect is what the analysis needs to know about the DuckDB that runs. It does not depend on the query.
+type dialect struct {
+	version string
+	tested  bool // it describes the known queries as the tested version does
+	// changing are the functions that can return other values in each process: random ones, and those that return a
+	// state or a time that Limits.Now does not set.
+	changing   []string
+	aggregates map[string]bool // the names of all functions that aggregate
+}
+
+// learnDialect sets the dialect, unless it is known.
+func (a *analysis) learnDialect() error {
+	if a.dialect != nil {
+		return nil
+	}
+	var row struct {
+		Changing   []string `json:"changing"`
+		Aggregates []string `json:"aggregates"`
+	}
+	err := a.run("SELECT list(DISTINCT function_name) FILTER (stability = 'VOLATILE' OR "+
+		"(stability = 'CONSISTENT_WITHIN_QUERY' AND len(parameters) = 0)) AS changing, "+
+		"list(DISTINCT function_name) FILTER (function_type = 'aggregate') AS aggregates FROM duckdb_functions()", &row)
+	if err != nil {
+		return err
+	}
 	answers, err := a.describeKnown()
 	if err != nil {
 		return err
 	}
-	a.compareKnown(answers, knownAnswers)
+	a.dialect = &dialect{
+		version: a.session.Version, changing: row.Changing, aggregates: setOf(row.Aggregates),
+		tested: slices.Equal(answers, strings.Split(strings.TrimSpace(knownAnswers), "\n")),
+	}
 	return nil
 }
 
-func (a *analysis) compareKnown(answers []string, want string) {
-	if !slices.Equal(answers, strings.Split(strings.TrimSpace(want), "\n")) {
-		a.one = fmt.Sprintf("DuckDB %s describes queries in another way than version %s, with which Sluice is tested",
-			a.session.Version, duckdb.Tested)
-		a.note = a.one + ": one task runs each query"
+// refusal returns why no query is divided with this DuckDB, and a note about that. Both are empty if it can divide.
+func (d *dialect) refusal() (reason, note string) {
+	if d.tested {
+		return "", ""
 	}
+	reason = fmt.Sprintf("DuckDB %s describes queries in another way than version %s, with which Sluice is tested",
+		d.version, duckdb.Tested)
+	return reason, reason + ": one task runs each query"
 }
 
 // describeKnown returns what DuckDB returns for the known queries, without the fields that this package does not read.

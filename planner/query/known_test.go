@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sluice-engine/sluice/internal/duckdb"
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
 )
 
@@ -32,9 +31,14 @@ func TestKnownPlans(t *testing.T) {
 }
 
 func TestUnknownPlans(t *testing.T) {
-	a := &analysis{session: &duckdb.Session{Version: "3.0.0"}}
-	a.compareKnown([]string{`{"plans":[{"jointype":"LEFT"}]}`}, `{"plans":[{"join_type":"LEFT"}]}`)
-	if !strings.Contains(a.one, "DuckDB 3.0.0") || a.note == "" {
-		t.Errorf("one task: %q, note: %q", a.one, a.note)
+	answers := knownAnswers
+	defer func() { knownAnswers = answers }()
+	knownAnswers = strings.ReplaceAll(answers, `"join_type"`, `"jointype"`)
+	d, err := events(t).analyse(t.Context(), "SELECT id FROM events", Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(d.One, "describes queries in another way") || d.Note == "" {
+		t.Errorf("one task: %q, note: %q; want both to name the versions", d.One, d.Note)
 	}
 }

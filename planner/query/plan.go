@@ -142,18 +142,6 @@ func (f function) name() string {
 	return f.Path[len(f.Path)-1]
 }
 
-// lastColumn returns the largest index of a column that an expression in JSON reads, at any place, or -1.
-func lastColumn(expression any) int {
-	last := -1
-	each(expression, func(part map[string]any) {
-		if part["type"] == "BOUND_REF" {
-			index, _ := part["index"].(float64) // 0 if it is missing
-			last = max(last, int(index))
-		}
-	})
-	return last
-}
-
 type constant struct {
 	Type   typ             `json:"type"`
 	IsNull bool            `json:"is_null"`

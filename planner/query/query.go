@@ -29,8 +29,12 @@ type Table struct {
 
 // Create returns the statement that creates the table without rows.
 func (t *Table) Create() string {
-	return "CREATE TABLE " + duckdb.Name(t.Name) + " AS SELECT " + cmp.Or(t.Select, "*") + " FROM read_parquet(" +
-		duckdb.Literal(t.Schema) + ") LIMIT 0"
+	return createEmpty(t.Name, "SELECT "+cmp.Or(t.Select, "*")+" FROM read_parquet("+duckdb.Literal(t.Schema)+")")
+}
+
+// createEmpty returns the statement that creates a table without rows that has the columns of a query.
+func createEmpty(name, sql string) string {
+	return "CREATE TABLE " + duckdb.Name(name) + " AS FROM " + duckdb.Query(sql) + " LIMIT 0"
 }
 
 // Options are decisions of the user, and what the tasks have in common.
@@ -114,7 +118,11 @@ type Use struct {
 }
 
 // Column is a column of a result.
-type Column struct{ Name, Type string }
+type Column struct {
+	Name, Type string
+	// Collation is that of the texts in the column, such as nocase. Only the columns of Division.Result have it.
+	Collation string
+}
 
 // Partial is a way to run a query that groups rows: tasks aggregate the rows that they have, the results are shuffled,
 // and other tasks merge them. If no table has a key, map tasks can do the first step with the rows that they read, so
@@ -147,40 +155,47 @@ func Analyse(ctx context.Context, db *duckdb.Program, sql string, tables []Table
 	if err := a.start(ctx, kept); err != nil {
 		return nil, err
 	}
-	if err := a.bind(); err != nil {
-		return nil, err
-	}
-	if err := a.optimize(ctx); err != nil {
-		return nil, err
-	}
-	d, err := a.division()
+	d, err := a.analyse(ctx)
 	if err == nil && o.Then != nil {
 		err = o.Then(d, func(statement string) error { return a.execute(ctx, statement) })
 	}
 	return d, err
 }
 
+// analyse returns the division. The session has the tables.
+func (a *analysis) analyse(ctx context.Context) (*Division, error) {
+	if err := a.bind(); err != nil {
+		return nil, err
+	}
+	if err := a.optimize(ctx); err != nil {
+		return nil, err
+	}
+	return a.division()
+}
+
 // analysis is the state of a call of Analyse.
 type analysis struct {
 	db      *duckdb.Program
 	session *duckdb.Session
-	ended   bool // the process of the session, by an error
+	ended   bool     // the process of the session, by an error
+	dialect *dialect // nil until it is needed
 	sql     string
 	tables  []Table
 	options Options
 
-	tree       *statement
-	original   *statement // the tree before it is changed; nil if the query can have no stages
-	final      *final
-	orders     []order         // of the final
-	sorted     []int           // the columns of the result by which it is ordered, or -1
-	aggregates map[string]bool // the names of all functions that aggregate
-	ordered    bool            // the query has an ORDER BY, at any place except in a window
-	one        string          // why the query cannot be divided, if that is known before the plan is
+	tree     *statement
+	original *statement // the tree before it is changed; nil if the query can have no stages
+	final    *final
+	orders   []order // of the final
+	sorted   []int   // the columns of the result by which it is ordered, or -1
+	collated bool    // the query or one of its tables has a collation
+	ordered  bool    // the query has an ORDER BY, at any place except in a window
+	one      string  // why the query cannot be divided, if that is known before the plan is
 
 	note       string              // for Division
 	text       string              // the statement for each task
 	columns    map[string][]Column // of each table
+	from       []Column            // of the FROM of the query; nil until they are needed
 	result     []Column
 	taskResult []Column  // the columns of text
 	boundText  string    // the plan of the query before DuckDB optimizes it

@@ -33,7 +33,7 @@ func newWorld(t testing.TB, names []string, rows map[string]string, bytes map[st
 			Table{Name: name, Schema: filepath.Join(dir, name+".parquet"), Rows: 1, Bytes: bytes[name]})
 		w.rows = append(w.rows, rows[name])
 		l.Allowed = append(l.Allowed, filepath.Join(dir, name+".parquet"))
-		setup = append(setup, "CREATE TABLE "+name+" AS "+rows[name],
+		setup = append(setup, "CREATE TABLE "+name+" AS FROM "+duckdb.Query(rows[name]),
 			"COPY (FROM "+name+" LIMIT 0) TO "+duckdb.Literal(filepath.Join(dir, name+".parquet")))
 	}
 	if _, err := w.db.Run(t.Context(), l, setup, "SELECT 1"); err != nil {
@@ -58,21 +58,23 @@ const parts = 5
 func (w *world) script(sql string, d *Division) []string {
 	s := []string{"CREATE SCHEMA data"}
 	for i, t := range w.tables {
-		s = append(s, "CREATE TABLE data."+t.Name+" AS "+w.rows[i], "CREATE TABLE main."+t.Name+" AS FROM data."+t.Name)
+		s = append(s, "CREATE TABLE data."+t.Name+" AS FROM "+duckdb.Query(w.rows[i]),
+			"CREATE TABLE main."+t.Name+" AS FROM data."+t.Name)
 	}
 	s = append(s, w.stage(d.Tables, "result", cmp.Or(d.Task, d.Query), d.One != "")...)
-	s = append(s, "CREATE TABLE got AS "+cmp.Or(d.Last, "FROM result"))
+	s = append(s, "CREATE TABLE got AS FROM "+duckdb.Query(cmp.Or(d.Last, "FROM result")))
 	if m := d.Partial; m != nil {
 		s = append(s, w.stage(m.Tables, "data.partial", m.Map, false)...)
 		s = append(s, "DROP TABLE result")
 		s = append(s, w.stage([]Use{{Name: "partial", Columns: []string{"*"}, By: m.By, As: m.As}}, "result", m.Reduce,
 			false)...)
-		s = append(s, "CREATE TABLE got_partial AS "+cmp.Or(m.Last, "FROM result"))
+		s = append(s, "CREATE TABLE got_partial AS FROM "+duckdb.Query(cmp.Or(m.Last, "FROM result")))
 	}
 	for _, t := range w.tables {
 		s = append(s, "CREATE OR REPLACE TABLE main."+t.Name+" AS FROM data."+t.Name)
 	}
-	return append(s, "CREATE TABLE want AS FROM "+duckdb.Query(sql), "CREATE TABLE want_query AS "+d.Query)
+	return append(s, "CREATE TABLE want AS FROM "+duckdb.Query(sql),
+		"CREATE TABLE want_query AS FROM "+duckdb.Query(d.Query))
 }
 
 // stage returns statements that run a statement for each partition of the tables, and write all results to one table.
@@ -84,9 +86,9 @@ func (w *world) stage(tables []Use, to, sql string, one bool) []string {
 				u.Name, cmp.Or(u.Select, "*"), nameList(u.Columns), u.Name, inPart(&u, part)))
 		}
 		if part == 0 {
-			s = append(s, "CREATE TABLE "+to+" AS "+sql)
+			s = append(s, "CREATE TABLE "+to+" AS FROM "+duckdb.Query(sql))
 		} else {
-			s = append(s, "INSERT INTO "+to+" "+sql)
+			s = append(s, "INSERT INTO "+to+" FROM "+duckdb.Query(sql))
 		}
 		if one {
 			break
@@ -160,7 +162,7 @@ func (w *world) compare(ctx context.Context, sql string, d *Division) ([]outcome
 	if d.Partial != nil {
 		last += " UNION ALL " + one("got_partial")
 	}
-	out, err := w.db.Run(ctx, duckdb.Limits{Threads: 1}, w.script(sql, d), last)
+	out, err := w.db.Run(ctx, duckdb.Limits{Threads: 1}, w.script(sql, d), "FROM "+duckdb.Query(last))
 	if err != nil {
 		return nil, err
 	}

@@ -1,227 +1,353 @@
 package query
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
+
+	"github.com/sluice-engine/sluice/internal/duckdb"
+	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
 )
 
-// TestRandomQueries compares random queries on random tables. SLUICE_TEST_QUERIES is their number, and
-// SLUICE_TEST_QUERY_SEED the first seed.
+const (
+	// queriesPerSeed is the number of queries that run on the same tables.
+	queriesPerSeed = 50
+	randomTasks    = 3
+)
+
+// TestRandomQueries compares the answers to random queries, computed in parts, with those that DuckDB gives for the
+// whole tables. SLUICE_TEST_QUERIES is their number, and SLUICE_TEST_QUERY_SEED the first seed.
 func TestRandomQueries(t *testing.T) {
-	n, seed := 20, uint64(1)
-	if s := os.Getenv("SLUICE_TEST_QUERIES"); s != "" {
-		n, _ = strconv.Atoi(s)
-	}
-	if s := os.Getenv("SLUICE_TEST_QUERY_SEED"); s != "" {
-		seed, _ = strconv.ParseUint(s, 10, 64)
-	}
-	var divided, rows, partial, staged int
-	t.Run("queries", func(t *testing.T) {
-		for i := range uint64(n) {
-			t.Run(strconv.FormatUint(seed+i, 10), func(t *testing.T) {
-				r := &randomQuery{Rand: rand.New(rand.NewPCG(seed+i, 1))} //nolint:gosec // repeatable
-				w := r.world(t)
-				sql := r.nested()
-				o := Options{MaxWhole: []int64{1, 100, 1 << 20}[r.IntN(3)]}
-				d := w.stages(t, Stage{Name: "q", SQL: sql}, o, func(w *world, s Stage, d *Division) {
-					if d.Stages == nil && w.check(t, s.SQL, d) > 0 && s.Name == "q" {
-						rows++
-					}
-				})
-				if d.One == "" {
-					divided++
-				}
-				if d.Stages != nil {
-					staged++
-				}
-				if d.Partial != nil {
-					partial++
-				}
+	n, first := numberOf(t, "SLUICE_TEST_QUERIES", 100), numberOf(t, "SLUICE_TEST_QUERY_SEED", 0)
+	db := duckdbtest.Program(t)
+	var c counts
+	var known atomic.Pointer[dialect]
+	t.Run("seed", func(t *testing.T) {
+		for i := uint64(0); i*queriesPerSeed < n; i++ {
+			t.Run(strconv.FormatUint(first+i, 10), func(t *testing.T) {
+				t.Parallel()
+				b := &bench{t: t, db: db, dir: t.TempDir(), counts: &c, dialect: &known}
+				defer b.close()
+				b.compareAll(first+i, min(queriesPerSeed, n-i*queriesPerSeed))
 			})
 		}
 	})
-	t.Logf("of %d queries, %d are divided, %d have partial results, %d have stages, and %d return rows", n, divided,
-		partial, staged, rows)
-	if divided+staged < n/2 || rows < n/2 {
-		t.Error("these are too few for a test")
+	t.Logf("%d queries: %d ran divided (%d with merged results, %d in stages), and %d returned rows; "+
+		"DuckDB refused %d others", c.compared.Load(), c.divided.Load(), c.merged.Load(), c.staged.Load(),
+		c.withRows.Load(), c.refused.Load())
+	if c.compared.Load() < n || 2*c.divided.Load() < n || 2*c.withRows.Load() < n {
+		t.Errorf("want %d queries, of which at least half run divided and return rows", n)
 	}
 }
 
-// randomQuery makes tables and a query from a seed.
-type randomQuery struct {
-	*rand.Rand
-	names int
+// counts are numbers of queries.
+type counts struct{ compared, refused, withRows, divided, merged, staged atomic.Uint64 }
+
+func numberOf(t *testing.T, variable string, otherwise uint64) uint64 {
+	n, err := strconv.ParseUint(cmp.Or(os.Getenv(variable), strconv.FormatUint(otherwise, 10)), 10, 64)
+	if err != nil {
+		t.Fatalf("%s: %v", variable, err)
+	}
+	return n
 }
 
-func (r *randomQuery) one(list ...string) string { return list[r.IntN(len(list))] }
+// bench analyses and runs queries in two DuckDB processes, because a process for each would take most of the time. As
+// in a job, rows pass from one step to the next in Parquet files.
+type bench struct {
+	t       *testing.T
+	db      *duckdb.Program
+	dir     string
+	counts  *counts
+	dialect *atomic.Pointer[dialect]
 
-// world returns three tables whose columns have few values, with nulls, and one value that is more frequent than
-// others.
-func (r *randomQuery) world(t *testing.T) *world {
-	rows, bytes := map[string]string{}, map[string]int64{}
-	names := []string{"a", "b", "c"}
-	for _, name := range names {
-		values := 1 + r.IntN(12)
-		column := func(kind string) string {
-			return fmt.Sprintf("CASE WHEN hash(i, %d) %% 7 = 0 THEN NULL WHEN hash(i, %d) %% 3 = 0 THEN 1 ELSE hash(i, %d) %% %d END::%s", r.IntN(99), r.IntN(99), r.IntN(99), values, kind)
+	setup    []string // makes the tables
+	tables   []Table
+	rows     map[string]string // the statement that reads each table, also those of stages
+	runner   *duckdb.Session   // nil after an error
+	analyser *analysis         // has the session for the analysis; nil after an error
+	files    []string          // of the current query
+	numFiles int
+}
+
+var randomNow = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+
+func (b *bench) close() {
+	if b.runner != nil {
+		b.runner.Close()
+	}
+	if b.analyser != nil {
+		b.analyser.close()
+	}
+	b.runner, b.analyser = nil, nil
+}
+
+// compareAll makes the tables of a seed, and compares n queries that DuckDB accepts.
+func (b *bench) compareAll(seed, n uint64) {
+	source := rand.New(rand.NewPCG(seed, 1)) //nolint:gosec // repeatable
+	b.rows = map[string]string{}
+	setup := "CREATE SCHEMA data"
+	for _, name := range []string{"a", "b", "c"} {
+		path := filepath.Join(b.dir, name+".parquet")
+		rows := (&randomQuery{Rand: source}).table()
+		b.tables = append(b.tables, Table{Name: name, Schema: path, Rows: 1})
+		b.rows[name] = "FROM data." + name
+		setup += "; CREATE TABLE data." + name + " AS " + rows + "; COPY data." + name + " TO " + duckdb.Literal(path)
+	}
+	b.setup = []string{setup}
+	for tries := 2 * n; n > 0 && tries > 0; tries-- {
+		r := &randomQuery{Rand: source}
+		sql := r.nested()
+		accepted, err := b.compare(r, sql)
+		if err != nil {
+			b.t.Errorf("%s\n%v", sql, err)
 		}
-		rows[name] = fmt.Sprintf(
-			"SELECT %s AS k, 'g' || %s AS g, %s AS h, CASE WHEN hash(i, 5) %% 29 = 0 THEN 'nan'::DOUBLE ELSE (%s / 4)::DOUBLE END AS v, %s AS d FROM range(%d) r(i)",
-			column(r.one("INTEGER", "BIGINT", "SMALLINT")), column("INTEGER"), column("BIGINT"), column("INTEGER"),
-			column("DECIMAL(9,2)"), r.IntN(60))
-		bytes[name] = int64(1) << r.IntN(12)
-	}
-	return newWorld(t, names, rows, bytes)
-}
-
-// source returns a FROM clause, and the names by which its columns start.
-func (r *randomQuery) source(depth int) (from string, tables []string) {
-	r.names++
-	alias := "t" + strconv.Itoa(r.names)
-	switch n := r.IntN(10); {
-	case depth == 0 || n < 4:
-		return r.one("a", "b", "c") + " " + alias, []string{alias}
-	case n < 8:
-		left, tables := r.source(depth - 1)
-		right, others := r.source(depth - 1)
-		condition := r.compare(tables, others, r.one("=", "=", "=", "IS NOT DISTINCT FROM"))
-		switch r.IntN(4) {
-		case 0:
-			condition += " AND " + r.compare(tables, others, "=")
-		case 1:
-			condition += " AND " + r.compare(tables, others, "<")
+		if accepted {
+			n--
 		}
-		join := r.one("JOIN", "JOIN", "LEFT JOIN", "RIGHT JOIN", "FULL JOIN", "SEMI JOIN", "ANTI JOIN")
-		from := "(" + left + " " + join + " " + right + " ON " + condition + ")"
-		if join == "SEMI JOIN" || join == "ANTI JOIN" {
-			return from, tables
+	}
+}
+
+// run returns the rows of a statement as JSON.
+func (b *bench) run(statement string) (rows []byte, err error) {
+	if b.runner == nil {
+		l := duckdb.Limits{Threads: 1, Writable: b.dir, Now: randomNow}
+		if b.runner, err = b.db.Start(b.t.Context(), l, b.setup); err != nil {
+			b.t.Fatal(err)
 		}
-		return from, append(tables, others...)
-	case n < 9:
-		return fmt.Sprintf("(SELECT k, g, h, v, d FROM %s UNION ALL SELECT k, g, h, v, d FROM %s) %s", r.one("a", "b", "c"),
-			r.one("a", "b", "c"), alias), []string{alias}
-	default:
-		key := r.one("k", "g", "h")
-		return fmt.Sprintf("(SELECT %s, max(k) AS k, min(g) AS g, count(*) AS h, sum(v) AS v, max(d) AS d FROM %s GROUP BY %s) %s",
-			key+" AS "+key+"0", r.one("a", "b", "c"), key, alias), []string{alias}
 	}
-}
-
-// column returns a column of one of the tables.
-func (r *randomQuery) column(tables []string, names ...string) string {
-	return r.one(tables...) + "." + r.one(names...)
-}
-
-func (r *randomQuery) compare(left, right []string, operator string) string {
-	name := r.one("k", "k", "g", "h")
-	return r.column(left, name) + " " + operator + " " + r.column(right, name)
-}
-
-func (r *randomQuery) where(tables []string) string {
-	name := r.one("k", "g", "h")
-	column, other := r.column(tables, name), r.one("a", "b", "c")
-	switch r.IntN(12) {
-	case 0:
-		return " WHERE " + column + " IN (SELECT " + name + " FROM " + other + ")"
-	case 1:
-		return " WHERE " + column + " NOT IN (SELECT " + name + " FROM " + other + " WHERE " + name + " IS NOT NULL)"
-	case 2:
-		return " WHERE " + r.one("", "NOT ") + "EXISTS (SELECT 1 FROM " + other + " s WHERE s." + name + " = " + column +
-			" AND s.v < " + r.column(tables, "v") + ")"
-	case 3:
-		return " WHERE " + r.column(tables, "v") + " <= (SELECT max(v) FROM " + other + " s WHERE s." + name + " = " +
-			column + ")"
-	case 4:
-		return " WHERE " + r.column(tables, "v") + " < (SELECT avg(v) FROM " + other + ")"
-	case 5, 6:
-		return " WHERE " + r.column(tables, "h") + " > 0 OR " + r.column(tables, "g") + " LIKE '%1'"
+	if rows, err = b.runner.Rows(statement); err != nil {
+		b.runner.Close()
+		b.runner = nil
 	}
-	return ""
+	return rows, err
 }
 
-// nested returns a query that can have others in it.
-func (r *randomQuery) nested() string {
-	switch r.IntN(6) {
-	case 0:
-		return "SELECT (SELECT count(*) FROM (" + r.query() + ")) AS a, (SELECT count(*) FROM (" + r.query() + ")) AS b"
-	case 1:
-		return "WITH q AS (" + r.query() +
-			") SELECT a.*, (SELECT count(*) FROM q b) AS n FROM q a WHERE (SELECT count(*) FROM (" +
-			r.query() + ")) > 1"
-	case 2:
-		return "SELECT * FROM (" + r.query() + ") WHERE EXISTS (" + r.query() + ")"
+// analyse does what Analyse does. tables are those of the bench, and then results of stages.
+func (b *bench) analyse(s Stage, tables []Table, o Options) (*Division, error) {
+	if b.analyser == nil {
+		b.analyser = &analysis{db: b.db, tables: b.tables, options: Options{Now: randomNow}}
+		if err := b.analyser.start(b.t.Context(), kept); err != nil {
+			b.t.Fatal(err)
+		}
 	}
-	return r.query()
+	o.Name, o.Now = s.Name, randomNow
+	a := &analysis{db: b.db, session: b.analyser.session, dialect: b.dialect.Load(),
+		sql: s.SQL, tables: tables, options: o}
+	setup := "BEGIN"
+	for _, t := range tables[len(b.tables):] {
+		setup += "; " + createEmpty(t.Name, "SELECT "+t.Select)
+	}
+	if err := a.execute(b.t.Context(), setup); err != nil {
+		b.t.Fatal(err)
+	}
+	d, err := a.analyse(b.t.Context())
+	b.dialect.CompareAndSwap(nil, a.dialect)
+	if a.ended || a.session != b.analyser.session || a.execute(b.t.Context(), "ROLLBACK") != nil {
+		a.close()
+		b.analyser = nil
+	}
+	return d, err
 }
 
-func (r *randomQuery) query() string {
-	from, tables := r.source(2)
-	from = " FROM " + from + r.where(tables)
-	columns := func(n int) []string {
+// compare returns an error if a way to compute a query gives another answer than DuckDB. accepted is false if DuckDB
+// has no answer.
+func (b *bench) compare(r *randomQuery, sql string) (accepted bool, err error) {
+	c := b.counts
+	defer b.removeFiles()
+	tables := slices.Clone(b.tables)
+	var all []Use
+	for i := range tables {
+		tables[i].Bytes = 1 << r.IntN(12)
+		all = append(all, Use{Name: tables[i].Name, Columns: []string{"*"}, Whole: true})
+	}
+	want, err := b.answer(b.task(all, sql, 0), r.collated)
+	if err != nil {
+		b.t.Logf("DuckDB refuses %s: %v", sql, err)
+		c.refused.Add(1)
+		return false, nil
+	}
+	c.compared.Add(1)
+	j := &randomJob{bench: b, options: Options{MaxWhole: []int64{1, 100, 1 << 20, 1 << 20}[r.IntN(4)]}}
+	d, ways, err := j.ways(Stage{Name: "q", SQL: sql}, tables)
+	if err != nil {
+		return true, fmt.Errorf("%w\n%s", err, j.log.String())
+	}
+	ordered := strings.Contains(d.Last, " ORDER BY ") && r.ordered
+	for _, way := range ways {
+		got, err := b.answer(way, r.collated)
+		if err != nil {
+			return true, fmt.Errorf("%w\n%s", err, j.log.String())
+		}
+		if !got.equal(want, ordered) {
+			return true, fmt.Errorf("%s\ngot  %v\nwant %v", j.log.String(), got, want)
+		}
+	}
+	for counter, is := range map[*atomic.Uint64]bool{&c.withRows: len(want.Rows) > 0, &c.divided: j.divided,
+		&c.merged: j.merged, &c.staged: j.divided && d.Stages != nil} {
+		if is {
+			counter.Add(1)
+		}
+	}
+	return true, nil
+}
+
+func (b *bench) removeFiles() {
+	for _, path := range b.files {
+		if err := os.RemoveAll(path); err != nil {
+			b.t.Error(err)
+		}
+	}
+	b.files = nil
+}
+
+// answer is the result of a query as texts. Type has the names and types of the columns.
+type answer struct {
+	Type string
+	Rows []string
+}
+
+// answer runs a statement. With collated, its texts are compared without case: any text of a group can stand for it.
+func (b *bench) answer(sql string, collated bool) (answer, error) {
+	out, err := b.run(`SELECT typeof(first(r)) AS "Type", list(r::VARCHAR) AS "Rows" FROM ` + duckdb.Query(sql) + " r")
+	var list []answer
+	if err == nil {
+		err = json.Unmarshal(out, &list)
+	}
+	if err != nil {
+		return answer{}, err
+	}
+	for i := 0; collated && i < len(list[0].Rows); i++ {
+		list[0].Rows[i] = strings.ToLower(list[0].Rows[i])
+	}
+	return list[0], nil
+}
+
+func (a answer) equal(b answer, ordered bool) bool {
+	if !ordered {
+		a.Rows, b.Rows = slices.Sorted(slices.Values(a.Rows)), slices.Sorted(slices.Values(b.Rows))
+	}
+	return a.Type == b.Type && slices.Equal(a.Rows, b.Rows)
+}
+
+// task returns a statement for the rows that one task returns.
+func (b *bench) task(tables []Use, sql string, n int) string {
+	var with []string
+	for _, u := range tables {
+		var key []string
+		for i, name := range u.By {
+			key = append(key, "CAST("+duckdb.Name(name)+" AS "+u.As[i]+")")
+		}
+		condition := cmp.Or(u.Filter, "true")
+		if !u.Whole {
+			condition += fmt.Sprintf(" AND hash(%s) %% %d = %d", cmp.Or(strings.Join(key, ", "), "r"), randomTasks, n)
+		} else if u.Empty {
+			condition = "false"
+		}
+		with = append(with, fmt.Sprintf("%s AS MATERIALIZED (SELECT %s FROM (SELECT %s FROM (%s) r WHERE %s))", u.Name,
+			cmp.Or(u.Select, "*"), nameList(u.Columns), b.rows[u.Name], condition))
+	}
+	if with == nil {
+		return sql
+	}
+	return "WITH " + strings.Join(with, ", ") + " FROM " + duckdb.Query(sql)
+}
+
+// tasks returns a statement for the rows of all tasks.
+func (b *bench) tasks(tables []Use, sql string) string {
+	list := make([]string, randomTasks)
+	for n := range list {
+		list[n] = "(" + b.task(tables, sql, n) + ")"
+	}
+	return strings.Join(list, " UNION ALL ")
+}
+
+// store makes the rows of a statement a table, in another order.
+func (b *bench) store(name, sql string, columns []Column) error {
+	b.numFiles++
+	path := filepath.Join(b.dir, fmt.Sprintf("result-%d.parquet", b.numFiles))
+	b.files = append(b.files, path)
+	var list []string
+	for _, c := range columns {
+		list = append(list, fmt.Sprintf("CAST(%s AS %s) AS %[1]s", duckdb.Name(c.Name), c.Type))
+	}
+	b.rows[name] = "SELECT " + strings.Join(list, ", ") + " FROM read_parquet(" + duckdb.Literal(path) + ")"
+	_, err := b.run("COPY (FROM " + duckdb.Query(sql) + " r ORDER BY hash(r)) TO " + duckdb.Literal(path) +
+		"; SELECT 1 AS done")
+	return err
+}
+
+// randomJob runs the steps of one query.
+type randomJob struct {
+	*bench
+	options         Options
+	divided, merged bool // some step is
+	log             strings.Builder
+}
+
+// ways runs all steps of a query but the last one. It returns a statement for the result of each way to run it.
+func (j *randomJob) ways(s Stage, tables []Table) (*Division, []string, error) {
+	d, err := j.analyse(s, tables, j.options)
+	if err != nil {
+		return nil, nil, err
+	}
+	fmt.Fprintf(&j.log, "stage %s\n%s\n", s.Name, describe(d))
+	if d.Stages != nil {
+		ways, err := j.stages(d.Stages, tables)
+		return d, ways, err
+	}
+	if d.One != "" {
+		return d, []string{j.task(d.Tables, d.Query, 0)}, nil
+	}
+	j.divided = true
+	j.merged = j.merged || d.Partial != nil || strings.Contains(d.Last, "WITH merged")
+	way, err := j.end(j.tasks(d.Tables, d.Task), d.TaskResult, d.Last)
+	p := d.Partial
+	if err != nil || p == nil {
+		return d, []string{way}, err
+	}
+	if err := j.store("partial", j.tasks(p.Tables, p.Map), p.MapResult); err != nil {
+		return nil, nil, err
+	}
+	partial := []Use{{Name: "partial", Columns: []string{"*"}, By: p.By, As: p.As}}
+	other, err := j.end(j.tasks(partial, p.Reduce), p.ReduceResult, p.Last)
+	return d, []string{way, other}, err
+}
+
+// end returns a statement for the result of the last task, if there is one, on the rows of the others.
+func (j *randomJob) end(rows string, columns []Column, last string) (string, error) {
+	if last == "" {
+		return rows, nil
+	}
+	err := j.store("result", rows, columns)
+	return "WITH result AS (" + j.rows["result"] + ") FROM " + duckdb.Query(last), err
+}
+
+// stages runs all stages but the last one, and returns the ways to run that.
+func (j *randomJob) stages(stages []Stage, tables []Table) ([]string, error) {
+	for _, s := range stages[:len(stages)-1] {
+		d, ways, err := j.ways(s, tables)
+		if err == nil {
+			err = j.store(s.Name, ways[j.numFiles%len(ways)], d.Result)
+		}
+		if err != nil {
+			return nil, err
+		}
 		var list []string
-		for range n {
-			list = append(list, r.column(tables, "k", "g", "h", "d"))
+		for _, c := range d.Result {
+			list = append(list, "NULL::"+c.Type+" AS "+duckdb.Name(c.Name))
 		}
-		return list
+		result := Table{Name: s.Name, Select: strings.Join(list, ", "), Rows: 1, Bytes: 1 << 40, Result: !s.Rows}
+		tables = append(slices.Clip(tables), result)
 	}
-	aggregates := func(n int) string {
-		s := ""
-		for i := range n {
-			s += fmt.Sprintf(", %s AS x%d",
-				r.one("count(*)", "count("+r.column(tables, "g")+")", "sum("+r.column(tables, "h")+")",
-					"sum("+r.column(tables, "d")+")",
-					"min("+r.column(tables, "g")+")", "max("+r.column(tables, "k")+")", "avg("+r.column(tables, "v")+")",
-					"avg("+r.column(tables, "d")+")", "avg("+r.column(tables, "k")+")",
-					"count(DISTINCT "+r.column(tables, "k")+")",
-					"sum("+r.column(tables, "v")+") FILTER ("+r.column(tables, "h")+" > 1)"), i)
-		}
-		return s
-	}
-	named := func(list []string) string {
-		s := ""
-		for i, c := range list {
-			s += fmt.Sprintf(", %s AS c%d", c, i)
-		}
-		return s[2:]
-	}
-	var sql string
-	switch r.IntN(11) {
-	case 0:
-		sql = "SELECT " + named(columns(3)) + from
-	case 1:
-		sql = "SELECT DISTINCT " + named(columns(2)) + from
-	case 2, 3:
-		by := columns(1 + r.IntN(2))
-		sql = "SELECT " + named(by) + aggregates(2) + from + " GROUP BY " + strings.Join(by, ", ") + r.one("", "",
-			" HAVING count(*) > 1")
-	case 4:
-		sql = "SELECT " + aggregates(3)[2:] + from
-	case 5:
-		sql = "SELECT " + named(columns(2)) + ", sum(" + r.column(tables, "v") + ") OVER (PARTITION BY " +
-			strings.Join(columns(1+r.IntN(2)), ", ") + ") AS w" + from
-	case 6, 7:
-		by := columns(1 + r.IntN(3))
-		sql = "SELECT " + named(by) + aggregates(2) + ", GROUPING(" + by[0] + ") AS g" + from + " GROUP BY " +
-			r.one("ROLLUP", "CUBE") + " (" + strings.Join(by, ", ") + ")" + r.one("", "", " HAVING count(*) > 2")
-	case 8:
-		by := columns(2)
-		sql = "SELECT " + named(by) + aggregates(1) + ", sum(count(*)) OVER (PARTITION BY " + by[0] +
-			" ORDER BY sum(" + r.column(tables, "d") + ")) AS w" + from + " GROUP BY " + strings.Join(by, ", ")
-	case 9:
-		by := r.column(tables, "k")
-		sql = "SELECT " + by + " % 3 AS c0" + aggregates(2) + from + " GROUP BY " + by + " % 3"
-	default:
-		name := r.one("k", "g")
-		sql = "SELECT " + r.column(tables, name) + " AS c0, " + r.column(tables, "h") + " AS c1" + from + " " + r.one("UNION",
-			"UNION ALL", "EXCEPT", "INTERSECT", "EXCEPT ALL", "INTERSECT ALL") +
-			" SELECT " + name + ", h FROM " + r.one("a", "b", "c")
-	}
-	if r.IntN(4) == 0 {
-		sql += " ORDER BY ALL" + r.one("", " LIMIT 4", " LIMIT 3 OFFSET 2")
-	}
-	return sql
+	_, ways, err := j.ways(stages[len(stages)-1], tables)
+	return ways, err
 }

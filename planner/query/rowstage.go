@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/sluice-engine/sluice/internal/duckdb"
 )
 
 // Groups of a join can need another key than the join, and some of their aggregates, such as median, cannot be merged.
@@ -15,10 +13,10 @@ import (
 
 // rower replaces the columns in the expressions of a query.
 type rower struct {
-	items   []map[string]any  // the list of the SELECT
-	columns map[string]bool   // lower-case names of all columns
-	names   map[string]string // of the columns in the stage, by their texts in the query
-	list    []any             // the columns of the stage
+	*scope
+	items []map[string]any  // the list of the SELECT
+	names map[string]string // of the columns in the stage, by their texts in the query
+	list  []any             // the columns of the stage
 }
 
 // rowStages returns two stages for a query that groups the rows of a join, and nil for others.
@@ -27,28 +25,27 @@ func (a *analysis) rowStages() ([]Stage, error) {
 	node := rest.node
 	from, _ := node["from_table"].(map[string]any)
 	groups, _ := node["group_expressions"].([]any)
-	if node["type"] != "SELECT_NODE" || from["type"] != "JOIN" || node["sample"] != nil ||
-		len(groups) == 0 && node["aggregate_handling"] != "FORCE_AGGREGATES" {
+	grouped := len(groups) > 0 || node["aggregate_handling"] == "FORCE_AGGREGATES"
+	if from["type"] != "JOIN" || !grouped {
 		return nil, nil
 	}
-	r := &rower{items: expressions(node["select_list"]), columns: a.columnNames(), names: map[string]string{}}
-	if len(r.items) != len(a.result) || !r.replaceAll(node) || len(r.list) == 0 {
+	names, err := a.scopeOf(rest)
+	if err != nil || names == nil || !names.permits(node["modifiers"]) {
+		return nil, err
+	}
+	r := &rower{scope: names, items: expressions(node["select_list"]), names: map[string]string{}}
+	if len(r.items) != len(a.result) || !r.replaceAll(node) || len(r.list) == 0 || !oneSpelling(r.list) {
 		return nil, nil
 	}
 	for i, item := range r.items {
 		item["alias"] = a.result[i].Name
 	}
 	join := a.original.copy()
-	for _, k := range []string{"having", "qualify"} {
-		join.node[k] = nil
-	}
-	for _, k := range []string{"modifiers", "group_expressions", "group_sets"} {
-		join.node[k] = []any{}
-	}
-	join.node["select_list"], join.node["aggregate_handling"] = r.list, "STANDARD_HANDLING"
+	join.withoutGroups()
+	join.node["select_list"] = r.list
 	removeUnused(join.node)
 
-	first, _, err := a.textOf(join)
+	first, err := a.textOf(join)
 	if err != nil || first == "" {
 		return nil, err
 	}
@@ -57,11 +54,10 @@ func (a *analysis) rowStages() ([]Stage, error) {
 		"column_name_alias": []any{}, "catalog_name": "", "qualified_name": map[string]any{"path": []any{name}}}
 	node["from_table"], node["where_clause"] = table, nil
 	node["cte_map"] = map[string]any{"map": []any{}}
-	if err := a.run("CREATE TABLE "+duckdb.Name(name)+" AS FROM "+duckdb.Query(first)+" LIMIT 0; SELECT 1 AS done",
-		&struct{}{}); err != nil {
+	if err := a.run(createEmpty(name, first)+"; SELECT 1 AS done", &struct{}{}); err != nil {
 		return nil, err
 	}
-	second, _, err := a.textOf(rest)
+	second, err := a.textOf(rest)
 	if err != nil || second == "" {
 		return nil, err
 	}
@@ -89,7 +85,7 @@ func (r *rower) replace(v any, ordered bool) bool {
 	switch v := v.(type) {
 	case map[string]any:
 		switch v["class"] {
-		case "STAR", "SUBQUERY", "LAMBDA":
+		case "SUBQUERY":
 			return false
 		case "COLUMN_REF":
 			return r.column(v, ordered)
@@ -107,8 +103,8 @@ func (r *rower) replace(v any, ordered bool) bool {
 
 func (r *rower) column(ref map[string]any, ordered bool) bool {
 	names, _ := ref["column_names"].([]any)
-	if len(names) == 0 {
-		return false
+	if !r.isColumn(ref) {
+		return true
 	}
 	name := strings.ToLower(fmt.Sprint(names[0]))
 	i := slices.IndexFunc(r.items, func(item map[string]any) bool {

@@ -46,7 +46,7 @@ type slotKind int
 const (
 	group   slotKind = iota // of GROUP BY
 	value                   // an argument of count(DISTINCT): the partial results have a row for each
-	same                    // equal in all rows of a group
+	same                    // a column of GROUP BY with another name, such as city for e.city
 	count                   // is added, and 0 if there is no row
 	sum                     // is added
 	minimum                 // the smallest is the result
@@ -65,14 +65,10 @@ var combined = map[string]slotKind{
 }
 
 // computes reports whether the expression e, with which DuckDB computes a partial result, is what merging it requires.
-// The text of a query does not show that: a function can be a macro that contains aggregates. The columns of e are the
-// groups, then the aggregates; last is the last one that it reads.
-func (s *slot) computes(e *expression, last, groups int, aggregates []expression) bool {
-	if s.kind == same {
-		return last < groups
-	}
-	if s.kind == group || s.kind == value {
-		return e.Type == "BOUND_REF" && last < groups
+// The columns of e are the groups, then the aggregates.
+func (s *slot) computes(e *expression, groups int, aggregates []expression) bool {
+	if s.kind == group || s.kind == value || s.kind == same {
+		return e.Type == "BOUND_REF" && e.Index < groups
 	}
 	i := e.Index - groups
 	if e.Type != "BOUND_REF" || i < 0 || i >= len(aggregates) {
@@ -88,28 +84,27 @@ var errSplit = errors.New("the query is not a simple aggregation")
 // splitter builds a split.
 type splitter struct {
 	*split
-	aggregates map[string]bool // the names of all functions that aggregate
-	columns    map[string]bool // lower-case names of columns that are not in the list of the SELECT
-	items      []map[string]any
-	grouped    []string        // the texts of the groups, which are the first slots; only with sets
-	constants  map[string]bool // the texts of subqueries that the second statement computes
+	*scope
+	items     []map[string]any
+	grouped   map[string]int  // the slots of the groups, by their texts
+	constants map[string]bool // the texts of subqueries that the second statement computes
 }
 
-// split returns the statement in two steps, or errSplit. result are the names of its columns. The ORDER BY and LIMIT
-// are left out.
-func (s *statement) split(result []Column, aggregates, columns, constants map[string]bool) (*split, error) {
+// split returns the statement in two steps, or errSplit. result are the names of its columns, and names is its scope.
+// The ORDER BY and LIMIT are left out.
+func (s *statement) split(result []Column, names *scope, constants map[string]bool) (*split, error) {
 	list := expressions(s.node["select_list"])
-	if s.node["type"] != "SELECT_NODE" || s.node["sample"] != nil || len(list) < len(result) {
+	if len(list) < len(result) {
 		return nil, errSplit
 	}
-	p := &splitter{split: &split{partial: s.copy(), rest: s.copy()}, aggregates: aggregates, columns: columns, items: list,
-		constants: constants}
+	p := &splitter{split: &split{partial: s.copy(), rest: s.copy()}, scope: names, items: list,
+		grouped: map[string]int{}, constants: constants}
+	for i, item := range list { // names of earlier columns mean their expressions
+		p.items[i], _ = p.resolve(clone(item), false).(map[string]any)
+	}
 	distinct, err := p.distinct(s.modifiers())
 	if err != nil {
 		return nil, err
-	}
-	for i, item := range list { // names of earlier columns mean their expressions
-		p.items[i], _ = p.resolve(clone(item), false).(map[string]any)
 	}
 	all := p.partial.node["aggregate_handling"] == "FORCE_AGGREGATES"
 	if err := p.groups(all); err != nil {
@@ -118,7 +113,7 @@ func (s *statement) split(result []Column, aggregates, columns, constants map[st
 
 	var items []any
 	for i, item := range list {
-		e, err := p.rewrite(clone(item), all)
+		e, err := p.rewrite(clone(item))
 		if err != nil {
 			return nil, err
 		}
@@ -171,13 +166,15 @@ func (p *splitter) distinct(modifiers []map[string]any) ([]any, error) {
 		}
 		kept = append(kept, m)
 	}
-	groups, _ := p.partial.node["group_expressions"].([]any)
+	node := p.partial.node
+	groups, _ := node["group_expressions"].([]any)
+	sets, _ := node["group_sets"].([]any)
 	if len(kept) == 0 {
 		return kept, nil
 	}
-	if p.partial.node["aggregate_handling"] != "FORCE_AGGREGATES" && len(groups) == 0 &&
-		!p.aggregated(p.partial.node["select_list"]) {
-		p.partial.node["aggregate_handling"] = "FORCE_AGGREGATES"
+	grouped := node["aggregate_handling"] == "FORCE_AGGREGATES" || len(groups)+len(sets) > 0 || node["having"] != nil
+	if !grouped && !p.aggregated(node["select_list"]) {
+		node["aggregate_handling"] = "FORCE_AGGREGATES"
 		return []any{}, nil
 	}
 	p.last = true
@@ -189,7 +186,7 @@ func (p *splitter) condition(c any) (any, error) {
 	if c == nil {
 		return nil, nil
 	}
-	return p.rewrite(p.resolve(clone(c), true), false)
+	return p.rewrite(p.resolve(clone(c), true))
 }
 
 // copy returns an independent statement.
@@ -231,9 +228,14 @@ func reference(name string, alias any) map[string]any {
 }
 
 // groups adds the columns of GROUP BY. Numbers and names of columns of the result are replaced by their expressions.
-// With GROUP BY ALL there are none yet.
+// With GROUP BY ALL they are the columns of the result that read a table and have no aggregates.
 func (p *splitter) groups(all bool) error {
 	if all {
+		for _, item := range p.items {
+			if !p.aggregated(item) && p.reads(item) {
+				p.group(item)
+			}
+		}
 		return nil
 	}
 	groups := expressions(p.partial.node["group_expressions"])
@@ -241,7 +243,7 @@ func (p *splitter) groups(all bool) error {
 	for _, g := range groups {
 		if literal, ok := g["literal"].(map[string]any); ok {
 			i, err := strconv.Atoi(fmt.Sprint(literal["text"]))
-			if err != nil || i < 1 || i > len(p.items) {
+			if err != nil || literal["kind"] != "INTEGER" || i < 1 || i > len(p.items) {
 				return errSplit
 			}
 			g, _ = clone(p.items[i-1]).(map[string]any)
@@ -251,14 +253,31 @@ func (p *splitter) groups(all bool) error {
 			return errSplit
 		}
 		g["alias"] = ""
-		resolved = append(resolved, g)
-		copied, _ := clone(g).(map[string]any)
-		p.slot(copied, group)
+		resolved = append(resolved, position(g, len(resolved)))
+		p.group(g)
 	}
 	if resolved != nil {
 		p.partial.node["group_expressions"] = resolved
 	}
 	return p.groupingSets(resolved)
+}
+
+// position returns the expression for GROUP BY that means the group g, which is the column with the index i. A constant
+// would be read as the number of a column there.
+func position(g map[string]any, i int) map[string]any {
+	if g["class"] == "CONSTANT" {
+		return constantOf(int64(i + 1))
+	}
+	return g
+}
+
+// group adds the slot of a group.
+func (p *splitter) group(g map[string]any) {
+	if p.reads(g) { // the second statement computes constants again
+		p.grouped[plainText(g)] = len(p.slots)
+	}
+	copied, _ := clone(g).(map[string]any)
+	p.slot(copied, group)
 }
 
 // groupingSets notes the grouping sets of the statement, if there are several, and makes the partial results those of
@@ -267,6 +286,9 @@ func (p *splitter) groupingSets(groups []any) error {
 	sets, _ := p.partial.node["group_sets"].([]any)
 	if len(sets) < 2 {
 		return nil
+	}
+	if !p.distinguishable(groups, p.rest.node) {
+		return errSplit
 	}
 	for _, set := range sets {
 		var numbers []int
@@ -280,9 +302,6 @@ func (p *splitter) groupingSets(groups []any) error {
 		}
 		p.sets = append(p.sets, numbers)
 	}
-	for _, g := range groups {
-		p.grouped = append(p.grouped, plainText(g))
-	}
 	all := make([]any, len(groups))
 	for i := range all {
 		all[i] = i
@@ -292,52 +311,39 @@ func (p *splitter) groupingSets(groups []any) error {
 }
 
 // ofGroups replaces the groups in an expression without aggregates by their slots, and calls of GROUPING by references
-// to them. It returns an error if the expression has other columns: the partial results have a row for each
-// combination of the groups, and the expression is computed for the groups of each set.
-func (p *splitter) ofGroups(v any) (any, error) {
-	var err error
-	switch v := v.(type) {
-	case map[string]any:
-		if v["class"] != nil {
-			if i := slices.Index(p.grouped, plainText(v)); i >= 0 {
-				return reference(p.slots[i].name, v["alias"]), nil
-			}
-		}
-		if v["type"] == "GROUPING_FUNCTION" {
-			return p.grouping(v)
-		}
-		if v["class"] == "COLUMN_REF" || v["class"] == "SUBQUERY" {
-			if p.reads(v) {
-				return nil, errSplit
-			}
-			return v, nil
-		}
-		for k, x := range v {
-			if v[k], err = p.ofGroups(x); err != nil {
-				return nil, err
-			}
-		}
-	case []any:
-		for i, x := range v {
-			if v[i], err = p.ofGroups(x); err != nil {
-				return nil, err
-			}
-		}
+// to them. So the second statement computes the expression, and only for the rows for which the query does.
+func (p *splitter) ofGroups(e map[string]any) (map[string]any, error) {
+	if i, ok := p.grouped[plainText(e)]; ok {
+		return reference(p.slots[i].name, e["alias"]), nil
 	}
-	return v, nil
+	switch {
+	case e["type"] == "GROUPING_FUNCTION":
+		return p.grouping(e)
+	case e["class"] == "SUBQUERY":
+		return nil, errSplit
+	case e["class"] != "COLUMN_REF":
+		return e, p.fields(e)
+	case p.sets != nil || p.partial.node["aggregate_handling"] == "FORCE_AGGREGATES":
+		// A set can lack the column, and GROUP BY ALL makes it another group.
+		return nil, errSplit
+	}
+	alias := e["alias"]
+	r := p.slot(e, same)
+	r["alias"] = alias
+	return r, nil
 }
 
 // grouping returns a reference to the result of a call of GROUPING.
-func (p *splitter) grouping(call map[string]any) (any, error) {
+func (p *splitter) grouping(call map[string]any) (map[string]any, error) {
 	var numbers []int
 	for _, e := range expressions(call["children"]) {
-		i := slices.Index(p.grouped, plainText(p.resolve(e, false)))
-		if i < 0 {
+		i, ok := p.grouped[plainText(p.resolve(e, false))]
+		if !ok {
 			return nil, errSplit
 		}
 		numbers = append(numbers, i)
 	}
-	if numbers == nil {
+	if numbers == nil || p.sets == nil {
 		return nil, errSplit
 	}
 	p.groupings = append(p.groupings, numbers)
@@ -379,7 +385,9 @@ func (p *splitter) resolve(v any, having bool) any {
 					continue
 				}
 				if !p.columns[name] {
-					return clone(item)
+					e, _ := clone(item).(map[string]any)
+					e["alias"] = v["alias"]
+					return e
 				}
 				if having {
 					return nil
@@ -405,10 +413,10 @@ func (p *splitter) resolve(v any, having bool) any {
 	return v
 }
 
-// rewrite returns the expression on the merged slots. With grouped, expressions without aggregates are groups.
-func (p *splitter) rewrite(v any, grouped bool) (map[string]any, error) {
+// rewrite returns the expression on the merged slots.
+func (p *splitter) rewrite(v any) (map[string]any, error) {
 	e, ok := v.(map[string]any)
-	if !ok || e["class"] == "STAR" {
+	if !ok {
 		return nil, errSplit
 	}
 	alias := e["alias"]
@@ -416,18 +424,7 @@ func (p *splitter) rewrite(v any, grouped bool) (map[string]any, error) {
 		if !p.reads(e) {
 			return e, nil
 		}
-		if p.sets != nil {
-			r, err := p.ofGroups(e)
-			e, _ = r.(map[string]any)
-			return e, err
-		}
-		kind := same
-		if grouped {
-			kind = group
-		}
-		r := p.slot(e, kind)
-		r["alias"] = alias
-		return r, nil
+		return p.ofGroups(e)
 	}
 	if name, _ := e["function_name"].(string); e["class"] == "FUNCTION" && p.aggregates[name] {
 		r, err := p.aggregate(e, name)
@@ -462,7 +459,7 @@ func (p *splitter) parts(v any) (any, error) {
 	switch v := v.(type) {
 	case map[string]any:
 		if v["class"] != nil {
-			return p.rewrite(v, false)
+			return p.rewrite(v)
 		}
 		return v, p.fields(v)
 	case []any:
@@ -483,8 +480,11 @@ func (p *splitter) aggregate(e map[string]any, name string) (map[string]any, err
 		return nil, errSplit
 	}
 	if e["distinct"] == true {
+		if name != "count" || e["filter"] != nil || len(arguments) == 0 {
+			return nil, errSplit
+		}
 		argument, ok := arguments[0]["expression"].(map[string]any)
-		if name != "count" || e["filter"] != nil || !ok {
+		if !ok || !p.reads(argument) {
 			return nil, errSplit
 		}
 		return p.value(argument), nil
@@ -546,7 +546,7 @@ func (p *splitter) reads(v any) bool {
 	subquery := false
 	reads := contains(v, func(e map[string]any) bool {
 		if e["class"] != "SUBQUERY" {
-			return e["class"] == "COLUMN_REF"
+			return p.isColumn(e)
 		}
 		subquery = true
 		return !p.constants[plainText(e)]

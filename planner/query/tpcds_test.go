@@ -86,7 +86,8 @@ func tpcdsTables(t *testing.T, dir string) *world {
 		}
 		w.tables = append(w.tables, table)
 		l.Allowed = append(l.Allowed, table.Schema)
-		setup = append(setup, strings.TrimRight(string(create), "; \n"), "COPY "+name+" TO "+duckdb.Literal(table.Schema))
+		setup = append(setup, strings.Join(strings.Fields(string(create)), " "),
+			"COPY "+name+" TO "+duckdb.Literal(table.Schema))
 	}
 	_, err = w.db.Run(t.Context(), l, setup, "SELECT 1")
 	if err != nil {

@@ -3,6 +3,7 @@ package stages
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/sluice-engine/sluice/internal/duckdb"
@@ -23,6 +24,12 @@ type stored struct {
 
 // store returns how columns are stored for the next statement, or an error that names a column that cannot be.
 func store(columns []query.Column) (stored, error) {
+	for _, c := range columns {
+		if c.Collation != "" && c.Type != "VARCHAR" {
+			return stored{}, model.Failf(model.ReasonUser, "column %s has the collation %s within the type %s, which "+
+				"cannot be stored: use COLLATE in the stage that reads the column", c.Name, c.Collation, c.Type)
+		}
+	}
 	return storeAs(columns, func(t sqltype.Type) (sqltype.Type, bool) {
 		switch t.Name {
 		case "HUGEINT", "UHUGEINT":
@@ -35,6 +42,12 @@ func store(columns []query.Column) (stored, error) {
 			return sqltype.Named("BLOB"), true
 		case "ARRAY":
 			return sqltype.Type{Name: "LIST", Fields: t.Fields}, true
+		case "TUPLE":
+			fields := slices.Clone(t.Fields)
+			for i := range fields {
+				fields[i].Name = "element" + strconv.Itoa(i+1)
+			}
+			return sqltype.Type{Name: "STRUCT", Fields: fields}, true
 		}
 		return t, false
 	}, "VARIANT", "UNION")
@@ -121,7 +134,13 @@ func storable(s *step) error {
 
 // write returns the statement sql with the types in files.
 func (s *stored) write(sql string) string {
-	if list := s.replace(func(i int) string { return s.as[i] }); list != "" {
+	list := s.replace(func(i int, name string) string {
+		if s.as[i] == "" {
+			return name
+		}
+		return "CAST(" + name + " AS " + s.as[i] + ")"
+	})
+	if list != "" {
 		return "SELECT " + list + " FROM " + duckdb.Query(sql)
 	}
 	return sql
@@ -138,16 +157,27 @@ func (s *stored) written() []query.Column {
 	return list
 }
 
-// read returns the list for SELECT that makes the columns from those of a file; empty if they are unchanged.
-func (s *stored) read() string { return s.replace(func(i int) string { return s.columns[i].Type }) }
+// read returns the list for SELECT that makes the columns from those of a file, with their types and collations; empty
+// if they are unchanged.
+func (s *stored) read() string {
+	return s.replace(func(i int, name string) string {
+		switch c := s.columns[i]; {
+		case s.as[i] != "":
+			return "CAST(" + name + " AS " + c.Type + ")"
+		case c.Collation != "" && c.Type == "VARCHAR":
+			return name + " COLLATE " + duckdb.Name(c.Collation)
+		}
+		return name
+	})
+}
 
-// replace returns a list for SELECT that casts the columns whose types files lack.
-func (s *stored) replace(to func(i int) string) string {
+// replace returns a list for SELECT that has an expression in place of each column; empty if these are only the names.
+func (s *stored) replace(expression func(i int, name string) string) string {
 	var list []string
-	for i, as := range s.as {
-		if as != "" {
-			name := duckdb.Name(s.columns[i].Name)
-			list = append(list, "CAST("+name+" AS "+to(i)+") AS "+name)
+	for i, c := range s.columns {
+		name := duckdb.Name(c.Name)
+		if e := expression(i, name); e != name {
+			list = append(list, e+" AS "+name)
 		}
 	}
 	if list == nil {

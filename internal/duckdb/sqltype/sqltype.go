@@ -14,7 +14,8 @@ type Type struct {
 	Name string
 	// Arguments is the text in parentheses of types that are not nested, such as "18,3"; of an ARRAY it is the length.
 	Arguments string
-	// Fields are the parts of a STRUCT or a UNION, the key and the value of a MAP, and the element of a LIST or an ARRAY.
+	// Fields are the parts of a STRUCT, a TUPLE or a UNION, the key and the value of a MAP, and the element of a LIST or
+	// an ARRAY.
 	Fields []Field
 }
 
@@ -107,7 +108,7 @@ func (p *parser) parse() (t Type, err error) {
 	}
 	if p.skip("(") {
 		switch t.Name {
-		case "STRUCT", "UNION", "MAP":
+		case "STRUCT", "TUPLE", "UNION", "MAP":
 			err = p.fields(&t)
 		default:
 			t.Arguments, err = p.arguments()
@@ -135,7 +136,7 @@ func (p *parser) parse() (t Type, err error) {
 func (p *parser) fields(t *Type) (err error) {
 	for {
 		var f Field
-		if t.Name != "MAP" {
+		if t.Name != "MAP" && t.Name != "TUPLE" {
 			if f.Name, err = p.word(); err != nil {
 				return err
 			}
