@@ -27,19 +27,17 @@ func (s *Survey) arrowColumns() *arrowlane.Columns {
 	return columnsOfParquet(context.Background(), s.KeyValue)
 }
 
-// Periods returns the names of the columns with periods.
-func (s *Survey) Periods() []string {
+// ArrowFields returns the Arrow types that the files state, by the names of the columns.
+func (s *Survey) ArrowFields() map[string]arrow.Field {
 	columns := s.arrowColumns()
 	if columns == nil {
 		return nil
 	}
-	var names []string
+	fields := map[string]arrow.Field{}
 	for i, name := range arrowlane.UniqueNames(columns.Schema.Fields()) {
-		if _, ok := textvalue.IsPeriod(columns.Schema.Field(i)); ok {
-			names = append(names, name)
-		}
+		fields[name] = columns.Schema.Field(i)
 	}
-	return names
+	return fields
 }
 
 // partitionPeriods returns model.Partitioning.Periods for the partition columns of a job.

@@ -122,6 +122,11 @@ func Look(ctx context.Context, c Config, spec model.JobSpec) (*Job, error) {
 		return nil, err
 	}
 	last := j.steps[len(j.steps)-1]
+	columns := j.columnsRead()
+	j.noteNumbers(columns)
+	if err := j.keepGeometries(columns, last); err != nil {
+		return nil, err
+	}
 	result, err := planner.Look(ctx, c.FS, j.output(last.schema))
 	if err != nil {
 		return nil, err
@@ -246,7 +251,6 @@ func (j *Job) divide(ctx context.Context, s *step) error {
 		if d.Note != "" {
 			j.note(d.Note)
 		}
-		j.notePeriods(d)
 		if s.result, err = j.storeResult(s); err != nil {
 			return err
 		}
@@ -286,22 +290,6 @@ func (j *Job) wholeBytes(s *step) (whole, most int64) {
 		return sum / 4, sum / 2
 	}
 	return testWhole, 2 * testWhole
-}
-
-// notePeriods adds a note for each column with periods of pandas that a query reads: DuckDB has no such type.
-func (j *Job) notePeriods(d *query.Division) {
-	for _, u := range d.Tables {
-		in := j.inputs[u.Name]
-		if in == nil {
-			continue
-		}
-		for _, column := range in.Periods() {
-			if slices.Contains(u.Columns, column) {
-				j.note(fmt.Sprintf("column %s of %s has periods of pandas, and the query reads their numbers, such as 650 for 2024-03: "+
-					"for texts, convert the column in pandas with df[%q] = df[%q].astype(str)", column, u.Name, column, column))
-			}
-		}
-	}
 }
 
 // note adds a note, unless the job has it.

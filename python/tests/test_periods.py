@@ -74,3 +74,10 @@ def test_queries_have_a_note(out: Path) -> None:
     df = pd.DataFrame({"id": [1], "quarter": pd.PeriodIndex(["2024Q1"], freq="Q")})
     with pytest.warns(UserWarning, match="the query reads their numbers"):
         assert sluice.query("select quarter from t", {"t": df})["quarter"].to_pylist() == [216]
+
+
+@pytest.mark.usefixtures("duckdb_program")
+def test_a_query_warns_that_durations_are_numbers() -> None:
+    df = pd.DataFrame({"waited": pd.to_timedelta([1, 2], unit="D").as_unit("s")})
+    with pytest.warns(UserWarning, match=r'column waited of t has durations.*to_seconds\("waited"\)'):
+        assert sluice.query("select max(waited) as most from t", {"t": df})["most"].to_pylist() == [172800]
