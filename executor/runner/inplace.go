@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/internal/duckdb"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -36,8 +37,8 @@ func (r *attempt) inPlace(ctx context.Context, conf *model.JobConf, split *model
 	chunks := map[string][]*model.SplitChunk{}
 	for i := range split.Chunks {
 		c := &split.Chunks[i]
-		// DuckDB reads these characters as patterns.
-		if !filepath.IsAbs(c.Path) || strings.ContainsAny(c.Path, "*?[") || len(c.FromPath) > 0 {
+		named := duckdb.Accepts(c.Path) && !strings.ContainsAny(c.Path, "*?[") // DuckDB reads these as patterns
+		if !filepath.IsAbs(c.Path) || !named || len(c.FromPath) > 0 {
 			return false, nil
 		}
 		if chunks[c.Path] == nil {

@@ -121,8 +121,8 @@ func (t *table) view() string {
 			fmt.Sprintf("SELECT %s FROM read_parquet(%s, hive_partitioning=false, file_row_number=true) WHERE file_row_number BETWEEN %d AND %d",
 				names, duckdb.Literal(p.path), p.from, p.to-1))
 	}
-	return fmt.Sprintf("CREATE VIEW %s AS SELECT %s FROM (%s)", duckdb.Name(t.name), cmp.Or(t.choose, "*"),
-		strings.Join(scans, " UNION ALL "))
+	rows := fmt.Sprintf("SELECT %s FROM (%s)", cmp.Or(t.choose, "*"), strings.Join(scans, " UNION ALL "))
+	return "CREATE VIEW " + duckdb.Name(t.name) + " AS FROM " + duckdb.Query(rows)
 }
 
 // The process of DuckDB uses up to 50 MB more than its limit.

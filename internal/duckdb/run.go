@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -38,15 +39,19 @@ type Limits struct {
 // Run starts DuckDB and returns the rows of a statement as a JSON array. Before it, Run executes the statements of
 // setup, such as CREATE VIEW. Statements of the setup return no rows.
 //
-// Text of users belongs into a statement only as Query or Literal, because last must be a single statement. An error of
-// DuckDB is an *Error. If ctx ends, the process is killed.
+// Each statement is one line without control characters; others are refused. Text of users belongs into a statement
+// only as Query or Literal. An error of DuckDB is an *Error. If ctx ends, the process is killed.
 func (p *Program) Run(ctx context.Context, l Limits, setup []string, last string) ([]byte, error) {
+	script, err := l.script(append(slices.Clip(setup), last))
+	if err != nil {
+		return nil, err
+	}
 	var out, problem bytes.Buffer
 	cmd := p.command(&l)
-	cmd.Stdin = strings.NewReader(l.script(setup) + last + ";\n")
+	cmd.Stdin = strings.NewReader(script)
 	cmd.Stdout = &out
 	cmd.Stderr = &problem
-	err := child.Run(ctx, cmd)
+	err = child.Run(ctx, cmd)
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
@@ -65,19 +70,16 @@ func (p *Program) command(l *Limits) *exec.Cmd {
 	return cmd
 }
 
-// script returns the input with which DuckDB starts.
-func (l *Limits) script(setup []string) string {
-	var b strings.Builder
-	for _, s := range l.settings() {
-		b.WriteString(s + ";\n")
+// script returns the input with which DuckDB starts, and runs statements.
+func (l *Limits) script(statements []string) (string, error) {
+	settings, err := input(l.settings()...)
+	if err != nil {
+		return "", err
 	}
+	rest, err := input(statements...)
 	// Safe mode refuses commands of the shell, changes of settings, extensions, and all files except those in
 	// allowed_paths.
-	b.WriteString(".safe_mode\n")
-	for _, s := range setup {
-		b.WriteString(s + ";\n")
-	}
-	return b.String()
+	return settings + ".safe_mode\n" + rest, err
 }
 
 // settings returns the statements that apply the limits.
@@ -122,30 +124,6 @@ func clock(now time.Time) []string {
 		"CREATE MACRO current_localtime() AS " + at + "::TIMESTAMP::TIME",
 		"CREATE MACRO age(a) AS system.main.age(" + at + "::DATE::TIMESTAMP, a), (a, b) AS system.main.age(a, b)",
 	}
-}
-
-// Query returns a table function for FROM that contains the rows of a user's statement. DuckDB refuses a text that is
-// not exactly one SELECT statement. Positions in errors are those in sql.
-func Query(sql string) string { return "query(" + Literal(sql) + ")" }
-
-// Literal returns s as a text in SQL.
-func Literal(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
-
-// Name returns s as a name in SQL.
-func Name(s string) string { return `"` + strings.ReplaceAll(s, `"`, `""`) + `"` }
-
-// List returns a list of texts in SQL.
-func List(texts []string) string {
-	var b strings.Builder
-	b.WriteByte('[')
-	for i, s := range texts {
-		if i > 0 {
-			b.WriteString(", ")
-		}
-		b.WriteString(Literal(s))
-	}
-	b.WriteByte(']')
-	return b.String()
 }
 
 // Error is an error that DuckDB reports.

@@ -25,6 +25,10 @@ type Session struct {
 // Start starts DuckDB as Run does, and runs the statements of setup. Their errors are those of the first call of Rows.
 // It is an error if the program is not DuckDB, or too old.
 func (p *Program) Start(ctx context.Context, l Limits, setup []string) (*Session, error) {
+	script, err := l.script(setup)
+	if err != nil {
+		return nil, err
+	}
 	cmd := p.command(&l)
 	in, err := cmd.StdinPipe()
 	if err != nil {
@@ -57,7 +61,7 @@ func (p *Program) Start(ctx context.Context, l Limits, setup []string) (*Session
 		}
 		return nil, err
 	}
-	s.write(l.script(setup))
+	s.write(script)
 	return s, nil
 }
 
@@ -82,7 +86,11 @@ func (s *Session) write(text string) { _, _ = io.WriteString(s.in, text) }
 // Rows runs a statement that returns rows, at least one, and returns them as a JSON array. The rules for the text of
 // users are those of Run.
 func (s *Session) Rows(statement string) ([]byte, error) {
-	s.write(statement + ";\n")
+	line, err := input(statement)
+	if err != nil {
+		return nil, err
+	}
+	s.write(line)
 	var rows json.RawMessage
 	if err := s.rows.Decode(&rows); err != nil {
 		return nil, err
