@@ -9,6 +9,8 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -85,13 +87,13 @@ func (q *queryFlags) rowsOut(a *app, c *cobra.Command, coordinator string) (*row
 		return f.Set(name, value)
 	}
 	if q.single {
-		return to, to.named(s, set)
+		return to, to.named(f.Changed("format"), s, set)
 	}
 	return to, errors.Join(to.printed(f.Changed("format"), s, set), f.Set("out", stdoutOut))
 }
 
-// named sets the file, and the defaults that its name states.
-func (to *rowsOut) named(s *model.JobSpec, set func(name, value string) error) error {
+// named sets the file, and the defaults that its name states. chosen states that --format is given.
+func (to *rowsOut) named(chosen bool, s *model.JobSpec, set func(name, value string) error) error {
 	path, local, err := storage.LocalPath(s.Out)
 	if err != nil {
 		return usagef("--out %w", err)
@@ -112,8 +114,9 @@ func (to *rowsOut) named(s *model.JobSpec, set func(name, value string) error) e
 	if s.Mode != "" && s.Mode != model.ModeError && s.Mode != model.ModeOverwrite {
 		return usagef("--mode %s: with --single-file, want error or overwrite", s.Mode)
 	}
-	if known, ok := format.Of(to.file); ok {
-		err = set("format", string(known))
+	named, err := formatOfName(s.Out, to.file, chosen)
+	if named != "" {
+		err = set("format", string(named))
 	}
 	if err == nil && textfile.TrimEnding(to.file) != to.file {
 		codec, ok := map[string]string{".gz": "gzip", ".gzip": "gzip", ".zst": "zstd",
@@ -127,6 +130,36 @@ func (to *rowsOut) named(s *model.JobSpec, set func(name, value string) error) e
 		to.delimiter = csv.DelimiterOf(to.file)
 	}
 	return err
+}
+
+// parquetEndings are the endings of the names of Parquet files.
+var parquetEndings = []string{".parquet", ".parq", ".pqt", ".pq", ".geoparquet"}
+
+// neutralEnding matches the endings that name no format, such as those of result.tmp and sales.2026-01.
+var neutralEnding = regexp.MustCompile(`(?i)^\.?(|tmp|temp|new|part|out|bin|dat|data|snappy|v?[0-9_-]+)$`)
+
+// formatOfName returns the format that the ending of a file states; out is the name that the user gave, which can be
+// that of a link to it. The format is empty if the name states none. The ending of another format is an error unless
+// a format is chosen: programs would take the file for something that it is not.
+func formatOfName(out, file string, chosen bool) (model.Format, error) {
+	var unknown string
+	for _, name := range []string{file, out} {
+		ending := filepath.Ext(textfile.TrimEnding(name))
+		if known, ok := format.Of(name); ok {
+			return known, nil
+		}
+		if slices.Contains(parquetEndings, strings.ToLower(ending)) {
+			return model.FormatParquet, nil
+		}
+		if !neutralEnding.MatchString(ending) {
+			unknown = ending
+		}
+	}
+	if unknown == "" || chosen {
+		return "", nil
+	}
+	return "", usagef("--out %s: Sluice writes no files with the ending %s: use .parquet, .csv, .tsv, .ndjson, .json or "+
+		".arrow (spreadsheet programs open .csv), or name the format of the file with --format", out, unknown)
 }
 
 // printed sets the format of the rows on standard output.
