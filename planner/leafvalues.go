@@ -58,6 +58,9 @@ func (v *leafValues) widen(least, greatest uint64, path string) {
 		}
 		return int64(a) < int64(b)
 	}
+	if less(greatest, least) { // arrow-go writes such bounds for some chunks without a value
+		return
+	}
 	if v.least == nil || less(least, v.least.value) {
 		v.least = &bound{least, path}
 	}

@@ -39,6 +39,7 @@ type pageSource struct {
 	to    int
 	seen  int64 // level entries in the pages so far
 	pages int
+	empty bool // a data page without values was passed over
 
 	// take, if set, allocates every window with room for n bytes. The caller keeps the windows.
 	take func(n int) []byte
@@ -77,7 +78,7 @@ func (s *pageSource) rest() {
 func (s *pageSource) left() int64 { return s.values - s.seen }
 
 // next returns the next page and its stored body. The body is valid until the next call, unless the caller keeps the
-// windows. There must be level entries left.
+// windows. There must be level entries left. Data pages without values, which pyarrow sometimes writes, are passed over.
 func (s *pageSource) next() (page.Header, []byte, error) {
 	for {
 		h, n, err := s.header()
@@ -94,6 +95,10 @@ func (s *pageSource) next() (page.Header, []byte, error) {
 		s.last, s.from = s.from, s.from+n+h.Compressed
 		if h.Type == page.Index {
 			continue // the format defines index pages, but no writer uses them
+		}
+		if h.Type != page.Dictionary && h.NumValues == 0 {
+			s.empty = true
+			continue
 		}
 		if err := page.CheckCRC(&h, body); err != nil {
 			return h, nil, fmt.Errorf("page %d: %w; the file is damaged", s.pages, err)

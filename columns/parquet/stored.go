@@ -33,12 +33,11 @@ type Bounds struct {
 var errNotPlainly = errors.New("its pages cannot be copied unchanged")
 
 // Stored calls visit with the pages of column chunk leaf of row group rg, in order and still compressed. It checks
-// their CRCs. take allocates buffers for the pages, with room for n bytes each; visit may write to them. visit may
-// write to them.
+// their CRCs. take allocates buffers for the pages, with room for n bytes each; visit may write to them.
 //
 // Stored decodes levels only if nothing else provides the number of rows and nulls: for a repeated leaf, and for a leaf
 // with nulls and without a page index. ok is false if the pages cannot be copied unchanged: they have version 2 or a
-// rare encoding, or begin within a row. visit may have been called before that is known.
+// rare encoding, begin within a row, or are empty. visit may have been called before that is known.
 func (r *LeafReader) Stored(f *File, rg, leaf int, take func(n int) []byte,
 	visit func(p *StoredPage) error) (ok bool, err error) {
 	if err := r.Open(f, rg, leaf); err != nil {
@@ -73,7 +72,8 @@ func (r *LeafReader) stored(visit func(p *StoredPage) error) (err error) {
 			return err
 		}
 		p := StoredPage{Header: h, Bytes: r.src.buf[r.src.last:r.src.from:r.src.from]}
-		if !r.storedPlainly(&p.Header) {
+		// Whether the page index has entries for empty pages depends on the writer.
+		if r.src.empty || !r.storedPlainly(&p.Header) {
 			return errNotPlainly
 		}
 		if floating {

@@ -272,6 +272,9 @@ func writeRandom(t *rapid.T, path string, columns []column, first, rows int, int
 	check(t, w.WriteBuffered(rec))
 	check(t, w.Close())
 	check(t, readParquetFile(path, func(rec arrow.RecordBatch) error { return want.add(rec, nil) }))
+	if rapid.Bool().Draw(t, "empty pages") {
+		addEmptyPages(t, path, r)
+	}
 }
 
 func check(t *rapid.T, err error) {

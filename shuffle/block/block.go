@@ -230,7 +230,7 @@ func decodePage(d *page.Decoder, p *Page, v *vector.Vector) error {
 	}
 	rows, present := p.Levels, p.Levels
 	if len(v.Rep) > 0 {
-		if v.Rep[first] != 0 {
+		if first < len(v.Rep) && v.Rep[first] != 0 {
 			return corruptf("the page does not begin at the start of a row")
 		}
 		rows = bytes.Count(v.Rep[first:], []byte{0})
