@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"io/fs"
 	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -34,6 +35,8 @@ const (
 	// aheadRows and aheadBytes limit what is loaded before it is written, so that requests to an object store overlap.
 	aheadRows  = 1 << 20
 	aheadBytes = 64 << 20
+	// maxListings limits how often a data set is listed whose files are removed before their footers are read.
+	maxListings = 3
 )
 
 // Scan is a data set whose rows can be read.
@@ -57,6 +60,9 @@ func Open(ctx context.Context, fsys vfs.FS, spec model.JobSpec, threads int) (*S
 	spec.Format = model.FormatArrow
 	spec.MergeSchema = true
 	s, err := planner.LookAtRows(ctx, fsys, spec)
+	for i := 1; i < maxListings && errors.Is(err, fs.ErrNotExist); i++ { // a job may have replaced the listed files
+		s, err = planner.LookAtRows(ctx, fsys, spec)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +124,17 @@ func inOrder(files []plan.File, splits []model.Split) (all model.Split) {
 }
 
 // Write writes all rows as an Arrow stream. After an error the stream has no end mark.
-func (s *Scan) Write(ctx context.Context, w io.Writer) (err error) {
+func (s *Scan) Write(ctx context.Context, w io.Writer) error {
+	err := s.write(ctx, w)
+	if errors.Is(err, fs.ErrNotExist) {
+		return model.Failf(model.ReasonInput,
+			"another job, such as a compaction, has replaced or removed files while the dataset was read, "+
+				"so the rows are incomplete: read it again (%w)", err)
+	}
+	return err
+}
+
+func (s *Scan) write(ctx context.Context, w io.Writer) (err error) {
 	out, err := arrowipc.NewWriter(w, withPeriods(s.lane.Arrow, s.periods), arrowipc.WriterOptions{Stream: true},
 		memory.DefaultAllocator)
 	if err != nil {

@@ -65,3 +65,24 @@ func TestRowsKeepTheOrderOfTheFiles(t *testing.T) {
 		t.Errorf("the last id is %d, want %d; %v", next-1, id-1, r.Err())
 	}
 }
+
+func TestFilesThatAnotherJobReplacesAreReported(t *testing.T) {
+	dir := t.TempDir()
+	name := filepath.Join(dir, "a.csv")
+	if err := os.WriteFile(name, []byte("id,name\n1,a\n"), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	spec := model.JobSpec{Input: []string{dir}}
+	spec.Normalize()
+	s, err := scan.Open(t.Context(), vfs.OS, spec, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Rename(name, filepath.Join(dir, "b.csv")); err != nil {
+		t.Fatal(err)
+	}
+	err = s.Write(t.Context(), new(bytes.Buffer))
+	if err == nil || !strings.Contains(err.Error(), "another job") || !strings.Contains(err.Error(), name) {
+		t.Errorf("got %v, want an error about another job that names %s", err, name)
+	}
+}

@@ -28,18 +28,26 @@ func (a *app) screenWidth() int {
 // error: it has read what it needs.
 func (a *app) writeStdout(ctx context.Context, write func(io.Writer) error) error {
 	out, done, err := a.interruptibleStdout(ctx)
-	if err == nil {
-		err = errors.Join(write(until{ctx, out}), done())
+	if err != nil {
+		err = ofStdout(err)
+	} else {
+		err = errors.Join(write(until{ctx, out}), ofStdout(done()))
 	}
 	switch {
 	case errors.Is(err, unix.EPIPE) || errors.Is(err, unix.ENXIO):
 		return nil
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case err != nil:
-		return fmt.Errorf("standard output: %w", err)
 	}
-	return nil
+	return err
+}
+
+// ofStdout states that an error, if any, is one of standard output and not of the files that are read.
+func ofStdout(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("standard output: %w", err)
 }
 
 // until writes as long as a context has not ended.
@@ -52,7 +60,8 @@ func (u until) Write(b []byte) (int, error) {
 	if err := u.Err(); err != nil {
 		return 0, err
 	}
-	return u.Writer.Write(b)
+	n, err := u.Writer.Write(b)
+	return n, ofStdout(err)
 }
 
 // interruptibleStdout returns standard output and a function that must be called after writing. If it is a pipe, the
