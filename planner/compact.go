@@ -21,7 +21,11 @@ import (
 	"github.com/sluice-engine/sluice/plan"
 )
 
-const nothingToCompact = "no partition would have fewer files or better file sizes afterwards"
+// Reasons why a compaction has nothing to do.
+const (
+	nothingToCompact = "no partition would have fewer files or better file sizes afterwards"
+	notParquet       = "a compaction merges only Parquet files"
+)
 
 // Compactions reads the footers of an output, and decides what a compaction does with each partition. A file that
 // cannot be read, such as one that another program is still writing, is not changed. The other files of its partition
@@ -47,8 +51,12 @@ func Compactions(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Compact
 		return nil, err
 	}
 	if len(c.found) > 0 && !slices.Contains(c.bad, nil) {
-		if err := onlyParquet(fsys, &spec, c.found[0]); err != nil {
-			return nil, err
+		if note := onlyParquet(fsys, &spec, c.found[0]); note != "" {
+			c.Partitions = c.decide(&spec)
+			for i := range c.Partitions {
+				c.Partitions[i].Why = notParquet
+			}
+			return &Compaction{Partitions: c.Partitions, notes: append(c.notes, note), nothing: notParquet}, nil
 		}
 	}
 	for checked := make([]bool, len(c.found)); ; {
@@ -92,7 +100,7 @@ func (c *Compaction) Look(ctx context.Context, fsys vfs.FS, spec model.JobSpec) 
 	s := &Survey{Spec: spec, fs: fsys, Notes: slices.Clone(c.notes)}
 	chosen, read := s.toCompact(c)
 	if len(chosen) == 0 {
-		s.Nothing = nothingToCompact
+		s.Nothing = cmp.Or(c.nothing, nothingToCompact)
 		return s, nil
 	}
 	return s, s.read(ctx, chosen, read)
@@ -145,19 +153,19 @@ func (c *Compaction) Later() (files int) {
 	return files
 }
 
-// onlyParquet returns an error if a file has another format. The plan reports a file whose format is not known.
-func onlyParquet(fsys vfs.FS, spec *model.JobSpec, found parquet.Found) error {
+// onlyParquet returns a note if a file has another format, or "". The plan reports a file whose format is not known.
+func onlyParquet(fsys vfs.FS, spec *model.JobSpec, found parquet.Found) string {
 	f, err := format.Guess(recordfile.Source(fsys, found.Path, found.Size))
 	if err == nil && f != model.FormatParquet {
 		layout := "--no-shuffle"
 		if by := hive.Names(found.RelPath); len(by) > 0 {
 			layout = "--partition-by " + plan.Quote(strings.Join(by, ","))
 		}
-		return model.Failf(model.ReasonUser,
-			"%s is %s, and a compaction merges only Parquet files: `sluice repartition %s --out %s --mode overwrite --format %s %s` merges them",
+		return fmt.Sprintf(
+			"%s is %s, and a compaction merges only Parquet files, so the files are unchanged: `sluice repartition %s --out %s --mode overwrite --format %s %s` merges them",
 			found.Path, f, plan.Quote(spec.Out), plan.Quote(spec.Out), f, layout)
 	}
-	return nil
+	return ""
 }
 
 // decide selects files to rewrite among those that can be read.

@@ -146,15 +146,19 @@ func TestFilesOfOneSchemaAreMerged(t *testing.T) {
 }
 
 // An output of text files must not pass for one that needs no compaction.
-func TestCompactionRefusesTextFiles(t *testing.T) {
+func TestCompactionLeavesTextFilesWithANote(t *testing.T) {
 	in := t.TempDir()
 	dir := filepath.Join(in, "kind=a")
 	if err := errors.Join(os.Mkdir(dir, 0o777),
 		os.WriteFile(filepath.Join(dir, "1.csv"), []byte("a,b\n1,2\n"), 0o666)); err != nil {
 		t.Fatal(err)
 	}
-	_, err := look(t, model.JobSpec{Input: []string{in}, Out: in, Mode: model.ModeCompact})
-	if err == nil || !strings.Contains(err.Error(), "--format csv --partition-by kind` merges them") {
-		t.Errorf("a data set of CSV files: %v", err)
+	s, err := look(t, model.JobSpec{Input: []string{in}, Out: in, Mode: model.ModeCompact})
+	if err != nil {
+		t.Fatalf("a data set of CSV files: %v, want nothing to do", err)
+	}
+	const want = "--format csv --partition-by kind` merges them"
+	if !strings.Contains(s.Nothing, "only Parquet") || !strings.Contains(strings.Join(s.Notes, "\n"), want) {
+		t.Errorf("a data set of CSV files: %q with the notes %q, want a note with %q", s.Nothing, s.Notes, want)
 	}
 }

@@ -28,6 +28,7 @@ type Compaction struct {
 
 	found   []parquet.Found // the files of the selected partitions
 	notes   []string        // about files that are left out
+	nothing string          // why no file can be compacted; "" if that depends on their sizes
 	files   []plan.File
 	schemas []*schema.Schema
 	meta    []metadata.KeyValueMetadata // by file
