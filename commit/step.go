@@ -28,6 +28,7 @@ type StepArgs struct {
 	Mode         model.Mode
 	Verify       model.VerifyLevel
 	Old          []plan.OldFile
+	Directories  []plan.DirectoryColumn
 	Manifests    []model.ManifestRef
 	Record       RecordRef // set from Rename on
 	ExpectedRows int64     // rows that were read and not filtered; Check compares them with the rows written

@@ -22,6 +22,8 @@ type Job struct {
 	// Old are the data files that an overwrite replaces: the files that were in the output when the job was planned.
 	// Files that arrive later are not included.
 	Old []OldFile
+	// Directories are the partition columns of a job that adds files to a dataset, from the outermost to the innermost.
+	Directories []DirectoryColumn
 	// InputFiles, InputRows and InputBytes are totals over the splits.
 	InputFiles int64
 	InputRows  int64

@@ -23,6 +23,7 @@ type contents struct {
 	kindsOf     []int // by file: the index in kinds
 	metadata    *filemeta.Collector
 	codecs      parquet.CodecUse
+	simplified  []string   // see parquet.File.Simplified; in ascending order
 	large       []string   // files with a column chunk above largeChunk; see FitMemory
 	overlaps    []overlap  // columns whose values differ from the names of directories
 	least       [][][]byte // by file and row group; see leasts

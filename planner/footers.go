@@ -3,8 +3,10 @@ package planner
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 
+	"github.com/apache/arrow-go/v18/parquet/metadata"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 	"golang.org/x/sync/errgroup"
 
@@ -98,9 +100,19 @@ func (r *reader) readFooter(i int, found parquet.Found, values *partitionValues,
 		r.kinds[k].leafBytes[l] += n
 	}
 	r.codecs.AddAll(codecs)
+	r.noteSimplified(f)
 	r.widest += widest
 	r.count(&file)
 	return nil
+}
+
+// noteSimplified records the columns of a file whose logical types the output lacks. The caller holds the lock.
+func (r *reader) noteSimplified(f *parquet.File) {
+	for _, column := range f.Simplified() {
+		if i, known := slices.BinarySearch(r.simplified, column); !known {
+			r.simplified = slices.Insert(r.simplified, i, column)
+		}
+	}
 }
 
 // fileOf describes a file for the plan.
@@ -140,8 +152,9 @@ func (r *reader) leaveOut(found []parquet.Found, bad []error) error {
 
 // kind is a schema that some of the files have. Most inputs have only one.
 type kind struct {
-	schema *schema.Schema
-	first  int // the first file that has this schema
+	schema   *schema.Schema
+	first    int                       // the first file that has this schema
+	keyValue metadata.KeyValueMetadata // of the first file
 	// leafBytes are the compressed bytes of each leaf in all files of this kind.
 	leafBytes []int64
 	values    []leafValues
@@ -156,12 +169,13 @@ func (r *reader) kindOf(f *parquet.File, file int) int {
 		}
 		if file < k.first {
 			k.schema, k.first = f.Schema(), file
+			k.keyValue = f.KeyValue()
 		}
 		k.note(f)
 		return i
 	}
 	k := kind{schema: f.Schema(), first: file, leafBytes: make([]int64, f.Schema().NumColumns()),
-		values: newLeafValues(f.Schema())}
+		values: newLeafValues(f.Schema()), keyValue: f.KeyValue()}
 	k.note(f)
 	r.kinds = append(r.kinds, k)
 	return len(r.kinds) - 1

@@ -39,7 +39,30 @@ func (s *Survey) FitMemory(ctx context.Context, limit int64, threads int) error 
 		int64(size) < s.rowGroupBytes() {
 		s.Spec.RowGroupSize = size
 	}
+	s.noteColumns(limit)
 	return s.noteMemory(ctx, limit, threads)
+}
+
+// A column of the input takes columnMemory whatever the limit is: its descriptions in schemas and footers, its reader,
+// and its encoder. Files with three rows took 105 MiB with 5,000 columns, and 235 MiB with 20,000.
+const (
+	columnMemory  = 10 << 10
+	programMemory = 64 << 20
+)
+
+// noteColumns adds a note if the columns of the input alone do not fit into the memory limit.
+func (s *Survey) noteColumns(limit int64) {
+	columns := s.Schema.NumColumns()
+	for i := range s.input.kinds {
+		columns = max(columns, s.input.kinds[i].schema.NumColumns())
+	}
+	need := int64(columns) * columnMemory
+	if programMemory+need <= max(limit, otherMemory) {
+		return
+	}
+	enough := (otherMemory + need + memoryStep - 1) / memoryStep * memoryStep
+	s.note("%d columns take about %s of memory even without rows, more than a memory limit of %s allows: "+
+		"--memory-limit %dMiB is enough", columns, model.Size(need), model.Size(limit), enough>>20)
 }
 
 // FitPartitions adapts the plan to the memory of an attempt, which must have room for an open chunk of each partition

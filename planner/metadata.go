@@ -35,6 +35,11 @@ func (s *Survey) joinMetadata() (err error) {
 	if err := s.describeAsOutput(); err != nil {
 		return err
 	}
+	if r := s.rewritten; r != nil {
+		if s.KeyValue, err = r.metadata.Rewritten(s.readSchema(), s.KeyValue, r.kinds, r.added); err != nil {
+			return err
+		}
+	}
 	s.describeNullLists()
 	s.Notes = append(s.Notes, s.metadata.Notes()...)
 	if s.Spec.Format == model.FormatParquet {

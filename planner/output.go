@@ -2,11 +2,13 @@ package planner
 
 import (
 	"context"
+	"slices"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/textvalue"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/planner/existing"
 )
@@ -38,10 +40,13 @@ func (s *Survey) fitOutput(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	rows := unify.Input{Schema: s.Schema, Empty: empty}
+	rows, err := s.fitDirectories(unify.Input{Schema: s.Schema, Empty: empty})
+	if err != nil {
+		return err
+	}
 	fit := func() (*schema.Schema, []string, error) { return s.output.Fit(rows, s.Spec.Partitioning()) }
 	if s.Spec.Widen && s.output.Format == model.FormatParquet {
-		w := &widening{Survey: s, rows: rows, columns: map[string]string{}}
+		w := &widening{Survey: s, rows: rows, columns: map[string]string{}, covered: map[int]bool{}}
 		fit = func() (*schema.Schema, []string, error) { return w.fit(ctx) }
 	}
 	fitted, notes, err := fit()
@@ -70,6 +75,48 @@ func (s *Survey) fitOutput(ctx context.Context) error {
 	}
 	s.reading, err = unify.Add(fitted, unify.Fields(hidden))
 	return err
+}
+
+// fitDirectories returns the rows of the job with the types that their partition columns have in the data set.
+func (s *Survey) fitDirectories(rows unify.Input) (_ unify.Input, err error) {
+	if err := s.output.CheckPartitions(model.DirectoryColumns(s.Spec.PartitionBy)); err != nil {
+		return rows, err
+	}
+	s.directories = make([]existing.Partition, len(s.Spec.PartitionBy))
+	for i, name := range s.Spec.PartitionBy {
+		p := &s.directories[i]
+		p.Name = model.DirectoryColumn(name)
+		_, periods := textvalue.IsPeriod(s.metadata.ArrowField(name))
+		if periods || p.Name != name || (s.records != nil && s.hasPeriods(name)) {
+			continue // periods and parts of timestamps have one spelling
+		}
+		if *p, err = s.output.FitPartition(rows, name, s.isTyped(name)); err != nil {
+			return rows, err
+		}
+		if p.Note != "" {
+			s.Notes = append(s.Notes, p.Note)
+		}
+		// A column that is also in the old and in the new files gets its type as all their columns do.
+		inFiles := s.Spec.WritePartitionColumns && !s.output.Text() && fieldNamed(s.output.Schema.Root(), name) >= 0
+		if inFiles {
+			p.Node, p.Field = nil, nil
+		}
+		if p.Node != nil {
+			if rows.Schema, err = unify.Replace(rows.Schema, name, p.Node); err != nil {
+				return rows, err
+			}
+		}
+	}
+	return rows, nil
+}
+
+// isTyped reports whether the files of the input specify the type of a column. Text files and paths do not. A job with
+// --new does not rely on it: the texts are checked when the job publishes, which is too late to set a file aside.
+func (s *Survey) isTyped(column string) bool {
+	if s.Spec.New || (s.records != nil && s.records.Format != model.FormatArrow) {
+		return false
+	}
+	return slices.ContainsFunc(s.input.kinds, func(k kind) bool { return fieldNamed(k.schema.Root(), column) >= 0 })
 }
 
 // mayBeEmpty reports for each leaf of the job's schema whether it may have no value. Parquet files state that. Columns

@@ -50,6 +50,11 @@ func (s *Survey) storePartitions() error {
 	fields := lane.Arrow.Fields()
 	for i := range fields {
 		fields[i].Name = columns.Root().Field(i).Name()
+		for _, p := range s.directories {
+			if p.Name == fields[i].Name && p.Field != nil {
+				fields[i] = *p.Field
+			}
+		}
 	}
 	s.KeyValue = filemeta.WithPartitions(s.KeyValue, fields)
 	return nil

@@ -47,12 +47,26 @@ func (s *Survey) joinSchemas(ctx context.Context) error {
 	if err := s.fitOutput(ctx); err != nil {
 		return err
 	}
+	if err := s.checkKept(); err != nil {
+		return err
+	}
 	s.noteCase()
+	s.noteSimplified()
 	s.noteColumnsInFiles()
 	if err := s.joinMetadata(); err != nil {
 		return err
 	}
 	return s.sumLeaves()
+}
+
+// noteSimplified adds a note for each column that gets an older type than it has in the input.
+func (s *Survey) noteSimplified() {
+	for _, column := range s.input.simplified {
+		if s.Spec.Format == model.FormatParquet && s.Schema.Root().FieldIndexByName(column) >= 0 {
+			s.note("column %q has a logical type that is newer than this version of Sluice: the output has the same "+
+				"values, with the type that the input specifies for older readers, such as a list for a vector", column)
+		}
+	}
 }
 
 // noteColumnsInFiles adds a note about readers that cannot read partition columns which the files have, too.

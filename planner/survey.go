@@ -10,6 +10,7 @@
 //	output.go        the data set that the job adds files to, if any (package existing)
 //	footers.go       the footers of Parquet files; records.go does the same for text and Arrow files
 //	schema.go        the schema of the job: join.go merges those of the files, pathcolumns.go adds directories
+//	kept.go          a job that replaces the files that it reads must keep their columns
 //	metadata.go      the key-value metadata of the output files
 //	ranges.go        the bounds of ranges, from a sample of the rows
 //
@@ -78,6 +79,10 @@ type Survey struct {
 	output      *existing.DataSet // the data set that the job adds files to; nil if there is none
 	rows        bool              // see LookAtRows
 	memory      int64             // of an attempt; 0 if unknown
+	// directories are the partition columns of a job that adds files to a data set.
+	directories []existing.Partition
+	// rewritten are the files of the data set that the job writes again; nil if there are none.
+	rewritten *rewritten
 	// replacing selects the partitions of a job that reads files again.
 	replacing *filter.Expr
 	// compacted has the directories that a compaction changes, and the files that it expects to write.

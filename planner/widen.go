@@ -32,6 +32,14 @@ type widening struct {
 	rows    unify.Input       // of the job
 	dataset *contents         // the footers of all files of the dataset; nil until a column needs them
 	columns map[string]string // the wider columns, with their old types
+	covered map[int]bool      // the kinds of dataset whose columns and fields the schema of the output has
+}
+
+// rewritten describes the files of a dataset that a job writes again.
+type rewritten struct {
+	metadata *filemeta.Collector // of all files of the dataset
+	kinds    []int               // in metadata
+	added    []string            // the columns of the new rows
 }
 
 // fit does the same as DataSet.Fit for a job that may change the types of the dataset.
@@ -51,9 +59,56 @@ func (w *widening) fit(ctx context.Context) (*schema.Schema, []string, error) {
 				return nil, nil, err
 			}
 		}
-		if len(misfits) == 0 {
+		if len(misfits) > 0 {
+			continue
+		}
+		changed, err := w.cover(ctx, fitted)
+		if err != nil {
+			return nil, nil, err
+		}
+		if !changed {
 			return fitted, notes, w.rewrite(fitted)
 		}
+	}
+}
+
+// cover adds the columns and fields of all files that are written again to the schema of the dataset, which is that of
+// a sample so far. It reports whether the schema may have changed.
+func (w *widening) cover(ctx context.Context, fitted *schema.Schema) (changed bool, err error) {
+	if len(w.columns) == 0 {
+		return false, nil
+	}
+	for i, f := range w.dataset.files { // in their order, so that the columns have the same order in every run
+		number := w.dataset.kindsOf[i]
+		k := &w.dataset.kinds[number]
+		if k.first != i || w.covered[number] || !w.hasOldType(fitted, k.schema) {
+			continue
+		}
+		more, err := w.output.With(filemeta.Existing{Name: f.RelPath, Schema: k.schema, KeyValue: k.keyValue},
+			k.emptyLeaves())
+		if diff := new(parquet.Mismatch); errors.As(err, &diff) { // the other files may have no value in the column
+			return true, w.widen(ctx, topColumn(w.output.Schema, diff.Column), model.Failf(model.ReasonUser,
+				"widen: column %q is %s in %s, which must be written again, and %s in other files of the dataset: "+
+					"no type can store the values of both; convert the column in that file, or choose another --out",
+				diff.Column, diff.B, f.Path, diff.A))
+		}
+		if err != nil {
+			return false, err
+		}
+		w.output, changed = more, true
+		w.covered[number] = true
+	}
+	return changed, nil
+}
+
+// topColumn returns the top-level column of a dotted path. Names can contain dots themselves.
+func topColumn(sc *schema.Schema, path string) string {
+	for name := path; ; {
+		dot := strings.LastIndexByte(name, '.')
+		if dot < 0 || sc.Root().FieldIndexByName(name) >= 0 {
+			return name
+		}
+		name = name[:dot]
 	}
 }
 
@@ -71,6 +126,10 @@ func (w *widening) widen(ctx context.Context, column string, why error) error {
 	if err != nil {
 		return err
 	}
+	others := "this job"
+	if joined.Schema.NumColumns() == 0 {
+		others = "other files of the dataset"
+	}
 	for i := range w.dataset.kinds {
 		k := &w.dataset.kinds[i]
 		part, err := unify.Keep(unify.Input{Schema: k.schema, Empty: k.emptyLeaves()}, []string{column})
@@ -80,8 +139,8 @@ func (w *widening) widen(ctx context.Context, column string, why error) error {
 		both, err := unify.Join(part, joined)
 		if diff := new(parquet.Mismatch); errors.As(err, &diff) {
 			return model.Failf(model.ReasonUser,
-				"widen: column %q is %s in %s, and %s in this job: no type can store the values of both; convert the column in the input, or choose another --out",
-				diff.Column, diff.A, w.dataset.files[k.first].Path, diff.B)
+				"widen: column %q is %s in %s, and %s in %s: no type can store the values of both; convert the column in the input, or choose another --out",
+				diff.Column, diff.A, w.dataset.files[k.first].Path, diff.B, others)
 		}
 		if err != nil {
 			return err
@@ -240,6 +299,8 @@ func (w *widening) rewrite(fitted *schema.Schema) error {
 		numFiles, size = numFiles+1, size+f.Size
 	}
 	w.input = &in
+	w.rewritten = &rewritten{metadata: w.dataset.metadata, kinds: slices.Sorted(maps.Keys(numbers)),
+		added: parquet.ColumnNames(w.rows.Schema)}
 	w.Rows = in.rows
 	w.Bytes = in.bytes
 	var changes []string
@@ -267,6 +328,14 @@ func (w *widening) hasOldType(fitted, file *schema.Schema) bool {
 
 // keepsDirectory returns an error if the rows of a file would get into another directory than that of the file.
 func (w *widening) keepsDirectory(fitted, file *schema.Schema, relPath string) error {
+	for _, column := range hive.Names(relPath) {
+		partitions := slices.Contains(model.DirectoryColumns(w.Spec.PartitionBy), column)
+		if !partitions && fieldNamed(file.Root(), column) < 0 {
+			return model.Failf(model.ReasonUser,
+				"widen: column %q would be lost: %s has it only in its path, and this job does not partition by it: "+
+					"give all files the same directories first, with --mode overwrite --merge-schema", column, relPath)
+		}
+	}
 	for _, column := range w.Spec.PartitionBy {
 		leaf := leafOf(fitted, column)
 		if _, part := model.ParseTimePart(column); part || leaf < 0 || fieldNamed(file.Root(), column) >= 0 {

@@ -56,14 +56,6 @@ func IsMarker(rel string) bool {
 	return isKey || IsListMarker(rel)
 }
 
-// Replaced returns the files that a job removes; see commit.Replaced. added may contain markers, which make no summary
-// outdated.
-func Replaced(a commit.StepArgs, added []string) []plan.OldFile {
-	markers := NewMarkers(a)
-	return commit.Replaced(a.Mode, a.Old,
-		slices.DeleteFunc(added, func(rel string) bool { return slices.Contains(markers, rel) }))
-}
-
 // HasListMarker reports whether a list marker is among some files of an output.
 func HasListMarker(files []plan.OldFile) bool {
 	return slices.ContainsFunc(files, func(f plan.OldFile) bool { return IsListMarker(f.Path) })

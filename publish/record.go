@@ -41,12 +41,14 @@ func (l layout) writeRecord(a commit.StepArgs) (commit.StepResult, error) {
 		a.Manifests = append(slices.Clip(a.Manifests), markers)
 	}
 	r := record{Job: l.job, Side: model.TextOfPath(l.side), Manifests: a.Manifests}
-	if len(a.Old) > 0 {
+	if len(a.Old) > 0 || len(a.Directories) > 0 {
 		added, err := l.added(a.Manifests)
 		if err != nil {
 			return commit.StepResult{}, err
 		}
-		r.Remove = Replaced(a, added)
+		if r.Remove, err = Replaced(a, l.out, added); err != nil {
+			return commit.StepResult{}, err
+		}
 		if err := MayReplace(l.out, r.Remove); err != nil {
 			return commit.StepResult{}, err
 		}

@@ -55,7 +55,11 @@ func KeepsChanging(inputs ...string) error {
 func CheckLate(a commit.StepArgs, out string, now []plan.OldFile, added []string) error {
 	// Only a job with the claim adds a marker. One that is not among the old files is kept on purpose.
 	now = slices.DeleteFunc(slices.Clone(now), func(f plan.OldFile) bool { return IsMarker(f.Path) })
-	if f, late := commit.Late(a.Mode, a.Old, now, added); late {
+	written, err := withSpellings(a, out, now, added)
+	if err != nil {
+		return err
+	}
+	if f, late := commit.Late(a.Mode, a.Old, now, written); late {
 		return model.Failf(model.ReasonConflict,
 			"%s in the output %s was added or changed while the job ran: nothing was published; run the job again", f.Path, out)
 	}

@@ -51,6 +51,37 @@ type annotation struct {
 	element int // in depth-first order; 0 is the root
 	newer   Newer
 	oldTime bool
+	// simplified states that the type is newer than arrow-go, and that the element has a ConvertedType for older readers.
+	simplified bool
+}
+
+// Simplified returns the top-level columns with a logical type, at any depth, that the schema of the file lacks. These
+// types are newer than arrow-go, and the schema has their ConvertedType instead, which determines how values are read.
+func (f *File) Simplified() []string { return f.meta.simplified }
+
+// simplified returns the top-level columns that contain a simplified element.
+func simplified(sc *schema.Schema, types []annotation) (columns []string) {
+	last := 0 // the last element of the column
+	for i := 0; i < sc.Root().NumFields() && len(types) > 0; i++ {
+		column, found := sc.Root().Field(i), false
+		for last += numElements(column); len(types) > 0 && types[0].element <= last; types = types[1:] {
+			found = found || types[0].simplified
+		}
+		if found {
+			columns = append(columns, column.Name())
+		}
+	}
+	return columns
+}
+
+func numElements(n schema.Node) int {
+	count := 1
+	if g, ok := n.(*schema.GroupNode); ok {
+		for i := range g.NumFields() {
+			count += numElements(g.Field(i))
+		}
+	}
+	return count
 }
 
 // annotate returns the schema with the given types.

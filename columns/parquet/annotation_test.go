@@ -1,6 +1,8 @@
 package parquet
 
 import (
+	"bytes"
+	"slices"
 	"testing"
 
 	"github.com/apache/arrow-go/v18/parquet"
@@ -56,5 +58,24 @@ func TestTypesThatArrowGoLacksAreKept(t *testing.T) {
 	}
 	if Compatible(plain, got) == nil {
 		t.Error("columns with and without a type that arrow-go lacks are equal")
+	}
+}
+
+func TestNewerTypesWithAnOlderOneAreReported(t *testing.T) {
+	leaf := func(name string) schema.Node { return schema.NewFloat32Node(name, parquet.Repetitions.Optional, -1) }
+	list := schema.MustGroup(schema.ListOf(leaf("embedding"), parquet.Repetitions.Optional, -1))
+	root := schema.MustGroup(schema.NewGroupNode("schema", parquet.Repetitions.Required,
+		schema.FieldList{leaf("before"), list, leaf("after")}, -1))
+	b, err := EncodeSchema(schema.NewSchema(root), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const asList, asVector = "\x3c\x00\x00", "\x0c\x28\x15\x04\x00\x00" // the members 3 and 20 of LogicalType
+	f, err := parseFooter(bytes.Replace(b, []byte(asList), []byte(asVector), 1), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := []string{"embedding"}; !slices.Equal(f.simplified, want) {
+		t.Errorf("the simplified columns are %q, want %q", f.simplified, want)
 	}
 }

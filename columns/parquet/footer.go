@@ -96,11 +96,12 @@ type footer struct {
 // head is the part of a footer that arrow-go parses: everything except the row groups. Most files of one writer have
 // the same head.
 type head struct {
-	schema   *schema.Schema
-	keyValue metadata.KeyValueMetadata
-	quirks   page.Quirks
-	ordered  bool // the footer has ColumnOrders, without which bounds have no meaning
-	padded   bool // column chunks may be longer than their metadata states (PARQUET-816)
+	schema     *schema.Schema
+	keyValue   metadata.KeyValueMetadata
+	simplified []string // see File.Simplified
+	quirks     page.Quirks
+	ordered    bool // the footer has ColumnOrders, without which bounds have no meaning
+	padded     bool // column chunks may be longer than their metadata states (PARQUET-816)
 }
 
 // truthfulArrow is the first version of Arrow that marks compressed pages of version 2 as compressed (ARROW-17100).
@@ -143,7 +144,7 @@ func parseHead(b []byte, types []annotation) (_ *head, err error) {
 	}
 	writer := md.WriterVersion()
 	return &head{
-		schema: sc, keyValue: md.KeyValueMetadata(),
+		schema: sc, keyValue: md.KeyValueMetadata(), simplified: simplified(sc, types),
 		quirks:  page.Quirks{LowBitsFirst: writer.App == "impala", DeniedCodec: writer.LessThan(truthfulArrow)},
 		ordered: len(md.ColumnOrders) > 0,
 		padded:  writer.LessThan(metadata.Parquet816FixedVersion),
@@ -375,6 +376,9 @@ func (e *element) annotation(b []byte) (a annotation, ok bool) {
 		return a, a.oldTime
 	case e.logical > logicalLast && e.misleading() && e.converted < 0:
 		a.newer = Newer{group: e.children > 0, member: e.logical, value: string(b[e.logicalValue:e.logicalAt.to])}
+		return a, true
+	case e.logical > logicalLast && e.misleading():
+		a.simplified = true
 		return a, true
 	}
 	return a, false

@@ -78,7 +78,8 @@ func (s *pageSource) rest() {
 func (s *pageSource) left() int64 { return s.values - s.seen }
 
 // next returns the next page and its stored body. The body is valid until the next call, unless the caller keeps the
-// windows. There must be level entries left. Data pages without values, which pyarrow sometimes writes, are passed over.
+// windows. There must be level entries left. Data pages without values, which pyarrow sometimes writes, are passed
+// over.
 func (s *pageSource) next() (page.Header, []byte, error) {
 	for {
 		h, n, err := s.header()

@@ -196,7 +196,8 @@ type JobPlanned struct {
 	List    *plan.ListChange      `json:"list,omitempty"`
 	Landing *model.LandingReceipt `json:"landing,omitempty"`
 
-	KeyMarker string `json:"key_marker,omitempty"`
+	KeyMarker   string                 `json:"key_marker,omitempty"`
+	Directories []plan.DirectoryColumn `json:"directories,omitempty"` // see plan.Job
 }
 
 // ReducePart contains some of a reduce stage's ranges, in order. Seq has the same meaning as in PlanPart.

@@ -40,6 +40,8 @@ type job struct {
 	Stages   []*stage               `json:"stages,omitempty"`
 	SizePart sizeParts              `json:"size_part,omitzero"` // of a map output that is not complete
 
+	Directories []plan.DirectoryColumn `json:"directories,omitempty"` // see plan.Job
+
 	// of a job that reads only new files; see plan.Job
 	List    *plan.ListChange      `json:"list,omitempty"`
 	Landing *model.LandingReceipt `json:"landing,omitempty"`
@@ -286,7 +288,8 @@ func (e Planned) handle(c *Core) {
 		List:    e.Plan.List,
 		Landing: e.Plan.Landing,
 
-		KeyMarker: e.Plan.KeyMarker,
+		KeyMarker:   e.Plan.KeyMarker,
+		Directories: e.Plan.Directories,
 	}})
 	c.advance(j)
 }

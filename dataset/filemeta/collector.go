@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet/metadata"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
@@ -34,6 +35,7 @@ type Collector struct {
 type group struct {
 	*source
 	first int // the file with the lowest number
+	kind  int // see Add
 	rows  bool
 	// nullLists are the columns in which a list of a fixed size may be null in some file.
 	nullLists map[string]bool
@@ -69,6 +71,7 @@ func (c *Collector) Add(number, kind int, f *parquet.File) {
 	case g == nil:
 		g = &group{source: newSource(f.Name(), f.Schema(), d.pairs), first: number, rows: rows, nullLists: map[string]bool{}}
 		g.extent, g.old = d.extent, old
+		g.kind = kind
 		c.groups[key] = g
 	case number < g.first:
 		g.first, g.name = number, f.Name()
@@ -228,6 +231,16 @@ func (c *Collector) sorted() []*group {
 	}
 	slices.SortFunc(out, func(a, b *group) int { return cmp.Compare(a.first, b.first) })
 	return out
+}
+
+// ArrowField returns the Arrow type that the first file with a column specifies for it, or the zero value.
+func (c *Collector) ArrowField(column string) arrow.Field {
+	for _, g := range c.sorted() {
+		if g.field(column) != nil {
+			return g.arrowField(column)
+		}
+	}
+	return arrow.Field{}
 }
 
 // Converts reports whether a target converts values of a leaf of some file.

@@ -132,6 +132,9 @@ func pandasColumn(n schema.Node, from []*source, types *arrow.Schema) object {
 			continue
 		}
 		c := s.pandas.columns[own.Name()]
+		if c != nil && !sameDtype(own, n) {
+			c = retyped(c, n)
+		}
 		switch {
 		case c == nil:
 			return nil

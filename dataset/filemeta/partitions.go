@@ -52,6 +52,11 @@ func PartitionColumnsOf(meta arrow.Metadata) []arrow.Field {
 	return partitionColumns(text)
 }
 
+// PartitionColumnsIn does the same for the metadata of a Parquet file.
+func PartitionColumnsIn(kv metadata.KeyValueMetadata) []arrow.Field {
+	return partitionColumns(pairsOf(kv)[keyPartitions])
+}
+
 func partitionColumns(text string) []arrow.Field {
 	if a := decodeArrow(text); a.known() {
 		return a.schema.Fields()

@@ -239,14 +239,7 @@ func (c *foundColumn) take(value string, null bool) bool {
 		_, err := c.left[0].leaf.ParseString(nil, value)
 		return err == nil
 	}
-	c.left = slices.DeleteFunc(c.left, func(k candidate) bool {
-		v, err := k.leaf.ParseString(nil, value)
-		if err != nil {
-			return true
-		}
-		back, err := k.leaf.AppendString(nil, v)
-		return err != nil || string(back) != value
-	})
+	c.left = slices.DeleteFunc(c.left, func(k candidate) bool { return !spells(k.leaf, value) })
 	return true
 }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	pq "github.com/sluice-engine/sluice/columns/parquet"
-	"github.com/sluice-engine/sluice/columns/spark"
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/model"
@@ -18,6 +17,8 @@ import (
 type Dataset struct {
 	Dir   string
 	Widen string // how to give a column a wider type
+	// PartitionBy are the partition columns, which cannot get a wider type.
+	PartitionBy []string
 	// Rewritten states that the file belongs to the dataset, and is written again with wider types.
 	Rewritten bool
 }
@@ -85,11 +86,8 @@ func (l *leaf) takeDirectory(relPath string) error {
 	if !ok || null {
 		return nil
 	}
-	s, err := spark.NewLeaf(l.column)
-	if err != nil {
-		return err
-	}
-	if l.constant, err = s.ParseString([]byte{}, text); err != nil {
+	var err error
+	if l.constant, err = hive.Parse(l.column, text); err != nil {
 		return err
 	}
 	l.def = uint8(l.column.MaxDefinitionLevel())

@@ -168,7 +168,7 @@ func (r *leafReader) check(v *vector.Vector) error {
 func (r *leafReader) doesNotFit(from *schema.Column, value []byte, row int64) error {
 	to := r.leaf.column
 	advice := "correct the value, or " + r.dataset.Widen
-	if r.dataset.Widen == "" {
+	if r.dataset.Widen == "" || slices.Contains(r.dataset.PartitionBy, to.Path()) {
 		advice = "convert the column in the input, or choose another --out"
 	}
 	return model.Failf(model.ReasonInput, "%s: column %q has %s, which does not fit %s, the type of the column in %s: %s",

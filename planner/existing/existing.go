@@ -93,6 +93,18 @@ func Look(ctx context.Context, fsys vfs.FS, dir string, want model.Format, text 
 	return d, d.readSample(ctx, fsys, sample(found), text)
 }
 
+// With returns the data set as if its sample had one more Parquet file. empty marks the leaves of the file without a
+// value. If no type can store the values of both, the error is a *parquet.Mismatch.
+func (d *DataSet) With(f filemeta.Existing, empty []bool) (*DataSet, error) {
+	joined, err := unify.Join(unify.Input{Schema: d.Schema}, unify.Input{Schema: f.Schema, Empty: empty})
+	if err != nil {
+		return nil, err
+	}
+	more := *d
+	more.Schema, more.files = joined.Schema, append(slices.Clip(d.files), f)
+	return &more, nil
+}
+
 // look determines the partition columns.
 func (d *DataSet) look(found []parquet.Found) error {
 	paths := make([]string, len(found))
@@ -254,5 +266,6 @@ func readRecords(ctx context.Context, fsys vfs.FS, found parquet.Found, f model.
 	if err != nil || f != model.FormatArrow {
 		return sc, nil, err
 	}
-	return sc, filemeta.OfArrow(r.Schema.Fields(), arrowlane.UniqueNames(r.Schema.Fields())), nil
+	kv := filemeta.OfArrow(r.Schema.Fields(), arrowlane.UniqueNames(r.Schema.Fields()))
+	return sc, filemeta.WithPartitions(kv, filemeta.PartitionColumnsOf(r.Schema.Metadata())), nil
 }

@@ -29,5 +29,5 @@ func (d *DataSet) PeriodsAsNumbers(column string, f period.Frequency) (example i
 // NumbersInText reports whether a column of text files has whole numbers only.
 func (d *DataSet) NumbersInText(column string) bool {
 	i := d.Schema.Root().FieldIndexByName(column)
-	return d.Text() && i >= 0 && kindOf(d.Schema.Root().Field(i)) == kindWhole && !slices.Contains(d.blank, column)
+	return d.Text() && i >= 0 && kindOf(d.Schema.Root().Field(i)) == hive.KindWhole && !slices.Contains(d.blank, column)
 }

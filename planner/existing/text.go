@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/parquet"
+	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/csv"
@@ -40,59 +41,44 @@ func (d *DataSet) inferTypes(ctx context.Context, fsys vfs.FS, files []parquet.F
 	return err
 }
 
-// kind is a group of types that readers distinguish when they infer types from text.
-type kind string
-
-const (
-	kindWhole     kind = "whole numbers"
-	kindNumber    kind = "numbers with fractions"
-	kindBoolean   kind = "booleans"
-	kindDate      kind = "dates"
-	kindTimestamp kind = "timestamps"
-	kindText      kind = "text"
-)
-
 // kindOf returns the kind of a column, "" for structures and lists.
-func kindOf(n schema.Node) kind {
+func kindOf(n schema.Node) hive.Kind {
 	p, ok := n.(*schema.PrimitiveNode)
 	if !ok {
 		return ""
 	}
 	switch t := n.LogicalType().(type) {
 	case schema.TimestampLogicalType:
-		return kindTimestamp
+		return hive.KindTimestamp
 	case schema.DateLogicalType:
-		return kindDate
+		return hive.KindDate
 	case schema.DecimalLogicalType:
 		if t.Scale() == 0 {
-			return kindWhole
+			return hive.KindWhole
 		}
-		return kindNumber
+		return hive.KindFraction
 	case schema.TemporalLogicalType:
-		return kindText
+		return hive.KindText
 	}
 	switch p.PhysicalType() {
 	case arrowparquet.Types.Boolean:
-		return kindBoolean
+		return hive.KindBoolean
 	case arrowparquet.Types.Int32, arrowparquet.Types.Int64:
-		return kindWhole
+		return hive.KindWhole
 	case arrowparquet.Types.Float, arrowparquet.Types.Double:
-		return kindNumber
+		return hive.KindFraction
 	case arrowparquet.Types.Int96:
-		return kindTimestamp
+		return hive.KindTimestamp
 	}
-	return kindText
+	return hive.KindText
 }
 
-// holds reports whether readers still infer this kind for a column after it gets values of kind o.
-func (k kind) holds(o kind) bool {
-	return k == o || k == "" || o == "" || k == kindText || k == kindNumber && o == kindWhole || k == kindTimestamp &&
-		o == kindDate
-}
+// holds reports whether readers still infer the kind k for a column after it gets values of the kind o.
+func holds(k, o hive.Kind) bool { return k == "" || k.Join(o) == k }
 
 // isText reports whether the values of a text data set's column are text only.
 func (d *DataSet) isText(n schema.Node) bool {
-	return kindOf(n) == kindText && !slices.Contains(d.blank, n.Name())
+	return kindOf(n) == hive.KindText && !slices.Contains(d.blank, n.Name())
 }
 
 // NotesOnTypes returns notes about the columns of a text data set that get values of another kind. job is the schema of
@@ -108,7 +94,7 @@ func (d *DataSet) NotesOnTypes(job *schema.Schema, blank []string) []string {
 		if k < 0 || slices.Contains(d.blank, old.Name()) || slices.Contains(blank, old.Name()) {
 			continue
 		}
-		if a, b := kindOf(old), kindOf(job.Root().Field(k)); !a.holds(b) {
+		if a, b := kindOf(old), kindOf(job.Root().Field(k)); !holds(a, b) {
 			notes = append(notes,
 				fmt.Sprintf("column %s has %s in %s so far, and %s in the new rows: %s files have no types, so that readers which infer %s can fail; correct the input, or state the type of the column when you read the files",
 					old.Name(), a, d.Dir, b, d.Format, a))

@@ -6,7 +6,6 @@ import (
 	arrowparquet "github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
-	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/unify"
 )
@@ -48,7 +47,8 @@ func (d *DataSet) Types(inferred *schema.Schema, partitionBy []string) (*schema.
 func (d *DataSet) typed(known, inferred schema.Node) (schema.Node, error) {
 	a, groupA := known.(*schema.GroupNode)
 	b, groupB := inferred.(*schema.GroupNode)
-	if kindOf(known) == kindDate && kindOf(inferred) == kindTimestamp || d.Widen && unify.IsWider(inferred, known) {
+	timesForDates := kindOf(known) == hive.KindDate && kindOf(inferred) == hive.KindTimestamp
+	if timesForDates || (d.Widen && unify.IsWider(inferred, known)) {
 		return optional(inferred) // each value that fits is converted, such as a midnight to its date
 	}
 	if !groupA || !groupB || !plainGroup(a) || !plainGroup(b) {
@@ -91,36 +91,24 @@ func optional(n schema.Node) (schema.Node, error) {
 	return unify.Copy(n, arrowparquet.Repetitions.Optional)
 }
 
-// directoryTypes are, for the type of a partition column in the data set, the types of text that can be converted to
-// it.
-var directoryTypes = map[string][]string{
-	"double": {"int", "bigint"}, "timestamp": {"date"},
-}
-
-// directoryType returns the type of a partition column of text. If the directories have a wider type than the text,
-// such as numbers with fractions, it is their type. If the types are not compatible, the column is text, so that
-// directories are named by the text as it is written.
+// directoryType returns the type of a partition column of text. If the text and the directories both have numbers, or
+// both have dates and times, FitPartition converts the values. Otherwise the column is text, so that directories are
+// named by the text as it is written. That is also so if no type produces the names of the directories.
 func (d *DataSet) directoryType(inferred schema.Node) (schema.Node, error) {
 	i := slices.IndexFunc(d.hive, func(f hive.Found) bool { return f.Name == inferred.Name() })
 	if i < 0 {
 		return optional(inferred)
 	}
-	own, known := hiveType(inferred), d.hive[i].Type
+	c := d.directoriesOf(inferred.Name())
+	known, own := d.hive[i], nameKind(inferred)
+	asWritten := c.stored == nil && known.Type == "string"
 	switch {
-	case own == known, own == "int" && known == "bigint", own == "bigint" && known == "int":
-		return optional(inferred)
-	case slices.Contains(directoryTypes[known], own):
-		return hive.Node(inferred.Name(), known)
+	case asWritten || c.kind.Join(own) == hive.KindText:
+		return hive.Node(inferred.Name(), "string")
+	case c.stored != nil && scaleOf(c.stored) > 0: // a double has fewer digits
+		return optional(c.stored)
+	case own != c.kind && holds(c.kind, own) && known.Type != "string":
+		return optional(known.Node)
 	}
-	return hive.Node(inferred.Name(), "string")
-}
-
-// hiveType returns the type in hive.Types that equals the column's, or "".
-func hiveType(n schema.Node) string {
-	for _, t := range hive.Types {
-		if like, err := hive.Node(n.Name(), t); err == nil && parquet.CompareNodes(like, n) == nil {
-			return t
-		}
-	}
-	return ""
+	return optional(inferred)
 }

@@ -95,7 +95,10 @@ func (p place) writeRecord(ctx context.Context, a commit.StepArgs) (commit.StepR
 	if err != nil {
 		return commit.StepResult{}, err
 	}
-	r := record{Job: p.job, UUID: p.uuid, Manifests: a.Manifests, Remove: publish.Replaced(a, finals(files))}
+	r := record{Job: p.job, UUID: p.uuid, Manifests: a.Manifests}
+	if r.Remove, err = publish.Replaced(a, a.Conf.Out, finals(files)); err != nil {
+		return commit.StepResult{}, err
+	}
 	b, err := json.Marshal(r)
 	if err != nil {
 		return commit.StepResult{}, err

@@ -40,7 +40,7 @@ func newOpener(fs vfs.FS, conf *model.JobConf) (*opener, error) {
 		return nil, err
 	}
 	o := &opener{fs: fs, schema: reading, target: filemeta.NewTarget(reading, kv), skipBad: conf.SkipBad,
-		dataset: unify.Dataset{Dir: conf.TypesOf, Widen: conf.Widen}}
+		dataset: unify.Dataset{Dir: conf.TypesOf, Widen: conf.Widen, PartitionBy: conf.Partitioning.PartitionBy}}
 	if o.records, err = recordfile.InputOf(conf); err != nil {
 		return nil, err
 	}
