@@ -127,7 +127,7 @@ func (c *Cluster) Start(ctx context.Context, spec JobSpec, waiting func(error)) 
 func (c *Cluster) submit(ctx context.Context, spec JobSpec, request string) (JobID, error) {
 	spec.Key = cmp.Or(spec.Key, request) // for coordinators that do not know requests
 	return result(ctx, c, func(jobs *transport.JobsClient, ctx context.Context) (JobID, error) {
-		return jobs.Submit(process.WithOrigin(ctx), spec, request)
+		return jobs.Submit(process.WithOrigin(ctx, spec.Name != ""), spec, request)
 	})
 }
 

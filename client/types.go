@@ -149,7 +149,8 @@ type ExecutorID = model.ExecutorID
 //	}
 type ExecutorStatus = model.ExecutorStatus
 
-// Failure is the error of a job or a task. Processes pass it on without loss.
+// Failure is the error of a job or a task. Processes pass it on without loss. Failf and AsFailure remove the secrets
+// of URLs from the message, because other users read it.
 //
 //	type Failure struct {
 //		Reason  Reason
@@ -560,6 +561,8 @@ const (
 //		Plan    *PlanFigures
 //		Slowest []TaskStatus      // longest first, at most MaxSlowestTasks
 //		Largest []PartitionStatus // largest first, at most MaxLargestPartitions
+//		// Failed is the task whose failure ended the job, with its last attempt; nil if the job had another end.
+//		Failed *TaskStatus
 //	}
 //
 //	// AddNote adds a note to the receipt of an ended job. It replaces the receipt by a copy, because others share it.
@@ -682,6 +685,9 @@ type PartitionStatus = model.PartitionStatus
 //		ShuffleBytes *Figure
 //		FilesOut     *Figure
 //		BytesOut     *Figure
+//		// InputFormat and InputCodec, such as csv and gzip, are those of more than half of the input's bytes; else empty.
+//		InputFormat Format
+//		InputCodec  string
 //	}
 type PlanFigures = model.PlanFigures
 
@@ -938,6 +944,12 @@ type StageSpec = model.StageSpec
 //		TaskSeconds *Quantiles
 //		// WorkSeconds is nil if the executors are of a version that does not measure it.
 //		WorkSeconds *WorkTime
+//		// MostRunning is the largest number of its attempts that ran at the same time.
+//		MostRunning int
+//		// Key are the columns by which the rows of a job with programs were divided among the tasks, and KeyOf is the input or
+//		// the stage from which most of these rows came.
+//		Key   []string
+//		KeyOf string
 //	}
 //
 //	// Fraction returns the finished part of a stage: of its rows if their number is known, else of its tasks.

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/internal/transport"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -159,6 +160,14 @@ func (f *Front) Executors(ctx context.Context) (es []model.ExecutorStatus, err e
 		func(co *Coordinator) (err error) { es, err = co.Executors(ctx); return err },
 		func(ctx context.Context, c *transport.JobsClient) (err error) { es, err = c.Executors(ctx); return err })
 	return es, err
+}
+
+// Successes is Coordinator.Successes. Only the leader answers it.
+func (f *Front) Successes(ctx context.Context) (map[string]core.LastSuccess, error) {
+	if co := f.current(); co != nil {
+		return co.Successes(ctx)
+	}
+	return nil, f.notLeader()
 }
 
 // Coordinators implements transport.JobsBackend. Every server answers this call itself, even if there is no leader.

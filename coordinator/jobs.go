@@ -46,7 +46,7 @@ func (co *Coordinator) Submit(ctx context.Context, spec model.JobSpec, call stri
 		who.Name = cmp.Or(who.Name, origin.User)
 	}
 	asked := core.Submit{Job: job, UUID: uuid.NewString(), Request: call, User: who.Name, Spec: spec,
-		TraceParent: origin.TraceParent, LacksKey: spec.Key != call && co.lacksKey(ctx, spec)}
+		TraceParent: origin.TraceParent, Named: origin.Named, LacksKey: spec.Key != call && co.lacksKey(ctx, spec)}
 	var refused error
 	err := co.call(ctx, request{event: asked, onAction: func(a core.Action) {
 		if s, ok := a.(core.Submitted); ok && s.Asked == asked.Job {
@@ -142,6 +142,15 @@ func (co *Coordinator) Jobs(ctx context.Context) (js []model.JobStatus, err erro
 		co.explainPlanning(&js[i])
 	}
 	return js, err
+}
+
+// Successes returns the last successes of jobs and schedules by their names.
+func (co *Coordinator) Successes(ctx context.Context) (map[string]core.LastSuccess, error) {
+	var all map[string]core.LastSuccess
+	if err := co.call(ctx, request{read: func(c *core.Core) { all = c.Successes(co.c.Now()) }}); err != nil {
+		return nil, err
+	}
+	return all, nil
 }
 
 // Executors returns all executors that the coordinator knows.

@@ -53,6 +53,8 @@ type Record struct {
 	Slowest []model.TaskStatus  `json:"slowest_tasks,omitempty"` // longest first
 	// Largest are the largest partitions, largest first.
 	Largest []model.PartitionStatus `json:"largest_partitions,omitempty"`
+	// Failed is the task whose failure ended the job; nil if the job had another end.
+	Failed *model.TaskStatus `json:"failed_task,omitempty"`
 	// Receipt and Failure are nil for an unfinished job. A job without a failure has succeeded.
 	Receipt *model.Receipt `json:"receipt,omitempty"`
 	Failure *model.Failure `json:"failure,omitempty"`
@@ -66,7 +68,7 @@ func Of(st model.JobStatus) Record {
 		Format: Format, Job: st.Job, Name: st.Name, Kind: kindOf(&st.Spec), User: st.User, Pool: st.Spec.Pool,
 		State: st.State, Detail: st.Detail, Submitted: st.Submitted, Ended: st.Ended, Spec: st.Spec, Plan: st.Plan,
 		Stages: st.Stages, Slowest: st.Slowest, Largest: st.Largest, Receipt: st.Receipt, Failure: st.Failure,
-		RunOf: st.RunOf,
+		RunOf: st.RunOf, Failed: st.Failed,
 	}
 	if r.Receipt != nil {
 		r.Started = r.Receipt.Started

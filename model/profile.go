@@ -27,6 +27,9 @@ type PlanFigures struct {
 	ShuffleBytes *Figure `json:"shuffle_bytes,omitempty"`
 	FilesOut     *Figure `json:"files_out,omitempty"`
 	BytesOut     *Figure `json:"bytes_out,omitempty"`
+	// InputFormat and InputCodec, such as csv and gzip, are those of more than half of the input's bytes; else empty.
+	InputFormat Format `json:"input_format,omitempty"`
+	InputCodec  string `json:"input_codec,omitempty"`
 }
 
 // Quantiles describe how a figure is distributed.

@@ -139,6 +139,8 @@ type JobStatus struct {
 	Plan    *PlanFigures      `json:"plan,omitempty"`
 	Slowest []TaskStatus      `json:"slowest_tasks,omitempty"`      // longest first, at most MaxSlowestTasks
 	Largest []PartitionStatus `json:"largest_partitions,omitempty"` // largest first, at most MaxLargestPartitions
+	// Failed is the task whose failure ended the job, with its last attempt; nil if the job had another end.
+	Failed *TaskStatus `json:"failed_task,omitempty"`
 }
 
 // StageStatus counts a stage's tasks. Rows, Bytes and Files include the progress of running attempts.
@@ -166,6 +168,12 @@ type StageStatus struct {
 	TaskSeconds *Quantiles `json:"task_seconds,omitempty"`
 	// WorkSeconds is nil if the executors are of a version that does not measure it.
 	WorkSeconds *WorkTime `json:"work_seconds,omitempty"`
+	// MostRunning is the largest number of its attempts that ran at the same time.
+	MostRunning int `json:"most_running,omitempty"`
+	// Key are the columns by which the rows of a job with programs were divided among the tasks, and KeyOf is the input or
+	// the stage from which most of these rows came.
+	Key   []string `json:"key,omitempty"`
+	KeyOf string   `json:"key_of,omitempty"`
 }
 
 // ExecutorAlive is the state of an executor that accepts tasks.

@@ -203,7 +203,10 @@ func (s *server) open(ctx context.Context) (err error) {
 
 // serve runs all parts of the process until ctx is cancelled or one of them fails.
 func (s *server) serve(ctx context.Context) error {
-	srv := transport.NewServer(transport.ServerOptions{Tokens: s.o.Tokens, TLS: s.o.TLS, Log: s.o.Logger})
+	metrics := monitor.New(nil)
+	metrics.Process()
+	metrics.Protect(&s.o.Protection)
+	srv := newServer(s.o.Protection, s.o.Logger)
 	transport.RegisterSessions(srv, s.front)
 	transport.RegisterJobs(srv, s.front)
 	transport.RegisterLinks(srv, s.links)
@@ -219,8 +222,6 @@ func (s *server) serve(ctx context.Context) error {
 			serveErr = err
 		}
 	})
-	metrics := monitor.New(nil)
-	metrics.Process()
 	s.jobs = metrics.Jobs()
 	s.elected = metrics.Cluster(s.watched())
 	wg.Go(func() {

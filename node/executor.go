@@ -141,12 +141,13 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 	find := &finder{given: o.Coordinators,
 		dial:    transport.DialOptions{Tokens: o.Tokens, TLS: o.TLS, Locate: others.locate},
 		members: members, log: o.Logger}
-	srv := transport.NewServer(transport.ServerOptions{Tokens: o.Tokens, TLS: o.TLS, Log: o.Logger})
+	metrics := monitor.New(nil)
+	metrics.Process()
+	metrics.Protect(&o.Protection)
+	srv := newServer(o.Protection, o.Logger)
 	health := transport.RegisterHealth(srv)
 	buffers := process.LimitedBuffers(budget)
 	set := process.OpenStores(budget)
-	metrics := monitor.New(nil)
-	metrics.Process()
 	metrics.Resources(space, budget)
 	var up atomic.Bool
 	const idle = 5 * time.Second // longer than the pauses between attempts of a job

@@ -7,6 +7,8 @@ import (
 	"net"
 	"net/http"
 
+	"google.golang.org/grpc"
+
 	"github.com/sluice-engine/sluice/internal/transport"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/monitor"
@@ -51,7 +53,12 @@ func serveHTTP(ctx context.Context, lis net.Listener, p transport.Protection, re
 }
 
 func accessOf(p transport.Protection) transport.Access {
-	return transport.Access{Tokens: p.Tokens, TLS: p.TLS != nil}
+	return transport.Access{Tokens: p.Tokens, TLS: p.TLS != nil, Refused: p.Refused}
+}
+
+// newServer returns the gRPC server of a process.
+func newServer(p transport.Protection, log *slog.Logger) *grpc.Server {
+	return transport.NewServer(transport.ServerOptions{Tokens: p.Tokens, TLS: p.TLS, Log: log, Refused: p.Refused})
 }
 
 // watched is the state of a coordinator for its metrics.
@@ -61,5 +68,6 @@ func (s *server) watched() monitor.Cluster {
 		Known:     func() bool { return s.leader() != "" },
 		Jobs:      s.front.Jobs,
 		Executors: s.front.Executors,
+		Successes: s.front.Successes,
 	}
 }

@@ -57,6 +57,9 @@ func RunPage(ctx context.Context, o PageOptions) (err error) {
 		o.Logger.Warn("without TLS, everybody who can read the network traffic can read the token and the jobs: give "+
 			"--tls-ca, --tls-cert and --tls-key (`sluice tls create` makes the files)", "http", bound.String())
 	}
+	metrics := monitor.New(nil)
+	metrics.Process()
+	metrics.Protect(&o.Protection)
 	ctx, stop := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -64,8 +67,6 @@ func RunPage(ctx context.Context, o PageOptions) (err error) {
 	wg.Go(func() { o.TLS.Follow(ctx) })
 	wg.Go(func() { o.Tokens.Follow(ctx, o.Logger, func() {}) })
 	o.Ready(urlOf(lis, o.TLS != nil))
-	metrics := monitor.New(nil)
-	metrics.Process()
 	access := accessOf(o.Protection)
 	return monitor.Serve(ctx, lis, monitor.Config{
 		Ready: func() bool { return true }, Access: access, Metrics: metrics, Log: o.Logger,

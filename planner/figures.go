@@ -18,6 +18,7 @@ func (s *Survey) Figures(j plan.Job) (*model.PlanFigures, error) {
 	}
 	f := &model.PlanFigures{FilesIn: new(e.FilesIn), RowsIn: new(e.RowsIn), BytesIn: new(e.BytesIn),
 		ShuffleBytes: new(e.ShuffleBytes), BytesOut: new(e.BytesOut)}
+	DescribeInput(f, s)
 	switch p := j.Conf.Partitioning; {
 	case p.InPlace():
 		f.Partitions = new(plan.Figure{Value: s.compacted.partitions, Kind: plan.Exact})

@@ -28,6 +28,8 @@ func (a *app) openMetrics(path string, o *embedded.Options) (write func(st model
 	return func(st model.JobStatus, name string) {
 		if st.State != model.JobSucceeded {
 			name = ""
+		} else if st.Receipt != nil && st.Receipt.Landing != nil {
+			f.SetAside(st.Name, st.Receipt.Landing.NumSetAside)
 		}
 		if err := f.Write(name, time.Now()); err != nil {
 			a.stderr.Line("sluice: --metrics-file: %v", err)

@@ -82,7 +82,7 @@ func (s *JobSubmitted) apply(c *Core, _ *job, now time.Time) error {
 		return fmt.Errorf("job %s was submitted twice", s.Job)
 	}
 	j := &job{ID: s.Job, UUID: s.UUID, Request: s.Request, User: s.User, Spec: s.Spec, State: model.JobPlanning,
-		Submitted: now, Continues: s.Continues, TraceParent: s.TraceParent}
+		Submitted: now, Continues: s.Continues, TraceParent: s.TraceParent, Named: s.Named}
 	if before := c.jobs[s.Continues]; before != nil {
 		before.by = j
 	}
@@ -225,13 +225,19 @@ func (a *AttemptStarted) apply(c *Core, j *job, now time.Time) error {
 	if err := c.sched.Apply(now, scheduler.AttemptStarted(*a)); err != nil {
 		return err
 	}
-	j.Stages[a.Attempt.Task.Stage].Profile.Attempts++
+	n := a.Attempt.Task.Stage
+	p := &j.Stages[n].Profile
+	p.Attempts++
+	p.MostRunning = max(p.MostRunning, c.sched.Counts(j.stageID(n)).Running)
 	return nil
 }
 
 func (f *AttemptFailure) apply(c *Core, j *job, now time.Time) error {
 	delete(j.progress, f.Attempt)
 	j.noteFailure(now, &f.Failure)
+	if a, runs := c.sched.Timed(f.Attempt); runs {
+		j.failedTask = new(taskStatus(a, now))
+	}
 	return c.sched.Apply(now, scheduler.AttemptFailed(*f))
 }
 
@@ -529,6 +535,7 @@ func (s *JobStopping) apply(c *Core, j *job, now time.Time) error {
 	}
 	j.Stopping = &JobStopping{Job: s.Job, State: s.State, Failure: s.Failure}
 	j.next = next
+	j.Profile.Failed = s.Failed
 	if s.Slowest != nil {
 		j.Profile.Slowest = s.Slowest
 	}
@@ -563,6 +570,7 @@ func (d *JobEnded) apply(c *Core, j *job, now time.Time) error {
 	if j.by != nil {
 		c.takeResult(j)
 	}
+	c.noteSuccess(j, d.Receipt)
 	c.runEnded(j, d.Receipt)
 	j.EndedBytes = textBytes(j.Spec) + textBytes(j.Receipt) + textBytes(j.Failure)
 	c.endedBytes += j.EndedBytes

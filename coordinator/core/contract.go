@@ -29,6 +29,8 @@ type Submit struct {
 	TraceParent string
 	// LacksKey reports that the job is an append with a key, and that its output does not have this key.
 	LacksKey bool
+	// Named reports that the user gave Spec.Name, which can also be the default.
+	Named bool
 }
 
 // Planned answers PlanJob: the shell listed the input, read the footers, claimed the output and called package plan.

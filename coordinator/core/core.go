@@ -31,7 +31,8 @@ type Core struct {
 	endedBytes int
 	sched      *scheduler.Scheduler
 
-	schedules []*schedule // in the order they were submitted
+	schedules []*schedule            // in the order they were submitted
+	successes map[string]LastSuccess // by name; see named.go
 
 	executors map[model.ExecutorID]*executor
 	list      []*executor        // the same, by id
@@ -51,6 +52,7 @@ func New(c Config) *Core {
 	return &Core{
 		cfg:       c,
 		jobs:      map[model.JobID]*job{},
+		successes: map[string]LastSuccess{},
 		sched:     scheduler.New(c.Scheduler),
 		executors: map[model.ExecutorID]*executor{},
 	}

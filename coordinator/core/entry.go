@@ -154,6 +154,7 @@ type JobSubmitted struct {
 	Request string        `json:"request,omitempty"`
 	User    string        `json:"user,omitempty"` // who submitted it
 	Spec    model.JobSpec `json:"spec"`
+	Named   bool          `json:"named,omitempty"` // see Submit
 	// Continues is the failed job whose work this one continues; see followup.go.
 	Continues   model.JobID `json:"continues,omitempty"`
 	TraceParent string      `json:"traceparent,omitempty"`
@@ -309,6 +310,8 @@ type JobStopping struct {
 	Failure *model.Failure `json:"failure,omitempty"`
 	// Slowest are the slowest tasks, with those that are stopped. No other entry has their progress.
 	Slowest []model.TaskStatus `json:"slowest,omitempty"`
+	// Failed is the task whose failure stops the job, if there is one.
+	Failed *model.TaskStatus `json:"failed,omitempty"`
 }
 
 // JobEnded is the last entry of a job. Its Cleanup is done.

@@ -19,6 +19,7 @@ type job struct {
 	Request   string         `json:"request,omitempty"` // of the caller that submitted it; "" if it has none
 	User      string         `json:"user,omitempty"`    // who submitted it
 	Spec      model.JobSpec  `json:"spec"`
+	Named     bool           `json:"named,omitempty"` // see Submit
 	State     model.JobState `json:"state"`
 	Stopping  *JobStopping   `json:"stopping,omitempty"` // the state in which the job will end; State changes only then
 	Submitted time.Time      `json:"submitted"`
@@ -75,9 +76,10 @@ type job struct {
 	pubFailure *model.Failure
 	progress   map[model.AttemptID]model.Progress
 	full       fullDisks
-	lastFailed string    // message of the newest failed attempt since a task was done
-	changed    bool      // it is in Core.changed
-	noPrograms time.Time // since when no executor runs a program of the job; zero while one does
+	lastFailed string            // message of the newest failed attempt since a task was done
+	failedTask *model.TaskStatus // of the newest failed attempt
+	changed    bool              // it is in Core.changed
+	noPrograms time.Time         // since when no executor runs a program of the job; zero while one does
 }
 
 type planParts struct {
@@ -221,7 +223,7 @@ func (e Submit) handle(c *Core) {
 		e.Spec = model.JobSpec{Name: cut(e.Spec.Name, maxFailureText), Out: cut(e.Spec.Out, maxFailureText)}
 	}
 	c.append(Entry{JobSubmitted: &JobSubmitted{Job: e.Job, UUID: e.UUID, Request: e.Request, User: e.User,
-		TraceParent: e.TraceParent, Spec: e.Spec}})
+		TraceParent: e.TraceParent, Spec: e.Spec, Named: e.Named}})
 	c.emit(Submitted{Asked: e.Job, Job: e.Job})
 	j := c.jobs[e.Job]
 	if tooLong != nil {
@@ -344,12 +346,16 @@ func (e Cancel) handle(c *Core) {
 }
 
 // stop ends a job's tasks. The publish is undone and Cleanup runs before the job has its final state.
-func (c *Core) stop(j *job, state model.JobState, f *model.Failure) {
+func (c *Core) stop(j *job, state model.JobState, f *model.Failure) { c.stopBy(nil, j, state, f) }
+
+// stopBy is stop for the failure of a task.
+func (c *Core) stopBy(failed *model.TaskStatus, j *job, state model.JobState, f *model.Failure) {
 	if f != nil {
 		f = &model.Failure{Reason: f.Reason, Message: cut(f.Message, maxFailureText), Fetch: f.Fetch, Type: f.Type,
 			Busy: f.Busy}
 	}
-	c.append(Entry{JobStopping: &JobStopping{Job: j.ID, State: state, Failure: f, Slowest: c.withRunning(j)}})
+	c.append(Entry{JobStopping: &JobStopping{Job: j.ID, State: state, Failure: f, Slowest: c.withRunning(j),
+		Failed: failed}})
 	c.forgetJob(j)
 }
 
@@ -360,7 +366,12 @@ func (c *Core) failJob(p scheduler.FailJob) {
 		f.Message = fmt.Sprintf("task %s failed %d times, the last time on executor %s: %s",
 			p.Task, p.Failures, p.On.Executor, f.Message)
 	}
-	c.stop(j, model.JobFailed, &f)
+	failed := j.failedTask
+	if failed == nil || failed.Stage != p.Task.Stage || failed.Task != p.Task.Index { // as after a snapshot
+		failed = &model.TaskStatus{Stage: p.Task.Stage, Task: p.Task.Index, Executor: p.On.Executor,
+			Attempts: max(p.Failures, 1)}
+	}
+	c.stopBy(failed, j, model.JobFailed, &f)
 }
 
 // advance starts the next stage. If the last stage is done and the job is not publishing, the numbers of rows differ

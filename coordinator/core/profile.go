@@ -22,6 +22,7 @@ type profile struct {
 	Plan    *model.PlanFigures      `json:"plan,omitempty"`
 	Slowest []model.TaskStatus      `json:"slowest,omitempty"`
 	Largest []model.PartitionStatus `json:"largest,omitempty"`
+	Failed  *model.TaskStatus       `json:"failed,omitempty"`
 }
 
 // stageProfile is the part that belongs to a stage. Its sums contain each finished attempt, also if its result is lost.
@@ -29,6 +30,7 @@ type stageProfile struct {
 	Started      time.Time        `json:"started,omitzero"`
 	Finished     time.Time        `json:"finished,omitzero"` // when all tasks were done for the first time
 	Attempts     int              `json:"attempts,omitempty"`
+	MostRunning  int              `json:"most_running,omitempty"`
 	Spills       int              `json:"spills,omitempty"`
 	SpilledBytes int64            `json:"spilled_bytes,omitempty"`
 	Work         model.WorkTime   `json:"work,omitzero"`
@@ -39,6 +41,7 @@ type stageProfile struct {
 func (p *stageProfile) show(s *model.StageStatus) {
 	s.Started, s.Finished = p.Started, p.Finished
 	s.Attempts, s.TaskSeconds = p.Attempts, p.Seconds
+	s.MostRunning = p.MostRunning
 	s.Spills, s.SpilledBytes = p.Spills, p.SpilledBytes
 	if work := p.Work; work.Total() > 0 {
 		s.WorkSeconds = &work
@@ -136,10 +139,21 @@ func (c *Core) withRunning(j *job) []model.TaskStatus {
 // showProfile adds the profile to the status of a job. The status shares no list that the core changes later.
 func (c *Core) showProfile(j *job, s *model.JobStatus) {
 	s.Plan, s.Largest = j.Profile.Plan, j.Profile.Largest
+	s.Failed = j.Profile.Failed
 	if j.live() {
 		s.Slowest = c.withRunning(j)
 	} else {
 		s.Slowest = slices.Clone(j.Profile.Slowest)
+	}
+}
+
+// showKey sets the columns by which a stage of a job with programs got its rows.
+func (j *job) showKey(s *model.StageStatus) {
+	if needs := j.shapes[s.Stage].Needs; len(needs) > 0 {
+		most := slices.MaxFunc(needs, func(a, b int) int { return cmp.Compare(j.Stages[a].Rows, j.Stages[b].Rows) })
+		if s.Key = j.partitioningOf(most).By; len(s.Key) > 0 {
+			s.KeyOf = j.Planned[most].Name
+		}
 	}
 }
 

@@ -57,7 +57,7 @@ func TestTheProfileOfAJobSurvivesItsLeaderAndItsEnd(t *testing.T) {
 		Kind: model.TaskMap, Tasks: tasks, Done: tasks, Rows: tasks * splitRows, RowsGoal: tasks * splitRows,
 		Bytes: tasks * 10 * mib, Started: epoch, Finished: epoch.Add(tasks * time.Second), Attempts: tasks,
 		Spills: tasks, SpilledBytes: 10 * tasks, TaskSeconds: &model.Quantiles{Min: 1, Median: 15, P90: 27, Max: 30},
-		WorkSeconds: &model.WorkTime{Reading: 7.5, Shuffling: 15},
+		WorkSeconds: &model.WorkTime{Reading: 7.5, Shuffling: 15}, MostRunning: tasks,
 	}
 	if !reflect.DeepEqual(st.Stages[0], want) {
 		t.Errorf("got  %+v\nwant %+v", st.Stages[0], want)
@@ -176,5 +176,17 @@ func BenchmarkEndedJobs(b *testing.B) {
 		c := e.restored()
 		b.ReportMetric(heap()-before, "MiB")
 		runtime.KeepAlive(c)
+	}
+}
+
+func TestAFailedJobHasItsFailedTask(t *testing.T) {
+	e := profiled(t, 3)
+	e.now = epoch.Add(4 * time.Second)
+	e.receive(message.AttemptFailed{Incarnation: e.incarnation("a"), Attempt: attemptOf(0, 1, 0),
+		Failure: *model.Failf(model.ReasonInput, "a.parquet is damaged")})
+	e.restart()
+	want := model.TaskStatus{Task: 1, Executor: "a", Attempts: 1, Seconds: 4}
+	if got := e.status().Failed; got == nil || *got != want {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

@@ -35,7 +35,8 @@ type schedule struct {
 	Request   string         `json:"request,omitempty"`
 	User      string         `json:"user,omitempty"`
 	Spec      model.JobSpec  `json:"spec"`
-	State     model.JobState `json:"state"` // running, or a terminal one
+	Named     bool           `json:"named,omitempty"` // see Submit
+	State     model.JobState `json:"state"`           // running, or a terminal one
 	Submitted time.Time      `json:"submitted"`
 	Ended     time.Time      `json:"ended,omitzero"`
 
@@ -43,6 +44,7 @@ type schedule struct {
 	Begun     int64          `json:"begun,omitempty"`   // number of runs, skipped ones included
 	Current   model.JobID    `json:"current,omitempty"` // the run that has not ended
 	Cancelled *model.Failure `json:"cancelled,omitempty"`
+	Last      LastSuccess    `json:"last,omitzero"` // of a schedule with an interval; see named.go
 	// TraceParent is that of its runs. A schedule with an interval has none, because a trace would never end.
 	TraceParent string `json:"traceparent,omitempty"`
 }
@@ -54,6 +56,7 @@ type ScheduleSubmitted struct {
 	Request  string        `json:"request,omitempty"`
 	User     string        `json:"user,omitempty"`
 	Spec     model.JobSpec `json:"spec"`
+	Named    bool          `json:"named,omitempty"`
 
 	TraceParent string `json:"traceparent,omitempty"`
 }
@@ -137,7 +140,7 @@ func (c *Core) submitSchedule(e Submit) {
 		e.TraceParent = ""
 	}
 	c.append(Entry{ScheduleSubmitted: &ScheduleSubmitted{Schedule: e.Job, UUID: e.UUID, Request: e.Request, User: e.User,
-		Spec: e.Spec, TraceParent: e.TraceParent}})
+		Spec: e.Spec, Named: e.Named, TraceParent: e.TraceParent}})
 	c.emit(Submitted{Asked: e.Job, Job: e.Job})
 	c.tend(c.schedule(e.Job))
 }
@@ -183,7 +186,7 @@ func (e *ScheduleSubmitted) apply(c *Core, _ *job, now time.Time) error {
 		return fmt.Errorf("schedule %s was submitted twice", e.Schedule)
 	}
 	c.schedules = append(c.schedules, &schedule{ID: e.Schedule, UUID: e.UUID, Request: e.Request, User: e.User,
-		Spec: e.Spec, State: model.JobRunning, Submitted: now, TraceParent: e.TraceParent})
+		Spec: e.Spec, Named: e.Named, State: model.JobRunning, Submitted: now, TraceParent: e.TraceParent})
 	return nil
 }
 
@@ -265,6 +268,7 @@ func (e *RunSkipped) apply(c *Core, j *job, _ time.Time) error {
 	if j == nil || !j.mayBeSkipped() {
 		return fmt.Errorf("job %s is no run of a schedule, or it has a plan", e.Job)
 	}
+	c.noteSuccess(j, &e.Receipt)
 	c.runEnded(j, &e.Receipt)
 	c.active = slices.DeleteFunc(c.active, func(o *job) bool { return o == j })
 	c.forget(j)

@@ -39,7 +39,7 @@ func (c *Core) stopWithoutRoom(j *job) {
 		c.sched.WhyIdle(j.ID) == "" {
 		return
 	}
-	c.stop(j, model.JobFailed, model.Failf(model.ReasonDiskFull,
+	c.stopBy(j.failedTask, j, model.JobFailed, model.Failf(model.ReasonDiskFull,
 		"no disk has enough space: give the executors more (--temp-dir, --temp-limit), or the output's disk, or make the tasks smaller with --split-size; the last failure: %s", j.lastFailed))
 }
 

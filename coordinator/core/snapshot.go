@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"slices"
 	"time"
 
@@ -37,13 +38,14 @@ const (
 var errSnapshot = errors.New("not a snapshot of a coordinator, or a damaged one")
 
 type snapshot struct {
-	Version   int                `json:"version"`
-	Now       time.Time          `json:"now"`
-	Jobs      []*job             `json:"jobs,omitempty"`
-	Executors []executorSnapshot `json:"executors,omitempty"`
-	Lost      []model.ExecutorID `json:"lost,omitempty"`
-	Scheduler scheduler.Snapshot `json:"scheduler"`
-	Schedules []*schedule        `json:"schedules,omitempty"`
+	Version   int                    `json:"version"`
+	Now       time.Time              `json:"now"`
+	Jobs      []*job                 `json:"jobs,omitempty"`
+	Executors []executorSnapshot     `json:"executors,omitempty"`
+	Lost      []model.ExecutorID     `json:"lost,omitempty"`
+	Scheduler scheduler.Snapshot     `json:"scheduler"`
+	Schedules []*schedule            `json:"schedules,omitempty"`
+	Successes map[string]LastSuccess `json:"successes,omitempty"`
 	// Parts is the number of applied parts of an incomplete entry, and Part is their JSON.
 	Parts int    `json:"parts,omitempty"`
 	Part  []byte `json:"part,omitempty"`
@@ -79,6 +81,7 @@ func (c *Core) durable() snapshot {
 		Now:       c.now,
 		Jobs:      c.order,
 		Schedules: c.schedules,
+		Successes: c.successes,
 		Lost:      c.lost,
 		Scheduler: c.sched.Snapshot(),
 		Parts:     c.part.seq,
@@ -153,6 +156,7 @@ func Restore(cfg Config, b []byte) (*Core, error) {
 		e := c.find(x.ID)
 		e.number, e.alive = x.Number, !x.Lost
 	}
+	maps.Copy(c.successes, s.Successes)
 	c.lost = slices.Clone(s.Lost)
 	for _, id := range c.lost {
 		if c.executors[id] == nil {

@@ -87,6 +87,7 @@ func (c *Core) stageStatuses(j *job) []model.StageStatus {
 		}
 		if len(j.Planned) > 0 {
 			s.Name = j.Planned[n].Name
+			j.showKey(&s)
 		}
 		for id, p := range j.progress { // sums do not depend on the order
 			if a, ok := c.sched.Attempt(id); ok && id.Task.Stage == n && a.State == scheduler.AttemptRunning {

@@ -28,9 +28,29 @@ groups:
         annotations:
           summary: 'The scratch disks of {{ $labels.instance }} have {{ $value | humanizePercentage }} free'
       # A daily job may end an hour later than on the day before. Its last success counts, on whichever machine it ran.
+      # On a cluster only the leader has the metric: the range bridges an election.
       - alert: SluiceJobOverdue
-        expr: time() - max by (namespace, name) (sluice_job_last_success_timestamp_seconds) > 86400
+        expr: time() - max by (namespace, name) (max_over_time(sluice_job_last_success_timestamp_seconds[10m])) > 86400
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: 'The job {{ $labels.name }} has not succeeded for {{ $value | humanizeDuration }}'
+      - alert: SluiceFilesSetAside
+        expr: max by (namespace, name) (last_over_time(sluice_files_set_aside[10m])) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: 'The job {{ $labels.name }} does not read {{ $value }} of its new files'
+      - alert: SluiceCertificateExpires
+        expr: min by (namespace, job, kind, subject) (sluice_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The certificate {{ $labels.subject }} expires in {{ $value | humanizeDuration }}'
+      # A user who mistypes a token, or opens the login form, is refused for less than 15 minutes.
+      - alert: SluiceCallsRefused
+        expr: sum by (namespace, job, reason) (rate(sluice_refused_calls_total[5m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Sluice keeps refusing calls; the reason is {{ $labels.reason }}'

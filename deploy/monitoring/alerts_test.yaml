@@ -56,3 +56,44 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, name: nightly}
             exp_annotations: {summary: The job nightly has not succeeded for 1d 2h 0m 0s}
+  # The leader of a cluster changes while a job is overdue, and no coordinator has its metrics for three minutes.
+  - interval: 1m
+    input_series:
+      - {series: 'sluice_job_last_success_timestamp_seconds{name="feed", instance="a"}', values: '0x1470 stale'}
+      - {series: 'sluice_job_last_success_timestamp_seconds{name="feed", instance="b"}', values: '_x1474 0x100'}
+      - {series: 'sluice_files_set_aside{name="feed", instance="a"}', values: '0x1439 2x30 stale'}
+      - {series: 'sluice_files_set_aside{name="feed", instance="b"}', values: '_x1474 2x50 0x50'}
+    alert_rule_test:
+      - eval_time: 25h5m
+        alertname: SluiceJobOverdue
+        exp_alerts:
+          - exp_labels: {severity: warning, name: feed}
+            exp_annotations: {summary: The job feed has not succeeded for 1d 1h 5m 0s}
+      - {eval_time: 24h30m, alertname: SluiceFilesSetAside}
+      - eval_time: 25h5m
+        alertname: SluiceFilesSetAside
+        exp_alerts:
+          - exp_labels: {severity: warning, name: feed}
+            exp_annotations: {summary: The job feed does not read 2 of its new files}
+      - {eval_time: 25h30m, alertname: SluiceFilesSetAside}
+  # A certificate has ten days left and is replaced. One token is wrong once, and one certificate all the time.
+  - interval: 1m
+    input_series:
+      - {series: 'sluice_certificate_expiry_timestamp_seconds{kind="own", subject="CN=e", serial="1"}', values: '864600x15 stale'}
+      - {series: 'sluice_certificate_expiry_timestamp_seconds{kind="own", subject="CN=e", serial="2"}', values: '_x16 9000000x15'}
+      - {series: 'sluice_certificate_expiry_timestamp_seconds{kind="ca", subject="CN=ca", serial="3"}', values: '90000000x30'}
+      - {series: 'sluice_refused_calls_total{reason="credentials"}', values: '0x5 3x25'}
+      - {series: 'sluice_refused_calls_total{reason="tls"}', values: '0+10x30'}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: SluiceCertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: warning, kind: own, subject: CN=e}
+            exp_annotations: {summary: The certificate CN=e expires in 10d 0h 0m 0s}
+      - {eval_time: 20m, alertname: SluiceCertificateExpires}
+      - {eval_time: 10m, alertname: SluiceCallsRefused}
+      - eval_time: 25m
+        alertname: SluiceCallsRefused
+        exp_alerts:
+          - exp_labels: {severity: warning, reason: tls}
+            exp_annotations: {summary: Sluice keeps refusing calls; the reason is tls}

@@ -37,6 +37,14 @@ func TrimEnding(name string) string {
 	return name
 }
 
+// CodecOf returns the compression that the name of a file states, such as gzip, or else none.
+func CodecOf(name string) string {
+	if c, ok := endings[strings.ToLower(path.Ext(name))]; ok {
+		return c.name()
+	}
+	return "none"
+}
+
 // Detect finds the compression of a file by its first bytes: no text begins with those of a codec. A
 // file name that states another codec is an error, since the file is damaged or is not the one that its
 // owner expects. The error does not name the file.

@@ -46,6 +46,8 @@ type Access struct {
 	Tokens *Tokens
 	// TLS states that the server uses TLS, and has verified the certificates of callers.
 	TLS bool
+	// Refused is that of Protection.
+	Refused func(Denial)
 }
 
 // Authorize returns who makes a call, or an error with a gRPC status: Unauthenticated without a valid token, else
@@ -142,10 +144,10 @@ func (g *guard) check(ctx context.Context, method string) (Caller, error) {
 	case codes.OK:
 		return forwardedFor(ctx, c), nil
 	case codes.Unauthenticated:
-		g.refusals.report(from.Addr,
+		g.refusals.report(DeniedCredentials, from.Addr,
 			"refused a call without the cluster's token: give it to the calling process with --token-file or SLUICE_TOKEN", "")
 	default:
-		g.refusals.report(from.Addr, "refused a call: "+status.Convert(err).Message(), c.Name)
+		g.refusals.report(DeniedRole, from.Addr, "refused a call: "+status.Convert(err).Message(), c.Name)
 	}
 	return c, err
 }
@@ -155,7 +157,11 @@ func (g *guard) unary(ctx context.Context, req any, info *grpc.UnaryServerInfo, 
 	if err != nil {
 		return nil, err
 	}
-	return next(context.WithValue(ctx, callerKey{}, c), req)
+	answer, err := next(context.WithValue(ctx, callerKey{}, c), req)
+	if status.Code(err) == codes.PermissionDenied && !Forwarded(ctx) { // as for the job of another user
+		g.refusals.count(DeniedRole)
+	}
+	return answer, err
 }
 
 func (g *guard) stream(srv any, ss grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {

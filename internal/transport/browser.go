@@ -65,12 +65,12 @@ func (b *BrowserGate) Check(route string, w http.ResponseWriter, r *http.Request
 		if !hostName.MatchString(host) {
 			host = "NAME"
 		}
-		return Caller{}, b.gate.refuse(r, "", Refusal{Status: http.StatusMisdirectedRequest,
+		return Caller{}, b.gate.refuse(DeniedHost, r, "", Refusal{Status: http.StatusMisdirectedRequest,
 			Message: "this server does not answer to the name " + host + ": start it with --http-host " + host +
 				", or call it by its IP address"})
 	}
 	if b.gate.access.TLS && r.TLS == nil { // also the login form, which would send the token in the clear
-		return Caller{}, b.gate.refuse(r, "", needsHTTPS)
+		return Caller{}, b.gate.refuse(DeniedTLS, r, "", needsHTTPS)
 	}
 	token := bearerOf(r)
 	if _, err := r.Cookie(cookieName(r)); err == nil && !strings.HasPrefix(r.Header.Get(authHeader), bearer) {

@@ -21,7 +21,9 @@ type Gate struct {
 }
 
 // NewGate returns the Gate of a server.
-func NewGate(a Access, log *slog.Logger) *Gate { return &Gate{access: a, refusals: newRefusals(log)} }
+func NewGate(a Access, log *slog.Logger) *Gate {
+	return &Gate{access: a, refusals: newRefusals(log, a.Refused)}
+}
 
 // Refusal is the answer to a request that is not permitted.
 type Refusal struct {
@@ -54,7 +56,7 @@ func challenge(w http.ResponseWriter) { w.Header().Set("WWW-Authenticate", `Bear
 // check returns who makes a request with a token, or why it is refused.
 func (g *Gate) check(route string, r *http.Request, token string) (Caller, *Refusal) {
 	if g.access.TLS && r.TLS == nil && routes[route] != Anyone {
-		return Caller{}, g.refuse(r, "", needsHTTPS)
+		return Caller{}, g.refuse(DeniedTLS, r, "", needsHTTPS)
 	}
 	var cert *x509.Certificate
 	if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
@@ -65,18 +67,18 @@ func (g *Gate) check(route string, r *http.Request, token string) (Caller, *Refu
 	case codes.OK:
 		return c, nil
 	case codes.Unauthenticated:
-		return c, g.refuse(r, "",
+		return c, g.refuse(DeniedCredentials, r, "",
 			Refusal{Status: http.StatusUnauthorized, Message: why.Message(), NeedsToken: g.access.Tokens != nil})
 	default:
-		return c, g.refuse(r, c.Name, Refusal{Status: http.StatusForbidden, Message: why.Message()})
+		return c, g.refuse(DeniedRole, r, c.Name, Refusal{Status: http.StatusForbidden, Message: why.Message()})
 	}
 }
 
 var needsHTTPS = Refusal{Status: http.StatusForbidden, Message: "this server requires HTTPS"}
 
 // refuse logs a refusal and returns it.
-func (g *Gate) refuse(r *http.Request, user string, no Refusal) *Refusal {
-	g.refusals.reportOf(r.RemoteAddr, "refused an HTTP request: "+no.Message, user)
+func (g *Gate) refuse(d Denial, r *http.Request, user string, no Refusal) *Refusal {
+	g.refusals.reportOf(d, r.RemoteAddr, "refused an HTTP request: "+no.Message, user)
 	return &no
 }
 

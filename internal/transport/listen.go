@@ -30,6 +30,8 @@ type Protection struct {
 	GossipKeys *Tokens
 	// Insecure permits ports that other machines reach without any protection.
 	Insecure bool
+	// Refused is called concurrently for each call, request or connection that a server refuses; it may be nil.
+	Refused func(Denial)
 }
 
 // Files returns the paths of the files with tokens, keys and certificates. Some may be "".

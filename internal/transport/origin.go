@@ -13,12 +13,14 @@ import (
 type Origin struct {
 	User        string // of the operating system
 	TraceParent string // the span of the client, as in the W3C header
+	Named       bool   // the user gave the name of the job; it is not the default
 }
 
 // The headers of an Origin. Coordinators of earlier versions ignore them.
 const (
 	userHeader  = "sluice-user-bin"
 	traceHeader = "traceparent"
+	namedHeader = "sluice-named"
 )
 
 // maxTraceParent is above the length of the header's known version.
@@ -37,7 +39,7 @@ func OriginOf(ctx context.Context) Origin {
 	o, ok := ctx.Value(originKey{}).(Origin)
 	if !ok {
 		header := func(name string) string { return strings.Join(metadata.ValueFromIncomingContext(ctx, name), ",") }
-		o = Origin{User: header(userHeader), TraceParent: header(traceHeader)}
+		o = Origin{User: header(userHeader), TraceParent: header(traceHeader), Named: header(namedHeader) != ""}
 	}
 	if len(o.User) > maxNameBytes || !utf8.ValidString(o.User) || strings.ContainsFunc(o.User, unicode.IsControl) {
 		o.User = ""
@@ -57,6 +59,9 @@ func sendOrigin(ctx context.Context) context.Context {
 	}
 	if o.TraceParent != "" {
 		ctx = metadata.AppendToOutgoingContext(ctx, traceHeader, o.TraceParent)
+	}
+	if o.Named {
+		ctx = metadata.AppendToOutgoingContext(ctx, namedHeader, "1")
 	}
 	return ctx
 }

@@ -47,6 +47,8 @@ type ServerOptions struct {
 	MaxStreams uint32
 	// Log receives recovered panics and refused callers. nil is slog.Default.
 	Log *slog.Logger
+	// Refused is that of Protection.
+	Refused func(Denial)
 }
 
 // NewServer creates a gRPC server that checks the role of the caller for every RPC, has limits and keepalive, and
@@ -62,7 +64,7 @@ func NewServer(o ServerOptions) *grpc.Server {
 		o.Log = slog.Default()
 	}
 	r := recoverer{log: o.Log}
-	refused := newRefusals(o.Log)
+	refused := newRefusals(o.Log, o.Refused)
 	g := &guard{access: Access{Tokens: o.Tokens, TLS: o.TLS != nil}, refusals: refused}
 	creds := insecure.NewCredentials()
 	if o.TLS != nil {

@@ -54,7 +54,7 @@ func (c tlsCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.Aut
 	conn, info, err := credentials.NewTLS(c.certs.Server(c.required)).ServerHandshake(raw)
 	if err != nil {
 		if why := c.certs.ClientError(err); why != nil {
-			c.refusals.report(raw.RemoteAddr(), "refused a connection: "+why.Error(), "")
+			c.refusals.report(DeniedTLS, raw.RemoteAddr(), "refused a connection: "+why.Error(), "")
 		}
 	}
 	return conn, info, err

@@ -94,7 +94,7 @@ func Run(ctx context.Context, o Options, spec model.JobSpec,
 		e.o.Slots = e.o.programSlots()
 	}
 	return e.run(ctx, o.Execution, watch, func(ctx context.Context, co *coordinator.Coordinator) (model.JobID, error) {
-		id, err := co.Submit(process.WithOrigin(ctx), spec, "")
+		id, err := co.Submit(process.WithOrigin(ctx, false), spec, "")
 		if err != nil {
 			return id, err
 		}

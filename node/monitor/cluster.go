@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -15,9 +16,10 @@ import (
 type Cluster struct {
 	// Leads reports whether this process leads. Known reports whether any leader is known.
 	Leads, Known func() bool
-	// Jobs and Executors return the state of the cluster. They are called only while this process leads.
+	// Jobs, Executors and Successes return the state of the cluster. They are called only while this process leads.
 	Jobs      func(context.Context) ([]model.JobStatus, error)
 	Executors func(context.Context) ([]model.ExecutorStatus, error)
+	Successes func(context.Context) (map[string]core.LastSuccess, error)
 }
 
 // clusterState has the metrics of a coordinator process. Only the leader knows jobs and executors, so their metrics
@@ -36,6 +38,8 @@ var (
 	execDesc   = gauge("executors", "Executors that the coordinator knows, by state.", "state")
 	wantedDesc = gauge("executors_wanted",
 		"Executors that the tasks can use, for autoscaling. It is 0 only if no job is active.")
+	successDesc  = prometheus.NewDesc(lastSuccess, lastSuccessHelp, []string{nameLabel}, nil)
+	setAsideDesc = prometheus.NewDesc(setAside, setAsideHelp, []string{nameLabel}, nil)
 )
 
 // scrapeTimeout limits the time in which the coordinator answers for one request.
@@ -51,7 +55,8 @@ func (m Metrics) Cluster(c Cluster) (leads func()) {
 
 // Describe implements prometheus.Collector.
 func (c *clusterState) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{leaderDesc, knownDesc, jobsDesc, tasksDesc, execDesc, wantedDesc} {
+	for _, d := range []*prometheus.Desc{leaderDesc, knownDesc, jobsDesc, tasksDesc, execDesc, wantedDesc,
+		successDesc, setAsideDesc} {
 		ch <- d
 	}
 }
@@ -69,6 +74,7 @@ func (c *clusterState) Collect(ch chan<- prometheus.Metric) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), scrapeTimeout)
 	defer cancel()
+	c.collectSuccesses(ctx, ch)
 	jobs, err := c.Jobs(ctx)
 	if err != nil {
 		return // this process has just lost the leadership, or stops
@@ -101,6 +107,21 @@ func (c *clusterState) Collect(ch chan<- prometheus.Metric) {
 		c.slots.Store(int64(n))
 	}
 	set(wantedDesc, wanted(jobs, executors, int(c.slots.Load())))
+}
+
+func (c *clusterState) collectSuccesses(ctx context.Context, ch chan<- prometheus.Metric) {
+	all, err := c.Successes(ctx)
+	if err != nil {
+		return // this process has just lost the leadership, or stops
+	}
+	for name, last := range all {
+		if last.Regular {
+			ch <- prometheus.MustNewConstMetric(successDesc, prometheus.GaugeValue, float64(last.Ended.Unix()), name)
+		}
+		if last.SetAside != nil {
+			ch <- prometheus.MustNewConstMetric(setAsideDesc, prometheus.GaugeValue, float64(*last.SetAside), name)
+		}
+	}
 }
 
 func number(b bool) int {

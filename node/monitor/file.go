@@ -24,6 +24,8 @@ const (
 	// old both if the job fails and if nobody starts it.
 	lastSuccess     = prefix + "job_last_success_timestamp_seconds"
 	lastSuccessHelp = "When a job succeeded last, by the name that was given to it."
+	setAside        = prefix + "files_set_aside"
+	setAsideHelp    = "New files that the last job with --new and this name has not read; sluice status lists them."
 	nameLabel       = "name"
 	// maxNames limits the jobs in a file; the oldest ones are removed.
 	maxNames = 100
@@ -56,6 +58,12 @@ func OpenFile(fsys vfs.FS, path string) (*File, error) {
 	// node_exporter refuses metrics that two files have with the same labels.
 	f.Metrics = New(prometheus.Labels{"file": strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))})
 	return f, nil
+}
+
+// SetAside sets the number of files that a job has set aside.
+func (f *File) SetAside(job string, files int64) {
+	g := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: setAside, Help: setAsideHelp}, []string{nameLabel})
+	register(f.Metrics, g).WithLabelValues(strings.ToValidUTF8(job, "\uFFFD")).Set(float64(files))
 }
 
 // Write replaces the file. job is the name of the job that has succeeded now, or "".

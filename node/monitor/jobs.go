@@ -45,6 +45,9 @@ func (m Metrics) Jobs() *Jobs {
 	return j
 }
 
+// Unstarted counts a job that has ended before a coordinator accepted it.
+func (j *Jobs) Unstarted(state model.JobState) { j.ended.WithLabelValues(string(state)).Inc() }
+
 // Observe counts an action. The goroutine of the coordinator's event loop calls it.
 func (j *Jobs) Observe(now time.Time, a core.Action) {
 	switch a := a.(type) {

@@ -16,7 +16,7 @@ import (
 const prefix = "sluice_"
 
 // Metrics are the metrics of a process. No label contains the id of a job, a path or a user, so that their number does
-// not grow with the jobs.
+// not grow with the jobs. The number of names of jobs is limited.
 type Metrics struct {
 	prometheus.Registerer
 	prometheus.Gatherer

@@ -110,6 +110,7 @@ func TestMetricsFollowTheWork(t *testing.T) {
 		Executors: func(context.Context) ([]model.ExecutorStatus, error) {
 			return []model.ExecutorStatus{{State: model.ExecutorAlive, Slots: 2}, {State: "lost"}}, nil
 		},
+		Successes: func(context.Context) (map[string]core.LastSuccess, error) { return nil, nil },
 	})
 	began := time.Unix(1000, 0)
 	led()
@@ -225,6 +226,7 @@ func TestAlertsAndDashboardUseMetricsThatExist(t *testing.T) {
 	m.Process()
 	m.Jobs()
 	m.Cluster(Cluster{})
+	m.Protect(&transport.Protection{})
 	m.Resources(disk{}, 1)
 	m.Attempts(nil)
 	descriptions := make(chan *prometheus.Desc, 1000)

@@ -15,9 +15,9 @@ import (
 )
 
 // WithOrigin returns a context whose submissions state the user of this process and the span of the caller. That is the
-// span of OpenTelemetry in ctx, or else the one in the variable TRACEPARENT.
-func WithOrigin(ctx context.Context) context.Context {
-	o := transport.Origin{User: userName(), TraceParent: strings.TrimSpace(os.Getenv("TRACEPARENT"))}
+// span of OpenTelemetry in ctx, or else the one in the variable TRACEPARENT. named is that of transport.Origin.
+func WithOrigin(ctx context.Context, named bool) context.Context {
+	o := transport.Origin{User: userName(), TraceParent: strings.TrimSpace(os.Getenv("TRACEPARENT")), Named: named}
 	if s := trace.SpanContextFromContext(ctx); s.IsValid() {
 		o.TraceParent = "00-" + s.TraceID().String() + "-" + s.SpanID().String() + "-" + s.TraceFlags().String()
 	}

@@ -25,6 +25,7 @@ func (w *Work) lookAtPrograms(ctx context.Context, a core.PlanJob, slots int,
 		}
 		q := job.Explain(j)
 		j.Figures = &model.PlanFigures{FilesIn: new(q.FilesIn), RowsIn: new(q.RowsIn), BytesIn: new(q.BytesIn)}
+		job.DescribeInput(j.Figures)
 		return nil
 	})
 	return s, j, err

@@ -2,10 +2,13 @@ package stages
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
+	"github.com/sluice-engine/sluice/planner"
 )
 
 // Explain returns the stages of a planned job, and the reasons for them. slots is the number of tasks that run at a
@@ -83,6 +86,11 @@ func (j *Job) Explain(p plan.Job) plan.Queries {
 		}
 	}
 	return q
+}
+
+// DescribeInput sets the format and the codec of the inputs; see planner.DescribeInput.
+func (j *Job) DescribeInput(f *model.PlanFigures) {
+	planner.DescribeInput(f, slices.Collect(maps.Values(j.inputs))...)
 }
 
 func key(p model.Partitioning) string {

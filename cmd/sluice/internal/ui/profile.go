@@ -14,6 +14,11 @@ const shownTasks = 5
 // jobs whose receipt is not.
 func (p *printer) profile(j *model.JobStatus) {
 	p.times(j.Stages)
+	if f := j.Failed; f != nil {
+		t := columns("failed task", "executor", ">time", ">attempts")
+		t.AppendRow([]any{fmt.Sprintf("stage %d, task %d", f.Stage, f.Task), f.Executor, inSeconds(f.Seconds), f.Attempts})
+		p.table(t.Render())
+	}
 	if len(j.Slowest) > 0 {
 		t := columns("slowest tasks", "executor", ">time", ">attempts", ">rows", ">spills")
 		for _, s := range j.Slowest[:min(len(j.Slowest), shownTasks)] {

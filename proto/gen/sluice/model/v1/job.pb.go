@@ -868,7 +868,13 @@ type StageStatus struct {
 	// How the attempts spent their time; absent if their executors do not measure it.
 	WorkSeconds *WorkTime `protobuf:"bytes,18,opt,name=work_seconds,json=workSeconds" json:"work_seconds,omitempty"`
 	// The name of the stage; empty in jobs without programs.
-	Name          string `protobuf:"bytes,400,opt,name=name" json:"name,omitempty"`
+	Name string `protobuf:"bytes,400,opt,name=name" json:"name,omitempty"`
+	// The largest number of its attempts that ran at the same time.
+	MostRunning int64 `protobuf:"varint,19,opt,name=most_running,json=mostRunning" json:"most_running,omitempty"`
+	// The columns by which the rows of a job with programs were divided among the tasks.
+	Key []string `protobuf:"bytes,20,rep,name=key" json:"key,omitempty"`
+	// The input or the stage from which most of these rows came.
+	KeyOf         string `protobuf:"bytes,21,opt,name=key_of,json=keyOf" json:"key_of,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1032,6 +1038,27 @@ func (x *StageStatus) GetWorkSeconds() *WorkTime {
 func (x *StageStatus) GetName() string {
 	if x != nil {
 		return x.Name
+	}
+	return ""
+}
+
+func (x *StageStatus) GetMostRunning() int64 {
+	if x != nil {
+		return x.MostRunning
+	}
+	return 0
+}
+
+func (x *StageStatus) GetKey() []string {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *StageStatus) GetKeyOf() string {
+	if x != nil {
+		return x.KeyOf
 	}
 	return ""
 }
@@ -1380,7 +1407,11 @@ type PlanFigures struct {
 	// Output files.
 	FilesOut *Figure `protobuf:"bytes,6,opt,name=files_out,json=filesOut" json:"files_out,omitempty"`
 	// Bytes of the output files.
-	BytesOut      *Figure `protobuf:"bytes,7,opt,name=bytes_out,json=bytesOut" json:"bytes_out,omitempty"`
+	BytesOut *Figure `protobuf:"bytes,7,opt,name=bytes_out,json=bytesOut" json:"bytes_out,omitempty"`
+	// The format of more than half of the input's bytes; else empty.
+	InputFormat string `protobuf:"bytes,8,opt,name=input_format,json=inputFormat" json:"input_format,omitempty"`
+	// The compression of these bytes, such as gzip.
+	InputCodec    string `protobuf:"bytes,9,opt,name=input_codec,json=inputCodec" json:"input_codec,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1464,6 +1495,20 @@ func (x *PlanFigures) GetBytesOut() *Figure {
 	return nil
 }
 
+func (x *PlanFigures) GetInputFormat() string {
+	if x != nil {
+		return x.InputFormat
+	}
+	return ""
+}
+
+func (x *PlanFigures) GetInputCodec() string {
+	if x != nil {
+		return x.InputCodec
+	}
+	return ""
+}
+
 // JobStatus is the state of a job.
 type JobStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1497,6 +1542,8 @@ type JobStatus struct {
 	Slowest []*TaskStatus `protobuf:"bytes,14,rep,name=slowest" json:"slowest,omitempty"`
 	// The largest partitions, largest first.
 	Largest []*PartitionStatus `protobuf:"bytes,15,rep,name=largest" json:"largest,omitempty"`
+	// The task whose failure ended the job; absent if the job had another end.
+	Failed *TaskStatus `protobuf:"bytes,45,opt,name=failed" json:"failed,omitempty"`
 	// The span of the program that submitted it, in the form of the W3C header traceparent; empty for none.
 	TraceParent string `protobuf:"bytes,110,opt,name=trace_parent,json=traceParent" json:"trace_parent,omitempty"`
 	// Present if this is the state of a schedule, whose runs are jobs.
@@ -1640,6 +1687,13 @@ func (x *JobStatus) GetSlowest() []*TaskStatus {
 func (x *JobStatus) GetLargest() []*PartitionStatus {
 	if x != nil {
 		return x.Largest
+	}
+	return nil
+}
+
+func (x *JobStatus) GetFailed() *TaskStatus {
+	if x != nil {
+		return x.Failed
 	}
 	return nil
 }
@@ -2729,7 +2783,7 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x02by\x18\x05 \x03(\tR\x02by\x12\f\n" +
 	"\x01n\x18\x06 \x01(\x03R\x01n\x12\x14\n" +
 	"\x05whole\x18\a \x03(\tR\x05whole\x12\x18\n" +
-	"\acolumns\x18\b \x03(\tR\acolumns\"\xdd\x04\n" +
+	"\acolumns\x18\b \x03(\tR\acolumns\"\xa9\x05\n" +
 	"\vStageStatus\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x03R\x05stage\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x14\n" +
@@ -2750,7 +2804,10 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\rspilled_bytes\x18\x10 \x01(\x03R\fspilledBytes\x12=\n" +
 	"\ftask_seconds\x18\x11 \x01(\v2\x1a.sluice.model.v1.QuantilesR\vtaskSeconds\x12<\n" +
 	"\fwork_seconds\x18\x12 \x01(\v2\x19.sluice.model.v1.WorkTimeR\vworkSeconds\x12\x13\n" +
-	"\x04name\x18\x90\x03 \x01(\tR\x04name\"Y\n" +
+	"\x04name\x18\x90\x03 \x01(\tR\x04name\x12!\n" +
+	"\fmost_running\x18\x13 \x01(\x03R\vmostRunning\x12\x10\n" +
+	"\x03key\x18\x14 \x03(\tR\x03key\x12\x15\n" +
+	"\x06key_of\x18\x15 \x01(\tR\x05keyOf\"Y\n" +
 	"\tQuantiles\x12\x10\n" +
 	"\x03min\x18\x01 \x01(\x01R\x03min\x12\x16\n" +
 	"\x06median\x18\x02 \x01(\x01R\x06median\x12\x10\n" +
@@ -2775,7 +2832,7 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x05share\x18\x05 \x01(\x01R\x05share\"2\n" +
 	"\x06Figure\x12\x14\n" +
 	"\x05value\x18\x01 \x01(\x03R\x05value\x12\x12\n" +
-	"\x04kind\x18\x02 \x01(\tR\x04kind\"\x8a\x03\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\"\xce\x03\n" +
 	"\vPlanFigures\x122\n" +
 	"\bfiles_in\x18\x01 \x01(\v2\x17.sluice.model.v1.FigureR\afilesIn\x120\n" +
 	"\arows_in\x18\x02 \x01(\v2\x17.sluice.model.v1.FigureR\x06rowsIn\x122\n" +
@@ -2785,7 +2842,10 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"partitions\x12<\n" +
 	"\rshuffle_bytes\x18\x05 \x01(\v2\x17.sluice.model.v1.FigureR\fshuffleBytes\x124\n" +
 	"\tfiles_out\x18\x06 \x01(\v2\x17.sluice.model.v1.FigureR\bfilesOut\x124\n" +
-	"\tbytes_out\x18\a \x01(\v2\x17.sluice.model.v1.FigureR\bbytesOut\"\x83\x06\n" +
+	"\tbytes_out\x18\a \x01(\v2\x17.sluice.model.v1.FigureR\bbytesOut\x12!\n" +
+	"\finput_format\x18\b \x01(\tR\vinputFormat\x12\x1f\n" +
+	"\vinput_codec\x18\t \x01(\tR\n" +
+	"inputCodec\"\xb8\x06\n" +
 	"\tJobStatus\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2803,7 +2863,8 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x04user\x18\f \x01(\tR\x04user\x120\n" +
 	"\x04plan\x18\r \x01(\v2\x1c.sluice.model.v1.PlanFiguresR\x04plan\x125\n" +
 	"\aslowest\x18\x0e \x03(\v2\x1b.sluice.model.v1.TaskStatusR\aslowest\x12:\n" +
-	"\alargest\x18\x0f \x03(\v2 .sluice.model.v1.PartitionStatusR\alargest\x12!\n" +
+	"\alargest\x18\x0f \x03(\v2 .sluice.model.v1.PartitionStatusR\alargest\x123\n" +
+	"\x06failed\x18- \x01(\v2\x1b.sluice.model.v1.TaskStatusR\x06failed\x12!\n" +
 	"\ftrace_parent\x18n \x01(\tR\vtraceParent\x12<\n" +
 	"\bschedule\x18\x8c\x01 \x01(\v2\x1f.sluice.model.v1.ScheduleStatusR\bschedule\x12\x16\n" +
 	"\x06run_of\x18\x8d\x01 \x01(\tR\x05runOf\x12\x19\n" +
@@ -2975,30 +3036,31 @@ var file_sluice_model_v1_job_proto_depIdxs = []int32{
 	8,  // 20: sluice.model.v1.JobStatus.plan:type_name -> sluice.model.v1.PlanFigures
 	5,  // 21: sluice.model.v1.JobStatus.slowest:type_name -> sluice.model.v1.TaskStatus
 	6,  // 22: sluice.model.v1.JobStatus.largest:type_name -> sluice.model.v1.PartitionStatus
-	10, // 23: sluice.model.v1.JobStatus.schedule:type_name -> sluice.model.v1.ScheduleStatus
-	17, // 24: sluice.model.v1.ScheduleStatus.next:type_name -> google.protobuf.Timestamp
-	11, // 25: sluice.model.v1.ScheduleStatus.runs:type_name -> sluice.model.v1.ScheduleRun
-	11, // 26: sluice.model.v1.ScheduleStatus.idle:type_name -> sluice.model.v1.ScheduleRun
-	17, // 27: sluice.model.v1.ScheduleRun.began:type_name -> google.protobuf.Timestamp
-	17, // 28: sluice.model.v1.ScheduleRun.ended:type_name -> google.protobuf.Timestamp
-	17, // 29: sluice.model.v1.Receipt.submitted:type_name -> google.protobuf.Timestamp
-	17, // 30: sluice.model.v1.Receipt.started:type_name -> google.protobuf.Timestamp
-	17, // 31: sluice.model.v1.Receipt.ended:type_name -> google.protobuf.Timestamp
-	20, // 32: sluice.model.v1.Receipt.fetch:type_name -> sluice.model.v1.FetchCounters
-	21, // 33: sluice.model.v1.Receipt.hot_keys:type_name -> sluice.model.v1.ValueSize
-	22, // 34: sluice.model.v1.Receipt.hash:type_name -> sluice.model.v1.ContentHash
-	19, // 35: sluice.model.v1.Receipt.failure:type_name -> sluice.model.v1.Failure
-	23, // 36: sluice.model.v1.Receipt.bad_files:type_name -> sluice.model.v1.BadFile
-	24, // 37: sluice.model.v1.Receipt.store:type_name -> sluice.model.v1.StoreUse
-	25, // 38: sluice.model.v1.Receipt.bad_records:type_name -> sluice.model.v1.BadRecords
-	13, // 39: sluice.model.v1.Receipt.landing:type_name -> sluice.model.v1.LandingReceipt
-	14, // 40: sluice.model.v1.LandingReceipt.set_aside:type_name -> sluice.model.v1.SetAside
-	17, // 41: sluice.model.v1.ExecutorStatus.last_heard:type_name -> google.protobuf.Timestamp
-	42, // [42:42] is the sub-list for method output_type
-	42, // [42:42] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	5,  // 23: sluice.model.v1.JobStatus.failed:type_name -> sluice.model.v1.TaskStatus
+	10, // 24: sluice.model.v1.JobStatus.schedule:type_name -> sluice.model.v1.ScheduleStatus
+	17, // 25: sluice.model.v1.ScheduleStatus.next:type_name -> google.protobuf.Timestamp
+	11, // 26: sluice.model.v1.ScheduleStatus.runs:type_name -> sluice.model.v1.ScheduleRun
+	11, // 27: sluice.model.v1.ScheduleStatus.idle:type_name -> sluice.model.v1.ScheduleRun
+	17, // 28: sluice.model.v1.ScheduleRun.began:type_name -> google.protobuf.Timestamp
+	17, // 29: sluice.model.v1.ScheduleRun.ended:type_name -> google.protobuf.Timestamp
+	17, // 30: sluice.model.v1.Receipt.submitted:type_name -> google.protobuf.Timestamp
+	17, // 31: sluice.model.v1.Receipt.started:type_name -> google.protobuf.Timestamp
+	17, // 32: sluice.model.v1.Receipt.ended:type_name -> google.protobuf.Timestamp
+	20, // 33: sluice.model.v1.Receipt.fetch:type_name -> sluice.model.v1.FetchCounters
+	21, // 34: sluice.model.v1.Receipt.hot_keys:type_name -> sluice.model.v1.ValueSize
+	22, // 35: sluice.model.v1.Receipt.hash:type_name -> sluice.model.v1.ContentHash
+	19, // 36: sluice.model.v1.Receipt.failure:type_name -> sluice.model.v1.Failure
+	23, // 37: sluice.model.v1.Receipt.bad_files:type_name -> sluice.model.v1.BadFile
+	24, // 38: sluice.model.v1.Receipt.store:type_name -> sluice.model.v1.StoreUse
+	25, // 39: sluice.model.v1.Receipt.bad_records:type_name -> sluice.model.v1.BadRecords
+	13, // 40: sluice.model.v1.Receipt.landing:type_name -> sluice.model.v1.LandingReceipt
+	14, // 41: sluice.model.v1.LandingReceipt.set_aside:type_name -> sluice.model.v1.SetAside
+	17, // 42: sluice.model.v1.ExecutorStatus.last_heard:type_name -> google.protobuf.Timestamp
+	43, // [43:43] is the sub-list for method output_type
+	43, // [43:43] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_job_proto_init() }
