@@ -3,6 +3,7 @@ package web
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"time"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/sluice-engine/sluice/history"
 	"github.com/sluice-engine/sluice/internal/transport"
+	"github.com/sluice-engine/sluice/internal/units"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/web/advice"
 	"github.com/sluice-engine/sluice/web/shell"
@@ -30,14 +32,33 @@ type jobView struct {
 	now      time.Time
 }
 
-// finding is a reason for the time of a job. command is the job with the options that help, or nil.
+// finding is a reason for the time of a job.
 type finding struct {
 	advice.Finding
-	command *command
+	gain    string   // "" if it names no delay
+	command *command // the job with the options that help, or nil
+	query   *command // finds the frequent value, or nil
 }
 
-// command is a command line that the user can copy.
-type command struct{ purpose, line, warning string }
+// gainText returns the expected gain of a finding.
+func gainText(f *advice.Finding, r *history.Record) string {
+	kind, all := "about", r.Ended.Sub(r.Submitted).Seconds()
+	if f.AtMost {
+		kind = "up to"
+	}
+	return fmt.Sprintf("%s %s of %s (%s)", kind, units.FloatSeconds(f.Gain), units.FloatSeconds(all),
+		units.Share(ratio(f.Gain, all)))
+}
+
+// failedTask describes the task whose failure ended a job.
+func failedTask(r *history.Record) string {
+	t := r.Failed
+	text := fmt.Sprintf("%s, task %s", stageOf(r, t.Stage), units.Count(t.Task))
+	if t.Executor != "embedded" { // the only executor of a job in one process
+		text += ", on " + string(t.Executor)
+	}
+	return fmt.Sprintf("%s, after %s of attempt %d", text, units.FloatSeconds(t.Seconds), t.Attempts)
+}
 
 func (s *server) job(_ http.ResponseWriter, r *http.Request) *screen {
 	id := model.JobID(r.PathValue("id"))
@@ -107,7 +128,7 @@ func (s *server) find(ctx context.Context, id model.JobID, v *jobView) (onCluste
 func (s *server) explain(v *jobView, onCluster bool) {
 	if v.State == model.JobSucceeded {
 		for _, f := range advice.Of(v.Record) {
-			found := finding{Finding: f}
+			found := finding{Finding: f, gain: gainText(&f, v.Record), query: frequentValues(v.Record, f.Query)}
 			if f.Better != nil {
 				found.command = s.again(v.Record, *f.Better, "The job with this change")
 			}
@@ -118,8 +139,7 @@ func (s *server) explain(v *jobView, onCluster bool) {
 		}
 	}
 	ask := func(purpose string, words ...string) {
-		line := shell.Join(slices.Concat([]string{"sluice"}, words, []string{"--coordinator", s.Addr})...)
-		v.commands = append(v.commands, command{purpose: purpose, line: line})
+		v.commands = append(v.commands, s.onCluster(purpose, slices.Concat([]string{"sluice"}, words)...))
 	}
 	switch id := string(v.Job); {
 	case !v.State.Terminal() && v.schedule != nil:
@@ -147,27 +167,4 @@ func (s *server) explain(v *jobView, onCluster bool) {
 		v.notices = append(v.notices, notice{"The job file cannot be shown", []string{err.Error()}})
 	}
 	v.jobFile = string(text)
-}
-
-// again returns the command that runs a job once more with the given options, or nil if there is none.
-func (s *server) again(r *history.Record, spec model.JobSpec, purpose string) *command {
-	words := shell.Job(spec)
-	if words == nil || r.Shortened {
-		return nil
-	}
-	c := &command{purpose: purpose}
-	if r.Cluster && s.Cluster != nil {
-		words = append(words, "--coordinator", s.Addr)
-	} else if r.Cluster {
-		c.warning = "Add --coordinator HOST:PORT to run it on a cluster. "
-	}
-	if r.State == model.JobSucceeded && !spec.New { // which reads no file twice
-		c.warning += map[model.Mode]string{
-			model.ModeError:  "The output exists now: give another --out, or --mode overwrite.",
-			model.ModeIgnore: "The output exists now: give another --out, or --mode overwrite.",
-			model.ModeAppend: "This job has appended its rows: a second run on the same input can add them again.",
-		}[spec.Mode]
-	}
-	c.line = shell.Join(words...)
-	return c
 }

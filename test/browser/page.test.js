@@ -240,6 +240,7 @@ test("the option that the page names divides the slowest task", async () => {
   jobs.better = JSON.parse(await site.shell(`${line} --name export-rebalanced --out ${site.path("rebalanced")} -o json`).output()).job;
   const [first, second] = [await rowsOfLargestTask(jobs.skewed), await rowsOfLargestTask(jobs.better)];
   assert.ok(second > 0 && second < first / 2, `${line}: the largest task had ${first} rows, then ${second}`);
+  await shows(page, ".finding", /Compressing with gzip made the job slow.*Expected gain: about/s);
 });
 
 test("a failed job shows its error", async () => {

@@ -159,7 +159,7 @@ export class Site {
   async startExecutors(n) {
     for (let i = 1; i <= n; i++) {
       this.executors.push(this.start([
-        "executor", "--coordinator", this.#cluster.SLUICE_COORDINATOR, "--id", `executor-${i}`, "--threads", "1",
+        "executor", "--coordinator", this.#cluster.SLUICE_COORDINATOR, "--id", `executor-${i}`, "--threads", "2",
         "--memory-limit", "1GiB", "--temp-dir", this.path(`executor-${i}`), "--token-file", this.path("tokens"),
       ]));
     }

@@ -1,4 +1,4 @@
-// Package advice finds out from the record of a job why it was slow, and which option helps.
+// Package advice finds out from the record of a job why it was slow or has failed, and which option helps.
 package advice
 
 import (
@@ -19,8 +19,11 @@ type Finding struct {
 	Remedy   Text // one sentence with what helps
 	// Better is the job with the options of Remedy; nil if Remedy names no option of the job.
 	Better *model.JobSpec
-	// lost estimates the seconds that the job would have saved. It orders the findings.
-	lost float64
+	// Query are the words of a command that finds the frequent value behind a large task; nil for none.
+	Query []string
+	// Gain estimates the seconds that the job would have saved. AtMost reports that it is an upper bound.
+	Gain   float64
+	AtMost bool
 }
 
 // Text is a sentence in which options and names from users are marked.
@@ -55,10 +58,11 @@ func text(format string, args ...any) (t Text) {
 	return t
 }
 
-// A delay is reported if it is at least leastShare of the time of the job, and at least leastSeconds.
+// A finding is reported if its gain is at least leastShare of the time of the job, and at least leastSeconds. Times of
+// the same job differ by a tenth from run to run, so a user would hardly notice less.
 const (
-	leastShare   = 0.1
-	leastSeconds = 0.2
+	leastShare   = 0.2
+	leastSeconds = 0.3
 )
 
 // job is a record that is examined.
@@ -67,18 +71,19 @@ type job struct {
 	seconds float64 // from the submission to the end
 }
 
-// Of returns what delayed a job that has succeeded, the longest delay first.
+// Of returns what delayed a job that has succeeded, the largest gain first.
 func Of(r *history.Record) []Finding {
 	if r.State != model.JobSucceeded || r.Receipt == nil {
 		return nil
 	}
 	j := job{Record: r, seconds: r.Ended.Sub(r.Submitted).Seconds()}
-	found := []Finding{j.planning(), j.queued(), j.repeated(), j.spilled(), j.publishing()}
+	found := []Finding{j.planning(), j.queued(), j.repeated(), j.spilled(), j.publishing(), j.decompressing(),
+		j.compressing()}
 	for i := range r.Stages {
 		found = append(found, j.uneven(&r.Stages[i]))
 	}
-	found = slices.DeleteFunc(found, func(f Finding) bool { return f.lost < max(leastShare*j.seconds, leastSeconds) })
-	slices.SortStableFunc(found, func(a, b Finding) int { return cmp.Compare(b.lost, a.lost) })
+	found = slices.DeleteFunc(found, func(f Finding) bool { return f.Gain < max(leastShare*j.seconds, leastSeconds) })
+	slices.SortStableFunc(found, func(a, b Finding) int { return cmp.Compare(b.Gain, a.Gain) })
 	return found
 }
 

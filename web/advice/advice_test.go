@@ -115,9 +115,9 @@ func TestOtherDelays(t *testing.T) {
 			r.Spec.N, r.Stages[1].Tasks = 0, 1
 			r.Slowest[0].Seconds, r.Slowest[0].Rows = 59, 1000
 		},
-		"--replicas 2":     func(r *history.Record) { r.Stages[0].Lost = 8 },
+		"--replicas 2":     func(r *history.Record) { r.Stages[0].Lost = 15 },
 		"sluice logs j":    func(r *history.Record) { r.Stages[1].Failed = 8 },
-		"--memory-limit":   func(r *history.Record) { r.Stages[1].Spills, r.Stages[1].SpilledBytes = 9, 1<<30 },
+		"--memory-limit":   func(r *history.Record) { r.Stages[0].SpilledBytes, r.Stages[1].SpilledBytes = 1<<30, 1<<30 },
 		"--pool NAME":      func(r *history.Record) { r.Started = at(30) },
 		"sluice compact":   func(r *history.Record) { r.Submitted, r.Receipt.FilesIn = at(-60), 50_000 },
 		"A smaller -n":     func(r *history.Record) { r.Ended, r.Receipt.FilesOut = at(160), 50_000 },
@@ -134,12 +134,74 @@ func TestOtherDelays(t *testing.T) {
 
 func TestTheLongestDelayIsTheFirst(t *testing.T) {
 	r := skewed(byKey, 1<<30)
-	r.Submitted = at(-20)
+	r.Submitted = at(-30)
 	if found := Of(r); len(found) != 2 || !strings.Contains(found[0].Title, "partition") {
 		t.Errorf("%v", found)
 	}
 	r.Submitted = at(-100)
 	if found := Of(r); len(found) != 2 || !strings.Contains(found[0].Title, "late") {
 		t.Errorf("%v", found)
+	}
+}
+
+// With two threads for 70 s of work, the other thread is idle for only a short time.
+func TestASmallGainIsLeftOutAndTheCodecIsNamed(t *testing.T) {
+	r := skewed(model.JobSpec{By: []string{"k"}, N: 10, Format: model.FormatNDJSON, Compression: "gzip"}, 1<<30)
+	r.Receipt.Codec = "gzip"
+	last := &r.Stages[1]
+	last.MostRunning, last.WorkSeconds = 2, &model.WorkTime{Writing: 100}
+	found := Of(r)
+	if len(found) != 1 || !strings.Contains(found[0].Title, "gzip") || found[0].Better.Compression != "none" {
+		t.Fatalf("got %+v, want only gzip: dividing the partition gains 9 of 100 s", found)
+	}
+	last.MostRunning = 8
+	found = Of(r)
+	i := slices.IndexFunc(found, func(f Finding) bool { return strings.Contains(f.Title, "partition") })
+	if i < 0 || found[i].Gain < 40 || found[i].Gain > 46 {
+		t.Errorf("got %+v, want the partition with a gain of about 45 s", found)
+	}
+}
+
+func TestSlowCodecs(t *testing.T) {
+	for _, c := range []struct {
+		format  model.Format
+		in, out string
+		work    model.WorkTime
+		want    string
+	}{
+		{model.FormatCSV, "gzip", "snappy", model.WorkTime{Reading: 9, Writing: 1}, "Decompressing gzip"},
+		{model.FormatNDJSON, "bzip2", "snappy", model.WorkTime{Reading: 9, Writing: 1}, "Decompressing bzip2"},
+		{model.FormatParquet, "gzip", "snappy", model.WorkTime{Reading: 9, Writing: 1}, "Decompressing gzip"},
+		{model.FormatParquet, "gzip", "gzip", model.WorkTime{Reading: 1, Shuffling: 9}, "Compressing with gzip"},
+		{model.FormatCSV, "gzip", "snappy", model.WorkTime{Reading: 1, Writing: 9}, ""},
+		{model.FormatParquet, "zstd", "zstd", model.WorkTime{Reading: 5, Shuffling: 5}, ""},
+	} {
+		r := even(byKey)
+		r.Plan, r.Receipt.Codec = &model.PlanFigures{InputFormat: c.format, InputCodec: c.in}, c.out
+		r.Stages[0].WorkSeconds, r.Stages[1].WorkSeconds = &c.work, &c.work
+		got := ""
+		for _, f := range Of(r) {
+			got += strings.TrimSuffix(f.Title, " made the job slow")
+		}
+		if got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
+func TestSkewNamesItsColumnsAndAQuery(t *testing.T) {
+	query := skewed(model.JobSpec{Stages: []model.StageSpec{{Name: "q"}},
+		Inputs: map[string]model.InputPaths{"orders": {"/a", "/b"}}}, 1<<30)
+	query.Stages[1].Key, query.Stages[1].KeyOf = []string{"city"}, "orders"
+	for want, r := range map[string]*history.Record{
+		`from t group by "k" order by count(*) desc limit 5 --input t=/out`: skewed(byKey, 1<<30),
+		`select "a ""b""", "c", count(*)`:                                   skewed(model.JobSpec{RangeBy: []string{`a "b"`, "c"}}, 1<<30),
+		`"city" order by count(*) desc limit 5 --input t=/a --input t=/b`:   query,
+	} {
+		f := Of(r)[0]
+		if got := strings.Join(f.Query, " "); !strings.Contains(got, want) ||
+			!strings.Contains(f.Evidence.String(), "one value of ") {
+			t.Errorf("got %q after %q, want %q", got, f.Evidence, want)
+		}
 	}
 }

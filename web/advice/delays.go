@@ -18,9 +18,9 @@ func (j job) planning() Finding {
 		return Finding{}
 	}
 	c := j.Receipt
-	f := Finding{Title: "The job began late", lost: j.Stages[0].Started.Sub(j.Submitted).Seconds()}
+	f := Finding{Title: "The job began late", AtMost: true, Gain: j.Stages[0].Started.Sub(j.Submitted).Seconds()}
 	f.Evidence = text("%v of %v passed before the first task could begin. In that time the job planned %v.",
-		units.FloatSeconds(f.lost), units.FloatSeconds(j.seconds), units.Counted(c.FilesIn, "input file"))
+		units.FloatSeconds(f.Gain), units.FloatSeconds(j.seconds), units.Counted(c.FilesIn, "input file"))
 	switch _, waits := j.Spec.Waits(); {
 	case c.FilesIn >= manyFiles && c.BytesIn/c.FilesIn < smallFile && j.Spec.Mode != model.ModeCompact:
 		f.Title = "Many small input files delayed the start"
@@ -42,7 +42,7 @@ func (j job) queued() Finding {
 	}
 	lost := j.Started.Sub(j.Stages[0].Started).Seconds()
 	return Finding{
-		Title: "The job waited for an executor", lost: lost,
+		Title: "The job waited for an executor", Gain: lost, AtMost: true,
 		Evidence: text("Its first task waited %v for a free thread; the job took %v.", units.FloatSeconds(lost),
 			units.FloatSeconds(j.seconds)),
 		Remedy: text("Start executors earlier or, if other jobs kept them busy, give this job a share of its own with %v.",
@@ -59,7 +59,7 @@ func (j job) repeated() Finding {
 		lost += s.Lost
 		if s.Tasks > 0 && !s.Finished.IsZero() {
 			again := float64(s.Failed + s.Lost)
-			f.lost += s.Finished.Sub(s.Started).Seconds() * again / (again + float64(s.Tasks))
+			f.Gain += s.Finished.Sub(s.Started).Seconds() * again / (again + float64(s.Tasks))
 		}
 	}
 	f.Title = "Tasks had to run again"
@@ -96,7 +96,7 @@ func (j job) spilled() Finding {
 		spills += s.Spills
 		bytes += s.SpilledBytes
 		if !s.Finished.IsZero() {
-			f.lost += spillCost * s.Finished.Sub(s.Started).Seconds() * min(float64(s.SpilledBytes)/float64(max(s.Bytes, 1)), 1)
+			f.Gain += spillCost * s.Finished.Sub(s.Started).Seconds() * min(float64(s.SpilledBytes)/float64(max(s.Bytes, 1)), 1)
 		}
 	}
 	f.Evidence = text("Tasks wrote %v to temporary files in %v.", units.Size(bytes), units.Counted(spills, "spill"))
@@ -115,9 +115,10 @@ func (j job) publishing() Finding {
 	if len(j.Stages) == 0 || j.Stages[len(j.Stages)-1].Finished.IsZero() {
 		return Finding{}
 	}
-	f := Finding{Title: "Publishing took long", lost: j.Ended.Sub(j.Stages[len(j.Stages)-1].Finished).Seconds()}
+	f := Finding{Title: "Publishing took long", AtMost: true,
+		Gain: j.Ended.Sub(j.Stages[len(j.Stages)-1].Finished).Seconds()}
 	f.Evidence = text("After its last task the job needed %v of %v to publish %v of %v on average.",
-		units.FloatSeconds(f.lost), units.FloatSeconds(j.seconds), units.Counted(c.FilesOut, "file"),
+		units.FloatSeconds(f.Gain), units.FloatSeconds(j.seconds), units.Counted(c.FilesOut, "file"),
 		units.Size(c.BytesOut/max(c.FilesOut, 1)))
 	switch {
 	case j.Spec.Verify == model.VerifyContent:

@@ -42,7 +42,8 @@ func (j job) uneven(s *model.StageStatus) Finding {
 	if slow.Seconds < slowIfLarge*usual || !large && slow.Seconds < unevenFrom*usual {
 		return Finding{}
 	}
-	f := Finding{lost: slow.Seconds - usual}
+	var f Finding
+	f.Gain, f.AtMost = gainOfEvenTasks(s, slow, usual, large)
 	f.Evidence = text("The slowest task took %v, %v %v.", units.FloatSeconds(slow.Seconds), name,
 		units.FloatSeconds(usual))
 	share := units.Percent(slow.Rows, s.Rows)
@@ -65,14 +66,35 @@ func (j job) uneven(s *model.StageStatus) Finding {
 			f.Evidence = append(f.Evidence, text(" It had %v of the rows.", share)...)
 		}
 		f.Remedy, f.Better = j.divide(hot, ok)
+		f = j.withKey(f, s)
 	}
 	return f
 }
 
-// describe states the size of a partition. The record does not have the values of a hash partition.
+// gainOfEvenTasks estimates the time that a stage would save if its slowest task were divided, or as fast as the
+// others. The work of a large task remains, so the gain is only the time in which other threads were idle. If all tasks
+// ran at once the number of threads is not known, and the result is an upper bound.
+func gainOfEvenTasks(s *model.StageStatus, slow model.TaskStatus, usual float64, large bool) (float64, bool) {
+	all, longest := slow.Seconds+usual*float64(s.Tasks-1), usual
+	if s.WorkSeconds != nil {
+		all = max(s.WorkSeconds.Total(), slow.Seconds)
+	}
+	if large {
+		longest = max(usual, slow.Seconds/pieces)
+	} else {
+		all -= slow.Seconds - usual
+	}
+	gain := slow.Seconds - longest
+	if s.MostRunning == 0 || s.MostRunning >= s.Tasks || elapsed(s) == 0 {
+		return gain, true
+	}
+	return min(gain, elapsed(s)-all/float64(s.MostRunning)), false
+}
+
+// describe states the size of a partition.
 func (j job) describe(p model.PartitionStatus) Text {
 	if len(j.Spec.By) > 0 && len(j.Spec.PartitionBy) == 0 {
-		return text("Partition %v of %v has %v of the rows, probably because one value or null is frequent. ", p.Value,
+		return text("Partition %v of %v has %v of the rows. ", p.Value,
 			literal(shell.Join("--by", shell.List(j.Spec.By))), units.Share(p.Share))
 	}
 	return text("Partition %v has %v of the rows. ", literal(p.Value), units.Share(p.Share))
@@ -83,10 +105,14 @@ func (j job) single(s *model.StageStatus, slow model.TaskStatus) Finding {
 	if s.Kind != model.TaskReduce || len(j.Spec.Stages) > 0 || j.Receipt.ShuffleBytes < 2*pieces*leastSize {
 		return Finding{}
 	}
-	f := Finding{Title: "One task wrote all rows", lost: slow.Seconds * (pieces - 1) / pieces}
+	f := Finding{Title: "One task wrote all rows", Gain: slow.Seconds * (pieces - 1) / pieces, AtMost: true}
 	f.Evidence = text("It took %v of the job's %v, and no other task could run meanwhile.",
 		units.FloatSeconds(slow.Seconds), units.FloatSeconds(j.seconds))
-	f.Remedy, f.Better = j.divide(j.largestIn(slow))
+	hot, one := j.largestIn(slow)
+	f.Remedy, f.Better = j.divide(hot, one)
+	if one {
+		return j.withKey(f, s)
+	}
 	return f
 }
 
