@@ -73,26 +73,42 @@ func (o Options) embedded() (embedded.Options, error) {
 // the flags of that command. With spec.Every it runs jobs until ctx is cancelled, and then returns the error of ctx;
 // Options.Watch receives the states of these jobs, with their receipts.
 func Run(ctx context.Context, spec JobSpec, o Options) (*Receipt, error) {
+	began := time.Now()
+	st, err := o.run(ctx, spec)
+	if err != nil && st.Job == "" && st.Schedule == nil {
+		st = o.unstarted(ctx, spec, began, err)
+	}
+	return receipt(st, err)
+}
+
+// run is Run without the report of a job that does not start.
+func (o Options) run(ctx context.Context, spec JobSpec) (st JobStatus, err error) {
 	spec.Normalize()
 	if err := spec.Validate(); err != nil {
-		return nil, err
+		return st, err
 	}
 	e, err := o.embedded()
 	if err != nil {
-		return nil, err
+		return st, err
 	}
 	h, err := o.history(spec)
 	if err != nil {
-		return nil, err
+		return st, err
 	}
 	if !spec.IsSchedule() {
-		st, err := embedded.Run(ctx, e, spec, o.Watch)
+		st, err = embedded.Run(ctx, e, spec, o.Watch)
 		o.report(ctx, h, &st)
-		return receipt(st, err)
+		return st, err
 	}
 	e.NoResume = spec.Every != ""
-	st, err := embedded.RunSchedule(ctx, spec, func(ctx context.Context, run JobSpec) (JobStatus, error) {
+	first := true
+	st, err = embedded.RunSchedule(ctx, spec, func(ctx context.Context, run JobSpec) (JobStatus, error) {
+		began := time.Now()
 		st, err := embedded.Run(ctx, e, run, o.Watch)
+		if !first && err != nil && st.Job == "" && ctx.Err() == nil { // a first run would end the schedule
+			return o.unstarted(ctx, run, began, err), nil
+		}
+		first = false
 		if !report.Idle(&st) {
 			o.report(ctx, h, &st)
 		}
@@ -108,7 +124,18 @@ func Run(ctx context.Context, spec JobSpec, o Options) (*Receipt, error) {
 	if err == nil && st.Receipt == nil {
 		err = ctx.Err()
 	}
-	return receipt(st, err)
+	return st, err
+}
+
+// unstarted reports a job that has ended with err before it started, and returns its state.
+func (o Options) unstarted(ctx context.Context, spec JobSpec, began time.Time, err error) JobStatus {
+	st := report.Unstarted(ctx, spec, began, err)
+	h, err := o.history(spec)
+	if err != nil { // Run returns it if the options are valid
+		h = report.History{}
+	}
+	o.report(ctx, h, &st)
+	return st
 }
 
 // report adds an ended job to the history, and sends its trace.
@@ -172,7 +199,11 @@ func Resume(ctx context.Context, id JobID, o Options) (*Receipt, error) {
 	if err != nil {
 		return nil, err
 	}
+	began := time.Now()
 	st, err := embedded.Resume(ctx, e, id, o.Watch)
+	if err != nil && st.Job == "" {
+		return receipt(o.unstarted(ctx, JobSpec{Name: "resume " + string(id)}, began, err), err)
+	}
 	o.report(ctx, h, &st)
 	return receipt(st, err)
 }

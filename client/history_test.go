@@ -51,3 +51,23 @@ func TestAJobHasARecordAndATraceBelowTheSpanOfItsContext(t *testing.T) {
 		t.Errorf("%+v: %v", got, err)
 	}
 }
+
+func TestAJobThatDoesNotStartHasARecord(t *testing.T) {
+	o := options(t)
+	o.History = t.TempDir()
+	r, err := Run(t.Context(), JobSpec{Input: []string{"in"}, Out: "out", Name: "feed", Mode: "merge"}, o)
+	if !errors.As(err, new(*SpecError)) || r == nil || r.State != JobFailed || r.Failure.Reason != ReasonUser {
+		t.Fatalf("got %+v and %v, want a failed receipt and a *SpecError", r, err)
+	}
+	if _, err := Resume(t.Context(), r.Job, o); err == nil {
+		t.Error("a job that has not started was resumed")
+	}
+	h, err := history.Open(t.Context(), o.History)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer h.Close()
+	if l, err := h.List(t.Context(), history.Query{}); err != nil || len(l.Jobs) != 2 {
+		t.Errorf("got %+v (%v), want the records of both calls", l, err)
+	}
+}

@@ -1,10 +1,12 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
 
@@ -23,6 +25,7 @@ import (
 type Writer struct {
 	o      Options
 	spec   JobSpec
+	began  time.Time
 	schema *arrow.Schema
 	spool  *embedded.Spool
 	free   chan *spool.Batches // idle files; nil stands for one that does not exist yet
@@ -40,6 +43,17 @@ var ErrWriterClosed = errors.New("the writer is closed")
 // NewWriter returns a writer of batches with the given schema. spec describes the output; its Input must be empty. Up
 // to Options.Threads batches are encoded at a time. The caller must call Commit or Abort.
 func NewWriter(schema *arrow.Schema, spec JobSpec, o Options) (*Writer, error) {
+	began := time.Now()
+	w, err := newWriter(schema, spec, o)
+	if err != nil {
+		o.unstarted(context.Background(), spec, began, err)
+		return nil, err
+	}
+	w.began = began
+	return w, nil
+}
+
+func newWriter(schema *arrow.Schema, spec JobSpec, o Options) (*Writer, error) {
 	if len(spec.Input) > 0 {
 		return nil, &SpecError{Field: "input", Problem: "a writer has no input: remove it, and pass rows to Write"}
 	}
@@ -121,7 +135,7 @@ func (w *Writer) commit(ctx context.Context, files []*spool.Batches) (*Receipt, 
 	if len(files) == 0 { // a dataset without rows has one file, which contains the schema
 		b, err := w.begin()
 		if err != nil {
-			return nil, err
+			return receipt(w.o.unstarted(ctx, w.spec, w.began, err), err)
 		}
 		files = append(files, b)
 	}
@@ -130,19 +144,21 @@ func (w *Writer) commit(ctx context.Context, files []*spool.Batches) (*Receipt, 
 		errs = append(errs, fmt.Errorf("rows are missing, nothing was published: %w", w.lost))
 	}
 	if err := errors.Join(errs...); err != nil {
-		return nil, err
+		return receipt(w.o.unstarted(ctx, w.spec, w.began, err), err)
 	}
 	o := w.o
 	o.Watch = w.spool.Watch(o.Watch)
 	return Run(ctx, w.spec, o)
 }
 
-// Abort removes all rows that were written. After Commit it does nothing.
+// Abort removes all rows that were written. The history gets a cancelled job, or a failed one if Write has failed.
+// After Commit it does nothing.
 func (w *Writer) Abort() error {
 	files, err := w.close()
 	if errors.Is(err, ErrWriterClosed) {
 		return nil
 	}
+	w.o.unstarted(context.Background(), w.spec, w.began, cmp.Or(w.lost, context.Canceled))
 	return w.spool.Done(errors.Join(append(lists.Of(files, (*spool.Batches).Close), err)...))
 }
 

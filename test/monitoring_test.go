@@ -117,11 +117,17 @@ func checkMetrics(t *testing.T, what, metrics string) {
 // scrape returns the metrics of a process whose certificate has a name.
 func scrape(t *testing.T, c *secureCluster, s *server, name string) string {
 	t.Helper()
+	return getAsReader(t, c, s, name, "/metrics")
+}
+
+// getAsReader returns the answer to a request with the role read.
+func getAsReader(t *testing.T, c *secureCluster, s *server, name, path string) string {
+	t.Helper()
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(readText(t, filepath.Join(c.certs, "ca.pem"))))
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: name}}}
 	defer client.CloseIdleConnections()
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+s.http+"/metrics", http.NoBody)
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+s.http+path, http.NoBody)
 	if err != nil {
 		t.Fatal(err)
 	}

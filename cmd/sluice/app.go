@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/vbauerster/mpb/v8/cwriter"
@@ -40,6 +41,10 @@ type app struct {
 
 	repeated *model.JobStatus // the append on a cluster that the command has submitted again; else nil
 
+	jobCommands map[*cobra.Command]*jobFlags // see runsJob
+	started     bool                         // a coordinator has accepted the job of the command
+	unparsed    bool                         // an error has ended the reading of the flags
+
 	// interrupted reports whether a signal was received. It is true before the context is cancelled.
 	interrupted func() bool
 }
@@ -57,7 +62,7 @@ func newApp(stdin io.Reader, stdout, stderr io.Writer, getenv func(string) strin
 	}
 	return &app{
 		stdin: stdin, stdout: stdout, screen: screen, stderr: ui.NewConsole(stderr, terminal), getenv: getenv, fs: vfs.OS,
-		interrupted: func() bool { return false },
+		interrupted: func() bool { return false }, jobCommands: map[*cobra.Command]*jobFlags{},
 	}
 }
 
@@ -74,6 +79,7 @@ func (a *app) execute(ctx context.Context, args []string) int {
 	a.args = args
 	root := a.newRoot()
 	root.SetArgs(commentsFirst(args))
+	began := time.Now()
 	c, err := root.ExecuteContextC(ctx)
 	a.useLogFormat() // an error of the command line comes before settle
 	a.stderr.Flush()
@@ -81,6 +87,7 @@ func (a *app) execute(ctx context.Context, args []string) int {
 	if text := adviceFor(root, c, err); text != "" {
 		a.stderr.Error(text)
 	}
+	a.reportUnstarted(ctx, c, began, err)
 	return a.exitCode(err)
 }
 
@@ -122,7 +129,10 @@ func (a *app) newRoot() *cobra.Command {
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
 	root.SetUsageFunc(usage)
-	root.SetFlagErrorFunc(flagError)
+	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
+		a.unparsed = true
+		return flagError(c, err)
+	})
 	root.CompletionOptions.HiddenDefaultCmd = false
 	root.SetHelpCommand(a.newHelp())
 	root.Flags().BoolVar(&asked, "version", false, "print the version of this program")

@@ -85,6 +85,7 @@ func (j *jobFlags) compaction(c *cobra.Command, dir string) (job, error) {
 func (a *app) compactHere(ctx context.Context, j job, dry bool, progress string) error {
 	for later := math.MaxInt; ; {
 		left := 0
+		a.started = false
 		if dry || a.output != outputJSON {
 			c, err := work.Compactions(ctx, a.fs, int64(j.MemoryLimit), j.JobSpec)
 			if err != nil {

@@ -28,7 +28,7 @@ type job struct {
 	MetricsFile string `json:"metrics_file,omitempty"`
 	historyOptions
 
-	name string // that the user gave to the job; Name has a default
+	name string // that the user gave to the job; Name has a default, which is not sent to a cluster
 
 	file      *embedded.JobFile // the source of the job; nil for standard input
 	temporary bool              // the output is removed after the job, which then cannot be resumed
@@ -54,6 +54,7 @@ func (j *job) execution() (model.Execution, error) {
 type jobFlags struct {
 	flags job
 	file  string // -f
+	known job    // as far as it was read, also if it is invalid
 }
 
 // bindFile defines -f.
@@ -79,7 +80,9 @@ func (j *jobFlags) resolve(a *app, c *cobra.Command, inputs []string) (job, erro
 				j.file, inputs[0])
 		}
 		var err error
-		if out, err = a.readJobFile(j.file); err != nil {
+		out, err = a.readJobFile(j.file)
+		j.known = out
+		if err != nil {
 			return job{}, err
 		}
 		if out.Receipt, err = localPath(j.file+": receipt", out.Receipt); err != nil {
@@ -120,6 +123,7 @@ func (j *jobFlags) given(fs *pflag.FlagSet, out *job) {
 
 // check sets the defaults and returns an error for each invalid value.
 func (j *jobFlags) check(c *cobra.Command, out job) (job, error) {
+	j.known = out
 	if err := j.refuseZero(c.Flags()); err != nil {
 		return job{}, err
 	}

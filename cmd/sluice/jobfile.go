@@ -22,7 +22,7 @@ import (
 	"github.com/sluice-engine/sluice/node/embedded"
 )
 
-// readJobFile reads a job file. Its errors name the file and the key.
+// readJobFile reads a job file. Its errors name the file and the key. The job has the valid keys in any case.
 func (a *app) readJobFile(path string) (job, error) {
 	data, err := a.readFileOrStdin(path)
 	if err != nil {
@@ -38,7 +38,7 @@ func (a *app) readJobFile(path string) (job, error) {
 		return j, nil
 	}
 	lines := lists.Of(strings.Split(err.Error(), "\n"), func(l string) string { return path + ": " + l })
-	return job{}, usagef("%s", strings.Join(lines, "\n"))
+	return j, usagef("%s", strings.Join(lines, "\n"))
 }
 
 // withoutPath removes the path from an error that is shown after the path.

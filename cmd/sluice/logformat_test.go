@@ -43,7 +43,8 @@ func TestEveryLineOfAJSONLogIsARecord(t *testing.T) {
 			t.Errorf("%v: got %q, want one error", args, got)
 		}
 	}
-	if r := sluice(t, "version", "--log-format", "xml"); r.code != exitUsage || !strings.Contains(r.stderr, "text or json") {
+	r := sluice(t, "version", "--log-format", "xml")
+	if r.code != exitUsage || !strings.Contains(r.stderr, "text or json") {
 		t.Errorf("--log-format xml: got %+v, want a refusal", r)
 	}
 }

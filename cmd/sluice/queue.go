@@ -56,6 +56,7 @@ func (j *jobFlags) waitFlag(c *cobra.Command) {
 
 // bindRun defines the flags of all verbs that run a job and wait for it.
 func (j *jobFlags) bindRun(a *app, c *cobra.Command, progress *string) {
+	a.runsJob(c, j)
 	j.bindReceipt(c)
 	j.waitFlag(c)
 	progressFlag(c, progress)

@@ -202,6 +202,7 @@ func (a *app) runEmbedded(ctx context.Context, j job, from arrival,
 		st, err = embedded.Run(ctx, o, j.JobSpec, watch)
 	}
 	p.Close()
+	a.started = a.started || st.Job != ""
 	writeMetrics(st, j.name)
 	return st, files, err
 }
@@ -226,7 +227,7 @@ func (a *app) runThere(ctx context.Context, f clusterFlags, j job, from arrival,
 				watch(s)
 				update(s)
 			}
-			spec.Wait = string(j.Wait)
+			spec.Name, spec.Wait = j.name, string(j.Wait)
 			for given := spec; ; {
 				st, err := a.submitAndFollow(ctx, c, spec, each)
 				next, again := given.NextOf(spec, st)

@@ -15,8 +15,8 @@ import (
 
 func (a *app) newResume() *cobra.Command {
 	var r resources
-	var h historyOptions
-	var receipt, metrics, progress string
+	var j jobFlags
+	var progress string
 	c := &cobra.Command{
 		Use: "resume ID [flags]", Short: "Continue a job that was interrupted", GroupID: groupJobs, Args: exactArgs("ID"),
 		Long: `Continues a job that ran in one process and was stopped by Ctrl-C, or whose process died. Finished map outputs and finished files
@@ -35,17 +35,19 @@ A job on a cluster continues without this command.`,
 			if !id.Valid() {
 				return usagef("%q is not a job id: an interrupted job prints its id, such as 20260102-150405-1a2b3c4d", args[0])
 			}
-			if err := errors.Join(r.settle(), a.checkReceipt(receipt), a.reportHere(h, model.JobSpec{})); err != nil {
+			if err := errors.Join(r.settle(), a.checkReceipt(j.flags.Receipt),
+				a.reportHere(j.flags.historyOptions, model.JobSpec{})); err != nil {
 				return err
 			}
-			return a.resume(c.Context(), id, r, receipt, metrics, progress)
+			return a.resume(c.Context(), id, r, j.flags.Receipt, j.flags.MetricsFile, progress)
 		},
 	}
 	r.bind(c.Flags())
-	c.Flags().StringVar(&receipt, "receipt", "", "also write the receipt to `FILE` as JSON, even if the job fails")
-	c.Flags().StringVar(&metrics, "metrics-file", "", metricsFileHelp)
+	c.Flags().StringVar(&j.flags.Receipt, "receipt", "", "also write the receipt to `FILE` as JSON, even if the job fails")
+	c.Flags().StringVar(&j.flags.MetricsFile, "metrics-file", "", metricsFileHelp)
 	section(c.Flags(), sectionHere, "receipt", "metrics-file")
-	h.bindHistory(c, sectionHere, "the job")
+	j.flags.bindHistory(c, sectionHere, "the job")
+	a.runsJob(c, &j)
 	progressFlag(c, &progress)
 	a.outputFlag(c)
 	return c
@@ -66,6 +68,7 @@ func (a *app) resume(ctx context.Context, id model.JobID, r resources, receipt, 
 	}
 	st, err := embedded.Resume(ctx, o, id, func(s model.JobStatus) { p.Update(ui.Of(s)) })
 	p.Close()
+	a.started = st.Job != ""
 	given := st.Name
 	if given == filepath.Base(st.Spec.Out) { // the default
 		given = ""

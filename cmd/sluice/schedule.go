@@ -39,7 +39,12 @@ func (a *app) scheduleHere(ctx context.Context, j job, from arrival, progress st
 		one := j
 		one.JobSpec = spec
 		one.temporary = repeats // the next start reads the files of an interrupted run
+		began := time.Now()
 		st, written, err := a.runEmbedded(ctx, one, from, progress)
+		if a.started && st.Job == "" && err != nil && ctx.Err() == nil { // a first run would end the command
+			st, err = report.Unstarted(ctx, spec, began, err), nil
+			a.countUnstarted(j.MetricsFile, st)
+		}
 		if !report.Idle(&st) {
 			a.reportEnd(&st)
 		}
@@ -74,11 +79,12 @@ func (a *app) scheduleHere(ctx context.Context, j job, from arrival, progress st
 
 // scheduleThere submits a schedule with --every to a cluster, and prints its runs. A signal cancels it.
 func (a *app) scheduleThere(ctx context.Context, c *client.Cluster, j job) error {
-	j.JobSpec.Wait = string(j.Wait)
+	j.Name, j.JobSpec.Wait = j.name, string(j.Wait)
 	id, err := c.Submit(ctx, j.JobSpec)
 	if err != nil {
 		return err
 	}
+	a.started = true
 	a.stderr.Line("sluice: schedule %s runs on the cluster; Ctrl-C cancels it", id)
 	st, err := waitOrCancel(ctx, c, id, a.followRuns(ctx, c, j.Receipt, nil))
 	if err != nil && !st.State.Terminal() {

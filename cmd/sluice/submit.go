@@ -49,7 +49,7 @@ minutes for a cluster that is still starting. Ctrl-C ends the waiting, not the j
 			if err := j.clusterJob(c.Flags(), job); err != nil {
 				return err
 			}
-			job.JobSpec.Wait = string(job.Wait)
+			job.Name, job.JobSpec.Wait = job.name, string(job.Wait)
 			if !wait && !watch {
 				if givenByUser(c.Flags().Lookup("receipt")) {
 					return usagef("--receipt: the receipt exists only after the end of the job: add --wait")
@@ -74,6 +74,7 @@ minutes for a cluster that is still starting. Ctrl-C ends the waiting, not the j
 	f.BoolVar(&watch, "watch", false, "wait for the end of the job and show its progress and receipt")
 	section(f, sectionHere, "wait", "watch")
 	j.bindReceipt(c)
+	a.runsJob(c, &j)
 	progressFlag(c, &progress)
 	a.outputFlag(c)
 	return c
