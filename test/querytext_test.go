@@ -69,6 +69,7 @@ func TestSingleFileWithTheEndingOfAnotherFormat(t *testing.T) {
 			t.Errorf("%s: want a refusal that names the endings, and no file\n%s", name, r)
 		}
 	}
+	sluice(t, "plan", "query", "from t", "--input", "t="+table, "--single-file", "--out", "a.xlsx").mustExit(t, 2)
 	printed(t, table, "from t", "--single-file", "--out", filepath.Join(dir, "a.txt"), "--format", "csv").mustExit(t, 0)
 	printed(t, table, "from t", "--single-file", "--out", filepath.Join(dir, "sales.2026-01")).mustExit(t, 0)
 }

@@ -187,6 +187,11 @@ the reasons.
 		Example: `  sluice plan query 'select city, count(*) from orders group by city' \
       --input orders=lake/orders`,
 		RunE: func(c *cobra.Command, args []string) error {
+			if q.single {
+				if _, err := formatOfName(q.flags.Out, q.flags.Out, c.Flags().Changed("format")); err != nil {
+					return err
+				}
+			}
 			if q.flags.Out == "" || q.flags.Out == stdoutOut {
 				if err := c.Flags().Set("out", unnamedOut); err != nil {
 					return err
