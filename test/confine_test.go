@@ -116,7 +116,7 @@ func TestJobsReachNoSecretsOfTheCluster(t *testing.T) {
 	}
 	c.fails(notPermitted, "repartition @/lake/in --schema @/node/tokens --no-shuffle --out @/mart")
 	c.fails(notPermitted, "repartition @/lake/in --new --read-list @/ops/history/list --no-shuffle --out @/mart")
-	for _, out := range []string{"@/keys", "@/node", "@/data/journal", "@/temp", "@/ops", "@/ops/history/x"} {
+	for _, out := range []string{"@/keys", "@/node", "@/data/journal", "@/temp", "@/ops", "@/ops/history/x", "@/home"} {
 		c.fails(notPermitted, "repartition @/lake/in --no-shuffle --mode overwrite --out "+out)
 	}
 	c.fails(notPermitted, "compact @/ops/history")
@@ -135,12 +135,15 @@ func TestJobsReachNoSecretsOfTheCluster(t *testing.T) {
 
 func TestAllowHoldsAfterLinks(t *testing.T) {
 	t.Parallel()
-	c := startSharedCluster(t, "mount")
+	c := startSharedCluster(t, "mount", "marts/only")
 	c.link("mount", "lake")
 	if log := c.coordinator.stderr.String(); strings.Contains(log, "without --allow") {
 		t.Errorf("want no warning about --allow, got\n%s", log)
 	}
 	c.run("repartition @/lake/in --partition-by id --out @/mount/mart").mustExit(t, 0)
+	for range 2 { // files are staged next to an output, so here outside of the prefix
+		c.run("repartition @/lake/in --partition-by id --mode overwrite --out @/marts/only").mustExit(t, 0)
+	}
 	c.run("repartition @/mount/in --new --settle 0 --no-shuffle --out @/lake/feed").mustExit(t, 0)
 
 	c.link("lake/file/b.csv", "private/b.csv")

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io/fs"
 	"log/slog"
 	"path/filepath"
 	"sync"
@@ -147,6 +148,9 @@ func (r *attempt) checkShare() error {
 	token, err := vfs.ReadFile(r.FS, filepath.Join(r.Conf.StagingDir, model.ShareTokenFile), maxTokenBytes)
 	if err == nil && bytes.Equal(token, []byte(r.Conf.ShareToken)) {
 		return nil
+	}
+	if errors.As(err, new(*model.Failure)) && errors.Is(err, fs.ErrPermission) {
+		return err // --allow has changed since the plan
 	}
 	if err == nil {
 		err = errors.New("the token file has other content")

@@ -12,8 +12,6 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/sluice-engine/sluice/internal/vfs"
 )
 
 // PrepareCommands must be called by a process that runs the commands of jobs. It keeps programs of the same user from
@@ -129,7 +127,7 @@ func (s *ruleset) visit(path string) error {
 			errs = append(errs, s.visit(filepath.Join(path, name)))
 		}
 		return errors.Join(errs...)
-	case r.againstAny(route{path}) != "", info.Mode().IsRegular() && s.isSecret(path):
+	case r.againstAny(route{path}) != "", s.g.isSecretAt(r, path):
 		return nil
 	case inAny(r.history, path):
 		return s.grant(path, readRight)
@@ -157,17 +155,6 @@ func (s *ruleset) names(dir string) (names []string) {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
-}
-
-// isSecret reports whether a regular file is secret by its identity or its content.
-func (s *ruleset) isSecret(path string) bool {
-	f, err := vfs.OS.Open(path)
-	if err != nil {
-		return false
-	}
-	defer func() { _ = f.Close() }() // nothing was written
-	info, err := f.Stat()
-	return err != nil || s.rules.isSecretFile(info) || s.g.hasSecret(f)
 }
 
 // grant adds rights for a path and all below it, if it exists.

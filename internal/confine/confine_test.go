@@ -36,6 +36,7 @@ func newMachine(t *testing.T) machine {
 		"lake/follower/" + ServerFile: "id", "lake/follower/journal/log": "jobs",
 		"lake/export-20260101-120000-0123456789ab/a.csv": "id\n4\n",
 		"lake/ca-key.pem": "-----BEGIN EC PRIVATE KEY-----\n", "lake/ada": "# Ada\n" + token + "\n",
+		"lake/aws": "[default]\naws_secret_access_key = key\n", "lake/keys.csv": "aws_secret_access_key,user\n",
 	} {
 		m.must(os.MkdirAll(filepath.Dir(m.at(name)), 0o777))
 		m.must(os.WriteFile(m.at(name), []byte(text), 0o600))
@@ -133,8 +134,9 @@ func TestFilesThatAJobReaches(t *testing.T) {
 	m := newMachine(t)
 	for _, prefix := range []string{"lake", "mount"} {
 		fsys := m.guard(prefix).FS(vfs.OS)
-		m.expect("open", opener(fsys), "lake/in/a.csv mount/inside/a.csv data/history/a.json",
-			secrets+"lake/out.csv mount/outside/b.csv lake/up/private/b.csv lake/ada lake/ca-key.pem "+deadDir+"/block")
+		m.expect("open", opener(fsys), "lake/in/a.csv mount/inside/a.csv data/history/a.json lake/keys.csv",
+			secrets+"lake/out.csv mount/outside/b.csv lake/up/private/b.csv lake/ada lake/ca-key.pem lake/aws "+
+				deadDir+"/block")
 		m.expect("stat", func(path string) error { _, err := fsys.Stat(path); return err }, "mount lake/inside lake/past",
 			"keys/tokens lake/hard.csv lake/out.csv mount/outside lake/up lake/process")
 		m.expect("list", func(path string) error { _, err := fsys.ReadDir(path); return err }, ". temp lake/in",

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 
 	"github.com/sluice-engine/sluice/internal/scratch"
@@ -16,7 +17,7 @@ import (
 // ServerFile is the file by which the --data-dir of any coordinator is recognized.
 const ServerFile = "server-id"
 
-// rules are the limits of a model.Access with the links and files that exist at one time. They do not change.
+// rules are the limits of a model.Access with the links and files that exist at one time. Only the cache changes.
 type rules struct {
 	given model.Access
 	// allow are the prefixes without links, and allowNames all names of their routes.
@@ -27,6 +28,8 @@ type rules struct {
 	kept []string
 	// files are the paths of secret files by their identity, which hard links and other mounts have, too.
 	files map[fileID]string
+	// own is the cache of inOwn for directories, because a name that does not exist can cost a request to a server.
+	own sync.Map
 }
 
 type fileID struct{ device, inode uint64 }
@@ -126,18 +129,22 @@ func isOwn(dir string) bool {
 
 // inOwn reports whether a name without links is in a directory for which isOwn is true.
 func (r *rules) inOwn(name string) bool {
-	if storage.IsURL(name) {
+	dir := filepath.Dir(name)
+	switch {
+	case dir == name, storage.IsURL(name):
+		return false
+	case isOwn(name):
+		return true
+	case slices.Contains(r.history, name):
 		return false
 	}
-	for ; name != filepath.Dir(name); name = filepath.Dir(name) {
-		if isOwn(name) {
-			return true
-		}
-		if slices.Contains(r.history, name) {
-			break
-		}
+	own, known := r.own.Load(dir)
+	if !known {
+		own = r.inOwn(dir)
+		r.own.Store(dir, own)
 	}
-	return false
+	found, _ := own.(bool)
+	return found
 }
 
 // The following methods return the reason why jobs may not do something with a path, or "" if they may.

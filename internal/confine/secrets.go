@@ -3,10 +3,13 @@ package confine
 import (
 	"bytes"
 	"io"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // kernelDirs contain the memory, the environment and the open files of processes.
@@ -62,22 +65,52 @@ func Secrets(getenv func(string) string, paths ...string) []string {
 // headBytes is how much of a file is searched for secrets.
 const headBytes = 4 << 10
 
-var privateKey = regexp.MustCompile(`^-----BEGIN [A-Z ]*PRIVATE KEY-----`)
+// maxSecretBytes is the size of the largest token file.
+const maxSecretBytes = 256 << 10
 
-// hasSecret reports whether a file begins as a private key does, or has a token of the cluster at the beginning of one
-// of its first lines. No process knows the paths of the files of users, or of the key of the CA.
+// CheckRemoval returns a failure of ReasonUser if a file that a job would remove is a secret, by its content or its
+// identity. The path is absolute, or a URL.
+func (g *Guard) CheckRemoval(path string, size int64) error {
+	if g == nil || size > maxSecretBytes || storage.IsURL(path) || strings.HasSuffix(path, ".parquet") {
+		return nil
+	}
+	if g.isSecretAt(g.rules.Load(), path) {
+		return refuse(path, whySecret)
+	}
+	return nil
+}
+
+// isSecretAt reports whether a path is a regular file that is secret by its identity or its content.
+func (g *Guard) isSecretAt(r *rules, path string) bool {
+	info, err := os.Lstat(path)
+	if err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = f.Close() }() // nothing was written
+	return r.isSecretFile(info) || g.hasSecret(f)
+}
+
+// credential matches the line with the secret in a file of PEM, of AWS and of Google.
+var credential = regexp.MustCompile(
+	`^(-----BEGIN [A-Z ]*PRIVATE KEY-----|aws_secret_access_key *=|\s+"private_key": "-----BEGIN)`)
+
+// hasSecret reports whether one of the first lines of a file begins with a token of the cluster, a private key or a key
+// for an object store. No process knows the paths of all such files: of users, of the CA, of other coordinators.
 func (g *Guard) hasSecret(f io.ReaderAt) bool {
 	var buffer [headBytes]byte
 	n, _ := f.ReadAt(buffer[:], 0) // the reader of the file reports errors
 	head := buffer[:n]
-	if privateKey.Match(head) {
-		return true
-	}
-	if g.isToken == nil || bytes.IndexByte(head, 0) >= 0 {
+	if bytes.IndexByte(head, 0) >= 0 {
 		return false
 	}
 	for line := range strings.Lines(string(head)) {
-		if words := strings.Fields(line); len(words) > 0 && g.isToken(words[0]) {
+		words := strings.Fields(line)
+		isToken := len(words) > 0 && g.isToken != nil && g.isToken(words[0])
+		if isToken || credential.MatchString(line) {
 			return true
 		}
 	}

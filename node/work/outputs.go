@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/publish"
 	"github.com/sluice-engine/sluice/publish/readfs"
 	"github.com/sluice-engine/sluice/publish/remote"
@@ -119,4 +120,14 @@ func (w *Work) checkObjects(ctx context.Context, found []storage.Info, a commit.
 	fsys.Prefetch(names)
 	res, err := newPublisher(fsys, w.Threads).Do(ctx, commit.Check, a)
 	return res, errors.Join(err, fsys.Close())
+}
+
+// mayRemove returns an error if there is a secret among the files of an output that a job can remove.
+func (w *Work) mayRemove(out string, old []plan.OldFile) error {
+	for _, f := range old {
+		if err := w.Guard.CheckRemoval(out+"/"+f.Path, f.Size); err != nil {
+			return err
+		}
+	}
+	return nil
 }

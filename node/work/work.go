@@ -118,6 +118,9 @@ func (w *Work) claimFor(ctx context.Context, a core.PlanJob, s *planner.Survey, 
 		return plan.Job{Nothing: p.Nothing}, err
 	}
 	old, err := s.Replaces(p.Old)
+	if err == nil && mode.Removes() {
+		err = w.mayRemove(p.Out, old)
+	}
 	if certain := mode == model.ModeCompact || mode == model.ModeOverwrite; err == nil && certain &&
 		!storage.IsURL(p.Out) {
 		err = publish.MayReplace(p.Out, old)
