@@ -345,12 +345,13 @@ generate-check: tool-buf tool-protoc-gen-go tool-protoc-gen-go-grpc tool-templ #
 	    { echo 'web/*_templ.go are out of date: run make generate'; exit 1; }
 
 .PHONY: lint
-lint: tool-golangci-lint tool-buf lint-python ## Check formatting, vet, golangci-lint, the protocols and the Python package
+lint: tool-golangci-lint tool-buf lint-python ## Check formatting, vet, golangci-lint, the protocols, the released Go APIs and the Python package
 	@unformatted=$$(gofmt -l .); \
 	  [[ -z $$unformatted ]] || { printf 'not formatted with gofmt:\n%s\n' "$$unformatted"; exit 1; }
 	$(BIN)/golangci-lint run ./...
 	cd test && CGO_ENABLED=1 $(BIN)/golangci-lint run ./...
 	$(BIN)/buf lint
+	go test -count=1 -run TestReleasedAPIsAreKept ./internal/lint
 
 .PHONY: lint-python
 lint-python: python/.venv/.installed
