@@ -1,11 +1,13 @@
 package node
 
 import (
+	"bytes"
 	"compress/gzip"
 	"encoding/json"
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -63,6 +65,44 @@ func TestReleasedFormatsOpen(t *testing.T) {
 	seg.DataPath, seg.IndexPath = "testdata/released/map.data", "testdata/released/map.index"
 	if rows := readSegment(t, &conf, seg); rows != 5000 {
 		t.Errorf("%d rows, want 5000", rows)
+	}
+}
+
+// TestJournalOfTheThirdReleaseOpens replays entries of the versions 2 to 8, which a coordinator of e260973c has written
+// for five jobs and a schedule with one run. The second job has a key.
+func TestJournalOfTheThirdReleaseOpens(t *testing.T) {
+	text, err := os.ReadFile(unzip(t, "testdata/released/entries-e260973c.ndjson.gz"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, versions := core.New(core.Config{}), map[int]bool{}
+	var e core.Entry
+	for line := range bytes.Lines(text) {
+		e = core.Entry{}
+		if err := json.Unmarshal(line, &e); err != nil {
+			t.Fatal(err)
+		}
+		if err := c.Apply(e); err != nil {
+			t.Fatal(err)
+		}
+		versions[e.Version] = true
+	}
+	jobs, schedules := c.Jobs(), c.Schedules()
+	if len(versions) != 7 || len(jobs) != 6 || len(schedules) != 1 || schedules[0].State.Terminal() {
+		t.Fatalf("%d versions, %d jobs and the schedules %+v, want 7, 6 and one that runs", len(versions), len(jobs),
+			schedules)
+	}
+	for i, want := range []int64{2, 1, 2, 1, 1, 1} {
+		if r := jobs[i].Receipt; r == nil || r.State != model.JobSucceeded || r.RowsOut != want {
+			t.Errorf("job %d has the receipt %+v, want success with %d rows", i, r, want)
+		}
+	}
+	// That release has stored no key in the output, so the list of jobs decides.
+	c.Recovered(e.Now)
+	again := core.Submit{Job: "again", Spec: jobs[1].Spec, LacksKey: true}
+	var first core.Action = core.Submitted{Asked: "again", Job: jobs[1].Job}
+	if got := c.Handle(e.Now, again); !slices.Contains(got, first) {
+		t.Errorf("the repeated job causes %+v, want the id of the first", got)
 	}
 }
 

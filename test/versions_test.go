@@ -128,6 +128,33 @@ func TestReleasedPlansOnNewExecutors(t *testing.T) {
 	}
 }
 
+// TestClustersWithTheThirdRelease runs the plans of that release on a new executor, and its client and its executor
+// with a new coordinator.
+func TestClustersWithTheThirdRelease(t *testing.T) {
+	t.Parallel()
+	old, in := released.Program(t, "..", released.Third), versionInputs(t)
+	run := func(args ...string) { startProgram(t, old, commandDeadline, args...).wait().mustExit(t, 0) }
+	c := startVersions(t, old, program)
+	for _, j := range versionJobs {
+		out := t.TempDir()
+		job := append([]string{"repartition", filepath.Join(in, j.input)}, j.flags...)
+		if j.onto != "" {
+			writeParquet(t, out+"/cluster/a.parquet", j.onto)
+			writeParquet(t, out+"/here/a.parquet", j.onto)
+		}
+		run(append(job, "--out", out+"/cluster", "--coordinator", c)...)
+		run(append(job, "--out", out+"/here")...)
+		compareRows(t, j.name+" on the new executor", filesOf(t, out+"/cluster"), filesOf(t, out+"/here"))
+	}
+
+	l := newKeyedLoad(t)
+	c = startVersions(t, program, old)
+	run(l.job("--coordinator", c)...)
+	run(l.job("--coordinator", c, "--key", "a")...)
+	l.run(l.job("--key", "a"))
+	l.hasRows(4)
+}
+
 // TestNewOptionsOnAReleasedCoordinator requires that no job runs without an option that the coordinator does not know.
 func TestNewOptionsOnAReleasedCoordinator(t *testing.T) {
 	c := startVersions(t, released.Program(t, "..", released.First), program)
