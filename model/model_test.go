@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
 	"testing"
 )
 
@@ -100,5 +101,24 @@ func TestContentHashAdds(t *testing.T) {
 	sum.Add(ContentHash{Rows: 2, RowSum: ^HashSum(0), Columns: []ColumnHash{{"x", 7}}})
 	if sum.Rows != 3 || sum.RowSum != 9 || sum.Columns[0].Sum != 12 || a.Columns[0].Sum != 5 {
 		t.Fatalf("got %+v, %+v", sum, a)
+	}
+}
+
+// With a search for each name this takes minutes.
+func TestLongListsOfNames(t *testing.T) {
+	names := make([]string, 300_000)
+	for i := range names {
+		names[i] = "c" + strconv.Itoa(i)
+	}
+	half := len(names) / 2
+	s := JobSpec{Input: []string{"/in"}, Out: "/out", Select: append(names, "c7", "c7"), PartitionBy: names[:half],
+		SortWithin: names, BloomFilter: names[half:]}
+	s.Normalize()
+	const want = `select: column "c7" is named twice`
+	if err := s.Validate(); err == nil || err.Error() != want {
+		t.Errorf("the error is %v, want %s", err, want)
+	}
+	if got := len(s.SortColumns()); got != half {
+		t.Errorf("%d columns are sorted by, want %d", got, half)
 	}
 }

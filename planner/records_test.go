@@ -83,3 +83,17 @@ func TestSpacesAroundNames(t *testing.T) {
 		}
 	}
 }
+
+func TestTypesOfTooManyColumnsAreRefused(t *testing.T) {
+	in := filepath.Join(t.TempDir(), "a.ndjson")
+	if err := os.WriteFile(in, []byte(`{"id":1}`), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	spec := model.JobSpec{Input: []string{in}, Out: filepath.Join(t.TempDir(), "out"), NoShuffle: true}
+	for i := range 20_000 {
+		spec.Types = append(spec.Types, fmt.Sprintf("c%d=int", i))
+	}
+	if _, err := look(t, spec); err == nil || !strings.Contains(err.Error(), "more than the limit") {
+		t.Errorf("the error is %v, want one with the limit of columns", err)
+	}
+}

@@ -93,6 +93,11 @@ func (r *reader) fixTypes(sc *arrow.Schema, f model.Format) (*arrow.Schema, erro
 			fields[i].Type = dt
 		}
 	}
+	if most := (record.Limits{}).WithDefaults().Columns; len(fields) > max(most, sc.NumFields()) {
+		return nil, model.Failf(model.ReasonUser,
+			"type: with the columns that the sample lacks there are %d, more than the limit of %d: name fewer columns",
+			len(fields), most)
+	}
 	meta := sc.Metadata()
 	return arrow.NewSchema(fields, &meta), nil
 }
