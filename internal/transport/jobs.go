@@ -155,19 +155,17 @@ func (c *JobsClient) Submit(ctx context.Context, spec model.JobSpec, request str
 // knows returns an error if a coordinator without SubmitExact would ignore an option of a job. Two releases lack this
 // call, and only the second one has ListCoordinators.
 func (c *JobsClient) knows(ctx context.Context, spec *model.JobSpec) error {
-	version := model.VersionPrograms
-	_, err := c.client.ListCoordinators(ctx, &jobsv1.ListCoordinatorsRequest{})
-	if status.Code(err) == codes.Unimplemented {
-		version = model.VersionFirst
-	} else if err != nil {
-		return fromStatus(err)
+	unknown := spec.OptionsAfter(model.VersionPrograms)
+	if len(unknown) == 0 {
+		_, err := c.client.ListCoordinators(ctx, &jobsv1.ListCoordinatorsRequest{})
+		if status.Code(err) != codes.Unimplemented {
+			return fromStatus(err)
+		}
+		unknown = spec.NewerOptions()
 	}
-	if unknown := spec.OptionsAfter(version); len(unknown) > 0 {
-		return model.Failf(model.ReasonUser,
-			"the coordinator has an older version of sluice, which does not know %s: replace the coordinators first",
-			strings.Join(unknown, ", "))
-	}
-	return nil
+	return model.Failf(model.ReasonUser,
+		"the coordinator has an older version of sluice, which does not know %s: replace the coordinators first",
+		strings.Join(unknown, ", "))
 }
 
 // Get returns the state of a job.
