@@ -12,9 +12,14 @@ import (
 // is repeated. A job with New needs no key for that.
 func (s *JobSpec) AppendsOnce() bool { return s.Key != "" && s.Mode == ModeAppend && !s.New }
 
-// KeyHash returns the hash of the name and the key of a job. It is durable: outputs contain it.
+// KeyHash returns the hash of the name and the key of a job. It is durable: outputs contain it. The default name
+// counts as empty, because it depends on the path by which the output is reached.
 func (s *JobSpec) KeyHash() string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%d:%s%s", len(s.Name), s.Name, s.Key))
+	name := s.Name
+	if name == path.Base(s.Out) || name == "." || name == ".." {
+		name = ""
+	}
+	sum := sha256.Sum256(fmt.Appendf(nil, "%d:%s%s", len(name), name, s.Key))
 	return hex.EncodeToString(sum[:16])
 }
 

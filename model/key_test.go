@@ -13,6 +13,15 @@ func TestKeyHash(t *testing.T) {
 	}
 }
 
+func TestTheDefaultNameDoesNotChangeTheHash(t *testing.T) {
+	want := (&JobSpec{Out: "/lake/mart", Name: "mart", Key: "k"}).KeyHash()
+	for _, s := range []JobSpec{{Out: "/lake/link/", Name: "link", Key: "k"}, {Out: "/lake/mart", Name: ".", Key: "k"}} {
+		if got := s.KeyHash(); got != want {
+			t.Errorf("the name %s with the output %s has the hash %s, want %s", s.Name, s.Out, got, want)
+		}
+	}
+}
+
 func TestRepeatsComparesOutputs(t *testing.T) {
 	for _, c := range []struct {
 		a, b string
