@@ -4,9 +4,14 @@ import (
 	"bytes"
 	"encoding/binary"
 	"hash/crc32"
+	"maps"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
+	"slices"
+	"testing"
 
+	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/compress"
 	"github.com/apache/arrow-go/v18/parquet/file"
@@ -14,6 +19,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/sluice-engine/sluice/columns/page"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/node/nodetest"
 )
 
 // addEmptyPages inserts data pages without values into a Parquet file, before and after some of its data pages.
@@ -63,4 +70,36 @@ func emptyPage(t *rapid.T, leaf *schema.Column, compression compress.Compression
 	h := page.Header{Type: page.Data, Uncompressed: len(plain), Compressed: len(body), CRC: crc32.ChecksumIEEE(body),
 		Encoding: parquet.Encodings.Plain, DefEncoding: parquet.Encodings.RLE, RepEncoding: parquet.Encodings.RLE}
 	return append(page.AppendHeader(nil, &h), body...)
+}
+
+// TestEmptyPagesInCopiedRowGroups runs a job that copies row groups without decoding them, which few random jobs do.
+func TestEmptyPagesInCopiedRowGroups(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		dir := t.TempDir()
+		in := filepath.Join(dir, "a.parquet")
+		r := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 1))
+		want := multiset{}
+		columns := drawTable(rt)
+		kind := slices.IndexFunc(columns, func(c column) bool { return c.Name == "kind" })
+		columns[kind].value = func(*rand.Rand) any { return "a" } // a row group that is a whole partition is copied
+		writeRandom(rt, in, columns, 0, 4, false, r, want)
+		addEmptyPages(rt, in, r)
+		spec := model.JobSpec{Input: []string{in}, Out: filepath.Join(dir, "out"), PartitionBy: []string{"kind"},
+			NoFsync: true,
+			Format:  rapid.SampledFrom([]model.Format{model.FormatParquet, model.FormatArrow}).Draw(rt, "format")}
+		for _, c := range columns { // a Bloom filter decodes the copied pages
+			if spec.Format == model.FormatParquet && arrow.IsNested(c.Type.ID()) {
+				spec.BloomFilter = append(spec.BloomFilter, c.Name)
+			}
+		}
+		o := Options{TempDirs: []string{filepath.Join(dir, "temp")}, Memory: 512 << 20, Logger: nodetest.Quiet(),
+			Threads: 1, Slots: 1, Execution: model.ExecutionFused}
+		st, err := Run(t.Context(), o, spec, nil)
+		if err != nil || st.State != model.JobSucceeded {
+			rt.Fatalf("%v, %s, %+v, want success", err, st.State, st.Failure)
+		}
+		if got := readOutput(rt, spec.Out); !maps.Equal(got, want) {
+			rt.Fatalf("the rows are %v, want %v", got, want)
+		}
+	})
 }

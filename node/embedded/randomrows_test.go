@@ -263,7 +263,8 @@ func writeRandom(t *rapid.T, path string, columns []column, first, rows int, int
 	version := rapid.SampledFrom([]parquet.DataPageVersion{parquet.DataPageV1, parquet.DataPageV2}).Draw(t, "pages")
 	w, err := pqarrow.NewFileWriter(sc, f, parquet.NewWriterProperties(
 		parquet.WithDictionaryDefault(rapid.Bool().Draw(t, "dictionaries")), parquet.WithDataPageVersion(version),
-		parquet.WithStoreDecimalAsInteger(integers),
+		parquet.WithStoreDecimalAsInteger(integers), parquet.WithBatchSize(2),
+		parquet.WithDataPageSize(rapid.SampledFrom([]int64{1 << 20, 1}).Draw(t, "page size")),
 		parquet.WithCompression(rapid.SampledFrom([]compress.Compression{compress.Codecs.Uncompressed, compress.Codecs.Snappy,
 			compress.Codecs.Zstd}).Draw(t, "codec")),
 		parquet.WithMaxRowGroupLength(int64(rapid.IntRange(1, 300).Draw(t, "row group"))),
