@@ -206,12 +206,15 @@ func (t *Tokens) CheckMember() error {
 	return nil
 }
 
+// byteOrderMark is written at the beginning of a file by some editors.
+const byteOrderMark = "\ufeff"
+
 // parse returns the tokens in a text, which has one token in each line. from is the name of the text.
 func (k tokenKind) parse(raw []byte, from string) ([]granted, error) {
 	var tokens []granted
 	lines := map[string]int{} // by token
 	n := 0
-	for line := range strings.Lines(string(raw)) {
+	for line := range strings.Lines(strings.TrimPrefix(string(raw), byteOrderMark)) {
 		n++
 		fields := strings.Fields(line)
 		if len(fields) == 0 || (!k.bare && strings.HasPrefix(fields[0], "#")) {

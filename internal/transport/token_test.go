@@ -53,6 +53,11 @@ func TestLoadTokens(t *testing.T) {
 		"-new", testToken) {
 		t.Errorf("two tokens: %q, %v", got, err)
 	}
+	for _, first := range []string{"", "# a comment\r\n", "#" + testToken + "-old\r\n"} {
+		if got, err := load(file("marked", "\ufeff"+first+testToken, 0o600)); !is(got, err, testToken) {
+			t.Errorf("a byte order mark before %q: got %q, %v; want the token alone", first, got, err)
+		}
+	}
 	if logged.Len() > 0 {
 		t.Errorf("a warning about a private file: %s", &logged)
 	}
