@@ -122,6 +122,16 @@ func TestPathsThatAJobNames(t *testing.T) {
 	}
 }
 
+func TestRowsNextToAPrefixAreRefusedWithTheRemedy(t *testing.T) {
+	m := newMachine(t)
+	for _, rows := range []string{m.at("_sluice-rows-1.tmp"), "s3://lake/_sluice-rows-1.tmp"} {
+		err := m.guard("lake", "s3://lake/mart").CheckJob(model.JobSpec{Input: []string{rows}})
+		if want := "choose an output below"; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want a refusal with %q", rows, err, want)
+		}
+	}
+}
+
 func opener(fsys vfs.FS) func(string) error {
 	return func(path string) error {
 		_, err := vfs.ReadFile(fsys, path, 1<<10)

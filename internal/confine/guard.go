@@ -8,6 +8,7 @@ package confine
 import (
 	"fmt"
 	"io/fs"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -118,6 +119,9 @@ const (
 // whyOutside returns the reason for a path that --allow does not include.
 func (r *rules) whyOutside(way route) string {
 	why := "its coordinators were started with --allow " + strings.Join(r.given.Allow, ", ")
+	if strings.HasPrefix(filepath.Base(way[0]), rowsPrefix) {
+		return why + ", and these rows are stored next to the output: choose an output below one of the prefixes"
+	}
 	if len(way) > 1 && !storage.IsURL(way[0]) {
 		return why + ", and a symbolic link leads to another place"
 	}

@@ -195,7 +195,7 @@ func (r *rules) againstRemoving(way route) string {
 	}
 	for _, kept := range r.kept {
 		if slices.ContainsFunc(way, func(name string) bool { return within(name, kept) }) {
-			return "it contains " + kept + ", which the cluster needs; choose an output that contains only data"
+			return "it is or contains " + kept + ", which the cluster needs; choose an output that contains only data"
 		}
 	}
 	return ""
@@ -210,6 +210,9 @@ func (r *rules) againstOutput(way route) string {
 
 // sidePrefix begins the names of the directories in which files are staged next to an output.
 const sidePrefix = "_sluice-"
+
+// rowsPrefix begins the name of the directory in which a client stores the rows of a program for its job.
+const rowsPrefix = sidePrefix + "rows-"
 
 // mayChange reports whether a publication may change a name without links. If its output is a prefix of --allow, it
 // stages files next to that prefix.
