@@ -199,9 +199,25 @@ func (a *app) logger(quiet slog.Level) *slog.Logger {
 
 // useLogFormat applies --log-format.
 func (a *app) useLogFormat() {
-	if cmp.Or(a.logFormat, strings.TrimSpace(a.getenv(envFlags["log-format"]))) == outputJSON {
+	if cmp.Or(a.logFormat, a.unparsedLogFormat(), strings.TrimSpace(a.getenv(envFlags["log-format"]))) == outputJSON {
 		a.stderr.LogAsJSON()
 	}
+}
+
+// unparsedLogFormat returns the value of a --log-format that follows a wrong flag, at which the parser has stopped.
+func (a *app) unparsedLogFormat() string {
+	if !a.unparsed {
+		return ""
+	}
+	for i, arg := range a.args {
+		if format, ok := strings.CutPrefix(arg, "--log-format="); ok {
+			return format
+		}
+		if i > 0 && a.args[i-1] == "--log-format" {
+			return arg
+		}
+	}
+	return ""
 }
 
 // settle runs before every command: it sets flags from the environment, and checks those that all commands have.

@@ -43,6 +43,12 @@ func TestEveryLineOfAJSONLogIsARecord(t *testing.T) {
 			t.Errorf("%v: got %q, want one error", args, got)
 		}
 	}
+	for _, flag := range []string{"--log-format json", "--log-format=json"} {
+		r := sluice(t, strings.Fields("executor --no-such-flag "+flag)...)
+		if got := logRecords(t, r.stderr); len(got) != 1 {
+			t.Errorf("%s after a wrong flag: got %q, want one error", flag, got)
+		}
+	}
 	r := sluice(t, "version", "--log-format", "xml")
 	if r.code != exitUsage || !strings.Contains(r.stderr, "text or json") {
 		t.Errorf("--log-format xml: got %+v, want a refusal", r)
