@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/sluice-engine/sluice/internal/redact"
@@ -69,6 +70,10 @@ func Of(st model.JobStatus) Record {
 		State: st.State, Detail: st.Detail, Submitted: st.Submitted, Ended: st.Ended, Spec: st.Spec, Plan: st.Plan,
 		Stages: st.Stages, Slowest: st.Slowest, Largest: st.Largest, Receipt: st.Receipt, Failure: st.Failure,
 		RunOf: st.RunOf, Failed: st.Failed,
+	}
+	r.Spec.Stages = slices.Clone(r.Spec.Stages)
+	for i := range r.Spec.Stages {
+		r.Spec.Stages[i].Exec = redact.Command(r.Spec.Stages[i].Exec)
 	}
 	if r.Receipt != nil {
 		r.Started = r.Receipt.Started

@@ -48,12 +48,14 @@ func (s JobSpec) WithPaths(replace func(key, path string) (string, error)) (JobS
 	return s, errors.Join(errs...)
 }
 
-// validateSecrets refuses a URL with a signature or a password. No store would get it, because all text after the
-// bucket is the key, and every user who may list jobs could read it.
+// validateSecrets refuses a URL with a signature or a password, and a connection string of Azure. No store would get
+// the secret, because all text after the bucket is the key, and every user who may list jobs could read it.
 func (s *JobSpec) validateSecrets(bad func(field, format string, a ...any)) {
 	_, _ = s.WithPaths(func(key, path string) (string, error) { // other checks report empty paths
 		remote := strings.Contains(path, "://") && !strings.HasPrefix(path, "file://")
-		if shown := redact.URLs(path); remote && shown != path && strings.ContainsAny(path, "?@") {
+		signed := remote && strings.ContainsAny(path, "?@")
+		connection := strings.Contains(path, ";AccountKey=")
+		if shown := redact.URLs(path); shown != path && (signed || connection) {
 			bad(key, "%s has a signature or a password, which Sluice does not take from URLs: remove it, and set "+
 				"AZURE_STORAGE_SAS_TOKEN, AWS_SECRET_ACCESS_KEY or GOOGLE_APPLICATION_CREDENTIALS; "+
 				"if it is part of the name of an input, write * in its place", shown)

@@ -147,8 +147,9 @@ func ParseURL(s string) (URL, error) {
 		return URL{}, model.Failf(model.ReasonUser, "%s has no bucket; write %s://bucket/key", s, u.Scheme)
 	}
 	if i := strings.IndexAny(u.Bucket, "?#@:%"); i >= 0 {
-		return URL{}, model.Failf(model.ReasonUser,
-			"%s: %q is not a bucket name; set the endpoint and the region by options or AWS_ENDPOINT_URL and AWS_REGION, not in the URL", s, u.Bucket)
+		// The message does not repeat the bucket: a password in it is recognized and removed only in a whole URL.
+		return URL{}, model.Failf(model.ReasonUser, "%s: a text with %q is not a bucket name; set the endpoint and the "+
+			"region by options or AWS_ENDPOINT_URL and AWS_REGION, not in the URL", s, u.Bucket[i:i+1])
 	}
 	if len(u.Key) > maxKeyBytes {
 		return URL{}, model.Failf(model.ReasonUser, "%s: a key of %d bytes is longer than the %d that stores take", s,

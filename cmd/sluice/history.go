@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-engine/sluice/client"
 	"github.com/sluice-engine/sluice/history"
+	"github.com/sluice-engine/sluice/internal/redact"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/report"
 )
@@ -46,7 +47,7 @@ func (o historyOptions) checked(spec model.JobSpec) (h report.History, err error
 // reportHere prepares the reports of a job that runs in this process; see reportEnd.
 func (a *app) reportHere(o historyOptions, spec model.JobSpec) (err error) {
 	a.history, err = o.checked(spec)
-	a.history.Command = append([]string{"sluice"}, a.args...)
+	a.history.Command = append([]string{"sluice"}, redact.Arguments(a.args)...)
 	return err
 }
 

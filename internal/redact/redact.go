@@ -15,17 +15,30 @@ const Mark = "REDACTED"
 var (
 	// parameter matches the query parameters that grant access: the signatures of Azure, S3 and Google, and tokens. The
 	// separator may be escaped for JSON or XML. The value ends before punctuation that a message puts after a URL.
-	parameter = regexp.MustCompile(`(?i)((?:[?&]|&amp;|\\u0026)` +
+	parameter = regexp.MustCompile(`(?i)((?:\?|(?:&|\\u0026)(?:amp;)?)` +
 		`(?:sig|(?:x-amz-|x-goog-)?signature|x-amz-security-token|access_token|token|upload_id)=)` +
 		`[^\s&"'<>\\]*[^\s&"'<>\\:;,.)\]]`)
 	// password matches the password of a URL. bucketPassword also allows '/', which secret keys contain: the name of a
 	// bucket has no port that could be taken for such a password.
 	password       = regexp.MustCompile(`(://[^\s/:@"]*:)[^\s/"]+@`)
 	bucketPassword = regexp.MustCompile(`(?i)(\b(?:s3[an]?|gs|azblob)://[^\s/:@"]*:)[^\s@"]+@`)
+	// accountKey matches the key in a connection string of Azure, which users give in the place of a URL. A directory
+	// of a partition column with this name has no semicolon before it.
+	accountKey = regexp.MustCompile(`(;AccountKey=)[A-Za-z0-9+/]+=*`)
 	// setting matches a credential in JSON, in a list of variables or in a connection string.
 	setting = regexp.MustCompile(`(?i)((?:secret_?access_?key|(?:session|access|refresh)_?token|` +
 		`client_secret|accountkey)(?:=|"\s*:\s*)["']?)[^\s"',;&]+`)
+	// argument matches a credential in a command of the shell: a variable, a flag or a header. A value that begins with
+	// $ is the name of a variable, and no secret.
+	argument = regexp.MustCompile(`((?:^|[\s;&|("'=])` +
+		`(?:[A-Z0-9_]*(?:TOKEN|SECRET|PASSWORD|(?:ACCESS|API|STORAGE)_KEY)=|` + secretFlag + `(?:=| +)|` +
+		`(?i:authorization: *(?:bearer|basic|token) +|(?:x-)?api-key: *)))` +
+		`(?:'[^']+'|"[^"$][^"]*"|[^\s"'$;|&][^\s"';|&]*)`)
+	wholeFlag = regexp.MustCompile(`^` + secretFlag + `$`)
 )
+
+// secretFlag is the pattern of a flag whose value is a credential.
+const secretFlag = `--(?:[a-z]+-)*(?:token|secret|password|api-key)`
 
 // variables are the environment variables whose values are secret.
 var variables = []string{
@@ -46,7 +59,26 @@ func URLs(text string) string {
 		text = password.ReplaceAllString(text, "${1}"+Mark+"@")
 		text = bucketPassword.ReplaceAllString(text, "${1}"+Mark+"@")
 	}
+	if strings.Contains(text, ";AccountKey=") {
+		text = accountKey.ReplaceAllString(text, "${1}"+Mark)
+	}
 	return text
+}
+
+// Command returns a command of the shell without the values of variables, flags and headers whose names show that they
+// are credentials.
+func Command(text string) string { return argument.ReplaceAllString(URLs(text), "${1}"+Mark) }
+
+// Arguments is Command for a list of arguments, each of which can be a command. It does not change args.
+func Arguments(args []string) []string {
+	shown := make([]string, len(args))
+	for i, arg := range args {
+		shown[i] = Command(arg)
+		if i > 0 && wholeFlag.MatchString(args[i-1]) {
+			shown[i] = Mark
+		}
+	}
+	return shown
 }
 
 // Error returns the error of a library or a server without the credentials that it quotes: those of URLs, of

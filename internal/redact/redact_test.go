@@ -20,8 +20,10 @@ func TestURLs(t *testing.T) {
 		"(gs://b/k?x-goog-signature=…) https://h/o?access_token=… https://h/o?upload_id=…",
 		`{"input":["azblob://lake/in?sv=1\u0026sig=…"],"text":"\"a?sig=…\""}`,
 		"<Url>/a?b=c&amp;sig=…</Url>",
+		`["azblob://lake/in?sv=1\u0026amp;sig=…"]`,
 		"s3a://AKIA:…@bucket/key",
 		// Without secrets.
+		"/lake/AccountKey=7/a.csv",
 		"s3://lake/token=abc/sig=1/a@b:c.csv http://127.0.0.1:9000/lake/a@b abfss://lake@account.example/a?design=1",
 	} {
 		got, want := URLs(strings.ReplaceAll(text, "…", secret)), strings.ReplaceAll(text, "…", Mark)
@@ -48,5 +50,26 @@ func TestError(t *testing.T) {
 		if want := strings.ReplaceAll(text, "…", Mark) + " : EOF"; err.Error() != want || !errors.Is(err, io.EOF) {
 			t.Errorf("got %s, want %s with its cause", err, want)
 		}
+	}
+}
+
+func TestCommand(t *testing.T) {
+	for _, text := range []string{
+		"SLUICE_TOKEN=… AWS_SECRET_ACCESS_KEY=… feed;PGPASSWORD=… psql",
+		`curl -H "Authorization: Bearer …" -H 'X-API-Key: …' "https://h/a?sig=…"`,
+		"feed --token … --client-secret=… | cat",
+		"--input-command=API_KEY=… feed",
+		// Without secrets.
+		`API_KEY=$KEY SLUICE_TOKEN_FILE=/a feed --token "$T" --token-file f --key k -H "Authorization: Bearer $T"`,
+		"/lake/PAGE_TOKEN=3 select * from t where token=5",
+	} {
+		got, want := Command(strings.ReplaceAll(text, "…", secret)), strings.ReplaceAll(text, "…", Mark)
+		if got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+	if got, want := Command(`PASSWORD='a b' feed --password "c d" e`),
+		"PASSWORD="+Mark+" feed --password "+Mark+" e"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
