@@ -47,7 +47,7 @@ def test_a_table_of_geoarrow_becomes_geoparquet(how, out: Path, tmp_path: Path) 
     pq.write_table(table, tmp_path / "routes.parquet")
     sluice.repartition(tmp_path / "routes.parquet", out=out, no_shuffle=True)
     sluice.write_dataset(table, out, mode="append")
-    sluice.write_dataset(table, tmp_path / "new")
+    sluice.write_dataset(ROUTES.to_arrow(**how), tmp_path / "new")
     sluice.compact(out)
     for path, rows in ((out, 2), (tmp_path / "new", 1)):
         got = geopandas.read_parquet(path)

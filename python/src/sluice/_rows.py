@@ -24,11 +24,16 @@ def library(data: object) -> str:
     return type(data).__module__.partition(".")[0]
 
 
+def is_pandas(data: object) -> bool:
+    """Reports whether an object is a DataFrame of pandas or geopandas. Their readers and Arrow tables are none."""
+    return library(data) in ("pandas", "geopandas") and hasattr(data, "columns")
+
+
 def is_frame(data: object) -> bool:
     """Tells rows from an iterable of chunks, and from a single column."""
-    if library(data) in ("pandas", "geopandas"):
-        return hasattr(data, "columns")  # a reader of pandas returns chunks
-    if type(data).__name__ == "Series":
+    if is_pandas(data):
+        return True
+    if type(data).__name__ in ("Series", "GeoSeries", "GeoArrowArray"):
         return False
     return hasattr(data, "__arrow_c_stream__") or hasattr(data, "__arrow_c_array__")
 
@@ -61,7 +66,7 @@ def rows_of(data: object) -> int | None:
     for name in ("num_rows", "height"):
         if isinstance(rows := getattr(data, name, None), int):
             return rows
-    return len(data) if library(data) in ("pandas", "geopandas") and isinstance(data, Sized) else None
+    return len(data) if is_pandas(data) and isinstance(data, Sized) else None
 
 
 def import_pyarrow(why: str) -> Any:
@@ -221,7 +226,7 @@ class ArrowForm:
 
     def _batches(self, chunk: Any, number: int) -> Iterator[Any]:
         """Returns the record batches of a chunk, as far as possible while they are produced."""
-        if library(chunk) in ("pandas", "geopandas"):
+        if is_pandas(chunk):
             source = self._frames.table(chunk, number, self._schema if self._fixed else None, self._types)
             schema, batches = source.schema, source.to_batches(max_chunksize=BATCH_ROWS)
         else:
