@@ -49,12 +49,9 @@ func IsListMarker(rel string) bool {
 	return strings.HasPrefix(rel, listPrefix) && !strings.Contains(rel, "/")
 }
 
-// IsMarker reports whether a file of an output is one of its own markers. They describe its rows, so they stay as long
-// as the rows do.
-func IsMarker(rel string) bool {
-	_, isKey := parseKeyMarker(rel)
-	return isKey || IsListMarker(rel)
-}
+// IsMarker reports whether a file of an output is one of its own markers, or the key of an append to one of its
+// directories. They describe its rows, so they stay as long as the rows do.
+func IsMarker(rel string) bool { return isKeyMarker(rel) || IsListMarker(rel) }
 
 // HasListMarker reports whether a list marker is among some files of an output.
 func HasListMarker(files []plan.OldFile) bool {
@@ -63,7 +60,7 @@ func HasListMarker(files []plan.OldFile) bool {
 
 // NumRemoved returns the number of the files that a job removes, for its receipt. Markers do not count.
 func NumRemoved(files []plan.OldFile) int64 {
-	isData := func(f plan.OldFile) bool { return !IsListMarker(f.Path) && !isKeyMarker(f.Path) }
+	isData := func(f plan.OldFile) bool { return !IsMarker(f.Path) }
 	return int64(lists.Count(files, isData))
 }
 

@@ -73,6 +73,22 @@ func TestRepeatedAppendsInOneProcess(t *testing.T) {
 	}
 }
 
+func TestKeysOfAPartitionStayIfItsDatasetIsWrittenAgain(t *testing.T) {
+	t.Parallel()
+	l := newKeyedLoad(t)
+	l.run(l.job("--key", "a"))
+	orders := filepath.Dir(l.out)
+	layout := []string{"--out", orders, "--mode", "overwrite", "--partition-by"}
+	for _, by := range []string{"day", "id"} {
+		l.run(slices.Concat([]string{"repartition", orders}, layout, []string{by}))
+		if r := l.run(l.job("--key", "a")); r.Rows != 0 {
+			t.Fatalf("after the dataset was partitioned by %s, the repeated append added %d rows, want none", by, r.Rows)
+		}
+	}
+	l.run([]string{"repartition", l.in, "--no-shuffle", "--out", orders, "--mode", "overwrite"})
+	l.once(l.job("--key", "a"))
+}
+
 func TestRepeatedAppendsOnACluster(t *testing.T) {
 	t.Parallel()
 	l := newKeyedLoad(t, "--coordinator", startVersions(t, program, program))
