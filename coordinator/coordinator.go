@@ -384,8 +384,11 @@ func (co *Coordinator) publish(a core.PublishStep) {
 			res, err = co.c.Work.Publish(co.work, a.Step, a.Args)
 		}
 		if err != nil {
-			co.c.Logger.Warn("publish step failed", "job", a.Job, "step", a.Step, "error", err)
-			co.enqueue(core.PublishFailed{Job: a.Job, Step: a.Step, Failure: *model.AsFailure(err, model.ReasonIO)})
+			failure := model.AsFailure(err, model.ReasonIO)
+			if failure.Reason != model.ReasonUser { // otherwise the job fails with this message
+				co.c.Logger.Warn("publish step failed", "job", a.Job, "step", a.Step, "error", err)
+			}
+			co.enqueue(core.PublishFailed{Job: a.Job, Step: a.Step, Failure: *failure})
 			return
 		}
 		co.enqueue(core.PublishDone{Job: a.Job, Step: a.Step, Result: res, AllRead: co.allRead()})

@@ -34,6 +34,9 @@ type Program struct {
 	AnyOrder bool `json:"any_order,omitempty"`
 	// Command is run by a shell. It reads the tables as Arrow streams, and writes an Arrow stream.
 	Command string `json:"command,omitempty"`
+	// Result is the schema of the rows that the program returns, encoded like JobConf.InputSchema. It is set if they are
+	// added to a dataset: InputSchema has the columns and types of the dataset then, and the rows are converted.
+	Result []byte `json:"result,omitempty"`
 
 	// Reads are the tables of the rows that a task reads: one for each stage in Needs, in their order, or one for the
 	// split. It is empty if the program reads only Tables.

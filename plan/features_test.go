@@ -68,6 +68,8 @@ var decisions = map[string]decision{
 	"Partitioning.Rows":            ignored(shuffled),
 	"SplitChunk.Numbers":           ignored(shuffled),
 
+	"Program.Result": ignored("without it, a task fails unless the result has the columns of the output"),
+
 	"JobSpec.Again":     ignored(planned),
 	"JobSpec.Changed":   ignored(planned),
 	"JobSpec.FromNow":   ignored(planned),
@@ -125,7 +127,8 @@ func TestNewPartsOfAPlanNeedADecision(t *testing.T) {
 			continue
 		}
 		j := &Job{Conf: model.JobConf{Reading: model.Reading{Dialects: make([]model.Dialect, 1)}},
-			Splits: []model.Split{{Chunks: make([]model.SplitChunk, 1)}}}
+			Splits: []model.Split{{Chunks: make([]model.SplitChunk, 1)}},
+			Stages: []model.Stage{{Program: &model.Program{}}}}
 		if !set(reflect.ValueOf(j).Elem(), part) {
 			t.Errorf("%s cannot be set in a plan: tasks cannot need a feature for it", part)
 			continue
@@ -213,6 +216,8 @@ func set(v reflect.Value, part string) bool {
 		return true
 	}
 	switch v.Kind() {
+	case reflect.Pointer:
+		return !v.IsNil() && set(v.Elem(), part)
 	case reflect.Slice:
 		return v.Len() > 0 && set(v.Index(0), part)
 	case reflect.Struct:

@@ -2,6 +2,7 @@ package planner
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -34,11 +35,14 @@ func absolute(spec model.JobSpec) (model.JobSpec, error) {
 		}
 		if in == to && spec.Mode != model.ModeOverwrite && spec.Mode != model.ModeCompact {
 			return spec, model.Failf(model.ReasonUser,
-				"out %s is the input: choose another --out, or replace the input with --mode overwrite", spec.Out)
+				"out %s %w: choose another --out, or replace the input with --mode overwrite", spec.Out, ErrOutIsInput)
 		}
 	}
 	return spec, nil
 }
+
+// ErrOutIsInput is the cause of the failure of a job that reads its output, and does not replace it.
+var ErrOutIsInput = errors.New("is the input")
 
 func below(dir, path string) bool {
 	return strings.HasPrefix(path, strings.TrimSuffix(dir, "/")+"/")

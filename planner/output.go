@@ -25,6 +25,15 @@ func (s *Survey) lookAtOutput(ctx context.Context) (err error) {
 	return err
 }
 
+// SchemaOfAdded returns the encoded schema of the first input file, before it gets the columns and types of the data
+// set that the job adds files to; nil if there is no such data set.
+func (s *Survey) SchemaOfAdded() ([]byte, error) {
+	if s.output == nil {
+		return nil, nil
+	}
+	return parquet.EncodeSchema(s.input.kinds[0].schema, nil)
+}
+
 // typesOfOutput reports whether the columns of an input format get the types of the existing data set. This is so for
 // text, which has no types of its own.
 func typesOfOutput(spec *model.JobSpec, output *existing.DataSet, f model.Format) bool {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	arrowparquet "github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/parquet"
@@ -148,7 +149,7 @@ func (w *widening) widen(ctx context.Context, column string, why error) error {
 		joined = both.Input
 	}
 	old := w.output.Schema.Root().Field(at)
-	w.columns[column] = parquet.Describe(old)
+	w.columns[column] = describeLeaves(old)
 	wide := *w.output
 	wide.Schema, err = unify.Replace(wide.Schema, old.Name(), joined.Schema.Root().Field(0))
 	w.output = &wide
@@ -307,11 +308,27 @@ func (w *widening) rewrite(fitted *schema.Schema) error {
 	for _, column := range slices.Sorted(maps.Keys(w.columns)) {
 		changes = append(changes,
 			fmt.Sprintf("column %s becomes %s, and was %s", column,
-				parquet.Describe(fitted.Root().Field(fieldNamed(fitted.Root(), column))), w.columns[column]))
+				describeLeaves(fitted.Root().Field(fieldNamed(fitted.Root(), column))), w.columns[column]))
 	}
 	w.note("%s; so %d files of %s with %s are written again", strings.Join(changes, "; "), numFiles, w.Spec.Out,
 		model.Size(size))
 	return w.checkValues(kinds, fitted, unify.CannotWiden)
+}
+
+// describeLeaves returns the type of a column with the types in it, such as LIST<INT64>.
+func describeLeaves(n schema.Node) string {
+	group, nested := n.(*schema.GroupNode)
+	if !nested {
+		return parquet.Describe(n)
+	}
+	inner := make([]string, group.NumFields())
+	for i := range inner {
+		inner[i] = describeLeaves(group.Field(i))
+	}
+	if n.RepetitionType() == arrowparquet.Repetitions.Repeated { // the entries of a list or a map
+		return strings.Join(inner, ", ")
+	}
+	return parquet.Describe(n) + "<" + strings.Join(inner, ", ") + ">"
 }
 
 // hasOldType reports whether files with a schema have another type for one of the wider columns.

@@ -203,7 +203,7 @@ func stageBytes(s model.Stage) int {
 	if s.Program == nil {
 		return n
 	}
-	n += len(s.Program.SQL) + len(s.Program.Command)
+	n += len(s.Program.SQL) + len(s.Program.Command) + len(s.Program.Result)
 	for _, r := range s.Program.Reads {
 		n += len(r.Schema)
 	}

@@ -81,7 +81,7 @@ func (r *attempt) write(ctx context.Context, dir string, in *tableSet, chunks []
 	next.Conf.Reading = model.Reading{} // of the files of the split
 	if r.Program.Command != "" {
 		next.Conf.InputFormat = model.FormatArrow
-		columns, err := resultColumns(&next.Conf)
+		columns, err := r.resultColumns()
 		if err != nil {
 			return model.AttemptResult{}, err
 		}
@@ -129,9 +129,14 @@ func (r *attempt) write(ctx context.Context, dir string, in *tableSet, chunks []
 	return model.AttemptResult{Write: &out}, nil
 }
 
-// resultColumns returns the columns that a program must return: those of the output, without the columns that the
-// operator computes from times (model.TimePart).
-func resultColumns(conf *model.JobConf) (*schema.Schema, error) {
+// resultColumns returns the columns that the program must return. Unless the plan states them, they are those of the
+// output, without the columns that the operator computes from times (model.TimePart).
+func (r *attempt) resultColumns() (*schema.Schema, error) {
+	if len(r.Program.Result) > 0 {
+		columns, _, err := pq.DecodeSchema(r.Program.Result)
+		return columns, err
+	}
+	conf := &r.Conf
 	all, _, err := pq.DecodeSchema(conf.InputSchema)
 	if err != nil {
 		return nil, err

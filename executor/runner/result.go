@@ -140,7 +140,7 @@ func (s *result) look() (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	want, err := resultColumns(&s.Conf)
+	want, err := s.resultColumns()
 	if err != nil {
 		return err
 	}

@@ -225,6 +225,11 @@ func (b *builder) end(s *step, st model.Stage, divided bool, tables []query.Tabl
 // output adds the last stages: that of the program, and one that moves its rows to their files.
 func (b *builder) output(s *step, st model.Stage, divided bool) error {
 	st.Conf = b.out.Conf
+	st.Conf.Widen = "" // a job with programs has no --widen
+	var err error
+	if st.Program.Result, err = b.Result.SchemaOfAdded(); err != nil {
+		return err
+	}
 	layout := b.spec.HasLayout()
 	if !divided || b.spec.NoShuffle { // the tasks of the program write the files
 		st.Program.AnyOrder = !s.division.Ordered

@@ -161,6 +161,10 @@ func (j *Job) lookAtInput(ctx context.Context, name string) (query.Table, error)
 	spec := j.reading(j.spec.Inputs[name])
 	spec.Normalize()
 	s, err := planner.Look(ctx, j.config.FS, spec)
+	if errors.Is(err, planner.ErrOutIsInput) {
+		return query.Table{}, model.Failf(model.ReasonUser,
+			"out %s is the input %s, and a query cannot write to a dataset that it reads: choose another --out", spec.Out, name)
+	}
 	if err != nil {
 		return query.Table{}, fmt.Errorf("input %s: %w", name, err)
 	}

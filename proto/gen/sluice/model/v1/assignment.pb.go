@@ -229,7 +229,9 @@ type Program struct {
 	// The time zone of the program.
 	TimeZone string `protobuf:"bytes,6,opt,name=time_zone,json=timeZone" json:"time_zone,omitempty"`
 	// Whether the order of the rows that sql returns has no meaning.
-	AnyOrder      bool `protobuf:"varint,7,opt,name=any_order,json=anyOrder" json:"any_order,omitempty"`
+	AnyOrder bool `protobuf:"varint,7,opt,name=any_order,json=anyOrder" json:"any_order,omitempty"`
+	// The schema of the result, in the form of JobConf.input_schema, if its rows are added to a dataset.
+	Result        []byte `protobuf:"bytes,8,opt,name=result" json:"result,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -311,6 +313,13 @@ func (x *Program) GetAnyOrder() bool {
 		return x.AnyOrder
 	}
 	return false
+}
+
+func (x *Program) GetResult() []byte {
+	if x != nil {
+		return x.Result
+	}
+	return nil
 }
 
 // ProgramTable is a table of a program.
@@ -917,7 +926,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x05allow\x18\x01 \x03(\tR\x05allow\x12\x16\n" +
 	"\x06secret\x18\x02 \x03(\tR\x06secret\x12\x12\n" +
 	"\x04temp\x18\x03 \x03(\tR\x04temp\x12\x18\n" +
-	"\ahistory\x18\x04 \x03(\tR\ahistory\"\x87\x02\n" +
+	"\ahistory\x18\x04 \x03(\tR\ahistory\"\x9f\x02\n" +
 	"\aProgram\x12\x10\n" +
 	"\x03sql\x18\x01 \x01(\tR\x03sql\x12\x18\n" +
 	"\acommand\x18\x02 \x01(\tR\acommand\x123\n" +
@@ -925,7 +934,8 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x06tables\x18\x04 \x03(\v2\x1b.sluice.model.v1.WholeTableR\x06tables\x12,\n" +
 	"\x03now\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x03now\x12\x1b\n" +
 	"\ttime_zone\x18\x06 \x01(\tR\btimeZone\x12\x1b\n" +
-	"\tany_order\x18\a \x01(\bR\banyOrder\"R\n" +
+	"\tany_order\x18\a \x01(\bR\banyOrder\x12\x16\n" +
+	"\x06result\x18\b \x01(\fR\x06result\"R\n" +
 	"\fProgramTable\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06schema\x18\x02 \x01(\fR\x06schema\x12\x16\n" +

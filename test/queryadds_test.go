@@ -1,0 +1,85 @@
+package e2e
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// shops returns a file with two rows, and a dataset with these rows that is partitioned by its first column.
+func shops(t *testing.T) (in, out string) {
+	t.Helper()
+	dir := t.TempDir()
+	in, out = dir+"/in.parquet", dir+"/mart"
+	writeParquet(t, in, "SELECT i AS shop, 10 * i AS price, 'old' AS note FROM range(1, 3) t(i)")
+	mustSluice(t, "repartition", in, "--partition-by", "shop", "--out", out)
+	return in, out
+}
+
+func TestResultsGetTheColumnsAndTypesOfTheDataset(t *testing.T) {
+	needDuckDB(t)
+	const drifted = "select 'new' as note, shop::double as shop, sum(price) as price from t where shop = 1 group by t.shop"
+	const replaced = "1 10 new BIGINT,2 20 old BIGINT"
+	for name, c := range map[string]struct {
+		flags []string
+		want  string
+	}{
+		"one task":  {[]string{drifted}, replaced},
+		"divided":   {[]string{drifted, "-n", "2"}, replaced},
+		"cluster":   {[]string{drifted, "-n", "2", "--coordinator", startVersions(t, program, program)}, replaced},
+		"no column": {[]string{"select shop, price from t where shop = 1"}, "1 10 BIGINT,2 20 old BIGINT"},
+		"command": {[]string{"--exec", "cat", "--columns", "shop bigint, price bigint, note varchar"},
+			"1 10 old BIGINT,2 20 old BIGINT"},
+	} {
+		in, out := shops(t)
+		mustSluice(t, slices.Concat([]string{"query"}, c.flags,
+			[]string{"--input", "t=" + in, "--out", out, "--partition-by", "shop", "--mode", "overwrite_partitions"})...)
+		got := duckRows(t, "SELECT string_agg(concat_ws(' ', shop, price, note, typeof(price)), ',' ORDER BY shop) "+
+			"FROM read_parquet('"+out+"/*/*.parquet', union_by_name = true)")
+		if got[0] != c.want {
+			t.Errorf("%s: the dataset has %q, want %q", name, got[0], c.want)
+		}
+	}
+}
+
+func TestResultsThatDoNotFitTheDatasetAreRefused(t *testing.T) {
+	needDuckDB(t)
+	in, out := shops(t)
+	for _, c := range []struct{ from, sql, want string }{
+		{in, "select shop, price + 0.5 as price from t", `"price"`},
+		{in, "select shop, note as price from t", `"price"`},
+		{in, "select shop + 0.5 as shop, price from t", `"shop"`},
+		{out, "from t", "a query cannot write to a dataset that it reads"},
+	} {
+		r := sluice(t, "query", c.sql, "--input", "t="+c.from, "--out", out, "--partition-by", "shop", "--mode", "append")
+		if r.code == 0 || !strings.Contains(r.stderr, c.want) || strings.Contains(r.stderr, "--widen") {
+			t.Errorf("%s: want an error with %s, and without --widen\n%s", c.sql, c.want, r)
+		}
+	}
+	if got := duckRows(t, "SELECT count(*) FROM '"+out+"/*/*.parquet'"); got[0] != "2" {
+		t.Errorf("the dataset has %s rows, want the 2 old ones", got[0])
+	}
+}
+
+func TestARefusedPartitionIsReportedOnce(t *testing.T) {
+	t.Parallel()
+	in, out := shops(t)
+	writeParquet(t, in, "SELECT 'x' AS shop, 1 AS price")
+	r := sluice(t, "repartition", in, "--partition-by", "shop", "--out", out, "--mode", "append")
+	if r.code != 2 || strings.Count(r.stderr, "partition column") != 1 {
+		t.Errorf("want exit code 2 and one message about the partition column\n%s", r)
+	}
+}
+
+func TestWideningNamesTheTypesInAList(t *testing.T) {
+	t.Parallel()
+	in, out := t.TempDir()+"/in.parquet", t.TempDir()+"/mart"
+	job := []string{"repartition", in, "--no-shuffle", "--out", out, "--mode", "append", "--widen"}
+	writeParquet(t, in, "SELECT [1::BIGINT] AS v")
+	mustSluice(t, job...)
+	writeParquet(t, in, "SELECT [1.5::DOUBLE] AS v")
+	const want = "column v becomes LIST<DOUBLE>, and was LIST<INT64>"
+	if r := mustSluice(t, job...); !strings.Contains(r.stdout+r.stderr, want) {
+		t.Errorf("want the note %q\n%s", want, r)
+	}
+}
