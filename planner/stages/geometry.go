@@ -160,6 +160,10 @@ func (j *Job) keepGeometries(read []inputColumn, last *step) error {
 	all := true // geometries of the result have the shape
 	files := j.spec.Format == "" || j.spec.Format == model.FormatParquet
 	for _, c := range last.division.Result {
+		if !files && hasOwnSystem(c.Type) {
+			j.note(fmt.Sprintf("column %s of the result has a coordinate reference system, which only Parquet files "+
+				"state: to keep it, write Parquet files", c.Name))
+		}
 		switch t, err := sqltype.Parse(c.Type); {
 		case err != nil || !t.Has("GEOMETRY"):
 		case t.Name == "GEOMETRY" && names[c.Name] && len(shapes) == 1 && common.Encoding == "" && files:
@@ -169,7 +173,8 @@ func (j *Job) keepGeometries(read []inputColumn, last *step) error {
 		}
 	}
 	for i := range read {
-		if s, ok := shapeOf(&read[i]); ok && !(all && slices.Contains(kept, read[i].name)) {
+		isKept := all && slices.Contains(kept, read[i].name)
+		if s, ok := shapeOf(&read[i]); ok && !isKept {
 			j.noteShape(&read[i], s)
 		}
 	}
@@ -177,6 +182,11 @@ func (j *Job) keepGeometries(read []inputColumn, last *step) error {
 		return nil
 	}
 	return setShape(last.schema, kept, common)
+}
+
+// hasOwnSystem reports whether a type of DuckDB has geometries in another reference system than GeoParquet's default.
+func hasOwnSystem(sqlType string) bool {
+	return strings.Count(sqlType, "GEOMETRY('") > strings.Count(sqlType, "GEOMETRY('OGC:CRS84')")
 }
 
 // noteShape adds a note if the values of a column can have another meaning without its shape.

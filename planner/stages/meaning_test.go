@@ -117,3 +117,12 @@ func TestEdgesAreKeptOrHaveANote(t *testing.T) {
 		}
 	}
 }
+
+func TestAReferenceSystemThatIsLostHasANote(t *testing.T) {
+	path := fileWith(t, geoKey, `{"version":"1.1.0","primary_column":"plot","columns":{"plot":{"encoding":"WKB",`+
+		`"geometry_types":[],"crs":{"type":"ProjectedCRS","name":"Mercator","id":{"authority":"EPSG","code":3857}}}}}`,
+		schema.NewByteArrayNode("plot", parquet.Repetitions.Optional, -1))
+	checkNotes(t, lookAtFile(t, path, "SELECT plot FROM t", model.FormatArrow),
+		"column plot of the result has a coordinate reference system")
+	checkNotes(t, lookAtFile(t, path, "SELECT plot FROM t", model.FormatParquet))
+}
