@@ -236,9 +236,9 @@ func (m multiset) flat(t *rapid.T) multiset {
 }
 
 // writeRandom writes rows to a Parquet file, and adds them to want as arrow-go reads them. integers stores short
-// decimals as integers.
+// decimals as integers. It returns the content of the file without empty pages, which arrow-go cannot always read.
 func writeRandom(t *rapid.T, path string, columns []column, first, rows int, integers bool, r *rand.Rand,
-	want multiset) {
+	want multiset) []byte {
 	values := make([]map[string]any, rows)
 	fields := make([]arrow.Field, len(columns))
 	for i, c := range columns {
@@ -273,9 +273,12 @@ func writeRandom(t *rapid.T, path string, columns []column, first, rows int, int
 	check(t, w.WriteBuffered(rec))
 	check(t, w.Close())
 	check(t, readParquetFile(path, func(rec arrow.RecordBatch) error { return want.add(rec, nil) }))
+	plain, err := os.ReadFile(path)
+	check(t, err)
 	if rapid.Bool().Draw(t, "empty pages") {
 		addEmptyPages(t, path, r)
 	}
+	return plain
 }
 
 func check(t *rapid.T, err error) {
