@@ -36,6 +36,8 @@ const (
 	formats  = "it matters for other formats than Parquet only, and these need a feature themselves"
 )
 
+const leaderChecks = "it changes no rows, and the leader checks the files of every job as well"
+
 const schedules = "only a schedule has it, and not the jobs that are its runs"
 
 // decisions has an entry for each field of a plan, and for each constant for a field, that testdata/released.txt does
@@ -69,6 +71,12 @@ var decisions = map[string]decision{
 	"SplitChunk.Numbers":           ignored(shuffled),
 
 	"Program.Result": ignored("without it, a task fails unless the result has the columns of the output"),
+
+	"Assignment.Access": ignored(leaderChecks),
+	"Access.Allow":      ignored(leaderChecks),
+	"Access.History":    ignored(leaderChecks),
+	"Access.Secret":     ignored(leaderChecks),
+	"Access.Temp":       ignored(leaderChecks),
 
 	"JobSpec.Again":     ignored(planned),
 	"JobSpec.Changed":   ignored(planned),
