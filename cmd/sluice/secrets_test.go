@@ -30,7 +30,7 @@ func quotingStore(t *testing.T) (url string, traces func() string) {
 			return
 		}
 		w.WriteHeader(http.StatusForbidden)
-		fmt.Fprintf(w, "<Error><Code>Refused</Code><Message><![CDATA[%s %s]]></Message></Error>", r.URL,
+		_, _ = fmt.Fprintf(w, "<Error><Code>Refused</Code><Message><![CDATA[%s %s]]></Message></Error>", r.URL,
 			r.Header.Get("X-Amz-Security-Token"))
 	}))
 	t.Cleanup(server.Close)

@@ -161,7 +161,7 @@ func (s *ruleset) names(dir string) (names []string) {
 func (s *ruleset) grant(path string, rights uint64) error {
 	fd, err := unix.Open(path, unix.O_PATH|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
 	if err != nil {
-		return nil //nolint:nilerr // a command cannot open it either
+		return nil // a command cannot open it either
 	}
 	defer func() { _ = unix.Close(fd) }() // nothing was written
 	var st unix.Stat_t

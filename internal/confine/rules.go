@@ -78,7 +78,8 @@ func (r *rules) addSecret(way route) {
 	_ = filepath.WalkDir(way.end(), func(path string, e fs.DirEntry, err error) error {
 		left--
 		switch {
-		case err != nil: // jobs cannot read it either
+		case err != nil:
+			return nil //nolint:nilerr // jobs cannot read it either
 		case left < 0:
 			return fs.SkipAll
 		case e.IsDir() && !r.isSecret(path):

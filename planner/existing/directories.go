@@ -157,7 +157,7 @@ func (c *directories) typeFor(own *schema.PrimitiveNode) (*schema.PrimitiveNode,
 	case same && c.spelledBy(own):
 		return nil, nil
 	case c.kind == hive.KindTimestamp || c.kind == hive.KindTime: // the names have no time zone
-		var t schema.LogicalType = schema.NewTimestampLogicalType(false, schema.TimeUnitMicros)
+		t := schema.NewTimestampLogicalType(false, schema.TimeUnitMicros)
 		if c.kind == hive.KindTime {
 			t = schema.NewTimeLogicalType(false, schema.TimeUnitMicros)
 		}

@@ -21,20 +21,20 @@ type fake struct{ storetest.Objects }
 
 func (f *fake) list(w http.ResponseWriter, q url.Values) {
 	objects, dirs, next := f.Page(q.Get("prefix"), q.Get("delimiter"), q.Get("marker"))
-	fmt.Fprint(w, `<?xml version="1.0" encoding="utf-8"?><EnumerationResults><Blobs>`)
+	_, _ = fmt.Fprint(w, `<?xml version="1.0" encoding="utf-8"?><EnumerationResults><Blobs>`)
 	for _, o := range objects {
-		fmt.Fprintf(w, `<Blob><Name Encoded="true">%s</Name><Properties><Last-Modified>%s</Last-Modified>`+
+		_, _ = fmt.Fprintf(w, `<Blob><Name Encoded="true">%s</Name><Properties><Last-Modified>%s</Last-Modified>`+
 			"<Etag>0x%s</Etag><Content-Length>%d</Content-Length></Properties>",
 			url.QueryEscape(o.Key), storetest.Modified.Format(http.TimeFormat), o.Version, len(o.Content))
 		if strings.HasSuffix(o.Key, "folder") && q.Get("include") == "metadata" {
-			fmt.Fprint(w, "<Metadata><hdi_isfolder>true</hdi_isfolder></Metadata>")
+			_, _ = fmt.Fprint(w, "<Metadata><hdi_isfolder>true</hdi_isfolder></Metadata>")
 		}
-		fmt.Fprint(w, "</Blob>")
+		_, _ = fmt.Fprint(w, "</Blob>")
 	}
 	for _, dir := range dirs {
-		fmt.Fprintf(w, `<BlobPrefix><Name Encoded="true">%s</Name></BlobPrefix>`, url.QueryEscape(dir))
+		_, _ = fmt.Fprintf(w, `<BlobPrefix><Name Encoded="true">%s</Name></BlobPrefix>`, url.QueryEscape(dir))
 	}
-	fmt.Fprintf(w, "</Blobs><NextMarker>%s</NextMarker></EnumerationResults>", next)
+	_, _ = fmt.Fprintf(w, "</Blobs><NextMarker>%s</NextMarker></EnumerationResults>", next)
 }
 
 func refuse(w http.ResponseWriter, status int, code string) {
@@ -242,7 +242,7 @@ func TestIdentity(t *testing.T) {
 			http.Error(w, "no such identity", http.StatusBadRequest)
 			return
 		}
-		fmt.Fprint(w, `{"access_token":"granted","token_type":"Bearer","expires_on":"32503680000"}`)
+		_, _ = fmt.Fprint(w, `{"access_token":"granted","token_type":"Bearer","expires_on":"32503680000"}`)
 	})
 	setEnv(t, map[string]string{"_ACCOUNT": "account", "_DOMAIN": strings.TrimPrefix(server.URL, "https://")})
 	t.Setenv("AZURE_TOKEN_CREDENTIALS", "ManagedIdentityCredential")

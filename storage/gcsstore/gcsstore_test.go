@@ -50,7 +50,7 @@ func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case isJSON:
 		_ = json.NewEncoder(w).Encode(resource(o))
 	case o.IsGzip() && r.Header.Get("Accept-Encoding") != "gzip":
-		fmt.Fprint(w, "the decompressed content")
+		_, _ = fmt.Fprint(w, "the decompressed content")
 	default:
 		w.Header().Set("X-Goog-Generation", o.Version)
 		o.Serve(w, r.Header.Get("Range"))
@@ -129,7 +129,7 @@ func TestErrors(t *testing.T) {
 	} {
 		serve(t, func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(c.status)
-			fmt.Fprint(w, c.body)
+			_, _ = fmt.Fprint(w, c.body)
 		})
 		_, b := open(t)
 		if _, err := b.List(t.Context(), ""); !storage.IsKind(err, c.kind) || !strings.Contains(err.Error(), c.text) {
@@ -145,15 +145,15 @@ func withTokens(w http.ResponseWriter, r *http.Request) {
 	case r.URL.Path == "/revoked":
 		http.Error(w, `{"error":"invalid_grant"}`, http.StatusBadRequest)
 	case strings.HasSuffix(r.URL.Path, "/token"):
-		fmt.Fprint(w, `{"access_token":"granted","token_type":"Bearer","expires_in":3600}`)
+		_, _ = fmt.Fprint(w, `{"access_token":"granted","token_type":"Bearer","expires_in":3600}`)
 	case r.URL.Path == "/impersonate":
-		fmt.Fprint(w, `{"accessToken":"granted","expireTime":"2999-01-01T00:00:00Z"}`)
+		_, _ = fmt.Fprint(w, `{"accessToken":"granted","expireTime":"2999-01-01T00:00:00Z"}`)
 	case strings.HasPrefix(r.URL.Path, "/computeMetadata/"):
 		http.NotFound(w, r)
 	case r.Header.Get("Authorization") != "Bearer granted":
 		w.WriteHeader(http.StatusUnauthorized)
 	default:
-		fmt.Fprint(w, "{}")
+		_, _ = fmt.Fprint(w, "{}")
 	}
 }
 
