@@ -11,6 +11,7 @@ import (
 )
 
 func TestCoordinatorBeyondLoopbackNeedsAToken(t *testing.T) {
+	t.Parallel()
 	_, port, err := net.SplitHostPort(loopback.Address(t))
 	if err != nil {
 		t.Fatal(err)
@@ -26,6 +27,7 @@ func TestCoordinatorBeyondLoopbackNeedsAToken(t *testing.T) {
 }
 
 func TestEveryClientNeedsTheToken(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	tokens := map[string]string{}
 	for _, name := range []string{"right", "wrong"} {
@@ -69,6 +71,7 @@ func TestEveryClientNeedsTheToken(t *testing.T) {
 }
 
 func TestSubmitRefusesRelativePaths(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 0)
 	for _, text := range []string{
 		"input: [landing]\nout: /tmp/mart\npartition_by: [kind]\n",

@@ -9,6 +9,7 @@ import (
 
 // TestAdviceAboutTextFilesHelps runs the options that each message about text files recommends.
 func TestAdviceAboutTextFilesHelps(t *testing.T) {
+	t.Parallel()
 	long := strings.Repeat("x", 3000)
 	for _, c := range []struct {
 		name   string

@@ -14,6 +14,7 @@ import (
 // memory, where DuckDB skips none. `make roundtrip` compares more filters, rows and readers. `bench/answers.py
 // --sample` writes the files and filters.
 func TestReadersFindTheSameRows(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile("testdata/answers/filters.json")
 	if err != nil {
 		t.Fatal(err)

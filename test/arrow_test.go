@@ -73,6 +73,7 @@ func readArrow(t *testing.T, dir string) (sc *arrow.Schema, rows []string) {
 // TestArrowFilesKeepTheirColumns repartitions types that Parquet lacks, and two columns with the same name, with every
 // partitioner.
 func TestArrowFilesKeepTheirColumns(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	note := arrow.NewMetadata([]string{"ARROW:extension:name", "ARROW:extension:metadata"}, []string{"example.tag", "7"})
 	number := arrow.Field{Name: "i", Type: arrow.PrimitiveTypes.Int32, Nullable: true}
@@ -135,12 +136,13 @@ func TestArrowFilesKeepTheirColumns(t *testing.T) {
 // TestPyarrowFindsEveryArrowType writes every type with pyarrow, and compares the output of Sluice with it. It runs
 // with SLUICE_TEST_PYARROW=PYTHON, the path of a Python that has pyarrow.
 func TestPyarrowFindsEveryArrowType(t *testing.T) {
+	t.Parallel()
 	python := os.Getenv("SLUICE_TEST_PYARROW")
 	if python == "" {
 		t.Skip("SLUICE_TEST_PYARROW names no Python with pyarrow")
 	}
 	cmd := exec.CommandContext(t.Context(), python, "testdata/arrow_types.py", program, t.TempDir())
-	cmd.Env = environment()
+	cmd.Env = environment(t)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

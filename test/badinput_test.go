@@ -30,6 +30,7 @@ func oneClearLine(t *testing.T, r result, names ...string) {
 }
 
 func TestBadInputGivesOneClearErrorAndNoOutput(t *testing.T) {
+	t.Parallel()
 	noStore(t)
 	dir := t.TempDir()
 	good := smallData(t, 0, 1000)
@@ -131,6 +132,7 @@ func TestBadInputGivesOneClearErrorAndNoOutput(t *testing.T) {
 }
 
 func TestUnwritableOutputIsNamed(t *testing.T) {
+	t.Parallel()
 	in := smallData(t, 0, 100)
 	j := newJob(t)
 	// This error does not depend on permissions, because root ignores them.
@@ -154,6 +156,7 @@ func TestUnwritableOutputIsNamed(t *testing.T) {
 // TestCorruptFootersNeverLoseRows changes bytes in all parts of a footer. The changed footer may still be valid, but
 // the program must not crash, and must not lose rows without an error.
 func TestCorruptFootersNeverLoseRows(t *testing.T) {
+	t.Parallel()
 	in := smallData(t, 0, 1000)
 	path := filepath.Join(in, "a.parquet")
 	text, err := os.ReadFile(path)
@@ -188,6 +191,7 @@ func TestCorruptFootersNeverLoseRows(t *testing.T) {
 }
 
 func TestAFlippedBitInAPageIsFound(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "landing")
 	mustSluice(t, "gen", "events", "--out", in, "--rows", "20000", "--files", "2")
 	files := input(t, in).Files

@@ -10,6 +10,7 @@ import (
 // part of Sluice uses the method of this test. `go build -ldflags=-dumpdep` marks the functions that cause it with
 // ReflectMethod.
 func TestLinkerRemovesUnusedMethods(t *testing.T) {
+	t.Parallel()
 	f, err := elf.Open(program)
 	if err != nil {
 		t.Skipf("the binary has another format than ELF: %v", err)

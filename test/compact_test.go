@@ -28,6 +28,7 @@ func (j job) compact(t *testing.T, flags ...string) result {
 }
 
 func TestCompactKeepsPartitionsAndRows(t *testing.T) {
+	t.Parallel()
 	for _, execution := range executions {
 		j := newJob(t)
 		in := manyFiles(t, j)
@@ -54,6 +55,7 @@ func TestCompactKeepsPartitionsAndRows(t *testing.T) {
 }
 
 func TestCompactWhere(t *testing.T) {
+	t.Parallel()
 	j := newJob(t)
 	in := manyFiles(t, j)
 	for i, where := range []string{"kind = 'kind 7'", "kind = 'kind 1'"} {
@@ -79,6 +81,7 @@ func writeSynced(name string, text []byte) error {
 // TestFilesAddedDuringJobsAreNeverLost adds files continuously while jobs replace the existing files. Each file has
 // one row. However the jobs end, every row that was added must exist at the end.
 func TestFilesAddedDuringJobsAreNeverLost(t *testing.T) {
+	t.Parallel()
 	one := filepath.Join(t.TempDir(), "one.parquet")
 	writeParquet(t, one, "SELECT -1::INTEGER AS id, 'late' AS word")
 	text, err := os.ReadFile(one)

@@ -113,7 +113,7 @@ func startHA(t *testing.T) *haCluster {
 	t.Helper()
 	root := composeRoot(t)
 	c := &haCluster{t: t, root: root, lake: filepath.Join(root, ".cluster", "lake"), ids: map[string]string{}}
-	c.env = append(environment(), "COMPOSE_FILE=docker-compose.ha.yml", "COMPOSE_PROJECT_NAME="+haProject,
+	c.env = append(environment(t), "COMPOSE_FILE=docker-compose.ha.yml", "COMPOSE_PROJECT_NAME="+haProject,
 		"SLUICE_S3_PORT=", "SLUICE_PAGE_PORT=", "SLUICE_PAGE_PORT_2=", "SLUICE_PAGE_PORT_3=")
 	var doors []string
 	for _, variable := range []string{"SLUICE_PORT", "SLUICE_PORT_2", "SLUICE_PORT_3"} {

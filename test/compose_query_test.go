@@ -16,7 +16,7 @@ func TestQueriesOnTheComposeCluster(t *testing.T) {
 	}
 	root := composeRoot(t)
 	build := exec.Command("make", "-C", root, "image-duckdb")
-	build.Env = environment()
+	build.Env = environment(t)
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", build, err, out)
 	}
@@ -26,7 +26,7 @@ func TestQueriesOnTheComposeCluster(t *testing.T) {
 	}
 	compose := func(args ...string) *exec.Cmd {
 		c := exec.Command(filepath.Join(root, "deploy", "compose.sh"), args...)
-		c.Env = append(environment(), "COMPOSE_PROJECT_NAME=sluice-queries", "SLUICE_PORT=", "SLUICE_PAGE_PORT=",
+		c.Env = append(environment(t), "COMPOSE_PROJECT_NAME=sluice-queries", "SLUICE_PORT=", "SLUICE_PAGE_PORT=",
 			"SLUICE_IMAGE=sluice:duckdb",
 			"SLUICE_LAKE="+lake)
 		return c

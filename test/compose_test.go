@@ -80,7 +80,7 @@ var buildImage = sync.OnceValues(func() (root string, err error) {
 		return "", err
 	}
 	build := exec.Command("make", "-C", root, "image", "token")
-	build.Env = environment()
+	build.Env = plainEnvironment()
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("%s: %w\n%s", build, err, out)
 	}

@@ -9,11 +9,13 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/s3test"
+	"github.com/sluice-engine/sluice/test/programs"
 )
 
 // crashStride is the distance between the crash points that an ordinary run tests; SLUICE_CRASHES=all tests every one.
@@ -23,6 +25,7 @@ const crashStride = 9
 // claim to the last deletion. After `sluice gc --older-than 0` or a second run of the job, DuckDB must find either the
 // old or the new rows, and no other files may remain.
 func TestKilledAtEveryChange(t *testing.T) {
+	t.Parallel()
 	killable := killableProgram(t)
 	stride := crashStride
 	if os.Getenv("SLUICE_CRASHES") == "all" {
@@ -31,6 +34,7 @@ func TestKilledAtEveryChange(t *testing.T) {
 	in := smallData(t, 1000, 60)
 	for _, mode := range []string{"error", "append", "overwrite", "overwrite_partitions", "compact", "widen"} {
 		t.Run(mode, func(t *testing.T) {
+			t.Parallel()
 			for at := 0; ; at += stride {
 				if !killedAt(t, killable, mode, in, at) {
 					if at == 0 {
@@ -47,18 +51,17 @@ func TestKilledAtEveryChange(t *testing.T) {
 // It is built once.
 func killableProgram(t *testing.T) string {
 	t.Helper()
-	killable := filepath.Join(scratch, "sluice-killable")
-	if _, err := os.Stat(killable); err == nil {
-		return killable
-	}
-	build := exec.Command("go", "build", "-trimpath", "-tags", "crashpoints,grpcnotrace,disable_grpc_modules", "-o",
-		killable, "./cmd/sluice")
-	build.Dir, build.Env = "..", append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+	killable, err := buildKillable()
+	if err != nil {
+		t.Fatal(err)
 	}
 	return killable
 }
+
+var buildKillable = sync.OnceValues(func() (string, error) {
+	killable := filepath.Join(scratch, "sluice-killable")
+	return killable, programs.Build("..", killable, "crashpoints")
+})
 
 // killedAt runs a job that is killed at some change, then the recovery. It returns false if the job ended before that
 // change.
@@ -82,7 +85,7 @@ func killedAt(t *testing.T, killable, mode, in string, at int) bool {
 	ctx, cancel := context.WithTimeout(t.Context(), commandDeadline)
 	defer cancel()
 	c := exec.CommandContext(ctx, killable, args...)
-	c.Env = append(os.Environ(), "SLUICE_CRASH_AT="+strconv.Itoa(at), "SLUICE_CRASH_UNDER="+filepath.Dir(j.out)+"/")
+	c.Env = append(environment(t), "SLUICE_CRASH_AT="+strconv.Itoa(at), "SLUICE_CRASH_UNDER="+filepath.Dir(j.out)+"/")
 	text, err := c.CombinedOutput()
 	killed := err != nil && strings.Contains(err.Error(), "killed")
 	if err != nil && !killed {
@@ -158,14 +161,16 @@ var changing = []storage.Op{
 // run, the store executes the last request of the killed process. Before the recovery as well, Sluice as a reader must
 // find either the old or the new rows.
 func TestKilledAtEveryChangeInABucket(t *testing.T) {
+	t.Parallel()
 	stride := crashStride
 	if os.Getenv("SLUICE_CRASHES") == "all" {
 		stride = 1
 	}
-	dir, proxy := lake(t)
 	in := smallData(t, 1000, 60)
 	for _, mode := range []string{"error", "append", "overwrite", "overwrite_partitions", "compact", "widen"} {
 		t.Run(mode, func(t *testing.T) {
+			t.Parallel()
+			dir, proxy := lake(t)
 			for at := 0; ; at += stride {
 				name := fmt.Sprintf("%s-%d", mode, at)
 				if !killedInBucketAt(t, proxy, mode, in, "s3://lake/"+name, filepath.Join(dir, name), at) {

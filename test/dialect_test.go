@@ -18,6 +18,7 @@ import (
 // receipt names it, and its texts are then those of the file. SLUICE_TEST_DIALECTS is the number of tables,
 // SLUICE_TEST_DIALECT_SEED the first seed.
 func TestTablesInAnyDialectComeBack(t *testing.T) {
+	t.Parallel()
 	count, first := 60, 1
 	for name, value := range map[string]*int{"SLUICE_TEST_DIALECTS": &count, "SLUICE_TEST_DIALECT_SEED": &first} {
 		if s := os.Getenv(name); s != "" {

@@ -8,6 +8,7 @@ import (
 
 // TestRowsGetTheTypesOfTheDataset appends rows of every format, in other types than those of the dataset.
 func TestRowsGetTheTypesOfTheDataset(t *testing.T) {
+	t.Parallel()
 	const first = "SELECT 1 AS id, 'a' AS k, 3::BIGINT AS n, 2.5::DECIMAL(10,1) AS price, TIMESTAMP '2024-05-01 10:00:00.123456' AS ts, NULL::DOUBLE AS note, DATE '2024-05-01' AS day"
 	const later = "SELECT 2::BIGINT AS id, 'a' AS k, 4.0::DOUBLE AS n, 2.50::DECIMAL(12,2) AS price, TIMESTAMP_NS '2024-05-02 10:00:00.123456' AS ts, 1.5::FLOAT AS note, TIMESTAMP '2024-05-02' AS day"
 	const misfit = "SELECT 3::BIGINT AS id, 'a' AS k, 4.5::DOUBLE AS n"
@@ -54,6 +55,7 @@ func TestRowsGetTheTypesOfTheDataset(t *testing.T) {
 
 // TestWidenRewritesOnlyTheOldType appends to a dataset on a cluster, with an input of every format.
 func TestWidenRewritesOnlyTheOldType(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 2)
 	for _, format := range []string{"parquet", "csv", "arrow"} {
 		t.Run(format, func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 // TestNoRowsKeepTheirColumns checks that an output without rows is one file without rows, which has the columns. This
 // is so if the input has no rows and if the filter selects none.
 func TestNoRowsKeepTheirColumns(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in")
 	writeParquet(t, filepath.Join(in, "none.parquet"),
 		"SELECT i AS id, [i] AS list, i::DECIMAL(30,5) AS price FROM range(0) t(i)")
@@ -40,6 +41,7 @@ func TestNoRowsKeepTheirColumns(t *testing.T) {
 // TestNoRowsKeepTheirPartitionColumns checks that an output without rows is readable although it has no directory for
 // its columns, and that the file for that does not stay between directories.
 func TestNoRowsKeepTheirPartitionColumns(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in")
 	writeParquet(t, filepath.Join(in, "some.parquet"), "SELECT i AS id, i % 3 AS kind FROM range(9) t(i)")
 	for _, flags := range [][]string{{}, {"--execution", "staged"}, {"--no-shuffle"}, {"--by", "id", "-n", "2"}} {
@@ -75,6 +77,7 @@ func TestNoRowsKeepTheirPartitionColumns(t *testing.T) {
 // TestAddingNoRowsToANewOutputKeepsTheColumns checks that a job that adds no rows writes a file with the columns if the
 // output has no rows yet, and nothing if it has.
 func TestAddingNoRowsToANewOutputKeepsTheColumns(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in")
 	writeParquet(t, filepath.Join(in, "some.parquet"), "SELECT i AS id, i % 3 AS kind FROM range(9) t(i)")
 	for _, mode := range []string{"append", "overwrite_partitions"} {

@@ -14,6 +14,7 @@ const (
 )
 
 func TestEventJobInOneProcess(t *testing.T) {
+	t.Parallel()
 	in := events(t, eventRows, eventFiles)
 	j := newJob(t)
 	r := j.mustRepartition(t, in, "--partition-by", "type")
@@ -25,6 +26,7 @@ func TestEventJobInOneProcess(t *testing.T) {
 }
 
 func TestEventJobCutsFilesAtTheTargetSize(t *testing.T) {
+	t.Parallel()
 	const target = 2 << 20
 	in := events(t, eventRows, eventFiles)
 	j := newJob(t)
@@ -53,6 +55,7 @@ func TestEventJobCutsFilesAtTheTargetSize(t *testing.T) {
 }
 
 func TestEventJobOnThreeExecutors(t *testing.T) {
+	t.Parallel()
 	in := events(t, eventRows, eventFiles)
 	c := startCluster(t, 3)
 	j := newJob(t)

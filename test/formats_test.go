@@ -70,6 +70,7 @@ func compareRows(t *testing.T, what string, got, want []string) {
 // TestDuckDBReadsCSVAndNDJSON checks that DuckDB reads the same values from the CSV and NDJSON files that Sluice
 // writes: with specified types, and with inferred types where DuckDB infers the right ones.
 func TestDuckDBReadsCSVAndNDJSON(t *testing.T) {
+	t.Parallel()
 	var columns []string
 	for _, c := range flatColumns {
 		columns = append(columns, fmt.Sprintf("'%s': '%s'", c.name, c.typ))

@@ -122,8 +122,8 @@ func receiveTraces(t *testing.T) *tracesOfTest {
 		got.spans = append(got.spans, d.GetResourceSpans()[0].GetScopeSpans()[0].GetSpans()...)
 	}))
 	t.Cleanup(server.Close)
-	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", server.URL)
-	t.Setenv("OTEL_EXPORTER_OTLP_TIMEOUT", "60000")
+	setenv(t, "OTEL_EXPORTER_OTLP_ENDPOINT", server.URL)
+	setenv(t, "OTEL_EXPORTER_OTLP_TIMEOUT", "60000")
 	return got
 }
 
@@ -146,6 +146,7 @@ func (got *tracesOfTest) await(t *testing.T, want ...string) {
 }
 
 func TestHistoryOfCommands(t *testing.T) {
+	t.Parallel()
 	in, dir := skewed(t), t.TempDir()
 	j := newJob(t)
 	j.mustRepartition(t, in, "--partition-by", "type", "--history", dir)
@@ -179,6 +180,7 @@ func TestHistoryOfCommands(t *testing.T) {
 }
 
 func TestHistoryInABucket(t *testing.T) {
+	t.Parallel()
 	dir, _ := lake(t)
 	in := skewed(t)
 	newJob(t).mustRepartition(t, in, "--partition-by", "type", "--execution", "staged", "--history", "s3://lake/h")
@@ -192,11 +194,12 @@ func TestHistoryInABucket(t *testing.T) {
 }
 
 func TestHistoryAndTraceOfACluster(t *testing.T) {
+	t.Parallel()
 	in, dir := skewed(t), t.TempDir()
 	j := newJob(t)
 	traces := receiveTraces(t)
 	address := startVersions(t, program, program, "--history", dir)
-	t.Setenv("TRACEPARENT", "00-"+parentTrace+"-"+parentSpan+"-01") // only the client has it
+	setenv(t, "TRACEPARENT", "00-"+parentTrace+"-"+parentSpan+"-01") // only the client has it
 	file, own := filepath.Join(t.TempDir(), "job.yaml"), t.TempDir()
 	text := "input: [" + in + "]\nout: " + j.out + "\npartition_by: [type]\nhistory: " + own + "\n"
 	if err := os.WriteFile(file, []byte(text), 0o666); err != nil {
@@ -218,6 +221,7 @@ func TestHistoryAndTraceOfACluster(t *testing.T) {
 }
 
 func TestHistoryWithAReleasedExecutor(t *testing.T) {
+	t.Parallel()
 	old := released.Program(t, "..", released.First)
 	in, dir := skewed(t), t.TempDir()
 	address := startVersions(t, program, old, "--history", dir)
@@ -230,9 +234,10 @@ func TestHistoryWithAReleasedExecutor(t *testing.T) {
 }
 
 func TestTraceOfACommand(t *testing.T) {
+	t.Parallel()
 	in := skewed(t)
 	traces := receiveTraces(t)
-	t.Setenv("TRACEPARENT", "00-"+parentTrace+"-"+parentSpan+"-01")
+	setenv(t, "TRACEPARENT", "00-"+parentTrace+"-"+parentSpan+"-01")
 	newJob(t).mustRepartition(t, in, "--partition-by", "type")
 	traces.await(t, "sluice repartition", "plan", "stage 0: direct", "publish")
 
@@ -240,8 +245,8 @@ func TestTraceOfACommand(t *testing.T) {
 	silent := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-end }))
 	defer silent.Close()
 	defer close(end)
-	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", silent.URL)
-	t.Setenv("OTEL_EXPORTER_OTLP_TIMEOUT", "")
+	setenv(t, "OTEL_EXPORTER_OTLP_ENDPOINT", silent.URL)
+	setenv(t, "OTEL_EXPORTER_OTLP_TIMEOUT", "")
 	r := newJob(t).repartition(t, in, "--partition-by", "type")
 	if r.code != 0 || !strings.Contains(r.stderr, "has not answered within 1s") {
 		t.Errorf("with a receiver that does not answer: %s", r)

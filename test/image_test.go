@@ -44,13 +44,14 @@ func secureLake(t *testing.T, dir string) (bucket string, env []string) {
 // TestStoreWithItsOwnAuthority specifies the certificate authority of a store with each of the two variables, and
 // without one.
 func TestStoreWithItsOwnAuthority(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	_, env := secureLake(t, dir)
 	for _, v := range env {
 		name, value, _ := strings.Cut(v, "=")
-		t.Setenv(name, value)
+		setenv(t, name, value)
 	}
-	t.Setenv("AWS_CA_BUNDLE", "") // remove the machine's own setting
+	setenv(t, "AWS_CA_BUNDLE", "") // remove the machine's own setting
 	in := filepath.Join(dir, "in.csv")
 	if err := os.WriteFile(in, []byte("id\n1\n"), 0o644); err != nil {
 		t.Fatal(err)
@@ -61,7 +62,7 @@ func TestStoreWithItsOwnAuthority(t *testing.T) {
 	}
 	for _, name := range []string{"SSL_CERT_FILE", "AWS_CA_BUNDLE"} {
 		t.Run(name, func(t *testing.T) {
-			t.Setenv(name, filepath.Join(dir, "ca.pem"))
+			setenv(t, name, filepath.Join(dir, "ca.pem"))
 			mustSluice(t, "repartition", in, "-n", "1", "--out", "s3://lake/"+name)
 		})
 	}

@@ -43,6 +43,7 @@ func readBack(out string) string {
 }
 
 func TestTextInputBecomesParquet(t *testing.T) {
+	t.Parallel()
 	for name, in := range textInputs(t) {
 		for _, execution := range []string{"fused", "staged"} {
 			t.Run(name+" "+execution, func(t *testing.T) {
@@ -56,6 +57,7 @@ func TestTextInputBecomesParquet(t *testing.T) {
 }
 
 func TestTextInputOnACluster(t *testing.T) {
+	t.Parallel()
 	in := textInputs(t)
 	c := startCluster(t, 2)
 	for _, format := range []string{"parquet", "ndjson"} {
@@ -71,6 +73,7 @@ func TestTextInputOnACluster(t *testing.T) {
 }
 
 func TestBadRecordsAreNamedSkippedOrNulled(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	in, schema := filepath.Join(dir, "in.csv"), filepath.Join(dir, "schema.sql")
 	for path, text := range map[string]string{in: "id,v\n1,2\n2,x\n3,4\n", schema: "id BIGINT, v INT"} {
@@ -94,6 +97,7 @@ func TestBadRecordsAreNamedSkippedOrNulled(t *testing.T) {
 }
 
 func TestFilesOfSeveralFormatsAreRefused(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	writeParquet(t, filepath.Join(dir, "a.parquet"), "SELECT 1 AS id")
 	if err := os.WriteFile(filepath.Join(dir, "b.csv"), []byte("id\n1\n"), 0o666); err != nil {

@@ -10,6 +10,7 @@ import (
 // TestFilesOfOrdinaryToolsAreJoined covers different numeric types, columns without a value, names that differ in case,
 // and a column whose value differs from the name of its directory, with both executions.
 func TestFilesOfOrdinaryToolsAreJoined(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in")
 	writeParquet(t, filepath.Join(in, "grp=1", "1.parquet"),
 		"SELECT i::BIGINT id, i qty, 1.25::DECIMAL(10, 2) price, NULL::INT note, 1 grp, i UserId FROM range(1000) t(i)")

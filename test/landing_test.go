@@ -108,6 +108,7 @@ func (z *zone) versions() int {
 }
 
 func TestLandingZone(t *testing.T) {
+	t.Parallel()
 	z := newZone(t, byKind).filled()
 	r := mustSluice(t, z.job()...)
 	if strings.Count(r.stdout+r.stderr, "\n") != 1 || !strings.Contains(r.stdout, "no new files") {
@@ -155,6 +156,7 @@ func TestLandingZone(t *testing.T) {
 // TestLandingZoneOnClusters requires that a released coordinator does not run a job without its --new, and that a
 // released executor needs nothing for it.
 func TestLandingZoneOnClusters(t *testing.T) {
+	t.Parallel()
 	old := released.Program(t, "..", released.Second)
 	z := newZone(t, byKind).filled().arrive()
 	r := sluice(t, z.job("--coordinator", startVersions(t, old, program))...)
@@ -178,6 +180,7 @@ func TestLandingZoneOnClusters(t *testing.T) {
 
 // TestOtherCommandsOnAMart shows the table in docs/landing-zones.md.
 func TestOtherCommandsOnAMart(t *testing.T) {
+	t.Parallel()
 	versions := map[string]string{"this": program, "released": released.Program(t, "..", released.Second)}
 	lakeDir, _ := lake(t)
 	for version, other := range versions {
@@ -239,7 +242,7 @@ func killOnDisk(t *testing.T) killedJob {
 		ctx, cancel := context.WithTimeout(z.Context(), commandDeadline)
 		defer cancel()
 		c := exec.CommandContext(ctx, killable, z.job()...)
-		c.Env = append(environment(), "SLUICE_CRASH_AT="+strconv.Itoa(at), "SLUICE_CRASH_UNDER="+filepath.Dir(z.out)+"/")
+		c.Env = append(environment(t), "SLUICE_CRASH_AT="+strconv.Itoa(at), "SLUICE_CRASH_UNDER="+filepath.Dir(z.out)+"/")
 		if text, err := c.CombinedOutput(); err == nil || !strings.Contains(err.Error(), "killed") {
 			z.Fatalf("the job was not killed at %d: %v\n%s", at, err, text)
 		}
@@ -265,6 +268,7 @@ func killInBucket(proxy *s3test.Proxy) killedJob {
 // TestReleasedRecoveryKeepsMarkerAndRowsTogether kills a job at each change around its commit point. A released
 // version, which knows nothing of markers, must undo or finish the marker together with the rows.
 func TestReleasedRecoveryKeepsMarkerAndRowsTogether(t *testing.T) {
+	t.Parallel()
 	old := released.Program(t, "..", released.Second)
 	lakeDir, proxy := lake(t)
 	for place, kill := range map[string]killedJob{"disk": killOnDisk(t), "bucket": killInBucket(proxy)} {
@@ -306,6 +310,7 @@ func TestReleasedRecoveryKeepsMarkerAndRowsTogether(t *testing.T) {
 
 // TestResumeOnAMart kills a job after it has named its files, and resumes it at once or after another job.
 func TestResumeOnAMart(t *testing.T) {
+	t.Parallel()
 	old, kill := released.Program(t, "..", released.Second), killOnDisk(t)
 	z := newZone(t, byKind).filled()
 	at := firstKill["disk"]

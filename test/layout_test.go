@@ -37,6 +37,7 @@ func number(t *testing.T, query string) float64 {
 }
 
 func TestRangeAndSortWithinSortEverything(t *testing.T) {
+	t.Parallel()
 	in := scattered(t, 5, 20_000)
 	for _, execution := range []string{"fused", "staged"} {
 		j := newJob(t)
@@ -67,6 +68,7 @@ func depth(t *testing.T, dir, column string) float64 {
 }
 
 func TestClusterByLetsReadersSkipFiles(t *testing.T) {
+	t.Parallel()
 	in := scattered(t, 16, 5000)
 	j := newJob(t)
 	j.mustRepartition(t, in, "--cluster-by", "x,y", "-n", "16")
@@ -81,6 +83,7 @@ func TestClusterByLetsReadersSkipFiles(t *testing.T) {
 }
 
 func TestByWithoutNumberMakesFilesOfTheTargetSize(t *testing.T) {
+	t.Parallel()
 	in := scattered(t, 4, 50_000)
 	for _, c := range []struct {
 		args     []string
@@ -122,6 +125,7 @@ func TestByWithoutNumberMakesFilesOfTheTargetSize(t *testing.T) {
 }
 
 func TestFilesKeepPartitionColumnsRowLimitsAndNames(t *testing.T) {
+	t.Parallel()
 	in := smallData(t, 0, 10_000)
 	for _, execution := range []string{"fused", "staged"} {
 		j := newJob(t)
@@ -143,6 +147,7 @@ func TestFilesKeepPartitionColumnsRowLimitsAndNames(t *testing.T) {
 // TestBloomFiltersAndDeltaEncoding checks with DuckDB that readers use the filters, and that delta-encoded integers are
 // read correctly.
 func TestBloomFiltersAndDeltaEncoding(t *testing.T) {
+	t.Parallel()
 	in := smallData(t, 0, 10_000)
 	for _, execution := range executions {
 		j := newJob(t)
@@ -184,6 +189,7 @@ func refused(t *testing.T, in, word string, flags ...string) {
 
 // TestDirectoriesOfTimes adds, replaces and compacts days, and lets DuckDB compare the directories with the times.
 func TestDirectoriesOfTimes(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in")
 	for f := range 3 {
 		writeParquet(t, filepath.Join(in, fmt.Sprintf("in-%d.parquet", f)), fmt.Sprintf(

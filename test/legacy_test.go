@@ -16,6 +16,7 @@ import (
 // TestParquetSchemasOfOtherWritersSurvive covers types, annotations and forms of lists that DuckDB does not write but
 // other and older writers do, with field ids. BSON is not covered, because DuckDB does not read it.
 func TestParquetSchemasOfOtherWritersSurvive(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in", "a.parquet")
 	writeOldShapes(t, in, 2000)
 	for _, flags := range [][]string{

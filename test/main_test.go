@@ -11,10 +11,10 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 
+	"github.com/sluice-engine/sluice/test/programs"
 	"github.com/sluice-engine/sluice/test/referee"
 )
 
@@ -68,12 +68,5 @@ func findBinary() error {
 		return err
 	}
 	program = filepath.Join(scratch, "sluice")
-	build := exec.Command("go", "build", "-trimpath", "-tags", "grpcnotrace,disable_grpc_modules", "-o", program,
-		"./cmd/sluice")
-	build.Dir = ".."
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("building the program: %w\n%s", err, out)
-	}
-	return nil
+	return programs.Build("..", program)
 }

@@ -19,6 +19,7 @@ func writeWithMetadata(t *testing.T, path, query, metadata string) {
 // TestDaysOfBothCalendars covers days before 1582. The day 0001-01-01 is -719164 in files of Spark 2, and -719162 in
 // the Gregorian calendar, which DuckDB uses. So DuckDB writes the value of Spark 2 as 0001-01-01 minus two days.
 func TestDaysOfBothCalendars(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in")
 	old, today := "SELECT 1 id, DATE '0001-01-01' - 2 AS d", "SELECT 2 id, DATE '0001-01-01' AS d"
 	writeWithMetadata(t, filepath.Join(in, "1.parquet"), old, "'org.apache.spark.version': '2.4.8'")
@@ -41,6 +42,7 @@ func TestDaysOfBothCalendars(t *testing.T) {
 }
 
 func TestReferenceSystemsAreNotMixed(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in")
 	for i, crs := range []string{"", `,"crs":{"id":{"authority":"EPSG","code":3857}}`} {
 		writeWithMetadata(t, filepath.Join(in, fmt.Sprintf("%d.parquet", i)), "SELECT 'x'::BLOB g",

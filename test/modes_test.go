@@ -21,6 +21,7 @@ func smallData(t *testing.T, from, n int) string {
 }
 
 func TestOutputThatHoldsDataIsAConflict(t *testing.T) {
+	t.Parallel()
 	j := newJob(t)
 	j.mustRepartition(t, smallData(t, 0, 100), "--partition-by", "kind")
 	before := contents(t, j.out)
@@ -35,6 +36,7 @@ func TestOutputThatHoldsDataIsAConflict(t *testing.T) {
 }
 
 func TestOverwriteReplacesAllOldFiles(t *testing.T) {
+	t.Parallel()
 	j := newJob(t)
 	first := j.mustRepartition(t, smallData(t, 0, 100), "--partition-by", "word")
 	// Files of other programs are data as well. Files next to the output must not be changed.
@@ -61,6 +63,7 @@ func TestOverwriteReplacesAllOldFiles(t *testing.T) {
 }
 
 func TestOverwriteCreatesAMissingOutput(t *testing.T) {
+	t.Parallel()
 	j := newJob(t)
 	in := smallData(t, 0, 100)
 	j.mustRepartition(t, in, "--partition-by", "kind", "--mode", "overwrite")
@@ -68,6 +71,7 @@ func TestOverwriteCreatesAMissingOutput(t *testing.T) {
 }
 
 func TestOverwriteThatFailsLeavesTheOldOutput(t *testing.T) {
+	t.Parallel()
 	j := newJob(t)
 	j.mustRepartition(t, smallData(t, 0, 100), "--partition-by", "kind")
 	before := contents(t, j.out)
@@ -91,6 +95,7 @@ func TestOverwriteThatFailsLeavesTheOldOutput(t *testing.T) {
 }
 
 func TestOnlyOverwriteWritesToItsInput(t *testing.T) {
+	t.Parallel()
 	j := newJob(t)
 	j.mustRepartition(t, smallData(t, 0, 1000), "--by", "id", "-n", "7")
 	before := contents(t, j.out)
@@ -110,6 +115,7 @@ func TestOnlyOverwriteWritesToItsInput(t *testing.T) {
 }
 
 func TestOverwriteInPlace(t *testing.T) {
+	t.Parallel()
 	for _, execution := range executions {
 		j := newJob(t)
 		in := smallData(t, 0, 1000)
@@ -123,6 +129,7 @@ func TestOverwriteInPlace(t *testing.T) {
 }
 
 func TestAppendKeepsExistingFiles(t *testing.T) {
+	t.Parallel()
 	for _, execution := range executions {
 		j := newJob(t)
 		first, second := smallData(t, 0, 100), smallData(t, 1000, 300)
@@ -140,6 +147,7 @@ func TestAppendKeepsExistingFiles(t *testing.T) {
 }
 
 func TestOverwritePartitionsLeavesOthers(t *testing.T) {
+	t.Parallel()
 	j := newJob(t)
 	first := smallData(t, 0, 300)
 	j.mustRepartition(t, first, "--partition-by", "kind", "--mode", "overwrite_partitions")
@@ -168,6 +176,7 @@ func TestOverwritePartitionsLeavesOthers(t *testing.T) {
 }
 
 func TestIgnoreDoesNotChangeExistingData(t *testing.T) {
+	t.Parallel()
 	j := newJob(t)
 	in := smallData(t, 0, 100)
 	j.mustRepartition(t, in, "--partition-by", "kind", "--mode", "ignore")

@@ -31,6 +31,7 @@ func promtool(t *testing.T, stdin string, args ...string) string {
 }
 
 func TestAlertRules(t *testing.T) {
+	t.Parallel()
 	promtool(t, "", "check", "rules", "--lint-fatal", filepath.Join(monitoringDir, "alerts.yaml"))
 	promtool(t, "", "test", "rules", filepath.Join(monitoringDir, "alerts_test.yaml"))
 }

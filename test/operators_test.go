@@ -30,7 +30,7 @@ func TestOperatorsWatchASecureCluster(t *testing.T) {
 	}
 	line := html.UnescapeString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(shown[1], ""))
 	shell := exec.CommandContext(t.Context(), "sh", "-c", `sluice() { "$0" "$@"; }; `+line, program)
-	shell.Env = append(environment(), "SLUICE_TOKEN="+readToken, "SLUICE_TLS_CA="+filepath.Join(c.certs, "ca.pem"))
+	shell.Env = append(environment(t), "SLUICE_TOKEN="+readToken, "SLUICE_TLS_CA="+filepath.Join(c.certs, "ca.pem"))
 	if out, err := shell.CombinedOutput(); err != nil || !strings.Contains(string(out), "succeeded") {
 		t.Errorf("%s: got %s (%v), want the events of the job", line, out, err)
 	}

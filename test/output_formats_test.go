@@ -17,6 +17,7 @@ const plainRows = `SELECT id::BIGINT AS id, flag, i8, u64, CASE WHEN isfinite(f6
 // TestTextOutputIsReadByDuckDB writes rows from Parquet as text with every compression, with both executions. The files
 // must have the target size, and DuckDB must read the same rows.
 func TestTextOutputIsReadByDuckDB(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in.parquet")
 	writeParquet(t, in, plainRows)
 	for _, c := range []struct{ format, compression, execution, read string }{
@@ -63,6 +64,7 @@ func sameSet(t *testing.T, a, b string) {
 
 // TestEveryTypeComesBackFromOtherFormats writes everyType as text and Arrow, nested types included, and reads it again.
 func TestEveryTypeComesBackFromOtherFormats(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in.parquet")
 	writeParquet(t, in, "SELECT * EXCLUDE (span) FROM ("+everyType+")")
 	for i, f := range []string{"ndjson", "arrow"} {
@@ -77,6 +79,7 @@ func TestEveryTypeComesBackFromOtherFormats(t *testing.T) {
 }
 
 func TestUnsupportedTypesAreRefusedBeforeReading(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in.parquet")
 	writeParquet(t, in, "SELECT 1 AS id, [1] AS list")
 	for flags, problem := range map[string]string{

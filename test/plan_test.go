@@ -23,6 +23,7 @@ type figure struct {
 }
 
 func TestPlanWarnsOfEightThousandFiles(t *testing.T) {
+	t.Parallel()
 	in := events(t, eventRows, eventFiles)
 	j := newJob(t)
 	obvious := []string{"--by", "device_id", "-n", "16", "--partition-by", "type"}

@@ -26,6 +26,7 @@ func printed(t *testing.T, table, sql string, flags ...string) result {
 }
 
 func TestRowsOfAQueryInAPipe(t *testing.T) {
+	t.Parallel()
 	needDuckDB(t)
 	table := filepath.Join(t.TempDir(), "t.parquet")
 	writeParquet(t, table, "SELECT i AS id, 'a' || i AS name FROM range(3) t(i)")
@@ -54,6 +55,7 @@ func TestRowsOfAQueryInAPipe(t *testing.T) {
 
 // TestTypesOfPrintedRows checks that an Arrow stream and a Parquet file in a pipe have the types of the result.
 func TestTypesOfPrintedRows(t *testing.T) {
+	t.Parallel()
 	needDuckDB(t)
 	table := filepath.Join(t.TempDir(), "t.parquet")
 	writeParquet(t, table, `SELECT 1.5::DECIMAL(10,2) AS d, [{'a': 1, 'b': [2.5::DECIMAL(5,2), NULL]}] AS nested, TIMESTAMPTZ '2024-05-01 10:00:00+02' AS tz,
@@ -77,6 +79,7 @@ func TestTypesOfPrintedRows(t *testing.T) {
 
 // TestReaderClosesThePipe: `sluice query ... | head -n 1` ends without an error, and no temporary files remain.
 func TestReaderClosesThePipe(t *testing.T) {
+	t.Parallel()
 	needDuckDB(t)
 	table := filepath.Join(t.TempDir(), "t.parquet")
 	writeParquet(t, table, "SELECT i AS id FROM range(300000) t(i)")
@@ -86,7 +89,7 @@ func TestReaderClosesThePipe(t *testing.T) {
 			`{ "$0" query 'from t order by id' --input t="$1" --temp-dir "$2" --format "$3" --progress none; echo "exit code $?" >&2; } | head -c 5`,
 			program, table, j.temp, format)
 		var stderr buffer
-		shell.Env, shell.Stderr = environment(), &stderr
+		shell.Env, shell.Stderr = environment(t), &stderr
 		out, err := shell.Output()
 		if err != nil || len(out) != 5 {
 			t.Errorf("%s: output %q, %v", format, out, err)
@@ -100,6 +103,7 @@ func TestReaderClosesThePipe(t *testing.T) {
 }
 
 func TestResultInASingleFile(t *testing.T) {
+	t.Parallel()
 	needDuckDB(t)
 	dir := t.TempDir()
 	table := filepath.Join(dir, "t.csv")
@@ -149,6 +153,7 @@ func TestResultInASingleFile(t *testing.T) {
 
 // TestTableOnATerminal checks the rows that a terminal with 60 columns shows.
 func TestTableOnATerminal(t *testing.T) {
+	t.Parallel()
 	needDuckDB(t)
 	table := filepath.Join(t.TempDir(), "t.parquet")
 	writeParquet(t, table, `SELECT i AS id, CASE i WHEN 0 THEN '' WHEN 1 THEN NULL WHEN 2 THEN E'\x1b[31mred\n' ELSE repeat('long ', 20) END AS name,
@@ -211,7 +216,7 @@ func onTerminal(t *testing.T, args ...string) string {
 	}()
 	cmd := exec.Command(program, args...)
 	var stderr buffer
-	cmd.Env = environment()
+	cmd.Env = environment(t)
 	cmd.Stdout = terminal
 	cmd.Stderr = &stderr
 	err = cmd.Run()
@@ -226,15 +231,16 @@ func onTerminal(t *testing.T, args ...string) string {
 }
 
 func TestRefusedForPrintedRows(t *testing.T) {
+	t.Parallel()
 	// The coordinator and the object store of this test. A refused query sends them nothing.
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		t.Errorf("a refused query has sent %s %s", r.Method, r.URL)
 	}))
 	defer server.Close()
-	t.Setenv("AWS_ENDPOINT_URL", server.URL)
-	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
-	t.Setenv("AWS_ACCESS_KEY_ID", "test")
-	t.Setenv("AWS_SECRET_ACCESS_KEY", "test")
+	setenv(t, "AWS_ENDPOINT_URL", server.URL)
+	setenv(t, "AWS_EC2_METADATA_DISABLED", "true")
+	setenv(t, "AWS_ACCESS_KEY_ID", "test")
+	setenv(t, "AWS_SECRET_ACCESS_KEY", "test")
 	table := filepath.Join(t.TempDir(), "t.parquet")
 	writeParquet(t, table, "SELECT 1 AS id")
 	for _, c := range []struct {

@@ -38,7 +38,7 @@ func startProgram(t testing.TB, program string, deadline time.Duration, args ...
 	t.Helper()
 	p := &process{t: t, args: args, cmd: exec.Command(program, args...), ended: make(chan struct{})}
 	p.cmd.Dir = t.TempDir() // the program must not depend on the working directory
-	p.cmd.Env = environment()
+	p.cmd.Env = environment(t)
 	p.cmd.Stdout, p.cmd.Stderr = &p.stdout, &p.stderr
 	if err := p.cmd.Start(); err != nil {
 		t.Fatalf("starting %s: %v", p, err)
@@ -88,17 +88,6 @@ func (p *process) wait() result {
 		command: p.String(), code: p.cmd.ProcessState.ExitCode(),
 		stdout: p.stdout.String(), stderr: p.stderr.String(),
 	}
-}
-
-// environment returns the environment of the tests, without the variables that configure the program.
-func environment() []string {
-	var env []string
-	for _, v := range os.Environ() {
-		if !strings.HasPrefix(v, "SLUICE_") {
-			env = append(env, v)
-		}
-	}
-	return env
 }
 
 // result is the result of a call of the program.

@@ -25,6 +25,7 @@ print("PLACED " + json.dumps(placed))
 `
 
 func TestHashPartitionsAreThoseOfSpark(t *testing.T) {
+	t.Parallel()
 	python := os.Getenv("SLUICE_TEST_PYSPARK")
 	if python == "" {
 		t.Skip("set SLUICE_TEST_PYSPARK to the path of a Python with pyspark to compare partitions with Spark (needs Java)")

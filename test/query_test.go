@@ -72,9 +72,10 @@ func checkAnswer(t *testing.T, events, devices, sql string, j job) {
 }
 
 func TestQueriesGiveTheAnswerOfDuckDB(t *testing.T) {
+	t.Parallel()
 	needDuckDB(t)
 	events, devices := queryData(t)
-	t.Setenv(taskSize, "1")
+	setenv(t, taskSize, "1")
 	c := startCluster(t, 2)
 	ways := map[string][]string{
 		"one process": nil, "divided": {"--execution", "staged"}, "cluster": {"--coordinator", c.address, "-n", "3"},
@@ -88,7 +89,7 @@ func TestQueriesGiveTheAnswerOfDuckDB(t *testing.T) {
 					flags = flags[:2]
 				}
 				if !slices.Contains(flags, "-n") {
-					t.Setenv(taskSize, "")
+					setenv(t, taskSize, "")
 				}
 				mustSluice(t, append(queryArgs(events, devices, q.sql, q.by, j), flags...)...)
 				checkAnswer(t, events, devices, q.sql, j)
@@ -107,6 +108,7 @@ func TestQueriesGiveTheAnswerOfDuckDB(t *testing.T) {
 // TestFormatsOfAResult checks that the result of a query can have every format, and that Parquet files have the codec
 // of the input.
 func TestFormatsOfAResult(t *testing.T) {
+	t.Parallel()
 	needDuckDB(t)
 	rows, in := filepath.Join(t.TempDir(), "rows.parquet"), filepath.Join(t.TempDir(), "in")
 	writeParquet(t, rows, "SELECT i AS id, 'g' || i % 3 AS g FROM range(90) t(i)")
@@ -136,6 +138,7 @@ func TestFormatsOfAResult(t *testing.T) {
 
 // A command gets the rows as Arrow streams. This one returns the stream that it gets.
 func TestCommandInPlaceOfAQuery(t *testing.T) {
+	t.Parallel()
 	events, _ := queryData(t)
 	few := filepath.Join(t.TempDir(), "few.parquet")
 	writeParquet(t, few, "SELECT device_id, seq FROM read_parquet('"+events+"/*.parquet')")
@@ -167,6 +170,7 @@ func TestCommandInPlaceOfAQuery(t *testing.T) {
 }
 
 func TestChainOfQueries(t *testing.T) {
+	t.Parallel()
 	needDuckDB(t)
 	events, devices := queryData(t)
 	j := newJob(t)
@@ -193,8 +197,9 @@ out: %s
 
 // Parquet files lack some of DuckDB's types. Results between the tasks and the stages of a query keep them.
 func TestTypesBetweenTheTasksOfAQuery(t *testing.T) {
+	t.Parallel()
 	needDuckDB(t)
-	t.Setenv(taskSize, "1")
+	setenv(t, taskSize, "1")
 	rows := filepath.Join(t.TempDir(), "rows.parquet")
 	writeParquet(t, rows,
 		"SELECT i AS id, (['low', 'high', 'urgent'])[1 + i % 3] AS priority, TIMESTAMP '2026-01-01 00:00:00.25' + to_seconds(i) AS ts FROM range(12) t(i)")
@@ -246,8 +251,9 @@ func TestTypesBetweenTheTasksOfAQuery(t *testing.T) {
 // Every task of a join reads the small table. Its rows are counted when they are read, because the plan only estimates
 // those of text.
 func TestRowsOfTextThatAQueryReads(t *testing.T) {
+	t.Parallel()
 	needDuckDB(t)
-	t.Setenv(taskSize, "1")
+	setenv(t, taskSize, "1")
 	dir := t.TempDir()
 	var a, b strings.Builder
 	for i := range 600 {
@@ -270,8 +276,9 @@ func TestRowsOfTextThatAQueryReads(t *testing.T) {
 
 // Geometries are geometries in the query, and in the files of the output.
 func TestGeometriesInQueries(t *testing.T) {
+	t.Parallel()
 	needDuckDB(t)
-	t.Setenv(taskSize, "1")
+	setenv(t, taskSize, "1")
 	shops := filepath.Join(t.TempDir(), "shops.parquet")
 	writeParquet(t, shops, "SELECT i AS id, ('POINT (' || i || ' 2)')::GEOMETRY AS place FROM range(6) t(i)")
 	j := newJob(t)
@@ -285,6 +292,7 @@ func TestGeometriesInQueries(t *testing.T) {
 }
 
 func TestMistakesInQueries(t *testing.T) {
+	t.Parallel()
 	needDuckDB(t)
 	events, devices := queryData(t)
 	for sql, want := range map[string]string{
@@ -328,7 +336,7 @@ func needDuckDB(t *testing.T) {
 		}
 		t.Skipf("needs DuckDB, which `make tool-duckdb` installs: %v", err)
 	}
-	t.Setenv("PATH", filepath.Dir(path)+":"+os.Getenv("PATH"))
+	setenv(t, "PATH", filepath.Dir(path)+":"+os.Getenv("PATH"))
 }
 
 // A query on a cluster that loses an executor in one of its stages gives the same answer. The tasks of a query can have

@@ -17,6 +17,7 @@ func shops(t *testing.T) (in, out string) {
 }
 
 func TestResultsGetTheColumnsAndTypesOfTheDataset(t *testing.T) {
+	t.Parallel()
 	needDuckDB(t)
 	const drifted = "select 'new' as note, shop::double as shop, sum(price) as price from t where shop = 1 group by t.shop"
 	const replaced = "1 10 new BIGINT,2 20 old BIGINT"
@@ -43,6 +44,7 @@ func TestResultsGetTheColumnsAndTypesOfTheDataset(t *testing.T) {
 }
 
 func TestResultsThatDoNotFitTheDatasetAreRefused(t *testing.T) {
+	t.Parallel()
 	needDuckDB(t)
 	in, out := shops(t)
 	for _, c := range []struct{ from, sql, want string }{

@@ -9,6 +9,7 @@ import (
 )
 
 func TestControlCharactersInAQuery(t *testing.T) {
+	t.Parallel()
 	needDuckDB(t)
 	dir := t.TempDir()
 	plain := filepath.Join(t.TempDir(), "t.parquet")
@@ -32,6 +33,7 @@ func TestControlCharactersInAQuery(t *testing.T) {
 }
 
 func TestLaterStagesSeeCollationsAndTuples(t *testing.T) {
+	t.Parallel()
 	needDuckDB(t)
 	table, file := filepath.Join(t.TempDir(), "t.parquet"), filepath.Join(t.TempDir(), "job.yaml")
 	writeParquet(t, table, "SELECT unnest(['Rome', 'rome', 'Oslo']) AS city")
@@ -57,6 +59,7 @@ out: %s
 }
 
 func TestSingleFileWithTheEndingOfAnotherFormat(t *testing.T) {
+	t.Parallel()
 	needDuckDB(t)
 	dir := t.TempDir()
 	table := filepath.Join(dir, "t.csv")

@@ -21,8 +21,15 @@ func lake(t *testing.T) (dir string, proxy *s3test.Proxy) {
 	server := s3test.Start(t)
 	server.Bucket(t, "lake")
 	proxy = s3test.NewProxy(t, server.URL)
-	s3test.Env(t, proxy.URL)
+	useStore(t, proxy.URL)
 	return filepath.Join(server.Dir, "lake"), proxy
+}
+
+// useStore lets the processes of a test send their requests for S3 to an endpoint.
+func useStore(t *testing.T, endpoint string) {
+	for name, value := range s3test.Variables(endpoint) {
+		setenv(t, name, value)
+	}
 }
 
 // noStore checks that the program refuses a bucket without a request: every address at which it could look for a store
@@ -34,10 +41,10 @@ func noStore(t *testing.T) {
 		w.WriteHeader(http.StatusForbidden)
 	}))
 	t.Cleanup(server.Close)
-	s3test.Env(t, server.URL)
+	useStore(t, server.URL)
 	host := strings.TrimPrefix(server.URL, "http://")
-	t.Setenv("STORAGE_EMULATOR_HOST", host)
-	t.Setenv("GCE_METADATA_HOST", host)
+	setenv(t, "STORAGE_EMULATOR_HOST", host)
+	setenv(t, "GCE_METADATA_HOST", host)
 }
 
 // upload writes the files of a dataset to the bucket.
@@ -51,6 +58,7 @@ func upload(t *testing.T, from, to string) {
 // TestEventJobOnS3 runs the event job with input and output in a bucket, while the store refuses every fiftieth
 // request.
 func TestEventJobOnS3(t *testing.T) {
+	t.Parallel()
 	in := events(t, 100_000, 50)
 	dir, proxy := lake(t)
 	upload(t, in, filepath.Join(dir, "landing"))
@@ -85,6 +93,7 @@ func TestEventJobOnS3(t *testing.T) {
 // TestFilesOnS3AreReadWithFewRequests counts the requests for files that are too large to be fetched as a whole. Each
 // request takes a round trip, so with one for every column a job would mostly wait.
 func TestFilesOnS3AreReadWithFewRequests(t *testing.T) {
+	t.Parallel()
 	in := events(t, 100_000, 50)
 	lake(t)
 	mustSluice(t, "repartition", in, "-n", "8", "--out", "s3://lake/landing")
@@ -111,6 +120,7 @@ func TestFilesOnS3AreReadWithFewRequests(t *testing.T) {
 // TestUploadsThatExpired covers an upload that the store has removed before the files of the job are published. The
 // publication is undone, and the files are written again.
 func TestUploadsThatExpired(t *testing.T) {
+	t.Parallel()
 	in := smallData(t, 0, 10_000)
 	for _, execution := range executions {
 		dir, proxy := lake(t)

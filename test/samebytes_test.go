@@ -10,6 +10,7 @@ import (
 // TestOutputDoesNotDependOnTheExecutors compares the files that one executor writes with those of eight. Their names
 // contain the job and the task, so only directories and contents are compared.
 func TestOutputDoesNotDependOnTheExecutors(t *testing.T) {
+	t.Parallel()
 	in := events(t, 100_000, 20)
 	jobs := [][]string{
 		{"--partition-by", "type"},

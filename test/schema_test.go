@@ -33,6 +33,7 @@ func mixed(t *testing.T) string {
 }
 
 func TestSchemasAreMergedAsDuckDBDoes(t *testing.T) {
+	t.Parallel()
 	in := mixed(t)
 	r := sluice(t, "repartition", in, "--out", filepath.Join(t.TempDir(), "out"), "-n", "1")
 	r.mustExit(t, 2)
@@ -48,6 +49,7 @@ func TestSchemasAreMergedAsDuckDBDoes(t *testing.T) {
 }
 
 func TestColumnsInAnotherOrderAreTheSame(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in")
 	writeParquet(t, filepath.Join(in, "1.parquet"), "SELECT i id, 'a' || i AS name FROM range(100) t(i)")
 	writeParquet(t, filepath.Join(in, "2.parquet"), "SELECT 'b' || i AS name, i + 100 AS id FROM range(100) t(i)")
@@ -56,6 +58,7 @@ func TestColumnsInAnotherOrderAreTheSame(t *testing.T) {
 }
 
 func TestDirectoriesOfTheInputAreColumns(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in")
 	for i, dir := range []string{"day=2024-01-01/zip=007", "day=2024-01-02/zip=__HIVE_DEFAULT_PARTITION__",
 		"day=2024-01-02/zip=08"} {
@@ -81,6 +84,7 @@ func TestDirectoriesOfTheInputAreColumns(t *testing.T) {
 }
 
 func TestRowsAndColumnsAreChosenAsDuckDBDoes(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in")
 	for i := range 3 {
 		writeParquet(t, filepath.Join(in, fmt.Sprintf("%d.parquet", i)), fmt.Sprintf(`SELECT i id, 'type ' || i %% 7 AS type, CASE WHEN i %% 5 > 0 THEN i / 10 END AS ratio,
@@ -112,6 +116,7 @@ func TestRowsAndColumnsAreChosenAsDuckDBDoes(t *testing.T) {
 }
 
 func TestBadFilesAreSkippedOnRequest(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in")
 	for i := range 4 {
 		writeParquet(t, filepath.Join(in, fmt.Sprintf("%d.parquet", i)),

@@ -13,6 +13,7 @@ import (
 // A cluster with the certificates of `sluice tls create` and two users runs a job over TLS, and refuses what a user may
 // not do.
 func TestSecureCluster(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	certs := filepath.Join(dir, "tls")
 	mustSluice(t, "tls", "create", certs)

@@ -34,6 +34,7 @@ func TestEverySpellingOfAPartitionIsReplacedOnACluster(t *testing.T) {
 }
 
 func TestEverySpellingOfAPartitionIsReplacedOnS3(t *testing.T) {
+	t.Parallel()
 	dir, _ := lake(t) // it sets variables of the environment, so the test cannot run in parallel
 	replaceSpellings(t, filepath.Join(dir, "mart"), "s3://lake/mart")
 }

@@ -87,12 +87,14 @@ func deltaTable(t *testing.T, table string) {
 }
 
 func TestTablesAreNotChanged(t *testing.T) {
+	t.Parallel()
 	lake := t.TempDir()
 	deltaTable(t, filepath.Join(lake, "table"))
 	useTable(t, lake, "Delta", filepath.Join(lake, "table"))
 }
 
 func TestTablesAreNotChangedByACluster(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 1)
 	lake, rows := t.TempDir(), smallData(t, 0, 10)
 	deltaTable(t, filepath.Join(lake, "table"))
@@ -113,6 +115,7 @@ func TestTablesAreNotChangedByACluster(t *testing.T) {
 }
 
 func TestTablesInBucketsAreNotChanged(t *testing.T) {
+	t.Parallel()
 	dir, proxy := lake(t)
 	rows := smallData(t, 0, 10)
 	deltaTable(t, filepath.Join(dir, "lake/table"))
@@ -169,6 +172,7 @@ func summarize(t *testing.T, dir string) (summary string) {
 
 // TestOutdatedSummariesAreRemoved changes the files of a dataset with a _metadata file in every possible way.
 func TestOutdatedSummariesAreRemoved(t *testing.T) {
+	t.Parallel()
 	j := newJob(t)
 	in := smallData(t, 0, 300)
 	j.mustRepartition(t, in, "--partition-by", "kind")
@@ -222,6 +226,7 @@ assert got == [0, 1, 2, 3, 10, 11, 12, 13], got
 `
 
 func TestTablesOfDeltaAndIceberg(t *testing.T) {
+	t.Parallel()
 	python := os.Getenv("SLUICE_TEST_TABLES")
 	if python == "" {
 		t.Skip("set SLUICE_TEST_TABLES to the path of a Python with deltalake and pyiceberg[sql-sqlite]")

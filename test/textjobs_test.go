@@ -17,6 +17,7 @@ var rewrite = flag.Bool("rewrite", false, "write the golden files again")
 // -rewrite`. better.txt has those of the present version where they are better. A note must name every column with
 // another type.
 func TestReleasedTextJobsGiveTheSameValues(t *testing.T) {
+	t.Parallel()
 	jobs, err := filepath.Glob("testdata/text-jobs/*/job.yaml")
 	if err != nil || len(jobs) == 0 {
 		t.Fatalf("no job files: %v", err)

@@ -55,6 +55,7 @@ func everyTypeSet(t *testing.T) string {
 }
 
 func TestEveryTypeOfDuckDBSurvives(t *testing.T) {
+	t.Parallel()
 	in := everyTypeSet(t)
 	for _, flags := range [][]string{
 		{"--by", "id", "-n", "5"},
@@ -72,6 +73,7 @@ func TestEveryTypeOfDuckDBSurvives(t *testing.T) {
 }
 
 func TestColumnsOfMostTypesBecomeDirectories(t *testing.T) {
+	t.Parallel()
 	in := everyTypeSet(t)
 	for _, column := range []string{"flag", "i8", "d4", "d9", "day", "ts", "tstz", "size"} {
 		t.Run(column, func(t *testing.T) {
@@ -91,6 +93,7 @@ func TestColumnsOfMostTypesBecomeDirectories(t *testing.T) {
 }
 
 func TestTextsWithSpecialCharactersInDirectoryNames(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in.parquet")
 	writeParquet(t, in, `SELECT i AS id, texts[1 + i % len(texts)] AS text FROM range(1000) t(i),
 		(SELECT ['plain', '', NULL, 'a/b', '..', '.', '.hidden', '_hidden', 'k=v', '100%', '%41', 'a b', ' ', 'a+b', 'a:b', '*', '?x=[1]&y={2}',

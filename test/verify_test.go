@@ -6,6 +6,7 @@ import (
 )
 
 func TestVerifyFindsWhatDiffers(t *testing.T) {
+	t.Parallel()
 	const rows = "SELECT i::INTEGER AS id, (i % 5)::INTEGER AS day, 'w' || i AS word, [i, i + 1] AS list FROM range(10000) t(i)"
 	dir := t.TempDir()
 	write := func(name, query string) string {
@@ -42,6 +43,7 @@ func TestVerifyFindsWhatDiffers(t *testing.T) {
 }
 
 func TestVerifyReadsDirectoriesWithTheOthersTypes(t *testing.T) {
+	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in.parquet")
 	writeParquet(t, in, "SELECT i AS id, '00' || (i % 3) AS code FROM range(100) t(i)")
 	j := newJob(t)

@@ -81,6 +81,7 @@ func versionInputs(t *testing.T) string {
 // TestNewPlansOnReleasedExecutors requires that an executor of the first release writes what a new one writes, or gets
 // no task.
 func TestNewPlansOnReleasedExecutors(t *testing.T) {
+	t.Parallel()
 	old := released.Program(t, "..", released.First)
 	in := versionInputs(t)
 	c := startVersions(t, program, old, "--executor-timeout", "3s")
@@ -108,6 +109,7 @@ func TestNewPlansOnReleasedExecutors(t *testing.T) {
 
 // TestReleasedPlansOnNewExecutors requires that a plan of the first release keeps its meaning on a new executor.
 func TestReleasedPlansOnNewExecutors(t *testing.T) {
+	t.Parallel()
 	old := released.Program(t, "..", released.First)
 	in := versionInputs(t)
 	c := startVersions(t, old, program)
@@ -160,6 +162,7 @@ func TestClustersWithTheThirdRelease(t *testing.T) {
 
 // TestNewOptionsOnAReleasedCoordinator requires that no job runs without an option that the coordinator does not know.
 func TestNewOptionsOnAReleasedCoordinator(t *testing.T) {
+	t.Parallel()
 	c := startVersions(t, released.Program(t, "..", released.First), program)
 	in, out := filepath.Join(versionInputs(t), "events"), filepath.Join(t.TempDir(), "out")
 	for _, flags := range [][]string{

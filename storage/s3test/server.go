@@ -76,12 +76,17 @@ func (s *Server) Bucket(tb testing.TB, name string) {
 // Env sets the AWS_* variables for the test, so that a client finds the endpoint: that of the server, or of a proxy.
 func Env(tb testing.TB, endpoint string) {
 	tb.Helper()
-	for name, value := range map[string]string{
+	for name, value := range Variables(endpoint) {
+		tb.Setenv(name, value)
+	}
+}
+
+// Variables returns the variables that Env sets, for the environment of another process.
+func Variables(endpoint string) map[string]string {
+	return map[string]string{
 		"AWS_ACCESS_KEY_ID": AccessKey, "AWS_SECRET_ACCESS_KEY": SecretKey, "AWS_REGION": Region,
 		"AWS_ENDPOINT_URL": endpoint, "AWS_CONFIG_FILE": os.DevNull, "AWS_SHARED_CREDENTIALS_FILE": os.DevNull,
 		"AWS_SESSION_TOKEN": "", "AWS_PROFILE": "", "AWS_ENDPOINT_URL_S3": "", "AWS_EC2_METADATA_DISABLED": "true",
-	} {
-		tb.Setenv(name, value)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/sluice-engine/sluice/test/programs"
 	"github.com/sluice-engine/sluice/test/referee"
 )
 
@@ -46,12 +47,8 @@ func runAll(m *testing.M) (code int, err error) {
 	}()
 	if program = os.Getenv("SLUICE_BIN"); program == "" {
 		program = filepath.Join(dir, "sluice")
-		build := exec.Command("go", "build", "-trimpath", "-tags", "grpcnotrace,disable_grpc_modules", "-o", program,
-			"./cmd/sluice")
-		build.Dir = filepath.Join("..", "..")
-		build.Env = append(os.Environ(), "CGO_ENABLED=0")
-		if out, err := build.CombinedOutput(); err != nil {
-			return 1, fmt.Errorf("building the program: %w\n%s", err, out)
+		if err := programs.Build(filepath.Join("..", ".."), program); err != nil {
+			return 1, err
 		}
 	}
 	short, long = filepath.Join(dir, "short"), filepath.Join(dir, "long")

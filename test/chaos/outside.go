@@ -137,6 +137,7 @@ func startStore(t *testing.T) *store {
 	for name, value := range map[string]string{
 		"AWS_ACCESS_KEY_ID": "sluice", "AWS_SECRET_ACCESS_KEY": "sluice-secret", "AWS_REGION": "us-east-1",
 		"AWS_ENDPOINT_URL": "http://" + s.address, "AWS_CONFIG_FILE": os.DevNull, "AWS_SHARED_CREDENTIALS_FILE": os.DevNull,
+		"AWS_EC2_METADATA_DISABLED": "true",
 	} {
 		t.Setenv(name, value)
 	}

@@ -1,4 +1,4 @@
-// Package programs finds programs that tests need and that `make` cannot install: Helm and Prometheus.
+// Package programs provides the programs that tests run: Sluice itself, and those that `make` cannot install.
 package programs
 
 import (

@@ -7,7 +7,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
 	"testing"
+
+	"github.com/sluice-engine/sluice/test/programs"
 )
 
 // First is the commit of the first release. Its clusters must be upgradable without an interruption.
@@ -22,6 +25,9 @@ const Third = "e260973c"
 // All are the commits of all releases, oldest first.
 var All = []string{First, Second, Third}
 
+// building lets parallel tests wait for one build.
+var building sync.Mutex
+
 // Program returns the program of a commit. It is built once and stored in bin/released. The test is skipped if the
 // history of this repository does not contain the commit.
 func Program(t *testing.T, root, commit string) string {
@@ -30,6 +36,8 @@ func Program(t *testing.T, root, commit string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+	building.Lock()
+	defer building.Unlock()
 	built := filepath.Join(root, "bin", "released", "sluice-"+commit)
 	if _, err := os.Stat(built); err == nil {
 		return built
@@ -45,9 +53,8 @@ func Program(t *testing.T, root, commit string) string {
 	}
 	// The program is built under another name and renamed, because other test runs may build it at the same time.
 	fresh := fmt.Sprintf("%s.%d", built, os.Getpid())
-	if out, err := in(source, "go", "build", "-trimpath", "-buildvcs=false", "-tags", "grpcnotrace,disable_grpc_modules",
-		"-o", fresh, "./cmd/sluice"); err != nil {
-		t.Fatalf("building the released version: %v\n%s", err, out)
+	if err := programs.Build(source, fresh); err != nil {
+		t.Fatal(err)
 	}
 	if err := os.Rename(fresh, built); err != nil {
 		t.Fatal(err)
@@ -59,7 +66,6 @@ func Program(t *testing.T, root, commit string) string {
 func in(dir, name string, args ...string) (string, error) {
 	cmd := exec.Command(name, args...)
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	out, err := cmd.CombinedOutput()
 	return string(bytes.TrimSpace(out)), err
 }
