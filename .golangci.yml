@@ -3,9 +3,6 @@
 # cannot be, `//nolint:name // reason` stands on its line.
 version: "2"
 
-run:
-  timeout: 10m
-
 linters:
   default: none
   enable:

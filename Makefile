@@ -1,6 +1,6 @@
-# `make help` lists the targets. They install the tools that they need: Go tools
-# into bin/, Python packages into bench/.venv. The machine needs Go, a C compiler
-# for the tests (which use DuckDB), and Docker for the cluster targets.
+# `make help` lists the targets. They install the tools that they need: programs
+# into bin/, Python packages into .venv directories. The machine needs Go; for the
+# tests a C compiler (they use DuckDB) and Python; for the cluster targets Docker.
 
 SHELL := bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -14,12 +14,14 @@ COMMIT  ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
 
 # Tools with fixed versions. buf 1.74 and 1.75 cannot be installed from the Go module
 # proxy, which lacks the versions of their dependencies.
-GOLANGCI_LINT      := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
+GOLANGCI_LINT      := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.12.2
 BUF                := github.com/bufbuild/buf/cmd/buf@v1.73.0
 PROTOC_GEN_GO      := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
 PROTOC_GEN_GO_GRPC := google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.2
 # The generator of the page; go.mod has the same version of its library.
 TEMPL              := github.com/a-h/templ/cmd/templ@v0.3.1020
+# Writes the results of tests as JUnit files, for CI.
+GOTESTSUM          := gotest.tools/gotestsum@v1.13.0
 # The S3 server of the tests, which build it if it is missing (storage/s3test has
 # the same version).
 VERSITYGW          := github.com/versity/versitygw/cmd/versitygw@v1.8.0
@@ -32,16 +34,20 @@ DUCKDB             := 2.0.1
 help: ## List the targets
 	@awk 'BEGIN { FS = ":.*## " } \
 	  /^##@/ { printf "\n%s\n", substr($$0, 5) } \
-	  /^[a-z-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
+	  /^[a-z0-9-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
 # One set of flags for the binary, the tests, the linter and the tools, so that each package is compiled once.
-# - The first two tags leave out the trace pages of gRPC (6 MB) and the gRPC transport of Google's storage client
-#   (13 MB), which Sluice does not use. With the other two, the standard library is the same with and without cgo.
+# - The first tag leaves out the trace pages of gRPC (6 MB). With the other two, the standard library is the same with
+#   and without cgo.
 # - No paths of this machine, and no DWARF. The symbol table is kept (no -s): it has 7 MB, and profilers need it.
 # - The linter includes vet.
-export GOFLAGS := -tags=grpcnotrace,disable_grpc_modules,netgo,osusergo -trimpath -buildvcs=false -vet=off \
-  -gcflags=all=-dwarf=false -ldflags=-w
+# - Compiler and linker collect no garbage below 1.5 GiB, which saves a third of their time.
+export GOFLAGS := -tags=grpcnotrace,netgo,osusergo -trimpath -buildvcs=false -vet=off \
+  -gcflags=all=-dwarf=false -ldflags=-w '-toolexec=env GOGC=off GOMEMLIMIT=1536MiB'
 export CGO_ENABLED := 0
+
+# Tools, and the race detector, need packages that the build has not compiled. Without inlining that is faster.
+NO_INLINING := '-gcflags=all=-dwarf=false -l' -gcflags=std=-dwarf=false
 
 # The version is that of git.
 GOBUILD = go build -ldflags '-w \
@@ -49,22 +55,40 @@ GOBUILD = go build -ldflags '-w \
   -X $(MODULE)/internal/version.Commit=$(COMMIT)'
 
 .PHONY: build
-build: ## Build the static binary, bin/sluice
-	@echo 'building bin/sluice $(VERSION)'
+build: modules ## Build the static binary, bin/sluice
+	@echo 'building bin/sluice $(VERSION) (some minutes the first time)'
 	@$(GOBUILD) -o $(BIN)/sluice ./cmd/sluice
 
+.PHONY: modules test-modules
+modules: $(BIN)/.tools/modules
+test-modules: $(BIN)/.tools/test-modules
+$(BIN)/.tools/modules: go.sum
+$(BIN)/.tools/test-modules: test/go.sum
+$(BIN)/.tools/modules $(BIN)/.tools/test-modules:
+	@echo 'downloading the Go modules of $(<:sum=mod)'
+	@cd $(<D) && go mod download
+	@mkdir -p $(@D) && touch $@
+
 PYTHON := python/.venv/bin/python
+PIP    := $(PYTHON) -m pip --quiet --disable-pip-version-check
 
 python/.venv/.installed: python/requirements-dev.txt
-	python3 -m venv python/.venv
-	$(PYTHON) -m pip install --quiet --disable-pip-version-check --no-compile -r $<
-	touch $@
+	@echo 'installing $< into python/.venv'
+	@python3 -m venv python/.venv
+	@$(PIP) install --no-compile -r $<
+	@touch $@
+
+python/.venv/.spark: python/requirements-spark.txt python/.venv/.installed
+	@echo 'installing $< into python/.venv'
+	@$(PIP) install --no-compile -r $<
+	@touch $@
 
 # Other platforms: SLUICE_GOARCH=arm64 make wheel
 .PHONY: wheel
 wheel: python/.venv/.installed ## Build the Python package with the binary, dist/sluice_engine-*.whl
+	@echo 'building the Python package'
 	@rm -f dist/sluice_engine-*.whl
-	@$(PYTHON) -m pip wheel --quiet --disable-pip-version-check --no-deps --wheel-dir dist ./python
+	@$(PIP) wheel --no-deps --wheel-dir dist ./python
 	@ls dist/sluice_engine-*.whl
 
 # The amount of data of the demos.
@@ -163,33 +187,67 @@ cluster-demo: image token ## Start a cluster, run the event job on it, print the
 
 # test/ is a separate module, because DuckDB needs cgo and the product does not.
 GOTESTFLAGS ?=
-# For each package, as in CI. On two cores the end-to-end tests take longer than the ten minutes that Go allows.
+PACKAGES    ?= ./...
+# For each package. On a busy machine the end-to-end tests take longer than the ten minutes that Go allows.
 TEST_TIME := 40m
 
-# `make test` drives the page if the machine has a browser, or if SLUICE_TEST_BROWSER=1 requires it.
+# With REPORTS=DIR each target writes its results to DIR/TARGET.xml, in the format of JUnit.
+REPORTS ?=
+REPORTER := $(if $(REPORTS),tool-gotestsum)
+GOTEST  = $(if $(REPORTS),$(BIN)/gotestsum --format pkgname --hide-summary skipped --junitfile $(REPORTS)/$@.xml --,go test) \
+  -timeout $(TEST_TIME) $(GOTESTFLAGS)
+# All packages share one binary; otherwise each would build its own. Tests call make, which must not get these options.
+# Many tests wait for processes, so more of them run at a time than a small machine has cores.
+E2E     = cd test && MAKEFLAGS= CGO_ENABLED=1 SLUICE_BIN=$(BIN)/sluice $(GOTEST) -parallel 4
+PYTEST  = cd python && SLUICE_BINARY=$(BIN)/sluice PYTHONPATH=src .venv/bin/pytest $(if $(REPORTS),--junitxml $(REPORTS)/$@.xml)
+
+# The end-to-end tests of `make test`. All others, new ones included, are in `make test-more`.
+MAIN_E2E    := ^(TestEventJobInOneProcess|TestEventJobOnThreeExecutors|TestKilledAtEveryChange|TestLandingZone|TestChainOfQueries)$$
+MAIN_PYTHON := tests/test_write.py tests/test_read.py tests/test_verbs.py
+
+# `make test-all` drives the page if the machine has a browser, or if SLUICE_TEST_BROWSER=1 requires it.
 TEST_BROWSER := $(if $(SLUICE_TEST_BROWSER)$(SLUICE_CHROMIUM)$(shell command -v npm >/dev/null && command -v chromium),test-browser)
 
-.PHONY: test test-unit test-e2e test-python
-test: $(TEST_BROWSER) test-unit test-e2e test-python ## Run all tests, including the end-to-end tests, which need a C compiler, and those of the Python package
-test-unit: tool-versitygw tool-duckdb
-	go test -timeout $(TEST_TIME) $(GOTESTFLAGS) ./...
-# All packages share one binary; otherwise each would build its own. Tests call make, which must not get these options.
-test-e2e: build python/.venv/.installed tool-versitygw tool-duckdb
-	cd test && MAKEFLAGS= CGO_ENABLED=1 SLUICE_BIN=$(BIN)/sluice go test -timeout $(TEST_TIME) $(GOTESTFLAGS) ./...
+.PHONY: test test-all test-more test-unit test-e2e test-e2e-main test-e2e-more test-e2e-packages
+.PHONY: test-python test-python-main test-python-more
+test: test-unit test-e2e-main test-python-main ## Run the unit tests and the main end-to-end tests; needs a C compiler and Python
+test-all: test test-more ## Run all tests
+test-more: test-e2e-more test-e2e-packages $(TEST_BROWSER) test-python-more
+test-e2e: test-e2e-main test-e2e-more test-e2e-packages
+test-python: test-python-main test-python-more
 
+test-unit: modules tool-versitygw tool-duckdb $(REPORTER)
+	@echo 'running the unit tests'
+	@$(GOTEST) $(PACKAGES)
+test-e2e-main: build test-modules tool-versitygw tool-duckdb $(REPORTER)
+	@echo 'running the main end-to-end tests'
+	@$(E2E) -run '$(MAIN_E2E)' .
+test-e2e-more: build test-modules python/.venv/.installed tool-versitygw tool-duckdb $(REPORTER)
+	@echo 'running the other end-to-end tests'
+	@$(E2E) -skip '$(MAIN_E2E)' .
+test-e2e-packages: build test-modules tool-versitygw $(REPORTER)
+	@echo 'running the tests of faults, of the chart and of the referee'
+	@$(E2E) $$(CGO_ENABLED=1 go list ./... | grep -vx $(MODULE)/test)
+test-python-main: build python/.venv/.installed tool-versitygw tool-duckdb
+	@echo 'running the main tests of the Python package'
+	@$(PYTEST) $(MAIN_PYTHON)
 # The wheel is tested in environments of its own, everything else with the sources.
-test-python: build wheel tool-versitygw tool-duckdb
-	cd python && SLUICE_BINARY=$(BIN)/sluice SLUICE_WHEEL=$$(ls $(CURDIR)/dist/sluice_engine-*.whl) PYTHONPATH=src .venv/bin/pytest
+test-python-more: build wheel python/.venv/.spark tool-versitygw tool-duckdb
+	@echo 'running the other tests of the Python package'
+	@export SLUICE_WHEEL=$$(ls $(CURDIR)/dist/sluice_engine-*.whl) && $(PYTEST) $(addprefix --ignore=,$(MAIN_PYTHON))
 
 # The tests of the page need Node.js 20 or later, and Chromium: chromium in PATH, or SLUICE_CHROMIUM=PATH.
 BROWSER := test/browser
 $(BROWSER)/node_modules/.installed: $(BROWSER)/package-lock.json
-	cd $(BROWSER) && npm ci --ignore-scripts --no-audit --no-fund
-	touch $@
+	@echo 'installing $< into $(@D)'
+	@cd $(BROWSER) && npm ci --silent --ignore-scripts --no-audit --no-fund
+	@touch $@
 
 .PHONY: test-browser screenshot
 test-browser: build $(BROWSER)/node_modules/.installed ## Check the types of the page's script, and drive every screen in Chromium
-	cd $(BROWSER) && node_modules/.bin/tsc && SLUICE_BIN=$(BIN)/sluice node --test --test-reporter=spec page.test.js
+	@echo 'running the tests of the page'
+	@cd $(BROWSER) && node_modules/.bin/tsc && SLUICE_BIN=$(BIN)/sluice node --test --test-reporter=spec \
+	  $(if $(REPORTS),--test-reporter-destination=stdout --test-reporter=junit --test-reporter-destination=$(REPORTS)/$@.xml) page.test.js
 screenshot: build $(BROWSER)/node_modules/.installed ## Make the picture of the page again, docs/images/job.png
 	cd $(BROWSER) && SLUICE_BIN=$(BIN)/sluice node screenshot.js $(CURDIR)/docs/images/job.png
 
@@ -201,14 +259,20 @@ test-kubernetes: build image image-s3 ## Install the chart and the manifests on 
 	cd test && SLUICE_TEST_KUBERNETES=1 SLUICE_TEST_TOOLS=1 SLUICE_TEST_REGISTRY='$(REGISTRY)' SLUICE_TEST_LOAD='$(LOAD)' \
 	  go test -count=1 -timeout 1h -v $(GOTESTFLAGS) ./kubernetes
 
-PACKAGES ?= ./...
+# The packages that run for long keep their inlining.
+RACE := -race $(NO_INLINING) -gcflags=$(MODULE)/...=-dwarf=false -gcflags=github.com/klauspost/...=-dwarf=false
 
-.PHONY: race race-unit race-e2e
+.PHONY: race race-build race-unit race-e2e
 race: race-unit race-e2e ## Run all tests with the race detector
-race-unit: tool-versitygw tool-duckdb
-	CGO_ENABLED=1 go test -race -timeout $(TEST_TIME) $(GOTESTFLAGS) $(PACKAGES)
-race-e2e: build
-	cd test && CGO_ENABLED=1 SLUICE_BIN=$(BIN)/sluice go test -race -timeout $(TEST_TIME) $(GOTESTFLAGS) ./...
+race-build:
+	@echo 'compiling for the race detector'
+	@CGO_ENABLED=1 go list $(RACE) -export -test -deps $(PACKAGES) >/dev/null
+race-unit: tool-versitygw tool-duckdb $(REPORTER)
+	@echo 'running unit tests with the race detector'
+	@CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GOTEST) $(RACE) $(PACKAGES)
+race-e2e: build $(REPORTER)
+	@echo 'running the end-to-end tests with the race detector'
+	@$(E2E) $(RACE) ./...
 
 CHAOS_RUNS ?= 20
 CHAOS_ONLY ?=
@@ -274,6 +338,12 @@ fuzz: ## Run every fuzz test for FUZZTIME (30s; 10000x is a number of inputs)
 	  echo "== $$target in $$dir, $(FUZZTIME)"; \
 	  (cd "$$dir" && go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 20x .) </dev/null; \
 	done
+
+LAST_RELEASE := e260973c
+
+.PHONY: fuzz-changed
+fuzz-changed: ## Give 2,000 inputs to each fuzz test whose package or imports changed since the last release
+	@test/fuzz-changed.sh $(LAST_RELEASE) 2000x
 
 SCENARIO ?= events-s
 
@@ -354,9 +424,13 @@ lint: tool-golangci-lint tool-buf lint-python ## Check formatting, vet, golangci
 	go test -count=1 -run TestReleasedAPIsAreKept ./internal/lint
 
 .PHONY: lint-python
-lint-python: python/.venv/.installed
-	cd python && .venv/bin/ruff check --config pyproject.toml . ../examples ../bench && .venv/bin/ruff format --config pyproject.toml --check . ../examples && .venv/bin/mypy
-	cd python && MYPYPATH=src .venv/bin/mypy --no-warn-return-any ../bench
+lint-python: python/.venv/.spark
+	cd python && .venv/bin/ruff check --config pyproject.toml . ../examples ../bench ../.ci && .venv/bin/ruff format --config pyproject.toml --check . ../examples ../.ci && .venv/bin/mypy
+	cd python && MYPYPATH=src .venv/bin/mypy --no-warn-return-any ../bench ../.ci/report.py
+
+.PHONY: go-env
+go-env: ## Print the Go flags of these targets, for a shell: eval "$(make go-env)"
+	@printf 'export GOFLAGS=%q\n' "$$GOFLAGS"
 
 .PHONY: ci
 ci: ## Run everything that CI runs
@@ -372,15 +446,27 @@ define tool
 .PHONY: tool-$(1)
 tool-$(1): $$(BIN)/.tools/$(1)@$$(lastword $$(subst @, ,$(2)))
 $$(BIN)/.tools/$(1)@$$(lastword $$(subst @, ,$(2))):
-	@echo 'installing $(2) into bin/'
-	@GOBIN=$$(BIN) go install $(2)
+	@echo 'building $(2) into bin/'
+	@GOBIN=$$(BIN) go install $$(NO_INLINING) $(2) 2> >(grep -v '^go: downloading' >&2)
 	@mkdir -p $$(@D) && rm -f $$(@D)/$(1)@* && touch $$@
 endef
-$(eval $(call tool,golangci-lint,$(GOLANGCI_LINT)))
+$(eval $(call tool,gotestsum,$(GOTESTSUM)))
 $(eval $(call tool,protoc-gen-go,$(PROTOC_GEN_GO)))
 $(eval $(call tool,protoc-gen-go-grpc,$(PROTOC_GEN_GO_GRPC)))
 $(eval $(call tool,templ,$(TEMPL)))
 $(eval $(call tool,versitygw,$(VERSITYGW)))
+
+# The linter takes minutes to compile. Where micromamba works, it is the build of conda-forge.
+LINTER_VERSION := $(lastword $(subst @v, ,$(GOLANGCI_LINT)))
+
+.PHONY: tool-golangci-lint
+tool-golangci-lint: $(BIN)/.tools/golangci-lint@v$(LINTER_VERSION)
+$(BIN)/.tools/golangci-lint@v$(LINTER_VERSION):
+	@echo 'installing golangci-lint $(LINTER_VERSION) into bin/'
+	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && mkdir -p $(BIN) && \
+	  if micromamba create -y -q -p "$$dir/env" -c conda-forge golangci-lint=$(LINTER_VERSION) >/dev/null 2>&1; \
+	  then install -m 755 "$$dir/env/bin/golangci-lint" $(BIN)/golangci-lint; else GOBIN=$(BIN) go install $(GOLANGCI_LINT); fi
+	@mkdir -p $(@D) && rm -f $(@D)/golangci-lint@* && touch $@
 
 # buf takes minutes to compile. Where npm works, it is the binary that its makers publish there.
 BUF_VERSION := $(lastword $(subst @v, ,$(BUF)))

@@ -64,8 +64,8 @@ def build(go: str, module: Path, to: Path, goos: str, goarch: str) -> None:
     version = "github.com/sluice-engine/sluice/internal/version"
     name, commit = git("describe", "--tags", "--always"), git("rev-parse", "HEAD")
     flags = f"-s -w -X {version}.Version={name} -X {version}.Commit={commit}"
-    command = [go, "build", "-tags", "grpcnotrace,disable_grpc_modules", "-trimpath", "-buildvcs=false"]
-    command += ["-ldflags", flags, "-o", str(to), "./cmd/sluice"]
+    command = [go, "build", "-tags", "grpcnotrace,netgo,osusergo", "-trimpath", "-buildvcs=false"]
+    command += ["-gcflags=all=-dwarf=false", "-ldflags", flags, "-o", str(to), "./cmd/sluice"]
     env = {**os.environ, "CGO_ENABLED": "0", "GOOS": goos, "GOARCH": goarch}
     done = subprocess.run(command, cwd=module, env=env, capture_output=True, text=True)
     if done.returncode != 0:

@@ -24,9 +24,10 @@ pytestmark = pytest.mark.skipif(
 
 def environment(path: Path, *packages: str) -> Path:
     """Makes an empty environment with some packages, and returns its Python."""
-    subprocess.run([sys.executable, "-m", "venv", path], check=True)
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", path], check=True)
     python = path / "bin" / "python"
-    subprocess.run([python, "-m", "pip", "install", "-q", "--disable-pip-version-check", *packages], check=True)
+    install = ["install", "-q", "--disable-pip-version-check", "--no-compile", *packages]
+    subprocess.run([sys.executable, "-m", "pip", "--python", python, *install], check=True)
     return python
 
 
@@ -60,7 +61,7 @@ def test_a_git_url(tmp_path: Path) -> None:
 
 
 def test_without_go(tmp_path: Path) -> None:
-    python = environment(tmp_path / "env", "hatchling")
+    python = environment(tmp_path / "env", "hatchling", "pip")
     command = [python, "-m", "pip", "install", "--no-build-isolation", "--no-deps", str(MODULE / "python")]
     done = subprocess.run(command, env={"PATH": "/usr/bin:/bin", "HOME": str(tmp_path)}, capture_output=True, text=True)
     assert done.returncode != 0

@@ -1,6 +1,6 @@
 """Spark writes through the data source `sluice`, and reads the bucketed tables that the binary writes.
 
-One session serves all tests, because its start takes most of their time. `make test` runs a part of them, and
+One session serves all tests, because its start takes most of their time. `make test-all` runs a part of them, and
 `SLUICE_TEST_SPARK=all make test-python` all.
 """
 
