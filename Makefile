@@ -426,7 +426,7 @@ lint: tool-golangci-lint tool-buf lint-python ## Check formatting, vet, golangci
 .PHONY: lint-python
 lint-python: python/.venv/.spark
 	cd python && .venv/bin/ruff check --config pyproject.toml . ../examples ../bench ../.ci && .venv/bin/ruff format --config pyproject.toml --check . ../examples ../.ci && .venv/bin/mypy
-	cd python && MYPYPATH=src .venv/bin/mypy --no-warn-return-any ../bench ../.ci/report.py
+	cd python && MYPYPATH=src .venv/bin/mypy --no-warn-return-any ../bench ../.ci/junit.py
 
 .PHONY: go-env
 go-env: ## Print the Go flags of these targets, for a shell: eval "$(make go-env)"

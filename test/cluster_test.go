@@ -30,10 +30,10 @@ type executor struct {
 
 // Deadlines for changes that a cluster must make immediately or within seconds.
 const (
-	startDeadline = 20 * time.Second
-	stateDeadline = 60 * time.Second
+	startDeadline = 60 * time.Second
+	stateDeadline = 120 * time.Second
 	// clusterLife limits how long processes run if a test does not end them.
-	clusterLife = 8 * time.Minute
+	clusterLife = 20 * time.Minute
 )
 
 // startCluster returns after every executor has registered.

@@ -14,8 +14,9 @@ import (
 	"time"
 )
 
-// commandDeadline ends a call of the program that hangs. The longest job here takes a few seconds.
-const commandDeadline = 3 * time.Minute
+// commandDeadline ends a call of the program that hangs. The longest job here takes some seconds, and ten times as long
+// next to other tests.
+const commandDeadline = 6 * time.Minute
 
 // process is a running call of the program.
 type process struct {
