@@ -111,7 +111,8 @@ func TestLongListsOfNames(t *testing.T) {
 		names[i] = "c" + strconv.Itoa(i)
 	}
 	half := len(names) / 2
-	s := JobSpec{Input: []string{"/in"}, Out: "/out", Select: append(names, "c7", "c7"), PartitionBy: names[:half],
+	twice := []string{"c7", "c7"}
+	s := JobSpec{Input: []string{"/in"}, Out: "/out", Select: slices.Concat(names, twice), PartitionBy: names[:half],
 		SortWithin: names, BloomFilter: names[half:]}
 	s.Normalize()
 	const want = `select: column "c7" is named twice`
