@@ -138,7 +138,9 @@ func TestNewPartsOfAPlanNeedADecision(t *testing.T) {
 			Splits: []model.Split{{Chunks: make([]model.SplitChunk, 1)}},
 			Stages: []model.Stage{{Program: &model.Program{}}}}
 		if !set(reflect.ValueOf(j).Elem(), part) {
-			t.Errorf("%s cannot be set in a plan: tasks cannot need a feature for it", part)
+			if d.feature != "" { // the coordinator sets it in each assignment
+				t.Errorf("%s cannot be set in a plan: tasks cannot need a feature for it", part)
+			}
 			continue
 		}
 		var want []model.Feature
