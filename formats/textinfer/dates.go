@@ -26,10 +26,14 @@ type dateForm struct {
 	short   bool  // the year has two digits
 }
 
-// version reports whether versions such as 1.28.10 have the form, which dates rarely have.
-func (f *dateForm) version() bool { return strings.HasPrefix(f.pattern.String(), "M.d") }
+// version reports whether versions such as 10.15.11 have the form, which dates rarely have.
+func (f *dateForm) version() bool { return strings.HasPrefix(f.pattern.String(), "MM.dd") }
 
-// dateForms are the forms that are recognized. Of several that fit all values of a column the first one is taken.
+// yearFirst reports whether the form begins with a year of two digits.
+func (f *dateForm) yearFirst() bool { return strings.HasPrefix(f.pattern.String(), "RR") }
+
+// dateForms are the forms that are recognized. Of several that fit all values of a column the first one is taken. With
+// points or hyphens and a year of two digits, day and month have two digits: 17.4.1 is a version, and 1-2-24 a code.
 var dateForms = func() []dateForm {
 	out := make([]dateForm, 0, maxDateForms)
 	for _, f := range []struct {
@@ -46,9 +50,10 @@ var dateForms = func() []dateForm {
 		{"d/M/yyyy, h:mm[:ss] a", DayFirst, false}, {"M/d/yyyy, h:mm[:ss] a", MonthFirst, false},
 		{"d MMM yyyy[ H:mm[:ss]]", 0, false}, {"d-MMM-yyyy[ H:mm[:ss]]", 0, false}, {"MMM d, yyyy", 0, false},
 		{"d MMMM yyyy", 0, false}, {"MMMM d, yyyy", 0, false},
-		{"d.M.RR[ H:mm[:ss]]", 0, true}, {"M.d.RR[ H:mm[:ss]]", 0, true}, {"RR.M.d[ H:mm[:ss]]", 0, true},
+		{"dd.MM.RR[ H:mm[:ss]]", 0, true}, {"MM.dd.RR[ H:mm[:ss]]", 0, true}, {"RR.MM.dd[ H:mm[:ss]]", 0, true},
 		{"d/M/RR[ H:mm[:ss]]", DayFirst, true}, {"M/d/RR[ H:mm[:ss]]", MonthFirst, true}, {"RR/M/d[ H:mm[:ss]]", 0, true},
-		{"d-M-RR[ H:mm[:ss]]", DayFirst, true}, {"M-d-RR[ H:mm[:ss]]", MonthFirst, true}, {"RR-M-d[ H:mm[:ss]]", 0, true},
+		{"dd-MM-RR[ H:mm[:ss]]", DayFirst, true}, {"MM-dd-RR[ H:mm[:ss]]", MonthFirst, true},
+		{"RR-MM-dd[ H:mm[:ss]]", 0, true},
 		{"d/M/RR h:mm[:ss] a", DayFirst, true}, {"M/d/RR h:mm[:ss] a", MonthFirst, true}, {"d-MMM-RR", 0, true},
 		{"d/MMM/yyyy:H:mm:ss Z", 0, false},
 	} {
@@ -195,12 +200,23 @@ func (t *Texts) date(name string, h Hints) (date, timestamp, note string) {
 	return found[0].pattern.String(), "", ""
 }
 
-// short returns the forms with years of two digits that fit all values, and in which no value is after a year.
+// yearsAhead is how far after the last year dates of expiry and plans reach. A later year of two digits can as well be
+// one of the century before: 15/03/55 is a date of birth.
+const yearsAhead = 10
+
+// short returns the forms with years of two digits that fit all values and are plausible. A value after the last year
+// excludes only the rare order with the year first, so that this order is never taken because the others are in the
+// future.
 func (d *dates) short(last int64) (out []dateForm) {
 	for i, f := range dateForms {
-		if f.short && d.fits>>i&1 != 0 && d.last[i] <= last {
-			out = append(out, f)
+		ahead := d.last[i] - last
+		if !f.short || d.fits>>i&1 == 0 || (f.yearFirst() && ahead > 0) {
+			continue
 		}
+		if ahead > yearsAhead {
+			return nil
+		}
+		out = append(out, f)
 	}
 	return out
 }
@@ -211,7 +227,10 @@ func (d *dates) short(last int64) (out []dateForm) {
 func (d *dates) advice(found, all []dateForm) string {
 	why := "can be several dates"
 	if len(found) == 0 {
-		found, why = all, "would be a date in the future"
+		found = all
+	}
+	if len(found) == 1 {
+		why = "would be a date in the future"
 	}
 	var names []string
 	old := false
