@@ -63,6 +63,9 @@ type BadFile = model.BadFile
 //		Nulled  int64 // records with values that became null
 //		Values  int64 // those values
 //		First   []string
+//		// Rescued are the records with texts in RescuedColumn, and RescuedValues these texts.
+//		Rescued       int64
+//		RescuedValues int64
 //	}
 //
 //	// Add adds those of other files.
@@ -389,6 +392,9 @@ type JobID = model.JobID
 //		Schema      string
 //		OnBadRecord OnBadRecord
 //		TextOptions
+//		// LateTypes are the entries of Types that Sluice has added for values outside the sample: they are inferred, and no
+//		// decisions of the user. A job file has no such key.
+//		LateTypes []string
 //
 //		// Buckets is the number of buckets into which partition values are hashed for the shuffle.
 //		Buckets int
@@ -431,6 +437,9 @@ type JobID = model.JobID
 //	// CompactingRun returns the job of a schedule that compacts the output. Its files are like those of ReadingRun.
 //	func (s JobSpec) CompactingRun() JobSpec
 //
+//	// GivenTypes returns the entries of Types that the user has set.
+//	func (s *JobSpec) GivenTypes() []string
+//
 //	// HasLayout reports whether the options select a partitioner.
 //	func (s *JobSpec) HasLayout() bool
 //
@@ -443,7 +452,8 @@ type JobID = model.JobID
 //	// IsSchedule reports whether the spec starts several jobs.
 //	func (s *JobSpec) IsSchedule() bool
 //
-//	// KeyHash returns the hash of the name and the key of a job. It is durable: outputs contain it.
+//	// KeyHash returns the hash of the name and the key of a job. It is durable: outputs contain it. The default name
+//	// counts as empty, because it depends on the path by which the output is reached.
 //	func (s *JobSpec) KeyHash() string
 //
 //	// Layout is how the job lays out its rows, for people: the partitioner, and the order within partitions.
@@ -640,6 +650,8 @@ const (
 	BadRecordFail OnBadRecord = model.BadRecordFail // the job fails and names the record
 	BadRecordSkip OnBadRecord = model.BadRecordSkip // the record is left out and counted
 	BadRecordNull OnBadRecord = model.BadRecordNull // the values that do not fit become null and are counted
+	// BadRecordRescue is BadRecordNull, and keeps the texts of these values in the column RescuedColumn.
+	BadRecordRescue OnBadRecord = model.BadRecordRescue
 )
 
 // PartitionKey is the identity of one partition of a shuffle. Partitions are ordered by bucket,

@@ -26,6 +26,9 @@ type Dialect struct {
 	Rows string `json:"rows,omitempty"`
 	// Columns are the columns of a CSV file whose values are not in the standard form.
 	Columns []ColumnForm `json:"columns,omitempty"`
+	// DateFormat and TimestampFormat are the patterns of a JSON file, which an earlier job of the dataset was given.
+	DateFormat      string `json:"date_format,omitempty"`
+	TimestampFormat string `json:"timestamp_format,omitempty"`
 }
 
 // The forms of logs of servers, which package csv describes.

@@ -29,4 +29,6 @@ const (
 	FeatureParts Feature = "parts"
 	// FeatureSortedParts is optional: the plan has it only if all executors know it.
 	FeatureSortedParts Feature = "sorted_parts"
+	FeatureFeedForms   Feature = "feed_forms"
+	FeatureRescue      Feature = "rescue"
 )

@@ -81,15 +81,24 @@ const (
 	BadRecordFail OnBadRecord = "fail" // the job fails and names the record
 	BadRecordSkip OnBadRecord = "skip" // the record is left out and counted
 	BadRecordNull OnBadRecord = "null" // the values that do not fit become null and are counted
+	// BadRecordRescue is BadRecordNull, and keeps the texts of these values in the column RescuedColumn.
+	BadRecordRescue OnBadRecord = "rescue"
+)
+
+// RescuedColumn is the column that BadRecordRescue adds: a JSON object with the texts that do not fit, by the names of
+// their columns. RescuedRecord is the name in it for the text of a record that cannot be divided into its values.
+const (
+	RescuedColumn = "_rescued"
+	RescuedRecord = "_record"
 )
 
 // Validate refuses an unknown value. An empty one means BadRecordFail.
 func (p OnBadRecord) Validate() error {
 	switch p {
-	case "", BadRecordFail, BadRecordSkip, BadRecordNull:
+	case "", BadRecordFail, BadRecordSkip, BadRecordNull, BadRecordRescue:
 		return nil
 	}
-	return fmt.Errorf("bad records cannot be treated as %q: want fail, skip or null", string(p))
+	return fmt.Errorf("bad records cannot be treated as %q: want fail, skip, null or rescue", string(p))
 }
 
 // BadRecords count the records of text that did not fit their schema. First are some of them.
@@ -98,6 +107,9 @@ type BadRecords struct {
 	Nulled  int64    `json:"nulled,omitempty"`        // records with values that became null
 	Values  int64    `json:"nulled_values,omitempty"` // those values
 	First   []string `json:"first,omitempty"`
+	// Rescued are the records with texts in RescuedColumn, and RescuedValues these texts.
+	Rescued       int64 `json:"rescued,omitempty"`
+	RescuedValues int64 `json:"rescued_values,omitempty"`
 }
 
 // maxBadRecords is the number of bad records that are listed, and maxBadRecordBytes the length of each entry.
@@ -111,6 +123,8 @@ func (b *BadRecords) Add(o BadRecords) {
 	b.Skipped = b.Skipped + o.Skipped
 	b.Nulled = b.Nulled + o.Nulled
 	b.Values = b.Values + o.Values
+	b.Rescued += o.Rescued
+	b.RescuedValues += o.RescuedValues
 	for _, text := range o.First[:min(len(o.First), maxBadRecords-len(b.First))] {
 		b.First = append(b.First, text[:min(len(text), maxBadRecordBytes)])
 	}
@@ -127,8 +141,8 @@ func (s *JobSpec) validateFormat(bad func(field, format string, a ...any)) {
 	if s.InputFormat != "" && !slices.Contains(Formats, s.InputFormat) {
 		bad("input_format", "%q: want one of %s", s.InputFormat, joinFormats())
 	}
-	if s.OnBadRecord != BadRecordFail && s.OnBadRecord != BadRecordSkip && s.OnBadRecord != BadRecordNull {
-		bad("on_bad_record", "%q: want fail, skip or null", s.OnBadRecord)
+	if s.OnBadRecord == "" || s.OnBadRecord.Validate() != nil {
+		bad("on_bad_record", "%q: want fail, skip, null or rescue", s.OnBadRecord)
 	}
 	s.validateText(bad)
 	codecs, known := compressions[s.Format]

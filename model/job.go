@@ -209,6 +209,9 @@ type JobSpec struct {
 	Schema      string      `json:"schema,omitempty"`
 	OnBadRecord OnBadRecord `json:"on_bad_record,omitempty"`
 	TextOptions `wire:"Text"`
+	// LateTypes are the entries of Types that Sluice has added for values outside the sample: they are inferred, and no
+	// decisions of the user. A job file has no such key.
+	LateTypes []string `json:"late_types,omitempty"`
 
 	// Buckets is the number of buckets into which partition values are hashed for the shuffle.
 	Buckets int `json:"buckets,omitempty"`
@@ -318,7 +321,13 @@ func (s JobSpec) withType(end JobStatus, given []string) (next JobSpec, ok bool)
 		return s, false // the user has decided
 	}
 	s.Types = append(slices.Clone(s.Types), end.Failure.Type)
+	s.LateTypes = append(slices.Clone(s.LateTypes), end.Failure.Type)
 	return s, true
+}
+
+// GivenTypes returns the entries of Types that the user has set.
+func (s *JobSpec) GivenTypes() []string {
+	return slices.DeleteFunc(slices.Clone(s.Types), func(t string) bool { return slices.Contains(s.LateTypes, t) })
 }
 
 // WithoutDamaged returns a job that compacts the partitions without damaged files, after this compaction has failed

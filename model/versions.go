@@ -10,13 +10,14 @@ import (
 // Versions of the entries of a coordinator's journal. A coordinator that reads a version knows all options and features
 // of that version and of earlier ones. The numbers are durable.
 const (
-	VersionFirst     = 2 // the first release
-	VersionPrograms  = 3 // the second release
-	VersionFeatures  = 4
-	VersionContinues = 5 // also for jobs that continue others
-	VersionParts     = 6
-	VersionMarkers   = 7 // also for plans that publish the marker of a key
-	VersionSchedules = 8 // the third release
+	VersionFirst        = 2 // the first release
+	VersionPrograms     = 3 // the second release
+	VersionFeatures     = 4
+	VersionContinues    = 5 // also for jobs that continue others
+	VersionParts        = 6
+	VersionMarkers      = 7 // also for plans that publish the marker of a key
+	VersionSchedules    = 8 // the third release
+	VersionDescriptions = 9
 )
 
 // addition lists what a version has added to jobs and plans.
@@ -88,6 +89,15 @@ var additions = []addition{
 	},
 	{version: VersionMarkers, exclusive: "new from_now again read_list changed settle moved_from"},
 	{version: VersionSchedules, exclusive: "file_name_column every compact compact_after"},
+	{
+		version: VersionDescriptions,
+		// Without it, a type that a job has added accepts the same texts as a type of the user.
+		ignorable: "late_types",
+		features: map[Feature]string{
+			FeatureFeedForms: "text that is checked against the numbers of a dataset, or read with its patterns of dates",
+			FeatureRescue:    "values that are kept in the column _rescued (--on-bad-record rescue)",
+		},
+	},
 }
 
 // Features are all features that this version knows, with a description for messages.

@@ -52,6 +52,12 @@ func (found featureSet) ofConf(c *model.JobConf) {
 	}) {
 		found[model.FeatureTextLayouts] = true
 	}
+	if slices.ContainsFunc(c.Dialects, func(d model.Dialect) bool { return d.DateFormat+d.TimestampFormat != "" }) {
+		found[model.FeatureFeedForms] = true
+	}
+	if c.OnBadRecord == model.BadRecordRescue || c.Spec.OnBadRecord == model.BadRecordRescue {
+		found[model.FeatureRescue] = true
+	}
 	if c.Spec.FileNameColumn != "" {
 		found[model.FeatureFileColumns] = true
 	}

@@ -70,6 +70,11 @@ var decisions = map[string]decision{
 	"Partitioning.Rows":            ignored(shuffled),
 	"SplitChunk.Numbers":           ignored(shuffled),
 
+	"Dialect.DateFormat":      needs(model.FeatureFeedForms),
+	"Dialect.TimestampFormat": needs(model.FeatureFeedForms),
+	"OnBadRecord=rescue":      needs(model.FeatureRescue),
+	"JobSpec.LateTypes":       ignored("without it, a type that a job has added accepts the same texts as before"),
+
 	"Program.Result": ignored("without it, a task fails unless the result has the columns of the output"),
 
 	"Assignment.Access": ignored(leaderChecks),

@@ -245,8 +245,11 @@ func remarks(r *history.Record) (all []string) {
 	if b := c.BadRecords; b.Skipped+b.Nulled > 0 {
 		all = append(all, fmt.Sprintf("Bad records: %s skipped, %s with values replaced by null", units.Count(b.Skipped),
 			units.Count(b.Nulled)))
-		all = append(all, b.First...)
 	}
+	if n := c.BadRecords.Rescued; n > 0 {
+		all = append(all, fmt.Sprintf("Bad records: %s with values in the column %s", units.Count(n), model.RescuedColumn))
+	}
+	all = append(all, c.BadRecords.First...)
 	if c.EmptyText > 0 {
 		all = append(all, units.Counted(c.EmptyText, "row")+" with an empty text as partition value: readers see null")
 	}

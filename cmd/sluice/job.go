@@ -247,10 +247,13 @@ func fieldOf(v reflect.Value, key string) (reflect.Value, bool) {
 // jobKeys returns all keys of a job file, in the order of the fields.
 func jobKeys() []string { return keysOf(reflect.TypeFor[job]()) }
 
+// lateTypesKey is that of the only field of a job that users do not set.
+const lateTypesKey = "late_types"
+
 func keysOf(t reflect.Type) []string {
 	var keys []string
 	for _, f := range reflect.VisibleFields(t) {
-		if !f.Anonymous && f.IsExported() {
+		if !f.Anonymous && f.IsExported() && jsonKey(f) != lateTypesKey {
 			keys = append(keys, jsonKey(f))
 		}
 	}

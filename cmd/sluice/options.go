@@ -239,7 +239,7 @@ func (j *jobFlags) bindInputFormats(c *cobra.Command) {
 	j.option(c, sectionInput, "schema",
 		"take the columns of csv, ndjson or arrow input from `FILE` (.yaml, .sql or .parquet); without it they are inferred from a sample, which sluice plan shows")
 	j.option(c, sectionInput, "on_bad_record",
-		"`HOW` to treat a text record that does not match the schema: fail (default), skip, or null for the values that do not match", valuesOf(model.BadRecordFail, model.BadRecordSkip, model.BadRecordNull)...)
+		"`HOW` to treat a text record that does not match the schema: fail (default), skip, null for the values that do not match, or rescue, which also keeps their text in the column _rescued", valuesOf(model.BadRecordFail, model.BadRecordSkip, model.BadRecordNull, model.BadRecordRescue)...)
 }
 
 // bindExecution defines --execution, for verbs that run a job in this process.

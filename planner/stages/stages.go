@@ -146,7 +146,7 @@ func (j *Job) reading(paths []string) model.JobSpec {
 		Input: paths, Out: s.Out, Exclude: s.Exclude, Base: s.Base, Prefer: s.Prefer, MergeSchema: s.MergeSchema,
 		HiveTypes: s.HiveTypes, FileNameColumn: s.FileNameColumn,
 		OnBadFile: s.OnBadFile, PlainFiles: s.PlainFiles, InputFormat: s.InputFormat, Schema: s.Schema,
-		OnBadRecord: s.OnBadRecord,
+		OnBadRecord: s.OnBadRecord, LateTypes: s.LateTypes,
 		TextOptions: s.TextOptions, SplitSize: s.SplitSize, OpenCost: s.OpenCost, NoShuffle: true,
 	}
 }

@@ -76,7 +76,7 @@ class JobOptions(TLSOptions, total=False):
     format: Literal["parquet", "csv", "ndjson", "arrow"]
     input_format: Literal["parquet", "csv", "ndjson", "arrow"]
     schema: Path | None
-    on_bad_record: Literal["fail", "skip", "null"]
+    on_bad_record: Literal["fail", "skip", "null", "rescue"]
     csv_delimiter: str
     csv_quote: str
     csv_escape: str
@@ -219,7 +219,7 @@ class QueryKeys(TLSOptions, total=False):
     format: Literal["parquet", "csv", "ndjson", "arrow"]
     input_format: Literal["parquet", "csv", "ndjson", "arrow"]
     schema: Path | None
-    on_bad_record: Literal["fail", "skip", "null"]
+    on_bad_record: Literal["fail", "skip", "null", "rescue"]
     csv_delimiter: str
     csv_quote: str
     csv_escape: str
@@ -297,7 +297,7 @@ class ReadOptions(TypedDict, total=False):
     plain_files: bool
     input_format: Literal["parquet", "csv", "ndjson", "arrow"]
     schema: Path | None
-    on_bad_record: Literal["fail", "skip", "null"]
+    on_bad_record: Literal["fail", "skip", "null", "rescue"]
     csv_delimiter: str
     csv_quote: str
     csv_escape: str

@@ -130,9 +130,13 @@ func (p *printer) leftOut(r model.Receipt) {
 	if b := r.BadRecords; b.Skipped+b.Nulled > 0 {
 		p.pair("bad records", "%s skipped, %s with %s replaced by null", Count(b.Skipped), Count(b.Nulled),
 			counted(b.Values, "value"))
-		for _, text := range b.First {
-			p.pair("", "%s", text)
-		}
+	}
+	if b := r.BadRecords; b.Rescued > 0 {
+		p.pair("bad records", "%s with %s rescued in the column %s", Count(b.Rescued), counted(b.RescuedValues, "value"),
+			model.RescuedColumn)
+	}
+	for _, text := range r.BadRecords.First {
+		p.pair("", "%s", text)
 	}
 }
 

@@ -606,9 +606,13 @@ type Dialect struct {
 	// The field of an object whose list has the rows; empty if the objects are the rows.
 	Rows string `protobuf:"bytes,13,opt,name=rows" json:"rows,omitempty"`
 	// Whether the first record is data.
-	NoHeader      bool `protobuf:"varint,14,opt,name=no_header,json=noHeader" json:"no_header,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	NoHeader bool `protobuf:"varint,14,opt,name=no_header,json=noHeader" json:"no_header,omitempty"`
+	// Pattern of the dates in a JSON file.
+	DateFormat string `protobuf:"bytes,470,opt,name=date_format,json=dateFormat" json:"date_format,omitempty"`
+	// Pattern of the timestamps in a JSON file.
+	TimestampFormat string `protobuf:"bytes,471,opt,name=timestamp_format,json=timestampFormat" json:"timestamp_format,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Dialect) Reset() {
@@ -737,6 +741,20 @@ func (x *Dialect) GetNoHeader() bool {
 		return x.NoHeader
 	}
 	return false
+}
+
+func (x *Dialect) GetDateFormat() string {
+	if x != nil {
+		return x.DateFormat
+	}
+	return ""
+}
+
+func (x *Dialect) GetTimestampFormat() string {
+	if x != nil {
+		return x.TimestampFormat
+	}
+	return ""
 }
 
 // ColumnForm describes the form of the values in a column of a CSV file.
@@ -1659,7 +1677,11 @@ type BadRecords struct {
 	// Number of values that were replaced by null.
 	Values int64 `protobuf:"varint,3,opt,name=values" json:"values,omitempty"`
 	// Descriptions of the first such records, for people.
-	First         []string `protobuf:"bytes,4,rep,name=first" json:"first,omitempty"`
+	First []string `protobuf:"bytes,4,rep,name=first" json:"first,omitempty"`
+	// Number of records with texts in the column _rescued.
+	Rescued int64 `protobuf:"varint,5,opt,name=rescued" json:"rescued,omitempty"`
+	// Number of these texts.
+	RescuedValues int64 `protobuf:"varint,6,opt,name=rescued_values,json=rescuedValues" json:"rescued_values,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1720,6 +1742,20 @@ func (x *BadRecords) GetFirst() []string {
 		return x.First
 	}
 	return nil
+}
+
+func (x *BadRecords) GetRescued() int64 {
+	if x != nil {
+		return x.Rescued
+	}
+	return 0
+}
+
+func (x *BadRecords) GetRescuedValues() int64 {
+	if x != nil {
+		return x.RescuedValues
+	}
+	return 0
 }
 
 // BadFile is a damaged input file that was skipped.
@@ -2658,7 +2694,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x04seed\x18\xcd\x03 \x01(\tR\x04seed\x12\x13\n" +
 	"\x04rows\x18\xce\x03 \x01(\x03R\x04rows\"\x1f\n" +
 	"\x05Steps\x12\x16\n" +
-	"\x06bounds\x18\x01 \x03(\fR\x06bounds\"\x83\x03\n" +
+	"\x06bounds\x18\x01 \x03(\fR\x06bounds\"\xd1\x03\n" +
 	"\aDialect\x12\x1a\n" +
 	"\bencoding\x18\x01 \x01(\tR\bencoding\x12\x1c\n" +
 	"\tdelimiter\x18\x02 \x01(\tR\tdelimiter\x12\x14\n" +
@@ -2675,7 +2711,10 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\aescapes\x18\v \x01(\bR\aescapes\x12\x12\n" +
 	"\x04trim\x18\f \x01(\tR\x04trim\x12\x12\n" +
 	"\x04rows\x18\r \x01(\tR\x04rows\x12\x1b\n" +
-	"\tno_header\x18\x0e \x01(\bR\bnoHeader\"\xbe\x01\n" +
+	"\tno_header\x18\x0e \x01(\bR\bnoHeader\x12 \n" +
+	"\vdate_format\x18\xd6\x03 \x01(\tR\n" +
+	"dateFormat\x12*\n" +
+	"\x10timestamp_format\x18\xd7\x03 \x01(\tR\x0ftimestampFormat\"\xbe\x01\n" +
 	"\n" +
 	"ColumnForm\x12\x14\n" +
 	"\x05field\x18\x01 \x01(\x03R\x05field\x12\x18\n" +
@@ -2758,13 +2797,15 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\vContentHash\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\x03R\x04rows\x12\x17\n" +
 	"\arow_sum\x18\x02 \x01(\x06R\x06rowSum\x125\n" +
-	"\acolumns\x18\x03 \x03(\v2\x1b.sluice.model.v1.ColumnHashR\acolumns\"l\n" +
+	"\acolumns\x18\x03 \x03(\v2\x1b.sluice.model.v1.ColumnHashR\acolumns\"\xad\x01\n" +
 	"\n" +
 	"BadRecords\x12\x18\n" +
 	"\askipped\x18\x01 \x01(\x03R\askipped\x12\x16\n" +
 	"\x06nulled\x18\x02 \x01(\x03R\x06nulled\x12\x16\n" +
 	"\x06values\x18\x03 \x01(\x03R\x06values\x12\x14\n" +
-	"\x05first\x18\x04 \x03(\tR\x05first\"G\n" +
+	"\x05first\x18\x04 \x03(\tR\x05first\x12\x18\n" +
+	"\arescued\x18\x05 \x01(\x03R\arescued\x12%\n" +
+	"\x0erescued_values\x18\x06 \x01(\x03R\rrescuedValues\"G\n" +
 	"\aBadFile\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x14\n" +

@@ -1,0 +1,76 @@
+package model
+
+import "time"
+
+// Forms describe how the text files were written that a dataset got its rows from. The description of the dataset
+// stores them, so that later files are read in the same way. They contain no paths and no values. The JSON is durable.
+type Forms struct {
+	// Header is HeaderYes or HeaderNo for the last CSV files.
+	Header string `json:"header,omitempty"`
+	// JSONRows is the field whose list had the rows of JSON files.
+	JSONRows string `json:"json_rows,omitempty"`
+	// Given are the last values of the options that describe values.
+	Given GivenForms `json:"given,omitzero"`
+	// Columns are ordered by name.
+	Columns []ColumnForms `json:"columns,omitempty"`
+}
+
+// The values of Forms.Header.
+const (
+	HeaderYes = "yes"
+	HeaderNo  = "no"
+)
+
+// GivenForms are the fields of TextOptions that apply to the values of all columns.
+type GivenForms struct {
+	Decimal         string   `json:"decimal,omitempty"`
+	DateFormat      string   `json:"date_format,omitempty"`
+	TimestampFormat string   `json:"timestamp_format,omitempty"`
+	CSVNull         []string `json:"csv_null,omitempty"`
+}
+
+// ColumnForms are the forms in which CSV files had the values of a column.
+type ColumnForms struct {
+	Name  string      `json:"name"`
+	Forms []KnownForm `json:"forms,omitempty"`
+	// Null are the words that meant null.
+	Null []string `json:"null,omitempty"`
+}
+
+// Spelling is a way to write values. It has a decimal sign, a pattern, or the words for true and false.
+type Spelling struct {
+	Decimal string `json:"decimal,omitempty"`
+	// Pattern is that of dates or timestamps.
+	Pattern string `json:"pattern,omitempty"`
+	True    string `json:"true,omitempty"`
+	False   string `json:"false,omitempty"`
+}
+
+// KnownForm is a spelling with which files were read, and the reason for it.
+type KnownForm struct {
+	Spelling
+	// Thousands is the separator of thousands, if a number had one.
+	Thousands string `json:"thousands,omitempty"`
+	Basis     Basis  `json:"basis"`
+	// Zones are hashes of the directories of the inputs that had such files. Empty means too many to list.
+	Zones []string `json:"zones,omitempty"`
+	// Since is when a job first read values in a form that their file did not prove.
+	Since time.Time `json:"since,omitzero"`
+}
+
+// Basis is the reason why values were read in a form.
+type Basis string
+
+// The bases. Only BasisProved and BasisGiven decide how other files are read.
+const (
+	BasisProved  Basis = "proved"  // the values fit no other form
+	BasisGiven   Basis = "given"   // an option named the form
+	BasisImplied Basis = "implied" // the values fit several forms, and other columns of their file showed one
+	BasisGuessed Basis = "guessed" // the values fit several forms, and other files or the default selected one
+	// BasisOpen is that of values that were kept as text, because nothing selected a form. The spelling is one that they
+	// fit; it is empty if they were only words for null.
+	BasisOpen Basis = "open"
+)
+
+// Certain reports whether a form with this basis decides how other files are read.
+func (b Basis) Certain() bool { return b == BasisProved || b == BasisGiven }
