@@ -41,17 +41,16 @@ type StepArgs struct {
 	NumFiles int64
 	// KeyMarker is the marker of a key that is published with the files; "" for most jobs.
 	KeyMarker string
+	// Description is published with the files; nil if the job leaves that of the output unchanged.
+	Description *plan.DescriptionChange
 }
-
-// HasMarkers reports whether the job publishes markers.
-func (a *StepArgs) HasMarkers() bool { return a.List != nil || a.KeyMarker != "" }
 
 // RecordRef names the publish record. The journal contains it.
 type RecordRef struct {
 	Path  string `json:"path"`
 	Bytes int64  `json:"bytes"`
 	CRC   uint32 `json:"crc"`
-	// Markers is the last manifest of the record, if it lists markers; see StepArgs.HasMarkers.
+	// Markers is the last manifest of the record, if it lists markers.
 	Markers model.ManifestRef `json:"markers,omitzero"`
 }
 

@@ -43,6 +43,8 @@ type Job struct {
 	Landing *model.LandingReceipt
 	// KeyMarker is the name of the empty file that an append with a key publishes with its rows; else "".
 	KeyMarker string
+	// Description is that of the output after the job; nil if the job leaves it unchanged.
+	Description *DescriptionChange
 }
 
 // OldFile is a data file that was in the output before the job.

@@ -18,15 +18,14 @@ import (
 // OutputStillEmpty returns a conflict if the job was planned for an output without files and the output has files now.
 // The caller holds the claim on the output, so no other job adds files between this check and the end of this job.
 func (s *Survey) OutputStillEmpty(ctx context.Context, fsys vfs.FS) error {
-	if s.output != nil || s.Nothing != "" ||
-		s.Spec.Mode != model.ModeAppend && s.Spec.Mode != model.ModeOverwritePartitions {
+	if s.output.HasFiles() || s.Nothing != "" || !s.addsFiles() {
 		return nil
 	}
-	now, err := existing.Look(ctx, fsys, s.Spec.Out, s.Spec.Format, s.Spec.TextOptions)
-	if err == nil && now != nil {
+	now, err := existing.List(ctx, fsys, s.Spec.Out)
+	if err == nil && len(now) > 0 {
 		err = model.Failf(model.ReasonConflict,
 			"output %s was empty when the job was planned, and has files now, such as %s: run the job again", s.Spec.Out,
-			now.Newest)
+			now[0].RelPath)
 	}
 	return err
 }

@@ -43,7 +43,7 @@ func (s *Survey) Job(job model.JobID, uuid string, slots int, execution model.Ex
 				Codec: s.codec(), SortBy: s.Spec.SortColumns(),
 				TargetFileBytes: s.targetFileBytes(), RowGroupBytes: s.rowGroupBytes(),
 				Verbatim:  s.Spec.Verify != model.VerifyContent,
-				NewOutput: s.output == nil && (s.Spec.Mode == model.ModeAppend || s.Spec.Mode == model.ModeOverwritePartitions),
+				NewOutput: s.addsFiles() && !s.output.HasFiles(),
 			},
 		},
 		Splits:     plan.Splits(s.Files, s.packing(slots)),

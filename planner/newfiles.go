@@ -41,7 +41,7 @@ func openNew(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (n *newFiles,
 	n = &newFiles{Survey: Survey{Spec: spec, fs: fsys}}
 	n.Landing, err = landing.Open(ctx, fsys, spec, time.Now(), func() (bool, error) {
 		err := n.lookOnce(ctx)
-		return n.output != nil, err
+		return n.output.HasFiles(), err
 	})
 	if err == nil {
 		err = n.checkPartitioner(ctx)

@@ -15,14 +15,26 @@ import (
 
 // lookAtOutput examines the data set that the job adds files to, if the mode of the job adds files.
 func (s *Survey) lookAtOutput(ctx context.Context) (err error) {
-	if s.Spec.Mode != model.ModeAppend && s.Spec.Mode != model.ModeOverwritePartitions {
+	if !s.addsFiles() {
 		return nil
 	}
-	s.output, err = existing.Look(ctx, s.fs, s.Spec.Out, s.Spec.Format, s.Spec.TextOptions)
+	if s.stored, err = existing.ReadStored(ctx, s.fs, s.Spec.Out); err != nil {
+		return err
+	}
+	s.output, err = existing.Complete(ctx, s.fs, s.Spec.Out, s.stored, s.Spec.Format, s.Spec.TextOptions)
+	if s.stored.Note != "" {
+		s.Notes = append(s.Notes, s.stored.Note)
+	}
 	if s.output != nil {
 		s.output.Widen = s.Spec.Widen
+		s.Notes = append(s.Notes, s.output.Notes...)
 	}
 	return err
+}
+
+// addsFiles reports whether the job keeps files of its output, to which its own must fit.
+func (s *Survey) addsFiles() bool {
+	return s.Spec.Mode == model.ModeAppend || s.Spec.Mode == model.ModeOverwritePartitions
 }
 
 // SchemaOfAdded returns the encoded schema of the first input file, before it gets the columns and types of the data

@@ -16,7 +16,7 @@
 //
 // Then Job returns the splits and the configuration of the tasks (job.go), or Explain the plan for the user
 // (explain.go). After Job, the caller claims the output, and claimed.go checks that nothing has changed there since
-// Look.
+// Look. describe.go makes the description that the job publishes.
 package planner
 
 import (
@@ -77,6 +77,7 @@ type Survey struct {
 	timeParts   []string          // partition columns that are computed from timestamps
 	keyer       *order.Keyer      // for sort_within; nil if rows are not sorted
 	output      *existing.DataSet // the data set that the job adds files to; nil if there is none
+	stored      existing.Stored   // the description in the output of a job that adds files
 	rows        bool              // see LookAtRows
 	memory      int64             // of an attempt; 0 if unknown
 	// directories are the partition columns of a job that adds files to a data set.

@@ -27,8 +27,10 @@ func (l layout) commitFiles(ctx context.Context, a commit.StepArgs) error {
 	if err := l.refuseLateFiles(a); err != nil {
 		return err
 	}
-	if err := l.permitMarkers(a); err != nil {
-		return err
+	if HasMarkers(a) {
+		if _, err := l.permitMarkers(a); err != nil {
+			return err
+		}
 	}
 	rec, err := l.findRecord()
 	if err != nil {

@@ -30,7 +30,7 @@ import (
 //	out/_sluice-read-<list>      the list marker
 //
 // The list marker is outside of the control directory, so that an overwrite by any version removes it. The names are
-// durable. keys.go describes a third kind of marker.
+// durable. keys.go and description.go describe two more kinds of markers.
 const (
 	versionPrefix = controlDir + "/read-"
 	listPrefix    = controlDir + "-read-"
@@ -51,7 +51,7 @@ func IsListMarker(rel string) bool {
 
 // IsMarker reports whether a file of an output is one of its own markers, or the key of an append to one of its
 // directories. They describe its rows, so they stay as long as the rows do.
-func IsMarker(rel string) bool { return isKeyMarker(rel) || IsListMarker(rel) }
+func IsMarker(rel string) bool { return isKeyMarker(rel) || IsListMarker(rel) || isDescription(rel) }
 
 // HasListMarker reports whether a list marker is among some files of an output.
 func HasListMarker(files []plan.OldFile) bool {
@@ -60,8 +60,8 @@ func HasListMarker(files []plan.OldFile) bool {
 
 // NumRemoved returns the number of the files that a job removes, for its receipt. Markers do not count.
 func NumRemoved(files []plan.OldFile) int64 {
-	isData := func(f plan.OldFile) bool { return !IsMarker(f.Path) }
-	return int64(lists.Count(files, isData))
+	counts := func(f plan.OldFile) bool { return !IsMarker(f.Path) }
+	return int64(lists.Count(WithoutDescriptions(files), counts))
 }
 
 // Markers are the committed markers of an output.
@@ -69,6 +69,8 @@ type Markers struct {
 	Versions []plan.ListVersion // ascending
 	Lists    []string           // ascending
 	Keys     []KeyMarker        // oldest first
+	// Descriptions are ordered by version and part.
+	Descriptions []DescriptionPart
 	// Claimed reports that a job, which may be dead, has claimed the output.
 	Claimed bool
 }
@@ -84,6 +86,9 @@ func MarkersAmong(paths []string) Markers {
 		if k, ok := parseKeyMarker(rel); ok {
 			m.Keys = append(m.Keys, k)
 		}
+		if part, ok := parseDescriptionPart(rel); ok {
+			m.Descriptions = append(m.Descriptions, part)
+		}
 		text, ok := strings.CutPrefix(rel, versionPrefix)
 		number, id, _ := strings.Cut(text, "-")
 		n, err := strconv.ParseInt(number, 10, 64)
@@ -93,6 +98,7 @@ func MarkersAmong(paths []string) Markers {
 	}
 	slices.Sort(m.Lists)
 	slices.SortFunc(m.Keys, compareKeys)
+	slices.SortFunc(m.Descriptions, compareParts)
 	slices.SortFunc(m.Versions, func(a, b plan.ListVersion) int {
 		return cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.ID, b.ID))
 	})
@@ -115,9 +121,9 @@ func (m Markers) Same(o Markers) bool {
 // Permit returns a conflict if a job with markers may not commit.
 func (m Markers) Permit(out string, a commit.StepArgs) error {
 	if a.List == nil {
-		return m.permitKey(out, a.KeyMarker)
+		return cmp.Or(m.permitKey(out, a.KeyMarker), m.permitDescription(out, a))
 	}
-	return m.permitList(out, a.List)
+	return cmp.Or(m.permitList(out, a.List), m.permitDescription(out, a))
 }
 
 // permitList returns a conflict unless the output has the version for which a change was planned. A job that was
@@ -133,12 +139,14 @@ func (m Markers) permitList(out string, c *plan.ListChange) error {
 
 // Outdated returns the paths of the markers that a committed job with markers makes useless.
 func (m Markers) Outdated(a commit.StepArgs) (paths []string) {
+	earlier, _ := m.splitDescriptions()
+	paths = lists.Of(earlier, func(p DescriptionPart) string { return p.Path })
 	c := a.List
 	if c == nil {
-		return m.oldKeys()
+		return append(paths, m.oldKeys()...)
 	}
 	if m.Newest() != c.Version {
-		return nil // a later job has the output
+		return paths // a later job has the output
 	}
 	for _, v := range m.Versions[:len(m.Versions)-1] {
 		paths = append(paths, VersionMarker(v))
@@ -151,18 +159,29 @@ func (m Markers) Outdated(a commit.StepArgs) (paths []string) {
 	return paths
 }
 
-// NewMarkers returns the paths of the markers that a job adds.
-func NewMarkers(a commit.StepArgs) []string {
+// AddsMarkers reports whether a job that adds some files publishes markers.
+func AddsMarkers(a commit.StepArgs, added []model.StagedFile) bool {
+	return a.List != nil || a.KeyMarker != "" || describes(a, added)
+}
+
+// HasMarkers reports whether the record of a job lists markers.
+func HasMarkers(a commit.StepArgs) bool { return a.Record.Markers.Path != "" }
+
+// New returns the paths of the markers of a job that adds and removes some files.
+func (m Markers) New(a commit.StepArgs, added []model.StagedFile, removed []plan.OldFile) (paths []string, err error) {
 	switch c := a.List; {
-	case !a.HasMarkers():
-		return nil
-	case c == nil:
-		return []string{a.KeyMarker}
-	case c.Starts():
-		return []string{VersionMarker(c.Version), ListMarker(c.List)}
-	default:
-		return []string{VersionMarker(c.Version)}
+	case c != nil && c.Starts():
+		paths = []string{VersionMarker(c.Version), ListMarker(c.List)}
+	case c != nil:
+		paths = []string{VersionMarker(c.Version)}
+	case a.KeyMarker != "":
+		paths = []string{a.KeyMarker}
 	}
+	if !describes(a, added) {
+		return paths, nil
+	}
+	parts, err := m.describe(a, added, removed)
+	return append(paths, parts...), err
 }
 
 // MarkerManifest returns the manifest of staged markers, and its reference in a staging directory. The name contains
@@ -183,7 +202,7 @@ func MarkerManifest(stage string, files []model.StagedFile) ([]byte, model.Manif
 // WithMarkers returns the arguments of a step with the manifest of the markers, which step commit.Record has staged.
 // The markers have no rows, so step commit.Check does not get them.
 func WithMarkers(step commit.Step, a commit.StepArgs) commit.StepArgs {
-	if a.Record.Markers.Path != "" && step != commit.Check && step != commit.Record {
+	if HasMarkers(a) && step != commit.Check && step != commit.Record {
 		a.Manifests = append(slices.Clip(a.Manifests), a.Record.Markers)
 	}
 	return a
@@ -229,11 +248,11 @@ func controlPaths(fsys vfs.FS, out string) (paths []string, err error) {
 }
 
 // stageMarkers stages the markers of a job, and returns their manifest.
-func (l layout) stageMarkers(a commit.StepArgs) (model.ManifestRef, error) {
+func (l layout) stageMarkers(paths []string) (model.ManifestRef, error) {
 	var files []model.StagedFile
-	for i, rel := range NewMarkers(a) {
+	for i, rel := range paths {
 		f := model.StagedFile{Staged: filepath.Join(l.stage(), fmt.Sprintf("marker-%d.tmp", i)), Final: rel}
-		if err := vfs.ReplaceFile(l.fs, f.Staged, nil); err != nil {
+		if err := vfs.WriteFile(l.fs, f.Staged, nil); err != nil && !errors.Is(err, fs.ErrExist) {
 			return model.ManifestRef{}, err
 		}
 		files = append(files, f)
@@ -245,16 +264,14 @@ func (l layout) stageMarkers(a commit.StepArgs) (model.ManifestRef, error) {
 	return ref, vfs.ReplaceFile(l.fs, ref.Path, b)
 }
 
-// permitMarkers returns a conflict if a job with markers may not commit.
-func (l layout) permitMarkers(a commit.StepArgs) error {
-	if !a.HasMarkers() {
-		return nil
-	}
+// permitMarkers returns the markers of the output, or a conflict if a job with markers may not commit.
+func (l layout) permitMarkers(a commit.StepArgs) (Markers, error) {
 	paths, err := controlPaths(l.fs, l.out)
 	if err != nil {
-		return err
+		return Markers{}, err
 	}
-	return MarkersAmong(paths).Permit(l.out, a)
+	m := MarkersAmong(paths)
+	return m, m.Permit(l.out, a)
 }
 
 // keepMarkers links the markers that the job does not remove into the directory that is exchanged with the output.
@@ -301,7 +318,7 @@ func (m Markers) keptBy(remove []plan.OldFile) (keep []string) {
 
 // removeOutdated removes the markers that a committed job makes useless.
 func (l layout) removeOutdated(a commit.StepArgs) error {
-	if !a.HasMarkers() {
+	if !HasMarkers(a) {
 		return nil
 	}
 	m, err := ReadMarkers(l.fs, l.out)

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/commit"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
@@ -29,29 +30,35 @@ type record struct {
 
 // writeRecord is step 1: it writes the publish record.
 func (l layout) writeRecord(a commit.StepArgs) (commit.StepResult, error) {
-	var markers model.ManifestRef
-	if a.HasMarkers() {
-		err := l.permitMarkers(a)
-		if err == nil {
-			markers, err = l.stageMarkers(a)
-		}
-		if err != nil {
-			return commit.StepResult{}, err
-		}
-		a.Manifests = append(slices.Clip(a.Manifests), markers)
+	var added []model.StagedFile
+	err := eachStaged(l.fs, a.Manifests, func(f model.StagedFile) error {
+		added = append(added, model.StagedFile{Final: f.Final, Bytes: f.Bytes})
+		return nil
+	})
+	var present Markers
+	if err == nil && AddsMarkers(a, added) {
+		present, err = l.permitMarkers(a)
+	}
+	if err != nil {
+		return commit.StepResult{}, err
 	}
 	r := record{Job: l.job, Side: model.TextOfPath(l.side), Manifests: a.Manifests}
-	if len(a.Old) > 0 || len(a.Directories) > 0 {
-		added, err := l.added(a.Manifests)
+	if r.Remove, err = Replaced(a, l.out, Finals(added)); err != nil {
+		return commit.StepResult{}, err
+	}
+	if err := MayReplace(l.out, r.Remove); err != nil {
+		return commit.StepResult{}, err
+	}
+	var markers model.ManifestRef
+	if AddsMarkers(a, added) {
+		paths, err := present.New(a, added, r.Remove)
+		if err == nil {
+			markers, err = l.stageMarkers(paths)
+		}
 		if err != nil {
 			return commit.StepResult{}, err
 		}
-		if r.Remove, err = Replaced(a, l.out, added); err != nil {
-			return commit.StepResult{}, err
-		}
-		if err := MayReplace(l.out, r.Remove); err != nil {
-			return commit.StepResult{}, err
-		}
+		r.Manifests = append(slices.Clip(r.Manifests), markers)
 	}
 	b, err := json.Marshal(r)
 	if err != nil {
@@ -171,6 +178,11 @@ func (p *Publisher) Files(a commit.StepArgs) ([]model.FileReceipt, error) {
 	}
 	slices.SortFunc(out, func(a, b model.FileReceipt) int { return strings.Compare(a.Path, b.Path) })
 	return out, nil
+}
+
+// Finals returns the names of files relative to the output.
+func Finals(files []model.StagedFile) []string {
+	return lists.Of(files, func(f model.StagedFile) string { return f.Final })
 }
 
 // added returns the final names of a job's files.

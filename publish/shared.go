@@ -17,8 +17,12 @@ import (
 const NothingToIgnore = "the output is not empty, and the mode is ignore"
 
 // Admit decides whether the mode of a job permits an output that contains the files old. nothing is the reason why the
-// job has nothing to do, or "".
+// job has nothing to do, or "". An output with only a description, whose data files were deleted, is empty.
 func Admit(mode model.Mode, out string, old []plan.OldFile) (nothing string, err error) {
+	if mode != model.ModeError && mode != model.ModeIgnore {
+		return "", nil
+	}
+	old = WithoutDescriptions(old)
 	switch {
 	case len(old) > 0 && mode == model.ModeError:
 		return "", model.Failf(model.ReasonConflict,
@@ -55,6 +59,7 @@ func KeepsChanging(inputs ...string) error {
 func CheckLate(a commit.StepArgs, out string, now []plan.OldFile, added []string) error {
 	// Only a job with the claim adds a marker. One that is not among the old files is kept on purpose.
 	now = slices.DeleteFunc(slices.Clone(now), func(f plan.OldFile) bool { return IsMarker(f.Path) })
+	added = slices.DeleteFunc(slices.Clone(added), IsMarker) // they are in no partition
 	written, err := withSpellings(a, out, now, added)
 	if err != nil {
 		return err

@@ -15,11 +15,8 @@ import (
 // shop=1.0, city=New York and city=New%20York. The values that a job writes are known only when its tasks have ended,
 // so they are compared with the output here, by the rules of the plan (plan.DirectoryColumn).
 
-// Replaced returns the files that a job removes from the output out; see commit.Replaced. added are its new files. They
-// may contain markers, which make no summary outdated.
+// Replaced returns the files that a job removes from the output out; see commit.Replaced. added are its new data files.
 func Replaced(a commit.StepArgs, out string, added []string) ([]plan.OldFile, error) {
-	markers := NewMarkers(a)
-	added = slices.DeleteFunc(added, func(rel string) bool { return slices.Contains(markers, rel) })
 	if err := checkTypes(a.Directories, out, added); err != nil {
 		return nil, err
 	}
@@ -27,7 +24,13 @@ func Replaced(a commit.StepArgs, out string, added []string) ([]plan.OldFile, er
 	if err != nil {
 		return nil, err
 	}
-	return commit.Replaced(a.Mode, a.Old, written), nil
+	removed := commit.Replaced(a.Mode, a.Old, written)
+	if a.Mode == model.ModeError || a.Mode == model.ModeIgnore { // see Admit
+		removed = append(removed, slices.DeleteFunc(slices.Clone(a.Old), func(f plan.OldFile) bool {
+			return !isDescription(path.Base(f.Path))
+		})...)
+	}
+	return removed, nil
 }
 
 // partition is the directory of a file down to its last partition column.

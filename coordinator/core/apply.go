@@ -144,6 +144,7 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	j.Profile.Plan = p.Figures
 	j.List, j.Landing = p.List, p.Landing
 	j.KeyMarker = p.KeyMarker
+	j.Description = p.Description
 	j.Published.Store = p.Store
 	j.shapes = shapesOf(j.Conf, j.Planned)
 	j.State, j.Running = model.JobRunning, now
@@ -559,6 +560,7 @@ func (d *JobEnded) apply(c *Core, j *job, now time.Time) error {
 	j.Conf = model.JobConf{}
 	j.Planned = nil
 	j.List, j.Landing = nil, nil
+	j.Description = nil
 	j.Stages = nil
 	j.Parts = planParts{}
 	j.SizePart = sizeParts{}

@@ -200,6 +200,8 @@ type JobPlanned struct {
 
 	KeyMarker   string                 `json:"key_marker,omitempty"`
 	Directories []plan.DirectoryColumn `json:"directories,omitempty"` // see plan.Job
+
+	Description *plan.DescriptionChange `json:"description,omitempty"`
 }
 
 // ReducePart contains some of a reduce stage's ranges, in order. Seq has the same meaning as in PlanPart.

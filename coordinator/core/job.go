@@ -49,6 +49,8 @@ type job struct {
 	// of an append that stores its key in the output; it stays when the job ends
 	KeyMarker string `json:"key_marker,omitempty"`
 
+	Description *plan.DescriptionChange `json:"description,omitempty"` // see plan.Job
+
 	Pub        commit.Publication  `json:"pub,omitzero"`
 	Published  commit.StepResult   `json:"published,omitzero"` // sums over the results of the steps
 	Receipt    *model.Receipt      `json:"receipt,omitempty"`
@@ -292,6 +294,7 @@ func (e Planned) handle(c *Core) {
 
 		KeyMarker:   e.Plan.KeyMarker,
 		Directories: e.Plan.Directories,
+		Description: e.Plan.Description,
 	}})
 	c.advance(j)
 }

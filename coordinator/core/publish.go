@@ -90,7 +90,7 @@ func publishMode(j *job) model.Mode {
 func (c *Core) publishArgs(j *job) commit.StepArgs {
 	args := commit.StepArgs{
 		Conf: j.Conf, Mode: publishMode(j), Verify: j.Spec.Verify, Old: j.Old.all(), Record: j.Published.Record,
-		KeyMarker: j.KeyMarker, Directories: j.Directories,
+		KeyMarker: j.KeyMarker, Directories: j.Directories, Description: j.Description,
 	}
 	if args.Conf.Job == "" {
 		args.Conf = j.unused

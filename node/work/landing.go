@@ -49,14 +49,19 @@ func (w *Work) planNew(ctx context.Context, a core.PlanJob, slots int, memory in
 	}
 	for range maxPlans {
 		j, err := w.tryNew(ctx, a, out, slots, memory)
-		if !errors.Is(err, errOutdated) {
+		if !errors.Is(err, errOutdated) && !errors.Is(err, planner.ErrOtherDescription) {
 			return j, err
 		}
 	}
+	return plan.Job{}, keptBusy(out)
+}
+
+// keptBusy returns the conflict of a job whose output other jobs have changed during each of its plans.
+func keptBusy(out string) error {
 	f := model.Failf(model.ReasonConflict,
 		"output %s is being written by other jobs: use --wait to begin after them, or choose another --out", out)
 	f.Busy = true
-	return plan.Job{}, f
+	return f
 }
 
 // markers returns the committed markers of an output.

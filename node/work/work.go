@@ -92,11 +92,16 @@ func (w *Work) planWith(ctx context.Context, a core.PlanJob, slots int, memory i
 	if len(a.Spec.Stages) > 0 {
 		look = w.lookAtPrograms
 	}
-	s, j, err := look(ctx, a, slots, memory)
-	if err != nil || j.Nothing != "" {
-		return j, err
+	for range maxPlans {
+		s, j, err := look(ctx, a, slots, memory)
+		if err != nil || j.Nothing != "" {
+			return j, err
+		}
+		if j, err = w.claimFor(ctx, a, s, j, last); !errors.Is(err, planner.ErrOtherDescription) {
+			return j, err
+		}
 	}
-	return w.claimFor(ctx, a, s, j, last)
+	return plan.Job{}, keptBusy(a.Spec.Out)
 }
 
 // claimFor claims the output for a plan, and checks that the plan is still valid. last completes the plan when all else
@@ -132,11 +137,7 @@ func (w *Work) claimFor(ctx context.Context, a core.PlanJob, s *planner.Survey, 
 		err = tableformat.OutputOf(&s.Spec).CheckBelow(p.Tables)
 	}
 	if err == nil {
-		output := readfs.New(ctx, w.FS, w.Stores)
-		if err = s.OutputStillEmpty(ctx, output); err == nil && p.Marked {
-			err = s.CheckZone(ctx, output)
-		}
-		err = errors.Join(err, output.Close())
+		j.Description, err = w.checkClaimed(ctx, s, p)
 	}
 	if err == nil {
 		err = last(&j)
@@ -150,6 +151,24 @@ func (w *Work) claimFor(ctx context.Context, a core.PlanJob, s *planner.Survey, 
 	j.Conf.ShareToken = p.ShareToken
 	j.Old = old
 	return j, nil
+}
+
+// checkClaimed checks that the claimed output is the one for which a job was planned, and returns the description that
+// the job publishes.
+func (w *Work) checkClaimed(ctx context.Context, s *planner.Survey,
+	p publish.Prepared) (c *plan.DescriptionChange, err error) {
+	output := readfs.New(ctx, w.FS, w.Stores)
+	defer func() { err = errors.Join(err, output.Close()) }()
+	if c, err = s.NextDescription(ctx, output); err != nil {
+		return nil, err
+	}
+	if err = s.OutputStillEmpty(ctx, output); err == nil && p.Marked {
+		err = s.CheckZone(ctx, output)
+	}
+	if w.NoneOlder != nil && w.NoneOlder(model.VersionMarkers) != nil {
+		return nil, err // such a coordinator could undo the rows and leave the markers
+	}
+	return c, err
 }
 
 // look plans a job without programs.

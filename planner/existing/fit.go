@@ -75,7 +75,7 @@ func (d *DataSet) Fit(rows unify.Input, p model.Partitioning) (*schema.Schema, [
 
 // CheckPartitions returns an error if the partition columns of a job differ from those of the directories.
 func (d *DataSet) CheckPartitions(by []string) error {
-	if slices.ContainsFunc(d.layouts, func(l []string) bool { return slices.Equal(l, by) }) {
+	if !d.HasFiles() || slices.ContainsFunc(d.layouts, func(l []string) bool { return slices.Equal(l, by) }) {
 		return nil
 	}
 	have, want := d.layouts[0], strings.Join(by, ",")

@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/formats/textvalue"
 	"github.com/sluice-engine/sluice/internal/period"
 )
 
@@ -29,5 +31,7 @@ func (d *DataSet) PeriodsAsNumbers(column string, f period.Frequency) (example i
 // NumbersInText reports whether a column of text files has whole numbers only.
 func (d *DataSet) NumbersInText(column string) bool {
 	i := d.Schema.Root().FieldIndexByName(column)
-	return d.Text() && i >= 0 && kindOf(d.Schema.Root().Field(i)) == hive.KindWhole && !slices.Contains(d.blank, column)
+	_, asTexts := textvalue.IsPeriod(description.FieldNamed(d.Description.Meanings, column))
+	whole := i >= 0 && kindOf(d.Schema.Root().Field(i)) == hive.KindWhole
+	return d.Text() && whole && !asTexts && !slices.Contains(d.blank, column)
 }

@@ -1,7 +1,6 @@
 package existing
 
 import (
-	"context"
 	"fmt"
 	"slices"
 
@@ -9,36 +8,37 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/parquet"
+	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/hive"
-	"github.com/sluice-engine/sluice/dataset/recordfile"
-	"github.com/sluice-engine/sluice/formats/arrowlane"
+	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/csv"
 	"github.com/sluice-engine/sluice/formats/format"
-	"github.com/sluice-engine/sluice/formats/record"
-	"github.com/sluice-engine/sluice/formats/textinfer"
-	"github.com/sluice-engine/sluice/internal/lists"
-	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 )
 
-// CSV and NDJSON files have no types. Readers infer them from the values, so the data set has the types that fit all
-// files of the sample.
+// CSV and NDJSON files have no types. The description has those with which they were written. For files that it does not
+// cover, the data set has the types that readers infer from the values.
 
-// inferTypes sets the schema of text files. If no types fit all of them, the schema of the newest file is kept.
-func (d *DataSet) inferTypes(ctx context.Context, fsys vfs.FS, files []parquet.Found, text model.TextOptions) error {
-	source := func(f parquet.Found) record.Source { return recordfile.Source(fsys, f.Path, f.Size) }
-	sources := lists.Of(files, source)
-	o := written(text)
-	o.JoinByName = true
-	seen, err := format.Infer(ctx, d.Format, sources, o, textinfer.Limits{Files: len(files), Records: textRecords})
-	if err != nil {
-		return ctx.Err()
+// JoinText returns the columns of two sets of text files. A column is text if no other type can store its values.
+func JoinText(a, b unify.Input) (unify.Input, error) {
+	both, conflicts, err := description.Join(a, b)
+	if err != nil || len(conflicts) == 0 {
+		return both, err
 	}
-	sc, err := arrowlane.ToParquet(seen.Schema)
-	if err == nil {
-		d.Schema, d.blank = sc, seen.Blank()
+	for _, n := range unify.Fields(both.Schema) {
+		in := func(c *parquet.Mismatch) bool { return description.Contains(n.Name(), c.Column) }
+		if kindOf(n) == "" || !slices.ContainsFunc(conflicts, in) {
+			continue
+		}
+		text, err := hive.Node(n.Name(), "string")
+		if err != nil {
+			return both, err
+		}
+		if both.Schema, err = unify.Replace(both.Schema, n.Name(), text); err != nil {
+			return both, err
+		}
 	}
-	return err
+	return both, nil
 }
 
 // kindOf returns the kind of a column, "" for structures and lists.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-engine/sluice/commit"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/publish"
 	"github.com/sluice-engine/sluice/storage"
@@ -59,23 +60,27 @@ func (p place) controlObjects(ctx context.Context) (s state, paths []string, err
 }
 
 // stageMarkers stages the markers of a job, and returns their manifest. A step that is repeated after it has written
-// the record returns the manifest of that record.
-func (p place) stageMarkers(ctx context.Context, a commit.StepArgs) (ref model.ManifestRef, err error) {
+// the record returns the manifest of that record, or none if a coordinator without descriptions has written it.
+func (p place) stageMarkers(ctx context.Context, a commit.StepArgs, paths []string) (ref model.ManifestRef, err error) {
 	r, _, err := p.readRecord(ctx)
 	if err != nil {
 		return ref, err
 	}
-	if r != nil && len(r.Manifests) > 0 {
+	if r != nil && len(r.Manifests) > len(a.Manifests) {
 		return r.Manifests[len(r.Manifests)-1], nil
 	}
+	if r != nil && slices.Equal(r.Manifests, a.Manifests) {
+		return ref, nil
+	}
 	stage := p.at(p.stage()).Path()
-	var files []model.StagedFile
-	for _, rel := range publish.NewMarkers(a) {
-		f := model.StagedFile{Staged: stage + "marker.tmp", Final: rel}
-		if f.Upload, err = p.stageEmpty(ctx, rel); err != nil {
-			return ref, err
-		}
-		files = append(files, f)
+	files := make([]model.StagedFile, len(paths))
+	err = parallel.Each(ctx, atOnce, len(paths), func(i int) (err error) {
+		files[i] = model.StagedFile{Staged: stage + "marker.tmp", Final: paths[i]}
+		files[i].Upload, err = p.stageEmpty(ctx, paths[i])
+		return err
+	})
+	if err != nil {
+		return ref, err
 	}
 	b, ref, err := publish.MarkerManifest(stage, files)
 	if err != nil {
@@ -100,21 +105,19 @@ func (p place) stageEmpty(ctx context.Context, rel string) ([]byte, error) {
 	return json.Marshal(sealed)
 }
 
-// permitMarkers returns a conflict if a job with markers may not commit.
-func (p place) permitMarkers(ctx context.Context, a commit.StepArgs) error {
-	if !a.HasMarkers() {
-		return nil
-	}
+// permitMarkers returns the markers of the output, or a conflict if a job with markers may not commit.
+func (p place) permitMarkers(ctx context.Context, a commit.StepArgs) (publish.Markers, error) {
 	_, paths, err := p.controlObjects(ctx)
 	if err != nil {
-		return err
+		return publish.Markers{}, err
 	}
-	return publish.MarkersAmong(paths).Permit(p.url.String(), a)
+	m := publish.MarkersAmong(paths)
+	return m, m.Permit(p.url.String(), a)
 }
 
 // removeOutdated removes the markers that a committed job makes useless.
 func (p place) removeOutdated(ctx context.Context, a commit.StepArgs) error {
-	if !a.HasMarkers() {
+	if !publish.HasMarkers(a) {
 		return nil
 	}
 	m, err := p.markers(ctx)

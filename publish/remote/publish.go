@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/commit"
-	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
@@ -61,7 +60,10 @@ func (p *Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs)
 		a.Conf.Out = l.at(strings.TrimSuffix(l.prefix, "/")).Path()
 		return p.Check(ctx, found, a)
 	case commit.Commit:
-		if err = l.permitMarkers(ctx, a); err == nil {
+		if publish.HasMarkers(a) {
+			_, err = l.permitMarkers(ctx, a)
+		}
+		if err == nil {
 			err = l.commitJob(ctx)
 		}
 	case commit.Finish:
@@ -80,24 +82,30 @@ func (p *Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs)
 
 // writeRecord is step 1: it writes the publish record.
 func (p place) writeRecord(ctx context.Context, a commit.StepArgs) (commit.StepResult, error) {
-	var markers model.ManifestRef
-	if a.HasMarkers() {
-		err := p.permitMarkers(ctx, a)
-		if err == nil {
-			markers, err = p.stageMarkers(ctx, a)
-		}
-		if err != nil {
-			return commit.StepResult{}, err
-		}
-		a.Manifests = append(slices.Clip(a.Manifests), markers)
-	}
 	files, err := p.added(ctx, a.Manifests)
+	var present publish.Markers
+	if err == nil && publish.AddsMarkers(a, files) {
+		present, err = p.permitMarkers(ctx, a)
+	}
 	if err != nil {
 		return commit.StepResult{}, err
 	}
 	r := record{Job: p.job, UUID: p.uuid, Manifests: a.Manifests}
-	if r.Remove, err = publish.Replaced(a, a.Conf.Out, finals(files)); err != nil {
+	if r.Remove, err = publish.Replaced(a, a.Conf.Out, publish.Finals(files)); err != nil {
 		return commit.StepResult{}, err
+	}
+	var markers model.ManifestRef
+	if publish.AddsMarkers(a, files) {
+		paths, err := present.New(a, files, r.Remove)
+		if err == nil {
+			markers, err = p.stageMarkers(ctx, a, paths)
+		}
+		if err != nil {
+			return commit.StepResult{}, err
+		}
+	}
+	if markers.Path != "" {
+		r.Manifests = append(slices.Clip(r.Manifests), markers)
 	}
 	b, err := json.Marshal(r)
 	if err != nil {
@@ -140,11 +148,6 @@ func (p place) added(ctx context.Context, manifests []model.ManifestRef) ([]mode
 	return files, err
 }
 
-// finals returns the names of files relative to the output.
-func finals(files []model.StagedFile) []string {
-	return lists.Of(files, func(f model.StagedFile) string { return f.Final })
-}
-
 // upload returns the upload of a staged file, as its manifest records it.
 func (p place) upload(f *model.StagedFile) (s storage.Staged, err error) {
 	if err = json.Unmarshal(f.Upload, &s); err == nil {
@@ -171,7 +174,7 @@ func (p place) complete(ctx context.Context, a commit.StepArgs) error {
 	if err != nil {
 		return err
 	}
-	if err := publish.CheckLate(a, p.url.String(), now, finals(files)); err != nil {
+	if err := publish.CheckLate(a, p.url.String(), now, publish.Finals(files)); err != nil {
 		return err
 	}
 	staged := make([]storage.Staged, len(files))
