@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -236,12 +238,30 @@ func flagOf(key string) string { return strings.ReplaceAll(key, "_", "-") }
 
 // fieldOf returns the field of a struct with the given key.
 func fieldOf(v reflect.Value, key string) (reflect.Value, bool) {
-	for _, f := range reflect.VisibleFields(v.Type()) {
-		if !f.Anonymous && f.IsExported() && jsonKey(f) == key {
-			return v.FieldByIndex(f.Index), true
+	index, ok := fieldIndices(v.Type())[key]
+	if !ok {
+		return reflect.Value{}, false
+	}
+	return v.FieldByIndex(index), true
+}
+
+// indicesByType has the results of fieldIndices. Each start of the program looks up the flags of all commands.
+var indicesByType sync.Map
+
+// fieldIndices returns the places of the fields of a struct, by their keys.
+func fieldIndices(t reflect.Type) map[string][]int {
+	cached, _ := indicesByType.Load(t)
+	if indices, ok := cached.(map[string][]int); ok {
+		return indices
+	}
+	indices := map[string][]int{}
+	for _, f := range slices.Backward(reflect.VisibleFields(t)) { // the first field with a key counts
+		if !f.Anonymous && f.IsExported() {
+			indices[jsonKey(f)] = f.Index
 		}
 	}
-	return reflect.Value{}, false
+	indicesByType.Store(t, indices)
+	return indices
 }
 
 // jobKeys returns all keys of a job file, in the order of the fields.
