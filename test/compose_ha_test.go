@@ -45,6 +45,7 @@ func TestComposeSurvives(t *testing.T) {
 		t.Skip("set SLUICE_TEST_DOCKER=1 to run the cluster that loses containers (needs a Docker engine)")
 	}
 	t.Parallel()
+	useEngine(t)
 	c := startHA(t)
 
 	t.Run("executors", func(t *testing.T) {
@@ -213,10 +214,15 @@ func (c *haCluster) processors(n string) {
 	c.docker(append([]string{"update", "--cpus", n}, c.containers(haExecutors)...)...)
 }
 
-// ask sends a request to the cluster. While the cluster has no leader, the request waits for one.
+// ask sends a request to the cluster until it is answered: a container runs before its coordinator listens.
 func (c *haCluster) ask(t *testing.T, into any, args ...string) {
 	t.Helper()
-	mustSluice(t, slices.Concat(args, []string{"-o", "json"}, c.flags)...).decode(t, into)
+	var answer result
+	waitFor(t, "an answer of the cluster", stateDeadline, func() (bool, string) {
+		answer = sluice(t, slices.Concat(args, []string{"-o", "json"}, c.flags)...)
+		return answer.code == 0, answer.String()
+	})
+	answer.decode(t, into)
 }
 
 func (c *haCluster) executors(t *testing.T) (alive []executorStatus) {

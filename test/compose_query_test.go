@@ -14,6 +14,8 @@ func TestQueriesOnTheComposeCluster(t *testing.T) {
 	if os.Getenv("SLUICE_TEST_DOCKER") == "" {
 		t.Skip("set SLUICE_TEST_DOCKER=1 to run the compose cluster (needs a Docker engine)")
 	}
+	t.Parallel()
+	useEngine(t)
 	root := composeRoot(t)
 	build := exec.Command("make", "-C", root, "image-duckdb")
 	build.Env = environment(t)

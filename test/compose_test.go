@@ -24,7 +24,8 @@ func TestComposeCluster(t *testing.T) {
 	if os.Getenv("SLUICE_TEST_DOCKER") == "" {
 		t.Skip("set SLUICE_TEST_DOCKER=1 to run the compose cluster (needs a Docker engine)")
 	}
-	t.Parallel() // in parallel with the other cluster: both mostly wait
+	t.Parallel()
+	useEngine(t)
 	const rows, files, types = 2_000_000, 200, 500
 	root := composeRoot(t)
 	t.Cleanup(func() { removeCluster(t, root) })
@@ -71,6 +72,15 @@ func TestComposeCluster(t *testing.T) {
 	if err != nil || strings.TrimSpace(string(left)) != "" {
 		t.Errorf("containers that still run after the demo: %q (%v)", left, err)
 	}
+}
+
+var engine sync.Mutex
+
+// useEngine gives the Docker engine to one test at a time. The tests build the same images and share .cluster.
+func useEngine(t *testing.T) {
+	t.Helper()
+	engine.Lock()
+	t.Cleanup(engine.Unlock)
 }
 
 // buildImage builds the image and creates the token, once for all tests.
