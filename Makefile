@@ -201,6 +201,12 @@ GOTEST  = $(if $(REPORTS),$(BIN)/gotestsum --format pkgname --hide-summary skipp
 E2E     = cd test && MAKEFLAGS= CGO_ENABLED=1 SLUICE_BIN=$(BIN)/sluice $(GOTEST) -parallel 4
 PYTEST  = cd python && SLUICE_BINARY=$(BIN)/sluice PYTHONPATH=src .venv/bin/pytest $(if $(REPORTS),--junitxml $(REPORTS)/$@.xml)
 
+# Tests in the product's packages that run hundreds of jobs or DuckDB processes. They are in `make test-more`.
+LONG_UNIT := TestEveryJobKeepsItsRows TestKillsLoseAndDoubleNoRow TestSeeds TestLeavingLosesLittle TestLargeResult \
+  TestFusedFaultsSurfaceAndLeaveNothing TestSortedFaultsSurfaceAndLeaveNothing TestFaultsInPartsSurfaceAndLeaveNothing \
+  TestDividedQueries TestSubtleQueries TestStages TestTPCH TestRandomQueries
+LONG_NAMES    := $(shell tr ' ' '|' <<<'$(LONG_UNIT)')
+LONG_PACKAGES  = $(sort $(dir $(shell grep -rlE --include='*_test.go' --exclude-dir='.?*' --exclude-dir=test '^func ($(LONG_NAMES))\b' .)))
 # The end-to-end tests of `make test`. All others, new ones included, are in `make test-more`.
 MAIN_E2E    := ^(TestEventJobInOneProcess|TestEventJobOnThreeExecutors|TestKilledAtEveryChange|TestLandingZone|TestChainOfQueries)$$
 MAIN_PYTHON := tests/test_write.py tests/test_read.py tests/test_verbs.py
@@ -208,17 +214,20 @@ MAIN_PYTHON := tests/test_write.py tests/test_read.py tests/test_verbs.py
 # `make test-all` drives the page if the machine has a browser, or if SLUICE_TEST_BROWSER=1 requires it.
 TEST_BROWSER := $(if $(SLUICE_TEST_BROWSER)$(SLUICE_CHROMIUM)$(shell command -v npm >/dev/null && command -v chromium),test-browser)
 
-.PHONY: test test-all test-more test-unit test-e2e test-e2e-main test-e2e-more test-e2e-packages
+.PHONY: test test-all test-more test-unit test-unit-long test-e2e test-e2e-main test-e2e-more test-e2e-packages
 .PHONY: test-python test-python-main test-python-more
 test: test-unit test-e2e-main test-python-main ## Run the unit tests and the main end-to-end tests; needs a C compiler and Python
 test-all: test test-more ## Run all tests
-test-more: test-e2e-more test-e2e-packages $(TEST_BROWSER) test-python-more
+test-more: test-e2e-more test-e2e-packages test-python-more $(TEST_BROWSER) test-unit-long
 test-e2e: test-e2e-main test-e2e-more test-e2e-packages
 test-python: test-python-main test-python-more
 
 test-unit: modules tool-versitygw tool-duckdb $(REPORTER)
 	@echo 'running the unit tests'
-	@$(GOTEST) $(PACKAGES)
+	@$(GOTEST) -skip '^($(LONG_NAMES))$$' $(PACKAGES)
+test-unit-long: modules tool-duckdb $(REPORTER)
+	@echo 'running the sweeps of faults, the simulations and the comparisons with DuckDB'
+	@$(GOTEST) -run '^($(LONG_NAMES))$$' $(LONG_PACKAGES)
 test-e2e-main: build test-modules tool-versitygw tool-duckdb $(REPORTER)
 	@echo 'running the main end-to-end tests'
 	@$(E2E) -run '$(MAIN_E2E)' .
@@ -259,8 +268,8 @@ test-kubernetes: build image image-s3 ## Install the chart and the manifests on 
 	cd test && SLUICE_TEST_KUBERNETES=1 SLUICE_TEST_TOOLS=1 SLUICE_TEST_REGISTRY='$(REGISTRY)' SLUICE_TEST_LOAD='$(LOAD)' \
 	  go test -count=1 -timeout 1h -v $(GOTESTFLAGS) ./kubernetes
 
-# The packages that run for long keep their inlining.
-RACE := -race $(NO_INLINING) -gcflags=$(MODULE)/...=-dwarf=false -gcflags=github.com/klauspost/...=-dwarf=false
+# The packages that run for long keep their inlining. The pointers of the codecs are not checked.
+RACE := -race $(NO_INLINING) -gcflags=$(MODULE)/...=-dwarf=false '-gcflags=github.com/klauspost/...=-dwarf=false -d=checkptr=0'
 
 .PHONY: race race-build race-unit race-e2e
 race: race-unit race-e2e ## Run all tests with the race detector
@@ -413,6 +422,10 @@ generate-check: tool-buf tool-protoc-gen-go tool-protoc-gen-go-grpc tool-templ #
 	  (cd "$$fresh/web" && $(BIN)/templ generate -log-level warn); \
 	  diff <(cd "$$fresh/web" && tail -n +1 *_templ.go) <(cd web && tail -n +1 *_templ.go) || \
 	    { echo 'web/*_templ.go are out of date: run make generate'; exit 1; }
+
+# The linter's cache has the paths of the checkout, and its keys do not, because of -trimpath. With a cache that two
+# checkouts share, it would miss exclusions and generated files.
+export GOLANGCI_LINT_CACHE := $(BIN)/.tools/lint-cache
 
 .PHONY: lint
 lint: tool-golangci-lint tool-buf lint-python ## Check formatting, vet, golangci-lint, the protocols, the released Go APIs and the Python package

@@ -1,4 +1,4 @@
-"""Prints the slowest tests in a directory of JUnit files, the tests that failed, and the numbers of all."""
+"""Prints the slowest tests in a directory of JUnit files, the failures, and the numbers of all."""
 
 from __future__ import annotations
 
@@ -9,6 +9,8 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 SLOWEST = 20
+FAILURE_LINES = 15
+FAILURE_COLUMNS = 300
 
 
 @dataclass(frozen=True)
@@ -16,6 +18,7 @@ class Test:
     name: str
     seconds: float
     result: str
+    output: str
 
 
 def tests_in(report: Path) -> list[Test]:
@@ -24,7 +27,8 @@ def tests_in(report: Path) -> list[Test]:
         package = case.get("classname", "").removeprefix("github.com/sluice-engine/sluice/")
         tags = {child.tag for child in case}
         result = "failed" if tags & {"failure", "error"} else "skipped" if "skipped" in tags else "passed"
-        tests.append(Test(f"{report.stem}: {package} {case.get('name')}", float(case.get("time", 0)), result))
+        output = "".join(child.text or "" for child in case if child.tag in ("failure", "error"))
+        tests.append(Test(f"{report.stem}: {package} {case.get('name')}", float(case.get("time", 0)), result, output))
     return tests
 
 
@@ -37,6 +41,8 @@ def main(directory: Path) -> None:
     for test in tests:
         if test.result == "failed":
             print(f"FAILED {test.name}")
+            for line in test.output.splitlines()[:FAILURE_LINES]:
+                print(f"    {line[:FAILURE_COLUMNS]}")
     count = Counter(test.result for test in tests)
     print(f"{count['passed']} passed, {count['failed']} failed, {count['skipped']} skipped")
 
