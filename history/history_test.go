@@ -222,7 +222,7 @@ func TestManyProcessesWriteOneHistory(t *testing.T) {
 
 func TestARecordHasAtMost256KiB(t *testing.T) {
 	r := ended(noon, 1)
-	paths := slices.Repeat([]string{strings.Repeat("<ä", 500)}, 2000)
+	paths := slices.Repeat([]string{strings.Repeat("<ä", 500)}, 250)
 	r.Spec.Input, r.Receipt.Input = paths, paths
 	r.Spec.Inputs = map[string]model.InputPaths{"events": paths}
 	r.Failure = &model.Failure{Message: strings.Repeat("x", 1<<20)}

@@ -33,6 +33,9 @@ func TestFieldsNextToTheRowsOfJSONAreNotOverwrittenUnasked(t *testing.T) {
 }
 
 func TestManyColumnsNameTheMemoryThatIsEnough(t *testing.T) {
+	if testing.Short() {
+		t.Skip("14,000 columns take long with the race detector")
+	}
 	in := filepath.Join(t.TempDir(), "a.parquet")
 	table(t, in, arrow.PrimitiveTypes.Int64, []string{"x"})
 	wide := filepath.Join(t.TempDir(), "wide.csv")

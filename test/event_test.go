@@ -3,6 +3,7 @@ package e2e
 import (
 	"path/filepath"
 	"reflect"
+	"sync/atomic"
 	"testing"
 )
 
@@ -97,14 +98,12 @@ func checkEventJob(t *testing.T, in string, j job, r receipt) map[string]int64 {
 	}
 	sameRows(t, in, j.out, "type")
 	// The content hash does not depend on how the job was executed.
-	if eventHash == "" {
-		eventHash = string(r.Hash.RowSum)
-	}
-	if string(r.Hash.RowSum) != eventHash {
-		t.Errorf("the content hash is %s; another run of this job had %s", r.Hash.RowSum, eventHash)
+	eventHash.CompareAndSwap(nil, string(r.Hash.RowSum))
+	if first := eventHash.Load(); first != string(r.Hash.RowSum) {
+		t.Errorf("the content hash is %s; another run of this job had %s", r.Hash.RowSum, first)
 	}
 	return files
 }
 
 // eventHash is the content hash in the first receipt of the event job.
-var eventHash string
+var eventHash atomic.Value

@@ -253,7 +253,7 @@ func TestTypesBetweenTheTasksOfAQuery(t *testing.T) {
 func TestRowsOfTextThatAQueryReads(t *testing.T) {
 	t.Parallel()
 	needDuckDB(t)
-	setenv(t, taskSize, "1")
+	setenv(t, taskSize, "4000") // some tasks for each file
 	dir := t.TempDir()
 	var a, b strings.Builder
 	for i := range 600 {

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/spf13/cobra"
@@ -88,9 +89,10 @@ func texts(v any) (all []string) {
 }
 
 func isVerb(args []string) bool {
-	return len(args) > 0 &&
-		slices.ContainsFunc(testRoot().Commands(), func(c *cobra.Command) bool { return c.Name() == args[0] })
+	return len(args) > 0 && slices.ContainsFunc(verbs(), func(c *cobra.Command) bool { return c.Name() == args[0] })
 }
+
+var verbs = sync.OnceValue(func() []*cobra.Command { return testRoot().Commands() })
 
 func checkCommandLine(t *testing.T, file string, args []string) {
 	t.Helper()

@@ -156,7 +156,7 @@ func TestLargeRowGroupsAreReadAhead(t *testing.T) {
 		files = append(files, path)
 	}
 	var outputs []string
-	for _, threads := range []int{1, 2, 8} {
+	for _, threads := range variants(8, 2, 1) {
 		j := newJob(t, files, 1, byValue)
 		j.fuse()
 		j.threads = threads
@@ -164,8 +164,9 @@ func TestLargeRowGroupsAreReadAhead(t *testing.T) {
 		j.checkOutput(t, want)
 		outputs = append(outputs, j.conf.Out)
 	}
-	sameFiles(t, outputs[0], outputs[1])
-	sameFiles(t, outputs[0], outputs[2])
+	for _, other := range outputs[1:] {
+		sameFiles(t, outputs[0], other)
+	}
 }
 
 // TestClosedPagesWaitInFiles has full pages that do not fit into memory, of few partitions and of many.
@@ -188,7 +189,7 @@ func TestClosedPagesWaitInFiles(t *testing.T) {
 		countRows(t, path, nil, want)
 		files = append(files, path)
 	}
-	for _, memory := range []int64{200_000, 800_000, 2_000_000} {
+	for _, memory := range variants[int64](200_000, 800_000, 2_000_000) {
 		var jobs []*job
 		for _, threads := range []int{1, 3} {
 			j := newJob(t, files, 4, byValue)
@@ -241,7 +242,7 @@ func ids(t *testing.T, path string) (out []int64) {
 func TestFusedRowsStayInTheirOrder(t *testing.T) {
 	files, _ := typesFiles(t, 43, 9, 400, 20)
 	for _, p := range []model.Partitioning{byValue, byHash, {Kind: model.PartitionRoundRobin, N: 150}} {
-		for _, memory := range []int64{1, 120_000, 300_000, 900_000} {
+		for _, memory := range variants[int64](300_000, 1, 120_000, 900_000) {
 			j := newJob(t, files, 2, p)
 			j.fuse()
 			j.env.MemoryBytes, j.threads = memory, 4
@@ -268,6 +269,7 @@ func TestFusedFaultsSurfaceAndLeaveNothing(t *testing.T) {
 	for _, cause := range []error{nil, unix.ENOSPC} {
 		for _, memory := range []int64{20_000, 64 << 20} { // with and without spills
 			t.Run(fmt.Sprint(memory, " ", cause), func(t *testing.T) {
+				t.Parallel()
 				j := newJob(t, files, 2, byValue)
 				j.fuse()
 				j.env.MemoryBytes = memory

@@ -32,6 +32,14 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
+// variants returns all values, or in a short run the first: with the race detector a job takes ten times as long.
+func variants[T any](all ...T) []T {
+	if testing.Short() {
+		return all[:1]
+	}
+	return all
+}
+
 // job is a job whose attempts the test runs one by one, without a coordinator and executors.
 type job struct {
 	fs       vfs.FS
@@ -110,14 +118,15 @@ func (j *job) run(ctx context.Context, spec model.TaskSpec,
 	sources []model.MapSource) (res model.AttemptResult, err error) {
 	env := j.env
 	env.FS, env.Fetch.FS = j.fs, j.fs
-	if env.Buffers == nil { // then no buffer may be in use after the attempt
+	if env.Buffers == nil {
 		env.Buffers = new(memory.Buffers)
 		defer func() { err = errors.Join(err, env.Buffers.Close()) }()
 	}
+	before := env.Buffers.InUse() // attempts that have failed need not release theirs
 	res, err = runner.Run(ctx, env, model.Assignment{
 		Attempt: model.AttemptID{Task: spec.Task}, Spec: spec, Conf: j.conf, Sources: sources, Threads: j.threads,
 	})
-	if n := env.Buffers.InUse(); err == nil && n != 0 {
+	if n := env.Buffers.InUse() - before; err == nil && n != 0 {
 		err = fmt.Errorf("%d bytes of buffers were not released", n)
 	}
 	return res, err

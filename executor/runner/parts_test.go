@@ -113,8 +113,8 @@ func (j *job) sortParts(t *testing.T, file, by string, least ...string) {
 // Most rows are in one part, and with the bounds of the second case all are.
 func TestPartsAreSorted(t *testing.T) {
 	files, want := oneGroup(t, 5, 300)
-	for _, least := range [][]string{{"10", "20", "3", "8", "9"}, {"x", "x", "x", "y", "z"}} {
-		for _, memory := range []int64{40_000, 64 << 20} {
+	for _, least := range variants([]string{"10", "20", "3", "8", "9"}, []string{"x", "x", "x", "y", "z"}) {
+		for _, memory := range variants[int64](40_000, 64<<20) {
 			for _, perSplit := range []int{5, 2} { // one split is fused
 				var jobs []*job
 				for _, threads := range []int{1, 8} {

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 	"pgregory.net/rapid"
 
+	"github.com/sluice-engine/sluice/internal/memory"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/verify"
@@ -40,7 +41,7 @@ func TestEveryRowArrivesOnce(t *testing.T) {
 	for _, p := range partitionings {
 		codecs := []string{"snappy"}
 		if p.Kind == model.PartitionHash {
-			codecs = []string{"none", "snappy", "zstd", "gzip", "lz4"}
+			codecs = variants("zstd", "none", "snappy", "gzip", "lz4")
 		}
 		for _, codec := range codecs {
 			t.Run(p.String()+" "+codec, func(t *testing.T) {
@@ -240,6 +241,7 @@ func TestEveryFaultSurfacesAndLeavesNothing(t *testing.T) {
 	for _, cause := range []error{nil, unix.ENOSPC} {
 		for _, p := range []model.Partitioning{byValue, {Kind: model.PartitionNone, PartitionBy: []string{"kind"}}} {
 			t.Run(fmt.Sprint(p, " ", cause), func(t *testing.T) {
+				t.Parallel()
 				j := newJob(t, files, 2, p)
 				j.env.MemoryBytes = 20_000 // more than one seal
 				j.sweep(t, cause, 0, func() (model.AttemptResult, error) { return j.runMap(t.Context(), 0) })
@@ -269,6 +271,14 @@ func (j *job) sweep(t *testing.T, cause error, keep int, do func() (model.Attemp
 	if testing.Short() { // with the race detector, each run takes ten times as long
 		stride = 9
 	}
+	// New memory for each attempt would take longer than the attempt.
+	j.env.Buffers = new(memory.Buffers)
+	defer func() {
+		if err := j.env.Buffers.Close(); err != nil {
+			t.Error(err)
+		}
+		j.env.Buffers = nil
+	}()
 	for step := int64(0); ; step += stride {
 		faulty := &vfs.FaultFS{FS: disk, FailAt: step, Err: cause}
 		j.fs = faulty

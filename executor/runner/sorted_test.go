@@ -132,7 +132,7 @@ func idsAndTexts(t testing.TB, path string) (ids []int64, texts []string) {
 // or all do (text), with and without spills.
 func TestSortedOutputDoesNotDependOnThreads(t *testing.T) {
 	files, _ := typesFiles(t, 3, 8, 500, 12)
-	for _, by := range []string{"id", "text"} {
+	for _, by := range variants("text", "id") {
 		for _, memory := range []int64{100_000, 64 << 20} {
 			for _, fused := range []bool{false, true} {
 				var jobs []*job
@@ -159,6 +159,7 @@ func TestSortedFaultsSurfaceAndLeaveNothing(t *testing.T) {
 	files, _ := typesFiles(t, 13, 3, 60, 3)
 	for _, cause := range []error{nil, unix.ENOSPC} {
 		t.Run(fmt.Sprint("fused ", cause), func(t *testing.T) {
+			t.Parallel()
 			j := newJob(t, files, 2, byValue)
 			j.sortBy(t, []string{"text"})
 			j.fuse()
@@ -169,6 +170,7 @@ func TestSortedFaultsSurfaceAndLeaveNothing(t *testing.T) {
 			j.sweep(t, cause, 0, func() (model.AttemptResult, error) { return j.runMap(t.Context(), 0) })
 		})
 		t.Run(fmt.Sprint("staged ", cause), func(t *testing.T) {
+			t.Parallel()
 			j := newJob(t, files, 1, byValue)
 			j.sortBy(t, []string{"text"})
 			j.conf.PieceRows = 10

@@ -27,7 +27,7 @@ func (j *job) rowsByDirectory(t *testing.T) map[string][]int64 {
 // Values beyond the limit share pages until they are written. Both executions write the same rows to the same
 // directories as without a limit, and in order if the job sorts.
 func TestLimitOfValuesDoesNotChangeTheOutput(t *testing.T) {
-	for seed := range uint64(6) {
+	for _, seed := range variants[uint64](0, 1, 2, 3, 4, 5) {
 		r := rand.New(rand.NewPCG(seed, 5))
 		files, want := typesFiles(t, seed, 3, 100, 30)
 		p := []model.Partitioning{byValue, byPair}[r.IntN(2)]

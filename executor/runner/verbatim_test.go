@@ -54,13 +54,16 @@ func TestPureRowGroupsAreCopied(t *testing.T) {
 		"no page index": {parquet.WithDictionaryDefault(false)},
 		"version 2":     {parquet.WithDataPageVersion(parquet.DataPageV2)},
 	} {
+		if testing.Short() && name != "page index" {
+			continue
+		}
 		pure, want, copied := pureFiles(t, 150, props...)
 		mixed, rows := typesFiles(t, 9, 3, 200, 4)
 		for row, n := range rows {
 			want[row] += n
 		}
 		files := []string{mixed[0], pure[0], pure[1], mixed[1], pure[2], mixed[2]}
-		for _, memory := range []int64{100_000, 64 << 20} {
+		for _, memory := range variants[int64](100_000, 64<<20) {
 			for _, execution := range []model.Execution{model.ExecutionFused, model.ExecutionStaged} {
 				t.Run(fmt.Sprint(name, " ", memory, " ", execution), func(t *testing.T) {
 					var jobs []*job

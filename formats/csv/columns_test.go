@@ -83,7 +83,11 @@ func TestNextColumns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for seed := range uint64(100) {
+	seeds := uint64(100)
+	if testing.Short() {
+		seeds = 10
+	}
+	for seed := range seeds {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		o := Options{OnBad: []model.OnBadRecord{model.BadRecordFail, model.BadRecordSkip, model.BadRecordNull}[rng.IntN(3)]}
 		if rng.IntN(4) == 0 {

@@ -292,6 +292,9 @@ func TestNoRowsNoFile(t *testing.T) {
 func TestAbortRemovesEverything(t *testing.T) {
 	for _, closed := range []bool{false, true} {
 		for i, threads := range []int{1, 4, 1, 4} {
+			if testing.Short() && threads == 1 { // the race detector needs several
+				continue
+			}
 			c := testConfig(t)
 			c.Threads = threads
 			if i >= 2 {

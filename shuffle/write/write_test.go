@@ -291,7 +291,11 @@ func TestUncachedPartsWriteTheSameBytes(t *testing.T) {
 	c.Conf.TargetFileBytes, c.Conf.RowGroupBytes = 1<<40, 2<<20
 	c.MemoryBytes = 32 << 20
 	var first []byte
-	for _, c.Threads = range []int{1, 2, 3} {
+	threads := []int{1, 2, 3}
+	if testing.Short() { // the race detector needs several
+		threads = []int{2}
+	}
+	for _, c.Threads = range threads {
 		c.Uncached, c.Conf.StagingDir = c.Threads != 3, t.TempDir()
 		out, err := fuseJob(t.Context(), c)
 		if err != nil || out.Rows != 150_000 || out.Spills == 0 || out.Files != 1 {

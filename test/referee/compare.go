@@ -2,8 +2,11 @@ package referee
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"hash/crc32"
+	"os"
 	"slices"
 	"strings"
 )
@@ -17,7 +20,7 @@ func (r *Referee) Compare(ctx context.Context, input, output *Dataset, partition
 	if err := sameColumns(input, output, partitionBy); err != nil {
 		return err
 	}
-	want, err := r.fingerprint(ctx, input, input.Columns, partitionBy)
+	want, err := r.fingerprintOfInput(ctx, input, partitionBy)
 	if err != nil {
 		return err
 	}
@@ -85,6 +88,28 @@ type fingerprint struct {
 	rows    string
 	columns []string // sums of hashes, per column
 	whole   string   // sum of hashes of whole rows
+}
+
+// fingerprintOfInput reads an input only once, as long as its files are unchanged: many tests have the same input.
+func (r *Referee) fingerprintOfInput(ctx context.Context, d *Dataset, partitionBy []string) (fingerprint, error) {
+	key := sha256.New()
+	fmt.Fprintln(key, d.from, partitionBy)
+	for _, file := range d.Files {
+		content, err := os.ReadFile(file)
+		if err != nil {
+			return fingerprint{}, err
+		}
+		fmt.Fprintln(key, len(content), crc32.ChecksumIEEE(content))
+	}
+	cached, _ := r.inputs.Load(string(key.Sum(nil)))
+	if known, ok := cached.(fingerprint); ok {
+		return known, nil
+	}
+	f, err := r.fingerprint(ctx, d, d.Columns, partitionBy)
+	if err == nil {
+		r.inputs.Store(string(key.Sum(nil)), f)
+	}
+	return f, err
 }
 
 func (r *Referee) fingerprint(ctx context.Context, d *Dataset, columns []Column,

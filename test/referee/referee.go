@@ -13,12 +13,16 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	_ "github.com/duckdb/duckdb-go/v2" // the driver "duckdb"
 )
 
 // Referee is a DuckDB database in memory. It may be used concurrently. Close releases it.
-type Referee struct{ db *sql.DB }
+type Referee struct {
+	db     *sql.DB
+	inputs sync.Map // fingerprints, by a hash of the query and of the files
+}
 
 // New returns a referee that writes temporary files to the directory scratch if necessary.
 func New(scratch string) (*Referee, error) {
