@@ -269,7 +269,9 @@ func share(table *charmap.Charmap, counts *[128]int, is func(rune) bool) int {
 			continue
 		}
 		all += n
-		if r := table.DecodeByte(byte(i + 0x80)); is(r) || strings.ContainsRune("€£¥§°²³µ·«»–—‘’‚“”„…•™®©№\u00a0½¼¾±×", r) {
+		r := table.DecodeByte(byte(i + 0x80))
+		punctuation := table == charmap.Windows1252 && strings.ContainsRune(anywhere, r)
+		if is(r) || punctuation || strings.ContainsRune("€£¥§°²³µ·«»–—‘’‚“”„…•™®©№\u00a0½¼¾±×", r) {
 			good += n
 		}
 	}

@@ -66,12 +66,8 @@ func byWords(b []byte, found Found, counts *[128]int) Found {
 			likely = append(likely, l.name)
 		}
 	}
-	for _, name := range found.Likely {
-		if !contains(likely, name) {
-			likely = append(likely, name)
-		}
-	}
-	return Found{Likely: likely}
+	others := slices.DeleteFunc(found.Likely, func(name string) bool { return contains(likely, name) })
+	return Found{Likely: append(likely, others...)}
 }
 
 // same reports whether two encodings have the same characters for all bytes that occur.
@@ -93,10 +89,13 @@ func (l *language) fit(b []byte) int {
 		if c < 0x80 {
 			continue
 		}
+		r := l.table.DecodeByte(c)
+		p := place{before: l.run(b, i, -1), after: l.run(b, i, 1)}
 		all++
-		p := place{before: l.run(b, i, -1), after: l.run(b, i, 1), last: i+1 == len(b) ||
-			strings.IndexByte(",;\t|\"\r\n", b[i+1]) >= 0}
-		if r := l.table.DecodeByte(c); unicode.IsLetter(r) && !strings.ContainsRune("ªºƒˆ", r) {
+		if strings.HasPrefix(l.name, "windows") && strings.ContainsRune(anywhere, r) {
+			good++
+			texts++
+		} else if unicode.IsLetter(r) && !strings.ContainsRune("ªºƒˆ", r) {
 			if texts++; strings.ContainsRune(l.letters, unicode.ToLower(r)) && p.hasLetter(r) {
 				good++
 			}
@@ -112,8 +111,11 @@ func (l *language) fit(b []byte) int {
 	return good * 100 / max(all, 1)
 }
 
+// anywhere are the signs that are never evidence against an encoding of Windows: texts have them between any letters.
+const anywhere = "–—…’´"
+
 // endings are signs that can be alone in a line, unlike quotes.
-const endings = "¿¡«»…™®©•×±’´–—\u00a0·€£¥¢§°µ²³ªº½¼¾№"
+const endings = "¿¡«»…™®©•×±’–—\u00a0·€£¥¢§°µ²³ªº½¼¾№"
 
 // isPaired reports whether the line has another quote, or the quote is that of inches.
 func (l *language) isPaired(b []byte, i int, r rune) bool {
@@ -149,10 +151,9 @@ func (l *language) run(b []byte, i, step int) (letters []rune) {
 	return letters
 }
 
-// place is the letters and digits next to a character. last states that it ends a field.
+// place is the letters and digits next to a character.
 type place struct {
 	before, after []rune
-	last          bool
 }
 
 // hasLetter reports whether a letter can be in the place. A word does not change from small to capital letters.
@@ -168,6 +169,8 @@ func (p place) hasLetter(r rune) bool {
 		return false // Straße and Fuß in code page 850
 	case !after && strings.ContainsRune("âîûçñõ", r):
 		return false // no word ends with it
+	case r == 'î' && before && strings.ContainsRune("hjk", unicode.ToLower(p.before[0])):
+		return false // Köln and Jörg in code page 850
 	case r == 'ç' && after && strings.ContainsRune("lnrst", p.after[0]), r == 'œ' && !after:
 		return false // Ángel and Perú in Mac OS Roman
 	case unicode.IsUpper(r):
@@ -178,54 +181,30 @@ func (p place) hasLetter(r rune) bool {
 
 // hasSign reports whether a sign can be in the place.
 func (p place) hasSign(r rune) bool {
-	before, after := len(p.before) > 0, len(p.after) > 0
-	letterBefore := before && unicode.IsLetter(p.before[0])
-	letterAfter := after && unicode.IsLetter(p.after[0])
+	before := len(p.before) > 0 && unicode.IsLetter(p.before[0])
+	after := len(p.after) > 0 && unicode.IsLetter(p.after[0])
 	switch r {
-	case '‚', '„', '¿', '¡':
+	case '‚', '„', '¿', '¡', '•', '°', 'µ', '№':
 		return !before
+	case '™', '®', '²', '³', 'ª', 'º', '½', '¼', '¾':
+		return !after
+	case '©', '€', '£', '¥', '¢', '§':
+		return !before && !after
 	case '“', '”', '‘', '«', '»', '…', '×', '±':
-		return !letterBefore || !letterAfter
-	case '™', '®':
-		return !letterAfter
-	case '©':
-		return !letterBefore && !letterAfter
-	case '•':
-		return !letterBefore
-	case '’', '´':
-		return !letterBefore || !letterAfter || p.isElision()
-	case '–', '—', '\u00a0':
-		return !letterBefore || !letterAfter && !p.last || letterAfter && !p.isPartOfWord()
+		return !before || !after
 	case '·':
-		return letterBefore == letterAfter
-	case '€', '£', '¥', '¢', '§', '°', 'µ':
-		return !letterBefore && (!letterAfter || r == 'µ')
-	case '²', '³', 'ª', 'º', '½', '¼', '¾':
-		return !letterAfter
-	case '№':
-		return !before
+		return before == after
+	case '’': // l’eau and it’s, but not Rodr’guez
+		return !before || !after || len(p.after) < maxRun || string(p.after) == "hui" ||
+			(len(p.before) < maxRun && strings.ContainsRune("cdjlmnostu", unicode.ToLower(p.before[0])))
+	case '–', '—', '\u00a0':
+		return !before || !after || !p.isPartOfWord()
 	}
 	return false
 }
 
-// isElision reports whether an apostrophe can be between the letters: O’Brien, l’eau, it’s.
-func (p place) isElision() bool {
-	if len(p.before) == 1 && strings.ContainsRune("cdjlmnost", unicode.ToLower(p.before[0])) || len(p.before) == 2 &&
-		p.before[0] == 'u' {
-		return true
-	}
-	switch strings.ToLower(string(p.after)) {
-	case "s", "t", "d", "m", "n", "re", "ve", "ll", "hui":
-		return true
-	}
-	return false
-}
-
-// isPartOfWord reports whether the letters around a dash or a space are those of one word: Le—n, Espa–a.
+// isPartOfWord reports whether the letters around a dash or a space are those of one word: M laga, Mu—oz.
 func (p place) isPartOfWord() bool {
-	vowel := func(r rune) bool { return strings.ContainsRune("aeiou", unicode.ToLower(r)) }
-	if !unicode.IsLower(p.after[0]) {
-		return false
-	}
-	return len(p.before) == 1 && !vowel(p.before[0]) || len(p.after) == 1 || vowel(p.before[0]) && vowel(p.after[0])
+	vowels := strings.Trim(strings.ToLower(string([]rune{p.before[0], p.after[0]})), "aeiou") == ""
+	return unicode.IsLower(p.after[0]) && (len(p.before) == 1 || len(p.after) == 1 || vowels)
 }

@@ -71,8 +71,8 @@ func TestNoEncodingIsGuessedWrongly(t *testing.T) {
 				right := decoded == list.String()
 				counts, scattered := survey(b)
 				switch {
-				// à in code page 850 is … in Windows-1252
-				case right, strings.Trim(decoded, "…\n;abcdefghijklmnopqrstuvwxyz0123456789") == "" && decoded != "":
+				// à in code page 850 is … in Windows-1252, and ó in Mac OS Roman is a dash
+				case right, got.Name == Windows1252 && onlyPunctuation(decoded):
 				case name == Windows1252 && byLetters(b, &counts, scattered).Guess:
 					t.Errorf("%s in %s: %q is no longer read: %+v", language, name, list.String(), got)
 				case got.Name == "cp850" || got.Name == "macintosh", got.Guess && (name == "cp850" || name == "macintosh") &&
@@ -88,6 +88,45 @@ func TestNoEncodingIsGuessedWrongly(t *testing.T) {
 	for _, name := range []string{Windows1252, "cp850", "macintosh"} {
 		if found[name]*10 < lists[name]*7 {
 			t.Errorf("%s is found in %d of %d lists", name, found[name], lists[name])
+		}
+	}
+}
+
+// onlyPunctuation reports whether a text has no other characters beyond ASCII than dashes, ellipses and apostrophes.
+func onlyPunctuation(text string) bool {
+	return !strings.ContainsFunc(text, func(r rune) bool { return r >= 0x80 && !strings.ContainsRune(anywhere, r) })
+}
+
+// TestOrdinaryTextsAreRead has a text for each rule on the place of a character, which that rule must not reject.
+func TestOrdinaryTextsAreRead(t *testing.T) {
+	for name, texts := range map[string][]string{
+		Windows1252: {
+			"late—again", "a–b", "idea—or", "wait—", "well…maybe", "and so…", "y’all", "ma’am", "dell’arte", "it´s",
+			"late—again in Köln", "“ok”", "„gut“", "5” disk", "«mot»", "“it’s" + strings.Repeat(", it’s", 20), "Acme™", "© 2024", "• one", "col·legi", "5 €",
+			"£5", "20°C", "10 m²", "3×4", "New\u00a0York", "hello\u00a0world", "Berlin\u00a0", "Straße", "Fuß", "Bogotá",
+			"EspaÑa", "MuÑoz", "RodrÕguez", "señor naïve Müller", "garçon", "cœur", "CAFÉ", "Émile",
+		},
+		"cp850":     {"Köln", "Köln;München", "José", "Straße;Größe", "Málaga;Jaén", "François;Besançon;Hélène"},
+		"macintosh": {"Müller;Köln", "maître;Hélène", "José;Muñoz;León;Ángel", "don’t", "l’eau", "aujourd’hui"},
+	} {
+		for _, text := range texts {
+			b, err := encodings[name].NewEncoder().Bytes([]byte("id;text\r\n1;" + text + "\r\n"))
+			if got := Find(b, true); err != nil || got.Name != name {
+				t.Errorf("%q: found %+v, want %s; %v", text, got, name, err)
+			}
+		}
+	}
+}
+
+// TestOtherLanguagesAreRefused requires a refusal of texts in other languages, also with a dash.
+func TestOtherLanguagesAreRefused(t *testing.T) {
+	for text, table := range map[string]*charmap.Charmap{
+		"Łódź": charmap.Windows1250, "Москва": charmap.Windows1251, "Łódź—Kraków": charmap.Windows1250,
+		"Wrocław;late—again": charmap.Windows1250,
+	} {
+		b, err := table.NewEncoder().Bytes([]byte("id;text\n1;" + text + "\n"))
+		if got := Find(b, true); err != nil || got.Name != "" {
+			t.Errorf("%q: found %+v, want a refusal; %v", text, got, err)
 		}
 	}
 }

@@ -1,10 +1,10 @@
 package csv
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/model"
@@ -19,242 +19,187 @@ const (
 	firstHeader first = iota // it has nothing but names
 	firstNames               // the header, although it has numbers, as in country,2019,2020,2021
 	firstData                // a record like the others
-	firstEither              // both are equally likely
+	firstEither              // both are plausible
 )
 
 // comparedRecords is the number of records that are compared with the first one.
 const comparedRecords = 200
 
-// below is what was seen of the values below a field of the first record.
+// below is a field of the first record with the numbers of the values below it, without null.
 type below struct {
-	kind     kind    // of the field itself
-	number   float64 // its value if it is a whole number
-	whole    bool
-	values   int // without null
-	kinds    [numKinds]int
-	inside   int  // numbers in the range of the whole numbers of the first record, or years if these are years
-	wholes   int  // whole numbers of 0 or more
-	complete bool // no value is null
-	text     string
-	equal    int    // values that are the field itself
-	shape    string // of a text that is a code; see shapeOf
-	shapes   int    // values of the same shape
+	text  string
+	kind  kind
+	shape string // of a text that is a code; see shapeOf
+
+	values    int
+	texts     int
+	alike     int // values of the same kind, or codes of the same shape
+	equal     int
+	inside    int // numbers that can belong to the series of the first record
+	fractions int // numbers that are negative or not whole
 }
 
-// begin prepares the comparison. A first record of texts is the header without one.
+// begin prepares the comparison. A first record of plain texts is the header without one.
 func (s *sample) begin() {
 	s.below = make([]below, len(s.first))
-	s.lowest = 0
-	s.highest = -1
-	typed := false
+	texts := make([]string, len(s.first))
 	for i, f := range s.first {
-		b := &s.below[i]
-		b.kind = kindOf(f.text)
-		b.complete = true
-		b.text = string(f.text)
-		if b.kind == kindText {
-			b.shape = shapeOf(f.text)
+		texts[i] = string(f.text)
+		s.below[i] = below{text: texts[i], kind: kindOf(f.text)}
+		if s.below[i].kind == kindText {
+			s.below[i].shape = shapeOf(f.text)
 		}
-		typed = typed || b.kind > kindText || b.shape != ""
-		n, err := strconv.Atoi(string(f.text))
-		if err != nil || n < 0 || b.kind != kindNumber {
-			continue
-		}
-		b.whole, b.number = true, float64(n)
-		if s.highest < s.lowest {
-			s.lowest, s.highest = b.number, b.number
-		}
-		s.lowest, s.highest = min(s.lowest, b.number), max(s.highest, b.number)
 	}
-	if !typed {
+	s.series = seriesOf(texts)
+	if !slices.ContainsFunc(s.below, func(b below) bool { return b.kind > kindText || b.shape != "" }) {
 		s.below = nil
-	}
-	if isYear(s.lowest) && isYear(s.highest) {
-		s.lowest, s.highest = firstYear, lastYear // other years are values of the same kind
 	}
 }
 
-// The years that names of columns have.
-const firstYear, lastYear = 1900, 2100
-
-func isYear(n float64) bool { return n >= firstYear && n <= lastYear }
-
-// compare adds a value below field i.
-func (b *below) compare(s *sample, text []byte) {
+// compare adds a value below the field.
+func (b *below) compare(text []byte, names *series) {
 	k := kindOf(text)
 	if k == kindNone {
-		b.complete = false
 		return
 	}
 	b.values++
-	b.kinds[k]++
-	if string(text) == b.text {
-		b.equal++
-	}
-	if b.shape != "" && shapeOf(text) == b.shape {
-		b.shapes++
-	}
-	if !b.whole || k != kindNumber {
-		return
-	}
-	n, ok := parsed(string(text), '.')
-	if ok && n >= 0 && n == math.Trunc(n) {
-		b.wholes++
-	}
-	if ok && n >= s.lowest && n <= s.highest && (s.lowest < firstYear || n == math.Trunc(n)) {
-		b.inside++
+	b.texts += one(k == kindText)
+	b.alike += one((k > kindText && k == b.kind) || (b.shape != "" && shapeOf(text) == b.shape))
+	b.equal += one(string(text) == b.text)
+	if b.kind == kindNumber && k == kindNumber {
+		n, ok := parsed(strings.TrimSpace(string(text)), '.')
+		b.inside += one(ok && names.contains(n))
+		b.fractions += one(!ok || n < 0 || n != math.Trunc(n))
 	}
 }
 
-// fit is how a field of the first record relates to the values below it.
-type fit byte
-
-const (
-	fitsAnyway fit = iota // a text above texts, or nothing to compare
-	fitsAsData            // it has the form of the values, which is more than a text
-	differs               // it is a name above values of a certain form
-)
-
-func (b *below) fit() fit {
-	switch {
-	case b.kind == kindNone || b.values == 0:
-		return fitsAnyway
-	case b.kind != kindText && b.kinds[b.kind]*2 >= b.values:
-		return fitsAsData
-	case b.kinds[kindText] == 0:
-		return differs
+// one counts a statement that is true.
+func one(is bool) int {
+	if is {
+		return 1
 	}
-	return fitsAnyway
+	return 0
+}
+
+// series is the numbers of a record that begins with a text and has no other values than whole numbers. Such numbers
+// can be the names of columns. The zero value is that of any other record.
+type series struct {
+	numbers []float64
+	years   bool // all are years, in rising or falling order
+	rising  bool // there are several, and each is greater than the one before
+	steps   bool // each is greater by one than the one before
+	pointed bool // they are written as 2019.0, as pandas and most programs write measured values, too
+}
+
+func isYear(n float64) bool { return n >= 1900 && n <= 2100 && n == math.Trunc(n) }
+
+func seriesOf(fields []string) series {
+	s := series{years: true, rising: true, steps: true}
+	falling := true
+	for i, text := range fields {
+		if kindOf([]byte(text)) <= kindText {
+			continue
+		}
+		digits, pointed := strings.CutSuffix(strings.TrimSpace(text), ".0")
+		whole, err := strconv.ParseUint(digits, 10, 64)
+		if err != nil || i == 0 {
+			return series{}
+		}
+		n := float64(whole)
+		if len(s.numbers) > 0 {
+			before := s.numbers[len(s.numbers)-1]
+			s.rising = s.rising && n > before
+			s.steps = s.steps && n == before+1
+			falling = falling && n < before
+		}
+		s.years = s.years && isYear(n)
+		s.pointed = s.pointed || pointed
+		s.numbers = append(s.numbers, n)
+	}
+	s.years = s.years && len(s.numbers) > 0 && (s.rising || falling)
+	s.rising = s.rising && len(s.numbers) > 1
+	return s
+}
+
+// counts reports whether at least three numbers count up by one.
+func (s *series) counts() bool { return s.steps && len(s.numbers) > 2 }
+
+// likeNames reports whether the numbers are several years or count up.
+func (s *series) likeNames() bool { return s.counts() || (s.years && len(s.numbers) > 1) }
+
+// contains reports whether a value is like the numbers: a year below years, or else one in their range.
+func (s *series) contains(n float64) bool {
+	if s.years {
+		return isYear(n)
+	}
+	return len(s.numbers) > 0 && n >= s.numbers[0] && n <= s.numbers[len(s.numbers)-1]
+}
+
+// numbered decides what the first record is by its series alone.
+func (s *sample) numbered() first {
+	var sum below
+	for _, b := range s.below {
+		if b.kind != kindNumber {
+			continue
+		}
+		if b.values > 1 && b.equal*2 > b.values {
+			return firstData // a column of equal numbers
+		}
+		sum.values += b.values
+		sum.inside += b.inside
+		sum.fractions += b.fractions
+	}
+	n := &s.series
+	outside := sum.inside*20 <= sum.values // a few values of a large table are like years by chance
+	plain := len(n.numbers) > 0 && !n.pointed
+	switch {
+	case s.records > 0 && outside && n.likeNames() && (plain || n.years):
+		return firstNames
+	case plain && n.years && len(n.numbers) == 1 && sum.fractions*2 > sum.values:
+		return firstNames // a year above 12.4 and -3
+	case plain && n.steps && n.numbers[0] == 0 && s.below[0].text == "":
+		return firstNames // pandas writes the positions of columns without names, next to the index
+	case n.counts(), plain && n.rising, n.years && outside:
+		return firstEither
+	}
+	return firstData
 }
 
 // guess decides what the first record is. The example is its first field that looks like data.
 func (s *sample) guess() (is first, example string) {
-	like := 0
-	different := 0
-	values := 0
-	code := ""
-	for i := range s.below {
-		b := &s.below[i]
-		f := b.fit()
-		if s.records == 0 && b.kind > kindText {
-			f = fitsAsData
-		}
-		switch f {
-		case fitsAsData:
-			if like++; example == "" {
-				example = record.Shorten(s.first[i].text)
+	var like, dates, names int // fields that look like data, those of them that are dates, and fields that do not
+	for _, b := range s.below {
+		switch {
+		case b.values > 0 && b.alike*2 >= b.values, s.records == 0 && b.kind > kindText:
+			like++
+			dates += one(b.kind == kindTime)
+			if example == "" {
+				example = record.Shorten([]byte(b.text))
 			}
-		case differs:
-			different++
-		}
-		if b.kind > kindText {
-			values++
-		}
-		if b.shapes > 0 && b.shapes*10 >= b.values*9 && code == "" {
-			code = record.Shorten(s.first[i].text)
+		case b.kind != kindNone && b.values > 0 && b.texts == 0:
+			names++
 		}
 	}
-	rising := s.rising()
-	switch {
-	case like == 0 && different == 0 && code != "":
-		return firstData, code
-	case like == 0:
+	if like == 0 {
 		return firstHeader, ""
-	case rising == risingNames && s.records > 0:
-		return firstNames, example
-	case different > 0 && rising != risingNo:
-		return firstNames, example // such as id,size,36 above numbers
-	case different > 0 || rising != risingNo:
+	}
+	is = s.numbered()
+	onlyDays := s.records == 0 && s.below[0].kind == kindText && dates > 1 && dates == like
+	switch {
+	case names > 0 && is != firstData:
+		return firstNames, example // id,36,38 above numbers
+	case names > 0, onlyDays: // the latter can be an export with a column for each day and without rows
 		return firstEither, example
 	}
-	return firstData, example
-}
-
-// rising is whether the first record has words and then rising numbers, as a header with years has.
-type rising byte
-
-const (
-	risingNo     rising = iota
-	risingValues        // they can be values as well
-	risingNames
-)
-
-// rising looks at the numbers of the first record. They are names if they are years or count up by one, and the values
-// below lie outside their range.
-func (s *sample) rising() rising {
-	if len(s.below) == 0 || s.below[0].kind > kindText {
-		return risingNo
-	}
-	var numbers []float64
-	inside := 0
-	wholes := 0
-	values := 0
-	for i := range s.below {
-		b := &s.below[i]
-		if b.kind <= kindText {
-			continue
-		}
-		if !b.whole {
-			return risingNo
-		}
-		if b.values > 1 && b.equal*2 > b.values {
-			return risingNo // a column of equal numbers
-		}
-		numbers = append(numbers, b.number)
-		inside = inside + b.inside
-		wholes = wholes + b.wholes
-		values = values + b.values
-	}
-	if len(numbers) == 0 {
-		return risingNo
-	}
-	years, count, up := series(numbers)
-	outside := inside*20 <= values // a few values of a large table are like years by chance
-	unnamed := s.below[0].kind == kindNone && s.below[0].complete && s.below[0].values > 0
-	switch {
-	case len(numbers) == 1 && isYear(numbers[0]) && wholes*2 < values:
-		return risingNames // a year above 12.4 and -3
-	case len(numbers) == 1 && isYear(numbers[0]) && outside:
-		return risingValues // a year or a price
-	case len(numbers) == 1:
-		return risingNo
-	case count && unnamed && numbers[0] == 0:
-		return risingNames // the positions of columns without names, next to an index
-	case (count || years) && outside:
-		return risingNames
-	case up:
-		return risingValues
-	}
-	return risingNo
-}
-
-// series reports whether numbers are different years in order, whether they count up by one, and whether they rise.
-func series(numbers []float64) (years, count, up bool) {
-	years = len(numbers) > 1
-	count = len(numbers) > 2
-	up = len(numbers) > 1
-	down := true
-	for i, n := range numbers {
-		years = years && isYear(n)
-		if i > 0 {
-			up = up && n > numbers[i-1]
-			down = down && n < numbers[i-1]
-			count = count && n == numbers[i-1]+1
-		}
-	}
-	return years && (up || down), count, up
+	return is, example
 }
 
 // known decides it by the columns of other data; firstEither if these do not show it.
 func (s *sample) known() first {
 	header, places := 0, 0
 	for i, name := range placeNames(len(s.names)) {
-		if slices.Contains(s.options.Known, s.names[i]) {
-			header++
-		}
-		if slices.Contains(s.options.Known, name) {
-			places++
-		}
+		header += one(slices.Contains(s.options.Known, s.names[i]))
+		places += one(slices.Contains(s.options.Known, name))
 	}
 	switch {
 	case header > places:
@@ -267,19 +212,18 @@ func (s *sample) known() first {
 
 // head decides whether the file has a header, and makes the first record one of the others if it has none.
 func (s *sample) head() error {
-	if s.first == nil || s.options.Header {
+	if s.first == nil || s.options.Header || s.doubt != nil {
 		return nil
 	}
-	is, example := s.guess()
+	s.is, s.like = s.guess()
 	if known := s.known(); known != firstEither {
-		is = known
+		s.is = known
 	}
-	s.like = example
-	switch s.is = is; is {
+	switch s.is {
 	case firstEither:
-		return model.Failf(model.ReasonInput,
+		s.doubt = model.Failf(model.ReasonInput,
 			"its first line can be the header or data, as %q is like the values below it: use --csv-no-header if the file has no header, or --csv-header if this line is the header",
-			example)
+			s.like)
 	case firstData:
 		set, err := s.options.With(&s.dialect).check()
 		if err != nil {
@@ -300,20 +244,12 @@ func (s *sample) head() error {
 
 // sameHead refuses files of which only some have a header.
 func sameHead(files []record.Source, samples []*sample) error {
-	with, without := -1, -1
-	for i, s := range samples {
-		switch {
-		case s.names == nil:
-		case s.dialect.NoHeader:
-			without = i
-		default:
-			with = i
-		}
-	}
+	with := slices.IndexFunc(samples, (*sample).hasHeader)
+	without := slices.IndexFunc(samples, (*sample).lacksHeader)
 	if with < 0 || without < 0 {
 		return nil
 	}
-	return record.InputFailure(files[without].Name,
-		fmt.Errorf("its first line looks like data, as %q is like the values below it, but %s has a header: use --csv-header if both have one, --csv-no-header if none has one, or leave files out with --exclude",
-			samples[without].like, files[with].Name))
+	return record.InputFailure(files[without].Name, model.Failf(model.ReasonInput,
+		"its first line looks like data, as %q is like the values below it, but %s has a header: use --csv-header if both have one, --csv-no-header if none has one, or leave files out with --exclude",
+		samples[without].like, files[with].Name))
 }

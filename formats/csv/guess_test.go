@@ -44,10 +44,26 @@ func TestHeaderOrData(t *testing.T) {
 		{"5\n6\n", "_c0", 2, data},
 		{"Anna,,5\nLi,x,6\n", "_c0 _c1 _c2", 2, data},
 		{"Acme,1999\nBolt,2001\n", "_c0 _c1", 2, data},
+		{"#1001,2024-05-01,12.5\n#1002,2024-05-01,3\nPOS-1,2024-05-02,1.5\n", "_c0 _c1 _c2", 3, data},
+		// Ordinary rows that resemble numbered names.
+		{"Rent,1950.00,2000.00\nPower,84.20,90.00\n", "_c0 _c1 _c2", 2, data},
+		{"Anna,1.0,5.0\nLi,2.5,3.5\n", "_c0 _c1 _c2", 2, data},
+		{"Bolt,2500.0\nNut,2.5\nPin,3.5\n", "_c0 _c1", 3, data},
+		{"Acme,2001,1999\nBolt,2003,2000\n", "_c0 _c1 _c2", 2, data},
+		{"Anna,7,5,9\nLi,70,50,90\n", "_c0 _c1 _c2 _c3", 2, data},
+		{"1,2,3\n7,8,9\n", "_c0 _c1 _c2", 2, data},
+		{",7,1\nLi,3,2\n", "_c0 _c1 _c2", 2, data},
+		{"Anna,0\nLi,5\n", "_c0 _c1", 2, data},
+		{"Anna,2024-01-02\n", "_c0 _c1", 1, data},
+		{"Anna,2024-01-02,2024-01-09\nLi,2024-01-03,2024-01-05\n", "_c0 _c1 _c2", 2, data},
 		{"Anna,5,2024-01-02\n", "_c0 _c1 _c2", 1, data},
 
 		{"country,2019,2020,2021\nGermany,83.1,83.2,83.4\nFrance,67.1,67.2,67.5\n", "country 2019 2020 2021", 2, header},
 		{"country,code,2021,2020\nGermany,DE,83.1,83.2\nFrance,FR,67.1,67.2\n", "country code 2021 2020", 2, header},
+		{"country,2019.0,2020.0\nPeru,83.1,83.2\nChile,67.1,67.2\n", "country 2019.0 2020.0", 2, header},
+		{"geo\t2019 \t2020 \nDE\t83019.2 \t83166.7 b\nFR\t67290.5 \t: \n", "geo 2019 2020", 2, header},
+		{",0\n0,5\n1,6\n", "_c0 0", 2, header},
+		{"id,36,38,44\n1,5,0,2\n2,1,1,1\n", "id 36 38 44", 2, header},
 		{"station,1,2,3,4\nBonn,71,58,64,51\nUlm,52,48,56,54\n", "station 1 2 3 4", 2, header},
 		{"district,2021\nAK-1,-15.2\nAL-1,3.25\nAL-2,4\n", "district 2021", 3, header},
 		{",0,1,2\n0,0.5,0.25,1.5\n1,2.5,0,1\n", "_c0 0 1 2", 2, header},
@@ -80,7 +96,8 @@ func TestHeaderOrData(t *testing.T) {
 func TestFirstLinesThatFitBoth(t *testing.T) {
 	for _, text := range []string{
 		"size,36,38,44\nred,5,0,2\nblue,1,1,1\n", "Acme,1999,2000,2001\nBolt,2003,2004,2005\n", "iPhone,1999\nPixel,899\n",
-		"country,2019,2020\n", "station,1,2,3\nBonn,2,3,1\n",
+		"country,2019,2020\n", "station,1,2,3\nBonn,2,3,1\n", "month,1.0,2.0,3.0\nBonn,4.0,5.0,6.0\n",
+		"country,2019.0\nPeru,83.1\n", "sku,2024-01-01,2024-01-02\n", "INV-2024-001,open\nINV-2024-002,5\n",
 	} {
 		_, err := inferTexts(Options{}, text)
 		if err == nil || !strings.Contains(err.Error(), "--csv-no-header") || !strings.Contains(err.Error(), "--csv-header") {

@@ -40,6 +40,9 @@ func Infer(ctx context.Context, files []record.Source, o Options, l textinfer.Li
 	if err != nil {
 		return textinfer.Result{}, err
 	}
+	if err := agree(ctx, picked, samples); err != nil {
+		return textinfer.Result{}, err
+	}
 	return join(picked, samples, o, len(picked) == len(files), l.DialectOnly)
 }
 
@@ -62,7 +65,8 @@ type sample struct {
 	marked  bool   // \N stands for null
 	spare   []int  // columns of text whose other values have a form, for the case that the user sets their type
 
-	lowest, highest float64 // whole numbers of the first record; see below
+	series series // the numbers of the first record
+	doubt  error  // the refusal of a file that has two readings, unless other files decide
 
 	records, bytes int64
 	whole          bool
@@ -178,7 +182,7 @@ func (s *sample) rows(sc *scanner, set *settings) error {
 		for i := range s.columns {
 			f := &fields[i]
 			if i < len(s.below) && s.records <= comparedRecords {
-				s.below[i].compare(s, f.text)
+				s.below[i].compare(f.text, &s.series)
 			}
 			if !set.isNull(f.text) {
 				if !f.quoted && string(f.text) == `\N` {
@@ -248,7 +252,7 @@ func (s *sample) arrange(text string, whole bool) error {
 	o.Delimiter = s.options.Delimiter
 	g := given{
 		delimiter: o.Delimiter != "", quote: o.Quote != "" || o.Escape != "", comment: o.Comment != "",
-		above: o.SkipLines > 0, noHeader: o.NoHeader, trim: o.Trim != "",
+		above: o.SkipLines > 0, header: o.Header, noHeader: o.NoHeader, trim: o.Trim != "",
 		layout: layout{dialect: set.dialect, above: set.SkipLines, comment: set.comment},
 	}
 	d := &s.dialect
@@ -270,9 +274,10 @@ func (s *sample) arrange(text string, whole bool) error {
 	if names, rest := findFields(text); names != nil && !g.comment && !g.above && !o.NoHeader && !o.Header {
 		l = g.ofFields(names, rest, whole)
 	} else {
-		l = sniff([]byte(text), whole, g)
+		l = sniffKnown(text, whole, g, o.Known)
 	}
 	s.layout = l
+	s.doubt = l.doubt
 	if l.delimiter == l.lineEnd() && o.Delimiter == "" {
 		d.Delimiter = NoDelimiter
 	} else if l.delimiter != set.delimiter {
@@ -370,7 +375,7 @@ func join(files []record.Source, samples []*sample, o Options, all, dialectOnly 
 	own := mergeNotes(out.Notes, nil, found.Schema)
 	own = append(own, keptWords(samples, found.Schema)...)
 	out.Schema, out.Notes = found.Schema, mergeNotes(own, found.Notes, found.Schema)
-	out.Found = describe(files, samples)
+	out.Found = append(describe(files, samples), textinfer.Spellings(out.Schema)...)
 	if out.Schema.NumFields() == 0 && !dialectOnly {
 		return out, model.Failf(model.ReasonInput,
 			"no column was found in %s: there is no text; check the export, or name the columns with --schema", named(files))

@@ -267,6 +267,9 @@ func (r *Reader) row(n int) error {
 	}
 	if problem == "" && len(r.fields) != len(r.places) && !r.padded() {
 		problem = fmt.Sprintf("has %d fields instead of %d", len(r.fields), len(r.places))
+		if r.set.comment == 0 && len(r.rec) > 0 && r.rec[0] == '#' {
+			problem += " (--csv-comment '#' leaves out comments)"
+		}
 	}
 	if r.Long {
 		problem = fmt.Sprintf("is longer than the limit of %d bytes", r.set.limits.RecordBytes)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/sluice-engine/sluice/formats/textvalue"
@@ -27,6 +26,7 @@ type layout struct {
 	log     bool   // see log.go
 	lines   bool   // a log whose lines are not divided
 	named   bool   // the comments of the log name its fields
+	doubt   error  // the lines above can be a part of the table
 }
 
 // Limits of the text from which the layout is found.
@@ -44,8 +44,25 @@ var sepLine = regexp.MustCompile(`^"?sep=(.)"?\r?\n`)
 // given are the parts of a layout that options fix.
 type given struct {
 	delimiter, quote, comment, above bool
-	noHeader, trim                   bool
+	header, noHeader, trim           bool
 	layout                           layout
+}
+
+// sniffKnown is sniff for a file whose header can consist of known names.
+func sniffKnown(text string, whole bool, g given, known []string) layout {
+	l := sniff([]byte(text), whole, g)
+	if g.above || g.noHeader {
+		return l
+	}
+	above := l.knownHeader(text, known)
+	if above <= l.above {
+		if above > 0 && above == l.above {
+			l.doubt = nil
+		}
+		return l
+	}
+	g.above, g.layout.above = true, above
+	return sniff([]byte(text), whole, g)
 }
 
 // sniff finds the layout of a text in UTF-8 without a mark. whole states that b is the whole text.
@@ -86,19 +103,22 @@ func sniff(b []byte, whole bool, g given) layout {
 	}
 	l.dialect = best.dialect
 	if found, quotes := l.escapes(b, g, best); found {
-		l.escape, l.bare = '\\', true
+		try := l
+		try.escape, try.bare = '\\', true
 		switch {
 		case !quotes:
-			l.quote = 0
+			try.quote = 0
 		case l.quote == 0:
-			l.quote = '"'
+			try.quote = '"'
 		}
-		best = l.divide(b, whole)
+		if d := try.divide(b, whole); d.regular() || !best.regular() { // C:\temp\ can end a field
+			l, best = try, d
+		}
 	}
 	if !g.comment && !g.above {
-		l.above, l.comment = best.table(g.noHeader)
+		l.above, l.comment, l.doubt = best.table(g)
 	} else if !g.above {
-		l.above = best.title(0, g.noHeader)
+		l.above, l.doubt = best.title(0, g)
 	}
 	from := l.above
 	if g.above {
@@ -194,7 +214,7 @@ func (l *layout) divide(b []byte, whole bool) *division {
 func (d *division) judge() {
 	counts, used := map[int]int{}, 0
 	for _, r := range d.records {
-		if len(r.text) > 0 {
+		if r.counts() {
 			counts[len(r.cells)]++
 			used++
 		}
@@ -211,7 +231,7 @@ func (d *division) judge() {
 	}
 	good, cells := 0.0, 0
 	for i, r := range d.records {
-		if len(r.text) == 0 {
+		if !r.counts() {
 			continue
 		}
 		if i == 0 || cells == 0 {
@@ -387,7 +407,7 @@ func (d *division) better(than *division) bool {
 func (d *division) consistent() bool {
 	same, all := 0, 0
 	for _, r := range d.records {
-		if len(r.text) > 0 {
+		if r.counts() {
 			all++
 			if len(r.cells) == d.fields {
 				same++
@@ -415,13 +435,18 @@ func (l *layout) quotings(b []byte, g given) [][2]byte {
 	return out
 }
 
+// escaped are the characters before which programs write a backslash.
+const escaped = "\\\"'\r\n Nbfnrtv0Z"
+
 // escapes reports whether backslashes outside quotes are escapes: they stand before quotes and delimiters, or \N is
-// null. Programs that write \N do not quote.
+// null. Programs that write \N do not quote. The backslashes are text if one of them is no escape, as in C:\data, or if
+// only some quotes have one, as in JSON.
 func (l *layout) escapes(b []byte, g given, best *division) (found, quotes bool) {
 	if g.quote || bytes.IndexByte(b, '\\') < 0 {
 		return false, false
 	}
-	begins := true // a field
+	var null, delimiter, quote, plainQuote bool // what was seen
+	begins := true                              // a field
 	for i := 0; i < len(b); i++ {
 		c := b[i]
 		if begins && c == l.quote && c != 0 {
@@ -432,19 +457,23 @@ func (l *layout) escapes(b []byte, g given, best *division) (found, quotes bool)
 			i, begins = closing, false
 			continue
 		}
+		plainQuote = plainQuote || (c == '"' && !l.afterSpaces(b, i))
 		if c == '\\' && i+1 < len(b) {
-			next := b[i+1]
-			if next == '"' || next == l.delimiter {
-				return true, true
+			i++
+			if b[i] != l.delimiter && strings.IndexByte(escaped, b[i]) < 0 {
+				return false, false
 			}
-			if begins && next == 'N' && l.delimiter == '\t' &&
-				(i+2 == len(b) || b[i+2] == '\t' || b[i+2] == '\n' || b[i+2] == '\r') && !best.hasQuoted() {
-				return true, false
-			}
+			ends := i+1 == len(b) || strings.IndexByte("\t\r\n", b[i+1]) >= 0
+			null = null || (begins && b[i] == 'N' && ends && l.delimiter == '\t')
+			delimiter = delimiter || b[i] == l.delimiter
+			quote = quote || b[i] == '"'
 		}
 		begins = c == l.delimiter || c == l.lineEnd()
 	}
-	return false, false
+	if null && !best.hasQuoted() {
+		return true, quote && !plainQuote
+	}
+	return delimiter || (quote && !plainQuote), true
 }
 
 // hasQuoted reports whether a field is quoted, which PostgreSQL and MySQL do not do next to \N.
@@ -516,182 +545,4 @@ func (d *division) quotesMatter() bool {
 		}
 	}
 	return d.problems == 0 && len(all) > 0 && slices.Max(all) > 1
-}
-
-// table finds the lines above the header and the comment lines.
-func (d *division) table(noHeader bool) (above int, comment byte) {
-	hash := func(r *sniffed) bool { return len(r.text) > 0 && r.text[0] == '#' }
-	first := 0 // record that is no comment
-	for first < len(d.records) && (hash(&d.records[first]) || len(d.records[first].text) == 0) {
-		first++
-	}
-	if first > 0 && first < len(d.records) && hash(&d.records[first-1]) && d.fields > 1 &&
-		len(d.records[first-1].cells) == d.fields && d.typed(first) {
-		return d.records[first-1].line, 0 // the names themselves are behind the mark, as in #id,name
-	}
-	others, rows := 0, 0
-	for i := range d.records {
-		if hash(&d.records[i]) {
-			if i >= first && len(d.records[i].cells) == d.fields {
-				rows++
-			} else {
-				others++
-			}
-		}
-	}
-	if others > 0 && rows == 0 {
-		comment = '#'
-		kept := d.records[:0:0]
-		for _, r := range d.records {
-			if !hash(&r) {
-				kept = append(kept, r)
-			}
-		}
-		d.records = kept
-		return d.title(0, noHeader), comment
-	}
-	return d.title(first, noHeader), 0
-}
-
-// typed reports whether a record has a value that is not text.
-func (d *division) typed(i int) bool {
-	for _, c := range d.records[i].cells {
-		if isTyped(c.text) {
-			return true
-		}
-	}
-	return false
-}
-
-func isTyped(s string) bool {
-	b := []byte(s)
-	if textvalue.Classify(b, nil) != textvalue.FormText {
-		return true
-	}
-	if len(s) == 0 || len(s) > 30 || s[len(s)-1]-'0' > 9 {
-		return false
-	}
-	_, ok := textvalue.PlainNumber(nil, b, ',')
-	return ok || strings.Count(s, ".") == 2 || strings.Count(s, "/") == 2
-}
-
-// hasNumberedNames reports whether a record begins with a text, and its numbers are years or count up by one.
-func hasNumberedNames(cells []cell) bool {
-	if isTyped(cells[0].text) {
-		return false
-	}
-	var numbers []float64
-	for _, c := range cells {
-		if !isTyped(c.text) {
-			continue
-		}
-		n, err := strconv.Atoi(c.text)
-		if err != nil {
-			return false
-		}
-		numbers = append(numbers, float64(n))
-	}
-	years, count, _ := series(numbers)
-	return years || count
-}
-
-// maxAbove is how many records are looked at for the header.
-const maxAbove = 40
-
-// title returns the number of lines above the header. They are lines with few fields, such as the title of a report or
-// the number of an account, that are followed by a line of names for all columns. In a file without a header, a line
-// with the delimiters of a record is one.
-func (d *division) title(first int, noHeader bool) int {
-	width := d.width()
-	if width < 2 || first >= len(d.records) {
-		return 0
-	}
-	for i := first; i < min(len(d.records), first+maxAbove); i++ {
-		r := &d.records[i]
-		if d.isTitle(r, width) && (!noHeader || len(r.cells) < width) {
-			continue
-		}
-		if i == first || !noHeader && !d.isHeader(i, width) {
-			break
-		}
-		return r.line
-	}
-	if first > 0 && first < len(d.records) {
-		return d.records[first].line
-	}
-	return 0
-}
-
-// width is the number of columns with a value.
-func (d *division) width() int {
-	width := 0
-	for _, r := range d.records {
-		if len(r.cells) != d.fields {
-			continue
-		}
-		for i, c := range r.cells {
-			if c.text != "" {
-				width = max(width, i+1)
-			}
-		}
-	}
-	return width
-}
-
-// isTitle reports whether a record has too few fields for a row of the table.
-func (d *division) isTitle(r *sniffed, width int) bool {
-	used := 0
-	for _, c := range r.cells {
-		if c.text != "" {
-			used++
-		}
-	}
-	if used == 0 {
-		return true
-	}
-	if len(r.cells) < width && len(r.cells) < d.fields {
-		return true
-	}
-	return used <= width/2 && (width > 2 || r.cells[0].text != "")
-}
-
-// isHeader reports whether record i has a name for every column, and differs from the records below it.
-func (d *division) isHeader(i, width int) bool {
-	r := &d.records[i]
-	if len(r.cells) < width {
-		return false
-	}
-	separated := i > 0 && len(d.records[i-1].text) == 0 // by an empty line
-	numbered := hasNumberedNames(r.cells[:width])
-	seen, quoted := map[string]bool{}, true
-	for _, c := range r.cells[:width] {
-		if c.text == "" && separated && numbered {
-			continue // the column of remarks about the values of a year
-		}
-		if c.text == "" || seen[c.text] {
-			return false
-		}
-		seen[c.text] = true
-		quoted = quoted && c.quoted
-	}
-	differs, typed := false, false
-	for column := range width {
-		below, all := 0, 0
-		for _, row := range d.records[i+1:] {
-			if len(row.cells) == d.fields && row.cells[column].text != "" {
-				if all++; isTyped(row.cells[column].text) {
-					below++
-				}
-			}
-		}
-		if all > 0 && below*2 > all {
-			typed = true
-			differs = differs || !isTyped(r.cells[column].text)
-		}
-	}
-	if typed {
-		return differs || numbered
-	}
-	// Otherwise it is perhaps the first value of a single column, such as "Miller, Anna, Dr.".
-	return d.trim == trimNone && (quoted || separated || width > 2)
 }

@@ -133,6 +133,29 @@ func TestDialectsAreFound(t *testing.T) {
 	}
 }
 
+// TestOrdinaryFilesNeedNoGuess has a file for each guess of the layout, which resembles what the guess looks for.
+func TestOrdinaryFilesNeedNoGuess(t *testing.T) {
+	for guess, text := range map[string]string{
+		"delimiter":     "id,tags\n1,a;b\n2,c|d\n",
+		"sep=":          "sep,name\n1,a\n",
+		"single quotes": "id,song\n1,'Tis the season\n2,Rockin'\n3,it's\n",
+		"escapes":       "id,user\n1,CORP\\nina\n2,CORP\\tom\n",
+		"spaces":        "id,note\n1, indented\n2,plain\n",
+		"comments":      "order,n\n#1001,5\n#1002,6\n",
+		"title":         "id,a,b,c\n1,,,\n2,x,y,z\n",
+		"one column":    "name,city\n\"Miller, Anna\",Ulm\n",
+		"drawn table":   "name,city\n---,---\nAnna,Ulm\n",
+		"log":           "time,level,text\n2024-05-01 10:00:00,INFO,job 7 of 9 is done\n",
+		"total":         "name,team,n\nAnna,a,1\nLi,b,2\nTotal,c,3\n",
+		"header":        "q1,q2,sum2024\n1,2,3\n",
+	} {
+		if got, err := inferTexts(Options{}, text); err != nil || len(got.Found) > 0 ||
+			got.Records != int64(strings.Count(text, "\n")-1) {
+			t.Errorf("%s: got %d records and the notes %q, %v; want all rows and no note", guess, got.Records, got.Found, err)
+		}
+	}
+}
+
 func TestASampleThatEndsInATextDoesNotChangeTheDialect(t *testing.T) {
 	pasted := strings.Repeat("7,red,\"\"fake\"\",7\n", 60)
 	prose := strings.Repeat("It rains, and the cat sleeps.\nNobody calls\n", 2000)

@@ -196,6 +196,7 @@ func TestNotesAboutArrangements(t *testing.T) {
 		`{"name":"x","my rows":[{"id":1}]}`:               `its only object is one row (--json-rows 'my rows' reads the objects of the list "my rows" as rows)`,
 		`{"name":"x","a":[{"id":1}],"b":[{"id":1}]}`:      "",
 		`{"name":"x","a":[{"id":1}]}` + "\n" + `{"a":[]}`: "",
+		`{"a":[{"id":1}]}` + "\n" + `{"a":[]}`:            "",
 		`{"count":1,"ids":[1]}`:                           "",
 		`{"from":{"x":1,"y":2},"to":{"x":1,"y":2}}`:       "",
 	} {

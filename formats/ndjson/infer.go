@@ -40,6 +40,9 @@ func Infer(ctx context.Context, files []record.Source, o Options, l textinfer.Li
 	if err != nil {
 		return textinfer.Result{}, err
 	}
+	if err := agree(ctx, picked, samples); err != nil {
+		return textinfer.Result{}, err
+	}
 	out, err := merge(picked, samples, set, len(picked) == len(files))
 	if l.DialectOnly {
 		err = nil
@@ -72,6 +75,7 @@ func merge(files []record.Source, samples []*inference, set *settings, all bool)
 	}
 	out := table.Result()
 	sum.Schema, sum.Notes = out.Schema, out.Notes
+	sum.Found = append(sum.Found, textinfer.Spellings(sum.Schema)...)
 	if sum.Schema.NumFields() == 0 {
 		return sum, nothing(files, samples)
 	}
@@ -129,6 +133,7 @@ type inference struct {
 	options Options
 	limits  textinfer.Limits
 	table   textinfer.Table
+	shown   string // the field that has the rows, if other files show it
 
 	form
 	records int64
@@ -163,7 +168,7 @@ func (in *inference) words() string {
 			"the rows are the list %q of %s, whose other fields are left out (--json-rows none reads the object as one row)",
 			in.dialect.Rows, of))
 	case in.dialect.Rows != "":
-	case in.rows != "":
+	case in.rows != "" && !in.pages:
 		w = append(w, fmt.Sprintf("its only object is one row (--json-rows %s reads the objects of the list %q as rows)",
 			shellWord(in.rows), in.rows))
 	case in.dialect.JSON == model.JSONArray && in.bare:
@@ -184,7 +189,10 @@ func (in *inference) file(ctx context.Context, src record.Source) (err error) {
 	if in.form, err = sniff(src, in.options); err != nil {
 		return err
 	}
-	if in.frame != "" && !in.limits.DialectOnly {
+	if in.shown != "" {
+		in.dialect.JSON, in.dialect.Rows = model.JSONArray, in.shown
+	}
+	if in.frame != "" && in.shown == "" && !in.limits.DialectOnly {
 		return errFrame(in.frame)
 	}
 	o := in.options.With(&in.dialect)

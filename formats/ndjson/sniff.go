@@ -62,7 +62,7 @@ func sniff(src record.Source, o Options) (f form, err error) {
 	f.bare = bytes.HasPrefix(bytes.TrimLeft(decoded, " \t\r\n"), []byte("{"))
 	if o.Rows == "" {
 		for {
-			found, more := outlineOf(decoded, whole)
+			found, more := outlineOf(decoded, whole, o.Known)
 			if f.outline = found; !more || len(b) >= limits.RecordBytes {
 				break
 			}

@@ -238,7 +238,7 @@ func (d *dates) advice(found, all []dateForm) string {
 		old = old || dateForms[i].short && d.fits>>i&1 != 0 && d.first[i] < 2000
 	}
 	for _, f := range found {
-		name := f.pattern.String()
+		name := withoutZeros.Replace(f.pattern.String())
 		if !old {
 			name = strings.Replace(name, "RR", "yy", 1)
 		}
@@ -251,6 +251,9 @@ func (d *dates) advice(found, all []dateForm) string {
 	return fmt.Sprintf("%q %s; %s %s or %s decides", d.example, why, d.option(), strings.Join(names[:last], ", "),
 		names[last])
 }
+
+// withoutZeros makes a pattern accept days and months of one digit, which is safe once the user has named the order.
+var withoutZeros = strings.NewReplacer("MMM", "MMM", "MM", "M", "dd", "d")
 
 // option is the option that sets the form of the values.
 func (d *dates) option() string {

@@ -5,6 +5,7 @@ import (
 	"math"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -110,6 +111,21 @@ func (r *Result) Told() (notes []string) {
 		case !n.Rounded && f[0].Type.ID() == arrow.STRING:
 			notes = append(notes, fmt.Sprintf("column %q is text: %s", n.Column, n.Text))
 		}
+	}
+	return notes
+}
+
+// Spellings returns a note for each column whose name differs from that of another one in case only.
+func Spellings(sc *arrow.Schema) (notes []string) {
+	seen := map[string]string{}
+	for _, f := range sc.Fields() {
+		key := strings.ToLower(f.Name)
+		if other, twice := seen[key]; twice {
+			notes = append(notes, fmt.Sprintf(
+				"%q and %q are two columns, which many readers cannot distinguish; if they are one, give it one name in all files",
+				other, f.Name))
+		}
+		seen[key] = f.Name
 	}
 	return notes
 }

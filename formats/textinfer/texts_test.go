@@ -54,7 +54,7 @@ func TestSpellingsOfValues(t *testing.T) {
 		{"03/04/2024", Hints{Order: MonthFirst}, "date", model.ColumnForm{Date: "M/d/yyyy[ H:mm[:ss]]"}, ""},
 		{"13/04/2024|04/13/2024", Hints{}, "string", model.ColumnForm{}, "different ways"},
 		{"01.05.24", now, "string", model.ColumnForm{},
-			"'dd.MM.yy[ H:mm[:ss]]', 'MM.dd.yy[ H:mm[:ss]]' or 'yy.MM.dd[ H:mm[:ss]]' decides"},
+			"'d.M.yy[ H:mm[:ss]]', 'M.d.yy[ H:mm[:ss]]' or 'yy.M.d[ H:mm[:ss]]' decides"},
 		{"11/6/18", now, "string", model.ColumnForm{},
 			"--date-format 'd/M/yy[ H:mm[:ss]]', 'M/d/yy[ H:mm[:ss]]' or 'yy/M/d[ H:mm[:ss]]' decides"},
 		{"11/6/98", now, "string", model.ColumnForm{}, "--date-format 'd/M/RR[ H:mm[:ss]]' or 'M/d/RR[ H:mm[:ss]]' decides"},
