@@ -230,6 +230,8 @@ type JobSpec struct {
 	// partitions.
 	Compact      bool   `json:"compact,omitempty"`
 	CompactAfter string `json:"compact_after,omitempty"`
+	// Unify makes a compaction write all files again that lack a column or a field of their dataset.
+	Unify bool `json:"unify,omitempty"`
 
 	// Pool is the pool of the job on a cluster. Pools share the threads by weight, and the jobs of a pool share them
 	// evenly.
@@ -425,6 +427,9 @@ func (s *JobSpec) Validate() error {
 	}
 	if !slices.Contains(Modes, string(s.Mode)) && s.Mode != ModeCompact {
 		bad("mode", "%q: want one of %s", s.Mode, strings.Join(Modes, ", "))
+	}
+	if s.Unify && s.Mode != ModeCompact {
+		bad("unify", "it is an option of `sluice compact`: the mode is %s", s.Mode)
 	}
 	if s.Mode == ModeOverwritePartitions && len(s.PartitionBy) == 0 {
 		bad("mode", "%s replaces the directories that the job writes: give their columns with --partition-by", s.Mode)

@@ -44,8 +44,8 @@ func IsSmall(size, target int64) bool { return float64(size) < smallFile*float64
 // Compact chooses the files of an output that are written again. RelPath of each file is relative to the output.
 // Compactions are ordered by directory. In a bucketed Spark table only files of the same bucket are merged.
 //
-// A file is chosen if its size is at least twice the target, or if it has many small row groups. Small files are chosen
-// if half as many files can replace them, or together with other chosen files of the partition.
+// A file is chosen if its size is at least twice the target, if it has many small row groups, or OtherColumns. Small
+// files are chosen if half as many files can replace them, or together with other chosen files of the partition.
 //
 // The files of a partition have an order: see inOrder. Chosen has the same order. It includes all files between the
 // first and the last chosen one, so that only neighbours are merged and the rows keep their order.
@@ -101,15 +101,16 @@ func joinBuckets(parts []Compaction) Compaction {
 
 func compactBucket(dir string, in []int, files []File, target, rowGroup int64) Compaction {
 	c := Compaction{Dir: dir, Files: len(in)}
-	var small, large, split []int
+	var small, large, split, other []int
 	var smallBytes int64
 	in = inOrder(files, in)
 	first, last := len(in), -1 // of the files that may be chosen, in their order
 	for at, i := range in {
 		f := files[i]
 		c.Bytes += f.Size
-		before := len(large) + len(split) + len(small)
 		switch {
+		case f.OtherColumns:
+			other = append(other, i)
 		case f.Size >= largeFile*target:
 			large = append(large, i)
 		case unhealthy(f, rowGroup):
@@ -117,13 +118,15 @@ func compactBucket(dir string, in []int, files []File, target, rowGroup int64) C
 		case IsSmall(f.Size, target):
 			small = append(small, i)
 			smallBytes += f.Size
+		default:
+			continue
 		}
-		if len(large)+len(split)+len(small) > before {
-			first, last = min(first, at), at
-		}
+		first, last = min(first, at), at
 	}
 	after := filesFor(smallBytes, target)
 	switch {
+	case len(other) > 0:
+		c.Why = fmt.Sprintf("%d with other columns than the dataset", len(other))
 	case len(large) > 0:
 		c.Why = fmt.Sprintf("%d too large", len(large))
 	case len(split) > 0:
@@ -145,7 +148,7 @@ func compactBucket(dir string, in []int, files []File, target, rowGroup int64) C
 	}
 	c.Chosen = in[first : last+1]
 	c.Rewrite = len(c.Chosen)
-	if between := c.Rewrite - len(large) - len(split) - len(small); between > 0 {
+	if between := c.Rewrite - len(other) - len(large) - len(split) - len(small); between > 0 {
 		c.Why += fmt.Sprintf(", %d between them", between)
 	}
 	for _, i := range c.Chosen {

@@ -59,6 +59,9 @@ func Compactions(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Compact
 			return &Compaction{Partitions: c.Partitions, notes: append(c.notes, note), nothing: notParquet}, nil
 		}
 	}
+	if err := c.lookAtColumns(ctx, fsys, &spec); err != nil {
+		return nil, err
+	}
 	for checked := make([]bool, len(c.found)); ; {
 		c.Partitions = c.decide(&spec)
 		if spec.OnBadFile != model.BadFileSkip && spec.OnBadFile != model.BadFileLeave {
@@ -97,7 +100,8 @@ func (c *Compaction) Look(ctx context.Context, fsys vfs.FS, spec model.JobSpec) 
 	if err != nil {
 		return nil, err
 	}
-	s := &Survey{Spec: spec, fs: fsys, Notes: slices.Clone(c.notes)}
+	s := &Survey{Spec: spec, fs: fsys, Notes: slices.Clone(c.notes), unified: c.unified}
+	s.Spec.MergeSchema = spec.MergeSchema || c.described || c.unified != nil
 	chosen, read := s.toCompact(c)
 	if len(chosen) == 0 {
 		s.Nothing = cmp.Or(c.nothing, nothingToCompact)

@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
+	"github.com/sluice-engine/sluice/planner/existing"
 	"github.com/sluice-engine/sluice/shuffle/order"
 )
 
@@ -38,6 +39,9 @@ type Compaction struct {
 	opened []*parquet.File
 	kept   atomic.Int64 // column chunks in opened
 	by     []string     // the sort columns: those of the job, or else those that all files have in common
+
+	described bool              // the output has a description, and files with different columns
+	unified   *existing.DataSet // the output, if the job has Unify
 }
 
 // maxKept limits the column chunks whose descriptions are kept for the job: some 100 MB.

@@ -10,9 +10,8 @@ import (
 	"github.com/sluice-engine/sluice/plan"
 )
 
-// kinds groups the files that can be read by their columns. One job writes one schema, so a compaction merges files of
-// one kind. Those of the first file come first.
-func (c *Compaction) kinds() (kinds [][]int) {
+// sameKinds groups the files that can be read by their columns. Those of the first file come first.
+func (c *Compaction) sameKinds() (kinds [][]int) {
 	type head struct{ schema, meta any }
 	known := map[head]int{} // files of one writer share their schema and metadata in memory
 	for i := range c.files {
@@ -38,10 +37,11 @@ func (c *Compaction) kinds() (kinds [][]int) {
 
 // sameKind reports whether two files have the same columns, in any order, and equal values mean the same in both.
 func (c *Compaction) sameKind(a, b int) bool {
-	file := func(i int) filemeta.Existing {
-		return filemeta.Existing{Name: c.files[i].RelPath, Schema: c.schemas[i], KeyValue: c.meta[i]}
-	}
-	return unify.SameColumns(c.schemas[a], c.schemas[b]) == nil && filemeta.Joins(file(a), file(b))
+	return unify.SameColumns(c.schemas[a], c.schemas[b]) == nil && filemeta.Joins(c.file(a), c.file(b))
+}
+
+func (c *Compaction) file(i int) filemeta.Existing {
+	return filemeta.Existing{Name: c.files[i].RelPath, Schema: c.schemas[i], KeyValue: c.meta[i]}
 }
 
 // oneKind returns what happens to each directory if the files of one kind are compacted: of the kind that loses the

@@ -70,8 +70,8 @@ func (s *Survey) descriptionOfCompacted(ctx context.Context, fsys vfs.FS) (*plan
 		return nil, err
 	}
 	d, err := existing.Complete(ctx, fsys, s.Spec.Out, stored, model.FormatParquet, model.TextOptions{})
-	if f := new(model.Failure); errors.As(err, &f) && f.Reason == model.ReasonUser {
-		return nil, nil // no job can add files to this dataset
+	if existing.IsRefusal(err) {
+		return nil, nil
 	}
 	if err != nil || d == nil {
 		return nil, err

@@ -69,6 +69,10 @@ func (s *Survey) joinMetadata() (err error) {
 // describeAsOutput gives the columns the types that they have in the data set to which the job adds files, also those
 // that only the metadata of its files specify.
 func (s *Survey) describeAsOutput() (err error) {
+	if s.unified != nil {
+		s.KeyValue, err = s.unified.Describe(s.readSchema(), s.KeyValue, s.metadata)
+		return err
+	}
 	if s.output == nil || s.output.Text() {
 		return nil
 	}
@@ -116,9 +120,11 @@ func (s *Survey) retyped(c *arrowlane.Columns, as map[string]arrow.Field) *arrow
 }
 
 // describeNullLists removes the size from lists of a fixed size that are null in some rows of the new files: pyarrow
-// before version 26 cannot read them. A compaction only writes rows again that readers have found in such files.
+// before version 26 cannot read them. A compaction that adds no column only writes rows again that readers have found
+// in such files.
 func (s *Survey) describeNullLists() {
-	if s.Spec.Format != model.FormatParquet || s.Spec.Mode == model.ModeCompact || len(s.KeyValue) == 0 {
+	sameRows := s.Spec.Mode == model.ModeCompact && len(s.input.kinds) == 1 && s.unified == nil
+	if s.Spec.Format != model.FormatParquet || sameRows || len(s.KeyValue) == 0 {
 		return
 	}
 	columns := s.metadata.NullLists(s.readSchema())

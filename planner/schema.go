@@ -47,6 +47,9 @@ func (s *Survey) joinSchemas(ctx context.Context) error {
 	if err := s.fitOutput(ctx); err != nil {
 		return err
 	}
+	if err := s.unifyColumns(); err != nil {
+		return err
+	}
 	if err := s.checkKept(); err != nil {
 		return err
 	}

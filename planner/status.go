@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/format"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/planner/existing"
 	"github.com/sluice-engine/sluice/planner/landing"
 )
 
@@ -28,10 +29,13 @@ func Status(ctx context.Context, fsys vfs.FS, out, readList string, target model
 	if err != nil {
 		return nil, err
 	}
-	c := &Compaction{}
+	if s.Description, err = existing.Summarize(ctx, fsys, spec.Out); err != nil {
+		return nil, err
+	}
+	c := &Compaction{described: s.Description != nil && s.Description.Stored}
 	c.found, _, err = files(ctx, fsys, &spec)
 	switch {
-	case errors.Is(err, model.ErrNoFiles) && (s.Version > 0 || s.Claimed):
+	case errors.Is(err, model.ErrNoFiles) && (s.Version > 0 || s.Claimed || s.Description != nil):
 		return s, nil
 	case errors.Is(err, model.ErrNoFiles) || errors.Is(err, fs.ErrNotExist):
 		return nil, model.Failf(model.ReasonUser,

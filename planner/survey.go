@@ -84,6 +84,8 @@ type Survey struct {
 	directories []existing.Partition
 	// rewritten are the files of the data set that the job writes again; nil if there are none.
 	rewritten *rewritten
+	// unified is the dataset whose columns a compaction writes; nil unless it has Unify.
+	unified *existing.DataSet
 	// replacing selects the partitions of a job that reads files again.
 	replacing *filter.Expr
 	// compacted has the directories that a compaction changes, and the files that it expects to write.
@@ -131,6 +133,7 @@ func (s *Survey) Again(ctx context.Context, spec model.JobSpec) (*Survey, error)
 	}
 	spec.JSONRows = cmp.Or(spec.JSONRows, s.JSONRows())
 	spec.CSVTrim = s.Spec.CSVTrim
+	spec.MergeSchema = spec.MergeSchema || s.Spec.MergeSchema
 	next := &Survey{Spec: spec, fs: s.fs, placing: s.placing}
 	return next, next.decide(ctx, s.input)
 }

@@ -25,8 +25,10 @@ and in a bucketed Spark table each bucket in it.
 Only these files are rewritten: small files, if at most half as many replace them; files of twice the target size or more;
 and files with many small row groups. The output names the reason for each partition. A second run has nothing to do.
 
-One job merges files with the same columns. If a column was added since, another job follows for the files of the other schema;
-with --output json or --receipt it is left to the next run, and a note says so.
+In a dataset with a description, which appends store, files are merged although some lack a later column. Otherwise one job
+merges files with the same columns, and another job follows for the others; with --output json or --receipt they are left to
+the next run, and a note says so. --unify also writes all files again that lack a column, for readers that take the schema of
+one file for all.
 
 --where selects partitions by the columns in the names of their directories, such as day=2024-05-01.
 
@@ -61,6 +63,7 @@ only list directories can see both for a short time at the end.`,
 		"`HOW` to treat a damaged file: fail (default) leaves its partition unchanged; leave does the same, and reads all files before the job begins; skip reads them, too, and leaves only that file unchanged", valuesOf(model.BadFileFail, model.BadFileLeave, model.BadFileSkip)...)
 	j.option(c, sectionMain, "sort_within",
 		"sort the rewritten rows of each partition by `COLUMNS`, ascending, nulls first (default the order that all files record)")
+	j.option(c, sectionMain, "unify", "also write the files again that lack a column or a field of the dataset")
 	j.option(c, sectionAdvanced, "name",
 		"`NAME` of the job in lists, receipts and --metrics-file (default the last part of DIR)")
 	j.bindFiles(c)

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
+	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow"
 
@@ -17,6 +19,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/publish/readfs"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // sampleFiles is the number of files, besides the newest, that are opened although the description covers them. They
@@ -53,6 +56,28 @@ func ReadStored(ctx context.Context, fsys vfs.FS, dir string) (s Stored, err err
 	}
 	s.Digest = description.Digest(encoded)
 	return s, nil
+}
+
+// IsDescribed reports whether a path or a pattern selects files of a dataset that stores a description. A directory
+// that cannot be listed has none.
+func IsDescribed(ctx context.Context, fsys vfs.FS, input string) bool {
+	dir, err := storage.Absolute(input)
+	if err != nil {
+		return false
+	}
+	parent := func(name string) string { return name[:max(strings.LastIndexByte(name, '/'), 0)] }
+	if i := strings.IndexAny(dir, "*?[{"); i >= 0 {
+		dir = parent(dir[:i])
+	}
+	for dir = strings.TrimSuffix(dir, "/"); dir != ""; dir = parent(dir) {
+		if m, err := readfs.Markers(ctx, fsys, dir); err == nil && len(m.Descriptions) > 0 {
+			return true
+		}
+		if !strings.Contains(path.Base(dir), "=") {
+			break
+		}
+	}
+	return false
 }
 
 // describe completes the stored description, which may be nil, with the files that it does not cover. listing has the

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/publish/readfs"
@@ -40,6 +41,8 @@ type Status struct {
 	Partitions int64 `json:"partitions"`
 	// Compact has the partitions that a compaction would change.
 	Compact []plan.Compaction `json:"compact"`
+	// Description has the columns of the output; nil if it stores none and has no Parquet files.
+	Description *description.DatasetDescription `json:"description"`
 }
 
 // AsideFile is an input file that is set aside.

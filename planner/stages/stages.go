@@ -32,6 +32,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/planner"
+	"github.com/sluice-engine/sluice/planner/existing"
 	"github.com/sluice-engine/sluice/planner/query"
 )
 
@@ -160,6 +161,9 @@ func (j *Job) mentions(word string) bool {
 func (j *Job) lookAtInput(ctx context.Context, name string) (query.Table, error) {
 	spec := j.reading(j.spec.Inputs[name])
 	spec.Normalize()
+	if len(spec.Input) == 1 && !spec.MergeSchema { // the files of a dataset with a description are one table
+		spec.MergeSchema = existing.IsDescribed(ctx, j.config.FS, spec.Input[0])
+	}
 	s, err := planner.Look(ctx, j.config.FS, spec)
 	if errors.Is(err, planner.ErrOutIsInput) {
 		return query.Table{}, model.Failf(model.ReasonUser,

@@ -33,6 +33,7 @@ func OutputStatus(w io.Writer, s *landing.Status) error {
 	} else {
 		p.readList(s)
 	}
+	p.description(s.Description)
 	p.toCompact(s)
 	return p.err
 }
