@@ -3,6 +3,7 @@
 package client
 
 import (
+	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/internal/certs"
 	"github.com/sluice-engine/sluice/model"
@@ -13,6 +14,32 @@ import (
 	"github.com/sluice-engine/sluice/publish/readlist"
 	"github.com/sluice-engine/sluice/verify"
 )
+
+// DatasetDescription is a description in the form in which people and programs get it.
+//
+//	type DatasetDescription struct {
+//		// Stored is false if the dataset stores no description, so that this one is from its files alone.
+//		Stored           bool
+//		Format           Format
+//		Columns          []DescribedColumn
+//		PartitionColumns []DescribedColumn
+//		// Forms are those of the text files that the rows were read from.
+//		Forms Forms
+//		// Notes are about a damaged description, and about files that contradict the others.
+//		Notes []string
+//	}
+type DatasetDescription = description.DatasetDescription
+
+// DescribedColumn is a column, or a field in one.
+//
+//	type DescribedColumn struct {
+//		Name string
+//		// Type is a type of SQL, or "no value yet".
+//		Type string
+//		// Fields are the innermost fields of structures, lists and maps, with names such as items.price.
+//		Fields []DescribedColumn
+//	}
+type DescribedColumn = description.DescribedColumn
 
 // Difference is a column that has different descriptions in two data sets.
 //
@@ -72,6 +99,25 @@ type BadFile = model.BadFile
 //	func (b *BadRecords) Add(o BadRecords)
 type BadRecords = model.BadRecords
 
+// Basis is the reason why values were read in a form.
+//
+//	type Basis string
+//
+//	// Certain reports whether a form with this basis decides how other files are read.
+//	func (b Basis) Certain() bool
+type Basis = model.Basis
+
+// The bases. Only BasisProved and BasisGiven decide how other files are read.
+const (
+	BasisProved  Basis = model.BasisProved  // the values fit no other form
+	BasisGiven   Basis = model.BasisGiven   // an option named the form
+	BasisImplied Basis = model.BasisImplied // the values fit several forms, and other columns of their file showed one
+	BasisGuessed Basis = model.BasisGuessed // the values fit several forms, and other files or the default selected one
+	// BasisOpen is that of values that were kept as text, because nothing selected a form. The spelling is one that they
+	// fit; it is empty if they were only words for null.
+	BasisOpen Basis = model.BasisOpen
+)
+
 // Changed selects what a job with JobSpec.New does with a file that was read before and has other content now.
 //
 //	type Changed string
@@ -82,6 +128,16 @@ const (
 	ChangedAside Changed = model.ChangedAside
 	ChangedRead  Changed = model.ChangedRead
 )
+
+// ColumnForms are the forms in which CSV files had the values of a column.
+//
+//	type ColumnForms struct {
+//		Name  string
+//		Forms []KnownForm
+//		// Null are the words that meant null.
+//		Null []string
+//	}
+type ColumnForms = model.ColumnForms
 
 // ColumnHash is the sum of the cell hashes of one leaf column.
 //
@@ -248,6 +304,31 @@ const (
 	FormatArrow   Format = model.FormatArrow
 )
 
+// Forms describe how the text files were written that a dataset got its rows from. The description of the dataset
+// stores them, so that later files are read in the same way. They contain no paths and no values. The JSON is durable.
+//
+//	type Forms struct {
+//		// Header is HeaderYes or HeaderNo for the last CSV files.
+//		Header string
+//		// JSONRows is the field whose list had the rows of JSON files.
+//		JSONRows string
+//		// Given are the last values of the options that describe values.
+//		Given GivenForms
+//		// Columns are ordered by name.
+//		Columns []ColumnForms
+//	}
+type Forms = model.Forms
+
+// GivenForms are the fields of TextOptions that apply to the values of all columns.
+//
+//	type GivenForms struct {
+//		Decimal         string
+//		DateFormat      string
+//		TimestampFormat string
+//		CSVNull         []string
+//	}
+type GivenForms = model.GivenForms
+
 // HashSum is a sum of hashes modulo 2^64. In JSON it is a text of 16 hexadecimal digits, because many readers of JSON
 // lose digits of numbers above 2^53.
 //
@@ -413,6 +494,8 @@ type JobID = model.JobID
 //		// partitions.
 //		Compact      bool
 //		CompactAfter string
+//		// Unify makes a compaction write all files again that lack a column or a field of their dataset.
+//		Unify bool
 //
 //		// Pool is the pool of the job on a cluster. Pools share the threads by weight, and the jobs of a pool share them
 //		// evenly.
@@ -578,6 +661,20 @@ const (
 //	// AddNote adds a note to the receipt of an ended job. It replaces the receipt by a copy, because others share it.
 //	func (s *JobStatus) AddNote(note string)
 type JobStatus = model.JobStatus
+
+// KnownForm is a spelling with which files were read, and the reason for it.
+//
+//	type KnownForm struct {
+//		Spelling
+//		// Thousands is the separator of thousands, if a number had one.
+//		Thousands string
+//		Basis     Basis
+//		// Zones are hashes of the directories of the inputs that had such files. Empty means too many to list.
+//		Zones []string
+//		// Since is when a job first read values in a form that their file did not prove.
+//		Since time.Time
+//	}
+type KnownForm = model.KnownForm
 
 // LandingReceipt is what a job with JobSpec.New has found in its input, apart from the files that it has read.
 //
@@ -906,6 +1003,17 @@ type Size = model.Size
 //	// Flag returns the flag for the field.
 //	func (e *SpecError) Flag() string
 type SpecError = model.SpecError
+
+// Spelling is a way to write values. It has a decimal sign, a pattern, or the words for true and false.
+//
+//	type Spelling struct {
+//		Decimal string
+//		// Pattern is that of dates or timestamps.
+//		Pattern string
+//		True    string
+//		False   string
+//	}
+type Spelling = model.Spelling
 
 // StageSpec is a program of a job file. Its rows are the result of a query, or of a command, on tables.
 //
@@ -1259,6 +1367,8 @@ type AsideFile = landing.AsideFile
 //		Partitions int64
 //		// Compact has the partitions that a compaction would change.
 //		Compact []Compaction
+//		// Description has the columns of the output; nil if it stores none and has no Parquet files.
+//		Description *DatasetDescription
 //	}
 type OutputStatus = landing.Status
 

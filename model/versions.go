@@ -91,6 +91,7 @@ var additions = []addition{
 	{version: VersionSchedules, exclusive: "file_name_column every compact compact_after"},
 	{
 		version: VersionDescriptions,
+		options: "unify",
 		// Without it, a type that a job has added accepts the same texts as a type of the user.
 		ignorable: "late_types",
 		features: map[Feature]string{

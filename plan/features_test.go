@@ -110,7 +110,7 @@ var decisions = map[string]decision{
 	"JobSpec.FileNameColumn": needs(model.FeatureFileColumns),
 	"JobSpec.Every":          ignored(schedules),
 	"JobSpec.Compact":        ignored(schedules),
-	"JobSpec.Unify": ignored(planned),
+	"JobSpec.Unify":          ignored(planned),
 	"JobSpec.CompactAfter":   ignored(planned),
 
 	"FileName=" + string(model.BucketFileName): ignored("it is a pattern like all others"),

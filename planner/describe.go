@@ -49,7 +49,7 @@ func (s *Survey) NextDescription(ctx context.Context, fsys vfs.FS) (*plan.Descri
 		}
 		return s.change(plan.DescriptionChange{Base: s.stored.Digest}, before)
 	}
-	c := plan.DescriptionChange{Replaces: true, Optional: !s.readsText() && !isText(s.Spec.Format)}
+	c := plan.DescriptionChange{Replaces: true, Optional: !s.readsText()}
 	if !s.replacesInput() {
 		return s.change(c, nil)
 	}

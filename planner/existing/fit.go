@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan"
 )
 
 // OtherType is the failure of a column whose type cannot store any value of the rows.
@@ -205,7 +206,7 @@ func (d *DataSet) notes(old, job *schema.Schema) []string {
 	var notes []string
 	if len(added) > 0 {
 		notes = append(notes,
-			fmt.Sprintf("new in %s: %s; for the older files, readers return null or need an option such as DuckDB's union_by_name", d.Dir, columns(added)))
+			fmt.Sprintf("new in %s: %s; for the older files, readers return null or need an option such as DuckDB's union_by_name%s", d.Dir, columns(added), d.unifyAdvice()))
 	}
 	if len(missing) > 0 {
 		notes = append(notes, fmt.Sprintf("missing in the input: %s of %s; null in the new rows", columns(missing), d.Dir))
@@ -215,6 +216,14 @@ func (d *DataSet) notes(old, job *schema.Schema) []string {
 			fmt.Sprintf("without nulls in %s so far: %s; the new files may have some", d.Dir, columns(nullable)))
 	}
 	return notes
+}
+
+// unifyAdvice returns the end of a note on a new column: the command that adds it to the older files, if there is one.
+func (d *DataSet) unifyAdvice() string {
+	if d.Format != model.FormatParquet {
+		return ""
+	}
+	return "; `sluice compact --unify " + plan.Quote(d.Dir) + "` writes them again with all columns"
 }
 
 func columns(names []string) string {

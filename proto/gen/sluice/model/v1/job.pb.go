@@ -98,6 +98,8 @@ type JobSpec struct {
 	Delta bool `protobuf:"varint,76,opt,name=delta" json:"delta,omitempty"`
 	// Give a column of the dataset a type for the old and the new values, if a new value does not fit the old type.
 	Widen bool `protobuf:"varint,402,opt,name=widen" json:"widen,omitempty"`
+	// Whether a compaction writes all files again that lack a column of their dataset.
+	Unify bool `protobuf:"varint,480,opt,name=unify" json:"unify,omitempty"`
 	// Whether the job may end before its output files are on the disk.
 	NoFsync bool `protobuf:"varint,77,opt,name=no_fsync,json=noFsync" json:"no_fsync,omitempty"`
 	// Number of files that a task writes at the same time; 0 means the default.
@@ -445,6 +447,13 @@ func (x *JobSpec) GetDelta() bool {
 func (x *JobSpec) GetWiden() bool {
 	if x != nil {
 		return x.Widen
+	}
+	return false
+}
+
+func (x *JobSpec) GetUnify() bool {
+	if x != nil {
+		return x.Unify
 	}
 	return false
 }
@@ -2699,7 +2708,7 @@ var File_sluice_model_v1_job_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1asluice/model/v1/task.proto\"\xc8\x10\n" +
+	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1asluice/model/v1/task.proto\"\xdf\x10\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -2745,7 +2754,8 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x17write_partition_columns\x18J \x01(\bR\x15writePartitionColumns\x12!\n" +
 	"\fbloom_filter\x18K \x03(\tR\vbloomFilter\x12\x14\n" +
 	"\x05delta\x18L \x01(\bR\x05delta\x12\x15\n" +
-	"\x05widen\x18\x92\x03 \x01(\bR\x05widen\x12\x19\n" +
+	"\x05widen\x18\x92\x03 \x01(\bR\x05widen\x12\x15\n" +
+	"\x05unify\x18\xe0\x03 \x01(\bR\x05unify\x12\x19\n" +
 	"\bno_fsync\x18M \x01(\bR\anoFsync\x12(\n" +
 	"\x10writers_per_task\x18N \x01(\x03R\x0ewritersPerTask\x12\x1b\n" +
 	"\tfile_name\x18O \x01(\tR\bfileName\x12 \n" +
