@@ -40,7 +40,7 @@ func (w *world) addsNothing(spec model.JobSpec) {
 
 func (w *world) wantKeys(n int) {
 	w.Helper()
-	if got := w.files("mart/_sluice"); len(got) != n {
+	if got := w.markers(); len(got) != n {
 		w.Fatalf("the mart has %d files of Sluice, want %d markers: %q", len(got), n, got[:min(len(got), 5)])
 	}
 }
@@ -116,7 +116,7 @@ func TestKeysStayAsLongAsTheRows(t *testing.T) {
 
 				other := layout(w.keyed("other", 9))
 				other.Mode = model.ModeOverwrite
-				if j := w.run(other); publish.NumRemoved(j.Old) != int64(len(j.Old)-3) {
+				if j := w.run(other); publish.NumRemoved(j.Old) != int64(len(publish.WithoutDescriptions(j.Old))-3) {
 					w.Errorf("the receipt counts %d of the files %v, want all but the markers", publish.NumRemoved(j.Old), j.Old)
 				}
 				w.wantKeys(0)

@@ -99,7 +99,7 @@ func (s *simulation) play() {
 			s.Errorf("%s is left", path)
 		}
 	}
-	if markers := s.files("mart/_sluice"); len(markers) != 2 {
+	if markers := s.markers(); len(markers) != 2 {
 		s.Errorf("the mart has the markers %q, want two", markers)
 	}
 }

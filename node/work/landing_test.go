@@ -302,7 +302,7 @@ func TestADamagedListIsNamed(t *testing.T) {
 				w.put("landing/c.json", events(4))
 				w.run(w.spec())
 				w.wantIDs(1, 2, 3, 4)
-				if markers := w.files("mart/_sluice"); len(markers) != 2 {
+				if markers := w.markers(); len(markers) != 2 {
 					w.Errorf("the mart has the markers %q", markers)
 				}
 			})
@@ -313,7 +313,7 @@ func TestADamagedListIsNamed(t *testing.T) {
 func TestAMartThatLacksAMarkerIsRefused(t *testing.T) {
 	for i := range 2 {
 		everywhere(t, func(w *world) {
-			w.remove(w.filled().files("mart/_sluice")[i])
+			w.remove(w.filled().markers()[i])
 			w.refuses(w.spec(), "copied in part", "--from-now")
 		})
 	}

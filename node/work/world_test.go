@@ -133,6 +133,14 @@ func (w *world) files(prefix string) (paths []string) {
 	return paths
 }
 
+// descriptionPrefix begins the paths of the description of the mart.
+const descriptionPrefix = "mart/_sluice-about-"
+
+// markers returns the files of Sluice in the mart, except its description.
+func (w *world) markers() []string {
+	return slices.DeleteFunc(w.files("mart/_sluice"), func(p string) bool { return strings.HasPrefix(p, descriptionPrefix) })
+}
+
 // events returns the text of a file with one row for each id. The id determines the partition.
 func events(ids ...int) string {
 	var b strings.Builder
@@ -399,7 +407,7 @@ func (p *proc) runTasks(ctx context.Context, j *job) {
 
 func (j *job) args() commit.StepArgs {
 	a := commit.StepArgs{Conf: j.plan.Conf, Mode: j.Spec.Mode, Old: j.plan.Old, Record: j.record, List: j.plan.List,
-		KeyMarker: j.plan.KeyMarker}
+		KeyMarker: j.plan.KeyMarker, Description: j.plan.Description}
 	if j.Spec.Again || slices.Contains(a.Conf.Features, model.FeatureRewrites) {
 		a.Mode = model.ModeCompact
 	}
