@@ -116,10 +116,13 @@ func (w *world) remove(rel string) {
 func (w *world) files(prefix string) (paths []string) {
 	w.Helper()
 	if key, remote := w.key(""); remote {
-		page, err := w.store.List(w.Context(), storage.ListRequest{Prefix: key + prefix})
-		w.must(err)
-		for _, o := range page.Objects {
-			paths = append(paths, strings.TrimPrefix(o.Key, key))
+		for page := (storage.Page{More: true}); page.More; {
+			var err error
+			page, err = w.store.List(w.Context(), storage.ListRequest{Prefix: key + prefix, Token: page.Token})
+			w.must(err)
+			for _, o := range page.Objects {
+				paths = append(paths, strings.TrimPrefix(o.Key, key))
+			}
 		}
 		return paths
 	}

@@ -273,6 +273,7 @@ class CompactOptions(TLSOptions, total=False):
     bloom_filter: Names
     delta: bool
     writers_per_task: int
+    unify: bool
     memory_limit: Size
     temp_dir: Names
     threads: int
