@@ -246,6 +246,17 @@ func Status(ctx context.Context, dir string, o StatusOptions) (*OutputStatus, er
 	return s, err
 }
 
+// StatusOfInput returns whether and when the jobs with JobSpec.New have read a file into an output, as `sluice status
+// --file` does. The file need not exist any more.
+func StatusOfInput(ctx context.Context, dir, file string, o StatusOptions) (*InputStatus, error) {
+	var s *InputStatus
+	_, err := work.Reading(ctx, vfs.OS, readingMemory, func(fsys vfs.FS) (err error) {
+		s, err = planner.StatusOfInput(ctx, fsys, dir, o.ReadList, file)
+		return err
+	})
+	return s, err
+}
+
 // ParseSize reads a size with an SI or IEC unit, such as "128MiB".
 func ParseSize(s string) (Size, error) { return model.ParseSize(s) }
 

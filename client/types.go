@@ -171,6 +171,18 @@ type ContentHash = model.ContentHash
 //	}
 type CoordinatorStatus = model.CoordinatorStatus
 
+// Duplicates selects what a job with JobSpec.New does with a file whose content was read under another name.
+//
+//	type Duplicates string
+type Duplicates = model.Duplicates
+
+// With DuplicatesSkip the file is reported and not read. With DuplicatesRead it is read, also if an earlier job has
+// skipped it.
+const (
+	DuplicatesSkip Duplicates = model.DuplicatesSkip
+	DuplicatesRead Duplicates = model.DuplicatesRead
+)
+
 // Execution selects how rows are moved from their split to their file.
 //
 //	type Execution string
@@ -392,7 +404,10 @@ type JobID = model.JobID
 //		// FromNow marks the files of the input as read, and reads none. It implies New.
 //		FromNow bool
 //		Changed Changed // empty means ChangedAside
-//		// Settle is how long a local file must be unchanged before it is read, such as "5m" or "0"; empty means DefaultSettle.
+//		// Duplicates selects whether files with known content are read; empty means DuplicatesSkip.
+//		Duplicates Duplicates
+//		// Settle is how long a file must be unchanged before it is read, such as "5m" or "0". Empty means DefaultSettle for
+//		// local files and append blobs, and 0 for other objects.
 //		Settle string
 //		// MovedFrom is the path under which earlier jobs have read the input, or NotMoved.
 //		MovedFrom string
@@ -573,7 +588,7 @@ type JobID = model.JobID
 //	// RowGroupBytes is the size of row groups in files of that many leaves.
 //	func (s *JobSpec) RowGroupBytes(leaves int) int64
 //
-//	// SettleTime returns how long a local file must be unchanged before a job with New reads it.
+//	// SettleTime returns how long a file must be unchanged before a job with New reads it.
 //	func (s *JobSpec) SettleTime() time.Duration
 //
 //	// SortColumns are the columns that rows are sorted by within their partition. Partition columns, which
@@ -688,6 +703,9 @@ type KnownForm = model.KnownForm
 //		// NumSetAside counts the files that are new or changed and were not read. SetAside has the first MaxSetAside.
 //		NumSetAside int64
 //		SetAside    []SetAside
+//		// NumDuplicates counts the files that this job has found to have known content. Duplicates has the first MaxSetAside.
+//		NumDuplicates int64
+//		Duplicates    []SetAside
 //	}
 type LandingReceipt = model.LandingReceipt
 
@@ -969,7 +987,7 @@ type ScheduleStatus = model.ScheduleStatus
 //	func (s *Seed) Type() string
 type Seed = model.Seed
 
-// SetAside is an input file that was not read. Each job with JobSpec.New tries it again.
+// SetAside is an input file that was not read, and the reason.
 //
 //	type SetAside struct {
 //		Path string
@@ -1328,7 +1346,7 @@ type InputColumn = plan.InputColumn
 //	}
 type Warning = plan.Warning
 
-// AsideFile is an input file that is set aside.
+// AsideFile is an input file that is set aside, or is a duplicate.
 //
 //	type AsideFile struct {
 //		Path  string
@@ -1337,12 +1355,31 @@ type Warning = plan.Warning
 //	}
 type AsideFile = landing.AsideFile
 
+// InputStatus reports whether and when an output has read a file.
+//
+//	type InputStatus struct {
+//		Path string
+//		// Read reports that a job has read a file with this path, or has marked it as read.
+//		Read bool
+//		// State is read, marked, duplicate, link, set_aside or not_read.
+//		State string
+//		// Changed reports that the file has other content now than the list has for it.
+//		Changed bool
+//		// Time is when the file got its state. For a file that an earlier version has read it is the latest possible time.
+//		Time time.Time
+//		// Version is that of the read list, and Job the job that has published it, if these are known.
+//		Version int64
+//		Job     JobID
+//		Text    string // all this in words
+//	}
+type InputStatus = landing.InputStatus
+
 // OutputStatus describes an output: what it has read, and what it contains.
 //
 //	type OutputStatus struct {
 //		Out string
 //		// ReadList is the directory of the read list, and Version the version that counts. Without a list both are empty, as
-//		// are the fields up to SetAside.
+//		// are the fields up to Duplicates.
 //		ReadList string
 //		Version  int64
 //		// Inputs are the directories below which files were read, with all their paths.
@@ -1357,6 +1394,10 @@ type AsideFile = landing.AsideFile
 //		// NumSetAside counts the files that the last job has not read. SetAside has the first 1,000.
 //		NumSetAside int64
 //		SetAside    []AsideFile
+//		// NumDuplicates counts the files that were not read because their content is known. Duplicates has the last 100,
+//		// newest first.
+//		NumDuplicates int64
+//		Duplicates    []AsideFile
 //
 //		// Claimed reports that a job writes to the output, or has died there.
 //		Claimed bool

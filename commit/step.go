@@ -35,10 +35,8 @@ type StepArgs struct {
 	ExpectedHash model.ContentHash
 	// empty strings in partition columns, which are read back as null: the content check treats them as equal
 	EmptyText int64
-	// List is the version of the read list that is published with the files; nil for most jobs. NumFiles, the number of
-	// the staged files, is set with it.
-	List     *plan.ListChange
-	NumFiles int64
+	// List is the version of the read list that is published with the files; nil for most jobs.
+	List *plan.ListChange
 	// KeyMarker is the marker of a key that is published with the files; "" for most jobs.
 	KeyMarker string
 	// Description is published with the files; nil if the job leaves that of the output unchanged.

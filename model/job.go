@@ -128,7 +128,10 @@ type JobSpec struct {
 	// FromNow marks the files of the input as read, and reads none. It implies New.
 	FromNow bool    `json:"from_now,omitempty"`
 	Changed Changed `json:"changed,omitempty"` // empty means ChangedAside
-	// Settle is how long a local file must be unchanged before it is read, such as "5m" or "0"; empty means DefaultSettle.
+	// Duplicates selects whether files with known content are read; empty means DuplicatesSkip.
+	Duplicates Duplicates `json:"duplicates,omitempty"`
+	// Settle is how long a file must be unchanged before it is read, such as "5m" or "0". Empty means DefaultSettle for
+	// local files and append blobs, and 0 for other objects.
 	Settle string `json:"settle,omitempty"`
 	// MovedFrom is the path under which earlier jobs have read the input, or NotMoved.
 	MovedFrom string `json:"moved_from,omitempty"`

@@ -16,13 +16,23 @@ const (
 	ChangedRead  Changed = "read"
 )
 
+// Duplicates selects what a job with JobSpec.New does with a file whose content was read under another name.
+type Duplicates string
+
+// With DuplicatesSkip the file is reported and not read. With DuplicatesRead it is read, also if an earlier job has
+// skipped it.
+const (
+	DuplicatesSkip Duplicates = "skip"
+	DuplicatesRead Duplicates = "read"
+)
+
 // DefaultSettle is the default of JobSpec.Settle.
 const DefaultSettle = 30 * time.Second
 
 // NotMoved is the value of JobSpec.MovedFrom for files that only look like those of another input.
 const NotMoved = "none"
 
-// MaxSetAside is the number of files that a receipt names as set aside.
+// MaxSetAside is the number of files that a receipt names as set aside, and as duplicates.
 const MaxSetAside = 100
 
 // LandingReceipt is what a job with JobSpec.New has found in its input, apart from the files that it has read.
@@ -36,15 +46,18 @@ type LandingReceipt struct {
 	// NumSetAside counts the files that are new or changed and were not read. SetAside has the first MaxSetAside.
 	NumSetAside int64      `json:"files_set_aside"`
 	SetAside    []SetAside `json:"set_aside,omitempty"`
+	// NumDuplicates counts the files that this job has found to have known content. Duplicates has the first MaxSetAside.
+	NumDuplicates int64      `json:"files_duplicate"`
+	Duplicates    []SetAside `json:"duplicates,omitempty"`
 }
 
-// SetAside is an input file that was not read. Each job with JobSpec.New tries it again.
+// SetAside is an input file that was not read, and the reason.
 type SetAside struct {
 	Path string `json:"path"`
 	Why  string `json:"why"`
 }
 
-// SettleTime returns how long a local file must be unchanged before a job with New reads it.
+// SettleTime returns how long a file must be unchanged before a job with New reads it.
 func (s *JobSpec) SettleTime() time.Duration {
 	if d, err := time.ParseDuration(s.Settle); err == nil {
 		return d
@@ -65,6 +78,7 @@ func (s *JobSpec) validateLanding(bad func(field, format string, a ...any)) {
 	if !s.New {
 		for field, value := range map[string]string{
 			"read_list": s.ReadList, "changed": string(s.Changed), "settle": s.Settle, "moved_from": s.MovedFrom,
+			"duplicates": string(s.Duplicates),
 		} {
 			if value != "" {
 				bad(field, "it is for jobs that read only new files: add --new")
@@ -90,6 +104,9 @@ func (s *JobSpec) validateLanding(bad func(field, format string, a ...any)) {
 	if s.Changed != "" && s.Changed != ChangedAside && s.Changed != ChangedRead {
 		bad("changed", "%q: want aside or read", s.Changed)
 	}
+	if s.Duplicates != "" && s.Duplicates != DuplicatesSkip && s.Duplicates != DuplicatesRead {
+		bad("duplicates", "%q: want skip or read", s.Duplicates)
+	}
 	if d, err := time.ParseDuration(s.Settle); s.Settle != "" && (err != nil || d < 0) {
 		bad("settle", "%q: want a time such as 30s or 5m, or 0", s.Settle)
 	}
@@ -114,6 +131,8 @@ func (s *JobSpec) validateAgain(bad func(field, format string, a ...any)) {
 		bad("widen", "not with --again, which keeps the types of the output: remove it")
 	case s.Changed == ChangedRead:
 		bad("changed", "--again reads only files that are as they were read before: remove --changed")
+	case s.Duplicates == DuplicatesRead:
+		bad("duplicates", "--again reads only files that were read before: remove --duplicates")
 	case s.OnBadFile != BadFileFail:
 		bad("on_bad_file", "not with --again, which would remove the rows of a skipped file from the output: remove it")
 	}

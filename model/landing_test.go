@@ -17,6 +17,8 @@ func TestOptionsOfLandingZonesAreChecked(t *testing.T) {
 		"settle: it is for jobs":                   {Settle: "1s"},
 		`settle: "30"`:                             {New: true, Settle: "30"},
 		`changed: "skip"`:                          {New: true, Changed: "skip"},
+		`duplicates: "aside"`:                      {New: true, Duplicates: "aside"},
+		"duplicates: it is for jobs":               {Duplicates: model.DuplicatesRead},
 		"read_list: gs://a/b":                      {New: true, ReadList: "gs://a/b"},
 		"again: select the partitions":             {Again: true},
 		"again: it reads the files":                {Again: true, FromNow: true},

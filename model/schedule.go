@@ -141,6 +141,10 @@ func (r *Receipt) Run() ScheduleRun {
 		}
 		run.Notes = append(run.Notes, shortText(text))
 	}
+	if l := r.Landing; l != nil && len(l.Duplicates) > 0 {
+		run.Notes = append(run.Notes, shortText(fmt.Sprintf("duplicates: %d, such as %s: %s", l.NumDuplicates,
+			l.Duplicates[0].Path, l.Duplicates[0].Why)))
+	}
 	for _, n := range r.Notes[:min(len(r.Notes), maxRunNotes)] {
 		run.Notes = append(run.Notes, shortText(n))
 	}

@@ -90,8 +90,9 @@ var additions = []addition{
 	{version: VersionMarkers, exclusive: "new from_now again read_list changed settle moved_from"},
 	{version: VersionSchedules, exclusive: "file_name_column every compact compact_after"},
 	{
-		version: VersionDescriptions,
-		options: "unify",
+		options:   "unify",
+		version:   VersionDescriptions,
+		exclusive: "duplicates",
 		// Without it, a type that a job has added accepts the same texts as a type of the user.
 		ignorable: "late_types",
 		features: map[Feature]string{

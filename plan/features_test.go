@@ -93,6 +93,10 @@ var decisions = map[string]decision{
 	"Changed=aside":     ignored(planned),
 	"Changed=read":      ignored(planned),
 
+	"JobSpec.Duplicates": ignored(planned),
+	"Duplicates=skip":    ignored(planned),
+	"Duplicates=read":    ignored(planned),
+
 	"JobSpec.Base":        ignored(planned),
 	"JobSpec.Exclude":     ignored(planned),
 	"JobSpec.Inputs":      ignored(planned),

@@ -44,7 +44,10 @@ func (n *newFiles) again(ctx context.Context) (*Survey, error) {
 	}
 	files := s.Landing.Listed
 	if len(files) == 0 {
-		return nil, model.Failf(model.ReasonUser, "again: the output %s has read no file yet: run the job with --new",
+		if err := s.Landing.CheckGone(func(string) bool { return true }); err != nil {
+			return nil, err
+		}
+		return nil, model.Failf(model.ReasonUser, "again: the output %s has read no rows yet: run the job with --new",
 			s.Spec.Out)
 	}
 	if s.placing, err = place(&s.Spec, files); err != nil {
@@ -59,12 +62,20 @@ func (n *newFiles) again(ctx context.Context) (*Survey, error) {
 			return nil, model.Failf(model.ReasonInput, "%s changed while the job was planned: run the job again", f.Path)
 		}
 	}
-	return s, nil
+	replaces, err := s.replacesPartition()
+	if err != nil {
+		return nil, err
+	}
+	return s, s.Landing.CheckGone(func(dir string) bool {
+		// Rows of another partitioning, or of a directory whose name does not fit, can be anywhere now.
+		match, err := replaces(dir + "/file")
+		return match || err != nil || !slices.Equal(hive.Names(dir+"/file"), names)
+	})
 }
 
-// replacedAgain returns the files of the output that are in the partitions which the job reads again. The condition is
-// applied to the names of directories with the types that it has for rows, so that both agree.
-func (s *Survey) replacedAgain(old []plan.OldFile) ([]plan.OldFile, error) {
+// replacesPartition returns a function that reports whether a file of the output is in a partition which the job reads
+// again. The condition is applied to the names of directories with the types that it has for rows, so that both agree.
+func (s *Survey) replacesPartition() (func(file string) (bool, error), error) {
 	sc, err := unify.Select(s.Schema, s.Spec.PartitionBy)
 	if err == nil {
 		sc, err = unify.NameTimeParts(sc)
@@ -78,16 +89,28 @@ func (s *Survey) replacedAgain(old []plan.OldFile) ([]plan.OldFile, error) {
 	}
 	names := model.DirectoryColumns(s.Spec.PartitionBy)
 	matches := map[string]bool{}
+	return func(file string) (_ bool, err error) {
+		dir := path.Dir(file)
+		if _, known := matches[dir]; !known && slices.Equal(hive.Names(file), names) {
+			matches[dir], err = s.matchesDirectory(where, sc, file)
+		}
+		return matches[dir], err
+	}, nil
+}
+
+// replacedAgain returns the files of the output that are in the partitions which the job reads again.
+func (s *Survey) replacedAgain(old []plan.OldFile) ([]plan.OldFile, error) {
+	replaces, err := s.replacesPartition()
+	if err != nil {
+		return nil, err
+	}
 	var replaced []plan.OldFile
 	for _, f := range old {
-		dir := path.Dir(f.Path)
-		match, known := matches[dir]
-		if !known && slices.Equal(hive.Names(f.Path), names) {
-			if match, err = s.matchesDirectory(where, sc, f.Path); err != nil {
-				return nil, err
-			}
+		match, err := replaces(f.Path)
+		if err != nil {
+			return nil, err
 		}
-		if matches[dir] = match; match || commit.IsSummary(f.Path) {
+		if match || commit.IsSummary(f.Path) {
 			replaced = append(replaced, f)
 		}
 	}

@@ -59,6 +59,12 @@ func notesOnAside(r *model.LandingReceipt) (notes []string) {
 	if more := r.NumSetAside - int64(len(r.SetAside)); more > 0 {
 		notes = append(notes, fmt.Sprintf("set aside: %d more files", more))
 	}
+	for _, d := range r.Duplicates {
+		notes = append(notes, fmt.Sprintf("duplicate: %s: %s", d.Path, d.Why))
+	}
+	if more := r.NumDuplicates - int64(len(r.Duplicates)); more > 0 {
+		notes = append(notes, fmt.Sprintf("duplicate: %d more files", more))
+	}
 	return notes
 }
 

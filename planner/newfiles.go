@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/zeebo/xxh3"
@@ -26,8 +28,10 @@ import (
 
 // newFiles plans a job that reads only new files (model.JobSpec.New).
 type newFiles struct {
-	Survey      // of no file: what all surveys of the job have in common
-	looked bool // output is set
+	Survey // of no file: what all surveys of the job have in common
+
+	look    sync.Once // sets output
+	lookErr error
 }
 
 // openNew reads the list of the output of a job, and lists the files of the input that it may lack.
@@ -69,7 +73,7 @@ func lookAtNew(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Survey, e
 		return nil, err
 	}
 	run := n.Landing
-	if err := run.Compare(ctx, all); err != nil {
+	if err := run.Compare(ctx, all, n); err != nil {
 		return nil, err
 	}
 	n.Notes = slices.Concat(run.Notes, n.Notes, filenames.Notes(paths(all.LeftOut)))
@@ -86,10 +90,19 @@ func lookAtNew(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Survey, e
 	if spec.Again {
 		return n.again(ctx)
 	}
+	var s *Survey
 	if len(run.New) > 0 && !spec.FromNow {
-		if s, err := n.fit(ctx); s != nil || err != nil {
-			return s, err
+		if s, err = n.fit(ctx); err != nil {
+			return nil, err
 		}
+	}
+	notes := len(run.Notes)
+	if err := run.Conclude(); err != nil {
+		return nil, err
+	}
+	if s != nil {
+		s.Notes = append(s.Notes, run.Notes[notes:]...)
+		return s, nil
 	}
 	n.Nothing, n.Notes = nothingNew(&n.Spec, run), run.Notes
 	return &n.Survey, nil
@@ -97,11 +110,8 @@ func lookAtNew(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Survey, e
 
 // lookOnce examines the output, unless that is done.
 func (n *newFiles) lookOnce(ctx context.Context) error {
-	if n.looked {
-		return nil
-	}
-	n.looked = true
-	return n.lookAtOutput(ctx)
+	n.look.Do(func() { n.lookErr = n.lookAtOutput(ctx) })
+	return n.lookErr
 }
 
 // list returns the files of the input that the run wants. A file that a listing lacks is read by the next job, so the
@@ -118,6 +128,7 @@ func (n *newFiles) list(ctx context.Context) (all parquet.Listing, err error) {
 			}
 			isExcluded := func(f parquet.Found) bool { return excluded.matches(f.RelPath) }
 			all.LeftOut = slices.DeleteFunc(all.LeftOut, isExcluded)
+			all.Missing = slices.DeleteFunc(all.Missing, func(file string) bool { return excluded.matches(path.Base(file)) })
 			return publish.Committed(n.fs, n.Spec.Input, slices.DeleteFunc(all.Files, isExcluded))
 		}
 	}
@@ -141,6 +152,12 @@ func nothingNew(spec *model.JobSpec, run *landing.Run) string {
 	}
 	if r.NumSetAside > 0 {
 		parts = append(parts, fmt.Sprintf("%d set aside", r.NumSetAside))
+	}
+	if r.NumDuplicates > 0 {
+		parts = append(parts, counted(r.NumDuplicates, "duplicate"))
+	}
+	if run.NumBlank() > 0 {
+		parts = append(parts, fmt.Sprintf("%d without rows", run.NumBlank()))
 	}
 	if len(run.Missing) > 0 {
 		parts = append(parts, fmt.Sprintf("%d listed but not found", len(run.Missing)))
@@ -213,6 +230,18 @@ func (s *Survey) NextList(job model.JobID, uuid string) (*readlist.File, *plan.L
 	file, change := s.Landing.Next(job, uuid, writer)
 	change.Nothing = s.Nothing
 	return file, change, nil
+}
+
+// StatusOfInput returns whether and when an output has read a file. readList is "" for the default.
+func StatusOfInput(ctx context.Context, fsys vfs.FS, out, readList, file string) (*landing.InputStatus, error) {
+	if file == "" {
+		return nil, model.Failf(model.ReasonUser, "--file is empty: name a file of the landing zone")
+	}
+	spec, err := absolute(model.JobSpec{Input: []string{file}, Out: out, ReadList: readList})
+	if err != nil {
+		return nil, err
+	}
+	return landing.StatusOfInput(ctx, fsys, spec.Out, spec.ReadList, spec.Input[0])
 }
 
 // CheckZone refuses a job without --new that adds files of a landing zone to an output that reads this zone: the read

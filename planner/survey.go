@@ -7,6 +7,7 @@
 //	placing.go       which directories in the paths of the files are columns; filecolumns.go adds other parts
 //	compact*.go      a compaction only: which files are rewritten
 //	newfiles.go      --new only: the files that were not read before; fitting.go sets some aside; again.go
+//	filecontent.go   --new only: what package landing needs to know about single files
 //	output.go        the data set that the job adds files to, if any (package existing)
 //	footers.go       the footers of Parquet files; records.go does the same for text and Arrow files
 //	schema.go        the schema of the job: join.go merges those of the files, pathcolumns.go adds directories

@@ -3,6 +3,7 @@ package publish
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -183,6 +184,11 @@ func (p *Publisher) Files(a commit.StepArgs) ([]model.FileReceipt, error) {
 // Finals returns the names of files relative to the output.
 func Finals(files []model.StagedFile) []string {
 	return lists.Of(files, func(f model.StagedFile) string { return f.Final })
+}
+
+// Added returns the paths below the output of the files that a job adds. It can be called until step commit.Finish.
+func (p *Publisher) Added(_ context.Context, a commit.StepArgs) ([]string, error) {
+	return layout{fs: p.FS}.added(a.Manifests)
 }
 
 // added returns the final names of a job's files.

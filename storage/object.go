@@ -12,12 +12,14 @@ type Info struct {
 	Key  string `json:"key"`
 	Size int64  `json:"size"`
 	ETag string `json:"etag"` // without quotes; every write changes it
-	// ModTime is in Unix nanoseconds. It is only for display and must not be compared: a listing may return it with a
+	// ModTime is in Unix nanoseconds. It must not be compared with another one: a listing may return it with a
 	// higher resolution than Stat.
 	ModTime int64 `json:"mod_time"`
 	// Token is the token of the staged upload that created the object, "" for other objects. Only Stat and Get return it;
 	// listings do not.
 	Token string `json:"token,omitempty"`
+	// Grows reports an object to which bytes can be appended. Only listings return it.
+	Grows bool `json:"-"`
 }
 
 // Range is a part of an object: Bytes bytes from Offset on.

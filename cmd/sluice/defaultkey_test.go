@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -17,6 +18,15 @@ func TestTheDefaultKeyAppliesToJobsWithoutOne(t *testing.T) {
 		got, err := resolve(t, map[string]string{defaultKeyEnv: "default"}, "-f", file, c.flag)
 		if err != nil || got.Key != c.want {
 			t.Errorf("%q and %s: the key is %q, %v; want %q", c.inFile, c.flag, got.Key, err, c.want)
+		}
+	}
+}
+
+func TestAnEmptyKeyIsRefused(t *testing.T) {
+	for _, key := range []string{"--key=", "--key= "} {
+		_, err := resolve(t, nil, "in", "--out=out", "--no-shuffle", key)
+		if err == nil || !strings.Contains(err.Error(), "--key is empty") {
+			t.Errorf("%q: the error is %v, want one about the empty key", key, err)
 		}
 	}
 }

@@ -129,6 +129,9 @@ func (j *jobFlags) check(c *cobra.Command, out job) (job, error) {
 	if err := j.refuseZero(c.Flags()); err != nil {
 		return job{}, err
 	}
+	if c.Flags().Changed("key") && strings.TrimSpace(j.flags.Key) == "" {
+		return job{}, usagef("--key is empty, so a repeated job would add its rows again: give a key, or remove --key")
+	}
 	var err error
 	if out.JobSpec, err = out.WithPaths(func(_, path string) (string, error) { return inHome(path) }); err != nil {
 		return job{}, usageError{j.named(c.Flags(), err)}

@@ -12,6 +12,7 @@ import (
 
 func (a *app) newStatus() *cobra.Command {
 	var o client.StatusOptions
+	var file string
 	c := &cobra.Command{
 		Use: "status DIR [flags]", Short: "Show what an output has read with --new, and what it contains",
 		GroupID: groupJobs, Args: exactArgs("DIR"),
@@ -22,14 +23,25 @@ footers of the output, and changes nothing. It fails if a job with --new would r
 
 The state of a job on a cluster is shown by ` + "`sluice describe`" + `.`,
 		Example: `  sluice status mart
+  sluice status mart --file landing/2026-05-01.csv
   sluice status s3://lake/mart -o json`,
 		RunE: func(c *cobra.Command, args []string) error {
 			dir, err := inHome(args[0])
 			if err == nil {
 				o.ReadList, err = inHome(o.ReadList)
 			}
+			if err == nil {
+				file, err = inHome(file)
+			}
 			if err != nil {
 				return usageError{err}
+			}
+			if c.Flags().Changed("file") {
+				s, err := client.StatusOfInput(c.Context(), dir, file, o)
+				if err != nil {
+					return err
+				}
+				return a.print(s, func(w io.Writer) error { return ui.InputStatus(w, s) })
 			}
 			s, err := client.Status(c.Context(), dir, o)
 			if err != nil {
@@ -39,6 +51,7 @@ The state of a job on a cluster is shown by ` + "`sluice describe`" + `.`,
 		},
 	}
 	f := c.Flags()
+	f.StringVar(&file, "file", "", "show only whether and when the input file `PATH` was read; it need not exist any more")
 	f.StringVar(&o.ReadList, "read-list", "", "the `DIR` of the read list, if the jobs have --read-list")
 	f.Var(&o.TargetFileSize, "target-file-size",
 		"compare the files with `SIZE` to find the partitions to compact (default "+

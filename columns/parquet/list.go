@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/sluice-engine/sluice/internal/filenames"
 	"github.com/sluice-engine/sluice/internal/inputerr"
@@ -35,6 +36,8 @@ type Found struct {
 	ModTime int64 // Unix nanoseconds
 	// ETag identifies the version of an object in an object store. It is empty for a local file.
 	ETag string
+	// Grows reports an object to which bytes can be appended, as to a local file.
+	Grows bool
 }
 
 // Listing contains the files of inputs, each ordered by path.
@@ -180,6 +183,9 @@ func (l *lister) input(in string) error {
 			return l.addEmpty(abs, filepath.Dir(abs), st)
 		}
 		return l.add(abs, filepath.Dir(abs), st)
+	case l.isGone(abs, err) && l.several && l.isLink(abs): // a shell has expanded a pattern
+		l.Missing = append(l.Missing, abs)
+		return nil
 	case !errors.Is(err, fs.ErrNotExist):
 		return listFailure(in, err)
 	case !strings.ContainsAny(in, `*?[`):
@@ -278,14 +284,20 @@ func (l *lister) noMatch(in, base string) error {
 	return model.Failf(model.ReasonUser, "input %s %w", in, errNoMatch)
 }
 
-// isGone reports whether ListSome ignores an error, because a name was removed since it was listed. A symbolic link
-// without a target is still there.
+// isGone reports whether ListSome ignores an error, because a name was removed since it was listed, or is a symbolic
+// link without a target.
 func (l *lister) isGone(path string, err error) bool {
-	if l.wanted == nil || !errors.Is(err, fs.ErrNotExist) {
-		return false
+	if l.wanted != nil && errors.Is(err, syscall.ELOOP) {
+		// A link to a directory above it also ends with this error, but has a target.
+		_, err := filepath.EvalSymlinks(path)
+		return err != nil
 	}
-	_, err = l.fsys.Lstat(path)
-	return errors.Is(err, fs.ErrNotExist)
+	return l.wanted != nil && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR))
+}
+
+func (l *lister) isLink(path string) bool {
+	info, err := l.fsys.Lstat(path)
+	return err == nil && info.Mode()&fs.ModeSymlink != 0
 }
 
 // allLevels adds the files below directories that the rest of a pattern matches, which begins with "**".

@@ -102,11 +102,7 @@ func (c *Core) publishArgs(j *job) commit.StepArgs {
 	}
 	args.Manifests = j.manifests()
 	j.expectResult(&args)
-	if args.List = j.List; j.List != nil {
-		for _, st := range j.Stages {
-			args.NumFiles += st.Files
-		}
-	}
+	args.List = j.List
 	return args
 }
 

@@ -70,7 +70,7 @@ func guessText(b []byte) model.Format {
 		return model.FormatNDJSON
 	}
 	if len(b) > 0 && b[0] == '[' {
-		if rest := bytes.TrimLeft(b[1:], " \t\r\n"); len(rest) > 0 && rest[0] == '{' {
+		if rest := bytes.Trim(b[1:], " \t\r\n"); bytes.HasPrefix(rest, []byte("{")) || string(rest) == "]" {
 			return model.FormatNDJSON
 		}
 	}

@@ -144,6 +144,12 @@ func Prefetch(fsys FS, names []string) {
 	}
 }
 
+// Keeper is an FS with remote files, which it can keep in memory.
+type Keeper interface {
+	// Keep offers all bytes of a file that will be read again. It does not retain the slice.
+	Keep(name string, content []byte)
+}
+
 // Range is a part of a file.
 type Range struct{ Offset, Bytes int64 }
 

@@ -116,7 +116,7 @@ func (w *Work) tryNew(ctx context.Context, a core.PlanJob, out string, slots int
 		if !now.Same(s.Landing.Markers) {
 			return errOutdated
 		}
-		file, change, err := s.NextList(a.Job, a.UUID)
+		file, change, err := s.NextList(a.Job, j.Conf.UUID)
 		if err == nil {
 			change.Draft, err = w.lists().WriteDraft(ctx, change.Dir, file)
 		}
@@ -131,7 +131,11 @@ func (w *Work) lists() readlist.Store { return readlist.Store{FS: w.FS, Buckets:
 // marker.
 func (w *Work) publishStep(ctx context.Context, step commit.Step, a commit.StepArgs) (commit.StepResult, error) {
 	if a.List != nil && step == commit.Record {
-		if err := w.lists().Complete(ctx, a.List, a.ExpectedRows, a.NumFiles, time.Now()); err != nil {
+		files, err := w.publisherOf(a.Conf).Added(ctx, a)
+		if err == nil {
+			err = w.lists().Complete(ctx, a.List, a.ExpectedRows, files, time.Now())
+		}
+		if err != nil {
 			return commit.StepResult{}, err
 		}
 	}

@@ -161,7 +161,7 @@ func TestTheSameZoneUnderAnotherPath(t *testing.T) {
 		w.wantIDs(1, 2, 3, 4)
 
 		w.put("landing/done/a.json", events(1, 2))
-		w.wantAside(w.run(w.spec()), map[string]string{"a.json": "which was read before"})
+		w.wantDuplicates(w.run(w.spec()), "a.json")
 		w.put("third/sub/b.json", events(3))
 		w.run(w.spec(from(w.path("third")), func(s *model.JobSpec) { s.MovedFrom = model.NotMoved }))
 		w.wantIDs(1, 2, 3, 3, 4)
@@ -359,7 +359,7 @@ func TestAgainReplacesPartitions(t *testing.T) {
 		w.wantIDs(1, 2, 3, 9)
 		w.remove("landing/a.json")
 		w.put("landing/new.json", events(8))
-		w.refuses(w.spec(again("type = 't0'")), "2 of the 3 files")
+		w.refuses(w.spec(again("ts_day > '2024'")), "2 of the 3 files")
 	})
 }
 

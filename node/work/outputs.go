@@ -33,6 +33,7 @@ type claim interface {
 // publisher carries out the steps of a publication.
 type publisher interface {
 	Do(ctx context.Context, step commit.Step, a commit.StepArgs) (commit.StepResult, error)
+	Added(ctx context.Context, a commit.StepArgs) ([]string, error)
 }
 
 // prepare claims the output of a job.

@@ -20,7 +20,7 @@ func (w *Work) lookAtPrograms(ctx context.Context, a core.PlanJob, slots int,
 	_ int64) (s *planner.Survey, j plan.Job, err error) {
 	err = w.programs(ctx, a.Spec, slots, func(job *stages.Job) error {
 		s = job.Result
-		if j, err = job.Plan(ctx, a.Job, a.UUID, slots); err != nil {
+		if j, err = job.Plan(ctx, a.Job, planner.UUIDOfQuery(a.Spec, a.UUID), slots); err != nil {
 			return err
 		}
 		q := job.Explain(j)

@@ -118,6 +118,7 @@ func (w *Work) claimFor(ctx context.Context, a core.PlanJob, s *planner.Survey, 
 	if replaces { // it replaces files as a compaction does
 		mode = model.ModeCompact
 	}
+	a.UUID = j.Conf.UUID // see planner.Survey.UUID
 	claim, p, err := w.prepare(ctx, a, s.Spec.Out, mode)
 	if err != nil || p.Nothing != "" {
 		return plan.Job{Nothing: p.Nothing}, err
@@ -203,7 +204,7 @@ func (w *Work) look(ctx context.Context, a core.PlanJob, slots int, memory int64
 	if w.Memory == 0 {
 		slots = s.ClusterSlots(slots)
 	}
-	j, err := s.Job(a.Job, a.UUID, slots, w.Execution)
+	j, err := s.Job(a.Job, s.UUID(a.UUID), slots, w.Execution)
 	j.Store = store
 	if err == nil {
 		j.Figures, err = s.Figures(j)

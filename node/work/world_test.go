@@ -418,7 +418,7 @@ func (j *job) args() commit.StepArgs {
 		if w.Files > 0 {
 			a.Manifests = append(a.Manifests, w.Manifest)
 		}
-		a.ExpectedRows, a.NumFiles = a.ExpectedRows+w.Rows, a.NumFiles+w.Files
+		a.ExpectedRows += w.Rows
 	}
 	return a
 }

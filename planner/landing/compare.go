@@ -4,11 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"slices"
-	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -20,16 +17,24 @@ import (
 )
 
 const (
-	// tailsAtOnce limits the files whose ends are read at the same time.
-	tailsAtOnce = 32
-	// tailsInBatch is the number of files after which a job finds out that its input has moved.
-	tailsInBatch = 4096
+	// filesAtOnce limits the files that are read at the same time.
+	filesAtOnce = 32
+	// firstBatch is the number of files after which a job finds out that its input has moved. Each batch takes one pass
+	// over the list, so the next one is batchGrowth times as large.
+	firstBatch  = 64
+	batchGrowth = 16
 )
 
-// File is an input file whose end was read.
-type File struct {
-	parquet.Found
-	content uint64 // readlist.ContentHash
+// Planner is what a comparison needs to know about the way in which a job reads files.
+type Planner interface {
+	// Values returns for each file a hash of the values that its path gives to columns; 0 if it gives none.
+	Values(files []parquet.Found) ([]uint32, error)
+	// IsBlank reports whether a short file has neither rows nor columns. It is called concurrently.
+	IsBlank(ctx context.Context, f parquet.Found) bool
+	// LacksRows reports whether a file is known to have no rows. It is called concurrently.
+	LacksRows(ctx context.Context, f parquet.Found) (bool, error)
+	// ListAll lists the input again, and returns all its files.
+	ListAll(ctx context.Context) ([]parquet.Found, error)
 }
 
 func versionOf(f parquet.Found) uint32 { return readlist.VersionHash(f.Size, f.ModTime, f.ETag) }
@@ -37,11 +42,19 @@ func versionOf(f parquet.Found) uint32 { return readlist.VersionHash(f.Size, f.M
 // Wanted reports whether Compare needs a file of the listing: it does not need most of those that were read. RelPath is
 // not used. Wanted may be called concurrently.
 func (r *Run) Wanted(f parquet.Found) bool {
-	if r.spec.Again {
-		return true
-	}
+	_, unchanged := r.unchanged(f)
+	return r.spec.Again || !unchanged
+}
+
+// unchanged returns the entry of a file that need not be opened.
+func (r *Run) unchanged(f parquet.Found) (readlist.Entry, bool) {
 	e, ok := r.zones.find(r.List, f.Path)
-	return !ok || e.Version != versionOf(f)
+	return e, ok && e.Version == versionOf(f) && !r.readsSkipped(e)
+}
+
+// readsSkipped reports whether the job reads the file of an entry, which an earlier job has skipped.
+func (r *Run) readsSkipped(e readlist.Entry) bool {
+	return e.State == readlist.Duplicate && r.spec.Duplicates == model.DuplicatesRead
 }
 
 // Pending reports whether a job has something to do with the files of a listing. It opens none of them.
@@ -51,10 +64,12 @@ func (r *Run) Pending(found []parquet.Found) bool {
 	})
 }
 
-// settled reports whether a file has been unchanged for long enough. An object is complete when it appears.
+// settled reports whether a file has been unchanged for long enough. Most objects are complete when they appear, so
+// they wait only if the job states a time.
 func (r *Run) settled(f parquet.Found) bool {
 	wait := r.spec.SettleTime()
-	if wait == 0 || r.spec.FromNow || r.spec.Again || storage.IsURL(f.Path) {
+	complete := storage.IsURL(f.Path) && !f.Grows && r.spec.Settle == ""
+	if wait == 0 || r.spec.FromNow || r.spec.Again || complete {
 		return true
 	}
 	changed := time.Unix(0, f.ModTime)
@@ -69,184 +84,129 @@ func (r *Run) settled(f parquet.Found) bool {
 }
 
 // Compare sorts the files of a listing that was made with Wanted.
-func (r *Run) Compare(ctx context.Context, all parquet.Listing) error {
-	found := all.Files
+func (r *Run) Compare(ctx context.Context, all parquet.Listing, p Planner) error {
 	r.known = all.Unwanted
 	r.Missing = all.Missing
-	c := &comparison{Run: r, listed: map[uint64]bool{}, contents: sync.OnceValue(r.List.Contents)}
+	c := &comparison{Run: r, planner: p, examiner: newExaminer(r.fs), found: map[uint64]bool{}, originals: newOriginals()}
 	if err := c.checkMovedFrom(); err != nil {
 		return err
 	}
-	open := found[:0]
 	out := resolved(r.spec.Out)
-	for _, f := range found {
+	for _, f := range all.Files {
 		if _, real := r.zones.locate(f.Path); within(out, real) {
 			return model.Failf(model.ReasonUser,
 				"the input contains %s, a file of the output, whose rows would be added again and again: choose an --out outside of the input", f.Path)
 		}
-		switch e, ok := r.zones.find(r.List, f.Path); {
-		case ok && e.Version == versionOf(f):
-			c.isKnown(f, e)
-		case !r.settled(f):
-			r.settling++
-		default:
-			open = append(open, f)
-		}
 	}
-	files := make([]File, 0, len(open))
-	for batch := range slices.Chunk(open, tailsInBatch) {
-		read, err := c.readTails(ctx, batch)
+	files := make([]File, 0, len(all.Files))
+	for left, size := all.Files, firstBatch; len(left) > 0; size *= batchGrowth {
+		n := min(size, len(left))
+		batch, err := c.examineAll(ctx, c.toOpen(left[:n]))
 		if err == nil {
-			err = c.followMoves(read)
+			err = c.findOriginals(ctx, batch)
+		}
+		if err == nil {
+			err = c.followMoves(batch)
 		}
 		if err != nil {
 			return err
 		}
-		files = append(files, read...)
+		files, left = append(files, batch...), left[n:]
 	}
 	c.assumeMove()
-	c.sortAll(files)
 	if len(r.Missing) > 0 {
 		r.Notes = append(r.Notes, "listed, but then not found, and not read by this job: "+model.NameSome(r.Missing))
 	}
-	return c.checkListed()
+	if r.spec.Again {
+		c.selectListed(files)
+		return nil
+	}
+	return c.sortAll(ctx, files)
 }
 
 // comparison is the state of Compare.
 type comparison struct {
 	*Run
-	contents func() []uint64 // of the list
-	listed   map[uint64]bool // the entries that were found, if they are read again or have another version
-	copies   []string        // new files with the content of known ones
+	planner   Planner
+	examiner  *examiner
+	found     map[uint64]bool // the entries whose files were found, if the job reads again or they have another version
+	originals originals
+	spare     []File // for a job that reads again: files that were not read, and can stand in for those that were
+}
+
+// toOpen returns the files whose content decides what the job does with them.
+func (c *comparison) toOpen(found []parquet.Found) (open []parquet.Found) {
+	for _, f := range found {
+		switch e, unchanged := c.unchanged(f); {
+		case unchanged:
+			c.isKnown(File{Found: f, content: e.Content}, e)
+		case !c.settled(f):
+			c.settling++
+		default:
+			open = append(open, f)
+		}
+	}
+	return open
+}
+
+// has reports whether a file has the content of an entry. Without a hash of the whole content, size and end decide.
+func (f *File) has(e readlist.Entry) bool {
+	if e.Sum != 0 {
+		return e.Sum == f.sum
+	}
+	return e.Content != 0 && e.Content == f.content
 }
 
 // isKnown records a file that has the content of its entry.
-func (c *comparison) isKnown(f parquet.Found, e readlist.Entry) {
-	if c.listed[e.Path] {
+func (c *comparison) isKnown(f File, e readlist.Entry) {
+	if c.found[e.Path] {
 		return // two inputs are the same directory
 	}
 	c.known++
-	version := versionOf(f)
+	version := versionOf(f.Found)
 	if c.spec.Again || version != e.Version {
-		c.listed[e.Path] = true
+		c.found[e.Path] = true
 	}
 	if c.spec.Again {
-		c.Listed = append(c.Listed, f)
+		c.listAgain(f.Found, e)
 	}
 	if version != e.Version {
 		e.Version = version
+		e.Content, e.Node = f.content, f.node
 		c.touched = append(c.touched, e)
 	}
 }
 
-// errChanged reports a file that is not the one that was listed.
-var errChanged = errors.New("it has changed since it was listed")
-
-// readTails returns the files whose ends can be read.
-func (c *comparison) readTails(ctx context.Context, found []parquet.Found) ([]File, error) {
+// examineAll returns the files that can be read. --from-now also gets the others.
+func (c *comparison) examineAll(ctx context.Context, found []parquet.Found) ([]File, error) {
+	values, err := c.planner.Values(found)
+	if err != nil {
+		return nil, err
+	}
 	files, errs := make([]File, len(found)), make([]error, len(found))
-	buffers := sync.Pool{New: func() any { return new([readlist.TailBytes]byte) }}
-	err := parallel.Each(ctx, tailsAtOnce, len(found), func(i int) error {
-		buffer, _ := buffers.Get().(*[readlist.TailBytes]byte)
-		defer buffers.Put(buffer)
-		tail := buffer[:min(found[i].Size, readlist.TailBytes)]
-		errs[i] = c.readTail(found[i], tail)
-		files[i] = File{Found: found[i], content: readlist.ContentHash(found[i].Size, tail)}
-		return nil
+	err = parallel.Each(ctx, filesAtOnce, len(found), func(i int) error {
+		files[i], errs[i] = c.examiner.examine(ctx, found[i])
+		files[i].values = values[i]
+		return ctx.Err()
 	})
 	if err != nil {
 		return nil, err
 	}
 	read := files[:0]
 	for i, err := range errs {
+		unreadable := errors.Is(err, fs.ErrPermission) || storage.IsKind(err, storage.Invalid)
 		switch {
-		case err == nil:
+		case err == nil, unreadable && c.spec.FromNow:
 			read = append(read, files[i])
 		case errors.Is(err, fs.ErrNotExist) && !storage.IsKind(err, storage.NoBucket):
 			c.Missing = append(c.Missing, found[i].Path)
 		case errors.Is(err, errChanged) || storage.IsKind(err, storage.Changed):
 			c.settling++
-		case errors.Is(err, fs.ErrPermission) && !c.spec.FromNow:
-			c.SetAside(found[i], err.Error(), true) // another mode or owner is not another version
+		case unreadable:
+			c.SetAside(found[i], err.Error(), true) // another mode, owner or class of storage is not another version
 		default:
-			return nil, model.AsFailure(fmt.Errorf("reading the end of %s: %w", found[i].Path, err), model.ReasonIO)
+			return nil, model.AsFailure(fmt.Errorf("reading %s: %w", found[i].Path, err), model.ReasonIO)
 		}
 	}
 	return read, nil
-}
-
-func (c *comparison) readTail(f parquet.Found, tail []byte) (err error) {
-	file, err := c.fs.Open(f.Path)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, file.Close()) }()
-	if n, err := file.ReadAt(tail, f.Size-int64(len(tail))); n < len(tail) {
-		if errors.Is(err, io.EOF) {
-			return errChanged
-		}
-		return err
-	}
-	info, err := file.Stat()
-	if err == nil && f.ETag == "" && (info.Size() != f.Size || info.ModTime().UnixNano() != f.ModTime) {
-		return errChanged
-	}
-	return err
-}
-
-// sortAll decides about the files whose ends were read.
-func (c *comparison) sortAll(files []File) {
-	taken := map[string]bool{} // by their real paths, if there are several inputs
-	c.New = files[:0]
-	for _, f := range files {
-		e, listed := c.zones.find(c.List, f.Path)
-		_, real := c.zones.locate(f.Path)
-		switch {
-		case listed && e.Content == f.content:
-			c.isKnown(f.Found, e)
-			continue
-		case c.spec.Again || taken[real]:
-			continue
-		case c.spec.FromNow || c.spec.Changed == model.ChangedRead:
-		case listed:
-			c.SetAside(f.Found,
-				"it was read before, and has other content now: --changed read reads all its rows, which is right only for a new file under an old name", false)
-			continue
-		case c.hasContent(f):
-			if t, ok := c.zones.twinOf(c.List, f.Path, f.content); ok && slices.Contains(c.zones.of(f.Path), t.zone) {
-				c.SetAside(f.Found, fmt.Sprintf(
-					"it has the name and the content of %s/%s, which was read before: leave its directory out with --exclude, or read it with --changed read", t.root, t.rel), false)
-				continue
-			}
-			c.copies = append(c.copies, f.Path)
-		}
-		if len(c.zones.inputs) > 1 {
-			taken[real] = true
-		}
-		c.New = append(c.New, f)
-	}
-	if len(c.copies) > 0 {
-		c.Notes = append(c.Notes, "new, but with the size and the last 64 KiB of a file that was read under another name: "+
-			model.NameSome(c.copies))
-	}
-}
-
-// hasContent reports whether some entry has the content of a file.
-func (c *comparison) hasContent(f File) bool {
-	_, found := slices.BinarySearch(c.contents(), f.content)
-	return found
-}
-
-// checkListed refuses to read the files of the list again unless all of them were found.
-func (c *comparison) checkListed() error {
-	if !c.spec.Again {
-		return nil
-	}
-	if gone := c.List.Len() - len(c.Listed); gone > 0 {
-		return model.Failf(model.ReasonUser,
-			"again: %d of the %d files that %s has read are gone, have other content now, or are not in this input, so the new partitions could lack rows: restore them, and name all inputs without patterns or --exclude that leave some out",
-			gone, c.List.Len(), c.spec.Out)
-	}
-	slices.SortFunc(c.Listed, func(a, b parquet.Found) int { return strings.Compare(a.Path, b.Path) })
-	return nil
 }

@@ -2,6 +2,7 @@ package landing
 
 import (
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -44,11 +45,16 @@ func (c *comparison) followMoves(files []File) error {
 	if c.spec.MovedFrom == model.NotMoved {
 		return nil
 	}
-	for _, f := range files {
-		if _, listed := c.zones.find(c.List, f.Path); listed || !c.hasContent(f) {
+	for i := range files {
+		f := &files[i]
+		_, known := c.originals.byRows[rowsKey{sum: f.sum}]
+		if f.rows != withRows || (!known && !c.originals.byEnd[f.content]) {
+			continue // equal files without rows prove nothing
+		}
+		if _, listed := c.zones.find(c.List, f.Path); listed {
 			continue
 		}
-		t, ok := c.zones.twinOf(c.List, f.Path, f.content)
+		t, ok := c.zones.twinOf(c.List, f)
 		if !ok || slices.Contains(c.zones.of(f.Path), t.zone) {
 			continue
 		}
@@ -64,6 +70,20 @@ func (c *comparison) followMoves(files []File) error {
 		}
 	}
 	return nil
+}
+
+// ofOtherZone reports whether the job states that a file is new, although another zone has its name and its content.
+func (c *comparison) ofOtherZone(f *File, first original) bool {
+	if c.spec.MovedFrom != model.NotMoved {
+		return false
+	}
+	if first.path != "" {
+		own, _ := c.zones.locate(f.Path)
+		other, _ := c.zones.locate(first.path)
+		return own != other && path.Base(f.Path) == path.Base(first.path)
+	}
+	t, ok := c.zones.twinOf(c.List, f)
+	return ok && !slices.Contains(c.zones.of(f.Path), t.zone)
 }
 
 // assumeMove joins the old path that the job names with its input, if no known file has shown where that path is now.

@@ -2,7 +2,12 @@
 // makes the next version of the list.
 //
 // A Run begins with Open. Its Wanted filters the listing of the input, and Compare sorts the files that remain. The
-// planner sets aside those that do not fit, and Next returns the version that the job publishes.
+// planner sets aside those that do not fit and calls Conclude, and Next returns the version that the job publishes.
+//
+//	compare.go      which files are opened; content.go computes their hashes
+//	duplicates.go   the entries with the same content; moves.go finds a zone under another path
+//	sort.go         which files are read, skipped or set aside; rewritten.go refuses files that Sluice made from others
+//	again.go        the files that --again reads
 package landing
 
 import (
@@ -17,6 +22,7 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/internal/filenames"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
@@ -47,6 +53,9 @@ type Run struct {
 	before   map[string]readlist.Aside // what the list has set aside, by path
 	aside    []readlist.Aside
 	touched  []readlist.Entry // of known files with another version
+	skipped  []skipped
+	gone     []readlist.Entry // for a job that reads files again: the entries with rows that have no file
+	covers   readlist.Spans   // see readlist.Header
 	known    int64
 	settling int64
 }
@@ -239,7 +248,17 @@ func (r *Run) Receipt() *model.LandingReceipt {
 	for _, a := range r.aside[:min(len(r.aside), model.MaxSetAside)] {
 		out.SetAside = append(out.SetAside, model.SetAside{Path: a.Path, Why: a.Why})
 	}
+	duplicates := r.duplicates()
+	out.NumDuplicates = int64(len(duplicates))
+	for _, d := range duplicates[:min(len(duplicates), model.MaxSetAside)] {
+		out.Duplicates = append(out.Duplicates, model.SetAside{Path: d.Path, Why: d.Why})
+	}
 	return out
+}
+
+// NumBlank returns the number of the new files that count as read without a task, because they contain nothing.
+func (r *Run) NumBlank() int {
+	return lists.Count(r.skipped, func(f skipped) bool { return f.state == readlist.NoRows })
 }
 
 // Contains returns one of some files that is located where the jobs of a list find their input; "" if there is none.

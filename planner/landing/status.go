@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/plan"
+	"github.com/sluice-engine/sluice/publish"
 	"github.com/sluice-engine/sluice/publish/readfs"
 	"github.com/sluice-engine/sluice/publish/readlist"
 )
@@ -16,7 +17,7 @@ import (
 type Status struct {
 	Out string `json:"out"`
 	// ReadList is the directory of the read list, and Version the version that counts. Without a list both are empty, as
-	// are the fields up to SetAside.
+	// are the fields up to Duplicates.
 	ReadList string `json:"read_list"`
 	Version  int64  `json:"version"`
 	// Inputs are the directories below which files were read, with all their paths.
@@ -31,6 +32,10 @@ type Status struct {
 	// NumSetAside counts the files that the last job has not read. SetAside has the first 1,000.
 	NumSetAside int64       `json:"files_set_aside"`
 	SetAside    []AsideFile `json:"set_aside"`
+	// NumDuplicates counts the files that were not read because their content is known. Duplicates has the last 100,
+	// newest first.
+	NumDuplicates int64       `json:"files_duplicate"`
+	Duplicates    []AsideFile `json:"duplicates"`
 
 	// Claimed reports that a job writes to the output, or has died there.
 	Claimed bool `json:"claimed"`
@@ -45,7 +50,7 @@ type Status struct {
 	Description *description.DatasetDescription `json:"description"`
 }
 
-// AsideFile is an input file that is set aside.
+// AsideFile is an input file that is set aside, or is a duplicate.
 type AsideFile struct {
 	Path  string    `json:"path"`
 	Why   string    `json:"why"`
@@ -58,25 +63,30 @@ const maxReads = 3
 // StatusOf returns what the read list of an output reports. The paths are absolute; dir is "" for the default.
 func StatusOf(ctx context.Context, fsys vfs.FS, out, dir string) (*Status, error) {
 	dir = Dir(out, dir)
+	list, markers, err := loadNewest(ctx, fsys, out, dir)
+	if err != nil {
+		return nil, err
+	}
+	s := &Status{Out: out, Claimed: markers.Claimed, Inputs: []string{}, Runs: []readlist.Run{},
+		SetAside: []AsideFile{}, Duplicates: []AsideFile{}, Compact: []plan.Compaction{}}
+	if list != nil {
+		s.ReadList = dir
+		s.describe(list)
+	}
+	return s, nil
+}
+
+// loadNewest reads the list of an output that jobs may be changing. It is nil if the output has none.
+func loadNewest(ctx context.Context, fsys vfs.FS, out, dir string) (*readlist.List, publish.Markers, error) {
 	for try := 1; ; try++ {
 		markers, err := readfs.Markers(ctx, fsys, out)
 		if err != nil {
-			return nil, err
+			return nil, markers, err
 		}
 		list, err := Load(ctx, fsys, out, dir, markers)
-		if err != nil && try < maxReads {
-			continue
+		if err == nil || try == maxReads {
+			return list, markers, err
 		}
-		if err != nil {
-			return nil, err
-		}
-		s := &Status{Out: out, Claimed: markers.Claimed, Inputs: []string{}, Runs: []readlist.Run{},
-			SetAside: []AsideFile{}, Compact: []plan.Compaction{}}
-		if list != nil {
-			s.ReadList = dir
-			s.describe(list)
-		}
-		return s, nil
 	}
 }
 
@@ -95,5 +105,9 @@ func (s *Status) describe(list *readlist.List) {
 	s.NumSetAside = list.NumSetAside
 	for _, a := range list.SetAside {
 		s.SetAside = append(s.SetAside, AsideFile{Path: a.Path, Why: a.Why, Since: a.Since})
+	}
+	s.NumDuplicates = int64(list.Count(func(e readlist.Entry) bool { return e.State == readlist.Duplicate }))
+	for _, d := range slices.Backward(list.Duplicates) {
+		s.Duplicates = append(s.Duplicates, AsideFile{Path: d.Path, Why: d.Why, Since: d.Since})
 	}
 }

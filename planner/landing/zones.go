@@ -78,7 +78,7 @@ func above(path string, do func(dir string) bool) {
 // locate returns the directory of the input that contains a file, and the path of the file; both without the symbolic
 // links in the path of the input.
 func (z *zones) locate(path string) (dir, real string) {
-	dir, real = path[:max(strings.LastIndexByte(path, '/'), 0)], path
+	dir, real = dirOfFile(path), path
 	above(path, func(input string) bool {
 		to, ok := z.inputs[input]
 		if ok {
@@ -130,22 +130,41 @@ func (z *zones) find(list *readlist.List, path string) (e readlist.Entry, found 
 	return e, found
 }
 
-// place returns the hash of the path of a new file. If no root contains the file, the directory of its input becomes
-// one.
-func (z *zones) place(path string) (hash uint64) {
+// hasRead reports whether files were read from the input that contains a file, or from a directory above it.
+func (z *zones) hasRead(path string) bool {
+	dir, _ := z.locate(path)
+	for root := range z.roots {
+		if within(dir, root) {
+			return true
+		}
+	}
+	return len(z.of(path)) > 0
+}
+
+// dirOfFile returns the directory of a path or a URL.
+func dirOfFile(file string) string { return file[:max(strings.LastIndexByte(file, '/'), 0)] }
+
+// dirHash returns readlist.Details.Dir, which is never 0.
+func dirHash(zone uint32, rel string) uint32 {
+	return max(uint32(readlist.PathHash(zone, dirOfFile(rel))), 1)
+}
+
+// place returns the hashes of the path and of the directory of a new file. If no root contains the file, the directory
+// of its input becomes one.
+func (z *zones) place(path string) (hash uint64, dir uint32) {
 	if len(z.of(path)) == 0 {
-		dir, _ := z.locate(path)
+		input, _ := z.locate(path)
 		last := uint32(0)
 		for _, zones := range z.roots {
 			last = max(last, slices.Max(zones))
 		}
-		z.roots[dir] = []uint32{last + 1}
+		z.roots[input] = []uint32{last + 1}
 	}
 	z.each(path, func(zone uint32, rel string) bool {
-		hash = readlist.PathHash(zone, rel)
+		hash, dir = readlist.PathHash(zone, rel), dirHash(zone, rel)
 		return false
 	})
-	return hash
+	return hash, dir
 }
 
 // twin is an entry with the content of a file, whose path below its root is the end of the file's path.
@@ -157,14 +176,18 @@ type twin struct {
 }
 
 // twinOf returns the twin of a file that has no entry itself.
-func (z *zones) twinOf(list *readlist.List, path string, content uint64) (t twin, found bool) {
+func (z *zones) twinOf(list *readlist.List, f *File) (t twin, found bool) {
+	same := func(e readlist.Entry) bool {
+		otherValues := e.Values != 0 && f.values != 0 && e.Values != f.values
+		return f.has(e) && !otherValues
+	}
 	roots := slices.Sorted(maps.Keys(z.roots))
-	for _, name := range z.names(path) {
+	for _, name := range z.names(f.Path) {
 		above(name, func(dir string) bool {
 			rel := name[len(dir)+1:]
 			for _, root := range roots {
 				for _, zone := range z.roots[root] {
-					if e, ok := list.Find(readlist.PathHash(zone, rel)); ok && e.Content == content && !found {
+					if e, ok := list.Find(readlist.PathHash(zone, rel)); ok && same(e) && !found {
 						t, found = twin{root: root, dir: dir, rel: rel, zone: zone}, true
 					}
 				}

@@ -47,6 +47,7 @@ type FS struct {
 	queue   []*storage.File // files that will be opened, in approximately this order; nil after they were opened
 	place   map[string]int  // index in queue by URL
 	begun   int             // number of files in queue whose fetching has begun
+	kept    keptObjects
 }
 
 // New returns a file system. ctx applies to all requests. The file system must be closed if Prefetch was called.
@@ -104,7 +105,8 @@ func (f *FS) FindSome(ctx context.Context, input string,
 		for i, o := range objects {
 			url := b.URL(o.Key)
 			f.known[url] = o.Info
-			files[i] = parquet.Found{Path: url, RelPath: o.RelPath, Size: o.Size, ModTime: o.ModTime, ETag: o.ETag}
+			files[i] = parquet.Found{Path: url, RelPath: o.RelPath, Size: o.Size, ModTime: o.ModTime, ETag: o.ETag,
+				Grows: o.Grows}
 		}
 		return files
 	}
@@ -125,8 +127,9 @@ func (f *FS) Prefetch(names []string) {
 		name = u.String()
 		f.mu.Lock()
 		info, known := f.known[name]
+		_, kept := f.kept.byURL[name]
 		f.mu.Unlock()
-		if !known {
+		if !known || kept {
 			continue
 		}
 		if b, err := f.buckets.Bucket(f.ctx, u); err == nil { // an error is returned when the file is opened
@@ -185,9 +188,12 @@ func closeAll(files []*storage.File) {
 	}
 }
 
-// Close releases the files that were expected and not opened.
+// Close releases the files that were expected and not opened, and the objects in memory.
 func (f *FS) Close() error {
 	closeAll(f.forget())
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.kept = keptObjects{}
 	return nil
 }
 
@@ -212,6 +218,9 @@ func (f *FS) Open(name string) (vfs.File, error) {
 	u, remote := storage.FromPath(name)
 	if !remote {
 		return f.FS.Open(name)
+	}
+	if kept := f.openKept(u.String()); kept != nil {
+		return kept, nil
 	}
 	if taken := f.take(u.String()); taken != nil {
 		return &file{File: taken, name: u.String()}, nil

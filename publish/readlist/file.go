@@ -9,11 +9,12 @@
 //
 //	8 bytes    "SLUREAD1"
 //	4 bytes    the length of the header
-//	           the header, as JSON
+//	           the header, as JSON; its field "details" has the Details of all entries
 //	20 bytes   for each entry, ordered by Path: Path, Content, Version
 //	4 bytes    the CRC32C of all bytes before
 //
-// Numbers are little-endian. The form and the hashes are durable; fields may be added to the header.
+// Numbers are little-endian. The form and the hashes are durable; fields may be added to the header. Earlier versions
+// of Sluice ignore such fields, and drop them when they write a file.
 package readlist
 
 import (
@@ -26,54 +27,19 @@ import (
 	"strings"
 	"time"
 
-	"github.com/zeebo/xxh3"
-
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
 )
 
 const (
-	magic      = "SLUREAD1"
-	entryBytes = 20
-	sumBytes   = 4
-	headerAt   = len(magic) + 4
-	// TailBytes is how many bytes at the end of a file identify its content, together with its size.
-	TailBytes = 64 << 10
+	magic    = "SLUREAD1"
+	sumBytes = 4
+	headerAt = len(magic) + 4
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Entry describes a file that was read.
-type Entry struct {
-	Path    uint64 // PathHash
-	Content uint64 // ContentHash
-	Version uint32 // VersionHash
-}
-
-// PathHash identifies a file by its zone (Root) and its path below the root.
-func PathHash(zone uint32, rel string) uint64 { return pair(uint64(zone), xxh3.HashString(rel)) }
-
-// ContentHash identifies the content of a file by its size and its last TailBytes.
-func ContentHash(size int64, tail []byte) uint64 { return pair(uint64(size), xxh3.Hash(tail)) }
-
-// VersionHash identifies what a listing shows of a file. The time counts only for files without an ETag.
-func VersionHash(size, modTime int64, etag string) uint32 {
-	if etag != "" {
-		return uint32(pair(uint64(size), xxh3.HashString(etag)))
-	}
-	return uint32(pair(uint64(size), uint64(modTime)))
-}
-
-// pair returns the hash of two numbers. Neither is used as a seed: with near seeds, XXH3 gives near short texts the
-// same hash.
-func pair(a, b uint64) uint64 {
-	var both [16]byte
-	binary.LittleEndian.PutUint64(both[:], a)
-	binary.LittleEndian.PutUint64(both[8:], b)
-	return xxh3.Hash(both[:])
-}
-
-// Header describes a version. Except for Runs, the newest header has all that applies to the list.
+// Header describes a version. Except for Runs and Places, the newest header has all that applies to the list.
 type Header struct {
 	List    string           `json:"list"` // see plan.ListChange
 	Version plan.ListVersion `json:"version"`
@@ -92,6 +58,12 @@ type Header struct {
 	// SetAside has the first ones of NumSetAside files.
 	SetAside    []Aside `json:"set_aside,omitempty"`
 	NumSetAside int64   `json:"num_set_aside,omitempty"`
+	// Duplicates has the last files with the state Duplicate, oldest first.
+	Duplicates []Aside `json:"duplicates,omitempty"`
+	// Places are where the jobs that the versions in Chain do not have wrote their rows.
+	Places []Place `json:"places,omitempty"`
+	// Covers is set only in a draft: the runs whose files the job reads. Store.Complete makes Places of it.
+	Covers Spans `json:"covers,omitempty"`
 }
 
 // Root is a directory below which files were read. A zone is a number for the files below one directory, whatever path
@@ -108,6 +80,8 @@ type Writer struct {
 	Partitioner string   `json:"partitioner"` // all flags that select the partition of a row
 	Where       string   `json:"where,omitempty"`
 	Options     string   `json:"options"` // a hash of the options that name columns or describe files
+	// WhereSince is the first version from which all jobs had this Where; 0 if that is not known.
+	WhereSince int64 `json:"where_since,omitempty"`
 }
 
 // Run is a job that has committed a version.
@@ -145,7 +119,7 @@ func (h *Header) Totals() Totals {
 	return t
 }
 
-// Aside is a file that was set aside.
+// Aside is a file that was set aside, or is a duplicate.
 type Aside struct {
 	Path    string    `json:"path"`
 	Why     string    `json:"why"`
@@ -164,6 +138,18 @@ func (h *Header) eachPath(do func(*string)) {
 	for i := range h.SetAside {
 		do(&h.SetAside[i].Path)
 	}
+	for i := range h.Duplicates {
+		do(&h.Duplicates[i].Path)
+	}
+	for i := range h.Places {
+		do(&h.Places[i].Dir)
+	}
+}
+
+// storedHeader is the JSON of a file.
+type storedHeader struct {
+	Header
+	Details []byte `json:"details,omitempty"`
 }
 
 // File is the content of the file of one version.
@@ -174,7 +160,8 @@ type File struct {
 
 // Encode returns the bytes of a file.
 func (f *File) Encode() ([]byte, error) {
-	h := f.Header
+	h := storedHeader{Header: f.Header, Details: encodeDetails(f.Entries)}
+	h.Duplicates, h.Places = slices.Clone(h.Duplicates), slices.Clone(h.Places)
 	h.Roots, h.SetAside = slices.Clone(h.Roots), slices.Clone(h.SetAside)
 	h.eachPath(func(p *string) { *p = model.TextOfPath(*p) })
 	header, err := json.Marshal(h)
@@ -211,26 +198,31 @@ func Decode(b []byte) (*File, error) {
 	if size > uint64(len(body)) || (uint64(len(body))-size)%entryBytes != 0 {
 		return nil, errors.New("its length is wrong")
 	}
-	f := &File{}
-	if err := f.decodeHeader(body[:size]); err != nil {
+	var h storedHeader
+	if err := h.decode(body[:size]); err != nil {
 		return nil, fmt.Errorf("its header cannot be read: %w", err)
 	}
+	f := &File{Header: h.Header}
+	written := uint32(h.Runs[len(h.Runs)-1].Time.Unix())
 	body = body[size:]
 	f.Entries = make([]Entry, len(body)/entryBytes)
 	for i := range f.Entries {
 		e := body[i*entryBytes:]
 		f.Entries[i] = Entry{
 			Path: binary.LittleEndian.Uint64(e), Content: binary.LittleEndian.Uint64(e[8:]),
-			Version: binary.LittleEndian.Uint32(e[16:]),
+			Version: binary.LittleEndian.Uint32(e[16:]), Details: Details{Time: written},
 		}
 		if i > 0 && f.Entries[i].Path <= f.Entries[i-1].Path {
 			return nil, errors.New("its entries are not in order")
 		}
 	}
+	if err := decodeDetails(h.Details, f.Entries); err != nil {
+		return nil, err
+	}
 	return f, nil
 }
 
-func (h *Header) decodeHeader(b []byte) error {
+func (h *storedHeader) decode(b []byte) error {
 	err := json.Unmarshal(b, h)
 	h.eachPath(func(p *string) { err = errors.Join(err, model.PathsOfText(p)) })
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"iter"
 	"slices"
 
 	"github.com/sluice-engine/sluice/internal/parallel"
@@ -30,7 +31,7 @@ const (
 
 // List is a version with all its entries. The zero value is a list without versions. It may be read concurrently.
 type List struct {
-	// Header is that of the version. Its Runs are the last MaxRuns.
+	// Header is that of the version. Its Runs are the last MaxRuns, and its Places are those of all runs.
 	Header
 	entries []Entry
 	// starts has the index of the first entry for each value of the highest indexBits of a path, and then the number of
@@ -69,7 +70,9 @@ func Load(ctx context.Context, fsys vfs.FS, dir string, v plan.ListVersion) (*Li
 	for _, f := range slices.Backward(chain) { // the oldest file is the large one
 		l.entries = merge(f.Entries, l.entries)
 		l.Runs = slices.Concat(f.Runs, l.Runs)
+		l.Places = append(l.Places, f.Places...)
 	}
+	l.Places = joinPlaces(l.Places)
 	l.Runs = l.Runs[max(len(l.Runs)-MaxRuns, 0):]
 	l.index()
 	return l, nil
@@ -123,6 +126,9 @@ func merge(older, newer []Entry) []Entry {
 	out := make([]Entry, 0, len(older)+len(newer))
 	for _, e := range newer {
 		at, found := search(older, e.Path)
+		if found && e.State == Earlier && e.Content == older[at].Content {
+			e.Details = older[at].Details // a version without details has only changed Version
+		}
 		out = append(append(out, older[:at]...), e)
 		if older = older[at:]; found {
 			older = older[1:]
@@ -135,8 +141,31 @@ func search(entries []Entry, path uint64) (int, bool) {
 	return slices.BinarySearchFunc(entries, path, func(e Entry, path uint64) int { return cmp.Compare(e.Path, path) })
 }
 
-// Len returns the number of the files that were read.
-func (l *List) Len() int { return len(l.entries) }
+// All returns the entries.
+func (l *List) All() iter.Seq[Entry] {
+	return func(yield func(Entry) bool) {
+		for _, e := range l.entries {
+			if e.State != guard && !yield(e) {
+				return
+			}
+		}
+	}
+}
+
+// Count returns the number of the entries for which is returns true.
+func (l *List) Count(is func(Entry) bool) (n int) {
+	for e := range l.All() {
+		if is(e) {
+			n++
+		}
+	}
+	return n
+}
+
+// Len returns the number of the paths under which files were read or marked.
+func (l *List) Len() int {
+	return l.Count(func(e Entry) bool { return e.State.WasRead() && !e.Replaced })
+}
 
 // Find returns the entry with a PathHash.
 func (l *List) Find(path uint64) (Entry, bool) {
@@ -151,31 +180,26 @@ func (l *List) Find(path uint64) (Entry, bool) {
 	return entries[at], true
 }
 
-// Contents returns the ContentHash of all entries, in ascending order.
-func (l *List) Contents() []uint64 {
-	contents := make([]uint64, len(l.entries))
-	for i, e := range l.entries {
-		contents[i] = e.Content
-	}
-	slices.Sort(contents)
-	return contents
-}
-
 // Next returns the file of the version that follows the list. It has the header of the list, which the caller changes
 // further. entries are new or replace others, and have different paths; Next sorts them.
 func (l *List) Next(v plan.ListVersion, run Run, entries []Entry) *File {
+	guarded := slices.ContainsFunc(l.entries, func(e Entry) bool { return e.State == guard })
+	if !guarded && slices.ContainsFunc(entries, func(e Entry) bool { return !e.State.WasRead() }) {
+		entries = append(entries, Entry{Path: pair(0, uint64(v.Number)), Details: Details{State: guard}})
+	}
 	slices.SortFunc(entries, func(a, b Entry) int { return cmp.Compare(a.Path, b.Path) })
 	run.Version = v.Number
 	f := &File{Header: l.Header, Entries: entries}
 	f.Version, f.List = v, cmp.Or(l.List, v.ID)
 	f.Before, f.Runs = l.Totals(), []Run{run}
+	f.Places = nil
 	if l.List == "" {
 		return f
 	}
 	f.Chain = append(slices.Clone(l.Chain), l.Version)
 	if len(f.Chain) >= maxChain {
 		f.Kept, f.Chain = f.Chain, nil
-		f.Entries = merge(l.entries, entries)
+		f.Entries, f.Places = merge(l.entries, entries), l.Places
 		f.Runs = slices.Concat(l.Runs[max(len(l.Runs)-MaxRuns+1, 0):], f.Runs)
 	}
 	return f

@@ -18,9 +18,12 @@ import (
 	"github.com/sluice-engine/sluice/plan"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the sample list again; released lists must stay readable")
+var rewrite = flag.Bool("rewrite", false, "write the list with details again; released lists must stay readable")
 
-const sampleDir = "testdata/sample.read-list"
+const (
+	sampleDir  = "testdata/sample.read-list" // has no details
+	detailsDir = "testdata/details.read-list"
+)
 
 var (
 	first  = plan.ListVersion{Number: 1, ID: "0b7e5c1a-1111-4111-8111-111111111111"}
@@ -51,13 +54,6 @@ func sample() []*File {
 // TestTheSampleListCanBeRead fixes the form of the files, and the hashes.
 func TestTheSampleListCanBeRead(t *testing.T) {
 	files := sample()
-	for _, f := range files {
-		if b, err := f.Encode(); *rewrite {
-			if err = errors.Join(err, os.WriteFile(sampleDir+"/"+FileName(f.Version), b, 0o644)); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
 	l, err := Load(t.Context(), vfs.OS, sampleDir, second)
 	if err != nil {
 		t.Fatal(err)
@@ -72,8 +68,64 @@ func TestTheSampleListCanBeRead(t *testing.T) {
 	}
 	for _, e := range []Entry{entry("a.json", "one", "touched"), entry("12/b.json", "two", ""),
 		entry("c.json", "three", "an etag")} {
-		if got, ok := l.Find(e.Path); !ok || got != e {
+		if got, ok := l.Find(e.Path); !ok || got.Content != e.Content || got.Version != e.Version || got.State != Earlier {
 			t.Errorf("the list has %+v, want %+v", got, e)
+		}
+	}
+}
+
+// The first version is from the program e260973c, and the second one from 8140920f.
+func TestTheListOfReleasedProgramsCanBeRead(t *testing.T) {
+	l, err := Load(t.Context(), vfs.OS, "testdata/released.read-list",
+		plan.ListVersion{Number: 2, ID: "836d6d38-cd79-4663-9f55-413b6f8c2a89"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range []Entry{entry("a.csv", "id\n1\n", ""), entry("b.csv", "id\n2\n", "")} {
+		want.Time = uint32(l.Runs[i].Time.Unix())
+		if got, _ := l.Find(want.Path); got != want {
+			t.Errorf("the list has %+v, want %+v", got, want)
+		}
+	}
+}
+
+// TestTheListWithDetailsCanBeRead fixes the form of the details and of the places, and the hash of a whole content.
+func TestTheListWithDetailsCanBeRead(t *testing.T) {
+	read := entry("a.json", "one", "")
+	read.Details = Details{Sum: SumHash([]byte("one"), 1, 3), Values: 2, Dir: 3, Node: 4, Run: 1, Time: 5, State: Read}
+	duplicate := entry("b.json", "one", "")
+	duplicate.State = Duplicate
+	entries := []Entry{read, read.Retired(1), duplicate}
+	f := (&List{}).Next(first, Run{Job: "job-1", Time: noon}, slices.Clone(entries))
+	f.Places = placesOf([]string{"k=caf\xe9/a", "k=b/a", "k=b/b"}, Spans{{1, 1}})
+	if b, err := f.Encode(); *rewrite {
+		if err = errors.Join(err, os.WriteFile(detailsDir+"/"+FileName(first), b, 0o644)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	l, err := Load(t.Context(), vfs.OS, detailsDir, first)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range entries {
+		if got, _ := l.Find(want.Path); got != want {
+			t.Errorf("the list has %+v, want %+v", got, want)
+		}
+	}
+	want := []Place{{"k=b", Spans{{1, 1}}}, {"k=caf\xe9", Spans{{1, 1}}}}
+	if !reflect.DeepEqual(l.Places, want) || l.Len() != 1 {
+		t.Errorf("the list has %d files and the places %v, want 1 and %v", l.Len(), l.Places, want)
+	}
+}
+
+func TestSpans(t *testing.T) {
+	s := Spans{{7, 9}, {1, 2}}.With(Spans{{3, 3}, {8, 8}, {11, 11}})
+	if want := (Spans{{1, 3}, {7, 9}, {11, 11}}); !slices.Equal(s, want) {
+		t.Errorf("the union is %v, want %v", s, want)
+	}
+	for n := range int64(13) {
+		if want := slices.Contains([]int64{1, 2, 3, 7, 8, 9, 11}, n); s.Has(n) != want {
+			t.Errorf("Has(%d) is %v, want %v", n, !want, want)
 		}
 	}
 }

@@ -69,8 +69,8 @@ func (s Store) WriteDraft(ctx context.Context, dir string, f *File) (string, err
 }
 
 // Complete makes the file of a version from its draft and the results of its job. The file is durable afterwards, and
-// counts when the job commits.
-func (s Store) Complete(ctx context.Context, c *plan.ListChange, rows, files int64, now time.Time) error {
+// counts when the job commits. files are the paths of the job's files below the output.
+func (s Store) Complete(ctx context.Context, c *plan.ListChange, rows int64, files []string, now time.Time) error {
 	f, err := s.load(ctx, c.Dir+"/"+c.Draft)
 	if damaged := new(Damaged); errors.As(err, &damaged) {
 		return model.Failf(model.ReasonConflict, "the draft of the read list, %w: run the job again", err)
@@ -79,8 +79,9 @@ func (s Store) Complete(ctx context.Context, c *plan.ListChange, rows, files int
 		return err
 	}
 	run := &f.Runs[len(f.Runs)-1]
-	run.Rows, run.FilesWritten = rows, files
+	run.Rows, run.FilesWritten = rows, int64(len(files))
 	run.Time = now.UTC()
+	f.Places, f.Covers = append(f.Places, placesOf(files, f.Covers)...), nil
 	b, err := f.Encode()
 	if err != nil {
 		return err

@@ -121,6 +121,16 @@ func (p place) writeRecord(ctx context.Context, a commit.StepArgs) (commit.StepR
 	}, nil
 }
 
+// Added returns the paths below the output of the files that a job adds. It can be called until step commit.Finish.
+func (p *Publisher) Added(ctx context.Context, a commit.StepArgs) ([]string, error) {
+	l, err := openPlace(ctx, p.Buckets, a.Conf.Out, a.Conf.Job, a.Conf.UUID)
+	if err != nil {
+		return nil, err
+	}
+	files, err := l.added(ctx, a.Manifests)
+	return publish.Finals(files), err
+}
+
 // added returns the staged files of a job.
 func (p place) added(ctx context.Context, manifests []model.ManifestRef) ([]model.StagedFile, error) {
 	lists := make([][]model.StagedFile, len(manifests))

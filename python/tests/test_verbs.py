@@ -126,5 +126,9 @@ def test_only_new_files_are_read(tmp_path: Path, out: Path) -> None:
     assert sorted(pl.read_parquet(out)["id"]) == [1, 2, 3]
     status = sluice.status(out)
     assert (status["rows"], status["totals"]["files_read"], status["files_set_aside"]) == (3, 2, 1)
+    (landing / "a.csv").rename(landing / "moved.csv")
+    assert list(collect().duplicates) == [str(landing / "moved.csv")]
+    assert [sluice.status(out, file=landing / name)["state"] for name in ("a.csv", "moved.csv")] == ["read", "duplicate"]
+    assert sluice.repartition(landing, out, partition_by="kind", new=True, settle="0", duplicates="read").rows == 2
     with pytest.raises(TypeError, match="no argument 'new'"):
         sluice.write_dataset(pl.DataFrame({"id": [1]}), out, new=True)  # type: ignore[call-arg]

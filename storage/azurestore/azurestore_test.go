@@ -16,16 +16,20 @@ import (
 )
 
 // fake answers as Azure Blob Storage does for the container "lake". Blobs whose names end with "folder" are marked as
-// directories.
+// directories, and those whose names end with "log" are append blobs.
 type fake struct{ storetest.Objects }
 
 func (f *fake) list(w http.ResponseWriter, q url.Values) {
 	objects, dirs, next := f.Page(q.Get("prefix"), q.Get("delimiter"), q.Get("marker"))
 	_, _ = fmt.Fprint(w, `<?xml version="1.0" encoding="utf-8"?><EnumerationResults><Blobs>`)
 	for _, o := range objects {
+		kind := "BlockBlob"
+		if strings.HasSuffix(o.Key, "log") {
+			kind = "AppendBlob"
+		}
 		_, _ = fmt.Fprintf(w, `<Blob><Name Encoded="true">%s</Name><Properties><Last-Modified>%s</Last-Modified>`+
-			"<Etag>0x%s</Etag><Content-Length>%d</Content-Length></Properties>",
-			url.QueryEscape(o.Key), storetest.Modified.Format(http.TimeFormat), o.Version, len(o.Content))
+			"<Etag>0x%s</Etag><Content-Length>%d</Content-Length><BlobType>%s</BlobType></Properties>",
+			url.QueryEscape(o.Key), storetest.Modified.Format(http.TimeFormat), o.Version, len(o.Content), kind)
 		if strings.HasSuffix(o.Key, "folder") && q.Get("include") == "metadata" {
 			_, _ = fmt.Fprint(w, "<Metadata><hdi_isfolder>true</hdi_isfolder></Metadata>")
 		}
@@ -130,6 +134,17 @@ func TestDirectoriesAreNotFiles(t *testing.T) {
 	found, err := open(t).Find(t.Context(), "folder")
 	if err != nil || len(found.Files) != 1 || found.Files[0].RelPath != "folder/a.parquet" || len(found.Empty) > 0 {
 		t.Errorf("found %+v, %v; want only folder/a.parquet", found, err)
+	}
+}
+
+func TestAppendBlobsGrow(t *testing.T) {
+	var f fake
+	serve(t, f.ServeHTTP)
+	f.Put("dir/a.json", []byte("rows"))
+	f.Put("dir/b.log", []byte("rows"))
+	found, err := open(t).Find(t.Context(), "dir")
+	if err != nil || len(found.Files) != 2 || found.Files[0].Grows || !found.Files[1].Grows {
+		t.Errorf("found %+v, %v; want two files, of which only b.log grows", found, err)
 	}
 }
 

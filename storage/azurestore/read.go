@@ -121,6 +121,7 @@ func (s *Store) List(ctx context.Context, req storage.ListRequest) (_ storage.Pa
 		if err != nil {
 			return storage.Page{}, err
 		}
+		info.Grows = value(p.BlobType) == blob.BlobTypeAppendBlob
 		if !request.IsMarker(info) && !isFolder(info, item.Metadata) {
 			page.Objects = append(page.Objects, info)
 		}

@@ -33,6 +33,7 @@ class JobOptions(TLSOptions, total=False):
     read_list: Path | None
     from_now: bool
     changed: Literal["aside", "read"]
+    duplicates: Literal["skip", "read"]
     settle: str
     moved_from: Path | None
     again: bool

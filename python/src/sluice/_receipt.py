@@ -56,8 +56,14 @@ class Receipt(dict[str, Any]):
         """The first 100 new files that a job with new=True has not read, each with the reason."""
         return {f["path"]: f["why"] for f in (self.get("landing") or {}).get("set_aside") or []}
 
+    @property
+    def duplicates(self) -> dict[str, str]:
+        """The first 100 new files that a job with new=True has not read because their content is known."""
+        return {f["path"]: f["why"] for f in (self.get("landing") or {}).get("duplicates") or []}
+
     def _lines(self) -> list[tuple[str, str]]:
         aside = [("set aside", f"{path}: {why}") for path, why in self.set_aside.items()]
+        aside += [("duplicate", f"{path}: {why}") for path, why in self.duplicates.items()]
         if self.get("nothing_to_do"):
             return [("output", self.out), ("nothing to do", str(self["nothing_to_do"])), *aside]
         size = self.bytes / max(self.files, 1)

@@ -77,9 +77,18 @@ def verify(a: Path, b: Path, *, threads: int | None = None) -> bool:
     return bool(result["equal"])
 
 
-def status(path: Path, *, read_list: Path | None = None, target_file_size: int | str | None = None) -> Mapping[str, Any]:
-    """Returns what the jobs with new=True have read into an output, what is set aside, and which partitions to compact."""
-    options = {"read_list": read_list, "target_file_size": target_file_size}
+def status(
+    path: Path, *, file: Path | None = None, read_list: Path | None = None, target_file_size: int | str | None = None
+) -> Mapping[str, Any]:
+    """Returns what the jobs with new=True have read into an output, what is set aside, and which partitions to compact.
+
+    With file, it returns only whether and when that input file was read.
+    """
+    options = {
+        "file": None if file is None else text_of(file),
+        "read_list": read_list,
+        "target_file_size": target_file_size,
+    }
     result: Mapping[str, Any] = call(["status", "--output=json", *flags(options), "--", text_of(path)])
     return result
 

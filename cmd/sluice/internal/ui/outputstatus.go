@@ -53,6 +53,9 @@ func (p *printer) readList(s *landing.Status) {
 		p.pair("last read", "%s", moment(s.LastRead))
 	}
 	p.pair("set aside", "%s", counted(s.NumSetAside, "file"))
+	if s.NumDuplicates > 0 {
+		p.pair("duplicates", "%s", counted(s.NumDuplicates, "file"))
+	}
 	p.pair("read list", "%s, version %d, %s", s.ReadList, s.Version, counted(s.FilesKnown, "file"))
 	t := columns(">version", "published", ">files read", ">rows", ">files written", "note")
 	for _, run := range s.Runs[:min(len(s.Runs), shownRows)] {
@@ -67,6 +70,20 @@ func (p *printer) readList(s *landing.Status) {
 		p.line("  %s (since %s)\n    %s", a.Path, moment(a.Since), a.Why)
 	}
 	p.more(s.NumSetAside)
+	if len(s.Duplicates) > 0 {
+		p.line("\nDuplicates, which only a job with --duplicates read reads:")
+	}
+	for _, d := range s.Duplicates[:min(len(s.Duplicates), shownRows)] {
+		p.line("  %s (since %s)", d.Path, moment(d.Since))
+	}
+	p.more(int64(len(s.Duplicates)))
+}
+
+// InputStatus prints whether and when a file was read.
+func InputStatus(w io.Writer, s *landing.InputStatus) error {
+	p := &printer{w: w}
+	p.line("%s: %s", s.Path, s.Text)
+	return p.err
 }
 
 func noteOnRun(run readlist.Run) string {

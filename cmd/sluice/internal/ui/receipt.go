@@ -101,6 +101,9 @@ func (p *printer) landing(r *model.LandingReceipt) {
 	if r.NumSetAside > 0 {
 		text += fmt.Sprintf(", %s set aside", Count(r.NumSetAside))
 	}
+	if r.NumDuplicates > 0 {
+		text += ", " + counted(r.NumDuplicates, "duplicate")
+	}
 	p.pair("landing zone", "%s", text)
 	p.setAside(r)
 	p.pair("read list", "%s, version %d", r.ReadList, r.Version)
@@ -113,12 +116,18 @@ func (p *printer) setAside(r *model.LandingReceipt) {
 	if r == nil {
 		return
 	}
-	shown := r.SetAside[:min(len(r.SetAside), shownSetAside)]
+	p.unread("set aside", r.SetAside, r.NumSetAside)
+	p.unread("duplicate", r.Duplicates, r.NumDuplicates)
+}
+
+// unread prints the first of some files that were not read.
+func (p *printer) unread(label string, files []model.SetAside, all int64) {
+	shown := files[:min(len(files), shownSetAside)]
 	for _, a := range shown {
-		p.pair("set aside", "%s: %s", a.Path, a.Why)
+		p.pair(label, "%s: %s", a.Path, a.Why)
 	}
-	if more := r.NumSetAside - int64(len(shown)); more > 0 {
-		p.pair("set aside", "%s more: see `sluice status`", Count(more))
+	if more := all - int64(len(shown)); more > 0 {
+		p.pair(label, "%s more: see `sluice status`", Count(more))
 	}
 }
 

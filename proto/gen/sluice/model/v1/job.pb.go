@@ -151,12 +151,14 @@ type JobSpec struct {
 	FromNow bool `protobuf:"varint,122,opt,name=from_now,json=fromNow" json:"from_now,omitempty"`
 	// What happens to a file that was read and has other content now, one of the values of model.Changed.
 	Changed string `protobuf:"bytes,123,opt,name=changed" json:"changed,omitempty"`
-	// How long a local file must be unchanged before it is read; empty means the default.
+	// How long a file must be unchanged before it is read; empty means the default.
 	Settle string `protobuf:"bytes,124,opt,name=settle" json:"settle,omitempty"`
 	// The path under which earlier jobs have read the input.
 	MovedFrom string `protobuf:"bytes,125,opt,name=moved_from,json=movedFrom" json:"moved_from,omitempty"`
 	// Whether the files of the list are read again, and the partitions that match where are replaced.
 	Again bool `protobuf:"varint,126,opt,name=again" json:"again,omitempty"`
+	// What happens to a file whose content was read under another name, one of the values of model.Duplicates.
+	Duplicates string `protobuf:"bytes,127,opt,name=duplicates" json:"duplicates,omitempty"`
 	// The name of an additional column with the path of the file that contains the row.
 	FileNameColumn string `protobuf:"bytes,140,opt,name=file_name_column,json=fileNameColumn" json:"file_name_column,omitempty"`
 	// The interval at which the job is repeated, such as "5m". Empty means that it runs once.
@@ -652,6 +654,13 @@ func (x *JobSpec) GetAgain() bool {
 		return x.Again
 	}
 	return false
+}
+
+func (x *JobSpec) GetDuplicates() string {
+	if x != nil {
+		return x.Duplicates
+	}
+	return ""
 }
 
 func (x *JobSpec) GetFileNameColumn() string {
@@ -2402,7 +2411,11 @@ type LandingReceipt struct {
 	// Number of files that were set aside.
 	NumSetAside int64 `protobuf:"varint,6,opt,name=num_set_aside,json=numSetAside" json:"num_set_aside,omitempty"`
 	// The first of these files.
-	SetAside      []*SetAside `protobuf:"bytes,7,rep,name=set_aside,json=setAside" json:"set_aside,omitempty"`
+	SetAside []*SetAside `protobuf:"bytes,7,rep,name=set_aside,json=setAside" json:"set_aside,omitempty"`
+	// Number of files that were not read because their content is known.
+	NumDuplicates int64 `protobuf:"varint,8,opt,name=num_duplicates,json=numDuplicates" json:"num_duplicates,omitempty"`
+	// The first of these files.
+	Duplicates    []*SetAside `protobuf:"bytes,9,rep,name=duplicates" json:"duplicates,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2486,7 +2499,21 @@ func (x *LandingReceipt) GetSetAside() []*SetAside {
 	return nil
 }
 
-// SetAside is an input file that was not read, and that the next job tries again.
+func (x *LandingReceipt) GetNumDuplicates() int64 {
+	if x != nil {
+		return x.NumDuplicates
+	}
+	return 0
+}
+
+func (x *LandingReceipt) GetDuplicates() []*SetAside {
+	if x != nil {
+		return x.Duplicates
+	}
+	return nil
+}
+
+// SetAside is an input file that was not read, and the reason.
 type SetAside struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The file.
@@ -2708,7 +2735,7 @@ var File_sluice_model_v1_job_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1asluice/model/v1/task.proto\"\xdf\x10\n" +
+	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1asluice/model/v1/task.proto\"\xff\x10\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -2787,7 +2814,10 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x06settle\x18| \x01(\tR\x06settle\x12\x1d\n" +
 	"\n" +
 	"moved_from\x18} \x01(\tR\tmovedFrom\x12\x14\n" +
-	"\x05again\x18~ \x01(\bR\x05again\x12)\n" +
+	"\x05again\x18~ \x01(\bR\x05again\x12\x1e\n" +
+	"\n" +
+	"duplicates\x18\x7f \x01(\tR\n" +
+	"duplicates\x12)\n" +
 	"\x10file_name_column\x18\x8c\x01 \x01(\tR\x0efileNameColumn\x12\x15\n" +
 	"\x05every\x18\x8d\x01 \x01(\tR\x05every\x12\x19\n" +
 	"\acompact\x18\x8e\x01 \x01(\bR\acompact\x12$\n" +
@@ -2962,7 +2992,7 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"badRecords\x12\x15\n" +
 	"\x05notes\x18\x96\x01 \x03(\tR\x05notes\x12\x1c\n" +
 	"\tspark_sql\x18\xad\x02 \x03(\tR\bsparkSql\x129\n" +
-	"\alanding\x18x \x01(\v2\x1f.sluice.model.v1.LandingReceiptR\alanding\"\xed\x01\n" +
+	"\alanding\x18x \x01(\v2\x1f.sluice.model.v1.LandingReceiptR\alanding\"\xcf\x02\n" +
 	"\x0eLandingReceipt\x12\x1b\n" +
 	"\tread_list\x18\x01 \x01(\tR\breadList\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x03R\aversion\x12\x14\n" +
@@ -2970,7 +3000,11 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\bsettling\x18\x04 \x01(\x03R\bsettling\x12\x16\n" +
 	"\x06marked\x18\x05 \x01(\x03R\x06marked\x12\"\n" +
 	"\rnum_set_aside\x18\x06 \x01(\x03R\vnumSetAside\x126\n" +
-	"\tset_aside\x18\a \x03(\v2\x19.sluice.model.v1.SetAsideR\bsetAside\"0\n" +
+	"\tset_aside\x18\a \x03(\v2\x19.sluice.model.v1.SetAsideR\bsetAside\x12%\n" +
+	"\x0enum_duplicates\x18\b \x01(\x03R\rnumDuplicates\x129\n" +
+	"\n" +
+	"duplicates\x18\t \x03(\v2\x19.sluice.model.v1.SetAsideR\n" +
+	"duplicates\"0\n" +
 	"\bSetAside\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x10\n" +
 	"\x03why\x18\x02 \x01(\tR\x03why\"\xa0\x03\n" +
@@ -3076,12 +3110,13 @@ var file_sluice_model_v1_job_proto_depIdxs = []int32{
 	25, // 39: sluice.model.v1.Receipt.bad_records:type_name -> sluice.model.v1.BadRecords
 	13, // 40: sluice.model.v1.Receipt.landing:type_name -> sluice.model.v1.LandingReceipt
 	14, // 41: sluice.model.v1.LandingReceipt.set_aside:type_name -> sluice.model.v1.SetAside
-	17, // 42: sluice.model.v1.ExecutorStatus.last_heard:type_name -> google.protobuf.Timestamp
-	43, // [43:43] is the sub-list for method output_type
-	43, // [43:43] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	14, // 42: sluice.model.v1.LandingReceipt.duplicates:type_name -> sluice.model.v1.SetAside
+	17, // 43: sluice.model.v1.ExecutorStatus.last_heard:type_name -> google.protobuf.Timestamp
+	44, // [44:44] is the sub-list for method output_type
+	44, // [44:44] is the sub-list for method input_type
+	44, // [44:44] is the sub-list for extension type_name
+	44, // [44:44] is the sub-list for extension extendee
+	0,  // [0:44] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_job_proto_init() }
