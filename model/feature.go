@@ -30,5 +30,6 @@ const (
 	// FeatureSortedParts is optional: the plan has it only if all executors know it.
 	FeatureSortedParts Feature = "sorted_parts"
 	FeatureFeedForms   Feature = "feed_forms"
+	FeatureAsText      Feature = "as_text"
 	FeatureRescue      Feature = "rescue"
 )

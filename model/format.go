@@ -183,6 +183,21 @@ func (s *JobSpec) validateText(bad func(field, format string, a ...any)) {
 	}
 }
 
+// CutType divides a value of the option type into the column and its type.
+func CutType(option string) (column, typ string) {
+	at := strings.LastIndexByte(option, '=')
+	return option[:max(at, 0)], option[at+1:]
+}
+
+// TypedColumns returns the columns in values of the option type.
+func TypedColumns(types []string) (columns []string) {
+	for _, t := range types {
+		column, _ := CutType(t)
+		columns = append(columns, column)
+	}
+	return columns
+}
+
 func joinFormats() string {
 	s := fmt.Sprint(Formats)
 	return strings.ReplaceAll(s[1:len(s)-1], " ", ", ")

@@ -317,17 +317,28 @@ const maxLateTypes = 32
 // withType returns the job that reads a column of text with the type that a value needs which was not in the sample. A
 // job that failed has changed nothing, so that it can be repeated. The types that the user has given stay.
 func (s JobSpec) withType(end JobStatus, given []string) (next JobSpec, ok bool) {
-	if end.State != JobFailed || end.Failure == nil || end.Failure.Type == "" || s.Schema != "" ||
-		len(s.Types) >= maxLateTypes {
+	if end.State != JobFailed || end.Failure == nil || len(s.Types) >= maxLateTypes {
 		return s, false
 	}
-	column := end.Failure.Type[:strings.LastIndexByte(end.Failure.Type, '=')+1]
-	if slices.ContainsFunc(given, func(t string) bool { return strings.HasPrefix(t, column) }) {
+	column, _ := CutType(end.Failure.Type)
+	if slices.Contains(TypedColumns(given), column) {
 		return s, false // the user has decided
 	}
-	s.Types = append(slices.Clone(s.Types), end.Failure.Type)
-	s.LateTypes = append(slices.Clone(s.LateTypes), end.Failure.Type)
-	return s, true
+	ok = s.AddLateType(end.Failure.Type)
+	return s, ok
+}
+
+// AddLateType adds the type that a value outside the sample needs (Failure.Type), and reports whether it has done so.
+// It does not add a type twice, nor one for a column whose type the user has set.
+func (s *JobSpec) AddLateType(late string) bool {
+	column, _ := CutType(late)
+	if late == "" || s.Schema != "" || slices.Contains(s.Types, late) ||
+		slices.Contains(TypedColumns(s.GivenTypes()), column) {
+		return false
+	}
+	s.Types = append(slices.Clone(s.Types), late)
+	s.LateTypes = append(slices.Clone(s.LateTypes), late)
+	return true
 }
 
 // GivenTypes returns the entries of Types that the user has set.
@@ -438,8 +449,8 @@ func (s *JobSpec) Validate() error {
 		bad("mode", "%s replaces the directories that the job writes: give their columns with --partition-by", s.Mode)
 	}
 	switch {
-	case s.Widen && s.Mode != ModeAppend:
-		bad("widen", "it is for --mode append, which adds rows to a dataset: the mode is %s", s.Mode)
+	case s.Widen && s.Mode != ModeAppend && s.Mode != ModeOverwritePartitions:
+		bad("widen", "it is for --mode append and overwrite_partitions, which add rows to a dataset: the mode is %s", s.Mode)
 	case s.Widen && len(s.Stages) > 0:
 		bad("widen", "the result of a query is not known before it runs: write it to another output, and append that with --widen")
 	}

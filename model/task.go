@@ -97,6 +97,9 @@ type JobConf struct {
 	TypesOf string `json:"types_of,omitempty"`
 	// Widen is what helps if a value does not fit; empty if nothing does. The same error messages contain it.
 	Widen string `json:"widen,omitempty"`
+	// NewColumns are the columns of text input whose types TypesOf does not determine, so that a later value can need
+	// another type.
+	NewColumns []string `json:"new_columns,omitempty"`
 	// Execution is ExecutionStaged or ExecutionFused; empty, as in old journals, means staged.
 	Execution Execution `json:"execution,omitempty"`
 	// Features are the features that the tasks need from an executor.

@@ -97,6 +97,7 @@ var additions = []addition{
 		ignorable: "late_types",
 		features: map[Feature]string{
 			FeatureFeedForms: "text that is checked against the numbers of a dataset, or read with its patterns of dates",
+			FeatureAsText:    "values of Parquet files that become text (--type COLUMN=string)",
 			FeatureRescue:    "values that are kept in the column _rescued (--on-bad-record rescue)",
 		},
 	},

@@ -48,6 +48,7 @@ var decisions = map[string]decision{
 	"JobConf.Dialects":    ignored(formats),
 	"JobConf.Features":    ignored("it is the list of the features"),
 	"JobConf.Inferred":    ignored("it decides whether a job that failed is repeated with another type"),
+	"JobConf.NewColumns":  ignored("it decides whether a job that failed is repeated with another type"),
 	"JobConf.NewOutput":   ignored("without it, a new output without rows has no file that shows its columns"),
 	"JobConf.Spec": ignored(
 		"its options that tasks read are fields of the first release as well, or have an entry here"),

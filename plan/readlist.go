@@ -24,6 +24,8 @@ type ListChange struct {
 	Base ListVersion `json:"base,omitzero"`
 	// Nothing is the reason if the job reads no file. It then has no splits, and changes only the list.
 	Nothing string `json:"nothing,omitempty"`
+	// OldRows are the rows of the output that the job writes again. The list does not count them.
+	OldRows int64 `json:"old_rows,omitempty"`
 }
 
 // Starts reports whether the version is the first one of its list.

@@ -47,7 +47,9 @@ func (s *Survey) Replaces(old []plan.OldFile) ([]plan.OldFile, error) {
 		}
 	}
 	if s.Spec.Mode == model.ModeCompact || s.Rewrites() {
-		return append(s.readFrom(s.Spec.Out), commit.Summaries(old)...), nil
+		overwritten, err := s.overwrittenFiles(old)
+		overwritten = slices.DeleteFunc(overwritten, func(f plan.OldFile) bool { return commit.IsSummary(f.Path) })
+		return slices.Concat(s.readFrom(s.Spec.Out), overwritten, commit.Summaries(old)), err
 	}
 	for _, in := range s.Spec.Input {
 		if resolved(in) != resolved(s.Spec.Out) {

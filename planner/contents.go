@@ -36,6 +36,14 @@ func (c *contents) count(f *plan.File) {
 	}
 }
 
+// add adds file i of other contents, whose kinds have the same numbers.
+func (c *contents) add(from *contents, i int) {
+	c.files = append(c.files, from.files[i])
+	c.kindsOf = append(c.kindsOf, from.kindsOf[i])
+	c.least = append(c.least, from.least[i])
+	c.count(&from.files[i])
+}
+
 // reader reads the contents of an input.
 type reader struct {
 	contents
@@ -43,6 +51,8 @@ type reader struct {
 	fs     vfs.FS
 	spec   *model.JobSpec    // the reader may set CSVTrim
 	output *existing.DataSet // see Survey
+	old    *oldFiles         // see Survey
+	single bool              // see Survey
 	notes  []string
 	read   map[string]*parquet.File // files that are closed, and whose footers are in memory
 }

@@ -153,12 +153,16 @@ func (s *Survey) valuedPaths(hasRows bool) (map[string]bool, error) {
 	inPaths := s.columnsInPaths()
 	var blank map[string]bool
 	if s.readsText() {
-		blank = lists.Set(s.records.seen.Blank())
+		blank = lists.Set(s.records.blank)
+		for _, path := range s.records.seen.BlankFields {
+			blank[path] = !slices.ContainsFunc(model.TypedColumns(s.Spec.Types),
+				func(column string) bool { return description.Contains(column, path) })
+		}
 	}
 	for leaf := range s.Schema.NumColumns() {
 		c, column := s.Schema.Column(leaf), s.Schema.ColumnRoot(leaf).Name()
 		_, null := c.LogicalType().(schema.NullLogicalType)
-		inFiles := inInput[description.Path(c)] && !blank[column]
+		inFiles := inInput[description.Path(c)] && !blank[column] && !blank[description.Path(c)]
 		valued[description.Path(c)] = !null && (inFiles || inPaths[column])
 	}
 	return valued, nil

@@ -71,9 +71,11 @@ func inPartitions(found []parquet.Found, where string) ([]parquet.Found, error) 
 }
 
 // checkOrdered refuses a filter that compares a column of text with a number by <, <=, > or >=, unless the names of the
-// files' directories make the column and all of its values are numbers, as in month=01.
-func checkOrdered(where *filter.Filter, paths []string) error {
+// files' directories make the column and all of its values are numbers, as in month=01. The columns blank have
+// no value that shows their type.
+func checkOrdered(where *filter.Filter, paths []string, blank ...string) error {
 	ordered := where.Ordered()
+	maps.DeleteFunc(ordered, func(column, _ string) bool { return slices.Contains(blank, column) })
 	for _, column := range slices.Sorted(maps.Keys(ordered)) {
 		found, example := false, ""
 		for _, p := range paths {

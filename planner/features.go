@@ -18,9 +18,13 @@ func (s *Survey) features() ([]model.Feature, error) {
 		if err != nil {
 			return nil, err
 		}
+		m.Print(model.TypedColumns(s.Spec.Types))
 		for _, f := range m.Features(s.input.kinds[i].emptyLeaves()) {
 			found[f] = true
 		}
+	}
+	if s.Rewrites() { // also if the files have no rows, and so no split
+		found[model.FeatureRewrites] = true
 	}
 	if s.placing.fileColumns {
 		found[model.FeatureFileColumns] = true

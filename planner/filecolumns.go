@@ -4,10 +4,14 @@ import (
 	"slices"
 	"strings"
 
+	arrowparquet "github.com/apache/arrow-go/v18/parquet"
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
 	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
+	"github.com/sluice-engine/sluice/planner/existing"
 )
 
 // addFileColumns adds the columns that the paths of files make: the placeholders of the inputs, and the path itself.
@@ -63,32 +67,36 @@ func (s *Survey) checkFileNameColumn() error {
 }
 
 // typeOfOutput gives a column from paths the type that it has in the files of the output, where the values of one job
-// suggest another one: the months 10 to 12 are numbers, and 01 to 09 are text.
+// suggest another one: the hours 10 to 23 are numbers, and 00 to 09 are text.
 func (s *Survey) typeOfOutput(c hive.Found) (hive.Found, error) {
-	if s.output == nil || s.output.Text() || !s.placing.fileColumns {
+	if s.output == nil || s.output.Text() || slices.Contains(s.Spec.Partitioning().Dropped(), c.Name) {
 		return c, nil
 	}
-	leaf := leafOf(s.output.Schema, c.Name)
-	if leaf < 0 || slices.Contains(s.Spec.Partitioning().Dropped(), c.Name) {
+	old, flat := s.output.Column(c.Name).(*schema.PrimitiveNode)
+	if !flat || s.output.Open()[old] {
 		return c, nil
 	}
-	for _, typ := range []string{"string", "int", "bigint"} {
-		node, err := hive.Node(c.Name, typ)
-		if err != nil {
-			return c, err
-		}
-		old := s.output.Schema.Column(leaf)
-		if typ == c.Type || old.PhysicalType() != node.PhysicalType() || !old.LogicalType().Equals(node.LogicalType()) ||
-			typ != "string" && (!s.onlyDigits(c.Name) || !s.fitsPaths(old)) {
-			continue
-		}
-		if c.Type == "string" {
-			s.note("column %q has numbers in the output, so the zeros at the beginning of its values in paths are not kept",
-				c.Name)
-		}
-		return hive.Found{Name: c.Name, Type: typ, Node: node}, nil
+	typ := existing.TypeName(old)
+	zeros := c.Type == "string" && (typ == "int" || typ == "bigint") && s.onlyDigits(c.Name) &&
+		s.fitsPaths(schema.NewColumn(old, 1, 0))
+	if !zeros && typ != "string" && !s.onlyNulls(c.Name) {
+		return c, nil
 	}
-	return c, nil
+	if zeros && !s.onlyNulls(c.Name) && !slices.Contains(model.TypedColumns(s.Spec.Types), c.Name) {
+		s.note("column %q has numbers in the output, so the zeros at the beginning of its values in paths are not kept",
+			c.Name)
+	}
+	node, err := schema.NewPrimitiveNodeLogical(c.Name, arrowparquet.Repetitions.Optional, old.LogicalType(),
+		old.PhysicalType(), old.TypeLength(), -1)
+	return hive.Found{Name: c.Name, Type: typ, Node: node}, err
+}
+
+// onlyNulls reports whether a column has no value in the paths.
+func (s *Survey) onlyNulls(column string) bool {
+	return !slices.ContainsFunc(s.Files, func(f plan.File) bool {
+		text, _, _ := hive.Value(f.RelPath, column)
+		return text != ""
+	})
 }
 
 // onlyDigits reports whether all values of a column in the paths consist of digits.

@@ -5,15 +5,11 @@ import (
 	"context"
 	"errors"
 	"io"
-	"maps"
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/sluice-engine/sluice/columns/parquet"
-	"github.com/sluice-engine/sluice/dataset/hive"
-	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/internal/vfs"
@@ -37,9 +33,6 @@ type fitting struct {
 	// be wrong, so the job fails with doubt.
 	proven bool
 	doubt  error
-
-	mu     sync.Mutex        // guards fields
-	fields map[string]string // the types of the fields that single JSON files have
 }
 
 // fit returns the survey of the new files that fit; nil if there are none. The others are removed from the run.
@@ -49,7 +42,7 @@ func (n *newFiles) fit(ctx context.Context) (s *Survey, err error) {
 		return nil, err
 	}
 	run := n.Landing
-	t := &fitting{newFiles: n, proven: writer.Options == run.List.Writer.Options, fields: map[string]string{},
+	t := &fitting{newFiles: n, proven: writer.Options == run.List.Writer.Options,
 		files: lists.Of(run.New, func(f landing.File) parquet.Found { return f.Found })}
 	if n.placing, err = place(&n.Spec, t.files); err != nil {
 		return nil, err
@@ -58,12 +51,12 @@ func (n *newFiles) fit(ctx context.Context) (s *Survey, err error) {
 		return nil, err
 	}
 	for checked := map[string]bool{}; s != nil; {
-		before := len(t.files)
+		before, types := len(t.files), len(t.Spec.Types)
 		t.dropChanged(s)
 		if len(t.files) == before {
 			err = t.byValues(ctx, s, checked)
 		}
-		if err != nil || len(t.files) == before {
+		if err != nil || (len(t.files) == before && len(t.Spec.Types) == types) {
 			break
 		}
 		s, err = t.most(ctx)
@@ -83,6 +76,9 @@ func byPath(a, b parquet.Found) int { return strings.Compare(a.Path, b.Path) }
 // aboutFiles reports whether an error can be due to the content of files, and would occur again.
 func aboutFiles(err error) bool {
 	var f *model.Failure
+	if option := new(otherGivenType); errors.As(err, &option) {
+		return false
+	}
 	return errors.As(err, &f) && (f.Reason == model.ReasonUser || f.Reason == model.ReasonInput)
 }
 
@@ -107,8 +103,8 @@ func (t *fitting) setAsideAll(errs []error) {
 	t.files = kept
 }
 
-// blank returns a survey of no file.
-func (t *fitting) blank() *Survey {
+// empty returns a survey of no file.
+func (t *fitting) empty() *Survey {
 	s := t.Survey
 	s.Notes = slices.Clone(s.Notes)
 	s.Spec.OnBadFile = model.BadFileFail // a task must not skip a file that the list has
@@ -134,7 +130,7 @@ func (t *fitting) bySchemas(ctx context.Context) (*Survey, error) {
 	if fatal != nil {
 		return nil, fatal
 	}
-	if t.setAsideAll(errs); err == nil && len(t.files) == len(errs) && len(t.lacking(s)) == 0 {
+	if t.setAsideAll(errs); err == nil && len(t.files) == len(errs) {
 		return s, nil
 	}
 	return t.most(ctx)
@@ -157,71 +153,22 @@ func (t *fitting) isInOptions(ctx context.Context, all error) bool {
 
 // together returns the survey of some files.
 func (t *fitting) together(ctx context.Context, files []parquet.Found) (*Survey, error) {
-	for s, added := t.blank(), false; ; added = true {
-		vfs.Prefetch(t.fs, paths(files))
-		if err := s.readInput(ctx, files, nil); err != nil {
-			return nil, err
-		}
-		lacking := t.lacking(s)
-		if added || len(lacking) == 0 {
-			return s, nil
-		}
-		s = t.blank()
-		s.Spec.Types = slices.Concat(s.Spec.Types, lacking)
-	}
-}
-
-// lacking returns the fields of single JSON files that the sample of all files lacks, as values of the option type.
-// That sample has fewer records of each file.
-func (t *fitting) lacking(s *Survey) (types []string) {
-	if s.records == nil || s.records.Format != model.FormatNDJSON || s.records.seen.Schema == nil {
-		return nil
-	}
-	for _, name := range slices.Sorted(maps.Keys(t.fields)) {
-		if !s.records.seen.Schema.HasField(name) {
-			types = append(types, name+"="+t.fields[name])
-		}
-	}
-	return types
+	s := t.empty()
+	vfs.Prefetch(t.fs, paths(files))
+	return s, s.readInput(ctx, files, nil)
 }
 
 // alone compares one file with the output. The file needs only the partition columns: the others may be null.
 func (t *fitting) alone(ctx context.Context, f parquet.Found) error {
-	s := t.blank()
+	s := t.empty()
+	s.single = true
 	spec := &s.Spec
 	spec.By = nil
 	spec.RangeBy, spec.ClusterBy = nil, nil
 	spec.SortWithin, spec.BloomFilter = nil, nil
 	spec.Where, spec.ShuffleRows = "", ""
 	spec.N, spec.NoShuffle = 0, true
-	r := &reader{fs: s.fs, spec: spec, output: s.output}
-	if err := r.readInput(ctx, []parquet.Found{f}); err != nil {
-		return err
-	}
-	inPath := hive.Names(f.RelPath)
-	spec.HiveTypes = slices.DeleteFunc(slices.Clone(spec.HiveTypes), func(t string) bool {
-		name, _, _ := strings.Cut(t, "=")
-		return !slices.Contains(inPath, name)
-	})
-	spec.Select = slices.DeleteFunc(slices.Clone(spec.Select), func(name string) bool {
-		return r.kinds[0].schema.Root().FieldIndexByName(name) < 0 && !slices.Contains(inPath, name)
-	})
-	if err := s.decide(ctx, &r.contents); err != nil {
-		return err
-	}
-	if s.records == nil || s.records.Format != model.FormatNDJSON || spec.Schema != "" {
-		return nil
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, field := range s.records.seen.Schema.Fields() {
-		name := sqltype.Name(field.Type)
-		// Of several types the choice must not depend on the order of the surveys.
-		if _, err := sqltype.Parse(name); err == nil && name > t.fields[field.Name] {
-			t.fields[field.Name] = name
-		}
-	}
-	return nil
+	return s.readInput(ctx, []parquet.Found{f}, nil)
 }
 
 // most returns the survey of as many files as can be read together, the oldest first; nil if there are none. Two files
@@ -302,15 +249,25 @@ func (t *fitting) byValues(ctx context.Context, s *Survey, checked map[string]bo
 		if !aboutFiles(err) {
 			return err
 		}
-		if model.AsFailure(err, model.ReasonInput).Type == "" { // otherwise the job continues with another type
-			errs[i] = err
-		}
+		errs[i] = err
 		return nil
 	})
-	if err == nil {
-		t.setAsideAll(errs)
+	if err != nil {
+		return err
 	}
-	return err
+	retyped := map[string]bool{}
+	for i, err := range errs { // if a late value needs another type, the files are read again with it
+		if f := new(model.Failure); errors.As(err, &f) && f.Type != "" {
+			column, _ := model.CutType(f.Type)
+			retyped[column] = retyped[column] || t.Spec.AddLateType(f.Type)
+			if retyped[column] {
+				errs[i] = nil
+				clear(checked)
+			}
+		}
+	}
+	t.setAsideAll(errs)
+	return nil
 }
 
 // readChunks reads all values of some chunks with the code of a task.

@@ -19,6 +19,9 @@ const pageCodec = "snappy"
 func (s *Survey) readAs(conf *model.JobConf, reading *schema.Schema) error {
 	if s.output != nil && !s.output.Text() {
 		conf.TypesOf, conf.Widen = s.Spec.Out, s.widenAdvice()
+		if s.records != nil && s.records.Format != model.FormatArrow {
+			conf.NewColumns = s.newColumns()
+		}
 	}
 	if s.records == nil {
 		return nil

@@ -50,9 +50,7 @@ func (s *Survey) Job(job model.JobID, uuid string, slots int, execution model.Ex
 		InputFiles: int64(len(s.Files)), InputRows: s.Rows, InputBytes: s.Bytes, Skipped: s.Skipped, Notes: s.Notes,
 		SparkSQL: statements,
 	}
-	for _, p := range s.directories {
-		j.Directories = append(j.Directories, p.DirectoryColumn)
-	}
+	j.Directories = s.directoryColumns()
 	j.Conf.SetSpec(s.Spec)
 	if j.Conf.Features, err = s.features(); err != nil {
 		return plan.Job{}, err

@@ -133,7 +133,8 @@ func (s *Survey) needed(order []int) ([]unify.Input, error) {
 	for _, name := range names {
 		inFiles := func(i int) bool { return s.input.kinds[i].schema.Root().FieldIndexByName(name) >= 0 }
 		inPath := func(f plan.File) bool { _, _, ok := hive.Value(f.RelPath, name); return ok }
-		if !slices.ContainsFunc(order, inFiles) && !slices.ContainsFunc(s.Files, inPath) {
+		known := s.output != nil && s.output.Knows(name)
+		if !known && !slices.ContainsFunc(order, inFiles) && !slices.ContainsFunc(s.Files, inPath) {
 			names = nil // the column does not exist; the error that follows lists all columns
 			break
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // leafValues describes the values of a leaf in all files of a kind, by their statistics.
@@ -88,6 +89,7 @@ func (s *Survey) checkValues(order []int, merged *schema.Schema,
 		if err != nil {
 			return err
 		}
+		m.Print(model.TypedColumns(s.Spec.Types))
 		for leaf := range merged.NumColumns() {
 			source := m.Source(leaf)
 			if source < 0 {

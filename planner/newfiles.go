@@ -228,7 +228,7 @@ func (s *Survey) NextList(job model.JobID, uuid string) (*readlist.File, *plan.L
 		return nil, nil, err
 	}
 	file, change := s.Landing.Next(job, uuid, writer)
-	change.Nothing = s.Nothing
+	change.Nothing, change.OldRows = s.Nothing, s.rewrittenRows()
 	return file, change, nil
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // open opens a file and reads it with the job's schema.
@@ -17,6 +18,7 @@ func (s *Survey) open(file int) (*unify.File, error) {
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
+	as.Print(model.TypedColumns(s.Spec.Types))
 	s.target.Convert(as)
 	return as, nil
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/apache/arrow-go/v18/parquet/schema"
-
 	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/textvalue"
@@ -28,6 +26,7 @@ func (s *Survey) lookAtOutput(ctx context.Context) (err error) {
 	if s.output != nil {
 		s.output.Widen = s.Spec.Widen
 		s.Notes = append(s.Notes, s.output.Notes...)
+		s.old = &oldFiles{fs: s.fs, spec: s.Spec, files: s.output.Files}
 	}
 	return err
 }
@@ -46,12 +45,6 @@ func (s *Survey) SchemaOfAdded() ([]byte, error) {
 	return parquet.EncodeSchema(s.input.kinds[0].schema, nil)
 }
 
-// typesOfOutput reports whether the columns of an input format get the types of the existing data set. This is so for
-// text, which has no types of its own.
-func typesOfOutput(spec *model.JobSpec, output *existing.DataSet, f model.Format) bool {
-	return output != nil && spec.Schema == "" && f != model.FormatArrow
-}
-
 // fitOutput makes the job's schema equal to the schema of the data set that the job adds files to.
 func (s *Survey) fitOutput(ctx context.Context) error {
 	if s.output == nil {
@@ -65,20 +58,12 @@ func (s *Survey) fitOutput(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	fit := func() (*schema.Schema, []string, error) { return s.output.Fit(rows, s.Spec.Partitioning()) }
-	if s.Spec.Widen && s.output.Format == model.FormatParquet {
-		w := &widening{Survey: s, rows: rows, columns: map[string]string{}, covered: map[int]bool{}}
-		fit = func() (*schema.Schema, []string, error) { return w.fit(ctx) }
-	}
-	fitted, notes, err := fit()
+	w := &widening{Survey: s, rows: rows, columns: map[string]string{}}
+	fitted, notes, err := w.fit(ctx)
 	if err != nil {
 		return err
 	}
-	var blank []string
-	if s.records != nil {
-		blank = s.records.seen.Blank()
-	}
-	s.Notes = append(append(s.Notes, notes...), s.output.NotesOnTypes(s.Schema, blank)...)
+	s.Notes = append(append(s.Notes, notes...), s.output.NotesOnTypes(s.Schema, s.blank())...)
 	if parquet.Compatible(fitted, s.Schema) == nil {
 		return nil
 	}
@@ -111,7 +96,7 @@ func (s *Survey) fitDirectories(rows unify.Input) (_ unify.Input, err error) {
 		if periods || p.Name != name || (s.records != nil && s.hasPeriods(name)) {
 			continue // periods and parts of timestamps have one spelling
 		}
-		if *p, err = s.output.FitPartition(rows, name, s.isTyped(name)); err != nil {
+		if *p, err = s.output.FitPartition(rows, name, s.origin(name)); err != nil {
 			return rows, err
 		}
 		if p.Note != "" {
@@ -131,13 +116,17 @@ func (s *Survey) fitDirectories(rows unify.Input) (_ unify.Input, err error) {
 	return rows, nil
 }
 
-// isTyped reports whether the files of the input specify the type of a column. Text files and paths do not. A job with
-// --new does not rely on it: the texts are checked when the job publishes, which is too late to set a file aside.
-func (s *Survey) isTyped(column string) bool {
-	if s.Spec.New || (s.records != nil && s.records.Format != model.FormatArrow) {
-		return false
+// origin returns where the type of a column comes from. Text files and paths specify none. A job with --new does not
+// rely on that of other files: the texts are checked when the job publishes, which is too late to set a file aside.
+func (s *Survey) origin(column string) existing.Origin {
+	inFiles := slices.ContainsFunc(s.input.kinds, func(k kind) bool { return fieldNamed(k.schema.Root(), column) >= 0 })
+	switch {
+	case slices.Contains(model.TypedColumns(s.Spec.GivenTypes()), column):
+		return existing.Asked
+	case s.Spec.New || !inFiles || (s.records != nil && s.records.Format != model.FormatArrow):
+		return existing.Inferred
 	}
-	return slices.ContainsFunc(s.input.kinds, func(k kind) bool { return fieldNamed(k.schema.Root(), column) >= 0 })
+	return existing.Typed
 }
 
 // mayBeEmpty reports for each leaf of the job's schema whether it may have no value. Parquet files state that. Columns
@@ -168,7 +157,7 @@ func (s *Survey) mayBeEmpty() ([]bool, error) {
 
 // widenAdvice is what helps if a value does not fit the type of its column in the dataset; "" if nothing does.
 func (s *Survey) widenAdvice() string {
-	if s.Spec.Mode != model.ModeAppend || s.Spec.Widen || s.Spec.Format != model.FormatParquet {
+	if s.Spec.Again || s.Spec.Widen || s.Spec.Format != model.FormatParquet {
 		return ""
 	}
 	return "use --widen, which gives the column a type for all old and new values, if there is one, and writes the files with the old type again"

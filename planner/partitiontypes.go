@@ -21,7 +21,7 @@ import (
 // they were written, as far as its files specify them, or else those that DuckDB infers.
 func LookAtRows(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Survey, error) {
 	spec.Out = ""
-	return lookAt(ctx, fsys, spec, true)
+	return lookAt(ctx, fsys, spec, forRows)
 }
 
 // storePartitions adds the types of the partition columns to the metadata of the output files.
@@ -31,9 +31,14 @@ func (s *Survey) storePartitions() error {
 		return nil
 	}
 	sc := s.readSchema()
+	var blank []string
+	if s.records == nil || s.records.seen.Whole {
+		blank = s.blank()
+	}
 	by := slices.DeleteFunc(slices.Clone(s.Spec.PartitionBy), func(name string) bool {
 		_, part := model.ParseTimePart(name)
-		return part || sc.Root().FieldIndexByName(name) < 0 // checkColumns reports a missing column
+		untyped := slices.Contains(blank, name)                        // the first values determine its type
+		return part || untyped || sc.Root().FieldIndexByName(name) < 0 // checkColumns reports a missing column
 	})
 	if len(by) == 0 {
 		s.KeyValue = filemeta.WithPartitions(s.KeyValue, nil)
@@ -96,8 +101,12 @@ func likeDuckDB(typ string) string {
 }
 
 // storedType returns a column with the first of its stored types that can hold all values in directory names, nil if
-// there is none. Periods of pandas are texts here: package scan converts them.
+// there is none. Periods of pandas are texts here: package scan converts them. So is a column to which a job has added
+// text, because 01 is not the number 1 then.
 func (s *Survey) storedType(name string, stored []arrow.Field) (*schema.PrimitiveNode, error) {
+	if slices.ContainsFunc(stored, func(f arrow.Field) bool { return f.Name == name && f.Type.ID() == arrow.STRING }) {
+		return hive.Node(name, "string")
+	}
 	for _, f := range stored {
 		if f.Name != name {
 			continue

@@ -27,7 +27,7 @@ func (s *Survey) addDirectories() error {
 	if err != nil {
 		return err
 	}
-	if s.rows {
+	if s.purpose == forRows {
 		if found, err = s.typedPartitions(found, types); err != nil {
 			return err
 		}
@@ -50,6 +50,9 @@ func (s *Survey) addDirectories() error {
 		}
 	}
 	for name := range types {
+		if s.single || (s.output != nil && s.output.Knows(name)) {
+			continue // other files have the directory
+		}
 		return model.Failf(model.ReasonUser,
 			"hive_types: no directory of the input makes a column %q: directories are named COLUMN=VALUE, or match {COLUMN} in a pattern", name)
 	}

@@ -31,7 +31,8 @@ const (
 // records is an input of files that are not Parquet.
 type records struct {
 	recordfile.Input
-	seen textinfer.Result // empty if the schema was given
+	seen  textinfer.Result // empty if the schema was given
+	blank []string         // the columns of text for which neither the sample nor an option gives a type
 	// columns are the columns of Arrow files, nil if a schema was given.
 	columns *arrowlane.Columns
 	// nullLists are the columns of Arrow files in which a list of a fixed size is null.
@@ -57,7 +58,7 @@ func (r *reader) readRecords(ctx context.Context, found []parquet.Found, f model
 	rec.Options.NDJSON.FindRows = true
 	rec.Options.NDJSON.Known = known
 	rec.Options.CSV.Known = known
-	sc, err := r.recordSchema(ctx, sources, rec, given)
+	sc, err := r.recordSchema(ctx, found, sources, rec, given)
 	if err != nil {
 		return err
 	}
@@ -91,7 +92,7 @@ func (r *reader) readRecords(ctx context.Context, found []parquet.Found, f model
 }
 
 // recordSchema returns the schema that the user has given, or else one that is inferred from a sample.
-func (r *reader) recordSchema(ctx context.Context, sources []record.Source, rec *records,
+func (r *reader) recordSchema(ctx context.Context, found []parquet.Found, sources []record.Source, rec *records,
 	given *schema.Schema) (_ *schema.Schema, err error) {
 	if err := r.inferRecords(ctx, sources, rec, given); err != nil {
 		return nil, err
@@ -105,10 +106,10 @@ func (r *reader) recordSchema(ctx context.Context, sources []record.Source, rec 
 		}
 	}
 	sc, err := arrowlane.ToParquet(rec.seen.Schema)
-	if err != nil || !typesOfOutput(r.spec, r.output, rec.Format) {
+	if err != nil || rec.Format == model.FormatArrow {
 		return sc, err
 	}
-	return r.output.Types(sc, r.spec.Partitioning().Dropped())
+	return r.textColumns(ctx, sc, rec, found)
 }
 
 // cutRecords divides a file into ranges, which the plan treats as row groups.

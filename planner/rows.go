@@ -51,6 +51,7 @@ func (s *Survey) eachBatch(ctx context.Context, c *model.SplitChunk, leaves []in
 	if err != nil {
 		return err
 	}
+	as.Print(model.TypedColumns(s.Spec.Types))
 	s.target.Convert(as)
 	where, all, err := s.filterLeaves(leaves)
 	if err != nil {

@@ -41,6 +41,12 @@ func (s *Survey) joinSchemas(ctx context.Context) error {
 		return err
 	}
 	s.noteUnused()
+	if err := s.addKnown(); err != nil {
+		return err
+	}
+	if err := s.giveTypes(); err != nil {
+		return err
+	}
 	if err := s.choose(); err != nil {
 		return err
 	}
@@ -106,7 +112,7 @@ func (s *Survey) choose() error {
 	}
 	bound, err := where.Bind(all)
 	if err == nil {
-		err = checkOrdered(bound, s.relPaths())
+		err = checkOrdered(bound, s.relPaths(), s.blank()...)
 	}
 	if err != nil {
 		return err

@@ -44,10 +44,7 @@ func (r *reader) keepSpelling(rec *records, sc *arrow.Schema) (*arrow.Schema, er
 // typedColumns are the columns whose values the job compares, hashes or sorts, and those with a type that the user has
 // set.
 func typedColumns(p *model.JobSpec) ([]string, error) {
-	out := slices.Concat(p.PartitionBy, p.By, p.RangeBy, p.ClusterBy, p.SortWithin)
-	for _, t := range p.Types {
-		out = append(out, t[:max(strings.LastIndexByte(t, '='), 0)])
-	}
+	out := slices.Concat(p.PartitionBy, p.By, p.RangeBy, p.ClusterBy, p.SortWithin, model.TypedColumns(p.Types))
 	if p.Where != "" {
 		e, err := filter.Parse(p.Where)
 		if err != nil {

@@ -11,6 +11,8 @@
 //	output.go        the data set that the job adds files to, if any (package existing)
 //	footers.go       the footers of Parquet files; records.go does the same for text and Arrow files
 //	schema.go        the schema of the job: join.go merges those of the files, pathcolumns.go adds directories
+//	named.go         columns that the options name, and their types; textcolumns.go has the types of text
+//	widen.go         columns of the data set that get another type, in its files (oldfiles.go, replaced.go)
 //	kept.go          a job that replaces the files that it reads must keep their columns
 //	metadata.go      the key-value metadata of the output files
 //	ranges.go        the bounds of ranges, from a sample of the rows
@@ -79,14 +81,20 @@ type Survey struct {
 	keyer       *order.Keyer      // for sort_within; nil if rows are not sorted
 	output      *existing.DataSet // the data set that the job adds files to; nil if there is none
 	stored      existing.Stored   // the description in the output of a job that adds files
-	rows        bool              // see LookAtRows
-	memory      int64             // of an attempt; 0 if unknown
+	old         *oldFiles         // of output
+	purpose     purpose
+	lacking     []string // the columns that the options name and the input lacks; see addKnown
+	// single states that the survey checks one file of a job, whose other files can have the columns in the options.
+	single bool
+	memory int64 // of an attempt; 0 if unknown
 	// directories are the partition columns of a job that adds files to a data set.
 	directories []existing.Partition
 	// rewritten are the files of the data set that the job writes again; nil if there are none.
 	rewritten *rewritten
 	// unified is the dataset whose columns a compaction writes; nil unless it has Unify.
 	unified *existing.DataSet
+	// overwritten are the directories that the new rows get, if the job overwrites partitions and writes files again.
+	overwritten map[string][]string
 	// replacing selects the partitions of a job that reads files again.
 	replacing *filter.Expr
 	// compacted has the directories that a compaction changes, and the files that it expects to write.
@@ -95,10 +103,25 @@ type Survey struct {
 
 // Look lists the input and reads every footer. The error names the file, the column or the flag.
 func Look(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Survey, error) {
-	return lookAt(ctx, fsys, spec, false)
+	return lookAt(ctx, fsys, spec, forFiles)
 }
 
-func lookAt(ctx context.Context, fsys vfs.FS, spec model.JobSpec, rows bool) (*Survey, error) {
+// LookAtTable is Look for an input of a query. The option type applies only to text, because the query has one list of
+// types for all its inputs.
+func LookAtTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Survey, error) {
+	return lookAt(ctx, fsys, spec, forQuery)
+}
+
+// purpose is what the rows of a survey are read for.
+type purpose int
+
+const (
+	forFiles purpose = iota // see Look
+	forQuery                // see LookAtTable
+	forRows                 // see LookAtRows
+)
+
+func lookAt(ctx context.Context, fsys vfs.FS, spec model.JobSpec, p purpose) (*Survey, error) {
 	if spec.Mode == model.ModeCompact {
 		c, err := Compactions(ctx, fsys, spec)
 		if err != nil {
@@ -117,7 +140,7 @@ func lookAt(ctx context.Context, fsys vfs.FS, spec model.JobSpec, rows bool) (*S
 	if err != nil {
 		return nil, err
 	}
-	s := &Survey{Spec: spec, fs: fsys, Notes: notes, rows: rows}
+	s := &Survey{Spec: spec, fs: fsys, Notes: notes, purpose: p}
 	if s.placing, err = place(&spec, found); err != nil {
 		return nil, err
 	}
@@ -135,7 +158,7 @@ func (s *Survey) Again(ctx context.Context, spec model.JobSpec) (*Survey, error)
 	spec.JSONRows = cmp.Or(spec.JSONRows, s.JSONRows())
 	spec.CSVTrim = s.Spec.CSVTrim
 	spec.MergeSchema = spec.MergeSchema || s.Spec.MergeSchema
-	next := &Survey{Spec: spec, fs: s.fs, placing: s.placing}
+	next := &Survey{Spec: spec, fs: s.fs, placing: s.placing, purpose: s.purpose}
 	return next, next.decide(ctx, s.input)
 }
 
@@ -152,7 +175,7 @@ func (s *Survey) read(ctx context.Context, found []parquet.Found, known map[stri
 // readInput is read for a survey that has examined the output.
 func (s *Survey) readInput(ctx context.Context, found []parquet.Found, known map[string]*parquet.File) error {
 	s.selectFileNameColumn()
-	r := &reader{fs: s.fs, spec: &s.Spec, output: s.output, read: known}
+	r := &reader{fs: s.fs, spec: &s.Spec, output: s.output, old: s.old, single: s.single, read: known}
 	if err := r.readInput(ctx, found); err != nil {
 		return err
 	}
@@ -178,8 +201,14 @@ func (s *Survey) decide(ctx context.Context, in *contents) (err error) {
 	if err := s.checkColumns(); err != nil {
 		return err
 	}
-	s.partitions, err = s.partitioning(ctx)
-	return err
+	if s.partitions, err = s.partitioning(ctx); err != nil {
+		return err
+	}
+	if err := s.leaveReplaced(ctx); err != nil {
+		return err
+	}
+	s.noteRewritten()
+	return nil
 }
 
 // note adds a line to Notes.

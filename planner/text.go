@@ -3,6 +3,7 @@ package planner
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -44,8 +45,11 @@ func (r *reader) inferRecords(ctx context.Context, sources []record.Source, rec 
 	if given != nil && rec.Format == model.FormatArrow {
 		return nil
 	}
-	if rec.seen, err = format.Infer(ctx, rec.Format, sources, rec.Options,
-		textinfer.Limits{DialectOnly: given != nil}); err != nil {
+	limits := textinfer.Limits{DialectOnly: given != nil}
+	if r.spec.New && r.output != nil && rec.Format == model.FormatNDJSON {
+		limits.Bytes = textinfer.MaxFileBytes // a file has the same fields as in a job of its own
+	}
+	if rec.seen, err = format.Infer(ctx, rec.Format, sources, rec.Options, limits); err != nil {
 		return err
 	}
 	if rec.seen.Records > 0 {
@@ -57,7 +61,7 @@ func (r *reader) inferRecords(ctx context.Context, sources []record.Source, rec 
 		rec.seen.Notes = nil
 		return nil
 	}
-	if rec.seen.Schema, err = r.fixTypes(rec.seen.Schema, rec.Format); err != nil {
+	if rec.seen.Schema, err = r.fixTypes(rec.seen.Schema, rec.Format, rec.seen.Whole); err != nil {
 		return err
 	}
 	r.notes = append(r.notes, rec.seen.Told()...)
@@ -65,8 +69,8 @@ func (r *reader) inferRecords(ctx context.Context, sources []record.Source, rec 
 	return err
 }
 
-// fixTypes gives columns the types of the option type.
-func (r *reader) fixTypes(sc *arrow.Schema, f model.Format) (*arrow.Schema, error) {
+// fixTypes gives columns the types of the option type. whole states that the sample has all records.
+func (r *reader) fixTypes(sc *arrow.Schema, f model.Format, whole bool) (*arrow.Schema, error) {
 	fields := sc.Fields()
 	for _, t := range r.spec.Types {
 		at := strings.LastIndexByte(t, '=')
@@ -79,7 +83,14 @@ func (r *reader) fixTypes(sc *arrow.Schema, f model.Format) (*arrow.Schema, erro
 		if err != nil {
 			return nil, model.Failf(model.ReasonUser, "type: column %q: %w", name, err)
 		}
+		elsewhere := r.single || (r.output != nil && r.output.Knows(name)) // see Survey.giveTypes
+		if len(found) == 0 && elsewhere && (f != model.FormatNDJSON || whole) {
+			continue
+		}
 		if len(found) == 0 && f != model.FormatNDJSON {
+			if slices.Contains(r.spec.LateTypes, t) { // of a file that is set aside
+				continue
+			}
 			return nil, model.Failf(model.ReasonUser, "type: the input has no column %q", name)
 		}
 		if len(found) == 0 { // a field of later objects

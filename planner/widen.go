@@ -20,20 +20,18 @@ import (
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/internal/parallel"
-	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/planner/existing"
 )
 
-// widening gives columns of a dataset wider types (--widen). The files that have an old type become a part of the
-// input, and the publication replaces them.
+// widening gives columns of a dataset other types: those of their first values, those that the user has given, and with
+// --widen wider ones. The files that have an old type become a part of the input, and the publication replaces them.
 type widening struct {
 	*Survey
 	rows    unify.Input       // of the job
 	dataset *contents         // the footers of all files of the dataset; nil until a column needs them
-	columns map[string]string // the wider columns, with their old types
-	covered map[int]bool      // the kinds of dataset whose columns and fields the schema of the output has
+	columns map[string]string // the columns with another type, and their old types
 }
 
 // rewritten describes the files of a dataset that a job writes again.
@@ -41,10 +39,17 @@ type rewritten struct {
 	metadata *filemeta.Collector // of all files of the dataset
 	kinds    []int               // in metadata
 	added    []string            // the columns of the new rows
+	changes  []string            // for the note
 }
 
-// fit does the same as DataSet.Fit for a job that may change the types of the dataset.
+// fit does the same as DataSet.Fit, and changes the types of the dataset as far as the job may.
 func (w *widening) fit(ctx context.Context) (*schema.Schema, []string, error) {
+	if err := w.give(ctx); err != nil {
+		return nil, nil, err
+	}
+	if cannotRewrite(&w.Spec, w.output) != "" {
+		return w.output.Fit(w.rows, w.Spec.Partitioning())
+	}
 	for {
 		fitted, notes, err := w.output.Fit(w.rows, w.Spec.Partitioning())
 		misfits := map[string]error{}
@@ -60,67 +65,124 @@ func (w *widening) fit(ctx context.Context) (*schema.Schema, []string, error) {
 				return nil, nil, err
 			}
 		}
-		if len(misfits) > 0 {
-			continue
-		}
-		changed, err := w.cover(ctx, fitted)
-		if err != nil {
-			return nil, nil, err
-		}
-		if !changed {
+		if len(misfits) == 0 {
 			return fitted, notes, w.rewrite(fitted)
 		}
 	}
 }
 
-// cover adds the columns and fields of all files that are written again to the schema of the dataset, which is that of
-// a sample so far. It reports whether the schema may have changed.
-func (w *widening) cover(ctx context.Context, fitted *schema.Schema) (changed bool, err error) {
-	if len(w.columns) == 0 {
-		return false, nil
-	}
-	for i, f := range w.dataset.files { // in their order, so that the columns have the same order in every run
-		number := w.dataset.kindsOf[i]
-		k := &w.dataset.kinds[number]
-		if k.first != i || w.covered[number] || !w.hasOldType(fitted, k.schema) {
+// give applies the option type to the columns of the dataset, or refuses it.
+func (w *widening) give(ctx context.Context) error {
+	for _, option := range w.Spec.GivenTypes() {
+		name, _ := model.CutType(option)
+		old, at := w.output.Column(name), w.rows.Schema.Root().FieldIndexByName(name)
+		if old == nil || at < 0 || w.output.Text() || slices.Contains(w.Spec.Partitioning().Dropped(), name) {
 			continue
 		}
-		more, err := w.output.With(filemeta.Existing{Name: f.RelPath, Schema: k.schema, KeyValue: k.keyValue},
-			k.emptyLeaves())
-		if diff := new(parquet.Mismatch); errors.As(err, &diff) { // the other files may have no value in the column
-			return true, w.widen(ctx, topColumn(w.output.Schema, diff.Column), model.Failf(model.ReasonUser,
-				"widen: column %q is %s in %s, which must be written again, and %s in other files of the dataset: "+
-					"no type can store the values of both; convert the column in that file, or choose another --out",
-				diff.Column, diff.B, f.Path, diff.A))
-		}
+		given, err := existing.Given(old, w.rows.Schema.Root().Field(at))
 		if err != nil {
-			return false, err
+			return err
 		}
-		w.output, changed = more, true
-		w.covered[number] = true
+		changes, converts := changedLeaves(old, given, nil)
+		if !changes {
+			continue
+		}
+		if cannotRewrite(&w.Spec, w.output) == "" {
+			open, err := w.old.valueless(ctx, w.output)
+			if err != nil {
+				return err
+			}
+			changes, converts = changedLeaves(old, given, open)
+		}
+		if changes && (!converts || !w.Spec.Widen || w.output.Format != model.FormatParquet) {
+			return w.refuseType(option, old, converts)
+		}
+		if err := w.retype(ctx, old, given); err != nil {
+			return err
+		}
 	}
-	return changed, nil
+	return nil
 }
 
-// topColumn returns the top-level column of a dotted path. Names can contain dots themselves.
-func topColumn(sc *schema.Schema, path string) string {
-	for name := path; ; {
-		dot := strings.LastIndexByte(name, '.')
-		if dot < 0 || sc.Root().FieldIndexByName(name) >= 0 {
-			return name
+// changedLeaves reports whether a column gets another type for a leaf that is not in open, and whether the values of
+// all such leaves can be converted.
+func changedLeaves(old, given schema.Node, open existing.Valueless) (changes, converts bool) {
+	converts = true
+	_, err := unify.Blend(old, given, func(a, b schema.Node) schema.Node {
+		if !open.All(a) && existing.TypeName(a) != existing.TypeName(b) {
+			changes, converts = true, converts && unify.Converts(a, b)
 		}
-		name = name[:dot]
+		return a
+	})
+	return changes || err != nil, converts && err == nil
+}
+
+// otherGivenType is the failure of a type in the options that the dataset cannot get, whichever files the job reads.
+type otherGivenType struct{ error }
+
+// Unwrap returns the *model.Failure.
+func (e *otherGivenType) Unwrap() error { return e.error }
+
+func (w *widening) refuseType(option string, old schema.Node, converts bool) error {
+	advice := "remove the option, or choose another --out"
+	if converts && w.output.Format == model.FormatParquet {
+		advice = fmt.Sprintf("--widen --type %s converts the old values and writes their files again; or %s",
+			plan.Quote(option), advice)
 	}
+	return &otherGivenType{model.Failf(model.ReasonUser,
+		"type: %s: column %q is %s in the output %s, and readers need one type for all files: %s", option, old.Name(),
+		existing.TypeName(old), w.Spec.Out, advice)}
+}
+
+// retype gives a column of the dataset another type.
+func (w *widening) retype(ctx context.Context, old, with schema.Node) (err error) {
+	if w.dataset, err = w.old.read(ctx); err != nil {
+		return err
+	}
+	w.columns[old.Name()] = describeLeaves(old)
+	w.output, err = w.output.Retyped(old.Name(), with)
+	return err
+}
+
+// fill gives the leaves of a column that have no value in the dataset the types that they have in the job. why is the
+// error if there are none.
+func (w *widening) fill(ctx context.Context, old schema.Node, why error) error {
+	at := fieldNamed(w.rows.Schema.Root(), old.Name())
+	// The result of a query is planned as a file without rows, and its tasks read no file of the dataset.
+	if at < 0 || (w.records == nil && w.Rows == 0) || !w.output.Open().Any(old) {
+		return why
+	}
+	open, err := w.old.valueless(ctx, w.output)
+	if err != nil {
+		return err
+	}
+	filled, err := unify.Blend(old, w.rows.Schema.Root().Field(at), func(a, b schema.Node) schema.Node {
+		if _, null := b.LogicalType().(schema.NullLogicalType); open[a] && !null {
+			return b
+		}
+		return a
+	})
+	if err != nil {
+		return why
+	}
+	if changes, _ := changedLeaves(old, filled, nil); !changes {
+		return why
+	}
+	return w.retype(ctx, old, filled)
 }
 
 // widen gives a column of the dataset the type that can store its values and those of the job. why is the error if
 // there is none.
-func (w *widening) widen(ctx context.Context, column string, why error) error {
-	at := fieldNamed(w.output.Schema.Root(), column)
-	if _, again := w.columns[column]; again || at < 0 {
+func (w *widening) widen(ctx context.Context, column string, why error) (err error) {
+	old := w.output.Column(column)
+	_, again := w.columns[column]
+	if again || old == nil || slices.Contains(model.TypedColumns(w.Spec.GivenTypes()), column) {
 		return why
 	}
-	if err := w.readDataset(ctx); err != nil {
+	if !w.Spec.Widen {
+		return w.fill(ctx, old, why)
+	}
+	if w.dataset, err = w.old.read(ctx); err != nil {
 		return err
 	}
 	joined, err := unify.Keep(unify.Input{Schema: w.rows.Schema}, []string{column})
@@ -140,42 +202,33 @@ func (w *widening) widen(ctx context.Context, column string, why error) error {
 		both, err := unify.Join(part, joined)
 		if diff := new(parquet.Mismatch); errors.As(err, &diff) {
 			return model.Failf(model.ReasonUser,
-				"widen: column %q is %s in %s, and %s in %s: no type can store the values of both; convert the column in the input, or choose another --out",
-				diff.Column, diff.A, w.dataset.files[k.first].Path, diff.B, others)
+				"widen: column %q is %s in %s, and %s in %s: no type can store the values of both; convert the column in the input, %s",
+				diff.Column, diff.A, w.dataset.files[k.first].Path, diff.B, others, w.output.Advice(old, joined.Schema))
 		}
 		if err != nil {
 			return err
 		}
 		joined = both.Input
 	}
-	old := w.output.Schema.Root().Field(at)
-	w.columns[column] = describeLeaves(old)
-	wide := *w.output
-	wide.Schema, err = unify.Replace(wide.Schema, old.Name(), joined.Schema.Root().Field(0))
-	w.output = &wide
-	return err
-}
-
-// readDataset reads the footers of all files of the dataset.
-func (w *widening) readDataset(ctx context.Context) error {
-	if w.dataset != nil {
-		return nil
-	}
-	spec := w.Spec
-	spec.Mode = model.ModeCompact
-	spec.OnBadFile = model.BadFileFail
-	spec.PartitionBy = nil
-	r := &reader{fs: w.fs, spec: &spec}
-	r.codecs, r.metadata = parquet.CodecUse{}, &filemeta.Collector{}
-	vfs.Prefetch(w.fs, paths(w.output.Files))
-	w.dataset = &r.contents
-	return r.readFooters(ctx, w.output.Files)
+	return w.retype(ctx, old, joined.Schema.Root().Field(0))
 }
 
 // misfits reads the columns of the input whose values may not fit the types of the dataset, and returns an error for
-// each column with such a value.
+// each column with such a value. Without --widen these are only columns that may get their first values.
 func (w *widening) misfits(ctx context.Context, fitted *schema.Schema) (map[string]error, error) {
 	found := map[string]error{}
+	open := w.output.Open()
+	wanted := make([]bool, fitted.NumColumns())
+	for leaf := range wanted {
+		wanted[leaf] = w.Spec.Widen
+		if len(open) > 0 && !w.Spec.Widen {
+			old := w.output.Column(fitted.ColumnRoot(leaf).Name())
+			wanted[leaf] = old != nil && open.Any(old)
+		}
+	}
+	if !slices.Contains(wanted, true) {
+		return found, nil
+	}
 	var mu sync.Mutex // guards found
 	note := func(leaf int, err error) error {
 		if f := new(model.Failure); !errors.As(err, &f) || f.Reason != model.ReasonInput {
@@ -187,15 +240,18 @@ func (w *widening) misfits(ctx context.Context, fitted *schema.Schema) (map[stri
 		return nil
 	}
 	err := parallel.Each(ctx, footersAtOnce, len(w.Files), func(i int) error {
-		m, err := unify.NewMapping(fitted, w.input.kinds[w.input.kindsOf[i]].schema, w.Files[i].RelPath,
-			w.Files[i].FromPath...)
+		k := &w.input.kinds[w.input.kindsOf[i]]
+		m, err := unify.NewMapping(fitted, k.schema, w.Files[i].RelPath, w.Files[i].FromPath...)
 		if err != nil {
 			return err
 		}
-		m.Dataset.Dir = w.Spec.Out
+		m.Dataset = unify.Dataset{Dir: w.Spec.Out, Widen: w.widenAdvice(), PartitionBy: w.Spec.PartitionBy}
+		m.Print(model.TypedColumns(w.Spec.Types))
 		var leaves []int
 		for leaf := range fitted.NumColumns() {
-			if m.Checks(leaf) {
+			source, needsEmpty := m.NeedsEmpty(leaf)
+			isEmpty := needsEmpty && w.records == nil && k.values[source].empty
+			if wanted[leaf] && m.Checks(leaf) && !isEmpty {
 				leaves = append(leaves, leaf)
 			}
 		}
@@ -265,7 +321,7 @@ func (w *widening) checkRecords(ctx context.Context, file int, m *unify.Mapping,
 
 // rewrite adds the files of the dataset that have another type for a wider column to the input.
 func (w *widening) rewrite(fitted *schema.Schema) error {
-	if len(w.columns) == 0 {
+	if len(w.columns) == 0 || w.single || len(w.dataset.files) == 0 {
 		return nil
 	}
 	in := *w.input
@@ -275,14 +331,15 @@ func (w *widening) rewrite(fitted *schema.Schema) error {
 	in.least = slices.Clone(in.least)
 	numbers := map[int]int{} // of the kinds that are written again, in the new input
 	var kinds []int
-	for i := range w.dataset.kinds {
-		if w.hasOldType(fitted, w.dataset.kinds[i].schema) {
-			numbers[i] = len(in.kinds)
+	for i, f := range w.dataset.files { // in their order, so that the metadata are the same in every run
+		k := &w.dataset.kinds[w.dataset.kindsOf[i]]
+		if k.first == i && w.hasOldType(fitted, k.schema) {
+			numbers[w.dataset.kindsOf[i]] = len(in.kinds)
 			kinds = append(kinds, len(in.kinds))
-			in.kinds = append(in.kinds, w.dataset.kinds[i])
+			in.kinds = append(in.kinds, *k)
+			w.output = w.output.With(filemeta.Existing{Name: f.RelPath, Schema: k.schema, KeyValue: k.keyValue})
 		}
 	}
-	numFiles, size := 0, int64(0)
 	for i, f := range w.dataset.files {
 		number, old := numbers[w.dataset.kindsOf[i]]
 		if !old {
@@ -297,22 +354,62 @@ func (w *widening) rewrite(fitted *schema.Schema) error {
 		in.least = append(in.least, w.dataset.least[i])
 		in.count(&f)
 		w.Files = append(w.Files, f)
-		numFiles, size = numFiles+1, size+f.Size
 	}
 	w.input = &in
 	w.rewritten = &rewritten{metadata: w.dataset.metadata, kinds: slices.Sorted(maps.Keys(numbers)),
 		added: parquet.ColumnNames(w.rows.Schema)}
 	w.Rows = in.rows
 	w.Bytes = in.bytes
-	var changes []string
 	for _, column := range slices.Sorted(maps.Keys(w.columns)) {
-		changes = append(changes,
-			fmt.Sprintf("column %s becomes %s, and was %s", column,
-				describeLeaves(fitted.Root().Field(fieldNamed(fitted.Root(), column))), w.columns[column]))
+		now := describeLeaves(fitted.Root().Field(fieldNamed(fitted.Root(), column)))
+		change := fmt.Sprintf("column %s becomes %s, and was %s", column, now, w.columns[column])
+		switch {
+		case strings.Count(now, "STRING") > strings.Count(w.columns[column], "STRING") && w.hasValues(kinds, column):
+			change += " (its old values are printed in Sluice's form, which can differ from the text that they were read from)"
+		case !w.hasValues(kinds, column):
+			change = fmt.Sprintf("column %s has had no value so far, and becomes %s", column, now)
+		}
+		w.rewritten.changes = append(w.rewritten.changes, change)
 	}
-	w.note("%s; so %d files of %s with %s are written again", strings.Join(changes, "; "), numFiles, w.Spec.Out,
-		model.Size(size))
 	return w.checkValues(kinds, fitted, unify.CannotWiden)
+}
+
+// hasValues reports whether some kinds of the input have a value in a column.
+func (w *widening) hasValues(kinds []int, column string) bool {
+	return slices.ContainsFunc(kinds, func(i int) bool {
+		k := &w.input.kinds[i]
+		for leaf := range k.values {
+			if !k.values[leaf].empty && strings.EqualFold(k.schema.ColumnRoot(leaf).Name(), column) {
+				return true
+			}
+		}
+		return false
+	})
+}
+
+// noteRewritten adds a note about the columns that get another type.
+func (s *Survey) noteRewritten() {
+	if s.rewritten == nil {
+		return
+	}
+	numFiles, size := 0, int64(0)
+	for _, f := range s.Files {
+		if f.Rewritten {
+			numFiles, size = numFiles+1, size+f.Size
+		}
+	}
+	s.note("%s; so %d files of %s with %s are written again", strings.Join(s.rewritten.changes, "; "), numFiles,
+		s.Spec.Out, model.Size(size))
+}
+
+// rewrittenRows returns the number of rows in the files that the job writes again.
+func (s *Survey) rewrittenRows() (rows int64) {
+	for _, f := range s.Files {
+		for i := 0; f.Rewritten && i < len(f.RowGroups); i++ {
+			rows += f.RowGroups[i].Rows
+		}
+	}
+	return rows
 }
 
 // describeLeaves returns the type of a column with the types in it, such as LIST<INT64>.
@@ -355,7 +452,13 @@ func (w *widening) keepsDirectory(fitted, file *schema.Schema, relPath string) e
 	}
 	for _, column := range w.Spec.PartitionBy {
 		leaf := leafOf(fitted, column)
-		if _, part := model.ParseTimePart(column); part || leaf < 0 || fieldNamed(file.Root(), column) >= 0 {
+		part, isPart := model.ParseTimePart(column)
+		if isPart && fieldNamed(file.Root(), part.Column) < 0 {
+			return model.Failf(model.ReasonUser,
+				"%s must be written again with another type, and lacks the column %q for its directory: give the column "+
+					"its old type with --type, or choose another --out", relPath, part.Column)
+		}
+		if isPart || leaf < 0 || fieldNamed(file.Root(), column) >= 0 {
 			continue
 		}
 		text, null, ok := hive.Value(relPath, column)

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,8 +19,11 @@ import (
 	"github.com/sluice-engine/sluice/formats/arrowipc"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/spool"
+	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/embedded"
+	"github.com/sluice-engine/sluice/node/work"
+	"github.com/sluice-engine/sluice/planner"
 	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/input/stream"
 )
@@ -119,7 +123,7 @@ func (a *app) fromProgram(ctx context.Context, to *spool.Dir, fd int, spec *mode
 	if err != nil {
 		return c, c.reason(ctx, err)
 	}
-	if readOnce(spec, o) && !rows.HasDictionaries() {
+	if readOnce(spec, o) && !rows.HasDictionaries() && !a.mayFill(ctx, spec, rows) {
 		in.show = nil // the job shows its own progress
 		o.Source = c.source(rows)
 		return c, to.Header(rows)
@@ -148,8 +152,21 @@ func (c *confirmed) reason(ctx context.Context, err error) error {
 // number of partitions are planned from the rows, and so are wider types; sorting merges fewer runs when it knows the
 // files.
 func readOnce(s *model.JobSpec, o *embedded.Options) bool {
-	return o.Execution == model.ExecutionFused && len(s.PartitionBy) > 0 && !s.Widen &&
+	return o.Execution == model.ExecutionFused && len(s.PartitionBy) > 0 && !s.Widen && len(s.Types) == 0 &&
 		len(s.By)+len(s.RangeBy)+len(s.ClusterBy)+len(s.SortWithin)+s.N == 0
+}
+
+// mayFill reports whether the rows may give a column of the output its first values, and with them another type. That
+// is planned from the rows. An error is left to the job.
+func (a *app) mayFill(ctx context.Context, spec *model.JobSpec, rows *arrowipc.Pipe) (may bool) {
+	if spec.Mode != model.ModeAppend && spec.Mode != model.ModeOverwritePartitions {
+		return false
+	}
+	_, err := work.Reading(ctx, a.fs, work.CollectMemory, func(fsys vfs.FS) (err error) {
+		may, err = planner.MayFill(ctx, fsys, *spec, rows.Schema())
+		return err
+	})
+	return may && err == nil
 }
 
 // source returns the rows to the first attempt. They cannot be read again.
@@ -159,6 +176,10 @@ func (c *confirmed) source(rows *arrowipc.Pipe) func(context.Context, *model.Job
 		if c.unread == nil {
 			return nil, model.Failf(model.ReasonInput,
 				"the rows from standard input were read by an attempt that failed, and cannot be read again: run the job again")
+		}
+		if slices.Contains(conf.Features, model.FeatureRewrites) { // this source would not read those files
+			return nil, model.Failf(model.ReasonConflict, "the output %s has changed while the job was planned: run the job again",
+				conf.Out)
 		}
 		c.unread = nil
 		rd, err := rows.Read(ctx, "standard input", memory.DefaultAllocator)

@@ -87,7 +87,7 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 	j.option(c, sectionFiles, "mode",
 		"`MODE` for an output that is not empty: error (default), append, overwrite (replace all files), overwrite_partitions (replace the partitions that the job writes) or ignore (do nothing)", model.Modes...)
 	j.option(c, sectionFiles, "widen",
-		"with --mode append: if a value does not fit the type of its column in the output, give the column a type for all old and new values, and write the files with the old type again")
+		"when rows are added: if a value does not fit the type of its column in the output, give the column a type for all old and new values, or that of --type, and write the files with the old type again")
 	j.option(c, sectionFiles, "no_fsync",
 		"do not wait until the files are on the disk: after a power failure some may be empty; not with a mode that removes old files")
 	j.bindFiles(c)
@@ -227,7 +227,7 @@ func (j *jobFlags) bindInputFormats(c *cobra.Command) {
 	j.option(c, sectionText, "encoding", "`NAME` of the encoding of text input, such as windows-1252 (default detected)")
 	j.option(c, sectionText, "decimal", "decimal separator `CHAR` of numbers in CSV input: , or . (default detected)")
 	j.option(c, sectionInput, "type",
-		"`COLUMN=TYPE` of a column of csv or ndjson input; may be repeated, other types are inferred")
+		"`COLUMN=TYPE` of a column of the input; may be repeated, other types of csv and ndjson are inferred")
 	j.option(c, sectionText, "json_rows",
 		"`FIELD` of the object in JSON input whose list has the rows, such as results; none reads the object as one row (default detected)")
 	j.option(c, sectionInput, "max_record_size", "`SIZE` of the longest record of text input (default 16MiB)")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	arrowparquet "github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/metadata"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
@@ -48,11 +49,22 @@ func (t *Target) Convert(f *unify.File) {
 		c := f.Schema().Column(o.leaf)
 		d := datedOf(c)
 		for leaf := range f.NumLeaves() {
-			if f.Source(leaf) == o.leaf && own.old(d) && !t.calendar.old(datedOf(t.schema.Column(leaf))) {
-				f.AddStep(t.schema, leaf, rebase(t.schema.Column(leaf), own.zone))
+			switch to := t.schema.Column(leaf); {
+			case f.Source(leaf) != o.leaf || !own.old(d) || t.calendar.old(datedOf(to)):
+			case to.PhysicalType() == arrowparquet.Types.ByteArray:
+				f.AddStep(t.schema, leaf, notAsText)
+			default:
+				f.AddStep(t.schema, leaf, rebase(to, own.zone))
 			}
 		}
 	}
+}
+
+// notAsText refuses the values of a leaf that has very early times in the Julian calendar, and should become text.
+var notAsText = unify.Step{
+	Convert: func(dst, v []byte) []byte { return append(dst, v...) },
+	Fits:    func([]byte) bool { return false },
+	Unfit:   "has times in the calendar of Spark 2, whose texts would be other days: add a new column for the texts",
 }
 
 // convertUnits adds conversions for durations with a coarser unit than that of the job.

@@ -114,6 +114,10 @@ type Reader struct {
 	unread   []bool   // by column
 	fixed    []string // columns whose type the user has set
 	fields   []int    // by leaf
+	// newColumns are those of model.JobConf.
+	newColumns []string
+	// inferRange returns the columns of all records in the range; nil unless the file is JSON.
+	inferRange func() (*arrow.Schema, error)
 }
 
 // Read begins to read a range with the leaves of a schema. The error is a *model.Failure that names the file.
@@ -128,7 +132,10 @@ func (f *File) Read(ctx context.Context, r record.Range, lane *arrowlane.Schema,
 		return nil, err
 	}
 	out := &Reader{file: f, lane: lane, length: r.Length, rd: rd, output: o.TypesOf, widen: o.Widen, wider: o.Wider,
-		inferred: o.Inferred, unread: o.Unread, fixed: o.Fixed}
+		inferred: o.Inferred, unread: o.Unread, fixed: o.Fixed, newColumns: o.NewColumns}
+	if f.format == model.FormatNDJSON {
+		out.inferRange = func() (*arrow.Schema, error) { return format.InferJSON(ctx, f.Source, r, o) }
+	}
 	if f.format != model.FormatArrow || r.Offset > 0 {
 		out.row = -1
 	}

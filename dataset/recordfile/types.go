@@ -1,6 +1,7 @@
 package recordfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,31 +10,58 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 
 	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/formats/textvalue"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan"
 )
 
-// typesOf changes the advice for a value that does not fit the column type of the existing output: another --schema
-// would not help.
+// typesOf adds to the error of a value that does not fit its column what helps: the type with which the job begins
+// again, or the options that give the column of the existing output another type.
 func (r *Reader) typesOf(err error) error {
 	var bad *record.BadRecord
 	if !errors.As(err, &bad) {
 		return err
 	}
-	if r.output == "" {
+	column, known := columnOf(r.lane.Arrow, bad.Column)
+	if r.output == "" || bad.Unknown || (known && slices.Contains(r.newColumns, column.Name)) {
 		return r.needsType(err, bad)
 	}
+	var wider string
+	if known && !bad.Damaged {
+		wider = r.widerColumn(column, bad)
+	}
 	advice := "choose another --out"
-	if r.widen != "" {
-		advice = r.widen
+	switch {
+	case !known || bad.Damaged || (r.widen == "" && !r.wider):
+	case wider != "" && slices.Contains(r.fixed, column.Name):
+		advice = "use --widen --type " + plan.Quote(wider)
+	case wider != "":
+		advice = cmp.Or(r.widen, advice)
+	default:
+		if text := textAt(column.Type, bad.Column[len(column.Name):]); !arrow.TypeEqual(text, column.Type) {
+			advice = "make the values text with --widen --type " + plan.Quote(column.Name+"="+sqltype.Name(text))
+		}
 	}
 	f := model.Failf(model.ReasonInput,
 		"%w; the types are those of the files in %s: correct the record, or use --on-bad-record skip or null, or %s", bad,
 		r.output, advice)
-	if t := r.widerType(bad); r.wider && t != "" {
-		f.Type = bad.Column + "=" + t
+	if r.wider {
+		f.Type = wider
 	}
 	return f
+}
+
+// widerColumn returns the value of the option type with which a column stores a value that does not fit, without
+// becoming text; "" if there is none.
+func (r *Reader) widerColumn(column arrow.Field, bad *record.BadRecord) string {
+	if column.Name != bad.Column {
+		return r.lateType(bad, widerLeaf)
+	}
+	if t := r.widerType(bad); t != "" {
+		return column.Name + "=" + t
+	}
+	return ""
 }
 
 // needsType adds the type that a column needs to the error of a value which does not fit the type of the sample.
@@ -41,31 +69,45 @@ func (r *Reader) needsType(err error, bad *record.BadRecord) error {
 	if !r.inferred || bad.Column == "" {
 		return err
 	}
-	dt := "string"
-	fields, known := r.lane.Arrow.FieldsByName(bad.Column)
+	needed := r.neededType(bad)
+	if needed == "" {
+		return err
+	}
+	f := model.Failf(model.ReasonInput,
+		"%w; it is not like the values of the sample: use --type '%s', or correct the record, or use --on-bad-record skip or null", bad, needed)
+	if column, _ := model.CutType(needed); slices.Contains(r.fixed, column) {
+		f = model.Failf(model.ReasonInput, "%w; correct the record, or use --on-bad-record skip or null, or --type '%s'",
+			bad, needed)
+	}
+	f.Type = needed // the job does not begin again if the user has set the type
+	return f
+}
+
+// neededType returns the value of the option type with which a value fits; "" if there is none.
+func (r *Reader) neededType(bad *record.BadRecord) string {
+	column, known := columnOf(r.lane.Arrow, bad.Column)
+	switch {
+	case bad.Unknown:
+		return r.lateType(bad, sameLeaf)
+	case !known || column.Type.ID() == arrow.STRING: // the text itself is damaged
+		return ""
+	case column.Name != bad.Column:
+		text := textAt(column.Type, bad.Column[len(column.Name):])
+		if wider := r.lateType(bad, widerLeaf); wider != "" || arrow.TypeEqual(text, column.Type) {
+			return wider
+		}
+		return column.Name + "=" + sqltype.Name(text)
+	}
 	form := textvalue.Classify([]byte(bad.Text), nil)
 	number := form == textvalue.FormInt || form == textvalue.FormFloat || form == textvalue.FormRounded ||
 		form == textvalue.FormNaN
 	switch {
-	case !known && strings.ContainsAny(bad.Column, ".["):
-		return err // a part of a column
-	case !known && number, known && fields[0].Type.ID() == arrow.INT64 && number:
-		dt = "double"
-	case known && fields[0].Type.ID() == arrow.DATE32 && form == textvalue.FormLocal:
-		dt = "timestamp_ntz"
+	case column.Type.ID() == arrow.INT64 && number:
+		return column.Name + "=double"
+	case column.Type.ID() == arrow.DATE32 && form == textvalue.FormLocal:
+		return column.Name + "=timestamp_ntz"
 	}
-	if known && dt == "string" && fields[0].Type.ID() == arrow.STRING {
-		return err // the text itself is damaged
-	}
-	column := bad.Column + "=" + dt
-	if slices.Contains(r.fixed, bad.Column) { // the user decides
-		return model.Failf(model.ReasonInput, "%w; correct the record, or use --on-bad-record skip or null, or --type '%s'",
-			bad, column)
-	}
-	f := model.Failf(model.ReasonInput,
-		"%w; it is not like the values of the sample: use --type '%s', or correct the record, or use --on-bad-record skip or null", bad, column)
-	f.Type = column
-	return f
+	return column.Name + "=string"
 }
 
 // widerType returns a type for both the values of a column and the one that does not fit; "" if there is none.

@@ -128,6 +128,23 @@ func newSchema(like *schema.Schema, fields schema.FieldList) (*schema.Schema, er
 // Copy copies a column with another repetition. A column can be part of one schema only.
 func Copy(n schema.Node, rep parquet.Repetition) (schema.Node, error) { return copyNode(n, rep) }
 
+// Rename copies a column with another name.
+func Rename(n schema.Node, name string) (schema.Node, error) {
+	return copyAs(n, name, n.RepetitionType())
+}
+
+// Leaves returns the leaves of a column.
+func Leaves(n schema.Node) (leaves []schema.Node) {
+	g, nested := n.(*schema.GroupNode)
+	if !nested {
+		return []schema.Node{n}
+	}
+	for i := range g.NumFields() {
+		leaves = append(leaves, Leaves(g.Field(i))...)
+	}
+	return leaves
+}
+
 func copyNode(n schema.Node, rep parquet.Repetition) (schema.Node, error) {
 	return copyAs(n, n.Name(), rep)
 }

@@ -17,8 +17,8 @@ func (m *Mapping) Features(empty []bool) (fs []model.Feature) {
 	}
 	for i := range m.leaves {
 		f := m.leaves[i].feature
-		if source := m.leaves[i].source; f == model.FeatureDatasetTypes && source >= 0 && source < len(empty) &&
-			empty[source] {
+		converts := f == model.FeatureDatasetTypes || f == model.FeatureAsText
+		if source := m.leaves[i].source; converts && source >= 0 && source < len(empty) && empty[source] {
 			f = model.FeatureJoinedTypes // which reads a column without values as any type
 		}
 		if f != "" && !slices.Contains(fs, f) {

@@ -49,10 +49,18 @@ func (f *File) AsStored(leaf int) (source int, ok bool) {
 // MinValue does the same as parquet.File.MinValue for a leaf of the wanted schema.
 func (f *File) MinValue(rg, leaf int) []byte {
 	if source := f.Source(leaf); source >= 0 {
-		return f.Convert(leaf, f.File.MinValue(rg, source))
+		return f.bound(leaf, f.File.MinValue(rg, source))
 	}
 	v, _ := f.Constant(leaf)
 	return v
+}
+
+// bound converts the least or the greatest value of the source of a leaf; nil if that is no bound of the leaf.
+func (f *File) bound(leaf int, v []byte) []byte {
+	if f.leaves != nil && f.leaves[leaf].printed {
+		return nil
+	}
+	return f.Convert(leaf, v)
 }
 
 // Stats returns the statistics in the footer for a leaf of a row group. It ignores the deprecated bounds, and truncated
@@ -79,7 +87,7 @@ func (f *File) Stats(rg, leaf int) filter.Stats {
 	if decimal && from.PhysicalType() == parquet.Types.ByteArray && (!info.MinExact || !info.MaxExact) {
 		return s
 	}
-	s.Min, s.Max = f.Convert(leaf, info.Min), f.Convert(leaf, info.Max)
+	s.Min, s.Max = f.bound(leaf, info.Min), f.bound(leaf, info.Max)
 	return s
 }
 

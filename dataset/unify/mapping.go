@@ -39,6 +39,7 @@ type leaf struct {
 	// source is the leaf of the file that is read, or -1 if there is none. Then every row has the value constant, or
 	// null if constant is nil, and the definition level def.
 	source   int
+	from     *schema.Column // the source, if the leaf has its values
 	constant []byte
 	def      uint8
 	// defs contains the definition level for each definition level of the source; nil if they are equal.
@@ -53,6 +54,8 @@ type leaf struct {
 	// nulls means that the source must not have any value: the schema was merged on the assumption that the column is
 	// empty.
 	nulls bool
+	// printed means that the values become their texts, which have another order.
+	printed bool
 	// feature is what an executor must know to create the leaf; "" if all executors can.
 	feature model.Feature
 }
@@ -155,8 +158,8 @@ func (m *mapper) fields(want, file *schema.GroupNode, l levels, byPlace bool) {
 			continue
 		}
 		source := m.ordinals[twin]
-		out := leaf{column: m.want.Column(len(m.out)), source: source, defs: next.defs}
-		c, ok := conversionOf(m.file.Column(source), out.column)
+		out := leaf{column: m.want.Column(len(m.out)), source: source, from: m.file.Column(source), defs: next.defs}
+		c, ok := conversionOf(out.from, out.column)
 		out.convert = c.convert
 		out.fits = c.fits
 		out.nulls = !ok
@@ -251,6 +254,14 @@ func (m *Mapping) Source(leaf int) int {
 // Checks reports whether values of the leaf's source may not fit the leaf.
 func (m *Mapping) Checks(leaf int) bool {
 	return m.leaves != nil && (m.leaves[leaf].fits != nil || m.leaves[leaf].nulls)
+}
+
+// NeedsEmpty returns the leaf of the file that must not have a value, because the wanted leaf cannot store any.
+func (m *Mapping) NeedsEmpty(leaf int) (source int, ok bool) {
+	if m.leaves == nil || !m.leaves[leaf].nulls {
+		return 0, false
+	}
+	return m.leaves[leaf].source, true
 }
 
 // Convert converts a value of the leaf's source. It returns nil for nil, and for a value that cannot be converted.

@@ -3,7 +3,7 @@
 //	merge.go      merges schemas: names.go matches columns, lists.go lists and maps, widen.go chooses the types
 //	columns.go    selects, replaces and adds columns
 //	mapping.go    determines how the columns of a file become those of the merged schema
-//	file.go       reads a file with the merged schema; reader.go converts its values
+//	file.go       reads a file with the merged schema; reader.go converts its values, text.go prints them
 package unify
 
 import (
@@ -68,6 +68,20 @@ func Fit(dataset *schema.Schema, rows Input) (*schema.Schema, error) {
 	return newSchema(dataset, fields)
 }
 
+// Blend returns the column a with the fields that only b has, at any depth. Names must be equal to match. For two parts
+// that are not both structures, both lists or both maps, pick returns the one whose type the result has.
+func Blend(a, b schema.Node, pick func(a, b schema.Node) schema.Node) (schema.Node, error) {
+	m := &merger{empty: map[schema.Node]bool{}, pick: pick}
+	return m.node(a, b, a.Name())
+}
+
+// Stores reports whether the type of a flat column of a dataset can store all or some values of another column.
+func Stores(dataset, column schema.Node) bool {
+	x, isLeaf := dataset.(*schema.PrimitiveNode)
+	y, isLeafToo := column.(*schema.PrimitiveNode)
+	return isLeaf && isLeafToo && stores(typeOf(x), typeOf(y))
+}
+
 // IsWider reports whether a column has values that need another type than that of a dataset, and one type can store
 // both.
 func IsWider(column, dataset schema.Node) bool {
@@ -77,14 +91,15 @@ func IsWider(column, dataset schema.Node) bool {
 		return false
 	}
 	t, ok := widest(typeOf(x), typeOf(y))
-	return ok && !t.same(typeOf(y))
+	return ok && !t.describes(y)
 }
 
 // merger merges two schemas.
 type merger struct {
 	// keep states that columns keep the type that the first schema has.
 	keep      bool
-	empty     map[schema.Node]bool // leaves without a value, of both schemas and of the result
+	pick      func(a, b schema.Node) schema.Node // see Blend
+	empty     map[schema.Node]bool               // leaves without a value, of both schemas and of the result
 	spellings []Spelling
 }
 
@@ -134,7 +149,7 @@ func SameColumns(a, b *schema.Schema) error {
 // fields merges the fields of two groups. In lists and maps (byPlace) they are matched by position.
 func (m *merger) fields(a, b *schema.GroupNode, prefix string, byPlace bool) (schema.FieldList, error) {
 	var out schema.FieldList
-	pairs := &twins{a: a, b: b, byPlace: byPlace}
+	pairs := &twins{a: a, b: b, byPlace: byPlace, exact: m.pick != nil}
 	for i := range a.NumFields() {
 		n := a.Field(i)
 		twin := pairs.ofA(i)
@@ -187,16 +202,17 @@ func (m *merger) node(a, b schema.Node, path string) (schema.Node, error) {
 	gb, groupB := b.(*schema.GroupNode)
 	leafA, isA := a.(*schema.PrimitiveNode)
 	leafB, isB := b.(*schema.PrimitiveNode)
+	alike := groupA && groupB && (mismatch.A == mismatch.B || repeatedMap(a, b))
 	switch {
+	case m.pick != nil && !alike:
+		return copyAs(m.pick(a, b), a.Name(), rep)
 	case isA && isB:
 		return m.leaves(leafA, leafB, rep, mismatch)
 	case isA && m.empty[a] && rep != parquet.Repetitions.Repeated:
 		return m.copyAs(b, a.Name(), parquet.Repetitions.Optional)
 	case isB && m.empty[b] && rep != parquet.Repetitions.Repeated:
 		return m.copy(a, parquet.Repetitions.Optional)
-	case !groupA || !groupB:
-		return nil, mismatch
-	case mismatch.A != mismatch.B && !repeatedMap(a, b):
+	case !alike:
 		return nil, mismatch
 	}
 	inside, ok := inCollection(a, b)

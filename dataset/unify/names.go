@@ -16,6 +16,7 @@ type Spelling struct {
 type twins struct {
 	a, b    *schema.GroupNode
 	byPlace bool
+	exact   bool // names that differ in case do not match
 	// foldA and foldB are the fields without an exact counterpart, by name in lower case. They are created when they
 	// are first needed.
 	foldA, foldB map[string][]int
@@ -45,7 +46,7 @@ func (t *twins) match(from, in *schema.GroupNode, i int, isA bool) int {
 		return -1
 	}
 	name := from.Field(i).Name()
-	if k := in.FieldIndexByName(name); k >= 0 {
+	if k := in.FieldIndexByName(name); k >= 0 || t.exact {
 		return k
 	}
 	if t.foldA == nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/spark"
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan"
 )
 
 func (m *Mapping) reader(leaf int, rows int64, old Reader) *leafReader {
@@ -168,8 +169,13 @@ func (r *leafReader) check(v *vector.Vector) error {
 func (r *leafReader) doesNotFit(from *schema.Column, value []byte, row int64) error {
 	to := r.leaf.column
 	advice := "correct the value, or " + r.dataset.Widen
-	if r.dataset.Widen == "" || slices.Contains(r.dataset.PartitionBy, to.Path()) {
+	switch asText := "--type " + plan.Quote(to.Path()+"=string"); {
+	case slices.Contains(r.dataset.PartitionBy, to.Path()):
+		advice = "convert the column in the input, or make it text with " + asText + ", or choose another --out"
+	case r.dataset.Widen == "":
 		advice = "convert the column in the input, or choose another --out"
+	case len(to.ColumnPath()) == 1 && !r.leaf.nulls && !IsWider(from.SchemaNode(), to.SchemaNode()):
+		advice = "correct the value, or make the column text with --widen " + asText
 	}
 	return model.Failf(model.ReasonInput, "%s: column %q has %s, which does not fit %s, the type of the column in %s: %s",
 		r.name, to.Path(), describeValue(from, value, row), pq.Describe(to.SchemaNode()), r.dataset.Dir, advice)

@@ -32,6 +32,12 @@ func (t leafType) same(o leafType) bool {
 	return t.name == o.name && t.physical == o.physical && t.length == o.length
 }
 
+// describes reports whether a column has the same values as a result of widest, which has no name.
+func (t leafType) describes(column *schema.PrimitiveNode) bool {
+	n, err := schema.NewPrimitiveNodeLogical("", parquet.Repetitions.Optional, t.logical, t.physical, t.length, -1)
+	return err == nil && pq.Describe(n) == pq.Describe(column)
+}
+
 func isNull(t leafType) bool {
 	_, ok := t.logical.(schema.NullLogicalType)
 	return ok

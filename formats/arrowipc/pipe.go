@@ -9,6 +9,7 @@ import (
 	"io"
 	"math"
 
+	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/sluice-engine/sluice/formats/record"
@@ -41,6 +42,9 @@ func NewPipe(r io.Reader, l record.Limits) (*Pipe, error) {
 	}
 	return p, nil
 }
+
+// Schema returns the columns of the rows.
+func (p *Pipe) Schema() *arrow.Schema { return p.types.Schema }
 
 // HasDictionaries reports whether any column has a dictionary, which may change while the rows arrive.
 func (p *Pipe) HasDictionaries() bool { return len(p.types.dictionaries) > 0 }

@@ -60,8 +60,9 @@ type Options struct {
 	Limits record.Limits
 	// Dialect describes how the file is written that is read; nil means by the options and the defaults of the format.
 	Dialect *model.Dialect
-	// TypesOf, Widen and Inferred are those of model.JobConf.
+	// TypesOf, Widen, NewColumns and Inferred are those of model.JobConf.
 	TypesOf, Widen string
+	NewColumns     []string
 	// Wider states that a column whose values do not fit the type of the dataset gets a wider one; see
 	// model.JobSpec.Widen.
 	Wider    bool
@@ -82,12 +83,8 @@ func OptionsOf(c *model.JobConf) Options {
 
 // TextOptions are the options that a job has for text.
 func TextOptions(t model.TextOptions) Options {
-	var fixed []string
-	for _, c := range t.Types {
-		fixed = append(fixed, c[:max(strings.LastIndexByte(c, '='), 0)])
-	}
 	return Options{
-		Fixed: fixed,
+		Fixed: model.TypedColumns(t.Types),
 		CSV: csv.Options{
 			Delimiter: t.CSVDelimiter, Quote: t.CSVQuote, Escape: t.CSVEscape, NoHeader: t.CSVNoHeader, Null: t.CSVNull,
 			OneLine: t.CSVOneLine, DateFormat: t.DateFormat, TimestampFormat: t.TimestampFormat,
@@ -179,6 +176,11 @@ func Infer(ctx context.Context, f model.Format, files []record.Source, o Options
 		return inferArrow(ctx, files, o)
 	}
 	return textinfer.Result{}, unknown(f)
+}
+
+// InferJSON finds the schema of all objects in a range of a JSON file.
+func InferJSON(ctx context.Context, src record.Source, r record.Range, o Options) (*arrow.Schema, error) {
+	return ndjson.InferRange(ctx, src, r, o.ndjson())
 }
 
 // CountRows counts the rows of a file. Of text it finds only the ends of records. one states that the file has

@@ -76,6 +76,7 @@ func merge(files []record.Source, samples []*inference, set *settings, all bool)
 	out := table.Result()
 	sum.Schema, sum.Notes = out.Schema, out.Notes
 	sum.Found = append(sum.Found, textinfer.Spellings(sum.Schema)...)
+	sum.BlankFields = out.BlankFields
 	if sum.Schema.NumFields() == 0 {
 		return sum, nothing(files, samples)
 	}

@@ -136,7 +136,7 @@ func (p *parser) extra(name []byte) error {
 	if err != nil || p.set.IgnoreExtra {
 		return err
 	}
-	b := &record.BadRecord{Column: join(pathOf(p.path), field), Text: record.Shorten(raw),
+	b := &record.BadRecord{Column: join(pathOf(p.path), field), Text: record.Shorten(raw), Unknown: true,
 		Problem: "is a field that the schema does not have, so that its value would be lost; add it to the schema"}
 	p.nulls++
 	return p.bad(b)

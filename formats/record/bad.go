@@ -61,6 +61,8 @@ type BadRecord struct {
 	Problem string
 	// Damaged is true for a text that no type of the column can hold.
 	Damaged bool
+	// Unknown is true for a field that the schema lacks.
+	Unknown bool
 }
 
 func (b *BadRecord) Error() string {

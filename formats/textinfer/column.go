@@ -246,6 +246,21 @@ func (c *Column) object() (arrow.DataType, string) {
 	return arrow.StructOf(out...), notes
 }
 
+// appendBlank appends the paths of the fields in a column that have no value.
+func (c *Column) appendBlank(paths []string, path string) []string {
+	switch c.seen {
+	case 0:
+		return append(paths, path)
+	case sawList:
+		return c.elem.appendBlank(paths, path)
+	case sawObject:
+		for _, n := range c.fields.names {
+			paths = c.fields.byName[n].appendBlank(paths, path+"."+n)
+		}
+	}
+	return paths
+}
+
 // zoned reports whether the column is text only because its timestamps have time zones.
 func (c *Column) zoned() bool {
 	const stamps = seen(1<<textvalue.FormZone | 1<<textvalue.FormUTC | 1<<textvalue.FormUTCNano)

@@ -74,6 +74,9 @@ type Result struct {
 	// Whole says that the sample is all there is, so that every value fits.
 	Whole bool
 	Notes []Note
+	// BlankFields are the fields of objects of which the sample has no value, with their paths, such as items.price. The
+	// elements of a list have the path of the list.
+	BlankFields []string
 	// Dialects are the different ways in which the files are written, if that is not the default. Dialect is the number of
 	// a file's, from 1, by the name of the file.
 	Dialects []model.Dialect
@@ -137,6 +140,7 @@ func (t *Table) Result() Result {
 	for i, n := range t.columns.names {
 		dt, note := t.columns.byName[n].Type()
 		out[i] = arrow.Field{Name: n, Type: dt, Nullable: true}
+		r.BlankFields = t.columns.byName[n].appendBlank(r.BlankFields, n)
 		tell := t.columns.byName[n].zoned()
 		if tell {
 			note = zoneAdvice(n)
@@ -174,7 +178,7 @@ type Limits struct {
 const (
 	sampleBytes  = 48 << 20
 	minFileBytes = 16 << 10
-	maxFileBytes = 4 << 20
+	MaxFileBytes = 4 << 20
 )
 
 // Share selects the files of a sample and fills in the limits for each.
@@ -190,7 +194,7 @@ func (l Limits) Share(all []record.Source) ([]record.Source, Limits) {
 		l.Records = math.MaxInt64
 	}
 	if l.Bytes <= 0 {
-		l.Bytes = min(maxFileBytes, max(minFileBytes, sampleBytes/int64(max(len(picked), 1))))
+		l.Bytes = min(MaxFileBytes, max(minFileBytes, sampleBytes/int64(max(len(picked), 1))))
 	}
 	return picked, l
 }

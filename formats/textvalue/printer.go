@@ -131,12 +131,12 @@ func printNumbers(a arrow.Array) Printer {
 	case *array.Uint64:
 		return printUints(a.Uint64Values())
 	case *array.Float64:
-		return func(dst []byte, i int) ([]byte, error) { return appendFloat(dst, a.Value(i), 64), nil }
+		return func(dst []byte, i int) ([]byte, error) { return AppendFloat(dst, a.Value(i), 64), nil }
 	case *array.Float32:
-		return func(dst []byte, i int) ([]byte, error) { return appendFloat(dst, float64(a.Value(i)), 32), nil }
+		return func(dst []byte, i int) ([]byte, error) { return AppendFloat(dst, float64(a.Value(i)), 32), nil }
 	case *array.Float16:
 		return func(dst []byte, i int) ([]byte, error) {
-			return appendFloat(dst, float64(half.Float(a.Value(i).Uint16())), 32), nil
+			return AppendFloat(dst, float64(half.Float(a.Value(i).Uint16())), 32), nil
 		}
 	case *array.Decimal32:
 		return printSmallDecimal(a.DataType(), func(i int) int64 { return int64(a.Value(i)) })
@@ -196,9 +196,9 @@ func appendScaled(dst, digits []byte, scale int) []byte {
 	return append(dst, digits...)
 }
 
-// appendFloat prints the shortest number that is read back as v, with a point or an exponent to
+// AppendFloat prints the shortest number that is read back as v, with a point or an exponent to
 // distinguish it from a whole number.
-func appendFloat(dst []byte, v float64, size int) []byte {
+func AppendFloat(dst []byte, v float64, size int) []byte {
 	switch {
 	case math.IsNaN(v):
 		return append(dst, "NaN"...)

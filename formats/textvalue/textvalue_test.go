@@ -218,7 +218,7 @@ func TestNothingIsPrintedThatIsNotReadBack(t *testing.T) {
 func TestEveryHalfIsPrintedAndReadBack(t *testing.T) {
 	for i := range 1 << 16 {
 		h := uint16(i)
-		text := appendFloat(nil, float64(half.Float(h)), 32)
+		text := AppendFloat(nil, float64(half.Float(h)), 32)
 		back, err := parseHalf(text)
 		if err != nil {
 			t.Fatalf("%#x is %s: %v", h, text, err)

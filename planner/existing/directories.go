@@ -177,9 +177,18 @@ type Partition struct {
 	Note  string
 }
 
-// FitPartition compares a partition column of the rows of a job with the directories of the data set. typed states that
-// the input specifies the type of the column; otherwise its type was inferred from some values.
-func (d *DataSet) FitPartition(rows unify.Input, column string, typed bool) (Partition, error) {
+// Origin is where the type of a column of a job comes from.
+type Origin int
+
+// The origins.
+const (
+	Inferred Origin = iota // from some values
+	Typed                  // the input specifies it
+	Asked                  // the user has given it
+)
+
+// FitPartition compares a partition column of the rows of a job with the directories of the data set.
+func (d *DataSet) FitPartition(rows unify.Input, column string, origin Origin) (Partition, error) {
 	p := Partition{DirectoryColumn: plan.DirectoryColumn{Name: column}}
 	i := rows.Schema.Root().FieldIndexByName(column)
 	if i < 0 {
@@ -199,18 +208,31 @@ func (d *DataSet) FitPartition(rows unify.Input, column string, typed bool) (Par
 	case c.kind == hive.KindText:
 		p.Match, p.Field = plan.MatchUnsure, c.field
 		return p, nil
-	case text && typed && c.stored != nil && c.typeName() != "":
+	case text && origin == Typed && c.stored != nil && c.typeName() != "":
 		p.Match, p.Field = plan.MatchValue, c.field
 		p.Type = c.typeName()
 		return p, nil
+	case text && origin == Inferred && c.stored != nil && c.kind != hive.KindWhole:
+		// The names are not the texts from which they were read, such as 2.5 for 2.50.
+		return p, d.otherKind(column, &c, "text", TypeName(c.stored))
 	case text:
 		p.Match = plan.MatchUnsure
+		if c.stored != nil {
+			p.Note = fmt.Sprintf("partition column %q has %s in %s so far, and is text from now on; the old directories "+
+				"keep their names, which are in Sluice's form", column, c.kind, d.Dir)
+		}
 		return p, nil
 	}
 	p.Match = plan.MatchValue
 	to, err := c.typeFor(own)
 	if err != nil {
 		return p, err
+	}
+	if to != nil && origin == Asked {
+		return p, model.Failf(model.ReasonUser,
+			"type: partition column %q has %s in the output %s, such as %q, and the option makes it %s: readers need one "+
+				"type for all directories; use --type %s, or --type %s", column, c.kind, d.Dir, c.names[0], TypeName(own),
+			plan.Quote(column+"="+TypeName(to)), plan.Quote(column+"=string"))
 	}
 	if to != nil {
 		p.Node, err = d.convertPartition(rows, column, to, &c)
@@ -241,13 +263,18 @@ func (d *DataSet) convertPartition(rows unify.Input, column string, to schema.No
 	}
 	fitted, err := unify.Fit(want, rows)
 	if diff := new(parquet.Mismatch); errors.As(err, &diff) {
-		return nil, &OtherType{Column: column, error: model.Failf(model.ReasonUser,
-			"partition column %q has %s in the output %s, such as %q, and is %s in this job: readers need one type for "+
-				"all directories; convert the column in the input to %s, or choose another --out",
-			column, c.kind, d.Dir, c.names[0], diff.B, diff.A)}
+		return nil, d.otherKind(column, c, diff.B, diff.A)
 	}
 	if err != nil {
 		return nil, err
 	}
 	return fitted.Root().Field(fitted.Root().FieldIndexByName(column)), nil
+}
+
+// otherKind returns the error for a partition column whose type own has no value of the directories' type.
+func (d *DataSet) otherKind(column string, c *directories, own, want string) error {
+	return &OtherType{Column: column, error: model.Failf(model.ReasonUser,
+		"partition column %q has %s in the output %s, such as %q, and is %s in this job: readers need one type for "+
+			"all directories; convert the column in the input to %s, make it text with --type %s, or choose another --out",
+		column, c.kind, d.Dir, c.names[0], own, want, plan.Quote(column+"=string"))}
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/hive"
-	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/format"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
@@ -112,16 +111,11 @@ func List(ctx context.Context, fsys vfs.FS, dir string) ([]parquet.Found, error)
 // HasFiles reports whether a data set, which may be nil, has data files.
 func (d *DataSet) HasFiles() bool { return d != nil && len(d.Files) > 0 }
 
-// With returns the data set as if it had one more Parquet file. empty marks the leaves of the file without a
-// value. If no type can store the values of both, the error is a *parquet.Mismatch.
-func (d *DataSet) With(f filemeta.Existing, empty []bool) (*DataSet, error) {
-	joined, err := unify.Join(unify.Input{Schema: d.Schema}, unify.Input{Schema: f.Schema, Empty: empty})
-	if err != nil {
-		return nil, err
-	}
+// With returns the data set with the metadata of one more file.
+func (d *DataSet) With(f filemeta.Existing) *DataSet {
 	more := *d
-	more.Schema, more.files = joined.Schema, append(slices.Clip(d.files), f)
-	return &more, nil
+	more.files = append(slices.Clip(d.files), f)
+	return &more
 }
 
 // look determines the partition columns.

@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/parquet"
+	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
@@ -141,13 +142,52 @@ func (d *DataSet) merge(old *schema.Schema, rows unify.Input, added []string) (*
 	merged, err := unify.Fit(old, rows)
 	var diff *parquet.Mismatch
 	if errors.As(err, &diff) {
-		column, _, _ := strings.Cut(diff.Column, ".")
+		column := TopColumn(old, diff.Column)
 		return nil, &OtherType{Column: column,
 			error: model.Failf(model.ReasonUser,
-				"column %q is %s in the output %s (%s), but %s in this job: readers need one type for all files; convert the column in the input, choose another --out, or use --widen if a type can store the values of both",
-				diff.Column, diff.A, d.Dir, d.Newest, diff.B)}
+				"column %q is %s in the output %s (%s), but %s in this job: readers need one type for all files; convert the column in the input, %s",
+				diff.Column, diff.A, d.Dir, d.Newest, diff.B, d.Advice(d.Column(column), rows.Schema))}
 	}
 	return merged, err
+}
+
+// Advice returns what helps, apart from another input, if a column cannot store the values that it has in some rows.
+func (d *DataSet) Advice(old schema.Node, rows *schema.Schema) string {
+	const other = "or choose another --out"
+	if old == nil || d.Format != model.FormatParquet || indexOf(rows, old.Name()) < 0 {
+		return other
+	}
+	text, err := hive.Node(old.Name(), "string")
+	if err != nil {
+		return other
+	}
+	common, asText := true, true
+	n, err := unify.Blend(old, rows.Root().Field(indexOf(rows, old.Name())), func(a, b schema.Node) schema.Node {
+		if unify.Stores(a, b) || unify.IsWider(b, a) {
+			return a
+		}
+		common = false
+		asText = asText && unify.Converts(a, text) && unify.Converts(b, text)
+		return text
+	})
+	switch {
+	case err != nil || !asText:
+		return other
+	case common:
+		return "use --widen, " + other
+	}
+	return "make it text with --widen --type " + plan.Quote(old.Name()+"="+TypeName(n)) + ", " + other
+}
+
+// TopColumn returns the top-level column of a dotted path. Names can contain dots themselves.
+func TopColumn(sc *schema.Schema, path string) string {
+	for name := path; ; {
+		dot := strings.LastIndexByte(name, '.')
+		if dot < 0 || sc.Root().FieldIndexByName(name) >= 0 {
+			return name
+		}
+		name = name[:dot]
+	}
 }
 
 // Text reports whether the files have no types of their own.

@@ -8,80 +8,146 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/arrowlane"
+	"github.com/sluice-engine/sluice/formats/sqltype"
 )
 
+// Sample describes the columns of a text input.
+type Sample struct {
+	// Schema has the types that the sample shows, and those that the user has given.
+	Schema *schema.Schema
+	// Given are the columns whose types the user has given, and Blank the others of which the sample has no value.
+	Given, Blank []string
+	// Directories are the partition columns that the files of the output lack.
+	Directories []string
+}
+
 // Types gives the columns of a text input the types of the data set, because their own types are inferred from a sample
-// only: the values of one day may look like numbers while those of the day before do not. inferred is the schema that
-// the sample shows. A value that does not fit its type is reported when it is read.
+// only: the values of one day may look like numbers while those of the day before do not. A value that does not fit its
+// type is reported when it is read. A type that the user has given stays, and so does that of the first values of a
+// leaf in open. filled are the columns with such a leaf.
 //
 // Partition columns get a type that produces the same directory names as the data set has: in a column of numbers with
 // fractions, 2 and 2.0 are the same directory.
-func (d *DataSet) Types(inferred *schema.Schema, partitionBy []string) (*schema.Schema, error) {
+func (d *DataSet) Types(s Sample, open Valueless) (_ *schema.Schema, filled []string, err error) {
 	var fields schema.FieldList
-	for i := range inferred.Root().NumFields() {
-		n := inferred.Root().Field(i)
-		var err error
-		k := d.Schema.Root().FieldIndexByName(n.Name())
+	for _, n := range unify.Fields(s.Schema) {
+		name := n.Name()
+		known := d.Column(name)
+		given, blank := slices.Contains(s.Given, name), slices.Contains(s.Blank, name)
 		switch {
-		case slices.Contains(partitionBy, n.Name()):
-			n, err = d.directoryType(n)
-		case d.Text() && k >= 0 && kindOf(n) != "" && d.isText(d.Schema.Root().Field(k)):
-			n, err = hive.Node(n.Name(), "string") // written as it is read: 7 stays 7, also next to 2.5
-		case d.Text() || k < 0:
-			n, err = unify.Copy(n, n.RepetitionType())
-		case d.Widen && !d.valued[d.Schema.Root().Field(k).Name()]:
+		case given && (known == nil || d.Text()):
+			n, err = optional(n)
+		case given:
+			n, err = Given(known, n)
+		case slices.Contains(s.Directories, name):
+			n, err = d.directoryType(n, blank)
+		case known == nil:
+			n, err = d.unstoredType(n, blank)
+		case d.Text() && kindOf(n) != "" && d.isText(known):
+			n, err = hive.Node(name, "string") // written as it is read: 7 stays 7, also next to 2.5
+		case d.Text():
 			n, err = optional(n)
 		default:
-			n, err = d.typed(d.Schema.Root().Field(k), n)
-		}
-		if err != nil {
-			return nil, err
-		}
-		fields = append(fields, n)
-	}
-	return newSchema(fields)
-}
-
-// typed returns a column of text with the type that it has in the data set. Fields of structures that only the text has
-// are kept.
-func (d *DataSet) typed(known, inferred schema.Node) (schema.Node, error) {
-	a, groupA := known.(*schema.GroupNode)
-	b, groupB := inferred.(*schema.GroupNode)
-	timesForDates := kindOf(known) == hive.KindDate && kindOf(inferred) == hive.KindTimestamp
-	if timesForDates || (d.Widen && unify.IsWider(inferred, known)) {
-		return optional(inferred) // each value that fits is converted, such as a midnight to its date
-	}
-	if !groupA || !groupB || !plainGroup(a) || !plainGroup(b) {
-		return optional(known)
-	}
-	var fields schema.FieldList
-	for i := range a.NumFields() {
-		n := a.Field(i)
-		var err error
-		if k := b.FieldIndexByName(n.Name()); k >= 0 {
-			n, err = d.typed(n, b.Field(k))
-		} else {
-			n, err = optional(n)
-		}
-		if err != nil {
-			return nil, err
-		}
-		fields = append(fields, n)
-	}
-	for i := range b.NumFields() {
-		if n := b.Field(i); a.FieldIndexByName(n.Name()) < 0 {
-			n, err := unify.Copy(n, n.RepetitionType())
-			if err != nil {
-				return nil, err
+			var fills bool
+			if n, fills, err = d.typed(known, n, open, blank); fills {
+				filled = append(filled, name)
 			}
-			fields = append(fields, n)
 		}
+		if err != nil {
+			return nil, nil, err
+		}
+		fields = append(fields, n)
 	}
-	return schema.NewGroupNode(known.Name(), arrowparquet.Repetitions.Optional, fields, known.FieldID())
+	sc, err := newSchema(fields)
+	return sc, filled, err
 }
 
-// plainGroup reports whether a group is a structure, and not a list or a map.
-func plainGroup(n *schema.GroupNode) bool { return n.LogicalType() == nil || n.LogicalType().IsNone() }
+// typed returns a column of text with the types that it has in the data set. Fields that only the text has are kept,
+// also in lists and maps. fills reports that a leaf in open has got the inferred type.
+func (d *DataSet) typed(known, inferred schema.Node, open Valueless, blank bool) (_ schema.Node, fills bool, _ error) {
+	n, err := blend(known, inferred, func(old, own schema.Node) schema.Node {
+		if open[old] && !blank && !suits(old, own, own == inferred) {
+			fills = true
+			return own
+		}
+		timesForDates := kindOf(old) == hive.KindDate && kindOf(own) == hive.KindTimestamp
+		if timesForDates || (d.Widen && unify.IsWider(own, old)) {
+			return own // each value that fits is converted, such as a midnight to its date
+		}
+		return old
+	})
+	return n, fills, err
+}
+
+// suits reports whether a leaf without a value can keep its type for its first values, which have an inferred type. The
+// leaf may have been declared, as a decimal or a UUID for example, which inference does not find. hasValues states that
+// the sample is known to have values: otherwise the inferred type is text in any case.
+func suits(old, inferred schema.Node, hasValues bool) bool {
+	if _, null := old.LogicalType().(schema.NullLogicalType); null {
+		return false
+	}
+	if kindOf(inferred) == hive.KindText {
+		return !hasValues || (kindOf(old) != hive.KindWhole && kindOf(old) != hive.KindFraction)
+	}
+	return unify.Stores(old, inferred) && holds(kindOf(old), kindOf(inferred))
+}
+
+// unstoredType returns the type of a column that the data set lacks. If earlier jobs have read the column without
+// storing it, the condition of a job compares the same fields and types as theirs.
+func (d *DataSet) unstoredType(inferred schema.Node, blank bool) (schema.Node, error) {
+	earlier, err := d.Known(inferred.Name())
+	if earlier == nil || err != nil {
+		return optional(inferred)
+	}
+	return blend(earlier, inferred, func(old, own schema.Node) schema.Node {
+		if blank || unify.Converts(own, old) {
+			return old
+		}
+		return own
+	})
+}
+
+// Given returns a column with the types that the user has given, and with the other fields that it has in a data set.
+// Where a type has the same name as that of the data set, it is stored in the same way.
+func Given(known, given schema.Node) (schema.Node, error) {
+	return blend(known, given, func(old, own schema.Node) schema.Node {
+		if TypeName(old) == TypeName(own) {
+			return old
+		}
+		return own
+	})
+}
+
+// blend is unify.Blend for a nullable column with the name of own. A list of an old writer that has no groups around
+// its elements stays unchanged.
+func blend(known, own schema.Node, pick func(old, own schema.Node) schema.Node) (schema.Node, error) {
+	n, err := unify.Blend(known, own, pick)
+	if err != nil {
+		n = known
+	}
+	if n, err = optional(n); err != nil {
+		return nil, err
+	}
+	return unify.Rename(n, own.Name())
+}
+
+// TypeName returns the type of a column as the option type names it.
+func TypeName(n schema.Node) string {
+	n, err := optional(n)
+	if err != nil {
+		return ""
+	}
+	sc, err := newSchema(schema.FieldList{n})
+	if err != nil {
+		return ""
+	}
+	lane, err := arrowlane.New(sc)
+	if err != nil {
+		return ""
+	}
+	return sqltype.Name(lane.Arrow.Field(0).Type)
+}
 
 // optional copies a column and makes it nullable, because a field of text can always be empty.
 func optional(n schema.Node) (schema.Node, error) {
@@ -93,8 +159,9 @@ func optional(n schema.Node) (schema.Node, error) {
 
 // directoryType returns the type of a partition column of text. If the text and the directories both have numbers, or
 // both have dates and times, FitPartition converts the values. Otherwise the column is text, so that directories are
-// named by the text as it is written. That is also so if no type produces the names of the directories.
-func (d *DataSet) directoryType(inferred schema.Node) (schema.Node, error) {
+// named by the text as it is written. That is also so if no type produces the names of the directories. A blank column
+// shows no type, so it has that of the directories.
+func (d *DataSet) directoryType(inferred schema.Node, blank bool) (schema.Node, error) {
 	i := slices.IndexFunc(d.hive, func(f hive.Found) bool { return f.Name == inferred.Name() })
 	if i < 0 {
 		return optional(inferred)
@@ -103,6 +170,12 @@ func (d *DataSet) directoryType(inferred schema.Node) (schema.Node, error) {
 	known, own := d.hive[i], nameKind(inferred)
 	asWritten := c.stored == nil && known.Type == "string"
 	switch {
+	case c.kind == "":
+		return optional(inferred)
+	case blank && c.stored != nil:
+		return optional(c.stored)
+	case blank:
+		return optional(known.Node)
 	case asWritten || c.kind.Join(own) == hive.KindText:
 		return hive.Node(inferred.Name(), "string")
 	case c.stored != nil && scaleOf(c.stored) > 0: // a double has fewer digits

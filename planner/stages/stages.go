@@ -164,7 +164,7 @@ func (j *Job) lookAtInput(ctx context.Context, name string) (query.Table, error)
 	if len(spec.Input) == 1 && !spec.MergeSchema { // the files of a dataset with a description are one table
 		spec.MergeSchema = existing.IsDescribed(ctx, j.config.FS, spec.Input[0])
 	}
-	s, err := planner.Look(ctx, j.config.FS, spec)
+	s, err := planner.LookAtTable(ctx, j.config.FS, spec)
 	if errors.Is(err, planner.ErrOutIsInput) {
 		return query.Table{}, model.Failf(model.ReasonUser,
 			"out %s is the input %s, and a query cannot write to a dataset that it reads: choose another --out", spec.Out, name)
@@ -174,7 +174,7 @@ func (j *Job) lookAtInput(ctx context.Context, name string) (query.Table, error)
 	}
 	if field := s.JSONRows(); spec.JSONRows == "" && field != "" && field != name && j.mentions(field) {
 		spec.JSONRows = model.JSONRowsNone // a statement reads the list itself
-		if s, err = planner.Look(ctx, j.config.FS, spec); err != nil {
+		if s, err = planner.LookAtTable(ctx, j.config.FS, spec); err != nil {
 			return query.Table{}, fmt.Errorf("input %s: %w", name, err)
 		}
 	}

@@ -79,7 +79,7 @@ func (s Store) Complete(ctx context.Context, c *plan.ListChange, rows int64, fil
 		return err
 	}
 	run := &f.Runs[len(f.Runs)-1]
-	run.Rows, run.FilesWritten = rows, int64(len(files))
+	run.Rows, run.FilesWritten = rows-c.OldRows, int64(len(files))
 	run.Time = now.UTC()
 	f.Places, f.Covers = append(f.Places, placesOf(files, f.Covers)...), nil
 	b, err := f.Encode()

@@ -150,3 +150,26 @@ def test_five_days_of_changing_types(seed: int, out: Path) -> None:
         written += values
         _, got = read(out)
         assert got == written
+
+
+@pytest.mark.parametrize("mode", ["append", "overwrite_partitions"])
+@pytest.mark.parametrize("later", [[7], ["a"], [[1.5]], [MOMENT]])
+def test_first_values_give_a_column_its_type(later: Any, mode: Any, out: Path) -> None:
+    sluice.write_dataset(pa.table({"id": [1], "k": ["a"], "v": pa.nulls(1)}), out, partition_by=["k"])
+    sluice.write_dataset(pa.table({"id": [2], "k": ["b"], "v": later}), out, partition_by=["k"], mode=mode)
+    want = [None, *later]
+    assert ds.dataset(out, partitioning="hive").to_table().sort_by("id")["v"].to_pylist() == want
+    assert pl.read_parquet(out / "*/*.parquet").sort("id")["v"].to_list() == want
+    assert [row[0] for row in duckdb.sql(f"SELECT v FROM '{out}/*/*.parquet' ORDER BY id").fetchall()] == want
+
+
+@pytest.mark.parametrize("partition_by", [[], ["k"]])
+def test_a_type_with_widen_makes_a_column_text(partition_by: list[str], out: Path) -> None:
+    sluice.write_dataset(pd.DataFrame({"id": [1], "k": ["a"], "v": [10115]}), out, partition_by=partition_by)
+    later = pd.DataFrame({"id": [2], "k": ["a"], "v": ["01067"]})
+    options: dict[str, Any] = {"partition_by": partition_by, "mode": "append", "type": ["v=string"]}
+    with pytest.raises(sluice.SluiceError, match="widen"):
+        sluice.write_dataset(later, out, **options)
+    receipt = sluice.write_dataset(later, out, widen=True, **options)
+    assert any("Sluice's form" in note for note in receipt.notes)
+    assert pd.read_parquet(out).sort_values("id")["v"].tolist() == ["10115", "01067"]

@@ -27,6 +27,7 @@ type opener struct {
 	skipBad  bool
 	uncached bool // see Config.Uncached
 	dataset  unify.Dataset
+	typed    []string // the columns whose types the job specifies
 
 	records    *recordfile.Input                 // how files of records are read; nil for Parquet
 	spare      parallel.Spares[recordfile.Batch] // released, to be used again
@@ -40,6 +41,7 @@ func newOpener(fs vfs.FS, conf *model.JobConf) (*opener, error) {
 		return nil, err
 	}
 	o := &opener{fs: fs, schema: reading, target: filemeta.NewTarget(reading, kv), skipBad: conf.SkipBad,
+		typed:   model.TypedColumns(conf.Text.Types),
 		dataset: unify.Dataset{Dir: conf.TypesOf, Widen: conf.Widen, PartitionBy: conf.Partitioning.PartitionBy}}
 	if o.records, err = recordfile.InputOf(conf); err != nil {
 		return nil, err

@@ -53,6 +53,7 @@ func (o *opener) openParquet(c *model.SplitChunk) (_ *parquetFile, err error) {
 	if err != nil {
 		return nil, err
 	}
+	as.Print(o.typed)
 	where := o.where
 	if as.Dataset = o.dataset; c.Rewritten {
 		as.Dataset.Rewritten = true

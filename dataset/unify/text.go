@@ -1,0 +1,96 @@
+package unify
+
+import (
+	"slices"
+	"time"
+
+	"github.com/apache/arrow-go/v18/parquet"
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/columns/spark"
+	"github.com/sluice-engine/sluice/formats/textvalue"
+	"github.com/sluice-engine/sluice/internal/civil"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// Print makes the mapping print the values of leaves that are text in the wanted schema and have another type in the
+// file. It does so only in the given top-level columns, because a value becomes text only if the user asks for it.
+func (m *Mapping) Print(columns []string) {
+	for i := range m.leaves {
+		l := &m.leaves[i]
+		asked := slices.Contains(columns, l.column.ColumnPath()[0])
+		if !asked || !l.nulls || l.missing || !isString(l.column.SchemaNode()) {
+			continue
+		}
+		if convert := printer(l.from); convert != nil {
+			l.convert, l.feature = convert, model.FeatureAsText
+			l.nulls, l.printed = false, true
+		}
+	}
+}
+
+func isString(n schema.Node) bool {
+	_, ok := n.LogicalType().(schema.StringLogicalType)
+	return ok
+}
+
+// printer returns the conversion of values to the texts that they have in CSV files of Sluice; nil if they have none.
+func printer(from *schema.Column) converter {
+	node, isLeaf := from.SchemaNode().(*schema.PrimitiveNode)
+	l, err := spark.NewLeaf(from)
+	if !isLeaf || err != nil || !l.HasText() || !hasText(typeOf(node)) {
+		return nil
+	}
+	t := typeOf(node)
+	if bits := floatOf(t); bits > 0 {
+		return func(dst, v []byte) []byte { return textvalue.AppendFloat(dst, floatAt(v, bits), max(bits, 32)) }
+	}
+	if m := momentOf(t.logical, t.physical); m.unit > 0 && !m.date && !m.ofDay {
+		return stampPrinter(t, m)
+	}
+	return func(dst, v []byte) []byte {
+		if len(v) == 0 { // a slot without a value
+			return dst
+		}
+		dst, _ = l.AppendString(dst, v) // it fails only for types without a text
+		return dst
+	}
+}
+
+// hasText reports whether the values of a type are truth values, numbers, times or UUIDs.
+func hasText(t leafType) bool {
+	_, _, exact := decimalOf(t)
+	_, id := t.logical.(schema.UUIDLogicalType)
+	isTime := momentOf(t.logical, t.physical).unit > 0
+	return exact || id || isTime || floatOf(t) > 0 || t.physical == parquet.Types.Boolean
+}
+
+func stampPrinter(t leafType, m moment) converter {
+	value := momentValue(t.physical)
+	if m.int96 {
+		m.unit = time.Microsecond
+		micros, _ := int96Conversion(m.unit)
+		value = func(v []byte) int64 { return momentValue(t.physical)(micros(nil, v)) }
+	}
+	return func(dst, v []byte) []byte {
+		dst = civil.AppendTimestamp(dst, value(v), int64(time.Second/m.unit), 'T')
+		if m.utc {
+			dst = append(dst, 'Z')
+		}
+		return dst
+	}
+}
+
+// Converts reports whether a column can get another type that stores all its values, if need be as their texts.
+func Converts(from, to schema.Node) bool {
+	leaf, isLeaf := from.(*schema.PrimitiveNode)
+	wanted, isLeafToo := to.(*schema.PrimitiveNode)
+	if !isLeaf || !isLeafToo {
+		return false
+	}
+	if isString(to) && hasText(typeOf(leaf)) {
+		return true
+	}
+	t, ok := widest(typeOf(wanted), typeOf(leaf))
+	return ok && t.describes(wanted)
+}

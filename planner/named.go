@@ -1,0 +1,152 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/columns/parquet"
+	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/arrowlane"
+	"github.com/sluice-engine/sluice/formats/sqltype"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/planner/existing"
+)
+
+// The options select, where and type name columns. The files of one job may lack a column that the files of other jobs
+// have, so a name is valid if the output knows it.
+
+// knownColumn returns the column for a name in the options that the input lacks; nil if the name is not valid.
+func (s *Survey) knownColumn(name string) (n schema.Node, err error) {
+	if s.output != nil {
+		n, err = s.output.Known(name)
+	}
+	if n == nil && err == nil && s.single {
+		return hive.Node(name, "string")
+	}
+	return n, err
+}
+
+// addKnown adds the columns that the options name and the input lacks. They are null. An input that has nothing in
+// common with earlier ones gets none, because all its rows would be null.
+func (s *Survey) addKnown() error {
+	names := slices.Concat(s.Spec.Select, model.TypedColumns(s.Spec.GivenTypes()))
+	if s.Spec.Where != "" {
+		where, err := filter.Parse(s.Spec.Where)
+		if err != nil {
+			return err
+		}
+		names = append(names, where.Columns()...)
+	}
+	var more schema.FieldList
+	for _, name := range names {
+		if s.Schema.Root().FieldIndexByName(name) >= 0 || slices.Contains(s.lacking, name) {
+			continue
+		}
+		n, err := s.knownColumn(name)
+		if err != nil {
+			return err
+		}
+		if n != nil && fieldNamed(s.Schema.Root(), name) < 0 {
+			more, s.lacking = append(more, n), append(s.lacking, name)
+		}
+	}
+	if len(more) == 0 || (s.output != nil && !s.sharesColumn()) {
+		s.lacking = nil
+		return nil
+	}
+	var err error
+	s.Schema, err = unify.Add(s.Schema, more)
+	return err
+}
+
+// sharesColumn reports whether the input files have a column that the output knows.
+func (s *Survey) sharesColumn() bool {
+	return slices.ContainsFunc(s.input.kinds, func(k kind) bool {
+		return slices.ContainsFunc(parquet.ColumnNames(k.schema), s.output.Knows)
+	})
+}
+
+// giveTypes applies the option type to the columns that no reader of text converts: columns of Parquet files, those of
+// paths, and those that the input lacks.
+func (s *Survey) giveTypes() error {
+	if s.purpose != forFiles || s.Spec.Mode == model.ModeCompact {
+		return nil
+	}
+	for _, option := range s.Spec.GivenTypes() {
+		name, _ := model.CutType(option)
+		if s.records != nil && s.input.kinds[0].schema.Root().FieldIndexByName(name) >= 0 {
+			continue
+		}
+		i, err := parquet.Field(s.Schema, name)
+		if err != nil {
+			return model.Failf(model.ReasonUser, "type: %w", err)
+		}
+		given, err := givenNode(option)
+		if err != nil {
+			return err
+		}
+		own := s.Schema.Root().Field(i)
+		if given, err = existing.Given(own, given); err != nil {
+			return err
+		}
+		if s.Schema, err = unify.Replace(s.Schema, name, given); err != nil {
+			return err
+		}
+		if err := s.checkGiven(option, given); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkGiven refuses a type for a column of Parquet files that can store none of its values.
+func (s *Survey) checkGiven(option string, given schema.Node) error {
+	for i := range s.input.kinds {
+		k := &s.input.kinds[i]
+		m, err := unify.NewMapping(s.Schema, k.schema, "")
+		if err != nil {
+			return err
+		}
+		m.Print([]string{given.Name()})
+		for leaf := range s.Schema.NumColumns() {
+			if source, ok := m.NeedsEmpty(leaf); ok && s.Schema.ColumnRoot(leaf).Name() == given.Name() &&
+				!k.values[source].empty {
+				return model.Failf(model.ReasonUser,
+					"type: %s: column %q is %s in %s, whose values cannot get that type: remove the option, or convert the file",
+					option, k.schema.Column(source).Path(), parquet.Describe(k.schema.Column(source).SchemaNode()),
+					s.Files[k.first].Path)
+			}
+		}
+	}
+	return nil
+}
+
+// givenNode returns the column that a value of the option type describes.
+func givenNode(option string) (schema.Node, error) {
+	name, typ := model.CutType(option)
+	dt, err := sqltype.Parse(typ)
+	if err != nil {
+		return nil, model.Failf(model.ReasonUser, "type: column %q: %w", name, err)
+	}
+	sc, err := arrowlane.ToParquet(arrow.NewSchema([]arrow.Field{{Name: name, Type: dt, Nullable: true}}, nil))
+	if err != nil {
+		return nil, err
+	}
+	return sc.Root().Field(0), nil
+}
+
+// blank returns the columns without a known value: those that the input lacks, and those of text for which neither the
+// sample nor the user gives a type.
+func (s *Survey) blank() []string {
+	if s.records == nil {
+		return s.lacking
+	}
+	inPaths := func(name string) bool {
+		return slices.ContainsFunc(s.relPaths(), func(p string) bool { _, _, ok := hive.Value(p, name); return ok })
+	}
+	return slices.Concat(s.lacking, slices.DeleteFunc(slices.Clone(s.records.blank), inPaths))
+}
