@@ -152,6 +152,20 @@ func TestFilesOfOtherWritersAreTheTruth(t *testing.T) {
 	})
 }
 
+func TestATypeThatNoFileHasGivesWayToThatOfAnotherWriter(t *testing.T) {
+	everywhere(t, func(w *world) {
+		w.run(w.appending(shops(30)))
+		w.run(w.appending(`{"id":30,"shop":"a","code":"x"}`))
+		w.removeAll("mart/shop=a/")
+		w.run(w.appending(`{"id":31,"shop":"a","code":7}`, func(s *model.JobSpec) { s.Out = w.path("other") }))
+		w.put("mart/shop=s02/data_0.parquet", w.get(w.files("other/shop=a/")[0]))
+		w.run(w.appending(`{"id":32,"shop":"s05","code":8}`))
+		if got, want := w.schemas(), []string{"id INT64", "id INT64, code INT64"}; !slices.Equal(got, want) {
+			w.Errorf("the files have the schemas %q, want %q", got, want)
+		}
+	})
+}
+
 func TestADamagedDescriptionIsReportedAndReplaced(t *testing.T) {
 	everywhere(t, func(w *world) {
 		w.run(w.appending(`{"id":1,"shop":"a","discount":1.5}`))

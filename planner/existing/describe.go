@@ -93,25 +93,23 @@ func (d *DataSet) describe(ctx context.Context, fsys vfs.FS, stored *description
 			stored = nil // another program has replaced all files
 		}
 	}
-	files, numSample := d.toOpen(uncovered, stored != nil)
-	read, err := d.readFooters(ctx, fsys, files, numSample, text)
+	read, err := d.readUncovered(ctx, fsys, uncovered, stored != nil, text)
+	if err == nil && stored != nil && !d.Text() && len(uncovered) > 0 && read.contradicts(stored) {
+		// Only all files show whether the type of the description is still in use.
+		read, err = d.readUncovered(ctx, fsys, d.Files, true, text)
+		stored = read.withoutUnusedTypes(stored)
+	}
 	if err != nil {
 		return err
 	}
 	if stored == nil && len(read.kinds) == 0 {
 		return model.Failf(model.ReasonUser,
 			"the output %s contains files, but none of them can be read, so the job cannot check that its files fit them: choose another --out; the first error: %w",
-			d.Dir, read.errs[0])
+			d.Dir, read.errs[d.Newest])
 	}
 	d.Codecs, d.files = read.codecs, read.metadataOf()
 	if len(d.files) > 0 {
 		d.Newest = d.files[0].Name
-	}
-	unreadable := map[string]bool{}
-	for i, err := range read.errs {
-		if err != nil {
-			unreadable[files[i].RelPath] = true
-		}
 	}
 	columns, err := d.joinKinds(stored, read.kinds)
 	if err != nil {
@@ -119,7 +117,7 @@ func (d *DataSet) describe(ctx context.Context, fsys vfs.FS, stored *description
 	}
 	next.Schema, next.Empty = columns.Schema, columns.Empty
 	for _, f := range listing {
-		if !unreadable[f.RelPath] {
+		if read.errs[f.RelPath] == nil {
 			next.Covered.Add(fileOf(f))
 		}
 	}
@@ -142,6 +140,13 @@ func notCovered(c *description.Coverage, listing, files []parquet.Found) (uncove
 		}
 	}
 	return uncovered
+}
+
+// readUncovered reads some files and a sample of all.
+func (d *DataSet) readUncovered(ctx context.Context, fsys vfs.FS, uncovered []parquet.Found, described bool,
+	text model.TextOptions) (*footers, error) {
+	files, numSample := d.toOpen(uncovered, described)
+	return d.readFooters(ctx, fsys, files, numSample, text)
 }
 
 // toOpen returns the files that are read: first a sample, which begins with the newest file and is spread evenly over

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/parquet"
+	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/dataset/unify"
@@ -41,7 +42,7 @@ type footers struct {
 	kinds  []kind              // in the order of their first files
 	sample []filemeta.Existing // the first files, as far as they can be read
 	codecs parquet.CodecUse
-	errs   []error // by file; nil if it can be read
+	errs   map[string]error // of the files that cannot be read, by their paths below the data set
 }
 
 // readFooters reads files of the data set, of which the first numSample are the sample. A file that cannot be read,
@@ -49,22 +50,23 @@ type footers struct {
 func (d *DataSet) readFooters(ctx context.Context, fsys vfs.FS, files []parquet.Found, numSample int,
 	text model.TextOptions) (*footers, error) {
 	vfs.Prefetch(fsys, lists.Of(files, func(f parquet.Found) string { return f.Path }))
-	all := &footers{sample: make([]filemeta.Existing, numSample), codecs: parquet.CodecUse{},
-		errs: make([]error, len(files))}
-	var mu sync.Mutex // guards kinds and codecs
+	all := &footers{sample: make([]filemeta.Existing, numSample), codecs: parquet.CodecUse{}, errs: map[string]error{}}
+	var mu sync.Mutex // guards all
 	err := parallel.Each(ctx, filesAtOnce, len(files), func(i int) error {
 		k, codecs := kind{first: i}, parquet.CodecUse{}
 		k.Name = files[i].RelPath
+		var err error
 		if d.Format == model.FormatParquet {
-			all.errs[i] = k.readFooter(fsys, files[i], codecs)
+			err = k.readFooter(fsys, files[i], codecs)
 		} else {
-			all.errs[i] = k.readRecords(ctx, fsys, files[i], d.Format, text)
-		}
-		if all.errs[i] != nil {
-			return ctx.Err()
+			err = k.readRecords(ctx, fsys, files[i], d.Format, text)
 		}
 		mu.Lock()
 		defer mu.Unlock()
+		if err != nil {
+			all.errs[k.Name] = err
+			return ctx.Err()
+		}
 		if i < numSample {
 			all.sample[i] = k.Existing
 			all.codecs.AddAll(codecs)
@@ -147,4 +149,37 @@ func (f *footers) metadataOf() []filemeta.Existing {
 		}
 	}
 	return files
+}
+
+// typesInUse returns the types of the leaves that have a value in some file, by their paths.
+func (f *footers) typesInUse() map[string][]string {
+	types := map[string][]string{}
+	for _, k := range f.kinds {
+		for leaf, empty := range k.empty {
+			if c := k.Schema.Column(leaf); !empty {
+				types[description.Path(c)] = append(types[description.Path(c)], parquet.Describe(c.SchemaNode()))
+			}
+		}
+	}
+	return types
+}
+
+// contradicts reports whether a leaf of a description has values only of other types in the files.
+func (f *footers) contradicts(d *description.Description) bool {
+	return !slices.Equal(d.Empty, f.withoutUnusedTypes(d).Empty)
+}
+
+// withoutUnusedTypes returns a description in which the leaves that have values only of other types in the files are
+// empty, so that they get the types of the files. That happens if the files with the old type were deleted, and a
+// program that does not read the description has added the column again.
+func (f *footers) withoutUnusedTypes(d *description.Description) *description.Description {
+	inUse, changed := f.typesInUse(), *d
+	changed.Empty = slices.Clone(d.Empty)
+	for leaf := range d.Empty {
+		c := d.Schema.Column(leaf)
+		if types := inUse[description.Path(c)]; len(types) > 0 && !slices.Contains(types, parquet.Describe(c.SchemaNode())) {
+			changed.Empty[leaf] = true
+		}
+	}
+	return &changed
 }
