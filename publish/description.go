@@ -111,7 +111,8 @@ func (m Markers) DescriptionDigest() string {
 
 // withoutJob returns the markers without the description of a job. A step that is repeated can find it.
 func (m Markers) withoutJob(uuid string) Markers {
-	m.Descriptions = slices.DeleteFunc(slices.Clone(m.Descriptions), func(p DescriptionPart) bool { return p.uuid == uuid })
+	m.Descriptions = slices.DeleteFunc(slices.Clone(m.Descriptions),
+		func(p DescriptionPart) bool { return p.uuid == uuid })
 	return m
 }
 

@@ -71,11 +71,12 @@ func TestADescriptionIsTheSameAfterDecoding(t *testing.T) {
 func TestTheSummaryHasEveryColumnAndField(t *testing.T) {
 	s := example(t).Summary()
 	fields := []DescribedColumn{{Name: "items.sku", Type: "string"}, {Name: "items.price", Type: NoValueYet}}
-	if s.Columns[0].Type != "bigint" || s.Columns[1].Type != NoValueYet || !reflect.DeepEqual(s.Columns[2].Fields, fields) {
+	if s.Columns[0].Type != "bigint" || s.Columns[1].Type != NoValueYet ||
+		!reflect.DeepEqual(s.Columns[2].Fields, fields) {
 		t.Errorf("the columns are %+v, want bigint, one without a value, and the fields %+v", s.Columns, fields)
 	}
-	if want := []DescribedColumn{{Name: "day", Type: "date"}, {Name: "shop", Type: NoValueYet}}; !reflect.DeepEqual(
-		s.PartitionColumns, want) {
+	want := []DescribedColumn{{Name: "day", Type: "date"}, {Name: "shop", Type: NoValueYet}}
+	if !reflect.DeepEqual(s.PartitionColumns, want) {
 		t.Errorf("the partition columns are %+v, want %+v", s.PartitionColumns, want)
 	}
 }

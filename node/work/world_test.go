@@ -141,7 +141,8 @@ const descriptionPrefix = "mart/_sluice-about-"
 
 // markers returns the files of Sluice in the mart, except its description.
 func (w *world) markers() []string {
-	return slices.DeleteFunc(w.files("mart/_sluice"), func(p string) bool { return strings.HasPrefix(p, descriptionPrefix) })
+	return slices.DeleteFunc(w.files("mart/_sluice"),
+		func(p string) bool { return strings.HasPrefix(p, descriptionPrefix) })
 }
 
 // events returns the text of a file with one row for each id. The id determines the partition.

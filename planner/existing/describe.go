@@ -214,7 +214,8 @@ func (d *DataSet) setDescription(next, stored *description.Description) error {
 		if err != nil {
 			return err
 		}
-		typed := slices.DeleteFunc(slices.Clone(stored.Partitions), func(f arrow.Field) bool { return f.Type.ID() == arrow.NULL })
+		typed := slices.DeleteFunc(slices.Clone(stored.Partitions),
+			func(f arrow.Field) bool { return f.Type.ID() == arrow.NULL })
 		d.files = append(d.files, filemeta.Existing{Name: "its description", Schema: columns.Schema,
 			KeyValue: filemeta.WithPartitions(filemeta.OfArrow(stored.Meanings, names), typed)})
 	}

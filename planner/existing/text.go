@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// CSV and NDJSON files have no types. The description has those with which they were written. For files that it does not
-// cover, the data set has the types that readers infer from the values.
+// CSV and NDJSON files have no types. The description has those with which they were written. For files that it does
+// not cover, the data set has the types that readers infer from the values.
 
 // JoinText returns the columns of two sets of text files. A column is text if no other type can store its values.
 func JoinText(a, b unify.Input) (unify.Input, error) {
