@@ -442,8 +442,8 @@ func (s *JobSpec) Validate() error {
 	if !slices.Contains(Modes, string(s.Mode)) && s.Mode != ModeCompact {
 		bad("mode", "%q: want one of %s", s.Mode, strings.Join(Modes, ", "))
 	}
-	if s.Unify && s.Mode != ModeCompact {
-		bad("unify", "it is an option of `sluice compact`: the mode is %s", s.Mode)
+	if s.Unify && s.Mode != ModeCompact && !s.Compact {
+		bad("unify", "it is an option of compactions: use `sluice compact --unify`, or add --compact to a job with --new")
 	}
 	if s.Mode == ModeOverwritePartitions && len(s.PartitionBy) == 0 {
 		bad("mode", "%s replaces the directories that the job writes: give their columns with --partition-by", s.Mode)

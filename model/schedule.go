@@ -43,13 +43,14 @@ func (s JobSpec) ReadingRun() JobSpec {
 	s.Every = ""
 	s.Compact = false
 	s.CompactAfter = ""
+	s.Unify = false
 	return s
 }
 
 // CompactingRun returns the job of a schedule that compacts the output. Its files are like those of ReadingRun.
 func (s JobSpec) CompactingRun() JobSpec {
 	c := JobSpec{
-		Name: s.Name, Input: []string{s.Out}, Out: s.Out, Mode: ModeCompact,
+		Name: s.Name, Input: []string{s.Out}, Out: s.Out, Mode: ModeCompact, Unify: s.Unify,
 		CompactAfter: cmp.Or(s.CompactAfter, DefaultCompactAfter), SortWithin: s.SortColumns(),
 		TargetFileSize: s.TargetFileSize, RowGroupSize: s.RowGroupSize, Compression: s.Compression,
 		CompressionLevel: s.CompressionLevel, BloomFilter: s.BloomFilter, Delta: s.Delta, Verify: s.Verify,

@@ -42,7 +42,7 @@ func Compactions(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Compact
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, model.ErrNoFiles) {
 			return c, nil // the landing zone has had no files yet
 		}
-		c.found = inQuietPartitions(c.found, time.Now().Add(-quiet), int64(spec.TargetFileSize))
+		c.found = inQuietPartitions(c.found, time.Now().Add(-quiet), &spec)
 	}
 	if err != nil {
 		return nil, err
@@ -74,21 +74,22 @@ func Compactions(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Compact
 }
 
 // inQuietPartitions returns the files of the partitions that have got no file after a time, and have several small
-// files. The listing shows both, so a schedule does not read the footers of the other partitions in each run.
-func inQuietPartitions(found []parquet.Found, since time.Time, target int64) []parquet.Found {
+// files. The listing shows both, so a schedule does not read the footers of the other partitions in each run. With
+// Unify any file may have to be written again.
+func inQuietPartitions(found []parquet.Found, since time.Time, spec *model.JobSpec) []parquet.Found {
 	written, small := map[string]bool{}, map[string]int{}
 	for _, f := range found {
 		dir := path.Dir(f.RelPath)
 		if f.ModTime > since.UnixNano() {
 			written[dir] = true
 		}
-		if plan.IsSmall(f.Size, target) {
+		if plan.IsSmall(f.Size, int64(spec.TargetFileSize)) {
 			small[dir]++
 		}
 	}
 	return slices.DeleteFunc(found, func(f parquet.Found) bool {
 		dir := path.Dir(f.RelPath)
-		return written[dir] || small[dir] < 2
+		return written[dir] || (small[dir] < 2 && !spec.Unify)
 	})
 }
 

@@ -58,7 +58,6 @@ func docsKeys(t *testing.T) string {
 	b.WriteString("| key | meaning |\n|---|---|\n| `input` | list of files, directories and globs to read |\n")
 	stages := map[string]string{ // no flags of repartition
 		"inputs": "in place of `input`: the datasets that `stages` read, by the name of their table",
-		"unify":  "with `mode: compact`: also write the files again that lack a column or a field of the dataset",
 		"stages": "programs that compute the rows of the output: `name`, `input`, `sql` or `exec` with `columns`, `by`, `n`, `whole`",
 	}
 	for _, key := range jobKeys() {

@@ -26,6 +26,8 @@ func (j *jobFlags) bindSchedule(c *cobra.Command) {
 		"with --new: afterwards merge the small files of partitions that got no file for an hour, as sluice compact does")
 	j.option(c, sectionAdvanced, "compact_after",
 		"with --compact: merge the files of partitions that got no file for `TIME` (default "+model.DefaultCompactAfter+")")
+	j.option(c, sectionAdvanced, "unify",
+		"with --compact: also write the files again that lack a column or a field of the dataset")
 }
 
 // scheduleHere runs the jobs of a schedule in this process. With --every it ends at a signal, and that is no error.

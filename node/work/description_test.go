@@ -301,8 +301,7 @@ func TestACompactionMergesAndUnifiesFilesWithoutALaterColumn(t *testing.T) {
 			w.Fatalf("the mart has the files %q, want one merged and one unchanged", files)
 		}
 		merged := w.files("mart/shop=a/")
-		unify := w.compaction()
-		unify.Unify = true
+		unify := model.JobSpec{Out: w.path("mart"), Compact: true, CompactAfter: "0s", Unify: true}.CompactingRun()
 		w.run(unify)
 		if got, want := w.schemas(), []string{"id INT64, at.x INT64, at.y INT64, discount DOUBLE"}; !slices.Equal(got, want) {
 			w.Errorf("the files have the schemas %q, want %q", got, want)

@@ -101,6 +101,7 @@ class JobOptions(TLSOptions, total=False):
     max_partition_values: int
     compact: bool
     compact_after: str
+    unify: bool
     pool: str
     max_threads: int
     max_memory: Size
@@ -174,6 +175,7 @@ class LayoutOptions(TLSOptions, total=False):
     csv_bom: bool
     buckets: int
     max_partition_values: int
+    unify: bool
     pool: str
     max_threads: int
     max_memory: Size
