@@ -324,6 +324,8 @@ const (
 //		Header string
 //		// JSONRows is the field whose list had the rows of JSON files.
 //		JSONRows string
+//		// OpenRows is the only list of JSON files that were read as one row each, because none was a page of results.
+//		OpenRows string
 //		// Given are the last values of the options that describe values.
 //		Given GivenForms
 //		// Columns are ordered by name.
@@ -339,6 +341,9 @@ type Forms = model.Forms
 //		TimestampFormat string
 //		CSVNull         []string
 //	}
+//
+//	// With returns the options after a job that was given others.
+//	func (g GivenForms) With(job GivenForms) GivenForms
 type GivenForms = model.GivenForms
 
 // HashSum is a sum of hashes modulo 2^64. In JSON it is a text of 16 hexadecimal digits, because many readers of JSON
@@ -525,6 +530,10 @@ type JobID = model.JobID
 //		Replicas int
 //	}
 //
+//	// AddLateType adds the type that a value outside the sample needs (Failure.Type), and reports whether it has done so.
+//	// It does not add a type twice, nor one for a column whose type the user has set.
+//	func (s *JobSpec) AddLateType(late string) bool
+//
 //	// AppendedBefore returns the reason why a repeated append has nothing to do.
 //	func (s *JobSpec) AppendedBefore() string
 //
@@ -677,7 +686,8 @@ const (
 //	func (s *JobStatus) AddNote(note string)
 type JobStatus = model.JobStatus
 
-// KnownForm is a spelling with which files were read, and the reason for it.
+// KnownForm is a spelling with which files were read, and the reason for it. An empty spelling with a certain basis
+// states that the column stays text.
 //
 //	type KnownForm struct {
 //		Spelling

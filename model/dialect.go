@@ -50,6 +50,9 @@ const (
 	JSONTables JSONForm = "tables"
 )
 
+// PatternISO is the pattern of a column that is in ISO 8601, although an option names a pattern for other columns.
+const PatternISO = "ISO 8601"
+
 // ColumnForm describes how the values of a column are written.
 type ColumnForm struct {
 	Field int `json:"field"` // position in the file, from 0

@@ -1,6 +1,9 @@
 package model
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Forms describe how the text files were written that a dataset got its rows from. The description of the dataset
 // stores them, so that later files are read in the same way. They contain no paths and no values. The JSON is durable.
@@ -9,6 +12,8 @@ type Forms struct {
 	Header string `json:"header,omitempty"`
 	// JSONRows is the field whose list had the rows of JSON files.
 	JSONRows string `json:"json_rows,omitempty"`
+	// OpenRows is the only list of JSON files that were read as one row each, because none was a page of results.
+	OpenRows string `json:"open_rows,omitempty"`
 	// Given are the last values of the options that describe values.
 	Given GivenForms `json:"given,omitzero"`
 	// Columns are ordered by name.
@@ -29,6 +34,17 @@ type GivenForms struct {
 	CSVNull         []string `json:"csv_null,omitempty"`
 }
 
+// With returns the options after a job that was given others.
+func (g GivenForms) With(job GivenForms) GivenForms {
+	job.Decimal = cmp.Or(job.Decimal, g.Decimal)
+	job.DateFormat = cmp.Or(job.DateFormat, g.DateFormat)
+	job.TimestampFormat = cmp.Or(job.TimestampFormat, g.TimestampFormat)
+	if job.CSVNull == nil {
+		job.CSVNull = g.CSVNull
+	}
+	return job
+}
+
 // ColumnForms are the forms in which CSV files had the values of a column.
 type ColumnForms struct {
 	Name  string      `json:"name"`
@@ -46,7 +62,8 @@ type Spelling struct {
 	False   string `json:"false,omitempty"`
 }
 
-// KnownForm is a spelling with which files were read, and the reason for it.
+// KnownForm is a spelling with which files were read, and the reason for it. An empty spelling with a certain basis
+// states that the column stays text.
 type KnownForm struct {
 	Spelling
 	// Thousands is the separator of thousands, if a number had one.

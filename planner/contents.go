@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/planner/existing"
+	"github.com/sluice-engine/sluice/planner/landing"
 )
 
 // contents is what the files of an input report: the footers of Parquet files, and a sample of others. It is read once,
@@ -53,6 +54,7 @@ type reader struct {
 	output *existing.DataSet // see Survey
 	old    *oldFiles         // see Survey
 	single bool              // see Survey
+	run    *landing.Run      // Survey.Landing
 	notes  []string
 	read   map[string]*parquet.File // files that are closed, and whose footers are in memory
 }

@@ -125,9 +125,6 @@ func (s *Survey) describeOutput(before *description.Description, hasRows bool) (
 	return d, err
 }
 
-// formsAfter returns the forms of text that the output has after the job.
-func (s *Survey) formsAfter(before model.Forms) model.Forms { return before }
-
 // valuedPaths returns the leaves of the job's schema in which its rows may have a value; see description.Path.
 func (s *Survey) valuedPaths(hasRows bool) (map[string]bool, error) {
 	valued := map[string]bool{}
@@ -184,6 +181,9 @@ func (s *Survey) columnsInPaths() map[string]bool {
 // columnsAfter returns the columns of the files that the job writes, and of those that it keeps.
 func (s *Survey) columnsAfter(before *description.Description, valued map[string]bool) (unify.Input, error) {
 	sc, _, err := parquet.Project(s.Schema, s.Spec.Partitioning().Dropped())
+	if err == nil {
+		sc, err = s.withCopiedTypes(sc)
+	}
 	if err == nil && isText(s.Spec.Format) {
 		sc, err = allNullable(sc)
 	}

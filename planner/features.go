@@ -26,6 +26,9 @@ func (s *Survey) features() ([]model.Feature, error) {
 	if s.Rewrites() { // also if the files have no rows, and so no split
 		found[model.FeatureRewrites] = true
 	}
+	if s.readsTextAsNumbers() {
+		found[model.FeatureFeedForms] = true
+	}
 	if s.placing.fileColumns {
 		found[model.FeatureFileColumns] = true
 	}

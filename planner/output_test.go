@@ -168,7 +168,7 @@ func TestColumnsOfTextThatGetOtherValuesAreNoted(t *testing.T) {
 		{"2.5", "1", "INT64", ""},
 		{"1.10.2", "1", "STRING", ""}, // written as it is read
 		{"", "1", "INT64", ""},
-		{"1", "", "STRING", ""},
+		{"1", "", "INT64", ""}, // the type of the dataset
 	} {
 		dir := t.TempDir()
 		spec := model.JobSpec{Input: []string{filepath.Join(dir, "in.csv")}, Out: filepath.Join(dir, "out"), NoShuffle: true,

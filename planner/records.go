@@ -3,6 +3,7 @@ package planner
 import (
 	"context"
 
+	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 	"golang.org/x/sync/errgroup"
 
@@ -35,6 +36,8 @@ type records struct {
 	blank []string         // the columns of text for which neither the sample nor an option gives a type
 	// columns are the columns of Arrow files, nil if a schema was given.
 	columns *arrowlane.Columns
+	// copied are the columns that the job reads as text although they have another type, with that type; see keepSpelling.
+	copied []arrow.Field
 	// nullLists are the columns of Arrow files in which a list of a fixed size is null.
 	nullLists []string
 	rowLen    int64 // estimated bytes of a row
@@ -55,11 +58,15 @@ func (r *reader) readRecords(ctx context.Context, found []parquet.Found, f model
 	r.keepSpaces(known)
 	rec := &records{Input: recordfile.Input{Format: f, Options: format.TextOptions(r.spec.TextOptions)}, rowLen: rowBytes}
 	rec.Options.JoinByName, rec.Options.OnBad = r.spec.MergeSchema, r.spec.OnBadRecord
+	rec.SetTypes(given == nil, r.spec.GivenTypes())
 	rec.Options.NDJSON.FindRows = true
 	rec.Options.NDJSON.Known = known
 	rec.Options.CSV.Known = known
 	sc, err := r.recordSchema(ctx, found, sources, rec, given)
 	if err != nil {
+		return err
+	}
+	if sc, err = r.withRescued(sc, rec); err != nil {
 		return err
 	}
 	if rec.Lane, err = arrowlane.NewAs(sc, rec.columns); err != nil {

@@ -8,6 +8,8 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/csv"
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/formats/textinfer"
@@ -35,10 +37,37 @@ func (r *reader) keepSpelling(rec *records, sc *arrow.Schema) (*arrow.Schema, er
 		}
 		rec.seen.Notes = append(rec.seen.Notes,
 			textinfer.Note{Column: f.Name, Text: sqltype.Name(f.Type) + " in the sample, copied as text"})
+		rec.copied = append(rec.copied, f)
 		fields[i].Type = arrow.BinaryTypes.String
 	}
 	meta := sc.Metadata()
 	return arrow.NewSchema(fields, &meta), nil
+}
+
+// withCopiedTypes returns the columns of the output with the types of the values that the job copies as text. Later
+// jobs must convert the values of such a column, as one job for all files would.
+func (s *Survey) withCopiedTypes(sc *schema.Schema) (*schema.Schema, error) {
+	if s.records == nil || len(s.records.copied) == 0 {
+		return sc, nil
+	}
+	typed, err := arrowlane.ToParquet(arrow.NewSchema(s.records.copied, nil))
+	if err != nil {
+		return nil, err
+	}
+	fields := unify.Fields(sc)
+	for i, n := range fields {
+		if k := typed.Root().FieldIndexByName(n.Name()); k >= 0 {
+			n = typed.Root().Field(k)
+		}
+		if fields[i], err = unify.Copy(n, n.RepetitionType()); err != nil {
+			return nil, err
+		}
+	}
+	none, err := unify.Select(sc, nil)
+	if err != nil {
+		return nil, err
+	}
+	return unify.Add(none, fields)
 }
 
 // typedColumns are the columns whose values the job compares, hashes or sorts, and those with a type that the user has

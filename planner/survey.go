@@ -175,11 +175,12 @@ func (s *Survey) read(ctx context.Context, found []parquet.Found, known map[stri
 // readInput is read for a survey that has examined the output.
 func (s *Survey) readInput(ctx context.Context, found []parquet.Found, known map[string]*parquet.File) error {
 	s.selectFileNameColumn()
-	r := &reader{fs: s.fs, spec: &s.Spec, output: s.output, old: s.old, single: s.single, read: known}
+	r := &reader{fs: s.fs, spec: &s.Spec, output: s.output, old: s.old, single: s.single, run: s.Landing, read: known}
 	if err := r.readInput(ctx, found); err != nil {
 		return err
 	}
 	s.Notes = append(s.Notes, r.notes...)
+	s.selectRescued(&r.contents)
 	return s.decide(ctx, &r.contents)
 }
 

@@ -49,6 +49,9 @@ func (r *reader) inferRecords(ctx context.Context, sources []record.Source, rec 
 	if r.spec.New && r.output != nil && rec.Format == model.FormatNDJSON {
 		limits.Bytes = textinfer.MaxFileBytes // a file has the same fields as in a job of its own
 	}
+	if limits.Feed, err = r.feed(given, rec.Format); err != nil {
+		return err
+	}
 	if rec.seen, err = format.Infer(ctx, rec.Format, sources, rec.Options, limits); err != nil {
 		return err
 	}
@@ -62,6 +65,9 @@ func (r *reader) inferRecords(ctx context.Context, sources []record.Source, rec 
 		return nil
 	}
 	if rec.seen.Schema, err = r.fixTypes(rec.seen.Schema, rec.Format, rec.seen.Whole); err != nil {
+		return err
+	}
+	if err := r.followDataset(&rec.seen, &limits.Feed); err != nil {
 		return err
 	}
 	r.notes = append(r.notes, rec.seen.Told()...)

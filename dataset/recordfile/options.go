@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/format"
 	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -69,6 +70,8 @@ func InputOf(conf *model.JobConf) (*Input, error) {
 	in.Options.JoinByName = conf.MissingNull
 	in.Options.OnBad = conf.OnBadRecord
 	in.Options.Inferred = conf.Inferred
+	types := model.JobSpec{TextOptions: conf.Text, LateTypes: conf.Spec.LateTypes} // older coordinators send no Spec
+	in.SetTypes(conf.Inferred, types.GivenTypes())
 	if conf.Inferred { // otherwise the user has given the types
 		in.Options.TypesOf = conf.TypesOf
 		in.Options.Widen = conf.Widen
@@ -103,7 +106,16 @@ func BadRecords(c record.Counts) model.BadRecords {
 	for i := range c.First {
 		first = append(first, c.First[i].Error())
 	}
-	out := model.BadRecords{Skipped: c.SkippedRecords, Nulled: c.NulledRecords, Values: c.NulledValues}
+	out := model.BadRecords{Skipped: c.SkippedRecords, Nulled: c.NulledRecords, Values: c.NulledValues,
+		Rescued: c.RescuedRecords, RescuedValues: c.RescuedValues}
 	out.Add(model.BadRecords{First: first})
 	return out
+}
+
+// SetTypes sets the options that depend on the types which the user has given. inferred is false if the job has a
+// schema file.
+func (in *Input) SetTypes(inferred bool, given []string) {
+	in.Options.Fixed = model.TypedColumns(given)
+	fixed := lists.Set(in.Options.Fixed)
+	in.Options.Strict = func(column string) bool { return inferred && !fixed[column] }
 }

@@ -98,7 +98,7 @@ func (r *Reader) neededType(bad *record.BadRecord) string {
 		}
 		return column.Name + "=" + sqltype.Name(text)
 	}
-	form := textvalue.Classify([]byte(bad.Text), nil)
+	form := formOf(bad)
 	number := form == textvalue.FormInt || form == textvalue.FormFloat || form == textvalue.FormRounded ||
 		form == textvalue.FormNaN
 	switch {
@@ -116,7 +116,7 @@ func (r *Reader) widerType(bad *record.BadRecord) string {
 	if len(fields) != 1 {
 		return ""
 	}
-	form := textvalue.Classify([]byte(bad.Text), nil)
+	form := formOf(bad)
 	number := form == textvalue.FormInt || form == textvalue.FormLong || form == textvalue.FormFloat
 	switch dt := fields[0].Type.(type) {
 	case *arrow.Decimal128Type:
@@ -145,3 +145,11 @@ func (r *Reader) widerType(bad *record.BadRecord) string {
 
 // maxPrecision is the largest number of digits in a decimal.
 const maxPrecision = 38
+
+// formOf returns the form that inference finds for a value which does not fit.
+func formOf(bad *record.BadRecord) textvalue.Form {
+	if bad.Code {
+		return textvalue.FormText
+	}
+	return textvalue.Classify([]byte(bad.Text), nil)
+}

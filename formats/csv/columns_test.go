@@ -45,9 +45,9 @@ func columnsText(rng *rand.Rand, o Options, records int) string {
 			i := rng.IntN(len(fields))
 			fields[i] = pick([][]string{
 				{"", "-5", "+7", " 8 ", "1e3", "1.0", "-", "x", "99999999999999999999", "-12345678901234567", "NA",
-					"1234567890123456"},
+					"1234567890123456", "007", "-01", "0"},
 				{"", "-0.5", ".5", "5.", ".", "1e-3", "0.30000000000000004", "nan", "12345678", "1234567.5", "-0", "1..2", "x",
-					"NA", "--1"},
+					"NA", "--1", "00.5", "1.500"},
 				{"", "2024-05-01", "2024-05-01T10:00:00Z", "2024-05-01 10:00:00+02:00", "x"},
 				{"", `""`, `"a ""b"" c"`, `"a,b"`, "\"a\nb\"", `5" disk`, `"a\"b"`, "ä", "\xff", `" "`, "\x00",
 					strings.Repeat("long ", 30), strings.Repeat("long ", 30_000)},
@@ -111,6 +111,8 @@ func TestNextColumns(t *testing.T) {
 		if rng.IntN(4) == 0 {
 			o.Limits = record.Limits{BatchRows: 1 + rng.IntN(3000), RecordBytes: 100, ReadBytes: 1000 + rng.IntN(200_000)}
 		}
+		o.Strict = func(string) bool { return seed%2 == 1 }
+		o.Decimal = []string{"", "", "", ".", ","}[seed%5]
 		src := recordtest.Source("x.csv", []byte(columnsText(rng, o, rng.IntN(20_000>>rng.IntN(8)+1))))
 		r := src.Whole()
 		if rng.IntN(2) == 0 {

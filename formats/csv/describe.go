@@ -119,7 +119,7 @@ func (s *sample) words() (w []string) {
 		say("no header, as %q in the first line is like the values below it (--csv-header if it is one)", s.like)
 	}
 	if len(d.Null) > 0 {
-		say("%s is null", d.Null[0])
+		say("%s is null", cmp.Or(slices.Concat(d.Null, []string{"the empty text"})...))
 	}
 	if s.layout.total != "" {
 		say("the last row, %q, is a total of the others and is kept (--where leaves it out)", s.layout.total)

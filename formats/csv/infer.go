@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"runtime"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -63,7 +64,7 @@ type sample struct {
 	columns []textinfer.Texts
 	letters []byte // the records with letters beyond ASCII, as far as their encoding can be found from them
 	marked  bool   // \N stands for null
-	spare   []int  // columns of text whose other values have a form, for the case that the user sets their type
+	spare   []int  // columns whose form converts no value of the sample; see textinfer.Resolved
 
 	series series // the numbers of the first record
 	doubt  error  // the refusal of a file that has two readings, unless other files decide
@@ -119,6 +120,9 @@ func (s *sample) recode() bool {
 
 // collect reads the header and the records.
 func (s *sample) collect(ctx context.Context, src record.Source) (err error) {
+	if s.options.Null == nil && s.dialect.Null == nil {
+		s.dialect.Null = s.limits.Feed.Known.Given.CSVNull
+	}
 	o := s.options.With(&s.dialect)
 	if o.Delimiter == "" {
 		o.Delimiter = s.usual
@@ -138,7 +142,7 @@ func (s *sample) collect(ctx context.Context, src record.Source) (err error) {
 		if s.names, err = sc.header(); err != nil || s.names == nil {
 			return err // an empty file has no columns
 		}
-		s.columns = make([]textinfer.Texts, len(s.names))
+		s.columns = s.newColumns()
 		if !set.named {
 			s.first, _ = set.split(append([]byte(nil), sc.rec...), nil, new([]byte))
 			s.begin()
@@ -169,7 +173,8 @@ func (s *sample) rows(sc *scanner, set *settings) error {
 		var problem string
 		fields, problem = set.split(sc.rec, fields[:0], &scratch)
 		if s.names == nil {
-			s.names, s.columns = placeNames(len(fields)), make([]textinfer.Texts, len(fields))
+			s.names = placeNames(len(fields))
+			s.columns = s.newColumns()
 		}
 		s.records++
 		s.bytes += int64(len(sc.Raw))
@@ -330,17 +335,10 @@ func placeNames(n int) []string {
 
 // join makes one schema of the samples of all files.
 func join(files []record.Source, samples []*sample, o Options, all, dialectOnly bool) (textinfer.Result, error) {
-	var folder textinfer.Hints
-	hints := make([]textinfer.Hints, len(samples))
-	for i, s := range samples {
-		for c := range s.columns {
-			hints[i].Merge(s.columns[c].Hints())
-		}
-		folder.Merge(hints[i])
-	}
 	if err := sameHead(files, samples); err != nil {
 		return textinfer.Result{}, err
 	}
+	reading := newReading(files, samples, o)
 	limit := o.Limits.WithDefaults().Columns
 	table := textinfer.Table{Limit: limit}
 	out := textinfer.Result{Files: len(files), Whole: all, Dialect: make(map[string]int, len(files))}
@@ -358,12 +356,7 @@ func join(files []record.Source, samples []*sample, o Options, all, dialectOnly 
 		if err := s.sameColumns(files[first].Name, samples[first].names, o); err != nil {
 			return out, record.InputFailure(files[i].Name, err)
 		}
-		h := hints[i].Or(folder)
-		h.LastYear = int64(s.limits.Year) + 1
-		if o.Decimal != "" {
-			h.Decimal = o.Decimal[0]
-		}
-		if err := s.resolve(&table, &out, h); err != nil {
+		if err := s.resolve(files[i].Name, &table, &out, reading); err != nil {
 			return out, record.InputFailure(files[i].Name, err)
 		}
 		out.Records = out.Records + s.records
@@ -380,7 +373,8 @@ func join(files []record.Source, samples []*sample, o Options, all, dialectOnly 
 		return out, model.Failf(model.ReasonInput,
 			"no column was found in %s: there is no text; check the export, or name the columns with --schema", named(files))
 	}
-	return out, nil
+	err := finish(&out, reading, samples)
+	return out, err
 }
 
 func named(files []record.Source) string {
@@ -417,14 +411,19 @@ func keptWords(samples []*sample, sc *arrow.Schema) (notes []textinfer.Note) {
 	noted := map[string]bool{}
 	for _, s := range samples {
 		null := map[string]bool{}
+		nulled := map[int]bool{} // columns whose words are null, because other files have a type for them
 		for _, c := range s.dialect.Columns {
+			if slices.Contains(s.spare, c.Field) {
+				nulled[c.Field] = len(c.Null) > 0
+				continue
+			}
 			for _, w := range c.Null {
 				null[w] = true
 			}
 		}
 		for i := range s.columns {
 			fields, _ := sc.FieldsByName(s.names[i])
-			if len(fields) != 1 || fields[0].Type.ID() != arrow.STRING || noted[s.names[i]] {
+			if len(fields) != 1 || fields[0].Type.ID() != arrow.STRING || noted[s.names[i]] || nulled[i] {
 				continue
 			}
 			for _, w := range s.columns[i].NullWords() {
@@ -463,38 +462,4 @@ func (s *sample) sameColumns(file string, want []string, o Options) error {
 	}
 	return fmt.Errorf("its columns are %s, but those of %s are %s; join them by name with --merge-schema, or give a schema with --schema, or leave files out with --exclude",
 		quoteAll(s.names), file, quoteAll(want))
-}
-
-// resolve decides how the values of the file's columns are written, and adds their types to the table.
-func (s *sample) resolve(table *textinfer.Table, out *textinfer.Result, h textinfer.Hints) error {
-	for i := range s.columns {
-		c := &s.columns[i]
-		form, note := c.Resolve(s.names[i], h)
-		if dt, _ := c.Type(); s.options.Decimal == "," && form.Decimal == "" && dt.ID() == arrow.FLOAT64 {
-			form.Decimal = "." // the column is not written as the option states
-		}
-		if note != "" {
-			out.Notes = append(out.Notes, textinfer.Note{Column: s.names[i], Text: note})
-		}
-		if form.Decimal != "" || form.Date != "" || form.Timestamp != "" || form.True != "" || len(form.Null) > 0 {
-			form.Field = i
-			s.dialect.Columns = append(s.dialect.Columns, form)
-			if dt, _ := c.Type(); dt.ID() == arrow.STRING {
-				s.spare = append(s.spare, i)
-			}
-			if out.Converted == nil {
-				out.Converted = map[string]bool{}
-			}
-			out.Converted[s.names[i]] = true
-		}
-		to, err := table.Column(s.names[i])
-		if err != nil {
-			return err
-		}
-		to.Merge(&c.Column)
-	}
-	if s.marked {
-		s.dialect.Null = append(s.dialect.Null, `\N`)
-	}
-	return nil
 }

@@ -75,6 +75,8 @@ type Options struct {
 	Unread []bool            `json:"-"`
 	OnBad  model.OnBadRecord `json:"-"`
 	Limits record.Limits     `json:"-"`
+	// Strict reports whether a column has textvalue.Formats.Strict; nil means that none has.
+	Strict func(column string) bool `json:"-"`
 }
 
 // settings are checked options.

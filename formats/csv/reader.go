@@ -2,6 +2,7 @@ package csv
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,8 @@ type Reader struct {
 	places  []int    // of the file's fields: the column, or -1
 	absent  []int    // columns that the file does not have
 	data    int64    // everything before it is the header
+	rescue  int      // the column for texts that do not fit, or -1; it is one of absent
+	rescued record.Rescued
 
 	direct  *direct // reads regular records; nil until NextColumns
 	fields  []field
@@ -70,7 +73,10 @@ func Open(ctx context.Context, src record.Source, r record.Range, sc *arrow.Sche
 }
 
 // bind makes the builders.
-func (r *Reader) bind(set *settings, file string, sc *arrow.Schema, mem memory.Allocator) error {
+func (r *Reader) bind(set *settings, file string, sc *arrow.Schema, mem memory.Allocator) (err error) {
+	if r.rescue, err = record.RescuedField(sc, set.OnBad); err != nil {
+		return err
+	}
 	if sc.NumFields() == 0 {
 		return model.Failf(model.ReasonUser, "csv: there are no columns to read")
 	}
@@ -81,12 +87,14 @@ func (r *Reader) bind(set *settings, file string, sc *arrow.Schema, mem memory.A
 	r.Batches = textcolumn.NewBatches(file, sc, set.limits, mem, r.fill)
 	for i, f := range sc.Fields() {
 		b := r.Builder.Field(i)
-		a, err := textvalue.NewAppender(b, &set.formats)
+		formats := set.formats
+		formats.Strict = set.Strict != nil && set.Strict(f.Name)
+		a, err := textvalue.NewAppender(b, &formats)
 		if err != nil {
 			r.Release()
 			return model.Failf(model.ReasonUser, "csv: column %q: %w", f.Name, err)
 		}
-		r.columns = append(r.columns, column{Field: f, append: a, build: b, isText: isText(f.Type), formats: set.formats})
+		r.columns = append(r.columns, column{Field: f, append: a, build: b, isText: isText(f.Type), formats: formats})
 	}
 	return nil
 }
@@ -123,9 +131,12 @@ func (r *Reader) start(ctx context.Context, src record.Source, rng record.Range,
 // place finds the column of every field of the file.
 func (r *Reader) place(header []string) error {
 	if header == nil { // none, or the file is empty
-		r.places = make([]int, len(r.columns))
-		for i := range r.places {
-			r.places[i] = i
+		for i := range r.columns {
+			if i == r.rescue {
+				r.absent = append(r.absent, i)
+			} else {
+				r.places = append(r.places, i)
+			}
 		}
 		return nil
 	}
@@ -140,7 +151,7 @@ func (r *Reader) place(header []string) error {
 	var extra []string
 	for _, name := range header {
 		i, ok := byName[name]
-		if !ok {
+		if !ok || i == r.rescue {
 			i = -1
 			extra = append(extra, name)
 		} else {
@@ -152,7 +163,7 @@ func (r *Reader) place(header []string) error {
 	for i, ok := range found {
 		if !ok {
 			r.absent = append(r.absent, i)
-			if !r.set.MissingNull || !r.columns[i].Nullable {
+			if i != r.rescue && (!r.set.MissingNull || !r.columns[i].Nullable) {
 				missing = append(missing, r.columns[i].Name)
 			}
 		}
@@ -193,14 +204,20 @@ func (r *Reader) forms() error {
 			continue
 		}
 		c := &r.columns[r.places[f.Field]]
-		formats := r.set.formats
+		formats := c.formats
 		if f.Decimal != "" { // it was found with the decimal sign of the options
 			formats.Decimal = f.Decimal[0]
 		}
 		if f.True != "" && formats.True == "" {
 			formats.True, formats.False = f.True, f.False
 		}
-		err := formats.SetPatterns(f.Date, f.Timestamp)
+		// A file with only dates can belong to a column of timestamps, and the reverse.
+		pattern := cmp.Or(f.Date, f.Timestamp)
+		if pattern == model.PatternISO {
+			formats.Date, formats.Timestamp = nil, nil
+			pattern = ""
+		}
+		err := formats.SetPatterns(pattern, pattern)
 		if err != nil {
 			return err
 		}
@@ -276,7 +293,7 @@ func (r *Reader) row(n int) error {
 	}
 	values, drop := int64(0), false // values made null; and whether the record is skipped
 	if problem != "" {
-		if err := r.bad(&record.BadRecord{Text: record.Shorten(r.rec), Problem: problem}); err != nil {
+		if err := r.bad(&record.BadRecord{Problem: problem}, r.rec); err != nil {
 			return err
 		}
 		values, drop = 1, r.set.OnBad == model.BadRecordSkip
@@ -294,9 +311,9 @@ func (r *Reader) row(n int) error {
 			continue
 		}
 		if why := r.value(&r.fields[i], c); why != nil {
-			bad := &record.BadRecord{Column: r.columns[c].Name, Field: i + 1, Text: record.Shorten(r.fields[i].text),
-				Problem: why.Error(), Damaged: errors.Is(why, textvalue.ErrUTF8)}
-			if err := r.bad(bad); err != nil {
+			bad := &record.BadRecord{Column: r.columns[c].Name, Field: i + 1, Problem: why.Error(),
+				Damaged: errors.Is(why, textvalue.ErrUTF8), Code: errors.Is(why, textvalue.ErrCode)}
+			if err := r.bad(bad, r.fields[i].text); err != nil {
 				return err
 			}
 			drop = r.set.OnBad == model.BadRecordSkip
@@ -307,10 +324,22 @@ func (r *Reader) row(n int) error {
 			values++
 		}
 	}
-	for _, c := range r.absent {
-		r.columns[c].build.AppendNull()
+	rescued := r.rescued.Take(&r.Seen)
+	if rescued == nil {
+		r.count(n, values, drop)
 	}
-	r.count(n, values, drop)
+	return r.complete(rescued)
+}
+
+// complete appends to the columns that the file does not have.
+func (r *Reader) complete(rescued []byte) error {
+	for _, c := range r.absent {
+		if c != r.rescue || rescued == nil {
+			r.columns[c].build.AppendNull()
+		} else if err := r.columns[c].append(rescued); err != nil {
+			return fmt.Errorf("column %s cannot store JSON: %w", model.RescuedColumn, err)
+		}
+	}
 	return nil
 }
 
@@ -376,8 +405,14 @@ func (c *column) missing(text []byte) bool {
 	return false
 }
 
-// bad applies the policy to a bad record. An error ends the job.
-func (r *Reader) bad(b *record.BadRecord) error { return r.Reject(b, r.set.OnBad, &r.Seen) }
+// bad applies the policy to the text of a bad record or value. An error ends the job.
+func (r *Reader) bad(b *record.BadRecord, text []byte) error {
+	if r.rescue >= 0 {
+		r.rescued.Add(cmp.Or(b.Column, model.RescuedRecord), text)
+	}
+	b.Text = record.Shorten(text)
+	return r.Reject(b, r.set.OnBad, &r.Seen)
+}
 
 // notNull is the error of a value that should become null where null is not allowed.
 func (r *Reader) notNull(i, c int) error {

@@ -69,6 +69,8 @@ type Options struct {
 	Inferred bool
 	// Fixed are the columns whose type the user has set.
 	Fixed []string
+	// Strict reports whether a column has textvalue.Formats.Strict; nil means that none has.
+	Strict func(column string) bool
 }
 
 // OptionsOf are those of a job, for what it writes.
@@ -104,6 +106,7 @@ func (o Options) csv(name string) csv.Options {
 	c.OnBad = o.OnBad
 	c.Limits = o.Limits
 	c.Unread = o.Unread
+	c.Strict = o.Strict
 	c = c.With(o.Dialect)
 	if c.Delimiter == "" {
 		c.Delimiter = csv.DelimiterOf(name)
@@ -117,6 +120,7 @@ func (o Options) ndjson() ndjson.Options {
 	n.OnBad = o.OnBad
 	n.Limits = o.Limits
 	n.Unread = o.Unread
+	n.Strict = o.Strict
 	return n.With(o.Dialect)
 }
 

@@ -36,7 +36,7 @@ func agree(ctx context.Context, files []record.Source, samples []*inference) err
 		if in.listless || (in.fits && page[in.rows] != "") {
 			samples[i] = &inference{options: in.options, limits: in.limits, table: textinfer.Table{Limit: in.table.Limit},
 				shown: cmp.Or(in.rows, lists[0])}
-			err = samples[i].file(ctx, files[i])
+			err = samples[i].sample(ctx, files[i])
 		} else if k := slices.IndexFunc(lists, in.hasField); k >= 0 {
 			err = fmt.Errorf(
 				"it has the list %q and other fields than a page of results, but %s is such a page: use --json-rows %s to read the objects of the list in all files and leave the other fields out, or --json-rows none to read each outer object as one row",

@@ -137,6 +137,9 @@ func (k *block) name(root *node, i int) (column, end int) {
 func (k *block) value(n *node, i int) (f textcolumn.Field, end int) {
 	b := k.Text
 	if n.whole { // its builder reads the JSON
+		if n.rescue {
+			return f, -1
+		}
 		k.scan.i = i
 		if raw, err := k.scan.skip(); err != nil || k.scan.i == len(b) || bytes.IndexByte(raw, '\n') >= 0 {
 			return f, -1
@@ -144,7 +147,7 @@ func (k *block) value(n *node, i int) (f textcolumn.Field, end int) {
 		return textcolumn.Plain(i, k.scan.i), k.scan.i
 	}
 	c := b[i]
-	if c == '"' {
+	if c == '"' && !n.bare {
 		for q := k.Marks.Next(i + 1); q < len(b); q = k.Marks.Next(q + 1) {
 			switch b[q] {
 			case '"':

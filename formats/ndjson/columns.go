@@ -30,8 +30,8 @@ func (r *Reader) prepare(to record.Columns) bool {
 	}
 	for i, n := range r.root.fields {
 		var c *textcolumn.Column
-		if n.append != nil && n.shape != rawJSON {
-			c = textcolumn.New(n.Type, to.Leaves[d.leaves[i]].Leaf, &r.set.formats)
+		if n.append != nil && n.shape != rawJSON && !n.rescue {
+			c = textcolumn.New(n.Type, to.Leaves[d.leaves[i]].Leaf, &n.formats)
 		}
 		if n.whole = c == nil && !n.unread; c != nil {
 			c.Nullable = n.Nullable
@@ -97,7 +97,7 @@ func (r *Reader) convert(to record.Columns) int {
 func (r *Reader) build(to record.Columns, field int) int {
 	d, n := r.direct, r.root.fields[field]
 	bad := r.bad
-	r.bad = func(*record.BadRecord) error { return errIrregular }
+	r.bad = func(*record.BadRecord, []byte) error { return errIrregular }
 	defer func() { r.bad = bad }()
 	fit := 0
 	for ; fit < d.Rows; fit++ {

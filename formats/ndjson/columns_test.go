@@ -92,6 +92,7 @@ func TestNextColumns(t *testing.T) {
 	for seed := range seeds {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		o := Options{OnBad: []model.OnBadRecord{model.BadRecordFail, model.BadRecordSkip, model.BadRecordNull}[rng.IntN(3)],
+			Strict:      func(string) bool { return seed%2 == 1 },
 			IgnoreExtra: rng.IntN(2) == 0}
 		if rng.IntN(4) == 0 {
 			o.Encoding = "windows-1252"

@@ -31,7 +31,7 @@ func Infer(ctx context.Context, files []record.Source, o Options, l textinfer.Li
 	samples := make([]*inference, len(picked))
 	err = parallel.Each(ctx, runtime.GOMAXPROCS(0), len(picked), func(i int) error {
 		in := &inference{options: o, limits: l, table: textinfer.Table{Limit: set.limits.Columns}}
-		if err := in.file(ctx, picked[i]); err != nil {
+		if err := in.sample(ctx, picked[i]); err != nil {
 			return record.InputFailure(picked[i].Name, err)
 		}
 		samples[i] = in
@@ -43,7 +43,12 @@ func Infer(ctx context.Context, files []record.Source, o Options, l textinfer.Li
 	if err := agree(ctx, picked, samples); err != nil {
 		return textinfer.Result{}, err
 	}
+	forms, err := formsOf(l.Feed.Known, o, picked, samples)
+	if err != nil {
+		return textinfer.Result{}, err
+	}
 	out, err := merge(picked, samples, set, len(picked) == len(files))
+	out.Forms = forms
 	if l.DialectOnly {
 		err = nil
 	}
@@ -135,6 +140,7 @@ type inference struct {
 	limits  textinfer.Limits
 	table   textinfer.Table
 	shown   string // the field that has the rows, if other files show it
+	earlier patterns
 
 	form
 	records int64
@@ -328,6 +334,7 @@ func (in *inference) value(c *textinfer.Column) error {
 		var b []byte
 		if b, err = in.string(); err == nil {
 			c.AddString(b, &in.set.formats)
+			in.earlier.add(b)
 		}
 	case isObject:
 		c.Object()

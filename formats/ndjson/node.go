@@ -28,14 +28,17 @@ const (
 // node is a column, or a part of one, with the builder of its values.
 type node struct {
 	arrow.Field
-	shape  shape
-	build  array.Builder
-	append textvalue.Appender // nil for nested types
-	size   int                // of a list of fixed size; else -1
-	unread bool               // its values are not needed
-	whole  bool               // of a column: block leaves its values to the builder
-	width  int64              // bytes that a value takes even if it is null
-	key    string             // the name and the colon as most programs write them; "" if the name needs escapes
+	shape   shape
+	build   array.Builder
+	append  textvalue.Appender // nil for nested types
+	size    int                // of a list of fixed size; else -1
+	unread  bool               // its values are not needed
+	rescue  bool               // it is the column for texts that do not fit, and no field of the objects
+	bare    bool               // it has numbers, which must not be in strings
+	formats textvalue.Formats  // of append
+	whole   bool               // of a column: block leaves its values to the builder
+	width   int64              // bytes that a value takes even if it is null
+	key     string             // the name and the colon as most programs write them; "" if the name needs escapes
 
 	fields []*node // of an object; of a list the element; of a mapping key and value
 	byName map[string]int
@@ -44,7 +47,7 @@ type node struct {
 }
 
 // newNode makes the node of a field for the builder of its values.
-func newNode(f arrow.Field, b array.Builder, set *settings, depth int) (*node, error) {
+func newNode(f arrow.Field, b array.Builder, set *settings, depth int, strict bool) (*node, error) {
 	if depth >= set.limits.Depth {
 		return nil, fmt.Errorf("types are nested deeper than the limit of %d", set.limits.Depth)
 	}
@@ -53,6 +56,8 @@ func newNode(f arrow.Field, b array.Builder, set *settings, depth int) (*node, e
 		return nil, fmt.Errorf("%s takes %d bytes even where it is null, more than a record may have (%d)",
 			sqltype.Name(f.Type), n.width, set.limits.RecordBytes)
 	}
+	n.formats = set.formats
+	n.formats.Strict = strict
 	var err error
 	switch b := b.(type) {
 	case *array.StructBuilder:
@@ -82,7 +87,8 @@ func newNode(f arrow.Field, b array.Builder, set *settings, depth int) (*node, e
 		err = n.children([]arrow.Field{dt.ElemField()}, func(int) array.Builder { return b.ValueBuilder() }, set, depth)
 	default:
 		n.shape = shapeOf(f.Type)
-		n.append, err = textvalue.NewAppender(b, &set.formats)
+		n.append, err = textvalue.NewAppender(b, &n.formats)
+		n.bare = strict && n.shape == number && !arrow.IsDecimal(f.Type.ID()) // programs write decimals as strings
 	}
 	return n, err
 }
@@ -119,7 +125,11 @@ func (n *node) children(fields []arrow.Field, builder func(int) array.Builder, s
 		if _, twice := n.byName[f.Name]; twice && n.shape == object {
 			return fmt.Errorf("two fields are named %q", f.Name)
 		}
-		c, err := newNode(f, builder(i), set, depth+1)
+		strict := n.formats.Strict
+		if n.build == nil { // the root
+			strict = set.Strict != nil && set.Strict(f.Name)
+		}
+		c, err := newNode(f, builder(i), set, depth+1, strict)
 		if err != nil {
 			return fmt.Errorf("%q: %w", f.Name, err)
 		}

@@ -2,6 +2,8 @@
 package ndjson
 
 import (
+	"cmp"
+
 	"github.com/sluice-engine/sluice/formats/charset"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/textvalue"
@@ -28,6 +30,8 @@ type Options struct {
 	// FindRows makes Infer find Rows in a page of results, unless it is one of the Known columns.
 	FindRows bool     `json:"-"`
 	Known    []string `json:"-"`
+	// KnownRows is Rows of the dataset's earlier files. Infer takes it for a file that has such a list.
+	KnownRows string `json:"-"`
 
 	// IgnoreExtra ignores fields of objects that the schema lacks. Otherwise such a record is bad,
 	// because the values would be lost.
@@ -37,6 +41,8 @@ type Options struct {
 	Unread []bool            `json:"-"`
 	OnBad  model.OnBadRecord `json:"-"`
 	Limits record.Limits     `json:"-"`
+	// Strict reports whether a column has textvalue.Formats.Strict; nil means that none has.
+	Strict func(column string) bool `json:"-"`
 }
 
 // settings are checked options.
@@ -56,6 +62,8 @@ func (o Options) With(d *model.Dialect) Options {
 		o.Encoding = d.Encoding
 	}
 	o.Arrangement, o.Rows = d.JSON, d.Rows
+	o.DateFormat = cmp.Or(o.DateFormat, d.DateFormat)
+	o.TimestampFormat = cmp.Or(o.TimestampFormat, d.TimestampFormat)
 	return o
 }
 

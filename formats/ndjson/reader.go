@@ -22,6 +22,9 @@ type Reader struct {
 	textcolumn.Batches
 	root *node
 
+	rescue  *node // the column for texts that do not fit; nil if there is none
+	rescued record.Rescued
+
 	direct  *direct // reads regular objects; nil until NextColumns
 	checked bool    // the line was checked to be JSON
 }
@@ -38,6 +41,10 @@ func Open(ctx context.Context, src record.Source, r record.Range, sc *arrow.Sche
 	if sc.NumFields() == 0 {
 		return nil, model.Failf(model.ReasonUser, "ndjson: %s: there are no columns to read", src.Name)
 	}
+	rescue, err := record.RescuedField(sc, set.OnBad)
+	if err != nil {
+		return nil, err
+	}
 	rd := &Reader{}
 	rd.Batches = textcolumn.NewBatches(src.Name, sc, set.limits, mem, rd.fill)
 	rd.set = set
@@ -52,6 +59,11 @@ func Open(ctx context.Context, src record.Source, r record.Range, sc *arrow.Sche
 	rd.root.Nullable = rd.root.nullable()
 	for i, c := range rd.root.fields {
 		c.unread = i < len(o.Unread) && o.Unread[i]
+	}
+	if rescue >= 0 {
+		rd.rescue = rd.root.fields[rescue]
+		rd.rescue.rescue = true
+		rd.rescue.key = ""
 	}
 	rd.source, err = open(ctx, src, r, set)
 	if err != nil {
@@ -87,6 +99,9 @@ func (r *Reader) fill(rows int, limit int64) (n int, size int64, err error) {
 			if err := r.object(n); err != nil {
 				return 0, 0, err
 			}
+			if err := r.appendRescued(); err != nil {
+				return 0, 0, err
+			}
 			n++
 		}
 		size += max(int64(len(r.Raw)), r.cost)
@@ -119,9 +134,28 @@ func (r *Reader) object(n int) error {
 	if r.root.fields[0].build.Len() <= n { // the line was no object
 		r.repair(n)
 	}
-	if r.nulls > 0 {
+	r.countNulls()
+	return nil
+}
+
+// countNulls counts the values of the object that became null and are lost.
+func (r *Reader) countNulls() {
+	if r.nulls > 0 && r.rescue == nil {
 		r.Seen.NulledRecords++
 		r.Seen.NulledValues += r.nulls
+	}
+}
+
+// appendRescued appends the texts of the object that did not fit, if there is a column for them.
+func (r *Reader) appendRescued() error {
+	if r.rescue == nil {
+		return nil
+	}
+	text := r.rescued.Take(&r.Seen)
+	if text == nil {
+		r.rescue.build.AppendNull()
+	} else if err := r.rescue.append(text); err != nil {
+		return fmt.Errorf("column %s cannot store JSON: %w", model.RescuedColumn, err)
 	}
 	return nil
 }
@@ -131,8 +165,8 @@ func (r *Reader) broken(n int, err error) error {
 	r.repair(n)
 	var syntax *syntaxError
 	if errors.As(err, &syntax) {
-		b := &record.BadRecord{Column: syntax.column, Text: record.Shorten(r.b), Problem: syntax.Error(), Damaged: true}
-		err = r.treat(b)
+		b := &record.BadRecord{Column: syntax.column, Problem: syntax.Error(), Damaged: true}
+		err = r.treat(b, r.b)
 		if err == nil && !r.root.Nullable {
 			b.Problem += ", and not every column can become null"
 			err = &notNull{b}
@@ -142,8 +176,7 @@ func (r *Reader) broken(n int, err error) error {
 	var null *notNull
 	switch {
 	case err == nil:
-		r.Seen.NulledRecords++
-		r.Seen.NulledValues += r.nulls
+		r.countNulls()
 	case errors.Is(err, errDrop):
 		r.Dropped = append(r.Dropped, n)
 		r.Seen.SkippedRecords++
@@ -165,14 +198,14 @@ func (r *Reader) broken(n int, err error) error {
 func (r *Reader) repair(n int) {
 	for _, c := range r.root.fields {
 		c.repair()
-		for c.build.Len() <= n {
+		for !c.rescue && c.build.Len() <= n {
 			c.build.AppendNull()
 		}
 	}
 }
 
 // doubt handles a value that does not fit. If the line is not valid JSON, that is the error to report.
-func (r *Reader) doubt(b *record.BadRecord) error {
+func (r *Reader) doubt(b *record.BadRecord, text []byte) error {
 	if !r.checked {
 		whole := scanner{b: r.b, deep: r.deep, nan: true}
 		for more := true; more; more = whole.peek() == '{' {
@@ -185,11 +218,19 @@ func (r *Reader) doubt(b *record.BadRecord) error {
 		}
 		r.checked = true
 	}
-	return r.treat(b)
+	return r.treat(b, text)
 }
 
-// treat applies the policy to a bad record.
-func (r *Reader) treat(b *record.BadRecord) error {
+// treat applies the policy to the text of a bad record or value.
+func (r *Reader) treat(b *record.BadRecord, text []byte) error {
+	b.Text = record.Shorten(text)
+	if r.rescue != nil {
+		name := b.Column
+		if name == "" || b.Damaged {
+			name = model.RescuedRecord
+		}
+		r.rescued.Add(name, text)
+	}
 	if err := r.Reject(b, r.set.OnBad, &r.Seen); err != nil || r.set.OnBad != model.BadRecordSkip {
 		return err
 	}

@@ -78,6 +78,8 @@ func sniff(src record.Source, o Options) (f form, err error) {
 	switch {
 	case o.Rows != "" && o.Rows != model.JSONRowsNone:
 		f.dialect.Rows = o.Rows
+	case o.Rows == "" && !slices.Contains(o.Known, o.KnownRows) && hasList(decoded, o.KnownRows):
+		f.dialect.Rows = o.KnownRows
 	case o.FindRows && f.page && !slices.Contains(o.Known, f.rows):
 		f.dialect.Rows = f.rows
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/array"
 
 	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/formats/textvalue"
 )
 
 // parser reads objects into the builders of nodes.
@@ -18,9 +19,9 @@ type parser struct {
 	path    []step
 	nulls   int64 // values of the record made null
 	cost    int64 // bytes that the elements of its lists take, however short they are written
-	// bad is called for every value that does not fit. It returns nil if the value becomes null, and a
+	// bad is called with the text of every value that does not fit. It returns nil if the value becomes null, and a
 	// *syntaxError if the line as a whole is invalid.
-	bad func(*record.BadRecord) error
+	bad func(b *record.BadRecord, text []byte) error
 }
 
 // errDrop stops the parser at a record that is skipped.
@@ -59,7 +60,7 @@ func (p *parser) fields(n *node) error {
 		if err != nil {
 			return err
 		}
-		if i < 0 {
+		if i < 0 || n.fields[i].rescue {
 			err = p.extra(name)
 		} else if c := n.fields[i]; n.seen[i] == n.object {
 			guess, err = i+1, p.twice(c)
@@ -85,7 +86,7 @@ func (p *parser) fields(n *node) error {
 		}
 	}
 	for i, c := range n.fields {
-		if n.seen[i] == n.object {
+		if n.seen[i] == n.object || c.rescue {
 			continue
 		}
 		if c.Nullable || c.unread {
@@ -136,10 +137,10 @@ func (p *parser) extra(name []byte) error {
 	if err != nil || p.set.IgnoreExtra {
 		return err
 	}
-	b := &record.BadRecord{Column: join(pathOf(p.path), field), Text: record.Shorten(raw), Unknown: true,
+	b := &record.BadRecord{Column: join(pathOf(p.path), field), Unknown: true,
 		Problem: "is a field that the schema does not have, so that its value would be lost; add it to the schema"}
 	p.nulls++
-	return p.bad(b)
+	return p.bad(b, raw)
 }
 
 // twice handles a second value of the same field.
@@ -149,8 +150,8 @@ func (p *parser) twice(c *node) error {
 		return err
 	}
 	p.nulls++
-	return p.bad(&record.BadRecord{Column: join(pathOf(p.path), c.Name), Text: record.Shorten(raw),
-		Problem: "is a second value of the same field"})
+	return p.bad(&record.BadRecord{Column: join(pathOf(p.path), c.Name),
+		Problem: "is a second value of the same field"}, raw)
 }
 
 func join(path, name string) string {
@@ -163,8 +164,13 @@ func join(path, name string) string {
 // misfit handles a value that does not fit: it becomes null, or the error ends the record. The value was
 // consumed before.
 func (p *parser) misfit(n *node, raw []byte, why string) error {
-	b := &record.BadRecord{Column: pathOf(p.path), Text: record.Shorten(raw), Problem: why}
-	if err := p.bad(b); err != nil {
+	return p.reject(n, raw, &record.BadRecord{Problem: why})
+}
+
+// reject is misfit with the description of the value.
+func (p *parser) reject(n *node, raw []byte, b *record.BadRecord) error {
+	b.Column = pathOf(p.path)
+	if err := p.bad(b, raw); err != nil {
 		return err
 	}
 	if !n.Nullable {
@@ -211,7 +217,7 @@ func (p *parser) value(n *node) error {
 		if err != nil {
 			return err
 		}
-		return p.add(n, s)
+		return p.addString(n, s)
 	case n.shape == number && k == isNumber:
 		s, err := p.number()
 		if err != nil {
@@ -235,9 +241,20 @@ func (p *parser) value(n *node) error {
 // add appends the text of a value.
 func (p *parser) add(n *node, s []byte) error {
 	if err := n.append(s); err != nil {
-		return p.misfit(n, s, fmt.Sprintf("%s: it is a %s", err, n.describe()))
+		return p.reject(n, s, &record.BadRecord{Problem: fmt.Sprintf("%s: it is a %s", err, n.describe()),
+			Code: errors.Is(err, textvalue.ErrCode)})
 	}
 	return nil
+}
+
+// addString appends the text of a string. Inference keeps a number in a string as text.
+func (p *parser) addString(n *node, s []byte) error {
+	if n.bare {
+		if _, err := textvalue.ParseFloat64(s); err == nil && textvalue.Classify(s, nil) != textvalue.FormNaN {
+			return p.reject(n, s, &record.BadRecord{Problem: "is a string and no number: it is a " + n.describe(), Code: true})
+		}
+	}
+	return p.add(n, s)
 }
 
 func (p *parser) null(n *node) error {
@@ -312,8 +329,8 @@ func (p *parser) mapping(n *node) error {
 				return serr
 			}
 			p.nulls++ // a pair without a key cannot be stored
-			return p.bad(&record.BadRecord{Column: pathOf(p.path), Text: record.Shorten(raw),
-				Problem: fmt.Sprintf("belongs to a key that %s: it is a %s", err, key.describe())})
+			return p.bad(&record.BadRecord{Column: pathOf(p.path),
+				Problem: fmt.Sprintf("belongs to a key that %s: it is a %s", err, key.describe())}, raw)
 		}
 		return p.value(value)
 	})

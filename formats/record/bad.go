@@ -19,7 +19,10 @@ type Counts struct {
 	// each.
 	NulledRecords int64
 	NulledValues  int64
-	// First are the first few of the bad records, under Skip and Null.
+	// RescuedRecords and RescuedValues take their place under Rescue.
+	RescuedRecords int64
+	RescuedValues  int64
+	// First are the first few of the bad records, unless the policy is Fail.
 	First []BadRecord
 }
 
@@ -32,6 +35,8 @@ func (c *Counts) Add(o Counts) {
 	c.SkippedRecords += o.SkippedRecords
 	c.NulledRecords += o.NulledRecords
 	c.NulledValues += o.NulledValues
+	c.RescuedRecords += o.RescuedRecords
+	c.RescuedValues += o.RescuedValues
 	for i := 0; i < len(o.First) && len(c.First) < maxExamples; i++ {
 		c.First = append(c.First, o.First[i])
 	}
@@ -63,6 +68,8 @@ type BadRecord struct {
 	Damaged bool
 	// Unknown is true for a field that the schema lacks.
 	Unknown bool
+	// Code is true for a text that is read as a number only if the user sets the type of its column.
+	Code bool
 }
 
 func (b *BadRecord) Error() string {

@@ -37,13 +37,9 @@ func New(dt arrow.DataType, leaf *schema.Column, formats *textvalue.Formats) *Co
 	}
 	switch dt := dt.(type) {
 	case *arrow.Int64Type:
-		if formats.Decimal == 0 {
-			c.convert = numbers(int64Of)
-		}
+		c.convert = numbers(int64s(textvalue.NewInt64s(formats)))
 	case *arrow.Float64Type:
-		if formats.Decimal == 0 {
-			c.convert = numbers(float64Of)
-		}
+		c.convert = numbers(float64s(textvalue.NewFloat64s(formats), formats.Decimal != ','))
 	case *arrow.TimestampType:
 		c.convert = numbers(times(textvalue.NewStamps(dt, formats)))
 	case *arrow.StringType:
@@ -139,21 +135,30 @@ func (c *Column) null(f *Fields, x Field, def []uint8) bool {
 	return c.isNull(text) || c.Missing != nil && c.Missing(text)
 }
 
-// int64Of returns a whole number.
-func int64Of(f *Fields, x Field) (uint64, bool) {
-	if v, ok := f.digits(x); ok {
-		return v, true
-	}
-	if rest, ok := f.unsigned(x); ok {
-		if v, ok := f.digits(rest); ok {
-			return -v, true
+// int64s returns whole numbers. parse reads those that are more than a sign and digits.
+func int64s(parse func(text []byte) (int64, error)) func(f *Fields, x Field) (uint64, bool) {
+	return func(f *Fields, x Field) (uint64, bool) {
+		if v, ok := f.digits(x); ok && !f.padded(x) {
+			return v, true
 		}
+		if rest, ok := f.unsigned(x); ok {
+			if v, ok := f.digits(rest); ok && !f.padded(rest) {
+				return -v, true
+			}
+		}
+		if x.Null() || x.size&maxText == 0 {
+			return 0, false
+		}
+		v, err := parse(f.Bytes(x))
+		return uint64(v), err == nil
 	}
-	if x.Null() {
-		return 0, false
-	}
-	v, err := textvalue.ParseInt64(f.Bytes(x))
-	return uint64(v), err == nil
+}
+
+// padded reports whether a number in Text begins with a zero that it does not need. The text 0 is mostly followed by a
+// delimiter; if it is not, the result is true, which only costs time.
+func (f *Fields) padded(x Field) bool {
+	at := int(x.At)
+	return at+1 >= len(f.Text) || binary.LittleEndian.Uint16(f.Text[at:])&0xf0ff == 0x3030
 }
 
 // digits returns the value of a field that consists of 1 to 16 digits.
@@ -177,25 +182,27 @@ func (f *Fields) digits(x Field) (v uint64, ok bool) {
 // powers of ten by which short numbers are divided: exact, so that the quotient is the nearest float.
 var powers = [8]float64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7}
 
-// float64Of returns the bits of a number.
-func float64Of(f *Fields, x Field) (uint64, bool) {
-	if v, ok := f.decimal(x); ok {
-		return math.Float64bits(v), true
-	}
-	if rest, ok := f.unsigned(x); ok {
-		if v, ok := f.decimal(rest); ok {
-			return math.Float64bits(-v), true
+// float64s returns the bits of numbers. parse reads those that are not short, and all if the decimal sign is no point.
+func float64s(parse func(text []byte) (float64, error), point bool) func(f *Fields, x Field) (uint64, bool) {
+	return func(f *Fields, x Field) (uint64, bool) {
+		if v, ok := f.decimal(x); ok && point && !f.padded(x) {
+			return math.Float64bits(v), true
 		}
+		if rest, ok := f.unsigned(x); ok && point {
+			if v, ok := f.decimal(rest); ok && !f.padded(rest) {
+				return math.Float64bits(-v), true
+			}
+		}
+		if x.Null() || x.size&maxText == 0 {
+			return 0, false
+		}
+		v, err := parse(f.Bytes(x))
+		return math.Float64bits(v), err == nil
 	}
-	if x.Null() {
-		return 0, false
-	}
-	v, err := textvalue.ParseFloat64(f.Bytes(x))
-	return math.Float64bits(v), err == nil
 }
 
 // decimal returns the value of a field of at most eight digits, or of seven and a point. The digits before the point
-// move by one byte, and the number of digits after it selects the divisor.
+// move by one byte, and the number of digits after it selects the divisor. There must be such digits.
 func (f *Fields) decimal(x Field) (float64, bool) {
 	const points = 0x2e2e2e2e2e2e2e2e
 	word, ok := f.short(x)
@@ -211,7 +218,7 @@ func (f *Fields) decimal(x Field) (float64, bool) {
 	at := bits.TrailingZeros64(found) / 8 // the first point
 	before := uint64(1)<<(8*at) - 1
 	v, ok := digits8(word&^(before<<8|0xff) | word&before<<8 | '0')
-	return float64(v) / powers[7-at], ok && x.size&^flagQuoted > 1
+	return float64(v) / powers[7-at], ok && at < 7
 }
 
 const ones = 0x0101010101010101

@@ -288,7 +288,7 @@ func (s *Records) LineNumber() (int64, error) {
 // Reject applies a policy to a bad record, which is the one that Next found. It returns the failure that ends the job,
 // or adds the record to the examples in seen.
 func (s *Records) Reject(b *record.BadRecord, policy model.OnBadRecord, seen *record.Counts) (err error) {
-	end := policy != model.BadRecordSkip && policy != model.BadRecordNull
+	end := policy == "" || policy == model.BadRecordFail
 	if !end && !seen.WantsExample() {
 		return nil
 	}

@@ -2,6 +2,7 @@ package textinfer
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -138,48 +139,37 @@ func (d *dates) add(b []byte, f *textvalue.Formats) bool {
 
 func hasDigit(b []byte) bool { return b[0]-'0' <= 9 || b[len(b)-1]-'0' <= 9 }
 
-// order is the order of day and month that the values show.
-func (d *dates) order() (o Order) {
+// likely returns the forms that fit all values and are plausible. lastYear is that of Hints.
+func (d *dates) likely(lastYear int64) (found []dateForm) {
+	if len(d.short(math.MaxInt64)) > 0 {
+		return d.short(cmp.Or(lastYear, math.MaxInt64))
+	}
+	if d.iso {
+		return dateForms[isoForm : isoForm+1]
+	}
 	for i, f := range dateForms {
-		if d.seen && d.fits>>i&1 != 0 {
-			if f.order == 0 || o != 0 && o != f.order {
-				return 0
-			}
-			o = f.order
+		if d.fits>>i&1 != 0 {
+			found = append(found, f)
 		}
 	}
-	return o
+	return found
 }
 
 // date decides the pattern.
 func (t *Texts) date(name string, h Hints) (date, timestamp, note string) {
-	order := t.dates.order()
-	if order == 0 {
-		order = h.Order
-	}
-	var found []dateForm
-	for i, f := range dateForms {
-		if t.dates.fits>>i&1 != 0 && (f.order == 0 || order != DayFirst && order != MonthFirst || f.order == order) {
-			found = append(found, f)
-		}
-	}
-	if t.dates.iso {
-		found = dateForms[isoForm : isoForm+1]
-	}
-	if short := t.dates.short(math.MaxInt64); len(short) > 0 {
-		if found = t.dates.short(h.lastYear()); len(found) != 1 {
-			t.asText()
-			return "", "", t.dates.advice(found, short)
-		}
-		if found[0].version() {
-			t.asText()
-			return "", "", ""
-		}
-	}
-	switch {
+	found, short := t.dates.likely(h.LastYear), t.dates.short(math.MaxInt64)
+	switch i, known := placeOfPattern[h.Pattern]; {
+	case known && t.dates.fits>>i&1 != 0:
+		found = dateForms[i : i+1]
+	case len(short) > 0 && len(found) != 1:
+		t.asText()
+		return "", "", t.dates.advice(found, short)
 	case len(found) == 0:
 		t.asText()
 		return "", "", fmt.Sprintf("dates written in different ways, such as %q", t.dates.example)
+	case found[0].version():
+		t.asText()
+		return "", "", ""
 	case len(found) > 1 && found[0].order != 0:
 		t.asText()
 		return "", "", fmt.Sprintf("%q can be two dates; %s '%s' or '%s' decides", t.dates.example, t.dates.option(),
@@ -305,15 +295,16 @@ func equalFold(b []byte, lower string) bool {
 	return true
 }
 
-// boolean returns the words for true and false; without both of a pair, or with others, the column is text.
-func (t *Texts) boolean() (yes, no, note string) {
+// boolean returns the words for true and false; without both of a pair or a hint, or with others, the column is
+// text.
+func (t *Texts) boolean(h Hints) (yes, no, note string) {
 	if t.bools.given && t.bools.seen == 0 {
 		t.seen |= form(textvalue.FormBool)
 		return "", "", ""
 	}
 	for i, pair := range boolWords {
 		both := uint32(3) << (2 * i)
-		if t.bools.seen&both == both && t.bools.others(i) {
+		if (t.bools.seen&both == both || pair[0] == h.True) && t.bools.others(i) {
 			t.seen |= form(textvalue.FormBool)
 			return pair[0], pair[1], ""
 		}

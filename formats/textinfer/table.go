@@ -85,6 +85,8 @@ type Result struct {
 	Converted map[string]bool
 	// Found describes the dialects in words.
 	Found []string
+	// Forms are those of Limits.Feed and of these files.
+	Forms model.Forms
 }
 
 // AddDialect adds the dialect of a file.
@@ -172,6 +174,8 @@ type Limits struct {
 	DialectOnly bool
 	// Year is the current one. Dates whose years have two digits are not after the next one. Default: that of the clock.
 	Year int
+	// Feed is what earlier jobs have read.
+	Feed Feed
 }
 
 // The text that is read for a sample: in all, and the least and the most of one file.

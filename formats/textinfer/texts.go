@@ -2,8 +2,8 @@ package textinfer
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
@@ -32,6 +32,11 @@ type Texts struct {
 	dates   dates
 	bools   bools
 	nulls   []string
+
+	expected []expected
+	// iso are the forms of the texts that are in ISO 8601 and do not fit the pattern of an option; numISO counts them.
+	iso    seen
+	numISO int
 }
 
 // numbers are those that are not in the standard form, as with a decimal comma.
@@ -46,9 +51,11 @@ type numbers struct {
 	differ bool
 	// brackets are set by a number in brackets, signs by one without them. Without the latter, (1) is a text.
 	brackets, signs bool
-	// grouped is set by a number in the standard form that can be a whole number with a separator: 1.234.
-	grouped bool
-	example string
+	// grouped is a number in the standard form that can be a whole number with a separator: 1.234.
+	grouped string
+	// separated is a number that can have a separator of thousands.
+	separated string
+	example   string
 }
 
 // maxTexts is the number of plain texts in a column after which other texts are no longer looked at for another form.
@@ -61,12 +68,18 @@ const maxOddText = 40
 func (t *Texts) Add(b []byte, f *textvalue.Formats) {
 	k := textvalue.Classify(b, f)
 	t.values++
+	for i := range t.expected {
+		t.expected[i].add(b)
+	}
 	switch k {
 	case textvalue.FormZone:
 		t.plain = true
 	case textvalue.FormText:
 		if (t.texts < maxTexts || t.texts < t.values/100) && len(b) <= maxOddText && t.odd(b, f) {
 			return
+		}
+		if f != nil && (f.Date != nil || f.Timestamp != nil) && t.numISO == t.texts {
+			t.addISO(b)
 		}
 		if t.plain && len(b) <= maxNullText {
 			t.null(b)
@@ -76,9 +89,7 @@ func (t *Texts) Add(b []byte, f *textvalue.Formats) {
 			t.text = record.Shorten(b)
 		}
 	case textvalue.FormFloat, textvalue.FormRounded:
-		if !t.plain {
-			t.float(b)
-		}
+		t.float(b)
 	case textvalue.FormDate, textvalue.FormLocal:
 		if f == nil || f.Date == nil && f.Timestamp == nil {
 			t.dates.addISO(b, k)
@@ -91,11 +102,43 @@ func (t *Texts) Add(b []byte, f *textvalue.Formats) {
 func (t *Texts) float(b []byte) {
 	b = bytes.TrimSpace(b)
 	t.versions.add(b)
-	if isGrouped(b) {
-		t.numbers.grouped = true
-	} else {
+	if !isGrouped(b) {
 		t.numbers.notComma = true
+	} else if t.numbers.grouped == "" {
+		t.numbers.grouped = string(b)
 	}
+}
+
+// addISO counts a text if it is a date or a timestamp without the patterns of the options.
+func (t *Texts) addISO(b []byte) {
+	if k := textvalue.Classify(b, nil); k != textvalue.FormText && k != textvalue.FormZone {
+		t.iso |= form(k)
+		t.numISO++
+	}
+}
+
+// onlyISO reports whether all values are in ISO 8601, and do not fit the pattern of an option.
+func (t *Texts) onlyISO() bool {
+	return t.numISO > 0 && t.numISO == t.texts && t.seen == form(textvalue.FormText)
+}
+
+// isText reports whether the values are text in every spelling.
+func (t *Texts) isText() bool {
+	for i := range t.expected {
+		if t.expected[i].fits() {
+			return false
+		}
+	}
+	return t.plain || t.kinds() > 1
+}
+
+// onlyNulls reports whether all values are words for null.
+func (t *Texts) onlyNulls() bool { return len(t.nulls) > 0 && !t.plain && t.kinds() == 0 }
+
+// isString reports whether the type of the column is text. It is for use after Resolve.
+func (t *Texts) isString() bool {
+	dt, _ := t.Type()
+	return dt.ID() == arrow.STRING
 }
 
 // isGrouped reports whether a number with a point can also be a whole number with a separator: 1.234, but not 0.234.
@@ -180,8 +223,32 @@ func (n *numbers) add(b []byte) bool {
 	if isPoint && isComma || n.example == "" {
 		n.example = record.Shorten(b)
 	}
+	if n.separated == "" && max(len(point), len(comma)) > len("999") {
+		if (isPoint && separator(b, ".") != "") || (!isPoint && separator(b, ",") != "") {
+			n.separated = string(b)
+		}
+	}
 	return true
 }
+
+// separator returns the separator of thousands in a number with a decimal sign; "" if it has none.
+func separator(b []byte, decimal string) string {
+	whole, _, _ := strings.Cut(string(b), decimal)
+	isDigit := func(r rune) bool { return r >= '0' && r <= '9' }
+	groups := strings.FieldsFunc(strings.TrimFunc(whole, func(r rune) bool { return !isDigit(r) }), isDigit)
+	if len(groups) == 0 {
+		return ""
+	}
+	return groups[0]
+}
+
+// thousands returns the separator of thousands that the numbers have with a decimal sign; "" if none has one.
+func (n *numbers) thousands(decimal string) string {
+	return cmp.Or(separator([]byte(n.separated), decimal), separator([]byte(n.grouped), decimal))
+}
+
+// ambiguous returns a number that fits both decimal signs.
+func (n *numbers) ambiguous() string { return cmp.Or(n.grouped, n.example) }
 
 // decimal is the decimal sign of the column's numbers; 0 if it is not known.
 func (n *numbers) decimal() byte {
@@ -240,61 +307,26 @@ func (v *versions) found() string {
 	return least
 }
 
-// Hints are what other columns and files show of the way in which values are written. They decide where a column alone
-// is ambiguous.
+// Hints are what other columns, files and jobs show of the way in which values are written. They decide where a column
+// alone is ambiguous.
 type Hints struct {
-	Decimal byte // 0 if it is not known
-	Order   Order
+	model.Spelling
+	// Open states that values which fit several spellings stay text, also those in the standard form.
+	Open bool
+	// Typed states that the column has another type than text, so that words for null are no text.
+	Typed bool
 	// LastYear is the last one that dates have whose years have two digits; 0 is 2068, the last one possible.
 	LastYear int64
-}
-
-func (h Hints) lastYear() int64 {
-	if h.LastYear == 0 {
-		return math.MaxInt64
-	}
-	return h.LastYear
-}
-
-// Hints returns what the column shows.
-func (t *Texts) Hints() Hints {
-	if t.plain {
-		return Hints{}
-	}
-	return Hints{Decimal: t.numbers.decimal(), Order: t.dates.order()}
-}
-
-// Merge adds the hints of another column. Hints that differ are none.
-func (h *Hints) Merge(o Hints) {
-	if h.Decimal == 0 {
-		h.Decimal = o.Decimal
-	} else if o.Decimal != 0 && o.Decimal != h.Decimal {
-		h.Decimal = conflict
-	}
-	if h.Order == 0 {
-		h.Order = o.Order
-	} else if o.Order != 0 && o.Order != h.Order {
-		h.Order = conflict
-	}
-}
-
-// conflict is the value of a hint for which there is evidence of both kinds.
-const conflict = 255
-
-// Or returns the hints with what is missing taken from others.
-func (h Hints) Or(o Hints) Hints {
-	if h.Decimal == 0 {
-		h.Decimal = o.Decimal
-	}
-	if h.Order == 0 {
-		h.Order = o.Order
-	}
-	return h
 }
 
 // Resolve decides how the values are written. It returns the form, which is empty for a column in the standard form,
 // and a note if the column is text because its values are ambiguous. Afterwards the Column has the types of all values.
 func (t *Texts) Resolve(name string, h Hints) (f model.ColumnForm, note string) {
+	for i := range t.expected {
+		if e := &t.expected[i]; e.fits() && e.isIn(h.Spelling) {
+			return t.as(e), ""
+		}
+	}
 	if t.plain || t.kinds() > 1 {
 		if t.plain && t.texts > 0 {
 			f, note = t.rest(name, h)
@@ -305,19 +337,19 @@ func (t *Texts) Resolve(name string, h Hints) (f model.ColumnForm, note string) 
 	switch {
 	case t.numbers.brackets && !t.numbers.signs && t.seen&anyNumber == 0:
 		t.asText()
-	case t.numbers.seen, t.numbers.grouped && !t.numbers.notComma && h.Decimal == ',':
+	case t.numbers.seen, t.numbers.grouped != "" && !t.numbers.notComma && (h.Decimal == "," || h.Open):
 		f.Decimal, note = t.number(name, h)
 	case t.dates.seen:
 		f.Date, f.Timestamp, note = t.date(name, h)
 	case t.bools.seen != 0 || t.bools.given:
-		f.True, f.False, note = t.boolean()
+		f.True, f.False, note = t.boolean(h)
 	case t.versions.found() != "":
 		major := t.versions.found()
 		t.seen |= form(textvalue.FormText)
 		return f, fmt.Sprintf("%s.10 and %s.1 differ, as in version numbers; --type %s=double makes them numbers", major,
 			major, shellWord(name))
 	}
-	if t.seen&form(textvalue.FormText) == 0 && t.seen != 0 {
+	if t.seen&form(textvalue.FormText) == 0 && (t.seen != 0 || h.Typed) {
 		f.Null = t.nulls
 	} else if len(t.nulls) > 0 {
 		t.asText()
@@ -412,15 +444,16 @@ func (t *Texts) number(name string, h Hints) (decimal, note string) {
 	case n.notPoint && n.notComma:
 		t.asText()
 		return "", fmt.Sprintf("numbers with different decimal signs, such as %q", n.example)
-	case sign == 0 && (h.Decimal == '.' || h.Decimal == ','):
-		sign = h.Decimal
-	case sign == 0 && !n.differ && !n.grouped:
+	case sign == 0 && h.Decimal != "":
+		sign = h.Decimal[0]
+	case sign == 0 && !n.differ && n.grouped == "":
 		sign = '.' // both give the same numbers
 	case sign == 0:
+		t.seen |= form(textvalue.FormText)
 		t.asText()
 		return "", fmt.Sprintf(
 			"%q can be a number with a decimal comma or with a separator of thousands; --decimal , or --decimal . decides",
-			n.example)
+			n.ambiguous())
 	}
 	if sign == ',' {
 		if t.seen&form(textvalue.FormFloat) != 0 { // 1.234 is 1234

@@ -198,3 +198,23 @@ func momentOf(ticks, perSecond int64) moment {
 	m.second = seconds % 60
 	return m
 }
+
+// Order returns the order of year, month and day in the pattern, such as "dmy". A text that matches two patterns with
+// the same order is the same day in both, or one of another century.
+func (p *Pattern) Order() string { return string(appendOrder(nil, p.elems)) }
+
+func appendOrder(dst []byte, list []elem) []byte {
+	for _, e := range list {
+		switch e.part {
+		case year, year2, nearYear:
+			dst = append(dst, 'y')
+		case month, monthShort, monthLong:
+			dst = append(dst, 'm')
+		case day:
+			dst = append(dst, 'd')
+		default:
+			dst = appendOrder(dst, e.group)
+		}
+	}
+	return dst
+}

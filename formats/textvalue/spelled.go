@@ -105,20 +105,16 @@ func ungroup(dst, b []byte, decimal byte) (_ []byte, ok bool) {
 	return dst, separator == nil || digits == 3
 }
 
-// spelled returns the appender of a builder for values that f describes, or next if it has none of this type.
+// spelled returns the appender of a builder of numbers or booleans for values that f describes, or else next.
 func spelled(b array.Builder, f *Formats, next Appender) Appender {
 	id := b.Type().ID()
-	if f.Decimal != 0 && (arrow.IsInteger(id) || arrow.IsFloating(id) || arrow.IsDecimal(id)) {
-		var buf []byte
+	if plain := f.plainNumbers(id); plain != nil && id != arrow.BOOL {
 		return func(text []byte) error {
-			var ok bool
-			if buf, ok = PlainNumber(buf[:0], text, f.Decimal); ok {
-				return next(buf)
+			text, err := plain(text)
+			if err != nil {
+				return err
 			}
-			if t := trim(text); len(t) > 0 && classifyWord(t) == FormNaN {
-				return next(t)
-			}
-			return errNumber
+			return next(text)
 		}
 	}
 	if bools, ok := b.(*array.BooleanBuilder); ok && f.True != "" {

@@ -28,6 +28,9 @@ type Formats struct {
 	// It applies to reading only, as do True and False, the words for booleans besides true and false.
 	Decimal     byte
 	True, False string
+	// Strict refuses numbers that inference keeps as text, such as 01067, with ErrCode. It is for columns whose type the
+	// user has not set.
+	Strict bool
 }
 
 // SetPatterns sets the patterns of dates and timestamps that are not set yet. An empty text sets none.

@@ -219,3 +219,25 @@ func (z *zones) list() (roots []readlist.Root) {
 	}
 	return roots
 }
+
+// ZoneOf returns a function that names the zone of a file: the root of the list that contains it, or else the directory
+// of its input. r is nil for a job without a list. The function may be called concurrently.
+func (r *Run) ZoneOf(fsys vfs.FS, inputs []string) func(path string) string {
+	var z *zones
+	if r != nil {
+		z = r.zones
+	} else {
+		z = newZones(fsys, inputs, nil)
+	}
+	return func(path string) string {
+		dir, real := z.locate(path)
+		above(real, func(root string) bool {
+			listed := len(z.roots[root]) > 0
+			if listed {
+				dir = root
+			}
+			return !listed
+		})
+		return dir
+	}
+}

@@ -1,0 +1,107 @@
+package csv
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow-go/v18/arrow"
+
+	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/formats/textinfer"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// newColumns returns what is seen of the columns of a file before its first value.
+func (s *sample) newColumns() []textinfer.Texts {
+	columns := make([]textinfer.Texts, len(s.names))
+	for i, place := range placeNames(len(s.names)) {
+		s.limits.Feed.Expect(s.names[i], &columns[i])
+		if place != s.names[i] { // the first record may be no header
+			s.limits.Feed.Expect(place, &columns[i])
+		}
+	}
+	return columns
+}
+
+// file returns the sample as package textinfer needs it.
+func (s *sample) file(name string) textinfer.File {
+	return textinfer.File{Name: name, Names: s.names, Columns: s.columns, Whole: s.whole,
+		Semicolon: cmp.Or(s.options.Delimiter, s.dialect.Delimiter) == ";"}
+}
+
+// newReading begins to decide how the values of files are written.
+func newReading(files []record.Source, samples []*sample, o Options) *textinfer.Reading {
+	var limits textinfer.Limits
+	all := make([]textinfer.File, len(samples))
+	for i, s := range samples {
+		limits = s.limits // the same for all
+		all[i] = s.file(files[i].Name)
+	}
+	given := textinfer.Options{LastYear: int64(limits.Year) + 1, GivenForms: model.GivenForms{
+		Decimal: o.Decimal, DateFormat: o.DateFormat, TimestampFormat: o.TimestampFormat, CSVNull: o.Null}}
+	given.True, given.False, _ = strings.Cut(o.Boolean, "/")
+	return textinfer.NewReading(&limits.Feed, given, all)
+}
+
+// finish sets the forms of a result.
+func finish(out *textinfer.Result, reading *textinfer.Reading, samples []*sample) error {
+	forms, notes, err := reading.Forms()
+	if err != nil {
+		return err
+	}
+	for _, s := range samples {
+		if s.dialect.NoHeader || s.options.NoHeader {
+			forms.Header = model.HeaderNo
+		} else if s.names != nil {
+			forms.Header = model.HeaderYes
+		}
+	}
+	out.Forms = forms
+	out.Found = append(out.Found, notes...)
+	return nil
+}
+
+// resolve decides how the values of the file's columns are written, and adds their types to the table.
+func (s *sample) resolve(name string, table *textinfer.Table, out *textinfer.Result, reading *textinfer.Reading) error {
+	file := s.file(name)
+	columns, err := reading.Resolve(&file)
+	if err != nil {
+		return err
+	}
+	for i, c := range columns {
+		if dt, _ := s.columns[i].Type(); s.options.Decimal == "," && c.Form.Decimal == "" && dt.ID() == arrow.FLOAT64 {
+			c.Form.Decimal, c.Spare = ".", false // the column is not written as the option states
+		}
+		if c.Note != "" {
+			out.Notes = append(out.Notes, textinfer.Note{Column: s.names[i], Text: c.Note})
+		}
+		if !reflect.ValueOf(c.Form).IsZero() {
+			c.Form.Field = i
+			s.addForm(&c, out)
+		}
+		to, err := table.Column(s.names[i])
+		if err != nil {
+			return err
+		}
+		to.Merge(&s.columns[i].Column)
+	}
+	if s.marked {
+		s.dialect.Null = append(slices.Clip(s.dialect.Null), `\N`)
+	}
+	return nil
+}
+
+// addForm adds the form of a column to the dialect.
+func (s *sample) addForm(c *textinfer.Resolved, out *textinfer.Result) {
+	s.dialect.Columns = append(s.dialect.Columns, c.Form)
+	if c.Spare {
+		s.spare = append(s.spare, c.Form.Field)
+		return
+	}
+	if out.Converted == nil {
+		out.Converted = map[string]bool{}
+	}
+	out.Converted[s.names[c.Form.Field]] = true
+}

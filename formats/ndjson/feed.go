@@ -1,0 +1,105 @@
+package ndjson
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/formats/textinfer"
+	"github.com/sluice-engine/sluice/formats/textvalue"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// A JSON file is read like the earlier files of its dataset if it has their field with the rows, or their dates.
+
+// hasList reports whether a text begins with an object that has a list in a field.
+func hasList(b []byte, field string) bool {
+	s := scanner{b: b, deep: maxDepth, nan: true}
+	if field == "" || s.peek() != '{' {
+		return false
+	}
+	return errors.Is(s.object(func(name []byte) error {
+		if string(name) == field && s.peek() == '[' {
+			return errFound
+		}
+		_, err := s.skip()
+		return err
+	}), errFound)
+}
+
+// patterns finds the strings that match the patterns which an earlier job was given.
+type patterns struct {
+	textvalue.Formats
+	dates, timestamps bool // a string matches
+}
+
+func (p *patterns) add(b []byte) {
+	if p.Date != nil && !p.dates {
+		_, _, p.dates = p.Date.Match(b)
+	}
+	if p.Timestamp != nil && !p.timestamps {
+		_, _, p.timestamps = p.Timestamp.Match(b)
+	}
+}
+
+// sample reads the sample of a file, and again if the forms of earlier jobs change how it is read.
+func (in *inference) sample(ctx context.Context, src record.Source) error {
+	known := &in.limits.Feed.Known
+	in.options.KnownRows = known.JSONRows
+	given := in.options.DateFormat+in.options.TimestampFormat != ""
+	if !given {
+		if err := in.earlier.SetPatterns(known.Given.DateFormat, known.Given.TimestampFormat); err != nil {
+			return err
+		}
+	}
+	if err := in.file(ctx, src); err != nil {
+		return err
+	}
+	again := inference{options: in.options, limits: in.limits, table: textinfer.Table{Limit: in.table.Limit}}
+	again.shown = in.shown
+	if in.listless && in.dialect.Rows == "" && known.JSONRows != "" { // a page without rows
+		again.shown = known.JSONRows
+	} else if !in.earlier.dates && !in.earlier.timestamps {
+		return nil
+	}
+	if in.earlier.dates {
+		again.options.DateFormat = known.Given.DateFormat
+	}
+	if in.earlier.timestamps {
+		again.options.TimestampFormat = known.Given.TimestampFormat
+	}
+	*in = again
+	err := in.file(ctx, src)
+	if !given {
+		in.dialect.DateFormat, in.dialect.TimestampFormat = in.options.DateFormat, in.options.TimestampFormat
+	}
+	return err
+}
+
+// formsOf returns the forms of earlier jobs and of the samples. It refuses a page of results if earlier files that can
+// be such pages were read as one row each.
+func formsOf(forms model.Forms, o Options, files []record.Source, samples []*inference) (model.Forms, error) {
+	forms.Given = forms.Given.With(model.GivenForms{DateFormat: o.DateFormat, TimestampFormat: o.TimestampFormat})
+	if o.Rows != "" {
+		forms.OpenRows = ""
+	}
+	open := forms.OpenRows
+	for i, in := range samples {
+		switch {
+		case in.dialect.JSON == model.JSONTables:
+		case in.dialect.Rows != "":
+			forms.JSONRows = in.dialect.Rows
+		case in.page && in.rows == open:
+			return forms, record.InputFailure(files[i].Name, fmt.Errorf(
+				"it is a page of results, so that one job for all files would read the objects of the list %q as rows, but "+
+					"each earlier file is one row of the dataset: --json-rows none reads this file in the same way; "+
+					"for the objects as rows, write a new dataset from all files", open))
+		case in.fits && o.Rows == "" && !slices.Contains(o.Known, in.rows):
+			forms.OpenRows = cmp.Or(in.rows, forms.OpenRows)
+		}
+	}
+	return forms, nil
+}

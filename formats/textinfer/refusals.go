@@ -1,0 +1,213 @@
+package textinfer
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// Forms returns the forms of earlier jobs and of this one, and notes for the receipt. The error refuses a file that
+// shows that an earlier job has read values in another way than one job over all files does.
+func (r *Reading) Forms() (forms model.Forms, notes []string, err error) {
+	if err := r.checkDecimal(); err != nil {
+		return forms, nil, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.columns)) {
+		c := r.columns[name]
+		if r.kind(name) == KindText {
+			r.keepText(c)
+			continue
+		}
+		for _, k := range c.earlier {
+			if k.Basis.Certain() || !r.isContradicted(c, &k) {
+				continue
+			}
+			if k.Basis == model.BasisOpen || !r.hasOption(kindOfSpelling(k.Spelling)) {
+				return forms, nil, r.errGuess(c, &k)
+			}
+			notes = append(notes, fmt.Sprintf("column %q: %s; they are not changed", name, affected(&k)))
+			c.Forms = slices.DeleteFunc(c.Forms,
+				func(o model.KnownForm) bool { return o.Spelling == k.Spelling && o.Basis == k.Basis })
+		}
+	}
+	return r.forms(), notes, nil
+}
+
+func (r *Reading) forms() model.Forms {
+	out := r.feed.Known
+	out.Given = out.Given.With(r.options.GivenForms)
+	out.Columns = nil
+	for _, name := range slices.Sorted(maps.Keys(r.columns)) {
+		if c := r.columns[name]; len(c.Forms)+len(c.Null) > 0 {
+			out.Columns = append(out.Columns, c.ColumnForms)
+		}
+	}
+	return out
+}
+
+// keepText removes the forms of a column that has become text, in which no spelling changes a value.
+func (r *Reading) keepText(c *feedColumn) {
+	if r.feed.Read != nil && !slices.Contains(r.feed.Read, c.Name) {
+		return // only this job does not read it
+	}
+	c.Forms = slices.DeleteFunc(c.Forms, func(k model.KnownForm) bool { return !k.Basis.Certain() })
+	if slices.ContainsFunc(c.earlier, isOpen) {
+		basis := model.BasisProved
+		if r.feed.Given[c.Name] != 0 {
+			basis = model.BasisGiven
+		}
+		c.Forms = append(c.Forms, model.KnownForm{Basis: basis})
+	}
+}
+
+// isContradicted reports whether this job's evidence is the first that contradicts a form which is not certain.
+func (r *Reading) isContradicted(c *feedColumn, k *model.KnownForm) bool {
+	if k.Spelling == (model.Spelling{}) { // words for null
+		return c.valued != ""
+	}
+	zones := k.Zones
+	if len(zones) == 0 {
+		zones = []string{""}
+	}
+	return slices.ContainsFunc(zones, func(zone string) bool {
+		return r.after.contradicts(c.Name, k, zone) && !r.before.contradicts(c.Name, k, zone)
+	})
+}
+
+// hasOption reports whether the job states the spelling of a kind.
+func (r *Reading) hasOption(k Kind) bool {
+	if k == KindNumber {
+		return r.options.Decimal != ""
+	}
+	return r.options.DateFormat+r.options.TimestampFormat != ""
+}
+
+// checkDecimal refuses a new decimal sign that no file has, because the option would have no effect. Single columns can
+// have the other sign, as coordinates often do.
+func (r *Reading) checkDecimal() error {
+	sign := r.options.Decimal
+	if sign == "" || sign == r.feed.Known.Given.Decimal || r.usesDecimal || r.feed.Partial {
+		return nil
+	}
+	for _, p := range r.proofs {
+		if p.Decimal != "" && len(r.columns[p.column].earlier) > 0 && r.kind(p.column) != KindText {
+			return record.InputFailure(p.file, fmt.Errorf(
+				"column %q has %s, which contradicts the option --decimal: leave that option out", p.column, words(p.Spelling)))
+		}
+	}
+	return nil
+}
+
+// errGuess refuses the file that contradicts a form of a column.
+func (r *Reading) errGuess(c *feedColumn, k *model.KnownForm) error {
+	p := r.proofAgainst(c, k)
+	shows := fmt.Sprintf("it has %s", words(p.Spelling))
+	if p.column != c.Name {
+		shows += fmt.Sprintf(" in column %q", p.column)
+	}
+	if k.Basis == model.BasisOpen {
+		return record.InputFailure(p.file, fmt.Errorf(
+			"column %q: %s, so that one job for all files would give the column another type than text: %s; "+
+				"--type %s keeps it as text and adds this file; for the other type, write a new dataset from all files",
+			c.Name, shows, affected(k), shellWord(c.Name+"=string")))
+	}
+	return record.InputFailure(p.file, fmt.Errorf(
+		"column %q: %s, so that an earlier guess may be wrong: %s; %s adds this file and does not change those rows; "+
+			"to correct them, read their files again after that, or write a new dataset from all files",
+		c.Name, shows, affected(k), flag(p.Spelling, r.kind(p.column), p.clock)))
+}
+
+// proofAgainst returns the proof that is most likely to have contradicted a form: one for the column itself, and one
+// with another meaning.
+func (r *Reading) proofAgainst(c *feedColumn, k *model.KnownForm) proof {
+	best, rank := proof{file: cmp.Or(c.valued, "the input"), column: c.Name}, 0
+	if k.Decimal != "" {
+		best.Decimal = r.options.Decimal
+	}
+	for _, p := range r.proofs {
+		if kindOfSpelling(p.Spelling) != kindOfSpelling(k.Spelling) {
+			continue
+		}
+		own := 1
+		if p.column == c.Name {
+			own++
+		}
+		if k.Basis != model.BasisOpen && meaning(p.Spelling) != meaning(k.Spelling) {
+			own += 2
+		}
+		if own > rank {
+			best, rank = p, own
+		}
+	}
+	return best
+}
+
+// affected describes the rows that were read in a form that is not certain.
+func affected(k *model.KnownForm) string {
+	values, read := "a number such as 1.500 or 1,500", "read with "+words(k.Spelling)
+	switch kindOfSpelling(k.Spelling) {
+	case KindDate:
+		values = "a date that fits several orders of day and month"
+	case KindBoolean:
+		values = "only one of the words for true and false"
+	case KindText:
+		values = "only words such as NA"
+	}
+	if k.Basis == model.BasisOpen {
+		read = "kept as text"
+	}
+	return fmt.Sprintf("in rows that were added since %s, files with %s in this column were %s",
+		k.Since.UTC().Format(time.DateTime+" MST"), values, read)
+}
+
+// words describes a spelling.
+func words(s model.Spelling) string {
+	switch {
+	case s == point:
+		return "a decimal point"
+	case s == comma:
+		return "a decimal comma"
+	case s.Pattern != "":
+		return "dates as " + s.Pattern
+	case s.True != "":
+		return "booleans as " + s.True + "/" + s.False
+	}
+	return "other values than words for null"
+}
+
+// flag returns the option that states a spelling of numbers or dates for a column of a kind.
+func flag(s model.Spelling, k Kind, clock bool) string {
+	switch {
+	case s.Decimal != "":
+		return "--decimal " + s.Decimal
+	case k == KindTimestamp || (k != KindDate && clock):
+		return "--timestamp-format '" + s.Pattern + "'"
+	}
+	return "--date-format '" + s.Pattern + "'"
+}
+
+// errAmbiguous refuses values that fit several spellings, in a column that cannot keep them as text.
+func errAmbiguous(q question, t *Texts, k Kind, why string) error {
+	example := t.dates.example
+	if q.fit[0].Decimal != "" {
+		example = t.numbers.ambiguous()
+	}
+	var flags []string
+	for _, s := range q.fit {
+		flags = append(flags, flag(s, k, t.dates.clock))
+	}
+	return fmt.Errorf("column %q: %q can be read in several ways, and %s; %s decides", q.column, example, why,
+		strings.Join(flags, " or "))
+}
+
+// errVersions refuses version numbers in a column of numbers. note is that of Texts.Resolve.
+func errVersions(column, note string) error {
+	return fmt.Errorf("column %q has numbers in the dataset, but %s; --widen --type %s makes the column text",
+		column, note, shellWord(column+"=string"))
+}
