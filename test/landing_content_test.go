@@ -47,8 +47,8 @@ func TestDuplicatesOnClusters(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := sluice(t, z.job("--coordinator", startVersions(t, old, program), "--duplicates", "read")...)
-	if r.code == 0 || !strings.Contains(r.stderr, "--duplicates") {
-		t.Errorf("want a message that names the option\n%s", r)
+	if r.code == 0 || !strings.Contains(r.stderr, "older version") {
+		t.Errorf("the released coordinator must refuse the option\n%s", r)
 	}
 	r = mustSluice(t, z.arrive().job("--coordinator", startVersions(t, program, old))...)
 	if !strings.Contains(r.stdout, "duplicate     "+z.landing+"/renamed.csv") {
