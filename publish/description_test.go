@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/dataset/description"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // TestAStoredDescriptionStaysReadable reads the listing of a dataset, with the size of each file. Datasets contain
@@ -43,6 +44,12 @@ func TestAStoredDescriptionStaysReadable(t *testing.T) {
 		{Name: "note", Type: description.NoValueYet}, {Name: "day", Type: "date"}}
 	if columns := slices.Concat(got.Columns, got.PartitionColumns); !reflect.DeepEqual(columns, want) {
 		t.Errorf("the columns are %+v, want %+v", columns, want)
+	}
+	isPrice := func(c model.ColumnForms) bool {
+		return c.Name == "price" && len(c.Forms) == 1 && c.Forms[0].Decimal == ","
+	}
+	if got.Forms.Header != model.HeaderYes || !slices.ContainsFunc(got.Forms.Columns, isPrice) {
+		t.Errorf("the forms are %+v, want a header, and a decimal comma for price", got.Forms)
 	}
 	if covered := d.Covered.Covers(data); !slices.Equal(covered, []bool{true, true}) {
 		t.Errorf("of the files %v these are covered: %v, want both", data, covered)
