@@ -13,26 +13,19 @@ import (
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/planner/existing"
 )
 
 // The options select, where and type name columns. The files of one job may lack a column that the files of other jobs
 // have, so a name is valid if the output knows it.
 
-// knownColumn returns the column for a name in the options that the input lacks; nil if the name is not valid.
-func (s *Survey) knownColumn(name string) (n schema.Node, err error) {
-	if s.output != nil {
-		n, err = s.output.Known(name)
-	}
-	if n == nil && err == nil && s.single {
-		return hive.Node(name, "string")
-	}
-	return n, err
-}
-
 // addKnown adds the columns that the options name and the input lacks. They are null. An input that has nothing in
 // common with earlier ones gets none, because all its rows would be null.
 func (s *Survey) addKnown() error {
+	if (s.output == nil && !s.single) || (s.output != nil && !s.sharesColumn()) {
+		return nil
+	}
 	names := slices.Concat(s.Spec.Select, model.TypedColumns(s.Spec.GivenTypes()))
 	if s.Spec.Where != "" {
 		where, err := filter.Parse(s.Spec.Where)
@@ -41,26 +34,70 @@ func (s *Survey) addKnown() error {
 		}
 		names = append(names, where.Columns()...)
 	}
-	var more schema.FieldList
 	for _, name := range names {
-		if s.Schema.Root().FieldIndexByName(name) >= 0 || slices.Contains(s.lacking, name) {
+		n, err := s.knownColumn(name)
+		if err != nil {
+			return err
+		}
+		if n == nil {
+			continue
+		}
+		if s.Schema, err = unify.Add(s.Schema, schema.FieldList{n}); err != nil {
+			return err
+		}
+		s.lacking = append(s.lacking, name)
+	}
+	return s.checkPartitionColumns()
+}
+
+// knownColumn returns the column for a name that the input lacks; nil if it has the name, or if the name is not valid.
+func (s *Survey) knownColumn(name string) (n schema.Node, err error) {
+	computed := slices.ContainsFunc(s.Spec.PartitionBy, func(by string) bool {
+		part, ok := model.ParseTimePart(by)
+		return ok && (name == by || name == part.Directory())
+	})
+	if computed || fieldNamed(s.Schema.Root(), name) >= 0 || s.inPaths(name) {
+		return nil, nil
+	}
+	if s.output != nil {
+		n, err = s.output.Known(name)
+	}
+	if n != nil || err != nil || !s.single {
+		return n, err
+	}
+	if i := slices.Index(model.TypedColumns(s.Spec.Types), name); i >= 0 {
+		return givenNode(s.Spec.Types[i])
+	}
+	return hive.Node(name, "string")
+}
+
+// checkPartitionColumns refuses an input that lacks a column by which the output is partitioned, unless an option names
+// the column: its rows would get into the partition of null.
+func (s *Survey) checkPartitionColumns() error {
+	for _, name := range s.Spec.PartitionBy {
+		if part, ok := model.ParseTimePart(name); ok && s.Schema.Root().FieldIndexByName(name) < 0 {
+			name = part.Column
+		}
+		if s.output == nil || !s.output.Knows(name) {
 			continue
 		}
 		n, err := s.knownColumn(name)
 		if err != nil {
 			return err
 		}
-		if n != nil && fieldNamed(s.Schema.Root(), name) < 0 {
-			more, s.lacking = append(more, n), append(s.lacking, name)
+		if n == nil {
+			continue
 		}
+		return model.Failf(model.ReasonUser,
+			"partition_by: the input has no column %q: add it, or use --type %s, with which it is null in these rows", name,
+			plan.Quote(name+"="+existing.TypeName(n)))
 	}
-	if len(more) == 0 || (s.output != nil && !s.sharesColumn()) {
-		s.lacking = nil
-		return nil
-	}
-	var err error
-	s.Schema, err = unify.Add(s.Schema, more)
-	return err
+	return nil
+}
+
+// inPaths reports whether the path of an input file makes a column.
+func (s *Survey) inPaths(column string) bool {
+	return slices.ContainsFunc(s.Files, func(f plan.File) bool { _, _, ok := hive.Value(f.RelPath, column); return ok })
 }
 
 // sharesColumn reports whether the input files have a column that the output knows.
@@ -142,11 +179,10 @@ func givenNode(option string) (schema.Node, error) {
 // blank returns the columns without a known value: those that the input lacks, and those of text for which neither the
 // sample nor the user gives a type.
 func (s *Survey) blank() []string {
-	if s.records == nil {
+	if s.records == nil || len(s.records.blank) == 0 {
 		return s.lacking
 	}
-	inPaths := func(name string) bool {
-		return slices.ContainsFunc(s.relPaths(), func(p string) bool { _, _, ok := hive.Value(p, name); return ok })
-	}
-	return slices.Concat(s.lacking, slices.DeleteFunc(slices.Clone(s.records.blank), inPaths))
+	inPaths := s.columnsInPaths()
+	hasValue := func(name string) bool { return inPaths[name] }
+	return slices.Concat(s.lacking, slices.DeleteFunc(slices.Clone(s.records.blank), hasValue))
 }

@@ -34,6 +34,9 @@ func (s *Survey) joinSchemas(ctx context.Context) error {
 	if err := s.checkFileNameColumn(); err != nil {
 		return err
 	}
+	if err := s.addKnown(); err != nil {
+		return err
+	}
 	if err := s.addTimeParts(); err != nil {
 		return err
 	}
@@ -41,9 +44,6 @@ func (s *Survey) joinSchemas(ctx context.Context) error {
 		return err
 	}
 	s.noteUnused()
-	if err := s.addKnown(); err != nil {
-		return err
-	}
 	if err := s.giveTypes(); err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ import (
 // 1.50. A column keeps its type if the job needs it, for example to sort by it, or if its values are not in the
 // standard form and are converted to it.
 func (r *reader) keepSpelling(rec *records, sc *arrow.Schema) (*arrow.Schema, error) {
-	if rec.Format != model.FormatCSV || r.spec.Format != model.FormatCSV || r.output != nil {
+	if rec.Format != model.FormatCSV || r.spec.Format != model.FormatCSV {
 		return sc, nil
 	}
 	typed, err := typedColumns(r.spec)
@@ -32,7 +32,8 @@ func (r *reader) keepSpelling(rec *records, sc *arrow.Schema) (*arrow.Schema, er
 	}
 	fields := sc.Fields()
 	for i, f := range fields {
-		if f.Type.ID() == arrow.STRING || slices.Contains(typed, f.Name) {
+		decided := r.output != nil && r.output.Description.HasValue(f.Name) // see DataSet.Types
+		if decided || f.Type.ID() == arrow.STRING || slices.Contains(typed, f.Name) {
 			continue
 		}
 		rec.seen.Notes = append(rec.seen.Notes,

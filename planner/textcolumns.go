@@ -2,8 +2,8 @@ package planner
 
 import (
 	"context"
+	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
@@ -44,8 +44,10 @@ func (r *reader) typesOfOutput(ctx context.Context, sc *schema.Schema, rec *reco
 	}
 	var open existing.Valueless
 	if why := cannotRewrite(r.spec, r.output); why != "" {
-		r.notes = append(r.notes, strings.Join(filled, ", ")+": the first values get the type that the column has in "+
-			r.spec.Out+", because "+why)
+		for _, name := range filled {
+			r.notes = append(r.notes, fmt.Sprintf("column %s has had no value in %s, and stays %s for its first ones, because %s",
+				name, r.spec.Out, existing.TypeName(r.output.Column(name)), why))
+		}
 	} else if open, err = r.old.valueless(ctx, r.output); err != nil {
 		return nil, err
 	}

@@ -349,6 +349,7 @@ func (w *widening) rewrite(fitted *schema.Schema) error {
 			return err
 		}
 		f.Rewritten = true
+		f.RelPath = w.withTimeParts(f.RelPath)
 		in.files = append(in.files, f)
 		in.kindsOf = append(in.kindsOf, number)
 		in.least = append(in.least, w.dataset.least[i])
@@ -412,6 +413,17 @@ func (s *Survey) rewrittenRows() (rows int64) {
 	return rows
 }
 
+// withTimeParts adds the parts of times to the path of a file of the dataset, under the names that they have in the
+// job. A file that lacks the time itself, because of --select, gets them from there.
+func (w *widening) withTimeParts(relPath string) string {
+	for _, name := range w.timeParts {
+		if text, null, ok := hive.Value(relPath, model.DirectoryColumn(name)); ok && !null {
+			relPath = hive.With(relPath, name, text)
+		}
+	}
+	return relPath
+}
+
 // describeLeaves returns the type of a column with the types in it, such as LIST<INT64>.
 func describeLeaves(n schema.Node) string {
 	group, nested := n.(*schema.GroupNode)
@@ -452,13 +464,7 @@ func (w *widening) keepsDirectory(fitted, file *schema.Schema, relPath string) e
 	}
 	for _, column := range w.Spec.PartitionBy {
 		leaf := leafOf(fitted, column)
-		part, isPart := model.ParseTimePart(column)
-		if isPart && fieldNamed(file.Root(), part.Column) < 0 {
-			return model.Failf(model.ReasonUser,
-				"%s must be written again with another type, and lacks the column %q for its directory: give the column "+
-					"its old type with --type, or choose another --out", relPath, part.Column)
-		}
-		if isPart || leaf < 0 || fieldNamed(file.Root(), column) >= 0 {
+		if _, part := model.ParseTimePart(column); part || leaf < 0 || fieldNamed(file.Root(), column) >= 0 {
 			continue
 		}
 		text, null, ok := hive.Value(relPath, column)

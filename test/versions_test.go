@@ -34,6 +34,7 @@ var versionJobs = []versionJob{
 	{"no header", "rows", []string{"--no-shuffle"}, true, ""},
 	{"to CSV", "events", []string{"--format", "csv", "--no-shuffle"}, true, ""},
 	{"narrower types", "wider/b.parquet", []string{"--mode", "append", "--no-shuffle"}, true, "SELECT 1.5::FLOAT AS n"},
+	{"values as text", "events", []string{"--type", "id=string", "--no-shuffle"}, true, ""},
 	{"random order", "events", []string{"--shuffle-rows", "1", "-n", "3"}, true, ""},
 	{"files written again", "wider/b.parquet", []string{"--mode", "append", "--widen", "--no-shuffle"}, true,
 		"SELECT 7::INTEGER AS n"},

@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 
 	"github.com/sluice-engine/sluice/columns/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/scan"
@@ -107,6 +108,8 @@ func TestAJobForEachFileEqualsOneForAll(t *testing.T) {
 			[]change{noShuffle, selects("n > 10")}},
 		"empty column": {[]string{"1.csv", "id,k,n\n1,a,\n2,b,\n", "2.csv", "id,k,n\n3,a,\n", "3.csv", "id,k,n\n4,c,2.5\n",
 			"4.csv", "id,k,n\n5,c,3\n"}, []change{by("k")}},
+		"time that is not selected": {[]string{"1.csv", "id,ts,n\n1,2024-05-01 10:00:00,\n2,,\n",
+			"2.csv", "id,ts,n\n3,2024-05-02 10:00:00,4\n"}, []change{by("day(ts)"), selects("", "id", "n")}},
 		"empty partition column": {[]string{"1.csv", "id,k\n1,\n", "2.csv", "id,k\n2,7\n", "3.csv", "id,k\n3,\n"},
 			[]change{by("k")}},
 		"null fields": {[]string{"1.json", `{"id":1,"a":null,"l":[],"s":{"x":1,"y":null},"m":[]}`,
@@ -265,4 +268,32 @@ func TestADeclaredTypeWithoutValuesStays(t *testing.T) {
 		t.Error("the job writes files again, want none")
 	}
 	w.wantRows(`{"id":1,"price":null,"zip":null}`, `{"id":2,"price":"2.5","zip":"10115"}`)
+}
+
+func TestAFileWithoutItsPartitionColumnNeedsAType(t *testing.T) {
+	w := newWorld(t, false)
+	w.deliver("1.json", `{"id":1,"type":7,"ts":"2024-05-01T10:00:00Z"}`)
+	w.put("landing/2.json", `{"id":2,"type":7}`)
+	w.put("landing/3.json", `{"id":3,"ts":"2024-05-01T10:00:00Z"}`)
+	w.wantAside(w.run(w.spec()), map[string]string{"2.json": "--type ts=timestamp", "3.json": "--type type=bigint"})
+	w.wantAside(w.run(w.spec(types("ts=timestamp", "type=bigint"))), nil)
+	w.wantIDs(1, 2, 3)
+	w.put("landing/4.json", events(4))
+	w.refuses(w.spec(selects("ts_day = '2024-05-01'")), `no column "ts_day"`)
+}
+
+func TestFirstValuesInOtherFormats(t *testing.T) {
+	for _, format := range []model.Format{model.FormatCSV, model.FormatArrow} {
+		w := newWorld(t, false)
+		as := func(s *model.JobSpec) { s.Format = format }
+		w.deliver("1.csv", "id,n\n1,\n", noShuffle, as)
+		j := w.deliver("2.csv", "id,n\n2,4.50\n", noShuffle, as)
+		if format == model.FormatArrow {
+			w.wantNote(j, "column n")
+			continue
+		}
+		if texts := lists.Of(w.files("mart/part"), w.get); !slices.Contains(texts, "id,n\n2,4.50\n") {
+			t.Errorf("the files have %q, want 4.50 as in the input", texts)
+		}
+	}
 }

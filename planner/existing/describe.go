@@ -115,6 +115,9 @@ func (d *DataSet) describe(ctx context.Context, fsys vfs.FS, stored *description
 	if err != nil {
 		return err
 	}
+	if d.Format == model.FormatArrow && stored != nil && len(uncovered) == 0 {
+		columns = stored.Columns() // the files do not state which columns have values
+	}
 	next.Schema, next.Empty = columns.Schema, columns.Empty
 	for _, f := range listing {
 		if read.errs[f.RelPath] == nil {
