@@ -99,6 +99,7 @@ func TestDescriptionsWithReleasedVersions(t *testing.T) {
 
 func TestALaterColumnNeedsNoOption(t *testing.T) {
 	t.Parallel()
+	needDuckDB(t)
 	cluster := []string{"--coordinator", startVersions(t, program, program)}
 	for _, where := range [][]string{nil, cluster} {
 		m := &growingMart{t: t, dir: t.TempDir(), flags: append([]string{"--partition-by", "shop"}, where...)}
