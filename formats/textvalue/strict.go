@@ -2,6 +2,7 @@ package textvalue
 
 import (
 	"bytes"
+	"encoding/binary"
 	"strconv"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -120,5 +121,30 @@ func NewInt64s(f *Formats) func(text []byte) (int64, error) {
 
 // NewFloat64s returns a function that reads numbers as an Appender does.
 func NewFloat64s(f *Formats) func(text []byte) (float64, error) {
-	return checked(f, arrow.FLOAT64, ParseFloat64)
+	parse := checked(f, arrow.FLOAT64, ParseFloat64)
+	if f.Decimal != 0 || !f.Strict {
+		return parse
+	}
+	return func(text []byte) (float64, error) {
+		if isMeasurement(text) {
+			return ParseFloat64(text)
+		}
+		return parse(text)
+	}
+}
+
+// isMeasurement reports whether a text is a long fraction as programs print it, which checkStrict accepts. It is
+// faster than that check.
+func isMeasurement(b []byte) bool {
+	if len(b) > 0 && b[0] == '-' {
+		b = b[1:]
+	}
+	if len(b) < 10 || len(b) > maxRounded+1 || b[0]-'0' > 9 {
+		return false
+	}
+	end := binary.LittleEndian.Uint64(b[len(b)-8:]) ^ 0x3030303030303030
+	if (end+0x7676767676767676|end)&highs != 0 { // the last bytes are not all digits
+		return false
+	}
+	return b[1] == '.' || (b[0] != '0' && bytes.IndexByte(b, '.') >= 0)
 }

@@ -9,7 +9,7 @@ import (
 func TestStrictNumbersRefuseWhatInferenceKeepsAsText(t *testing.T) {
 	strict := &Formats{Strict: true}
 	wholes, floats := NewInt64s(strict), NewFloat64s(strict)
-	for _, text := range strings.Fields("01067 -007 00 +4930 12e3 0e5 5. 01.0") {
+	for _, text := range strings.Fields("01067 -007 00 +4930 12e3 0e5 5. 01.0 007.00000000 +1.00000000") {
 		if form := Classify([]byte(text), nil); form != FormText {
 			t.Errorf("%s has the form %d, want text", text, form)
 		}
