@@ -167,8 +167,8 @@ func TestColumnsOfTextThatGetOtherValuesAreNoted(t *testing.T) {
 		{"1", "x", "STRING", "and text in the new rows"},
 		{"2.5", "1", "INT64", ""},
 		{"1.10.2", "1", "STRING", ""}, // written as it is read
-		{"", "1", "INT64", ""},
-		{"1", "", "INT64", ""}, // the type of the dataset
+		{"", "1", "STRING", ""},       // as in a first job
+		{"1", "", "INT64", ""},        // the type of the dataset
 	} {
 		dir := t.TempDir()
 		spec := model.JobSpec{Input: []string{filepath.Join(dir, "in.csv")}, Out: filepath.Join(dir, "out"), NoShuffle: true,
