@@ -27,6 +27,10 @@ const (
 	sawJSONBig // a JSON number beyond 64 bits, of at most 38 digits
 )
 
+// anyBoolean is the forms of true and false. They can be mixed, because a column of booleans accepts each of them from
+// a later file.
+const anyBoolean = seen(1<<textvalue.FormBool | 1<<textvalue.FormBoolName | 1<<textvalue.FormBoolCaps)
+
 func form(f textvalue.Form) seen { return 1 << f }
 
 // Column is what was seen of a column. The zero value has seen nothing.
@@ -199,7 +203,7 @@ func (c *Column) Type() (dt arrow.DataType, note string) {
 	switch {
 	case s == 0:
 		return arrow.BinaryTypes.String, noValue
-	case s == form(textvalue.FormBool), s == form(textvalue.FormBoolName), s == form(textvalue.FormBoolCaps), s == sawBool:
+	case only(anyBoolean), s == sawBool:
 		return arrow.FixedWidthTypes.Boolean, ""
 	case only(whole):
 		return arrow.PrimitiveTypes.Int64, ""
@@ -272,7 +276,7 @@ var kinds = []struct {
 	seen seen
 	name string
 }{
-	{seen(1<<textvalue.FormBool|1<<textvalue.FormBoolName|1<<textvalue.FormBoolCaps) | sawBool, "booleans"},
+	{anyBoolean | sawBool, "booleans"},
 	{seen(1<<textvalue.FormInt|1<<textvalue.FormLong|1<<textvalue.FormFloat|1<<textvalue.FormRounded|
 		1<<textvalue.FormNaN) | sawJSONBig, "numbers"},
 	{seen(1 << textvalue.FormDate), "dates"},

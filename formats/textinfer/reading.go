@@ -45,6 +45,7 @@ type feedColumn struct {
 	earlier []model.KnownForm
 	proved  []model.Spelling // those in Reading.proofs
 	valued  string           // a file with other values than text and words for null
+	boolean string           // a file with true or false, next to which one word such as WAHR is a boolean, too
 	text    bool             // a file has values that are text in every spelling
 }
 
@@ -94,6 +95,9 @@ func (r *Reading) observe(f *File, i int, zone string) {
 		c.text = true
 	} else if t.kinds() > 0 && c.valued == "" {
 		c.valued = f.Name
+	}
+	if !t.isText() && t.seen&anyBoolean != 0 {
+		c.boolean = cmp.Or(c.boolean, f.Name)
 	}
 	want := r.kind(name)
 	for _, k := range spelledKinds {
@@ -277,7 +281,7 @@ func (r *Reading) choose(f *File, t *Texts, q question, want Kind) (model.Spelli
 		return a.Spelling, errAmbiguous(q, t, want,
 			"earlier files prove two forms, of which its directory does not select one")
 	case a.basis != model.BasisOpen:
-	case k == KindBoolean && want == KindBoolean:
+	case k == KindBoolean && (want == KindBoolean || r.columns[q.column].boolean != ""):
 		a.Spelling = q.fit[0]
 	case k == KindNumber && !t.numbers.differ && (given || (!f.Semicolon && !a.conflict)):
 		a = answer{Spelling: point, basis: model.BasisGuessed} // 1.500 is a number as programs write it

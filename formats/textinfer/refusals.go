@@ -71,12 +71,19 @@ func (r *Reading) isContradicted(c *feedColumn, k *model.KnownForm) bool {
 	if k.Spelling == (model.Spelling{}) { // words for null
 		return c.valued != ""
 	}
+	if k.True != "" && c.boolean != "" {
+		return true
+	}
 	zones := k.Zones
 	if len(zones) == 0 {
 		zones = []string{""}
 	}
 	return slices.ContainsFunc(zones, func(zone string) bool {
-		return r.after.contradicts(c.Name, k, zone) && !r.before.contradicts(c.Name, k, zone)
+		// A guess from the habits of other columns has no basis once these differ.
+		q := question{column: c.Name, zone: zone, fit: rivals(k.Spelling)}
+		baseless := k.Basis == model.BasisGuessed && r.before.choose(q).basis != model.BasisOpen &&
+			r.after.choose(q).basis == model.BasisOpen
+		return baseless || (r.after.contradicts(c.Name, k, zone) && !r.before.contradicts(c.Name, k, zone))
 	})
 }
 
@@ -129,6 +136,9 @@ func (r *Reading) proofAgainst(c *feedColumn, k *model.KnownForm) proof {
 	best, rank := proof{file: cmp.Or(c.valued, "the input"), column: c.Name}, 0
 	if k.Decimal != "" {
 		best.Decimal = r.options.Decimal
+	}
+	if k.True != "" && c.boolean != "" {
+		return proof{Spelling: model.Spelling{True: "true", False: "false"}, file: c.boolean, column: c.Name}
 	}
 	for _, p := range r.proofs {
 		if kindOfSpelling(p.Spelling) != kindOfSpelling(k.Spelling) {

@@ -33,7 +33,7 @@ func TestTypesOfTexts(t *testing.T) {
 	}{
 		{"", "string", "no value in the sample"},
 		{"true|false", "boolean", ""}, {"TRUE|FALSE", "boolean", ""}, {"True", "boolean", ""},
-		{"true|False", "string", "booleans written in different ways"}, {"true|1", "string", "booleans and numbers"},
+		{"true|False", "boolean", ""}, {"true|1", "string", "booleans and numbers"},
 		{"yes|no", "string", ""}, {"t", "string", ""},
 		{"0|-1|42", "bigint", ""}, {"9223372036854775807|1", "bigint", ""},
 		{"9223372036854775808", "string", `"9223372036854775808" would not come back as itself from a number`},
