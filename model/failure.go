@@ -69,6 +69,9 @@ type Failure struct {
 	cause error
 }
 
+// ErrNoRows is the cause of the failure when the files of an input have neither rows nor names of columns.
+var ErrNoRows = errors.New("they are empty")
+
 // ErrNoFiles is the cause of the failure when an input has no data file.
 var ErrNoFiles = errors.New("holds no data files")
 

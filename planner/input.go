@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
+	"github.com/sluice-engine/sluice/formats/format"
 	"github.com/sluice-engine/sluice/internal/filenames"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/vfs"
@@ -98,6 +99,22 @@ func files(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) (found []parqu
 		return nil, nil, err
 	}
 	return chosen, nil, out.CheckBelow(tables)
+}
+
+// lacksRows reports whether a survey has failed only because its input is JSON without rows, which shows no columns.
+// Files of 0 bytes in other formats are incomplete.
+func lacksRows(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, failure error) bool {
+	if !errors.Is(failure, model.ErrNoFiles) {
+		return errors.Is(failure, model.ErrNoRows)
+	}
+	all, err := parquet.ListSome(ctx, fsys, spec.Input, nil, func(parquet.Found) bool { return true })
+	if err != nil || len(all.Empty) == 0 || len(all.Files)+len(all.LeftOut) > 0 {
+		return false
+	}
+	return !slices.ContainsFunc(all.Empty, func(f parquet.Found) bool {
+		named, _ := format.Of(f.Path)
+		return named != model.FormatNDJSON
+	})
 }
 
 // noteEmpty returns a note about the files of 0 bytes, which an interrupted writer leaves.

@@ -4,7 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
+
+	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/dataset/filter"
@@ -12,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
+	"github.com/sluice-engine/sluice/planner/existing"
 )
 
 // join merges the schemas of several kinds, in the order of their first files. Without --merge-schema they must have
@@ -77,12 +79,28 @@ func (s *Survey) cannotMerge(order []int, parts []unify.Input, at int, err error
 	hint := "no type can store the values of both: convert one of the files"
 	var diff *parquet.Mismatch
 	if errors.As(err, &diff) {
-		column, _, _ := strings.Cut(diff.Column, ".")
+		column := existing.TopColumn(parts[at].Schema, diff.Column)
+		if option := s.textOption(column, parts[other].Schema, parts[at].Schema); option != "" {
+			hint += ", or make it text with " + option
+		}
 		if len(s.Spec.Select) == 0 || !slices.Contains(s.Spec.Select, column) {
 			hint += fmt.Sprintf(", or leave %q out with --select", column)
 		}
 	}
 	return s.differ(order[other], order[at], err, hint)
+}
+
+// textOption returns the options that make a column text which has different types in two schemas, or "".
+func (s *Survey) textOption(column string, a, b *schema.Schema) string {
+	i, k := fieldNamed(a.Root(), column), fieldNamed(b.Root(), column)
+	if i < 0 || k < 0 || !s.convertsFiles() {
+		return ""
+	}
+	option, _ := existing.TextOption(a.Root().Field(i), b.Root().Field(k))
+	if option != "" && s.output != nil && s.output.Column(column) != nil && s.output.Format == model.FormatParquet {
+		return "--widen " + option
+	}
+	return option
 }
 
 // differ returns an error that names the first files of two kinds with different schemas.
@@ -124,7 +142,8 @@ func merge(parts []unify.Input) (m unify.Merged, at int, err error) {
 	return m, 0, nil
 }
 
-// needed returns the schemas of kinds without the columns that the job does not use: these columns may differ.
+// needed returns the schemas of kinds with the types that the user has given, and without the columns that the job does
+// not use: these columns may differ.
 func (s *Survey) needed(order []int) ([]unify.Input, error) {
 	names, err := s.usedColumns()
 	if err != nil {
@@ -142,6 +161,9 @@ func (s *Survey) needed(order []int) ([]unify.Input, error) {
 	parts := make([]unify.Input, len(order))
 	for n, i := range order {
 		parts[n] = unify.Input{Schema: s.input.kinds[i].schema, Empty: s.input.kinds[i].emptyLeaves()}
+		if parts[n].Schema, err = s.withGivenTypes(parts[n].Schema); err != nil {
+			return nil, err
+		}
 		if len(names) == 0 {
 			continue
 		}

@@ -39,7 +39,8 @@ func newLeafValues(sc *schema.Schema) []leafValues {
 func (k *kind) note(f *parquet.File) {
 	for leaf := range k.values {
 		v := &k.values[leaf]
-		if !v.empty && !v.long {
+		_, null := k.schema.Column(leaf).LogicalType().(schema.NullLogicalType) // it may lack statistics
+		if null || (!v.empty && !v.long) {
 			continue
 		}
 		for rg := range f.NumRowGroups() {

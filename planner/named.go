@@ -110,7 +110,7 @@ func (s *Survey) sharesColumn() bool {
 // giveTypes applies the option type to the columns that no reader of text converts: columns of Parquet files, those of
 // paths, and those that the input lacks.
 func (s *Survey) giveTypes() error {
-	if s.purpose != forFiles || s.Spec.Mode == model.ModeCompact {
+	if !s.convertsFiles() {
 		return nil
 	}
 	for _, option := range s.Spec.GivenTypes() {
@@ -138,6 +138,38 @@ func (s *Survey) giveTypes() error {
 		}
 	}
 	return nil
+}
+
+// convertsFiles reports whether the option type applies to other columns than those of text.
+func (s *Survey) convertsFiles() bool {
+	return (s.purpose == forFiles || s.purpose == forResult) && s.Spec.Mode != model.ModeCompact
+}
+
+// withGivenTypes returns the schema of a file with the types of the option type, so that files which differ in such a
+// column can be joined. The leaves stay the same; giveTypes checks the rest.
+func (s *Survey) withGivenTypes(file *schema.Schema) (*schema.Schema, error) {
+	for _, option := range s.Spec.GivenTypes() {
+		name, _ := model.CutType(option)
+		i := file.Root().FieldIndexByName(name)
+		if i < 0 || !s.convertsFiles() {
+			continue
+		}
+		given, err := givenNode(option)
+		if err != nil {
+			return nil, err
+		}
+		if given, err = existing.Given(file.Root().Field(i), given); err != nil {
+			return nil, err
+		}
+		typed, err := unify.Replace(file, name, given)
+		if err != nil {
+			return nil, err
+		}
+		if typed.NumColumns() == file.NumColumns() {
+			file = typed
+		}
+	}
+	return file, nil
 }
 
 // checkGiven refuses a type for a column of Parquet files that can store none of its values.

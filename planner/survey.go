@@ -112,13 +112,19 @@ func LookAtTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Survey,
 	return lookAt(ctx, fsys, spec, forQuery)
 }
 
+// LookAtResult is Look for a file without rows that has the schema of the result of a query.
+func LookAtResult(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Survey, error) {
+	return lookAt(ctx, fsys, spec, forResult)
+}
+
 // purpose is what the rows of a survey are read for.
 type purpose int
 
 const (
-	forFiles purpose = iota // see Look
-	forQuery                // see LookAtTable
-	forRows                 // see LookAtRows
+	forFiles  purpose = iota // see Look
+	forQuery                 // see LookAtTable
+	forResult                // see LookAtResult
+	forRows                  // see LookAtRows
 )
 
 func lookAt(ctx context.Context, fsys vfs.FS, spec model.JobSpec, p purpose) (*Survey, error) {
@@ -136,15 +142,23 @@ func lookAt(ctx context.Context, fsys vfs.FS, spec model.JobSpec, p purpose) (*S
 	if err != nil {
 		return nil, err
 	}
-	found, notes, err := files(ctx, fsys, &spec)
-	if err != nil {
-		return nil, err
+	s := &Survey{Spec: spec, fs: fsys, purpose: p}
+	err = s.listAndRead(ctx)
+	if spec.Mode == model.ModeAppend && p == forFiles && lacksRows(ctx, fsys, &spec, err) { // an empty day of a feed
+		return &Survey{Spec: spec, fs: fsys, Notes: s.Notes, Nothing: "the input has no rows"}, nil
 	}
-	s := &Survey{Spec: spec, fs: fsys, Notes: notes, purpose: p}
-	if s.placing, err = place(&spec, found); err != nil {
-		return nil, err
+	return s, err
+}
+
+func (s *Survey) listAndRead(ctx context.Context) (err error) {
+	var found []parquet.Found
+	if found, s.Notes, err = files(ctx, s.fs, &s.Spec); err != nil {
+		return err
 	}
-	return s, s.read(ctx, found, nil)
+	if s.placing, err = place(&s.Spec, found); err != nil {
+		return err
+	}
+	return s.read(ctx, found, nil)
 }
 
 // Again returns a survey of the same files with other options, such as other columns or another partitioning. It reads

@@ -148,8 +148,8 @@ func (w *widening) retype(ctx context.Context, old, with schema.Node) (err error
 // error if there are none.
 func (w *widening) fill(ctx context.Context, old schema.Node, why error) error {
 	at := fieldNamed(w.rows.Schema.Root(), old.Name())
-	// The result of a query is planned as a file without rows, and its tasks read no file of the dataset.
-	if at < 0 || (w.records == nil && w.Rows == 0) || !w.output.Open().Any(old) {
+	// The tasks of a query read no file of the dataset.
+	if at < 0 || w.purpose == forResult || !w.output.Open().Any(old) {
 		return why
 	}
 	open, err := w.old.valueless(ctx, w.output)
@@ -482,8 +482,8 @@ func (w *widening) keepsDirectory(fitted, file *schema.Schema, relPath string) e
 		}
 		if !ok || err != nil || string(again) != text {
 			return model.Failf(model.ReasonUser,
-				"widen: the rows of %s would get into another directory, because column %q is %s in this job: convert it in the input, so that its values are written as the directories are named",
-				relPath, column, parquet.Describe(fitted.Column(leaf).SchemaNode()))
+				"widen: the rows of %s would get into another directory, because column %q is %s in this job: convert it in the input, so that its values are written as the directories are named, or make it text with --type %s",
+				relPath, column, parquet.Describe(fitted.Column(leaf).SchemaNode()), plan.Quote(column+"=string"))
 		}
 	}
 	return nil

@@ -91,8 +91,9 @@ func checkTypes(columns []plan.DirectoryColumn, out string, added []string) erro
 			if value := p.values[i]; value != "" && !hive.Spells(node, value) {
 				return model.Failf(model.ReasonUser,
 					"partition column %q is %s in the output %s, and this job has the text %q, which is not how that type "+
-						"names a directory: nothing was published; convert the column in the input, or choose another --out",
-					c.Name, c.Type, out, value)
+						"names a directory: nothing was published; convert the column in the input, make it text with "+
+						"--type %s, or choose another --out",
+					c.Name, c.Type, out, value, plan.Quote(c.Name+"=string"))
 			}
 		}
 	}

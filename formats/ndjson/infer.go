@@ -83,7 +83,7 @@ func merge(files []record.Source, samples []*inference, set *settings, all bool)
 	sum.Found = append(sum.Found, textinfer.Spellings(sum.Schema)...)
 	sum.BlankFields = out.BlankFields
 	if sum.Schema.NumFields() == 0 {
-		return sum, nothing(files, samples)
+		return sum, nothing(files, samples, sum.Whole && sum.Records == 0)
 	}
 	if n := leaves(sum.Schema.Fields()); n > set.limits.Columns {
 		return sum, model.Failf(model.ReasonInput,
@@ -93,8 +93,8 @@ func merge(files []record.Source, samples []*inference, set *settings, all bool)
 	return sum, nil
 }
 
-// nothing is the error of a sample without any column.
-func nothing(files []record.Source, samples []*inference) error {
+// nothing is the error of a sample without any column. empty states that the files have no records.
+func nothing(files []record.Source, samples []*inference, empty bool) error {
 	for i, in := range samples {
 		if long := (*textfile.TooLong)(nil); errors.As(in.mistake, &long) {
 			return model.Failf(model.ReasonInput, "%s: line %d: %w", files[i].Name, in.line, long)
@@ -116,8 +116,13 @@ func nothing(files []record.Source, samples []*inference) error {
 				in.begins)
 		}
 	}
+	cause := model.ErrNoRows
+	if !empty {
+		cause = errors.New("their objects are empty")
+	}
 	return model.Failf(model.ReasonInput,
-		"no object with a field was found in the sample of %d files: they are empty; check the export, or name the columns with --schema", len(files))
+		"no object with a field was found in the sample of %d files: %w; check the export, or name the columns with --schema",
+		len(files), cause)
 }
 
 // leaves counts the columns that hold values, nested ones too.

@@ -157,12 +157,24 @@ func (d *DataSet) Advice(old schema.Node, rows *schema.Schema) string {
 	if old == nil || d.Format != model.FormatParquet || indexOf(rows, old.Name()) < 0 {
 		return other
 	}
-	text, err := hive.Node(old.Name(), "string")
+	switch option, common := TextOption(old, rows.Root().Field(indexOf(rows, old.Name()))); {
+	case common:
+		return "use --widen, " + other
+	case option != "":
+		return "make it text with --widen " + option + ", " + other
+	}
+	return other
+}
+
+// TextOption returns the option that makes those leaves of a column text for which two files have no common type; "" if
+// their values have no text, or if there is no such leaf. common reports the latter.
+func TextOption(a, b schema.Node) (option string, common bool) {
+	text, err := hive.Node(a.Name(), "string")
 	if err != nil {
-		return other
+		return "", false
 	}
 	common, asText := true, true
-	n, err := unify.Blend(old, rows.Root().Field(indexOf(rows, old.Name())), func(a, b schema.Node) schema.Node {
+	n, err := unify.Blend(a, b, func(a, b schema.Node) schema.Node {
 		if unify.Stores(a, b) || unify.IsWider(b, a) {
 			return a
 		}
@@ -170,13 +182,10 @@ func (d *DataSet) Advice(old schema.Node, rows *schema.Schema) string {
 		asText = asText && unify.Converts(a, text) && unify.Converts(b, text)
 		return text
 	})
-	switch {
-	case err != nil || !asText:
-		return other
-	case common:
-		return "use --widen, " + other
+	if err != nil || !asText || common {
+		return "", err == nil && common
 	}
-	return "make it text with --widen --type " + plan.Quote(old.Name()+"="+TypeName(n)) + ", " + other
+	return "--type " + plan.Quote(a.Name()+"="+TypeName(n)), false
 }
 
 // TopColumn returns the top-level column of a dotted path. Names can contain dots themselves.

@@ -67,7 +67,8 @@ func (d *DataSet) Types(s Sample, open Valueless) (_ *schema.Schema, filled []st
 // also in lists and maps. fills reports that a leaf in open has got the inferred type.
 func (d *DataSet) typed(known, inferred schema.Node, open Valueless, blank bool) (_ schema.Node, fills bool, _ error) {
 	n, err := blend(known, inferred, func(old, own schema.Node) schema.Node {
-		if open[old] && !blank && !suits(old, own, own == inferred) {
+		_, nested := own.(*schema.GroupNode) // an empty list is a value, although its elements are blank
+		if open[old] && (!blank || nested) && !suits(old, own, own == inferred) {
 			fills = true
 			return own
 		}

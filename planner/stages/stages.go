@@ -128,7 +128,7 @@ func Look(ctx context.Context, c Config, spec model.JobSpec) (*Job, error) {
 	if err := j.keepGeometries(columns, last); err != nil {
 		return nil, err
 	}
-	result, err := planner.Look(ctx, c.FS, j.output(last.schema))
+	result, err := planner.LookAtResult(ctx, c.FS, j.output(last.schema))
 	if err != nil {
 		return nil, err
 	}
