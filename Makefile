@@ -311,6 +311,17 @@ KILLS ?= 10000
 sim-landing: ## Kill jobs with --new KILLS (10000) times, on a disk and in a simulated bucket
 	go test -count=1 -timeout 3h -run TestKills -v ./node/work -kills $(KILLS) | grep -Ev '^=== |^ +--- PASS| killed (true|false) at '
 
+FEEDS ?= 2000
+
+# A process gets 100 feeds, because cobra keeps the flags of each command line until the process ends.
+.PHONY: sim-feeds
+sim-feeds: ## Divide FEEDS (2000) random feeds among jobs, and compare each dataset with that of one job
+	go test -c -o $(BIN)/feeds.test ./cmd/sluice
+	@for ((seed = 1; seed <= $(FEEDS); seed += 100)); do \
+	  $(BIN)/feeds.test -test.run TestFeeds -test.v -seed $$seed -feeds $$((seed + 99 < $(FEEDS) ? 100 : $(FEEDS) - seed + 1)) | \
+	    grep -Ev '^=== |^ +--- PASS'; \
+	done
+
 .PHONY: scale
 scale: ## Measure the coordinator with 1,000 simulated executors (docs/scale.md)
 	go run ./sim/scale

@@ -15,6 +15,9 @@ import (
 var rewrite = flag.Bool("rewrite", false, "write the golden files anew")
 
 func TestMain(m *testing.M) {
+	if at := os.Getenv(killVariable); at != "" {
+		os.Exit(runUntilKilled(at))
+	}
 	goleak.VerifyTestMain(m)
 }
 
