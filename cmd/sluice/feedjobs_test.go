@@ -119,9 +119,8 @@ func (r *feedRun) add(args []string) {
 	for {
 		command := slices.Concat(args, slices.Concat(options...))
 		// The notes of a job that states a form are needed for the comparison, and a killed process prints none.
-		statesForm := slices.ContainsFunc(options, func(o []string) bool { return o[0] != "--type" && o[0] != "--widen" })
 		killable := slices.Contains(args, "--key") || (slices.Contains(args, "--new") && r.rand.IntN(6) == 0)
-		if killable && !statesForm {
+		if killable && !slices.ContainsFunc(options, statesForm) {
 			r.kill(command)
 			r.disturb()
 		}
@@ -138,6 +137,9 @@ func (r *feedRun) add(args []string) {
 	}
 	r.options = append(r.options, options...)
 }
+
+// statesForm reports whether an option states how numbers or dates are written.
+func statesForm(option []string) bool { return option[0] != "--type" && option[0] != "--widen" }
 
 // job runs a job in this process, and returns why it has refused a file; "" if it has not.
 func (r *feedRun) job(args []string) (why string) {

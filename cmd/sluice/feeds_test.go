@@ -66,14 +66,7 @@ func (r *feedRun) oneJob() feedRows {
 		args = append(args, filepath.Join("all", zone))
 	}
 	args = slices.Concat(args, []string{"--out", "whole", "--merge-schema"}, r.layout)
-	var options [][]string
-	for _, o := range slices.Backward(r.options) { // the last type of a column counts
-		column, _, _ := strings.Cut(o[len(o)-1], "=")
-		again := slices.ContainsFunc(options, func(p []string) bool { return strings.HasPrefix(p[1], column+"=") })
-		if o[0] == "--type" && !again {
-			options = append(options, o)
-		}
-	}
+	options := r.optionsOfOneJob()
 	for {
 		why := r.job(slices.Concat(args, slices.Concat(options...)))
 		if why == "" {
@@ -86,10 +79,29 @@ func (r *feedRun) oneJob() feedRows {
 	}
 }
 
+// optionsOfOneJob returns the last value of each option that refusals have named. One job cannot state the forms of two
+// sources, so it then gets only the types.
+func (r *feedRun) optionsOfOneJob() (options [][]string) {
+	seen := map[string]bool{"--widen": true}
+	for _, o := range slices.Backward(r.options) {
+		key := o[0]
+		if key == "--type" {
+			key, _, _ = strings.Cut(o[1], "=")
+		}
+		if !seen[key] && (!statesForm(o) || len(r.zones()) == 1) {
+			options = append(options, o)
+		}
+		seen[key] = true
+	}
+	return options
+}
+
 // compare checks the mart against one job, and that against the values of the generator.
 func (r *feedRun) compare() {
 	got, want := r.rows("mart"), r.oneJob()
 	numRows := 0
+	// If the jobs were given a form that the one job lacks, the mart may have the true value of an ambiguous text.
+	betterInformed := len(r.zones()) > 1 && slices.ContainsFunc(r.options, statesForm)
 	for _, file := range r.files {
 		numRows += file.numRows
 		for row := range file.numRows {
@@ -100,6 +112,9 @@ func (r *feedRun) compare() {
 			for _, c := range file.columns {
 				if v := want[id][c.name]; !r.isTrue(c.name, c.cells[row], v) {
 					r.Errorf("row %s: one job gives %s for %s, want %s", id, v, c.name, c.cells[row].truth)
+				}
+				if betterInformed && r.misleading[c.name] && got[id][c.name] == c.cells[row].truth {
+					want[id][c.name] = got[id][c.name]
 				}
 			}
 			r.compareRow(id, got[id], want[id])
