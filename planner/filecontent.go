@@ -68,7 +68,7 @@ func (n *newFiles) LacksRows(ctx context.Context, f parquet.Found) (bool, error)
 	spec := n.Spec
 	spec.Types, spec.Schema = nil, "" // with a schema there is no sample
 	spec.OnBadFile = model.BadFileFail
-	r := &reader{fs: n.fs, spec: &spec, output: n.output}
+	r := &reader{fs: n.fs, spec: &spec, output: n.output, old: n.old}
 	err := r.readInput(ctx, []parquet.Found{f})
 	switch {
 	case aboutFiles(err):

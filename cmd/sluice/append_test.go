@@ -128,3 +128,14 @@ func TestAGuessFromAnotherSourceIsReportedWhenSourcesDiffer(t *testing.T) {
 	must(t, append(third, "--decimal", ",")...)
 	wantValues(t, "weight", "2482.75", "", "2343.25")
 }
+
+func TestTwoCopiesOfAFileWithTheFirstValuesOfAColumn(t *testing.T) {
+	t.Chdir(t.TempDir())
+	job := appendTo("zone", "--new", "--settle", "0")
+	writeFile(t, "zone/1.json", `[{"id":1,"n":null}]`)
+	must(t, job...)
+	writeFile(t, "zone/2.json", `[{"id":2,"n":5}]`)
+	writeFile(t, "zone/done/2.json", `[{"id":2,"n":5}]`)
+	must(t, job...)
+	wantValues(t, "n", "", "5")
+}
