@@ -87,6 +87,7 @@ func (r *feedRun) optionsOfOneJob() (options [][]string) {
 		key := o[0]
 		if key == "--type" {
 			key, _, _ = strings.Cut(o[1], "=")
+			r.unsteady[key] = true // the file that proves its form may have been set aside, and read last
 		}
 		if !seen[key] && (!statesForm(o) || len(r.zones()) == 1) {
 			options = append(options, o)
