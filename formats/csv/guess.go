@@ -212,7 +212,8 @@ func (s *sample) known() first {
 
 // head decides whether the file has a header, and makes the first record one of the others if it has none.
 func (s *sample) head() error {
-	if s.first == nil || s.options.Header || s.doubt != nil {
+	refused := s.doubt != nil // the caller reports it
+	if s.first == nil || s.options.Header || refused {
 		return nil
 	}
 	s.is, s.like = s.guess()

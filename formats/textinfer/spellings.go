@@ -45,7 +45,8 @@ func (e *expected) add(b []byte) {
 	if e.misfit || len(b) == 0 {
 		return
 	}
-	k, ok := textvalue.FormBool, false
+	k := textvalue.FormBool
+	var ok bool
 	if e.pattern != nil {
 		k, _, ok = e.pattern.Match(b)
 	} else {

@@ -159,7 +159,7 @@ func (x *examiner) hash(f *File, src record.Source, chunk []byte) error {
 	defer func() { <-x.decoders }()
 	text, err := textfile.Open(src, src.Whole(), stored.codec, record.Limits{ReadBytes: 32 << 10}.WithDefaults())
 	if err != nil {
-		return nil //nolint:nilerr // see above
+		return nil
 	}
 	head, rest := chunk[:readlist.HeadBytes], chunk[readlist.HeadBytes:]
 	n, err := fill(text, head)
