@@ -128,8 +128,8 @@ func TestReleasesKeepAndRemoveKeys(t *testing.T) {
 				l.run(l.job("--key", fmt.Sprint(i)))
 			}
 			startProgram(t, old, commandDeadline, "compact", l.out).wait().mustExit(t, 0)
-			if entries, err := os.ReadDir(l.out); err != nil || len(entries) != 4 {
-				t.Fatalf("the output has %v (%v), want one file, two markers and _SUCCESS", entries, err)
+			if entries := tree(t, l.out); len(entries) != 4 {
+				t.Fatalf("the output has %v, want one file, two markers and _SUCCESS", entries)
 			}
 			l.run(l.job("--key", "0"))
 			l.hasRows(4)

@@ -42,7 +42,7 @@ func tree(t *testing.T, root string) map[string]int64 {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
-		if err == nil {
+		if err == nil && !isDescription(info) {
 			found[name] = info.Size()
 		}
 		return err
@@ -51,6 +51,12 @@ func tree(t *testing.T, root string) map[string]int64 {
 		t.Fatal(err)
 	}
 	return found
+}
+
+// isDescription reports whether a file is a part of the description of a dataset. Each commit replaces these files, so
+// tree leaves them out.
+func isDescription(file fs.FileInfo) bool {
+	return strings.HasPrefix(file.Name(), "_sluice-about-") && file.Size() == 0
 }
 
 // contents returns a hash of every file below a directory, by path, so that two states of the directory can be
