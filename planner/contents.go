@@ -5,6 +5,7 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/dataset/filemeta"
+	"github.com/sluice-engine/sluice/formats/textinfer"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
@@ -49,14 +50,15 @@ func (c *contents) add(from *contents, i int) {
 type reader struct {
 	contents
 
-	fs     vfs.FS
-	spec   *model.JobSpec    // the reader may set CSVTrim
-	output *existing.DataSet // see Survey
-	old    *oldFiles         // see Survey
-	single bool              // see Survey
-	run    *landing.Run      // Survey.Landing
-	notes  []string
-	read   map[string]*parquet.File // files that are closed, and whose footers are in memory
+	fs       vfs.FS
+	spec     *model.JobSpec    // the reader may set CSVTrim
+	output   *existing.DataSet // see Survey
+	old      *oldFiles         // see Survey
+	single   bool              // see Survey
+	run      *landing.Run      // Survey.Landing
+	notes    []string
+	disputes []textinfer.Dispute      // see Survey
+	read     map[string]*parquet.File // files that are closed, and whose footers are in memory
 }
 
 // readInput determines the format of the input, which must be the same for all files, and reads what the plan needs

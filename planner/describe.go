@@ -150,10 +150,9 @@ func (s *Survey) valuedPaths(hasRows bool) (map[string]bool, error) {
 	inPaths := s.columnsInPaths()
 	var blank map[string]bool
 	if s.readsText() {
-		blank = lists.Set(s.records.blank)
-		for _, path := range s.records.seen.BlankFields {
-			blank[path] = !slices.ContainsFunc(model.TypedColumns(s.Spec.Types),
-				func(column string) bool { return description.Contains(column, path) })
+		var err error
+		if blank, err = s.blankPaths(); err != nil {
+			return nil, err
 		}
 	}
 	for leaf := range s.Schema.NumColumns() {
@@ -163,6 +162,35 @@ func (s *Survey) valuedPaths(hasRows bool) (map[string]bool, error) {
 		valued[description.Path(c)] = !null && (inFiles || inPaths[column])
 	}
 	return valued, nil
+}
+
+// blankPaths returns the columns and fields of a text input for which neither the sample nor an option gives a type.
+// These include the fields that the job has only from the dataset.
+func (s *Survey) blankPaths() (map[string]bool, error) {
+	seen, blank := &s.records.seen, lists.Set(s.records.blank)
+	paths := slices.Clone(seen.BlankFields)
+	if seen.Schema != nil && s.Spec.Schema == "" {
+		sample, err := arrowlane.ToParquet(seen.Schema)
+		if err != nil {
+			return nil, err
+		}
+		inSample := map[string]bool{} // the leaves, and the groups around them
+		for _, c := range parquet.Leaves(sample) {
+			for path := strings.ToLower(description.Path(c)); path != ""; path = path[:max(strings.LastIndex(path, "."), 0)] {
+				inSample[path] = true
+			}
+		}
+		for _, c := range parquet.Leaves(s.records.Lane.Parquet) {
+			if path := description.Path(c); !inSample[strings.ToLower(path)] && len(c.ColumnPath()) > 1 {
+				paths = append(paths, path)
+			}
+		}
+	}
+	typed := model.TypedColumns(s.Spec.Types)
+	for _, path := range paths {
+		blank[path] = !slices.ContainsFunc(typed, func(column string) bool { return description.Contains(column, path) })
+	}
+	return blank, nil
 }
 
 // columnsInPaths returns the columns for which the path of an input file has a value.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/columns/parquet"
+	"github.com/sluice-engine/sluice/formats/textinfer"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/internal/vfs"
@@ -87,6 +88,7 @@ func (t *fitting) setAside(f parquet.Found, err error, waits bool) {
 	if other := new(existing.OtherType); t.doubt == nil && !errors.As(err, &other) && !t.Landing.WasSetAside(f) {
 		t.doubt = err
 	}
+	t.disputes = textinfer.AppendDispute(t.disputes, err)
 	t.Landing.SetAside(f, strings.TrimPrefix(err.Error(), f.Path+": "), waits)
 }
 
@@ -139,6 +141,9 @@ func (t *fitting) bySchemas(ctx context.Context) (*Survey, error) {
 // isInOptions reports whether the error of all files is probably one of the job's options, such as a misspelled column:
 // the first and the last file have it, too. This saves a survey of each file.
 func (t *fitting) isInOptions(ctx context.Context, all error) bool {
+	if unknown := new(unknownTyped); errors.As(all, &unknown) {
+		return true
+	}
 	if other := new(existing.OtherType); t.proven || errors.As(all, &other) {
 		return false
 	}

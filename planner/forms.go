@@ -22,7 +22,7 @@ func (r *reader) feed(given *schema.Schema, input model.Format) (f textinfer.Fee
 		return f, nil
 	}
 	f.Adds = r.spec.Mode == model.ModeAppend || r.spec.Mode == model.ModeOverwritePartitions
-	f.Partial = r.single
+	f.Partial, f.Disputes = r.single, r.disputes
 	f.Now = time.Now().UTC().Truncate(time.Second)
 	zoneOf := r.run.ZoneOf(r.fs, r.spec.Input)
 	f.Zone = func(file string) string { return fmt.Sprintf("%08x", uint32(xxh3.HashString(zoneOf(file)))) }
@@ -123,7 +123,7 @@ func (s *Survey) formsAfter(before model.Forms) model.Forms {
 }
 
 // readsTextAsNumbers reports whether the sample has text in a column of numbers whose type the user has not set.
-// Released executors would read a code in it as a number.
+// Released executors would read a code in it as a number. The same holds for local times among points in time.
 func (s *Survey) readsTextAsNumbers() bool {
 	if !s.readsText() || s.Spec.Schema != "" {
 		return false
@@ -135,11 +135,17 @@ func (s *Survey) readsTextAsNumbers() bool {
 	})
 }
 
+func hasZone(dt arrow.DataType) bool {
+	stamp, ok := dt.(*arrow.TimestampType)
+	return ok && stamp.TimeZone != ""
+}
+
 func textAsNumbers(seen, read arrow.DataType) bool {
 	from, nestedFrom := seen.(arrow.NestedType)
 	to, nestedTo := read.(arrow.NestedType)
 	if !nestedFrom || !nestedTo {
-		return seen.ID() == arrow.STRING && textinfer.KindOf(read) == textinfer.KindNumber
+		codes := seen.ID() == arrow.STRING && textinfer.KindOf(read) == textinfer.KindNumber
+		return codes || (hasZone(read) && !hasZone(seen))
 	}
 	return slices.ContainsFunc(from.Fields(), func(a arrow.Field) bool {
 		return slices.ContainsFunc(to.Fields(), func(b arrow.Field) bool {

@@ -65,9 +65,13 @@ func (s *Survey) lostLeaf(k *kind) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+	open, err := k.openLeaves(s.Schema)
+	if err != nil {
+		return 0, err
+	}
 	kept := m.Reads(k.schema.NumColumns())
 	for leaf := range kept { // a leaf without values can become a group, of which it is not the source
-		kept[leaf] = kept[leaf] && leaf < len(k.values) && k.values[leaf].empty
+		kept[leaf] = kept[leaf] && leaf < len(open) && open[leaf]
 	}
 	for leaf := range s.Schema.NumColumns() {
 		if source := m.Source(leaf); source >= 0 {

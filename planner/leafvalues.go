@@ -14,6 +14,8 @@ import (
 // leafValues describes the values of a leaf in all files of a kind, by their statistics.
 type leafValues struct {
 	empty bool // all values are null; false if a file has no statistics
+	// hollow states that all values are null or unify.EmptyObject.
+	hollow bool
 	// least and greatest are the bounds of INT64 values, which some wider types cannot store; nil if they are not
 	// known.
 	least, greatest *bound
@@ -29,7 +31,7 @@ func newLeafValues(sc *schema.Schema) []leafValues {
 	values := make([]leafValues, sc.NumColumns())
 	for i := range values {
 		c := sc.Column(i)
-		values[i] = leafValues{empty: true, long: c.PhysicalType() == arrowparquet.Types.Int64,
+		values[i] = leafValues{empty: true, hollow: true, long: c.PhysicalType() == arrowparquet.Types.Int64,
 			unsigned: c.SortOrder() == schema.SortUNSIGNED}
 	}
 	return values
@@ -40,12 +42,14 @@ func (k *kind) note(f *parquet.File) {
 	for leaf := range k.values {
 		v := &k.values[leaf]
 		_, null := k.schema.Column(leaf).LogicalType().(schema.NullLogicalType) // it may lack statistics
-		if null || (!v.empty && !v.long) {
+		if null || (!v.hollow && !v.long) {
 			continue
 		}
 		for rg := range f.NumRowGroups() {
 			info := &f.RowGroup(rg).Leaves[leaf]
-			v.empty = v.empty && (info.NumValues == 0 || info.NullCount == info.NumValues)
+			empty := info.NumValues == 0 || info.NullCount == info.NumValues
+			v.empty = v.empty && empty
+			v.hollow = v.hollow && (empty || unify.AreEmptyObjects(info.Min, info.Max))
 			if v.long && len(info.Min) == 8 && len(info.Max) == 8 {
 				v.widen(binary.LittleEndian.Uint64(info.Min), binary.LittleEndian.Uint64(info.Max), f.Name())
 			}
@@ -78,6 +82,23 @@ func (k *kind) emptyLeaves() []bool {
 		out[i] = k.values[i].empty
 	}
 	return out
+}
+
+// openLeaves returns, for each leaf, whether it can get the type that it has in some rows without a loss: it is empty,
+// or it has only empty objects and the rows have objects there.
+func (k *kind) openLeaves(rows *schema.Schema) ([]bool, error) {
+	open := k.emptyLeaves()
+	m, err := unify.NewMapping(rows, k.schema, "")
+	if err != nil {
+		return nil, err
+	}
+	for leaf := range rows.NumColumns() {
+		source, _ := m.NeedsEmpty(leaf)
+		if m.TakesEmptyObjects(leaf) && source < len(open) && k.values[source].hollow {
+			open[source] = true
+		}
+	}
+	return open, nil
 }
 
 // checkValues refuses a merged schema that cannot store a value in the statistics. Values that the statistics do not

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/dataset/filemeta"
@@ -48,8 +49,9 @@ func (o *oldFiles) read(ctx context.Context) (*contents, error) {
 	return o.contents, o.err
 }
 
-// valueless returns the leaves of a dataset in which no file has a value.
-func (o *oldFiles) valueless(ctx context.Context, d *existing.DataSet) (existing.Valueless, error) {
+// valueless returns the leaves of a dataset in which no file has a value; see kind.openLeaves for rows.
+func (o *oldFiles) valueless(ctx context.Context, d *existing.DataSet,
+	rows *schema.Schema) (existing.Valueless, error) {
 	old, err := o.read(ctx)
 	if err != nil {
 		return nil, err
@@ -61,8 +63,12 @@ func (o *oldFiles) valueless(ctx context.Context, d *existing.DataSet) (existing
 		if err != nil {
 			return nil, err
 		}
+		open, err := k.openLeaves(rows)
+		if err != nil {
+			return nil, err
+		}
 		for leaf := range empty {
-			if source := m.Source(leaf); source >= 0 && !k.values[source].empty {
+			if source := m.Source(leaf); source >= 0 && !open[source] {
 				empty[leaf] = false
 			}
 		}

@@ -35,6 +35,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/parquet"
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/formats/textinfer"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
@@ -86,7 +87,9 @@ type Survey struct {
 	lacking     []string // the columns that the options name and the input lacks; see addKnown
 	// single states that the survey checks one file of a job, whose other files can have the columns in the options.
 	single bool
-	memory int64 // of an attempt; 0 if unknown
+	// disputes are those of the files that the job has set aside.
+	disputes []textinfer.Dispute
+	memory   int64 // of an attempt; 0 if unknown
 	// directories are the partition columns of a job that adds files to a data set.
 	directories []existing.Partition
 	// rewritten are the files of the data set that the job writes again; nil if there are none.
@@ -189,7 +192,8 @@ func (s *Survey) read(ctx context.Context, found []parquet.Found, known map[stri
 // readInput is read for a survey that has examined the output.
 func (s *Survey) readInput(ctx context.Context, found []parquet.Found, known map[string]*parquet.File) error {
 	s.selectFileNameColumn()
-	r := &reader{fs: s.fs, spec: &s.Spec, output: s.output, old: s.old, single: s.single, run: s.Landing, read: known}
+	r := &reader{fs: s.fs, spec: &s.Spec, output: s.output, old: s.old, single: s.single, run: s.Landing, read: known,
+		disputes: s.disputes}
 	if err := r.readInput(ctx, found); err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/schemafile"
 	"github.com/sluice-engine/sluice/formats/sqltype"
+	"github.com/sluice-engine/sluice/formats/textfile"
 	"github.com/sluice-engine/sluice/formats/textinfer"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -52,7 +53,7 @@ func (r *reader) inferRecords(ctx context.Context, sources []record.Source, rec 
 	if limits.Feed, err = r.feed(given, rec.Format); err != nil {
 		return err
 	}
-	if rec.seen, err = format.Infer(ctx, rec.Format, sources, rec.Options, limits); err != nil {
+	if rec.seen, err = r.sample(ctx, sources, rec, limits); err != nil {
 		return err
 	}
 	if rec.seen.Records > 0 {
@@ -74,6 +75,41 @@ func (r *reader) inferRecords(ctx context.Context, sources []record.Source, rec 
 	rec.seen.Schema, err = r.keepSpelling(rec, rec.seen.Schema)
 	return err
 }
+
+// sample infers the columns of files. A column whose first value follows the sample would be text. So an input that is
+// not larger than the samples of many files is read whole if a column has no value; for others a note names the column.
+func (r *reader) sample(ctx context.Context, sources []record.Source, rec *records,
+	limits textinfer.Limits) (textinfer.Result, error) {
+	seen, err := format.Infer(ctx, rec.Format, sources, rec.Options, limits)
+	if err != nil || limits.DialectOnly || len(seen.Undecided(&limits.Feed)) == 0 {
+		return seen, err
+	}
+	size := int64(0)
+	for _, src := range sources {
+		size += src.Size
+		if textfile.TrimEnding(src.Name) != src.Name { // it is compressed
+			size += src.Size * (textFactor - 1)
+		}
+	}
+	if size <= textinfer.SampleBytes {
+		limits.Bytes = textinfer.SampleBytes
+		if seen, err = format.Infer(ctx, rec.Format, sources, rec.Options, limits); err != nil {
+			return seen, err
+		}
+	}
+	if names := seen.Undecided(&limits.Feed); len(names) > 0 {
+		r.notes = append(r.notes, fmt.Sprintf(
+			"the sample has no value for %s, such as %q: later values are text, unless --type gives them another type",
+			counted(int64(len(names)), "column"), names[0]))
+	}
+	return seen, nil
+}
+
+// unknownTyped is the failure of a type in the options for a column that neither the files nor the dataset have.
+type unknownTyped struct{ error }
+
+// Unwrap returns the *model.Failure.
+func (e *unknownTyped) Unwrap() error { return e.error }
 
 // fixTypes gives columns the types of the option type. whole states that the sample has all records.
 func (r *reader) fixTypes(sc *arrow.Schema, f model.Format, whole bool) (*arrow.Schema, error) {
@@ -97,7 +133,7 @@ func (r *reader) fixTypes(sc *arrow.Schema, f model.Format, whole bool) (*arrow.
 			if slices.Contains(r.spec.LateTypes, t) { // of a file that is set aside
 				continue
 			}
-			return nil, model.Failf(model.ReasonUser, "type: the input has no column %q", name)
+			return nil, &unknownTyped{model.Failf(model.ReasonUser, "type: the input has no column %q", name)}
 		}
 		if len(found) == 0 { // a field of later objects
 			fields = append(fields, arrow.Field{Name: name, Type: dt, Nullable: true})

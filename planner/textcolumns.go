@@ -48,7 +48,7 @@ func (r *reader) typesOfOutput(ctx context.Context, sc *schema.Schema, rec *reco
 			r.notes = append(r.notes, fmt.Sprintf("column %s has had no value in %s, and stays %s for its first ones, because %s",
 				name, r.spec.Out, existing.TypeName(r.output.Column(name)), why))
 		}
-	} else if open, err = r.old.valueless(ctx, r.output); err != nil {
+	} else if open, err = r.old.valueless(ctx, r.output, sample.Schema); err != nil {
 		return nil, err
 	}
 	sc, _, err = r.output.Types(sample, open)

@@ -88,7 +88,7 @@ func (w *widening) give(ctx context.Context) error {
 			continue
 		}
 		if cannotRewrite(&w.Spec, w.output) == "" {
-			open, err := w.old.valueless(ctx, w.output)
+			open, err := w.old.valueless(ctx, w.output, w.rows.Schema)
 			if err != nil {
 				return err
 			}
@@ -152,7 +152,7 @@ func (w *widening) fill(ctx context.Context, old schema.Node, why error) error {
 	if at < 0 || w.purpose == forResult || !w.output.Open().Any(old) {
 		return why
 	}
-	open, err := w.old.valueless(ctx, w.output)
+	open, err := w.old.valueless(ctx, w.output, w.rows.Schema)
 	if err != nil {
 		return err
 	}
@@ -195,7 +195,11 @@ func (w *widening) widen(ctx context.Context, column string, why error) (err err
 	}
 	for i := range w.dataset.kinds {
 		k := &w.dataset.kinds[i]
-		part, err := unify.Keep(unify.Input{Schema: k.schema, Empty: k.emptyLeaves()}, []string{column})
+		open, err := k.openLeaves(w.rows.Schema)
+		if err != nil {
+			return err
+		}
+		part, err := unify.Keep(unify.Input{Schema: k.schema, Empty: open}, []string{column})
 		if err != nil {
 			return err
 		}
@@ -399,8 +403,12 @@ func (s *Survey) noteRewritten() {
 			numFiles, size = numFiles+1, size+f.Size
 		}
 	}
-	s.note("%s; so %d files of %s with %s are written again", strings.Join(s.rewritten.changes, "; "), numFiles,
-		s.Spec.Out, model.Size(size))
+	verb := "are"
+	if numFiles == 1 {
+		verb = "is"
+	}
+	s.note("%s; so %s of %s with %s %s written again", strings.Join(s.rewritten.changes, "; "),
+		counted(int64(numFiles), "file"), s.Spec.Out, model.Size(size), verb)
 }
 
 // rewrittenRows returns the number of rows in the files that the job writes again.

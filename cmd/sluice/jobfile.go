@@ -141,6 +141,9 @@ func setKey(key string, field reflect.Value, raw json.RawMessage) error {
 	if err != nil {
 		return err
 	}
+	if key == "key" && strings.TrimSpace(field.String()) == "" {
+		return errors.New("it is empty, so a repeated job would add its rows again: give a key, or remove this line")
+	}
 	// In a JobSpec 0 means the default, which is not what a 0 in the file means.
 	if field.CanInt() && (field.Int() < 0 || field.Int() == 0 && !zeroIsDefault(key)) {
 		return fmt.Errorf("%s: want more than 0", raw)

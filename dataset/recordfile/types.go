@@ -43,9 +43,12 @@ func (r *Reader) typesOf(err error) error {
 			advice = "make the values text with --widen --type " + plan.Quote(column.Name+"="+sqltype.Name(text))
 		}
 	}
+	if known && bad.Code {
+		advice += ", or convert them with --type " + plan.Quote(column.Name+"="+sqltype.Name(column.Type))
+	}
 	f := model.Failf(model.ReasonInput,
-		"%w; the types are those of the files in %s: correct the record, or use --on-bad-record skip or null, or %s", bad,
-		r.output, advice)
+		"%w; the types are those of the files in %s: correct the record, or use --on-bad-record rescue, skip or null, or %s",
+		bad, r.output, advice)
 	if r.wider {
 		f.Type = wider
 	}

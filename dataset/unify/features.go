@@ -21,6 +21,9 @@ func (m *Mapping) Features(empty []bool) (fs []model.Feature) {
 		if source := m.leaves[i].source; converts && source >= 0 && source < len(empty) && empty[source] {
 			f = model.FeatureJoinedTypes // which reads a column without values as any type
 		}
+		if l := &m.leaves[i]; l.objects && l.source < len(empty) && !empty[l.source] {
+			f = model.FeatureAsText // older executors convert no value between text and another type
+		}
 		if f != "" && !slices.Contains(fs, f) {
 			fs = append(fs, f)
 		}

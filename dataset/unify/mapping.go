@@ -54,6 +54,8 @@ type leaf struct {
 	// nulls means that the source must not have any value: the schema was merged on the assumption that the column is
 	// empty.
 	nulls bool
+	// objects means that the source may have the value EmptyObject nevertheless, which becomes a group without values.
+	objects bool
 	// printed means that the values become their texts, which have another order.
 	printed bool
 	// feature is what an executor must know to create the leaf; "" if all executors can.
@@ -154,7 +156,11 @@ func (m *mapper) fields(want, file *schema.GroupNode, l levels, byPlace bool) {
 			continue
 		}
 		if group { // the file's column must be a leaf without values, otherwise the schemas would not have been merged
-			m.empty(g, m.ordinals[twin], l)
+			if isString(twin) && isObject(g) {
+				m.empty(g, m.ordinals[twin], next, true)
+			} else {
+				m.empty(g, m.ordinals[twin], l, false)
+			}
 			continue
 		}
 		source := m.ordinals[twin]
@@ -206,16 +212,35 @@ func (m *mapper) lacks(n schema.Node, around *schema.GroupNode, l levels) {
 	m.out = append(m.out, out)
 }
 
-// empty maps the leaves of a node that is a leaf without values in the file.
-func (m *mapper) empty(n schema.Node, source int, l levels) {
+// EmptyObject is the text that is stored for a JSON object as long as no object of its column has a field.
+const EmptyObject = "{}"
+
+// AreEmptyObjects reports whether all values between two bounds are EmptyObject.
+func AreEmptyObjects(least, greatest []byte) bool {
+	return string(least) == EmptyObject && string(greatest) == EmptyObject
+}
+
+// isObject reports whether a group is a map, or a structure that needs no value in any field.
+func isObject(g *schema.GroupNode) bool {
+	for i := range g.NumFields() {
+		if g.Field(i).RepetitionType() == parquet.Repetitions.Required {
+			return false
+		}
+	}
+	_, list := g.LogicalType().(schema.ListLogicalType)
+	return !list && g.RepetitionType() != parquet.Repetitions.Repeated
+}
+
+// empty maps the leaves of a node that is a leaf without values in the file. For objects see leaf.
+func (m *mapper) empty(n schema.Node, source int, l levels, objects bool) {
 	if g, ok := n.(*schema.GroupNode); ok {
 		for i := range g.NumFields() {
-			m.empty(g.Field(i), source, l)
+			m.empty(g.Field(i), source, l, objects)
 		}
 		return
 	}
 	out := leaf{column: m.want.Column(len(m.out)), source: source, def: l.def, missing: true, rep: l.rep, nulls: true,
-		feature: model.FeatureJoinedTypes}
+		objects: objects, feature: model.FeatureJoinedTypes}
 	out.defs = append([]uint8(nil), l.defs...)
 	for len(out.defs) <= int(m.file.Column(source).MaxDefinitionLevel()) {
 		out.defs = append(out.defs, l.def)
@@ -262,6 +287,17 @@ func (m *Mapping) NeedsEmpty(leaf int) (source int, ok bool) {
 		return 0, false
 	}
 	return m.leaves[leaf].source, true
+}
+
+// TakesEmptyObjects reports whether the source of NeedsEmpty may have the value EmptyObject.
+func (m *Mapping) TakesEmptyObjects(leaf int) bool { return m.leaves != nil && m.leaves[leaf].objects }
+
+// accepts reports whether a value of the source fits a leaf for which Checks is true.
+func (l *leaf) accepts(v []byte) bool {
+	if l.nulls {
+		return l.objects && string(v) == EmptyObject
+	}
+	return l.fits(v)
 }
 
 // Convert converts a value of the leaf's source. It returns nil for nil, and for a value that cannot be converted.

@@ -143,7 +143,7 @@ func (r *leafReader) check(v *vector.Vector) error {
 		if len(v.Rep) == 0 || v.Rep[i] == 0 {
 			row++
 		}
-		if !v.Present(i) || !r.leaf.nulls && r.leaf.fits(v.Values.At(i)) {
+		if !v.Present(i) || r.leaf.accepts(v.Values.At(i)) {
 			continue
 		}
 		if r.row < 0 {

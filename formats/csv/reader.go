@@ -312,7 +312,7 @@ func (r *Reader) row(n int) error {
 		}
 		if why := r.value(&r.fields[i], c); why != nil {
 			bad := &record.BadRecord{Column: r.columns[c].Name, Field: i + 1, Problem: why.Error(),
-				Damaged: errors.Is(why, textvalue.ErrUTF8), Code: errors.Is(why, textvalue.ErrCode)}
+				Damaged: errors.Is(why, textvalue.ErrUTF8), Code: textvalue.NeedsType(why)}
 			if err := r.bad(bad, r.fields[i].text); err != nil {
 				return err
 			}

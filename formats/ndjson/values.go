@@ -242,7 +242,7 @@ func (p *parser) value(n *node) error {
 func (p *parser) add(n *node, s []byte) error {
 	if err := n.append(s); err != nil {
 		return p.reject(n, s, &record.BadRecord{Problem: fmt.Sprintf("%s: it is a %s", err, n.describe()),
-			Code: errors.Is(err, textvalue.ErrCode)})
+			Code: textvalue.NeedsType(err)})
 	}
 	return nil
 }

@@ -68,7 +68,7 @@ type BadRecord struct {
 	Damaged bool
 	// Unknown is true for a field that the schema lacks.
 	Unknown bool
-	// Code is true for a text that is read as a number only if the user sets the type of its column.
+	// Code is true for a text that is read as a number or a point in time only if the user sets the type of its column.
 	Code bool
 }
 

@@ -250,7 +250,7 @@ func (c *Column) object() (arrow.DataType, string) {
 	return arrow.StructOf(out...), notes
 }
 
-// appendBlank appends the paths of the fields in a column that have no value.
+// appendBlank appends the paths of the fields in a column that have no value, or only objects without a field.
 func (c *Column) appendBlank(paths []string, path string) []string {
 	switch c.seen {
 	case 0:
@@ -258,6 +258,9 @@ func (c *Column) appendBlank(paths []string, path string) []string {
 	case sawList:
 		return c.elem.appendBlank(paths, path)
 	case sawObject:
+		if len(c.fields.names) == 0 && c.fields.values == nil {
+			return append(paths, path)
+		}
 		for _, n := range c.fields.names {
 			paths = c.fields.byName[n].appendBlank(paths, path+"."+n)
 		}

@@ -23,6 +23,8 @@ type Feed struct {
 	Late          []string
 	// Read are the columns whose values the job uses; nil means all.
 	Read []string
+	// Disputes are the guesses that files which the job does not read have contradicted.
+	Disputes []Dispute
 	// Zone returns the name of the zone that contains a file. nil puts all files into one zone.
 	Zone func(file string) string
 	// Now is the time of the job.

@@ -280,6 +280,8 @@ func (r *Reading) choose(f *File, t *Texts, q question, want Kind) (model.Spelli
 	case a.conflict && r.feed.Adds:
 		return a.Spelling, errAmbiguous(q, t, want,
 			"earlier files prove two forms, of which its directory does not select one")
+	case k != KindBoolean && slices.Contains(r.feed.Disputes, Dispute{q.column, q.zone}):
+		return a.Spelling, errAmbiguous(q, t, want, "a file that is set aside proves another form than earlier files had")
 	case a.basis != model.BasisOpen:
 	case k == KindBoolean && (want == KindBoolean || r.columns[q.column].boolean != ""):
 		a.Spelling = q.fit[0]

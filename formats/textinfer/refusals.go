@@ -2,6 +2,7 @@ package textinfer
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -124,10 +125,28 @@ func (r *Reading) errGuess(c *feedColumn, k *model.KnownForm) error {
 				"--type %s keeps it as text and adds this file; for the other type, write a new dataset from all files",
 			c.Name, shows, affected(k), shellWord(c.Name+"=string")))
 	}
-	return record.InputFailure(p.file, fmt.Errorf(
+	return record.InputFailure(p.file, &wrongGuess{Dispute{c.Name, r.zone(&File{Name: p.file})}, fmt.Errorf(
 		"column %q: %s, so that an earlier guess may be wrong: %s; %s adds this file and does not change those rows; "+
 			"to correct them, read their files again after that, or write a new dataset from all files",
-		c.Name, shows, affected(k), flag(p.Spelling, r.kind(p.column), p.clock)))
+		c.Name, shows, affected(k), flag(p.Spelling, r.kind(p.column), p.clock))})
+}
+
+// Dispute names a column for which a file in a zone has proved another form than earlier jobs have guessed. While that
+// file is set aside, the guess is not repeated for other files of the zone.
+type Dispute struct{ Column, Zone string }
+
+// wrongGuess is the error of a file that causes a Dispute.
+type wrongGuess struct {
+	Dispute
+	error
+}
+
+// AppendDispute appends the Dispute for which an error refuses a file, if there is one.
+func AppendDispute(to []Dispute, err error) []Dispute {
+	if wrong := new(wrongGuess); errors.As(err, &wrong) && !slices.Contains(to, wrong.Dispute) {
+		return append(to, wrong.Dispute)
+	}
+	return to
 }
 
 // proofAgainst returns the proof that is most likely to have contradicted a form: one for the column itself, and one

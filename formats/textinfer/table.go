@@ -62,6 +62,18 @@ func (r *Result) Blank() []string {
 	return names
 }
 
+// Undecided returns the columns that a job reads and that can have values after the sample, although neither the sample
+// nor the feed has a type for them.
+func (r *Result) Undecided(f *Feed) []string {
+	if r.Whole {
+		return nil
+	}
+	return slices.DeleteFunc(r.Blank(), func(name string) bool {
+		unread := f.Read != nil && !slices.Contains(f.Read, name)
+		return unread || f.Given[name] != 0 || f.Stored[name] != 0 || slices.Contains(f.Late, name)
+	})
+}
+
 func (n Note) String() string { return fmt.Sprintf("%s: %s", n.Column, n.Text) }
 
 // Result is an inferred schema with the size of its sample.
@@ -167,7 +179,7 @@ type Limits struct {
 	// Files is the most files that are read, evenly spread over all. Default: all.
 	Files int
 	// Records and Bytes (decompressed) are the most from the beginning of each file. By default the files share
-	// sampleBytes.
+	// SampleBytes.
 	Records int64
 	Bytes   int64
 	// DialectOnly states that the columns are known. Files can then have other columns, or none.
@@ -180,7 +192,7 @@ type Limits struct {
 
 // The text that is read for a sample: in all, and the least and the most of one file.
 const (
-	sampleBytes  = 48 << 20
+	SampleBytes  = 48 << 20
 	minFileBytes = 16 << 10
 	MaxFileBytes = 4 << 20
 )
@@ -198,7 +210,7 @@ func (l Limits) Share(all []record.Source) ([]record.Source, Limits) {
 		l.Records = math.MaxInt64
 	}
 	if l.Bytes <= 0 {
-		l.Bytes = min(MaxFileBytes, max(minFileBytes, sampleBytes/int64(max(len(picked), 1))))
+		l.Bytes = min(MaxFileBytes, max(minFileBytes, SampleBytes/int64(max(len(picked), 1))))
 	}
 	return picked, l
 }

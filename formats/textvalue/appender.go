@@ -282,7 +282,7 @@ func times(b array.Builder, f *Formats) Appender {
 		per := perSecond(b.Type().(*arrow.Time64Type).Unit) //nolint:errcheck // of this builder
 		return clock(per, func(v int64) { b.Append(arrow.Time64(v)) })
 	case *array.TimestampBuilder:
-		return stamps(b, f.Timestamp)
+		return stamps(b, f)
 	}
 	return nil
 }
@@ -317,7 +317,7 @@ func clock(perSecond int64, add func(int64)) Appender {
 	return parsed(func(text []byte) (int64, error) { return parseTime(trim(text), perSecond) }, add)
 }
 
-func stamps(b *array.TimestampBuilder, p *Pattern) Appender {
-	read := NewStamps(b.Type().(*arrow.TimestampType), &Formats{Timestamp: p}) //nolint:errcheck // of this builder
+func stamps(b *array.TimestampBuilder, f *Formats) Appender {
+	read := NewStamps(b.Type().(*arrow.TimestampType), f) //nolint:errcheck // of this builder
 	return parsed(read, func(v int64) { b.Append(arrow.Timestamp(v)) })
 }

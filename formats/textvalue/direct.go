@@ -23,9 +23,10 @@ func NewStamps(dt *arrow.TimestampType, f *Formats) func(text []byte) (int64, er
 	p := f.Timestamp
 	per := perSecond(dt.Unit)
 	zoned := dt.TimeZone != ""
+	needsZone := zoned && f.Strict && p == nil
 	quick := newQuickStamps(per, zoned)
 	return func(text []byte) (int64, error) {
-		if p == nil {
+		if p == nil && (!needsZone || (len(text) > 0 && text[len(text)-1] == 'Z')) {
 			if v, ok := quick.parse(text); ok {
 				return v, nil
 			}
@@ -39,6 +40,8 @@ func NewStamps(dt *arrow.TimestampType, f *Formats) func(text []byte) (int64, er
 			return 0, Misfit(fmt.Sprintf("is no timestamp in the form %q", p.text))
 		case m.zoned && !zoned:
 			return 0, errZone
+		case needsZone && !m.zoned:
+			return 0, ErrNoZone
 		}
 		return m.ticks(per)
 	}

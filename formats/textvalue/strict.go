@@ -3,6 +3,7 @@ package textvalue
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"strconv"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -10,6 +11,12 @@ import (
 
 // ErrCode is the error of a text that could be read as a number, and that inference keeps as text. See Formats.Strict.
 const ErrCode = Misfit("is written like a code, which a number does not keep")
+
+// ErrNoZone is the error of a local time among points in time. See Formats.Strict.
+const ErrNoZone = Misfit("has no time zone, unlike the other values")
+
+// NeedsType reports whether an error is that of a text which is read if the user sets the type of its column.
+func NeedsType(err error) bool { return errors.Is(err, ErrCode) || errors.Is(err, ErrNoZone) }
 
 // errExponent is the error of 1e3 in a column of integers. Programs write such values as 1e+03 or 1.0E3.
 const errExponent = Misfit("is not written like a whole number")

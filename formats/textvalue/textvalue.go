@@ -28,8 +28,8 @@ type Formats struct {
 	// It applies to reading only, as do True and False, the words for booleans besides true and false.
 	Decimal     byte
 	True, False string
-	// Strict refuses numbers that inference keeps as text, such as 01067, with ErrCode. It is for columns whose type the
-	// user has not set.
+	// Strict refuses numbers that inference keeps as text, such as 01067, with ErrCode, and local times among points in
+	// time with ErrNoZone. It is for columns whose type the user has not set.
 	Strict bool
 }
 

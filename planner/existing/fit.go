@@ -246,6 +246,7 @@ func (d *DataSet) notes(old, job *schema.Schema) []string {
 		n := old.Root().Field(i)
 		k := indexOf(job, n.Name())
 		switch required := n.RepetitionType() == arrowparquet.Repetitions.Required; {
+		case k < 0 && n.Name() == model.RescuedColumn: // no input has it
 		case k < 0:
 			missing = append(missing, n.Name())
 		case required && job.Root().Field(k).RepetitionType() != arrowparquet.Repetitions.Required:

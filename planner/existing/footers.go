@@ -32,7 +32,7 @@ const textRecords = 1000
 type kind struct {
 	filemeta.Existing        // the first of these files
 	first             int    // its index
-	empty             []bool // leaves without a value in all of these files
+	empty             []bool // leaves without a value, or with only empty objects, in all of these files
 }
 
 func (k *kind) columns() unify.Input { return unify.Input{Schema: k.Schema, Empty: k.empty} }
@@ -106,7 +106,8 @@ func (k *kind) readFooter(fsys vfs.FS, found parquet.Found, codecs parquet.Codec
 	k.empty = slices.Repeat([]bool{true}, k.Schema.NumColumns())
 	for rg := range f.NumRowGroups() {
 		for leaf, info := range f.RowGroup(rg).Leaves {
-			k.empty[leaf] = k.empty[leaf] && (info.NumValues == 0 || info.NullCount == info.NumValues)
+			empty := info.NumValues == 0 || info.NullCount == info.NumValues
+			k.empty[leaf] = k.empty[leaf] && (empty || unify.AreEmptyObjects(info.Min, info.Max))
 		}
 	}
 	return f.Close()

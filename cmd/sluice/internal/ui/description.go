@@ -35,14 +35,19 @@ func (p *printer) description(d *description.DatasetDescription) {
 		t.AppendRow([]any{c.Name + " (partition)", c.Type, forms[c.Name]})
 	}
 	p.line("%s", t.Render())
-	given := d.Forms.Given
+	given, heading := d.Forms.Given, "\nText input is read with:"
 	for _, pair := range [][2]string{
 		{"header", d.Forms.Header}, {"json rows", d.Forms.JSONRows}, {"decimal", given.Decimal},
 		{"dates", given.DateFormat}, {"timestamps", given.TimestampFormat}, {"null", quoted(given.CSVNull)},
 	} {
-		if pair[1] != "" {
-			p.pair(pair[0], "%s", pair[1])
+		if pair[1] == "" {
+			continue
 		}
+		if heading != "" {
+			p.line("%s", heading)
+			heading = ""
+		}
+		p.pair(pair[0], "%s", pair[1])
 	}
 	for _, note := range d.Notes {
 		p.pair("note", "%s", note)
