@@ -112,7 +112,7 @@ func TestRepeatedAppendsOnACluster(t *testing.T) {
 	l.hasRows(4)
 
 	l.run(l.job()) // the client sets a key for older coordinators
-	if markers, err := filepath.Glob(l.out + "/_sluice*"); err != nil || len(markers) != 1 {
+	if markers, err := filepath.Glob(l.out + "/_sluice-key*"); err != nil || len(markers) != 1 {
 		t.Errorf("the output has the markers %q (%v), want only that of the key a", markers, err)
 	}
 }

@@ -119,7 +119,7 @@ func (f *feed) addColumn(r *rand.Rand, k columnKind, unsteady, required bool) {
 		case gaps && n < 2:
 			continue
 		case gaps && n < 5:
-			values = cells{oneOf(r, k.plain.stored, arrow.DataType(arrow.Null)), func(dice) cell { return cell{} }}
+			values = cells{oneOf[arrow.DataType](r, k.plain.stored, arrow.Null), func(dice) cell { return cell{} }}
 		case odd.next != nil && n >= 8:
 			values = odd
 			f.unsteady[k.name] = f.unsteady[k.name] || unsteady

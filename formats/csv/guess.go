@@ -212,9 +212,8 @@ func (s *sample) known() first {
 
 // head decides whether the file has a header, and makes the first record one of the others if it has none.
 func (s *sample) head() error {
-	refused := s.doubt != nil // the caller reports it
-	if s.first == nil || s.options.Header || refused {
-		return nil
+	if s.first == nil || s.options.Header || s.doubt != nil {
+		return nil //nolint:nilerr // the doubt is reported when all files have been compared
 	}
 	s.is, s.like = s.guess()
 	if known := s.known(); known != firstEither {
