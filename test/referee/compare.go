@@ -92,22 +92,22 @@ type fingerprint struct {
 
 // fingerprintOfInput reads an input only once, as long as its files are unchanged: many tests have the same input.
 func (r *Referee) fingerprintOfInput(ctx context.Context, d *Dataset, partitionBy []string) (fingerprint, error) {
-	key := sha256.New()
-	fmt.Fprintln(key, d.from, partitionBy)
+	identity := fmt.Appendln(nil, d.from, partitionBy)
 	for _, file := range d.Files {
 		content, err := os.ReadFile(file)
 		if err != nil {
 			return fingerprint{}, err
 		}
-		fmt.Fprintln(key, len(content), crc32.ChecksumIEEE(content))
+		identity = fmt.Appendln(identity, len(content), crc32.ChecksumIEEE(content))
 	}
-	cached, _ := r.inputs.Load(string(key.Sum(nil)))
+	key := sha256.Sum256(identity)
+	cached, _ := r.inputs.Load(key)
 	if known, ok := cached.(fingerprint); ok {
 		return known, nil
 	}
 	f, err := r.fingerprint(ctx, d, d.Columns, partitionBy)
 	if err == nil {
-		r.inputs.Store(string(key.Sum(nil)), f)
+		r.inputs.Store(key, f)
 	}
 	return f, err
 }
