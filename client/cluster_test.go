@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/sluice-engine/sluice/internal/loopback"
 	"github.com/sluice-engine/sluice/internal/transport"
 	"github.com/sluice-engine/sluice/internal/transport/transporttest"
 	"github.com/sluice-engine/sluice/model"
@@ -94,19 +95,6 @@ func silent(t *testing.T) string {
 	return lis.Addr().String()
 }
 
-// closed is an address where nobody listens.
-func closedAddr(t *testing.T) string {
-	t.Helper()
-	lis, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := lis.Close(); err != nil {
-		t.Fatal(err)
-	}
-	return lis.Addr().String()
-}
-
 func testCluster(t *testing.T, addrs ...string) *Cluster {
 	t.Helper()
 	c, err := Connect(strings.Join(addrs, ","), testToken)
@@ -127,14 +115,15 @@ func TestQuestionsFindTheOneThatAnswers(t *testing.T) {
 	addr := f.serve(t)
 	for name, addrs := range map[string][]string{
 		"one is stopped":   {silent(t), addr},
-		"one is not there": {closedAddr(t), addr},
-		"both":             {silent(t), closedAddr(t), addr},
+		"one is not there": {loopback.Address(t), addr},
+		"both":             {silent(t), loopback.Address(t), addr},
 	} {
 		if _, err := testCluster(t, addrs...).Jobs(t.Context()); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := testCluster(t, closedAddr(t), closedAddr(t)).Jobs(t.Context()); !errors.Is(err, ErrUnavailable) {
+	nobody := testCluster(t, loopback.Address(t), loopback.Address(t))
+	if _, err := nobody.Jobs(t.Context()); !errors.Is(err, ErrUnavailable) {
 		t.Errorf("nobody is there: %v", err)
 	}
 }
@@ -189,7 +178,7 @@ func TestTheJobOfAnotherOutputIsRefused(t *testing.T) {
 // A client may start before the cluster: it reports why it waits, once, and submits when a coordinator answers.
 func TestSubmitWaitsForTheCluster(t *testing.T) {
 	f := new(backend)
-	c := testCluster(t, closedAddr(t))
+	c := testCluster(t, loopback.Address(t))
 	var reasons []error
 	id, err := c.SubmitWhenReady(t.Context(), model.JobSpec{Out: "/out"}, func(err error) {
 		reasons = append(reasons, err)

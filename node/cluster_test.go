@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/sluice-engine/sluice/internal/certs"
 	"github.com/sluice-engine/sluice/internal/journal"
+	"github.com/sluice-engine/sluice/internal/loopback"
 	"github.com/sluice-engine/sluice/internal/transport"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
@@ -56,15 +56,8 @@ func newCoordinators(t *testing.T, n int) *coordinators {
 	t.Helper()
 	c := &coordinators{t: t, stop: make([]context.CancelFunc, n), ended: make([]chan error, n)}
 	for range n {
-		lis, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		c.ports = append(c.ports, lis.Addr().String())
+		c.ports = append(c.ports, loopback.Address(t))
 		c.dirs = append(c.dirs, filepath.Join(t.TempDir(), "data"))
-		if err := lis.Close(); err != nil {
-			t.Fatal(err)
-		}
 	}
 	t.Cleanup(func() {
 		var wg sync.WaitGroup

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -24,6 +23,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/sluice-engine/sluice/internal/certs"
+	"github.com/sluice-engine/sluice/internal/loopback"
 	"github.com/sluice-engine/sluice/internal/membership"
 	"github.com/sluice-engine/sluice/internal/transport"
 	"github.com/sluice-engine/sluice/internal/vfs"
@@ -63,27 +63,6 @@ func firstAnswer(ctx context.Context, conn *grpc.ClientConn, method string) code
 	}
 	return status.Code(stream.RecvMsg(&emptypb.Empty{}))
 }
-
-// freePort returns a port of loopback that is free for TCP and UDP.
-func freePort(t *testing.T) int {
-	t.Helper()
-	for range 100 {
-		tcp, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		udp, err := net.ListenPacket("udp", tcp.Addr().String())
-		tcp.Close()
-		if err == nil {
-			udp.Close()
-			return tcp.Addr().(*net.TCPAddr).Port
-		}
-	}
-	t.Fatal("no port is free")
-	return 0
-}
-
-func freeAddr(t *testing.T) string { return "127.0.0.1:" + strconv.Itoa(freePort(t)) }
 
 // checkRoutes requests every route of an HTTP port with TLS: without a token, and with a token but without TLS.
 // Only the health checks may answer, and the paths in open.
@@ -146,11 +125,12 @@ func TestProcessesAnswerOnlyCallersWithARole(t *testing.T) {
 			return ""
 		}
 	}
-	co := CoordinatorOptions{Listen: "127.0.0.1:0", DataDir: t.TempDir(), GossipPort: freePort(t), HTTP: freeAddr(t),
-		Protection: transport.Protection{Tokens: tokens, TLS: openCerts(t, dir, "coordinator")}, Logger: nodetest.Quiet()}
+	co := CoordinatorOptions{Listen: "127.0.0.1:0", DataDir: t.TempDir(), GossipPort: loopback.Port(t),
+		HTTP: loopback.Address(t), Logger: nodetest.Quiet(),
+		Protection: transport.Protection{Tokens: tokens, TLS: openCerts(t, dir, "coordinator")}}
 	coordinator := run(func(ready func(string)) error { co.Ready = ready; return RunCoordinator(ctx, co) })
-	ex := ExecutorOptions{Coordinators: []string{coordinator}, Listen: "127.0.0.1:0", GossipPort: freePort(t),
-		TempDirs: []string{t.TempDir()}, Threads: 1, Slots: 1, Memory: 256 << 20, HTTP: freeAddr(t),
+	ex := ExecutorOptions{Coordinators: []string{coordinator}, Listen: "127.0.0.1:0", GossipPort: loopback.Port(t),
+		TempDirs: []string{t.TempDir()}, Threads: 1, Slots: 1, Memory: 256 << 20, HTTP: loopback.Address(t),
 		Protection: transport.Protection{Tokens: tokens, TLS: openCerts(t, dir, "executor")}, Logger: nodetest.Quiet()}
 	executor := run(func(ready func(string)) error { ex.Ready = ready; return RunExecutor(ctx, ex) })
 

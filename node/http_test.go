@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net"
 	"net/http"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/certs"
+	"github.com/sluice-engine/sluice/internal/loopback"
 	"github.com/sluice-engine/sluice/internal/transport"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/monitor"
@@ -37,14 +37,7 @@ func ask(t *testing.T, url, token string) (int, string) {
 }
 
 func TestAnExecutorServesItsMetrics(t *testing.T) {
-	lis, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr := lis.Addr().String()
-	if err := lis.Close(); err != nil {
-		t.Fatal(err)
-	}
+	addr := loopback.Address(t)
 	c := startCluster(t, 1, func(_ int, o *ExecutorOptions) { o.HTTP = addr })
 	out := filepath.Join(t.TempDir(), "mart")
 	st := c.run(t, model.JobSpec{Input: []string{nodetest.Landing(t)}, Out: out, PartitionBy: []string{"type"}})

@@ -24,13 +24,14 @@ type cluster struct {
 
 func startCluster(t *testing.T, executors int, change func(i int, o *ExecutorOptions)) cluster {
 	t.Helper()
+	data := filepath.Join(t.TempDir(), "data")
 	ctx, cancel := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
 	t.Cleanup(func() { cancel(); wg.Wait() })
 	ready := make(chan string, 1)
 	wg.Go(func() {
 		if err := RunCoordinator(ctx,
-			CoordinatorOptions{Listen: "127.0.0.1:0", DataDir: filepath.Join(t.TempDir(), "data"),
+			CoordinatorOptions{Listen: "127.0.0.1:0", DataDir: data,
 				Protection: transport.Protection{Tokens: transport.NewTokens(token)},
 				Logger:     nodetest.Quiet(), Ready: func(a string) { ready <- a }}); err != nil {
 			t.Error(err)

@@ -52,11 +52,12 @@ type secureCluster struct {
 
 func newSecureCluster(t *testing.T, tls *certs.Store) secureCluster {
 	t.Helper()
+	data := filepath.Join(t.TempDir(), "data")
 	ctx, cancel := context.WithCancel(context.Background())
 	c := secureCluster{t: t, ctx: ctx, wg: &sync.WaitGroup{}}
 	t.Cleanup(func() { cancel(); c.wg.Wait() })
 	ready := make(chan string, 1)
-	o := CoordinatorOptions{Listen: "127.0.0.1:0", DataDir: filepath.Join(t.TempDir(), "data"),
+	o := CoordinatorOptions{Listen: "127.0.0.1:0", DataDir: data,
 		Protection: transport.Protection{TLS: tls},
 		Logger:     nodetest.Quiet(), Ready: func(a string) { ready <- a }}
 	c.wg.Go(func() {

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sluice-engine/sluice/test/loopback"
+	"github.com/sluice-engine/sluice/internal/loopback"
 )
 
 // haCluster is the cluster of docker-compose.ha.yml, started for a test. The program on this machine is its client.

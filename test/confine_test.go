@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sluice-engine/sluice/test/loopback"
+	"github.com/sluice-engine/sluice/internal/loopback"
 )
 
 // sharedCluster is a coordinator and an executor whose files are next to the data, and a user with the role submit.

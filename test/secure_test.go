@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sluice-engine/sluice/test/loopback"
+	"github.com/sluice-engine/sluice/internal/loopback"
 )
 
 // A cluster with the certificates of `sluice tls create` and two users runs a job over TLS, and refuses what a user may

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sluice-engine/sluice/test/loopback"
+	"github.com/sluice-engine/sluice/internal/loopback"
 )
 
 // secureCluster is a cluster as in production: three coordinators, TLS, tokens with roles, and HTTP ports. Its

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sluice-engine/sluice/test/loopback"
+	"github.com/sluice-engine/sluice/internal/loopback"
 )
 
 // TestCostOfTLS measures jobs with and without TLS in pairs, on a coordinator and two executors that fetch all blocks

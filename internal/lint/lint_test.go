@@ -39,7 +39,7 @@ var floors = []floor{
 	{deciderFloor, []string{"plan", "scheduler", "commit", "coordinator/core"}},
 	{"words and seams", []string{"model", "proto", "internal/vfs", "internal/clock", "internal/memory",
 		"internal/parallel", "internal/version", "internal/planted", "internal/propertyseed", "internal/snappy",
-		"internal/redact",
+		"internal/redact", "internal/loopback",
 		"internal/thrift", "internal/inputerr", "internal/civil", "internal/period", "internal/half", "internal/filenames",
 		"internal/nearest", "internal/lists", "internal/permutation", "internal/crc32c", "internal/units"}},
 }
@@ -206,6 +206,30 @@ func checkSleep(s source) []string {
 	return found
 }
 
+// checkCleanups finds functions that register a cleanup before their first temporary directory. Cleanups run in reverse
+// order, so the directories of the test are removed while the server that the cleanup stops still writes to them.
+func checkCleanups(s source) []string {
+	var found []string
+	for _, declaration := range s.file.Decls {
+		function, ok := declaration.(*ast.FuncDecl)
+		if !ok {
+			continue
+		}
+		var selected []string
+		ast.Inspect(function, func(n ast.Node) bool {
+			if sel, ok := n.(*ast.SelectorExpr); ok {
+				selected = append(selected, sel.Sel.Name)
+			}
+			return true
+		})
+		cleanup := slices.Index(selected, "Cleanup")
+		if cleanup >= 0 && cleanup < slices.Index(selected, "TempDir") {
+			found = append(found, function.Name.Name+" calls Cleanup before its first TempDir: reverse the order")
+		}
+	}
+	return found
+}
+
 // sources parses every Go file of the module. Other modules below it, generated code and test data
 // are left out.
 func sources(t *testing.T) []source {
@@ -258,7 +282,7 @@ func TestHouseRules(t *testing.T) {
 		t.Fatalf("only %d files found: the walk is wrong", len(all))
 	}
 	for _, s := range all {
-		for _, check := range []func(source) []string{checkFloors, checkPurity, checkSleep, checkNilErrors} {
+		for _, check := range []func(source) []string{checkFloors, checkPurity, checkSleep, checkCleanups, checkNilErrors} {
 			for _, f := range check(s) {
 				t.Errorf("%s/%s %s", s.dir, s.name, f)
 			}
@@ -338,6 +362,8 @@ func TestTheRulesFindWhatTheyForbid(t *testing.T) {
 		{"sim/simulate", "a.go", `import "time"; var _ = time.Now`, checkPurity, ""},
 		{"shuffle/sink", "a_test.go", `import "time"; func f() { time.Sleep(1) }`, checkSleep, "sleeps"},
 		{"shuffle/sink", "a.go", `import "time"; func f() { time.Sleep(1) }`, checkSleep, ""},
+		{"node", "a_test.go", `func f() { t.Cleanup(stop); serve(t.TempDir()) }`, checkCleanups, "before its first TempDir"},
+		{"node", "a_test.go", `func f() { serve(t.TempDir()); t.Cleanup(stop); read(t.TempDir()) }`, checkCleanups, ""},
 		{"model", "a.go", `func f() { if n == 0 || err != nil { fmt.Errorf("%w", err) } }`, checkNilErrors, "can be nil"},
 		{"model", "a.go", `func f() { switch { case err != nil || a || b: g(model.Failf("%v", err)) } }`, checkNilErrors,
 			"can be nil"},

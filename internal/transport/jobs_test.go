@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"reflect"
 	"slices"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"google.golang.org/grpc"
 	"pgregory.net/rapid"
 
+	"github.com/sluice-engine/sluice/internal/loopback"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/proto/wire/wiretest"
 )
@@ -171,14 +171,7 @@ func TestHealth(t *testing.T) {
 
 // Dial uses the first server of a list that answers.
 func TestDialTriesAllAddresses(t *testing.T) {
-	dead, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	gone := dead.Addr().String()
-	if err := dead.Close(); err != nil {
-		t.Fatal(err)
-	}
+	gone := loopback.Address(t)
 	addr := serve(t, ServerOptions{}, registerEverything)
 	if _, err := Discover(t.Context(), dial(t, gone+","+addr, DialOptions{})); err != nil {
 		t.Errorf("the second address was not tried: %v", err)

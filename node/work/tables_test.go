@@ -16,6 +16,7 @@ import (
 // An output may become a table while a job works, and an interrupted job may have been planned by a release that did
 // not recognize tables.
 func TestNothingIsPublishedInATable(t *testing.T) {
+	out := filepath.Join(t.TempDir(), "out")
 	set := process.OpenStores(1 << 20)
 	w := New(Config{FS: vfs.OS, Stores: set, Threads: 1, Execution: model.ExecutionFused, DuckDB: &process.DuckDB{}})
 	t.Cleanup(func() {
@@ -23,7 +24,6 @@ func TestNothingIsPublishedInATable(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	out := filepath.Join(t.TempDir(), "out")
 	job := core.PlanJob{Job: "20260102-150405-1a2b3c4d", UUID: "u"}
 	claim, p, err := w.prepare(t.Context(), job, out, model.ModeAppend)
 	if err != nil {

@@ -18,6 +18,7 @@ from typing import Any
 import polars as pl
 import pyarrow.dataset as ds
 import pytest
+from loopback import free_port
 
 import sluice
 
@@ -33,9 +34,7 @@ def until(condition: Callable[[], object]) -> None:
 
 
 def address() -> str:
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return f"127.0.0.1:{s.getsockname()[1]}"
+    return f"127.0.0.1:{free_port()}"
 
 
 def verb(*args: str) -> Any:

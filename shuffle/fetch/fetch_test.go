@@ -6,7 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"math/rand/v2"
-	"net"
 	"os"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/sluice-engine/sluice/internal/loopback"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	blocksv1 "github.com/sluice-engine/sluice/proto/gen/sluice/blocks/v1"
@@ -332,17 +332,10 @@ func TestUnknownAttemptFailsAtOnce(t *testing.T) {
 
 func TestNobodyListens(t *testing.T) {
 	c := newCluster(t, ordinary, 10)
-	lis, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	c.sources[0].Addr = lis.Addr().String()
-	if err := lis.Close(); err != nil {
-		t.Fatal(err)
-	}
+	c.sources[0].Addr = loopback.Address(t)
 	o := c.options()
 	o.Remote = true
-	_, _, err = drain(t, o, everything(), c.sources[:1])
+	_, _, err := drain(t, o, everything(), c.sources[:1])
 	c.wantFetchFailed(err)
 	if c.dials != 1+len(quick) {
 		t.Errorf("requested %d times", c.dials)

@@ -59,12 +59,12 @@ func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // serve starts a server, and makes it the only place where a store can look for objects or credentials.
 func serve(t *testing.T, h http.HandlerFunc) (url string) {
+	t.Setenv("HOME", t.TempDir())
 	server := httptest.NewServer(h)
 	t.Cleanup(server.Close)
 	t.Setenv(emulatorEnv, strings.TrimPrefix(server.URL, "http://"))
 	t.Setenv("GCE_METADATA_HOST", strings.TrimPrefix(server.URL, "http://"))
 	t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", "")
-	t.Setenv("HOME", t.TempDir())
 	return server.URL
 }
 

@@ -7,12 +7,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
+	"runtime"
 	"strings"
 	"sync"
 	"syscall"
@@ -20,6 +19,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sluice-engine/sluice/internal/loopback"
 )
 
 // Version is the release of versitygw that tests run. The Makefile pins the same release.
@@ -51,18 +52,11 @@ func Start(tb testing.TB) *Server {
 		}
 		tb.Skipf("needs a real S3 server: %v", err)
 	}
-	dir := tb.TempDir()
-	for range 5 {
-		s, err := run(tb, binary, dir)
-		if err == nil {
-			return s
-		}
-		if !strings.Contains(err.Error(), "address already in use") {
-			tb.Fatal(err)
-		}
+	s, err := run(tb, binary, tb.TempDir())
+	if err != nil {
+		tb.Fatal(err)
 	}
-	tb.Fatal("no free port for versitygw")
-	return nil
+	return s
 }
 
 // Bucket creates a bucket.
@@ -157,10 +151,7 @@ func moduleRoot() (string, error) {
 
 // run starts the server and waits until it answers.
 func run(tb testing.TB, binary, dir string) (*Server, error) {
-	port, err := freePort()
-	if err != nil {
-		return nil, err
-	}
+	address := loopback.Address(tb)
 	data, meta := filepath.Join(dir, "data"), filepath.Join(dir, "meta")
 	for _, d := range []string{data, meta} {
 		if err := os.MkdirAll(d, 0o777); err != nil {
@@ -168,7 +159,7 @@ func run(tb testing.TB, binary, dir string) (*Server, error) {
 		}
 	}
 	// Without --keep-alive: on a reused connection versitygw sometimes does not answer.
-	args := []string{"--port", "127.0.0.1:" + strconv.Itoa(port), "--access", AccessKey, "--secret", SecretKey,
+	args := []string{"--port", address, "--access", AccessKey, "--secret", SecretKey,
 		"--region", Region, "--quiet", "posix"}
 	if unix.Setxattr(data, "user.sluice", []byte("x"), 0) != nil {
 		args = append(args, "--sidecar", meta) // the file system does not support attributes
@@ -177,15 +168,19 @@ func run(tb testing.TB, binary, dir string) (*Server, error) {
 	cmd := exec.Command(binary, append(args, data)...)
 	cmd.Stdout, cmd.Stderr = &log, &log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := cmd.Start(); err != nil {
+	started, exited := make(chan error), make(chan struct{})
+	go func() {
+		// The signal comes when the thread that started the process ends, and other goroutines can end a shared thread.
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		defer close(exited)
+		started <- cmd.Start()
+		_ = cmd.Wait() // it is always killed
+	}()
+	if err := <-started; err != nil {
 		return nil, err
 	}
-	exited := make(chan struct{})
-	go func() {
-		_ = cmd.Wait() // it is always killed
-		close(exited)
-	}()
-	s := &Server{URL: "http://127.0.0.1:" + strconv.Itoa(port), Dir: data}
+	s := &Server{URL: "http://" + address, Dir: data}
 	if err := s.ready(exited); err != nil {
 		_ = cmd.Process.Kill()
 		<-exited
@@ -201,18 +196,9 @@ func run(tb testing.TB, binary, dir string) (*Server, error) {
 	return s, nil
 }
 
-func freePort() (int, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return 0, err
-	}
-	port := l.Addr().(*net.TCPAddr).Port //nolint:errcheck // a TCP listener has a TCP address
-	return port, l.Close()
-}
-
 // ready waits for the first answer, which may be an error.
 func (s *Server) ready(exited <-chan struct{}) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()

@@ -29,22 +29,22 @@ export async function waitFor(what, result) {
   throw new Error(`waited in vain for ${what}`);
 }
 
-/** @type {Set<number>} */
-const given = new Set();
+const FIRST_PORT = 10_000;
+const PORTS = 11_000;
 
-/** Returns a free address below the ports that the system takes for outgoing connections. */
+/** Returns a free address by the rule of internal/loopback, and reserves it until the process ends. */
 async function freeAddress() {
   for (;;) {
-    const port = 10_000 + Math.floor(Math.random() * 22_000);
-    if (given.has(port)) continue;
-    given.add(port);
-    const server = createServer().listen(port, "127.0.0.1");
+    const port = FIRST_PORT + Math.floor(Math.random() * PORTS);
     try {
+      const reservation = createServer().listen(port + PORTS, "127.0.0.1");
+      await once(reservation.unref(), "listening");
+      const server = createServer().listen(port, "127.0.0.1");
       await once(server, "listening");
+      await once(server.close(), "close");
     } catch {
       continue; // it is in use
     }
-    await once(server.close(), "close");
     return `127.0.0.1:${port}`;
   }
 }

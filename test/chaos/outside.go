@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sluice-engine/sluice/test/loopback"
+	"github.com/sluice-engine/sluice/internal/loopback"
 )
 
 // Scenarios whose fault is outside of the cluster: in the input, the output, the object store, another job or the
