@@ -216,7 +216,7 @@ type ExecutorID = model.ExecutorID
 //		LastHeard   time.Time
 //		ScratchFree int64  // bytes that tasks may still write
 //		ScratchSize int64  // of the disks, or their limit; 0 if it is not known
-//		Why         string // the reason if it is lost
+//		Why         string // why it is lost or set aside, or who waits for it
 //	}
 type ExecutorStatus = model.ExecutorStatus
 

@@ -1,6 +1,8 @@
 package model
 
 import (
+	"crypto/sha256"
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -284,6 +286,28 @@ type MapSource struct {
 	Addr     string      `json:"addr"`    // block server, host:port
 	HostID   string      `json:"host_id"` // hosts with equal ids share their local disk
 	Segments []Segment   `json:"segments"`
+	// Content is ContentOf the segments, also if Segments is empty. It is 0 after a program, and from earlier
+	// coordinators.
+	Content uint64 `json:"content,omitempty"`
+}
+
+// SameOutput reports whether two sources have the same pieces, so that a reader can change between them at any
+// position: one is a copy of the other, or the task has written the same bytes again.
+func (s MapSource) SameOutput(o MapSource) bool {
+	identical := s.Attempt.Task == o.Attempt.Task && s.Content != 0 && s.Content == o.Content
+	return s.Attempt == o.Attempt || identical
+}
+
+// ContentOf returns a hash of the sizes and index checksums of segments. It is never 0.
+func ContentOf(segments []Segment) uint64 {
+	var b []byte
+	for _, s := range segments {
+		b = binary.LittleEndian.AppendUint64(b, uint64(s.DataBytes))
+		b = binary.LittleEndian.AppendUint64(b, uint64(s.IndexBytes))
+		b = binary.LittleEndian.AppendUint32(b, s.IndexCRC)
+	}
+	sum := sha256.Sum256(b)
+	return max(1, binary.LittleEndian.Uint64(sum[:]))
 }
 
 // Segment is one pair of data file and index of a map attempt. An attempt that exceeds its memory budget writes

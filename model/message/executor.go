@@ -34,6 +34,8 @@ type Register struct {
 	Running  []model.AttemptID // running attempts, and finished ones whose report was not sent on any session yet
 	// Protected are its secret paths and temporary directories; empty in earlier versions.
 	Protected model.Access
+	// Follows states that its running attempts follow Sources to other locations, and that its heartbeats have Fetching.
+	Follows bool
 }
 
 // Scratch is the state of an executor's scratch disks.
@@ -55,6 +57,7 @@ type Heartbeat struct {
 	Incarnation model.Incarnation
 	Progress    []model.Progress
 	Scratch     Scratch `wire:",inline"`
+	Fetching    []Fetching
 }
 
 // Leaving announces that the executor shuts down and takes no more tasks. Its running attempts finish, or the executor

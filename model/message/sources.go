@@ -8,7 +8,9 @@ import (
 )
 
 // Sources lists where the map outputs of a stage are stored. It precedes an Assign that reads the stage; a long list
-// takes several messages. Later messages on the same session contain only the outputs that changed.
+// takes several messages. Later messages on the same session contain only the outputs that changed. An executor
+// with Register.Follows also gets them while it runs attempts that read the stage. An output that is being made again
+// keeps its old location, or has none after a restart of the coordinator.
 type Sources struct {
 	Stage   model.StageID `wire:",inline"`
 	Tasks   int           // map outputs of the stage
@@ -31,6 +33,7 @@ type SourceOutput struct {
 	Number   int // of the attempt that wrote it
 	Holder   int // index in Sources.Holders
 	Segments []model.Segment
+	Content  uint64 // see model.MapSource
 }
 
 // SourceTable stores the Sources messages of a session, in the order in which they arrived, and sets the sources of
@@ -61,7 +64,7 @@ func (t *SourceTable) Take(m Sources) error {
 		list[o.Task] = model.MapSource{
 			Attempt: model.AttemptID{Task: model.TaskID{Job: m.Stage.Job, Stage: m.Stage.Stage, Index: o.Task},
 				Number: o.Number},
-			Holder: h.Incarnation, Addr: h.Addr, HostID: h.HostID, Segments: o.Segments,
+			Holder: h.Incarnation, Addr: h.Addr, HostID: h.HostID, Segments: o.Segments, Content: o.Content,
 		}
 	}
 	if t.stages == nil {
@@ -96,6 +99,16 @@ func (t *SourceTable) Fill(a *model.Assignment, reads []int) error {
 		a.Sources = append(a.Sources, list...)
 	}
 	return nil
+}
+
+// Current returns the location of a task's output; ok is false if none is known. A reader of another attempt of the
+// task may continue there only if model.MapSource.SameOutput reports so.
+func (t *SourceTable) Current(task model.TaskID) (src model.MapSource, ok bool) {
+	list := t.stages[task.StageID()]
+	if task.Index < 0 || task.Index >= len(list) {
+		return model.MapSource{}, false
+	}
+	return list[task.Index], list[task.Index].Holder.Executor != ""
 }
 
 // Forget removes the sources of a job.

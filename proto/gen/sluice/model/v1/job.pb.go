@@ -2597,7 +2597,7 @@ type ExecutorStatus struct {
 	ScratchFree int64 `protobuf:"varint,12,opt,name=scratch_free,json=scratchFree" json:"scratch_free,omitempty"`
 	// The size of its scratch disks in bytes, or their limit; 0 means unknown.
 	ScratchSize int64 `protobuf:"varint,13,opt,name=scratch_size,json=scratchSize" json:"scratch_size,omitempty"`
-	// Why it is lost.
+	// Why it is lost or set aside, or which executors wait for it.
 	Why           string `protobuf:"bytes,14,opt,name=why" json:"why,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -1350,7 +1350,10 @@ type MapSource struct {
 	// Processes with the same id see the same local disk.
 	HostId string `protobuf:"bytes,4,opt,name=host_id,json=hostId" json:"host_id,omitempty"`
 	// The files, in the order in which they are read.
-	Segments      []*Segment `protobuf:"bytes,5,rep,name=segments" json:"segments,omitempty"`
+	Segments []*Segment `protobuf:"bytes,5,rep,name=segments" json:"segments,omitempty"`
+	// A hash of the sizes and index checksums of its segments. Outputs of one task with the same hash have the same pieces.
+	// It is 0 after a program, and from earlier coordinators.
+	Content       uint64 `protobuf:"fixed64,6,opt,name=content" json:"content,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1418,6 +1421,13 @@ func (x *MapSource) GetSegments() []*Segment {
 		return x.Segments
 	}
 	return nil
+}
+
+func (x *MapSource) GetContent() uint64 {
+	if x != nil {
+		return x.Content
+	}
+	return 0
 }
 
 // BucketSize is the amount of data of one bucket in a map output.
@@ -2774,13 +2784,14 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"data_bytes\x18\x03 \x01(\x03R\tdataBytes\x12\x1f\n" +
 	"\vindex_bytes\x18\x04 \x01(\x03R\n" +
 	"indexBytes\x12\x1b\n" +
-	"\tindex_crc\x18\x05 \x01(\rR\bindexCrc\"\xda\x01\n" +
+	"\tindex_crc\x18\x05 \x01(\rR\bindexCrc\"\xf4\x01\n" +
 	"\tMapSource\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x124\n" +
 	"\x06holder\x18\x02 \x01(\v2\x1c.sluice.model.v1.IncarnationR\x06holder\x12\x12\n" +
 	"\x04addr\x18\x03 \x01(\tR\x04addr\x12\x17\n" +
 	"\ahost_id\x18\x04 \x01(\tR\x06hostId\x124\n" +
-	"\bsegments\x18\x05 \x03(\v2\x18.sluice.model.v1.SegmentR\bsegments\"N\n" +
+	"\bsegments\x18\x05 \x03(\v2\x18.sluice.model.v1.SegmentR\bsegments\x12\x18\n" +
+	"\acontent\x18\x06 \x01(\x06R\acontent\"N\n" +
 	"\n" +
 	"BucketSize\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\rR\x06bucket\x12\x12\n" +

@@ -384,7 +384,9 @@ type Register struct {
 	// those in model.EarlyFeatures, and earlier ones none.
 	Features []string `protobuf:"bytes,440,rep,name=features" json:"features,omitempty"`
 	// Its secret paths and temporary directories, which can be on a shared file system. Earlier versions send none.
-	Protected     *v1.Access `protobuf:"bytes,470,opt,name=protected" json:"protected,omitempty"`
+	Protected *v1.Access `protobuf:"bytes,470,opt,name=protected" json:"protected,omitempty"`
+	// Whether its running attempts follow Sources to other locations, and its heartbeats contain fetching.
+	Follows       bool `protobuf:"varint,480,opt,name=follows" json:"follows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -552,6 +554,13 @@ func (x *Register) GetProtected() *v1.Access {
 	return nil
 }
 
+func (x *Register) GetFollows() bool {
+	if x != nil {
+		return x.Follows
+	}
+	return false
+}
+
 // HeldOutput is a finished map output on an executor's disk.
 type HeldOutput struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -619,7 +628,9 @@ type Heartbeat struct {
 	// See Register.
 	ScratchLow bool `protobuf:"varint,4,opt,name=scratch_low,json=scratchLow" json:"scratch_low,omitempty"`
 	// See Register.
-	ScratchSize   int64 `protobuf:"varint,5,opt,name=scratch_size,json=scratchSize" json:"scratch_size,omitempty"`
+	ScratchSize int64 `protobuf:"varint,5,opt,name=scratch_size,json=scratchSize" json:"scratch_size,omitempty"`
+	// The holders from which attempts have read since the last heartbeat, or for which they wait.
+	Fetching      []*Fetching `protobuf:"bytes,6,rep,name=fetching" json:"fetching,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -689,6 +700,132 @@ func (x *Heartbeat) GetScratchSize() int64 {
 	return 0
 }
 
+func (x *Heartbeat) GetFetching() []*Fetching {
+	if x != nil {
+		return x.Fetching
+	}
+	return nil
+}
+
+// Fetching reports how the attempts of one job on an executor read from one holder.
+type Fetching struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The job.
+	Job string `protobuf:"bytes,1,opt,name=job" json:"job,omitempty"`
+	// The executor that holds the map outputs.
+	Holder *v1.Incarnation `protobuf:"bytes,2,opt,name=holder" json:"holder,omitempty"`
+	// Bytes that arrived over the network since the last heartbeat, without those that arrived for the second time.
+	Bytes int64 `protobuf:"varint,3,opt,name=bytes" json:"bytes,omitempty"`
+	// Bytes that were read from its files since the last heartbeat.
+	LocalBytes int64 `protobuf:"varint,4,opt,name=local_bytes,json=localBytes" json:"local_bytes,omitempty"`
+	// The longest time for which a request has now been waiting for its next new byte; 0 if none waits.
+	Waiting *durationpb.Duration `protobuf:"bytes,5,opt,name=waiting" json:"waiting,omitempty"`
+	// The last error of that request; empty if the holder is only silent.
+	Cause string `protobuf:"bytes,6,opt,name=cause" json:"cause,omitempty"`
+	// Whether the holder has answered all waiting requests with "busy", or has queued them.
+	Busy bool `protobuf:"varint,7,opt,name=busy" json:"busy,omitempty"`
+	// The bytes of the samples that ended since the last heartbeat. A sample is the beginning of a request: at most 1 MiB,
+	// and only until the reader pauses it for the first time.
+	SampleBytes int64 `protobuf:"varint,8,opt,name=sample_bytes,json=sampleBytes" json:"sample_bytes,omitempty"`
+	// The sum of the times that those bytes took.
+	SampleTime    *durationpb.Duration `protobuf:"bytes,9,opt,name=sample_time,json=sampleTime" json:"sample_time,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Fetching) Reset() {
+	*x = Fetching{}
+	mi := &file_sluice_session_v1_session_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Fetching) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Fetching) ProtoMessage() {}
+
+func (x *Fetching) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_session_v1_session_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Fetching.ProtoReflect.Descriptor instead.
+func (*Fetching) Descriptor() ([]byte, []int) {
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Fetching) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *Fetching) GetHolder() *v1.Incarnation {
+	if x != nil {
+		return x.Holder
+	}
+	return nil
+}
+
+func (x *Fetching) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *Fetching) GetLocalBytes() int64 {
+	if x != nil {
+		return x.LocalBytes
+	}
+	return 0
+}
+
+func (x *Fetching) GetWaiting() *durationpb.Duration {
+	if x != nil {
+		return x.Waiting
+	}
+	return nil
+}
+
+func (x *Fetching) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *Fetching) GetBusy() bool {
+	if x != nil {
+		return x.Busy
+	}
+	return false
+}
+
+func (x *Fetching) GetSampleBytes() int64 {
+	if x != nil {
+		return x.SampleBytes
+	}
+	return 0
+}
+
+func (x *Fetching) GetSampleTime() *durationpb.Duration {
+	if x != nil {
+		return x.SampleTime
+	}
+	return nil
+}
+
 // MapFinished reports a finished map attempt. The output stays on the executor until ForgetJob.
 type MapFinished struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -702,7 +839,7 @@ type MapFinished struct {
 
 func (x *MapFinished) Reset() {
 	*x = MapFinished{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[6]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -714,7 +851,7 @@ func (x *MapFinished) String() string {
 func (*MapFinished) ProtoMessage() {}
 
 func (x *MapFinished) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[6]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -727,7 +864,7 @@ func (x *MapFinished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapFinished.ProtoReflect.Descriptor instead.
 func (*MapFinished) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{6}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *MapFinished) GetIncarnation() *v1.Incarnation {
@@ -757,7 +894,7 @@ type WriteFinished struct {
 
 func (x *WriteFinished) Reset() {
 	*x = WriteFinished{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[7]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -769,7 +906,7 @@ func (x *WriteFinished) String() string {
 func (*WriteFinished) ProtoMessage() {}
 
 func (x *WriteFinished) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[7]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -782,7 +919,7 @@ func (x *WriteFinished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteFinished.ProtoReflect.Descriptor instead.
 func (*WriteFinished) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{7}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *WriteFinished) GetIncarnation() *v1.Incarnation {
@@ -816,7 +953,7 @@ type AttemptFailed struct {
 
 func (x *AttemptFailed) Reset() {
 	*x = AttemptFailed{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[8]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -828,7 +965,7 @@ func (x *AttemptFailed) String() string {
 func (*AttemptFailed) ProtoMessage() {}
 
 func (x *AttemptFailed) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[8]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -841,7 +978,7 @@ func (x *AttemptFailed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptFailed.ProtoReflect.Descriptor instead.
 func (*AttemptFailed) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{8}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *AttemptFailed) GetIncarnation() *v1.Incarnation {
@@ -877,7 +1014,7 @@ type Leaving struct {
 
 func (x *Leaving) Reset() {
 	*x = Leaving{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[9]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -889,7 +1026,7 @@ func (x *Leaving) String() string {
 func (*Leaving) ProtoMessage() {}
 
 func (x *Leaving) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[9]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -902,7 +1039,7 @@ func (x *Leaving) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leaving.ProtoReflect.Descriptor instead.
 func (*Leaving) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{9}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Leaving) GetIncarnation() *v1.Incarnation {
@@ -925,7 +1062,7 @@ type OutputCopied struct {
 
 func (x *OutputCopied) Reset() {
 	*x = OutputCopied{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[10]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -937,7 +1074,7 @@ func (x *OutputCopied) String() string {
 func (*OutputCopied) ProtoMessage() {}
 
 func (x *OutputCopied) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[10]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -950,7 +1087,7 @@ func (x *OutputCopied) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutputCopied.ProtoReflect.Descriptor instead.
 func (*OutputCopied) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{10}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *OutputCopied) GetIncarnation() *v1.Incarnation {
@@ -982,7 +1119,7 @@ type CopyFailed struct {
 
 func (x *CopyFailed) Reset() {
 	*x = CopyFailed{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[11]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -994,7 +1131,7 @@ func (x *CopyFailed) String() string {
 func (*CopyFailed) ProtoMessage() {}
 
 func (x *CopyFailed) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[11]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1007,7 +1144,7 @@ func (x *CopyFailed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyFailed.ProtoReflect.Descriptor instead.
 func (*CopyFailed) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{11}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CopyFailed) GetIncarnation() *v1.Incarnation {
@@ -1054,7 +1191,7 @@ type OpenResponse struct {
 
 func (x *OpenResponse) Reset() {
 	*x = OpenResponse{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[12]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1066,7 +1203,7 @@ func (x *OpenResponse) String() string {
 func (*OpenResponse) ProtoMessage() {}
 
 func (x *OpenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[12]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1079,7 +1216,7 @@ func (x *OpenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenResponse.ProtoReflect.Descriptor instead.
 func (*OpenResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{12}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *OpenResponse) GetMessage() isOpenResponse_Message {
@@ -1243,14 +1380,16 @@ type Registered struct {
 	// The previous incarnation if it continues, or else a new one.
 	Incarnation *v1.Incarnation `protobuf:"bytes,1,opt,name=incarnation" json:"incarnation,omitempty"`
 	// The time within which the coordinator must receive the next heartbeat.
-	Lease         *durationpb.Duration `protobuf:"bytes,2,opt,name=lease" json:"lease,omitempty"`
+	Lease *durationpb.Duration `protobuf:"bytes,2,opt,name=lease" json:"lease,omitempty"`
+	// Whether the coordinator sends Sources for running attempts, and ends their waits for holders that do not answer.
+	Follows       bool `protobuf:"varint,3,opt,name=follows" json:"follows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Registered) Reset() {
 	*x = Registered{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[13]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1262,7 +1401,7 @@ func (x *Registered) String() string {
 func (*Registered) ProtoMessage() {}
 
 func (x *Registered) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[13]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1275,7 +1414,7 @@ func (x *Registered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Registered.ProtoReflect.Descriptor instead.
 func (*Registered) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{13}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Registered) GetIncarnation() *v1.Incarnation {
@@ -1290,6 +1429,13 @@ func (x *Registered) GetLease() *durationpb.Duration {
 		return x.Lease
 	}
 	return nil
+}
+
+func (x *Registered) GetFollows() bool {
+	if x != nil {
+		return x.Follows
+	}
+	return false
 }
 
 // Assign starts an attempt. An attempt that the executor runs already, or has finished, is not
@@ -1307,7 +1453,7 @@ type Assign struct {
 
 func (x *Assign) Reset() {
 	*x = Assign{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[14]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1319,7 +1465,7 @@ func (x *Assign) String() string {
 func (*Assign) ProtoMessage() {}
 
 func (x *Assign) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[14]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1332,7 +1478,7 @@ func (x *Assign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assign.ProtoReflect.Descriptor instead.
 func (*Assign) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{14}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Assign) GetAssignment() *v1.Assignment {
@@ -1351,7 +1497,8 @@ func (x *Assign) GetReads() []int64 {
 
 // Sources contains the locations of the map outputs of a stage. The coordinator sends it before an Assign that reads the
 // stage. Later messages of the same session contain only the changes. A long list is divided into several messages. The
-// executor keeps the locations until it receives ForgetJob.
+// executor keeps the locations until it receives ForgetJob. An executor with Register.follows also gets the changes
+// while it runs attempts that read the stage.
 type Sources struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The job.
@@ -1372,7 +1519,7 @@ type Sources struct {
 
 func (x *Sources) Reset() {
 	*x = Sources{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[15]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1384,7 +1531,7 @@ func (x *Sources) String() string {
 func (*Sources) ProtoMessage() {}
 
 func (x *Sources) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[15]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1397,7 +1544,7 @@ func (x *Sources) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sources.ProtoReflect.Descriptor instead.
 func (*Sources) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{15}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Sources) GetJob() string {
@@ -1457,7 +1604,7 @@ type SourceHolder struct {
 
 func (x *SourceHolder) Reset() {
 	*x = SourceHolder{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[16]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1469,7 +1616,7 @@ func (x *SourceHolder) String() string {
 func (*SourceHolder) ProtoMessage() {}
 
 func (x *SourceHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[16]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1482,7 +1629,7 @@ func (x *SourceHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceHolder.ProtoReflect.Descriptor instead.
 func (*SourceHolder) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{16}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SourceHolder) GetIncarnation() *v1.Incarnation {
@@ -1516,14 +1663,16 @@ type SourceOutput struct {
 	// The executor that holds it, as an index into Sources.holders.
 	Holder int64 `protobuf:"varint,3,opt,name=holder" json:"holder,omitempty"`
 	// Its files. Only set if the receiver can read them directly, on the same host.
-	Segments      []*v1.Segment `protobuf:"bytes,4,rep,name=segments" json:"segments,omitempty"`
+	Segments []*v1.Segment `protobuf:"bytes,4,rep,name=segments" json:"segments,omitempty"`
+	// See MapSource.content.
+	Content       uint64 `protobuf:"fixed64,5,opt,name=content" json:"content,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SourceOutput) Reset() {
 	*x = SourceOutput{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[17]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1535,7 +1684,7 @@ func (x *SourceOutput) String() string {
 func (*SourceOutput) ProtoMessage() {}
 
 func (x *SourceOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[17]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1548,7 +1697,7 @@ func (x *SourceOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceOutput.ProtoReflect.Descriptor instead.
 func (*SourceOutput) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{17}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SourceOutput) GetTask() int64 {
@@ -1579,6 +1728,13 @@ func (x *SourceOutput) GetSegments() []*v1.Segment {
 	return nil
 }
 
+func (x *SourceOutput) GetContent() uint64 {
+	if x != nil {
+		return x.Content
+	}
+	return 0
+}
+
 // CopyOutput makes an executor copy a complete map output from another one, and serve it. The executor answers with
 // OutputCopied or CopyFailed. It makes a new copy even if it already holds the output, but does not start a second one
 // while a copy is in progress.
@@ -1592,7 +1748,7 @@ type CopyOutput struct {
 
 func (x *CopyOutput) Reset() {
 	*x = CopyOutput{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[18]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1604,7 +1760,7 @@ func (x *CopyOutput) String() string {
 func (*CopyOutput) ProtoMessage() {}
 
 func (x *CopyOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[18]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1617,7 +1773,7 @@ func (x *CopyOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyOutput.ProtoReflect.Descriptor instead.
 func (*CopyOutput) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{18}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CopyOutput) GetSource() *v1.MapSource {
@@ -1636,7 +1792,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[19]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1648,7 +1804,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[19]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1661,7 +1817,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{19}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{20}
 }
 
 // MayLeave tells an executor that leaves that its attempts and map outputs are not needed any more, or that no other
@@ -1674,7 +1830,7 @@ type MayLeave struct {
 
 func (x *MayLeave) Reset() {
 	*x = MayLeave{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[20]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1686,7 +1842,7 @@ func (x *MayLeave) String() string {
 func (*MayLeave) ProtoMessage() {}
 
 func (x *MayLeave) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[20]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1699,7 +1855,7 @@ func (x *MayLeave) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayLeave.ProtoReflect.Descriptor instead.
 func (*MayLeave) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{20}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{21}
 }
 
 // Revoke stops an attempt. The executor removes its staged files and does not report it. It ignores a Revoke for an
@@ -1714,7 +1870,7 @@ type Revoke struct {
 
 func (x *Revoke) Reset() {
 	*x = Revoke{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[21]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1726,7 +1882,7 @@ func (x *Revoke) String() string {
 func (*Revoke) ProtoMessage() {}
 
 func (x *Revoke) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[21]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1739,7 +1895,7 @@ func (x *Revoke) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Revoke.ProtoReflect.Descriptor instead.
 func (*Revoke) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{21}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Revoke) GetAttempt() *v1.AttemptID {
@@ -1760,7 +1916,7 @@ type ForgetJob struct {
 
 func (x *ForgetJob) Reset() {
 	*x = ForgetJob{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[22]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1772,7 +1928,7 @@ func (x *ForgetJob) String() string {
 func (*ForgetJob) ProtoMessage() {}
 
 func (x *ForgetJob) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[22]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1785,7 +1941,7 @@ func (x *ForgetJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetJob.ProtoReflect.Descriptor instead.
 func (*ForgetJob) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{22}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ForgetJob) GetJob() string {
@@ -1807,7 +1963,7 @@ type Refused struct {
 
 func (x *Refused) Reset() {
 	*x = Refused{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[23]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1819,7 +1975,7 @@ func (x *Refused) String() string {
 func (*Refused) ProtoMessage() {}
 
 func (x *Refused) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[23]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1832,7 +1988,7 @@ func (x *Refused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refused.ProtoReflect.Descriptor instead.
 func (*Refused) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{23}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Refused) GetWhy() string {
@@ -1867,7 +2023,7 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"\routput_copied\x18\a \x01(\v2\x1f.sluice.session.v1.OutputCopiedH\x00R\foutputCopied\x12@\n" +
 	"\vcopy_failed\x18\b \x01(\v2\x1d.sluice.session.v1.CopyFailedH\x00R\n" +
 	"copyFailedB\t\n" +
-	"\amessage\"\xd0\x04\n" +
+	"\amessage\"\xeb\x04\n" +
 	"\bRegister\x12\x1a\n" +
 	"\bexecutor\x18\x01 \x01(\tR\bexecutor\x12\x1a\n" +
 	"\bprevious\x18\x02 \x01(\x04R\bprevious\x12\x12\n" +
@@ -1889,18 +2045,32 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"\bcommands\x18\x9b\x03 \x01(\bR\bcommands\x12\x17\n" +
 	"\x06stages\x18\x9c\x03 \x01(\bR\x06stages\x12\x1b\n" +
 	"\bfeatures\x18\xb8\x03 \x03(\tR\bfeatures\x126\n" +
-	"\tprotected\x18\xd6\x03 \x01(\v2\x17.sluice.model.v1.AccessR\tprotected\"x\n" +
+	"\tprotected\x18\xd6\x03 \x01(\v2\x17.sluice.model.v1.AccessR\tprotected\x12\x19\n" +
+	"\afollows\x18\xe0\x03 \x01(\bR\afollows\"x\n" +
 	"\n" +
 	"HeldOutput\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x124\n" +
-	"\bsegments\x18\x02 \x03(\v2\x18.sluice.model.v1.SegmentR\bsegments\"\xe0\x01\n" +
+	"\bsegments\x18\x02 \x03(\v2\x18.sluice.model.v1.SegmentR\bsegments\"\x99\x02\n" +
 	"\tHeartbeat\x12>\n" +
 	"\vincarnation\x18\x01 \x01(\v2\x1c.sluice.model.v1.IncarnationR\vincarnation\x125\n" +
 	"\bprogress\x18\x02 \x03(\v2\x19.sluice.model.v1.ProgressR\bprogress\x12\x18\n" +
 	"\ascratch\x18\x03 \x01(\x03R\ascratch\x12\x1f\n" +
 	"\vscratch_low\x18\x04 \x01(\bR\n" +
 	"scratchLow\x12!\n" +
-	"\fscratch_size\x18\x05 \x01(\x03R\vscratchSize\"\x81\x01\n" +
+	"\fscratch_size\x18\x05 \x01(\x03R\vscratchSize\x127\n" +
+	"\bfetching\x18\x06 \x03(\v2\x1b.sluice.session.v1.FetchingR\bfetching\"\xc7\x02\n" +
+	"\bFetching\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x124\n" +
+	"\x06holder\x18\x02 \x01(\v2\x1c.sluice.model.v1.IncarnationR\x06holder\x12\x14\n" +
+	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12\x1f\n" +
+	"\vlocal_bytes\x18\x04 \x01(\x03R\n" +
+	"localBytes\x123\n" +
+	"\awaiting\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\awaiting\x12\x14\n" +
+	"\x05cause\x18\x06 \x01(\tR\x05cause\x12\x12\n" +
+	"\x04busy\x18\a \x01(\bR\x04busy\x12!\n" +
+	"\fsample_bytes\x18\b \x01(\x03R\vsampleBytes\x12:\n" +
+	"\vsample_time\x18\t \x01(\v2\x19.google.protobuf.DurationR\n" +
+	"sampleTime\"\x81\x01\n" +
 	"\vMapFinished\x12>\n" +
 	"\vincarnation\x18\x01 \x01(\v2\x1c.sluice.model.v1.IncarnationR\vincarnation\x122\n" +
 	"\x06output\x18\x02 \x01(\v2\x1a.sluice.model.v1.MapOutputR\x06output\"\x85\x01\n" +
@@ -1935,11 +2105,12 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"copyOutput\x12-\n" +
 	"\x04ping\x18\b \x01(\v2\x17.sluice.session.v1.PingH\x00R\x04ping\x12:\n" +
 	"\tmay_leave\x18\t \x01(\v2\x1b.sluice.session.v1.MayLeaveH\x00R\bmayLeaveB\t\n" +
-	"\amessage\"}\n" +
+	"\amessage\"\x97\x01\n" +
 	"\n" +
 	"Registered\x12>\n" +
 	"\vincarnation\x18\x01 \x01(\v2\x1c.sluice.model.v1.IncarnationR\vincarnation\x12/\n" +
-	"\x05lease\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x05lease\"[\n" +
+	"\x05lease\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x05lease\x12\x18\n" +
+	"\afollows\x18\x03 \x01(\bR\afollows\"[\n" +
 	"\x06Assign\x12;\n" +
 	"\n" +
 	"assignment\x18\x01 \x01(\v2\x1b.sluice.model.v1.AssignmentR\n" +
@@ -1955,12 +2126,13 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"\fSourceHolder\x12>\n" +
 	"\vincarnation\x18\x01 \x01(\v2\x1c.sluice.model.v1.IncarnationR\vincarnation\x12\x12\n" +
 	"\x04addr\x18\x02 \x01(\tR\x04addr\x12\x17\n" +
-	"\ahost_id\x18\x03 \x01(\tR\x06hostId\"\x88\x01\n" +
+	"\ahost_id\x18\x03 \x01(\tR\x06hostId\"\xa2\x01\n" +
 	"\fSourceOutput\x12\x12\n" +
 	"\x04task\x18\x01 \x01(\x03R\x04task\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x03R\x06number\x12\x16\n" +
 	"\x06holder\x18\x03 \x01(\x03R\x06holder\x124\n" +
-	"\bsegments\x18\x04 \x03(\v2\x18.sluice.model.v1.SegmentR\bsegments\"@\n" +
+	"\bsegments\x18\x04 \x03(\v2\x18.sluice.model.v1.SegmentR\bsegments\x12\x18\n" +
+	"\acontent\x18\x05 \x01(\x06R\acontent\"@\n" +
 	"\n" +
 	"CopyOutput\x122\n" +
 	"\x06source\x18\x01 \x01(\v2\x1a.sluice.model.v1.MapSourceR\x06source\"\x06\n" +
@@ -1989,7 +2161,7 @@ func file_sluice_session_v1_session_proto_rawDescGZIP() []byte {
 	return file_sluice_session_v1_session_proto_rawDescData
 }
 
-var file_sluice_session_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_sluice_session_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_sluice_session_v1_session_proto_goTypes = []any{
 	(*DiscoverRequest)(nil),     // 0: sluice.session.v1.DiscoverRequest
 	(*DiscoverResponse)(nil),    // 1: sluice.session.v1.DiscoverResponse
@@ -1997,92 +2169,97 @@ var file_sluice_session_v1_session_proto_goTypes = []any{
 	(*Register)(nil),            // 3: sluice.session.v1.Register
 	(*HeldOutput)(nil),          // 4: sluice.session.v1.HeldOutput
 	(*Heartbeat)(nil),           // 5: sluice.session.v1.Heartbeat
-	(*MapFinished)(nil),         // 6: sluice.session.v1.MapFinished
-	(*WriteFinished)(nil),       // 7: sluice.session.v1.WriteFinished
-	(*AttemptFailed)(nil),       // 8: sluice.session.v1.AttemptFailed
-	(*Leaving)(nil),             // 9: sluice.session.v1.Leaving
-	(*OutputCopied)(nil),        // 10: sluice.session.v1.OutputCopied
-	(*CopyFailed)(nil),          // 11: sluice.session.v1.CopyFailed
-	(*OpenResponse)(nil),        // 12: sluice.session.v1.OpenResponse
-	(*Registered)(nil),          // 13: sluice.session.v1.Registered
-	(*Assign)(nil),              // 14: sluice.session.v1.Assign
-	(*Sources)(nil),             // 15: sluice.session.v1.Sources
-	(*SourceHolder)(nil),        // 16: sluice.session.v1.SourceHolder
-	(*SourceOutput)(nil),        // 17: sluice.session.v1.SourceOutput
-	(*CopyOutput)(nil),          // 18: sluice.session.v1.CopyOutput
-	(*Ping)(nil),                // 19: sluice.session.v1.Ping
-	(*MayLeave)(nil),            // 20: sluice.session.v1.MayLeave
-	(*Revoke)(nil),              // 21: sluice.session.v1.Revoke
-	(*ForgetJob)(nil),           // 22: sluice.session.v1.ForgetJob
-	(*Refused)(nil),             // 23: sluice.session.v1.Refused
-	(*v1.AttemptID)(nil),        // 24: sluice.model.v1.AttemptID
-	(*v1.Access)(nil),           // 25: sluice.model.v1.Access
-	(*v1.Segment)(nil),          // 26: sluice.model.v1.Segment
-	(*v1.Incarnation)(nil),      // 27: sluice.model.v1.Incarnation
-	(*v1.Progress)(nil),         // 28: sluice.model.v1.Progress
-	(*v1.MapOutput)(nil),        // 29: sluice.model.v1.MapOutput
-	(*v1.WriteOutput)(nil),      // 30: sluice.model.v1.WriteOutput
-	(*v1.Failure)(nil),          // 31: sluice.model.v1.Failure
-	(*durationpb.Duration)(nil), // 32: google.protobuf.Duration
-	(*v1.Assignment)(nil),       // 33: sluice.model.v1.Assignment
-	(*v1.MapSource)(nil),        // 34: sluice.model.v1.MapSource
+	(*Fetching)(nil),            // 6: sluice.session.v1.Fetching
+	(*MapFinished)(nil),         // 7: sluice.session.v1.MapFinished
+	(*WriteFinished)(nil),       // 8: sluice.session.v1.WriteFinished
+	(*AttemptFailed)(nil),       // 9: sluice.session.v1.AttemptFailed
+	(*Leaving)(nil),             // 10: sluice.session.v1.Leaving
+	(*OutputCopied)(nil),        // 11: sluice.session.v1.OutputCopied
+	(*CopyFailed)(nil),          // 12: sluice.session.v1.CopyFailed
+	(*OpenResponse)(nil),        // 13: sluice.session.v1.OpenResponse
+	(*Registered)(nil),          // 14: sluice.session.v1.Registered
+	(*Assign)(nil),              // 15: sluice.session.v1.Assign
+	(*Sources)(nil),             // 16: sluice.session.v1.Sources
+	(*SourceHolder)(nil),        // 17: sluice.session.v1.SourceHolder
+	(*SourceOutput)(nil),        // 18: sluice.session.v1.SourceOutput
+	(*CopyOutput)(nil),          // 19: sluice.session.v1.CopyOutput
+	(*Ping)(nil),                // 20: sluice.session.v1.Ping
+	(*MayLeave)(nil),            // 21: sluice.session.v1.MayLeave
+	(*Revoke)(nil),              // 22: sluice.session.v1.Revoke
+	(*ForgetJob)(nil),           // 23: sluice.session.v1.ForgetJob
+	(*Refused)(nil),             // 24: sluice.session.v1.Refused
+	(*v1.AttemptID)(nil),        // 25: sluice.model.v1.AttemptID
+	(*v1.Access)(nil),           // 26: sluice.model.v1.Access
+	(*v1.Segment)(nil),          // 27: sluice.model.v1.Segment
+	(*v1.Incarnation)(nil),      // 28: sluice.model.v1.Incarnation
+	(*v1.Progress)(nil),         // 29: sluice.model.v1.Progress
+	(*durationpb.Duration)(nil), // 30: google.protobuf.Duration
+	(*v1.MapOutput)(nil),        // 31: sluice.model.v1.MapOutput
+	(*v1.WriteOutput)(nil),      // 32: sluice.model.v1.WriteOutput
+	(*v1.Failure)(nil),          // 33: sluice.model.v1.Failure
+	(*v1.Assignment)(nil),       // 34: sluice.model.v1.Assignment
+	(*v1.MapSource)(nil),        // 35: sluice.model.v1.MapSource
 }
 var file_sluice_session_v1_session_proto_depIdxs = []int32{
 	3,  // 0: sluice.session.v1.OpenRequest.register:type_name -> sluice.session.v1.Register
 	5,  // 1: sluice.session.v1.OpenRequest.heartbeat:type_name -> sluice.session.v1.Heartbeat
-	6,  // 2: sluice.session.v1.OpenRequest.map_finished:type_name -> sluice.session.v1.MapFinished
-	7,  // 3: sluice.session.v1.OpenRequest.write_finished:type_name -> sluice.session.v1.WriteFinished
-	8,  // 4: sluice.session.v1.OpenRequest.attempt_failed:type_name -> sluice.session.v1.AttemptFailed
-	9,  // 5: sluice.session.v1.OpenRequest.leaving:type_name -> sluice.session.v1.Leaving
-	10, // 6: sluice.session.v1.OpenRequest.output_copied:type_name -> sluice.session.v1.OutputCopied
-	11, // 7: sluice.session.v1.OpenRequest.copy_failed:type_name -> sluice.session.v1.CopyFailed
+	7,  // 2: sluice.session.v1.OpenRequest.map_finished:type_name -> sluice.session.v1.MapFinished
+	8,  // 3: sluice.session.v1.OpenRequest.write_finished:type_name -> sluice.session.v1.WriteFinished
+	9,  // 4: sluice.session.v1.OpenRequest.attempt_failed:type_name -> sluice.session.v1.AttemptFailed
+	10, // 5: sluice.session.v1.OpenRequest.leaving:type_name -> sluice.session.v1.Leaving
+	11, // 6: sluice.session.v1.OpenRequest.output_copied:type_name -> sluice.session.v1.OutputCopied
+	12, // 7: sluice.session.v1.OpenRequest.copy_failed:type_name -> sluice.session.v1.CopyFailed
 	4,  // 8: sluice.session.v1.Register.held:type_name -> sluice.session.v1.HeldOutput
-	24, // 9: sluice.session.v1.Register.running:type_name -> sluice.model.v1.AttemptID
-	25, // 10: sluice.session.v1.Register.protected:type_name -> sluice.model.v1.Access
-	24, // 11: sluice.session.v1.HeldOutput.attempt:type_name -> sluice.model.v1.AttemptID
-	26, // 12: sluice.session.v1.HeldOutput.segments:type_name -> sluice.model.v1.Segment
-	27, // 13: sluice.session.v1.Heartbeat.incarnation:type_name -> sluice.model.v1.Incarnation
-	28, // 14: sluice.session.v1.Heartbeat.progress:type_name -> sluice.model.v1.Progress
-	27, // 15: sluice.session.v1.MapFinished.incarnation:type_name -> sluice.model.v1.Incarnation
-	29, // 16: sluice.session.v1.MapFinished.output:type_name -> sluice.model.v1.MapOutput
-	27, // 17: sluice.session.v1.WriteFinished.incarnation:type_name -> sluice.model.v1.Incarnation
-	30, // 18: sluice.session.v1.WriteFinished.output:type_name -> sluice.model.v1.WriteOutput
-	27, // 19: sluice.session.v1.AttemptFailed.incarnation:type_name -> sluice.model.v1.Incarnation
-	24, // 20: sluice.session.v1.AttemptFailed.attempt:type_name -> sluice.model.v1.AttemptID
-	31, // 21: sluice.session.v1.AttemptFailed.failure:type_name -> sluice.model.v1.Failure
-	27, // 22: sluice.session.v1.Leaving.incarnation:type_name -> sluice.model.v1.Incarnation
-	27, // 23: sluice.session.v1.OutputCopied.incarnation:type_name -> sluice.model.v1.Incarnation
-	4,  // 24: sluice.session.v1.OutputCopied.output:type_name -> sluice.session.v1.HeldOutput
-	27, // 25: sluice.session.v1.CopyFailed.incarnation:type_name -> sluice.model.v1.Incarnation
-	24, // 26: sluice.session.v1.CopyFailed.attempt:type_name -> sluice.model.v1.AttemptID
-	31, // 27: sluice.session.v1.CopyFailed.failure:type_name -> sluice.model.v1.Failure
-	13, // 28: sluice.session.v1.OpenResponse.registered:type_name -> sluice.session.v1.Registered
-	14, // 29: sluice.session.v1.OpenResponse.assign:type_name -> sluice.session.v1.Assign
-	21, // 30: sluice.session.v1.OpenResponse.revoke:type_name -> sluice.session.v1.Revoke
-	22, // 31: sluice.session.v1.OpenResponse.forget_job:type_name -> sluice.session.v1.ForgetJob
-	23, // 32: sluice.session.v1.OpenResponse.refused:type_name -> sluice.session.v1.Refused
-	15, // 33: sluice.session.v1.OpenResponse.sources:type_name -> sluice.session.v1.Sources
-	18, // 34: sluice.session.v1.OpenResponse.copy_output:type_name -> sluice.session.v1.CopyOutput
-	19, // 35: sluice.session.v1.OpenResponse.ping:type_name -> sluice.session.v1.Ping
-	20, // 36: sluice.session.v1.OpenResponse.may_leave:type_name -> sluice.session.v1.MayLeave
-	27, // 37: sluice.session.v1.Registered.incarnation:type_name -> sluice.model.v1.Incarnation
-	32, // 38: sluice.session.v1.Registered.lease:type_name -> google.protobuf.Duration
-	33, // 39: sluice.session.v1.Assign.assignment:type_name -> sluice.model.v1.Assignment
-	16, // 40: sluice.session.v1.Sources.holders:type_name -> sluice.session.v1.SourceHolder
-	17, // 41: sluice.session.v1.Sources.outputs:type_name -> sluice.session.v1.SourceOutput
-	27, // 42: sluice.session.v1.SourceHolder.incarnation:type_name -> sluice.model.v1.Incarnation
-	26, // 43: sluice.session.v1.SourceOutput.segments:type_name -> sluice.model.v1.Segment
-	34, // 44: sluice.session.v1.CopyOutput.source:type_name -> sluice.model.v1.MapSource
-	24, // 45: sluice.session.v1.Revoke.attempt:type_name -> sluice.model.v1.AttemptID
-	0,  // 46: sluice.session.v1.SessionService.Discover:input_type -> sluice.session.v1.DiscoverRequest
-	2,  // 47: sluice.session.v1.SessionService.Open:input_type -> sluice.session.v1.OpenRequest
-	1,  // 48: sluice.session.v1.SessionService.Discover:output_type -> sluice.session.v1.DiscoverResponse
-	12, // 49: sluice.session.v1.SessionService.Open:output_type -> sluice.session.v1.OpenResponse
-	48, // [48:50] is the sub-list for method output_type
-	46, // [46:48] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	25, // 9: sluice.session.v1.Register.running:type_name -> sluice.model.v1.AttemptID
+	26, // 10: sluice.session.v1.Register.protected:type_name -> sluice.model.v1.Access
+	25, // 11: sluice.session.v1.HeldOutput.attempt:type_name -> sluice.model.v1.AttemptID
+	27, // 12: sluice.session.v1.HeldOutput.segments:type_name -> sluice.model.v1.Segment
+	28, // 13: sluice.session.v1.Heartbeat.incarnation:type_name -> sluice.model.v1.Incarnation
+	29, // 14: sluice.session.v1.Heartbeat.progress:type_name -> sluice.model.v1.Progress
+	6,  // 15: sluice.session.v1.Heartbeat.fetching:type_name -> sluice.session.v1.Fetching
+	28, // 16: sluice.session.v1.Fetching.holder:type_name -> sluice.model.v1.Incarnation
+	30, // 17: sluice.session.v1.Fetching.waiting:type_name -> google.protobuf.Duration
+	30, // 18: sluice.session.v1.Fetching.sample_time:type_name -> google.protobuf.Duration
+	28, // 19: sluice.session.v1.MapFinished.incarnation:type_name -> sluice.model.v1.Incarnation
+	31, // 20: sluice.session.v1.MapFinished.output:type_name -> sluice.model.v1.MapOutput
+	28, // 21: sluice.session.v1.WriteFinished.incarnation:type_name -> sluice.model.v1.Incarnation
+	32, // 22: sluice.session.v1.WriteFinished.output:type_name -> sluice.model.v1.WriteOutput
+	28, // 23: sluice.session.v1.AttemptFailed.incarnation:type_name -> sluice.model.v1.Incarnation
+	25, // 24: sluice.session.v1.AttemptFailed.attempt:type_name -> sluice.model.v1.AttemptID
+	33, // 25: sluice.session.v1.AttemptFailed.failure:type_name -> sluice.model.v1.Failure
+	28, // 26: sluice.session.v1.Leaving.incarnation:type_name -> sluice.model.v1.Incarnation
+	28, // 27: sluice.session.v1.OutputCopied.incarnation:type_name -> sluice.model.v1.Incarnation
+	4,  // 28: sluice.session.v1.OutputCopied.output:type_name -> sluice.session.v1.HeldOutput
+	28, // 29: sluice.session.v1.CopyFailed.incarnation:type_name -> sluice.model.v1.Incarnation
+	25, // 30: sluice.session.v1.CopyFailed.attempt:type_name -> sluice.model.v1.AttemptID
+	33, // 31: sluice.session.v1.CopyFailed.failure:type_name -> sluice.model.v1.Failure
+	14, // 32: sluice.session.v1.OpenResponse.registered:type_name -> sluice.session.v1.Registered
+	15, // 33: sluice.session.v1.OpenResponse.assign:type_name -> sluice.session.v1.Assign
+	22, // 34: sluice.session.v1.OpenResponse.revoke:type_name -> sluice.session.v1.Revoke
+	23, // 35: sluice.session.v1.OpenResponse.forget_job:type_name -> sluice.session.v1.ForgetJob
+	24, // 36: sluice.session.v1.OpenResponse.refused:type_name -> sluice.session.v1.Refused
+	16, // 37: sluice.session.v1.OpenResponse.sources:type_name -> sluice.session.v1.Sources
+	19, // 38: sluice.session.v1.OpenResponse.copy_output:type_name -> sluice.session.v1.CopyOutput
+	20, // 39: sluice.session.v1.OpenResponse.ping:type_name -> sluice.session.v1.Ping
+	21, // 40: sluice.session.v1.OpenResponse.may_leave:type_name -> sluice.session.v1.MayLeave
+	28, // 41: sluice.session.v1.Registered.incarnation:type_name -> sluice.model.v1.Incarnation
+	30, // 42: sluice.session.v1.Registered.lease:type_name -> google.protobuf.Duration
+	34, // 43: sluice.session.v1.Assign.assignment:type_name -> sluice.model.v1.Assignment
+	17, // 44: sluice.session.v1.Sources.holders:type_name -> sluice.session.v1.SourceHolder
+	18, // 45: sluice.session.v1.Sources.outputs:type_name -> sluice.session.v1.SourceOutput
+	28, // 46: sluice.session.v1.SourceHolder.incarnation:type_name -> sluice.model.v1.Incarnation
+	27, // 47: sluice.session.v1.SourceOutput.segments:type_name -> sluice.model.v1.Segment
+	35, // 48: sluice.session.v1.CopyOutput.source:type_name -> sluice.model.v1.MapSource
+	25, // 49: sluice.session.v1.Revoke.attempt:type_name -> sluice.model.v1.AttemptID
+	0,  // 50: sluice.session.v1.SessionService.Discover:input_type -> sluice.session.v1.DiscoverRequest
+	2,  // 51: sluice.session.v1.SessionService.Open:input_type -> sluice.session.v1.OpenRequest
+	1,  // 52: sluice.session.v1.SessionService.Discover:output_type -> sluice.session.v1.DiscoverResponse
+	13, // 53: sluice.session.v1.SessionService.Open:output_type -> sluice.session.v1.OpenResponse
+	52, // [52:54] is the sub-list for method output_type
+	50, // [50:52] is the sub-list for method input_type
+	50, // [50:50] is the sub-list for extension type_name
+	50, // [50:50] is the sub-list for extension extendee
+	0,  // [0:50] is the sub-list for field type_name
 }
 
 func init() { file_sluice_session_v1_session_proto_init() }
@@ -2100,7 +2277,7 @@ func file_sluice_session_v1_session_proto_init() {
 		(*OpenRequest_OutputCopied)(nil),
 		(*OpenRequest_CopyFailed)(nil),
 	}
-	file_sluice_session_v1_session_proto_msgTypes[12].OneofWrappers = []any{
+	file_sluice_session_v1_session_proto_msgTypes[13].OneofWrappers = []any{
 		(*OpenResponse_Registered)(nil),
 		(*OpenResponse_Assign)(nil),
 		(*OpenResponse_Revoke)(nil),
@@ -2117,7 +2294,7 @@ func file_sluice_session_v1_session_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_session_v1_session_proto_rawDesc), len(file_sluice_session_v1_session_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   24,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
