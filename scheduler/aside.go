@@ -23,6 +23,8 @@ const (
 	asidePause = time.Minute
 	maxAside   = 10 * time.Minute
 	fullPause  = 5 * time.Second
+	// fullRest is the part of fullPause that applies also if there is no other executor.
+	fullRest = time.Second
 	// maxBlamed limits the number of stored executors.
 	maxBlamed = 1024
 )
@@ -108,4 +110,20 @@ func (s *Scheduler) SetAside(now time.Time, id model.ExecutorID) (until time.Tim
 	}
 	until = s.blamed[at].until()
 	return until, until.After(now)
+}
+
+// rested returns those of some executors that are set aside on which no attempt has just failed for a full disk.
+// Without this rest every waiting task would fail there, as fast as it can be assigned.
+func (s *Scheduler) rested(now time.Time, aside []*executor) []*executor {
+	return slices.DeleteFunc(aside, func(x *executor) bool {
+		at, there := slices.BinarySearchFunc(s.blamed, x.on.Executor, compareBlame)
+		if !there {
+			return false
+		}
+		until := s.blamed[at].full.Add(fullRest)
+		if until.After(now) {
+			s.wakeAt(until)
+		}
+		return until.After(now)
+	})
 }

@@ -57,7 +57,7 @@ func (s *Scheduler) fillRoom(now time.Time) *room {
 		r.usable = append(r.usable, x)
 	}
 	if len(r.usable) == 0 {
-		r.usable, omitted = append(r.usable, omitted...), nil
+		r.usable, omitted = append(r.usable, s.rested(now, omitted)...), nil
 	} else if !back.IsZero() {
 		s.wakeAt(back)
 	}
