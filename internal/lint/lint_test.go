@@ -41,7 +41,8 @@ var floors = []floor{
 		"internal/parallel", "internal/version", "internal/planted", "internal/propertyseed", "internal/snappy",
 		"internal/redact", "internal/loopback",
 		"internal/thrift", "internal/inputerr", "internal/civil", "internal/period", "internal/half", "internal/filenames",
-		"internal/nearest", "internal/lists", "internal/permutation", "internal/crc32c", "internal/units"}},
+		"internal/nearest", "internal/lists", "internal/permutation", "internal/crc32c", "internal/units",
+		"internal/openfiles"}},
 }
 
 // formerPaths are deprecated import paths that programs may still use. They contain aliases, and no package of this

@@ -18,7 +18,7 @@ import (
 
 const (
 	outputChunk    = 1 << 20 // bytes in one message
-	maxOutputReads = 16      // map outputs that others may read from one executor at the same time
+	maxOutputReads = 16      // map outputs that others may read from one executor at the same time; more wait
 )
 
 // ErrNoOutput is returned if an executor does not hold a map output.
@@ -43,9 +43,8 @@ func (s *outputServer) Read(r *outputsv1.ReadRequest, stream grpc.ServerStreamin
 	select {
 	case s.reads <- struct{}{}:
 		defer func() { <-s.reads }()
-	default:
-		return wire.Status(codes.ResourceExhausted,
-			fmt.Sprintf("this executor already sends %d map outputs, which is its limit", maxOutputReads)).Err()
+	case <-stream.Context().Done():
+		return stream.Context().Err()
 	}
 	id := wire.Value[model.AttemptID](r.GetAttempt())
 	segments, ok := s.find(id)

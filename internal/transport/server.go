@@ -43,7 +43,8 @@ type ServerOptions struct {
 	// MaxMessageBytes limits a received message; 0 is 64 MiB. The largest messages are assignments with the locations of
 	// all map outputs. Blocks are sent in much smaller frames.
 	MaxMessageBytes int
-	// MaxStreams limits concurrent RPCs on one connection; 0 is 4,096.
+	// MaxStreams limits concurrent RPCs on one connection; 0 is 65,536. Further calls wait in the client, so the limit
+	// must be above the number of reduce tasks of one executor: each needs a stream of every holder at the same time.
 	MaxStreams uint32
 	// Log receives recovered panics and refused callers. nil is slog.Default.
 	Log *slog.Logger
@@ -58,7 +59,7 @@ func NewServer(o ServerOptions) *grpc.Server {
 		o.MaxMessageBytes = DefaultMaxMessageBytes
 	}
 	if o.MaxStreams == 0 {
-		o.MaxStreams = 4096
+		o.MaxStreams = 1 << 16
 	}
 	if o.Log == nil {
 		o.Log = slog.Default()

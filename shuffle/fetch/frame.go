@@ -13,10 +13,9 @@ import (
 // The frame format, version 2, as described in docs/protocol.md. It is part of the protocol between releases and must
 // not be changed; a new version needs a new magic number.
 const (
-	frameMagic   = 0x32465153 // "SQF2" in little-endian order
-	headerBytes  = 64
-	maxFrame     = 1 << 20 // bytes of one frame, and of one message of several frames
-	maxPathBytes = math.MaxUint16
+	frameMagic  = 0x32465153 // "SQF2" in little-endian order
+	headerBytes = 64
+	maxFrame    = 1 << 20 // bytes of one frame, and of one message of several frames
 )
 
 // frameKind is the type of a frame.

@@ -107,12 +107,12 @@ func (m *merged) add(fsys vfs.FS, rg model.ReduceRange, src requested, start *po
 // openCursor opens one segment and adds its part of the range to sum. It returns nil if no piece is needed.
 func openCursor(fsys vfs.FS, pick *picker, source, segment int, seg model.Segment, start *position,
 	sum *totals) (*cursor, error) {
-	r, err := store.Open(fsys, seg)
+	r, err := store.OpenRange(fsys, seg, pick.rg)
 	if err != nil {
 		return nil, err
 	}
 	c := &cursor{source: source, segment: segment, reader: r, entries: slices.Clone(pick.from(r))}
-	r.DropIndex() // all segments are open at the same time, and their indexes have the pieces of all reduce tasks
+	r.DropIndex() // all segments are open at the same time, and a whole index has the pieces of all reduce tasks
 	for i := range c.entries {
 		sum.add(c.entries[i].Rows, c.entries[i].Length)
 	}

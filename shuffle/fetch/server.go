@@ -1,17 +1,23 @@
 package fetch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"math"
+	"sync"
+	"sync/atomic"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/mem"
+	"google.golang.org/grpc/status"
 
+	"github.com/sluice-engine/sluice/internal/openfiles"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	blocksv1 "github.com/sluice-engine/sluice/proto/gen/sluice/blocks/v1"
@@ -23,59 +29,123 @@ const (
 	// batchBytes is the size from which a message of several small frames is sent. With it, a thousand partitions of a
 	// kilobyte take four messages instead of a thousand.
 	batchBytes = 256 << 10
-	// maxStreams limits the fetches that a server runs at the same time. Each has one piece in memory, and one open
-	// file for every segment with pieces to send.
-	maxStreams = 1024
+	// sendBytes is about the memory for the messages of all streams: with many streams the messages are smaller, down to
+	// minMessageBytes, which has room for a header and the longest path. A stream has two: one that gRPC sends, and the
+	// next.
+	sendBytes       = 64 << 20
+	minMessageBytes = 16 << 10
 	// maxSources limits one request; no job has as many map tasks.
 	maxSources = 1 << 20
 )
 
-// Server is the block server of an executor: it sends pieces of map outputs.
+// Server is the block server of an executor: it sends pieces of map outputs. It accepts any number of streams, which
+// take turns at the disk; see queue.
 type Server struct {
 	blocksv1.UnimplementedBlockServiceServer
+	// Await runs the work of a stream. It may return an error before the work has ended, if the disk does not answer. It
+	// may be replaced before the server is registered.
+	Await func(work func() error) error
+
 	fsys    vfs.FS
 	id      model.ExecutorID
 	resolve func(model.AttemptID) ([]model.Segment, bool)
-	streams chan struct{} // has one element for each running stream
+	opening queue
+	reading queue
+	streams atomic.Int64 // that send pieces
 }
 
-// NewServer returns a block server. resolve returns the files of a finished map attempt on this executor, or false if
-// there is none; it is called concurrently. No path comes from the network. Requests for another executor than id are
-// refused, unless id is empty.
+// NewServer returns a block server. fsys should be a store.Cache. resolve returns the files of a finished map attempt
+// on this executor, or false if there is none; it is called concurrently. No path comes from the network. Requests for
+// another executor than id are refused, unless id is empty.
 func NewServer(fsys vfs.FS, id model.ExecutorID, resolve func(model.AttemptID) ([]model.Segment, bool)) *Server {
-	return &Server{fsys: fsys, id: id, resolve: resolve, streams: make(chan struct{}, maxStreams)}
+	return &Server{
+		Await: func(work func() error) error { return work() },
+		fsys:  fsys, id: id, resolve: resolve, opening: make(queue, maxOpening), reading: make(queue, maxReading),
+	}
 }
 
 // Register adds the server to a gRPC server.
 func (s *Server) Register(r grpc.ServiceRegistrar) { blocksv1.RegisterBlockServiceServer(r, s) }
 
 // Fetch implements the RPC; see blocks.proto.
-func (s *Server) Fetch(req *blocksv1.FetchRequest,
-	stream grpc.ServerStreamingServer[blocksv1.FetchResponse]) (err error) {
-	select {
-	case s.streams <- struct{}{}:
-		defer func() { <-s.streams }()
-	default:
-		return wire.Status(codes.ResourceExhausted, "too many block streams at this executor").Err()
-	}
+func (s *Server) Fetch(req *blocksv1.FetchRequest, stream grpc.ServerStreamingServer[blocksv1.FetchResponse]) error {
 	if err := checkRequest(req); err != nil {
 		return wire.Status(codes.InvalidArgument, err.Error()).Err()
 	}
 	if want := model.ExecutorID(req.GetExecutor()); want != "" && s.id != "" && want != s.id {
 		return wire.Status(codes.FailedPrecondition, fmt.Sprintf("this is executor %s, not %s", s.id, want)).Err()
 	}
+	ctx, cancel := context.WithCancel(stream.Context())
+	defer cancel()
+	out := &outlet{stream: stream}
+	defer out.close()
+	err := s.Await(func() error { return s.serve(ctx, req, out) })
+	var panicked *parallel.PanicError
+	if errors.As(err, &panicked) {
+		panic(fmt.Sprintf("%v\n%s", panicked.Value, panicked.Stack)) // the gRPC server recovers and logs it
+	}
+	if _, isStatus := status.FromError(err); isStatus || ctx.Err() != nil {
+		return err
+	}
+	return wire.Status(codes.Unavailable, err.Error()).Err()
+}
+
+// outlet is the stream of a call, which must not be used after the call has returned.
+type outlet struct {
+	mu     sync.Mutex        // guards stream; held during a send
+	stream grpc.ServerStream // nil after close
+}
+
+// send owns the buffers of the message.
+func (o *outlet) send(data mem.BufferSlice) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.stream == nil {
+		data.Free()
+		return context.Canceled
+	}
+	return o.stream.SendMsg(&rawMessage{data: data})
+}
+
+func (o *outlet) close() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.stream = nil
+}
+
+// serve answers a valid request.
+func (s *Server) serve(ctx context.Context, req *blocksv1.FetchRequest, out *outlet) (err error) {
 	var m merged
 	defer func() {
 		if cerr := m.close(); err == nil && cerr != nil {
 			err = wire.Status(codes.Internal, cerr.Error()).Err()
 		}
 	}()
-	if err := s.open(&m, req); err != nil {
+	if err := s.open(ctx, &m, req); err != nil {
 		return err
 	}
-	w := frameWriter{send: func(data mem.BufferSlice) error { return stream.SendMsg(&rawMessage{data: data}) }}
+	s.streams.Add(1)
+	defer s.streams.Add(-1)
+	reading := turn{queue: s.reading}
+	defer reading.end()
+	w := frameWriter{limit: s.messageBytes()}
 	defer w.discard()
-	return s.stream(stream.Context(), &m, &w, req)
+	w.send = func(data mem.BufferSlice) error {
+		reading.end()
+		if err := out.send(data); err != nil {
+			return err
+		}
+		return reading.begin(ctx, nil)
+	}
+	if err := reading.begin(ctx, nil); err != nil {
+		return err
+	}
+	return s.stream(ctx, &m, &w, req)
+}
+
+// messageBytes returns the size of messages for the current number of streams.
+func (s *Server) messageBytes() int {
+	return int(min(max(sendBytes/2/max(s.streams.Load(), 1), minMessageBytes), maxFrame))
 }
 
 func checkRequest(req *blocksv1.FetchRequest) error {
@@ -98,7 +168,12 @@ func checkRequest(req *blocksv1.FetchRequest) error {
 }
 
 // open resolves the sources and opens their segments.
-func (s *Server) open(m *merged, req *blocksv1.FetchRequest) error {
+func (s *Server) open(ctx context.Context, m *merged, req *blocksv1.FetchRequest) error {
+	opening := turn{queue: s.opening}
+	if err := opening.begin(ctx, patienceOf(ctx)); err != nil {
+		return err
+	}
+	defer opening.end()
 	rg := wire.Value[model.ReduceRange](req.GetRange())
 	var start *position
 	if p := req.GetStart(); p != nil {
@@ -106,6 +181,9 @@ func (s *Server) open(m *merged, req *blocksv1.FetchRequest) error {
 			segment: int(p.GetSegment()), seq: int(p.GetSeq())}
 	}
 	for _, src := range req.GetSources() {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
 		attempt := wire.Value[model.AttemptID](src.GetAttempt())
 		segments, ok := s.resolve(attempt)
 		if !ok {
@@ -131,8 +209,12 @@ func (s *Server) open(m *merged, req *blocksv1.FetchRequest) error {
 	return nil
 }
 
-// sourceStatus returns a status that names the map output which cannot be served. The client adds the holder.
+// sourceStatus returns a status that names the map output which cannot be served. The client adds the holder. If the
+// cause is a lack of descriptors, the output is intact and the server is only busy.
 func sourceStatus(code codes.Code, attempt model.AttemptID, cause error) error {
+	if openfiles.Exhausted(cause) {
+		return wire.Status(codes.ResourceExhausted, cause.Error()).Err()
+	}
 	f := model.Failf(model.ReasonFetchFailed, "output of %s: %w", attempt, cause)
 	f.Fetch = &model.FetchFailed{Attempt: attempt, Cause: cause.Error()}
 	return wire.FailureStatus(code, *f)
@@ -157,6 +239,7 @@ func (s *Server) stream(ctx context.Context, m *merged, w *frameWriter, req *blo
 			break
 		}
 		at, e := c.at(), c.entries[0]
+		w.limit = s.messageBytes()
 		var unread *readError
 		if err := w.piece(at, e, c.reader); errors.As(err, &unread) {
 			return sourceStatus(codes.DataLoss, attempt(at.source), unread.error)
@@ -194,13 +277,14 @@ type readError struct{ error }
 // frameWriter divides pieces into frames and puts small frames into one message.
 type frameWriter struct {
 	send  func(mem.BufferSlice) error // owns the buffers that it gets
+	limit int                         // bytes of a message; 0 is maxFrame
 	batch mem.BufferSlice
 	bytes int
 }
 
 // piece sends one piece. If it fits into one frame, its checksum is verified before.
 func (w *frameWriter) piece(at position, e store.Entry, r pieces) error {
-	h, b, err := begin(at, e, 0)
+	h, b, err := w.begin(at, e, 0)
 	if err != nil {
 		return err
 	}
@@ -231,7 +315,7 @@ func (w *frameWriter) piece(at position, e store.Entry, r pieces) error {
 // parts sends a piece of several frames. Only one of them is in memory, so the client verifies the checksum.
 func (w *frameWriter) parts(at position, e store.Entry, r pieces) error {
 	for from := int64(0); from < e.Length; {
-		h, b, err := begin(at, e, from)
+		h, b, err := w.begin(at, e, from)
 		if err != nil {
 			return err
 		}
@@ -251,16 +335,16 @@ func (w *frameWriter) parts(at position, e store.Entry, r pieces) error {
 
 // begin returns the header of the frame that has the bytes of a piece from an offset on, and a pooled buffer for the
 // whole frame, with room for the header and, in the first frame, the path of the key.
-func begin(at position, e store.Entry, from int64) (header, *[]byte, error) {
+func (w *frameWriter) begin(at position, e store.Entry, from int64) (header, *[]byte, error) {
 	path := at.key.Path
-	if len(path) > maxPathBytes || at.seq > math.MaxInt32 || at.segment > math.MaxInt32 {
+	if len(path) > store.MaxPathBytes || at.seq > math.MaxInt32 || at.segment > math.MaxInt32 {
 		return header{}, nil,
 			wire.Status(codes.Internal, fmt.Sprintf("%s cannot be sent: its path has %d bytes", at, len(path))).Err()
 	}
 	if from > 0 {
 		path = ""
 	}
-	n := min(e.Length-from, int64(maxFrame-headerBytes-len(path)))
+	n := min(e.Length-from, int64(cmp.Or(w.limit, maxFrame)-headerBytes-len(path)))
 	b := piecePool.Get(headerBytes + len(path) + int(n))
 	copy((*b)[headerBytes:], path)
 	return header{
@@ -280,7 +364,7 @@ func (w *frameWriter) frame(h *header, b *[]byte) {
 
 // fit sends the batch if a frame of n bytes does not fit into it.
 func (w *frameWriter) fit(n int) error {
-	if w.bytes+n > maxFrame {
+	if w.bytes+n > cmp.Or(w.limit, maxFrame) {
 		return w.flush()
 	}
 	return nil

@@ -50,7 +50,7 @@ func (p *picker) from(r *store.Reader) []store.Entry {
 func (m *merged) count(fsys vfs.FS, key model.PartitionKey, src requested) error {
 	sum := sourceTotals{source: src.index}
 	for _, seg := range src.Segments {
-		r, err := store.Open(fsys, seg)
+		r, err := store.OpenRange(fsys, seg, model.ReduceRange{Only: &key})
 		if err != nil {
 			return err
 		}

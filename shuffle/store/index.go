@@ -69,58 +69,68 @@ func commonPrefix(a, b string) int {
 	return n
 }
 
-// decodeIndex reads an index and checks it completely: the frame, the order of the keys, and the totals of lengths and
-// rows. name is used in errors.
-func decodeIndex(name string, b []byte) (entries []Entry, dataBytes int64, crc uint32, err error) {
+// scanIndex reads an index and checks it completely: the frame, the order of the keys, and the totals of lengths and
+// rows. It calls each with every entry, and with the reader that has just read it. name is used in errors.
+func scanIndex(name string, b []byte, each func(Entry, *indexReader)) (dataBytes int64, crc uint32, err error) {
 	if len(b) < indexOverhead || string(b[:4]) != indexMagic {
-		return nil, 0, 0, corruptf(name, "%d bytes do not begin with the magic number of an index", len(b))
+		return 0, 0, corruptf(name, "%d bytes do not begin with the magic number of an index", len(b))
 	}
 	if v := binary.LittleEndian.Uint32(b[4:]); v != indexVersion {
-		return nil, 0, 0, corruptf(name, "the index has version %d, this program reads version %d", v, indexVersion)
+		return 0, 0, corruptf(name, "the index has version %d, this program reads version %d", v, indexVersion)
 	}
 	if n := binary.LittleEndian.Uint64(b[8:]); n != uint64(len(b)) {
-		return nil, 0, 0, corruptf(name, "%d bytes, but the index has %d", len(b), n)
+		return 0, 0, corruptf(name, "%d bytes, but the index has %d", len(b), n)
 	}
 	end := len(b) - 8
 	crc = crc32.Checksum(b[:end], castagnoli)
 	if string(b[end+4:]) != indexEnd || binary.LittleEndian.Uint32(b[end:]) != crc {
-		return nil, 0, 0, corruptf(name, "the CRC32C or the end mark of the index does not match its bytes")
+		return 0, 0, corruptf(name, "the CRC32C or the end mark of the index does not match its bytes")
 	}
-	r := indexReader{name: name, b: b[indexHeader : len(b)-indexTrailer]}
+	r := indexReader{name: name, b: b[indexHeader : len(b)-indexTrailer], size: len(b) - indexTrailer}
 	n := binary.LittleEndian.Uint64(b[16:])
 	if n > uint64(len(r.b)/minEntry) {
-		return nil, 0, 0, corruptf(name, "%d entries in %d bytes", n, len(b))
+		return 0, 0, corruptf(name, "%d entries in %d bytes", n, len(b))
 	}
-	entries = make([]Entry, n)
+	r.entries = int(n)
 	var rows int64
-	for i := range entries {
-		e := &entries[i]
-		e.Offset = dataBytes
-		r.entry(i, entries)
+	for range n {
+		e := r.next()
 		if r.err != nil {
-			return nil, 0, 0, r.err
+			return 0, 0, r.err
 		}
-		dataBytes, rows = dataBytes+e.Length, rows+e.Rows
+		rows += e.Rows
+		each(e, &r)
 	}
 	if len(r.b) > 0 {
-		return nil, 0, 0, corruptf(name, "%d bytes follow the last entry", len(r.b))
+		return 0, 0, corruptf(name, "%d bytes follow the last entry", len(r.b))
 	}
+	dataBytes = r.state.offset
 	totals := b[len(b)-indexTrailer:]
 	if binary.LittleEndian.Uint64(totals) != uint64(dataBytes) || binary.LittleEndian.Uint64(totals[8:]) != uint64(rows) {
-		return nil, 0, 0, corruptf(name, "entries have %d bytes and %d rows, the totals differ", dataBytes, rows)
+		return 0, 0, corruptf(name, "entries have %d bytes and %d rows, the totals differ", dataBytes, rows)
 	}
-	return entries, dataBytes, crc, nil
+	return dataBytes, crc, nil
 }
 
 // maxPiece limits lengths and rows. An index has less than 2^25 entries, so no sum overflows.
 const maxPiece = 1 << 36
 
-// indexReader reads entries. After an error it returns zero values.
+// indexState is what the decoding of an entry needs of the entries before it.
+type indexState struct {
+	key    model.PartitionKey // of the last entry
+	pieces int                // entries with this key
+	offset int64              // of the next piece in the data file
+}
+
+// indexReader reads entries. After an error its results have no meaning.
 type indexReader struct {
 	name  string
-	b     []byte
+	b     []byte // the entries that were not read yet
+	state indexState
 	paths int // bytes of all paths so far
 	err   error
+	// Of a whole index: the number of its entries, and its bytes up to their end.
+	entries, size int
 }
 
 func (r *indexReader) fail(format string, a ...any) {
@@ -139,26 +149,23 @@ func (r *indexReader) uvarint(limit uint64, what string) uint64 {
 	return v
 }
 
-// entry reads entry i; the entries before it are complete.
-func (r *indexReader) entry(i int, entries []Entry) {
-	e := &entries[i]
-	var last model.PartitionKey
-	if i > 0 {
-		last = entries[i-1].Key
-	}
+// next reads one entry.
+func (r *indexReader) next() (e Entry) {
+	last := r.state.key
+	e.Offset = r.state.offset
 	e.Key.Bucket = last.Bucket + uint32(r.uvarint(uint64(^last.Bucket), "bucket"))
 	shared := r.uvarint(uint64(len(last.Path)), "path")
 	own := r.uvarint(MaxPathBytes-shared, "path")
 	if own > uint64(len(r.b)) {
 		r.fail("the path of an entry is cut off")
-		return
+		return e
 	}
 	if own == 0 && int(shared) == len(last.Path) {
 		e.Key.Path = last.Path // the same string instead of a copy: most partitions have several pieces
 	} else {
 		if r.paths += int(shared + own); r.paths > MaxIndexBytes {
 			r.fail("paths take more than %d bytes", MaxIndexBytes)
-			return
+			return e
 		}
 		e.Key.Path = last.Path[:shared] + string(r.b[:own])
 	}
@@ -167,19 +174,21 @@ func (r *indexReader) entry(i int, entries []Entry) {
 	e.Rows = int64(r.uvarint(maxPiece, "number of rows"))
 	if len(r.b) < 4 {
 		r.fail("the checksum of an entry is cut off")
-		return
+		return e
 	}
 	e.CRC = binary.LittleEndian.Uint32(r.b)
-	r.span(e)
+	r.span(&e)
 	switch c := last.Compare(e.Key); {
 	case r.err != nil:
 	case e.Length < 1 || e.Rows < 1:
 		r.fail("an empty piece")
-	case i > 0 && c > 0:
+	case c > 0:
 		r.fail("partition %s comes after %s", e.Key, last)
-	case i > 0 && c == 0:
-		e.Seq = entries[i-1].Seq + 1
+	case c == 0:
+		e.Seq = r.state.pieces
 	}
+	r.state = indexState{key: e.Key, pieces: e.Seq + 1, offset: e.Offset + e.Length}
+	return e
 }
 
 // span reads the span that follows the checksum of an entry.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"slices"
 	"sort"
 
@@ -15,7 +16,8 @@ import (
 // DropIndex.
 type Reader struct {
 	seg       model.Segment
-	file      vfs.File
+	file      vfs.File // nil if there are no entries to read, and after Close
+	shared    *cached  // the owner of file; nil if this reader owns it
 	entries   []Entry
 	discarded int64 // bytes at the beginning of the file
 }
@@ -23,6 +25,24 @@ type Reader struct {
 // Open reads the index of a segment, compares it with seg and with the size of the data file, and opens the data file.
 // Errors about wrong bytes have ErrCorrupt in their chain.
 func Open(fsys vfs.FS, seg model.Segment) (*Reader, error) {
+	r := &Reader{seg: seg}
+	_, err := readIndex(fsys, seg, func(e Entry, index *indexReader) {
+		if r.entries == nil {
+			r.entries = make([]Entry, 0, index.entries)
+		}
+		r.entries = append(r.entries, e)
+	})
+	if err != nil {
+		return nil, err
+	}
+	if r.file, err = openData(fsys, seg); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// readIndex returns the index of a segment after comparing it with seg. each is described at scanIndex.
+func readIndex(fsys vfs.FS, seg model.Segment, each func(Entry, *indexReader)) ([]byte, error) {
 	if seg.IndexBytes < indexOverhead || seg.IndexBytes > MaxIndexBytes {
 		return nil, corruptf(seg.IndexPath, "invalid size of the index: %d bytes", seg.IndexBytes)
 	}
@@ -30,25 +50,30 @@ func Open(fsys vfs.FS, seg model.Segment) (*Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the index of a map output: %w", err)
 	}
-	entries, dataBytes, crc, err := decodeIndex(seg.IndexPath, index)
+	dataBytes, crc, err := scanIndex(seg.IndexPath, index, each)
 	if err != nil {
 		return nil, err
 	}
 	if int64(len(index)) != seg.IndexBytes || crc != seg.IndexCRC || dataBytes != seg.DataBytes {
 		return nil, corruptf(seg.IndexPath, "the index is not the one that the map task has reported")
 	}
+	return index, nil
+}
+
+// openData opens the data file of a segment and checks its size.
+func openData(fsys vfs.FS, seg model.Segment) (vfs.File, error) {
 	f, err := fsys.Open(seg.DataPath)
 	if err != nil {
 		return nil, fmt.Errorf("opening a map output: %w", err)
 	}
 	st, err := f.Stat()
-	if err == nil && st.Size() != dataBytes {
-		err = corruptf(seg.DataPath, "the file has %d bytes, its index states %d", st.Size(), dataBytes)
+	if err == nil && st.Size() != seg.DataBytes {
+		err = corruptf(seg.DataPath, "the file has %d bytes, its index states %d", st.Size(), seg.DataBytes)
 	}
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	return &Reader{seg: seg, file: f, entries: entries}, nil
+	return f, nil
 }
 
 // Entries returns all pieces in order. The caller must not change them.
@@ -118,6 +143,9 @@ func (r *Reader) ReadPart(e Entry, from int64, buf []byte) error {
 
 // readAt fills buf with bytes of a piece.
 func (r *Reader) readAt(e Entry, offset int64, buf []byte) error {
+	if r.file == nil {
+		return fmt.Errorf("reading piece %d of partition %s: %w", e.Seq, e.Key, fs.ErrClosed)
+	}
 	// ReadAt may return io.EOF together with the last bytes.
 	n, err := r.file.ReadAt(buf, offset)
 	switch {
@@ -157,8 +185,18 @@ func (r *Reader) DiscardBefore(e Entry) {
 	}
 }
 
-// Close closes the data file.
-func (r *Reader) Close() error { return r.file.Close() }
+// Close closes the data file, unless other readers use it.
+func (r *Reader) Close() error {
+	file, shared := r.file, r.shared
+	r.file, r.shared = nil, nil
+	switch {
+	case shared != nil:
+		return shared.release()
+	case file != nil:
+		return file.Close()
+	}
+	return nil
+}
 
 // Summarize adds up the entries of all segments of a map output. It returns the sizes of the buckets in ascending
 // order; the partitions with more than model.HotFraction of the bytes, in the order of their keys; and the number of

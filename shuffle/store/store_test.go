@@ -536,3 +536,9 @@ func FuzzIndexDecode(f *testing.F) {
 		}
 	})
 }
+
+// decodeIndex returns the entries of an index.
+func decodeIndex(name string, b []byte) (entries []Entry, dataBytes int64, crc uint32, err error) {
+	dataBytes, crc, err = scanIndex(name, b, func(e Entry, _ *indexReader) { entries = append(entries, e) })
+	return entries, dataBytes, crc, err
+}

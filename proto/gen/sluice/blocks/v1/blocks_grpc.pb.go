@@ -40,7 +40,10 @@ type BlockServiceClient interface {
 	//
 	// NOT_FOUND: this executor does not hold the output of an attempt. The status has a Failure with FetchFailed as its
 	// detail, and a repeated call fails, too. DATA_LOSS: a piece on this executor's disk cannot be read or has a wrong
-	// checksum. RESOURCE_EXHAUSTED: the executor serves too many streams; the caller tries again later.
+	// checksum. UNAVAILABLE: the scratch disk of the executor does not answer.
+	//
+	// RESOURCE_EXHAUSTED: the executor is busy, and the caller tries again later. It has too many open files, or the call
+	// has waited for 3 s and has the metadata "sluice-repeats-busy"; other calls wait for their turn.
 	//
 	// FAILED_PRECONDITION: this is not the executor that the request names, because the address was that of another one
 	// before. The caller looks up the address again.
@@ -93,7 +96,10 @@ type BlockServiceServer interface {
 	//
 	// NOT_FOUND: this executor does not hold the output of an attempt. The status has a Failure with FetchFailed as its
 	// detail, and a repeated call fails, too. DATA_LOSS: a piece on this executor's disk cannot be read or has a wrong
-	// checksum. RESOURCE_EXHAUSTED: the executor serves too many streams; the caller tries again later.
+	// checksum. UNAVAILABLE: the scratch disk of the executor does not answer.
+	//
+	// RESOURCE_EXHAUSTED: the executor is busy, and the caller tries again later. It has too many open files, or the call
+	// has waited for 3 s and has the metadata "sluice-repeats-busy"; other calls wait for their turn.
 	//
 	// FAILED_PRECONDITION: this is not the executor that the request names, because the address was that of another one
 	// before. The caller looks up the address again.
