@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/scratch"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/message"
+	"github.com/sluice-engine/sluice/shuffle/store"
 )
 
 // Session is one stream to the coordinator. One goroutine may call Send while another one calls Recv. After an error
@@ -39,6 +40,10 @@ type Config struct {
 	// Scratch is the disk space in which attempts write. Its run directories have one directory for each job, which
 	// contains the map outputs of that job. The executor does not close it.
 	Scratch *scratch.Space
+	// Stalled is that method of Scratch if the executor is to count as lost while a disk does not answer; otherwise nil.
+	Stalled func() (changed <-chan struct{}, stall error)
+	// Indexes is the cache with which map outputs are read; the executor removes ended jobs from it. It may be nil.
+	Indexes *store.Cache
 	// Addr is the address of the block server for other executors, host:port.
 	Addr   string
 	HostID string

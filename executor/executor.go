@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sluice-engine/sluice/internal/vfs"
@@ -40,8 +41,11 @@ type Executor struct {
 	// unsent are the reports and answers that wait to be sent. Their number is limited by the number of finished
 	// attempts and requested copies.
 	unsent    []message.ToCoordinator
-	connected bool     // a session is registered
-	leave     *leaving // nil until Leave is called
+	connected bool            // a session is registered
+	leave     *leaving        // nil until Leave is called
+	scratch   message.Scratch // as last measured
+
+	measuring atomic.Bool // a goroutine reads the free space of the disks
 
 	wake     chan struct{} // capacity 1: wakes the sender when unsent grows
 	left     chan struct{} // closed when Run has to return because the executor leaves

@@ -81,6 +81,7 @@ func (e *Executor) forget(job model.JobID) {
 	maps.DeleteFunc(e.reports, func(id model.AttemptID, _ message.ToCoordinator) bool { return id.Task.Job == job })
 	runs := slices.AppendSeq(e.c.Scratch.Dirs(), maps.Keys(e.adopted))
 	e.mu.Unlock()
+	e.c.Indexes.Forget(job)
 	for _, run := range runs {
 		e.removeFiles(jobDir(run, job))
 	}

@@ -19,6 +19,9 @@ import (
 func (e *Executor) session(ctx context.Context) (registered bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	if err := e.awaitDisk(ctx); err != nil {
+		return false, err
+	}
 	s, err := e.c.Open(ctx)
 	if err != nil {
 		return false, err
@@ -99,13 +102,6 @@ func (e *Executor) register() message.Register {
 
 func compareAttempts(a, b model.AttemptID) int { return strings.Compare(a.String(), b.String()) }
 
-// space returns the free space of the scratch disks. A full disk is reported as 1 byte, because 0 means unknown in the
-// protocol.
-func (e *Executor) space() message.Scratch {
-	free, low := e.c.Scratch.Free()
-	return message.Scratch{Free: max(free, 1), Low: low, Size: e.c.Scratch.Size()}
-}
-
 // registered stores the incarnation that the coordinator assigned. If it is a new one, the coordinator has declared the
 // old one lost and has started its running attempts elsewhere, so they are stopped here. Finished map outputs are kept
 // and reported under the new incarnation.
@@ -138,6 +134,9 @@ func (e *Executor) send(ctx context.Context, s Session, r message.Registered) er
 	beat := time.NewTicker(max(min(r.Lease/3, time.Second), 10*time.Millisecond))
 	defer beat.Stop()
 	for {
+		if err := e.reportStall(ctx, s, r); err != nil {
+			return err
+		}
 		for _, ev := range e.takeUnsent() {
 			if _, asked := ev.(message.Heartbeat); asked {
 				ev = e.heartbeat()

@@ -18,7 +18,6 @@ import (
 	"github.com/sluice-engine/sluice/internal/membership"
 	"github.com/sluice-engine/sluice/internal/scratch"
 	"github.com/sluice-engine/sluice/internal/transport"
-	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/monitor"
 	"github.com/sluice-engine/sluice/node/process"
@@ -81,7 +80,15 @@ func RunExecutor(ctx context.Context, o ExecutorOptions) (err error) {
 	if err != nil {
 		return model.Failf(model.ReasonUser, "%w", err)
 	}
-	defer func() { err = errors.Join(err, space.Close()) }()
+	defer process.WatchScratch(space)()
+	return unlessStalled(ctx, space, func() error {
+		return errors.Join(runOnScratch(ctx, o, lis, space, budget), space.Close())
+	})
+}
+
+// runOnScratch is the part of RunExecutor that uses the scratch disks.
+func runOnScratch(ctx context.Context, o ExecutorOptions, lis net.Listener, space *scratch.Space,
+	budget int64) (err error) {
 	process.TuneCollector(budget)
 	var others locator
 	pool := transport.NewPool(transport.DialOptions{Tokens: o.Tokens, TLS: o.TLS, Peers: []string{certs.Executor},
@@ -149,15 +156,16 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 	buffers := process.LimitedBuffers(budget)
 	set := process.OpenStores(budget)
 	metrics.Resources(space, budget)
+	indexes := process.NewIndexes(space, budget)
 	var up atomic.Bool
 	const idle = 5 * time.Second // longer than the pauses between attempts of a job
 	ex, err := executor.New(executor.Config{
 		ID: id, Scratch: space, HostID: hostID, Node: o.Node, Addr: addr,
 		Threads: o.Threads, Slots: max(o.Slots, 1), Memory: process.AttemptMemory(budget), Log: o.Logger,
-		Open: find.open,
+		Open: find.open, Stalled: space.Stalled, Indexes: indexes,
 		Run: metrics.Attempts(process.Attempts{
 			Executor: id, Scratch: space, Stores: set, Buffers: buffers, Idle: idle, HostID: hostID, Pool: pool,
-			Remote: o.RemoteBlocks, Protected: &protected, IsSecret: o.IsSecret,
+			Indexes: indexes, Remote: o.RemoteBlocks, Protected: &protected, IsSecret: o.IsSecret,
 			DuckDB: db, Commands: o.AllowExec, Log: o.Logger,
 		}.Run()),
 		Copy: copyOutputs(pool),
@@ -177,8 +185,10 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 		ex.Adopt(space.Adopt(cluster))
 		return nil
 	}
-	fetch.NewServer(vfs.OS, id, ex.Segments).Register(srv)
-	transport.RegisterOutputs(srv, vfs.OS, ex.Segments)
+	blocks := fetch.NewServer(indexes, id, ex.Segments)
+	blocks.Await = space.Await
+	blocks.Register(srv)
+	transport.RegisterOutputs(srv, space.FS(), ex.Segments)
 
 	// Cancelling ctx asks the executor to leave; cancelling all stops everything.
 	all, stop := context.WithCancel(context.WithoutCancel(ctx))

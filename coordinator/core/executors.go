@@ -42,6 +42,7 @@ type executor struct {
 	memory      int64
 	programs    scheduler.Programs
 	scratch     message.Scratch
+	stalled     uint64                // the last incarnation that was lost because its scratch disk did not answer
 	why         string                // the reason of its loss; "" while it is alive
 	told        map[model.StageID]int // number of changes of a stage's sources that were sent on this session
 }
@@ -280,6 +281,10 @@ func (c *Core) heartbeat(session uint64, e message.Heartbeat) {
 		return
 	}
 	x.lastHeard, x.leaseUntil = c.now, c.now.Add(c.cfg.Lease)
+	if e.Stalled != "" {
+		c.loseStalled(x, e.Stalled)
+		return
+	}
 	c.tellScratch(x, e.Scratch)
 	if x.suspect {
 		x.suspect = false
@@ -375,6 +380,10 @@ func (c *Core) watchExecutors() {
 		if c.noneSince.IsZero() {
 			c.stop(j, model.JobFailed,
 				model.Failf(model.ReasonNoExecutors, "for %v %s, and submit again", c.cfg.NoExecutorGrace, c.noProgramsText(lack)))
+			continue
+		}
+		if f := c.stalledFailure(); f != nil {
+			c.stop(j, model.JobFailed, f)
 			continue
 		}
 		c.stop(j, model.JobFailed, model.Failf(model.ReasonNoExecutors,

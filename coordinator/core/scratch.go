@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"time"
 
 	"github.com/sluice-engine/sluice/model"
@@ -104,4 +105,24 @@ func (j *job) scratchBytes() int64 {
 // fullDeadline is when watchScratch fails a job.
 func (c *Core) fullDeadline() (time.Time, bool) {
 	return c.fullSince.Add(c.cfg.NoExecutorGrace), !c.fullSince.IsZero()
+}
+
+// loseStalled ends an incarnation whose scratch disk does not answer.
+func (c *Core) loseStalled(x *executor, why string) {
+	x.stalled = x.number
+	c.lose(x, cut(why, maxFailureText))
+}
+
+// stalledFailure returns the failure of a job without executors if the last one was lost for its disk; otherwise nil.
+func (c *Core) stalledFailure() *model.Failure {
+	if len(c.list) == 0 {
+		return nil
+	}
+	x := slices.MaxFunc(c.list, func(a, b *executor) int { return a.lastHeard.Compare(b.lastHeard) })
+	if x.stalled == 0 || x.stalled != x.number {
+		return nil
+	}
+	return model.Failf(model.ReasonNoExecutors,
+		"no executor for %v: the last one, %s, reported that %s: repair the disk of its --temp-dir or start others, and submit again",
+		c.cfg.NoExecutorGrace, x.id, x.why)
 }

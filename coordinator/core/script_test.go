@@ -27,7 +27,7 @@ import (
 //	           [running=ATTEMPT,...]
 //	map X ATTEMPT [rows=N] [as=N]        write X ATTEMPT [rows=N] [in=N]     (as: an older incarnation)
 //	fail X ATTEMPT REASON [as=N] [type=COLUMN=TYPE]       fetch-failed X ATTEMPT source=ATTEMPT holder=X@N
-//	copied X ATTEMPT                     copy-failed X ATTEMPT
+//	copied X ATTEMPT                     copy-failed X ATTEMPT       stalled X
 //	broken X   beat X [as=N] [disk-full]   suspect X   leaving X   cancel JOB [members=new]
 //	done JOB STEP [committed] [members=new]        step-failed JOB STEP REASON
 //	sleep DURATION     until-deadline    restart     jobs     executors     receipt JOB
@@ -266,6 +266,9 @@ func (e *env) executorCommand(a args) string {
 	case "beat":
 		return describe(e.handle(Received{Session: e.sessions[x], Message: message.Heartbeat{
 			Incarnation: on, Scratch: message.Scratch{Low: a.has("disk-full")}}}))
+	case "stalled":
+		return describe(e.handle(Received{Session: e.sessions[x], Message: message.Heartbeat{
+			Incarnation: on, Stalled: "the scratch disk does not answer"}}))
 	case "copied":
 		id := a.attempt(a.word(2))
 		return describe(e.receive(message.OutputCopied{Incarnation: on,

@@ -10,7 +10,8 @@ import (
 )
 
 // FS returns a file system that counts what is written below the run directories. When the limit of a directory is
-// reached, writing fails as if the disk were full. Other paths are not counted.
+// reached, writing fails as if the disk were full. Other paths are not counted. Its calls there are those that
+// Watch times.
 func (s *Space) FS() vfs.FS { return &counting{FS: s.c.FS, s: s} }
 
 type counting struct {
@@ -18,31 +19,42 @@ type counting struct {
 	s *Space
 }
 
-func (c *counting) Create(name string) (vfs.File, error) { return c.made(c.FS.Create(name)) }
-
-func (c *counting) CreateNew(name string) (vfs.File, error) { return c.made(c.FS.CreateNew(name)) }
-
-func (c *counting) made(f vfs.File, err error) (vfs.File, error) {
-	if err != nil {
-		return nil, err
+func (c *counting) Open(name string) (vfs.File, error) {
+	call := c.s.timed("opening", name)
+	defer call.end()
+	f, err := c.FS.Open(name)
+	if err != nil || call == nil {
+		return f, err
 	}
-	c.s.mu.Lock()
-	counts := c.s.at(f.Name()) != nil
-	c.s.mu.Unlock()
-	if !counts {
-		return f, nil
+	return &countedFile{File: f, s: c.s}, nil
+}
+
+func (c *counting) Create(name string) (vfs.File, error) { return c.create(c.FS.Create, name) }
+
+func (c *counting) CreateNew(name string) (vfs.File, error) { return c.create(c.FS.CreateNew, name) }
+
+func (c *counting) create(create func(string) (vfs.File, error), name string) (vfs.File, error) {
+	call := c.s.timed("creating", name)
+	defer call.end()
+	f, err := create(name)
+	if err != nil || call == nil {
+		return f, err
 	}
 	// The file is empty, whatever its name contained before.
-	return &countedFile{File: f, s: c.s}, c.s.resize(f.Name(), 0)
+	return &countedFile{File: f, s: c.s}, c.s.resize(name, 0)
 }
 
 func (c *counting) Rename(oldname, newname string) error {
+	defer c.s.timed("renaming", oldname).end()
 	if err := c.FS.Rename(oldname, newname); err != nil {
 		return err
 	}
 	c.s.mu.Lock()
 	defer c.s.mu.Unlock()
-	c.s.below(newname, true)
+	if replaced := c.s.files[newname]; replaced != nil {
+		c.s.used[replaced.of] -= replaced.size
+		delete(c.s.files, newname)
+	}
 	if f := c.s.files[oldname]; f != nil {
 		delete(c.s.files, oldname)
 		c.s.files[newname] = f
@@ -67,7 +79,7 @@ func (c *counting) RemoveAll(name string) error {
 	return nil
 }
 
-// countedFile is a file that was created through FS. It must not be written concurrently.
+// countedFile is a file below a run directory. It must not be written concurrently.
 type countedFile struct {
 	vfs.File
 	s    *Space
@@ -82,12 +94,19 @@ func (f *countedFile) Write(b []byte) (int, error) {
 		}
 		f.size = end
 	}
+	defer f.s.watch.begin("writing", f.Name(), len(b)).end()
 	n, err := f.File.Write(b)
 	f.at += int64(n)
 	return n, err
 }
 
+func (f *countedFile) ReadAt(b []byte, offset int64) (int, error) {
+	defer f.s.watch.begin("reading", f.Name(), len(b)).end()
+	return f.File.ReadAt(b, offset)
+}
+
 func (f *countedFile) Read(b []byte) (int, error) {
+	defer f.s.watch.begin("reading", f.Name(), len(b)).end()
 	n, err := f.File.Read(b)
 	f.at += int64(n)
 	return n, err

@@ -24,7 +24,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -72,6 +71,8 @@ const (
 type Space struct {
 	c    Config
 	runs []*run // of this process, one for each of Config.Dirs
+
+	watch watch
 
 	renewing sync.Mutex // held while run directories are created again; locked before mu
 
@@ -214,9 +215,11 @@ func (s *Space) SetCluster(cluster string) error {
 
 // at returns the run directory that contains a path.
 func (s *Space) at(path string) *run {
-	for _, r := range slices.Concat(s.runs, s.adopted) {
-		if strings.HasPrefix(path, r.dir+"/") {
-			return r
+	for _, runs := range [][]*run{s.runs, s.adopted} {
+		for _, r := range runs {
+			if rest, ok := strings.CutPrefix(path, r.dir); ok && strings.HasPrefix(rest, "/") {
+				return r
+			}
 		}
 	}
 	return nil
@@ -289,8 +292,9 @@ func (s *Space) usedOn(dir int) (n int64) {
 // below returns the total size of the files below a path, and removes their records if forget is set. It must be called
 // with mu held.
 func (s *Space) below(path string, forget bool) (n int64) {
+	prefix := path + "/"
 	for name, f := range s.files {
-		if name != path && !strings.HasPrefix(name, path+"/") {
+		if name != path && !strings.HasPrefix(name, prefix) {
 			continue
 		}
 		n += f.size

@@ -102,7 +102,7 @@ func (s *Space) Free() (free int64, low bool) {
 // outstanding returns the reserved bytes on a disk that were not written yet. It must be called with mu held.
 func (s *Space) outstanding(dir int) (n int64) {
 	for r := range s.reserved {
-		if r.on.on == dir {
+		if r.on.on == dir && r.bytes > 0 {
 			n += max(0, r.bytes-s.below(r.path, false))
 		}
 	}

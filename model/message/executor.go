@@ -54,6 +54,9 @@ type HeldOutput struct {
 
 // Heartbeat renews the lease. Progress is for display only.
 type Heartbeat struct {
+	// Stalled, if set, describes a scratch disk that does not answer. It ends the incarnation.
+	Stalled string
+
 	Incarnation model.Incarnation
 	Progress    []model.Progress
 	Scratch     Scratch `wire:",inline"`

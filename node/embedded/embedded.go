@@ -195,6 +195,7 @@ func (b backend) Discover(context.Context) (transport.Discovery, error) { return
 // runJob runs coordinator and executor until the job has ended or is suspended.
 func (e *embedded) runJob(ctx context.Context, co *coordinator.Coordinator, watch func(model.JobStatus),
 	begin beginFunc) (st model.JobStatus, err error) {
+	defer process.WatchScratch(e.space)() // it only logs: no other executor could take over
 	all, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var wg sync.WaitGroup
 	var coErr, exErr error
@@ -235,15 +236,16 @@ func (e *embedded) newExecutor(pipe *transport.Pipe, buffers *memory.Buffers) (*
 		return nil, err
 	}
 	const idle = 10 * time.Millisecond // the next attempt begins at once, and publishing needs no buffers
+	indexes := process.NewIndexes(e.space, e.o.Memory)
 	run := process.Attempts{
 		Executor: "embedded", Scratch: e.space, Stores: e.stores, Buffers: buffers, Idle: idle, HostID: hostID,
-		Source: e.o.Source, DuckDB: e.duckdb, Commands: true, Log: e.o.Logger,
+		Indexes: indexes, Source: e.o.Source, DuckDB: e.duckdb, Commands: true, Log: e.o.Logger,
 	}.Run()
 	if e.o.Metrics != nil {
 		run = e.o.Metrics.Attempts(run)
 	}
 	ex, err := executor.New(executor.Config{
-		ID: "embedded", Scratch: e.space, HostID: hostID, Addr: "embedded",
+		ID: "embedded", Scratch: e.space, Indexes: indexes, HostID: hostID, Addr: "embedded",
 		Threads: e.o.Threads, Slots: max(e.o.Slots, 1), Memory: process.AttemptMemory(e.o.Memory), Log: e.o.Logger,
 		Open: func(ctx context.Context) (executor.Session, error) { return pipe.OpenSession(ctx) },
 		Run: func(ctx context.Context, dir string, budget int64, a model.Assignment,

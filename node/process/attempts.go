@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/fetch"
 	"github.com/sluice-engine/sluice/shuffle/input"
+	"github.com/sluice-engine/sluice/shuffle/store"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/stores"
 )
@@ -25,6 +26,7 @@ import (
 type Attempts struct {
 	Executor model.ExecutorID
 	Scratch  *scratch.Space
+	Indexes  *store.Cache // reads map outputs
 	Stores   *stores.Set
 	// Buffers hold the pages of all attempts. Unused ones are returned to the system after a failed attempt, and when no
 	// attempt has begun or ended for the time Idle.
@@ -95,7 +97,7 @@ func (o Attempts) Run() executor.RunFunc {
 		if err != nil {
 			return model.AttemptResult{}, errors.Join(err, input.Close())
 		}
-		blocks := fetch.Options{FS: o.Scratch.FS(), HostID: o.HostID, Remote: o.Remote}
+		blocks := fetch.Options{FS: o.Indexes, HostID: o.HostID, Remote: o.Remote}
 		if o.Pool != nil {
 			blocks.Dial, blocks.Forget = o.Pool.Dial, o.Pool.Forget
 		}

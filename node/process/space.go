@@ -1,26 +1,31 @@
 package process
 
 import (
+	"context"
 	"log/slog"
 	"path/filepath"
+	"sync"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/openfiles"
 	"github.com/sluice-engine/sluice/internal/scratch"
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/shuffle/store"
 )
 
 // memoryScratchShare is the divisor of the memory limit for scratch data on a file system in memory.
 const memoryScratchShare = 4
 
 // OpenScratch opens the scratch space of a process, and returns the remaining memory limit: scratch data on a file
-// system in memory, such as tmpfs, counts as memory of the process.
+// system in memory, such as tmpfs, counts as memory of the process. All files that are read through its FS share
+// a part of the descriptors of the process.
 func OpenScratch(temp []string, limit int64, keep time.Duration, kind string, memory int64,
 	log *slog.Logger) (*scratch.Space, int64, error) {
 	if len(temp) == 0 {
 		temp = []string{DefaultTempDir()}
 	}
-	c := scratch.Config{FS: vfs.OS, Kind: kind, Keep: keep, Log: log}
+	c := scratch.Config{FS: openfiles.New(vfs.OS, openfiles.Share()), Kind: kind, Keep: keep, Log: log}
 	for _, path := range temp {
 		c.Dirs = append(c.Dirs, scratch.Dir{Path: filepath.Clean(path), Limit: limit})
 	}
@@ -41,4 +46,23 @@ func OpenScratch(temp []string, limit int64, keep time.Duration, kind string, me
 	}
 	s, err := scratch.Open(c)
 	return s, memory, err
+}
+
+// WatchScratch runs space.Watch until stop is called.
+func WatchScratch(space *scratch.Space) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var watching sync.WaitGroup
+	watching.Go(func() { space.Watch(ctx) })
+	return func() {
+		cancel()
+		watching.Wait()
+	}
+}
+
+// indexShare is the divisor of the memory limit for the indexes of map outputs.
+const indexShare = 32
+
+// NewIndexes returns the file system through which a process reads map outputs.
+func NewIndexes(space *scratch.Space, memory int64) *store.Cache {
+	return store.NewCache(space.FS(), memory/indexShare)
 }

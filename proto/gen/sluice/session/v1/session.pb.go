@@ -621,6 +621,9 @@ type Heartbeat struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The incarnation whose lease is renewed.
 	Incarnation *v1.Incarnation `protobuf:"bytes,1,opt,name=incarnation" json:"incarnation,omitempty"`
+	// If set, the reason why a scratch disk of the executor does not answer. The incarnation is lost at once. The executor
+	// sends nothing more until the disk answers, so earlier coordinators lose it at the end of its lease.
+	Stalled string `protobuf:"bytes,15,opt,name=stalled" json:"stalled,omitempty"`
 	// The progress of the running attempts. It is shown to users and has no other effect.
 	Progress []*v1.Progress `protobuf:"bytes,2,rep,name=progress" json:"progress,omitempty"`
 	// See Register.
@@ -670,6 +673,13 @@ func (x *Heartbeat) GetIncarnation() *v1.Incarnation {
 		return x.Incarnation
 	}
 	return nil
+}
+
+func (x *Heartbeat) GetStalled() string {
+	if x != nil {
+		return x.Stalled
+	}
+	return ""
 }
 
 func (x *Heartbeat) GetProgress() []*v1.Progress {
@@ -2050,9 +2060,10 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"\n" +
 	"HeldOutput\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x124\n" +
-	"\bsegments\x18\x02 \x03(\v2\x18.sluice.model.v1.SegmentR\bsegments\"\x99\x02\n" +
+	"\bsegments\x18\x02 \x03(\v2\x18.sluice.model.v1.SegmentR\bsegments\"\xb3\x02\n" +
 	"\tHeartbeat\x12>\n" +
-	"\vincarnation\x18\x01 \x01(\v2\x1c.sluice.model.v1.IncarnationR\vincarnation\x125\n" +
+	"\vincarnation\x18\x01 \x01(\v2\x1c.sluice.model.v1.IncarnationR\vincarnation\x12\x18\n" +
+	"\astalled\x18\x0f \x01(\tR\astalled\x125\n" +
 	"\bprogress\x18\x02 \x03(\v2\x19.sluice.model.v1.ProgressR\bprogress\x12\x18\n" +
 	"\ascratch\x18\x03 \x01(\x03R\ascratch\x12\x1f\n" +
 	"\vscratch_low\x18\x04 \x01(\bR\n" +
