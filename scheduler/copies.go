@@ -96,8 +96,9 @@ func (s *Scheduler) copyOutputs(now time.Time, out []Action) []Action {
 // staying returns the executors that take attempts and have scratch space, so that they can also receive copies.
 func (s *Scheduler) staying() []*executor {
 	var stays []*executor
+	least := s.leastTrouble()
 	for _, x := range s.executors {
-		if x.takes() && !x.lowScratch {
+		if x.takes() && !x.lowScratch && x.trouble == least {
 			stays = append(stays, x)
 		}
 	}

@@ -39,8 +39,14 @@ func (s *Scheduler) fillRoom(now time.Time) *room {
 	r.of, r.usable = r.of[:0], r.usable[:0]
 	var back time.Time // the earliest end of a pause
 	var omitted []*executor
+	least := s.leastTrouble()
+	var troubled []*executor
 	for _, x := range s.executors {
 		if !x.takes() {
+			continue
+		}
+		if x.trouble > least {
+			troubled = append(troubled, x)
 			continue
 		}
 		if len(s.blamed) == 0 {
@@ -64,7 +70,7 @@ func (s *Scheduler) fillRoom(now time.Time) *room {
 	for _, x := range r.usable {
 		r.add(x, false)
 	}
-	for _, x := range omitted {
+	for _, x := range append(omitted, troubled...) {
 		if !r.covered(x) {
 			r.add(x, true)
 		}

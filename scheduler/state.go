@@ -56,6 +56,7 @@ type executor struct {
 	open        bool // it may get new attempts
 	leaving     bool
 	lowScratch  bool
+	trouble     Trouble
 	host        string
 	node        string // never empty: the host if the node is not known
 	threads     int

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -11,14 +12,14 @@ import (
 
 // attempt is an attempt that runs on an executor.
 type attempt struct {
-	x       *executor
-	a       model.Assignment
-	job     *simJob
-	scratch int64
-	ends    time.Duration // estimated
-	reads   bool          // whether it reads map outputs
-	rows    []row         // that it has read
-	next    int           // index of the source that it reads next
+	x        *executor
+	a        model.Assignment
+	job      *simJob
+	scratch  int64
+	ends     time.Duration // estimated
+	reads    bool          // whether it reads map outputs
+	rows     []row         // that it has read
+	requests []request     // one for each source
 }
 
 // startAttempt starts an attempt, unless it runs or has finished here already.
@@ -33,6 +34,7 @@ func (x *executor) startAttempt(m message.Assign) {
 		if err := x.sources.Fill(&a.a, m.Reads); err != nil {
 			x.w.fail("executor %s: %v", x.id, err)
 		}
+		a.a.Sources, a.requests = slices.Clone(a.a.Sources), make([]request, len(a.a.Sources))
 	}
 	if a.a.Spec.Kind == model.TaskMap {
 		if a.scratch = int64(rowBytes); !a.reads {
@@ -53,7 +55,7 @@ func (x *executor) startAttempt(m message.Assign) {
 	}
 	a.ends = x.w.now + d
 	if a.reads {
-		x.later(d/2, func() { a.fetch(0) })
+		x.later(d/2, a.fetch)
 		return
 	}
 	x.later(d, a.finish)
@@ -135,88 +137,6 @@ func (a *attempt) fail(f *model.Failure) {
 	a.x.report(e)
 }
 
-// fetch reads half of the sources at once and the others later. If a source cannot be read, it tries once more. tries
-// is the number of failed reads of the current source.
-func (a *attempt) fetch(tries int) {
-	if !a.runs() {
-		return
-	}
-	w := a.x.w
-	for n := max(1, len(a.a.Sources)/2); n > 0 && a.next < len(a.a.Sources); n-- {
-		src := a.a.Sources[a.next]
-		rows, delay, err := a.x.read(src, a.a.Spec.Range)
-		if err != nil {
-			if tries == 0 {
-				a.x.later(delay+50*time.Millisecond, func() { a.fetch(1) })
-				return
-			}
-			f := model.Failf(model.ReasonFetchFailed, "%s: %w", src.Attempt, err)
-			f.Fetch = &model.FetchFailed{Holder: src.Holder, Attempt: src.Attempt, Cause: err.Error()}
-			a.x.later(delay, func() {
-				if a.runs() {
-					a.fail(f)
-				}
-			})
-			return
-		}
-		w.check.read(a.a.Attempt, src.Attempt)
-		a.rows = append(a.rows, rows...)
-		a.next++
-		tries = 0
-	}
-	rest := max(a.ends-w.now, time.Millisecond)
-	if a.next < len(a.a.Sources) {
-		a.x.later(rest/2, func() { a.fetch(0) })
-		return
-	}
-	a.x.later(rest, a.finish)
-}
-
-// read returns the rows of a range from the block server of a source. After an error, delay is the time until the
-// reader notices it.
-func (x *executor) read(src model.MapSource, r *model.ReduceRange) (rows []row, delay time.Duration, err error) {
-	o, delay, err := x.open(src)
-	if err != nil {
-		return nil, delay, err
-	}
-	if o.bad {
-		return nil, 0, fmt.Errorf("bad checksum")
-	}
-	if x.w.hit(FlippedBit, 10) {
-		return nil, 0, fmt.Errorf("bad checksum after the transfer")
-	}
-	j := x.w.jobOf(src.Attempt.Task.Job)
-	for _, row := range x.w.made[src.Attempt].out {
-		if r.Contains(j.keyOf(src.Attempt.Task.Stage, row)) && (r.Slices < 2 || row.id%r.Slices == r.Slice) {
-			rows = append(rows, row)
-		}
-	}
-	return rows, 0, nil
-}
-
-// open returns the map output at the location in src.
-func (x *executor) open(src model.MapSource) (o *output, delay time.Duration, err error) {
-	w := x.w
-	for _, h := range w.executors {
-		if h.id != src.Holder.Executor {
-			continue
-		}
-		switch {
-		case h != x && (!w.reachable(x.node, h.node) || !w.reachable(h.node, x.node)):
-			return nil, 3 * time.Second, fmt.Errorf("no answer")
-		case h.pausedUntil > w.now:
-			return nil, 5 * time.Second, fmt.Errorf("no answer")
-		case h.down || h.addr() != src.Addr:
-			return nil, 0, fmt.Errorf("connection refused")
-		}
-		if o := h.outputs[src.Attempt]; o != nil {
-			return o, 0, nil
-		}
-		return nil, 0, fmt.Errorf("the executor does not hold the map output")
-	}
-	return nil, 0, fmt.Errorf("no such host")
-}
-
 // copy copies a complete map output from another executor.
 func (x *executor) copy(src model.MapSource) {
 	id := src.Attempt
@@ -229,11 +149,11 @@ func (x *executor) copy(src model.MapSource) {
 		if x.forgotten[id.Task.Job] {
 			return
 		}
-		o, _, err := x.open(src)
+		o, err := x.open(src)
 		bytes := x.w.mapOutput(id).Bytes
 		switch {
 		case err == nil && o.bad:
-			err = fmt.Errorf("bad checksum")
+			err = errChecksum
 		case err == nil && x.used+bytes > x.capacity:
 			err = fmt.Errorf("no space left")
 		}

@@ -19,10 +19,12 @@ import (
 //  4. Running attempts never have more threads, slots and memory than the executor offers. At the end all are free.
 //  5. States only move forward, and every attempt ends once.
 //  6. Jobs fail if and only if a task has failed too often, or with an error that a retry cannot fix.
-//  7. Tasks run again only if their output was lost. An output is lost only if no executor can serve it.
+//  7. Tasks run again only if their output was lost. An output is lost only if no executor can serve it, or
+//     readers wait for its holder.
 //  8. A replay of the journal, or a snapshot, gives the same state as before.
 //  9. After a job has ended, its map outputs and staged files are removed.
-//  10. Without faults every job ends if there is an executor. If there is none, it fails after the grace period.
+//  10. Without faults, or with lasting faults of the shuffle, every job ends if there is an executor. If there is none,
+//     it fails after the grace period.
 type checker struct {
 	w   *World
 	now time.Time // of the last entry
@@ -38,6 +40,7 @@ type checker struct {
 	known       map[model.Incarnation]*session                 // incarnations that were sent to executors
 	joined      map[model.Incarnation]bool                     // incarnations with an entry in the log
 	failedReads map[model.AttemptID]map[model.Incarnation]bool // where failed attempts could not read a map output
+	waitedFor   map[model.Incarnation]bool                     // holders that readers found slow or silent
 	cancelled   map[model.JobID]bool
 	unreadable  map[heldBy]bool // copies that were dropped or lost because they could not be read
 	fresh       map[heldBy]bool // copies that executors have made since then
@@ -96,7 +99,7 @@ func newChecker(w *World) *checker {
 		holders: map[model.AttemptID][]model.Incarnation{}, lost: map[model.Incarnation]time.Time{},
 		known:       map[model.Incarnation]*session{},
 		failedReads: map[model.AttemptID]map[model.Incarnation]bool{}, cancelled: map[model.JobID]bool{},
-		joined:     map[model.Incarnation]bool{},
+		joined: map[model.Incarnation]bool{}, waitedFor: map[model.Incarnation]bool{},
 		unreadable: map[heldBy]bool{}, fresh: map[heldBy]bool{},
 		sources: map[*stream]map[model.StageID]*message.SourceTable{}, jumped: -time.Hour,
 	}
@@ -253,7 +256,11 @@ func (c *checker) attemptFailed(f *core.AttemptFailure) {
 	case n >= model.MaxTaskFailures:
 		j.mustFail = fmt.Sprintf("task %s failed %d times", f.Attempt.Task, n)
 	}
+	if f.Failure.Reason == model.ReasonKilled {
+		c.w.result.Stopped++
+	}
 	if ff := f.Failure.Fetch; ff != nil {
+		c.w.result.Unread++
 		if c.failedReads[ff.Attempt] == nil {
 			c.failedReads[ff.Attempt] = map[model.Incarnation]bool{}
 		}
@@ -371,7 +378,7 @@ func (c *checker) outputDropped(d *core.OutputDropped) {
 	switch {
 	case c.committed[d.Attempt.Task] != d.Attempt:
 		c.fail(7, "a copy of the map output of attempt %s is dropped, but it is not the result of its task", d.Attempt)
-	case !c.failedReads[d.Attempt][d.On]:
+	case !c.failedReads[d.Attempt][d.On] && !c.waitedFor[d.On]:
 		c.fail(7, "the map output of attempt %s is dropped on %s, but no attempt failed to read it there", d.Attempt, d.On)
 	case len(c.living(d.Attempt)) < 2:
 		c.fail(7, "the last copy of the map output of attempt %s is dropped", d.Attempt)
@@ -389,6 +396,7 @@ func (c *checker) outputsLost(l *core.OutputsLost) {
 		switch {
 		case l.Bad && len(living) == 1 && c.failedReads[id][living[0]]:
 		case !l.Bad && len(living) == 0:
+		case !l.Bad && len(living) == 1 && c.waitedFor[living[0]]:
 		default:
 			c.fail(7, "the map output of attempt %s is recorded as lost (bad=%v), but %v hold it: %s", id, l.Bad, living, l.Why)
 		}

@@ -113,6 +113,8 @@ func (c *checker) mayFail(id model.JobID, j *jobState, f *model.Failure) {
 		c.now.Sub(j.diskFull[0]) >= core.DefaultNoExecutorGrace:
 	case f.Reason == model.ReasonDiskFull && c.w.smallDisks() && strings.HasPrefix(f.Message, "the scratch disks"):
 		// The outputs of all stages and jobs can take more space than the disks have.
+	case f.Reason == model.ReasonFetchFailed && c.w.numLasting > 0 && strings.Contains(f.Message, " at x"):
+		// The message names an address.
 	case strings.HasPrefix(f.Message, "publish failed") && faults[PublishError]+faults[ExpiredFile] > 0:
 	case j.planned == nil && faults[PlanError] > 0:
 	default:

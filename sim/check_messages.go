@@ -84,6 +84,12 @@ func (c *checker) heard(s *stream, m message.ToCoordinator) {
 		c.fresh[heldBy{o.Output.Attempt, o.Incarnation.Executor}] = true
 	}
 	if h, ok := m.(message.Heartbeat); ok {
+		for _, f := range h.Fetching {
+			slow := c.w.executor(f.Holder.Executor).sendsSlowly || c.w.result.Faults[SlowCluster] > 0
+			if f.Waiting >= 15*time.Second || (f.Waiting > 0 && slow) {
+				c.waitedFor[f.Holder] = true
+			}
+		}
 		if o := c.known[h.Incarnation]; o != nil && o.stream == s {
 			if c.w.now-o.heard > 1500*time.Millisecond {
 				o.steady = c.w.now

@@ -27,7 +27,12 @@ type executor struct {
 	pausedUntil time.Duration
 	slowUntil   time.Duration
 	leaving     bool
-	silentFor   int // seconds since gossip last reached it
+	silentFor   int  // seconds since gossip last reached it
+	follows     bool // see message.Register
+
+	// Faults of the shuffle; see fetch.go.
+	diskHangs, sendsSlowly, wrongAddress, cutOff bool
+	busyUntil                                    time.Duration
 
 	threads, slots   int
 	memory, capacity int64
@@ -44,6 +49,7 @@ type executor struct {
 	forgotten   map[model.JobID]bool
 	copying     map[model.AttemptID]bool
 	sources     message.SourceTable
+	fetching    []message.Fetching // for the next heartbeat
 }
 
 // output is a map output on an executor's disk.
@@ -62,6 +68,7 @@ func (w *World) newExecutor() *executor {
 		x.memory = int64(x.threads) * (64 << 20) // other executors report no memory
 	}
 	x.duckDB = !w.hit(NoDuckDB, 300)
+	x.follows = !w.hit(EarlierVersion, 300)
 	x.capacity = plentyOfScratch
 	if !w.calm && w.profile.enabled[DiskFull] && w.rng.chance(500) {
 		x.capacity = int64(w.rng.between(4, 60)) * rowBytes
@@ -100,6 +107,7 @@ func (x *executor) start() {
 	x.running, x.outputs = map[model.AttemptID]*attempt{}, map[model.AttemptID]*output{}
 	x.reports, x.forgotten = map[model.AttemptID]message.ToCoordinator{}, map[model.JobID]bool{}
 	x.copying, x.sources = map[model.AttemptID]bool{}, message.SourceTable{}
+	x.fetching = nil
 	x.pausedUntil = 0
 	x.w.tracef("executor %s starts, process %d", x.id, x.proc)
 	x.later(x.w.rng.span(0, time.Second), x.connect)
@@ -145,7 +153,7 @@ func (x *executor) connect() {
 	x.registered = false
 	r := message.Register{
 		Executor: x.id, Previous: x.incarnation, Addr: x.addr(), HostID: x.host, Threads: x.threads, Slots: x.slots,
-		Memory: x.memory, Scratch: x.scratch(), Leaving: x.leaving, Stages: true,
+		Memory: x.memory, Scratch: x.scratch(), Leaving: x.leaving, Stages: true, Follows: x.follows,
 	}
 	if x.duckDB {
 		r.DuckDB = "v1.5.0"
@@ -198,7 +206,7 @@ func (x *executor) beat() {
 
 func (x *executor) heartbeat() {
 	if x.registered {
-		x.stream.sendUp(message.Heartbeat{Incarnation: x.self(), Scratch: x.scratch()})
+		x.stream.sendUp(message.Heartbeat{Incarnation: x.self(), Scratch: x.scratch(), Fetching: x.takeFetching()})
 	}
 }
 
@@ -225,6 +233,7 @@ func (x *executor) handle(s *stream, m message.ToExecutor) {
 		if err := x.sources.Take(m); err != nil {
 			x.w.fail("executor %s: %v", x.id, err)
 		}
+		x.checkFiles(m)
 	case message.Assign:
 		x.startAttempt(m)
 	case message.Revoke:

@@ -38,6 +38,15 @@ const (
 	RepeatedSubmit                // a client repeats a submission
 	AllGone                       // all executors fail and do not start again
 	NoDuckDB                      // an executor runs no queries
+	EarlierVersion                // an executor neither follows map outputs nor reports its waits
+	DiskHangs                     // from now on, the map outputs of an executor cannot be read, and it seems alive
+	SlowHolder                    // from now on, an executor sends its map outputs very slowly
+	WrongAddress                  // from now on, no executor reaches the block server of one executor
+	CutOffReader                  // from now on, an executor reaches no block server of another one
+	Firewall                      // from now on, no executor reaches another one
+	ConnectionsReset              // all connections between executors are reset for some seconds
+	BusyHolder                    // an executor has too many streams or open files for some time
+	SlowCluster                   // all executors send very slowly for some time
 	numFaults
 )
 
@@ -48,7 +57,8 @@ var faultNames = [numFaults]string{
 	"bad block", "flipped bit", "attempt i/o error", "out of memory", "bad input", "false suspicion", "coordinator crash",
 	"leader change", "snapshot", "clock jump", "publish error", "expired file", "plan error", "cancelled",
 	"repeated submit", "all executors gone",
-	"no duckdb",
+	"no duckdb", "earlier version", "disk hangs", "slow holder", "wrong address", "cut-off reader", "firewall",
+	"connections reset", "busy holder", "slow cluster",
 }
 
 func (f Fault) String() string { return faultNames[f] }
@@ -65,10 +75,11 @@ func Faults() []Fault {
 // profile determines which kinds of faults happen in a run, and how often. Runs differ in this, because a few kinds
 // that happen often find other bugs than all kinds that happen seldom.
 type profile struct {
-	enabled [numFaults]bool
-	every   time.Duration // mean time between the faults of scheduleFaults
-	publish int           // probability that a publish step fails, in permille
-	until   time.Duration // when faults stop
+	enabled    [numFaults]bool
+	every      time.Duration // mean time between the faults of scheduleFaults
+	publish    int           // probability that a publish step fails, in permille
+	until      time.Duration // when faults stop
+	maxLasting int           // number of faults that do not stop
 }
 
 func (w *World) drawProfile() profile {
@@ -85,9 +96,13 @@ func (w *World) drawProfile() profile {
 	for _, f := range []Fault{BadInput, PlanError, Cancelled, AllGone} {
 		p.enabled[f] = w.rng.chance(80)
 	}
+	for _, f := range []Fault{DiskHangs, SlowHolder, WrongAddress, CutOffReader, Firewall, SlowCluster} {
+		p.enabled[f] = w.rng.chance(120)
+	}
+	p.maxLasting = w.rng.between(1, 3)
 	p.enabled[AttemptIO] = w.rng.chance(250)
 	if w.opt.Only != nil {
-		p.enabled = [numFaults]bool{}
+		p.enabled, p.maxLasting = [numFaults]bool{}, 1
 		for _, f := range w.opt.Only {
 			p.enabled[f] = true
 		}
@@ -133,8 +148,15 @@ func (w *World) oneFault() {
 		{ExecutorJoins, w.joinExecutor}, {SlowDisk, w.atRandom((*executor).slow)}, {BadBlock, w.damageBlock},
 		{FalseSuspicion, w.suspectFalsely}, {CoordinatorCrash, w.crashCoordinator}, {LeaderChange, w.changeLeader},
 		{LogSnapshot, w.takeSnapshot}, {ClockJump, w.jumpClock}, {Cancelled, w.cancelJob}, {RepeatedSubmit, w.submitAgain},
+		{DiskHangs, w.lasting(func(x *executor) { x.diskHangs = true })},
+		{SlowHolder, w.lasting(func(x *executor) { x.sendsSlowly = true })},
+		{WrongAddress, w.lasting(func(x *executor) { x.wrongAddress = true })},
+		{CutOffReader, w.lasting(func(x *executor) { x.cutOff = true })},
+		{Firewall, w.lasting(func(*executor) { w.firewall = true })},
+		{ConnectionsReset, w.resetConnections}, {BusyHolder, w.atRandom((*executor).refuseStreams)},
+		{SlowCluster, w.slowCluster},
 	}
-	for range 8 {
+	for range 12 {
 		k := kinds[w.rng.intn(len(kinds))]
 		if w.profile.enabled[k.f] && k.do() {
 			w.count(k.f)

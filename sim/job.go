@@ -219,10 +219,14 @@ func (w *World) mapOutput(id model.AttemptID) model.MapOutput {
 	j, m := w.jobOf(id.Task.Job), w.made[id]
 	stage, read := id.Task.Stage, int64(len(m.in))
 	n := int64(len(m.out))
+	crc := id.Task.Index * 100
+	if id.Task.Index%4 == 3 { // each attempt of this task writes other bytes
+		crc += id.Number
+	}
 	o := model.MapOutput{
 		Attempt: id, InRows: read, InBytes: read * rowBytes, Rows: n, Bytes: n * rowBytes,
 		Segments: []model.Segment{{DataPath: "/scratch/" + id.String(), DataBytes: n * rowBytes, IndexBytes: 10,
-			IndexCRC: uint32(id.Task.Index*100 + id.Number)}},
+			IndexCRC: uint32(crc)}},
 		Hash: model.ContentHash{Rows: n},
 	}
 	var perBucket [numBuckets]int64

@@ -97,3 +97,78 @@ func TestLeavingLosesLittle(t *testing.T) {
 		t.Errorf("%d executors left, %d outputs were copied, and %d lost", leaves, copies, lost)
 	}
 }
+
+// sumOf runs seeds with some kinds of faults, and returns the sums of their results.
+func sumOf(t *testing.T, seeds uint64, o Options) (sum Result) {
+	t.Helper()
+	for seed := uint64(1); seed <= seeds; seed++ {
+		r := Run(seed, o)
+		if r.Violation != nil {
+			t.Fatalf("seed %d: %v", seed, r.Violation)
+		}
+		sum.Jobs += r.Jobs
+		sum.Succeeded += r.Succeeded
+		sum.MapsLost += r.MapsLost
+		sum.Followed += r.Followed
+		sum.Unread += r.Unread
+		sum.Stopped += r.Stopped
+	}
+	t.Logf("%d jobs, %d succeeded, %d outputs lost, %d sources followed, %d attempts failed to read, %d stopped",
+		sum.Jobs, sum.Succeeded, sum.MapsLost, sum.Followed, sum.Unread, sum.Stopped)
+	return sum
+}
+
+// TestOneBadExecutorStopsNoJob requires that all jobs succeed while a fault of one of four executors lasts.
+func TestOneBadExecutorStopsNoJob(t *testing.T) {
+	for _, f := range []Fault{DiskHangs, SlowHolder, WrongAddress, CutOffReader} {
+		t.Run(f.String(), func(t *testing.T) {
+			r := sumOf(t, 50/slowdown, Options{Only: []Fault{f}, Executors: 4})
+			if r.Succeeded != r.Jobs {
+				t.Errorf("%d of %d jobs succeeded, want all", r.Succeeded, r.Jobs)
+			}
+			if r.MapsLost+r.Stopped == 0 && slowdown == 1 {
+				t.Error("no output was replaced and no attempt stopped: want a fault that has an effect")
+			}
+		})
+	}
+}
+
+// TestJobsEndBehindAFirewall requires that jobs end, some with a failure, if no executor reaches another one.
+func TestJobsEndBehindAFirewall(t *testing.T) {
+	for _, faults := range [][]Fault{{Firewall}, {Firewall, EarlierVersion}} {
+		if r := sumOf(t, 30/slowdown, Options{Only: faults, Executors: 4}); r.Succeeded == r.Jobs && slowdown == 1 {
+			t.Errorf("%v: all %d jobs succeeded, want some that fail", faults, r.Jobs)
+		}
+	}
+}
+
+// TestPassingFaultsCostNoWork requires that no output is lost and no attempt repeated while connections are reset for
+// some seconds, or holders are busy.
+func TestPassingFaultsCostNoWork(t *testing.T) {
+	for _, f := range []Fault{ConnectionsReset, BusyHolder} {
+		t.Run(f.String(), func(t *testing.T) {
+			r := sumOf(t, 50/slowdown, Options{Only: []Fault{f}, Executors: 4})
+			if r.Succeeded != r.Jobs || r.MapsLost+r.Unread+r.Stopped > 0 {
+				t.Errorf("want that all jobs succeed without repeated work, got %+v", r)
+			}
+		})
+	}
+}
+
+// TestASlowClusterKeepsItsOutputs makes all executors slow at a random time. A holder can still look slow if only its
+// requests were in progress at that time, which is seldom.
+func TestASlowClusterKeepsItsOutputs(t *testing.T) {
+	r := sumOf(t, 50/slowdown, Options{Only: []Fault{SlowCluster}, Executors: 4})
+	if r.Succeeded != r.Jobs || r.MapsLost > 2 {
+		t.Errorf("%d of %d jobs succeeded, %d outputs were lost: want all, and at most 2", r.Succeeded, r.Jobs, r.MapsLost)
+	}
+}
+
+// TestReadersFollowHoldersThatLeave requires that running attempts continue at the copies of an executor that leaves.
+func TestReadersFollowHoldersThatLeave(t *testing.T) {
+	r := sumOf(t, 50/slowdown, Options{Only: []Fault{ExecutorLeaves, ExecutorJoins}, Executors: 4})
+	if r.Unread > r.MapsLost || (r.Followed == 0 && slowdown == 1) {
+		t.Errorf("%d sources were followed, %d attempts failed to read, and %d outputs were lost: "+
+			"want failures only after lost outputs", r.Followed, r.Unread, r.MapsLost)
+	}
+}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"container/heap"
 	"fmt"
 	"io"
@@ -15,6 +16,8 @@ type Options struct {
 	Trace io.Writer // receives a line for each step; may be nil
 	// Only lists the kinds of faults that may happen. If it is nil, the seed determines them.
 	Only []Fault
+	// Executors is the number of executors at the start. If it is 0, the seed determines it.
+	Executors int
 	// LetPanic states that a panic of the tested code ends the program, with its stack trace. Otherwise it is reported
 	// as a violation.
 	LetPanic bool
@@ -32,6 +35,9 @@ type Result struct {
 	// Attempts, MapsLost and Copies count journal entries: started attempts, lost map outputs, and copies of map
 	// outputs.
 	Attempts, MapsLost, Copies int
+	// Followed counts the sources that running attempts have changed, Unread the attempts that failed to read one, and
+	// Stopped the attempts that the coordinator has stopped because of a bad executor or to make room.
+	Followed, Unread, Stopped int
 }
 
 // Limits of a run. A run that exceeds them is regarded as endless.
@@ -59,6 +65,11 @@ type World struct {
 	jobs      []*simJob
 	made      map[model.AttemptID]*made // of all attempts that finished
 	check     *checker
+
+	// Faults of the shuffle; see fetch.go.
+	numLasting            int
+	firewall              bool
+	resetUntil, slowUntil time.Duration
 }
 
 // Run simulates one seed.
@@ -99,7 +110,7 @@ func (w *World) setUp() {
 	w.profile = w.drawProfile()
 	w.check = newChecker(w)
 	w.cluster = newCluster(w)
-	for range w.rng.between(1, 5) {
+	for range cmp.Or(w.opt.Executors, w.rng.between(1, 5)) {
 		w.newExecutor()
 	}
 	for i := range w.rng.between(1, 3) {
@@ -136,11 +147,12 @@ func (w *World) after(d time.Duration, do func()) {
 }
 
 // stopFaults begins the second phase. The network and all stopped processes work again, and there is at least one
-// executor, except after the fault AllGone.
+// executor, except after the fault AllGone. Lasting faults of the shuffle continue: jobs must end in spite of them.
 func (w *World) stopFaults() {
 	w.calm = true
 	w.tracef("faults stop")
 	clear(w.blocked)
+	w.slowUntil = w.now
 	gone := w.profile.enabled[AllGone] && w.result.Faults[ExecutorLeaves] == 0
 	if gone {
 		w.count(AllGone)

@@ -69,6 +69,10 @@ func (v *clusterView) examine() {
 		case known && used >= scratchFull, e.State == "disk full":
 			v.problems = append(v.problems, fmt.Sprintf("Executor %s has only %s of scratch space left: add executors, or "+
 				"give it a larger disk or --temp-limit.", e.Executor, units.Size(e.ScratchFree)))
+		case e.Why != "" && e.State == model.ExecutorAlive:
+			v.problems = append(v.problems, sentence(e.Why))
+		case e.Why != "":
+			v.problems = append(v.problems, sentence(fmt.Sprintf("Executor %s is %s: %s", e.Executor, e.State, e.Why)))
 		case e.State != model.ExecutorAlive && e.State != "leaving":
 			v.problems = append(v.problems, fmt.Sprintf("Executor %s is %s: its log has the reason.", e.Executor, e.State))
 		}

@@ -339,6 +339,10 @@ func TestCluster(t *testing.T) {
 		"60 GiB free 40 % used", "e2 No heartbeat arrived for 10s", "c1:7400 serves this page")
 	c.executors[0].ScratchFree = 1 << 30
 	get(t, h, "/cluster").shows(http.StatusOK, "needs attention", "e1 has only 1 GiB of scratch space left")
+	c.executors[0].ScratchFree, c.executors[0].Why = 60<<30, "executor e3 waits for e1 at h:1 (it sends nothing)"
+	get(t, h, "/cluster").shows(http.StatusOK, "needs attention", "Executor e3 waits for e1 at h:1")
+	c.executors[0].State = "set aside"
+	get(t, h, "/cluster").shows(http.StatusOK, "Executor e1 is set aside: executor e3 waits for e1")
 	get(t, open(t, store(t), Config{}), "/cluster").shows(http.StatusNotFound, "This page has no cluster")
 }
 

@@ -562,6 +562,7 @@ func (d *JobEnded) apply(c *Core, j *job, now time.Time) error {
 	j.List, j.Landing = nil, nil
 	j.Description = nil
 	j.Stages = nil
+	j.fetches = fetches{}
 	j.Parts = planParts{}
 	j.SizePart = sizeParts{}
 	j.next = commit.Action{}

@@ -149,6 +149,7 @@ func (c *Core) advanceTo(now time.Time) {
 		if !j.noPrograms.IsZero() {
 			j.noPrograms = now
 		}
+		j.fetches.improved = now
 	}
 	c.fullSince = time.Time{}
 }
@@ -160,13 +161,14 @@ func (c *Core) settle() []Action {
 	c.watchScratch()
 	for {
 		proposals := c.sched.Decide(c.now)
-		if len(proposals) == 0 {
+		if len(proposals) == 0 && !c.makeRoom() {
 			break
 		}
 		for _, p := range proposals {
 			c.accept(p)
 		}
 	}
+	c.pushSources()
 	c.releaseLeavers()
 	for _, j := range slices.Clone(c.active) { // an ended job is removed from it
 		c.carryOut(j)

@@ -45,6 +45,14 @@ type executor struct {
 	stalled     uint64                // the last incarnation that was lost because its scratch disk did not answer
 	why         string                // the reason of its loss; "" while it is alive
 	told        map[model.StageID]int // number of changes of a stage's sources that were sent on this session
+	follows     bool                  // see message.Register
+	resumed     bool                  // it had attempts when this session began
+
+	// What the reports of readers show; see links.go.
+	beats   int       // number of its heartbeats
+	served  time.Time // when another executor last received a byte from it
+	sent    int64     // bytes that other executors have received from it
+	trouble trouble
 }
 
 func (x *executor) incarnation() model.Incarnation {
@@ -120,7 +128,8 @@ func (c *Core) register(session uint64, e message.Register) {
 	c.append(Entry{ExecutorRegistered: &ExecutorRegistered{Incarnation: on}})
 	x = c.executors[e.Executor] // c.lose may have removed it
 	c.connect(x, session, e)
-	c.emit(Send{Session: x.session, Message: message.Registered{Incarnation: x.incarnation(), Lease: c.cfg.Lease}})
+	c.emit(Send{Session: x.session,
+		Message: message.Registered{Incarnation: x.incarnation(), Lease: c.cfg.Lease, Follows: true}})
 	forgotten := map[model.JobID]bool{}
 	c.compareRunning(x, e.Running, forgotten)
 	for _, h := range e.Held {
@@ -135,6 +144,10 @@ func (c *Core) connect(x *executor, session uint64, e message.Register) {
 	x.suspect = false
 	x.released = false
 	x.told = nil
+	x.follows, x.resumed = e.Follows, len(e.Running) > 0
+	if x.addr != e.Addr {
+		x.trouble = trouble{}
+	}
 	x.addr = e.Addr
 	x.hostID = e.HostID
 	x.node = e.Node
@@ -152,6 +165,7 @@ func (c *Core) connect(x *executor, session uint64, e message.Register) {
 		On: x.incarnation(), Host: x.hostID, Node: x.node, Threads: x.threads, Slots: x.slots, Memory: x.memory,
 		Programs: x.programs,
 	})
+	c.tellScheduler(scheduler.ExecutorTrouble{On: x.incarnation(), Trouble: x.trouble.kind})
 	x.scratch = message.Scratch{}
 	c.tellScratch(x, e.Scratch)
 	x.leaving = e.Leaving
@@ -233,6 +247,8 @@ func (c *Core) offer(x *executor, h message.HeldOutput, fresh bool, forgotten ma
 		return // not reported yet; the report can still arrive
 	case known == nil, a.TaskDone && !a.Committed, !known.takes(x.id, h.Segments, fresh):
 		c.discard(x, id, forgotten)
+	case x.trouble.kind == scheduler.CannotServe && !fresh:
+		return // it is being replaced; readers can still use the files
 	case !a.Committed:
 		out := known.Output
 		out.Segments = h.Segments
@@ -280,6 +296,7 @@ func (c *Core) heartbeat(session uint64, e message.Heartbeat) {
 			Message: message.Refused{Why: fmt.Sprintf("incarnation %s is lost: register again", e.Incarnation)}})
 		return
 	}
+	c.noteFetching(x, e.Fetching, c.now.Sub(x.lastHeard))
 	x.lastHeard, x.leaseUntil = c.now, c.now.Add(c.cfg.Lease)
 	if e.Stalled != "" {
 		c.loseStalled(x, e.Stalled)
@@ -301,6 +318,12 @@ func (c *Core) heartbeat(session uint64, e message.Heartbeat) {
 		}
 		j.progress[p.Attempt] = p
 		c.touch(j)
+	}
+	c.reconsider(x)
+	for _, j := range c.active {
+		if j.live() {
+			c.judge(j)
+		}
 	}
 }
 
@@ -430,12 +453,16 @@ func (c *Core) Executors() []model.ExecutorStatus {
 	slices.SortStableFunc(list, func(a, b *executor) int { return lists.TrueFirst(a.alive, b.alive) })
 	for _, x := range list {
 		load := c.sched.Load(x.incarnation())
-		out = append(out, model.ExecutorStatus{
+		s := model.ExecutorStatus{
 			Executor: x.id, Incarnation: x.number, State: c.stateOf(x), Addr: x.addr, HostID: x.hostID,
 			Threads: x.threads, Slots: x.slots, Memory: x.memory, LastHeard: x.lastHeard,
 			Running: load.Attempts, Outputs: load.Outputs,
 			ScratchFree: x.scratch.Free, ScratchSize: x.scratch.Size, Why: x.why,
-		})
+		}
+		if x.alive {
+			s.Why = c.whyTroubled(x)
+		}
+		out = append(out, s)
 	}
 	return out
 }
@@ -451,7 +478,7 @@ func (c *Core) stateOf(x *executor) string {
 		return "leaving"
 	case x.suspect:
 		return "suspect"
-	case aside:
+	case aside, x.trouble.kind != scheduler.NoTrouble:
 		return "set aside"
 	case x.scratch.Low:
 		return "disk full"

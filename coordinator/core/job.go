@@ -82,6 +82,7 @@ type job struct {
 	failedTask *model.TaskStatus // of the newest failed attempt
 	changed    bool              // it is in Core.changed
 	noPrograms time.Time         // since when no executor runs a program of the job; zero while one does
+	fetches    fetches
 }
 
 type planParts struct {
@@ -118,7 +119,8 @@ type stage struct {
 
 	// The locations of its outputs for readers; see sources.go.
 	sourcesChanged bool
-	sources        []source
+	sourcesPushed  bool // the running readers have them
+	sources        []storedSource
 	sourceLog      []int // tasks whose source changed, in the order in which it did
 	allSources     *allSources
 }

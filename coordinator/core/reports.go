@@ -96,6 +96,7 @@ func (c *Core) mapFinished(e message.MapFinished) {
 		}
 	}
 	c.append(Entry{MapCommitted: &entry})
+	c.noteDone(j, id.Task)
 	c.checkScratch(j)
 }
 
@@ -137,6 +138,7 @@ func (c *Core) writeFinished(e message.WriteFinished) {
 	}
 	e.Output.Work = plausible(e.Output.Work)
 	c.append(Entry{TaskCommitted: &TaskCommitted{On: e.Incarnation, Output: e.Output}})
+	c.noteDone(j, id.Task)
 }
 
 // badReport ends a running attempt whose report cannot be used. Without the entry the journal would still contain the
@@ -194,7 +196,7 @@ func (c *Core) attemptFailed(e message.AttemptFailed) {
 	}
 	c.append(Entry{AttemptFailed: &AttemptFailure{Attempt: e.Attempt, Failure: f}})
 	if f.Reason == model.ReasonFetchFailed && f.Fetch != nil {
-		c.fetchFailed(e.Attempt, f.Fetch)
+		c.fetchFailed(x, e.Attempt, f.Fetch)
 	}
 	if f.Reason == model.ReasonDiskFull {
 		c.stopWithoutRoom(c.jobs[e.Attempt.Task.Job])
@@ -205,7 +207,7 @@ func (c *Core) attemptFailed(e message.AttemptFailed) {
 // or the output is lost. If the records changed in the meantime (another attempt is the result, or others hold the
 // output), nothing happens. A holder whose stream is broken as well is lost at once, because there are two independent
 // signs.
-func (c *Core) fetchFailed(reader model.AttemptID, f *model.FetchFailed) {
+func (c *Core) fetchFailed(by *executor, reader model.AttemptID, f *model.FetchFailed) {
 	source, ok := c.sched.Attempt(f.Attempt)
 	if !ok || !source.Committed || f.Attempt.Task.Job != reader.Task.Job {
 		return
@@ -220,7 +222,11 @@ func (c *Core) fetchFailed(reader model.AttemptID, f *model.FetchFailed) {
 	} else {
 		c.append(Entry{OutputsLost: &OutputsLost{Attempts: []model.AttemptID{f.Attempt}, Bad: true, Why: why}})
 	}
-	if x := c.living(f.Holder); x != nil && x.session == 0 && x.registered {
+	switch x := c.living(f.Holder); {
+	case x == nil:
+	case x.session != 0:
+		c.noteDiscarded(c.jobs[reader.Task.Job], by, f)
+	case x.registered:
 		c.lose(x, "its stream is broken and its map outputs cannot be read")
 	}
 }

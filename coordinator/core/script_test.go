@@ -24,7 +24,7 @@ import (
 //	plan JOB splits=N [kind=none] [execution=fused]        plan-failed JOB [type=COLUMN=TYPE]
 //	plan JOB stages=2!|<0!|<1            (2 splits, then stages that read others; ! means that it runs a query)
 //	register X [threads=N] [slots=N] [memory=MIB] [host=H] [prev=N] [leaving] [duckdb] [held=ATTEMPT,...]
-//	           [running=ATTEMPT,...]
+//	           [running=ATTEMPT,...] [follows]
 //	map X ATTEMPT [rows=N] [as=N]        write X ATTEMPT [rows=N] [in=N]     (as: an older incarnation)
 //	fail X ATTEMPT REASON [as=N] [type=COLUMN=TYPE]       fetch-failed X ATTEMPT source=ATTEMPT holder=X@N
 //	copied X ATTEMPT                     copy-failed X ATTEMPT       stalled X
@@ -222,7 +222,8 @@ func (e *env) executorCommand(a args) string {
 		r := message.Register{Executor: x, Previous: uint64(a.number("prev", 0)), Addr: string(x) + ":1", HostID: "h",
 			Node:    a.keys["node"],
 			Threads: a.number("threads", 2), Slots: a.number("slots", 1), Memory: int64(a.number("memory", 0)) * mib,
-			Running: a.attempts("running"), Leaving: a.has("leaving"), Stages: !a.has("first-release")}
+			Running: a.attempts("running"), Leaving: a.has("leaving"), Stages: !a.has("first-release"),
+			Follows: a.has("follows")}
 		if a.has("duckdb") {
 			r.DuckDB = "v1.5.0"
 		}

@@ -19,6 +19,13 @@ type source struct {
 	hostID  string
 }
 
+// storedSource is a source with the files of the output, which readers still get while the output is being replaced.
+type storedSource struct {
+	source
+	segments []model.Segment
+	content  uint64 // see model.MapSource
+}
+
 // The number of outputs in a Sources message: a megabyte has room for 100,000 outputs without file names, or for a few
 // thousand with them.
 const (
@@ -32,9 +39,9 @@ func (c *Core) refreshSources(j *job, n int) {
 	if !st.sourcesChanged && st.sources != nil {
 		return
 	}
-	st.sourcesChanged = false
+	st.sourcesChanged, st.sourcesPushed = false, false
 	if st.sources == nil {
-		st.sources = make([]source, len(st.Tasks))
+		st.sources = make([]storedSource, len(st.Tasks))
 	}
 	for i := range st.Tasks {
 		r := st.Tasks[i].result()
@@ -46,14 +53,56 @@ func (c *Core) refreshSources(j *job, n int) {
 			continue
 		}
 		x := c.executors[on.Executor]
-		if now := (source{r.Output.Attempt, on, x.addr, x.hostID}); now != st.sources[i] {
-			st.sources[i] = now
-			st.sourceLog = append(st.sourceLog, i)
+		now := storedSource{source: source{r.Output.Attempt, on, x.addr, x.hostID}, segments: r.segmentsAt(on.Executor)}
+		if now.source == st.sources[i].source {
+			continue
+		}
+		if !j.runsProgram(n) {
+			now.content = model.ContentOf(now.segments)
+		}
+		st.sources[i] = now
+		st.sourceLog = append(st.sourceLog, i)
+	}
+}
+
+// pushSources sends the changes of sources to the executors whose running attempts read them and can follow them.
+func (c *Core) pushSources() {
+	for _, j := range c.active {
+		for n, st := range j.Stages {
+			if st.sourcesPushed && !st.sourcesChanged {
+				continue
+			}
+			if j.live() && c.isRead(j, n) {
+				c.refreshSources(j, n)
+				c.tellReaders(j, n)
+			}
+			st.sourcesPushed = true
 		}
 	}
 }
 
-// tellSources sends an executor the sources of a stage that it does not have yet. All of them must be known.
+// isRead reports whether running attempts read a stage.
+func (c *Core) isRead(j *job, n int) bool {
+	for later := n + 1; later < len(j.Stages); later++ {
+		if slices.Contains(j.shapes[later].Needs, n) && c.sched.Counts(j.stageID(later)).Running > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *Core) tellReaders(j *job, n int) {
+	reads := func(id model.AttemptID) bool {
+		return id.Task.Job == j.ID && slices.Contains(j.shapes[id.Task.Stage].Needs, n)
+	}
+	for _, x := range c.list {
+		if x.alive && x.follows && x.session != 0 && slices.ContainsFunc(c.sched.Running(x.incarnation()), reads) {
+			c.tellSources(x, j, n)
+		}
+	}
+}
+
+// tellSources sends an executor the sources of a stage that it does not have yet.
 func (c *Core) tellSources(x *executor, j *job, n int) {
 	c.refreshSources(j, n)
 	st, id := j.Stages[n], j.stageID(n)
@@ -66,13 +115,17 @@ func (c *Core) tellSources(x *executor, j *job, n int) {
 	if again && len(changed) == 0 {
 		return
 	}
-	if !again || len(changed) > len(st.Tasks)/2 {
+	// The shared list has no files. A running reader that saw it would take an output on its host for an empty one.
+	watched := x.follows && (again || x.resumed)
+	if !watched && (!again || len(changed) > len(st.Tasks)/2) {
 		c.tellAllSources(x, id, st)
 		return
 	}
 	tasks := slices.Clone(changed)
 	slices.Sort(tasks)
-	for _, m := range st.sourceMessages(id, slices.Compact(tasks), x.hostID, maxFileOutputs) {
+	messages := st.sourceMessages(id, slices.Compact(tasks), x.hostID, maxFileOutputs)
+	messages[0].Reset = !again
+	for _, m := range messages {
 		c.send(x.incarnation(), m)
 	}
 }
@@ -122,9 +175,9 @@ func (st *stage) sourceMessages(id model.StageID, tasks []int, hostID string, li
 				holders[src.on] = at
 				m.Holders = append(m.Holders, message.SourceHolder{Incarnation: src.on, Addr: src.addr, HostID: src.hostID})
 			}
-			o := message.SourceOutput{Task: i, Number: src.attempt.Number, Holder: at}
+			o := message.SourceOutput{Task: i, Number: src.attempt.Number, Holder: at, Content: src.content}
 			if src.hostID == hostID && hostID != "" {
-				o.Segments = st.result(src.attempt).segmentsAt(src.on.Executor)
+				o.Segments = src.segments
 			}
 			m.Outputs = append(m.Outputs, o)
 		}

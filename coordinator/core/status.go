@@ -2,6 +2,7 @@ package core
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/scheduler"
@@ -55,10 +56,15 @@ func (c *Core) detail(j *job) string {
 		return fmt.Sprintf("waiting until %s: %s", j.noPrograms.Add(c.cfg.NoExecutorGrace).UTC().Format("15:04:05"),
 			c.noProgramsText(lack))
 	}
+	waits := describeWaits(j.fetches.waits)
 	for n := range j.Stages {
 		if k := c.sched.Counts(j.stageID(n)); n+1 < len(j.Stages) && k.Done < k.Tasks && c.sched.Wanted(j.stageID(n)) {
-			return fmt.Sprintf("lost outputs of stage %d are made again: %d", n, k.Tasks-k.Done)
+			return strings.TrimSuffix(fmt.Sprintf("lost outputs of stage %d are made again: %d; %s", n, k.Tasks-k.Done, waits),
+				"; ")
 		}
+	}
+	if waits != "" {
+		return waits
 	}
 	why := c.sched.WhyIdle(j.ID)
 	if why != "" && j.lastFailed != "" {

@@ -12,12 +12,12 @@ import (
 //
 // If Register.Follows and Registered.Follows are both set, the work is divided as follows:
 //
-//   - A reader does not give up on a holder that is silent, slow, busy or gone. It repeats its request and reports here.
-//     The coordinator ends the wait: with Sources, with Revoke or with ForgetJob.
+//   - A reader does not give up on a holder that is silent, slow, busy or gone. It repeats its request and reports
+//     here. The coordinator ends the wait: with Sources, with Revoke or with ForgetJob.
 //   - The coordinator sends Sources whenever an output that running attempts read has another location. The reader
 //     continues there at once, also if the old holder still answers; see SourceTable.Current.
-//   - An attempt fails with model.ReasonFetchFailed if an output is damaged or missing at its current location, or if an
-//     output that it still has to read was replaced by one with other content.
+//   - An attempt fails with model.ReasonFetchFailed if an output is damaged or missing at its current location, or if
+//     an output that it still has to read was replaced by one with other content.
 type Fetching struct {
 	Job    model.JobID
 	Holder model.Incarnation

@@ -23,9 +23,11 @@ func TestTextsOfOtherUsersAreEscaped(t *testing.T) {
 		"jobs":      func(w io.Writer) error { return Jobs(w, []model.JobStatus{job}, now) },
 		"schedules": func(w io.Writer) error { return Schedules(w, []model.JobStatus{job}, now) },
 		"job":       func(w io.Writer) error { return Job(w, job, now) },
-		"executors": func(w io.Writer) error { return Executors(w, []model.ExecutorStatus{{Executor: text}}, now) },
-		"gc":        func(w io.Writer) error { return Leftovers(w, []publish.Leftover{{Out: text}}, false) },
-		"compact":   func(w io.Writer) error { return Compactions(w, []plan.Compaction{{Dir: text}}) },
+		"executors": func(w io.Writer) error {
+			return Executors(w, []model.ExecutorStatus{{Executor: text, Why: text}}, now)
+		},
+		"gc":      func(w io.Writer) error { return Leftovers(w, []publish.Leftover{{Out: text}}, false) },
+		"compact": func(w io.Writer) error { return Compactions(w, []plan.Compaction{{Dir: text}}) },
 	} {
 		var b strings.Builder
 		if err := show(&b); err != nil {

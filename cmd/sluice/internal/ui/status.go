@@ -42,7 +42,7 @@ func age(j model.JobStatus, now time.Time) time.Duration {
 	return now.Sub(j.Submitted)
 }
 
-// Executors prints a table of executors.
+// Executors prints a table of executors, and below it those that others wait for or that are set aside.
 func Executors(w io.Writer, executors []model.ExecutorStatus, now time.Time) error {
 	if len(executors) == 0 {
 		_, err := fmt.Fprintln(w, "no executors")
@@ -53,7 +53,17 @@ func Executors(w io.Writer, executors []model.ExecutorStatus, now time.Time) err
 		t.AppendRow([]any{e.Executor, e.State, e.Addr, e.Threads, e.Slots, Size(e.Memory), e.Running, e.Outputs,
 			since(now, e.LastHeard)})
 	}
-	return block(w, "", t)
+	p := &printer{w: w, err: block(w, "", t)}
+	for _, e := range executors {
+		switch {
+		case e.Why == "" || e.State == "lost":
+		case e.State == model.ExecutorAlive:
+			p.line("%s", e.Why)
+		default:
+			p.line("executor %s is %s: %s", e.Executor, e.State, e.Why)
+		}
+	}
+	return p.err
 }
 
 // Coordinators prints a table of coordinators.

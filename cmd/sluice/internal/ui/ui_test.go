@@ -137,6 +137,8 @@ func TestTables(t *testing.T) {
 			{Executor: "executor-1", State: "alive", Addr: "executor-1:7400", Threads: 4, Slots: 1, Memory: 1 << 30, Running: 1,
 				Outputs: 12, LastHeard: now.Add(-time.Second)},
 			{Executor: "executor-2", State: "lost", Addr: "10.0.0.2:7400", Threads: 16, Slots: 2, Memory: 8 << 30},
+			{Executor: "executor-3", State: "alive", Why: "executor executor-1 waits for executor-3 at c:1 (it is busy)"},
+			{Executor: "executor-4", State: "set aside", Why: "executor executor-1 waits for executor-4 at d:1 (it sends nothing)"},
 		}, now)
 	})
 	golden(t, "empty.txt", func(w io.Writer) error {

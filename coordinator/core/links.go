@@ -1,0 +1,156 @@
+package core
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/message"
+)
+
+// Readers report with each heartbeat what they have received from each holder, and for which holders they wait. This
+// file stores the reports. judge.go and slow.go draw conclusions from them, and waits.go describes them to users. All
+// of this state is volatile: after a restart the reports arrive again.
+
+// Times without a new byte.
+const (
+	// After silentAfter a link is shown to users, and is evidence about other links.
+	silentAfter = 4 * time.Second
+	// After failedAfter the coordinator acts. A shorter break of the network costs no work.
+	failedAfter = 15 * time.Second
+	// maxCauseText limits the stored text of an error.
+	maxCauseText = 300
+)
+
+// link is what one executor reports about the outputs of one job on one holder.
+type link struct {
+	reader, holder *executor
+	on             model.Incarnation // of the holder
+
+	beat    int // number of the reader's heartbeat that had the last report
+	waiting time.Duration
+	cause   string
+	busy    bool
+	since   time.Time // since when the reader has waited and received nothing; zero if it does not wait
+	reached bool      // bytes have arrived over the network
+	left    bool      // one of its ends was set aside because of it, and no bytes have arrived since
+
+	speed
+}
+
+type linkKey struct {
+	reader model.ExecutorID
+	holder model.Incarnation
+}
+
+// fetches is the state of the readers of a job.
+type fetches struct {
+	links []*link // in the order of their first report
+	byKey map[linkKey]*link
+	// improved is the time of the last fetched byte, finished task or remedy.
+	improved time.Time
+	judged   time.Time
+	window   window
+	waits    []wait // see waits.go
+
+	// The following fields count since a task of the newest stage has finished.
+	remedies   map[model.ExecutorID]int // how often an executor was set aside
+	blindMoves int                      // how often readers were moved while no executor reached another one
+	discarded  map[model.TaskID]int     // how often the output of a task was discarded after a failed fetch
+	failing    time.Time                // of the first of those
+}
+
+// waits reports whether the reader waited at its last heartbeat.
+func (l *link) waits() bool {
+	return l.waiting > 0 && l.beat == l.reader.beats && l.reader.alive && l.reader.session != 0
+}
+
+// quietFor reports whether the reader has waited for a time without any byte from the holder. The coordinator must have
+// seen half of that time itself, so that the reports of the other readers have arrived, also after a restart.
+func (l *link) quietFor(d time.Duration) bool {
+	return l.waits() && !l.since.IsZero() && l.waiting >= d && l.reader.lastHeard.Sub(l.since) >= d/2
+}
+
+func (l *link) silent() bool { return l.quietFor(silentAfter) }
+
+// works reports whether bytes have arrived from another executor, and nothing shows that they have stopped.
+func (l *link) works() bool { return l.reader != l.holder && l.reached && !l.left && !l.silent() }
+
+// noteFetching stores the reports of a heartbeat. elapsed is the time since the last one.
+func (c *Core) noteFetching(x *executor, reports []message.Fetching, elapsed time.Duration) {
+	x.beats++
+	if len(reports) == 0 {
+		return
+	}
+	running := c.sched.Running(x.incarnation())
+	for _, r := range reports {
+		j, holder := c.jobs[r.Job], c.executors[r.Holder.Executor]
+		if j == nil || !j.live() || holder == nil {
+			continue
+		}
+		if !slices.ContainsFunc(running, func(id model.AttemptID) bool { return id.Task.Job == r.Job }) {
+			r.Waiting = 0 // a revoked attempt has not ended yet
+		}
+		l := j.fetches.link(x, holder, r.Holder, c.now)
+		l.note(c.now, r, elapsed)
+		if r.Bytes > 0 || r.LocalBytes > 0 {
+			j.fetches.improved = c.now
+		}
+		if r.Bytes > 0 && holder != x {
+			holder.served = c.now
+			holder.sent += r.Bytes
+		}
+	}
+}
+
+// link returns a link, and adds it if it is new.
+func (f *fetches) link(reader, holder *executor, on model.Incarnation, now time.Time) *link {
+	key := linkKey{reader.id, on}
+	if l := f.byKey[key]; l != nil && l.reader == reader && l.holder == holder {
+		return l
+	}
+	if f.byKey == nil {
+		f.byKey, f.improved = map[linkKey]*link{}, now
+	}
+	l := &link{reader: reader, holder: holder, on: on}
+	f.links, f.byKey[key] = append(f.links, l), l
+	return l
+}
+
+func (l *link) note(now time.Time, r message.Fetching, elapsed time.Duration) {
+	received := r.Bytes > 0 || r.LocalBytes > 0
+	switch {
+	case r.Waiting <= 0:
+		l.since = time.Time{}
+	case received, l.since.IsZero(), l.beat != l.reader.beats-1:
+		l.since = now
+	}
+	l.beat = l.reader.beats
+	l.waiting, l.busy = r.Waiting, r.Busy
+	l.cause = cut(r.Cause, maxCauseText)
+	l.reached = l.reached || r.Bytes > 0
+	l.left = l.left && !received
+	l.speed.note(r, elapsed)
+}
+
+// dropEnded removes the links of lost readers, and those to lost holders for which no reader waits.
+func (c *Core) dropEnded(f *fetches) {
+	f.links = slices.DeleteFunc(f.links, func(l *link) bool {
+		ended := !l.reader.alive || (c.living(l.on) == nil && !l.waits())
+		if key := (linkKey{l.reader.id, l.on}); ended && f.byKey[key] == l {
+			delete(f.byKey, key)
+		}
+		return ended
+	})
+}
+
+// noteDone records that a task has finished. Only a task of the newest stage shows that the readers get their input:
+// tasks of earlier stages make outputs again.
+func (c *Core) noteDone(j *job, task model.TaskID) {
+	f := &j.fetches
+	f.improved = c.now
+	if task.Stage == len(j.Stages)-1 {
+		f.remedies, f.discarded = nil, nil
+		f.blindMoves = 0
+	}
+}
