@@ -37,7 +37,7 @@ type trouble struct {
 	why   string
 	job   model.JobID // whose readers have shown it
 	until time.Time
-	times int // how often the executor was set aside
+	times int // how often the executor was set aside without a long time in between
 }
 
 // trial is one judgement of the links of a job.
@@ -259,6 +259,9 @@ func (t *trial) moveReaders() bool {
 }
 
 func (c *Core) setAside(x *executor, j *job, kind scheduler.Trouble, why string) {
+	if c.now.Sub(x.trouble.until) > maxTroublePause {
+		x.trouble.times = 0
+	}
 	pause := min(troublePause<<min(x.trouble.times, 8), maxTroublePause)
 	x.trouble = trouble{kind: max(kind, x.trouble.kind), why: why, job: j.ID, until: c.now.Add(pause),
 		times: x.trouble.times + 1}
@@ -278,7 +281,7 @@ func (c *Core) reconsider(x *executor) {
 	if j := c.jobs[x.trouble.job]; j != nil && j.live() && j.fetches.remedies[x.id] > 0 && c.sched.WhyIdle(j.ID) == "" {
 		return
 	}
-	x.trouble = trouble{times: x.trouble.times}
+	x.trouble = trouble{until: c.now, times: x.trouble.times}
 	c.tellScheduler(scheduler.ExecutorTrouble{On: x.incarnation()})
 }
 
