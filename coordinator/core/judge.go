@@ -228,8 +228,10 @@ func (t *trial) moveReaders() bool {
 	var stuck []*executor
 	for _, l := range f.links {
 		// A reader that still waits at a location that was replaced long ago cannot continue.
-		stale := len(t.held[l.on]) == 0 && t.complete && t.now.Sub(f.improved) >= silentAfter
-		atFault := stale || (slices.Contains(t.silent, l) && (t.cutOff[l.reader] || t.servesOthers(l)))
+		atFault := t.complete && t.now.Sub(f.improved) >= silentAfter
+		if len(t.held[l.on]) > 0 {
+			atFault = t.cutOff[l.reader] || t.servesOthers(l)
+		}
 		if t.failed(l) && atFault && f.remedies[l.reader.id] < maxRemedies && !slices.Contains(stuck, l.reader) {
 			stuck = append(stuck, l.reader)
 		}
