@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/scratch"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/message"
+	"github.com/sluice-engine/sluice/shuffle/fetch"
 	"github.com/sluice-engine/sluice/shuffle/store"
 )
 
@@ -44,6 +45,9 @@ type Config struct {
 	Stalled func() (changed <-chan struct{}, stall error)
 	// Indexes is the cache with which map outputs are read; the executor removes ended jobs from it. It may be nil.
 	Indexes *store.Cache
+	// Fetches is the tracker that the attempts of Run use. If it is nil, running attempts learn no new locations of map
+	// outputs, and the coordinator gets no reports of their waits.
+	Fetches *fetch.Tracker
 	// Addr is the address of the block server for other executors, host:port.
 	Addr   string
 	HostID string

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,12 +14,15 @@ import (
 	"github.com/sluice-engine/sluice/internal/vfs"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/message"
+	"github.com/sluice-engine/sluice/shuffle/fetch"
 )
 
 // Executor runs attempts for a coordinator.
 type Executor struct {
 	c  Config
 	fs vfs.FS // the file system of the scratch directories
+	// fetches has the locations of map outputs that the coordinator sent, and the waits of the attempts.
+	fetches *fetch.Tracker
 
 	mu sync.Mutex // guards what follows; never held during I/O
 	// incarnation is 0 until the first registration.
@@ -36,8 +40,6 @@ type Executor struct {
 	// started or reported.
 	forgotten map[model.JobID]bool
 	order     []model.JobID
-	// sources are the locations of map outputs that the coordinator sent in this session.
-	sources message.SourceTable
 	// unsent are the reports and answers that wait to be sent. Their number is limited by the number of finished
 	// attempts and requested copies.
 	unsent    []message.ToCoordinator
@@ -72,6 +74,7 @@ func New(c Config) (*Executor, error) {
 	return &Executor{
 		c:         c,
 		fs:        c.Scratch.FS(),
+		fetches:   cmp.Or(c.Fetches, new(fetch.Tracker)),
 		running:   map[model.AttemptID]*attempt{},
 		outputs:   map[model.AttemptID]held{},
 		copies:    map[model.AttemptID]context.CancelFunc{},

@@ -65,7 +65,7 @@ func (e *Executor) forget(job model.JobID) {
 			e.order = e.order[1:]
 		}
 	}
-	e.sources.Forget(job)
+	e.fetches.Forget(job)
 	for id, a := range e.running {
 		if id.Task.Job == job {
 			a.revoked = true

@@ -89,7 +89,7 @@ func (e *Executor) register() message.Register {
 		Executor: e.c.ID, Previous: e.incarnation, Addr: e.c.Addr, HostID: e.c.HostID, Node: e.c.Node,
 		Threads: e.c.Threads, Slots: e.c.Slots, Memory: e.c.Memory, Scratch: space, Leaving: e.leave != nil, Stages: true,
 		Features: slices.Sorted(maps.Keys(model.Features)),
-		DuckDB:   e.c.DuckDB, Commands: e.c.Commands, Protected: e.c.Protected,
+		DuckDB:   e.c.DuckDB, Commands: e.c.Commands, Protected: e.c.Protected, Follows: e.c.Fetches != nil,
 	}
 	r.Running = slices.AppendSeq(slices.Collect(maps.Keys(e.running)), maps.Keys(e.reports))
 	for id, out := range e.outputs {
@@ -106,6 +106,7 @@ func compareAttempts(a, b model.AttemptID) int { return strings.Compare(a.String
 // old one lost and has started its running attempts elsewhere, so they are stopped here. Finished map outputs are kept
 // and reported under the new incarnation.
 func (e *Executor) registered(r message.Registered) {
+	e.fetches.SetFollows(r.Follows)
 	e.mu.Lock()
 	fresh := e.incarnation != 0 && e.incarnation != r.Incarnation.Number
 	e.incarnation = r.Incarnation.Number
@@ -166,7 +167,7 @@ func (e *Executor) takeUnsent() []message.ToCoordinator {
 }
 
 func (e *Executor) heartbeat() message.Heartbeat {
-	h := message.Heartbeat{Scratch: e.space()}
+	h := message.Heartbeat{Scratch: e.space(), Fetching: e.fetches.Report()}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, a := range e.running {
@@ -179,9 +180,7 @@ func (e *Executor) heartbeat() message.Heartbeat {
 func (e *Executor) handle(m message.ToExecutor) error {
 	switch m := m.(type) {
 	case message.Sources:
-		e.mu.Lock()
-		defer e.mu.Unlock()
-		return e.sources.Take(m)
+		return e.fetches.Take(m)
 	case message.Assign:
 		return e.assign(m)
 	case message.Ping:
@@ -209,10 +208,7 @@ func (e *Executor) handle(m message.ToExecutor) error {
 func (e *Executor) assign(m message.Assign) error {
 	a := m.Assignment
 	if len(m.Reads) > 0 {
-		e.mu.Lock()
-		err := e.sources.Fill(&a, m.Reads)
-		e.mu.Unlock()
-		if err != nil {
+		if err := e.fetches.Fill(&a, m.Reads); err != nil {
 			return err
 		}
 	}

@@ -159,6 +159,7 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 	indexes := process.NewIndexes(space, budget)
 	var up atomic.Bool
 	const idle = 5 * time.Second // longer than the pauses between attempts of a job
+	fetches := new(fetch.Tracker)
 	ex, err := executor.New(executor.Config{
 		ID: id, Scratch: space, HostID: hostID, Node: o.Node, Addr: addr,
 		Threads: o.Threads, Slots: max(o.Slots, 1), Memory: process.AttemptMemory(budget), Log: o.Logger,
@@ -166,9 +167,9 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 		Run: metrics.Attempts(process.Attempts{
 			Executor: id, Scratch: space, Stores: set, Buffers: buffers, Idle: idle, HostID: hostID, Pool: pool,
 			Indexes: indexes, Remote: o.RemoteBlocks, Protected: &protected, IsSecret: o.IsSecret,
-			DuckDB: db, Commands: o.AllowExec, Log: o.Logger,
+			DuckDB: db, Commands: o.AllowExec, Fetches: fetches, Log: o.Logger,
 		}.Run()),
-		Copy: copyOutputs(pool),
+		Copy: copyOutputs(pool), Fetches: fetches,
 		Up: func(connected bool) {
 			up.Store(connected)
 			health.SetReady(connected)

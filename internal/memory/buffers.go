@@ -259,10 +259,14 @@ func (b *Buffers) Trim() error {
 	return b.giveBack()
 }
 
-// Close returns all memory to the system. No buffer may be used afterwards.
+// Close returns all memory to the system. No buffer may be used afterwards. If a use has not ended, the memory is kept:
+// a read from a disk that does not answer can still write to its buffer.
 func (b *Buffers) Close() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if b.users > 0 {
+		return nil
+	}
 	return b.giveBack()
 }
 

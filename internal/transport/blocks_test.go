@@ -112,4 +112,7 @@ func TestMovedExecutor(t *testing.T) {
 	if err != nil || string(i.Data) != "a piece" || forgotten != 1 {
 		t.Errorf("got %v, %v; forgotten %d", i, err, forgotten)
 	}
+	if n := pool.Received(addrs[1]).Load(); n < int64(len(i.Data)) || pool.Received("host:2").Load() != 0 {
+		t.Errorf("counted %d bytes, want at least those of the piece, and only for its address", n)
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -30,6 +31,8 @@ type DialOptions struct {
 	MaxMessageBytes int
 	// Rotate is the index, modulo the number of addresses, of the address that is tried first.
 	Rotate int
+
+	received *atomic.Int64 // counts the bytes that arrive; may be nil
 }
 
 // Dial creates a connection to HOST:PORT, or to the first server that answers if addr is a list with commas or a name
@@ -46,6 +49,9 @@ func Dial(addr string, o DialOptions) (*grpc.ClientConn, error) {
 			names = []string{certs.Coordinator}
 		}
 		creds = tlsCredentials{certs: o.TLS, names: names, first: first}
+	}
+	if o.received != nil {
+		creds = countingCredentials{creds, o.received}
 	}
 	opts := []grpc.DialOption{
 		grpc.WithTransportCredentials(creds),
@@ -88,13 +94,16 @@ func Dial(addr string, o DialOptions) (*grpc.ClientConn, error) {
 // many times. It may be used concurrently.
 type Pool struct {
 	o  DialOptions
-	mu sync.Mutex // guards conns; never held during I/O
+	mu sync.Mutex // guards the maps; never held during I/O
 	// conns is nil after Close.
-	conns map[string]*grpc.ClientConn
+	conns    map[string]*grpc.ClientConn
+	received map[string]*atomic.Int64
 }
 
 // NewPool creates an empty pool. The caller closes it after its last RPC has ended.
-func NewPool(o DialOptions) *Pool { return &Pool{o: o, conns: map[string]*grpc.ClientConn{}} }
+func NewPool(o DialOptions) *Pool {
+	return &Pool{o: o, conns: map[string]*grpc.ClientConn{}, received: map[string]*atomic.Int64{}}
+}
 
 // Dial returns the connection to addr, which the pool owns. It can be used as fetch.Options.Dial.
 func (p *Pool) Dial(_ context.Context, addr string) (grpc.ClientConnInterface, error) {
@@ -106,12 +115,30 @@ func (p *Pool) Dial(_ context.Context, addr string) (grpc.ClientConnInterface, e
 	if c, ok := p.conns[addr]; ok {
 		return c, nil
 	}
-	c, err := Dial(addr, p.o)
+	o := p.o
+	o.received = p.counter(addr)
+	c, err := Dial(addr, o)
 	if err != nil {
 		return nil, err
 	}
 	p.conns[addr] = c
 	return c, nil
+}
+
+// Received returns the counter of the bytes that arrive on all connections to addr, without those of TLS itself. It can
+// be used as fetch.Options.Received.
+func (p *Pool) Received(addr string) *atomic.Int64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.counter(addr)
+}
+
+// counter does the work of Received. The caller holds mu.
+func (p *Pool) counter(addr string) *atomic.Int64 {
+	if p.received[addr] == nil {
+		p.received[addr] = new(atomic.Int64)
+	}
+	return p.received[addr]
 }
 
 // Forget closes a connection that Dial returned. RPCs in progress fail. It does nothing if the connection was closed

@@ -34,6 +34,7 @@ type Attempts struct {
 	Idle    time.Duration
 	HostID  string          // of the host whose files this process can read by path
 	Pool    *transport.Pool // connections to other executors; nil if there are none
+	Fetches *fetch.Tracker  // executor.Config.Fetches
 	Remote  bool            // blocks of this host are fetched over gRPC too
 	// Source returns the rows of a job that does not read them from files (runner.Env.Source); nil for other jobs.
 	Source   func(context.Context, *model.JobConf) (input.Source, error)
@@ -100,6 +101,7 @@ func (o Attempts) Run() executor.RunFunc {
 		blocks := fetch.Options{FS: o.Indexes, HostID: o.HostID, Remote: o.Remote}
 		if o.Pool != nil {
 			blocks.Dial, blocks.Forget = o.Pool.Dial, o.Pool.Forget
+			blocks.Received, blocks.Tracker = o.Pool.Received, o.Fetches
 		}
 		res, err := runner.Run(ctx, runner.Env{
 			FS: files, ScratchDir: dir, MemoryBytes: budget, Buffers: o.Buffers, Executor: o.Executor, Host: host,

@@ -41,6 +41,15 @@ type expected struct {
 	last       position        // of the last verified piece
 }
 
+// start returns the least position that is missing, or nil if no piece has arrived.
+func (e *expected) start() *position {
+	if e.count == 0 {
+		return nil
+	}
+	p := e.last.after()
+	return &p
+}
+
 // assembler assembles the pieces of one try from frames. It checks everything that a frame states: order, lengths and
 // end.
 type assembler struct {

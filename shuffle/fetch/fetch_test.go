@@ -337,8 +337,8 @@ func TestNobodyListens(t *testing.T) {
 	o.Remote = true
 	_, _, err := drain(t, o, everything(), c.sources[:1])
 	c.wantFetchFailed(err)
-	if c.dials != 1+len(quick) {
-		t.Errorf("requested %d times", c.dials)
+	if c.dials < 2 {
+		t.Errorf("requested %d times, want a repeated request", c.dials)
 	}
 }
 
@@ -398,7 +398,7 @@ func (s droppingStream) SendMsg(m any) error {
 	raw := m.(*rawMessage)
 	all := raw.data.Materialize()
 	raw.data.Free()
-	return s.ServerStreamingServer.SendMsg(message(all[:len(all)-s.drop*headerBytes]))
+	return s.ServerStreamingServer.SendMsg(rawOf(all[:len(all)-s.drop*headerBytes]))
 }
 
 func (s silentServer) Fetch(r *blocksv1.FetchRequest, st grpc.ServerStreamingServer[blocksv1.FetchResponse]) error {

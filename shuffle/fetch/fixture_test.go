@@ -178,7 +178,8 @@ func (c *cluster) dial(_ context.Context, addr string) (grpc.ClientConnInterface
 }
 
 func (c *cluster) options() Options {
-	return Options{FS: vfs.OS, HostID: testHost, Dial: c.dial, Backoff: quick, PieceRows: 1}
+	return Options{FS: vfs.OS, HostID: testHost, Dial: c.dial, Backoff: quick, RetryFor: 5 * time.Millisecond,
+		PieceRows: 1}
 }
 
 // expect returns the pieces of a range.

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/store"
 )
 
-func message(b []byte) *rawMessage {
+func rawOf(b []byte) *rawMessage {
 	return &rawMessage{data: mem.BufferSlice{mem.SliceBuffer(b)}}
 }
 

@@ -179,7 +179,7 @@ func TestConnectionCut(t *testing.T) {
 			o := c.options()
 			o.Remote = true
 			if !every { // a busy machine may need a while to connect again
-				o.Backoff = []time.Duration{10 * time.Millisecond, 50 * time.Millisecond, 200 * time.Millisecond, time.Second}
+				o.RetryFor = time.Hour
 			}
 			got, _, err := drain(t, o, everything(), c.sources)
 			switch {

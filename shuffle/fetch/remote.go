@@ -5,12 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
 	"github.com/sluice-engine/sluice/model"
@@ -22,41 +23,55 @@ import (
 // queuedPieces limits the small pieces that are ready; large ones are limited by their bytes.
 const queuedPieces = 64
 
+// awaitLocation is how long a reader waits for another location of an output that its holder does not know. An executor
+// that was started again answers before the coordinator has reported where its outputs are.
+const awaitLocation = 5 * time.Second
+
+// forgetInterval limits how often a reader closes the connection to an address that belongs to another executor now.
+// The calls to that executor use the same connection.
+const forgetInterval = 3 * time.Second
+
 // errTruncated reports a stream that ended without its end frame.
 var errTruncated = errors.New("the stream ended without its end frame")
 
 // remote fetches the sources of one block server in a goroutine, ahead of the merge.
 type remote struct {
-	o       Options
-	sources []requested // ascending by index
-	want    expected
-	flight  *flight
-	share   share
-	ctx     context.Context
-	cancel  context.CancelFunc
-	out     chan *fetched
-	head    *fetched // the next piece, if peek has received it
-	err     error    // why out was closed; io.EOF at the end
+	part
+	share    share
+	ctx      context.Context
+	cancel   context.CancelFunc
+	started  bool
+	forgot   time.Time // when a connection was last closed
+	out      chan *fetched
+	head     *fetched    // the next piece, if peek has received it
+	err      error       // why out was closed; io.EOF at the end
+	received atomic.Bool // the end has arrived
 }
 
-// startRemote begins to fetch what want describes.
-func startRemote(ctx context.Context, o Options, f *flight, want expected, sources []requested) *remote {
-	slices.SortFunc(sources, func(a, b requested) int { return a.index - b.index })
+func newRemote(ctx context.Context, p part) *remote {
 	ctx, cancel := context.WithCancel(ctx)
-	want.maxPiece, want.got = o.MaxPieceBytes, map[int]*totals{}
-	r := &remote{o: o, sources: sources, flight: f, ctx: ctx, cancel: cancel, out: make(chan *fetched, queuedPieces),
-		want: want, share: newShare()}
-	for _, s := range sources {
-		r.want.got[s.index] = &totals{}
+	return &remote{part: p, ctx: ctx, cancel: cancel, out: make(chan *fetched, queuedPieces), share: newShare()}
+}
+
+// begin starts the goroutine, unless that was done before.
+func (r *remote) begin() {
+	if r.started {
+		return
 	}
+	r.started = true
 	go func() {
 		defer close(r.out)
+		defer r.watch.rest()
 		r.err = r.run()
 	}()
-	return r
 }
 
-func (r *remote) peek(ctx context.Context) (position, error) {
+func (r *remote) peek(ctx context.Context, tick <-chan struct{}) (position, error) {
+	r.begin()
+	if len(r.out) > 0 { // faster than the select
+		r.head = <-r.out
+		return r.head.at, nil
+	}
 	select {
 	case p, ok := <-r.out:
 		if !ok {
@@ -66,12 +81,14 @@ func (r *remote) peek(ctx context.Context) (position, error) {
 		return p.at, nil
 	case at := <-r.share.waiting:
 		return at, nil
+	case <-tick:
+		return position{}, errTick
 	case <-ctx.Done():
 		return position{}, ctx.Err()
 	}
 }
 
-func (r *remote) next(ctx context.Context) (*fetched, error) {
+func (r *remote) next(ctx context.Context, tick <-chan struct{}) (*fetched, error) {
 	if p := r.head; p != nil {
 		r.head = nil
 		return p, nil
@@ -85,15 +102,30 @@ func (r *remote) next(ctx context.Context) (*fetched, error) {
 			}
 			return p, nil
 		case <-r.share.waiting: // the connection broke in the middle of the piece, which is requested again
+		case <-tick:
+			return nil, errTick
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
 	}
 }
 
-// close ends the goroutine and releases the pieces that are ready.
-func (r *remote) close() error {
+func (r *remote) complete() bool { return r.received.Load() }
+
+func (r *remote) totals() []sourceTotals {
+	all := make([]sourceTotals, len(r.sources))
+	for i, src := range r.sources {
+		all[i] = sourceTotals{source: src.index, totals: *r.want.got[src.index]}
+	}
+	return all
+}
+
+// stop ends the goroutine and releases the pieces that are ready.
+func (r *remote) stop() {
 	r.cancel()
+	if !r.started {
+		return
+	}
 	if r.head != nil {
 		r.head.drop(r.flight.buffers)
 		r.head = nil
@@ -101,26 +133,31 @@ func (r *remote) close() error {
 	for p := range r.out {
 		p.drop(r.flight.buffers)
 	}
-	return nil
 }
 
-// run repeats requests until everything was received. After a broken connection it continues after a pause, as long as
-// a piece arrives every few tries. Bad data is requested again once for each position.
+// run repeats requests until everything was received. After a broken connection or a busy holder it continues after a
+// pause. Bad data is requested again once for each position.
 func (r *remote) run() error {
-	tries := 0                          // since the last verified piece
-	tried, badAt := int64(0), int64(-1) // number of verified pieces at the last failure, and at the last bad piece
+	var tries retries
+	var last outcome
+	tried, badAt := r.want.count, int64(-1) // number of verified pieces at the last failure, and at the last bad piece
 	for {
 		err := r.once()
 		if err == nil {
+			r.watch.complete()
+			r.received.Store(true)
 			return io.EOF
 		}
 		if cerr := r.ctx.Err(); cerr != nil {
 			return cerr
 		}
-		if r.want.count != tried {
-			tried, tries = r.want.count, 0
+		kind := classify(err)
+		if r.want.count != tried || (kind != last && kind != busy) {
+			tried, tries = r.want.count, retries{}
 		}
-		switch classify(err) {
+		last = kind
+		r.watch.failed(status.Convert(err).Message(), kind == busy)
+		switch kind {
 		case final:
 			return r.failure(err)
 		case bad:
@@ -129,42 +166,47 @@ func (r *remote) run() error {
 			}
 			badAt = r.want.count
 			r.flight.refetches.Add(1)
-		case broken:
-			if tries == len(r.o.Backoff) {
-				return r.failure(err)
-			}
-			if err := r.pause(r.o.Backoff[tries]); err != nil {
+		case broken, busy, unknown:
+			if err := r.giveUp(kind, tries.failed(), err); err != nil {
 				return err
 			}
-			tries++
+			tries.pause(r.ctx, r.o.Backoff)
 		}
 	}
 }
 
-// holder returns the executor that holds all sources, or nothing if the address had another one before.
-func (r *remote) holder() model.ExecutorID {
-	id := r.sources[0].Holder.Executor
-	if slices.ContainsFunc(r.sources, func(s requested) bool { return s.Holder.Executor != id }) {
-		return ""
+// giveUp returns the failure of the fetch if tries have failed for too long, and no coordinator will end the wait.
+func (r *remote) giveUp(kind outcome, tried time.Duration, err error) error {
+	src := r.sources[r.missing()]
+	switch {
+	case kind == unknown && (tried >= awaitLocation || !r.o.Tracker.following()):
+		return r.failure(err)
+	case r.o.Tracker.following():
+	case kind == broken && tried >= r.o.RetryFor:
+		return failed(src, fmt.Errorf("tried for %s: %w", r.o.RetryFor, err))
+	case lacksFiles(err) && tried >= r.o.MaxSilence:
+		return tooManyFiles(fmt.Sprintf("this process or executor %s at %s", src.Holder.Executor, src.Addr), err)
 	}
-	return id
+	return nil
 }
 
 // once makes one call, which begins at the first missing piece.
 func (r *remote) once() (err error) {
 	ctx, cancel := context.WithCancel(r.ctx)
 	defer cancel() // ends the RPC in any state
+	r.watch.call()
 	conn, err := r.o.Dial(ctx, r.sources[0].Addr)
 	if err != nil {
 		return err
 	}
 	defer func() {
-		if status.Code(err) == codes.FailedPrecondition && r.o.Forget != nil {
+		if status.Code(err) == codes.FailedPrecondition && r.o.Forget != nil && time.Since(r.forgot) >= forgetInterval {
+			r.forgot = time.Now()
 			r.o.Forget(conn)
 		}
 	}()
 	req := &blocksv1.FetchRequest{Range: wire.Message[modelv1.ReduceRange](r.want.rg), TotalsOnly: r.want.totalsOnly,
-		Executor: string(r.holder())}
+		Executor: string(r.sources[0].Holder.Executor)}
 	for _, s := range r.sources {
 		src := &blocksv1.Source{Index: uint32(s.index), Attempt: wire.Message[modelv1.AttemptID](s.Attempt)}
 		if s.rows != nil {
@@ -172,11 +214,11 @@ func (r *remote) once() (err error) {
 		}
 		req.Sources = append(req.Sources, src)
 	}
-	if r.want.count > 0 {
-		p := r.want.last.after()
+	if p := r.want.start(); p != nil {
 		req.Start = &blocksv1.Position{Key: wire.Message[modelv1.PartitionKey](p.key), Source: uint32(p.source),
 			Segment: uint32(p.segment), Seq: uint32(p.seq)}
 	}
+	ctx = metadata.AppendToOutgoingContext(ctx, repeatsWhenBusy, "1")
 	stream, err := blocksv1.NewBlockServiceClient(conn).Fetch(ctx, req,
 		grpc.CallContentSubtype(codecName), grpc.MaxCallRecvMsgSize(maxFrame))
 	if err != nil {
@@ -196,11 +238,17 @@ func (r *remote) once() (err error) {
 		if err != nil {
 			return err
 		}
+		r.watch.arrived(int64(m.data.Len()))
+		before := r.want.count
 		err = a.message(ctx, m.data)
 		m.data.Free()
+		if r.want.count > before {
+			r.watch.verified()
+		}
 		if err != nil {
 			return err
 		}
+		r.watch.resume()
 	}
 }
 
@@ -211,44 +259,6 @@ func (r *remote) deliver(p *fetched) error {
 	case <-r.ctx.Done():
 		return r.ctx.Err()
 	}
-}
-
-// pause waits between 0.5 and 1.5 times d, so that reduce tasks do not repeat their requests at the same time.
-func (r *remote) pause(d time.Duration) error {
-	t := time.NewTimer(d/2 + rand.N(d+1))
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-r.ctx.Done():
-		return r.ctx.Err()
-	}
-}
-
-// outcome is what to do after a failed call.
-type outcome int
-
-const (
-	broken outcome = iota // the connection failed: repeat after a pause
-	bad                   // the data is wrong: repeat once
-	final                 // do not repeat
-)
-
-func classify(err error) outcome {
-	if errors.Is(err, errBad) {
-		return bad
-	}
-	st, ok := status.FromError(err)
-	if !ok {
-		return broken
-	}
-	switch st.Code() {
-	case codes.DataLoss:
-		return bad
-	case codes.NotFound, codes.Unauthenticated, codes.PermissionDenied, codes.Unimplemented, codes.InvalidArgument:
-		return final
-	}
-	return broken
 }
 
 // failure names the source that could not be fetched. A refused token, or a call that the server does not know, is not

@@ -187,7 +187,7 @@ func (s *Server) open(ctx context.Context, m *merged, req *blocksv1.FetchRequest
 		attempt := wire.Value[model.AttemptID](src.GetAttempt())
 		segments, ok := s.resolve(attempt)
 		if !ok {
-			return sourceStatus(codes.NotFound, attempt, errors.New("this executor does not hold it"))
+			return sourceStatus(codes.NotFound, attempt, errors.New(notHeldText))
 		}
 		held := requested{index: int(src.GetIndex()), MapSource: model.MapSource{Attempt: attempt, Segments: segments}}
 		if r := src.GetRows(); r != nil {

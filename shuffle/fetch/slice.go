@@ -65,37 +65,37 @@ func (m *merged) count(fsys vfs.FS, key model.PartitionKey, src requested) error
 	return nil
 }
 
-// choose numbers the sources, and counts the rows of a partition that is read alone. For a slice it determines which
-// rows of each source belong to it: the rows of the partition are numbered through all map outputs in order, and
-// divided evenly, each time at the nearest cut that every attempt of the map task makes. So all tasks that read slices
-// get the same result, also if outputs were lost and written again in between.
-func (s *stream) choose(o Options, rg model.ReduceRange, sources []model.MapSource) ([]requested, error) {
-	all := make([]requested, len(sources))
-	for i, src := range sources {
-		all[i] = requested{index: i, MapSource: src}
-	}
+// choose counts the rows of a partition that is read alone. For a slice it determines which rows of each source belong
+// to it: the rows of the partition are numbered through all map outputs in order, and divided evenly, each time at the
+// nearest cut that every attempt of the map task makes. So all tasks that read slices get the same result, also if
+// outputs were lost and written again in between.
+func (s *stream) choose() error {
+	rg := s.want.rg
 	if rg.Only == nil {
-		return all, nil
+		return nil
 	}
-	rows, err := s.countRows(o, rg, all)
-	if err != nil {
-		return nil, err
+	if err := s.begin(true); err != nil {
+		return err
+	}
+	if _, err := s.merge(s.ctx); !errors.Is(err, io.EOF) {
+		return err
 	}
 	total := int64(0)
-	for _, n := range rows {
-		total += n
+	for _, t := range s.got {
+		total += t.rows
 	}
 	if s.rows = total; rg.Slices < 2 {
-		return all, nil
+		return nil
 	}
 	s.rows = 0
 	from, to := total*int64(rg.Slice)/int64(rg.Slices), total*int64(rg.Slice+1)/int64(rg.Slices)
-	for i, n := range rows {
-		all[i].rows = &rowRange{from: nearestCut(from, n, o.PieceRows), to: nearestCut(to, n, o.PieceRows)}
-		s.rows += all[i].rows.to - all[i].rows.from
-		from, to = from-n, to-n
+	for i, t := range s.got {
+		rows := &rowRange{from: nearestCut(from, t.rows, s.o.PieceRows), to: nearestCut(to, t.rows, s.o.PieceRows)}
+		s.sources[i].rows = rows
+		s.rows += rows.to - rows.from
+		from, to = from-t.rows, to-t.rows
 	}
-	return all, nil
+	return nil
 }
 
 // nearestCut rounds the number of a row to a multiple of pieceRows, or to the end of n rows. Without pieceRows, all n
@@ -109,33 +109,4 @@ func nearestCut(row, n, pieceRows int64) int64 {
 		return n
 	}
 	return min((row+pieceRows/2)/pieceRows*pieceRows, n)
-}
-
-// countRows requests from every source the number of rows of the range's only partition.
-func (s *stream) countRows(o Options, rg model.ReduceRange, sources []requested) ([]int64, error) {
-	var m merged
-	_, elsewhere := divide(o, sources, func(src requested) error { return m.count(o.FS, *rg.Only, src) })
-	if len(elsewhere) > 0 && o.Dial == nil {
-		return nil, errNoDial
-	}
-	rows := make([]int64, len(sources))
-	for _, t := range m.totals {
-		rows[t.source] = t.rows
-	}
-	var asking []*remote
-	for _, r := range elsewhere {
-		asking = append(asking, startRemote(s.ctx, o, s.flight, expected{rg: rg, totalsOnly: true}, r))
-	}
-	var errs []error
-	for _, r := range asking {
-		_, err := r.next(s.ctx)
-		if errs = append(errs, r.close()); !errors.Is(err, io.EOF) {
-			errs = append(errs, err)
-			continue
-		}
-		for source, t := range r.want.got {
-			rows[source] = t.rows
-		}
-	}
-	return rows, errors.Join(errs...)
 }

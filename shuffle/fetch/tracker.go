@@ -1,0 +1,133 @@
+package fetch
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/message"
+)
+
+// Tracker connects the streams of an executor with its coordinator. It stores the current locations of map outputs, and
+// collects which holders the streams wait for; message.Fetching describes how both sides divide the work. The zero
+// value knows no location and has no coordinator that follows. All methods may be called concurrently.
+type Tracker struct {
+	mu      sync.Mutex // guards the rest, and every watch
+	sources message.SourceTable
+	version int // number of changes of sources and follows
+	follows bool
+	watches map[*watch]bool
+	sums    map[subject]*message.Fetching // since the last report
+	polled  time.Time
+}
+
+// subject is what a report is about.
+type subject struct {
+	job    model.JobID
+	holder model.Incarnation
+}
+
+// SetFollows records whether the coordinator ends the waits of readers. If it does not, they have deadlines.
+func (t *Tracker) SetFollows(follows bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.follows = follows
+	t.version++
+}
+
+func (t *Tracker) following() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.follows
+}
+
+// Take stores locations of map outputs. Open streams continue there.
+func (t *Tracker) Take(m message.Sources) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.version++
+	return t.sources.Take(m)
+}
+
+// Fill sets the sources of an assignment; see message.SourceTable.Fill.
+func (t *Tracker) Fill(a *model.Assignment, reads []int) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.sources.Fill(a, reads)
+}
+
+// Forget removes the locations and reports of a job.
+func (t *Tracker) Forget(job model.JobID) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.sources.Forget(job)
+	maps.DeleteFunc(t.sums, func(s subject, _ *message.Fetching) bool { return s.job == job })
+}
+
+// changes returns a number that grows whenever a location may have changed.
+func (t *Tracker) changes() int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.version
+}
+
+// current returns the location of a task's output, if one is known.
+func (t *Tracker) current(task model.TaskID) (model.MapSource, bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.sources.Current(task)
+}
+
+// Report returns what was read since the last call, and what is awaited now, ordered by job and holder.
+func (t *Tracker) Report() []message.Fetching {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.poll(time.Now())
+	notBusy := map[subject]bool{}
+	for w := range t.watches {
+		if !w.waits {
+			continue
+		}
+		// A reader waits for a slow holder, too, whose last byte has just arrived.
+		sum, waited := w.sum(), max(w.waited, time.Millisecond)
+		if waited > sum.Waiting {
+			sum.Waiting, sum.Cause = waited, w.cause
+		}
+		undecided := w.cause == "" && w.waited < busyFor // the request may be in the holder's queue
+		notBusy[w.subject] = notBusy[w.subject] || (!w.busy && !undecided)
+		sum.Busy = (sum.Busy || w.busy) && !notBusy[w.subject]
+	}
+	var out []message.Fetching
+	for _, sum := range t.sums {
+		out = append(out, *sum)
+	}
+	clear(t.sums)
+	slices.SortFunc(out, func(a, b message.Fetching) int {
+		return cmp.Or(cmp.Compare(a.Job, b.Job), cmp.Compare(a.Holder.Executor, b.Holder.Executor),
+			cmp.Compare(a.Holder.Number, b.Holder.Number))
+	})
+	return out
+}
+
+// poll updates all watches, at most twice in a tick. The caller holds mu.
+//
+// gRPC passes on whole messages, and on a slow network one message takes a minute. So the bytes that arrive on a
+// connection are divided among its open calls, as an estimate of their incomplete messages.
+func (t *Tracker) poll(now time.Time) {
+	if now.Sub(t.polled) < tick/2 {
+		return
+	}
+	t.polled = now
+	calls := map[string]int64{}
+	for w := range t.watches {
+		if w.calling {
+			calls[w.addr]++
+		}
+	}
+	for w := range t.watches {
+		w.poll(now, calls[w.addr])
+	}
+}
