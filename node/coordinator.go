@@ -206,7 +206,7 @@ func (s *server) serve(ctx context.Context) error {
 	metrics := monitor.New(nil)
 	metrics.Process()
 	metrics.Protect(&s.o.Protection)
-	srv := newServer(s.o.Protection, s.o.Logger)
+	srv := transport.NewServer(serverOptions(s.o.Protection, s.o.Logger))
 	transport.RegisterSessions(srv, s.front)
 	transport.RegisterJobs(srv, s.front)
 	transport.RegisterLinks(srv, s.links)

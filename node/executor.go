@@ -151,7 +151,9 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 	metrics := monitor.New(nil)
 	metrics.Process()
 	metrics.Protect(&o.Protection)
-	srv := newServer(o.Protection, o.Logger)
+	options := serverOptions(o.Protection, o.Logger)
+	options.Bulk = true
+	srv := transport.NewServer(options)
 	health := transport.RegisterHealth(srv)
 	buffers := process.LimitedBuffers(budget)
 	set := process.OpenStores(budget)

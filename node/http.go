@@ -7,8 +7,6 @@ import (
 	"net"
 	"net/http"
 
-	"google.golang.org/grpc"
-
 	"github.com/sluice-engine/sluice/internal/transport"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/monitor"
@@ -56,9 +54,9 @@ func accessOf(p transport.Protection) transport.Access {
 	return transport.Access{Tokens: p.Tokens, TLS: p.TLS != nil, Refused: p.Refused}
 }
 
-// newServer returns the gRPC server of a process.
-func newServer(p transport.Protection, log *slog.Logger) *grpc.Server {
-	return transport.NewServer(transport.ServerOptions{Tokens: p.Tokens, TLS: p.TLS, Log: log, Refused: p.Refused})
+// serverOptions returns the options of the gRPC server of a process.
+func serverOptions(p transport.Protection, log *slog.Logger) transport.ServerOptions {
+	return transport.ServerOptions{Tokens: p.Tokens, TLS: p.TLS, Log: log, Refused: p.Refused}
 }
 
 // watched is the state of a coordinator for its metrics.

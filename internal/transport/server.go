@@ -30,6 +30,8 @@ const (
 	// keepaliveTime + keepaliveTimeout. Leases of executors do not depend on it.
 	keepaliveTime    = 10 * time.Second
 	keepaliveTimeout = 5 * time.Second
+	// A ping of a server that sends blocks waits behind the bytes in the socket buffers. 6 MB take two minutes at 50 kB/s.
+	bulkKeepaliveTimeout = 3 * time.Minute
 )
 
 // ServerOptions are the options of a server. The zero value requires no token.
@@ -46,6 +48,9 @@ type ServerOptions struct {
 	// MaxStreams limits concurrent RPCs on one connection; 0 is 65,536. Further calls wait in the client, so the limit
 	// must be above the number of reduce tasks of one executor: each needs a stream of every holder at the same time.
 	MaxStreams uint32
+	// Bulk states that the server sends blocks. It then waits much longer for the answer to a ping, because it would
+	// otherwise close the connections of a slow network, and the bytes on their way would be lost.
+	Bulk bool
 	// Log receives recovered panics and refused callers. nil is slog.Default.
 	Log *slog.Logger
 	// Refused is that of Protection.
@@ -71,6 +76,10 @@ func NewServer(o ServerOptions) *grpc.Server {
 	if o.TLS != nil {
 		creds = tlsCredentials{certs: o.TLS, required: o.Tokens == nil, refusals: refused}
 	}
+	pings := keepalive.ServerParameters{Time: keepaliveTime, Timeout: keepaliveTimeout}
+	if o.Bulk {
+		pings.Timeout = bulkKeepaliveTimeout
+	}
 	return grpc.NewServer(
 		grpc.Creds(creds),
 		grpc.ChainUnaryInterceptor(r.unary, g.unary),
@@ -83,7 +92,7 @@ func NewServer(o ServerOptions) *grpc.Server {
 		grpc.WriteBufferSize(socketBufferBytes),
 		grpc.InitialWindowSize(streamWindowBytes),
 		grpc.InitialConnWindowSize(connWindowBytes),
-		grpc.KeepaliveParams(keepalive.ServerParameters{Time: keepaliveTime, Timeout: keepaliveTimeout}),
+		grpc.KeepaliveParams(pings),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: keepaliveTime / 2, PermitWithoutStream: true}),
 		grpc.WaitForHandlers(true),
 	)
