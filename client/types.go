@@ -502,6 +502,9 @@ type JobID = model.JobID
 //		// MaxPartitionValues is the number of partition values with separate memory pages in a process. It does not change
 //		// the output.
 //		MaxPartitionValues int
+//		// Defaulted has the keys of the options that Normalize has set and for which the plan may choose other values. A job
+//		// file has no such key.
+//		Defaulted []string
 //
 //		// Wait lets the job begin after another one that writes to the output, instead of failing: "true", or the longest time
 //		// to wait, such as "10m". Empty means that it fails.

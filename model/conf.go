@@ -45,6 +45,7 @@ func (c *JobConf) SetSpec(s JobSpec) {
 	s.Select = nil
 	s.HiveTypes = nil
 	s.Where = ""
+	s.Defaulted = nil
 	s.Inputs, s.Stages = nil, nil
 	c.Spec = s
 }

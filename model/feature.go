@@ -32,4 +32,6 @@ const (
 	FeatureFeedForms   Feature = "feed_forms"
 	FeatureAsText      Feature = "as_text"
 	FeatureRescue      Feature = "rescue"
+	// FeatureOwnSlices is optional, too. It also requires coordinators that know it, because they send Partitioning.Own.
+	FeatureOwnSlices Feature = "own_slices"
 )

@@ -221,6 +221,9 @@ type JobSpec struct {
 	// MaxPartitionValues is the number of partition values with separate memory pages in a process. It does not change
 	// the output.
 	MaxPartitionValues int `json:"max_partition_values,omitempty"`
+	// Defaulted has the keys of the options that Normalize has set and for which the plan may choose other values. A job
+	// file has no such key.
+	Defaulted []string `json:"defaulted,omitempty"`
 
 	// Wait lets the job begin after another one that writes to the output, instead of failing: "true", or the longest time
 	// to wait, such as "10m". Empty means that it fails.
@@ -277,8 +280,8 @@ func (e *SpecError) Flag() string {
 // Normalize sets the defaults.
 func (s *JobSpec) Normalize() {
 	s.TargetFileSize = cmp.Or(s.TargetFileSize, DefaultTargetFileSize)
-	s.SplitSize = cmp.Or(s.SplitSize, DefaultSplitSize)
-	s.OpenCost = cmp.Or(s.OpenCost, DefaultOpenCost)
+	setDefault(s, "split_size", &s.SplitSize, DefaultSplitSize)
+	setDefault(s, "open_cost", &s.OpenCost, DefaultOpenCost)
 	s.normalizeLanding()
 	s.Mode = cmp.Or(s.Mode, ModeError)
 	s.Compression = cmp.Or(s.Compression, "keep")
@@ -289,8 +292,8 @@ func (s *JobSpec) Normalize() {
 		s.FileName = cmp.Or(s.FileName, BucketFileName)
 	}
 	s.OnBadRecord = cmp.Or(s.OnBadRecord, BadRecordFail)
-	s.Buckets = cmp.Or(s.Buckets, DefaultBuckets)
-	s.MaxPartitionValues = cmp.Or(s.MaxPartitionValues, DefaultMaxPartitionValues)
+	setDefault(s, "buckets", &s.Buckets, DefaultBuckets)
+	setDefault(s, "max_partition_values", &s.MaxPartitionValues, DefaultMaxPartitionValues)
 	s.Name = cmp.Or(s.Name, filepath.Base(s.Out))
 }
 

@@ -41,6 +41,13 @@ type Partitioning struct {
 	// MaxValues is how many values have partitions of their own in a map task, 0 for all. The rows of
 	// further ones are in one partition for each bucket, SharedPath, until they are written.
 	MaxValues int `json:"max_values,omitempty"`
+	// TwoLevels makes the plan decide which values share pages, in a staged job of the kind value: the values with the
+	// paths in Own have partitions of their own in every map task, and no others. MaxValues is then 1, for executors
+	// that ignore these fields.
+	TwoLevels bool     `json:"two_levels,omitempty"`
+	Own       [][]byte `json:"own,omitempty"`
+	// OwnSlices states that all executors of the job follow Own, so that these values can be sliced.
+	OwnSlices bool `json:"own_slices,omitempty"`
 	// KeepColumns says that the columns of PartitionBy stay in the files, too.
 	KeepColumns bool `json:"keep_columns,omitempty"`
 	// RowGroups says that round_robin puts all rows of a row group into one partition, so that its pages can be copied.
@@ -66,11 +73,13 @@ type Partitioning struct {
 	Rows int64 `json:"rows,omitempty"`
 }
 
-// Limits of ranges. The bounds, of at most MaxBoundBytes, are part of the plan that every task receives.
+// Limits of ranges. The bounds are part of the plan that every task receives. A bound has at most MaxBoundBytes, unless
+// neighbouring keys begin with the same bytes; all bounds together have at most MaxAllBoundBytes.
 const (
 	MaxRanges         = 4096
 	MaxClusterColumns = 6
 	MaxBoundBytes     = 64
+	MaxAllBoundBytes  = 1 << 20
 )
 
 // Dropped returns the columns that are not written to the files. They include all columns of a TimePart.

@@ -157,6 +157,9 @@ type Writing struct {
 	// PieceRows is the number of rows after which a partition is cut: about min(RowGroupBytes, TargetFileBytes)/8 of
 	// estimated encoded bytes, or a whole row group; see PieceBytes.
 	PieceRows int64 `json:"piece_rows"`
+	// KeyBytes is the mean length of the keys by which rows are sorted or divided into ranges, if they are long; else 0.
+	// Such keys can take far more memory than the compressed rows.
+	KeyBytes int64 `json:"key_bytes,omitempty"`
 	// Verbatim permits to copy row groups without decoding if all their rows belong to one partition. The content hash
 	// does not include these rows.
 	Verbatim bool `json:"verbatim,omitempty"`

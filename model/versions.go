@@ -18,6 +18,7 @@ const (
 	VersionMarkers      = 7 // also for plans that publish the marker of a key
 	VersionSchedules    = 8 // the third release
 	VersionDescriptions = 9
+	VersionOwnSlices    = 10
 )
 
 // addition lists what a version has added to jobs and plans.
@@ -100,6 +101,12 @@ var additions = []addition{
 			FeatureAsText:    "values of Parquet files that become text (--type COLUMN=string)",
 			FeatureRescue:    "values that are kept in the column _rescued (--on-bad-record rescue)",
 		},
+	},
+	{
+		version: VersionOwnSlices,
+		// Without it, the plan treats the defaults as options of the user.
+		ignorable: "defaulted",
+		features:  map[Feature]string{FeatureOwnSlices: "large values that several tasks write, next to many small ones"},
 	},
 }
 

@@ -71,7 +71,8 @@ type Explanation struct {
 	Input        []string        `json:"input"`
 	Out          string          `json:"out"`
 	Partitioning string          `json:"partitioning"`
-	Execution    model.Execution `json:"execution"` // how rows are moved to their files
+	Execution    model.Execution `json:"execution"`            // how rows are moved to their files
+	TwoLevels    bool            `json:"two_levels,omitempty"` // see model.Partitioning
 	Codec        string          `json:"codec"`
 	FilesIn      Figure          `json:"files_in"`
 	RowsIn       Figure          `json:"rows_in"`
@@ -113,7 +114,7 @@ func Explain(in ExplainInput) Explanation {
 	p := in.Job.Conf.Partitioning
 	e := Explanation{
 		Input: in.Spec.Input, Out: in.Spec.Out, Partitioning: in.Spec.Layout(), Execution: model.ExecutionStaged,
-		Codec: in.Job.Conf.FileCodec(), Values: in.Values, Notes: in.Job.Notes,
+		Codec: in.Job.Conf.FileCodec(), Values: in.Values, Notes: in.Job.Notes, TwoLevels: p.TwoLevels,
 		FilesIn: figure(in.Job.InputFiles, Exact), RowsIn: figure(in.Job.InputRows, Exact),
 		BytesIn: figure(in.Job.InputBytes, Exact),
 		Splits:  figure(int64(len(in.Job.Splits)), Exact),
@@ -202,6 +203,9 @@ func (e *Explanation) shuffle(p model.Partitioning, in ExplainInput) {
 	r := ReduceInput{Buckets: []model.BucketSize{{Bytes: in.OutBytes}}, TargetFileBytes: in.Job.Conf.TargetFileBytes,
 		Threads: in.Threads}
 	tasks := in.OutBytes/r.TaskBytes() + 1
+	if p.TwoLevels {
+		tasks = min(tasks, int64(p.Buckets+len(p.Own)))
+	}
 	e.WriteTasks = figure(max(min(tasks, e.Partitions.Value), 1), Estimate)
 }
 
@@ -253,7 +257,7 @@ func (e *Explanation) warn(p model.Partitioning, in ExplainInput, distinct, full
 			Better: fmt.Sprintf("%s   # about %s files", betterCommand(in.Spec), Count(better)),
 		})
 	}
-	if p.MaxValues > 0 && distinct > int64(p.MaxValues) {
+	if p.MaxValues > 0 && !p.TwoLevels && distinct > int64(p.MaxValues) {
 		e.Warnings = append(e.Warnings, Warning{
 			Text: fmt.Sprintf("%s values of %s are more than have pages of their own (--max-partition-values %s): the others share pages until they are written, which keeps to the memory limit and takes more time",
 				Count(distinct), strings.Join(p.PartitionBy, ", "), Count(int64(p.MaxValues))),

@@ -71,6 +71,9 @@ func (found featureSet) ofConf(c *model.JobConf) {
 	if p.Parts > 0 && p.Kind == model.PartitionRange && c.Execution != model.ExecutionFused {
 		found[model.FeatureSortedParts] = true
 	}
+	if p.OwnSlices {
+		found[model.FeatureOwnSlices] = true
+	}
 	if p.Kind == model.PartitionSparkBucket {
 		found[model.FeatureSparkBuckets] = true
 	}

@@ -38,6 +38,8 @@ const (
 
 const leaderChecks = "it changes no rows, and the leader checks the files of every job as well"
 
+const unsliced = "without it, other values share pages, and reduce tasks find the rows of a value in both kinds of pages"
+
 const schedules = "only a schedule has it, and not the jobs that are its runs"
 
 // decisions has an entry for each field of a plan, and for each constant for a field, that testdata/released.txt does
@@ -70,6 +72,12 @@ var decisions = map[string]decision{
 	"Partitioning.Seed":            ignored(shuffled),
 	"Partitioning.Rows":            ignored(shuffled),
 	"SplitChunk.Numbers":           ignored(shuffled),
+
+	"Partitioning.TwoLevels": ignored(unsliced),
+	"Partitioning.Own":       ignored(unsliced),
+	"Partitioning.OwnSlices": needs(model.FeatureOwnSlices),
+	"JobConf.KeyBytes":       ignored("without it, a task can need more memory"),
+	"JobSpec.Defaulted":      ignored(planned),
 
 	"Dialect.DateFormat":      needs(model.FeatureFeedForms),
 	"Dialect.TimestampFormat": needs(model.FeatureFeedForms),

@@ -28,7 +28,7 @@ func (s *Survey) partitionRows(ctx context.Context, j plan.Job, threads int) ([]
 		return shuffledRows(p), nil
 	}
 	p = p.WithParts(0)
-	p.MaxValues = 0
+	p.MaxValues, p.TwoLevels = 0, false
 	files := map[string]int{} // index by path
 	for i := range s.Files {
 		files[s.Files[i].Path] = i

@@ -36,6 +36,9 @@ func (s *Survey) Explain(ctx context.Context, slots, threads int, execution mode
 	if err != nil {
 		return plan.Explanation{}, err
 	}
+	if err := s.ChooseLevels(ctx, &j, true); err != nil {
+		return plan.Explanation{}, err
+	}
 	outBytes, err := s.outBytes()
 	if err != nil {
 		return plan.Explanation{}, err

@@ -42,11 +42,12 @@ func (s *Survey) Job(job model.JobID, uuid string, slots int, execution model.Ex
 			Writing: model.Writing{
 				Codec: s.codec(), SortBy: s.Spec.SortColumns(),
 				TargetFileBytes: s.targetFileBytes(), RowGroupBytes: s.rowGroupBytes(),
+				KeyBytes:  s.keyBytes,
 				Verbatim:  s.Spec.Verify != model.VerifyContent,
 				NewOutput: s.addsFiles() && !s.output.HasFiles(),
 			},
 		},
-		Splits:     plan.Splits(s.Files, s.packing(slots)),
+		Splits:     plan.Splits(s.Files, s.packing(slots, execution)),
 		InputFiles: int64(len(s.Files)), InputRows: s.Rows, InputBytes: s.Bytes, Skipped: s.Skipped, Notes: s.Notes,
 		SparkSQL: statements,
 	}
@@ -61,7 +62,11 @@ func (s *Survey) Job(job model.JobID, uuid string, slots int, execution model.Ex
 	if err := errors.Join(s.readAs(&j.Conf, reading), s.writeAs(&j.Conf)); err != nil {
 		return plan.Job{}, err
 	}
-	j.Conf.PieceRows = j.Conf.RowsOfPiece(float64(outBytes) / float64(max(s.Rows, 1)))
+	rowBytes := float64(outBytes) / float64(max(s.Rows, 1))
+	if execution != model.ExecutionFused && j.Conf.SortsRuns() { // reduce tasks decode a piece of each map output
+		rowBytes = max(rowBytes, float64(s.keyBytes))
+	}
+	j.Conf.PieceRows = j.Conf.RowsOfPiece(rowBytes)
 	return j, nil
 }
 
@@ -86,8 +91,12 @@ func (s *Survey) ClusterSlots(slots int) int {
 	return plan.ShuffleSlots(s.Bytes, s.records != nil)
 }
 
-func (s *Survey) packing(slots int) plan.Packing {
-	return plan.Packing{SplitSize: int64(s.Spec.SplitSize), OpenCost: int64(s.Spec.OpenCost), Slots: slots,
+func (s *Survey) packing(slots int, execution model.Execution) plan.Packing {
+	openCost := int64(s.Spec.OpenCost)
+	if s.partitions.Kind != model.PartitionNone && execution != model.ExecutionFused && s.Spec.PlansSplits() {
+		openCost = plan.ShuffleOpenCost(int64(len(s.Files)), s.Bytes)
+	}
+	return plan.Packing{SplitSize: int64(s.Spec.SplitSize), OpenCost: openCost, Slots: slots,
 		Sorted: s.keyer != nil, Ordered: s.Spec.Mode == model.ModeCompact,
 		Numbered: s.partitions.Kind == model.PartitionShuffled, Large: s.partitions.Kind != model.PartitionNone}
 }

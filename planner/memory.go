@@ -66,9 +66,9 @@ func (s *Survey) noteColumns(limit int64) {
 }
 
 // FitPartitions adapts the plan to the memory of an attempt, which must have room for an open chunk of each partition
-// and column; 0 means that it is unknown. It lowers the number of values with partitions of their own. The partitions
-// of a staged job with a number cannot share chunks, so it adds a note if there are too many of them. A fused attempt
-// limits its partitions by itself.
+// and column; 0 means that it is unknown. It lowers the number of values with partitions of their own, and a number
+// of hash partitions that has grown with the input. The partitions of a staged job with a number cannot share chunks,
+// so it adds a note if there are too many of them. A fused attempt limits its partitions by itself.
 func (s *Survey) FitPartitions(memory int64, execution model.Execution) {
 	if memory == 0 {
 		return
@@ -78,6 +78,9 @@ func (s *Survey) FitPartitions(memory int64, execution model.Execution) {
 	most := int64(pages.MaxPartitions(memory, columns))
 	if p.MaxValues > 0 {
 		p.MaxValues = int(min(int64(p.MaxValues), most))
+	}
+	if s.plansPartitions(*p) {
+		p.N = min(p.N, max(int(most), model.DefaultInitialPartitionNum))
 	}
 	n := min(int64(p.N), s.Rows)
 	if execution == model.ExecutionFused || !p.Numbered() || n <= most {

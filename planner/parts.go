@@ -13,6 +13,8 @@ const (
 	leastPartBytes = 1 << 20
 	// partLeafBytes limits the values of the widest column of a part, which are decoded together.
 	partLeafBytes = 32 << 20
+	// partKeyBytes limits the long keys of a part, which are in memory several times.
+	partKeyBytes = 4 << 20
 )
 
 // parts returns the number of parts of each partition: as many as their rows make row groups of a size. See
@@ -30,7 +32,8 @@ func (s *Survey) parts(p *model.Partitioning, groupBytes int64) (int, error) {
 		most = min(most, int64(pages.MaxPartitions(s.memory, s.Schema.NumColumns())))
 		groupBytes = min(groupBytes, max(s.memory/partShare, leastPartBytes))
 	}
-	return int(max(min(max(bytes/n/groupBytes, s.input.widest/n/partLeafBytes), most/n), 1)), nil
+	keys := s.Rows * s.keyBytes / n / partKeyBytes
+	return int(max(min(max(bytes/n/groupBytes, s.input.widest/n/partLeafBytes, keys), most/n), 1)), nil
 }
 
 // sortsParts reports whether the order of ranges is also that of the rows within them, so that the parts of a range can

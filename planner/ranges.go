@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/shuffle/partition"
 )
 
@@ -21,9 +23,12 @@ const (
 	partsPerRange = 4
 	minRangeKeys  = 100_000
 	maxRangeKeys  = 2_000_000
-	rangeRows     = 32 << 20 // the most rows that are read, except for the first rangeGroups row groups
-	rangeGroups   = 16       // the least number of row groups that are read, if there are as many
-	rangeReaders  = 8        // row groups that are read at a time
+	// leastKeysPerRange applies to long keys, of which more would take too much memory.
+	leastKeysPerRange = 32
+	rangeRows         = 32 << 20 // the most rows that are read, except for the first rangeGroups row groups
+	rangeGroups       = 16       // the least number of row groups that are read, if there are as many
+	rangeReaders      = 8        // row groups that are read at a time
+	longKeyReaders    = 2
 )
 
 // A map task has an open column chunk for each column of each partition value. maxOpenChunks limits them, whatever
@@ -52,9 +57,26 @@ func (s *Survey) partitioning(ctx context.Context) (model.Partitioning, error) {
 	if p.Kind == model.PartitionShuffled {
 		return p, s.number(ctx, &p)
 	}
+	if s.plansPartitions(p) {
+		bytes, err := s.outBytes()
+		sorted := len(s.Spec.SortColumns()) > 0
+		p.N = plan.InitialPartitions(bytes, int64(s.Spec.TargetFileSize), s.Schema.NumColumns(), sorted)
+		return p, err
+	}
 	if p.Kind != model.PartitionRange {
 		return p, nil
 	}
+	return s.ranges(ctx, p)
+}
+
+// plansPartitions reports whether the number of hash partitions follows from the size of the input. With directories it
+// does not, because each directory gets a file for each partition.
+func (s *Survey) plansPartitions(p model.Partitioning) bool {
+	return p.Joins() && s.Spec.InitialPartitionNum == 0 && s.purpose == forFiles
+}
+
+// ranges is partitioning for ranges.
+func (s *Survey) ranges(ctx context.Context, p model.Partitioning) (model.Partitioning, error) {
 	if s.Spec.N == 0 {
 		bytes, err := s.outBytes()
 		if err != nil {
@@ -75,7 +97,11 @@ func (s *Survey) partitioning(ctx context.Context) (model.Partitioning, error) {
 	groups, share := s.rangeSample(max(p.N, p.N*p.Parts/partsPerRange))
 	var mu sync.Mutex // guards all
 	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(s.readers(rangeReaders))
+	readers := s.readers(rangeReaders)
+	if s.keyBytes > 0 { // each reader has a page of long keys, and their dictionary
+		readers = longKeyReaders
+	}
+	g.SetLimit(readers)
 	for _, ref := range groups {
 		g.Go(func() error {
 			if ctx.Err() != nil {
@@ -100,19 +126,28 @@ func (s *Survey) partitioning(ctx context.Context) (model.Partitioning, error) {
 	if p.Parts > 0 && all.InOrder(s.leastKeys()) {
 		p.Parts = 0 // map tasks append rows in their order, and nothing is merged
 	}
-	all.Lay(&p)
+	if all.Lay(&p) {
+		s.note("many keys in %s begin with the same hundreds of bytes, more than the bounds of %d ranges can store: "+
+			"there are fewer and larger ranges; choose fewer with -n, or a column without the common beginning",
+			strings.Join(p.By, ", "), p.N)
+	}
 	return p, nil
 }
 
-// rangeSample selects row groups, spread evenly over the input, and returns the share of their rows that the sample
-// takes.
-func (s *Survey) rangeSample(ranges int) (groups []chunkRef, share float64) {
-	var all []chunkRef
+// rowGroups returns all row groups of the input.
+func (s *Survey) rowGroups() (all []chunkRef) {
 	for f := range s.Files {
 		for rg := range s.Files[f].RowGroups {
 			all = append(all, chunkRef{f, rg})
 		}
 	}
+	return all
+}
+
+// rangeSample selects row groups, spread evenly over the input, and returns the share of their rows that the sample
+// takes.
+func (s *Survey) rangeSample(ranges int) (groups []chunkRef, share float64) {
+	all := s.rowGroups()
 	n := len(all)
 	if s.Rows > rangeRows {
 		n = min(n, max(rangeGroups, int(int64(n)*rangeRows/s.Rows)))
@@ -124,6 +159,9 @@ func (s *Survey) rangeSample(ranges int) (groups []chunkRef, share float64) {
 		rows += s.Files[ref.file].RowGroups[ref.rowGroup].Rows
 	}
 	want := min(max(ranges*keysPerRange, minRangeKeys), maxRangeKeys)
+	if s.keyBytes > 0 {
+		want = min(want, max(int(sampleKeyBytes/s.keyBytes), ranges*leastKeysPerRange))
+	}
 	return groups, min(float64(want)/float64(max(rows, 1)), 1)
 }
 

@@ -72,7 +72,7 @@ func (s *Survey) eachBatch(ctx context.Context, c *model.SplitChunk, leaves []in
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
-			b.rows = int(min(batchRows, rows-b.first))
+			b.rows = int(min(s.rowsOfBatch(), rows-b.first))
 			for i, r := range readers {
 				vecs[i], err = r.Next(b.rows)
 				if err == nil && vecs[i].Rows != b.rows || errors.Is(err, io.EOF) {

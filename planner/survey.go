@@ -15,11 +15,11 @@
 //	widen.go         columns of the data set that get another type, in its files (oldfiles.go, replaced.go)
 //	kept.go          a job that replaces the files that it reads must keep their columns
 //	metadata.go      the key-value metadata of the output files
-//	ranges.go        the bounds of ranges, from a sample of the rows
+//	ranges.go        the bounds of ranges, from a sample of the rows; longkeys.go measures keys
 //
 // Then Job returns the splits and the configuration of the tasks (job.go), or Explain the plan for the user
-// (explain.go). After Job, the caller claims the output, and claimed.go checks that nothing has changed there since
-// Look. describe.go makes the description that the job publishes.
+// (explain.go). After Job, levels.go decides which values share pages. The caller claims the output, and claimed.go
+// checks that nothing has changed there since Look. describe.go makes the description that the job publishes.
 package planner
 
 import (
@@ -90,6 +90,7 @@ type Survey struct {
 	// disputes are those of the files that the job has set aside.
 	disputes []textinfer.Dispute
 	memory   int64 // of an attempt; 0 if unknown
+	keyBytes int64 // see model.Writing
 	// directories are the partition columns of a job that adds files to a data set.
 	directories []existing.Partition
 	// rewritten are the files of the data set that the job writes again; nil if there are none.
@@ -218,6 +219,9 @@ func (s *Survey) decide(ctx context.Context, in *contents) (err error) {
 		return err
 	}
 	if err := s.checkColumns(); err != nil {
+		return err
+	}
+	if err := s.measureKeys(ctx); err != nil {
 		return err
 	}
 	if s.partitions, err = s.partitioning(ctx); err != nil {

@@ -162,6 +162,7 @@ func (s *server) explain(v *jobView, onCluster bool) {
 	}
 	spec := v.Spec
 	spec.Key = "" // with it a cluster would not start the job again
+	spec.Defaulted = nil // a job file has no such key
 	text, err := yaml.Marshal(spec)
 	if err != nil {
 		v.notices = append(v.notices, notice{"The job file cannot be shown", []string{err.Error()}})

@@ -270,13 +270,10 @@ func fieldIndices(t reflect.Type) map[string][]int {
 // jobKeys returns all keys of a job file, in the order of the fields.
 func jobKeys() []string { return keysOf(reflect.TypeFor[job]()) }
 
-// lateTypesKey is that of the only field of a job that users do not set.
-const lateTypesKey = "late_types"
-
 func keysOf(t reflect.Type) []string {
 	var keys []string
 	for _, f := range reflect.VisibleFields(t) {
-		if !f.Anonymous && f.IsExported() && jsonKey(f) != lateTypesKey {
+		if !f.Anonymous && f.IsExported() && !model.InternalKey(jsonKey(f)) {
 			keys = append(keys, jsonKey(f))
 		}
 	}

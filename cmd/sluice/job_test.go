@@ -39,7 +39,7 @@ func TestEveryRepartitionFlagIsAKeyOfTheSameName(t *testing.T) {
 		}
 	}
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[model.JobSpec]()) {
-		if !f.Anonymous && f.IsExported() && jsonKey(f) != lateTypesKey && !slices.Contains(keys, jsonKey(f)) {
+		if !f.Anonymous && f.IsExported() && !model.InternalKey(jsonKey(f)) && !slices.Contains(keys, jsonKey(f)) {
 			t.Errorf("JobSpec.%s is no key of a job file", f.Name)
 		}
 	}

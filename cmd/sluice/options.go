@@ -71,7 +71,7 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 	j.option(c, sectionMain, "partition_by",
 		"make a directory name=value for each value of `COLUMNS` and remove them from the files; separate columns by commas, or repeat the flag; day(TS) makes directories TS_day=2024-05-01 of a timestamp, which stays in the files, and year, month and hour do the same")
 	j.option(c, sectionMain, "by",
-		fmt.Sprintf("partition by Spark's hash of `COLUMNS`: into -n partitions, or into %d, of which small neighbours are merged up to the target file size", model.DefaultInitialPartitionNum))
+		"partition by Spark's hash of `COLUMNS`: into -n partitions, or into --initial-partition-num, of which small neighbours are merged up to the target file size")
 	j.option(c, sectionMain, "range_by",
 		"partition by ranges of `COLUMNS`: -n ranges, or one for each file; with --sort-within on the same columns the whole output is sorted")
 	j.option(c, sectionMain, "cluster_by",
@@ -100,18 +100,18 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 	j.option(c, sectionAdvanced, "split_size",
 		fmt.Sprintf("read at most `SIZE` of input in one map task (default %s)", ui.Size(int64(model.DefaultSplitSize))))
 	j.option(c, sectionAdvanced, "open_cost",
-		fmt.Sprintf("count each file as `SIZE` more than it has when files are grouped into map tasks (default %s)",
+		fmt.Sprintf("count each file as `SIZE` more than it has when files are grouped into map tasks (default %s; less for a shuffle of many files without --split-size)",
 			ui.Size(int64(model.DefaultOpenCost))))
 	j.option(c, sectionAdvanced, "initial_partition_num",
-		fmt.Sprintf("`N` partitions that --by makes before small ones are merged (default %d)",
+		fmt.Sprintf("`N` partitions that --by makes before small ones are merged (default %d; more for a large input, fewer for a small sorted one)",
 			model.DefaultInitialPartitionNum))
 	j.option(c, sectionAdvanced, "min_partition_size",
 		fmt.Sprintf("merge partitions of --by below `SIZE` with a neighbour, even beyond the target file size (default %s)",
 			ui.Size(int64(model.DefaultMinPartitionSize))))
 	j.option(c, sectionAdvanced, "buckets",
-		fmt.Sprintf("hash partition values into `N` ranges for the shuffle (default %d)", model.DefaultBuckets))
+		fmt.Sprintf("hash partition values into `N` ranges for the shuffle (default %d; fewer if the plan lets small values share pages)", model.DefaultBuckets))
 	j.option(c, sectionAdvanced, "max_partition_values",
-		fmt.Sprintf("keep separate memory pages for `N` partition values in a process; further values share pages until they are written (default %d)", model.DefaultMaxPartitionValues))
+		fmt.Sprintf("keep separate memory pages for `N` partition values in a process; further values share pages until they are written (default %d; without this option and --buckets, the plan can let all small values share pages)", model.DefaultMaxPartitionValues))
 	j.bindLanding(c)
 	j.bindSchedule(c)
 	j.bindFormats(c)

@@ -22,7 +22,7 @@ import (
 const partitionersHelp = `Flags that select the partition of a row:
   --partition-by P         by value: one directory for each value of P
   --by C -n N              hash: exactly N partitions by Spark's hash of C
-  --by C                   hash: 200 partitions, small neighbours are merged
+  --by C                   hash: partitions of about the target file size
   --range-by C [-n N]      range: each partition has a range of C
   --cluster-by A,B [-n N]  range along a curve: near values of A and B together
   -n N                     round robin: N partitions of equal size

@@ -104,6 +104,8 @@ type PlanJob struct {
 	Spec model.JobSpec
 	// SortedParts reports that there are live executors, and all of them know model.FeatureSortedParts.
 	SortedParts bool
+	// OwnSlices reports the same for model.FeatureOwnSlices.
+	OwnSlices bool
 }
 
 // Send asks the shell to send a message on a session. The shell drops a message for a closed session.

@@ -20,11 +20,12 @@ import (
 //	7  jobs that read only new files; plans with the marker of a key
 //	8  schedules and their runs; jobs with a column for the paths of files
 //	9  plans that use the description of a dataset, or rescue values
+//	10 plans in two levels whose large values are sliced (model.FeatureOwnSlices)
 //
 // Only entries that need a newer version have it, so that coordinators which know version 2 can still be members of the
 // cluster while there are no such jobs. If such a coordinator continued a job, it would send its tasks without the
 // fields that it does not know. Package model lists the options and features of each version.
-const Version = model.VersionDescriptions
+const Version = model.VersionOwnSlices
 
 // versionOf returns the version that an entry needs.
 func (e *Entry) versionOf() int {

@@ -243,7 +243,8 @@ func (c *Core) askPlan(j *job) {
 	if spec.Key == c.first(j).Request { // a client sets this key for coordinators that do not know requests
 		spec.Key = ""
 	}
-	c.emit(PlanJob{Job: j.ID, UUID: j.UUID, Spec: spec, SortedParts: c.allKnow(model.FeatureSortedParts)})
+	c.emit(PlanJob{Job: j.ID, UUID: j.UUID, Spec: spec, SortedParts: c.allKnow(model.FeatureSortedParts),
+		OwnSlices: c.allKnow(model.FeatureOwnSlices)})
 }
 
 func (e Planned) handle(c *Core) {
@@ -413,7 +414,11 @@ func (c *Core) advance(j *job) {
 // tasks, because they can read different attempts.
 func (j *job) sharesValues(needs []int) bool {
 	for _, n := range needs {
-		limit := int64(j.partitioningOf(n).MaxValues)
+		p := j.partitioningOf(n)
+		if p.OwnSlices { // the plan has decided it for all attempts
+			continue
+		}
+		limit := int64(p.MaxValues)
 		for i := range j.Stages[n].Tasks {
 			if t := &j.Stages[n].Tasks[i]; limit > 0 && t.Current > 0 && t.result().Output.Values >= limit {
 				return true

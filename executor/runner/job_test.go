@@ -42,13 +42,14 @@ func variants[T any](all ...T) []T {
 
 // job is a job whose attempts the test runs one by one, without a coordinator and executors.
 type job struct {
-	fs       vfs.FS
-	conf     model.JobConf
-	splits   []model.Split
-	env      runner.Env
-	threads  int
-	reducers int
-	planned  bool // ranges are made by the reduce planning
+	fs        vfs.FS
+	conf      model.JobConf
+	splits    []model.Split
+	env       runner.Env
+	threads   int
+	reducers  int
+	planned   bool  // ranges are made by the reduce planning
+	taskBytes int64 // of planned reduce tasks; 0 is the default
 
 	inputRows int64
 	maps      []model.MapOutput
@@ -167,7 +168,7 @@ func (j *job) ranges() []model.ReduceRange {
 			NumBuckets: j.conf.Partitioning.NumBuckets(), Buckets: sizes.Buckets(), Hot: sizes.Hot(),
 			TargetFileBytes: j.conf.TargetFileBytes, Threads: j.threads, Slices: j.conf.Slices(),
 			Parts: j.conf.Partitioning.Parts, Join: j.conf.Partitioning.Joins(), Rebalance: j.conf.Partitioning.Rebalance,
-			MinBytes: j.conf.Partitioning.MinBytes,
+			MinBytes: j.conf.Partitioning.MinBytes, MaxTaskBytes: j.taskBytes,
 		})
 	}
 	n := uint32(j.conf.Partitioning.NumBuckets())

@@ -143,6 +143,9 @@ func surveyed(t testing.TB, spec model.JobSpec, threads int, execution model.Exe
 		t.Fatal(err)
 	}
 	p, err := s.Job("job-1", testUUID, threads, execution)
+	if err == nil {
+		err = s.ChooseLevels(t.Context(), &p, true)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}

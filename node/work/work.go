@@ -198,7 +198,7 @@ func (w *Work) look(ctx context.Context, a core.PlanJob, slots int, memory int64
 			w.Warn(n)
 		}
 	}
-	if a.SortedParts && (w.NoneOlder == nil || w.NoneOlder(model.FeatureSortedParts.Version()) == nil) {
+	if a.SortedParts && w.allRead(model.FeatureSortedParts) {
 		s.AllowSortedParts()
 	}
 	if w.Memory == 0 {
@@ -207,9 +207,17 @@ func (w *Work) look(ctx context.Context, a core.PlanJob, slots int, memory int64
 	j, err := s.Job(a.Job, s.UUID(a.UUID), slots, w.Execution)
 	j.Store = store
 	if err == nil {
+		err = errors.Join(s.ChooseLevels(ctx, &j, a.OwnSlices && w.allRead(model.FeatureOwnSlices)), input.Close())
+	}
+	if err == nil {
 		j.Figures, err = s.Figures(j)
 	}
 	return s, j, err
+}
+
+// allRead reports whether all coordinators can continue a job with a feature.
+func (w *Work) allRead(f model.Feature) bool {
+	return w.NoneOlder == nil || w.NoneOlder(f.Version()) == nil
 }
 
 // checkMemory adapts the plan to the memory of this process, and warns of an input that needs more.

@@ -63,6 +63,8 @@ type Config struct {
 	Block block.Options
 	// PieceRows is the number of rows of the new pieces.
 	PieceRows int64
+	// KeyBytes is that of model.Writing.
+	KeyBytes int64
 	// MemoryBytes limits the decoded pieces of one merge.
 	MemoryBytes int64
 	// FS, Dir, Attempt and NextFile name the scratch files of merges that do not fit into memory. Files are removed
@@ -81,6 +83,10 @@ type Merger struct {
 	crew   *parallel.Crew
 	Spills int   // merges into a file
 	merged int64 // rows that were sorted
+	rounds int   // in which they were sorted
+
+	ahead bool      // the current merge decodes pieces in advance
+	spare []*cursor // of the current merge, without rows
 }
 
 // New returns a merger.
@@ -104,6 +110,7 @@ func (m *Merger) Merge(ctx context.Context, crew *parallel.Crew, pieces []Piece,
 	pieces = slices.Clone(pieces)
 	for i := range pieces {
 		pieces[i].at = i
+		pieces[i].Bytes += KeyMemory(pieces[i].Rows, m.KeyBytes)
 	}
 	slices.SortStableFunc(pieces, func(a, b Piece) int { return bytes.Compare(a.Span.Min, b.Span.Min) })
 	for len(pieces) > 0 {
@@ -138,6 +145,11 @@ func pass(p *Piece, emit Emit) error {
 	return emit("", b, release)
 }
 
+// leastPartRows is the number of rows that a round should take from each sequence, because each part has a fixed cost
+// in every leaf. A round with one decoded piece of each sequence has about the rows of one piece in all. If that is too
+// few, the merge has half as many sequences, and decodes pieces in advance; see loadAhead.
+const leastPartRows = 16
+
 // stretch merges pieces that overlap.
 func (m *Merger) stretch(ctx context.Context, pieces []Piece, emit Emit) (err error) {
 	most := int64(1)
@@ -151,7 +163,12 @@ func (m *Merger) stretch(ctx context.Context, pieces []Piece, emit Emit) (err er
 			err = errors.Join(err, f.remove())
 		}
 	}()
-	for at := int(max(m.MemoryBytes/most, 2)); len(chains) > at; {
+	at := int(max(m.MemoryBytes/most, 2))
+	m.ahead = Rows(pieces)/int64(len(pieces)) < leastPartRows*int64(min(at/2, len(chains)))
+	if m.ahead {
+		at = max(at/2, 2)
+	}
+	for len(chains) > at {
 		first, n := shortest(chains, min(at, len(chains)-at+1))
 		f, err := m.spill(ctx, chains[first:first+n], most)
 		if f != nil {
@@ -226,6 +243,7 @@ func (m *Merger) run(ctx context.Context, chains [][]Piece, split bool, pieceRow
 		for i := range m.leaves {
 			m.leaves[i].reset()
 		}
+		m.spare = nil
 	}()
 	out := output{m: m, leaves: m.leaves, split: split, pieceRows: pieceRows, emit: emit}
 	if split {
@@ -236,6 +254,9 @@ func (m *Merger) run(ctx context.Context, chains [][]Piece, split bool, pieceRow
 			return context.Cause(ctx)
 		}
 		cursors, err = m.load(cursors)
+		if err == nil && m.ahead {
+			cursors, err = m.loadAhead(cursors, 2*len(chains))
+		}
 		if err != nil {
 			return err
 		}
@@ -258,9 +279,48 @@ func (m *Merger) load(cursors []*cursor) ([]*cursor, error) {
 		}
 		if more {
 			live = append(live, c)
+		} else if m.ahead {
+			m.spare = append(m.spare, c)
 		}
 	}
 	return live, nil
+}
+
+// loadAhead decodes further pieces of the sequences that limit the next round, until there is a number of cursors. The
+// rest of such a sequence gets a new cursor after the old one, so rows with equal keys keep their order.
+func (m *Merger) loadAhead(cursors []*cursor, most int) ([]*cursor, error) {
+	for len(cursors) < most {
+		at := limiting(cursors)
+		if at < 0 {
+			break
+		}
+		var next *cursor
+		if n := len(m.spare); n > 0 {
+			next, m.spare = m.spare[n-1], m.spare[:n-1]
+		} else {
+			next = newCursor(m, nil)
+		}
+		next.pieces, cursors[at].pieces = cursors[at].pieces, nil
+		if _, err := next.load(); err != nil {
+			return nil, err
+		}
+		cursors = slices.Insert(cursors, at+1, next)
+	}
+	return cursors, nil
+}
+
+// limiting returns the first cursor with the least last key among those with further pieces; -1 if there is none.
+func limiting(cursors []*cursor) int {
+	at := -1
+	for i, c := range cursors {
+		if len(c.pieces) == 0 {
+			continue
+		}
+		if at < 0 || c.keys.Compare(uint32(c.rows-1), &cursors[at].keys, uint32(cursors[at].rows-1)) < 0 {
+			at = i
+		}
+	}
+	return at
 }
 
 // part is a range of rows of a cursor that is gathered in one round.
@@ -274,13 +334,9 @@ type part struct {
 // exactly that key may follow in the same sequence, so such rows of later sequences wait for them.
 func (m *Merger) plan(cursors []*cursor) []part {
 	var limit []byte
-	at := 0 // the cursor of this key
-	for i, c := range cursors {
-		if len(c.pieces) > 0 {
-			if last := c.keys.AppendKey(nil, uint32(c.rows-1)); limit == nil || bytes.Compare(last, limit) < 0 {
-				limit, at = last, i
-			}
-		}
+	at := limiting(cursors)
+	if at >= 0 {
+		limit = cursors[at].keys.AppendKey(nil, uint32(cursors[at].rows-1))
 	}
 	var parts []part
 	for i, c := range cursors {

@@ -397,3 +397,30 @@ func TestLyingPiecesAreFound(t *testing.T) {
 		t.Errorf("%d pieces were not given back", s.loaded)
 	}
 }
+
+// TestSmallPiecesAreMergedInFewRounds merges many sequences of small pieces. A round costs time for each sequence.
+func TestSmallPiecesAreMergedInFewRounds(t *testing.T) {
+	const sequences, pieces, rows = 50, 20, 10
+	rng := rand.New(rand.NewPCG(1, 1))
+	s := newSetup(t, rng, false, []string{"k"}, 0, 0, 0, block.Options{})
+	for range sequences {
+		key := int64(0)
+		for range pieces {
+			var numbers []int
+			for range rows {
+				key += rng.Int64N(1000)
+				numbers, s.rows = append(numbers, len(s.rows)), append(s.rows, row{k: key})
+			}
+			s.add(t, numbers, block.Options{})
+		}
+	}
+	m, r := s.merger(vfs.OS, t.TempDir(), 1<<20, 1000, block.Options{}), &result{s: s}
+	if err := m.Merge(t.Context(), nil, s.pieces, r.emit); err != nil {
+		t.Fatal(err)
+	}
+	sorted := slices.IsSortedFunc(r.numbers, func(a, b int) int { return s.rows[a].compare(s.rows[b], s.by) })
+	if !sorted || len(r.numbers) != len(s.rows) || m.rounds > 2*pieces {
+		t.Errorf("%d rows in %d rounds, sorted: %v; want %d in at most %d", len(r.numbers), m.rounds, sorted, len(s.rows),
+			2*pieces)
+	}
+}

@@ -69,6 +69,7 @@ func (o *output) round(parts []part) error {
 	}
 	o.m.sorter.Sort(&o.keys, o.all)
 	o.m.merged += int64(len(o.all))
+	o.m.rounds++
 	cuts := o.cuts()
 	err := o.m.crew.Each(len(o.leaves), func(i int) error { return o.leaves[i].gather(i, parts, o.all, cuts) })
 	if err != nil {

@@ -58,7 +58,9 @@ func (m *Merger) spill(ctx context.Context, chains [][]Piece, bytes int64) (_ *s
 		return f, err
 	}
 	for _, e := range f.reader.Entries() {
-		f.pieces = append(f.pieces, Stored(f.reader, e, m.Leaves, fmt.Sprintf("scratch of attempt %s", m.Attempt)))
+		p := Stored(f.reader, e, m.Leaves, fmt.Sprintf("scratch of attempt %s", m.Attempt))
+		p.Bytes += KeyMemory(p.Rows, m.KeyBytes)
+		f.pieces = append(f.pieces, p)
 	}
 	return f, nil
 }
@@ -80,6 +82,10 @@ func Stored(r *store.Reader, e store.Entry, leaves []*schema.Column, what string
 
 // Decoded estimates the decoded size of a piece.
 func Decoded(stored int64) int64 { return 4 * stored }
+
+// KeyMemory estimates what the long keys of some rows add to Decoded while the rows are sorted; keyBytes is that of
+// model.Writing. A key is in memory as a decoded value, as a sort key, and as a collected value.
+func KeyMemory(rows, keyBytes int64) int64 { return 3 * rows * keyBytes }
 
 // remove closes and deletes the file. If that fails, the file is removed with the attempt's directory.
 func (f *scratch) remove() error {

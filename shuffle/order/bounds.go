@@ -1,6 +1,7 @@
 package order
 
 import (
+	"bytes"
 	"math/bits"
 	"sort"
 )
@@ -44,25 +45,46 @@ func (b *Bounds) below(n uint64) int {
 	return first
 }
 
-// Divide returns the bounds that divide sorted rows into n ranges of about the same number of rows. Rows with equal
-// keys are in one range, so there may be fewer ranges. Bounds are shortened to maxBytes.
-func (k *Keys) Divide(rows []uint32, n, maxBytes int) [][]byte {
-	var bounds [][]byte
-	for i := 1; i < n && len(rows) > 0; i++ {
-		last := rows[min(max(len(rows)*i/n, 1), len(rows))-1]
-		key := k.AppendKey(nil, last)
-		key = key[:min(len(key), maxBytes)]
-		if m := len(bounds); m == 0 || string(bounds[m-1]) < string(key) {
-			bounds = append(bounds, key)
+// Lengths limit the length of bounds. A bound is shortened to Usual bytes, unless the keys next to it begin with the
+// same bytes: then it is shortened to Most.
+type Lengths struct{ Usual, Most int }
+
+// bound returns the bound for the key of sorted row i. tooShort reports that it does not separate this key from a
+// different one next to it.
+func (k *Keys) bound(rows []uint32, i int, l Lengths) (key []byte, tooShort bool) {
+	key = k.AppendKey(nil, rows[i])
+	if len(key) <= l.Usual {
+		return key, false
+	}
+	n := l.Usual
+	for _, row := range rows[max(i-1, 0):min(i+2, len(rows))] {
+		if other := k.full(row); row != rows[i] && bytes.HasPrefix(other, key[:l.Usual]) {
+			n = min(len(key), l.Most)
+			tooShort = tooShort || (n < len(key) && bytes.HasPrefix(other, key[:n]) && !bytes.Equal(other, key))
 		}
 	}
-	return bounds
+	return bytes.Clone(key[:n]), tooShort
+}
+
+// Divide returns the bounds that divide sorted rows into n ranges of about the same number of rows. Rows with equal
+// keys are in one range, so there may be fewer ranges. tooShort reports that there are fewer because bounds were
+// shortened.
+func (k *Keys) Divide(rows []uint32, n int, l Lengths) (bounds [][]byte, tooShort bool) {
+	for i := 1; i < n && len(rows) > 0; i++ {
+		key, short := k.bound(rows, min(max(len(rows)*i/n, 1), len(rows))-1, l)
+		if m := len(bounds); m == 0 || string(bounds[m-1]) < string(key) {
+			bounds = append(bounds, key)
+		} else if short {
+			tooShort = true
+		}
+	}
+	return bounds, tooShort
 }
 
 // Subdivide returns the bounds that divide each range between the given bounds into a number of parts of about the same
 // number of rows. rows are sorted. Rows with equal keys are in one part, so that others can be empty: the bounds
 // ascend, and some can be equal.
-func (k *Keys) Subdivide(rows []uint32, bounds [][]byte, parts, maxBytes int) [][]byte {
+func (k *Keys) Subdivide(rows []uint32, bounds [][]byte, parts int, l Lengths) [][]byte {
 	var all [][]byte
 	from := 0
 	for i := range len(bounds) + 1 {
@@ -73,11 +95,12 @@ func (k *Keys) Subdivide(rows []uint32, bounds [][]byte, parts, maxBytes int) []
 		for part := 1; part < parts; part++ {
 			var key []byte
 			if n := from + (to-from)*part/parts; n > from {
-				key = k.AppendKey(nil, rows[n-1])
-			} else if i > 0 {
-				key = bounds[i-1]
+				key, _ = k.bound(rows, n-1, l)
 			}
-			all = append(all, key[:min(len(key), maxBytes)])
+			if m := len(all); m > 0 && bytes.Compare(key, all[m-1]) < 0 {
+				key = all[m-1]
+			}
+			all = append(all, key)
 		}
 		if i < len(bounds) {
 			all = append(all, bounds[i])

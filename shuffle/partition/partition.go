@@ -73,6 +73,7 @@ type Assigner struct {
 	numOwn  int               // of plainID
 	byPath  map[string]uint32 // id by directory of the file, if files are partitioned by directory
 	shared  shared
+	planned planned
 
 	hash    []int32
 	current []uint32
@@ -98,6 +99,9 @@ func New(p model.Partitioning, input *schema.Schema) (*Assigner, error) {
 	a := &Assigner{kind: p.Kind, n: p.NumBuckets(), buckets: p.Buckets, rowGroups: p.RowGroups, limit: p.MaxValues}
 	if a.limit <= 0 || a.limit > maxLimit {
 		a.limit = maxLimit
+	}
+	if p.TwoLevels {
+		a.limit, a.planned = plannedNames, newPlanned(p.Own)
 	}
 	switch p.Kind {
 	case model.PartitionHash, model.PartitionRange, model.PartitionRoundRobin, model.PartitionShuffled:
@@ -293,6 +297,10 @@ func (a *Assigner) AssignNumbered(src Source, vecs []*vector.Vector, rows int, n
 	}
 	if err := a.assignPaths(vecs, ids); err != nil {
 		return err
+	}
+	if a.planned.own != nil {
+		a.finishPlanned(ids)
+		return nil
 	}
 	if a.kind == model.PartitionValue {
 		a.finishValues(ids)

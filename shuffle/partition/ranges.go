@@ -174,26 +174,44 @@ func (s *Sample) AddAll(o *Sample) {
 }
 
 // Lay sets the bounds of a partitioning into p.N ranges of about the same number of rows, and of their parts. If many
-// rows have the same key, their part would be too large, so that there are no parts.
-func (s *Sample) Lay(p *model.Partitioning) {
-	if s.keyer != nil {
-		rows := sorted(&s.keys)
-		p.Bounds = s.keys.Divide(rows, p.N, model.MaxBoundBytes)
-		if p.Parts == 0 {
-			return
-		}
-		all := s.keys.Subdivide(rows, p.Bounds, p.Parts, model.MaxBoundBytes)
-		if len(slices.CompactFunc(slices.Clone(all), bytes.Equal)) == len(all) {
-			p.Bounds = all
-		} else {
-			p.Parts = 0
-		}
-		return
+// rows have the same key, their part would be too large, so that there are no parts. tooLong reports that keys have
+// such a long common beginning that the plan has no room for all bounds between them.
+func (s *Sample) Lay(p *model.Partitioning) (tooLong bool) {
+	if s.keyer == nil {
+		return s.layCurve(p)
 	}
+	rows := sorted(&s.keys)
+	if p.Parts > 0 {
+		l := lengths(model.MaxBoundBytes, p.N*p.Parts)
+		bounds, tooShort := s.keys.Divide(rows, p.N, l)
+		all := s.keys.Subdivide(rows, bounds, p.Parts, l)
+		if !tooShort && len(slices.CompactFunc(slices.Clone(all), bytes.Equal)) == len(all) {
+			p.Bounds = all
+			return false
+		}
+		p.Parts = 0
+	}
+	p.Bounds, tooLong = s.keys.Divide(rows, p.N, lengths(model.MaxBoundBytes, p.N))
+	for n := p.N / 2; tooLong && n > len(p.Bounds)+1; n /= 2 { // fewer bounds can be longer
+		if bounds, _ := s.keys.Divide(rows, n, lengths(model.MaxBoundBytes, n)); len(bounds) > len(p.Bounds) {
+			p.Bounds = bounds
+		}
+	}
+	return tooLong
+}
+
+// lengths returns the limits for each of n bounds.
+func lengths(usual, n int) order.Lengths {
+	return order.Lengths{Usual: usual, Most: max(model.MaxAllBoundBytes/max(n, 1), usual)}
+}
+
+// layCurve is Lay for positions on a curve.
+func (s *Sample) layCurve(p *model.Partitioning) (tooLong bool) {
 	p.Grid, p.Bounds = nil, nil
 	for i := range s.grid {
 		keys := &s.grid[i].keys
-		steps := keys.Divide(sorted(keys), 1<<gridBits, model.MaxBoundBytes/2)
+		steps, tooShort := keys.Divide(sorted(keys), 1<<gridBits, lengths(model.MaxBoundBytes/2, len(s.grid)<<gridBits))
+		tooLong = tooLong || tooShort
 		s.grid[i].steps = order.NewBounds(steps)
 		p.Grid = append(p.Grid, steps)
 	}
@@ -209,6 +227,7 @@ func (s *Sample) Lay(p *model.Partitioning) {
 			p.Bounds, last = append(p.Bounds, binary.BigEndian.AppendUint64(nil, b)), b
 		}
 	}
+	return tooLong
 }
 
 // InOrder reports whether the input is nearly in the order of the keys: each row group has a range of keys for itself.

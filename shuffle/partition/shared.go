@@ -120,6 +120,11 @@ func (a *Assigner) share(row int, path uint32, number *uint32) uint32 {
 	if number != nil && a.shared.groups == 0 {
 		bucket = *number
 	}
+	return a.sharedID(bucket)
+}
+
+// sharedID returns the id of the shared partition of a bucket or group.
+func (a *Assigner) sharedID(bucket uint32) uint32 {
 	id, ok := a.shared.ids[bucket]
 	if !ok {
 		id = a.newKey(model.PartitionKey{Bucket: bucket, Path: model.SharedPath})

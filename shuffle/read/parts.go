@@ -51,7 +51,7 @@ func newBucket(r *reader, out *schema.Schema, c merge.Config) (*bucket, error) {
 
 // add adds a piece and owns it. It passes the previous bucket on if the piece begins another one.
 func (b *bucket) add(ctx context.Context, crew *parallel.Crew, p *fetched) (err error) {
-	size := decodedBytes(p.Piece.Piece)
+	size := decodedBytes(p.Piece.Piece) + merge.KeyMemory(p.Rows, b.r.Conf.KeyBytes)
 	switch {
 	case p.key != b.key:
 		err = b.flush(ctx, crew)
@@ -81,7 +81,7 @@ func (b *bucket) endRun(crew *parallel.Crew) error {
 		rows += p.Rows
 		size += p.Size()
 	}
-	pieceRows := max(rows*b.r.limit()/mergedRuns/merge.Decoded(size), 1)
+	pieceRows := max(rows*b.r.limit()/mergedRuns/(merge.Decoded(size)+merge.KeyMemory(rows, b.r.Conf.KeyBytes)), 1)
 	return b.arrange(crew, pieceRows, func(p sink.Piece) error { return b.runs.add(&fetched{key: b.key, Piece: p}) })
 }
 

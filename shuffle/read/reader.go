@@ -74,6 +74,7 @@ func newReader(c *Config, w *sink.Writer, stream fetch.Stream, out *schema.Schem
 		Leaves: r.leaves, Keyer: keyer,
 		Block:       block.Options{Codec: codec, Level: c.Conf.Spec.CompressionLevel, Buffers: c.Buffers},
 		PieceRows:   c.Conf.PieceRows,
+		KeyBytes:    c.Conf.KeyBytes,
 		MemoryBytes: r.limit(), FS: c.FS, Dir: c.Dir, Attempt: c.Attempt,
 		NextFile: func() int { r.files++; return r.files - 1 },
 	}
@@ -89,6 +90,12 @@ func newReader(c *Config, w *sink.Writer, stream fetch.Stream, out *schema.Schem
 	conf.Leaves = r.sharing
 	conf.Keyer = behind
 	conf.Split = true
+	if c.Conf.Partitioning.TwoLevels { // the sink encodes all rows again
+		conf.Block.Codec = page.None
+		if c.Conf.PieceBytes() >= c.Conf.RowGroupBytes {
+			conf.PieceRows = max(conf.PieceRows/model.PiecesPerUnit, 1)
+		}
+	}
 	r.separator = merge.New(conf)
 	return r, nil
 }
@@ -118,11 +125,14 @@ func (r *reader) copy(ctx context.Context, crew *parallel.Crew) error {
 			return r.flush(ctx, crew)
 		}
 		r.head = nil
-		if p.key.Shared() {
+		switch {
+		case !p.key.Shared():
+			err = r.give(ctx, crew, p)
+		case r.Range.Only != nil && r.Conf.Partitioning.OwnSlices: // the value has no rows in shared pages
+			p.Release()
+		default:
 			r.left = 0 // the number of these rows that belong to the value is unknown
 			err = r.shared.add(p)
-		} else {
-			err = r.give(ctx, crew, p)
 		}
 		if err != nil {
 			return err

@@ -127,7 +127,7 @@ func (a *assembler) append(p Piece) (kept bool, err error) {
 	if p.Rows == 0 {
 		return false, nil
 	}
-	if a.w.records == nil && a.groupRows > 0 && a.endsBefore(p.Size()) {
+	if a.w.records == nil && a.groupRows > 0 && a.endsBefore(a.w.sizeOf(p)) {
 		a.enter()
 		if err := a.endGroup(); err != nil {
 			return false, err
@@ -157,7 +157,7 @@ func (a *assembler) append(p Piece) (kept bool, err error) {
 		a.packed = make([]float64, len(a.w.leaves))
 	}
 	size := int64(0)
-	if a.groupRows == 0 {
+	if a.groupRows == 0 && !a.w.encodesAll() {
 		a.first = &p
 		size = p.Size()
 	} else {
@@ -199,6 +199,18 @@ func (a *assembler) append(p Piece) (kept bool, err error) {
 	piece = int64(share * float64(a.file.pos-before))
 	a.full = a.full && a.ends(a.file.pos, piece, rest) || len(a.file.footer.groups) == maxRowGroups
 	return true, nil
+}
+
+// encodesAll reports whether only the rows of pieces are used, and not their pages. In a shuffle with two levels, the
+// encoding of a piece depends on the memory of the attempts that have made it, and the output must not.
+func (w *Writer) encodesAll() bool { return w.cfg.Conf.Partitioning.TwoLevels }
+
+// sizeOf estimates the size of a piece in the output.
+func (w *Writer) sizeOf(p Piece) int64 {
+	if conf := &w.cfg.Conf; w.encodesAll() && conf.PieceRows > 0 {
+		return int64(float64(p.Rows) * float64(conf.PieceBytes()) / float64(conf.PieceRows))
+	}
+	return p.Size()
 }
 
 // endsBefore reports whether the open row group ends before a piece of a known size: because it is nearer to its target
@@ -287,7 +299,7 @@ func (a *assembler) whole(c *block.Chunk) bool {
 func (a *assembler) encodeChunk(p Piece, leaf int) (taken bool, err error) {
 	c, to := &p.Chunks[leaf], &a.enc.leaves[leaf]
 	err = to.enc.Encode(nil, func(s block.Session) (err error) {
-		if verbatim(c) {
+		if verbatim(c) && !a.w.encodesAll() {
 			if taken, err = s.AppendVerbatim(&to.open, c); taken || err != nil {
 				return err
 			}
@@ -307,7 +319,7 @@ func (a *assembler) encodeValues(s block.Session, p Piece, leaf int) error {
 	if err := a.decode(&d.dec, p, leaf, v); err != nil {
 		return err
 	}
-	if c.Varied {
+	if c.Varied && !a.w.encodesAll() {
 		to.enc.GiveUp()
 	}
 	rows, err := s.Rows(v)

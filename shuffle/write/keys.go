@@ -68,6 +68,10 @@ const orderBytes = 4 + 4 + 8
 // a leaf are counted separately.
 const sortBytes = 2*8 + 3*4
 
+// keyCopies is how often a long key is in memory: in its batch, and among the keys of the run, whose buffer grows by
+// copying.
+const keyCopies = 3
+
 // sortedLeafBytes limits the values of a leaf in a run of a sorted job, unless the sort needs more rows.
 const sortedLeafBytes = 32 << 20
 
@@ -130,9 +134,9 @@ func (m *mapper) planBatches(r *run) bool {
 		if g == nil {
 			break
 		}
-		rowBytes := max(g.rowBytes, m.pages.RowBytes())
+		rowBytes := max(g.rowBytes, m.pages.RowBytes()) + keyCopies*m.Conf.KeyBytes
 		limit := min(int64(m.BatchRows), r.limit-r.rows,
-			max(min(m.MemoryBytes/16/rowBytes, batchBytes/g.leafBytes), minBatchRows))
+			max(min(m.MemoryBytes/16/rowBytes, batchBytes/g.leafBytes), m.leastBatchRows()))
 		maybePure := m.queue.row == 0 && m.maybePure(g)
 		if maybePure {
 			limit, rowBytes = g.Rows, g.Bytes/g.Rows+1 // it is not decompressed
@@ -157,6 +161,11 @@ func (m *mapper) planBatches(r *run) bool {
 		r.batches[n].extent, r.batches[n].maybePure = e, maybePure
 	}
 	return len(r.batches) > before
+}
+
+// leastBatchRows is minBatchRows, unless so many keys would be larger than a batch.
+func (m *mapper) leastBatchRows() int64 {
+	return min(minBatchRows, batchBytes/max(m.Conf.KeyBytes, 1)+1)
 }
 
 // keyWave is how many row groups for each thread have their keys read before their partitions get ids. Threads wait for

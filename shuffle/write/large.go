@@ -22,7 +22,7 @@ import (
 // isLarge reports whether a bucket does not fit into memory, and is merged.
 func (d *parted) isLarge(id uint32) bool {
 	return d.Conf.Partitioning.Kind != model.PartitionShuffled &&
-		bucketCopies*max(d.size(id), d.widest[id]+d.pages.Partition(id).Widest()) > d.MemoryBytes
+		bucketCopies*max(d.size(id), d.widest[id]+d.pages.Partition(id).Widest(), d.keyBytes(id)) > d.MemoryBytes
 }
 
 // merge writes the rows of a large bucket. All of its pages must be in files, so that they can be loaded twice.
@@ -47,7 +47,8 @@ func (d *parted) merge(ctx context.Context, crew *parallel.Crew, id uint32, back
 		if inOrder && bytes.Equal(span.Min, span.Max) {
 			pieces = append(pieces, merge.Piece{Span: span, Rows: p.Rows, Bytes: merge.Decoded(p.Size()), Load: load})
 		} else if err == nil {
-			a.PieceRows = max(p.Rows*d.mergeBytes()/mergedRuns/merge.Decoded(p.Size()), 1)
+			decoded := merge.Decoded(p.Size()) + merge.KeyMemory(p.Rows, d.Conf.KeyBytes)
+			a.PieceRows = max(p.Rows*d.mergeBytes()/mergedRuns/decoded, 1)
 			err = sorted.add(crew, a, key.Bucket, p)
 		}
 		release()

@@ -95,12 +95,21 @@ func newMapper(a *attempt, files outputFiles) (*mapper, error) {
 			m.keys = append(m.keys, leaf)
 		}
 	}
-	if !a.Conf.SortsRuns() {
-		return m, nil
+	if a.Conf.SortsRuns() {
+		err = m.sort()
 	}
-	keyer, err := order.NewKeyer(a.in, a.Conf.SortBy)
+	// If sharing began later, the first run could copy row groups, and the cuts of a value would depend on the memory.
+	if err == nil && a.Conf.Partitioning.TwoLevels {
+		err = m.share()
+	}
+	return m, err
+}
+
+// sort prepares for sorting the rows of each run.
+func (m *mapper) sort() error {
+	keyer, err := order.NewKeyer(m.in, m.Conf.SortBy)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	m.sorter = &sorter{keyer: keyer}
 	for _, leaf := range keyer.Leaves() {
@@ -111,7 +120,7 @@ func newMapper(a *attempt, files outputFiles) (*mapper, error) {
 		}
 		m.sorter.slots = append(m.sorter.slots, slot)
 	}
-	return m, nil
+	return nil
 }
 
 // newHasher returns a hasher for every input leaf. In a partition column "" counts as null, because readers get null

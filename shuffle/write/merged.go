@@ -26,7 +26,8 @@ type mergers struct {
 // fewer than largeMerges others run.
 func (d *fused) withMerger(crew *parallel.Crew, shared bool, pieces []merge.Piece,
 	do func(m *merge.Merger) error) error {
-	if merge.Bytes(pieces) > d.mergeBytes()*largeMerges/int64(d.Threads) {
+	bytes := merge.Bytes(pieces) + merge.KeyMemory(merge.Rows(pieces), d.Conf.KeyBytes)
+	if bytes > d.mergeBytes()*largeMerges/int64(d.Threads) {
 		crew.Enter(d.merging)
 		defer func() { <-d.merging }()
 	}
@@ -61,7 +62,7 @@ func (d *fused) newMerger(shared bool) (*merge.Merger, error) {
 	o.DictionaryBytes = block.DefaultDictionaryBytes
 	return merge.New(merge.Config{
 		Leaves: leaves, Keyer: keyer, Split: shared, Block: o, PieceRows: d.Conf.PieceRows,
-		MemoryBytes: d.mergeBytes(), FS: d.FS, Dir: d.Dir, Attempt: d.Attempt,
+		KeyBytes: d.Conf.KeyBytes, MemoryBytes: d.mergeBytes(), FS: d.FS, Dir: d.Dir, Attempt: d.Attempt,
 		NextFile: d.nextFile,
 	}), nil
 }

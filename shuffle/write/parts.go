@@ -67,8 +67,7 @@ func (d *parted) finish(ctx context.Context) error {
 	d.shrink()
 	d.left = map[uint32]int64{}
 	for _, id := range ids {
-		rows := d.sealer.counts[id].rows + d.pages.Partition(id).ClosedRows()
-		d.left[d.Conf.Partitioning.PartitionOf(d.key(id).Bucket)] += rows
+		d.left[d.Conf.Partitioning.PartitionOf(d.key(id).Bucket)] += d.bucketRows(id)
 	}
 	var err error
 	if slices.ContainsFunc(ids, d.isLarge) {
@@ -134,6 +133,14 @@ func (d *parted) writeAll(ctx context.Context, ids []uint32, back *spills) error
 	})
 }
 
+// bucketRows returns the number of rows of a closed bucket.
+func (d *parted) bucketRows(id uint32) int64 {
+	return d.sealer.counts[id].rows + d.pages.Partition(id).ClosedRows()
+}
+
+// keyBytes estimates the size of the keys of a closed bucket, if they are long.
+func (d *parted) keyBytes(id uint32) int64 { return d.bucketRows(id) * d.Conf.KeyBytes }
+
 // bucketCopies is how often a bucket is in memory while it is arranged: as it was stored, decoded, and encoded again.
 const bucketCopies = 3
 
@@ -141,7 +148,7 @@ const bucketCopies = 3
 func (d *parted) atOnce(ids []uint32) int {
 	largest := int64(1)
 	for _, id := range ids {
-		largest = max(largest, d.size(id))
+		largest = max(largest, d.size(id)+d.keyBytes(id))
 	}
 	room := max(d.MemoryBytes-d.pages.Bytes(), 0)
 	return int(min(int64(d.Threads), max(room/(bucketCopies*largest), 1)))

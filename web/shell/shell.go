@@ -75,7 +75,7 @@ func Job(s model.JobSpec) []string {
 	usual.Out, usual.SparkTable = "", ""
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[model.JobSpec]()) {
 		key, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if f.Anonymous || key == "" || key == "-" || key == "late_types" || slices.Contains(notFlags, key) {
+		if f.Anonymous || key == "" || key == "-" || model.InternalKey(key) || slices.Contains(notFlags, key) {
 			continue
 		}
 		v := reflect.ValueOf(s).FieldByIndex(f.Index)

@@ -18,7 +18,11 @@ func Plan(w io.Writer, e plan.Explanation) error {
 		p.notes(e.Notes)
 		return p.err
 	}
-	p.line("%s, %s execution, codec %s", e.Partitioning, e.Execution, e.Codec)
+	levels := ""
+	if e.TwoLevels {
+		levels = " in two levels"
+	}
+	p.line("%s, %s execution%s, codec %s", e.Partitioning, e.Execution, levels, e.Codec)
 	t := columns("", ">", "", "")
 	figure := func(name string, f plan.Figure, show func(int64) string, note string) {
 		t.AppendRow([]any{name, show(f.Value), kind(f.Kind), note})

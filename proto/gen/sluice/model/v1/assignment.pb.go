@@ -533,6 +533,8 @@ type JobConf struct {
 	RowGroupBytes int64 `protobuf:"varint,7,opt,name=row_group_bytes,json=rowGroupBytes" json:"row_group_bytes,omitempty"`
 	// Number of rows between two cuts of a partition.
 	PieceRows int64 `protobuf:"varint,8,opt,name=piece_rows,json=pieceRows" json:"piece_rows,omitempty"`
+	// The mean length of the keys of sorts and ranges, if they are long; else 0.
+	KeyBytes int64 `protobuf:"varint,560,opt,name=key_bytes,json=keyBytes" json:"key_bytes,omitempty"`
 	// Absolute output directory.
 	Out string `protobuf:"bytes,9,opt,name=out" json:"out,omitempty"`
 	// Absolute directory in which attempts stage files.
@@ -687,6 +689,13 @@ func (x *JobConf) GetRowGroupBytes() int64 {
 func (x *JobConf) GetPieceRows() int64 {
 	if x != nil {
 		return x.PieceRows
+	}
+	return 0
+}
+
+func (x *JobConf) GetKeyBytes() int64 {
+	if x != nil {
+		return x.KeyBytes
 	}
 	return 0
 }
@@ -957,7 +966,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x06select\x18\x04 \x01(\tR\x06select\"O\n" +
 	"\tReadStage\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x03R\x05stage\x12,\n" +
-	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\xa0\n" +
+	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\xbe\n" +
 	"\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
@@ -968,7 +977,8 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x11target_file_bytes\x18\x06 \x01(\x03R\x0ftargetFileBytes\x12&\n" +
 	"\x0frow_group_bytes\x18\a \x01(\x03R\rrowGroupBytes\x12\x1d\n" +
 	"\n" +
-	"piece_rows\x18\b \x01(\x03R\tpieceRows\x12\x10\n" +
+	"piece_rows\x18\b \x01(\x03R\tpieceRows\x12\x1c\n" +
+	"\tkey_bytes\x18\xb0\x04 \x01(\x03R\bkeyBytes\x12\x10\n" +
 	"\x03out\x18\t \x01(\tR\x03out\x12\x1f\n" +
 	"\vstaging_dir\x18\n" +
 	" \x01(\tR\n" +

@@ -129,6 +129,8 @@ type JobSpec struct {
 	OnBadRecord string `protobuf:"bytes,84,opt,name=on_bad_record,json=onBadRecord" json:"on_bad_record,omitempty"`
 	// The types in the text options that Sluice has added for values outside the sample.
 	LateTypes []string `protobuf:"bytes,472,rep,name=late_types,json=lateTypes" json:"late_types,omitempty"`
+	// The keys of the options that have their default because the user has not set them, if the plan may change them.
+	Defaulted []string `protobuf:"bytes,560,rep,name=defaulted" json:"defaulted,omitempty"`
 	// Whether all files of a table are read, and its transaction log is ignored.
 	PlainFiles bool `protobuf:"varint,100,opt,name=plain_files,json=plainFiles" json:"plain_files,omitempty"`
 	// Directory below which directories named column=value are read as columns; empty means each input itself.
@@ -554,6 +556,13 @@ func (x *JobSpec) GetOnBadRecord() string {
 func (x *JobSpec) GetLateTypes() []string {
 	if x != nil {
 		return x.LateTypes
+	}
+	return nil
+}
+
+func (x *JobSpec) GetDefaulted() []string {
+	if x != nil {
+		return x.Defaulted
 	}
 	return nil
 }
@@ -2735,7 +2744,7 @@ var File_sluice_model_v1_job_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1asluice/model/v1/task.proto\"\xff\x10\n" +
+	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1asluice/model/v1/task.proto\"\x9e\x11\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -2798,7 +2807,8 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x06schema\x18S \x01(\tR\x06schema\x12\"\n" +
 	"\ron_bad_record\x18T \x01(\tR\vonBadRecord\x12\x1e\n" +
 	"\n" +
-	"late_types\x18\xd8\x03 \x03(\tR\tlateTypes\x12\x1f\n" +
+	"late_types\x18\xd8\x03 \x03(\tR\tlateTypes\x12\x1d\n" +
+	"\tdefaulted\x18\xb0\x04 \x03(\tR\tdefaulted\x12\x1f\n" +
 	"\vplain_files\x18d \x01(\bR\n" +
 	"plainFiles\x12\x13\n" +
 	"\x04base\x18\x96\x01 \x01(\tR\x04base\x12\x17\n" +

@@ -369,7 +369,13 @@ type Partitioning struct {
 	// The seed of the random order, for the kind shuffled.
 	Seed string `protobuf:"bytes,461,opt,name=seed" json:"seed,omitempty"`
 	// Number of all rows, for the kind shuffled.
-	Rows          int64 `protobuf:"varint,462,opt,name=rows" json:"rows,omitempty"`
+	Rows int64 `protobuf:"varint,462,opt,name=rows" json:"rows,omitempty"`
+	// Whether all values except those in own share pages, for the kind value.
+	TwoLevels bool `protobuf:"varint,560,opt,name=two_levels,json=twoLevels" json:"two_levels,omitempty"`
+	// The paths of the values that have their own pages in every map task.
+	Own [][]byte `protobuf:"bytes,561,rep,name=own" json:"own,omitempty"`
+	// Whether all executors of the job follow own, so that several tasks can write one of these values.
+	OwnSlices     bool `protobuf:"varint,562,opt,name=own_slices,json=ownSlices" json:"own_slices,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -528,6 +534,27 @@ func (x *Partitioning) GetRows() int64 {
 		return x.Rows
 	}
 	return 0
+}
+
+func (x *Partitioning) GetTwoLevels() bool {
+	if x != nil {
+		return x.TwoLevels
+	}
+	return false
+}
+
+func (x *Partitioning) GetOwn() [][]byte {
+	if x != nil {
+		return x.Own
+	}
+	return nil
+}
+
+func (x *Partitioning) GetOwnSlices() bool {
+	if x != nil {
+		return x.OwnSlices
+	}
+	return false
 }
 
 // Steps divide the values of a column into ranges. The number of the range is the coordinate of a value on the curve.
@@ -2680,7 +2707,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x03R\x05index\x123\n" +
 	"\x06chunks\x18\x02 \x03(\v2\x1b.sluice.model.v1.SplitChunkR\x06chunks\x12\x12\n" +
 	"\x04rows\x18\x03 \x01(\x03R\x04rows\x12\x14\n" +
-	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\"\xeb\x03\n" +
+	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\"\xbe\x04\n" +
 	"\fPartitioning\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\f\n" +
 	"\x01n\x18\x02 \x01(\x03R\x01n\x12\x0e\n" +
@@ -2702,7 +2729,12 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\aperiods\x18\xb0\x03 \x03(\tR\aperiods\x12\x15\n" +
 	"\x05parts\x18\xcc\x03 \x01(\x03R\x05parts\x12\x13\n" +
 	"\x04seed\x18\xcd\x03 \x01(\tR\x04seed\x12\x13\n" +
-	"\x04rows\x18\xce\x03 \x01(\x03R\x04rows\"\x1f\n" +
+	"\x04rows\x18\xce\x03 \x01(\x03R\x04rows\x12\x1e\n" +
+	"\n" +
+	"two_levels\x18\xb0\x04 \x01(\bR\ttwoLevels\x12\x11\n" +
+	"\x03own\x18\xb1\x04 \x03(\fR\x03own\x12\x1e\n" +
+	"\n" +
+	"own_slices\x18\xb2\x04 \x01(\bR\townSlices\"\x1f\n" +
 	"\x05Steps\x12\x16\n" +
 	"\x06bounds\x18\x01 \x03(\fR\x06bounds\"\xd1\x03\n" +
 	"\aDialect\x12\x1a\n" +

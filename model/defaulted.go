@@ -1,0 +1,34 @@
+package model
+
+import "slices"
+
+// setDefault sets an option without a value to its default, and records its key in Defaulted. The option cannot stay
+// zero, because coordinators of earlier versions plan the jobs in their journal without setting defaults.
+func setDefault[T ~int | ~int64](s *JobSpec, key string, option *T, value T) {
+	if *option != 0 {
+		return
+	}
+	*option = value
+	if !slices.Contains(s.Defaulted, key) {
+		s.Defaulted = append(slices.Clip(s.Defaulted), key)
+	}
+}
+
+// PlansSplits reports whether the user has set neither SplitSize nor OpenCost.
+func (s *JobSpec) PlansSplits() bool {
+	return s.SplitSize == DefaultSplitSize && s.OpenCost == DefaultOpenCost && s.defaulted("split_size", "open_cost")
+}
+
+// PlansSharing reports whether the user has set neither Buckets nor MaxPartitionValues.
+func (s *JobSpec) PlansSharing() bool {
+	return s.Buckets == DefaultBuckets && s.MaxPartitionValues == DefaultMaxPartitionValues &&
+		s.defaulted("buckets", "max_partition_values")
+}
+
+func (s *JobSpec) defaulted(keys ...string) bool {
+	return !slices.ContainsFunc(keys, func(key string) bool { return !slices.Contains(s.Defaulted, key) })
+}
+
+// InternalKey reports whether a field of JobSpec with this JSON key is set by Sluice only: no flag and no job file has
+// it.
+func InternalKey(key string) bool { return key == "late_types" || key == "defaulted" }
