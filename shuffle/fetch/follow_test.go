@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"math/rand/v2"
 	"strings"
 	"sync"
@@ -241,7 +242,7 @@ func TestASlowHolderIsNotSilent(t *testing.T) {
 			sampled, sampleTime = sampled+f.SampleBytes, sampleTime+f.SampleTime
 		}
 		for _, got := range []float64{float64(bytes) / 140, float64(sampled) / sampleTime.Seconds()} {
-			if !(got > 0.95*rate && got < 1.05*rate) {
+			if math.IsNaN(got) || math.Abs(got-rate) > 0.05*rate {
 				t.Errorf("reported %.0f bytes per second, want %d", got, rate)
 			}
 		}
