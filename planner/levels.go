@@ -18,6 +18,8 @@ const (
 	countedSplits = 3
 	countedGroups = 32       // of each split
 	countedRows   = 32 << 10 // of each split
+	// countedShare is the part of a split's row groups that is read at most. In an object store each one takes requests.
+	countedShare  = 4
 	weighedGroups = 256
 	// weighedRanges replaces weighedGroups for other formats than Parquet, where all columns must be parsed.
 	weighedRanges = 16
@@ -84,7 +86,7 @@ func (s *Survey) valuesOfSegment(ctx context.Context, splits []model.Split,
 	splits = spread(splits, countedSplits)
 	for _, split := range splits {
 		all := s.groupsOf(split, files)
-		n := min(countedRows*int64(len(all))/max(split.Rows, 1)+2, countedGroups)
+		n := min(countedRows*int64(len(all))/max(split.Rows, 1)+2, countedGroups, max(int64(len(all))/countedShare, 1))
 		groups := spread(all, int(n))
 		counts, err := s.countValues(ctx, groups, countedRows/int64(max(len(groups), 1)))
 		if err != nil {
