@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -99,7 +100,12 @@ func play(t *testing.T, s scenario, seed uint64) outcome {
 	if s.before != nil {
 		s.before(t, r)
 	}
-	r.cluster = newCluster(t, program, s.coordinators, s.executors)
+	if s.hosts == nil {
+		r.cluster = newCluster(t, program, s.coordinators, s.executors)
+	} else {
+		r.cluster = newClusterOnHosts(t, program, s.executors, s.hosts)
+		r.prepareHosts(s)
+	}
 	r.job = r.submit(r.in, r.out, s.lines...)
 	s.fault(r)
 	end := r.job.end()
@@ -114,7 +120,10 @@ func play(t *testing.T, s scenario, seed uint64) outcome {
 	case code != 0:
 		t.Errorf("the client that waited for the job ended with %d: %s", code, r.job.client.log.String())
 	}
-	o := outcome{fired: r.fired, again: end.stage(0).Lost, stall: r.stall, took: time.Since(r.job.began)}
+	o := outcome{fired: r.fired, again: end.stage(0).Lost, stall: r.stall, took: r.job.client.endedAt.Sub(r.job.began)}
+	if r.limit > 0 && o.took > r.limit {
+		t.Errorf("the job took %v, want at most %v", o.took, r.limit)
+	}
 	for _, st := range end.Stages {
 		o.retries += st.Failed
 	}
@@ -122,7 +131,7 @@ func play(t *testing.T, s scenario, seed uint64) outcome {
 		t.Errorf("%d map outputs were computed again, at most %d were lost", o.again, r.mayRepeat)
 	}
 	if r.failure == "" {
-		sameRows(t, in, r.written)
+		sameRows(t, cmp.Or(r.own, in), r.written, s.directories()...)
 	} else if left, _ := os.ReadDir(r.written); !slices.Equal(names(left), r.untouched) { // the directory may be missing
 		t.Errorf("the job failed; its output should contain %q but contains %q", r.untouched, names(left))
 	}
@@ -135,17 +144,17 @@ func play(t *testing.T, s scenario, seed uint64) outcome {
 }
 
 // sameRows compares input and output with DuckDB.
-func sameRows(t *testing.T, in, out string) {
+func sameRows(t *testing.T, in, out string, partitionBy ...string) {
 	t.Helper()
 	want, err := judge.Input(t.Context(), in)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := judge.Output(t.Context(), out, want, "type")
+	got, err := judge.Output(t.Context(), out, want, partitionBy...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := judge.Compare(t.Context(), want, got, "type"); err != nil {
+	if err := judge.Compare(t.Context(), want, got, partitionBy...); err != nil {
 		t.Errorf("DuckDB: %v", err)
 	}
 }
@@ -222,9 +231,11 @@ func TestChaos(t *testing.T) {
 		}
 		var sum outcome
 		fired, wrong := 0, 0
+		skipped := false
 		for i := range runs {
 			var o outcome
 			ok := t.Run(fmt.Sprintf("%s/%d", strings.ReplaceAll(s.name, " ", "_"), i), func(t *testing.T) {
+				defer func() { skipped = t.Skipped() }()
 				o = play(t, s, seed+uint64(i))
 			})
 			if !ok {
@@ -236,6 +247,10 @@ func TestChaos(t *testing.T) {
 			sum.again += o.again
 			sum.retries += o.retries
 			sum.stall, sum.took = max(sum.stall, o.stall), max(sum.took, o.took)
+		}
+		if skipped {
+			row(s.name, "skipped")
+			continue
 		}
 		row(s.name, runs, fired, wrong, sum.again, sum.retries, sum.stall.Round(10*time.Millisecond),
 			sum.took.Round(100*time.Millisecond))

@@ -23,6 +23,9 @@ type cluster struct {
 	coordinators []*node
 	executors    []*node
 	logs         []*process // of all processes, including those that have ended
+	// On separate hosts: their network, and the words before the program in the command line of a client.
+	network *network
+	client  []string
 }
 
 // node is a coordinator or an executor of the cluster. Its process can be replaced.
@@ -30,17 +33,26 @@ type node struct {
 	*process
 	name, address, data string
 	args                []string
+	// On separate hosts: that of the node, and the words before the program in its command line.
+	host   host
+	prefix []string
 }
 
-// newCluster starts a cluster and returns after every executor has registered.
-func newCluster(t testing.TB, program string, coordinators, executors int) *cluster {
-	t.Helper()
+// emptyCluster returns a cluster without processes.
+func emptyCluster(t testing.TB, program string) *cluster {
 	c := &cluster{t: t, program: program, dir: t.TempDir()}
 	t.Cleanup(func() {
 		if t.Failed() {
 			c.printLogs()
 		}
 	})
+	return c
+}
+
+// newCluster starts a cluster and returns after every executor has registered.
+func newCluster(t testing.TB, program string, coordinators, executors int) *cluster {
+	t.Helper()
+	c := emptyCluster(t, program)
 	var all []string
 	for range coordinators {
 		all = append(all, loopback.Address(t))
@@ -66,8 +78,22 @@ func newCluster(t testing.TB, program string, coordinators, executors int) *clus
 // start starts the process of a node, or starts it again.
 func (c *cluster) start(n *node) {
 	c.t.Helper()
-	n.process = start(c.t, n.name, c.program, n.args...)
-	c.logs = append(c.logs, n.process)
+	n.process = c.launch(n.name, n.prefix, n.args...)
+}
+
+// launch starts the program, after the words of prefix, and keeps its log.
+func (c *cluster) launch(name string, prefix []string, args ...string) *process {
+	c.t.Helper()
+	command := slices.Concat(prefix, []string{c.program}, args)
+	p := start(c.t, name, command[0], command[1:]...)
+	c.logs = append(c.logs, p)
+	return p
+}
+
+// call runs a client and waits for its end.
+func (c *cluster) call(args ...string) (stdout string, err error) {
+	command := slices.Concat(c.client, []string{c.program}, args)
+	return call(c.t, command[0], command[1:]...)
 }
 
 // addresses returns the addresses of all coordinators, in the form of the --coordinator flag.
@@ -108,7 +134,7 @@ func (c *cluster) printLogs() {
 
 // ask runs a verb that prints JSON. It may fail while coordinators are restarted.
 func (c *cluster) ask(into any, args ...string) error {
-	out, err := call(c.t, c.program, append(args, "--coordinator", c.addresses(), "-o", "json")...)
+	out, err := c.call(append(args, "--coordinator", c.addresses(), "-o", "json")...)
 	if err != nil {
 		return err
 	}
@@ -122,7 +148,7 @@ func (c *cluster) awaitHealth() {
 			if !n.running() {
 				c.t.Fatalf("%s ended:\n%s", n.name, n.log.String())
 			}
-			_, err := call(c.t, c.program, "health", n.address)
+			_, err := c.call("health", n.address)
 			return err == nil, fmt.Sprint(err)
 		})
 	}
@@ -168,6 +194,7 @@ type executorStatus struct {
 	Addr    string `json:"addr"`
 	Running int    `json:"running"`
 	Outputs int    `json:"map_outputs"`
+	Why     string `json:"why"`
 }
 
 func (c *cluster) awaitExecutors(n int) {

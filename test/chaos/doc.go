@@ -6,6 +6,9 @@
 // output than in the input, if more work was repeated than necessary, or if the fault had no effect, because such a run
 // tests nothing.
 //
+// The scenarios whose names begin with "hosts:" give every process a network namespace, and need root, iproute2 and
+// util-linux; without the right to create namespaces they are skipped.
+//
 // `go test ./chaos` runs a few of them once. SLUICE_CHAOS=N runs all of them N times and prints a table (`make
 // chaos`).
 package chaos

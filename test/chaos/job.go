@@ -42,6 +42,8 @@ type stageStatus struct {
 	Done   int `json:"done"`
 	Failed int `json:"failed_attempts"`
 	Lost   int `json:"lost_outputs"`
+
+	MostRunning int `json:"most_running"`
 }
 
 func (s jobStatus) ended() bool {
@@ -56,18 +58,20 @@ func (s jobStatus) stage(n int) stageStatus {
 	return stageStatus{}
 }
 
-// submit submits the job, with further lines of the job file if any are given.
+// submit submits the job, with further lines of the job file if any are given. They replace those with the same key.
 func (c *cluster) submit(in, out string, lines ...string) *job {
 	c.t.Helper()
 	file := filepath.Join(c.t.TempDir(), "job.yaml")
-	text := fmt.Sprintf(
-		"input: [%s]\nout: %s\npartition_by: [type]\nsplit_size: 1MiB\nopen_cost: 64KiB\ntarget_file_size: 1MiB\n%s\n",
-		in, out, strings.Join(lines, "\n"))
+	usual := []string{"partition_by: [type]", "split_size: 1MiB", "open_cost: 64KiB", "target_file_size: 1MiB"}
+	usual = slices.DeleteFunc(usual, func(line string) bool {
+		key, _, _ := strings.Cut(line, " ")
+		return slices.ContainsFunc(lines, func(given string) bool { return strings.HasPrefix(given, key) })
+	})
+	text := fmt.Sprintf("input: [%s]\nout: %s\n%s\n", in, out, strings.Join(append(usual, lines...), "\n"))
 	if err := os.WriteFile(file, []byte(text), 0o666); err != nil {
 		c.t.Fatal(err)
 	}
-	p := start(c.t, "submit", c.program, "submit", "-f", file, "--coordinator", c.addresses(), "--wait")
-	c.logs = append(c.logs, p)
+	p := c.launch("submit", c.client, "submit", "-f", file, "--coordinator", c.addresses(), "--wait")
 	return &job{c: c, out: out, client: p, began: time.Now()}
 }
 

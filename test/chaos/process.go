@@ -25,12 +25,13 @@ const (
 
 // process is a running program.
 type process struct {
-	t      testing.TB
-	name   string
-	cmd    *exec.Cmd
-	log    buffer
-	stdout buffer
-	ended  chan struct{}
+	t       testing.TB
+	name    string
+	cmd     *exec.Cmd
+	log     buffer
+	stdout  buffer
+	ended   chan struct{}
+	endedAt time.Time // valid after ended is closed
 }
 
 // start starts the program. It is killed at the end of the test.
@@ -49,6 +50,7 @@ func start(t testing.TB, name, program string, args ...string) *process {
 	go func() {
 		defer close(p.ended)
 		_ = p.cmd.Wait() // tests that need the result read the exit code
+		p.endedAt = time.Now()
 	}()
 	t.Cleanup(func() {
 		p.signal(syscall.SIGKILL)

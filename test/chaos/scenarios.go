@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -17,6 +18,7 @@ type run struct {
 	*cluster
 	rnd   *rand.Rand
 	in    string // the input
+	own   string // the input, if the scenario has made one with other rows
 	out   string // the output, as in the job file
 	job   *job
 	store *store // nil if the scenario has none
@@ -27,6 +29,7 @@ type run struct {
 
 	fired bool          // the fault had an effect
 	stall time.Duration // the longest time without a leader
+	limit time.Duration // if set, the longest time that the job may take
 	// mayRepeat is the number of map outputs that may be computed again; -1 for any number.
 	mayRepeat int
 	// failure is the expected message of a job that has to fail; untouched are the names that its output must then
@@ -42,9 +45,19 @@ type scenario struct {
 	executors    int
 	smoke        bool // it is part of TestSmoke
 	long         bool // it needs a job that runs for a longer time
+	flat         bool // its lines make an output without directories
 	lines        []string
+	hosts        *hosts                     // nil for a cluster on loopback
 	before       func(t *testing.T, r *run) // runs before the cluster starts
 	fault        func(r *run)
+}
+
+// directories returns the columns that become directories of the output.
+func (s scenario) directories() []string {
+	if s.flat {
+		return nil
+	}
+	return []string{"type"}
 }
 
 // some returns a random number from lo to hi.
@@ -67,7 +80,7 @@ func (r *run) whileReducing() jobStatus {
 	return r.job.until("reducing", func(s jobStatus) bool { return s.stage(1).Tasks > 0 })
 }
 
-var scenarios = append(inside, outside...)
+var scenarios = slices.Concat(inside, outside, onHosts)
 
 // inside are the scenarios whose fault is in the cluster.
 var inside = []scenario{
