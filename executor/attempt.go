@@ -38,8 +38,23 @@ func (e *Executor) start(a model.Assignment) {
 	}
 	e.attempts.Go(func() {
 		defer cancel()
-		e.run(ctx, a)
+		e.runInTurn(ctx, a)
 	})
+}
+
+// runInTurn is run within Config.MaxReducing. Map attempts never wait, because reduce attempts may wait for them.
+func (e *Executor) runInTurn(ctx context.Context, a model.Assignment) {
+	if a.Spec.Kind == model.TaskReduce {
+		select {
+		case e.reducing <- struct{}{}:
+			defer func() { <-e.reducing }()
+		case <-ctx.Done():
+			e.finish(a.Attempt, model.AttemptResult{}, "",
+				model.Failf(model.ReasonKilled, "attempt %s was cancelled before it began", a.Attempt))
+			return
+		}
+	}
+	e.run(ctx, a)
 }
 
 // rowsOf returns the number of rows that an attempt has to process, or 0 if it is not known.

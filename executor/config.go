@@ -59,6 +59,9 @@ type Config struct {
 	Slots   int
 	Memory  int64 // bytes for all attempts together
 	Log     *slog.Logger
+	// MaxReducing limits the reduce attempts that have begun, each of which keeps some files open. Further ones wait for
+	// their turn. 0 means no limit.
+	MaxReducing int
 	// DuckDB is the version of the DuckDB that Run starts for queries; empty if there is none. Commands reports that Run
 	// also starts commands.
 	DuckDB   string

@@ -2,11 +2,13 @@ package executor
 
 import (
 	"errors"
+	"os"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/message"
 )
 
@@ -53,6 +55,42 @@ func TestAStalledExecutorReportsWhyAndIsSilent(t *testing.T) {
 		s, _ = r.register(2)
 		if h, ok := (<-s.up).(message.Heartbeat); !ok || h.Stalled != "" {
 			t.Errorf("got %+v, want an ordinary heartbeat", h)
+		}
+	})
+}
+
+func TestReduceAttemptsWaitForOpenFiles(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := open(t, t.TempDir())
+		c := r.ex.c
+		c.MaxReducing = 1
+		var err error
+		if r.ex, err = New(c); err != nil {
+			t.Fatal(err)
+		}
+		r.run()
+		s, _ := r.register(1)
+		id := func(i int) model.AttemptID { return model.AttemptID{Task: model.TaskID{Job: "j", Index: i}} }
+		begun := func() int {
+			synctest.Wait()
+			dirs, err := os.ReadDir(jobDir(r.dir, "j"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			return len(dirs)
+		}
+		for i, kind := range []model.TaskKind{model.TaskReduce, model.TaskReduce, model.TaskReduce, model.TaskMap} {
+			s.down <- message.Assign{Assignment: model.Assignment{Attempt: id(i), Spec: model.TaskSpec{Kind: kind}}}
+			synctest.Wait()
+		}
+		s.down <- message.Revoke{Attempt: id(1)}
+		if n := begun(); n != 2 {
+			t.Errorf("%d attempts have begun, want one reduce attempt and the map attempt", n)
+		}
+		close(r.release)
+		synctest.Wait()
+		if n := len(s.up); n != 3 {
+			t.Errorf("%d reports, want those of the 3 attempts that were not revoked", n)
 		}
 	})
 }

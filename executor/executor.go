@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"path/filepath"
 	"sync"
@@ -53,6 +54,7 @@ type Executor struct {
 	left     chan struct{} // closed when Run has to return because the executor leaves
 	leftOnce sync.Once
 	copying  chan struct{} // a semaphore: one element for each copy in progress
+	reducing chan struct{} // a semaphore: one element for each reduce attempt that has begun
 	attempts sync.WaitGroup
 }
 
@@ -83,6 +85,7 @@ func New(c Config) (*Executor, error) {
 		forgotten: map[model.JobID]bool{},
 		wake:      make(chan struct{}, 1),
 		left:      make(chan struct{}),
+		reducing:  make(chan struct{}, cmp.Or(c.MaxReducing, math.MaxInt32)),
 		copying:   make(chan struct{}, maxParallelCopies),
 	}, nil
 }

@@ -176,7 +176,7 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 			up.Store(connected)
 			health.SetReady(connected)
 		},
-		DuckDB: version, Commands: o.AllowExec, Protected: protected,
+		DuckDB: version, Commands: o.AllowExec, Protected: protected, MaxReducing: process.MaxReducing(),
 	})
 	if err != nil {
 		return errors.Join(err, members.Close())

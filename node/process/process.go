@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-engine/sluice/executor"
 	"github.com/sluice-engine/sluice/internal/memory"
+	"github.com/sluice-engine/sluice/internal/openfiles"
 	"github.com/sluice-engine/sluice/internal/scratch"
 )
 
@@ -51,3 +52,7 @@ func AttemptMemory(limit int64) int64 {
 	const fixed = 128 << 20 // the program, and the states of codecs
 	return max(min(limit/2, (limit-fixed)/3*2), executor.MinMemory)
 }
+
+// MaxReducing returns how many reduce attempts may write at a time. Each has three open files: an output file, its
+// manifest, and the directory that it syncs. With the files that are read, they take 5/8 of the limit of the process.
+func MaxReducing() int { return max(openfiles.Share()/2, 1) }
