@@ -135,12 +135,13 @@ var onHosts = []scenario{
 		}}, fault: func(r *run) {
 			r.fired = r.attemptsFail(0).stage(0).Tasks > 2*256
 		}},
-	{name: "hosts: a holder leaves", executors: 3, hosts: &hosts{network: slowReading, executor: patient}, fault: func(r *run) {
-		r.whileReading()
-		r.executors[0].signal(syscall.SIGTERM)
-		r.attemptsFail(1) // that of the executor itself
-		r.fired = strings.Contains(r.executors[0].log.String(), "msg=leaving")
-	}},
+	{name: "hosts: a holder leaves", executors: 3, hosts: &hosts{network: slowReading, executor: patient},
+		fault: func(r *run) {
+			r.whileReading()
+			r.executors[0].signal(syscall.SIGTERM)
+			r.attemptsFail(1) // that of the executor itself
+			r.fired = strings.Contains(r.executors[0].log.String(), "msg=leaving")
+		}},
 	{name: "hosts: a holder dies, with copies", executors: 3, lines: withCopies, hosts: &hosts{}, fault: func(r *run) {
 		// The copies are made at full speed, and the reduce tasks are slowed down as soon as they exist.
 		maps := r.whileReducing().stage(0).Tasks
