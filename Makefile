@@ -323,7 +323,7 @@ sim-feeds: ## Divide FEEDS (2000) random feeds among jobs, and compare each data
 	done
 
 .PHONY: scale
-scale: ## Measure the coordinator with 1,000 simulated executors (docs/scale.md)
+scale: ## Measure the coordinator with 1,000 simulated executors (docs/internals/scale.md)
 	go run ./sim/scale
 
 SWEEP ?= 300

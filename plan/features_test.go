@@ -129,7 +129,7 @@ var decisions = map[string]decision{
 	"FileName=" + string(model.BucketFileName): ignored("it is a pattern like all others"),
 }
 
-const advice = "decide whether executors that do not know it would change data, and add the decision to this test; see docs/contributing.md#change-what-tasks-do"
+const advice = "decide whether executors that do not know it would change data, and add the decision to this test; see docs/internals/contributing.md#change-what-tasks-do"
 
 // TestNewPartsOfAPlanNeedADecision requires a decision for all that was added to a plan since the first release, and
 // checks that Features follows it.

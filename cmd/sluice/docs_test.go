@@ -12,7 +12,7 @@ import (
 )
 
 // docsPath is the reference of the command line. The program writes all of it.
-const docsPath = "../../docs/cli-reference.md"
+const docsPath = "../../docs/reference/commands.md"
 
 const docsPage = `# Command line reference
 

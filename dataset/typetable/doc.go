@@ -1,3 +1,3 @@
-// Package typetable contains the test that writes docs/type-support.md: a table with the result of converting every
+// Package typetable contains the test that writes docs/reference/types.md: a table with the result of converting every
 // type to every format. A format is added with an entry in the test's list of formats.
 package typetable

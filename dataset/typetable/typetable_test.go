@@ -32,9 +32,9 @@ import (
 	"github.com/sluice-engine/sluice/verify"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write docs/type-support.md anew")
+var rewrite = flag.Bool("rewrite", false, "write docs/reference/types.md anew")
 
-const page = "../../docs/type-support.md"
+const page = "../../docs/reference/types.md"
 
 // format is a column of the first table. cell converts a type with this format, from a Parquet file with a column "c"
 // of that type, and returns a short description of the result. If the result is wrong, it fails the test.

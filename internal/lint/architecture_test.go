@@ -49,15 +49,15 @@ func checkPackageTable(table string, packages []string) (problems []string) {
 
 func architecture(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "architecture.md"))
+	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "internals", "architecture.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return string(text)
 }
 
-// TestEveryPackageIsInTheArchitecture checks the table of packages in docs/architecture.md. Generated packages have no
-// row.
+// TestEveryPackageIsInTheArchitecture checks the table of packages in docs/internals/architecture.md. Generated
+// packages have no row.
 func TestEveryPackageIsInTheArchitecture(t *testing.T) {
 	var packages []string
 	for _, s := range sources(t) {
@@ -66,15 +66,15 @@ func TestEveryPackageIsInTheArchitecture(t *testing.T) {
 		}
 	}
 	for _, p := range checkPackageTable(architecture(t), packages) {
-		t.Errorf("docs/architecture.md: %s", p)
+		t.Errorf("docs/internals/architecture.md: %s", p)
 	}
 }
 
 // TestEveryRecordIsLinked checks that each architecture decision record is in the index, and that the package that it
-// concerns names it: in its row of docs/architecture.md or in a comment.
+// concerns names it: in its row of docs/internals/architecture.md or in a comment.
 func TestEveryRecordIsLinked(t *testing.T) {
 	root := filepath.Join("..", "..")
-	index, err := os.ReadFile(filepath.Join(root, "docs", "adr", "README.md"))
+	index, err := os.ReadFile(filepath.Join(root, "docs", "internals", "adr", "README.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,17 +87,17 @@ func TestEveryRecordIsLinked(t *testing.T) {
 			named = append(named, adrFile.FindAllString(s.file.Doc.Text(), -1)...)
 		}
 	}
-	records, err := filepath.Glob(filepath.Join(root, "docs", "adr", "[0-9]*.md"))
+	records, err := filepath.Glob(filepath.Join(root, "docs", "internals", "adr", "[0-9]*.md"))
 	if err != nil || len(records) < 30 {
 		t.Fatalf("%d records found: %v", len(records), err)
 	}
 	for _, r := range records {
 		name := filepath.Base(r)
 		if !strings.Contains(string(index), "("+name+")") {
-			t.Errorf("docs/adr/README.md has no row for %s", name)
+			t.Errorf("docs/internals/adr/README.md has no row for %s", name)
 		}
 		if !slices.Contains(named, name) {
-			t.Errorf("no package names %s: link it in the package's row of docs/architecture.md", name)
+			t.Errorf("no package names %s: link it in the package's row of docs/internals/architecture.md", name)
 		}
 	}
 }

@@ -25,7 +25,8 @@ func directRequirements(text string) []string {
 	return out
 }
 
-// TestDependenciesAreExplained compares docs/dependencies.md with the direct requirements of the product and its tests.
+// TestDependenciesAreExplained compares docs/internals/dependencies.md with the direct requirements of the product and
+// its tests.
 func TestDependenciesAreExplained(t *testing.T) {
 	read := func(name string) string {
 		text, err := os.ReadFile(filepath.Join("..", "..", filepath.FromSlash(name)))
@@ -39,17 +40,17 @@ func TestDependenciesAreExplained(t *testing.T) {
 		t.Fatalf("only %d modules found in go.mod", len(required))
 	}
 	var explained []string
-	for _, m := range codeInRow.FindAllStringSubmatch(read("docs/dependencies.md"), -1) {
+	for _, m := range codeInRow.FindAllStringSubmatch(read("docs/internals/dependencies.md"), -1) {
 		explained = append(explained, m[1])
 	}
 	for _, m := range required {
 		if m != module && !slices.Contains(explained, m) {
-			t.Errorf("docs/dependencies.md does not explain %s, which go.mod requires: add a row", m)
+			t.Errorf("docs/internals/dependencies.md does not explain %s, which go.mod requires: add a row", m)
 		}
 	}
 	for i, m := range explained {
 		if !slices.Contains(required, m) || slices.Contains(explained[:i], m) {
-			t.Errorf("docs/dependencies.md has a row for %s, which go.mod does not require, or two rows: remove it", m)
+			t.Errorf("docs/internals/dependencies.md has two rows for %s, or go.mod does not require it: remove a row", m)
 		}
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// proofs are what a line of docs/failure-model.md may name: tests by package, the scenarios of test/chaos, and
-// the scripts of the core.
+// proofs are what a line of docs/internals/failure-model.md may name: tests by package, the scenarios of test/chaos,
+// and the scripts of the core.
 type proofs struct {
 	packages map[string][]string // test functions by directory
 	chaos    []string
@@ -120,14 +120,14 @@ func (p *proofs) hasTest(pkg, name string) bool {
 	return false
 }
 
-// TestFailureModelNamesItsTests holds docs/failure-model.md to its word: each line names what shows it, and that
-// exists.
+// TestFailureModelNamesItsTests holds docs/internals/failure-model.md to its word: each line names what shows it, and
+// that exists.
 func TestFailureModelNamesItsTests(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile(filepath.Join(root, "docs", "failure-model.md"))
+	text, err := os.ReadFile(filepath.Join(root, "docs", "internals", "failure-model.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,8 +18,8 @@ import (
 
 const module = "github.com/sluice-engine/sluice"
 
-// floors are the layers of the code, from the top down (docs/architecture.md). A package may import packages of its own
-// floor and of lower ones. It belongs to the longest of these names that is a prefix of its path.
+// floors are the layers of the code, from the top down (docs/internals/architecture.md). A package may import packages
+// of its own floor and of lower ones. It belongs to the longest of these names that is a prefix of its path.
 var floors = []floor{
 	{formerFloor, formerPaths},
 	{"program", []string{"cmd", "client", "sim/simulate", "sim/scale", "bench/floor"}},

@@ -253,8 +253,8 @@ func TestChunksThatContradictThemselvesAreRefused(t *testing.T) {
 	}
 }
 
-// TestTheBytesOfAPieceStay compares a piece with the bytes in docs/shuffle-format.md. If it fails, the format has
-// changed, and FormatVersion must change too.
+// TestTheBytesOfAPieceStay compares a piece with the bytes in docs/internals/shuffle-format.md. If it fails, the format
+// has changed, and FormatVersion must change too.
 func TestTheBytesOfAPieceStay(t *testing.T) {
 	leaves := []*schema.Column{leafNamed(t, "required.int32"), leafNamed(t, "optional.string")}
 	numbers, texts := vector.New(leaves[0]), vector.New(leaves[1])

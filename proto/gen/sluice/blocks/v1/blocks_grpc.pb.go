@@ -32,7 +32,7 @@ const (
 type BlockServiceClient interface {
 	// Fetch streams the pieces of one range of partitions from several map outputs. A reduce task calls it once for each
 	// executor, with the content subtype "sluice-blocks": the request is protobuf, and each response is one frame of raw
-	// bytes, as described in docs/protocol.md.
+	// bytes, as described in docs/internals/protocol.md.
 	//
 	// Pieces arrive in the order of (key, source, segment, seq). After them one frame for each source marks the end of
 	// the source, and a last one the end of the stream. A stream that ends without it is broken. After a broken stream or
@@ -88,7 +88,7 @@ type BlockService_FetchClient = grpc.ServerStreamingClient[FetchResponse]
 type BlockServiceServer interface {
 	// Fetch streams the pieces of one range of partitions from several map outputs. A reduce task calls it once for each
 	// executor, with the content subtype "sluice-blocks": the request is protobuf, and each response is one frame of raw
-	// bytes, as described in docs/protocol.md.
+	// bytes, as described in docs/internals/protocol.md.
 	//
 	// Pieces arrive in the order of (key, source, segment, seq). After them one frame for each source marks the end of
 	// the source, and a last one the end of the stream. A stream that ends without it is broken. After a broken stream or
