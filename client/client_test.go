@@ -94,7 +94,7 @@ func TestBatchesOfManyWritersBecomeADataset(t *testing.T) {
 	// Two files in each partition: one is enough, once.
 	for run, want := range []string{"", "no partition"} {
 		r, err := Compact(t.Context(), out, 0, o)
-		if err != nil || !strings.HasPrefix(r.Nothing, want) || want == "" && (r.RowsOut != 120_000 || r.FilesOut != 3) {
+		if err != nil || !strings.HasPrefix(r.Nothing, want) || (want == "" && (r.RowsOut != 120_000 || r.FilesOut != 3)) {
 			t.Errorf("compaction %d: %+v, %v", run, r, err)
 		}
 	}

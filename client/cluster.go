@@ -200,7 +200,8 @@ func (c *Cluster) Logs(ctx context.Context, id JobID, follow bool, each func(Log
 		seen := 0
 		return jobs.Logs(ctx, id, follow, func(lines []LogLine) error {
 			for _, l := range lines {
-				if seen++; seen <= told {
+				seen++
+				if seen <= told {
 					continue
 				}
 				told = seen
@@ -252,9 +253,14 @@ func (c *Cluster) again(ctx context.Context, tried *transport.JobsClient, err er
 	defer c.mu.Unlock()
 	var none *transport.NotLeader
 	silent := errors.Is(err, context.DeadlineExceeded)
-	unreachable := errors.Is(err, transport.ErrUnavailable) && !errors.As(err, &none)
-	c.answered = c.answered || !unreachable && !silent
-	if ctx.Err() != nil || !errors.Is(err, transport.ErrUnavailable) && !silent || unreachable && !c.answered {
+	unavailable := errors.Is(err, transport.ErrUnavailable)
+	unreachable := unavailable && !errors.As(err, &none)
+	if !unreachable && !silent {
+		c.answered = true
+	}
+	retryable := unavailable || silent
+	neverReached := unreachable && !c.answered
+	if ctx.Err() != nil || !retryable || neverReached {
 		return false
 	}
 	return c.jobs != tried || c.connect() == nil

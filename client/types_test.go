@@ -91,7 +91,8 @@ func declarations(src []byte) []string {
 	for _, line := range strings.Split(string(src), "\n") {
 		line = strings.TrimPrefix(line, "//\t")
 		line, _, _ = strings.Cut(line, "//")
-		if line = strings.Join(strings.Fields(line), " "); line != "" {
+		line = strings.Join(strings.Fields(line), " ")
+		if line != "" {
 			out = append(out, line)
 		}
 	}

@@ -359,7 +359,9 @@ func (co *Coordinator) plan(a core.PlanJob) {
 			continue
 		}
 		slots += e.Slots
-		if each := e.Memory / int64(max(e.Slots, 1)); memory == 0 || each > 0 && each < memory {
+		each := e.Memory / int64(max(e.Slots, 1))
+		isSmaller := each > 0 && each < memory
+		if memory == 0 || isSmaller {
 			memory = each
 		}
 	}

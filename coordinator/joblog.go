@@ -72,7 +72,8 @@ func (l *jobLog) note(e *core.Entry) {
 		delete(l.first, job) // the first job ends, too
 		return
 	}
-	if job = cmp.Or(first, job); text != "" && l.jobs[job] != nil {
+	job = cmp.Or(first, job)
+	if text != "" && l.jobs[job] != nil {
 		l.add(job, e, text)
 		if e.JobEnded != nil {
 			l.jobs[job].Ended = true

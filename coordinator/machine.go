@@ -102,7 +102,8 @@ func (m *Machine) Lines(ctx context.Context, job model.JobID, follow bool, send 
 				return err
 			}
 		}
-		if from = next; ended || !follow {
+		from = next
+		if ended || !follow {
 			return nil
 		}
 		select {

@@ -64,7 +64,8 @@ func (h *history) run(sent []message.ToExecutor, on model.Incarnation, limit int
 		if !ok {
 			continue
 		}
-		if n++; n > limit {
+		n++
+		if n > limit {
 			return
 		}
 		sent = append(sent, h.handle(core.Received{Message: finished(a.Assignment, on)})...)

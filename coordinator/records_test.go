@@ -136,7 +136,8 @@ func TestAHistoryThatHangsIsANoteUntilItAnswers(t *testing.T) {
 		r.ended(job)
 		stop()
 		began := time.Now()
-		if running.Wait(); time.Since(began) != lastTimeout {
+		running.Wait()
+		if time.Since(began) != lastTimeout {
 			t.Errorf("it stopped after %v", time.Since(began))
 		}
 	})

@@ -146,7 +146,11 @@ func (r *rig) run() {
 
 func (r *rig) stop() {
 	r.cancel()
-	if err := <-r.done; !r.left && !errors.Is(err, context.Canceled) || r.left && err != nil {
+	var want error
+	if !r.left {
+		want = context.Canceled
+	}
+	if err := <-r.done; !errors.Is(err, want) {
 		r.t.Errorf("Run ended with %v", err)
 	}
 	if err := r.space.Close(); err != nil {

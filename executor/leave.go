@@ -87,8 +87,13 @@ func (e *Executor) mustEnd(now time.Time) bool {
 	case l.disconnected.IsZero():
 		l.disconnected = now
 	}
-	return !now.Before(l.until) || !l.disconnected.IsZero() &&
-		(!e.holds() || now.Sub(l.disconnected) >= leaveWithoutSession)
+	if !now.Before(l.until) {
+		return true
+	}
+	if l.disconnected.IsZero() {
+		return false
+	}
+	return !e.holds() || now.Sub(l.disconnected) >= leaveWithoutSession
 }
 
 // giveBack stops the attempts that will not end in time.

@@ -60,7 +60,8 @@ func (e *Executor) forget(job model.JobID) {
 	e.mu.Lock()
 	if !e.forgotten[job] {
 		e.forgotten[job] = true
-		if e.order = append(e.order, job); len(e.order) > maxForgotten {
+		e.order = append(e.order, job)
+		if len(e.order) > maxForgotten {
 			delete(e.forgotten, e.order[0])
 			e.order = e.order[1:]
 		}

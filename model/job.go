@@ -255,7 +255,8 @@ type JobSpec struct {
 // Waits returns whether the job waits for its output, and how long; 0 means without a limit.
 func (s *JobSpec) Waits() (limit time.Duration, ok bool) {
 	limit, err := time.ParseDuration(s.Wait)
-	return limit, s.Wait == "true" || err == nil && limit > 0
+	limited := err == nil && limit > 0
+	return limit, s.Wait == "true" || limited
 }
 
 // Compressions are the codec names of --compression.
@@ -305,10 +306,12 @@ func (s JobSpec) Next(end JobStatus) (next JobSpec, ok bool) { return s.NextOf(s
 
 // NextOf is Next for a job that continues the work of s itself.
 func (s JobSpec) NextOf(last JobSpec, end JobStatus) (next JobSpec, ok bool) {
-	if next, ok = last.WithoutDamaged(end); ok {
+	next, ok = last.WithoutDamaged(end)
+	if ok {
 		return next, true
 	}
-	if next, ok = last.withType(end, s.Types); ok {
+	next, ok = last.withType(end, s.Types)
+	if ok {
 		return next, true
 	}
 	return last.checkingFirst(end)

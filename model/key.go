@@ -37,7 +37,8 @@ func (s *JobSpec) Repeats(earlier *JobSpec) bool {
 // outputOf returns the same text for all spellings of a path or a URL. It does not resolve links.
 func outputOf(out string) string {
 	scheme, rest, isURL := strings.Cut(out, "://")
-	switch scheme = strings.ToLower(scheme); {
+	scheme = strings.ToLower(scheme)
+	switch {
 	case !isURL:
 		return path.Clean(out)
 	case scheme == "file":

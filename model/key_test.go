@@ -39,7 +39,8 @@ func TestRepeatsComparesOutputs(t *testing.T) {
 		if got := a.Repeats(&b); got != c.want {
 			t.Errorf("%s repeats %s: %v, want %v", c.a, c.b, got, c.want)
 		}
-		if a.Key, b.Key = "", ""; a.Repeats(&b) {
+		a.Key, b.Key = "", ""
+		if a.Repeats(&b) {
 			t.Errorf("%s repeats %s without a key", c.a, c.b)
 		}
 	}

@@ -67,7 +67,8 @@ func (s *JobSpec) SettleTime() time.Duration {
 
 // normalizeLanding sets the defaults of a job that reads new files.
 func (s *JobSpec) normalizeLanding() {
-	if s.New = s.New || s.FromNow || s.Again; s.New {
+	s.New = s.New || s.FromNow || s.Again
+	if s.New {
 		s.Mode = cmp.Or(s.Mode, ModeAppend)
 		s.MergeSchema = true
 	}

@@ -23,7 +23,7 @@ func TestPathsInJSON(t *testing.T) {
 		{&JobConf{Out: "/\xff", StagingDir: "/\xff/s"}, ""},
 	} {
 		got, err := json.Marshal(c.value)
-		if err != nil || c.want != "" && string(got) != c.want {
+		if err != nil || (c.want != "" && string(got) != c.want) {
 			t.Errorf("got %s, %v, want %s", got, err, c.want)
 		}
 		again := reflect.New(reflect.TypeOf(c.value).Elem()).Interface()

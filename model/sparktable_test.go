@@ -37,7 +37,7 @@ func TestSparkTableNeedsBuckets(t *testing.T) {
 	} {
 		s := table(c.change)
 		err := s.Validate()
-		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
+		if (err != nil) != (c.want != "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%+v: %v, want %q", s, err, c.want)
 		}
 	}

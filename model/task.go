@@ -176,7 +176,8 @@ const PiecesPerUnit = 8
 // smaller: those whose rows a reduce task puts in order, and those of files without row groups.
 func (c *JobConf) PieceBytes() int64 {
 	ordered := len(c.SortBy) > 0 || c.Partitioning.Kind == PartitionShuffled
-	decoded := c.Other() || ordered && c.Execution != ExecutionFused
+	merged := ordered && c.Execution != ExecutionFused
+	decoded := c.Other() || merged
 	if !decoded && c.TargetFileBytes/PiecesPerUnit >= c.RowGroupBytes {
 		return c.RowGroupBytes
 	}
@@ -255,7 +256,8 @@ type ReduceRange struct {
 // partition of its bucket, which the first slice reads.
 func (r *ReduceRange) Contains(k PartitionKey) bool {
 	if r.Only != nil {
-		return k == *r.Only || r.Slice == 0 && k.Shared() && k.Bucket == r.Only.Bucket
+		sharesBucket := r.Slice == 0 && k.Shared() && k.Bucket == r.Only.Bucket
+		return k == *r.Only || sharesBucket
 	}
 	if k.Bucket < r.Lo || k.Bucket >= r.Hi {
 		return false

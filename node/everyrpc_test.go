@@ -172,7 +172,7 @@ func TestProcessesAnswerOnlyCallersWithARole(t *testing.T) {
 			if a == codes.Unimplemented {
 				a, b = b, a
 			}
-			if a != c.want || b != c.want && b != codes.Unimplemented {
+			if a != c.want || (b != c.want && b != codes.Unimplemented) {
 				t.Errorf("%s, %s: the answers are %s and %s, want %s", c.name, m, a, b, c.want)
 			}
 		}

@@ -92,7 +92,8 @@ func TestClusterDoesTheSameJob(t *testing.T) {
 		nodetest.Outcome(t, st, out)
 		nodetest.NothingLeft(t, out)
 		f := st.Receipt.Fetch
-		if remote && f.RemoteBytes == 0 || !remote && (f.RemoteBytes > 0 || f.LocalBytes == 0) {
+		onlyLocal := f.RemoteBytes <= 0 && f.LocalBytes != 0
+		if (remote && f.RemoteBytes == 0) || (!remote && !onlyLocal) {
 			t.Errorf("remote=%v: fetched %+v", remote, f)
 		}
 	}

@@ -43,7 +43,8 @@ func nextChange(cluster string, servers int, members []journal.Server, seen []me
 		alive[m.ID] = true
 	}
 	for _, m := range seen {
-		if m.Cluster != "" && m.Cluster != cluster || m.Addr == "" {
+		ofOtherCluster := m.Cluster != "" && m.Cluster != cluster
+		if ofOtherCluster || m.Addr == "" {
 			continue
 		}
 		s := journal.Server{ID: m.ID, Addr: m.Addr}

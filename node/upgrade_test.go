@@ -16,7 +16,7 @@ func TestJobsWithProgramsWaitForAllCoordinators(t *testing.T) {
 	check := func(want string) {
 		t.Helper()
 		err := allRead("a", members, r.known(), 3)
-		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
+		if (err != nil) != (want != "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

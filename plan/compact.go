@@ -83,7 +83,8 @@ func joinBuckets(parts []Compaction) Compaction {
 		if c.Rewrite == 0 {
 			continue
 		}
-		if changed++; changed == 1 {
+		changed++
+		if changed == 1 {
 			all.Why = c.Why
 		}
 		all.Rewrite = all.Rewrite + c.Rewrite

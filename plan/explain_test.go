@@ -116,7 +116,8 @@ func TestExplainCountedPartitions(t *testing.T) {
 	in.Job.Conf.Partitioning = in.Spec.Partitioning()
 	in.Partitions = []PartitionRows{{model.PartitionKey{Bucket: 3}, 40}, {model.PartitionKey{Bucket: 7}, 50},
 		{model.PartitionKey{Bucket: 9}, 934}}
-	if e = Explain(in); !slices.Equal(e.Directories, []Directory{{"", 1024, 2, 10, 10 << 20}}) {
+	e = Explain(in)
+	if !slices.Equal(e.Directories, []Directory{{"", 1024, 2, 10, 10 << 20}}) {
 		t.Errorf("put together: %+v", e.Directories)
 	}
 }

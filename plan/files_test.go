@@ -15,7 +15,8 @@ func TestFileBytesKeepThePromise(t *testing.T) {
 		files, small := int64(0), 0
 		for left := bytes; left > 0; files++ {
 			size := min(FileBytes(left, target), left)
-			if left -= size; float64(size) < 0.75*float64(target) {
+			left -= size
+			if float64(size) < 0.75*float64(target) {
 				small++
 			}
 			if float64(size) > 1.25*float64(target) {

@@ -88,7 +88,8 @@ func (s *Schedule) Cancel(now time.Time, why *model.Failure) {
 func (s *Schedule) record(r model.ScheduleRun) {
 	st := &s.Status
 	if !r.Compaction {
-		if st.Idle = nil; r.Nothing != "" {
+		st.Idle = nil
+		if r.Nothing != "" {
 			st.Idle = &r
 		}
 	}
@@ -119,7 +120,8 @@ func (p *pace) after(r model.ScheduleRun, interval time.Duration) {
 	if r.State == model.JobSucceeded {
 		p.Failures = 0
 	}
-	if p.Next = r.Began.Add(interval); p.Next.Before(r.Ended) {
+	p.Next = r.Began.Add(interval)
+	if p.Next.Before(r.Ended) {
 		p.Next = r.Ended
 	}
 }

@@ -183,7 +183,7 @@ func TestSplitsOfAShuffle(t *testing.T) {
 	}
 	for slots := 1; slots <= 8; slots++ {
 		splits := Splits(files, Packing{SplitSize: 512 << 20, OpenCost: 4 << 20, Slots: slots, Large: true})
-		if slots <= 6 && len(splits) != 8 || len(splits) > 2*slots+6 {
+		if (slots <= 6 && len(splits) != 8) || len(splits) > 2*slots+6 {
 			t.Errorf("%d slots: %d splits", slots, len(splits))
 		}
 		busy := make([]int64, slots) // a slot that is free gets the next split

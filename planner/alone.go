@@ -55,7 +55,9 @@ func spanOf(f *parquet.File, rg int, name, relPath string) span {
 	}
 	info, b := &f.RowGroup(rg).Leaves[leaf], f.Bounds(rg, leaf)
 	s := span{order: page.OrderOf(f.Schema().Column(leaf)), min: slices.Clone(b.Min), max: slices.Clone(b.Max)}
-	s.one = info.NullCount == info.NumValues || info.NullCount == 0 && b.Min != nil && bytes.Equal(b.Min, b.Max)
+	allNull := info.NullCount == info.NumValues
+	allEqual := info.NullCount == 0 && b.Min != nil && bytes.Equal(b.Min, b.Max)
+	s.one = allNull || allEqual
 	return s
 }
 

@@ -156,10 +156,12 @@ func (s *Survey) checkArrow(conf *model.JobConf, out *schema.Schema) error {
 			return model.Failf(model.ReasonUser,
 				"partition_by: column %q is %s, which a directory name cannot contain; partition by another column", name, dt)
 		}
-		if out.Root().FieldIndexByName(name) < 0 || conf.Other() && conf.Format == model.FormatArrow {
+		writesArrow := conf.Other() && conf.Format == model.FormatArrow
+		if out.Root().FieldIndexByName(name) < 0 || writesArrow {
 			continue
 		}
-		if has(dt, arrowOnly) || conf.Other() && has(dt, isDuration) {
+		durationAsText := conf.Other() && has(dt, isDuration)
+		if has(dt, arrowOnly) || durationAsText {
 			return model.Failf(model.ReasonUser,
 				"column %q is %s, which %s files cannot store: write --format arrow, or select other columns with --select", name,
 				dt, s.Spec.Format)

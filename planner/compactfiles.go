@@ -67,7 +67,8 @@ func (c *Compaction) read(ctx context.Context, fsys vfs.FS, spec *model.JobSpec)
 	if err != nil {
 		return err
 	}
-	if c.by = spec.SortWithin; len(c.by) == 0 {
+	c.by = spec.SortWithin
+	if len(c.by) == 0 {
 		c.by = c.recorded()
 	}
 	if len(c.by) == 0 {

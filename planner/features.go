@@ -36,7 +36,8 @@ func (s *Survey) features() ([]model.Feature, error) {
 	for leaf := range s.readSchema().NumColumns() {
 		converts = converts || s.metadata.Converts(s.target, leaf)
 	}
-	if converts || len(s.partitions.Dropped()) > 0 && filemeta.Refines(s.readSchema(), s.KeyValue) {
+	dropsColumns := len(s.partitions.Dropped()) > 0
+	if converts || (dropsColumns && filemeta.Refines(s.readSchema(), s.KeyValue)) {
 		found[model.FeatureTypeMetadata] = true
 	}
 	where, _, err := s.filterLeaves(nil)

@@ -116,15 +116,17 @@ func (t *fitting) empty() *Survey {
 // bySchemas compares the files with the output and with each other.
 func (t *fitting) bySchemas(ctx context.Context) (*Survey, error) {
 	s, err := t.together(ctx, t.files)
+	oneSchema := func() bool { return s.records == nil && len(s.input.kinds) == 1 }
 	switch {
-	case err == nil && (t.output == nil || len(t.files) == 1 || s.records == nil && len(s.input.kinds) == 1):
+	case err == nil && (t.output == nil || len(t.files) == 1 || oneSchema()):
 		return s, nil
 	case err != nil && (!aboutFiles(err) || t.isInOptions(ctx, err)):
 		return nil, err
 	}
 	errs := make([]error, len(t.files))
 	fatal := parallel.Each(ctx, footersAtOnce, len(t.files), func(i int) error {
-		if errs[i] = t.alone(ctx, t.files[i]); aboutFiles(errs[i]) {
+		errs[i] = t.alone(ctx, t.files[i])
+		if aboutFiles(errs[i]) {
 			return nil
 		}
 		return errs[i]
@@ -132,7 +134,8 @@ func (t *fitting) bySchemas(ctx context.Context) (*Survey, error) {
 	if fatal != nil {
 		return nil, fatal
 	}
-	if t.setAsideAll(errs); err == nil && len(t.files) == len(errs) {
+	t.setAsideAll(errs)
+	if err == nil && len(t.files) == len(errs) {
 		return s, nil
 	}
 	return t.most(ctx)

@@ -45,7 +45,8 @@ func exclusionAdvice(found []parquet.Found, formats []model.Format) string {
 	}
 	wanted := formats[0]
 	for _, f := range formats {
-		if count[f] > count[wanted] || count[f] == count[wanted] && f == model.FormatParquet {
+		winsTie := count[f] == count[wanted] && f == model.FormatParquet
+		if count[f] > count[wanted] || winsTie {
 			wanted = f
 		}
 	}
@@ -63,7 +64,8 @@ func exclusionAdvice(found []parquet.Found, formats []model.Format) string {
 		}
 		pattern := "*" + path.Ext(found[i].RelPath)
 		if endings[pattern[1:]] {
-			if pattern = path.Base(found[i].RelPath); names[pattern] {
+			pattern = path.Base(found[i].RelPath)
+			if names[pattern] {
 				pattern = "/" + found[i].RelPath
 			}
 			pattern = strings.NewReplacer(`*`, `\*`, `?`, `\?`, `[`, `\[`, `\`, `\\`).Replace(pattern)

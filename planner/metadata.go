@@ -137,7 +137,8 @@ func (s *Survey) describeNullLists() {
 		}
 	}
 	var changed []string
-	if s.KeyValue, changed = filemeta.WithoutSizes(s.KeyValue, columns); len(changed) > 0 && s.output != nil {
+	s.KeyValue, changed = filemeta.WithoutSizes(s.KeyValue, columns)
+	if len(changed) > 0 && s.output != nil {
 		s.note("column %s is a list of a fixed size in %s, and null in some new rows: the new files have lists of any size, because pandas with pyarrow before version 26 cannot read such nulls; "+
 			"Polars reads both together only after all files were written again by one job", strings.Join(changed, ", "),
 			s.Spec.Out)

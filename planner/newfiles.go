@@ -247,7 +247,8 @@ func StatusOfInput(ctx context.Context, fsys vfs.FS, out, readList, file string)
 // CheckZone refuses a job without --new that adds files of a landing zone to an output that reads this zone: the read
 // list would not show them. It finds only a list in its default place.
 func (s *Survey) CheckZone(ctx context.Context, fsys vfs.FS) error {
-	if s.Spec.New || s.Spec.Mode != model.ModeAppend && s.Spec.Mode != model.ModeOverwritePartitions {
+	keepsRows := s.Spec.Mode == model.ModeAppend || s.Spec.Mode == model.ModeOverwritePartitions
+	if s.Spec.New || !keepsRows {
 		return nil
 	}
 	markers, err := readfs.Markers(ctx, fsys, s.Spec.Out)
@@ -255,7 +256,8 @@ func (s *Survey) CheckZone(ctx context.Context, fsys vfs.FS) error {
 		return err
 	}
 	list, err := landing.Load(ctx, fsys, s.Spec.Out, landing.Dir(s.Spec.Out, ""), markers)
-	if u := new(landing.Unusable); errors.As(err, &u) || err == nil && list == nil {
+	noList := err == nil && list == nil
+	if u := new(landing.Unusable); errors.As(err, &u) || noList {
 		return nil
 	}
 	if err != nil {

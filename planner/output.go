@@ -145,7 +145,8 @@ func (s *Survey) mayBeEmpty() ([]bool, error) {
 		for leaf := range empty {
 			if source := m.Source(leaf); source >= 0 {
 				empty[leaf] = true
-				full[leaf] = full[leaf] || s.records == nil && !k.values[source].empty
+				hasValues := s.records == nil && !k.values[source].empty
+				full[leaf] = full[leaf] || hasValues
 			}
 		}
 	}

@@ -182,7 +182,7 @@ func TestColumnsOfTextThatGetOtherValuesAreNoted(t *testing.T) {
 		}
 		notes := strings.Join(s.Notes, "\n")
 		if got := parquet.Describe(s.Schema.Root().Field(1)); got != c.want || !strings.Contains(notes, c.note) ||
-			c.note == "" && notes != "" {
+			(c.note == "" && notes != "") {
 			t.Errorf("%q after %q: %s, notes %q; want %s, %q", c.added, c.old, got, notes, c.want, c.note)
 		}
 	}

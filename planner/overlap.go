@@ -150,7 +150,7 @@ func (o *comparing) compare(f *parquet.File, rg, leaf int, want []byte) (rows in
 
 func differences(v *vector.Vector, want []byte) (rows int64) {
 	order := page.OrderOf(v.Leaf)
-	same := func(b []byte) bool { return bytes.Equal(b, want) || order.Known() && order.Compare(b, want) == 0 }
+	same := func(b []byte) bool { return bytes.Equal(b, want) || (order.Known() && order.Compare(b, want) == 0) }
 	for i := range v.NumLevels() {
 		b, ok := v.Value(i)
 		switch {

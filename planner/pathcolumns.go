@@ -70,12 +70,14 @@ func (s *Survey) relPaths() []string {
 // takePath prepares the schema for a column that is in files and in directory names if the job takes the directory's
 // value. The column keeps its type in the files if this type can store all values in the directory names.
 func (s *Survey) takePath(name string, found hive.Found) error {
-	if s.Spec.Prefer == model.PreferFile || s.records != nil && s.hasPeriods(name) {
+	if s.Spec.Prefer == model.PreferFile || (s.records != nil && s.hasPeriods(name)) {
 		return nil // the files have the type of periods of pandas, which the names lack
 	}
 	k := slices.IndexFunc(s.input.overlaps, func(o overlap) bool { return o.column == name })
 	used, err := s.usedColumns()
-	if err != nil || k < 0 && s.records == nil || len(used) > 0 && !slices.Contains(used, name) {
+	noOverlap := k < 0 && s.records == nil
+	unused := len(used) > 0 && !slices.Contains(used, name)
+	if err != nil || noOverlap || unused {
 		return err
 	}
 	var with schema.Node

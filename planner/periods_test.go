@@ -59,7 +59,7 @@ func TestPeriodsBecomeTexts(t *testing.T) {
 				spec.Input, spec.Out = []string{in}, filepath.Join(t.TempDir(), "out")
 				spec.NoShuffle = len(spec.PartitionBy) == 0
 				j, err := planned(t, spec)
-				if (err != nil) != (c.want != "") || err != nil && !strings.Contains(err.Error(), c.want) {
+				if (err != nil) != (c.want != "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 					t.Fatalf("got %v, want %q", err, c.want)
 				}
 				if got := slices.Contains(plan.Features(&j), model.FeaturePeriods); got != c.texts {

@@ -61,7 +61,8 @@ func placeDirectories(spec *model.JobSpec, found []parquet.Found) (placing, erro
 		case columns:
 			found[i].RelPath = left + "/" + found[i].RelPath
 		case !slices.Contains(p.unused, left):
-			if p.unused = append(p.unused, left); p.below == "" {
+			p.unused = append(p.unused, left)
+			if p.below == "" {
 				p.below = roots[i]
 			}
 		}

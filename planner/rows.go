@@ -75,7 +75,8 @@ func (s *Survey) eachBatch(ctx context.Context, c *model.SplitChunk, leaves []in
 			b.rows = int(min(s.rowsOfBatch(), rows-b.first))
 			for i, r := range readers {
 				vecs[i], err = r.Next(b.rows)
-				if err == nil && vecs[i].Rows != b.rows || errors.Is(err, io.EOF) {
+				short := err == nil && vecs[i].Rows != b.rows
+				if short || errors.Is(err, io.EOF) {
 					err = model.Failf(model.ReasonInput, "%s: row group %d has fewer rows than its footer states (%d)", c.Path, rg,
 						rows)
 				}

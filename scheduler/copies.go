@@ -74,7 +74,9 @@ type lacking struct {
 // copyOutputs proposes copies, the most needed first: outputs whose holders all leave, of these the outputs that
 // readers wait for, then the largest.
 func (s *Scheduler) copyOutputs(now time.Time, out []Action) []Action {
-	if s.leavers == 0 && s.replicated == 0 || len(s.copyPauses) == 0 && !s.copyDirty {
+	needsNoCopies := s.leavers == 0 && s.replicated == 0
+	unchanged := len(s.copyPauses) == 0 && !s.copyDirty
+	if needsNoCopies || unchanged {
 		return out
 	}
 	s.copyDirty = false
@@ -108,7 +110,8 @@ func (s *Scheduler) staying() []*executor {
 func (s *Scheduler) lackingOutputs(now time.Time, stays []*executor) []lacking {
 	var list []lacking
 	for _, j := range s.jobs {
-		if j.replicas < 2 && s.leavers == 0 || j.doomed != nil || j.parked {
+		needsNoCopies := j.replicas < 2 && s.leavers == 0
+		if needsNoCopies || j.doomed != nil || j.parked {
 			continue
 		}
 		wanted := j.wanted()

@@ -248,7 +248,8 @@ func (j *job) wanted() []bool {
 	}
 	wanted[len(wanted)-1] = true
 	for i := len(wanted) - 1; i > 0; i-- {
-		if !wanted[i] || i < len(j.stages) && j.stages[i].missing == 0 {
+		complete := i < len(j.stages) && j.stages[i].missing == 0
+		if !wanted[i] || complete {
 			continue
 		}
 		for _, n := range j.shapes[i].Needs {
@@ -348,7 +349,10 @@ func (s *Scheduler) Source(id model.AttemptID) (on model.Incarnation, ok bool) {
 func (t *task) source() *executor {
 	var best *executor
 	for _, h := range t.holders {
-		if h.up && !h.lost && (best == nil || best.leaving && !h.leaving) {
+		if !h.up || h.lost {
+			continue
+		}
+		if best == nil || (best.leaving && !h.leaving) {
 			best = h
 		}
 	}

@@ -138,7 +138,10 @@ func (sp *space) serves(st *stage) bool {
 
 // fits reports whether there is room for an attempt with these resources.
 func (sp *space) fits(st *stage, threads int, memory int64) bool {
-	if !sp.serves(st) || st.usesSlot() && (sp.maps >= sp.x.slots || sp.x.lowScratch) {
+	if !sp.serves(st) {
+		return false
+	}
+	if st.usesSlot() && (sp.maps >= sp.x.slots || sp.x.lowScratch) {
 		return false
 	}
 	return sp.threads+threads <= sp.x.threads && (sp.x.memory == 0 || sp.memory+memory <= sp.x.memory)
@@ -162,7 +165,10 @@ func (r *room) pick(t *turn, st *stage, tk *task, hosts []string, not model.Exec
 	for i := range r.of {
 		sp := &r.of[i]
 		x := sp.x
-		if not != "" && x.on.Executor == not || hosts != nil && !slices.Contains(hosts, x.host) {
+		if excluded := not != "" && x.on.Executor == not; excluded {
+			continue
+		}
+		if hosts != nil && !slices.Contains(hosts, x.host) {
 			continue
 		}
 		threads, memory := x.asks(t, st, tk)
@@ -209,7 +215,8 @@ func (r *room) take(st *stage, task int, p place) Launch {
 func (r *room) reserve(st *stage) {
 	best := -1
 	for i := range r.of {
-		if !r.of[i].serves(st) || st.usesSlot() && r.of[i].x.lowScratch {
+		lacksScratch := r.of[i].x.lowScratch && st.usesSlot()
+		if !r.of[i].serves(st) || lacksScratch {
 			continue
 		}
 		if best < 0 || emptier(&r.of[i], &r.of[best]) {

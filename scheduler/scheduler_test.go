@@ -182,7 +182,8 @@ func (h *harness) check() {
 					gone++
 				}
 				for k, x := range t.holders {
-					if x.lost && len(t.holders) > 1 || slices.Contains(t.holders[:k], x) {
+					lostButListed := x.lost && len(t.holders) > 1
+					if lostButListed || slices.Contains(t.holders[:k], x) {
 						h.t.Fatalf("task %s.%d: holders %v", st.id, i, h.s.Holders(st.attemptID(i, t.committed)))
 					}
 					of(x).outputs++
@@ -195,7 +196,8 @@ func (h *harness) check() {
 			}
 			waiting := st.waiting()
 			for n, i := range waiting {
-				if !pending[i] || n > 0 && st.before(waiting[n-1], i) >= 0 {
+				outOfOrder := n > 0 && st.before(waiting[n-1], i) >= 0
+				if !pending[i] || outOfOrder {
 					h.t.Fatalf("stage %s: pending %v", st.id, waiting)
 				}
 				delete(pending, i)
@@ -210,7 +212,7 @@ func (h *harness) check() {
 			h.t.Fatalf("job %s uses %d threads and %d bytes, the books say %d and %d", j.id, threads, memory, j.threads,
 				j.memory)
 		}
-		if l := j.limits; l.Threads > 0 && threads > l.Threads || l.Memory > 0 && memory > l.Memory {
+		if l := j.limits; (l.Threads > 0 && threads > l.Threads) || (l.Memory > 0 && memory > l.Memory) {
 			h.t.Fatalf("job %s uses %d threads and %d bytes, its limits are %+v", j.id, threads, memory, l)
 		}
 	}
@@ -220,7 +222,8 @@ func (h *harness) check() {
 			u.running != len(x.running) || u.outputs != x.outputs || u.bytes != x.bytes {
 			h.t.Fatalf("%s: %+v, the books say %+v", x.on, u, x)
 		}
-		if x.up && (x.usedThreads > x.threads || x.maps > x.slots || x.memory > 0 && x.usedMemory > x.memory) {
+		overMemory := x.memory > 0 && x.usedMemory > x.memory
+		if x.up && (x.usedThreads > x.threads || x.maps > x.slots || overMemory) {
 			h.t.Fatalf("%s gives more than it has: %+v", x.on, x)
 		}
 	}

@@ -215,7 +215,8 @@ func (r *restorer) task(st *stage, i int, ts TaskSnapshot) error {
 		if err != nil {
 			return err
 		}
-		if int(a.State) >= len(attemptStates) || a.State == AttemptRunning && (x.lost || a.Threads < 1 || t.committed >= 0) {
+		cannotRun := x.lost || a.Threads < 1 || t.committed >= 0
+		if int(a.State) >= len(attemptStates) || (a.State == AttemptRunning && cannotRun) {
 			return fmt.Errorf("attempt %d on %s is %d", n, x.on, a.State)
 		}
 		if a.State == AttemptRunning {

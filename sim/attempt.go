@@ -37,7 +37,8 @@ func (x *executor) startAttempt(m message.Assign) {
 		a.a.Sources, a.requests = slices.Clone(a.a.Sources), make([]request, len(a.a.Sources))
 	}
 	if a.a.Spec.Kind == model.TaskMap {
-		if a.scratch = int64(rowBytes); !a.reads {
+		a.scratch = int64(rowBytes)
+		if !a.reads {
 			a.scratch = a.a.Spec.Split.Bytes
 		}
 		x.used += a.scratch

@@ -210,7 +210,8 @@ func (c *checker) resources(on model.Incarnation) {
 			}
 		}
 	}
-	if threads > o.threads || maps > o.slots || o.memory > 0 && memory > o.memory {
+	overMemory := o.memory > 0 && memory > o.memory
+	if threads > o.threads || maps > o.slots || overMemory {
 		c.fail(4, "%s offers %d threads, %d slots and %d bytes, but its attempts use %d, %d and %d", on, o.threads, o.slots,
 			o.memory, threads, maps, memory)
 	}
@@ -414,8 +415,9 @@ func (c *checker) registered(on model.Incarnation) {
 		c.fail(3, "%s registers, but is lost", on)
 	}
 	for other := range c.joined {
-		if _, gone := c.lost[other]; other.Executor == on.Executor &&
-			(other.Number > on.Number || other.Number < on.Number && !gone) {
+		_, gone := c.lost[other]
+		olderAndAlive := other.Number < on.Number && !gone
+		if other.Executor == on.Executor && (other.Number > on.Number || olderAndAlive) {
 			c.fail(5, "%s registers, but %s is newer or not lost", on, other)
 		}
 	}

@@ -56,7 +56,7 @@ func (c *checker) jobEntry(e *core.Entry) {
 // reopened records that a job continues its publish because the client submitted it again.
 func (c *checker) reopened(id model.JobID) {
 	j := c.job(id)
-	if j.ended == nil || !j.gaveUp && !strings.Contains(j.ended.Failure.Message, "could not be removed") {
+	if j.ended == nil || (!j.gaveUp && !strings.Contains(j.ended.Failure.Message, "could not be removed")) {
 		c.fail(5, "job %s continues its publish, but had not ended with an unfinished one", id)
 	}
 	j.rank = rankPublishing
@@ -161,7 +161,8 @@ func (c *checker) published(p *core.PublishMoved) {
 		c.writeAgain(p.Job, j)
 	}
 	j.cleaned = j.cleaned || p.Step == commit.Cleanup
-	if p.Step == commit.Commit || p.Step == commit.Undo && p.Result.Committed {
+	undoFoundCommit := p.Step == commit.Undo && p.Result.Committed
+	if p.Step == commit.Commit || undoFoundCommit {
 		j.committed, j.stopping = true, nil
 	}
 }

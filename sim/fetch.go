@@ -91,7 +91,8 @@ func (a *attempt) step(i int) error {
 	damaged := errors.Is(err, errChecksum) || errors.Is(err, errNotHeld)
 	switch {
 	case damaged:
-		if r.spoilt++; r.spoilt > 1 {
+		r.spoilt++
+		if r.spoilt > 1 {
 			return err
 		}
 	case err != nil && !x.follows && x.w.now-r.since >= time.Second:
@@ -153,7 +154,8 @@ func (x *executor) receive(src model.MapSource, r *request) bool {
 	}
 	f.Bytes += slowBytes
 	r.since = x.w.now
-	if r.steps++; r.steps < slowSteps {
+	r.steps++
+	if r.steps < slowSteps {
 		return false
 	}
 	f.SampleBytes += slowBytes * slowSteps
@@ -189,7 +191,8 @@ func (x *executor) takeFetching() []message.Fetching {
 		}
 	}
 	reports := x.fetching
-	if x.fetching = nil; !x.follows {
+	x.fetching = nil
+	if !x.follows {
 		return nil
 	}
 	return reports

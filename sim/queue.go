@@ -15,7 +15,7 @@ type queue []*event
 func (q queue) Len() int { return len(q) }
 
 func (q queue) Less(i, k int) bool {
-	return q[i].at < q[k].at || q[i].at == q[k].at && q[i].seq < q[k].seq
+	return q[i].at < q[k].at || (q[i].at == q[k].at && q[i].seq < q[k].seq)
 }
 
 func (q queue) Swap(i, k int) { q[i], q[k] = q[k], q[i] }

@@ -34,7 +34,8 @@ func (w *World) newGraph(j *simJob) {
 	for i := range n {
 		s := simStage{program: w.rng.chance(650)}
 		for k := range i {
-			if last := i == n-1; last && !read[k] || w.rng.chance(250) {
+			needsReader := i == n-1 && !read[k] // the last stage reads all results that no other stage reads
+			if needsReader || w.rng.chance(250) {
 				s.needs, read[k] = append(s.needs, k), true
 			}
 		}
@@ -115,7 +116,8 @@ func (j *simJob) compute(id model.AttemptID, in []row) []row {
 	var out []row
 	for _, r := range in {
 		g := rng{seed ^ uint64(uint32(r.id))<<24}
-		if r.hash = uint32(g.next()); g.intn(10) > 0 {
+		r.hash = uint32(g.next())
+		if g.intn(10) > 0 {
 			out = append(out, r)
 		}
 	}

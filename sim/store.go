@@ -47,9 +47,14 @@ func newDirectory(numOld int) *directory {
 func (d *directory) view() []string {
 	var seen []string
 	for name := range d.files {
-		if r := d.record; r != nil &&
-			(!d.commit && slices.Contains(r.add, name) || d.commit && slices.Contains(r.remove, name)) {
-			continue
+		if r := d.record; r != nil {
+			hidden := r.add
+			if d.commit {
+				hidden = r.remove
+			}
+			if slices.Contains(hidden, name) {
+				continue
+			}
 		}
 		seen = append(seen, name)
 	}
@@ -253,7 +258,8 @@ func (s *publishing) next() {
 		err = op(&s.result)
 	}
 	w.check.view(s.j)
-	if s.done++; err == nil && s.done < len(s.ops) {
+	s.done++
+	if err == nil && s.done < len(s.ops) {
 		w.after(w.rng.span(time.Millisecond, 50*time.Millisecond), s.next)
 		return
 	}

@@ -127,7 +127,8 @@ func (w *World) loop() {
 		if len(w.queue) == 0 {
 			w.fail("there are no more events, but these jobs have not ended: %s", w.check.unfinished())
 		}
-		if w.result.Events++; w.result.Events > maxEvents {
+		w.result.Events++
+		if w.result.Events > maxEvents {
 			w.fail("more than %d events: the run is probably in an endless loop; jobs that have not ended: %s", maxEvents,
 				w.check.unfinished())
 		}

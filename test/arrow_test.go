@@ -118,7 +118,8 @@ func TestArrowFilesKeepTheirColumns(t *testing.T) {
 		}
 	}
 	r := sluice(t, "repartition", in, "--no-shuffle", "--out", filepath.Join(dir, "refused"))
-	if r.mustExit(t, 2); !strings.Contains(r.stderr, `column "any" is dense_union`) {
+	r.mustExit(t, 2)
+	if !strings.Contains(r.stderr, `column "any" is dense_union`) {
 		t.Errorf("%s", r)
 	}
 	out := filepath.Join(dir, "parquet")

@@ -106,7 +106,8 @@ func killedAt(t *testing.T, killable, mode, in string, at int) bool {
 	again := map[string]string{"error": idsIn(t, in), "append": sum(before, idsIn(t, in)), "overwrite": idsIn(t, in),
 		"compact":              before,
 		"overwrite_partitions": idsIn(t, in), "widen": sum(before, idsIn(t, in))}[mode]
-	if after != before && after != again || !killed && after != again {
+	undone := killed && after == before
+	if after != again && !undone {
 		t.Errorf("killed at %d: the output holds %s, want %s or %s", at, after, before, again)
 	}
 	return killed
@@ -231,11 +232,14 @@ func killedInBucketAt(t *testing.T, proxy *s3test.Proxy, mode, in, out, dir stri
 	}
 	mustSluice(t, "gc", out, "--older-than", "0")
 	for name := range tree(t, filepath.Dir(dir)) {
-		if strings.Contains(name, "_sluice") || strings.Contains(name, "multipart/") && !strings.HasSuffix(name, "/") {
+		isUploadedPart := strings.Contains(name, "multipart/") && !strings.HasSuffix(name, "/")
+		if strings.Contains(name, "_sluice") || isUploadedPart {
 			t.Errorf("killed at %d: remains in the bucket: %s", at, name)
 		}
 	}
-	if after := idsIn(t, dir); after != before && after != again || !killed && after != again {
+	after := idsIn(t, dir)
+	undone := killed && after == before
+	if after != again && !undone {
 		t.Errorf("killed at %d: the output holds %s, want %s or %s", at, after, before, again)
 	}
 	return killed

@@ -189,7 +189,8 @@ func (f *textFile) pandasDialect(r *rand.Rand) {
 // duckDialect is for COPY of DuckDB.
 func (f *textFile) duckDialect(r *rand.Rand) {
 	f.Arguments = map[string]any{"DELIMITER": pick(r, ",", ";", "\t", "|"), "QUOTE": pick(r, `"`, `"`, `'`)}
-	if f.null = pick(r, "", "", `\N`, "NULL"); f.null != "" {
+	f.null = pick(r, "", "", `\N`, "NULL")
+	if f.null != "" {
 		f.Arguments["NULLSTR"] = f.null
 	}
 	f.Arguments["ESCAPE"] = f.Arguments["QUOTE"]
@@ -216,7 +217,8 @@ func (f *textFile) copyStatement() string {
 	for i, row := range f.Rows {
 		values := make([]string, len(row))
 		for c, v := range row {
-			if values[c] = "NULL"; v != nil {
+			values[c] = "NULL"
+			if v != nil {
 				values[c] = quote(*v, "'")
 			}
 		}

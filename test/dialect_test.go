@@ -159,7 +159,8 @@ func (f *textFile) empty(c int) bool {
 			seen[*f.Rows[i][c]] = true
 		}
 	}
-	return len(seen) == 0 || len(seen) == 1 && (seen["t"] || seen["f"])
+	oneLetter := len(seen) == 1 && (seen["t"] || seen["f"])
+	return len(seen) == 0 || oneLetter
 }
 
 // plain returns a value in one spelling for all types that hold it exactly, and "null" for null.

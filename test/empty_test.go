@@ -50,8 +50,9 @@ func TestNoRowsKeepTheirPartitionColumns(t *testing.T) {
 			flags := append([]string{"--partition-by", "kind"}, flags...)
 			j.mustRepartition(t, in, append([]string{"--where", "id < 0"}, flags...)...)
 			empty, err := filepath.Glob(j.out + "/*.parquet")
-			if err != nil || len(empty) != 1 && !slices.Contains(flags, "--no-shuffle") {
-				t.Fatal(empty, err)
+			wantsOneFile := !slices.Contains(flags, "--no-shuffle")
+			if err != nil || (wantsOneFile && len(empty) != 1) {
+				t.Fatalf("got the files %q, %v; want one without rows", empty, err)
 			}
 			if len(empty) == 1 {
 				got := duckRows(t, "SELECT string_agg(column_name || ' ' || column_type, ',') FROM (DESCRIBE FROM read_parquet('"+

@@ -135,8 +135,8 @@ func (got *tracesOfTest) await(t *testing.T, want ...string) {
 		defer got.mu.Unlock()
 		var names []string
 		for i, s := range got.spans {
-			if hex.EncodeToString(s.GetTraceId()) != parentTrace ||
-				i == 0 && hex.EncodeToString(s.GetParentSpanId()) != parentSpan {
+			wrongParent := i == 0 && hex.EncodeToString(s.GetParentSpanId()) != parentSpan
+			if hex.EncodeToString(s.GetTraceId()) != parentTrace || wrongParent {
 				t.Fatalf("not below the parent: %v", s)
 			}
 			names = append(names, s.GetName())

@@ -40,7 +40,7 @@ func newZone(t *testing.T, layout []string) *zone {
 // inBucket moves the mart to a bucket whose objects are in a directory.
 func (z *zone) inBucket(lake string) *zone {
 	name := strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' {
+		if (r >= 'a' && r <= 'z') || (r >= '0' && r <= '9') {
 			return r
 		}
 		return '-'
@@ -200,7 +200,8 @@ func TestOtherCommandsOnAMart(t *testing.T) {
 				refused := func() {
 					t.Helper()
 					r := sluice(t, z.job()...)
-					if r.mustExit(t, 2); !strings.Contains(r.stderr, "--from-now") {
+					r.mustExit(t, 2)
+					if !strings.Contains(r.stderr, "--from-now") {
 						t.Fatalf("the message does not name --from-now\n%s", r)
 					}
 					mustSluice(t, z.job("--from-now")...)
@@ -212,7 +213,8 @@ func TestOtherCommandsOnAMart(t *testing.T) {
 				}
 				z.filled()
 				run("gc", z.out, "--older-than", "0")
-				if run("compact", z.out); version == "released" && place == "flat" {
+				run("compact", z.out)
+				if version == "released" && place == "flat" {
 					refused()
 				}
 				goesOn()
@@ -285,7 +287,8 @@ func TestReleasedRecoveryKeepsMarkerAndRowsTogether(t *testing.T) {
 				var left []struct{ Fate string }
 				r := startProgram(t, old, commandDeadline, "gc", z.out, "--older-than", "0", "-o", "json").wait()
 				r.mustExit(t, 0)
-				if r.decode(t, &left); len(left) > 0 {
+				r.decode(t, &left)
+				if len(left) > 0 {
 					fate = left[0].Fate
 				}
 				var status struct{ Version int }
@@ -294,7 +297,7 @@ func TestReleasedRecoveryKeepsMarkerAndRowsTogether(t *testing.T) {
 					t.Fatalf("killed at %d and %s: the list has the version %d, want %d", at, fate, status.Version, want)
 				}
 				z.hasRows(4 * status.Version)
-				withdrawn = withdrawn || named && fate == "undone"
+				withdrawn = withdrawn || (named && fate == "undone")
 				if fate != "undone" {
 					at += 3 // the record is not written yet, and at least four changes follow it before the commit point
 				}
@@ -317,7 +320,8 @@ func TestResumeOnAMart(t *testing.T) {
 	for _, overtaken := range []bool{false, true} {
 		for z.arrive(); ; at += 4 {
 			z.temp = t.TempDir()
-			if kill(z, at); z.versions() == 2 {
+			kill(z, at)
+			if z.versions() == 2 {
 				break
 			}
 			mustSluice(t, "gc", z.out, "--older-than", "0")
@@ -330,7 +334,8 @@ func TestResumeOnAMart(t *testing.T) {
 		if r.code == 0 || !strings.Contains(r.stderr, "version") {
 			t.Fatalf("a released version must refuse the job\n%s", r)
 		}
-		if z.temp = t.TempDir(); overtaken {
+		z.temp = t.TempDir()
+		if overtaken {
 			mustSluice(t, z.job()...)
 		}
 		if r := sluice(t, resume...); !overtaken { // otherwise it succeeds only if it had committed

@@ -37,11 +37,11 @@ func TestTextOutputIsReadByDuckDB(t *testing.T) {
 				"--verify", "content", "--target-file-size", "64KiB")
 			ending := "." + c.format + map[string]string{"gzip": ".gz", "zstd": ".zst"}[c.compression]
 			files, err := filepath.Glob(filepath.Join(j.out, "grp=g1", "part-*"+ending))
-			if err != nil || len(files) < 1 || c.compression == "none" && len(files) < 2 {
+			if err != nil || len(files) < 1 || (c.compression == "none" && len(files) < 2) {
 				t.Fatalf("%d files like part-*%s, %v", len(files), ending, err)
 			}
 			for _, f := range files[:len(files)-1] {
-				if st, err := os.Stat(f); err != nil || c.compression == "none" && (st.Size() < 48<<10 || st.Size() > 80<<10) {
+				if st, err := os.Stat(f); err != nil || (c.compression == "none" && (st.Size() < 48<<10 || st.Size() > 80<<10)) {
 					t.Errorf("%s has %d bytes, %v", f, st.Size(), err)
 				}
 			}

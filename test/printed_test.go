@@ -47,7 +47,8 @@ func TestRowsOfAQueryInAPipe(t *testing.T) {
 		{"select * from t where false", []string{"--out", "-", "--format", "ndjson"}, ""},
 	} {
 		r := printed(t, table, c.sql, c.flags...)
-		if r.mustExit(t, 0); r.stdout != c.want || !strings.Contains(r.stderr, "3 rows in") {
+		r.mustExit(t, 0)
+		if r.stdout != c.want || !strings.Contains(r.stderr, "3 rows in") {
 			t.Errorf("want the rows\n%s\ngot %s", c.want, r)
 		}
 	}
@@ -121,7 +122,7 @@ func TestResultInASingleFile(t *testing.T) {
 		file := filepath.Join(dir, "out", name)
 		query(file).mustExit(t, 0)
 		if got, err := os.ReadFile(file); err != nil || !strings.HasPrefix(string(got), want) ||
-			strings.HasPrefix(want, "id") && string(got) != want {
+			(strings.HasPrefix(want, "id") && string(got) != want) {
 			t.Errorf("%s: %q, %v, want %q", name, got, err, want)
 		}
 	}

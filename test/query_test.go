@@ -305,7 +305,7 @@ func TestMistakesInQueries(t *testing.T) {
 	} {
 		j := newJob(t)
 		r := sluice(t, "query", sql, "--input", "events="+events, "--out", j.out)
-		if r.code != 2 && r.code != 1 || !strings.Contains(r.stderr, want) ||
+		if (r.code != 2 && r.code != 1) || !strings.Contains(r.stderr, want) ||
 			strings.Count(strings.TrimSpace(r.stderr), "\n") > 3 {
 			t.Errorf("%s: exit code %d, want an error with %s:\n%s", sql, r.code, want, r.stderr)
 		}

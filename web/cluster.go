@@ -37,7 +37,8 @@ func (s *server) cluster(_ http.ResponseWriter, r *http.Request) *screen {
 		v.problems = append(v.problems, clusterError(err))
 	}
 	executors, err := s.Cluster.Executors(r.Context())
-	if v.answered = err == nil; err != nil {
+	v.answered = err == nil
+	if err != nil {
 		v.problems = append(v.problems, clusterError(err))
 	}
 	for _, e := range executors {

@@ -19,7 +19,8 @@ func TestCommandsHaveTheFlagsThatTheClusterRequires(t *testing.T) {
 	} {
 		s := &server{Config: Config{Addr: "c1:7400", Access: access}}
 		got := s.onCluster("", "sluice", "logs", "j").line
-		if want = "sluice logs j --coordinator c1:7400" + want; got != want || strings.Contains(got, tokens.First()) {
+		want = "sluice logs j --coordinator c1:7400" + want
+		if got != want || strings.Contains(got, tokens.First()) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

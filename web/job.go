@@ -134,7 +134,8 @@ func (s *server) explain(v *jobView, onCluster bool) {
 			}
 			v.findings = append(v.findings, found)
 		}
-		if v.delayed = len(v.findings) > 0; !v.delayed {
+		v.delayed = len(v.findings) > 0
+		if !v.delayed {
 			v.findings = []finding{{Finding: advice.Otherwise(v.Record)}}
 		}
 	}
@@ -161,7 +162,7 @@ func (s *server) explain(v *jobView, onCluster bool) {
 			[]string{"Long lists and texts were cut to limit the size of its file. The job file below is not complete."}})
 	}
 	spec := v.Spec
-	spec.Key = "" // with it a cluster would not start the job again
+	spec.Key = ""        // with it a cluster would not start the job again
 	spec.Defaulted = nil // a job file has no such key
 	text, err := yaml.Marshal(spec)
 	if err != nil {

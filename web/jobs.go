@@ -89,7 +89,8 @@ type jobRow struct {
 
 // written returns the size of the job's files. A job that did not succeed has published none.
 func (j *jobRow) written() string {
-	if j.schedule || j.State.Terminal() && j.State != model.JobSucceeded {
+	unsuccessful := j.State.Terminal() && j.State != model.JobSucceeded
+	if j.schedule || unsuccessful {
 		return none
 	}
 	return units.Size(j.BytesOut)

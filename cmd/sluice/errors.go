@@ -105,7 +105,8 @@ func (a *app) report(err error, c *cobra.Command) {
 			continue
 		}
 		for line := range strings.Lines(e.Error()) {
-			if line = strings.TrimSpace(line); line != "" {
+			line = strings.TrimSpace(line)
+			if line != "" {
 				a.stderr.Error(ui.Escaped(asTyped(c.Flags(), line)))
 			}
 		}
@@ -120,7 +121,10 @@ func asTyped(fs *pflag.FlagSet, message string) string {
 		return message
 	}
 	f := fs.Lookup(flagOf(key))
-	if f == nil || fs.Changed("file") && !f.Changed {
+	if f == nil {
+		return message
+	}
+	if fromJobFile := fs.Changed("file") && !f.Changed; fromJobFile {
 		return message
 	}
 	return spelling(f) + ": " + problem

@@ -113,7 +113,8 @@ func (j *jobFlags) resolve(a *app, c *cobra.Command, inputs []string) (job, erro
 // given copies the flags that were set.
 func (j *jobFlags) given(fs *pflag.FlagSet, out *job) {
 	fs.VisitAll(func(f *pflag.Flag) {
-		if !f.Changed || f.Name == "wait" && f.Value.Type() == "bool" { // submit --wait waits for the end of the job
+		waitsForEnd := f.Name == "wait" && f.Value.Type() == "bool" // submit --wait, which is not the key of the job
+		if !f.Changed || waitsForEnd {
 			return
 		}
 		if to, ok := fieldOf(reflect.ValueOf(out).Elem(), keyOf(f.Name)); ok {
@@ -152,7 +153,7 @@ func (j *jobFlags) refuseZero(fs *pflag.FlagSet) error {
 			return
 		}
 		v, ok := fieldOf(reflect.ValueOf(&j.flags).Elem(), keyOf(f.Name))
-		if ok && v.CanInt() && (v.Int() < 0 || v.Int() == 0 && !zeroIsDefault(keyOf(f.Name))) {
+		if ok && isTooSmall(keyOf(f.Name), v) {
 			errs = append(errs, usagef("%s %s: want more than 0", spelling(f), f.Value))
 		}
 	})

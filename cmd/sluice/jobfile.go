@@ -145,10 +145,21 @@ func setKey(key string, field reflect.Value, raw json.RawMessage) error {
 		return errors.New("it is empty, so a repeated job would add its rows again: give a key, or remove this line")
 	}
 	// In a JobSpec 0 means the default, which is not what a 0 in the file means.
-	if field.CanInt() && (field.Int() < 0 || field.Int() == 0 && !zeroIsDefault(key)) {
+	if isTooSmall(key, field) {
 		return fmt.Errorf("%s: want more than 0", raw)
 	}
 	return nil
+}
+
+// isTooSmall reports whether the value of a key is a negative number, or a 0 that the key does not allow.
+func isTooSmall(key string, value reflect.Value) bool {
+	if !value.CanInt() {
+		return false
+	}
+	if value.Int() == 0 {
+		return !zeroIsDefault(key)
+	}
+	return value.Int() < 0
 }
 
 // kindOf describes the values that a field accepts.

@@ -122,7 +122,8 @@ func commentsFirst(args []string) []string {
 	out := slices.Clone(args)
 	for i, arg := range out[verb:] {
 		name, _, _ := strings.Cut(arg, "=")
-		if strings.HasPrefix(arg, "--") && (strings.ContainsAny(name, " \t\r\n") || name == "--" && arg != name) {
+		noFlagName := strings.ContainsAny(name, " \t\r\n") || (name == "--" && arg != name)
+		if strings.HasPrefix(arg, "--") && noFlagName {
 			out[verb+i] = " " + arg
 		}
 	}

@@ -19,7 +19,8 @@ type waiting string
 // Set implements pflag.Value.
 func (w *waiting) Set(text string) error {
 	if yes, err := strconv.ParseBool(text); err == nil {
-		if *w = ""; yes {
+		*w = ""
+		if yes {
 			*w = "true"
 		}
 		return nil

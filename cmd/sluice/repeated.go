@@ -14,7 +14,8 @@ func (a *app) start(ctx context.Context, c *client.Cluster, spec model.JobSpec,
 	waiting func(error)) (model.JobID, error) {
 	s, err := c.Start(ctx, spec, waiting)
 	a.started = a.started || err == nil
-	if a.repeated = nil; spec.AppendsOnce() {
+	a.repeated = nil
+	if spec.AppendsOnce() {
 		a.repeated = s.Earlier
 	}
 	return s.Job, err

@@ -126,7 +126,8 @@ func (to *rowsOut) named(chosen bool, s *model.JobSpec, set func(name, value str
 		}
 		err = set("compression", codec)
 	}
-	if to.format = s.Format; to.format == model.FormatCSV && s.CSVDelimiter == "" {
+	to.format = s.Format
+	if to.format == model.FormatCSV && s.CSVDelimiter == "" {
 		to.delimiter = csv.DelimiterOf(to.file)
 	}
 	return err
@@ -241,7 +242,8 @@ func (a *app) finishRows(st model.JobStatus, to *rowsOut, err error, receiptPath
 	r.Partitioning = ""
 	r.NoFsync = false
 	r.Mode = st.Spec.Mode
-	if r.Out = to.file; to.file != "" {
+	r.Out = to.file
+	if to.file != "" {
 		r.HotKeys = nil
 		if err != nil && st.State == model.JobSucceeded { // the file was not written
 			st.State, r.State = model.JobFailed, model.JobFailed

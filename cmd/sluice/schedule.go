@@ -92,7 +92,8 @@ func (a *app) scheduleThere(ctx context.Context, c *client.Cluster, j job) error
 	if err != nil && !st.State.Terminal() {
 		a.stderr.Line("sluice: schedule %s may continue; `sluice cancel %s` cancels it", id, id)
 	}
-	if err != nil || ctx.Err() != nil && st.State == model.JobCancelled {
+	interrupted := ctx.Err() != nil && st.State == model.JobCancelled
+	if err != nil || interrupted {
 		return err
 	}
 	return stateError(st)
@@ -175,8 +176,10 @@ func (l *runLog) add(r model.ScheduleRun, next time.Time, receipt func() model.R
 	if r.Nothing != "" {
 		idle = r.Nothing + strings.Join(r.Notes, "\n")
 	}
-	repeated := idle != "" && (idle == *before || r.Compaction && len(r.Notes) == 0)
-	if *before = idle; repeated {
+	quietCompaction := r.Compaction && len(r.Notes) == 0
+	repeated := idle != "" && (idle == *before || quietCompaction)
+	*before = idle
+	if repeated {
 		return
 	}
 	var errs []error
@@ -186,7 +189,8 @@ func (l *runLog) add(r model.ScheduleRun, next time.Time, receipt func() model.R
 		text = io.Discard
 	}
 	if r.State == model.JobFailed {
-		if text = l.a.stderr; next.IsZero() && !r.Compaction {
+		text = l.a.stderr
+		if next.IsZero() && !r.Compaction {
 			text = io.Discard
 		}
 	}

@@ -298,7 +298,8 @@ func closedByUs(err, ended error) bool {
 		return false
 	}
 	st, ok := exit.Sys().(syscall.WaitStatus)
-	return ok && st.Signaled() && st.Signal() == unix.SIGPIPE || exit.ExitCode() == brokenPipe
+	killedByPipe := ok && st.Signaled() && st.Signal() == unix.SIGPIPE
+	return killedByPipe || exit.ExitCode() == brokenPipe
 }
 
 // received shows how much has arrived.

@@ -104,7 +104,8 @@ func (j *jobFlags) described(c *cobra.Command) (out job, ok bool) {
 	args := c.Flags().Args()
 	switch c.Name() {
 	case "repartition":
-		if out.Input = args; len(args) == 0 && valueOf(c, "input-command") != "" {
+		out.Input = args
+		if len(args) == 0 && valueOf(c, "input-command") != "" {
 			out.Input = []string{stdinInput}
 		}
 		return out, len(out.Input) > 0
@@ -148,7 +149,8 @@ func (a *app) failureOf(c *cobra.Command, err error) error {
 // is that of an input.
 func (a *app) replaceReceipt(path string, r model.Receipt) error {
 	st, err := a.fs.Stat(path)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && st.Size() == 0 || a.isReceipt(path) {
+	isEmpty := err == nil && st.Size() == 0
+	if errors.Is(err, fs.ErrNotExist) || isEmpty || a.isReceipt(path) {
 		return a.writeReceipt(path, r, nil)
 	}
 	return cmp.Or(err, usagef("--receipt %s contains no receipt, and was not replaced", path))

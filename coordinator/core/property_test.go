@@ -196,8 +196,8 @@ func (w *world) checkState() {
 		w.ranks[j.ID] = rank
 	}
 	for _, j := range w.core.Jobs() {
-		if j.State == model.JobSucceeded && !w.committed[j.Job] || j.State.Terminal() && j.State != model.JobSucceeded &&
-			w.committed[j.Job] {
+		succeeded := j.State == model.JobSucceeded
+		if j.State.Terminal() && succeeded != w.committed[j.Job] {
 			w.rt.Fatalf("job %s %s, committed=%v", j.Job, j.State, w.committed[j.Job])
 		}
 	}

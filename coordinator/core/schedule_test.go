@@ -94,7 +94,8 @@ func TestAScheduleContinuesAfterARestart(t *testing.T) {
 	if s := e.statusOf("s").Schedule; s.Failures != 1 || len(s.Runs) != 1 || s.Runs[0].Failure != "no answer" {
 		t.Errorf("%+v", s)
 	}
-	if e.nothingNew(e.nextRun(t)); !e.now.Equal(epoch.Add(10 * time.Minute)) {
+	e.nothingNew(e.nextRun(t))
+	if !e.now.Equal(epoch.Add(10 * time.Minute)) {
 		t.Errorf("the run after a failure began at %v", e.now)
 	}
 	e.now = e.now.Add(time.Hour) // without a coordinator
@@ -186,7 +187,8 @@ func TestEndedSchedulesAreLimited(t *testing.T) {
 		e.now = e.now.Add(time.Second)
 		id := model.JobID(e.now.Format(time.TimeOnly))
 		e.nothingNew(among[PlanJob](t, e.handle(Submit{Job: id, UUID: string(id), Spec: every("5m")})))
-		if e.handle(Cancel{Job: id}); e.statusOf(id).State != model.JobCancelled {
+		e.handle(Cancel{Job: id})
+		if e.statusOf(id).State != model.JobCancelled {
 			t.Fatalf("schedule %d: %+v", i, e.statusOf(id))
 		}
 	}

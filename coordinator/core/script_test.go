@@ -38,7 +38,8 @@ func TestScripts(t *testing.T) {
 			e.t = t
 			var out strings.Builder
 			for _, line := range append([]string{d.Cmd + argsText(d)}, strings.Split(d.Input, "\n")...) {
-				if line = strings.TrimSpace(line); line == "" {
+				line = strings.TrimSpace(line)
+				if line == "" {
 					continue
 				}
 				if d.Input != "" {

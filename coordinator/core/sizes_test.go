@@ -57,7 +57,8 @@ func FuzzUnpackSizes(f *testing.F) {
 			t.Fatalf("%d buckets and %d values from %d bytes", len(buckets), len(hot), len(b))
 		}
 		for i, s := range buckets {
-			if s.Rows < 0 || s.Bytes < 0 || i > 0 && s.Bucket < buckets[i-1].Bucket {
+			descends := i > 0 && s.Bucket < buckets[i-1].Bucket
+			if s.Rows < 0 || s.Bytes < 0 || descends {
 				t.Fatalf("bucket %+v after %+v", s, buckets[max(0, i-1)])
 			}
 		}

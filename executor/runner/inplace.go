@@ -106,7 +106,8 @@ func (r *attempt) stored(want *schema.Schema, target *filemeta.Target,
 		}
 		row += rows
 	}
-	return parts, row == 0 || len(parts) == 1 && parts[0] == part{c.Path, 0, row}, nil
+	wholeFile := len(parts) == 1 && parts[0] == part{c.Path, 0, row}
+	return parts, row == 0 || wholeFile, nil
 }
 
 // asStored reports whether the columns of a file have the names, types and values of those that are wanted.

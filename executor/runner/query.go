@@ -81,7 +81,8 @@ const (
 func (r *attempt) copiesResult() bool {
 	c := &r.Conf
 	p := &c.Partitioning
-	return c.Verbatim && (r.Spec.Kind != model.TaskMap && p.Kind == model.PartitionNone || p.RowGroups) &&
+	unpartitioned := r.Spec.Kind != model.TaskMap && p.Kind == model.PartitionNone
+	return c.Verbatim && (unpartitioned || p.RowGroups) &&
 		len(c.SortBy) == 0 && !c.Other() &&
 		c.Spec.MaxRowsPerFile == 0 && len(c.Spec.BloomFilter) == 0
 }

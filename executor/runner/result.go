@@ -62,10 +62,12 @@ func (r *attempt) startResult(ctx context.Context, dir string,
 	go func() {
 		defer close(s.ended)
 		var out []byte
-		if out, s.err = run(ctx); s.err != nil {
+		out, s.err = run(ctx)
+		if s.err != nil {
 			return
 		}
-		if s.written, s.err = writtenFiles(out); s.err != nil {
+		s.written, s.err = writtenFiles(out)
+		if s.err != nil {
 			s.err = model.Failf(model.ReasonInternal, "%s: DuckDB did not report the files of its result: %w", r.label(), s.err)
 		}
 	}()
@@ -113,7 +115,8 @@ func (s *result) wait(ctx context.Context) error {
 // the last one if the rows may have any order.
 func (s *result) file(i int, ended bool) string {
 	if s.Program.AnyOrder {
-		if i++; ended {
+		i++
+		if ended {
 			i %= len(s.written)
 		}
 	}

@@ -73,7 +73,8 @@ func TestInterruptedFusedTaskGoesOn(t *testing.T) {
 			if rapid.Bool().Draw(rt, "cancelled") {
 				left := rapid.IntRange(1, 60).Draw(rt, "reports")
 				j.env.Progress = func(model.Progress) {
-					if left--; left == 0 {
+					left--
+					if left == 0 {
 						cancel(errors.New("interrupted"))
 					}
 				}

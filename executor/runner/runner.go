@@ -293,7 +293,8 @@ func (r *attempt) fuse(ctx context.Context) (model.WriteOutput, error) {
 // keepsSchema reports whether the task writes a file even if it has no rows. As in Spark, the first task does. If
 // columns became directories, the file is outside of them, and no other task may have rows.
 func (r *attempt) keepsSchema() bool {
-	if r.Spec.Task.Index > 0 || r.Spec.Range != nil && r.Spec.Range.Rows > 0 || !r.Conf.KeepsSchema(&r.Conf.Partitioning) {
+	hasRows := r.Spec.Range != nil && r.Spec.Range.Rows > 0
+	if r.Spec.Task.Index > 0 || hasRows || !r.Conf.KeepsSchema(&r.Conf.Partitioning) {
 		return false
 	}
 	alone := !r.Conf.Spec.NoShuffle || r.Spec.Split == nil || len(r.Spec.Split.Chunks) == 0

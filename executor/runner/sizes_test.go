@@ -65,7 +65,8 @@ func (c scale) draw(seed uint64, most float64) skewed {
 	s.values = int(uniform(r, 1, float64(c.values)))
 	s.target = model.Size(uniform(r, float64(c.least), float64(c.target)))
 	s.rows = int(min(uniform(r, 3, 60)*float64(s.target), max(most, 2*float64(s.target)))) / s.width
-	if s.own = model.DefaultMaxPartitionValues; r.IntN(3) == 0 {
+	s.own = model.DefaultMaxPartitionValues
+	if r.IntN(3) == 0 {
 		s.own = 1 + r.IntN(s.values)
 	}
 	return s

@@ -24,7 +24,8 @@ import (
 // of these keys.
 func (j *job) sortBy(t testing.TB, columns []string) {
 	t.Helper()
-	if j.conf.SortBy = columns; len(columns) == 0 {
+	j.conf.SortBy = columns
+	if len(columns) == 0 {
 		return
 	}
 	for i := range j.splits {

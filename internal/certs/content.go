@@ -94,7 +94,8 @@ func (s *Store) loadOwn(c *content) error {
 func parse(data []byte) (certs []*x509.Certificate, err error) {
 	for {
 		var block *pem.Block
-		if block, data = pem.Decode(data); block == nil {
+		block, data = pem.Decode(data)
+		if block == nil {
 			break
 		}
 		if block.Type != "CERTIFICATE" {

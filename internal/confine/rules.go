@@ -166,7 +166,10 @@ func (r *rules) againstReading(way route) string {
 		return why
 	}
 	readable := func(name string) bool { return r.allows(name) || inAny(r.history, name) }
-	if !readable(way.end()) || storage.IsURL(way[0]) && !readable(way[0]) {
+	if !readable(way.end()) {
+		return r.whyOutside(way)
+	}
+	if storage.IsURL(way[0]) && !readable(way[0]) {
 		return r.whyOutside(way)
 	}
 	return ""

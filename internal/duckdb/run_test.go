@@ -107,8 +107,8 @@ func TestErrorsHavePositionsInTheQuery(t *testing.T) {
 		}
 		if got := e.At(test.sql); !strings.HasPrefix(got, test.want) {
 			t.Errorf("%s: %s, want %s", test.sql, got, test.want)
-		} else if strings.Contains(test.sql, "\n") && !strings.HasSuffix(got, ")") || !strings.Contains(test.sql, "\n") &&
-			e.Position != -1 {
+		} else if lines := strings.Contains(test.sql, "\n"); (lines && !strings.HasSuffix(got, ")")) ||
+			(!lines && e.Position != -1) {
 			t.Errorf("%s: %s has the wrong position", test.sql, got)
 		}
 	}

@@ -100,15 +100,18 @@ var (
 func Of(name string, dir bool) Class {
 	hive := strings.Contains(name, "=")
 	if dir {
-		if strings.HasPrefix(name, ".") || !hive && (strings.HasPrefix(name, "_") || strings.HasSuffix(name, ".tmp")) ||
-			IsSystemDir(name) || name == kafkaTemporary {
+		temporary := !hive && (strings.HasPrefix(name, "_") || strings.HasSuffix(name, ".tmp"))
+		if strings.HasPrefix(name, ".") || temporary || IsSystemDir(name) || name == kafkaTemporary {
 			return Hidden
 		}
 		return Data
 	}
 	if strings.HasPrefix(name, ".") {
 		random := name[strings.LastIndexByte(name, '.')+1:]
-		if strings.HasPrefix(name, ".distcp.tmp.") || rsyncTemporary.MatchString(name) && random != strings.ToLower(random) {
+		if strings.HasPrefix(name, ".distcp.tmp.") {
+			return Unfinished
+		}
+		if rsyncTemporary.MatchString(name) && random != strings.ToLower(random) {
 			return Unfinished
 		}
 		return Hidden

@@ -57,14 +57,18 @@ func ParseTemplate(input string) (t Template, ok bool) {
 func (t Template) Pattern(exists func(dir string) bool) (string, error) {
 	var texts, names []string
 	for _, p := range t.parts {
-		if len(p.names) == 0 || len(names) == 0 && exists != nil &&
-			exists(strings.Join(append(slices.Clip(texts), p.text), "/")) {
+		literal := len(p.names) == 0
+		if !literal && len(names) == 0 && exists != nil {
+			literal = exists(strings.Join(append(slices.Clip(texts), p.text), "/"))
+		}
+		if literal {
 			texts = append(texts, p.text)
 			continue
 		}
 		for i, name := range p.names {
 			before, after := p.patterns[i], p.patterns[i+1]
-			if i > 0 && before == "" || strings.HasSuffix(before, "*") || strings.HasPrefix(after, "*") {
+			followsPlaceholder := i > 0 && before == ""
+			if followsPlaceholder || strings.HasSuffix(before, "*") || strings.HasPrefix(after, "*") {
 				return "", fmt.Errorf("{%s} is next to * or another placeholder, so its value has no certain end: put the text that separates them in between, as in {day}_*.json", name)
 			}
 			if slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) }) {
@@ -107,7 +111,8 @@ func matchParts(parts []templatePart, names []string, values []Value) ([]Value, 
 	}
 	p := &parts[0]
 	if ok := p.text == names[0] || matches(p.text, names[0]); !ok {
-		if values, ok = matchName(p.patterns, p.names, names[0], values); !ok {
+		values, ok = matchName(p.patterns, p.names, names[0], values)
+		if !ok {
 			return nil, false
 		}
 	}

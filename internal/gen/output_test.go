@@ -125,7 +125,7 @@ func TestEveryFaultIsReported(t *testing.T) {
 			if !errors.Is(err, vfs.ErrInjected) {
 				t.Errorf("operation %d failed and the error is %v", at, err)
 			}
-			if _, err := os.Stat(dir); made && err != nil || !made && !errors.Is(err, fs.ErrNotExist) {
+			if _, err := os.Stat(dir); (made && err != nil) || (!made && !errors.Is(err, fs.ErrNotExist)) {
 				t.Errorf("operation %d: the directory was there: %v; now: %v", at, made, err)
 			} else if made && len(names(t, dir)) != 0 {
 				t.Errorf("operation %d left %v", at, names(t, dir))

@@ -142,7 +142,7 @@ func TestTypeNames(t *testing.T) {
 			}
 			seen[s] = true
 		}
-		if len(names) != n || names[0] != "appOpen" || n > 1 && names[n-1] != rarestType {
+		if len(names) != n || names[0] != "appOpen" || (n > 1 && names[n-1] != rarestType) {
 			t.Errorf("%d types: %d names from %s to %s", n, len(names), names[0], names[len(names)-1])
 		}
 	}
@@ -203,7 +203,8 @@ func TestEveryTypeMeetsEveryDeviceHash(t *testing.T) {
 	for i, row := range perPair {
 		sum := 0
 		for p, n := range row {
-			if sum += n; n == 0 {
+			sum += n
+			if n == 0 {
 				t.Errorf("type %d has no row in partition %d", i, p)
 			}
 		}

@@ -102,7 +102,8 @@ func payload(w *worker, b []byte, _ int) []byte {
 	b = join(b, `","items":`)
 	separator := byte('[')
 	for items, left := uint64(0), 1+below16(v, 16, 6); left > 0; left-- {
-		if items >>= 32; items == 0 {
+		items >>= 32
+		if items == 0 {
 			items = w.rnd.uint64()
 		}
 		b = strconv.AppendUint(append(b, separator), below32(items, 0, 9_000_000)+1_000_000, 10)

@@ -113,7 +113,7 @@ func (p *proofs) hasTest(pkg, name string) bool {
 			continue
 		}
 		if slices.ContainsFunc(tests,
-			func(test string) bool { return test == name || open && strings.HasPrefix(test, prefix) }) {
+			func(test string) bool { return test == name || (open && strings.HasPrefix(test, prefix)) }) {
 			return true
 		}
 	}

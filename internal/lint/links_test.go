@@ -78,7 +78,9 @@ func filesWithDocs(t *testing.T, root string) map[string]string {
 			(strings.HasPrefix(d.Name(), ".") || d.Name() == "testdata" || d.Name() == "node_modules" ||
 				p == filepath.Join(root, "bench", "data")):
 			return fs.SkipDir
-		case d.IsDir() || !slices.Contains([]string{".md", ".go", ".py", ".proto", ".yaml", ".yml"}, filepath.Ext(p)) &&
+		case d.IsDir():
+			return nil
+		case !slices.Contains([]string{".md", ".go", ".py", ".proto", ".yaml", ".yml"}, filepath.Ext(p)) &&
 			d.Name() != "Makefile":
 			return nil
 		}

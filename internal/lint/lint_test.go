@@ -155,7 +155,7 @@ func checkFloors(s source) []string {
 			found = append(found, fmt.Sprintf("imports %s: %s is above %s", dir, floors[other].name, floors[own].name))
 		}
 		for _, pair := range strangers {
-			if owner == pair[0] && otherOwner == pair[1] || owner == pair[1] && otherOwner == pair[0] {
+			if pair == [2]string{owner, otherOwner} || pair == [2]string{otherOwner, owner} {
 				found = append(found, fmt.Sprintf("imports %s: the two processes know each other only by messages", dir))
 			}
 		}
@@ -165,7 +165,9 @@ func checkFloors(s source) []string {
 
 // checkPurity finds what a decider must not use: a clock, I/O, goroutines, locks, random sources.
 func checkPurity(s source) []string {
-	if own, _ := floorOf(s.dir); s.isTest() || own != level(deciderFloor) && own != level(simulationFloor) {
+	own, _ := floorOf(s.dir)
+	mustBePure := own == level(deciderFloor) || own == level(simulationFloor)
+	if s.isTest() || !mustBePure {
 		return nil
 	}
 	var found []string

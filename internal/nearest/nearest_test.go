@@ -18,7 +18,7 @@ func TestOf(t *testing.T) {
 	}
 	for word, want := range tests {
 		got, ok := Of(word, candidates)
-		if got != want && ok || ok != (want != "") {
+		if (got != want && ok) || ok != (want != "") {
 			t.Errorf("Of(%q) = %q, %v; want %q", word, got, ok, want)
 		}
 	}

@@ -95,7 +95,8 @@ func TestIdleGoroutinesHelp(t *testing.T) {
 			}
 			return nil
 		})
-		if err != nil || threads > 2 && helped.Load() < 20 {
+		tooFew := threads > 2 && helped.Load() < 20
+		if err != nil || tooFew {
 			t.Errorf("%d threads: %d tasks were taken, %v", threads, helped.Load(), err)
 		}
 	}
@@ -156,7 +157,7 @@ func TestACrewDoesEveryUnitOnce(t *testing.T) {
 				return nil
 			})
 		})
-		if !errors.Is(err, io.EOF) && threads == 1 || err == nil {
+		if err == nil || (threads == 1 && !errors.Is(err, io.EOF)) {
 			t.Errorf("%d threads: got %v", threads, err)
 		}
 	}

@@ -50,7 +50,8 @@ const weekdays = "SUNMONTUEWEDTHUFRISAT"
 // periods, as pandas does. ok is false for a frequency that no version of pandas has.
 func Parse(name string) (f Frequency, ok bool) {
 	base, anchor, anchored := strings.Cut(strings.TrimLeft(name, "0123456789"), "-")
-	if f.unit, ok = units[base]; !ok {
+	f.unit, ok = units[base]
+	if !ok {
 		return f, false
 	}
 	switch {

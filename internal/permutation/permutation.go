@@ -64,14 +64,17 @@ func (o *Order) Place(i uint64) uint64 {
 	for {
 		a, b := i/o.size[1], i%o.size[1]
 		for r := 0; r < len(o.keys); r += 2 {
-			if a += random(b, o.keys[r], o.size[0]); a >= o.size[0] {
+			a += random(b, o.keys[r], o.size[0])
+			if a >= o.size[0] {
 				a -= o.size[0]
 			}
-			if b += random(a, o.keys[r+1], o.size[1]); b >= o.size[1] {
+			b += random(a, o.keys[r+1], o.size[1])
+			if b >= o.size[1] {
 				b -= o.size[1]
 			}
 		}
-		if i = a*o.size[1] + b; i < o.n {
+		i = a*o.size[1] + b
+		if i < o.n {
 			return i
 		}
 	}
@@ -93,7 +96,8 @@ func (o *Order) At(place uint64) uint64 {
 				a += o.size[0] - f
 			}
 		}
-		if i = a*o.size[1] + b; i < o.n {
+		i = a*o.size[1] + b
+		if i < o.n {
 			return i
 		}
 	}

@@ -136,7 +136,8 @@ func (s *Space) Reserve(name string, bytes int64) (*Reservation, error) {
 			best = i
 		}
 	}
-	if bytes > 0 && (room[best] <= 0 || bytes > room[best] && len(s.reserved) > 0) {
+	othersReserved := len(s.reserved) > 0
+	if bytes > 0 && (room[best] <= 0 || (othersReserved && bytes > room[best])) {
 		return nil, fmt.Errorf("%d bytes of scratch are needed, %d are left on %s: %w", bytes, max(0, room[best]),
 			s.c.Dirs[best].Path, unix.ENOSPC)
 	}

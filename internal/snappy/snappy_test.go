@@ -85,7 +85,8 @@ func blocks() [][]byte {
 		noise, numbers := make([]byte, size), make([]byte, size)
 		for i := range noise {
 			noise[i] = byte(r.Uint32())
-			if numbers[i] = byte(i >> 11); i%8 == 0 {
+			numbers[i] = byte(i >> 11)
+			if i%8 == 0 {
 				numbers[i] = byte(r.Uint32())
 			}
 		}

@@ -44,7 +44,8 @@ func TestSkipPassesOverEveryType(t *testing.T) {
 	}
 	for i := range b {
 		r := Reader{B: b[:i]}
-		if r.Skip(Struct); !errors.Is(r.Err, ErrShort) {
+		r.Skip(Struct)
+		if !errors.Is(r.Err, ErrShort) {
 			t.Errorf("the first %d of %d bytes: %v", i, len(b), r.Err)
 		}
 	}
@@ -64,7 +65,8 @@ func FuzzReader(f *testing.F) {
 	f.Add(sample())
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r := Reader{B: b}
-		if r.Skip(Struct); r.Pos > len(b) {
+		r.Skip(Struct)
+		if r.Pos > len(b) {
 			t.Fatalf("read %d of %d bytes", r.Pos, len(b))
 		}
 	})

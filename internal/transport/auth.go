@@ -64,7 +64,8 @@ func (a Access) Authorize(route, token string, cert *x509.Certificate) (Caller, 
 	c := Caller{Role: Member}
 	var holder, advice string // for the weaker role
 	if a.Tokens != nil {
-		if c, ok = a.Tokens.find(token); !ok {
+		c, ok = a.Tokens.find(token)
+		if !ok {
 			return c, status.Error(codes.Unauthenticated, "this server requires a valid token")
 		}
 		holder, advice = "the token has", "give another --token-file"

@@ -31,7 +31,8 @@ func (g *Gate) ForBrowsers(hosts []string) *BrowserGate {
 		b.hosts = append(b.hosts, hostOf(name))
 	}
 	for _, h := range hosts {
-		if h = hostOf(h); h != "" {
+		h = hostOf(h)
+		if h != "" {
 			b.hosts = append(b.hosts, h)
 		}
 	}

@@ -51,7 +51,10 @@ func (p Protection) IsSecret(word string) bool { return p.Tokens.has(word) || p.
 // HasRoles reports whether callers can have fewer rights than the processes of the cluster.
 func (p Protection) HasRoles() bool {
 	isUser := func(g granted) bool { return g.Role < Member }
-	return p.TLS != nil || p.Tokens != nil && slices.ContainsFunc(p.Tokens.set.Load().tokens, isUser)
+	if p.TLS != nil {
+		return true
+	}
+	return p.Tokens != nil && slices.ContainsFunc(p.Tokens.set.Load().tokens, isUser)
 }
 
 // checkListen returns an error if other machines could reach the address, and the gRPC port or gossip is not protected,
@@ -61,7 +64,8 @@ func checkListen(addr string, p Protection) error {
 	if err != nil {
 		return err
 	}
-	if p.Tokens != nil || p.Insecure || p.TLS != nil && p.GossipKeys != nil {
+	encrypted := p.TLS != nil && p.GossipKeys != nil
+	if p.Tokens != nil || p.Insecure || encrypted {
 		return nil
 	}
 	if exposed, err := exposes("--listen", addr); err != nil || !exposed {

@@ -28,7 +28,8 @@ func TestANameThatComesBackIsFound(t *testing.T) {
 	cc := &resolved{failed: make(chan error, 8), states: make(chan resolver.State, 8)}
 	lookups := 0
 	r, err := allResolver{target: "executor-2:7400", resolve: func(context.Context, ...string) ([]string, error) {
-		if lookups++; lookups < 3 {
+		lookups++
+		if lookups < 3 {
 			return nil, errors.New("no such host")
 		}
 		return []string{"10.0.0.7:7400"}, nil

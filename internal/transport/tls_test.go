@@ -83,8 +83,9 @@ func TestErrorsOfTLS(t *testing.T) {
 		{plain, ours.open("read"), ": the server does not use TLS", ErrTLS},
 	} {
 		_, err := NewJobsClient(dial(t, c.addr, DialOptions{TLS: c.client})).List(t.Context())
-		if err = Explain(c.addr, time.Second, err); !errors.Is(err, c.kind) || c.want != "" && (err == nil ||
-			!strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), `"`)) {
+		err = Explain(c.addr, time.Second, err)
+		explained := err != nil && strings.Contains(err.Error(), c.want) && !strings.Contains(err.Error(), `"`)
+		if !errors.Is(err, c.kind) || (c.want != "" && !explained) {
 			t.Errorf("want %q, got %v", c.want, err)
 		}
 	}

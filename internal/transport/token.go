@@ -249,7 +249,8 @@ func (k tokenKind) parseLine(fields []string) (t granted, err error) {
 		if t.Role, err = parseRole(fields[1]); err != nil {
 			return t, err
 		}
-		if t.Name = fields[2]; len(t.Name) > maxNameBytes {
+		t.Name = fields[2]
+		if len(t.Name) > maxNameBytes {
 			return t, fmt.Errorf("the name has %d bytes: at most %d are allowed", len(t.Name), maxNameBytes)
 		}
 	}

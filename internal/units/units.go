@@ -42,7 +42,8 @@ func Duration(d time.Duration) string {
 
 // Seconds formats a time in whole seconds.
 func Seconds(d time.Duration) string {
-	if d = d.Round(time.Second); d < time.Minute {
+	d = d.Round(time.Second)
+	if d < time.Minute {
 		return strconv.Itoa(int(d.Seconds())) + " s"
 	}
 	return Duration(d)

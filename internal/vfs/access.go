@@ -193,7 +193,9 @@ func (a access) give(to string, have access) error {
 		}
 	}
 	for attr, value := range a.attrs {
-		if old, ok := have.attrs[attr]; ok && old == value || attr == aclAccess {
+		old, ok := have.attrs[attr]
+		unchanged := ok && old == value
+		if unchanged || attr == aclAccess {
 			continue
 		}
 		if err := unix.Setxattr(to, attr, []byte(value), 0); err != nil {

@@ -44,7 +44,7 @@ func tellsErrors(d *os.File) error {
 	if _, err := fmt.Sscanf(unix.ByteSliceToString(u.Release[:]), "%d.%d", &major, &minor); err != nil {
 		return errUnsupported
 	}
-	if major < 5 || major == 5 && minor < 8 { // earlier versions of syncfs report no errors
+	if major < 5 || (major == 5 && minor < 8) { // earlier versions of syncfs report no errors
 		return errUnsupported
 	}
 	return nil

@@ -33,7 +33,9 @@ func (f *FaultFS) step(op, name string) error {
 	if f.Before != nil {
 		f.Before(op, name)
 	}
-	if n := f.count.Add(1) - 1; n < f.FailAt || n > f.FailAt && !f.Crash {
+	n := f.count.Add(1) - 1
+	recovered := n > f.FailAt && !f.Crash
+	if n < f.FailAt || recovered {
 		return nil
 	}
 	return &fs.PathError{Op: op, Path: name, Err: cmp.Or(f.Err, ErrInjected)}

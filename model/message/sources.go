@@ -45,7 +45,8 @@ type SourceTable struct {
 // Take stores a message. An inconsistent message is an error and changes nothing.
 func (t *SourceTable) Take(m Sources) error {
 	list, known := t.stages[m.Stage]
-	if m.Tasks < 0 || m.Tasks > maxSourceTasks || !m.Reset && (!known || len(list) != m.Tasks) {
+	continues := known && len(list) == m.Tasks
+	if m.Tasks < 0 || m.Tasks > maxSourceTasks || (!m.Reset && !continues) {
 		return fmt.Errorf("sources of stage %s: %d outputs, but earlier messages had %d", m.Stage, m.Tasks, len(list))
 	}
 	for _, o := range m.Outputs {

@@ -271,8 +271,9 @@ func (e *embedded) watch(ctx, all context.Context, co *coordinator.Coordinator, 
 		switch {
 		case err != nil || now.State == model.JobPublishing:
 			return
+		case e.o.NoResume:
 		// a resumed fused task keeps its finished files
-		case !e.o.NoResume && (hasFinished(now) || now.State == model.JobRunning && ex.FilesWritten() > 0):
+		case hasFinished(now), now.State == model.JobRunning && ex.FilesWritten() > 0:
 			suspend(&Suspended{Job: id})
 			return
 		}

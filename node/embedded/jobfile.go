@@ -61,7 +61,8 @@ func (f *JobFile) check(job model.JobID) error {
 		return nil
 	}
 	b, err := vfs.ReadFile(vfs.OS, f.Path, MaxJobFile)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && bytes.Equal(NewJobFile("", b).Sum, f.Sum) {
+	unchanged := err == nil && bytes.Equal(NewJobFile("", b).Sum, f.Sum)
+	if errors.Is(err, fs.ErrNotExist) || unchanged {
 		return nil
 	}
 	if err != nil {

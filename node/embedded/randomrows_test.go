@@ -298,7 +298,8 @@ func readOutput(t *rapid.T, dir string) multiset {
 		more := map[string]any{}
 		for level := range strings.SplitSeq(filepath.Dir(path), string(filepath.Separator)) {
 			if name, value, null, ok := hive.ParseDir(level); ok {
-				if more[name] = value; null {
+				more[name] = value
+				if null {
 					more[name] = nil
 				}
 			}
@@ -345,7 +346,8 @@ func readTextFile(path string, see func(map[string]any) error) error {
 			if v == "" {
 				continue
 			}
-			if row[lines[0][i]] = v; lines[0][i] == "id" {
+			row[lines[0][i]] = v
+			if lines[0][i] == "id" {
 				row["id"] = json.Number(v)
 			}
 		}

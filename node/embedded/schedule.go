@@ -37,7 +37,8 @@ func RunSchedule(ctx context.Context, spec model.JobSpec, run RunFunc, each func
 		end, err := run(ctx, job)
 		r := end.Receipt
 		if r == nil {
-			if first && ctx.Err() == nil || first && spec.Every == "" || errors.As(err, new(*Suspended)) {
+			cannotStart := first && (ctx.Err() == nil || spec.Every == "")
+			if cannotStart || errors.As(err, new(*Suspended)) {
 				return end, err
 			}
 			r, err = receiptOfError(&job, end.Job, began, err), nil

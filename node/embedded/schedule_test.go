@@ -18,7 +18,8 @@ func TestAScheduleOutlivesErrorsOfItsProcess(t *testing.T) {
 		start := time.Now()
 		var began []time.Duration
 		run := func(context.Context, model.JobSpec) (model.JobStatus, error) {
-			if began = append(began, time.Since(start)); len(began) == 2 || len(began) == 3 {
+			began = append(began, time.Since(start))
+			if len(began) == 2 || len(began) == 3 {
 				return model.JobStatus{}, errors.New("the scratch disk is full")
 			}
 			r := &model.Receipt{Job: "j", State: model.JobSucceeded, Submitted: time.Now(), Ended: time.Now(), RowsOut: 5}

@@ -51,7 +51,8 @@ func OpenFile(fsys vfs.FS, path string) (*File, error) {
 	}
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(bytes.NewReader(old))
-	if err != nil || len(old) > 0 && len(families) == 0 {
+	otherContent := len(old) > 0 && len(families) == 0
+	if err != nil || otherContent {
 		return nil, fmt.Errorf("%s has no metrics of an earlier run: choose another file, or remove it", path)
 	}
 	f.successes = families[lastSuccess].GetMetric()

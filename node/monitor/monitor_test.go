@@ -162,10 +162,12 @@ func TestMetricsFollowTheWork(t *testing.T) {
 			t.Errorf("the metrics lack %s", want)
 		}
 	}
-	if leads = false; t.Failed() {
+	leads = false
+	if t.Failed() {
 		t.Log(text)
 	}
-	if _, text = get(t, h, "/metrics", ""); strings.Contains(text, "sluice_tasks{") || !strings.Contains(text,
+	_, text = get(t, h, "/metrics", "")
+	if strings.Contains(text, "sluice_tasks{") || !strings.Contains(text,
 		"\nsluice_leader 0\n") {
 		t.Error("a coordinator that does not lead reports tasks, or that it leads")
 	}

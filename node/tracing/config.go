@@ -44,7 +44,8 @@ func (e environment) keyword(name string) string { return strings.ToLower(e.get(
 // exporter returns a setting of the exporter, and the name of its variable. The variable for traces overrides the one
 // for all signals.
 func (e environment) exporter(setting string) (name, value string) {
-	if name = "OTEL_EXPORTER_OTLP_TRACES_" + setting; e.get(name) == "" {
+	name = "OTEL_EXPORTER_OTLP_TRACES_" + setting
+	if e.get(name) == "" {
 		name = "OTEL_EXPORTER_OTLP_" + setting
 	}
 	return name, e.get(name)
@@ -85,7 +86,8 @@ func (c *Config) readEndpoint(env environment) (err error) {
 		endpoint = scheme + endpoint
 	}
 	c.endpoint, err = url.Parse(endpoint)
-	if err != nil || c.endpoint.Host == "" || c.endpoint.Scheme != "http" && c.endpoint.Scheme != "https" {
+	isHTTP := err == nil && (c.endpoint.Scheme == "http" || c.endpoint.Scheme == "https")
+	if !isHTTP || c.endpoint.Host == "" {
 		return fmt.Errorf("%s: want a URL such as http://collector:4318", name) // the value can contain a password
 	}
 	if !c.grpc && !strings.Contains(name, "TRACES") {
@@ -98,7 +100,8 @@ func (c *Config) readTLS(env environment) error {
 	c.tls = &tls.Config{MinVersion: tls.VersionTLS12}
 	if name, path := env.exporter("CERTIFICATE"); path != "" {
 		pem, err := os.ReadFile(path)
-		if c.tls.RootCAs = x509.NewCertPool(); err == nil && !c.tls.RootCAs.AppendCertsFromPEM(pem) {
+		c.tls.RootCAs = x509.NewCertPool()
+		if err == nil && !c.tls.RootCAs.AppendCertsFromPEM(pem) {
 			err = errors.New("the file has no certificate in the format PEM")
 		}
 		if err != nil {
@@ -144,7 +147,8 @@ func (c *Config) readResource(env environment) (err error) {
 func (c *Config) readSampler(env environment) (err error) {
 	sampler := cmp.Or(env.keyword("OTEL_TRACES_SAMPLER"), "parentbased_always_on")
 	var root string
-	switch root, c.byParent = strings.CutPrefix(sampler, "parentbased_"); root {
+	root, c.byParent = strings.CutPrefix(sampler, "parentbased_")
+	switch root {
 	case "always_on":
 		c.ratio = 1
 	case "always_off":
@@ -168,7 +172,8 @@ func pairs(name, list string) (map[string]string, error) {
 		}
 		key, escaped, ok := strings.Cut(pair, "=")
 		value, err := url.PathUnescape(strings.TrimSpace(escaped))
-		if key = strings.TrimSpace(key); !ok || key == "" || err != nil {
+		key = strings.TrimSpace(key)
+		if !ok || key == "" || err != nil {
 			return nil, fmt.Errorf("%s: item %d: want KEY=VALUE, with %%25 for a percent sign and %%2C for a comma", name, i+1)
 		}
 		out[key] = value

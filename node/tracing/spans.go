@@ -36,14 +36,18 @@ type parent struct {
 // parseParent reads the W3C header traceparent. As that specification requires, an invalid one is no parent.
 func parseParent(header string) (p parent, ok bool) {
 	parts := strings.Split(header, "-")
-	if len(parts) < 4 || parts[0] == "ff" || parts[0] == "00" && len(parts) > 4 {
+	tooLong := parts[0] == "00" && len(parts) > 4 // only later versions may have more fields
+	if len(parts) < 4 || parts[0] == "ff" || tooLong {
 		return parent{}, false
 	}
 	var fields [4][]byte
 	for i, size := range []int{1, traceBytes, spanBytes, 1} {
 		var err error
 		fields[i], err = hex.DecodeString(parts[i])
-		if err != nil || len(fields[i]) != size || size > 1 && slices.Max(fields[i]) == 0 {
+		if err != nil || len(fields[i]) != size {
+			return parent{}, false
+		}
+		if isID := size > 1; isID && slices.Max(fields[i]) == 0 {
 			return parent{}, false
 		}
 	}

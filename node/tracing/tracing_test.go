@@ -135,7 +135,8 @@ func TestAJobIsOneTraceBelowItsParent(t *testing.T) {
 	ids := map[string]bool{}
 	for i, s := range spans {
 		above := hex.EncodeToString(spans[0].GetSpanId())
-		if ids[string(s.GetSpanId())] = true; i == 0 {
+		ids[string(s.GetSpanId())] = true
+		if i == 0 {
 			above = parentSpan
 		}
 		if hex.EncodeToString(s.GetTraceId()) != parentTrace || hex.EncodeToString(s.GetParentSpanId()) != above ||

@@ -389,7 +389,8 @@ func TestEntriesOfEarlierVersions(t *testing.T) {
 	w.must(os.Symlink("a.json", w.path("landing/link.json")))
 	j := w.run(w.spec(readChanged))
 	w.wantAside(j, map[string]string{"a.json": "--duplicates read"})
-	if w.wantIDs(1, 2, 3, 3); !strings.Contains(strings.Join(j.Notes, "\n"), "renamed.json") {
+	w.wantIDs(1, 2, 3, 3)
+	if !strings.Contains(strings.Join(j.Notes, "\n"), "renamed.json") {
 		t.Errorf("no note names the renamed file: %q", j.Notes)
 	}
 	w.run(w.spec(readDuplicates))

@@ -139,7 +139,8 @@ func TestTheOldestKeysAreRemoved(t *testing.T) {
 		w.run(w.keyed("last", 3))
 		w.wantKeys(publish.MaxKeys)
 		w.addsNothing(second)
-		if oldest.Normalize(); w.start(-1).LacksKey(w.Context(), oldest) {
+		oldest.Normalize()
+		if w.start(-1).LacksKey(w.Context(), oldest) {
 			w.Error("a key that is removed for its age counts as overwritten, so a cluster would start its job again")
 		}
 		w.run(oldest)

@@ -94,8 +94,9 @@ func (s *simulation) play() {
 	}
 	s.must(s.start(-1).collect())
 	for _, path := range s.files("") {
-		if strings.Contains(path, ".tmp") || strings.Contains(path, "claim-") || strings.HasSuffix(path, ".draft") &&
-			!strings.HasPrefix(path, fmt.Sprintf("_mart.read-list/%08d", s.status().Version+1)) {
+		staleDraft := strings.HasSuffix(path, ".draft") &&
+			!strings.HasPrefix(path, fmt.Sprintf("_mart.read-list/%08d", s.status().Version+1))
+		if strings.Contains(path, ".tmp") || strings.Contains(path, "claim-") || staleDraft {
 			s.Errorf("%s is left", path)
 		}
 	}
@@ -203,8 +204,9 @@ func (s *simulation) check() {
 	s.Helper()
 	ids := s.ids()
 	for i, id := range ids {
-		if id%rowsInFile != i%rowsInFile || i%rowsInFile > 0 && id != ids[i-1]+1 || i > 0 && id == ids[i-1] ||
-			id >= s.numFiles*rowsInFile {
+		skipsRow := i%rowsInFile > 0 && id != ids[i-1]+1
+		twice := i > 0 && id == ids[i-1]
+		if id%rowsInFile != i%rowsInFile || skipsRow || twice || id >= s.numFiles*rowsInFile {
 			s.Fatalf("the mart has a row twice, or a part of a file, at the id %d: %v", id, ids)
 		}
 	}
@@ -213,7 +215,8 @@ func (s *simulation) check() {
 			s.Fatalf("the mart has lost the id %d: %v", id, ids)
 		}
 	}
-	if s.visible = ids; len(ids) == 0 {
+	s.visible = ids
+	if len(ids) == 0 {
 		return
 	}
 	st, err := landing.StatusOf(s.Context(), s.start(-1).reader(), s.path("mart"), "")

@@ -211,7 +211,8 @@ func TestFilesThatDoNotFitAreSetAside(t *testing.T) {
 		delete(want, "text.json")
 		jobs := w.jobs
 		w.wantAside(w.run(w.spec()), want)
-		if w.wantIDs(1, 2, 3, 4, 5, 6); w.jobs != jobs+1 {
+		w.wantIDs(1, 2, 3, 4, 5, 6)
+		if w.jobs != jobs+1 {
 			w.Error("files that were set aside have made a job fail again")
 		}
 	})
@@ -395,7 +396,8 @@ func TestTwoJobsArePlannedAtOnce(t *testing.T) {
 		}
 	}}
 	j := w.submit(w.spec())
-	if second.run(j); !overtaken || j.err != nil || j.plan.Nothing == "" {
+	second.run(j)
+	if !overtaken || j.err != nil || j.plan.Nothing == "" {
 		t.Fatalf("overtaken %v; the second job ends with %v and the plan %+v", overtaken, j.err, j.plan)
 	}
 	w.wantIDs(1, 2, 3, 4)
@@ -435,7 +437,8 @@ func TestAReaderNoticesAWholeJob(t *testing.T) {
 	listings := 0
 	found, err := publish.Settled(vfs.OS, []string{w.path("mart")}, func() ([]parquet.Found, error) {
 		found, err := parquet.List(t.Context(), vfs.OS, []string{w.path("mart")})
-		if listings++; listings == 1 {
+		listings++
+		if listings == 1 {
 			info, err := os.Stat(w.path("mart"))
 			w.must(err)
 			w.run(w.spec())

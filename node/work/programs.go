@@ -48,9 +48,10 @@ func (w *Work) programs(ctx context.Context, spec model.JobSpec, slots int, f fu
 	}
 	input := readfs.New(ctx, w.FS, w.Stores)
 	defer func() { err = errors.Join(err, input.Close(), os.RemoveAll(dir)) }()
+	alwaysStaged := w.Memory > 0 && w.Execution == model.ExecutionStaged
 	job, err := stages.Look(ctx, stages.Config{
 		FS: input, DuckDB: db, TempDir: dir, Threads: max(w.Threads, slots), Memory: w.Memory,
-		Divide: w.Memory > 0 && w.Execution == model.ExecutionStaged || taskSize > 0, TaskBytes: int64(taskSize),
+		Divide: alwaysStaged || taskSize > 0, TaskBytes: int64(taskSize),
 		Now: time.Now().UTC(),
 	}, spec)
 	if err != nil {

@@ -52,7 +52,8 @@ func (w *Work) queue(ctx context.Context, a core.PlanJob,
 func (w *Work) waits(job model.JobID, why string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if delete(w.waiting, job); why != "" {
+	delete(w.waiting, job)
+	if why != "" {
 		w.waiting[job] = why
 	}
 }

@@ -42,7 +42,7 @@ func TestPlansWaitForTheirOutput(t *testing.T) {
 				}
 				return plan.Job{}, nil
 			})
-			if !errors.Is(err, c.want) || err != nil && c.want == nil {
+			if !errors.Is(err, c.want) {
 				t.Errorf("wait %q: %v, want %v", c.wait, err, c.want)
 			}
 			if why := w.Waiting("j"); why != "" {

@@ -362,7 +362,9 @@ func (p *proc) advance(j *job) {
 		if !p.journaled() {
 			return
 		}
-		if j.err, j.ended = err, err != nil || planned.Nothing != ""; err == nil {
+		j.err = err
+		j.ended = err != nil || planned.Nothing != ""
+		if err == nil {
 			planned.Conf.SetSpec(j.Spec)
 			planned.Conf.Features = plan.Features(&planned)
 			j.plan = &planned
@@ -456,7 +458,8 @@ func (p *proc) publish(ctx context.Context, j *job) {
 				j.record = res.Record
 			}
 		default:
-			if j.ended = true; action.Verdict == commit.Succeeded {
+			j.ended = true
+			if action.Verdict == commit.Succeeded {
 				j.err = nil
 			}
 			return

@@ -59,7 +59,8 @@ func (c *comparison) followMoves(files []File) error {
 			continue
 		}
 		old, named := c.movedFrom()
-		if !named || !within(old, t.root) && !within(t.root, old) {
+		related := named && (within(old, t.root) || within(t.root, old))
+		if !related {
 			return model.Failf(model.ReasonUser,
 				"%s was read before as %s/%s, so its rows would be added twice: if %s is the same landing zone under another path, add --moved-from %s; if it is another one, add --moved-from %s",
 				f.Path, t.root, t.rel, t.dir, plan.Quote(t.root), model.NotMoved)

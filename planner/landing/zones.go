@@ -82,7 +82,8 @@ func (z *zones) locate(path string) (dir, real string) {
 	above(path, func(input string) bool {
 		to, ok := z.inputs[input]
 		if ok {
-			if dir = to; to != input {
+			dir = to
+			if to != input {
 				real = to + path[len(input):]
 			}
 		}

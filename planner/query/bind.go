@@ -129,10 +129,12 @@ func (a *analysis) bind() error {
 	if err := a.learnDialect(); err != nil {
 		return err
 	}
-	if a.one, a.note = a.dialect.refusal(); a.one != "" {
+	a.one, a.note = a.dialect.refusal()
+	if a.one != "" {
 		return nil
 	}
-	if a.checkPlan(); a.one == "" {
+	a.checkPlan()
+	if a.one == "" {
 		a.original = a.tree.copy()
 	}
 	return nil

@@ -289,7 +289,8 @@ func (a *analysis) columnsOf(c *choice, classes []map[string][]int, try func(*ch
 		try(&next)
 		i := 0
 		for ; i < len(slots); i++ {
-			if at[i]++; at[i] < len(slots[i].columns) {
+			at[i]++
+			if at[i] < len(slots[i].columns) {
 				break
 			}
 			at[i] = 0

@@ -91,7 +91,7 @@ func decodePlan(text string) (map[string]any, error) {
 // the projection that removes the columns that only ORDER BY reads.
 func withoutFinal(o map[string]any, ordered, limited bool) map[string]any {
 	children, _ := o["children"].([]any)
-	if len(children) == 0 || !ordered && !limited {
+	if len(children) == 0 || (!ordered && !limited) {
 		return o
 	}
 	last := len(children) - 1

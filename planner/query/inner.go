@@ -114,7 +114,8 @@ func (a *analysis) innerStages() ([]Stage, error) {
 		sizes: map[string]int64{}, results: map[string]map[string]any{}}
 	var total int64
 	for _, t := range a.tables {
-		if x.sizes[strings.ToLower(t.Name)] = 0; !t.Result {
+		x.sizes[strings.ToLower(t.Name)] = 0
+		if !t.Result {
 			x.sizes[strings.ToLower(t.Name)] = t.Bytes
 			total += t.Bytes
 		}
@@ -212,7 +213,9 @@ func (x *extractor) visit(node map[string]any) error {
 				return err
 			}
 			// Stages that contain a copy of it could choose different rows.
-			x.failed = x.failed || uses > 1 && chooses(inner)
+			if !x.failed && uses > 1 {
+				x.failed = chooses(inner)
+			}
 		}
 	}
 	for _, k := range slices.Sorted(maps.Keys(node)) {
@@ -283,7 +286,8 @@ func (x *extractor) query(node map[string]any, distinct bool, uses int) error {
 		modifiers, _ := node["modifiers"].([]any)
 		grouped := x.aggregates(node)
 		distinct = distinct && node["type"] == "SELECT_NODE" && len(modifiers) == 0 && !grouped
-		if grouped || distinct || uses > 1 && node["setop_all"] != true && x.reduces(node) {
+		reused := uses > 1 && node["setop_all"] != true
+		if grouped || distinct || (reused && x.reduces(node)) {
 			if ok, err := x.extract(node, distinct); ok || err != nil {
 				return err
 			}
@@ -539,8 +543,9 @@ func (a *analysis) inexact() bool {
 		case strings.HasPrefix(kind, "COMPARE_") || comparison != "":
 			sides := expressions([]any{part["left"], part["right"]})
 			sides = append(sides, expressions(part["children"])...)
-			compared = compared || len(sides) > 1 &&
-				!slices.ContainsFunc(sides, func(e map[string]any) bool { return !fraction(e) || computed(e) })
+			if !compared && len(sides) > 1 {
+				compared = !slices.ContainsFunc(sides, func(e map[string]any) bool { return !fraction(e) || computed(e) })
+			}
 		case kind == "LOGICAL_INTERSECT" || kind == "LOGICAL_EXCEPT":
 			compared = true
 		}
@@ -557,8 +562,11 @@ func sumOfFractions(e map[string]any) string {
 		return ""
 	}
 	name := fmt.Sprint(path[len(path)-1])
-	if slices.Contains(exact, name) ||
-		name != "avg" && name != "mean" && !slices.ContainsFunc(expressions(e["children"]), fraction) {
+	if slices.Contains(exact, name) {
+		return ""
+	}
+	isAverage := name == "avg" || name == "mean"
+	if !isAverage && !slices.ContainsFunc(expressions(e["children"]), fraction) {
 		return ""
 	}
 	var names []string

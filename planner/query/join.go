@@ -98,7 +98,7 @@ func equalities(o *operator, kind joinType) []pair {
 	for i := range o.Conditions {
 		c := &o.Conditions[i]
 		equal, nullSafe := c.equal()
-		if !equal || kind.mark && !nullSafe {
+		if !equal || (kind.mark && !nullSafe) {
 			continue
 		}
 		if l, r := copied(c.Left), copied(c.Right); l >= 0 && r >= 0 {
@@ -124,7 +124,8 @@ func (p *prover) distribute(o *operator, kind joinType, in []rows, pairs []pair)
 	case l.how == whole:
 		// Matches in one task only are enough for a SEMI join.
 		semi := o.JoinType == "SEMI" && r.how == divided && p.matched(r.need, in, pairs, 1)
-		if kind.alone[0] && !semi || o.Type == "LOGICAL_ASOF_JOIN" {
+		keepsUnmatched := kind.alone[0] && !semi
+		if keepsUnmatched || o.Type == "LOGICAL_ASOF_JOIN" {
 			return rows{}, p.fail("%s would repeat the rows without a match of a table that every task reads", joinName(o))
 		}
 		return rows{how: r.how, need: r.need}, nil

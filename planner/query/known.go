@@ -144,7 +144,8 @@ func dropFields(v any, plan bool) {
 		for name, x := range v {
 			dropFields(x, plan)
 			empty := x == nil || x == false || x == "" || reflect.DeepEqual(x, []any{}) || reflect.DeepEqual(x, map[string]any{})
-			if empty || strings.HasPrefix(name, "query_location") || plan && !planFields[name] {
+			unknownInPlan := plan && !planFields[name]
+			if empty || strings.HasPrefix(name, "query_location") || unknownInPlan {
 				delete(v, name)
 			}
 		}

@@ -512,7 +512,10 @@ func (p *prover) link(columns []column, a, b int) {
 
 // same reports whether two parts are one.
 func (p *prover) same(a, b int) bool {
-	return a == b || p.search != nil && p.search.find(a) == p.search.find(b)
+	if a == b {
+		return true
+	}
+	return p.search != nil && p.search.find(a) == p.search.find(b)
 }
 
 // together reports whether rows with equal values in the columns are in the same task.

@@ -36,7 +36,7 @@ func TestQueriesForOneTask(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if !strings.Contains(d.One, want) || d.One == "" && want != "" {
+			if !strings.Contains(d.One, want) {
 				t.Errorf("reason %q, want %q", d.One, want)
 			}
 			if !strings.Contains(sql, "random") && !strings.Contains(sql, "uuid") && !strings.Contains(sql, "SAMPLE") {

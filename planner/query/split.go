@@ -130,8 +130,10 @@ func (s *statement) split(result []Column, names *scope, constants map[string]bo
 	if err != nil {
 		return nil, err
 	}
-	if !slices.ContainsFunc(p.slots, func(s slot) bool { return s.kind != same }) || all && p.last {
-		return nil, errSplit // no aggregates and no groups, or groups that depend on windows
+	hasAggregatesOrGroups := slices.ContainsFunc(p.slots, func(s slot) bool { return s.kind != same })
+	groupsDependOnWindows := all && p.last
+	if !hasAggregatesOrGroups || groupsDependOnWindows {
+		return nil, errSplit
 	}
 	tables := map[string]any{"map": []any{}}
 	if p.subqueries {
@@ -399,13 +401,15 @@ func (p *splitter) resolve(v any, having bool) any {
 			return v
 		}
 		for k, x := range v {
-			if v[k] = p.resolve(x, having); x != nil && v[k] == nil {
+			v[k] = p.resolve(x, having)
+			if x != nil && v[k] == nil {
 				return nil
 			}
 		}
 	case []any:
 		for i, x := range v {
-			if v[i] = p.resolve(x, having); x != nil && v[i] == nil {
+			v[i] = p.resolve(x, having)
+			if x != nil && v[i] == nil {
 				return nil
 			}
 		}
@@ -537,7 +541,8 @@ func call(name string, a, b map[string]any) map[string]any {
 func (p *splitter) aggregated(v any) bool {
 	return contains(v, func(e map[string]any) bool {
 		name, _ := e["function_name"].(string)
-		return e["class"] == "WINDOW" || e["class"] == "FUNCTION" && p.aggregates[name]
+		isAggregate := e["class"] == "FUNCTION" && p.aggregates[name]
+		return e["class"] == "WINDOW" || isAggregate
 	})
 }
 
@@ -551,7 +556,9 @@ func (p *splitter) reads(v any) bool {
 		subquery = true
 		return !p.constants[plainText(e)]
 	})
-	p.subqueries = p.subqueries || subquery && !reads
+	if subquery && !reads {
+		p.subqueries = true
+	}
 	return reads
 }
 

@@ -326,7 +326,8 @@ func (b *builder) table(st *model.Stage, s *step, u *query.Use, divided bool, n 
 	if !whole {
 		spec.NoShuffle, spec.Compression = false, "snappy" // a shuffle is read once
 		spec.Where = u.Filter
-		if spec.By, spec.N = u.By, n; len(u.By) == 0 {
+		spec.By, spec.N = u.By, n
+		if len(u.By) == 0 {
 			spec.By = nil
 		}
 	}

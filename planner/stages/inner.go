@@ -14,7 +14,8 @@ import (
 func (j *Job) inStages(ctx context.Context, s *step) ([]*step, error) {
 	one := []*step{s}
 	n := len(s.division.Stages)
-	small := s.N == 1 || s.N == 0 && !j.config.Divide && j.fits(s) != ""
+	mayChoose := s.N == 0 && !j.config.Divide
+	small := s.N == 1 || (mayChoose && j.fits(s) != "")
 	if n == 0 || small || slices.ContainsFunc(s.division.Stages[:n-1], j.named) {
 		return one, nil
 	}

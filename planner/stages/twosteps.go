@@ -17,7 +17,8 @@ const rowsPerGroup = 8
 
 // countGroups estimates whether a query has few groups: by the values of the key columns in its largest table.
 func (j *Job) countGroups(ctx context.Context, s *step) error {
-	if s.division.Partial == nil || s.bytes <= minTaskBytes && !j.config.Divide {
+	small := s.bytes <= minTaskBytes && !j.config.Divide
+	if s.division.Partial == nil || small {
 		return nil
 	}
 	var largest *query.Use

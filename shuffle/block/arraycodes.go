@@ -54,7 +54,8 @@ func (d *dictionary) arrayCodes(dst []uint32, src *vector.Values, slots []uint32
 	for i, slot := range slots {
 		at := int(src.Pos[slot]) + 4
 		n := binary.LittleEndian.Uint32(data[at-4:])
-		if lengths[i] = n; n > shortBytes {
+		lengths[i] = n
+		if n > shortBytes {
 			hashes[i] = maphash.Bytes(seed, data[at:at+int(n)])
 			continue
 		}

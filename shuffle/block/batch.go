@@ -34,7 +34,8 @@ func (e *Encoder) load(v *vector.Vector) error {
 	}
 	b := &e.batch
 	b.hold(v)
-	if b.coded = !e.plain && e.encode(v); b.coded {
+	b.coded = !e.plain && e.encode(v)
+	if b.coded {
 		return nil
 	}
 	e.plain = true
@@ -232,7 +233,8 @@ func (e *Encoder) lookUpArrays(v *vector.Vector, from, to int) {
 	}
 	s.fresh = s.fresh[:0]
 	for i := from; i < to; i++ {
-		if codes[i] = 0; e.batch.def[i] == e.maxDef {
+		codes[i] = 0
+		if e.batch.def[i] == e.maxDef {
 			s.fresh = append(s.fresh, uint32(i))
 		}
 	}

@@ -206,7 +206,7 @@ func (p *Page) open() (h page.Header, stored []byte, err error) {
 	case len(stored) != h.Compressed || h.NumValues != p.Levels:
 		return h, nil, corruptf("the page has %d bytes and %d values, its header states %d and %d", len(stored), p.Levels,
 			h.Compressed, h.NumValues)
-	case p.Dictionary != (h.Type == page.Dictionary) || !p.Dictionary && h.Type != page.Data:
+	case p.Dictionary && h.Type != page.Dictionary, !p.Dictionary && h.Type != page.Data:
 		return h, nil, corruptf("unexpected page type %d", h.Type)
 	}
 	if err := page.CheckCRC(&h, stored); err != nil {

@@ -173,7 +173,8 @@ func (s *shelf) take(t *rapid.T, buffers *memory.Buffers, o *Open) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o.Bytes() > before || o.Bytes() < 0 || len(o.pages) > 0 && o.Away() == 0 {
+	nothingMoved := len(o.pages) > 0 && o.Away() == 0
+	if o.Bytes() > before || o.Bytes() < 0 || nothingMoved {
 		t.Fatalf("%d bytes in memory before, %d after %d bytes were moved", before, o.Bytes(), o.Away())
 	}
 }
@@ -207,7 +208,8 @@ func appendSomehow(t *rapid.T, rng *rand.Rand, e *Encoder, open []Open, v *vecto
 	rows := make([][]uint32, len(open)+1)
 	for i := range v.Rows {
 		k := rng.IntN(len(rows))
-		if rows[k] = append(rows[k], uint32(i)); k < len(open) {
+		rows[k] = append(rows[k], uint32(i))
+		if k < len(open) {
 			copyRow(want[k], v, i)
 		}
 	}
@@ -577,7 +579,8 @@ func TestPagesFollowTheirSize(t *testing.T) {
 		const pageBytes = 8 << 10
 		c := fill(t, NewEncoder(leaf, Options{PageBytes: pageBytes, DictionaryBytes: -1}), v)
 		for i, p := range c.Pages[:len(c.Pages)-1] {
-			if p.Uncompressed > pageBytes+400 || name != "required.bool" && p.Uncompressed < pageBytes/2 {
+			tooSmall := name != "required.bool" && p.Uncompressed < pageBytes/2
+			if p.Uncompressed > pageBytes+400 || tooSmall {
 				t.Errorf("%s: page %d has %d bytes", name, i, p.Uncompressed)
 			}
 		}

@@ -148,7 +148,8 @@ func (e *Encoder) closeCodes(o *Open) error {
 	entries, plain := e.localize(o)
 	width := max(1, bits.Len(uint(max(entries-1, 0))))
 	coded := len(e.s.values) + (o.numValues*width+7)/8 + dictionaryOverhead
-	if len(o.pages) > 0 && o.pages[0].Dictionary || coded >= plain {
+	hasDictionary := len(o.pages) > 0 && o.pages[0].Dictionary
+	if hasDictionary || coded >= plain {
 		return e.uncode(o)
 	}
 	codec := e.o.Codec
@@ -237,7 +238,8 @@ func (e *Encoder) pick(o *Open) {
 		s.locals = make([]uint64, 2*e.dict.n)
 		s.stamp = 0
 	}
-	if s.stamp++; s.stamp == 0 { // after 2^32 chunks old stamps would become valid again
+	s.stamp++
+	if s.stamp == 0 { // after 2^32 chunks old stamps would become valid again
 		clear(s.locals)
 		s.stamp = 1
 	}
@@ -293,7 +295,8 @@ func (e *Encoder) codedPages(o *Open, codec page.Codec) (pages []Page, stored in
 		if present == 0 {
 			p.Min, p.Max = nil, nil
 		}
-		if p.NaNs.Counted = e.order.Floating(); nans > 0 {
+		p.NaNs.Counted = e.order.Floating()
+		if nans > 0 {
 			p.NaNs.Count = e.codedNaNs(codes[:present])
 		}
 		if err := e.codedPage(&p, o, from, to, codes[:present], codec); err != nil {

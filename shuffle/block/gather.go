@@ -235,7 +235,7 @@ func (e *Encoder) gatherLevels(o *Open, rows []uint32, present int) {
 	o.levels += n
 	o.numValues += present
 	switch {
-	case e.maxDef == 0 || e.bitLevels && full && present == n:
+	case e.maxDef == 0, e.bitLevels && full && present == n:
 		return
 	case e.bitLevels:
 		if full {

@@ -276,7 +276,8 @@ func (r *tableReader) byte() byte {
 // stat reads a minimum or a maximum. If width is not 0, the value must have this length.
 func (r *tableReader) stat(width int) []byte {
 	n := r.uvarint(page.MaxBoundBytes, "bytes of a minimum or maximum")
-	if n > uint64(len(r.b)) || width > 0 && n != uint64(width) {
+	wrongWidth := width > 0 && n != uint64(width)
+	if n > uint64(len(r.b)) || wrongWidth {
 		r.fail("a minimum or maximum has %d bytes", n)
 		return nil
 	}

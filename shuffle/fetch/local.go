@@ -180,11 +180,13 @@ func (l *local) serve() {
 // fill returns the batch that work makes, with the position after it.
 func (l *local) fill(work func(*batch) error) (b batch) {
 	defer parallel.Recover(&b.err)
-	if b.err = work(&b); b.err != nil {
+	b.err = work(&b)
+	if b.err != nil {
 		return b
 	}
 	var c *cursor
-	if c, b.err = l.merged.peek(); b.err == nil {
+	c, b.err = l.merged.peek()
+	if b.err == nil {
 		b.then = c.at()
 	}
 	return b

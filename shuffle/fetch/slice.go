@@ -84,7 +84,8 @@ func (s *stream) choose() error {
 	for _, t := range s.got {
 		total += t.rows
 	}
-	if s.rows = total; rg.Slices < 2 {
+	s.rows = total
+	if rg.Slices < 2 {
 		return nil
 	}
 	s.rows = 0

@@ -131,7 +131,9 @@ func (s *Selector) rows(ctx context.Context, g *RowGroup) ([]uint32, error) {
 		n := int(min(filterRows, g.Rows-at))
 		for i, r := range s.readers {
 			var err error
-			if vecs[i], err = r.Next(n); err == nil && vecs[i].Rows != n || errors.Is(err, io.EOF) {
+			vecs[i], err = r.Next(n)
+			short := err == nil && vecs[i].Rows != n
+			if short || errors.Is(err, io.EOF) {
 				err = model.Failf(model.ReasonInput, "%s: row group %d, column %d: fewer than the stated %d rows", g.Path, g.Index,
 					leaves[i], g.Rows)
 			}

@@ -84,8 +84,8 @@ func (c *cursor) decode(p *Piece, b *block.Piece) error {
 // check verifies that the rows are sorted. Readers would not find rows in a wrong place.
 func (c *cursor) check(p *Piece) error {
 	first, last := c.keys.AppendKey(nil, 0), c.keys.AppendKey(nil, uint32(c.rows-1))
-	if !c.keys.Sorted(c.index[:c.rows]) || bytes.Compare(first, p.Span.Min) < 0 || p.Span.Max != nil &&
-		bytes.Compare(last, p.Span.Max) > 0 {
+	inSpan := bytes.Compare(first, p.Span.Min) >= 0 && (p.Span.Max == nil || bytes.Compare(last, p.Span.Max) <= 0)
+	if !c.keys.Sorted(c.index[:c.rows]) || !inSpan {
 		return model.Failf(model.ReasonCorruption, "%w", errUnsorted)
 	}
 	return nil

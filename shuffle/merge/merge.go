@@ -115,7 +115,7 @@ func (m *Merger) Merge(ctx context.Context, crew *parallel.Crew, pieces []Piece,
 	slices.SortStableFunc(pieces, func(a, b Piece) int { return bytes.Compare(a.Span.Min, b.Span.Min) })
 	for len(pieces) > 0 {
 		n, span := 1, pieces[0].Span
-		for n < len(pieces) && (!span.Before(pieces[n].Span) || m.Split && bytes.Equal(span.Max, pieces[n].Span.Min)) {
+		for n < len(pieces) && (!span.Before(pieces[n].Span) || (m.Split && bytes.Equal(span.Max, pieces[n].Span.Min))) {
 			span = span.Join(pieces[n].Span)
 			n++
 		}
@@ -192,7 +192,8 @@ func shortest(chains [][]Piece, n int) (first, _ int) {
 	}
 	least := sum
 	for i := n; i < len(chains); i++ {
-		if sum += rows(i) - rows(i-n); sum < least {
+		sum += rows(i) - rows(i-n)
+		if sum < least {
 			first, least = i-n+1, sum
 		}
 	}

@@ -132,7 +132,8 @@ func newSetup(t failer, rng *rand.Rand, split bool, by []string, pieces, perPiec
 	if s.keyer, err = order.NewKeyer(s.sc, by); err != nil {
 		t.Fatal(err)
 	}
-	if s.split = split; split {
+	s.split = split
+	if split {
 		if s.keyer, err = s.keyer.Behind(partition.PathLeaf, len(s.leaves)); err != nil {
 			t.Fatal(err)
 		}
@@ -140,7 +141,8 @@ func newSetup(t failer, rng *rand.Rand, split bool, by []string, pieces, perPiec
 	}
 	base := int64(0)
 	for range pieces {
-		if base += rng.Int64N(int64(keys)); rng.IntN(3) == 0 {
+		base += rng.Int64N(int64(keys))
+		if rng.IntN(3) == 0 {
 			base = 0
 		}
 		var numbers []int

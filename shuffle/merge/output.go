@@ -82,7 +82,7 @@ func (o *output) round(parts []part) error {
 func (o *output) cuts() (cuts []int) {
 	o.ended = o.ended[:0]
 	for i, row := range o.all {
-		if o.rows > 0 && (o.rows == o.pieceRows || o.split && !bytes.Equal(o.paths[row], o.path)) {
+		if o.rows > 0 && (o.rows == o.pieceRows || (o.split && !bytes.Equal(o.paths[row], o.path))) {
 			if i > 0 {
 				o.last = o.keys.AppendKey(o.last[:0], o.all[i-1])
 			}

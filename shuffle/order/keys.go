@@ -83,7 +83,8 @@ func SkipText(key []byte) []byte {
 		if key[i] != 0 {
 			continue
 		}
-		if i++; key[i] == 0 { // otherwise an escaped zero
+		i++
+		if key[i] == 0 { // otherwise an escaped zero
 			return key[i+1:]
 		}
 	}
@@ -192,7 +193,9 @@ func (k *Keys) AppendEmpty(n int) {
 func (k *Keys) AppendAll(src *Keys) {
 	n := len(k.number)
 	k.number = append(k.number, src.number...)
-	if len(src.nulls) > 0 && len(k.nulls) < n || len(k.nulls) > 0 && len(src.nulls) == 0 {
+	targetLacksNulls := len(src.nulls) > 0 && len(k.nulls) < n
+	sourceLacksNulls := len(k.nulls) > 0 && len(src.nulls) == 0
+	if targetLacksNulls || sourceLacksNulls {
 		k.nulls = append(k.nulls, make([]bool, len(k.number)-len(src.nulls)-len(k.nulls))...)
 	}
 	k.nulls = append(k.nulls, src.nulls...)

@@ -305,7 +305,7 @@ func TestSpan(t *testing.T) {
 			a, b = b, a
 		}
 		s := NewSpan(a, b)
-		if bytes.Compare(s.Min, a) > 0 || s.Max != nil && bytes.Compare(s.Max, b) < 0 {
+		if bytes.Compare(s.Min, a) > 0 || (s.Max != nil && bytes.Compare(s.Max, b) < 0) {
 			t.Fatalf("%x to %x: span %x", a, b, s)
 		}
 		c := key()
@@ -315,7 +315,7 @@ func TestSpan(t *testing.T) {
 		}
 		j := s.Join(o)
 		for _, k := range [][]byte{a, b, c} {
-			if bytes.Compare(j.Min, k) > 0 || j.Max != nil && bytes.Compare(j.Max, k) < 0 {
+			if bytes.Compare(j.Min, k) > 0 || (j.Max != nil && bytes.Compare(j.Max, k) < 0) {
 				t.Fatalf("%x is outside of %x", k, j)
 			}
 		}

@@ -32,7 +32,8 @@ func TestRadixIsAStableSort(t *testing.T) {
 			rows := randomRows(n, draw)
 			want := slices.Clone(rows)
 			slices.SortStableFunc(want, func(a, b keyed) int { return cmp.Compare(a.number, b.number) })
-			if radix(rows, make([]keyed, n)); !slices.Equal(rows, want) {
+			radix(rows, make([]keyed, n))
+			if !slices.Equal(rows, want) {
 				t.Errorf("%s, %d rows: the order is wrong", name, n)
 			}
 		}

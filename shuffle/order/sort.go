@@ -50,7 +50,7 @@ func (s *Sorter) Sort(k *Keys, rows []uint32) {
 func (k *Keys) Sorted(rows []uint32) bool {
 	for i := 1; i < len(rows); i++ {
 		a, b := rows[i-1], rows[i]
-		if x, y := k.number[a], k.number[b]; x > y || x == y && k.Compare(a, k, b) > 0 {
+		if x, y := k.number[a], k.number[b]; x > y || (x == y && k.Compare(a, k, b) > 0) {
 			return false
 		}
 	}

@@ -27,7 +27,8 @@ func above(key []byte) []byte {
 	}
 	b := bytes.Clone(key[:MaxBoundBytes])
 	for i := len(b) - 1; i >= 0; i-- {
-		if b[i]++; b[i] != 0 {
+		b[i]++
+		if b[i] != 0 {
 			return b[:i+1]
 		}
 	}
@@ -43,7 +44,7 @@ func (s Span) Join(o Span) Span {
 	if bytes.Compare(o.Min, j.Min) < 0 {
 		j.Min = o.Min
 	}
-	if o.Max == nil || s.Max != nil && bytes.Compare(o.Max, s.Max) > 0 {
+	if o.Max == nil || (s.Max != nil && bytes.Compare(o.Max, s.Max) > 0) {
 		j.Max = o.Max
 	}
 	return j
@@ -87,7 +88,8 @@ func decodeBound(b []byte) (key []byte, known bool, rest []byte, err error) {
 	if size <= 0 || n > MaxBoundBytes+1 || n > uint64(len(b)-size)+1 {
 		return nil, false, nil, errSpan
 	}
-	if b = b[size:]; n == 0 {
+	b = b[size:]
+	if n == 0 {
 		return nil, false, b, nil
 	}
 	return b[: n-1 : n-1], true, b[n-1:], nil

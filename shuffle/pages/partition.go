@@ -165,7 +165,8 @@ func (p Partition) Drop(pieces int) {
 			}
 			*c = block.Chunk{}
 		}
-		if part.chunks = part.chunks[pieces:]; len(part.chunks) == 0 {
+		part.chunks = part.chunks[pieces:]
+		if len(part.chunks) == 0 {
 			part.chunks = nil
 		}
 	}

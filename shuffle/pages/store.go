@@ -168,7 +168,8 @@ func pageSize(bytes []int64, leaves int, memory int64, rules Rules) (size int, f
 		for _, b := range bytes {
 			open += min(b, int64(size)*int64(leaves))
 		}
-		if fits = open <= memory; fits || size == rules.MinBytes {
+		fits = open <= memory
+		if fits || size == rules.MinBytes {
 			return size, fits
 		}
 	}
@@ -270,7 +271,8 @@ func (s *Store) PageOut(ctx context.Context) error {
 					continue
 				}
 				n, err := l.parts[id].pageOut(s.files[i])
-				if freed[leaf].Add(n); err != nil {
+				freed[leaf].Add(n)
+				if err != nil {
 					return err
 				}
 			}

@@ -363,7 +363,8 @@ func (a *Assigner) numbers(src Source, vecs []*vector.Vector, known, out []uint3
 		next := (roundRobinStart(src, n) + uint64(src.FirstRow)%n) % n
 		for i := range out {
 			out[i] = uint32(next)
-			if next++; next == n {
+			next++
+			if next == n {
 				next = 0
 			}
 		}

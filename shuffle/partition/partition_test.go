@@ -450,11 +450,12 @@ func TestAssignerEqualsDumbTwin(t *testing.T) {
 		}
 		limit := p.MaxValues
 		if len(p.PartitionBy) == 0 {
-			if limit = 0; groups > 0 {
+			limit = 0
+			if groups > 0 {
 				limit = plain
 			}
 		}
-		if limit > 0 && len(own) > limit || limit == 0 && len(sharing) > 0 {
+		if (limit > 0 && len(own) > limit) || (limit == 0 && len(sharing) > 0) {
 			rt.Fatalf("%v: %d partitions of their own, %d values that share", p, len(own), len(sharing))
 		}
 	})

@@ -103,7 +103,7 @@ func TestRangesFollowTheOrderOfKeys(t *testing.T) {
 				switch c := keys.Compare(uint32(i), &keys, uint32(k)); {
 				case c == 0 && a != b:
 					rt.Fatalf("rows %d and %d have the same key and are in ranges %d and %d", i, k, a, b)
-				case !onCurve && c > 0 && a < b || !onCurve && c < 0 && a > b:
+				case !onCurve && c > 0 && a < b, !onCurve && c < 0 && a > b:
 					rt.Fatalf("row %d is in range %d, row %d in %d, which is not their order", i, a, k, b)
 				}
 			}

@@ -148,7 +148,8 @@ func (t *values) add(b []byte, hash uint64, tag uint32) {
 	}
 	from := len(t.data)
 	t.data = append(t.data, b...)
-	if t.count++; 2*t.count > len(t.slots) {
+	t.count++
+	if 2*t.count > len(t.slots) {
 		old := t.slots
 		t.slots = make([]slot, max(64, 2*len(old)))
 		for _, s := range old {

@@ -40,7 +40,8 @@ func (h *held) any() bool { return len(h.memory)+len(h.files) > 0 }
 func (h *held) add(p *fetched) error {
 	h.key = p.key
 	h.memory = append(h.memory, p.Piece)
-	if h.bytes += p.Size(); h.bytes <= h.r.limit() {
+	h.bytes += p.Size()
+	if h.bytes <= h.r.limit() {
 		return nil
 	}
 	return h.spill()

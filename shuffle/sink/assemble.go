@@ -134,7 +134,8 @@ func (a *assembler) append(p Piece) (kept bool, err error) {
 		}
 		a.full = a.full || len(a.file.footer.groups) == maxRowGroups
 	}
-	if a.file != nil && (a.full && !a.takes(p.Left) || a.tooManyRows(p.Rows)) {
+	hasTargetSize := a.file != nil && a.full && !a.takes(p.Left)
+	if hasTargetSize || (a.file != nil && a.tooManyRows(p.Rows)) {
 		if err := a.endFile(); err != nil {
 			return false, err
 		}
@@ -197,7 +198,8 @@ func (a *assembler) append(p Piece) (kept bool, err error) {
 	}
 	// The real size is known now. If the estimate was too high, the file gets another row group.
 	piece = int64(share * float64(a.file.pos-before))
-	a.full = a.full && a.ends(a.file.pos, piece, rest) || len(a.file.footer.groups) == maxRowGroups
+	stillFull := a.full && a.ends(a.file.pos, piece, rest)
+	a.full = stillFull || len(a.file.footer.groups) == maxRowGroups
 	return true, nil
 }
 
@@ -272,7 +274,8 @@ func verbatim(c *block.Chunk) bool {
 // whole reports whether a chunk that is alone in its row group is written unchanged, with its dictionary. Only chunks
 // with small pages are encoded again. A page of codes counts with the size of its values.
 func (a *assembler) whole(c *block.Chunk) bool {
-	if c.Codec != a.w.codec && c.Codec != page.None || len(c.Pages) == 0 {
+	otherCodec := c.Codec != a.w.codec && c.Codec != page.None
+	if otherCodec || len(c.Pages) == 0 {
 		return false
 	}
 	if c.Codec != a.w.codec && !c.HasDictionary() && c.CompressedSize() < block.DefaultSmallBytes {

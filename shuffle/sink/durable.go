@@ -18,8 +18,8 @@ func (w *Writer) openBarrier() error {
 		return nil
 	}
 	w.barrierOnce.Do(func() {
-		if w.barrier, w.barrierErr = w.cfg.FS.OpenBarrier(
-			w.cfg.Conf.StagingDir); errors.Is(w.barrierErr, errors.ErrUnsupported) {
+		w.barrier, w.barrierErr = w.cfg.FS.OpenBarrier(w.cfg.Conf.StagingDir)
+		if errors.Is(w.barrierErr, errors.ErrUnsupported) {
 			w.barrier, w.barrierErr = nil, nil
 		}
 	})
@@ -29,7 +29,10 @@ func (w *Writer) openBarrier() error {
 // waits reports whether a finished file is synced with others at the end. After the first such file, all small files
 // are.
 func (w *Writer) waits(bytes int64) bool {
-	if w.barrier == nil || bytes >= smallFile || !w.together.Load() && !w.barrier.Faster(w.files.Load()) {
+	if w.barrier == nil || bytes >= smallFile {
+		return false
+	}
+	if !w.together.Load() && !w.barrier.Faster(w.files.Load()) {
 		return false
 	}
 	w.together.Store(true)

@@ -137,7 +137,7 @@ func TestManySmallFilesAreMadeDurableTogether(t *testing.T) {
 				}
 				return
 			}
-			if c.noFsync && len(d.volatile) != files || !c.noFsync && len(d.volatile) > 0 || d.singly != c.singly {
+			if (c.noFsync && len(d.volatile) != files) || (!c.noFsync && len(d.volatile) > 0) || d.singly != c.singly {
 				t.Errorf("%d files are not durable, %d were synced by themselves, want %d", len(d.volatile), d.singly, c.singly)
 			}
 			if d.syncs != c.syncs {
@@ -169,7 +169,8 @@ func (d *farDisk) CreateNew(name string) (vfs.File, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.open++
-	if d.most = max(d.most, d.open); d.open == d.writers && d.most == d.writers {
+	d.most = max(d.most, d.open)
+	if d.open == d.writers && d.most == d.writers {
 		select {
 		case <-d.together:
 		default:

@@ -84,7 +84,8 @@ func newFooters(sc *schema.Schema, kv metadata.KeyValueMetadata) (*footers, erro
 	none.Number(3, thrift.I64, 0)
 	none.List(4, thrift.Struct, 0)
 	var ok bool
-	if f.start, ok = bytes.CutSuffix(start, append(none.B, rest.B...)); !ok {
+	f.start, ok = bytes.CutSuffix(start, append(none.B, rest.B...))
+	if !ok {
 		return nil, errors.New("the footer of a file without rows does not end as parquet.thrift defines it")
 	}
 	return f, nil
@@ -156,7 +157,8 @@ func (f *footer) addMetaData(col *columnFooter, c *block.Chunk, pos int64) {
 func encodings(pages []block.Page) (n [10]int64, different int) {
 	for i := range pages {
 		e := pages[i].Encoding
-		if n[e]++; n[e] == 1 {
+		n[e]++
+		if n[e] == 1 {
 			different++
 		}
 	}
@@ -166,7 +168,8 @@ func encodings(pages []block.Page) (n [10]int64, different int) {
 // addEncodings lists the encodings of all pages and of the levels.
 func addEncodings(m *thrift.Writer, c *block.Chunk) {
 	pages, different := encodings(c.Pages)
-	if pages[parquet.Encodings.RLE]++; pages[parquet.Encodings.RLE] == 1 {
+	pages[parquet.Encodings.RLE]++
+	if pages[parquet.Encodings.RLE] == 1 {
 		different++
 	}
 	m.List(2, thrift.I32, different)

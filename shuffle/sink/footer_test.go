@@ -76,8 +76,9 @@ func checkMetaData(t *testing.T, m *metadata.ColumnChunkMetaData, c *block.Chunk
 		}
 	}
 	stats, err := m.Statistics()
-	if err != nil || stats == nil && c.Min != nil || stats != nil &&
-		(stats.NullCount() != c.Nulls || stats.HasMinMax() != (c.Min != nil)) {
+	missing := stats == nil && c.Min != nil
+	if err != nil || missing ||
+		(stats != nil && (stats.NullCount() != c.Nulls || stats.HasMinMax() != (c.Min != nil))) {
 		t.Fatalf("%s: statistics %v, %v", m.PathInSchema(), stats, err)
 	}
 	if c.Min != nil && (!bytes.Equal(stats.EncodeMin(), c.Min) || !bytes.Equal(stats.EncodeMax(), c.Max)) {

@@ -67,7 +67,12 @@ func empty(p *block.Page) bool { return p.Nulls == p.Levels }
 // not apply if a value may be NaN.
 func haveBounds(order page.Order, pages []block.Page) bool {
 	for i := range pages {
-		if p := &pages[i]; !empty(p) && (p.Min == nil || p.Max == nil || order.Floating() && !p.NaNs.None()) {
+		p := &pages[i]
+		if empty(p) {
+			continue
+		}
+		mayHaveNaNs := order.Floating() && !p.NaNs.None()
+		if p.Min == nil || p.Max == nil || mayHaveNaNs {
 			return false
 		}
 	}

@@ -77,7 +77,8 @@ func randomVector(rng *rand.Rand, leaf *schema.Column, rows, slope int) *vector.
 		}
 		n := 1
 		if repeated {
-			if n = rng.IntN(3); n == 0 {
+			n = rng.IntN(3)
+			if n == 0 {
 				v.Append(0, 0, nil)
 			}
 		}
@@ -147,10 +148,16 @@ func smaller(leaf *schema.Column, a, b []byte) bool {
 		return a[0] < b[0]
 	case parquet.Types.Int32:
 		x, y := binary.LittleEndian.Uint32(a), binary.LittleEndian.Uint32(b)
-		return unsigned && x < y || !unsigned && int32(x) < int32(y)
+		if unsigned {
+			return x < y
+		}
+		return int32(x) < int32(y)
 	case parquet.Types.Int64:
 		x, y := binary.LittleEndian.Uint64(a), binary.LittleEndian.Uint64(b)
-		return unsigned && x < y || !unsigned && int64(x) < int64(y)
+		if unsigned {
+			return x < y
+		}
+		return int64(x) < int64(y)
 	case parquet.Types.Float, parquet.Types.Double:
 		return floating(a) < floating(b)
 	}

@@ -100,8 +100,9 @@ func (a *assembler) appendRecords(p Piece) error {
 		a.keyRows += int64(to - from)
 		a.w.wrote(int64(to-from), size, 0)
 		from = to
-		if most := a.w.cfg.Conf.Spec.MaxRowsPerFile; a.file.pos+size/2 >= a.w.cfg.Conf.TargetFileBytes || most > 0 &&
-			a.file.rows == most {
+		maxRows := a.w.cfg.Conf.Spec.MaxRowsPerFile
+		hasAllRows := maxRows > 0 && a.file.rows == maxRows
+		if a.file.pos+size/2 >= a.w.cfg.Conf.TargetFileBytes || hasAllRows {
 			if err := a.endFile(); err != nil {
 				return err
 			}

@@ -188,7 +188,8 @@ func (w *Writer) Append(key model.PartitionKey, p Piece) error {
 // flush passes the pending pieces to the lane of their partition. last reports that no others follow. Then the lane
 // finishes the file at once, and its place for writers becomes free.
 func (w *Writer) flush(last bool) {
-	if w.current == nil || len(w.pending.pieces) == 0 && !last {
+	nothingToSend := len(w.pending.pieces) == 0 && !last
+	if w.current == nil || nothingToSend {
 		return
 	}
 	w.pending.key, w.pending.last = w.key, last
@@ -331,7 +332,8 @@ func (w *Writer) recordValue(v model.ValueSize) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.values++
-	if w.hot = append(w.hot, v); len(w.hot) >= 4*model.MaxHotKeys {
+	w.hot = append(w.hot, v)
+	if len(w.hot) >= 4*model.MaxHotKeys {
 		w.hot = hottest(w.hot)
 	}
 }

@@ -163,7 +163,8 @@ func (r *indexReader) next() (e Entry) {
 	if own == 0 && int(shared) == len(last.Path) {
 		e.Key.Path = last.Path // the same string instead of a copy: most partitions have several pieces
 	} else {
-		if r.paths += int(shared + own); r.paths > MaxIndexBytes {
+		r.paths += int(shared + own)
+		if r.paths > MaxIndexBytes {
 			r.fail("paths take more than %d bytes", MaxIndexBytes)
 			return e
 		}
@@ -198,7 +199,8 @@ func (r *indexReader) span(e *Entry) {
 		r.fail("%w", err)
 		return
 	}
-	if r.b = rest; s != nil { // a copy, so that the large index can be freed
+	r.b = rest
+	if s != nil { // a copy, so that the large index can be freed
 		e.Span = &order.Span{Min: bytes.Clone(s.Min), Max: bytes.Clone(s.Max)}
 	}
 }

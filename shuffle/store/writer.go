@@ -86,7 +86,8 @@ func (w *Writer) add(e Entry, parts ...[]byte) error {
 		}
 	}
 	if e.Seq == 0 {
-		if w.paths += len(key.Path); w.paths > MaxIndexBytes {
+		w.paths += len(key.Path)
+		if w.paths > MaxIndexBytes {
 			return fmt.Errorf("partition %s: the paths of a map output take more than %d bytes: use fewer partitions in a task",
 				key, MaxIndexBytes)
 		}

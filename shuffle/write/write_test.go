@@ -151,7 +151,8 @@ func TestCutsDoNotDependOnRuns(t *testing.T) {
 	}
 	for key, rows := range wantPieces {
 		for i, n := range rows {
-			if n > 300 || i < len(rows)-1 && n != 300 {
+			isLast := i == len(rows)-1
+			if n > 300 || (!isLast && n != 300) {
 				t.Errorf("%s: pieces of %v rows", key, rows)
 			}
 		}

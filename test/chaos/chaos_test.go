@@ -46,7 +46,8 @@ func runAll(m *testing.M) (code int, err error) {
 			err = rerr
 		}
 	}()
-	if program = os.Getenv("SLUICE_BIN"); program == "" {
+	program = os.Getenv("SLUICE_BIN")
+	if program == "" {
 		program = filepath.Join(dir, "sluice")
 		if err := programs.Build(filepath.Join("..", ".."), program); err != nil {
 			return 1, err

@@ -111,7 +111,8 @@ func playZone(t *testing.T, z *zone, r runner, rnd *rand.Rand, kills int, length
 	took, files := time.Since(began), int(z.files.Load())
 	waitFor(t, "all rows in the mart", jobDeadline, func() (bool, string) {
 		err := z.read(scratch)
-		return t.Failed() || err == nil && len(z.seen) == files, fmt.Sprintf("%d of %d files; %v", len(z.seen), files, err)
+		complete := err == nil && len(z.seen) == files
+		return t.Failed() || complete, fmt.Sprintf("%d of %d files; %v", len(z.seen), files, err)
 	})
 	waitFor(t, "a compaction of each partition", jobDeadline, func() (bool, string) {
 		many, err := judge.Text(t.Context(), fmt.Sprintf(`SELECT count(*) - count(DISTINCT parse_dirpath(file))

@@ -167,7 +167,8 @@ func (z *zone) read(scratch string) error {
 	}
 	z.seen = map[int]bool{}
 	for file, n := range rows {
-		if z.seen[file] = true; n != rowsPerFile {
+		z.seen[file] = true
+		if n != rowsPerFile {
 			z.t.Errorf("reading %d has %d of the %d rows of file %d", z.readings, n, rowsPerFile, file)
 			return nil
 		}

@@ -29,10 +29,10 @@ func (n *namespace) rolledOut(tag string) (bool, string) {
 	n.t.Helper()
 	for _, set := range list(n.get("statefulsets"), "items") {
 		want := text(set, "spec.replicas")
+		hasOldPods := want != "0" && text(set, "status.updatedReplicas") != want
 		if text(set, "status.observedGeneration") != text(set, "metadata.generation") ||
 			text(set, "status.replicas") != want || text(set, "status.availableReplicas") != want ||
-			want != "0" && text(set, "status.updatedReplicas") != want ||
-			text(set, "spec.template"+container+".image") != n.images.sluice(tag) {
+			hasOldPods || text(set, "spec.template"+container+".image") != n.images.sluice(tag) {
 			return false, text(set, "metadata.name") + ": " + text(set, "status")
 		}
 	}
@@ -174,7 +174,8 @@ func TestPlainManifestsThenTLS(t *testing.T) {
 	uids := func() string { return n.kubectl("", "get", "pods", "-o", "jsonpath={..metadata.uid}") }
 	before := uids()
 	n.takeOver(small + monitored)
-	if n.awaitPods(n.images.current, 1); uids() != before {
+	n.awaitPods(n.images.current, 1)
+	if uids() != before {
 		t.Error("the chart has replaced pods")
 	}
 
@@ -230,7 +231,8 @@ func TestExecutorsAreStartedForAJob(t *testing.T) {
 		return text(s, "state") == "succeeded", fmt.Sprint(s)
 	})
 	n.await("no executor", none)
-	if j.finish(); most != maxExecutors {
+	j.finish()
+	if most != maxExecutors {
 		t.Errorf("the job had at most %d executors", most)
 	}
 	n.awaitHistory(1)

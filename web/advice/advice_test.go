@@ -98,7 +98,8 @@ func TestRemediesForOtherLayouts(t *testing.T) {
 		"One task gets all rows of a key":           {Stages: []model.StageSpec{{Name: "q"}}},
 	} {
 		f := Of(skewed(spec, 1<<30))[0]
-		if !strings.Contains(f.Remedy.String(), want) || f.Better != nil && f.Better.Validate() != nil {
+		invalid := f.Better != nil && f.Better.Validate() != nil
+		if !strings.Contains(f.Remedy.String(), want) || invalid {
 			t.Errorf("want %q, got %q with %+v", want, f.Remedy, f.Better)
 		}
 	}

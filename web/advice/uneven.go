@@ -39,7 +39,8 @@ func (j job) uneven(s *model.StageStatus) Finding {
 	}
 	others := int64(s.Tasks - 1)
 	large := slow.Rows*others > unevenFrom*(s.Rows-slow.Rows) || slow.Bytes*others > unevenFrom*(s.Bytes-slow.Bytes)
-	if slow.Seconds < slowIfLarge*usual || !large && slow.Seconds < unevenFrom*usual {
+	ordinary := !large && slow.Seconds < unevenFrom*usual
+	if slow.Seconds < slowIfLarge*usual || ordinary {
 		return Finding{}
 	}
 	var f Finding
@@ -118,7 +119,8 @@ func (j job) single(s *model.StageStatus, slow model.TaskStatus) Finding {
 
 // readsFiles reports whether the tasks of a stage read splits of the input, and not partitions.
 func (j job) readsFiles(s *model.StageStatus) bool {
-	return s.Kind == model.TaskDirect || s.Kind == model.TaskMap && (len(j.Spec.Stages) == 0 || s.Stage == 0)
+	isFirstMap := s.Kind == model.TaskMap && (len(j.Spec.Stages) == 0 || s.Stage == 0)
+	return s.Kind == model.TaskDirect || isFirstMap
 }
 
 // largestIn returns the largest partition if it can be half of the rows of a task or more. Otherwise it returns the

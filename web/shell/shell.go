@@ -83,7 +83,8 @@ func Job(s model.JobSpec) []string {
 			continue
 		}
 		more, ok := option(key, v)
-		if !ok || verb == "compact" && !slices.Contains(ofCompact, key) {
+		notOfVerb := verb == "compact" && !slices.Contains(ofCompact, key)
+		if !ok || notOfVerb {
 			return nil
 		}
 		words = append(words, more...)

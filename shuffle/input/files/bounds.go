@@ -105,7 +105,7 @@ func (b *bounds) from(f *openFile, i int) []byte {
 
 // lower returns the lower one of two bounds.
 func lower(a, b []byte) []byte {
-	if a == nil || b != nil && bytes.Compare(b, a) < 0 {
+	if a == nil || (b != nil && bytes.Compare(b, a) < 0) {
 		return b
 	}
 	return a

@@ -219,7 +219,8 @@ func (s *Source) load(ctx context.Context, want input.Want) error {
 				have += g.Rows
 				held += g.Memory
 			}
-			if have >= want.Rows || (have > 0 || len(next) > 0) && held >= want.Bytes || len(next) == threads {
+			overBudget := (have > 0 || len(next) > 0) && held >= want.Bytes
+			if have >= want.Rows || overBudget || len(next) == threads {
 				break
 			}
 			if !f.ended {
@@ -244,7 +245,9 @@ func (s *Source) load(ctx context.Context, want input.Want) error {
 			return err
 		}
 		for _, f := range next {
-			s.remote = s.remote || len(f.ahead) > 0 && f.ahead[0].Background
+			if len(f.ahead) > 0 && f.ahead[0].Background {
+				s.remote = true
+			}
 		}
 	}
 }

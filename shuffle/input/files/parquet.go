@@ -55,7 +55,8 @@ func (o *opener) openParquet(c *model.SplitChunk) (_ *parquetFile, err error) {
 	}
 	as.Print(o.typed)
 	where := o.where
-	if as.Dataset = o.dataset; c.Rewritten {
+	as.Dataset = o.dataset
+	if c.Rewritten {
 		as.Dataset.Rewritten = true
 		where = nil
 	}
@@ -185,7 +186,8 @@ func (g *parquetGroup) Stored(leaf int, codec page.Codec, r *parquet.LeafReader,
 	if !ok {
 		return used, false, nil
 	}
-	if used = page.Codec(g.file.RowGroup(g.index).Leaves[source].Codec); used != codec && used != page.None {
+	used = page.Codec(g.file.RowGroup(g.index).Leaves[source].Codec)
+	if used != codec && used != page.None {
 		return used, false, nil
 	}
 	ok, err = r.Stored(g.file.File, g.index, source, take, visit)

@@ -88,7 +88,8 @@ func read(t *testing.T, s input.Source, leaves *schema.Schema, want input.Want, 
 	}
 	for empty, ended := 0, false; !ended; {
 		groups, err := s.Load(t.Context(), want)
-		if ended = errors.Is(err, io.EOF); err != nil && !ended {
+		ended = errors.Is(err, io.EOF)
+		if err != nil && !ended {
 			t.Fatal(err)
 		}
 		for _, g := range groups {
@@ -103,7 +104,8 @@ func read(t *testing.T, s input.Source, leaves *schema.Schema, want input.Want, 
 			empty = 0
 			continue
 		}
-		if empty++; empty > 1 {
+		empty++
+		if empty > 1 {
 			t.Fatal("no row group and no end, although all row groups are released")
 		}
 		release()

@@ -92,7 +92,8 @@ func (l *jsonLog) write(b []byte) {
 
 // record ignores errors, because there is no other place to report them.
 func (l *jsonLog) record(level slog.Level, message string) {
-	if message = strings.TrimSpace(message); message != "" {
+	message = strings.TrimSpace(message)
+	if message != "" {
 		_ = l.records.Handle(context.Background(), slog.NewRecord(time.Now(), level, message, 0))
 	}
 }

@@ -201,7 +201,8 @@ func (p *lines) Close() {}
 func (p *lines) due(s Snapshot, pause time.Duration) bool {
 	now := p.clock.now()
 	same := s.State == p.said.State && s.Detail == p.said.Detail && slices.Equal(s.Lanes, p.said.Lanes)
-	if same || now.Sub(p.last) < pause && s.State == p.said.State {
+	tooEarly := now.Sub(p.last) < pause && s.State == p.said.State
+	if same || tooEarly {
 		return false
 	}
 	p.last, p.said = now, s
@@ -225,7 +226,8 @@ func (p *plain) line(s Snapshot) string {
 		b += " (" + s.Detail + ")"
 	}
 	for _, l := range s.Lanes {
-		if !l.active() || l.ended() && s.State == string(model.JobPublishing) {
+		hiddenByPublish := s.State == string(model.JobPublishing) && l.ended()
+		if !l.active() || hiddenByPublish {
 			continue
 		}
 		b += "  " + l.Name

@@ -217,7 +217,8 @@ func contentHash(r model.Receipt) string {
 
 func tasks(r model.Receipt) string {
 	s := fmt.Sprintf("%d map, %d write", r.MapTasks, r.Tasks)
-	if r.MapTasks == 0 || r.ShuffleBytes == 0 && r.MapTasks == r.Tasks {
+	fused := r.ShuffleBytes == 0 && r.MapTasks == r.Tasks
+	if r.MapTasks == 0 || fused {
 		s = fmt.Sprintf("%d that read and write", r.Tasks)
 	}
 	return fmt.Sprintf("%s; %d retried, %d spilled", s, r.Retries, r.Spills)

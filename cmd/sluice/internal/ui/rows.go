@@ -95,7 +95,8 @@ func (t *Rows) fit(columns [][]string) {
 			width = max(width, runewidth.StringWidth(text))
 		}
 		whole := isNumber(f.Type) || isTime(f.Type)
-		if least += len(gap); whole {
+		least += len(gap)
+		if whole {
 			least += width
 		} else {
 			least += min(width, leastColumn)
@@ -186,7 +187,8 @@ func cells(a arrow.Array) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		if out[i] = visible(s, ""); s == nullMark {
+		out[i] = visible(s, "")
+		if s == nullMark {
 			out[i] = `"` + s + `"`
 		}
 	}

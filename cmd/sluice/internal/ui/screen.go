@@ -86,6 +86,9 @@ func visible(text, keep string) string {
 // emoji.
 func concealed(r rune) bool {
 	const nonJoiner, joiner = '\u200c', '\u200d'
-	return unicode.IsControl(r) || r == utf8.RuneError || unicode.In(r, unicode.Cf, unicode.Zl, unicode.Zp) &&
-		r != nonJoiner && r != joiner
+	if unicode.IsControl(r) || r == utf8.RuneError {
+		return true
+	}
+	joins := r == nonJoiner || r == joiner
+	return !joins && unicode.In(r, unicode.Cf, unicode.Zl, unicode.Zp)
 }

@@ -192,7 +192,8 @@ func TestContentHashSaysWhatItIsOver(t *testing.T) {
 		4:  "0000000000000001 over 4 rows, 0 columns; without 6 rows in row groups that were copied unchanged",
 		0:  "not computed: all row groups were copied unchanged (use --verify content)",
 	} {
-		if r.Hash.Rows = hashed; contentHash(r) != want {
+		r.Hash.Rows = hashed
+		if contentHash(r) != want {
 			t.Errorf("%d rows hashed: %q, want %q", hashed, contentHash(r), want)
 		}
 	}
