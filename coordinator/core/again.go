@@ -23,7 +23,7 @@ import (
 
 // unsettled is the state of a job that ended while its publish was neither finished nor undone.
 type unsettled struct {
-	Conf      model.JobConf     `json:"conf"` // what the remaining steps need of it
+	Conf      model.JobConf     `json:"conf"` // only the fields that the remaining steps need
 	Pub       commit.State      `json:"pub"`
 	Published commit.StepResult `json:"published"`
 	Stopping  *JobStopping      `json:"stopping,omitempty"`
@@ -31,8 +31,8 @@ type unsettled struct {
 	Manifests []model.ManifestRef `json:"manifests,omitempty"`
 }
 
-// unsettledOf is called while a job ends. It returns nil if no step of the publish remains. Cleanup alone is no reason
-// to continue: the core gives it up without a journal entry, so after a replay it seems to be missing.
+// unsettledOf is called while a job ends. It returns nil if no step of the publish remains. A remaining cleanup does
+// not count: the core abandons a cleanup without a journal entry, so after a replay it always seems to remain.
 func unsettledOf(j *job) *unsettled {
 	if next := j.Pub.Next(); next == "" || next == commit.Cleanup || j.Conf.StagingDir == "" {
 		return nil
@@ -50,7 +50,8 @@ func unsettledOf(j *job) *unsettled {
 // earlier returns the job that a submission repeats, nil for none.
 func (c *Core) earlier(e Submit) *job {
 	for _, j := range c.order {
-		if j.ID == e.Job || e.Request != "" && j.Request == e.Request {
+		sameRequest := e.Request != "" && j.Request == e.Request
+		if j.ID == e.Job || sameRequest {
 			return j
 		}
 	}
@@ -66,7 +67,8 @@ func (c *Core) earlier(e Submit) *job {
 	return nil
 }
 
-// outputDecides reports whether the job is an ended append whose output has its key as long as it has its rows.
+// outputDecides reports whether the job is an ended append that stored its key in the output, or found it there. The
+// output then contains the key as long as it contains the rows.
 func (j *job) outputDecides() bool {
 	foundKey := j.Spec.AppendsOnce() && j.Receipt != nil && j.Receipt.Nothing != ""
 	return j.State.Terminal() && !j.canContinue() && (j.KeyMarker != "" || foundKey)
@@ -78,15 +80,15 @@ func (j *job) leftNothing() bool {
 	return j.State.Terminal() && j.State != model.JobSucceeded && !unknown && !j.canContinue() && !j.stuckBefore()
 }
 
-// stuckBefore recognizes jobs that ended unsettled under a version that did not record it. Snapshots of that version
-// contain only their message.
+// stuckBefore reports whether the job ended unsettled under a version that did not record this state. Snapshots of
+// that version contain only the message of the failure.
 func (j *job) stuckBefore() bool {
 	return j.Failure != nil &&
 		(strings.HasPrefix(j.Failure.Message, committedText) || strings.Contains(j.Failure.Message, notUndoneText))
 }
 
-// canContinue reports whether the publish of an ended job can be finished or undone. Snapshots of earlier versions have
-// unsettled jobs of which only the cleanup seems to be missing.
+// canContinue reports whether the publish of an ended job can be finished or undone. Snapshots of earlier versions
+// also mark a job as unsettled if only its cleanup remains; such a job does not continue.
 func (j *job) canContinue() bool {
 	if j.Unsettled == nil {
 		return false

@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/scheduler"
 )
 
-// ErrVersion reports that a core with other versions of entries wrote the journal, mostly a newer one.
+// ErrVersion reports that another version of the core wrote the journal, usually a newer one.
 var ErrVersion = errors.New("journal entry of another version")
 
 func (e *Entry) checkVersion() error {
@@ -43,7 +43,8 @@ func (c *Core) Apply(e Entry) error {
 	}
 	var j *job
 	if id := f.subject(); id != "" && e.JobSubmitted == nil && e.JobReopened == nil {
-		if j = c.jobs[id]; j == nil || j.State.Terminal() {
+		j = c.jobs[id]
+		if j == nil || j.State.Terminal() {
 			return fmt.Errorf("journal entry %s: no job %s, or it has ended", kind, id)
 		}
 	}
@@ -61,7 +62,8 @@ func (e *Entry) fact() (f fact, kind string, err error) {
 	n, fields := 0, reflect.ValueOf(e).Elem()
 	for i := range fields.NumField() {
 		if one, ok := reflect.TypeAssert[fact](fields.Field(i)); ok && !fields.Field(i).IsNil() {
-			n, f = n+1, one
+			n++
+			f = one
 			kind, _, _ = strings.Cut(fields.Type().Field(i).Tag.Get("json"), ",")
 		}
 	}
@@ -128,7 +130,8 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	j.Conf = p.Conf
 	j.Conf.SetSpec(j.Spec)
 	j.Conf.InputSchema = j.Parts.Schema
-	if j.Planned = p.Stages; len(j.Planned) == 0 {
+	j.Planned = p.Stages
+	if len(j.Planned) == 0 {
 		j.Parts.Splits = plan.Fuse(j.Conf, j.Parts.Splits)
 	}
 	j.Splits.plain = j.Parts.Splits
@@ -154,7 +157,7 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	})
 }
 
-// opening returns the next stage, and adds it when its first part arrives.
+// opening returns the stage that starts next. It adds the stage when its first entry arrives.
 func (j *job) opening(id model.StageID) (*stage, error) {
 	n := j.fixedStages()
 	if id.Stage != n || n >= len(j.shapes) {
@@ -259,10 +262,12 @@ func (p *SizesPart) apply(_ *Core, j *job, _ time.Time) error {
 }
 
 func (m *MapCommitted) apply(c *Core, j *job, now time.Time) error {
-	j.full, j.lastFailed = fullDisks{}, ""
+	j.full = fullDisks{}
+	j.lastFailed = ""
 	id := m.Output.Attempt
 	replaced := c.sched.Replaces(id)
-	if _, known := c.sched.Attempt(id); known && j.Stages[id.Task.Stage].result(id) == nil { // else it was found again
+	// An output that the stage already contains was offered again by an executor, and is counted only once.
+	if _, known := c.sched.Attempt(id); known && j.Stages[id.Task.Stage].result(id) == nil {
 		o := &m.Output
 		c.noteEffort(j, id, effort{o.InRows, o.InBytes, o.Spills, o.SpilledBytes, o.Work}, now)
 	}
@@ -351,7 +356,8 @@ func (d *OutputDropped) apply(c *Core, j *job, now time.Time) error {
 }
 
 func (t *TaskCommitted) apply(c *Core, j *job, now time.Time) error {
-	j.full, j.lastFailed = fullDisks{}, ""
+	j.full = fullDisks{}
+	j.lastFailed = ""
 	o := t.Output
 	id := o.Attempt
 	e := effort{o.Rows, o.Bytes, o.Spills, o.SpilledBytes, o.Work}
@@ -400,7 +406,8 @@ func (c *Core) publishWhenDone(j *job, now time.Time) error {
 func (c *Core) countTasks(j *job) {
 	j.Retries = 0
 	for n, st := range j.Stages {
-		if st.Counts = c.sched.Counts(j.stageID(n)); st.Fixed && st.Counts.Tasks > 0 {
+		st.Counts = c.sched.Counts(j.stageID(n))
+		if st.Fixed && st.Counts.Tasks > 0 {
 			st.Counts.Running = 0
 			j.Retries += c.sched.Retries(j.stageID(n))
 			st.Profile.Seconds = c.sched.TaskSeconds(j.stageID(n))
@@ -439,8 +446,11 @@ func (l *OutputsLost) apply(c *Core, _ *job, now time.Time) error {
 
 func (r *ExecutorRegistered) apply(c *Core, _ *job, now time.Time) error {
 	on := r.Incarnation
-	if x := c.executors[on.Executor]; x != nil && (on.Number < x.number || on.Number == x.number && !x.alive) {
-		return fmt.Errorf("executor %s registered: it is %s, alive=%v", on, x.incarnation(), x.alive)
+	if x := c.executors[on.Executor]; x != nil {
+		wasLost := on.Number == x.number && !x.alive
+		if on.Number < x.number || wasLost {
+			return fmt.Errorf("executor %s registered: it is %s, alive=%v", on, x.incarnation(), x.alive)
+		}
 	}
 	c.know(on)
 	return c.sched.Apply(now, scheduler.ExecutorKnown{On: on})
@@ -458,7 +468,7 @@ func (l *ExecutorLost) apply(c *Core, _ *job, now time.Time) error {
 	return c.sched.Apply(now, scheduler.ExecutorLost{On: on})
 }
 
-// rememberLost removes the oldest lost executors beyond the limit.
+// rememberLost appends an executor to Core.lost, and removes the oldest lost executors beyond the limit.
 func (c *Core) rememberLost(lost *executor) {
 	kept := c.lost[:0]
 	for _, id := range c.lost {
@@ -547,10 +557,11 @@ func (d *JobEnded) apply(c *Core, j *job, now time.Time) error {
 	if !d.State.Terminal() {
 		return fmt.Errorf("job %s ended as %q", j.ID, d.State)
 	}
-	if len(j.Stages) > 0 || j.Final == nil { // a job that was reopened has its stages in final
+	if len(j.Stages) > 0 || j.Final == nil { // a reopened job has no Stages: its Final remains valid
 		j.Final = c.stageStatuses(j)
 	}
-	j.Unsettled, j.Undoing = unsettledOf(j), nil
+	j.Unsettled = unsettledOf(j)
+	j.Undoing = nil
 	j.State = d.State
 	j.Ended = now
 	j.Receipt = d.Receipt
@@ -581,8 +592,8 @@ func (d *JobEnded) apply(c *Core, j *job, now time.Time) error {
 	return nil
 }
 
-// splitHosts returns the hosts near the input of each split: those near most of its bytes, best first. It returns nil
-// if no split has such hosts.
+// splitHosts returns for each split the hosts that store its input, those with the most bytes first. It returns nil if
+// no split has such hosts.
 func splitHosts(splits []model.Split) [][]string {
 	var out [][]string
 	for i, s := range splits {

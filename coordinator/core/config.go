@@ -44,11 +44,11 @@ const (
 	DefaultKeepJobs        = 7 * 24 * time.Hour
 )
 
-// Limits without a setting. The limits on stored jobs and executors are part of the meaning of entries: a replay
-// removes what was removed before.
+// Limits without a setting. Apply enforces the limits on stored jobs and executors, so they must not change: a replay
+// has to remove the same jobs and executors as the original run.
 const (
 	maxEndedJobs     = 1000     // ended jobs that are stored
-	maxEndedBytes    = 64 << 20 // their specs and receipts, about
+	maxEndedBytes    = 64 << 20 // approximate size of their specs and receipts
 	maxLostExecutors = 256      // lost executors that are stored
 	maxFailureText   = 16 << 10 // bytes of a failure's message that are kept
 )

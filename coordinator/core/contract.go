@@ -23,13 +23,13 @@ type Submit struct {
 	Job     model.JobID
 	UUID    string
 	Request string
-	User    string // who submits it; "" if unknown
+	User    string // the user who submits the job; "" if unknown
 	Spec    model.JobSpec
 	// TraceParent is the span of the caller; see model.JobStatus.
 	TraceParent string
 	// LacksKey reports that the job is an append with a key, and that its output does not have this key.
 	LacksKey bool
-	// Named reports that the user gave Spec.Name, which can also be the default.
+	// Named reports that the user specified Spec.Name. The name may still equal the default.
 	Named bool
 }
 
@@ -102,7 +102,7 @@ type PlanJob struct {
 	Job  model.JobID
 	UUID string
 	Spec model.JobSpec
-	// SortedParts reports that there are live executors, and all of them know model.FeatureSortedParts.
+	// SortedParts reports that there are live executors, and all of them support model.FeatureSortedParts.
 	SortedParts bool
 	// OwnSlices reports the same for model.FeatureOwnSlices.
 	OwnSlices bool
@@ -124,8 +124,8 @@ type PublishStep struct {
 // JobChanged notifies the clients that watch the job. The shell reads the new state with Core.Job.
 type JobChanged struct{ Job model.JobID }
 
-// Submitted answers Submit: Asked is the id that the shell generated, Job the id that the job has. They differ if a job
-// with the same name and key existed. Submitted follows the Append that makes the job durable.
+// Submitted answers Submit: Asked is the id that the shell generated, Job the id that the job has. They differ if the
+// submission repeats an earlier job. Submitted follows the Append that makes the job durable.
 type Submitted struct{ Asked, Job model.JobID }
 
 // SubmitRefused answers Submit instead of Submitted for a schedule that is not accepted.

@@ -25,8 +25,8 @@ type Core struct {
 	skew time.Duration
 
 	jobs   map[model.JobID]*job
-	order  []*job // in the order they were submitted
-	active []*job // those that have not ended, in the same order
+	order  []*job // all stored jobs, in the order in which they were submitted
+	active []*job // the jobs that have not ended, in the same order
 	// endedBytes is the approximate memory of ended jobs.
 	endedBytes int
 	sched      *scheduler.Scheduler
@@ -35,15 +35,15 @@ type Core struct {
 	successes map[string]LastSuccess // by name; see named.go
 
 	executors map[model.ExecutorID]*executor
-	list      []*executor        // the same, by id
+	list      []*executor        // the values of executors, sorted by id
 	lost      []model.ExecutorID // in the order they were lost, each once
 	noneSince time.Time          // since when no executor is alive; zero while one is
 	fullSince time.Time          // since when scratch is full everywhere and a job waits for it; see watchScratch
 
-	out      []Action
-	changed  []*job    // jobs whose watchers are woken by the next settle
-	forgetAt time.Time // when the next ended job is removed; zero if that must be computed
-	part     incomplete
+	out      []Action   // the actions that the current call of Handle or Recovered returns
+	changed  []*job     // jobs whose watchers are notified at the end of that call
+	forgetAt time.Time  // when the next ended job is removed; zero if that must be computed
+	part     incomplete // see parts.go
 }
 
 // New returns a core without jobs and executors.
@@ -203,6 +203,7 @@ func (c *Core) touch(j *job) {
 	}
 }
 
+// accept carries out a proposal of the scheduler.
 func (c *Core) accept(p scheduler.Action) {
 	switch p := p.(type) {
 	case scheduler.Launch:
@@ -305,8 +306,8 @@ func (c *Core) deadline() (at time.Time, ok bool) {
 	return at, ok
 }
 
-// Job returns the status of a job or a schedule. Unlike those of Jobs it has the plan, the slowest tasks and the
-// largest partitions.
+// Job returns the status of a job or a schedule. Unlike the results of Jobs, it contains the plan, the slowest tasks
+// and the largest partitions.
 func (c *Core) Job(id model.JobID) (model.JobStatus, bool) {
 	if s := c.schedule(id); s != nil {
 		return c.scheduleStatus(s), true

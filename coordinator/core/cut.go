@@ -12,7 +12,7 @@ import (
 // partBytes is the space for parts in an entry; the rest is for the entry's own fields.
 const partBytes = MaxEntryBytes - 64<<10
 
-// Upper bounds of the encoded size of values without texts: their field names and longest numbers.
+// Upper bounds of the size of a value as JSON: its field names and its longest numbers. Strings are counted separately.
 const (
 	chunkJSON  = 256
 	splitJSON  = 160
@@ -22,7 +22,7 @@ const (
 	numberJSON = 21
 	hostJSON   = 3
 
-	// Bounds of packed sizes do not include texts either.
+	// Upper bounds of the size of a bucket, and of a hot value without its path, in the form of packSizes.
 	bucketPacked = 5 + 10 + 10
 	valuePacked  = 5 + 5 + 10 + 10
 )
@@ -30,7 +30,7 @@ const (
 // textJSON returns an upper bound of the encoded size of a text: a byte takes at most six, as \u00XX.
 func textJSON(s string) int { return 6*len(s) + 2 }
 
-// cut shortens a text to at most n bytes, at the border of a character.
+// cut shortens a text to at most n bytes, at a character boundary.
 func cut(s string, n int) string {
 	if len(s) <= n {
 		return s
@@ -43,6 +43,7 @@ func cut(s string, n int) string {
 	return strings.Clone(s[:n]) + mark
 }
 
+// specBytes returns an upper bound of the size of a spec as JSON.
 func specBytes(s model.JobSpec) int {
 	n := 1024 + textJSON(s.Name) + textJSON(s.Key) + textJSON(s.Out) + textJSON(s.Pool)
 	for _, in := range s.Inputs {
@@ -61,7 +62,7 @@ func specBytes(s model.JobSpec) int {
 	return n
 }
 
-// pieces divides a list into runs with a total size of at most partBytes each. A larger item has a run of its own.
+// pieces divides a list into sublists with a total size of at most partBytes each. A larger item is alone in its list.
 func pieces[T any](items []T, size func(T) int) [][]T {
 	var out [][]T
 	from, sum := 0, 0
@@ -116,7 +117,7 @@ func cutPlan(job model.JobID, p plan.Job) ([]PlanPart, error) {
 		n := min(len(b), schemaBytes)
 		parts, b = append(parts, PlanPart{Schema: b[:n]}), b[n:]
 	}
-	if len(parts) > 1 && planBytes(p) <= partBytes { // the ordinary case: all of it fits into one
+	if len(parts) > 1 && planBytes(p) <= partBytes { // the usual case: the whole plan fits into one entry
 		parts = []PlanPart{{Splits: splits, Old: p.Old, Schema: p.Conf.InputSchema}}
 	}
 	for i := range parts {
@@ -157,6 +158,7 @@ func splitBytes(s model.Split) int {
 	return n
 }
 
+// cutRanges divides the ranges of a reduce stage into entries.
 func cutRanges(stage model.StageID, ranges []model.ReduceRange) []ReducePart {
 	var parts []ReducePart
 	for i, list := range pieces(ranges, rangeBytes) {

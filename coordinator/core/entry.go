@@ -22,9 +22,9 @@ import (
 //	9  plans that use the description of a dataset, or rescue values
 //	10 plans in two levels whose large values are sliced (model.FeatureOwnSlices)
 //
-// Only entries that need a newer version have it, so that coordinators which know version 2 can still be members of the
-// cluster while there are no such jobs. If such a coordinator continued a job, it would send its tasks without the
-// fields that it does not know. Package model lists the options and features of each version.
+// An entry has the lowest version that can represent it, so that coordinators which support only version 2 can remain
+// members of the cluster while no job needs more. If such a coordinator continued a newer job, it would send the tasks
+// without the fields that it does not support. Package model lists the options and features of each version.
 const Version = model.VersionOwnSlices
 
 // versionOf returns the version that an entry needs.
@@ -41,8 +41,7 @@ func (e *Entry) versionOf() int {
 	return model.VersionFirst
 }
 
-// specVersion returns the version of the entries for a job that was submitted, and continues another one unless
-// continues is empty.
+// specVersion returns the version of the entries for a submitted job. continues is the job that it continues, or "".
 func specVersion(s *model.JobSpec, continues model.JobID) int {
 	version := s.Version(false)
 	if continues != "" {
@@ -63,8 +62,8 @@ func PlanVersion(features []model.Feature, programs bool) int {
 	return version
 }
 
-// keyVersion returns the version of the entries for a plan with the marker of a key, or with "". A coordinator of that
-// version may not know keys. It then publishes or undoes the marker if the publish record lists it.
+// keyVersion returns the version of the entries for a plan with a key marker; marker is "" for a plan without one. A
+// coordinator of that version may not support keys. It still publishes or undoes a marker that the publish record lists.
 func keyVersion(marker string) int {
 	if marker == "" {
 		return model.VersionFirst
@@ -154,7 +153,7 @@ type JobSubmitted struct {
 	UUID string      `json:"uuid"`
 	// Request identifies the submission. The caller repeats it if the answer was lost.
 	Request string        `json:"request,omitempty"`
-	User    string        `json:"user,omitempty"` // who submitted it
+	User    string        `json:"user,omitempty"` // the user who submitted the job
 	Spec    model.JobSpec `json:"spec"`
 	Named   bool          `json:"named,omitempty"` // see Submit
 	// Continues is the failed job whose work this one continues; see followup.go.
@@ -248,8 +247,8 @@ type MapCommitted struct {
 	On     model.Incarnation `json:"on"`
 	Output model.MapOutput   `json:"output"`
 	Sizes  []byte            `json:"sizes,omitempty"`
-	// packed is the source of Sizes, if it is known: unpacking ten thousand buckets again would take most of the time of a
-	// report.
+	// packed is the output from which Sizes was packed; nil after a replay. Unpacking ten thousand buckets again would
+	// take most of the time of a report.
 	packed *model.MapOutput
 }
 
@@ -288,7 +287,7 @@ type OutputsLost struct {
 
 // ExecutorRegistered records that an executor has a session, with a new or its previous incarnation. This entry also
 // prevents answers from a coordinator that has lost the leadership without noticing: its entries do not become durable,
-// so it cannot tell an executor to stop attempts or to remove outputs that it does not know.
+// so it cannot order an executor to stop attempts or to remove outputs that are missing from its state.
 type ExecutorRegistered struct {
 	Incarnation model.Incarnation `json:"incarnation"`
 }
@@ -312,7 +311,7 @@ type JobStopping struct {
 	Job     model.JobID    `json:"job"`
 	State   model.JobState `json:"state"`
 	Failure *model.Failure `json:"failure,omitempty"`
-	// Slowest are the slowest tasks, with those that are stopped. No other entry has their progress.
+	// Slowest are the slowest tasks, including the running ones that are stopped. No other entry has their progress.
 	Slowest []model.TaskStatus `json:"slowest,omitempty"`
 	// Failed is the task whose failure stops the job, if there is one.
 	Failed *model.TaskStatus `json:"failed,omitempty"`

@@ -26,7 +26,7 @@ type executor struct {
 	alive  bool
 
 	session     uint64 // is kept after the loss until the stream ends, to refuse its messages
-	registered  bool
+	registered  bool   // it has registered since this process started
 	suspect     bool
 	askedAt     time.Time // when it was asked for a heartbeat because it is suspect
 	leaving     bool
@@ -45,10 +45,10 @@ type executor struct {
 	stalled     uint64                // the last incarnation that was lost because its scratch disk did not answer
 	why         string                // the reason of its loss; "" while it is alive
 	told        map[model.StageID]int // number of changes of a stage's sources that were sent on this session
-	follows     bool                  // see message.Register
-	resumed     bool                  // it had attempts when this session began
+	follows     bool                  // its readers accept changes of sources while they run; see message.Register
+	resumed     bool                  // it had running attempts when this session began
 
-	// What the reports of readers show; see links.go.
+	// Evidence from the reports of readers; see links.go.
 	beats   int       // number of its heartbeats
 	served  time.Time // when another executor last received a byte from it
 	sent    int64     // bytes that other executors have received from it
@@ -59,7 +59,7 @@ func (x *executor) incarnation() model.Incarnation {
 	return model.Incarnation{Executor: x.id, Number: x.number}
 }
 
-// find returns an executor, and adds it if it is new. A second list is ordered by id, because no action may depend on
+// find returns an executor, and adds it if it is new. Core.list is kept sorted by id, because no action may depend on
 // the order of a map.
 func (c *Core) find(id model.ExecutorID) *executor {
 	x := c.executors[id]
@@ -91,7 +91,7 @@ func (c *Core) living(on model.Incarnation) *executor {
 	return x
 }
 
-// know adds the incarnation of an entry if it is unknown.
+// know records an incarnation that an entry names as alive, if it is newer than the executor's current one.
 func (c *Core) know(on model.Incarnation) {
 	if x := c.find(on.Executor); on.Number > x.number {
 		x.number, x.alive = on.Number, true
@@ -210,7 +210,8 @@ func (c *Core) compareRunning(x *executor, running []model.AttemptID, forgotten 
 	}
 }
 
-// discard notifies an executor that the result of an attempt is not needed.
+// discard notifies an executor that the result of an attempt is not needed. forgotten contains the jobs for which
+// ForgetJob was already sent, so that it is sent only once.
 func (c *Core) discard(x *executor, id model.AttemptID, forgotten map[model.JobID]bool) {
 	job := id.Task.Job
 	if j := c.jobs[job]; j != nil && !j.State.Terminal() && j.Stopping == nil {
@@ -224,8 +225,8 @@ func (c *Core) discard(x *executor, id model.AttemptID, forgotten map[model.JobI
 }
 
 // offer accepts a map output on an executor's disk if the output is missing or if this is another copy of it. An output
-// belongs to its attempt, not to an incarnation: every executor that has it may serve it. A fresh output was copied and
-// verified just now.
+// belongs to its attempt, not to an incarnation: every executor that has it may serve it. fresh states that the output
+// was copied and verified just now.
 func (c *Core) offer(x *executor, h message.HeldOutput, fresh bool, forgotten map[model.JobID]bool) {
 	id := h.Attempt
 	j := c.jobs[id.Task.Job]
@@ -357,7 +358,7 @@ func (c *Core) releaseLeavers() {
 	}
 }
 
-// reopen notifies the scheduler whether the executor may get attempts.
+// reopen reports to the scheduler whether the executor may get attempts.
 func (c *Core) reopen(x *executor) {
 	c.tellScheduler(scheduler.ExecutorOpen{On: x.incarnation(), Open: x.session != 0 && !x.suspect})
 }
@@ -414,6 +415,7 @@ func (c *Core) watchExecutors() {
 	}
 }
 
+// whenNone returns since when no executor is alive; zero while one is.
 func (c *Core) whenNone() time.Time {
 	for _, x := range c.list {
 		if x.alive {

@@ -17,7 +17,7 @@ import (
 // job. So a client never sees the first failure. Coordinators of earlier versions do not know the rule: while one of
 // them is a member of the cluster, the job ends with its failure, and the client submits the next one.
 
-// first returns the job as which clients know a job.
+// first returns the first job of the chain of follow-ups that contains j. Clients see the whole chain under its id.
 func (c *Core) first(j *job) *job {
 	for c.jobs[j.Continues] != nil {
 		j = c.jobs[j.Continues]
@@ -25,7 +25,7 @@ func (c *Core) first(j *job) *job {
 	return j
 }
 
-// working returns the job that does the work of j now: j, or the one that continues it.
+// working returns the job that does the work of j now: j, or its last follow-up that has not ended.
 func (j *job) working() *job {
 	for j.by != nil && !j.by.State.Terminal() {
 		j = j.by
@@ -33,7 +33,7 @@ func (j *job) working() *job {
 	return j
 }
 
-// next returns the spec of the job that can continue a stopped one.
+// next returns the spec of the job that can continue a stopped job, and false if there is none.
 func (c *Core) next(j *job) (model.JobSpec, bool) {
 	if j.by != nil || j.Receipt != nil { // a job with a receipt had ended, and was reopened to undo its publish
 		return model.JobSpec{}, false
@@ -41,9 +41,10 @@ func (c *Core) next(j *job) (model.JobSpec, bool) {
 	return c.first(j).Spec.NextOf(j.Spec, model.JobStatus{State: j.Stopping.State, Failure: j.Stopping.Failure})
 }
 
-// follow submits the job that continues j.
+// follow submits the job that continues j, and returns it.
 func (c *Core) follow(j *job, spec model.JobSpec) *job {
-	first, n := c.first(j), 2
+	first := c.first(j)
+	n := 2 // position of the new job in the chain
 	for at := j; at != first; at = c.jobs[at.Continues] {
 		n++
 	}
@@ -57,13 +58,14 @@ func (c *Core) follow(j *job, spec model.JobSpec) *job {
 	return j.by
 }
 
-// derivedUUID returns a UUID for each name that is as random as the given one.
+// derivedUUID derives a UUID from another one and a name, without a random source. Different names give different UUIDs.
 func derivedUUID(uuid, name string) string {
 	random := sha256.Sum256([]byte(uuid + name))
 	return fmt.Sprintf("%x-%x-%x-%x-%x", random[:4], random[4:6], random[6:8], random[8:10], random[10:16])
 }
 
-// stopped is called when the cleanup of a stopped job is done.
+// stopped is called when the cleanup of a stopped job is done. It submits a follow-up or ends the job. A job whose
+// follow-up still runs does not end yet.
 func (c *Core) stopped(j *job) {
 	switch {
 	case j.by == nil:
@@ -79,7 +81,7 @@ func (c *Core) stopped(j *job) {
 	}
 }
 
-// ended ends the job that j continued, unless its cleanup is not done yet.
+// ended is called when j has ended. It ends the job that j continued, unless the cleanup of that job is not done yet.
 func (c *Core) ended(j *job) {
 	if before := c.jobs[j.Continues]; before != nil && !before.State.Terminal() {
 		before.stepPublish(c, commit.Tick{})
@@ -87,7 +89,7 @@ func (c *Core) ended(j *job) {
 	}
 }
 
-// takeResult gives a job the result of the job that continued it, which is removed.
+// takeResult copies the result of the job that continued j into j, and removes that job.
 func (c *Core) takeResult(j *job) {
 	by := j.by
 	j.Spec = by.Spec

@@ -16,7 +16,7 @@ import (
 // forgetBeyondLimits removes the oldest ended jobs beyond the limits.
 func (c *Core) forgetBeyondLimits() {
 	ended := len(c.order) - len(c.active)
-	for ended > maxEndedJobs || c.endedBytes > maxEndedBytes && ended > 1 {
+	for ended > maxEndedJobs || (c.endedBytes > maxEndedBytes && ended > 1) {
 		i := slices.IndexFunc(c.order, c.mayForget)
 		if i < 0 {
 			return
@@ -26,8 +26,8 @@ func (c *Core) forgetBeyondLimits() {
 	}
 }
 
-// mayForget reports whether a job has ended, and no job waits for its result: a failed job without the one that
-// continued it would be continued again, and its rows published twice.
+// mayForget reports whether a job has ended, and no job waits for its result. If a follow-up were removed before the
+// failed job has ended, that job would be continued again, and its rows published twice.
 func (c *Core) mayForget(j *job) bool {
 	before := c.jobs[j.Continues]
 	return j.State.Terminal() && (before == nil || before.State.Terminal())

@@ -16,22 +16,22 @@ type job struct {
 	ID        model.JobID    `json:"job"`
 	Seq       int            `json:"seq"` // order in which jobs were submitted
 	UUID      string         `json:"uuid"`
-	Request   string         `json:"request,omitempty"` // of the caller that submitted it; "" if it has none
-	User      string         `json:"user,omitempty"`    // who submitted it
+	Request   string         `json:"request,omitempty"` // identifies the submission; see Submit
+	User      string         `json:"user,omitempty"`    // the user who submitted the job
 	Spec      model.JobSpec  `json:"spec"`
 	Named     bool           `json:"named,omitempty"` // see Submit
 	State     model.JobState `json:"state"`
 	Stopping  *JobStopping   `json:"stopping,omitempty"` // the state in which the job will end; State changes only then
 	Submitted time.Time      `json:"submitted"`
 	Running   time.Time      `json:"running,omitzero"` // since when tasks may run
-	Started   time.Time      `json:"started,omitzero"` // first attempt
+	Started   time.Time      `json:"started,omitzero"` // when the first attempt started
 	Ended     time.Time      `json:"ended,omitzero"`
 
 	Parts    planParts              `json:"parts,omitzero"` // of a plan that is not complete
 	Conf     model.JobConf          `json:"conf"`
 	Planned  []model.Stage          `json:"planned,omitempty"` // of a job with programs; see stages.go
 	Splits   longList[model.Split]  `json:"splits,omitzero"`   // of the tasks that read input
-	Old      longList[plan.OldFile] `json:"old,omitzero"`
+	Old      longList[plan.OldFile] `json:"old,omitzero"`      // the files that the job replaces
 	InFiles  int64                  `json:"in_files,omitempty"`
 	InRows   int64                  `json:"in_rows,omitempty"`
 	InBytes  int64                  `json:"in_bytes,omitempty"`
@@ -43,10 +43,10 @@ type job struct {
 
 	Directories []plan.DirectoryColumn `json:"directories,omitempty"` // see plan.Job
 
-	// of a job that reads only new files; see plan.Job
+	// List and Landing are set for a job that reads only new files; see plan.Job.
 	List    *plan.ListChange      `json:"list,omitempty"`
 	Landing *model.LandingReceipt `json:"landing,omitempty"`
-	// of an append that stores its key in the output; it stays when the job ends
+	// KeyMarker is set for an append that stores its key in the output. It is kept when the job ends.
 	KeyMarker string `json:"key_marker,omitempty"`
 
 	Description *plan.DescriptionChange `json:"description,omitempty"` // see plan.Job
@@ -55,27 +55,27 @@ type job struct {
 	Published  commit.StepResult   `json:"published,omitzero"` // sums over the results of the steps
 	Receipt    *model.Receipt      `json:"receipt,omitempty"`
 	Failure    *model.Failure      `json:"failure,omitempty"`
-	Final      []model.StageStatus `json:"final"`                 // of an ended job
-	Retries    int                 `json:"retries,omitempty"`     // set when its tasks are over
+	Final      []model.StageStatus `json:"final"`                 // the stages of an ended job
+	Retries    int                 `json:"retries,omitempty"`     // set when its tasks have ended
 	EndedBytes int                 `json:"ended_bytes,omitempty"` // approximate memory of an ended job
-	// of an ended job whose publish is neither finished nor undone
+	// Unsettled is set for an ended job whose publish is neither finished nor undone.
 	Unsettled *unsettled          `json:"unsettled,omitempty"`
-	Undoing   []model.ManifestRef `json:"undoing,omitempty"` // of a job that was reopened
-	// the failed job whose work it continues; see followup.go
+	Undoing   []model.ManifestRef `json:"undoing,omitempty"` // the manifests of a reopened job
+	// Continues is the failed job whose work this job continues; see followup.go.
 	Continues model.JobID `json:"continues,omitempty"`
 	RunOf     model.JobID `json:"run_of,omitempty"` // the schedule that has started it; see schedule.go
-	// TraceParent and Profile are only shown.
+	// TraceParent and Profile are only reported: no decision depends on them.
 	TraceParent string  `json:"traceparent,omitempty"`
 	Profile     profile `json:"profile,omitzero"`
 
-	shapes     []scheduler.Shape // follow from Conf and Planned
+	shapes     []scheduler.Shape // derived from Conf and Planned
 	by         *job              // the job that continues this one
 	allRead    bool              // all coordinators of the cluster can read entries of Version
 	planning   bool              // PlanJob has no answer yet
 	nothing    string            // why the plan has nothing to do
 	unused     model.JobConf     // of a plan that arrived after the job was stopped; Cleanup needs its directories
 	next       commit.Action     // decision of the publication that is not carried out yet
-	pubFailure *model.Failure
+	pubFailure *model.Failure    // of the last publish step that failed
 	progress   map[model.AttemptID]model.Progress
 	full       fullDisks
 	lastFailed string            // message of the newest failed attempt since a task was done
@@ -85,6 +85,7 @@ type job struct {
 	fetches    fetches
 }
 
+// planParts collects the PlanPart entries of a plan. Seq counts them.
 type planParts struct {
 	Seq    int            `json:"seq,omitempty"`
 	Splits []model.Split  `json:"splits,omitempty"`
@@ -92,6 +93,7 @@ type planParts struct {
 	Schema []byte         `json:"schema,omitempty"`
 }
 
+// sizeParts collects the SizesPart entries of a map output. Seq counts them.
 type sizeParts struct {
 	Attempt model.AttemptID `json:"attempt,omitzero"`
 	Seq     int             `json:"seq,omitempty"`
@@ -114,7 +116,7 @@ type stage struct {
 	Scratch int64 `json:"scratch,omitempty"`
 	// Expected is the number of rows in the splits of a stage, in a job with programs.
 	Expected int64            `json:"expected,omitempty"`
-	Counts   scheduler.Counts `json:"counts,omitzero"` // when the tasks are over
+	Counts   scheduler.Counts `json:"counts,omitzero"` // set when the tasks have ended
 	Profile  stageProfile     `json:"profile,omitzero"`
 
 	// The locations of its outputs for readers; see sources.go.
@@ -176,8 +178,8 @@ func (r *mapResult) copy(id model.ExecutorID) *heldCopy {
 	return nil
 }
 
-// takes reports whether an offered output is this one: it has the same bytes, and it is not a copy that could not be
-// read, unless it was copied again since.
+// takes reports whether an output that an executor offers is a valid copy of this one: it has the same bytes, and it is
+// not marked as bad on this executor, unless it was just copied again (fresh).
 func (r *mapResult) takes(id model.ExecutorID, segments []model.Segment, fresh bool) bool {
 	if c := r.copy(id); c != nil && c.Bad && !fresh {
 		return false
@@ -195,6 +197,7 @@ func (r *mapResult) segmentsAt(id model.ExecutorID) []model.Segment {
 
 func (j *job) stageID(n int) model.StageID { return model.StageID{Job: j.ID, Stage: n} }
 
+// fixedStages returns the number of stages that have started.
 func (j *job) fixedStages() int {
 	n := len(j.Stages)
 	if n > 0 && !j.Stages[n-1].Fixed {
@@ -240,7 +243,7 @@ func (e Submit) handle(c *Core) {
 func (c *Core) askPlan(j *job) {
 	j.planning = true
 	spec := j.Spec
-	if spec.Key == c.first(j).Request { // a client sets this key for coordinators that do not know requests
+	if spec.Key == c.first(j).Request { // a client sets this key for coordinators that do not support requests
 		spec.Key = ""
 	}
 	c.emit(PlanJob{Job: j.ID, UUID: j.UUID, Spec: spec, SortedParts: c.allKnow(model.FeatureSortedParts),
@@ -324,7 +327,8 @@ func (e Cancel) handle(c *Core) {
 	}
 	if j != nil && j.Stopping != nil && e.AllRead {
 		if spec, ok := c.next(j); ok {
-			j = c.follow(j, spec) // to end as cancelled, and not with a failure after which the client submits the job again
+			// The follow-up is cancelled below. If the job ended with its failure, the client would submit it again.
+			j = c.follow(j, spec)
 		}
 	}
 	answer := CancelAnswer{Job: e.Job, Accepted: true}
@@ -354,7 +358,7 @@ func (e Cancel) handle(c *Core) {
 // stop ends a job's tasks. The publish is undone and Cleanup runs before the job has its final state.
 func (c *Core) stop(j *job, state model.JobState, f *model.Failure) { c.stopBy(nil, j, state, f) }
 
-// stopBy is stop for the failure of a task.
+// stopBy is like stop, and also records the task whose failure stops the job. failed may be nil.
 func (c *Core) stopBy(failed *model.TaskStatus, j *job, state model.JobState, f *model.Failure) {
 	if f != nil {
 		f = &model.Failure{Reason: f.Reason, Message: cut(f.Message, maxFailureText), Fetch: f.Fetch, Type: f.Type,
@@ -373,7 +377,7 @@ func (c *Core) failJob(p scheduler.FailJob) {
 			p.Task, p.Failures, p.On.Executor, f.Message)
 	}
 	failed := j.failedTask
-	if failed == nil || failed.Stage != p.Task.Stage || failed.Task != p.Task.Index { // as after a snapshot
+	if failed == nil || failed.Stage != p.Task.Stage || failed.Task != p.Task.Index { // a snapshot lacks failedTask
 		failed = &model.TaskStatus{Stage: p.Task.Stage, Task: p.Task.Index, Executor: p.On.Executor,
 			Attempts: max(p.Failures, 1)}
 	}
@@ -411,7 +415,7 @@ func (c *Core) advance(j *job) {
 
 // sharesValues reports whether map outputs can have rows of one value both in the value's own partition and in a shared
 // one. Which rows those are depends on the threads and the memory of the attempt. Such a value cannot be divided among
-// tasks, because they can read different attempts.
+// tasks, because the tasks can read the outputs of different attempts.
 func (j *job) sharesValues(needs []int) bool {
 	for _, n := range needs {
 		p := j.partitioningOf(n)

@@ -10,12 +10,12 @@ import (
 	"github.com/sluice-engine/sluice/scheduler"
 )
 
-// One failed link does not show which of its ends is at fault. The links of all readers of a job do:
+// One failed link does not show whether its reader or its holder is at fault. The links of all readers of a job do:
 //
 //	a reader reaches no holder                             the reader is set aside, and its attempts run elsewhere
 //	one reader waits for a holder that serves others       the same
 //	other readers wait for a holder, or it is slow         the holder is set aside, and all its outputs are replaced
-//	no executor is better than those                       the job fails after NoExecutorGrace without a byte
+//	no healthy executor can take over                      the job fails after NoExecutorGrace without a byte
 //
 // A replaced output is lost in the journal, but its files stay, and running attempts keep its location until the new
 // output exists.
@@ -27,31 +27,31 @@ const (
 	troublePause    = time.Minute
 	maxTroublePause = 16 * time.Minute
 	// Until a task finishes, an executor is set aside at most maxRemedies times, and readers are moved at most as often
-	// while no executor reaches another one. So the remedies end, and with them the job.
+	// while no executor reaches another one. So the number of remedies is finite, and a job without a working link fails.
 	maxRemedies = 2
 )
 
-// trouble is the conclusion about an executor. It outlasts an incarnation, but not a change of the address.
+// trouble records why an executor is set aside. It is kept for the next incarnation, unless the address changes.
 type trouble struct {
 	kind  scheduler.Trouble
 	why   string
-	job   model.JobID // whose readers have shown it
+	job   model.JobID // the job whose readers reported the evidence
 	until time.Time
 	times int // how often the executor was set aside without a long time in between
 }
 
-// trial is one judgement of the links of a job.
+// trial is one evaluation of the links of a job.
 type trial struct {
 	*Core
 	j        *job
-	held     map[model.Incarnation][]model.AttemptID // the outputs that are needed
-	complete bool                                    // none of them has to be made again
-	silent   []*link                                 // to holders of such outputs
+	held     map[model.Incarnation][]model.AttemptID // the outputs that are needed, by holder
+	complete bool                                    // no needed output has to be made again
+	silent   []*link                                 // silent links to holders of needed outputs
 	reached  map[*executor]bool                      // holders with a link that works
 	cutOff   map[*executor]bool                      // readers that seem to reach no holder
 }
 
-// judge draws the conclusions from the reports of a job's readers.
+// judge evaluates the reports of a job's readers. It sets aside executors that are at fault, or fails the job.
 func (c *Core) judge(j *job) {
 	f := &j.fetches
 	if len(f.links) == 0 || c.now.Sub(f.judged) < judgePause {
@@ -76,7 +76,7 @@ func (c *Core) newTrial(j *job) *trial {
 	t := &trial{Core: c, j: j, reached: map[*executor]bool{}, cutOff: map[*executor]bool{}}
 	t.held, t.complete = c.sched.NeededOutputs(j.ID)
 	reaches := map[*executor]bool{}
-	byReader, byHolder := map[*executor]int{}, map[*executor]int{} // links that are silent, or were given up
+	byReader, byHolder := map[*executor]int{}, map[*executor]int{} // numbers of silent or abandoned links
 	for _, l := range j.fetches.links {
 		waits := l.silent() && len(t.held[l.on]) > 0
 		if waits {
@@ -90,7 +90,8 @@ func (c *Core) newTrial(j *job) *trial {
 			reaches[l.reader], t.reached[l.holder] = true, true
 		}
 	}
-	waitsFor, confirmed := map[*executor]int{}, map[*executor]bool{}
+	waitsFor := map[*executor]int{}   // by reader: the number of holders for which it waits
+	confirmed := map[*executor]bool{} // readers that wait for a holder which another reader does not reach either
 	for _, l := range t.silent {
 		r := l.reader
 		if l.busy {
@@ -120,7 +121,7 @@ func (c *Core) failed(l *link) bool {
 	return l.quietFor(limit) && c.now.Sub(l.holder.served) >= limit
 }
 
-// accusation is the evidence against a holder.
+// accusation is a holder that is at fault, with the evidence.
 type accusation struct {
 	holder *executor
 	why    string
@@ -157,7 +158,7 @@ func (t *trial) replaceHolders() bool {
 	return replaced
 }
 
-// accuse reports whether the evidence shows that a holder is at fault.
+// accuse reports whether the evidence shows that a holder is at fault, and describes the evidence.
 func (t *trial) accuse(x *executor) (why string, bad bool) {
 	if len(t.held[x.incarnation()]) == 0 {
 		return "", false
@@ -175,7 +176,7 @@ func (t *trial) accuse(x *executor) (why string, bad bool) {
 		})
 		return waitOf(witnesses).String(), several || !t.servesOthers(first)
 	}
-	// Silence is not slowness: it has the rules above, which also consider the reader.
+	// A silent holder does not count as slow: the rules above apply to it, because they also consider the reader.
 	h := t.j.fetches.window.holders[x]
 	if h.slow >= slowWindows && t.now.Sub(x.served) < failedAfter/2 {
 		return slowWait(x, h).String(), true
@@ -211,7 +212,7 @@ func (t *trial) replace(x *executor, why string) {
 		}
 	}
 	t.loseOutputs(only, why)
-	// Its map attempts would add outputs. Its other attempts continue.
+	// Its map attempts are stopped, because they would add outputs. Its other attempts continue.
 	t.takeBack(x, t.j, why, func(s scheduler.Shape) bool { return s.Kind == model.TaskMap })
 	for _, l := range t.j.fetches.links {
 		l.last = sample{} // the next holder is slow only by new samples
@@ -274,8 +275,8 @@ func (c *Core) setAside(x *executor, j *job, kind scheduler.Trouble, why string)
 	j.fetches.remedies[x.id]++
 }
 
-// reconsider ends the trouble of an executor after its pause. The pause lasts while the job works on the remedy, which
-// would otherwise be placed on the same executor.
+// reconsider makes an executor that was set aside available again after its pause. The pause is extended while the job
+// runs the attempts that replace the executor's work, which would otherwise be placed on the same executor.
 func (c *Core) reconsider(x *executor) {
 	if x.trouble.kind == scheduler.NoTrouble || c.now.Before(x.trouble.until) {
 		return
@@ -287,7 +288,7 @@ func (c *Core) reconsider(x *executor) {
 	c.tellScheduler(scheduler.ExecutorTrouble{On: x.incarnation()})
 }
 
-// takeBack stops the attempts of some stages of a job on an executor.
+// takeBack stops the attempts of a job on an executor, in the stages that the function of selects.
 func (c *Core) takeBack(x *executor, j *job, why string, of func(scheduler.Shape) bool) {
 	for _, id := range c.sched.Running(x.incarnation()) {
 		if id.Task.Job == j.ID && of(j.shapes[id.Task.Stage]) {
@@ -304,8 +305,8 @@ func (c *Core) stopAttempt(id model.AttemptID, why string) {
 	c.send(a.On, message.Revoke{Attempt: id})
 }
 
-// makeRoom stops one waiting reader that has the threads which the awaited tasks need, and reports whether there was
-// one.
+// makeRoom stops one reader that waits for map outputs and occupies the threads which their tasks need. It reports
+// whether there was such a reader.
 func (c *Core) makeRoom() bool {
 	for _, j := range c.active {
 		if !j.live() || len(j.fetches.links) == 0 {

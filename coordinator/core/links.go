@@ -9,14 +9,14 @@ import (
 )
 
 // Readers report with each heartbeat what they have received from each holder, and for which holders they wait. This
-// file stores the reports. judge.go and slow.go draw conclusions from them, and waits.go describes them to users. All
-// of this state is volatile: after a restart the reports arrive again.
+// file stores the reports. judge.go and slow.go evaluate them, and waits.go describes them to users. All of this state
+// is volatile: after a restart the reports arrive again.
 
-// Times without a new byte.
+// Limits of the time for which a reader waits without receiving a byte.
 const (
 	// After silentAfter a link is shown to users, and is evidence about other links.
 	silentAfter = 4 * time.Second
-	// After failedAfter the coordinator acts. A shorter break of the network costs no work.
+	// After failedAfter the coordinator acts. A shorter network outage causes no work to be repeated.
 	failedAfter = 15 * time.Second
 	// maxCauseText limits the stored text of an error.
 	maxCauseText = 300
@@ -27,13 +27,13 @@ type link struct {
 	reader, holder *executor
 	on             model.Incarnation // of the holder
 
-	beat    int // number of the reader's heartbeat that had the last report
-	waiting time.Duration
-	cause   string
-	busy    bool
-	since   time.Time // since when the reader has waited and received nothing; zero if it does not wait
-	reached bool      // bytes have arrived over the network
-	left    bool      // one of its ends was set aside because of it, and no bytes have arrived since
+	beat    int           // number of the reader's heartbeat that had the last report
+	waiting time.Duration // from the last report; see message.Fetching
+	cause   string        // from the last report
+	busy    bool          // from the last report
+	since   time.Time     // since when the reader has waited and received nothing; zero if it does not wait
+	reached bool          // bytes have arrived over the network
+	left    bool          // one of its ends was set aside because of it, and no bytes have arrived since
 
 	speed
 }
@@ -49,15 +49,15 @@ type fetches struct {
 	byKey map[linkKey]*link
 	// improved is the time of the last fetched byte, finished task or remedy.
 	improved time.Time
-	judged   time.Time
-	window   window
-	waits    []wait // see waits.go
+	judged   time.Time // when judge last evaluated the links
+	window   window    // see slow.go
+	waits    []wait    // see waits.go
 
-	// The following fields count since a task of the newest stage has finished.
+	// The following fields are reset when a task of the newest stage finishes.
 	remedies   map[model.ExecutorID]int // how often an executor was set aside
 	blindMoves int                      // how often readers were moved while no executor reached another one
 	discarded  map[model.TaskID]int     // how often the output of a task was discarded after a failed fetch
-	failing    time.Time                // of the first of those
+	failing    time.Time                // when the first output was discarded
 }
 
 // waits reports whether the reader waited at its last heartbeat.
@@ -73,7 +73,7 @@ func (l *link) quietFor(d time.Duration) bool {
 
 func (l *link) silent() bool { return l.quietFor(silentAfter) }
 
-// works reports whether bytes have arrived from another executor, and nothing shows that they have stopped.
+// works reports whether bytes have arrived from another executor, and the link is neither silent nor abandoned.
 func (l *link) works() bool { return l.reader != l.holder && l.reached && !l.left && !l.silent() }
 
 // noteFetching stores the reports of a heartbeat. elapsed is the time since the last one.

@@ -28,7 +28,7 @@ type packedBlock struct {
 	JSON  []byte `json:"s2"`
 }
 
-// The size of the JSON in a block; a block is unpacked within some milliseconds.
+// blockJSON is the size of the JSON in a block. A block of this size is unpacked within a few milliseconds.
 const blockJSON = 256 << 10
 
 func (l *longList[T]) len() int {

@@ -14,11 +14,12 @@ import (
 // Alerts need the last result of a job that runs regularly, also after the core has removed that job. Such a job is
 // identified by the name that its user gave it. A schedule with an interval has its own result, which ends with it.
 
-// Limits of the results by name. maxNames and maxNameBytes are part of the meaning of entries.
+// Limits of the results by name. Apply enforces maxNames and maxNameBytes, so they must not change.
 const (
 	maxNames     = 1000
 	maxNameBytes = 200
-	// keepNames is how long a result is reported: a monthly job keeps it, and the alert of a job that was given up ends.
+	// keepNames is how long a result is reported: long enough for a monthly job, while the alert for a job that no
+	// longer runs ends eventually.
 	keepNames = 40 * 24 * time.Hour
 )
 
@@ -31,7 +32,7 @@ type LastSuccess struct {
 	SetAside *int64 `json:"set_aside,omitempty"`
 }
 
-// after returns the result after another job has succeeded.
+// after returns the result, updated with the receipt of a later job that has succeeded.
 func (s LastSuccess) after(r *model.Receipt) LastSuccess {
 	s.Ended = r.Ended
 	if r.Landing != nil {
@@ -46,8 +47,8 @@ func nameKey(name string) string { return cut(strings.ToValidUTF8(name, "\uFFFD"
 // noteSuccess applies the end of a job to the results by name.
 func (c *Core) noteSuccess(j *job, r *model.Receipt) {
 	s := c.schedule(j.RunOf)
-	follows := s != nil && j.Spec.Mode == model.ModeCompact
-	if r == nil || r.State != model.JobSucceeded || j.Continues != "" || follows {
+	isScheduledCompaction := s != nil && j.Spec.Mode == model.ModeCompact
+	if r == nil || r.State != model.JobSucceeded || j.Continues != "" || isScheduledCompaction {
 		return
 	}
 	if s != nil && s.Spec.Every != "" {
@@ -62,7 +63,8 @@ func (c *Core) noteSuccess(j *job, r *model.Receipt) {
 	}
 	name := nameKey(j.Spec.Name)
 	last, known := c.successes[name]
-	if last.Regular && !named { // such as a compaction of the output, which must not hide that the job is overdue
+	// A job with the default name, such as a compaction of the output, must not hide that the regular job is overdue.
+	if last.Regular && !named {
 		return
 	}
 	last = last.after(r)

@@ -51,8 +51,8 @@ func encodePart(whole Entry, p EntryPart) ([]byte, error) {
 	return json.Marshal(Entry{Version: whole.Version, Now: whole.Now, EntryPart: &p})
 }
 
-// Whole returns the entry that takes effect with e: e itself, or the one of which e is the last part. ok is false if
-// more parts follow. Apply takes whole entries only.
+// Whole returns the entry that takes effect with e: e itself, or the entry of which e is the last part. ok is false if
+// more parts follow. Apply accepts only whole entries.
 func (c *Core) Whole(e Entry) (whole Entry, ok bool, err error) {
 	p := e.EntryPart
 	if p == nil {

@@ -14,10 +14,10 @@ import (
 )
 
 // A profile shows why a job is slow. No decision depends on it. It consists of sums and short lists that each entry
-// updates, so neither its size nor the cost of a status depends on the number of tasks. It is durable, and so has the
-// work under earlier leaders, too.
+// updates, so neither its size nor the cost of a status depends on the number of tasks. It is durable, so it includes
+// the work under earlier leaders.
 
-// profile is the part that belongs to a job. It is kept when the job has ended.
+// profile is the profile of a job as a whole. It is kept when the job has ended.
 type profile struct {
 	Plan    *model.PlanFigures      `json:"plan,omitempty"`
 	Slowest []model.TaskStatus      `json:"slowest,omitempty"`
@@ -25,7 +25,7 @@ type profile struct {
 	Failed  *model.TaskStatus       `json:"failed,omitempty"`
 }
 
-// stageProfile is the part that belongs to a stage. Its sums contain each finished attempt, also if its result is lost.
+// stageProfile is the profile of a stage. Its sums contain each finished attempt, also if its result is lost.
 type stageProfile struct {
 	Started      time.Time        `json:"started,omitzero"`
 	Finished     time.Time        `json:"finished,omitzero"` // when all tasks were done for the first time
@@ -34,10 +34,10 @@ type stageProfile struct {
 	Spills       int              `json:"spills,omitempty"`
 	SpilledBytes int64            `json:"spilled_bytes,omitempty"`
 	Work         model.WorkTime   `json:"work,omitzero"`
-	Seconds      *model.Quantiles `json:"seconds,omitempty"` // when the tasks are over
+	Seconds      *model.Quantiles `json:"seconds,omitempty"` // set when the tasks have ended
 }
 
-// show sets the figures of a status.
+// show copies the figures into the status of a stage.
 func (p *stageProfile) show(s *model.StageStatus) {
 	s.Started, s.Finished = p.Started, p.Finished
 	s.Attempts, s.TaskSeconds = p.Attempts, p.Seconds
@@ -68,7 +68,8 @@ func plausible(w model.WorkTime) model.WorkTime {
 	return w
 }
 
-// noteEffort adds the first report of an attempt. It must be called before the scheduler ends the attempt.
+// noteEffort adds the first report of an attempt to the profile. It must be called before the scheduler ends the
+// attempt.
 func (c *Core) noteEffort(j *job, id model.AttemptID, e effort, now time.Time) {
 	p := &j.Stages[id.Task.Stage].Profile
 	p.Spills += e.spills
@@ -94,13 +95,14 @@ func taskStatus(a scheduler.Timed, now time.Time) model.TaskStatus {
 		Attempts: a.Attempts, Seconds: now.Sub(a.Started).Seconds()}
 }
 
+// slower orders tasks by their duration, the longest first.
 func slower(a, b model.TaskStatus) int {
 	return cmp.Or(cmp.Compare(b.Seconds, a.Seconds), cmp.Compare(a.Stage, b.Stage), cmp.Compare(a.Task, b.Task),
 		cmp.Compare(a.Executor, b.Executor))
 }
 
-// withTask returns the slowest tasks with one more attempt. A task is listed once, with its longest attempt. The
-// slowest task of each stage stays in the list, as long as there is room for those. It changes the list.
+// withTask adds an attempt to a list of the slowest tasks, in place. A task is listed once, with its longest attempt.
+// The slowest task of each stage stays in the list, unless there are more stages than places.
 func withTask(slowest []model.TaskStatus, t model.TaskStatus) []model.TaskStatus {
 	same := func(o model.TaskStatus) bool { return o.Stage == t.Stage && o.Task == t.Task }
 	if i := slices.IndexFunc(slowest, same); i >= 0 {
@@ -123,7 +125,7 @@ func withTask(slowest []model.TaskStatus, t model.TaskStatus) []model.TaskStatus
 	return slowest[:model.MaxSlowestTasks]
 }
 
-// withRunning returns a copy of the slowest tasks of a job, with the attempts that run.
+// withRunning returns a copy of the slowest tasks of a job that includes the running attempts.
 func (c *Core) withRunning(j *job) []model.TaskStatus {
 	slowest := slices.Clone(j.Profile.Slowest)
 	for a := range c.sched.RunningOf(j.ID) {
@@ -147,12 +149,14 @@ func (c *Core) showProfile(j *job, s *model.JobStatus) {
 	}
 }
 
-// showKey sets the columns by which a stage of a job with programs got its rows.
+// showKey sets the columns by which the input of a stage was partitioned, in a job with programs. Of several inputs it
+// takes the one with the most rows.
 func (j *job) showKey(s *model.StageStatus) {
 	if needs := j.shapes[s.Stage].Needs; len(needs) > 0 {
-		most := slices.MaxFunc(needs, func(a, b int) int { return cmp.Compare(j.Stages[a].Rows, j.Stages[b].Rows) })
-		if s.Key = j.partitioningOf(most).By; len(s.Key) > 0 {
-			s.KeyOf = j.Planned[most].Name
+		largest := slices.MaxFunc(needs, func(a, b int) int { return cmp.Compare(j.Stages[a].Rows, j.Stages[b].Rows) })
+		s.Key = j.partitioningOf(largest).By
+		if len(s.Key) > 0 {
+			s.KeyOf = j.Planned[largest].Name
 		}
 	}
 }
@@ -168,7 +172,7 @@ func (j *job) notePartitions(n int) {
 	var rows int64
 	switch {
 	case st.Kind == model.TaskMap && j.varies(n) && !j.toPlan(n):
-		return // its sizes were noted, and are removed
+		return // its partitions were recorded before dropSizes removed the sizes
 	case st.Kind == model.TaskMap:
 		values, rows = j.sizesOf(n).Largest(p, model.MaxLargestPartitions)
 	case st.Kind == model.TaskDirect || j.runsProgram(n):

@@ -8,7 +8,6 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// The publish steps and commit's are the same words.
 // carryOut carries out the last decision of a job's publication.
 func (c *Core) carryOut(j *job) {
 	for j.next.Verdict != commit.Wait && !j.planning {
@@ -57,9 +56,10 @@ const (
 	notUndoneText = "and the files with final names could not be removed again"
 )
 
+// end gives a job its final state and its receipt.
 func (c *Core) end(j *job, state model.JobState, f *model.Failure) {
 	r := j.makeReceipt(c.now, state, f)
-	if j.Receipt != nil { // it was reopened: its stages are summed up there
+	if j.Receipt != nil { // the job was reopened: only its earlier receipt has the sums of its stages
 		again := *j.Receipt
 		again.State = state
 		again.Failure = f
@@ -157,6 +157,7 @@ func (c *Core) publishing(id model.JobID, step commit.Step) *job {
 	return j
 }
 
+// retryPublish repeats a failed step if its pause has ended.
 func (c *Core) retryPublish(j *job) {
 	if at, waits := j.Pub.Deadline(); !waits || at.After(c.now) || j.State.Terminal() {
 		return

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-engine/sluice/plan"
 )
 
-// inputSums are sums over the reports of the tasks of a stage about what they read, or passed on.
+// inputSums are sums over the reports of the tasks of a stage: what they read, and what they wrote.
 type inputSums struct {
 	rows, bytes  int64
 	whole        int64 // rows of the tables that every task reads
@@ -77,6 +77,7 @@ func (j *job) rowsAddUp() bool {
 	return (read+bad == j.InRows || j.Conf.RecordInput()) && written == read-filtered
 }
 
+// rows returns the numbers of rows that the tasks read, wrote, filtered, and left out with bad files.
 func (j *job) rows() (read, written, filtered, bad int64) {
 	for n, st := range j.Stages {
 		if len(j.shapes[n].Needs) == 0 {
@@ -93,6 +94,7 @@ func (j *job) rows() (read, written, filtered, bad int64) {
 	return read, written, filtered, bad
 }
 
+// rowsText describes the numbers of rows of a job for which rowsAddUp is false.
 func (j *job) rowsText() string {
 	if len(j.Planned) > 0 {
 		return j.wrongRows()
@@ -156,7 +158,7 @@ func (j *job) addWritten(r *model.Receipt, st *stage, hot *plan.Sizes) {
 		if st.Kind == model.TaskDirect || len(j.Planned) > 0 || j.Conf.Partitioning.Parts > 0 {
 			hot.Add(nil, w.Hot)
 		}
-		if st.Kind == model.TaskReduce && !j.runsProgram(len(j.Stages)-1) { // else job.input has counted them
+		if st.Kind == model.TaskReduce && !j.runsProgram(len(j.Stages)-1) { // otherwise countStages has counted them
 			r.Spills += w.Spills
 		}
 		r.Store.Add(w.Store)

@@ -86,12 +86,14 @@ func (c *Core) mapFinished(e message.MapFinished) {
 	entry := MapCommitted{On: e.Incarnation, Output: e.Output}
 	entry.Output.Buckets, entry.Output.Hot = nil, nil
 	n := id.Task.Stage
-	if !st.Tasks[id.Task.Index].Sized || j.runsProgram(n) && st.result(id) == nil && j.toPlan(n) {
+	replacesSizes := j.runsProgram(n) && st.result(id) == nil && j.toPlan(n) // another attempt can have other rows
+	if !st.Tasks[id.Task.Index].Sized || replacesSizes {
 		packed, parts := cutSizes(e.Output)
 		for i := range parts {
 			c.append(Entry{SizesPart: &parts[i]})
 		}
-		if entry.Sizes = packed; packed != nil {
+		entry.Sizes = packed
+		if packed != nil {
 			entry.packed = &e.Output
 		}
 	}
@@ -205,8 +207,8 @@ func (c *Core) attemptFailed(e message.AttemptFailed) {
 
 // fetchFailed handles a map output that a reader could not read from its recorded holder: another holder replaces it,
 // or the output is lost. If the records changed in the meantime (another attempt is the result, or others hold the
-// output), nothing happens. A holder whose stream is broken as well is lost at once, because there are two independent
-// signs.
+// output), nothing happens. A holder whose stream is broken as well is lost at once, because two independent
+// observations show its failure.
 func (c *Core) fetchFailed(by *executor, reader model.AttemptID, f *model.FetchFailed) {
 	source, ok := c.sched.Attempt(f.Attempt)
 	if !ok || !source.Committed || f.Attempt.Task.Job != reader.Task.Job {

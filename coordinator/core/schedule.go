@@ -16,7 +16,7 @@ import (
 // that runs until it is cancelled.
 //
 // A run is submitted like any job, so it continues after a restart. If its plan has nothing to do, RunSkipped removes
-// it, and it never is among the ended jobs. Until its plan is known, lists of jobs do not contain it.
+// it, so it is never stored as an ended job. Until its plan is known, lists of jobs do not contain it.
 //
 //	ScheduleSubmitted ─┬→ JobSubmitted ─┬→ RunSkipped ───┬─┬→ ScheduleEnded
 //	                   │                └→ … → JobEnded ─┤ │
@@ -45,7 +45,7 @@ type schedule struct {
 	Current   model.JobID    `json:"current,omitempty"` // the run that has not ended
 	Cancelled *model.Failure `json:"cancelled,omitempty"`
 	Last      LastSuccess    `json:"last,omitzero"` // of a schedule with an interval; see named.go
-	// TraceParent is that of its runs. A schedule with an interval has none, because a trace would never end.
+	// TraceParent is passed to its runs. A schedule with an interval has none, because a trace would never end.
 	TraceParent string `json:"traceparent,omitempty"`
 }
 
@@ -83,10 +83,11 @@ func (e *RunSkipped) subject() model.JobID      { return e.Job }
 func (*ScheduleCancelled) subject() model.JobID { return "" }
 func (*ScheduleEnded) subject() model.JobID     { return "" }
 
-// ofSchedule reports whether only coordinators that know schedules can apply the entry.
+// ofSchedule reports whether only coordinators that support schedules can apply the entry.
 func (e *Entry) ofSchedule() bool {
-	return e.ScheduleSubmitted != nil || e.RunSkipped != nil || e.ScheduleCancelled != nil || e.ScheduleEnded != nil ||
-		e.JobSubmitted != nil && e.JobSubmitted.RunOf != ""
+	startsRun := e.JobSubmitted != nil && e.JobSubmitted.RunOf != ""
+	return startsRun || e.RunSkipped != nil ||
+		e.ScheduleSubmitted != nil || e.ScheduleCancelled != nil || e.ScheduleEnded != nil
 }
 
 // schedule returns the schedule with an id, nil for none.
@@ -150,7 +151,8 @@ func (c *Core) submitSchedule(e Submit) {
 // is applied again, and one with other options is refused.
 func (c *Core) earlierSchedule(e Submit) (*schedule, *model.Failure) {
 	for _, s := range c.schedules {
-		if s.ID == e.Job || e.Request != "" && s.Request == e.Request {
+		sameRequest := e.Request != "" && s.Request == e.Request
+		if s.ID == e.Job || sameRequest {
 			return s, nil
 		}
 	}
@@ -190,12 +192,14 @@ func (e *ScheduleSubmitted) apply(c *Core, _ *job, now time.Time) error {
 	return nil
 }
 
-// deadline returns when the schedule needs tend, at the earliest now; ok is false during a run, and after the end.
+// deadline returns when the next run or the end of the schedule is due, at the earliest now. ok is false during a run,
+// and after the end.
 func (s *schedule) deadline(now time.Time) (at time.Time, ok bool) {
 	if s.State.Terminal() || s.Current != "" {
 		return at, false
 	}
-	if at = s.Plan.Due(); s.Plan.Over || s.Cancelled != nil || at.Before(now) {
+	at = s.Plan.Due()
+	if s.Plan.Over || s.Cancelled != nil || at.Before(now) {
 		at = now
 	}
 	return at, true
@@ -226,7 +230,7 @@ func (c *Core) tend(s *schedule) {
 	c.askPlan(c.jobs[id])
 }
 
-// runBegan applies the submission of a job to its schedule; of is "" if the job has none.
+// runBegan applies the submission of a job to its schedule. The argument of is that schedule, "" for none.
 func (c *Core) runBegan(j *job, of model.JobID) error {
 	if of == "" {
 		return nil

@@ -9,10 +9,10 @@ import (
 )
 
 // A job whose next tasks write to scratch cannot continue while the scratch disks of all executors are full. Space
-// becomes free when a job ends, and while attempts run one may. Without any running attempt nothing changes by itself:
-// then, after NoExecutorGrace, the job with the most map outputs fails, so that the others can continue.
+// becomes free when a job ends, which is possible as long as attempts run. If none runs, the job with the largest map
+// outputs fails after NoExecutorGrace, so that the other jobs can continue.
 
-// A task that needs more space than any disk has fails on each of them and leaves it free again, so these disks never
+// A task that needs more space than any disk has fails on each disk and releases the space again, so the disks never
 // count as full. Such a job fails after maxDiskFull failures within at least NoExecutorGrace, if none of its tasks was
 // done meanwhile and none runs.
 const maxDiskFull = 8
@@ -63,20 +63,21 @@ func (c *Core) watchScratch() {
 		model.Size(j.scratchBytes())))
 }
 
-// scratchFull reports whether there are executors that run some programs, none of them has scratch space, and none runs
-// an attempt.
+// scratchFull reports whether there are executors that can run the needed programs, none of them has scratch space, and
+// none runs an attempt.
 func (c *Core) scratchFull(need scheduler.Programs) bool {
-	any := false
+	found := false
 	for _, x := range c.list {
-		if !x.alive || x.registered && !x.programs.Covers(need) {
+		unsuitable := x.registered && !x.programs.Covers(need)
+		if !x.alive || unsuitable {
 			continue
 		}
 		if !x.scratch.Low || c.sched.Load(x.incarnation()).Attempts > 0 {
 			return false
 		}
-		any = true
+		found = true
 	}
-	return any
+	return found
 }
 
 // mostScratch returns the job with the largest map outputs among those that wait to write to scratch, and the programs
@@ -113,7 +114,8 @@ func (c *Core) loseStalled(x *executor, why string) {
 	c.lose(x, cut(why, maxFailureText))
 }
 
-// stalledFailure returns the failure of a job without executors if the last one was lost for its disk; otherwise nil.
+// stalledFailure returns the failure of a job without executors if the last executor was lost because its scratch disk
+// did not answer; otherwise nil.
 func (c *Core) stalledFailure() *model.Failure {
 	if len(c.list) == 0 {
 		return nil

@@ -14,7 +14,7 @@ import (
 // The sizes of map outputs are most of the journal: a job with 40,000 buckets and 10,000 map tasks reports 400 million
 // sizes. A packed size takes six bytes, a JSON object would take fifty. The form is durable:
 //
-//	number of buckets; for each: bucket less the one before, rows, bytes
+//	number of buckets; for each: difference to the previous bucket, rows, bytes
 //	number of hot values; for each: bucket, length of the path, path, rows, bytes
 //
 // All numbers are unsigned varints.
@@ -97,7 +97,7 @@ func (u *unpacker) text() string {
 	return s
 }
 
-// unpackSizes is the inverse of packSizes. No bytes are no sizes.
+// unpackSizes is the inverse of packSizes. An empty input gives empty lists.
 func unpackSizes(b []byte) (buckets []model.BucketSize, hot []model.ValueSize, err error) {
 	if len(b) == 0 {
 		return nil, nil, nil

@@ -13,7 +13,7 @@ import (
 const (
 	slowFactor = 10
 	// Speeds are compared every windowTime. The coordinator acts after slowWindows in a row, which take longer than
-	// failedAfter: a short break of the network is not slowness.
+	// failedAfter: a short network outage does not make a holder slow.
 	windowTime  = 5 * time.Second
 	slowWindows = 4
 	// waitedShare is the part of a window for which a reader must have waited, in percent.
@@ -69,13 +69,13 @@ type window struct {
 	holders map[*executor]holderSpeed
 }
 
-// holderSpeed is the state of a holder at the beginning of a window, and its result in the window before it.
+// holderSpeed is the state of a holder at the beginning of a window, and its speed in the previous window.
 type holderSpeed struct {
-	sent    int64   // executor.sent
-	rate    float64 // bytes per second
-	others  float64 // the median of the other holders, if it was slow
-	waiters []*executor
-	slow    int // number of windows in a row
+	sent    int64       // executor.sent
+	rate    float64     // bytes per second
+	others  float64     // the median of the other holders, if it was slow
+	waiters []*executor // readers that waited for it for most of the window
+	slow    int         // number of consecutive windows in which it was slow
 }
 
 // closeWindow compares the speeds of the holders if a window is over, and begins the next one.
@@ -105,7 +105,8 @@ func (c *Core) closeWindow(f *fetches) {
 		if len(h.waiters) == 0 {
 			continue
 		}
-		if h.others = f.speedOfOthers(x, holders); h.rate*slowFactor < h.others {
+		h.others = f.speedOfOthers(x, holders)
+		if h.rate*slowFactor < h.others {
 			h.slow = f.window.holders[x].slow + 1
 		}
 		holders[x] = h
@@ -115,14 +116,14 @@ func (c *Core) closeWindow(f *fetches) {
 
 // speedOfOthers returns the median of what the holders except one can send, in bytes per second; 0 if it is unknown.
 // Samples of the readers that wait are preferred, because those readers can be slow themselves.
-func (f *fetches) speedOfOthers(but *executor, holders map[*executor]holderSpeed) float64 {
+func (f *fetches) speedOfOthers(except *executor, holders map[*executor]holderSpeed) float64 {
 	ofWaiters, ofAll := map[*executor]sample{}, map[*executor]sample{}
 	for _, l := range f.links {
-		if l.holder == but || l.reader == l.holder || l.last.time == 0 {
+		if l.holder == except || l.reader == l.holder || l.last.time == 0 {
 			continue
 		}
 		addSample(ofAll, l)
-		if slices.Contains(holders[but].waiters, l.reader) {
+		if slices.Contains(holders[except].waiters, l.reader) {
 			addSample(ofWaiters, l)
 		}
 	}
@@ -133,7 +134,7 @@ func (f *fetches) speedOfOthers(but *executor, holders map[*executor]holderSpeed
 	for x, h := range holders {
 		s, sampled := ofWaiters[x]
 		switch {
-		case x == but:
+		case x == except:
 		case len(h.waiters) > 0: // it sends as much as it can
 			rates = append(rates, h.rate)
 		case sampled:

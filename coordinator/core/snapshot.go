@@ -31,7 +31,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 const (
 	MaxSnapshotBytes    = 256 << 20
 	maxSnapshotUnpacked = 4 << 30
-	maxRatio            = 1 << 10 // that anything of ours above smallUnpacked packs to
+	maxRatio            = 1 << 10 // limits the compression ratio of data that is larger than smallUnpacked
 	smallUnpacked       = 64 << 20
 )
 
@@ -121,7 +121,9 @@ func unpackSnapshot(b []byte) ([]byte, error) {
 
 // unpackS2 checks the declared unpacked size before it allocates memory.
 func unpackS2(b []byte) ([]byte, error) {
-	if n, err := s2.DecodedLen(b); err != nil || n > maxSnapshotUnpacked || n > smallUnpacked && n/maxRatio > len(b) {
+	n, err := s2.DecodedLen(b)
+	implausible := n > smallUnpacked && n/maxRatio > len(b)
+	if err != nil || n > maxSnapshotUnpacked || implausible {
 		return nil, fmt.Errorf("%w: %d bytes unpack to %d", errSnapshot, len(b), n)
 	}
 	text, err := s2.Decode(nil, b)

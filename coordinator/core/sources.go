@@ -115,7 +115,7 @@ func (c *Core) tellSources(x *executor, j *job, n int) {
 	if again && len(changed) == 0 {
 		return
 	}
-	// The shared list has no files. A running reader that saw it would take an output on its host for an empty one.
+	// The shared list has no file names. A running reader that received it would treat an output on its host as empty.
 	watched := x.follows && (again || x.resumed)
 	if !watched && (!again || len(changed) > len(st.Tasks)/2) {
 		c.tellAllSources(x, id, st)
@@ -133,7 +133,7 @@ func (c *Core) tellSources(x *executor, j *job, n int) {
 // allSources contains the messages for an executor that has no sources of a stage. They are created once and reused
 // until a source changes.
 type allSources struct {
-	changes  int               // of the source log that it holds
+	changes  int               // length of stage.sourceLog when the messages were created
 	messages []message.Sources // without files
 	onHost   map[string][]int  // tasks with an output on a host; executors there also get the file names
 }

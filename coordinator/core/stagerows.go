@@ -23,7 +23,7 @@ func (j *job) wrongRows() string {
 		s := &j.Planned[n]
 		needs := j.shapes[n].Needs
 		if len(needs) > 0 && st.Kind == model.TaskReduce && s.Program == nil {
-			read = out // it reports what it wrote only
+			read = out // such a stage reports only the rows that it wrote
 		}
 		want := st.Expected
 		for _, f := range in.bad {
@@ -32,8 +32,9 @@ func (j *job) wrongRows() string {
 		for _, need := range needs {
 			want += j.input(need).out
 		}
-		// The plan knows the rows of Parquet files only, and no task counts the rows of tables that all tasks read.
-		counted := len(needs) > 0 || !s.Conf.RecordInput() && (s.Program == nil || len(s.Program.Reads) > 0)
+		// The plan has the rows of Parquet files only, and no task counts the rows of tables that all tasks read.
+		readsSplits := s.Program == nil || len(s.Program.Reads) > 0
+		counted := len(needs) > 0 || (readsSplits && !s.Conf.RecordInput())
 		switch {
 		case counted && read != want:
 			return fmt.Sprintf("stage %q read %d rows of %d", s.Name, read, want)

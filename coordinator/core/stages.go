@@ -122,7 +122,7 @@ func (j *job) splitOf(id model.TaskID) *model.Split {
 func (j *job) splitTasks(n int) []model.Split {
 	from, to := j.splitsOf(n)
 	if from == to && j.runsProgram(n) {
-		return []model.Split{{}} // a total over no rows is one row
+		return []model.Split{{}} // the program still runs: an aggregate over no rows has one row
 	}
 	return j.Splits.all()[from:to]
 }
@@ -168,7 +168,8 @@ func checkStages(p plan.Job) error {
 		splits += s.Splits
 		bytes += stageBytes(s)
 		for k, n := range s.Needs {
-			if n < 0 || n >= i || k > 0 && n <= s.Needs[k-1] {
+			descends := k > 0 && n <= s.Needs[k-1]
+			if n < 0 || n >= i || descends {
 				return bad(i, "reads the stages %v: want numbers of earlier stages, ascending", s.Needs)
 			}
 			read[n] = true
@@ -177,7 +178,8 @@ func checkStages(p plan.Job) error {
 				return bad(i, "reads stages with different partitions: %s and %s", a, b)
 			}
 		}
-		if s.Splits < 0 || s.Splits > 0 && len(s.Needs) > 0 {
+		readsBoth := s.Splits > 0 && len(s.Needs) > 0
+		if s.Splits < 0 || readsBoth {
 			return bad(i, "reads %d splits and the stages %v: want one of them", s.Splits, s.Needs)
 		}
 	}
@@ -308,8 +310,9 @@ func (c *Core) noProgramsText(lack scheduler.Programs) string {
 	var old []string
 	var unknown []model.Feature
 	for _, x := range c.list {
-		if missing := lack.Features.Without(x.programs.Features); x.alive &&
-			(len(missing) > 0 || lack.Stages && !x.programs.Stages) {
+		missing := lack.Features.Without(x.programs.Features)
+		lacksStages := lack.Stages && !x.programs.Stages
+		if x.alive && (len(missing) > 0 || lacksStages) {
 			old = append(old, string(x.id))
 			unknown = missing
 		}

@@ -22,7 +22,7 @@ func (c *Core) status(first *job) model.JobStatus {
 			s.Stages = c.stageStatuses(j)
 		}
 		if j.by != nil {
-			s.Failure = j.by.Failure // it has ended, and j ends with it
+			s.Failure = j.by.Failure // the follow-up has ended, and j ends with its result
 		} else if j.Stopping != nil {
 			if _, again := c.next(j); !again {
 				s.Failure = j.Stopping.Failure
@@ -107,7 +107,8 @@ func (c *Core) stageStatuses(j *job) []model.StageStatus {
 	return out
 }
 
-// rowsGoal is the number of rows of a finished stage: the rows of the input, or those in the map outputs that it reads.
+// rowsGoal is the number of rows that a stage has when it is finished: the rows of the input, or those in the map
+// outputs that it reads.
 func (j *job) rowsGoal(n int) int64 {
 	switch {
 	case len(j.shapes[n].Needs) > 0:

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/partition"
 )
 
-// attempt is the common part of the mapper and the destination of its rows. Its fields do not change.
+// attempt is the state that the mapper shares with the destination of its rows. Its fields do not change.
 type attempt struct {
 	Config
 	in       *schema.Schema // of the input
@@ -83,7 +83,7 @@ func dictionaryBytes(memory int64, leaves int) int {
 // key returns the key of a partition.
 func (a *attempt) key(id uint32) model.PartitionKey { return a.assign.Key(id) }
 
-// shrink releases idle memory if the buffers have more than the attempt may use.
+// shrink releases idle buffers if they use more memory than the attempt may.
 func (a *attempt) shrink() { a.Buffers.Shrink(a.MemoryBytes) }
 
 // mergeBytes limits the decoded pieces of one merge.

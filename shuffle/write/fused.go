@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/sink"
 )
 
-// maxWriting is how many partitions have an open file during mapping. Others wait for the end, in memory or spilled.
+// maxWriting limits the partitions that have an open file during mapping. The others are written at the end.
 const maxWriting = 64
 
 // Fuse maps the rows of the source and writes them to output files without a map output: the sink gets the pieces of
@@ -162,8 +162,8 @@ func (d *fused) open(id uint32) bool {
 	return true
 }
 
-// smallGroup is the least part of the target size of a row group that Config.SmallGroups permits. Every row group has
-// dictionaries of its own, and readers skip and read row groups as a whole.
+// With Config.SmallGroups a row group has at least 1/smallGroup of the target size. Smaller ones cost too much: every
+// row group has dictionaries of its own, and readers skip and read row groups as a whole.
 const smallGroup = 4
 
 // endGroups writes the partitions that are large enough for a row group, although it will be smaller than others. That
@@ -190,7 +190,7 @@ func (d *fused) endGroups(ctx context.Context) error {
 	return err
 }
 
-// pass passes pieces of some partitions to the sink, one after another as long as takes accepts them. end, if not nil,
+// pass passes the pieces of the ready partitions to the sink, in order, as long as takes accepts them. end, if not nil,
 // is called after the last piece of a partition.
 func (d *fused) pass(ctx context.Context, ready []uint32, takes func(p *sink.Partition, id uint32, piece int) bool,
 	end func(*sink.Partition) error) error {
@@ -303,7 +303,7 @@ func (d *fused) spill(ctx context.Context) error {
 func (d *fused) sealLargest(ctx context.Context) error {
 	type candidate struct {
 		id    uint32
-		class int
+		class int // partitions of a lower class are sealed first
 		bytes int64
 	}
 	var all []candidate
@@ -402,21 +402,22 @@ func (d *fused) finish(ctx context.Context) (err error) {
 	return d.end(back, err)
 }
 
-// end removes the scratch files, after all rows were written or err has stopped that.
+// end removes the scratch files, after all rows were written or writing has failed with err.
 func (d *fused) end(back *spills, err error) error {
 	d.counters = back.counters()
 	read := d.pages.ReadBack()
 	d.counters.LocalBytes += read.LocalBytes
 	d.counters.Refetches += read.Refetches
 	err = errors.Join(err, back.close(), d.pages.RemoveFiles())
-	if err != nil || d.spills == 0 && d.mergers.next.Load() == 0 {
+	noScratchFiles := d.spills == 0 && d.mergers.next.Load() == 0
+	if err != nil || noScratchFiles {
 		return err
 	}
 	return d.FS.RemoveAll(d.Dir)
 }
 
-// closeAndWrite closes the open chunks of the partitions ids, and writes the partitions closed. It begins with the
-// largest, because a large partition at the end would leave the other threads idle.
+// closeAndWrite closes the open chunks of the partitions in ids, and writes the partitions in closed. It begins with
+// the largest, because a large partition at the end would leave the other threads idle.
 func (d *fused) closeAndWrite(ctx context.Context, ids, closed []uint32, back *spills) error {
 	closing := d.pages.Closing(ids)
 	largest := slices.Clone(closed)
@@ -436,8 +437,8 @@ func (d *fused) closeAndWrite(ctx context.Context, ids, closed []uint32, back *s
 	})
 }
 
-// finishBytes is how much of the page store is closed before it is written, and finishShare the part of the budget that
-// it may take. The next group uses the memory that the pages of one group release.
+// At the end partitions are closed and written in groups. A group has about finishBytes, and at most 1/finishShare of
+// the budget. The next group uses the memory that the pages of one group release.
 const (
 	finishBytes = 64 << 20
 	finishShare = 4

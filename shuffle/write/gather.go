@@ -16,7 +16,7 @@ import (
 // gather appends every output leaf of the run to the open chunks, with one unit of work for each leaf. Threads without
 // a leaf decode row groups in advance and make pages.
 func (m *mapper) gather(ctx context.Context, r *run) error {
-	if m.sorter != nil { // possibly since the last batch: then the rows of all batches are collected
+	if m.sorter != nil { // the sorter may be newer than some batches, and it needs the decoded rows of all of them
 		for i := range r.batches {
 			r.batches[i].maybePure = false
 		}
@@ -235,7 +235,8 @@ func (u *leafUnit) decode(b *batch, d *decoded) {
 		d.vec = b.pathVector()
 		return
 	}
-	if d.err = d.reader.read(b.extent); d.err != nil {
+	d.err = d.reader.read(b.extent)
+	if d.err != nil {
 		return
 	}
 	d.vec = d.reader.vec
@@ -247,8 +248,8 @@ func (u *leafUnit) decode(b *batch, d *decoded) {
 // maxAhead is how many batches of a leaf may be decoded in advance.
 const maxAhead = 4
 
-// lookAhead lets idle goroutines decode batches after k: those that begin a row group, and the one after k. The latter
-// needs the reader of batch k, and is only decoded if that reader keeps the values of k.
+// lookAhead lets idle goroutines decode batches after k: those that begin a row group, and batch k+1. The latter needs
+// the reader of batch k, and is only decoded if the values of batch k remain valid meanwhile.
 func (u *leafUnit) lookAhead(k int, reader *leafReader) {
 	if u.leaf.isPath() {
 		return

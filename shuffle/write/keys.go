@@ -21,9 +21,9 @@ type run struct {
 	rows    int64
 	bytes   int64 // in the input files
 	decoded int64 // estimated size of its values
-	memory  int64 // estimated
-	held    int64 // memory of its row groups until the end of the run
-	limit   int64 // of rows
+	memory  int64 // estimated memory of its rows, with their order and sort keys
+	held    int64 // memory of its row groups, which are released at the end of the run
+	limit   int64 // the run is full with this number of rows
 	// leafBytes is the size of the rows in the widest leaf of each row group, and leafLimit its limit: a sorted job
 	// collects all rows of a leaf.
 	leafBytes, leafLimit int64
@@ -48,7 +48,7 @@ type batch struct {
 
 	// maybePure is set for a whole row group if its footer states that all rows have the same keys.
 	maybePure bool
-	whole     bool // it is pure and seems to be a whole partition
+	whole     bool // the batch is pure and seems to be a whole partition; see verbatim.go
 
 	ids    []uint32 // partition of each row, until they are grouped
 	starts []uint32 // temporary, for grouping
@@ -68,8 +68,8 @@ const orderBytes = 4 + 4 + 8
 // a leaf are counted separately.
 const sortBytes = 2*8 + 3*4
 
-// keyCopies is how often a long key is in memory: in its batch, and among the keys of the run, whose buffer grows by
-// copying.
+// keyCopies is the number of copies of a long key in memory: one in its batch, and two among the keys of the run, whose
+// buffer grows by copying.
 const keyCopies = 3
 
 // sortedLeafBytes limits the values of a leaf in a run of a sorted job, unless the sort needs more rows.
@@ -93,7 +93,8 @@ func (m *mapper) heldBytes() int64 {
 // fits reports whether there is memory for more rows. The rest of a row group that was begun always fits, because it is
 // in memory anyway.
 func (m *mapper) fits(r *run) bool {
-	return r.memory < m.MemoryBytes/4 && (r.held < m.heldBytes() || m.queue.group != nil && m.queue.row > 0)
+	inRowGroup := m.queue.group != nil && m.queue.row > 0
+	return r.memory < m.MemoryBytes/4 && (r.held < m.heldBytes() || inRowGroup)
 }
 
 // readKeys prepares the next run: it reads rows until a limit is reached, and groups every batch by the key columns. A
@@ -129,7 +130,7 @@ func (m *mapper) readKeys(ctx context.Context) (*run, error) {
 // planBatches adds batches from the loaded row groups to the run, and returns false if there was none.
 func (m *mapper) planBatches(r *run) bool {
 	before := len(r.batches)
-	for len(r.batches) == 0 || !r.full() && m.fits(r) {
+	for len(r.batches) == 0 || (!r.full() && m.fits(r)) {
 		g := m.queue.current()
 		if g == nil {
 			break
@@ -163,7 +164,7 @@ func (m *mapper) planBatches(r *run) bool {
 	return len(r.batches) > before
 }
 
-// leastBatchRows is minBatchRows, unless so many keys would be larger than a batch.
+// leastBatchRows returns minBatchRows, or fewer rows if their keys would be larger than batchBytes.
 func (m *mapper) leastBatchRows() int64 {
 	return min(minBatchRows, batchBytes/max(m.Conf.KeyBytes, 1)+1)
 }
@@ -192,12 +193,13 @@ func (m *mapper) groupBatches(ctx context.Context, batches []batch) error {
 	return nil
 }
 
+// groupWave is groupBatches for the row groups of one wave. Step k handles batch k of each row group.
 func (m *mapper) groupWave(ctx context.Context, wave [][]batch) error {
-	most := 0
+	steps := 0
 	for _, g := range wave {
-		most = max(most, len(g))
+		steps = max(steps, len(g))
 	}
-	for k := range most {
+	for k := range steps {
 		err := parallel.Each(ctx, m.Threads, len(wave), func(i int) error {
 			if k >= len(wave[i]) {
 				return nil
@@ -278,7 +280,8 @@ func (m *mapper) assignBatch(b *batch) error {
 		}
 		return err
 	}
-	if b.paths = m.assign.Paths(); b.paths != nil {
+	b.paths = m.assign.Paths()
+	if b.paths != nil {
 		if err := m.share(); err != nil {
 			return err
 		}

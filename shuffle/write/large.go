@@ -15,9 +15,9 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/store"
 )
 
-// A bucket is larger than planned if many rows have the same sort key, or if the sample of the keys was not like the
-// rest. If it does not fit into memory, each of its pieces is sorted by itself, and then they are merged. Pieces whose
-// rows have one key are passed on unchanged.
+// A bucket is larger than planned if many rows have the same sort key, or if the sample of the keys was not
+// representative. If it does not fit into memory, each of its pieces is sorted separately, and then they are merged.
+// Pieces whose rows have one key are passed on unchanged.
 
 // isLarge reports whether a bucket does not fit into memory, and is merged.
 func (d *parted) isLarge(id uint32) bool {

@@ -18,7 +18,7 @@ import (
 
 // destination writes the rows of the page store.
 type destination interface {
-	// relieve is called after every run except the last one. It keeps the page store small.
+	// relieve is called after every run except the last one. It writes or spills pieces to keep the page store small.
 	relieve(ctx context.Context) error
 	// finish writes all remaining rows, after the last run.
 	finish(ctx context.Context) error
@@ -32,8 +32,8 @@ type outputFiles interface {
 	resumes() bool
 	// takeOver returns how many of the first rows of a partition are in such files.
 	takeOver(model.PartitionKey) (int64, error)
-	// writePartition writes a row group that seems to be a whole partition, and owns it. It is called by several
-	// goroutines.
+	// writePartition writes a row group that seems to be a whole partition, and takes ownership of b. Several
+	// goroutines may call it at the same time.
 	writePartition(id uint32, b *block.Piece) error
 }
 
@@ -61,17 +61,17 @@ type mapper struct {
 	batches   []batch                          // their buffers are used again in every run
 
 	partRows []int64 // rows by partition id
-	// done has the number of rows in files of an earlier attempt that were not read yet, by partition id.
+	// done has, by partition id, the number of further rows to leave out because files of an earlier attempt contain them.
 	done            []int64
 	inRows, inBytes int64
 	unhashed        int64 // rows of pure row groups, which were not decoded
 }
 
-// leaf is an output leaf with the reader of the input leaf that it is made of.
+// leaf is an output leaf with the reader of the input leaf from which it is copied.
 type leaf struct {
 	*pages.Leaf
 	input  int         // leaf of the input schema, or pathInput
-	reader *leafReader // in the middle of a row group; otherwise nil
+	reader *leafReader // set while a row group is partly read; otherwise nil
 }
 
 func newMapper(a *attempt, files outputFiles) (*mapper, error) {

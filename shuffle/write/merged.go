@@ -15,11 +15,11 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/sink"
 )
 
-// mergers has unused mergers. Their scratch files are numbered after the segments of the attempt.
+// mergers is a pool of idle mergers. Their scratch files are numbered after the segments of the attempt.
 type mergers struct {
-	whole  parallel.Spares[merge.Merger]
+	whole  parallel.Spares[merge.Merger] // of partitions with one value
 	shared parallel.Spares[merge.Merger] // of shared partitions
-	next   atomic.Int64
+	next   atomic.Int64                  // number of scratch files so far
 }
 
 // withMerger calls do with a merger. A large merge, which needs more than its share if all threads merge, waits until
@@ -72,7 +72,7 @@ func (d *fused) nextFile() int { return len(d.sealer.segments) + int(d.mergers.n
 
 // Merges use a quarter of the memory: at most largeMerges large ones run at the same time, and each merges mergedRuns
 // runs. If there are more runs, some are merged into a file first. These limits do not depend on the number of threads,
-// so that the output does not either.
+// so the output does not depend on it either.
 const (
 	largeMerges = 2
 	mergedRuns  = 32

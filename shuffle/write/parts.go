@@ -22,9 +22,9 @@ type parted struct {
 	*fused
 	arrangers parallel.Spares[arrange.Arranger]
 	collected parallel.Spares[block.Collected]
-	widest    map[uint32]int64 // see pages.Partition.Widest; of the sealed rows of each bucket
+	widest    map[uint32]int64 // by bucket: the sum of pages.Partition.Widest over its sealed rows
 
-	// The partition that is written.
+	// The partition that is being written, and its number.
 	partition *sink.Partition
 	number    uint32
 	left      map[uint32]int64 // rows that are not written yet, by partition
@@ -93,7 +93,7 @@ func (d *parted) writeAll(ctx context.Context, ids []uint32, back *spills) error
 	var next atomic.Int64
 	var failed atomic.Bool
 	slots := make(chan struct{}, d.atOnce(ids))
-	turns := make([]chan struct{}, len(ids)+1) // each is full until all buckets before it are written
+	turns := make([]chan struct{}, len(ids)+1) // turns[i] blocks bucket i until all buckets before it are written
 	for i := range turns {
 		turns[i] = make(chan struct{}, 1)
 		if i > 0 {
@@ -141,7 +141,7 @@ func (d *parted) bucketRows(id uint32) int64 {
 // keyBytes estimates the size of the keys of a closed bucket, if they are long.
 func (d *parted) keyBytes(id uint32) int64 { return d.bucketRows(id) * d.Conf.KeyBytes }
 
-// bucketCopies is how often a bucket is in memory while it is arranged: as it was stored, decoded, and encoded again.
+// bucketCopies is the number of copies of a bucket in memory while it is arranged: stored, decoded, and encoded again.
 const bucketCopies = 3
 
 // atOnce is how many buckets are arranged at the same time.

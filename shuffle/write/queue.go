@@ -15,14 +15,14 @@ import (
 type queue struct {
 	source input.Source
 	meter  *resources.Meter
-	leaves int // of the job's schema
+	leaves int // number of leaves in the job's schema
 	ended  bool
 
-	next  []*rowGroup // loaded, no row was returned
-	group *rowGroup   // the next rows come from it; nil if it is not loaded
-	row   int64       // rows of group that were returned
-	read  []*rowGroup // all of their rows were returned
-	rows  int64       // of all row groups that were loaded
+	next  []*rowGroup // loaded row groups of which no row was returned yet
+	group *rowGroup   // the row group of the next rows; nil if it is not loaded
+	row   int64       // number of rows of group that were returned
+	read  []*rowGroup // row groups of which all rows were returned, until release
+	rows  int64       // number of rows in all row groups that were loaded
 	after []byte      // see input.RowGroup.After
 
 	// background reports that row groups are loaded while others are processed, decoded that they are decoded as a
@@ -30,7 +30,7 @@ type queue struct {
 	background, decoded bool
 }
 
-// rowGroup is a row group with data of the operator.
+// rowGroup is a row group of the source, with the state that the mapper needs to read it.
 type rowGroup struct {
 	*input.RowGroup
 	meter *resources.Meter
@@ -75,7 +75,8 @@ func (q *queue) fill(ctx context.Context, rows, bytes int64) error {
 			want.Rows -= g.Rows
 			want.Bytes -= g.Memory
 		}
-		if want.Rows <= 0 || want.Rows < rows && want.Bytes <= 0 {
+		outOfMemory := want.Rows < rows && want.Bytes <= 0 // some rows are loaded, and they use all the memory
+		if want.Rows <= 0 || outOfMemory {
 			return nil
 		}
 		groups, err := q.source.Load(ctx, want)
@@ -106,7 +107,9 @@ func (q *queue) add(g *input.RowGroup) {
 	q.rows += g.Rows
 	q.after = g.After
 	q.background = q.background || g.Background
-	q.decoded = q.decoded || g.Memory > 0 && !g.Background
+	if g.Memory > 0 && !g.Background {
+		q.decoded = true
+	}
 }
 
 // current returns the row group that the next rows come from, or nil if it is not loaded.
@@ -122,7 +125,8 @@ func (q *queue) current() *rowGroup {
 // take returns the next rows of the current row group, at most maxRows.
 func (q *queue) take(maxRows int) extent {
 	e := extent{group: q.group, first: q.row, rows: int(min(int64(maxRows), q.group.Rows-q.row))}
-	if q.row += int64(e.rows); e.last() {
+	q.row += int64(e.rows)
+	if e.last() {
 		q.read = append(q.read, q.group)
 		q.group = nil
 		q.current()
@@ -133,7 +137,7 @@ func (q *queue) take(maxRows int) extent {
 // atEnd reports whether every row of the source was returned.
 func (q *queue) atEnd() bool { return q.ended && q.current() == nil }
 
-// watermark returns a sort key that is not above that of any row which was not returned; nil if there are no such rows.
+// watermark returns a lower bound of the sort keys of the rows that were not returned yet; nil if no rows remain.
 func (q *queue) watermark() []byte {
 	least := q.after
 	if g := q.current(); g != nil {
@@ -141,7 +145,7 @@ func (q *queue) watermark() []byte {
 	} else if q.ended {
 		return nil
 	}
-	if least == nil { // unknown, which is below every key
+	if least == nil { // the bound is unknown; the empty key is below every other key
 		return []byte{}
 	}
 	return least

@@ -43,8 +43,8 @@ func (r *leafReader) rest() {
 	}
 }
 
-// waiting limits the memory of readers that wait between two runs in the middle of a row group. There is one for each
-// leaf, and a leaf may have pages of a megabyte.
+// waiting limits the memory of readers that pause between two runs in the middle of a row group. Each leaf has such a
+// reader, and its pages may have a megabyte.
 type waiting struct {
 	limit int64
 	held  atomic.Int64
@@ -64,9 +64,9 @@ func (w *waiting) keep(r *leafReader) {
 	}
 }
 
-// readers has unused readers: a decoded row group of one leaf takes megabytes.
+// readers is a pool of idle readers. They are reused because a decoded row group of one leaf takes megabytes.
 type readers struct {
-	most   int // limit; 0 means no limit
+	most   int // limits the idle readers; 0 means no limit
 	unused parallel.Spares[leafReader]
 }
 
@@ -80,7 +80,7 @@ func (p *readers) get(leaf int) *leafReader {
 	return r
 }
 
-// put returns a reader. Its values are not valid afterwards.
+// put returns a reader to the pool. Its values are not valid afterwards.
 func (p *readers) put(r *leafReader) {
 	r.group = nil
 	p.unused.Put(r, p.most)

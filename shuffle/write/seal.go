@@ -44,8 +44,8 @@ func (s *sealer) sealAll(ctx context.Context, ids []uint32) error {
 	return nil
 }
 
-// sealedShare is the part of the budget that is closed before it is written: closed pages need additional memory until
-// then.
+// sealedShare limits the partitions that are closed together to 1/sealedShare of the budget: closed pages need
+// additional memory until they are written.
 const sealedShare = 16
 
 // closeSome closes the open chunks of the first partitions, up to a part of the budget, but of at least one partition.

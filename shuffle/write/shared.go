@@ -15,8 +15,8 @@ const (
 	maxGroups  = 1024
 )
 
-// assigner creates the assigner for an output with a number of leaves. A fused attempt limits the partitions that have
-// pages of their own by its memory. The plan limits those of a staged one.
+// assigner sets attempt.assign for an output with the given number of leaves. In a fused attempt the memory limits the
+// partitions that have pages of their own. In a staged attempt the plan limits them.
 func (a *attempt) assigner(leaves int) (err error) {
 	p, own := a.Conf.Partitioning, pages.MaxPartitions(a.MemoryBytes, leaves)
 	if a.rules.AnyCut && len(p.PartitionBy) > 0 && (p.MaxValues == 0 || p.MaxValues > own) {
@@ -34,8 +34,8 @@ const pathInput = -1
 
 func (l *leaf) isPath() bool { return l.input == pathInput }
 
-// share prepares for shared partitions, when the first rows of one occur: there is one more output leaf, and the rows
-// of a run are sorted.
+// share prepares for shared partitions, at the latest when the first row of one occurs: it adds an output leaf for the
+// paths, and a sorter for the rows of each run.
 func (m *mapper) share() (err error) {
 	if m.sorter == nil {
 		m.sorter = &sorter{}
@@ -76,8 +76,8 @@ func noPaths(rows int) *vector.Vector {
 	return v
 }
 
-// watermark returns a sort key that is not above that of any row which was not read yet. It is nil if there are no such
-// rows, or if the job does not sort.
+// watermark returns a lower bound of the sort keys of the rows that were not read yet. It is nil if no rows remain, or
+// if the job does not sort.
 func (m *mapper) watermark() []byte {
 	if !m.Conf.SortsRuns() {
 		return nil

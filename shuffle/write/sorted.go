@@ -15,10 +15,10 @@ import (
 // sorter sorts the rows of a run by their sort keys within each partition. In shared partitions it sorts them by their
 // paths first.
 //
-// The watermark is the least key that a row can have that was not read yet. Rows with keys above it wait for the next
-// run. So the rows of a partition are appended in order, from run to run, and input that is nearly sorted needs no
-// merge. If most rows of a run would have to wait, none do: then the pieces of a partition overlap and are merged
-// later.
+// The watermark is a lower bound of the keys of the rows that were not read yet. Rows with keys above it wait for the
+// next run. So the rows of a partition are appended in order, from run to run, and input that is nearly sorted needs no
+// merge. If most rows of a run would have to wait, all are appended at once: then the pieces of a partition overlap
+// and are merged later.
 type sorter struct {
 	keyer *order.Keyer // nil in a job that does not sort
 	slots []int        // indices of the keyer's leaves in mapper.keys
@@ -33,12 +33,12 @@ type sorter struct {
 	// sure has for each partition the last key that was not above the watermark. No smaller key may follow.
 	sure [][]byte
 
-	// Of all rows of a run, beginning with those that have waited.
-	all       []uint32
-	allKey    order.Keys
-	sharedKey order.Keys
-	order     []uint32 // by partition
-	starts    []uint32
+	// All rows of a run, beginning with those that have waited.
+	all       []uint32   // partition of each row
+	allKey    order.Keys // sort key of each row
+	sharedKey order.Keys // key of each row in a shared partition; empty for other rows
+	order     []uint32   // indices of the rows, grouped by partition
+	starts    []uint32   // by partition: where its rows begin in order
 }
 
 // read makes the sort keys of a batch. leaves are the readers of mapper.keys.
@@ -165,11 +165,11 @@ func (s *sorter) arrange(ctx context.Context, threads int, batches []batch, part
 		if n == 0 {
 			continue
 		}
-		most := pieceRows
+		maxRows := pieceRows
 		if p.Overlaps() {
-			most = mergedRows
+			maxRows = mergedRows
 		}
-		add(r, rows[:n], pages.SortedGroup{ID: uint32(id), Cuts: p.Add(&s.allKey, rows[:n], most)})
+		add(r, rows[:n], pages.SortedGroup{ID: uint32(id), Cuts: p.Add(&s.allKey, rows[:n], maxRows)})
 	}
 	s.keep(r.Wait)
 	return r, nil

@@ -37,7 +37,7 @@ type spilled struct {
 }
 
 const (
-	// spilledPieceBytes is the memory of a spilled, rounded up for its sort keys.
+	// spilledPieceBytes is the memory of a value of type spilled, rounded up for its sort keys.
 	spilledPieceBytes = 128
 	// spilledShare is the part of the budget for the pieces of the open partitions.
 	spilledShare = 16
@@ -52,14 +52,15 @@ func (d *fused) spilled() *spills {
 func (d *fused) openable(ids []uint32) int {
 	room := d.MemoryBytes / spilledShare / spilledPieceBytes
 	for n, id := range ids {
-		if room -= d.sealer.counts[id].pieces; room < 0 {
+		room -= d.sealer.counts[id].pieces
+		if room < 0 {
 			return max(n, 1)
 		}
 	}
 	return len(ids)
 }
 
-// open finds the pieces of some partitions, in place of those that were open. It reads the index of every segment.
+// open finds the pieces of some partitions, and closes those that were open. It reads the index of every segment.
 func (s *spills) open(sealer *sealer, ids []uint32) error {
 	if err := s.close(); err != nil {
 		return err
@@ -139,7 +140,7 @@ func (s *spills) read(e spilled) (sink.Piece, error) {
 	return sink.Piece{Piece: p, From: s.attempt, Release: func() { s.buffers.Put(buf) }}, nil
 }
 
-// discard releases the disk space of the partitions below an open one, in the segments that have pieces of it.
+// discard releases the disk space of the partitions before an open one, in the segments that have pieces of it.
 func (s *spills) discard(key model.PartitionKey) {
 	for _, e := range s.partitions[key] {
 		if e.Seq == 0 {

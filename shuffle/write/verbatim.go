@@ -19,7 +19,7 @@ import (
 // output, its pages are copied without decompressing them, as one piece.
 //
 // The footer can only suggest that a row group is pure: its bounds may be shortened, and they do not include NaN. So
-// the key columns are read to verify it. They are few of many columns.
+// the key columns are read to verify it. That is cheap, because they are usually a small part of the columns.
 
 // Copied row groups have storedLeast / 3 to storedMost times the target size, and a file has room for storedPerFile of
 // them, so that the file can still end near its own target size. A row group that is a whole partition may be smaller.
@@ -46,9 +46,12 @@ type storedGroup interface {
 func (m *mapper) maybePure(g *rowGroup) bool {
 	conf, size := &m.Conf, g.Bytes
 	stored, ok := g.Leaves.(storedGroup)
-	if !ok || !conf.Verbatim || m.sorter != nil || m.resumes() || conf.Spec.MaxRowsPerFile > 0 ||
-		size < conf.RowGroupBytes*storedLeast/3 && !g.Alone ||
-		size > min(conf.RowGroupBytes*storedMost, conf.TargetFileBytes/storedPerFile) {
+	if !ok || !conf.Verbatim || m.sorter != nil || m.resumes() || conf.Spec.MaxRowsPerFile > 0 {
+		return false
+	}
+	tooSmall := size < conf.RowGroupBytes*storedLeast/3 && !g.Alone
+	tooLarge := size > min(conf.RowGroupBytes*storedMost, conf.TargetFileBytes/storedPerFile)
+	if tooSmall || tooLarge {
 		return false
 	}
 	if !stored.Mostly(m.encoding.Codec) {
@@ -73,7 +76,8 @@ func (m *mapper) wholePartitions(r *run) (all []*batch) {
 	}
 	for i := range r.batches {
 		b := &r.batches[i]
-		if b.whole = b.pure() && b.group.Alone && m.partRows[b.Groups[0].ID] == int64(b.rows); b.whole {
+		b.whole = b.pure() && b.group.Alone && m.partRows[b.Groups[0].ID] == int64(b.rows)
+		if b.whole {
 			all = append(all, b)
 		}
 	}

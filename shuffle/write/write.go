@@ -37,9 +37,9 @@ const (
 	minBatchRows = 1024
 	// leafBytes is the memory of a leaf in addition to its pages: encoders, footers and readers.
 	leafBytes = 16 << 10
-	// waitingShare is the part of the budget that readers may keep between two runs.
+	// waitingShare limits the memory that readers keep between two runs to 1/waitingShare of the budget.
 	waitingShare = 8
-	// dictionaryShare is the part of the budget for the dictionary of a leaf.
+	// dictionaryShare limits the dictionary of a leaf to 1/dictionaryShare of the budget.
 	dictionaryShare = 16
 	// manyLeaves is the number of leaves from which all dictionaries together get a quarter of the budget.
 	manyLeaves         = 64
