@@ -47,19 +47,19 @@ func unsettledOf(j *job) *unsettled {
 	return u
 }
 
-// earlier returns the job that a submission repeats, nil for none.
-func (c *Core) earlier(e Submit) *job {
-	for _, j := range c.order {
+// repeatedJob returns the job that a submission repeats, nil for none.
+func (c *Core) repeatedJob(e Submit) *job {
+	for _, j := range c.jobList {
 		sameRequest := e.Request != "" && j.Request == e.Request
 		if j.ID == e.Job || sameRequest {
 			return j
 		}
 	}
-	for _, j := range slices.Backward(c.order) {
-		if !e.Spec.Repeats(&j.Spec) || j.leftNothing() {
+	for _, j := range slices.Backward(c.jobList) {
+		if !e.Spec.Repeats(&j.Spec) || j.leftOutputUnchanged() {
 			continue
 		}
-		if e.Spec.AppendsOnce() && j.outputDecides() && (e.LacksKey || j.State != model.JobSucceeded) {
+		if e.Spec.AppendsOnce() && j.hasKeyInOutput() && (e.LacksKey || j.State != model.JobSucceeded) {
 			return nil
 		}
 		return j
@@ -67,22 +67,23 @@ func (c *Core) earlier(e Submit) *job {
 	return nil
 }
 
-// outputDecides reports whether the job is an ended append that stored its key in the output, or found it there. The
+// hasKeyInOutput reports whether the job is an ended append that stored its key in the output, or found it there. The
 // output then contains the key as long as it contains the rows.
-func (j *job) outputDecides() bool {
+func (j *job) hasKeyInOutput() bool {
 	foundKey := j.Spec.AppendsOnce() && j.Receipt != nil && j.Receipt.Nothing != ""
 	return j.State.Terminal() && !j.canContinue() && (j.KeyMarker != "" || foundKey)
 }
 
-// leftNothing reports whether the job has ended and its output is certainly unchanged.
-func (j *job) leftNothing() bool {
+// leftOutputUnchanged reports whether the job has ended and its output is certainly unchanged.
+func (j *job) leftOutputUnchanged() bool {
 	unknown := j.Failure != nil && j.Failure.Reason == model.ReasonUnknownOutcome
-	return j.State.Terminal() && j.State != model.JobSucceeded && !unknown && !j.canContinue() && !j.stuckBefore()
+	unsuccessful := j.State.Terminal() && j.State != model.JobSucceeded
+	return unsuccessful && !unknown && !j.canContinue() && !j.unsettledInOldVersion()
 }
 
-// stuckBefore reports whether the job ended unsettled under a version that did not record this state. Snapshots of
-// that version contain only the message of the failure.
-func (j *job) stuckBefore() bool {
+// unsettledInOldVersion reports whether the job ended unsettled under a version that did not record this state.
+// Snapshots of that version contain only the message of the failure.
+func (j *job) unsettledInOldVersion() bool {
 	return j.Failure != nil &&
 		(strings.HasPrefix(j.Failure.Message, committedText) || strings.Contains(j.Failure.Message, notUndoneText))
 }
@@ -125,6 +126,6 @@ func (r *JobReopened) apply(c *Core, _ *job, _ time.Time) error {
 	j.EndedBytes = 0
 	at, _ := slices.BinarySearchFunc(c.active, j.Seq, func(o *job, seq int) int { return o.Seq - seq })
 	c.active = slices.Insert(c.active, at, j)
-	c.touch(j)
+	c.markChanged(j)
 	return nil
 }

@@ -49,7 +49,7 @@ func (c *Core) Apply(e Entry) error {
 		}
 	}
 	if j != nil {
-		c.touch(j)
+		c.markChanged(j)
 	}
 	if err := f.apply(c, j, e.Now); err != nil {
 		return fmt.Errorf("journal entry %s: %w", kind, err)
@@ -86,18 +86,18 @@ func (s *JobSubmitted) apply(c *Core, _ *job, now time.Time) error {
 	j := &job{ID: s.Job, UUID: s.UUID, Request: s.Request, User: s.User, Spec: s.Spec, State: model.JobPlanning,
 		Submitted: now, Continues: s.Continues, TraceParent: s.TraceParent, Named: s.Named}
 	if before := c.jobs[s.Continues]; before != nil {
-		before.by = j
+		before.followUp = j
 	}
 	if err := c.runBegan(j, s.RunOf); err != nil {
 		return err
 	}
-	if n := len(c.order); n > 0 {
-		j.Seq = c.order[n-1].Seq + 1
+	if n := len(c.jobList); n > 0 {
+		j.Seq = c.jobList[n-1].Seq + 1
 	}
 	c.jobs[s.Job] = j
-	c.order = append(c.order, j)
+	c.jobList = append(c.jobList, j)
 	c.active = append(c.active, j)
-	c.touch(j)
+	c.markChanged(j)
 	return nil
 }
 
@@ -157,8 +157,8 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	})
 }
 
-// opening returns the stage that starts next. It adds the stage when its first entry arrives.
-func (j *job) opening(id model.StageID) (*stage, error) {
+// startingStage returns the stage that starts next. It adds the stage when its first entry arrives.
+func (j *job) startingStage(id model.StageID) (*stage, error) {
 	n := j.fixedStages()
 	if id.Stage != n || n >= len(j.shapes) {
 		return nil, fmt.Errorf("stage %s out of turn: %d of %d have started", id, n, len(j.shapes))
@@ -170,7 +170,7 @@ func (j *job) opening(id model.StageID) (*stage, error) {
 }
 
 func (p *ReducePart) apply(_ *Core, j *job, _ time.Time) error {
-	st, err := j.opening(p.Stage)
+	st, err := j.startingStage(p.Stage)
 	if err != nil {
 		return err
 	}
@@ -185,7 +185,7 @@ func (p *ReducePart) apply(_ *Core, j *job, _ time.Time) error {
 }
 
 func (s *StageStarted) apply(c *Core, j *job, now time.Time) error {
-	st, err := j.opening(s.Stage)
+	st, err := j.startingStage(s.Stage)
 	if err != nil {
 		return err
 	}
@@ -222,7 +222,7 @@ func (s *StageStarted) apply(c *Core, j *job, now time.Time) error {
 }
 
 func (a *AttemptStarted) apply(c *Core, j *job, now time.Time) error {
-	c.know(a.On)
+	c.recordIncarnation(a.On)
 	if j.Started.IsZero() {
 		j.Started = now
 	}
@@ -262,19 +262,19 @@ func (p *SizesPart) apply(_ *Core, j *job, _ time.Time) error {
 }
 
 func (m *MapCommitted) apply(c *Core, j *job, now time.Time) error {
-	j.full = fullDisks{}
+	j.fullDisks = fullDisks{}
 	j.lastFailed = ""
 	id := m.Output.Attempt
 	replaced := c.sched.Replaces(id)
 	// An output that the stage already contains was offered again by an executor, and is counted only once.
 	if _, known := c.sched.Attempt(id); known && j.Stages[id.Task.Stage].result(id) == nil {
 		o := &m.Output
-		c.noteEffort(j, id, effort{o.InRows, o.InBytes, o.Spills, o.SpilledBytes, o.Work}, now)
+		c.noteAttemptStats(j, id, attemptStats{o.InRows, o.InBytes, o.Spills, o.SpilledBytes, o.Work}, now)
 	}
 	if err := c.sched.Apply(now, scheduler.Committed{Attempt: id, On: m.On, Bytes: m.Output.Bytes}); err != nil {
 		return err
 	}
-	c.know(m.On)
+	c.recordIncarnation(m.On)
 	delete(j.progress, id)
 	for _, n := range replaced {
 		j.discardResults(n)
@@ -305,7 +305,7 @@ func (m *MapCommitted) apply(c *Core, j *job, now time.Time) error {
 		t.Outputs = append(t.Outputs, mapResult{Output: kept})
 	}
 	t.Current = t.index(id) + 1
-	t.result().hold(m.On, m.Output.Segments)
+	t.result().addCopy(m.On, m.Output.Segments)
 	c.noteFinished(j, id.Task.Stage, now)
 	return nil
 }
@@ -316,7 +316,7 @@ func (j *job) addSizes(m *MapCommitted) error {
 	st := j.Stages[id.Task.Stage]
 	t := &st.Tasks[id.Task.Index]
 	t.Sized = true
-	sum, varies := &st.Sizes, j.varies(id.Task.Stage)
+	sum, varies := &st.Sizes, j.rowsCanVary(id.Task.Stage)
 	if varies {
 		sum = &sizes{}
 	}
@@ -328,7 +328,7 @@ func (j *job) addSizes(m *MapCommitted) error {
 	} else if err := sum.add(m.Sizes); err != nil {
 		return err
 	}
-	if varies && j.toPlan(id.Task.Stage) {
+	if varies && j.hasUnplannedReader(id.Task.Stage) {
 		t.Sizes = packSizes(sum.Buckets(), sum.Hot())
 	}
 	return nil
@@ -338,9 +338,9 @@ func (h *OutputHeld) apply(c *Core, j *job, now time.Time) error {
 	if err := c.sched.Apply(now, scheduler.OutputHeld{Attempt: h.Attempt, On: h.On}); err != nil {
 		return err
 	}
-	c.know(h.On)
+	c.recordIncarnation(h.On)
 	st := j.Stages[h.Attempt.Task.Stage]
-	st.result(h.Attempt).hold(h.On, h.Segments)
+	st.result(h.Attempt).addCopy(h.On, h.Segments)
 	st.sourcesChanged = true
 	return nil
 }
@@ -350,28 +350,28 @@ func (d *OutputDropped) apply(c *Core, j *job, now time.Time) error {
 		return err
 	}
 	st := j.Stages[d.Attempt.Task.Stage]
-	st.result(d.Attempt).spoil(d.On.Executor)
+	st.result(d.Attempt).markBad(d.On.Executor)
 	st.sourcesChanged = true
 	return nil
 }
 
 func (t *TaskCommitted) apply(c *Core, j *job, now time.Time) error {
-	j.full = fullDisks{}
+	j.fullDisks = fullDisks{}
 	j.lastFailed = ""
 	o := t.Output
 	id := o.Attempt
-	e := effort{o.Rows, o.Bytes, o.Spills, o.SpilledBytes, o.Work}
+	e := attemptStats{o.Rows, o.Bytes, o.Spills, o.SpilledBytes, o.Work}
 	if _, known := c.sched.Attempt(id); known {
 		if n := id.Task.Stage; j.Stages[n].Kind == model.TaskDirect || j.runsProgram(n) {
 			e.rows, e.bytes = o.InRows, o.InBytes
 		}
-		c.noteEffort(j, id, e, now)
+		c.noteAttemptStats(j, id, e, now)
 	}
 	o.Work = model.WorkTime{} // the profile has the sum
 	if err := c.sched.Apply(now, scheduler.Committed{Attempt: id, On: t.On}); err != nil {
 		return err
 	}
-	c.know(t.On)
+	c.recordIncarnation(t.On)
 	delete(j.progress, id)
 	st := j.Stages[id.Task.Stage]
 	st.Tasks[id.Task.Index].Write = &o
@@ -398,7 +398,7 @@ func (c *Core) publishWhenDone(j *job, now time.Time) error {
 	}
 	j.State = model.JobPublishing
 	next, err := j.Pub.Step(now, commit.Begin{})
-	j.next = next
+	j.pubAction = next
 	return err
 }
 
@@ -432,7 +432,7 @@ func (l *OutputsLost) apply(c *Core, _ *job, now time.Time) error {
 		t := &st.Tasks[id.Task.Index]
 		if r := t.result(); r != nil {
 			for _, h := range holders[i] {
-				r.spoil(h.Executor)
+				r.markBad(h.Executor)
 			}
 			st.Rows -= r.Output.InRows
 			st.Bytes -= r.Output.InBytes
@@ -452,24 +452,24 @@ func (r *ExecutorRegistered) apply(c *Core, _ *job, now time.Time) error {
 			return fmt.Errorf("executor %s registered: it is %s, alive=%v", on, x.incarnation(), x.alive)
 		}
 	}
-	c.know(on)
+	c.recordIncarnation(on)
 	return c.sched.Apply(now, scheduler.ExecutorKnown{On: on})
 }
 
 func (l *ExecutorLost) apply(c *Core, _ *job, now time.Time) error {
 	on := l.Incarnation
-	c.know(on)
+	c.recordIncarnation(on)
 	x := c.executors[on.Executor]
 	if x.number == on.Number {
 		x.alive, x.why = false, l.Why
 	}
-	c.rememberLost(x)
+	c.recordLost(x)
 	c.addressesChanged()
 	return c.sched.Apply(now, scheduler.ExecutorLost{On: on})
 }
 
-// rememberLost appends an executor to Core.lost, and removes the oldest lost executors beyond the limit.
-func (c *Core) rememberLost(lost *executor) {
+// recordLost appends an executor to Core.lost, and removes the oldest lost executors beyond the limit.
+func (c *Core) recordLost(lost *executor) {
 	kept := c.lost[:0]
 	for _, id := range c.lost {
 		if x := c.executors[id]; x != lost && x != nil && !x.alive {
@@ -481,7 +481,7 @@ func (c *Core) rememberLost(lost *executor) {
 		x := c.executors[c.lost[0]]
 		c.lost = c.lost[1:]
 		delete(c.executors, x.id)
-		c.list = slices.DeleteFunc(c.list, func(o *executor) bool { return o == x })
+		c.executorList = slices.DeleteFunc(c.executorList, func(o *executor) bool { return o == x })
 	}
 }
 
@@ -493,7 +493,7 @@ func (m *PublishMoved) apply(c *Core, j *job, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	j.next = next
+	j.pubAction = next
 	switch m.Step {
 	case commit.Record:
 		j.Published.Record, j.Published.Removed = m.Result.Record, m.Result.Removed
@@ -514,7 +514,7 @@ func (m *PublishMoved) apply(c *Core, j *job, now time.Time) error {
 // writeAgain returns a job to the state before its files were written, because staged files were lost before the
 // publish.
 func (c *Core) writeAgain(j *job, now time.Time, store model.StoreUse) (err error) {
-	if j.next, err = j.Pub.Step(now, commit.Done{Step: commit.Undo}); err != nil {
+	if j.pubAction, err = j.Pub.Step(now, commit.Done{Step: commit.Undo}); err != nil {
 		return err
 	}
 	j.Published.Store.Add(store)
@@ -545,7 +545,7 @@ func (s *JobStopping) apply(c *Core, j *job, now time.Time) error {
 		return err
 	}
 	j.Stopping = &JobStopping{Job: s.Job, State: s.State, Failure: s.Failure}
-	j.next = next
+	j.pubAction = next
 	j.Profile.Failed = s.Failed
 	if s.Slowest != nil {
 		j.Profile.Slowest = s.Slowest
@@ -576,17 +576,17 @@ func (d *JobEnded) apply(c *Core, j *job, now time.Time) error {
 	j.fetches = fetches{}
 	j.Parts = planParts{}
 	j.SizePart = sizeParts{}
-	j.next = commit.Action{}
+	j.pubAction = commit.Action{}
 	j.Pub = commit.Publication{}
-	j.unused = model.JobConf{}
+	j.unusedConf = model.JobConf{}
 	j.Published = commit.StepResult{}
 	c.active = slices.DeleteFunc(c.active, func(o *job) bool { return o == j })
-	if j.by != nil {
+	if j.followUp != nil {
 		c.takeResult(j)
 	}
 	c.noteSuccess(j, d.Receipt)
 	c.runEnded(j, d.Receipt)
-	j.EndedBytes = textBytes(j.Spec) + textBytes(j.Receipt) + textBytes(j.Failure)
+	j.EndedBytes = jsonBytes(j.Spec) + jsonBytes(j.Receipt) + jsonBytes(j.Failure)
 	c.endedBytes += j.EndedBytes
 	c.forgetBeyondLimits()
 	return nil

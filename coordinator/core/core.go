@@ -24,9 +24,9 @@ type Core struct {
 	// back or the journal was written on another machine.
 	skew time.Duration
 
-	jobs   map[model.JobID]*job
-	order  []*job // all stored jobs, in the order in which they were submitted
-	active []*job // the jobs that have not ended, in the same order
+	jobs    map[model.JobID]*job
+	jobList []*job // all stored jobs, in the order in which they were submitted
+	active  []*job // the jobs that have not ended, in the same order
 	// endedBytes is the approximate memory of ended jobs.
 	endedBytes int
 	sched      *scheduler.Scheduler
@@ -34,16 +34,16 @@ type Core struct {
 	schedules []*schedule            // in the order they were submitted
 	successes map[string]LastSuccess // by name; see named.go
 
-	executors map[model.ExecutorID]*executor
-	list      []*executor        // the values of executors, sorted by id
-	lost      []model.ExecutorID // in the order they were lost, each once
-	noneSince time.Time          // since when no executor is alive; zero while one is
-	fullSince time.Time          // since when scratch is full everywhere and a job waits for it; see watchScratch
+	executors        map[model.ExecutorID]*executor
+	executorList     []*executor        // the values of executors, sorted by id
+	lost             []model.ExecutorID // in the order they were lost, each once
+	noExecutorSince  time.Time          // since when no executor is alive; zero while one is
+	scratchFullSince time.Time          // since when scratch is full everywhere and a job waits for it; see watchScratch
 
-	out      []Action   // the actions that the current call of Handle or Recovered returns
-	changed  []*job     // jobs whose watchers are notified at the end of that call
-	forgetAt time.Time  // when the next ended job is removed; zero if that must be computed
-	part     incomplete // see parts.go
+	actions      []Action        // the actions that the current call of Handle or Recovered returns
+	changed      []*job          // jobs whose watchers are notified at the end of that call
+	forgetAt     time.Time       // when the next ended job is removed; zero if that must be computed
+	partialEntry incompleteEntry // see parts.go
 }
 
 // New returns a core without jobs and executors.
@@ -63,7 +63,7 @@ func New(c Config) *Core {
 func (c *Core) Handle(now time.Time, e Event) []Action {
 	c.advanceTo(now)
 	e.handle(c)
-	return c.settle()
+	return c.collectActions()
 }
 
 func (e Received) handle(c *Core) {
@@ -96,7 +96,7 @@ func (c *Core) Recovered(now time.Time) []Action {
 	c.changed = c.changed[:0]
 	c.skew = max(0, c.now.Sub(now))
 	c.now = now.Add(c.skew).UTC()
-	for _, x := range c.list {
+	for _, x := range c.executorList {
 		if x.alive {
 			x.leaseUntil = c.now.Add(c.cfg.Lease)
 			x.brokenUntil = x.leaseUntil
@@ -114,7 +114,7 @@ func (c *Core) Recovered(now time.Time) []Action {
 			c.restartPublish(j)
 		}
 	}
-	return c.settle()
+	return c.collectActions()
 }
 
 // maxLate is how late a Tick may be. A later Tick means that this process did not run for a while (a suspended laptop,
@@ -136,42 +136,42 @@ func (c *Core) advanceTo(now time.Time) {
 	if !waits || now.Sub(due) <= maxLate {
 		return
 	}
-	for _, x := range c.list {
+	for _, x := range c.executorList {
 		if x.alive {
 			x.leaseUntil = now.Add(c.cfg.Lease)
 			x.brokenUntil, x.askedAt = x.leaseUntil, now
 		}
 	}
-	if !c.noneSince.IsZero() {
-		c.noneSince = now
+	if !c.noExecutorSince.IsZero() {
+		c.noExecutorSince = now
 	}
 	for _, j := range c.active {
-		if !j.noPrograms.IsZero() {
-			j.noPrograms = now
+		if !j.noProgramsSince.IsZero() {
+			j.noProgramsSince = now
 		}
-		j.fetches.improved = now
+		j.fetches.lastProgress = now
 	}
-	c.fullSince = time.Time{}
+	c.scratchFullSince = time.Time{}
 }
 
-// settle carries out the scheduler's proposals until there are none, then the publish steps that are due, and returns
-// all actions.
-func (c *Core) settle() []Action {
+// collectActions carries out the scheduler's proposals until there are none, then the publish steps that are due, and
+// returns all actions.
+func (c *Core) collectActions() []Action {
 	c.watchExecutors()
 	c.watchScratch()
 	for {
 		proposals := c.sched.Decide(c.now)
-		if len(proposals) == 0 && !c.makeRoom() {
+		if len(proposals) == 0 && !c.stopBlockingReader() {
 			break
 		}
 		for _, p := range proposals {
-			c.accept(p)
+			c.runProposal(p)
 		}
 	}
 	c.pushSources()
 	c.releaseLeavers()
 	for _, j := range slices.Clone(c.active) { // an ended job is removed from it
-		c.carryOut(j)
+		c.runPubAction(j)
 	}
 	slices.SortFunc(c.changed, func(a, b *job) int { return cmp.Compare(a.Seq, b.Seq) })
 	for _, j := range c.changed {
@@ -179,8 +179,8 @@ func (c *Core) settle() []Action {
 		c.emit(JobChanged{Job: j.ID})
 	}
 	c.changed = c.changed[:0]
-	out := c.out
-	c.out = nil
+	out := c.actions
+	c.actions = nil
 	return out
 }
 
@@ -194,17 +194,17 @@ func (c *Core) Quiet() {
 	c.sched.Quiet()
 }
 
-// touch records that the job changed, so that its watchers are notified.
-func (c *Core) touch(j *job) {
-	j = c.first(j)
+// markChanged records that the job changed, so that its watchers are notified.
+func (c *Core) markChanged(j *job) {
+	j = c.firstOfChain(j)
 	if !j.changed {
 		j.changed = true
 		c.changed = append(c.changed, j)
 	}
 }
 
-// accept carries out a proposal of the scheduler.
-func (c *Core) accept(p scheduler.Action) {
+// runProposal carries out a proposal of the scheduler.
+func (c *Core) runProposal(p scheduler.Action) {
 	switch p := p.(type) {
 	case scheduler.Launch:
 		c.launch(p)
@@ -223,7 +223,7 @@ func (c *Core) accept(p scheduler.Action) {
 	}
 }
 
-func (c *Core) emit(a Action) { c.out = append(c.out, a) }
+func (c *Core) emit(a Action) { c.actions = append(c.actions, a) }
 
 // append applies an entry and asks the shell to make it durable.
 //
@@ -239,7 +239,7 @@ func (c *Core) append(e Entry) {
 
 // handle processes expired leases, grace periods and pauses.
 func (Tick) handle(c *Core) {
-	for _, x := range slices.Clone(c.list) { // losing an executor can remove an older one from the list
+	for _, x := range slices.Clone(c.executorList) { // losing an executor can remove an older one from the list
 		switch {
 		case !x.alive, planted.Is(planted.LeaseNeverExpires):
 		case x.session == 0 && !c.now.Before(x.brokenUntil):
@@ -253,7 +253,7 @@ func (Tick) handle(c *Core) {
 	for _, j := range c.active {
 		c.retryPublish(j)
 	}
-	c.tendSchedules()
+	c.advanceSchedules()
 	c.forgetOld()
 }
 
@@ -272,7 +272,7 @@ func (c *Core) deadline() (at time.Time, ok bool) {
 			at, ok = t, true
 		}
 	}
-	for _, x := range c.list {
+	for _, x := range c.executorList {
 		switch {
 		case !x.alive:
 		case x.session == 0 && x.brokenUntil.Before(x.leaseUntil):
@@ -317,14 +317,14 @@ func (c *Core) Job(id model.JobID) (model.JobStatus, bool) {
 		return model.JobStatus{}, false
 	}
 	s := c.status(j)
-	c.showProfile(j.working(), &s)
+	c.showProfile(j.workingJob(), &s)
 	return s, true
 }
 
 // Jobs returns the status of all stored jobs, in the order in which they were submitted.
 func (c *Core) Jobs() []model.JobStatus {
-	out := make([]model.JobStatus, 0, len(c.order))
-	for _, j := range c.order {
+	out := make([]model.JobStatus, 0, len(c.jobList))
+	for _, j := range c.jobList {
 		if c.jobs[j.Continues] == nil && !j.mayBeSkipped() {
 			out = append(out, c.status(j))
 		}
@@ -335,8 +335,8 @@ func (c *Core) Jobs() []model.JobStatus {
 // Conf returns the configuration of a job's tasks; ok is false before the job is planned.
 func (c *Core) Conf(id model.JobID) (model.JobConf, bool) {
 	j := c.jobs[id]
-	if j == nil || j.working().Conf.StagingDir == "" {
+	if j == nil || j.workingJob().Conf.StagingDir == "" {
 		return model.JobConf{}, false
 	}
-	return j.working().Conf, true
+	return j.workingJob().Conf, true
 }

@@ -30,8 +30,8 @@ const (
 // textJSON returns an upper bound of the encoded size of a text: a byte takes at most six, as \u00XX.
 func textJSON(s string) int { return 6*len(s) + 2 }
 
-// cut shortens a text to at most n bytes, at a character boundary.
-func cut(s string, n int) string {
+// truncate shortens a text to at most n bytes, at a character boundary.
+func truncate(s string, n int) string {
 	if len(s) <= n {
 		return s
 	}
@@ -62,8 +62,9 @@ func specBytes(s model.JobSpec) int {
 	return n
 }
 
-// pieces divides a list into sublists with a total size of at most partBytes each. A larger item is alone in its list.
-func pieces[T any](items []T, size func(T) int) [][]T {
+// divideBySize divides a list into sublists with a total size of at most partBytes each. A larger item is alone in its
+// list.
+func divideBySize[T any](items []T, size func(T) int) [][]T {
 	var out [][]T
 	from, sum := 0, 0
 	for i, it := range items {
@@ -80,8 +81,8 @@ func pieces[T any](items []T, size func(T) int) [][]T {
 	return out
 }
 
-// cutPlan divides the long parts of a plan into entries.
-func cutPlan(job model.JobID, p plan.Job) ([]PlanPart, error) {
+// dividePlan divides the long parts of a plan into entries.
+func dividePlan(job model.JobID, p plan.Job) ([]PlanPart, error) {
 	if err := checkSchema(&p.Conf); err != nil {
 		return nil, err
 	}
@@ -91,7 +92,7 @@ func cutPlan(job model.JobID, p plan.Job) ([]PlanPart, error) {
 		if len(s.Chunks) == 0 {
 			splits = append(splits, s)
 		}
-		for i, chunks := range pieces(s.Chunks, chunkBytes) {
+		for i, chunks := range divideBySize(s.Chunks, chunkBytes) {
 			piece := model.Split{Index: s.Index, Chunks: chunks}
 			if i == 0 {
 				piece.Rows, piece.Bytes = s.Rows, s.Bytes
@@ -106,10 +107,10 @@ func cutPlan(job model.JobID, p plan.Job) ([]PlanPart, error) {
 			}
 		}
 	}
-	for _, list := range pieces(splits, splitBytes) {
+	for _, list := range divideBySize(splits, splitBytes) {
 		parts = append(parts, PlanPart{Splits: list})
 	}
-	for _, list := range pieces(p.Old, oldBytes) {
+	for _, list := range divideBySize(p.Old, oldBytes) {
 		parts = append(parts, PlanPart{Old: list})
 	}
 	const schemaBytes = partBytes / 4 * 3 // base64
@@ -158,10 +159,10 @@ func splitBytes(s model.Split) int {
 	return n
 }
 
-// cutRanges divides the ranges of a reduce stage into entries.
-func cutRanges(stage model.StageID, ranges []model.ReduceRange) []ReducePart {
+// divideRanges divides the ranges of a reduce stage into entries.
+func divideRanges(stage model.StageID, ranges []model.ReduceRange) []ReducePart {
 	var parts []ReducePart
-	for i, list := range pieces(ranges, rangeBytes) {
+	for i, list := range divideBySize(ranges, rangeBytes) {
 		parts = append(parts, ReducePart{Stage: stage, Seq: i, Ranges: list})
 	}
 	return parts
@@ -178,17 +179,18 @@ func rangeBytes(r model.ReduceRange) int {
 	return n
 }
 
-// cutSizes packs a map output's sizes. They are divided into separate entries if they do not fit into the entry of the
-// output.
-func cutSizes(o model.MapOutput) (packed []byte, parts []SizesPart) {
+// divideSizes packs a map output's sizes. They are divided into separate entries if they do not fit into the entry of
+// the output.
+func divideSizes(o model.MapOutput) (packed []byte, parts []SizesPart) {
 	packed = packSizes(o.Buckets, o.Hot)
 	if base64JSON(len(packed)) <= partBytes/2 {
 		return packed, nil
 	}
-	for _, list := range pieces(o.Buckets, func(model.BucketSize) int { return base64JSON(bucketPacked) }) {
+	for _, list := range divideBySize(o.Buckets, func(model.BucketSize) int { return base64JSON(bucketPacked) }) {
 		parts = append(parts, SizesPart{Packed: packSizes(list, nil)})
 	}
-	for _, list := range pieces(o.Hot, func(v model.ValueSize) int { return base64JSON(valuePacked + len(v.Key.Path)) }) {
+	valueBytes := func(v model.ValueSize) int { return base64JSON(valuePacked + len(v.Key.Path)) }
+	for _, list := range divideBySize(o.Hot, valueBytes) {
 		parts = append(parts, SizesPart{Packed: packSizes(nil, list)})
 	}
 	for i := range parts {

@@ -32,7 +32,7 @@ func (e *Entry) versionOf() int {
 	if p := e.JobPlanned; p != nil {
 		return max(PlanVersion(p.Conf.Features, len(p.Stages) > 0), keyVersion(p.KeyMarker))
 	}
-	if e.ofSchedule() {
+	if e.needsSchedules() {
 		return model.VersionSchedules
 	}
 	if s := e.JobSubmitted; s != nil {
@@ -63,7 +63,8 @@ func PlanVersion(features []model.Feature, programs bool) int {
 }
 
 // keyVersion returns the version of the entries for a plan with a key marker; marker is "" for a plan without one. A
-// coordinator of that version may not support keys. It still publishes or undoes a marker that the publish record lists.
+// coordinator of that version may not support keys. It still publishes or undoes a marker that the publish record
+// lists.
 func keyVersion(marker string) int {
 	if marker == "" {
 		return model.VersionFirst

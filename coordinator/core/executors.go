@@ -44,30 +44,30 @@ type executor struct {
 	scratch     message.Scratch
 	stalled     uint64                // the last incarnation that was lost because its scratch disk did not answer
 	why         string                // the reason of its loss; "" while it is alive
-	told        map[model.StageID]int // number of changes of a stage's sources that were sent on this session
+	sentChanges map[model.StageID]int // number of changes of a stage's sources that were sent on this session
 	follows     bool                  // its readers accept changes of sources while they run; see message.Register
 	resumed     bool                  // it had running attempts when this session began
 
 	// Evidence from the reports of readers; see links.go.
-	beats   int       // number of its heartbeats
-	served  time.Time // when another executor last received a byte from it
-	sent    int64     // bytes that other executors have received from it
-	trouble trouble
+	numHeartbeats int       // number of its heartbeats
+	served        time.Time // when another executor last received a byte from it
+	sent          int64     // bytes that other executors have received from it
+	trouble       trouble
 }
 
 func (x *executor) incarnation() model.Incarnation {
 	return model.Incarnation{Executor: x.id, Number: x.number}
 }
 
-// find returns an executor, and adds it if it is new. Core.list is kept sorted by id, because no action may depend on
-// the order of a map.
-func (c *Core) find(id model.ExecutorID) *executor {
+// findOrAddExecutor returns an executor, and adds it if it is new. Core.executorList is kept sorted by id, because no
+// action may depend on the order of a map.
+func (c *Core) findOrAddExecutor(id model.ExecutorID) *executor {
 	x := c.executors[id]
 	if x == nil {
 		x = &executor{id: id}
 		c.executors[id] = x
-		at, _ := slices.BinarySearchFunc(c.list, id, compareExecutor)
-		c.list = slices.Insert(c.list, at, x)
+		at, _ := slices.BinarySearchFunc(c.executorList, id, compareExecutor)
+		c.executorList = slices.Insert(c.executorList, at, x)
 	}
 	return x
 }
@@ -79,8 +79,8 @@ func (x *executor) unanswered(now time.Time, grace time.Duration) bool {
 	return x.suspect && x.session != 0 && !now.Before(x.askedAt.Add(grace))
 }
 
-// living returns the executor if the incarnation is its newest one and is not lost.
-func (c *Core) living(on model.Incarnation) *executor {
+// liveExecutor returns the executor if the incarnation is its newest one and is not lost.
+func (c *Core) liveExecutor(on model.Incarnation) *executor {
 	x := c.executors[on.Executor]
 	if x != nil && planted.Is(planted.ZombieAccepted) {
 		return x
@@ -91,9 +91,10 @@ func (c *Core) living(on model.Incarnation) *executor {
 	return x
 }
 
-// know records an incarnation that an entry names as alive, if it is newer than the executor's current one.
-func (c *Core) know(on model.Incarnation) {
-	if x := c.find(on.Executor); on.Number > x.number {
+// recordIncarnation records an incarnation that an entry names as alive, if it is newer than the executor's current
+// one.
+func (c *Core) recordIncarnation(on model.Incarnation) {
+	if x := c.findOrAddExecutor(on.Executor); on.Number > x.number {
 		x.number, x.alive = on.Number, true
 		x.why = ""
 	}
@@ -112,7 +113,7 @@ func (c *Core) register(session uint64, e message.Register) {
 			Why: fmt.Sprintf("it offers %d threads and %d slots: want at least one of each", e.Threads, e.Slots)}})
 		return
 	}
-	x := c.find(e.Executor)
+	x := c.findOrAddExecutor(e.Executor)
 	if x.session != 0 && x.session != session {
 		c.emit(Send{Session: x.session, Message: message.Refused{Why: "the executor registered on another stream"}})
 		x.session = 0
@@ -133,7 +134,7 @@ func (c *Core) register(session uint64, e message.Register) {
 	forgotten := map[model.JobID]bool{}
 	c.compareRunning(x, e.Running, forgotten)
 	for _, h := range e.Held {
-		c.offer(x, h, false, forgotten)
+		c.offerOutput(x, h, false, forgotten)
 	}
 }
 
@@ -143,7 +144,7 @@ func (c *Core) connect(x *executor, session uint64, e message.Register) {
 	x.registered = true
 	x.suspect = false
 	x.released = false
-	x.told = nil
+	x.sentChanges = nil
 	x.follows, x.resumed = e.Follows, len(e.Running) > 0
 	if x.addr != e.Addr {
 		x.trouble = trouble{}
@@ -161,31 +162,31 @@ func (c *Core) connect(x *executor, session uint64, e message.Register) {
 	x.programs = scheduler.Programs{Stages: e.Stages, SQL: e.DuckDB != "", Commands: e.Commands,
 		Features: scheduler.NewFeatures(features)}
 	x.lastHeard, x.leaseUntil = c.now, c.now.Add(c.cfg.Lease)
-	c.tellScheduler(scheduler.ExecutorUp{
+	c.applyVolatile(scheduler.ExecutorUp{
 		On: x.incarnation(), Host: x.hostID, Node: x.node, Threads: x.threads, Slots: x.slots, Memory: x.memory,
 		Programs: x.programs,
 	})
-	c.tellScheduler(scheduler.ExecutorTrouble{On: x.incarnation(), Trouble: x.trouble.kind})
+	c.applyVolatile(scheduler.ExecutorTrouble{On: x.incarnation(), Trouble: x.trouble.kind})
 	x.scratch = message.Scratch{}
-	c.tellScratch(x, e.Scratch)
+	c.updateScratch(x, e.Scratch)
 	x.leaving = e.Leaving
 	if x.leaving {
-		c.tellScheduler(scheduler.ExecutorLeaving{On: x.incarnation()})
+		c.applyVolatile(scheduler.ExecutorLeaving{On: x.incarnation()})
 	}
 	c.addressesChanged()
 }
 
-// tellScratch reports the free scratch space of an executor to the scheduler.
-func (c *Core) tellScratch(x *executor, s message.Scratch) {
+// updateScratch reports the free scratch space of an executor to the scheduler.
+func (c *Core) updateScratch(x *executor, s message.Scratch) {
 	if s != x.scratch {
 		x.scratch = s
-		c.tellScheduler(scheduler.ExecutorScratch{On: x.incarnation(), Free: s.Free, Low: s.Low})
+		c.applyVolatile(scheduler.ExecutorScratch{On: x.incarnation(), Free: s.Free, Low: s.Low})
 	}
 }
 
-// tellScheduler applies a volatile fact, which has no journal entry. The scheduler cannot refuse it: executors are
+// applyVolatile applies a volatile fact, which has no journal entry. The scheduler cannot refuse it: executors are
 // checked when they register.
-func (c *Core) tellScheduler(e scheduler.Event) {
+func (c *Core) applyVolatile(e scheduler.Event) {
 	if err := c.sched.Apply(c.now, e); err != nil {
 		panic(fmt.Sprintf("core: a fact of its own making was refused: %v", err))
 	}
@@ -224,10 +225,10 @@ func (c *Core) discard(x *executor, id model.AttemptID, forgotten map[model.JobI
 	}
 }
 
-// offer accepts a map output on an executor's disk if the output is missing or if this is another copy of it. An output
-// belongs to its attempt, not to an incarnation: every executor that has it may serve it. fresh states that the output
-// was copied and verified just now.
-func (c *Core) offer(x *executor, h message.HeldOutput, fresh bool, forgotten map[model.JobID]bool) {
+// offerOutput accepts a map output on an executor's disk if the output is missing or if this is another copy of it. An
+// output belongs to its attempt, not to an incarnation: every executor that has it may serve it. fresh states that the
+// output was copied and verified just now.
+func (c *Core) offerOutput(x *executor, h message.HeldOutput, fresh bool, forgotten map[model.JobID]bool) {
 	id := h.Attempt
 	j := c.jobs[id.Task.Job]
 	if j == nil || !j.live() {
@@ -246,7 +247,7 @@ func (c *Core) offer(x *executor, h message.HeldOutput, fresh bool, forgotten ma
 	case known == nil && a.On.Executor == x.id &&
 		(a.State == scheduler.AttemptRunning || a.State == scheduler.AttemptLost):
 		return // not reported yet; the report can still arrive
-	case known == nil, a.TaskDone && !a.Committed, !known.takes(x.id, h.Segments, fresh):
+	case known == nil, a.TaskDone && !a.Committed, !known.matchesCopy(x.id, h.Segments, fresh):
 		c.discard(x, id, forgotten)
 	case x.trouble.kind == scheduler.CannotServe && !fresh:
 		return // it is being replaced; readers can still use the files
@@ -287,11 +288,11 @@ func (e StreamBroken) handle(c *Core) {
 		return
 	}
 	x.brokenUntil = c.now.Add(c.cfg.ReconnectGrace)
-	c.reopen(x)
+	c.updateAvailability(x)
 }
 
 func (c *Core) heartbeat(session uint64, e message.Heartbeat) {
-	x := c.living(e.Incarnation)
+	x := c.liveExecutor(e.Incarnation)
 	if x == nil || x.session != session {
 		c.emit(Send{Session: session,
 			Message: message.Refused{Why: fmt.Sprintf("incarnation %s is lost: register again", e.Incarnation)}})
@@ -303,10 +304,10 @@ func (c *Core) heartbeat(session uint64, e message.Heartbeat) {
 		c.loseStalled(x, e.Stalled)
 		return
 	}
-	c.tellScratch(x, e.Scratch)
+	c.updateScratch(x, e.Scratch)
 	if x.suspect {
 		x.suspect = false
-		c.reopen(x)
+		c.updateAvailability(x)
 	}
 	for _, p := range e.Progress {
 		j := c.jobs[p.Attempt.Task.Job]
@@ -318,9 +319,9 @@ func (c *Core) heartbeat(session uint64, e message.Heartbeat) {
 			j.progress = map[model.AttemptID]model.Progress{}
 		}
 		j.progress[p.Attempt] = p
-		c.touch(j)
+		c.markChanged(j)
 	}
-	c.reconsider(x)
+	c.endTrouble(x)
 	for _, j := range c.active {
 		if j.live() {
 			c.judge(j)
@@ -336,21 +337,21 @@ func (e Suspected) handle(c *Core) {
 		return
 	}
 	x.suspect, x.askedAt = true, c.now
-	c.reopen(x)
+	c.updateAvailability(x)
 	c.send(x.incarnation(), message.Ping{})
 }
 
 func (c *Core) leaving(e message.Leaving) {
-	if x := c.living(e.Incarnation); x != nil && !x.leaving {
+	if x := c.liveExecutor(e.Incarnation); x != nil && !x.leaving {
 		x.leaving = true
-		c.tellScheduler(scheduler.ExecutorLeaving{On: x.incarnation()})
+		c.applyVolatile(scheduler.ExecutorLeaving{On: x.incarnation()})
 		c.addressesChanged() // readers use other holders, if there are any
 	}
 }
 
 // releaseLeavers sends MayLeave to the leaving executors that are not needed any more.
 func (c *Core) releaseLeavers() {
-	for _, x := range c.list {
+	for _, x := range c.executorList {
 		if x.alive && x.leaving && !x.released && x.session != 0 && c.sched.MayLeave(x.incarnation()) {
 			x.released = true
 			c.send(x.incarnation(), message.MayLeave{})
@@ -358,16 +359,16 @@ func (c *Core) releaseLeavers() {
 	}
 }
 
-// reopen reports to the scheduler whether the executor may get attempts.
-func (c *Core) reopen(x *executor) {
-	c.tellScheduler(scheduler.ExecutorOpen{On: x.incarnation(), Open: x.session != 0 && !x.suspect})
+// updateAvailability reports to the scheduler whether the executor may get attempts.
+func (c *Core) updateAvailability(x *executor) {
+	c.applyVolatile(scheduler.ExecutorOpen{On: x.incarnation(), Open: x.session != 0 && !x.suspect})
 }
 
 // copyOutput asks an executor for a copy of an output.
 func (c *Core) copyOutput(p scheduler.Copy) {
 	r := c.jobs[p.Attempt.Task.Job].Stages[p.Attempt.Task.Stage].result(p.Attempt)
 	from := c.executors[p.From.Executor]
-	c.tellScheduler(scheduler.CopyStarted(p))
+	c.applyVolatile(scheduler.CopyStarted(p))
 	c.send(p.To, message.CopyOutput{Source: model.MapSource{
 		Attempt: p.Attempt, Holder: p.From, Addr: from.addr, HostID: from.hostID, Segments: r.segmentsAt(p.From.Executor),
 	}})
@@ -376,32 +377,32 @@ func (c *Core) copyOutput(p scheduler.Copy) {
 // outputCopied records a copy. An earlier coordinator may have asked for it.
 func (c *Core) outputCopied(e message.OutputCopied) {
 	if x := c.reporter(e.Incarnation); x != nil {
-		c.offer(x, e.Output, true, map[model.JobID]bool{})
+		c.offerOutput(x, e.Output, true, map[model.JobID]bool{})
 	}
 }
 
 func (c *Core) copyFailed(e message.CopyFailed) {
 	if x := c.reporter(e.Incarnation); x != nil {
-		c.tellScheduler(scheduler.CopyFailed{Attempt: e.Attempt, To: e.Incarnation})
+		c.applyVolatile(scheduler.CopyFailed{Attempt: e.Attempt, To: e.Incarnation})
 	}
 }
 
 // watchExecutors fails jobs that waited too long for an executor, or for one that runs their programs.
 func (c *Core) watchExecutors() {
-	c.noneSince = c.whenNone()
+	c.noExecutorSince = c.whenLastExecutorLost()
 	for _, j := range slices.Clone(c.active) {
 		lack, lacks := c.lacksPrograms(j)
 		switch {
 		case !lacks || !j.live():
-			j.noPrograms = time.Time{}
-		case j.noPrograms.IsZero():
-			j.noPrograms = c.now
+			j.noProgramsSince = time.Time{}
+		case j.noProgramsSince.IsZero():
+			j.noProgramsSince = c.now
 		}
 		at, waits := c.noExecutorDeadline(j)
 		if !waits || c.now.Before(at) {
 			continue
 		}
-		if c.noneSince.IsZero() {
+		if c.noExecutorSince.IsZero() {
 			c.stop(j, model.JobFailed,
 				model.Failf(model.ReasonNoExecutors, "for %v %s, and submit again", c.cfg.NoExecutorGrace, c.noProgramsText(lack)))
 			continue
@@ -415,24 +416,24 @@ func (c *Core) watchExecutors() {
 	}
 }
 
-// whenNone returns since when no executor is alive; zero while one is.
-func (c *Core) whenNone() time.Time {
-	for _, x := range c.list {
+// whenLastExecutorLost returns since when no executor is alive; zero while one is.
+func (c *Core) whenLastExecutorLost() time.Time {
+	for _, x := range c.executorList {
 		if x.alive {
 			return time.Time{}
 		}
 	}
-	if c.noneSince.IsZero() {
+	if c.noExecutorSince.IsZero() {
 		return c.now
 	}
-	return c.noneSince
+	return c.noExecutorSince
 }
 
 // noExecutorDeadline returns when a job fails because there is no executor for it.
 func (c *Core) noExecutorDeadline(j *job) (time.Time, bool) {
-	since := c.noneSince
+	since := c.noExecutorSince
 	if since.IsZero() {
-		since = j.noPrograms
+		since = j.noProgramsSince
 	}
 	if since.IsZero() || !j.live() {
 		return time.Time{}, false
@@ -448,8 +449,8 @@ const showLost = 10 * time.Minute
 
 // Executors returns the executors by id: first those that are alive, then those that were lost recently.
 func (c *Core) Executors() []model.ExecutorStatus {
-	out := make([]model.ExecutorStatus, 0, len(c.list))
-	list := slices.DeleteFunc(slices.Clone(c.list), func(x *executor) bool {
+	out := make([]model.ExecutorStatus, 0, len(c.executorList))
+	list := slices.DeleteFunc(slices.Clone(c.executorList), func(x *executor) bool {
 		return !x.alive && c.now.Sub(x.lastHeard) > showLost
 	})
 	slices.SortStableFunc(list, func(a, b *executor) int { return lists.TrueFirst(a.alive, b.alive) })

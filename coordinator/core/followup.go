@@ -17,33 +17,34 @@ import (
 // job. So a client never sees the first failure. Coordinators of earlier versions do not know the rule: while one of
 // them is a member of the cluster, the job ends with its failure, and the client submits the next one.
 
-// first returns the first job of the chain of follow-ups that contains j. Clients see the whole chain under its id.
-func (c *Core) first(j *job) *job {
+// firstOfChain returns the first job of the chain of follow-ups that contains j. Clients see the whole chain under its
+// id.
+func (c *Core) firstOfChain(j *job) *job {
 	for c.jobs[j.Continues] != nil {
 		j = c.jobs[j.Continues]
 	}
 	return j
 }
 
-// working returns the job that does the work of j now: j, or its last follow-up that has not ended.
-func (j *job) working() *job {
-	for j.by != nil && !j.by.State.Terminal() {
-		j = j.by
+// workingJob returns the job that does the work of j now: j, or its last follow-up that has not ended.
+func (j *job) workingJob() *job {
+	for j.followUp != nil && !j.followUp.State.Terminal() {
+		j = j.followUp
 	}
 	return j
 }
 
-// next returns the spec of the job that can continue a stopped job, and false if there is none.
-func (c *Core) next(j *job) (model.JobSpec, bool) {
-	if j.by != nil || j.Receipt != nil { // a job with a receipt had ended, and was reopened to undo its publish
+// followUpSpec returns the spec of the job that can continue a stopped job, and false if there is none.
+func (c *Core) followUpSpec(j *job) (model.JobSpec, bool) {
+	if j.followUp != nil || j.Receipt != nil { // a job with a receipt had ended, and was reopened to undo its publish
 		return model.JobSpec{}, false
 	}
-	return c.first(j).Spec.NextOf(j.Spec, model.JobStatus{State: j.Stopping.State, Failure: j.Stopping.Failure})
+	return c.firstOfChain(j).Spec.NextOf(j.Spec, model.JobStatus{State: j.Stopping.State, Failure: j.Stopping.Failure})
 }
 
-// follow submits the job that continues j, and returns it.
-func (c *Core) follow(j *job, spec model.JobSpec) *job {
-	first := c.first(j)
+// submitFollowUp submits the job that continues j, and returns it.
+func (c *Core) submitFollowUp(j *job, spec model.JobSpec) *job {
+	first := c.firstOfChain(j)
 	n := 2 // position of the new job in the chain
 	for at := j; at != first; at = c.jobs[at.Continues] {
 		n++
@@ -55,49 +56,52 @@ func (c *Core) follow(j *job, spec model.JobSpec) *job {
 		Spec:      spec,
 		Continues: j.ID,
 	}})
-	return j.by
+	return j.followUp
 }
 
-// derivedUUID derives a UUID from another one and a name, without a random source. Different names give different UUIDs.
+// derivedUUID derives a UUID from another one and a name, without a random source. Different names give different
+// UUIDs.
 func derivedUUID(uuid, name string) string {
 	random := sha256.Sum256([]byte(uuid + name))
 	return fmt.Sprintf("%x-%x-%x-%x-%x", random[:4], random[4:6], random[6:8], random[8:10], random[10:16])
 }
 
-// stopped is called when the cleanup of a stopped job is done. It submits a follow-up or ends the job. A job whose
+// afterCleanup is called when the cleanup of a stopped job is done. It submits a follow-up or ends the job. A job whose
 // follow-up still runs does not end yet.
-func (c *Core) stopped(j *job) {
+func (c *Core) afterCleanup(j *job) {
 	switch {
-	case j.by == nil:
-		spec, ok := c.next(j)
-		if ok && j.allRead {
-			c.askPlan(c.follow(j, spec))
+	case j.followUp == nil:
+		spec, ok := c.followUpSpec(j)
+		if ok && j.allReadVersion {
+			c.askPlan(c.submitFollowUp(j, spec))
 			return
 		}
 		c.end(j, j.Stopping.State, j.Stopping.Failure)
-	case j.by.State.Terminal():
-		c.append(Entry{JobEnded: &JobEnded{Job: j.ID, State: j.by.State, Failure: j.by.Failure, Receipt: j.by.Receipt}})
-		c.ended(j)
+	case j.followUp.State.Terminal():
+		last := j.followUp
+		c.append(Entry{JobEnded: &JobEnded{Job: j.ID, State: last.State, Failure: last.Failure, Receipt: last.Receipt}})
+		c.endPredecessor(j)
 	}
 }
 
-// ended is called when j has ended. It ends the job that j continued, unless the cleanup of that job is not done yet.
-func (c *Core) ended(j *job) {
+// endPredecessor is called when j has ended. It ends the job that j continued, unless the cleanup of that job is not
+// done yet.
+func (c *Core) endPredecessor(j *job) {
 	if before := c.jobs[j.Continues]; before != nil && !before.State.Terminal() {
 		before.stepPublish(c, commit.Tick{})
-		c.carryOut(before)
+		c.runPubAction(before)
 	}
 }
 
 // takeResult copies the result of the job that continued j into j, and removes that job.
 func (c *Core) takeResult(j *job) {
-	by := j.by
-	j.Spec = by.Spec
-	j.KeyMarker = by.KeyMarker
-	j.InRows = by.InRows
-	j.Final = by.Final
-	j.Retries = by.Retries
-	j.Profile = by.Profile
-	j.Unsettled = by.Unsettled
-	c.forget(by)
+	followUp := j.followUp
+	j.Spec = followUp.Spec
+	j.KeyMarker = followUp.KeyMarker
+	j.InRows = followUp.InRows
+	j.Final = followUp.Final
+	j.Retries = followUp.Retries
+	j.Profile = followUp.Profile
+	j.Unsettled = followUp.Unsettled
+	c.forget(followUp)
 }

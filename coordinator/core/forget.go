@@ -15,13 +15,13 @@ import (
 
 // forgetBeyondLimits removes the oldest ended jobs beyond the limits.
 func (c *Core) forgetBeyondLimits() {
-	ended := len(c.order) - len(c.active)
+	ended := len(c.jobList) - len(c.active)
 	for ended > maxEndedJobs || (c.endedBytes > maxEndedBytes && ended > 1) {
-		i := slices.IndexFunc(c.order, c.mayForget)
+		i := slices.IndexFunc(c.jobList, c.mayForget)
 		if i < 0 {
 			return
 		}
-		c.forget(c.order[i])
+		c.forget(c.jobList[i])
 		ended--
 	}
 }
@@ -33,8 +33,8 @@ func (c *Core) mayForget(j *job) bool {
 	return j.State.Terminal() && (before == nil || before.State.Terminal())
 }
 
-// textBytes returns the size of a value as JSON. An entry contains the value, so it can be encoded.
-func textBytes(v any) int {
+// jsonBytes returns the size of a value as JSON. An entry contains the value, so it can be encoded.
+func jsonBytes(v any) int {
 	text, err := json.Marshal(v)
 	if err != nil {
 		panic(fmt.Sprintf("core: a value of an entry cannot be encoded: %v", err))
@@ -46,9 +46,9 @@ func textBytes(v any) int {
 func (c *Core) forget(j *job) {
 	delete(c.jobs, j.ID)
 	if before := c.jobs[j.Continues]; before != nil {
-		before.by = nil
+		before.followUp = nil
 	}
-	c.order = slices.DeleteFunc(c.order, func(o *job) bool { return o == j })
+	c.jobList = slices.DeleteFunc(c.jobList, func(o *job) bool { return o == j })
 	c.changed = slices.DeleteFunc(c.changed, func(o *job) bool { return o == j })
 	c.endedBytes -= j.EndedBytes
 }
@@ -68,7 +68,7 @@ func (c *Core) forgetOld() {
 		return
 	}
 	var old []model.JobID
-	for _, j := range c.order {
+	for _, j := range c.jobList {
 		if c.mayForget(j) && !j.Ended.Add(c.cfg.KeepJobs).After(c.now) {
 			old = append(old, j.ID)
 		}
@@ -82,8 +82,8 @@ func (c *Core) forgetOld() {
 // nextForgotten returns when the next job reaches its age limit. The time is computed again only when it has passed,
 // because jobs that end later expire later.
 func (c *Core) nextForgotten() (time.Time, bool) {
-	if c.forgetAt.IsZero() && len(c.order) > len(c.active) {
-		for _, j := range c.order {
+	if c.forgetAt.IsZero() && len(c.jobList) > len(c.active) {
+		for _, j := range c.jobList {
 			if t := j.Ended.Add(c.cfg.KeepJobs); c.mayForget(j) && (c.forgetAt.IsZero() || t.Before(c.forgetAt)) {
 				c.forgetAt = t
 			}

@@ -68,21 +68,21 @@ type job struct {
 	TraceParent string  `json:"traceparent,omitempty"`
 	Profile     profile `json:"profile,omitzero"`
 
-	shapes     []scheduler.Shape // derived from Conf and Planned
-	by         *job              // the job that continues this one
-	allRead    bool              // all coordinators of the cluster can read entries of Version
-	planning   bool              // PlanJob has no answer yet
-	nothing    string            // why the plan has nothing to do
-	unused     model.JobConf     // of a plan that arrived after the job was stopped; Cleanup needs its directories
-	next       commit.Action     // decision of the publication that is not carried out yet
-	pubFailure *model.Failure    // of the last publish step that failed
-	progress   map[model.AttemptID]model.Progress
-	full       fullDisks
-	lastFailed string            // message of the newest failed attempt since a task was done
-	failedTask *model.TaskStatus // of the newest failed attempt
-	changed    bool              // it is in Core.changed
-	noPrograms time.Time         // since when no executor runs a program of the job; zero while one does
-	fetches    fetches
+	shapes          []scheduler.Shape // derived from Conf and Planned
+	followUp        *job              // the job that continues this one
+	allReadVersion  bool              // all coordinators of the cluster can read entries of Version
+	planning        bool              // PlanJob has no answer yet
+	whyNothing      string            // why the plan has nothing to do
+	unusedConf      model.JobConf     // of a plan that arrived after the job was stopped; Cleanup needs its directories
+	pubAction       commit.Action     // decision of the publication that is not carried out yet
+	pubFailure      *model.Failure    // of the last publish step that failed
+	progress        map[model.AttemptID]model.Progress
+	fullDisks       fullDisks
+	lastFailed      string            // message of the newest failed attempt since a task was done
+	failedTask      *model.TaskStatus // of the newest failed attempt
+	changed         bool              // it is in Core.changed
+	noProgramsSince time.Time         // since when no executor runs a program of the job; zero while one does
+	fetches         fetches
 }
 
 // planParts collects the PlanPart entries of a plan. Seq counts them.
@@ -153,8 +153,8 @@ type heldCopy struct {
 	Bad      bool              `json:"bad,omitempty"`
 }
 
-// hold records that an executor has the output.
-func (r *mapResult) hold(on model.Incarnation, segments []model.Segment) {
+// addCopy records that an executor has the output.
+func (r *mapResult) addCopy(on model.Incarnation, segments []model.Segment) {
 	if c := r.copy(on.Executor); c != nil {
 		*c = heldCopy{On: on, Segments: segments}
 		return
@@ -162,8 +162,8 @@ func (r *mapResult) hold(on model.Incarnation, segments []model.Segment) {
 	r.Copies = append(r.Copies, heldCopy{On: on, Segments: segments})
 }
 
-// spoil records that an executor's copy cannot be read.
-func (r *mapResult) spoil(id model.ExecutorID) {
+// markBad records that an executor's copy cannot be read.
+func (r *mapResult) markBad(id model.ExecutorID) {
 	if c := r.copy(id); c != nil {
 		c.Bad = true
 	}
@@ -178,9 +178,9 @@ func (r *mapResult) copy(id model.ExecutorID) *heldCopy {
 	return nil
 }
 
-// takes reports whether an output that an executor offers is a valid copy of this one: it has the same bytes, and it is
-// not marked as bad on this executor, unless it was just copied again (fresh).
-func (r *mapResult) takes(id model.ExecutorID, segments []model.Segment, fresh bool) bool {
+// matchesCopy reports whether an output that an executor offers is a valid copy of this one: it has the same bytes, and
+// it is not marked as bad on this executor, unless it was just copied again (fresh).
+func (r *mapResult) matchesCopy(id model.ExecutorID, segments []model.Segment, fresh bool) bool {
 	if c := r.copy(id); c != nil && c.Bad && !fresh {
 		return false
 	}
@@ -214,8 +214,8 @@ func (e Submit) handle(c *Core) {
 		c.submitSchedule(e)
 		return
 	}
-	if j := c.earlier(e); j != nil {
-		c.emit(Submitted{Asked: e.Job, Job: c.first(j).ID})
+	if j := c.repeatedJob(e); j != nil {
+		c.emit(Submitted{Asked: e.Job, Job: c.firstOfChain(j).ID})
 		c.continuePublish(j)
 		return
 	}
@@ -227,7 +227,7 @@ func (e Submit) handle(c *Core) {
 			tooLong = model.Failf(model.ReasonUser, "the inputs and queries of the job take %s: the limit is %s",
 				model.Size(size), model.Size(partBytes))
 		}
-		e.Spec = model.JobSpec{Name: cut(e.Spec.Name, maxFailureText), Out: cut(e.Spec.Out, maxFailureText)}
+		e.Spec = model.JobSpec{Name: truncate(e.Spec.Name, maxFailureText), Out: truncate(e.Spec.Out, maxFailureText)}
 	}
 	c.append(Entry{JobSubmitted: &JobSubmitted{Job: e.Job, UUID: e.UUID, Request: e.Request, User: e.User,
 		TraceParent: e.TraceParent, Spec: e.Spec, Named: e.Named}})
@@ -243,11 +243,11 @@ func (e Submit) handle(c *Core) {
 func (c *Core) askPlan(j *job) {
 	j.planning = true
 	spec := j.Spec
-	if spec.Key == c.first(j).Request { // a client sets this key for coordinators that do not support requests
+	if spec.Key == c.firstOfChain(j).Request { // a client sets this key for coordinators that do not support requests
 		spec.Key = ""
 	}
-	c.emit(PlanJob{Job: j.ID, UUID: j.UUID, Spec: spec, SortedParts: c.allKnow(model.FeatureSortedParts),
-		OwnSlices: c.allKnow(model.FeatureOwnSlices)})
+	c.emit(PlanJob{Job: j.ID, UUID: j.UUID, Spec: spec, SortedParts: c.allSupport(model.FeatureSortedParts),
+		OwnSlices: c.allSupport(model.FeatureOwnSlices)})
 }
 
 func (e Planned) handle(c *Core) {
@@ -257,11 +257,11 @@ func (e Planned) handle(c *Core) {
 	}
 	j.planning = false
 	if j.Stopping != nil {
-		j.unused = e.Plan.Conf
+		j.unusedConf = e.Plan.Conf
 		return
 	}
 	if e.Plan.Nothing != "" {
-		j.nothing, j.Notes = e.Plan.Nothing, model.ShortNotes(e.Plan.Notes)
+		j.whyNothing, j.Notes = e.Plan.Nothing, model.ShortNotes(e.Plan.Notes)
 		j.Landing = e.Plan.Landing
 		if j.RunOf != "" {
 			c.skipRun(j)
@@ -270,15 +270,15 @@ func (e Planned) handle(c *Core) {
 		c.end(j, model.JobSucceeded, nil)
 		return
 	}
-	arranged, err := arrange(e.Plan)
+	arranged, err := arrangeSplits(e.Plan)
 	e.Plan = arranged
 	e.Plan.Conf.Features = plan.Features(&e.Plan)
 	var parts []PlanPart
 	if err == nil {
-		parts, err = cutPlan(j.ID, e.Plan)
+		parts, err = dividePlan(j.ID, e.Plan)
 	}
 	if err != nil {
-		j.unused = e.Plan.Conf
+		j.unusedConf = e.Plan.Conf
 		c.stop(j, model.JobFailed, model.AsFailure(err, model.ReasonUser))
 		return
 	}
@@ -323,12 +323,12 @@ func (e Cancel) handle(c *Core) {
 	}
 	j := c.jobs[e.Job]
 	if j != nil {
-		j = j.working()
+		j = j.workingJob()
 	}
 	if j != nil && j.Stopping != nil && e.AllRead {
-		if spec, ok := c.next(j); ok {
+		if spec, ok := c.followUpSpec(j); ok {
 			// The follow-up is cancelled below. If the job ended with its failure, the client would submit it again.
-			j = c.follow(j, spec)
+			j = c.submitFollowUp(j, spec)
 		}
 	}
 	answer := CancelAnswer{Job: e.Job, Accepted: true}
@@ -356,17 +356,17 @@ func (e Cancel) handle(c *Core) {
 }
 
 // stop ends a job's tasks. The publish is undone and Cleanup runs before the job has its final state.
-func (c *Core) stop(j *job, state model.JobState, f *model.Failure) { c.stopBy(nil, j, state, f) }
+func (c *Core) stop(j *job, state model.JobState, f *model.Failure) { c.stopForTask(nil, j, state, f) }
 
-// stopBy is like stop, and also records the task whose failure stops the job. failed may be nil.
-func (c *Core) stopBy(failed *model.TaskStatus, j *job, state model.JobState, f *model.Failure) {
+// stopForTask is like stop, and also records the task whose failure stops the job. failed may be nil.
+func (c *Core) stopForTask(failed *model.TaskStatus, j *job, state model.JobState, f *model.Failure) {
 	if f != nil {
-		f = &model.Failure{Reason: f.Reason, Message: cut(f.Message, maxFailureText), Fetch: f.Fetch, Type: f.Type,
+		f = &model.Failure{Reason: f.Reason, Message: truncate(f.Message, maxFailureText), Fetch: f.Fetch, Type: f.Type,
 			Busy: f.Busy}
 	}
-	c.append(Entry{JobStopping: &JobStopping{Job: j.ID, State: state, Failure: f, Slowest: c.withRunning(j),
+	c.append(Entry{JobStopping: &JobStopping{Job: j.ID, State: state, Failure: f, Slowest: c.slowestWithRunning(j),
 		Failed: failed}})
-	c.forgetJob(j)
+	c.sendForgetJob(j)
 }
 
 func (c *Core) failJob(p scheduler.FailJob) {
@@ -381,7 +381,7 @@ func (c *Core) failJob(p scheduler.FailJob) {
 		failed = &model.TaskStatus{Stage: p.Task.Stage, Task: p.Task.Index, Executor: p.On.Executor,
 			Attempts: max(p.Failures, 1)}
 	}
-	c.stopBy(failed, j, model.JobFailed, &f)
+	c.stopForTask(failed, j, model.JobFailed, &f)
 }
 
 // advance starts the next stage. If the last stage is done and the job is not publishing, the numbers of rows differ
@@ -406,7 +406,7 @@ func (c *Core) advance(j *job) {
 			ranges = []model.ReduceRange{{Hi: uint32(p.NumBuckets())}}
 		}
 		started.Tasks = len(ranges)
-		for _, p := range cutRanges(started.Stage, ranges) {
+		for _, p := range divideRanges(started.Stage, ranges) {
 			c.append(Entry{ReducePart: &p})
 		}
 	}

@@ -40,8 +40,8 @@ type trouble struct {
 	times int // how often the executor was set aside without a long time in between
 }
 
-// trial is one evaluation of the links of a job.
-type trial struct {
+// diagnosis is one evaluation of the links of a job.
+type diagnosis struct {
 	*Core
 	j        *job
 	held     map[model.Incarnation][]model.AttemptID // the outputs that are needed, by holder
@@ -63,17 +63,17 @@ func (c *Core) judge(j *job) {
 	if len(f.waits) == 0 {
 		return
 	}
-	t := c.newTrial(j)
+	t := c.newDiagnosis(j)
 	switch {
 	case t.replaceHolders(), t.moveReaders():
-		f.improved = c.now
-	case c.now.Sub(f.improved) >= c.cfg.NoExecutorGrace && slices.ContainsFunc(f.links, t.hopeless):
+		f.lastProgress = c.now
+	case c.now.Sub(f.lastProgress) >= c.cfg.NoExecutorGrace && slices.ContainsFunc(f.links, t.cannotRecover):
 		c.stop(j, model.JobFailed, c.unreachable(j))
 	}
 }
 
-func (c *Core) newTrial(j *job) *trial {
-	t := &trial{Core: c, j: j, reached: map[*executor]bool{}, cutOff: map[*executor]bool{}}
+func (c *Core) newDiagnosis(j *job) *diagnosis {
+	t := &diagnosis{Core: c, j: j, reached: map[*executor]bool{}, cutOff: map[*executor]bool{}}
 	t.held, t.complete = c.sched.NeededOutputs(j.ID)
 	reaches := map[*executor]bool{}
 	byReader, byHolder := map[*executor]int{}, map[*executor]int{} // numbers of silent or abandoned links
@@ -82,7 +82,7 @@ func (c *Core) newTrial(j *job) *trial {
 		if waits {
 			t.silent = append(t.silent, l)
 		}
-		if l.left || (waits && !l.busy) {
+		if l.abandoned || (waits && !l.busy) {
 			byReader[l.reader]++
 			byHolder[l.holder]++
 		}
@@ -108,8 +108,10 @@ func (c *Core) newTrial(j *job) *trial {
 	return t
 }
 
-// hopeless reports whether a link has failed, and no output that is being made again will end its wait.
-func (t *trial) hopeless(l *link) bool { return t.failed(l) && (t.complete || len(t.held[l.on]) > 0) }
+// cannotRecover reports whether a link has failed, and no output that is being made again will end its wait.
+func (t *diagnosis) cannotRecover(l *link) bool {
+	return t.failed(l) && (t.complete || len(t.held[l.on]) > 0)
+}
 
 // failed reports whether a link has been silent for so long that the coordinator acts. A busy holder has failed only if
 // it has served no reader for as long as a job may wait.
@@ -121,36 +123,36 @@ func (c *Core) failed(l *link) bool {
 	return l.quietFor(limit) && c.now.Sub(l.holder.served) >= limit
 }
 
-// accusation is a holder that is at fault, with the evidence.
-type accusation struct {
+// faultyHolder is a holder that is at fault, with the evidence.
+type faultyHolder struct {
 	holder *executor
 	why    string
 }
 
 // replaceHolders replaces the outputs of the holders that are at fault, and reports whether there was one.
-func (t *trial) replaceHolders() bool {
-	var accused []accusation
+func (t *diagnosis) replaceHolders() bool {
+	var faulty []faultyHolder
 	alive, aside := 0, 0
-	for _, x := range t.list {
+	for _, x := range t.executorList {
 		if !x.alive {
 			continue
 		}
 		alive++
-		if why, bad := t.accuse(x); bad {
-			accused = append(accused, accusation{x, why})
+		if why, bad := t.holderAtFault(x); bad {
+			faulty = append(faulty, faultyHolder{x, why})
 		} else if x.trouble.kind == scheduler.CannotServe {
 			aside++
 		}
 	}
-	if len(accused)+aside > max(2, alive/2) { // the cause is not a single machine
+	if len(faulty)+aside > max(2, alive/2) { // the cause is not a single machine
 		return false
 	}
 	replaced := false
-	for _, a := range accused {
+	for _, a := range faulty {
 		better := func(x *executor) bool {
-			return !slices.ContainsFunc(accused, func(a accusation) bool { return a.holder == x }) && t.canServe(x, a.holder)
+			return !slices.ContainsFunc(faulty, func(a faultyHolder) bool { return a.holder == x }) && t.canServe(x, a.holder)
 		}
-		if t.j.fetches.remedies[a.holder.id] < maxRemedies && slices.ContainsFunc(t.list, better) {
+		if t.j.fetches.timesSetAside[a.holder.id] < maxRemedies && slices.ContainsFunc(t.executorList, better) {
 			t.replace(a.holder, a.why)
 			replaced = true
 		}
@@ -158,23 +160,23 @@ func (t *trial) replaceHolders() bool {
 	return replaced
 }
 
-// accuse reports whether the evidence shows that a holder is at fault, and describes the evidence.
-func (t *trial) accuse(x *executor) (why string, bad bool) {
+// holderAtFault reports whether the evidence shows that a holder is at fault, and describes the evidence.
+func (t *diagnosis) holderAtFault(x *executor) (why string, bad bool) {
 	if len(t.held[x.incarnation()]) == 0 {
 		return "", false
 	}
-	var witnesses []*link
+	var silentLinks []*link
 	for _, l := range t.silent {
 		if l.holder == x && !t.cutOff[l.reader] {
-			witnesses = append(witnesses, l)
+			silentLinks = append(silentLinks, l)
 		}
 	}
-	if i := slices.IndexFunc(witnesses, t.failed); i >= 0 {
-		first := witnesses[i]
+	if i := slices.IndexFunc(silentLinks, t.failed); i >= 0 {
+		first := silentLinks[i]
 		several := slices.ContainsFunc(t.j.fetches.links, func(l *link) bool {
-			return l.holder == x && l.reader != first.reader && (l.left || slices.Contains(witnesses, l))
+			return l.holder == x && l.reader != first.reader && (l.abandoned || slices.Contains(silentLinks, l))
 		})
-		return waitOf(witnesses).String(), several || !t.servesOthers(first)
+		return waitOf(silentLinks).String(), several || !t.servesOthers(first)
 	}
 	// A silent holder does not count as slow: the rules above apply to it, because they also consider the reader.
 	h := t.j.fetches.window.holders[x]
@@ -185,10 +187,10 @@ func (t *trial) accuse(x *executor) (why string, bad bool) {
 }
 
 // servesOthers reports whether the holder of a silent link has sent bytes to another reader meanwhile.
-func (t *trial) servesOthers(l *link) bool { return l.holder.served.Sub(l.since) > silentAfter }
+func (t *diagnosis) servesOthers(l *link) bool { return l.holder.served.Sub(l.since) > silentAfter }
 
 // canServe reports whether an executor can make the outputs of a bad holder again, and readers would probably get them.
-func (t *trial) canServe(x, bad *executor) bool {
+func (t *diagnosis) canServe(x, bad *executor) bool {
 	if !x.alive || x.scratch.Low || x.trouble.kind == scheduler.CannotServe ||
 		!t.sched.CanTakeOver(x.incarnation(), t.j.ID) {
 		return false
@@ -200,7 +202,7 @@ func (t *trial) canServe(x, bad *executor) bool {
 }
 
 // replace sets a holder aside. Readers change to the copies of its outputs; the outputs without a copy are made again.
-func (t *trial) replace(x *executor, why string) {
+func (t *diagnosis) replace(x *executor, why string) {
 	on := x.incarnation()
 	t.setAside(x, t.j, scheduler.CannotServe, why)
 	var only []model.AttemptID
@@ -213,27 +215,27 @@ func (t *trial) replace(x *executor, why string) {
 	}
 	t.loseOutputs(only, why)
 	// Its map attempts are stopped, because they would add outputs. Its other attempts continue.
-	t.takeBack(x, t.j, why, func(s scheduler.Shape) bool { return s.Kind == model.TaskMap })
+	t.stopAttemptsOn(x, t.j, why, func(s scheduler.Shape) bool { return s.Kind == model.TaskMap })
 	for _, l := range t.j.fetches.links {
 		l.last = sample{} // the next holder is slow only by new samples
-		l.left = l.left || (l.holder == x && l.silent())
+		l.abandoned = l.abandoned || (l.holder == x && l.silent())
 	}
 }
 
 // moveReaders sets the readers aside that are at fault, and reports whether there was one.
-func (t *trial) moveReaders() bool {
+func (t *diagnosis) moveReaders() bool {
 	f := &t.j.fetches
-	if len(t.reached) == 0 && f.blindMoves >= maxRemedies {
+	if len(t.reached) == 0 && f.movesWithoutLink >= maxRemedies {
 		return false
 	}
 	var stuck []*executor
 	for _, l := range f.links {
 		// A reader that still waits at a location that was replaced long ago cannot continue.
-		atFault := t.complete && t.now.Sub(f.improved) >= silentAfter
+		atFault := t.complete && t.now.Sub(f.lastProgress) >= silentAfter
 		if len(t.held[l.on]) > 0 {
 			atFault = t.cutOff[l.reader] || t.servesOthers(l)
 		}
-		if t.failed(l) && atFault && f.remedies[l.reader.id] < maxRemedies && !slices.Contains(stuck, l.reader) {
+		if t.failed(l) && atFault && f.timesSetAside[l.reader.id] < maxRemedies && !slices.Contains(stuck, l.reader) {
 			stuck = append(stuck, l.reader)
 		}
 	}
@@ -241,22 +243,22 @@ func (t *trial) moveReaders() bool {
 		return x.alive && x.trouble.kind == scheduler.NoTrouble && !t.cutOff[x] && !slices.Contains(stuck, x) &&
 			t.sched.CanTakeOver(x.incarnation(), t.j.ID)
 	}
-	if len(stuck) == 0 || !slices.ContainsFunc(t.list, better) {
+	if len(stuck) == 0 || !slices.ContainsFunc(t.executorList, better) {
 		return false
 	}
 	for _, x := range stuck {
 		var links []*link
 		for _, l := range f.links {
 			if l.reader == x && l.silent() {
-				links, l.left = append(links, l), true
+				links, l.abandoned = append(links, l), true
 			}
 		}
 		why := describeWaits(waitsOf(links))
 		t.setAside(x, t.j, scheduler.CannotRead, why)
-		t.takeBack(x, t.j, why, func(s scheduler.Shape) bool { return len(s.Needs) > 0 })
+		t.stopAttemptsOn(x, t.j, why, func(s scheduler.Shape) bool { return len(s.Needs) > 0 })
 	}
 	if len(t.reached) == 0 {
-		f.blindMoves++
+		f.movesWithoutLink++
 	}
 	return true
 }
@@ -268,28 +270,29 @@ func (c *Core) setAside(x *executor, j *job, kind scheduler.Trouble, why string)
 	pause := min(troublePause<<min(x.trouble.times, 8), maxTroublePause)
 	x.trouble = trouble{kind: max(kind, x.trouble.kind), why: why, job: j.ID, until: c.now.Add(pause),
 		times: x.trouble.times + 1}
-	c.tellScheduler(scheduler.ExecutorTrouble{On: x.incarnation(), Trouble: x.trouble.kind})
-	if j.fetches.remedies == nil {
-		j.fetches.remedies = map[model.ExecutorID]int{}
+	c.applyVolatile(scheduler.ExecutorTrouble{On: x.incarnation(), Trouble: x.trouble.kind})
+	if j.fetches.timesSetAside == nil {
+		j.fetches.timesSetAside = map[model.ExecutorID]int{}
 	}
-	j.fetches.remedies[x.id]++
+	j.fetches.timesSetAside[x.id]++
 }
 
-// reconsider makes an executor that was set aside available again after its pause. The pause is extended while the job
+// endTrouble makes an executor that was set aside available again after its pause. The pause is extended while the job
 // runs the attempts that replace the executor's work, which would otherwise be placed on the same executor.
-func (c *Core) reconsider(x *executor) {
+func (c *Core) endTrouble(x *executor) {
 	if x.trouble.kind == scheduler.NoTrouble || c.now.Before(x.trouble.until) {
 		return
 	}
-	if j := c.jobs[x.trouble.job]; j != nil && j.live() && j.fetches.remedies[x.id] > 0 && c.sched.WhyIdle(j.ID) == "" {
+	j := c.jobs[x.trouble.job]
+	if j != nil && j.live() && j.fetches.timesSetAside[x.id] > 0 && c.sched.WhyIdle(j.ID) == "" {
 		return
 	}
 	x.trouble = trouble{until: c.now, times: x.trouble.times}
-	c.tellScheduler(scheduler.ExecutorTrouble{On: x.incarnation()})
+	c.applyVolatile(scheduler.ExecutorTrouble{On: x.incarnation()})
 }
 
-// takeBack stops the attempts of a job on an executor, in the stages that the function of selects.
-func (c *Core) takeBack(x *executor, j *job, why string, of func(scheduler.Shape) bool) {
+// stopAttemptsOn stops the attempts of a job on an executor, in the stages that the function of selects.
+func (c *Core) stopAttemptsOn(x *executor, j *job, why string, of func(scheduler.Shape) bool) {
 	for _, id := range c.sched.Running(x.incarnation()) {
 		if id.Task.Job == j.ID && of(j.shapes[id.Task.Stage]) {
 			c.stopAttempt(id, fmt.Sprintf("executor %s is set aside: %s", x.id, why))
@@ -305,14 +308,14 @@ func (c *Core) stopAttempt(id model.AttemptID, why string) {
 	c.send(a.On, message.Revoke{Attempt: id})
 }
 
-// makeRoom stops one reader that waits for map outputs and occupies the threads which their tasks need. It reports
-// whether there was such a reader.
-func (c *Core) makeRoom() bool {
+// stopBlockingReader stops one reader that waits for map outputs and occupies the threads which their tasks need. It
+// reports whether there was such a reader.
+func (c *Core) stopBlockingReader() bool {
 	for _, j := range c.active {
 		if !j.live() || len(j.fetches.links) == 0 {
 			continue
 		}
-		if id, ok := c.sched.InTheWay(c.now, j.ID, func() map[model.ExecutorID]bool { return c.waitInVain(j) }); ok {
+		if id, ok := c.sched.InTheWay(c.now, j.ID, func() map[model.ExecutorID]bool { return c.blockedReaders(j) }); ok {
 			c.stopAttempt(id, "it waits for map outputs whose tasks need its threads, and begins again after them")
 			return true
 		}
@@ -320,11 +323,11 @@ func (c *Core) makeRoom() bool {
 	return false
 }
 
-// waitInVain returns the executors whose readers wait for a holder that will probably not serve them.
-func (c *Core) waitInVain(j *job) map[model.ExecutorID]bool {
+// blockedReaders returns the executors whose readers wait for a holder that will probably not serve them.
+func (c *Core) blockedReaders(j *job) map[model.ExecutorID]bool {
 	readers := map[model.ExecutorID]bool{}
 	for _, l := range j.fetches.links {
-		if l.waits() && (l.silent() || c.living(l.on) == nil || l.holder.trouble.kind == scheduler.CannotServe) {
+		if l.waits() && (l.silent() || c.liveExecutor(l.on) == nil || l.holder.trouble.kind == scheduler.CannotServe) {
 			readers[l.reader.id] = true
 		}
 	}
@@ -336,11 +339,11 @@ func (c *Core) waitInVain(j *job) map[model.ExecutorID]bool {
 func (c *Core) noteDiscarded(j *job, reader *executor, e *model.FetchFailed) {
 	f := &j.fetches
 	if f.discarded == nil {
-		f.discarded, f.failing = map[model.TaskID]int{}, c.now
+		f.discarded, f.firstDiscarded = map[model.TaskID]int{}, c.now
 	}
 	f.discarded[e.Attempt.Task]++
 	n := f.discarded[e.Attempt.Task]
-	if n < model.MaxTaskFailures || c.now.Sub(f.failing) < c.cfg.NoExecutorGrace {
+	if n < model.MaxTaskFailures || c.now.Sub(f.firstDiscarded) < c.cfg.NoExecutorGrace {
 		return
 	}
 	c.stop(j, model.JobFailed, model.Failf(model.ReasonFetchFailed,

@@ -27,13 +27,13 @@ type link struct {
 	reader, holder *executor
 	on             model.Incarnation // of the holder
 
-	beat    int           // number of the reader's heartbeat that had the last report
-	waiting time.Duration // from the last report; see message.Fetching
-	cause   string        // from the last report
-	busy    bool          // from the last report
-	since   time.Time     // since when the reader has waited and received nothing; zero if it does not wait
-	reached bool          // bytes have arrived over the network
-	left    bool          // one of its ends was set aside because of it, and no bytes have arrived since
+	lastHeartbeat int           // number of the reader's heartbeat that had the last report
+	waiting       time.Duration // from the last report; see message.Fetching
+	cause         string        // from the last report
+	busy          bool          // from the last report
+	since         time.Time     // since when the reader has waited and received nothing; zero if it does not wait
+	reached       bool          // bytes have arrived over the network
+	abandoned     bool          // one of its ends was set aside because of it, and no bytes have arrived since
 
 	speed
 }
@@ -47,22 +47,22 @@ type linkKey struct {
 type fetches struct {
 	links []*link // in the order of their first report
 	byKey map[linkKey]*link
-	// improved is the time of the last fetched byte, finished task or remedy.
-	improved time.Time
-	judged   time.Time // when judge last evaluated the links
-	window   window    // see slow.go
-	waits    []wait    // see waits.go
+	// lastProgress is the time of the last fetched byte, finished task or remedy.
+	lastProgress time.Time
+	judged       time.Time // when judge last evaluated the links
+	window       window    // see slow.go
+	waits        []wait    // see waits.go
 
 	// The following fields are reset when a task of the newest stage finishes.
-	remedies   map[model.ExecutorID]int // how often an executor was set aside
-	blindMoves int                      // how often readers were moved while no executor reached another one
-	discarded  map[model.TaskID]int     // how often the output of a task was discarded after a failed fetch
-	failing    time.Time                // when the first output was discarded
+	timesSetAside    map[model.ExecutorID]int // how often an executor was set aside
+	movesWithoutLink int                      // how often readers were moved while no executor reached another one
+	discarded        map[model.TaskID]int     // how often the output of a task was discarded after a failed fetch
+	firstDiscarded   time.Time                // when the first output was discarded
 }
 
 // waits reports whether the reader waited at its last heartbeat.
 func (l *link) waits() bool {
-	return l.waiting > 0 && l.beat == l.reader.beats && l.reader.alive && l.reader.session != 0
+	return l.waiting > 0 && l.lastHeartbeat == l.reader.numHeartbeats && l.reader.alive && l.reader.session != 0
 }
 
 // quietFor reports whether the reader has waited for a time without any byte from the holder. The coordinator must have
@@ -74,11 +74,11 @@ func (l *link) quietFor(d time.Duration) bool {
 func (l *link) silent() bool { return l.quietFor(silentAfter) }
 
 // works reports whether bytes have arrived from another executor, and the link is neither silent nor abandoned.
-func (l *link) works() bool { return l.reader != l.holder && l.reached && !l.left && !l.silent() }
+func (l *link) works() bool { return l.reader != l.holder && l.reached && !l.abandoned && !l.silent() }
 
 // noteFetching stores the reports of a heartbeat. elapsed is the time since the last one.
 func (c *Core) noteFetching(x *executor, reports []message.Fetching, elapsed time.Duration) {
-	x.beats++
+	x.numHeartbeats++
 	if len(reports) == 0 {
 		return
 	}
@@ -94,7 +94,7 @@ func (c *Core) noteFetching(x *executor, reports []message.Fetching, elapsed tim
 		l := j.fetches.link(x, holder, r.Holder, c.now)
 		l.note(c.now, r, elapsed)
 		if r.Bytes > 0 || r.LocalBytes > 0 {
-			j.fetches.improved = c.now
+			j.fetches.lastProgress = c.now
 		}
 		if r.Bytes > 0 && holder != x {
 			holder.served = c.now
@@ -110,7 +110,7 @@ func (f *fetches) link(reader, holder *executor, on model.Incarnation, now time.
 		return l
 	}
 	if f.byKey == nil {
-		f.byKey, f.improved = map[linkKey]*link{}, now
+		f.byKey, f.lastProgress = map[linkKey]*link{}, now
 	}
 	l := &link{reader: reader, holder: holder, on: on}
 	f.links, f.byKey[key] = append(f.links, l), l
@@ -122,21 +122,21 @@ func (l *link) note(now time.Time, r message.Fetching, elapsed time.Duration) {
 	switch {
 	case r.Waiting <= 0:
 		l.since = time.Time{}
-	case received, l.since.IsZero(), l.beat != l.reader.beats-1:
+	case received, l.since.IsZero(), l.lastHeartbeat != l.reader.numHeartbeats-1:
 		l.since = now
 	}
-	l.beat = l.reader.beats
+	l.lastHeartbeat = l.reader.numHeartbeats
 	l.waiting, l.busy = r.Waiting, r.Busy
-	l.cause = cut(r.Cause, maxCauseText)
+	l.cause = truncate(r.Cause, maxCauseText)
 	l.reached = l.reached || r.Bytes > 0
-	l.left = l.left && !received
+	l.abandoned = l.abandoned && !received
 	l.speed.note(r, elapsed)
 }
 
 // dropEnded removes the links of lost readers, and those to lost holders for which no reader waits.
 func (c *Core) dropEnded(f *fetches) {
 	f.links = slices.DeleteFunc(f.links, func(l *link) bool {
-		ended := !l.reader.alive || (c.living(l.on) == nil && !l.waits())
+		ended := !l.reader.alive || (c.liveExecutor(l.on) == nil && !l.waits())
 		if key := (linkKey{l.reader.id, l.on}); ended && f.byKey[key] == l {
 			delete(f.byKey, key)
 		}
@@ -148,9 +148,9 @@ func (c *Core) dropEnded(f *fetches) {
 // tasks of earlier stages make outputs again.
 func (c *Core) noteDone(j *job, task model.TaskID) {
 	f := &j.fetches
-	f.improved = c.now
+	f.lastProgress = c.now
 	if task.Stage == len(j.Stages)-1 {
-		f.remedies, f.discarded = nil, nil
-		f.blindMoves = 0
+		f.timesSetAside, f.discarded = nil, nil
+		f.movesWithoutLink = 0
 	}
 }

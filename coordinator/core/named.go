@@ -42,7 +42,7 @@ func (s LastSuccess) after(r *model.Receipt) LastSuccess {
 }
 
 // nameKey returns a name in a form that JSON and the labels of metrics do not change.
-func nameKey(name string) string { return cut(strings.ToValidUTF8(name, "\uFFFD"), maxNameBytes) }
+func nameKey(name string) string { return truncate(strings.ToValidUTF8(name, "\uFFFD"), maxNameBytes) }
 
 // noteSuccess applies the end of a job to the results by name.
 func (c *Core) noteSuccess(j *job, r *model.Receipt) {

@@ -17,8 +17,8 @@ type EntryPart struct {
 	JSON []byte `json:"json"`
 }
 
-// incomplete is an entry of which only some parts have been applied.
-type incomplete struct {
+// incompleteEntry is an entry of which only some parts have been applied.
+type incompleteEntry struct {
 	seq  int
 	text []byte
 }
@@ -56,26 +56,26 @@ func encodePart(whole Entry, p EntryPart) ([]byte, error) {
 func (c *Core) Whole(e Entry) (whole Entry, ok bool, err error) {
 	p := e.EntryPart
 	if p == nil {
-		c.part = incomplete{}
+		c.partialEntry = incompleteEntry{}
 		return e, true, nil
 	}
 	if err := e.checkVersion(); err != nil {
 		return e, false, err
 	}
 	if p.Seq == 0 {
-		c.part = incomplete{}
+		c.partialEntry = incompleteEntry{}
 	}
-	if p.Seq != c.part.seq || len(c.part.text)+len(p.JSON) > maxEntryJSON {
-		return e, false, fmt.Errorf("journal entry_part: part %d of an entry follows %d parts of %d bytes", p.Seq, c.part.seq,
-			len(c.part.text))
+	if p.Seq != c.partialEntry.seq || len(c.partialEntry.text)+len(p.JSON) > maxEntryJSON {
+		return e, false, fmt.Errorf("journal entry_part: part %d of an entry follows %d parts of %d bytes", p.Seq,
+			c.partialEntry.seq, len(c.partialEntry.text))
 	}
-	c.part.seq++
-	c.part.text = append(c.part.text, p.JSON...)
+	c.partialEntry.seq++
+	c.partialEntry.text = append(c.partialEntry.text, p.JSON...)
 	if !p.Last {
 		return e, false, nil
 	}
-	text := c.part.text
-	c.part = incomplete{}
+	text := c.partialEntry.text
+	c.partialEntry = incompleteEntry{}
 	if err := json.Unmarshal(text, &whole); err != nil {
 		return e, false, fmt.Errorf("journal entry_part: %w", err)
 	}

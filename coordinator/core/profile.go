@@ -48,8 +48,8 @@ func (p *stageProfile) show(s *model.StageStatus) {
 	}
 }
 
-// effort is what the report of an attempt adds to a profile.
-type effort struct {
+// attemptStats is what the report of an attempt adds to a profile.
+type attemptStats struct {
 	rows, bytes  int64
 	spills       int
 	spilledBytes int64
@@ -59,8 +59,8 @@ type effort struct {
 // maxWorkSeconds is above the time of any attempt.
 const maxWorkSeconds = 1e9
 
-// plausible returns the times of a report, or none if they are not numbers that can be added and stored as JSON.
-func plausible(w model.WorkTime) model.WorkTime {
+// validWorkTime returns the times of a report, or none if they are not numbers that can be added and stored as JSON.
+func validWorkTime(w model.WorkTime) model.WorkTime {
 	least := min(w.Reading, w.Shuffling, w.Writing, w.Waiting, w.Computing)
 	if math.IsNaN(least) || least < 0 || w.Total() > maxWorkSeconds {
 		return model.WorkTime{}
@@ -68,9 +68,9 @@ func plausible(w model.WorkTime) model.WorkTime {
 	return w
 }
 
-// noteEffort adds the first report of an attempt to the profile. It must be called before the scheduler ends the
+// noteAttemptStats adds the first report of an attempt to the profile. It must be called before the scheduler ends the
 // attempt.
-func (c *Core) noteEffort(j *job, id model.AttemptID, e effort, now time.Time) {
+func (c *Core) noteAttemptStats(j *job, id model.AttemptID, e attemptStats, now time.Time) {
 	p := &j.Stages[id.Task.Stage].Profile
 	p.Spills += e.spills
 	p.SpilledBytes += e.spilledBytes
@@ -125,8 +125,8 @@ func withTask(slowest []model.TaskStatus, t model.TaskStatus) []model.TaskStatus
 	return slowest[:model.MaxSlowestTasks]
 }
 
-// withRunning returns a copy of the slowest tasks of a job that includes the running attempts.
-func (c *Core) withRunning(j *job) []model.TaskStatus {
+// slowestWithRunning returns a copy of the slowest tasks of a job that includes the running attempts.
+func (c *Core) slowestWithRunning(j *job) []model.TaskStatus {
 	slowest := slices.Clone(j.Profile.Slowest)
 	for a := range c.sched.RunningOf(j.ID) {
 		t := taskStatus(a, c.now)
@@ -143,7 +143,7 @@ func (c *Core) showProfile(j *job, s *model.JobStatus) {
 	s.Plan, s.Largest = j.Profile.Plan, j.Profile.Largest
 	s.Failed = j.Profile.Failed
 	if j.live() {
-		s.Slowest = c.withRunning(j)
+		s.Slowest = c.slowestWithRunning(j)
 	} else {
 		s.Slowest = slices.Clone(j.Profile.Slowest)
 	}
@@ -171,7 +171,7 @@ func (j *job) notePartitions(n int) {
 	var values []model.ValueSize
 	var rows int64
 	switch {
-	case st.Kind == model.TaskMap && j.varies(n) && !j.toPlan(n):
+	case st.Kind == model.TaskMap && j.rowsCanVary(n) && !j.hasUnplannedReader(n):
 		return // its partitions were recorded before dropSizes removed the sizes
 	case st.Kind == model.TaskMap:
 		values, rows = j.sizesOf(n).Largest(p, model.MaxLargestPartitions)
@@ -202,7 +202,7 @@ const maxPartitionText = 200
 
 // partitionText returns the value of a model.PartitionStatus.
 func partitionText(p *model.Partitioning, k model.PartitionKey) string {
-	path := cut(model.ReadablePath(k.Path), maxPartitionText)
+	path := truncate(model.ReadablePath(k.Path), maxPartitionText)
 	switch number := strconv.FormatUint(uint64(k.Bucket), 10); {
 	case !p.Numbered():
 		return cmp.Or(path, ".")

@@ -157,7 +157,7 @@ func BenchmarkEndedJobs(b *testing.B) {
 	for _, c := range []string{"submit j1", "plan j1 splits=2", "cancel j1", "done j1 cleanup"} {
 		e.command(c)
 	}
-	j, figure := *e.core.order[0], &model.Figure{Kind: model.FigureEstimate}
+	j, figure := *e.core.jobList[0], &model.Figure{Kind: model.FigureEstimate}
 	j.Profile.Plan = &model.PlanFigures{FilesIn: figure, RowsIn: figure, BytesIn: figure, Partitions: figure,
 		ShuffleBytes: figure, FilesOut: figure, BytesOut: figure}
 	j.Profile.Slowest = slices.Repeat([]model.TaskStatus{{Executor: "sluice-executor-7d9f8b6c5d-x2x7q"}},
@@ -165,11 +165,11 @@ func BenchmarkEndedJobs(b *testing.B) {
 	j.Profile.Largest = slices.Repeat([]model.PartitionStatus{{Value: strings.Repeat("x", maxPartitionText)}},
 		model.MaxLargestPartitions)
 	j.Final = slices.Repeat([]model.StageStatus{{TaskSeconds: &model.Quantiles{}, WorkSeconds: &model.WorkTime{}}}, 2)
-	e.core.order = nil
+	e.core.jobList = nil
 	for i := range maxEndedJobs {
 		one := j
 		one.ID = model.JobID(fmt.Sprint("j", i))
-		e.core.order = append(e.core.order, &one)
+		e.core.jobList = append(e.core.jobList, &one)
 	}
 	for b.Loop() {
 		before := heap()

@@ -188,7 +188,7 @@ var stateRank = map[model.JobState]int{model.JobPlanning: 0, model.JobRunning: 1
 	model.JobSucceeded: 3, model.JobFailed: 3, model.JobCancelled: 3}
 
 func (w *world) checkState() {
-	for _, j := range w.core.order {
+	for _, j := range w.core.jobList {
 		rank := stateRank[j.State]
 		if rank < w.ranks[j.ID] {
 			w.rt.Fatalf("job %s went back to %s", j.ID, j.State)

@@ -8,14 +8,14 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// carryOut carries out the last decision of a job's publication.
-func (c *Core) carryOut(j *job) {
-	for j.next.Verdict != commit.Wait && !j.planning {
-		next := j.next
-		j.next = commit.Action{}
+// runPubAction carries out the last decision of a job's publication.
+func (c *Core) runPubAction(j *job) {
+	for j.pubAction.Verdict != commit.Wait && !j.planning {
+		next := j.pubAction
+		j.pubAction = commit.Action{}
 		switch next.Verdict {
 		case commit.Do:
-			c.touch(j)
+			c.markChanged(j)
 			c.emit(PublishStep{Job: j.ID, Step: next.Step, Args: c.publishArgs(j)})
 		case commit.GiveUp:
 			f := *j.pubFailure
@@ -26,7 +26,7 @@ func (c *Core) carryOut(j *job) {
 		case commit.Succeeded:
 			c.end(j, model.JobSucceeded, nil)
 		case commit.Stopped:
-			c.stopped(j)
+			c.afterCleanup(j)
 		case commit.Stuck:
 			c.endStuck(j, next.Step)
 		}
@@ -50,7 +50,8 @@ func (c *Core) endStuck(j *job, s commit.Step) {
 			text, f.Message, j.Conf.Out)})
 }
 
-// The first words of endStuck's messages. Earlier versions store the outcome only in the message: see stuckBefore.
+// The first words of endStuck's messages. Earlier versions store the outcome only in the message: see
+// unsettledInOldVersion.
 const (
 	committedText = "the new data is committed, but the old files could not be removed"
 	notUndoneText = "and the files with final names could not be removed again"
@@ -67,14 +68,14 @@ func (c *Core) end(j *job, state model.JobState, f *model.Failure) {
 		again.FilesGone = r.FilesGone
 		r = &again
 	}
-	first := c.first(j)
+	first := c.firstOfChain(j)
 	r.Job, r.Submitted = first.ID, first.Submitted
 	forgotten := j.Stopping != nil // a stopped job was already removed from the executors
 	c.append(Entry{JobEnded: &JobEnded{Job: j.ID, State: state, Failure: f, Receipt: r}})
 	if !forgotten {
-		c.forgetJob(j)
+		c.sendForgetJob(j)
 	}
-	c.ended(j)
+	c.endPredecessor(j)
 }
 
 // publishMode returns the mode of the publication. An append that writes files again replaces those that it has read,
@@ -93,7 +94,7 @@ func (c *Core) publishArgs(j *job) commit.StepArgs {
 		KeyMarker: j.KeyMarker, Directories: j.Directories, Description: j.Description,
 	}
 	if args.Conf.Job == "" {
-		args.Conf = j.unused
+		args.Conf = j.unusedConf
 	}
 	if args.Conf.Job == "" { // it was not planned
 		args.Conf.Job = j.ID
@@ -124,7 +125,7 @@ func (e PublishDone) handle(c *Core) {
 	if j == nil {
 		return
 	}
-	j.allRead = e.AllRead
+	j.allReadVersion = e.AllRead
 	c.append(Entry{PublishMoved: &PublishMoved{Job: j.ID, Step: e.Step, Result: e.Result}})
 }
 
@@ -134,7 +135,7 @@ func (e PublishFailed) handle(c *Core) {
 		return
 	}
 	f := e.Failure
-	f.Message = cut(f.Message, maxFailureText)
+	f.Message = truncate(f.Message, maxFailureText)
 	j.pubFailure = &f
 	next, err := j.Pub.Step(c.now, commit.Failed{
 		Step: e.Step, Retryable: f.Reason.Retryable(), Lost: f.Reason == model.ReasonFilesLost,
@@ -144,8 +145,8 @@ func (e PublishFailed) handle(c *Core) {
 	if err != nil {
 		return // an answer to a step that was not asked for
 	}
-	c.touch(j)
-	j.next = next
+	c.markChanged(j)
+	j.pubAction = next
 }
 
 // publishing returns the job if it waits for that step.
@@ -173,5 +174,5 @@ func (j *job) stepPublish(c *Core, e commit.Event) {
 	if err != nil {
 		panic(fmt.Sprintf("core: %T cannot be refused: %v", e, err))
 	}
-	j.next = next
+	j.pubAction = next
 }

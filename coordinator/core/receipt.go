@@ -24,15 +24,15 @@ type inputSums struct {
 	store        model.StoreUse
 }
 
-// input returns the sums of a stage that reads splits, or runs a program. Its operator gets the result of the program
+// sumsOf returns the sums of a stage that reads splits, or runs a program. Its operator gets the result of the program
 // as its input, so out, hash and emptyText are about this result.
-func (j *job) input(n int) inputSums {
+func (j *job) sumsOf(n int) inputSums {
 	st := j.Stages[n]
 	var s inputSums
 	for i := range st.Tasks {
 		var o model.MapOutput
-		if t := &st.Tasks[i]; t.reported() != nil {
-			o = t.reported().Output
+		if t := &st.Tasks[i]; t.lastReport() != nil {
+			o = t.lastReport().Output
 		} else if w := t.Write; w != nil && (st.Kind == model.TaskDirect || j.runsProgram(n)) {
 			o = model.MapOutput{InRows: w.InRows, InBytes: w.InBytes, WholeRows: w.WholeRows, Rows: w.Rows,
 				EmptyText: w.EmptyText, Spills: w.Spills, Filtered: w.Filtered, BadFiles: w.BadFiles,
@@ -71,7 +71,7 @@ func (st *stage) written() (rows, bytes, files, values int64) {
 // and wrote as many as they read and did not filter.
 func (j *job) rowsAddUp() bool {
 	if len(j.Planned) > 0 {
-		return j.wrongRows() == ""
+		return j.rowMismatch() == ""
 	}
 	read, written, filtered, bad := j.rows()
 	return (read+bad == j.InRows || j.Conf.RecordInput()) && written == read-filtered
@@ -81,7 +81,7 @@ func (j *job) rowsAddUp() bool {
 func (j *job) rows() (read, written, filtered, bad int64) {
 	for n, st := range j.Stages {
 		if len(j.shapes[n].Needs) == 0 {
-			in := j.input(n)
+			in := j.sumsOf(n)
 			read += in.rows
 			filtered += in.filtered
 			for _, f := range in.bad {
@@ -97,7 +97,7 @@ func (j *job) rows() (read, written, filtered, bad int64) {
 // rowsText describes the numbers of rows of a job for which rowsAddUp is false.
 func (j *job) rowsText() string {
 	if len(j.Planned) > 0 {
-		return j.wrongRows()
+		return j.rowMismatch()
 	}
 	read, written, filtered, bad := j.rows()
 	s := fmt.Sprintf("%d rows in the input's footers, %d read, %d written", j.InRows, read, written)
@@ -113,7 +113,7 @@ func (j *job) makeReceipt(now time.Time, state model.JobState, f *model.Failure)
 		Job: j.ID, Name: j.Spec.Name, State: state, Input: j.Spec.Input, Out: j.Spec.Out,
 		Partitioning: j.Spec.Layout(),
 		Codec:        j.Conf.FileCodec(), Mode: j.Spec.Mode, Submitted: j.Submitted, Started: j.Started, Ended: now,
-		FilesIn: j.InFiles, Nothing: j.nothing, Retries: j.Retries, Verified: model.VerifyRows, Failure: f,
+		FilesIn: j.InFiles, Nothing: j.whyNothing, Retries: j.Retries, Verified: model.VerifyRows, Failure: f,
 		Store: j.Published.Store, NoFsync: j.Spec.NoFsync,
 	}
 	if j.Pub.Committed() {

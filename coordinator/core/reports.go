@@ -29,7 +29,7 @@ func (c *Core) launch(p scheduler.Launch) {
 	}
 	reads := j.shapes[task.Stage].Needs
 	for _, n := range reads {
-		c.tellSources(c.executors[p.On.Executor], j, n)
+		c.sendSources(c.executors[p.On.Executor], j, n)
 		if a.Program != nil {
 			a.Reads = append(a.Reads, model.ReadStage{Stage: n, Conf: j.confOf(n)})
 		}
@@ -44,7 +44,7 @@ func (c *Core) launch(p scheduler.Launch) {
 
 // reporter returns the executor of a report. It refuses a report from a lost incarnation.
 func (c *Core) reporter(on model.Incarnation) *executor {
-	x := c.living(on)
+	x := c.liveExecutor(on)
 	if x == nil {
 		c.send(on, message.Refused{Why: fmt.Sprintf("incarnation %s is lost: register again", on)})
 	}
@@ -74,7 +74,7 @@ func (c *Core) mapFinished(e message.MapFinished) {
 		return
 	}
 	st := j.Stages[id.Task.Stage]
-	if r := st.result(id); r != nil && !r.takes(x.id, e.Output.Segments, false) {
+	if r := st.result(id); r != nil && !r.matchesCopy(x.id, e.Output.Segments, false) {
 		c.discard(x, id, map[model.JobID]bool{})
 		return
 	}
@@ -82,13 +82,14 @@ func (c *Core) mapFinished(e message.MapFinished) {
 		c.badReport(x, id, a, err)
 		return
 	}
-	e.Output.Work = plausible(e.Output.Work)
+	e.Output.Work = validWorkTime(e.Output.Work)
 	entry := MapCommitted{On: e.Incarnation, Output: e.Output}
 	entry.Output.Buckets, entry.Output.Hot = nil, nil
 	n := id.Task.Stage
-	replacesSizes := j.runsProgram(n) && st.result(id) == nil && j.toPlan(n) // another attempt can have other rows
+	// Another attempt of a program can have other rows.
+	replacesSizes := j.runsProgram(n) && st.result(id) == nil && j.hasUnplannedReader(n)
 	if !st.Tasks[id.Task.Index].Sized || replacesSizes {
-		packed, parts := cutSizes(e.Output)
+		packed, parts := divideSizes(e.Output)
 		for i := range parts {
 			c.append(Entry{SizesPart: &parts[i]})
 		}
@@ -138,7 +139,7 @@ func (c *Core) writeFinished(e message.WriteFinished) {
 		c.badReport(x, id, a, fmt.Errorf("negative counts, or more than %d hot keys", model.MaxHotKeys))
 		return
 	}
-	e.Output.Work = plausible(e.Output.Work)
+	e.Output.Work = validWorkTime(e.Output.Work)
 	c.append(Entry{TaskCommitted: &TaskCommitted{On: e.Incarnation, Output: e.Output}})
 	c.noteDone(j, id.Task)
 }
@@ -190,10 +191,10 @@ func (c *Core) attemptFailed(e message.AttemptFailed) {
 		return
 	}
 	f := e.Failure
-	f.Message = cut(f.Message, maxFailureText)
+	f.Message = truncate(f.Message, maxFailureText)
 	if f.Fetch != nil {
 		fetch := *f.Fetch
-		fetch.Cause = cut(fetch.Cause, maxFailureText)
+		fetch.Cause = truncate(fetch.Cause, maxFailureText)
 		f.Fetch = &fetch
 	}
 	c.append(Entry{AttemptFailed: &AttemptFailure{Attempt: e.Attempt, Failure: f}})
@@ -201,7 +202,7 @@ func (c *Core) attemptFailed(e message.AttemptFailed) {
 		c.fetchFailed(x, e.Attempt, f.Fetch)
 	}
 	if f.Reason == model.ReasonDiskFull {
-		c.stopWithoutRoom(c.jobs[e.Attempt.Task.Job])
+		c.failIfNoDiskFits(c.jobs[e.Attempt.Task.Job])
 	}
 }
 
@@ -224,7 +225,7 @@ func (c *Core) fetchFailed(by *executor, reader model.AttemptID, f *model.FetchF
 	} else {
 		c.append(Entry{OutputsLost: &OutputsLost{Attempts: []model.AttemptID{f.Attempt}, Bad: true, Why: why}})
 	}
-	switch x := c.living(f.Holder); {
+	switch x := c.liveExecutor(f.Holder); {
 	case x == nil:
 	case x.session != 0:
 		c.noteDiscarded(c.jobs[reader.Task.Job], by, f)
@@ -235,14 +236,15 @@ func (c *Core) fetchFailed(by *executor, reader model.AttemptID, f *model.FetchF
 
 // loseOutputs records lost outputs; their tasks run again.
 func (c *Core) loseOutputs(ids []model.AttemptID, why string) {
-	for _, list := range pieces(ids, func(id model.AttemptID) int { return 2*chunkJSON + textJSON(string(id.Task.Job)) }) {
+	idBytes := func(id model.AttemptID) int { return 2*chunkJSON + textJSON(string(id.Task.Job)) }
+	for _, list := range divideBySize(ids, idBytes) {
 		c.append(Entry{OutputsLost: &OutputsLost{Attempts: list, Why: why}})
 	}
 }
 
-// forgetJob notifies every executor that a job has ended.
-func (c *Core) forgetJob(j *job) {
-	for _, x := range c.list {
+// sendForgetJob notifies every executor that a job has ended.
+func (c *Core) sendForgetJob(j *job) {
+	for _, x := range c.executorList {
 		if x.alive {
 			c.send(x.incarnation(), message.ForgetJob{Job: j.ID})
 		}
@@ -257,9 +259,9 @@ func (t *taskResult) result() *mapResult {
 	return &t.Outputs[t.Current-1]
 }
 
-// reported returns the counts of a map task, or nil if it never reported: those of the valid output or, if that output
-// is lost and not needed any more, of the last one. Every attempt of a task reads the same rows.
-func (t *taskResult) reported() *mapResult {
+// lastReport returns the counts of a map task, or nil if it never reported: those of the valid output or, if that
+// output is lost and not needed any more, of the last one. Every attempt of a task reads the same rows.
+func (t *taskResult) lastReport() *mapResult {
 	if r := t.result(); r != nil || len(t.Outputs) == 0 {
 		return r
 	}

@@ -83,8 +83,8 @@ func (e *RunSkipped) subject() model.JobID      { return e.Job }
 func (*ScheduleCancelled) subject() model.JobID { return "" }
 func (*ScheduleEnded) subject() model.JobID     { return "" }
 
-// ofSchedule reports whether only coordinators that support schedules can apply the entry.
-func (e *Entry) ofSchedule() bool {
+// needsSchedules reports whether only coordinators that support schedules can apply the entry.
+func (e *Entry) needsSchedules() bool {
 	startsRun := e.JobSubmitted != nil && e.JobSubmitted.RunOf != ""
 	return startsRun || e.RunSkipped != nil ||
 		e.ScheduleSubmitted != nil || e.ScheduleCancelled != nil || e.ScheduleEnded != nil
@@ -120,7 +120,7 @@ func (c *Core) activeSchedules() (n int) {
 
 // submitSchedule handles the submission of a schedule.
 func (c *Core) submitSchedule(e Submit) {
-	earlier, refused := c.earlierSchedule(e)
+	earlier, refused := c.repeatedSchedule(e)
 	switch {
 	case earlier != nil:
 		c.emit(Submitted{Asked: e.Job, Job: earlier.ID})
@@ -143,13 +143,13 @@ func (c *Core) submitSchedule(e Submit) {
 	c.append(Entry{ScheduleSubmitted: &ScheduleSubmitted{Schedule: e.Job, UUID: e.UUID, Request: e.Request, User: e.User,
 		Spec: e.Spec, Named: e.Named, TraceParent: e.TraceParent}})
 	c.emit(Submitted{Asked: e.Job, Job: e.Job})
-	c.tend(c.schedule(e.Job))
+	c.advanceSchedule(c.schedule(e.Job))
 }
 
-// earlierSchedule returns the schedule that a submission repeats, by the rules of jobs (again.go). An input and an
+// repeatedSchedule returns the schedule that a submission repeats, by the rules of jobs (again.go). An input and an
 // output have at most one schedule with an interval: a submission with equal options repeats it, as when a deployment
 // is applied again, and one with other options is refused.
-func (c *Core) earlierSchedule(e Submit) (*schedule, *model.Failure) {
+func (c *Core) repeatedSchedule(e Submit) (*schedule, *model.Failure) {
 	for _, s := range c.schedules {
 		sameRequest := e.Request != "" && s.Request == e.Request
 		if s.ID == e.Job || sameRequest {
@@ -205,14 +205,14 @@ func (s *schedule) deadline(now time.Time) (at time.Time, ok bool) {
 	return at, true
 }
 
-func (c *Core) tendSchedules() {
+func (c *Core) advanceSchedules() {
 	for _, s := range slices.Clone(c.schedules) { // the end of a schedule can remove an older one
-		c.tend(s)
+		c.advanceSchedule(s)
 	}
 }
 
-// tend begins the next run of a schedule, or ends the schedule, if that is due.
-func (c *Core) tend(s *schedule) {
+// advanceSchedule begins the next run of a schedule, or ends the schedule, if that is due.
+func (c *Core) advanceSchedule(s *schedule) {
 	if at, ok := s.deadline(c.now); !ok || at.After(c.now) {
 		return
 	}
@@ -288,7 +288,7 @@ func (c *Core) cancelSchedule(s *schedule, e Cancel) {
 	if s.Cancelled == nil {
 		why := model.Failure{Reason: model.ReasonKilled, Message: "cancelled"}
 		if e.Reason != "" {
-			why.Message = cut("cancelled: "+e.Reason, maxFailureText)
+			why.Message = truncate("cancelled: "+e.Reason, maxFailureText)
 		}
 		c.append(Entry{ScheduleCancelled: &ScheduleCancelled{Schedule: s.ID, Failure: why}})
 	}
@@ -296,7 +296,7 @@ func (c *Core) cancelSchedule(s *schedule, e Cancel) {
 	if s.Current != "" {
 		Cancel{Job: s.Current, Reason: e.Reason, AllRead: e.AllRead}.handle(c)
 	}
-	c.tend(s)
+	c.advanceSchedule(s)
 }
 
 func (e *ScheduleCancelled) apply(c *Core, _ *job, _ time.Time) error {

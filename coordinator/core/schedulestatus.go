@@ -52,7 +52,7 @@ func (c *Core) scheduleDetail(s *schedule, runs *model.ScheduleStatus) string {
 	case j != nil && j.mayBeSkipped():
 		return every + "looking for new files"
 	case j != nil:
-		if why := c.detail(j.working()); why != "" {
+		if why := c.detail(j.workingJob()); why != "" {
 			return fmt.Sprintf("%sjob %s: %s", every, j.ID, why)
 		}
 		return fmt.Sprintf("%sjob %s runs", every, j.ID)

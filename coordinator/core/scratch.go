@@ -28,36 +28,36 @@ func (j *job) noteFailure(now time.Time, f *model.Failure) {
 	if f.Reason != model.ReasonDiskFull {
 		return
 	}
-	if j.full.failures == 0 {
-		j.full.since = now
+	if j.fullDisks.failures == 0 {
+		j.fullDisks.since = now
 	}
-	j.full.failures++
+	j.fullDisks.failures++
 }
 
-// stopWithoutRoom fails a job whose tasks find no disk with enough space.
-func (c *Core) stopWithoutRoom(j *job) {
-	if j == nil || !j.live() || j.full.failures < maxDiskFull || c.now.Before(j.full.since.Add(c.cfg.NoExecutorGrace)) ||
-		c.sched.WhyIdle(j.ID) == "" {
+// failIfNoDiskFits fails a job whose tasks find no disk with enough space.
+func (c *Core) failIfNoDiskFits(j *job) {
+	if j == nil || !j.live() || j.fullDisks.failures < maxDiskFull ||
+		c.now.Before(j.fullDisks.since.Add(c.cfg.NoExecutorGrace)) || c.sched.WhyIdle(j.ID) == "" {
 		return
 	}
-	c.stopBy(j.failedTask, j, model.JobFailed, model.Failf(model.ReasonDiskFull,
+	c.stopForTask(j.failedTask, j, model.JobFailed, model.Failf(model.ReasonDiskFull,
 		"no disk has enough space: give the executors more (--temp-dir, --temp-limit), or the output's disk, or make the tasks smaller with --split-size; the last failure: %s", j.lastFailed))
 }
 
 // watchScratch fails a job when scratch is full everywhere for too long.
 func (c *Core) watchScratch() {
-	j, need := c.mostScratch()
+	j, need := c.largestScratchUser()
 	if j == nil || !c.scratchFull(need) {
-		c.fullSince = time.Time{}
+		c.scratchFullSince = time.Time{}
 		return
 	}
-	if c.fullSince.IsZero() {
-		c.fullSince = c.now
+	if c.scratchFullSince.IsZero() {
+		c.scratchFullSince = c.now
 	}
-	if c.now.Before(c.fullSince.Add(c.cfg.NoExecutorGrace)) {
+	if c.now.Before(c.scratchFullSince.Add(c.cfg.NoExecutorGrace)) {
 		return
 	}
-	c.fullSince = time.Time{}
+	c.scratchFullSince = time.Time{}
 	c.stop(j, model.JobFailed, model.Failf(model.ReasonDiskFull,
 		"the scratch disks of all executors are full, %s of that are map outputs of this job: give the executors more space (--temp-dir, --temp-limit), start more of them, or give the job less input at a time",
 		model.Size(j.scratchBytes())))
@@ -67,7 +67,7 @@ func (c *Core) watchScratch() {
 // none runs an attempt.
 func (c *Core) scratchFull(need scheduler.Programs) bool {
 	found := false
-	for _, x := range c.list {
+	for _, x := range c.executorList {
 		unsuitable := x.registered && !x.programs.Covers(need)
 		if !x.alive || unsuitable {
 			continue
@@ -80,9 +80,9 @@ func (c *Core) scratchFull(need scheduler.Programs) bool {
 	return found
 }
 
-// mostScratch returns the job with the largest map outputs among those that wait to write to scratch, and the programs
-// that its tasks run; nil if none waits.
-func (c *Core) mostScratch() (most *job, need scheduler.Programs) {
+// largestScratchUser returns the job with the largest map outputs among those that wait to write to scratch, and the
+// programs that its tasks run; nil if none waits.
+func (c *Core) largestScratchUser() (most *job, need scheduler.Programs) {
 	for _, j := range c.active {
 		if !j.live() {
 			continue
@@ -105,22 +105,22 @@ func (j *job) scratchBytes() int64 {
 
 // fullDeadline is when watchScratch fails a job.
 func (c *Core) fullDeadline() (time.Time, bool) {
-	return c.fullSince.Add(c.cfg.NoExecutorGrace), !c.fullSince.IsZero()
+	return c.scratchFullSince.Add(c.cfg.NoExecutorGrace), !c.scratchFullSince.IsZero()
 }
 
 // loseStalled ends an incarnation whose scratch disk does not answer.
 func (c *Core) loseStalled(x *executor, why string) {
 	x.stalled = x.number
-	c.lose(x, cut(why, maxFailureText))
+	c.lose(x, truncate(why, maxFailureText))
 }
 
 // stalledFailure returns the failure of a job without executors if the last executor was lost because its scratch disk
 // did not answer; otherwise nil.
 func (c *Core) stalledFailure() *model.Failure {
-	if len(c.list) == 0 {
+	if len(c.executorList) == 0 {
 		return nil
 	}
-	x := slices.MaxFunc(c.list, func(a, b *executor) int { return a.lastHeard.Compare(b.lastHeard) })
+	x := slices.MaxFunc(c.executorList, func(a, b *executor) int { return a.lastHeard.Compare(b.lastHeard) })
 	if x.stalled == 0 || x.stalled != x.number {
 		return nil
 	}

@@ -87,7 +87,7 @@ func (c *Core) closeWindow(f *fetches) {
 	c.dropEnded(f)
 	holders := map[*executor]holderSpeed{}
 	for _, l := range f.links {
-		if l.reader != l.holder && c.living(l.on) != nil {
+		if l.reader != l.holder && c.liveExecutor(l.on) != nil {
 			h := holders[l.holder]
 			h.sent = l.holder.sent
 			before, known := f.window.holders[l.holder]

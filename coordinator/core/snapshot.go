@@ -79,15 +79,15 @@ func (c *Core) durable() snapshot {
 	s := snapshot{
 		Version:   c.snapshotVersion(),
 		Now:       c.now,
-		Jobs:      c.order,
+		Jobs:      c.jobList,
 		Schedules: c.schedules,
 		Successes: c.successes,
 		Lost:      c.lost,
 		Scheduler: c.sched.Snapshot(),
-		Parts:     c.part.seq,
-		Part:      c.part.text,
+		Parts:     c.partialEntry.seq,
+		Part:      c.partialEntry.text,
 	}
-	for _, x := range c.list {
+	for _, x := range c.executorList {
 		s.Executors = append(s.Executors, executorSnapshot{x.id, x.number, !x.alive})
 	}
 	return s
@@ -153,9 +153,9 @@ func Restore(cfg Config, b []byte) (*Core, error) {
 		return nil, err
 	}
 	c.now = s.Now.UTC()
-	c.part = incomplete{seq: s.Parts, text: s.Part}
+	c.partialEntry = incompleteEntry{seq: s.Parts, text: s.Part}
 	for _, x := range s.Executors {
-		e := c.find(x.ID)
+		e := c.findOrAddExecutor(x.ID)
 		e.number, e.alive = x.Number, !x.Lost
 	}
 	maps.Copy(c.successes, s.Successes)
@@ -204,10 +204,10 @@ func (c *Core) restoreJob(j *job) error {
 		}
 	}
 	if before := c.jobs[j.Continues]; before != nil {
-		before.by = j
+		before.followUp = j
 	}
 	c.jobs[j.ID] = j
-	c.order = append(c.order, j)
+	c.jobList = append(c.jobList, j)
 	if !j.State.Terminal() {
 		c.active = append(c.active, j)
 	}

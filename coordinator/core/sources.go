@@ -74,7 +74,7 @@ func (c *Core) pushSources() {
 			}
 			if j.live() && c.isRead(j, n) {
 				c.refreshSources(j, n)
-				c.tellReaders(j, n)
+				c.sendSourcesToReaders(j, n)
 			}
 			st.sourcesPushed = true
 		}
@@ -91,34 +91,34 @@ func (c *Core) isRead(j *job, n int) bool {
 	return false
 }
 
-func (c *Core) tellReaders(j *job, n int) {
+func (c *Core) sendSourcesToReaders(j *job, n int) {
 	reads := func(id model.AttemptID) bool {
 		return id.Task.Job == j.ID && slices.Contains(j.shapes[id.Task.Stage].Needs, n)
 	}
-	for _, x := range c.list {
+	for _, x := range c.executorList {
 		if x.alive && x.follows && x.session != 0 && slices.ContainsFunc(c.sched.Running(x.incarnation()), reads) {
-			c.tellSources(x, j, n)
+			c.sendSources(x, j, n)
 		}
 	}
 }
 
-// tellSources sends an executor the sources of a stage that it does not have yet.
-func (c *Core) tellSources(x *executor, j *job, n int) {
+// sendSources sends an executor the sources of a stage that it does not have yet.
+func (c *Core) sendSources(x *executor, j *job, n int) {
 	c.refreshSources(j, n)
 	st, id := j.Stages[n], j.stageID(n)
-	if x.told == nil {
-		x.told = map[model.StageID]int{}
+	if x.sentChanges == nil {
+		x.sentChanges = map[model.StageID]int{}
 	}
-	told, again := x.told[id]
+	told, again := x.sentChanges[id]
 	changed := st.sourceLog[told:]
-	x.told[id] = len(st.sourceLog)
+	x.sentChanges[id] = len(st.sourceLog)
 	if again && len(changed) == 0 {
 		return
 	}
 	// The shared list has no file names. A running reader that received it would treat an output on its host as empty.
 	watched := x.follows && (again || x.resumed)
 	if !watched && (!again || len(changed) > len(st.Tasks)/2) {
-		c.tellAllSources(x, id, st)
+		c.sendAllSources(x, id, st)
 		return
 	}
 	tasks := slices.Clone(changed)
@@ -138,8 +138,8 @@ type allSources struct {
 	onHost   map[string][]int  // tasks with an output on a host; executors there also get the file names
 }
 
-// tellAllSources sends an executor all sources of a stage.
-func (c *Core) tellAllSources(x *executor, id model.StageID, st *stage) {
+// sendAllSources sends an executor all sources of a stage.
+func (c *Core) sendAllSources(x *executor, id model.StageID, st *stage) {
 	if st.allSources == nil || st.allSources.changes != len(st.sourceLog) {
 		all := make([]int, len(st.Tasks))
 		onHost := map[string][]int{}

@@ -12,10 +12,10 @@ import (
 // In a job with programs the number of rows changes from stage to stage. Each stage must have read all rows of its
 // input, and a stage without a program must have written as many.
 
-// wrongRows describes the first stage whose numbers of rows do not agree; "" for none.
-func (j *job) wrongRows() string {
+// rowMismatch describes the first stage whose numbers of rows do not agree; "" for none.
+func (j *job) rowMismatch() string {
 	for n, st := range j.Stages {
-		in := j.input(n)
+		in := j.sumsOf(n)
 		read, out := in.rows, in.out
 		if st.Kind != model.TaskMap {
 			out, _, _, _ = st.written()
@@ -30,7 +30,7 @@ func (j *job) wrongRows() string {
 			want -= f.Rows
 		}
 		for _, need := range needs {
-			want += j.input(need).out
+			want += j.sumsOf(need).out
 		}
 		// The plan has the rows of Parquet files only, and no task counts the rows of tables that all tasks read.
 		readsSplits := s.Program == nil || len(s.Program.Reads) > 0
@@ -65,7 +65,7 @@ func (j *job) expectResult(args *commit.StepArgs) {
 		args.ExpectedRows, _, _, _ = j.Stages[n-1].written() // as many as were read and not filtered; see rowsAddUp
 	}
 	for _, n := range j.resultStages() {
-		in := j.input(n)
+		in := j.sumsOf(n)
 		args.ExpectedHash.Add(in.hash)
 		args.EmptyText += in.emptyText
 	}
@@ -75,7 +75,7 @@ func (j *job) expectResult(args *commit.StepArgs) {
 func (j *job) countStages(r *model.Receipt) {
 	var hot plan.Sizes
 	for n, st := range j.Stages {
-		in := j.input(n)
+		in := j.sumsOf(n)
 		if len(j.shapes[n].Needs) == 0 {
 			r.RowsIn += in.rows
 			r.BytesIn += in.bytes
@@ -109,7 +109,7 @@ func (j *job) countStages(r *model.Receipt) {
 		j.addWritten(r, st, &hot)
 	}
 	for _, n := range j.resultStages() {
-		in := j.input(n)
+		in := j.sumsOf(n)
 		r.EmptyText += in.emptyText
 		r.Hash.Add(in.hash)
 	}

@@ -85,10 +85,10 @@ func (j *job) partitioningOf(n int) model.Partitioning {
 // runsProgram reports whether a stage has a program.
 func (j *job) runsProgram(n int) bool { return j.shapes[n].Program.Any() }
 
-// varies reports whether the rows of a stage can change after they were committed: it runs a program, or depends on a
-// stage that does.
-func (j *job) varies(n int) bool {
-	return j.runsProgram(n) || slices.ContainsFunc(j.shapes[n].Needs, j.varies)
+// rowsCanVary reports whether the rows of a stage can change after they were committed: it runs a program, or depends
+// on a stage that does.
+func (j *job) rowsCanVary(n int) bool {
+	return j.runsProgram(n) || slices.ContainsFunc(j.shapes[n].Needs, j.rowsCanVary)
 }
 
 // splitsOf returns the range of the job's splits that a stage reads. A stage with a program that has no split has one
@@ -127,9 +127,9 @@ func (j *job) splitTasks(n int) []model.Split {
 	return j.Splits.all()[from:to]
 }
 
-// arrange prepares the splits of a plan with stages: all have different numbers, and a stage with one fused task has
-// one split.
-func arrange(p plan.Job) (plan.Job, error) {
+// arrangeSplits prepares the splits of a plan with stages: all have different numbers, and a stage with one fused task
+// has one split.
+func arrangeSplits(p plan.Job) (plan.Job, error) {
 	if len(p.Stages) == 0 {
 		return p, nil
 	}
@@ -221,7 +221,7 @@ func stageBytes(s model.Stage) int {
 // sizesOf returns the sums of the sizes that the outputs of a stage reported.
 func (j *job) sizesOf(n int) *sizes {
 	st := j.Stages[n]
-	if !j.varies(n) {
+	if !j.rowsCanVary(n) {
 		return &st.Sizes
 	}
 	var sum sizes
@@ -233,8 +233,8 @@ func (j *job) sizesOf(n int) *sizes {
 	return &sum
 }
 
-// toPlan reports whether a stage that reads stage n is not planned yet, so that the sizes of n are needed.
-func (j *job) toPlan(n int) bool {
+// hasUnplannedReader reports whether a stage that reads stage n is not planned yet, so that the sizes of n are needed.
+func (j *job) hasUnplannedReader(n int) bool {
 	for i := range j.shapes {
 		if slices.Contains(j.shapes[i].Needs, n) && (i >= len(j.Stages) || !j.Stages[i].Fixed) {
 			return true
@@ -246,7 +246,7 @@ func (j *job) toPlan(n int) bool {
 // dropSizes removes the sizes of tasks that are not needed after a stage was planned.
 func (j *job) dropSizes(started int) {
 	for _, n := range j.shapes[started].Needs {
-		if j.varies(n) && !j.toPlan(n) {
+		if j.rowsCanVary(n) && !j.hasUnplannedReader(n) {
 			for i := range j.Stages[n].Tasks {
 				j.Stages[n].Tasks[i].Sizes = nil
 			}
@@ -285,7 +285,7 @@ func (c *Core) unfinishedPrograms(j *job) []scheduler.Programs {
 // started may run all of them.
 func (c *Core) lacksPrograms(j *job) (lack scheduler.Programs, ok bool) {
 	for _, need := range c.unfinishedPrograms(j) {
-		if !slices.ContainsFunc(c.list,
+		if !slices.ContainsFunc(c.executorList,
 			func(x *executor) bool { return x.alive && (!x.registered || x.programs.Covers(need)) }) {
 			return need, true
 		}
@@ -293,10 +293,10 @@ func (c *Core) lacksPrograms(j *job) (lack scheduler.Programs, ok bool) {
 	return scheduler.Programs{}, false
 }
 
-// allKnow reports whether there are live executors, and all of them have announced a feature.
-func (c *Core) allKnow(f model.Feature) bool {
+// allSupport reports whether there are live executors, and all of them have announced a feature.
+func (c *Core) allSupport(f model.Feature) bool {
 	need, some := scheduler.NewFeatures([]model.Feature{f}), false
-	for _, x := range c.list {
+	for _, x := range c.executorList {
 		if x.alive && !x.programs.Features.Covers(need) {
 			return false
 		}
@@ -309,7 +309,7 @@ func (c *Core) allKnow(f model.Feature) bool {
 func (c *Core) noProgramsText(lack scheduler.Programs) string {
 	var old []string
 	var unknown []model.Feature
-	for _, x := range c.list {
+	for _, x := range c.executorList {
 		missing := lack.Features.Without(x.programs.Features)
 		lacksStages := lack.Stages && !x.programs.Stages
 		if x.alive && (len(missing) > 0 || lacksStages) {
@@ -317,7 +317,7 @@ func (c *Core) noProgramsText(lack scheduler.Programs) string {
 			unknown = missing
 		}
 	}
-	if len(old) == 0 || slices.ContainsFunc(c.list,
+	if len(old) == 0 || slices.ContainsFunc(c.executorList,
 		func(x *executor) bool { return x.alive && !slices.Contains(old, string(x.id)) }) {
 		if lack.Commands {
 			return "no executor runs commands: start some with --allow-exec"

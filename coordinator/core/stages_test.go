@@ -36,7 +36,7 @@ func TestPlansThatCannotRunAreRefused(t *testing.T) {
 		"have 2 splits, the plan has 1":  fewer,
 		"the limit is 256":               stagesPlan(make([]model.Stage, 257)...),
 	} {
-		if _, err := arrange(p); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := arrangeSplits(p); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

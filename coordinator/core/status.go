@@ -10,7 +10,7 @@ import (
 
 // status returns what clients see of a job.
 func (c *Core) status(first *job) model.JobStatus {
-	j := first.working()
+	j := first.workingJob()
 	s := model.JobStatus{
 		Job: first.ID, Name: j.Spec.Name, User: first.User, State: j.State, Detail: c.detail(j),
 		Submitted: first.Submitted, Ended: j.Ended, Spec: j.Spec,
@@ -21,10 +21,10 @@ func (c *Core) status(first *job) model.JobStatus {
 		if j.Final == nil {
 			s.Stages = c.stageStatuses(j)
 		}
-		if j.by != nil {
-			s.Failure = j.by.Failure // the follow-up has ended, and j ends with its result
+		if j.followUp != nil {
+			s.Failure = j.followUp.Failure // the follow-up has ended, and j ends with its result
 		} else if j.Stopping != nil {
-			if _, again := c.next(j); !again {
+			if _, again := c.followUpSpec(j); !again {
 				s.Failure = j.Stopping.Failure
 			}
 		}
@@ -48,12 +48,12 @@ func (c *Core) detail(j *job) string {
 		return fmt.Sprintf("%s failed and will be tried again: %s", j.Pub.Next(), j.pubFailure.Message)
 	case j.State == model.JobPublishing:
 		return string(step)
-	case !c.noneSince.IsZero():
+	case !c.noExecutorSince.IsZero():
 		return fmt.Sprintf("waiting for an executor until %s: start one with the cluster's --token-file; the log of one that runs has the reason why it is not registered",
-			c.noneSince.Add(c.cfg.NoExecutorGrace).UTC().Format("15:04:05"))
-	case !j.noPrograms.IsZero():
+			c.noExecutorSince.Add(c.cfg.NoExecutorGrace).UTC().Format("15:04:05"))
+	case !j.noProgramsSince.IsZero():
 		lack, _ := c.lacksPrograms(j)
-		return fmt.Sprintf("waiting until %s: %s", j.noPrograms.Add(c.cfg.NoExecutorGrace).UTC().Format("15:04:05"),
+		return fmt.Sprintf("waiting until %s: %s", j.noProgramsSince.Add(c.cfg.NoExecutorGrace).UTC().Format("15:04:05"),
 			c.noProgramsText(lack))
 	}
 	waits := describeWaits(j.fetches.waits)

@@ -112,7 +112,7 @@ func (c *Core) showWaits(j *job) {
 		}
 	}
 	waits := waitsOf(silent)
-	for _, x := range c.list {
+	for _, x := range c.executorList {
 		h := f.window.holders[x]
 		if h.slow > 0 && !slices.ContainsFunc(waits, func(w wait) bool { return w.holder == x.id }) {
 			waits = append(waits, slowWait(x, h))
@@ -120,16 +120,16 @@ func (c *Core) showWaits(j *job) {
 	}
 	slices.SortStableFunc(waits, func(a, b wait) int { return cmp.Compare(len(b.readers), len(a.readers)) })
 	if describeWaits(waits) != describeWaits(f.waits) {
-		c.touch(j)
+		c.markChanged(j)
 	}
 	f.waits = waits
 }
 
 // unreachable returns the failure of a job whose readers get nothing. It also names the readers that were set aside.
 func (c *Core) unreachable(j *job) *model.Failure {
-	links := slices.DeleteFunc(slices.Clone(j.fetches.links), func(l *link) bool { return !l.silent() && !l.left })
+	links := slices.DeleteFunc(slices.Clone(j.fetches.links), func(l *link) bool { return !l.silent() && !l.abandoned })
 	return model.Failf(model.ReasonFetchFailed, "no map output has arrived for %v: %s; %s",
-		c.now.Sub(j.fetches.improved).Truncate(time.Second), describeWaits(waitsOf(links)), reachAdvice)
+		c.now.Sub(j.fetches.lastProgress).Truncate(time.Second), describeWaits(waitsOf(links)), reachAdvice)
 }
 
 // whyTroubled returns why a living executor is set aside, or which executors wait for it; "" if neither applies.

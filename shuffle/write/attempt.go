@@ -47,7 +47,7 @@ func newAttempt(c Config, rules pages.Rules) (*attempt, error) {
 	if a.keyValue, err = filemeta.Output(&c.Conf, a.out); err != nil {
 		return nil, err
 	}
-	if err := a.assigner(len(inputs)); err != nil {
+	if err := a.initAssigner(len(inputs)); err != nil {
 		return nil, err
 	}
 	codec, err := page.ParseCodec(c.Conf.Codec)

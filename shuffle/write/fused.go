@@ -35,7 +35,7 @@ func Fuse(ctx context.Context, c Config) (model.WriteOutput, error) {
 	var to destination = d
 	var files outputFiles = d
 	if a.Conf.Partitioning.Parts > 0 {
-		to, files = newParted(d), nil
+		to, files = newBucketWriter(d), nil
 	}
 	m, err := newMapper(a, files)
 	if err != nil {
@@ -101,24 +101,24 @@ func (d *fused) resumes() bool { return d.w.Resumes() }
 
 func (d *fused) takeOver(key model.PartitionKey) (int64, error) { return d.w.TakeOver(key) }
 
-func (d *fused) relieve(ctx context.Context) error {
+func (d *fused) freeMemory(ctx context.Context) error {
 	defer d.shrink()
-	if err := d.handOver(ctx); err != nil {
+	if err := d.passFullGroups(ctx); err != nil {
 		return err
 	}
-	if d.held() > d.MemoryBytes/2 && d.SmallGroups {
-		if err := d.endGroups(ctx); err != nil {
+	if d.usedBytes() > d.MemoryBytes/2 && d.SmallGroups {
+		if err := d.writeSmallGroups(ctx); err != nil {
 			return err
 		}
 	}
-	if d.held() <= d.MemoryBytes/2 {
+	if d.usedBytes() <= d.MemoryBytes/2 {
 		return nil
 	}
 	return d.spill(ctx)
 }
 
-// held is the memory of the page store and of open row groups.
-func (d *fused) held() int64 { return d.pages.Bytes() + d.openBytes() }
+// usedBytes is the memory of the page store and of open row groups.
+func (d *fused) usedBytes() int64 { return d.pages.Bytes() + d.openBytes() }
 
 // writePartition writes a row group that seems to be a whole partition. If more rows follow, they are written to
 // another file.
@@ -134,20 +134,20 @@ func (d *fused) writePartition(id uint32, b *block.Piece) error {
 	return p.EndFile()
 }
 
-// handOver passes every full row group to the sink.
-func (d *fused) handOver(ctx context.Context) error {
+// passFullGroups passes every full row group to the sink.
+func (d *fused) passFullGroups(ctx context.Context) error {
 	var ready []uint32
 	for _, id := range d.pages.Partitions() {
-		if d.sealed[id] == 0 && !d.pages.Partition(id).Overlaps() && d.fills(id, 0, d.writing[id]) && d.open(id) {
+		if d.sealed[id] == 0 && !d.pages.Partition(id).Overlaps() && d.fillsGroup(id, 0, d.writing[id]) && d.openFile(id) {
 			ready = append(ready, id)
 		}
 	}
-	return d.pass(ctx, ready,
-		func(p *sink.Partition, id uint32, piece int) bool { return p.Bytes() > 0 || d.fills(id, piece, p) }, nil)
+	return d.passPieces(ctx, ready,
+		func(p *sink.Partition, id uint32, piece int) bool { return p.Bytes() > 0 || d.fillsGroup(id, piece, p) }, nil)
 }
 
-// open gives a partition an open file, unless there are too many. It reports whether the partition has one.
-func (d *fused) open(id uint32) bool {
+// openFile gives a partition an open file, unless there are too many. It reports whether the partition has one.
+func (d *fused) openFile(id uint32) bool {
 	switch {
 	case d.writing[id] != nil:
 		return true
@@ -162,44 +162,44 @@ func (d *fused) open(id uint32) bool {
 	return true
 }
 
-// With Config.SmallGroups a row group has at least 1/smallGroup of the target size. Smaller ones cost too much: every
-// row group has dictionaries of its own, and readers skip and read row groups as a whole.
-const smallGroup = 4
+// With Config.SmallGroups a row group has at least 1/smallGroupShare of the target size. Smaller ones cost too much:
+// every row group has dictionaries of its own, and readers skip and read row groups as a whole.
+const smallGroupShare = 4
 
-// endGroups writes the partitions that are large enough for a row group, although it will be smaller than others. That
-// takes half the work of writing the same pages to scratch files and reading them again.
-func (d *fused) endGroups(ctx context.Context) error {
+// writeSmallGroups writes the partitions that are large enough for a row group, although it will be smaller than
+// others. That takes half the work of writing the same pages to scratch files and reading them again.
+func (d *fused) writeSmallGroups(ctx context.Context) error {
 	var ids []uint32
 	for _, id := range d.pages.Partitions() {
 		held := d.pages.Partition(id)
 		if d.sealed[id] > 0 || held.Shared() || held.Overlaps() || held.Away() > 0 ||
-			held.Memory() < d.Conf.RowGroupBytes/smallGroup {
+			held.Memory() < d.Conf.RowGroupBytes/smallGroupShare {
 			continue
 		}
-		if d.open(id) {
+		if d.openFile(id) {
 			ids = append(ids, id)
 		}
 	}
 	if err := d.pages.Close(ctx, ids); err != nil {
 		return err
 	}
-	err := d.pass(ctx, ids, func(*sink.Partition, uint32, int) bool { return true }, (*sink.Partition).EndGroup)
+	err := d.passPieces(ctx, ids, func(*sink.Partition, uint32, int) bool { return true }, (*sink.Partition).EndGroup)
 	for _, id := range ids {
 		d.pages.Partition(id).Recount()
 	}
 	return err
 }
 
-// pass passes the pieces of the ready partitions to the sink, in order, as long as takes accepts them. end, if not nil,
-// is called after the last piece of a partition.
-func (d *fused) pass(ctx context.Context, ready []uint32, takes func(p *sink.Partition, id uint32, piece int) bool,
-	end func(*sink.Partition) error) error {
+// passPieces passes the pieces of the ready partitions to the sink, in order, as long as takes accepts them. end, if
+// not nil, is called after the last piece of a partition.
+func (d *fused) passPieces(ctx context.Context, ready []uint32,
+	takes func(p *sink.Partition, id uint32, piece int) bool, end func(*sink.Partition) error) error {
 	if len(ready) == 0 {
 		return nil
 	}
 	defer d.Meter.Enter(d.Meter.Enter(resources.Writing))
 	taken := make([]int, len(ready))
-	writing := make(chan struct{}, d.writers(ready))
+	writing := make(chan struct{}, d.concurrentWriters(ready))
 	err := parallel.EachCrew(ctx, d.Threads, len(ready), func(i int, crew *parallel.Crew) error {
 		crew.Enter(writing)
 		defer func() { <-writing }()
@@ -226,9 +226,9 @@ func (d *fused) pass(ctx context.Context, ready []uint32, takes func(p *sink.Par
 	return nil
 }
 
-// fills reports whether the pieces of a partition, beginning with piece from, fill a row group together with those that
-// the sink has. It applies the rule of the sink: a row group closes at the cut nearest to its target size.
-func (d *fused) fills(id uint32, from int, p *sink.Partition) bool {
+// fillsGroup reports whether the pieces of a partition, beginning with piece from, fill a row group together with those
+// that the sink has. It applies the rule of the sink: a row group closes at the cut nearest to its target size.
+func (d *fused) fillsGroup(id uint32, from int, p *sink.Partition) bool {
 	size, last := int64(0), int64(0)
 	if p != nil {
 		size = p.Bytes()
@@ -284,13 +284,13 @@ const earlyPageBytes = 32 << 10
 func (d *fused) spill(ctx context.Context) error {
 	d.spills++
 	enough := d.MemoryBytes / 8 * 3
-	if err := d.pages.PageOut(ctx); err != nil || d.held() <= enough {
+	if err := d.pages.PageOut(ctx); err != nil || d.usedBytes() <= enough {
 		return err
 	}
 	if err := d.pages.CloseFrom(ctx, earlyPageBytes); err != nil {
 		return err
 	}
-	if err := d.pages.PageOut(ctx); err != nil || d.held() <= enough {
+	if err := d.pages.PageOut(ctx); err != nil || d.usedBytes() <= enough {
 		return err
 	}
 	return d.sealLargest(ctx)
@@ -320,7 +320,7 @@ func (d *fused) sealLargest(ctx context.Context) error {
 	slices.SortFunc(all, func(a, b candidate) int {
 		return cmp.Or(cmp.Compare(a.class, b.class), cmp.Compare(b.bytes, a.bytes), cmp.Compare(a.id, b.id))
 	})
-	held := d.held()
+	held := d.usedBytes()
 	var ids, closed []uint32
 	for _, c := range all {
 		if held <= d.MemoryBytes/4 {
@@ -357,9 +357,9 @@ func (d *fused) size(id uint32) int64 {
 	return p.Memory() + p.Away() + d.sealed[id]
 }
 
-// writers is how many of some partitions are assembled at the same time. Each may need memory for one row group of
-// finished pages and the same amount for open pages, in addition to the page store.
-func (d *fused) writers(ids []uint32) int {
+// concurrentWriters is how many of some partitions are assembled at the same time. Each may need memory for one row
+// group of finished pages and the same amount for open pages, in addition to the page store.
+func (d *fused) concurrentWriters(ids []uint32) int {
 	each := int64(1)
 	for _, id := range ids {
 		each = max(each, d.size(id))
@@ -379,16 +379,16 @@ func (d *fused) finish(ctx context.Context) (err error) {
 	}
 	d.Meter.Enter(resources.Writing)
 	ids := d.remaining()
-	byKey(ids, d.key)
-	back := d.spilled()
+	sortByKey(ids, d.key)
+	spillReader := d.newSpills()
 	// While the partitions of one group are written, the pages of the next group are closed.
 	var group, next []uint32
 	for err == nil && len(group)+len(ids) > 0 {
 		next, ids = d.nextGroup(ids)
-		if err = back.open(d.sealer, group); err != nil {
+		if err = spillReader.open(d.sealer, group); err != nil {
 			break
 		}
-		err = d.closeAndWrite(ctx, next, group, back)
+		err = d.closeAndWrite(ctx, next, group, spillReader)
 		for _, id := range group {
 			p := d.pages.Partition(id)
 			p.Drop(p.NumPieces())
@@ -399,16 +399,16 @@ func (d *fused) finish(ctx context.Context) (err error) {
 		d.shrink()
 		group = next
 	}
-	return d.end(back, err)
+	return d.removeScratch(spillReader, err)
 }
 
-// end removes the scratch files, after all rows were written or writing has failed with err.
-func (d *fused) end(back *spills, err error) error {
-	d.counters = back.counters()
+// removeScratch removes the scratch files, after all rows were written or writing has failed with err.
+func (d *fused) removeScratch(spillReader *spills, err error) error {
+	d.counters = spillReader.counters()
 	read := d.pages.ReadBack()
 	d.counters.LocalBytes += read.LocalBytes
 	d.counters.Refetches += read.Refetches
-	err = errors.Join(err, back.close(), d.pages.RemoveFiles())
+	err = errors.Join(err, spillReader.close(), d.pages.RemoveFiles())
 	noScratchFiles := d.spills == 0 && d.mergers.next.Load() == 0
 	if err != nil || noScratchFiles {
 		return err
@@ -418,11 +418,11 @@ func (d *fused) end(back *spills, err error) error {
 
 // closeAndWrite closes the open chunks of the partitions in ids, and writes the partitions in closed. It begins with
 // the largest, because a large partition at the end would leave the other threads idle.
-func (d *fused) closeAndWrite(ctx context.Context, ids, closed []uint32, back *spills) error {
+func (d *fused) closeAndWrite(ctx context.Context, ids, closed []uint32, spillReader *spills) error {
 	closing := d.pages.Closing(ids)
 	largest := slices.Clone(closed)
 	slices.SortStableFunc(largest, func(a, b uint32) int { return cmp.Compare(d.size(b), d.size(a)) })
-	writing := make(chan struct{}, d.writers(closed))
+	writing := make(chan struct{}, d.concurrentWriters(closed))
 	before := min(cap(writing), len(largest)) // position of the units of work that close chunks
 	return parallel.EachCrew(ctx, d.Threads, len(closing)+len(largest), func(i int, crew *parallel.Crew) error {
 		if i >= before && i < before+len(closing) {
@@ -433,7 +433,7 @@ func (d *fused) closeAndWrite(ctx context.Context, ids, closed []uint32, back *s
 		}
 		crew.Enter(writing)
 		defer func() { <-writing }()
-		return d.complete(ctx, crew, largest[i], back)
+		return d.completePartition(ctx, crew, largest[i], spillReader)
 	})
 }
 
@@ -454,7 +454,7 @@ func (d *fused) nextGroup(ids []uint32) (group, rest []uint32) {
 		size += p.Memory() + p.ClosedMemory()
 		n++
 	}
-	n = d.openable(ids[:n])
+	n = d.numOpenable(ids[:n])
 	return ids[:n], ids[n:]
 }
 
@@ -474,23 +474,23 @@ func (d *fused) remaining() []uint32 {
 	return slices.Compact(ids)
 }
 
-// complete writes the remaining pieces of a partition and closes its last file.
-func (d *fused) complete(ctx context.Context, crew *parallel.Crew, id uint32, back *spills) error {
+// completePartition writes the remaining pieces of a partition and closes its last file.
+func (d *fused) completePartition(ctx context.Context, crew *parallel.Crew, id uint32, spillReader *spills) error {
 	held := d.pages.Partition(id)
 	if held.Shared() {
-		return d.separate(ctx, crew, id, back)
+		return d.splitShared(ctx, crew, id, spillReader)
 	}
 	p := cmp.Or(d.writing[id], d.ended[id])
 	if p == nil {
 		p = d.w.Partition(d.key(id))
 	}
 	if held.Overlaps() {
-		return errors.Join(d.merge(ctx, crew, id, p, back), p.Close())
+		return errors.Join(d.merge(ctx, crew, id, p, spillReader), p.Close())
 	}
 	p.Share(crew)
 	key := d.key(id)
 	left := d.sealer.counts[id].rows + held.ClosedRows()
-	err := back.each(ctx, key, func(piece sink.Piece) error {
+	err := spillReader.each(ctx, key, func(piece sink.Piece) error {
 		piece.Left = left
 		left -= piece.Rows
 		return p.Append(piece)

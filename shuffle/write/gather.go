@@ -21,10 +21,10 @@ func (m *mapper) gather(ctx context.Context, r *run) error {
 			r.batches[i].maybePure = false
 		}
 	}
-	if err := m.leaveOutDone(r); err != nil {
+	if err := m.skipWrittenRows(r); err != nil {
 		return err
 	}
-	short := !m.fitsWhole(r)
+	lowMemory := !m.allRowsFit(r)
 	m.pages.Begin(pages.Run{
 		Rows: r.rows, Expected: m.expectedRows(r), Bytes: m.partitionBytes(r), Memory: m.MemoryBytes / 2,
 		Shared: func(id uint32) bool { return m.key(id).Shared() },
@@ -36,13 +36,13 @@ func (m *mapper) gather(ctx context.Context, r *run) error {
 			return err
 		}
 	}
-	m.waiting.held.Store(0)
+	m.pausedReaders.held.Store(0)
 	leaves, whole := m.heaviestFirst(r), m.wholePartitions(r)
 	progress := m.progress(r, len(leaves)+len(whole))
 	err := parallel.EachCrew(ctx, m.Threads, len(leaves)+len(whole), func(i int, crew *parallel.Crew) error {
 		var err error
 		if i < len(leaves) {
-			u := leafUnit{mapper: m, leaf: leaves[i], batches: r.batches, sorted: r.sorted, short: short, crew: crew}
+			u := leafUnit{mapper: m, leaf: leaves[i], batches: r.batches, sorted: r.sorted, lowMemory: lowMemory, crew: crew}
 			err = u.run(ctx)
 		} else {
 			err = m.copyPartition(whole[i-len(leaves)], crew)
@@ -82,8 +82,8 @@ func (m *mapper) gather(ctx context.Context, r *run) error {
 	return nil
 }
 
-// leaveOutDone marks the rows that are in files of an earlier attempt. They are read and hashed, but not gathered.
-func (m *mapper) leaveOutDone(r *run) error {
+// skipWrittenRows marks the rows that are in files of an earlier attempt. They are read and hashed, but not gathered.
+func (m *mapper) skipWrittenRows(r *run) error {
 	if !m.resumes() {
 		return nil
 	}
@@ -116,12 +116,12 @@ func (m *mapper) resumes() bool { return m.files != nil && m.files.resumes() }
 // leafUnit processes one leaf of a run.
 type leafUnit struct {
 	*mapper
-	leaf    *leaf
-	batches []batch
-	sorted  *pages.Sorted // nil if rows are appended batch by batch
-	short   bool          // memory is short: nothing is kept that can be read again
-	crew    *parallel.Crew
-	ahead   map[int]*decoded // batches that are being decoded in advance
+	leaf      *leaf
+	batches   []batch
+	sorted    *pages.Sorted // nil if rows are appended batch by batch
+	lowMemory bool          // memory is short: nothing is kept that can be read again
+	crew      *parallel.Crew
+	ahead     map[int]*decoded // batches that are being decoded in advance
 }
 
 // decoded is a batch of a leaf.
@@ -135,10 +135,10 @@ type decoded struct {
 func (u *leafUnit) run(ctx context.Context) error {
 	defer func() {
 		if r := u.leaf.reader; r != nil {
-			if u.short {
-				r.rest()
+			if u.lowMemory {
+				r.releaseBuffers()
 			}
-			u.waiting.keep(r)
+			u.pausedReaders.keep(r)
 		}
 	}()
 	return u.leaf.Gather(u.crew, func(g pages.Gathering) error {
@@ -152,7 +152,7 @@ func (u *leafUnit) run(ctx context.Context) error {
 
 // gather appends one batch after another.
 func (u *leafUnit) gather(ctx context.Context, g pages.Gathering) error {
-	return u.each(ctx, func(b *batch) error { return u.takePure(g, b) },
+	return u.each(ctx, func(b *batch) error { return u.appendPure(g, b) },
 		func(b *batch, v *vector.Vector) error { return g.Append(&b.Grouped, v) })
 }
 
@@ -261,7 +261,7 @@ func (u *leafUnit) lookAhead(k int, reader *leafReader) {
 		}
 		d := &decoded{done: make(chan struct{})}
 		if b.first > 0 {
-			if j > k+1 || reader == nil || !reader.keeps() {
+			if j > k+1 || reader == nil || !reader.keepsValues() {
 				continue
 			}
 			d.reader = reader
@@ -324,26 +324,26 @@ func (m *mapper) heaviestFirst(r *run) []*leaf {
 
 // partitionBytes estimates the size of each partition at the end of the attempt, from its rows until now.
 func (m *mapper) partitionBytes(r *run) []int64 {
-	for i := len(m.partRows); i < m.assign.NumKeys(); i++ {
-		m.partRows = append(m.partRows, 0)
+	for i := len(m.partitionRows); i < m.assign.NumKeys(); i++ {
+		m.partitionRows = append(m.partitionRows, 0)
 	}
 	for i := range r.batches {
 		b := &r.batches[i]
 		if m.sorter != nil { // rows are not grouped
 			for _, id := range b.ids[:b.rows] {
-				m.partRows[id]++
+				m.partitionRows[id]++
 			}
 			continue
 		}
 		start := uint32(0)
 		for _, g := range b.Groups {
-			m.partRows[g.ID] += int64(g.End - start)
+			m.partitionRows[g.ID] += int64(g.End - start)
 			start = g.End
 		}
 	}
 	perRow := float64(r.memory) / float64(r.rows) * max(float64(m.expectedRows(r))/float64(m.inRows+r.rows), 1)
-	bytes := make([]int64, len(m.partRows))
-	for i, n := range m.partRows {
+	bytes := make([]int64, len(m.partitionRows))
+	for i, n := range m.partitionRows {
 		bytes[i] = int64(float64(n) * perRow)
 	}
 	return bytes
@@ -358,9 +358,9 @@ func (m *mapper) expectedRows(r *run) int64 {
 	return 2 * (m.inRows + r.rows)
 }
 
-// fitsWhole reports whether half of the budget is enough for all rows of the attempt, if they are like those of the
+// allRowsFit reports whether half of the budget is enough for all rows of the attempt, if they are like those of the
 // run.
-func (m *mapper) fitsWhole(r *run) bool {
+func (m *mapper) allRowsFit(r *run) bool {
 	return float64(r.memory)/float64(r.rows)*float64(m.expectedRows(r)) <= float64(m.MemoryBytes/2)
 }
 

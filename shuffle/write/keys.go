@@ -82,8 +82,8 @@ func (r *run) full() bool { return r.rows >= r.limit || r.leafBytes >= r.leafLim
 // from a remote file. A higher limit would not be faster.
 const maxHeldBytes = 64 << 20
 
-// heldBytes limits the memory of the row groups of a run.
-func (m *mapper) heldBytes() int64 {
+// heldLimit limits the memory of the row groups of a run.
+func (m *mapper) heldLimit() int64 {
 	if m.queue.decoded && m.sorter != nil {
 		return m.MemoryBytes / 4 // runs must be merged, so there should be few of them
 	}
@@ -94,7 +94,7 @@ func (m *mapper) heldBytes() int64 {
 // in memory anyway.
 func (m *mapper) fits(r *run) bool {
 	inRowGroup := m.queue.group != nil && m.queue.row > 0
-	return r.memory < m.MemoryBytes/4 && (r.held < m.heldBytes() || inRowGroup)
+	return r.memory < m.MemoryBytes/4 && (r.held < m.heldLimit() || inRowGroup)
 }
 
 // readKeys prepares the next run: it reads rows until a limit is reached, and groups every batch by the key columns. A
@@ -113,7 +113,7 @@ func (m *mapper) readKeys(ctx context.Context) (*run, error) {
 			r.limit += int64(m.RunRows)
 			r.leafLimit += sortedLeafBytes
 		}
-		if err := m.queue.fill(ctx, r.limit-r.rows, m.heldBytes()-r.held); err != nil {
+		if err := m.queue.fill(ctx, r.limit-r.rows, m.heldLimit()-r.held); err != nil {
 			return nil, err
 		}
 		first := len(r.batches)
@@ -137,7 +137,7 @@ func (m *mapper) planBatches(r *run) bool {
 		}
 		rowBytes := max(g.rowBytes, m.pages.RowBytes()) + keyCopies*m.Conf.KeyBytes
 		limit := min(int64(m.BatchRows), r.limit-r.rows,
-			max(min(m.MemoryBytes/16/rowBytes, batchBytes/g.leafBytes), m.leastBatchRows()))
+			max(min(m.MemoryBytes/16/rowBytes, batchBytes/g.leafBytes), m.minRowsOfBatch()))
 		maybePure := m.queue.row == 0 && m.maybePure(g)
 		if maybePure {
 			limit, rowBytes = g.Rows, g.Bytes/g.Rows+1 // it is not decompressed
@@ -164,8 +164,8 @@ func (m *mapper) planBatches(r *run) bool {
 	return len(r.batches) > before
 }
 
-// leastBatchRows returns minBatchRows, or fewer rows if their keys would be larger than batchBytes.
-func (m *mapper) leastBatchRows() int64 {
+// minRowsOfBatch returns minBatchRows, or fewer rows if their keys would be larger than batchBytes.
+func (m *mapper) minRowsOfBatch() int64 {
 	return min(minBatchRows, batchBytes/max(m.Conf.KeyBytes, 1)+1)
 }
 
@@ -282,7 +282,7 @@ func (m *mapper) assignBatch(b *batch) error {
 	}
 	b.paths = m.assign.Paths()
 	if b.paths != nil {
-		if err := m.share(); err != nil {
+		if err := m.enableSharing(); err != nil {
 			return err
 		}
 		m.sorter.readShared(b, g.keys.leaves)

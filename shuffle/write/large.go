@@ -20,14 +20,14 @@ import (
 // Pieces whose rows have one key are passed on unchanged.
 
 // isLarge reports whether a bucket does not fit into memory, and is merged.
-func (d *parted) isLarge(id uint32) bool {
+func (d *bucketWriter) isLarge(id uint32) bool {
 	return d.Conf.Partitioning.Kind != model.PartitionShuffled &&
 		bucketCopies*max(d.size(id), d.widest[id]+d.pages.Partition(id).Widest(), d.keyBytes(id)) > d.MemoryBytes
 }
 
 // merge writes the rows of a large bucket. All of its pages must be in files, so that they can be loaded twice.
-func (d *parted) merge(ctx context.Context, crew *parallel.Crew, id uint32, back *spills) (err error) {
-	sorted := &sortedFile{parted: d}
+func (d *bucketWriter) merge(ctx context.Context, crew *parallel.Crew, id uint32, spillReader *spills) (err error) {
+	sorted := &sortedFile{bucketWriter: d}
 	defer func() { err = errors.Join(err, sorted.close()) }()
 	a, err := arrange.New(&d.Conf, d.out, d.encoding, &d.collected)
 	if err != nil {
@@ -35,7 +35,7 @@ func (d *parted) merge(ctx context.Context, crew *parallel.Crew, id uint32, back
 	}
 	key := d.key(id)
 	var pieces []merge.Piece
-	for _, load := range d.loads(id, back) {
+	for _, load := range d.pieceLoaders(id, spillReader) {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
@@ -70,7 +70,7 @@ func (d *parted) merge(ctx context.Context, crew *parallel.Crew, id uint32, back
 
 // sortedFile is a scratch file with pieces that were sorted one by one.
 type sortedFile struct {
-	*parted
+	*bucketWriter
 	w      *store.Writer // nil before the first piece
 	buf    []byte
 	seg    model.Segment

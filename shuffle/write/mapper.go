@@ -18,8 +18,8 @@ import (
 
 // destination writes the rows of the page store.
 type destination interface {
-	// relieve is called after every run except the last one. It writes or spills pieces to keep the page store small.
-	relieve(ctx context.Context) error
+	// freeMemory is called after every run except the last one. It writes or spills pieces to keep the page store small.
+	freeMemory(ctx context.Context) error
 	// finish writes all remaining rows, after the last run.
 	finish(ctx context.Context) error
 	// abort removes everything that was written. It may also be called after finish.
@@ -54,13 +54,13 @@ type mapper struct {
 	keys    []int
 	numKeys int
 	// sorter is nil until rows need an order.
-	sorter    *sorter
-	waiting   waiting
-	collected parallel.Spares[block.Collected] // memory for the rows of one leaf
-	leaves    []*leaf                          // of the output
-	batches   []batch                          // their buffers are used again in every run
+	sorter        *sorter
+	pausedReaders pausedReaders
+	collected     parallel.Spares[block.Collected] // memory for the rows of one leaf
+	leaves        []*leaf                          // of the output
+	batches       []batch                          // their buffers are used again in every run
 
-	partRows []int64 // rows by partition id
+	partitionRows []int64 // rows by partition id
 	// done has, by partition id, the number of further rows to leave out because files of an earlier attempt contain them.
 	done            []int64
 	inRows, inBytes int64
@@ -77,9 +77,9 @@ type leaf struct {
 func newMapper(a *attempt, files outputFiles) (*mapper, error) {
 	m := &mapper{
 		attempt: a, files: files,
-		queue:   queue{source: a.Source, meter: a.Meter, leaves: a.in.NumColumns()},
-		readers: &readers{most: a.Threads * (maxAhead + 1)},
-		waiting: waiting{limit: a.MemoryBytes / waitingShare},
+		queue:         queue{source: a.Source, meter: a.Meter, leaves: a.in.NumColumns()},
+		readers:       &readers{maxIdle: a.Threads * (maxAhead + 1)},
+		pausedReaders: pausedReaders{limit: a.MemoryBytes / pausedShare},
 	}
 	for _, l := range a.pages.Leaves() {
 		m.leaves = append(m.leaves, &leaf{Leaf: l, input: slices.Index(a.outputs, len(m.leaves))})
@@ -96,17 +96,17 @@ func newMapper(a *attempt, files outputFiles) (*mapper, error) {
 		}
 	}
 	if a.Conf.SortsRuns() {
-		err = m.sort()
+		err = m.enableSorting()
 	}
 	// If sharing began later, the first run could copy row groups, and the cuts of a value would depend on the memory.
 	if err == nil && a.Conf.Partitioning.TwoLevels {
-		err = m.share()
+		err = m.enableSharing()
 	}
 	return m, err
 }
 
-// sort prepares for sorting the rows of each run.
-func (m *mapper) sort() error {
+// enableSorting prepares for sorting the rows of each run.
+func (m *mapper) enableSorting() error {
 	keyer, err := order.NewKeyer(m.in, m.Conf.SortBy)
 	if err != nil {
 		return err
@@ -161,7 +161,7 @@ func (m *mapper) mapAll(ctx context.Context, d destination) (err error) {
 			return nil
 		}
 		if m.queue.background { // the next run is loaded while this one is gathered
-			if err := m.queue.fill(ctx, int64(m.RunRows), m.heldBytes()); err != nil {
+			if err := m.queue.fill(ctx, int64(m.RunRows), m.heldLimit()); err != nil {
 				return err
 			}
 		}
@@ -174,7 +174,7 @@ func (m *mapper) mapAll(ctx context.Context, d destination) (err error) {
 		if m.queue.atEnd() {
 			continue
 		}
-		if err := d.relieve(ctx); err != nil {
+		if err := d.freeMemory(ctx); err != nil {
 			return err
 		}
 	}

@@ -105,7 +105,7 @@ func (m *mapper) mergedRows(r *run) int64 {
 // need their share of the budget in addition to the page store, and encoders for each leaf.
 func (d *fused) makeRoomForMerges(ctx context.Context) error {
 	overlaps := func(id uint32) bool { return d.pages.Partition(id).Overlaps() }
-	if d.spills == 0 || d.held() <= d.MemoryBytes/2 || !slices.ContainsFunc(d.pages.Partitions(), overlaps) {
+	if d.spills == 0 || d.usedBytes() <= d.MemoryBytes/2 || !slices.ContainsFunc(d.pages.Partitions(), overlaps) {
 		return nil
 	}
 	defer d.shrink()
@@ -113,8 +113,9 @@ func (d *fused) makeRoomForMerges(ctx context.Context) error {
 }
 
 // merge merges the pieces of a partition, in memory and spilled, and passes them to the sink.
-func (d *fused) merge(ctx context.Context, crew *parallel.Crew, id uint32, p *sink.Partition, back *spills) error {
-	pieces := d.sortedPieces(id, back)
+func (d *fused) merge(ctx context.Context, crew *parallel.Crew, id uint32, p *sink.Partition,
+	spillReader *spills) error {
+	pieces := d.sortedPieces(id, spillReader)
 	left := merge.Rows(pieces)
 	return d.withMerger(crew, false, pieces, func(m *merge.Merger) error {
 		return m.Merge(ctx, crew, pieces, func(_ string, b *block.Piece, release func()) error {
@@ -124,8 +125,8 @@ func (d *fused) merge(ctx context.Context, crew *parallel.Crew, id uint32, p *si
 	})
 }
 
-// separate passes the values of a shared partition to the sink, each as a partition of its own.
-func (d *fused) separate(ctx context.Context, crew *parallel.Crew, id uint32, back *spills) error {
+// splitShared passes the values of a shared partition to the sink, each as a partition of its own.
+func (d *fused) splitShared(ctx context.Context, crew *parallel.Crew, id uint32, spillReader *spills) error {
 	var p *sink.Partition
 	var text string // of the key of p
 	end := func() error {
@@ -136,7 +137,7 @@ func (d *fused) separate(ctx context.Context, crew *parallel.Crew, id uint32, ba
 		p = nil
 		return last.Close()
 	}
-	pieces := d.sortedPieces(id, back)
+	pieces := d.sortedPieces(id, spillReader)
 	err := d.withMerger(crew, true, pieces, func(m *merge.Merger) error {
 		return m.Merge(ctx, crew, pieces, func(path string, b *block.Piece, release func()) error {
 			if path != text {
@@ -163,8 +164,8 @@ func (d *fused) separate(ctx context.Context, crew *parallel.Crew, id uint32, ba
 }
 
 // sortedPieces returns the pieces of a partition whose rows are sorted.
-func (d *fused) sortedPieces(id uint32, back *spills) []merge.Piece {
-	pieces, held := back.pieces(d.key(id)), d.pages.Partition(id)
+func (d *fused) sortedPieces(id uint32, spillReader *spills) []merge.Piece {
+	pieces, held := spillReader.pieces(d.key(id)), d.pages.Partition(id)
 	for i := range held.NumPieces() {
 		pieces = append(pieces, merge.Piece{
 			Span: held.Span(i), Rows: held.PieceRows(i), Bytes: merge.Decoded(held.PieceSize(i)),

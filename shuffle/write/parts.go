@@ -15,10 +15,10 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/sink"
 )
 
-// parted writes partitions that consist of several buckets, each small enough to be put into order in memory; see
+// bucketWriter writes partitions that consist of several buckets, each small enough to be put into order in memory; see
 // model.Partitioning.Parts. During mapping it only seals segments. At the end it loads one bucket after another,
 // arranges its rows, and writes them. Several buckets are arranged at the same time, and written in their order.
-type parted struct {
+type bucketWriter struct {
 	*fused
 	arrangers parallel.Spares[arrange.Arranger]
 	collected parallel.Spares[block.Collected]
@@ -33,8 +33,8 @@ type parted struct {
 // maxSealedFiles limits the segments of one spill. All segments are open at the end.
 const maxSealedFiles = 4
 
-func newParted(f *fused) *parted {
-	d := &parted{fused: f, widest: map[uint32]int64{}}
+func newBucketWriter(f *fused) *bucketWriter {
+	d := &bucketWriter{fused: f, widest: map[uint32]int64{}}
 	d.sealer.files = min(d.Threads, maxSealedFiles)
 	d.sealer.closed = func(id uint32, p pages.Partition) {
 		d.widest[id] += p.Widest()
@@ -45,9 +45,9 @@ func newParted(f *fused) *parted {
 	return d
 }
 
-// relieve seals all buckets. Unlike pages in files, a segment needs no memory for each page, and is read from its
+// freeMemory seals all buckets. Unlike pages in files, a segment needs no memory for each page, and is read from its
 // beginning to its end.
-func (d *parted) relieve(ctx context.Context) error {
+func (d *bucketWriter) freeMemory(ctx context.Context) error {
 	defer d.shrink()
 	if d.pages.Bytes() <= d.MemoryBytes/2 {
 		return nil
@@ -56,10 +56,10 @@ func (d *parted) relieve(ctx context.Context) error {
 	return d.sealer.sealAll(ctx, d.pages.Partitions())
 }
 
-func (d *parted) finish(ctx context.Context) error {
+func (d *bucketWriter) finish(ctx context.Context) error {
 	d.Meter.Enter(resources.Writing)
 	ids := d.remaining()
-	byKey(ids, d.key)
+	sortByKey(ids, d.key)
 	if err := d.pages.Close(ctx, d.pages.Partitions()); err != nil {
 		return err
 	}
@@ -74,25 +74,25 @@ func (d *parted) finish(ctx context.Context) error {
 		err = d.pages.PageOut(ctx)
 		d.spills++
 	}
-	back := d.spilled()
+	spillReader := d.newSpills()
 	for err == nil && len(ids) > 0 {
-		n := d.openable(ids)
-		if err = back.open(d.sealer, ids[:n]); err == nil {
-			err = d.writeAll(ctx, ids[:n], back)
+		n := d.numOpenable(ids)
+		if err = spillReader.open(d.sealer, ids[:n]); err == nil {
+			err = d.writeAll(ctx, ids[:n], spillReader)
 		}
 		ids = ids[n:]
 	}
 	if err == nil && d.partition != nil {
 		err = d.partition.Close()
 	}
-	return d.end(back, err)
+	return d.removeScratch(spillReader, err)
 }
 
 // writeAll arranges and writes the buckets. ids are in their order.
-func (d *parted) writeAll(ctx context.Context, ids []uint32, back *spills) error {
+func (d *bucketWriter) writeAll(ctx context.Context, ids []uint32, spillReader *spills) error {
 	var next atomic.Int64
 	var failed atomic.Bool
-	slots := make(chan struct{}, d.atOnce(ids))
+	slots := make(chan struct{}, d.concurrentBuckets(ids))
 	turns := make([]chan struct{}, len(ids)+1) // turns[i] blocks bucket i until all buckets before it are written
 	for i := range turns {
 		turns[i] = make(chan struct{}, 1)
@@ -109,7 +109,7 @@ func (d *parted) writeAll(ctx context.Context, ids []uint32, back *spills) error
 		var pieces []*block.Piece
 		var recycle func(*block.Piece)
 		if !large {
-			pieces, recycle, err = d.arrange(ctx, crew, ids[i], back)
+			pieces, recycle, err = d.arrange(ctx, crew, ids[i], spillReader)
 		}
 		crew.Enter(turns[i])
 		if err != nil || failed.Load() {
@@ -120,13 +120,13 @@ func (d *parted) writeAll(ctx context.Context, ids []uint32, back *spills) error
 			return err
 		}
 		if large {
-			err = d.merge(ctx, crew, ids[i], back)
+			err = d.merge(ctx, crew, ids[i], spillReader)
 		} else {
 			err = d.write(crew, d.key(ids[i]), pieces, recycle)
 		}
 		failed.Store(err != nil)
 		if d.Uncached {
-			back.discard(d.key(ids[i]))
+			spillReader.discard(d.key(ids[i]))
 		}
 		d.shrink()
 		return err
@@ -134,18 +134,18 @@ func (d *parted) writeAll(ctx context.Context, ids []uint32, back *spills) error
 }
 
 // bucketRows returns the number of rows of a closed bucket.
-func (d *parted) bucketRows(id uint32) int64 {
+func (d *bucketWriter) bucketRows(id uint32) int64 {
 	return d.sealer.counts[id].rows + d.pages.Partition(id).ClosedRows()
 }
 
 // keyBytes estimates the size of the keys of a closed bucket, if they are long.
-func (d *parted) keyBytes(id uint32) int64 { return d.bucketRows(id) * d.Conf.KeyBytes }
+func (d *bucketWriter) keyBytes(id uint32) int64 { return d.bucketRows(id) * d.Conf.KeyBytes }
 
 // bucketCopies is the number of copies of a bucket in memory while it is arranged: stored, decoded, and encoded again.
 const bucketCopies = 3
 
-// atOnce is how many buckets are arranged at the same time.
-func (d *parted) atOnce(ids []uint32) int {
+// concurrentBuckets is how many buckets are arranged at the same time.
+func (d *bucketWriter) concurrentBuckets(ids []uint32) int {
 	largest := int64(1)
 	for _, id := range ids {
 		largest = max(largest, d.size(id)+d.keyBytes(id))
@@ -155,8 +155,8 @@ func (d *parted) atOnce(ids []uint32) int {
 }
 
 // arrange returns the rows of a bucket in their order, and the function that releases a piece.
-func (d *parted) arrange(ctx context.Context, crew *parallel.Crew, id uint32,
-	back *spills) (pieces []*block.Piece, recycle func(*block.Piece), err error) {
+func (d *bucketWriter) arrange(ctx context.Context, crew *parallel.Crew, id uint32,
+	spillReader *spills) (pieces []*block.Piece, recycle func(*block.Piece), err error) {
 	a, err := d.arranger()
 	if err != nil {
 		return nil, nil, err
@@ -169,7 +169,7 @@ func (d *parted) arrange(ctx context.Context, crew *parallel.Crew, id uint32,
 			release()
 		}
 	}()
-	for _, load := range d.loads(id, back) {
+	for _, load := range d.pieceLoaders(id, spillReader) {
 		if ctx.Err() != nil {
 			return nil, nil, context.Cause(ctx)
 		}
@@ -184,18 +184,18 @@ func (d *parted) arrange(ctx context.Context, crew *parallel.Crew, id uint32,
 }
 
 // arranger returns an arranger that is not in use.
-func (d *parted) arranger() (*arrange.Arranger, error) {
+func (d *bucketWriter) arranger() (*arrange.Arranger, error) {
 	if a := d.arrangers.Get(); a != nil {
 		return a, nil
 	}
 	return arrange.New(&d.Conf, d.out, d.encoding, &d.collected)
 }
 
-// loads returns the functions that load the pieces of a bucket, in the order of the input.
-func (d *parted) loads(id uint32, back *spills) (all []func() (*block.Piece, func(), error)) {
-	for _, e := range back.partitions[d.key(id)] {
+// pieceLoaders returns the functions that load the pieces of a bucket, in the order of the input.
+func (d *bucketWriter) pieceLoaders(id uint32, spillReader *spills) (all []func() (*block.Piece, func(), error)) {
+	for _, e := range spillReader.partitions[d.key(id)] {
 		all = append(all, func() (*block.Piece, func(), error) {
-			p, err := back.read(e)
+			p, err := spillReader.read(e)
 			return p.Piece, p.Release, err
 		})
 	}
@@ -206,7 +206,7 @@ func (d *parted) loads(id uint32, back *spills) (all []func() (*block.Piece, fun
 }
 
 // write passes the pieces of a bucket to the sink.
-func (d *parted) write(crew *parallel.Crew, key model.PartitionKey, pieces []*block.Piece,
+func (d *bucketWriter) write(crew *parallel.Crew, key model.PartitionKey, pieces []*block.Piece,
 	recycle func(*block.Piece)) error {
 	number := d.Conf.Partitioning.PartitionOf(key.Bucket)
 	if d.partition != nil && number != d.number {

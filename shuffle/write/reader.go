@@ -23,37 +23,37 @@ type leafReader struct {
 	group *rowGroup
 }
 
-// keeps reports whether vec remains valid while the next extent is read.
-func (r *leafReader) keeps() bool {
+// keepsValues reports whether vec remains valid while the next extent is read.
+func (r *leafReader) keepsValues() bool {
 	_, ok := r.rd.(*parquet.LeafReader)
 	return ok
 }
 
-// resting is a reader that can release memory between two extents of a row group; see parquet.LeafReader.
-type resting interface {
+// bufferReleaser is a reader that can release memory between two extents of a row group; see parquet.LeafReader.
+type bufferReleaser interface {
 	ReleaseBuffers()
 	ReleaseAll()
 	HeldBytes() int64
 }
 
-// rest releases memory that only decoding needs, until the next run continues in the row group.
-func (r *leafReader) rest() {
-	if rd, ok := r.rd.(resting); ok {
+// releaseBuffers releases memory that only decoding needs, until the next run continues in the row group.
+func (r *leafReader) releaseBuffers() {
+	if rd, ok := r.rd.(bufferReleaser); ok {
 		rd.ReleaseBuffers()
 	}
 }
 
-// waiting limits the memory of readers that pause between two runs in the middle of a row group. Each leaf has such a
-// reader, and its pages may have a megabyte.
-type waiting struct {
+// pausedReaders limits the memory of readers that pause between two runs in the middle of a row group. Each leaf has
+// such a reader, and its pages may have a megabyte.
+type pausedReaders struct {
 	limit int64
 	held  atomic.Int64
 }
 
 // keep lets a reader keep its memory if the limit allows it. Otherwise the reader decodes a page again when it
 // continues.
-func (w *waiting) keep(r *leafReader) {
-	rd, ok := r.rd.(resting)
+func (w *pausedReaders) keep(r *leafReader) {
+	rd, ok := r.rd.(bufferReleaser)
 	if !ok {
 		return
 	}
@@ -66,8 +66,8 @@ func (w *waiting) keep(r *leafReader) {
 
 // readers is a pool of idle readers. They are reused because a decoded row group of one leaf takes megabytes.
 type readers struct {
-	most   int // limits the idle readers; 0 means no limit
-	unused parallel.Spares[leafReader]
+	maxIdle int // limits the idle readers; 0 means no limit
+	unused  parallel.Spares[leafReader]
 }
 
 // get returns a reader for a leaf of the input schema.
@@ -83,7 +83,7 @@ func (p *readers) get(leaf int) *leafReader {
 // put returns a reader to the pool. Its values are not valid afterwards.
 func (p *readers) put(r *leafReader) {
 	r.group = nil
-	p.unused.Put(r, p.most)
+	p.unused.Put(r, p.maxIdle)
 }
 
 // read sets vec to the rows of the extent. The extent must begin its row group, or follow the previous one.

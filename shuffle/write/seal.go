@@ -61,7 +61,7 @@ func (s *sealer) closeSome(ctx context.Context, ids []uint32) (n int, err error)
 // their rows. It sorts ids in the same order. Without partitions it writes nothing. It releases the memory of the
 // pages; the caller must then drop the pieces from the page store.
 func (s *sealer) seal(ctx context.Context, ids []uint32) (err error) {
-	byKey(ids, s.key)
+	sortByKey(ids, s.key)
 	var writers []*store.Writer
 	defer func() {
 		for _, w := range writers {
@@ -150,8 +150,8 @@ func (s *sealer) bytes() (n int64) {
 	return n
 }
 
-// byKey sorts partitions by their keys.
-func byKey(ids []uint32, key func(uint32) model.PartitionKey) {
+// sortByKey sorts partitions by their keys.
+func sortByKey(ids []uint32, key func(uint32) model.PartitionKey) {
 	slices.SortFunc(ids, func(a, b uint32) int { return key(a).Compare(key(b)) })
 }
 

@@ -15,9 +15,9 @@ const (
 	maxGroups  = 1024
 )
 
-// assigner sets attempt.assign for an output with the given number of leaves. In a fused attempt the memory limits the
-// partitions that have pages of their own. In a staged attempt the plan limits them.
-func (a *attempt) assigner(leaves int) (err error) {
+// initAssigner sets attempt.assign for an output with the given number of leaves. In a fused attempt the memory limits
+// the partitions that have pages of their own. In a staged attempt the plan limits them.
+func (a *attempt) initAssigner(leaves int) (err error) {
 	p, own := a.Conf.Partitioning, pages.MaxPartitions(a.MemoryBytes, leaves)
 	if a.rules.AnyCut && len(p.PartitionBy) > 0 && (p.MaxValues == 0 || p.MaxValues > own) {
 		p.MaxValues = own
@@ -34,9 +34,9 @@ const pathInput = -1
 
 func (l *leaf) isPath() bool { return l.input == pathInput }
 
-// share prepares for shared partitions, at the latest when the first row of one occurs: it adds an output leaf for the
-// paths, and a sorter for the rows of each run.
-func (m *mapper) share() (err error) {
+// enableSharing prepares for shared partitions, at the latest when the first row of one occurs: it adds an output leaf
+// for the paths, and a sorter for the rows of each run.
+func (m *mapper) enableSharing() (err error) {
 	if m.sorter == nil {
 		m.sorter = &sorter{}
 	}

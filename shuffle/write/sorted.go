@@ -30,8 +30,8 @@ type sorter struct {
 	// Waiting rows of earlier runs, in the order of their partitions and keys.
 	ids  []uint32
 	keys order.Keys
-	// sure has for each partition the last key that was not above the watermark. No smaller key may follow.
-	sure [][]byte
+	// lastFinalKey has for each partition the last key that was not above the watermark. No smaller key may follow.
+	lastFinalKey [][]byte
 
 	// All rows of a run, beginning with those that have waited.
 	all       []uint32   // partition of each row
@@ -122,8 +122,8 @@ func (s *sorter) arrange(ctx context.Context, threads int, batches []batch, part
 	if err := s.sortAll(ctx, threads, parts); err != nil {
 		return nil, err
 	}
-	for len(s.sure) < len(parts) {
-		s.sure = append(s.sure, nil)
+	for len(s.lastFinalKey) < len(parts) {
+		s.lastFinalKey = append(s.lastFinalKey, nil)
 	}
 	r := &pages.Sorted{Rows: make([]uint32, 0, len(s.order))}
 	for id := range parts {
@@ -133,7 +133,7 @@ func (s *sorter) arrange(ctx context.Context, threads int, batches []batch, part
 		}
 		n, p := len(rows), &parts[id]
 		if p.Shared() {
-			add(r, rows, pages.SortedGroup{ID: uint32(id), Cuts: p.Add(&s.sharedKey, rows, mergedRows), Shared: true})
+			appendGroup(r, rows, pages.SortedGroup{ID: uint32(id), Cuts: p.Add(&s.sharedKey, rows, mergedRows), Shared: true})
 			continue
 		}
 		if s.keyer == nil {
@@ -145,17 +145,17 @@ func (s *sorter) arrange(ctx context.Context, threads int, batches []batch, part
 			if len(rows) == 0 {
 				continue
 			}
-			add(r, rows, pages.SortedGroup{ID: uint32(id), Unsorted: true})
+			appendGroup(r, rows, pages.SortedGroup{ID: uint32(id), Unsorted: true})
 			continue
 		}
 		if watermark != nil {
 			n = s.allKey.UpTo(rows, watermark)
 		}
-		if sure := s.sure[id]; sure != nil && s.allKey.CompareKey(rows[0], sure) < 0 {
+		if lastFinalKey := s.lastFinalKey[id]; lastFinalKey != nil && s.allKey.CompareKey(rows[0], lastFinalKey) < 0 {
 			return nil, s.wrongMinimum(rows[0], batches)
 		}
 		if n > 0 {
-			s.sure[id] = s.allKey.AppendKey(s.sure[id][:0], rows[n-1])
+			s.lastFinalKey[id] = s.allKey.AppendKey(s.lastFinalKey[id][:0], rows[n-1])
 		}
 		if early && n < len(rows) {
 			n = len(rows)
@@ -169,7 +169,7 @@ func (s *sorter) arrange(ctx context.Context, threads int, batches []batch, part
 		if p.Overlaps() {
 			maxRows = mergedRows
 		}
-		add(r, rows[:n], pages.SortedGroup{ID: uint32(id), Cuts: p.Add(&s.allKey, rows[:n], maxRows)})
+		appendGroup(r, rows[:n], pages.SortedGroup{ID: uint32(id), Cuts: p.Add(&s.allKey, rows[:n], maxRows)})
 	}
 	s.keep(r.Wait)
 	return r, nil
@@ -180,7 +180,7 @@ func (s *sorter) sortAll(ctx context.Context, threads int, parts []pages.Order) 
 	bounds := []int{0} // unit of work i sorts the partitions from bounds[i] to bounds[i+1]-1
 	begun := s.starts[0]
 	for id := range parts {
-		if end := s.starts[id+1]; end-begun >= sortedTogether || id == len(parts)-1 {
+		if end := s.starts[id+1]; end-begun >= minSortUnitRows || id == len(parts)-1 {
 			bounds, begun = append(bounds, id+1), end
 		}
 	}
@@ -202,11 +202,11 @@ func (s *sorter) sortAll(ctx context.Context, threads int, parts []pages.Order) 
 	})
 }
 
-// sortedTogether is the least number of rows in a unit of work, because each has a fixed cost.
-const sortedTogether = 8 << 10
+// minSortUnitRows is the least number of rows in a unit of work, because each has a fixed cost.
+const minSortUnitRows = 8 << 10
 
-// add appends the rows of a partition.
-func add(r *pages.Sorted, rows []uint32, g pages.SortedGroup) {
+// appendGroup appends the rows of a partition.
+func appendGroup(r *pages.Sorted, rows []uint32, g pages.SortedGroup) {
 	r.Rows = append(r.Rows, rows...)
 	g.End = len(r.Rows)
 	r.Groups = append(r.Groups, g)

@@ -43,13 +43,13 @@ const (
 	spilledShare = 16
 )
 
-// spilled returns the reader of the segments that were sealed. No partition is open.
-func (d *fused) spilled() *spills {
+// newSpills returns the reader of the segments that were sealed. No partition is open.
+func (d *fused) newSpills() *spills {
 	return &spills{fs: d.FS, attempt: d.Attempt, leaves: parquet.Leaves(d.out), segments: d.sealer.segments}
 }
 
-// openable returns how many of the first partitions can be open together: at least one, if there is one.
-func (d *fused) openable(ids []uint32) int {
+// numOpenable returns how many of the first partitions can be open together: at least one, if there is one.
+func (d *fused) numOpenable(ids []uint32) int {
 	room := d.MemoryBytes / spilledShare / spilledPieceBytes
 	for n, id := range ids {
 		room -= d.sealer.counts[id].pieces

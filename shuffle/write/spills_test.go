@@ -31,22 +31,22 @@ func TestFewSpilledPiecesAreInMemory(t *testing.T) {
 	must(m.queue.close())
 	must(d.sealer.sealAll(t.Context(), d.pages.Partitions()))
 
-	back, ids := d.spilled(), d.remaining()
+	spillReader, ids := d.newSpills(), d.remaining()
 	rows, groups := int64(0), 0
 	for ; len(ids) > 0; groups++ {
 		var group []uint32
 		group, ids = d.nextGroup(ids)
-		must(back.open(d.sealer, group))
+		must(spillReader.open(d.sealer, group))
 		open := int64(0)
-		for key, pieces := range back.partitions {
+		for key, pieces := range spillReader.partitions {
 			open += int64(len(pieces))
-			must(back.each(t.Context(), key, func(p sink.Piece) error {
+			must(spillReader.each(t.Context(), key, func(p sink.Piece) error {
 				rows += p.Rows
 				p.Release()
 				return nil
 			}))
 		}
-		for _, r := range back.readers {
+		for _, r := range spillReader.readers {
 			open += int64(len(r.Entries()))
 		}
 		if open*spilledPieceBytes > d.MemoryBytes/spilledShare {
@@ -56,6 +56,6 @@ func TestFewSpilledPiecesAreInMemory(t *testing.T) {
 	if rows != 60_000 || groups < 2 {
 		t.Errorf("%d rows in %d groups", rows, groups)
 	}
-	must(back.close())
+	must(spillReader.close())
 	must(d.abort(t.Context()))
 }

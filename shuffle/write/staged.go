@@ -37,7 +37,7 @@ type staged struct {
 	spilledBytes int64
 }
 
-func (d *staged) relieve(ctx context.Context) error {
+func (d *staged) freeMemory(ctx context.Context) error {
 	if d.pages.Bytes() <= d.MemoryBytes/2 {
 		return nil
 	}

@@ -21,12 +21,13 @@ import (
 // The footer can only suggest that a row group is pure: its bounds may be shortened, and they do not include NaN. So
 // the key columns are read to verify it. That is cheap, because they are usually a small part of the columns.
 
-// Copied row groups have storedLeast / 3 to storedMost times the target size, and a file has room for storedPerFile of
-// them, so that the file can still end near its own target size. A row group that is a whole partition may be smaller.
+// Copied row groups have minStoredThirds / 3 to maxStoredFactor times the target size, and a file has room for
+// storedPerFile of them, so that the file can still end near its own target size. A row group that is a whole partition
+// may be smaller.
 const (
-	storedLeast   = 2
-	storedMost    = 4
-	storedPerFile = 4
+	minStoredThirds = 2
+	maxStoredFactor = 4
+	storedPerFile   = 4
 )
 
 // storedGroup is a row group whose stored pages can be copied.
@@ -49,8 +50,8 @@ func (m *mapper) maybePure(g *rowGroup) bool {
 	if !ok || !conf.Verbatim || m.sorter != nil || m.resumes() || conf.Spec.MaxRowsPerFile > 0 {
 		return false
 	}
-	tooSmall := size < conf.RowGroupBytes*storedLeast/3 && !g.Alone
-	tooLarge := size > min(conf.RowGroupBytes*storedMost, conf.TargetFileBytes/storedPerFile)
+	tooSmall := size < conf.RowGroupBytes*minStoredThirds/3 && !g.Alone
+	tooLarge := size > min(conf.RowGroupBytes*maxStoredFactor, conf.TargetFileBytes/storedPerFile)
 	if tooSmall || tooLarge {
 		return false
 	}
@@ -76,7 +77,7 @@ func (m *mapper) wholePartitions(r *run) (all []*batch) {
 	}
 	for i := range r.batches {
 		b := &r.batches[i]
-		b.whole = b.pure() && b.group.Alone && m.partRows[b.Groups[0].ID] == int64(b.rows)
+		b.whole = b.pure() && b.group.Alone && m.partitionRows[b.Groups[0].ID] == int64(b.rows)
 		if b.whole {
 			all = append(all, b)
 		}
@@ -102,8 +103,8 @@ func (m *mapper) copyPartition(b *batch, crew *parallel.Crew) error {
 	return m.files.writePartition(b.Groups[0].ID, p)
 }
 
-// takePure adds the rows of a pure batch as a chunk of their own, unless copyPartition writes them.
-func (u *leafUnit) takePure(g pages.Gathering, b *batch) error {
+// appendPure adds the rows of a pure batch as a chunk of their own, unless copyPartition writes them.
+func (u *leafUnit) appendPure(g pages.Gathering, b *batch) error {
 	if b.whole {
 		return nil
 	}
@@ -119,7 +120,7 @@ func (m *mapper) pureChunk(l *leaf, b *batch, crew *parallel.Crew) (block.Chunk,
 	r := m.readers.get(l.input)
 	defer m.readers.put(r)
 	began := time.Now()
-	c, ok, err := m.stored(l, b, r)
+	c, ok, err := m.copyStored(l, b, r)
 	m.Meter.Part(resources.Reading, began)
 	if ok || err != nil {
 		return c, err
@@ -130,8 +131,8 @@ func (m *mapper) pureChunk(l *leaf, b *batch, crew *parallel.Crew) (block.Chunk,
 	return block.EncodeChunk(l.Column(), m.encoding, crew, r.vec)
 }
 
-// stored makes a chunk from the stored pages of a row group. ok is false if they cannot be copied.
-func (m *mapper) stored(l *leaf, b *batch, r *leafReader) (c block.Chunk, ok bool, err error) {
+// copyStored makes a chunk from the stored pages of a row group. ok is false if they cannot be copied.
+func (m *mapper) copyStored(l *leaf, b *batch, r *leafReader) (c block.Chunk, ok bool, err error) {
 	g, ok := b.group.Leaves.(storedGroup)
 	if !ok {
 		return c, false, nil
