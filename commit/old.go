@@ -17,7 +17,8 @@ func Replaced(mode model.Mode, old []plan.OldFile, added []string) []plan.OldFil
 	var certain, perhaps, out []plan.OldFile // the first two contain summaries
 	written := partitionsOf(added)
 	for _, f := range old {
-		replaced := mode == model.ModeOverwrite || mode == model.ModeOverwritePartitions && written.hold(f.Path)
+		inWrittenPartition := mode == model.ModeOverwritePartitions && written.hold(f.Path)
+		replaced := mode == model.ModeOverwrite || inWrittenPartition
 		switch {
 		case IsSummary(f.Path) && replaced:
 			certain = append(certain, f)
@@ -51,7 +52,10 @@ func Late(mode model.Mode, old, now []plan.OldFile, added []string) (plan.OldFil
 	}
 	written := partitionsOf(added)
 	for _, f := range now {
-		if known[f.Path] == f || ours[f.Path] || mode == model.ModeOverwritePartitions && !written.hold(f.Path) {
+		if known[f.Path] == f || ours[f.Path] {
+			continue
+		}
+		if mode == model.ModeOverwritePartitions && !written.hold(f.Path) {
 			continue
 		}
 		return f, true

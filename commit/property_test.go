@@ -231,7 +231,7 @@ func live(rt *rapid.T, d *directory, p *Publication, journal *[]Event, now *time
 		if errors.Is(err, errLost) {
 			return p.Step(*now, Failed{Step: a.Step, Lost: true})
 		}
-		if err != nil || faults && rapid.IntRange(0, 5).Draw(rt, "fail") == 0 {
+		if err != nil || (faults && rapid.IntRange(0, 5).Draw(rt, "fail") == 0) {
 			return p.Step(*now, Failed{Step: a.Step, Retryable: err == nil})
 		}
 		return durable(Done{Step: a.Step, Committed: committed})

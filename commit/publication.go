@@ -215,8 +215,10 @@ func (p *Publication) Step(now time.Time, e Event) (Action, error) {
 func (p *Publication) done(e Done) error {
 	// If a publication is stopped while a step runs, the result of that step arrives later. During replay it arrives
 	// without a request.
-	late := p.Begun && (e.Step == p.forward() || e.Step == Undo && p.Reached == Record)
-	if e.Step == "" || e.Step != p.underway && e.Step != p.Next() && !late {
+	undoesRecord := e.Step == Undo && p.Reached == Record
+	late := p.Begun && (e.Step == p.forward() || undoesRecord)
+	expected := e.Step == p.underway || e.Step == p.Next() || late
+	if e.Step == "" || !expected {
 		return fmt.Errorf("publish step %q is done, but the next one is %q", e.Step, p.Next())
 	}
 	if e.Step == Undo && !e.Committed && !p.Stopping {

@@ -154,10 +154,12 @@ func (h *History) List(ctx context.Context, q Query) (List, error) {
 			l.Damaged = append(l.Damaged, d.damaged...)
 			for i := range d.jobs {
 				s := &d.jobs[i]
-				if q.After != "" && s.Job >= q.After || q.Match != nil && !q.Match(s) {
+				onEarlierPage := q.After != "" && s.Job >= q.After
+				if onEarlierPage || (q.Match != nil && !q.Match(s)) {
 					continue
 				}
-				if l.More = q.Limit > 0 && len(l.Jobs) == q.Limit; l.More {
+				l.More = q.Limit > 0 && len(l.Jobs) == q.Limit
+				if l.More {
 					return l, nil
 				}
 				l.Jobs = append(l.Jobs, *s)
@@ -244,7 +246,8 @@ func (h *History) keep(name string, d *day) {
 	h.days[name] = d
 	n := 0
 	for other, d := range h.days {
-		if n += len(d.jobs); n > maxKept && other != name {
+		n += len(d.jobs)
+		if n > maxKept && other != name {
 			delete(h.days, other)
 		}
 	}

@@ -91,7 +91,8 @@ func TestJobsAreListedNewestFirst(t *testing.T) {
 	if names(l) != "0 1" || !l.More {
 		t.Errorf("first page: %+v", l)
 	}
-	if l = list(t, h, Query{Limit: 4, After: l.Jobs[1].Job}); names(l) != "2 3 4 5" || l.More {
+	l = list(t, h, Query{Limit: 4, After: l.Jobs[1].Job})
+	if names(l) != "2 3 4 5" || l.More {
 		t.Errorf("last page: %+v", l)
 	}
 	day := noon.Add(-24 * time.Hour)

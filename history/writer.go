@@ -153,7 +153,9 @@ func (w *Writer) index(ctx context.Context, day string, added []Summary) (first 
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return first, err
 		}
-		first = first || race == 0 && err != nil
+		if race == 0 && err != nil {
+			first = true
+		}
 		jobs, _ := parseIndex(old) // damaged lines are replaced
 		for _, s := range added {
 			jobs[s.Job] = s
@@ -255,7 +257,8 @@ func (w *Writer) removeDay(ctx context.Context, day string, since time.Time) err
 	ours := len(jobs) > 0
 	for _, f := range list {
 		_, isRecord := jobOf(f.name)
-		if ours = ours || isRecord; isRecord || f.name == indexFile || strings.HasPrefix(f.name, temporary) {
+		ours = ours || isRecord
+		if isRecord || f.name == indexFile || strings.HasPrefix(f.name, temporary) {
 			names = append(names, f.name)
 		}
 	}

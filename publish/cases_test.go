@@ -42,8 +42,8 @@ func TestPartitionsThatDifferInCase(t *testing.T) {
 			t.Fatal(err)
 		}
 		err := w.publish()
-		if refused := err != nil && strings.Contains(err.Error(), "type=A") &&
-			strings.Contains(err.Error(), "type=a"); refused != c.refused || err != nil && !refused {
+		refused := err != nil && strings.Contains(err.Error(), "type=A") && strings.Contains(err.Error(), "type=a")
+		if refused != c.refused || (err != nil && !refused) {
 			t.Errorf("%T: %v", c.fsys, err)
 		}
 		if w.claim != nil {

@@ -104,7 +104,8 @@ func crashAt(t *testing.T, dir string, c crashCase, inside bool, failAt int64) (
 		}
 		err = w.publish()
 	}
-	if (err != nil) != crash.Fired() || err != nil && !errors.Is(err, vfs.ErrInjected) {
+	otherError := err != nil && !errors.Is(err, vfs.ErrInjected)
+	if (err != nil) != crash.Fired() || otherError {
 		t.Fatalf("crash at %d: fired=%v, but the job returned %v", failAt, crash.Fired(), err)
 	}
 	if w.claim != nil {

@@ -83,7 +83,8 @@ func (d *dirs) makeOne(dir, old string) error {
 		return nil
 	}
 	info, err := d.l.fs.Lstat(old)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && !info.IsDir() {
+	isFile := err == nil && !info.IsDir()
+	if errors.Is(err, fs.ErrNotExist) || isFile {
 		return nil
 	}
 	if err != nil {

@@ -106,7 +106,8 @@ func outputs(ctx context.Context, fsys vfs.FS, dir string, rows func(string)) (o
 // that was changed recently is kept, because a new job may be about to create files in it.
 func removeLeft(fsys vfs.FS, side string) error {
 	info, err := fsys.Stat(side)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && time.Since(info.ModTime()) < ClaimTimeout {
+	recent := err == nil && time.Since(info.ModTime()) < ClaimTimeout
+	if errors.Is(err, fs.ErrNotExist) || recent {
 		return nil
 	}
 	hollow, err := isHollow(fsys, side)

@@ -64,7 +64,8 @@ func (l layout) moveDirs(below string) error {
 		return err
 	}
 	for _, e := range entries {
-		if !e.IsDir() || below == "" && e.Name() == controlDir {
+		isControl := below == "" && e.Name() == controlDir
+		if !e.IsDir() || isControl {
 			continue
 		}
 		name := filepath.Join(below, e.Name())

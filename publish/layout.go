@@ -202,7 +202,8 @@ func listFiles(fsys vfs.FS, root string) ([]plan.OldFile, error) {
 			return err
 		}
 		for _, e := range entries {
-			if rel == "" && (e.Name() == controlDir || e.Name() == successFile || isSystemDir(e)) || isDeleted(e) {
+			reserved := rel == "" && (e.Name() == controlDir || e.Name() == successFile || isSystemDir(e))
+			if reserved || isDeleted(e) {
 				continue
 			}
 			name := filepath.Join(rel, e.Name())

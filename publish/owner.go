@@ -41,7 +41,8 @@ func claims(fsys vfs.FS, control string) (found map[int]claimFile, err error) {
 		text, ok := strings.CutPrefix(e.Name(), "claim-")
 		number, owner, owned := strings.Cut(text, ".")
 		n, err := strconv.Atoi(number)
-		if !ok || err != nil || n <= 0 || owned && strings.Count(owner, ".") < ownerParts-1 {
+		incompleteOwner := owned && strings.Count(owner, ".") < ownerParts-1
+		if !ok || err != nil || n <= 0 || incompleteOwner {
 			continue
 		}
 		c := found[n]

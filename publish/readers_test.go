@@ -108,7 +108,8 @@ func TestReadersFindOldOrNewFiles(t *testing.T) {
 				for _, seen := range readers.seen {
 					got = append(got, of(seen))
 				}
-				if got = slices.Compact(got); !slices.Equal(got, []string{of(c.want[0]), of(c.want[1])}) {
+				got = slices.Compact(got)
+				if !slices.Equal(got, []string{of(c.want[0]), of(c.want[1])}) {
 					t.Errorf("successive listings of a reader of %s:\n%s", kind, strings.Join(got, "\n"))
 				}
 			}

@@ -71,7 +71,8 @@ func newView() *view {
 
 func (v *view) hides(f parquet.Found) bool {
 	old, ok := v.old[f.Path]
-	return v.added[f.Path] || ok && old.Size == f.Size && old.ModTime == f.ModTime
+	unchangedOld := ok && old.Size == f.Size && old.ModTime == f.ModTime
+	return v.added[f.Path] || unchangedOld
 }
 
 // look finds the publications in the outputs that contain the inputs, and in outputs below the inputs that contain the

@@ -186,7 +186,8 @@ func (s *Scan) writeGroup(ctx context.Context, out *arrowipc.Writer, g *input.Ro
 		rows := min(left, most)
 		err := parallel.Each(ctx, s.threads, len(leaves), func(i int) (err error) {
 			vectors[i], err = leaves[i].Next(int(rows))
-			if err == nil && int64(vectors[i].Rows) != rows || errors.Is(err, io.EOF) {
+			short := err == nil && int64(vectors[i].Rows) != rows
+			if short || errors.Is(err, io.EOF) {
 				err = model.Failf(model.ReasonInput, "%s has fewer rows than it states", g.Path)
 			}
 			return err

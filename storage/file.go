@@ -261,7 +261,8 @@ func (f *File) release(h *hold) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, s := range h.spans {
-		if s.held--; s.held == 0 {
+		s.held--
+		if s.held == 0 {
 			f.drop(s)
 		}
 	}
@@ -331,7 +332,11 @@ func (f *File) unqueue(r Range) {
 
 // fetch starts to fill a span if there is memory for it.
 func (f *File) fetch(s *span) bool {
-	if f.ctx.Err() != nil || !s.kept && f.held+s.Bytes > f.b.cfg.FileAheadBytes || !f.b.ahead.TryAcquire(s.Bytes) {
+	if f.ctx.Err() != nil {
+		return false
+	}
+	overFileLimit := !s.kept && f.held+s.Bytes > f.b.cfg.FileAheadBytes
+	if overFileLimit || !f.b.ahead.TryAcquire(s.Bytes) {
 		return false
 	}
 	s.buf, s.done = make([]byte, s.Bytes), make(chan struct{})

@@ -134,8 +134,9 @@ func TestReadingAheadNeverChangesWhatIsRead(t *testing.T) {
 				want := draw()
 				wg.Go(func() {
 					got := make([]byte, want.Bytes)
-					if n, err := f.ReadAt(got, want.Offset); int64(n) != want.Bytes || err != nil && !errors.Is(err, io.EOF) ||
-						!bytes.Equal(got, content[want.Offset:want.End()]) {
+					n, err := f.ReadAt(got, want.Offset)
+					failed := err != nil && !errors.Is(err, io.EOF)
+					if int64(n) != want.Bytes || failed || !bytes.Equal(got, content[want.Offset:want.End()]) {
 						t.Errorf("%v: %d, %v", want, n, err)
 					}
 				})

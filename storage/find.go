@@ -242,7 +242,8 @@ func (b *Bucket) level(ctx context.Context, dir, pattern string) (m matches, err
 	}
 	all, err := b.Level(ctx, dir+fixed)
 	match := func(name string, isDir bool) (class filenames.Class, ok bool) {
-		if class = filenames.Of(name, isDir); filenames.Of(pattern, isDir) != filenames.Data {
+		class = filenames.Of(name, isDir)
+		if filenames.Of(pattern, isDir) != filenames.Data {
 			class = filenames.Data
 		}
 		ok, _ = path.Match(pattern, name) // the pattern was checked

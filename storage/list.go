@@ -146,7 +146,8 @@ func (l *lister) scan(s section) {
 		if !ok {
 			return
 		}
-		if token = ""; len(p.Objects) == 0 && p.More {
+		token = ""
+		if len(p.Objects) == 0 && p.More {
 			token = p.Token
 			continue
 		}
@@ -192,7 +193,8 @@ func (l *lister) spread(s section, branch string) {
 		if !ok {
 			return
 		}
-		if len(p.Objects) == 0 || s.until != "" && p.Objects[0].Key >= s.until {
+		noOtherBranch := len(p.Objects) == 0 || (s.until != "" && p.Objects[0].Key >= s.until)
+		if noOtherBranch {
 			s.shared = len(branch)
 		} else {
 			next := sameLength(p.Objects[0].Key, branch)
@@ -252,7 +254,8 @@ func sameLength(key, like string) string {
 // character of s must not be the lowest one.
 func before(s string) string {
 	r, size := utf8.DecodeLastRuneInString(s)
-	if r--; r == 0xDFFF {
+	r--
+	if r == 0xDFFF {
 		r = 0xD7FF // surrogates are not characters
 	}
 	return s[:len(s)-size] + string(r) + beyond

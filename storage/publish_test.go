@@ -173,7 +173,9 @@ func TestCrashAtEveryRequest(t *testing.T) {
 			}
 			got := contents(b)
 			outcomes[got]++
-			if got != before && got != after || committed && got == before {
+			mixed := got != before && got != after
+			commitLost := committed && got == before
+			if mixed || commitLost {
 				t.Fatalf("a crash at request %d (carried out: %v) leaves %s", at, carriedOut, got)
 			}
 			committed = committed || got == after
@@ -295,8 +297,12 @@ func TestProbeFindsWhatAStoreLacks(t *testing.T) {
 		if outcome, err := b.DeleteIf(t.Context(), old); err != nil || outcome != storage.Kept {
 			t.Errorf("%+v: %v, %v", c.want, outcome, err)
 		}
-		if got := b.Counts().Since(before); c.want.DeleteIfMatch && got.Delete != 1 || !c.want.DeleteIfMatch &&
-			(got.Delete != 0 || got.Head != 1) {
+		got := b.Counts().Since(before)
+		asExpected := got.Delete == 0 && got.Head == 1
+		if c.want.DeleteIfMatch {
+			asExpected = got.Delete == 1
+		}
+		if !asExpected {
 			t.Errorf("%+v: %+v", c.want, got)
 		}
 	}

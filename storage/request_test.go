@@ -48,7 +48,8 @@ func TestHowOftenAndHowLong(t *testing.T) {
 			if counts.Head != c.tries || counts.Retries != c.tries-1 {
 				t.Errorf("%s: %+v, want %d tries", c.name, counts, c.tries)
 			}
-			if took > c.longest || c.tries > 1 && took < c.longest/4 {
+			tooFast := c.tries > 1 && took < c.longest/4
+			if took > c.longest || tooFast {
 				t.Errorf("%s: took %v, want up to %v", c.name, took, c.longest)
 			}
 		})

@@ -46,7 +46,8 @@ func TestPartBytes(t *testing.T) {
 		{1 << 62, 763_549_742},
 	} {
 		got := storage.PartBytes(c.target)
-		if got != c.want || c.target < 1<<42 && 5*c.target/4 > 9_000*got {
+		tooManyParts := c.target < 1<<42 && 5*c.target/4 > 9_000*got
+		if got != c.want || tooManyParts {
 			t.Errorf("target %d: parts of %d bytes, want %d", c.target, got, c.want)
 		}
 	}

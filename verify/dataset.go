@@ -126,7 +126,8 @@ func (d *dataset) addUnits(file int, groups []parquet.RowGroup) {
 	for i, rg := range groups {
 		d.rows += rg.Rows
 		bytes += rg.Bytes
-		if u.to = i + 1; bytes >= unitBytes || u.to == len(groups) {
+		u.to = i + 1
+		if bytes >= unitBytes || u.to == len(groups) {
 			d.units = append(d.units, u)
 			u, bytes = unit{file: file, from: i + 1}, 0
 		}

@@ -61,7 +61,8 @@ func textOfTimes(t *hive.Times, column *schema.Column, v *vector.Vector) *vector
 		}
 		if step := t.Step(b); dict.N == 0 || step != last {
 			var known bool
-			if code, known = codes[step]; !known {
+			code, known = codes[step]
+			if !known {
 				code = uint32(dict.N)
 				codes[step] = code
 				dict.Values.Append(t.AppendStep(nil, step))

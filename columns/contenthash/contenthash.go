@@ -85,7 +85,8 @@ func New(names []string, leaves []*schema.Column) (*Hasher, error) {
 			eval: eval,
 			flat: eval.Flat(),
 		}
-		if l.boolean = sc.PhysicalType() == parquet.Types.Boolean; l.boolean {
+		l.boolean = sc.PhysicalType() == parquet.Types.Boolean
+		if l.boolean {
 			l.booleans = [2]uint64{l.seed, l.seed}
 			eval.XXHash64(&vector.Values{Width: 1, Data: []byte{0, 1}}, 0, l.booleans[:])
 		}

@@ -174,9 +174,9 @@ func minMaxBytes(width int, vals []byte) (lo, hi []byte) {
 		v, vals = nextPlain(width, vals)
 		k := prefix(v)
 		switch {
-		case k < loKey || k == loKey && bytes.Compare(v, lo) < 0:
+		case k < loKey || (k == loKey && bytes.Compare(v, lo) < 0):
 			lo, loKey = v, k
-		case k > hiKey || k == hiKey && bytes.Compare(v, hi) > 0:
+		case k > hiKey || (k == hiKey && bytes.Compare(v, hi) > 0):
 			hi, hiKey = v, k
 		}
 	}
@@ -190,7 +190,8 @@ func allLong(width int, vals []byte) bool {
 			return false
 		}
 		var v []byte
-		if v, vals = nextPlain(width, vals); len(v) <= MaxBoundBytes {
+		v, vals = nextPlain(width, vals)
+		if len(v) <= MaxBoundBytes {
 			return false
 		}
 	}

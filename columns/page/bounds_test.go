@@ -52,7 +52,8 @@ func TestBoundsOfNumbers(t *testing.T) {
 					}
 					foundLo, foundHi = foundLo || c.order.Compare(v, lo) == 0, foundHi || c.order.Compare(v, hi) == 0
 				}
-				if nans != want || nans > 0 && (lo != nil || hi != nil) {
+				hasBounds := lo != nil || hi != nil
+				if nans != want || (nans > 0 && hasBounds) {
 					t.Fatalf("%x: %x to %x and %d NaN, want %d", vals, lo, hi, nans, want)
 				}
 				if c.inf > 0 && (bytes.Equal(lo, zero) || bytes.Equal(hi, minusZero)) {

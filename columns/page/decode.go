@@ -206,7 +206,8 @@ func (d *Decoder) open(h *Header, stored []byte, v *vector.Vector) (open, error)
 	}
 	p.present = p.n
 	if d.maxDef > 0 {
-		if p.present = vector.CountPresent(def, d.maxDef); p.present < p.n {
+		p.present = vector.CountPresent(def, d.maxDef)
+		if p.present < p.n {
 			p.def = def
 		}
 	}

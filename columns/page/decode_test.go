@@ -72,7 +72,8 @@ func randomVector(rng *rand.Rand, leaf *schema.Column, rows int) *vector.Vector 
 func present(v *vector.Vector) (out []byte, n int) {
 	for i := range v.NumLevels() {
 		if v.Present(i) {
-			if n++; v.Values.Width == 0 {
+			n++
+			if v.Values.Width == 0 {
 				out = binary.LittleEndian.AppendUint32(out, uint32(len(v.Values.At(i))))
 			}
 			out = append(out, v.Values.At(i)...)
@@ -434,7 +435,7 @@ func TestPagesThatDenyTheirCodec(t *testing.T) {
 		d := Decoder{Quirks: Quirks{DeniedCodec: denied}}
 		d.Reset(leaf, Snappy)
 		v := vector.New(leaf)
-		if err := d.Page(&h, body, v); (err == nil) != denied || denied && v.Values.At(49)[0] != 7 {
+		if err := d.Page(&h, body, v); (err == nil) != denied || (denied && v.Values.At(49)[0] != 7) {
 			t.Errorf("%v: %v", denied, err)
 		}
 	}

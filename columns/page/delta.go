@@ -313,7 +313,8 @@ func appendDeltaBlock(dst []byte, deltas []int64, least int64) []byte {
 		for _, x := range mini {
 			y := uint64(x) - uint64(least)
 			acc |= y << n
-			if n += w; n >= 64 {
+			n += w
+			if n >= 64 {
 				dst = binary.LittleEndian.AppendUint64(dst, acc)
 				n -= 64
 				acc = 0

@@ -152,7 +152,8 @@ func unpack[T uint8 | uint32](dst []T, src []byte, width int) {
 	case []uint32:
 		n := unpackFirst(d, src, width)
 		d, dst = d[n:], dst[n:]
-		if src = src[n/8*width:]; width == 8 {
+		src = src[n/8*width:]
+		if width == 8 {
 			for i, b := range src[:len(d)] {
 				d[i] = uint32(b)
 			}

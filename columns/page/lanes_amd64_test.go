@@ -24,7 +24,9 @@ func TestExpandFillsSlotsAlsoInPlace(t *testing.T) {
 			var packed, want []byte
 			for i := range def {
 				slot := make([]byte, width)
-				if def[i] = uint8(rng.IntN(2)); rng.Float64() > nulls || packed == nil && i == len(def)-1 {
+				def[i] = uint8(rng.IntN(2))
+				needsValue := packed == nil && i == len(def)-1 // at least one slot has a value
+				if rng.Float64() > nulls || needsValue {
 					def[i] = 2
 					for k := range slot {
 						slot[k] = byte(rng.Uint32())
@@ -62,7 +64,8 @@ func TestPackedValuesOfEveryWidthAndNumber(t *testing.T) {
 					t.Fatalf("%d values of %d bits: packed as %x, want %x", n, width, got, want)
 				}
 				got := make([]uint32, n)
-				if unpack(got, slices.Clip(want[:(n*width+7)/8]), width); !slices.Equal(got, vals) {
+				unpack(got, slices.Clip(want[:(n*width+7)/8]), width)
+				if !slices.Equal(got, vals) {
 					t.Fatalf("lanes %t, %d values of %d bits: unpacked as %v, want %v", lanes, n, width, got, vals)
 				}
 			}

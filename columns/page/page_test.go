@@ -112,7 +112,8 @@ func TestHybridComesBack(t *testing.T) {
 		b := AppendHybrid([]byte("x"), vals, width)[1:]
 		got := make([]uint32, len(vals))
 		n, err := DecodeHybrid(got, append(bytes.Clone(b), 0xff), width)
-		if err != nil || n != len(b) || !reflect.DeepEqual(got, vals) && len(vals) > 0 {
+		differs := len(vals) > 0 && !reflect.DeepEqual(got, vals)
+		if err != nil || n != len(b) || differs {
 			t.Fatalf("took %d of %d bytes, %v", n, len(b), err)
 		}
 		for i := range b { // whatever is cut off is missed, but for what fills the last group up
@@ -304,8 +305,9 @@ func FuzzPageHeader(f *testing.F) {
 			h.NumValues < 0 || h.NumValues > MaxLevels {
 			t.Fatalf("%+v in %d of %d bytes", h, n, len(b))
 		}
-		if (h.Type == Data && h.DefEncoding == parquet.Encodings.RLE && h.RepEncoding == parquet.Encodings.RLE ||
-			h.Type == Dictionary) && h.HasCRC {
+		levelsAreRLE := h.DefEncoding == parquet.Encodings.RLE && h.RepEncoding == parquet.Encodings.RLE
+		writable := h.Type == Dictionary || (h.Type == Data && levelsAreRLE)
+		if writable && h.HasCRC {
 			want := Header{Type: h.Type, Uncompressed: h.Uncompressed, Compressed: h.Compressed, CRC: h.CRC, HasCRC: true,
 				NaNs:      h.NaNs,
 				NumValues: h.NumValues, Encoding: h.Encoding, DefEncoding: h.DefEncoding, RepEncoding: h.RepEncoding,

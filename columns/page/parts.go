@@ -102,7 +102,8 @@ func (p *parts) next(dst *[]byte, from, n int) (err error) {
 	if err != nil {
 		return corruptf("snappy: %w", err)
 	}
-	if p.done > p.size || len(p.elements) == 0 && p.done < p.size {
+	endsEarly := len(p.elements) == 0 && p.done < p.size
+	if p.done > p.size || endsEarly {
 		return corruptf("a page has %d bytes or more but its header states %d", p.done, p.size)
 	}
 	return nil

@@ -70,7 +70,8 @@ func TestPartsAreTheWhole(t *testing.T) {
 		for at := 0; err == nil; err = d.More(got, size()) {
 			if rng.IntN(3) > 0 || d.Left() == 0 {
 				for i := range got.NumLevels() {
-					if got.Present(i) != want.Present(at+i) || got.Present(i) && !bytes.Equal(got.Values.At(i), want.Values.At(at+i)) {
+					hasValue := got.Present(i)
+					if hasValue != want.Present(at+i) || (hasValue && !bytes.Equal(got.Values.At(i), want.Values.At(at+i))) {
 						t.Fatalf("seed %d: slot %d differs", seed, at+i)
 					}
 				}

@@ -34,7 +34,8 @@ func (u CodecUse) Add(f *File, name string) {
 	if !compressed {
 		ending := path.Ext(strings.TrimSuffix(strings.ToLower(path.Base(name)), ".parquet"))
 		var named bool
-		if codec, named = codecEndings[ending]; !named && f.NumRowGroups() == 0 {
+		codec, named = codecEndings[ending]
+		if !named && f.NumRowGroups() == 0 {
 			return
 		}
 	}

@@ -120,7 +120,8 @@ func parseFooter(b []byte, known *heads) (*footer, error) {
 	for _, t := range types { // common lacks them
 		key = fmt.Append(key, t)
 	}
-	if f.head = known.get(key); f.head == nil {
+	f.head = known.get(key)
+	if f.head == nil {
 		if f.head, err = parseHead(common, types); err != nil {
 			return nil, err
 		}
@@ -395,7 +396,8 @@ const (
 // group, which is how parquet-mr 1.10 marks the entries of maps.
 func (e *element) misleading() bool {
 	known := e.logical > 0 && e.logical != logicalNone && e.logical <= logicalLast
-	return e.logicalAt.to > 0 && (!known || e.logical == logicalUnknown && e.children > 0)
+	unknownGroup := e.logical == logicalUnknown && e.children > 0
+	return e.logicalAt.to > 0 && (!known || unknownGroup)
 }
 
 // check refuses elements that Parquet cannot store, and those for which arrow-go returns an error without the column's

@@ -132,7 +132,8 @@ var marks = []string{"_SUCCESS", "_metadata", "_common_metadata"}
 // isExtra reports whether a file is no data, although a pattern that a shell expands matches it.
 func isExtra(name string) bool {
 	class := filenames.Of(name, false)
-	return class != filenames.Data && class != filenames.Hidden || slices.Contains(marks, name)
+	mayBeData := class == filenames.Data || class == filenames.Hidden
+	return !mayBeData || slices.Contains(marks, name)
 }
 
 type lister struct {
@@ -306,7 +307,8 @@ func (l *lister) allLevels(in string, dirs []string, base string, pattern filena
 	defer func() { l.pattern, l.root = filenames.Pattern{}, "" }()
 	for _, dir := range dirs {
 		st, err := l.fsys.Stat(dir)
-		if errors.Is(err, fs.ErrNotExist) || err == nil && !st.IsDir() {
+		isFile := err == nil && !st.IsDir()
+		if errors.Is(err, fs.ErrNotExist) || isFile {
 			continue
 		}
 		if err != nil {
@@ -330,7 +332,8 @@ func (l *lister) matches(dir, base, part string, last bool) ([]string, error) {
 		return nil, err
 	}
 	st, err := l.fsys.Stat(dir)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && !st.IsDir() {
+	isFile := err == nil && !st.IsDir()
+	if errors.Is(err, fs.ErrNotExist) || isFile {
 		return nil, nil
 	}
 	if err != nil {

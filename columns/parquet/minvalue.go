@@ -15,7 +15,7 @@ func (f *File) MinValue(rg, leaf int) []byte {
 		return nil
 	}
 	s, col := &f.meta.groups[rg].chunks[leaf].statistics, f.meta.schema.Column(leaf)
-	if w := vector.Width(col); s.min == nil || w > 0 && len(s.min) != w {
+	if w := vector.Width(col); s.min == nil || (w > 0 && len(s.min) != w) {
 		return nil
 	}
 	if _, ok := col.LogicalType().(schema.DecimalLogicalType); ok && s.minCut {

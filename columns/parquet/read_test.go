@@ -281,7 +281,10 @@ func TestFooterLongerThanThoseBefore(t *testing.T) {
 		if f.NumRowGroups() != groups {
 			t.Errorf("%d row groups instead of %d", f.NumRowGroups(), groups)
 		}
-		if size := tailSize(f.size); i == 0 && size == maxTail || i > 1 && size != maxTail {
+		size := tailSize(f.size)
+		tooLong := i == 0 && size == maxTail
+		tooShort := i > 1 && size != maxTail
+		if tooLong || tooShort {
 			t.Errorf("after %d row groups %d bytes are read at first", groups, size)
 		}
 	}

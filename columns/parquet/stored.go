@@ -57,7 +57,8 @@ func (r *LeafReader) stored(visit func(p *StoredPage) error) (err error) {
 	defer inputerr.RecoverInto(&err, "reading the column's pages")
 	info := &r.file.groups[r.rg].Leaves[r.leaf]
 	repeated := r.col.MaxRepetitionLevel() > 0
-	if !repeated && info.NumValues != r.rowsLeft || info.NumValues == 0 {
+	wrongCount := !repeated && info.NumValues != r.rowsLeft
+	if wrongCount || info.NumValues == 0 {
 		return errNotPlainly
 	}
 	floating := page.OrderOf(r.col).Floating()
@@ -65,7 +66,8 @@ func (r *LeafReader) stored(visit func(p *StoredPage) error) (err error) {
 	if err != nil {
 		return err
 	}
-	count := repeated || index == nil && info.NullCount != 0 && r.col.MaxDefinitionLevel() > 0
+	nullsUnknown := index == nil && info.NullCount != 0 && r.col.MaxDefinitionLevel() > 0
+	count := repeated || nullsUnknown
 	for n := 0; r.src.left() > 0; {
 		h, body, err := r.src.next()
 		if err != nil {
@@ -194,13 +196,14 @@ func (f *File) bounds(rg, leaf int, lo, hi []byte) Bounds {
 		return Bounds{}
 	}
 	if order := page.OrderOf(col); order.Floating() {
-		if lo, hi = order.Numbers(lo, hi); lo == nil {
+		lo, hi = order.Numbers(lo, hi)
+		if lo == nil {
 			return Bounds{}
 		}
 	}
 	stats := &f.meta.groups[rg].chunks[leaf].statistics
-	return Bounds{Min: lo, Max: hi, Loose: stats.minCut || stats.maxCut || width == 0 &&
-		(!info.MinExact || !info.MaxExact)}
+	inexactText := width == 0 && (!info.MinExact || !info.MaxExact)
+	return Bounds{Min: lo, Max: hi, Loose: stats.minCut || stats.maxCut || inexactText}
 }
 
 // Fields of ColumnIndex in parquet.thrift.
@@ -239,7 +242,7 @@ func parseColumnIndex(b []byte) ([]pageFacts, error) {
 	switch {
 	case r.Err != nil:
 		return nil, r.Err
-	case len(low) != n || len(high) != n || nulls != nil && len(nulls) != n:
+	case len(low) != n, len(high) != n, nulls != nil && len(nulls) != n:
 		return nil, fmt.Errorf("lists of %d, %d, %d and %d pages", n, len(low), len(high), len(nulls))
 	case nulls == nil:
 		return nil, nil

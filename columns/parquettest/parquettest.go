@@ -146,7 +146,8 @@ func Coded(v *vector.Vector) *vector.Vector {
 		if v.Present(i) {
 			b := string(v.Values.At(i))
 			var known bool
-			if code, known = codes[b]; !known {
+			code, known = codes[b]
+			if !known {
 				code = uint32(dict.Values.Len())
 				codes[b] = code
 				dict.Values.Append([]byte(b))

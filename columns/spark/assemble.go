@@ -43,7 +43,8 @@ func newNode(n schema.Node, rep int16, next *int) *node {
 // interleaves reports whether a repeated node has more than one leaf: then the values of its leaves alternate, entry by
 // entry. Otherwise hashing one leaf after the other results in the same order.
 func (n *node) interleaves() bool {
-	return n.rep > 0 && n.leaves > 1 || slices.ContainsFunc(n.children, (*node).interleaves)
+	repeatsLeaves := n.rep > 0 && n.leaves > 1
+	return repeatsLeaves || slices.ContainsFunc(n.children, (*node).interleaves)
 }
 
 // cursor is the position in one leaf.

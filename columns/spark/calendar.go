@@ -112,7 +112,8 @@ func parseClock(s string, perSecond int64) (int64, bool) {
 	}
 	hi, size := bits.Mul64(uint64(h*3600+m*60+sec), uint64(perSecond))
 	size, carry := bits.Add64(size, uint64(f), 0)
-	if hi+carry != 0 || size > 1<<63 || size == 1<<63 && sign > 0 {
+	exceedsInt64 := size > 1<<63 || (size == 1<<63 && sign > 0)
+	if hi+carry != 0 || exceedsInt64 {
 		return 0, false
 	}
 	return sign * int64(size), true
@@ -143,7 +144,8 @@ func parseDigits(s string, limit int64) (int64, bool) {
 		if c < '0' || c > '9' {
 			return 0, false
 		}
-		if v = v*10 + int64(c-'0'); v > limit {
+		v = v*10 + int64(c-'0')
+		if v > limit {
 			return 0, false
 		}
 	}

@@ -293,7 +293,8 @@ func (l *Leaf) bigInt(b []byte, buf *[9]byte) []byte {
 		buf[0] = 0
 		return buf[:1]
 	}
-	for len(b) > 1 && (b[0] == 0 && b[1] < 0x80 || b[0] == 0xff && b[1] >= 0x80) {
+	// The first byte is redundant if it only repeats the sign bit of the second.
+	for len(b) > 1 && ((b[0] == 0 && b[1] < 0x80) || (b[0] == 0xff && b[1] >= 0x80)) {
 		b = b[1:]
 	}
 	return b

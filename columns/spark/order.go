@@ -100,7 +100,8 @@ func appendBigKey(dst, v []byte) []byte {
 // appendTextKey appends bytes and a terminator that sorts before every continuation.
 func appendTextKey(dst, b []byte) []byte {
 	for _, c := range b {
-		if dst = append(dst, c); c == 0 {
+		dst = append(dst, c)
+		if c == 0 {
 			dst = append(dst, 0xff)
 		}
 	}

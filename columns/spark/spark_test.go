@@ -132,8 +132,9 @@ func TestXXHashEqualsTheLibrary(t *testing.T) {
 		if got := XXHashBytes(b, seed); got != d.Sum64() {
 			t.Fatalf("%x: got %x, want %x", b, got, d.Sum64())
 		}
-		if len(b) == 4 && XXHashInt(binary.LittleEndian.Uint32(b), seed) != d.Sum64() ||
-			len(b) == 8 && XXHashLong(binary.LittleEndian.Uint64(b), seed) != d.Sum64() {
+		intDiffers := len(b) == 4 && XXHashInt(binary.LittleEndian.Uint32(b), seed) != d.Sum64()
+		longDiffers := len(b) == 8 && XXHashLong(binary.LittleEndian.Uint64(b), seed) != d.Sum64()
+		if intDiffers || longDiffers {
 			t.Fatalf("%x: the hash of the number differs from the hash of its bytes", b)
 		}
 	})

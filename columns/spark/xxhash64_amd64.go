@@ -45,7 +45,7 @@ func floats4(vals *byte, h *uint64, n int)
 // many numbers it processed. data has one number for each hash.
 func foldNumbers(f form, data []byte, h []uint64) int {
 	n := len(h) &^ 7
-	if n == 0 || !lanes && !avx2 {
+	if n == 0 || (!lanes && !avx2) {
 		return 0
 	}
 	vals, hashes := unsafe.SliceData(data), unsafe.SliceData(h)

@@ -382,7 +382,9 @@ func CountPresent(def []uint8, maxDef uint8) int { return bytes.Count(def, []byt
 func (v *Vector) Check() error {
 	maxDef, maxRep := v.Leaf.MaxDefinitionLevel(), v.Leaf.MaxRepetitionLevel()
 	slots, rows := v.NumLevels(), v.NumLevels()
-	if maxDef > 0 && len(v.Def) != slots || maxRep > 0 && len(v.Rep) != slots {
+	wrongDef := maxDef > 0 && len(v.Def) != slots
+	wrongRep := maxRep > 0 && len(v.Rep) != slots
+	if wrongDef || wrongRep {
 		return fmt.Errorf("column %s: %d definition and %d repetition levels for %d values", v.Leaf.Path(), len(v.Def),
 			len(v.Rep), slots)
 	}

@@ -126,7 +126,9 @@ func sameLabel(j *arrowJoin, n schema.Node, s *source, f arrow.Field, before []a
 // interchangeable reports whether equal values have the same meaning in both extension types.
 func interchangeable(a, b label) bool {
 	geo := strings.HasPrefix(a.name, "geoarrow.") || strings.HasPrefix(b.name, "geoarrow.")
-	return sameLabels(a, b) || geo && (a.name == "" || b.name == "") || isLabelled(a) && isLabelled(b)
+	geoAndPlain := geo && (a.name == "" || b.name == "")
+	bothLabelled := isLabelled(a) && isLabelled(b)
+	return sameLabels(a, b) || geoAndPlain || bothLabelled
 }
 
 func (l label) describe(n schema.Node) string {
@@ -161,8 +163,11 @@ func (j *arrowJoin) field(inferred arrow.Field, stated []arrow.Field) arrow.Fiel
 }
 
 func sameLabels(a, b label) bool {
-	return a.name == b.name &&
-		(equalJSON(a.parameters, b.parameters) || strings.HasPrefix(a.name, "geoarrow.") && sameGeoArrow(a, b))
+	if a.name != b.name {
+		return false
+	}
+	geo := strings.HasPrefix(a.name, "geoarrow.")
+	return equalJSON(a.parameters, b.parameters) || (geo && sameGeoArrow(a, b))
 }
 
 func withoutLabel(md arrow.Metadata) arrow.Metadata {
@@ -314,7 +319,7 @@ func leafType(inferred arrow.DataType, stated []arrow.DataType, plain bool) arro
 		zone := ""
 		for i, s := range stated {
 			own, ok := s.(*arrow.TimestampType)
-			if !ok || i > 0 && own.TimeZone != zone {
+			if !ok || (i > 0 && own.TimeZone != zone) {
 				return inferred
 			}
 			zone = own.TimeZone

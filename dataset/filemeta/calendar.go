@@ -69,7 +69,10 @@ func datedOf(c *schema.Column) dated {
 
 // old reports whether this kind of leaf uses the old calendar.
 func (c calendar) old(d dated) bool {
-	return d == int96Stamps && c.oldInt96 || (d == days || d == stamps) && c.oldDates
+	if d == int96Stamps {
+		return c.oldInt96
+	}
+	return (d == days || d == stamps) && c.oldDates
 }
 
 // The first values that are equal in both calendars, in every time zone.
@@ -157,7 +160,8 @@ func (c calendar) agrees(s *source, old map[int]oldLeaf) bool {
 	own := calendarOf(s.pairs)
 	for _, o := range old {
 		d := datedOf(s.schema.Column(o.leaf))
-		if c.old(d) != own.old(d) || d != days && c.old(d) && c.zone != own.zone {
+		zoneMatters := d != days && c.old(d)
+		if c.old(d) != own.old(d) || (zoneMatters && c.zone != own.zone) {
 			return false
 		}
 	}

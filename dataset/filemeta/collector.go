@@ -254,9 +254,11 @@ func (c *Collector) Converts(t *Target, leaf int) bool {
 			continue
 		}
 		own := datedOf(g.schema.Column(at))
-		if t.units != nil && t.units[leaf] != g.unit(at) || calendarOf(g.pairs).old(own) &&
-			!t.calendar.old(datedOf(t.schema.Column(leaf))) &&
-			slices.ContainsFunc(g.old, func(o oldLeaf) bool { return o.leaf == at }) {
+		if t.units != nil && t.units[leaf] != g.unit(at) {
+			return true
+		}
+		changesCalendar := calendarOf(g.pairs).old(own) && !t.calendar.old(datedOf(t.schema.Column(leaf)))
+		if changesCalendar && slices.ContainsFunc(g.old, func(o oldLeaf) bool { return o.leaf == at }) {
 			return true
 		}
 	}

@@ -67,7 +67,8 @@ func fit(want *schema.Schema, kv metadata.KeyValueMetadata, have []Existing,
 	if len(from) > 0 {
 		own.pandas = own.pandas.withIndexOf(from[0].pandas)
 	}
-	if own.only = missing(want, from); len(own.only) > 0 {
+	own.only = missing(want, from)
+	if len(own.only) > 0 {
 		from = append(from, own)
 	}
 	if _, err := inferArrow(want); err != nil {
@@ -184,11 +185,12 @@ func fitColumn(want *schema.Schema, i int, from []*source, job *source) error {
 			continue
 		}
 		x, y := old.unit(a), job.unit(b)
-		if x == y || x.perSecond() > 0 && y.perSecond() > 0 && x > y {
+		convertible := x.perSecond() > 0 && y.perSecond() > 0
+		if x == y || (convertible && x > y) {
 			continue
 		}
 		why := "equal numbers do not mean the same"
-		if x.perSecond() > 0 && y.perSecond() > 0 {
+		if convertible {
 			why = "fractions would be lost"
 		}
 		return differ(want.Column(leaf).Path(), describe(x, old.schema.Column(a)), describe(y, job.schema.Column(b)), why)

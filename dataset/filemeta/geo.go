@@ -63,7 +63,8 @@ func boxOf(v any) []float64 {
 			return nil
 		}
 		f, err := n.Float64()
-		if err != nil || i >= len(list)/2 && f < out[i-len(list)/2] {
+		belowMinimum := i >= len(list)/2 && f < out[i-len(list)/2]
+		if err != nil || belowMinimum {
 			return nil
 		}
 		out[i] = f

@@ -23,7 +23,8 @@ func withPartitions(kv metadata.KeyValueMetadata, text string) metadata.KeyValue
 	if p[keyPartitions] == text {
 		return kv
 	}
-	if p[keyPartitions] = text; text == "" {
+	p[keyPartitions] = text
+	if text == "" {
 		delete(p, keyPartitions)
 	}
 	return p.list(kv.Keys())

@@ -26,7 +26,8 @@ func rebaseDay(day int64) int64 {
 	month := (5*dayOfYear + 2) / 153 // 0 is March
 	dayOfMonth := dayOfYear - (153*month+2)/5 + 1
 	y := cycle*4 + year
-	if month += 3; month > 12 {
+	month += 3
+	if month > 12 {
 		month, y = month-12, y+1
 	}
 	return civil.Days(y, int(month), int(dayOfMonth))

@@ -131,7 +131,8 @@ func sparkField(n schema.Node, from []*source, units []unit) object {
 		return out
 	}
 	t, ok := sparkType(n, &units)
-	if out["type"] = t; !ok {
+	out["type"] = t
+	if !ok {
 		return nil
 	}
 	return out

@@ -85,7 +85,8 @@ func (f *Filter) newTest(sc *schema.Schema, n *node) (*test, error) {
 		leaf: l, floating: half || col.PhysicalType() == parquet.Types.Float || col.PhysicalType() == parquet.Types.Double,
 		ordered: col.PhysicalType() != parquet.Types.Int96,
 	}
-	if t.slot = slices.Index(f.leaves, leaf); t.slot < 0 {
+	t.slot = slices.Index(f.leaves, leaf)
+	if t.slot < 0 {
 		t.slot = len(f.leaves)
 		f.leaves = append(f.leaves, leaf)
 	}
@@ -149,7 +150,11 @@ func (f *Filter) Ordered() map[string]string {
 // ComparesTextNumbers reports whether the expression compares a column of text with a number.
 func (f *Filter) ComparesTextNumbers() bool {
 	found := false
-	f.root.each(func(n *node) { found = found || n.test != nil && len(n.test.numbers) > 0 })
+	f.root.each(func(n *node) {
+		if n.test != nil && len(n.test.numbers) > 0 {
+			found = true
+		}
+	})
 	return found
 }
 
@@ -329,7 +334,7 @@ func (n *node) may(stats []Stats) (canHold, canFail bool) {
 
 // key returns the sort key of a bound, nil if there is none.
 func (t *test) key(bound []byte) []byte {
-	if w := vector.Width(t.leaf.Column()); bound == nil || !t.ordered || w > 0 && len(bound) != w {
+	if w := vector.Width(t.leaf.Column()); bound == nil || !t.ordered || (w > 0 && len(bound) != w) {
 		return nil
 	}
 	return t.leaf.AppendKey([]byte{}, bound, true)

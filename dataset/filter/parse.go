@@ -111,6 +111,8 @@ func (p *parser) advance() {
 	}
 	c, size := utf8.DecodeRuneInString(p.text[p.at:])
 	rest := p.text[p.at:]
+	signOrPointBeginsNumber := len(rest) > 1 && strings.IndexByte("+-.", rest[0]) >= 0 &&
+		strings.IndexByte("0123456789.", rest[1]) >= 0
 	switch {
 	case c == '\'':
 		p.next.kind, p.next.text = tokenText, p.quoted('\'')
@@ -118,8 +120,7 @@ func (p *parser) advance() {
 		p.next.kind, p.next.text = tokenName, p.quoted(byte(c))
 	case c == '_' || unicode.IsLetter(c):
 		p.take(tokenWord, func(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) })
-	case c >= '0' && c <= '9' || len(rest) > 1 && strings.IndexByte("+-.", rest[0]) >= 0 &&
-		strings.IndexByte("0123456789.", rest[1]) >= 0:
+	case c >= '0' && c <= '9', signOrPointBeginsNumber:
 		p.number()
 	default:
 		n := size
@@ -215,7 +216,8 @@ func (p *parser) and() *node {
 func not(n *node) *node { return &node{kind: kindNot, parts: []*node{n}} }
 
 func (p *parser) not() *node {
-	if p.depth++; p.depth > maxDepth {
+	p.depth++
+	if p.depth > maxDepth {
 		p.fail("parentheses and NOTs are nested too deeply")
 	}
 	defer func() { p.depth-- }()
@@ -341,7 +343,8 @@ func (p *parser) value() literal {
 	}
 	text, number := p.next.text, p.next.kind == tokenNumber
 	if p.next.kind == tokenWord {
-		if text = strings.ToLower(text); text == "null" {
+		text = strings.ToLower(text)
+		if text == "null" {
 			p.fail("a comparison with NULL is never true, use IS NULL:")
 		}
 	}

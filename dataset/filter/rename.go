@@ -8,7 +8,8 @@ func Rename(text string, names map[string]string) string {
 	var out strings.Builder
 	p, copied := &parser{text: text}, 0
 	for field := false; ; field = p.next.kind == tokenSign && p.next.text == "." {
-		if p.advance(); p.next.kind == tokenEnd {
+		p.advance()
+		if p.next.kind == tokenEnd {
 			return out.String() + text[copied:]
 		}
 		if name, ok := names[p.next.text]; ok && name != p.next.text && !field &&

@@ -231,7 +231,7 @@ func (c *columns) column(name, relPath string) (*foundColumn, error) {
 // take removes the types that a value does not have. It reports whether the value has the type that the user has
 // specified, if any.
 func (c *foundColumn) take(value string, null bool) bool {
-	if null || c.some && value == c.last {
+	if null || (c.some && value == c.last) {
 		return true
 	}
 	c.some, c.last = true, value

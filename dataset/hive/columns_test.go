@@ -84,7 +84,7 @@ func TestColumnsOfDirectories(t *testing.T) {
 		if err != nil {
 			got = err.Error()
 		}
-		if !strings.Contains(got, c.want) || err == nil && got != c.want {
+		if !strings.Contains(got, c.want) || (err == nil && got != c.want) {
 			t.Errorf("%v %v: %s, want %s", c.files, c.types, got, c.want)
 		}
 	}

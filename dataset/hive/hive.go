@@ -66,7 +66,8 @@ func Dir(column string, value []byte, null bool) (string, error) {
 	if column == "" {
 		return "", model.Failf(model.ReasonUser, "a partition column has an empty name: rename it")
 	}
-	if strings.IndexByte(column, 0) >= 0 || !null && bytes.IndexByte(value, 0) >= 0 {
+	valueHasNUL := !null && bytes.IndexByte(value, 0) >= 0
+	if strings.IndexByte(column, 0) >= 0 || valueHasNUL {
 		return "", model.Failf(model.ReasonUser,
 			"partition column %q: value %q contains a NUL byte, which no directory name can: "+
 				"partition by another column", column, clip(value))

@@ -30,7 +30,8 @@ func (all Templates) Apply(file, relPath string) string {
 		}
 		for _, v := range values {
 			text, null, known := Value(relPath, v.Column)
-			if !known || text != v.Text && !null && text != unescape(v.Text) { // day={day} is one column
+			inPath := known && (text == v.Text || null || text == unescape(v.Text))
+			if !inPath { // day={day} is one column
 				relPath = With(relPath, v.Column, v.Text)
 			}
 		}

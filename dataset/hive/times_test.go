@@ -81,8 +81,9 @@ func TestColumnsWithoutTheUnitAreRefused(t *testing.T) {
 		{column(t, schema.NoLogicalType{}, parquet.Types.Int64), "month", `but INT64`},
 	} {
 		_, err := NewTimes(c.column, c.unit)
-		if (err == nil) != (c.want == "") || err != nil &&
-			(!strings.Contains(err.Error(), c.want) || model.AsFailure(err, "").Reason != model.ReasonUser) {
+		wrongError := err != nil &&
+			(!strings.Contains(err.Error(), c.want) || model.AsFailure(err, "").Reason != model.ReasonUser)
+		if (err == nil) != (c.want == "") || wrongError {
 			t.Errorf("%s(%s): %v, want %q", c.unit, c.column.LogicalType(), err, c.want)
 		}
 	}

@@ -81,7 +81,8 @@ func (r *Reader) lateType(bad *record.BadRecord, rule leafRule) string {
 		return ""
 	}
 	if has, known := r.lane.Arrow.FieldsByName(column.Name); known {
-		if column.Type = joined(has[0].Type, column.Type, rule); sqltype.Name(column.Type) == sqltype.Name(has[0].Type) {
+		column.Type = joined(has[0].Type, column.Type, rule)
+		if sqltype.Name(column.Type) == sqltype.Name(has[0].Type) {
 			return ""
 		}
 	}

@@ -66,7 +66,7 @@ func currentOf(names []string) (current map[string]bool, base, deleted bool) {
 		case !ok:
 		case t.kind != "base":
 			deltas = append(deltas, t)
-		case !base || t.to > newest.to || t.to == newest.to && t.written > newest.written:
+		case !base, t.to > newest.to, t.to == newest.to && t.written > newest.written:
 			base, newest = true, t
 		}
 	}
@@ -82,7 +82,8 @@ func currentOf(names []string) (current map[string]bool, base, deleted bool) {
 	for _, t := range deltas {
 		l, ok := last[t.kind]
 		sameTransaction := ok && t.from == l.from && t.to == l.to && l.statement >= 0 && t.statement != l.statement
-		if t.to <= newest.to || ok && t.to <= l.to && !sameTransaction {
+		covered := ok && t.to <= l.to && !sameTransaction
+		if t.to <= newest.to || covered {
 			continue
 		}
 		last[t.kind] = t
@@ -135,7 +136,8 @@ func (f *finder) current(found []parquet.Found, tables []Table) ([]parquet.Found
 				Table{dir, Hive})
 		}
 		name := first(strings.TrimPrefix(file.Path, dir+"/"))
-		if dir == "" || s.current[name] || !isTransaction(name) && !s.base {
+		original := !s.base && !isTransaction(name) // from before the table was transactional
+		if dir == "" || s.current[name] || original {
 			kept = append(kept, file)
 		}
 	}

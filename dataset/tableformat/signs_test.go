@@ -76,7 +76,8 @@ func TestPlainFilesLeaveOutMetadata(t *testing.T) {
 		in := tableformat.Input{Paths: []string{p.root}, Plain: true}
 		found, _, err := in.List(t.Context(), p.fs,
 			func() ([]parquet.Found, error) { return parquet.List(t.Context(), p.fs, in.Paths) })
-		if check(t, err); len(found) != 1 || !strings.HasPrefix(found[0].RelPath, f.data+"/") {
+		check(t, err)
+		if len(found) != 1 || !strings.HasPrefix(found[0].RelPath, f.data+"/") {
 			t.Errorf("%s: found %v", f.name, found)
 		}
 	}
@@ -94,7 +95,8 @@ func TestOrdinaryDirectories(t *testing.T) {
 	} {
 		for _, p := range []place{directory(t, "in/"+file), bucket(t, "in/"+file)} {
 			names, err := p.list(t.Context(), []string{"in"})
-			if check(t, err); len(names) != 1 {
+			check(t, err)
+			if len(names) != 1 {
 				t.Errorf("%s: found %v", file, names)
 			}
 			for _, mode := range []model.Mode{model.ModeAppend, model.ModeOverwrite, model.ModeCompact} {

@@ -130,7 +130,8 @@ func (r sinkReader) files() (map[string]bool, error) {
 			break
 		}
 		// The file may have been removed after the listing, because Spark has compacted the log.
-		if !errors.Is(err, fs.ErrNotExist) && !storage.IsKind(err, storage.NotFound) || try == maxReads {
+		removed := errors.Is(err, fs.ErrNotExist) || storage.IsKind(err, storage.NotFound)
+		if !removed || try == maxReads {
 			return nil, err
 		}
 	}
@@ -213,13 +214,15 @@ func (r sinkReader) entries(batches []string) (entries []sinkFile, err error) {
 			return nil, err
 		}
 		version, lines, _ := strings.Cut(string(text), "\n")
-		if version = strings.TrimSpace(version); version != sinkVersion {
+		version = strings.TrimSpace(version)
+		if version != sinkVersion {
 			return nil, r.fail("cannot be read: %s begins with %.20q instead of %q", name, version, sinkVersion)
 		}
 		n := 1
 		for line := range strings.Lines(lines) {
 			n++
-			if line = strings.TrimSpace(line); line == "" {
+			line = strings.TrimSpace(line)
+			if line == "" {
 				continue
 			}
 			var e sinkFile

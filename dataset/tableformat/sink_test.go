@@ -73,7 +73,10 @@ func TestSink(t *testing.T) {
 				got, err := p.list(t.Context(), []string{input})
 				if test.err != "" {
 					check(t, err, test.err, "_spark_metadata", "--plain-files")
-				} else if check(t, err); !slices.Equal(got, test.want) {
+					continue
+				}
+				check(t, err)
+				if !slices.Equal(got, test.want) {
 					t.Errorf("%s: found %v, want %v", p.root, got, test.want)
 				}
 			}

@@ -190,7 +190,8 @@ func TestInput(t *testing.T) {
 		plain := tableformat.Input{Paths: []string{p.root + "/iceberg"}, Plain: true}
 		found, _, err := plain.List(t.Context(), p.fs,
 			func() ([]parquet.Found, error) { return parquet.List(t.Context(), p.fs, plain.Paths) })
-		if check(t, err); len(found) != 1 || found[0].RelPath != "data/a.parquet" {
+		check(t, err)
+		if len(found) != 1 || found[0].RelPath != "data/a.parquet" {
 			t.Errorf("the files of the Iceberg table are %v", found)
 		}
 		names, err := p.list(t.Context(), []string{"plain/day=1"})

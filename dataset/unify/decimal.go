@@ -121,7 +121,7 @@ func (r *rescaling) small(v []byte) (int64, bool) {
 		for len(v) > 8 && v[0] == fill {
 			v = v[1:]
 		}
-		if len(v) > 8 || len(v) == 8 && (v[0]^fill)&0x80 != 0 {
+		if len(v) > 8 || (len(v) == 8 && (v[0]^fill)&0x80 != 0) { // the sign needs a ninth byte
 			return 0, false
 		}
 		for _, c := range v {

@@ -58,7 +58,8 @@ func TestNewConversionsNeedAFeature(t *testing.T) {
 	for _, from := range columns {
 		for _, to := range columns {
 			c, ok := conversionOf(from, to)
-			if !ok || from == to || c.feature != "" && c.feature != model.FeatureJoinedTypes {
+			hasLaterFeature := c.feature != "" && c.feature != model.FeatureJoinedTypes
+			if !ok || from == to || hasLaterFeature {
 				continue
 			}
 			describe := func(c *schema.Column) string { return fmt.Sprintf("%s %s", c.PhysicalType(), c.LogicalType()) }

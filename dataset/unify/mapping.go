@@ -142,11 +142,13 @@ func (m *mapper) fields(want, file *schema.GroupNode, l levels, byPlace bool) {
 		if twin == nil && file == m.file.Root() && m.timePart(n, l) {
 			continue
 		}
-		if twin == nil || file == m.file.Root() && m.takesPath(n.Name()) {
+		if twin == nil || (file == m.file.Root() && m.takesPath(n.Name())) {
 			m.lacks(n, file, l)
 			continue
 		}
-		m.otherCase = m.otherCase || !byPlace && n.Name() != twin.Name()
+		if !byPlace && n.Name() != twin.Name() {
+			m.otherCase = true
+		}
 		next := l.enter(n, twin)
 		g, group := n.(*schema.GroupNode)
 		gf, groupToo := twin.(*schema.GroupNode)

@@ -116,7 +116,8 @@ func (m *merger) input(sc *schema.Schema) Input {
 func (m *merger) note(in Input) {
 	for i := range in.Schema.NumColumns() {
 		c := in.Schema.Column(i)
-		if _, null := c.LogicalType().(schema.NullLogicalType); null || in.Empty != nil && in.Empty[i] {
+		_, null := c.LogicalType().(schema.NullLogicalType)
+		if null || (in.Empty != nil && in.Empty[i]) {
 			m.empty[c.SchemaNode()] = true
 		}
 	}

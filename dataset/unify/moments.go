@@ -55,13 +55,14 @@ func widestMoment(a, b leafType) (leafType, bool) {
 		a, b = b, a
 	}
 	ma, mb := momentOf(a.logical, a.physical), momentOf(b.logical, b.physical)
-	if ma.date && mb.date || ma.date && mb.int96 {
+	if ma.date && (mb.date || mb.int96) {
 		return a, false
 	}
+	zonesDiffer := ma.utc != mb.utc && !mb.int96
 	switch {
 	case ma.ofDay && mb.ofDay && ma.old != mb.old:
 		return widestOldTime(a, b, ma, mb), true
-	case ma.unit == 0 || mb.unit == 0 || ma.ofDay != mb.ofDay || ma.utc != mb.utc && !mb.int96:
+	case ma.unit == 0 || mb.unit == 0 || ma.ofDay != mb.ofDay || zonesDiffer:
 		return a, false
 	case mb.int96 && ma.unit == time.Millisecond:
 		micros := schema.NewTimestampLogicalType(ma.utc, schema.TimeUnitMicros)
@@ -101,7 +102,7 @@ func momentConversion(from, to leafType) (c conversion, ok bool) {
 	case a.int96:
 		c.convert, c.fits = int96Conversion(b.unit)
 		return c, true
-	case a.utc != b.utc && !a.old || a.unit < b.unit:
+	case a.utc != b.utc && !a.old, a.unit < b.unit:
 		return conversion{}, false
 	}
 	return finer(from, to, a.unit/b.unit), true

@@ -253,7 +253,8 @@ func (e *exact) shortest(v []byte, scale int32) (digits int64, left int32, ok bo
 	x, large, _ := e.value(v)
 	ten := big.NewInt(10)
 	for rest := new(big.Int); large != nil && !large.IsInt64(); scale-- {
-		if large.QuoRem(large, ten, rest); scale <= 0 || rest.Sign() != 0 {
+		large.QuoRem(large, ten, rest)
+		if scale <= 0 || rest.Sign() != 0 {
 			return 0, scale, false
 		}
 	}
@@ -269,7 +270,8 @@ func (e *exact) shortest(v []byte, scale int32) (digits int64, left int32, ok bo
 // narrowMoment converts timestamps, times and dates to a coarser unit. A timestamp fits a date if it is midnight.
 func narrowMoment(a, b leafType) (c conversion, ok bool) {
 	from, to := momentOf(a.logical, a.physical), momentOf(b.logical, b.physical)
-	if from.unit == 0 || to.unit == 0 || from.ofDay != to.ofDay || from.int96 || from.date && to.int96 {
+	dateToInt96 := from.date && to.int96
+	if from.unit == 0 || to.unit == 0 || from.ofDay != to.ofDay || from.int96 || dateToInt96 {
 		return c, false
 	}
 	value := momentValue(a.physical)

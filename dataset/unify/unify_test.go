@@ -309,7 +309,8 @@ func TestOldTimestamps(t *testing.T) {
 				{spark.JulianEpoch, 1, 0, false}, {spark.JulianEpoch, 86_400_000_000_000, 0, false}, {math.MaxUint32, 0, 0, false},
 			} {
 				v := binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint64(nil, c.nanos), c.days)
-				if got := int64(binary.LittleEndian.Uint64(c96.convert(nil, v))); c96.fits(v) != c.ok || c.ok && got != c.want {
+				got := int64(binary.LittleEndian.Uint64(c96.convert(nil, v)))
+				if c96.fits(v) != c.ok || (c.ok && got != c.want) {
 					t.Errorf("day %d and %d ns became %d, fits: %v", c.days, c.nanos, got, c96.fits(v))
 				}
 			}

@@ -153,7 +153,8 @@ func conversionOf(from, to *schema.Column) (c conversion, ok bool) {
 	if a.same(b) {
 		return conversion{}, true
 	}
-	if c, ok = widening(a, b); ok {
+	c, ok = widening(a, b)
+	if ok {
 		c.feature = featureOf(a, b)
 		return c, true
 	}
@@ -223,7 +224,10 @@ func toDouble(a leafType, bits int, signed bool) conversion {
 		convert: func(dst, v []byte) []byte { return double(dst, float64(int64(binary.LittleEndian.Uint64(v)))) },
 		fits: func(v []byte) bool {
 			x := binary.LittleEndian.Uint64(v)
-			return x <= maxExactDouble || signed && int64(x) < 0 && int64(x) >= -maxExactDouble
+			if x <= maxExactDouble {
+				return true
+			}
+			return signed && int64(x) < 0 && int64(x) >= -maxExactDouble
 		},
 	}
 }

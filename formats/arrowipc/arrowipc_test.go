@@ -174,9 +174,10 @@ func TestBatchesAreBounded(t *testing.T) {
 	}
 	for _, o := range []WriterOptions{{}, {Stream: true}, {Compression: Zstd}} {
 		src := recordtest.Source("x.arrow", mustWrite(t, o, rec))
-		if _, err := read(t, src, src.Whole(), nil, Options{Limits: record.Limits{RecordBytes: 32}},
-			recordtest.Allocator(t)); err == nil || !strings.Contains(err.Error(), "larger than the limit of 2048 bytes") &&
-			!strings.Contains(err.Error(), "damaged, or malicious") {
+		_, err := read(t, src, src.Whole(), nil, Options{Limits: record.Limits{RecordBytes: 32}}, recordtest.Allocator(t))
+		refused := err != nil && (strings.Contains(err.Error(), "larger than the limit of 2048 bytes") ||
+			strings.Contains(err.Error(), "damaged, or malicious"))
+		if !refused {
 			t.Errorf("%+v: %v", o, err)
 		}
 	}

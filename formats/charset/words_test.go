@@ -79,7 +79,8 @@ func TestNoEncodingIsGuessedWrongly(t *testing.T) {
 					len(different) > 3:
 					t.Errorf("%s in %s: %q was read as %s: %q", language, name, list.String(), got.Name, decoded)
 				}
-				if lists[name]++; right {
+				lists[name]++
+				if right {
 					found[name]++
 				}
 			}

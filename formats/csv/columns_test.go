@@ -155,8 +155,11 @@ func readVectors(t *testing.T, src record.Source, r record.Range, lane *arrowlan
 				Rows:   func(rec arrow.RecordBatch) error { return lane.Shred(rec, to, o.Unread) },
 				Column: func(rec arrow.RecordBatch, field int) error { return lane.ShredField(rec, field, to) },
 			})
-		} else if more = rd.Next(); more {
-			err = lane.Shred(rd.RecordBatch(), to, o.Unread)
+		} else {
+			more = rd.Next()
+			if more {
+				err = lane.Shred(rd.RecordBatch(), to, o.Unread)
+			}
 		}
 		if !supported { // the caller uses Next
 			columns = false

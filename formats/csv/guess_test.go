@@ -85,8 +85,8 @@ func TestHeaderOrData(t *testing.T) {
 			names = append(names, f.Name)
 		}
 		found := strings.Join(got.Found, "\n")
-		if strings.Join(names, " ") != c.names || got.Records != c.records || !strings.Contains(found, c.note) ||
-			c.note == quiet && strings.Contains(found, "header") {
+		wrongNote := !strings.Contains(found, c.note) || (c.note == quiet && strings.Contains(found, "header"))
+		if strings.Join(names, " ") != c.names || got.Records != c.records || wrongNote {
 			t.Errorf("%q: %d records of %q; %s", c.text, got.Records, names, found)
 		}
 	}

@@ -126,7 +126,8 @@ func TestDialectsAreFound(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			columns, rows, err := inferred(t, "x.csv", c.text, Options{})
-			if err != nil || columns != c.columns || c.rows != nil && !slices.Equal(rows, c.rows) {
+			wrongRows := c.rows != nil && !slices.Equal(rows, c.rows)
+			if err != nil || columns != c.columns || wrongRows {
 				t.Errorf("got %s %q, %v", columns, rows, err)
 			}
 		})

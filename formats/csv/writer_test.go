@@ -68,8 +68,8 @@ func TestSpacesComeBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		columns, rows, err := inferred(t, "x.csv", text, o)
-		if err != nil || !o.NoHeader && columns != "a utf8,  b utf8, c  utf8" ||
-			!slices.Equal(rows, []string{"x| y| z", " x| y | "}) {
+		wrongNames := !o.NoHeader && columns != "a utf8,  b utf8, c  utf8"
+		if err != nil || wrongNames || !slices.Equal(rows, []string{"x| y| z", " x| y | "}) {
 			t.Errorf("%q: got %s %q, %v", text, columns, rows, err)
 		}
 	}

@@ -89,7 +89,8 @@ func TestArrowSchemasAreJoined(t *testing.T) {
 			t.Errorf("%s: %v", c.name, err)
 			continue
 		}
-		if c.want.Name = "v"; !got.Schema.Field(0).Equal(c.want) {
+		c.want.Name = "v"
+		if !got.Schema.Field(0).Equal(c.want) {
 			t.Errorf("%s: got %s, want %s", c.name, got.Schema.Field(0), c.want)
 		}
 	}

@@ -126,7 +126,7 @@ func sameTexts(a, b arrow.Array) bool {
 	}
 	for i := range a.Len() {
 		null := textvalue.IsNull(a, i)
-		if null != textvalue.IsNull(b, i) || !null && a.ValueStr(i) != b.ValueStr(i) {
+		if null != textvalue.IsNull(b, i) || (!null && a.ValueStr(i) != b.ValueStr(i)) {
 			return false
 		}
 	}

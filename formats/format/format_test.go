@@ -52,8 +52,9 @@ func TestEveryFormatKeepsTheContract(t *testing.T) {
 			o := Options{Compression: c, Limits: record.Limits{BatchRows: 7}}
 			var b bytes.Buffer
 			w, err := NewWriter(f, &b, sc, o, mem)
-			if refused := c == "snappy" || c == "gzip" && f == model.FormatArrow || c == "lz4" &&
-				f != model.FormatArrow; refused {
+			isArrow := f == model.FormatArrow
+			refused := c == "snappy" || (c == "gzip" && isArrow) || (c == "lz4" && !isArrow)
+			if refused {
 				var fail *model.Failure
 				if !errors.As(err, &fail) || fail.Reason != model.ReasonUser || !strings.Contains(err.Error(), "want") {
 					t.Errorf("%s with %s: %v", f, c, err)

@@ -178,8 +178,11 @@ func TestExportsOfPHPMyAdmin(t *testing.T) {
 		{"without its end", head + users, Options{}, nil, "truncated"},
 	} {
 		got, err := inferred(t, c.text, c.o)
-		if c.err == "" && (err != nil || !slices.Equal(got, c.want)) || c.err != "" &&
-			(err == nil || !strings.Contains(err.Error(), c.err)) {
+		asExpected := err == nil && slices.Equal(got, c.want)
+		if c.err != "" {
+			asExpected = err != nil && strings.Contains(err.Error(), c.err)
+		}
+		if !asExpected {
 			t.Errorf("%s: got %q, %v", c.name, got, err)
 		}
 	}

@@ -27,7 +27,9 @@ func TestCutCoversTheFileOnce(t *testing.T) {
 		at := int64(0)
 		ranges := record.Cut(src, size)
 		for i, r := range ranges {
-			if r.Offset != at || r.Check(src) != nil || i > 0 && r.Length*2+1 < size || size > 0 && r.Length*2 > size*3 {
+			tooShort := i > 0 && r.Length*2+1 < size
+			tooLong := size > 0 && r.Length*2 > size*3
+			if r.Offset != at || r.Check(src) != nil || tooShort || tooLong {
 				t.Fatalf("%v of %d bytes in ranges of %d", ranges, src.Size, size)
 			}
 			at = r.End()

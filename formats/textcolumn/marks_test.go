@@ -14,7 +14,8 @@ func TestMark(t *testing.T) {
 		b := make([]byte, n)
 		ascii := n%3 > 0
 		for i := range b {
-			if b[i] = byte(rng.UintN(256)); ascii {
+			b[i] = byte(rng.UintN(256))
+			if ascii {
 				b[i] &= 0x7f
 			}
 			if rng.IntN(3) == 0 {

@@ -163,7 +163,8 @@ type slowReader struct {
 }
 
 func (s *slowReader) Read(p []byte) (int, error) {
-	if s.empty = !s.empty; s.empty {
+	s.empty = !s.empty
+	if s.empty {
 		return 0, nil
 	}
 	return s.r.Read(p[:min(len(p), s.n)])

@@ -74,7 +74,9 @@ func TestTypesOfTexts(t *testing.T) {
 		if c.values != "" {
 			values = strings.Split(c.values, "|")
 		}
-		if got, note := infer(values); got != c.want || note != c.note && (c.note != "" || got != "string") {
+		got, note := infer(values)
+		anyNote := c.note == "" && got == "string"
+		if got != c.want || (note != c.note && !anyNote) {
 			t.Errorf("%s: got %s (%s), want %s (%s)", c.values, got, note, c.want, c.note)
 		}
 	}
@@ -116,7 +118,9 @@ func normal(dt arrow.DataType, s string) string {
 		zone := strings.HasSuffix(s, "Z")
 		s = strings.TrimSuffix(s, "Z")
 		for _, rest := range []string{"T00:00", ":00"} {
-			if len(s) == len("2024-01-01") && rest[0] == 'T' || len(s) == len("2024-01-01T00:00") && rest[0] == ':' {
+			lacksTime := len(s) == len("2024-01-01") && rest[0] == 'T'
+			lacksSeconds := len(s) == len("2024-01-01T00:00") && rest[0] == ':'
+			if lacksTime || lacksSeconds {
 				s += rest
 			}
 		}
@@ -373,8 +377,8 @@ func TestPickSpreadsOverAllFiles(t *testing.T) {
 		}
 		l := Limits{Files: 1 + rng.IntN(12)}
 		got := l.Pick(all)
-		if len(got) != min(l.Files, len(all)) || got[0].Size != 0 || len(got) > 1 &&
-			got[len(got)-1].Size != int64(len(all)-1) {
+		lacksLast := len(got) > 1 && got[len(got)-1].Size != int64(len(all)-1)
+		if len(got) != min(l.Files, len(all)) || got[0].Size != 0 || lacksLast {
 			t.Fatalf("%d of %d files: %v", l.Files, len(all), got)
 		}
 		for i := 1; i < len(got); i++ {

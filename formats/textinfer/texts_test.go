@@ -113,8 +113,9 @@ func TestSpellingsOfValues(t *testing.T) {
 			}
 			form, note := x.Resolve("v", c.hints)
 			dt, why := x.Type()
-			if got := sqltype.Name(dt); got != c.want || !equalForm(form, c.form) && c.want != "string" ||
-				!strings.Contains(note, c.note) || c.note == "" && note != "" {
+			wrongForm := c.want != "string" && !equalForm(form, c.form)
+			wrongNote := !strings.Contains(note, c.note) || (c.note == "" && note != "")
+			if got := sqltype.Name(dt); got != c.want || wrongForm || wrongNote {
 				t.Errorf("%q: got %s %+v (%s; %s), want %s %+v (%s)", values, got, form, note, why, c.want, c.form, c.note)
 			}
 			values[0], values[len(values)-1] = values[len(values)-1], values[0]

@@ -52,7 +52,7 @@ func TestQuickTimestampsEqualOthers(t *testing.T) {
 				}
 				read++
 				var m moment
-				if !parseStamp(text, &m) || m.zoned && !zoned {
+				if !parseStamp(text, &m) || (m.zoned && !zoned) {
 					t.Fatalf("%q was read as %d, but is no timestamp", text, got)
 				}
 				if want, err := m.ticks(per); err != nil || got != want {

@@ -171,7 +171,8 @@ func TestPatterns(t *testing.T) {
 		"%Y-%m-%d %": "ends with", "[[[[[yyyy-MM-dd]]]]]": "too many groups",
 	} {
 		_, err := NewPattern(pattern)
-		if want == "" != (err == nil) || err != nil && !strings.Contains(err.Error(), want) {
+		wrongError := err != nil && !strings.Contains(err.Error(), want)
+		if (want == "") != (err == nil) || wrongError {
 			t.Errorf("%q: got %v, want %q", pattern, err, want)
 		}
 	}
@@ -257,7 +258,7 @@ func TestDecimalsAreExact(t *testing.T) {
 		fits := rat.IsInt() &&
 			new(big.Int).Abs(rat.Num()).Cmp(new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(precision)), nil)) < 0
 		got, err := parseDecimal([]byte(text), scale, precision)
-		if (err == nil) != fits || fits && got.Cmp(rat.Num()) != 0 {
+		if (err == nil) != fits || (fits && got.Cmp(rat.Num()) != 0) {
 			t.Fatalf("%s as decimal(%d,%d): got %s, %v; want %s (fits: %t)", text, precision, scale, got, err, rat, fits)
 		}
 		if v, ok := parseSmallDecimal([]byte(text), scale, precision); ok && (!fits || v != rat.Num().Int64()) {

@@ -130,7 +130,8 @@ func merge(older, newer []Entry) []Entry {
 			e.Details = older[at].Details // a version without details has only changed Version
 		}
 		out = append(append(out, older[:at]...), e)
-		if older = older[at:]; found {
+		older = older[at:]
+		if found {
 			older = older[1:]
 		}
 	}

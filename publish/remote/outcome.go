@@ -115,7 +115,7 @@ func (p place) revoke(ctx context.Context) (r *record, isCommitted bool, err err
 				return nil, false, err
 			}
 		}
-		if before == undone || r == nil && p.released {
+		if before == undone || (r == nil && p.released) {
 			return r, false, nil
 		}
 		_, err = p.bucket.PutAbsent(ctx, p.commit(), nil, nil)

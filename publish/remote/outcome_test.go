@@ -114,7 +114,8 @@ func TestCommitThatArrivesLate(t *testing.T) {
 		n := 0
 		fired = false
 		w.store.Faults = func(memstore.Request) (f memstore.Fault) {
-			if n++; n > at {
+			n++
+			if n > at {
 				f.Before, fired = dead, true
 			}
 			return f
@@ -217,7 +218,8 @@ func TestReleasedJobDoesNotReportSuccess(t *testing.T) {
 		n := 0
 		fired = false
 		w.store.Faults = func(memstore.Request) (f memstore.Fault) {
-			if n++; n > at {
+			n++
+			if n > at {
 				f.Before, fired = dead, true
 			}
 			return f

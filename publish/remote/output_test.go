@@ -259,7 +259,8 @@ func crashEverywhere(t *testing.T, mode model.Mode, dead error, old, fresh []str
 			n := 0
 			fired = false
 			w.store.Faults = func(memstore.Request) (f memstore.Fault) {
-				switch n++; {
+				n++
+				switch {
 				case n == at+1 && carried:
 					f.After = dead
 				case n > at:

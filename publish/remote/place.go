@@ -102,8 +102,8 @@ func (p place) list(ctx context.Context) ([]plan.OldFile, error) {
 	for _, o := range objects {
 		rel := strings.TrimPrefix(o.Key, p.prefix)
 		// Some tools create an empty object for a directory.
-		if strings.HasPrefix(rel, controlPrefix) || rel == successObject || o.Size == 0 &&
-			(rel == "" || strings.HasSuffix(rel, "/")) {
+		isDirectory := o.Size == 0 && (rel == "" || strings.HasSuffix(rel, "/"))
+		if strings.HasPrefix(rel, controlPrefix) || rel == successObject || isDirectory {
 			continue
 		}
 		files = append(files, plan.OldFile{Path: rel, Size: o.Size, ModTime: o.ModTime, ETag: o.ETag})

@@ -233,7 +233,8 @@ func (p place) finish(ctx context.Context) error {
 // readRecord returns nil if there is no record.
 func (p place) readRecord(ctx context.Context) (*record, storage.Info, error) {
 	b, info, err := p.bucket.Get(ctx, p.record())
-	if storage.IsKind(err, storage.NotFound) || err == nil && len(b) == 0 {
+	empty := err == nil && len(b) == 0
+	if storage.IsKind(err, storage.NotFound) || empty {
 		return nil, info, nil
 	}
 	if err != nil {

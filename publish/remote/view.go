@@ -56,7 +56,8 @@ func FindSome(ctx context.Context, b *storage.Bucket, input string,
 		}
 		// A job in progress may publish all files between two pages of the listing. Then the next listing differs.
 		stable := maps.Equal(before, after) && (after.idle() || slices.Equal(found.Files, last))
-		if last = found.Files; !stable {
+		last = found.Files
+		if !stable {
 			continue
 		}
 		v, err := look(ctx, b, after)
@@ -141,7 +142,8 @@ func look(ctx context.Context, b *storage.Bucket, s state) (*view, error) {
 			continue
 		}
 		body, _, err := b.Get(ctx, key)
-		if storage.IsKind(err, storage.NotFound) || err == nil && len(body) == 0 {
+		empty := err == nil && len(body) == 0
+		if storage.IsKind(err, storage.NotFound) || empty {
 			return nil, nil
 		}
 		if err != nil {

@@ -58,7 +58,8 @@ func (p policy) allows(action, key string) bool {
 	for _, s := range p.Statement {
 		for _, r := range s.Resource {
 			prefix, below := strings.CutSuffix(r, "*")
-			if slices.Contains(s.Action, action) && (r == resource || below && strings.HasPrefix(resource, prefix)) {
+			covers := r == resource || (below && strings.HasPrefix(resource, prefix))
+			if slices.Contains(s.Action, action) && covers {
 				return true
 			}
 		}

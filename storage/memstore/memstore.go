@@ -197,8 +197,9 @@ func (s *Store) List(ctx context.Context, req storage.ListRequest) (p storage.Pa
 					folded = key[:len(req.Prefix)+at+len(req.Delimiter)]
 				}
 			}
-			if key <= after || folded != "" &&
-				(folded <= after || len(p.Prefixes) > 0 && p.Prefixes[len(p.Prefixes)-1] == folded) {
+			prefixListed := folded != "" &&
+				(folded <= after || (len(p.Prefixes) > 0 && p.Prefixes[len(p.Prefixes)-1] == folded))
+			if key <= after || prefixListed {
 				continue
 			}
 			if len(p.Objects)+len(p.Prefixes) == limit {

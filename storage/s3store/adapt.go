@@ -21,7 +21,11 @@ func (s *Store) api() *s3.Client { return s.client.Load() }
 func (s *Store) fail(err error) error {
 	err = classify(err)
 	var e *storage.Error
-	if errors.As(err, &e) && (s.moveTo(e.Region) || e.Code == hostStyleOnly && s.useHostStyle()) {
+	if !errors.As(err, &e) {
+		return err
+	}
+	adapted := s.moveTo(e.Region) || (e.Code == hostStyleOnly && s.useHostStyle())
+	if adapted {
 		e.Kind, e.Advice = storage.Unavailable, ""
 	}
 	return err

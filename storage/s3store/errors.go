@@ -68,7 +68,8 @@ func classify(err error) error {
 		e.Err = text(api)
 		e.Advice = advice[e.Code]
 	}
-	if e.Region = regionHint(resp); e.Region != "" {
+	e.Region = regionHint(resp)
+	if e.Region != "" {
 		e.Advice = "the bucket is in region " + e.Region + ": set AWS_REGION=" + e.Region
 	}
 	var cut *smithy.DeserializationError

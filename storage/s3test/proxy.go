@@ -86,7 +86,8 @@ func (r *Rule) applies(q Request, rng *rand.Rand) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.seen++
-	if r.seen <= r.Skip || r.Times > 0 && r.fired == r.Times || r.Rate > 0 && rng.Float64() >= r.Rate {
+	usedUp := r.Times > 0 && r.fired == r.Times
+	if r.seen <= r.Skip || usedUp || (r.Rate > 0 && rng.Float64() >= r.Rate) {
 		return false
 	}
 	r.fired++
@@ -291,7 +292,8 @@ func (p *Proxy) forward(w http.ResponseWriter, r *http.Request, q Request, habit
 // parse returns the kind of a request, the bucket and the key.
 func parse(r *http.Request) Request {
 	q := Request{Query: r.URL.Query()}
-	if q.Bucket, q.hostStyle = bucketOfHost(r.Host); q.hostStyle {
+	q.Bucket, q.hostStyle = bucketOfHost(r.Host)
+	if q.hostStyle {
 		q.Key = strings.TrimPrefix(r.URL.Path, "/")
 	} else {
 		q.Bucket, q.Key, _ = strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")

@@ -83,12 +83,14 @@ func (s *Set) open(ctx context.Context, u storage.URL, e *entry) {
 		backend, e.err = s3store.Open(ctx, u.Bucket, s.opt.S3)
 	case u.Scheme == storage.GCS:
 		var store *gcsstore.Store
-		if store, e.err = gcsstore.Open(u.Bucket, s.opt.Config.MaxInFlight); e.err == nil {
+		store, e.err = gcsstore.Open(u.Bucket, s.opt.Config.MaxInFlight)
+		if e.err == nil {
 			backend, e.close = store, store.Close
 		}
 	default:
 		var store *azurestore.Store
-		if store, e.err = azurestore.Open(u.Bucket, s.opt.Config.MaxInFlight); e.err == nil {
+		store, e.err = azurestore.Open(u.Bucket, s.opt.Config.MaxInFlight)
+		if e.err == nil {
 			backend, e.close = store, store.Close
 		}
 	}

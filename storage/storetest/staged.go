@@ -58,7 +58,8 @@ func (t *suite) stageAndComplete() {
 		t.wantState(staged, storage.Open)
 		info, err := t.out.Complete(t.Context(), staged)
 		t.must(err)
-		if info.Size != int64(size) || info.ETag == "" || staged.ETag() != "" && info.ETag != staged.ETag() {
+		otherETag := staged.ETag() != "" && info.ETag != staged.ETag()
+		if info.Size != int64(size) || info.ETag == "" || otherETag {
 			t.Errorf("completed as %+v, expected ETag %s", info, staged.ETag())
 		}
 		t.wantState(staged, storage.Placed)
@@ -68,7 +69,7 @@ func (t *suite) stageAndComplete() {
 		}
 		got := make([]byte, size)
 		f := t.out.Open(t.Context(), info)
-		if _, err := f.ReadAt(got, 0); err != nil && size > 0 || !bytes.Equal(got, content) {
+		if _, err := f.ReadAt(got, 0); (err != nil && size > 0) || !bytes.Equal(got, content) {
 			t.Errorf("%d bytes read back: %v", size, err)
 		}
 		t.must(f.Close())

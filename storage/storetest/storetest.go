@@ -244,8 +244,8 @@ func (t *suite) readAt() {
 			got, want := make([]byte, n), make([]byte, n)
 			gotN, gotErr := f.ReadAt(got, off)
 			wantN, wantErr := bytes.NewReader(content).ReadAt(want, off)
-			if gotN != wantN || !bytes.Equal(got[:gotN], want[:wantN]) || (gotErr == nil) != (wantErr == nil) || gotErr != nil &&
-				!errors.Is(gotErr, io.EOF) {
+			wrongError := (gotErr == nil) != (wantErr == nil) || (gotErr != nil && !errors.Is(gotErr, io.EOF))
+			if gotN != wantN || !bytes.Equal(got[:gotN], want[:wantN]) || wrongError {
 				t.Fatalf("%d bytes: ReadAt(%d bytes, %d) = %d, %v; want %d, %v", size, n, off, gotN, gotErr, wantN, wantErr)
 			}
 		}
