@@ -105,7 +105,7 @@ func TestJobsAreListedNewestFirst(t *testing.T) {
 	}
 	r, err := h.Get(t.Context(), ended(noon, 0).Job)
 	if err != nil || r.Receipt.RowsOut != 7 || r.Started.IsZero() {
-		t.Errorf("%+v: %v", r, err)
+		t.Errorf("%+v: %v, want 7 rows and a start time", r, err)
 	}
 	if _, err := h.Get(t.Context(), ended(noon, 99).Job); !errors.Is(err, ErrNoJob) {
 		t.Error(err)
@@ -128,7 +128,7 @@ func TestDamagedFilesAreNamed(t *testing.T) {
 	h := reader(t, dir)
 	l := list(t, h, Query{})
 	if names(l) != "1" || len(l.Damaged) != 2 || l.Damaged[0].File != index || l.Damaged[1].File != record {
-		t.Errorf("%+v", l)
+		t.Errorf("%+v, want job 1, and the index and the record as damaged files", l)
 	}
 	if _, err := h.Get(t.Context(), ended(noon, 2).Job); err == nil || !strings.Contains(err.Error(), record) {
 		t.Errorf("the file is not named: %v", err)
@@ -155,14 +155,14 @@ func TestOldDaysAreRemoved(t *testing.T) {
 		t.Errorf("the file of another program has %q: %v", b, err)
 	}
 	if left, err := os.ReadDir(dir); len(left) != 3 {
-		t.Errorf("%v: %v", left, err)
+		t.Errorf("%v: %v, want 3 entries", left, err)
 	}
 }
 
 func TestMissingRecordsAreFound(t *testing.T) {
 	w := writer(t, filepath.Join(t.TempDir(), "not yet"))
 	if l := list(t, w.History(), Query{}); len(l.Jobs) > 0 {
-		t.Errorf("%+v", l)
+		t.Errorf("%+v, want no jobs", l)
 	}
 	if err := w.Add(t.Context(), ended(noon, 0), ended(noon, 1)); err != nil {
 		t.Fatal(err)
@@ -174,7 +174,7 @@ func TestMissingRecordsAreFound(t *testing.T) {
 	}
 	jobs[1].Ended = jobs[1].Ended.Add(time.Hour) // its publish was continued
 	if got, err := w.Lacks(t.Context(), jobs); err != nil || !reflect.DeepEqual(got, jobs[1:4]) {
-		t.Errorf("%+v: %v", got, err)
+		t.Errorf("%+v: %v, want %+v", got, err, jobs[1:4])
 	}
 }
 
@@ -215,7 +215,7 @@ func TestManyProcessesWriteOneHistory(t *testing.T) {
 			}
 			l := list(t, reader(t, place), Query{})
 			if n := len(l.Jobs); n != writers*each || l.Jobs[n-1].State != model.JobFailed || len(l.Damaged) > 0 {
-				t.Errorf("%+v", l)
+				t.Errorf("%+v, want %d jobs, the last one failed, and no damaged file", l, writers*each)
 			}
 		})
 	}
@@ -237,7 +237,7 @@ func TestARecordHasAtMost256KiB(t *testing.T) {
 	}
 	got, err := reader(t, dir).Get(t.Context(), r.Job)
 	if err != nil || !got.Shortened || got.Receipt.RowsOut != 7 || len(got.Spec.Inputs["events"]) == 0 {
-		t.Errorf("%+v: %v", got, err)
+		t.Errorf("%+v: %v, want a shortened record with 7 rows and inputs", got, err)
 	}
 	if r.Shortened || len(r.Spec.Inputs["events"]) != len(paths) || len(paths[0]) != 1500 {
 		t.Error("the record of the caller has changed")
@@ -250,7 +250,7 @@ func TestTimesToKeep(t *testing.T) {
 		"0d": 0, "-1d": 0, "90": 0, "6m": 0, "1.5d": 0, "1y": 0, "999999999d": 0,
 	} {
 		if got, err := ParseKeep(text); got != want || (err == nil) != (want > 0) {
-			t.Errorf("%q: %v, %v", text, got, err)
+			t.Errorf("%q: %v, %v; want %v, or an error for 0", text, got, err, want)
 		}
 	}
 }

@@ -15,7 +15,7 @@ func TestTheSampleIsReadCompletely(t *testing.T) {
 	h := reader(t, sample)
 	l := list(t, h, Query{})
 	if len(l.Jobs) != 5 || len(l.Damaged) > 0 {
-		t.Fatalf("%+v", l)
+		t.Fatalf("%+v, want 5 jobs and no damaged file", l)
 	}
 	for _, s := range l.Jobs {
 		r, err := h.Get(t.Context(), s.Job)

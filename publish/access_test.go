@@ -176,10 +176,10 @@ func TestOtherDirectoriesOfAnOutputAreKept(t *testing.T) {
 		t.Errorf("%s had %s and has %s", ready.path, before, got)
 	}
 	if info, err := os.Stat(late.path); err != nil || info.Mode().Perm() != 0o700 {
-		t.Errorf("%s: %v, %v", late.path, info, err)
+		t.Errorf("%s: %v, %v; want the permissions 0700", late.path, info, err)
 	}
 	if got := tree(t, out); got != newTree+"\ntype=d/late.parquet=late" {
-		t.Errorf("got:\n%s", got)
+		t.Errorf("got:\n%s\nwant the new files and the late one", got)
 	}
 }
 

@@ -44,7 +44,7 @@ func TestPartitionsThatDifferInCase(t *testing.T) {
 		err := w.publish()
 		refused := err != nil && strings.Contains(err.Error(), "type=A") && strings.Contains(err.Error(), "type=a")
 		if refused != c.refused || (err != nil && !refused) {
-			t.Errorf("%T: %v", c.fsys, err)
+			t.Errorf("%T: %v, want an error that names both partitions: %t", c.fsys, err, c.refused)
 		}
 		if w.claim != nil {
 			_ = w.claim.Close()

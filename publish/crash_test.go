@@ -175,7 +175,7 @@ func TestCollectKeepsFilesOfRunningAndRecentJobs(t *testing.T) {
 		s.Job = "gc"
 		left, err := Collect(context.Background(), vfs.OS, parent, s)
 		if err != nil || len(left) != 1 || left[0].Job != "j1" || left[0].Out != out || left[0].Files != 4 {
-			t.Fatalf("got %+v, %v", left, err)
+			t.Fatalf("got %+v, %v; want 4 files of job j1 for %s", left, err, out)
 		}
 		return left[0].Fate
 	}
@@ -198,6 +198,6 @@ func TestCollectKeepsFilesOfRunningAndRecentJobs(t *testing.T) {
 		t.Errorf("at last: %s", f)
 	}
 	if got := tree(t, out); got != oldTree {
-		t.Errorf("got:\n%s", got)
+		t.Errorf("got:\n%s\nwant:\n%s", got, oldTree)
 	}
 }

@@ -118,7 +118,7 @@ func TestPublicationsOfAnEarlierVersionEnd(t *testing.T) {
 			p := &Publisher{FS: vfs.OS, CountRows: rowsOf}
 			for _, s := range allSteps[c.done:] {
 				if _, err := p.Do(context.Background(), s, w.args); err != nil {
-					t.Fatalf("%s: %v", s, err)
+					t.Fatalf("%s: %v, want no error", s, err)
 				}
 			}
 			if err := w.claim.End(); err != nil {
@@ -138,6 +138,6 @@ func TestACommittedOutputThatCannotBeExchangedIsPublishedInPlace(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := strings.ReplaceAll(tree(t, filepath.Dir(w.out)), "mart/", ""); got != newTree {
-		t.Errorf("got:\n%s", got)
+		t.Errorf("got:\n%s\nwant:\n%s", got, newTree)
 	}
 }

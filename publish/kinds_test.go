@@ -82,10 +82,10 @@ func TestEveryKindOfFileSystemIsPublishedTo(t *testing.T) {
 					w.args.Old = w.args.Old[1:]
 				}
 				if err := w.publish(); err != nil {
-					t.Fatalf("%s: %v", c.mode, err)
+					t.Fatalf("%s: %v, want no error", c.mode, err)
 				}
 				if got := strings.ReplaceAll(tree(t, parent), "mart/", ""); got != c.after {
-					t.Errorf("%s:\n%s", c.mode, got)
+					t.Errorf("%s:\n%s\nwant:\n%s", c.mode, got, c.after)
 				}
 				whole := !c.seeded || c.mode == model.ModeOverwrite
 				if same := inode(t, out) == before; same != (k.inPlace || !whole) {
@@ -125,7 +125,7 @@ func TestAnExchangeThatBecomesImpossible(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := strings.ReplaceAll(tree(t, parent), "mart/", ""); got != newTree {
-		t.Errorf("got:\n%s", got)
+		t.Errorf("got:\n%s\nwant:\n%s", got, newTree)
 	}
 }
 
@@ -145,7 +145,7 @@ func TestEveryStepCanBeRepeatedAfterOneError(t *testing.T) {
 			for _, s := range allSteps {
 				_, err := p.Do(context.Background(), s, w.args)
 				if err != nil && !errors.Is(err, unix.ESTALE) {
-					t.Fatalf("%s: %v", s, err)
+					t.Fatalf("%s: %v, want no error or ESTALE", s, err)
 				}
 				if err != nil {
 					_, err = p.Do(context.Background(), s, w.args)
@@ -191,7 +191,7 @@ func TestFilesThatAreDeletedWhileTheyAreOpen(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := tree(t, out); got != newTree {
-		t.Errorf("got:\n%s", got)
+		t.Errorf("got:\n%s\nwant:\n%s", got, newTree)
 	}
 	side := filepath.Join(parent, "_sluice-j1.tmp")
 	if got := tree(t, side); !strings.HasSuffix(got, kept+"=old") || strings.Contains(got, "\n") {
@@ -239,6 +239,6 @@ func TestAKilledJobDoesNotBlockItsOutputOnNFS(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := tree(t, filepath.Dir(out)); got != "mart/"+strings.ReplaceAll(newTree, "\n", "\nmart/") {
-		t.Errorf("got:\n%s", got)
+		t.Errorf("got:\n%s\nwant only the new files, in mart/", got)
 	}
 }

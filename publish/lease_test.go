@@ -24,7 +24,7 @@ func TestTheStoredFormOfAClaim(t *testing.T) {
 	control := filepath.Join(w.out, "_sluice")
 	for _, name := range []string{"claim-1", fmt.Sprintf("claim-1.1.2.%s.%d.j1", hostID(), os.Getpid())} {
 		if info, err := os.Stat(filepath.Join(control, name)); err != nil || info.Size() != 0 {
-			t.Errorf("%s: %v, %v", name, info, err)
+			t.Errorf("%s: %v, %v; want an empty file", name, info, err)
 		}
 	}
 	if !isLocked(vfs.OS, filepath.Join(control, "claim-1")) {

@@ -190,7 +190,7 @@ func TestOutputInTheRootOfADisk(t *testing.T) {
 		}
 		if got, want := tree(t, w.out),
 			".Trash-1000/files/a=x\n"+strings.Replace(newTree, "\n", "\nlost+found/#12=x\n", 1); got != want {
-			t.Errorf("%s:\n%s", mode, got)
+			t.Errorf("%s:\n%s\nwant:\n%s", mode, got, want)
 		}
 	}
 }
@@ -201,7 +201,7 @@ func TestNonEmptyOutputIsAConflictAndStaysUntouched(t *testing.T) {
 	w := &world{t: t, fs: vfs.OS, out: out, job: "j1"}
 	err := w.prepare(model.ModeError)
 	if f := model.AsFailure(err, ""); f.Reason != model.ReasonConflict {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want a conflict", err)
 	}
 	if got := tree(t, out); got != oldTree {
 		t.Errorf("output changed:\n%s", got)
@@ -217,7 +217,7 @@ func TestSecondJobOnOneOutputIsAConflict(t *testing.T) {
 	second := &world{t: t, fs: vfs.OS, out: out, job: "j2"}
 	err := second.prepare(model.ModeOverwrite)
 	if f := model.AsFailure(err, ""); f.Reason != model.ReasonConflict || !strings.Contains(f.Message, "j1") {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want a conflict that names j1", err)
 	}
 	if err := first.publish(); err != nil {
 		t.Fatal(err)
@@ -226,7 +226,7 @@ func TestSecondJobOnOneOutputIsAConflict(t *testing.T) {
 		t.Errorf("files remain next to the output: %v, %v", left, err)
 	}
 	if got := tree(t, out); got != newTree {
-		t.Errorf("got:\n%s", got)
+		t.Errorf("got:\n%s\nwant:\n%s", got, newTree)
 	}
 }
 
@@ -287,7 +287,7 @@ func TestUndoAfterTheCommitPointUndoesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := tree(t, out); got != newTree {
-		t.Errorf("got:\n%s", got)
+		t.Errorf("got:\n%s\nwant:\n%s", got, newTree)
 	}
 }
 
@@ -351,7 +351,7 @@ func TestAdoptWhileTheFormerProcessHoldsItsLock(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := tree(t, w.out); got != newTree {
-		t.Errorf("got:\n%s", got)
+		t.Errorf("got:\n%s\nwant:\n%s", got, newTree)
 	}
 }
 
@@ -408,17 +408,17 @@ func TestLateFileStopsAnOverwrite(t *testing.T) {
 	p := &Publisher{FS: vfs.OS, CountRows: rowsOf}
 	_, err := p.Do(context.Background(), commit.Rename, w.args)
 	if f := model.AsFailure(err, ""); f.Reason != model.ReasonConflict {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want a conflict", err)
 	}
 	for _, s := range []commit.Step{commit.Undo, commit.Cleanup} {
 		if res, err := p.Do(context.Background(), s, w.args); err != nil || res.Committed {
-			t.Fatal(res, err)
+			t.Fatalf("%s: got %+v, %v; want no commit and no error", s, res, err)
 		}
 	}
 	if err := w.claim.End(); err != nil {
 		t.Fatal(err)
 	}
 	if got := tree(t, out); got != "_SUCCESS=\ndeep/x=1/y.parquet=older\ntype=a/late.parquet=x\ntype=a/old.parquet=old" {
-		t.Errorf("got:\n%s", got)
+		t.Errorf("got:\n%s\nwant the old files and the late one", got)
 	}
 }

@@ -112,6 +112,6 @@ func TestRecordRefusesFilesThatStay(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err == nil || !strings.Contains(err.Error(), old) || tree(t, out) != before {
-		t.Errorf("got %v, and:\n%s", err, tree(t, out))
+		t.Errorf("got %v, and:\n%s\nwant an error that names %s, and an unchanged output", err, tree(t, out), old)
 	}
 }

@@ -30,6 +30,6 @@ func TestATallyCountsItsOwnWork(t *testing.T) {
 		t.Errorf("the bucket: %+v", b.Counts())
 	}
 	if use := b.Counts().Use(); use.Reads != 1 || use.Writes != 1 || use.Requests() != 2 {
-		t.Errorf("%+v", use)
+		t.Errorf("%+v, want 1 read and 1 write", use)
 	}
 }

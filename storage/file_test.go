@@ -97,7 +97,7 @@ func TestNearRangesTakeOneRequest(t *testing.T) {
 	for _, r := range near {
 		got := make([]byte, r.Bytes)
 		if _, err := f.ReadAt(got, r.Offset); err != nil || !bytes.Equal(got, content[r.Offset:r.End()]) {
-			t.Errorf("%v: %v", r, err)
+			t.Errorf("%v: %v, want the bytes of the range", r, err)
 		}
 	}
 	if got := b.Counts().Get; got != 4 {
@@ -137,7 +137,7 @@ func TestReadingAheadNeverChangesWhatIsRead(t *testing.T) {
 					n, err := f.ReadAt(got, want.Offset)
 					failed := err != nil && !errors.Is(err, io.EOF)
 					if int64(n) != want.Bytes || failed || !bytes.Equal(got, content[want.Offset:want.End()]) {
-						t.Errorf("%v: %d, %v", want, n, err)
+						t.Errorf("%v: %d, %v; want the bytes of the range", want, n, err)
 					}
 				})
 			}
@@ -159,7 +159,7 @@ func TestHeldRangesStay(t *testing.T) {
 		t.Helper()
 		got := make([]byte, r.Bytes)
 		if _, err := f.ReadAt(got, r.Offset); err != nil || !bytes.Equal(got, content[r.Offset:r.End()]) {
-			t.Errorf("%v: %v", r, err)
+			t.Errorf("%v: %v, want the bytes of the range", r, err)
 		}
 	}
 	first := []storage.Range{{Offset: 1 << 20, Bytes: 1 << 20}, {Offset: 100, Bytes: 1<<20 - 200}} // near each other
@@ -211,7 +211,7 @@ func TestHeldRangesAreFetchedInParts(t *testing.T) {
 	for _, r := range []storage.Range{{Offset: 350, Bytes: 100}, {Offset: 0, Bytes: 400}, {Offset: 450, Bytes: 200}} {
 		got := make([]byte, r.Bytes)
 		if _, err := f.ReadAt(got, r.Offset); err != nil || !bytes.Equal(got, content[r.Offset:r.End()]) {
-			t.Errorf("%v: %v", r, err)
+			t.Errorf("%v: %v, want the bytes of the range", r, err)
 		}
 	}
 	release()
@@ -237,7 +237,7 @@ func TestReadingAheadKeepsItsLimit(t *testing.T) {
 		t.Errorf("%d bytes were held at most, the limit is %d", most, 350<<10)
 	}
 	if got := b.Counts(); got.Get != 103 || got.BytesRead != info.Size { // ten MiB by 100 KiB
-		t.Errorf("%+v", got)
+		t.Errorf("%+v, want 103 requests for %d bytes", got, info.Size)
 	}
 }
 
@@ -341,7 +341,7 @@ func TestFailedReadIsNamedAndEndsTheFile(t *testing.T) {
 		f.Prefetch(storage.Range{Offset: 0, Bytes: 100})
 		for range 2 {
 			if _, err := f.ReadAt(make([]byte, 10), 0); !storage.IsKind(err, storage.Throttled) {
-				t.Errorf("%s: got %v", key, err)
+				t.Errorf("%s: got %v, want storage.Throttled", key, err)
 			}
 		}
 		if err := f.Close(); err != nil {

@@ -131,10 +131,10 @@ func TestListingHasALimit(t *testing.T) {
 	fill(t, store, numbered("in/%03d", 51), func(string) []byte { return nil })
 	_, err := b.List(t.Context(), "in/")
 	if !storage.IsKind(err, storage.TooLarge) || model.AsFailure(err, "").Reason != model.ReasonUser {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want storage.TooLarge with ReasonUser", err)
 	}
 	if infos, err := b.List(t.Context(), "in/00"); err != nil || len(infos) != 10 {
-		t.Errorf("%v, %v", infos, err)
+		t.Errorf("%v, %v; want 10 objects", infos, err)
 	}
 }
 

@@ -213,7 +213,7 @@ func TestPublisherThatWakesUpChangesNothing(t *testing.T) {
 	}
 	for _, s := range staged {
 		if _, err := b.Complete(t.Context(), s); !storage.IsKind(err, storage.Lost) {
-			t.Errorf("%s: got %v", s.Key, err)
+			t.Errorf("%s: got %v, want storage.Lost", s.Key, err)
 		}
 	}
 	if left, err := b.List(t.Context(), ""); err != nil || len(left) != 0 {
@@ -252,7 +252,7 @@ func TestStoreWithoutMetadata(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := b.Complete(t.Context(), other); !storage.IsKind(err, storage.Exists) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want storage.Exists", err)
 	}
 }
 
@@ -281,7 +281,7 @@ func TestProbeFindsWhatAStoreLacks(t *testing.T) {
 		if !c.want.PutIfAbsent &&
 			(!storage.IsKind(err, storage.Unsupported) || model.AsFailure(err, "").Reason != model.ReasonUser ||
 				!errors.Is(err, errors.ErrUnsupported)) {
-			t.Errorf("got %v", err)
+			t.Errorf("got %v, want storage.Unsupported with ReasonUser", err)
 		}
 		if left, err := b.List(t.Context(), ""); err != nil || len(left) != 0 {
 			t.Errorf("the probe left %v, %v", left, err)
@@ -295,7 +295,7 @@ func TestProbeFindsWhatAStoreLacks(t *testing.T) {
 		fill(t, c.store, []string{"file"}, func(string) []byte { return []byte("2") })
 		before := b.Counts()
 		if outcome, err := b.DeleteIf(t.Context(), old); err != nil || outcome != storage.Kept {
-			t.Errorf("%+v: %v, %v", c.want, outcome, err)
+			t.Errorf("%+v: %v, %v; want storage.Kept", c.want, outcome, err)
 		}
 		got := b.Counts().Since(before)
 		asExpected := got.Delete == 0 && got.Head == 1
@@ -303,7 +303,7 @@ func TestProbeFindsWhatAStoreLacks(t *testing.T) {
 			asExpected = got.Delete == 1
 		}
 		if !asExpected {
-			t.Errorf("%+v: %+v", c.want, got)
+			t.Errorf("%+v: %+v, want 1 DELETE with DeleteIfMatch, otherwise 1 HEAD and no DELETE", c.want, got)
 		}
 	}
 }
@@ -335,7 +335,7 @@ func TestDeleteAllGoesOn(t *testing.T) {
 	fill(t, store.Store, keys, func(string) []byte { return nil })
 	err = b.DeleteAll(t.Context(), keys)
 	if !storage.IsKind(err, storage.Denied) || !strings.Contains(err.Error(), "out/0002") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want storage.Denied for out/0002", err)
 	}
 	left, err := b.List(t.Context(), "")
 	if err != nil || len(left) != 1 || left[0].Key != "out/0002" {

@@ -76,7 +76,7 @@ func TestNoAnswerInTimeIsTriedAgain(t *testing.T) {
 		defer cancel()
 		store.hangs = 1 << 30
 		if _, err := b.Stat(ctx, "in/file"); err == nil || err.Error() != "the job ended" {
-			t.Errorf("got %v", err)
+			t.Errorf("got %v, want the cause of the context", err)
 		}
 	})
 }
@@ -145,7 +145,7 @@ func TestConfigIsChecked(t *testing.T) {
 		cfg := storage.Default()
 		change(&cfg)
 		if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), name) {
-			t.Errorf("%s: got %v", name, err)
+			t.Errorf("%s: got %v, want an error that names the field", name, err)
 		}
 	}
 }

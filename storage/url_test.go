@@ -31,7 +31,7 @@ func TestParseURL(t *testing.T) {
 		got, err := storage.ParseURL(c.in)
 		switch {
 		case c.fail == "" && (err != nil || got != c.want):
-			t.Errorf("%s: got %+v, %v", c.in, got, err)
+			t.Errorf("%s: got %+v, %v; want %+v", c.in, got, err, c.want)
 		case c.fail != "" &&
 			(err == nil || !strings.Contains(err.Error(), c.fail) || model.AsFailure(err, "").Reason != model.ReasonUser):
 			t.Errorf("%s: got %v, want a failure that says %q", c.in, err, c.fail)
@@ -50,7 +50,7 @@ func TestLocalPath(t *testing.T) {
 	} {
 		local, ok, err := storage.LocalPath(c.in)
 		if local != c.local || ok != c.ok || err != nil {
-			t.Errorf("%s: got %q, %v, %v", c.in, local, ok, err)
+			t.Errorf("%s: got %q, %v, %v; want %q, %v", c.in, local, ok, err, c.local, c.ok)
 		}
 	}
 	if _, _, err := storage.LocalPath("file://data/x"); err == nil {

@@ -26,7 +26,7 @@ func TestTextIsReadAsByAJob(t *testing.T) {
 			}
 		}
 		if r, err := compare(t, b, a); err != nil || r.Equal != c.equal {
-			t.Errorf("%s: %+v, %v", c.name, r, err)
+			t.Errorf("%s: %+v, %v; want Equal to be %v", c.name, r, err, c.equal)
 		}
 	}
 }

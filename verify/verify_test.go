@@ -220,16 +220,16 @@ func TestJoinedFilesEqualTheirInput(t *testing.T) {
 	writeRows(t, filepath.Join(a, "new.parquet"), allColumns, rows[10:])
 	writeRows(t, filepath.Join(b, "x.parquet"), allColumns, rows)
 	if r, err := compare(t, a, b); err != nil || !r.Equal {
-		t.Errorf("%v, %v", r, err)
+		t.Errorf("%v, %v; want equal datasets", r, err)
 	}
 	some := filepath.Join(dir, "some")
 	writeRows(t, filepath.Join(some, "x.parquet"), "id,price", rows)
 	if r, err := compare(t, b, some); err != nil || r.Equal || !strings.Contains(r.Summary(), "--select") {
-		t.Errorf("%v, %v", r, err)
+		t.Errorf("%v, %v; want a difference, and a summary that names --select", r, err)
 	}
 	r, err := Compare(t.Context(), vfs.OS, b, some, Options{Select: []string{"id", "PRICE"}})
 	if err != nil || !r.Equal || len(r.Columns) != 2 {
-		t.Errorf("%v, %v", r, err)
+		t.Errorf("%v, %v; want equality in 2 columns", r, err)
 	}
 	if _, err := Compare(t.Context(), vfs.OS, b, some, Options{Select: []string{"prize"}}); err == nil {
 		t.Error("a column that does not exist is selected")
@@ -257,7 +257,7 @@ func TestDirectoriesCountAsInAJob(t *testing.T) {
 		r, err := Compare(t.Context(), vfs.OS, filepath.Join(dir, "in"), filepath.Join(dir, c.with+".parquet"),
 			Options{Prefer: c.prefer})
 		if err != nil || !r.Equal {
-			t.Errorf("%s: %v, %v", c.with, r, err)
+			t.Errorf("%s: %v, %v; want equal datasets", c.with, r, err)
 		}
 	}
 }

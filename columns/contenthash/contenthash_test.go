@@ -101,7 +101,7 @@ func TestNestedHashesNeverChange(t *testing.T) {
 		{Name: "list_struct_list.list.element.v.list.element", Sum: 0x5794fc039bcebe7e},
 	}}
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("got %#v", got)
+		t.Errorf("got %#v, want %#v", got, want)
 	}
 	for i, leaf := range leaves {
 		l, err := spark.NewLeaf(leaf)

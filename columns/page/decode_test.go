@@ -384,7 +384,7 @@ func TestCorruptPagesAreRefused(t *testing.T) {
 			var d Decoder
 			d.Reset(c.leaf, None)
 			if err := d.Page(&h, c.body, vector.New(c.leaf)); !errors.Is(err, ErrCorrupt) {
-				t.Errorf("got %v", err)
+				t.Errorf("got %v, want ErrCorrupt", err)
 			}
 		})
 	}
@@ -416,7 +416,7 @@ func TestLevelsOfTheFirstWriters(t *testing.T) {
 		d.Reset(leaf, None)
 		v := vector.New(leaf)
 		if err := d.Page(&h, body, v); err != nil || !bytes.Equal(v.Def, []uint8{1, 0, 1, 1}) || v.Values.At(3)[0] != 3 {
-			t.Errorf("%+v: %v: %+v", quirks, err, v)
+			t.Errorf("%+v: %v: %+v, want the levels 1 0 1 1 and 3 as the last value", quirks, err, v)
 		}
 	}
 }
@@ -436,7 +436,7 @@ func TestPagesThatDenyTheirCodec(t *testing.T) {
 		d.Reset(leaf, Snappy)
 		v := vector.New(leaf)
 		if err := d.Page(&h, body, v); (err == nil) != denied || (denied && v.Values.At(49)[0] != 7) {
-			t.Errorf("%v: %v", denied, err)
+			t.Errorf("DeniedCodec is %v: got %v, want the values with this quirk and an error without it", denied, err)
 		}
 	}
 }

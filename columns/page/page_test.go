@@ -58,7 +58,7 @@ func TestPageHeadersOfOthersAreRead(t *testing.T) {
 	want := Header{Type: DataV2, Uncompressed: 100, Compressed: 50, NumValues: 9, Nulls: 2, Rows: 8, DefBytes: 3,
 		RepBytes: 4}
 	if err != nil || n != len(v2Header) || h != want {
-		t.Errorf("got %+v, %d, %v", h, n, err)
+		t.Errorf("got %+v, %d, %v; want %+v, %d", h, n, err, want, len(v2Header))
 	}
 	h, n, err = ParseHeader(headerWithStatistics)
 	want = Header{Type: Data, Uncompressed: 10, Compressed: 10, NumValues: 1,
@@ -144,14 +144,14 @@ func TestBadHybridIsRefused(t *testing.T) {
 		"a width of 0, no runs": {nil, 1, 0},
 	} {
 		if _, err := DecodeHybrid(make([]uint32, c.n), c.b, c.width); !errors.Is(err, ErrCorrupt) {
-			t.Errorf("%s: got %v", what, err)
+			t.Errorf("%s: got %v, want ErrCorrupt", what, err)
 		}
 	}
 	// What is too much is left alone.
 	for _, b := range [][]byte{{20, 1}, {5, 0xff, 0xff}, {65, 0xff, 0xff}} {
 		got := make([]uint32, 9)
 		if n, err := DecodeHybrid(got, b, 1); err != nil || n != len(b) || got[8] != 1 {
-			t.Errorf("%v: %d, %v, %v", b, n, got, err)
+			t.Errorf("%v: %d, %v, %v; want %d bytes read and 1 as the last value", b, n, got, err, len(b))
 		}
 	}
 	// A width of 0 has runs without values: other writers have it for one dictionary entry.
@@ -173,12 +173,12 @@ func TestCodecsComeBack(t *testing.T) {
 			b = CompressSnappy([]byte("before"), src[:head], src[head:], rapid.Bool().Draw(t, "numbers"))
 		}
 		if err != nil || string(b[:6]) != "before" {
-			t.Fatalf("%v", err)
+			t.Fatalf("%s: got %v, want no error and the prefix unchanged", c, err)
 		}
 		b = b[6:]
 		got, err := c.Decompress([]byte("before"), b, len(src))
 		if err != nil || !bytes.Equal(got[6:], src) || string(got[:6]) != "before" {
-			t.Fatalf("%s: %v", c, err)
+			t.Fatalf("%s: %v, want the prefix and the original bytes", c, err)
 		}
 		for _, size := range []int{-1, len(src) - 1, len(src) + 1, MaxBytes + 1} {
 			if _, err := c.Decompress(nil, b, size); !errors.Is(err, ErrCorrupt) {
@@ -223,7 +223,7 @@ func TestGarbageIsNoCompressedPage(t *testing.T) {
 			if out, err := c.Decompress(nil, good, 800); err == nil && len(out) != 800 {
 				t.Fatalf("%s: %d bytes", c, len(out))
 			} else if err != nil && !errors.Is(err, ErrCorrupt) {
-				t.Fatalf("%s: %v", c, err)
+				t.Fatalf("%s: %v, want ErrCorrupt", c, err)
 			}
 		}
 		if _, err := c.Decompress(nil, []byte("garbage"), 1<<29); !errors.Is(err, ErrCorrupt) {
@@ -241,7 +241,7 @@ func TestGarbageIsNoCompressedPage(t *testing.T) {
 func TestCodecNames(t *testing.T) {
 	for _, c := range allCodecs {
 		if got, err := ParseCodec(c.String()); err != nil || got != c {
-			t.Errorf("%s: %v, %v", c, got, err)
+			t.Errorf("%s: %v, %v; want the same codec", c, got, err)
 		}
 		if got, err := FromParquet(c.Parquet()); err != nil || got != c {
 			t.Errorf("%s from Parquet: %v, %v", c, got, err)
@@ -253,7 +253,7 @@ func TestCodecNames(t *testing.T) {
 		}
 	}
 	if _, err := ParseCodec("brotli"); err == nil || !strings.Contains(err.Error(), "want none, snappy") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error that lists the codecs", err)
 	}
 }
 

@@ -226,7 +226,7 @@ func TestDeepSchemaIsRefused(t *testing.T) {
 	}
 	_, err := parseFooter(b, nil)
 	if err == nil || !strings.Contains(err.Error(), "deep") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error about the depth", err)
 	}
 }
 
@@ -234,7 +234,7 @@ func TestDeepSchemaIsRefused(t *testing.T) {
 func TestWrongChildCountIsRefused(t *testing.T) {
 	b := []byte{0x15, 0x02, 0x19, 0x1c, 0x48, 0x01, 'x', 0x15, 0xfe, 0xff, 0xff, 0xff, 0x0f, 0x00, 0x00}
 	if _, err := parseFooter(b, nil); err == nil || !strings.Contains(err.Error(), "children") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error about the number of children", err)
 	}
 }
 
@@ -256,7 +256,7 @@ func TestDamagedPagesAreFoundByTheirChecksum(t *testing.T) {
 	b[start+int64(n+h.Compressed)-1] ^= 1
 	if err := exercise(b); err == nil || !strings.Contains(err.Error(), "CRC") ||
 		!strings.Contains(err.Error(), "row group 0, column ") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error that names the CRC, the row group and the column", err)
 	}
 }
 

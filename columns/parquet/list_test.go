@@ -63,7 +63,7 @@ func TestList(t *testing.T) {
 		}
 		found, err := List(context.Background(), vfs.OS, in)
 		if err != nil {
-			t.Errorf("%q: %v", tt.inputs, err)
+			t.Errorf("%q: %v, want no error", tt.inputs, err)
 			continue
 		}
 		var got []string
@@ -71,7 +71,7 @@ func TestList(t *testing.T) {
 			got = append(got, f.RelPath)
 			if st, err := os.Stat(f.Path); err != nil || !filepath.IsAbs(f.Path) || st.Size() != f.Size ||
 				st.ModTime().UnixNano() != f.ModTime {
-				t.Errorf("%q: %+v, %v", tt.inputs, f, err)
+				t.Errorf("%q: %+v, %v; want an absolute path with the size and time of the file", tt.inputs, f, err)
 			}
 		}
 		if !slices.Equal(got, tt.want) {
@@ -89,10 +89,10 @@ func TestListErrors(t *testing.T) {
 		_, err := List(context.Background(), vfs.OS, []string{filepath.Join(dir, "x.parquet"), filepath.Join(dir, in)})
 		var f *model.Failure
 		if !errors.As(err, &f) {
-			t.Errorf("%s: %v", in, err)
+			t.Errorf("%s: %v, want a *model.Failure", in, err)
 		}
 		if in == "missing" && (f.Reason != model.ReasonUser || !errors.Is(err, fs.ErrNotExist)) {
-			t.Errorf("%s: %v, %v", in, f.Reason, err)
+			t.Errorf("%s: %v, %v; want ReasonUser and ErrNotExist", in, f.Reason, err)
 		}
 	}
 	ctx, cancel := context.WithCancel(context.Background())

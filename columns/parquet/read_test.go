@@ -163,7 +163,7 @@ func TestEveryCodecAndPageVersion(t *testing.T) {
 		for _, v2 := range []bool{false, true} {
 			s := makeFile(t, 7, []int{700, 300}, codec, v2, 1<<20, true)
 			if err := checkFile(s.bytes, s.groups, func() int { return 256 }); err != nil {
-				t.Errorf("%s, v2 %t: %v", codec, v2, err)
+				t.Errorf("%s, v2 %t: %v; want the rows that were written", codec, v2, err)
 			}
 		}
 	}

@@ -79,7 +79,7 @@ func TestMapsAreNotHashed(t *testing.T) {
 func TestIntervalHasNoText(t *testing.T) {
 	l := leafOf(t, schema.IntervalLogicalType{}, parquet.Types.FixedLenByteArray, 12)
 	if _, err := l.AppendString(nil, make([]byte, 12)); err == nil || l.HasText() {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error, and HasText to be false", err)
 	}
 	if _, err := l.ParseString(nil, "1 day"); err == nil {
 		t.Error("an interval cannot be read")
@@ -239,7 +239,7 @@ func TestTextThatIsNoValueIsRefused(t *testing.T) {
 	small := leafOf(t, schema.NewDecimalLogicalType(2, 0), parquet.Types.FixedLenByteArray, 1)
 	for text, want := range map[string]byte{"127": 127, "-128": 0x80} {
 		if b, err := small.ParseString(nil, text); err != nil || b[0] != want {
-			t.Errorf("%s: got %x, %v", text, b, err)
+			t.Errorf("%s: got %x, %v; want %x", text, b, err, want)
 		}
 	}
 	for _, text := range []string{"128", "-129", "-256", "255", "-32768"} {

@@ -60,7 +60,7 @@ func TestSQLTypeOfOldLists(t *testing.T) {
 		schema.FieldList{schema.NewInt32Node("array", parquet.Repetitions.Repeated, -1)}, schema.NewListLogicalType(), -1))
 	for _, n := range []schema.Node{plain, two} {
 		if got, err := SQLType(n); got != "ARRAY<INT>" || err != nil {
-			t.Errorf("%v: %q, %v", n, got, err)
+			t.Errorf("%v: %q, %v; want ARRAY<INT>", n, got, err)
 		}
 	}
 }

@@ -140,6 +140,6 @@ func TestAVectorIsUsedForAnotherLeaf(t *testing.T) {
 	v.SetLeaf(leaves()[0])
 	v.Append(0, 0, []byte{1, 0, 0, 0})
 	if err := v.Check(); err != nil || v.Values.Width != 4 || v.Like(leaves()[2]) || !v.Like(leaves()[0]) {
-		t.Errorf("%v: %+v", err, v)
+		t.Errorf("%v: %+v, want a valid vector of the new leaf, with width 4", err, v)
 	}
 }

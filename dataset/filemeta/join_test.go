@@ -220,7 +220,7 @@ func TestAvroSchemaIsEditedOrLeftOut(t *testing.T) {
 	} {
 		p, err := join(storedAs(t, col(strings.Fields(columns)...)...), []*source{f}, nil)
 		if _, model := p[keyModel]; err != nil || p[keyAvro] != want || model != (want != "") {
-			t.Errorf("%s: %v, %v", columns, p, err)
+			t.Errorf("%s: %v, %v; want the Avro schema %q, and the model only with a schema", columns, p, err, want)
 		}
 	}
 }
@@ -263,7 +263,7 @@ func TestPandasDtypes(t *testing.T) {
 			fileOf("b", storedAs(t, id, number), pandas(c.b, c.index))
 		p, err := join(a.schema, []*source{a, b}, nil)
 		if err != nil || !strings.Contains(p[keyPandas], c.want) {
-			t.Errorf("%v: %s, %v", c, p[keyPandas], err)
+			t.Errorf("%v: %s, %v; want metadata with %s", c, p[keyPandas], err, c.want)
 		}
 	}
 }
@@ -274,11 +274,11 @@ func TestKeysWithSeveralValuesAreNamed(t *testing.T) {
 		"host": {value: "h", same: true, files: [2]int{0, 1}},
 	}}
 	if notes := c.Notes(); len(notes) != 1 || !strings.HasSuffix(notes[0], ": batch, host") {
-		t.Errorf("got %q", notes)
+		t.Errorf("got %q, want one note that names batch and host", notes)
 	}
 	sc := storedAs(t, field("c", arrow.PrimitiveTypes.Int64))
 	a, b := pairs{"owner": "x", "batch": "1"}.list(nil), pairs{"owner": "x"}.list(nil)
 	if d := Compare(Side{sc, a}, Side{sc, b}); len(d.Keys) != 1 || d.Keys[0] != (Difference{Column: "batch", A: "1"}) {
-		t.Errorf("got %v", d.Keys)
+		t.Errorf("got %v, want one difference, in the key batch", d.Keys)
 	}
 }

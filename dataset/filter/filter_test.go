@@ -96,12 +96,12 @@ func TestSelect(t *testing.T) {
 	} {
 		e, err := Parse(text)
 		if err != nil {
-			t.Errorf("%s: %v", text, err)
+			t.Errorf("%s: %v, want a valid expression", text, err)
 			continue
 		}
 		f, err := e.Bind(sc)
 		if err != nil {
-			t.Errorf("%s: %v", text, err)
+			t.Errorf("%s: %v, want an expression that fits the schema", text, err)
 			continue
 		}
 		for _, coded := range []bool{false, true} {

@@ -108,7 +108,7 @@ func TestNamesThatNoFileSystemTakes(t *testing.T) {
 	} {
 		var f *model.Failure
 		if got, err := Dir(c.column, c.value, false); !errors.As(err, &f) || f.Reason != model.ReasonUser {
-			t.Errorf("%s: got %q, %v", name, got, err)
+			t.Errorf("%s: got %q, %v; want a failure of ReasonUser", name, got, err)
 		} else if c.column == "v" && !strings.Contains(f.Message, `"v"`) {
 			t.Errorf("%s: %q does not name the column", name, f.Message)
 		}
@@ -134,7 +134,7 @@ func TestParseDirOfOthers(t *testing.T) {
 		"v=%25%32%35": "%25",
 	} {
 		if c, v, null, ok := ParseDir(dir); !ok || null || c != "v" || v != want {
-			t.Errorf("%q: got %q, %q, %v, %v", dir, c, v, null, ok)
+			t.Errorf("%q: got %q, %q, %v, %v; want the column v with the value %q", dir, c, v, null, ok, want)
 		}
 	}
 	for _, dir := range []string{"", "v", "=x", "a/v=x", "_SUCCESS"} {

@@ -73,6 +73,6 @@ func TestMemoryIsUsedAgain(t *testing.T) {
 		got = append(got, string(s))
 	}
 	if strings.Join(got, " ") != "x null yz" {
-		t.Errorf("got %q", got)
+		t.Errorf("got %q, want x, null and yz", got)
 	}
 }

@@ -67,7 +67,7 @@ func TestRowsGetTheTypesOfADataset(t *testing.T) {
 			added := write(t, rowsOf(c.fit), field("v", c.from))
 			fitted, err := Fit(want.Schema(), Input{Schema: added.Schema(), Empty: []bool{true}})
 			if err != nil || parquet.Compatible(fitted, want.Schema()) != nil {
-				t.Fatalf("%v, %v", fitted, err)
+				t.Fatalf("%v, %v; want the schema of the dataset", fitted, err)
 			}
 			as, err := NewFile(added, fitted, "")
 			if err != nil {
@@ -89,7 +89,7 @@ func TestRowsGetTheTypesOfADataset(t *testing.T) {
 					t.Fatal(err)
 				}
 				if _, err := ReadAll(as, 0, nil); err == nil || !strings.Contains(err.Error(), `column "v"`) {
-					t.Errorf("%s: %v", v, err)
+					t.Errorf("%s: %v, want an error that names the column v", v, err)
 				}
 			}
 		})

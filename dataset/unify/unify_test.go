@@ -292,7 +292,7 @@ func TestOldTimestamps(t *testing.T) {
 			{other.Schema(), schema.NewSchema(root)}} {
 			merged, err := Merge(pair[0], pair[1])
 			if err != nil || pq.Compatible(merged, micros.Schema()) != nil {
-				t.Fatalf("%v, %v", merged, err)
+				t.Fatalf("%v, %v; want the schema with microseconds", merged, err)
 			}
 			c96, ok := conversionOf(schema.NewSchema(root).Column(0), merged.Column(0))
 			if !ok {
@@ -363,7 +363,7 @@ func TestSchemasThatDoNotFitAreRefused(t *testing.T) {
 		_, err := Merge(a.Schema(), b.Schema())
 		var m *pq.Mismatch
 		if !errors.As(err, &m) || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s and %s: %v", c.a, c.b, err)
+			t.Errorf("%s and %s: %v, want a mismatch with %q", c.a, c.b, err, c.want)
 		}
 	}
 }
@@ -388,7 +388,7 @@ func TestListsOfDifferentWriters(t *testing.T) {
 	opt, rep := parquet.Repetitions.Optional, parquet.Repetitions.Repeated
 	modern, hive := list(group("list", leaf("element", opt))), list(group("bag", leaf("array_element", opt)))
 	if m, err := Merge(modern, hive); err != nil || m.Column(0).Path() != "l.list.element" {
-		t.Errorf("%v, %v", m, err)
+		t.Errorf("%v, %v; want the path l.list.element", m, err)
 	}
 	for _, other := range []*schema.Schema{list(leaf("array", rep)), list(group("array", leaf("x", opt))),
 		list(group("list", leaf("a", opt), leaf("b", opt)))} {
@@ -407,7 +407,7 @@ func TestColumnsWithoutAValueTakeAnyType(t *testing.T) {
 	}
 	m, err := Join(Input{Schema: a.Schema(), Empty: []bool{true}}, Input{Schema: b.Schema()})
 	if err != nil || pq.Compatible(m.Schema, b.Schema()) != nil || m.Empty[0] {
-		t.Fatalf("%v, %v", m, err)
+		t.Fatalf("%v, %v; want the type of the column that has values", m, err)
 	}
 	as, err := NewFile(a, m.Schema, "a.parquet")
 	if err != nil {

@@ -98,7 +98,7 @@ func TestSlicesAreWrittenAsWhatTheyShow(t *testing.T) {
 		defer part.Release()
 		b, _, err := write(t, WriterOptions{Compression: LZ4, KeepDictionaries: true}, part)
 		if err != nil {
-			t.Errorf("%s: %v", s.Name, err)
+			t.Errorf("%s: %v, want no error", s.Name, err)
 			continue
 		}
 		src := recordtest.Source("x", b)
@@ -178,7 +178,7 @@ func TestBatchesAreBounded(t *testing.T) {
 		refused := err != nil && (strings.Contains(err.Error(), "larger than the limit of 2048 bytes") ||
 			strings.Contains(err.Error(), "damaged, or malicious"))
 		if !refused {
-			t.Errorf("%+v: %v", o, err)
+			t.Errorf("%+v: %v, want an error about the size of the batch", o, err)
 		}
 	}
 }
@@ -205,7 +205,7 @@ func TestColumnsAreFoundByName(t *testing.T) {
 				t.Errorf("%s: got %v, want %q", c.columns, err, want)
 			}
 		} else if err != nil || strings.Join(rowsOf(got), ";") != c.want {
-			t.Errorf("%s: got %q, %v", c.columns, rowsOf(got), err)
+			t.Errorf("%s: got %q, %v; want %q", c.columns, rowsOf(got), err, c.want)
 		}
 	}
 	null := recordtest.Batch(t, recordtest.Allocator(t), recordtest.Schema(t, "n bigint"), `[{"n":1},{"n":null}]`)
@@ -216,7 +216,7 @@ func TestColumnsAreFoundByName(t *testing.T) {
 		t.Error(err)
 	}
 	if sc, err := ReadSchema(context.Background(), src, Options{}); err != nil || !sc.Equal(null.Schema()) {
-		t.Error(sc, err)
+		t.Errorf("got %v, %v; want %v", sc, err, null.Schema())
 	}
 }
 
@@ -259,7 +259,7 @@ func TestOtherFormatsAreNamed(t *testing.T) {
 		src := recordtest.Source("x.arrow", []byte(text))
 		if _, err := read(t, src, src.Whole(), nil, Options{}, recordtest.Allocator(t)); err == nil ||
 			!strings.Contains(err.Error(), want) || !strings.HasPrefix(err.Error(), "x.arrow: ") {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("%q: %v, want an error with the file name and %q", text, err, want)
 		}
 		if text != "some text" {
 			if _, err := Splits(context.Background(), src, 10, Options{}); err == nil {
@@ -393,7 +393,7 @@ func TestDictionaries(t *testing.T) {
 	src := recordtest.Source("x", mustWrite(t, WriterOptions{}, a, b))
 	got, err := read(t, src, src.Whole(), nil, Options{}, mem)
 	if err != nil || strings.Join(rowsOf(got), ";") != "x;-;y;x" || got[0].Schema().Field(0).Type.ID() != arrow.STRING {
-		t.Errorf("got %q, %v", rowsOf(got), err)
+		t.Errorf("got %q, %v; want x;-;y;x as strings", rowsOf(got), err)
 	}
 	if _, _, err := write(t, WriterOptions{KeepDictionaries: true}, a, b); err == nil ||
 		!strings.Contains(err.Error(), `column "d": its dictionary changes between batches`) {
@@ -493,7 +493,7 @@ func TestPyarrowReadsWhatWeWrite(t *testing.T) {
 	}
 	out, err := exec.Command(python, args...).CombinedOutput()
 	if err != nil || strings.Count(string(out), "\n") != len(args)-1 {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("%v\n%s\nwant one line for each file", err, out)
 	}
 	for i, line := range strings.Split(strings.TrimSpace(string(out)), "\n") {
 		if rows := strings.Split(want, "\n")[i]; strings.Fields(line)[0] != strings.Fields(rows)[0] {

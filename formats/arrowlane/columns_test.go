@@ -36,7 +36,7 @@ func TestColumnsOfEveryTypeAreEncoded(t *testing.T) {
 		}, nil)
 		b, err := arrowlane.NewColumns(sc, nil).Encode()
 		if err != nil {
-			t.Errorf("%s: %v", sample.Name, err)
+			t.Errorf("%s: %v, want no error", sample.Name, err)
 			continue
 		}
 		if c, err := arrowlane.DecodeColumns(b); err != nil || !c.Schema.Equal(sc) {

@@ -89,7 +89,7 @@ func TestAdviceReadsTheFile(t *testing.T) {
 			src := recordtest.Source("x.tsv", []byte(text))
 			found, err := Infer(context.Background(), []record.Source{src}, o, textinfer.Limits{Year: 2024})
 			if err != nil {
-				t.Fatalf("%s: %v", c.name, err)
+				t.Fatalf("%s: %v, want a schema", c.name, err)
 			}
 			sc := found.Schema
 			if typ != "" {
@@ -101,7 +101,7 @@ func TestAdviceReadsTheFile(t *testing.T) {
 			o.Delimiter, o.OnBad = "\t", model.BadRecordSkip
 			rows, _, err := readRange(t, src, src.Whole(), sc, o)
 			if err != nil {
-				t.Fatalf("%s: %v", c.name, err)
+				t.Fatalf("%s: %v, want no error", c.name, err)
 			}
 			for i := range rows {
 				_, rows[i], _ = strings.Cut(rows[i], "|")

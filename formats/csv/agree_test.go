@@ -26,7 +26,7 @@ func TestFilesAreReadInOneWay(t *testing.T) {
 	} {
 		want, err := inferTexts(Options{}, c.clear)
 		if err != nil {
-			t.Fatalf("%q: %v", c.clear, err)
+			t.Fatalf("%q: %v, want a schema", c.clear, err)
 		}
 		var names []string
 		for _, f := range want.Schema.Fields() {

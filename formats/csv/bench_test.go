@@ -51,7 +51,7 @@ func BenchmarkRead(b *testing.B) {
 				for b.Loop() {
 					n, err := read()
 					if err != nil || n == 0 {
-						b.Fatal(n, err)
+						b.Fatalf("got %d, %v; want rows", n, err)
 					}
 				}
 			})

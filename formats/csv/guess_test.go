@@ -77,7 +77,7 @@ func TestHeaderOrData(t *testing.T) {
 	} {
 		got, err := inferTexts(Options{}, c.text)
 		if err != nil {
-			t.Errorf("%q: %v", c.text, err)
+			t.Errorf("%q: %v, want a schema", c.text, err)
 			continue
 		}
 		var names []string
@@ -101,11 +101,11 @@ func TestFirstLinesThatFitBoth(t *testing.T) {
 	} {
 		_, err := inferTexts(Options{}, text)
 		if err == nil || !strings.Contains(err.Error(), "--csv-no-header") || !strings.Contains(err.Error(), "--csv-header") {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("%q: %v, want an error that names --csv-header and --csv-no-header", text, err)
 		}
 		for _, o := range []Options{{Header: true}, {NoHeader: true}} {
 			if _, err := inferTexts(o, text); err != nil {
-				t.Errorf("%q: %v", text, err)
+				t.Errorf("%q: %v, want no error if an option decides", text, err)
 			}
 		}
 	}
@@ -116,7 +116,7 @@ func TestFilesThatDifferInTheirHeader(t *testing.T) {
 	for _, o := range []Options{{}, {MissingNull: true}} {
 		_, err := inferTexts(o, "id,name\n1,x\n2,y\n", "", "3,z\n4,x\n")
 		if err == nil || !strings.Contains(err.Error(), "2.csv") || !strings.Contains(err.Error(), "0.csv has a header") {
-			t.Errorf("%+v: %v", o, err)
+			t.Errorf("%+v: %v, want an error that names 2.csv and the header of 0.csv", o, err)
 		}
 	}
 }
@@ -127,7 +127,7 @@ func TestTwoReturnsEndALine(t *testing.T) {
 	src := recordtest.Source("a.csv", text)
 	in, err := inferTexts(Options{}, string(text))
 	if err != nil || len(in.Dialects) != 1 || !strings.Contains(strings.Join(in.Found, ""), "two carriage returns") {
-		t.Fatalf("%+v, %v", in, err)
+		t.Fatalf("%+v, %v; want one dialect and a note about two carriage returns", in, err)
 	}
 	got, _, err := readRange(t, src, src.Whole(), in.Schema, Options{}.With(&in.Dialects[0]))
 	if want := "[1|Anna 2|a\r\nb 3|Li]"; err != nil || fmt.Sprint(got) != want {
@@ -149,7 +149,7 @@ func TestLinesAboveNumberedNames(t *testing.T) {
 	} {
 		got, err := inferTexts(Options{}, c.text)
 		if err != nil {
-			t.Errorf("%q: %v", c.text, err)
+			t.Errorf("%q: %v, want a schema", c.text, err)
 			continue
 		}
 		var names []string

@@ -52,11 +52,11 @@ func TestInfer(t *testing.T) {
 		}
 		got, err := Infer(context.Background(), files, c.o, textinfer.Limits{})
 		if err != nil {
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: %v, want a schema", c.name, err)
 			continue
 		}
 		if want := recordtest.Schema(t, c.want); !got.Schema.Equal(want) || !got.Whole || got.Files != len(files) {
-			t.Errorf("%s: got %+v\n%s", c.name, got, sqltype.FormatColumns(got.Schema))
+			t.Errorf("%s: got %+v\n%s\nwant %s from all of every file", c.name, got, sqltype.FormatColumns(got.Schema), c.want)
 		}
 	}
 	for _, c := range []struct {
@@ -87,7 +87,7 @@ func TestASampleIsBounded(t *testing.T) {
 		got, err := Infer(context.Background(), []record.Source{src, src, src}, Options{}, l)
 		if err != nil || got.Whole || got.Records != 30 || got.Bytes != 60 ||
 			sqltype.FormatColumns(got.Schema) != "a bigint\n" {
-			t.Errorf("%+v: %+v, %v", l, got, err)
+			t.Errorf("%+v: %+v, %v; want a bigint from a partial sample of 30 records and 60 bytes", l, got, err)
 		}
 	}
 }

@@ -76,7 +76,7 @@ func TestLogs(t *testing.T) {
 	changed := iis + first + strings.Replace(iis, "date time", "time date", 1) + second
 	if _, rows, err := inferred(t, "a.log", changed, Options{}); err == nil ||
 		!strings.Contains(err.Error(), "line 9: the fields of the log change here") {
-		t.Errorf("got %q, %v", rows, err)
+		t.Errorf("got %q, %v; want an error about other fields in line 9", rows, err)
 	}
 }
 
@@ -86,6 +86,6 @@ func TestALogThatChangesAfterTheSample(t *testing.T) {
 	o := Options{Delimiter: " ", Quote: NoQuote, Comment: "#Fields:"}
 	if rows, _, err := read(t, "a.log", text, "id int, a string, b string", o); err == nil ||
 		!strings.Contains(err.Error(), "line 4: the fields of the log change here from id a b to id b a") {
-		t.Errorf("got %q, %v", rows, err)
+		t.Errorf("got %q, %v; want an error about other fields in line 4", rows, err)
 	}
 }

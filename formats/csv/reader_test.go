@@ -180,15 +180,15 @@ func TestBadRecordsAreSkippedOrMadeNullAndCounted(t *testing.T) {
 	}
 	if _, _, err := read(t, "x.csv", "a\nx\n", "a int not null", Options{OnBad: model.BadRecordNull}); err == nil ||
 		!strings.Contains(err.Error(), "cannot become null") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error that the value cannot become null", err)
 	}
 	rows, counts, err := read(t, "x.csv", "a\nx\n1\n", "a int not null", Options{OnBad: model.BadRecordSkip})
 	if err != nil || len(rows) != 1 || counts.SkippedRecords != 1 {
-		t.Errorf("got %q, %+v, %v", rows, counts, err)
+		t.Errorf("got %q, %+v, %v; want 1 row and 1 skipped record", rows, counts, err)
 	}
 	if rows, counts, err = read(t, "x.csv", "a\nx\ny\n", "a int", Options{OnBad: model.BadRecordSkip}); err != nil ||
 		len(rows) != 0 || counts.SkippedRecords != 2 {
-		t.Errorf("got %q, %+v, %v", rows, counts, err)
+		t.Errorf("got %q, %+v, %v; want no row and 2 skipped records", rows, counts, err)
 	}
 }
 
@@ -286,12 +286,12 @@ func TestLinesOfARangeAreThoseOfTheFile(t *testing.T) {
 	sc := recordtest.Schema(t, "a int, b string")
 	ranges, err := Splits(context.Background(), src, 10, Options{})
 	if err != nil || len(ranges) < 2 {
-		t.Fatal(ranges, err)
+		t.Fatalf("got %v, %v; want at least 2 ranges", ranges, err)
 	}
 	last := ranges[len(ranges)-1]
 	if _, _, err := readRange(t, src, last, sc, Options{}); err == nil ||
 		!strings.Contains(err.Error(), "x.csv: line 7, ") {
-		t.Errorf("%v: %v", last, err)
+		t.Errorf("%v: %v, want an error in line 7", last, err)
 	}
 	text = "a,b\n1,x\n2,y\n3,z\nbad,z\n"
 	src = recordtest.Source("x.csv", []byte(text))
@@ -299,7 +299,7 @@ func TestLinesOfARangeAreThoseOfTheFile(t *testing.T) {
 		r := record.Range{Offset: at, Length: src.Size - at}
 		if _, _, err := readRange(t, src, r, sc, Options{OneLine: true}); err == nil ||
 			!strings.Contains(err.Error(), "x.csv: line 5, ") {
-			t.Errorf("%v: %v", r, err)
+			t.Errorf("%v: %v, want an error in line 5", r, err)
 		}
 	}
 	if _, _, err := readRange(t, src, record.Range{Offset: 5, Length: 3}, sc, Options{}); err == nil ||
@@ -342,7 +342,7 @@ func TestCompressedFilesAreReadAsAWhole(t *testing.T) {
 		src := recordtest.Source(c.name, packed)
 		ranges, err := Splits(context.Background(), src, 20, Options{})
 		if err != nil || len(ranges) != 1 {
-			t.Fatal(ranges, err)
+			t.Fatalf("got %v, %v; want 1 range", ranges, err)
 		}
 		for _, l := range []record.Limits{{}, small} {
 			rows, _, err := readRange(t, src, ranges[0], recordtest.Schema(t, columns), Options{Limits: l})
@@ -369,7 +369,7 @@ func TestCompressedFilesAreReadAsAWhole(t *testing.T) {
 	for name, want := range map[string]string{"x.csv.gz": "its content is not gzip",
 		"x.csv.ZST": "its content is not zstd", "x.bz2": "its content is not bzip2"} {
 		if _, _, err := read(t, name, text, columns, Options{}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: %v, want %q", name, err, want)
 		}
 	}
 	if _, _, err := read(t, "x.csv.gz", string(pack(t, "zstd", text)), columns, Options{}); err == nil ||
@@ -467,7 +467,7 @@ func FuzzRead(f *testing.F) {
 		for _, r := range ranges {
 			rows, n, err := readRange(t, src, r, sc, o)
 			if err != nil {
-				t.Fatalf("%v: %v", r, err)
+				t.Fatalf("%v: %v, want no error", r, err)
 			}
 			got = append(got, rows...)
 			sum.Add(n)
@@ -492,7 +492,7 @@ func TestRandomBytesNeverPanic(t *testing.T) {
 		rows, counts, err := readRange(t, src, src.Whole(), sc,
 			Options{NoHeader: true, OnBad: model.BadRecordNull, Limits: small})
 		if err != nil {
-			t.Fatalf("%q: %v", text, err)
+			t.Fatalf("%q: %v, want no error", text, err)
 		}
 		if int64(len(rows)) != counts.Rows {
 			t.Fatalf("%q: %d rows, %+v", text, len(rows), counts)
@@ -507,7 +507,7 @@ func TestCarriageReturns(t *testing.T) {
 	o := Options{LineEnd: "\r", OnBad: model.BadRecordSkip}
 	cuts, err := Splits(t.Context(), src, 8, o)
 	if err != nil || len(cuts) < 2 {
-		t.Fatal(cuts, err)
+		t.Fatalf("got %v, %v; want at least 2 ranges", cuts, err)
 	}
 	var rows []string
 	var bad []record.BadRecord
@@ -519,7 +519,7 @@ func TestCarriageReturns(t *testing.T) {
 		rows, bad = append(rows, got...), append(bad, counts.First...)
 	}
 	if len(rows) != 3 || len(bad) != 1 || bad[0].Line != 7 {
-		t.Errorf("got %q and %+v", rows, bad)
+		t.Errorf("got %q and %+v, want 3 rows and a bad record in line 7", rows, bad)
 	}
 }
 

@@ -128,7 +128,7 @@ func TestDialectsAreFound(t *testing.T) {
 			columns, rows, err := inferred(t, "x.csv", c.text, Options{})
 			wrongRows := c.rows != nil && !slices.Equal(rows, c.rows)
 			if err != nil || columns != c.columns || wrongRows {
-				t.Errorf("got %s %q, %v", columns, rows, err)
+				t.Errorf("got %s %q, %v; want %s %q", columns, rows, err, c.columns, c.rows)
 			}
 		})
 	}
@@ -211,7 +211,7 @@ func TestAPsqlTableWithValuesOfSeveralLinesIsRefused(t *testing.T) {
 	for _, text := range []string{" id | t \n----+---\n  1 | a+\n    | b\n(1 row)\n",
 		" t | id \n---+----\n a+|  1\n b | \n(1 row)\n"} {
 		if _, _, err := inferred(t, "x.csv", text, Options{}); err == nil || !strings.Contains(err.Error(), "psql --csv") {
-			t.Errorf("%q: got %v", text, err)
+			t.Errorf("%q: got %v, want an error that recommends psql --csv", text, err)
 		}
 	}
 }
@@ -228,7 +228,7 @@ func TestATotalIsNoted(t *testing.T) {
 		in, err := Infer(t.Context(), []record.Source{recordtest.Source("x.csv", []byte(text))}, Options{},
 			textinfer.Limits{})
 		if got := strings.Contains(strings.Join(in.Found, ""), "is a total"); err != nil || got != want {
-			t.Errorf("%q: got %q, %v", text, in.Found, err)
+			t.Errorf("%q: got %q, %v; want a note about a total: %t", text, in.Found, err, want)
 		}
 	}
 }

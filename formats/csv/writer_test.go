@@ -70,7 +70,7 @@ func TestSpacesComeBack(t *testing.T) {
 		columns, rows, err := inferred(t, "x.csv", text, o)
 		wrongNames := !o.NoHeader && columns != "a utf8,  b utf8, c  utf8"
 		if err != nil || wrongNames || !slices.Equal(rows, []string{"x| y| z", " x| y | "}) {
-			t.Errorf("%q: got %s %q, %v", text, columns, rows, err)
+			t.Errorf("%q: got %s %q, %v; want the names and values with their spaces", text, columns, rows, err)
 		}
 	}
 }
@@ -120,7 +120,7 @@ func TestDashesComeBack(t *testing.T) {
 	}
 	if _, rows, err := inferred(t, "x.csv", text, Options{}); err != nil ||
 		!slices.Equal(rows, []string{"---|---", "x|y"}) {
-		t.Errorf("%q: got %q, %v", text, rows, err)
+		t.Errorf("%q: got %q, %v; want the rows ---|--- and x|y", text, rows, err)
 	}
 }
 
@@ -237,7 +237,7 @@ func FuzzWrite(f *testing.F) {
 		src := recordtest.Source("x", []byte(text))
 		r, err := Open(context.Background(), src, src.Whole(), sc, o, mem)
 		if err != nil {
-			t.Fatalf("%q: %v", text, err)
+			t.Fatalf("%q: %v, want no error", text, err)
 		}
 		defer r.Close()
 		if !r.Next() {

@@ -86,7 +86,7 @@ func TestArrowSchemasAreJoined(t *testing.T) {
 			continue
 		}
 		if err != nil {
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: %v, want no error", c.name, err)
 			continue
 		}
 		c.want.Name = "v"

@@ -22,7 +22,7 @@ func TestNamesOfFiles(t *testing.T) {
 		"x.ndjson": model.FormatNDJSON, "x.arrow": model.FormatArrow, "x.feather": model.FormatArrow, "x.parquet": "",
 		"x.gz": "", "csv": ""} {
 		if got, ok := Of(name); got != want || ok != (want != "") {
-			t.Errorf("%s: got %q, %t", name, got, ok)
+			t.Errorf("%s: got %q, %t; want %q", name, got, ok, want)
 		}
 	}
 	for _, f := range All {
@@ -31,7 +31,7 @@ func TestNamesOfFiles(t *testing.T) {
 		}
 	}
 	if e := Ending(model.FormatCSV, Options{Compression: "gzip"}); e != ".csv.gz" {
-		t.Error(e)
+		t.Errorf("got the ending %s, want .csv.gz", e)
 	}
 }
 
@@ -138,7 +138,7 @@ func TestInferOfEveryFormat(t *testing.T) {
 		got, err := Infer(ctx, f, []record.Source{a, b}, Options{JoinByName: true}, textinfer.Limits{})
 		if err != nil || sqltype.FormatColumns(got.Schema) != "a bigint,\nb string,\nc double\n" || !got.Whole ||
 			got.Files != 2 {
-			t.Errorf("%s: %+v, %v", f, got, err)
+			t.Errorf("%s: %+v, %v; want the columns a, b and c from all of both files", f, got, err)
 		}
 		if f == model.FormatNDJSON {
 			continue // objects have no header that could differ
@@ -146,7 +146,7 @@ func TestInferOfEveryFormat(t *testing.T) {
 		if _, err := Infer(ctx, f, []record.Source{a, b}, Options{}, textinfer.Limits{}); err == nil ||
 			!strings.Contains(err.Error(), "--merge-schema") || !strings.Contains(err.Error(), a.Name) ||
 			!strings.Contains(err.Error(), b.Name) {
-			t.Errorf("%s: %v", f, err)
+			t.Errorf("%s: %v, want an error that names both files and --merge-schema", f, err)
 		}
 	}
 	a, b := file(model.FormatArrow, "a bigint", `[{"a":1}]`), file(model.FormatArrow, "a string", `[{"a":"x"}]`)
@@ -160,6 +160,6 @@ func TestInferOfEveryFormat(t *testing.T) {
 	tsv := recordtest.Source("x.tsv", []byte("a\tb\n1\tx\n"))
 	if got, err := Infer(ctx, model.FormatCSV, []record.Source{tsv}, Options{CSV: csv.Options{}},
 		textinfer.Limits{}); err != nil || got.Schema.NumFields() != 2 {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("%+v, %v; want 2 columns", got, err)
 	}
 }

@@ -32,6 +32,6 @@ func TestFormatsAreFoundByNameOrContent(t *testing.T) {
 func TestTextInAnUnreadCompressionIsRefusedByItsName(t *testing.T) {
 	_, err := Guess(recordtest.Source("a.csv.xz", []byte("\xfd7zXZ\x00 and more bytes")))
 	if err == nil || !strings.Contains(err.Error(), "a.csv.xz: it looks like xz (decompress it with xz -d)") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error that recommends xz -d", err)
 	}
 }

@@ -64,7 +64,7 @@ func TestFilesOfOthers(t *testing.T) {
 			}
 			want, err := os.ReadFile(path + ".txt")
 			if err != nil || string(want) != got {
-				t.Errorf("%v, got\n%s", err, got)
+				t.Errorf("%v, got\n%s\nwant:\n%s", err, got, want)
 			}
 		})
 	}

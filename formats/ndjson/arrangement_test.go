@@ -59,7 +59,7 @@ func TestObjectsInAnyArrangement(t *testing.T) {
 		for _, l := range []record.Limits{{}, {ReadBytes: 16, BatchRows: 2}} {
 			got, err := inferred(t, text, Options{Limits: l})
 			if err != nil || !slices.Equal(got, want) {
-				t.Errorf("%q: got %q, %v", text, got, err)
+				t.Errorf("%q: got %q, %v; want %q", text, got, err, want)
 			}
 		}
 	}
@@ -74,7 +74,7 @@ func TestBraceTooMany(t *testing.T) {
 		for _, l := range []record.Limits{{}, {ReadBytes: 16}} {
 			if got, err := inferred(t, text, Options{OnBad: model.BadRecordSkip, Limits: l}); err != nil ||
 				!slices.Equal(got, []string{"1", "5"}) {
-				t.Errorf("%q: got %q, %v", text, got, err)
+				t.Errorf("%q: got %q, %v; want the rows 1 and 5", text, got, err)
 			}
 		}
 		if got, err := inferred(t, text, Options{}); err == nil {
@@ -129,7 +129,7 @@ func TestRowsInAnObject(t *testing.T) {
 			}
 			c.o.Limits = l
 			if got, err := inferred(t, c.text, c.o); err != nil || !slices.Equal(got, c.want) {
-				t.Errorf("%.80q: got %q, %v", c.text, got, err)
+				t.Errorf("%.80q: got %q, %v; want %q", c.text, got, err, c.want)
 			}
 		}
 	}
@@ -183,7 +183,7 @@ func TestExportsOfPHPMyAdmin(t *testing.T) {
 			asExpected = err != nil && strings.Contains(err.Error(), c.err)
 		}
 		if !asExpected {
-			t.Errorf("%s: got %q, %v", c.name, got, err)
+			t.Errorf("%s: got %q, %v; want %q or the error %q", c.name, got, err, c.want, c.err)
 		}
 	}
 }
@@ -221,11 +221,11 @@ func TestDataFrames(t *testing.T) {
 	} {
 		if got, err := inferred(t, text, Options{}); err == nil ||
 			!strings.Contains(err.Error(), `to_json(orient="records", lines=True)`) {
-			t.Errorf("%.80q: got %q, %v", text, got, err)
+			t.Errorf("%.80q: got %q, %v; want an error that recommends to_json with records", text, got, err)
 		}
 		if got, err := inferred(t, text[:min(len(text), 45)], Options{Rows: model.JSONRowsNone}); len(text) < 46 &&
 			(err != nil || len(got) != 1) {
-			t.Errorf("%.80q: got %q, %v", text, got, err)
+			t.Errorf("%.80q: got %q, %v; want 1 row", text, got, err)
 		}
 	}
 }
@@ -244,7 +244,7 @@ func TestPartsOfObjectsAreNoRecords(t *testing.T) {
 		src := recordtest.Source("x.json", []byte(text))
 		in, err := Infer(context.Background(), []record.Source{src}, Options{}, textinfer.Limits{})
 		if err != nil {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("%q: %v, want a schema", text, err)
 			continue
 		}
 		o := Options{OnBad: model.BadRecordSkip, IgnoreExtra: true}
@@ -275,7 +275,7 @@ func TestDamagedArrangementsAreErrors(t *testing.T) {
 func TestNumbersOfPython(t *testing.T) {
 	got, err := inferred(t, `{"x":1.5}`+"\n"+`{"x":NaN}`+"\n"+`{"x":Infinity}`+"\n"+`{"x":-Infinity}`, Options{})
 	if err != nil || !slices.Equal(got, []string{"1.5", "NaN", "+Inf", "-Inf"}) {
-		t.Errorf("got %q, %v", got, err)
+		t.Errorf("got %q, %v; want 1.5, NaN, +Inf and -Inf", got, err)
 	}
 }
 
@@ -284,7 +284,7 @@ func TestOtherEncodings(t *testing.T) {
 		{"{\"n\":\"caf\xe9\"}\n", "café"}, {"\xff\xfe{\x00\"\x00n\x00\"\x00:\x00\"\x00\xe9\x00\"\x00}\x00\n\x00", "é"},
 	} {
 		if got, err := inferred(t, c.text, Options{}); err != nil || len(got) != 1 || got[0] != c.want {
-			t.Errorf("%q: got %q, %v", c.text, got, err)
+			t.Errorf("%q: got %q, %v; want %q", c.text, got, err, c.want)
 		}
 	}
 }
@@ -294,7 +294,7 @@ func TestLongRecordsAreLeftOut(t *testing.T) {
 	text := `{"n":"a"}` + "\n" + `{"n":"` + strings.Repeat("x", 5000) + `"}` + "\n" + `{"n":"b"}`
 	o := Options{OnBad: model.BadRecordSkip, Limits: record.Limits{ReadBytes: 64, RecordBytes: 100}}
 	if got, err := inferred(t, text, o); err != nil || !slices.Equal(got, []string{"a", "b"}) {
-		t.Errorf("got %q, %v", got, err)
+		t.Errorf("got %q, %v; want the rows a and b", got, err)
 	}
 	long := strings.Repeat(`{\"id\":7}\n`, 500)
 	for _, text := range []string{ // in an array, on one line and on several
@@ -302,7 +302,7 @@ func TestLongRecordsAreLeftOut(t *testing.T) {
 		"[{\"n\":\"a\"},\n{\n\"n\":{\"n\":[\n" + strings.Repeat("{\"n\":\"c\"},\n", 500) + "1]}},\n{\"n\":\"b\"}]",
 	} {
 		if got, err := inferred(t, text, o); err != nil || !slices.Equal(got, []string{"a", "b"}) {
-			t.Errorf("%.40q: got %q, %v", text, got, err)
+			t.Errorf("%.40q: got %q, %v; want the rows a and b", text, got, err)
 		}
 	}
 }
@@ -315,11 +315,11 @@ func TestLongFirstRecord(t *testing.T) {
 		o := Options{Limits: record.Limits{ReadBytes: 1 << 16, RecordBytes: 1 << 17}}
 		if _, err := Infer(context.Background(), src, o, l); err == nil ||
 			!strings.Contains(err.Error(), "line 1: the record is longer than the limit of 131072 bytes; --max-record-size") {
-			t.Errorf("got %v", err)
+			t.Errorf("got %v, want an error that names line 1, the limit and --max-record-size", err)
 		}
 		o.OnBad = model.BadRecordSkip
 		if got, err := Infer(context.Background(), src, o, l); err != nil || got.Schema.NumFields() != 1 {
-			t.Errorf("got %v, %v", got.Schema, err)
+			t.Errorf("got %v, %v; want 1 column", got.Schema, err)
 		}
 	}
 }

@@ -151,7 +151,7 @@ func readVectors(t *testing.T, src record.Source, r record.Range, lane *arrowlan
 			}
 		}
 		if err != nil || !supported {
-			t.Fatal(err, supported)
+			t.Fatalf("got %v and supported=%t, want a supported batch", err, supported)
 		}
 		if !more {
 			break

@@ -33,7 +33,7 @@ func TestInfer(t *testing.T) {
 		}
 		got, err := Infer(context.Background(), files, Options{}, textinfer.Limits{})
 		if err != nil || !got.Schema.Equal(recordtest.Schema(t, c.want)) || !got.Whole {
-			t.Errorf("%q: got %+v %v\n%s", c.files, got, err, sqltype.FormatColumns(got.Schema))
+			t.Errorf("%q: got %+v %v\n%s\nwant %s", c.files, got, err, sqltype.FormatColumns(got.Schema), c.want)
 		}
 	}
 	for text, want := range map[string]string{"": "no object with a field", "{}\n[]": "no object with a field",
@@ -41,7 +41,7 @@ func TestInfer(t *testing.T) {
 		"{\"a\":1,}": "line 1 is no JSON: '}' stands where a string should at byte 8", "PAR1": "it looks like Parquet"} {
 		if got, err := Infer(context.Background(), []record.Source{recordtest.Source("x", []byte(text))}, Options{},
 			textinfer.Limits{}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: got %+v, %v", text, got, err)
+			t.Errorf("%q: got %+v, %v; want an error with %q", text, got, err, want)
 		}
 	}
 	var wide strings.Builder
@@ -51,15 +51,15 @@ func TestInfer(t *testing.T) {
 	src := []record.Source{recordtest.Source("x", []byte(wide.String()))}
 	if got, err := Infer(context.Background(), src, Options{Limits: record.Limits{Columns: 100}},
 		textinfer.Limits{}); err == nil || !strings.Contains(err.Error(), "have 120 different fields in all") {
-		t.Errorf("got %+v, %v", got, err)
+		t.Errorf("got %+v, %v; want an error about 120 fields", got, err)
 	}
 	if got, err := Infer(context.Background(), src, Options{Limits: record.Limits{Columns: 50}},
 		textinfer.Limits{}); err == nil || !strings.Contains(err.Error(), "more columns than the limit of 50") {
-		t.Errorf("got %+v, %v", got, err)
+		t.Errorf("got %+v, %v; want an error about the limit of 50 columns", got, err)
 	}
 	if got, err := Infer(context.Background(), src, Options{}, textinfer.Limits{Records: 7}); err != nil || got.Whole ||
 		got.Records != 7 || got.Schema.NumFields() != 7 {
-		t.Errorf("got %+v, %v", got, err)
+		t.Errorf("got %+v, %v; want 7 columns from a partial sample of 7 records", got, err)
 	}
 }
 

@@ -196,11 +196,11 @@ func TestBadRecordsAreSkippedOrMadeNullAndCounted(t *testing.T) {
 		`{"l":[1,"x"]}`: "l array<int not null>"} {
 		if _, _, err := read(t, text, columns, Options{OnBad: model.BadRecordNull}); err == nil ||
 			!strings.Contains(err.Error(), "null") {
-			t.Errorf("%s %s: %v", columns, text, err)
+			t.Errorf("%s %s: %v, want an error about null", columns, text, err)
 		}
 		if rows, counts, err := read(t, text, columns, Options{OnBad: model.BadRecordSkip}); err != nil || len(rows) != 0 ||
 			counts.SkippedRecords != 1 {
-			t.Errorf("%s %s: %q, %+v, %v", columns, text, rows, counts, err)
+			t.Errorf("%s %s: %q, %+v, %v; want no row and 1 skipped record", columns, text, rows, counts, err)
 		}
 	}
 }
@@ -278,7 +278,7 @@ func TestWrite(t *testing.T) {
 	}
 	if got, _, err := write(sc, Options{OmitNull: true}, textfile.None, rec); err != nil ||
 		!strings.HasSuffix(got, "\n"+`{"s":{"y":[]},"m":{}}`+"\n") {
-		t.Errorf("got %s, %v", got, err)
+		t.Errorf("got %s, %v; want a last line without null fields", got, err)
 	}
 }
 
@@ -380,7 +380,7 @@ func FuzzRead(f *testing.F) {
 		for _, r := range ranges {
 			rows, n, err := readRange(t, src, r, sc, o)
 			if err != nil {
-				t.Fatalf("%v: %v", r, err)
+				t.Fatalf("%v: %v, want no error", r, err)
 			}
 			got = append(got, rows...)
 			sum.Add(n)

@@ -45,7 +45,7 @@ func TestARangeLiesInItsFile(t *testing.T) {
 	for r, ok := range map[record.Range]bool{{0, 10}: true, {10, 0}: true, {3, 4}: true, {-1, 2}: false, {0, -1}: false,
 		{0, 11}: false, {11, 0}: false, {9, 2}: false, {5, 1<<63 - 1}: false} {
 		if err := r.Check(src); (err == nil) != ok {
-			t.Errorf("%v: %v", r, err)
+			t.Errorf("%v: %v, want a valid range: %t", r, err, ok)
 		}
 	}
 }
@@ -57,7 +57,7 @@ func TestLimitsHaveDefaultsAndBounds(t *testing.T) {
 	for _, l := range []record.Limits{{BatchRows: -1}, {BatchBytes: 1 << 40}, {RecordBytes: 1}, {Columns: -5},
 		{Depth: 5000}, {ReadBytes: 1}, {DecompressedBytes: -1}, {DecompressionRatio: -1}} {
 		if err := l.WithDefaults().Validate(); err == nil || !strings.Contains(err.Error(), "want") {
-			t.Errorf("%+v: %v", l, err)
+			t.Errorf("%+v: %v, want an error that states the valid values", l, err)
 		}
 	}
 	wide := recordtest.Schema(t, "a bigint, b struct<x:bigint,y:array<int>,z:int[100]>, c string")
@@ -89,7 +89,7 @@ func TestWithoutLeavesOutTheRows(t *testing.T) {
 				switch s.Type.ID() {
 				case arrow.SPARSE_UNION, arrow.DENSE_UNION, arrow.STRING_VIEW, arrow.BINARY_VIEW: // which no reader of text makes
 				default:
-					t.Errorf("%s: %v", s.Name, err)
+					t.Errorf("%s: %v, want no error", s.Name, err)
 				}
 				break
 			}
@@ -148,10 +148,10 @@ func TestCountsAdd(t *testing.T) {
 	}
 	a.Add(record.Counts{Rows: 10, First: []record.BadRecord{{Line: 7}, {Line: 8}}})
 	if a.Rows != 11 || len(a.First) != 5 || a.First[4].Line != 7 || a.WantsExample() {
-		t.Errorf("%+v", a)
+		t.Errorf("%+v, want 11 rows and 5 examples, the last from line 7", a)
 	}
 	if s := record.Shorten([]byte(strings.Repeat("é", 100))); s != strings.Repeat("é", 32)+"... (200 bytes)" {
-		t.Error(s)
+		t.Errorf("got %q, want 32 characters and the length of 200 bytes", s)
 	}
 	for _, p := range []model.OnBadRecord{"", model.BadRecordFail, model.BadRecordSkip, model.BadRecordNull} {
 		if err := p.Validate(); err != nil {

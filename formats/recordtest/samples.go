@@ -42,7 +42,7 @@ func json(text string) func(testing.TB, memory.Allocator, arrow.DataType) arrow.
 		t.Helper()
 		a, _, err := array.FromJSON(mem, dt, strings.NewReader(text))
 		if err != nil {
-			t.Fatalf("%s: %v", dt, err)
+			t.Fatalf("%s: %v, want valid JSON for the type", dt, err)
 		}
 		return a
 	}

@@ -39,12 +39,12 @@ func TestYAMLAndSQLSayTheSame(t *testing.T) {
 	for name, text := range map[string]string{"x.yaml": yamlText, "x.YML": yamlText, "x.sql": sqlText, "x.ddl": columns} {
 		got, err := Read(recordtest.Source(name, []byte(text)))
 		if err != nil || !got.Arrow.Equal(want) || got.Parquet != nil {
-			t.Errorf("%s: got %v, %v", name, got, err)
+			t.Errorf("%s: got %v, %v; want %v without a Parquet schema", name, got, err, want)
 		}
 	}
 	if text := FormatYAML(
 		want); text != "columns:\n- {name: id, type: bigint, nullable: false}\n- {name: \"on\", type: \"array<decimal(10,2)>\"}\n- {name: \"a b\", type: \"struct<x:int,y:timestamp_ntz>\"}\n" {
-		t.Errorf("got\n%s", text)
+		t.Errorf("got\n%s\nwant the columns id, on and a b, the last two in quotes", text)
 	}
 }
 
@@ -134,7 +134,7 @@ func TestParquet(t *testing.T) {
 	}
 	want := "id bigint NOT NULL,\ns string,\ne string,\nj string,\nb binary,\nd decimal(9,2),\nf decimal(38,2),\nu uuid,\nday date,\nt timestamp,\nn timestamp_ntz(3),\ni96 timestamp(9),\ni8 tinyint,\nelement array<string>,\nm map<string,int>\n"
 	if text := sqltype.FormatColumns(got.Arrow); text != want {
-		t.Errorf("got\n%s%s", text, got.Arrow)
+		t.Errorf("got\n%s%s\nwant:\n%s", text, got.Arrow, want)
 	}
 	if got.Parquet.NumColumns() != 16 || got.Parquet.Column(2).LogicalType().String() != "Enum" {
 		t.Errorf("the Parquet schema is %s", got.Parquet)
@@ -149,10 +149,10 @@ func TestParquet(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := Read(recordtest.Source(name+".parquet", b)); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: %v, want a schema", name, err)
 		} else if back, err := ParseYAML([]byte(FormatYAML(got.Arrow))); err != nil ||
 			back.NumFields() != got.Arrow.NumFields() {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: %v, want as many columns from the YAML as from the file", name, err)
 		}
 	}
 }
@@ -174,7 +174,7 @@ func TestYAMLIsReadBack(t *testing.T) {
 		sc := arrow.NewSchema(fields, nil)
 		back, err := ParseYAML([]byte(FormatYAML(sc)))
 		if err != nil || !back.Equal(sc) {
-			t.Fatalf("%v\n%s", err, FormatYAML(sc))
+			t.Fatalf("%v\n%s\nwant the schema that was formatted", err, FormatYAML(sc))
 		}
 	})
 }

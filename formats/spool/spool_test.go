@@ -106,7 +106,7 @@ func TestAnArrowStreamBecomesFiles(t *testing.T) {
 	d := newDir(t)
 	got, err := d.Copy(t.Context(), bytes.NewReader(stream(t)), "")
 	if err != nil || got != (Copied{model.FormatArrow, 5}) {
-		t.Fatalf("got %+v, %v", got, err)
+		t.Fatalf("got %+v, %v; want 5 rows of Arrow", got, err)
 	}
 	if rows, files := read(t, d.Path); strings.Join(rows, " ") != wantRows || files < 2 {
 		t.Errorf("%d files (a replaced dictionary needs another one) with %q", files, rows)
@@ -128,10 +128,10 @@ func TestStreamsOfOneSchema(t *testing.T) {
 		return d.CopyPipe(t.Context(), p)
 	}
 	if rows, err := all(d, in); err != nil || rows != 10 {
-		t.Fatalf("got %d, %v", rows, err)
+		t.Fatalf("got %d, %v; want 10 rows", rows, err)
 	}
 	if rows, _ := read(t, d.Path); strings.Join(rows, " ") != wantRows+" "+wantRows {
-		t.Errorf("got %q", rows)
+		t.Errorf("got %q, want twice %q", rows, wantRows)
 	}
 	for problem, text := range map[string]string{
 		"without its end mark": string(one), "has no schema": end, "more data after": string(one) + end + "x",
@@ -201,7 +201,7 @@ func TestTheFirstBytesNameTheFormat(t *testing.T) {
 		}
 		data, rerr := os.ReadFile(filepath.Join(d.Path, "00000"+c.ending))
 		if err != nil || rerr != nil || string(data) != c.text || got.Rows != -1 {
-			t.Errorf("%q: got %+v, %v, %v", c.text, got, err, rerr)
+			t.Errorf("%q: got %+v, %v, %v; want an unchanged copy, with -1 as the number of rows", c.text, got, err, rerr)
 		}
 	}
 }
@@ -210,6 +210,6 @@ func TestCopyingEndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := newDir(t).Copy(ctx, bytes.NewReader(stream(t)), ""); !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want context.Canceled", err)
 	}
 }

@@ -35,7 +35,7 @@ func TestParseKnowsTheWordsOfSparkAndDuckDB(t *testing.T) {
 	} {
 		got, err := Parse(in)
 		if err != nil {
-			t.Errorf("%s: %v", in, err)
+			t.Errorf("%s: %v, want a valid type", in, err)
 		} else if got.String() != want {
 			t.Errorf("%s: got %s, want %s", in, got, want)
 		}
@@ -80,7 +80,7 @@ func TestColumnsOfStatements(t *testing.T) {
 	} {
 		sc, err := ParseColumns(in)
 		if err != nil {
-			t.Errorf("%s: %v", in, err)
+			t.Errorf("%s: %v, want valid columns", in, err)
 		} else if got := FormatColumns(sc); got != want {
 			t.Errorf("%s:\n%swant\n%s", in, got, want)
 		}

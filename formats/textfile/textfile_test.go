@@ -131,7 +131,7 @@ func TestBombsAreRefused(t *testing.T) {
 	for name, b := range map[string][]byte{"x.gz": gzipped(t, zeros), "x.zst": zstandard(t, zeros), "x.bz2": bzippedBomb} {
 		if _, err := readAll(name, b, record.Limits{DecompressedBytes: 1 << 19}); err == nil ||
 			!strings.Contains(err.Error(), "became more than 524288") {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: %v, want an error about the limit of 524288 bytes", name, err)
 		}
 	}
 	big := zstandard(t, strings.Repeat("x", 300<<20), zstd.WithEncoderLevel(zstd.SpeedFastest))

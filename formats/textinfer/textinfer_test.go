@@ -364,7 +364,7 @@ func TestTablesHaveALimit(t *testing.T) {
 	}
 	if r := a.Result(); r.Schema.NumFields() != 2 || len(r.Notes) != 2 ||
 		r.Notes[0].String() != "x: no value in the sample" {
-		t.Errorf("%+v", r)
+		t.Errorf("%+v, want 2 columns and 2 notes, the first that x has no value", r)
 	}
 }
 

@@ -152,7 +152,7 @@ func TestPatterns(t *testing.T) {
 	} {
 		p, err := NewPattern(c.pattern)
 		if err != nil {
-			t.Errorf("%s: %v", c.pattern, err)
+			t.Errorf("%s: %v, want a valid pattern", c.pattern, err)
 			continue
 		}
 		got, err := through(t, parse(t, c.typ), &Formats{Date: p, Timestamp: p}, c.in)
@@ -184,7 +184,7 @@ func TestNothingIsPrintedThatIsNotReadBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, err := through(t, parse(t, "timestamp"), &Formats{Timestamp: nil, Date: short}, "1999-01-01"); err != nil {
-		t.Error(got, err)
+		t.Errorf("got %v, %v; want no error", got, err)
 	}
 	mem := memory.NewCheckedAllocator(memory.NewGoAllocator())
 	defer mem.AssertSize(t, 0)
@@ -252,7 +252,7 @@ func TestDecimalsAreExact(t *testing.T) {
 		}
 		rat, ok := new(big.Rat).SetString(text)
 		if !ok {
-			t.Fatal(text)
+			t.Fatalf("got %q, want a number", text)
 		}
 		rat.Mul(rat, new(big.Rat).SetInt(new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(scale)), nil)))
 		fits := rat.IsInt() &&

@@ -79,7 +79,7 @@ func TestLists(t *testing.T) {
 				continue
 			}
 			if err != nil {
-				t.Errorf("%s%s: %v", root, c.inputs, err)
+				t.Errorf("%s%s: %v, want no error", root, c.inputs, err)
 				continue
 			}
 			if got := names(all.Files); got != c.want {

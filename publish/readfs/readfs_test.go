@@ -64,7 +64,7 @@ func TestObjectsAndFiles(t *testing.T) {
 	}
 	if st, err := f.Stat(); err != nil || st.Size() != info.Size || st.ModTime().UnixNano() != info.ModTime ||
 		f.Name() != url || !isFar(f) {
-		t.Errorf("%+v, %v", st, err)
+		t.Errorf("%+v, %v; want the size, time and URL of the remote object", st, err)
 	}
 	if _, err := f.Write(nil); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("write: %v", err)
@@ -82,14 +82,14 @@ func TestObjectsAndFiles(t *testing.T) {
 	}
 	defer g.Close()
 	if _, err := g.ReadAt(make([]byte, 1), 0); !storage.IsKind(err, storage.Changed) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want storage.Changed", err)
 	}
 
 	if _, err := fsys.Open("s3://lake/nothing"); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrNotExist", err)
 	}
 	if _, err := fsys.Stat("s3://other/nothing"); model.AsFailure(err, "").Reason != model.ReasonUser {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want a failure of ReasonUser", err)
 	}
 	for name, err := range map[string]error{
 		"remove": fsys.Remove(url), "rename": fsys.Rename("/tmp/x", url), "mkdir": fsys.MkdirAll(url),
@@ -98,7 +98,7 @@ func TestObjectsAndFiles(t *testing.T) {
 		"read dir": second(fsys.ReadDir(url)),
 	} {
 		if !errors.Is(err, errors.ErrUnsupported) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: %v, want ErrUnsupported", name, err)
 		}
 	}
 
@@ -158,7 +158,7 @@ func TestExpectedFilesAreFetchedAhead(t *testing.T) {
 			for _, name := range names[:files-5] { // some are never opened
 				body, err := vfs.ReadFile(fsys, name, 100)
 				if err != nil || string(body) != "content" {
-					t.Fatalf("%q, %v", body, err)
+					t.Fatalf("%q, %v; want the content of the object", body, err)
 				}
 			}
 			if took := time.Since(began); took*20 > files*latency {

@@ -143,7 +143,7 @@ func TestCommitThatArrivesLate(t *testing.T) {
 		}
 	}
 	if outcomes[true] < 3 || outcomes[false] < 3 {
-		t.Errorf("%v", outcomes)
+		t.Errorf("got the outcomes %v, want each at least 3 times", outcomes)
 	}
 }
 
@@ -163,7 +163,7 @@ func TestFilesWrittenAgainAreCommitted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if data, left := w.data(); len(data)+len(left) > 0 {
-		t.Errorf("%q, and %q", data, left)
+		t.Errorf("%q, and %q; want no data and no other objects", data, left)
 	}
 }
 
@@ -185,7 +185,7 @@ func TestCommitAfterItsJobWasUndone(t *testing.T) {
 	}
 	w.sweep()
 	if data, left := w.data(); len(data)+len(left) > 0 {
-		t.Errorf("%q, and %q", data, left)
+		t.Errorf("%q, and %q; want no data and no other objects", data, left)
 	}
 }
 

@@ -305,7 +305,7 @@ func crashEverywhere(t *testing.T, mode model.Mode, dead error, old, fresh []str
 		}
 	}
 	if outcomes["old"] < 10 || outcomes["new"] < 10 {
-		t.Errorf("%v", outcomes)
+		t.Errorf("got the outcomes %v, want old and new at least 10 times each", outcomes)
 	}
 }
 
@@ -360,10 +360,10 @@ func TestIgnoreKeepsExistingObjects(t *testing.T) {
 	w.put("mart/old.parquet")
 	claim, p, err := remote.Prepare(t.Context(), w, out, "job-1", "uuid-of-job-1", model.ModeIgnore)
 	if claim != nil || err != nil || p.Nothing == "" {
-		t.Errorf("got %v, %+v, %v", claim, p, err)
+		t.Errorf("got %v, %+v, %v; want no claim, and a reason to do nothing", claim, p, err)
 	}
 	if data, left := w.data(); !slices.Equal(data, []string{"mart/old.parquet"}) || len(left) > 0 {
-		t.Errorf("%q, and %q", data, left)
+		t.Errorf("%q, and %q; want only the old file", data, left)
 	}
 }
 
@@ -398,7 +398,7 @@ func TestPublisherThatLostItsClaimChangesNothing(t *testing.T) {
 	}
 	w.sweep()
 	if data, left := w.data(); !slices.Equal(data, []string{"mart/uuid-of-job-2.parquet"}) || len(left) > 0 {
-		t.Errorf("%q, and %q", data, left)
+		t.Errorf("%q, and %q; want only the file of job-2", data, left)
 	}
 }
 

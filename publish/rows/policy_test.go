@@ -138,7 +138,7 @@ func TestDocumentedRightsSuffice(t *testing.T) {
 	for _, step := range []commit.Step{commit.Record, commit.Rename, commit.Undo, commit.Record, commit.Commit,
 		commit.Finish, commit.Cleanup} {
 		if _, err := publisher.Do(t.Context(), step, args); err != nil {
-			t.Fatalf("%s: %v", step, err)
+			t.Fatalf("%s: %v, want no error", step, err)
 		}
 	}
 	if err := errors.Join(claim.End(), sent.Remove(t.Context())); err != nil {

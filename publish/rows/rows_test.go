@@ -87,13 +87,13 @@ func TestRowsAreRemoved(t *testing.T) {
 		}
 		write(t, d)
 		if got := names(); got != "00000.arrow _owner" {
-			t.Errorf("got %s", got)
+			t.Errorf("got %s, want 00000.arrow and _owner", got)
 		}
 		if err := d.Remove(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		if got := names(); got != "" {
-			t.Errorf("got %s", got)
+			t.Errorf("got %s, want no files", got)
 		}
 	})
 }
@@ -113,13 +113,13 @@ func TestCollect(t *testing.T) {
 			t.Helper()
 			left, err := Collect(t.Context(), vfs.OS, b, dir, nil, running, s)
 			if err != nil || len(left) > 1 {
-				t.Fatal(left, err)
+				t.Fatalf("got %v, %v; want at most 1 result", left, err)
 			}
 			if len(left) == 0 {
 				return ""
 			}
 			if left[0].Out != out || left[0].Files != 1 || left[0].Bytes != 4 {
-				t.Errorf("got %+v", left[0])
+				t.Errorf("got %+v, want 1 file of 4 bytes for %s", left[0], out)
 			}
 			return left[0].Fate
 		}
@@ -168,7 +168,7 @@ func TestARootHasNoPlaceForRows(t *testing.T) {
 	for _, out := range []string{"/", "s3://lake"} {
 		if _, err := Create(t.Context(), vfs.OS, buckets{}, out, publish.ThisProcess()); err == nil ||
 			!strings.Contains(err.Error(), "is the root of") {
-			t.Errorf("%s: %v", out, err)
+			t.Errorf("%s: %v, want an error about the root", out, err)
 		}
 	}
 }

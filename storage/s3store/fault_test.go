@@ -234,7 +234,7 @@ func TestCompletionThatTakesLongerThanItsRequest(t *testing.T) {
 	done := w.slowly(100 * time.Millisecond)
 	info, err := w.out.Complete(t.Context(), s)
 	if err != nil || info.Token != s.Token {
-		t.Errorf("%+v, %v", info, err)
+		t.Errorf("%+v, %v; want the token %v", info, err, s.Token)
 	}
 	<-done
 }
@@ -336,7 +336,7 @@ func TestConflictsAndPreconditions(t *testing.T) {
 	// And of a delete: it is gone, and that is no error.
 	w.proxy.Add(&s3test.Rule{Ops: []storage.Op{storage.OpDelete}, Times: 1, Action: s3test.Action{LoseAnswer: true}})
 	if outcome, err := w.out.DeleteIf(t.Context(), claim); err != nil || outcome == storage.Kept {
-		t.Errorf("%v, %v", outcome, err)
+		t.Errorf("%v, %v; want no error and another outcome than storage.Kept", outcome, err)
 	}
 
 	// 412 by an object that is gone when it is looked at.
@@ -368,7 +368,7 @@ func TestCutAnswerGoesOnWhereItWasCut(t *testing.T) {
 	// A reset may throw away what lay in the socket's buffer: more than the content is never read.
 	counts := w.out.Counts().Since(before)
 	if counts.Get != 4 || counts.Retries != 3 || counts.BytesRead != int64(len(content)) {
-		t.Errorf("%+v", counts)
+		t.Errorf("%+v, want 4 requests, 3 retries and %d bytes", counts, len(content))
 	}
 }
 
@@ -458,7 +458,7 @@ func TestMissingCredentialsAreToldAtOnce(t *testing.T) {
 	_, err := s3store.Open(t.Context(), bucketName, s3store.Options{})
 	if f := model.AsFailure(err, ""); err == nil || f.Reason != model.ReasonUser ||
 		!strings.Contains(f.Message, "AWS_ACCESS_KEY_ID") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want a failure of ReasonUser that names AWS_ACCESS_KEY_ID", err)
 	}
 	if _, err := s3store.Open(t.Context(), bucketName, s3store.Options{Anonymous: true}); err != nil {
 		t.Errorf("anonymous: %v", err)

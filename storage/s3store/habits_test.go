@@ -83,7 +83,7 @@ func TestUploadsOfMinIO(t *testing.T) {
 	}
 	uploads, err := w.out.ListUploads(t.Context(), "out/")
 	if err != nil || len(uploads) != 2 {
-		t.Errorf("got %v, %v", uploads, err)
+		t.Errorf("got %v, %v; want 2 uploads", uploads, err)
 	}
 }
 
@@ -98,7 +98,7 @@ func TestReplaceDoesNotCreate(t *testing.T) {
 	_, err = w.out.DeleteIf(t.Context(), next)
 	w.must(err)
 	if _, err := w.out.Replace(t.Context(), "claim-1", []byte("3"), next.ETag); !storage.IsKind(err, storage.Changed) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want storage.Changed", err)
 	}
 }
 
@@ -108,7 +108,7 @@ func TestUploadsMayBeHidden(t *testing.T) {
 	w.proxy.Adopt(s3test.Habits{NoUploadList: true})
 	_, err := w.out.ListUploads(t.Context(), "out/")
 	if !storage.IsKind(err, storage.Denied) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want storage.Denied", err)
 	}
 }
 

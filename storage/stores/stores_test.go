@@ -52,7 +52,7 @@ func TestOneBucketForAllOfAProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := s.Counts(); got.Put != 3 || got.Delete != 2 || got.List != 1 {
-		t.Errorf("%+v", got)
+		t.Errorf("%+v, want 3 puts, 2 deletes and 1 listing", got)
 	}
 	if err := s.Close(); err != nil {
 		t.Error(err)
@@ -64,7 +64,7 @@ func TestOnlyS3CanBeWritten(t *testing.T) {
 	for _, url := range []string{"gs://lake/out", "azblob://lake/out"} {
 		_, err := s.Output(t.Context(), parse(t, url))
 		if f := model.AsFailure(err, ""); err == nil || f.Reason != model.ReasonUser || !strings.Contains(f.Message, url) {
-			t.Errorf("%s: got %v", url, err)
+			t.Errorf("%s: got %v, want a failure of ReasonUser that names the URL", url, err)
 		}
 	}
 }

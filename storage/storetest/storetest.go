@@ -214,7 +214,7 @@ func (t *suite) find() {
 	} {
 		found, err := t.out.Find(t.Context(), t.prefix+c.input)
 		if err != nil {
-			t.Errorf("%s: %v", c.input, err)
+			t.Errorf("%s: %v, want no error", c.input, err)
 			continue
 		}
 		var got []string
@@ -297,7 +297,7 @@ func (t *suite) readAhead() {
 		wg.Go(func() {
 			got := make([]byte, r.Bytes)
 			if n, err := f.ReadAt(got, r.Offset); int64(n) != r.Bytes || err != nil {
-				t.Errorf("%v: %d, %v", r, n, err)
+				t.Errorf("%v: %d, %v; want %d bytes", r, n, err, r.Bytes)
 			}
 			if !bytes.Equal(got, content[r.Offset:r.End()]) {
 				t.Errorf("%v: other bytes", r)
@@ -371,7 +371,7 @@ func (t *suite) replace() {
 		t.Fatalf("an old ETag replaced the object: %q", got)
 	}
 	if outcome, err := t.out.DeleteIf(t.Context(), second); err != nil || outcome != storage.Deleted {
-		t.Fatalf("%v, %v", outcome, err)
+		t.Fatalf("%v, %v; want storage.Deleted", outcome, err)
 	}
 	// A process that lost its claim must not write it again.
 	_, err = t.out.Replace(t.Context(), t.prefix+"claim", []byte("beat 3"), second.ETag)
@@ -398,7 +398,7 @@ func (t *suite) deleteIf() {
 		}
 		check(old, storage.Kept)
 		if got := t.content("file"); got != "new" {
-			t.Fatalf("got %q", got)
+			t.Fatalf("got %q, want the new content", got)
 		}
 		now, err := t.out.Stat(t.Context(), old.Key)
 		t.must(err)
