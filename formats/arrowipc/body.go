@@ -124,7 +124,8 @@ func (d *decompressor) unpack(buffers vector, codec int, body *memory.Buffer, l 
 		if err != nil {
 			return nil, fmt.Errorf("buffer %d: %w", i, err)
 		}
-		if total += aligned(prefix) + aligned(size); total > maxBody(l) {
+		total += aligned(prefix) + aligned(size)
+		if total > maxBody(l) {
 			return nil, tooLarge(l)
 		}
 	}

@@ -33,7 +33,8 @@ func (w *walk) views(dt arrow.DataType, n int64, valid []byte) error {
 	}
 	for i := range n {
 		text, ok := viewed(headers[16*i:16*i+16], buffers)
-		if (!ok || dt.ID() == arrow.STRING_VIEW && !utf8.Valid(text)) && set(valid, i) {
+		wrong := !ok || (dt.ID() == arrow.STRING_VIEW && !utf8.Valid(text))
+		if wrong && set(valid, i) {
 			return fmt.Errorf("view %d points to nothing, or to what is not UTF-8", i)
 		}
 	}

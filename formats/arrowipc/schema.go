@@ -96,7 +96,8 @@ func (b *budget) text(t table, i int) error {
 	if err != nil {
 		return err
 	}
-	if b.bytes -= int64(v.n) / sharing; b.bytes < 0 {
+	b.bytes -= int64(v.n) / sharing
+	if b.bytes < 0 {
 		return errAmplified
 	}
 	return nil
@@ -108,7 +109,8 @@ func (b *budget) metadata(t table, i int) error {
 	if err != nil {
 		return err
 	}
-	if b.bytes -= int64(pairs.n) * 4 / sharing; b.bytes < 0 {
+	b.bytes -= int64(pairs.n) * 4 / sharing
+	if b.bytes < 0 {
 		return errAmplified
 	}
 	for p := range pairs.n {
@@ -190,7 +192,8 @@ func (b *budget) children(t table, i, depth int) ([]field, error) {
 	if depth == 0 && v.n > 0 {
 		return nil, fmt.Errorf("its types are nested too deep")
 	}
-	if b.fields -= v.n; b.fields < 0 {
+	b.fields -= v.n
+	if b.fields < 0 {
 		return nil, fmt.Errorf("it has more columns, nested ones counted, than the limit")
 	}
 	out := make([]field, v.n)

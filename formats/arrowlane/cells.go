@@ -32,7 +32,8 @@ type cells struct {
 func (n *node) cellsOf(a arrow.Array) (cells, error) {
 	var c cells
 	want := n.form.plain
-	if id := a.DataType().ID(); ownLeaves[id] != ownLeaves[n.form.typ.ID()] || ownLeaves[id] && id != n.form.typ.ID() {
+	id, leafID := a.DataType().ID(), n.form.typ.ID()
+	if (ownLeaves[id] || ownLeaves[leafID]) && id != leafID {
 		return c, n.wrong(a.DataType()) // a number is no duration
 	}
 	switch t := a.(type) {
@@ -62,7 +63,8 @@ func (n *node) cellsOf(a arrow.Array) (cells, error) {
 		c = decimals(a, n.column)
 	case *array.MonthDayNanoInterval:
 		values := arrow.MonthDayNanoIntervalTraits.CastToBytes(t.MonthDayNanoIntervalValues())
-		if c.add = intervals(t); n.form.convert == nil {
+		c.add = intervals(t)
+		if n.form.convert == nil {
 			c = cells{raw: values, add: bytesOf(func(b []byte, i int) []byte { return append(b, values[i*16:i*16+16]...) })}
 		}
 	case *array.FixedSizeBinary:
@@ -103,15 +105,20 @@ func texts(a arrow.Array, want arrow.DataType) cells {
 	text := false
 	switch t := a.(type) {
 	case *array.String:
-		if value, text = bytesAt[int32](t.Data(), nil), true; t.Len() > 0 {
+		value = bytesAt[int32](t.Data(), nil)
+		text = true
+		if t.Len() > 0 {
 			value, all = bytesAt(t.Data(), t.ValueOffsets()), allTexts(t.Data(), t.ValueOffsets())
 		}
 	case *array.LargeString:
-		if value, text = bytesAt[int64](t.Data(), nil), true; t.Len() > 0 {
+		value = bytesAt[int64](t.Data(), nil)
+		text = true
+		if t.Len() > 0 {
 			value, all = bytesAt(t.Data(), t.ValueOffsets()), allTexts(t.Data(), t.ValueOffsets())
 		}
 	case *array.StringView:
-		value, text = func(i int) []byte { return []byte(t.Value(i)) }, true
+		value = func(i int) []byte { return []byte(t.Value(i)) }
+		text = true
 	case *array.Binary:
 		value = t.Value
 	case *array.LargeBinary:
@@ -122,7 +129,11 @@ func texts(a arrow.Array, want arrow.DataType) cells {
 	if e, ok := want.(arrow.ExtensionType); ok {
 		want = e.StorageType()
 	}
-	if value == nil || want.ID() != arrow.BINARY && (want.ID() != arrow.STRING || !text) {
+	if value == nil {
+		return cells{}
+	}
+	storable := want.ID() == arrow.BINARY || (want.ID() == arrow.STRING && text)
+	if !storable {
 		return cells{}
 	}
 	return cells{all: all, add: func(to *vector.Values, i int) error {

@@ -70,7 +70,8 @@ func int32Form(c *schema.Column) (form, error) {
 		f.typ = arrow.FixedWidthTypes.Time32ms
 	case schema.IntLogicalType:
 		f.typ = intType(t)
-		if f.width = int(t.BitWidth()) / 8; f.width < 4 {
+		f.width = int(t.BitWidth()) / 8
+		if f.width < 4 {
 			f.convert = func(dst, src []byte) error { copy(dst, src); return nil }
 		}
 		if f.width > 4 {
@@ -84,7 +85,8 @@ func int64Form(c *schema.Column) (form, error) {
 	f := form{typ: arrow.PrimitiveTypes.Int64, width: 8}
 	switch t := c.LogicalType().(type) {
 	case schema.IntLogicalType:
-		if f.typ = intType(t); t.BitWidth() != 64 {
+		f.typ = intType(t)
+		if t.BitWidth() != 64 {
 			return f, fmt.Errorf("%s is not possible in 64 bits", t)
 		}
 	case schema.TimestampLogicalType:
@@ -164,7 +166,7 @@ func extend(b []byte, n int) {
 // fromBigEndian is for decimals as bytes, of any length.
 func fromBigEndian(dst, src []byte) error {
 	for len(src) > len(dst) {
-		if src[0] != 0 && src[0] != 0xff || src[0]&0x80 != src[1]&0x80 {
+		if (src[0] != 0 && src[0] != 0xff) || src[0]&0x80 != src[1]&0x80 { // the byte is more than the sign
 			return fmt.Errorf("a decimal of %d bytes has more digits than its type", len(src))
 		}
 		src = src[1:]

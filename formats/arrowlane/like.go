@@ -103,7 +103,8 @@ func (f form) as(want arrow.DataType) form {
 	case *arrow.MonthIntervalType:
 		same = plain.ID() == arrow.INT32
 	case *arrow.DayTimeIntervalType, *arrow.MonthDayNanoIntervalType:
-		same = same || plain.ID() == arrow.FIXED_SIZE_BINARY && f.width == want.(arrow.FixedWidthDataType).Bytes() //nolint:errcheck // both are
+		width := want.(arrow.FixedWidthDataType).Bytes() //nolint:errcheck // both types have a fixed width
+		same = same || (plain.ID() == arrow.FIXED_SIZE_BINARY && f.width == width)
 	case *arrow.Date64Type:
 		if plain.ID() == arrow.DATE32 {
 			return form{typ: want, plain: f.plain, width: 8, convert: toDate64}

@@ -88,7 +88,8 @@ func (n *node) fill(from []*vector.Vector, w within, size int) ([]*vector.Vector
 			if elements != size {
 				return nil, fmt.Errorf("column %q: a list has %d elements, but its type requires %d", n.name, elements, size)
 			}
-			if elements = 0; v.Def[i] < n.item {
+			elements = 0
+			if v.Def[i] < n.item {
 				elements, full = size, full && size == 0
 				continue
 			}

@@ -92,7 +92,8 @@ func (n *node) shredUnion(a arrow.Array, s slots, to []*vector.Vector) error {
 	for c, child := range n.children[1:] {
 		in := slots{n: s.n, rep: s.rep, def: make([]uint8, s.n), at: make([]int32, s.n)}
 		for i := range s.n {
-			if in.def[i] = s.level(i); in.def[i] != n.def {
+			in.def[i] = s.level(i)
+			if in.def[i] != n.def {
 				continue
 			}
 			e := s.element(i)

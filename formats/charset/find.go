@@ -195,7 +195,8 @@ func byLetters(b []byte, counts *[128]int, scattered bool) Found {
 		}
 	}
 	// A Western word has few letters beyond ASCII, and they are rarely next to each other.
-	if scattered && (western >= accepted || mixed(counts) >= 98 && other < 100) {
+	likelyWestern := western >= accepted || (mixed(counts) >= 98 && other < 100)
+	if scattered && likelyWestern {
 		return Found{Name: Windows1252, Guess: true}
 	}
 	if !scattered {
@@ -226,7 +227,8 @@ func survey(b []byte) (counts [128]int, scattered bool) {
 			runs++
 		}
 	}
-	return counts, runs*5 <= highs || runs*2 <= highs && inLatinWords(b)
+	fewRuns, someRuns := runs*5 <= highs, runs*2 <= highs
+	return counts, fewRuns || (someRuns && inLatinWords(b))
 }
 
 // inLatinWords reports whether every word with a byte from 0xC0 on, where Windows-1252 has letters, has more letters of

@@ -65,7 +65,8 @@ func (u *utf16Reader) Read(p []byte) (int, error) {
 		}
 		n, err := u.in.Read(u.buf[u.left:])
 		u.left += n
-		if u.err = err; err == io.EOF && u.left%2 != 0 {
+		u.err = err
+		if err == io.EOF && u.left%2 != 0 {
 			u.err = errHalf
 		}
 		if err := u.decode(err != nil); err != nil {
@@ -93,7 +94,8 @@ func (u *utf16Reader) decode(last bool) error {
 				}
 				return errHalf
 			}
-			if r = utf16.DecodeRune(r, rune(u.order.Uint16(u.buf[i+2:]))); r == utf8.RuneError {
+			r = utf16.DecodeRune(r, rune(u.order.Uint16(u.buf[i+2:])))
+			if r == utf8.RuneError {
 				return fmt.Errorf("byte %d: half of a character (a lone surrogate) in UTF-16", u.read+int64(i))
 			}
 			i += 2

@@ -96,11 +96,13 @@ func (l *language) fit(b []byte) int {
 			good++
 			texts++
 		} else if unicode.IsLetter(r) && !strings.ContainsRune("ªºƒˆ", r) {
-			if texts++; strings.ContainsRune(l.letters, unicode.ToLower(r)) && p.hasLetter(r) {
+			texts++
+			if strings.ContainsRune(l.letters, unicode.ToLower(r)) && p.hasLetter(r) {
 				good++
 			}
 		} else if p.hasSign(r) && (strings.ContainsRune(endings, r) || l.isPaired(b, i, r)) {
-			if good++; strings.ContainsRune("‘’“”…–—", r) {
+			good++
+			if strings.ContainsRune("‘’“”…–—", r) {
 				texts++
 			}
 		}
@@ -164,8 +166,8 @@ func (p place) hasLetter(r rune) bool {
 		return false
 	case r == 'ß':
 		return before && (!after || unicode.IsLower(p.after[0]) == unicode.IsLower(p.before[0]))
-	case r == 'á' && before &&
-		(p.before[0] == 'a' || p.before[0] == 'o' || !after && (p.before[0] == 'u' || p.before[0] == 'i')):
+	case r == 'á' && before && (p.before[0] == 'a' || p.before[0] == 'o'),
+		r == 'á' && before && !after && (p.before[0] == 'u' || p.before[0] == 'i'):
 		return false // Straße and Fuß in code page 850
 	case !after && strings.ContainsRune("âîûçñõ", r):
 		return false // no word ends with it
@@ -174,7 +176,10 @@ func (p place) hasLetter(r rune) bool {
 	case r == 'ç' && after && strings.ContainsRune("lnrst", p.after[0]), r == 'œ' && !after:
 		return false // Ángel and Perú in Mac OS Roman
 	case unicode.IsUpper(r):
-		return !before || !unicode.IsLower(p.before[0]) && !slices.ContainsFunc(p.after, unicode.IsLower)
+		if !before {
+			return true
+		}
+		return !unicode.IsLower(p.before[0]) && !slices.ContainsFunc(p.after, unicode.IsLower)
 	}
 	return !before || !after || unicode.IsLower(p.before[0]) || unicode.IsLower(p.after[0])
 }

@@ -12,7 +12,8 @@ func (d *dialect) bareEnd(b []byte, final bool) (n, lines int, s state) {
 		c := b[i]
 		switch {
 		case c == d.escape:
-			if i++; i < len(b) && b[i] == newline {
+			i++
+			if i < len(b) && b[i] == newline {
 				lines++
 			}
 			begins = false

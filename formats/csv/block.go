@@ -59,7 +59,8 @@ func (k *block) divide(d *dialect, owned, rows, most int, comment byte) {
 			}
 			switch {
 			case c == delimiter:
-				if column++; column == width || q.closed > 0 && q.closed != at-1 {
+				column++
+				if column == width || q.textAfterQuote(at) {
 					return
 				}
 				list[next] = k.field(d, &q, start, at)
@@ -73,7 +74,7 @@ func (k *block) divide(d *dialect, owned, rows, most int, comment byte) {
 				if column == 0 && width > 1 && d.blank(b[begin:end]) {
 					k.Lines++
 				} else {
-					if column != width-1 || at+1-begin > most || q.closed > 0 && q.closed != end-1 {
+					if column != width-1 || at+1-begin > most || q.textAfterQuote(end) {
 						return
 					}
 					list[next] = k.field(d, &q, start, end)
@@ -85,7 +86,11 @@ func (k *block) divide(d *dialect, owned, rows, most int, comment byte) {
 				start = at + 1
 				column = 0
 				q.lines = 0
-				if k.Length = begin; begin >= owned || k.Rows == rows || comment != 0 && begin < len(b) && b[begin] == comment {
+				k.Length = begin
+				if begin >= owned || k.Rows == rows {
+					return
+				}
+				if comment != 0 && begin < len(b) && b[begin] == comment {
 					return
 				}
 			case c == d.quote && at == start && c != 0:
@@ -103,6 +108,9 @@ type quotes struct {
 	skip    int  // marks before it were read
 	lines   int  // line ends in the quoted fields of the record
 }
+
+// textAfterQuote reports whether a field that ends before position end has text after its closing quote.
+func (q *quotes) textAfterQuote(end int) bool { return q.closed > 0 && q.closed != end-1 }
 
 // next reads a mark within quotes as dialect.closing does. It returns false if the text ends there.
 func (q *quotes) next(d *dialect, b []byte, at int) bool {

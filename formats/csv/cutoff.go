@@ -30,7 +30,8 @@ func (d *division) isTable(rest []byte) bool {
 		}
 		if line := bytes.TrimRight(rest[:i], "\r\n"); len(line) > 0 {
 			all++
-			if fields, _ = plain.split(line, fields[:0], &scratch); len(fields) == d.fields {
+			fields, _ = plain.split(line, fields[:0], &scratch)
+			if len(fields) == d.fields {
 				same++
 			}
 		}

@@ -74,7 +74,7 @@ func (d *dialect) end(b []byte, final bool) (n, lines int, s state) {
 // ignored.
 func (d *dialect) blank(rec []byte) bool {
 	for _, c := range rec {
-		if c != ' ' && c != '\t' || c == d.delimiter {
+		if (c != ' ' && c != '\t') || c == d.delimiter {
 			return false
 		}
 	}
@@ -95,7 +95,7 @@ func (d *dialect) opening(b []byte, at, n int) int {
 			return -1
 		}
 		i += q
-		if i == 0 || b[i-1] == d.delimiter || d.trim != trimNone && d.afterSpaces(b, i) {
+		if i == 0 || b[i-1] == d.delimiter || (d.trim != trimNone && d.afterSpaces(b, i)) {
 			return i
 		}
 		i++

@@ -64,9 +64,12 @@ func isDrawn(text string) (bool, error) {
 	if !ruleLine.MatchString(rule) || columns != strings.Count(rule, "|")+strings.Count(rule, "+") {
 		return false, nil
 	}
-	if columns == 0 && (head == "" || head[0] != ' ' || len(rule) < len(head) || lines[2] != "" && lines[2][0] != ' ' &&
-		!footLine.MatchString(lines[2])) {
-		return false, nil // a text with an underlined title
+	if columns == 0 { // psql indents the name and the values, unlike a text with an underlined title
+		isName := head != "" && head[0] == ' ' && len(rule) >= len(head)
+		isValue := lines[2] == "" || lines[2][0] == ' '
+		if !isName || (!isValue && !footLine.MatchString(lines[2])) {
+			return false, nil
+		}
 	}
 	if rule[0] == '-' && brokenLine.MatchString(text) {
 		return false, model.Failf(model.ReasonInput,

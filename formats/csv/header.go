@@ -83,7 +83,8 @@ func headerNames(fields []field, keep bool) ([]string, error) {
 		if !utf8.Valid(f.text) {
 			return nil, errors.New("its header is not UTF-8; --encoding names the encoding, such as windows-1252")
 		}
-		if names[i] = string(f.name(keep)); names[i] == "" {
+		names[i] = string(f.name(keep))
+		if names[i] == "" {
 			names[i] = fmt.Sprintf("_c%d", i)
 		}
 		taken[names[i]] = true

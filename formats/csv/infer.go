@@ -219,7 +219,8 @@ func (s *sample) sniff(src record.Source) error {
 	o := &s.options
 	encoding := o.Encoding
 	if encoding == "" {
-		if s.found = charset.Find(b, whole); s.found.Name == "" {
+		s.found = charset.Find(b, whole)
+		if s.found.Name == "" {
 			others := ""
 			if more := s.found.Likely[1:]; len(more) > 0 {
 				others = "; other likely encodings are " + strings.Join(more, ", ")
@@ -289,7 +290,8 @@ func (s *sample) arrange(text string, whole bool) error {
 		d.Delimiter = string([]byte{l.delimiter})
 	}
 	if l.quote != set.quote || l.escape != set.escape {
-		if d.Quote, d.Escape = string([]byte{l.quote}), string([]byte{l.escape}); l.quote == 0 {
+		d.Quote, d.Escape = string([]byte{l.quote}), string([]byte{l.escape})
+		if l.quote == 0 {
 			d.Quote = NoQuote
 		}
 		if l.quote == 0 && !l.bare {

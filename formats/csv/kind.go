@@ -71,7 +71,8 @@ func kindOf(b []byte) kind {
 	}
 	if len(b) <= len("0000-00-00 00:00:00") {
 		var t textinfer.Texts
-		if t.Add(b, nil); len(t.NullWords()) > 0 {
+		t.Add(b, nil)
+		if len(t.NullWords()) > 0 {
 			return kindNone
 		}
 	}

@@ -30,7 +30,8 @@ func (d *dialect) isBracketed(rec []byte) (closing int, ok bool) {
 		return 0, false
 	}
 	n := bytes.IndexByte(rec, ']')
-	if n < 0 || n+1 < len(rec) && rec[n+1] != d.delimiter {
+	endsField := n+1 == len(rec) || rec[n+1] == d.delimiter
+	if n < 0 || !endsField {
 		return 0, false
 	}
 	return n, bytes.IndexByte(rec[:n], d.delimiter) > 0 && bytes.IndexByte(rec[:n], d.quote) < 0
@@ -70,7 +71,7 @@ func (l *layout) findLog(b []byte, whole bool, g given) *division {
 		for k := range r.cells {
 			c := &r.cells[k]
 			good, cells = good+c.quality(' '), cells+1
-			spaced = spaced || c.quoted && strings.Contains(c.text, " ")
+			spaced = spaced || (c.quoted && strings.Contains(c.text, " "))
 			if c.quoted || kindOf([]byte(c.text)) != kindText {
 				typed[k]++
 			}
@@ -82,7 +83,8 @@ func (l *layout) findLog(b []byte, whole bool, g given) *division {
 			columns++
 		}
 	}
-	if good < 0.98*float64(cells) || columns < 3 || !spaced && (d.fields < minPlain || columns*2 < d.fields) {
+	likeSentences := !spaced && (d.fields < minPlain || columns*2 < d.fields)
+	if good < 0.98*float64(cells) || columns < 3 || likeSentences {
 		return nil
 	}
 	return d
@@ -110,7 +112,8 @@ func (l *layout) isLog(b []byte) bool {
 		if len(bytes.TrimSpace(line)) == 0 {
 			continue
 		}
-		if all++; logLine.Match(line) {
+		all++
+		if logLine.Match(line) {
 			same++
 		} else if all == 1 {
 			return false
@@ -162,7 +165,8 @@ func (g *given) ofFields(names []string, rest string, whole bool) layout {
 			}
 		}
 	}
-	if l.log = l.delimiter != ','; !l.log || g.quote {
+	l.log = l.delimiter != ','
+	if !l.log || g.quote {
 		return l
 	}
 	// Values of IIS have no spaces, and can begin with a quote. Other programs quote.
@@ -192,14 +196,18 @@ func (s *settings) readFields(ctx context.Context, src record.Source) (err error
 		if err != nil {
 			return err
 		}
-		if !ok || !sc.outside && !s.blank(textfile.TrimEnd(sc.Raw)) {
+		if !ok {
+			break
+		}
+		if isRecord := !sc.outside && !s.blank(textfile.TrimEnd(sc.Raw)); isRecord {
 			break
 		}
 		if names := fieldNames(sc.Raw); names != nil {
 			s.logNames = names
 		}
 	}
-	if s.logData = sc.Offset; s.logNames == nil {
+	s.logData = sc.Offset
+	if s.logNames == nil {
 		return errors.New("it has no line #Fields: above its first record")
 	}
 	return nil

@@ -122,7 +122,8 @@ func (o Options) check() (*settings, error) {
 	} else if s.delimiter, err = oneByte("delimiter", o.Delimiter, ','); err != nil {
 		return nil, err
 	}
-	if s.brackets = o.Quote == model.LogQuotes; s.brackets {
+	s.brackets = o.Quote == model.LogQuotes
+	if s.brackets {
 		o.Quote = `"`
 	}
 	if o.Quote != NoQuote {
@@ -146,8 +147,8 @@ func (o Options) check() (*settings, error) {
 		s.Null = []string{""}
 	}
 	for _, n := range s.Null {
-		if strings.ContainsAny(n, string([]byte{s.delimiter, '\n', '\r'})) || s.quote != 0 &&
-			strings.IndexByte(n, s.quote) >= 0 {
+		hasQuote := s.quote != 0 && strings.IndexByte(n, s.quote) >= 0
+		if hasQuote || strings.ContainsAny(n, string([]byte{s.delimiter, '\n', '\r'})) {
 			return nil, fmt.Errorf("the text for null is %q: it can hold no delimiter, quote or line end", n)
 		}
 		s.nulls = append(s.nulls, []byte(n))
@@ -183,7 +184,8 @@ func (s *settings) reading() (err error) {
 		s.formats.True, s.formats.False = yes, no
 	}
 	var known bool
-	if s.trim, known = trims[s.Trim]; !known {
+	s.trim, known = trims[s.Trim]
+	if !known {
 		return fmt.Errorf("the spaces to remove are %q: want leading, both or none", s.Trim)
 	}
 	s.cr, s.bare = s.LineEnd == "\r", s.Escapes && s.escape != s.quote
@@ -228,7 +230,9 @@ func (o Options) With(d *model.Dialect) Options {
 	if o.SkipLines == 0 {
 		o.SkipLines = d.SkipLines
 	}
-	o.NoHeader = o.NoHeader || d.NoHeader && !o.Header
+	if d.NoHeader && !o.Header {
+		o.NoHeader = true
+	}
 	if o.Null == nil {
 		o.Null = d.Null
 	}

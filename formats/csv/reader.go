@@ -263,8 +263,9 @@ func (r *Reader) fill(rows int, size int64) (n int, bytes int64, err error) {
 		if !ok {
 			break
 		}
-		if len(r.places) != 1 && r.set.blank(r.rec) || r.Offset < r.data {
-			continue // an empty line is ignored, unless there is only one column
+		emptyLine := len(r.places) != 1 && r.set.blank(r.rec) // with one column, an empty line is a record
+		if emptyLine || r.Offset < r.data {
+			continue
 		}
 		if err := r.row(n); err != nil {
 			return 0, 0, err

@@ -56,11 +56,13 @@ func scan(ctx context.Context, src record.Source, r record.Range, set *settings)
 func skipsLong(p model.OnBadRecord) bool { return p == model.BadRecordSkip || p == model.BadRecordNull }
 
 func (s *scanner) find(b []byte, final bool) (n, lines int, ok bool) {
-	if s.outside = s.above > 0 || s.set.outsideOf(b, final); s.outside {
+	s.outside = s.above > 0 || s.set.outsideOf(b, final)
+	if s.outside {
 		return s.line(b, final)
 	}
 	n, lines, found := s.set.end(b, final)
-	if s.unclosed = found == open; found == more {
+	s.unclosed = found == open
+	if found == more {
 		s.cut = b
 	}
 	return n, lines, found != more
@@ -123,7 +125,8 @@ func (s *scanner) found(ok bool, err error) (bool, error) {
 	if err != nil {
 		return false, s.hint(err)
 	}
-	if s.rec = s.Raw; !s.unclosed || s.set.OneLine { // else the line end is text
+	s.rec = s.Raw
+	if !s.unclosed || s.set.OneLine { // else the line end is text
 		s.rec = textfile.TrimEnd(s.rec)
 		if s.set.LineEnd == twoReturns {
 			s.rec = bytes.TrimSuffix(s.rec, []byte("\r"))

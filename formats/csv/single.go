@@ -30,7 +30,9 @@ func (d *division) single(above int, whole bool) single {
 	if d.onlyHeader(first) {
 		return singleName
 	}
-	if h := d.records[first].cells; len(h) != 1 || !h[0].quoted && strings.ContainsAny(h[0].text, ",;\t|") {
+	h := d.records[first].cells
+	oneName := len(h) == 1 && (h[0].quoted || !strings.ContainsAny(h[0].text, ",;\t|"))
+	if !oneName {
 		return singleNo
 	}
 	first++
@@ -79,7 +81,8 @@ func (l *layout) oneColumn(b []byte, whole bool, g given) {
 		try := *l
 		try.quote, try.escape = q[0], q[1]
 		d := try.divide(b, whole)
-		if d.problems > 0 || q[0] == '\'' && !d.quotesMatter() || q[0] != '\'' && found {
+		singleQuote := q[0] == '\''
+		if d.problems > 0 || (singleQuote && !d.quotesMatter()) || (!singleQuote && found) {
 			continue
 		}
 		found, l.dialect = true, try.dialect

@@ -125,7 +125,8 @@ func sniff(b []byte, whole bool, g given) layout {
 		from = 0 // b begins there
 	}
 	if !g.delimiter && !g.noHeader {
-		if l.single = best.single(from, whole); l.single != singleNo {
+		l.single = best.single(from, whole)
+		if l.single != singleNo {
 			l.oneColumn(b, whole, g)
 			return l
 		}
@@ -179,7 +180,8 @@ func (l *layout) divide(b []byte, whole bool) *division {
 			if !whole && d.isCutOff(b) {
 				break
 			}
-			if n = bytes.IndexByte(b, d.lineEnd()) + 1; n == 0 {
+			n = bytes.IndexByte(b, d.lineEnd()) + 1
+			if n == 0 {
 				break
 			}
 			d.problems, d.open = d.problems+1, true // perhaps a quote that is text
@@ -225,7 +227,8 @@ func (d *division) judge() {
 	pattern := 0.0
 	for n, times := range counts {
 		pattern += float64(times) * float64(n-1) / float64(n)
-		if times > counts[d.fields] || times == counts[d.fields] && n > d.fields {
+		tiedAndWider := times == counts[d.fields] && n > d.fields
+		if times > counts[d.fields] || tiedAndWider {
 			d.fields = n
 		}
 	}
@@ -235,7 +238,8 @@ func (d *division) judge() {
 			continue
 		}
 		if i == 0 || cells == 0 {
-			d.first = len(r.cells) == d.fields || len(r.cells) < d.fields && d.padding(len(r.cells))
+			padded := len(r.cells) < d.fields && d.padding(len(r.cells))
+			d.first = len(r.cells) == d.fields || padded
 		}
 		for _, c := range r.cells {
 			good += c.quality(d.delimiter)
@@ -272,7 +276,7 @@ func (c *cell) quality(delimiter byte) float64 {
 	}
 	for _, x := range []byte{';', '\t', '|', ',', 0x01} {
 		i := strings.IndexByte(c.text, x)
-		if x == delimiter || i < 0 || x == ',' && isCommaInValue(c.text, i) {
+		if x == delimiter || i < 0 || (x == ',' && isCommaInValue(c.text, i)) {
 			continue
 		}
 		return 0
@@ -354,7 +358,8 @@ func (l *layout) best(b []byte, whole bool, g given, now *division) *division {
 			if q[0] == 0 && !doubtful {
 				continue // quotes are text only if they make no sense otherwise
 			}
-			if q[0] == '\'' && quoted || q == [2]byte{'"', '\\'} && regular {
+			singleQuote, backslash := q[0] == '\'', q == [2]byte{'"', '\\'}
+			if (singleQuote && quoted) || (backslash && regular) {
 				continue // a backslash can end a text
 			}
 			try := *l
@@ -511,7 +516,10 @@ func singleQuoted(b []byte) bool {
 		fields++
 		i = closing
 	}
-	return fields >= 2 && others <= fields || fields == 1 && others == 0
+	if fields == 1 {
+		return others == 0
+	}
+	return fields >= 2 && others <= fields
 }
 
 // singleQuoteEnd finds the quote that closes a field whose text begins at b[i]; -1 if there is none.
@@ -536,7 +544,7 @@ func (d *division) quotesMatter() bool {
 			switch {
 			case c.quoted && strings.ContainsAny(c.text, string([]byte{d.quote, d.delimiter, d.lineEnd()})):
 				return d.problems == 0
-			case i >= len(all) || !c.quoted && kindOf([]byte(c.text)) == kindNone || all[i] < 0:
+			case i >= len(all), !c.quoted && kindOf([]byte(c.text)) == kindNone, all[i] < 0:
 			case c.quoted:
 				all[i]++
 			default:

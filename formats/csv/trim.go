@@ -53,7 +53,8 @@ func (d *dialect) trimmedSplit(rec []byte, out []field, scratch *[]byte) (fields
 			if p != "" {
 				problem = p
 			}
-			if out = append(out, f); rest == nil {
+			out = append(out, f)
+			if rest == nil {
 				return out, problem
 			}
 			rec = rest
@@ -105,7 +106,8 @@ func (l *layout) spaces(d *division) trim {
 			if n == len(rec) {
 				break
 			}
-			if all++; n > 0 && value[n-1] == ' ' || n == 0 {
+			all++
+			if n == 0 || value[n-1] == ' ' {
 				before++
 			} else if quoted {
 				before++
@@ -147,7 +149,8 @@ func (d *dialect) fieldEnd(rec []byte) int {
 func (l layout) withSpaces(b []byte, whole bool, d *division) *division {
 	l.trim = trimLeading
 	spaced := l.divide(b, whole)
-	if l.trim = l.spaces(spaced); l.trim == trimNone {
+	l.trim = l.spaces(spaced)
+	if l.trim == trimNone {
 		return d
 	}
 	if l.trim == trimBoth {

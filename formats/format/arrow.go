@@ -55,7 +55,8 @@ func inferArrow(ctx context.Context, files []record.Source, o Options) (textinfe
 	}
 	fields := make([]arrow.Field, len(all.columns))
 	for i, c := range all.columns {
-		if fields[i] = c.Field; o.JoinByName {
+		fields[i] = c.Field
+		if o.JoinByName {
 			fields[i].Nullable = true
 		}
 		if c.files < len(files) {
@@ -190,7 +191,8 @@ func Dictionaries(ctx context.Context, files []record.Source, sc *arrow.Schema,
 	out, bytes := map[int]arrow.Array{}, 0
 	for _, i := range slices.Sorted(maps.Keys(all)) {
 		d := all[i]
-		if bytes += d.bytes; bytes > maxDictionariesBytes {
+		bytes += d.bytes
+		if bytes > maxDictionariesBytes {
 			d.dropped = true
 		}
 		t := fields[i].Type.(*arrow.DictionaryType) //nolint:errcheck // looked at above
@@ -201,7 +203,8 @@ func Dictionaries(ctx context.Context, files []record.Source, sc *arrow.Schema,
 		if values == nil {
 			continue
 		}
-		if out[i] = values; int64(values.Len()) > maxIndex(t.IndexType) {
+		out[i] = values
+		if int64(values.Len()) > maxIndex(t.IndexType) {
 			fields[i].Type = &arrow.DictionaryType{IndexType: arrow.PrimitiveTypes.Int32, ValueType: t.ValueType,
 				Ordered: t.Ordered}
 		}
@@ -270,7 +273,7 @@ type dictionary struct {
 }
 
 func (d *dictionary) add(values arrow.Array) {
-	if d.dropped || d.last != nil && array.Equal(values, d.last) {
+	if d.dropped || (d.last != nil && array.Equal(values, d.last)) {
 		return
 	}
 	values.Retain()
@@ -297,7 +300,8 @@ func (d *dictionary) add(values arrow.Array) {
 		}
 		name := strings.Clone(values.ValueStr(i))
 		d.seen[name], d.order = true, append(d.order, name)
-		if d.bytes += len(name) + 8; d.bytes > maxDictionaryBytes {
+		d.bytes += len(name) + 8
+		if d.bytes > maxDictionaryBytes {
 			d.dropped = true
 			return
 		}

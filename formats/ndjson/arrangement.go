@@ -40,7 +40,7 @@ func (o *objects) end(b []byte, final bool) (n, lines int, ok bool) {
 	switch {
 	case i > 0 || i == len(b): // so that the next record begins in its line
 		return i, bytes.Count(b[:i], newline), final || i > 0
-	case o.array && (b[0] == ',' || b[0] == '[' && !o.opened || b[0] == ']'):
+	case o.array && (b[0] == ',' || b[0] == ']'), o.array && b[0] == '[' && !o.opened:
 		o.opened = o.opened || b[0] == '['
 		o.closed = b[0] == ']'
 		return 1, 0, true
@@ -59,7 +59,8 @@ func (o *objects) end(b []byte, final bool) (n, lines int, ok bool) {
 // many: then the record ends with the next one, so that it is bad as a whole. ok is false if more text is needed.
 func afterBrace(b []byte, n int) (end int, ok bool) {
 	s := scanner{b: b, i: n}
-	if s.peek(); s.i == len(b) {
+	s.peek()
+	if s.i == len(b) {
 		return n, false
 	}
 	if !s.accept(',') {
@@ -93,7 +94,8 @@ func valueEnd(b []byte, i int) (n int, ok bool) {
 			depth++
 			continue
 		case '}', ']':
-			if depth--; depth < 0 {
+			depth--
+			if depth < 0 {
 				return max(i, 1), true // the bracket belongs to what is around the value
 			}
 		case ',', ' ', '\n', '\t', '\r':
@@ -102,7 +104,7 @@ func valueEnd(b []byte, i int) (n int, ok bool) {
 			}
 			continue
 		default:
-			if depth > 0 || i+1 < len(b) && !isEnd(b[i+1]) {
+			if depth > 0 || (i+1 < len(b) && !isEnd(b[i+1])) {
 				continue
 			}
 		}
@@ -131,7 +133,8 @@ func longEnd(depth int) func(b []byte, final bool) (n, lines int, ok bool) {
 			case c == '{' || c == '[':
 				depth++
 			case c == '}' || c == ']':
-				if depth--; depth <= 0 {
+				depth--
+				if depth <= 0 {
 					return i + 1, lines, true
 				}
 			}
@@ -148,7 +151,8 @@ func isEnd(c byte) bool {
 // between implements finder.
 func (o *objects) between(raw []byte) bool {
 	raw = bytes.TrimSpace(raw)
-	return len(raw) == 0 || o.array && len(raw) == 1 && (raw[0] == ',' || raw[0] == '[' || raw[0] == ']')
+	punctuation := o.array && len(raw) == 1 && (raw[0] == ',' || raw[0] == '[' || raw[0] == ']')
+	return len(raw) == 0 || punctuation
 }
 
 // complete implements finder.
@@ -210,7 +214,10 @@ func (s *source) next() (bool, error) {
 			}
 			return false, nil
 		}
-		if s.objects == nil && len(bytes.TrimSpace(s.Raw)) == 0 || s.objects != nil && s.objects.between(s.Raw) {
+		if s.objects == nil && len(bytes.TrimSpace(s.Raw)) == 0 {
+			continue
+		}
+		if s.objects != nil && s.objects.between(s.Raw) {
 			continue
 		}
 		if c := s.charset; c != nil && !c.Stream() && !charset.ASCII(s.Raw) {

@@ -51,7 +51,8 @@ func (k *block) cut(root *node, b []byte, owned, rows, most int) {
 	}
 	k.List = k.List[:k.Rows*k.Width]
 	if !k.ASCII { // then the texts are valid too
-		if k.ASCII = utf8.Valid(b[:k.Length]); !k.ASCII {
+		k.ASCII = utf8.Valid(b[:k.Length])
+		if !k.ASCII {
 			k.Rows, k.Length = 0, 0
 		}
 	}
@@ -79,7 +80,8 @@ func (k *block) object(root *node, i int) int {
 			}
 		}
 		if column < 0 {
-			if column, i = k.name(root, i); column < 0 {
+			column, i = k.name(root, i)
+			if column < 0 {
 				return -1
 			}
 			guess = column
@@ -90,7 +92,8 @@ func (k *block) object(root *node, i int) int {
 		if row[column] != textcolumn.Missing || i >= len(b) {
 			return -1
 		}
-		if row[column], i = k.value(root.fields[column], i); i < 0 {
+		row[column], i = k.value(root.fields[column], i)
+		if i < 0 {
 			return -1
 		}
 		for i < len(b) && b[i] == ' ' {

@@ -33,7 +33,8 @@ func (r *Reader) prepare(to record.Columns) bool {
 		if n.append != nil && n.shape != rawJSON && !n.rescue {
 			c = textcolumn.New(n.Type, to.Leaves[d.leaves[i]].Leaf, &n.formats)
 		}
-		if n.whole = c == nil && !n.unread; c != nil {
+		n.whole = c == nil && !n.unread
+		if c != nil {
 			c.Nullable = n.Nullable
 		}
 		d.columns = append(d.columns, c)

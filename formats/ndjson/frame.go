@@ -29,7 +29,9 @@ func (f *frame) object(field string, s *scanner) error {
 	if f.columns == 0 {
 		f.names = string(names)
 	}
-	f.differ = f.differ || err == nil && string(names) != f.names
+	if err == nil && string(names) != f.names {
+		f.differ = true
+	}
 	f.words = f.words || !isWhole(field)
 	f.columns++
 	return err

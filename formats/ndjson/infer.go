@@ -68,7 +68,8 @@ func merge(files []record.Source, samples []*inference, set *settings, all bool)
 		sum.Whole = sum.Whole && in.whole
 		sum.AddDialect(files[i].Name, in.dialect)
 		if w := in.words(); w != "" {
-			if named[w]++; named[w] == 1 {
+			named[w]++
+			if named[w] == 1 {
 				sum.Found = append(sum.Found, files[i].Name+": "+w)
 			}
 		}

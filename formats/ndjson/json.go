@@ -168,7 +168,8 @@ func (s *scanner) escape() error {
 		if s.i+1 < len(s.b) && s.b[s.i] == '\\' && s.b[s.i+1] == 'u' {
 			low, _ = hex4(s.b[s.i+2:])
 		}
-		if r = utf16.DecodeRune(r, low); r == utf8.RuneError {
+		r = utf16.DecodeRune(r, low)
+		if r == utf8.RuneError {
 			return &syntaxError{at: s.i, half: true}
 		}
 		s.i += 6
@@ -213,19 +214,25 @@ func (s *scanner) number() ([]byte, error) {
 	}
 	if i < len(b) && b[i] == '0' {
 		i++
-	} else if i = s.digits(i); i < 0 {
-		return nil, s.unexpected("a digit")
+	} else {
+		i = s.digits(i)
+		if i < 0 {
+			return nil, s.unexpected("a digit")
+		}
 	}
 	if i < len(b) && b[i] == '.' {
-		if i = s.digits(i + 1); i < 0 {
+		i = s.digits(i + 1)
+		if i < 0 {
 			return nil, s.unexpected("a digit")
 		}
 	}
 	if i < len(b) && b[i]|0x20 == 'e' {
-		if i++; i < len(b) && (b[i] == '+' || b[i] == '-') {
+		i++
+		if i < len(b) && (b[i] == '+' || b[i] == '-') {
 			i++
 		}
-		if i = s.digits(i); i < 0 {
+		i = s.digits(i)
+		if i < 0 {
 			return nil, s.unexpected("a digit")
 		}
 	}
@@ -384,7 +391,8 @@ func (s *scanner) list(value func(i int) error) (n int, err error) {
 
 // end checks that nothing follows.
 func (s *scanner) end() error {
-	if s.peek(); s.i < len(s.b) {
+	s.peek()
+	if s.i < len(s.b) {
 		return s.unexpected("the end of the line")
 	}
 	return nil

@@ -44,7 +44,8 @@ const nearEnd = 16
 // head finds the end of the text before the list of the next object. It is the end of the object if that has no list.
 func (m *member) head(b []byte, final bool) (n int, ok bool) {
 	s := scanner{b: b, deep: maxDepth, nan: true}
-	if s.peek(); s.i > 0 || len(b) == 0 { // so that the next record begins in its line
+	s.peek()
+	if s.i > 0 || len(b) == 0 { // so that the next record begins in its line
 		m.around = true
 		return s.i, final || s.i > 0
 	}
@@ -92,7 +93,7 @@ func (m *member) head(b []byte, final bool) (n int, ok bool) {
 var errFound = errors.New("the field was found")
 
 // between implements finder.
-func (m *member) between(raw []byte) bool { return m.around || m.within && m.list.between(raw) }
+func (m *member) between(raw []byte) bool { return m.around || (m.within && m.list.between(raw)) }
 
 // complete implements finder.
 func (m *member) complete() error {

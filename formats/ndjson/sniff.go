@@ -63,7 +63,8 @@ func sniff(src record.Source, o Options) (f form, err error) {
 	if o.Rows == "" {
 		for {
 			found, more := outlineOf(decoded, whole, o.Known)
-			if f.outline = found; !more || len(b) >= limits.RecordBytes {
+			f.outline = found
+			if !more || len(b) >= limits.RecordBytes {
 				break
 			}
 			rest, err := io.ReadAll(io.LimitReader(text, int64(len(b))))
@@ -86,7 +87,8 @@ func sniff(src record.Source, o Options) (f form, err error) {
 	if f.dialect.Rows != "" {
 		f.dialect.JSON = model.JSONArray
 	}
-	if isExport.Match(decoded) && (o.Rows == tableRows || o.Rows == "" && !slices.Contains(o.Known, tableRows)) {
+	allowsTables := o.Rows == tableRows || (o.Rows == "" && !slices.Contains(o.Known, tableRows))
+	if isExport.Match(decoded) && allowsTables {
 		f.dialect.JSON, f.dialect.Rows = model.JSONTables, tableRows
 	}
 	return f, nil
@@ -96,7 +98,7 @@ func sniff(src record.Source, o Options) (f form, err error) {
 func arrangement(b []byte) model.JSONForm {
 	b = bytes.TrimLeft(b, " \t\r\n")
 	switch {
-	case len(b) == 0 || b[0] != '{' && b[0] != '[':
+	case len(b) == 0, b[0] != '{' && b[0] != '[':
 		return ""
 	case b[0] == '{':
 		return arrangementOfObjects(b)

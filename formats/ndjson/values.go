@@ -44,7 +44,8 @@ func (p *parser) row(root *node) error {
 	if err := p.fields(root); err != nil {
 		return err
 	}
-	if p.another = p.peek() == '{'; p.another {
+	p.another = p.peek() == '{'
+	if p.another {
 		return nil
 	}
 	return p.end()
@@ -81,7 +82,8 @@ func (p *parser) fields(n *node) error {
 		if err != nil {
 			return err
 		}
-		if more = p.accept(','); !more && !p.accept('}') {
+		more = p.accept(',')
+		if !more && !p.accept('}') {
 			return p.unexpected("',' or '}'")
 		}
 	}
@@ -290,7 +292,8 @@ func (p *parser) elements(n *node) error {
 // spend counts the memory of a value whose text can be much shorter than its Arrow form, such as the null
 // of a struct with many fields.
 func (p *parser) spend(n *node) error {
-	if p.cost += n.width; p.cost > maxCost*int64(p.set.limits.RecordBytes) {
+	p.cost += n.width
+	if p.cost > maxCost*int64(p.set.limits.RecordBytes) {
 		return fmt.Errorf("an object becomes more than %d times larger than a record may be: its lists hold too many values of a wide type", maxCost)
 	}
 	return nil

@@ -95,7 +95,8 @@ func FormatYAML(sc *arrow.Schema) string {
 func quote(s string) string {
 	plain := s != ""
 	for _, c := range []byte(s) {
-		plain = plain && (c == '_' || c >= 'a' && c <= 'z')
+		lower := c >= 'a' && c <= 'z'
+		plain = plain && (c == '_' || lower)
 	}
 	switch s {
 	case "null", "true", "false", "yes", "no", "on", "off", "y", "n":

@@ -28,7 +28,10 @@ type token struct {
 
 // is reports whether the token is the symbol or, in any case of letters, the keyword.
 func (t token) is(s string) bool {
-	return t.kind == symbol && t.text == s || t.kind == word && strings.EqualFold(t.text, s)
+	if t.kind == symbol {
+		return t.text == s
+	}
+	return t.kind == word && strings.EqualFold(t.text, s)
 }
 
 func (t token) String() string {

@@ -295,7 +295,8 @@ func (p *parser) structOf(depth int) (arrow.DataType, error) {
 		if seen[name] {
 			return nil, p.failf("the struct has two fields %q", name)
 		}
-		if seen[name] = true; len(seen) > MaxColumns {
+		seen[name] = true
+		if len(seen) > MaxColumns {
 			return nil, p.failf("the struct has more than %d fields", MaxColumns)
 		}
 		fields = append(fields, f)

@@ -56,7 +56,11 @@ func (k *Block) Append(s *Source, leaves []*vector.Vector, rows int) (n int, siz
 		if k.Length == 0 && bytes.IndexByte(k.Text, s.LineEnd) < 0 && k.Grow(0) {
 			continue
 		}
-		if k.Length == 0 || !k.ASCII && s.Charset != nil && !s.Charset.Stream() && !charset.ASCII(k.Text[:k.Length]) {
+		if k.Length == 0 {
+			return 0, 0, nil
+		}
+		needsDecoding := !k.ASCII && s.Charset != nil && !s.Charset.Stream() && !charset.ASCII(k.Text[:k.Length])
+		if needsDecoding {
 			return 0, 0, nil
 		}
 		fit := 0
@@ -70,7 +74,8 @@ func (k *Block) Append(s *Source, leaves []*vector.Vector, rows int) (n int, siz
 			break
 		}
 		s.Undo()
-		if rows = fit; rows == 0 { // else the records before the value that does not fit
+		rows = fit // the next round converts the records before the value that does not fit
+		if rows == 0 {
 			return 0, 0, nil
 		}
 	}

@@ -31,8 +31,9 @@ type Column struct {
 // converts the values one by one. formats describe the values.
 func New(dt arrow.DataType, leaf *schema.Column, formats *textvalue.Formats) *Column {
 	c := &Column{}
-	if width := vector.Width(leaf); width != 0 && width != 8 || leaf.MaxRepetitionLevel() > 0 ||
-		leaf.MaxDefinitionLevel() > 1 {
+	width := vector.Width(leaf)
+	nested := leaf.MaxRepetitionLevel() > 0 || leaf.MaxDefinitionLevel() > 1
+	if (width != 0 && width != 8) || nested {
 		return nil
 	}
 	switch dt := dt.(type) {
@@ -132,7 +133,7 @@ func (c *Column) null(f *Fields, x Field, def []uint8) bool {
 		return true
 	}
 	text := f.Bytes(x)
-	return c.isNull(text) || c.Missing != nil && c.Missing(text)
+	return c.isNull(text) || (c.Missing != nil && c.Missing(text))
 }
 
 // int64s returns whole numbers. parse reads those that are more than a sign and digits.

@@ -16,7 +16,8 @@ func (m Marks) Next(i int) int {
 	}
 	word := m[w] >> (i & 63) << (i & 63)
 	for word == 0 {
-		if w++; w == len(m) {
+		w++
+		if w == len(m) {
 			return w << 6
 		}
 		word = m[w]

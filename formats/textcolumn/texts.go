@@ -68,7 +68,7 @@ func (c *Column) strings(to *vector.Vector, f *Fields, field int) int {
 	for i := range rows {
 		x := f.List[i*f.Width+field]
 		text, null, ok := c.text(f, x)
-		if !ok || null && def == nil {
+		if !ok || (null && def == nil) {
 			return i
 		}
 		if null {
@@ -103,7 +103,7 @@ func (c *Column) coded(vals *vector.Values, def []uint8, f *Fields, field int) i
 	for i := range rows {
 		x := f.List[i*f.Width+field]
 		text, null, ok := c.text(f, x)
-		if !ok || null && def == nil {
+		if !ok || (null && def == nil) {
 			return i
 		}
 		if null {

@@ -180,11 +180,13 @@ func (s *Records) next(stop int64) (bool, error) {
 		if begins == s.mark && s.rng.Offset == 0 {
 			begins = 0
 		}
-		if begins >= stop || len(b) == 0 && s.w.Final() {
+		atEnd := len(b) == 0 && s.w.Final()
+		if begins >= stop || atEnd {
 			return false, nil
 		}
 		if n, lines, ok := s.form.End(b, s.w.Final()); ok {
-			if s.Long = n > s.limits.RecordBytes; s.Long && !s.form.Skip {
+			s.Long = n > s.limits.RecordBytes
+			if s.Long && !s.form.Skip {
 				return false, s.tooLong(&TooLong{Limit: s.limits.RecordBytes})
 			}
 			s.Raw = b[:n]

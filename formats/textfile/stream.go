@@ -162,7 +162,8 @@ func (c *chunks) fill() error {
 	if n == 0 {
 		return io.EOF
 	}
-	if c.err = c.src.ReadFull(c.buf[:n], c.at); c.err != nil {
+	c.err = c.src.ReadFull(c.buf[:n], c.at)
+	if c.err != nil {
 		return c.err
 	}
 	c.at += n

@@ -68,8 +68,14 @@ func (c *Column) add(k textvalue.Form, b []byte, f *textvalue.Formats) {
 	}
 }
 
+// isBetterExample reports whether b replaces the example of a column. The shortest text is preferred, and of texts
+// with equal length the first in order, so that the example does not depend on the order of the values.
+func isBetterExample(b []byte, example string) bool {
+	return example == "" || len(b) < len(example) || (len(b) == len(example) && string(b) < example)
+}
+
 func (c *Column) show(b []byte) {
-	if c.example == "" || len(b) < len(c.example) || len(b) == len(c.example) && string(b) < c.example {
+	if isBetterExample(b, c.example) {
 		c.example = record.Shorten(b)
 	}
 }

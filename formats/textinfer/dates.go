@@ -95,7 +95,8 @@ func (d *dates) addISO(b []byte, k textvalue.Form) {
 	if k != textvalue.FormDate {
 		b = bytes.TrimSpace(b)
 		d.clock = true
-		d.isoOnly = d.isoOnly || len(b) != len("2014-10-12 10:00") && len(b) != len("2014-10-12 10:00:00") || b[10] != ' '
+		commonLength := len(b) == len("2014-10-12 10:00") || len(b) == len("2014-10-12 10:00:00")
+		d.isoOnly = d.isoOnly || !commonLength || b[10] != ' '
 	}
 }
 
@@ -104,7 +105,8 @@ func (d *dates) mixed() bool { return d.seen && d.iso && !d.isoOnly && d.fits>>i
 
 // add adds a date or a timestamp and reports whether it is one. With a pattern in f no other form is looked for.
 func (d *dates) add(b []byte, f *textvalue.Formats) bool {
-	if len(b) < len("1.1.24") || f != nil && (f.Date != nil || f.Timestamp != nil) || !hasDigit(b) {
+	hasPattern := f != nil && (f.Date != nil || f.Timestamp != nil)
+	if len(b) < len("1.1.24") || hasPattern || !hasDigit(b) {
 		return false
 	}
 	fits, clock := uint32(0), false
@@ -131,7 +133,7 @@ func (d *dates) add(b []byte, f *textvalue.Formats) bool {
 	d.seen = true
 	d.fits = d.fits & fits
 	d.clock = d.clock || clock
-	if d.example == "" || len(b) < len(d.example) || len(b) == len(d.example) && string(b) < d.example {
+	if isBetterExample(b, d.example) {
 		d.example = record.Shorten(b)
 	}
 	return true
@@ -225,7 +227,9 @@ func (d *dates) advice(found, all []dateForm) string {
 	var names []string
 	old := false
 	for i := range dateForms {
-		old = old || dateForms[i].short && d.fits>>i&1 != 0 && d.first[i] < 2000
+		if dateForms[i].short && d.fits>>i&1 != 0 && d.first[i] < 2000 {
+			old = true
+		}
 	}
 	for _, f := range found {
 		name := withoutZeros.Replace(f.pattern.String())
@@ -280,7 +284,8 @@ func (w *bools) add(b []byte, f *textvalue.Formats) bool {
 			}
 		}
 	}
-	if w.seen |= found; found != 0 && w.example == "" {
+	w.seen |= found
+	if found != 0 && w.example == "" {
 		w.example = string(b)
 	}
 	return found != 0

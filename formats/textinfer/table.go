@@ -162,7 +162,8 @@ func (t *Table) Result() Result {
 		if note != "" {
 			r.Notes = append(r.Notes, Note{Column: n, Text: note, Tell: tell})
 		}
-		if note = t.columns.byName[n].rounded(n); note != "" {
+		note = t.columns.byName[n].rounded(n)
+		if note != "" {
 			r.Notes = append(r.Notes, Note{Column: n, Text: note, Tell: true, Rounded: true})
 		}
 	}

@@ -85,13 +85,14 @@ func (t *Texts) Add(b []byte, f *textvalue.Formats) {
 			t.null(b)
 		}
 		t.plain = true
-		if t.texts++; t.text == "" || len(b) < len(t.text) || len(b) == len(t.text) && string(b) < t.text {
+		t.texts++
+		if isBetterExample(b, t.text) {
 			t.text = record.Shorten(b)
 		}
 	case textvalue.FormFloat, textvalue.FormRounded:
 		t.float(b)
 	case textvalue.FormDate, textvalue.FormLocal:
-		if f == nil || f.Date == nil && f.Timestamp == nil {
+		if f == nil || (f.Date == nil && f.Timestamp == nil) {
 			t.dates.addISO(b, k)
 		}
 	}
@@ -194,7 +195,10 @@ func (t *Texts) NullWords() []string { return t.nulls }
 
 // add adds a number and reports whether it is one.
 func (n *numbers) add(b []byte) bool {
-	if c := b[len(b)-1]; c-'0' > 9 && c != '-' && c != ')' || len(b) > 1 && b[0] == '0' && b[1]-'0' <= 9 {
+	last := b[len(b)-1]
+	endsLikeNumber := last-'0' <= 9 || last == '-' || last == ')'
+	zeroPadded := len(b) > 1 && b[0] == '0' && b[1]-'0' <= 9
+	if !endsLikeNumber || zeroPadded {
 		return false // codes such as 007 are text
 	}
 	var buf [64]byte
@@ -219,8 +223,9 @@ func (n *numbers) add(b []byte) bool {
 	}
 	n.notPoint, n.notComma = n.notPoint || !isPoint, n.notComma || !isComma
 	n.brackets, n.signs = n.brackets || b[0] == '(', n.signs || b[0] != '('
-	n.differ = n.differ || isPoint && isComma && !bytes.Equal(point, comma)
-	if isPoint && isComma || n.example == "" {
+	fitsBoth := isPoint && isComma
+	n.differ = n.differ || (fitsBoth && !bytes.Equal(point, comma))
+	if fitsBoth || n.example == "" {
 		n.example = record.Shorten(b)
 	}
 	if n.separated == "" && max(len(point), len(comma)) > len("999") {
@@ -291,7 +296,8 @@ func (v *versions) keep(major string, what byte) {
 	if v.majors == nil {
 		v.majors = map[string]byte{}
 	}
-	if v.majors[major] |= what; len(v.majors) > maxMajors {
+	v.majors[major] |= what
+	if len(v.majors) > maxMajors {
 		v.prices, v.majors = true, nil
 	}
 }

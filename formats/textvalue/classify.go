@@ -42,7 +42,8 @@ func Classify(b []byte, f *Formats) Form {
 		return FormText
 	}
 	if b[0] <= ' ' || b[len(b)-1] <= ' ' {
-		if b = trim(b); len(b) == 0 {
+		b = trim(b)
+		if len(b) == 0 {
 			return FormText
 		}
 	}
@@ -51,7 +52,7 @@ func Classify(b []byte, f *Formats) Form {
 			return n
 		}
 	}
-	if b[0] > '9' || len(b) > 1 && b[1] > '9' {
+	if b[0] > '9' || (len(b) > 1 && b[1] > '9') { // a letter, perhaps after a sign
 		if w := classifyWord(b); w != FormText {
 			return w
 		}
@@ -131,7 +132,8 @@ func classifyFraction(b, digits []byte) Form {
 		return FormText
 	}
 	v, err := strconv.ParseFloat(view(b), 64)
-	if err != nil || v == 0 && len(w.digits) > 0 {
+	underflows := v == 0 && len(w.digits) > 0
+	if err != nil || underflows {
 		return FormText // outside the range
 	}
 	switch {

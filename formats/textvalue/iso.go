@@ -143,7 +143,8 @@ func parseStamp(b []byte, m *moment) bool {
 		return false
 	}
 	if len(c.rest) > 0 {
-		if !c.byte('T') && !c.byte(' ') || !c.clock(m) {
+		separated := c.byte('T') || c.byte(' ')
+		if !separated || !c.clock(m) {
 			return false
 		}
 		if len(c.rest) > 0 && !c.zoneISO(m) {

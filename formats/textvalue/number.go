@@ -40,7 +40,8 @@ func parseInt(b []byte, lo, hi int64) (int64, error) {
 	}
 	v := uint64(0)
 	for _, c := range digits {
-		if c -= '0'; c > 9 {
+		c -= '0'
+		if c > 9 {
 			return parseIntSlow(b, lo, hi)
 		}
 		v = v*10 + uint64(c)
@@ -122,10 +123,10 @@ func readNumber(b []byte) (w written, err error) {
 		c := b[0]
 		if c == '.' && !point {
 			point = true
-		} else if c -= '0'; c <= 9 {
+		} else if digit := c - '0'; digit <= 9 {
 			seen = true
-			if n > 0 || c > 0 {
-				digits[n] = c
+			if n > 0 || digit > 0 {
+				digits[n] = digit
 				n++
 			}
 			switch {
@@ -166,7 +167,8 @@ func readExponent(b []byte) (int, error) {
 	}
 	v := 0
 	for _, c := range digits {
-		if c -= '0'; c > 9 {
+		c -= '0'
+		if c > 9 {
 			return 0, errNumber
 		}
 		v = min(v*10+int(c), 1<<20) // larger than the exponent of any accepted number
@@ -222,7 +224,8 @@ func parseSmallDecimal(b []byte, scale, precision int) (v int64, ok bool) {
 			point = true
 			continue
 		}
-		if c -= '0'; c > 9 || n == 18 {
+		c -= '0'
+		if c > 9 || n == 18 {
 			return 0, false
 		}
 		v = v*10 + int64(c)

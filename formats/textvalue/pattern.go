@@ -121,7 +121,7 @@ func letters(s string, depth int) (list []elem, rest string, err error) {
 				return nil, "", err
 			}
 			list, s = append(list, elem{text: text}), rest
-		case c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z':
+		case c >= 'a' && c <= 'z', c >= 'A' && c <= 'Z':
 			n := len(s) - len(strings.TrimLeft(s, s[:1]))
 			e, err := letter(c, n)
 			if err != nil {

@@ -81,7 +81,8 @@ func (m *moment) set(p part, v int64) {
 	case year2:
 		m.year = 2000 + v
 	case nearYear:
-		if m.year = 2000 + v; v >= 69 {
+		m.year = 2000 + v
+		if v >= 69 {
 			m.year = 1900 + v
 		}
 	case month:

@@ -25,7 +25,7 @@ func quickFloat(b []byte) (v float64, ok bool) {
 		}
 		point = i
 	}
-	if whole >= 1<<53 || point >= 0 && len(digits) == 1 {
+	if whole >= 1<<53 || (point >= 0 && len(digits) == 1) { // too many digits, or a point alone
 		return 0, false
 	}
 	v = float64(whole)
@@ -66,7 +66,7 @@ const maxQuickDays = 106_000
 // parse returns false for every text that is not of the form, or whose value the type cannot hold: the caller then uses
 // parseStamp.
 func (q *quickStamps) parse(b []byte) (ticks int64, ok bool) {
-	if len(b) < 19 || b[10] != ' ' && b[10] != 'T' {
+	if len(b) < 19 || (b[10] != ' ' && b[10] != 'T') {
 		return 0, false
 	}
 	if string(b[:10]) != string(q.date[:]) {
@@ -104,7 +104,8 @@ func (q *quickStamps) parse(b []byte) (ticks int64, ok bool) {
 		}
 		unit := q.perSecond
 		for _, c := range rest[1:] {
-			if c -= '0'; c > 9 || unit == 1 { // finer than the type
+			c -= '0'
+			if c > 9 || unit == 1 { // finer than the type
 				return 0, false
 			}
 			unit /= 10

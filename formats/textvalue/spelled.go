@@ -21,7 +21,8 @@ func PlainNumber(dst, b []byte, decimal byte) (_ []byte, ok bool) {
 	} else if bytes.HasPrefix(b, minus) {
 		dst, b = append(dst, '-'), b[len(minus):]
 	} else if rest, negative := sign(b); len(rest) < len(b) {
-		if b = rest; negative {
+		b = rest
+		if negative {
 			dst = append(dst, '-')
 		}
 	}
@@ -36,7 +37,9 @@ func PlainNumber(dst, b []byte, decimal byte) (_ []byte, ok bool) {
 		whole, fraction = b[:i], b[i:]
 	}
 	start := len(dst)
-	if dst, ok = ungroup(dst, whole, decimal); !ok || len(dst) == start && !point {
+	dst, ok = ungroup(dst, whole, decimal)
+	empty := len(dst) == start && !point
+	if !ok || empty {
 		return dst, false
 	}
 	if point {
@@ -50,8 +53,9 @@ func PlainNumber(dst, b []byte, decimal byte) (_ []byte, ok bool) {
 	}
 	for i, c := range fraction {
 		digit := c-'0' <= 9
-		exponent := c|0x20 == 'e' && i+1 < len(fraction) || (c == '-' || c == '+') && i > 0 && fraction[i-1]|0x20 == 'e'
-		if !digit && !exponent {
+		exponentLetter := c|0x20 == 'e' && i+1 < len(fraction)
+		exponentSign := (c == '-' || c == '+') && i > 0 && fraction[i-1]|0x20 == 'e'
+		if !digit && !exponentLetter && !exponentSign {
 			return dst, false
 		}
 	}
@@ -92,7 +96,8 @@ func ungroup(dst, b []byte, decimal byte) (_ []byte, ok bool) {
 			return dst, false
 		}
 		if first {
-			if separator = b[:n]; digits == 0 || digits > 3 {
+			separator = b[:n]
+			if digits == 0 || digits > 3 {
 				return dst, false
 			}
 		} else if digits != 3 || !bytes.Equal(separator, b[:n]) {

@@ -91,7 +91,8 @@ func (f *Formats) plainNumbers(id arrow.Type) func(text []byte) ([]byte, error) 
 		plain := text
 		if decimal != 0 {
 			var ok bool
-			if buf, ok = PlainNumber(buf[:0], text, decimal); ok {
+			buf, ok = PlainNumber(buf[:0], text, decimal)
+			if ok {
 				plain = buf
 			} else if len(text) == 0 || classifyWord(text) != FormNaN {
 				return nil, errNumber
