@@ -19,15 +19,15 @@ type walk struct {
 	buffers  vector // of two numbers: offset and length
 	variadic vector // of one number: how many buffers a view has
 	body     []byte
-	packed   bool // buffers begin with a prefix
+	packed   bool // each buffer begins with its decompressed length
 	version4 bool
-	// entries are how many values each dictionary has.
+	// entries is the number of values of each dictionary, by its id.
 	entries map[int64]int64
 
-	node, buffer, view int // next ones
+	node, buffer, view int // indexes of the next node, buffer and view
 }
 
-// maxRows is the most values of a column in a batch.
+// maxRows is the largest number of values of a column in a batch.
 const maxRows = math.MaxInt32
 
 // newWalk reads the table of a batch.
@@ -102,6 +102,7 @@ func (w *walk) validity(n, nulls int64) ([]byte, error) {
 	return bits, err
 }
 
+// set reports whether value i is not null by a validity bitmap, which may be nil.
 func set(bits []byte, i int64) bool { return bits == nil || bits[i/8]>>(i%8)&1 != 0 }
 
 // part checks a part of the type and returns how many values it has.
@@ -197,6 +198,7 @@ func offset(b []byte, i int64, width int64) int64 {
 	return int64(binary.LittleEndian.Uint64(b[8*i:]))
 }
 
+// widthOf returns the size of an offset of a type in bytes.
 func widthOf(dt arrow.DataType) int64 {
 	switch dt.ID() {
 	case arrow.LARGE_STRING, arrow.LARGE_BINARY, arrow.LARGE_LIST, arrow.LARGE_LIST_VIEW:
@@ -241,8 +243,8 @@ func (w *walk) bytes(dt arrow.DataType, n int64, valid []byte) error {
 	return checkUTF8(data, offsets, n, width, valid)
 }
 
-// checkUTF8 checks that every text that is not null is UTF-8. All of them are if their bytes together
-// are and none begins within a character.
+// checkUTF8 checks that every text that is not null is UTF-8. The texts are checked one by one only if their bytes
+// together are not UTF-8, or if a text begins within a character.
 func checkUTF8(data, offsets []byte, n, width int64, valid []byte) error {
 	from, to := offset(offsets, 0, width), offset(offsets, n, width)
 	if charset.ASCII(data[from:to]) {

@@ -16,11 +16,11 @@ type bodies struct {
 	free [][]byte
 }
 
-// bodySpare is the part by which new memory is larger than a body, because the next ones differ a little.
+// bodySpare makes new memory larger than a body by 1/bodySpare, because the sizes of later bodies differ a little.
 const bodySpare = 16
 
-// Allocate implements arrow's Allocator. If no free memory is large enough, one part of it is dropped, so that there
-// are never more parts than there were batches at the same time.
+// Allocate implements arrow's Allocator. If no free buffer has a suitable size, a free buffer is dropped, so that there
+// are never more buffers than there were batches at the same time.
 func (b *bodies) Allocate(size int) []byte {
 	if f := b.take(size); f != nil {
 		return f

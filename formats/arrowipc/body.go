@@ -71,6 +71,7 @@ func (d *decompressor) into(dst, src []byte, codec int) error {
 	return fmt.Errorf("it is compressed with a codec that is not known (number %d)", codec)
 }
 
+// notEOF replaces an EOF of a decompressor, so that callers do not take it for the end of the file.
 func notEOF(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return errors.New("they end early")
@@ -188,7 +189,7 @@ func unpackedSize(src []byte, l record.Limits) (int64, error) {
 	return size, nil
 }
 
-// maxBody is the largest batch.
+// maxBody returns the size of the largest batch in bytes.
 func maxBody(l record.Limits) int64 { return 64 * int64(l.RecordBytes) }
 
 func tooLarge(l record.Limits) error {

@@ -15,7 +15,7 @@ import (
 )
 
 // Copy reads an Arrow IPC stream up to its end mark and writes its messages to files, which unlike a stream can be cut
-// anywhere. It returns the number of rows. Bodies are copied without being decoded; who reads the files checks them.
+// anywhere. It returns the number of rows. Bodies are copied without being decoded; the files' reader checks them.
 //
 // create makes the next file. There is one file unless the stream replaces a dictionary, since a file has only one for
 // each column. A stream without record batches makes a file without rows. Data that was read after the end mark is an
@@ -42,7 +42,7 @@ func (c *copier) run(ctx context.Context) (rows int64, err error) {
 	return c.rows, err
 }
 
-// copyBuffer is the size of a read. Larger bodies go past the buffer.
+// copyBuffer is the size of a read. Larger bodies bypass the buffer.
 const copyBuffer = 1 << 20
 
 var errEndMark = errors.New("the end mark of a stream")
@@ -50,8 +50,8 @@ var errEndMark = errors.New("the end mark of a stream")
 // copier copies one stream, or many.
 type copier struct {
 	in     *stream
-	many   bool
-	inside bool // a stream, after its schema
+	many   bool // further streams may follow an end mark
+	inside bool // the schema of a stream was read, and its end mark was not
 	create func() (io.WriteCloser, error)
 	schema message
 	rows   int64
@@ -161,8 +161,8 @@ func (c *copier) body(n int64) error {
 	return nil
 }
 
-// dictionary copies a dictionary or an addition to one. One that comes again unchanged is left out; a different one
-// begins a new file.
+// dictionary copies a dictionary or an addition to one. A dictionary that is repeated unchanged is left out; a changed
+// dictionary begins a new file.
 func (c *copier) dictionary(m message) error {
 	id, err := m.header.int(deltaID, 8, 0)
 	if err != nil {
@@ -248,7 +248,7 @@ func (e *fileEnd) start() error {
 	return e.message(e.schema, &ignored)
 }
 
-// frame writes a message with its body.
+// frame writes a dictionary message with its body.
 func (e *fileEnd) frame(m message, body []byte) error {
 	if err := e.message(m, &e.dictionaries); err != nil {
 		return err

@@ -15,15 +15,15 @@ import (
 type feed struct {
 	frames
 	schema *schema
-	first  *message // the schema's, given before all others
-	isFile bool     // where a dictionary cannot be replaced
+	first  *message // the schema message, which is returned first
+	isFile bool     // a file cannot replace a dictionary, unlike a stream
 	l      record.Limits
 	mem    memory.Allocator
 	unpack decompressor
 
 	current *ipc.Message
-	batches int             // given so far
-	entries map[int64]int64 // of the dictionaries that were given
+	batches int             // record batches returned so far
+	entries map[int64]int64 // number of values of each dictionary so far, by id
 	err     error           // the first error; it has more detail than arrow-go's
 }
 
@@ -134,7 +134,7 @@ func (f *feed) dictionary(m message, body *memory.Buffer) (*memory.Buffer, error
 	})
 }
 
-// batch unpacks the body of a batch and has its parts checked.
+// batch decompresses the body of a batch and checks it with the function parts.
 func (f *feed) batch(m message, t table, body *memory.Buffer, parts func(*walk, int64) error) (*memory.Buffer, error) {
 	w, rows, err := newWalk(t)
 	if err != nil {

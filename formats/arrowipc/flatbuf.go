@@ -16,8 +16,8 @@ var errFlatbuffer = errors.New("its metadata are damaged: an offset points outsi
 // table is a flatbuffers table.
 type table struct {
 	b     []byte // the whole buffer
-	at    int    // of the table
-	slots int    // of the vtable's first entry
+	at    int    // position of the table
+	slots int    // position of the vtable's first entry
 	count int    // entries of the vtable
 }
 
@@ -107,10 +107,10 @@ func (t table) table(i int) (out table, ok bool, err error) {
 	return out, err == nil, err
 }
 
-// vector is a row of elements of one size.
+// vector is a flatbuffers vector: a sequence of elements of one size.
 type vector struct {
 	b     []byte // the whole buffer
-	at    int    // of the first element
+	at    int    // position of the first element
 	n     int
 	width int
 }
@@ -131,7 +131,7 @@ func (t table) vector(i, width int) (vector, error) {
 	return vector{b: t.b, at: int(at) + 4, n: int(n), width: width}, nil
 }
 
-// bytes are those of element i.
+// bytes returns the bytes of element i.
 func (v vector) bytes(i int) []byte {
 	return v.b[v.at+i*v.width : v.at+(i+1)*v.width]
 }
@@ -141,7 +141,7 @@ func (v vector) int64(i, off int) int64 {
 	return int64(binary.LittleEndian.Uint64(v.bytes(i)[off:]))
 }
 
-// setInt64 replaces them.
+// setInt64 replaces 8 bytes of element i.
 func (v vector) setInt64(i, off int, x int64) {
 	binary.LittleEndian.PutUint64(v.bytes(i)[off:], uint64(x))
 }

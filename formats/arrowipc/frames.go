@@ -118,7 +118,7 @@ func (s *stream) next() (message, *memory.Buffer, error) {
 	return m, body, err
 }
 
-// body reads the body of a message. It is the caller's.
+// body reads the body of a message. The caller owns the result.
 func (s *stream) body(m message) (*memory.Buffer, error) {
 	body := memory.NewResizableBuffer(s.mem)
 	body.Resize(int(m.body))
@@ -144,7 +144,7 @@ type file struct {
 
 const (
 	magic     = "ARROW1"
-	firstAt   = 8                        // of the first message, after the magic and its padding
+	firstAt   = 8                        // position of the first message, after the magic and its padding
 	tailBytes = 4 + len(magic)           // length of the footer and magic
 	minFile   = firstAt + tailBytes + 10 // the smallest possible file
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// Options say how a file is read. The zero value is strict.
+// Options specify how a file is read. The zero value is strict.
 type Options struct {
 	// MissingNull reads columns that the file lacks as null, as in a union of schemas. Otherwise a missing column is
 	// an error.

@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-engine/sluice/formats/record"
 )
 
-// Pipe is a sequence of Arrow IPC streams of one schema, which an end mark in place of a stream ends. So the program
-// that writes them does not need to close the pipe. Either Copy or Read consumes it.
+// Pipe is a sequence of Arrow IPC streams of one schema. An end mark in place of a stream ends the sequence, so the
+// writing program does not need to close the pipe. Either Copy or Read consumes it.
 type Pipe struct {
 	in     *stream
 	schema message
@@ -89,7 +89,7 @@ func (p *Pipe) Read(ctx context.Context, name string, mem memory.Allocator) (*Re
 type streams struct {
 	*stream
 	schema message
-	inside bool // a stream, after its schema
+	inside bool // the schema of a stream was read, and its end mark was not
 }
 
 func (s *streams) next() (message, *memory.Buffer, error) {

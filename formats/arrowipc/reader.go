@@ -28,21 +28,20 @@ type Reader struct {
 	mem     memory.Allocator
 	feed    *feed
 	ipc     *ipc.Reader
-	columns []int // of the schema: the column of the file, or -1
+	columns []int // for each column of the schema, the column of the file, or -1
 
 	whole  arrow.RecordBatch // a batch of the file with the schema's columns
-	at     int64             // rows of it that were returned
-	rows   int64             // of a returned batch, at most
+	at     int64             // rows of whole that were returned
+	rows   int64             // largest number of rows of a returned batch
 	batch  arrow.RecordBatch
 	counts record.Counts
 	err    error
 	closed bool
 }
 
-// Open begins to read a range of a file. sc is the schema that batches will have: columns are found by
-// name and must have its types. With nil it is the file's own. A stream has only the range of the whole;
-// a file may be cut anywhere, a range owns the record batches that begin in it. The error is a
-// *model.Failure that names the file.
+// Open begins to read a range of a file. sc is the schema of the returned batches: columns are found by name and must
+// have its types. nil selects the schema of the file. A stream can only be read as a whole. A file may be cut anywhere,
+// and a range owns the record batches that begin in it. The error is a *model.Failure that names the file.
 func Open(ctx context.Context, src record.Source, r record.Range, sc *arrow.Schema, o Options,
 	mem memory.Allocator) (*Reader, error) {
 	l, err := o.check()

@@ -380,7 +380,7 @@ func childTypes(dt arrow.DataType) []arrow.DataType {
 	return nil
 }
 
-// maxWidth is the most bytes of a value of fixed size, and elements of a list of fixed size.
+// maxWidth limits the bytes of a value of fixed size, and the elements of a list of fixed size.
 const maxWidth = 1 << 20
 
 // sane refuses type parameters with which no value can be read.

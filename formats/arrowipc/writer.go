@@ -27,21 +27,21 @@ const (
 	Zstd Compression = "zstd"
 )
 
-// WriterOptions say how a file is written. The zero value is an uncompressed file.
+// WriterOptions specify how a file is written. The zero value is an uncompressed file.
 type WriterOptions struct {
 	// Compression applies to every buffer that it makes smaller. "" is None.
 	Compression Compression
 	// Stream writes the streaming format: no footer, so that it can be read from a pipe.
 	Stream bool
-	// KeepDictionaries writes dictionary columns as such. All batches must have the same dictionary
-	// then, as a file holds only one for each column. Otherwise they are written as what they stand for.
+	// KeepDictionaries writes dictionary columns with their dictionaries. All batches must then have the same dictionary,
+	// because a file has only one for each column. Otherwise the columns are written as plain values.
 	KeepDictionaries bool
-	// BatchRows is the most rows of a record batch in the file; larger ones are cut. Default 1 Mi.
-	// Readers hold a record batch in memory.
+	// BatchRows is the largest number of rows of a record batch in the file; larger batches are cut. Default 1 Mi. Readers
+	// hold a record batch in memory.
 	BatchRows int64
 }
 
-// defaultBatchRows keeps record batches of wide rows within what readers take.
+// defaultBatchRows keeps record batches of wide rows within the limits of readers.
 const defaultBatchRows = 1 << 20
 
 // ipcWriter is what arrow-go's two writers have in common.
@@ -104,8 +104,8 @@ func NewWriter(w io.Writer, sc *arrow.Schema, o WriterOptions, mem memory.Alloca
 	return aw, nil
 }
 
-// writable refuses dictionaries below the top of a column: arrow-go compares those of two batches up
-// to small differences of floats, and so could mix them up.
+// writable refuses dictionaries inside other types. arrow-go ignores small differences of floats when it compares the
+// dictionaries of two batches, so it could use the wrong dictionary.
 func writable(dt arrow.DataType, keep, top bool) error {
 	switch dt := dt.(type) {
 	case *arrow.DictionaryType:
@@ -135,7 +135,7 @@ func withoutDictionaries(sc *arrow.Schema) *arrow.Schema {
 	return arrow.NewSchema(fields, &meta)
 }
 
-// Schema is that of the file.
+// Schema returns the schema of the file.
 func (w *Writer) Schema() *arrow.Schema { return w.out }
 
 // Write implements record.Writer.
@@ -194,7 +194,7 @@ func (w *Writer) part(rec arrow.RecordBatch) error {
 	return nil
 }
 
-// column is what is written of a column. It is the caller's.
+// column returns the array that is written for column i. The caller owns it.
 func (w *Writer) column(i int, a arrow.Array) (arrow.Array, error) {
 	if d, ok := a.(*array.Dictionary); ok {
 		if !w.o.KeepDictionaries {
@@ -204,7 +204,7 @@ func (w *Writer) column(i int, a arrow.Array) (arrow.Array, error) {
 			return nil, err
 		}
 	}
-	if hasListView(a.DataType()) { // arrow-go cannot encode those that begin within others
+	if hasListView(a.DataType()) { // arrow-go cannot encode list views that overlap
 		return array.Concatenate([]arrow.Array{a}, w.mem)
 	}
 	a.Retain()
@@ -218,7 +218,7 @@ func hasListView(dt arrow.DataType) bool {
 	return slices.ContainsFunc(childTypes(dt), hasListView)
 }
 
-// decode makes the array that a dictionary array stands for.
+// decode returns the plain values of a dictionary array.
 func (w *Writer) decode(d *array.Dictionary) (arrow.Array, error) {
 	ctx := compute.WithAllocator(context.Background(), w.mem)
 	return compute.CastArray(ctx, d, compute.SafeCastOptions(d.DataType().(*arrow.DictionaryType).ValueType)) //nolint:errcheck // of this array
@@ -236,10 +236,10 @@ func (w *Writer) Fits(rec arrow.RecordBatch) bool {
 	return true
 }
 
-// same compares two dictionaries. arrow-go's writer looks too, but takes floats that differ a little for equal.
+// same reports whether two dictionaries are equal. The check of arrow-go's writer accepts floats that differ a little.
 func same(a, b arrow.Array) bool { return a.Data() == b.Data() || array.Equal(a, b) }
 
-// sameDictionary holds on to the first dictionary of a column and refuses others.
+// sameDictionary retains the first dictionary of a column, and refuses a different one.
 func (w *Writer) sameDictionary(i int, d arrow.Array) error {
 	switch first := w.kept[i]; {
 	case first == nil:
@@ -259,7 +259,7 @@ func (w *Writer) Totals() record.Totals { return record.Totals{Rows: w.rows, Byt
 func (w *Writer) Close() (record.Totals, error) {
 	if !w.ended {
 		w.ended = true
-		w.to.off = w.err != nil // nothing more after an error, but what arrow-go holds must be freed
+		w.to.off = w.err != nil // after an error, closing only frees the memory of arrow-go
 		err := w.end()
 		if w.err == nil {
 			w.err = failure(err)
@@ -281,11 +281,11 @@ func (w *Writer) end() (err error) {
 	return w.w.Close()
 }
 
-// counter counts what is written. After an error it takes nothing more, whatever arrow-go does.
+// counter counts the bytes that are written. After an error it writes nothing more, even if arrow-go continues.
 type counter struct {
 	w   io.Writer
 	n   int64
-	off bool
+	off bool // writes are discarded
 	err error
 }
 

@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// Assemble makes a batch of the schema's Arrow columns of vectors, one for each leaf, which all have the
-// same rows. The caller owns it. The error is a *model.Failure that names the column with a value that Arrow cannot
+// Assemble converts vectors, one for each leaf and all with the same rows, to a batch of the schema's Arrow columns.
+// The caller owns the batch. The error is a *model.Failure that names the column with a value that Arrow cannot
 // represent.
 func (s *Schema) Assemble(from []*vector.Vector, mem memory.Allocator) (arrow.RecordBatch, error) {
 	rows := from[0].Rows
@@ -46,7 +46,7 @@ func (s *Schema) Assemble(from []*vector.Vector, mem memory.Allocator) (arrow.Re
 // enclosing list.
 type within struct{ rep, item uint8 }
 
-// instance reports whether entry i is one.
+// instance reports whether level entry i is an instance.
 func (w within) instance(v *vector.Vector, i int) bool {
 	return (len(v.Rep) == 0 || v.Rep[i] <= w.rep) && (len(v.Def) == 0 || v.Def[i] >= w.item)
 }
@@ -87,14 +87,14 @@ func (n *node) assemble(from []*vector.Vector, mem memory.Allocator, w within,
 	case listKind:
 		return n.listData(from, mem, w, dt)
 	case unionKind:
-		return n.unionData(from, mem, w, dt.(arrow.UnionType)) //nolint:errcheck // its type says so
+		return n.unionData(from, mem, w, dt.(arrow.UnionType)) //nolint:errcheck // the type was checked
 	}
 	v := from[n.leaf]
 	length := w.count(v)
 	valid, nulls := n.validity(v, mem, w, length)
 	buffers, children := []*memory.Buffer{valid}, []arrow.ArrayData(nil)
 	defer func() { release(buffers); releaseData(children) }()
-	for i, f := range dt.(*arrow.StructType).Fields() { //nolint:errcheck // its type says so
+	for i, f := range dt.(*arrow.StructType).Fields() { //nolint:errcheck // the type was checked
 		data, err := n.children[i].assemble(from, mem, w, f.Type)
 		if err != nil {
 			return nil, err
@@ -146,7 +146,7 @@ func release(buffers []*memory.Buffer) {
 	}
 }
 
-// newBuffer is of n bytes, all zero.
+// newBuffer returns a buffer of n zero bytes.
 func newBuffer(mem memory.Allocator, n int) *memory.Buffer {
 	b := memory.NewResizableBuffer(mem)
 	b.Resize(n)
@@ -248,7 +248,7 @@ func (n *node) fixed(v *vector.Vector, mem memory.Allocator, w within, length in
 	return b, nil
 }
 
-// bytes are offsets, of 8 bytes each if large, and data of byte arrays.
+// bytes returns the offsets and the data of byte arrays. An offset has 8 bytes if large is set, otherwise 4.
 func (n *node) bytes(v *vector.Vector, mem memory.Allocator, w within, length int,
 	large bool) (offsets, data *memory.Buffer, err error) {
 	size := arrow.Int32SizeBytes

@@ -38,7 +38,7 @@ func (n *node) cellsOf(a arrow.Array) (cells, error) {
 	}
 	switch t := a.(type) {
 	case *array.Duration:
-		if factor := toUnit(t.DataType().(*arrow.DurationType).Unit, n.form.typ); factor > 0 { //nolint:errcheck // its type says so
+		if factor := toUnit(t.DataType().(*arrow.DurationType).Unit, n.form.typ); factor > 0 { //nolint:errcheck // the type was checked
 			c = scaled(t.DurationValues(), arrow.DurationTraits.CastToBytes(t.DurationValues()), factor, n.column)
 		}
 	case *array.MonthInterval:
@@ -69,7 +69,7 @@ func (n *node) cellsOf(a arrow.Array) (cells, error) {
 		}
 	case *array.FixedSizeBinary:
 		if n.column.PhysicalType() == parquet.Types.FixedLenByteArray &&
-			n.column.TypeLength() == t.DataType().(*arrow.FixedSizeBinaryType).ByteWidth && //nolint:errcheck // its type says so
+			n.column.TypeLength() == t.DataType().(*arrow.FixedSizeBinaryType).ByteWidth && //nolint:errcheck // the type was checked
 			want.ID() != arrow.FLOAT16 && want.ID() != arrow.INTERVAL_MONTH_DAY_NANO && !arrow.IsDecimal(want.ID()) {
 			c.add = func(to *vector.Values, i int) error { to.Data = append(to.Data, t.Value(i)...); return nil }
 		}
@@ -98,7 +98,7 @@ func bytesOf(add func(b []byte, i int) []byte) func(*vector.Values, int) error {
 	}
 }
 
-// texts are byte arrays of any layout. Bytes cannot become text, which has to be UTF-8.
+// texts converts byte arrays of any layout. Bytes cannot become text, which has to be UTF-8.
 func texts(a arrow.Array, want arrow.DataType) cells {
 	var value func(i int) []byte
 	var all func(*vector.Values, []uint8, uint8) bool
@@ -231,7 +231,7 @@ func floats(a arrow.Array, want arrow.DataType) cells {
 	return cells{}
 }
 
-// holds are the smallest and the largest value of an integer type.
+// holds has the smallest and the largest value of each integer type.
 var holds = map[arrow.Type][2]*big.Int{
 	arrow.INT8: span(math.MinInt8, math.MaxInt8), arrow.UINT8: span(0, math.MaxUint8),
 	arrow.INT16: span(math.MinInt16, math.MaxInt16), arrow.UINT16: span(0, math.MaxUint16),
@@ -278,7 +278,7 @@ type integer interface {
 	~int8 | ~int16 | ~int32 | ~int64 | ~uint8 | ~uint16 | ~uint32 | ~uint64
 }
 
-// numbers widens to the leaf's 4 or 8 bytes, with the sign.
+// numbers converts integers to the 4 or 8 bytes of the leaf, and keeps their sign.
 func numbers[T integer](values []T, raw []byte, want arrow.DataType) cells {
 	if want.ID() == arrow.INT64 || want.ID() == arrow.UINT64 {
 		return cells{raw: raw,
@@ -288,8 +288,8 @@ func numbers[T integer](values []T, raw []byte, want arrow.DataType) cells {
 		add: bytesOf(func(b []byte, i int) []byte { return binary.LittleEndian.AppendUint32(b, uint32(values[i])) })}
 }
 
-// times are dates, times of day and timestamps. Units may become shorter; a timestamp with a zone cannot
-// become one without, nor the other way round.
+// times converts dates, times of day and timestamps. The unit may become finer. A timestamp cannot gain or lose its
+// time zone.
 func times(a arrow.Array, leaf *schema.Column, want arrow.DataType) cells {
 	switch t := a.(type) {
 	case *array.Date32:
@@ -301,11 +301,11 @@ func times(a arrow.Array, leaf *schema.Column, want arrow.DataType) cells {
 			return cells{add: days(t)}
 		}
 	case *array.Time32:
-		if factor := toUnit(t.DataType().(*arrow.Time32Type).Unit, want); factor > 0 { //nolint:errcheck // its type says so
+		if factor := toUnit(t.DataType().(*arrow.Time32Type).Unit, want); factor > 0 { //nolint:errcheck // the type was checked
 			return scaled(t.Time32Values(), nil, factor, leaf)
 		}
 	case *array.Time64:
-		if factor := toUnit(t.DataType().(*arrow.Time64Type).Unit, want); factor > 0 { //nolint:errcheck // its type says so
+		if factor := toUnit(t.DataType().(*arrow.Time64Type).Unit, want); factor > 0 { //nolint:errcheck // the type was checked
 			return scaled(t.Time64Values(), arrow.Time64Traits.CastToBytes(t.Time64Values()), factor, leaf)
 		}
 	case *array.Timestamp:
@@ -321,6 +321,7 @@ func times(a arrow.Array, leaf *schema.Column, want arrow.DataType) cells {
 	return cells{}
 }
 
+// days converts dates in milliseconds to days, and refuses values that are not whole days.
 func days(t *array.Date64) func(*vector.Values, int) error {
 	const day = int64(24 * time.Hour / time.Millisecond)
 	return func(to *vector.Values, i int) error {
@@ -333,7 +334,7 @@ func days(t *array.Date64) func(*vector.Values, int) error {
 	}
 }
 
-// intervals become three unsigned numbers: months, days and milliseconds.
+// intervals converts intervals to three unsigned numbers: months, days and milliseconds.
 func intervals(t *array.MonthDayNanoInterval) func(*vector.Values, int) error {
 	const milli = int64(time.Millisecond)
 	return func(to *vector.Values, i int) error {
@@ -349,8 +350,7 @@ func intervals(t *array.MonthDayNanoInterval) func(*vector.Values, int) error {
 	}
 }
 
-// toUnit is how many units of a type make one of u; 0 if that is no whole number, or if it is another kind
-// of type.
+// toUnit returns the factor from unit u to the unit of a type. It returns 0 if the type has a coarser unit or no unit.
 func toUnit(u arrow.TimeUnit, want arrow.DataType) int64 {
 	w, ok := want.(arrow.TemporalWithUnit)
 	if !ok || w.TimeUnit() < u {
@@ -359,7 +359,7 @@ func toUnit(u arrow.TimeUnit, want arrow.DataType) int64 {
 	return int64(u.Multiplier() / w.TimeUnit().Multiplier())
 }
 
-// scaled are numbers times a factor, in the bytes of the leaf.
+// scaled multiplies numbers by a factor, and converts them to the physical type of the leaf.
 func scaled[T ~int32 | ~int64](values []T, raw []byte, factor int64, leaf *schema.Column) cells {
 	if factor != 1 || leaf.PhysicalType() == parquet.Types.Int96 {
 		raw = nil
@@ -387,14 +387,15 @@ func scaled[T ~int32 | ~int64](values []T, raw []byte, factor int64, leaf *schem
 	}}
 }
 
-// decimals of any width become the leaf's numbers or big-endian bytes. The scale stays, digits may be more.
+// decimals converts decimals of any width to integers or big-endian bytes. The leaf must have the same scale, and at
+// least the same precision.
 func decimals(a arrow.Array, leaf *schema.Column) cells {
 	from, decimal := a.DataType().(arrow.DecimalType)
 	to, ok := leaf.LogicalType().(schema.DecimalLogicalType)
 	if !decimal || !ok || from.GetScale() != to.Scale() || from.GetPrecision() > to.Precision() {
 		return cells{}
 	}
-	width := a.DataType().(arrow.FixedWidthDataType).Bytes() //nolint:errcheck // its type says so
+	width := a.DataType().(arrow.FixedWidthDataType).Bytes() //nolint:errcheck // the type was checked
 	values := a.Data().Buffers()[1].Bytes()[a.Data().Offset()*width:]
 	size := vector.Width(leaf)
 	return cells{add: func(to *vector.Values, i int) error {

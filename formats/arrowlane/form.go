@@ -134,7 +134,7 @@ func fixedForm(c *schema.Column) form {
 	return form{typ: &arrow.FixedSizeBinaryType{ByteWidth: c.TypeLength()}, width: c.TypeLength()}
 }
 
-// decimalForm has 16 bytes for up to 38 digits, else 32.
+// decimalForm returns the form of a decimal: 16 bytes for up to 38 digits, otherwise 32.
 func decimalForm(c *schema.Column, t schema.DecimalLogicalType) form {
 	f := form{typ: &arrow.Decimal128Type{Precision: t.Precision(), Scale: t.Scale()}, width: 16, convert: fromBigEndian}
 	if t.Precision() > decimal128.MaxPrecision {
@@ -163,7 +163,7 @@ func extend(b []byte, n int) {
 	}
 }
 
-// fromBigEndian is for decimals as bytes, of any length.
+// fromBigEndian converts a decimal that is stored as big-endian bytes of any length.
 func fromBigEndian(dst, src []byte) error {
 	for len(src) > len(dst) {
 		if (src[0] != 0 && src[0] != 0xff) || src[0]&0x80 != src[1]&0x80 { // the byte is more than the sign

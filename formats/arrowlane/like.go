@@ -28,7 +28,7 @@ func storageOf(f *arrow.Field) arrow.DataType {
 	}
 }
 
-// wrapped is a type inside the same extension types and runs as in like. Dictionaries are added by encodeAs.
+// wrapped returns storage inside the extension types and run-end encodings that like has. encodeAs adds dictionaries.
 func wrapped(like, storage arrow.DataType) arrow.DataType {
 	switch l := like.(type) {
 	case arrow.ExtensionType:
@@ -54,7 +54,7 @@ func elementOf(like *arrow.Field) *arrow.Field {
 	return &f
 }
 
-// childrenOf are the fields of a struct; nil if like is not one with the same names.
+// childrenOf returns the fields of like; nil if like is not a struct with the same names as the group.
 func childrenOf(g *schema.GroupNode, like *arrow.Field) []arrow.Field {
 	t, ok := storageOf(like).(*arrow.StructType)
 	if !ok || t.NumFields() != g.NumFields() {
@@ -85,8 +85,8 @@ func listOf(element arrow.Field, like *arrow.Field) arrow.DataType {
 
 const millisPerDay = 86_400_000
 
-// as is the form of a leaf whose values are converted to another type that holds the same values. If there is no such
-// conversion, the form is unchanged.
+// as returns the form that converts the values of a leaf to another type that holds the same values. If there is no
+// such conversion, the form is unchanged.
 func (f form) as(want arrow.DataType) form {
 	plain := f.typ
 	if e, ok := plain.(arrow.ExtensionType); ok {
@@ -117,7 +117,7 @@ func (f form) as(want arrow.DataType) form {
 		return f.asTimestamp(w)
 	case arrow.DecimalType:
 		if d, ok := plain.(arrow.DecimalType); ok && d.GetPrecision() == w.GetPrecision() && d.GetScale() == w.GetScale() {
-			f.typ, f.width = want, want.(arrow.FixedWidthDataType).Bytes() //nolint:errcheck // decimals are
+			f.typ, f.width = want, want.(arrow.FixedWidthDataType).Bytes() //nolint:errcheck // decimals have a fixed width
 		}
 		return f
 	}
@@ -145,7 +145,7 @@ func toDate64(dst, src []byte) error {
 	return nil
 }
 
-// toSeconds is for numbers of milliseconds of 4 or 8 bytes.
+// toSeconds converts milliseconds of 4 or 8 bytes to seconds.
 func toSeconds(dst, src []byte) error {
 	v := int64(int32(binary.LittleEndian.Uint32(src)))
 	if len(src) == 8 {

@@ -37,7 +37,7 @@ func (n *node) listData(from []*vector.Vector, mem memory.Allocator, w within,
 	default:
 		buffers = append(buffers, offsets[int32](n, v, mem, w, length))
 	}
-	elements, err := n.children[0].assemble(from, mem, within{n.rep, n.item}, dt.(arrow.ListLikeType).Elem()) //nolint:errcheck // its type says so
+	elements, err := n.children[0].assemble(from, mem, within{n.rep, n.item}, dt.(arrow.ListLikeType).Elem()) //nolint:errcheck // the type was checked
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func (n *node) listData(from []*vector.Vector, mem memory.Allocator, w within,
 	return array.NewData(dt, length, buffers, []arrow.ArrayData{elements}, nulls, 0), nil
 }
 
-// offsets are the first element of each list, and the end of the last list.
+// offsets returns the index of the first element of each list, and the end of the last list.
 func offsets[T int32 | int64](n *node, v *vector.Vector, mem memory.Allocator, w within, length int) *memory.Buffer {
 	out := make([]T, length+1)
 	list, elements := 0, T(0)
@@ -69,7 +69,7 @@ func bufferOf[T int32 | int64](numbers []T, mem memory.Allocator) *memory.Buffer
 	return b
 }
 
-// sizes are the lengths of lists whose offsets are known.
+// sizes returns the lengths of lists from their offsets.
 func sizes[T int32 | int64](offsets []T, mem memory.Allocator) *memory.Buffer {
 	out := make([]T, len(offsets)-1)
 	for i := range out {
@@ -119,7 +119,7 @@ func (n *node) end() int {
 	return n.children[len(n.children)-1].end()
 }
 
-// filled is a leaf with additional entries for the elements of empty lists.
+// filled returns a copy of a leaf with additional entries for the elements of null and empty lists.
 func (n *node) filled(v *vector.Vector, w within, size int) *vector.Vector {
 	out := vector.New(v.Leaf)
 	out.Rows = v.Rows

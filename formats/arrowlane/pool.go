@@ -12,7 +12,7 @@ func Allocator(b *memory.Buffers) arrowmemory.Allocator { return pool{b} }
 
 type pool struct{ buffers *memory.Buffers }
 
-// Allocate implements arrow's Allocator. Arrow's builders trust that fresh memory is zero.
+// Allocate implements arrow's Allocator. Arrow's builders require that new memory is zero.
 func (p pool) Allocate(size int) []byte {
 	b := p.buffers.Get(size)[:size]
 	clear(b)

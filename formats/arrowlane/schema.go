@@ -203,7 +203,7 @@ func (t *tree) list(g *schema.GroupNode, name string, at levels, like *arrow.Fie
 	return list(g, name, at.def, within, element, like), nil
 }
 
-// list is a node whose element is known.
+// list returns the node of a list of the given element.
 func list(n schema.Node, name string, def uint8, within levels, element *node, like *arrow.Field) *node {
 	e := element.field
 	if elementOf(like) == nil {
@@ -233,7 +233,7 @@ func (t *tree) mapping(g *schema.GroupNode, name string, at levels, like *arrow.
 	if m, ok := storageOf(like).(*arrow.MapType); ok {
 		fields, sorted = []arrow.Field{m.KeyField(), m.ItemField()}, m.KeysSorted
 	}
-	entry, err := t.group(g.Field(0).(*schema.GroupNode), name, within, fields) //nolint:errcheck // isMap looked
+	entry, err := t.group(g.Field(0).(*schema.GroupNode), name, within, fields) //nolint:errcheck // isMap has checked it
 	if err != nil {
 		return nil, err
 	}

@@ -106,7 +106,7 @@ func (n *node) shred(a arrow.Array, s slots, outer uint8, to []*vector.Vector) e
 		return n.wrong(a.DataType())
 	}
 	for i, c := range n.children {
-		if name := t.DataType().(*arrow.StructType).Field(i).Name; name != c.field.Name { //nolint:errcheck // its type says so
+		if name := t.DataType().(*arrow.StructType).Field(i).Name; name != c.field.Name { //nolint:errcheck // the type was checked
 			return n.wrong(a.DataType())
 		}
 		if err := c.shred(t.Field(i), s, n.def, to); err != nil {
@@ -226,7 +226,7 @@ func (n *node) columnLevels(a arrow.Array, s slots) []uint8 {
 	return def
 }
 
-// has reports whether any slot has a definition level.
+// has reports whether any slot has the definition level def.
 func (s *slots) has(def uint8) bool {
 	for i := range s.n {
 		if s.level(i) == def {

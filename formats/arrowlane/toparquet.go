@@ -164,7 +164,7 @@ func leafType(dt arrow.DataType) (stored, error) {
 		}
 		return stored{schema.NoLogicalType{}, parquet.Types.FixedLenByteArray, t.ByteWidth}, nil
 	case *arrow.DayTimeIntervalType, *arrow.MonthDayNanoIntervalType:
-		return stored{schema.NoLogicalType{}, parquet.Types.FixedLenByteArray, dt.(arrow.FixedWidthDataType).Bytes()}, nil //nolint:errcheck // both are
+		return stored{schema.NoLogicalType{}, parquet.Types.FixedLenByteArray, dt.(arrow.FixedWidthDataType).Bytes()}, nil //nolint:errcheck // both have a fixed width
 	case *arrow.Time32Type:
 		return stored{schema.NewTimeLogicalType(false, schema.TimeUnitMillis), parquet.Types.Int32, 0}, nil
 	case *arrow.Time64Type:
@@ -193,7 +193,7 @@ func parquetUnit(u arrow.TimeUnit) schema.TimeUnitType {
 	return schema.TimeUnitMicros
 }
 
-// The most digits that a number of 32 and of 64 bits holds, as Spark and DuckDB store decimals.
+// The largest precisions of decimals that Spark and DuckDB store as integers of 32 and 64 bits.
 const (
 	maxInt32Digits = 9
 	maxInt64Digits = 18

@@ -100,8 +100,8 @@ func wide(b []byte) string {
 	return ""
 }
 
-// separated reports whether most line ends, commas and tabs have a zero byte in the place high of their pair, as in
-// UTF-16.
+// separated reports whether most line ends, commas and tabs are paired with a zero byte, as in UTF-16. high is the
+// index of the zero byte in a pair.
 func separated(b []byte, high int) bool {
 	same, all := 0, 0
 	for i, c := range b {
@@ -178,7 +178,7 @@ func legacy(b []byte) Found {
 	return found
 }
 
-// byLetters finds it by the letters that occur.
+// byLetters finds the encoding by the letters that occur.
 func byLetters(b []byte, counts *[128]int, scattered bool) Found {
 	best := map[string]int{}
 	for _, l := range languages {
@@ -213,7 +213,7 @@ func (l *language) latin() bool {
 	return false
 }
 
-// survey counts the bytes from 0x80 on. They are scattered if few of them follow each other, as the two letters in
+// survey counts the bytes from 0x80 on. They are scattered if few of them are next to each other, as ö and ß are in
 // Größe.
 func survey(b []byte) (counts [128]int, scattered bool) {
 	runs, highs := 0, 0
@@ -264,6 +264,7 @@ func mixed(counts *[128]int) int {
 	})
 }
 
+// share returns the percentage of the counted bytes that are common signs in an encoding, or letters that is accepts.
 func share(table *charmap.Charmap, counts *[128]int, is func(rune) bool) int {
 	good, all := 0, 0
 	for i, n := range counts {

@@ -51,8 +51,8 @@ type utf16Reader struct {
 	buf   []byte
 	left  int    // bytes at the beginning of buf that are not decoded yet
 	text  []byte // decoded, not returned yet
-	room  []byte
-	read  int64
+	room  []byte // the memory of text, which is reused
+	read  int64  // bytes that were decoded
 	err   error
 }
 

@@ -34,8 +34,8 @@ var inWords = func() []language {
 	return list
 }()
 
-// byWords corrects what legacy found by the neighbours of the characters. Windows-1252 is kept unless other characters
-// than these are misplaced in it and another encoding fits.
+// byWords corrects the result of byLetters by the neighbours of the characters. A guess of Windows-1252 is kept unless
+// too many characters are misplaced in it and another encoding fits.
 func byWords(b []byte, found Found, counts *[128]int) Found {
 	western := language{Windows1252, charmap.Windows1252, western + "šžýðþ"}
 	if found.Guess && western.fit(b) >= accepted {
@@ -84,7 +84,7 @@ func same(a, b *charmap.Charmap, counts *[128]int) bool {
 func (l *language) fit(b []byte) int {
 	good := 0
 	all := 0
-	texts := 0 // texts: letters and punctuation
+	texts := 0 // letters and punctuation
 	for i, c := range b {
 		if c < 0x80 {
 			continue
@@ -108,7 +108,7 @@ func (l *language) fit(b []byte) int {
 		}
 	}
 	if l.name != Windows1252 && texts*2 < all {
-		return 0 // other signs show no encoding
+		return 0 // most are other signs, which are no evidence of an encoding
 	}
 	return good * 100 / max(all, 1)
 }
@@ -116,7 +116,7 @@ func (l *language) fit(b []byte) int {
 // anywhere are the signs that are never evidence against an encoding of Windows: texts have them between any letters.
 const anywhere = "–—…’´"
 
-// endings are signs that can be alone in a line, unlike quotes.
+// endings are the signs that need no counterpart in their line, unlike quotes.
 const endings = "¿¡«»…™®©•×±’–—\u00a0·€£¥¢§°µ²³ªº½¼¾№"
 
 // isPaired reports whether the line has another quote, or the quote is that of inches.
@@ -158,7 +158,8 @@ type place struct {
 	before, after []rune
 }
 
-// hasLetter reports whether a letter can be in the place. A word does not change from small to capital letters.
+// hasLetter reports whether a letter is plausible between these neighbours. A word does not change from small to
+// capital letters.
 func (p place) hasLetter(r rune) bool {
 	before, after := len(p.before) > 0, len(p.after) > 0
 	switch {
@@ -184,7 +185,7 @@ func (p place) hasLetter(r rune) bool {
 	return !before || !after || unicode.IsLower(p.before[0]) || unicode.IsLower(p.after[0])
 }
 
-// hasSign reports whether a sign can be in the place.
+// hasSign reports whether a sign is plausible between these neighbours.
 func (p place) hasSign(r rune) bool {
 	before := len(p.before) > 0 && unicode.IsLetter(p.before[0])
 	after := len(p.after) > 0 && unicode.IsLetter(p.after[0])

@@ -11,6 +11,7 @@ import (
 
 // Comments and the lines above a table are left out only if they cannot be rows of it.
 
+// marked reports whether a record begins with '#', the mark of comments.
 func (r *sniffed) marked() bool { return len(r.text) > 0 && r.text[0] == '#' }
 
 // counts reports whether the fields of a record are evidence of the layout, unlike an empty line and "# a comment".
@@ -31,6 +32,7 @@ func (r *sniffed) used() (n int) {
 	return n
 }
 
+// isTyped reports whether a text is a value of another type than text, such as a number or a date.
 func isTyped(s string) bool {
 	b := []byte(s)
 	if textvalue.Classify(b, nil) != textvalue.FormText {
@@ -43,9 +45,10 @@ func isTyped(s string) bool {
 	return ok || strings.Count(s, ".") == 2 || strings.Count(s, "/") == 2
 }
 
-// table finds the lines above the header and the comment lines.
+// table returns the number of lines above the header, and the byte that begins comment lines (0 if there are none). The
+// error is that of title.
 func (d *division) table(g given) (above int, comment byte, doubt error) {
-	first := 0 // record without the mark of comments
+	first := 0 // the first record without the mark of comments
 	for first < len(d.records) && (d.records[first].marked() || len(d.records[first].text) == 0) {
 		first++
 	}
@@ -68,7 +71,7 @@ func (d *division) table(g given) (above int, comment byte, doubt error) {
 // firstMarkedRow returns the first record of the table among those with a mark at the beginning of the text, which end
 // before first. These are rows such as #1001,12.5, or the header as in #id,name. It returns first if all are comments.
 func (d *division) firstMarkedRow(first int) int {
-	fields := d.fields // of the record after them
+	fields := d.fields // the number of fields of the record after the marked ones
 	values, names := true, false
 	if first < len(d.records) {
 		fields = len(d.records[first].cells)
@@ -116,12 +119,13 @@ func (d *division) onlyComments(first int) bool {
 	return between || typed
 }
 
-// maxAbove is how many records are looked at for the header.
+// maxAbove is the number of records that are searched for the header.
 const maxAbove = 40
 
 // title returns the number of lines above the header. They are lines with few fields, such as the title of a report or
 // the number of an account, that are followed by a line of names for all columns. In a file without a header, a line
-// with the delimiters of a record is one. doubt is the refusal if the lines can be a part of the table as well.
+// with the delimiters of a record is a record. The error is the refusal of the file if the lines can also be a part of
+// the table.
 func (d *division) title(first int, g given) (above int, doubt error) {
 	width := d.width()
 	if width < 2 || first >= len(d.records) {
@@ -152,8 +156,8 @@ func (d *division) title(first int, g given) (above int, doubt error) {
 }
 
 // isApart reports whether the records from first to before i are clearly no part of the table that begins with record
-// i: an empty line follows them, record i has names above other values than text, or each of them is a single text
-// while no row is as empty.
+// i. That is the case if an empty line follows them, if record i has names above values that are not text, or if each
+// of them is a single text and no row of the table has that form.
 func (d *division) isApart(first, i, width int) bool {
 	names, values := d.compare(i, width)
 	if d.records[i-1].used() == 0 || (names && !values) || d.isNumbered(i, width) {
@@ -196,7 +200,8 @@ func (d *division) isNumbered(i, width int) bool {
 	return s.likeNames()
 }
 
-// compare reports what record i has in the columns whose values below it are not text: names, and such values.
+// compare examines record i in the columns whose values below it are mostly not text. names reports that the record has
+// a text in such a column, and values that it has another kind of value there.
 func (d *division) compare(i, width int) (names, values bool) {
 	for column, c := range d.records[i].cells[:width] {
 		typed, all := 0, 0

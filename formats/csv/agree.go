@@ -13,16 +13,16 @@ import (
 // All files of an input are read in one way. A file with few rows or none shows little of its layout, so the columns
 // of the other files, and those of the output, identify its header.
 
-// hasHeader and lacksHeader are both false for a file without text, and for one that has two readings.
+// hasHeader and lacksHeader are both false for a file without text, and for a file that is ambiguous.
 func (s *sample) hasHeader() bool   { return s.names != nil && s.doubt == nil && !s.dialect.NoHeader }
 func (s *sample) lacksHeader() bool { return s.names != nil && s.doubt == nil && s.dialect.NoHeader }
 
-// agree reads the samples that differ from the leading one again, with its columns as known ones. Then it refuses a
-// file that still has two readings.
+// agree reads the samples that differ from the leading sample again, with its columns as Options.Known. Then it refuses
+// a file that is still ambiguous.
 func agree(ctx context.Context, files []record.Source, samples []*sample) error {
 	lead := leading(samples)
 	if lead != nil {
-		// A number is in the first row of a file without a header by chance.
+		// A numeric name is no evidence: the first row of a file without a header can have that number by chance.
 		names := slices.DeleteFunc(slices.Clone(lead.names), func(n string) bool { return kindOf([]byte(n)) == kindNumber })
 		known := slices.Concat(lead.options.Known, names)
 		err := parallel.Each(ctx, runtime.GOMAXPROCS(0), len(files), func(i int) error {
@@ -78,7 +78,7 @@ func (l layout) knownHeader(text string, known []string) int {
 	lines := strings.SplitN(text, string(l.lineEnd()), maxAbove+1)
 	lines = lines[:min(len(lines), maxAbove)]
 	for _, l.delimiter = range delimiters {
-		most := 0 // values in a line above
+		most := 0 // the largest number of values in a line above
 		for i, line := range lines {
 			fields, _ := l.split([]byte(strings.TrimRight(line, "\r")), nil, new([]byte))
 			fields = slices.DeleteFunc(fields, func(f field) bool { return len(f.name(false)) == 0 })

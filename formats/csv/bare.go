@@ -3,7 +3,7 @@ package csv
 // Some programs write an escape outside quotes too: PostgreSQL and MySQL in their dumps, and Python without quotes.
 // There an escaped delimiter or line end is text, a letter can be a control character, and \\N alone is null.
 
-// bareEnd is end for such dialects.
+// bareEnd is dialect.end for a dialect with escapes outside quotes.
 func (d *dialect) bareEnd(b []byte, final bool) (n, lines int, s state) {
 	begins := true
 	quoted := false

@@ -9,9 +9,9 @@ import (
 // block is the fields of many records.
 type block struct{ textcolumn.Block }
 
-// cut finds the records at the beginning of b, at most rows, as far as all of them have the given number of fields.
-// They begin before the position owned and are not longer than most. It stops before any other record, before a
-// comment, and before a record whose end is not in the block.
+// cut finds the records at the beginning of b, at most rows, as long as each has width fields, begins before the
+// position owned and has at most `most` bytes. It stops before any other record, before a comment, and before a record
+// whose end is not in the block.
 func (k *block) cut(d *dialect, b []byte, owned, rows, width, most int, comment byte) {
 	b = k.Of(b)
 	chars := [4]byte{d.delimiter, d.lineEnd(), d.delimiter, d.delimiter}
@@ -42,10 +42,10 @@ func (k *block) divide(d *dialect, owned, rows, most int, comment byte) {
 	if delimiter == newline {
 		delimiter = 0 // there is none; a zero byte has no mark
 	}
-	begin := 0
-	start := 0
-	column := 0
-	next := 0 // of the record and of the field; the field's number in the record and in the list
+	begin := 0  // position of the record
+	start := 0  // position of the field
+	column := 0 // index of the field in the record
+	next := 0   // index of the field in the list
 	var q quotes
 	for w, word := range k.Marks {
 		for ; word != 0; word &= word - 1 {
@@ -105,7 +105,7 @@ type quotes struct {
 	open    bool
 	escaped bool // it contains an escape
 	closed  int  // position of the closing quote; 0: none
-	skip    int  // marks before it were read
+	skip    int  // the marks before this position belong to an escape
 	lines   int  // line ends in the quoted fields of the record
 }
 

@@ -13,7 +13,7 @@ import (
 // does.
 type direct struct {
 	block
-	columns []*textcolumn.Column // of the schema; nil: the column's builder converts the values
+	columns []*textcolumn.Column // for each column of the schema; nil: the column's builder converts the values
 	single  []*arrow.Schema      // the schema of each column alone
 }
 
@@ -110,7 +110,7 @@ func (r *Reader) convert(to record.Columns) int {
 	return d.Rows
 }
 
-// build is convert for field i, which the builder of column c converts.
+// build converts field i of all records of the block with the builder of column c. The result is that of convert.
 func (r *Reader) build(to record.Columns, i, c int) int {
 	d := r.direct
 	for row := range d.Rows {

@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// CountRows counts the records of a file without looking at their fields. one says that the file has one column:
-// then an empty line is a null.
+// CountRows counts the records of a file without parsing their fields. If the file has one column, set one: an empty
+// line then counts as a record.
 func CountRows(ctx context.Context, src record.Source, one bool, o Options) (n int64, err error) {
 	set, err := o.check()
 	if err != nil {

@@ -2,11 +2,11 @@ package csv
 
 import "bytes"
 
-// isCutOff reports whether the sample ends within a quoted text: rest is the text from the record on whose end is not
-// in the sample. Otherwise one of its quotes is text.
+// isCutOff reports whether the sample ends within a quoted text. rest begins with the record whose end is not in the
+// sample. The result is false if the open quote is more likely a character of a text.
 //
-// The quotes are quotes if the records before are regular with them and one needs them. Without such a record the lines
-// of rest decide: if most of them are records of their own, no text goes over them.
+// The quote begins a quoted text if the earlier records are regular and one of them needs its quotes. If none needs
+// them, the lines of rest decide: if most of them look like records, they are not part of one quoted text.
 func (d *division) isCutOff(rest []byte) bool {
 	d.judge()
 	if len(d.records) == 0 || !d.regular() {

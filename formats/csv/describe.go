@@ -44,7 +44,7 @@ func describe(files []record.Source, samples []*sample) []string {
 	return out
 }
 
-// words are the parts of the dialect.
+// words describes each part of the dialect that differs from the default.
 func (s *sample) words() (w []string) {
 	d := &s.dialect
 	say := func(format string, a ...any) { w = append(w, fmt.Sprintf(format, a...)) }

@@ -38,7 +38,7 @@ const (
 )
 
 // end finds the end of the record that begins at b[0]: n is its length with the line end, lines the
-// number of line ends in it. final says that no bytes follow b.
+// number of line ends in it. final states that no bytes follow b.
 func (d *dialect) end(b []byte, final bool) (n, lines int, s state) {
 	if d.bare {
 		return d.bareEnd(b, final)
@@ -103,7 +103,7 @@ func (d *dialect) opening(b []byte, at, n int) int {
 }
 
 // closing finds the quote that closes a field whose text begins at b[at]. If there is none, the state
-// tells whether it can be in later bytes.
+// reports whether it can be in later bytes.
 func (d *dialect) closing(b []byte, at int, final bool) (int, state) {
 	missing := more
 	if final {

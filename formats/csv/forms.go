@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// newColumns returns what is seen of the columns of a file before its first value.
+// newColumns returns the initial statistics of the columns of a file, before any value is added.
 func (s *sample) newColumns() []textinfer.Texts {
 	columns := make([]textinfer.Texts, len(s.names))
 	for i, place := range placeNames(len(s.names)) {

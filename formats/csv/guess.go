@@ -12,7 +12,7 @@ import (
 
 // Whether the first record of a file is its header is found by a comparison with the values below it. See guess.
 
-// first is what the first record of a file is.
+// first is the role of the first record of a file.
 type first byte
 
 const (
@@ -25,21 +25,21 @@ const (
 // comparedRecords is the number of records that are compared with the first one.
 const comparedRecords = 200
 
-// below is a field of the first record with the numbers of the values below it, without null.
+// below is a field of the first record, with counts of the values below it. Nulls are not counted.
 type below struct {
 	text  string
 	kind  kind
 	shape string // of a text that is a code; see shapeOf
 
 	values    int
-	texts     int
+	texts     int // values that are plain text
 	alike     int // values of the same kind, or codes of the same shape
-	equal     int
+	equal     int // values that equal the field
 	inside    int // numbers that can belong to the series of the first record
 	fractions int // numbers that are negative or not whole
 }
 
-// begin prepares the comparison. A first record of plain texts is the header without one.
+// begin prepares the comparison. A first record of plain texts is the header, and needs no comparison.
 func (s *sample) begin() {
 	s.below = make([]below, len(s.first))
 	texts := make([]string, len(s.first))
@@ -73,7 +73,7 @@ func (b *below) compare(text []byte, names *series) {
 	}
 }
 
-// one counts a statement that is true.
+// one returns 1 for true and 0 for false.
 func one(is bool) int {
 	if is {
 		return 1
@@ -81,14 +81,14 @@ func one(is bool) int {
 	return 0
 }
 
-// series is the numbers of a record that begins with a text and has no other values than whole numbers. Such numbers
-// can be the names of columns. The zero value is that of any other record.
+// series describes the numbers of a record that begins with a text and otherwise has only texts and whole numbers. Such
+// numbers can be the names of columns. Any other record has the zero value.
 type series struct {
 	numbers []float64
 	years   bool // all are years, in rising or falling order
 	rising  bool // there are several, and each is greater than the one before
 	steps   bool // each is greater by one than the one before
-	pointed bool // they are written as 2019.0, as pandas and most programs write measured values, too
+	pointed bool // a number ends with ".0", which is also the usual form of measured values
 }
 
 func isYear(n float64) bool { return n >= 1900 && n <= 2100 && n == math.Trunc(n) }
@@ -127,7 +127,8 @@ func (s *series) counts() bool { return s.steps && len(s.numbers) > 2 }
 // likeNames reports whether the numbers are several years or count up.
 func (s *series) likeNames() bool { return s.counts() || (s.years && len(s.numbers) > 1) }
 
-// contains reports whether a value is like the numbers: a year below years, or else one in their range.
+// contains reports whether a value could belong to the series: a year if these are years, otherwise a number in their
+// range.
 func (s *series) contains(n float64) bool {
 	if s.years {
 		return isYear(n)
@@ -194,7 +195,7 @@ func (s *sample) guess() (is first, example string) {
 	return is, example
 }
 
-// known decides it by the columns of other data; firstEither if these do not show it.
+// known decides the role of the first record by Options.Known. It returns firstEither if these columns do not show it.
 func (s *sample) known() first {
 	header, places := 0, 0
 	for i, name := range placeNames(len(s.names)) {
@@ -213,7 +214,7 @@ func (s *sample) known() first {
 // head decides whether the file has a header, and makes the first record one of the others if it has none.
 func (s *sample) head() error {
 	if s.first == nil || s.options.Header || s.doubt != nil {
-		return nil //nolint:nilerr // the doubt is reported when all files have been compared
+		return nil //nolint:nilerr // the ambiguity is reported when all files have been compared
 	}
 	s.is, s.like = s.guess()
 	if known := s.known(); known != firstEither {

@@ -66,7 +66,7 @@ func (s *scanner) header() ([]string, error) {
 	return names, err
 }
 
-// name is the text of a field in the header.
+// name returns the text of a field in the header. keep keeps the spaces around a name without quotes.
 func (f *field) name(keep bool) []byte {
 	if keep || f.quoted {
 		return f.text
@@ -74,8 +74,8 @@ func (f *field) name(keep bool) []byte {
 	return bytes.TrimSpace(f.text)
 }
 
-// headerNames makes the names of columns different. Spaces around a name without quotes are no part of it, unless the
-// user wants to keep them.
+// headerNames returns unique names for the columns. Spaces around a name without quotes are removed, unless keep is
+// set.
 func headerNames(fields []field, keep bool) ([]string, error) {
 	names := make([]string, len(fields))
 	taken := make(map[string]bool, len(fields))

@@ -47,7 +47,7 @@ func Infer(ctx context.Context, files []record.Source, o Options, l textinfer.Li
 	return join(picked, samples, o, len(picked) == len(files), l.DialectOnly)
 }
 
-// sample is what the beginning of a file shows.
+// sample is the result of reading the beginning of a file.
 type sample struct {
 	options Options
 	limits  textinfer.Limits
@@ -58,16 +58,16 @@ type sample struct {
 	dialect model.Dialect
 	names   []string // nil for a file without text
 	first   []field  // the fields of the header
-	below   []below  // what is below them
-	is      first    // what the first record is
-	like    string   // its first field that looks like data
+	below   []below  // each of these fields, compared with the values below it
+	is      first    // the role of the first record
+	like    string   // the first field of that record that looks like data
 	columns []textinfer.Texts
 	letters []byte // the records with letters beyond ASCII, as far as their encoding can be found from them
 	marked  bool   // \N stands for null
 	spare   []int  // columns whose form converts no value of the sample; see textinfer.Resolved
 
 	series series // the numbers of the first record
-	doubt  error  // the refusal of a file that has two readings, unless other files decide
+	doubt  error  // the refusal of an ambiguous file, unless other files decide
 
 	records, bytes int64
 	whole          bool
@@ -112,7 +112,7 @@ func (s *sample) recode() bool {
 	}
 	found := charset.Find(s.letters, true)
 	if !found.Guess {
-		return false // single records are bad
+		return false // the file is UTF-8 with some damaged records
 	}
 	s.found, s.dialect.Encoding = found, found.Name
 	return true
@@ -327,6 +327,7 @@ func (s *sample) arrange(text string, whole bool) error {
 	return nil
 }
 
+// placeNames returns the names of n columns without a header: _c0, _c1 and so on.
 func placeNames(n int) []string {
 	names := make([]string, n)
 	for i := range names {
@@ -379,6 +380,7 @@ func join(files []record.Source, samples []*sample, o Options, all, dialectOnly 
 	return out, err
 }
 
+// named describes files for a message.
 func named(files []record.Source) string {
 	switch len(files) {
 	case 0:

@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-engine/sluice/formats/textvalue"
 )
 
-// kind is what a value looks like, for the comparison of the first record with the others. It has more forms than there
-// are types: a mail address is text, but no name of a column.
+// kind is what a value looks like, for the comparison of the first record with the others. There are more kinds than
+// types: a mail address has the type text, but is unlikely as the name of a column.
 type kind byte
 
 const (
@@ -28,12 +28,12 @@ const (
 	numKinds
 )
 
-// maxKind is the length of the longest text that is more than a text.
+// maxKind is the length of the longest value that can have another kind than kindText.
 const maxKind = 100
 
 const clock = `\d{1,2}:\d{2}(?::\d{2}(?:[.,]\d+)?)?(?: ?[AaPp]\.?[Mm]\.?)?(?: ?(?:Z|UTC|GMT|[+-]\d{2}:?(?:\d{2})?))?`
 
-// forms are the kinds that textvalue does not know, in the order in which they are tried.
+// forms are the kinds that textvalue does not recognize, in the order in which they are tried.
 var forms = []struct {
 	kind
 	*regexp.Regexp

@@ -92,7 +92,7 @@ type settings struct {
 	named    bool
 	logNames []string
 	logData  int64
-	// spaced are the names in the header with the spaces around them. Plans of the first release have such names.
+	// spaced are the names in the header with the spaces around them. Plans of the first release contain such names.
 	spaced []string
 	Options
 }

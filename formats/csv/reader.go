@@ -24,9 +24,9 @@ type Reader struct {
 	*scanner
 	textcolumn.Batches
 	columns []column // of the schema
-	places  []int    // of the file's fields: the column, or -1
+	places  []int    // for each field of the file, the column of the schema, or -1
 	absent  []int    // columns that the file does not have
-	data    int64    // everything before it is the header
+	data    int64    // offset of the end of the header
 	rescue  int      // the column for texts that do not fit, or -1; it is one of absent
 	rescued record.Rescued
 

@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// scanner finds the records that a range of a file owns, one after another. It passes over comments and the lines above
-// the table. Its errors do not name the file.
+// scanner finds the records that a range of a file owns, one after another. It skips comments and the lines above the
+// table. Its errors do not name the file.
 type scanner struct {
 	*textfile.Records
 	set *settings
@@ -121,6 +121,7 @@ func (s *scanner) passed() error {
 	return s.sameFields()
 }
 
+// found completes a call of next: it sets rec to the text of the record.
 func (s *scanner) found(ok bool, err error) (bool, error) {
 	if err != nil {
 		return false, s.hint(err)

@@ -7,18 +7,18 @@ import (
 // A file whose header has no delimiter has one column, such as a list of names written as `Miller, Anna`. The commas
 // are text.
 
-// single is whether a file has one column, and what shows it.
+// single states whether a file has one column, and by which evidence.
 type single byte
 
 const (
 	singleNo    single = iota
 	singleName         // only the header has a delimiter, as in "amount, EUR"
 	singleClear        // no value of the sample has a delimiter; later ones can have some
-	singleTexts        // values have delimiters, each another number of them or with a space after them
+	singleTexts        // values have delimiters, in varying numbers or followed by a space
 	singleRows         // the values look like the rows of a table below a title
 )
 
-// single decides it for the table that begins after the given number of lines.
+// single decides whether the table that begins after the given number of lines has one column.
 func (d *division) single(above int, whole bool) single {
 	first := 0
 	for first < len(d.records) && (d.records[first].line < above || len(d.records[first].text) == 0) {

@@ -18,7 +18,7 @@ type layout struct {
 	dialect
 	above   int  // lines above the table
 	comment byte // 0: no comment lines
-	sep     bool // the first line of above is that of Excel, which names the delimiter
+	sep     bool // the first line is the sep= line of Excel, which names the delimiter
 	single  single
 	drawn   bool   // see drawn.go
 	returns bool   // two carriage returns are before each line feed
@@ -26,7 +26,7 @@ type layout struct {
 	log     bool   // see log.go
 	lines   bool   // a log whose lines are not divided
 	named   bool   // the comments of the log name its fields
-	doubt   error  // the lines above can be a part of the table
+	doubt   error  // the refusal of the file if the lines above can also be a part of the table
 }
 
 // Limits of the text from which the layout is found.
@@ -38,10 +38,10 @@ const (
 // delimiters are those that are looked for, the most usual first.
 var delimiters = []byte{',', ';', '\t', '|', 0x01, 0x1f, '^', '~'}
 
-// sepLine is the line by which Excel learns the delimiter.
+// sepLine is the line that specifies the delimiter for Excel.
 var sepLine = regexp.MustCompile(`^"?sep=(.)"?\r?\n`)
 
-// given are the parts of a layout that options fix.
+// given states which parts of a layout the options specify, and has their values.
 type given struct {
 	delimiter, quote, comment, above bool
 	header, noHeader, trim           bool
@@ -149,7 +149,7 @@ type division struct {
 	records  []sniffed
 	problems int
 	open     bool    // a quote is never closed
-	fields   int     // what most records have
+	fields   int     // the most frequent number of fields
 	score    float64 // how much it looks like a table
 	first    bool    // the first record has as many fields as the others
 }
@@ -342,7 +342,8 @@ func (d *division) hasOtherQuotes() bool {
 	return false
 }
 
-// best tries all dialects that the options allow. now is the division by the options and defaults.
+// best tries all dialects that the options allow, and returns the most likely division. now is the division by the
+// options and defaults.
 func (l *layout) best(b []byte, whole bool, g given, now *division) *division {
 	tried := []byte{l.delimiter}
 	if !g.delimiter {
@@ -451,7 +452,7 @@ func (l *layout) escapes(b []byte, g given, best *division) (found, quotes bool)
 		return false, false
 	}
 	var null, delimiter, quote, plainQuote bool // what was seen
-	begins := true                              // a field
+	begins := true                              // a field begins at b[i]
 	for i := 0; i < len(b); i++ {
 		c := b[i]
 		if begins && c == l.quote && c != 0 {

@@ -5,7 +5,7 @@ import "bytes"
 // Many files have a space after each delimiter, as in `1, Anna, "a, b"`. It is no part of the values, and a quote after
 // it begins a quoted field. Others are aligned and have spaces on both sides of a delimiter.
 
-// trim is which spaces around a field are no part of it. Tabs and spaces in quotes always are.
+// trim specifies which spaces around a field are removed. Tabs, and spaces in quotes, are always kept.
 type trim byte
 
 const (
@@ -31,7 +31,7 @@ func (d *dialect) afterSpaces(b []byte, i int) bool {
 	return i == 0 || b[i-1] == d.delimiter
 }
 
-// trimmedSplit is split for such files.
+// trimmedSplit is split for a dialect that removes spaces.
 func (d *dialect) trimmedSplit(rec []byte, out []field, scratch *[]byte) (fields []field, problem string) {
 	if d.bare && bytes.IndexByte(rec, d.escape) >= 0 {
 		from := len(out)

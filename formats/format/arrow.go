@@ -98,8 +98,8 @@ func (s *arrowSchemas) add(name string, sc *arrow.Schema) error {
 	return nil
 }
 
-// join adds the same column of another file. Metadata stay as far as they are equal; those that give an extension type
-// its meaning must be.
+// join adds the same column of another file. Only equal metadata are kept. The metadata that define an extension type
+// must be equal.
 func (c *column) join(file string, f arrow.Field) error {
 	dt := joinTypes(c.Type, f.Type)
 	if dt == nil {
@@ -120,7 +120,8 @@ func (c *column) join(file string, f arrow.Field) error {
 	return nil
 }
 
-// joinTypes is the type of a column that has two in different files; nil if there is none that keeps every value.
+// joinTypes returns the type for a column that has the types a and b in different files; nil if no type keeps every
+// value.
 func joinTypes(a, b arrow.DataType) arrow.DataType {
 	da, isA := a.(*arrow.DictionaryType)
 	db, isB := b.(*arrow.DictionaryType)
@@ -141,7 +142,7 @@ func joinTypes(a, b arrow.DataType) arrow.DataType {
 	return nil
 }
 
-// common are the pairs that two metadata have both.
+// common returns the key-value pairs that are in both a and b.
 func common(a, b arrow.Metadata) arrow.Metadata {
 	if a.Equal(b) {
 		return a
@@ -161,9 +162,9 @@ const (
 	maxDictionariesBytes = 1 << 20
 )
 
-// Dictionaries are the values of the dictionary columns of Arrow files, of all files together, by column of the schema
-// that Infer returned; the schema is that schema with indices that are large enough. A column whose dictionary is too
-// large, or is ordered in another way in some file, is left out.
+// Dictionaries joins the dictionaries of each dictionary column over all Arrow files. sc is the schema that Infer
+// returned. The results are sc with index types that are large enough, and the dictionaries by column. A column is left
+// out if its dictionary is too large, or is ordered differently in some file.
 func Dictionaries(ctx context.Context, files []record.Source, sc *arrow.Schema,
 	o Options) (*arrow.Schema, map[int]arrow.Array, error) {
 	all := map[int]*dictionary{}
@@ -195,7 +196,7 @@ func Dictionaries(ctx context.Context, files []record.Source, sc *arrow.Schema,
 		if bytes > maxDictionariesBytes {
 			d.dropped = true
 		}
-		t := fields[i].Type.(*arrow.DictionaryType) //nolint:errcheck // looked at above
+		t := fields[i].Type.(*arrow.DictionaryType) //nolint:errcheck // checked above
 		values, err := d.values()
 		if err != nil {
 			return nil, nil, model.AsFailure(err, model.ReasonInternal)
@@ -249,7 +250,7 @@ func before(fields []arrow.Field, i int) (n int) {
 	return n
 }
 
-// maxIndex is the most values that an index can tell apart.
+// maxIndex returns the number of values that an index type can distinguish.
 func maxIndex(dt arrow.DataType) int64 {
 	bits := dt.(arrow.FixedWidthDataType).BitWidth() //nolint:errcheck // indices are integers
 	if !arrow.IsUnsignedInteger(dt.ID()) {
@@ -264,7 +265,7 @@ func maxIndex(dt arrow.DataType) int64 {
 // dictionary joins the dictionaries that a column has in different files.
 type dictionary struct {
 	ordered bool
-	last    arrow.Array // that was added last: most files have the same
+	last    arrow.Array // the dictionary that was added last; most files have the same
 	parts   []arrow.Array
 	seen    map[string]bool
 	order   []string

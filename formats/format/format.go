@@ -50,7 +50,7 @@ type Options struct {
 	Compression string
 	// KeepDictionaries writes dictionary columns of Arrow as such; all batches must have the same dictionary then.
 	KeepDictionaries bool
-	// JoinByName allows files to lack columns, as in a union of schemas; IgnoreExtra, to have others.
+	// JoinByName allows files to lack columns, as in a union of schemas. IgnoreExtra allows them to have more columns.
 	JoinByName  bool
 	IgnoreExtra bool
 	// Unread states for each column of the schema whether its values are not needed: they are then arbitrary. nil needs
@@ -73,7 +73,7 @@ type Options struct {
 	Strict func(column string) bool
 }
 
-// OptionsOf are those of a job, for what it writes.
+// OptionsOf returns the options for the files that a job writes.
 func OptionsOf(c *model.JobConf) Options {
 	o := TextOptions(c.Text)
 	o.CSV = o.CSV.ForWriting()
@@ -142,7 +142,7 @@ func Open(ctx context.Context, f model.Format, src record.Source, r record.Range
 	return nil, unknown(f)
 }
 
-// reader prevents that a nil pointer becomes an interface that is not nil.
+// reader converts the result of an Open, so that a nil pointer does not become a non-nil interface.
 func reader[R record.Reader](r R, err error) (record.Reader, error) {
 	if err != nil {
 		return nil, err
@@ -187,8 +187,8 @@ func InferJSON(ctx context.Context, src record.Source, r record.Range, o Options
 	return ndjson.InferRange(ctx, src, r, o.ndjson())
 }
 
-// CountRows counts the rows of a file. Of text it finds only the ends of records. one states that the file has
-// one column.
+// CountRows counts the rows of a file. In a text file it finds only the ends of records. Set one if the file has one
+// column.
 func CountRows(ctx context.Context, f model.Format, src record.Source, one bool, o Options) (int64, error) {
 	switch f {
 	case model.FormatCSV:
@@ -237,7 +237,7 @@ func writer[W record.Writer](w W, err error) (record.Writer, error) {
 	return w, nil
 }
 
-// keep is the --compression that means that of the input, which only Parquet has.
+// keep is the value of --compression that selects the codec of the input. Only Parquet supports that.
 const keep = "keep"
 
 func textCompression(name string) (textfile.Compression, error) {

@@ -13,8 +13,9 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// agree makes all files of an input pages of results if one of them is a page: the last page has no token that shows
-// it. A file that has the list of a page and fields that no page has is refused. Files with plain rows are unchanged.
+// agree reads all files of an input as pages of results if one of them is a page, because the last page has no token
+// that identifies it. A file that has the list of a page, and fields that no page has, is refused. Files with plain
+// rows are unchanged.
 func agree(ctx context.Context, files []record.Source, samples []*inference) error {
 	var lists []string
 	page := map[string]string{} // a file for each list

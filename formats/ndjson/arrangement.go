@@ -13,8 +13,8 @@ import (
 )
 
 // objects finds the records of files that do not have one object in each line: objects over several lines, several
-// objects in a line, or the elements of an array. What stands between the objects, such as commas, are records too; see
-// between.
+// objects in a line, or the elements of an array. The text between the objects, such as a comma, is returned as a
+// record too; see between.
 type objects struct {
 	array  bool
 	opened bool // the bracket of the array was read
@@ -25,7 +25,7 @@ type objects struct {
 type finder interface {
 	// end is a textfile.FindEnd.
 	end(b []byte, final bool) (n, lines int, ok bool)
-	// between reports whether the record that end found last is only what stands between objects.
+	// between reports whether the record that end found last is only the text between objects.
 	between(raw []byte) bool
 	// complete returns an error if the end of the file is missing.
 	complete() error
@@ -55,8 +55,9 @@ func (o *objects) end(b []byte, final bool) (n, lines int, ok bool) {
 	return n, bytes.Count(b[:n], newline), true
 }
 
-// afterBrace returns the end of an object whose brace is at b[n-1]. If another field follows, there is a brace too
-// many: then the record ends with the next one, so that it is bad as a whole. ok is false if more text is needed.
+// afterBrace returns the end of an object whose closing brace is at b[n-1]. If another field follows, that brace is a
+// mistake. The record then ends with the next closing brace, so that it is bad as a whole. ok is false if more text is
+// needed.
 func afterBrace(b []byte, n int) (end int, ok bool) {
 	s := scanner{b: b, i: n}
 	s.peek()
@@ -167,7 +168,7 @@ func (o *objects) complete() error {
 type source struct {
 	*textfile.Records
 	objects finder  // nil if every line is a record
-	member  *member // the same, if the rows are in a list of an object
+	member  *member // the same value as objects, if the rows are in a list of an object
 	skips   bool    // damaged records are left out, and so is what a truncated file lacks
 	charset *charset.Charset
 	text    []byte

@@ -12,12 +12,12 @@ import (
 // that can end a value.
 type block struct {
 	textcolumn.Block
-	scan scanner // of values that have several parts or escapes
-	none []textcolumn.Field
+	scan scanner            // of values that have several parts or escapes
+	none []textcolumn.Field // a row in which every field is missing
 }
 
-// cut finds the values of the fields of root in the objects at the beginning of b, at most rows, as far as they are
-// regular. They begin before the position owned and are not longer than most.
+// cut finds the values of the fields of root in the objects at the beginning of b, at most rows, as long as each object
+// is regular, begins before the position owned and has at most `most` bytes.
 func (k *block) cut(root *node, b []byte, owned, rows, most int) {
 	b = k.Of(b)
 	k.Marks, k.ASCII = textcolumn.Mark(k.Marks, b, [4]byte{'"', '\\', ',', '}'}, 0x1f)

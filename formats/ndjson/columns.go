@@ -13,10 +13,10 @@ import (
 // direct converts regular objects block by block and column by column. All others are read one by one, as Next does.
 type direct struct {
 	block
-	columns []*textcolumn.Column // of the schema; nil: the column's builder converts the values
-	leaves  []int                // of these columns
+	columns []*textcolumn.Column // for each column of the schema; nil: the column's builder converts the values
+	leaves  []int                // the leaf of each column
 	single  []*arrow.Schema      // the schema of each column alone
-	slots   []int                // of each leaf before the block
+	slots   []int                // the number of slots of each leaf before the block
 }
 
 // prepare returns false if the objects cannot be read block by block.
@@ -94,7 +94,7 @@ func (r *Reader) convert(to record.Columns) int {
 	return d.Rows
 }
 
-// build is convert for a column that its builder converts.
+// build converts a field of all objects of the block with the builder of its column. The result is that of convert.
 func (r *Reader) build(to record.Columns, field int) int {
 	d, n := r.direct, r.root.fields[field]
 	bad := r.bad

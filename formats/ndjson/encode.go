@@ -152,7 +152,7 @@ func flatEncoder(a arrow.Array, set *settings) (encoder, error) {
 	}
 	switch shape := shapeOf(textvalue.ReadsAs(a.DataType())); shape {
 	case word, number:
-		return encoder(show), nil // NaN and the infinities without quotes, as most readers take them
+		return encoder(show), nil // NaN and the infinities without quotes, as most readers expect them
 	case rawJSON:
 		return jsonEncoder(encoder(show)), nil
 	}
@@ -195,7 +195,7 @@ func jsonEncoder(show encoder) encoder {
 
 const hexDigits = "0123456789abcdef"
 
-// appendString writes a text as a JSON string. Only what must be escaped is.
+// appendString writes a text as a JSON string. It escapes only the characters that JSON requires.
 func appendString(dst []byte, s string) ([]byte, error) {
 	if !utf8.ValidString(s) {
 		return dst, fmt.Errorf("%q is not UTF-8", record.Shorten([]byte(s)))

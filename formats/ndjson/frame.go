@@ -5,13 +5,13 @@ import (
 	"strings"
 )
 
-// frame finds out whether an object is a whole DataFrame, as to_json of pandas writes it unless it is told to write
-// records.
+// frame detects whether an object is a whole DataFrame, as to_json of pandas writes it without orient="records".
 type frame struct {
 	columns int    // number of fields that are objects
-	names   string // of the fields in the first of them
+	names   string // the names of the fields in the first of them
 	differ  bool   // the others have other fields
-	// words states that the name of some field is no whole number, and innerWords that of a field in their objects.
+	// words states that the name of some field is not a whole number. innerWords states the same for the fields of the
+	// inner objects.
 	words, innerWords bool
 	split             int // the fields columns, index and data of orient="split"
 	others            int // other fields that are no objects

@@ -20,8 +20,8 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// Infer finds the columns and types of files from a sample: the fields of all objects, in the order in
-// which they came. Lines that are no object are left to the policy for bad records.
+// Infer finds the columns and types of files from a sample: the fields of all objects, in the order of their first
+// occurrence. Lines that are not objects are left to the policy for bad records.
 func Infer(ctx context.Context, files []record.Source, o Options, l textinfer.Limits) (textinfer.Result, error) {
 	set, err := o.check()
 	if err != nil {
@@ -153,7 +153,7 @@ type inference struct {
 	bytes   int64
 	whole   bool
 
-	begins  []byte   // of the first record
+	begins  []byte   // the beginning of the first record
 	likely  []string // its encodings, if it is not Unicode
 	mistake error    // the first syntax error, or a record that is too long
 	line    int64    // of the mistake
@@ -264,7 +264,7 @@ func (in *inference) file(ctx context.Context, src record.Source) (err error) {
 	}
 }
 
-// shellWord quotes a text for a command line where it must be.
+// shellWord quotes a text for a command line if necessary.
 func shellWord(s string) string {
 	for _, c := range s {
 		if c != '_' && !unicode.IsLetter(c) && !unicode.IsDigit(c) {
@@ -311,7 +311,7 @@ func (in *inference) add(text []byte, s *source) error {
 	return nil
 }
 
-// wrong keeps the first mistake, which is the error if the sample has no column.
+// wrong records the first mistake, which is the error if the sample has no column.
 func (in *inference) wrong(mistake error, s *source) (err error) {
 	if in.mistake == nil {
 		in.mistake = mistake

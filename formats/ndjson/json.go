@@ -15,7 +15,7 @@ type scanner struct {
 	i    int
 	text []byte // of the last string with escapes
 	name []byte // the name that object read last, before unescaping
-	deep int    // how deep skip may go
+	deep int    // the deepest nesting that skip accepts
 	nan  bool   // NaN, Infinity and -Infinity are numbers, as Python writes them
 }
 

@@ -6,7 +6,8 @@ import (
 )
 
 // member finds the records of files whose rows are in a list that is a field of an object, as {"count": 2, "results":
-// [{...}, {...}]}. What stands around the rows, such as the other fields of the object, are records too; see between.
+// [{...}, {...}]}. The text around the rows, such as the other fields of the object, is returned as records too; see
+// between.
 type member struct {
 	name   string
 	within bool    // the list of an object was found, and the end of the object was not

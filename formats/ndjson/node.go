@@ -34,9 +34,9 @@ type node struct {
 	size    int                // of a list of fixed size; else -1
 	unread  bool               // its values are not needed
 	rescue  bool               // it is the column for texts that do not fit, and no field of the objects
-	bare    bool               // it has numbers, which must not be in strings
+	bare    bool               // it has numbers, and a number in a string is refused
 	formats textvalue.Formats  // of append
-	whole   bool               // of a column: block leaves its values to the builder
+	whole   bool               // a block passes the JSON of this column to its builder unparsed
 	width   int64              // bytes that a value takes even if it is null
 	key     string             // the name and the colon as most programs write them; "" if the name needs escapes
 
@@ -183,7 +183,7 @@ func (n *node) repair() {
 	}
 }
 
-// nullable reports whether every value of the node and below may be null, keys aside.
+// nullable reports whether every value of the node and below may be null, except the keys of maps.
 func (n *node) nullable() bool {
 	for i, c := range n.fields {
 		if (n.shape != mapping || i > 0) && (!c.Nullable || !c.nullable()) {

@@ -30,7 +30,7 @@ type Options struct {
 	// FindRows makes Infer find Rows in a page of results, unless it is one of the Known columns.
 	FindRows bool     `json:"-"`
 	Known    []string `json:"-"`
-	// KnownRows is Rows of the dataset's earlier files. Infer takes it for a file that has such a list.
+	// KnownRows is Rows of the dataset's earlier files. Infer uses it for a file that has such a list.
 	KnownRows string `json:"-"`
 
 	// IgnoreExtra ignores fields of objects that the schema lacks. Otherwise such a record is bad,

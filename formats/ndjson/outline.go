@@ -8,7 +8,8 @@ type outline struct {
 	rows string
 	// fits states that all other fields can describe a page of results, and page that they are known to do so.
 	fits, page bool
-	// listless states that the only object has nothing but such fields, as some services write a page without rows.
+	// listless states that the only object has only such fields and no list. Some services write a page without rows in
+	// this form.
 	listless bool
 	// pages states that there are several objects.
 	pages bool

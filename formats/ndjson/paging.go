@@ -15,8 +15,8 @@ type role byte
 
 const (
 	roleNone     role = iota
-	roleSize          // a number of rows, with a name that other objects have, too
-	rolePosition      // the place of the page, with such a name
+	roleSize          // a number of rows, with a name that also occurs outside pages
+	rolePosition      // the position of the page, with a name that also occurs outside pages
 	roleNumber        // another number
 	roleLink          // another page: its number, its address or a token
 	roleAny           // a name that only pages have

@@ -15,10 +15,10 @@ import (
 // maxDepth is the depth of nested values up to which arrangements are found.
 const maxDepth = 1000
 
-// sniffBytes is the text from which the arrangement of a file is found.
+// sniffBytes is the length of the text from which the arrangement of a file is found.
 const sniffBytes = 64 << 10
 
-// form is what is found out about a file before its objects are read.
+// form is the result of sniff: the properties of a file that are needed to read its objects.
 type form struct {
 	dialect model.Dialect
 	guess   bool // the encoding is only likely
@@ -148,8 +148,8 @@ func arrangementOfObjects(b []byte) model.JSONForm {
 }
 
 // continues reports whether the text of an object, up to its end or to the first error in it, continues after its first
-// line. A line whose end is missing continues only in appearance: the next line then begins with a brace, and at most
-// the one after it is the error.
+// line. A truncated line only seems to continue: the next line then begins with a brace, and the error is in that line
+// or the one after it.
 func continues(text []byte, complete bool) bool {
 	_, after, _ := bytes.Cut(text, newline)
 	after = bytes.TrimLeft(after, " \t\r\n")

@@ -28,11 +28,11 @@ var (
 // tables is the state of a member in such an export.
 type tables struct {
 	open  bool // the array has begun and not ended
-	found int  // tables
+	found int  // number of tables so far
 }
 
-// part passes over what stands around the tables, and over the tables after the first one. ok is false for the first
-// one.
+// part skips the text around the tables, and all tables after the first. n and found are the results of member.head. ok
+// is false if the text is the first table, which the caller reads.
 func (t *tables) part(m *member, b []byte, final bool) (n int, found, ok bool) {
 	if b[0] == '[' || b[0] == ',' || b[0] == ']' {
 		t.open, m.around = b[0] != ']', true

@@ -18,7 +18,7 @@ type parser struct {
 	another bool
 	path    []step
 	nulls   int64 // values of the record made null
-	cost    int64 // bytes that the elements of its lists take, however short they are written
+	cost    int64 // bytes that the elements of its lists take in memory, even if their text is short
 	// bad is called with the text of every value that does not fit. It returns nil if the value becomes null, and a
 	// *syntaxError if the line as a whole is invalid.
 	bad func(b *record.BadRecord, text []byte) error

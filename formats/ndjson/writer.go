@@ -80,7 +80,7 @@ func writable(dt arrow.DataType, deep int) error {
 	return textvalue.Supports(dt)
 }
 
-// names are the names of fields as JSON, each with a colon behind it.
+// names returns the names of fields as JSON, each followed by a colon.
 func names(fields []arrow.Field) ([][]byte, error) {
 	out := make([][]byte, len(fields))
 	seen := map[string]bool{}

@@ -14,12 +14,12 @@ type Counts struct {
 	Rows int64
 	// SkippedRecords were skipped by the policy Skip.
 	SkippedRecords int64
-	// NulledRecords have at least one value that was made null, under Null; NulledValues are those
-	// values. Missing fields of a record that is too short, and fields too many, count as one value
-	// each.
+	// NulledRecords have at least one value that was made null by the policy Null; NulledValues counts those values. The
+	// missing fields of a record that is too short count as one value, as do the extra fields of a record that is too
+	// long.
 	NulledRecords int64
 	NulledValues  int64
-	// RescuedRecords and RescuedValues take their place under Rescue.
+	// RescuedRecords and RescuedValues are counted instead of these two with the policy Rescue.
 	RescuedRecords int64
 	RescuedValues  int64
 	// First are the first few of the bad records, unless the policy is Fail.
@@ -106,7 +106,7 @@ func (b *BadRecord) Failure() *model.Failure {
 // shownBytes is how much of a text an error shows.
 const shownBytes = 64
 
-// Shorten keeps error messages to one line.
+// Shorten returns the beginning of a text, so that an error message fits one line.
 func Shorten(b []byte) string {
 	if len(b) <= shownBytes {
 		return string(b)

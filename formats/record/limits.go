@@ -5,21 +5,21 @@ import "fmt"
 // Limits bound a reader's memory and the files that it accepts. Zero values mean the default. A file that
 // exceeds a limit is refused with an error that names the limit, without taking more memory.
 type Limits struct {
-	// BatchRows is the most rows of a batch. Default 65,536. Smaller batches cost more time per row.
+	// BatchRows is the largest number of rows of a batch. Default 65,536. Smaller batches cost more time per row.
 	BatchRows int
-	// BatchBytes is about the most bytes of a batch: of the text it is read from, and of the fixed
-	// part of its arrays. Default 16 MiB. A record larger than that is a batch of its own.
+	// BatchBytes is the approximate limit of a batch in bytes: of the text it is read from, and of the fixed part of its
+	// arrays. Default 16 MiB. A record larger than that is a batch of its own.
 	BatchBytes int64
 	// RecordBytes is the longest record, of CSV and NDJSON in bytes of text, of Arrow IPC (where it
 	// bounds a whole record batch of the file, after decompression) 64 times that. Default 16 MiB.
 	RecordBytes int
-	// Columns is the most columns, of a struct too. Default 16,384.
+	// Columns is the largest number of columns, and of the fields of a struct. Default 16,384.
 	Columns int
 	// Depth is how deep lists, structs and maps may be nested. Default 64.
 	Depth int
 	// ReadBytes is the size of one read. Default 4 MiB. Two of them are held at most.
 	ReadBytes int
-	// DecompressedBytes is the most that a compressed file may become. Default 4 TiB.
+	// DecompressedBytes is the largest size of a file after decompression. Default 4 TiB.
 	DecompressedBytes int64
 	// DecompressionRatio is how many times its own size a compressed file may become, once it has
 	// passed 256 MiB. Default 10,000; text with a higher ratio is probably malicious.

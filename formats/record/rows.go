@@ -51,8 +51,8 @@ func without(a arrow.Array, rows []int, mem memory.Allocator) (arrow.Array, erro
 	return array.Concatenate(parts, mem)
 }
 
-// RowsOf is the most rows of a batch with a schema. It keeps the fixed part of the arrays (numbers, offsets)
-// within the limit on bytes, even if the text of a row is very short.
+// RowsOf returns the largest number of rows of a batch with a schema. It keeps the fixed part of the arrays (numbers,
+// offsets) within the limit on bytes, even if the text of a row is very short.
 func (l Limits) RowsOf(sc *arrow.Schema) int {
 	width := int64(0)
 	for _, f := range sc.Fields() {

@@ -98,7 +98,7 @@ func Equal(a, b arrow.RecordBatch) bool {
 	return true
 }
 
-// equal compares floats by their text: arrow-go takes NaN for unequal, or near for equal.
+// equal compares floats by their text, because arrow-go either treats NaN as unequal or accepts small differences.
 func equal(a, b arrow.Array) bool {
 	switch a.DataType().ID() {
 	case arrow.FLOAT16, arrow.FLOAT32, arrow.FLOAT64:

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/vfs"
 )
 
-// batchRows is the most rows of a record batch in a file. A reader holds one in memory for each thread.
+// batchRows is the largest number of rows of a record batch in a file. A reader holds one in memory for each thread.
 const batchRows = 64 << 10
 
 // Batches writes record batches of one schema to Arrow files: one, or several if a dictionary changes. It belongs to

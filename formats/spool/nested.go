@@ -36,7 +36,7 @@ func plainField(f arrow.Field) arrow.Field {
 	return f
 }
 
-// plainBatch makes a batch of the schema that plainSchema returned. It is the caller's.
+// plainBatch makes a batch of the schema that plainSchema returned. The caller owns it.
 func plainBatch(batch arrow.RecordBatch, to *arrow.Schema) (arrow.RecordBatch, error) {
 	columns := make([]arrow.Array, batch.NumCols())
 	for i := range columns {
@@ -51,7 +51,7 @@ func plainBatch(batch arrow.RecordBatch, to *arrow.Schema) (arrow.RecordBatch, e
 	return array.NewRecordBatch(to, columns, batch.NumRows()), nil
 }
 
-// plainData replaces the dictionaries in an array, so that it has a type. The result is the caller's.
+// plainData replaces the dictionaries in an array, so that it has the type to. The caller owns the result.
 func plainData(data arrow.ArrayData, to arrow.DataType) (arrow.ArrayData, error) {
 	if arrow.TypeEqual(data.DataType(), to) {
 		data.Retain()
@@ -80,7 +80,7 @@ func plainData(data arrow.ArrayData, to arrow.DataType) (arrow.ArrayData, error)
 	return array.NewData(to, data.Len(), data.Buffers(), children, data.NullN(), data.Offset()), nil
 }
 
-// childType is the type of the array below one of a nested type.
+// childType returns the type of child i of a nested type.
 func childType(dt arrow.DataType, i int) arrow.DataType {
 	switch t := dt.(type) {
 	case *arrow.StructType:

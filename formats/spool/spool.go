@@ -92,7 +92,7 @@ func (d *Dir) arrowFile() (io.WriteCloser, error) { return d.create(".arrow") }
 // onlyWriter hides ReadFrom, which would copy in small pieces.
 type onlyWriter struct{ io.Writer }
 
-// reader ends with its context, between two reads.
+// reader fails once its context has ended. It checks the context before each read.
 type reader struct {
 	ctx context.Context
 	r   io.Reader
@@ -105,7 +105,7 @@ func (r reader) Read(p []byte) (int, error) {
 	return r.r.Read(p)
 }
 
-// kind is what a stream holds, and how a file with its bytes is called.
+// kind is the format of a stream, and the ending of a file with its bytes.
 type kind struct {
 	format model.Format
 	ending string
@@ -113,7 +113,7 @@ type kind struct {
 
 var arrowStream = kind{model.FormatArrow, ""}
 
-// headBytes is how much of a stream detect looks at.
+// headBytes is the number of bytes of a stream that detect examines.
 const headBytes = 512
 
 // magics are first bytes of formats and codecs. Compressed text needs its format to be stated.

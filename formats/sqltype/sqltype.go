@@ -171,7 +171,7 @@ func notNull(f arrow.Field) string {
 	return " not null"
 }
 
-// QuoteName writes a name as Parse reads it, in backticks where it must be.
+// QuoteName writes a name as Parse reads it, in backticks if necessary.
 func QuoteName(s string) string {
 	plain := s != "" && !isDigit(rune(s[0])) && strings.IndexFunc(s, func(r rune) bool { return !inWord(r) }) < 0
 	if plain && !reserved[strings.ToLower(s)] {

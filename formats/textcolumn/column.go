@@ -24,7 +24,7 @@ type Column struct {
 
 	convert func(c *Column, to *vector.Vector, f *Fields, field int) int
 	texts   *texts
-	first   bool // a text of Nulls can also be a value
+	first   bool // a text of Nulls can also be a value, so it is compared before parsing
 }
 
 // New returns the converter for an Arrow type and the leaf that stores it, or nil if there is none: then the caller
@@ -155,8 +155,8 @@ func int64s(parse func(text []byte) (int64, error)) func(f *Fields, x Field) (ui
 	}
 }
 
-// padded reports whether a number in Text begins with a zero that it does not need. The text 0 is mostly followed by a
-// delimiter; if it is not, the result is true, which only costs time.
+// padded reports whether a number in Text begins with an unnecessary zero. It examines two bytes. The text 0 is mostly
+// followed by a delimiter; if it is not, the result is true, which only selects the slower parser.
 func (f *Fields) padded(x Field) bool {
 	at := int(x.At)
 	return at+1 >= len(f.Text) || binary.LittleEndian.Uint16(f.Text[at:])&0xf0ff == 0x3030

@@ -29,8 +29,8 @@ type Batches struct {
 	fill   func(rows int, size int64) (n int, bytes int64, err error)
 	file   string
 	mem    memory.Allocator
-	rows   int   // of a batch, at most
-	size   int64 // of the text of a batch
+	rows   int   // largest number of rows of a batch
+	size   int64 // largest size of the text of a batch, in bytes
 	slow   int   // how many records are read one by one next
 	batch  arrow.RecordBatch
 	err    error

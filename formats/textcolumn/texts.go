@@ -165,7 +165,8 @@ func (t *texts) add(i, h uint64, text []byte) uint32 {
 	return code
 }
 
-// hash needs no quality beyond its lowest bits: equal texts are recognized by their bytes.
+// hash returns the hash of a text. Only its lowest bits must be well distributed, because texts are also compared by
+// their bytes.
 func (t *texts) hash(b []byte) uint64 {
 	n := len(b)
 	var first, last uint64

@@ -105,7 +105,7 @@ func detect(head []byte) (Compression, error) {
 	return None, nil
 }
 
-// isBzip2 looks for the magic of a first block, or of the end, too: "BZh1" alone could be text.
+// isBzip2 also requires the magic of the first block or of the end, because "BZh1" alone could be text.
 func isBzip2(head []byte) bool {
 	return len(head) >= 10 && string(head[:3]) == "BZh" && head[3] >= '1' && head[3] <= '9' &&
 		(string(head[4:10]) == "\x31\x41\x59\x26\x53\x59" || string(head[4:10]) == "\x17\x72\x45\x38\x50\x90")

@@ -228,13 +228,13 @@ func (s *Records) Load() (bool, error) {
 	return true, s.more()
 }
 
-// Pass passes over n bytes of Block, which are whole records with a number of line ends.
+// Pass skips n bytes of Block, which are whole records with the given number of line ends.
 func (s *Records) Pass(n, lines int) {
 	s.w.Skip(n)
 	s.lines += int64(lines)
 }
 
-// skipLong passes over a record that is longer than the window, and keeps its beginning.
+// skipLong skips a record that is longer than the window, and keeps its beginning.
 func (s *Records) skipLong() error {
 	find := FindLine
 	if s.form.Long != nil {

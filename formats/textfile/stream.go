@@ -28,7 +28,7 @@ type Stream struct {
 	codec Compression
 
 	total int64 // decompressed so far
-	most  int64 // and at most
+	most  int64 // limit of total
 }
 
 // Open opens a range of a file for reading. A compressed file has only one range, the whole.
@@ -78,7 +78,7 @@ func saturated(a, b int64) int64 {
 	return a * b
 }
 
-// Read is io.Reader's. The error is io.EOF at the end of the file, a *inputerr.ReadError, or says what is
+// Read implements io.Reader. The error is io.EOF at the end of the file, a *inputerr.ReadError, or describes what is
 // wrong with the compressed data.
 func (s *Stream) Read(p []byte) (int, error) {
 	n, err := s.in.Read(p)

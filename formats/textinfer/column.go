@@ -1,8 +1,8 @@
 // Package textinfer finds the types of columns from a sample of their texts.
 //
-// A column has a type only if every value of the sample prints back as it was; else it is text, which
-// loses nothing. What was seen is a set, so that neither the order of the values nor how the sample was
-// divided changes the outcome.
+// A column has a type only if every value of the sample prints back unchanged; otherwise it is text, which loses
+// nothing. The forms of the values are collected as a set, so that the result depends neither on the order of the
+// values nor on how the sample was divided.
 package textinfer
 
 import (
@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/textvalue"
 )
 
-// seen is a set of what values of a column were: the forms of textvalue, and beyond them:
+// seen is the set of forms that the values of a column have: the forms of textvalue, and the following ones.
 type seen uint32
 
 const (
@@ -23,7 +23,7 @@ const (
 	sawString  // a JSON string that is no date or timestamp
 	sawRaw     // a JSON number that no type holds
 	sawBool    // a JSON boolean
-	sawTooFar  // a timestamp that nanoseconds do not reach
+	sawTooFar  // a timestamp outside the range of nanoseconds in 64 bits
 	sawJSONBig // a JSON number beyond 64 bits, of at most 38 digits
 )
 
@@ -33,7 +33,7 @@ const anyBoolean = seen(1<<textvalue.FormBool | 1<<textvalue.FormBoolName | 1<<t
 
 func form(f textvalue.Form) seen { return 1 << f }
 
-// Column is what was seen of a column. The zero value has seen nothing.
+// Column collects the forms of the values of a column. The zero value is a column without values.
 type Column struct {
 	seen   seen
 	fields fields  // of objects
@@ -43,15 +43,15 @@ type Column struct {
 	digits  digits
 }
 
-// fields are those of objects, in the order in which they came.
+// fields are the fields of objects, in the order of their first occurrence.
 type fields struct {
 	names  []string
 	byName map[string]*Column
-	// values is what all have in common, once there are too many to be fields of a struct.
+	// values merges the values of all fields, once there are too many fields for a struct.
 	values *Column
 }
 
-// mapFrom is how many different names objects must have to be maps: names are data then.
+// mapFrom is the number of different field names above which objects are maps, because the names are then data.
 const mapFrom = 200
 
 func (c *Column) add(k textvalue.Form, b []byte, f *textvalue.Formats) {
@@ -158,7 +158,7 @@ func (f *fields) get(name string, limit int) *Column {
 	return c
 }
 
-// Merge adds what another column has seen, which may be part of this one afterwards.
+// Merge adds the values of another column. The two may share memory afterwards.
 func (c *Column) Merge(o *Column) {
 	c.seen |= o.seen
 	if o.example != "" {
@@ -191,10 +191,10 @@ func (c *Column) collapse() *Column {
 	return c.fields.values
 }
 
-// noValue is the note on a column of which nothing was seen.
+// noValue is the note on a column without a value in the sample.
 const noValue = "no value in the sample"
 
-// Type is the type of the column, and why it is text if it is for want of a better one.
+// Type returns the type of the column. If the column is text because no other type fits, the note has the reason.
 func (c *Column) Type() (dt arrow.DataType, note string) {
 	const (
 		whole = seen(1<<textvalue.FormInt | 1<<textvalue.FormLong)
@@ -280,7 +280,7 @@ func (c *Column) zoned() bool {
 	return c.seen&form(textvalue.FormZone) != 0 && c.seen&^(stamps|sawTooFar) == 0
 }
 
-// kinds are what a reader of notes is told of the set.
+// kinds are the groups of forms that notes distinguish, with their names.
 var kinds = []struct {
 	seen seen
 	name string
@@ -295,7 +295,7 @@ var kinds = []struct {
 	{sawObject, "objects"}, {sawList, "lists"}, {sawString, "strings"},
 }
 
-// why says why a column of something is text. A column of nothing but texts needs no reason.
+// why returns the reason why a column is text. It is empty for a column that has only plain texts.
 func (c *Column) why() string {
 	var names []string
 	for _, k := range kinds {

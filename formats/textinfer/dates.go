@@ -33,8 +33,8 @@ func (f *dateForm) version() bool { return strings.HasPrefix(f.pattern.String(),
 // yearFirst reports whether the form begins with a year of two digits.
 func (f *dateForm) yearFirst() bool { return strings.HasPrefix(f.pattern.String(), "RR") }
 
-// dateForms are the forms that are recognized. Of several that fit all values of a column the first one is taken. With
-// points or hyphens and a year of two digits, day and month have two digits: 17.4.1 is a version, and 1-2-24 a code.
+// dateForms are the forms that are recognized. If several fit all values of a column, the first is used. With points or
+// hyphens and a year of two digits, day and month have two digits: 17.4.1 is a version, and 1-2-24 a code.
 var dateForms = func() []dateForm {
 	out := make([]dateForm, 0, maxDateForms)
 	for _, f := range []struct {
@@ -76,7 +76,7 @@ const isoForm = 0
 // webForm is the place in dateForms of the form that logs of web servers have, the only one with a time zone.
 const webForm = maxDateForms - 1
 
-// dates are those that are not in ISO 8601.
+// dates collects the dates of a column that are not in ISO 8601.
 type dates struct {
 	seen    bool
 	fits    uint32              // the forms that fit all values, by their place in dateForms
@@ -157,7 +157,7 @@ func (d *dates) likely(lastYear int64) (found []dateForm) {
 	return found
 }
 
-// date decides the pattern.
+// date selects the pattern of the column's dates or timestamps. If the column stays text, the note has the reason.
 func (t *Texts) date(name string, h Hints) (date, timestamp, note string) {
 	found, short := t.dates.likely(h.LastYear), t.dates.short(math.MaxInt64)
 	switch i, known := placeOfPattern[h.Pattern]; {
@@ -192,8 +192,8 @@ func (t *Texts) date(name string, h Hints) (date, timestamp, note string) {
 	return found[0].pattern.String(), "", ""
 }
 
-// yearsAhead is how far after the last year dates of expiry and plans reach. A later year of two digits can as well be
-// one of the century before: 15/03/55 is a date of birth.
+// yearsAhead is the number of years after the last year that are plausible for expiry dates and plans. A later year of
+// two digits can as well belong to the century before: 15/03/55 is a date of birth.
 const yearsAhead = 10
 
 // short returns the forms with years of two digits that fit all values and are plausible. A value after the last year

@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/textvalue"
 )
 
-// digits are the most digits that the numbers of a column have before and after the point.
+// digits has the largest numbers of digits that the numbers of a column have before and after the point.
 type digits struct {
 	whole, fraction int
 	others          bool // a number has an exponent, or is NaN or infinite

@@ -12,11 +12,11 @@ import (
 // so far, and can find out whether that job would read an earlier file in another way.
 type evidence struct {
 	columns map[string][]model.KnownForm // those with a certain basis
-	decimal string                       // the last value of the option
-	all     habits
-	zones   map[string]habits // of forms that list their zones
-	others  habits            // of the remaining ones
-	varies  bool              // a column has two forms
+	decimal string                       // the last value of --decimal
+	all     habits                       // of all forms
+	zones   map[string]habits            // of forms that list their zones
+	others  habits                       // of the remaining ones
+	varies  bool                         // a column has two forms
 }
 
 func newEvidence(forms *model.Forms) *evidence {

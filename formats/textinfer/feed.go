@@ -9,7 +9,8 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// Feed is what a job knows about its files besides their text. The zero value is that of files without a dataset.
+// Feed is the information that a job has about its files apart from their text. The zero value is for files without a
+// dataset.
 type Feed struct {
 	// Known are the forms of the files that earlier jobs have read.
 	Known model.Forms
@@ -100,7 +101,7 @@ func (f *Feed) Expect(column string, t *Texts) {
 // maxZones limits the zones of a form, because each day of a feed can be a directory of its own.
 const maxZones = 16
 
-// withForm returns forms with one that the files of one zone have.
+// withForm adds a form that the files of one zone have. If forms has it already, only the zone is added.
 func withForm(forms []model.KnownForm, add model.KnownForm) []model.KnownForm {
 	i := slices.IndexFunc(forms,
 		func(k model.KnownForm) bool { return k.Spelling == add.Spelling && k.Basis == add.Basis })

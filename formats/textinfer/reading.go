@@ -306,8 +306,8 @@ func (r *Reading) record(q question, a answer) {
 		model.KnownForm{Spelling: a.Spelling, Basis: a.basis, Zones: []string{q.zone}, Since: r.feed.Now})
 }
 
-// complete adds to the form of a column that is not text what its sample does not need: the spellings for values after
-// the sample, and for those that are mixed with text. chosen are the spellings of the values in the sample.
+// complete adds spellings that the sample does not need to the form of a column that is not text. They are for values
+// after the sample, and for values that are mixed with text. chosen are the spellings of the values in the sample.
 func (r *Reading) complete(to *model.ColumnForm, f *File, t *Texts, q question, chosen model.Spelling) {
 	if f.Whole && !t.isString() {
 		return

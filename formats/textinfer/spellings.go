@@ -187,7 +187,7 @@ func rivals(s model.Spelling) []model.Spelling {
 // twoDigits matches the parts of a pattern that a number of two digits can be.
 var twoDigits = regexp.MustCompile(`\b(dd?|MM?|RR)\b`)
 
-// habits are a set of what spellings show about other columns: a decimal sign, or the order of day and month.
+// habits is a set of conventions that one column suggests for others: a decimal sign, or the order of day and month.
 type habits byte
 
 const (

@@ -14,10 +14,10 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// Table is what was seen of the columns of a dataset, in the order in which they came.
+// Table collects the columns of a dataset, in the order of their first occurrence.
 type Table struct {
 	columns fields
-	// Limit is the most columns; 0 is none.
+	// Limit is the largest number of columns; 0 is no limit.
 	Limit int
 }
 
@@ -41,7 +41,7 @@ func (t *Table) Merge(o *Table) error {
 	return nil
 }
 
-// Note says why a column is text, or what its type does not keep.
+// Note states why a column is text, or what its type does not keep.
 type Note struct {
 	Column string
 	Text   string
@@ -83,7 +83,7 @@ type Result struct {
 	Files   int
 	Records int64
 	Bytes   int64
-	// Whole says that the sample is all there is, so that every value fits.
+	// Whole states that the sample has all records, so that every value fits.
 	Whole bool
 	Notes []Note
 	// BlankFields are the fields of objects of which the sample has no value, with their paths, such as items.price. The
@@ -147,7 +147,7 @@ func Spellings(sc *arrow.Schema) (notes []string) {
 	return notes
 }
 
-// Result makes a schema of what was seen. Every column may be null.
+// Result returns the schema of the sample. Every column is nullable.
 func (t *Table) Result() Result {
 	var r Result
 	out := make([]arrow.Field, len(t.columns.names))
@@ -177,9 +177,9 @@ func zoneAdvice(column string) string {
 
 // Limits bound a sample. Zero values mean the default.
 type Limits struct {
-	// Files is the most files that are read, evenly spread over all. Default: all.
+	// Files is the largest number of files that are read, evenly spread over all. Default: all.
 	Files int
-	// Records and Bytes (decompressed) are the most from the beginning of each file. By default the files share
+	// Records and Bytes (decompressed) limit what is read from the beginning of each file. By default the files share
 	// SampleBytes.
 	Records int64
 	Bytes   int64

@@ -17,8 +17,8 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// Texts is what was seen of a column of one CSV file, whose values can be written in several ways: with a decimal
-// comma, with another order of day and month, with a word for null. The zero value has seen nothing.
+// Texts collects the values of a column of one CSV file. They can be written in several ways: with a decimal comma,
+// with another order of day and month, with a word for null. The zero value is a column without values.
 type Texts struct {
 	Column // of the values in the standard form
 
@@ -39,7 +39,7 @@ type Texts struct {
 	numISO int
 }
 
-// numbers are those that are not in the standard form, as with a decimal comma.
+// numbers collects the numbers of a column that are not in the standard form, as with a decimal comma.
 type numbers struct {
 	seen bool
 	// point and comma are the forms of the values with a point or a comma for the decimal sign. A value that is no number
@@ -58,10 +58,10 @@ type numbers struct {
 	example   string
 }
 
-// maxTexts is the number of plain texts in a column after which other texts are no longer looked at for another form.
+// maxTexts is the number of plain texts in a column after which further texts are no longer checked for another form.
 const maxTexts = 1000
 
-// maxOddText is the longest text that is looked at for another form than the standard one.
+// maxOddText is the length of the longest text that is checked for a form other than the standard one.
 const maxOddText = 40
 
 // Add adds a value that is not null. f may be nil.
@@ -99,7 +99,7 @@ func (t *Texts) Add(b []byte, f *textvalue.Formats) {
 	t.add(k, b, f)
 }
 
-// float looks at a number in the standard form with a point or an exponent.
+// float records a number in the standard form with a point or an exponent.
 func (t *Texts) float(b []byte) {
 	b = bytes.TrimSpace(b)
 	t.versions.add(b)
@@ -270,7 +270,7 @@ func (n *numbers) decimal() byte {
 // one.
 type versions struct {
 	majors map[string]byte // 1: with one digit after the point; 2: with two, the last of which is 0
-	prices bool            // a fraction is nothing that a version has
+	prices bool            // a number has a form that versions do not have
 }
 
 // maxMajors bounds the different whole parts that are kept. A column with more is one of numbers.
@@ -321,7 +321,7 @@ type Hints struct {
 	Open bool
 	// Typed states that the column has another type than text, so that words for null are no text.
 	Typed bool
-	// LastYear is the last one that dates have whose years have two digits; 0 is 2068, the last one possible.
+	// LastYear is the latest plausible year of a date whose year has two digits; 0 is 2068, the latest possible one.
 	LastYear int64
 }
 
@@ -428,7 +428,7 @@ func (t *Texts) kinds() (n int) {
 	return n
 }
 
-// asText makes a column of text of everything that was seen.
+// asText makes the column text. Its values in other forms become candidates for the example.
 func (t *Texts) asText() {
 	for _, example := range []string{t.numbers.example, t.dates.example, t.bools.example} {
 		if example != "" {
@@ -475,7 +475,7 @@ func (t *Texts) number(name string, h Hints) (decimal, note string) {
 	return string(sign), ""
 }
 
-// shellWord quotes a text for a command line where it must be.
+// shellWord quotes a text for a command line if necessary.
 func shellWord(s string) string {
 	if s != "" && !strings.ContainsFunc(s, func(r rune) bool {
 		return r != '_' && r != '-' && r != '.' && r != '/' && (r < '0' || r > '9') && (r < 'a' || r > 'z') &&

@@ -23,8 +23,8 @@ import (
 // Misfit, nothing was appended. The text is not retained.
 type Appender func(text []byte) error
 
-// NewAppender returns the appender of a builder. f may be nil. The error says that the builder's type
-// has no text, or that it is not one that ReadsAs gives.
+// NewAppender returns the appender of a builder. f may be nil. The error states that the builder's type has no text, or
+// that ReadsAs does not return such a type.
 func NewAppender(b array.Builder, f *Formats) (Appender, error) {
 	if f == nil {
 		f = &Formats{}

@@ -111,8 +111,8 @@ func ClassifyNumber(b []byte) Form {
 	return FormInt
 }
 
-// classifyFraction looks at a number with a point or an exponent behind its leading digits. It is a
-// double if that has, printed with as many digits, the same digits, or if it has at most maxRounded.
+// classifyFraction classifies a number with a point or an exponent after its leading digits. The number is FormFloat if
+// its double prints the same digits, and otherwise FormRounded if it has at most maxRounded digits.
 func classifyFraction(b, digits []byte) Form {
 	if isShort(digits) {
 		return FormFloat
@@ -145,7 +145,7 @@ func classifyFraction(b, digits []byte) Form {
 	return FormFloat
 }
 
-// maxRounded is the most digits of a number that can be a measurement or a mean: PostgreSQL prints means with up to 20.
+// maxRounded is the largest number of digits of a measurement or a mean: PostgreSQL prints means with up to 20.
 const maxRounded = 20
 
 // isShort reports whether a number has at most 15 digits, of which a double keeps all, and a point before the last.

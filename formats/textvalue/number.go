@@ -102,7 +102,7 @@ const (
 	maxNumber = 512
 )
 
-// number is a decimal number as it is written: 0.digits * 10^point.
+// written is a decimal number as it is written: 0.digits * 10^point.
 type written struct {
 	negative bool
 	digits   []byte // without zeros at both ends

@@ -37,7 +37,7 @@ const (
 
 type elem struct {
 	part part
-	// digits that are printed, and the least and the most that are read.
+	// width is the number of digits that are printed. At least lo and at most hi digits are read.
 	width, lo, hi int
 	text          string // of a literal; of a zone, its form when printed ("", ":" between, "Z" for UTC)
 	group         []elem

@@ -116,7 +116,7 @@ func (c *cursor) name(names []string, short bool) int {
 	return 0
 }
 
-// append prints a moment in UTC. A zone is printed only of what is zoned.
+// append prints a moment in UTC. The zone is printed only if the moment has one.
 func (p *Pattern) append(dst []byte, m *moment) []byte { return appendElems(dst, p.elems, m) }
 
 func appendElems(dst []byte, list []elem, m *moment) []byte {

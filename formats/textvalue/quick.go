@@ -60,7 +60,7 @@ func newQuickStamps(perSecond int64, zoned bool) *quickStamps {
 // colon.
 const clockZeros = 0x30303a30303a3030
 
-// maxQuickDays is the most days from 1970 whose nanoseconds fit into 64 bits.
+// maxQuickDays limits the days from 1970, so that their nanoseconds fit into 64 bits.
 const maxQuickDays = 106_000
 
 // parse returns false for every text that is not of the form, or whose value the type cannot hold: the caller then uses
