@@ -243,14 +243,16 @@ func (p *Publication) failed(now time.Time, e Failed) (Action, error) {
 	if e.Step != p.underway {
 		return Action{}, fmt.Errorf("publish step %q failed, but %q is under way", e.Step, p.underway)
 	}
-	p.underway, p.retryAt = "", time.Time{}
+	p.underway = ""
+	p.retryAt = time.Time{}
 	p.tries++
 	if p.Stopping && e.Step != Undo && e.Step != Cleanup {
 		p.tries = 0
 		return p.next(now), nil // the publication was stopped while the step ran, so another step is next
 	}
 	if e.Lost && e.Step == Rename && p.Rewrites < maxAgain {
-		p.again, p.tries = true, 0
+		p.again = true
+		p.tries = 0
 		return p.next(now), nil
 	}
 	switch e.Step {
@@ -285,7 +287,8 @@ func (p *Publication) skip(s Step, now time.Time) Action {
 	if s == Undo {
 		return Action{Verdict: Stuck, Step: Undo}
 	}
-	p.Reached, p.retryAt = Cleanup, time.Time{}
+	p.Reached = Cleanup
+	p.retryAt = time.Time{}
 	return p.next(now)
 }
 

@@ -32,7 +32,8 @@ func TestScripts(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					now, e = now.Add(pause), Tick{}
+					now = now.Add(pause)
+					e = Tick{}
 				case "done":
 					e = Done{Step: Step(w[1]), Committed: len(w) > 2}
 				case "failed":

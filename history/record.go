@@ -132,7 +132,8 @@ func (r *Record) Summary() Summary {
 		s.RowsIn, s.RowsOut = c.RowsIn, c.RowsOut
 		s.BytesIn, s.BytesOut = c.BytesIn, c.BytesOut
 		s.FilesOut = c.FilesOut
-		s.Retries, s.Spills = c.Retries, c.Spills
+		s.Retries = c.Retries
+		s.Spills = c.Spills
 		return s
 	}
 	for i := range r.Stages {

@@ -63,7 +63,8 @@ func TestCrashAtEveryAction(t *testing.T) {
 			}
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				dir, committed := memoryDir(t), false
+				dir := memoryDir(t)
+				committed := false
 				for failAt := int64(0); ; failAt++ {
 					got, fired := crashAt(t, dir, c, inside, failAt)
 					if got != c.before && got != c.after {

@@ -75,7 +75,8 @@ func unpack(t *testing.T, files map[string]string) (w *world) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.Manifests, w.args.Old = w.args.Manifests, r.Remove
+		r.Manifests = w.args.Manifests
+		w.args.Old = r.Remove
 		if b, err = json.Marshal(r); err == nil {
 			err = os.WriteFile(rec, b, 0o666)
 		}

@@ -77,7 +77,8 @@ type layout struct {
 func layoutOf(fsys vfs.FS, conf model.JobConf) layout {
 	l := layout{fs: fsys, job: conf.Job, out: conf.Out, side: filepath.Dir(conf.StagingDir)}
 	if filepath.Base(l.side) == controlDir {
-		l.side, l.earlier = filepath.Dir(l.side), true
+		l.side = filepath.Dir(l.side)
+		l.earlier = true
 	}
 	return l
 }

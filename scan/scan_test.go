@@ -17,7 +17,8 @@ import (
 
 // TestRowsKeepTheOrderOfTheFiles reads text files whose columns differ, in several ranges.
 func TestRowsKeepTheOrderOfTheFiles(t *testing.T) {
-	dir, id := t.TempDir(), 0
+	dir := t.TempDir()
+	id := 0
 	for day := range 3 {
 		var b strings.Builder
 		for range 50_000 {

@@ -281,7 +281,8 @@ func TestManyFilesHideLatency(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			start, n := time.Now(), 0
+			start := time.Now()
+			n := 0
 			for f := range b.Files(t.Context(), infos, c.window, 64<<10) {
 				got := make([]byte, f.Size())
 				if _, err := f.ReadAt(got, 0); err != nil || !bytes.HasPrefix(got, []byte(keys[n])) {

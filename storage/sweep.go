@@ -106,7 +106,8 @@ func (b *Bucket) deleteMany(ctx context.Context, w WritableBackend, keys []strin
 			switch {
 			case err == nil || IsKind(err, NotFound):
 			case asError(err).Kind.retryable():
-				again, last = append(again, key), err
+				again = append(again, key)
+				last = err
 			default:
 				final = append(final, b.complain(OpDeleteMany, key, err))
 			}

@@ -122,7 +122,8 @@ func (d *dataset) readFooter(fsys vfs.FS, file int) (groups []parquet.RowGroup, 
 
 // addUnits divides a file into units.
 func (d *dataset) addUnits(file int, groups []parquet.RowGroup) {
-	u, bytes := unit{file: file}, int64(0)
+	u := unit{file: file}
+	bytes := int64(0)
 	for i, rg := range groups {
 		d.rows += rg.Rows
 		bytes += rg.Bytes

@@ -39,7 +39,8 @@ func (d *dataset) kindOf(f *parquet.File, file int) int {
 			continue
 		}
 		if file < k.first {
-			k.Schema, k.first = f.Schema(), file
+			k.Schema = f.Schema()
+			k.first = file
 		}
 		for leaf := range empty {
 			k.Empty[leaf] = k.Empty[leaf] && empty[leaf]

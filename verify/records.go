@@ -118,7 +118,8 @@ const rangeBytes = 32 << 20
 
 // openRecords divides text or Arrow files into units.
 func (d *dataset) openRecords(ctx context.Context, fsys vfs.FS, r *recordfile.Input) error {
-	d.records, d.schema = r, r.Lane.Parquet
+	d.records = r
+	d.schema = r.Lane.Parquet
 	for i, f := range d.files {
 		cuts, err := format.Splits(ctx, r.Format, recordfile.Source(fsys, f.Path, f.Size), rangeBytes,
 			r.OptionsOf(r.DialectOf[f.Path]))
@@ -134,7 +135,8 @@ func (d *dataset) openRecords(ctx context.Context, fsys vfs.FS, r *recordfile.In
 
 // readRecords hashes the rows of a range.
 func (r *reader) readRecords(ctx context.Context, u unit) (err error) {
-	found, rec := r.data.files[u.file], r.data.records
+	found := r.data.files[u.file]
+	rec := r.data.records
 	f, err := recordfile.Open(r.fsys, found.Path, rec.Format)
 	if err != nil {
 		return err

@@ -46,7 +46,8 @@ func writeRows(t *testing.T, path string, columns string, rows []row) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ty, opt := arrowparquet.Types, arrowparquet.Repetitions.Optional
+	ty := arrowparquet.Types
+	opt := arrowparquet.Repetitions.Optional
 	leaf := func(name string, l schema.LogicalType, p arrowparquet.Type) schema.Node {
 		return schema.Must(schema.NewPrimitiveNodeLogical(name, opt, l, p, 0, -1))
 	}
@@ -170,7 +171,8 @@ func writeHive(t *testing.T, dir string, rows []row) {
 
 func compare(t *testing.T, a, b string) (*Result, error) {
 	t.Helper()
-	last, calls := int64(0), 0
+	last := int64(0)
+	calls := 0
 	r, err := Compare(context.Background(), vfs.OS, a, b, Options{Threads: 3, Progress: func(done, total int64) {
 		if done < last || done > total {
 			t.Errorf("progress went from %d to %d of %d", last, done, total)

@@ -61,7 +61,8 @@ func (l *leaf) nulls(v *vector.Vector, from int, cells []uint64) {
 	if len(v.Def) == 0 {
 		return
 	}
-	maxDef, seed := uint8(v.Leaf.MaxDefinitionLevel()), l.seed
+	maxDef := uint8(v.Leaf.MaxDefinitionLevel())
+	seed := l.seed
 	def := v.Def[from : from+len(cells)]
 	if vector.CountPresent(def, maxDef) == len(def) {
 		return

@@ -155,7 +155,8 @@ func TestLongListsEqualTheirDefinition(t *testing.T) {
 
 // dumbNested is the column hash by definition: level entries in order, a new row at repetition level 0.
 func dumbNested(name string, l *spark.Leaf, v *vector.Vector) uint64 {
-	total, cell := uint64(0), []uint64{0}
+	total := uint64(0)
+	cell := []uint64{0}
 	for i := range v.NumLevels() {
 		def, rep := v.Def[i], uint8(0)
 		if len(v.Rep) > 0 {

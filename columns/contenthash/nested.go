@@ -67,7 +67,8 @@ func (c *chains) gather(vals *vector.Values, n int) *vector.Values {
 		for i, level := range slots {
 			c.slots[i] = vals.Codes[level]
 		}
-		slots, vals = c.slots[:n], &vals.Dict.Values
+		slots = c.slots[:n]
+		vals = &vals.Dict.Values
 	}
 	if vals.Width == 0 {
 		for i, slot := range slots {

@@ -53,7 +53,8 @@ func (d *Decoder) Reset(leaf *schema.Column, codec Codec) {
 	d.leaf = leaf
 	d.codec = codec
 	d.hasDict = false
-	d.width, d.boolean = vector.Width(leaf), leaf.PhysicalType() == parquet.Types.Boolean
+	d.width = vector.Width(leaf)
+	d.boolean = leaf.PhysicalType() == parquet.Types.Boolean
 	d.maxDef, d.maxRep = uint8(leaf.MaxDefinitionLevel()), uint8(leaf.MaxRepetitionLevel())
 	d.parts.left = 0
 }
@@ -177,7 +178,8 @@ func (d *Decoder) open(h *Header, stored []byte, v *vector.Vector) (open, error)
 		return p, err
 	}
 	// PLAIN values that already have their final form are decompressed into the vector directly.
-	body, arena := &d.body, false
+	body := &d.body
+	arena := false
 	if h.Encoding == parquet.Encodings.Plain && !d.boolean && (d.width == 0 || d.maxDef == 0) {
 		d.uncode(v)
 		body, arena = &v.Values.Data, true
@@ -191,7 +193,8 @@ func (d *Decoder) open(h *Header, stored []byte, v *vector.Vector) (open, error)
 		if err == nil {
 			err = d.decompressV2(body, h, stored)
 		}
-		p.values, p.place = (*body)[start:], start
+		p.values = (*body)[start:]
+		p.place = start
 	} else if err = d.decompress(body, h, stored); err == nil {
 		p.values, err = d.levelsV1(h, (*body)[start:], rep, def)
 		p.place = len(*body) - len(p.values)
@@ -381,7 +384,8 @@ func (d *Decoder) uncode(v *vector.Vector) {
 
 // appendEntries appends the dictionary entries of codes.
 func (d *Decoder) appendEntries(v *vector.Vector, codes []uint32) error {
-	vals, entries := &v.Values, &d.dict.Values
+	vals := &v.Values
+	entries := &d.dict.Values
 	if len(vals.Data)+len(entries.Data)+len(codes)*d.width > maxVectorBytes {
 		return errTooLarge
 	}

@@ -147,7 +147,8 @@ func encode(v *vector.Vector, e parquet.Encoding, version int, codec Codec, dict
 		panic(err)
 	}
 	body := append(append(append([]byte{}, cut(rep)...), cut(def)...), stored...)
-	h.Uncompressed, h.Compressed = h.RepBytes+h.DefBytes+len(values), len(body)
+	h.Uncompressed = h.RepBytes + h.DefBytes + len(values)
+	h.Compressed = len(body)
 	return h, body
 }
 

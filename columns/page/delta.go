@@ -24,7 +24,8 @@ func (d *Decoder) delta(p *open, v *vector.Vector) error {
 	}
 	d.packed = slices.Grow(d.packed[:0], p.present*d.width)[:p.present*d.width]
 	out := d.packed
-	at, width := 0, d.width
+	at := 0
+	width := d.width
 	_, err := readDelta(p.values, p.present, func(x int64) {
 		if width == 8 {
 			binary.LittleEndian.PutUint64(out[at:], uint64(x))
@@ -208,7 +209,8 @@ func joinArrays(data *[]byte, suffixes []byte, prefixes, lengths []uint32, width
 }
 
 func readLengths(b []byte, out []uint32) (rest []byte, err error) {
-	i, bad := 0, false
+	i := 0
+	bad := false
 	rest, err = readDelta(b, len(out), func(x int64) {
 		bad = bad || x < 0 || x > MaxBytes
 		out[i] = uint32(x)
@@ -282,7 +284,8 @@ func AppendDelta(dst, vals []byte, width int) []byte {
 			if width == 4 {
 				delta = int64(int32(delta)) // deltas of 32-bit numbers overflow like the numbers
 			}
-			deltas[j], last = delta, x
+			deltas[j] = delta
+			last = x
 			if j == 0 || delta < least {
 				least = delta
 			}

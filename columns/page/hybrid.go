@@ -56,7 +56,8 @@ func appendPacked[T uint8 | uint32](dst []byte, vals []T, width int) []byte {
 	// Each step stores eight bytes, and the next one begins at the first of them that is not complete. So no branch
 	// depends on the number of bits.
 	var acc uint64
-	w, n := uint(width), uint(0) // n is the number of bits in acc, below 8 between steps
+	w := uint(width)
+	n := uint(0) // n is the number of bits in acc, below 8 between steps
 	for ; w <= 14 && len(vals) >= 4; vals = vals[4:] {
 		low, high := uint64(vals[0])|uint64(vals[1])<<(w&63), uint64(vals[2])|uint64(vals[3])<<(w&63)
 		acc |= (low | high<<(2*w&63)) << (n & 7)

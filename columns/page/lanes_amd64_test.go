@@ -19,7 +19,8 @@ func withAndWithoutLanes(t *testing.T, test func(rng *rand.Rand)) {
 func TestExpandFillsSlotsAlsoInPlace(t *testing.T) {
 	withAndWithoutLanes(t, func(rng *rand.Rand) {
 		for range 2000 {
-			width, nulls := []int{1, 4, 8, 12}[rng.IntN(4)], rng.Float64()
+			width := []int{1, 4, 8, 12}[rng.IntN(4)]
+			nulls := rng.Float64()
 			def := make([]uint8, 1+rng.IntN(100))
 			var packed, want []byte
 			for i := range def {

@@ -100,7 +100,8 @@ func TestHybridComesBack(t *testing.T) {
 		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
 		var vals []uint32
 		for range rapid.IntRange(0, 30).Draw(t, "runs") {
-			run, same := 1+rng.IntN(50), rng.IntN(2) == 0
+			run := 1 + rng.IntN(50)
+			same := rng.IntN(2) == 0
 			v := rng.Uint32()
 			for range run {
 				if !same {

@@ -159,7 +159,8 @@ func (d *Decoder) More(v *vector.Vector, n int) error {
 
 // some appends the next n slots.
 func (d *Decoder) some(v *vector.Vector, n int) error {
-	p, vals := &d.parts, &v.Values
+	p := &d.parts
+	vals := &v.Values
 	from := len(vals.Data)
 	vals.Data = append(vals.Data, p.tail...)
 	at := len(vals.Data) - p.begun

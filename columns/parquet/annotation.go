@@ -63,7 +63,8 @@ func (f *File) Simplified() []string { return f.meta.simplified }
 func simplified(sc *schema.Schema, types []annotation) (columns []string) {
 	last := 0 // the last element of the column
 	for i := 0; i < sc.Root().NumFields() && len(types) > 0; i++ {
-		column, found := sc.Root().Field(i), false
+		column := sc.Root().Field(i)
+		found := false
 		for last += numElements(column); len(types) > 0 && types[0].element <= last; types = types[1:] {
 			found = found || types[0].simplified
 		}
@@ -147,7 +148,8 @@ func Annotate(footer []byte, sc *schema.Schema) ([]byte, error) {
 	var visit func(n schema.Node)
 	visit = func(n schema.Node) {
 		t, ok := n.LogicalType().(Newer)
-		types, any = append(types, t), any || ok
+		types = append(types, t)
+		any = any || ok
 		if g, ok := n.(*schema.GroupNode); ok {
 			for i := range g.NumFields() {
 				visit(g.Field(i))
@@ -159,7 +161,8 @@ func Annotate(footer []byte, sc *schema.Schema) ([]byte, error) {
 		return footer, nil
 	}
 	r := &thrift.Reader{B: footer}
-	out, done := make([]byte, 0, len(footer)+len(types)), 0
+	out := make([]byte, 0, len(footer)+len(types))
+	done := 0
 	for id, typ := r.Field(0); typ != thrift.Stop; id, typ = r.Field(id) {
 		if id != footerSchema || typ != thrift.List {
 			r.Skip(typ)
@@ -173,7 +176,8 @@ func Annotate(footer []byte, sc *schema.Schema) ([]byte, error) {
 			}
 			end := r.Pos - 1 // of the element, before its stop byte
 			out = append(append(out, footer[done:end]...), byte(elementLogical-last)<<4|thrift.Struct)
-			out, done = append(out, types[i].value...), end
+			out = append(out, types[i].value...)
+			done = end
 		}
 	}
 	return append(out, footer[done:]...), r.Err

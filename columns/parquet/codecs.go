@@ -21,7 +21,8 @@ var codecEndings = map[string]compress.Compression{
 // uncompressed chunk does not show the codec of its file. A file counts as uncompressed only if all chunks are and its
 // name has no codec.
 func (u CodecUse) Add(f *File, name string) {
-	all, byCodec := int64(0), CodecUse{}
+	all := int64(0)
+	byCodec := CodecUse{}
 	for rg := range f.NumRowGroups() {
 		for _, leaf := range f.RowGroup(rg).Leaves {
 			all += leaf.Uncompressed

@@ -66,7 +66,8 @@ func nearestColumns(root *schema.GroupNode, name string) []string {
 			continue
 		}
 		if best < 0 || d < best {
-			best, out = d, out[:0]
+			best = d
+			out = out[:0]
 		}
 		if quoted := "\"" + candidate + "\""; d == best && !slices.Contains(out, quoted) && len(out) < maxSuggestions {
 			out = append(out, quoted)

@@ -200,7 +200,8 @@ func replace(b []byte, parts []span) []byte {
 	for _, p := range parts {
 		size -= p.to - p.from - 1
 	}
-	out, at := make([]byte, 0, size), 0
+	out := make([]byte, 0, size)
+	at := 0
 	for _, p := range parts {
 		out = append(out, b[at:p.from]...)
 		if !p.gone {

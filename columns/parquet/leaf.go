@@ -57,7 +57,8 @@ func (r *LeafReader) Open(f *File, rg, leaf int) error {
 	r.rowsLeft = f.groups[rg].Rows
 	r.err = nil
 	r.taken = 0
-	r.places, r.parked = r.places[:0], parked{}
+	r.places = r.places[:0]
+	r.parked = parked{}
 	r.buf.SetLeaf(r.col)
 	if err := r.open(); err != nil {
 		r.err = inputFailure(f.where(rg, leaf), err)
@@ -107,7 +108,8 @@ func (r *LeafReader) next(maxRows int) (err error) {
 	}
 	n := int(min(int64(maxRows), r.rowsLeft))
 	r.turn ^= 1
-	view, slots := &r.views[r.turn], n
+	view := &r.views[r.turn]
+	slots := n
 	if r.col.MaxRepetitionLevel() > 0 {
 		slots, err = r.decodeRepeated(n)
 	} else {

@@ -161,7 +161,8 @@ func (l *lister) input(in string) error {
 		}
 		found, ours, err := find(l.ctx, in)
 		if ours || err != nil {
-			l.Unwanted, l.taken = l.Unwanted+found.Unwanted, l.taken+int(found.Unwanted)
+			l.Unwanted = l.Unwanted + found.Unwanted
+			l.taken += int(found.Unwanted)
 			l.take(in, found)
 			return err
 		}
@@ -235,7 +236,8 @@ func (l *lister) glob(in, text string) error {
 	parts := pattern.Parts()
 	fixed := slices.IndexFunc(parts, func(p string) bool { return strings.ContainsAny(p, filenames.Wildcards) })
 	base := "/" + filepath.Join(parts[:fixed]...)
-	paths, leftOut := []string{base}, len(l.LeftOut)
+	paths := []string{base}
+	leftOut := len(l.LeftOut)
 	for i, part := range parts[fixed:] {
 		if part == filenames.AllLevels {
 			return l.allLevels(in, paths, base, pattern.From(fixed+i))

@@ -14,7 +14,8 @@ func (f *File) MinValue(rg, leaf int) []byte {
 	if f.groups[rg].Leaves[leaf].NullCount != 0 {
 		return nil
 	}
-	s, col := &f.meta.groups[rg].chunks[leaf].statistics, f.meta.schema.Column(leaf)
+	s := &f.meta.groups[rg].chunks[leaf].statistics
+	col := f.meta.schema.Column(leaf)
 	if w := vector.Width(col); s.min == nil || (w > 0 && len(s.min) != w) {
 		return nil
 	}

@@ -37,7 +37,8 @@ func footerOf(nodes ...node) []byte {
 		}
 		number(elementRepetition, 1)
 		b = append(b, (elementName-last)<<4|thrift.Binary, byte(len(n.name)))
-		b, last = append(b, n.name...), elementName
+		b = append(b, n.name...)
+		last = elementName
 		if n.children > 0 {
 			number(elementNumChildren, n.children)
 		}

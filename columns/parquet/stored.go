@@ -89,7 +89,8 @@ func (r *LeafReader) stored(visit func(p *StoredPage) error) (err error) {
 				if n == len(index) || index[n].nulls > h.NumValues {
 					return errNotPlainly // the index is wrong, but the pages can still be correct
 				}
-				p.Nulls, p.Bounds = index[n].nulls, r.file.bounds(r.rg, r.leaf, index[n].min, index[n].max)
+				p.Nulls = index[n].nulls
+				p.Bounds = r.file.bounds(r.rg, r.leaf, index[n].min, index[n].max)
 				n++
 			}
 			if count {
@@ -188,7 +189,8 @@ func (f *File) Bounds(rg, leaf int) Bounds {
 // bounds returns no bounds if they are longer than page.MaxBoundBytes, or if parquet.thrift defines no meaning for
 // them: without a ColumnOrder, and for types that have no order.
 func (f *File) bounds(rg, leaf int, lo, hi []byte) Bounds {
-	info, col := &f.groups[rg].Leaves[leaf], f.meta.schema.Column(leaf)
+	info := &f.groups[rg].Leaves[leaf]
+	col := f.meta.schema.Column(leaf)
 	width := vector.Width(col)
 	switch {
 	case lo == nil || hi == nil || len(lo) > page.MaxBoundBytes || len(hi) > page.MaxBoundBytes,

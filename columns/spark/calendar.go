@@ -103,7 +103,8 @@ func parseClock(s string, perSecond int64) (int64, bool) {
 	h, ok1 := parseDigits(parts[0], maxHours)
 	m, ok2 := parseDigits(parts[1], 59)
 	sec, ok3 := parseDigits(parts[2], 59)
-	f, ok4 := int64(0), true
+	f := int64(0)
+	ok4 := true
 	if hasFraction {
 		f, ok4 = parseFraction(fraction, perSecond)
 	}

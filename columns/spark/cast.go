@@ -64,7 +64,8 @@ func (l *Leaf) appendDecimal(dst, v []byte) []byte {
 		digits = bigFromBytes(v).Append(scratch[:0], 10)
 	}
 	if digits[0] == '-' {
-		dst, digits = append(dst, '-'), digits[1:]
+		dst = append(dst, '-')
+		digits = digits[1:]
 	}
 	if l.scale <= 0 {
 		dst = append(dst, digits...)
@@ -112,7 +113,8 @@ func appendJavaFloat(dst []byte, f float64, bitSize int) []byte {
 		return append(dst, "-Infinity"...)
 	}
 	if math.Signbit(f) {
-		dst, f = append(dst, '-'), -f
+		dst = append(dst, '-')
+		f = -f
 	}
 	if f == 0 {
 		return append(dst, "0.0"...)

@@ -67,7 +67,8 @@ func murmurLong(v uint64, seed int32) int32 {
 // murmurBytes is hashUnsafeBytes. It differs from the Murmur3 of other libraries: each byte after the last whole word
 // is sign-extended and mixed as a word of its own.
 func murmurBytes(b []byte, seed int32) int32 {
-	h, n := uint32(seed), uint32(len(b))
+	h := uint32(seed)
+	n := uint32(len(b))
 	for ; len(b) >= 4; b = b[4:] {
 		h = murmurMix(h, binary.LittleEndian.Uint32(b))
 	}

@@ -91,7 +91,8 @@ func (v *Values) Fixed(buf []byte) (data, scratch []byte) {
 	if v.Dict == nil {
 		return v.Data, buf
 	}
-	entries, w := v.Dict.Values.Data, v.Width
+	entries := v.Dict.Values.Data
+	w := v.Width
 	buf = slices.Grow(buf[:0], len(v.Codes)*w)[:len(v.Codes)*w]
 	switch w {
 	case 1:
@@ -194,7 +195,8 @@ func New(leaf *schema.Column) *Vector {
 
 // SetLeaf removes all values and changes the leaf of the vector.
 func (v *Vector) SetLeaf(leaf *schema.Column) {
-	v.Leaf, v.Values.Width = leaf, Width(leaf)
+	v.Leaf = leaf
+	v.Values.Width = Width(leaf)
 	v.Reset()
 }
 
@@ -241,7 +243,8 @@ func (v *Vector) View(dst *Vector, from, to int) {
 	if len(v.Rep) > 0 {
 		dst.Rep = v.Rep[from:to:to]
 	}
-	vals, w := &v.Values, v.Values.Width
+	vals := &v.Values
+	w := v.Values.Width
 	dst.Values = Values{Width: w, Dict: vals.Dict}
 	switch {
 	case vals.Dict != nil:

@@ -109,7 +109,8 @@ func oldLeaves(f *parquet.File) (out []oldLeaf) {
 
 // isOld reports whether a leaf of a row group may have such values, and whether this is certain.
 func isOld(f *parquet.File, rg, leaf int) (old, certain bool) {
-	info, c := &f.RowGroup(rg).Leaves[leaf], f.Schema().Column(leaf)
+	info := &f.RowGroup(rg).Leaves[leaf]
+	c := f.Schema().Column(leaf)
 	if info.NumValues == 0 || info.NullCount == info.NumValues {
 		return false, false
 	}
@@ -174,7 +175,8 @@ func (c calendar) agrees(s *source, old map[int]oldLeaf) bool {
 func joinCalendars(want *schema.Schema, from []*source, byValue []string) (pairs, error) {
 	old := make([]map[int]oldLeaf, len(from))
 	var first, other *source // a source with old values in the old calendar, and one with another calendar
-	same, used := true, ""
+	same := true
+	used := ""
 	for i, s := range from {
 		old[i] = s.oldIn(want)
 		same = same && maps.Equal(calendarPairs(s.pairs), calendarPairs(from[0].pairs))

@@ -61,20 +61,24 @@ func (c *Collector) Add(number, kind int, f *parquet.File) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.groups == nil {
-		c.groups, c.others = map[string]*group{}, map[string]*other{}
+		c.groups = map[string]*group{}
+		c.others = map[string]*other{}
 	}
 	if c.order == nil || number < c.first {
-		c.order, c.first = f.KeyValue().Keys(), number
+		c.order = f.KeyValue().Keys()
+		c.first = number
 	}
 	g := c.groups[key]
 	switch {
 	case g == nil:
 		g = &group{source: newSource(f.Name(), f.Schema(), d.pairs), first: number, rows: rows, nullLists: map[string]bool{}}
-		g.extent, g.old = d.extent, old
+		g.extent = d.extent
+		g.old = old
 		g.kind = kind
 		c.groups[key] = g
 	case number < g.first:
-		g.first, g.name = number, f.Name()
+		g.first = number
+		g.name = f.Name()
 		fallthrough
 	default:
 		g.extent = g.extent.join(d.extent)
@@ -162,7 +166,8 @@ func (c *Collector) describe(kv metadata.KeyValueMetadata) described {
 func (c *Collector) Clone() *Collector {
 	groups := make(map[string]*group, len(c.groups))
 	for key, g := range c.groups {
-		own, source := *g, *g.source
+		own := *g
+		source := *g.source
 		own.source = &source
 		groups[key] = &own
 	}

@@ -21,7 +21,8 @@ func enum(values string) arrow.Field {
 
 func TestAddedFilesHaveTheTypesOfTheDataSet(t *testing.T) {
 	text, number := field("c", arrow.BinaryTypes.String), field("c", arrow.PrimitiveTypes.Int64)
-	micros, vectors := field("c", arrow.FixedWidthTypes.Duration_us), arrow.ListOf(arrow.PrimitiveTypes.Float32)
+	micros := field("c", arrow.FixedWidthTypes.Duration_us)
+	vectors := arrow.ListOf(arrow.PrimitiveTypes.Float32)
 	months := extended(number, "pandas.period", `{"freq": "M"}`)
 	for name, c := range map[string]struct {
 		old, added arrow.Field

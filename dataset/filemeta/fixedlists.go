@@ -127,7 +127,8 @@ func WithoutSizes(kv metadata.KeyValueMetadata, columns []string) (_ metadata.Ke
 	fields := a.schema.Fields()
 	for i, f := range fields {
 		if slices.Contains(columns, f.Name) && hasSizedList(f.Type) {
-			fields[i], changed = anySize(f), append(changed, f.Name)
+			fields[i] = anySize(f)
+			changed = append(changed, f.Name)
 		}
 	}
 	if len(changed) == 0 {

@@ -54,7 +54,8 @@ func join(want *schema.Schema, from []*source, byValue []string) (pairs, error) 
 	set(keySparkRow, joinSpark(want, from, units))
 	for _, key := range []string{keyAvro, keyAvroOld} {
 		if avro := joinAvro(key, want, from); avro != "" {
-			out[key], out[keyModel] = avro, from[0].pairs[keyModel]
+			out[key] = avro
+			out[keyModel] = from[0].pairs[keyModel]
 		}
 	}
 	if out[keyModel] == "" {

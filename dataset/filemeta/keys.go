@@ -60,7 +60,8 @@ func pairsOf(kv metadata.KeyValueMetadata) pairs {
 
 // list returns the metadata in the order of before, followed by new keys by name.
 func (p pairs) list(before []string) metadata.KeyValueMetadata {
-	out, added := make(metadata.KeyValueMetadata, 0, len(p)), make(map[string]bool, len(p))
+	out := make(metadata.KeyValueMetadata, 0, len(p))
+	added := make(map[string]bool, len(p))
 	add := func(key string) {
 		if v, ok := p[key]; ok && !added[key] {
 			added[key] = true

@@ -75,7 +75,8 @@ func joinPandas(want *schema.Schema, from []*source, types *arrow.Schema) string
 	for key, v := range all[0] {
 		out[key] = v
 	}
-	columns, complete := []any{}, true
+	columns := []any{}
+	complete := true
 	for i := range want.Root().NumFields() {
 		n := want.Root().Field(i)
 		if c := pandasColumn(n, from, types); c != nil {

@@ -36,7 +36,8 @@ func (c *Collector) Rewritten(want *schema.Schema, kv metadata.KeyValueMetadata,
 		}
 		from = append(from, g.source)
 	}
-	own.name, own.only = "this job", map[string]bool{}
+	own.name = "this job"
+	own.only = map[string]bool{}
 	for _, name := range added {
 		own.only[name] = true
 	}

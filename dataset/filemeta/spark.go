@@ -84,7 +84,8 @@ func joinSpark(want *schema.Schema, from []*source, units []unit) string {
 	if !slices.ContainsFunc(from, func(s *source) bool { return s.spark.known() }) {
 		return ""
 	}
-	fields, firsts := []any{}, firstLeaves(want)
+	fields := []any{}
+	firsts := firstLeaves(want)
 	for i := range want.Root().NumFields() {
 		var own []unit
 		if units != nil {
@@ -111,7 +112,8 @@ func sparkField(n schema.Node, from []*source, units []unit) object {
 		}
 		f := s.spark.fields[own.Name()]
 		if f == nil {
-			same, metadata = false, object{}
+			same = false
+			metadata = object{}
 			continue
 		}
 		more, _ := f["metadata"].(object)

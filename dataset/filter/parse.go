@@ -78,7 +78,8 @@ func Parse(text string) (e *Expr, err error) {
 	p := &parser{text: text}
 	defer func() {
 		if m, ok := recover().(mistake); ok {
-			e, err = nil, model.Failf(model.ReasonUser, "where: %s", string(m))
+			e = nil
+			err = model.Failf(model.ReasonUser, "where: %s", string(m))
 		}
 	}()
 	p.advance()

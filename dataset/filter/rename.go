@@ -6,7 +6,8 @@ import "strings"
 // accepts.
 func Rename(text string, names map[string]string) string {
 	var out strings.Builder
-	p, copied := &parser{text: text}, 0
+	p := &parser{text: text}
+	copied := 0
 	for field := false; ; field = p.next.kind == tokenSign && p.next.text == "." {
 		p.advance()
 		if p.next.kind == tokenEnd {

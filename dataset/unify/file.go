@@ -130,7 +130,8 @@ func (f *File) ReadLeaf(rg, leaf int, old Reader) (Reader, error) {
 	if r.leaf.source < 0 {
 		return r, nil
 	}
-	r.from, r.name = &r.file, f.Name()
+	r.from = &r.file
+	r.name = f.Name()
 	return r, r.file.Open(f.File, rg, r.leaf.source)
 }
 

@@ -110,7 +110,8 @@ func momentConversion(from, to leafType) (c conversion, ok bool) {
 
 // finer converts times to a unit of which the present one has a number.
 func finer(from, to leafType, units time.Duration) conversion {
-	factor, value := int64(units), momentValue(from.physical)
+	factor := int64(units)
+	value := momentValue(from.physical)
 	return conversion{
 		convert: func(dst, v []byte) []byte { return to.appendNumber(dst, value(v)*factor) },
 		fits:    func(v []byte) bool { return value(v) <= math.MaxInt64/factor && value(v) >= math.MinInt64/factor },

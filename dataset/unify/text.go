@@ -23,7 +23,8 @@ func (m *Mapping) Print(columns []string) {
 			continue
 		}
 		if convert := printer(l.from); convert != nil {
-			l.convert, l.feature = convert, model.FeatureAsText
+			l.convert = convert
+			l.feature = model.FeatureAsText
 			l.nulls, l.printed = false, true
 		}
 	}

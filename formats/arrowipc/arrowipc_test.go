@@ -474,7 +474,8 @@ func TestPyarrowReadsWhatWeWrite(t *testing.T) {
 		t.Skip("SLUICE_TEST_PYARROW names no Python with pyarrow")
 	}
 	dir := t.TempDir()
-	args, want := []string{"testdata/check.py"}, ""
+	args := []string{"testdata/check.py"}
+	want := ""
 	for _, s := range recordtest.Samples() {
 		switch s.Type.ID() {
 		case arrow.INTERVAL_MONTHS, arrow.INTERVAL_DAY_TIME: // which pyarrow does not have

@@ -172,7 +172,8 @@ func (w *walk) structure(dt *arrow.StructType, n int64, f field) error {
 // indices checks that every index that is not null refers to an existing dictionary entry.
 func (w *walk) indices(dt *arrow.DictionaryType, n int64, valid []byte, id int64) error {
 	index := dt.IndexType.(arrow.FixedWidthDataType) //nolint:errcheck // integers
-	width, signed := int64(index.BitWidth()/8), arrow.IsSignedInteger(index.ID())
+	width := int64(index.BitWidth() / 8)
+	signed := arrow.IsSignedInteger(index.ID())
 	b, err := w.enough(n * width)
 	if err != nil {
 		return err

@@ -177,7 +177,8 @@ func unpackedSize(src []byte, l record.Limits) (int64, error) {
 	if len(src) < prefix {
 		return 0, fmt.Errorf("%d bytes are too few for a compressed buffer", len(src))
 	}
-	size, packed := int64(binary.LittleEndian.Uint64(src)), int64(len(src)-prefix)
+	size := int64(binary.LittleEndian.Uint64(src))
+	packed := int64(len(src) - prefix)
 	switch {
 	case size == -1:
 		return packed, nil

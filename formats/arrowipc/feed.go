@@ -144,12 +144,14 @@ func (f *feed) batch(m message, t table, body *memory.Buffer, parts func(*walk, 
 	if err != nil {
 		return nil, err
 	}
-	w.version4, w.entries = m.version == version4, f.entries
+	w.version4 = m.version == version4
+	w.entries = f.entries
 	out, err := f.unpack.unpack(w.buffers, codec, body, f.l, f.mem)
 	if err != nil {
 		return nil, err
 	}
-	w.body, w.packed = out.Bytes(), codec >= 0
+	w.body = out.Bytes()
+	w.packed = codec >= 0
 	if err := parts(w, rows); err != nil {
 		out.Release()
 		return nil, err

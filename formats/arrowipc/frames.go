@@ -163,7 +163,8 @@ func readFooter(src record.Source) (*footer, error) {
 	if err := src.ReadFull(tail, src.Size-int64(tailBytes)); err != nil {
 		return nil, err
 	}
-	n, most := int64(int32(binary.LittleEndian.Uint32(tail))), src.Size-int64(tailBytes+firstAt)
+	n := int64(int32(binary.LittleEndian.Uint32(tail)))
+	most := src.Size - int64(tailBytes+firstAt)
 	switch {
 	case string(tail[4:]) != magic:
 		return nil, fmt.Errorf("it does not end in %s: the file is truncated, or its writer was not closed", magic)

@@ -92,7 +92,8 @@ func (n *node) assemble(from []*vector.Vector, mem memory.Allocator, w within,
 	v := from[n.leaf]
 	length := w.count(v)
 	valid, nulls := n.validity(v, mem, w, length)
-	buffers, children := []*memory.Buffer{valid}, []arrow.ArrayData(nil)
+	buffers := []*memory.Buffer{valid}
+	children := []arrow.ArrayData(nil)
 	defer func() { release(buffers); releaseData(children) }()
 	for i, f := range dt.(*arrow.StructType).Fields() { //nolint:errcheck // the type was checked
 		data, err := n.children[i].assemble(from, mem, w, f.Type)
@@ -211,7 +212,8 @@ func (n *node) leafData(v *vector.Vector, mem memory.Allocator, w within, length
 
 func (n *node) bits(v *vector.Vector, mem memory.Allocator, w within, length int) *memory.Buffer {
 	b := newBuffer(mem, int(bitutil.BytesForBits(int64(length))))
-	bits, at := b.Bytes(), 0
+	bits := b.Bytes()
+	at := 0
 	for i := range v.NumLevels() {
 		if !w.instance(v, i) {
 			continue

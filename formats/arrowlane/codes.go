@@ -42,7 +42,8 @@ func (n *node) encodeAs(like arrow.DataType, dictionary arrow.Array) error {
 			c.of[string(one.At(0))] = i
 		}
 	}
-	n.codes, n.field.Type = c, like
+	n.codes = c
+	n.field.Type = like
 	return nil
 }
 

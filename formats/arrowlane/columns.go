@@ -36,7 +36,8 @@ func UniqueNames(fields []arrow.Field) []string {
 	for _, f := range fields {
 		taken[f.Name] = true
 	}
-	out, seen := make([]string, len(fields)), make(map[string]int, len(fields))
+	out := make([]string, len(fields))
+	seen := make(map[string]int, len(fields))
 	for i, f := range fields {
 		out[i] = f.Name
 		for n := seen[f.Name]; n > 0; n++ {

@@ -81,7 +81,8 @@ func sizes[T int32 | int64](offsets []T, mem memory.Allocator) *memory.Buffer {
 // fill adds elements to every list that is null or below a null, because an array of fixed-size lists has elements
 // there too. If there is such a list, the vectors below it are replaced in the result.
 func (n *node) fill(from []*vector.Vector, w within, size int) ([]*vector.Vector, error) {
-	v, full := from[n.leaf], true
+	v := from[n.leaf]
+	full := true
 	elements := size
 	for i := range v.NumLevels() {
 		if w.instance(v, i) { // a list begins
@@ -90,7 +91,8 @@ func (n *node) fill(from []*vector.Vector, w within, size int) ([]*vector.Vector
 			}
 			elements = 0
 			if v.Def[i] < n.item {
-				elements, full = size, full && size == 0
+				elements = size
+				full = full && size == 0
 				continue
 			}
 		}

@@ -15,7 +15,8 @@ func NewText(sc *schema.Schema, known *Columns) (*Schema, error) {
 	if err != nil || known == nil {
 		return s, err
 	}
-	fields, found := s.Arrow.Fields(), false
+	fields := s.Arrow.Fields()
+	found := false
 	for i := range fields {
 		if at, _ := known.column(sc.Root().Field(i).Name()); at >= 0 {
 			found = withPeriods(&fields[i], known.Schema.Field(at)) || found
@@ -43,7 +44,8 @@ func withPeriods(f *arrow.Field, known arrow.Field) bool {
 		if !ok || l.NumFields() != t.NumFields() {
 			return false
 		}
-		fields, found := t.Fields(), false
+		fields := t.Fields()
+		found := false
 		for i := range fields {
 			found = withPeriods(&fields[i], l.Field(i)) || found
 		}

@@ -187,7 +187,8 @@ func (t *tree) group(g *schema.GroupNode, name string, at levels, like []arrow.F
 // list makes the node of a group that is annotated as a list. Its repeated field is a group around the element.
 // Old writers leave that group out: then the repeated field is the element, which is never null.
 func (t *tree) list(g *schema.GroupNode, name string, at levels, like *arrow.Field) (*node, error) {
-	repeated, within := g.Field(0), levels{at.def + 1, at.rep + 1}
+	repeated := g.Field(0)
+	within := levels{at.def + 1, at.rep + 1}
 	around, ok := repeated.(*schema.GroupNode)
 	var element *node
 	var err error
@@ -231,7 +232,8 @@ func (t *tree) mapping(g *schema.GroupNode, name string, at levels, like *arrow.
 	var fields []arrow.Field
 	sorted := false
 	if m, ok := storageOf(like).(*arrow.MapType); ok {
-		fields, sorted = []arrow.Field{m.KeyField(), m.ItemField()}, m.KeysSorted
+		fields = []arrow.Field{m.KeyField(), m.ItemField()}
+		sorted = m.KeysSorted
 	}
 	entry, err := t.group(g.Field(0).(*schema.GroupNode), name, within, fields) //nolint:errcheck // isMap has checked it
 	if err != nil {
@@ -267,7 +269,8 @@ func (n *node) wrong(got arrow.DataType) error {
 
 // Field returns the index of the top-level field that has a leaf.
 func (s *Schema) Field(leaf int) int {
-	root, column := s.Parquet.Root(), s.Parquet.ColumnRoot(leaf)
+	root := s.Parquet.Root()
+	column := s.Parquet.ColumnRoot(leaf)
 	for i := range root.NumFields() {
 		if root.Field(i) == column {
 			return i

@@ -216,7 +216,8 @@ func (n *node) columnLevels(a arrow.Array, s slots) []uint8 {
 	if a.NullN() == 0 {
 		return def
 	}
-	valid, from := a.NullBitmapBytes(), a.Data().Offset()
+	valid := a.NullBitmapBytes()
+	from := a.Data().Offset()
 	if len(valid)*8 < from+s.n {
 		return nil
 	}

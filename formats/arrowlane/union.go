@@ -68,7 +68,8 @@ func (t *tree) union(g *schema.GroupNode, name string, at levels, u arrow.UnionT
 		if err != nil {
 			return nil, err
 		}
-		out.children, fields[i] = append(out.children, c), c.field
+		out.children = append(out.children, c)
+		fields[i] = c.field
 	}
 	out.field = arrow.Field{Name: g.Name(), Type: arrow.UnionOf(u.Mode(), fields, u.TypeCodes())}
 	return out, nil
@@ -121,7 +122,8 @@ func (n *node) unionData(from []*vector.Vector, mem memory.Allocator, w within,
 	codes := newBuffer(mem, length)
 	buffers := []*memory.Buffer{nil, codes}
 	places := make([]int32, 0, length)
-	next, row := make([]int32, len(dt.Fields())), 0
+	next := make([]int32, len(dt.Fields()))
+	row := 0
 	defer func() { release(buffers) }()
 	for i := range v.NumLevels() {
 		if !w.instance(v, i) {

@@ -55,7 +55,8 @@ func damaged(b []byte) bool {
 		r, n := utf8.DecodeRune(b)
 		switch {
 		case isSurrogate(b):
-			letters, n = letters+1, 3
+			letters++
+			n = 3
 		case r == utf8.RuneError && n == 1:
 			wrong++
 		case n > 1:
@@ -184,14 +185,16 @@ func byLetters(b []byte, counts *[128]int, scattered bool) Found {
 	for _, l := range languages {
 		best[l.name] = max(best[l.name], l.score(counts))
 	}
-	western, other := best[Windows1252], 0
+	western := best[Windows1252]
+	other := 0
 	var likely []string
 	for _, l := range languages {
 		if scattered && !l.latin() {
 			continue // its words have no ASCII letters
 		}
 		if s := best[l.name]; s >= accepted && l.name != Windows1252 && !contains(likely, l.name) {
-			likely, other = append(likely, l.name), max(other, s)
+			likely = append(likely, l.name)
+			other = max(other, s)
 		}
 	}
 	// A Western word has few letters beyond ASCII, and they are rarely next to each other.

@@ -80,7 +80,8 @@ func (u *utf16Reader) Read(p []byte) (int, error) {
 
 // decode decodes the complete characters in buf.
 func (u *utf16Reader) decode(last bool) error {
-	out, i := u.room[:0], 0
+	out := u.room[:0]
+	i := 0
 	for ; i+1 < u.left; i += 2 {
 		r := rune(u.order.Uint16(u.buf[i:]))
 		if r < 0x80 {

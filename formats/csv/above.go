@@ -225,7 +225,8 @@ func (d *division) isHeader(i, width int) bool {
 	r := &d.records[i]
 	separated := i > 0 && len(d.records[i-1].text) == 0 // by an empty line
 	numbered := d.isNumbered(i, width)
-	seen, quoted := map[string]bool{}, true
+	seen := map[string]bool{}
+	quoted := true
 	for _, c := range r.cells[:width] {
 		if c.text == "" && separated && numbered {
 			continue // the column of remarks about the values of a year

@@ -98,7 +98,8 @@ func TestAdviceReadsTheFile(t *testing.T) {
 			if len(found.Dialects) > 0 {
 				o = o.With(&found.Dialects[0])
 			}
-			o.Delimiter, o.OnBad = "\t", model.BadRecordSkip
+			o.Delimiter = "\t"
+			o.OnBad = model.BadRecordSkip
 			rows, _, err := readRange(t, src, src.Whole(), sc, o)
 			if err != nil {
 				t.Fatalf("%s: %v, want no error", c.name, err)

@@ -26,13 +26,15 @@ func (r *Reader) prepare(to []*vector.Vector) bool {
 	}
 	d := &direct{}
 	for i := range r.columns {
-		c, leaf := &r.columns[i], to[i].Leaf
+		c := &r.columns[i]
+		leaf := to[i].Leaf
 		if leaf.MaxRepetitionLevel() > 0 || leaf.MaxDefinitionLevel() > 1 {
 			return false
 		}
 		column := textcolumn.New(c.Type, leaf, &c.formats)
 		if column != nil {
-			column.Nullable, column.Nulls = c.Nullable, s.nulls
+			column.Nullable = c.Nullable
+			column.Nulls = s.nulls
 			if !c.isText {
 				column.Missing = c.missing
 			}
@@ -55,7 +57,8 @@ func (r *Reader) NextColumns(to record.Columns) (more, supported bool) {
 // regular appends a block of records, at most rows, to leaves that have some rows already. size is 0 if the next record
 // has to be read alone.
 func (r *Reader) regular(to record.Columns, before, rows int) (n int, size int64, err error) {
-	d, s := r.direct, r.set
+	d := r.direct
+	s := r.set
 	if r.above > 0 || r.Behind() < r.data {
 		return 0, 0, nil
 	}

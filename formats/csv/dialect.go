@@ -206,7 +206,8 @@ func (d *dialect) split(rec []byte, out []field, scratch *[]byte) (fields []fiel
 // unquote reads the quoted field that begins at rec[0]. rest begins after its delimiter; nil if it is the
 // last field. room has space for the unescaped text.
 func (d *dialect) unquote(rec []byte, room *[]byte) (f field, rest []byte, problem string) {
-	start, at := len(*room), 1 // (*room)[start:] is the text up to rec[at]
+	start := len(*room)
+	at := 1 // (*room)[start:] is the text up to rec[at]
 	for {
 		i := d.special(rec[at:])
 		if i < 0 {

@@ -72,7 +72,8 @@ func (s *sample) resolve(name string, table *textinfer.Table, out *textinfer.Res
 	}
 	for i, c := range columns {
 		if dt, _ := s.columns[i].Type(); s.options.Decimal == "," && c.Form.Decimal == "" && dt.ID() == arrow.FLOAT64 {
-			c.Form.Decimal, c.Spare = ".", false // the column is not written as the option states
+			c.Form.Decimal = "."
+			c.Spare = false // the column is not written as the option states
 		}
 		if c.Note != "" {
 			out.Notes = append(out.Notes, textinfer.Note{Column: s.names[i], Text: c.Note})

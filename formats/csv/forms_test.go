@@ -55,7 +55,8 @@ func (m *mart) add(t *testing.T, sample int64, days ...day) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	fields, types := seen.Schema.Fields(), map[string]arrow.DataType{}
+	fields := seen.Schema.Fields()
+	types := map[string]arrow.DataType{}
 	for i, f := range fields {
 		if dt := m.types[f.Name]; dt != nil {
 			fields[i].Type = dt

@@ -215,7 +215,8 @@ func (s *sample) sniff(src record.Source) error {
 	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 		return err
 	}
-	b, whole := b[:n], n < sniffBytes
+	b = b[:n]
+	whole := n < sniffBytes
 	o := &s.options
 	encoding := o.Encoding
 	if encoding == "" {
@@ -370,7 +371,8 @@ func join(files []record.Source, samples []*sample, o Options, all, dialectOnly 
 	found := table.Result()
 	own := mergeNotes(out.Notes, nil, found.Schema)
 	own = append(own, keptWords(samples, found.Schema)...)
-	out.Schema, out.Notes = found.Schema, mergeNotes(own, found.Notes, found.Schema)
+	out.Schema = found.Schema
+	out.Notes = mergeNotes(own, found.Notes, found.Schema)
 	out.Found = append(describe(files, samples), textinfer.Spellings(out.Schema)...)
 	if out.Schema.NumFields() == 0 && !dialectOnly {
 		return out, model.Failf(model.ReasonInput,
@@ -398,7 +400,8 @@ func mergeNotes(own, found []textinfer.Note, sc *arrow.Schema) []textinfer.Note 
 	for _, n := range own {
 		fields, _ := sc.FieldsByName(n.Column)
 		if !seen[n.Column] && len(fields) == 1 && fields[0].Type.ID() == arrow.STRING {
-			seen[n.Column], n.Tell = true, true
+			seen[n.Column] = true
+			n.Tell = true
 			out = append(out, n)
 		}
 	}

@@ -49,7 +49,8 @@ func (l *layout) findLog(b []byte, whole bool, g given) *division {
 		return nil
 	}
 	try := *l
-	try.delimiter, try.trim = ' ', trimNone
+	try.delimiter = ' '
+	try.trim = trimNone
 	if !g.quote {
 		try.quote = '"'
 		try.escape = '\\'
@@ -185,7 +186,8 @@ func (g *given) ofFields(names []string, rest string, whole bool) layout {
 // readFields reads the names of the fields of a log, which are those of the last comment above its first record.
 func (s *settings) readFields(ctx context.Context, src record.Source) (err error) {
 	small := *s
-	small.named, small.limits.ReadBytes = false, min(s.limits.ReadBytes, headerBytes)
+	small.named = false
+	small.limits.ReadBytes = min(s.limits.ReadBytes, headerBytes)
 	sc, err := scan(ctx, src, src.Whole(), &small)
 	if err != nil {
 		return err

@@ -161,7 +161,8 @@ func (s *settings) reading() (err error) {
 	if s.charset, err = charset.New(s.Encoding); err != nil {
 		return err
 	}
-	s.drawn, s.named = s.Comment == DrawnTable, s.Comment == model.LogFields
+	s.drawn = s.Comment == DrawnTable
+	s.named = s.Comment == model.LogFields
 	if s.named {
 		s.comment = '#'
 	} else if s.Comment != "" && !s.drawn {
@@ -188,7 +189,8 @@ func (s *settings) reading() (err error) {
 	if !known {
 		return fmt.Errorf("the spaces to remove are %q: want leading, both or none", s.Trim)
 	}
-	s.cr, s.bare = s.LineEnd == "\r", s.Escapes && s.escape != s.quote
+	s.cr = s.LineEnd == "\r"
+	s.bare = s.Escapes && s.escape != s.quote
 	return nil
 }
 
@@ -236,7 +238,8 @@ func (o Options) With(d *model.Dialect) Options {
 	if o.Null == nil {
 		o.Null = d.Null
 	}
-	o.Columns, o.Escapes = d.Columns, d.Escapes && o.Escape == d.Escape
+	o.Columns = d.Columns
+	o.Escapes = d.Escapes && o.Escape == d.Escape
 	return o
 }
 

@@ -292,12 +292,14 @@ func (r *Reader) row(n int) error {
 	if r.Long {
 		problem = fmt.Sprintf("is longer than the limit of %d bytes", r.set.limits.RecordBytes)
 	}
-	values, drop := int64(0), false // values made null; and whether the record is skipped
+	values := int64(0) // values made null
+	drop := false      // the record is skipped
 	if problem != "" {
 		if err := r.bad(&record.BadRecord{Problem: problem}, r.rec); err != nil {
 			return err
 		}
-		values, drop = 1, r.set.OnBad == model.BadRecordSkip
+		values = 1
+		drop = r.set.OnBad == model.BadRecordSkip
 	}
 	for i := range r.places {
 		c := r.places[i]

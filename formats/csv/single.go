@@ -57,7 +57,8 @@ func (d *division) single(above int, whole bool) single {
 
 // onlyHeader reports whether a record has a space after each delimiter, and no record below it has a delimiter.
 func (d *division) onlyHeader(first int) bool {
-	h, delimiter := string(d.records[first].text), string([]byte{d.delimiter})
+	h := string(d.records[first].text)
+	delimiter := string([]byte{d.delimiter})
 	if len(d.records[first].cells) == 1 || first+1 == len(d.records) ||
 		strings.Count(h, delimiter) != strings.Count(h, delimiter+" ") {
 		return false
@@ -85,6 +86,7 @@ func (l *layout) oneColumn(b []byte, whole bool, g given) {
 		if d.problems > 0 || (singleQuote && !d.quotesMatter()) || (!singleQuote && found) {
 			continue
 		}
-		found, l.dialect = true, try.dialect
+		found = true
+		l.dialect = try.dialect
 	}
 }

@@ -87,7 +87,8 @@ func sniff(b []byte, whole bool, g given) layout {
 		b = b[i+1:]
 	}
 	if log := l.findLog(b, whole, g); log != nil {
-		l.dialect, l.log = log.dialect, true
+		l.dialect = log.dialect
+		l.log = true
 		return l
 	}
 	if !g.delimiter && !g.quote && l.isLog(b) {
@@ -104,7 +105,8 @@ func sniff(b []byte, whole bool, g given) layout {
 	l.dialect = best.dialect
 	if found, quotes := l.escapes(b, g, best); found {
 		try := l
-		try.escape, try.bare = '\\', true
+		try.escape = '\\'
+		try.bare = true
 		switch {
 		case !quotes:
 			try.quote = 0
@@ -184,7 +186,8 @@ func (l *layout) divide(b []byte, whole bool) *division {
 			if n == 0 {
 				break
 			}
-			d.problems, d.open = d.problems+1, true // perhaps a quote that is text
+			d.problems++
+			d.open = true // perhaps a quote that is text
 			lines = 1
 		}
 		rec := bytes.TrimRight(b[:n], "\r\n")
@@ -192,7 +195,8 @@ func (l *layout) divide(b []byte, whole bool) *division {
 			rec = rec[:0]
 		}
 		if s == open {
-			d.problems, d.open = d.problems+1, true
+			d.problems++
+			d.open = true
 		}
 		if l.comment == 0 || rec == nil || len(rec) == 0 || rec[0] != l.comment {
 			var problem string
@@ -206,7 +210,8 @@ func (l *layout) divide(b []byte, whole bool) *division {
 			}
 			d.records = append(d.records, r)
 		}
-		b, line = b[n:], line+lines
+		b = b[n:]
+		line += lines
 	}
 	d.judge()
 	return d
@@ -214,7 +219,8 @@ func (l *layout) divide(b []byte, whole bool) *division {
 
 // judge computes the score.
 func (d *division) judge() {
-	counts, used := map[int]int{}, 0
+	counts := map[int]int{}
+	used := 0
 	for _, r := range d.records {
 		if r.counts() {
 			counts[len(r.cells)]++
@@ -349,7 +355,8 @@ func (l *layout) best(b []byte, whole bool, g given, now *division) *division {
 	if !g.delimiter {
 		tried = delimiters
 	}
-	best, quoted := now, now.quote == '"' && now.quotesMatter()
+	best := now
+	quoted := now.quote == '"' && now.quotesMatter()
 	for _, x := range tried {
 		if x != l.delimiter && bytes.IndexByte(b, x) < 0 {
 			continue
@@ -460,7 +467,8 @@ func (l *layout) escapes(b []byte, g given, best *division) (found, quotes bool)
 			if s != whole {
 				break
 			}
-			i, begins = closing, false
+			i = closing
+			begins = false
 			continue
 		}
 		plainQuote = plainQuote || (c == '"' && !l.afterSpaces(b, i))

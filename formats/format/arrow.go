@@ -189,7 +189,8 @@ func Dictionaries(ctx context.Context, files []record.Source, sc *arrow.Schema,
 			return nil, nil, err
 		}
 	}
-	out, bytes := map[int]arrow.Array{}, 0
+	out := map[int]arrow.Array{}
+	bytes := 0
 	for _, i := range slices.Sorted(maps.Keys(all)) {
 		d := all[i]
 		bytes += d.bytes
@@ -300,7 +301,8 @@ func (d *dictionary) add(values arrow.Array) {
 			continue
 		}
 		name := strings.Clone(values.ValueStr(i))
-		d.seen[name], d.order = true, append(d.order, name)
+		d.seen[name] = true
+		d.order = append(d.order, name)
 		d.bytes += len(name) + 8
 		if d.bytes > maxDictionaryBytes {
 			d.dropped = true

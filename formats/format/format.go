@@ -79,7 +79,8 @@ func OptionsOf(c *model.JobConf) Options {
 	o.CSV = o.CSV.ForWriting()
 	o.NDJSON.Encoding = ""
 	o.NDJSON.Rows = ""
-	o.Compression, o.KeepDictionaries = c.Compression, c.Format == model.FormatArrow
+	o.Compression = c.Compression
+	o.KeepDictionaries = c.Format == model.FormatArrow
 	return o
 }
 

@@ -39,7 +39,8 @@ func TestFilesOfOthers(t *testing.T) {
 			case "python_bom.csv":
 				o.CSV.Delimiter = ";"
 			}
-			ctx, src := context.Background(), recordtest.Source(path, b)
+			ctx := context.Background()
+			src := recordtest.Source(path, b)
 			in, err := Infer(ctx, f, []record.Source{src}, o, textinfer.Limits{})
 			if err != nil {
 				t.Fatal(err)

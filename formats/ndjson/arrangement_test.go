@@ -311,7 +311,8 @@ func TestLongRecordsAreLeftOut(t *testing.T) {
 func TestLongFirstRecord(t *testing.T) {
 	for _, text := range []string{"{\"n\":\"%s\"}\n{\"n\":\"b\"}", "[{\"n\":\"%s\"},\n{\"n\":\"b\"}]"} {
 		text = fmt.Sprintf(text, strings.Repeat("x", 1<<20))
-		src, l := []record.Source{recordtest.Source("x.json", []byte(text))}, textinfer.Limits{Bytes: 1 << 16}
+		src := []record.Source{recordtest.Source("x.json", []byte(text))}
+		l := textinfer.Limits{Bytes: 1 << 16}
 		o := Options{Limits: record.Limits{ReadBytes: 1 << 16, RecordBytes: 1 << 17}}
 		if _, err := Infer(context.Background(), src, o, l); err == nil ||
 			!strings.Contains(err.Error(), "line 1: the record is longer than the limit of 131072 bytes; --max-record-size") {

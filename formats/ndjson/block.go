@@ -61,7 +61,8 @@ func (k *block) cut(root *node, b []byte, owned, rows, most int) {
 // object appends the values of the object that begins at b[i], and returns the end of its line; -1 if the object is not
 // regular or not complete.
 func (k *block) object(root *node, i int) int {
-	b, at := k.Text, len(k.List)
+	b := k.Text
+	at := len(k.List)
 	k.List = append(k.List, k.none...)
 	row := k.List[at:]
 	if b[i] != '{' {
@@ -192,7 +193,8 @@ func (k *block) value(n *node, i int) (f textcolumn.Field, end int) {
 
 // isNumber reports whether a text that begins with a digit or a minus is a number of JSON.
 func (k *block) isNumber(from, to int) bool {
-	b, n := k.Text, to-from
+	b := k.Text
+	n := to - from
 	if n <= 8 && to >= 8 && b[from] != '-' && (b[from] != '0' || n == 1 || b[from+1] == '.') && b[to-1] != '.' {
 		// All bytes are digits, except at most one point.
 		x := binary.LittleEndian.Uint64(b[to-8:]) >> (64 - 8*n) << (64 - 8*n)

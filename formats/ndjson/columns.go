@@ -40,7 +40,8 @@ func (r *Reader) prepare(to record.Columns) bool {
 		d.columns = append(d.columns, c)
 		d.single = append(d.single, arrow.NewSchema([]arrow.Field{n.Field}, nil))
 	}
-	d.scan.deep, d.scan.nan = r.deep, r.nan
+	d.scan.deep = r.deep
+	d.scan.nan = r.nan
 	r.direct = d
 	return true
 }
@@ -96,7 +97,8 @@ func (r *Reader) convert(to record.Columns) int {
 
 // build converts a field of all objects of the block with the builder of its column. The result is that of convert.
 func (r *Reader) build(to record.Columns, field int) int {
-	d, n := r.direct, r.root.fields[field]
+	d := r.direct
+	n := r.root.fields[field]
 	bad := r.bad
 	r.bad = func(*record.BadRecord, []byte) error { return errIrregular }
 	defer func() { r.bad = bad }()

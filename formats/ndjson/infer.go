@@ -58,7 +58,8 @@ func Infer(ctx context.Context, files []record.Source, o Options, l textinfer.Li
 // merge makes one schema of the samples of all files.
 func merge(files []record.Source, samples []*inference, set *settings, all bool) (textinfer.Result, error) {
 	table := textinfer.Table{Limit: set.limits.Columns}
-	sum, named := textinfer.Result{Files: len(files), Whole: all}, map[string]int{}
+	sum := textinfer.Result{Files: len(files), Whole: all}
+	named := map[string]int{}
 	for i, in := range samples {
 		if err := table.Merge(&in.table); err != nil {
 			return sum, record.InputFailure(files[i].Name, err)
@@ -80,7 +81,8 @@ func merge(files []record.Source, samples []*inference, set *settings, all bool)
 		}
 	}
 	out := table.Result()
-	sum.Schema, sum.Notes = out.Schema, out.Notes
+	sum.Schema = out.Schema
+	sum.Notes = out.Notes
 	sum.Found = append(sum.Found, textinfer.Spellings(sum.Schema)...)
 	sum.BlankFields = out.BlankFields
 	if sum.Schema.NumFields() == 0 {
@@ -214,7 +216,8 @@ func (in *inference) file(ctx context.Context, src record.Source) (err error) {
 	if in.set, err = o.check(); err != nil {
 		return err
 	}
-	in.deep, in.nan = in.set.limits.Depth, true
+	in.deep = in.set.limits.Depth
+	in.nan = true
 	if in.limits.DialectOnly {
 		return nil
 	}

@@ -21,7 +21,8 @@ func InferRange(ctx context.Context, src record.Source, r record.Range, o Option
 		return nil, err
 	}
 	in.table = textinfer.Table{Limit: in.set.limits.Columns}
-	in.deep, in.nan = in.set.limits.Depth, true
+	in.deep = in.set.limits.Depth
+	in.nan = true
 	s, err := open(ctx, src, r, in.set)
 	if err != nil {
 		return nil, err

@@ -30,7 +30,8 @@ func (m *member) end(b []byte, final bool) (n, lines int, ok bool) {
 		return m.list.end(b, final)
 	default:
 		n, lines, ok = longEnd(1)(b, false)
-		m.around, m.within = true, !ok
+		m.around = true
+		m.within = !ok
 		if !ok && !final {
 			return 0, 0, false
 		}

@@ -23,14 +23,16 @@ func outlineOf(b []byte, whole bool, known []string) (o outline, more bool) {
 	first, n, more := outlineOfOne(b, whole, known)
 	o = first.outline
 	before := first.paging
-	certain, ordered := first.certain, true
+	certain := first.certain
+	ordered := true
 	for rest := b[n:]; n > 0 && len(rest) > 0; rest = rest[n:] {
 		var next outer
 		next, n, more = outlineOfOne(rest, whole, known)
 		if !o.fits || (n == 0 && !more) || (n > 0 && (!next.fits || next.rows != o.rows)) {
 			return outline{}, false
 		}
-		o.pages, more = true, false
+		o.pages = true
+		more = false
 		if n > 0 {
 			certain = certain || next.certain
 			ordered = ordered && next.follows(&before)

@@ -43,7 +43,8 @@ func sniff(src record.Source, o Options) (f form, err error) {
 	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 		return f, err
 	}
-	b, whole := b[:n], n < sniffBytes
+	b = b[:n]
+	whole := n < sniffBytes
 	encoding := o.Encoding
 	if encoding == "" {
 		// Bytes that are no text make single records bad. Only a whole file in another encoding is refused.

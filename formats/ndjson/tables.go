@@ -35,7 +35,8 @@ type tables struct {
 // is false if the text is the first table, which the caller reads.
 func (t *tables) part(m *member, b []byte, final bool) (n int, found, ok bool) {
 	if b[0] == '[' || b[0] == ',' || b[0] == ']' {
-		t.open, m.around = b[0] != ']', true
+		t.open = b[0] != ']'
+		m.around = true
 		return 1, true, true
 	}
 	kind := exportPart.FindSubmatch(b)

@@ -64,9 +64,11 @@ func (p *parser) fields(n *node) error {
 		if i < 0 || n.fields[i].rescue {
 			err = p.extra(name)
 		} else if c := n.fields[i]; n.seen[i] == n.object {
-			guess, err = i+1, p.twice(c)
+			guess = i + 1
+			err = p.twice(c)
 		} else {
-			guess, n.seen[i] = i+1, n.object
+			guess = i + 1
+			n.seen[i] = n.object
 			if c.unread {
 				if _, err = p.skip(); err == nil {
 					c.build.AppendNull()

@@ -107,7 +107,8 @@ func (w *Writer) Write(rec arrow.RecordBatch) error {
 }
 
 func (w *Writer) row(rec arrow.RecordBatch, i int) error {
-	buf, first := append(w.Buf, '{'), true
+	buf := append(w.Buf, '{')
+	first := true
 	for c, encode := range w.columns {
 		null := textvalue.IsNull(rec.Column(c), i)
 		if null && w.set.OmitNull {

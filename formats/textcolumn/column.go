@@ -44,7 +44,8 @@ func New(dt arrow.DataType, leaf *schema.Column, formats *textvalue.Formats) *Co
 	case *arrow.TimestampType:
 		c.convert = numbers(times(textvalue.NewStamps(dt, formats)))
 	case *arrow.StringType:
-		c.texts, c.convert = &texts{}, (*Column).strings
+		c.texts = &texts{}
+		c.convert = (*Column).strings
 	}
 	if c.convert == nil {
 		return nil
@@ -103,9 +104,11 @@ func (c *Column) isNull(text []byte) bool {
 func numbers(value func(f *Fields, x Field) (uint64,
 	bool)) func(c *Column, to *vector.Vector, f *Fields, field int) int {
 	return func(c *Column, to *vector.Vector, f *Fields, field int) int {
-		rows, at := f.Rows(), len(to.Values.Data)
+		rows := f.Rows()
+		at := len(to.Values.Data)
 		to.Values.Data = slices.Grow(to.Values.Data, 8*rows)[:at+8*rows]
-		out, def := to.Values.Data[at:], levels(to, rows)
+		out := to.Values.Data[at:]
+		def := levels(to, rows)
 		for i := range rows {
 			x := f.List[i*f.Width+field]
 			v, ok := uint64(0), false

@@ -59,7 +59,8 @@ func markGeneric(m []uint64, b []byte, chars [4]byte, low byte) (high byte) {
 	}
 	all := uint64(0)
 	for i := range m {
-		block, bits := b[i*64:i*64+64], uint64(0)
+		block := b[i*64 : i*64+64]
+		bits := uint64(0)
 		for j := 0; j < 64; j += 8 {
 			x := binary.LittleEndian.Uint64(block[j:])
 			all |= x

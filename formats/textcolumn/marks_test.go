@@ -9,7 +9,8 @@ import (
 // TestMark compares both versions with a search byte by byte.
 func TestMark(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
-	chars, low := [4]byte{',', '\n', '"', '\\'}, byte(0x1f)
+	chars := [4]byte{',', '\n', '"', '\\'}
+	low := byte(0x1f)
 	for n := range 300 {
 		b := make([]byte, n)
 		ascii := n%3 > 0
@@ -22,7 +23,8 @@ func TestMark(t *testing.T) {
 				b[i] = chars[rng.IntN(4)]
 			}
 		}
-		want, high := make(Marks, (n+63)/64), false
+		want := make(Marks, (n+63)/64)
+		high := false
 		for i, c := range b {
 			if c <= low || slices.Contains(chars[:], c) {
 				want[i/64] |= 1 << (i % 64)

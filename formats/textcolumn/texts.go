@@ -97,7 +97,8 @@ func (c *Column) text(f *Fields, x Field) (text []byte, null, ok bool) {
 
 // coded appends the codes of texts.
 func (c *Column) coded(vals *vector.Values, def []uint8, f *Fields, field int) int {
-	rows, at := f.Rows(), len(vals.Codes)
+	rows := f.Rows()
+	at := len(vals.Codes)
 	vals.Codes = slices.Grow(vals.Codes, rows)[:at+rows]
 	codes := vals.Codes[at:]
 	for i := range rows {
@@ -118,7 +119,8 @@ func (c *Column) coded(vals *vector.Values, def []uint8, f *Fields, field int) i
 // begin makes an empty dictionary for a batch.
 func (t *texts) begin(vals *vector.Values) {
 	if t.table == nil {
-		t.table, t.seed = make([]entry, 64), maphash.MakeSeed()
+		t.table = make([]entry, 64)
+		t.seed = maphash.MakeSeed()
 	}
 	clear(t.table)
 	t.dict = &vector.Dictionary{ID: vector.NewID()}

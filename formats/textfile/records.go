@@ -240,7 +240,8 @@ func (s *Records) skipLong() error {
 	if s.form.Long != nil {
 		find = s.form.Long()
 	}
-	start, offset := bytes.Clone(s.w.Bytes()[:min(len(s.w.Bytes()), keptBytes)]), s.w.Offset()
+	start := bytes.Clone(s.w.Bytes()[:min(len(s.w.Bytes()), keptBytes)])
+	offset := s.w.Offset()
 	s.line = s.lines
 	for {
 		n, lines, ok := find(s.w.Bytes(), s.w.Final())

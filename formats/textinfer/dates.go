@@ -109,11 +109,13 @@ func (d *dates) add(b []byte, f *textvalue.Formats) bool {
 	if len(b) < len("1.1.24") || hasPattern || !hasDigit(b) {
 		return false
 	}
-	fits, clock := uint32(0), false
+	fits := uint32(0)
+	clock := false
 	for i := range dateForms {
 		k, year, ok := dateForms[i].pattern.Match(b)
 		if i == webForm && k == textvalue.FormZone {
-			ok, d.zone = true, true
+			ok = true
+			d.zone = true
 		}
 		if ok {
 			fits |= 1 << i
@@ -159,7 +161,8 @@ func (d *dates) likely(lastYear int64) (found []dateForm) {
 
 // date selects the pattern of the column's dates or timestamps. If the column stays text, the note has the reason.
 func (t *Texts) date(name string, h Hints) (date, timestamp, note string) {
-	found, short := t.dates.likely(h.LastYear), t.dates.short(math.MaxInt64)
+	found := t.dates.likely(h.LastYear)
+	short := t.dates.short(math.MaxInt64)
 	switch i, known := placeOfPattern[h.Pattern]; {
 	case known && t.dates.fits>>i&1 != 0:
 		found = dateForms[i : i+1]

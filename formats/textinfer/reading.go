@@ -85,7 +85,8 @@ func (r *Reading) zone(f *File) string {
 
 // observe adds what a column of a file proves, or what an option states for it.
 func (r *Reading) observe(f *File, i int, zone string) {
-	name, t := f.Names[i], &f.Columns[i]
+	name := f.Names[i]
+	t := &f.Columns[i]
 	c := r.columns[name]
 	if c == nil {
 		c = &feedColumn{ColumnForms: model.ColumnForms{Name: name}}
@@ -220,7 +221,8 @@ func (r *Reading) Resolve(f *File) ([]Resolved, error) {
 
 // resolve decides how a column is read.
 func (r *Reading) resolve(f *File, t *Texts, q question) (out Resolved, err error) {
-	c, want := r.columns[q.column], r.kind(q.column)
+	c := r.columns[q.column]
+	want := r.kind(q.column)
 	h := Hints{LastYear: r.options.LastYear, Typed: want.typed() || (want == 0 && c.valued != "")}
 	for _, k := range spelledKinds {
 		var proved bool

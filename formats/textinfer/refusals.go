@@ -152,7 +152,8 @@ func AppendDispute(to []Dispute, err error) []Dispute {
 // proofAgainst returns the proof that is most likely to have contradicted a form: one for the column itself, and one
 // with another meaning.
 func (r *Reading) proofAgainst(c *feedColumn, k *model.KnownForm) proof {
-	best, rank := proof{file: cmp.Or(c.valued, "the input"), column: c.Name}, 0
+	best := proof{file: cmp.Or(c.valued, "the input"), column: c.Name}
+	rank := 0
 	if k.Decimal != "" {
 		best.Decimal = r.options.Decimal
 	}
@@ -179,7 +180,8 @@ func (r *Reading) proofAgainst(c *feedColumn, k *model.KnownForm) proof {
 
 // affected describes the rows that were read in a form that is not certain.
 func affected(k *model.KnownForm) string {
-	values, read := "a number such as 1.500 or 1,500", "read with "+words(k.Spelling)
+	values := "a number such as 1.500 or 1,500"
+	read := "read with " + words(k.Spelling)
 	switch kindOfSpelling(k.Spelling) {
 	case KindDate:
 		values = "a date that fits several orders of day and month"

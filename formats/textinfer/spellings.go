@@ -131,7 +131,8 @@ func (d *dates) spellings(lastYear int64) (fit []model.Spelling, proved bool) {
 
 func (w *bools) spellings() (fit []model.Spelling, proved bool) {
 	for i, pair := range boolWords {
-		s, words := model.Spelling{True: pair[0], False: pair[1]}, w.seen>>(2*i)&3
+		s := model.Spelling{True: pair[0], False: pair[1]}
+		words := w.seen >> (2 * i) & 3
 		switch {
 		case words == 0 || !w.others(i):
 		case words == 3:

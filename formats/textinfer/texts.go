@@ -370,7 +370,8 @@ func (t *Texts) rest(name string, h Hints) (f model.ColumnForm, note string) {
 		return f, ""
 	}
 	others := *t
-	others.plain, others.texts = false, 0
+	others.plain = false
+	others.texts = 0
 	others.seen &^= form(textvalue.FormText)
 	f, why := others.Resolve(name, h)
 	dt, _ := others.Type()

@@ -128,7 +128,8 @@ func (c *cursor) offset(m *moment) bool {
 
 // parseDay reads a date in ISO 8601.
 func parseDay(b []byte) (days int64, ok bool) {
-	c, m := cursor{b}, moment{}
+	c := cursor{b}
+	m := moment{}
 	if !c.date(&m) || len(c.rest) > 0 || !m.valid() {
 		return 0, false
 	}
@@ -156,7 +157,8 @@ func parseStamp(b []byte, m *moment) bool {
 
 // parseTime reads the time of a day.
 func parseTime(b []byte, perSecond int64) (int64, error) {
-	c, m := cursor{b}, moment{year: 1970, month: 1, day: 1}
+	c := cursor{b}
+	m := moment{year: 1970, month: 1, day: 1}
 	if !c.clock(&m) || len(c.rest) > 0 || !m.valid() {
 		return 0, errTime
 	}

@@ -216,7 +216,8 @@ func strftime(s string) (list []elem, err error) {
 		width := 2
 		s = s[1:]
 		if strings.HasPrefix(s, "-") { // as in %-d: without a zero before it
-			width, s = 1, s[1:]
+			width = 1
+			s = s[1:]
 		}
 		if s == "" {
 			return nil, fmt.Errorf("it ends with %%")

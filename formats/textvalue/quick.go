@@ -14,7 +14,8 @@ func quickFloat(b []byte) (v float64, ok bool) {
 	if len(digits) == 0 || len(digits) > 19 { // 19 digits fit into 64 bits
 		return 0, false
 	}
-	whole, point := uint64(0), -1
+	whole := uint64(0)
+	point := -1
 	for i, c := range digits {
 		if d := c - '0'; d <= 9 {
 			whole = whole*10 + uint64(d)
@@ -70,7 +71,8 @@ func (q *quickStamps) parse(b []byte) (ticks int64, ok bool) {
 		return 0, false
 	}
 	if string(b[:10]) != string(q.date[:]) {
-		c, m := cursor{b[:10]}, moment{}
+		c := cursor{b[:10]}
+		m := moment{}
 		if !c.date(&m) || len(c.rest) > 0 || !m.valid() {
 			return 0, false
 		}
@@ -91,7 +93,8 @@ func (q *quickStamps) parse(b []byte) (ticks int64, ok bool) {
 	if hour > 23 || minute > 59 || second > 59 {
 		return 0, false
 	}
-	part, rest := int64(0), b[19:]
+	part := int64(0)
+	rest := b[19:]
 	if len(rest) > 0 && rest[len(rest)-1] == 'Z' {
 		if !q.zoned {
 			return 0, false

@@ -8,7 +8,8 @@ import (
 )
 
 func TestQuickFloatsAreTheNearest(t *testing.T) {
-	rng, read := rand.New(rand.NewPCG(1, 2)), 0
+	rng := rand.New(rand.NewPCG(1, 2))
+	read := 0
 	for range 200_000 {
 		text := []byte(strconv.FormatFloat(rng.NormFloat64()*math.Pow10(rng.IntN(12)), 'f', rng.IntN(12), 64))
 		if rng.IntN(4) == 0 {
@@ -35,7 +36,8 @@ func TestQuickFloatsAreTheNearest(t *testing.T) {
 }
 
 func TestQuickTimestampsEqualOthers(t *testing.T) {
-	rng, read := rand.New(rand.NewPCG(1, 2)), 0
+	rng := rand.New(rand.NewPCG(1, 2))
+	read := 0
 	base := []string{"2026-05-01 00:00:00.834", "2024-02-29T23:59:59Z", "1969-12-31 12:34:56.123456789",
 		"0001-01-01T00:00:00", "9999-12-31 10:20:30.5Z"}
 	for _, per := range []int64{1, 1_000, 1_000_000, 1_000_000_000} {

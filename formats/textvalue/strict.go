@@ -81,7 +81,8 @@ func losesDigits(b, digits []byte) bool {
 // plainNumbers returns a function that converts the numbers of a column of a type to the form in which programs write
 // them. Its result is valid until the next call. It returns nil if numbers need no conversion and no check.
 func (f *Formats) plainNumbers(id arrow.Type) func(text []byte) ([]byte, error) {
-	decimal, strict := f.Decimal, f.Strict
+	decimal := f.Decimal
+	strict := f.Strict
 	if decimal == 0 && !strict {
 		return nil
 	}

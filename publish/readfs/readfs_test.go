@@ -153,7 +153,8 @@ func TestExpectedFilesAreFetchedAhead(t *testing.T) {
 			names[i] = found[i].Path
 		}
 		for pass := range 2 {
-			before, began := b.Counts(), time.Now()
+			before := b.Counts()
+			began := time.Now()
 			vfs.Prefetch(fsys, names)
 			for _, name := range names[:files-5] { // some are never opened
 				body, err := vfs.ReadFile(fsys, name, 100)

@@ -64,7 +64,8 @@ type Details struct {
 
 // Retired returns the entry of a file whose path another one takes in a version.
 func (e Entry) Retired(version int64) Entry {
-	e.Path, e.Replaced = pair(e.Path, uint64(version)), true
+	e.Path = pair(e.Path, uint64(version))
+	e.Replaced = true
 	return e
 }
 

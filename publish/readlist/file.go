@@ -161,8 +161,10 @@ type File struct {
 // Encode returns the bytes of a file.
 func (f *File) Encode() ([]byte, error) {
 	h := storedHeader{Header: f.Header, Details: encodeDetails(f.Entries)}
-	h.Duplicates, h.Places = slices.Clone(h.Duplicates), slices.Clone(h.Places)
-	h.Roots, h.SetAside = slices.Clone(h.Roots), slices.Clone(h.SetAside)
+	h.Duplicates = slices.Clone(h.Duplicates)
+	h.Places = slices.Clone(h.Places)
+	h.Roots = slices.Clone(h.Roots)
+	h.SetAside = slices.Clone(h.SetAside)
 	h.eachPath(func(p *string) { *p = model.TextOfPath(*p) })
 	header, err := json.Marshal(h)
 	if err != nil {

@@ -191,8 +191,10 @@ func (l *List) Next(v plan.ListVersion, run Run, entries []Entry) *File {
 	slices.SortFunc(entries, func(a, b Entry) int { return cmp.Compare(a.Path, b.Path) })
 	run.Version = v.Number
 	f := &File{Header: l.Header, Entries: entries}
-	f.Version, f.List = v, cmp.Or(l.List, v.ID)
-	f.Before, f.Runs = l.Totals(), []Run{run}
+	f.Version = v
+	f.List = cmp.Or(l.List, v.ID)
+	f.Before = l.Totals()
+	f.Runs = []Run{run}
 	f.Places = nil
 	if l.List == "" {
 		return f
@@ -200,7 +202,8 @@ func (l *List) Next(v plan.ListVersion, run Run, entries []Entry) *File {
 	f.Chain = append(slices.Clone(l.Chain), l.Version)
 	if len(f.Chain) >= maxChain {
 		f.Kept, f.Chain = f.Chain, nil
-		f.Entries, f.Places = merge(l.entries, entries), l.Places
+		f.Entries = merge(l.entries, entries)
+		f.Places = l.Places
 		f.Runs = slices.Concat(l.Runs[max(len(l.Runs)-MaxRuns+1, 0):], f.Runs)
 	}
 	return f

@@ -41,7 +41,8 @@ func entry(rel, content, etag string) Entry {
 func sample() []*File {
 	one := (&List{}).Next(first, Run{Job: "job-1", Time: noon, FilesRead: 2, BytesRead: 6, Rows: 20, FilesWritten: 1},
 		[]Entry{entry("a.json", "one", ""), entry("12/b.json", "two", "")})
-	one.Out, one.Roots = "/lake/mart", []Root{{Path: "/lake/caf\xe9", Zones: []uint32{1}}}
+	one.Out = "/lake/mart"
+	one.Roots = []Root{{Path: "/lake/caf\xe9", Zones: []uint32{1}}}
 	one.Writer = Writer{UUID: first.ID, PartitionBy: []string{"day(ts)"}, Partitioner: "--partition-by 'day(ts)'",
 		Where: "id > 0", Options: "0123456789abcdef"}
 	two := (&List{Header: one.Header, entries: one.Entries}).Next(second,

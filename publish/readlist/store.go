@@ -79,9 +79,11 @@ func (s Store) Complete(ctx context.Context, c *plan.ListChange, rows int64, fil
 		return err
 	}
 	run := &f.Runs[len(f.Runs)-1]
-	run.Rows, run.FilesWritten = rows-c.OldRows, int64(len(files))
+	run.Rows = rows - c.OldRows
+	run.FilesWritten = int64(len(files))
 	run.Time = now.UTC()
-	f.Places, f.Covers = append(f.Places, placesOf(files, f.Covers)...), nil
+	f.Places = append(f.Places, placesOf(files, f.Covers)...)
+	f.Covers = nil
 	b, err := f.Encode()
 	if err != nil {
 		return err

@@ -116,7 +116,8 @@ func TestCommitThatArrivesLate(t *testing.T) {
 		w.store.Faults = func(memstore.Request) (f memstore.Fault) {
 			n++
 			if n > at {
-				f.Before, fired = dead, true
+				f.Before = dead
+				fired = true
 			}
 			return f
 		}
@@ -220,7 +221,8 @@ func TestReleasedJobDoesNotReportSuccess(t *testing.T) {
 		w.store.Faults = func(memstore.Request) (f memstore.Fault) {
 			n++
 			if n > at {
-				f.Before, fired = dead, true
+				f.Before = dead
+				fired = true
 			}
 			return f
 		}

@@ -115,7 +115,8 @@ func collect(ctx context.Context, at place, foreign bool, dir string, running ma
 	left := &publish.Leftover{Out: o.Out, Job: o.Job, Rows: at.path(), Files: c.files, Bytes: c.bytes, Seen: c.changed,
 		Fate: publish.FateAlive}
 	if !owned {
-		left.Out, s.OlderThan = left.Rows[:strings.LastIndexByte(left.Rows, '/')], max(s.OlderThan, unowned)
+		left.Out = left.Rows[:strings.LastIndexByte(left.Rows, '/')]
+		s.OlderThan = max(s.OlderThan, unowned)
 	} else if alive, err := o.Process.Alive(ctx, func() (string, error) {
 		_, version, err := at.owner(ctx)
 		if errors.Is(err, fs.ErrNotExist) {

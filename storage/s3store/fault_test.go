@@ -86,7 +86,8 @@ func (w *world) stage(key string, content []byte) storage.Staged {
 
 // job does everything that a publish does, once.
 func (w *world) job() error {
-	ctx, out := w.Context(), w.out
+	ctx := w.Context()
+	out := w.out
 	if _, err := out.Probe(ctx, w.base+"probe"); err != nil {
 		return err
 	}
@@ -152,7 +153,8 @@ func (w *world) job() error {
 // TestEveryRequestSurvivesOneFault plays each passing fault once for each kind of request.
 func TestEveryRequestSurvivesOneFault(t *testing.T) {
 	w := newWorld(t, func(c *storage.Config) {
-		c.RequestTime, c.SlowestRate = 100*time.Millisecond, 100<<20
+		c.RequestTime = 100 * time.Millisecond
+		c.SlowestRate = 100 << 20
 	})
 	for name, action := range map[string]s3test.Action{
 		"503": {Status: 503, Code: "SlowDown"}, "429": {Status: 429, Code: "TooManyRequests"},

@@ -119,7 +119,8 @@ func install() (string, error) {
 	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX); err != nil {
 		return "", err
 	}
-	binary, stamp := filepath.Join(bin, "versitygw"), filepath.Join(tools, "versitygw@"+Version)
+	binary := filepath.Join(bin, "versitygw")
+	stamp := filepath.Join(tools, "versitygw@"+Version)
 	_, serr := os.Stat(stamp)
 	_, berr := os.Stat(binary)
 	if serr == nil && berr == nil {
@@ -168,7 +169,8 @@ func run(tb testing.TB, binary, dir string) (*Server, error) {
 	cmd := exec.Command(binary, append(args, data)...)
 	cmd.Stdout, cmd.Stderr = &log, &log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	started, exited := make(chan error), make(chan struct{})
+	started := make(chan error)
+	exited := make(chan struct{})
 	go func() {
 		// The signal comes when the thread that started the process ends, and other goroutines can end a shared thread.
 		runtime.LockOSThread()

@@ -88,7 +88,8 @@ func (o Object) Serve(w http.ResponseWriter, span string) {
 	if o.IsGzip() {
 		w.Header().Set("Content-Encoding", "gzip")
 	}
-	body, status := o.Content, http.StatusOK
+	body := o.Content
+	status := http.StatusOK
 	var first, last int
 	if n, _ := fmt.Sscanf(span, "bytes=%d-%d", &first, &last); n == 2 {
 		last = min(last, len(body)-1)
