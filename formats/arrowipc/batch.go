@@ -15,12 +15,12 @@ import (
 // walk visits the parts of a batch in the order in which arrow-go decodes them. It checks that every part has as many
 // bytes as its length requires, and that its offsets stay within them.
 type walk struct {
-	nodes    vector // of two numbers: length and nulls
-	buffers  vector // of two numbers: offset and length
-	variadic vector // of one number: how many buffers a view has
-	body     []byte
-	packed   bool // each buffer begins with its decompressed length
-	version4 bool
+	nodes      vector // of two numbers: length and nulls
+	buffers    vector // of two numbers: offset and length
+	variadic   vector // of one number: how many buffers a view has
+	body       []byte
+	compressed bool // each buffer begins with its decompressed length
+	version4   bool
 	// entries is the number of values of each dictionary, by its id.
 	entries map[int64]int64
 
@@ -74,14 +74,14 @@ func (w *walk) take() ([]byte, error) {
 		return nil, nil
 	}
 	b := w.body[off : off+n]
-	if w.packed {
+	if w.compressed {
 		b = b[prefix:]
 	}
 	return b, nil
 }
 
-// enough returns the next buffer and checks that it has at least the given length.
-func (w *walk) enough(bytes int64) ([]byte, error) {
+// takeAtLeast returns the next buffer and checks that it has at least the given length.
+func (w *walk) takeAtLeast(bytes int64) ([]byte, error) {
 	b, err := w.take()
 	if err == nil && int64(len(b)) < bytes {
 		err = fmt.Errorf("a buffer of %d bytes is too short: %d are needed", len(b), bytes)
@@ -95,15 +95,15 @@ func (w *walk) validity(n, nulls int64) ([]byte, error) {
 		_, err := w.take() // a buffer may be present nevertheless
 		return nil, err
 	}
-	bits, err := w.enough((n + 7) / 8)
+	bits, err := w.takeAtLeast((n + 7) / 8)
 	if err == nil && int64(bitutil.CountSetBits(bits, 0, int(n))) != n-nulls {
 		err = fmt.Errorf("it claims %d nulls, but has %d", nulls, n-int64(bitutil.CountSetBits(bits, 0, int(n))))
 	}
 	return bits, err
 }
 
-// set reports whether value i is not null by a validity bitmap, which may be nil.
-func set(bits []byte, i int64) bool { return bits == nil || bits[i/8]>>(i%8)&1 != 0 }
+// isValid reports whether value i is not null by a validity bitmap, which may be nil.
+func isValid(bits []byte, i int64) bool { return bits == nil || bits[i/8]>>(i%8)&1 != 0 }
 
 // part checks a part of the type and returns how many values it has.
 func (w *walk) part(dt arrow.DataType, f field) (int64, error) {
@@ -142,7 +142,7 @@ func (w *walk) part(dt arrow.DataType, f field) (int64, error) {
 	case *arrow.ListViewType, *arrow.LargeListViewType:
 		return n, w.listViews(dt, n, f.children[0])
 	case arrow.FixedWidthDataType:
-		_, err := w.enough((n*int64(dt.BitWidth()) + 7) / 8)
+		_, err := w.takeAtLeast((n*int64(dt.BitWidth()) + 7) / 8)
 		return n, err
 	}
 	return 0, fmt.Errorf("%s is not read", dt)
@@ -163,7 +163,7 @@ func (w *walk) children(dt arrow.DataType, n int64, f field) error {
 func (w *walk) structure(dt *arrow.StructType, n int64, f field) error {
 	for i, c := range dt.Fields() {
 		if err := w.children(c.Type, n, f.children[i]); err != nil {
-			return at(fmt.Sprintf("field %q", c.Name), err)
+			return withLocation(fmt.Sprintf("field %q", c.Name), err)
 		}
 	}
 	return nil
@@ -174,7 +174,7 @@ func (w *walk) indices(dt *arrow.DictionaryType, n int64, valid []byte, id int64
 	index := dt.IndexType.(arrow.FixedWidthDataType) //nolint:errcheck // integers
 	width := int64(index.BitWidth() / 8)
 	signed := arrow.IsSignedInteger(index.ID())
-	b, err := w.enough(n * width)
+	b, err := w.takeAtLeast(n * width)
 	if err != nil {
 		return err
 	}
@@ -184,7 +184,7 @@ func (w *walk) indices(dt *arrow.DictionaryType, n int64, valid []byte, id int64
 		for k := width - 1; k >= 0; k-- {
 			v = v<<8 | uint64(b[i*width+k])
 		}
-		if negative := signed && v>>(8*width-1) != 0; (negative || v >= entries) && set(valid, i) {
+		if negative := signed && v>>(8*width-1) != 0; (negative || v >= entries) && isValid(valid, i) {
 			return fmt.Errorf("value %d is entry %#x of a dictionary of %d", i, v, entries)
 		}
 	}
@@ -234,7 +234,7 @@ func (w *walk) bytes(dt arrow.DataType, n int64, valid []byte) error {
 	if err != nil {
 		return err
 	}
-	data, err := w.enough(last)
+	data, err := w.takeAtLeast(last)
 	if err != nil || n == 0 {
 		return err
 	}
@@ -251,13 +251,13 @@ func checkUTF8(data, offsets []byte, n, width int64, valid []byte) error {
 	if charset.ASCII(data[from:to]) {
 		return nil
 	}
-	fine := utf8.Valid(data[from:to])
-	for i := int64(0); fine && i < n; i++ {
+	allValid := utf8.Valid(data[from:to])
+	for i := int64(0); allValid && i < n; i++ {
 		o := offset(offsets, i, width)
-		fine = o == to || utf8.RuneStart(data[o])
+		allValid = o == to || utf8.RuneStart(data[o])
 	}
-	for i := int64(0); !fine && i < n; i++ {
-		if text := data[offset(offsets, i, width):offset(offsets, i+1, width)]; set(valid, i) && !utf8.Valid(text) {
+	for i := int64(0); !allValid && i < n; i++ {
+		if text := data[offset(offsets, i, width):offset(offsets, i+1, width)]; isValid(valid, i) && !utf8.Valid(text) {
 			return fmt.Errorf("value %d is not UTF-8", i)
 		}
 	}

@@ -37,8 +37,8 @@ func (d *decompressor) close() {
 	}
 }
 
-// into decompresses src into all of dst.
-func (d *decompressor) into(dst, src []byte, codec int) error {
+// decompress decompresses src into all of dst.
+func (d *decompressor) decompress(dst, src []byte, codec int) error {
 	switch codec {
 	case codecLZ4:
 		if d.lz4 == nil {
@@ -161,7 +161,7 @@ func (d *decompressor) fill(out, b []byte, buffers vector, codec int, l record.L
 		dst := out[at+prefix : at+prefix+size]
 		if int64(binary.LittleEndian.Uint64(src)) == -1 {
 			copy(dst, src[prefix:])
-		} else if err := d.into(dst, src[prefix:], codec); err != nil {
+		} else if err := d.decompress(dst, src[prefix:], codec); err != nil {
 			return fmt.Errorf("buffer %d: %w", i, err)
 		}
 		binary.LittleEndian.PutUint64(out[at:], ^uint64(0))
@@ -178,14 +178,14 @@ func unpackedSize(src []byte, l record.Limits) (int64, error) {
 		return 0, fmt.Errorf("%d bytes are too few for a compressed buffer", len(src))
 	}
 	size := int64(binary.LittleEndian.Uint64(src))
-	packed := int64(len(src) - prefix)
+	compressedBytes := int64(len(src) - prefix)
 	switch {
 	case size == -1:
-		return packed, nil
+		return compressedBytes, nil
 	case size < 0:
 		return 0, fmt.Errorf("it claims to have %d bytes", size)
-	case size > maxBody(l), size > 1<<16 && size/l.DecompressionRatio > packed:
-		return 0, fmt.Errorf("it claims that %d bytes become %d: it is damaged, or malicious", packed, size)
+	case size > maxBody(l), size > 1<<16 && size/l.DecompressionRatio > compressedBytes:
+		return 0, fmt.Errorf("it claims that %d bytes become %d: it is damaged, or malicious", compressedBytes, size)
 	}
 	return size, nil
 }

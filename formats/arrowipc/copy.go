@@ -49,14 +49,14 @@ var errEndMark = errors.New("the end mark of a stream")
 
 // copier copies one stream, or many.
 type copier struct {
-	in     *stream
-	many   bool // further streams may follow an end mark
-	inside bool // the schema of a stream was read, and its end mark was not
-	create func() (io.WriteCloser, error)
-	schema message
-	rows   int64
+	in          *stream
+	manyStreams bool // further streams may follow an end mark
+	inStream    bool // the schema of a stream was read, and its end mark was not
+	create      func() (io.WriteCloser, error)
+	schema      message
+	rows        int64
 
-	out *fileEnd // the file that is written; nil before the first one
+	out *fileWriter // the file that is written; nil before the first one
 
 	// current are the messages that make up each dictionary at this point of the stream.
 	current map[int64][]frame
@@ -69,8 +69,8 @@ type frame struct{ meta, body []byte }
 func (c *copier) next() error {
 	m, err := c.in.metadata()
 	if errors.Is(err, io.EOF) {
-		if c.many && c.inside {
-			c.inside = false
+		if c.manyStreams && c.inStream {
+			c.inStream = false
 			return nil
 		}
 		return errEndMark
@@ -78,8 +78,8 @@ func (c *copier) next() error {
 	if err != nil {
 		return c.damaged(err)
 	}
-	if !c.inside {
-		c.inside = true
+	if !c.inStream {
+		c.inStream = true
 		switch {
 		case m.kind != kindSchema || m.body != 0:
 			return c.damaged(errors.New("it does not begin with a schema"))
@@ -121,7 +121,7 @@ func (c *copier) begin() error {
 	if err != nil {
 		return err
 	}
-	c.out = &fileEnd{f: f, schema: c.schema}
+	c.out = &fileWriter{f: f, schema: c.schema}
 	return c.out.start()
 }
 
@@ -146,7 +146,7 @@ func (c *copier) finish() error {
 // body copies the body of a message.
 func (c *copier) body(n int64) error {
 	if n > c.in.left {
-		return c.damaged(errCut)
+		return c.damaged(errTruncated)
 	}
 	c.in.left -= n
 	_, err := io.CopyN(c.out, c.in.r, n)
@@ -154,7 +154,7 @@ func (c *copier) body(n int64) error {
 	case c.out.err != nil:
 		return c.out.err
 	case errors.Is(err, io.EOF):
-		return c.damaged(errCut)
+		return c.damaged(errTruncated)
 	case err != nil:
 		return c.damaged(err)
 	}
@@ -174,7 +174,7 @@ func (c *copier) dictionary(m message) error {
 	}
 	d := frame{meta: m.meta, body: make([]byte, m.body)}
 	if err := c.in.read(d.body); err != nil {
-		return c.damaged(cut(err))
+		return c.damaged(asTruncated(err))
 	}
 	before := c.current[id]
 	switch {
@@ -186,13 +186,13 @@ func (c *copier) dictionary(m message) error {
 		return nil
 	default:
 		c.current[id] = []frame{d}
-		return c.replaced()
+		return c.beginWithDictionaries()
 	}
 	return c.out.frame(m, d.body)
 }
 
-// replaced begins a new file with the current dictionaries.
-func (c *copier) replaced() error {
+// beginWithDictionaries begins a new file with the current dictionaries.
+func (c *copier) beginWithDictionaries() error {
 	if err := errors.Join(c.finish(), c.begin()); err != nil {
 		return err
 	}
@@ -210,16 +210,16 @@ func (c *copier) replaced() error {
 	return nil
 }
 
-// cut is the error for a stream that ends within a message.
-func cut(err error) error {
+// asTruncated is the error for a stream that ends within a message.
+func asTruncated(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return errCut
+		return errTruncated
 	}
 	return err
 }
 
-// fileEnd writes messages to a file, and in the end the footer that lists them.
-type fileEnd struct {
+// fileWriter writes messages to a file, and in the end the footer that lists them.
+type fileWriter struct {
 	f                     io.WriteCloser
 	schema                message
 	at                    int64
@@ -228,7 +228,7 @@ type fileEnd struct {
 }
 
 // Write implements io.Writer.
-func (e *fileEnd) Write(p []byte) (int, error) {
+func (e *fileWriter) Write(p []byte) (int, error) {
 	n, err := e.f.Write(p)
 	if err == nil && n < len(p) {
 		err = io.ErrShortWrite
@@ -238,9 +238,9 @@ func (e *fileEnd) Write(p []byte) (int, error) {
 	return n, err
 }
 
-func (e *fileEnd) Close() error { return e.f.Close() }
+func (e *fileWriter) Close() error { return e.f.Close() }
 
-func (e *fileEnd) start() error {
+func (e *fileWriter) start() error {
 	if _, err := e.Write(append([]byte(magic), 0, 0)); err != nil {
 		return err
 	}
@@ -249,7 +249,7 @@ func (e *fileEnd) start() error {
 }
 
 // frame writes a dictionary message with its body.
-func (e *fileEnd) frame(m message, body []byte) error {
+func (e *fileWriter) frame(m message, body []byte) error {
 	if err := e.message(m, &e.dictionaries); err != nil {
 		return err
 	}
@@ -258,7 +258,7 @@ func (e *fileEnd) frame(m message, body []byte) error {
 }
 
 // message writes the metadata of a message, padded so that the body is aligned, and adds it to a list.
-func (e *fileEnd) message(m message, to *[]block) error {
+func (e *fileWriter) message(m message, to *[]block) error {
 	const prefix = 8
 	if err := e.pad(); err != nil {
 		return err
@@ -274,7 +274,7 @@ func (e *fileEnd) message(m message, to *[]block) error {
 }
 
 // pad aligns the next message after a body whose length is no multiple of 8.
-func (e *fileEnd) pad() error {
+func (e *fileWriter) pad() error {
 	rest := e.at % 8
 	if rest == 0 {
 		return nil
@@ -284,7 +284,7 @@ func (e *fileEnd) pad() error {
 }
 
 // finish writes the end mark and the footer.
-func (e *fileEnd) finish() error {
+func (e *fileWriter) finish() error {
 	if err := e.pad(); err != nil {
 		return err
 	}
@@ -299,7 +299,7 @@ func (e *fileEnd) finish() error {
 
 // footer encodes the footer's table by hand: its vtable, the two lists of messages, and after them the metadata of the
 // schema message unchanged, since offsets in a flatbuffer are relative and point forward.
-func (e *fileEnd) footer() []byte {
+func (e *fileWriter) footer() []byte {
 	const vtable, root, lists = 4, 16, 36
 	le := binary.LittleEndian
 	b := append([]byte(nil), make([]byte, lists)...)

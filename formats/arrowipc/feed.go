@@ -41,7 +41,7 @@ func (f *feed) Message() (*ipc.Message, error) {
 		return nil, io.EOF
 	}
 	if err != nil {
-		f.err = at(f.where(), err)
+		f.err = withLocation(f.where(), err)
 		return nil, errStop
 	}
 	f.current = msg
@@ -81,7 +81,7 @@ func (f *feed) check(m message, body *memory.Buffer) (*memory.Buffer, error) {
 					err = fmt.Errorf("it has %d values in a batch of %d rows", n, rows)
 				}
 				if err != nil {
-					return at(fmt.Sprintf("column %q", c.Name), err)
+					return withLocation(fmt.Sprintf("column %q", c.Name), err)
 				}
 			}
 			return nil
@@ -130,7 +130,7 @@ func (f *feed) dictionary(m message, body *memory.Buffer) (*memory.Buffer, error
 			n += f.entries[id]
 		}
 		f.entries[id] = n
-		return at(fmt.Sprintf("dictionary %d", id), err)
+		return withLocation(fmt.Sprintf("dictionary %d", id), err)
 	})
 }
 
@@ -151,7 +151,7 @@ func (f *feed) batch(m message, t table, body *memory.Buffer, parts func(*walk, 
 		return nil, err
 	}
 	w.body = out.Bytes()
-	w.packed = codec >= 0
+	w.compressed = codec >= 0
 	if err := parts(w, rows); err != nil {
 		out.Release()
 		return nil, err

@@ -152,8 +152,8 @@ func (v vector) table(i int) (table, error) {
 	return tableAt(v.b, at)
 }
 
-// at adds a location before an error.
-func at(where string, err error) error {
+// withLocation adds a location before an error.
+func withLocation(where string, err error) error {
 	if err == nil {
 		return nil
 	}

@@ -53,11 +53,11 @@ func (r *sourceReader) Read(p []byte) (int, error) {
 	return int(n), nil
 }
 
-var errCut = errors.New("it ends without its end mark: the file is truncated, or its writer was not closed")
+var errTruncated = errors.New("it ends without its end mark: the file is truncated, or its writer was not closed")
 
 func (s *stream) read(p []byte) error {
 	if int64(len(p)) > s.left {
-		return errCut
+		return errTruncated
 	}
 	s.left -= int64(len(p))
 	_, err := io.ReadFull(s.r, p)
@@ -80,17 +80,17 @@ func (s *stream) metadata() (message, error) {
 	}
 	switch {
 	case err != nil:
-		return message{}, cut(err)
+		return message{}, asTruncated(err)
 	case n == 0:
 		return message{}, io.EOF
 	case int64(n) > s.left:
-		return message{}, errCut
+		return message{}, errTruncated
 	case n > maxMetadata:
 		return message{}, fmt.Errorf("a message has %d bytes of metadata, more than the limit of %d", n, maxMetadata)
 	}
 	meta := make([]byte, n)
 	if err := s.read(meta); err != nil {
-		return message{}, cut(err)
+		return message{}, asTruncated(err)
 	}
 	m, err := readMessage(meta)
 	switch {
@@ -101,7 +101,7 @@ func (s *stream) metadata() (message, error) {
 	case m.body > maxBody(s.l):
 		return m, tooLarge(s.l)
 	case m.body > s.left:
-		return m, errCut
+		return m, errTruncated
 	}
 	return m, nil
 }
@@ -124,7 +124,7 @@ func (s *stream) body(m message) (*memory.Buffer, error) {
 	body.Resize(int(m.body))
 	if err := s.read(body.Bytes()); err != nil {
 		body.Release()
-		return nil, cut(err)
+		return nil, asTruncated(err)
 	}
 	return body, nil
 }
@@ -143,10 +143,10 @@ type file struct {
 }
 
 const (
-	magic     = "ARROW1"
-	firstAt   = 8                        // position of the first message, after the magic and its padding
-	tailBytes = 4 + len(magic)           // length of the footer and magic
-	minFile   = firstAt + tailBytes + 10 // the smallest possible file
+	magic          = "ARROW1"
+	firstMessageAt = 8                               // position of the first message, after the magic and its padding
+	tailBytes      = 4 + len(magic)                  // length of the footer and magic
+	minFile        = firstMessageAt + tailBytes + 10 // the smallest possible file
 )
 
 // footer is the content of a file's footer.
@@ -164,11 +164,11 @@ func readFooter(src record.Source) (*footer, error) {
 		return nil, err
 	}
 	n := int64(int32(binary.LittleEndian.Uint32(tail)))
-	most := src.Size - int64(tailBytes+firstAt)
+	maxFooter := src.Size - int64(tailBytes+firstMessageAt)
 	switch {
 	case string(tail[4:]) != magic:
 		return nil, fmt.Errorf("it does not end in %s: the file is truncated, or its writer was not closed", magic)
-	case n <= 0 || n > most || n > maxMetadata:
+	case n <= 0 || n > maxFooter || n > maxMetadata:
 		return nil, fmt.Errorf("its footer claims %d bytes of %d: the file is damaged", n, src.Size)
 	}
 	b := make([]byte, n)
@@ -227,7 +227,7 @@ func readBlocks(t table, i int, end int64) ([]block, error) {
 	out := make([]block, v.n)
 	for i := range out {
 		b := block{v.int64(i, 0), int64(int32(binary.LittleEndian.Uint32(v.bytes(i)[8:]))), v.int64(i, 16)}
-		if b.offset < firstAt || b.meta < 8 || b.body < 0 || b.offset > end || b.meta > end-b.offset ||
+		if b.offset < firstMessageAt || b.meta < 8 || b.body < 0 || b.offset > end || b.meta > end-b.offset ||
 			b.body > end-b.offset-b.meta {
 			return nil, fmt.Errorf(
 				"its footer states that a message is at byte %d (%d bytes of metadata, %d of body), which is not within the %d bytes before it: the file is damaged",

@@ -13,7 +13,7 @@ const viewInline = 12
 
 // views checks the headers of views and the buffers that they refer to.
 func (w *walk) views(dt arrow.DataType, n int64, valid []byte) error {
-	headers, err := w.enough(n * int64(arrow.ViewHeaderSizeBytes))
+	headers, err := w.takeAtLeast(n * int64(arrow.ViewHeaderSizeBytes))
 	if err != nil {
 		return err
 	}
@@ -32,18 +32,18 @@ func (w *walk) views(dt arrow.DataType, n int64, valid []byte) error {
 		}
 	}
 	for i := range n {
-		text, ok := viewed(headers[16*i:16*i+16], buffers)
+		text, ok := viewBytes(headers[16*i:16*i+16], buffers)
 		wrong := !ok || (dt.ID() == arrow.STRING_VIEW && !utf8.Valid(text))
-		if wrong && set(valid, i) {
+		if wrong && isValid(valid, i) {
 			return fmt.Errorf("view %d points to nothing, or to what is not UTF-8", i)
 		}
 	}
 	return nil
 }
 
-// viewed returns the bytes of a view. The header has the length, followed either by the bytes or by the first four of
-// them, a buffer number and an offset in that buffer.
-func viewed(h []byte, buffers [][]byte) ([]byte, bool) {
+// viewBytes returns the bytes of a view. The header has the length, followed either by the bytes or by the first four
+// of them, a buffer number and an offset in that buffer.
+func viewBytes(h []byte, buffers [][]byte) ([]byte, bool) {
 	size := int64(int32(binary.LittleEndian.Uint32(h)))
 	if size >= 0 && size <= viewInline {
 		return h[4 : 4+size], true
@@ -66,11 +66,11 @@ func (w *walk) lists(dt arrow.DataType, n int64, f field) error {
 // listViews checks that offsets and sizes stay within the elements.
 func (w *walk) listViews(dt arrow.DataType, n int64, f field) error {
 	width := widthOf(dt)
-	offsets, err := w.enough(n * width)
+	offsets, err := w.takeAtLeast(n * width)
 	if err != nil {
 		return err
 	}
-	sizes, err := w.enough(n * width)
+	sizes, err := w.takeAtLeast(n * width)
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func (w *walk) runs(dt *arrow.RunEndEncodedType, f field) (int64, error) {
 		return 0, err
 	}
 	width := int64(dt.RunEnds().(arrow.FixedWidthDataType).BitWidth() / 8) //nolint:errcheck // integers
-	ends, err := w.enough(runs * width)
+	ends, err := w.takeAtLeast(runs * width)
 	if err != nil {
 		return 0, err
 	}
@@ -137,13 +137,13 @@ func (w *walk) union(dt arrow.UnionType, f field) (int64, error) {
 	if nulls != 0 || w.version4 {
 		return 0, fmt.Errorf("a union is of a version before Arrow 1.0, which is not read")
 	}
-	ids, err := w.enough(n)
+	ids, err := w.takeAtLeast(n)
 	if err != nil {
 		return 0, err
 	}
 	var offsets []byte
 	if dt.Mode() == arrow.DenseMode {
-		if offsets, err = w.enough(4 * n); err != nil {
+		if offsets, err = w.takeAtLeast(4 * n); err != nil {
 			return 0, err
 		}
 	}
@@ -157,7 +157,7 @@ func (w *walk) union(dt arrow.UnionType, f field) (int64, error) {
 			err = fmt.Errorf("it has %d values of %d", got, n)
 		}
 		if err != nil {
-			return 0, at(fmt.Sprintf("field %q", c.Name), err)
+			return 0, withLocation(fmt.Sprintf("field %q", c.Name), err)
 		}
 		lengths[uint8(dt.TypeCodes()[i])] = got
 	}

@@ -95,7 +95,7 @@ func (n *nullLists) stream(ctx context.Context, s *stream) error {
 			return err
 		}
 		if _, err := s.r.Discard(int(m.body)); err != nil {
-			return cut(err)
+			return asTruncated(err)
 		}
 		s.left -= m.body
 		if err := n.batch(m); err != nil {
@@ -117,7 +117,7 @@ func (n *nullLists) batch(m message) error {
 	for i, f := range n.fields {
 		null, err := w.nullList(f.Type, false)
 		if err != nil {
-			return at(fmt.Sprintf("column %q", f.Name), err)
+			return withLocation(fmt.Sprintf("column %q", f.Name), err)
 		}
 		n.null[i] = n.null[i] || null
 	}

@@ -51,7 +51,7 @@ func (p *Pipe) HasDictionaries() bool { return len(p.types.dictionaries) > 0 }
 
 // WriteHeader writes a file with the schema and without rows, and closes it.
 func (p *Pipe) WriteHeader(to io.WriteCloser) error {
-	f := &fileEnd{f: to, schema: p.schema}
+	f := &fileWriter{f: to, schema: p.schema}
 	err := f.start()
 	if err == nil {
 		err = f.finish()
@@ -61,7 +61,8 @@ func (p *Pipe) WriteHeader(to io.WriteCloser) error {
 
 // Copy copies all streams to files, as the function Copy does.
 func (p *Pipe) Copy(ctx context.Context, create func() (io.WriteCloser, error)) (rows int64, err error) {
-	c := &copier{in: p.in, create: create, current: map[int64][]frame{}, many: true, inside: true, schema: p.schema}
+	c := &copier{in: p.in, create: create, current: map[int64][]frame{}, manyStreams: true, inStream: true,
+		schema: p.schema}
 	if err := c.begin(); err != nil {
 		return 0, err
 	}
@@ -73,9 +74,9 @@ func (p *Pipe) Read(ctx context.Context, name string, mem memory.Allocator) (*Re
 	r := &Reader{ctx: ctx, name: name, l: p.in.l, mem: mem}
 	p.in.mem = &bodies{mem: mem}
 	first := p.schema
-	r.feed = &feed{frames: &streams{stream: p.in, schema: p.schema, inside: true}, schema: p.types, first: &first, l: r.l,
-		mem: mem, entries: map[int64]int64{}}
-	err := r.conform()
+	r.feed = &feed{frames: &streams{stream: p.in, schema: p.schema, inStream: true}, schema: p.types, first: &first,
+		l: r.l, mem: mem, entries: map[int64]int64{}}
+	err := r.matchColumns()
 	if err == nil {
 		err = r.start()
 	}
@@ -88,24 +89,24 @@ func (p *Pipe) Read(ctx context.Context, name string, mem memory.Allocator) (*Re
 // streams returns the messages of several streams, without the schemas.
 type streams struct {
 	*stream
-	schema message
-	inside bool // the schema of a stream was read, and its end mark was not
+	schema   message
+	inStream bool // the schema of a stream was read, and its end mark was not
 }
 
 func (s *streams) next() (message, *memory.Buffer, error) {
 	for {
 		m, err := s.metadata()
 		switch {
-		case errors.Is(err, io.EOF) && s.inside:
-			s.inside = false
+		case errors.Is(err, io.EOF) && s.inStream:
+			s.inStream = false
 			continue
 		case errors.Is(err, io.EOF) && s.r.Buffered() > 0:
 			err = fmt.Errorf("%d bytes follow the end mark", s.r.Buffered())
-		case err == nil && !s.inside:
+		case err == nil && !s.inStream:
 			if !bytes.Equal(m.meta, s.schema.meta) {
 				return m, nil, errors.New("the next stream has another schema")
 			}
-			s.inside = true
+			s.inStream = true
 			continue
 		}
 		if err != nil {

@@ -30,13 +30,13 @@ type Reader struct {
 	ipc     *ipc.Reader
 	columns []int // for each column of the schema, the column of the file, or -1
 
-	whole  arrow.RecordBatch // a batch of the file with the schema's columns
-	at     int64             // rows of whole that were returned
-	rows   int64             // largest number of rows of a returned batch
-	batch  arrow.RecordBatch
-	counts record.Counts
-	err    error
-	closed bool
+	fileBatch arrow.RecordBatch // a batch of the file with the schema's columns
+	at        int64             // rows of fileBatch that were returned
+	rows      int64             // largest number of rows of a returned batch
+	batch     arrow.RecordBatch
+	counts    record.Counts
+	err       error
+	closed    bool
 }
 
 // Open begins to read a range of a file. sc is the schema of the returned batches: columns are found by name and must
@@ -108,13 +108,13 @@ func Splits(_ context.Context, src record.Source, size int64, o Options) ([]reco
 
 // detect distinguishes a file from a stream.
 func detect(src record.Source) (isFile bool, err error) {
-	head := make([]byte, min(src.Size, firstAt))
+	head := make([]byte, min(src.Size, firstMessageAt))
 	if err := src.ReadFull(head, 0); err != nil {
 		return false, err
 	}
 	starts := func(s string) bool { return len(head) >= len(s) && string(head[:len(s)]) == s }
 	switch {
-	case len(head) < firstAt:
+	case len(head) < firstMessageAt:
 		return false, fmt.Errorf("%d bytes are too few for Arrow IPC: it is truncated", len(head))
 	case starts("FEA1"):
 		return false, fmt.Errorf("it is in the first version of Feather, which is not read; write it again with version 2")
@@ -157,7 +157,7 @@ func (r *Reader) open(src record.Source, rng record.Range) error {
 		return err
 	}
 	r.feed.first = &first
-	if err := r.conform(); err != nil {
+	if err := r.matchColumns(); err != nil {
 		return err
 	}
 	return r.start()
@@ -207,8 +207,8 @@ func (r *Reader) start() (err error) {
 	return err
 }
 
-// conform finds the schema's columns in the file.
-func (r *Reader) conform() error {
+// matchColumns finds the schema's columns in the file.
+func (r *Reader) matchColumns() error {
 	has := r.feed.schema.Schema
 	if r.schema == nil {
 		r.schema = has
@@ -265,7 +265,7 @@ func (r *Reader) Close() error {
 	}
 	r.closed = true
 	r.release(&r.batch)
-	r.release(&r.whole)
+	r.release(&r.fileBatch)
 	switch {
 	case r.ipc != nil:
 		r.ipc.Release() // which releases the feed too
@@ -286,14 +286,14 @@ func (r *Reader) release(b *arrow.RecordBatch) {
 func (r *Reader) Next() bool {
 	r.release(&r.batch)
 	for r.err == nil && !r.closed {
-		if r.whole != nil && r.at < r.whole.NumRows() {
-			end := min(r.at+r.rows, r.whole.NumRows())
-			r.batch = r.whole.NewSlice(r.at, end)
+		if r.fileBatch != nil && r.at < r.fileBatch.NumRows() {
+			end := min(r.at+r.rows, r.fileBatch.NumRows())
+			r.batch = r.fileBatch.NewSlice(r.at, end)
 			r.counts.Rows += end - r.at
 			r.at = end
 			return true
 		}
-		r.release(&r.whole)
+		r.release(&r.fileBatch)
 		more, err := r.load()
 		if err != nil {
 			r.err = record.InputFailure(r.name, err)
@@ -315,10 +315,10 @@ func (r *Reader) load() (more bool, err error) {
 		if r.feed.err != nil {
 			return false, r.feed.err
 		}
-		return false, at(r.feed.where(), r.ipc.Err())
+		return false, withLocation(r.feed.where(), r.ipc.Err())
 	}
 	r.at = 0
-	r.whole, err = r.project(r.ipc.RecordBatch())
+	r.fileBatch, err = r.project(r.ipc.RecordBatch())
 	return err == nil, err
 }
 

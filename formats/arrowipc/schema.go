@@ -88,15 +88,15 @@ type budget struct {
 
 var errAmplified = errors.New("its metadata expands to many times its size: it is damaged, or malicious")
 
-// sharing is the largest accepted ratio between the copies and the metadata.
-const sharing = 16
+// maxExpansion is the largest accepted ratio between the copies and the metadata.
+const maxExpansion = 16
 
 func (b *budget) text(t table, i int) error {
 	v, err := t.vector(i, 1)
 	if err != nil {
 		return err
 	}
-	b.bytes -= int64(v.n) / sharing
+	b.bytes -= int64(v.n) / maxExpansion
 	if b.bytes < 0 {
 		return errAmplified
 	}
@@ -109,7 +109,7 @@ func (b *budget) metadata(t table, i int) error {
 	if err != nil {
 		return err
 	}
-	b.bytes -= int64(pairs.n) * 4 / sharing
+	b.bytes -= int64(pairs.n) * 4 / maxExpansion
 	if b.bytes < 0 {
 		return errAmplified
 	}
@@ -177,7 +177,7 @@ func readSchema(m message, l record.Limits) (_ *schema, err error) {
 	}
 	for i, f := range s.fields {
 		if err := s.collect(f, s.Field(i).Type); err != nil {
-			return nil, at(fmt.Sprintf("column %q", s.Field(i).Name), err)
+			return nil, withLocation(fmt.Sprintf("column %q", s.Field(i).Name), err)
 		}
 	}
 	return s, nil
@@ -346,7 +346,7 @@ func (s *schema) collect(f field, dt arrow.DataType) error {
 	if f.dictionary >= 0 {
 		return fmt.Errorf("%s was taken for a dictionary", dt)
 	}
-	if err := sane(dt); err != nil {
+	if err := checkParameters(dt); err != nil {
 		return err
 	}
 	children := childTypes(dt)
@@ -383,8 +383,8 @@ func childTypes(dt arrow.DataType) []arrow.DataType {
 // maxWidth limits the bytes of a value of fixed size, and the elements of a list of fixed size.
 const maxWidth = 1 << 20
 
-// sane refuses type parameters with which no value can be read.
-func sane(dt arrow.DataType) error {
+// checkParameters refuses type parameters with which no value can be read.
+func checkParameters(dt arrow.DataType) error {
 	switch dt := dt.(type) {
 	case *arrow.FixedSizeBinaryType:
 		if dt.ByteWidth <= 0 || dt.ByteWidth > maxWidth {
@@ -395,9 +395,9 @@ func sane(dt arrow.DataType) error {
 			return fmt.Errorf("lists of %d elements are not read; 1 to %d are", dt.Len(), maxWidth)
 		}
 	case arrow.DecimalType:
-		most := map[arrow.Type]int32{arrow.DECIMAL32: 9, arrow.DECIMAL64: 18, arrow.DECIMAL128: 38,
+		maxDigits := map[arrow.Type]int32{arrow.DECIMAL32: 9, arrow.DECIMAL64: 18, arrow.DECIMAL128: 38,
 			arrow.DECIMAL256: 76}[dt.ID()]
-		if dt.GetPrecision() < 1 || dt.GetPrecision() > most || dt.GetScale() > most || dt.GetScale() < -most {
+		if dt.GetPrecision() < 1 || dt.GetPrecision() > maxDigits || dt.GetScale() > maxDigits || dt.GetScale() < -maxDigits {
 			return fmt.Errorf("a decimal of %d digits and scale %d does not exist", dt.GetPrecision(), dt.GetScale())
 		}
 	}

@@ -229,15 +229,16 @@ func (w *Writer) decode(d *array.Dictionary) (arrow.Array, error) {
 func (w *Writer) Fits(rec arrow.RecordBatch) bool {
 	for i, c := range rec.Columns() {
 		d, ok := c.(*array.Dictionary)
-		if ok && w.o.KeepDictionaries && w.kept[i] != nil && !same(w.kept[i], d.Dictionary()) {
+		if ok && w.o.KeepDictionaries && w.kept[i] != nil && !equalDictionaries(w.kept[i], d.Dictionary()) {
 			return false
 		}
 	}
 	return true
 }
 
-// same reports whether two dictionaries are equal. The check of arrow-go's writer accepts floats that differ a little.
-func same(a, b arrow.Array) bool { return a.Data() == b.Data() || array.Equal(a, b) }
+// equalDictionaries reports whether two dictionaries are equal. The check of arrow-go's writer accepts floats that
+// differ a little.
+func equalDictionaries(a, b arrow.Array) bool { return a.Data() == b.Data() || array.Equal(a, b) }
 
 // sameDictionary retains the first dictionary of a column, and refuses a different one.
 func (w *Writer) sameDictionary(i int, d arrow.Array) error {
@@ -245,7 +246,7 @@ func (w *Writer) sameDictionary(i int, d arrow.Array) error {
 	case first == nil:
 		d.Retain()
 		w.kept[i] = d
-	case !same(first, d):
+	case !equalDictionaries(first, d):
 		return model.Failf(model.ReasonInput,
 			"its dictionary changes between batches, and a file holds only one; write it without dictionaries")
 	}
@@ -259,7 +260,7 @@ func (w *Writer) Totals() record.Totals { return record.Totals{Rows: w.rows, Byt
 func (w *Writer) Close() (record.Totals, error) {
 	if !w.ended {
 		w.ended = true
-		w.to.off = w.err != nil // after an error, closing only frees the memory of arrow-go
+		w.to.discard = w.err != nil // after an error, closing only frees the memory of arrow-go
 		err := w.end()
 		if w.err == nil {
 			w.err = failure(err)
@@ -283,14 +284,14 @@ func (w *Writer) end() (err error) {
 
 // counter counts the bytes that are written. After an error it writes nothing more, even if arrow-go continues.
 type counter struct {
-	w   io.Writer
-	n   int64
-	off bool // writes are discarded
-	err error
+	w       io.Writer
+	n       int64
+	discard bool // writes are discarded
+	err     error
 }
 
 func (c *counter) Write(p []byte) (int, error) {
-	if c.off {
+	if c.discard {
 		return len(p), nil
 	}
 	if c.err != nil {

@@ -23,9 +23,9 @@ type cells struct {
 	raw []byte
 	// add appends element i, which is not null.
 	add func(to *vector.Values, i int) error
-	// all, if set, appends every element whose level is the maximum, and nothing for the others; without levels every
+	// addAll, if set, appends every element whose level is the maximum, and nothing for the others; without levels every
 	// element. It returns false if there is no room for them.
-	all func(to *vector.Values, levels []uint8, maximum uint8) bool
+	addAll func(to *vector.Values, levels []uint8, maximum uint8) bool
 }
 
 // cellsOf selects the conversion from an array's values to the leaf's.
@@ -33,8 +33,8 @@ func (n *node) cellsOf(a arrow.Array) (cells, error) {
 	var c cells
 	want := n.form.plain
 	id, leafID := a.DataType().ID(), n.form.typ.ID()
-	if (ownLeaves[id] || ownLeaves[leafID]) && id != leafID {
-		return c, n.wrong(a.DataType()) // a number is no duration
+	if (unconvertible[id] || unconvertible[leafID]) && id != leafID {
+		return c, n.errType(a.DataType()) // a number is no duration
 	}
 	switch t := a.(type) {
 	case *array.Duration:
@@ -81,13 +81,14 @@ func (n *node) cellsOf(a arrow.Array) (cells, error) {
 		}
 	}
 	if c.add == nil {
-		return c, n.wrong(a.DataType())
+		return c, n.errType(a.DataType())
 	}
 	return c, nil
 }
 
-// ownLeaves are the types that Parquet stores as plain numbers or bytes, or in another form than Arrow.
-var ownLeaves = map[arrow.Type]bool{
+// unconvertible are the types that must be equal in an array and in its leaf. Parquet stores them as plain numbers or
+// bytes, or in another form than Arrow.
+var unconvertible = map[arrow.Type]bool{
 	arrow.DURATION: true, arrow.INTERVAL_MONTHS: true, arrow.INTERVAL_DAY_TIME: true, arrow.INTERVAL_MONTH_DAY_NANO: true,
 }
 
@@ -136,7 +137,7 @@ func texts(a arrow.Array, want arrow.DataType) cells {
 	if !storable {
 		return cells{}
 	}
-	return cells{all: all, add: func(to *vector.Values, i int) error {
+	return cells{addAll: all, add: func(to *vector.Values, i int) error {
 		if len(to.Data) > math.MaxUint32-maxValueBytes {
 			return fmt.Errorf("its values take more than %d bytes in one batch", len(to.Data))
 		}
@@ -231,8 +232,8 @@ func floats(a arrow.Array, want arrow.DataType) cells {
 	return cells{}
 }
 
-// holds has the smallest and the largest value of each integer type.
-var holds = map[arrow.Type][2]*big.Int{
+// integerRanges has the smallest and the largest value of each integer type.
+var integerRanges = map[arrow.Type][2]*big.Int{
 	arrow.INT8: span(math.MinInt8, math.MaxInt8), arrow.UINT8: span(0, math.MaxUint8),
 	arrow.INT16: span(math.MinInt16, math.MaxInt16), arrow.UINT16: span(0, math.MaxUint16),
 	arrow.INT32: span(math.MinInt32, math.MaxInt32), arrow.UINT32: span(0, math.MaxUint32),
@@ -243,14 +244,14 @@ func span(lo int64, hi uint64) [2]*big.Int {
 	return [2]*big.Int{big.NewInt(lo), new(big.Int).SetUint64(hi)}
 }
 
-// fits reports whether one integer type holds every value of the other.
-func fits(from, to arrow.Type) bool {
-	f, t := holds[from], holds[to]
+// holdsAllValues reports whether one integer type holds every value of the other.
+func holdsAllValues(from, to arrow.Type) bool {
+	f, t := integerRanges[from], integerRanges[to]
 	return t[0] != nil && t[0].Cmp(f[0]) <= 0 && f[1].Cmp(t[1]) <= 0
 }
 
 func integers(a arrow.Array, want arrow.DataType) cells {
-	if !fits(a.DataType().ID(), want.ID()) {
+	if !holdsAllValues(a.DataType().ID(), want.ID()) {
 		return cells{}
 	}
 	switch t := a.(type) {

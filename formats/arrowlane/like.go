@@ -85,9 +85,9 @@ func listOf(element arrow.Field, like *arrow.Field) arrow.DataType {
 
 const millisPerDay = 86_400_000
 
-// as returns the form that converts the values of a leaf to another type that holds the same values. If there is no
-// such conversion, the form is unchanged.
-func (f form) as(want arrow.DataType) form {
+// convertedTo returns the form that converts the values of a leaf to another type that holds the same values. If there
+// is no such conversion, the form is unchanged.
+func (f form) convertedTo(want arrow.DataType) form {
 	plain := f.typ
 	if e, ok := plain.(arrow.ExtensionType); ok {
 		plain = e.StorageType()

@@ -17,7 +17,7 @@ func (n *node) listData(from []*vector.Vector, mem memory.Allocator, w within,
 	length := w.count(v)
 	if t, ok := dt.(*arrow.FixedSizeListType); ok {
 		var err error
-		if from, err = n.fill(from, w, int(t.Len())); err != nil {
+		if from, err = n.fillNullLists(from, w, int(t.Len())); err != nil {
 			return nil, err
 		}
 	}
@@ -78,9 +78,9 @@ func sizes[T int32 | int64](offsets []T, mem memory.Allocator) *memory.Buffer {
 	return bufferOf(out, mem)
 }
 
-// fill adds elements to every list that is null or below a null, because an array of fixed-size lists has elements
-// there too. If there is such a list, the vectors below it are replaced in the result.
-func (n *node) fill(from []*vector.Vector, w within, size int) ([]*vector.Vector, error) {
+// fillNullLists adds elements to every list that is null or below a null, because an array of fixed-size lists has
+// elements there too. If there is such a list, the vectors below it are replaced in the result.
+func (n *node) fillNullLists(from []*vector.Vector, w within, size int) ([]*vector.Vector, error) {
 	v := from[n.leaf]
 	full := true
 	elements := size
@@ -108,7 +108,7 @@ func (n *node) fill(from []*vector.Vector, w within, size int) ([]*vector.Vector
 	}
 	out := append([]*vector.Vector(nil), from...)
 	for leaf := n.leaf; leaf < n.end(); leaf++ {
-		out[leaf] = n.filled(from[leaf], w, size)
+		out[leaf] = n.withElements(from[leaf], w, size)
 	}
 	return out, nil
 }
@@ -121,8 +121,8 @@ func (n *node) end() int {
 	return n.children[len(n.children)-1].end()
 }
 
-// filled returns a copy of a leaf with additional entries for the elements of null and empty lists.
-func (n *node) filled(v *vector.Vector, w within, size int) *vector.Vector {
+// withElements returns a copy of a leaf with additional entries for the elements of null and empty lists.
+func (n *node) withElements(v *vector.Vector, w within, size int) *vector.Vector {
 	out := vector.New(v.Leaf)
 	out.Rows = v.Rows
 	for i := range v.NumLevels() {

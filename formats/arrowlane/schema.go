@@ -256,14 +256,14 @@ func (t *tree) leaf(n schema.Node, name string, at levels, like *arrow.Field) (*
 	}
 	out.form.plain = out.form.typ
 	if want := storageOf(like); want != nil {
-		out.form = out.form.as(want)
+		out.form = out.form.convertedTo(want)
 	}
 	out.field = arrow.Field{Name: n.Name(), Type: out.form.typ}
 	return out, nil
 }
 
-// wrong is the failure of a column whose Arrow type cannot be converted to its leaf's.
-func (n *node) wrong(got arrow.DataType) error {
+// errType is the failure of a column whose Arrow type cannot be converted to its leaf's.
+func (n *node) errType(got arrow.DataType) error {
 	return fmt.Errorf("column %q: %s cannot become %s", n.name, got, n.field.Type)
 }
 

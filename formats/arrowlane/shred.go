@@ -85,7 +85,7 @@ func (n *node) shred(a arrow.Array, s slots, outer uint8, to []*vector.Vector) e
 	}
 	if a == nil {
 		for _, c := range n.children {
-			if err := c.shred(nil, s, n.below(), to); err != nil {
+			if err := c.shred(nil, s, n.childLevel(), to); err != nil {
 				return err
 			}
 		}
@@ -94,7 +94,7 @@ func (n *node) shred(a arrow.Array, s slots, outer uint8, to []*vector.Vector) e
 	if n.kind == listKind {
 		l, ok := a.(array.ListLike)
 		if !ok {
-			return n.wrong(a.DataType())
+			return n.errType(a.DataType())
 		}
 		return n.children[0].shred(l.ListValues(), n.elements(l, s), n.item, to)
 	}
@@ -103,11 +103,11 @@ func (n *node) shred(a arrow.Array, s slots, outer uint8, to []*vector.Vector) e
 	}
 	t, ok := a.(*array.Struct)
 	if !ok || t.NumField() != len(n.children) {
-		return n.wrong(a.DataType())
+		return n.errType(a.DataType())
 	}
 	for i, c := range n.children {
 		if name := t.DataType().(*arrow.StructType).Field(i).Name; name != c.field.Name { //nolint:errcheck // the type was checked
-			return n.wrong(a.DataType())
+			return n.errType(a.DataType())
 		}
 		if err := c.shred(t.Field(i), s, n.def, to); err != nil {
 			return err
@@ -116,8 +116,8 @@ func (n *node) shred(a arrow.Array, s slots, outer uint8, to []*vector.Vector) e
 	return nil
 }
 
-// below is the definition level from which a child has an instance.
-func (n *node) below() uint8 {
+// childLevel is the definition level from which a child has an instance.
+func (n *node) childLevel() uint8 {
 	if n.kind == listKind {
 		return n.item
 	}
@@ -162,7 +162,7 @@ func (n *node) unwrap(a arrow.Array, s slots, outer uint8) (arrow.Array, slots, 
 				continue
 			}
 			if !n.nullable {
-				return nil, s, n.missing()
+				return nil, s, n.errNull()
 			}
 			at[i] = -1
 		}
@@ -172,7 +172,7 @@ func (n *node) unwrap(a arrow.Array, s slots, outer uint8) (arrow.Array, slots, 
 	}
 }
 
-func (n *node) missing() error {
+func (n *node) errNull() error {
 	return fmt.Errorf("column %q holds a null, but its type allows none", n.name)
 }
 
@@ -180,7 +180,7 @@ func (n *node) missing() error {
 func (n *node) nulls(a arrow.Array, s slots, outer uint8) (slots, error) {
 	if !n.nullable && (a == nil || a.NullN() == 0 || s.n == 0) {
 		if a == nil && s.has(outer) {
-			return s, n.missing()
+			return s, n.errNull()
 		}
 		return s, nil
 	}
@@ -199,7 +199,7 @@ func (n *node) nulls(a arrow.Array, s slots, outer uint8) (slots, error) {
 		case a != nil && e >= 0 && !a.IsNull(e):
 			def[i] = n.def
 		case !n.nullable:
-			return s, n.missing()
+			return s, n.errNull()
 		}
 	}
 	s.def = def
@@ -292,7 +292,7 @@ func (n *node) values(a arrow.Array, s slots, v *vector.Vector) error {
 		v.Values.Data = append(v.Values.Data, from.raw...)
 		return nil
 	}
-	if from.all != nil && s.at == nil && from.all(&v.Values, s.def, maxDef) {
+	if from.addAll != nil && s.at == nil && from.addAll(&v.Values, s.def, maxDef) {
 		return nil
 	}
 	for i := range s.n {

@@ -79,7 +79,7 @@ func (t *tree) union(g *schema.GroupNode, name string, at levels, u arrow.UnionT
 func (n *node) shredUnion(a arrow.Array, s slots, to []*vector.Vector) error {
 	u, ok := a.(array.Union)
 	if !ok || u.NumFields() != len(n.children)-1 {
-		return n.wrong(a.DataType())
+		return n.errType(a.DataType())
 	}
 	data := array.NewData(arrow.PrimitiveTypes.Int8, a.Len(), []*memory.Buffer{nil, u.TypeCodes()}, nil, 0,
 		a.Data().Offset())

@@ -35,21 +35,21 @@ func Find(b []byte, whole bool) Found {
 	case bytes.HasPrefix(b, []byte("\xfe\xff")):
 		return Found{Name: utf16be}
 	}
-	if name := wide(b); name != "" {
+	if name := findUTF16(b); name != "" {
 		return Found{Name: name}
 	}
 	if !whole {
 		b = trimRune(b)
 	}
-	if ASCII(b) || utf8.Valid(b) || damaged(b) {
+	if ASCII(b) || utf8.Valid(b) || isDamagedUTF8(b) {
 		return Found{Name: UTF8}
 	}
-	return legacy(b)
+	return findLegacy(b)
 }
 
-// damaged reports whether a text is UTF-8 with some wrong bytes, such as a name that was added in another encoding.
-// Texts in other encodings rarely have bytes that are letters in UTF-8.
-func damaged(b []byte) bool {
+// isDamagedUTF8 reports whether a text is UTF-8 with some wrong bytes, such as a name that was added in another
+// encoding. Texts in other encodings rarely have bytes that are letters in UTF-8.
+func isDamagedUTF8(b []byte) bool {
 	letters, wrong := 0, 0
 	for len(b) > 0 {
 		r, n := utf8.DecodeRune(b)
@@ -73,11 +73,11 @@ func isSurrogate(b []byte) bool {
 	return len(b) >= 3 && b[0] == 0xed && b[1]&0xe0 == 0xa0 && b[2]&0xc0 == 0x80
 }
 
-// wide recognizes UTF-16 without a mark: line ends, digits and delimiters have a zero byte, on the same side of each
-// pair.
+// findUTF16 recognizes UTF-16 without a mark: line ends, digits and delimiters have a zero byte, on the same side of
+// each pair.
 //
 // A text in UTF-8 can have zero bytes as values, such as the type bit(1) of MySQL.
-func wide(b []byte) string {
+func findUTF16(b []byte) string {
 	b = b[:len(b)&^1]
 	if len(b) < 4 || bytes.IndexByte(b, 0) < 0 {
 		return ""
@@ -93,17 +93,17 @@ func wide(b []byte) string {
 	}
 	pairs := len(b) / 2
 	switch {
-	case odd*20 > pairs && even*20 < odd && (!utf8.Valid(trimRune(b)) || separated(b, 1)):
+	case odd*20 > pairs && even*20 < odd && (!utf8.Valid(trimRune(b)) || hasWideSeparators(b, 1)):
 		return utf16le
-	case even*20 > pairs && odd*20 < even && (!utf8.Valid(trimRune(b)) || separated(b, 0)):
+	case even*20 > pairs && odd*20 < even && (!utf8.Valid(trimRune(b)) || hasWideSeparators(b, 0)):
 		return utf16be
 	}
 	return ""
 }
 
-// separated reports whether most line ends, commas and tabs are paired with a zero byte, as in UTF-16. high is the
-// index of the zero byte in a pair.
-func separated(b []byte, high int) bool {
+// hasWideSeparators reports whether most line ends, commas and tabs are paired with a zero byte, as in UTF-16. high is
+// the index of the zero byte in a pair.
+func hasWideSeparators(b []byte, high int) bool {
 	same, all := 0, 0
 	for i, c := range b {
 		if c == '\n' || c == '\r' || c == ',' || c == '\t' {
@@ -163,15 +163,15 @@ var languages = []language{
 	{"windows-1256", charmap.Windows1256, "ابتثجحخدذرزسشصضطظعغفقكلمنهويةىءآأؤإئ"},
 }
 
-// asian are encodings of two bytes for a character.
-var asian = []string{"gb18030", "shift_jis", "euc-kr", "big5"}
+// twoByteEncodings are encodings of two bytes for a character.
+var twoByteEncodings = []string{"gb18030", "shift_jis", "euc-kr", "big5"}
 
-// accepted is the share of letters, in percent, that must belong to one language.
-const accepted = 90
+// minLetterPercent is the share of letters, in percent, that must belong to one language.
+const minLetterPercent = 90
 
-// legacy finds the encoding of a text that is not Unicode.
-func legacy(b []byte) Found {
-	counts, scattered := survey(b)
+// findLegacy finds the encoding of a text that is not Unicode.
+func findLegacy(b []byte) Found {
+	counts, scattered := countHighBytes(b)
 	found := byLetters(b, &counts, scattered)
 	if scattered {
 		found = byWords(b, found, &counts)
@@ -192,13 +192,13 @@ func byLetters(b []byte, counts *[128]int, scattered bool) Found {
 		if scattered && !l.latin() {
 			continue // its words have no ASCII letters
 		}
-		if s := best[l.name]; s >= accepted && l.name != Windows1252 && !contains(likely, l.name) {
+		if s := best[l.name]; s >= minLetterPercent && l.name != Windows1252 && !contains(likely, l.name) {
 			likely = append(likely, l.name)
 			other = max(other, s)
 		}
 	}
 	// A Western word has few letters beyond ASCII, and they are rarely next to each other.
-	likelyWestern := western >= accepted || (mixed(counts) >= 98 && other < 100)
+	likelyWestern := western >= minLetterPercent || (westernScore(counts) >= 98 && other < 100)
 	if scattered && likelyWestern {
 		return Found{Name: Windows1252, Guess: true}
 	}
@@ -216,9 +216,9 @@ func (l *language) latin() bool {
 	return false
 }
 
-// survey counts the bytes from 0x80 on. They are scattered if few of them are next to each other, as ö and ß are in
-// Größe.
-func survey(b []byte) (counts [128]int, scattered bool) {
+// countHighBytes counts the bytes from 0x80 on. They are scattered if few of them are next to each other, as ö and ß
+// are in Größe.
+func countHighBytes(b []byte) (counts [128]int, scattered bool) {
 	runs, highs := 0, 0
 	for i, c := range b {
 		if c < 0x80 {
@@ -260,8 +260,8 @@ func (l *language) score(counts *[128]int) int {
 	return share(l.table, counts, func(r rune) bool { return strings.ContainsRune(l.letters, unicode.ToLower(r)) })
 }
 
-// mixed is the score for names from all of Western Europe.
-func mixed(counts *[128]int) int {
+// westernScore is the score for names from all of Western Europe.
+func westernScore(counts *[128]int) int {
 	return share(charmap.Windows1252, counts, func(r rune) bool {
 		return strings.ContainsRune("äöüßéèàçêëâîôûáíóúñãõåæøï", unicode.ToLower(r))
 	})
@@ -276,7 +276,7 @@ func share(table *charmap.Charmap, counts *[128]int, is func(rune) bool) int {
 		}
 		all += n
 		r := table.DecodeByte(byte(i + 0x80))
-		punctuation := table == charmap.Windows1252 && strings.ContainsRune(anywhere, r)
+		punctuation := table == charmap.Windows1252 && strings.ContainsRune(signsAnywhere, r)
 		if is(r) || punctuation || strings.ContainsRune("€£¥§°²³µ·«»–—‘’‚“”„…•™®©№\u00a0½¼¾±×", r) {
 			good += n
 		}
@@ -286,7 +286,7 @@ func share(table *charmap.Charmap, counts *[128]int, is func(rune) bool) int {
 
 // multibyte adds the encodings of two bytes a character that can decode the whole sample.
 func multibyte(b []byte, likely []string) []string {
-	for _, name := range asian {
+	for _, name := range twoByteEncodings {
 		c, err := New(name)
 		if err != nil {
 			continue

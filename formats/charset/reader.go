@@ -21,18 +21,18 @@ func (c *Charset) Reader(in io.Reader) io.Reader {
 	case utf16be:
 		return &utf16Reader{in: in, order: binary.BigEndian, buf: make([]byte, 64<<10)}
 	}
-	return &strict{in: transform.NewReader(in, c.enc.NewDecoder()), name: c.name}
+	return &strictReader{in: transform.NewReader(in, c.enc.NewDecoder()), name: c.name}
 }
 
-// strict refuses the replacement characters that decoders put in place of invalid bytes.
-type strict struct {
+// strictReader refuses the replacement characters that decoders put in place of invalid bytes.
+type strictReader struct {
 	in   io.Reader
 	name string
 	tail [2]byte // the last bytes, as a character can be divided between two reads
 	n    int64
 }
 
-func (s *strict) Read(p []byte) (int, error) {
+func (s *strictReader) Read(p []byte) (int, error) {
 	n, err := s.in.Read(p)
 	seen := append(append(make([]byte, 0, n+2), s.tail[:]...), p[:n]...)
 	if i := bytes.Index(seen, []byte("\ufffd")); i >= 0 {

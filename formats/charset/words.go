@@ -19,8 +19,8 @@ const (
 	icelandic = "áéíóúðþýæö"
 )
 
-// inWords are the encodings that are compared. Encodings of other languages prevent a wrong choice.
-var inWords = func() []language {
+// wordLanguages are the encodings that are compared. Encodings of other languages prevent a wrong choice.
+var wordLanguages = func() []language {
 	list := []language{{"cp850", charmap.CodePage850, western}, {"macintosh", charmap.Macintosh, western},
 		{"cp850", charmap.CodePage850, icelandic}}
 	for _, l := range languages {
@@ -38,12 +38,12 @@ var inWords = func() []language {
 // too many characters are misplaced in it and another encoding fits.
 func byWords(b []byte, found Found, counts *[128]int) Found {
 	western := language{Windows1252, charmap.Windows1252, western + "šžýðþ"}
-	if found.Guess && western.fit(b) >= accepted {
+	if found.Guess && western.fitPercent(b) >= minLetterPercent {
 		return found
 	}
 	var fits []language
-	for _, l := range inWords {
-		if l.fit(b) == 100 {
+	for _, l := range wordLanguages {
+		if l.fitPercent(b) == 100 {
 			fits = append(fits, l)
 		}
 	}
@@ -52,7 +52,7 @@ func byWords(b []byte, found Found, counts *[128]int) Found {
 	}
 	only := fits[0].name == "cp850" || fits[0].name == "macintosh"
 	for _, l := range fits[1:] {
-		only = only && same(fits[0].table, l.table, counts)
+		only = only && sameCharacters(fits[0].table, l.table, counts)
 	}
 	if only {
 		return Found{Name: fits[0].name, Guess: true}
@@ -70,8 +70,8 @@ func byWords(b []byte, found Found, counts *[128]int) Found {
 	return Found{Likely: append(likely, others...)}
 }
 
-// same reports whether two encodings have the same characters for all bytes that occur.
-func same(a, b *charmap.Charmap, counts *[128]int) bool {
+// sameCharacters reports whether two encodings have the same characters for all bytes that occur.
+func sameCharacters(a, b *charmap.Charmap, counts *[128]int) bool {
 	for i, n := range counts {
 		if n > 0 && a.DecodeByte(byte(i+0x80)) != b.DecodeByte(byte(i+0x80)) {
 			return false
@@ -80,8 +80,8 @@ func same(a, b *charmap.Charmap, counts *[128]int) bool {
 	return true
 }
 
-// fit is the share in percent of the characters beyond ASCII that stand where the language has them.
-func (l *language) fit(b []byte) int {
+// fitPercent is the share in percent of the characters beyond ASCII that stand where the language has them.
+func (l *language) fitPercent(b []byte) int {
 	good := 0
 	all := 0
 	texts := 0 // letters and punctuation
@@ -90,9 +90,9 @@ func (l *language) fit(b []byte) int {
 			continue
 		}
 		r := l.table.DecodeByte(c)
-		p := place{before: l.run(b, i, -1), after: l.run(b, i, 1)}
+		p := neighbours{before: l.lettersNextTo(b, i, -1), after: l.lettersNextTo(b, i, 1)}
 		all++
-		if strings.HasPrefix(l.name, "windows") && strings.ContainsRune(anywhere, r) {
+		if strings.HasPrefix(l.name, "windows") && strings.ContainsRune(signsAnywhere, r) {
 			good++
 			texts++
 		} else if unicode.IsLetter(r) && !strings.ContainsRune("ªºƒˆ", r) {
@@ -100,7 +100,7 @@ func (l *language) fit(b []byte) int {
 			if strings.ContainsRune(l.letters, unicode.ToLower(r)) && p.hasLetter(r) {
 				good++
 			}
-		} else if p.hasSign(r) && (strings.ContainsRune(endings, r) || l.isPaired(b, i, r)) {
+		} else if p.hasSign(r) && (strings.ContainsRune(unpairedSigns, r) || l.isPaired(b, i, r)) {
 			good++
 			if strings.ContainsRune("‘’“”…–—", r) {
 				texts++
@@ -113,11 +113,12 @@ func (l *language) fit(b []byte) int {
 	return good * 100 / max(all, 1)
 }
 
-// anywhere are the signs that are never evidence against an encoding of Windows: texts have them between any letters.
-const anywhere = "–—…’´"
+// signsAnywhere are the signs that are never evidence against an encoding of Windows: texts have them between any
+// letters.
+const signsAnywhere = "–—…’´"
 
-// endings are the signs that need no counterpart in their line, unlike quotes.
-const endings = "¿¡«»…™®©•×±’–—\u00a0·€£¥¢§°µ²³ªº½¼¾№"
+// unpairedSigns are the signs that need no counterpart in their line, unlike quotes.
+const unpairedSigns = "¿¡«»…™®©•×±’–—\u00a0·€£¥¢§°µ²³ªº½¼¾№"
 
 // isPaired reports whether the line has another quote, or the quote is that of inches.
 func (l *language) isPaired(b []byte, i int, r rune) bool {
@@ -141,8 +142,8 @@ func (l *language) isPaired(b []byte, i int, r rune) bool {
 // maxRun is the number of letters next to a character that are compared.
 const maxRun = 3
 
-// run returns the letters next to b[i], the nearest first.
-func (l *language) run(b []byte, i, step int) (letters []rune) {
+// lettersNextTo returns the letters next to b[i], the nearest first.
+func (l *language) lettersNextTo(b []byte, i, step int) (letters []rune) {
 	for i += step; i >= 0 && i < len(b) && len(letters) < maxRun; i += step {
 		r := l.table.DecodeByte(b[i])
 		if !unicode.IsLetter(r) && !unicode.IsDigit(r) {
@@ -153,14 +154,14 @@ func (l *language) run(b []byte, i, step int) (letters []rune) {
 	return letters
 }
 
-// place is the letters and digits next to a character.
-type place struct {
+// neighbours are the letters and digits next to a character.
+type neighbours struct {
 	before, after []rune
 }
 
 // hasLetter reports whether a letter is plausible between these neighbours. A word does not change from small to
 // capital letters.
-func (p place) hasLetter(r rune) bool {
+func (p neighbours) hasLetter(r rune) bool {
 	before, after := len(p.before) > 0, len(p.after) > 0
 	switch {
 	case before && unicode.IsDigit(p.before[0]), after && unicode.IsDigit(p.after[0]):
@@ -186,7 +187,7 @@ func (p place) hasLetter(r rune) bool {
 }
 
 // hasSign reports whether a sign is plausible between these neighbours.
-func (p place) hasSign(r rune) bool {
+func (p neighbours) hasSign(r rune) bool {
 	before := len(p.before) > 0 && unicode.IsLetter(p.before[0])
 	after := len(p.after) > 0 && unicode.IsLetter(p.after[0])
 	switch r {
@@ -210,7 +211,7 @@ func (p place) hasSign(r rune) bool {
 }
 
 // isPartOfWord reports whether the letters around a dash or a space are those of one word: M laga, Mu—oz.
-func (p place) isPartOfWord() bool {
+func (p neighbours) isPartOfWord() bool {
 	vowels := strings.Trim(strings.ToLower(string([]rune{p.before[0], p.after[0]})), "aeiou") == ""
 	return unicode.IsLower(p.after[0]) && (len(p.before) == 1 || len(p.after) == 1 || vowels)
 }

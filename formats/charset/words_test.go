@@ -69,7 +69,7 @@ func TestNoEncodingIsGuessedWrongly(t *testing.T) {
 					decoded = string(cs.Decode(b))
 				}
 				right := decoded == list.String()
-				counts, scattered := survey(b)
+				counts, scattered := countHighBytes(b)
 				switch {
 				// à in code page 850 is … in Windows-1252, and ó in Mac OS Roman is a dash
 				case right, got.Name == Windows1252 && onlyPunctuation(decoded):
@@ -95,7 +95,7 @@ func TestNoEncodingIsGuessedWrongly(t *testing.T) {
 
 // onlyPunctuation reports whether a text has no other characters beyond ASCII than dashes, ellipses and apostrophes.
 func onlyPunctuation(text string) bool {
-	return !strings.ContainsFunc(text, func(r rune) bool { return r >= 0x80 && !strings.ContainsRune(anywhere, r) })
+	return !strings.ContainsFunc(text, func(r rune) bool { return r >= 0x80 && !strings.ContainsRune(signsAnywhere, r) })
 }
 
 // TestOrdinaryTextsAreRead has a text for each rule on the place of a character, which that rule must not reject.

@@ -11,11 +11,11 @@ import (
 
 // Comments and the lines above a table are left out only if they cannot be rows of it.
 
-// marked reports whether a record begins with '#', the mark of comments.
-func (r *sniffed) marked() bool { return len(r.text) > 0 && r.text[0] == '#' }
+// hasCommentMark reports whether a record begins with '#', the mark of comments.
+func (r *sniffed) hasCommentMark() bool { return len(r.text) > 0 && r.text[0] == '#' }
 
-// counts reports whether the fields of a record are evidence of the layout, unlike an empty line and "# a comment".
-func (r *sniffed) counts() bool {
+// isEvidence reports whether the fields of a record are evidence of the layout, unlike an empty line and "# a comment".
+func (r *sniffed) isEvidence() bool {
 	return len(r.text) > 0 && (len(r.cells) > 1 || !bytes.HasPrefix(r.text, []byte("# ")))
 }
 
@@ -27,7 +27,7 @@ func (r *sniffed) typed() bool {
 // used returns the number of fields that are not empty.
 func (r *sniffed) used() (n int) {
 	for _, c := range r.cells {
-		n += one(c.text != "")
+		n += countIf(c.text != "")
 	}
 	return n
 }
@@ -47,25 +47,25 @@ func isTyped(s string) bool {
 
 // table returns the number of lines above the header, and the byte that begins comment lines (0 if there are none). The
 // error is that of title.
-func (d *division) table(g given) (above int, comment byte, doubt error) {
+func (d *division) table(g given) (above int, comment byte, ambiguity error) {
 	first := 0 // the first record without the mark of comments
-	for first < len(d.records) && (d.records[first].marked() || len(d.records[first].text) == 0) {
+	for first < len(d.records) && (d.records[first].hasCommentMark() || len(d.records[first].text) == 0) {
 		first++
 	}
-	if !slices.ContainsFunc(d.records, func(r sniffed) bool { return r.marked() }) {
-		above, doubt = d.title(first, g)
-		return above, 0, doubt
+	if !slices.ContainsFunc(d.records, func(r sniffed) bool { return r.hasCommentMark() }) {
+		above, ambiguity = d.title(first, g)
+		return above, 0, ambiguity
 	}
 	if start := d.firstMarkedRow(first); start < first {
 		return d.records[start].line, 0, nil
 	}
 	if d.onlyComments(first) {
-		d.records = slices.DeleteFunc(d.records, func(r sniffed) bool { return r.marked() })
-		above, doubt = d.title(0, g)
-		return above, '#', doubt
+		d.records = slices.DeleteFunc(d.records, func(r sniffed) bool { return r.hasCommentMark() })
+		above, ambiguity = d.title(0, g)
+		return above, '#', ambiguity
 	}
-	above, doubt = d.title(first, g)
-	return max(above, d.records[first].line), 0, doubt
+	above, ambiguity = d.title(first, g)
+	return max(above, d.records[first].line), 0, ambiguity
 }
 
 // firstMarkedRow returns the first record of the table among those with a mark at the beginning of the text, which end
@@ -78,7 +78,7 @@ func (d *division) firstMarkedRow(first int) int {
 		values = d.records[first].typed()
 		names, _ = d.compare(first, fields)
 	}
-	fits := func(r sniffed) bool { return r.marked() && len(r.cells) == fields }
+	fits := func(r sniffed) bool { return r.hasCommentMark() && len(r.cells) == fields }
 	start := slices.IndexFunc(d.records[:first], func(r sniffed) bool {
 		if !fits(r) {
 			return false
@@ -108,9 +108,9 @@ func (d *division) onlyComments(first int) bool {
 	between, typed := false, false
 	for _, r := range d.records[first:] {
 		switch {
-		case r.marked() && len(r.cells) == fields:
+		case r.hasCommentMark() && len(r.cells) == fields:
 			return false
-		case r.marked():
+		case r.hasCommentMark():
 			between = true
 		case len(r.text) > 0:
 			typed = isTyped(r.cells[0].text)
@@ -126,7 +126,7 @@ const maxAbove = 40
 // the number of an account, that are followed by a line of names for all columns. In a file without a header, a line
 // with the delimiters of a record is a record. The error is the refusal of the file if the lines can also be a part of
 // the table.
-func (d *division) title(first int, g given) (above int, doubt error) {
+func (d *division) title(first int, g given) (above int, ambiguity error) {
 	width := d.width()
 	if width < 2 || first >= len(d.records) {
 		return 0, nil
@@ -208,8 +208,8 @@ func (d *division) compare(i, width int) (names, values bool) {
 		for _, row := range d.records[i+1:] {
 			if len(row.cells) >= width {
 				k := kindOf([]byte(row.cells[column].text))
-				all += one(k != kindNone)
-				typed += one(k > kindText)
+				all += countIf(k != kindNone)
+				typed += countIf(k > kindText)
 			}
 		}
 		if k := kindOf([]byte(c.text)); typed*2 > all {

@@ -14,8 +14,10 @@ import (
 // of the other files, and those of the output, identify its header.
 
 // hasHeader and lacksHeader are both false for a file without text, and for a file that is ambiguous.
-func (s *sample) hasHeader() bool   { return s.names != nil && s.doubt == nil && !s.dialect.NoHeader }
-func (s *sample) lacksHeader() bool { return s.names != nil && s.doubt == nil && s.dialect.NoHeader }
+func (s *sample) hasHeader() bool { return s.names != nil && s.ambiguity == nil && !s.dialect.NoHeader }
+func (s *sample) lacksHeader() bool {
+	return s.names != nil && s.ambiguity == nil && s.dialect.NoHeader
+}
 
 // agree reads the samples that differ from the leading sample again, with its columns as Options.Known. Then it refuses
 // a file that is still ambiguous.
@@ -41,8 +43,8 @@ func agree(ctx context.Context, files []record.Source, samples []*sample) error 
 		}
 	}
 	for i, s := range samples {
-		if s.doubt != nil {
-			return record.InputFailure(files[i].Name, s.doubt)
+		if s.ambiguity != nil {
+			return record.InputFailure(files[i].Name, s.ambiguity)
 		}
 	}
 	return nil
@@ -63,8 +65,8 @@ func leading(samples []*sample) (lead *sample) {
 
 // differs reports whether the columns of the leading sample can change how the file is read.
 func (s *sample) differs(lead *sample) bool {
-	if s.names == nil || s.doubt != nil || lead.lacksHeader() {
-		return s.doubt != nil
+	if s.names == nil || s.ambiguity != nil || lead.lacksHeader() {
+		return s.ambiguity != nil
 	}
 	return s.lacksHeader() || !slices.ContainsFunc(s.names, func(n string) bool { return slices.Contains(lead.names, n) })
 }
@@ -78,18 +80,18 @@ func (l layout) knownHeader(text string, known []string) int {
 	lines := strings.SplitN(text, string(l.lineEnd()), maxAbove+1)
 	lines = lines[:min(len(lines), maxAbove)]
 	for _, l.delimiter = range delimiters {
-		most := 0 // the largest number of values in a line above
+		maxValues := 0 // the largest number of values in a line above
 		for i, line := range lines {
 			fields, _ := l.split([]byte(strings.TrimRight(line, "\r")), nil, new([]byte))
 			fields = slices.DeleteFunc(fields, func(f field) bool { return len(f.name(false)) == 0 })
-			if len(fields) <= most || strings.HasPrefix(line, "#") {
+			if len(fields) <= maxValues || strings.HasPrefix(line, "#") {
 				continue
 			}
 			unknown := slices.ContainsFunc(fields, func(f field) bool { return !slices.Contains(known, string(f.name(false))) })
 			switch {
 			case unknown || len(fields) == 1:
-				most = len(fields)
-			case most == 0:
+				maxValues = len(fields)
+			case maxValues == 0:
 				return 0
 			default:
 				return i

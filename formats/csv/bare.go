@@ -26,7 +26,7 @@ func (d *dialect) bareEnd(b []byte, final bool) (n, lines int, s state) {
 				continue
 			}
 			if i+1 == len(b) && !final {
-				return 0, 0, more
+				return 0, 0, needsMoreText
 			}
 			if i+1 < len(b) && b[i+1] == d.quote {
 				i++
@@ -34,7 +34,7 @@ func (d *dialect) bareEnd(b []byte, final bool) (n, lines int, s state) {
 				quoted = false
 			}
 		case c == newline:
-			return i + 1, lines + 1, whole
+			return i + 1, lines + 1, recordComplete
 		case begins && d.quote != 0 && c == d.quote:
 			quoted = true
 		}
@@ -42,11 +42,11 @@ func (d *dialect) bareEnd(b []byte, final bool) (n, lines int, s state) {
 	}
 	switch {
 	case !final:
-		return 0, 0, more
+		return 0, 0, needsMoreText
 	case quoted:
-		return len(b), lines, open
+		return len(b), lines, quoteUnclosed
 	}
-	return len(b), lines, whole
+	return len(b), lines, recordComplete
 }
 
 // controls are the characters that a letter after an escape stands for.

@@ -10,9 +10,9 @@ import (
 type block struct{ textcolumn.Block }
 
 // cut finds the records at the beginning of b, at most rows, as long as each has width fields, begins before the
-// position owned and has at most `most` bytes. It stops before any other record, before a comment, and before a record
-// whose end is not in the block.
-func (k *block) cut(d *dialect, b []byte, owned, rows, width, most int, comment byte) {
+// position owned and has at most maxBytes bytes. It stops before any other record, before a comment, and before a
+// record whose end is not in the block.
+func (k *block) cut(d *dialect, b []byte, owned, rows, width, maxBytes int, comment byte) {
 	b = k.Of(b)
 	chars := [4]byte{d.delimiter, d.lineEnd(), d.delimiter, d.delimiter}
 	if d.quote != 0 {
@@ -29,12 +29,12 @@ func (k *block) cut(d *dialect, b []byte, owned, rows, width, most int, comment 
 		k.List = make([]textcolumn.Field, need)
 	}
 	k.List = k.List[:0]
-	k.divide(d, owned, rows, most, comment)
+	k.divide(d, owned, rows, maxBytes, comment)
 	k.List = k.List[:k.Rows*width]
 }
 
 // divide fills List. The fields after the last whole record have no meaning.
-func (k *block) divide(d *dialect, owned, rows, most int, comment byte) {
+func (k *block) divide(d *dialect, owned, rows, maxBytes int, comment byte) {
 	b := k.Text
 	list := k.List[:cap(k.List)]
 	width := k.Width
@@ -74,7 +74,7 @@ func (k *block) divide(d *dialect, owned, rows, most int, comment byte) {
 				if column == 0 && width > 1 && d.blank(b[begin:end]) {
 					k.Lines++
 				} else {
-					if column != width-1 || at+1-begin > most || q.textAfterQuote(end) {
+					if column != width-1 || at+1-begin > maxBytes || q.textAfterQuote(end) {
 						return
 					}
 					list[next] = k.field(d, &q, start, end)

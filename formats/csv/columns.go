@@ -20,8 +20,8 @@ type direct struct {
 // prepare returns false if the records cannot be read block by block.
 func (r *Reader) prepare(to []*vector.Vector) bool {
 	s := r.set
-	if len(to) != len(r.columns) || s.bare || s.brackets || s.drawn || s.LineEnd == twoReturns || s.trim != trimNone ||
-		s.limits.BatchBytes < textcolumn.BlockBytes {
+	if len(to) != len(r.columns) || s.bareEscapes || s.brackets || s.drawn || s.LineEnd == twoReturns ||
+		s.trim != trimNone || s.limits.BatchBytes < textcolumn.BlockBytes {
 		return false
 	}
 	d := &direct{}
@@ -59,7 +59,7 @@ func (r *Reader) NextColumns(to record.Columns) (more, supported bool) {
 func (r *Reader) regular(to record.Columns, before, rows int) (n int, size int64, err error) {
 	d := r.direct
 	s := r.set
-	if r.above > 0 || r.Behind() < r.data {
+	if r.above > 0 || r.Behind() < r.headerEnd {
 		return 0, 0, nil
 	}
 	if b, owned := r.Block(); owned > 0 && s.comment != 0 && b[0] == s.comment {
@@ -106,7 +106,7 @@ func (r *Reader) convert(to record.Columns) int {
 			continue
 		}
 		r.columns[c].build.AppendNulls(d.Rows)
-		if !r.hand(to, c, true) {
+		if !r.flushColumn(to, c, true) {
 			return 0
 		}
 	}
@@ -119,18 +119,18 @@ func (r *Reader) build(to record.Columns, i, c int) int {
 	for row := range d.Rows {
 		f := d.List[row*d.Width+i]
 		if r.value(&field{d.Bytes(f), f.Quoted()}, c) != nil {
-			r.hand(to, c, false)
+			r.flushColumn(to, c, false)
 			return row
 		}
 	}
-	if !r.hand(to, c, true) {
+	if !r.flushColumn(to, c, true) {
 		return 0
 	}
 	return d.Rows
 }
 
-// hand appends the values in the builder of a column if they are complete, and empties it.
-func (r *Reader) hand(to record.Columns, c int, complete bool) bool {
+// flushColumn appends the values in the builder of a column if they are complete, and empties it.
+func (r *Reader) flushColumn(to record.Columns, c int, complete bool) bool {
 	a := r.columns[c].build.NewArray()
 	defer a.Release()
 	if !complete {

@@ -8,9 +8,9 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// CountRows counts the records of a file without parsing their fields. If the file has one column, set one: an empty
-// line then counts as a record.
-func CountRows(ctx context.Context, src record.Source, one bool, o Options) (n int64, err error) {
+// CountRows counts the records of a file without parsing their fields. If the file has one column, set oneColumn: an
+// empty line then counts as a record.
+func CountRows(ctx context.Context, src record.Source, oneColumn bool, o Options) (n int64, err error) {
 	set, err := o.check()
 	if err != nil {
 		return 0, model.Failf(model.ReasonUser, "csv: %w", err)
@@ -30,7 +30,7 @@ func CountRows(ctx context.Context, src record.Source, one bool, o Options) (n i
 		if err != nil || !ok {
 			return n, inputFailure(src.Name, err)
 		}
-		if one || !set.blank(s.rec) {
+		if oneColumn || !set.blank(s.rec) {
 			n++
 		}
 	}

@@ -8,7 +8,7 @@ import "bytes"
 // The quote begins a quoted text if the earlier records are regular and one of them needs its quotes. If none needs
 // them, the lines of rest decide: if most of them look like records, they are not part of one quoted text.
 func (d *division) isCutOff(rest []byte) bool {
-	d.judge()
+	d.computeScore()
 	if len(d.records) == 0 || !d.regular() {
 		return false
 	}

@@ -66,7 +66,7 @@ func (s *sample) words() (w []string) {
 		say("one column, because only the first line has a delimiter")
 	case s.layout.single == singleTexts:
 		say("one column, because the first line has no delimiter")
-	case s.layout.lines:
+	case s.layout.undivided:
 		say("one column, because it is a log whose lines have no fields in common")
 	case s.layout.log:
 		say("a log with %s between its fields", map[string]string{" ": "spaces", "\t": "tabs"}[d.Delimiter])
@@ -74,7 +74,7 @@ func (s *sample) words() (w []string) {
 		say("delimiter %s", shown(d.Delimiter))
 	}
 	switch {
-	case s.layout.log, s.layout.lines:
+	case s.layout.log, s.layout.undivided:
 	case d.Quote == NoQuote:
 		say("quotes are text")
 	case d.Quote != "" && d.Quote != `"`:
@@ -112,11 +112,11 @@ func (s *sample) words() (w []string) {
 	case d.SkipLines > 1:
 		say("the first %d lines are not part of the table (--csv-skip-lines)", d.SkipLines)
 	}
-	switch s.is {
+	switch s.role {
 	case firstNames:
-		say("the first line is the header, although %q can be a value (--csv-no-header if it is data)", s.like)
+		say("the first line is the header, although %q can be a value (--csv-no-header if it is data)", s.dataExample)
 	case firstData:
-		say("no header, as %q in the first line is like the values below it (--csv-header if it is one)", s.like)
+		say("no header, as %q in the first line is like the values below it (--csv-header if it is one)", s.dataExample)
 	}
 	if len(d.Null) > 0 {
 		say("%s is null", cmp.Or(slices.Concat(d.Null, []string{"the empty text"})...))
@@ -126,14 +126,14 @@ func (s *sample) words() (w []string) {
 	}
 	var spaced []string
 	for i, n := range s.names {
-		if i >= len(s.first) || len(s.first[i].text) == 0 {
+		if i >= len(s.firstFields) || len(s.firstFields[i].text) == 0 {
 			continue
 		}
-		name := string(s.first[i].name(s.options.Trim == TrimNone))
+		name := string(s.firstFields[i].name(s.options.Trim == TrimNone))
 		if name != "" && n != name {
 			say("the name %q occurs twice, the column is %q", name, n)
 		}
-		if name != string(s.first[i].text) {
+		if name != string(s.firstFields[i].text) {
 			spaced = append(spaced, n)
 		}
 	}
@@ -153,7 +153,7 @@ func (s *sample) columnWords() (w []string) {
 		columns[text] = append(columns[text], column)
 	}
 	for _, c := range s.dialect.Columns {
-		if slices.Contains(s.spare, c.Field) {
+		if slices.Contains(s.spareColumns, c.Field) {
 			continue
 		}
 		name := s.names[c.Field]

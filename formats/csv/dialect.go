@@ -11,13 +11,13 @@ import "bytes"
 // text has exactly one division into records, and end, which finds only the ends of records, always
 // agrees with split.
 type dialect struct {
-	delimiter byte
-	quote     byte // 0: nothing is quoted
-	escape    byte
-	cr        bool // lines end with a carriage return alone
-	bare      bool // the escape has a meaning outside quotes; see bare.go
-	trim      trim // spaces next to delimiters; see trim.go
-	brackets  bool // a text in square brackets is one field; see log.go
+	delimiter   byte
+	quote       byte // 0: nothing is quoted
+	escape      byte
+	cr          bool // lines end with a carriage return alone
+	bareEscapes bool // the escape has a meaning outside quotes; see bare.go
+	trim        trim // spaces next to delimiters; see trim.go
+	brackets    bool // a text in square brackets is one field; see log.go
 }
 
 // lineEnd is the byte at the end of every line.
@@ -32,15 +32,15 @@ func (d *dialect) lineEnd() byte {
 type state int
 
 const (
-	whole state = iota // a record, with its line end unless the text ends there
-	more               // its end is after the given bytes
-	open               // a quote is never closed: the record is the rest of the text
+	recordComplete state = iota // a record, with its line end unless the text ends there
+	needsMoreText               // its end is after the given bytes
+	quoteUnclosed               // a quote is never closed: the record is the rest of the text
 )
 
 // end finds the end of the record that begins at b[0]: n is its length with the line end, lines the
 // number of line ends in it. final states that no bytes follow b.
 func (d *dialect) end(b []byte, final bool) (n, lines int, s state) {
-	if d.bare {
+	if d.bareEscapes {
 		return d.bareEnd(b, final)
 	}
 	at := 0 // where unquoted text continues
@@ -55,14 +55,14 @@ func (d *dialect) end(b []byte, final bool) (n, lines int, s state) {
 		if q < 0 {
 			switch {
 			case line >= 0:
-				return at + line + 1, lines + 1, whole
+				return at + line + 1, lines + 1, recordComplete
 			case final:
-				return len(b), lines, whole
+				return len(b), lines, recordComplete
 			}
-			return 0, 0, more
+			return 0, 0, needsMoreText
 		}
 		closing, s := d.closing(b, q+1, final)
-		if s != whole {
+		if s != recordComplete {
 			return len(b), lines + count(b[q:], newline), s
 		}
 		lines += count(b[q:closing], newline)
@@ -105,9 +105,9 @@ func (d *dialect) opening(b []byte, at, n int) int {
 // closing finds the quote that closes a field whose text begins at b[at]. If there is none, the state
 // reports whether it can be in later bytes.
 func (d *dialect) closing(b []byte, at int, final bool) (int, state) {
-	missing := more
+	missing := needsMoreText
 	if final {
-		missing = open
+		missing = quoteUnclosed
 	}
 	for {
 		i := d.special(b[at:])
@@ -118,11 +118,11 @@ func (d *dialect) closing(b []byte, at int, final bool) (int, state) {
 		last := at+1 == len(b)
 		switch {
 		case last && !final:
-			return 0, more // it depends on the next byte
+			return 0, needsMoreText // it depends on the next byte
 		case !last && (b[at+1] == d.quote || b[at+1] == d.escape) && (b[at] == d.escape || b[at+1] == d.quote):
 			at += 2
 		case b[at] == d.quote:
-			return at, whole
+			return at, recordComplete
 		default: // an escape before any other byte is text
 			at++
 		}
@@ -163,7 +163,7 @@ func (d *dialect) split(rec []byte, out []field, scratch *[]byte) (fields []fiel
 	if d.trim != trimNone {
 		return d.trimmedSplit(rec, out, scratch)
 	}
-	if d.bare && bytes.IndexByte(rec, d.escape) >= 0 {
+	if d.bareEscapes && bytes.IndexByte(rec, d.escape) >= 0 {
 		return d.bareSplit(rec, out, scratch)
 	}
 	quotes := d.quote != 0 && bytes.IndexByte(rec, d.quote) >= 0

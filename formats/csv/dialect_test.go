@@ -83,7 +83,7 @@ func quick(d *dialect, text []byte, step int) (records [][]string, lengths []int
 	for len(text) > 0 {
 		seen := min(step, len(text))
 		n, lines, st := d.end(text[:seen], seen == len(text))
-		for st == more {
+		for st == needsMoreText {
 			seen = min(seen+step, len(text))
 			n, lines, st = d.end(text[:seen], seen == len(text))
 		}
@@ -91,7 +91,7 @@ func quick(d *dialect, text []byte, step int) (records [][]string, lengths []int
 			panic(fmt.Sprintf("%d lines counted in %q", lines, text[:n]))
 		}
 		rec := text[:n]
-		if st != open {
+		if st != quoteUnclosed {
 			rec = textfile.TrimEnd(rec)
 		}
 		fields, _ := d.split(rec, nil, new([]byte))

@@ -88,7 +88,7 @@ func (s *sample) resolve(name string, table *textinfer.Table, out *textinfer.Res
 		}
 		to.Merge(&s.columns[i].Column)
 	}
-	if s.marked {
+	if s.hasBackslashN {
 		s.dialect.Null = append(slices.Clip(s.dialect.Null), `\N`)
 	}
 	return nil
@@ -98,7 +98,7 @@ func (s *sample) resolve(name string, table *textinfer.Table, out *textinfer.Res
 func (s *sample) addForm(c *textinfer.Resolved, out *textinfer.Result) {
 	s.dialect.Columns = append(s.dialect.Columns, c.Form)
 	if c.Spare {
-		s.spare = append(s.spare, c.Form.Field)
+		s.spareColumns = append(s.spareColumns, c.Form.Field)
 		return
 	}
 	if out.Converted == nil {

@@ -12,69 +12,69 @@ import (
 
 // Whether the first record of a file is its header is found by a comparison with the values below it. See guess.
 
-// first is the role of the first record of a file.
-type first byte
+// firstRole is the role of the first record of a file.
+type firstRole byte
 
 const (
-	firstHeader first = iota // it has nothing but names
-	firstNames               // the header, although it has numbers, as in country,2019,2020,2021
-	firstData                // a record like the others
-	firstEither              // both are plausible
+	firstHeader firstRole = iota // it has nothing but names
+	firstNames                   // the header, although it has numbers, as in country,2019,2020,2021
+	firstData                    // a record like the others
+	firstEither                  // both are plausible
 )
 
 // comparedRecords is the number of records that are compared with the first one.
 const comparedRecords = 200
 
-// below is a field of the first record, with counts of the values below it. Nulls are not counted.
-type below struct {
+// fieldEvidence is a field of the first record, with counts of the values below it. Nulls are not counted.
+type fieldEvidence struct {
 	text  string
 	kind  kind
 	shape string // of a text that is a code; see shapeOf
 
 	values    int
 	texts     int // values that are plain text
-	alike     int // values of the same kind, or codes of the same shape
+	sameKind  int // values of the same kind, or codes of the same shape
 	equal     int // values that equal the field
-	inside    int // numbers that can belong to the series of the first record
+	inSeries  int // numbers that can belong to the series of the first record
 	fractions int // numbers that are negative or not whole
 }
 
 // begin prepares the comparison. A first record of plain texts is the header, and needs no comparison.
 func (s *sample) begin() {
-	s.below = make([]below, len(s.first))
-	texts := make([]string, len(s.first))
-	for i, f := range s.first {
+	s.evidence = make([]fieldEvidence, len(s.firstFields))
+	texts := make([]string, len(s.firstFields))
+	for i, f := range s.firstFields {
 		texts[i] = string(f.text)
-		s.below[i] = below{text: texts[i], kind: kindOf(f.text)}
-		if s.below[i].kind == kindText {
-			s.below[i].shape = shapeOf(f.text)
+		s.evidence[i] = fieldEvidence{text: texts[i], kind: kindOf(f.text)}
+		if s.evidence[i].kind == kindText {
+			s.evidence[i].shape = shapeOf(f.text)
 		}
 	}
 	s.series = seriesOf(texts)
-	if !slices.ContainsFunc(s.below, func(b below) bool { return b.kind > kindText || b.shape != "" }) {
-		s.below = nil
+	if !slices.ContainsFunc(s.evidence, func(b fieldEvidence) bool { return b.kind > kindText || b.shape != "" }) {
+		s.evidence = nil
 	}
 }
 
 // compare adds a value below the field.
-func (b *below) compare(text []byte, names *series) {
+func (b *fieldEvidence) compare(text []byte, names *series) {
 	k := kindOf(text)
 	if k == kindNone {
 		return
 	}
 	b.values++
-	b.texts += one(k == kindText)
-	b.alike += one((k > kindText && k == b.kind) || (b.shape != "" && shapeOf(text) == b.shape))
-	b.equal += one(string(text) == b.text)
+	b.texts += countIf(k == kindText)
+	b.sameKind += countIf((k > kindText && k == b.kind) || (b.shape != "" && shapeOf(text) == b.shape))
+	b.equal += countIf(string(text) == b.text)
 	if b.kind == kindNumber && k == kindNumber {
 		n, ok := parsed(strings.TrimSpace(string(text)), '.')
-		b.inside += one(ok && names.contains(n))
-		b.fractions += one(!ok || n < 0 || n != math.Trunc(n))
+		b.inSeries += countIf(ok && names.contains(n))
+		b.fractions += countIf(!ok || n < 0 || n != math.Trunc(n))
 	}
 }
 
-// one returns 1 for true and 0 for false.
-func one(is bool) int {
+// countIf returns 1 for true and 0 for false.
+func countIf(is bool) int {
 	if is {
 		return 1
 	}
@@ -84,17 +84,17 @@ func one(is bool) int {
 // series describes the numbers of a record that begins with a text and otherwise has only texts and whole numbers. Such
 // numbers can be the names of columns. Any other record has the zero value.
 type series struct {
-	numbers []float64
-	years   bool // all are years, in rising or falling order
-	rising  bool // there are several, and each is greater than the one before
-	steps   bool // each is greater by one than the one before
-	pointed bool // a number ends with ".0", which is also the usual form of measured values
+	numbers      []float64
+	years        bool // all are years, in rising or falling order
+	ascending    bool // there are several, and each is greater than the one before
+	consecutive  bool // each is greater by one than the one before
+	hasPointZero bool // a number ends with ".0", which is also the usual form of measured values
 }
 
 func isYear(n float64) bool { return n >= 1900 && n <= 2100 && n == math.Trunc(n) }
 
 func seriesOf(fields []string) series {
-	s := series{years: true, rising: true, steps: true}
+	s := series{years: true, ascending: true, consecutive: true}
 	falling := true
 	for i, text := range fields {
 		if kindOf([]byte(text)) <= kindText {
@@ -108,24 +108,24 @@ func seriesOf(fields []string) series {
 		n := float64(whole)
 		if len(s.numbers) > 0 {
 			before := s.numbers[len(s.numbers)-1]
-			s.rising = s.rising && n > before
-			s.steps = s.steps && n == before+1
+			s.ascending = s.ascending && n > before
+			s.consecutive = s.consecutive && n == before+1
 			falling = falling && n < before
 		}
 		s.years = s.years && isYear(n)
-		s.pointed = s.pointed || pointed
+		s.hasPointZero = s.hasPointZero || pointed
 		s.numbers = append(s.numbers, n)
 	}
-	s.years = s.years && len(s.numbers) > 0 && (s.rising || falling)
-	s.rising = s.rising && len(s.numbers) > 1
+	s.years = s.years && len(s.numbers) > 0 && (s.ascending || falling)
+	s.ascending = s.ascending && len(s.numbers) > 1
 	return s
 }
 
-// counts reports whether at least three numbers count up by one.
-func (s *series) counts() bool { return s.steps && len(s.numbers) > 2 }
+// countsUp reports whether at least three numbers count up by one.
+func (s *series) countsUp() bool { return s.consecutive && len(s.numbers) > 2 }
 
 // likeNames reports whether the numbers are several years or count up.
-func (s *series) likeNames() bool { return s.counts() || (s.years && len(s.numbers) > 1) }
+func (s *series) likeNames() bool { return s.countsUp() || (s.years && len(s.numbers) > 1) }
 
 // contains reports whether a value could belong to the series: a year if these are years, otherwise a number in their
 // range.
@@ -136,10 +136,10 @@ func (s *series) contains(n float64) bool {
 	return len(s.numbers) > 0 && n >= s.numbers[0] && n <= s.numbers[len(s.numbers)-1]
 }
 
-// numbered decides what the first record is by its series alone.
-func (s *sample) numbered() first {
-	var sum below
-	for _, b := range s.below {
+// roleBySeries decides what the first record is by its series alone.
+func (s *sample) roleBySeries() firstRole {
+	var sum fieldEvidence
+	for _, b := range s.evidence {
 		if b.kind != kindNumber {
 			continue
 		}
@@ -147,33 +147,33 @@ func (s *sample) numbered() first {
 			return firstData // a column of equal numbers
 		}
 		sum.values += b.values
-		sum.inside += b.inside
+		sum.inSeries += b.inSeries
 		sum.fractions += b.fractions
 	}
 	n := &s.series
-	outside := sum.inside*20 <= sum.values // a few values of a large table are like years by chance
-	plain := len(n.numbers) > 0 && !n.pointed
+	outside := sum.inSeries*20 <= sum.values // a few values of a large table are like years by chance
+	plain := len(n.numbers) > 0 && !n.hasPointZero
 	switch {
 	case s.records > 0 && outside && n.likeNames() && (plain || n.years):
 		return firstNames
 	case plain && n.years && len(n.numbers) == 1 && sum.fractions*2 > sum.values:
 		return firstNames // a year above 12.4 and -3
-	case plain && n.steps && n.numbers[0] == 0 && s.below[0].text == "":
+	case plain && n.consecutive && n.numbers[0] == 0 && s.evidence[0].text == "":
 		return firstNames // pandas writes the positions of columns without names, next to the index
-	case n.counts(), plain && n.rising, n.years && outside:
+	case n.countsUp(), plain && n.ascending, n.years && outside:
 		return firstEither
 	}
 	return firstData
 }
 
 // guess decides what the first record is. The example is its first field that looks like data.
-func (s *sample) guess() (is first, example string) {
+func (s *sample) guess() (is firstRole, example string) {
 	var like, dates, names int // fields that look like data, those of them that are dates, and fields that do not
-	for _, b := range s.below {
+	for _, b := range s.evidence {
 		switch {
-		case b.values > 0 && b.alike*2 >= b.values, s.records == 0 && b.kind > kindText:
+		case b.values > 0 && b.sameKind*2 >= b.values, s.records == 0 && b.kind > kindText:
 			like++
-			dates += one(b.kind == kindTime)
+			dates += countIf(b.kind == kindTime)
 			if example == "" {
 				example = record.Shorten([]byte(b.text))
 			}
@@ -184,8 +184,8 @@ func (s *sample) guess() (is first, example string) {
 	if like == 0 {
 		return firstHeader, ""
 	}
-	is = s.numbered()
-	onlyDays := s.records == 0 && s.below[0].kind == kindText && dates > 1 && dates == like
+	is = s.roleBySeries()
+	onlyDays := s.records == 0 && s.evidence[0].kind == kindText && dates > 1 && dates == like
 	switch {
 	case names > 0 && is != firstData:
 		return firstNames, example // id,36,38 above numbers
@@ -195,12 +195,13 @@ func (s *sample) guess() (is first, example string) {
 	return is, example
 }
 
-// known decides the role of the first record by Options.Known. It returns firstEither if these columns do not show it.
-func (s *sample) known() first {
+// roleByKnownColumns decides the role of the first record by Options.Known. It returns firstEither if these columns do
+// not show it.
+func (s *sample) roleByKnownColumns() firstRole {
 	header, places := 0, 0
 	for i, name := range placeNames(len(s.names)) {
-		header += one(slices.Contains(s.options.Known, s.names[i]))
-		places += one(slices.Contains(s.options.Known, name))
+		header += countIf(slices.Contains(s.options.Known, s.names[i]))
+		places += countIf(slices.Contains(s.options.Known, name))
 	}
 	switch {
 	case header > places:
@@ -211,33 +212,33 @@ func (s *sample) known() first {
 	return firstEither
 }
 
-// head decides whether the file has a header, and makes the first record one of the others if it has none.
-func (s *sample) head() error {
-	if s.first == nil || s.options.Header || s.doubt != nil {
+// decideHeader decides whether the file has a header, and makes the first record one of the others if it has none.
+func (s *sample) decideHeader() error {
+	if s.firstFields == nil || s.options.Header || s.ambiguity != nil {
 		return nil //nolint:nilerr // the ambiguity is reported when all files have been compared
 	}
-	s.is, s.like = s.guess()
-	if known := s.known(); known != firstEither {
-		s.is = known
+	s.role, s.dataExample = s.guess()
+	if known := s.roleByKnownColumns(); known != firstEither {
+		s.role = known
 	}
-	switch s.is {
+	switch s.role {
 	case firstEither:
-		s.doubt = model.Failf(model.ReasonInput,
+		s.ambiguity = model.Failf(model.ReasonInput,
 			"its first line can be the header or data, as %q is like the values below it: use --csv-no-header if the file has no header, or --csv-header if this line is the header",
-			s.like)
+			s.dataExample)
 	case firstData:
 		set, err := s.options.With(&s.dialect).check()
 		if err != nil {
 			return err
 		}
 		s.dialect.NoHeader = true
-		s.names = placeNames(len(s.first))
-		for i, f := range s.first {
+		s.names = placeNames(len(s.firstFields))
+		for i, f := range s.firstFields {
 			if !set.isNull(f.text) {
 				s.columns[i].Add(f.text, &set.formats)
 			}
 		}
-		s.first = nil
+		s.firstFields = nil
 		s.records++
 	}
 	return nil
@@ -252,5 +253,5 @@ func sameHead(files []record.Source, samples []*sample) error {
 	}
 	return record.InputFailure(files[without].Name, model.Failf(model.ReasonInput,
 		"its first line looks like data, as %q is like the values below it, but %s has a header: use --csv-header if both have one, --csv-no-header if none has one, or leave files out with --exclude",
-		samples[without].like, files[with].Name))
+		samples[without].dataExample, files[with].Name))
 }

@@ -20,7 +20,7 @@ func readHeader(ctx context.Context, src record.Source, set *settings) (names []
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	names, err = s.header()
-	set.spaced = small.spaced
+	set.spacedNames = small.spacedNames
 	return names, s.Behind(), err
 }
 
@@ -30,7 +30,7 @@ const headerBytes = 64 << 10
 // header reads the names in the first record that is not empty, wherever the range ends. An empty name becomes _c and
 // its position from 0, as in Spark; of several equal names the second becomes name_1.
 func (s *scanner) header() ([]string, error) {
-	if s.set.named {
+	if s.set.namesInComment {
 		return s.set.logHeader()
 	}
 	for {
@@ -61,7 +61,7 @@ func (s *scanner) header() ([]string, error) {
 	}
 	names, err := headerNames(fields, s.set.Trim == TrimNone)
 	if err == nil && s.set.Trim != TrimNone {
-		s.set.spaced, err = headerNames(fields, true)
+		s.set.spacedNames, err = headerNames(fields, true)
 	}
 	return names, err
 }

@@ -52,22 +52,22 @@ type sample struct {
 	options Options
 	limits  textinfer.Limits
 
-	usual   string // the delimiter that the name of the file states
-	layout  layout
-	found   charset.Found
-	dialect model.Dialect
-	names   []string // nil for a file without text
-	first   []field  // the fields of the header
-	below   []below  // each of these fields, compared with the values below it
-	is      first    // the role of the first record
-	like    string   // the first field of that record that looks like data
-	columns []textinfer.Texts
-	letters []byte // the records with letters beyond ASCII, as far as their encoding can be found from them
-	marked  bool   // \N stands for null
-	spare   []int  // columns whose form converts no value of the sample; see textinfer.Resolved
+	delimiterOfName string // the delimiter that the name of the file states
+	layout          layout
+	found           charset.Found
+	dialect         model.Dialect
+	names           []string        // nil for a file without text
+	firstFields     []field         // the fields of the header
+	evidence        []fieldEvidence // each of these fields, compared with the values below it
+	role            firstRole       // the role of the first record
+	dataExample     string          // the first field of that record that looks like data
+	columns         []textinfer.Texts
+	nonASCII        []byte // the records with letters beyond ASCII, as far as their encoding can be found from them
+	hasBackslashN   bool   // \N stands for null
+	spareColumns    []int  // columns whose form converts no value of the sample; see textinfer.Resolved
 
-	series series // the numbers of the first record
-	doubt  error  // the refusal of an ambiguous file, unless other files decide
+	series    series // the numbers of the first record
+	ambiguity error  // the refusal of an ambiguous file, unless other files decide
 
 	records, bytes int64
 	whole          bool
@@ -76,7 +76,7 @@ type sample struct {
 // read reads the sample.
 func (s *sample) read(ctx context.Context, src record.Source) error {
 	if s.options.Delimiter == "" {
-		s.usual = DelimiterOf(src.Name)
+		s.delimiterOfName = DelimiterOf(src.Name)
 	}
 	src, err := src.WithHead(min(sniffBytes, s.limits.Bytes+headerBytes))
 	if err != nil {
@@ -89,28 +89,28 @@ func (s *sample) read(ctx context.Context, src record.Source) error {
 		return err
 	}
 	if !s.recode() {
-		return s.head()
+		return s.decideHeader()
 	}
 	s.names = nil
-	s.first = nil
+	s.firstFields = nil
 	s.columns = nil
-	s.marked = false
+	s.hasBackslashN = false
 	s.records = 0
 	s.bytes = 0
 	s.whole = false
 	if err := s.collect(ctx, src); err != nil {
 		return err
 	}
-	return s.head()
+	return s.decideHeader()
 }
 
 // recode finds the encoding of a file whose first letters beyond ASCII come after the text from which sniff found
 // UTF-8.
 func (s *sample) recode() bool {
-	if s.options.Encoding != "" || s.dialect.Encoding != "" || utf8.Valid(s.letters) {
+	if s.options.Encoding != "" || s.dialect.Encoding != "" || utf8.Valid(s.nonASCII) {
 		return false
 	}
-	found := charset.Find(s.letters, true)
+	found := charset.Find(s.nonASCII, true)
 	if !found.Guess {
 		return false // the file is UTF-8 with some damaged records
 	}
@@ -125,7 +125,7 @@ func (s *sample) collect(ctx context.Context, src record.Source) (err error) {
 	}
 	o := s.options.With(&s.dialect)
 	if o.Delimiter == "" {
-		o.Delimiter = s.usual
+		o.Delimiter = s.delimiterOfName
 	}
 	o.Limits.ReadBytes = int(min(int64(o.Limits.WithDefaults().ReadBytes), max(headerBytes, s.limits.Bytes)))
 	set, err := o.check()
@@ -143,8 +143,8 @@ func (s *sample) collect(ctx context.Context, src record.Source) (err error) {
 			return err // an empty file has no columns
 		}
 		s.columns = s.newColumns()
-		if !set.named {
-			s.first, _ = set.split(append([]byte(nil), sc.rec...), nil, new([]byte))
+		if !set.namesInComment {
+			s.firstFields, _ = set.split(append([]byte(nil), sc.rec...), nil, new([]byte))
 			s.begin()
 		}
 	}
@@ -178,20 +178,20 @@ func (s *sample) rows(sc *scanner, set *settings) error {
 		}
 		s.records++
 		s.bytes += int64(len(sc.Raw))
-		if len(s.letters) < sniffBytes && !charset.ASCII(sc.rec) {
-			s.letters = append(append(s.letters, sc.rec...), '\n')
+		if len(s.nonASCII) < sniffBytes && !charset.ASCII(sc.rec) {
+			s.nonASCII = append(append(s.nonASCII, sc.rec...), '\n')
 		}
 		if problem != "" || sc.unclosed || sc.Long || len(fields) < len(s.columns) {
 			continue
 		}
 		for i := range s.columns {
 			f := &fields[i]
-			if i < len(s.below) && s.records <= comparedRecords {
-				s.below[i].compare(f.text, &s.series)
+			if i < len(s.evidence) && s.records <= comparedRecords {
+				s.evidence[i].compare(f.text, &s.series)
 			}
 			if !set.isNull(f.text) {
 				if !f.quoted && string(f.text) == `\N` {
-					s.marked = true
+					s.hasBackslashN = true
 				}
 				s.columns[i].Add(f.text, &set.formats)
 			}
@@ -250,7 +250,7 @@ func (s *sample) arrange(text string, whole bool) error {
 		return model.Failf(model.ReasonInput, "it contains JSON and not CSV: use --input-format ndjson")
 	}
 	if o.Delimiter == "" {
-		o.Delimiter = s.usual
+		o.Delimiter = s.delimiterOfName
 	}
 	set, err := o.check()
 	if err != nil {
@@ -284,7 +284,7 @@ func (s *sample) arrange(text string, whole bool) error {
 		l = sniffKnown(text, whole, g, o.Known)
 	}
 	s.layout = l
-	s.doubt = l.doubt
+	s.ambiguity = l.ambiguity
 	if l.delimiter == l.lineEnd() && o.Delimiter == "" {
 		d.Delimiter = NoDelimiter
 	} else if l.delimiter != set.delimiter {
@@ -295,15 +295,15 @@ func (s *sample) arrange(text string, whole bool) error {
 		if l.quote == 0 {
 			d.Quote = NoQuote
 		}
-		if l.quote == 0 && !l.bare {
+		if l.quote == 0 && !l.bareEscapes {
 			d.Escape = ""
 		}
 		if l.brackets {
 			d.Quote = model.LogQuotes
 		}
 	}
-	d.Escapes = l.bare
-	if l.returns {
+	d.Escapes = l.bareEscapes
+	if l.endsTwoReturns {
 		d.LineEnd = twoReturns
 	} else if l.cr {
 		d.LineEnd = "\r"
@@ -314,12 +314,12 @@ func (s *sample) arrange(text string, whole bool) error {
 	if !g.above {
 		d.SkipLines = l.above
 	}
-	if l.named {
+	if l.namesInComment {
 		d.Comment = model.LogFields
 	} else if l.comment != 0 && !g.comment {
 		d.Comment = string([]byte{l.comment})
 	}
-	if l.lines && !o.Header {
+	if l.undivided && !o.Header {
 		d.NoHeader = true
 	}
 	if l.log && o.Null == nil {
@@ -420,7 +420,7 @@ func keptWords(samples []*sample, sc *arrow.Schema) (notes []textinfer.Note) {
 		null := map[string]bool{}
 		nulled := map[int]bool{} // columns whose words are null, because other files have a type for them
 		for _, c := range s.dialect.Columns {
-			if slices.Contains(s.spare, c.Field) {
+			if slices.Contains(s.spareColumns, c.Field) {
 				nulled[c.Field] = len(c.Null) > 0
 				continue
 			}
@@ -434,7 +434,7 @@ func keptWords(samples []*sample, sc *arrow.Schema) (notes []textinfer.Note) {
 				continue
 			}
 			for _, w := range s.columns[i].NullWords() {
-				if w == `\N` && s.marked {
+				if w == `\N` && s.hasBackslashN {
 					continue // it is null in all columns
 				}
 				if null[w] || strings.EqualFold(strings.Trim(w, "()"), "null") {

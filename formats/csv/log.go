@@ -157,7 +157,7 @@ func findFields(text string) (names []string, rest string) {
 // ofFields returns the layout of a log whose comments name the fields. rest is the text after these comments.
 func (g *given) ofFields(names []string, rest string, whole bool) layout {
 	l := g.layout
-	l.comment, l.named = '#', true
+	l.comment, l.namesInComment = '#', true
 	if !g.delimiter {
 		first, _, _ := strings.Cut(rest, "\n")
 		for _, l.delimiter = range []byte{'\t', ',', ' '} {
@@ -186,7 +186,7 @@ func (g *given) ofFields(names []string, rest string, whole bool) layout {
 // readFields reads the names of the fields of a log, which are those of the last comment above its first record.
 func (s *settings) readFields(ctx context.Context, src record.Source) (err error) {
 	small := *s
-	small.named = false
+	small.namesInComment = false
 	small.limits.ReadBytes = min(s.limits.ReadBytes, headerBytes)
 	sc, err := scan(ctx, src, src.Whole(), &small)
 	if err != nil {
@@ -226,7 +226,7 @@ func (s *settings) logHeader() ([]string, error) {
 
 // sameFields refuses a log in which the fields change, as the values after that would get wrong names.
 func (s *scanner) sameFields() error {
-	if !s.set.named || s.Offset < s.set.logData {
+	if !s.set.namesInComment || s.Offset < s.set.logData {
 		return nil
 	}
 	names := fieldNames(s.Raw)

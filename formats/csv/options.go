@@ -88,12 +88,13 @@ type settings struct {
 	nulls   [][]byte
 	formats textvalue.Formats
 	limits  record.Limits
-	// named states that comments of a log name its fields: logNames. The first record begins at logData. See log.go.
-	named    bool
-	logNames []string
-	logData  int64
-	// spaced are the names in the header with the spaces around them. Plans of the first release contain such names.
-	spaced []string
+	// namesInComment states that comments of a log name its fields: logNames. The first record begins at logData. See
+	// log.go.
+	namesInComment bool
+	logNames       []string
+	logData        int64
+	// spacedNames are the names in the header with the spaces around them. Plans of the first release contain such names.
+	spacedNames []string
 	Options
 }
 
@@ -162,8 +163,8 @@ func (s *settings) reading() (err error) {
 		return err
 	}
 	s.drawn = s.Comment == DrawnTable
-	s.named = s.Comment == model.LogFields
-	if s.named {
+	s.namesInComment = s.Comment == model.LogFields
+	if s.namesInComment {
 		s.comment = '#'
 	} else if s.Comment != "" && !s.drawn {
 		if s.comment, err = oneByte("comment character", s.Comment, 0); err != nil {
@@ -190,7 +191,7 @@ func (s *settings) reading() (err error) {
 		return fmt.Errorf("the spaces to remove are %q: want leading, both or none", s.Trim)
 	}
 	s.cr = s.LineEnd == "\r"
-	s.bare = s.Escapes && s.escape != s.quote
+	s.bareEscapes = s.Escapes && s.escape != s.quote
 	return nil
 }
 

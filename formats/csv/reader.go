@@ -23,12 +23,12 @@ import (
 type Reader struct {
 	*scanner
 	textcolumn.Batches
-	columns []column // of the schema
-	places  []int    // for each field of the file, the column of the schema, or -1
-	absent  []int    // columns that the file does not have
-	data    int64    // offset of the end of the header
-	rescue  int      // the column for texts that do not fit, or -1; it is one of absent
-	rescued record.Rescued
+	columns   []column // of the schema
+	places    []int    // for each field of the file, the column of the schema, or -1
+	absent    []int    // columns that the file does not have
+	headerEnd int64    // offset of the end of the header
+	rescue    int      // the column for texts that do not fit, or -1; it is one of absent
+	rescued   record.Rescued
 
 	direct  *direct // reads regular records; nil until NextColumns
 	fields  []field
@@ -65,7 +65,7 @@ func Open(ctx context.Context, src record.Source, r record.Range, sc *arrow.Sche
 	if err == nil {
 		err = rd.forms()
 	}
-	rd.pass(o.Unread)
+	rd.skipUnread(o.Unread)
 	if err != nil {
 		return nil, errors.Join(record.InputFailure(src.Name, err), rd.Close())
 	}
@@ -113,7 +113,7 @@ func isText(dt arrow.DataType) bool {
 func (r *Reader) start(ctx context.Context, src record.Source, rng record.Range,
 	set *settings) (header []string, err error) {
 	if !set.NoHeader && rng.Offset > 0 {
-		if header, r.data, err = readHeader(ctx, src, set); err != nil {
+		if header, r.headerEnd, err = readHeader(ctx, src, set); err != nil {
 			return nil, err
 		}
 	}
@@ -144,8 +144,8 @@ func (r *Reader) place(header []string) error {
 	for i, c := range r.columns {
 		byName[c.Name] = i
 	}
-	if r.known(r.set.spaced) > r.known(header) {
-		header = r.set.spaced
+	if r.countKnown(r.set.spacedNames) > r.countKnown(header) {
+		header = r.set.spacedNames
 	}
 	found := make([]bool, len(r.columns))
 	var extra []string
@@ -177,8 +177,8 @@ func (r *Reader) place(header []string) error {
 	return nil
 }
 
-// known returns the number of names that are columns of the schema.
-func (r *Reader) known(names []string) (n int) {
+// countKnown returns the number of names that are columns of the schema.
+func (r *Reader) countKnown(names []string) (n int) {
 	for _, name := range names {
 		if len(r.Schema().FieldIndices(name)) > 0 {
 			n++
@@ -187,8 +187,8 @@ func (r *Reader) known(names []string) (n int) {
 	return n
 }
 
-// pass excludes the columns that are not needed from the conversion.
-func (r *Reader) pass(unread []bool) {
+// skipUnread excludes the columns that are not needed from the conversion.
+func (r *Reader) skipUnread(unread []bool) {
 	for i, c := range r.places {
 		if c >= 0 && c < len(unread) && unread[c] {
 			r.places[i] = -1
@@ -264,7 +264,7 @@ func (r *Reader) fill(rows int, size int64) (n int, bytes int64, err error) {
 			break
 		}
 		emptyLine := len(r.places) != 1 && r.set.blank(r.rec) // with one column, an empty line is a record
-		if emptyLine || r.Offset < r.data {
+		if emptyLine || r.Offset < r.headerEnd {
 			continue
 		}
 		if err := r.row(n); err != nil {

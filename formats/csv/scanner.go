@@ -31,7 +31,7 @@ type scanner struct {
 
 // scan begins to read a range. Unless every record is one line, a range must begin with a record.
 func scan(ctx context.Context, src record.Source, r record.Range, set *settings) (*scanner, error) {
-	if set.named && set.logNames == nil {
+	if set.namesInComment && set.logNames == nil {
 		if err := set.readFields(ctx, src); err != nil {
 			return nil, err
 		}
@@ -61,11 +61,11 @@ func (s *scanner) find(b []byte, final bool) (n, lines int, ok bool) {
 		return s.line(b, final)
 	}
 	n, lines, found := s.set.end(b, final)
-	s.unclosed = found == open
-	if found == more {
+	s.unclosed = found == quoteUnclosed
+	if found == needsMoreText {
 		s.cut = b
 	}
-	return n, lines, found != more
+	return n, lines, found != needsMoreText
 }
 
 func (s *scanner) findLine(b []byte, final bool) (n, lines int, ok bool) {
@@ -73,7 +73,7 @@ func (s *scanner) findLine(b []byte, final bool) (n, lines int, ok bool) {
 	n, lines, ok = s.line(b, final)
 	if ok && !s.outside {
 		_, _, found := s.set.end(b[:n], true)
-		s.unclosed = found == open
+		s.unclosed = found == quoteUnclosed
 	}
 	return n, lines, ok
 }

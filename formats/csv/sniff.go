@@ -16,17 +16,17 @@ import (
 // layout is how the table of a file is arranged.
 type layout struct {
 	dialect
-	above   int  // lines above the table
-	comment byte // 0: no comment lines
-	sep     bool // the first line is the sep= line of Excel, which names the delimiter
-	single  single
-	drawn   bool   // see drawn.go
-	returns bool   // two carriage returns are before each line feed
-	total   string // name of the last record if it is a total
-	log     bool   // see log.go
-	lines   bool   // a log whose lines are not divided
-	named   bool   // the comments of the log name its fields
-	doubt   error  // the refusal of the file if the lines above can also be a part of the table
+	above          int  // lines above the table
+	comment        byte // 0: no comment lines
+	sep            bool // the first line is the sep= line of Excel, which names the delimiter
+	single         single
+	drawn          bool   // see drawn.go
+	endsTwoReturns bool   // two carriage returns are before each line feed
+	total          string // name of the last record if it is a total
+	log            bool   // see log.go
+	undivided      bool   // a log whose lines are not divided
+	namesInComment bool   // the comments of the log name its fields
+	ambiguity      error  // the refusal of the file if the lines above can also be a part of the table
 }
 
 // Limits of the text from which the layout is found.
@@ -57,7 +57,7 @@ func sniffKnown(text string, whole bool, g given, known []string) layout {
 	above := l.knownHeader(text, known)
 	if above <= l.above {
 		if above > 0 && above == l.above {
-			l.doubt = nil
+			l.ambiguity = nil
 		}
 		return l
 	}
@@ -74,8 +74,8 @@ func sniff(b []byte, whole bool, g given) layout {
 		l.sep = true
 		g.delimiter, g.above = true, true
 	}
-	l.returns = endsWithTwoReturns(b)
-	l.cr = !l.returns && count(b, '\r') > count(b, '\n') // the others are in texts
+	l.endsTwoReturns = endsWithTwoReturns(b)
+	l.cr = !l.endsTwoReturns && count(b, '\r') > count(b, '\n') // the others are in texts
 	if len(b) > sniffBytes {
 		b, whole = b[:sniffBytes], false
 	}
@@ -95,18 +95,18 @@ func sniff(b []byte, whole bool, g given) layout {
 		l.delimiter = l.lineEnd()
 		l.quote = 0
 		l.escape = 0
-		l.lines = true
+		l.undivided = true
 		return l
 	}
 	best := l.divide(b, whole)
-	if !best.obvious(g) {
+	if !best.isObvious(g) {
 		best = l.best(b, whole, g, best)
 	}
 	l.dialect = best.dialect
 	if found, quotes := l.escapes(b, g, best); found {
 		try := l
 		try.escape = '\\'
-		try.bare = true
+		try.bareEscapes = true
 		switch {
 		case !quotes:
 			try.quote = 0
@@ -118,9 +118,9 @@ func sniff(b []byte, whole bool, g given) layout {
 		}
 	}
 	if !g.comment && !g.above {
-		l.above, l.comment, l.doubt = best.table(g)
+		l.above, l.comment, l.ambiguity = best.table(g)
 	} else if !g.above {
-		l.above, l.doubt = best.title(0, g)
+		l.above, l.ambiguity = best.title(0, g)
 	}
 	from := l.above
 	if g.above {
@@ -148,12 +148,12 @@ func endsWithTwoReturns(b []byte) bool {
 // division is the records of a text as a dialect divides it.
 type division struct {
 	dialect
-	records  []sniffed
-	problems int
-	open     bool    // a quote is never closed
-	fields   int     // the most frequent number of fields
-	score    float64 // how much it looks like a table
-	first    bool    // the first record has as many fields as the others
+	records   []sniffed
+	problems  int
+	open      bool    // a quote is never closed
+	fields    int     // the most frequent number of fields
+	score     float64 // how much it looks like a table
+	firstFits bool    // the first record has as many fields as the others
 }
 
 // sniffed is a record of the sample.
@@ -175,7 +175,7 @@ func (l *layout) divide(b []byte, whole bool) *division {
 	var scratch []byte
 	for line := 0; len(b) > 0 && len(d.records) < sniffRecords; {
 		n, lines, s := d.end(b, whole)
-		if s == more {
+		if s == needsMoreText {
 			if len(d.records) > 0 && bytes.IndexByte(b, d.quote) < 0 {
 				break // only the last line is cut off
 			}
@@ -194,7 +194,7 @@ func (l *layout) divide(b []byte, whole bool) *division {
 		if d.blank(rec) {
 			rec = rec[:0]
 		}
-		if s == open {
+		if s == quoteUnclosed {
 			d.problems++
 			d.open = true
 		}
@@ -213,16 +213,16 @@ func (l *layout) divide(b []byte, whole bool) *division {
 		b = b[n:]
 		line += lines
 	}
-	d.judge()
+	d.computeScore()
 	return d
 }
 
-// judge computes the score.
-func (d *division) judge() {
+// computeScore sets fields, firstFits and score from the records.
+func (d *division) computeScore() {
 	counts := map[int]int{}
 	used := 0
 	for _, r := range d.records {
-		if r.counts() {
+		if r.isEvidence() {
 			counts[len(r.cells)]++
 			used++
 		}
@@ -240,12 +240,12 @@ func (d *division) judge() {
 	}
 	good, cells := 0.0, 0
 	for i, r := range d.records {
-		if !r.counts() {
+		if !r.isEvidence() {
 			continue
 		}
 		if i == 0 || cells == 0 {
-			padded := len(r.cells) < d.fields && d.padding(len(r.cells))
-			d.first = len(r.cells) == d.fields || padded
+			padded := len(r.cells) < d.fields && d.isPadding(len(r.cells))
+			d.firstFits = len(r.cells) == d.fields || padded
 		}
 		for _, c := range r.cells {
 			good += c.quality(d.delimiter)
@@ -253,14 +253,14 @@ func (d *division) judge() {
 		}
 	}
 	d.score = pattern / float64(len(counts)) * (good/float64(cells) + 0.01)
-	if d.first {
+	if d.firstFits {
 		d.score *= 1.5
 	}
 	d.score /= float64(1 + 4*d.problems)
 }
 
-// padding reports whether all records are empty from field n on.
-func (d *division) padding(n int) bool {
+// isPadding reports whether all records are empty from field n on.
+func (d *division) isPadding(n int) bool {
 	for _, r := range d.records {
 		for _, c := range r.cells[min(n, len(r.cells)):] {
 			if c.text != "" {
@@ -302,9 +302,9 @@ func isCommaInValue(s string, i int) bool {
 	return ok
 }
 
-// obvious reports whether no other division needs to be tried: all records have the same fields, and the first one has
-// no other delimiter.
-func (d *division) obvious(g given) bool {
+// isObvious reports whether no other division needs to be tried: all records have the same fields, and the first one
+// has no other delimiter.
+func (d *division) isObvious(g given) bool {
 	if len(d.records) == 0 || !d.regular() {
 		return false
 	}
@@ -395,7 +395,7 @@ func (l *layout) best(b []byte, whole bool, g given, now *division) *division {
 			try.delimiter = x
 			try.quote = '"'
 			try.escape = '\\'
-			try.bare = true
+			try.bareEscapes = true
 			if d := try.divide(b, whole); d.consistent() && d.better(best) {
 				best = d
 			}
@@ -408,9 +408,9 @@ func (l *layout) best(b []byte, whole bool, g given, now *division) *division {
 // one in which the header has other fields than the rows, even if every value contains the other's delimiter.
 func (d *division) better(than *division) bool {
 	switch {
-	case !than.first && d.fields > 1 && d.regular():
+	case !than.firstFits && d.fields > 1 && d.regular():
 		return true
-	case !d.first && than.fields > 1 && than.regular():
+	case !d.firstFits && than.fields > 1 && than.regular():
 		return false
 	}
 	return d.score > than.score
@@ -420,7 +420,7 @@ func (d *division) better(than *division) bool {
 func (d *division) consistent() bool {
 	same, all := 0, 0
 	for _, r := range d.records {
-		if r.counts() {
+		if r.isEvidence() {
 			all++
 			if len(r.cells) == d.fields {
 				same++
@@ -464,7 +464,7 @@ func (l *layout) escapes(b []byte, g given, best *division) (found, quotes bool)
 		c := b[i]
 		if begins && c == l.quote && c != 0 {
 			closing, s := l.closing(b, i+1, true)
-			if s != whole {
+			if s != recordComplete {
 				break
 			}
 			i = closing

@@ -243,10 +243,10 @@ func TestLinesAboveATableWithoutAHeaderAreFound(t *testing.T) {
 
 // TestEscapesOutsideQuotes compares the two functions that divide such a text.
 func TestEscapesOutsideQuotes(t *testing.T) {
-	d := dialect{delimiter: ',', quote: '"', escape: '\\', bare: true}
+	d := dialect{delimiter: ',', quote: '"', escape: '\\', bareEscapes: true}
 	text := "a\\,b,c\\\nd,\"e,\\\"f\n\",\\N,\\\\\ng,h\n"
 	n, lines, s := d.end([]byte(text), true)
-	if n != len(text)-4 || lines != 3 || s != whole {
+	if n != len(text)-4 || lines != 3 || s != recordComplete {
 		t.Fatalf("the record ends at %d after %d lines, %v", n, lines, s)
 	}
 	fields, problem := d.split([]byte(text[:n-1]), nil, new([]byte))

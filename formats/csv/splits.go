@@ -75,7 +75,7 @@ func exactCuts(ctx context.Context, src record.Source, cuts []record.Range,
 func (s *scanner) passLines(to int64) {
 	b, _ := s.Block()
 	b = b[:max(0, min(int64(len(b)), to-s.Behind()))]
-	if s.above > 0 || s.set.comment != 0 || s.set.bare || len(b) < textcolumn.BlockBytes {
+	if s.above > 0 || s.set.comment != 0 || s.set.bareEscapes || len(b) < textcolumn.BlockBytes {
 		return
 	}
 	if s.set.quote != 0 {

@@ -33,7 +33,7 @@ func (d *dialect) afterSpaces(b []byte, i int) bool {
 
 // trimmedSplit is split for a dialect that removes spaces.
 func (d *dialect) trimmedSplit(rec []byte, out []field, scratch *[]byte) (fields []field, problem string) {
-	if d.bare && bytes.IndexByte(rec, d.escape) >= 0 {
+	if d.bareEscapes && bytes.IndexByte(rec, d.escape) >= 0 {
 		from := len(out)
 		out, problem = d.bareSplit(rec, out, scratch)
 		for i := from; i < len(out); i++ {
@@ -134,7 +134,7 @@ func (d *dialect) fieldEnd(rec []byte) int {
 	if value := bytes.TrimLeft(rec, " "); d.quote != 0 && len(value) > 0 && value[0] == d.quote {
 		at = len(rec) - len(value) + 1
 		closing, s := d.closing(rec, at, true)
-		if s != whole {
+		if s != recordComplete {
 			return len(rec)
 		}
 		at = closing + 1

@@ -47,7 +47,7 @@ func inferArrow(ctx context.Context, files []record.Source, o Options) (textinfe
 		if i == 0 {
 			meta = sc.Metadata()
 		} else {
-			meta = common(meta, sc.Metadata())
+			meta = commonMetadata(meta, sc.Metadata())
 		}
 		if err := all.add(src.Name, sc); err != nil {
 			return out, err
@@ -115,7 +115,7 @@ func (c *column) join(file string, f arrow.Field) error {
 	}
 	c.Type = dt
 	c.Nullable = c.Nullable || f.Nullable
-	c.Metadata = common(c.Metadata, f.Metadata)
+	c.Metadata = commonMetadata(c.Metadata, f.Metadata)
 	c.files++
 	return nil
 }
@@ -142,8 +142,8 @@ func joinTypes(a, b arrow.DataType) arrow.DataType {
 	return nil
 }
 
-// common returns the key-value pairs that are in both a and b.
-func common(a, b arrow.Metadata) arrow.Metadata {
+// commonMetadata returns the key-value pairs that are in both a and b.
+func commonMetadata(a, b arrow.Metadata) arrow.Metadata {
 	if a.Equal(b) {
 		return a
 	}
@@ -180,7 +180,7 @@ func Dictionaries(ctx context.Context, files []record.Source, sc *arrow.Schema,
 	for _, src := range files {
 		err := arrowipc.Dictionaries(ctx, src, o.arrow(), func(name string, nth int, values arrow.Array) {
 			for i, d := range all {
-				if fields[i].Name == name && nth == before(fields, i) {
+				if fields[i].Name == name && nth == occurrence(fields, i) {
 					d.add(values)
 				}
 			}
@@ -227,7 +227,7 @@ func NullLists(ctx context.Context, files []record.Source, sc *arrow.Schema, o O
 		}
 		for k, c := range columns {
 			for i, f := range fields {
-				if !null[k] && f.Name == c.Name && before(fields, i) == before(columns, k) {
+				if !null[k] && f.Name == c.Name && occurrence(fields, i) == occurrence(columns, k) {
 					complete[i]++
 				}
 			}
@@ -241,8 +241,8 @@ func NullLists(ctx context.Context, files []record.Source, sc *arrow.Schema, o O
 	return out, nil
 }
 
-// before counts the fields before field i that have its name.
-func before(fields []arrow.Field, i int) (n int) {
+// occurrence counts the fields before field i that have its name.
+func occurrence(fields []arrow.Field, i int) (n int) {
 	for _, f := range fields[:i] {
 		if f.Name == fields[i].Name {
 			n++

@@ -188,12 +188,12 @@ func InferJSON(ctx context.Context, src record.Source, r record.Range, o Options
 	return ndjson.InferRange(ctx, src, r, o.ndjson())
 }
 
-// CountRows counts the rows of a file. In a text file it finds only the ends of records. Set one if the file has one
-// column.
-func CountRows(ctx context.Context, f model.Format, src record.Source, one bool, o Options) (int64, error) {
+// CountRows counts the rows of a file. In a text file it finds only the ends of records. Set oneColumn if the file has
+// one column.
+func CountRows(ctx context.Context, f model.Format, src record.Source, oneColumn bool, o Options) (int64, error) {
 	switch f {
 	case model.FormatCSV:
-		return csv.CountRows(ctx, src, one, o.csv(src.Name))
+		return csv.CountRows(ctx, src, oneColumn, o.csv(src.Name))
 	case model.FormatNDJSON:
 		return ndjson.CountRows(ctx, src, o.ndjson())
 	case model.FormatArrow:

@@ -36,7 +36,7 @@ func agree(ctx context.Context, files []record.Source, samples []*inference) err
 		var err error
 		if in.listless || (in.fits && page[in.rows] != "") {
 			samples[i] = &inference{options: in.options, limits: in.limits, table: textinfer.Table{Limit: in.table.Limit},
-				shown: cmp.Or(in.rows, lists[0])}
+				rowsOfOtherFiles: cmp.Or(in.rows, lists[0])}
 			err = samples[i].sample(ctx, files[i])
 		} else if k := slices.IndexFunc(lists, in.hasField); k >= 0 {
 			err = fmt.Errorf(

@@ -12,13 +12,13 @@ import (
 // that can end a value.
 type block struct {
 	textcolumn.Block
-	scan scanner            // of values that have several parts or escapes
-	none []textcolumn.Field // a row in which every field is missing
+	scan       scanner            // of values that have several parts or escapes
+	missingRow []textcolumn.Field // a row in which every field is missing
 }
 
 // cut finds the values of the fields of root in the objects at the beginning of b, at most rows, as long as each object
-// is regular, begins before the position owned and has at most `most` bytes.
-func (k *block) cut(root *node, b []byte, owned, rows, most int) {
+// is regular, begins before the position owned and has at most maxBytes bytes.
+func (k *block) cut(root *node, b []byte, owned, rows, maxBytes int) {
 	b = k.Of(b)
 	k.Marks, k.ASCII = textcolumn.Mark(k.Marks, b, [4]byte{'"', '\\', ',', '}'}, 0x1f)
 	k.Text = b
@@ -29,10 +29,10 @@ func (k *block) cut(root *node, b []byte, owned, rows, most int) {
 	k.Lines = 0
 	k.List = k.List[:0]
 	k.scan.b = b
-	if k.none == nil {
-		k.none = make([]textcolumn.Field, k.Width)
-		for i := range k.none {
-			k.none[i] = textcolumn.Missing
+	if k.missingRow == nil {
+		k.missingRow = make([]textcolumn.Field, k.Width)
+		for i := range k.missingRow {
+			k.missingRow[i] = textcolumn.Missing
 		}
 	}
 	for k.Rows < rows && k.Length < min(owned, len(b)) {
@@ -42,7 +42,7 @@ func (k *block) cut(root *node, b []byte, owned, rows, most int) {
 			continue
 		}
 		end := k.object(root, k.Length)
-		if end < 0 || end-k.Length > most {
+		if end < 0 || end-k.Length > maxBytes {
 			break
 		}
 		k.Length = end
@@ -63,7 +63,7 @@ func (k *block) cut(root *node, b []byte, owned, rows, most int) {
 func (k *block) object(root *node, i int) int {
 	b := k.Text
 	at := len(k.List)
-	k.List = append(k.List, k.none...)
+	k.List = append(k.List, k.missingRow...)
 	row := k.List[at:]
 	if b[i] != '{' {
 		return -1
@@ -140,7 +140,7 @@ func (k *block) name(root *node, i int) (column, end int) {
 // value returns the value of a column that begins at b[i], and its end; -1 if it is not regular.
 func (k *block) value(n *node, i int) (f textcolumn.Field, end int) {
 	b := k.Text
-	if n.whole { // its builder reads the JSON
+	if n.unparsed { // its builder reads the JSON
 		if n.rescue {
 			return f, -1
 		}
@@ -151,7 +151,7 @@ func (k *block) value(n *node, i int) (f textcolumn.Field, end int) {
 		return textcolumn.Plain(i, k.scan.i), k.scan.i
 	}
 	c := b[i]
-	if c == '"' && !n.bare {
+	if c == '"' && !n.refusesStrings {
 		for q := k.Marks.Next(i + 1); q < len(b); q = k.Marks.Next(q + 1) {
 			switch b[q] {
 			case '"':

@@ -33,14 +33,14 @@ func (r *Reader) prepare(to record.Columns) bool {
 		if n.append != nil && n.shape != rawJSON && !n.rescue {
 			c = textcolumn.New(n.Type, to.Leaves[d.leaves[i]].Leaf, &n.formats)
 		}
-		n.whole = c == nil && !n.unread
+		n.unparsed = c == nil && !n.unread
 		if c != nil {
 			c.Nullable = n.Nullable
 		}
 		d.columns = append(d.columns, c)
 		d.single = append(d.single, arrow.NewSchema([]arrow.Field{n.Field}, nil))
 	}
-	d.scan.deep = r.deep
+	d.scan.maxNesting = r.maxNesting
 	d.scan.nan = r.nan
 	r.direct = d
 	return true

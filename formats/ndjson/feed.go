@@ -17,7 +17,7 @@ import (
 
 // hasList reports whether a text begins with an object that has a list in a field.
 func hasList(b []byte, field string) bool {
-	s := scanner{b: b, deep: maxDepth, nan: true}
+	s := scanner{b: b, maxNesting: maxDepth, nan: true}
 	if field == "" || s.peek() != '{' {
 		return false
 	}
@@ -59,9 +59,9 @@ func (in *inference) sample(ctx context.Context, src record.Source) error {
 		return err
 	}
 	again := inference{options: in.options, limits: in.limits, table: textinfer.Table{Limit: in.table.Limit}}
-	again.shown = in.shown
+	again.rowsOfOtherFiles = in.rowsOfOtherFiles
 	if in.listless && in.dialect.Rows == "" && known.JSONRows != "" { // a page without rows
-		again.shown = known.JSONRows
+		again.rowsOfOtherFiles = known.JSONRows
 	} else if !in.earlier.dates && !in.earlier.timestamps {
 		return nil
 	}

@@ -86,7 +86,7 @@ func merge(files []record.Source, samples []*inference, set *settings, all bool)
 	sum.Found = append(sum.Found, textinfer.Spellings(sum.Schema)...)
 	sum.BlankFields = out.BlankFields
 	if sum.Schema.NumFields() == 0 {
-		return sum, nothing(files, samples, sum.Whole && sum.Records == 0)
+		return sum, errNoColumns(files, samples, sum.Whole && sum.Records == 0)
 	}
 	if n := leaves(sum.Schema.Fields()); n > set.limits.Columns {
 		return sum, model.Failf(model.ReasonInput,
@@ -96,8 +96,8 @@ func merge(files []record.Source, samples []*inference, set *settings, all bool)
 	return sum, nil
 }
 
-// nothing is the error of a sample without any column. empty states that the files have no records.
-func nothing(files []record.Source, samples []*inference, empty bool) error {
+// errNoColumns is the error of a sample without any column. empty states that the files have no records.
+func errNoColumns(files []record.Source, samples []*inference, empty bool) error {
 	for i, in := range samples {
 		if long := (*textfile.TooLong)(nil); errors.As(in.mistake, &long) {
 			return model.Failf(model.ReasonInput, "%s: line %d: %w", files[i].Name, in.line, long)
@@ -108,15 +108,15 @@ func nothing(files []record.Source, samples []*inference, empty bool) error {
 		}
 	}
 	for i, in := range samples {
-		if in.likely != nil {
+		if in.likelyEncodings != nil {
 			return model.Failf(model.ReasonInput,
 				"%s: it is neither UTF-8 nor UTF-16; name its encoding with --encoding, such as %s", files[i].Name,
-				strings.Join(in.likely, ", "))
+				strings.Join(in.likelyEncodings, ", "))
 		}
-		if in.begins != nil {
+		if in.firstBytes != nil {
 			return model.Failf(model.ReasonInput,
 				"%s: no object with a field was found; it begins with %q, where JSON objects are expected", files[i].Name,
-				in.begins)
+				in.firstBytes)
 		}
 	}
 	cause := model.ErrNoRows
@@ -143,29 +143,29 @@ func leaves(fields []arrow.Field) (n int) {
 // inference is the sample of a file.
 type inference struct {
 	scanner
-	set     *settings
-	options Options
-	limits  textinfer.Limits
-	table   textinfer.Table
-	shown   string // the field that has the rows, if other files show it
-	earlier patterns
+	set              *settings
+	options          Options
+	limits           textinfer.Limits
+	table            textinfer.Table
+	rowsOfOtherFiles string // the field that has the rows, if other files show it
+	earlier          patterns
 
 	form
 	records int64
 	bytes   int64
 	whole   bool
 
-	begins  []byte   // the beginning of the first record
-	likely  []string // its encodings, if it is not Unicode
-	mistake error    // the first syntax error, or a record that is too long
-	line    int64    // of the mistake
+	firstBytes      []byte   // the beginning of the first record
+	likelyEncodings []string // its encodings, if it is not Unicode
+	mistake         error    // the first syntax error, or a record that is too long
+	line            int64    // of the mistake
 }
 
 // words describe the dialect.
 func (in *inference) words() string {
 	var w []string
 	switch {
-	case in.guess:
+	case in.encodingGuessed:
 		w = append(w, fmt.Sprintf("read as %s because of its letters (--encoding names another encoding)",
 			in.dialect.Encoding))
 	case in.dialect.Encoding != "" && in.options.Encoding == "":
@@ -186,7 +186,7 @@ func (in *inference) words() string {
 	case in.rows != "" && !in.pages:
 		w = append(w, fmt.Sprintf("its only object is one row (--json-rows %s reads the objects of the list %q as rows)",
 			shellWord(in.rows), in.rows))
-	case in.dialect.JSON == model.JSONArray && in.bare:
+	case in.dialect.JSON == model.JSONArray && in.noBrackets:
 		w = append(w, "objects with commas between them")
 	case in.dialect.JSON == model.JSONArray:
 		w = append(w, "an array of objects")
@@ -204,10 +204,10 @@ func (in *inference) file(ctx context.Context, src record.Source) (err error) {
 	if in.form, err = sniff(src, in.options); err != nil {
 		return err
 	}
-	if in.shown != "" {
-		in.dialect.JSON, in.dialect.Rows = model.JSONArray, in.shown
+	if in.rowsOfOtherFiles != "" {
+		in.dialect.JSON, in.dialect.Rows = model.JSONArray, in.rowsOfOtherFiles
 	}
-	if in.frame != "" && in.shown == "" && !in.limits.DialectOnly {
+	if in.frame != "" && in.rowsOfOtherFiles == "" && !in.limits.DialectOnly {
 		return errFrame(in.frame)
 	}
 	o := in.options.With(&in.dialect)
@@ -216,7 +216,7 @@ func (in *inference) file(ctx context.Context, src record.Source) (err error) {
 	if in.set, err = o.check(); err != nil {
 		return err
 	}
-	in.deep = in.set.limits.Depth
+	in.maxNesting = in.set.limits.Depth
 	in.nan = true
 	if in.limits.DialectOnly {
 		return nil
@@ -240,15 +240,15 @@ func (in *inference) file(ctx context.Context, src record.Source) (err error) {
 			return nil
 		}
 		if err := s.lacksRows(); err != nil {
-			if err := in.wrong(err, s); err != nil {
+			if err := in.recordMistake(err, s); err != nil {
 				return err
 			}
 			continue
 		}
 		text := bytes.TrimSpace(s.Raw)
-		if in.begins == nil {
-			in.begins = bytes.Clone(text[:min(len(text), 40)])
-			in.likely = charset.Find(text, true).Likely
+		if in.firstBytes == nil {
+			in.firstBytes = bytes.Clone(text[:min(len(text), 40)])
+			in.likelyEncodings = charset.Find(text, true).Likely
 		}
 		in.records++
 		in.bytes += int64(len(s.Raw))
@@ -256,7 +256,7 @@ func (in *inference) file(ctx context.Context, src record.Source) (err error) {
 			if skips(in.options.OnBad) {
 				left += s.Behind() - s.Offset
 			}
-			if err := in.wrong(&textfile.TooLong{Limit: in.set.limits.RecordBytes}, s); err != nil {
+			if err := in.recordMistake(&textfile.TooLong{Limit: in.set.limits.RecordBytes}, s); err != nil {
 				return err
 			}
 			continue
@@ -292,7 +292,7 @@ func (in *inference) add(text []byte, s *source) error {
 			err = in.end()
 		}
 		if err != nil {
-			return in.wrong(err, s)
+			return in.recordMistake(err, s)
 		}
 	}
 	if text[0] != '{' {
@@ -314,8 +314,8 @@ func (in *inference) add(text []byte, s *source) error {
 	return nil
 }
 
-// wrong records the first mistake, which is the error if the sample has no column.
-func (in *inference) wrong(mistake error, s *source) (err error) {
+// recordMistake records the first mistake, which is the error if the sample has no column.
+func (in *inference) recordMistake(mistake error, s *source) (err error) {
 	if in.mistake == nil {
 		in.mistake = mistake
 		in.line, err = s.LineNumber()

@@ -11,35 +11,35 @@ import (
 // scanner reads the JSON of one line (RFC 8259, strictly). The line must be UTF-8. Its methods advance
 // past the text that they read; a *syntaxError means that the line is not valid JSON.
 type scanner struct {
-	b    []byte
-	i    int
-	text []byte // of the last string with escapes
-	name []byte // the name that object read last, before unescaping
-	deep int    // the deepest nesting that skip accepts
-	nan  bool   // NaN, Infinity and -Infinity are numbers, as Python writes them
+	b          []byte
+	i          int
+	text       []byte // of the last string with escapes
+	name       []byte // the name that object read last, before unescaping
+	maxNesting int    // the deepest nesting that skip accepts
+	nan        bool   // NaN, Infinity and -Infinity are numbers, as Python writes them
 }
 
 // syntaxError is the reason why a line is not valid JSON.
 type syntaxError struct {
-	at    int
-	why   string
-	lacks string // it is valid JSON, but lacks this list of rows
-	// half states that it has half of a surrogate pair, in the given column.
-	half   bool
-	column string
-	// second states that it begins a second table of an export.
-	second bool
+	at        int
+	why       string
+	lacksList string // it is valid JSON, but lacks this list of rows
+	// loneSurrogate states that it has half of a surrogate pair, in the given column.
+	loneSurrogate bool
+	column        string
+	// secondTable states that it begins a second table of an export.
+	secondTable bool
 }
 
 func (e *syntaxError) Error() string {
-	if e.second {
+	if e.secondTable {
 		return "begins a second table of an export of phpMyAdmin: export each table to a file of its own; --on-bad-record skip reads only the first one"
 	}
-	if e.half {
+	if e.loneSurrogate {
 		return fmt.Sprintf("has half of a character (a lone surrogate) before byte %d of the line", e.at+1)
 	}
-	if e.lacks != "" {
-		return fmt.Sprintf("has no list %q, which contains the rows (--json-rows)", e.lacks)
+	if e.lacksList != "" {
+		return fmt.Sprintf("has no list %q, which contains the rows (--json-rows)", e.lacksList)
 	}
 	return fmt.Sprintf("is no JSON: %s at byte %d of the line", e.why, e.at+1)
 }
@@ -170,7 +170,7 @@ func (s *scanner) escape() error {
 		}
 		r = utf16.DecodeRune(r, low)
 		if r == utf8.RuneError {
-			return &syntaxError{at: s.i, half: true}
+			return &syntaxError{at: s.i, loneSurrogate: true}
 		}
 		s.i += 6
 	}
@@ -307,13 +307,13 @@ func (s *scanner) literal() (bool, error) {
 func (s *scanner) skip() ([]byte, error) {
 	s.peek()
 	start := s.i
-	if err := s.skipTo(s.deep); err != nil {
+	if err := s.skipTo(s.maxNesting); err != nil {
 		return nil, err
 	}
 	return s.b[start:s.i], nil
 }
 
-func (s *scanner) skipTo(deep int) error {
+func (s *scanner) skipTo(depthLeft int) error {
 	k, err := s.next()
 	if err != nil {
 		return err
@@ -328,13 +328,13 @@ func (s *scanner) skipTo(deep int) error {
 	case isString:
 		_, err = s.string()
 	case isObject, isList:
-		if deep == 0 {
+		if depthLeft == 0 {
 			return s.errorf("values nested too deep stand")
 		}
 		if k == isObject {
-			return s.object(func([]byte) error { return s.skipTo(deep - 1) })
+			return s.object(func([]byte) error { return s.skipTo(depthLeft - 1) })
 		}
-		_, err = s.list(func(int) error { return s.skipTo(deep - 1) })
+		_, err = s.list(func(int) error { return s.skipTo(depthLeft - 1) })
 	}
 	return err
 }

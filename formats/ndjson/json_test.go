@@ -9,7 +9,7 @@ import (
 
 // valid reports what the scanner thinks of a line, and the first string in it.
 func valid(line []byte) error {
-	s := scanner{b: line, deep: 1000}
+	s := scanner{b: line, maxNesting: 1000}
 	if _, err := s.skip(); err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func TestSyntaxErrorsNameTheByte(t *testing.T) {
 		`-x`: "'x' stands where a digit should", `1.`: "it ends where a digit", `tru`: "'t' stands where a value",
 		`[[[1]]]`: "nested too deep",
 	} {
-		s := scanner{b: []byte(in), deep: 2}
+		s := scanner{b: []byte(in), maxNesting: 2}
 		_, err := s.skip()
 		if err == nil {
 			err = s.end()

@@ -21,7 +21,7 @@ func InferRange(ctx context.Context, src record.Source, r record.Range, o Option
 		return nil, err
 	}
 	in.table = textinfer.Table{Limit: in.set.limits.Columns}
-	in.deep = in.set.limits.Depth
+	in.maxNesting = in.set.limits.Depth
 	in.nan = true
 	s, err := open(ctx, src, r, in.set)
 	if err != nil {

@@ -9,29 +9,29 @@ import (
 // [{...}, {...}]}. The text around the rows, such as the other fields of the object, is returned as records too; see
 // between.
 type member struct {
-	name   string
-	within bool    // the list of an object was found, and the end of the object was not
-	list   objects // this list
-	around bool    // the last record is no row
-	lacks  bool    // the last record is an object without the list
-	second bool    // the last record is another table of an export
-	tables *tables // of an export of phpMyAdmin; nil for other files
+	name        string
+	inList      bool    // the list of an object was found, and the end of the object was not
+	list        objects // this list
+	outsideRows bool    // the last record is no row
+	lacksList   bool    // the last record is an object without the list
+	secondTable bool    // the last record is another table of an export
+	tables      *tables // of an export of phpMyAdmin; nil for other files
 }
 
 // end implements finder.
 func (m *member) end(b []byte, final bool) (n, lines int, ok bool) {
-	m.around = false
-	m.lacks = false
-	m.second = false
+	m.outsideRows = false
+	m.lacksList = false
+	m.secondTable = false
 	switch {
-	case !m.within:
+	case !m.inList:
 		n, ok = m.head(b, final)
 	case !m.list.closed:
 		return m.list.end(b, final)
 	default:
 		n, lines, ok = longEnd(1)(b, false)
-		m.around = true
-		m.within = !ok
+		m.outsideRows = true
+		m.inList = !ok
 		if !ok && !final {
 			return 0, 0, false
 		}
@@ -45,10 +45,10 @@ const nearEnd = 16
 
 // head finds the end of the text before the list of the next object. It is the end of the object if that has no list.
 func (m *member) head(b []byte, final bool) (n int, ok bool) {
-	s := scanner{b: b, deep: maxDepth, nan: true}
+	s := scanner{b: b, maxNesting: maxDepth, nan: true}
 	s.peek()
 	if s.i > 0 || len(b) == 0 { // so that the next record begins in its line
-		m.around = true
+		m.outsideRows = true
 		return s.i, final || s.i > 0
 	}
 	if m.tables != nil {
@@ -57,7 +57,7 @@ func (m *member) head(b []byte, final bool) (n int, ok bool) {
 		}
 	}
 	if b[0] != '{' {
-		m.lacks = true
+		m.lacksList = true
 		n, ok = valueEnd(b, 0)
 		return n, ok || final
 	}
@@ -67,7 +67,7 @@ func (m *member) head(b []byte, final bool) (n int, ok bool) {
 			case '[':
 				return errFound
 			case 'n': // null is a list without rows
-				m.around = true
+				m.outsideRows = true
 			}
 		}
 		_, err := s.skip()
@@ -75,18 +75,18 @@ func (m *member) head(b []byte, final bool) (n int, ok bool) {
 	})
 	switch {
 	case errors.Is(err, errFound):
-		m.within = true
-		m.around = true
+		m.inList = true
+		m.outsideRows = true
 		m.list = objects{array: true}
 		return s.i, true
 	case err == nil:
-		m.lacks = !m.around
+		m.lacksList = !m.outsideRows
 		return s.i, true
 	case !final && s.i > len(b)-nearEnd:
-		m.around = false
+		m.outsideRows = false
 		return 0, false
 	}
-	m.around, m.lacks = false, true
+	m.outsideRows, m.lacksList = false, true
 	n, ok = valueEnd(b, 0)
 	return n, ok || final
 }
@@ -95,11 +95,11 @@ func (m *member) head(b []byte, final bool) (n int, ok bool) {
 var errFound = errors.New("the field was found")
 
 // between implements finder.
-func (m *member) between(raw []byte) bool { return m.around || (m.within && m.list.between(raw)) }
+func (m *member) between(raw []byte) bool { return m.outsideRows || (m.inList && m.list.between(raw)) }
 
 // complete implements finder.
 func (m *member) complete() error {
-	if m.within && m.list.closed {
+	if m.inList && m.list.closed {
 		return errors.New("its object has no closing brace: the file is truncated")
 	}
 	if m.tables != nil && m.tables.open {
@@ -110,15 +110,15 @@ func (m *member) complete() error {
 
 // lacksRows returns an error if the record is an object without the list that has the rows.
 func (s *source) lacksRows() error {
-	if s.member != nil && s.member.second {
-		return &syntaxError{second: true}
+	if s.member != nil && s.member.secondTable {
+		return &syntaxError{secondTable: true}
 	}
-	if s.member == nil || !s.member.lacks {
+	if s.member == nil || !s.member.lacksList {
 		return nil
 	}
-	whole := scanner{b: s.Raw, deep: maxDepth, nan: true}
+	whole := scanner{b: s.Raw, maxNesting: maxDepth, nan: true}
 	if _, err := whole.skip(); err != nil {
 		return err
 	}
-	return &syntaxError{lacks: s.member.name}
+	return &syntaxError{lacksList: s.member.name}
 }

@@ -28,17 +28,17 @@ const (
 // node is a column, or a part of one, with the builder of its values.
 type node struct {
 	arrow.Field
-	shape   shape
-	build   array.Builder
-	append  textvalue.Appender // nil for nested types
-	size    int                // of a list of fixed size; else -1
-	unread  bool               // its values are not needed
-	rescue  bool               // it is the column for texts that do not fit, and no field of the objects
-	bare    bool               // it has numbers, and a number in a string is refused
-	formats textvalue.Formats  // of append
-	whole   bool               // a block passes the JSON of this column to its builder unparsed
-	width   int64              // bytes that a value takes even if it is null
-	key     string             // the name and the colon as most programs write them; "" if the name needs escapes
+	shape          shape
+	build          array.Builder
+	append         textvalue.Appender // nil for nested types
+	size           int                // of a list of fixed size; else -1
+	unread         bool               // its values are not needed
+	rescue         bool               // it is the column for texts that do not fit, and no field of the objects
+	refusesStrings bool               // it has numbers, and a number in a string is refused
+	formats        textvalue.Formats  // of append
+	unparsed       bool               // a block passes the JSON of this column to its builder unparsed
+	width          int64              // bytes that a value takes even if it is null
+	key            string             // the name and the colon as most programs write them; "" if the name needs escapes
 
 	fields []*node // of an object; of a list the element; of a mapping key and value
 	byName map[string]int
@@ -88,7 +88,7 @@ func newNode(f arrow.Field, b array.Builder, set *settings, depth int, strict bo
 	default:
 		n.shape = shapeOf(f.Type)
 		n.append, err = textvalue.NewAppender(b, &n.formats)
-		n.bare = strict && n.shape == number && !arrow.IsDecimal(f.Type.ID()) // programs write decimals as strings
+		n.refusesStrings = strict && n.shape == number && !arrow.IsDecimal(f.Type.ID()) // programs write decimals as strings
 	}
 	return n, err
 }

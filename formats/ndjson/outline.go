@@ -58,7 +58,7 @@ type outer struct {
 // outlineOfOne is outlineOf for the first object. n is where the next one begins, len(b) if there is none, and 0 if the
 // object does not end in b.
 func outlineOfOne(b []byte, whole bool, known []string) (o outer, n int, more bool) {
-	s := scanner{b: b, deep: maxDepth, nan: true}
+	s := scanner{b: b, maxNesting: maxDepth, nan: true}
 	if s.peek() != '{' {
 		return o, 0, false
 	}
@@ -72,14 +72,14 @@ func outlineOfOne(b []byte, whole bool, known []string) (o outer, n int, more bo
 		o.rows = ""
 	}
 	o.fits = o.rows != "" && o.others == 0
-	o.page = o.fits && o.proves(o.length)
+	o.page = o.fits && o.provesPage(o.length)
 	o.frame = o.shape.orient()
 	found := o.rows != "" || o.frame != ""
 	if err != nil {
 		if s.i <= len(b)-nearEnd || whole {
 			return outer{}, 0, false // damaged
 		}
-		o.page = o.page || (o.fits && (o.placed || len(o.sizes) > 0)) // the length of the list is not known
+		o.page = o.page || (o.fits && (o.hasPosition || len(o.sizes) > 0)) // the length of the list is not known
 		return o, 0, found
 	}
 	o.listless = o.lists == 0 && o.others == 0

@@ -47,10 +47,10 @@ func roleOf(field string) role { return roles[spelling.Replace(strings.ToLower(f
 
 // paging is what the fields of an object state about a page.
 type paging struct {
-	certain  bool    // a field occurs only in pages
-	sizes    []int64 // the values of roleSize
-	placed   bool    // there is a field of rolePosition
-	position int64
+	certain     bool    // a field occurs only in pages
+	sizes       []int64 // the values of roleSize
+	hasPosition bool    // there is a field of rolePosition
+	position    int64
 }
 
 // add adds a field with the text of its value, and reports whether it can describe a page.
@@ -63,7 +63,7 @@ func (p *paging) add(field string, value []byte) bool {
 	case r == roleSize && err == nil:
 		p.sizes = append(p.sizes, n)
 	case r == rolePosition && err == nil:
-		p.placed, p.position = true, n
+		p.hasPosition, p.position = true, n
 	case string(value) == "null":
 		p.certain = p.certain || r > rolePosition
 	case r == roleAny, err == nil, r > rolePosition && (value[0] == 't' || value[0] == 'f'),
@@ -83,7 +83,7 @@ func isLink(value []byte) bool {
 
 // hasPaging reports whether an object has a field that describes a page.
 func hasPaging(object []byte) (found bool) {
-	s := scanner{b: object, deep: maxDepth, nan: true}
+	s := scanner{b: object, maxNesting: maxDepth, nan: true}
 	err := s.object(func(name []byte) error {
 		field := string(name)
 		value, err := s.skip()
@@ -93,18 +93,18 @@ func hasPaging(object []byte) (found bool) {
 	return found && err == nil
 }
 
-// proves reports whether the fields are those of a page with the given number of rows and of nothing else. A total
+// provesPage reports whether the fields are those of a page with the given number of rows and of nothing else. A total
 // alone can be a price, and a page alone that of a book.
-func (p *paging) proves(rows int64) bool {
+func (p *paging) provesPage(rows int64) bool {
 	if p.certain || len(p.sizes) == 0 {
 		return p.certain
 	}
-	return slices.Max(p.sizes) >= rows && (p.placed || slices.Contains(p.sizes, rows))
+	return slices.Max(p.sizes) >= rows && (p.hasPosition || slices.Contains(p.sizes, rows))
 }
 
 // follows reports whether the object can be the page after another one in the same file.
 func (p *paging) follows(before *paging) bool {
-	if p.placed {
+	if p.hasPosition {
 		return p.position > before.position
 	}
 	return slices.Equal(p.sizes, before.sizes)

@@ -48,9 +48,9 @@ func Open(ctx context.Context, src record.Source, r record.Range, sc *arrow.Sche
 	rd := &Reader{}
 	rd.Batches = textcolumn.NewBatches(src.Name, sc, set.limits, mem, rd.fill)
 	rd.set = set
-	rd.deep = set.limits.Depth
+	rd.maxNesting = set.limits.Depth
 	rd.nan = true
-	rd.bad = rd.doubt
+	rd.bad = rd.badValue
 	rd.root = &node{shape: object}
 	if err := rd.root.children(sc.Fields(), rd.Builder.Field, set, 0); err != nil {
 		rd.Release()
@@ -94,8 +94,8 @@ func (r *Reader) fill(rows int, limit int64) (n int, size int64, err error) {
 		}
 		r.b = textfile.TrimEnd(r.Raw)
 		r.i = 0
-		r.another = true
-		for r.another { // a line can have several objects
+		r.objectFollows = true
+		for r.objectFollows { // a line can have several objects
 			if err := r.object(n); err != nil {
 				return 0, 0, err
 			}
@@ -112,24 +112,24 @@ func (r *Reader) fill(rows int, limit int64) (n int, size int64, err error) {
 // object appends the line that was found, which is the n-th row of the batch, to every column.
 func (r *Reader) object(n int) error {
 	first := r.i == 0
-	r.another = false
+	r.objectFollows = false
 	r.nulls = 0
 	r.cost = 0
 	r.checked = !first
 	if r.Long {
-		return r.broken(n, &syntaxError{why: fmt.Sprintf("it is longer than the limit of %d bytes",
+		return r.badObject(n, &syntaxError{why: fmt.Sprintf("it is longer than the limit of %d bytes",
 			r.set.limits.RecordBytes)})
 	}
 	if first && !utf8.Valid(r.b) {
-		return r.broken(n, &syntaxError{why: "it is not UTF-8"})
+		return r.badObject(n, &syntaxError{why: "it is not UTF-8"})
 	}
 	if first {
 		if err := r.lacksRows(); err != nil {
-			return r.broken(n, err)
+			return r.badObject(n, err)
 		}
 	}
 	if err := r.row(r.root); err != nil {
-		return r.broken(n, err)
+		return r.badObject(n, err)
 	}
 	if r.root.fields[0].build.Len() <= n { // the line was no object
 		r.repair(n)
@@ -160,13 +160,13 @@ func (r *Reader) appendRescued() error {
 	return nil
 }
 
-// broken handles an object that could not be read to its end.
-func (r *Reader) broken(n int, err error) error {
+// badObject handles an object that could not be read to its end.
+func (r *Reader) badObject(n int, err error) error {
 	r.repair(n)
 	var syntax *syntaxError
 	if errors.As(err, &syntax) {
 		b := &record.BadRecord{Column: syntax.column, Problem: syntax.Error(), Damaged: true}
-		err = r.treat(b, r.b)
+		err = r.applyPolicy(b, r.b)
 		if err == nil && !r.root.Nullable {
 			b.Problem += ", and not every column can become null"
 			err = &notNull{b}
@@ -204,10 +204,10 @@ func (r *Reader) repair(n int) {
 	}
 }
 
-// doubt handles a value that does not fit. If the line is not valid JSON, that is the error to report.
-func (r *Reader) doubt(b *record.BadRecord, text []byte) error {
+// badValue handles a value that does not fit. If the line is not valid JSON, that is the error to report.
+func (r *Reader) badValue(b *record.BadRecord, text []byte) error {
 	if !r.checked {
-		whole := scanner{b: r.b, deep: r.deep, nan: true}
+		whole := scanner{b: r.b, maxNesting: r.maxNesting, nan: true}
 		for more := true; more; more = whole.peek() == '{' {
 			if _, err := whole.skip(); err != nil {
 				return err
@@ -218,11 +218,11 @@ func (r *Reader) doubt(b *record.BadRecord, text []byte) error {
 		}
 		r.checked = true
 	}
-	return r.treat(b, text)
+	return r.applyPolicy(b, text)
 }
 
-// treat applies the policy to the text of a bad record or value.
-func (r *Reader) treat(b *record.BadRecord, text []byte) error {
+// applyPolicy applies the policy to the text of a bad record or value.
+func (r *Reader) applyPolicy(b *record.BadRecord, text []byte) error {
 	b.Text = record.Shorten(text)
 	if r.rescue != nil {
 		name := b.Column

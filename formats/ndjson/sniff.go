@@ -20,9 +20,9 @@ const sniffBytes = 64 << 10
 
 // form is the result of sniff: the properties of a file that are needed to read its objects.
 type form struct {
-	dialect model.Dialect
-	guess   bool // the encoding is only likely
-	bare    bool // an array has no brackets
+	dialect         model.Dialect
+	encodingGuessed bool // the encoding is only likely
+	noBrackets      bool // an array has no brackets
 	outline
 }
 
@@ -49,7 +49,7 @@ func sniff(src record.Source, o Options) (f form, err error) {
 	if encoding == "" {
 		// Bytes that are no text make single records bad. Only a whole file in another encoding is refused.
 		found := charset.Find(b, whole)
-		encoding, f.guess = found.Name, found.Guess
+		encoding, f.encodingGuessed = found.Name, found.Guess
 	}
 	cs, err := charset.New(encoding)
 	if err != nil {
@@ -60,7 +60,7 @@ func sniff(src record.Source, o Options) (f form, err error) {
 	}
 	decoded := bytes.TrimPrefix(cs.Decode(b), []byte("\ufeff"))
 	f.dialect.JSON = arrangement(decoded)
-	f.bare = bytes.HasPrefix(bytes.TrimLeft(decoded, " \t\r\n"), []byte("{"))
+	f.noBrackets = bytes.HasPrefix(bytes.TrimLeft(decoded, " \t\r\n"), []byte("{"))
 	if o.Rows == "" {
 		for {
 			found, more := outlineOf(decoded, whole, o.Known)
@@ -120,29 +120,29 @@ func arrangement(b []byte) model.JSONForm {
 // arrangementOfObjects is arrangement for a text that begins with an object. An object over several lines is decisive:
 // the lines in it can be objects too.
 func arrangementOfObjects(b []byte) model.JSONForm {
-	whole := scanner{b: b, deep: maxDepth, nan: true}
+	whole := scanner{b: b, maxNesting: maxDepth, nan: true}
 	if _, err := whole.skip(); err == nil && whole.accept(',') && whole.peek() == '{' {
 		return model.JSONArray // without its brackets
 	}
-	alone, joined := false, false
+	oneInLine, severalInLine := false, false
 	for first := true; len(b) > 0; first = false {
 		line, after, ended := bytes.Cut(b, newline)
 		if line[0] == '{' {
-			s := scanner{b: b, deep: maxDepth, nan: true}
+			s := scanner{b: b, maxNesting: maxDepth, nan: true}
 			_, err := s.skip()
 			switch {
 			case continues(b[:s.i], err == nil), first && ended && len(bytes.TrimSpace(line)) == 1:
 				return model.JSONValues
 			case err != nil: // a damaged line, or the end of the sample
 			case len(bytes.TrimSpace(line[s.i:])) == 0:
-				alone = true
+				oneInLine = true
 			case s.peek() == '{':
-				joined = true
+				severalInLine = true
 			}
 		}
 		b = bytes.TrimLeft(after, "\r\n")
 	}
-	if joined && !alone {
+	if severalInLine && !oneInLine {
 		return model.JSONValues
 	}
 	return ""

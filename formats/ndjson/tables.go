@@ -36,7 +36,7 @@ type tables struct {
 func (t *tables) part(m *member, b []byte, final bool) (n int, found, ok bool) {
 	if b[0] == '[' || b[0] == ',' || b[0] == ']' {
 		t.open = b[0] != ']'
-		m.around = true
+		m.outsideRows = true
 		return 1, true, true
 	}
 	kind := exportPart.FindSubmatch(b)
@@ -48,9 +48,9 @@ func (t *tables) part(m *member, b []byte, final bool) (n int, found, ok bool) {
 			t.found++
 			return 0, false, false
 		}
-		m.second = true
+		m.secondTable = true
 	}
 	n, found = valueEnd(b, 0)
-	m.around = found && !m.second
+	m.outsideRows = found && !m.secondTable
 	return n, found || final, true
 }

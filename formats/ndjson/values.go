@@ -14,11 +14,11 @@ import (
 type parser struct {
 	scanner
 	set *settings
-	// another is set after an object that is followed by another one in the same line.
-	another bool
-	path    []step
-	nulls   int64 // values of the record made null
-	cost    int64 // bytes that the elements of its lists take in memory, even if their text is short
+	// objectFollows is set after an object that is followed by another one in the same line.
+	objectFollows bool
+	path          []step
+	nulls         int64 // values of the record made null
+	cost          int64 // bytes that the elements of its lists take in memory, even if their text is short
 	// bad is called with the text of every value that does not fit. It returns nil if the value becomes null, and a
 	// *syntaxError if the line as a whole is invalid.
 	bad func(b *record.BadRecord, text []byte) error
@@ -44,8 +44,8 @@ func (p *parser) row(root *node) error {
 	if err := p.fields(root); err != nil {
 		return err
 	}
-	p.another = p.peek() == '{'
-	if p.another {
+	p.objectFollows = p.peek() == '{'
+	if p.objectFollows {
 		return nil
 	}
 	return p.end()
@@ -65,7 +65,7 @@ func (p *parser) fields(n *node) error {
 			err = p.extra(name)
 		} else if c := n.fields[i]; n.seen[i] == n.object {
 			guess = i + 1
-			err = p.twice(c)
+			err = p.duplicate(c)
 		} else {
 			guess = i + 1
 			n.seen[i] = n.object
@@ -76,7 +76,7 @@ func (p *parser) fields(n *node) error {
 			} else {
 				p.path = append(p.path, step{node: c, index: -1})
 				if err = p.value(c); err != nil {
-					err = p.within(err)
+					err = p.withColumn(err)
 				}
 				p.path = p.path[:len(p.path)-1]
 			}
@@ -106,10 +106,10 @@ func (p *parser) fields(n *node) error {
 	return nil
 }
 
-// within adds the column to the error of half a character.
-func (p *parser) within(err error) error {
+// withColumn adds the column to the error of half a character.
+func (p *parser) withColumn(err error) error {
 	var syntax *syntaxError
-	if errors.As(err, &syntax) && syntax.half && syntax.column == "" {
+	if errors.As(err, &syntax) && syntax.loneSurrogate && syntax.column == "" {
 		syntax.column = pathOf(p.path)
 	}
 	return err
@@ -147,8 +147,8 @@ func (p *parser) extra(name []byte) error {
 	return p.bad(b, raw)
 }
 
-// twice handles a second value of the same field.
-func (p *parser) twice(c *node) error {
+// duplicate handles a second value of the same field.
+func (p *parser) duplicate(c *node) error {
 	raw, err := p.skip()
 	if err != nil {
 		return err
@@ -253,7 +253,7 @@ func (p *parser) add(n *node, s []byte) error {
 
 // addString appends the text of a string. Inference keeps a number in a string as text.
 func (p *parser) addString(n *node, s []byte) error {
-	if n.bare {
+	if n.refusesStrings {
 		if _, err := textvalue.ParseFloat64(s); err == nil && textvalue.Classify(s, nil) != textvalue.FormNaN {
 			return p.reject(n, s, &record.BadRecord{Problem: "is a string and no number: it is a " + n.describe(), Code: true})
 		}
@@ -280,7 +280,7 @@ func (p *parser) elements(n *node) error {
 	}
 	n.build.(array.ListLikeBuilder).Append(true) //nolint:errcheck // of this shape
 	_, err := p.list(func(i int) error {
-		if err := p.spend(n.fields[0]); err != nil {
+		if err := p.addCost(n.fields[0]); err != nil {
 			return err
 		}
 		p.path = append(p.path, step{node: n.fields[0], index: i})
@@ -291,9 +291,9 @@ func (p *parser) elements(n *node) error {
 	return err
 }
 
-// spend counts the memory of a value whose text can be much shorter than its Arrow form, such as the null
+// addCost counts the memory of a value whose text can be much shorter than its Arrow form, such as the null
 // of a struct with many fields.
-func (p *parser) spend(n *node) error {
+func (p *parser) addCost(n *node) error {
 	p.cost += n.width
 	if p.cost > maxCost*int64(p.set.limits.RecordBytes) {
 		return fmt.Errorf("an object becomes more than %d times larger than a record may be: its lists hold too many values of a wide type", maxCost)
@@ -308,7 +308,7 @@ const maxCost = 16
 // the list was consumed.
 func (p *parser) count(n *node) (ok bool, err error) {
 	start := p.i
-	count, err := p.list(func(int) error { return p.skipTo(p.deep) })
+	count, err := p.list(func(int) error { return p.skipTo(p.maxNesting) })
 	if err != nil {
 		return false, err
 	}
@@ -323,7 +323,7 @@ func (p *parser) mapping(n *node) error {
 	n.build.(*array.MapBuilder).Append(true) //nolint:errcheck // of this shape
 	key, value := n.fields[0], n.fields[1]
 	return p.object(func(name []byte) error {
-		if err := p.spend(value); err != nil {
+		if err := p.addCost(value); err != nil {
 			return err
 		}
 		p.path = append(p.path, step{node: key, index: -1, key: p.name})

@@ -46,8 +46,8 @@ func NewWriter(w io.Writer, sc *arrow.Schema, o Options, c textfile.Compression)
 }
 
 // writable returns nil if values of the type can be written, and are read back.
-func writable(dt arrow.DataType, deep int) error {
-	if deep == 0 {
+func writable(dt arrow.DataType, depthLeft int) error {
+	if depthLeft == 0 {
 		return fmt.Errorf("it is nested too deep")
 	}
 	switch dt := dt.(type) {
@@ -56,7 +56,7 @@ func writable(dt arrow.DataType, deep int) error {
 			return err
 		}
 		for _, f := range dt.Fields() {
-			if err := writable(f.Type, deep-1); err != nil {
+			if err := writable(f.Type, depthLeft-1); err != nil {
 				return err
 			}
 		}
@@ -65,15 +65,15 @@ func writable(dt arrow.DataType, deep int) error {
 		if err := textvalue.Supports(dt.KeyType()); err != nil {
 			return fmt.Errorf("the keys of a map: %w", err)
 		}
-		return writable(dt.ItemType(), deep-1)
+		return writable(dt.ItemType(), depthLeft-1)
 	case arrow.ListLikeType:
-		return writable(dt.Elem(), deep-1)
+		return writable(dt.Elem(), depthLeft-1)
 	case *arrow.DictionaryType:
-		return writable(dt.ValueType, deep-1)
+		return writable(dt.ValueType, depthLeft-1)
 	case *arrow.RunEndEncodedType:
-		return writable(dt.Encoded(), deep-1)
+		return writable(dt.Encoded(), depthLeft-1)
 	case arrow.ExtensionType:
-		return writable(dt.StorageType(), deep-1)
+		return writable(dt.StorageType(), depthLeft-1)
 	case arrow.UnionType:
 		return fmt.Errorf("%s has no place in JSON", sqltype.Name(dt))
 	}

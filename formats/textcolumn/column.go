@@ -22,9 +22,9 @@ type Column struct {
 	// Missing reports whether a text that is no value of the column's type means null; nil: none does.
 	Missing func(text []byte) bool
 
-	convert func(c *Column, to *vector.Vector, f *Fields, field int) int
-	texts   *texts
-	first   bool // a text of Nulls can also be a value, so it is compared before parsing
+	convert    func(c *Column, to *vector.Vector, f *Fields, field int) int
+	texts      *texts
+	nullsFirst bool // a text of Nulls can also be a value, so it is compared before parsing
 }
 
 // New returns the converter for an Arrow type and the leaf that stores it, or nil if there is none: then the caller
@@ -56,9 +56,9 @@ func New(dt arrow.DataType, leaf *schema.Column, formats *textvalue.Formats) *Co
 // Append appends a field of all records to a vector, without changing its number of rows. It returns the number of
 // records. If it is less than f.Rows(), the value of the next record does not fit, and Undo removes what was appended.
 func (c *Column) Append(to *vector.Vector, f *Fields, field int) int {
-	c.first = false
+	c.nullsFirst = false
 	for _, n := range c.Nulls {
-		c.first = c.first || len(n) > 0
+		c.nullsFirst = c.nullsFirst || len(n) > 0
 	}
 	return c.convert(c, to, f, field)
 }
@@ -112,7 +112,7 @@ func numbers(value func(f *Fields, x Field) (uint64,
 		for i := range rows {
 			x := f.List[i*f.Width+field]
 			v, ok := uint64(0), false
-			if !c.first || !c.isNull(f.Bytes(x)) {
+			if !c.nullsFirst || !c.isNull(f.Bytes(x)) {
 				v, ok = value(f, x)
 			}
 			if !ok {

@@ -26,15 +26,15 @@ type Batches struct {
 
 	// fill reads records into Builder, at most rows if possible, until they have at least size bytes. It returns how many
 	// it read, 0 at the end, and their bytes.
-	fill   func(rows int, size int64) (n int, bytes int64, err error)
-	file   string
-	mem    memory.Allocator
-	rows   int   // largest number of rows of a batch
-	size   int64 // largest size of the text of a batch, in bytes
-	slow   int   // how many records are read one by one next
-	batch  arrow.RecordBatch
-	err    error
-	closed bool
+	fill           func(rows int, size int64) (n int, bytes int64, err error)
+	file           string
+	mem            memory.Allocator
+	rows           int   // largest number of rows of a batch
+	size           int64 // largest size of the text of a batch, in bytes
+	numSingleReads int   // how many records are read one by one next
+	batch          arrow.RecordBatch
+	err            error
+	closed         bool
 }
 
 // NewBatches returns a reader of batches with a schema. fill is the field of that name; file is the file's name in
@@ -139,12 +139,12 @@ func (b *Batches) append(to record.Columns, regular func(before, rows int) (int,
 			case err != nil:
 				return 0, err
 			case bytes == 0:
-				b.slow = min(max(2*b.slow, fewRecords), manyRecords)
-				if found, kept, bytes, err = b.irregular(to, min(b.slow, b.rows-n)); err != nil || found == 0 {
+				b.numSingleReads = min(max(2*b.numSingleReads, fewRecords), manyRecords)
+				if found, kept, bytes, err = b.irregular(to, min(b.numSingleReads, b.rows-n)); err != nil || found == 0 {
 					return rows, err
 				}
 			case bytes >= largeBlock:
-				b.slow = 0
+				b.numSingleReads = 0
 			}
 			n = n + found
 			read = read + bytes

@@ -16,8 +16,8 @@ type texts struct {
 	dict  *vector.Dictionary // that the table describes; nil: none
 	table []entry
 	seed  maphash.Seed
-	// varied is set when most texts of the column were different. The texts of later batches are not looked up.
-	varied bool
+	// mostlyDistinct is set when most texts of the column were different. The texts of later batches are not looked up.
+	mostlyDistinct bool
 }
 
 // entry is a text of the dictionary. It is free if next is 0.
@@ -34,8 +34,8 @@ const (
 	maxTexts   = 32 << 10 // entries
 )
 
-// pays reports whether the dictionary saves work after a number of texts.
-func (t *texts) pays(seen int) bool {
+// savesWork reports whether the dictionary saves work after a number of texts.
+func (t *texts) savesWork(seen int) bool {
 	switch n := t.dict.N; {
 	case n > maxTexts:
 		return false
@@ -53,11 +53,11 @@ func (c *Column) strings(to *vector.Vector, f *Fields, field int) int {
 	rows := f.Rows()
 	def := levels(to, rows)
 	vals := &to.Values
-	if vals.Dict == nil && len(vals.Pos) == 0 && !c.texts.varied {
+	if vals.Dict == nil && len(vals.Pos) == 0 && !c.texts.mostlyDistinct {
 		c.texts.begin(vals)
 	}
-	if vals.Dict != nil && !c.texts.pays(len(vals.Codes)) {
-		c.texts.varied = true
+	if vals.Dict != nil && !c.texts.savesWork(len(vals.Codes)) {
+		c.texts.mostlyDistinct = true
 		Decode(to)
 	}
 	if vals.Dict != nil {

@@ -74,7 +74,7 @@ func (o *Output) Close() error {
 	o.ended = true
 	failed := o.flush() != nil
 	if o.codec != nil {
-		o.off = failed
+		o.discard = failed
 		if err := o.codec.Close(); !failed {
 			o.err = errors.Join(o.err, err)
 		}
@@ -94,13 +94,13 @@ func (o *Output) Written() int64 {
 
 // counter counts what is written, and can be turned off.
 type counter struct {
-	w   io.Writer
-	n   int64
-	off bool
+	w       io.Writer
+	n       int64
+	discard bool
 }
 
 func (c *counter) Write(p []byte) (int, error) {
-	if c.off {
+	if c.discard {
 		return len(p), nil
 	}
 	n, err := c.w.Write(p)

@@ -36,15 +36,15 @@ type Records struct {
 	// Long states that the record is above the limit, and that Raw is only its beginning.
 	Long bool
 
-	ctx    context.Context
-	src    record.Source
-	rng    record.Range
-	limits record.Limits
-	form   Form
-	text   *Stream
-	w      *Window
-	stop   int64 // records that begin here or later belong to the next range
-	mark   int64 // bytes of a byte order mark, which belongs to the first record
+	ctx      context.Context
+	src      record.Source
+	rng      record.Range
+	limits   record.Limits
+	form     Form
+	text     *Stream
+	w        *Window
+	stop     int64 // records that begin here or later belong to the next range
+	bomBytes int64 // bytes of a byte order mark, which belongs to the first record
 
 	line      int64 // line ends before Raw in the range
 	lines     int64 // line ends read in the range
@@ -124,7 +124,7 @@ func (s *Records) begin(anywhere bool) error {
 		}
 		if bytes.HasPrefix(s.w.Bytes(), bom) {
 			s.w.Skip(len(bom))
-			s.mark = int64(len(bom))
+			s.bomBytes = int64(len(bom))
 		}
 		return nil
 	}
@@ -177,7 +177,7 @@ func (s *Records) next(stop int64) (bool, error) {
 	for {
 		b := s.w.Bytes()
 		begins := s.w.Offset()
-		if begins == s.mark && s.rng.Offset == 0 {
+		if begins == s.bomBytes && s.rng.Offset == 0 {
 			begins = 0
 		}
 		atEnd := len(b) == 0 && s.w.Final()
@@ -212,7 +212,7 @@ func (s *Records) next(stop int64) (bool, error) {
 // Block returns the loaded text from the next record on, for callers that find many records at once. Records that begin
 // in its first owned bytes belong to the range; if owned is 0, Next finds the next record or the end.
 func (s *Records) Block() (b []byte, owned int) {
-	if s.w.Offset() <= s.mark && s.rng.Offset == 0 {
+	if s.w.Offset() <= s.bomBytes && s.rng.Offset == 0 {
 		return nil, 0
 	}
 	b = s.w.Bytes()

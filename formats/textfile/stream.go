@@ -15,20 +15,20 @@ import (
 // maxZstdWindow is the largest accepted window of a zstd frame: that of `zstd --long=27`.
 const maxZstdWindow = 128 << 20
 
-// ratioFrom is the decompressed size from which the ratio is checked: small files with much repetition
+// minRatioBytes is the decompressed size from which the ratio is checked: small files with much repetition
 // can have any ratio.
-const ratioFrom = 256 << 20
+const minRatioBytes = 256 << 20
 
 // Stream is the decompressed text of a file, from the beginning of a range on. It continues after the
 // range, because the last record of the range can end there. Errors do not name the file.
 type Stream struct {
-	in    io.Reader
-	done  func() error
-	raw   *chunks // below the codec; nil for plain text
-	codec Compression
+	in         io.Reader
+	closeCodec func() error
+	raw        *chunks // below the codec; nil for plain text
+	codec      Compression
 
-	total int64 // decompressed so far
-	most  int64 // limit of total
+	total    int64 // decompressed so far
+	maxBytes int64 // limit of total
 }
 
 // Open opens a range of a file for reading. A compressed file has only one range, the whole.
@@ -38,7 +38,7 @@ func Open(src record.Source, r record.Range, codec Compression, l record.Limits)
 	}
 	nothing := func() error { return nil }
 	if codec == None {
-		return &Stream{in: &plain{src: src, at: r.Offset, soft: r.End()}, done: nothing, most: src.Size}, nil
+		return &Stream{in: &plain{src: src, at: r.Offset, rangeEnd: r.End()}, closeCodec: nothing, maxBytes: src.Size}, nil
 	}
 	if r != src.Whole() {
 		return nil, fmt.Errorf("%s of it were asked for, but it is compressed (%s) and can only be read as a whole", r,
@@ -48,30 +48,30 @@ func Open(src record.Source, r record.Range, codec Compression, l record.Limits)
 		return openZip(src, l)
 	}
 	raw := &chunks{src: src, buf: make([]byte, min(int64(l.ReadBytes), src.Size))}
-	s := &Stream{raw: raw, codec: codec, done: nothing,
-		most: min(l.DecompressedBytes, max(ratioFrom, saturated(src.Size, l.DecompressionRatio)))}
+	s := &Stream{raw: raw, codec: codec, closeCodec: nothing,
+		maxBytes: min(l.DecompressedBytes, max(minRatioBytes, saturatingProduct(src.Size, l.DecompressionRatio)))}
 	switch codec {
 	case Gzip:
 		// The codec has a faster decoder for this type of reader than for others.
 		z, err := openMembers(bufio.NewReaderSize(raw, 32<<10))
 		if err != nil {
-			return nil, s.explain(err)
+			return nil, s.fileError(err)
 		}
 		s.in = z
 	case Zstd:
 		z, err := zstd.NewReader(raw, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxZstdWindow))
 		if err != nil {
-			return nil, s.explain(err)
+			return nil, s.fileError(err)
 		}
-		s.in, s.done = z, func() error { z.Close(); return nil }
+		s.in, s.closeCodec = z, func() error { z.Close(); return nil }
 	case Bzip2:
 		s.in = bzip2.NewReader(raw)
 	}
 	return s, nil
 }
 
-// saturated is a product with an upper bound instead of an overflow.
-func saturated(a, b int64) int64 {
+// saturatingProduct is a product with an upper bound instead of an overflow.
+func saturatingProduct(a, b int64) int64 {
 	if a > 0 && b > (1<<62)/a {
 		return 1 << 62
 	}
@@ -86,19 +86,19 @@ func (s *Stream) Read(p []byte) (int, error) {
 	if s.codec == None {
 		return n, err
 	}
-	if s.total > s.most {
+	if s.total > s.maxBytes {
 		return 0, fmt.Errorf(
 			"its data became more than %d bytes when it was decompressed, which is above the limit; decompress the file first",
-			s.most)
+			s.maxBytes)
 	}
 	if err != nil && err != io.EOF { //nolint:errorlint // a bare io.EOF is the end
-		err = s.explain(err)
+		err = s.fileError(err)
 	}
 	return n, err
 }
 
-// explain converts an error of a codec into one about the file.
-func (s *Stream) explain(err error) error {
+// fileError converts an error of a codec into one about the file.
+func (s *Stream) fileError(err error) error {
 	switch {
 	case s.raw != nil && s.raw.err != nil:
 		return s.raw.err
@@ -111,15 +111,15 @@ func (s *Stream) explain(err error) error {
 }
 
 // Close frees the codec.
-func (s *Stream) Close() error { return s.done() }
+func (s *Stream) Close() error { return s.closeCodec() }
 
 // plain reads a file from an offset on. One read ends exactly at the end of the range; reads after it are
 // small, because only the rest of one record is needed there.
 type plain struct {
-	src  record.Source
-	at   int64
-	soft int64 // end of the range
-	over int64 // size of the next read after it
+	src          record.Source
+	at           int64
+	rangeEnd     int64 // end of the range
+	nextOverRead int64 // size of the next read after it
 }
 
 // overRead is the size of the first read after a range; each further read is twice as long.
@@ -131,11 +131,11 @@ func (p *plain) Read(b []byte) (int, error) {
 		return 0, io.EOF
 	}
 	n := min(int64(len(b)), left)
-	if p.at < p.soft {
-		n = min(n, p.soft-p.at)
+	if p.at < p.rangeEnd {
+		n = min(n, p.rangeEnd-p.at)
 	} else {
-		p.over = max(overRead, 2*p.over)
-		n = min(n, p.over)
+		p.nextOverRead = max(overRead, 2*p.nextOverRead)
+		n = min(n, p.nextOverRead)
 	}
 	if err := p.src.ReadFull(b[:n], p.at); err != nil {
 		return 0, err
@@ -147,11 +147,11 @@ func (p *plain) Read(b []byte) (int, error) {
 // chunks feeds a codec from large reads. It is also an io.ByteReader, so that codecs add no
 // buffer of their own.
 type chunks struct {
-	src  record.Source
-	buf  []byte
-	have []byte
-	at   int64
-	err  error
+	src    record.Source
+	buf    []byte
+	unread []byte
+	at     int64
+	err    error
 }
 
 func (c *chunks) fill() error {
@@ -167,28 +167,28 @@ func (c *chunks) fill() error {
 		return c.err
 	}
 	c.at += n
-	c.have = c.buf[:n]
+	c.unread = c.buf[:n]
 	return nil
 }
 
 func (c *chunks) Read(p []byte) (int, error) {
-	if len(c.have) == 0 {
+	if len(c.unread) == 0 {
 		if err := c.fill(); err != nil {
 			return 0, err
 		}
 	}
-	n := copy(p, c.have)
-	c.have = c.have[n:]
+	n := copy(p, c.unread)
+	c.unread = c.unread[n:]
 	return n, nil
 }
 
 func (c *chunks) ReadByte() (byte, error) {
-	if len(c.have) == 0 {
+	if len(c.unread) == 0 {
 		if err := c.fill(); err != nil {
 			return 0, err
 		}
 	}
-	b := c.have[0]
-	c.have = c.have[1:]
+	b := c.unread[0]
+	c.unread = c.unread[1:]
 	return b, nil
 }

@@ -141,7 +141,7 @@ func TestBombsAreRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	n, err := io.Copy(io.Discard, s)
-	if err == nil || n > ratioFrom {
+	if err == nil || n > minRatioBytes {
 		t.Errorf("%d bytes became %d, %v", len(big), n, err)
 	}
 	if err := s.Close(); err != nil {

@@ -11,21 +11,21 @@ import (
 // Window holds the unread part of a text, as far as it has been loaded. A caller that needs more bytes for a
 // whole record calls More.
 type Window struct {
-	in     io.Reader
-	buf    []byte
-	from   int // buf[from:to] is unread
-	to     int
-	offset int64 // of buf[from] in the text
-	final  bool
-	step   int // bytes of a read
-	most   int // longest record
+	in       io.Reader
+	buf      []byte
+	from     int // buf[from:to] is unread
+	to       int
+	offset   int64 // of buf[from] in the text
+	final    bool
+	step     int // bytes of a read
+	maxBytes int // longest record
 }
 
 // NewWindow makes a window of the text that in returns, which begins at the given offset. size is the
 // approximate length of the text, so that a small text gets a small buffer.
 func NewWindow(in io.Reader, offset, size int64, l record.Limits) *Window {
 	step := int(min(int64(l.ReadBytes), max(size, 64)+1))
-	return &Window{in: in, offset: offset, step: step, most: l.RecordBytes, buf: make([]byte, step)}
+	return &Window{in: in, offset: offset, step: step, maxBytes: l.RecordBytes, buf: make([]byte, step)}
 }
 
 // Bytes are the loaded, unread bytes. The caller may modify them. They are valid until More.
@@ -57,8 +57,8 @@ func (w *Window) More() error {
 		return nil
 	}
 	unread := w.to - w.from
-	if unread > w.most {
-		return &TooLong{Limit: w.most}
+	if unread > w.maxBytes {
+		return &TooLong{Limit: w.maxBytes}
 	}
 	if len(w.buf)-unread < (w.step+1)/2 {
 		bigger := make([]byte, 2*len(w.buf))

@@ -14,7 +14,7 @@ import (
 
 // openZip opens the only file of a zip archive.
 func openZip(src record.Source, l record.Limits) (*Stream, error) {
-	raw := &remembering{ReaderAt: src.ReaderAt}
+	raw := &errorRecorder{ReaderAt: src.ReaderAt}
 	z, err := zip.NewReader(raw, src.Size)
 	if err != nil {
 		if raw.err != nil {
@@ -39,17 +39,17 @@ func openZip(src record.Source, l record.Limits) (*Stream, error) {
 	if err != nil {
 		return nil, fmt.Errorf("its zip archive: %w; unpack it with unzip", err)
 	}
-	return &Stream{in: in, codec: Zip, done: in.Close,
-		most: min(l.DecompressedBytes, max(ratioFrom, saturated(src.Size, l.DecompressionRatio)))}, nil
+	return &Stream{in: in, codec: Zip, closeCodec: in.Close,
+		maxBytes: min(l.DecompressedBytes, max(minRatioBytes, saturatingProduct(src.Size, l.DecompressionRatio)))}, nil
 }
 
-// remembering keeps the error of the file, which package zip does not return.
-type remembering struct {
+// errorRecorder keeps the error of the file, which package zip does not return.
+type errorRecorder struct {
 	io.ReaderAt
 	err error
 }
 
-func (r *remembering) ReadAt(p []byte, off int64) (int, error) {
+func (r *errorRecorder) ReadAt(p []byte, off int64) (int, error) {
 	n, err := r.ReaderAt.ReadAt(p, off)
 	if err != nil && !errors.Is(err, io.EOF) {
 		r.err = err

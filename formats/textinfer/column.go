@@ -51,14 +51,14 @@ type fields struct {
 	values *Column
 }
 
-// mapFrom is the number of different field names above which objects are maps, because the names are then data.
-const mapFrom = 200
+// maxStructFields is the number of different field names above which objects are maps, because the names are then data.
+const maxStructFields = 200
 
 func (c *Column) add(k textvalue.Form, b []byte, f *textvalue.Formats) {
 	c.seen |= form(k)
 	switch k {
 	case textvalue.FormText, textvalue.FormBig, textvalue.FormLong, textvalue.FormZone:
-		c.show(b)
+		c.offerExample(b)
 	case textvalue.FormInt, textvalue.FormFloat, textvalue.FormRounded, textvalue.FormNaN:
 		c.digits.add(b)
 	case textvalue.FormLocal, textvalue.FormUTC:
@@ -74,7 +74,7 @@ func isBetterExample(b []byte, example string) bool {
 	return example == "" || len(b) < len(example) || (len(b) == len(example) && string(b) < example)
 }
 
-func (c *Column) show(b []byte) {
+func (c *Column) offerExample(b []byte) {
 	if isBetterExample(b, c.example) {
 		c.example = record.Shorten(b)
 	}
@@ -108,7 +108,7 @@ func (c *Column) AddNumber(b []byte) {
 		c.seen |= sawJSONBig
 	case k == textvalue.FormBig, k == textvalue.FormText && string(b) != "-0":
 		c.seen |= sawRaw
-		c.show(b)
+		c.offerExample(b)
 	case k == textvalue.FormText:
 		c.seen |= form(textvalue.FormFloat) // -0
 	default:
@@ -132,7 +132,7 @@ func (c *Column) List() *Column {
 func (c *Column) Object() { c.seen |= sawObject }
 
 // Field returns the column of a field of the objects.
-func (c *Column) Field(name []byte) *Column { return c.fields.get(string(name), mapFrom) }
+func (c *Column) Field(name []byte) *Column { return c.fields.get(string(name), maxStructFields) }
 
 func (f *fields) get(name string, limit int) *Column {
 	if f.values != nil {
@@ -162,7 +162,7 @@ func (f *fields) get(name string, limit int) *Column {
 func (c *Column) Merge(o *Column) {
 	c.seen |= o.seen
 	if o.example != "" {
-		c.show([]byte(o.example))
+		c.offerExample([]byte(o.example))
 	}
 	c.digits.merge(o.digits)
 	if o.elem != nil {
@@ -172,7 +172,7 @@ func (c *Column) Merge(o *Column) {
 		c.elem.Merge(o.elem)
 	}
 	for _, n := range o.fields.names {
-		c.fields.get(n, mapFrom).Merge(o.fields.byName[n])
+		c.fields.get(n, maxStructFields).Merge(o.fields.byName[n])
 	}
 	if o.fields.values != nil {
 		c.collapse().Merge(o.fields.values)
@@ -233,7 +233,7 @@ func (c *Column) Type() (dt arrow.DataType, note string) {
 	case s == sawObject:
 		return c.object()
 	}
-	return arrow.BinaryTypes.String, c.why()
+	return arrow.BinaryTypes.String, c.textReason()
 }
 
 func (c *Column) object() (arrow.DataType, string) {
@@ -295,8 +295,8 @@ var kinds = []struct {
 	{sawObject, "objects"}, {sawList, "lists"}, {sawString, "strings"},
 }
 
-// why returns the reason why a column is text. It is empty for a column that has only plain texts.
-func (c *Column) why() string {
+// textReason returns the reason why a column is text. It is empty for a column that has only plain texts.
+func (c *Column) textReason() string {
 	var names []string
 	for _, k := range kinds {
 		if c.seen&k.seen != 0 {

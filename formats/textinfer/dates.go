@@ -22,13 +22,13 @@ const (
 
 // dateForm is a form of dates other than ISO 8601.
 type dateForm struct {
-	pattern *textvalue.Pattern
-	order   Order // of the two that a date such as 03/04/2024 fits
-	short   bool  // the year has two digits
+	pattern   *textvalue.Pattern
+	order     Order // of the two that a date such as 03/04/2024 fits
+	shortYear bool  // the year has two digits
 }
 
-// version reports whether versions such as 10.15.11 have the form, which dates rarely have.
-func (f *dateForm) version() bool { return strings.HasPrefix(f.pattern.String(), "MM.dd") }
+// likeVersion reports whether versions such as 10.15.11 have the form, which dates rarely have.
+func (f *dateForm) likeVersion() bool { return strings.HasPrefix(f.pattern.String(), "MM.dd") }
 
 // yearFirst reports whether the form begins with a year of two digits.
 func (f *dateForm) yearFirst() bool { return strings.HasPrefix(f.pattern.String(), "RR") }
@@ -38,9 +38,9 @@ func (f *dateForm) yearFirst() bool { return strings.HasPrefix(f.pattern.String(
 var dateForms = func() []dateForm {
 	out := make([]dateForm, 0, maxDateForms)
 	for _, f := range []struct {
-		pattern string
-		order   Order
-		short   bool
+		pattern   string
+		order     Order
+		shortYear bool
 	}{
 		{"yyyy-M-d[ H:mm[:ss]]", 0, false}, {"yyyy/M/d[ H:mm[:ss]]", 0, false}, {"yyyy.M.d[ H:mm[:ss]]", 0, false},
 		{"yyyy-MM-dd HH:mm:ss,SSS", 0, false},
@@ -62,7 +62,7 @@ var dateForms = func() []dateForm {
 		if err != nil {
 			panic(err) // a mistake in this table
 		}
-		out = append(out, dateForm{p, f.order, f.short})
+		out = append(out, dateForm{p, f.order, f.shortYear})
 	}
 	return out
 }()
@@ -100,8 +100,9 @@ func (d *dates) addISO(b []byte, k textvalue.Form) {
 	}
 }
 
-// mixed reports whether all values that are not in ISO 8601 have the form of the others except for missing zeros.
-func (d *dates) mixed() bool { return d.seen && d.iso && !d.isoOnly && d.fits>>isoForm&1 != 0 }
+// mixesWithISO reports whether all values that are not in ISO 8601 have the form of the others except for missing
+// zeros.
+func (d *dates) mixesWithISO() bool { return d.seen && d.iso && !d.isoOnly && d.fits>>isoForm&1 != 0 }
 
 // add adds a date or a timestamp and reports whether it is one. With a pattern in f no other form is looked for.
 func (d *dates) add(b []byte, f *textvalue.Formats) bool {
@@ -145,8 +146,8 @@ func hasDigit(b []byte) bool { return b[0]-'0' <= 9 || b[len(b)-1]-'0' <= 9 }
 
 // likely returns the forms that fit all values and are plausible. lastYear is that of Hints.
 func (d *dates) likely(lastYear int64) (found []dateForm) {
-	if len(d.short(math.MaxInt64)) > 0 {
-		return d.short(cmp.Or(lastYear, math.MaxInt64))
+	if len(d.shortYearForms(math.MaxInt64)) > 0 {
+		return d.shortYearForms(cmp.Or(lastYear, math.MaxInt64))
 	}
 	if d.iso {
 		return dateForms[isoForm : isoForm+1]
@@ -162,7 +163,7 @@ func (d *dates) likely(lastYear int64) (found []dateForm) {
 // date selects the pattern of the column's dates or timestamps. If the column stays text, the note has the reason.
 func (t *Texts) date(name string, h Hints) (date, timestamp, note string) {
 	found := t.dates.likely(h.LastYear)
-	short := t.dates.short(math.MaxInt64)
+	short := t.dates.shortYearForms(math.MaxInt64)
 	switch i, known := placeOfPattern[h.Pattern]; {
 	case known && t.dates.fits>>i&1 != 0:
 		found = dateForms[i : i+1]
@@ -172,7 +173,7 @@ func (t *Texts) date(name string, h Hints) (date, timestamp, note string) {
 	case len(found) == 0:
 		t.asText()
 		return "", "", fmt.Sprintf("dates written in different ways, such as %q", t.dates.example)
-	case found[0].version():
+	case found[0].likeVersion():
 		t.asText()
 		return "", "", ""
 	case len(found) > 1 && found[0].order != 0:
@@ -199,13 +200,13 @@ func (t *Texts) date(name string, h Hints) (date, timestamp, note string) {
 // two digits can as well belong to the century before: 15/03/55 is a date of birth.
 const yearsAhead = 10
 
-// short returns the forms with years of two digits that fit all values and are plausible. A value after the last year
-// excludes only the rare order with the year first, so that this order is never taken because the others are in the
-// future.
-func (d *dates) short(last int64) (out []dateForm) {
+// shortYearForms returns the forms with years of two digits that fit all values and are plausible. A value after the
+// last year excludes only the rare order with the year first, so that this order is never taken because the others are
+// in the future.
+func (d *dates) shortYearForms(last int64) (out []dateForm) {
 	for i, f := range dateForms {
 		ahead := d.last[i] - last
-		if !f.short || d.fits>>i&1 == 0 || (f.yearFirst() && ahead > 0) {
+		if !f.shortYear || d.fits>>i&1 == 0 || (f.yearFirst() && ahead > 0) {
 			continue
 		}
 		if ahead > yearsAhead {
@@ -230,7 +231,7 @@ func (d *dates) advice(found, all []dateForm) string {
 	var names []string
 	old := false
 	for i := range dateForms {
-		if dateForms[i].short && d.fits>>i&1 != 0 && d.first[i] < 2000 {
+		if dateForms[i].shortYear && d.fits>>i&1 != 0 && d.first[i] < 2000 {
 			old = true
 		}
 	}
@@ -312,7 +313,7 @@ func (t *Texts) boolean(h Hints) (yes, no, note string) {
 	}
 	for i, pair := range boolWords {
 		both := uint32(3) << (2 * i)
-		if (t.bools.seen&both == both || pair[0] == h.True) && t.bools.others(i) {
+		if (t.bools.seen&both == both || pair[0] == h.True) && t.bools.onlyWordsOf(i) {
 			t.seen |= form(textvalue.FormBool)
 			return pair[0], pair[1], ""
 		}
@@ -327,8 +328,8 @@ func (t *Texts) boolean(h Hints) (yes, no, note string) {
 	return "", "", ""
 }
 
-// others reports whether every word that was seen is one of a pair, which may share a word with other pairs.
-func (w *bools) others(pair int) bool {
+// onlyWordsOf reports whether every word that was seen is one of a pair, which may share a word with other pairs.
+func (w *bools) onlyWordsOf(pair int) bool {
 	for i, p := range boolWords {
 		for j, word := range p {
 			if w.seen>>(2*i+j)&1 != 0 && word != boolWords[pair][0] && word != boolWords[pair][1] {

@@ -11,21 +11,21 @@ import (
 // digits has the largest numbers of digits that the numbers of a column have before and after the point.
 type digits struct {
 	whole, fraction int
-	others          bool // a number has an exponent, or is NaN or infinite
+	nonDecimal      bool // a number has an exponent, or is NaN or infinite
 }
 
 func (d *digits) add(b []byte) {
 	whole := 0
 	fraction := 0
-	behind := false
+	afterPoint := false
 	for _, c := range b {
 		switch {
 		case c > '9':
-			d.others = true
+			d.nonDecimal = true
 		case c == '.':
-			behind = true
+			afterPoint = true
 		case c < '0':
-		case behind:
+		case afterPoint:
 			fraction++
 		default:
 			whole++
@@ -37,7 +37,7 @@ func (d *digits) add(b []byte) {
 func (d *digits) merge(o digits) {
 	d.whole = max(d.whole, o.whole)
 	d.fraction = max(d.fraction, o.fraction)
-	d.others = d.others || o.others
+	d.nonDecimal = d.nonDecimal || o.nonDecimal
 }
 
 // maxPrecision is the precision of the widest decimal that all formats and engines have.
@@ -45,7 +45,7 @@ const maxPrecision = 38
 
 // exact is the type that keeps all digits.
 func (d *digits) exact() string {
-	if precision := max(d.whole, 1) + d.fraction; !d.others && precision <= maxPrecision {
+	if precision := max(d.whole, 1) + d.fraction; !d.nonDecimal && precision <= maxPrecision {
 		return fmt.Sprintf("decimal(%d,%d)", precision, d.fraction)
 	}
 	return "string"

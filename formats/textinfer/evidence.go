@@ -11,12 +11,12 @@ import (
 // Invariant: the choice does not depend on the order of the files. So a job makes the choice of one job over all files
 // so far, and can find out whether that job would read an earlier file in another way.
 type evidence struct {
-	columns map[string][]model.KnownForm // those with a certain basis
-	decimal string                       // the last value of --decimal
-	all     habits                       // of all forms
-	zones   map[string]habits            // of forms that list their zones
-	others  habits                       // of the remaining ones
-	varies  bool                         // a column has two forms
+	columns      map[string][]model.KnownForm // those with a certain basis
+	decimal      string                       // the last value of --decimal
+	all          habits                       // of all forms
+	zones        map[string]habits            // of forms that list their zones
+	withoutZones habits                       // of forms that list no zones
+	varies       bool                         // a column has two forms
 }
 
 func newEvidence(forms *model.Forms) *evidence {
@@ -33,16 +33,16 @@ func newEvidence(forms *model.Forms) *evidence {
 				e.zones[zone] |= h
 			}
 			if len(k.Zones) == 0 {
-				e.others |= h
+				e.withoutZones |= h
 			}
 		}
-		e.varies = e.varies || e.hasTwo(c.Name)
+		e.varies = e.varies || e.hasTwoHabits(c.Name)
 	}
 	return e
 }
 
-// hasTwo reports whether the files of a column differ in their habits.
-func (e *evidence) hasTwo(column string) bool {
+// hasTwoHabits reports whether the files of a column differ in their habits.
+func (e *evidence) hasTwoHabits(column string) bool {
 	const signs, orders = habitPoint | habitComma, habitDayFirst | habitMonthFirst
 	var h habits
 	for _, k := range e.columns[column] {
@@ -92,7 +92,7 @@ func (e *evidence) choose(q question) answer {
 	case len(own) == 1:
 		return answer{Spelling: own[0], basis: model.BasisGuessed}
 	}
-	for _, h := range []habits{habitOf(model.Spelling{Decimal: e.decimal}), e.all, e.zones[q.zone] | e.others} {
+	for _, h := range []habits{habitOf(model.Spelling{Decimal: e.decimal}), e.all, e.zones[q.zone] | e.withoutZones} {
 		if s, ok := h.pick(q.fit); ok {
 			return answer{Spelling: s, basis: model.BasisGuessed}
 		}

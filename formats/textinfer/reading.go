@@ -42,11 +42,11 @@ type Reading struct {
 // feedColumn is what earlier jobs and all files of this one show of a column.
 type feedColumn struct {
 	model.ColumnForms
-	earlier []model.KnownForm
-	proved  []model.Spelling // those in Reading.proofs
-	valued  string           // a file with other values than text and words for null
-	boolean string           // a file with true or false, next to which one word such as WAHR is a boolean, too
-	text    bool             // a file has values that are text in every spelling
+	earlier        []model.KnownForm
+	proved         []model.Spelling // those in Reading.proofs
+	fileWithValues string           // a file with other values than text and words for null
+	boolean        string           // a file with true or false, next to which one word such as WAHR is a boolean, too
+	text           bool             // a file has values that are text in every spelling
 }
 
 // proof is the first file of the job that proves a spelling of a column.
@@ -94,8 +94,8 @@ func (r *Reading) observe(f *File, i int, zone string) {
 	}
 	if t.isText() {
 		c.text = true
-	} else if t.kinds() > 0 && c.valued == "" {
-		c.valued = f.Name
+	} else if t.kinds() > 0 && c.fileWithValues == "" {
+		c.fileWithValues = f.Name
 	}
 	if !t.isText() && t.seen&anyBoolean != 0 {
 		c.boolean = cmp.Or(c.boolean, f.Name)
@@ -195,7 +195,7 @@ func (r *Reading) Resolve(f *File) ([]Resolved, error) {
 			fit, proved := t.spellings(k, r.options.LastYear)
 			if proved && !t.isText() {
 				q.file |= habitOf(fit[0])
-				if r.after.hasTwo(name) {
+				if r.after.hasTwoHabits(name) {
 					q.varying |= habitOf(fit[0])
 				}
 			}
@@ -223,7 +223,7 @@ func (r *Reading) Resolve(f *File) ([]Resolved, error) {
 func (r *Reading) resolve(f *File, t *Texts, q question) (out Resolved, err error) {
 	c := r.columns[q.column]
 	want := r.kind(q.column)
-	h := Hints{LastYear: r.options.LastYear, Typed: want.typed() || (want == 0 && c.valued != "")}
+	h := Hints{LastYear: r.options.LastYear, Typed: want.typed() || (want == 0 && c.fileWithValues != "")}
 	for _, k := range spelledKinds {
 		var proved bool
 		q.fit, proved = t.spellings(k, r.options.LastYear)

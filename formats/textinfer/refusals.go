@@ -32,7 +32,7 @@ func (r *Reading) Forms() (forms model.Forms, notes []string, err error) {
 			if k.Basis == model.BasisOpen || !r.hasOption(kindOfSpelling(k.Spelling)) {
 				return forms, nil, r.errGuess(c, &k)
 			}
-			notes = append(notes, fmt.Sprintf("column %q: %s; they are not changed", name, affected(&k)))
+			notes = append(notes, fmt.Sprintf("column %q: %s; they are not changed", name, describeAffected(&k)))
 			c.Forms = slices.DeleteFunc(c.Forms,
 				func(o model.KnownForm) bool { return o.Spelling == k.Spelling && o.Basis == k.Basis })
 		}
@@ -70,7 +70,7 @@ func (r *Reading) keepText(c *feedColumn) {
 // isContradicted reports whether this job's evidence is the first that contradicts a form which is not certain.
 func (r *Reading) isContradicted(c *feedColumn, k *model.KnownForm) bool {
 	if k.Spelling == (model.Spelling{}) { // words for null
-		return c.valued != ""
+		return c.fileWithValues != ""
 	}
 	if k.True != "" && c.boolean != "" {
 		return true
@@ -106,7 +106,8 @@ func (r *Reading) checkDecimal() error {
 	for _, p := range r.proofs {
 		if p.Decimal != "" && len(r.columns[p.column].earlier) > 0 && r.kind(p.column) != KindText {
 			return record.InputFailure(p.file, fmt.Errorf(
-				"column %q has %s, which contradicts the option --decimal: leave that option out", p.column, words(p.Spelling)))
+				"column %q has %s, which contradicts the option --decimal: leave that option out", p.column,
+				describeSpelling(p.Spelling)))
 		}
 	}
 	return nil
@@ -115,7 +116,7 @@ func (r *Reading) checkDecimal() error {
 // errGuess refuses the file that contradicts a form of a column.
 func (r *Reading) errGuess(c *feedColumn, k *model.KnownForm) error {
 	p := r.proofAgainst(c, k)
-	shows := fmt.Sprintf("it has %s", words(p.Spelling))
+	shows := fmt.Sprintf("it has %s", describeSpelling(p.Spelling))
 	if p.column != c.Name {
 		shows += fmt.Sprintf(" in column %q", p.column)
 	}
@@ -123,12 +124,12 @@ func (r *Reading) errGuess(c *feedColumn, k *model.KnownForm) error {
 		return record.InputFailure(p.file, fmt.Errorf(
 			"column %q: %s, so that one job for all files would give the column another type than text: %s; "+
 				"--type %s keeps it as text and adds this file; for the other type, write a new dataset from all files",
-			c.Name, shows, affected(k), shellWord(c.Name+"=string")))
+			c.Name, shows, describeAffected(k), shellWord(c.Name+"=string")))
 	}
 	return record.InputFailure(p.file, &wrongGuess{Dispute{c.Name, r.zone(&File{Name: p.file})}, fmt.Errorf(
 		"column %q: %s, so that an earlier guess may be wrong: %s; %s adds this file and does not change those rows; "+
 			"to correct them, read their files again after that, or write a new dataset from all files",
-		c.Name, shows, affected(k), flag(p.Spelling, r.kind(p.column), p.clock))})
+		c.Name, shows, describeAffected(k), optionFor(p.Spelling, r.kind(p.column), p.clock))})
 }
 
 // Dispute names a column for which a file in a zone has proved another form than earlier jobs have guessed. While that
@@ -152,7 +153,7 @@ func AppendDispute(to []Dispute, err error) []Dispute {
 // proofAgainst returns the proof that is most likely to have contradicted a form: one for the column itself, and one
 // with another meaning.
 func (r *Reading) proofAgainst(c *feedColumn, k *model.KnownForm) proof {
-	best := proof{file: cmp.Or(c.valued, "the input"), column: c.Name}
+	best := proof{file: cmp.Or(c.fileWithValues, "the input"), column: c.Name}
 	rank := 0
 	if k.Decimal != "" {
 		best.Decimal = r.options.Decimal
@@ -178,10 +179,10 @@ func (r *Reading) proofAgainst(c *feedColumn, k *model.KnownForm) proof {
 	return best
 }
 
-// affected describes the rows that were read in a form that is not certain.
-func affected(k *model.KnownForm) string {
+// describeAffected describes the rows that were read in a form that is not certain.
+func describeAffected(k *model.KnownForm) string {
 	values := "a number such as 1.500 or 1,500"
-	read := "read with " + words(k.Spelling)
+	read := "read with " + describeSpelling(k.Spelling)
 	switch kindOfSpelling(k.Spelling) {
 	case KindDate:
 		values = "a date that fits several orders of day and month"
@@ -197,8 +198,8 @@ func affected(k *model.KnownForm) string {
 		k.Since.UTC().Format(time.DateTime+" MST"), values, read)
 }
 
-// words describes a spelling.
-func words(s model.Spelling) string {
+// describeSpelling describes a spelling.
+func describeSpelling(s model.Spelling) string {
 	switch {
 	case s == point:
 		return "a decimal point"
@@ -212,8 +213,8 @@ func words(s model.Spelling) string {
 	return "other values than words for null"
 }
 
-// flag returns the option that states a spelling of numbers or dates for a column of a kind.
-func flag(s model.Spelling, k Kind, clock bool) string {
+// optionFor returns the option that states a spelling of numbers or dates for a column of a kind.
+func optionFor(s model.Spelling, k Kind, clock bool) string {
 	switch {
 	case s.Decimal != "":
 		return "--decimal " + s.Decimal
@@ -231,7 +232,7 @@ func errAmbiguous(q question, t *Texts, k Kind, why string) error {
 	}
 	var flags []string
 	for _, s := range q.fit {
-		flags = append(flags, flag(s, k, t.dates.clock))
+		flags = append(flags, optionFor(s, k, t.dates.clock))
 	}
 	return fmt.Errorf("column %q: %q can be read in several ways, and %s; %s decides", q.column, example, why,
 		strings.Join(flags, " or "))

@@ -69,8 +69,8 @@ func (e *expected) isIn(s model.Spelling) bool {
 	return e.True == s.True
 }
 
-// as gives the column the type of the values in an expected spelling, and returns their form.
-func (t *Texts) as(e *expected) model.ColumnForm {
+// useExpected gives the column the type of the values in an expected spelling, and returns their form.
+func (t *Texts) useExpected(e *expected) model.ColumnForm {
 	t.Column = Column{seen: e.seen}
 	f := model.ColumnForm{True: e.True, False: e.False, Null: t.nulls}
 	if e.seen == form(textvalue.FormDate) {
@@ -112,16 +112,16 @@ func (n *numbers) spellings() (fit []model.Spelling, proved bool) {
 }
 
 func (d *dates) spellings(lastYear int64) (fit []model.Spelling, proved bool) {
-	if !d.seen || (d.iso && !d.mixed()) {
+	if !d.seen || (d.iso && !d.mixesWithISO()) {
 		return nil, false
 	}
 	found := d.likely(lastYear)
 	if len(found) == 1 {
-		proved = !found[0].version()
+		proved = !found[0].likeVersion()
 	} else if len(found) > 1 { // the month May has one name in two patterns
-		proved = !found[0].short && found[0].order == 0
+		proved = !found[0].shortYear && found[0].order == 0
 	}
-	for _, f := range slices.Concat(found, d.short(math.MaxInt64)) {
+	for _, f := range slices.Concat(found, d.shortYearForms(math.MaxInt64)) {
 		if s := (model.Spelling{Pattern: f.pattern.String()}); !slices.Contains(fit, s) {
 			fit = append(fit, s)
 		}
@@ -134,7 +134,7 @@ func (w *bools) spellings() (fit []model.Spelling, proved bool) {
 		s := model.Spelling{True: pair[0], False: pair[1]}
 		words := w.seen >> (2 * i) & 3
 		switch {
-		case words == 0 || !w.others(i):
+		case words == 0 || !w.onlyWordsOf(i):
 		case words == 3:
 			return []model.Spelling{s}, true
 		default:

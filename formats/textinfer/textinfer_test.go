@@ -328,17 +328,17 @@ func TestManyNamesAreAMap(t *testing.T) {
 		}
 	}
 	var a, b, c Column
-	add(&a, 0, mapFrom)
+	add(&a, 0, maxStructFields)
 	if dt, _ := a.Type(); dt.ID() != arrow.STRUCT {
-		t.Errorf("%d fields are a %s", mapFrom, dt)
+		t.Errorf("%d fields are a %s", maxStructFields, dt)
 	}
-	add(&a, mapFrom, mapFrom+1)
+	add(&a, maxStructFields, maxStructFields+1)
 	add(&b, 0, 150)
-	add(&c, 100, mapFrom+1)
+	add(&c, 100, maxStructFields+1)
 	b.Merge(&c)
 	for _, col := range []*Column{&a, &b} {
 		if dt, _ := col.Type(); sqltype.Name(dt) != "map<string,bigint>" {
-			t.Errorf("%d fields are a %s", mapFrom+1, dt)
+			t.Errorf("%d fields are a %s", maxStructFields+1, dt)
 		}
 	}
 }

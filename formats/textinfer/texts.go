@@ -22,11 +22,11 @@ import (
 type Texts struct {
 	Column // of the values in the standard form
 
-	plain    bool // a value is nothing but text, so that the column is text
-	values   int
-	texts    int    // values that are nothing but text
-	text     string // the shortest of them
-	versions versions
+	hasPlainText bool // a value is nothing but text, so that the column is text
+	values       int
+	texts        int    // values that are nothing but text
+	text         string // the shortest of them
+	versions     versions
 
 	numbers numbers
 	dates   dates
@@ -61,8 +61,8 @@ type numbers struct {
 // maxTexts is the number of plain texts in a column after which further texts are no longer checked for another form.
 const maxTexts = 1000
 
-// maxOddText is the length of the longest text that is checked for a form other than the standard one.
-const maxOddText = 40
+// maxNonstandardText is the length of the longest text that is checked for a form other than the standard one.
+const maxNonstandardText = 40
 
 // Add adds a value that is not null. f may be nil.
 func (t *Texts) Add(b []byte, f *textvalue.Formats) {
@@ -73,18 +73,18 @@ func (t *Texts) Add(b []byte, f *textvalue.Formats) {
 	}
 	switch k {
 	case textvalue.FormZone:
-		t.plain = true
+		t.hasPlainText = true
 	case textvalue.FormText:
-		if (t.texts < maxTexts || t.texts < t.values/100) && len(b) <= maxOddText && t.odd(b, f) {
+		if (t.texts < maxTexts || t.texts < t.values/100) && len(b) <= maxNonstandardText && t.addNonstandard(b, f) {
 			return
 		}
 		if f != nil && (f.Date != nil || f.Timestamp != nil) && t.numISO == t.texts {
 			t.addISO(b)
 		}
-		if t.plain && len(b) <= maxNullText {
+		if t.hasPlainText && len(b) <= maxNullText {
 			t.null(b)
 		}
-		t.plain = true
+		t.hasPlainText = true
 		t.texts++
 		if isBetterExample(b, t.text) {
 			t.text = record.Shorten(b)
@@ -130,11 +130,11 @@ func (t *Texts) isText() bool {
 			return false
 		}
 	}
-	return t.plain || t.kinds() > 1
+	return t.hasPlainText || t.kinds() > 1
 }
 
 // onlyNulls reports whether all values are words for null.
-func (t *Texts) onlyNulls() bool { return len(t.nulls) > 0 && !t.plain && t.kinds() == 0 }
+func (t *Texts) onlyNulls() bool { return len(t.nulls) > 0 && !t.hasPlainText && t.kinds() == 0 }
 
 // isString reports whether the type of the column is text. It is for use after Resolve.
 func (t *Texts) isString() bool {
@@ -149,9 +149,9 @@ func isGrouped(b []byte) bool {
 	return i > 0 && i <= 3 && len(b) == i+4 && b[0] != '0' && !bytes.ContainsAny(b, "eE")
 }
 
-// odd adds a value that is not in the standard form of any type, and reports whether it can be something else than
-// text.
-func (t *Texts) odd(b []byte, f *textvalue.Formats) bool {
+// addNonstandard adds a value that is not in the standard form of any type, and reports whether it can be something
+// else than text.
+func (t *Texts) addNonstandard(b []byte, f *textvalue.Formats) bool {
 	b = bytes.TrimSpace(b)
 	if len(b) == 0 {
 		return true // a text of spaces: null in every other type
@@ -269,8 +269,8 @@ func (n *numbers) decimal() byte {
 // versions finds version numbers among numbers with a point: 1.9 and 1.10 are different versions, and 1.1 is another
 // one.
 type versions struct {
-	majors map[string]byte // 1: with one digit after the point; 2: with two, the last of which is 0
-	prices bool            // a number has a form that versions do not have
+	majors      map[string]byte // 1: with one digit after the point; 2: with two, the last of which is 0
+	notVersions bool            // a number has a form that versions do not have
 }
 
 // maxMajors bounds the different whole parts that are kept. A column with more is one of numbers.
@@ -278,13 +278,13 @@ const maxMajors = 1000
 
 func (v *versions) add(b []byte) {
 	i := bytes.IndexByte(b, '.')
-	if v.prices || i < 1 || i > 4 {
+	if v.notVersions || i < 1 || i > 4 {
 		return
 	}
 	minor := b[i+1:]
 	switch {
 	case len(minor) > 2, len(minor) == 2 && (minor[0] == '0' || minor[0] >= '4'), b[0] == '-':
-		v.prices, v.majors = true, nil
+		v.notVersions, v.majors = true, nil
 	case len(minor) == 1 && minor[0] != '0':
 		v.keep(string(b[:i]), 1)
 	case len(minor) == 2 && minor[1] == '0':
@@ -298,7 +298,7 @@ func (v *versions) keep(major string, what byte) {
 	}
 	v.majors[major] |= what
 	if len(v.majors) > maxMajors {
-		v.prices, v.majors = true, nil
+		v.notVersions, v.majors = true, nil
 	}
 }
 
@@ -330,12 +330,12 @@ type Hints struct {
 func (t *Texts) Resolve(name string, h Hints) (f model.ColumnForm, note string) {
 	for i := range t.expected {
 		if e := &t.expected[i]; e.fits() && e.isIn(h.Spelling) {
-			return t.as(e), ""
+			return t.useExpected(e), ""
 		}
 	}
-	if t.plain || t.kinds() > 1 {
-		if t.plain && t.texts > 0 {
-			f, note = t.rest(name, h)
+	if t.hasPlainText || t.kinds() > 1 {
+		if t.hasPlainText && t.texts > 0 {
+			f, note = t.formOfNonTexts(name, h)
 		}
 		t.asText()
 		return f, note
@@ -363,14 +363,15 @@ func (t *Texts) Resolve(name string, h Hints) (f model.ColumnForm, note string) 
 	return f, note
 }
 
-// rest returns the form of the values that are not plain text, if they are at least half of all. The column is text,
-// but the user can give it their type. The note is for columns with very few texts, such as a total below the numbers.
-func (t *Texts) rest(name string, h Hints) (f model.ColumnForm, note string) {
+// formOfNonTexts returns the form of the values that are not plain text, if they are at least half of all. The column
+// is text, but the user can give it their type. The note is for columns with very few texts, such as a total below the
+// numbers.
+func (t *Texts) formOfNonTexts(name string, h Hints) (f model.ColumnForm, note string) {
 	if t.texts*2 > t.values {
 		return f, ""
 	}
 	others := *t
-	others.plain = false
+	others.hasPlainText = false
 	others.texts = 0
 	others.seen &^= form(textvalue.FormText)
 	f, why := others.Resolve(name, h)
@@ -383,7 +384,7 @@ func (t *Texts) rest(name string, h Hints) (f model.ColumnForm, note string) {
 	}
 	typ := sqltype.Name(dt)
 	for _, number := range []arrow.DataType{dt, arrow.PrimitiveTypes.Float64} {
-		if reads(dt, number, f, t.text) {
+		if readsAsNumber(dt, number, f, t.text) {
 			return f, fmt.Sprintf(
 				"%q is a number, but a type of numbers does not keep its digits; --type %s=%s reads it without them", t.text,
 				shellWord(name), sqltype.Name(number))
@@ -394,8 +395,9 @@ func (t *Texts) rest(name string, h Hints) (f model.ColumnForm, note string) {
 		t.text, typ, shellWord(name), typ)
 }
 
-// reads reports whether a text in a column of numbers, whose type is dt, can be read as a number of another type.
-func reads(dt, number arrow.DataType, f model.ColumnForm, text string) bool {
+// readsAsNumber reports whether a text in a column of numbers, whose type is dt, can be read as a number of another
+// type.
+func readsAsNumber(dt, number arrow.DataType, f model.ColumnForm, text string) bool {
 	if !arrow.IsInteger(dt.ID()) && !arrow.IsFloating(dt.ID()) {
 		return false
 	}
@@ -416,7 +418,7 @@ const anyNumber = seen(1<<textvalue.FormInt | 1<<textvalue.FormLong | 1<<textval
 // kinds is how many kinds of values there are besides null.
 func (t *Texts) kinds() (n int) {
 	others := t.seen &^ (anyNumber | sawTooFar)
-	if t.dates.mixed() {
+	if t.dates.mixesWithISO() {
 		others &^= form(textvalue.FormDate) | form(textvalue.FormLocal)
 	}
 	for _, is := range []bool{
@@ -434,12 +436,12 @@ func (t *Texts) asText() {
 	for _, example := range []string{t.numbers.example, t.dates.example, t.bools.example} {
 		if example != "" {
 			t.seen |= form(textvalue.FormText)
-			t.show([]byte(example))
+			t.offerExample([]byte(example))
 		}
 	}
 	for _, w := range t.nulls {
 		t.seen |= form(textvalue.FormText)
-		t.show([]byte(w))
+		t.offerExample([]byte(w))
 	}
 }
 

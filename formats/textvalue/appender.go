@@ -67,7 +67,7 @@ const (
 )
 
 func parseBool(b []byte) (value, ok bool) {
-	switch view(b) {
+	switch unsafeString(b) {
 	case "true", "True", "TRUE":
 		return true, true
 	case "false", "False", "FALSE":
@@ -76,8 +76,8 @@ func parseBool(b []byte) (value, ok bool) {
 	return false, false
 }
 
-// whole is the appender of a builder of whole numbers up to 64 bits with a sign.
-func whole[T int8 | int16 | int32 | int64](b interface{ Append(T) }, lo, hi int64) Appender {
+// signedInts is the appender of a builder of whole numbers up to 64 bits with a sign.
+func signedInts[T int8 | int16 | int32 | int64](b interface{ Append(T) }, lo, hi int64) Appender {
 	return func(text []byte) error {
 		v, err := parseInt(text, lo, hi)
 		if err != nil {
@@ -88,7 +88,7 @@ func whole[T int8 | int16 | int32 | int64](b interface{ Append(T) }, lo, hi int6
 	}
 }
 
-func unsigned[T uint8 | uint16 | uint32 | uint64](b interface{ Append(T) }, hi uint64) Appender {
+func unsignedInts[T uint8 | uint16 | uint32 | uint64](b interface{ Append(T) }, hi uint64) Appender {
 	return func(text []byte) error {
 		v, err := parseUint(text, hi)
 		if err != nil {
@@ -114,21 +114,21 @@ func parsed[T any](parse func(text []byte) (T, error), add func(T)) Appender {
 func numbers(b array.Builder) Appender {
 	switch b := b.(type) {
 	case *array.Int8Builder:
-		return whole(b, math.MinInt8, math.MaxInt8)
+		return signedInts(b, math.MinInt8, math.MaxInt8)
 	case *array.Int16Builder:
-		return whole(b, math.MinInt16, math.MaxInt16)
+		return signedInts(b, math.MinInt16, math.MaxInt16)
 	case *array.Int32Builder:
-		return whole(b, math.MinInt32, math.MaxInt32)
+		return signedInts(b, math.MinInt32, math.MaxInt32)
 	case *array.Int64Builder:
-		return whole(b, math.MinInt64, math.MaxInt64)
+		return signedInts(b, math.MinInt64, math.MaxInt64)
 	case *array.Uint8Builder:
-		return unsigned(b, math.MaxUint8)
+		return unsignedInts(b, math.MaxUint8)
 	case *array.Uint16Builder:
-		return unsigned(b, math.MaxUint16)
+		return unsignedInts(b, math.MaxUint16)
 	case *array.Uint32Builder:
-		return unsigned(b, math.MaxUint32)
+		return unsignedInts(b, math.MaxUint32)
 	case *array.Uint64Builder:
-		return unsigned(b, math.MaxUint64)
+		return unsignedInts(b, math.MaxUint64)
 	case *array.Float64Builder:
 		return func(text []byte) error {
 			v, err := ParseFloat64(text)
@@ -255,15 +255,15 @@ func extension(b, storage array.Builder, f *Formats) (Appender, error) {
 			return p.appender(b), nil
 		}
 	}
-	below, err := NewAppender(storage, f)
+	appendStorage, err := NewAppender(storage, f)
 	if err != nil || !ok || dt.ExtensionName() != "arrow.json" {
-		return below, err
+		return appendStorage, err
 	}
 	return func(text []byte) error {
 		if !json.Valid(text) {
 			return errJSON
 		}
-		return below(text)
+		return appendStorage(text)
 	}, nil
 }
 

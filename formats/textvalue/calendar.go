@@ -66,11 +66,11 @@ func (m *moment) ticks(perSecond int64) (int64, error) {
 		return 0, tooFine(perSecond)
 	}
 	seconds := civil.Days(m.year, m.month, m.day)*secondsPerDay + int64(m.hour*3600+m.minute*60+m.second) - m.zone
-	return scale(seconds, int64(m.nano)/perNano, perSecond)
+	return scaleTicks(seconds, int64(m.nano)/perNano, perSecond)
 }
 
-// scale is seconds * perSecond + part, if that is in the range of 64 bits.
-func scale(seconds, part, perSecond int64) (int64, error) {
+// scaleTicks is seconds * perSecond + part, if that is in the range of 64 bits.
+func scaleTicks(seconds, part, perSecond int64) (int64, error) {
 	if seconds < 0 { // towards zero first, so that the smallest value does not overflow
 		seconds, part = seconds+1, part-perSecond
 	}

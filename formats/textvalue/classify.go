@@ -101,7 +101,7 @@ func ClassifyNumber(b []byte) Form {
 	case n < len(digits):
 		return classifyFraction(b, digits)
 	}
-	v, err := strconv.ParseInt(view(b), 10, 64)
+	v, err := strconv.ParseInt(unsafeString(b), 10, 64)
 	switch {
 	case err != nil:
 		return FormBig
@@ -131,7 +131,7 @@ func classifyFraction(b, digits []byte) Form {
 	if exponent != nil && !usualExponent(mantissa, exponent) {
 		return FormText
 	}
-	v, err := strconv.ParseFloat(view(b), 64)
+	v, err := strconv.ParseFloat(unsafeString(b), 64)
 	underflows := v == 0 && len(w.digits) > 0
 	if err != nil || underflows {
 		return FormText // outside the range

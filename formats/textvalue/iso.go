@@ -28,8 +28,8 @@ func (c *cursor) digits(lo, hi int) (v int64, ok bool) {
 	return v, true
 }
 
-// two reads a number of two digits.
-func (c *cursor) two(v *int) bool {
+// twoDigits reads a number of two digits.
+func (c *cursor) twoDigits(v *int) bool {
 	if len(c.rest) < 2 || c.rest[0]-'0' > 9 || c.rest[1]-'0' > 9 {
 		return false
 	}
@@ -51,19 +51,19 @@ func (c *cursor) date(m *moment) bool {
 		m.year, ok = c.digits(4, 4)
 	}
 	m.hasDate = true
-	return ok && c.byte('-') && c.two(&m.month) && c.byte('-') && c.two(&m.day)
+	return ok && c.byte('-') && c.twoDigits(&m.month) && c.byte('-') && c.twoDigits(&m.day)
 }
 
 // clock reads HH:mm[:ss[.fraction]]. A fraction finer than a nanosecond must be zeros.
 func (c *cursor) clock(m *moment) bool {
 	m.hasClock = true
-	if !c.two(&m.hour) || !c.byte(':') || !c.two(&m.minute) {
+	if !c.twoDigits(&m.hour) || !c.byte(':') || !c.twoDigits(&m.minute) {
 		return false
 	}
 	if !c.byte(':') {
 		return true
 	}
-	if !c.two(&m.second) {
+	if !c.twoDigits(&m.second) {
 		return false
 	}
 	if !c.byte('.') {
@@ -115,11 +115,11 @@ func (c *cursor) offset(m *moment) bool {
 		return false
 	}
 	var hours, minutes int
-	if !c.two(&hours) {
+	if !c.twoDigits(&hours) {
 		return false
 	}
 	colon := c.byte(':')
-	if !c.two(&minutes) && colon {
+	if !c.twoDigits(&minutes) && colon {
 		return false
 	}
 	m.zone = sign * int64(hours*3600+minutes*60)

@@ -266,7 +266,7 @@ func parseFloat(b []byte, size int) (float64, error) {
 			return 0, errNumber
 		}
 	}
-	v, err := strconv.ParseFloat(view(b), size)
+	v, err := strconv.ParseFloat(unsafeString(b), size)
 	if err == nil {
 		return v, nil
 	}
@@ -289,5 +289,5 @@ func parseHalf(b []byte) (float16.Num, error) {
 	return float16.FromBits(h), nil
 }
 
-// view is a string over b's bytes, for a call that does not keep it.
-func view(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
+// unsafeString is a string over b's bytes, for a call that does not keep it.
+func unsafeString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }

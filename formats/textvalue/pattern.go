@@ -17,8 +17,8 @@ type part int
 const (
 	literal part = iota
 	year
-	year2    // the years 2000 to 2099
-	nearYear // the years 1969 to 2068, of two digits
+	year2     // the years 2000 to 2099
+	pivotYear // the years 1969 to 2068, of two digits
 	month
 	monthShort
 	monthLong
@@ -60,7 +60,7 @@ func NewPattern(s string) (*Pattern, error) {
 		}
 	}
 	if err == nil {
-		err = p.complete()
+		err = p.checkComplete()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("the date or timestamp format %q: %w", p.text, err)
@@ -68,8 +68,8 @@ func NewPattern(s string) (*Pattern, error) {
 	return p, nil
 }
 
-// complete refuses patterns that do not determine a date.
-func (p *Pattern) complete() error {
+// checkComplete refuses patterns that do not determine a date.
+func (p *Pattern) checkComplete() error {
 	has := map[part]bool{}
 	var visit func([]elem) error
 	visit = func(list []elem) error {
@@ -88,7 +88,7 @@ func (p *Pattern) complete() error {
 		return err
 	}
 	switch {
-	case !has[year] && !has[year2] && !has[nearYear], !has[month] && !has[monthShort] && !has[monthLong], !has[day]:
+	case !has[year] && !has[year2] && !has[pivotYear], !has[month] && !has[monthShort] && !has[monthLong], !has[day]:
 		return fmt.Errorf("it must name year, month and day")
 	case has[hour12] != has[halfDay]:
 		return fmt.Errorf("hours of a half day (h, %%I) and AM or PM (a, %%p) go together")
@@ -173,7 +173,7 @@ func letter(c byte, n int) (elem, error) {
 		}
 	case 'R':
 		if n == 2 {
-			return number(nearYear, 2), nil
+			return number(pivotYear, 2), nil
 		}
 	case 'M', 'L':
 		switch n {

@@ -50,7 +50,7 @@ func (c *cursor) elem(e *elem, m *moment) bool {
 			*c, *m = trial, n
 		}
 		return true
-	case year, year2, nearYear, month, day, hour, hour12, minute, second:
+	case year, year2, pivotYear, month, day, hour, hour12, minute, second:
 		v, ok := c.digits(e.lo, e.hi)
 		m.set(e.part, v)
 		return ok
@@ -80,7 +80,7 @@ func (m *moment) set(p part, v int64) {
 		m.year = v
 	case year2:
 		m.year = 2000 + v
-	case nearYear:
+	case pivotYear:
 		m.year = 2000 + v
 		if v >= 69 {
 			m.year = 1900 + v
@@ -134,7 +134,7 @@ func (e *elem) append(dst []byte, m *moment) []byte {
 		return appendElems(dst, e.group, m)
 	case year:
 		return civil.AppendYear(dst, m.year)
-	case year2, nearYear:
+	case year2, pivotYear:
 		return civil.AppendPadded(dst, (m.year%100+100)%100, 2)
 	case month:
 		return civil.AppendPadded(dst, int64(m.month), e.width)
@@ -207,7 +207,7 @@ func (p *Pattern) Order() string { return string(appendOrder(nil, p.elems)) }
 func appendOrder(dst []byte, list []elem) []byte {
 	for _, e := range list {
 		switch e.part {
-		case year, year2, nearYear:
+		case year, year2, pivotYear:
 			dst = append(dst, 'y')
 		case month, monthShort, monthLong:
 			dst = append(dst, 'm')

@@ -252,7 +252,7 @@ func printDays(value func(int) (int64, bool), p *Pattern) Printer {
 		}
 		m := moment{}
 		m.year, m.month, m.day = civil.Date(v)
-		return p.show(dst, &m)
+		return p.appendChecked(dst, &m)
 	}
 }
 
@@ -287,13 +287,13 @@ func printStamps(a *array.Timestamp, perSecond int64, zoned bool, p *Pattern) Pr
 		}
 		m := momentOf(v, perSecond)
 		m.zoned = zoned
-		return p.show(dst, &m)
+		return p.appendChecked(dst, &m)
 	}
 }
 
-// show prints a moment and checks that nothing was lost: a pattern can lack seconds, or have a year of two
+// appendChecked prints a moment and checks that nothing was lost: a pattern can lack seconds, or have a year of two
 // digits.
-func (p *Pattern) show(dst []byte, m *moment) ([]byte, error) {
+func (p *Pattern) appendChecked(dst []byte, m *moment) ([]byte, error) {
 	start := len(dst)
 	if m.year < -maxYear || m.year > maxYear {
 		return dst, errYear

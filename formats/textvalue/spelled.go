@@ -64,9 +64,9 @@ func PlainNumber(dst, b []byte, decimal byte) (_ []byte, ok bool) {
 
 // The spaces that separate thousands in some countries.
 var (
-	nbsp   = []byte("\u00a0")
-	narrow = []byte("\u202f")
-	quote  = []byte("\u2019")
+	nbsp        = []byte("\u00a0")
+	narrowSpace = []byte("\u202f")
+	quote       = []byte("\u2019")
 )
 
 // minus is the mathematical sign, which some spreadsheets write.
@@ -88,8 +88,8 @@ func ungroup(dst, b []byte, decimal byte) (_ []byte, ok bool) {
 			n = 1
 		case bytes.HasPrefix(b, nbsp):
 			n = len(nbsp)
-		case bytes.HasPrefix(b, narrow):
-			n = len(narrow)
+		case bytes.HasPrefix(b, narrowSpace):
+			n = len(narrowSpace)
 		case bytes.HasPrefix(b, quote):
 			n = len(quote)
 		default:

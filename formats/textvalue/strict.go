@@ -74,7 +74,7 @@ func losesDigits(b, digits []byte) bool {
 	if err != nil || fraction {
 		return err == nil && len(w.digits) > maxRounded
 	}
-	v, err := strconv.ParseFloat(view(b), 64)
+	v, err := strconv.ParseFloat(unsafeString(b), 64)
 	return err == nil && !sameDigits(v, w)
 }
 

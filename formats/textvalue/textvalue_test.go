@@ -310,7 +310,7 @@ func FuzzPattern(f *testing.F) {
 		}
 		var m moment
 		if p.parse([]byte(text), &m) {
-			_, _ = p.show(nil, &m) // must not panic
+			_, _ = p.appendChecked(nil, &m) // must not panic
 		}
 	})
 }
