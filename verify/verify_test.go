@@ -205,7 +205,7 @@ func TestEqualDatasetsInAnyLayout(t *testing.T) {
 		}
 		// Without a directory column on either side, "" and null are different values.
 		if !r.Equal || r.A.Hash.Rows != 100 || len(r.Columns) != 5 || !strings.HasPrefix(r.Summary(), "equal: 100 rows") {
-			t.Errorf("%s and %s: %s", pair[0], pair[1], r.Summary())
+			t.Errorf("%s and %s: %s, want 100 equal rows in 5 columns", pair[0], pair[1], r.Summary())
 		}
 	}
 }

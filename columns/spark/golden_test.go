@@ -258,7 +258,7 @@ func checkText(t *testing.T, c *Column, v *vector.Vector, row int, want *string)
 	l := c.leaves[0]
 	back, err := l.ParseString(nil, string(text))
 	if err != nil {
-		t.Errorf("%s: %v", c.Name(), err)
+		t.Errorf("%s: %v, want the text to be read back", c.Name(), err)
 		return
 	}
 	if l.kind != kindInt96 && !slices.Equal(back, b) {

@@ -190,7 +190,7 @@ func TestTextIsReadBack(t *testing.T) {
 		}
 		back, err := l.ParseString(nil, string(text))
 		if err != nil {
-			t.Fatalf("%s: %v", l.Column().LogicalType(), err)
+			t.Fatalf("%s: %v, want the text to be read back", l.Column().LogicalType(), err)
 		}
 		if !bytes.Equal(back, b) && !strings.Contains(string(text), "NaN") {
 			t.Fatalf("%s: %x is %q, read back as %x", l.Column().LogicalType(), b, text, back)
@@ -215,7 +215,7 @@ func TestTextThatIsNoValueIsRefused(t *testing.T) {
 	for _, l := range textTypes(t)[:2] {
 		for _, text := range bad[l.Column().PhysicalType().String()] {
 			if _, err := l.ParseString(nil, text); err == nil || !strings.Contains(err.Error(), "column c") {
-				t.Errorf("%s %q: got %v", l.Column().PhysicalType(), text, err)
+				t.Errorf("%s %q: got %v, want an error that names column c", l.Column().PhysicalType(), text, err)
 			}
 		}
 	}

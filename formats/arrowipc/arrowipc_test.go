@@ -290,7 +290,7 @@ func (l limited) Reallocate(n int, b []byte) []byte {
 	return l.Allocator.Reallocate(n, b)
 }
 
-// damaged reads bytes that may be anything: it must end, without a panic that leaves memory behind.
+// damaged reads arbitrary bytes. The read must end, without a panic that leaks memory.
 func damaged(t testing.TB, b []byte) ([]arrow.RecordBatch, error) {
 	mem := limited{recordtest.Allocator(t), t, 1 << 20}
 	src := recordtest.Source("x", b)
@@ -451,7 +451,7 @@ func TestFilesOfOthers(t *testing.T) {
 		got, err := read(t, src, src.Whole(), nil, Options{}, recordtest.Allocator(t))
 		want, rerr := os.ReadFile("testdata/" + name + ".txt")
 		if err != nil || rerr != nil {
-			t.Errorf("%s: %v, %v", f.Name(), err, rerr)
+			t.Errorf("%s: %v, %v; want both files to be readable", f.Name(), err, rerr)
 			continue
 		}
 		text := ""

@@ -44,12 +44,12 @@ func TestSeveralDictionaries(t *testing.T) {
 	}
 	defer r.Close()
 	if !r.Schema().Equal(sc) {
-		t.Errorf("got %s", r.Schema())
+		t.Errorf("got %s, want %s", r.Schema(), sc)
 	}
 	rows := 0
 	for r.Next() {
 		if _, ok := r.RecordBatch().Column(0).(*array.Dictionary); !ok {
-			t.Errorf("%s", r.RecordBatch())
+			t.Errorf("got %s, want a dictionary in the first column", r.RecordBatch())
 		}
 		rows += int(r.RecordBatch().NumRows())
 	}

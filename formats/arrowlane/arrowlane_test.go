@@ -210,7 +210,7 @@ func TestRowsComeBack(t *testing.T) {
 	})
 }
 
-// TestLevelsAreThoseOfArrowGo has arrow-go write the batch as a Parquet file, and compares what lies there.
+// TestLevelsAreThoseOfArrowGo writes the batch as a Parquet file with arrow-go, and compares the stored levels.
 func TestLevelsAreThoseOfArrowGo(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "x.parquet")
 	rapid.Check(t, func(rt *rapid.T) {

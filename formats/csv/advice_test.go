@@ -180,7 +180,7 @@ func TestAdviceOnTheLayoutReadsTheFile(t *testing.T) {
 	}
 }
 
-// TestEveryAdviceIsTested requires that the tests above know each option in the notes of this package and of textinfer.
+// TestEveryAdviceIsTested requires that the tests above use each option in the notes of this package and of textinfer.
 func TestEveryAdviceIsTested(t *testing.T) {
 	option := regexp.MustCompile(`--[a-z][a-z-]+`)
 	tests, err := os.ReadFile("advice_test.go")

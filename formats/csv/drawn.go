@@ -47,7 +47,7 @@ func likeRule(text []byte) bool {
 }
 
 // isDrawn reports whether a text begins with the header of a drawn table and a line of dashes. The error is for tables
-// whose records cannot be told apart.
+// whose records cannot be distinguished.
 func isDrawn(text string) (bool, error) {
 	lines := strings.SplitN(strings.TrimLeft(text, "\r\n"), "\n", 5)
 	if len(lines) < 3 {

@@ -356,7 +356,7 @@ func TestCompressedFilesAreReadAsAWhole(t *testing.T) {
 		}
 		for n := 4; n < len(packed); n++ {
 			if c.codec == "zstd" && n >= len(packed)-13 {
-				break // between two frames nothing tells that there was another
+				break // a cut between two frames cannot be detected
 			}
 			if _, _, err := read(t, c.name, string(packed[:n]), columns, Options{}); err == nil {
 				if c.codec == "gzip" && bytes.HasPrefix(packed[n:], []byte("\x1f\x8b")) {
@@ -436,7 +436,7 @@ func TestACancelledReadEnds(t *testing.T) {
 	}
 	var f *model.Failure
 	if !errors.As(r.Err(), &f) || f.Reason != model.ReasonKilled || !errors.Is(f, context.Canceled) {
-		t.Errorf("got %v", r.Err())
+		t.Errorf("got %v, want ReasonKilled with context.Canceled", r.Err())
 	}
 	if err := r.Close(); err != nil {
 		t.Error(err)

@@ -241,7 +241,7 @@ func FuzzWrite(f *testing.F) {
 		}
 		defer r.Close()
 		if !r.Next() {
-			t.Fatalf("%q: %v", text, r.Err())
+			t.Fatalf("%q: %v, want a batch", text, r.Err())
 		}
 		for i, want := range recordtest.Rows(rec) {
 			if got := recordtest.Rows(r.RecordBatch()); i >= len(got) || got[i] != want {

@@ -29,7 +29,7 @@ const (
 )
 
 // TestEveryTypeInEveryFormat writes a column of every type in every format and reads it back: what the
-// table in the documentation says is what happens here.
+// table in the documentation states is what happens here.
 func TestEveryTypeInEveryFormat(t *testing.T) {
 	var table strings.Builder
 	table.WriteString("| Arrow type | SQL name | csv | ndjson | arrow |\n|---|---|---|---|---|\n")
@@ -69,8 +69,8 @@ func TestEveryTypeInEveryFormat(t *testing.T) {
 	}
 }
 
-// outcome writes a column and reads it back, and says in a few words what became of it. Anything but what
-// it says is a failed test.
+// outcome writes a column, reads it back, and describes the result in a few words. Any other change of the column fails
+// the test.
 func outcome(t *testing.T, f model.Format, s recordtest.Sample) string {
 	mem := recordtest.Allocator(t)
 	rec := s.Batch(t, mem)
@@ -119,7 +119,7 @@ func outcome(t *testing.T, f model.Format, s recordtest.Sample) string {
 	return cell
 }
 
-// sameTexts compares values of types that lie in memory in different ways.
+// sameTexts compares values of types with different memory layouts.
 func sameTexts(a, b arrow.Array) bool {
 	if a.Len() != b.Len() {
 		return false
@@ -195,7 +195,7 @@ func TestGoldenFiles(t *testing.T) {
 		}
 		want, err := os.ReadFile(path)
 		if err != nil || !bytes.Equal(b.Bytes(), want) {
-			t.Errorf("%s: %v, got\n%s", path, err, b.Bytes())
+			t.Errorf("%s: %v, got\n%s\nwant the content of the golden file", path, err, b.Bytes())
 		}
 		src := recordtest.Source(path, want)
 		r, err := Open(context.Background(), c.f, src, src.Whole(), sc, Options{}, mem)

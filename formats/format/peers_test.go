@@ -14,7 +14,7 @@ import (
 )
 
 // TestFilesOfOthers reads what other programs wrote (testdata/peers/make.py) with types that are
-// inferred. The golden files beside them hold schema, notes and rows.
+// inferred. The golden files next to them hold schema, notes and rows.
 func TestFilesOfOthers(t *testing.T) {
 	paths, err := filepath.Glob("testdata/peers/*")
 	if err != nil {

@@ -103,7 +103,7 @@ func FuzzInfer(f *testing.F) {
 		for _, b := range counts.First { // what was in the sample fits
 			if b.Column != "" && !strings.Contains(b.Problem, "second value") &&
 				!strings.Contains(b.Problem, "half of a character") {
-				t.Fatal(b.Error())
+				t.Fatalf("got %s, want every value of the sample to fit", b.Error())
 			}
 		}
 	})

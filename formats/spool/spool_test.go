@@ -74,7 +74,7 @@ func read(t *testing.T, dir string) (rows []string, files int) {
 		// arrow-go's own reader checks the footer that Copy makes.
 		f, err := ipc.NewFileReader(bytes.NewReader(data))
 		if err != nil {
-			t.Fatalf("%s: %v", e.Name(), err)
+			t.Fatalf("%s: %v, want a file that arrow-go reads", e.Name(), err)
 		}
 		if err := f.Close(); err != nil {
 			t.Fatal(err)

@@ -194,7 +194,7 @@ func TestWindowShowsTheWholeText(t *testing.T) {
 				w.Skip(n)
 			}
 			if got.String() != text {
-				t.Fatalf("got %q", got.String())
+				t.Fatalf("got %q, want %q", got.String(), text)
 			}
 			if cap(w.buf) > 4*(read+want) {
 				t.Errorf("a buffer of %d bytes for reads of %d and records of %d", cap(w.buf), read, want)

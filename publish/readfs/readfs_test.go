@@ -78,7 +78,7 @@ func TestObjectsAndFiles(t *testing.T) {
 	knowing.Know(storage.URL{Scheme: storage.S3, Bucket: "lake", Key: "in/file"}, planned)
 	g, err := knowing.Open("/s3:/lake/in/file")
 	if err != nil || b.Counts() != before {
-		t.Fatalf("%v, %+v", err, b.Counts().Since(before))
+		t.Fatalf("%v, %+v; want no error and no request", err, b.Counts().Since(before))
 	}
 	defer g.Close()
 	if _, err := g.ReadAt(make([]byte, 1), 0); !storage.IsKind(err, storage.Changed) {

@@ -170,7 +170,7 @@ func TestNobodyIsForgotten(t *testing.T) {
 			for range 1000 {
 				ticket, err := g.Acquire(ctx)
 				if err != nil {
-					t.Errorf("%v: %+v", err, g.State())
+					t.Errorf("%v: %+v, want a ticket", err, g.State())
 					return
 				}
 				g.Release(ticket, Outcome(rng.IntN(2)))
