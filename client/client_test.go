@@ -86,7 +86,7 @@ func TestBatchesOfManyWritersBecomeADataset(t *testing.T) {
 		return r
 	}
 	if r := write(0); r.RowsOut != 60_000 || r.Partitions != 3 || r.Verified != model.VerifyContent {
-		t.Errorf("got %+v", r)
+		t.Errorf("got %+v, want 60,000 rows in 3 partitions, verified by content", r)
 	}
 	write(60_000)
 	leftNothing(t, o)
@@ -99,7 +99,7 @@ func TestBatchesOfManyWritersBecomeADataset(t *testing.T) {
 		}
 	}
 	if r, err := Verify(t.Context(), out, out, o); err != nil || !r.Equal {
-		t.Errorf("got %+v, %v", r, err)
+		t.Errorf("got %+v, %v; want equal datasets", r, err)
 	}
 }
 
@@ -141,7 +141,7 @@ func TestWriterWithoutRows(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r, err := w.Commit(t.Context()); err != nil || r.RowsOut != 0 {
-		t.Errorf("got %+v, %v", r, err)
+		t.Errorf("got %+v, %v; want a commit without rows", r, err)
 	}
 	leftNothing(t, o)
 }

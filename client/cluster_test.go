@@ -151,7 +151,7 @@ func TestSubmittingAgainIsSubmittingOnce(t *testing.T) {
 	f.refuses.Store(2)
 	c := testCluster(t, f.serve(t))
 	if id, err := c.Submit(t.Context(), model.JobSpec{Out: "/out"}); err != nil || id != testJob {
-		t.Fatalf("%s, %v", id, err)
+		t.Fatalf("got %s, %v; want the job %s", id, err, testJob)
 	}
 	if len(f.submitted) != 3 || f.submitted[0].Key == "" || f.submitted[0].Key != f.submitted[2].Key {
 		t.Errorf("submitted %+v", f.submitted)
@@ -228,6 +228,6 @@ func TestLogsSayEveryLineOnce(t *testing.T) {
 		return nil
 	})
 	if err != nil || !slices.Equal(all, []string{"submitted", "running", "succeeded"}) {
-		t.Errorf("%q, %v", all, err)
+		t.Errorf("got %q, %v; want the lines submitted, running and succeeded", all, err)
 	}
 }

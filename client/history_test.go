@@ -48,7 +48,7 @@ func TestAJobHasARecordAndATraceBelowTheSpanOfItsContext(t *testing.T) {
 	}
 	defer h.Close()
 	if got, err := h.Get(ctx, r.Job); err != nil || got.Receipt.RowsOut != r.RowsOut || len(got.Largest) != 2 {
-		t.Errorf("%+v: %v", got, err)
+		t.Errorf("got %+v, %v; want %d rows and 2 largest partitions", got, err, r.RowsOut)
 	}
 }
 

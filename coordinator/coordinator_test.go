@@ -251,17 +251,17 @@ func TestRestartGoesOnWithoutDoingAgain(t *testing.T) {
 		return nil
 	})
 	if !errors.Is(err, errReducing) {
-		t.Fatal(err)
+		t.Fatalf("got %v, want errReducing", err)
 	}
 	if err := r.stop(); !errors.Is(err, context.Canceled) {
-		t.Fatal(err)
+		t.Fatalf("got %v, want context.Canceled", err)
 	}
 	w := &fakeWork{}
 	r = start(t, path, w)
 	e = r.executor("a", 1, held, 99)
 	st := r.await(id)
 	if st.State != model.JobSucceeded {
-		t.Fatalf("got %+v", st)
+		t.Fatalf("got %+v, want a job that succeeded", st)
 	}
 	if !slices.Equal(w.adopted, []model.JobID{id}) {
 		t.Errorf("adopted %v", w.adopted)
@@ -309,7 +309,7 @@ func TestCancelEndsARunningJob(t *testing.T) {
 		t.Fatal(err)
 	}
 	if st := r.await(id); st.State != model.JobCancelled {
-		t.Errorf("got %+v", st)
+		t.Errorf("got %+v, want a cancelled job", st)
 	}
 	if !slices.Equal(w.steps, []commit.Step{commit.Cleanup}) {
 		t.Errorf("steps %v", w.steps)

@@ -74,13 +74,13 @@ func TestAFollowerPassesJobsOn(t *testing.T) {
 		t.Errorf("watched %+v, %v", last, err)
 	}
 	if st, err := c.Get(ctx, id); err != nil || st.State != model.JobSucceeded {
-		t.Errorf("%+v, %v", st, err)
+		t.Errorf("got %+v, %v; want a job that succeeded", st, err)
 	}
 	if js, err := c.List(ctx); err != nil || len(js) != 1 {
-		t.Errorf("%+v, %v", js, err)
+		t.Errorf("got %+v, %v; want one job", js, err)
 	}
 	if es, err := c.Executors(ctx); err != nil || len(es) != 1 {
-		t.Errorf("%+v, %v", es, err)
+		t.Errorf("got %+v, %v; want one executor", es, err)
 	}
 	if err := c.Logs(ctx, id, false, func(l []model.LogLine) error {
 		if len(l) != 1 || l[0].Text != "of "+string(id) {
@@ -136,11 +136,11 @@ func TestALeaderThatStopsSaysSo(t *testing.T) {
 	f := front(t, &leader)
 	f.Lead(r.co, 1)
 	if err := r.stop(); !errors.Is(err, context.Canceled) {
-		t.Fatal(err)
+		t.Fatalf("got %v, want context.Canceled", err)
 	}
 	var none *transport.NotLeader
 	if _, err := f.Jobs(t.Context()); !errors.As(err, &none) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want the error of a coordinator that does not lead", err)
 	}
 	f.Follow()
 	if f.Term() != 0 {

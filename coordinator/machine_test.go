@@ -123,7 +123,7 @@ func TestEntriesOfANewerVersionAreRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := m.Apply(b); !errors.Is(err, core.ErrVersion) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrVersion", err)
 	}
 	for _, bad := range []string{`{"version":1}`, `{`, `[]`} {
 		if m.Apply([]byte(bad)) == nil {

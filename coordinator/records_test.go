@@ -95,7 +95,7 @@ func TestTheNextLeaderWritesMissingRecordsOnce(t *testing.T) {
 	}
 	for range 2 {
 		if err := r.stop(); !errors.Is(err, context.Canceled) {
-			t.Fatal(err)
+			t.Fatalf("got %v, want context.Canceled", err)
 		}
 		h.set(nil, false)
 		r = startWith(t, path, &fakeWork{}, c)

@@ -89,11 +89,11 @@ func TestUsersCancelTheirOwnJobs(t *testing.T) {
 		}
 		canceller := []string{"alice-0123456789", "carol-0123456789"}[i]
 		if err := as(addr, canceller).Cancel(t.Context(), id, "yes"); err != nil {
-			t.Errorf("%s: %v", canceller, err)
+			t.Errorf("%s: got %v, want permission to cancel the job", canceller, err)
 		}
 	}
 	if err := r.stop(); !errors.Is(err, context.Canceled) {
-		t.Error(err)
+		t.Errorf("got %v, want context.Canceled", err)
 	}
 	for _, want := range []string{`submitted" job=`, "user=alice", `"refused to cancel`, "user=bob", `cancelled" job=`,
 		"user=carol"} {

@@ -218,7 +218,7 @@ func TestReportsSurviveALostSession(t *testing.T) {
 	s.down <- assign(0, model.TaskMap) // repeated: must not run twice
 	close(r.release)
 	if f, ok := r.report(s).(message.MapFinished); !ok || f.Incarnation.Number != 1 || f.Output.Attempt != attemptOf(0) {
-		t.Fatalf("got %+v", f)
+		t.Fatalf("got %+v, want MapFinished of attempt 0 in incarnation 1", f)
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -282,7 +282,7 @@ func TestFailureIsReportedWithItsReason(t *testing.T) {
 	close(r.release)
 	f, ok := r.report(s).(message.AttemptFailed)
 	if !ok || f.Failure.Reason != model.ReasonFetchFailed || f.Failure.Message != "gone" {
-		t.Fatalf("got %+v", f)
+		t.Fatalf("got %+v, want a failed fetch with its message", f)
 	}
 }
 
@@ -333,7 +333,7 @@ func TestTheSameReasonIsNotRepeatedAtEachTry(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), repeatErrorAfter+repeatErrorAfter/2)
 		defer cancel()
 		if err := e.keepSession(ctx); !errors.Is(err, context.DeadlineExceeded) {
-			t.Error(err)
+			t.Errorf("got %v, want context.DeadlineExceeded", err)
 		}
 		if n := strings.Count(log.String(), "refused"); n != 2 || tries < 10 {
 			t.Errorf("%d lines after %d tries, want 2:\n%s", n, tries, log.String())

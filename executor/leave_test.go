@@ -38,16 +38,16 @@ func TestLeavingGivesBackWhatWillNotEnd(t *testing.T) {
 		}
 	}
 	if !reported["leaving"] || !reported["given back"] {
-		t.Errorf("%v", reported)
+		t.Errorf("got %v, want reports that the executor leaves and has given back its attempt", reported)
 	}
 	s.down <- assign(1, model.TaskMap) // sent before the coordinator knew that the executor leaves
 	if f, ok := r.report(s).(message.AttemptFailed); !ok || f.Attempt != attemptOf(1) ||
 		f.Failure.Reason != model.ReasonExecutorLost {
-		t.Errorf("got %+v", f)
+		t.Errorf("got %+v, want attempt 1 failed because the executor is lost", f)
 	}
 	s.down <- message.CopyOutput{Source: model.MapSource{Attempt: attemptOf(2)}}
 	if f, ok := r.report(s).(message.CopyFailed); !ok || f.Attempt != attemptOf(2) {
-		t.Errorf("got %+v", f)
+		t.Errorf("got %+v, want a failed copy of attempt 2", f)
 	}
 	if err := s.Close(); err != nil { // the session breaks
 		t.Fatal(err)
@@ -112,7 +112,7 @@ func TestWhatEndsInTime(t *testing.T) {
 	} {
 		a := attempt{kind: tt.kind, began: now.Add(-tt.ran), rows: tt.rows, progress: model.Progress{Rows: tt.done}}
 		if got := a.ends(now, now.Add(tt.left)); got != tt.ends {
-			t.Errorf("%s: %v", name, got)
+			t.Errorf("%s: got %v, want %v", name, got, tt.ends)
 		}
 	}
 }

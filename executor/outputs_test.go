@@ -133,7 +133,7 @@ func TestOutputsAreCopiedAndServed(t *testing.T) {
 	s.down <- message.CopyOutput{Source: src}
 	c, ok := r.report(s).(message.OutputCopied)
 	if !ok || c.Incarnation.Number != 1 || !same(c.Output.Segments, segments) {
-		t.Fatalf("got %+v", c)
+		t.Fatalf("got %+v, want a copy with the same segments in incarnation 1", c)
 	}
 	got, ok := r.ex.Segments(attemptOf(0))
 	if !ok || !slices.Equal(got, c.Output.Segments) {
@@ -143,7 +143,7 @@ func TestOutputsAreCopiedAndServed(t *testing.T) {
 	s.down <- message.CopyOutput{Source: src}
 	again, ok := r.report(s).(message.OutputCopied)
 	if !ok || exists(got[0].DataPath) || !exists(again.Output.Segments[0].DataPath) {
-		t.Errorf("got %+v", again)
+		t.Errorf("got %+v, want new files in place of the first copy", again)
 	}
 	if err := verifyOutput(vfs.OS, again.Output.Segments); err != nil {
 		t.Error(err)
@@ -186,7 +186,7 @@ func TestACopyThatIsNotWholeIsRefused(t *testing.T) {
 		s.down <- message.CopyOutput{Source: src}
 		c, ok := r.report(s).(message.CopyFailed)
 		if !ok || c.Failure.Reason != tt.reason || c.Attempt != attemptOf(0) {
-			t.Errorf("%s: %+v", name, c)
+			t.Errorf("%s: got %+v, want a failed copy of attempt 0 with the reason %s", name, c, tt.reason)
 		}
 		if _, holds := r.ex.Segments(attemptOf(0)); holds {
 			t.Errorf("%s: the incomplete copy is served", name)
@@ -218,7 +218,7 @@ func TestWithoutRoomNothingIsBegun(t *testing.T) {
 	a.Assignment.Spec.Split = &model.Split{Bytes: 1 << 20}
 	s.down <- a
 	if f, ok := r.report(s).(message.AttemptFailed); !ok || f.Failure.Reason != model.ReasonDiskFull {
-		t.Errorf("got %+v", f)
+		t.Errorf("got %+v, want an attempt that failed on a full disk", f)
 	}
 	close(r.release)
 	s.down <- assign(2, model.TaskReduce) // it writes nothing to scratch
@@ -228,7 +228,7 @@ func TestWithoutRoomNothingIsBegun(t *testing.T) {
 	segments := makeOutput(t, t.TempDir(), attemptOf(1), 1)
 	s.down <- message.CopyOutput{Source: model.MapSource{Attempt: attemptOf(1), Segments: segments}}
 	if f, ok := r.report(s).(message.CopyFailed); !ok || f.Failure.Reason != model.ReasonDiskFull {
-		t.Errorf("got %+v", f)
+		t.Errorf("got %+v, want a copy that failed on a full disk", f)
 	}
 	s.down <- message.Ping{}
 	for {
@@ -254,7 +254,7 @@ func TestFinishedOutputsOutliveTheirIncarnation(t *testing.T) {
 	s, _ = r.register(2)
 	s.down <- message.Revoke{Attempt: attemptOf(0)} // the coordinator recorded it as lost with the incarnation
 	if f, ok := r.report(s).(message.MapFinished); !ok || f.Incarnation.Number != 2 {
-		t.Errorf("got %+v", f)
+		t.Errorf("got %+v, want MapFinished in incarnation 2", f)
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)

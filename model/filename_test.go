@@ -14,7 +14,7 @@ func TestFileName(t *testing.T) {
 		FileName("{task}{file}é{uuid}=100%"): "00007012é" + uuid + "=100%",
 	} {
 		if err := pattern.Validate(); err != nil && pattern != "" {
-			t.Errorf("%s: %v", pattern, err)
+			t.Errorf("%s: got %v, want a valid pattern", pattern, err)
 		}
 		if got := pattern.Of(7, 12, uuid); got != want {
 			t.Errorf("%s: %s, want %s", pattern, got, want)

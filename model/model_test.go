@@ -88,7 +88,7 @@ func TestFailureKeepsItsTypeThroughWrapping(t *testing.T) {
 	got := AsFailure(wrapped, ReasonInternal)
 	if got.Reason != ReasonInput || !errors.Is(got, io.ErrUnexpectedEOF) ||
 		got.Message != "task 3: reading x.parquet: unexpected EOF" {
-		t.Fatalf("got %+v", got)
+		t.Fatalf("got %+v, want an input failure that wraps its cause", got)
 	}
 	if AsFailure(io.EOF, ReasonIO).Reason != ReasonIO {
 		t.Error("an untyped error gets the given reason")
@@ -101,7 +101,7 @@ func TestContentHashAdds(t *testing.T) {
 	sum.Add(a)
 	sum.Add(ContentHash{Rows: 2, RowSum: ^HashSum(0), Columns: []ColumnHash{{"x", 7}}})
 	if sum.Rows != 3 || sum.RowSum != 9 || sum.Columns[0].Sum != 12 || a.Columns[0].Sum != 5 {
-		t.Fatalf("got %+v, %+v", sum, a)
+		t.Fatalf("got %+v, %+v; want the sums of both hashes, and the first one unchanged", sum, a)
 	}
 }
 

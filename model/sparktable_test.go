@@ -66,7 +66,7 @@ func TestInSparkBucket(t *testing.T) {
 		FileName("my_{task}-{uuid}.{file}").Of(3, 0, uuid) + ".parquet": false,
 	} {
 		if InSparkBucket(name) != want {
-			t.Errorf("%s: got %v", name, !want)
+			t.Errorf("%s: got %v, want %v", name, !want, want)
 		}
 	}
 }

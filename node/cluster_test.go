@@ -168,7 +168,7 @@ func (c *coordinators) submit(i int, spec model.JobSpec) (id model.JobID) {
 		var err error
 		id, err = jobs.Submit(c.t.Context(), spec, "")
 		if err != nil && !errors.Is(err, transport.ErrUnavailable) {
-			c.t.Fatal(err)
+			c.t.Fatalf("got %v, want no error, or ErrUnavailable", err)
 		}
 		return err == nil
 	})
@@ -234,7 +234,7 @@ func TestAJobWaitsForExecutorsAsLongAsToldTo(t *testing.T) {
 		return err == nil && st.State.Terminal()
 	})
 	if st.Failure == nil || !strings.Contains(st.Failure.Message, "no executor for 1s") {
-		t.Errorf("got %+v", st.Failure)
+		t.Errorf("got %+v, want a failure for lack of executors", st.Failure)
 	}
 }
 
@@ -295,7 +295,7 @@ func TestAnEarlierJournalIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := openIdentity(vfs.OS, dir); err == nil || !strings.Contains(err.Error(), "earlier version") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error that names the earlier version", err)
 	}
 }
 
@@ -338,7 +338,7 @@ func TestJobGoesOnUnderTheNextLeader(t *testing.T) {
 			return nil
 		})
 		if err != nil && !errors.Is(err, transport.ErrUnavailable) {
-			t.Fatal(err)
+			t.Fatalf("got %v, want no error, or ErrUnavailable", err)
 		}
 		return last.State.Terminal()
 	})

@@ -88,7 +88,8 @@ func checkRoutes(t *testing.T, addr string, config *tls.Config, open ...string) 
 			a.Body.Close()
 			refused := a.StatusCode == http.StatusUnauthorized || a.StatusCode == http.StatusForbidden
 			if health := path == "/livez" || path == "/readyz"; refused == health && !slices.Contains(open, path) {
-				t.Errorf("%s %s: %s", method, r.URL, a.Status)
+				t.Errorf("%s %s: got %s, want a refusal on all routes except the health checks and the open ones",
+					method, r.URL, a.Status)
 			}
 		}
 	}

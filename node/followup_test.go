@@ -33,7 +33,7 @@ func TestTheCoordinatorContinuesAFailedJob(t *testing.T) {
 	}
 	files, err := filepath.Glob(filepath.Join(existing, "*", "*.parquet"))
 	if err != nil || len(files) < 4 {
-		t.Fatalf("%q, %v", files, err)
+		t.Fatalf("got %q, %v; want at least 4 files", files, err)
 	}
 	page, err := os.ReadFile(files[0])
 	if err != nil {
@@ -71,7 +71,7 @@ func TestTheCoordinatorContinuesAFailedJob(t *testing.T) {
 			})
 			if err != nil || last.State != model.JobSucceeded || last.Receipt.Job != id ||
 				!strings.Contains(fmt.Sprint(last.Receipt.Notes), j.note) {
-				t.Errorf("%v, %+v, %+v", err, last, last.Receipt)
+				t.Errorf("got %v, %+v, %+v; want a success of job %s with the note %q", err, last, last.Receipt, id, j.note)
 			}
 			if after, err := c.jobs.List(ctx); err != nil || len(after) != len(before)+1 {
 				t.Errorf("%d jobs after %d, %v", len(after), len(before), err)

@@ -33,7 +33,7 @@ func TestTheNextLeaderWritesTheRecord(t *testing.T) {
 			st, err = follower.Get(t.Context(), id)
 		}
 		if err != nil && !errors.Is(err, transport.ErrUnavailable) {
-			t.Fatal(err)
+			t.Fatalf("got %v, want no error, or ErrUnavailable", err)
 		}
 		return st.State.Terminal()
 	})
@@ -55,6 +55,6 @@ func TestTheNextLeaderWritesTheRecord(t *testing.T) {
 		return err == nil
 	})
 	if r.State != model.JobFailed || r.Failure == nil || r.User != origin.User || !r.Cluster || r.Host == "" {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want a failed job of a cluster with its failure, user and host", r)
 	}
 }

@@ -61,7 +61,7 @@ func TestTheAddressOfHTTPIsChecked(t *testing.T) {
 		"port":      `--http "port": want HOST:PORT`,
 	} {
 		if _, err := transport.ListenHTTP(addr, transport.Protection{}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", addr, err)
+			t.Errorf("%s: got %v, want an error with %q", addr, err, want)
 		}
 	}
 }
@@ -96,7 +96,7 @@ func TestMetricsNeedACertificate(t *testing.T) {
 		}
 		a, err := (&http.Client{Transport: transport}).Do(r)
 		if err != nil {
-			t.Errorf("%+v: %v", c, err)
+			t.Errorf("%+v: got %v, want no error", c, err)
 			continue
 		}
 		if err := a.Body.Close(); err != nil || a.StatusCode != c.want {

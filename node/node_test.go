@@ -111,6 +111,6 @@ func TestWrongTokenIsRefused(t *testing.T) {
 		}
 	}()
 	if _, err := transport.NewJobsClient(conn).List(context.Background()); !errors.Is(err, transport.ErrUnauthenticated) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrUnauthenticated", err)
 	}
 }

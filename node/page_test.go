@@ -47,7 +47,7 @@ func TestThePageOfAHistoryInABucket(t *testing.T) {
 	case url := <-ready:
 		for _, path := range []string{"", "jobs/" + id} {
 			if status, text := ask(t, url+path, token); status != http.StatusOK || !strings.Contains(text, ">nightly<") {
-				t.Errorf("/%s: %d %s", path, status, text)
+				t.Errorf("/%s: got %d %s, want a page with the job nightly", path, status, text)
 			}
 			if status, _ := ask(t, url+path, "wrong"); status != http.StatusUnauthorized {
 				t.Errorf("/%s with a wrong token: %d", path, status)

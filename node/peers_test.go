@@ -35,7 +35,7 @@ func TestPeersOutliveTheProcess(t *testing.T) {
 	c := coordinatorMeta("c", "x", "192.0.2.3")
 	both := []string{"192.0.2.2:7400", "192.0.2.3:7400"}
 	if got := remember(a, b, c); !slices.Equal(got, both) {
-		t.Errorf("got %v", got)
+		t.Errorf("got %v, want %v", got, both)
 	}
 	if got := remember(a, b); !slices.Equal(got, both) {
 		t.Errorf("one is missing for a moment, and its address is lost: %v", got)
@@ -75,7 +75,7 @@ func TestSurplusCoordinators(t *testing.T) {
 		"not all are there yet": {"b", []membership.Meta{other("a"), other("b")}, false},
 	} {
 		if got := surplusTo(c.self, 3, c.seen); (got != nil) != c.surplus {
-			t.Errorf("%s: got %v", name, got)
+			t.Errorf("%s: got %v, want surplus: %v", name, got, c.surplus)
 		}
 	}
 }
@@ -93,6 +93,6 @@ func TestCoordinatorStatus(t *testing.T) {
 		"c " + model.CoordinatorFollower + " c.cluster:7400", "d " + model.CoordinatorJoining + " d.cluster:7400",
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("got %q", got)
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -44,7 +44,7 @@ func TestWhoBeginsACluster(t *testing.T) {
 	} {
 		got := founders(tt.self, tt.servers, tt.seen)
 		if (got != nil) != tt.begins {
-			t.Errorf("%s: %v", name, got)
+			t.Errorf("%s: got %v, want founders: %v", name, got, tt.begins)
 		}
 		if tt.begins && len(got) != tt.servers {
 			t.Errorf("%s: begins with %v", name, got)

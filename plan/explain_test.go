@@ -43,7 +43,7 @@ func TestExplainWarnsOfThe8000(t *testing.T) {
 func TestExplainByValue(t *testing.T) {
 	e := explain(t, model.JobSpec{PartitionBy: []string{"type"}}, 2_000_000, 418e6, 10, types)
 	if e.FilesOut != (figure(500, Exact)) || e.Partitions != (figure(500, Exact)) || len(e.Warnings) != 0 {
-		t.Errorf("got %+v", e)
+		t.Errorf("got %+v, want exactly 500 files and partitions, and no warning", e)
 	}
 	e = explain(t, model.JobSpec{PartitionBy: []string{"type"}, TargetFileSize: 1 << 20}, 2_000_000, 100<<20, 10, types)
 	if e.FilesOut != (figure(600, Estimate)) {
@@ -62,7 +62,7 @@ func TestExplainWithAFilter(t *testing.T) {
 	e := Explain(ExplainInput{Spec: spec, Job: job, Values: []ColumnValues{types}, OutBytes: 1000, Threads: 1})
 	if e.RowsIn.Kind != Exact || e.Partitions != (figure(500, UpperBound)) || e.FilesOut.Kind != UpperBound ||
 		e.BytesOut.Kind != UpperBound {
-		t.Errorf("%+v", e)
+		t.Errorf("got %+v, want exact rows, and upper bounds for partitions, files and bytes", e)
 	}
 	if len(e.Warnings) != 1 || !strings.Contains(e.Warnings[0].Text, "/a: not a Parquet file") {
 		t.Errorf("warnings: %+v", e.Warnings)
@@ -72,7 +72,7 @@ func TestExplainWithAFilter(t *testing.T) {
 func TestExplainNeverCountsMoreFilesThanRows(t *testing.T) {
 	e := explain(t, model.JobSpec{N: 1000, PartitionBy: []string{"type"}}, 10, 1000, 1, types)
 	if e.FilesOut.Value != 10 || e.FilesOut.Kind != UpperBound {
-		t.Errorf("got %+v", e.FilesOut)
+		t.Errorf("got %+v, want at most 10 files", e.FilesOut)
 	}
 	e = explain(t, model.JobSpec{PartitionBy: []string{"type", "x"}}, 100, 1000, 1, types,
 		ColumnValues{Column: "x", Distinct: 7})
@@ -109,7 +109,7 @@ func TestExplainCountedPartitions(t *testing.T) {
 	e := Explain(in)
 	want := []Directory{{"type=a", 700, 1, 7, 7000 << 10}, {"type=b", 324, 1, 3, 3240 << 10}}
 	if !slices.Equal(e.Directories, want) || e.Partitions != (figure(2, Exact)) || e.FilesOut != (figure(10, Estimate)) {
-		t.Errorf("got %+v", e)
+		t.Errorf("got %+v, want the directories %+v, exactly 2 partitions and about 10 files", e, want)
 	}
 	// Partitions that would be put together are.
 	in.Spec = model.JobSpec{By: []string{"id"}}
@@ -126,7 +126,7 @@ func TestExplainWithoutShuffle(t *testing.T) {
 	e := explain(t, model.JobSpec{NoShuffle: true, PartitionBy: []string{"type"}}, 2_000_000, 418e6, 10, types)
 	if e.ShuffleBytes != (figure(0, Exact)) || e.WriteTasks.Value != 10 || e.FilesOut.Value != 5000 ||
 		len(e.Warnings) != 1 {
-		t.Errorf("got %+v", e)
+		t.Errorf("got %+v, want no shuffle, 10 tasks, 5,000 files and one warning", e)
 	}
 }
 
@@ -170,7 +170,7 @@ func TestTotalOfASample(t *testing.T) {
 		{70, 100, 100, 70, 70},
 	} {
 		if got := (ColumnValues{Distinct: c.seen, Rows: c.sample}).Total(c.rows); got < c.low || got > c.high {
-			t.Errorf("%+v: %d", c, got)
+			t.Errorf("%+v: got %d, want %v to %v", c, got, c.low, c.high)
 		}
 	}
 }

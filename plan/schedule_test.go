@@ -57,7 +57,7 @@ func TestWhenRunsBegin(t *testing.T) {
 		{"", true, "io ok", "0 over"},
 	} {
 		if got := runs(&Schedule{}, model.JobSpec{Every: c.every, Compact: c.compact}, c.results); got != c.want {
-			t.Errorf("%+v: %s", c, got)
+			t.Errorf("%+v: got %s, want %s", c, got, c.want)
 		}
 	}
 }
@@ -68,7 +68,8 @@ func TestAScheduleStoresItsLastJobs(t *testing.T) {
 	st := s.Status
 	if st.Jobs != 31 || st.Files != 30 || st.Rows != 150 || len(st.Runs) != model.MaxRuns || st.Failures != 0 ||
 		st.Runs[model.MaxRuns-1].Failure != "no answer" || st.Idle == nil || st.Idle.Job != "" {
-		t.Errorf("%+v", st)
+		t.Errorf("got %+v, want 31 jobs, 30 files, 150 rows, a full list of runs that ends with the failure, and an idle run",
+			st)
 	}
 }
 
@@ -84,7 +85,7 @@ func TestOneReceiptForAJobAndItsCompaction(t *testing.T) {
 		s.Cancel(time.Time{}, model.Failf(model.ReasonKilled, "stop"))
 		r := s.Result
 		if got := fmt.Sprintf("%s %v %v", r.State, r.Notes, r.Failure); got != want || r.RowsOut != 10 {
-			t.Errorf("%s: %s", results, got)
+			t.Errorf("%s: got %s, want %s with 10 rows", results, got, want)
 		}
 	}
 }

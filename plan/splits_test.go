@@ -159,7 +159,7 @@ func TestFuseKeepsTheOrderOfChunks(t *testing.T) {
 	}
 	got := Fuse(conf, splits)
 	if len(got) != 1 || got[0].Rows != 7 || got[0].Bytes != 70 || len(got[0].Chunks) != 3 || got[0].Chunks[2].Path != "c" {
-		t.Errorf("got %+v", got)
+		t.Errorf("got %+v, want one split with 3 chunks, 7 rows and 70 bytes", got)
 	}
 	if len(splits[0].Chunks) != 2 {
 		t.Error("the planned splits were changed")

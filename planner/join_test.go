@@ -131,7 +131,7 @@ func TestDirectoriesInTheNamesOfInputs(t *testing.T) {
 		}
 		s, err := look(t, spec)
 		if err != nil {
-			t.Errorf("%+v: %v", c, err)
+			t.Errorf("%+v: got %v, want no error", c, err)
 			continue
 		}
 		var columns []string
@@ -196,7 +196,7 @@ func TestEmptyFilesAreNoted(t *testing.T) {
 		{filepath.Join(in, "*")}} {
 		s, err := look(t, model.JobSpec{Input: inputs, Out: in + "-out", N: 1})
 		if err != nil || s.Rows != 1 || len(s.Notes) != 1 || !strings.Contains(s.Notes[0], "part-1") {
-			t.Errorf("%v: %v, %v", inputs, s, err)
+			t.Errorf("%v: got %v, %v; want one row and a note on part-1", inputs, s, err)
 		}
 	}
 }
@@ -208,6 +208,6 @@ func TestFilesWithoutRowsJoin(t *testing.T) {
 	file(t, filepath.Join(in, "b"), `[{"c": ["x"]}]`, nullable("c", arrow.ListOf(arrow.BinaryTypes.String)))
 	if s, err := look(t, model.JobSpec{Input: []string{in}, Out: in + "-out", N: 1, MergeSchema: true}); err != nil ||
 		s.Schema.Column(0).MaxRepetitionLevel() != 1 {
-		t.Errorf("%v, %v", s, err)
+		t.Errorf("got %v, %v; want a repeated first column", s, err)
 	}
 }

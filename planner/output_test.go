@@ -156,7 +156,7 @@ func TestFilesWithoutHeaderAreComparedByPlace(t *testing.T) {
 	for text, fits := range map[string]bool{"x,1\n": true, "x,1,2\n": false} {
 		write(t, filepath.Join(out, "a.csv"), text)
 		if _, err := look(t, spec); (err == nil) != fits {
-			t.Errorf("%q: got %v", text, err)
+			t.Errorf("%q: got %v, want success: %v", text, err, fits)
 		}
 	}
 }
@@ -231,6 +231,6 @@ func TestTextAddedToArrowFilesTakesTheirTypes(t *testing.T) {
 	}
 	columns, err := arrowlane.DecodeColumns(j.Conf.ArrowSchema)
 	if err != nil || columns == nil || !arrow.TypeEqual(columns.Schema.Field(0).Type, berlin) {
-		t.Errorf("got %v, %v", columns, err)
+		t.Errorf("got %v, %v; want a first column of type %v", columns, err, berlin)
 	}
 }

@@ -31,11 +31,11 @@ func TestCountingFindsTypesThatTheSampleLacks(t *testing.T) {
 	_, err := Look(t.Context(), vfs.OS, spec)
 	var f *model.Failure
 	if !errors.As(err, &f) || f.Type != "id=string" {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want a failure with the type id=string", err)
 	}
 	spec.Types = []string{f.Type}
 	s, err := Look(t.Context(), vfs.OS, spec)
 	if err != nil || s.partitions.Rows != 400_001 || s.partitions.N != 2 {
-		t.Errorf("got %+v, %v", s.partitions, err)
+		t.Errorf("got %+v, %v; want 400,001 rows in 2 partitions", s.partitions, err)
 	}
 }

@@ -180,7 +180,7 @@ func TestValuesWithoutDictionaryAreSampled(t *testing.T) {
 	}
 	v, err := s.Values(context.Background())
 	if err != nil || len(v) != 1 || v[0].Exact || v[0].Distinct != 3 {
-		t.Errorf("got %+v, %v", v, err)
+		t.Errorf("got %+v, %v; want an estimate of 3 distinct values", v, err)
 	}
 }
 
@@ -198,7 +198,7 @@ func TestInputErrorsNameFileColumnOrFlag(t *testing.T) {
 	} {
 		_, err := look(t, spec)
 		if f := model.AsFailure(err, ""); err == nil || f.Reason != model.ReasonUser || !strings.Contains(f.Message, want) {
-			t.Errorf("%s: got %v", want, err)
+			t.Errorf("%s: got %v, want a user error with this text", want, err)
 		}
 	}
 	_, err := look(t, model.JobSpec{Input: []string{in, other}, Out: in + "-out", PartitionBy: []string{"type"}})

@@ -120,7 +120,7 @@ func TestArrowFilesKeepTheirColumns(t *testing.T) {
 	r := sluice(t, "repartition", in, "--no-shuffle", "--out", filepath.Join(dir, "refused"))
 	r.mustExit(t, 2)
 	if !strings.Contains(r.stderr, `column "any" is dense_union`) {
-		t.Errorf("%s", r)
+		t.Errorf("got %s, want a message that names the column any and its type", r)
 	}
 	out := filepath.Join(dir, "parquet")
 	mustSluice(t, "repartition", in, "--no-shuffle", "--out", out, "--select", "id,wait,x,x_1")

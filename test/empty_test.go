@@ -58,14 +58,14 @@ func TestNoRowsKeepTheirPartitionColumns(t *testing.T) {
 				got := duckRows(t, "SELECT string_agg(column_name || ' ' || column_type, ',') FROM (DESCRIBE FROM read_parquet('"+
 					j.out+"/**/*.parquet'))")
 				if got[0] != "id BIGINT,kind BIGINT" {
-					t.Errorf("got %s", got)
+					t.Errorf("got %s, want id BIGINT,kind BIGINT", got)
 				}
 			}
 			for range 2 {
 				j.mustRepartition(t, in, append([]string{"--mode", "append"}, flags...)...)
 			}
 			if left, err := filepath.Glob(j.out + "/*.parquet"); err != nil || len(left) > 0 {
-				t.Error(left, err)
+				t.Errorf("got %v, %v; want no file above the partitions", left, err)
 			}
 			if got := duckRows(t,
 				"SELECT count(*)::VARCHAR FROM read_parquet('"+j.out+"/**/*.parquet', hive_partitioning = true)"); got[0] != "18" {

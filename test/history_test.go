@@ -85,7 +85,8 @@ func (r *jobRecord) showsSkew(t *testing.T, stages int) {
 	t.Helper()
 	if r.State != "succeeded" || r.User == "" || r.Plan.RowsIn.Value != skewedRows || r.Receipt.RowsOut != skewedRows ||
 		len(r.Stages) != stages || len(r.Slowest) < stages || len(r.Largest) != 8 {
-		t.Fatalf("%+v", r)
+		t.Fatalf("got %+v, want a success with its user, plan, receipt, %d stages, slowest tasks and 8 largest partitions",
+			r, stages)
 	}
 	if p := r.Largest[0]; p.Value != "type=push" || p.Rows != skewedRows/5*4 || p.Share != 0.8 {
 		t.Errorf("the largest partition: %+v", p)
@@ -114,7 +115,7 @@ func receiveTraces(t *testing.T) *tracesOfTest {
 			err = proto.Unmarshal(body, &d)
 		}
 		if err != nil || r.URL.Path != "/v1/traces" {
-			t.Errorf("%s: %v", r.URL, err)
+			t.Errorf("%s: got %v, want a request to /v1/traces", r.URL, err)
 			return
 		}
 		got.mu.Lock()
@@ -154,11 +155,11 @@ func TestHistoryOfCommands(t *testing.T) {
 	r.showsSkew(t, 1)
 	if w := r.Stages[0].WorkSeconds; r.Cluster || !slices.Contains(r.Command, "--partition-by") ||
 		w["reading"] <= 0 || w["shuffling"] <= 0 || w["writing"] <= 0 {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want a local job with its command, and times for reading, shuffling and writing", r)
 	}
 
 	if failed := j.repartition(t, in, "--partition-by", "type", "--history", dir); failed.code == 0 {
-		t.Fatal(failed)
+		t.Fatalf("got %v, want a failure", failed)
 	}
 	if r := takeRecord(t, dir); r.State != "failed" || !strings.Contains(r.Failure.Message, "not empty") {
 		t.Errorf("a job that failed: %+v", r)
@@ -210,11 +211,11 @@ func TestHistoryAndTraceOfACluster(t *testing.T) {
 		r.showsSkew(t, 2)
 		if !r.Cluster || r.Command != nil || r.Stages[0].WorkSeconds["reading"] <= 0 ||
 			r.Stages[1].WorkSeconds["waiting"] <= 0 || r.Stages[1].WorkSeconds["writing"] <= 0 {
-			t.Errorf("%+v", r)
+			t.Errorf("got %+v, want a job of a cluster without a command, with times for reading, waiting and writing", r)
 		}
 		if shown := mustSluice(t, "describe", "job", r.ID, "--coordinator", address); !strings.Contains(shown.stdout,
 			"SLOWEST TASKS") {
-			t.Error(shown)
+			t.Errorf("got %v, want the slowest tasks", shown)
 		}
 	}
 	traces.await(t, "sluice repartition", "plan", "stage 0: map", "stage 1: reduce", "publish")

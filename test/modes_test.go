@@ -184,7 +184,7 @@ func TestIgnoreDoesNotChangeExistingData(t *testing.T) {
 	before := contents(t, j.out)
 	if r := j.mustRepartition(t, smallData(t, 1000, 100), "--partition-by", "kind", "--mode",
 		"ignore"); r.State != "succeeded" || r.RowsOut != 0 {
-		t.Errorf("got %+v", r)
+		t.Errorf("got %+v, want a success without rows", r)
 	}
 	if !maps.Equal(before, contents(t, j.out)) {
 		t.Error("the output has changed")

@@ -140,7 +140,7 @@ func getAsReader(t *testing.T, c *secureCluster, s *server, name, path string) s
 	defer answer.Body.Close()
 	body, err := io.ReadAll(answer.Body)
 	if err != nil || answer.StatusCode != http.StatusOK {
-		t.Fatalf("%s: %v: %s", answer.Status, err, body)
+		t.Fatalf("got %s, %v; want status 200:\n%s", answer.Status, err, body)
 	}
 	return string(body)
 }

@@ -90,7 +90,7 @@ func TestUnsupportedTypesAreRefusedBeforeReading(t *testing.T) {
 		j := newJob(t)
 		r := j.repartition(t, in, append([]string{"-n", "1"}, strings.Fields(flags)...)...)
 		if r.code != 2 || !strings.Contains(r.stderr, problem) {
-			t.Errorf("%s: %s", flags, r)
+			t.Errorf("%s: got %s, want exit code 2 and %q", flags, r, problem)
 		}
 		if _, err := os.Stat(j.out); err == nil {
 			t.Errorf("%s: the refused job has created an output", flags)

@@ -122,7 +122,7 @@ func TestFormatsOfAResult(t *testing.T) {
 				back.mustRepartition(t, j.out, "-n", "1")
 				got := duckRows(t, "SELECT string_agg(g || n, ',' ORDER BY g) FROM read_parquet('"+back.out+"/*.parquet')")
 				if got[0] != "g030,g130,g230" {
-					t.Errorf("got %s", got)
+					t.Errorf("got %s, want g030,g130,g230", got)
 				}
 				if format != "parquet" {
 					return
@@ -287,7 +287,7 @@ func TestGeometriesInQueries(t *testing.T) {
 	if got := duckRows(t,
 		"SELECT string_agg(ST_AsText(place), ',' ORDER BY id) FROM read_parquet('"+j.out+
 			"/*.parquet')"); got[0] != "POINT (4 2),POINT (5 2)" {
-		t.Errorf("got %s", got)
+		t.Errorf("got %s, want POINT (4 2),POINT (5 2)", got)
 	}
 }
 

@@ -41,7 +41,7 @@ func BenchmarkScreens(b *testing.B) {
 						h = open(b, dir, Config{Cluster: c})
 					}
 					if a := get(b, h, s.path); a.Code != http.StatusOK {
-						b.Fatal(a.text())
+						b.Fatalf("got %v, want status 200", a.text())
 					}
 				}
 			})

@@ -162,21 +162,21 @@ func TestSubmitPrintsTheID(t *testing.T) {
 	c := clusterCall(f.serve(t))
 	r := c.run(t, "submit", "-f", jobFile(t, ""), "--name", "nightly")
 	if r.code != 0 || r.stdout != string(fakeJob)+"\n" || r.stderr != "" {
-		t.Fatalf("%+v", r)
+		t.Fatalf("got %+v, want exit code 0 and only the id of the job", r)
 	}
 	if s := f.submitted[0]; s.N != 3 || s.Out != "/lake/mart" || s.Name != "nightly" {
 		t.Errorf("submitted %+v", s)
 	}
 	if r := c.run(t, "submit", "-f", jobFile(t, ""), "-o", "json"); decode[idOnly](t, r.stdout).Job != fakeJob {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want the id of the job as JSON", r)
 	}
 	if r := c.run(t, "submit", "-f", jobFile(t, "name: refused\n")); r.code != exitUsage ||
 		r.stderr != "sluice: the coordinator does not want it\n" {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want a usage error with the coordinator's reason", r)
 	}
 	if r := c.run(t, "submit", "-f", jobFile(t, ""), "--receipt", "r.json"); r.code != exitUsage ||
 		r.stderr != "sluice: --receipt: the receipt exists only after the end of the job: add --wait\n" {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want a usage error that names --wait", r)
 	}
 }
 
@@ -222,7 +222,7 @@ func TestWaitingEndsAsTheJobDoes(t *testing.T) {
 					want = "sluice: " + tt.err + "\n"
 				}
 				if r.code != tt.code || r.stderr != want || (r.stdout != "") != (tt.code == 0) {
-					t.Errorf("%s: %+v", args[0], r)
+					t.Errorf("%s: got %+v, want exit code %d and the message %q", args[0], r, tt.code, want)
 				}
 				if got := readReceipt(t, receipt); got.Job != fakeJob || (got.State == model.JobSucceeded) != (tt.code == 0) {
 					t.Errorf("%s: the receipt says %s of %s", args[0], got.State, got.Job)
@@ -272,10 +272,10 @@ func TestInterruptedWaiting(t *testing.T) {
 		r := c.run(t, tt.args...)
 		cancel()
 		if r.code != exitInterrupted {
-			t.Errorf("%s: %+v", tt.args[0], r)
+			t.Errorf("%s: got %+v, want the exit code of an interrupt", tt.args[0], r)
 		}
 		if goesOn := strings.Contains(r.stderr, "continues; "); goesOn == tt.cancels {
-			t.Errorf("%s: %s", tt.args[0], r.stderr)
+			t.Errorf("%s: got %s, want a note that the job continues only if it is not cancelled", tt.args[0], r.stderr)
 		}
 	}
 }
@@ -288,10 +288,10 @@ func TestQuestions(t *testing.T) {
 		t.Errorf("no jobs: %+v", r)
 	}
 	if r := c.run(t, "submit", "-f", jobFile(t, "")); r.code != 0 {
-		t.Fatalf("%+v", r)
+		t.Fatalf("got %+v, want exit code 0", r)
 	}
 	if r := c.run(t, "get", "jobs"); !strings.Contains(r.stdout, string(fakeJob)) {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want a list with the job", r)
 	}
 	if r := c.run(t, "get", "jobs", "-o", "json"); !strings.HasPrefix(r.stdout, "[\n  {\n    \"id\": \""+string(fakeJob)) {
 		t.Errorf("id is not first: %s", r.stdout)
@@ -300,23 +300,23 @@ func TestQuestions(t *testing.T) {
 		t.Errorf("id is not first: %s", r.stdout)
 	}
 	if r := c.run(t, "describe", "job", string(fakeJob), "-o", "json"); decode[model.JobStatus](t, r.stdout).Spec.N != 3 {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want a spec with n = 3", r)
 	}
 	if r := c.run(t, "cancel", string(fakeJob), "--reason", "enough"); r.code != 0 ||
 		r.stdout != "job "+string(fakeJob)+" has ended: cancelled\n" || f.reasons[0] != "enough" {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want a job that is cancelled with the given reason", r)
 	}
 	if r := c.run(t, "logs", string(fakeJob),
 		"-f"); r.stdout != "2021-08-28 12:00:00  submitted\n2021-08-28 12:00:01  succeeded\n" {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want both lines of the log", r)
 	}
 	if r := c.run(t, "logs", string(fakeJob), "-o", "json"); len(decode[[]model.LogLine](t, r.stdout)) != 1 {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want one line of the log as JSON", r)
 	}
 	for _, verb := range [][]string{{"describe", "job"}, {"wait"}, {"cancel"}, {"logs"}} {
 		r := c.run(t, append(verb, "unknown")...)
 		if r.code != exitUsage || r.stderr != "sluice: the cluster has no job unknown: `sluice get jobs` lists the jobs\n" {
-			t.Errorf("%v: %+v", verb, r)
+			t.Errorf("%v: got %+v, want a usage error that names the unknown job", verb, r)
 		}
 	}
 }
@@ -328,14 +328,14 @@ func TestHealthAndTokens(t *testing.T) {
 	wrong := writeFile(t, filepath.Join(t.TempDir(), "token"), "fedcba9876543210\n")
 	if r := sluice(t, "health", addr, "--token-file", right, "--log-level", "error"); r.code != 0 ||
 		r.stdout != addr+" is ready\n" {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want exit code 0 and a ready server", r)
 	}
 	for _, args := range [][]string{{"health", addr, "--token-file", wrong},
 		{"get", "jobs", "--coordinator", addr, "--log-level", "error"}} {
 		r := sluice(t, args...)
 		if r.code != exitFailed ||
 			!strings.Contains(r.stderr, "the token was refused: give the cluster's token with --token-file or SLUICE_TOKEN") {
-			t.Errorf("%v: %+v", args, r)
+			t.Errorf("%v: got %+v, want a failure that names --token-file", args, r)
 		}
 	}
 }

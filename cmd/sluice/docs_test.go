@@ -122,7 +122,7 @@ func docsVerbs(t *testing.T) string {
 
 func TestHelpListsTheVerbs(t *testing.T) {
 	if out := must(t, "--help"); !strings.Contains(out, "completion") || !strings.Contains(out, "repartition") {
-		t.Errorf("%s", out)
+		t.Errorf("got %s, want help with the commands completion and repartition", out)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestEveryFlagIsExplained(t *testing.T) {
 func TestVersion(t *testing.T) {
 	out := must(t, "version")
 	if !strings.HasPrefix(out, "sluice ") || strings.Count(out, "\n") != 1 {
-		t.Errorf("%q", out)
+		t.Errorf("got %q, want one line that begins with sluice", out)
 	}
 	if flag := must(t, "--version"); flag != out {
 		t.Errorf("--version prints %q", flag)

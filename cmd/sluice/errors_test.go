@@ -64,13 +64,13 @@ func TestAdviceForOtherCommands(t *testing.T) {
 	const advice = "sluice: `sluice verify` has no --on-bad-record: write the data with `sluice repartition`, which has it, and use the result\n"
 	r := call{}.run(t, "verify", "x", "x")
 	if r.code != 1 || !strings.Contains(r.stderr, "--on-bad-record skip") || !strings.HasSuffix(r.stderr, advice) {
-		t.Errorf("got %d, %s", r.code, r.stderr)
+		t.Errorf("got %d, %s; want exit code 1, --on-bad-record skip and the advice %q", r.code, r.stderr, advice)
 	}
 	must(t, "repartition", "x", "--out", "y", "--no-shuffle", "--on-bad-record", "skip", "--progress", "none")
 	must(t, "verify", "y", "y", "--progress", "none")
 	if r := (call{}).run(t, "repartition", "x", "--out", "z", "--no-shuffle"); r.code != 1 ||
 		strings.Contains(r.stderr, "has no") {
-		t.Errorf("got %d, %s", r.code, r.stderr)
+		t.Errorf("got %d, %s; want exit code 1 without the advice", r.code, r.stderr)
 	}
 }
 
@@ -228,7 +228,7 @@ func TestAnInterruptHidesNoOtherError(t *testing.T) {
 	a.report(errors.Join(model.Failf(model.ReasonKilled, "cancelled"), context.Canceled,
 		errors.New("scratch is left in /tmp/x")), a.newRoot())
 	if out.String() != "sluice: interrupted\nsluice: scratch is left in /tmp/x\n" {
-		t.Errorf("got %q", out.String())
+		t.Errorf("got %q, want the interrupt and the note on scratch", out.String())
 	}
 }
 
@@ -241,7 +241,7 @@ func TestEnvironmentMistakesNameTheVariable(t *testing.T) {
 	for _, tt := range tests {
 		r := call{env: map[string]string{tt.name: tt.value}}.run(t, "repartition", "in", "--out", "o", "-n", "2")
 		if r.code != exitUsage || r.stderr != "sluice: "+tt.want+"\n" {
-			t.Errorf("%+v", r)
+			t.Errorf("got %+v, want a usage error with %q", r, tt.want)
 		}
 	}
 }
@@ -258,7 +258,7 @@ func TestInputMistakesNameTheFile(t *testing.T) {
 		for _, verb := range []string{"repartition", "plan"} {
 			r := sluice(t, verb, input, "--out", "mart", "-n", "2", "--temp-dir", "temp")
 			if r.code == 0 || strings.Count(r.stderr, "\n") != 1 || !strings.Contains(r.stderr, name) || r.stdout != "" {
-				t.Errorf("%s %s: %+v", verb, input, r)
+				t.Errorf("%s %s: got %+v, want a failure with one line that names %s", verb, input, r, name)
 			}
 		}
 	}

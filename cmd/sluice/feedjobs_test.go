@@ -312,7 +312,7 @@ func (r *feedRun) kill(args []string) {
 		r.counts["kills"]++
 		r.killed = true
 	case c.ProcessState.ExitCode() > exitUsage || bytes.Contains(out, []byte("panic")):
-		r.Fatalf("%v: %s", err, out)
+		r.Fatalf("got %v, want no panic and no exit code above that of a usage error:\n%s", err, out)
 	default:
 		r.record("  exit code %d before change %d", c.ProcessState.ExitCode(), at)
 	}

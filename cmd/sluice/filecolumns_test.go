@@ -60,7 +60,7 @@ func TestColumnsFromPaths(t *testing.T) {
 		out = filepath.Join(dir, "all")
 		must(t, "repartition", in, "--partition-by", "year,month", "--out", out)
 		if got := must(t, "verify", in, out); !strings.Contains(got, "equal: 3 rows, 4 columns") {
-			t.Errorf("%s: %s", format, got)
+			t.Errorf("%s: got %s, want 3 equal rows with 4 columns", format, got)
 		}
 	}
 }

@@ -50,7 +50,7 @@ func TestAHistoryThatCannotBeRightIsRefused(t *testing.T) {
 	}
 	must(t, append(job, "--history", "landing/_history")...)
 	if got := recorded(t, "landing/_history"); len(got) != 1 {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want one record", got)
 	}
 }
 
@@ -60,7 +60,7 @@ func TestAHistoryThatCannotBeWrittenIsANote(t *testing.T) {
 	r := decode[model.Receipt](t, must(t, append(job, "-o", "json")...))
 	if r.State != model.JobSucceeded || len(r.Notes) != 1 || !strings.Contains(r.Notes[0], note) ||
 		!slices.Equal(readReceipt(t, "receipt.json").Notes, r.Notes) {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want a success with the note %q, also in the receipt file", r, note)
 	}
 	if failed := sluice(t, job...); failed.code != 4 || !strings.Contains(failed.stderr, note) {
 		t.Errorf("a job that fails: exit code %d, %s", failed.code, failed.stderr)

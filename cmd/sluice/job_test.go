@@ -130,7 +130,7 @@ func TestJobFileKeys(t *testing.T) {
 		`{"input": ["a"], "n": 3}`} {
 		j, err := parseJob([]byte(text))
 		if err != nil || j.N != 3 || !slices.Equal(j.Input, []string{"a"}) {
-			t.Errorf("%q: %+v, %v", text, j.JobSpec, err)
+			t.Errorf("%q: got %+v, %v; want n = 3 and the input a", text, j.JobSpec, err)
 		}
 	}
 }
@@ -140,7 +140,7 @@ func TestKeysOfStages(t *testing.T) {
 		`{"stages": [{"name": "a", "n": 3}]}`} {
 		j, err := parseJob([]byte(text))
 		if err != nil || len(j.Stages) != 1 || j.Stages[0].N != 3 || j.Stages[0].Name != "a" {
-			t.Errorf("%q: %+v, %v", text, j.Stages, err)
+			t.Errorf("%q: got %+v, %v; want one stage a with n = 3", text, j.Stages, err)
 		}
 	}
 }
@@ -206,11 +206,11 @@ func TestMistakesAreNamedAsTheyWereWritten(t *testing.T) {
 func TestJobFileFromStandardInput(t *testing.T) {
 	r := call{stdin: "input: [/nowhere]\nuot: x\n"}.run(t, "run", "-f", "-")
 	if r.code != exitUsage || r.stderr != "sluice: -: unknown key \"uot\": did you mean \"out\"?\n" {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want a usage error that suggests the key out", r)
 	}
 	r = call{stdin: strings.Repeat("#", embedded.MaxJobFile+1)}.run(t, "run", "-f", "-")
 	if r.code != exitUsage || r.stderr != "sluice: -f -: larger than 4.0 MiB\n" {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want a usage error with the limit of the size", r)
 	}
 }
 

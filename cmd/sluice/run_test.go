@@ -117,7 +117,7 @@ func TestAnInterruptedJobLeavesNothing(t *testing.T) {
 	r := call{ctx: ctx, interrupted: true}.run(t, "repartition", "landing", "-n", "2", "--out", "mart", "--temp-dir",
 		"temp", "--receipt", "r.json", "--log-level", "error")
 	if r.code != exitInterrupted || r.stdout != "" || r.stderr != "sluice: interrupted\n" {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want only the message and the exit code of an interrupt", r)
 	}
 	if f := readReceipt(t, "r.json"); f.State != model.JobCancelled {
 		t.Errorf("the receipt says %s", f.State)
@@ -133,7 +133,7 @@ func TestAnInterruptedJobLeavesNothing(t *testing.T) {
 func TestSeveralTempDirs(t *testing.T) {
 	got, err := tempDirs([]string{"/a", "/b/../c"})
 	if err != nil || !slices.Equal(got, []string{"/a", "/c"}) {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("got %v, %v; want /a and /c", got, err)
 	}
 	for _, bad := range [][]string{{""}, {"/a", "/b/../a"}} {
 		if _, err := tempDirs(bad); err == nil {
@@ -155,11 +155,11 @@ func TestARefusedAppendNamesAnOptionThatWorks(t *testing.T) {
 	r := sluice(t, repartition("tuesday.csv", "lake")...)
 	if r.code != exitFailed || !strings.Contains(r.stderr, `line 2, column "price"`) ||
 		!strings.Contains(r.stderr, "use --widen,") {
-		t.Fatalf("%+v", r)
+		t.Fatalf("got %+v, want a failure that names the line, the column and --widen", r)
 	}
 	out := must(t, append(repartition("tuesday.csv", "lake"), "--widen")...)
 	if !strings.Contains(out, "3 in, 3 out") || !strings.Contains(out, "2 old files replaced") {
-		t.Error(out)
+		t.Errorf("got %v, want 3 rows and 2 replaced files", out)
 	}
 }
 
@@ -183,7 +183,7 @@ func TestBucketedTablesKeepTheirBuckets(t *testing.T) {
 		for _, table := range tables {
 			files, err := filepath.Glob(filepath.Join(table, "type=*", "*.parquet"))
 			if err != nil || len(files) != 12 {
-				t.Fatalf("%s: %v, %v", table, files, err)
+				t.Fatalf("%s: got %v, %v; want 12 files", table, files, err)
 			}
 			for _, f := range files {
 				dir := filepath.Join(to, filepath.Base(filepath.Dir(f))+"-"+bucket.FindStringSubmatch(f)[1])
@@ -249,7 +249,7 @@ func TestCompactionWithANameRecordsItsSuccess(t *testing.T) {
 		must(t, "compact", "mart", "--name", "nightly", "--temp-dir", "temp", "--metrics-file", file, "--progress", "none")
 		text, err := os.ReadFile(file)
 		if err != nil || !strings.Contains(string(text), `sluice_job_last_success_timestamp_seconds{name="nightly"} `) {
-			t.Errorf("%s: %v\n%s", file, err, text)
+			t.Errorf("want the time of the last success of nightly\n%s: %v\n%s", file, err, text)
 		}
 	}
 }

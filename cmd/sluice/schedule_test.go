@@ -94,7 +94,7 @@ func TestCompactMergesPartitionsWithoutNewFiles(t *testing.T) {
 	r := decode[model.Receipt](t, must(t, append(readNew, "--compact", "-o", "json")...))
 	if r.RowsOut != 1 || !strings.Contains(fmt.Sprint(r.Notes), "compacted 3 files into 1") ||
 		len(names(t, "mart/k=old")) != 1 || len(names(t, "mart/k=busy")) != 4 {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want one new row, k=old compacted into one file, and 4 files in k=busy", r)
 	}
 	must(t, append(readNew, "--compact", "--compact-after", "0s")...)
 	if got := csvRows(t, "mart"); got != "id,k 0,old 1,busy 2,old 3,busy 4,old 5,busy 6,busy" ||

@@ -162,7 +162,7 @@ func TestAProgramThatEndsTakesItsJobWithIt(t *testing.T) {
 	}
 	defer c.close()
 	if err := c.check(1000); err != nil || c.lost.Err() != nil {
-		t.Fatal(err, c.lost.Err())
+		t.Fatalf("got %v, %v; want no errors", err, c.lost.Err())
 	}
 	if err := theirs.Close(); err != nil {
 		t.Fatal(err)

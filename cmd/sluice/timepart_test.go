@@ -42,7 +42,7 @@ func TestPartitionsByTime(t *testing.T) {
 				"--write-partition-columns"}
 			if want == "" {
 				if got := sluice(t, args...); got.code != exitUsage {
-					t.Errorf("%s: %+v", by, got)
+					t.Errorf("%s: got %+v, want a usage error", by, got)
 				}
 				continue
 			}
@@ -67,7 +67,7 @@ func TestPartitionsByTimeAreAddedTo(t *testing.T) {
 	}
 	if got := names(t, out); !slices.Equal(got,
 		[]string{"ts_day=2024-05-01", "ts_day=2024-05-02", "ts_day=2024-05-03", "ts_day=2024-05-04"}) {
-		t.Errorf("got %q", got)
+		t.Errorf("got %q, want a directory for each day from May 1 to 4", got)
 	}
 	if got := names(t, filepath.Join(out, "ts_day=2024-05-01")); len(got) != 1 {
 		t.Errorf("the last job should have replaced a partition: %q", got)

@@ -17,7 +17,7 @@ func TestPlanWritesTheSchema(t *testing.T) {
 		filepath.Join(dir, "tmp"))
 	files, err := filepath.Glob(filepath.Join(out, "*.ndjson"))
 	if err != nil || len(files) != 1 {
-		t.Fatal(files, err)
+		t.Fatalf("got %v, %v; want one file", files, err)
 	}
 	text, err := os.ReadFile(files[0])
 	if err != nil {

@@ -220,7 +220,7 @@ func TestUnknownOutcomeIsFinal(t *testing.T) {
 			t.Errorf("%s: job %s: %+v", failed, j.State, j.Failure)
 		}
 		if out := e.command("submit j2 key=daily"); !strings.Contains(out, "submitted j2 as j1") {
-			t.Errorf("%s: %s", failed, out)
+			t.Errorf("%s: got %s, want j2 submitted as j1", failed, out)
 		}
 		e.checkReplay()
 	}
@@ -311,7 +311,7 @@ func TestBadReportsNeverReachTheBooks(t *testing.T) {
 		spoil(&o)
 		if out := describe(e.receive(message.MapFinished{Incarnation: e.incarnation("a"),
 			Output: o})); !strings.Contains(out, "attempt_failed") {
-			t.Errorf("%s: %s", name, out)
+			t.Errorf("%s: got %s, want a failed attempt", name, out)
 		}
 	}
 	// Attempts that nobody started, or of stages that are not there, lead to nothing.
@@ -322,7 +322,7 @@ func TestBadReportsNeverReachTheBooks(t *testing.T) {
 	for _, id := range []string{"j1.0.0.1", "j1.0.7.0", "j1.1.0.0", "j1.9.0.0", "nobody.0.0.0"} {
 		if out := e.command("map a "+id) + e.command("write a "+id) +
 			e.command("fail a "+id+" io"); strings.Contains(out, "journal") {
-			t.Errorf("%s: %s", id, out)
+			t.Errorf("%s: got %s, want no journal entry", id, out)
 		}
 	}
 	if out := e.command("write a j1.0.0.0"); !strings.Contains(out, "attempt_failed") {

@@ -114,7 +114,7 @@ func TestTheSlowestTaskOfEachStageIsListed(t *testing.T) {
 	want := []model.TaskStatus{{Stage: 1, Task: 32, Seconds: 1032}, {Stage: 2, Task: 49, Seconds: 149},
 		{Task: 49, Seconds: 50}}
 	if len(slowest) != model.MaxSlowestTasks || !reflect.DeepEqual(slowest[17:], want) {
-		t.Errorf("%+v", slowest)
+		t.Errorf("got %+v, want %d tasks that end with %+v", slowest, model.MaxSlowestTasks, want)
 	}
 }
 
@@ -126,7 +126,7 @@ func TestTimesThatAreMissingOrWrongAreAbsent(t *testing.T) {
 	}
 	e.checkReplay()
 	if g := e.status().Stages[0]; g.Done != len(times) || g.WorkSeconds != nil || g.TaskSeconds == nil {
-		t.Errorf("%+v", g)
+		t.Errorf("got %+v, want %d finished tasks with durations and without work times", g, len(times))
 	}
 }
 

@@ -92,7 +92,7 @@ func TestAScheduleContinuesAfterARestart(t *testing.T) {
 		t.Errorf("a failed run should be a job: %+v", jobs)
 	}
 	if s := e.statusOf("s").Schedule; s.Failures != 1 || len(s.Runs) != 1 || s.Runs[0].Failure != "no answer" {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v, want one failed run with its message", s)
 	}
 	e.nothingNew(e.nextRun(t))
 	if !e.now.Equal(epoch.Add(10 * time.Minute)) {
@@ -112,7 +112,7 @@ func TestCancellingAScheduleCancelsItsRun(t *testing.T) {
 	run := among[PlanJob](t, e.handle(Submit{Job: "s", UUID: "u", Spec: every("5m")}))
 	e.handle(Planned{Job: run.Job, Plan: testPlan(run.Job, model.PartitionValue, 2)})
 	if st := e.statusOf("s"); st.Schedule.Current != run.Job || len(st.Stages) != 1 || len(e.core.Jobs()) != 1 {
-		t.Fatalf("%+v", st)
+		t.Fatalf("got %+v, want the current run %s with one stage, as the only job", st, run.Job)
 	}
 	actions := e.handle(Cancel{Job: "s", Reason: "enough"})
 	if !among[CancelAnswer](t, actions).Accepted || e.statusOf("s").State != model.JobRunning {
@@ -136,7 +136,7 @@ func TestAScheduleWithAMistakeFails(t *testing.T) {
 	e.publishAll(e.handle(PlanFailed{Job: run.Job, Failure: *model.Failf(model.ReasonUser, "no such column")}))
 	e.handle(Tick{})
 	if st := e.statusOf("s"); st.State != model.JobFailed || st.Failure.Reason != model.ReasonUser {
-		t.Errorf("%+v", st)
+		t.Errorf("got %+v, want a schedule that failed with a user error", st)
 	}
 	e.checkReplay()
 }
@@ -149,12 +149,12 @@ func TestACompactionFollowsAJobWithoutAnInterval(t *testing.T) {
 	e.restart()
 	run := e.nextRun(t)
 	if run.Spec.Mode != model.ModeCompact || run.Spec.CompactAfter != "1h" || run.Spec.Input[0] != "/out" {
-		t.Errorf("%+v", run.Spec)
+		t.Errorf("got %+v, want a compaction of /out after 1h", run.Spec)
 	}
 	e.nothingNew(run)
 	e.handle(Tick{})
 	if st := e.statusOf("s"); st.State != model.JobSucceeded || st.Receipt.Job != "s" || st.Receipt.Nothing == "" {
-		t.Errorf("%+v", st)
+		t.Errorf("got %+v, want a schedule that succeeded with nothing to do", st)
 	}
 	e.checkReplay()
 }
@@ -210,7 +210,7 @@ func TestSchedulesNeedTheirVersionUntilTheyEnd(t *testing.T) {
 	for _, b := range e.journal {
 		var entry Entry
 		if err := json.Unmarshal(b, &entry); err != nil || entry.Version != model.VersionSchedules {
-			t.Errorf("%s: %v", b, err)
+			t.Errorf("got %s, %v; want an entry of version %d", b, err, model.VersionSchedules)
 		}
 	}
 }

@@ -15,7 +15,7 @@ func TestAdviceForMemoryFitsTheQuery(t *testing.T) {
 			"raise --memory-limit; mode keeps all values of a group in memory, and approx_top_k does not"},
 	} {
 		if got := memoryAdvice(c.sql, c.divided); got != c.want {
-			t.Errorf("%s: %s", c.sql, got)
+			t.Errorf("%s: got %s, want %s", c.sql, got, c.want)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func create(t *testing.T, ago time.Duration, days int) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "tls")
 	if made, err := Create(vfs.OS, dir, time.Now().Add(-ago), days); err != nil || len(made) != 1+len(names) {
-		t.Fatalf("%+v, %v", made, err)
+		t.Fatalf("got %+v, %v; want the CA and %d certificates", made, err, len(names))
 	}
 	return dir
 }
@@ -203,7 +203,7 @@ func TestCreateKeepsWhatIsThere(t *testing.T) {
 	for _, name := range append([]string{ca}, names...) {
 		keys[name] = string(read(t, keyFile(dir, name)))
 		if st, err := os.Stat(keyFile(dir, name)); err != nil || st.Mode().Perm() != 0o600 {
-			t.Errorf("%s: %v, %v", name, st.Mode(), err)
+			t.Errorf("%s: got %v, %v; want a key that only its owner can read", name, st.Mode(), err)
 		}
 	}
 	before := string(read(t, certFile(dir, Submit)))

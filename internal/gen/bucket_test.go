@@ -51,6 +51,6 @@ func TestFilesInABucketAreTheSame(t *testing.T) {
 		}
 	}
 	if _, err := Events(t.Context(), o); !errors.Is(err, ErrNotEmpty) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrNotEmpty", err)
 	}
 }

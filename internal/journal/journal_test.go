@@ -48,7 +48,7 @@ func TestEntriesSurviveInOrder(t *testing.T) {
 	}
 	got := read(t, j)
 	if len(got) != 21 || got[7] != "e7" || got[20] != "last" || j.Len() != 21 {
-		t.Fatalf("got %q", got)
+		t.Fatalf("got %q, want 21 entries in their order", got)
 	}
 }
 

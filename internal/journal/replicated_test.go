@@ -178,7 +178,7 @@ func (g *group) append(id string, term *Term, entries ...string) (string, *Term)
 			return id, term
 		}
 		if !errors.Is(err, ErrNotLeading) {
-			g.t.Fatal(err)
+			g.t.Fatalf("got %v, want ErrNotLeading", err)
 		}
 		id, term = g.lead()
 		have := replayed(g.t, term)

@@ -187,7 +187,7 @@ func TestLocateReturnsTheNewestProcess(t *testing.T) {
 	note("2-second", "192.0.2.2")
 	m.mu.Unlock()
 	if got := m.Locate("e.cluster:7400"); !slices.Equal(got, []string{"192.0.2.2:7400", "192.0.2.1:7400"}) {
-		t.Errorf("got %v", got)
+		t.Errorf("got %v, want 192.0.2.2:7400, then 192.0.2.1:7400", got)
 	}
 	if got := m.Locate("f.cluster:7400"); got != nil {
 		t.Errorf("an unknown address: %v", got)

@@ -64,7 +64,7 @@ func TestFindTakesTheSmallestLimit(t *testing.T) {
 func TestFindOnThisMachine(t *testing.T) {
 	l, err := Find()
 	if err != nil || l.Bytes < 1<<20 {
-		t.Fatalf("got %+v, %v", l, err)
+		t.Fatalf("got %+v, %v; want a limit of at least 1 MiB", l, err)
 	}
 }
 

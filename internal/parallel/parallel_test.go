@@ -54,7 +54,7 @@ func TestEachRecoversPanics(t *testing.T) {
 	})
 	var p *PanicError
 	if !errors.As(err, &p) || len(p.Stack) == 0 || !errors.Is(err, io.EOF) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want a panic with its stack that wraps io.EOF", err)
 	}
 }
 

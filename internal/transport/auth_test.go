@@ -95,7 +95,7 @@ func TestNoTokenAsksNobody(t *testing.T) {
 	addr := serve(t, ServerOptions{}, registerEverything)
 	d, err := Discover(t.Context(), dial(t, addr, DialOptions{}))
 	if err != nil || !reflect.DeepEqual(d, Discovery{ClusterID: "c1", GossipAddr: ":7401", Version: "test"}) {
-		t.Fatalf("got %+v, %v", d, err)
+		t.Fatalf("got %+v, %v; want the id, the gossip address and the version of the cluster", d, err)
 	}
 }
 
@@ -103,7 +103,7 @@ func TestRefusedTokenSaysWhatToDo(t *testing.T) {
 	addr := serve(t, ServerOptions{Tokens: NewTokens(testToken)}, registerEverything)
 	_, err := NewJobsClient(dial(t, addr, DialOptions{})).List(t.Context())
 	if !errors.Is(err, ErrUnauthenticated) || !strings.Contains(err.Error(), "--token-file") {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want ErrUnauthenticated that names --token-file", err)
 	}
 }
 
@@ -129,9 +129,9 @@ func TestCheckListen(t *testing.T) {
 		err := checkListen(c.addr, Protection{Tokens: NewTokens(c.token), Insecure: c.insecure})
 		switch {
 		case c.want == "" && err != nil:
-			t.Errorf("%+v: %v", c, err)
+			t.Errorf("%+v: got %v, want no error", c, err)
 		case c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)):
-			t.Errorf("%+v: got %v", c, err)
+			t.Errorf("%+v: got %v, want an error with %q", c, err, c.want)
 		}
 	}
 	if _, err := Listen("0.0.0.0:0", Protection{}); err == nil {

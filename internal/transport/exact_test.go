@@ -39,7 +39,7 @@ func TestAReleasedCoordinatorGetsNoOptionThatItIgnores(t *testing.T) {
 		"--every": {Every: "5m"}, "--compact": {Compact: true}, "--file-name-column": {FileNameColumn: "source"},
 	} {
 		if _, err := c.Submit(t.Context(), spec, ""); err == nil || !strings.Contains(err.Error(), "does not know "+flag) {
-			t.Errorf("%s: %v", flag, err)
+			t.Errorf("%s: got %v, want an error that names the unknown flag", flag, err)
 		}
 	}
 	if _, err := c.Submit(t.Context(), model.JobSpec{N: 3}, ""); err != nil || old.submitted != 1 {
@@ -51,7 +51,7 @@ func TestAnOptionOfALaterVersionIsRefused(t *testing.T) {
 	s := &jobsServer{backend: &fakeJobs{}}
 	request := &jobsv1.SubmitExactRequest{Spec: &modelv1.JobSpec{Every: "5m"}}
 	if r, err := s.SubmitExact(t.Context(), request); err != nil || r.GetJob() != "job-1" {
-		t.Fatalf("%v, %v", r, err)
+		t.Fatalf("got %v, %v; want job-1", r, err)
 	}
 	request.GetSpec().ProtoReflect().SetUnknown(
 		protowire.AppendVarint(protowire.AppendTag(nil, 9999, protowire.VarintType), 1))

@@ -187,7 +187,7 @@ func TestDialTriesAllAddresses(t *testing.T) {
 func TestResolve(t *testing.T) {
 	got, err := Resolve(t.Context(), "127.0.0.1:1, [::1]:2", "127.0.0.1:1", ":3")
 	if want := []string{"127.0.0.1:1", "[::1]:2", "127.0.0.1:3"}; err != nil || !slices.Equal(got, want) {
-		t.Errorf("got %v, %v", got, err)
+		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
 	if _, err := Resolve(t.Context(), ""); err == nil {
 		t.Error("an empty list of addresses was accepted")

@@ -151,7 +151,7 @@ func TestLinksRefuseStrangers(t *testing.T) {
 		"none":  "no server none",
 	} {
 		if c, err := all["a"].Dial(to, patience); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, %v", to, c, err)
+			t.Errorf("%s: got %v, %v; want an error with %q", to, c, err, want)
 		}
 	}
 	if c, err := all["c"].Dial("a", patience); err == nil ||

@@ -138,7 +138,7 @@ func TestTokensWithRoles(t *testing.T) {
 	} {
 		if _, err := clusterTokens.parse([]byte(text), "F"); err == nil || !strings.HasPrefix(err.Error(), "F, ") ||
 			!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), testToken) {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("%q: got %v, want an error with the file and %q, without the token", text, err, want)
 		}
 	}
 	if _, err := gossipKeys.parse([]byte(testToken+" read bob"), "F"); err == nil {

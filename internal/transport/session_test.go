@@ -318,7 +318,7 @@ func TestForeignEventsAreNotSent(t *testing.T) {
 			t.Fatalf("the session ended after the refused message: %v", err)
 		}
 		if m := <-got; m.(message.Heartbeat).Incarnation.Number != 7 {
-			t.Fatalf("got %+v", m)
+			t.Fatalf("got %+v, want a heartbeat of incarnation 7", m)
 		}
 		b.wait(t)
 		if err := s.Close(); err != nil {

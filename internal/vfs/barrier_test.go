@@ -14,6 +14,6 @@ func TestBarrier(t *testing.T) {
 		err = errors.Join(b.Sync(), b.Close())
 	}
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) { // as on network file systems
-		t.Error(err)
+		t.Errorf("got %v, want no error, or ErrUnsupported", err)
 	}
 }

@@ -69,7 +69,7 @@ func TestInterruptedJobLeavesNothing(t *testing.T) {
 	st, err := Run(ctx, o, model.JobSpec{Input: []string{in}, Out: out, PartitionBy: []string{"type"}},
 		func(model.JobStatus) { cancel() })
 	if err != nil || st.State != model.JobCancelled {
-		t.Fatalf("%v, %s", err, st.State)
+		t.Fatalf("got %v, %s; want a cancelled job", err, st.State)
 	}
 	nodetest.Empty(t, parent)
 	nodetest.Empty(t, o.TempDirs[0])
@@ -85,7 +85,7 @@ func TestBadInputIsNamed(t *testing.T) {
 		spec.Out = filepath.Join(parent, "out")
 		st, err := Run(context.Background(), options(t), spec, nil)
 		if err != nil || st.State != model.JobFailed || !strings.Contains(st.Failure.Message, want) {
-			t.Errorf("%s: %v, %s, %+v", want, err, st.State, st.Failure)
+			t.Errorf("%s: got %v, %s, %+v; want a failure with this text", want, err, st.State, st.Failure)
 		}
 		nodetest.Empty(t, parent)
 	}

@@ -23,7 +23,7 @@ func twice(t *testing.T) (in, out string) {
 		st, err := Run(context.Background(), options(t),
 			model.JobSpec{Input: []string{in}, Out: out, PartitionBy: []string{"type"}, Mode: model.ModeAppend}, nil)
 		if err != nil || st.State != model.JobSucceeded {
-			t.Fatalf("%v, %+v", err, st.Failure)
+			t.Fatalf("got %v, %+v; want a job that succeeded", err, st.Failure)
 		}
 	}
 	return in, out

@@ -28,7 +28,7 @@ func TestALateValueWidensItsColumn(t *testing.T) {
 	st, err := Run(context.Background(), options(t),
 		model.JobSpec{Input: []string{in}, Out: filepath.Join(dir, "out"), N: 1}, nil)
 	if err != nil || st.State != model.JobSucceeded || st.Receipt.RowsOut != 400_001 {
-		t.Fatalf("%+v, %v", st, err)
+		t.Fatalf("got %+v, %v; want a success with 400,001 rows", st, err)
 	}
 	notes := strings.Join(st.Receipt.Notes, "\n")
 	for _, want := range []string{`"id" is read as string`, `"qty" is read as double`, `"day" is read as timestamp_ntz`} {
@@ -40,7 +40,7 @@ func TestALateValueWidensItsColumn(t *testing.T) {
 		model.JobSpec{Input: []string{in}, Out: filepath.Join(dir, "skipped"), N: 1, OnBadRecord: model.BadRecordSkip}, nil)
 	if err != nil || st.State != model.JobSucceeded || st.Receipt.RowsOut != 400_000 ||
 		st.Receipt.BadRecords.Skipped != 1 {
-		t.Fatalf("%+v, %v", st, err)
+		t.Fatalf("got %+v, %v; want a success with 400,000 rows and one skipped record", st, err)
 	}
 }
 
@@ -68,7 +68,7 @@ func TestAJobThatBeganAgainIsResumed(t *testing.T) {
 			st, err = Resume(context.Background(), o, s.Job, nil)
 		}
 		if err != nil || st.State != model.JobSucceeded || st.Receipt.RowsOut != 800_001 {
-			t.Fatalf("%+v, %v", st, err)
+			t.Fatalf("got %+v, %v; want a success with 800,001 rows", st, err)
 		}
 		if s != nil {
 			return

@@ -30,7 +30,7 @@ func TestNamesThatAreNotUTF8(t *testing.T) {
 		spec.Mode = mode
 		st, err := Run(context.Background(), options(t), spec, nil)
 		if err != nil || st.State != model.JobSucceeded {
-			t.Fatalf("%s: %v, %+v", mode, err, st.Failure)
+			t.Fatalf("%s: got %v, %+v; want a job that succeeded", mode, err, st.Failure)
 		}
 		if now := dataFiles(t, out); len(now) != 2 || strings.Contains(strings.Join(now, " "), "donn") {
 			t.Errorf("%s: the output has %q", mode, now)

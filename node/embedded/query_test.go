@@ -39,7 +39,7 @@ func TestQueryOfABucket(t *testing.T) {
 		o.DuckDB = db.Path
 		st, err := Run(t.Context(), o, spec, nil)
 		if err != nil || st.State != model.JobSucceeded {
-			t.Fatalf("%s: %s, %v, %v", name, st.State, st.Failure, err)
+			t.Fatalf("%s: got %s, %v, %v; want a job that succeeded", name, st.State, st.Failure, err)
 		}
 		files, err := filepath.Glob(filepath.Join(s3.Dir, "lake", name, "*.parquet"))
 		if err != nil || len(files) == 0 {

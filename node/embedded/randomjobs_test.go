@@ -106,7 +106,7 @@ func TestEveryJobKeepsItsRows(t *testing.T) {
 		o.attemptMemory = int64(rapid.SampledFrom([]int{0, 100_000, 1_000_000}).Draw(t, "memory"))
 		st, err := Run(t.Context(), o, spec, nil)
 		if err != nil || st.State != model.JobSucceeded {
-			t.Fatalf("%v, %s, %+v", err, st.State, st.Failure)
+			t.Fatalf("got %v, %s, %+v; want a job that succeeded", err, st.State, st.Failure)
 		}
 		for path, content := range plain { // a compaction leaves some files, with their empty pages
 			if _, err := os.Stat(path); err == nil {

@@ -31,7 +31,7 @@ func TestAScheduleOutlivesErrorsOfItsProcess(t *testing.T) {
 		}
 		if s := st.Schedule; err != nil || st.State != model.JobCancelled || s.Rows != 20 ||
 			s.Runs[1].Failure != "the scratch disk is full" {
-			t.Errorf("%+v, %+v, %v", st, s, err)
+			t.Errorf("got %+v, %+v, %v; want a cancelled schedule with 20 rows whose second run failed", st, s, err)
 		}
 	})
 }
@@ -40,6 +40,6 @@ func TestAScheduleEndsIfItsFirstRunCannotBegin(t *testing.T) {
 	wrong := errors.New("--threads is wrong")
 	run := func(context.Context, model.JobSpec) (model.JobStatus, error) { return model.JobStatus{}, wrong }
 	if _, err := RunSchedule(t.Context(), model.JobSpec{Every: "5m"}, run, nil); !errors.Is(err, wrong) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want %v", err, wrong)
 	}
 }

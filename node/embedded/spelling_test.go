@@ -29,11 +29,11 @@ func TestTextKeepsItsSpelling(t *testing.T) {
 		spec.Mode = model.ModeOverwrite
 		st, err := Run(context.Background(), options(t), spec, nil)
 		if err != nil || st.State != model.JobSucceeded {
-			t.Fatalf("%+v, %v", st, err)
+			t.Fatalf("got %+v, %v; want a job that succeeded", st, err)
 		}
 		files, err := filepath.Glob(filepath.Join(spec.Out, "*.csv"))
 		if err != nil || len(files) != 1 {
-			t.Fatal(files, err)
+			t.Fatalf("got %v, %v; want one file", files, err)
 		}
 		if got, err := os.ReadFile(files[0]); err != nil || string(got) != want {
 			t.Errorf("got %q, %v; want %q", got, err, want)

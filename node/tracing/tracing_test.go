@@ -189,7 +189,7 @@ func TestSamplersAndParents(t *testing.T) {
 			got = map[int]string{0: "root", spanBytes: "child"}[len(spansIn(d)[0].GetParentSpanId())]
 		}
 		if got != c.want {
-			t.Errorf("%+v: %s", c, got)
+			t.Errorf("%+v: got %s, want %s", c, got, c.want)
 		}
 	}
 }
@@ -212,7 +212,7 @@ func TestVariablesThatAreWrongOrTurnTracesOff(t *testing.T) {
 		maps.Copy(v, variables{name: value})
 		_, err := FromEnvironment(func(name string) string { return v[name] })
 		if err == nil || !strings.Contains(err.Error(), name) || strings.Contains(err.Error(), "secret") {
-			t.Errorf("%s=%s: %v", name, value, err)
+			t.Errorf("%s=%s: got %v, want an error that names the variable and contains no secret", name, value, err)
 		}
 	}
 }
@@ -269,7 +269,7 @@ func TestAReceiverWithGRPC(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r := <-got; r.path != exportMethod || r.key != "k" || len(spansIn(r.TracesData)) != 5 {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want an export of 5 spans with the key k", r)
 	}
 }
 
@@ -330,7 +330,7 @@ func TestAQueueTriesAgain(t *testing.T) {
 		receiver(t, got)(w, r)
 	})).Add(*succeeded())
 	if r := <-got; len(spansIn(r.TracesData)) != 5 {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want 5 spans", r)
 	}
 }
 

@@ -185,7 +185,7 @@ func (s *simulation) after(kind string, j *job) string {
 		}
 		failed := model.JobStatus{State: model.JobFailed, Failure: model.AsFailure(j.err, model.ReasonInternal)}
 		if _, continues := j.Spec.Next(failed); !continues {
-			s.Fatalf("%s: %v", kind, j.err)
+			s.Fatalf("%s: got %v, want a failure after which the job continues", kind, j.err)
 		}
 		return "ended"
 	case j.plan == nil:

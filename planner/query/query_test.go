@@ -187,7 +187,7 @@ func (w *world) check(t testing.TB, sql string, d *Division) (rows int) {
 	}
 	for _, o := range all {
 		if o.Missing+o.Extra > 0 || o.Got != o.Want || o.Want != strings.Join(result, ", ") {
-			t.Errorf("%s\n%s\n%+v", sql, describe(d), o)
+			t.Errorf("want the rows and columns of the undivided query\n%s\n%s\n%+v", sql, describe(d), o)
 		}
 		rows = o.Rows
 	}

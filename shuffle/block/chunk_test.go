@@ -755,7 +755,7 @@ func TestWrongVectorsAreRefused(t *testing.T) {
 	e := NewEncoder(leafNamed(t, "required.int64"), Options{})
 	v := newVectorGen(rand.New(rand.NewPCG(8, 8)), leafNamed(t, "optional.int64"), 0, 0).vector(3)
 	if err := e.load(v); err == nil || !strings.Contains(err.Error(), "optional.int64") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error that names the column optional.int64", err)
 	}
 	v = newVectorGen(rand.New(rand.NewPCG(8, 8)), leafNamed(t, "required.int64"), 0, 0).vector(3)
 	if err := e.load(v); err != nil {

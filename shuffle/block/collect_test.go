@@ -133,7 +133,7 @@ func TestRowsOfAnEarlierBatchAreRefused(t *testing.T) {
 		for _, err := range []error{first.Append(&o, []uint32{0}), first.AppendAll(&o), to.AddAll(first),
 			to.Add(first, []uint32{0})} {
 			if !errors.Is(err, errOldRows) {
-				t.Errorf("got %v", err)
+				t.Errorf("got %v, want errOldRows", err)
 			}
 		}
 		return nil

@@ -115,7 +115,7 @@ func TestEveryPrefixAndFlipOfAPieceIsRefused(t *testing.T) {
 	refused := func(what string, leaves []*schema.Column, b []byte) {
 		t.Helper()
 		if p, err := DecodePiece(leaves, b); !errors.Is(err, ErrCorrupt) || p != nil {
-			t.Fatalf("%s: got %v", what, err)
+			t.Fatalf("%s: got %v, want ErrCorrupt and no piece", what, err)
 		}
 	}
 	for n := range piece {
@@ -244,7 +244,7 @@ func TestChunksThatContradictThemselvesAreRefused(t *testing.T) {
 		c.Pages = slices.Clone(good.Pages)
 		change(&c)
 		if err := decodeChunk(leaf, &c, vector.New(leaf)); !errors.Is(err, ErrCorrupt) {
-			t.Errorf("%s: got %v", what, err)
+			t.Errorf("%s: got %v, want ErrCorrupt", what, err)
 		}
 	}
 	if err := decodeChunk(leaf, &good, vector.New(leafNamed(t, "required.int64"))); err == nil ||

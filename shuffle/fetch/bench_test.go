@@ -39,7 +39,7 @@ func BenchmarkFetch(b *testing.B) {
 						b.Fatal(err)
 					}
 					if !errors.Is(err, io.EOF) {
-						b.Fatal(err)
+						b.Fatalf("got %v, want io.EOF", err)
 					}
 				}
 			})

@@ -291,7 +291,7 @@ func TestFilesGone(t *testing.T) {
 	}
 	_, n, err := drain(t, c.options(), everything(), c.sources)
 	if f := c.wantFetchFailed(err); f.Attempt != c.sources[5].Attempt || n.Refetches != 0 {
-		t.Errorf("got %+v, %+v", f, n)
+		t.Errorf("got %+v, %+v; want a failure of source 5 without a refetch", f, n)
 	}
 }
 
@@ -308,7 +308,7 @@ func TestWrongHintFallsBackToTheHolder(t *testing.T) {
 	}
 	got, n, err := drain(t, c.options(), everything(), sources)
 	if err != nil || n.LocalBytes != 0 {
-		t.Fatalf("%v, %+v", err, n)
+		t.Fatalf("got %v, %+v; want no error and no local bytes", err, n)
 	}
 	compare(t, got, c.expect(everything()))
 }
@@ -326,7 +326,7 @@ func TestUnknownAttemptFailsAtOnce(t *testing.T) {
 		t.Errorf("%+v, %+v, requested %d times", f, n, c.dials)
 	}
 	if !strings.Contains(err.Error(), "does not hold it") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error that the server does not hold the output", err)
 	}
 }
 
@@ -450,7 +450,7 @@ func TestErrorsThatMappingAgainCannotCure(t *testing.T) {
 		_, _, err := drain(t, o, everything(), c.sources[:1])
 		var f *model.Failure
 		if !errors.As(err, &f) || f.Reason != reason {
-			t.Errorf("%s: got %v", code, err)
+			t.Errorf("%s: got %v, want the reason %s", code, err, reason)
 		}
 	}
 }
@@ -472,7 +472,7 @@ func TestServerRefusesBadRequests(t *testing.T) {
 			err = stream.RecvMsg(&rawMessage{})
 		}
 		if status.Code(err) != codes.InvalidArgument {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want InvalidArgument", name, err)
 		}
 	}
 }

@@ -172,7 +172,7 @@ func TestPiecesNobodyAskedFor(t *testing.T) {
 		}
 		a := newAssembler(&want, newFlight(1<<30, nil), &share{}, func(*fetched) error { return nil })
 		if err := a.message(context.Background(), mem.BufferSlice{mem.SliceBuffer(m)}); !errors.Is(err, errBad) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want errBad", name, err)
 		}
 	}
 }

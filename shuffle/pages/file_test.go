@@ -74,7 +74,7 @@ func TestPagesComeBackFromTheirFile(t *testing.T) {
 			}
 		} else {
 			if err != nil || (n.Refetches == 1) != (fault == "read") || n.LocalBytes != f.size {
-				t.Fatalf("%q: %v, %+v", fault, err, n)
+				t.Fatalf("%q: got %v, %+v; want %v local bytes, and a refetch only after a failed read", fault, err, n, f.size)
 			}
 			for i, p := range c.Pages {
 				if !bytes.Equal(p.Bytes, want[i].Bytes) || p.Away != 0 || stored.Pages[i].Bytes != nil {

@@ -499,7 +499,7 @@ func TestValueThatNoDirectoryCanHold(t *testing.T) {
 		err := a.Assign(Source{}, []*vector.Vector{v}, 2, make([]uint32, 2))
 		var f *model.Failure
 		if !errors.As(err, &f) || f.Reason != model.ReasonUser || !strings.Contains(f.Message, `"type"`) {
-			t.Errorf("got %v", err)
+			t.Errorf("got %v, want a user error that names the column type", err)
 		}
 	}
 }

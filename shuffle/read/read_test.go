@@ -66,7 +66,7 @@ func TestPieceThatWasWrittenWrongNamesItsMapAttempt(t *testing.T) {
 	var f *model.Failure
 	if !errors.As(err, &f) || f.Reason != model.ReasonCorruption ||
 		!strings.Contains(err.Error(), "map output j.0.12.3: partition 1") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want a corruption that names the map output and the partition", err)
 	}
 	left, err := os.ReadDir(staging)
 	if err != nil || len(left) > 0 {

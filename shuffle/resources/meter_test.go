@@ -27,7 +27,7 @@ func TestTheActivitiesAddUpToTheDuration(t *testing.T) {
 			m.Part(Reading, began)
 		}
 		if got := m.Work(); got.Total() != 17 || got.Shuffling != 0 {
-			t.Errorf("%+v", got)
+			t.Errorf("got %+v, want 17 seconds in all, and none for shuffling", got)
 		}
 	})
 }

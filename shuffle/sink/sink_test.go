@@ -285,7 +285,7 @@ func TestNoRowsNoFile(t *testing.T) {
 	}
 	out, err := w.Close()
 	if err != nil || out.Files != 0 || out.Values != 0 || out.Manifest.Bytes != 0 {
-		t.Errorf("%+v, %v", out, err)
+		t.Errorf("got %+v, %v; want no files and no manifest", out, err)
 	}
 }
 
@@ -343,7 +343,7 @@ func TestKeysMustAscend(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := w.Append(model.PartitionKey{Bucket: 1}, p); !errors.Is(err, ErrOrder) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrOrder", err)
 	}
 	if err := w.Abort(); err != nil {
 		t.Fatal(err)
@@ -373,7 +373,7 @@ func TestNames(t *testing.T) {
 	}
 	n := newNaming(model.JobConf{StagingDir: "/s"}, attempt)
 	if got := n.staged(5) + " " + n.manifest(); got != "/s/j.1.7.3-5.tmp /s/j.1.7.3.manifest.tmp" {
-		t.Error(got)
+		t.Errorf("got %v, want /s/j.1.7.3-5.tmp /s/j.1.7.3.manifest.tmp", got)
 	}
 }
 

@@ -333,7 +333,7 @@ func TestEveryPrefixAndFlipOfAnIndexIsRefused(t *testing.T) {
 	}
 	refused := func(what string, b []byte) {
 		if _, _, _, err := decodeIndex("index", b); !errors.Is(err, ErrCorrupt) {
-			t.Fatalf("%s: got %v", what, err)
+			t.Fatalf("%s: got %v, want ErrCorrupt", what, err)
 		}
 	}
 	for n := range index {
@@ -389,7 +389,7 @@ func TestAnotherIndexIsRefused(t *testing.T) {
 			IndexBytes: seg.IndexBytes, IndexCRC: seg.IndexCRC},
 	} {
 		if _, err := Open(vfs.OS, s); !errors.Is(err, ErrCorrupt) {
-			t.Errorf("%s: got %v", what, err)
+			t.Errorf("%s: got %v, want ErrCorrupt", what, err)
 		}
 	}
 	r, err := Open(vfs.OS, seg)

@@ -162,7 +162,7 @@ func TestAStreamThatFails(t *testing.T) {
 	s.fail = errors.New("the producer has failed")
 	c := streamConfig(t, s)
 	if _, err := Fuse(t.Context(), c); !errors.Is(err, s.fail) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want %v", err, s.fail)
 	}
 	if s.closed != 1 {
 		t.Errorf("closed %d times", s.closed)

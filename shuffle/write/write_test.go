@@ -321,7 +321,7 @@ func TestEmptySplitHasNoSegment(t *testing.T) {
 	c.Split.Chunks = nil
 	out, err := runJob(t.Context(), c)
 	if err != nil || len(out.Segments) != 0 || out.Rows != 0 || out.Hash.Rows != 0 {
-		t.Errorf("%+v, %v", out, err)
+		t.Errorf("got %+v, %v; want an output without segments and rows", out, err)
 	}
 }
 
@@ -343,7 +343,7 @@ func TestFailureRemovesSealedSegments(t *testing.T) {
 	_, err = runJob(t.Context(), c)
 	var f *model.Failure
 	if !errors.As(err, &f) || f.Reason != model.ReasonInput || !strings.Contains(err.Error(), last.Path) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an input failure that names %s", err, last.Path)
 	}
 	err = filepath.WalkDir(c.Dir, func(path string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
@@ -362,7 +362,7 @@ func TestMissingColumnIsNamed(t *testing.T) {
 	_, err := runJob(context.Background(), c)
 	var f *model.Failure
 	if !errors.As(err, &f) || f.Reason != model.ReasonUser || !strings.Contains(err.Error(), "type") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want a user error that names the column type", err)
 	}
 }
 

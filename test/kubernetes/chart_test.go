@@ -362,7 +362,7 @@ func TestChartUsesFlagsThatExist(t *testing.T) {
 	} {
 		args := argsOf(pod)
 		if out := mustRun(t, "", program, append(args, "--help")...); !strings.Contains(out, "sluice "+args[0]+" ") {
-			t.Errorf("%v: %s", args, out)
+			t.Errorf("%v: got %s, want the help of this command", args, out)
 		}
 	}
 }

@@ -93,7 +93,7 @@ func (n *namespace) target(endpoint any, address, host string) target {
 		defer answer.Body.Close()
 		body, err := io.ReadAll(answer.Body)
 		if err != nil || answer.StatusCode != http.StatusOK {
-			n.t.Fatalf("%s: %v: %s", answer.Status, err, body)
+			n.t.Fatalf("got %s, %v; want status 200:\n%s", answer.Status, err, body)
 		}
 		return string(body)
 	}

@@ -46,10 +46,10 @@ var byKey = model.JobSpec{By: []string{"k"}, N: 10}
 func TestAnEvenJobHasNoFinding(t *testing.T) {
 	r := even(byKey)
 	if found := Of(r); len(found) > 0 {
-		t.Errorf("%+v", found)
+		t.Errorf("got %+v, want no finding", found)
 	}
 	if got := Otherwise(r).Evidence.String(); !strings.Contains(got, "60 % of their time reading") {
-		t.Error(got)
+		t.Errorf("got %v, want the share of reading", got)
 	}
 }
 
@@ -137,11 +137,11 @@ func TestTheLongestDelayIsTheFirst(t *testing.T) {
 	r := skewed(byKey, 1<<30)
 	r.Submitted = at(-30)
 	if found := Of(r); len(found) != 2 || !strings.Contains(found[0].Title, "partition") {
-		t.Errorf("%v", found)
+		t.Errorf("got %v, want 2 findings, the first on a partition", found)
 	}
 	r.Submitted = at(-100)
 	if found := Of(r); len(found) != 2 || !strings.Contains(found[0].Title, "late") {
-		t.Errorf("%v", found)
+		t.Errorf("got %v, want 2 findings, the first on a late start", found)
 	}
 }
 
@@ -185,7 +185,7 @@ func TestSlowCodecs(t *testing.T) {
 			got += strings.TrimSuffix(f.Title, " made the job slow")
 		}
 		if got != c.want {
-			t.Errorf("%+v: got %q", c, got)
+			t.Errorf("%+v: got %q, want %q", c, got, c.want)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func TestACompactionInAPoolNeedsAJobFile(t *testing.T) {
 	spec := model.JobSpec{Input: []string{"d"}, Out: "d", Mode: model.ModeCompact, Pool: "p"}
 	spec.Normalize()
 	if got := Job(spec); got != nil {
-		t.Error(got)
+		t.Errorf("got %v, want no command", got)
 	}
 }
 

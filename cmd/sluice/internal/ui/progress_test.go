@@ -84,7 +84,7 @@ func TestPlainProgressOfAShortJobSaysNothing(t *testing.T) {
 	pl.at(2500*time.Millisecond, status(model.JobSucceeded, mapping(4, 1000)))
 	pl.p.Close()
 	if pl.out.Len() != 0 {
-		t.Errorf("got %q", pl.out.String())
+		t.Errorf("got %q, want no output", pl.out.String())
 	}
 }
 
@@ -103,7 +103,7 @@ func TestJSONProgress(t *testing.T) {
 			t.Fatalf("%q: %v", line, err)
 		}
 		if got.ID != "20210828-120000-0a1b2c3d" || got.Stages == nil {
-			t.Errorf("%s", line)
+			t.Errorf("got %s, want the id of the job and its stages", line)
 		}
 		states = append(states, got.State)
 	}
@@ -117,7 +117,7 @@ func TestNoProgress(t *testing.T) {
 	pl := newPlayer(t, ProgressNone, true)
 	playJob(pl)
 	if pl.out.Len() != 0 {
-		t.Errorf("got %q", pl.out.String())
+		t.Errorf("got %q, want no output", pl.out.String())
 	}
 	if _, err := NewProgress("fancy", NewConsole(&pl.out, false)); err == nil {
 		t.Error("want an error for an unknown kind")
@@ -139,7 +139,7 @@ func TestBarsLetLogLinesThrough(t *testing.T) {
 		t.Fatalf("want two bars, got %d", len(b.lanes))
 	}
 	if got := load(&b.lanes[0].count); got != "1/4 tasks" {
-		t.Errorf("got %q", got)
+		t.Errorf("got %q, want 1/4 tasks", got)
 	}
 	if _, err := b.console.Write([]byte("a line of the log\n")); err != nil {
 		t.Fatal(err)

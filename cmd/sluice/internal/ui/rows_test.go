@@ -68,7 +68,7 @@ func TestScreenShowsControlCharacters(t *testing.T) {
 	s := Screen{W: &b}
 	for _, part := range []string{"a\tü\n\x1b[2J\xc3", "\xa9\r\x7f\u202e\x9b1", "\xe2", "\x82", "\xac👩\u200d👧"} {
 		if n, err := s.Write([]byte(part)); n != len(part) || err != nil {
-			t.Errorf("%q: %d, %v", part, n, err)
+			t.Errorf("%q: got %d, %v; want all bytes written", part, n, err)
 		}
 	}
 	const want = "a\tü\n\\u001b[2Jé\\r\\u007f\\u202e\\ufffd1€👩\u200d👧"
