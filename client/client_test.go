@@ -53,7 +53,8 @@ func leftNothing(t *testing.T, o Options) {
 func TestBatchesOfManyWritersBecomeADataset(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)
-	out, o := filepath.Join(t.TempDir(), "mart"), options(t)
+	out := filepath.Join(t.TempDir(), "mart")
+	o := options(t)
 	write := func(from int) *model.Receipt {
 		w, err := NewWriter(schema,
 			model.JobSpec{Out: out, PartitionBy: []string{"kind"}, Mode: model.ModeAppend, Verify: model.VerifyContent}, o)
@@ -104,7 +105,8 @@ func TestBatchesOfManyWritersBecomeADataset(t *testing.T) {
 }
 
 func TestAWriterThatAppendsIsComparedWithTheOutput(t *testing.T) {
-	out, o := filepath.Join(t.TempDir(), "mart"), options(t)
+	out := filepath.Join(t.TempDir(), "mart")
+	o := options(t)
 	commit := func(id arrow.DataType) error {
 		sc := arrow.NewSchema([]arrow.Field{{Name: "id", Type: id}}, nil)
 		w, err := NewWriter(sc, model.JobSpec{Out: out, NoShuffle: true, Mode: model.ModeAppend}, o)
@@ -135,7 +137,8 @@ func TestAWriterThatAppendsIsComparedWithTheOutput(t *testing.T) {
 }
 
 func TestWriterWithoutRows(t *testing.T) {
-	out, o := filepath.Join(t.TempDir(), "mart"), options(t)
+	out := filepath.Join(t.TempDir(), "mart")
+	o := options(t)
 	w, err := NewWriter(schema, model.JobSpec{Out: out, PartitionBy: []string{"kind"}}, o)
 	if err != nil {
 		t.Fatal(err)
@@ -148,7 +151,8 @@ func TestWriterWithoutRows(t *testing.T) {
 
 // TestRowsThatWereNotTakenAreNotForgotten commits after a write that failed, as a caller that dropped its error would.
 func TestRowsThatWereNotTakenAreNotForgotten(t *testing.T) {
-	out, o := filepath.Join(t.TempDir(), "mart"), options(t)
+	out := filepath.Join(t.TempDir(), "mart")
+	o := options(t)
 	w, err := NewWriter(schema, model.JobSpec{Out: out, PartitionBy: []string{"kind"}}, o)
 	if err != nil {
 		t.Fatal(err)
@@ -214,7 +218,8 @@ func TestWriterRefuses(t *testing.T) {
 // TestAnInterruptedCommitIsResumed interrupts the job of a writer when its first task is done. One that was too fast is
 // run again.
 func TestAnInterruptedCommitIsResumed(t *testing.T) {
-	out, o := filepath.Join(t.TempDir(), "mart"), options(t)
+	out := filepath.Join(t.TempDir(), "mart")
+	o := options(t)
 	o.Threads = 8 // each has a file, and each file is a task
 	for range 20 {
 		ctx, interrupt := context.WithCancel(t.Context())
@@ -258,7 +263,8 @@ func TestAnInterruptedCommitIsResumed(t *testing.T) {
 }
 
 func TestPlanCountsWhatRunWrites(t *testing.T) {
-	in, o := filepath.Join(t.TempDir(), "in"), options(t)
+	in := filepath.Join(t.TempDir(), "in")
+	o := options(t)
 	w, err := NewWriter(schema, model.JobSpec{Out: in, N: 1}, o)
 	if err != nil {
 		t.Fatal(err)

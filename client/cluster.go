@@ -302,7 +302,8 @@ func (c *Cluster) Wait(ctx context.Context, id JobID, each func(JobStatus)) (st 
 	for {
 		jobs := c.client()
 		err = c.watch(ctx, jobs, id, func(s JobStatus) error {
-			st, since = s, time.Time{}
+			st = s
+			since = time.Time{}
 			if each != nil {
 				each(s)
 			}

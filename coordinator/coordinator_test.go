@@ -101,7 +101,8 @@ func startWith(t *testing.T, path string, work *fakeWork, c Config) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Log, c.Work = log, work
+	c.Log = log
+	c.Work = work
 	co, err := New(c)
 	if err != nil {
 		t.Fatal(err)

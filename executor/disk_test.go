@@ -29,7 +29,8 @@ func (d *fakeDisk) set(stall error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	close(d.changed)
-	d.stall, d.changed = stall, make(chan struct{})
+	d.stall = stall
+	d.changed = make(chan struct{})
 }
 
 func TestAStalledExecutorReportsWhyAndIsSilent(t *testing.T) {

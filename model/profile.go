@@ -110,7 +110,8 @@ func (s *StageStatus) Fraction() float64 {
 // stage are done.
 func (s *StageStatus) Left(now time.Time) (time.Duration, bool) {
 	const least = 0.02
-	f, worked := s.Fraction(), now.Sub(s.Started)
+	f := s.Fraction()
+	worked := now.Sub(s.Started)
 	if s.Started.IsZero() || f < least || f >= 1 || worked < time.Second {
 		return 0, false
 	}

@@ -99,7 +99,8 @@ func checkRoutes(t *testing.T, addr string, config *tls.Config, open ...string) 
 // their gossip admits only members. Package transport tests the table of roles; this test shows that it applies.
 func TestProcessesAnswerOnlyCallersWithARole(t *testing.T) {
 	const administrator = "administrator-0123456789"
-	dir, file := certificates(t), filepath.Join(t.TempDir(), "tokens")
+	dir := certificates(t)
+	file := filepath.Join(t.TempDir(), "tokens")
 	if err := os.WriteFile(file, []byte(token+"\n"+administrator+" administer ada\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -53,7 +53,8 @@ func (s *server) tend(ctx context.Context) error {
 	joined := s.id.joined
 	var surplus, waiting time.Time // the beginning of the time in which this server is not needed, or has no leader
 	for {
-		changed, gossip := s.log.Changed(), s.members.Changed()
+		changed := s.log.Changed()
+		gossip := s.members.Changed()
 		if err := errors.Join(s.begin(), s.refuseSurplus(&surplus)); err != nil {
 			return err
 		}

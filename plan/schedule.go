@@ -55,7 +55,8 @@ func (s *Schedule) Job(spec *model.JobSpec) model.JobSpec {
 // A failure that only the user can correct ends the schedule if it is that of the first run: most probably an option is
 // wrong. A compaction that fails has a pause of its own, and does not delay the reading of new files.
 func (s *Schedule) Ended(spec *model.JobSpec, r *model.Receipt) {
-	run, interval := r.Run(), spec.Interval()
+	run := r.Run()
+	interval := spec.Interval()
 	run.Compaction = s.Compacts
 	s.record(run)
 	if s.Compacts {

@@ -26,7 +26,8 @@ func (n *newFiles) again(ctx context.Context) (*Survey, error) {
 	if err != nil {
 		return nil, err
 	}
-	names, inRows := model.DirectoryColumns(s.Spec.PartitionBy), map[string]string{}
+	names := model.DirectoryColumns(s.Spec.PartitionBy)
+	inRows := map[string]string{}
 	for _, column := range expr.Columns() {
 		i := slices.Index(names, column)
 		if i < 0 {
@@ -136,7 +137,8 @@ func (s *Survey) matchesDirectory(where *filter.Filter, sc *schema.Schema, file 
 	}
 	match := len(where.Select(vecs, 1, 0, nil)) > 0
 	for empty := 1; empty < 1<<len(nulls); empty++ {
-		other, name := slices.Clone(vecs), ""
+		other := slices.Clone(vecs)
+		name := ""
 		for k, i := range nulls {
 			if column := sc.Column(where.Leaves()[i]); empty&(1<<k) != 0 {
 				other[i], name = vector.New(column), column.Name()

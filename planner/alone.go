@@ -53,7 +53,8 @@ func spanOf(f *parquet.File, rg int, name, relPath string) span {
 		text, _, _ := hive.Value(relPath, name)
 		return span{min: []byte(text), max: []byte(text), one: true}
 	}
-	info, b := &f.RowGroup(rg).Leaves[leaf], f.Bounds(rg, leaf)
+	info := &f.RowGroup(rg).Leaves[leaf]
+	b := f.Bounds(rg, leaf)
 	s := span{order: page.OrderOf(f.Schema().Column(leaf)), min: slices.Clone(b.Min), max: slices.Clone(b.Max)}
 	allNull := info.NullCount == info.NumValues
 	allEqual := info.NullCount == 0 && b.Min != nil && bytes.Equal(b.Min, b.Max)

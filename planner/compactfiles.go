@@ -158,7 +158,8 @@ func (c *Compaction) check(ctx context.Context, fsys vfs.FS, checked []bool) (da
 	for _, p := range c.Partitions {
 		for _, i := range p.Chosen {
 			if !checked[i] {
-				checked[i], todo = true, append(todo, i)
+				checked[i] = true
+				todo = append(todo, i)
 			}
 		}
 	}

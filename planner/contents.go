@@ -64,7 +64,8 @@ type reader struct {
 // readInput determines the format of the input, which must be the same for all files, and reads what the plan needs
 // from each file.
 func (r *reader) readInput(ctx context.Context, found []parquet.Found) error {
-	r.codecs, r.metadata = parquet.CodecUse{}, &filemeta.Collector{}
+	r.codecs = parquet.CodecUse{}
+	r.metadata = &filemeta.Collector{}
 	if r.spec.Mode == model.ModeCompact { // it has chosen Parquet files
 		return r.readFooters(ctx, found)
 	}

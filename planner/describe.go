@@ -156,7 +156,8 @@ func (s *Survey) valuedPaths(hasRows bool) (map[string]bool, error) {
 		}
 	}
 	for leaf := range s.Schema.NumColumns() {
-		c, column := s.Schema.Column(leaf), s.Schema.ColumnRoot(leaf).Name()
+		c := s.Schema.Column(leaf)
+		column := s.Schema.ColumnRoot(leaf).Name()
 		_, null := c.LogicalType().(schema.NullLogicalType)
 		inFiles := inInput[description.Path(c)] && !blank[column] && !blank[description.Path(c)]
 		valued[description.Path(c)] = !null && (inFiles || inPaths[column])
@@ -167,7 +168,8 @@ func (s *Survey) valuedPaths(hasRows bool) (map[string]bool, error) {
 // blankPaths returns the columns and fields of a text input for which neither the sample nor an option gives a type.
 // These include the fields that the job has only from the dataset.
 func (s *Survey) blankPaths() (map[string]bool, error) {
-	seen, blank := &s.records.seen, lists.Set(s.records.blank)
+	seen := &s.records.seen
+	blank := lists.Set(s.records.blank)
 	paths := slices.Clone(seen.BlankFields)
 	if seen.Schema != nil && s.Spec.Schema == "" {
 		sample, err := arrowlane.ToParquet(seen.Schema)

@@ -18,7 +18,8 @@ import (
 // Each becomes a directory column=value in RelPath, so that all later steps treat it as the column of a directory.
 // added reports whether there is such a column.
 func addFileColumns(spec *model.JobSpec, found []parquet.Found) (added bool, err error) {
-	templates, column := hive.TemplatesOf(spec.Input), spec.FileNameColumn
+	templates := hive.TemplatesOf(spec.Input)
+	column := spec.FileNameColumn
 	if len(templates) == 0 && column == "" {
 		return false, nil
 	}

@@ -20,7 +20,8 @@ import (
 
 // Values implements landing.Planner. The column of --file-name-column does not count: it differs for all files.
 func (n *newFiles) Values(files []parquet.Found) ([]uint32, error) {
-	spec, placed := n.Spec, slices.Clone(files)
+	spec := n.Spec
+	placed := slices.Clone(files)
 	spec.FileNameColumn = ""
 	if _, err := place(&spec, placed); err != nil {
 		return nil, err

@@ -195,7 +195,8 @@ func (t *fitting) most(ctx context.Context) (s *Survey, err error) {
 		next, err := t.together(ctx, files)
 		switch {
 		case err == nil:
-			s, t.files = next, files
+			s = next
+			t.files = files
 		case !aboutFiles(err):
 			return nil, err
 		case len(group) == 1 || conflicts >= maxConflicts:
@@ -232,7 +233,8 @@ func (t *fitting) byValues(ctx context.Context, s *Survey, checked map[string]bo
 	var todo []int
 	for i, f := range t.files {
 		if !checked[f.Path] && (t.Spec.OnBadFile != model.BadFileFail || t.Landing.WasSetAside(f)) {
-			checked[f.Path], todo = true, append(todo, i)
+			checked[f.Path] = true
+			todo = append(todo, i)
 		}
 	}
 	if len(todo) == 0 {

@@ -66,7 +66,8 @@ func (r *reader) readFooter(i int, found parquet.Found, values *partitionValues,
 		}()
 	}
 	file := fileOf(f, found)
-	leaves, largest := make([]int64, f.Schema().NumColumns()), int64(0)
+	leaves := make([]int64, f.Schema().NumColumns())
+	largest := int64(0)
 	widest := int64(0)
 	codecs := parquet.CodecUse{}
 	codecs.Add(f, found.Path)

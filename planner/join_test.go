@@ -103,7 +103,8 @@ func TestRecommendedOptionsHelp(t *testing.T) {
 }
 
 func TestDirectoriesInTheNamesOfInputs(t *testing.T) {
-	dir, id := t.TempDir(), nullable("id", arrow.PrimitiveTypes.Int64)
+	dir := t.TempDir()
+	id := nullable("id", arrow.PrimitiveTypes.Int64)
 	for _, name := range []string{"c=DE/day=2024-05-01/a", "c=DE/day=2024-05-02/a", "other/a"} {
 		file(t, filepath.Join(dir, name), `[{"id": 1}]`, id)
 	}

@@ -53,7 +53,8 @@ func (s *Survey) ChooseLevels(ctx context.Context, j *plan.Job, canSlice bool) e
 	if err != nil {
 		return err
 	}
-	sharing.Values, sharing.Bytes = values, int64(float64(bytes)*selected)
+	sharing.Values = values
+	sharing.Bytes = int64(float64(bytes) * selected)
 	buckets := sharing.Buckets()
 	if buckets == 0 {
 		return nil

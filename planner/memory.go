@@ -74,7 +74,8 @@ func (s *Survey) FitPartitions(memory int64, execution model.Execution) {
 		return
 	}
 	s.memory = memory
-	p, columns := &s.partitions, s.Schema.NumColumns()
+	p := &s.partitions
+	columns := s.Schema.NumColumns()
 	most := int64(pages.MaxPartitions(memory, columns))
 	if p.MaxValues > 0 {
 		p.MaxValues = int(min(int64(p.MaxValues), most))

@@ -135,7 +135,8 @@ func (n *newFiles) list(ctx context.Context) (all parquet.Listing, err error) {
 	in := tableformat.InputOf(&n.Spec)
 	in.Whole = lister(func(parquet.Found) bool { return true })
 	found, notes, err := in.List(ctx, n.fs, lister(n.Landing.Wanted))
-	all.Files, n.Notes = found, notes
+	all.Files = found
+	n.Notes = notes
 	return all, err
 }
 

@@ -42,7 +42,8 @@ func (o *oldFiles) read(ctx context.Context) (*contents, error) {
 		o.spec.OnBadFile = model.BadFileFail
 		o.spec.PartitionBy = nil
 		r := &reader{fs: o.fs, spec: &o.spec}
-		r.codecs, r.metadata = parquet.CodecUse{}, &filemeta.Collector{}
+		r.codecs = parquet.CodecUse{}
+		r.metadata = &filemeta.Collector{}
 		vfs.Prefetch(o.fs, paths(o.files))
 		o.contents, o.err = &r.contents, r.readFooters(ctx, o.files)
 	})

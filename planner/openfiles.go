@@ -41,7 +41,8 @@ type openedFile struct {
 func (o *openedFiles) open(file int) (*unify.File, error) {
 	for {
 		for ; o.next < len(o.survey.Files) && len(o.ahead) < footersAtOnce; o.next++ {
-			c, i := make(chan openedFile, 1), o.next
+			c := make(chan openedFile, 1)
+			i := o.next
 			o.ahead = append(o.ahead, c)
 			go func() {
 				f, err := o.survey.open(i)

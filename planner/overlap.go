@@ -98,7 +98,8 @@ func (o *comparing) count(f *parquet.File, leaf int, relPath string) (rows int64
 // byStatistics counts the rows of a row group that differ from a value, which is nil for null. known is false if the
 // statistics are not sufficient. In a directory name, an empty text and null are the same.
 func byStatistics(f *parquet.File, rg, leaf int, want []byte) (rows int64, known bool) {
-	info, b := &f.RowGroup(rg).Leaves[leaf], f.Bounds(rg, leaf)
+	info := &f.RowGroup(rg).Leaves[leaf]
+	b := f.Bounds(rg, leaf)
 	switch {
 	case info.NumValues == 0:
 		return 0, true

@@ -46,7 +46,8 @@ func (s *Survey) partitionPeriods(by []string) ([]string, error) {
 	if columns == nil || len(by) == 0 {
 		return nil, nil
 	}
-	out, some := make([]string, len(by)), false
+	out := make([]string, len(by))
+	some := false
 	for i, name := range arrowlane.UniqueNames(columns.Schema.Fields()) {
 		at := slices.Index(by, name)
 		frequency, is := textvalue.IsPeriod(columns.Schema.Field(i))
@@ -85,7 +86,8 @@ func (s *Survey) textColumns(out *schema.Schema) (*arrowlane.Columns, error) {
 	if columns == nil {
 		return nil, nil
 	}
-	fields, some := columns.Schema.Fields(), false
+	fields := columns.Schema.Fields()
+	some := false
 	for i, name := range arrowlane.UniqueNames(fields) {
 		if out.Root().FieldIndexByName(name) < 0 || !hasPeriods(fields[i]) {
 			continue

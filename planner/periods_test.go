@@ -72,7 +72,8 @@ func TestPeriodsBecomeTexts(t *testing.T) {
 
 // TestOutputsWithNumbersKeepThem adds periods to a data set that has numbers for them, as the first releases wrote.
 func TestOutputsWithNumbersKeepThem(t *testing.T) {
-	in, id := t.TempDir(), nullable("id", arrow.PrimitiveTypes.Int64)
+	in := t.TempDir()
+	id := nullable("id", arrow.PrimitiveTypes.Int64)
 	writeRows(t, filepath.Join(in, "a.parquet"), `[{"id": 1, "year": 54}]`,
 		pqarrow.NewArrowWriterProperties(pqarrow.WithStoreSchema()), []arrow.Field{id, periodField("year", "Y-DEC")})
 	for dir, texts := range map[string]bool{"year=53": false, "year=2023": true, "year=" + hive.DefaultPartition: true} {

@@ -39,7 +39,8 @@ func placeDirectories(spec *model.JobSpec, found []parquet.Found) (placing, erro
 		return p, placeBelow(strings.TrimSuffix(spec.Base, "/"), found)
 	}
 	parts, roots := make([]string, len(found)), make([]string, len(found))
-	first, same := "", true
+	first := ""
+	same := true
 	for i := range found {
 		root := strings.TrimSuffix(strings.TrimSuffix(found[i].Path, found[i].RelPath), "/")
 		if i > 0 && root == strings.TrimSuffix(path.Join(roots[i-1], parts[i-1]), "/") {

@@ -69,7 +69,8 @@ func TestSpacesAroundNames(t *testing.T) {
 		{model.JobSpec{Schema: columns}, " name"},
 		{model.JobSpec{Mode: model.ModeAppend, Format: model.FormatCSV, Out: out}, " name"},
 	} {
-		c.spec.Input, c.spec.NoShuffle = []string{in}, len(c.spec.By) == 0
+		c.spec.Input = []string{in}
+		c.spec.NoShuffle = len(c.spec.By) == 0
 		if c.spec.Out == "" {
 			c.spec.Out = filepath.Join(t.TempDir(), "out")
 		}

@@ -42,7 +42,8 @@ func (s *Survey) leaveReplaced(ctx context.Context) (err error) {
 		files = append(files, f)
 		in.add(s.input, i)
 	}
-	s.Files, s.input = files, &in
+	s.Files = files
+	s.input = &in
 	s.Rows, s.Bytes = in.rows, in.bytes
 	return nil
 }

@@ -110,7 +110,8 @@ func changedLeaves(old, given schema.Node, open existing.Valueless) (changes, co
 	converts = true
 	_, err := unify.Blend(old, given, func(a, b schema.Node) schema.Node {
 		if !open.All(a) && existing.TypeName(a) != existing.TypeName(b) {
-			changes, converts = true, converts && unify.Converts(a, b)
+			changes = true
+			converts = converts && unify.Converts(a, b)
 		}
 		return a
 	})

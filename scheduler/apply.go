@@ -21,7 +21,8 @@ func (e ExecutorKnown) apply(s *Scheduler, _ time.Time) error {
 
 func (e ExecutorOpen) apply(s *Scheduler, _ time.Time) error {
 	if x := s.executor(e.On); x != nil && x.open != e.Open {
-		x.open, s.copyDirty = e.Open, true
+		x.open = e.Open
+		s.copyDirty = true
 	}
 	return nil
 }
@@ -108,7 +109,8 @@ func (e ExecutorUp) apply(s *Scheduler, _ time.Time) error {
 	if x.leaving {
 		s.leavers--
 	}
-	x.open, x.leaving = true, false
+	x.open = true
+	x.leaving = false
 	x.host, x.node = e.Host, cmp.Or(e.Node, e.Host)
 	x.threads = e.Threads
 	x.slots = e.Slots

@@ -21,16 +21,19 @@ func (s *Scheduler) Decide(now time.Time) []Action {
 			continue
 		}
 		if j.doomed != nil {
-			out, busy = append(out, *j.doomed), true
+			out = append(out, *j.doomed)
+			busy = true
 			continue
 		}
 		if lost := j.orphans(); len(lost) > 0 {
-			out, busy = append(out, LoseOutputs{Job: j.id, Attempts: lost}), true
+			out = append(out, LoseOutputs{Job: j.id, Attempts: lost})
+			busy = true
 			continue
 		}
 		if n := len(j.stages); n > 0 && j.stages[n-1].missing == 0 && !j.stages[n-1].told {
 			j.stages[n-1].told = true
-			out, busy = append(out, StageDone{Stage: j.stages[n-1].id}), true
+			out = append(out, StageDone{Stage: j.stages[n-1].id})
+			busy = true
 		}
 		for _, st := range j.stages {
 			st.release(now)

@@ -75,6 +75,7 @@ func (s *Scheduler) discardResults(st *stage) {
 			st.requeue(i)
 		}
 	}
-	st.told, st.byHost = false, nil
+	st.told = false
+	st.byHost = nil
 	s.copyDirty = true
 }

@@ -63,7 +63,8 @@ func (s *Scheduler) fillRoom(now time.Time) *room {
 		r.usable = append(r.usable, x)
 	}
 	if len(r.usable) == 0 {
-		r.usable, omitted = append(r.usable, s.rested(now, omitted)...), nil
+		r.usable = append(r.usable, s.rested(now, omitted)...)
+		omitted = nil
 	} else if !back.IsZero() {
 		s.wakeAt(back)
 	}
@@ -175,7 +176,8 @@ func (r *room) pick(t *turn, st *stage, tk *task, hosts []string, not model.Exec
 		if !sp.fits(st, threads, memory) {
 			continue
 		}
-		rank, short := slices.Index(tk.avoid, x.on.Executor), sp.short(st, tk)
+		rank := slices.Index(tk.avoid, x.on.Executor)
+		short := sp.short(st, tk)
 		switch {
 		case bestSpace == nil || rank < best.rank:
 		case rank > best.rank:

@@ -28,7 +28,8 @@ type ExecutorTrouble struct {
 
 func (e ExecutorTrouble) apply(s *Scheduler, _ time.Time) error {
 	if x := s.executor(e.On); x != nil && x.trouble != e.Trouble {
-		x.trouble, s.copyDirty = e.Trouble, true
+		x.trouble = e.Trouble
+		s.copyDirty = true
 	}
 	return nil
 }
@@ -46,7 +47,8 @@ func (s *Scheduler) leastTrouble() Trouble {
 
 // CanTakeOver reports whether an incarnation may get attempts of all started stages of a job whose results are needed.
 func (s *Scheduler) CanTakeOver(on model.Incarnation, id model.JobID) bool {
-	x, j := s.executor(on), s.byID[id]
+	x := s.executor(on)
+	j := s.byID[id]
 	if x == nil || j == nil || !x.takes() {
 		return false
 	}
@@ -63,7 +65,8 @@ func (s *Scheduler) NeededOutputs(id model.JobID) (held map[model.Incarnation][]
 	if j == nil || len(j.stages) == 0 {
 		return nil, true
 	}
-	held, complete = map[model.Incarnation][]model.AttemptID{}, true
+	held = map[model.Incarnation][]model.AttemptID{}
+	complete = true
 	wanted := j.wanted()
 	for n, st := range j.stages {
 		if st.kind != model.TaskMap || !wanted[n] {
@@ -106,7 +109,8 @@ func (s *Scheduler) InTheWay(now time.Time, id model.JobID,
 	if st == nil {
 		return model.AttemptID{}, false
 	}
-	least, waits := s.leastTrouble(), waiting()
+	least := s.leastTrouble()
+	waits := waiting()
 	helps := func(x *executor) bool {
 		return x.takes() && x.trouble == least && x.programs.Covers(st.program) && !x.lowScratch
 	}

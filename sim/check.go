@@ -218,7 +218,8 @@ func (c *checker) resources(on model.Incarnation) {
 }
 
 func (c *checker) jobLimit(id model.JobID) {
-	limit, threads := c.w.jobOf(id).spec.MaxThreads, 0
+	limit := c.w.jobOf(id).spec.MaxThreads
+	threads := 0
 	for a, b := range c.attempts {
 		if a.Task.Job == id && b.ended == "" {
 			threads += b.threads
@@ -442,7 +443,8 @@ func (c *checker) executorLost(l *core.ExecutorLost) {
 
 // checkLoss checks that an executor is not declared lost while its session works and its heartbeats arrive in time.
 func (c *checker) checkLoss(on model.Incarnation, o *session, why string) {
-	w, s := c.w, o.stream
+	w := c.w
+	s := o.stream
 	x := s.x
 	well := x.stream == s && x.proc == s.proc && !x.down && !x.leaving && x.pausedUntil <= w.now && !s.up.cut &&
 		!s.down.cut && !s.endedC &&

@@ -163,7 +163,8 @@ func (c *checker) published(p *core.PublishMoved) {
 	j.cleaned = j.cleaned || p.Step == commit.Cleanup
 	undoFoundCommit := p.Step == commit.Undo && p.Result.Committed
 	if p.Step == commit.Commit || undoFoundCommit {
-		j.committed, j.stopping = true, nil
+		j.committed = true
+		j.stopping = nil
 	}
 }
 

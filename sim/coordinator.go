@@ -141,7 +141,8 @@ func (w *World) takeSnapshot() bool {
 		w.fail("cannot take a snapshot: %v", err)
 	}
 	w.tracef("snapshot of %d entries, %d bytes", cl.length, len(b))
-	cl.snapshot, cl.log = b, nil
+	cl.snapshot = b
+	cl.log = nil
 	return true
 }
 

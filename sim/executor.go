@@ -106,7 +106,8 @@ func (x *executor) start() {
 	x.used = 0
 	x.running, x.outputs = map[model.AttemptID]*attempt{}, map[model.AttemptID]*output{}
 	x.reports, x.forgotten = map[model.AttemptID]message.ToCoordinator{}, map[model.JobID]bool{}
-	x.copying, x.sources = map[model.AttemptID]bool{}, message.SourceTable{}
+	x.copying = map[model.AttemptID]bool{}
+	x.sources = message.SourceTable{}
 	x.fetching = nil
 	x.pausedUntil = 0
 	x.w.tracef("executor %s starts, process %d", x.id, x.proc)

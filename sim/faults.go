@@ -102,7 +102,8 @@ func (w *World) drawProfile() profile {
 	p.maxLasting = w.rng.between(1, 3)
 	p.enabled[AttemptIO] = w.rng.chance(250)
 	if w.opt.Only != nil {
-		p.enabled, p.maxLasting = [numFaults]bool{}, 1
+		p.enabled = [numFaults]bool{}
+		p.maxLasting = 1
 		for _, f := range w.opt.Only {
 			p.enabled[f] = true
 		}

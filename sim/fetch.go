@@ -47,7 +47,8 @@ func (a *attempt) fetch() {
 		return
 	}
 	w := a.x.w
-	left, waits := max(1, len(a.requests)/2), false
+	left := max(1, len(a.requests)/2)
+	waits := false
 	for i := range a.requests {
 		r := &a.requests[i]
 		if r.done || left == 0 {
@@ -107,7 +108,8 @@ func (a *attempt) step(i int) error {
 
 // follow changes a source to the location that the coordinator has sent last.
 func (a *attempt) follow(i int) error {
-	w, old := a.x.w, a.a.Sources[i]
+	w := a.x.w
+	old := a.a.Sources[i]
 	now, ok := a.x.sources.Current(old.Attempt.Task)
 	if !a.x.follows || !ok || (now.Attempt == old.Attempt && now.Holder == old.Holder) {
 		return nil
@@ -182,7 +184,8 @@ func (x *executor) takeFetching() []message.Fetching {
 			if !r.waits {
 				continue
 			}
-			f, waiting := x.fetchingOf(a.a.Sources[i]), cmp.Or(x.w.now-r.since, time.Millisecond)
+			f := x.fetchingOf(a.a.Sources[i])
+			waiting := cmp.Or(x.w.now-r.since, time.Millisecond)
 			f.Busy = errors.Is(r.err, errBusy) && (f.Busy || f.Waiting == 0)
 			if waiting > f.Waiting && errors.Is(r.err, errRefused) {
 				f.Cause = r.err.Error()
@@ -218,7 +221,8 @@ func (x *executor) read(src model.MapSource, r *model.ReduceRange) (rows []row, 
 
 // open returns the map output at the location in src.
 func (x *executor) open(src model.MapSource) (*output, error) {
-	w, h := x.w, x.w.executor(src.Holder.Executor)
+	w := x.w
+	h := x.w.executor(src.Holder.Executor)
 	remote := h != x
 	switch {
 	case remote && (!w.reachable(x.node, h.node) || !w.reachable(h.node, x.node)):

@@ -120,7 +120,8 @@ func (w *World) submitted(a core.Submitted) {
 }
 
 func (w *World) cancelJob() bool {
-	c, j := w.cluster.leader, w.jobs[w.rng.intn(len(w.jobs))]
+	c := w.cluster.leader
+	j := w.jobs[w.rng.intn(len(w.jobs))]
 	if c == nil || j.id == "" {
 		return false
 	}
@@ -152,7 +153,8 @@ func (w *World) planJob(c *coordinator, a core.PlanJob) {
 		if w.hit(BadInput, 300) {
 			j.badSplit = w.rng.intn(len(j.splits))
 			if j.badStage >= 0 {
-				j.badSplit, j.badProgram = -1, true
+				j.badSplit = -1
+				j.badProgram = true
 			}
 		}
 		if c.deposed { // it cannot claim the output, because the leader has claimed it
@@ -216,8 +218,10 @@ func (j *simJob) keyOf(stage int, r row) model.PartitionKey {
 
 // mapOutput returns the report of a map attempt that has finished.
 func (w *World) mapOutput(id model.AttemptID) model.MapOutput {
-	j, m := w.jobOf(id.Task.Job), w.made[id]
-	stage, read := id.Task.Stage, int64(len(m.in))
+	j := w.jobOf(id.Task.Job)
+	m := w.made[id]
+	stage := id.Task.Stage
+	read := int64(len(m.in))
 	n := int64(len(m.out))
 	crc := id.Task.Index * 100
 	if id.Task.Index%4 == 3 { // each attempt of this task writes other bytes

@@ -36,7 +36,8 @@ func (w *World) newGraph(j *simJob) {
 		for k := range i {
 			needsReader := i == n-1 && !read[k] // the last stage reads all results that no other stage reads
 			if needsReader || w.rng.chance(250) {
-				s.needs, read[k] = append(s.needs, k), true
+				s.needs = append(s.needs, k)
+				read[k] = true
 			}
 		}
 		if len(s.needs) == 0 {

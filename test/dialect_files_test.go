@@ -70,7 +70,8 @@ func newTextFile(r *rand.Rand, writer string) *textFile {
 		f.duckDialect(r)
 	}
 	if r.IntN(5) == 0 {
-		f.Names, f.flags = nil, append(f.flags, "--csv-no-header")
+		f.Names = nil
+		f.flags = append(f.flags, "--csv-no-header")
 	}
 	return f
 }

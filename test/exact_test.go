@@ -9,7 +9,8 @@ import (
 // TestPlanExactCountsWhatTheJobWrites compares the directories of `plan --exact` with those that DuckDB finds.
 func TestPlanExactCountsWhatTheJobWrites(t *testing.T) {
 	t.Parallel()
-	parquet, texts := events(t, eventRows, eventFiles), t.TempDir()
+	parquet := events(t, eventRows, eventFiles)
+	texts := t.TempDir()
 	for _, name := range []string{"rows.csv", "rows.ndjson"} {
 		const rows = "SELECT i AS id, 'k' || (i * i % 37) AS k FROM range(200000) t(i)"
 		err := judge.Exec(t.Context(), fmt.Sprintf("COPY (%s) TO '%s'", rows, filepath.Join(texts, name)))

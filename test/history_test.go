@@ -148,7 +148,8 @@ func (got *tracesOfTest) await(t *testing.T, want ...string) {
 
 func TestHistoryOfCommands(t *testing.T) {
 	t.Parallel()
-	in, dir := skewed(t), t.TempDir()
+	in := skewed(t)
+	dir := t.TempDir()
 	j := newJob(t)
 	j.mustRepartition(t, in, "--partition-by", "type", "--history", dir)
 	r := takeRecord(t, dir)

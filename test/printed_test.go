@@ -66,7 +66,8 @@ func TestTypesOfPrintedRows(t *testing.T) {
 	for _, format := range []string{"arrow", "parquet"} {
 		r := printed(t, table, "select * from t", "--format", format)
 		r.mustExit(t, 0)
-		got, back := filepath.Join(t.TempDir(), "got."+format), newJob(t)
+		got := filepath.Join(t.TempDir(), "got."+format)
+		back := newJob(t)
 		if err := os.WriteFile(got, []byte(r.stdout), 0o666); err != nil {
 			t.Fatal(err)
 		}
@@ -90,7 +91,8 @@ func TestReaderClosesThePipe(t *testing.T) {
 			`{ "$0" query 'from t order by id' --input t="$1" --temp-dir "$2" --format "$3" --progress none; echo "exit code $?" >&2; } | head -c 5`,
 			program, table, j.temp, format)
 		var stderr buffer
-		shell.Env, shell.Stderr = environment(t), &stderr
+		shell.Env = environment(t)
+		shell.Stderr = &stderr
 		out, err := shell.Output()
 		if err != nil || len(out) != 5 {
 			t.Errorf("%s: output %q, %v", format, out, err)

@@ -127,7 +127,8 @@ func (c *secureCluster) leader() (index int) {
 // submit submits a job with many tasks, and returns its id. finish waits for the job and checks its rows.
 func (c *secureCluster) submit() (id string, finish func() receipt) {
 	c.t.Helper()
-	in, j := events(c.t, 30_000, 40), newJob(c.t)
+	in := events(c.t, 30_000, 40)
+	j := newJob(c.t)
 	file := c.write("job.yaml", fmt.Sprintf("input: [%s]\nout: %s\nby: [type]\n'n': 4\nsplit_size: 1MiB\n", in, j.out))
 	id = strings.TrimSpace(mustSluice(c.t, c.client("submit", "-f", file)...).stdout)
 	return id, func() (r receipt) {

@@ -20,7 +20,8 @@ import (
 // data.
 func useTable(t *testing.T, lake, format, partition string) {
 	t.Helper()
-	table, temp := lake+"/table", t.TempDir()
+	table := lake + "/table"
+	temp := t.TempDir()
 	rows := smallData(t, 0, 10)
 	jobFile := func(in, out string) string {
 		path := filepath.Join(t.TempDir(), "job.yaml")
@@ -96,7 +97,8 @@ func TestTablesAreNotChanged(t *testing.T) {
 func TestTablesAreNotChangedByACluster(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1)
-	lake, rows := t.TempDir(), smallData(t, 0, 10)
+	lake := t.TempDir()
+	rows := smallData(t, 0, 10)
 	deltaTable(t, filepath.Join(lake, "table"))
 	before := contents(t, lake)
 	for _, args := range [][]string{

@@ -21,7 +21,8 @@ func TestCostOfTLS(t *testing.T) {
 	if err != nil {
 		t.Skip("set SLUICE_TEST_TLS_PAIRS to the number of measurements")
 	}
-	in, certs := events(t, 4_000_000, 40), filepath.Join(t.TempDir(), "tls")
+	in := events(t, 4_000_000, 40)
+	certs := filepath.Join(t.TempDir(), "tls")
 	mustSluice(t, "tls", "create", certs)
 	for _, job := range []string{"--partition-by type", "-n 8 --compression none"} {
 		var byTime, byCPU []float64
@@ -59,7 +60,8 @@ func (c cost) String() string {
 // shuffleCost runs a job on a new cluster. certs is the directory of its certificates, or "" for no TLS.
 func shuffleCost(t *testing.T, in string, job []string, certs string) (c cost) {
 	t.Helper()
-	dir, address := t.TempDir(), loopback.Address(t)
+	dir := t.TempDir()
+	address := loopback.Address(t)
 	as := func(role string, args ...string) []string {
 		if certs == "" {
 			return args

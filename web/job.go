@@ -42,7 +42,8 @@ type finding struct {
 
 // gainText returns the expected gain of a finding.
 func gainText(f *advice.Finding, r *history.Record) string {
-	kind, all := "about", r.Ended.Sub(r.Submitted).Seconds()
+	kind := "about"
+	all := r.Ended.Sub(r.Submitted).Seconds()
 	if f.AtMost {
 		kind = "up to"
 	}
@@ -102,7 +103,8 @@ func (s *server) find(ctx context.Context, id model.JobID, v *jobView) (onCluste
 		if err == nil {
 			r := history.Of(st)
 			r.Cluster = true
-			v.Record, v.schedule = &r, st.Schedule
+			v.Record = &r
+			v.schedule = st.Schedule
 			return true
 		}
 		if !errors.Is(err, transport.ErrNoJob) {

@@ -172,7 +172,8 @@ func (l *jobList) merge(live []model.JobStatus, stored history.List) {
 		case !st.State.Terminal() && l.search.after == "" && row.schedule:
 			l.schedules = append(l.schedules, row)
 		case !st.State.Terminal() && l.search.after == "":
-			row.progress, row.detail = progressOf(&r), activity(&r, l.now)
+			row.progress = progressOf(&r)
+			row.detail = activity(&r, l.now)
 			l.active = append(l.active, row)
 		case st.State.Terminal() && (l.search.after == "" || st.Job < l.search.after):
 			l.ended = append(l.ended, row)

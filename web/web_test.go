@@ -124,7 +124,8 @@ func open(t testing.TB, dir string, c Config) http.Handler {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	c.Addr, c.Place = "c1:7400", dir
+	c.Addr = "c1:7400"
+	c.Place = dir
 	return Handler(c)
 }
 
@@ -261,7 +262,8 @@ func TestARunningJobShowsItsProgress(t *testing.T) {
 func TestAScheduleShowsItsRuns(t *testing.T) {
 	st, now := running(1, "hourly")
 	run := skewed(2, "hourly")
-	run.RunOf, st.Detail = st.Job, "every 1h: failure 1 in a row"
+	run.RunOf = st.Job
+	st.Detail = "every 1h: failure 1 in a row"
 	st.Schedule = &model.ScheduleStatus{Next: now, Failures: 1, Jobs: 2, Rows: 1234, Runs: []model.ScheduleRun{
 		{Job: run.Job, State: model.JobFailed, Began: begin, Ended: begin, Failure: "a.csv is damaged"}}}
 	h := open(t, "", Config{Cluster: &fakeCluster{jobs: []model.JobStatus{st, run}}})
@@ -339,7 +341,8 @@ func TestCluster(t *testing.T) {
 		"60 GiB free 40 % used", "e2 No heartbeat arrived for 10s", "c1:7400 serves this page")
 	c.executors[0].ScratchFree = 1 << 30
 	get(t, h, "/cluster").shows(http.StatusOK, "needs attention", "e1 has only 1 GiB of scratch space left")
-	c.executors[0].ScratchFree, c.executors[0].Why = 60<<30, "executor e3 waits for e1 at h:1 (it sends nothing)"
+	c.executors[0].ScratchFree = 60 << 30
+	c.executors[0].Why = "executor e3 waits for e1 at h:1 (it sends nothing)"
 	get(t, h, "/cluster").shows(http.StatusOK, "needs attention", "Executor e3 waits for e1 at h:1")
 	c.executors[0].State = "set aside"
 	get(t, h, "/cluster").shows(http.StatusOK, "Executor e1 is set aside: executor e3 waits for e1")
@@ -360,7 +363,8 @@ func TestTextsOfUsersStayText(t *testing.T) {
 		j.Stages[0].Name = text
 	}
 	ok.Largest[0].Value, ok.Slowest[0].Executor = text, text
-	ok.Receipt.Notes, ok.Receipt.Partitioning = []string{text}, text
+	ok.Receipt.Notes = []string{text}
+	ok.Receipt.Partitioning = text
 	h := open(t, "", Config{Cluster: &fakeCluster{jobs: jobs,
 		executors:    []model.ExecutorStatus{{Executor: text, Addr: text}, {Executor: text, State: executorLost, Why: text}},
 		coordinators: []model.CoordinatorStatus{{ID: text, Addr: text, Version: text, State: model.CoordinatorLeader}}}})

@@ -79,7 +79,8 @@ func measure(input, output, scratch string) (*Found, error) {
 			w = &worker{}
 		}
 		defer workers.Put(w)
-		w.took, w.at = Found{}, time.Now()
+		w.took = Found{}
+		w.at = time.Now()
 		var err error
 		if i < len(in) {
 			err = w.read(in[i])

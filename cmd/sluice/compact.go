@@ -98,7 +98,8 @@ func (a *app) compactHere(ctx context.Context, j job, dry bool, progress string)
 			if err := a.print(parts, func(w io.Writer) error { return ui.Compactions(w, parts) }); err != nil || dry {
 				return err
 			}
-			left, j.compaction = c.Later(), c
+			left = c.Later()
+			j.compaction = c
 		}
 		if err := a.runHere(ctx, j, arrival{}, progress); err != nil || left == 0 || left >= later || j.Receipt != "" {
 			return err

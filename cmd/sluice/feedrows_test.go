@@ -29,7 +29,8 @@ type feedRows map[string]map[string]string
 // readFeedRows reads the files of a dataset that other readers see. It is an error if an id occurs twice, or if a
 // column or field has two types.
 func readFeedRows(ctx context.Context, dir string) (feedRows, error) {
-	rows, types := feedRows{}, map[string]string{}
+	rows := feedRows{}
+	types := map[string]string{}
 	err := fs.WalkDir(os.DirFS(dir), ".", func(path string, e fs.DirEntry, err error) error {
 		switch {
 		case path == "." && errors.Is(err, fs.ErrNotExist):

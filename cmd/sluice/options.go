@@ -23,7 +23,8 @@ func (j *jobFlags) option(c *cobra.Command, group, key, help string, values ...s
 	if !ok {
 		panic("no field has the key " + key) // a mistake in this package
 	}
-	f, name := c.Flags(), flagOf(key)
+	f := c.Flags()
+	name := flagOf(key)
 	short := ""
 	if len(name) == 1 {
 		short = name

@@ -227,7 +227,8 @@ func (a *app) runThere(ctx context.Context, f clusterFlags, j job, from arrival,
 				watch(s)
 				update(s)
 			}
-			spec.Name, spec.Wait = j.name, string(j.Wait)
+			spec.Name = j.name
+			spec.Wait = string(j.Wait)
 			for given := spec; ; {
 				st, err := a.submitAndFollow(ctx, c, spec, each)
 				next, again := given.NextOf(spec, st)

@@ -55,7 +55,8 @@ const formatTable model.Format = "table"
 // rowsOut returns nil if the result becomes the files of a directory. Otherwise it refuses flags that apply to a
 // directory, and sets the defaults that the job is checked with.
 func (q *queryFlags) rowsOut(a *app, c *cobra.Command, coordinator string) (*rowsOut, error) {
-	f, s := c.Flags(), &q.flags.JobSpec
+	f := c.Flags()
+	s := &q.flags.JobSpec
 	stdout := s.Out == "" || s.Out == stdoutOut
 	switch {
 	case stdout && q.single:
@@ -211,7 +212,9 @@ func (a *app) runRows(ctx context.Context, j job, to *rowsOut, progress string) 
 			err = a.deliver(ctx, to, path, replace, &conf)
 		}
 	}
-	st.Spec.Mode, st.Spec.Out = mode, cmp.Or(to.file, stdoutOut) // the job as the user gave it
+	// The status shows the job as the user gave it.
+	st.Spec.Mode = mode
+	st.Spec.Out = cmp.Or(to.file, stdoutOut)
 	st.Spec.N, st.Spec.TargetFileSize = given.N, given.TargetFileSize
 	st.Spec.NoFsync = given.NoFsync
 	return a.finishRows(st, to, result.Close(err), j.Receipt)

@@ -81,7 +81,8 @@ func (a *app) scheduleHere(ctx context.Context, j job, from arrival, progress st
 
 // scheduleThere submits a schedule with --every to a cluster, and prints its runs. A signal cancels it.
 func (a *app) scheduleThere(ctx context.Context, c *client.Cluster, j job) error {
-	j.Name, j.JobSpec.Wait = j.name, string(j.Wait)
+	j.Name = j.name
+	j.JobSpec.Wait = string(j.Wait)
 	id, err := c.Submit(ctx, j.JobSpec)
 	if err != nil {
 		return err
@@ -104,7 +105,8 @@ func (a *app) scheduleThere(ctx context.Context, c *client.Cluster, j job) error
 func (a *app) followRuns(ctx context.Context, c *client.Cluster, receiptPath string,
 	other func(model.JobStatus)) func(model.JobStatus) {
 	ctx = context.WithoutCancel(ctx)
-	log, seen := &runLog{a: a}, int64(0)
+	log := &runLog{a: a}
+	seen := int64(0)
 	return func(st model.JobStatus) {
 		a.reportRuns(ctx, c, st)
 		s := st.Schedule
@@ -169,7 +171,8 @@ type runLog struct {
 // error of the command.
 func (l *runLog) add(r model.ScheduleRun, next time.Time, receipt func() model.Receipt) {
 	l.last = r.Ended
-	before, idle := &l.reading, ""
+	before := &l.reading
+	idle := ""
 	if r.Compaction {
 		before = &l.compacting
 	}

@@ -267,7 +267,8 @@ func (a *app) fromCommand(ctx context.Context, to *spool.Dir, f model.Format, co
 	// The command has a process group of its own, so that all of its processes get the signal, and get it once.
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	c.Cancel = func() error { return unix.Kill(-c.Process.Pid, unix.SIGTERM) }
-	c.WaitDelay, c.Stderr = commandGrace, a.stderr
+	c.WaitDelay = commandGrace
+	c.Stderr = a.stderr
 	out, err := c.StdoutPipe()
 	if err != nil {
 		return got, err
@@ -333,7 +334,8 @@ func (r *arrived) rename(st *model.JobStatus, err error) error {
 	}
 	if st.Receipt != nil {
 		all := *st.Receipt
-		all.Input, all.Failure = []string{stdinInput}, st.Failure
+		all.Input = []string{stdinInput}
+		all.Failure = st.Failure
 		all.Notes, all.BadRecords.First = slices.Clone(all.Notes), slices.Clone(all.BadRecords.First)
 		for _, texts := range [][]string{all.Notes, all.BadRecords.First} {
 			for i := range texts {

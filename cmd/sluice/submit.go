@@ -49,7 +49,8 @@ minutes for a cluster that is still starting. Ctrl-C ends the waiting, not the j
 			if err := j.clusterJob(c.Flags(), job); err != nil {
 				return err
 			}
-			job.Name, job.JobSpec.Wait = job.name, string(job.Wait)
+			job.Name = job.name
+			job.JobSpec.Wait = string(job.Wait)
 			if !wait && !watch {
 				if givenByUser(c.Flags().Lookup("receipt")) {
 					return usagef("--receipt: the receipt exists only after the end of the job: add --wait")

@@ -59,7 +59,8 @@ func (c *Core) Apply(e Entry) error {
 
 // fact returns the fact of an entry, and its JSON key.
 func (e *Entry) fact() (f fact, kind string, err error) {
-	n, fields := 0, reflect.ValueOf(e).Elem()
+	n := 0
+	fields := reflect.ValueOf(e).Elem()
 	for i := range fields.NumField() {
 		if one, ok := reflect.TypeAssert[fact](fields.Field(i)); ok && !fields.Field(i).IsNil() {
 			n++
@@ -316,7 +317,8 @@ func (j *job) addSizes(m *MapCommitted) error {
 	st := j.Stages[id.Task.Stage]
 	t := &st.Tasks[id.Task.Index]
 	t.Sized = true
-	sum, varies := &st.Sizes, j.rowsCanVary(id.Task.Stage)
+	sum := &st.Sizes
+	varies := j.rowsCanVary(id.Task.Stage)
 	if varies {
 		sum = &sizes{}
 	}

@@ -139,7 +139,8 @@ func (c *Core) advanceTo(now time.Time) {
 	for _, x := range c.executorList {
 		if x.alive {
 			x.leaseUntil = now.Add(c.cfg.Lease)
-			x.brokenUntil, x.askedAt = x.leaseUntil, now
+			x.brokenUntil = x.leaseUntil
+			x.askedAt = now
 		}
 	}
 	if !c.noExecutorSince.IsZero() {
@@ -230,7 +231,8 @@ func (c *Core) emit(a Action) { c.actions = append(c.actions, a) }
 // The core creates the entry itself, so it must apply. If it does not, the process must stop: a journal with that entry
 // could not be replayed. After a restart the shell replays the valid entries.
 func (c *Core) append(e Entry) {
-	e.Version, e.Now = e.versionOf(), c.now
+	e.Version = e.versionOf()
+	e.Now = c.now
 	if err := c.Apply(e); err != nil {
 		panic(fmt.Sprintf("core: an entry of its own making does not apply: %v", err))
 	}

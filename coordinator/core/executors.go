@@ -145,7 +145,8 @@ func (c *Core) connect(x *executor, session uint64, e message.Register) {
 	x.suspect = false
 	x.released = false
 	x.sentChanges = nil
-	x.follows, x.resumed = e.Follows, len(e.Running) > 0
+	x.follows = e.Follows
+	x.resumed = len(e.Running) > 0
 	if x.addr != e.Addr {
 		x.trouble = trouble{}
 	}

@@ -261,7 +261,8 @@ func (e Planned) handle(c *Core) {
 		return
 	}
 	if e.Plan.Nothing != "" {
-		j.whyNothing, j.Notes = e.Plan.Nothing, model.ShortNotes(e.Plan.Notes)
+		j.whyNothing = e.Plan.Nothing
+		j.Notes = model.ShortNotes(e.Plan.Notes)
 		j.Landing = e.Plan.Landing
 		if j.RunOf != "" {
 			c.skipRun(j)

@@ -250,7 +250,8 @@ func (t *diagnosis) moveReaders() bool {
 		var links []*link
 		for _, l := range f.links {
 			if l.reader == x && l.silent() {
-				links, l.abandoned = append(links, l), true
+				links = append(links, l)
+				l.abandoned = true
 			}
 		}
 		why := describeWaits(waitsOf(links))
@@ -339,7 +340,8 @@ func (c *Core) blockedReaders(j *job) map[model.ExecutorID]bool {
 func (c *Core) noteDiscarded(j *job, reader *executor, e *model.FetchFailed) {
 	f := &j.fetches
 	if f.discarded == nil {
-		f.discarded, f.firstDiscarded = map[model.TaskID]int{}, c.now
+		f.discarded = map[model.TaskID]int{}
+		f.firstDiscarded = c.now
 	}
 	f.discarded[e.Attempt.Task]++
 	n := f.discarded[e.Attempt.Task]

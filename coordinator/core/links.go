@@ -110,10 +110,12 @@ func (f *fetches) link(reader, holder *executor, on model.Incarnation, now time.
 		return l
 	}
 	if f.byKey == nil {
-		f.byKey, f.lastProgress = map[linkKey]*link{}, now
+		f.byKey = map[linkKey]*link{}
+		f.lastProgress = now
 	}
 	l := &link{reader: reader, holder: holder, on: on}
-	f.links, f.byKey[key] = append(f.links, l), l
+	f.links = append(f.links, l)
+	f.byKey[key] = l
 	return l
 }
 

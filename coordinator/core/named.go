@@ -90,7 +90,8 @@ func (c *Core) Successes(now time.Time) map[string]LastSuccess {
 		if s.State.Terminal() || s.Last.Ended.IsZero() {
 			continue
 		}
-		name, last := nameKey(s.Spec.Name), s.Last
+		name := nameKey(s.Spec.Name)
+		last := s.Last
 		if other, ok := all[name]; ok {
 			if other.Ended.Before(last.Ended) {
 				last.Ended = other.Ended

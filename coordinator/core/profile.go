@@ -164,7 +164,8 @@ func (j *job) showKey(s *model.StageStatus) {
 // notePartitions records the largest partitions that a stage has made so far. A stage without a program that reads a
 // shuffle has the partitions of that shuffle, and makes none.
 func (j *job) notePartitions(n int) {
-	st, p := j.Stages[n], j.partitioningOf(n)
+	st := j.Stages[n]
+	p := j.partitioningOf(n)
 	if len(p.PartitionBy) == 0 && !p.InPlace() && (!p.Numbered() || p.N < 2) {
 		return // all rows have one partition
 	}

@@ -157,7 +157,8 @@ func BenchmarkEndedJobs(b *testing.B) {
 	for _, c := range []string{"submit j1", "plan j1 splits=2", "cancel j1", "done j1 cleanup"} {
 		e.command(c)
 	}
-	j, figure := *e.core.jobList[0], &model.Figure{Kind: model.FigureEstimate}
+	j := *e.core.jobList[0]
+	figure := &model.Figure{Kind: model.FigureEstimate}
 	j.Profile.Plan = &model.PlanFigures{FilesIn: figure, RowsIn: figure, BytesIn: figure, Partitions: figure,
 		ShuffleBytes: figure, FilesOut: figure, BytesOut: figure}
 	j.Profile.Slowest = slices.Repeat([]model.TaskStatus{{Executor: "sluice-executor-7d9f8b6c5d-x2x7q"}},

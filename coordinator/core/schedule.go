@@ -242,7 +242,8 @@ func (c *Core) runBegan(j *job, of model.JobID) error {
 	if s.Current != "" {
 		return fmt.Errorf("schedule %s runs job %s already", of, s.Current)
 	}
-	j.RunOf, s.Current = of, j.ID
+	j.RunOf = of
+	s.Current = j.ID
 	s.Begun++
 	return nil
 }

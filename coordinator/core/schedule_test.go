@@ -164,7 +164,8 @@ func TestAnInputAndAnOutputHaveOneSchedule(t *testing.T) {
 	e.nothingNew(among[PlanJob](t, e.handle(Submit{Job: "s", UUID: "u", Request: "r", Spec: every("5m")})))
 	e.restart()
 	same := every("5m")
-	same.Key, same.By = "generated", []string{}
+	same.Key = "generated"
+	same.By = []string{}
 	if got := among[Submitted](t, e.handle(Submit{Job: "t", Spec: same})); got.Job != "s" {
 		t.Errorf("the same options: %+v", got)
 	}

@@ -159,8 +159,10 @@ func (e *env) command(line string) string {
 	case "submit":
 		spec := model.JobSpec{Name: "n", Key: a.keys["key"], Out: "/out", Verify: model.VerifyRows,
 			PartitionBy: []string{"type"}}
-		spec.Pool, spec.Replicas = a.keys["pool"], a.number("replicas", 0)
-		spec.MaxThreads, spec.MaxScratch = a.number("max-threads", 0), model.Size(a.number("max-scratch", 0))*mib
+		spec.Pool = a.keys["pool"]
+		spec.Replicas = a.number("replicas", 0)
+		spec.MaxThreads = a.number("max-threads", 0)
+		spec.MaxScratch = model.Size(a.number("max-scratch", 0)) * mib
 		for i := range a.number("inputs", 1) {
 			spec.Input = append(spec.Input, fmt.Sprintf("/in/%d", i))
 		}

@@ -105,7 +105,8 @@ func (c *Core) sendSourcesToReaders(j *job, n int) {
 // sendSources sends an executor the sources of a stage that it does not have yet.
 func (c *Core) sendSources(x *executor, j *job, n int) {
 	c.refreshSources(j, n)
-	st, id := j.Stages[n], j.stageID(n)
+	st := j.Stages[n]
+	id := j.stageID(n)
 	if x.sentChanges == nil {
 		x.sentChanges = map[model.StageID]int{}
 	}

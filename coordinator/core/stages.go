@@ -295,7 +295,8 @@ func (c *Core) lacksPrograms(j *job) (lack scheduler.Programs, ok bool) {
 
 // allSupport reports whether there are live executors, and all of them have announced a feature.
 func (c *Core) allSupport(f model.Feature) bool {
-	need, some := scheduler.NewFeatures([]model.Feature{f}), false
+	need := scheduler.NewFeatures([]model.Feature{f})
+	some := false
 	for _, x := range c.executorList {
 		if x.alive && !x.programs.Features.Covers(need) {
 			return false

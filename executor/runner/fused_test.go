@@ -83,7 +83,8 @@ func TestFusedAndStagedGiveTheSameRows(t *testing.T) {
 		conf := fused.conf
 		fused.conf = staged.conf
 		fused.conf.Out, fused.conf.StagingDir = conf.Out, conf.StagingDir
-		fused.env.MemoryBytes, fused.threads = staged.env.MemoryBytes, staged.threads
+		fused.env.MemoryBytes = staged.env.MemoryBytes
+		fused.threads = staged.threads
 		fused.sortBy(t, by)
 		fused.fuse()
 		for _, j := range []*job{staged, fused} {
@@ -109,7 +110,8 @@ func TestFusedOutputDoesNotDependOnThreads(t *testing.T) {
 			for _, threads := range []int{1, 8} {
 				j := newJob(t, files, 3, p)
 				j.fuse()
-				j.threads, j.env.MemoryBytes = threads, memory
+				j.threads = threads
+				j.env.MemoryBytes = memory
 				j.conf.PieceRows = 50
 				j.conf.RowGroupBytes, j.conf.TargetFileBytes = 5_000, 30_000
 				j.runAll(t)
@@ -194,7 +196,8 @@ func TestClosedPagesWaitInFiles(t *testing.T) {
 		for _, threads := range []int{1, 3} {
 			j := newJob(t, files, 4, byValue)
 			j.fuse()
-			j.threads, j.env.MemoryBytes = threads, memory
+			j.threads = threads
+			j.env.MemoryBytes = memory
 			j.conf.RowGroupBytes = 200_000
 			j.conf.TargetFileBytes = 800_000
 			j.conf.PieceRows = 120
@@ -245,7 +248,8 @@ func TestFusedRowsStayInTheirOrder(t *testing.T) {
 		for _, memory := range variants[int64](300_000, 1, 120_000, 900_000) {
 			j := newJob(t, files, 2, p)
 			j.fuse()
-			j.env.MemoryBytes, j.threads = memory, 4
+			j.env.MemoryBytes = memory
+			j.threads = 4
 			j.conf.PieceRows = 20
 			j.conf.RowGroupBytes = 2_000
 			j.conf.TargetFileBytes = 10_000

@@ -24,7 +24,8 @@ func TestTwoLevelsKeepTheRows(t *testing.T) {
 			p.Own, p.OwnSlices = [][]byte{[]byte(hottest(one.maps).Path)}, true
 		}
 		j := newJob(t, files, 2, p)
-		j.conf.PieceRows, j.env.MemoryBytes = 20, 1+int64(seed)*100_000
+		j.conf.PieceRows = 20
+		j.env.MemoryBytes = 1 + int64(seed)*100_000
 		j.sortBy(t, [][]string{nil, {"id"}}[seed/2])
 		j.planned = true
 		j.runAll(t)
@@ -47,7 +48,8 @@ func TestTwoLevelsWriteTheSameBytes(t *testing.T) {
 	spec := model.JobSpec{Input: []string{in}, PartitionBy: []string{"type"}, TargetFileSize: 128 << 10, NoFsync: true}
 	run := func(threads int, memory int64) *job {
 		j, _ := surveyed(t, spec, 3, model.ExecutionStaged)
-		j.threads, j.env.MemoryBytes = threads, memory
+		j.threads = threads
+		j.env.MemoryBytes = memory
 		j.taskBytes = 256 << 10
 		if p := j.conf.Partitioning; !p.TwoLevels || !p.OwnSlices {
 			t.Fatalf("%+v, want two levels with slices", p)

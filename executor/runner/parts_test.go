@@ -123,7 +123,8 @@ func TestPartsAreSorted(t *testing.T) {
 					if len(j.splits) == 1 {
 						j.fuse()
 					}
-					j.threads, j.env.MemoryBytes = threads, memory
+					j.threads = threads
+					j.env.MemoryBytes = memory
 					j.conf.PieceRows = 50
 					j.conf.RowGroupBytes, j.conf.TargetFileBytes = 5_000, 30_000
 					j.runAll(t)

@@ -87,7 +87,8 @@ func TestInterruptedQueryBeginsAgain(t *testing.T) {
 		j.fuse()
 		run := func(number int, order string) (model.AttemptResult, error) {
 			env := j.env
-			env.FS, env.DuckDB = j.fs, q.duckdb
+			env.FS = j.fs
+			env.DuckDB = q.duckdb
 			task := model.TaskID{Job: j.conf.Job}
 			return runner.Run(t.Context(), env, model.Assignment{
 				Attempt: model.AttemptID{Task: task, Number: number}, Conf: j.conf, Threads: 1,

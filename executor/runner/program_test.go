@@ -148,7 +148,8 @@ func TestJoinOfTwoShuffles(t *testing.T) {
 	left, leftSources := q.shuffled(0, events)
 	right, rightSources := q.shuffled(1, devices)
 	conf := left.conf
-	conf.InputSchema, conf.Partitioning = schema, model.Partitioning{Kind: model.PartitionNone}
+	conf.InputSchema = schema
+	conf.Partitioning = model.Partitioning{Kind: model.PartitionNone}
 	var files []string
 	for i := range uint32(2) {
 		res, err := q.attempt(conf, model.Assignment{

@@ -125,7 +125,8 @@ func (s *result) file(i int, ended bool) string {
 
 // look sets next if the next file is complete. It returns io.EOF if there is none.
 func (s *result) look() (err error) {
-	i, ended := len(s.sizes), s.hasEnded()
+	i := len(s.sizes)
+	ended := s.hasEnded()
 	if ended {
 		if s.err != nil {
 			return s.err
@@ -164,7 +165,8 @@ func (s *result) look() (err error) {
 	if i == 0 {
 		s.groupBytes = least
 	}
-	s.next, s.sizes = c, append(s.sizes, c.FileSize)
+	s.next = c
+	s.sizes = append(s.sizes, c.FileSize)
 	return nil
 }
 

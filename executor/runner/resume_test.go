@@ -83,7 +83,8 @@ func TestInterruptedFusedTaskGoesOn(t *testing.T) {
 			}
 			res, err := j.attempt(ctx, n)
 			cancel(nil)
-			j.fs, j.env.Progress = vfs.OS, nil
+			j.fs = vfs.OS
+			j.env.Progress = nil
 			if err == nil { // the attempt had finished before
 				j.writes = append(j.writes, *res.Write)
 				break

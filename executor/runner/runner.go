@@ -185,7 +185,8 @@ func (r *attempt) mapping(ctx context.Context, progress func(rows, bytes int64))
 	rows := r.Spec.Split.Rows
 	loading := resources.Reading
 	if r.Source != nil {
-		rows, loading = 0, resources.Waiting
+		rows = 0
+		loading = resources.Waiting
 		if r.computed {
 			loading = resources.Computing
 		}

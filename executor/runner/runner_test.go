@@ -134,7 +134,8 @@ func TestOutputDoesNotDependOnThreads(t *testing.T) {
 			var jobs []*job
 			for _, threads := range []int{1, 8} {
 				j := newJob(t, files, 8, p)
-				j.threads, j.env.MemoryBytes = threads, memory
+				j.threads = threads
+				j.env.MemoryBytes = memory
 				j.conf.PieceRows = 100
 				j.conf.RowGroupBytes, j.conf.TargetFileBytes = 20_000, 50_000
 				j.runAll(t)

@@ -143,7 +143,8 @@ func TestSortedOutputDoesNotDependOnThreads(t *testing.T) {
 					if fused {
 						j.fuse()
 					}
-					j.threads, j.env.MemoryBytes = threads, memory
+					j.threads = threads
+					j.env.MemoryBytes = memory
 					j.conf.PieceRows = 50
 					j.conf.RowGroupBytes, j.conf.TargetFileBytes = 5_000, 30_000
 					j.runAll(t)

@@ -38,7 +38,8 @@ func TestLimitOfValuesDoesNotChangeTheOutput(t *testing.T) {
 		run := func(limit int, execution model.Execution) *job {
 			p.MaxValues = limit
 			j := newJob(t, files, 2, p)
-			j.conf.PieceRows, j.env.MemoryBytes = pieceRows, budget
+			j.conf.PieceRows = pieceRows
+			j.env.MemoryBytes = budget
 			j.sortBy(t, by)
 			if execution == model.ExecutionFused {
 				j.fuse()

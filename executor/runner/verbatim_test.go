@@ -104,7 +104,8 @@ func TestSlicesOfCopiedRowGroups(t *testing.T) {
 	var jobs []*job
 	for _, memory := range []int64{50_000, 150_000, 64 << 20} {
 		j := newJob(t, files, 3, byValue)
-		j.env.MemoryBytes, j.conf.Verbatim = memory, true
+		j.env.MemoryBytes = memory
+		j.conf.Verbatim = true
 		j.conf.PieceRows = 40
 		j.conf.RowGroupBytes = 12_000
 		j.conf.TargetFileBytes = 1 << 20
@@ -152,7 +153,8 @@ func TestSmallRowGroupsThatAreAPartition(t *testing.T) {
 	}{{false, false, rows}, {true, false, 0}, {true, true, 0}} {
 		j := newJob(t, files, 3, byValue)
 		j.fuse()
-		j.conf.Verbatim, j.conf.PieceRows = true, 1000
+		j.conf.Verbatim = true
+		j.conf.PieceRows = 1000
 		if c.runs {
 			j.env.MemoryBytes = 40_000 // a run uses a quarter of it
 		}

@@ -143,7 +143,8 @@ func (s *Store) refresh() {
 		if again && !s.reported {
 			s.log.Warn("cannot use the changed certificates: the old ones remain valid", "error", err)
 		}
-		s.problem, s.reported = err.Error(), again
+		s.problem = err.Error()
+		s.reported = again
 		return
 	}
 	s.problem = ""

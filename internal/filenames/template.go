@@ -37,7 +37,8 @@ func ParseTemplate(input string) (t Template, ok bool) {
 	}
 	input, t.dirs = strings.CutSuffix(input, "/")
 	for text := range strings.SplitSeq(input, "/") {
-		p, from := templatePart{text: text}, 0
+		p := templatePart{text: text}
+		from := 0
 		for _, at := range token.FindAllStringIndex(text, -1) {
 			if text[at[0]] == '{' {
 				p.patterns = append(p.patterns, text[from:at[0]])

@@ -132,7 +132,8 @@ func TestFailureModelNamesItsTests(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := findProofs(t, root)
-	lines, inTable := 0, false
+	lines := 0
+	inTable := false
 	for line := range strings.Lines(string(text)) {
 		cells := strings.Split(strings.Trim(strings.TrimSpace(line), "|"), "|")
 		switch {

@@ -105,7 +105,8 @@ func TestLinksOfTheDocsWork(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, links := filesWithDocs(t, root), 0
+	files := filesWithDocs(t, root)
+	links := 0
 	for name, text := range files {
 		if strings.HasSuffix(name, ".md") {
 			checked, broken := brokenLinks(t, filepath.Join(root, name), text)

@@ -317,7 +317,8 @@ const maxShare = 0.25
 
 // TestNoFolderHoldsTooMuch counts the lines of the product's code by their topmost folder.
 func TestNoFolderHoldsTooMuch(t *testing.T) {
-	lines, total := map[string]int{}, 0
+	lines := map[string]int{}
+	total := 0
 	for _, s := range sources(t) {
 		if s.isTest() || under(s.dir, "proto/gen") {
 			continue

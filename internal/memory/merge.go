@@ -22,7 +22,8 @@ func (b *Buffers) merge() {
 	}
 	slices.SortFunc(idle, func(x, y []byte) int { return cmp.Compare(address(x), address(y)) })
 	for len(idle) > 0 {
-		n, size := 1, cap(idle[0])
+		n := 1
+		size := cap(idle[0])
 		for n < len(idle) && address(idle[n]) == address(idle[0])+uintptr(size) && size+cap(idle[n]) <= slabBytes {
 			size += cap(idle[n])
 			n++

@@ -152,7 +152,8 @@ func (f Frequency) momentOf(date, clock string) (int64, bool) {
 		return 0, false
 	}
 	part, _ := number("0" + fraction)
-	seconds, whole := 3600*h+60*m+s, perDay[f.unit]
+	seconds := 3600*h + 60*m + s
+	whole := perDay[f.unit]
 	if whole < perDay[second] {
 		return days*whole + seconds/(perDay[second]/whole), true
 	}

@@ -36,7 +36,8 @@ func TestOrdersNeverChange(t *testing.T) {
 		{1_000_000, 42, [5]uint64{0xd2f48, 0xf0581, 0x97ce1, 0x7f866, 0x5460b}},
 		{100_000_000_000, math.MaxUint64, [5]uint64{0x11deca676, 0xe76a249d4, 0x15177ae298, 0x330e3eb7c, 0x978d64aac}},
 	} {
-		o, got := New(c.n, c.seed), [5]uint64{}
+		o := New(c.n, c.seed)
+		got := [5]uint64{}
 		for i := range got {
 			got[i] = o.Place(uint64(i))
 		}
@@ -53,13 +54,15 @@ func TestSmallOrdersAreEquallyFrequent(t *testing.T) {
 	for n, orders := range map[uint64]float64{2: 2, 3: 6, 4: 24, 5: 120} {
 		counts := map[[5]uint64]float64{}
 		for seed := range uint64(seeds) {
-			o, order := New(n, seed), [5]uint64{}
+			o := New(n, seed)
+			order := [5]uint64{}
 			for i := range n {
 				order[i] = o.Place(i)
 			}
 			counts[order]++
 		}
-		want, sum := seeds/orders, 0.0
+		want := seeds / orders
+		sum := 0.0
 		for _, c := range counts {
 			sum += (c - want) * (c - want) / want
 		}

@@ -69,7 +69,8 @@ func TestACallThatDoesNotReturnIsNamed(t *testing.T) {
 	for _, op := range []string{"create", "write", "rename", "open", "read"} {
 		synctest.Test(t, func(t *testing.T) {
 			d := watchHanging(t, op)
-			name, began := filepath.Join(d.Dirs()[0], "output"), time.Now()
+			name := filepath.Join(d.Dirs()[0], "output")
+			began := time.Now()
 			err := d.Await(func() error { return writeAndRead(d.FS(), name) })
 			if !errors.Is(err, ErrStalled) || !strings.Contains(err.Error(), name) || time.Since(began) != 15*time.Second {
 				t.Fatalf("%s: %v after %v; want ErrStalled with the file after 15 s", op, err, time.Since(began))

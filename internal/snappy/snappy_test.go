@@ -166,7 +166,8 @@ func TestPiecesBehindOthers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	buf, done := []byte("before"), 0
+	buf := []byte("before")
+	done := 0
 	for len(rest) > 0 {
 		history := want[max(done-64<<10, 0):done]
 		buf = append(buf[:6], history...)

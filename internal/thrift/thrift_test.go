@@ -31,7 +31,8 @@ func sample() []byte {
 
 func TestSkipPassesOverEveryType(t *testing.T) {
 	b := sample()
-	r, last := Reader{B: b}, int64(0)
+	r := Reader{B: b}
+	last := int64(0)
 	for id, typ := r.Field(0); typ != Stop; id, typ = r.Field(id) {
 		if id == 9 {
 			last = r.Number()

@@ -42,7 +42,8 @@ func Dial(addr string, o DialOptions) (*grpc.ClientConn, error) {
 	if o.MaxMessageBytes == 0 {
 		o.MaxMessageBytes = DefaultMaxMessageBytes
 	}
-	creds, first := insecure.NewCredentials(), new(tlsFirst)
+	creds := insecure.NewCredentials()
+	first := new(tlsFirst)
 	if o.TLS != nil {
 		names := o.Peers
 		if len(names) == 0 {

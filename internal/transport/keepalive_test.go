@@ -13,7 +13,8 @@ import (
 // that of the synctest bubble.
 func silentFor(t *testing.T, o ServerOptions) time.Duration {
 	const preface, emptySettings = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "\x00\x00\x00\x04\x00\x00\x00\x00\x00"
-	listener, srv := bufconn.Listen(1<<16), NewServer(o)
+	listener := bufconn.Listen(1 << 16)
+	srv := NewServer(o)
 	served := make(chan error, 1)
 	go func() { served <- srv.Serve(listener) }()
 	defer func() {

@@ -37,8 +37,10 @@ func TestBothExecutionsDoTheSameJob(t *testing.T) {
 	in := nodetest.Landing(t)
 	receipts := map[model.Execution]*model.Receipt{}
 	for _, e := range []model.Execution{"", model.ExecutionFused, model.ExecutionStaged} {
-		out, o := filepath.Join(t.TempDir(), "mart"), options(t)
-		o.Execution, o.Slots = e, 2
+		out := filepath.Join(t.TempDir(), "mart")
+		o := options(t)
+		o.Execution = e
+		o.Slots = 2
 		st, err := Run(context.Background(), o, model.JobSpec{Input: []string{in}, Out: out, PartitionBy: []string{"type"}},
 			nil)
 		if err != nil {
@@ -61,7 +63,8 @@ func TestBothExecutionsDoTheSameJob(t *testing.T) {
 }
 
 func TestInterruptedJobLeavesNothing(t *testing.T) {
-	in, parent := nodetest.Landing(t), t.TempDir()
+	in := nodetest.Landing(t)
+	parent := t.TempDir()
 	out := filepath.Join(parent, "deep", "mart")
 	o := options(t)
 	ctx, cancel := context.WithCancel(context.Background())

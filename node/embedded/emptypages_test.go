@@ -33,11 +33,13 @@ func addEmptyPages(t *rapid.T, path string, r *rand.Rand) {
 	out := bytes.NewBufferString("PAR1")
 	for _, group := range meta.RowGroups {
 		for leaf, chunk := range group.Columns {
-			c, start := chunk.MetaData, int64(out.Len())
+			c := chunk.MetaData
+			start := int64(out.Len())
 			empty := emptyPage(t, meta.Schema.Column(leaf), compress.Compression(c.Codec))
 			dictionary := c.DataPageOffset
 			if c.IsSetDictionaryPageOffset() {
-				dictionary, c.DictionaryPageOffset = *c.DictionaryPageOffset, &start
+				dictionary = *c.DictionaryPageOffset
+				c.DictionaryPageOffset = &start
 			}
 			out.Write(old[dictionary:c.DataPageOffset])
 			pages := old[c.DataPageOffset : dictionary+c.TotalCompressedSize]

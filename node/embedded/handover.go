@@ -35,7 +35,8 @@ func NewHandover(ctx context.Context, spec *model.JobSpec) (h *Handover, err err
 		return nil, errors.Join(err, h.stores.Close())
 	}
 	h.Dir = &spool.Dir{FS: h.rows.FS(ctx), Path: h.rows.Dir()}
-	spec.Input, spec.PlainFiles = []string{h.rows.Path}, true // the output may be located next to a table
+	spec.Input = []string{h.rows.Path}
+	spec.PlainFiles = true // the output may be located next to a table
 	return h, nil
 }
 

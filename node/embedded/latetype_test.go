@@ -53,7 +53,8 @@ func TestAJobThatBeganAgainIsResumed(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := options(t)
-	o.Execution, o.Slots = model.ExecutionStaged, 1
+	o.Execution = model.ExecutionStaged
+	o.Slots = 1
 	for range 5 {
 		spec := model.JobSpec{Input: []string{dir}, Out: filepath.Join(t.TempDir(), "out"), N: 1, SplitSize: 256 << 10}
 		ctx, interrupt := context.WithCancel(context.Background())

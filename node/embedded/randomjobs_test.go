@@ -62,7 +62,8 @@ func drawJob(t *rapid.T) model.JobSpec {
 // TestEveryJobKeepsItsRows runs jobs of all kinds on random tables, often with so little memory that they spill, and
 // compares the rows that arrow-go finds in the output with those that were written.
 func TestEveryJobKeepsItsRows(t *testing.T) {
-	top, run := t.TempDir(), 0
+	top := t.TempDir()
+	run := 0
 	rapid.Check(t, func(t *rapid.T) {
 		run++
 		dir := filepath.Join(top, fmt.Sprint(run))
@@ -93,7 +94,8 @@ func TestEveryJobKeepsItsRows(t *testing.T) {
 			rows += n
 		}
 		if spec.Format == model.FormatCSV || spec.Format == model.FormatNDJSON { // other columns have another form in text
-			spec.Select, want = []string{"id", "kind", "region"}, want.flat(t)
+			spec.Select = []string{"id", "kind", "region"}
+			want = want.flat(t)
 		}
 		spec.Input, spec.Out = []string{in}, filepath.Join(dir, "out")
 		if spec.Mode == model.ModeCompact {

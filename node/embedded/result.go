@@ -32,8 +32,10 @@ func NewResult(tempDirs []string, spec *model.JobSpec) (*Result, error) {
 		return nil, err
 	}
 	r := &Result{space: space, out: filepath.Join(space.Dirs()[0], "rows")}
-	spec.Out, spec.Mode = r.out, model.ModeError
-	spec.N, spec.TargetFileSize = 1, resultBytes
+	spec.Out = r.out
+	spec.Mode = model.ModeError
+	spec.N = 1
+	spec.TargetFileSize = resultBytes
 	spec.NoFsync = true
 	return r, nil
 }

@@ -104,7 +104,8 @@ func readLeft(path string, id model.JobID) (l leftJob, err error) {
 			}
 			l.splits = append(l.splits, e.PlanPart.Splits...)
 		case e.JobPlanned != nil:
-			l.conf, l.programs = e.JobPlanned.Conf, len(e.JobPlanned.Stages) > 0
+			l.conf = e.JobPlanned.Conf
+			l.programs = len(e.JobPlanned.Stages) > 0
 		case e.PublishMoved != nil:
 			l.publishing = true
 		case e.JobEnded != nil && e.JobEnded.Job == id:

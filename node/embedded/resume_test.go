@@ -52,7 +52,8 @@ func interrupted(t *testing.T, o Options) (id model.JobID, in, out string) {
 
 func TestResumeGoesOnWithWhatIsFinished(t *testing.T) {
 	o := options(t)
-	o.Execution, o.Slots = model.ExecutionStaged, 1
+	o.Execution = model.ExecutionStaged
+	o.Slots = 1
 	id, _, out := interrupted(t, o)
 	if entries, err := os.ReadDir(out); err != nil || len(entries) != 1 {
 		t.Errorf("an interrupted job left %v in its output, %v", entries, err)
@@ -79,7 +80,8 @@ func TestResumeGoesOnWithWhatIsFinished(t *testing.T) {
 
 func TestResumeRefusesWhatHasChanged(t *testing.T) {
 	o := options(t)
-	o.Execution, o.Slots = model.ExecutionStaged, 1
+	o.Execution = model.ExecutionStaged
+	o.Slots = 1
 	file := filepath.Join(t.TempDir(), "job.yaml")
 	say := func(text string) {
 		if err := os.WriteFile(file, []byte(text), 0o666); err != nil {

@@ -33,7 +33,8 @@ func RunSchedule(ctx context.Context, spec model.JobSpec, run RunFunc, each func
 	var errs []error
 	st := model.JobStatus{Name: spec.Name, State: model.JobCancelled, Submitted: time.Now().UTC(), Spec: spec}
 	for first := true; !s.Over && ctx.Err() == nil; first = false {
-		job, began := s.Job(&spec), time.Now().UTC()
+		job := s.Job(&spec)
+		began := time.Now().UTC()
 		end, err := run(ctx, job)
 		r := end.Receipt
 		if r == nil {

@@ -33,7 +33,8 @@ func NewSpool(ctx context.Context, tempDirs []string, spec *model.JobSpec, log *
 		return nil, err
 	}
 	s = &Spool{Dir: &spool.Dir{FS: space.FS(), Path: filepath.Join(space.Dirs()[0], "rows")}, space: space, log: log}
-	spec.Input, spec.PlainFiles = []string{s.Path}, true // the scratch directory may be located in a table
+	spec.Input = []string{s.Path}
+	spec.PlainFiles = true // the scratch directory may be located in a table
 	spec.Normalize()
 	err = spec.Validate()
 	if err == nil && spec.New {

@@ -101,7 +101,8 @@ func (o Attempts) Run() executor.RunFunc {
 		blocks := fetch.Options{FS: o.Indexes, HostID: o.HostID, Remote: o.Remote}
 		if o.Pool != nil {
 			blocks.Dial, blocks.Forget = o.Pool.Dial, o.Pool.Forget
-			blocks.Received, blocks.Tracker = o.Pool.Received, o.Fetches
+			blocks.Received = o.Pool.Received
+			blocks.Tracker = o.Fetches
 		}
 		res, err := runner.Run(ctx, runner.Env{
 			FS: files, ScratchDir: dir, MemoryBytes: budget, Buffers: o.Buffers, Executor: o.Executor, Host: host,

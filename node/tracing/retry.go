@@ -37,7 +37,8 @@ func httpRefusal(resp *http.Response) *refusal {
 
 // grpcRefusal classifies the error of a call.
 func grpcRefusal(err error) *refusal {
-	r, s := &refusal{error: err}, status.Convert(err)
+	r := &refusal{error: err}
+	s := status.Convert(err)
 	switch s.Code() {
 	case codes.Canceled, codes.DeadlineExceeded, codes.Aborted, codes.OutOfRange, codes.Unavailable, codes.DataLoss:
 		r.retryable = true

@@ -95,7 +95,8 @@ func (c *Config) post(ctx context.Context, trace *tracev1.TracesData) error {
 const exportMethod = "/opentelemetry.proto.collector.trace.v1.TraceService/Export"
 
 func (c *Config) call(ctx context.Context, trace *tracev1.TracesData) error {
-	security, port := insecure.NewCredentials(), ":80"
+	security := insecure.NewCredentials()
+	port := ":80"
 	if c.endpoint.Scheme == "https" {
 		security, port = credentials.NewTLS(c.tls), ":443"
 	}

@@ -198,7 +198,8 @@ func TestAnAppendOpensFewFiles(t *testing.T) {
 	}
 	opened := func() int {
 		var n atomic.Int64
-		p, j := w.start(-1), w.submit(w.appending(shops(1)))
+		p := w.start(-1)
+		j := w.submit(w.appending(shops(1)))
 		p.FS = watching{FS: p.FS, opening: func(name string) {
 			if strings.Contains(name, "/mart/shop=") {
 				n.Add(1)
@@ -236,7 +237,8 @@ func TestJobsThatArePlannedTogetherGiveAColumnOneType(t *testing.T) {
 	w := newWorld(t, false)
 	w.run(w.appending(shops(1)))
 	first, second := w.appending(`{"id":1,"shop":"a","discount":1.5}`), w.appending(`{"id":2,"shop":"b","discount":2}`)
-	p, j := w.start(-1), w.submit(second)
+	p := w.start(-1)
+	j := w.submit(second)
 	var overtaken atomic.Bool
 	p.FS = watching{FS: p.FS, opening: func(name string) { // the output has been examined by then
 		if name == second.Input[0] && overtaken.CompareAndSwap(false, true) {
@@ -255,7 +257,8 @@ func TestJobsThatArePlannedTogetherGiveAColumnOneType(t *testing.T) {
 func TestAResumedJobDoesNotAddASecondType(t *testing.T) {
 	everywhere(t, func(w *world) {
 		w.run(w.appending(shops(1)))
-		p, j := w.start(1<<40), w.submit(w.appending(`{"id":2,"shop":"b","discount":2}`))
+		p := w.start(1 << 40)
+		j := w.submit(w.appending(`{"id":2,"shop":"b","discount":2}`))
 		p.before = func(commit.Step) { p.killAfter(0) }
 		p.run(j)
 		w.run(w.appending(`{"id":1,"shop":"a","discount":1.5}`))

@@ -22,7 +22,8 @@ func (w *Work) planOnce(ctx context.Context, a core.PlanJob, slots int, memory i
 	if err != nil {
 		return plan.Job{}, err
 	}
-	hash, repeated := a.Spec.KeyHash(), plan.Job{Nothing: a.Spec.AppendedBefore()}
+	hash := a.Spec.KeyHash()
+	repeated := plan.Job{Nothing: a.Spec.AppendedBefore()}
 	before, err := w.settledMarkers(ctx, a, out)
 	if f := new(model.Failure); before.HasKey(hash) && (err == nil || (errors.As(err, &f) && f.Busy)) {
 		return repeated, nil

@@ -171,14 +171,16 @@ func TestAKilledAppendIsRepeated(t *testing.T) {
 		for _, bucket := range []bool{false, true} {
 			ops := int64(1 << 40) // of a job that is not killed; the first round counts them
 			for kill := int64(numKills); kill > 0; kill-- {
-				w, want := newWorld(t, bucket), []int{1, 2, 3}
+				w := newWorld(t, bucket)
+				want := []int{1, 2, 3}
 				if first {
 					want = want[1:]
 				} else {
 					w.run(w.keyed("before", 1))
 				}
 				spec := w.keyed("a", 2, 3)
-				dead, p := w.submit(spec), w.start(ops*kill/numKills)
+				dead := w.submit(spec)
+				p := w.start(ops * kill / numKills)
 				p.run(dead)
 				if kill == numKills {
 					ops = p.ops.Load()
@@ -201,7 +203,8 @@ func TestTwoWritersWithOneKey(t *testing.T) {
 	w.run(earlier)
 	p := w.start(-1)
 	p.before = func(step commit.Step) {
-		j, f := w.try(spec), new(model.Failure)
+		j := w.try(spec)
+		f := new(model.Failure)
 		committed := step == commit.Finish || step == commit.Cleanup
 		if committed && (j.err != nil || j.plan.Nothing == "") {
 			t.Errorf("before the step %s the second job ends with %v, want nothing to do", step, j.err)
@@ -217,7 +220,8 @@ func TestTwoWritersWithOneKey(t *testing.T) {
 
 func TestNoKeyIsStoredNextToAnOlderCoordinator(t *testing.T) {
 	w := newWorld(t, false)
-	p, j := w.start(-1), w.submit(w.keyed("a", 1))
+	p := w.start(-1)
+	j := w.submit(w.keyed("a", 1))
 	p.NoneOlder = func(version int) error {
 		if version > model.VersionFeatures {
 			return errors.New("older")

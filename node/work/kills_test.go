@@ -30,7 +30,8 @@ const killsInWorld = 25
 // The seed determines what is done, and after how many operations a process is killed. Which of the concurrent
 // operations of one step have happened by then is up to the Go runtime.
 func TestKillsLoseAndDoubleNoRow(t *testing.T) {
-	killedIn, kills := map[string]int{}, *numKills
+	killedIn := map[string]int{}
+	kills := *numKills
 	if testing.Short() {
 		kills = 100
 	}
@@ -69,7 +70,8 @@ type simulation struct {
 
 func (s *simulation) layout(spec *model.JobSpec) {
 	if s.flat {
-		spec.PartitionBy, spec.N = nil, 2
+		spec.PartitionBy = nil
+		spec.N = 2
 	}
 }
 
@@ -126,7 +128,8 @@ func (s *simulation) write() {
 
 // act runs one process, and reports whether it was killed.
 func (s *simulation) act() bool {
-	kind, spec := "new", s.spec(s.layout)
+	kind := "new"
+	spec := s.spec(s.layout)
 	spec.OnBadFile = []model.OnBadFile{model.BadFileFail, model.BadFileLeave}[s.rand.IntN(2)]
 	var j *job
 	switch n := s.rand.IntN(20); {
@@ -139,13 +142,16 @@ func (s *simulation) act() bool {
 	case n < 7 && len(s.visible) > 0:
 		kind, spec = "compact", s.compaction()
 	case n == 7 && len(s.visible) > 0 && !s.flat:
-		kind, spec.OnBadFile = "again", model.BadFileFail
-		spec.Again, spec.Where = true, "ts_day <= '2024-05-02'"
+		kind = "again"
+		spec.OnBadFile = model.BadFileFail
+		spec.Again = true
+		spec.Where = "ts_day <= '2024-05-02'"
 	}
 	p := s.start(s.rand.Int64N(max(s.length[kind], 200) * 5 / 4))
 	if s.rand.IntN(2) == 0 && kind != "gc" { // most operations are those of the plan, and the steps matter most
 		p = s.start(math.MaxInt64)
-		in, after := steps[s.rand.IntN(len(steps))], s.rand.Int64N(40)
+		in := steps[s.rand.IntN(len(steps))]
+		after := s.rand.Int64N(40)
 		p.before = func(step commit.Step) {
 			if step == in {
 				p.killAfter(after)

@@ -388,7 +388,8 @@ func TestAgainKeepsTheFilterOfTheMart(t *testing.T) {
 func TestTwoJobsArePlannedAtOnce(t *testing.T) {
 	w := newWorld(t, false).filled()
 	w.put("landing/c.json", events(4))
-	second, overtaken := w.start(-1), false
+	second := w.start(-1)
+	overtaken := false
 	second.FS = &vfs.FaultFS{FS: second.FS, FailAt: -1, Before: func(op, name string) {
 		if op == "mkdir" && name == w.path("mart") && !overtaken {
 			overtaken = true
@@ -458,7 +459,8 @@ func TestAListOfManyJobsStaysSmall(t *testing.T) {
 		w.put(fmt.Sprintf("landing/%d.json", id), events(id))
 		spec := w.spec(fromNow)
 		if id%20 == 0 {
-			spec, want = w.spec(), append(want, id)
+			spec = w.spec()
+			want = append(want, id)
 		}
 		w.run(spec)
 	}

@@ -403,7 +403,8 @@ func (p *proc) runTasks(ctx context.Context, j *job) {
 			return
 		}
 		if err != nil {
-			j.err, j.pub.Stopping = err, true
+			j.err = err
+			j.pub.Stopping = true
 			return
 		}
 		j.writes = append(j.writes, *res.Write)
@@ -428,15 +429,18 @@ func (j *job) args() commit.StepArgs {
 
 // publish carries out the steps that package commit decides, until the job has ended or has to write its files again.
 func (p *proc) publish(ctx context.Context, j *job) {
-	pub, now := commit.Publication{State: j.pub}, time.Unix(0, 0)
+	pub := commit.Publication{State: j.pub}
+	now := time.Unix(0, 0)
 	for event := commit.Event(commit.Restarted{}); ; now = now.Add(time.Hour) {
 		action, err := pub.Step(now, event)
 		p.w.must(err)
-		j.pub, event = pub.State, commit.Tick{}
+		j.pub = pub.State
+		event = commit.Tick{}
 		switch action.Verdict {
 		case commit.Wait:
 			if !pub.Begun && !pub.Stopping {
-				j.writes, j.record = nil, commit.RecordRef{}
+				j.writes = nil
+				j.record = commit.RecordRef{}
 				return
 			}
 		case commit.GiveUp:

@@ -107,7 +107,8 @@ func (d *DataSet) describe(ctx context.Context, fsys vfs.FS, stored *description
 			"the output %s contains files, but none of them can be read, so the job cannot check that its files fit them: choose another --out; the first error: %w",
 			d.Dir, read.errs[d.Newest])
 	}
-	d.Codecs, d.files = read.codecs, read.metadataOf()
+	d.Codecs = read.codecs
+	d.files = read.metadataOf()
 	if len(d.files) > 0 {
 		d.Newest = d.files[0].Name
 	}
@@ -166,7 +167,8 @@ func (d *DataSet) toOpen(uncovered []parquet.Found, described bool) (files []par
 	taken := map[string]bool{}
 	take := func(f parquet.Found) {
 		if !taken[f.RelPath] {
-			taken[f.RelPath], files = true, append(files, f)
+			taken[f.RelPath] = true
+			files = append(files, f)
 		}
 	}
 	take(newest)

@@ -239,7 +239,8 @@ func (d *DataSet) FitPartition(rows unify.Input, column string, origin Origin) (
 		if err != nil {
 			return p, err
 		}
-		own, p.Field = to, c.field
+		own = to
+		p.Field = c.field
 	}
 	if name := c.respelled(own); name != "" {
 		p.Note = fmt.Sprintf("partition_by: directories of column %q in %s have another spelling than new ones, "+

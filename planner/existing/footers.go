@@ -134,7 +134,8 @@ func (k *kind) readRecords(ctx context.Context, fsys vfs.FS, found parquet.Found
 
 // leavesOf marks the leaves of some top-level columns.
 func leavesOf(sc *schema.Schema, columns []string) []bool {
-	marks, names := make([]bool, sc.NumColumns()), lists.Set(columns)
+	marks := make([]bool, sc.NumColumns())
+	names := lists.Set(columns)
 	for leaf := range marks {
 		marks[leaf] = names[sc.ColumnRoot(leaf).Name()]
 	}
@@ -174,7 +175,8 @@ func (f *footers) contradicts(d *description.Description) bool {
 // empty, so that they get the types of the files. That happens if the files with the old type were deleted, and a
 // program that does not read the description has added the column again.
 func (f *footers) withoutUnusedTypes(d *description.Description) *description.Description {
-	inUse, changed := f.typesInUse(), *d
+	inUse := f.typesInUse()
+	changed := *d
 	changed.Empty = slices.Clone(d.Empty)
 	for leaf := range d.Empty {
 		c := d.Schema.Column(leaf)

@@ -40,7 +40,8 @@ func Summarize(ctx context.Context, fsys vfs.FS, dir string) (*description.Datas
 		notes = d.Notes
 	}
 	s := all.Summary()
-	s.Stored, s.Notes = stored.Description != nil, notes
+	s.Stored = stored.Description != nil
+	s.Notes = notes
 	if stored.Note != "" {
 		s.Notes = append(s.Notes, stored.Note)
 	}

@@ -107,7 +107,8 @@ func (d *DataSet) NotesOnTypes(job *schema.Schema, blank []string) []string {
 func written(text model.TextOptions) format.Options {
 	o := format.TextOptions(text)
 	o.CSV = o.CSV.ForWriting()
-	o.CSV.Header, o.CSV.Trim = true, csv.TrimNone
+	o.CSV.Header = true
+	o.CSV.Trim = csv.TrimNone
 	o.NDJSON.Rows = model.JSONRowsNone
 	return o
 }

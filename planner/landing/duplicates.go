@@ -66,7 +66,8 @@ func (c *comparison) findOriginals(ctx context.Context, files []File) error {
 		return nil
 	}
 	o := &c.originals
-	repeated, ends := map[uint64]bool{}, make(map[uint64]bool, len(files))
+	repeated := map[uint64]bool{}
+	ends := make(map[uint64]bool, len(files))
 	for i := range files {
 		f := &files[i]
 		if f.sum == 0 {

@@ -117,12 +117,15 @@ func (r *Run) Next(job model.JobID, uuid string, writer readlist.Writer) (*readl
 		}
 	}
 	next := r.List.Next(version, run, entries)
-	next.Duplicates, next.Covers = r.allDuplicates(), r.covers
-	next.Out, next.Roots = r.spec.Out, r.zones.list()
+	next.Duplicates = r.allDuplicates()
+	next.Covers = r.covers
+	next.Out = r.spec.Out
+	next.Roots = r.zones.list()
 	next.SetAside, next.NumSetAside = aside, numAside
 	if len(r.New) > 0 && !r.spec.FromNow {
 		next.Writer = writer
-		next.Writer.UUID, next.Writer.WhereSince = uuid, version.Number
+		next.Writer.UUID = uuid
+		next.Writer.WhereSince = version.Number
 		if last := r.List.Writer; last.Where == writer.Where {
 			next.Writer.WhereSince = last.WhereSince
 		}

@@ -199,7 +199,8 @@ func (r *Run) Conclude() error {
 			r.SetAside(f.Found, "it has the content of "+f.original.path+", which is not read", false)
 			continue
 		}
-		taken[f.Path], kept = true, append(kept, f)
+		taken[f.Path] = true
+		kept = append(kept, f)
 		if f.state == readlist.Link {
 			links = append(links, f.Path)
 		}

@@ -91,7 +91,8 @@ func loadNewest(ctx context.Context, fsys vfs.FS, out, dir string) (*readlist.Li
 }
 
 func (s *Status) describe(list *readlist.List) {
-	s.Version, s.Partitioning = list.Version.Number, list.Writer.Partitioner
+	s.Version = list.Version.Number
+	s.Partitioning = list.Writer.Partitioner
 	s.FilesKnown, s.Totals = int64(list.Len()), list.Totals()
 	for _, root := range list.Roots {
 		s.Inputs = append(s.Inputs, root.Path)

@@ -35,7 +35,8 @@ func (a *analysis) start(ctx context.Context, optimizers []string) error {
 	}
 	session, err := a.db.Start(ctx, l, setup)
 	if err == nil {
-		a.session, a.ended = session, false
+		a.session = session
+		a.ended = false
 	}
 	return err
 }
@@ -105,7 +106,8 @@ func (a *analysis) bind() error {
 		return a.notOneSelect(err)
 	}
 	a.ordered = strings.Contains(row.Tree, "ORDER_MODIFIER")
-	a.final, a.boundText = &final{}, plainJSON(row.Plan)
+	a.final = &final{}
+	a.boundText = plainJSON(row.Plan)
 	a.bound, err = a.parsePlan(a.boundText)
 	if mistake := a.describe(); mistake != nil {
 		return cmp.Or(err, mistake)
@@ -163,7 +165,8 @@ func (a *analysis) describe() error {
 	if err := a.run(list, &row); err != nil {
 		return err
 	}
-	a.result, a.columns = row["result"], map[string][]Column{}
+	a.result = row["result"]
+	a.columns = map[string][]Column{}
 	for i, t := range a.tables {
 		a.columns[t.Name] = row[fmt.Sprintf("table%d", i)]
 	}

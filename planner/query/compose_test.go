@@ -95,7 +95,8 @@ func (r *randomQuery) compare(left, right []string, operator string) string {
 
 func (r *randomQuery) where(tables []string) string {
 	name := r.one("k", "g", "h")
-	column, other := r.column(tables, name), r.one("a", "b", "c")
+	column := r.column(tables, name)
+	other := r.one("a", "b", "c")
 	switch r.IntN(16) {
 	case 0:
 		return " WHERE " + column + " IN (SELECT " + name + " FROM " + other + ")"
@@ -234,7 +235,8 @@ func (r *randomQuery) wrap(value, aggregate string) string {
 func (r *randomQuery) grouped(from string, tables []string) string {
 	var list, values, by []string
 	for i := range 1 + r.IntN(5)/2 {
-		value, name := r.value(tables), "c"+strconv.Itoa(i)
+		value := r.value(tables)
+		name := "c" + strconv.Itoa(i)
 		group := r.one(value, value, name, strconv.Itoa(i+1))
 		if _, err := strconv.Atoi(value); err == nil || value[0] == '\'' || value == "true" {
 			group = name // GROUP BY reads a constant as a position

@@ -172,7 +172,8 @@ func (a *analysis) twoSteps(constants map[string]bool) (*steps, error) {
 		return nil, err
 	}
 	p := &steps{split: s, analysis: *a, restText: row.Rest}
-	p.text, p.reads = row.SQL, nil
+	p.text = row.SQL
+	p.reads = nil
 	if p.plan, err = a.parsePlan(plainJSON(row.Plan)); err != nil {
 		return nil, nil //nolint:nilerr // it uses a name of the result where a table has a column with this name
 	}

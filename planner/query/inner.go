@@ -475,7 +475,8 @@ func (x *extractor) create(sql string) error {
 	if err != nil {
 		return err
 	}
-	x.sizes[name], x.results[sql] = 0, tree.node
+	x.sizes[name] = 0
+	x.results[sql] = tree.node
 	x.stages = append(x.stages, Stage{Name: name, SQL: sql})
 	return nil
 }

@@ -308,7 +308,8 @@ func (p *splitter) groupingSets(groups []any) error {
 	for i := range all {
 		all[i] = i
 	}
-	p.partial.node["group_sets"], p.last = []any{all}, true
+	p.partial.node["group_sets"] = []any{all}
+	p.last = true
 	return nil
 }
 

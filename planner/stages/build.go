@@ -324,7 +324,8 @@ func (b *builder) table(st *model.Stage, s *step, u *query.Use, divided bool, n 
 	spec.Select = u.Columns
 	whole := u.Whole || !divided
 	if !whole {
-		spec.NoShuffle, spec.Compression = false, "snappy" // a shuffle is read once
+		spec.NoShuffle = false
+		spec.Compression = "snappy" // a shuffle is read once
 		spec.Where = u.Filter
 		spec.By, spec.N = u.By, n
 		if len(u.By) == 0 {

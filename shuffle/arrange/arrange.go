@@ -181,7 +181,8 @@ func (a *Arranger) gather(crew *parallel.Crew, i int, pieces, out []*block.Piece
 			return model.Failf(model.ReasonCorruption, "column %s: %w", l.enc.Leaf().Path(), err)
 		}
 		l.enc.Expect(0, int64(len(a.rows)), false)
-		rows, rest := s.Collected(all), a.rows
+		rows := s.Collected(all)
+		rest := a.rows
 		for _, p := range out {
 			if err := rows.Append(&l.open, rest[:p.Rows]); err != nil {
 				return err

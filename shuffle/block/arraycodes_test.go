@@ -10,7 +10,8 @@ import (
 // The arrays have only the bytes 0 and 1, so many differ in nothing but their length or their last byte.
 func TestArraysGetCodesInTheOrderOfTheirFirstUse(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
-	d, want := newDictionary(0), map[string]uint32{}
+	d := newDictionary(0)
+	want := map[string]uint32{}
 	for range 2000 {
 		var batch vector.Values
 		var slots []uint32

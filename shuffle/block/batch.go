@@ -105,7 +105,8 @@ func (e *Encoder) encode(v *vector.Vector) bool {
 	if e.dict == nil {
 		e.dict = newDictionary(e.width)
 	}
-	n, s := v.NumLevels(), e.workspace()
+	n := v.NumLevels()
+	s := e.workspace()
 	s.slots = slices.Grow(s.slots[:0], n)[:n]
 	e.batch.codes = s.slots
 	for from := 0; from < n; from += earlyValues {
@@ -225,7 +226,8 @@ func (e *Encoder) lookUp(v *vector.Vector, from, to int) {
 
 // lookUpArrays is lookUp for byte arrays, which are looked up together.
 func (e *Encoder) lookUpArrays(v *vector.Vector, from, to int) {
-	s, codes := e.s, e.batch.codes
+	s := e.s
+	codes := e.batch.codes
 	if e.batch.def == nil {
 		e.dict.codes(codes[from:from], &v.Values, s.everything(to)[from:])
 		e.seen += int64(to - from)

@@ -644,7 +644,8 @@ func TestPagesBeforeVerbatimOnesHaveTheirCodec(t *testing.T) {
 		}
 	}
 	o := Options{Codec: page.Snappy, PageBytes: 1 << 20, DictionaryBytes: -1}
-	c, out := fill(t, NewEncoder(leaf, o), zeros), NewEncoder(leaf, o)
+	c := fill(t, NewEncoder(leaf, o), zeros)
+	out := NewEncoder(leaf, o)
 	var open Open
 	if err := out.load(noise); err != nil {
 		t.Fatal(err)

@@ -64,7 +64,8 @@ func codes[T uint8 | uint16 | uint32](dst []T, src, rows []uint32, def []uint8, 
 func (e *Encoder) roomForCodes(o *Open, n int) []byte { return e.more(o, o.vals, n+4) }
 
 func (e *Encoder) gatherRepeatedCodes(o *Open, rows []uint32) {
-	v, w := e.batch.v, int(o.codeWidth)
+	v := e.batch.v
+	w := int(o.codeWidth)
 	starts := v.Starts()
 	slots := 0
 	for _, r := range rows {
@@ -76,7 +77,8 @@ func (e *Encoder) gatherRepeatedCodes(o *Open, rows []uint32) {
 	}
 	at := len(o.vals)
 	o.vals = e.roomForCodes(o, slots*w)
-	dst, k := o.vals[at:at+slots*w+w], 0
+	dst := o.vals[at : at+slots*w+w]
+	k := 0
 	for _, r := range rows {
 		from, to := starts[r], starts[r+1]
 		o.rep = append(o.rep, v.Rep[from:to]...)
@@ -167,7 +169,8 @@ func (e *Encoder) closeCodes(o *Open) error {
 	if raw := uncompressed(pages); codec != page.None && len(o.pages) == 0 && e.coded == untried && raw >= judgeBytes {
 		e.coded = compress
 		if float64(stored) > maxStored*float64(raw) {
-			e.coded, codec = store, page.None
+			e.coded = store
+			codec = page.None
 			for i := range pages {
 				e.o.Buffers.Put(pages[i].Bytes)
 			}

@@ -202,7 +202,8 @@ func (e *Encoder) uncollect(v *vector.Vector) {
 
 // loadCollected is load for collected rows. They can be appended in any order.
 func (e *Encoder) loadCollected(c *Collected) {
-	b, v := &e.batch, &c.vec
+	b := &e.batch
+	v := &c.vec
 	e.batches++
 	v.Index()
 	b.hold(v)

@@ -308,7 +308,8 @@ func (e *Encoder) gatherArrays(o *Open, rows []uint32) int {
 	data := e.batch.data
 	pos := e.batch.pos
 	def := e.batch.def
-	buf, limit := o.vals, e.o.PageBytes
+	buf := o.vals
+	limit := e.o.PageBytes
 	n, present := 0, 0
 	most := min(len(rows), maxPageRows-o.pageRows)
 	for i, r := range rows[:max(most, 0)] {

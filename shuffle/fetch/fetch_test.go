@@ -141,7 +141,8 @@ func TestTinyLimitDoesNotDeadlock(t *testing.T) {
 		size: func(r *rand.Rand) int { return 1 + r.IntN(20000) }}, 2)
 	c.serve(vfs.OS, nil)
 	o := c.options()
-	o.Remote, o.MaxBytesInFlight = true, 1
+	o.Remote = true
+	o.MaxBytesInFlight = 1
 	got, _, err := drain(t, o, everything(), c.sources)
 	if err != nil {
 		t.Fatal(err)
@@ -155,7 +156,8 @@ func TestBytesInFlightAreLimited(t *testing.T) {
 		size: func(*rand.Rand) int { return 100_000 }}, 3)
 	c.serve(vfs.OS, nil)
 	o := c.options()
-	o.Remote, o.MaxBytesInFlight = true, 350_000
+	o.Remote = true
+	o.MaxBytesInFlight = 350_000
 	s, err := Open(t.Context(), o, everything(), c.sources)
 	if err != nil {
 		t.Fatal(err)
@@ -201,7 +203,8 @@ func TestStoppingInTheMiddle(t *testing.T) {
 	c.serve(vfs.OS, nil)
 	for _, remote := range []bool{false, true} {
 		o := c.options()
-		o.Remote, o.MaxBytesInFlight = remote, 10_000
+		o.Remote = remote
+		o.MaxBytesInFlight = 10_000
 		ctx, cancel := context.WithCancel(t.Context())
 		s, err := Open(ctx, o, everything(), c.sources)
 		if err != nil {
@@ -348,7 +351,8 @@ func TestServerKilledInTheMiddle(t *testing.T) {
 		size: func(*rand.Rand) int { return 300_000 }}, 11)
 	servers := c.serve(vfs.OS, nil)
 	o := c.options()
-	o.Remote, o.MaxBytesInFlight = true, 1
+	o.Remote = true
+	o.MaxBytesInFlight = 1
 	s, err := Open(t.Context(), o, everything(), c.sources)
 	if err != nil {
 		t.Fatal(err)
@@ -528,7 +532,8 @@ func TestDiskThatStaysBroken(t *testing.T) {
 		c := newCluster(t, ordinary, 16)
 		c.serve(brokenFS{vfs.OS}, nil)
 		o := c.options()
-		o.Remote, o.FS = remote, brokenFS{vfs.OS}
+		o.Remote = remote
+		o.FS = brokenFS{vfs.OS}
 		_, n, err := drain(t, o, everything(), c.sources)
 		f := c.wantFetchFailed(err)
 		if !strings.Contains(f.Cause, vfs.ErrInjected.Error()) || n.Refetches == 0 {

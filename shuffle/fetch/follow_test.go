@@ -137,7 +137,8 @@ func TestSlicesContinueElsewhere(t *testing.T) {
 				if r.err != nil || (i == 0 && r.took < 5*time.Second) {
 					t.Fatalf("slice %d: %v after %v, want its pieces after a wait", i, r.err, r.took)
 				}
-				all, piece = append(all, r.got...), -1
+				all = append(all, r.got...)
+				piece = -1
 			}
 			compare(t, all, n.expect(model.ReduceRange{Only: &hot}))
 		})

@@ -112,7 +112,8 @@ func (l *local) ask(ctx context.Context, tick <-chan struct{}) error {
 	}
 	select {
 	case l.batch = <-l.answers:
-		l.asked, l.opened = time.Time{}, true
+		l.asked = time.Time{}
+		l.opened = true
 		return nil
 	case <-tick:
 		return errTick
@@ -233,7 +234,8 @@ func (l *local) read(b *batch) error {
 
 // piece reads the piece at a cursor and moves past it. After an error the result has only its position.
 func (l *local) piece(c *cursor) (fetched, error) {
-	at, e := c.at(), c.entries[0]
+	at := c.at()
+	e := c.entries[0]
 	buf := l.flight.buffers.Get(int(e.Length))
 	var data []byte
 	read := func() (err error) {

@@ -62,7 +62,8 @@ func newNetwork(t *testing.T, sh shape) *network {
 }
 
 func (n *network) listen(addr string) {
-	l, lis := new(link), bufconn.Listen(32<<10)
+	l := new(link)
+	lis := bufconn.Listen(32 << 10)
 	srv := grpc.NewServer(grpc.WaitForHandlers(true), grpc.StreamInterceptor(l.intercept))
 	NewServer(vfs.OS, "", func(a model.AttemptID) ([]model.Segment, bool) {
 		n.mu.Lock()

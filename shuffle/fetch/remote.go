@@ -140,7 +140,8 @@ func (r *remote) stop() {
 func (r *remote) run() error {
 	var tries retries
 	var last outcome
-	tried, badAt := r.want.count, int64(-1) // number of verified pieces at the last failure, and at the last bad piece
+	tried := r.want.count // number of verified pieces at the last failure
+	badAt := int64(-1)    // the same at the last bad piece
 	for {
 		err := r.once()
 		if err == nil {

@@ -238,7 +238,8 @@ func (s *Server) stream(ctx context.Context, m *merged, w *frameWriter, req *blo
 		if errors.Is(err, io.EOF) {
 			break
 		}
-		at, e := c.at(), c.entries[0]
+		at := c.at()
+		e := c.entries[0]
 		w.limit = s.messageBytes()
 		var unread *readError
 		if err := w.piece(at, e, c.reader); errors.As(err, &unread) {

@@ -91,8 +91,9 @@ func (t *Tracker) Report() []message.Fetching {
 		if !w.waits {
 			continue
 		}
+		sum := w.sum()
 		// A reader waits for a slow holder, too, whose last byte has just arrived.
-		sum, waited := w.sum(), max(w.waited, time.Millisecond)
+		waited := max(w.waited, time.Millisecond)
 		if waited > sum.Waiting {
 			sum.Waiting, sum.Cause = waited, w.cause
 		}

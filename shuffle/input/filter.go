@@ -192,7 +192,8 @@ func (r *selectedReader) Next(maxRows int) (*vector.Vector, error) {
 		if !begun {
 			r.out.SetLeaf(v.Leaf)
 		}
-		n, end := 0, r.at+uint32(v.Rows)
+		n := 0
+		end := r.at + uint32(v.Rows)
 		for n < len(want) && want[n] < end {
 			n++
 		}

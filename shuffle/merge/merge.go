@@ -114,7 +114,8 @@ func (m *Merger) Merge(ctx context.Context, crew *parallel.Crew, pieces []Piece,
 	}
 	slices.SortStableFunc(pieces, func(a, b Piece) int { return bytes.Compare(a.Span.Min, b.Span.Min) })
 	for len(pieces) > 0 {
-		n, span := 1, pieces[0].Span
+		n := 1
+		span := pieces[0].Span
 		for n < len(pieces) && (!span.Before(pieces[n].Span) || (m.Split && bytes.Equal(span.Max, pieces[n].Span.Min))) {
 			span = span.Join(pieces[n].Span)
 			n++

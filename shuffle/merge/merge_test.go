@@ -206,7 +206,8 @@ func (r *result) emit(path string, p *block.Piece, release func()) error {
 		if path < r.path {
 			return fmt.Errorf("value %q comes after %q", path, r.path)
 		}
-		r.path, r.last = path, nil
+		r.path = path
+		r.last = nil
 	}
 	if (len(r.s.by) == 0) != (p.Span == nil) {
 		return errors.New("a piece without a span, or one too many")
@@ -416,7 +417,8 @@ func TestSmallPiecesAreMergedInFewRounds(t *testing.T) {
 			s.add(t, numbers, block.Options{})
 		}
 	}
-	m, r := s.merger(vfs.OS, t.TempDir(), 1<<20, 1000, block.Options{}), &result{s: s}
+	m := s.merger(vfs.OS, t.TempDir(), 1<<20, 1000, block.Options{})
+	r := &result{s: s}
 	if err := m.Merge(t.Context(), nil, s.pieces, r.emit); err != nil {
 		t.Fatal(err)
 	}

@@ -87,7 +87,8 @@ func radix(rows, other []keyed) {
 	}
 	from, to := rows, other
 	for d := range counts { // an even number of passes ends in rows
-		c, at := &counts[d], uint32(0)
+		c := &counts[d]
+		at := uint32(0)
 		for i, n := range c {
 			c[i], at = at, at+n
 		}

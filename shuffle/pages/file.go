@@ -101,7 +101,8 @@ func (f *pageFile) load(c *block.Chunk) error {
 			rest = rest[1:]
 			continue
 		}
-		n, size := 1, rest[0].Away
+		n := 1
+		size := rest[0].Away
 		for n < len(rest) && isAway(rest[n]) && rest[n].At == rest[0].At+int64(size) && size+rest[n].Away <= readBytes {
 			size += rest[n].Away
 			n++

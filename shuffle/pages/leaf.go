@@ -92,7 +92,8 @@ func (g Gathering) Append(b *Grouped, v *vector.Vector) error {
 	if err != nil {
 		return err
 	}
-	l, start := g.l, uint32(0)
+	l := g.l
+	start := uint32(0)
 	for i, group := range b.Groups {
 		if next := i + announced; next < len(b.Groups) {
 			to := &b.Groups[next]
@@ -175,7 +176,8 @@ func (c Collecting) Add(v *vector.Vector) error {
 // Append appends the rows to their partitions, and stores those that wait.
 func (c Collecting) Append(sorted *Sorted) error {
 	l, s := c.g.l, c.g.s
-	r, from := s.Collected(c.all), 0
+	r := s.Collected(c.all)
+	from := 0
 	for i := range sorted.Groups {
 		group := &sorted.Groups[i]
 		p, rows := &l.parts[group.ID], sorted.Rows[from:group.End]

@@ -352,7 +352,8 @@ func (s *Store) assemble(id uint32, i int, p *block.Piece) error {
 		}
 		p.Chunks = append(p.Chunks, l.parts[id].chunks[i])
 	}
-	p.Rows, p.Span = p.Chunks[0].Rows, nil
+	p.Rows = p.Chunks[0].Rows
+	p.Span = nil
 	if int(id) < len(s.orders) && i < len(s.orders[id].spans) {
 		span := s.orders[id].spans[i]
 		p.Span = &span

@@ -101,7 +101,8 @@ func New(p model.Partitioning, input *schema.Schema) (*Assigner, error) {
 		a.limit = maxLimit
 	}
 	if p.TwoLevels {
-		a.limit, a.planned = plannedNames, newPlanned(p.Own)
+		a.limit = plannedNames
+		a.planned = newPlanned(p.Own)
 	}
 	switch p.Kind {
 	case model.PartitionHash, model.PartitionRange, model.PartitionRoundRobin, model.PartitionShuffled:

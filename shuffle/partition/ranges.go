@@ -224,7 +224,8 @@ func (s *Sample) layCurve(p *model.Partitioning) (tooLong bool) {
 	last := uint64(0)
 	for i := 1; i < p.N && len(places) > 0; i++ {
 		if b := places[max(len(places)*i/p.N, 1)-1]; len(p.Bounds) == 0 || b > last {
-			p.Bounds, last = append(p.Bounds, binary.BigEndian.AppendUint64(nil, b)), b
+			p.Bounds = append(p.Bounds, binary.BigEndian.AppendUint64(nil, b))
+			last = b
 		}
 	}
 	return tooLong
@@ -236,7 +237,8 @@ func (s *Sample) InOrder(least [][]byte) bool {
 	if s.keyer == nil || len(least) < 2 || s.keys.Len() == 0 {
 		return false
 	}
-	rows, below := sorted(&s.keys), 0
+	rows := sorted(&s.keys)
+	below := 0
 	for _, key := range least {
 		if key != nil {
 			below += s.keys.Below(rows, key)

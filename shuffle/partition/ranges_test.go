@@ -25,7 +25,8 @@ func TestCurveIsConnected(t *testing.T) {
 			if place >= uint64(len(cells)) || seen[place] {
 				t.Fatalf("place %d of %d, %d", place, x, y)
 			}
-			cells[place], seen[place] = [2]uint32{x, y}, true
+			cells[place] = [2]uint32{x, y}
+			seen[place] = true
 		}
 	}
 	far := func(a, b uint32) uint32 { return max(a, b) - min(a, b) }
@@ -114,7 +115,8 @@ func TestRangesFollowTheOrderOfKeys(t *testing.T) {
 // TestFrequentKeysHaveNoParts lays ranges over keys of which one is more frequent than a part is large.
 func TestFrequentKeysHaveNoParts(t *testing.T) {
 	for _, frequent := range []int{1, 500} {
-		s, rows := Sample{keyer: &order.Keyer{}}, 1000
+		s := Sample{keyer: &order.Keyer{}}
+		rows := 1000
 		for i := range rows {
 			s.keys.AppendNumber(uint64(max(i, frequent)))
 		}

@@ -56,7 +56,8 @@ func groupedText(k model.PartitionKey) string {
 }
 
 func (s *shared) begin(rows int) {
-	s.rows, s.vec = rows, nil
+	s.rows = rows
+	s.vec = nil
 	clear(s.entries)
 }
 

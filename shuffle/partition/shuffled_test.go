@@ -11,7 +11,8 @@ import (
 func TestShuffledRowsFillBucketsEvenly(t *testing.T) {
 	for _, c := range []struct{ rows, n, parts int }{{1, 1, 1}, {10, 3, 1}, {1000, 7, 5}, {5, 2, 8}} {
 		p := model.Partitioning{Kind: model.PartitionShuffled, Rows: int64(c.rows), N: c.n, Parts: c.parts, Seed: "3"}
-		s, buckets := NewShuffled(&p), make([]uint32, c.rows)
+		s := NewShuffled(&p)
+		buckets := make([]uint32, c.rows)
 		if err := s.numbers(0, buckets); err != nil {
 			t.Fatal(err)
 		}

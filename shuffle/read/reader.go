@@ -85,7 +85,8 @@ func newReader(c *Config, w *sink.Writer, stream fetch.Stream, out *schema.Schem
 		}
 	}
 	if c.Conf.SortsRuns() {
-		r.sorter, r.value = merge.New(conf), &held{r: r, leaves: r.leaves}
+		r.sorter = merge.New(conf)
+		r.value = &held{r: r, leaves: r.leaves}
 	}
 	conf.Leaves = r.sharing
 	conf.Keyer = behind

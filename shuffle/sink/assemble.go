@@ -403,7 +403,8 @@ func (a *assembler) chunks() (chunks []block.Chunk, encoded []bool, err error) {
 			chunks[i] = a.first.Chunks[i]
 			continue
 		}
-		rest, encoded[i] = append(rest, i), true
+		rest = append(rest, i)
+		encoded[i] = true
 	}
 	if len(rest) > 0 && a.enc == nil {
 		a.enc = a.w.coders()

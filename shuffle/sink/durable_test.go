@@ -110,7 +110,8 @@ func TestManySmallFilesAreMadeDurableTogether(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			conf := testConfig(t)
-			conf.Threads, conf.Conf.Spec.NoFsync = 2, c.noFsync
+			conf.Threads = 2
+			conf.Conf.Spec.NoFsync = c.noFsync
 			d := &lazyDisk{FS: vfs.OS, barrierErr: c.barrierErr, syncErr: c.syncErr, busy: c.busy, volatile: map[string]bool{}}
 			conf.FS = d
 			w, err := New(conf)
@@ -201,7 +202,8 @@ func TestWritersPerTask(t *testing.T) {
 		for _, way := range []string{"in order", "as they are made"} {
 			t.Run(fmt.Sprintf("%d %s", writers, way), func(t *testing.T) {
 				conf := testConfig(t)
-				conf.Threads, conf.Conf.Spec.WritersPerTask = 4, writers
+				conf.Threads = 4
+				conf.Conf.Spec.WritersPerTask = writers
 				d := &farDisk{FS: vfs.OS, writers: writers, together: make(chan struct{})}
 				conf.FS = d
 				w, err := New(conf)

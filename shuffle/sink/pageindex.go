@@ -44,7 +44,8 @@ func (x *pageIndex) add(order page.Order, c *block.Chunk, pos int64) (column, of
 }
 
 func (x *pageIndex) addOffsets(pages []block.Page, pos int64) {
-	o, row := &x.offsets, int64(0)
+	o := &x.offsets
+	row := int64(0)
 	outer := o.Begin(0)
 	o.List(1, thrift.Struct, len(pages))
 	for i := range pages {

@@ -69,7 +69,8 @@ func indexedSchema() *schema.Schema {
 // increase from row to row, -1 if they decrease, and 0 otherwise.
 func randomVector(rng *rand.Rand, leaf *schema.Column, rows, slope int) *vector.Vector {
 	v := vector.New(leaf)
-	maxDef, repeated := int(leaf.MaxDefinitionLevel()), leaf.MaxRepetitionLevel() > 0
+	maxDef := int(leaf.MaxDefinitionLevel())
+	repeated := leaf.MaxRepetitionLevel() > 0
 	null := false
 	for i := range rows {
 		if rng.IntN(40) == 0 {

@@ -130,7 +130,8 @@ func (o *outFile) writeRecords(r *records, rows []*vector.Vector) (int64, error)
 		return 0, err
 	}
 	before := o.pos
-	o.rows, o.pos = o.rows+rec.NumRows(), o.records.Totals().Bytes
+	o.rows = o.rows + rec.NumRows()
+	o.pos = o.records.Totals().Bytes
 	return o.pos - before, nil
 }
 

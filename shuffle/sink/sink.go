@@ -266,7 +266,8 @@ func (w *Writer) Close() (model.WriteOutput, error) {
 // emptyFile stages a file without rows. If columns became directories, it has these columns, too, and a name by which
 // the next job that adds files recognizes and removes it.
 func (w *Writer) emptyFile() error {
-	name, columns := w.names.final(model.PartitionKey{}, 0), w.footers
+	name := w.names.final(model.PartitionKey{}, 0)
+	columns := w.footers
 	if len(w.cfg.Conf.Partitioning.PartitionBy) > 0 {
 		all, _, err := parquet.JobSchema(&w.cfg.Conf)
 		if err != nil {

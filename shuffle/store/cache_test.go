@@ -153,7 +153,8 @@ func TestIndexesAreNotReadAgainForEachRange(t *testing.T) {
 }
 
 func TestReadersShareADataFileUntilTheLastEnds(t *testing.T) {
-	seg, disk := manyBuckets(t, 3), &metered{FS: vfs.OS}
+	seg := manyBuckets(t, 3)
+	disk := &metered{FS: vfs.OS}
 	c := NewCache(disk, 1<<20)
 	var readers []*Reader
 	for b := range uint32(3) {
@@ -179,7 +180,8 @@ func TestReadersShareADataFileUntilTheLastEnds(t *testing.T) {
 
 func TestAnIndexThatChangesAfterItsFirstUseIsRefused(t *testing.T) {
 	seg := manyBuckets(t, 1000)
-	c, rg := NewCache(vfs.OS, seg.IndexBytes/2), model.ReduceRange{Lo: 400, Hi: 600}
+	c := NewCache(vfs.OS, seg.IndexBytes/2)
+	rg := model.ReduceRange{Lo: 400, Hi: 600}
 	if _, err := selected(c, seg, rg); err != nil {
 		t.Fatal(err)
 	}
@@ -199,7 +201,8 @@ func TestAnIndexThatChangesAfterItsFirstUseIsRefused(t *testing.T) {
 }
 
 func TestEveryFaultOfACacheIsReportedAndNotKept(t *testing.T) {
-	seg, rg := manyBuckets(t, 1000), model.ReduceRange{Lo: 5, Hi: 7}
+	seg := manyBuckets(t, 1000)
+	rg := model.ReduceRange{Lo: 5, Hi: 7}
 	for at := int64(0); ; at++ {
 		fsys := &vfs.FaultFS{FS: vfs.OS, FailAt: at}
 		c := NewCache(fsys, seg.IndexBytes/2)

@@ -35,7 +35,8 @@ func Fuse(ctx context.Context, c Config) (model.WriteOutput, error) {
 	var to destination = d
 	var files outputFiles = d
 	if a.Conf.Partitioning.Parts > 0 {
-		to, files = newBucketWriter(d), nil
+		to = newBucketWriter(d)
+		files = nil
 	}
 	m, err := newMapper(a, files)
 	if err != nil {

@@ -37,7 +37,8 @@ func (m *mapper) gather(ctx context.Context, r *run) error {
 		}
 	}
 	m.pausedReaders.held.Store(0)
-	leaves, whole := m.heaviestFirst(r), m.wholePartitions(r)
+	leaves := m.heaviestFirst(r)
+	whole := m.wholePartitions(r)
 	progress := m.progress(r, len(leaves)+len(whole))
 	err := parallel.EachCrew(ctx, m.Threads, len(leaves)+len(whole), func(i int, crew *parallel.Crew) error {
 		var err error

@@ -159,7 +159,8 @@ func (m *mapper) planBatches(r *run) bool {
 			m.batches = append(m.batches, batch{})
 		}
 		r.batches = m.batches[:n+1]
-		r.batches[n].extent, r.batches[n].maybePure = e, maybePure
+		r.batches[n].extent = e
+		r.batches[n].maybePure = maybePure
 	}
 	return len(r.batches) > before
 }

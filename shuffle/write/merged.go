@@ -165,7 +165,8 @@ func (d *fused) splitShared(ctx context.Context, crew *parallel.Crew, id uint32,
 
 // sortedPieces returns the pieces of a partition whose rows are sorted.
 func (d *fused) sortedPieces(id uint32, spillReader *spills) []merge.Piece {
-	pieces, held := spillReader.pieces(d.key(id)), d.pages.Partition(id)
+	pieces := spillReader.pieces(d.key(id))
+	held := d.pages.Partition(id)
 	for i := range held.NumPieces() {
 		pieces = append(pieces, merge.Piece{
 			Span: held.Span(i), Rows: held.PieceRows(i), Bytes: merge.Decoded(held.PieceSize(i)),

@@ -103,7 +103,8 @@ func (s *sealer) seal(ctx context.Context, ids []uint32) (err error) {
 // writeAll divides closed partitions among the writers.
 func (s *sealer) writeAll(ctx context.Context, writers []*store.Writer, ids []uint32) error {
 	for _, id := range ids {
-		p, before := s.pages.Partition(id), s.counts[id]
+		p := s.pages.Partition(id)
+		before := s.counts[id]
 		s.counts[id] = count{pieces: before.pieces + int64(p.NumPieces()), rows: before.rows + p.ClosedRows()}
 		if s.closed != nil {
 			s.closed(id, p)

@@ -18,7 +18,8 @@ const (
 // initAssigner sets attempt.assign for an output with the given number of leaves. In a fused attempt the memory limits
 // the partitions that have pages of their own. In a staged attempt the plan limits them.
 func (a *attempt) initAssigner(leaves int) (err error) {
-	p, own := a.Conf.Partitioning, pages.MaxPartitions(a.MemoryBytes, leaves)
+	p := a.Conf.Partitioning
+	own := pages.MaxPartitions(a.MemoryBytes, leaves)
 	if a.rules.AnyCut && len(p.PartitionBy) > 0 && (p.MaxValues == 0 || p.MaxValues > own) {
 		p.MaxValues = own
 	}

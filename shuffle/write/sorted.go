@@ -131,7 +131,8 @@ func (s *sorter) arrange(ctx context.Context, threads int, batches []batch, part
 		if len(rows) == 0 {
 			continue
 		}
-		n, p := len(rows), &parts[id]
+		n := len(rows)
+		p := &parts[id]
 		if p.Shared() {
 			appendGroup(r, rows, pages.SortedGroup{ID: uint32(id), Cuts: p.Add(&s.sharedKey, rows, mergedRows), Shared: true})
 			continue
@@ -181,7 +182,8 @@ func (s *sorter) sortAll(ctx context.Context, threads int, parts []pages.Order) 
 	begun := s.starts[0]
 	for id := range parts {
 		if end := s.starts[id+1]; end-begun >= minSortUnitRows || id == len(parts)-1 {
-			bounds, begun = append(bounds, id+1), end
+			bounds = append(bounds, id+1)
+			begun = end
 		}
 	}
 	return parallel.Each(ctx, threads, len(bounds)-1, func(i int) error {

@@ -10,7 +10,8 @@ import (
 // The number of spilled pieces grows with the input, and their memory must not.
 func TestFewSpilledPiecesAreInMemory(t *testing.T) {
 	j := landing(t, 60_000, 8, 40)
-	j.RunRows, j.MemoryBytes = 1_000, 2<<20
+	j.RunRows = 1_000
+	j.MemoryBytes = 2 << 20
 	j.Conf.StagingDir = t.TempDir()
 	j.Conf.TargetFileBytes, j.Conf.RowGroupBytes = 1<<30, 1<<28
 	c, err := j.config()
@@ -31,7 +32,8 @@ func TestFewSpilledPiecesAreInMemory(t *testing.T) {
 	must(m.queue.close())
 	must(d.sealer.sealAll(t.Context(), d.pages.Partitions()))
 
-	spillReader, ids := d.newSpills(), d.remaining()
+	spillReader := d.newSpills()
+	ids := d.remaining()
 	rows, groups := int64(0), 0
 	for ; len(ids) > 0; groups++ {
 		var group []uint32

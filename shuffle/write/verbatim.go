@@ -45,7 +45,8 @@ type storedGroup interface {
 
 // maybePure reports whether a row group may be pure and has a suitable size.
 func (m *mapper) maybePure(g *rowGroup) bool {
-	conf, size := &m.Conf, g.Bytes
+	conf := &m.Conf
+	size := g.Bytes
 	stored, ok := g.Leaves.(storedGroup)
 	if !ok || !conf.Verbatim || m.sorter != nil || m.resumes() || conf.Spec.MaxRowsPerFile > 0 {
 		return false

@@ -170,7 +170,8 @@ func TestSortedCutsDoNotDependOnMemory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Dir, c.MemoryBytes = t.TempDir(), 16*c.MemoryBytes
+	c.Dir = t.TempDir()
+	c.MemoryBytes = 16 * c.MemoryBytes
 	got, err := runJob(t.Context(), c)
 	if err != nil {
 		t.Fatal(err)
@@ -268,7 +269,8 @@ func TestSmallGroupsInsteadOfScratch(t *testing.T) {
 	c.MemoryBytes = 12 << 20
 	c.Conf.TargetFileBytes, c.Conf.RowGroupBytes = 64<<20, 1<<20
 	for _, small := range []bool{false, true} {
-		c.SmallGroups, c.Conf.StagingDir = small, t.TempDir()
+		c.SmallGroups = small
+		c.Conf.StagingDir = t.TempDir()
 		out, err := fuseJob(t.Context(), c)
 		if err != nil {
 			t.Fatal(err)
@@ -297,7 +299,8 @@ func TestUncachedPartsWriteTheSameBytes(t *testing.T) {
 		threads = []int{2}
 	}
 	for _, c.Threads = range threads {
-		c.Uncached, c.Conf.StagingDir = c.Threads != 3, t.TempDir()
+		c.Uncached = c.Threads != 3
+		c.Conf.StagingDir = t.TempDir()
 		out, err := fuseJob(t.Context(), c)
 		if err != nil || out.Rows != 150_000 || out.Spills == 0 || out.Files != 1 {
 			t.Fatalf("%d threads: %d rows, %d spills, %d files: %v", c.Threads, out.Rows, out.Spills, out.Files, err)

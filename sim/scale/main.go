@@ -116,7 +116,8 @@ func run(out io.Writer, c config) error {
 		for range 1000 {
 			cl.core.Job(job)
 		}
-		cl.inCore, cl.events = cpuTime()-began, 1000
+		cl.inCore = cpuTime() - began
+		cl.events = 1000
 	})
 	cl.snapshot()
 	cl.phase("one executor is lost", func() {

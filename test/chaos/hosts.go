@@ -257,7 +257,8 @@ func ownFileSystem(c *cluster, n *node) {
 	if n.host != 1 {
 		return
 	}
-	image, dir := filepath.Join(c.dir, "disk"), c.t.TempDir()
+	image := filepath.Join(c.dir, "disk")
+	dir := c.t.TempDir()
 	for _, command := range [][]string{{"mkfs.ext4", "-q", image, "512M"}, {"mount", "-o", "loop", image, dir}} {
 		if out, err := exec.Command(command[0], command[1:]...).CombinedOutput(); err != nil {
 			c.t.Skipf("needs a file system on a loop device: %s: %v: %s", command[0], err, out)

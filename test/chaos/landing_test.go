@@ -88,7 +88,8 @@ func playZone(t *testing.T, z *zone, r runner, rnd *rand.Rand, kills int, length
 			}
 		})
 	})
-	began, during := time.Now(), 0
+	began := time.Now()
+	during := 0
 	for i := range kills {
 		share := length / time.Duration(kills)
 		<-time.After(time.Until(began.Add(time.Duration(i)*share + time.Duration(rnd.Int64N(int64(share))))))
@@ -108,7 +109,8 @@ func playZone(t *testing.T, z *zone, r runner, rnd *rand.Rand, kills int, length
 	<-time.After(time.Until(began.Add(length)))
 	stop()
 	wg.Wait()
-	took, files := time.Since(began), int(z.files.Load())
+	took := time.Since(began)
+	files := int(z.files.Load())
 	waitFor(t, "all rows in the mart", jobDeadline, func() (bool, string) {
 		err := z.read(scratch)
 		complete := err == nil && len(z.seen) == files

@@ -224,7 +224,8 @@ func (n *namespace) ask(stdin string, args ...string) (string, error) {
 
 func (n *namespace) await(what string, condition func() (holds bool, state string)) {
 	n.t.Helper()
-	end, again := time.After(deadline), time.NewTicker(time.Second)
+	end := time.After(deadline)
+	again := time.NewTicker(time.Second)
 	defer again.Stop()
 	for {
 		holds, state := condition()

@@ -150,7 +150,8 @@ func TestASmallGainIsLeftOutAndTheCodecIsNamed(t *testing.T) {
 	r := skewed(model.JobSpec{By: []string{"k"}, N: 10, Format: model.FormatNDJSON, Compression: "gzip"}, 1<<30)
 	r.Receipt.Codec = "gzip"
 	last := &r.Stages[1]
-	last.MostRunning, last.WorkSeconds = 2, &model.WorkTime{Writing: 100}
+	last.MostRunning = 2
+	last.WorkSeconds = &model.WorkTime{Writing: 100}
 	found := Of(r)
 	if len(found) != 1 || !strings.Contains(found[0].Title, "gzip") || found[0].Better.Compression != "none" {
 		t.Fatalf("got %+v, want only gzip: dividing the partition gains 9 of 100 s", found)
@@ -178,7 +179,8 @@ func TestSlowCodecs(t *testing.T) {
 		{model.FormatParquet, "zstd", "zstd", model.WorkTime{Reading: 5, Shuffling: 5}, ""},
 	} {
 		r := even(byKey)
-		r.Plan, r.Receipt.Codec = &model.PlanFigures{InputFormat: c.format, InputCodec: c.in}, c.out
+		r.Plan = &model.PlanFigures{InputFormat: c.format, InputCodec: c.in}
+		r.Receipt.Codec = c.out
 		r.Stages[0].WorkSeconds, r.Stages[1].WorkSeconds = &c.work, &c.work
 		got := ""
 		for _, f := range Of(r) {

@@ -58,14 +58,16 @@ func (j job) decompressing() Finding {
 
 // compressing finds an output whose codec is slow.
 func (j job) compressing() Finding {
-	codec, better := j.Receipt.Codec, j.Spec
+	codec := j.Receipt.Codec
+	better := j.Spec
 	better.CompressionLevel = 0
 	var writing, part float64
 	var remedy Text
 	switch {
 	case isText(j.Spec.Format):
 		writing = j.spent(func(s *model.StageStatus) float64 { return s.WorkSeconds.Writing })
-		part, better.Compression = writingText[codec], "none"
+		part = writingText[codec]
+		better.Compression = "none"
 		remedy = text("%v writes faster, but larger files. If the readers permit it, %v is faster still, and small.",
 			literal("--compression none"), literal("--format parquet"))
 	case j.Spec.Format == model.FormatParquet: // pages are compressed before they are shuffled
@@ -75,7 +77,8 @@ func (j job) compressing() Finding {
 			}
 			return s.WorkSeconds.Shuffling + s.WorkSeconds.Writing
 		})
-		part, better.Compression = writingParquet[codec], "snappy"
+		part = writingParquet[codec]
+		better.Compression = "snappy"
 		remedy = text("%v writes faster, but larger files. %v gains half as much, with files as small as now.",
 			literal("--compression snappy"), literal("--compression zstd"))
 	}

@@ -67,7 +67,8 @@ func Job(s model.JobSpec) []string {
 	}
 	verb, notFlags := "repartition", []string{"input", "key"}
 	if s.Mode == model.ModeCompact {
-		verb, notFlags = "compact", append(notFlags, "out", "mode")
+		verb = "compact"
+		notFlags = append(notFlags, "out", "mode")
 	}
 	words := append([]string{"sluice", verb}, s.Input...)
 	usual := model.JobSpec{Out: s.Out, SparkTable: s.SparkTable}

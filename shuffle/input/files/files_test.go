@@ -26,7 +26,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // plan returns the configuration of a job's only task.
 func plan(t *testing.T, spec model.JobSpec) files.Config {
 	t.Helper()
-	spec.Out, spec.N = filepath.Join(t.TempDir(), "out"), 1
+	spec.Out = filepath.Join(t.TempDir(), "out")
+	spec.N = 1
 	spec.Normalize()
 	s, err := planner.Look(t.Context(), vfs.OS, spec)
 	if err != nil {

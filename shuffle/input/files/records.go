@@ -59,7 +59,8 @@ func inBatches(chunks []model.SplitChunk) (out []model.SplitChunk) {
 		bytes, rows := max(c.Bytes, 1), c.Rows // that are left
 		numbers := c.Numbers
 		for ranges := c.Ranges; len(ranges) > 0; {
-			r, n := ranges[0], 1
+			r := ranges[0]
+			n := 1
 			for ; n < len(ranges) && ranges[n].Offset == r.Offset+r.Length && r.Length+ranges[n].Length <= batchText; n++ {
 				r.Length += ranges[n].Length
 			}

@@ -114,7 +114,8 @@ func read(t *testing.T, s input.Source, leaves *schema.Schema, want input.Want, 
 	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
-	r.Hash, r.Left = hash.Sum(), s.LeftOut()
+	r.Hash = hash.Sum()
+	r.Left = s.LeftOut()
 	return r
 }
 

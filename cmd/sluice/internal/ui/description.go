@@ -35,7 +35,8 @@ func (p *printer) description(d *description.DatasetDescription) {
 		t.AppendRow([]any{c.Name + " (partition)", c.Type, forms[c.Name]})
 	}
 	p.line("%s", t.Render())
-	given, heading := d.Forms.Given, "\nText input is read with:"
+	given := d.Forms.Given
+	heading := "\nText input is read with:"
 	for _, pair := range [][2]string{
 		{"header", d.Forms.Header}, {"json rows", d.Forms.JSONRows}, {"decimal", given.Decimal},
 		{"dates", given.DateFormat}, {"timestamps", given.TimestampFormat}, {"null", quoted(given.CSVNull)},
