@@ -91,6 +91,7 @@ type source struct {
 	dir  string
 	name string
 	file *ast.File
+	fset *token.FileSet
 	// lines is the length of the file.
 	lines int
 }
@@ -269,7 +270,8 @@ func sources(t *testing.T) []source {
 		if err != nil {
 			return err
 		}
-		all = append(all, source{dir: path.Dir(rel), name: path.Base(rel), file: f, lines: fset.File(f.Pos()).LineCount()})
+		all = append(all, source{dir: path.Dir(rel), name: path.Base(rel), file: f, fset: fset,
+			lines: fset.File(f.Pos()).LineCount()})
 		return nil
 	})
 	if err != nil {
@@ -373,12 +375,25 @@ func TestTheRulesFindWhatTheyForbid(t *testing.T) {
 			"can be nil"},
 		{"model", "a.go", `func f() { if n == 0 && err != nil { fmt.Errorf("%w", err) } }`, checkNilErrors, ""},
 		{"model", "a.go", `func f() { if n == 0 || err != nil { return err } }`, checkNilErrors, ""},
+		{"model", "a.go", `var _ = a || b && c`, checkMixedConditions, "1: mixes"},
+		{"model", "a_test.go", `func f() { for a && b || c { g() } }`, checkMixedConditions, "mixes"},
+		{"model", "a.go", `var _ = a && (b || c && d)`, checkMixedConditions, "mixes"},
+		{"model", "a.go", `var _ = a || (b && c)`, checkMixedConditions, ""},
+		{"model", "a.go", `var _ = (a || b) && c && d`, checkMixedConditions, ""},
+		{"model", "a.go", `func f() { if n++; n > 1 { g() } }`, checkHeaders, "1: the header changes state"},
+		{"model", "a.go", `func f() { if *before = idle; repeated { g() } }`, checkHeaders, "changes state"},
+		{"model", "a_test.go", `func f() { if g(); done { g() } }`, checkHeaders, "changes state"},
+		{"model", "a.go", `func f() { switch s = g(s); s { } }`, checkHeaders, "changes state"},
+		{"model", "a.go", `func f() { if n, err = 0, g(); err != nil { g() } }`, checkHeaders, "changes state"},
+		{"model", "a.go", `func f() { if n := g(); n > 1 { g() } }`, checkHeaders, ""},
+		{"model", "a.go", `func f() { if s.file, err = g(); err != nil { g() } }`, checkHeaders, ""},
 	} {
-		f, err := parser.ParseFile(token.NewFileSet(), c.name, "package p; "+c.code, parser.SkipObjectResolution)
+		fset := token.NewFileSet()
+		f, err := parser.ParseFile(fset, c.name, "package p; "+c.code, parser.SkipObjectResolution)
 		if err != nil {
 			t.Fatal(err)
 		}
-		found := strings.Join(c.check(source{dir: c.dir, name: c.name, file: f}), "; ")
+		found := strings.Join(c.check(source{dir: c.dir, name: c.name, file: f, fset: fset}), "; ")
 		if (c.want == "") != (found == "") || !strings.Contains(found, c.want) {
 			t.Errorf("%s/%s %q: found %q, want %q", c.dir, c.name, c.code, found, c.want)
 		}
