@@ -11,7 +11,7 @@ func TestAPortIsFreeAndReserved(t *testing.T) {
 	if err != nil {
 		t.Fatalf("port %d must be free: %v", port, err)
 	}
-	defer server.Close() //nolint:errcheck // it has no connections
+	defer server.Close()
 	if isFree(port) {
 		t.Errorf("port %d has a server, and must not count as free", port)
 	}
