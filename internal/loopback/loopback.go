@@ -1,4 +1,4 @@
-// Package loopback reserves ports for servers that tests start and restart, and for addresses where nobody listens.
+// Package loopback reserves ports for tests: for servers that restart, and for addresses that refuse connections.
 package loopback
 
 import (

@@ -11,15 +11,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/sluice-engine/sluice/internal/child"
 	"github.com/sluice-engine/sluice/internal/loopback"
 )
 
@@ -167,28 +166,24 @@ func run(tb testing.TB, binary, dir string) (*Server, error) {
 	var log lockedBuffer
 	cmd := exec.Command(binary, append(args, data)...)
 	cmd.Stdout, cmd.Stderr = &log, &log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	started, exited := make(chan error), make(chan struct{})
+	ctx, cancel := context.WithCancel(context.Background())
+	exited := make(chan struct{})
+	var exit error
 	go func() {
-		// The signal comes when the thread that started the process ends, and other goroutines can end a shared thread.
-		runtime.LockOSThread()
-		defer runtime.UnlockOSThread()
 		defer close(exited)
-		started <- cmd.Start()
-		_ = cmd.Wait() // it is always killed
+		exit = child.Run(ctx, cmd)
 	}()
-	if err := <-started; err != nil {
-		return nil, err
+	stop := func() {
+		cancel()
+		<-exited
 	}
 	s := &Server{URL: "http://" + address, Dir: data}
 	if err := s.ready(exited); err != nil {
-		_ = cmd.Process.Kill()
-		<-exited
-		return nil, fmt.Errorf("versitygw: %w: %s", err, log.String())
+		stop()
+		return nil, fmt.Errorf("versitygw: %w: %s", errors.Join(err, exit), log.String())
 	}
 	tb.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		<-exited
+		stop()
 		if tb.Failed() {
 			tb.Logf("versitygw: %s", log.String())
 		}
