@@ -65,7 +65,9 @@ type Failure struct {
 	// value.
 	Type string `json:"type,omitempty"`
 	// Busy reports that another job writes to the output: the same job can succeed after it.
-	Busy  bool `json:"busy,omitempty"`
+	Busy bool `json:"busy,omitempty"`
+	// Stale reports that another writer has changed the table since the plan: a new plan can succeed.
+	Stale bool `json:"stale,omitempty"`
 	cause error
 }
 
@@ -98,7 +100,8 @@ func AsFailure(err error, otherwise Reason) *Failure {
 	message := redact.URLs(err.Error())
 	var f *Failure
 	if errors.As(err, &f) {
-		return &Failure{Reason: f.Reason, Message: message, Fetch: f.Fetch, Type: f.Type, Busy: f.Busy, cause: err}
+		return &Failure{Reason: f.Reason, Message: message, Fetch: f.Fetch, Type: f.Type, Busy: f.Busy, Stale: f.Stale,
+			cause: err}
 	}
 	return &Failure{Reason: otherwise, Message: message, cause: err}
 }

@@ -37,4 +37,6 @@ const (
 	FeatureAvro      Feature = "avro"
 	// FeatureClouds also requires coordinators that know it, because they publish the output.
 	FeatureClouds Feature = "clouds"
+	// FeatureTables also requires coordinators that know it, because they send the deletes and commit to the table.
+	FeatureTables Feature = "tables"
 )

@@ -112,6 +112,21 @@ type JobSpec struct {
 	Input []string `json:"input"` // directories, globs, files, or their URLs in object stores
 	Out   string   `json:"out"`   // output directory, or its URL
 
+	// Catalog is the Iceberg catalog of the inputs and the output that begin with TablePrefix: a URI, or a name from the
+	// configuration of the process that plans the job.
+	Catalog string `json:"catalog,omitempty"`
+	// OutTable is the table in Catalog that the job writes. Normalize sets Out from it.
+	OutTable string `json:"out_table,omitempty"`
+	// AsOf selects the state of the tables in the input: a snapshot, a version, a tag, a branch or a time.
+	AsOf string `json:"as_of,omitempty"`
+	// ExpireSnapshots makes the compaction of a table expire the snapshots that are older than this, such as "7d".
+	ExpireSnapshots string `json:"expire_snapshots,omitempty"`
+	// AssumeSafeWriters permits a commit to a Delta table in S3, where it is safe only if all writers use conditions.
+	AssumeSafeWriters bool `json:"assume_safe_writers,omitempty"`
+	// Replans is the number of earlier plans of the job that another writer of the table has made stale. A job file has no
+	// such key.
+	Replans int `json:"replans,omitempty"`
+
 	// Inputs are the datasets that the programs of Stages read, by the name of their table. Input is then empty.
 	Inputs map[string]InputPaths `json:"inputs,omitempty"`
 	// Stages are programs that compute the rows of the output from those of the inputs. The last one makes the output.

@@ -34,6 +34,8 @@ type Partitioning struct {
 	// types have the same partition.
 	Long        []string `json:"long,omitempty"`
 	PartitionBy []string `json:"partition_by,omitempty"` // columns that become directories
+	// Fields are set for new rows of a table. They compute the values, and PartitionBy has only their names.
+	Fields []PartitionField `json:"fields,omitempty"`
 	// Periods are the frequencies of the columns of PartitionBy that are periods of pandas, "" for others. The names of
 	// their directories contain the texts of pandas, such as 2024Q1, instead of numbers. Empty if there is none.
 	Periods []string `json:"periods,omitempty"`

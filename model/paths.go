@@ -14,8 +14,8 @@ import (
 func (s JobSpec) WithPaths(replace func(key, path string) (string, error)) (JobSpec, error) {
 	var errs []error
 	one := func(key, path string) string {
-		if path == "" {
-			return ""
+		if _, inCatalog := TableName(path); path == "" || (inCatalog && s.Catalog != "") {
+			return path
 		}
 		replaced, err := replace(key, path)
 		if err != nil {

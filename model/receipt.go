@@ -72,6 +72,10 @@ type Receipt struct {
 	BadRecords BadRecords `json:"bad_records"`
 	// Landing is set for a job that reads only new files.
 	Landing *LandingReceipt `json:"landing,omitempty"`
+	// Deleted is the number of rows in RowsIn that the tables of the input had deleted. Filtered does not include them.
+	Deleted int64 `json:"rows_deleted,omitempty"`
+	// Table is set for a job whose output is a table.
+	Table *TableReceipt `json:"table,omitempty"`
 
 	Verified VerifyLevel `json:"verified"`
 	NoFsync  bool        `json:"no_fsync,omitempty"` // the files may not have been on the disk when the job ended

@@ -53,6 +53,8 @@ type SplitChunk struct {
 	// Hosts are the ids of the hosts that are near the file, the nearest first. It is empty if all hosts are equally
 	// near, as with a shared file system or an object store.
 	Hosts []string `json:"hosts,omitempty"`
+	// Table is set for a file of a table.
+	Table *TableFile `json:"table,omitempty"`
 }
 
 // Split is the input of one map task.
@@ -140,6 +142,8 @@ type Reading struct {
 	// stream without rows. It is set for Arrow files that are read, or written.
 	ArrowSchema []byte      `json:"arrow_schema,omitempty"`
 	OnBadRecord OnBadRecord `json:"on_bad_record,omitempty"`
+	// FromTable is set if the files are those of a table.
+	FromTable *TableReading `json:"from_table,omitempty"`
 }
 
 // Writing specifies the output files.
@@ -165,6 +169,10 @@ type Writing struct {
 	Verbatim bool `json:"verbatim,omitempty"`
 	// NewOutput is set if the job adds files to an output that has no data files yet.
 	NewOutput bool `json:"new_output,omitempty"`
+	// SortOrders has an element for each of SortBy if one of them has another order than ascending with nulls first.
+	SortOrders []SortOrder `json:"sort_orders,omitempty"`
+	// ToTable is set if the files are added to a table.
+	ToTable *TableWriting `json:"to_table,omitempty"`
 }
 
 // PiecesPerUnit is the number of pieces in a row group or a file, whichever is smaller. Files end at cuts, so this
@@ -397,6 +405,8 @@ type MapOutput struct {
 	BadRecords BadRecords `json:"bad_records"`
 	// WholeRows is the number of rows in the tables that every task of the stage reads. InRows does not contain them.
 	WholeRows int64 `json:"whole_rows,omitempty"`
+	// Deleted is the number of rows that the deletes of a table excluded. Filtered includes them.
+	Deleted int64 `json:"deleted,omitempty"`
 	// SpilledBytes is the size of what Spills wrote. It and Work are only shown, and zero in earlier versions.
 	SpilledBytes int64    `json:"spilled_bytes,omitempty"`
 	Work         WorkTime `json:"work,omitzero"`
@@ -425,6 +435,7 @@ type WriteOutput struct {
 	// BadRecords has the meaning of MapOutput.BadRecords, for direct tasks.
 	BadRecords BadRecords `json:"bad_records"`
 	WholeRows  int64      `json:"whole_rows,omitempty"` // as in MapOutput
+	Deleted    int64      `json:"deleted,omitempty"`    // as in MapOutput
 	// SpilledBytes and Work have the meaning that they have in MapOutput.
 	SpilledBytes int64    `json:"spilled_bytes,omitempty"`
 	Work         WorkTime `json:"work,omitzero"`
@@ -466,6 +477,8 @@ type StagedFile struct {
 	// From is the number of the file's first row in its partition, from 1, if another attempt can continue after this
 	// file; else 0.
 	From int64 `json:"from,omitempty"`
+	// Table is set if the file is added to a table.
+	Table *FileMetrics `json:"table,omitempty"`
 }
 
 // Progress of a running attempt. It is an estimate and is not journaled.

@@ -21,6 +21,7 @@ const (
 	VersionOwnSlices    = 10
 	VersionAvro         = 11
 	VersionClouds       = 12
+	VersionTables       = 13
 )
 
 // addition lists what a version has added to jobs and plans.
@@ -116,6 +117,11 @@ var additions = []addition{
 		features: map[Feature]string{
 			FeatureClouds: "outputs in Google Cloud Storage and Azure, and URLs that name another Azure account",
 		},
+	},
+	{
+		version:   VersionTables,
+		exclusive: "catalog out_table as_of expire_snapshots assume_safe_writers replans",
+		features:  map[Feature]string{FeatureTables: "Iceberg and Delta tables"},
 	},
 }
 

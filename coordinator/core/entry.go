@@ -27,7 +27,7 @@ import (
 // An entry has the lowest version that can represent it, so that coordinators which support only version 2 can remain
 // members of the cluster while no job needs more. If such a coordinator continued a newer job, it would send the tasks
 // without the fields that it does not support. Package model lists the options and features of each version.
-const Version = model.VersionClouds
+const Version = model.VersionTables
 
 // versionOf returns the version that an entry needs.
 func (e *Entry) versionOf() int {

@@ -38,6 +38,8 @@ type Found struct {
 	ETag string
 	// Grows reports an object to which bytes can be appended, as to a local file.
 	Grows bool
+	// Table is set for a file of a table.
+	Table *model.TableFile
 }
 
 // Listing contains the files of inputs, each ordered by path.

@@ -68,6 +68,9 @@ func (found featureSet) ofConf(c *model.JobConf) {
 		found[model.FeatureClouds] = true
 	}
 	p := &c.Partitioning
+	if c.FromTable != nil || c.ToTable != nil || len(c.SortOrders)+len(p.Fields) > 0 {
+		found[model.FeatureTables] = true
+	}
 	if len(p.Periods) > 0 {
 		found[model.FeaturePeriods] = true
 	}
@@ -110,6 +113,9 @@ func (found featureSet) ofSplits(splits []model.Split) {
 		for k := range splits[i].Chunks {
 			if len(splits[i].Chunks[k].FromPath) > 0 {
 				found[model.FeaturePathColumns] = true
+			}
+			if splits[i].Chunks[k].Table != nil {
+				found[model.FeatureTables] = true
 			}
 			if splits[i].Chunks[k].Rewritten {
 				found[model.FeatureRewrites] = true

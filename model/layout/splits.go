@@ -143,6 +143,8 @@ type File struct {
 	Dialect int // of a text file; see model.SplitChunk
 	// Rewritten is that of model.SplitChunk.
 	Rewritten bool
+	// Table is set for a file of a table.
+	Table *model.TableFile
 }
 
 // RowGroup describes the position and the content of a row group.
@@ -215,7 +217,7 @@ func (f File) chunk(rowGroups []int) model.SplitChunk {
 	c := model.SplitChunk{
 		Path: f.Path, RelPath: f.RelPath, FromPath: f.FromPath, FileSize: f.Size, ModTime: f.ModTime, ETag: f.ETag,
 		RowGroups: rowGroups, SortMin: f.sortMin(rowGroups),
-		Dialect: f.Dialect, Rewritten: f.Rewritten,
+		Dialect: f.Dialect, Rewritten: f.Rewritten, Table: f.Table,
 	}
 	for _, rg := range rowGroups {
 		if f.RowGroups[rg].Alone {

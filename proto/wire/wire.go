@@ -31,6 +31,8 @@ func init() {
 	register((*durationpb.Duration).AsDuration)
 	register(bucketSize) // by hand, because each map output has a thousand
 	register(fromBucketSize)
+	register(tableField) // by hand, because the type contains itself
+	register(fromTableField)
 }
 
 // timeTo returns nil for the zero time. The time zone and the monotonic clock reading are not converted.
@@ -115,4 +117,15 @@ func bucketSize(b model.BucketSize) *modelv1.BucketSize {
 
 func fromBucketSize(b *modelv1.BucketSize) model.BucketSize {
 	return model.BucketSize{Bucket: b.GetBucket(), Rows: b.GetRows(), Bytes: b.GetBytes()}
+}
+
+func tableField(f model.TableField) *modelv1.TableField {
+	return &modelv1.TableField{Id: int64(f.ID), Names: slices.Clone(f.Names), Default: slices.Clone(f.Default),
+		HasDefault: f.HasDefault, Lineage: string(f.Lineage), Fields: Slice(f.Fields, tableField)}
+}
+
+func fromTableField(f *modelv1.TableField) model.TableField {
+	return model.TableField{ID: int(f.GetId()), Names: f.GetNames(), Default: f.GetDefault(),
+		HasDefault: f.GetHasDefault(), Lineage: model.Lineage(f.GetLineage()),
+		Fields: Slice(f.GetFields(), fromTableField)}
 }

@@ -78,6 +78,14 @@ func (g *Guard) CheckJob(s model.JobSpec) error {
 	return nil
 }
 
+// CheckInput returns a failure of ReasonUser unless jobs may read an absolute path or a URL.
+func (g *Guard) CheckInput(path string) error {
+	if g == nil {
+		return nil
+	}
+	return refuse(path, g.rules.Load().againstReading(routeOf(path)))
+}
+
 // CheckOutput returns a failure of ReasonUser unless jobs may write and remove files below an absolute path or a URL.
 func (g *Guard) CheckOutput(path string) error {
 	if g == nil {

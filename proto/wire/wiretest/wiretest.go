@@ -33,18 +33,33 @@ func config() rapid.MakeConfig {
 	})
 	failure := rapid.Custom(func(t *rapid.T) model.Failure {
 		return model.Failure{Busy: rapid.Bool().Draw(t, "busy"), Reason: model.Reason(text.Draw(t, "reason")),
-			Message: text.Draw(t, "message"),
-			Fetch:   rapid.OneOf(rapid.Just[*model.FetchFailed](nil), fetch).Draw(t, "fetch")}
+			Message: text.Draw(t, "message"), Stale: rapid.Bool().Draw(t, "stale"),
+			Fetch: rapid.OneOf(rapid.Just[*model.FetchFailed](nil), fetch).Draw(t, "fetch")}
 	})
 	return rapid.MakeConfig{
 		Kinds: map[reflect.Kind]*rapid.Generator[any]{reflect.String: text.AsAny()},
 		Types: map[reflect.Type]*rapid.Generator[any]{
-			reflect.TypeFor[time.Time]():     rapid.OneOf(rapid.Just(time.Time{}), moment).AsAny(),
-			reflect.TypeFor[model.Failure](): failure.AsAny(),
+			reflect.TypeFor[time.Time]():        rapid.OneOf(rapid.Just(time.Time{}), moment).AsAny(),
+			reflect.TypeFor[model.Failure]():    failure.AsAny(),
+			reflect.TypeFor[model.TableField](): tableField(text, 2).AsAny(),
 			// rapid would use the methods of model.Size, which accept fewer values than the protocol.
 			reflect.TypeFor[model.Size](): rapid.Map(rapid.Int64(), func(n int64) model.Size { return model.Size(n) }).AsAny(),
 		},
 	}
+}
+
+// tableField generates fields with up to depth levels of fields below them. rapid cannot generate a type that contains
+// itself.
+func tableField(text *rapid.Generator[string], depth int) *rapid.Generator[model.TableField] {
+	return rapid.Custom(func(t *rapid.T) model.TableField {
+		f := model.TableField{ID: rapid.Int().Draw(t, "id"), Names: rapid.SliceOfN(text, 1, 2).Draw(t, "names"),
+			Default: rapid.SliceOfN(rapid.Byte(), 1, 8).Draw(t, "default"), HasDefault: rapid.Bool().Draw(t, "has"),
+			Lineage: model.Lineage(text.Draw(t, "lineage"))}
+		if depth > 0 {
+			f.Fields = rapid.SliceOfN(tableField(text, depth-1), 0, 2).Draw(t, "fields")
+		}
+		return f
+	})
 }
 
 // Normal returns v with nil in place of all empty slices, because the conversion does not distinguish them. It may

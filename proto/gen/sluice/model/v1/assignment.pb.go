@@ -602,7 +602,13 @@ type JobConf struct {
 	// Whether the job adds files to an output that has no data files yet.
 	NewOutput bool `protobuf:"varint,432,opt,name=new_output,json=newOutput" json:"new_output,omitempty"`
 	// The features that the tasks need from an executor, values of model.Feature.
-	Features      []string `protobuf:"bytes,440,rep,name=features" json:"features,omitempty"`
+	Features []string `protobuf:"bytes,440,rep,name=features" json:"features,omitempty"`
+	// Set if the input files are those of a table.
+	FromTable *TableReading `protobuf:"bytes,600,opt,name=from_table,json=fromTable" json:"from_table,omitempty"`
+	// Set if the output files are added to a table.
+	ToTable *TableWriting `protobuf:"bytes,601,opt,name=to_table,json=toTable" json:"to_table,omitempty"`
+	// The order of each of sort_by; empty means ascending with nulls first.
+	SortOrders    []*SortOrder `protobuf:"bytes,602,rep,name=sort_orders,json=sortOrders" json:"sort_orders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -924,11 +930,32 @@ func (x *JobConf) GetFeatures() []string {
 	return nil
 }
 
+func (x *JobConf) GetFromTable() *TableReading {
+	if x != nil {
+		return x.FromTable
+	}
+	return nil
+}
+
+func (x *JobConf) GetToTable() *TableWriting {
+	if x != nil {
+		return x.ToTable
+	}
+	return nil
+}
+
+func (x *JobConf) GetSortOrders() []*SortOrder {
+	if x != nil {
+		return x.SortOrders
+	}
+	return nil
+}
+
 var File_sluice_model_v1_assignment_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\n" +
-	" sluice/model/v1/assignment.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x19sluice/model/v1/job.proto\x1a\x1asluice/model/v1/task.proto\"\xa1\x03\n" +
+	" sluice/model/v1/assignment.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x19sluice/model/v1/job.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xa1\x03\n" +
 	"\n" +
 	"Assignment\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x12-\n" +
@@ -966,8 +993,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x06select\x18\x04 \x01(\tR\x06select\"O\n" +
 	"\tReadStage\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x03R\x05stage\x12,\n" +
-	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\xbe\n" +
-	"\n" +
+	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\xf6\v\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -1015,7 +1041,12 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x04spec\x18\xc8\x01 \x01(\v2\x18.sluice.model.v1.JobSpecR\x04spec\x12\x1e\n" +
 	"\n" +
 	"new_output\x18\xb0\x03 \x01(\bR\tnewOutput\x12\x1b\n" +
-	"\bfeatures\x18\xb8\x03 \x03(\tR\bfeaturesBJZAgithub.com/sluice-engine/sluice/proto/gen/sluice/model/v1;modelv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"\bfeatures\x18\xb8\x03 \x03(\tR\bfeatures\x12=\n" +
+	"\n" +
+	"from_table\x18\xd8\x04 \x01(\v2\x1d.sluice.model.v1.TableReadingR\tfromTable\x129\n" +
+	"\bto_table\x18\xd9\x04 \x01(\v2\x1d.sluice.model.v1.TableWritingR\atoTable\x12<\n" +
+	"\vsort_orders\x18\xda\x04 \x03(\v2\x1a.sluice.model.v1.SortOrderR\n" +
+	"sortOrdersBJZAgithub.com/sluice-engine/sluice/proto/gen/sluice/model/v1;modelv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_sluice_model_v1_assignment_proto_rawDescOnce sync.Once
@@ -1047,6 +1078,9 @@ var file_sluice_model_v1_assignment_proto_goTypes = []any{
 	(*TextOptions)(nil),           // 13: sluice.model.v1.TextOptions
 	(*Dialect)(nil),               // 14: sluice.model.v1.Dialect
 	(*JobSpec)(nil),               // 15: sluice.model.v1.JobSpec
+	(*TableReading)(nil),          // 16: sluice.model.v1.TableReading
+	(*TableWriting)(nil),          // 17: sluice.model.v1.TableWriting
+	(*SortOrder)(nil),             // 18: sluice.model.v1.SortOrder
 }
 var file_sluice_model_v1_assignment_proto_depIdxs = []int32{
 	7,  // 0: sluice.model.v1.Assignment.attempt:type_name -> sluice.model.v1.AttemptID
@@ -1066,11 +1100,14 @@ var file_sluice_model_v1_assignment_proto_depIdxs = []int32{
 	13, // 14: sluice.model.v1.JobConf.text:type_name -> sluice.model.v1.TextOptions
 	14, // 15: sluice.model.v1.JobConf.dialects:type_name -> sluice.model.v1.Dialect
 	15, // 16: sluice.model.v1.JobConf.spec:type_name -> sluice.model.v1.JobSpec
-	17, // [17:17] is the sub-list for method output_type
-	17, // [17:17] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	16, // 17: sluice.model.v1.JobConf.from_table:type_name -> sluice.model.v1.TableReading
+	17, // 18: sluice.model.v1.JobConf.to_table:type_name -> sluice.model.v1.TableWriting
+	18, // 19: sluice.model.v1.JobConf.sort_orders:type_name -> sluice.model.v1.SortOrder
+	20, // [20:20] is the sub-list for method output_type
+	20, // [20:20] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_assignment_proto_init() }
@@ -1080,6 +1117,7 @@ func file_sluice_model_v1_assignment_proto_init() {
 	}
 	file_sluice_model_v1_ids_proto_init()
 	file_sluice_model_v1_job_proto_init()
+	file_sluice_model_v1_table_proto_init()
 	file_sluice_model_v1_task_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -270,7 +270,9 @@ type Failure struct {
 	// Set if a value does not fit the inferred type of its column: the type that the column needs, as COLUMN=TYPE.
 	Type string `protobuf:"bytes,230,opt,name=type" json:"type,omitempty"`
 	// Another job writes to the output: the same job can succeed after it.
-	Busy          bool `protobuf:"varint,260,opt,name=busy" json:"busy,omitempty"`
+	Busy bool `protobuf:"varint,260,opt,name=busy" json:"busy,omitempty"`
+	// Another writer has changed the table since the plan: a new plan can succeed.
+	Stale         bool `protobuf:"varint,600,opt,name=stale" json:"stale,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -336,6 +338,13 @@ func (x *Failure) GetType() string {
 func (x *Failure) GetBusy() bool {
 	if x != nil {
 		return x.Busy
+	}
+	return false
+}
+
+func (x *Failure) GetStale() bool {
+	if x != nil {
+		return x.Stale
 	}
 	return false
 }
@@ -421,13 +430,14 @@ const file_sluice_model_v1_ids_proto_rawDesc = "" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\":\n" +
 	"\fPartitionKey\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\rR\x06bucket\x12\x12\n" +
-	"\x04path\x18\x02 \x01(\tR\x04path\"\x99\x01\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\"\xb0\x01\n" +
 	"\aFailure\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x122\n" +
 	"\x05fetch\x18\x03 \x01(\v2\x1c.sluice.model.v1.FetchFailedR\x05fetch\x12\x13\n" +
 	"\x04type\x18\xe6\x01 \x01(\tR\x04type\x12\x13\n" +
-	"\x04busy\x18\x84\x02 \x01(\bR\x04busy\"\x8f\x01\n" +
+	"\x04busy\x18\x84\x02 \x01(\bR\x04busy\x12\x15\n" +
+	"\x05stale\x18\xd8\x04 \x01(\bR\x05stale\"\x8f\x01\n" +
 	"\vFetchFailed\x124\n" +
 	"\x06holder\x18\x01 \x01(\v2\x1c.sluice.model.v1.IncarnationR\x06holder\x124\n" +
 	"\aattempt\x18\x02 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x12\x14\n" +

@@ -168,7 +168,19 @@ type JobSpec struct {
 	// Whether small files of the output are merged after the job.
 	Compact bool `protobuf:"varint,142,opt,name=compact" json:"compact,omitempty"`
 	// The age of the newest file from which on a partition is compacted, such as "1h".
-	CompactAfter  string `protobuf:"bytes,143,opt,name=compact_after,json=compactAfter" json:"compact_after,omitempty"`
+	CompactAfter string `protobuf:"bytes,143,opt,name=compact_after,json=compactAfter" json:"compact_after,omitempty"`
+	// The URI or the name of an Iceberg catalog.
+	Catalog string `protobuf:"bytes,600,opt,name=catalog" json:"catalog,omitempty"`
+	// The table in the catalog that the job writes.
+	OutTable string `protobuf:"bytes,601,opt,name=out_table,json=outTable" json:"out_table,omitempty"`
+	// The snapshot, version, tag, branch or time at which tables are read.
+	AsOf string `protobuf:"bytes,602,opt,name=as_of,json=asOf" json:"as_of,omitempty"`
+	// The age from which on the compaction of a table expires snapshots, such as "7d".
+	ExpireSnapshots string `protobuf:"bytes,603,opt,name=expire_snapshots,json=expireSnapshots" json:"expire_snapshots,omitempty"`
+	// Whether a commit to a Delta table in S3 is permitted.
+	AssumeSafeWriters bool `protobuf:"varint,604,opt,name=assume_safe_writers,json=assumeSafeWriters" json:"assume_safe_writers,omitempty"`
+	// The number of earlier plans of the job that another writer of the table has made stale.
+	Replans       int64 `protobuf:"varint,605,opt,name=replans" json:"replans,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -698,6 +710,48 @@ func (x *JobSpec) GetCompactAfter() string {
 		return x.CompactAfter
 	}
 	return ""
+}
+
+func (x *JobSpec) GetCatalog() string {
+	if x != nil {
+		return x.Catalog
+	}
+	return ""
+}
+
+func (x *JobSpec) GetOutTable() string {
+	if x != nil {
+		return x.OutTable
+	}
+	return ""
+}
+
+func (x *JobSpec) GetAsOf() string {
+	if x != nil {
+		return x.AsOf
+	}
+	return ""
+}
+
+func (x *JobSpec) GetExpireSnapshots() string {
+	if x != nil {
+		return x.ExpireSnapshots
+	}
+	return ""
+}
+
+func (x *JobSpec) GetAssumeSafeWriters() bool {
+	if x != nil {
+		return x.AssumeSafeWriters
+	}
+	return false
+}
+
+func (x *JobSpec) GetReplans() int64 {
+	if x != nil {
+		return x.Replans
+	}
+	return 0
 }
 
 // NamedInput is a dataset that programs read.
@@ -2089,7 +2143,11 @@ type Receipt struct {
 	// Statements that create the table of spark_table in Spark.
 	SparkSql []string `protobuf:"bytes,301,rep,name=spark_sql,json=sparkSql" json:"spark_sql,omitempty"`
 	// What a job that reads only new files has found; absent for other jobs.
-	Landing       *LandingReceipt `protobuf:"bytes,120,opt,name=landing" json:"landing,omitempty"`
+	Landing *LandingReceipt `protobuf:"bytes,120,opt,name=landing" json:"landing,omitempty"`
+	// Rows of rows_in that the tables of the input had deleted.
+	Deleted int64 `protobuf:"varint,600,opt,name=deleted" json:"deleted,omitempty"`
+	// Set for a job whose output is a table.
+	Table         *TableReceipt `protobuf:"bytes,601,opt,name=table" json:"table,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2400,6 +2458,20 @@ func (x *Receipt) GetSparkSql() []string {
 func (x *Receipt) GetLanding() *LandingReceipt {
 	if x != nil {
 		return x.Landing
+	}
+	return nil
+}
+
+func (x *Receipt) GetDeleted() int64 {
+	if x != nil {
+		return x.Deleted
+	}
+	return 0
+}
+
+func (x *Receipt) GetTable() *TableReceipt {
+	if x != nil {
+		return x.Table
 	}
 	return nil
 }
@@ -2744,7 +2816,7 @@ var File_sluice_model_v1_job_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1asluice/model/v1/task.proto\"\x9e\x11\n" +
+	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xe5\x12\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -2831,7 +2903,13 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x10file_name_column\x18\x8c\x01 \x01(\tR\x0efileNameColumn\x12\x15\n" +
 	"\x05every\x18\x8d\x01 \x01(\tR\x05every\x12\x19\n" +
 	"\acompact\x18\x8e\x01 \x01(\bR\acompact\x12$\n" +
-	"\rcompact_after\x18\x8f\x01 \x01(\tR\fcompactAfter\"6\n" +
+	"\rcompact_after\x18\x8f\x01 \x01(\tR\fcompactAfter\x12\x19\n" +
+	"\acatalog\x18\xd8\x04 \x01(\tR\acatalog\x12\x1c\n" +
+	"\tout_table\x18\xd9\x04 \x01(\tR\boutTable\x12\x14\n" +
+	"\x05as_of\x18\xda\x04 \x01(\tR\x04asOf\x12*\n" +
+	"\x10expire_snapshots\x18\xdb\x04 \x01(\tR\x0fexpireSnapshots\x12/\n" +
+	"\x13assume_safe_writers\x18\xdc\x04 \x01(\bR\x11assumeSafeWriters\x12\x19\n" +
+	"\areplans\x18\xdd\x04 \x01(\x03R\areplans\"6\n" +
 	"\n" +
 	"NamedInput\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
@@ -2953,8 +3031,7 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\anothing\x18\t \x01(\tR\anothing\x12\x18\n" +
 	"\afailure\x18\n" +
 	" \x01(\tR\afailure\x12\x14\n" +
-	"\x05notes\x18\v \x03(\tR\x05notes\"\xde\n" +
-	"\n" +
+	"\x05notes\x18\v \x03(\tR\x05notes\"\xaf\v\n" +
 	"\aReceipt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3002,7 +3079,9 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"badRecords\x12\x15\n" +
 	"\x05notes\x18\x96\x01 \x03(\tR\x05notes\x12\x1c\n" +
 	"\tspark_sql\x18\xad\x02 \x03(\tR\bsparkSql\x129\n" +
-	"\alanding\x18x \x01(\v2\x1f.sluice.model.v1.LandingReceiptR\alanding\"\xcf\x02\n" +
+	"\alanding\x18x \x01(\v2\x1f.sluice.model.v1.LandingReceiptR\alanding\x12\x19\n" +
+	"\adeleted\x18\xd8\x04 \x01(\x03R\adeleted\x124\n" +
+	"\x05table\x18\xd9\x04 \x01(\v2\x1d.sluice.model.v1.TableReceiptR\x05table\"\xcf\x02\n" +
 	"\x0eLandingReceipt\x12\x1b\n" +
 	"\tread_list\x18\x01 \x01(\tR\breadList\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x03R\aversion\x12\x14\n" +
@@ -3076,6 +3155,7 @@ var file_sluice_model_v1_job_proto_goTypes = []any{
 	(*BadFile)(nil),               // 23: sluice.model.v1.BadFile
 	(*StoreUse)(nil),              // 24: sluice.model.v1.StoreUse
 	(*BadRecords)(nil),            // 25: sluice.model.v1.BadRecords
+	(*TableReceipt)(nil),          // 26: sluice.model.v1.TableReceipt
 }
 var file_sluice_model_v1_job_proto_depIdxs = []int32{
 	16, // 0: sluice.model.v1.JobSpec.text:type_name -> sluice.model.v1.TextOptions
@@ -3119,14 +3199,15 @@ var file_sluice_model_v1_job_proto_depIdxs = []int32{
 	24, // 38: sluice.model.v1.Receipt.store:type_name -> sluice.model.v1.StoreUse
 	25, // 39: sluice.model.v1.Receipt.bad_records:type_name -> sluice.model.v1.BadRecords
 	13, // 40: sluice.model.v1.Receipt.landing:type_name -> sluice.model.v1.LandingReceipt
-	14, // 41: sluice.model.v1.LandingReceipt.set_aside:type_name -> sluice.model.v1.SetAside
-	14, // 42: sluice.model.v1.LandingReceipt.duplicates:type_name -> sluice.model.v1.SetAside
-	17, // 43: sluice.model.v1.ExecutorStatus.last_heard:type_name -> google.protobuf.Timestamp
-	44, // [44:44] is the sub-list for method output_type
-	44, // [44:44] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	26, // 41: sluice.model.v1.Receipt.table:type_name -> sluice.model.v1.TableReceipt
+	14, // 42: sluice.model.v1.LandingReceipt.set_aside:type_name -> sluice.model.v1.SetAside
+	14, // 43: sluice.model.v1.LandingReceipt.duplicates:type_name -> sluice.model.v1.SetAside
+	17, // 44: sluice.model.v1.ExecutorStatus.last_heard:type_name -> google.protobuf.Timestamp
+	45, // [45:45] is the sub-list for method output_type
+	45, // [45:45] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_job_proto_init() }
@@ -3135,6 +3216,7 @@ func file_sluice_model_v1_job_proto_init() {
 		return
 	}
 	file_sluice_model_v1_ids_proto_init()
+	file_sluice_model_v1_table_proto_init()
 	file_sluice_model_v1_task_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

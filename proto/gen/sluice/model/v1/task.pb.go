@@ -56,7 +56,9 @@ type SplitChunk struct {
 	Rewritten bool `protobuf:"varint,402,opt,name=rewritten" json:"rewritten,omitempty"`
 	// For the partitioner shuffled: the number of the first row of each element in row_groups or ranges, among all rows of
 	// the job.
-	Numbers       []int64 `protobuf:"varint,460,rep,packed,name=numbers" json:"numbers,omitempty"`
+	Numbers []int64 `protobuf:"varint,460,rep,packed,name=numbers" json:"numbers,omitempty"`
+	// Set for a file of a table.
+	Table         *TableFile `protobuf:"bytes,600,opt,name=table" json:"table,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -199,6 +201,13 @@ func (x *SplitChunk) GetRewritten() bool {
 func (x *SplitChunk) GetNumbers() []int64 {
 	if x != nil {
 		return x.Numbers
+	}
+	return nil
+}
+
+func (x *SplitChunk) GetTable() *TableFile {
+	if x != nil {
+		return x.Table
 	}
 	return nil
 }
@@ -375,7 +384,9 @@ type Partitioning struct {
 	// The paths of the values that have their own pages in every map task.
 	Own [][]byte `protobuf:"bytes,561,rep,name=own" json:"own,omitempty"`
 	// Whether all executors of the job follow own, so that several tasks can write one of these values.
-	OwnSlices     bool `protobuf:"varint,562,opt,name=own_slices,json=ownSlices" json:"own_slices,omitempty"`
+	OwnSlices bool `protobuf:"varint,562,opt,name=own_slices,json=ownSlices" json:"own_slices,omitempty"`
+	// For new rows of a table: how the values are computed. partition_by then has only their names.
+	Fields        []*PartitionField `protobuf:"bytes,600,rep,name=fields" json:"fields,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -555,6 +566,13 @@ func (x *Partitioning) GetOwnSlices() bool {
 		return x.OwnSlices
 	}
 	return false
+}
+
+func (x *Partitioning) GetFields() []*PartitionField {
+	if x != nil {
+		return x.Fields
+	}
+	return nil
 }
 
 // Steps divide the values of a column into ranges. The number of the range is the coordinate of a value on the curve.
@@ -1899,7 +1917,9 @@ type MapOutput struct {
 	// Bytes that the spills wrote. It is only shown.
 	SpilledBytes int64 `protobuf:"varint,110,opt,name=spilled_bytes,json=spilledBytes" json:"spilled_bytes,omitempty"`
 	// How the attempt spent its time; absent in earlier versions. It is only shown.
-	Work          *WorkTime `protobuf:"bytes,111,opt,name=work" json:"work,omitempty"`
+	Work *WorkTime `protobuf:"bytes,111,opt,name=work" json:"work,omitempty"`
+	// Rows that the deletes of a table excluded. filtered includes them.
+	Deleted       int64 `protobuf:"varint,600,opt,name=deleted" json:"deleted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2065,6 +2085,13 @@ func (x *MapOutput) GetWork() *WorkTime {
 		return x.Work
 	}
 	return nil
+}
+
+func (x *MapOutput) GetDeleted() int64 {
+	if x != nil {
+		return x.Deleted
+	}
+	return 0
 }
 
 // ManifestRef identifies a manifest, which lists the files that an attempt staged.
@@ -2239,7 +2266,9 @@ type WriteOutput struct {
 	// Bytes that the spills wrote. It is only shown.
 	SpilledBytes int64 `protobuf:"varint,110,opt,name=spilled_bytes,json=spilledBytes" json:"spilled_bytes,omitempty"`
 	// How the attempt spent its time; absent in earlier versions. It is only shown.
-	Work          *WorkTime `protobuf:"bytes,111,opt,name=work" json:"work,omitempty"`
+	Work *WorkTime `protobuf:"bytes,111,opt,name=work" json:"work,omitempty"`
+	// Rows that the deletes of a table excluded. filtered includes them.
+	Deleted       int64 `protobuf:"varint,600,opt,name=deleted" json:"deleted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2419,6 +2448,13 @@ func (x *WriteOutput) GetWork() *WorkTime {
 		return x.Work
 	}
 	return nil
+}
+
+func (x *WriteOutput) GetDeleted() int64 {
+	if x != nil {
+		return x.Deleted
+	}
+	return 0
 }
 
 // WorkTime is how attempts spent their time, in seconds.
@@ -2680,7 +2716,7 @@ var File_sluice_model_v1_task_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\n" +
-	"\x1asluice/model/v1/task.proto\x12\x0fsluice.model.v1\x1a\x19sluice/model/v1/ids.proto\"\xbe\x03\n" +
+	"\x1asluice/model/v1/task.proto\x12\x0fsluice.model.v1\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\"\xf1\x03\n" +
 	"\n" +
 	"SplitChunk\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x19\n" +
@@ -2699,7 +2735,8 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\tfrom_path\x18\x96\x01 \x03(\tR\bfromPath\x12\x19\n" +
 	"\adialect\x18\xe6\x01 \x01(\x03R\adialect\x12\x1d\n" +
 	"\trewritten\x18\x92\x03 \x01(\bR\trewritten\x12\x19\n" +
-	"\anumbers\x18\xcc\x03 \x03(\x03R\anumbers\";\n" +
+	"\anumbers\x18\xcc\x03 \x03(\x03R\anumbers\x121\n" +
+	"\x05table\x18\xd8\x04 \x01(\v2\x1a.sluice.model.v1.TableFileR\x05table\";\n" +
 	"\tByteRange\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x03R\x06offset\x12\x16\n" +
 	"\x06length\x18\x02 \x01(\x03R\x06length\"|\n" +
@@ -2707,7 +2744,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x03R\x05index\x123\n" +
 	"\x06chunks\x18\x02 \x03(\v2\x1b.sluice.model.v1.SplitChunkR\x06chunks\x12\x12\n" +
 	"\x04rows\x18\x03 \x01(\x03R\x04rows\x12\x14\n" +
-	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\"\xbe\x04\n" +
+	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\"\xf8\x04\n" +
 	"\fPartitioning\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\f\n" +
 	"\x01n\x18\x02 \x01(\x03R\x01n\x12\x0e\n" +
@@ -2734,7 +2771,8 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"two_levels\x18\xb0\x04 \x01(\bR\ttwoLevels\x12\x11\n" +
 	"\x03own\x18\xb1\x04 \x03(\fR\x03own\x12\x1e\n" +
 	"\n" +
-	"own_slices\x18\xb2\x04 \x01(\bR\townSlices\"\x1f\n" +
+	"own_slices\x18\xb2\x04 \x01(\bR\townSlices\x128\n" +
+	"\x06fields\x18\xd8\x04 \x03(\v2\x1f.sluice.model.v1.PartitionFieldR\x06fields\"\x1f\n" +
 	"\x05Steps\x12\x16\n" +
 	"\x06bounds\x18\x01 \x03(\fR\x06bounds\"\xd1\x03\n" +
 	"\aDialect\x12\x1a\n" +
@@ -2852,7 +2890,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\aBadFile\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"\xf0\x05\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\x8b\x06\n" +
 	"\tMapOutput\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x124\n" +
 	"\bsegments\x18\x02 \x03(\v2\x18.sluice.model.v1.SegmentR\bsegments\x12\x17\n" +
@@ -2876,7 +2914,8 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\n" +
 	"whole_rows\x18H \x01(\x03R\twholeRows\x12#\n" +
 	"\rspilled_bytes\x18n \x01(\x03R\fspilledBytes\x12-\n" +
-	"\x04work\x18o \x01(\v2\x19.sluice.model.v1.WorkTimeR\x04work\"I\n" +
+	"\x04work\x18o \x01(\v2\x19.sluice.model.v1.WorkTimeR\x04work\x12\x19\n" +
+	"\adeleted\x18\xd8\x04 \x01(\x03R\adeleted\"I\n" +
 	"\vManifestRef\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x10\n" +
@@ -2885,7 +2924,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\vlocal_bytes\x18\x01 \x01(\x03R\n" +
 	"localBytes\x12!\n" +
 	"\fremote_bytes\x18\x02 \x01(\x03R\vremoteBytes\x12\x1c\n" +
-	"\trefetches\x18\x03 \x01(\x03R\trefetches\"\xa1\x06\n" +
+	"\trefetches\x18\x03 \x01(\x03R\trefetches\"\xbc\x06\n" +
 	"\vWriteOutput\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x128\n" +
 	"\bmanifest\x18\x02 \x01(\v2\x1c.sluice.model.v1.ManifestRefR\bmanifest\x12\x17\n" +
@@ -2911,7 +2950,8 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\n" +
 	"whole_rows\x18H \x01(\x03R\twholeRows\x12#\n" +
 	"\rspilled_bytes\x18n \x01(\x03R\fspilledBytes\x12-\n" +
-	"\x04work\x18o \x01(\v2\x19.sluice.model.v1.WorkTimeR\x04work\"\x94\x01\n" +
+	"\x04work\x18o \x01(\v2\x19.sluice.model.v1.WorkTimeR\x04work\x12\x19\n" +
+	"\adeleted\x18\xd8\x04 \x01(\x03R\adeleted\"\x94\x01\n" +
 	"\bWorkTime\x12\x18\n" +
 	"\areading\x18\x01 \x01(\x01R\areading\x12\x1c\n" +
 	"\tshuffling\x18\x02 \x01(\x01R\tshuffling\x12\x18\n" +
@@ -2947,75 +2987,79 @@ func file_sluice_model_v1_task_proto_rawDescGZIP() []byte {
 
 var file_sluice_model_v1_task_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_sluice_model_v1_task_proto_goTypes = []any{
-	(*SplitChunk)(nil),    // 0: sluice.model.v1.SplitChunk
-	(*ByteRange)(nil),     // 1: sluice.model.v1.ByteRange
-	(*Split)(nil),         // 2: sluice.model.v1.Split
-	(*Partitioning)(nil),  // 3: sluice.model.v1.Partitioning
-	(*Steps)(nil),         // 4: sluice.model.v1.Steps
-	(*Dialect)(nil),       // 5: sluice.model.v1.Dialect
-	(*ColumnForm)(nil),    // 6: sluice.model.v1.ColumnForm
-	(*TextOptions)(nil),   // 7: sluice.model.v1.TextOptions
-	(*ReduceRange)(nil),   // 8: sluice.model.v1.ReduceRange
-	(*TaskSpec)(nil),      // 9: sluice.model.v1.TaskSpec
-	(*Segment)(nil),       // 10: sluice.model.v1.Segment
-	(*MapSource)(nil),     // 11: sluice.model.v1.MapSource
-	(*BucketSize)(nil),    // 12: sluice.model.v1.BucketSize
-	(*ValueSize)(nil),     // 13: sluice.model.v1.ValueSize
-	(*ColumnHash)(nil),    // 14: sluice.model.v1.ColumnHash
-	(*ContentHash)(nil),   // 15: sluice.model.v1.ContentHash
-	(*BadRecords)(nil),    // 16: sluice.model.v1.BadRecords
-	(*BadFile)(nil),       // 17: sluice.model.v1.BadFile
-	(*MapOutput)(nil),     // 18: sluice.model.v1.MapOutput
-	(*ManifestRef)(nil),   // 19: sluice.model.v1.ManifestRef
-	(*FetchCounters)(nil), // 20: sluice.model.v1.FetchCounters
-	(*WriteOutput)(nil),   // 21: sluice.model.v1.WriteOutput
-	(*WorkTime)(nil),      // 22: sluice.model.v1.WorkTime
-	(*StoreUse)(nil),      // 23: sluice.model.v1.StoreUse
-	(*Progress)(nil),      // 24: sluice.model.v1.Progress
-	(*PartitionKey)(nil),  // 25: sluice.model.v1.PartitionKey
-	(*TaskID)(nil),        // 26: sluice.model.v1.TaskID
-	(*AttemptID)(nil),     // 27: sluice.model.v1.AttemptID
-	(*Incarnation)(nil),   // 28: sluice.model.v1.Incarnation
+	(*SplitChunk)(nil),     // 0: sluice.model.v1.SplitChunk
+	(*ByteRange)(nil),      // 1: sluice.model.v1.ByteRange
+	(*Split)(nil),          // 2: sluice.model.v1.Split
+	(*Partitioning)(nil),   // 3: sluice.model.v1.Partitioning
+	(*Steps)(nil),          // 4: sluice.model.v1.Steps
+	(*Dialect)(nil),        // 5: sluice.model.v1.Dialect
+	(*ColumnForm)(nil),     // 6: sluice.model.v1.ColumnForm
+	(*TextOptions)(nil),    // 7: sluice.model.v1.TextOptions
+	(*ReduceRange)(nil),    // 8: sluice.model.v1.ReduceRange
+	(*TaskSpec)(nil),       // 9: sluice.model.v1.TaskSpec
+	(*Segment)(nil),        // 10: sluice.model.v1.Segment
+	(*MapSource)(nil),      // 11: sluice.model.v1.MapSource
+	(*BucketSize)(nil),     // 12: sluice.model.v1.BucketSize
+	(*ValueSize)(nil),      // 13: sluice.model.v1.ValueSize
+	(*ColumnHash)(nil),     // 14: sluice.model.v1.ColumnHash
+	(*ContentHash)(nil),    // 15: sluice.model.v1.ContentHash
+	(*BadRecords)(nil),     // 16: sluice.model.v1.BadRecords
+	(*BadFile)(nil),        // 17: sluice.model.v1.BadFile
+	(*MapOutput)(nil),      // 18: sluice.model.v1.MapOutput
+	(*ManifestRef)(nil),    // 19: sluice.model.v1.ManifestRef
+	(*FetchCounters)(nil),  // 20: sluice.model.v1.FetchCounters
+	(*WriteOutput)(nil),    // 21: sluice.model.v1.WriteOutput
+	(*WorkTime)(nil),       // 22: sluice.model.v1.WorkTime
+	(*StoreUse)(nil),       // 23: sluice.model.v1.StoreUse
+	(*Progress)(nil),       // 24: sluice.model.v1.Progress
+	(*TableFile)(nil),      // 25: sluice.model.v1.TableFile
+	(*PartitionField)(nil), // 26: sluice.model.v1.PartitionField
+	(*PartitionKey)(nil),   // 27: sluice.model.v1.PartitionKey
+	(*TaskID)(nil),         // 28: sluice.model.v1.TaskID
+	(*AttemptID)(nil),      // 29: sluice.model.v1.AttemptID
+	(*Incarnation)(nil),    // 30: sluice.model.v1.Incarnation
 }
 var file_sluice_model_v1_task_proto_depIdxs = []int32{
 	1,  // 0: sluice.model.v1.SplitChunk.ranges:type_name -> sluice.model.v1.ByteRange
-	0,  // 1: sluice.model.v1.Split.chunks:type_name -> sluice.model.v1.SplitChunk
-	4,  // 2: sluice.model.v1.Partitioning.grid:type_name -> sluice.model.v1.Steps
-	6,  // 3: sluice.model.v1.Dialect.columns:type_name -> sluice.model.v1.ColumnForm
-	25, // 4: sluice.model.v1.ReduceRange.except:type_name -> sluice.model.v1.PartitionKey
-	25, // 5: sluice.model.v1.ReduceRange.only:type_name -> sluice.model.v1.PartitionKey
-	26, // 6: sluice.model.v1.TaskSpec.task:type_name -> sluice.model.v1.TaskID
-	2,  // 7: sluice.model.v1.TaskSpec.split:type_name -> sluice.model.v1.Split
-	8,  // 8: sluice.model.v1.TaskSpec.range:type_name -> sluice.model.v1.ReduceRange
-	27, // 9: sluice.model.v1.MapSource.attempt:type_name -> sluice.model.v1.AttemptID
-	28, // 10: sluice.model.v1.MapSource.holder:type_name -> sluice.model.v1.Incarnation
-	10, // 11: sluice.model.v1.MapSource.segments:type_name -> sluice.model.v1.Segment
-	25, // 12: sluice.model.v1.ValueSize.key:type_name -> sluice.model.v1.PartitionKey
-	14, // 13: sluice.model.v1.ContentHash.columns:type_name -> sluice.model.v1.ColumnHash
-	27, // 14: sluice.model.v1.MapOutput.attempt:type_name -> sluice.model.v1.AttemptID
-	10, // 15: sluice.model.v1.MapOutput.segments:type_name -> sluice.model.v1.Segment
-	12, // 16: sluice.model.v1.MapOutput.buckets:type_name -> sluice.model.v1.BucketSize
-	13, // 17: sluice.model.v1.MapOutput.hot:type_name -> sluice.model.v1.ValueSize
-	15, // 18: sluice.model.v1.MapOutput.hash:type_name -> sluice.model.v1.ContentHash
-	17, // 19: sluice.model.v1.MapOutput.bad_files:type_name -> sluice.model.v1.BadFile
-	23, // 20: sluice.model.v1.MapOutput.store:type_name -> sluice.model.v1.StoreUse
-	16, // 21: sluice.model.v1.MapOutput.bad_records:type_name -> sluice.model.v1.BadRecords
-	22, // 22: sluice.model.v1.MapOutput.work:type_name -> sluice.model.v1.WorkTime
-	27, // 23: sluice.model.v1.WriteOutput.attempt:type_name -> sluice.model.v1.AttemptID
-	19, // 24: sluice.model.v1.WriteOutput.manifest:type_name -> sluice.model.v1.ManifestRef
-	15, // 25: sluice.model.v1.WriteOutput.hash:type_name -> sluice.model.v1.ContentHash
-	13, // 26: sluice.model.v1.WriteOutput.hot:type_name -> sluice.model.v1.ValueSize
-	20, // 27: sluice.model.v1.WriteOutput.fetch:type_name -> sluice.model.v1.FetchCounters
-	17, // 28: sluice.model.v1.WriteOutput.bad_files:type_name -> sluice.model.v1.BadFile
-	23, // 29: sluice.model.v1.WriteOutput.store:type_name -> sluice.model.v1.StoreUse
-	16, // 30: sluice.model.v1.WriteOutput.bad_records:type_name -> sluice.model.v1.BadRecords
-	22, // 31: sluice.model.v1.WriteOutput.work:type_name -> sluice.model.v1.WorkTime
-	27, // 32: sluice.model.v1.Progress.attempt:type_name -> sluice.model.v1.AttemptID
-	33, // [33:33] is the sub-list for method output_type
-	33, // [33:33] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	25, // 1: sluice.model.v1.SplitChunk.table:type_name -> sluice.model.v1.TableFile
+	0,  // 2: sluice.model.v1.Split.chunks:type_name -> sluice.model.v1.SplitChunk
+	4,  // 3: sluice.model.v1.Partitioning.grid:type_name -> sluice.model.v1.Steps
+	26, // 4: sluice.model.v1.Partitioning.fields:type_name -> sluice.model.v1.PartitionField
+	6,  // 5: sluice.model.v1.Dialect.columns:type_name -> sluice.model.v1.ColumnForm
+	27, // 6: sluice.model.v1.ReduceRange.except:type_name -> sluice.model.v1.PartitionKey
+	27, // 7: sluice.model.v1.ReduceRange.only:type_name -> sluice.model.v1.PartitionKey
+	28, // 8: sluice.model.v1.TaskSpec.task:type_name -> sluice.model.v1.TaskID
+	2,  // 9: sluice.model.v1.TaskSpec.split:type_name -> sluice.model.v1.Split
+	8,  // 10: sluice.model.v1.TaskSpec.range:type_name -> sluice.model.v1.ReduceRange
+	29, // 11: sluice.model.v1.MapSource.attempt:type_name -> sluice.model.v1.AttemptID
+	30, // 12: sluice.model.v1.MapSource.holder:type_name -> sluice.model.v1.Incarnation
+	10, // 13: sluice.model.v1.MapSource.segments:type_name -> sluice.model.v1.Segment
+	27, // 14: sluice.model.v1.ValueSize.key:type_name -> sluice.model.v1.PartitionKey
+	14, // 15: sluice.model.v1.ContentHash.columns:type_name -> sluice.model.v1.ColumnHash
+	29, // 16: sluice.model.v1.MapOutput.attempt:type_name -> sluice.model.v1.AttemptID
+	10, // 17: sluice.model.v1.MapOutput.segments:type_name -> sluice.model.v1.Segment
+	12, // 18: sluice.model.v1.MapOutput.buckets:type_name -> sluice.model.v1.BucketSize
+	13, // 19: sluice.model.v1.MapOutput.hot:type_name -> sluice.model.v1.ValueSize
+	15, // 20: sluice.model.v1.MapOutput.hash:type_name -> sluice.model.v1.ContentHash
+	17, // 21: sluice.model.v1.MapOutput.bad_files:type_name -> sluice.model.v1.BadFile
+	23, // 22: sluice.model.v1.MapOutput.store:type_name -> sluice.model.v1.StoreUse
+	16, // 23: sluice.model.v1.MapOutput.bad_records:type_name -> sluice.model.v1.BadRecords
+	22, // 24: sluice.model.v1.MapOutput.work:type_name -> sluice.model.v1.WorkTime
+	29, // 25: sluice.model.v1.WriteOutput.attempt:type_name -> sluice.model.v1.AttemptID
+	19, // 26: sluice.model.v1.WriteOutput.manifest:type_name -> sluice.model.v1.ManifestRef
+	15, // 27: sluice.model.v1.WriteOutput.hash:type_name -> sluice.model.v1.ContentHash
+	13, // 28: sluice.model.v1.WriteOutput.hot:type_name -> sluice.model.v1.ValueSize
+	20, // 29: sluice.model.v1.WriteOutput.fetch:type_name -> sluice.model.v1.FetchCounters
+	17, // 30: sluice.model.v1.WriteOutput.bad_files:type_name -> sluice.model.v1.BadFile
+	23, // 31: sluice.model.v1.WriteOutput.store:type_name -> sluice.model.v1.StoreUse
+	16, // 32: sluice.model.v1.WriteOutput.bad_records:type_name -> sluice.model.v1.BadRecords
+	22, // 33: sluice.model.v1.WriteOutput.work:type_name -> sluice.model.v1.WorkTime
+	29, // 34: sluice.model.v1.Progress.attempt:type_name -> sluice.model.v1.AttemptID
+	35, // [35:35] is the sub-list for method output_type
+	35, // [35:35] is the sub-list for method input_type
+	35, // [35:35] is the sub-list for extension type_name
+	35, // [35:35] is the sub-list for extension extendee
+	0,  // [0:35] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_task_proto_init() }
@@ -3024,6 +3068,7 @@ func file_sluice_model_v1_task_proto_init() {
 		return
 	}
 	file_sluice_model_v1_ids_proto_init()
+	file_sluice_model_v1_table_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

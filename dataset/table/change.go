@@ -1,0 +1,94 @@
+package table
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/sluice-engine/sluice/model/layout"
+)
+
+// Mode is the operation of a commit. The names are durable.
+type Mode string
+
+// The operations.
+const (
+	// Compact replaces Change.Removed by files with the same rows. It conflicts if one of them was removed, or has other
+	// deletes, except for newer equality deletes.
+	Compact Mode = "compact"
+	// Append adds rows.
+	Append Mode = "append"
+	// Overwrite replaces all files of the base snapshot. It conflicts if rows were added or deleted since.
+	Overwrite Mode = "overwrite"
+	// OverwritePartitions does the same for the partitions of Change.Added.
+	OverwritePartitions Mode = "overwrite_partitions"
+)
+
+// Base identifies the state of a table on which a change is based. Only the format interprets it.
+type Base struct {
+	// Table is the UUID of the table. New reports that the commit creates the table.
+	Table string `json:"table,omitempty"`
+	New   bool   `json:"new,omitempty"`
+	// Snapshot is the id of the snapshot or the number of the version, in decimal; "" if the table has none.
+	Snapshot string `json:"snapshot,omitempty"`
+	// State is whatever else a commit needs, such as a sequence number, or the result of Table.Define. It contains no
+	// secrets.
+	State json.RawMessage `json:"state,omitempty"`
+}
+
+// Change is one commit.
+type Change struct {
+	// ID is a UUID that identifies the change. The names of its data files contain it.
+	ID   string `json:"id"`
+	Mode Mode   `json:"mode"`
+	Base Base   `json:"base"`
+	// Removed are the files that Compact replaces. In the other modes the format determines the files itself.
+	Removed []Removed `json:"removed,omitempty"`
+	Added   []NewFile `json:"added,omitempty"`
+	// Key is recorded by the commit; "" for none. If the table has it already, nothing is committed: see Result.HasKey.
+	Key string `json:"key,omitempty"`
+	// List is the version of the read list that the commit records, and ListBase the one that the table must have until
+	// then; otherwise the change conflicts. Both are zero for a job without a read list.
+	List     layout.ListVersion `json:"list,omitzero"`
+	ListBase layout.ListVersion `json:"list_base,omitzero"`
+	// Properties are set by the commit. Their names begin with "sluice.".
+	Properties map[string]string `json:"properties,omitempty"`
+}
+
+// Removed is a File that a change removes from the table.
+type Removed struct {
+	Location string `json:"location"`
+	Token    string `json:"token"`
+}
+
+// NewFile is a Parquet file that a change adds. It has the fields of the base snapshot.
+type NewFile struct {
+	Location string `json:"location"`
+	Bytes    int64  `json:"bytes"`
+	Rows     int64  `json:"rows"`
+	// Partition is that of the replaced files in a compaction. For new rows it has only Spec and Values.
+	Partition Partition `json:"partition"`
+	// Sorted reports that the rows have Snapshot.Order.
+	Sorted bool    `json:"sorted,omitempty"`
+	Splits []int64 `json:"splits,omitempty"` // offsets of the row groups
+	// Stats has an element for each leaf whose Field.Metrics selects counts or bounds.
+	Stats []Stats `json:"stats,omitempty"`
+}
+
+// Tries durably stores the tries of one change. A format stores each try before it sends it, and does not send it if
+// Add fails: that is how another process ends a job.
+type Tries interface {
+	// All returns the stored tries, the oldest first.
+	All(ctx context.Context) ([][]byte, error)
+	Add(ctx context.Context, try []byte) error
+}
+
+// Result describes a commit.
+type Result struct {
+	// Snapshot is like Base.Snapshot.
+	Snapshot string
+	// HasKey reports that another change has recorded Change.Key. Nothing was committed, as after ErrConflict.
+	HasKey bool
+	// Files and DeleteFiles count what the commit has removed from the table. Deletion vectors count as delete files.
+	Files, DeleteFiles int64
+	Notes              []string
+}

@@ -1,0 +1,89 @@
+// Package table defines what jobs need from a table format. The packages iceberg and delta implement it.
+//
+// A job reads a Snapshot, writes new data files, and commits one Change. A Table keeps nothing between these calls, so
+// another process can continue the commit of a job, or find out how it has ended.
+//
+// A location is a path or a URL as Canonical returns it. An error of ReasonUser refuses a table or a change; it names
+// the cause.
+package table
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// Table is a table of any format, which may not exist yet. Its methods are not called concurrently.
+type Table interface {
+	// Read returns a snapshot. The error is ErrNoTable if the table does not exist.
+	Read(ctx context.Context, o ReadOptions) (*Snapshot, error)
+
+	// Define returns the snapshot that results from a definition, and changes nothing. If base is nil, it is that of a new
+	// table, without files. Otherwise it is base with more fields. The commit of a Change whose Base is that of the result
+	// creates the table, or changes its schema.
+	Define(ctx context.Context, base *Snapshot, d Definition) (*Snapshot, error)
+
+	// Commit commits a change once, however often it is called, and in whichever process. It tries again while other
+	// writers commit changes that do not conflict.
+	//
+	// After ErrConflict and after a failure of ReasonUser the change is certainly not committed and never will be, and the
+	// metadata files of its tries are removed. After any other error only Resolve shows the outcome.
+	Commit(ctx context.Context, c *Change, tries Tries) (Result, error)
+
+	// Resolve finds out whether a change was committed. The caller has ensured that no further try can be stored. Resolve
+	// may send a stored try again, and so commit it.
+	//
+	// If committed is false and there is no error, the change never will be committed, no snapshot names one of its new
+	// files, and the metadata files of its tries are removed. The error is ErrUnknown if the table no longer shows the
+	// outcome; the caller then removes nothing.
+	Resolve(ctx context.Context, c *Change, tries Tries) (r Result, committed bool, err error)
+
+	// Expire expires the snapshots from before a time, as far as the table permits it, and removes the files that only they
+	// name. With dryRun it only counts them.
+	Expire(ctx context.Context, before time.Time, dryRun bool) (Expiry, error)
+}
+
+// The errors that callers distinguish. Implementations wrap them in a *model.Failure that names the table and the
+// cause: of ReasonUser, ReasonConflict and ReasonUnknownOutcome, in this order.
+var (
+	ErrNoTable = errors.New("the table does not exist")
+	// ErrConflict reports that another writer has changed what a Change depends on.
+	ErrConflict = errors.New("another writer has changed the table")
+	ErrUnknown  = errors.New("the table does not show whether the commit has succeeded")
+)
+
+// ReadOptions select a snapshot, and what is read of it.
+type ReadOptions struct {
+	// AsOf is a snapshot id, a version, a tag, a branch or a time, as the user has written it; "" means the current state.
+	AsOf string
+	// Mode is the operation that the caller is going to commit; "" if it only reads. Read refuses a table that does not
+	// permit the operation.
+	Mode Mode
+	// NoFiles leaves out Snapshot.Files and Snapshot.Deletes.
+	NoFiles bool
+	// StatsOf are the names of the top-level columns whose leaves get File.Stats. Unknown names are ignored.
+	StatsOf []string
+	// Key is the Change.Key that Snapshot.HasKey reports; "" for none.
+	Key string
+}
+
+// Definition describes a new table, or new fields of a table.
+type Definition struct {
+	// Fields is the whole schema. New fields have the ID 0.
+	Fields []Field
+	// PartitionBy and SortBy apply to a new table. SortBy are top-level columns, ascending with nulls first.
+	PartitionBy []PartitionBy
+	SortBy      []string
+}
+
+// PartitionBy is a partition field of a new table.
+type PartitionBy struct {
+	Column    string // top-level
+	Transform string // as in PartitionField
+}
+
+// Expiry is the result of Table.Expire.
+type Expiry struct {
+	Snapshots, Files, Bytes int64
+	Notes                   []string
+}
