@@ -17,6 +17,7 @@ func setDefault[T ~int | ~int64](s *JobSpec, key string, option *T, value T) {
 // WithoutDefaults returns the job without the values that are recorded in Defaulted. Normalize sets and records them
 // again, so the plan may still change them.
 func (s JobSpec) WithoutDefaults() JobSpec {
+	clearDefault(&s, "target_file_size", &s.TargetFileSize, DefaultTargetFileSize)
 	clearDefault(&s, "split_size", &s.SplitSize, DefaultSplitSize)
 	clearDefault(&s, "open_cost", &s.OpenCost, DefaultOpenCost)
 	clearDefault(&s, "buckets", &s.Buckets, DefaultBuckets)
@@ -49,4 +50,6 @@ func (s *JobSpec) defaulted(keys ...string) bool {
 
 // InternalKey reports whether a field of JobSpec with this JSON key is set by Sluice only: no flag and no job file has
 // it.
-func InternalKey(key string) bool { return key == "late_types" || key == "defaulted" }
+func InternalKey(key string) bool {
+	return key == "late_types" || key == "defaulted" || key == "replans"
+}

@@ -27,6 +27,7 @@ var (
 // compressions are the values of --compression that each format supports.
 var compressions = map[Format][]string{
 	FormatParquet: Compressions,
+	FormatDelta:   Compressions,
 	FormatCSV:     {"keep", "gzip", "zstd", "none"},
 	FormatNDJSON:  {"keep", "gzip", "zstd", "none"},
 	FormatArrow:   {"keep", "lz4", "zstd", "none"},
@@ -158,7 +159,7 @@ func (s *JobSpec) validateFormat(bad func(field, format string, a ...any)) {
 	case slices.Contains(Compressions, s.Compression) && !slices.Contains(codecs, s.Compression):
 		bad("compression", "%s files cannot be compressed with %q: want one of %s", s.Format, s.Compression,
 			strings.Join(codecs, ", "))
-	case s.Format != FormatParquet && (len(s.BloomFilter) > 0 || s.Delta):
+	case !s.WritesParquet() && (len(s.BloomFilter) > 0 || s.Delta):
 		bad("format", "%s files have neither Bloom filters nor delta encoding: leave --bloom-filter and --delta out",
 			s.Format)
 	}

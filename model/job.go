@@ -295,7 +295,10 @@ func (e *SpecError) Flag() string {
 
 // Normalize sets the defaults.
 func (s *JobSpec) Normalize() {
-	s.TargetFileSize = cmp.Or(s.TargetFileSize, DefaultTargetFileSize)
+	if s.OutTable != "" {
+		s.Out = cmp.Or(s.Out, TablePrefix+s.OutTable)
+	}
+	setDefault(s, "target_file_size", &s.TargetFileSize, DefaultTargetFileSize)
 	setDefault(s, "split_size", &s.SplitSize, DefaultSplitSize)
 	setDefault(s, "open_cost", &s.OpenCost, DefaultOpenCost)
 	s.normalizeLanding()
@@ -314,14 +317,18 @@ func (s *JobSpec) Normalize() {
 }
 
 // Next returns the job that continues the work of a job that has failed: a compaction without the damaged partitions,
-// a job with the type that a column needs, or one that sets aside new files that cannot be read. ok is false for any
-// other end. The coordinator runs that job under the same id, so a client needs it only for coordinators of earlier
-// versions.
+// a job on a table that has changed, a job with the type that a column needs, or one that sets aside new files that
+// cannot be read. ok is false for any other end. The coordinator runs that job under the same id, so a client needs it
+// only for coordinators of earlier versions.
 func (s JobSpec) Next(end JobStatus) (next JobSpec, ok bool) { return s.NextOf(s, end) }
 
 // NextOf is Next for a job that continues the work of s itself.
 func (s JobSpec) NextOf(last JobSpec, end JobStatus) (next JobSpec, ok bool) {
 	next, ok = last.WithoutDamaged(end)
+	if ok {
+		return next, true
+	}
+	next, ok = last.replanned(end)
 	if ok {
 		return next, true
 	}
@@ -433,6 +440,7 @@ func (s *JobSpec) Validate() error {
 	s.validateLanding(bad)
 	s.validateFileNameColumn(bad)
 	s.validateSchedule(bad)
+	s.validateTables(bad)
 	if s.WritersPerTask < 0 || s.WritersPerTask > MaxWritersPerTask {
 		bad("writers_per_task", "%d: want 1 to %d", s.WritersPerTask, MaxWritersPerTask)
 	}
@@ -466,7 +474,7 @@ func (s *JobSpec) Validate() error {
 	if s.Unify && s.Mode != ModeCompact && !s.Compact {
 		bad("unify", "it is an option of compactions: use `sluice compact --unify`, or add --compact to a job with --new")
 	}
-	if s.Mode == ModeOverwritePartitions && len(s.PartitionBy) == 0 {
+	if s.Mode == ModeOverwritePartitions && len(s.PartitionBy) == 0 && !s.NamesOutTable() {
 		bad("mode", "%s replaces the directories that the job writes: give their columns with --partition-by", s.Mode)
 	}
 	switch {
@@ -481,7 +489,7 @@ func (s *JobSpec) Validate() error {
 	switch {
 	case s.CompressionLevel < 0 || s.CompressionLevel > MaxCompressionLevel:
 		bad("compression_level", "%d: want 1 (fastest) to %d (smallest files)", s.CompressionLevel, MaxCompressionLevel)
-	case s.CompressionLevel > 0 && (s.Compression != "zstd" || s.Format != FormatParquet):
+	case s.CompressionLevel > 0 && (s.Compression != "zstd" || !s.WritesParquet()):
 		bad("compression_level", "only Parquet files with --compression zstd have levels")
 	}
 	s.validateFormat(bad)
@@ -555,7 +563,7 @@ func (s *JobSpec) validatePartitioner(bad func(field, format string, a ...any)) 
 		bad("no_shuffle", "cannot be combined with -n, --by, --range-by or --cluster-by, which need a shuffle")
 	case ways > 1:
 		bad("by", "give only one of --by, --range-by and --cluster-by")
-	case !s.HasLayout() && len(s.Stages) == 0:
+	case !s.HasLayout() && len(s.Stages) == 0 && !s.NamesOutTable():
 		bad("partition_by", "the partitioning is missing: give --partition-by, --by, --range-by, --cluster-by, --shuffle-rows, -n or --no-shuffle")
 	}
 	if ranges && s.N > MaxRanges {

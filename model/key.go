@@ -31,7 +31,9 @@ func (s *JobSpec) AppendedBefore() string {
 
 // Repeats reports whether two jobs have a key, and the same output, name and key.
 func (s *JobSpec) Repeats(earlier *JobSpec) bool {
-	return s.Key != "" && s.Key == earlier.Key && s.Name == earlier.Name && outputOf(s.Out) == outputOf(earlier.Out)
+	_, inCatalog := s.InCatalog(s.Out)
+	sameOutput := outputOf(s.Out) == outputOf(earlier.Out) && (!inCatalog || s.Catalog == earlier.Catalog)
+	return s.Key != "" && s.Key == earlier.Key && s.Name == earlier.Name && sameOutput
 }
 
 // outputOf returns the same text for all spellings of a path or a URL. It does not resolve links.

@@ -14,7 +14,7 @@ import (
 func (s JobSpec) WithPaths(replace func(key, path string) (string, error)) (JobSpec, error) {
 	var errs []error
 	one := func(key, path string) string {
-		if _, inCatalog := TableName(path); path == "" || (inCatalog && s.Catalog != "") {
+		if _, inCatalog := s.InCatalog(path); path == "" || inCatalog {
 			return path
 		}
 		replaced, err := replace(key, path)

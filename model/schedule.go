@@ -49,8 +49,12 @@ func (s JobSpec) ReadingRun() JobSpec {
 
 // CompactingRun returns the job of a schedule that compacts the output. Its files are like those of ReadingRun.
 func (s JobSpec) CompactingRun() JobSpec {
+	if s.PlansFileSize() {
+		s.TargetFileSize = 0
+	}
 	c := JobSpec{
 		Name: s.Name, Input: []string{s.Out}, Out: s.Out, Mode: ModeCompact, Unify: s.Unify,
+		Catalog: s.Catalog, AssumeSafeWriters: s.AssumeSafeWriters,
 		CompactAfter: cmp.Or(s.CompactAfter, DefaultCompactAfter), SortWithin: s.SortColumns(),
 		TargetFileSize: s.TargetFileSize, RowGroupSize: s.RowGroupSize, Compression: s.Compression,
 		CompressionLevel: s.CompressionLevel, BloomFilter: s.BloomFilter, Delta: s.Delta, Verify: s.Verify,
@@ -81,7 +85,7 @@ func (s *JobSpec) validateSchedule(bad func(field, format string, a ...any)) {
 	}
 	switch {
 	case !s.Compact:
-	case s.Format != FormatParquet:
+	case !s.WritesParquet():
 		bad("compact", "a compaction merges only Parquet files, and the format is %s: remove one of them", s.Format)
 	case s.MaxRowsPerFile > 0:
 		bad("compact", "it merges files by their size, and --max-rows-per-file keeps them small: remove one of them")

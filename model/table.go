@@ -121,6 +121,8 @@ type EqualityDelete struct {
 
 // TableWriting specifies the files that a job adds to a table.
 type TableWriting struct {
+	// Record is the location of the job's record in the table, from which its commit is continued. Tasks do not read it.
+	Record string `json:"record,omitempty"`
 	// FileSchema is the schema in the footers, encoded like JobConf.InputSchema. It has the leaves of InputSchema that are
 	// written, with their order, types and levels, but with the names and field ids of the table's files. If it is empty,
 	// InputSchema applies.

@@ -506,6 +506,7 @@ func (m *PublishMoved) apply(c *Core, j *job, now time.Time) error {
 		j.Published.ByContent = m.Result.ByContent
 	}
 	j.Published.Store.Add(m.Result.Store)
+	j.takeTableResult(m.Result)
 	if j.Pub.Committed() {
 		j.Stopping = nil // the undo found that the publish was committed
 		return c.sched.Apply(now, scheduler.JobEnded{Job: j.ID})

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"unicode/utf8"
@@ -46,6 +47,7 @@ func truncate(s string, n int) string {
 // specBytes returns an upper bound of the size of a spec as JSON.
 func specBytes(s model.JobSpec) int {
 	n := 1024 + textJSON(s.Name) + textJSON(s.Key) + textJSON(s.Out) + textJSON(s.Pool)
+	n += textJSON(s.Catalog) + textJSON(s.OutTable) + textJSON(s.AsOf) + textJSON(s.ExpireSnapshots)
 	for _, in := range s.Inputs {
 		for _, path := range in {
 			n += textJSON(path) + 1
@@ -147,6 +149,10 @@ func chunkBytes(c model.SplitChunk) int {
 	}
 	for _, name := range c.FromPath {
 		n += hostJSON + textJSON(name)
+	}
+	if c.Table != nil {
+		text, _ := json.Marshal(c.Table) // all its types can be encoded
+		n += keyJSON + len(text)
 	}
 	return n
 }

@@ -264,6 +264,7 @@ func (e Planned) handle(c *Core) {
 		j.whyNothing = e.Plan.Nothing
 		j.Notes = model.ShortNotes(e.Plan.Notes)
 		j.Landing = e.Plan.Landing
+		j.Published.Table = e.Plan.Table
 		if j.RunOf != "" {
 			c.skipRun(j)
 			return

@@ -19,10 +19,12 @@ func (c *Core) runPubAction(j *job) {
 			c.emit(PublishStep{Job: j.ID, Step: next.Step, Args: c.publishArgs(j)})
 		case commit.GiveUp:
 			f := *j.pubFailure
-			if f.Reason != model.ReasonUnknownOutcome {
+			// A table can accept a commit whose answer has failed; only the undo shows that.
+			mayBeCommitted := j.Conf.ToTable != nil && next.Step == commit.Commit && f.Reason.Retryable()
+			if f.Reason != model.ReasonUnknownOutcome && !mayBeCommitted {
 				f.Message = fmt.Sprintf("publish failed at step %s, the output is untouched: %s", next.Step, f.Message)
 			}
-			c.stop(j, model.JobFailed, &model.Failure{Reason: f.Reason, Message: f.Message})
+			c.stop(j, model.JobFailed, &model.Failure{Reason: f.Reason, Message: f.Message, Stale: f.Stale})
 		case commit.Succeeded:
 			c.end(j, model.JobSucceeded, nil)
 		case commit.Stopped:
@@ -45,9 +47,11 @@ func (c *Core) endStuck(j *job, s commit.Step) {
 	if s == commit.Undo {
 		text = fmt.Sprintf("%s; %s", j.Stopping.Failure.Message, notUndoneText)
 	}
-	c.end(j, model.JobFailed, &model.Failure{Reason: f.Reason,
-		Message: fmt.Sprintf("%s: %s: repair that and submit the job again, or the next job that writes to %s finishes it",
-			text, f.Message, j.Conf.Out)})
+	advice := "repair that and submit the job again, or the next job that writes to " + j.Conf.Out + " finishes it"
+	if j.Conf.ToTable != nil {
+		advice = "repair that, and run `sluice gc` on the table, which finds out whether the job is committed, and ends it"
+	}
+	c.end(j, model.JobFailed, &model.Failure{Reason: f.Reason, Message: fmt.Sprintf("%s: %s: %s", text, f.Message, advice)})
 }
 
 // The first words of endStuck's messages. Earlier versions store the outcome only in the message: see
@@ -66,6 +70,7 @@ func (c *Core) end(j *job, state model.JobState, f *model.Failure) {
 		again.Failure = f
 		again.Ended = c.now
 		again.FilesGone = r.FilesGone
+		again.Table = r.Table
 		r = &again
 	}
 	first := c.firstOfChain(j)
@@ -147,6 +152,17 @@ func (e PublishFailed) handle(c *Core) {
 	}
 	c.markChanged(j)
 	j.pubAction = next
+}
+
+// takeTableResult keeps what a step reports about the table of the job.
+func (j *job) takeTableResult(r commit.StepResult) {
+	if r.Table == nil {
+		return
+	}
+	j.Published.Table = r.Table
+	j.Published.Removed = r.Removed
+	j.Published.Nothing = r.Nothing
+	j.Published.Notes = model.ShortNotes(r.Notes)
 }
 
 // publishing returns the job if it waits for that step.

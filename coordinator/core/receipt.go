@@ -18,6 +18,7 @@ type inputSums struct {
 	emptyText    int64
 	spills       int
 	filtered     int64
+	deleted      int64 // a part of filtered
 	bad          []model.BadFile
 	badRecords   model.BadRecords
 	hash         model.ContentHash
@@ -36,7 +37,7 @@ func (j *job) sumsOf(n int) inputSums {
 		} else if w := t.Write; w != nil && (st.Kind == model.TaskDirect || j.runsProgram(n)) {
 			o = model.MapOutput{InRows: w.InRows, InBytes: w.InBytes, WholeRows: w.WholeRows, Rows: w.Rows,
 				EmptyText: w.EmptyText, Spills: w.Spills, Filtered: w.Filtered, BadFiles: w.BadFiles,
-				BadRecords: w.BadRecords, Hash: w.Hash}
+				BadRecords: w.BadRecords, Hash: w.Hash, Deleted: w.Deleted}
 		}
 		s.rows += o.InRows
 		s.whole = max(s.whole, o.WholeRows)
@@ -46,6 +47,7 @@ func (j *job) sumsOf(n int) inputSums {
 		s.emptyText += o.EmptyText
 		s.spills += o.Spills
 		s.filtered += o.Filtered
+		s.deleted += o.Deleted
 		s.bad = append(s.bad, o.BadFiles...)
 		s.badRecords.Add(o.BadRecords)
 		s.hash.Add(o.Hash)
@@ -126,7 +128,22 @@ func (j *job) makeReceipt(now time.Time, state model.JobState, f *model.Failure)
 	}
 	j.countStages(r)
 	j.addLanding(r)
+	j.addTable(r)
 	return r
+}
+
+// addTable adds what the publication has reported about the table of the job.
+func (j *job) addTable(r *model.Receipt) {
+	r.Table = j.Published.Table
+	if len(j.Published.Notes) > 0 {
+		r.Notes = model.ShortNotes(slices.Concat(r.Notes, j.Published.Notes))
+	}
+	if j.Published.Nothing != "" { // its files were removed again
+		r.Nothing = j.Published.Nothing
+		r.RowsOut = 0
+		r.FilesOut = 0
+		r.BytesOut = 0
+	}
 }
 
 // addLanding adds what a job that reads only new files has found.

@@ -99,7 +99,8 @@ func (j *job) countStages(r *model.Receipt) {
 		}
 		r.ShuffleBytes += in.shuffleBytes
 		r.Spills += in.spills
-		r.Filtered += in.filtered
+		r.Filtered += in.filtered - in.deleted
+		r.Deleted += in.deleted
 		r.Store.Add(in.store)
 		if st.Kind == model.TaskMap {
 			r.MapTasks += len(st.Tasks)

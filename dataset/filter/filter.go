@@ -322,6 +322,10 @@ func (n *node) may(stats []Stats) (canHold, canFail bool) {
 	if s.Nulls == s.Rows {
 		return false, false
 	}
+	if len(n.test.numbers) > 0 && len(n.test.keys) == 0 && s.Min != nil && s.Max != nil && bytes.Equal(s.Min, s.Max) {
+		t := n.holdsNumber(s.Min)
+		return t == yes, t == no
+	}
 	if len(n.test.numbers) > 0 {
 		return true, true // bounds of texts are no bounds of numbers
 	}
@@ -345,7 +349,7 @@ func (n *node) between(low, high []byte) (canHold, canFail bool) {
 	below := func(key []byte) bool { return high != nil && bytes.Compare(high, key) < 0 } // all values are less than key
 	// all values are greater than key
 	above := func(key []byte) bool { return low != nil && bytes.Compare(low, key) > 0 }
-	first, last := n.test.keys[0], n.test.keys[len(n.test.keys)-1]
+	first := n.test.keys[0]
 	same := func(key []byte) bool {
 		return low != nil && high != nil && bytes.Equal(low, key) && bytes.Equal(high, key)
 	}
@@ -353,7 +357,8 @@ func (n *node) between(low, high []byte) (canHold, canFail bool) {
 	atLeast := low != nil && bytes.Compare(low, first) >= 0
 	switch n.op {
 	case "=":
-		return !below(first) && !above(last), !slices.ContainsFunc(n.test.keys, same)
+		within := func(key []byte) bool { return !below(key) && !above(key) }
+		return slices.ContainsFunc(n.test.keys, within), !slices.ContainsFunc(n.test.keys, same)
 	case "<":
 		return !atLeast, !below(first)
 	case "<=":

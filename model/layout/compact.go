@@ -64,11 +64,17 @@ func Compact(files []File, target, rowGroup int64) []Compaction {
 	for _, dir := range slices.Sorted(maps.Keys(buckets)) {
 		var parts []Compaction
 		for _, bucket := range slices.Sorted(slices.Values(buckets[dir])) {
-			parts = append(parts, compactBucket(dir, byBucket[bucket], files, target, rowGroup))
+			parts = append(parts, compactBucket(dir, byBucket[bucket], files, target, rowGroup, true))
 		}
 		out = append(out, joinBuckets(parts))
 	}
 	return out
+}
+
+// CompactPartition is Compact for the files of one partition of a table, which are files[i] for each i in in. It also
+// chooses the files with ManyDeletes. The rows of a table have no order, so it does not choose the files in between.
+func CompactPartition(dir string, in []int, files []File, target, rowGroup int64) Compaction {
+	return compactBucket(dir, in, files, target, min(rowGroup, target), false)
 }
 
 // joinBuckets returns what happens to a directory with several buckets.
@@ -100,9 +106,9 @@ func joinBuckets(parts []Compaction) Compaction {
 	return all
 }
 
-func compactBucket(dir string, in []int, files []File, target, rowGroup int64) Compaction {
+func compactBucket(dir string, in []int, files []File, target, rowGroup int64, keepsOrder bool) Compaction {
 	c := Compaction{Dir: dir, Files: len(in)}
-	var small, large, split, other []int
+	var small, large, split, other, deletes []int
 	var smallBytes int64
 	in = inOrder(files, in)
 	first, last := len(in), -1 // of the files that may be chosen, in their order
@@ -112,6 +118,8 @@ func compactBucket(dir string, in []int, files []File, target, rowGroup int64) C
 		switch {
 		case f.OtherColumns:
 			other = append(other, i)
+		case f.ManyDeletes:
+			deletes = append(deletes, i)
 		case f.Size >= largeFile*target:
 			large = append(large, i)
 		case unhealthy(f, rowGroup):
@@ -123,40 +131,47 @@ func compactBucket(dir string, in []int, files []File, target, rowGroup int64) C
 			continue
 		}
 		first, last = min(first, at), at
+		c.Chosen = append(c.Chosen, i)
 	}
 	after := filesFor(smallBytes, target)
 	switch {
 	case len(other) > 0:
 		c.Why = fmt.Sprintf("%d with other columns than the dataset", len(other))
+	case len(deletes) > 0:
+		c.Why = fmt.Sprintf("%d with many deletes", len(deletes))
 	case len(large) > 0:
 		c.Why = fmt.Sprintf("%d too large", len(large))
 	case len(split) > 0:
 		c.Why = fmt.Sprintf("%d with many small row groups", len(split))
 	case len(small) > 0 && 2*after <= len(small):
 		c.Why = fmt.Sprintf("%d small files", len(small))
-	case len(small) > 1:
-		c.Why = fmt.Sprintf("%d small files would be %d again", len(small), after)
-		return c
-	case len(small) == 1 && len(in) > 1:
-		c.Why = "right-sized, with one remainder"
-		return c
-	case len(small) == 1:
-		c.Why = "one file"
-		return c
 	default:
-		c.Why = "right-sized"
+		c.Chosen, c.Why = nil, whyUnchanged(len(in), len(small), after)
 		return c
 	}
-	c.Chosen = in[first : last+1]
-	c.Rewrite = len(c.Chosen)
-	if between := c.Rewrite - len(other) - len(large) - len(split) - len(small); between > 0 {
+	if between := last + 1 - first - len(c.Chosen); between > 0 && keepsOrder {
+		c.Chosen = in[first : last+1]
 		c.Why += fmt.Sprintf(", %d between them", between)
 	}
+	c.Rewrite = len(c.Chosen)
 	for _, i := range c.Chosen {
 		c.RewriteBytes += files[i].Size
 	}
 	c.After = filesFor(c.RewriteBytes, target)
 	return c
+}
+
+// whyUnchanged describes a partition that is not compacted. Its small files would become after files.
+func whyUnchanged(files, small, after int) string {
+	switch {
+	case small > 1:
+		return fmt.Sprintf("%d small files would be %d again", small, after)
+	case small == 1 && files > 1:
+		return "right-sized, with one remainder"
+	case small == 1:
+		return "one file"
+	}
+	return "right-sized"
 }
 
 // inOrder returns the files of a partition ordered by their smallest sort key if every file has one, else by

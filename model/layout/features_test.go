@@ -129,6 +129,19 @@ var decisions = map[string]decision{
 	"JobSpec.Unify":          ignored(planned),
 	"JobSpec.CompactAfter":   ignored(planned),
 
+	"JobConf.FromTable":         needs(model.FeatureTables),
+	"JobConf.ToTable":           needs(model.FeatureTables),
+	"JobConf.SortOrders":        needs(model.FeatureTables),
+	"Partitioning.Fields":       needs(model.FeatureTables),
+	"SplitChunk.Table":          needs(model.FeatureTables),
+	"JobSpec.Catalog":           ignored(planned),
+	"JobSpec.OutTable":          ignored(planned),
+	"JobSpec.AsOf":              ignored(planned),
+	"JobSpec.ExpireSnapshots":   ignored(planned),
+	"JobSpec.AssumeSafeWriters": ignored(planned),
+	"JobSpec.Replans":           ignored(planned),
+	"Format=delta":              ignored(planned),
+
 	"FileName=" + string(model.BucketFileName): ignored("it is a pattern like all others"),
 }
 
@@ -197,7 +210,9 @@ func fieldsOf(t reflect.Type, parts map[string]bool) {
 		for f := range t.Fields() {
 			if name := nameOf(t, f); !parts[name] {
 				parts[name] = !isPart(f.Type)
-				fieldsOf(f.Type, parts)
+				if decisions[name].feature != model.FeatureTables { // its parts came with the feature
+					fieldsOf(f.Type, parts)
+				}
 			}
 		}
 	}

@@ -45,6 +45,8 @@ type Job struct {
 	KeyMarker string
 	// Description is that of the output after the job; nil if the job leaves it unchanged.
 	Description *DescriptionChange
+	// Table is for the receipt of a job that has nothing to do in a table.
+	Table *model.TableReceipt
 }
 
 // OldFile is a data file that was in the output before the job.

@@ -136,6 +136,7 @@ type File struct {
 	ETag          string // of an object in an object store
 	RowGroups     []RowGroup
 	OtherColumns  bool     // a compaction must write the file again, because its dataset has other columns
+	ManyDeletes   bool     // a compaction must write the file again, because its table has many deletes for it
 	FromPath      []string // columns whose values are taken from RelPath although the file contains them
 	// Records reports that the file is not Parquet. Its row groups are byte ranges that can be read independently, and
 	// their row counts are estimates.

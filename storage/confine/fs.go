@@ -33,6 +33,14 @@ func (g *Guard) AttemptFS(base vfs.FS, scratchDir string) vfs.FS {
 	}}
 }
 
+// GuardOf returns the guard of a result of FS or AttemptFS, and nil for any other file system.
+func GuardOf(fsys vfs.FS) *Guard {
+	if f, ok := fsys.(*guarded); ok {
+		return f.g
+	}
+	return nil
+}
+
 type guarded struct {
 	vfs.FS
 	g       *Guard

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -84,6 +85,20 @@ func (g *Guard) CheckInput(path string) error {
 		return nil
 	}
 	return refuse(path, g.rules.Load().againstReading(routeOf(path)))
+}
+
+// CheckCatalog returns a failure of ReasonUser unless --allow names the URI of a catalog. Without --allow no URI is
+// permitted, because jobs could make the coordinator send requests to any address.
+func (g *Guard) CheckCatalog(uri string) error {
+	if g == nil {
+		return nil
+	}
+	isURI := func(allowed string) bool { return strings.TrimRight(allowed, "/") == strings.TrimRight(uri, "/") }
+	if slices.ContainsFunc(g.Access().Allow, isURI) {
+		return nil
+	}
+	return refuse(uri, "no --allow of its coordinators names this catalog; give the name of a catalog that they "+
+		"have in their configuration")
 }
 
 // CheckOutput returns a failure of ReasonUser unless jobs may write and remove files below an absolute path or a URL.

@@ -24,8 +24,11 @@ var credentialVariables = []string{
 	"OTEL_EXPORTER_OTLP_CLIENT_KEY", "OTEL_EXPORTER_OTLP_TRACES_CLIENT_KEY",
 }
 
+// catalogFile has the secrets of Iceberg catalogs. It is in PYICEBERG_HOME, the home directory or the working directory.
+const catalogFile = ".pyiceberg.yaml"
+
 // homeCredentials are the usual places of credentials in a home directory.
-var homeCredentials = []string{".aws", ".azure", ".config/gcloud", ".kube", ".ssh", ".netrc"}
+var homeCredentials = []string{".aws", ".azure", ".config/gcloud", ".kube", ".ssh", ".netrc", catalogFile}
 
 // Secrets returns the secret paths of a process: the given ones, of which it ignores empty ones, and those with the
 // credentials of its environment. The result includes the targets of links, which other machines may see without the
@@ -39,6 +42,12 @@ func Secrets(getenv func(string) string, paths ...string) []string {
 		for _, name := range homeCredentials {
 			paths = append(paths, filepath.Join(home, name))
 		}
+	}
+	if home := getenv("PYICEBERG_HOME"); home != "" {
+		paths = append(paths, filepath.Join(home, catalogFile))
+	}
+	if _, err := os.Lstat(catalogFile); err == nil {
+		paths = append(paths, catalogFile)
 	}
 	var all []string
 	for _, path := range paths {

@@ -65,4 +65,9 @@ type StepResult struct {
 	// Committed is set by Undo if the commit object exists: an earlier Commit succeeded and its answer was lost. Then
 	// nothing was undone and the job continues forward.
 	Committed bool
+	// Table is set if the output is a table, by every step that knows more than the one before. Removed is then also set
+	// by Commit and Undo, and so are Notes for the receipt and Nothing, the reason why no commit was needed.
+	Table   *model.TableReceipt `json:",omitempty"`
+	Notes   []string            `json:",omitempty"`
+	Nothing string              `json:",omitempty"`
 }

@@ -87,6 +87,9 @@ func (p place) commit() string   { return p.control() + commitPrefix + string(p.
 func (p place) finished() string { return p.control() + finishedPrefix + string(p.job) }
 func (p place) stage() string    { return p.control() + "stage-" + string(p.job) + "/" }
 
+// stagingDir returns the model.JobConf.StagingDir of the job.
+func (p place) stagingDir() string { return strings.TrimSuffix(p.at(p.stage()).Path(), "/") }
+
 // at returns the URL of a key in the output's bucket, for an error or a manifest.
 func (p place) at(key string) storage.URL {
 	return storage.URL{Scheme: p.url.Scheme, Bucket: p.url.Bucket, Key: key}

@@ -3,7 +3,6 @@ package remote
 import (
 	"context"
 	"errors"
-	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
@@ -60,7 +59,7 @@ func Prepare(ctx context.Context, buckets Buckets, out string, job model.JobID, 
 		return c, r, err
 	}
 	r.Old = append(r.Old, above...)
-	r.StagingDir = strings.TrimSuffix(p.at(p.stage()).Path(), "/")
+	r.StagingDir = p.stagingDir()
 	return c, r, nil
 }
 

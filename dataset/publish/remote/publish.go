@@ -188,13 +188,7 @@ func (p place) complete(ctx context.Context, a commit.StepArgs) error {
 	if err := publish.CheckLate(a, p.url.String(), now, publish.Finals(files)); err != nil {
 		return err
 	}
-	staged := make([]storage.Staged, len(files))
-	for i := range files {
-		if staged[i], err = p.upload(&files[i]); err != nil {
-			return err
-		}
-	}
-	return p.bucket.CompleteAll(ctx, p.prefix, staged, atOnce)
+	return p.completeAll(ctx, files)
 }
 
 // finish is step 5: the old files are removed. If there is no record, the step is already complete. The outcome is
@@ -265,17 +259,7 @@ func (p place) withdraw(ctx context.Context, r *record) error {
 	if err != nil {
 		return err
 	}
-	err = parallel.Each(ctx, atOnce, len(files), func(i int) error {
-		s, err := p.upload(&files[i])
-		if err != nil {
-			return err
-		}
-		return p.bucket.Withdraw(ctx, s)
-	})
-	if err == nil {
-		err = p.tidyAdded(ctx, files)
-	}
-	if err != nil {
+	if err := p.withdrawAll(ctx, files); err != nil {
 		return err
 	}
 	if !p.released {

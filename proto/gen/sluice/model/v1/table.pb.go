@@ -685,7 +685,9 @@ type TableWriting struct {
 	// One for each leaf of the files.
 	Metrics []*MetricsMode `protobuf:"bytes,2,rep,name=metrics" json:"metrics,omitempty"`
 	// The values of the leaves that new rows lack.
-	Defaults      []*LeafDefault `protobuf:"bytes,3,rep,name=defaults" json:"defaults,omitempty"`
+	Defaults []*LeafDefault `protobuf:"bytes,3,rep,name=defaults" json:"defaults,omitempty"`
+	// The location of the job's record in the table. Tasks do not read it.
+	Record        string `protobuf:"bytes,10,opt,name=record" json:"record,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -739,6 +741,13 @@ func (x *TableWriting) GetDefaults() []*LeafDefault {
 		return x.Defaults
 	}
 	return nil
+}
+
+func (x *TableWriting) GetRecord() string {
+	if x != nil {
+		return x.Record
+	}
+	return ""
 }
 
 // MetricsMode selects what a table records about a leaf of each file.
@@ -1153,12 +1162,14 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\bsequence\x18\x04 \x01(\x03R\bsequence\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\tR\tpartition\x12\x16\n" +
 	"\x06global\x18\x06 \x01(\bR\x06global\x12\x10\n" +
-	"\x03ids\x18\a \x03(\x03R\x03ids\"\xa1\x01\n" +
+	"\x03ids\x18\a \x03(\x03R\x03ids\"\xb9\x01\n" +
 	"\fTableWriting\x12\x1f\n" +
 	"\vfile_schema\x18\x01 \x01(\fR\n" +
 	"fileSchema\x126\n" +
 	"\ametrics\x18\x02 \x03(\v2\x1c.sluice.model.v1.MetricsModeR\ametrics\x128\n" +
-	"\bdefaults\x18\x03 \x03(\v2\x1c.sluice.model.v1.LeafDefaultR\bdefaults\"U\n" +
+	"\bdefaults\x18\x03 \x03(\v2\x1c.sluice.model.v1.LeafDefaultR\bdefaults\x12\x16\n" +
+	"\x06record\x18\n" +
+	" \x01(\tR\x06record\"U\n" +
 	"\vMetricsMode\x12\x16\n" +
 	"\x06counts\x18\x01 \x01(\bR\x06counts\x12\x16\n" +
 	"\x06bounds\x18\x02 \x01(\bR\x06bounds\x12\x16\n" +

@@ -1,0 +1,83 @@
+package model
+
+import (
+	"math"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// FormatDelta, as the format of an output, is a Delta table of Parquet files. The job creates it if it is missing.
+const FormatDelta Format = "delta"
+
+// MaxReplans is how often a job is planned again because another writer has changed its table.
+const MaxReplans = 3
+
+// InCatalog returns the name of the table if an input or the output of the job is one in its catalog.
+func (s *JobSpec) InCatalog(path string) (name string, ok bool) {
+	name, ok = TableName(path)
+	return name, ok && s.Catalog != ""
+}
+
+// NamesOutTable reports whether the options show that the output is a table. A directory can be one nevertheless.
+func (s *JobSpec) NamesOutTable() bool {
+	_, ok := s.InCatalog(s.Out)
+	return ok || s.Format == FormatDelta
+}
+
+// WritesParquet reports whether the files of the output are Parquet files.
+func (s *JobSpec) WritesParquet() bool { return s.Format == FormatParquet || s.Format == FormatDelta }
+
+// PlansFileSize reports whether the user has not set TargetFileSize, so that the size of a table applies.
+func (s *JobSpec) PlansFileSize() bool {
+	return s.TargetFileSize == DefaultTargetFileSize && s.defaulted("target_file_size")
+}
+
+// Expires returns the age from which on the job expires snapshots. ok is false if it expires none.
+func (s *JobSpec) Expires() (age time.Duration, ok bool) {
+	const day = 24 * time.Hour
+	if days, inDays := strings.CutSuffix(s.ExpireSnapshots, "d"); inDays {
+		n, err := strconv.ParseUint(days, 10, 64)
+		return time.Duration(n) * day, err == nil && n <= uint64(math.MaxInt64/day)
+	}
+	age, err := time.ParseDuration(s.ExpireSnapshots)
+	return age, err == nil && age >= 0
+}
+
+// replanned returns the job that is planned again after another writer has changed its table.
+func (s JobSpec) replanned(end JobStatus) (next JobSpec, ok bool) {
+	if end.State != JobFailed || end.Failure == nil || !end.Failure.Stale || s.Replans >= MaxReplans {
+		return s, false
+	}
+	s.Replans++
+	return s, true
+}
+
+// validateTables checks the options for tables.
+func (s *JobSpec) validateTables(bad func(field, format string, a ...any)) {
+	switch {
+	case s.OutTable == "":
+	case s.Catalog == "":
+		bad("catalog", "the catalog of the table %s is missing: give its URI, or its name in .pyiceberg.yaml", s.OutTable)
+	case s.Out != TablePrefix+s.OutTable:
+		bad("out_table", "a job has one output: remove it, or --out")
+	}
+	if strings.ContainsAny(s.Catalog, "@?#") {
+		bad("catalog", "the URI has a user or parameters, and every user who may list jobs could read them: "+
+			"put the catalog and its secrets into .pyiceberg.yaml or PYICEBERG_CATALOG__* variables, and give its name")
+	}
+	if _, inCatalog := s.InCatalog(s.Out); inCatalog && s.Format != FormatParquet {
+		bad("format", "Sluice writes Parquet files to an Iceberg table: remove it")
+	}
+	_, expires := s.Expires()
+	switch {
+	case s.ExpireSnapshots == "":
+	case !expires:
+		bad("expire_snapshots", "%q: want a time with its unit, such as 7d or 12h", s.ExpireSnapshots)
+	case s.Mode != ModeCompact:
+		bad("expire_snapshots", "it is an option of `sluice compact`: remove it")
+	}
+	if s.AsOf != "" && s.Mode == ModeCompact {
+		bad("as_of", "a compaction reads the current state of a table: remove it")
+	}
+}
