@@ -91,7 +91,7 @@ func (p Partitioning) Dropped() []string {
 	}
 	var out []string
 	for _, name := range p.PartitionBy {
-		if _, ok := ParseTimePart(name); ok {
+		if _, ok := ParseTimePart(name); ok && len(p.Fields) == 0 {
 			out = append(out, name)
 		}
 	}

@@ -214,8 +214,11 @@ func (c *JobConf) RecordOutput() bool { return c.Format != "" && c.Format != For
 
 // KeepsSchema reports whether an output without rows gets a file without rows, so that readers know the columns. With
 // directories for partition columns the file is above them, where readers expect no others, so it is written only to an
-// empty output.
+// empty output. A table records its columns itself.
 func (c *JobConf) KeepsSchema(p *Partitioning) bool {
+	if c.ToTable != nil {
+		return false
+	}
 	if len(p.PartitionBy) == 0 {
 		return true
 	}

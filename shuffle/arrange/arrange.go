@@ -56,7 +56,7 @@ func New(conf *model.JobConf, out *schema.Schema, o block.Options,
 		a.shuffled = partition.NewShuffled(&conf.Partitioning)
 	}
 	var err error
-	if a.keyer, err = order.NewKeyer(out, conf.SortBy); err != nil {
+	if a.keyer, err = order.ForJob(out, conf); err != nil {
 		return nil, err
 	}
 	a.keyLeaves = make([]decoded, len(a.keyer.Leaves()))

@@ -1,11 +1,12 @@
-// Package order makes sort keys for rows: bytes whose order is Spark's ascending order of the columns' values, nulls
-// first.
+// Package order makes sort keys for rows: bytes whose order is Spark's order of the columns' values. It is ascending
+// with nulls first, unless the sort order of a table specifies another one.
 package order
 
 import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
+	"math"
 	"slices"
 	"sort"
 
@@ -17,16 +18,18 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// The first byte of the key of a value, and the key of a null.
+// The first byte of the key of a value, and the keys of a null that comes first or last.
 const (
-	null  = 0
-	value = 1
+	null     = 0
+	value    = 1
+	lastNull = 2
 )
 
 // Keyer makes sort keys for the rows of a schema. It has no state; several goroutines may use it.
 type Keyer struct {
 	leaves []*spark.Leaf
 	slots  []int // their ordinals in the schema
+	orders []model.SortOrder
 	// number reports that every key is a mark and one number; see Keys.
 	number bool
 }
@@ -34,7 +37,7 @@ type Keyer struct {
 // NewKeyer returns a Keyer for the columns with these names, the most significant one first. The error is a
 // *model.Failure of ReasonUser that names the column.
 func NewKeyer(sc *schema.Schema, names []string) (*Keyer, error) {
-	k := &Keyer{}
+	k := &Keyer{orders: make([]model.SortOrder, len(names))}
 	for _, name := range names {
 		field, err := parquet.Field(sc, name)
 		if err != nil {
@@ -62,13 +65,25 @@ func NewKeyer(sc *schema.Schema, names []string) (*Keyer, error) {
 	return k, nil
 }
 
+// ForJob returns the Keyer for the order of the rows in the files of a job. The error is that of NewKeyer.
+func ForJob(sc *schema.Schema, conf *model.JobConf) (*Keyer, error) {
+	k, err := NewKeyer(sc, conf.SortBy)
+	if err != nil {
+		return nil, err
+	}
+	copy(k.orders, conf.SortOrders)
+	k.number = k.number && !k.orders[0].NullsLast
+	return k, nil
+}
+
 // Behind returns a Keyer with another column before those of k. slot is the ordinal of its leaf.
 func (k *Keyer) Behind(leaf *schema.Column, slot int) (*Keyer, error) {
 	first, err := spark.NewLeaf(leaf)
 	if err != nil {
 		return nil, err
 	}
-	return &Keyer{leaves: append([]*spark.Leaf{first}, k.leaves...), slots: append([]int{slot}, k.slots...)}, nil
+	return &Keyer{leaves: append([]*spark.Leaf{first}, k.leaves...), slots: append([]int{slot}, k.slots...),
+		orders: append([]model.SortOrder{{}}, k.orders...)}, nil
 }
 
 // Columns is the number of columns in a key.
@@ -95,15 +110,21 @@ func SkipText(key []byte) []byte {
 func (k *Keyer) Leaves() []int { return slices.Clone(k.slots) }
 
 // Bound returns the least key that a row can have if its first column is not null and at least min. min is a value in
-// PLAIN form without its length, or the prefix of one.
+// PLAIN form without its length, or the prefix of one. The result is nil if the column is in descending order.
 func (k *Keyer) Bound(min []byte) []byte {
+	if k.Descends() {
+		return nil
+	}
 	return k.leaves[0].AppendKey([]byte{value}, min, true)
 }
 
+// Descends reports whether the first column is in descending order.
+func (k *Keyer) Descends() bool { return k.orders[0].Descending }
+
 // Keys are the keys of rows, in order. The zero value is empty.
 //
-// Every row has a number that decides most comparisons: the first eight bytes after the first mark, 0 for null. If the
-// keys consist only of the mark and this number, they are not stored.
+// Every row has a number that decides most comparisons: the first eight bytes after the first mark, and the least or
+// the greatest number for null. If the keys consist only of the mark and this number, they are not stored.
 type Keys struct {
 	number []uint64
 	nulls  []bool // if keys are one number and there are nulls: which rows are null
@@ -139,10 +160,15 @@ func (k *Keyer) Append(dst *Keys, vecs []*vector.Vector) {
 	for row := range vecs[0].Rows {
 		at := len(dst.data)
 		for i, l := range k.leaves {
-			if v := vecs[i]; v.Present(row) {
-				dst.data = l.AppendKey(append(dst.data, value), v.Values.At(row), i == len(k.leaves)-1)
-			} else {
+			switch v, o := vecs[i], k.orders[i]; {
+			case !v.Present(row) && o.NullsLast:
+				dst.data = append(dst.data, lastNull)
+			case !v.Present(row):
 				dst.data = append(dst.data, null)
+			case o.Descending:
+				dst.data = appendInverse(append(dst.data, value), l, v.Values.At(row))
+			default:
+				dst.data = l.AppendKey(append(dst.data, value), v.Values.At(row), i == len(k.leaves)-1)
 			}
 		}
 		dst.ends = append(dst.ends, uint32(len(dst.data)))
@@ -150,10 +176,24 @@ func (k *Keyer) Append(dst *Keys, vecs []*vector.Vector) {
 	}
 }
 
+// appendInverse appends the key of a value with all bits inverted. That reverses the order only if no key is a prefix of
+// another one, so the key has its terminator also in the last column.
+func appendInverse(dst []byte, l *spark.Leaf, v []byte) []byte {
+	from := len(dst)
+	dst = l.AppendKey(dst, v, false)
+	for i := from; i < len(dst); i++ {
+		dst[i] = ^dst[i]
+	}
+	return dst
+}
+
 // head returns the number of a key. The empty key, which no row has, is below all others.
 func head(key []byte) uint64 {
 	if len(key) == 0 || key[0] == null {
 		return 0
+	}
+	if key[0] == lastNull {
+		return math.MaxUint64
 	}
 	var b [8]byte
 	copy(b[:], key[1:])
@@ -162,6 +202,10 @@ func head(key []byte) uint64 {
 
 func (k *Keyer) appendNumbers(dst *Keys, v *vector.Vector) {
 	l := k.leaves[0]
+	invert := uint64(0)
+	if k.Descends() {
+		invert = math.MaxUint64
+	}
 	for row := range v.Rows {
 		if !v.Present(row) {
 			if len(dst.nulls) == 0 {
@@ -171,7 +215,7 @@ func (k *Keyer) appendNumbers(dst *Keys, v *vector.Vector) {
 			dst.number = append(dst.number, 0)
 			continue
 		}
-		dst.number = append(dst.number, l.NumberKey(v.Values.At(row)))
+		dst.number = append(dst.number, l.NumberKey(v.Values.At(row))^invert)
 		if len(dst.nulls) > 0 {
 			dst.nulls = append(dst.nulls, false)
 		}

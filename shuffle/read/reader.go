@@ -58,7 +58,7 @@ func newReader(c *Config, w *sink.Writer, stream fetch.Stream, out *schema.Schem
 		r.left = stream.Rows()
 	}
 	r.sharing = append(r.leaves[:len(r.leaves):len(r.leaves)], partition.PathLeaf)
-	keyer, err := order.NewKeyer(out, c.Conf.SortBy)
+	keyer, err := order.ForJob(out, &c.Conf)
 	if err != nil {
 		return nil, err
 	}

@@ -108,7 +108,7 @@ func newMapper(a *attempt, files outputFiles) (*mapper, error) {
 
 // enableSorting prepares for sorting the rows of each run.
 func (m *mapper) enableSorting() error {
-	keyer, err := order.NewKeyer(m.in, m.Conf.SortBy)
+	keyer, err := order.ForJob(m.in, &m.Conf)
 	if err != nil {
 		return err
 	}

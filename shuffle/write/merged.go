@@ -47,7 +47,7 @@ func (d *fused) withMerger(crew *parallel.Crew, shared bool, pieces []merge.Piec
 }
 
 func (d *fused) newMerger(shared bool) (*merge.Merger, error) {
-	keyer, err := order.NewKeyer(d.out, d.Conf.SortBy)
+	keyer, err := order.ForJob(d.out, &d.Conf)
 	if err != nil {
 		return nil, err
 	}

@@ -49,14 +49,18 @@ func newBounds(conf *model.JobConf, chunks []model.SplitChunk) (*bounds, error) 
 	if err != nil {
 		return nil, err
 	}
-	keyer, err := order.NewKeyer(in, conf.SortBy)
+	keyer, err := order.ForJob(in, conf)
 	if err != nil {
 		return nil, err
 	}
 	b := &bounds{leaf: keyer.Leaves()[0], key: keyer.Bound, least: make([][]byte, len(chunks)),
 		later: make([][]byte, len(chunks)+1)}
 	for i := range chunks {
-		if c := &chunks[i]; c.Rows > 0 {
+		switch c := &chunks[i]; {
+		case c.Rows == 0:
+		case keyer.Descends(): // SortMin is the key of the least value in ascending order
+			b.least[i] = unknown
+		default:
 			b.least[i] = append(unknown, c.SortMin...)
 		}
 	}

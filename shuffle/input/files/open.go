@@ -43,6 +43,9 @@ func newOpener(fs vfs.FS, conf *model.JobConf) (*opener, error) {
 	if err != nil {
 		return nil, err
 	}
+	if conf.ToTable != nil {
+		kv = nil // the files of a table have no metadata, so their values must not depend on an old calendar
+	}
 	o := &opener{fs: fs, schema: reading, target: filemeta.NewTarget(reading, kv), skipBad: conf.SkipBad,
 		typed:   model.TypedColumns(conf.Text.Types),
 		dataset: unify.Dataset{Dir: conf.TypesOf, Widen: conf.Widen, PartitionBy: conf.Partitioning.PartitionBy}}
