@@ -316,7 +316,7 @@ func (e *Encoder) finish(o *Open) (Chunk, error) {
 		}
 	}
 	c := Chunk{Codec: o.codec, Pages: o.pages, Rows: o.rows, Varied: e.plain && !e.boolean && e.o.DictionaryBytes > 0}
-	c.Min, c.Max = e.bounds(c.Pages)
+	c.Min, c.Max = boundsOf(e.order, c.Pages)
 	for i := range c.Pages {
 		if p := &c.Pages[i]; !p.Dictionary {
 			c.Levels += int64(p.Levels)
@@ -408,9 +408,9 @@ func (e *Encoder) closePlain(o *Open) error {
 	return e.sealPlain(o, o.codec)
 }
 
-// bounds returns the minimum and the maximum of all pages. If a page has values but no minimum, there is none for the
-// chunk.
-func (e *Encoder) bounds(pages []Page) (lo, hi []byte) {
+// boundsOf returns the minimum and the maximum of all pages. If a page has values but no minimum, there is none for
+// the chunk.
+func boundsOf(order page.Order, pages []Page) (lo, hi []byte) {
 	for i := range pages {
 		p := &pages[i]
 		switch {
@@ -422,10 +422,10 @@ func (e *Encoder) bounds(pages []Page) (lo, hi []byte) {
 			lo, hi = p.Min, p.Max
 			continue
 		}
-		if e.order.Compare(p.Min, lo) < 0 {
+		if order.Compare(p.Min, lo) < 0 {
 			lo = p.Min
 		}
-		if e.order.Compare(p.Max, hi) > 0 {
+		if order.Compare(p.Max, hi) > 0 {
 			hi = p.Max
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/spark"
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/table/transform"
 	"github.com/sluice-engine/sluice/internal/period"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -31,6 +32,9 @@ type dirColumn struct {
 	slot int // index of its vector among the assigner's leaves
 	// periods is set if the values are periods of pandas.
 	periods *period.Frequency
+	// field is set, instead of name and leaf, for a partition field of a table. The values are then its results.
+	field  *transform.Field
+	result []byte // buffer for a result
 
 	limit int               // of names that are stored
 	seen  values            // raw value → number of its directory name
@@ -61,6 +65,13 @@ func newDirColumn(leaf *schema.Column, limit int) (*dirColumn, error) {
 	// A column name that is not valid in a directory is refused before the first row.
 	_, err = hive.Dir(d.name, nil, true)
 	return d, err
+}
+
+// newFieldColumn returns the column for a partition field of a table.
+func newFieldColumn(f *transform.Field, limit int) *dirColumn {
+	const longestResult = 16 // of a transform that does not return a part of its value
+	return &dirColumn{field: f, result: make([]byte, 0, longestResult), slot: f.Leaf, limit: limit,
+		byDir: map[string]uint32{}}
 }
 
 // setPeriods states that the values are periods of a frequency.
@@ -160,6 +171,16 @@ func (d *dirColumn) assignCodes(v *vector.Vector, out []uint32) error {
 
 // number returns the number of the directory name of a value that is not null.
 func (d *dirColumn) number(b []byte) (uint32, error) {
+	if d.field != nil {
+		result, null, err := d.field.Apply(d.result, b)
+		if err != nil {
+			return 0, err
+		}
+		if null {
+			return d.nullNumber()
+		}
+		b = result
+	}
 	tag, hash, found := d.seen.find(b)
 	if !found && len(d.batchNames) > 0 {
 		tag, hash, found = d.batch.find(b)
@@ -167,12 +188,7 @@ func (d *dirColumn) number(b []byte) (uint32, error) {
 	if found {
 		return tag, nil
 	}
-	text, err := d.appendText(d.text[:0], b)
-	if err != nil {
-		return 0, err
-	}
-	d.text = text
-	name, err := hive.Dir(d.name, text, false)
+	name, err := d.valueName(b)
 	if err != nil {
 		return 0, err
 	}
@@ -185,11 +201,30 @@ func (d *dirColumn) number(b []byte) (uint32, error) {
 	return number, nil
 }
 
+// valueName returns the directory name of a value that is not null.
+func (d *dirColumn) valueName(b []byte) (_ string, err error) {
+	if d.field != nil {
+		return d.field.Part(b)
+	}
+	if d.text, err = d.appendText(d.text[:0], b); err != nil {
+		return "", err
+	}
+	return hive.Dir(d.name, d.text, false)
+}
+
+// nullName returns the directory name of null.
+func (d *dirColumn) nullName() (string, error) {
+	if d.field != nil {
+		return d.field.Null(), nil
+	}
+	return hive.Dir(d.name, nil, true)
+}
+
 func (d *dirColumn) nullNumber() (uint32, error) {
 	if null := max(d.null, d.batchNull); null > 0 {
 		return null - 1, nil
 	}
-	name, err := hive.Dir(d.name, nil, true)
+	name, err := d.nullName()
 	if err != nil {
 		return 0, err
 	}

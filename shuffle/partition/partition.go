@@ -12,6 +12,7 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/spark"
 	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/dataset/table/transform"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/order"
@@ -145,15 +146,8 @@ func New(p model.Partitioning, input *schema.Schema) (*Assigner, error) {
 	if p.Kind == model.PartitionShuffled {
 		a.places = NewShuffled(&p)
 	}
-	for i, name := range p.PartitionBy {
-		if err := a.addDirColumn(input, name); err != nil {
-			return nil, err
-		}
-		if i < len(p.Periods) && p.Periods[i] != "" {
-			if err := a.dirs[i].setPeriods(p.Periods[i]); err != nil {
-				return nil, err
-			}
-		}
+	if err := a.addDirColumns(&p, input); err != nil {
+		return nil, err
 	}
 	if len(p.Dropped()) >= input.Root().NumFields() {
 		if len(p.PartitionBy) == 0 {
@@ -190,6 +184,28 @@ func (a *Assigner) addHashColumn(input *schema.Schema, name string, long bool) e
 		}
 	}
 	a.by = append(a.by, hashColumn{column: c, slots: c.Leaves()})
+	return nil
+}
+
+// addDirColumns adds the columns that make the path of a partition.
+func (a *Assigner) addDirColumns(p *model.Partitioning, input *schema.Schema) error {
+	if len(p.Fields) > 0 {
+		spec, err := transform.NewSpec(p, input)
+		for _, f := range spec {
+			a.dirs = append(a.dirs, newFieldColumn(f, a.limit))
+		}
+		return err
+	}
+	for i, name := range p.PartitionBy {
+		if err := a.addDirColumn(input, name); err != nil {
+			return err
+		}
+		if i < len(p.Periods) && p.Periods[i] != "" {
+			if err := a.dirs[i].setPeriods(p.Periods[i]); err != nil {
+				return err
+			}
+		}
+	}
 	return nil
 }
 
@@ -259,7 +275,9 @@ func (a *Assigner) Key(id uint32) model.PartitionKey { return a.keys[id] }
 func (a *Assigner) EmptyText() int64 {
 	total := int64(0)
 	for _, d := range a.dirs {
-		total += d.empty
+		if d.field == nil || d.field.EmptyIsNull {
+			total += d.empty
+		}
 	}
 	return total
 }

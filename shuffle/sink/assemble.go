@@ -362,6 +362,9 @@ func (a *assembler) endGroup() error {
 	if err != nil {
 		return err
 	}
+	if err := a.measure(chunks); err != nil {
+		return err
+	}
 	a.learn(chunks)
 	start := a.file.pos
 	if err := a.file.writeGroup(chunks, a.groupRows, filters); err != nil {
@@ -454,6 +457,9 @@ func (a *assembler) create() (err error) {
 	a.file, err = a.w.create(a.w.names.final(a.key, a.count))
 	if err == nil && a.resumable {
 		a.file.from = a.keyRows + 1
+	}
+	if err == nil && a.w.table != nil {
+		a.file.metrics, err = a.w.table.newFile(a.key)
 	}
 	return err
 }

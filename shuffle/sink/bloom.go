@@ -46,8 +46,8 @@ func bloomable(leaf *schema.Column) bool {
 	return leaf.PhysicalType() != parquet.Types.Boolean
 }
 
-// filters makes the Bloom filters of a row group, by the path of their leaf. It decodes the chunks, because their pages
-// may come from other processes.
+// filters makes the Bloom filters of a row group, by the path of their leaf in the file. It decodes the chunks, because
+// their pages may come from other processes.
 func (a *assembler) filters(chunks []block.Chunk) (map[string]metadata.BloomFilterBuilder, error) {
 	if len(a.w.bloom) == 0 {
 		return nil, nil
@@ -59,7 +59,7 @@ func (a *assembler) filters(chunks []block.Chunk) (map[string]metadata.BloomFilt
 		if err := block.DecodeChunk(&d, v.Leaf, &chunks[i], v); err != nil {
 			return nil, err
 		}
-		filters[v.Leaf.Path()] = bloomFilter(v)
+		filters[a.w.footers.schema.Column(i).Path()] = bloomFilter(v)
 	}
 	return filters, nil
 }

@@ -47,6 +47,7 @@ type outFile struct {
 	uncached bool
 
 	records record.Writer // for other formats
+	metrics *fileMetrics  // for a table
 }
 
 // create begins the attempt's next staged file.
@@ -151,7 +152,8 @@ func (o *outFile) finish(w *Writer) (model.StagedFile, error) {
 		return model.StagedFile{}, err
 	}
 	w.bufs.Put(o.buf)
-	staged := model.StagedFile{Staged: o.path, Final: o.final, Rows: o.rows, Bytes: o.pos, From: o.from}
+	staged := model.StagedFile{Staged: o.path, Final: o.final, Rows: o.rows, Bytes: o.pos, From: o.from,
+		Table: o.metrics.finish()}
 	w.keep(o.f, staged)
 	o.f, o.buf = nil, nil
 	return staged, nil

@@ -3,6 +3,9 @@ package sink
 import (
 	"fmt"
 	"path/filepath"
+	"strings"
+
+	"github.com/zeebo/xxh3"
 
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/model"
@@ -17,6 +20,7 @@ type naming struct {
 	ending  string // end of the names, with the codec
 	// numbered reports that the part number is the number of the partition, not the index of the task.
 	numbered bool
+	table    bool
 }
 
 // endingOf returns the end of the names of a job's files.
@@ -35,7 +39,7 @@ var fileSuffix = map[string]string{
 func newNaming(c model.JobConf, attempt model.AttemptID) naming {
 	return naming{
 		staging: c.StagingDir, attempt: attempt, uuid: c.UUID, pattern: c.Spec.FileName, ending: endingOf(&c),
-		numbered: c.Partitioning.Numbered() && !c.Partitioning.Joins(),
+		numbered: c.Partitioning.Numbered() && !c.Partitioning.Joins(), table: c.ToTable != nil,
 	}
 }
 
@@ -58,5 +62,32 @@ func (n naming) final(key model.PartitionKey, count int) string {
 	if n.numbered {
 		number = int(key.Bucket)
 	}
-	return model.FileIn(key.Path, n.pattern, number, count, n.uuid) + n.ending
+	dir, uuid := key.Path, n.uuid
+	if n.table && dir != "" {
+		// Partitions of a table can share a directory: if its name is shortened, or if the file system ignores case.
+		dir, uuid = tableDirectory(dir), fmt.Sprintf("%s-%016x", uuid, xxh3.HashString(dir))
+	}
+	return model.FileIn(dir, n.pattern, number, count, uuid) + n.ending
+}
+
+// Limits of the directory of a table's file, in bytes. File systems take names of 255 bytes, and S3 keys of 1,024.
+const (
+	maxTableName = 128
+	maxTablePath = 512
+)
+
+// tableDirectory returns the directory for a partition of a table. No reader takes values from it, so it is shortened
+// instead of refusing long values.
+func tableDirectory(partition string) string {
+	var names []string
+	total := 0
+	for name := range strings.SplitSeq(partition, "/") {
+		name = strings.ToValidUTF8(name[:min(len(name), maxTableName)], "")
+		total += len(name) + 1
+		if total > maxTablePath {
+			break
+		}
+		names = append(names, name)
+	}
+	return strings.Join(names, "/")
 }

@@ -63,6 +63,7 @@ type Writer struct {
 	names   naming
 	bloom   []int    // leaves that get Bloom filters
 	records *records // for other formats than Parquet; otherwise nil
+	table   *table   // nil unless the files are added to a table
 	footers *footers
 	lanes   []*lane   // started by the first Append
 	idle    sync.Pool // *coders
@@ -144,7 +145,14 @@ func New(c Config) (*Writer, error) {
 	if w.records, err = newRecords(&c); err != nil {
 		return nil, err
 	}
-	if w.footers, err = newFooters(c.Schema, c.KeyValue); err != nil {
+	if w.table, err = newTable(&c); err != nil {
+		return nil, err
+	}
+	columns, keyValue := c.Schema, c.KeyValue
+	if w.table != nil {
+		columns, keyValue = w.table.schema, nil
+	}
+	if w.footers, err = newFooters(columns, keyValue); err != nil {
 		return nil, err
 	}
 	w.manifest.fs, w.manifest.path = c.FS, w.names.manifest()

@@ -183,6 +183,13 @@ func (m *mapper) copyStored(l *leaf, b *batch, r *leafReader) (c block.Chunk, ok
 		c.Recycle(m.Buffers)
 		return c, false, err
 	}
+	if m.Conf.ToTable != nil { // the counts and bounds of a table's files come from their values
+		ok = block.Restate(l.Column(), &c)
+		if !ok {
+			c.Recycle(m.Buffers)
+		}
+		return c, ok, nil
+	}
 	if c.Nulls == c.Levels { // some writers state bounds for a list without elements
 		return c, true, nil
 	}
