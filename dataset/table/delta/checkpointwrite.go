@@ -1,0 +1,276 @@
+package delta
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/apache/arrow-go/v18/parquet"
+	"github.com/apache/arrow-go/v18/parquet/compress"
+	"github.com/apache/arrow-go/v18/parquet/file"
+	"github.com/apache/arrow-go/v18/parquet/schema"
+)
+
+// record is the value of a group of a checkpoint: one value for each of its fields. A value is nil, a record, a string,
+// an int64 or a bool; that of a repeated group is a []record.
+type record []any
+
+// checkpointSchema returns the schema of a classic checkpoint. The fields have the order of checkpointRow.
+func checkpointSchema() *schema.GroupNode {
+	const noID = -1
+	optional, required := parquet.Repetitions.Optional, parquet.Repetitions.Required
+	group := func(name string, r parquet.Repetition, logical schema.LogicalType, of ...schema.Node) schema.Node {
+		return schema.MustGroup(schema.NewGroupNodeLogical(name, r, of, logical, noID))
+	}
+	textAs := func(name string, r parquet.Repetition) schema.Node {
+		return schema.MustPrimitive(schema.NewPrimitiveNodeLogical(name, r, schema.StringLogicalType{},
+			parquet.Types.ByteArray, -1, noID))
+	}
+	object := func(name string, of ...schema.Node) schema.Node { return group(name, optional, nil, of...) }
+	text := func(name string) schema.Node { return textAs(name, optional) }
+	long := func(name string) schema.Node { return schema.NewInt64Node(name, optional, noID) }
+	integer := func(name string) schema.Node { return schema.NewInt32Node(name, optional, noID) }
+	flag := func(name string) schema.Node { return schema.NewBooleanNode(name, optional, noID) }
+	list := func(name string) schema.Node {
+		return group(name, optional, schema.NewListLogicalType(),
+			group("list", parquet.Repetitions.Repeated, nil, text("element")))
+	}
+	dictionary := func(name string) schema.Node {
+		return group(name, optional, schema.MapLogicalType{},
+			group("key_value", parquet.Repetitions.Repeated, nil, textAs("key", required), text("value")))
+	}
+	fileAction := func(name string, own ...schema.Node) schema.Node {
+		return object(name, append([]schema.Node{text("path"), dictionary("partitionValues"), long("size"),
+			flag("dataChange"), object("deletionVector", text("storageType"), text("pathOrInlineDv"), integer("offset"),
+				integer("sizeInBytes"), long("cardinality")),
+			long("baseRowId"), long("defaultRowCommitVersion")}, own...)...)
+	}
+	return schema.MustGroup(schema.NewGroupNode("schema", required, schema.FieldList{
+		fileAction("add", long("modificationTime"), text("stats"), dictionary("tags"), text("clusteringProvider")),
+		fileAction("remove", long("deletionTimestamp"), flag("extendedFileMetadata")),
+		object("txn", text("appId"), long("version"), long("lastUpdated")),
+		object("domainMetadata", text("domain"), text("configuration"), flag("removed")),
+		object("metaData", text("id"), text("name"), text("description"),
+			object("format", text("provider"), dictionary("options")), text("schemaString"), list("partitionColumns"),
+			dictionary("configuration"), long("createdTime")),
+		object("protocol", integer("minReaderVersion"), integer("minWriterVersion"), list("readerFeatures"),
+			list("writerFeatures")),
+	}, noID))
+}
+
+// checkpointRow returns an action as a row of checkpointSchema.
+func checkpointRow(a *action) record {
+	row := make(record, 6)
+	switch {
+	case a.Add != nil:
+		var stats, tags any
+		if a.Add.Stats != "" {
+			stats = a.Add.Stats
+		}
+		if a.Add.Tags != nil {
+			tags = mapRecord(a.Add.Tags)
+		}
+		row[0] = append(fileRecord(a.file()), a.Add.Modified, stats, tags, orNull(a.Add.Provider))
+	case a.Remove != nil:
+		row[1] = append(fileRecord(a.file()), orNull(a.Remove.Deleted), orNull(a.Remove.Extended))
+	case a.Txn != nil:
+		row[2] = record{a.Txn.AppID, a.Txn.Version, orNull(a.Txn.Updated)}
+	case a.Domain != nil:
+		row[3] = record{a.Domain.Name, a.Domain.Configuration, a.Domain.Removed}
+	case a.Metadata != nil:
+		m := a.Metadata
+		row[4] = record{m.ID, orNull(m.Name), orNull(m.Description),
+			record{m.Format.Provider, mapRecord(m.Format.Options)}, m.Schema, listRecord(m.PartitionColumns),
+			mapRecord(m.Configuration), orNull(m.Created)}
+	case a.Protocol != nil:
+		p := a.Protocol
+		versions := record{int64(p.Reader), int64(p.Writer), nil, nil}
+		if p.Reader == listingReader {
+			versions[2] = listRecord(p.ReaderFeatures)
+		}
+		if p.Writer == listingWriter {
+			versions[3] = listRecord(p.WriterFeatures)
+		}
+		row[5] = versions
+	}
+	return row
+}
+
+// fileRecord returns the fields that add and remove share. No action of a checkpoint changes data.
+func fileRecord(f *logicalFile) record {
+	var deleted any
+	if v := f.Vector; v != nil {
+		deleted = record{v.Storage, v.Reference, orNull(v.Offset), v.Size, v.Cardinality}
+	}
+	return record{f.Path, mapRecord(f.Partition), orNull(f.Size), false, deleted, orNull(f.BaseRowID),
+		orNull(f.CommitVersion)}
+}
+
+func mapRecord(m texts) record {
+	var entries []record
+	for _, key := range slices.Sorted(maps.Keys(m)) {
+		entries = append(entries, record{key, orNull(m[key])})
+	}
+	return record{entries}
+}
+
+func listRecord(list []string) record {
+	var elements []record
+	for _, e := range list {
+		elements = append(elements, record{e})
+	}
+	return record{elements}
+}
+
+func orNull[T any](p *T) any {
+	if p == nil {
+		return nil
+	}
+	return *p
+}
+
+// checkpointGroupBytes is the memory of the actions at which a row group ends.
+const checkpointGroupBytes = 16 << 20
+
+// checkpointWriter encodes a classic checkpoint. It keeps the compressed file and the actions of one row group.
+type checkpointWriter struct {
+	out     bytes.Buffer
+	file    *file.Writer
+	root    *schema.GroupNode
+	leaves  []leafBuffer
+	pending int // memory of leaves
+	actions int64
+}
+
+// leafBuffer has the levels of a leaf, and its values that are not null.
+type leafBuffer struct {
+	def, rep []int16
+	values   []any
+}
+
+func newCheckpointWriter() (w *checkpointWriter, err error) {
+	w = &checkpointWriter{root: checkpointSchema()}
+	properties := parquet.NewWriterProperties(parquet.WithCompression(compress.Codecs.Snappy),
+		parquet.WithDictionaryDefault(false), parquet.WithStats(false))
+	if w.file, err = file.NewParquetWriterWithError(&w.out, w.root, file.WithWriterProps(properties)); err != nil {
+		return nil, err
+	}
+	w.leaves = make([]leafBuffer, w.file.NumColumns())
+	return w, nil
+}
+
+func (w *checkpointWriter) write(a *action) error {
+	w.actions++
+	w.shredFields(w.root, checkpointRow(a), 0, levels{})
+	if w.pending < checkpointGroupBytes {
+		return nil
+	}
+	return w.flush()
+}
+
+// levels are the definition and repetition level of a value, and the number of repeated groups around it.
+type levels struct{ def, rep, depth int16 }
+
+// shredFields appends the fields of a group to the leaves from leaf on, and returns the leaf after them. fields is nil
+// if the group is null.
+func (w *checkpointWriter) shredFields(group *schema.GroupNode, fields record, leaf int, at levels) int {
+	for i := range group.NumFields() {
+		var value any
+		if fields != nil {
+			value = fields[i]
+		}
+		leaf = w.shred(group.Field(i), value, leaf, at)
+	}
+	return leaf
+}
+
+func (w *checkpointWriter) shred(node schema.Node, value any, leaf int, at levels) int {
+	group, isGroup := node.(*schema.GroupNode)
+	if node.RepetitionType() == parquet.Repetitions.Repeated {
+		entries, _ := value.([]record)
+		if len(entries) == 0 {
+			return w.shredFields(group, nil, leaf, at)
+		}
+		end := leaf
+		at.def++
+		at.depth++
+		for _, entry := range entries {
+			end = w.shredFields(group, entry, leaf, at)
+			at.rep = at.depth
+		}
+		return end
+	}
+	if value != nil && node.RepetitionType() == parquet.Repetitions.Optional {
+		at.def++
+	}
+	if isGroup {
+		fields, _ := value.(record)
+		return w.shredFields(group, fields, leaf, at)
+	}
+	b := &w.leaves[leaf]
+	b.def, b.rep = append(b.def, at.def), append(b.rep, at.rep)
+	w.pending += 4
+	if value != nil {
+		text, _ := value.(string)
+		b.values = append(b.values, value)
+		w.pending += 32 + len(text)
+	}
+	return leaf + 1
+}
+
+// flush writes the pending actions as a row group.
+func (w *checkpointWriter) flush() error {
+	if w.pending == 0 {
+		return nil
+	}
+	group, err := w.file.AppendRowGroupChecked()
+	if err != nil {
+		return err
+	}
+	for i, b := range w.leaves {
+		column, err := group.NextColumn()
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(b.writeTo(column), column.Close()); err != nil {
+			return err
+		}
+		w.leaves[i] = leafBuffer{}
+	}
+	w.pending = 0
+	return group.Close()
+}
+
+func (b leafBuffer) writeTo(column file.ColumnChunkWriter) (err error) {
+	switch column := column.(type) {
+	case *file.ByteArrayColumnChunkWriter:
+		_, err = column.WriteBatch(valuesAs(b, func(s string) parquet.ByteArray { return []byte(s) }), b.def, b.rep)
+	case *file.Int64ColumnChunkWriter:
+		_, err = column.WriteBatch(valuesAs(b, func(n int64) int64 { return n }), b.def, b.rep)
+	case *file.Int32ColumnChunkWriter:
+		_, err = column.WriteBatch(valuesAs(b, func(n int64) int32 { return int32(n) }), b.def, b.rep)
+	case *file.BooleanColumnChunkWriter:
+		_, err = column.WriteBatch(valuesAs(b, func(flag bool) bool { return flag }), b.def, b.rep)
+	default:
+		err = fmt.Errorf("a column of the checkpoint has the type %s", column.Type())
+	}
+	return err
+}
+
+func valuesAs[From, To any](b leafBuffer, convert func(From) To) []To {
+	out := make([]To, len(b.values))
+	for i, v := range b.values {
+		out[i] = convert(v.(From)) //nolint:errcheck // checkpointRow has the types of checkpointSchema
+	}
+	return out
+}
+
+// finish returns the file.
+func (w *checkpointWriter) finish() ([]byte, error) {
+	if err := errors.Join(w.flush(), w.file.Close()); err != nil {
+		return nil, err
+	}
+	return w.out.Bytes(), nil
+}

@@ -1,0 +1,153 @@
+package delta
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"reflect"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+)
+
+// catchUp applies the commits of other writers: the listed ones, and all that follow them. done reports that the change
+// needs no commit, because another process has committed it or its key.
+func (c *committer) catchUp(ctx context.Context, listed []commitFile) (r table.Result, done bool, err error) {
+	var conflict error
+	own := int64(noVersion)
+	observe := func(commit commitFile, a *action) {
+		if a.CommitInfo != nil && a.info().TxnID == c.change.ID {
+			own = commit.version
+		}
+		if conflict == nil {
+			conflict = c.check(commit.version, a)
+		}
+	}
+	if err := c.state.apply(ctx, listed, observe); err != nil {
+		return r, false, err
+	}
+	for err == nil {
+		err = c.state.apply(ctx, []commitFile{{version: c.state.version + 1, size: unknown}}, observe)
+	}
+	switch list, _, _ := c.state.list(); {
+	case !errors.Is(err, fs.ErrNotExist):
+		return r, false, err
+	case own != noVersion:
+		r, err = c.resultOf(ctx, own)
+		return r, true, err
+	case c.state.hasKey(c.change.Key):
+		return table.Result{HasKey: true}, true, nil
+	case conflict == nil && c.change.List != (layout.ListVersion{}) && list != c.change.ListBase:
+		conflict = c.t.conflict("another job has recorded version %d of its read list", list.Number)
+	}
+	return r, false, conflict
+}
+
+// check returns the conflict of the change with an action of another writer.
+func (c *committer) check(version int64, a *action) error {
+	switch f := a.file(); {
+	case c.change.Base.New:
+		return c.t.conflict("it was created meanwhile")
+	case a.Protocol != nil && !reflect.DeepEqual(a.Protocol, c.state.protocol):
+		return c.t.conflict("version %d has another protocol", version)
+	case a.Metadata != nil && !a.Metadata.equals(c.state.metadata):
+		return c.t.conflict("version %d has another schema or other properties", version)
+	case a.CommitInfo != nil && a.info().TxnID == endedPrefix+c.change.ID:
+		return model.Failf(model.ReasonConflict, "%s: another process has ended the job in version %d", c.t.root, version)
+	case a.CommitInfo != nil && c.change.List != (layout.ListVersion{}) && a.info().Operation == restoreOperation:
+		return c.t.conflict("version %d has restored an earlier version", version)
+	case f == nil:
+		return nil
+	default:
+		affected, err := c.affects(a)
+		switch {
+		case !affected || err != nil:
+			return err
+		case c.change.Mode == table.Compact:
+			return c.t.conflict("version %d has removed or changed %s", version, f.Path)
+		case f.changesData():
+			return c.t.conflict("version %d has added or deleted rows that the job replaces (%s)", version, f.Path)
+		}
+		c.replaced = nil // the same rows are in other files now
+		return nil
+	}
+}
+
+// affects reports whether an add or a remove may refer to a file that the change replaces.
+func (c *committer) affects(a *action) (bool, error) {
+	switch f := a.file(); c.change.Mode {
+	case table.Compact:
+		location, err := locate(c.t.root, f.Path)
+		if err != nil {
+			return false, c.t.refuse("its log is damaged: %w", err)
+		}
+		return c.scope[location], nil
+	case table.OverwritePartitions:
+		if a.Remove != nil && len(f.Partition) == 0 { // a remove need not have partition values
+			return len(c.scope) > 0, nil
+		}
+		p, err := c.partitions.read(f)
+		if err != nil {
+			return false, c.t.refuse("its log is damaged: %w", err)
+		}
+		return c.scope[c.d.identity(p.Values)], nil
+	}
+	return c.change.Mode == table.Overwrite, nil
+}
+
+// findReplaced determines the live files that the change removes.
+func (c *committer) findReplaced(ctx context.Context) error {
+	c.replaced = []*add{}
+	if c.change.Mode == table.Append || c.change.Base.New {
+		return nil
+	}
+	err := c.state.eachLive(ctx, func(a *add) error {
+		affected, err := c.affects(&action{Add: a})
+		if affected {
+			a.Stats = rowsOnly(rowsOf(a))
+			c.replaced = append(c.replaced, a)
+		}
+		return err
+	})
+	if err != nil || c.change.Mode != table.Compact {
+		return err
+	}
+	return c.checkCompaction()
+}
+
+// checkCompaction checks that a compaction has read the files that it removes, with their deletion vectors, and that
+// each partition keeps its number of rows.
+func (c *committer) checkCompaction() error {
+	read := make(map[string]bool, len(c.change.Removed))
+	for _, r := range c.change.Removed {
+		read[r.Token] = true
+	}
+	lost := map[string]int64{} // rows by partition
+	uncounted := map[string]bool{}
+	for _, a := range c.replaced {
+		if !read[a.token()] {
+			return c.t.conflict("%s has other deleted rows", a.Path)
+		}
+		p, err := c.partitions.read(&a.logicalFile)
+		if err != nil {
+			return c.t.refuse("its log is damaged: %w", err)
+		}
+		rows := rowsOf(a)
+		uncounted[p.Key] = uncounted[p.Key] || rows == unknown
+		lost[p.Key] += rows - orZero(a.Vector).Cardinality
+	}
+	if len(c.replaced) != len(read) {
+		return c.t.conflict("it no longer has all files that the job has read")
+	}
+	for _, f := range c.change.Added {
+		lost[f.Partition.Key] -= f.Rows
+	}
+	for key, rows := range lost {
+		if rows != 0 && !uncounted[key] {
+			return c.t.refuse("the compaction would change the number of rows in the partition %s by %d, according to the "+
+				"statistics in its log", key, -rows)
+		}
+	}
+	return nil
+}

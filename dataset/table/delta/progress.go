@@ -1,0 +1,130 @@
+package delta
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+
+	"github.com/google/uuid"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+)
+
+// The applications of Sluice's txn actions. The names are durable. A txn has one number, so a version of the read list
+// takes four: its number, both halves of its UUID, and the version of the table that has recorded it.
+const (
+	keyPrefix     = "sluice.key."
+	listNumberApp = "sluice.read-list.number"
+	listHighApp   = "sluice.read-list.id-high"
+	listLowApp    = "sluice.read-list.id-low"
+	listCommitApp = "sluice.read-list.commit"
+)
+
+// listProperty marks a table that has a read list, because other writers drop old txn actions.
+const listProperty = "sluice.read-list"
+
+func (s *state) hasKey(key string) bool { return key != "" && s.txns[keyPrefix+key] != nil }
+
+// list returns the version of the read list and the version of the table that has recorded it. ok is false if the
+// table lacks one of the actions.
+func (s *state) list() (v layout.ListVersion, commit int64, ok bool) {
+	number, high := s.txns[listNumberApp], s.txns[listHighApp]
+	low, at := s.txns[listLowApp], s.txns[listCommitApp]
+	if number == nil || high == nil || low == nil || at == nil {
+		return v, noVersion, false
+	}
+	var id uuid.UUID
+	binary.BigEndian.PutUint64(id[:8], uint64(high.Version))
+	binary.BigEndian.PutUint64(id[8:], uint64(low.Version))
+	return layout.ListVersion{Number: number.Version, ID: id.String()}, at.Version, true
+}
+
+// progressActions returns the txn actions of a change that becomes a version at a time in milliseconds.
+func progressActions(c *table.Change, version, now int64) (actions []action, err error) {
+	record := func(app string, n int64) { actions = append(actions, action{Txn: &txn{app, n, &now}}) }
+	if c.Key != "" {
+		record(keyPrefix+c.Key, version)
+	}
+	if c.List == (layout.ListVersion{}) {
+		return actions, nil
+	}
+	id, err := uuid.Parse(c.List.ID)
+	if err != nil || id.String() != c.List.ID {
+		return nil, model.Failf(model.ReasonInternal, "the version of a read list has the id %q, which is no UUID", c.List.ID)
+	}
+	record(listNumberApp, c.List.Number)
+	record(listHighApp, int64(binary.BigEndian.Uint64(id[:8])))
+	record(listLowApp, int64(binary.BigEndian.Uint64(id[8:])))
+	record(listCommitApp, version)
+	return actions, nil
+}
+
+// readList sets the fields of a snapshot that describe the read list.
+func (s *state) readList(ctx context.Context, l *listing, to *table.Snapshot) error {
+	const advice = "write to a new table, or append the missing files without --new"
+	list, commit, ok := s.list()
+	if !ok {
+		if s.metadata.Configuration.get(listProperty) != "" {
+			to.ListErr = s.t.refuse("the txn actions with the version of its read list are gone, probably because of "+
+				"delta.setTransactionRetentionDuration, so --new cannot determine which files were read; %s", advice)
+		}
+		return nil
+	}
+	to.List = list
+	commits := l.after(commit, s.version)
+	if int64(len(commits)) != s.version-commit {
+		to.ListNote = fmt.Sprintf("the log no longer has all commits after version %d, which recorded the read list; a "+
+			"RESTORE among the removed ones is not detected", commit)
+	}
+	restore, err := s.t.restoredBefore(ctx, commits)
+	if err == nil && restore != noVersion {
+		to.ListErr = s.t.refuse("version %d has restored a version before %d, so the table lacks rows of files that its "+
+			"read list contains; restore version %d or a later one, or %s", restore, commit, commit, advice)
+	}
+	return err
+}
+
+// restoredBefore returns the commit that has restored a version before the one that the commits follow, the first
+// version. It returns noVersion if there is none, or if a later RESTORE has undone it.
+//
+// A RESTORE by time does not record the version. Its result is therefore compared with the sets of files that the
+// versions from the first on had.
+func (t *Table) restoredBefore(ctx context.Context, commits []commitFile) (int64, error) {
+	var files fileKey // XOR of the keys of the files that were added or removed since the first version
+	live := map[fileKey]bool{}
+	good := map[fileKey]bool{files: true} // the sets of the versions that have the rows of the first
+	bad := int64(noVersion)
+	var restores bool
+	current := int64(noVersion)
+	endCommit := func() {
+		switch {
+		case restores && good[files]:
+			bad = noVersion
+		case restores:
+			bad = current
+		case bad == noVersion:
+			good[files] = true
+		}
+	}
+	err := t.readCommits(ctx, commits, func(c commitFile, a *action) error {
+		if c.version != current {
+			endCommit()
+			current, restores = c.version, false
+		}
+		if a.CommitInfo != nil {
+			restores = a.info().Operation == restoreOperation
+		}
+		if f := a.file(); f != nil {
+			key, added := f.key(), a.Add != nil
+			if was, known := live[key]; !known || was != added {
+				files = fileKey{Hi: files.Hi ^ key.Hi, Lo: files.Lo ^ key.Lo}
+			}
+			live[key] = added
+		}
+		return nil
+	})
+	endCommit()
+	return bad, err
+}

@@ -1,0 +1,174 @@
+package delta
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// Resolve implements table.Table.
+//
+// A try can still succeed while its version is free. Resolve takes that version with a commit without changes. It does
+// not send the try again, because a VACUUM may have removed the new files since.
+func (t *Table) Resolve(ctx context.Context, change *table.Change,
+	tries table.Tries) (r table.Result, committed bool, err error) {
+	c, err := t.newCommitter(ctx, change, tries)
+	if err != nil {
+		return r, false, err
+	}
+	r, committed, open, err := c.examineTries(ctx)
+	if committed || err != nil {
+		return r, committed, err
+	}
+	if len(open) == 0 {
+		return r, false, c.removeTemporary(ctx)
+	}
+	l, err := t.listCurrent(ctx)
+	if err != nil {
+		return r, false, err
+	}
+	if next := l.newest() + 1; slices.Contains(open, next) {
+		if err := c.take(ctx, l); err != nil && !errors.Is(err, fs.ErrExist) {
+			return r, false, err
+		}
+	}
+	if r, committed, open, err = c.examineTries(ctx); committed || err != nil {
+		return r, committed, err
+	}
+	if len(open) > 0 {
+		return c.resolveByFiles(ctx, l, open[0])
+	}
+	return r, false, c.removeTemporary(ctx)
+}
+
+// examineTries reads the versions that were tried. open are those that the log lacks.
+func (c *committer) examineTries(ctx context.Context) (r table.Result, found bool, open []int64, err error) {
+	for _, version := range slices.Backward(c.tried) {
+		info, err := c.t.readInfo(ctx, version)
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			open = append(open, version)
+		case err != nil:
+			return r, false, nil, err
+		case info.TxnID == c.change.ID:
+			r, err = c.resultOf(ctx, version)
+			return r, err == nil, nil, err
+		}
+	}
+	return r, false, open, nil
+}
+
+// resultOf returns the result of the change, which is committed as a version.
+func (c *committer) resultOf(ctx context.Context, version int64) (table.Result, error) {
+	r := table.Result{Snapshot: strconv.FormatInt(version, 10)}
+	err := c.t.readJSON(ctx, c.t.inLog(versionName(version, commitEnding)), func(a *action) error {
+		count(&r, a)
+		return nil
+	})
+	if err != nil {
+		return r, uncertain(err)
+	}
+	if err := c.removeTemporary(ctx); err != nil {
+		r.Notes = append(r.Notes, "a temporary file in the log was not removed: "+err.Error())
+	}
+	return r, nil
+}
+
+// endedPrefix precedes the id of a change in the commit that takes the version of its last try.
+const endedPrefix = "ended-"
+
+// take commits the version after the listed ones. The first version of a table cannot be empty, so it is the change
+// itself; no VACUUM runs without a table.
+func (c *committer) take(ctx context.Context, l *listing) error {
+	var actions []action
+	if l.newest() == noVersion {
+		err := c.begin(ctx, l)
+		if err == nil {
+			actions, err = c.actions(ctx)
+		}
+		if err != nil {
+			return err
+		}
+	} else {
+		s, err := c.t.load(ctx, l, l.newest())
+		if err != nil {
+			return err
+		}
+		d, err := c.t.define(s.protocol, s.metadata)
+		if err != nil {
+			return err
+		}
+		if err := d.protocol.checkWriting(); err != nil {
+			return c.t.refuse("%w", err)
+		}
+		info, err := s.infoAction(ctx, d, commitInfo{Timestamp: c.t.options.Now().UnixMilli(), Operation: "Empty Commit",
+			Parameters: map[string]string{}, BlindAppend: true, TxnID: endedPrefix + c.change.ID})
+		if err != nil {
+			return err
+		}
+		actions = append(actions, info)
+	}
+	content, err := encodeActions(actions)
+	if err != nil {
+		return err
+	}
+	return c.t.store.Create(ctx, c.t.inLog(versionName(l.newest()+1, commitEnding)), content)
+}
+
+// resolveByFiles resolves a change whose try is for a version that the log does not have, although it is not the next
+// one. Another writer has removed old commits, or has replaced the table.
+func (c *committer) resolveByFiles(ctx context.Context, l *listing, version int64) (table.Result, bool, error) {
+	if l.newest() == noVersion {
+		return table.Result{}, false, c.t.unknown(version)
+	}
+	s, err := c.t.load(ctx, l, l.newest())
+	if err != nil {
+		return table.Result{}, false, err
+	}
+	added := map[string]bool{}
+	for _, f := range c.change.Added {
+		added[f.Location] = true
+	}
+	err = s.eachFile(ctx, func(a *action, _ time.Time) error {
+		if location, err := locate(c.t.root, a.file().Path); err == nil && added[location] {
+			return errEnough
+		}
+		return nil
+	})
+	if errors.Is(err, errEnough) {
+		return table.Result{Snapshot: strconv.FormatInt(version, 10), Files: int64(len(c.change.Removed))}, true, nil
+	}
+	return table.Result{}, false, errors.Join(err, c.t.unknown(version))
+}
+
+func (t *Table) unknown(version int64) error {
+	return model.Failf(model.ReasonUnknownOutcome, "%s: %w: its log lacks version %d", t.root, table.ErrUnknown, version)
+}
+
+// removeTemporary removes the files in which a killed process has prepared a try, or the checkpoint after it. All tried
+// versions are taken. If another process still needs such a file, its try fails or its checkpoint is skipped.
+func (c *committer) removeTemporary(ctx context.Context) error {
+	if len(c.tried) == 0 {
+		return nil
+	}
+	entries, err := c.t.store.List(ctx, join(c.t.root, logDir), table.TempPrefix)
+	if err != nil {
+		return err
+	}
+	var locations []string
+	for _, e := range entries {
+		name := strings.TrimPrefix(e.Name, table.TempPrefix)
+		tried := slices.ContainsFunc(c.tried, func(v int64) bool { return strings.HasPrefix(name, versionName(v, ".")) })
+		if tried || strings.HasPrefix(name, lastCheckpoint) {
+			locations = append(locations, c.t.inLog(e.Name))
+		}
+	}
+	return c.t.store.Remove(ctx, locations...)
+}

@@ -1,0 +1,160 @@
+package delta
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// Options configure a Table.
+type Options struct {
+	// AssumeSafeWriters states that all writers of a table in S3 create their commits with the condition If-None-Match.
+	// Without it such a table can only be read.
+	AssumeSafeWriters bool
+	// Now returns the time; nil means time.Now.
+	Now func() time.Time
+}
+
+// Table is a Delta table. It implements table.Table.
+type Table struct {
+	root    string
+	store   *table.Store
+	options Options
+}
+
+var _ table.Table = (*Table)(nil)
+
+// Open returns the table in a directory, which is a location and need not exist. It reads nothing.
+func Open(dir string, store *table.Store, o Options) *Table {
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	return &Table{root: join(dir), store: store, options: o}
+}
+
+func (t *Table) refuse(format string, a ...any) error {
+	return model.Failf(model.ReasonUser, "the Delta table %s is refused: "+format, append([]any{t.root}, a...)...)
+}
+
+// checkWriters refuses a commit in a store in which other writers may overwrite it.
+func (t *Table) checkWriters() error {
+	if t.options.AssumeSafeWriters || !strings.HasPrefix(t.root, "s3://") {
+		return nil
+	}
+	return model.Failf(model.ReasonUser, "a commit to the Delta table %s can be lost, because not every writer in S3 "+
+		"creates its commits with the condition If-None-Match. Sluice and deltalake 1.0 or later without a DynamoDB lock "+
+		"do; Spark's default log store and the one with DynamoDB do not. Pass --assume-safe-writers if only safe writers "+
+		"run at the same time as this job", t.root)
+}
+
+// Read implements table.Table.
+func (t *Table) Read(ctx context.Context, o table.ReadOptions) (*table.Snapshot, error) {
+	if o.Mode != "" {
+		if err := t.checkWriters(); err != nil {
+			return nil, err
+		}
+	}
+	l, s, err := t.loadAsOf(ctx, o.AsOf)
+	if err != nil {
+		return nil, err
+	}
+	d, err := t.define(s.protocol, s.metadata)
+	if err != nil {
+		return nil, err
+	}
+	snapshot := t.snapshot(d, table.Base{Table: s.metadata.ID, Snapshot: strconv.FormatInt(s.version, 10)})
+	snapshot.HasKey = s.hasKey(o.Key)
+	if o.Mode != "" {
+		if err := d.permits(o.Mode); err != nil {
+			return nil, t.refuse("%w", err)
+		}
+	}
+	if o.Mode != table.Compact {
+		if err := s.readList(ctx, l, snapshot); err != nil {
+			return nil, err
+		}
+	}
+	if !o.NoFiles {
+		if err := s.readFiles(ctx, d, o, snapshot); err != nil {
+			return nil, err
+		}
+	}
+	return snapshot, nil
+}
+
+// snapshot returns a snapshot without files.
+func (t *Table) snapshot(d *definition, base table.Base) *table.Snapshot {
+	s := &table.Snapshot{Format: model.TableDelta, Base: base, Location: t.root, DataDir: t.root, Fields: d.fields,
+		RowID: d.rowID, RowVersion: d.rowVersion, ByID: d.mapping == "id", ByName: d.mapping != "id",
+		Specs: make([]table.Spec, 1), TargetBytes: d.properties.targetBytes(),
+		Codec: codecs[strings.ToLower(d.properties.get(codecProperty))], Properties: map[string]string{}}
+	for key := range d.properties {
+		s.Properties[key] = d.properties.get(key)
+	}
+	for _, f := range d.partitions {
+		s.Specs[0].Fields = append(s.Specs[0].Fields,
+			table.PartitionField{Name: f.Name, Source: f.ID, Transform: identityTransform, Type: f.Type})
+	}
+	if len(d.voids) > 0 {
+		s.Notes = append(s.Notes, "columns of the type void have only nulls, and are omitted: "+model.NameSome(d.voids))
+	}
+	return s
+}
+
+// readFiles adds the live files to a snapshot.
+func (s *state) readFiles(ctx context.Context, d *definition, o table.ReadOptions, to *table.Snapshot) error {
+	var columns []table.Field
+	for _, name := range o.StatsOf {
+		if f := fieldNamed(d.fields, name); f != nil && fieldNamed(columns, name) == nil {
+			columns = append(columns, *f)
+		}
+	}
+	partitions := d.partitionReader()
+	seen := map[fileKey]struct{}{}
+	err := s.eachLive(ctx, func(a *add) error {
+		f, err := s.t.dataFile(a, partitions)
+		if err != nil {
+			return s.t.refuse("its log is damaged: %w", err)
+		}
+		key := xxh3.HashString128(f.Location)
+		if _, twice := seen[key]; twice {
+			return s.t.refuse("version %d lists %s twice, so that readers return its rows twice; restore an earlier version",
+				s.version, f.Location)
+		}
+		seen[key] = struct{}{}
+		if a.Vector != nil {
+			deleted, err := a.Vector.describe(s.t.root)
+			if err != nil {
+				return s.t.refuse("the deletion vector of %s is damaged: %w", f.Location, err)
+			}
+			f.Deletes = []int{len(to.Deletes)}
+			to.Deletes = append(to.Deletes, deleted)
+		}
+		f.Stats = d.readStats(a, f.Rows, columns)
+		to.Files = append(to.Files, f)
+		return nil
+	})
+	if partitions.zoneless && o.Mode != table.Compact {
+		to.Notes = append(to.Notes, "partition values that are timestamps without a zone in the log are read as UTC")
+	}
+	return err
+}
+
+func (t *Table) dataFile(a *add, partitions *partitionReader) (f table.File, err error) {
+	f = table.File{Token: a.token(), Format: "parquet", Bytes: *a.Size, Rows: rowsOf(a),
+		Sequence: orZero(a.CommitVersion), FirstRowID: unknown}
+	if a.BaseRowID != nil {
+		f.FirstRowID = *a.BaseRowID
+	}
+	if f.Location, err = locate(t.root, a.Path); err != nil {
+		return f, err
+	}
+	f.Partition, err = partitions.read(&a.logicalFile)
+	return f, err
+}
