@@ -1,0 +1,265 @@
+package iceberg
+
+import (
+	"context"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	ice "github.com/apache/iceberg-go"
+	icetable "github.com/apache/iceberg-go/table"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/internal/civil"
+)
+
+// base returns the metadata to which a try applies the change, if the change still fits it. current may be nil.
+func (c *committer) base(current *metadata) (*metadata, error) {
+	switch {
+	case c.change.Base.New && current == nil:
+		return c.staged()
+	case c.change.Base.New:
+		return nil, c.conflict("it was created meanwhile")
+	case !c.isOurs(current):
+		return nil, c.conflict("it was dropped, renamed or replaced")
+	}
+	if err := c.checkList(current); err != nil {
+		return nil, err
+	}
+	return current, c.checkSchema(current)
+}
+
+func (c *committer) checkList(m *metadata) error {
+	if c.change.List.Number == 0 {
+		return nil
+	}
+	r, err := m.list()
+	switch {
+	case err != nil:
+		return c.refuse("%w", err)
+	case r.ListVersion != c.change.ListBase:
+		return c.conflict("another job with --new has added rows")
+	case r.Snapshot != 0 && m.relationTo(r.Snapshot) == unrelated:
+		return c.conflict("it was rolled back")
+	}
+	return nil
+}
+
+// checkSchema requires that the new files are valid in the current schema. Files stay valid when columns are added,
+// renamed, promoted or dropped, but new rows may have null in a column that is now required.
+func (c *committer) checkSchema(m *metadata) error {
+	current, planned := &m.schemas[0], m.schema(c.state.SchemaID)
+	if c.state.Merged != nil {
+		if current.ID != c.state.SchemaID || m.LastColumnID() != c.state.LastColumnID {
+			return c.conflict("its schema was changed")
+		}
+		return nil
+	}
+	if planned == nil {
+		return c.conflict("its schema was changed")
+	}
+	var invalid func(fields []jsonField) bool
+	invalid = func(fields []jsonField) bool {
+		return slices.ContainsFunc(fields, func(f jsonField) bool {
+			was := pathTo(planned.Fields, f.ID)
+			if was == nil {
+				// A compaction has left out the values of a column that an older schema brings back.
+				restored := c.change.Mode == table.Compact && f.ID <= c.state.LastColumnID
+				return restored || (f.Required && f.Initial == nil)
+			}
+			return (f.Required && !was[len(was)-1].Required) || invalid(f.Type.Fields)
+		})
+	}
+	if current.ID != planned.ID && invalid(current.Fields) {
+		return c.conflict("its schema was changed, and the new files do not fit it")
+	}
+	return nil
+}
+
+// replaced returns the data files that the change removes from the current snapshot.
+func (c *committer) replaced(ctx context.Context, m *metadata, specs map[int]*spec, f *files,
+	added []*entry) ([]*entry, error) {
+	if c.change.Mode == table.Compact {
+		return c.compacted(f)
+	}
+	scope := newScope(specs, added, c.change.Mode == table.Overwrite)
+	if err := c.checkRowsUnchanged(ctx, m, scope); err != nil {
+		return nil, err
+	}
+	if err := c.checkOtherSpecs(ctx, m, f, scope); err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(slices.Clone(f.data), func(e *entry) bool { return !scope.contains(e) }), nil
+}
+
+// compacted requires that each file of a compaction is still live, and has the rows that were read from it.
+func (c *committer) compacted(f *files) (removed []*entry, err error) {
+	live := make(map[string]*entry, len(f.data))
+	for _, e := range f.data {
+		live[e.location] = e
+	}
+	for _, r := range c.change.Removed {
+		switch e := live[r.Location]; {
+		case e == nil:
+			return nil, c.conflict("%s was removed", r.Location)
+		case f.token(e, c.state.Sequence) != r.Token:
+			return nil, c.conflict("the deletes of %s have changed", r.Location)
+		default:
+			removed = append(removed, e)
+		}
+	}
+	return removed, nil
+}
+
+// checkRowsUnchanged requires that no commit since the base has added or deleted rows in the scope. A compaction
+// changes no rows.
+func (c *committer) checkRowsUnchanged(ctx context.Context, m *metadata, in *scope) error {
+	reached := idOf(m.main)
+	for s := range m.ancestors(m.main) {
+		if reached == c.change.Base.Snapshot {
+			break
+		}
+		reached = parentOf(s)
+		if s.Summary != nil && s.Summary.Operation == icetable.OpReplace && s.ParentSnapshotID != nil {
+			continue
+		}
+		manifests, err := c.manifestsOf(ctx, s)
+		if err != nil {
+			return err
+		}
+		own := slices.DeleteFunc(manifests, func(f ice.ManifestFile) bool {
+			return f.SnapshotID() != s.SnapshotID && f.SnapshotID() != -1 // old lists do not record it
+		})
+		entries, err := c.entriesOf(ctx, in.specs, own)
+		if err != nil {
+			return err
+		}
+		for _, e := range slices.Concat(entries...) {
+			// The removal of a delete file can bring rows back, so it counts, too.
+			if e.snapshot == s.SnapshotID && e.status != ice.EntryStatusEXISTING && in.mayOverlap(e) {
+				return c.conflict("the snapshot %d has added or deleted rows that the job would replace", s.SnapshotID)
+			}
+		}
+	}
+	if reached != c.change.Base.Snapshot {
+		return c.conflict("it was rolled back, or the snapshots since the start of the job have expired")
+	}
+	return nil
+}
+
+// checkOtherSpecs refuses to replace partitions while files of another spec may have rows of them, which would stay.
+func (c *committer) checkOtherSpecs(ctx context.Context, m *metadata, f *files, in *scope) error {
+	suspect := func(e *entry) bool { return e.live() && e.isData() && !in.contains(e) && in.mayOverlap(e) }
+	for i, manifest := range f.manifests {
+		if !slices.ContainsFunc(f.entries[i], suspect) {
+			continue
+		}
+		err := c.scan(ctx, in.specs, manifest, func(e *entry, file ice.DataFile) error {
+			if suspect(e) && in.mayOverlapByBounds(m, e, detailsOf(file)) {
+				return c.refuse("%s has the earlier partition spec %d and may contain rows of the partitions that "+
+					"--mode overwrite_partitions replaces. Rewrite the table once with --mode overwrite", e.location, e.spec)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// scope is the part of a table that a change replaces.
+type scope struct {
+	specs      map[int]*spec
+	all        bool
+	partitions map[string]*entry // a new file of each partition
+}
+
+func newScope(specs map[int]*spec, added []*entry, all bool) *scope {
+	s := &scope{specs: specs, all: all, partitions: map[string]*entry{}}
+	for _, e := range added {
+		s.partitions[e.partition] = e
+	}
+	return s
+}
+
+func (s *scope) contains(e *entry) bool { return s.all || s.partitions[e.partition] != nil }
+
+// mayOverlap reports whether the partition of a file can have rows of the scope.
+func (s *scope) mayOverlap(e *entry) bool {
+	if s.contains(e) {
+		return true
+	}
+	for _, p := range s.partitions {
+		if p.spec != e.spec && !s.differ(p, e) {
+			return true
+		}
+	}
+	return false
+}
+
+// differ reports whether two files have different values in a partition field that both of their specs have.
+func (s *scope) differ(a, b *entry) bool {
+	for i, fa := range s.specs[a.spec].Fields {
+		for k, fb := range s.specs[b.spec].Fields {
+			shared := fa.Source == fb.Source && fa.Transform == fb.Transform
+			if shared && string(appendScalar(nil, a.values[i])) != string(appendScalar(nil, b.values[k])) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// mayOverlapByBounds is mayOverlap with the statistics of the file.
+func (s *scope) mayOverlapByBounds(m *metadata, e *entry, d details) bool {
+	for _, p := range s.partitions {
+		excluded := s.differ(p, e)
+		for i, f := range s.specs[p.spec].Fields {
+			source, _ := m.typeOf(nil, f.Source)
+			if nulls, known := d.nulls[f.Source]; p.values[i] == nil {
+				excluded = excluded || (known && nulls == 0 && f.Transform != "void")
+				continue
+			}
+			lower := applyOrdered(f.Transform, source, decodeBound(d.lower[f.Source], source))
+			upper := applyOrdered(f.Transform, source, decodeBound(d.upper[f.Source], source))
+			below, knownBelow := compare(p.values[i], lower)
+			above, knownAbove := compare(p.values[i], upper)
+			excluded = excluded || (knownBelow && below < 0) || (knownAbove && above > 0)
+		}
+		if !excluded {
+			return true
+		}
+	}
+	return false
+}
+
+// applyOrdered returns a bound of the results of a transform from a bound of its source; nil if none follows.
+func applyOrdered(transform string, source table.Type, bound scalar) scalar {
+	n, integer := bound.(int64)
+	if transform == "identity" {
+		return bound
+	}
+	if !integer {
+		return nil
+	}
+	days := civil.FloorDiv(n, unitsPerDay(source))
+	year, month, _ := civil.Date(days)
+	switch name, width, _ := strings.Cut(strings.TrimSuffix(transform, "]"), "["); name {
+	case "year":
+		return year - 1970
+	case "month":
+		return (year-1970)*12 + int64(month) - 1
+	case "day":
+		return days
+	case "hour":
+		return civil.FloorDiv(n, max(1, unitsPerDay(source)/24))
+	case "truncate":
+		// Near the lowest value of a type the result overflows.
+		if w, err := strconv.ParseInt(width, 10, 32); err == nil && n > math.MinInt32+w {
+			return civil.FloorDiv(n, w) * w
+		}
+	}
+	return nil
+}

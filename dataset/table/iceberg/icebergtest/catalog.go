@@ -1,0 +1,204 @@
+// Package icebergtest provides an Iceberg REST catalog in the process of a test, and another writer for its tables.
+// Both are built on iceberg-go alone, so that they share no mistake with package iceberg.
+package icebergtest
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	ice "github.com/apache/iceberg-go"
+	icetable "github.com/apache/iceberg-go/table"
+)
+
+// Answer is the answer to a request.
+type Answer struct {
+	Status int
+	Body   map[string]any
+}
+
+// Refusal returns the answer for an error.
+func Refusal(status int, message string) Answer {
+	return Answer{status, map[string]any{"error": map[string]any{"message": message, "code": status}}}
+}
+
+// Relay stands before the catalog. It returns the answer to a request, which execute passes to the catalog. execute
+// can be called at any later time, and more than once.
+type Relay func(r *http.Request, execute func() Answer) Answer
+
+// Catalog is a catalog whose tables are in local files. It may be used concurrently.
+type Catalog struct {
+	URI string
+	// Warehouse is the location below which each table has a directory.
+	Warehouse string
+
+	mu     sync.Mutex // guards the following fields; not held while the relay runs
+	tables map[string]icetable.Metadata
+	relay  Relay
+}
+
+// NewCatalog starts a catalog, which ends with the test.
+func NewCatalog(t testing.TB) *Catalog {
+	c := &Catalog{Warehouse: "file://" + filepath.ToSlash(t.TempDir()), tables: map[string]icetable.Metadata{}}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, err := io.ReadAll(r.Body)
+		if err != nil {
+			return // the client has given up
+		}
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		c.mu.Lock()
+		relay := c.relay
+		c.mu.Unlock()
+		if relay == nil {
+			relay = func(_ *http.Request, execute func() Answer) Answer { return execute() }
+		}
+		answer := relay(r, func() Answer { return c.execute(r.Method, r.URL.Path, body) })
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(answer.Status)
+		_ = json.NewEncoder(w).Encode(answer.Body) // the client may have given up
+	}))
+	t.Cleanup(server.Close)
+	c.URI = server.URL
+	return c
+}
+
+// SetRelay sets the relay for all requests; nil removes it.
+func (c *Catalog) SetRelay(relay Relay) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.relay = relay
+}
+
+// IsCommit reports whether a request changes an existing or staged table.
+func IsCommit(r *http.Request) bool {
+	return r.Method == http.MethodPost && strings.Contains(r.URL.Path, "/tables/")
+}
+
+// OnCommits sets a relay that passes each of the next commits to one of the steps, and all other requests on.
+func (c *Catalog) OnCommits(steps ...func(execute func() Answer) Answer) {
+	var seen atomic.Int64
+	c.SetRelay(func(r *http.Request, execute func() Answer) Answer {
+		if IsCommit(r) {
+			if n := seen.Add(1); n <= int64(len(steps)) {
+				return steps[n-1](execute)
+			}
+		}
+		return execute()
+	})
+}
+
+// Metadata returns the metadata of a table, such as "db.events"; nil if it does not exist.
+func (c *Catalog) Metadata(name string) icetable.Metadata {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.tables[name]
+}
+
+// Drop removes a table from the catalog. Its files stay.
+func (c *Catalog) Drop(name string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.tables, name)
+}
+
+func (c *Catalog) execute(method, path string, body []byte) Answer {
+	if path == "/v1/config" {
+		return Answer{http.StatusOK, map[string]any{"defaults": map[string]string{}, "overrides": map[string]string{}}}
+	}
+	namespace, rest, found := strings.Cut(strings.TrimPrefix(path, "/v1/namespaces/"), "/tables")
+	prefix := strings.ReplaceAll(namespace, "\x1f", ".") + "."
+	name := prefix + strings.TrimPrefix(rest, "/")
+	switch {
+	case !found:
+		return Refusal(http.StatusNotFound, "no such route")
+	case method == http.MethodGet:
+		return loaded(c.Metadata(name))
+	case rest == "":
+		return c.stage(prefix, body)
+	}
+	var commit struct {
+		Requirements icetable.Requirements
+		Updates      icetable.Updates
+	}
+	if err := json.Unmarshal(body, &commit); err != nil {
+		return Refusal(http.StatusBadRequest, err.Error())
+	}
+	m, err := c.commit(name, commit.Requirements, commit.Updates)
+	switch {
+	case errors.Is(err, errUnmet):
+		return Refusal(http.StatusConflict, err.Error())
+	case err != nil:
+		return Refusal(http.StatusBadRequest, err.Error())
+	}
+	return loaded(m)
+}
+
+func loaded(m icetable.Metadata) Answer {
+	if m == nil {
+		return Refusal(http.StatusNotFound, "no such table")
+	}
+	return Answer{http.StatusOK, map[string]any{"metadata-location": m.Location() + "/metadata/v.json", "metadata": m}}
+}
+
+func (c *Catalog) stage(prefix string, body []byte) Answer {
+	var request struct {
+		Name       string
+		Schema     *ice.Schema
+		Spec       ice.PartitionSpec  `json:"partition-spec"`
+		Order      icetable.SortOrder `json:"write-order"`
+		Staged     bool               `json:"stage-create"`
+		Properties map[string]string
+	}
+	if json.Unmarshal(body, &request) != nil || !request.Staged {
+		return Refusal(http.StatusBadRequest, "want the request for a staged table")
+	}
+	name := prefix + request.Name
+	if c.Metadata(name) != nil {
+		return Refusal(http.StatusConflict, "the table exists")
+	}
+	m, err := icetable.NewMetadata(request.Schema, &request.Spec, request.Order, c.Warehouse+"/"+name, request.Properties)
+	if err != nil {
+		return Refusal(http.StatusBadRequest, err.Error())
+	}
+	return loaded(m)
+}
+
+var errUnmet = errors.New("a requirement is not met")
+
+func (c *Catalog) commit(name string, requirements icetable.Requirements,
+	updates icetable.Updates) (icetable.Metadata, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	m := c.tables[name]
+	for _, r := range requirements {
+		if err := r.Validate(m); err != nil {
+			return nil, fmt.Errorf("%w: %w", errUnmet, err)
+		}
+	}
+	b, err := icetable.NewMetadataBuilder(2)
+	if m != nil {
+		b, err = icetable.MetadataBuilderFromBase(m, "")
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, u := range updates {
+		if err := u.Apply(b); err != nil {
+			return nil, err
+		}
+	}
+	if m, err = b.Build(); err != nil {
+		return nil, err
+	}
+	c.tables[name] = m
+	return m, nil
+}

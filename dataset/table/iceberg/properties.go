@@ -1,0 +1,130 @@
+package iceberg
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	ice "github.com/apache/iceberg-go"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/model"
+)
+
+const nameMapping = "schema.name-mapping.default"
+
+// setNames sets Field.Names from the name mapping. found is false if the table has none.
+func (m *metadata) setNames(fields []table.Field) (found bool, err error) {
+	text := m.properties[nameMapping]
+	if text == "" {
+		return false, nil
+	}
+	var mapping []ice.MappedField
+	if err := json.Unmarshal([]byte(text), &mapping); err != nil {
+		return false, fmt.Errorf("the property %s is invalid: %w", nameMapping, err)
+	}
+	applyMapping(fields, mapping)
+	return true, nil
+}
+
+func applyMapping(fields []table.Field, mapping []ice.MappedField) {
+	for _, mapped := range mapping {
+		if i := slices.IndexFunc(fields, func(f table.Field) bool { return f.ID == mapped.ID() }); i >= 0 {
+			fields[i].Names = mapped.Names
+			applyMapping(fields[i].Fields, mapped.Fields)
+		}
+	}
+}
+
+// eachPlainLeaf calls visit for the leaves that are not in a list or a map. The path is valid during the call.
+func eachPlainLeaf(fields []table.Field, parent []string, visit func(f *table.Field, path []string)) {
+	for i := range fields {
+		switch f := &fields[i]; f.Type.Kind {
+		case table.List, table.Map:
+		case table.Struct:
+			eachPlainLeaf(f.Fields, append(parent, f.Name), visit)
+		default:
+			visit(f, append(parent, f.Name))
+		}
+	}
+}
+
+// setMetrics sets Field.Metrics from write.metadata.metrics.*, with the defaults of Iceberg's Java writers.
+func setMetrics(s *table.Snapshot) {
+	const prefix = "write.metadata.metrics."
+	properties := ice.Properties(s.Properties)
+	usual := model.MetricsMode{Counts: true, Bounds: true, Length: 16}
+	general, stated := parseMetrics(properties[prefix+"default"])
+	left := properties.GetInt(prefix+"max-inferred-column-defaults", 100)
+	eachPlainLeaf(s.Fields, nil, func(f *table.Field, path []string) {
+		f.Metrics = general
+		if !stated && left > 0 {
+			f.Metrics = usual
+			left--
+		}
+		sorted := slices.ContainsFunc(s.Order, func(by table.SortField) bool { return by.Source == f.ID })
+		if sorted && !f.Metrics.Bounds {
+			f.Metrics = usual
+		}
+		if own, ok := parseMetrics(properties[prefix+"column."+strings.Join(path, ".")]); ok {
+			f.Metrics = own
+		}
+		if f.Type.Kind != table.String && f.Type.Kind != table.Binary {
+			f.Metrics.Length = 0
+		}
+	})
+}
+
+func parseMetrics(text string) (_ model.MetricsMode, ok bool) {
+	switch text = strings.ToLower(strings.TrimSpace(text)); text {
+	case "none":
+		return model.MetricsMode{}, true
+	case "counts":
+		return model.MetricsMode{Counts: true}, true
+	case "full":
+		return model.MetricsMode{Counts: true, Bounds: true}, true
+	}
+	digits, truncates := strings.CutPrefix(text, "truncate(")
+	if length, err := strconv.Atoi(strings.TrimSuffix(digits, ")")); truncates && err == nil && length > 0 {
+		return model.MetricsMode{Counts: true, Bounds: true, Length: length}, true
+	}
+	return model.MetricsMode{}, false
+}
+
+// codecs are the names of Sluice's codecs for the values of write.parquet.compression-codec.
+var codecs = map[string]string{
+	"": "zstd", "zstd": "zstd", "snappy": "snappy", "gzip": "gzip", "lz4": "lz4", "lz4_raw": "lz4", "uncompressed": "none",
+}
+
+// checkWritable refuses, before any row is written, a table to which no commit can succeed. It also sets the options
+// for new files.
+func (t *Table) checkWritable(m *metadata, specs map[int]*spec, s *table.Snapshot) error {
+	dir, err := table.Canonical(m.metadataDir())
+	if err != nil {
+		return err
+	}
+	for _, dir := range []string{dir, s.DataDir} {
+		if err := t.store.Guard.CheckOutput(dir); err != nil {
+			return err
+		}
+	}
+	for _, sp := range specs {
+		if _, err := newManifestWriter(m, sp, ice.ManifestContentData, 0); err != nil {
+			return t.refuse("manifests cannot be written for the partition spec %d: %w", sp.ID, err)
+		}
+	}
+	s.TargetBytes = max(0, m.properties.GetInt64("write.target-file-size-bytes", 0))
+	codec := strings.ToLower(m.properties["write.parquet.compression-codec"])
+	s.Codec = codecs[codec]
+	if s.Codec == "" {
+		s.Codec = codecs[""]
+		s.Notes = append(s.Notes, fmt.Sprintf("the table specifies the codec %s, which Sluice does not write: new files "+
+			"use %s", codec, s.Codec))
+	}
+	if format := strings.ToLower(m.properties.Get("write.format.default", "parquet")); format != "parquet" {
+		s.Notes = append(s.Notes, fmt.Sprintf("the table specifies the format %s, but new files are Parquet", format))
+	}
+	return nil
+}

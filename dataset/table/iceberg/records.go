@@ -1,0 +1,104 @@
+package iceberg
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/model/layout"
+)
+
+// The properties in which a table records what jobs have added. Their names and values are durable. Only a commit that
+// also moves main changes them, so the requirement on main protects them, too.
+const (
+	// keysProperty has the hashes of the last maxKeys keys, separated by spaces, the oldest first.
+	keysProperty = "sluice.keys"
+	maxKeys      = 1000
+	// listProperty is a listRecord as JSON.
+	listProperty = "sluice.read-list"
+)
+
+func hashKey(key string) string {
+	sum := sha256.Sum256([]byte(key))
+	return base64.RawURLEncoding.EncodeToString(sum[:12])
+}
+
+func (m *metadata) hasKey(key string) bool {
+	return key != "" && slices.Contains(strings.Fields(m.properties[keysProperty]), hashKey(key))
+}
+
+// keysWith returns the value of keysProperty with another key.
+func (m *metadata) keysWith(key string) string {
+	keys := append(strings.Fields(m.properties[keysProperty]), hashKey(key))
+	return strings.Join(keys[max(0, len(keys)-maxKeys):], " ")
+}
+
+// listRecord is the version of the read list, and the snapshot that has added the rows of its last files.
+type listRecord struct {
+	layout.ListVersion
+	Snapshot int64 `json:"snapshot,string"`
+}
+
+// list returns the record of the read list; zero if the table has none.
+func (m *metadata) list() (r listRecord, err error) {
+	if text := m.properties[listProperty]; text != "" && json.Unmarshal([]byte(text), &r) != nil {
+		return listRecord{}, fmt.Errorf("its property %s is invalid; restore the value from an earlier version", listProperty)
+	}
+	return r, nil
+}
+
+// relation states whether main contains a snapshot.
+type relation int
+
+const (
+	unrelated relation = iota // it does not: the table was rolled back
+	ancestor
+	expired // the snapshots that would show it have expired
+)
+
+func (m *metadata) relationTo(id int64) relation {
+	s := m.snapshots[id]
+	if s == nil {
+		return expired
+	}
+	if m.main == nil {
+		return unrelated
+	}
+	for a := range m.ancestors(m.main) {
+		older := a.SequenceNumber < s.SequenceNumber || (m.Version() == 1 && a.TimestampMs < s.TimestampMs)
+		sibling := s.ParentSnapshotID != nil && parentOf(a) == parentOf(s)
+		switch {
+		case a == s:
+			return ancestor
+		case older || sibling:
+			return unrelated
+		}
+	}
+	return expired
+}
+
+// describeList sets the fields of a snapshot that concern the read list.
+func (t *Table) describeList(m *metadata, s *table.Snapshot) {
+	r, err := m.list()
+	if err != nil {
+		s.ListErr = t.refuse("%w", err)
+	}
+	s.List = r.ListVersion
+	if r == (listRecord{}) {
+		return
+	}
+	switch m.relationTo(r.Snapshot) {
+	case unrelated:
+		s.ListErr = t.refuse("it was rolled back to before the snapshot %d, so it lacks rows of files that --new has "+
+			"recorded as read. Make that snapshot current again, or remove the table property %s to read all files again",
+			r.Snapshot, listProperty)
+	case expired:
+		s.ListNote = fmt.Sprintf("another program has expired snapshots since the last job with --new (snapshot %d), so "+
+			"a rollback of its rows would not be noticed", r.Snapshot)
+	case ancestor:
+	}
+}

@@ -1,0 +1,183 @@
+package restcatalog
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
+	"github.com/sluice-engine/sluice/internal/loopback"
+)
+
+type answer = icebergtest.Answer
+
+// configure makes a text the only configuration of catalogs, and keeps the SDK of AWS away from this machine's.
+func configure(t *testing.T, yaml string) {
+	home := t.TempDir()
+	if err := os.WriteFile(filepath.Join(home, configFile), []byte(yaml), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for name, value := range map[string]string{
+		"PYICEBERG_HOME": home, "AWS_ACCESS_KEY_ID": "own-key", "AWS_SECRET_ACCESS_KEY": "own-secret", "AWS_PROFILE": "",
+		"AWS_EC2_METADATA_DISABLED": "true", "AWS_ENDPOINT_URL": "http://" + loopback.Address(t),
+		"AWS_CONFIG_FILE": home + "/none", "AWS_SHARED_CREDENTIALS_FILE": home + "/none",
+	} {
+		t.Setenv(name, value)
+	}
+}
+
+// open returns a client for a catalog with one table, whose name "prod" has some more properties.
+func open(t *testing.T, name, properties string) (*icebergtest.Catalog, *Client) {
+	catalog := icebergtest.NewCatalog(t)
+	catalog.Create(t, "db.events", nil)
+	configure(t, fmt.Sprintf("catalog: {prod: {uri: %q, %s}}", catalog.URI, properties))
+	config, err := Resolve(strings.Replace(name, "URI", catalog.URI, 1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := New(config, "db.events")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	return catalog, c
+}
+
+func wantError(t *testing.T, err error, words string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), words) || strings.Contains(err.Error(), "hunter2") {
+		t.Errorf("got %v, want an error with %q and no secret", err, words)
+	}
+}
+
+func TestNamesAreFoundAsByPyiceberg(t *testing.T) {
+	configure(t, `catalog:
+  My_Lake: {uri: "https://file", token: 0123, ssl: {cabundle: ca.pem}, warehouse: a}
+  aws: {type: glue}
+  database: {uri: "postgresql://user:hunter2@host/db"}
+  empty: {token: hunter2}`)
+	t.Setenv("PYICEBERG_CATALOG__MY_LAKE__WAREHOUSE", "b")
+	t.Setenv("PYICEBERG_CATALOG__MY_LAKE__REST__SIGV4_ENABLED", "true")
+	c, err := Resolve("my_lake")
+	want := "map[rest.sigv4-enabled:true ssl.cabundle:ca.pem token:0123 uri:https://file warehouse:b]"
+	if err != nil || fmt.Sprint(c.properties) != want {
+		t.Errorf("got %v, %v, want %s", c.properties, err, want)
+	}
+	for catalog, words := range map[string]string{
+		"aws": "glue.REGION", "database": "REST server", "empty": "PYICEBERG_CATALOG__EMPTY__URI", "other": "my-lake",
+		"thrift://host:9083": "Hive Metastore", "https://user:hunter2@host": "user", "https://host?t=hunter2": "parameters",
+	} {
+		_, err := Resolve(catalog)
+		wantError(t, err, words)
+	}
+}
+
+func TestRequestsAreAuthenticated(t *testing.T) {
+	for properties, want := range map[string]string{
+		"token: hunter2": "Bearer hunter2",
+		"auth: {type: basic, basic: {username: a, password: b}}":                     "Basic YTpi",
+		"rest.sigv4-enabled: true, rest.signing-region: here, rest.signing-name: s3": "/here/s3/aws4_request",
+	} {
+		catalog, c := open(t, "prod", properties)
+		catalog.SetRelay(func(r *http.Request, run func() answer) answer {
+			if got := r.Header.Get("Authorization"); !strings.Contains(got, want) {
+				t.Errorf("%s: got the header %q, want %q in it", r.URL, got, want)
+			}
+			return run()
+		})
+		if m, err := c.Load(t.Context()); err != nil || m.Parsed == nil {
+			t.Errorf("%s: got %v, want the table", properties, err)
+		}
+	}
+}
+
+func TestARevokedTokenIsReplaced(t *testing.T) {
+	catalog, c := open(t, "prod", "credential: 'client:hunter2'")
+	var valid atomic.Int64
+	catalog.SetRelay(func(r *http.Request, run func() answer) answer {
+		token := fmt.Sprint("t", valid.Load())
+		switch {
+		case r.URL.Path == "/v1/oauth/tokens" && r.FormValue("client_secret") == "hunter2":
+			return answer{Status: http.StatusOK, Body: map[string]any{"access_token": token, "token_type": "bearer"}}
+		case r.Header.Get("Authorization") != "Bearer "+token:
+			return icebergtest.Refusal(http.StatusUnauthorized, "revoked")
+		}
+		return run()
+	})
+	for range 2 {
+		if _, err := c.Load(t.Context()); err != nil {
+			t.Errorf("got %v, want the table", err)
+		}
+		valid.Add(1)
+	}
+}
+
+func TestErrorsNameTheCatalogAndNoSecret(t *testing.T) {
+	catalog, c := open(t, "prod", "token: hunter2")
+	catalog.SetRelay(func(r *http.Request, _ func() answer) answer {
+		return icebergtest.Refusal(http.StatusUnauthorized, "invalid: "+r.Header.Get("Authorization"))
+	})
+	_, err := c.Load(t.Context())
+	wantError(t, err, catalog.URI+": cannot get its configuration: the client is not authenticated")
+	c.config.URI = "http://" + loopback.Address(t)
+	_, err = c.Load(t.Context())
+	wantError(t, err, c.config.URI+": cannot get its configuration: it cannot be reached")
+}
+
+func TestAURIGetsNoSecretsAndGoesNowhereElse(t *testing.T) {
+	elsewhere := "http://" + loopback.Address(t)
+	for key, words := range map[string]string{"rest.sigv4-enabled": "a URI gets no keys", "uri": "not allowed"} {
+		catalog, c := open(t, "URI", "token: hunter2")
+		c.transport.allow = func(url string) error {
+			if strings.HasPrefix(url, elsewhere) {
+				return errors.New("not allowed")
+			}
+			return nil
+		}
+		catalog.SetRelay(func(r *http.Request, run func() answer) answer {
+			if got := r.Header.Get("Authorization"); got != "" {
+				t.Errorf("got the header %q, want none", got)
+			}
+			a := run()
+			a.Body["overrides"] = map[string]string{key: map[bool]string{true: elsewhere, false: "true"}[key == "uri"]}
+			return a
+		})
+		_, err := c.Load(t.Context())
+		wantError(t, err, words)
+	}
+}
+
+func TestHandedOutCredentialsAreScopedAndRenewed(t *testing.T) {
+	catalog, c := open(t, "prod", "s3.endpoint: 'http://store', s3.access-key-id: configured")
+	var loads atomic.Int64
+	catalog.SetRelay(func(r *http.Request, run func() answer) answer {
+		a := run()
+		if r.URL.Path == "/v1/config" {
+			return a
+		}
+		n := loads.Add(1) // the first credentials have expired
+		end := fmt.Sprint(time.Now().Add(time.Duration(n-1) * 24 * time.Hour).UnixMilli())
+		scoped := func(prefix, key string) map[string]any {
+			return map[string]any{"prefix": prefix, "config": map[string]string{
+				"s3.access-key-id": fmt.Sprint(key, n), "s3.session-token-expires-at-ms": end,
+			}}
+		}
+		a.Body["storage-credentials"] = []any{scoped("s3a://lake/events/", "events"), scoped("s3://lake", "lake")}
+		return a
+	})
+	for _, want := range [][2]string{
+		{"s3://lake/events/a", "events1"}, {"s3://lake/events/a", "events2"}, {"s3://lake/b", "lake2"},
+		{"s3://other/c", "configured"},
+	} {
+		got, err := c.Credentials(t.Context(), want[0])
+		if err != nil || got.KeyID != want[1] || got.Endpoint != "http://store" {
+			t.Errorf("%s: got %v at %s, %v, want the key %s at the configured endpoint", want[0], got, got.Endpoint, err, want[1])
+		}
+	}
+}

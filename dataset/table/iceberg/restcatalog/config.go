@@ -1,0 +1,176 @@
+package restcatalog
+
+import (
+	"errors"
+	"io/fs"
+	"maps"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/sluice-engine/sluice/model"
+)
+
+const (
+	configFile     = ".pyiceberg.yaml"
+	variablePrefix = "pyiceberg_catalog__"
+)
+
+// Config specifies a catalog. It can contain secrets, so it is never stored or printed.
+type Config struct {
+	// URI is the address of the catalog.
+	URI string
+	// Allow, if set, is called with the URL of each request, and refuses it by an error. A catalog can send its client
+	// to other addresses.
+	Allow func(url string) error
+	// OwnCredentials states that the process has its own credentials for storage, and asks the catalog for none.
+	OwnCredentials bool
+
+	named      bool // the user's configuration has the catalog, so its requests may be signed with the user's keys
+	properties map[string]string
+}
+
+// String returns the URI.
+func (c Config) String() string { return c.URI }
+
+// IsURI reports whether the value of --catalog is an address, and not a name.
+func IsURI(catalog string) bool { return strings.Contains(catalog, ":") }
+
+// Resolve returns the configuration for the value of --catalog. A name is looked up as pyiceberg does it. A URI gets no
+// secrets.
+func Resolve(catalog string) (Config, error) {
+	if IsURI(catalog) {
+		return Config{URI: catalog}, checkURI(catalog)
+	}
+	catalogs, err := readCatalogs(ConfigFiles(), os.Environ())
+	if err != nil {
+		return Config{}, err
+	}
+	properties := catalogs[catalogKey(catalog)]
+	if properties == nil {
+		known := "no catalog is configured"
+		if len(catalogs) > 0 {
+			known = "configured: " + strings.Join(slices.Sorted(maps.Keys(catalogs)), ", ")
+		}
+		return Config{}, model.Failf(model.ReasonUser, "--catalog: %q is unknown (%s). Give the URI of a REST catalog, "+
+			"add the name to ~/%s, or set %s", catalog, known, configFile, variable(catalog, "URI"))
+	}
+	if kind := strings.ToLower(properties["type"]); kind != "" && kind != "rest" {
+		return Config{}, model.Failf(model.ReasonUser, "--catalog: %q has the type %s, and only REST catalogs are "+
+			"supported. %s", catalog, kind, restWay(kind))
+	}
+	if properties["uri"] == "" {
+		return Config{}, model.Failf(model.ReasonUser, "--catalog: %q has no uri. Add it to %s, or set %s", catalog,
+			configFile, variable(catalog, "URI"))
+	}
+	return Config{URI: properties["uri"], named: true, properties: properties}, checkURI(properties["uri"])
+}
+
+// ConfigFiles returns the files in which names are looked up. The first one that exists counts.
+func ConfigFiles() []string {
+	var files []string
+	if home := os.Getenv("PYICEBERG_HOME"); home != "" {
+		files = append(files, filepath.Join(home, configFile))
+	}
+	for _, find := range []func() (string, error){os.UserHomeDir, os.Getwd} {
+		if dir, err := find(); err == nil {
+			files = append(files, filepath.Join(dir, configFile))
+		}
+	}
+	return files
+}
+
+func checkURI(uri string) error {
+	scheme, _, _ := strings.Cut(strings.ToLower(uri), ":")
+	if scheme != "http" && scheme != "https" {
+		// The rest is not shown: the URI of a database can contain a password.
+		return model.Failf(model.ReasonUser, "--catalog: a URI that begins with %s: is not that of a REST catalog, and "+
+			"only those are supported. %s", scheme, restWay(scheme))
+	}
+	u, err := url.Parse(uri)
+	if err != nil || u.Host == "" {
+		return model.Failf(model.ReasonUser, "--catalog: the URI is invalid. Write it as https://HOST[:PORT][/PATH]")
+	}
+	if u.User != nil || u.RawQuery != "" {
+		return model.Failf(model.ReasonUser, "--catalog: the URI of %s has a user or parameters, and jobs are visible "+
+			"to others. Put uri, warehouse, and token or credential under a name in ~/%s, and give the name", u.Host,
+			configFile)
+	}
+	return nil
+}
+
+// restWay describes how a catalog of another kind is reached by REST.
+func restWay(kind string) string {
+	switch kind {
+	case "glue":
+		return "Use Glue's Iceberg REST endpoint: type rest, uri https://glue.REGION.amazonaws.com/iceberg, " +
+			"rest.sigv4-enabled true, rest.signing-name glue"
+	case "hive", "thrift":
+		return "Use the Iceberg REST API of the Hive Metastore (4.1 and later), or Apache Gravitino's REST server"
+	case "bigquery":
+		return "Use the Iceberg REST catalog of BigLake"
+	}
+	return "Serve the catalog with an Iceberg REST server, such as Apache Gravitino's, and give its URI"
+}
+
+// catalogKey returns the name of a catalog in the form in which a variable can contain it.
+func catalogKey(name string) string { return strings.ReplaceAll(strings.ToLower(name), "_", "-") }
+
+func variable(catalog, key string) string {
+	return strings.ToUpper(variablePrefix+strings.ReplaceAll(catalog, "-", "_")) + "__" + key
+}
+
+// readCatalogs returns the properties of all catalogs, by catalogKey. Variables take precedence over the file.
+func readCatalogs(files, environment []string) (map[string]map[string]string, error) {
+	catalogs := map[string]map[string]string{}
+	set := func(name, key, value string) {
+		name = catalogKey(name)
+		if catalogs[name] == nil {
+			catalogs[name] = map[string]string{}
+		}
+		catalogs[name][catalogKey(key)] = value
+	}
+	for _, name := range files {
+		text, err := os.ReadFile(name)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return nil, model.Failf(model.ReasonUser, "--catalog: %w", err)
+		}
+		var file struct{ Catalog map[string]yaml.Node }
+		if yaml.Unmarshal(text, &file) != nil { // the parser's message can quote a secret
+			return nil, model.Failf(model.ReasonUser, "--catalog: %s is invalid. It must be YAML with the key catalog, "+
+				"and below it the properties of each name", name)
+		}
+		for catalog, node := range file.Catalog {
+			flatten(&node, "", func(key, value string) { set(catalog, key, value) })
+		}
+		break
+	}
+	for _, assignment := range environment {
+		name, value, _ := strings.Cut(assignment, "=")
+		rest, ours := strings.CutPrefix(strings.ToLower(name), variablePrefix)
+		if catalog, key, ok := strings.Cut(rest, "__"); ours && ok {
+			set(catalog, strings.ReplaceAll(key, "__", "."), value)
+		}
+	}
+	return catalogs, nil
+}
+
+// flatten calls set for each scalar below a node, with the keys that lead to it joined by dots.
+func flatten(node *yaml.Node, path string, set func(key, value string)) {
+	if node.Kind == yaml.AliasNode && node.Alias.Kind == yaml.ScalarNode {
+		node = node.Alias
+	}
+	if node.Kind == yaml.ScalarNode {
+		set(strings.TrimPrefix(path, "."), node.Value)
+	}
+	for i := 0; node.Kind == yaml.MappingNode && i+1 < len(node.Content); i += 2 {
+		flatten(node.Content[i+1], path+"."+node.Content[i].Value, set)
+	}
+}

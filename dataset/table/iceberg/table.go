@@ -1,0 +1,145 @@
+// Package iceberg reads and changes the metadata of Iceberg tables in a REST catalog.
+//
+// iceberg-go supplies the requests, the checks of the metadata and the encoding of manifests. The rules are in this
+// package: which deletes apply to a file, when a change conflicts, what a missing answer means, and what expires.
+// docs/internals/adr/0133-iceberg.md has the reasons.
+package iceberg
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
+	"github.com/sluice-engine/sluice/model"
+)
+
+const (
+	// readers is the number of manifests and delete files that are read at a time. It hides the latency of a bucket.
+	readers = 16
+	// patience is the time for which a commit is tried again.
+	patience = 5 * time.Minute
+	// patienceOfResolve is that time for Resolve, whose caller can ask again later.
+	patienceOfResolve = 10 * time.Second
+	// loadTries is the number of requests for the metadata before a catalog counts as unreachable.
+	loadTries = 4
+)
+
+// Table is an Iceberg table. It implements table.Table.
+type Table struct {
+	name    string
+	uri     string
+	catalog *restcatalog.Client
+	store   *table.Store
+
+	now func() time.Time
+	// sleep returns after a time, or with the error of the context.
+	sleep func(context.Context, time.Duration) error
+
+	// Files of a table never change, so a try reads only those that other writers have added since the last one.
+	mu        sync.Mutex // guards the maps
+	manifests map[manifestKey][]*entry
+	targets   map[string]map[string]bool // the names of the data files in each position delete file
+}
+
+// Open returns a table of a catalog. It sends no request, and the table need not exist.
+func Open(c restcatalog.Config, name string, store *table.Store) (*Table, error) {
+	client, err := restcatalog.New(c, name)
+	if err != nil {
+		return nil, err
+	}
+	return &Table{
+		name: name, uri: c.URI, catalog: client, store: store, now: time.Now, sleep: sleep,
+		manifests: map[manifestKey][]*entry{}, targets: map[string]map[string]bool{},
+	}, nil
+}
+
+// Close closes the connections to the catalog.
+func (t *Table) Close() error {
+	t.catalog.Close()
+	return nil
+}
+
+// Credentials returns the settings that the catalog and its configuration specify for a location in S3. It may be
+// called concurrently with all methods.
+func (t *Table) Credentials(ctx context.Context, location string) (restcatalog.Credentials, error) {
+	return t.catalog.Credentials(ctx, location)
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// pause waits before a repetition: 20 to 40 ms before the first, and at most 2.6 s. The random part keeps writers from
+// colliding again.
+func (t *Table) pause(ctx context.Context, repetition int) error {
+	least := 20 * time.Millisecond << min(repetition, 6)
+	return t.sleep(ctx, least+rand.N(least))
+}
+
+// load returns the current metadata; nil if the table does not exist. It repeats a request that gets no answer
+// loadTries times, and then until the deadline.
+func (t *Table) load(ctx context.Context, deadline time.Time) (*metadata, error) {
+	for i := 1; ; i++ {
+		loaded, err := t.catalog.Load(ctx)
+		switch {
+		case ctx.Err() != nil:
+			return nil, context.Cause(ctx)
+		case err == nil && loaded == nil:
+			return nil, nil
+		case err == nil:
+			return t.parse(loaded)
+		}
+		over := i >= loadTries && !t.now().Before(deadline)
+		if over || !transient(err) {
+			return nil, err
+		}
+		if err := t.pause(ctx, i+1); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// loadExisting is load for a table that must exist.
+func (t *Table) loadExisting(ctx context.Context) (*metadata, error) {
+	m, err := t.load(ctx, time.Time{})
+	switch {
+	case err != nil || m != nil:
+		return m, err
+	case t.catalog.IsView(ctx):
+		return nil, t.refuse("it is a view, and only tables are supported. Give the name of a table")
+	}
+	return nil, model.Failf(model.ReasonUser, "%s in the catalog %s: %w", t.name, t.uri, table.ErrNoTable)
+}
+
+func transient(err error) bool {
+	var e *restcatalog.Error
+	return errors.As(err, &e) && e.Transient()
+}
+
+// refuse returns the failure for a table or a change that is not supported, or invalid.
+func (t *Table) refuse(format string, a ...any) error {
+	return model.Failf(model.ReasonUser, "table %s: %w", t.name, fmt.Errorf(format, a...))
+}
+
+// conflict returns the failure for a change that does not fit the table any more.
+func (t *Table) conflict(format string, a ...any) error {
+	return model.Failf(model.ReasonConflict, "table %s: %w: %s", t.name, table.ErrConflict, fmt.Sprintf(format, a...))
+}
+
+// unknown returns the failure for a commit whose outcome is not known.
+func (t *Table) unknown(format string, a ...any) error {
+	return model.Failf(model.ReasonUnknownOutcome, "table %s: %w: %s", t.name, table.ErrUnknown,
+		fmt.Sprintf(format, a...))
+}
