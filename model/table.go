@@ -28,8 +28,8 @@ type TableReading struct {
 	// applies is refused.
 	ByID   bool `json:"by_id,omitempty"`
 	ByName bool `json:"by_name,omitempty"`
-	// ConstantsWin states that TableFile.Constants also apply if the file contains the column.
-	ConstantsWin bool `json:"constants_win,omitempty"`
+	// Format selects the rules in which the readers of the formats differ.
+	Format TableFormat `json:"format"`
 	// Equality are the equality delete files that may apply to a file of the job.
 	Equality []EqualityDelete `json:"equality,omitempty"`
 }

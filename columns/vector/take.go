@@ -1,5 +1,10 @@
 package vector
 
+import (
+	"encoding/binary"
+	"slices"
+)
+
 // AppendRows appends rows of another vector of the same leaf; rows are relative to first. from must be indexed. The
 // vector remains coded as long as all of its values come from one dictionary, which it then shares.
 func (v *Vector) AppendRows(from *Vector, rows []uint32, first uint32) {
@@ -9,6 +14,10 @@ func (v *Vector) AppendRows(from *Vector, rows []uint32, first uint32) {
 		dst.Dict = src.Dict
 	case dst.Dict != nil && (src.Dict == nil || src.Dict.ID != dst.Dict.ID):
 		v.decode()
+	}
+	v.Rows += len(rows)
+	if len(from.Rep) == 0 && v.appendFlat(from, rows, first) {
+		return
 	}
 	for _, row := range rows {
 		i, to := from.LevelRange(int(row - first))
@@ -29,7 +38,35 @@ func (v *Vector) AppendRows(from *Vector, rows []uint32, first uint32) {
 			}
 		}
 	}
-	v.Rows += len(rows)
+}
+
+// appendFlat is AppendRows for codes and for values of eight bytes in a leaf that is not repeated. It returns false for
+// other values.
+func (v *Vector) appendFlat(from *Vector, rows []uint32, first uint32) bool {
+	src, dst := &from.Values, &v.Values
+	switch {
+	case dst.Dict != nil:
+		dst.Codes = appendAt(dst.Codes, src.Codes, rows, first)
+	case src.Dict == nil && src.Width == 8:
+		for _, row := range rows {
+			dst.Data = binary.LittleEndian.AppendUint64(dst.Data, binary.LittleEndian.Uint64(src.Data[8*int(row-first):]))
+		}
+	default:
+		return false
+	}
+	if len(from.Def) > 0 {
+		v.Def = appendAt(v.Def, from.Def, rows, first)
+	}
+	return true
+}
+
+func appendAt[T any](dst, src []T, rows []uint32, first uint32) []T {
+	n := len(dst)
+	dst = slices.Grow(dst, len(rows))[:n+len(rows)]
+	for i, row := range rows {
+		dst[n+i] = src[row-first]
+	}
+	return dst
 }
 
 // decode replaces the codes by the values of the dictionary.

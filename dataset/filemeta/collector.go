@@ -115,6 +115,13 @@ func (c *Collector) Add(number, kind int, f *parquet.File) {
 	}
 }
 
+// OfTable returns the collector of a table with a schema. It has no metadata: that of the files describes the columns
+// that they had when they were written.
+func OfTable(name string, sc *schema.Schema) *Collector {
+	all := &group{source: newSource(name, sc, nil), rows: true}
+	return &Collector{groups: map[string]*group{"": all}, files: [2]int{0, 1}}
+}
+
 // noteIndex keeps the file with the lowest number.
 func (c *Collector) noteIndex(number int, name string) {
 	for first := range c.index {

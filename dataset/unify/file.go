@@ -18,12 +18,83 @@ type File struct {
 	*pq.File
 	*Mapping
 	leafCount int // of the wanted schema
+	// table is the file with the schema of its table, whose leaves are the sources of Mapping; nil if the sources are
+	// the stored leaves.
+	table *File
+	// deleted are the stored rows that are not read, and gone has their number for each row group. Both are nil if
+	// table is set.
+	deleted Deleted
+	gone    []int64
 }
 
 // NewFile returns a file that is read with the schema want; see NewMapping.
 func NewFile(f *pq.File, want *schema.Schema, relPath string, fromPath ...string) (*File, error) {
 	m, err := NewMapping(want, f.Schema(), relPath, fromPath...)
 	return &File{File: f, Mapping: m, leafCount: want.NumColumns()}, err
+}
+
+// Through returns a file that Table.Read has returned, read with the schema of a job. m maps the schema of the table to
+// it.
+func (f *File) Through(m *Mapping, want *schema.Schema) *File {
+	return &File{File: f.File, Mapping: m, leafCount: want.NumColumns(), table: f}
+}
+
+// Leave makes the file skip deleted rows. They are skipped before their values are converted or checked. It must be
+// called before the file is read.
+func (f *File) Leave(deleted Deleted) {
+	if f.table != nil {
+		f.table.Leave(deleted)
+		return
+	}
+	f.deleted, f.gone = deleted, make([]int64, f.NumRowGroups())
+	first := int64(0)
+	for rg := range f.gone {
+		end := first + f.RowGroup(rg).Rows
+		f.gone[rg] = deleted.Count(first, end)
+		first = end
+	}
+}
+
+// DeletedRows returns the number of rows of a row group that are skipped.
+func (f *File) DeletedRows(rg int) int64 {
+	switch {
+	case f.table != nil:
+		return f.table.DeletedRows(rg)
+	case f.gone == nil:
+		return 0
+	}
+	return f.gone[rg]
+}
+
+// Rows returns the number of rows that the readers of a row group return.
+func (f *File) Rows(rg int) int64 { return f.RowGroup(rg).Rows - f.DeletedRows(rg) }
+
+// Source returns the stored leaf whose values a leaf has, unchanged or converted; -1 if there is none.
+func (f *File) Source(leaf int) int {
+	source := f.Mapping.Source(leaf)
+	if source < 0 || f.table == nil {
+		return source
+	}
+	return f.table.Source(source)
+}
+
+// Convert converts a value of the leaf's Source; see Mapping.Convert.
+func (f *File) Convert(leaf int, v []byte) []byte {
+	if source := f.Mapping.Source(leaf); source >= 0 && f.table != nil {
+		v = f.table.Convert(source, v)
+	}
+	return f.Mapping.Convert(leaf, v)
+}
+
+// Constant is Mapping.Constant, also for the values that a table gives to all rows of the file.
+func (f *File) Constant(leaf int) (v []byte, ok bool) {
+	source := f.Mapping.Source(leaf)
+	if source < 0 || f.table == nil {
+		return f.Mapping.Constant(leaf)
+	}
+	own, ok := f.table.Constant(source)
+	v = f.Mapping.Convert(leaf, own)
+	return v, ok && (v == nil) == (own == nil)
 }
 
 // NumLeaves returns the number of leaves of the wanted schema.
@@ -38,10 +109,13 @@ func (f *File) LeafBytes(rg, leaf int) int64 {
 }
 
 // AsStored returns the leaf of the file that has the same values as a leaf of the wanted schema. ok is false if the
-// values must be converted or do not come from the file.
+// values must be converted or do not come from the file. The leaf of the file also has the deleted rows.
 func (f *File) AsStored(leaf int) (source int, ok bool) {
 	if f.leaves != nil && !f.leaves[leaf].plain() {
 		return 0, false
+	}
+	if f.table != nil {
+		return f.table.AsStored(f.Mapping.Source(leaf))
 	}
 	return f.Source(leaf), true
 }
@@ -66,7 +140,7 @@ func (f *File) bound(leaf int, v []byte) []byte {
 // Stats returns the statistics in the footer for a leaf of a row group. It ignores the deprecated bounds, and truncated
 // bounds of decimals, because a truncated number is a different number.
 func (f *File) Stats(rg, leaf int) filter.Stats {
-	rows := f.RowGroup(rg).Rows
+	rows := f.Rows(rg)
 	s := filter.Stats{Nulls: -1, Rows: rows}
 	source := f.Source(leaf)
 	if source < 0 {
@@ -81,7 +155,7 @@ func (f *File) Stats(rg, leaf int) filter.Stats {
 		return s
 	}
 	info := &f.RowGroup(rg).Leaves[source]
-	s.Nulls, s.NoNaN = info.NullCount, info.NoNaN
+	s.Nulls, s.NoNaN = f.nulls(rg, leaf, info.NullCount), info.NoNaN
 	from := f.Schema().Column(source)
 	_, decimal := from.LogicalType().(schema.DecimalLogicalType)
 	if decimal && from.PhysicalType() == parquet.Types.ByteArray && (!info.MinExact || !info.MaxExact) {
@@ -89,6 +163,19 @@ func (f *File) Stats(rg, leaf int) filter.Stats {
 	}
 	s.Min, s.Max = f.bound(leaf, info.Min), f.bound(leaf, info.Max)
 	return s
+}
+
+// nulls returns the number of nulls that are read from a leaf whose source has a number of them; -1 if it is not known.
+func (f *File) nulls(rg, leaf int, stored int64) int64 {
+	switch {
+	case f.table != nil:
+		return f.table.nulls(rg, f.Mapping.Source(leaf), stored)
+	case f.leaves != nil && f.leaves[leaf].inherited != nil:
+		return 0
+	case stored == 0 || f.DeletedRows(rg) == 0:
+		return stored
+	}
+	return -1
 }
 
 // Pin does the same as parquet.File.Pin for leaves of the wanted schema; nil means all.
@@ -119,23 +206,53 @@ type Reader interface {
 // used; its buffers are reused.
 func (f *File) ReadLeaf(rg, leaf int, old Reader) (Reader, error) {
 	if f.leaves == nil || f.leaves[leaf].plain() {
-		r, ok := old.(*pq.LeafReader)
-		if !ok {
-			r = new(pq.LeafReader)
-		}
-		return r, r.Open(f.File, rg, f.Source(leaf))
+		return f.readSource(rg, f.Mapping.Source(leaf), old)
 	}
-	r := f.reader(leaf, f.RowGroup(rg).Rows, old)
-	r.row = 0
-	for before := range rg {
-		r.row += f.RowGroup(before).Rows
+	r := f.reader(leaf, f.Rows(rg), old)
+	r.position, r.deleted = f.FirstRow(rg), f.deleted
+	if f.DeletedRows(rg) == 0 {
+		r.row = r.position
 	}
 	if r.leaf.source < 0 {
 		return r, nil
 	}
-	r.from = &r.file
+	var err error
 	r.name = f.Name()
-	return r, r.file.Open(f.File, rg, r.leaf.source)
+	r.file, err = f.readSource(rg, r.leaf.source, r.file)
+	r.from = r.file
+	return r, err
+}
+
+// readSource returns a reader of a source of Mapping, without the deleted rows.
+func (f *File) readSource(rg, source int, old Reader) (Reader, error) {
+	if f.table != nil {
+		return f.table.ReadLeaf(rg, source, old)
+	}
+	live, wasLive := old.(*liveReader)
+	if wasLive {
+		old = live.from
+	}
+	stored, ok := old.(*pq.LeafReader)
+	if !ok {
+		stored = new(pq.LeafReader)
+	}
+	if err := stored.Open(f.File, rg, source); err != nil || f.DeletedRows(rg) == 0 {
+		return stored, err
+	}
+	if !wasLive {
+		live = new(liveReader)
+	}
+	live.from, live.deleted = stored, f.deleted
+	live.position, live.left = f.FirstRow(rg), f.Rows(rg)
+	return live, nil
+}
+
+// FirstRow returns the position of the first row of a row group.
+func (f *File) FirstRow(rg int) (position int64) {
+	for before := range rg {
+		position += f.RowGroup(before).Rows
+	}
+	return position
 }
 
 // ReadAll reads every row of a row group to find damage, which the error describes. r is the same as old in ReadLeaf.

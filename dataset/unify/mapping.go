@@ -1,6 +1,7 @@
 package unify
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -43,12 +44,14 @@ type leaf struct {
 	constant []byte
 	def      uint8
 	// defs contains the definition level for each definition level of the source; nil if they are equal.
-	defs    []uint8
+	defs []uint8
+	// refused are the definition levels of the source that stand for null where the wanted schema requires a value.
+	refused []uint8
 	convert converter
 	fits    func(v []byte) bool // reports whether a value can be converted; nil if all can
 	unfit   string              // the error text of a Step for a value that cannot be converted
 	// missing means that the file does not have the leaf. The source is read only to determine where the groups that
-	// contain the leaf exist. Its slots with a repetition level above rep are ignored.
+	// contain the leaf exist, and it has the value constant there. Slots with a repetition level above rep are ignored.
 	missing bool
 	rep     uint8
 	// nulls means that the source must not have any value: the schema was merged on the assumption that the column is
@@ -60,6 +63,20 @@ type leaf struct {
 	printed bool
 	// feature is what an executor must know to create the leaf; "" if all executors can.
 	feature model.Feature
+	// inherited replaces the nulls of a flat leaf of INT64; nil for most leaves.
+	inherited *inherited
+}
+
+// inherited are values that follow from the position of a row in its file: first + step * position.
+type inherited struct{ first, step int64 }
+
+// setConstant gives a leaf that the file lacks a value.
+func (l *leaf) setConstant(v []byte) error {
+	if width := vector.Width(l.column); width > 0 && len(v) != width {
+		return fmt.Errorf("the value for column %q has %d bytes, but its type has %d", l.column.Path(), len(v), width)
+	}
+	l.constant = append([]byte{}, v...) // nil is null
+	return nil
 }
 
 // NewMapping determines how files with one schema are read with another, which was created by Merge, Select and Add.
@@ -69,11 +86,8 @@ func NewMapping(want, file *schema.Schema, relPath string, fromPath ...string) (
 	if len(fromPath) == 0 && pq.Compatible(want, file) == nil {
 		return &Mapping{}, nil
 	}
-	m := &mapper{want: want, file: file, fromPath: fromPath, ordinals: map[schema.Node]int{},
-		out: make([]leaf, 0, want.NumColumns())}
-	for i := range file.NumColumns() {
-		m.ordinals[file.Column(i).SchemaNode()] = i
-	}
+	m := newMapper(want, file)
+	m.fromPath = fromPath
 	m.fields(want.Root(), file.Root(), levels{defs: []uint8{0}}, false)
 	for i := range m.out {
 		if l := &m.out[i]; l.source < 0 && len(l.column.ColumnPath()) == 1 {
@@ -111,24 +125,42 @@ type mapper struct {
 	otherCase  bool     // the names of a column differ in case
 }
 
+func newMapper(want, file *schema.Schema) *mapper {
+	m := &mapper{want: want, file: file, ordinals: map[schema.Node]int{}, out: make([]leaf, 0, want.NumColumns())}
+	for i := range file.NumColumns() {
+		m.ordinals[file.Column(i).SchemaNode()] = i
+	}
+	return m
+}
+
 // levels are the levels of a node that both schemas have.
 type levels struct {
 	// defs[d] is the wanted definition level for the file's level d, up to the level at which the node exists.
 	defs []uint8
 	def  uint8 // the level at which the node exists
 	rep  uint8
+	// refused is that of leaf.
+	refused []uint8
 }
 
 // enter returns the levels of a field that both schemas have.
 func (l levels) enter(want, file schema.Node) levels {
-	next := levels{defs: append([]uint8(nil), l.defs...), def: l.def, rep: l.rep}
-	if want.RepetitionType() != parquet.Repetitions.Required {
+	return l.enterAs(want.RepetitionType(), file.RepetitionType())
+}
+
+// enterAs returns the levels of a field with a repetition in each schema.
+func (l levels) enterAs(want, file parquet.Repetition) levels {
+	next := levels{defs: append([]uint8(nil), l.defs...), def: l.def, rep: l.rep, refused: l.refused}
+	if want != parquet.Repetitions.Required {
 		next.def++
 	}
-	if want.RepetitionType() == parquet.Repetitions.Repeated {
+	if want == parquet.Repetitions.Repeated {
 		next.rep++
 	}
-	if file.RepetitionType() != parquet.Repetitions.Required {
+	if want == parquet.Repetitions.Required && file == parquet.Repetitions.Optional {
+		next.refused = append(slices.Clip(l.refused), uint8(len(l.defs)-1))
+	}
+	if file != parquet.Repetitions.Required {
 		next.defs = append(next.defs, next.def)
 	} else {
 		next.defs[len(next.defs)-1] = next.def
@@ -168,8 +200,7 @@ func (m *mapper) fields(want, file *schema.GroupNode, l levels, byPlace bool) {
 			}
 			continue
 		}
-		source := m.ordinals[twin]
-		out := leaf{column: m.want.Column(len(m.out)), source: source, from: m.file.Column(source), defs: next.defs}
+		out := m.stored(twin, next)
 		c, ok := conversionOf(out.from, out.column)
 		out.convert = c.convert
 		out.fits = c.fits
@@ -178,11 +209,18 @@ func (m *mapper) fields(want, file *schema.GroupNode, l levels, byPlace bool) {
 		if !ok {
 			out.feature = model.FeatureJoinedTypes
 		}
-		if identical(next.defs) {
-			out.defs = nil
-		}
 		m.out = append(m.out, out)
 	}
+}
+
+// stored returns the next leaf of the wanted schema with the values of a leaf of the file, not converted.
+func (m *mapper) stored(file schema.Node, l levels) leaf {
+	source := m.ordinals[file]
+	out := leaf{column: m.want.Column(len(m.out)), source: source, from: m.file.Column(source), refused: l.refused}
+	if !identical(l.defs) {
+		out.defs = l.defs
+	}
+	return out
 }
 
 func (m *mapper) takesPath(name string) bool {
@@ -206,7 +244,8 @@ func (m *mapper) lacks(n schema.Node, around *schema.GroupNode, l levels) {
 		}
 		return
 	}
-	out := leaf{column: m.want.Column(len(m.out)), source: -1, def: l.def, missing: true, rep: l.rep}
+	out := leaf{column: m.want.Column(len(m.out)), source: -1, def: l.def, missing: true, rep: l.rep,
+		refused: l.refused}
 	if len(l.defs) > 1 || l.rep > 0 {
 		out.source = m.shallowest(around)
 		out.defs = append([]uint8(nil), l.defs...)
@@ -245,7 +284,7 @@ func (m *mapper) empty(n schema.Node, source int, l levels, objects bool) {
 		return
 	}
 	out := leaf{column: m.want.Column(len(m.out)), source: source, def: l.def, missing: true, rep: l.rep, nulls: true,
-		objects: objects, feature: model.FeatureJoinedTypes}
+		objects: objects, refused: l.refused, feature: model.FeatureJoinedTypes}
 	out.defs = append([]uint8(nil), l.defs...)
 	for len(out.defs) <= int(m.file.Column(source).MaxDefinitionLevel()) {
 		out.defs = append(out.defs, l.def)
@@ -312,7 +351,7 @@ func (m *Mapping) Convert(leaf int, v []byte) []byte {
 	}
 	l := &m.leaves[leaf]
 	switch {
-	case l.nulls:
+	case l.nulls, l.inherited != nil:
 		return nil
 	case l.convert == nil && l.fits == nil:
 		return v
@@ -327,7 +366,7 @@ func (m *Mapping) Convert(leaf int, v []byte) []byte {
 // Constant returns the value that all rows have in a leaf that the file lacks; nil is null. ok is false for other
 // leaves, and for leaves in a group that the file has.
 func (m *Mapping) Constant(leaf int) (v []byte, ok bool) {
-	if m.leaves == nil || m.leaves[leaf].source >= 0 {
+	if m.leaves == nil || m.leaves[leaf].source >= 0 || m.leaves[leaf].inherited != nil {
 		return nil, false
 	}
 	return m.leaves[leaf].constant, true

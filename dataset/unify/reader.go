@@ -1,6 +1,7 @@
 package unify
 
 import (
+	"encoding/binary"
 	"fmt"
 	"io"
 	"slices"
@@ -50,18 +51,23 @@ func (m *Mapping) Read(leaf int, rows int64, at Place, old Reader, open func(sou
 
 // plain reports whether the leaf equals a leaf of the file.
 func (l *leaf) plain() bool {
-	return !l.missing && l.source >= 0 && l.defs == nil && l.convert == nil && l.fits == nil && !l.nulls
+	return !l.missing && l.source >= 0 && l.defs == nil && l.convert == nil && l.fits == nil && !l.nulls &&
+		l.inherited == nil
 }
 
 // leafReader creates the values of a leaf of the wanted schema.
 type leafReader struct {
 	leaf     *leaf
-	name     string        // of the file or stream
-	dataset  Dataset       // see Mapping.Dataset
-	from     Reader        // of the source
-	file     pq.LeafReader // the same reader as from, if the source is a leaf of a file
+	name     string  // of the file or stream
+	dataset  Dataset // see Mapping.Dataset
+	from     Reader  // of the source
+	file     Reader  // the same reader as from, if the source is a leaf of a file
 	rowsLeft int64
 	row      int64 // number of the next row in the file; -1 if it is not known
+	// position is that of the next row in the file, or of a deleted row before it. It is used for leaf.inherited.
+	position int64
+	deleted  Deleted
+	numbers  []byte
 
 	out        vector.Vector
 	def, rep   []uint8
@@ -72,6 +78,34 @@ type leafReader struct {
 }
 
 func (r *leafReader) Next(maxRows int) (*vector.Vector, error) {
+	v, err := r.next(maxRows)
+	if err == nil && r.leaf.inherited != nil {
+		r.inherit(v)
+	}
+	return v, err
+}
+
+// inherit replaces the nulls of the next rows by the values that follow from their positions.
+func (r *leafReader) inherit(v *vector.Vector) {
+	r.numbers = r.numbers[:0]
+	for i := range v.Rows {
+		for r.deleted.Has(r.position) {
+			r.position++
+		}
+		if stored, ok := v.Value(i); ok {
+			r.numbers = append(r.numbers, stored...)
+		} else {
+			n := r.leaf.inherited.first + r.leaf.inherited.step*r.position
+			r.numbers = binary.LittleEndian.AppendUint64(r.numbers, uint64(n))
+		}
+		r.position++
+	}
+	v.Values = vector.Values{Width: 8, Data: r.numbers}
+	r.def = repeat(r.def, uint8(v.Leaf.MaxDefinitionLevel()), len(v.Def))
+	v.Def = r.def
+}
+
+func (r *leafReader) next(maxRows int) (*vector.Vector, error) {
 	if r.leaf.source < 0 {
 		if r.rowsLeft == 0 {
 			return nil, io.EOF
@@ -86,6 +120,9 @@ func (r *leafReader) Next(maxRows int) (*vector.Vector, error) {
 		return nil, err
 	}
 	r.out = vector.Vector{Leaf: r.leaf.column, Rows: v.Rows}
+	if err := r.checkRequired(v); err != nil {
+		return nil, err
+	}
 	if err := r.check(v); err != nil {
 		return nil, err
 	}
@@ -113,11 +150,27 @@ func (r *leafReader) Next(maxRows int) (*vector.Vector, error) {
 	return &r.out, nil
 }
 
+// holder is a reader that can release memory in the middle of a row group; see parquet.LeafReader.
+type holder interface {
+	ReleaseBuffers()
+	ReleaseAll()
+	HeldBytes() int64
+}
+
+// holderOf returns the memory of a reader, which may be nil.
+func holderOf(r Reader) holder {
+	if h, ok := r.(holder); ok {
+		return h
+	}
+	return new(pq.LeafReader)
+}
+
 // ReleaseBuffers, ReleaseAll and HeldBytes do the same as those of parquet.LeafReader.
-func (r *leafReader) ReleaseBuffers() { r.file.ReleaseBuffers() }
+func (r *leafReader) ReleaseBuffers() { holderOf(r.file).ReleaseBuffers() }
 
 func (r *leafReader) ReleaseAll() {
-	r.file.ReleaseAll()
+	holderOf(r.file).ReleaseAll()
+	r.numbers = nil
 	r.out = vector.Vector{}
 	r.values = vector.Values{}
 	r.dictionary = vector.Dictionary{}
@@ -128,8 +181,30 @@ func (r *leafReader) ReleaseAll() {
 }
 
 func (r *leafReader) HeldBytes() int64 {
-	return r.file.HeldBytes() +
+	return holderOf(r.file).HeldBytes() + int64(cap(r.numbers)) +
 		int64(cap(r.def)+cap(r.rep)+4*cap(r.codes)+cap(r.values.Data)+4*cap(r.values.Pos)+cap(r.dictionary.Values.Data))
+}
+
+// checkRequired returns an error for null where the wanted schema requires a value.
+func (r *leafReader) checkRequired(v *vector.Vector) error {
+	for _, level := range r.leaf.refused {
+		slot := slices.Index(v.Def, level)
+		if slot < 0 {
+			continue
+		}
+		row := slot
+		if len(v.Rep) > 0 {
+			row = vector.CountPresent(v.Rep[:slot+1], 0) - 1
+		}
+		where := ""
+		if r.row >= 0 {
+			where = fmt.Sprintf(" in row %d", r.row+int64(row)+1)
+		}
+		return model.Failf(model.ReasonInput,
+			"%s: column %q has null%s, but the table requires a value: correct the row, or make the column optional",
+			r.name, r.leaf.column.Path(), where)
+	}
+	return nil
 }
 
 // check returns an error if a value cannot be converted. It ignores slots without a value, and entries of dictionaries
@@ -267,7 +342,7 @@ func (r *leafReader) fill(value []byte, n int) {
 	r.out.Values = vector.Values{Width: width, Codes: r.codes, Dict: d}
 }
 
-// missing creates a leaf without values for the groups that contain it.
+// missing creates a leaf that the file lacks for the groups that contain it.
 func (r *leafReader) missing(v *vector.Vector) {
 	r.def, r.rep = r.def[:0], r.rep[:0]
 	c := r.leaf.column
@@ -285,15 +360,21 @@ func (r *leafReader) missing(v *vector.Vector) {
 		r.def = append(r.def, r.leaf.defs[def])
 		r.rep = append(r.rep, rep)
 	}
-	r.out.Def = r.def
+	if c.MaxDefinitionLevel() > 0 {
+		r.out.Def = r.def
+	}
 	if c.MaxRepetitionLevel() > 0 {
 		r.out.Rep = r.rep
 	}
-	r.fill(nil, len(r.def))
+	r.fill(r.leaf.constant, len(r.def))
 }
 
 // levels converts the definition levels.
 func (r *leafReader) levels(v *vector.Vector) {
+	if r.leaf.column.MaxDefinitionLevel() == 0 {
+		r.out.Def = nil
+		return
+	}
 	n := v.NumLevels()
 	if len(v.Def) == 0 {
 		r.def = repeat(r.def, r.leaf.defs[0], n)

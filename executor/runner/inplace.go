@@ -27,10 +27,10 @@ type part struct {
 const maxParts = 64
 
 // inPlace sets the files of a table to those of a split if DuckDB reads the same rows from them as Sluice: if they are
-// local Parquet files whose columns need no conversion. Otherwise it returns false.
+// plain local Parquet files whose columns need no conversion. Otherwise it returns false.
 func (r *attempt) inPlace(ctx context.Context, conf *model.JobConf, split *model.Split, t *table) (bool, error) {
 	if conf.RecordInput() || conf.Where != "" || len(conf.Hidden) > 0 || conf.SkipBad || r.Source != nil ||
-		r.Program.Command != "" {
+		r.Program.Command != "" || conf.FromTable != nil {
 		return false, nil
 	}
 	var paths []string

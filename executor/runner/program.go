@@ -109,7 +109,7 @@ func (r *attempt) write(ctx context.Context, dir string, in *tableSet, chunks []
 		}
 		out.InRows = in.rows
 		out.InBytes = in.bytes
-		out.Filtered = in.left.Filtered
+		out.Filtered, out.Deleted = in.left.Filtered, in.left.Deleted
 		out.BadFiles = in.left.BadFiles
 		out.BadRecords = in.left.BadRecords
 		out.WholeRows = in.whole
@@ -122,7 +122,7 @@ func (r *attempt) write(ctx context.Context, dir string, in *tableSet, chunks []
 	}
 	out.InRows = in.rows
 	out.InBytes = in.bytes
-	out.Filtered = in.left.Filtered
+	out.Filtered, out.Deleted = in.left.Filtered, in.left.Deleted
 	out.BadFiles = in.left.BadFiles
 	out.BadRecords = in.left.BadRecords
 	out.WholeRows = in.whole

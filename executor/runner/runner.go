@@ -258,7 +258,7 @@ func (r *attempt) direct(ctx context.Context) (model.WriteOutput, error) {
 	res.InBytes = out.InBytes
 	res.Hash = out.Hash
 	res.EmptyText = out.EmptyText
-	res.Filtered = out.Filtered
+	res.Filtered, res.Deleted = out.Filtered, out.Deleted
 	res.BadFiles = out.BadFiles
 	res.BadRecords = out.BadRecords
 	res.Spills += out.Spills

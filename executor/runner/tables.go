@@ -136,7 +136,8 @@ func (r *attempt) splitTable(ctx context.Context, set *tableSet, conf *model.Job
 	if err != nil {
 		return table{}, err
 	}
-	source, err := files.New(files.Config{FS: r.FS, Conf: &own, Split: all, Threads: r.Threads})
+	source, err := files.New(files.Config{FS: r.FS, Conf: &own, Split: all, Threads: r.Threads,
+		MemoryBytes: r.MemoryBytes})
 	if err != nil {
 		return table{}, err
 	}
@@ -153,6 +154,7 @@ func (r *attempt) splitTable(ctx context.Context, set *tableSet, conf *model.Job
 	set.rows += out.InRows
 	set.bytes += out.InBytes
 	set.left.Filtered += out.Filtered
+	set.left.Deleted += out.Deleted
 	set.left.BadFiles = append(set.left.BadFiles, out.BadFiles...)
 	set.left.BadRecords.Add(out.BadRecords)
 	return r.written(own, rows)

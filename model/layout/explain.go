@@ -53,6 +53,9 @@ func (v ColumnValues) Total(rows int64) int64 {
 
 // ExplainInput is the input of Explain.
 type ExplainInput struct {
+	// Deletes states that the input is a table whose files may contain deleted rows.
+	Deletes bool
+
 	Spec   model.JobSpec
 	Job    Job
 	Values []ColumnValues
@@ -162,7 +165,11 @@ func Explain(in ExplainInput) Explanation {
 		}
 	}
 	e.FileBytes = figure(e.BytesOut.Value/max(e.FilesOut.Value, 1), Estimate)
-	if in.Job.Conf.Where != "" && p.Kind != model.PartitionShuffled { // the number of selected rows is not known
+	if in.Deletes {
+		e.RowsIn.Kind = UpperBound
+	}
+	leavesRows := in.Job.Conf.Where != "" || in.Deletes
+	if leavesRows && p.Kind != model.PartitionShuffled { // the number of selected rows is not known
 		for _, f := range []*Figure{&e.Partitions, &e.FilesOut, &e.BytesOut, &e.ShuffleBytes, &e.WriteTasks} {
 			if f.Kind == Estimate || f == &e.Partitions || f == &e.FilesOut {
 				f.Kind = UpperBound

@@ -32,6 +32,8 @@ type Input struct {
 	WidestBytes int64
 	// Records describes files of another format; nil if the input is Parquet.
 	Records *Records
+	// Table reads the files of a table; nil for plain files. There is one kind then, with the columns of the table.
+	Table *Table
 	// Metadata has the key-value metadata of Parquet files.
 	Metadata *filemeta.Collector
 	Codecs   parquet.CodecUse

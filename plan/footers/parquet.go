@@ -1,6 +1,7 @@
 package footers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -27,6 +28,17 @@ type parquetReader struct {
 func readParquet(ctx context.Context, o Options, found []parquet.Found) (*Input, error) {
 	r := &parquetReader{Options: o, in: newInput(len(found)), partitions: newPartitionValues(o.Spec, len(found))}
 	r.directories.skip = o.Spec.Prefer == model.PreferFile || o.Spec.Mode == model.ModeCompact
+	bad, err := o.eachFooter(ctx, found, r.readFooter)
+	if err != nil {
+		return nil, err
+	}
+	r.partitions.mark(r.in.Files)
+	return r.in, r.in.leaveOut(found, bad)
+}
+
+// eachFooter calls do for several files at a time. It returns the error of each file that the job skips.
+func (o *Options) eachFooter(ctx context.Context, found []parquet.Found,
+	do func(i int, f *parquet.File, found parquet.Found) error) ([]error, error) {
 	bad := make([]error, len(found))
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(FilesAtOnce)
@@ -35,34 +47,31 @@ func readParquet(ctx context.Context, o Options, found []parquet.Found) (*Input,
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			err := r.readFooter(i, found[i])
+			err := o.withFooter(found[i].Path, func(f *parquet.File) error { return do(i, f, found[i]) })
 			var f *model.Failure
-			if r.Spec.OnBadFile == model.BadFileSkip && errors.As(err, &f) && f.Reason == model.ReasonInput {
+			if o.Spec.OnBadFile == model.BadFileSkip && errors.As(err, &f) && f.Reason == model.ReasonInput {
 				bad[i], err = err, nil
 			}
 			return err
 		})
 	}
-	if err := g.Wait(); err != nil {
-		return nil, err
-	}
-	r.partitions.mark(r.in.Files)
-	return r.in, r.in.leaveOut(found, bad)
+	return bad, g.Wait()
 }
 
-// readFooter opens file i and records what its footer reports.
-func (r *parquetReader) readFooter(i int, found parquet.Found) (err error) {
-	f, known := r.Known[found.Path]
-	if !known {
-		if f, err = parquet.Open(r.FS, found.Path); err != nil {
-			return err
-		}
-		defer func() {
-			if cerr := f.Close(); err == nil && cerr != nil {
-				err = cerr
-			}
-		}()
+// withFooter calls do for a file, which it opens unless its footer is known.
+func (o *Options) withFooter(path string, do func(*parquet.File) error) error {
+	if f, known := o.Known[path]; known {
+		return do(f)
 	}
+	f, err := parquet.Open(o.FS, path)
+	if err != nil {
+		return err
+	}
+	return cmp.Or(do(f), f.Close())
+}
+
+// readFooter records what the footer of file i reports.
+func (r *parquetReader) readFooter(i int, f *parquet.File, found parquet.Found) error {
 	file := FileOf(f, found)
 	leaves := make([]int64, f.Schema().NumColumns())
 	largest := int64(0)
@@ -132,7 +141,8 @@ func MinValues(f *parquet.File, sortBy []string) [][]byte {
 
 // FileOf describes a file for the plan.
 func FileOf(f *parquet.File, found parquet.Found) layout.File {
-	file := layout.File{Path: found.Path, RelPath: found.RelPath, Size: f.Size(), ModTime: f.ModTime(), ETag: found.ETag}
+	file := layout.File{Path: found.Path, RelPath: found.RelPath, Size: f.Size(), ModTime: f.ModTime(), ETag: found.ETag,
+		Table: found.Table}
 	for rg := range f.NumRowGroups() {
 		g := f.RowGroup(rg)
 		file.RowGroups = append(file.RowGroups, layout.RowGroup{Start: f.RowGroupStart(rg), Bytes: g.Bytes, Rows: g.Rows})

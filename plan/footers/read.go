@@ -2,6 +2,7 @@
 // footer of a Parquet file, and a sample of the records of a file in another format.
 //
 //	parquet.go   Parquet files; leafvalues.go, overlap.go and wholepartitions.go evaluate their statistics
+//	table.go     the data files of a table
 //	avro.go      the headers of Avro files
 //	records.go   other formats; infer.go, feed.go and textcolumns.go determine the types of text
 //	dataset.go   the footers of the dataset to which a job adds files
@@ -43,10 +44,15 @@ type Options struct {
 	Disputes []textinfer.Dispute
 	// Known are closed files whose footers are still in memory, by path. They are not read again.
 	Known map[string]*parquet.File
+	// Table is set if the files are those of a table.
+	Table *model.TableReading
 }
 
 // Read determines the format of the files, which must be the same for all, and reads what a plan needs from each file.
 func Read(ctx context.Context, o Options, l listing.Listing) (in *Input, err error) {
+	if o.Table != nil {
+		return readTable(ctx, o, l.Files)
+	}
 	format := model.FormatParquet
 	compacts := o.Spec.Mode == model.ModeCompact // a compaction has chosen Parquet files
 	if !compacts {

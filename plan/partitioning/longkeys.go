@@ -45,6 +45,7 @@ func (d *decider) measureKeys(ctx context.Context) (int64, error) {
 	lengths := make([]int64, len(groups))
 	rows := d.rows
 	rows.KeyBytes = sample.BatchKeyBytes / measuredRows // for the size of these batches
+	rows.WithDeleted = true
 	err = parallel.Each(ctx, d.rows.Goroutines(1), len(groups), func(i int) error {
 		// The job itself reports or skips a file that cannot be read.
 		_ = rows.EachBatch(ctx, groups[i], keyer.Leaves(), func(_ int, b *sample.Batch) error {

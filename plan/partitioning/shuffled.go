@@ -10,8 +10,8 @@ import (
 )
 
 // numberRows numbers the rows of a job that shuffles them, and decides how many files they fill. A row's number is that
-// of the rows before it, in the order of the files' paths. Text files and rows that a condition selects must be read to
-// count them.
+// of the rows before it, in the order of the files' paths. Text files, rows that a condition selects and the rows of a
+// table with deletes must be read to count them.
 func (d *decider) numberRows(ctx context.Context, p *model.Partitioning) error {
 	selected, err := d.countSelected(ctx)
 	if err != nil {
@@ -35,7 +35,7 @@ func (d *decider) countSelected(ctx context.Context) ([][]int64, error) {
 			selected[i] = append(selected[i], g.Rows)
 		}
 	}
-	if d.schema.Input.Records == nil && d.spec.Where == "" {
+	if d.schema.Input.Records == nil && d.spec.Where == "" && !d.schema.Input.HasDeletes() {
 		return selected, nil
 	}
 	g, ctx := errgroup.WithContext(ctx)

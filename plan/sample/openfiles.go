@@ -3,6 +3,8 @@ package sample
 import (
 	"errors"
 
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
@@ -16,12 +18,28 @@ func (r *Reader) open(file int) (*unify.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	as, err := unify.NewFile(f, r.Schema.Columns, listed.RelPath, listed.FromPath...)
+	c := &model.SplitChunk{RelPath: listed.RelPath, FromPath: listed.FromPath, Table: listed.Table}
+	as, err := r.bind(f, c, r.Schema.Columns)
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
+	return as, nil
+}
+
+// bind returns the file of a chunk as a task reads it with a schema, but with the rows that a table has deleted.
+func (r *Reader) bind(f *parquet.File, c *model.SplitChunk, want *schema.Schema) (as *unify.File, err error) {
+	if c.Table != nil {
+		as, err = r.Schema.Input.Table.BindAs(f, c.Table, want)
+	} else {
+		as, err = unify.NewFile(f, want, c.RelPath, c.FromPath...)
+	}
+	if err != nil {
+		return nil, err
+	}
 	as.Print(model.TypedColumns(r.Spec.Types))
-	r.Schema.Target.Convert(as)
+	if c.Table == nil {
+		r.Schema.Target.Convert(as)
+	}
 	return as, nil
 }
 

@@ -29,6 +29,8 @@ type Reader struct {
 	Schema *schemas.Schema
 	// KeyBytes is the mean length of long keys, which makes batches smaller; 0 if keys are short.
 	KeyBytes int64
+	// WithDeleted also returns the rows that a table has deleted. That is faster, and suffices to measure values.
+	WithDeleted bool
 }
 
 // RowGroup is a row group of a Parquet file, or a range of a file in another format.
@@ -82,7 +84,8 @@ func (r *Reader) EachBatch(ctx context.Context, ref RowGroup, leaves []int, do f
 	if r.Schema.Input.Records != nil && !f.Rewritten {
 		return r.eachRecordRows(ctx, ref, leaves, do)
 	}
-	chunk := model.SplitChunk{Path: f.Path, RelPath: f.RelPath, FromPath: f.FromPath, RowGroups: []int{ref.Index}}
+	chunk := model.SplitChunk{Path: f.Path, RelPath: f.RelPath, FromPath: f.FromPath, RowGroups: []int{ref.Index},
+		Table: f.Table}
 	return r.eachParquetBatch(ctx, &chunk, leaves, do)
 }
 
@@ -111,12 +114,13 @@ func (r *Reader) eachParquetBatch(ctx context.Context, c *model.SplitChunk, leav
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	as, err := unify.NewFile(f, r.Schema.Reading(), c.RelPath, c.FromPath...)
+	as, err := r.bind(f, c, r.Schema.Reading())
+	if err == nil && c.Table != nil && !r.WithDeleted {
+		err = r.Schema.Input.Table.LeaveDeleted(ctx, as)
+	}
 	if err != nil {
 		return err
 	}
-	as.Print(model.TypedColumns(r.Spec.Types))
-	r.Schema.Target.Convert(as)
 	where, all, err := r.filterLeaves(leaves)
 	if err != nil {
 		return err
@@ -131,7 +135,7 @@ func (r *Reader) eachParquetBatch(ctx context.Context, c *model.SplitChunk, leav
 				return err
 			}
 		}
-		rows := f.RowGroup(rg).Rows
+		rows := as.Rows(rg)
 		for b.FirstRow = 0; b.FirstRow < rows; b.FirstRow += int64(b.Rows) {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)

@@ -80,7 +80,7 @@ func (r *Reader) columnValues(ctx context.Context, name string, leaf int) (layou
 			return layout.ColumnValues{}, err
 		}
 	}
-	v := layout.ColumnValues{Column: name, Exact: len(c.pending) == 0 && !c.full}
+	v := layout.ColumnValues{Column: name, Exact: len(c.pending) == 0 && !c.full && !r.Schema.Input.HasDeletes()}
 	if err := r.samplePending(leaf, &c); err != nil {
 		return v, err
 	}
@@ -130,22 +130,32 @@ func (r *Reader) sameValue(file, leaf int, c *counter) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	v, same := m.Constant(leaf)
+	return c.addConstant(m.Constant(leaf)), nil
+}
+
+// addConstant adds the result of unify.Mapping.Constant, and returns same.
+func (c *counter) addConstant(v []byte, same bool) bool {
 	switch {
 	case !same:
-		return false, nil
 	case v == nil:
 		c.nulls = true
 	default:
 		c.add(v)
 	}
-	return true, nil
+	return same
 }
 
 // dictionaries adds the dictionary values of one file.
 func dictionaries(f *unify.File, file, leaf int, c *counter) error {
+	if c.addConstant(f.Constant(leaf)) {
+		return nil
+	}
 	source := f.Source(leaf)
 	for rg := range f.NumRowGroups() {
+		if source < 0 { // the ids of rows
+			c.pending = append(c.pending, RowGroup{File: file, Index: rg})
+			continue
+		}
 		info := f.RowGroup(rg).Leaves[source]
 		if info.NumValues == 0 {
 			continue

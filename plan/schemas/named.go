@@ -152,10 +152,13 @@ func (b *builder) checkGiven(option string, given schema.Node) error {
 		for leaf := range b.out.Schema.NumColumns() {
 			if source, ok := m.NeedsEmpty(leaf); ok && b.out.Schema.ColumnRoot(leaf).Name() == given.Name() &&
 				!k.Values[source].Empty {
+				where := "the table"
+				if b.out.Input.Table == nil {
+					where = b.out.Input.Files[k.FirstFile].Path
+				}
 				return model.Failf(model.ReasonUser,
 					"type: %s: column %q is %s in %s, whose values cannot get that type: remove the option, or convert the file",
-					option, k.Schema.Column(source).Path(), parquet.Describe(k.Schema.Column(source).SchemaNode()),
-					b.out.Input.Files[k.FirstFile].Path)
+					option, k.Schema.Column(source).Path(), parquet.Describe(k.Schema.Column(source).SchemaNode()), where)
 			}
 		}
 	}

@@ -21,7 +21,7 @@ import (
 // addDirectories adds the columns that the names of directories make. A compaction keeps every row in its directory, so
 // it does not need them as columns.
 func (b *builder) addDirectories() error {
-	if b.Spec.Mode == model.ModeCompact {
+	if b.Spec.Mode == model.ModeCompact || b.out.Input.Table != nil {
 		return nil
 	}
 	types, err := b.Spec.HiveColumns()

@@ -55,6 +55,9 @@ func (s *Schema) Reading() *schema.Schema {
 
 // Mapping describes how a file is read with the job's schema.
 func (s *Schema) Mapping(file int) (*unify.Mapping, error) {
+	if s.Input.Table != nil {
+		return unify.NewMapping(s.Columns, s.Input.Table.Schema(), "")
+	}
 	return unify.NewMapping(s.Columns, s.Input.Kinds[s.Input.KindOf[file]].Schema, s.Input.Files[file].RelPath,
 		s.Input.Files[file].FromPath...)
 }

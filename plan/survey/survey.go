@@ -34,7 +34,9 @@ type Request struct {
 	Notes   []string
 	Skipped []model.BadFile
 
-	// Known, OneOfMany, Landing and Disputes are those of footers.Options, and Unified is that of schemas.Options.
+	// Table, Known, OneOfMany, Landing and Disputes are those of footers.Options, and Unified is that of
+	// schemas.Options.
+	Table     *model.TableReading
 	Known     map[string]*parquet.File
 	OneOfMany bool
 	Landing   *landing.Run
@@ -85,7 +87,7 @@ func Run(ctx context.Context, r Request, l listing.Listing) (*Survey, error) {
 	r.Spec.Select = alsoSelect(r.Spec.Select, r.Spec.FileNameColumn)
 	in, err := footers.Read(ctx, footers.Options{
 		FS: r.FS, Spec: &r.Spec, Dataset: r.Output.Dataset, DatasetFooters: r.Output.Footers,
-		OneOfMany: r.OneOfMany, Landing: r.Landing, Disputes: r.Disputes, Known: r.Known,
+		OneOfMany: r.OneOfMany, Landing: r.Landing, Disputes: r.Disputes, Known: r.Known, Table: r.Table,
 	}, l)
 	if err != nil {
 		return nil, err

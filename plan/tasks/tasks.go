@@ -50,7 +50,7 @@ func (m *maker) job(o Options) (layout.Job, error) {
 	reading := m.schema.Reading()
 	sc, err := parquet.EncodeSchema(reading, m.schema.KeyValue)
 	if err != nil {
-		return layout.Job{}, fmt.Errorf("schema of %s: %w", m.schema.Input.Files[0].Path, err)
+		return layout.Job{}, fmt.Errorf("schema of the input: %w", err)
 	}
 	outBytes, err := m.schema.OutBytes(m.spec)
 	if err != nil {
@@ -82,6 +82,9 @@ func (m *maker) job(o Options) (layout.Job, error) {
 		Splits:     layout.Splits(m.numberedFiles(), m.packing(o.Slots, execution)),
 		InputFiles: int64(len(m.schema.Input.Files)), InputRows: m.schema.Input.Rows, InputBytes: m.schema.Input.Bytes,
 		SparkSQL: statements,
+	}
+	if table := m.schema.Input.Table; table != nil {
+		j.Conf.FromTable = table.Reading
 	}
 	j.Directories = m.schema.DirectoryColumns()
 	j.Conf.SetSpec(*m.spec)

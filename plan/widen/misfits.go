@@ -66,13 +66,13 @@ func (w *widening) findMisfits(ctx context.Context, fitted *schema.Schema) (map[
 		if w.own.Input.Records != nil {
 			return w.checkRecords(ctx, i, m, leaves, record)
 		}
-		return w.checkFile(ctx, i, m, leaves, record)
+		return w.checkFile(ctx, i, fitted, m, leaves, record)
 	})
 	return found, err
 }
 
 // checkFile reads leaves of a Parquet file, and passes the first error of each to record.
-func (w *widening) checkFile(ctx context.Context, file int, m *unify.Mapping, leaves []int,
+func (w *widening) checkFile(ctx context.Context, file int, fitted *schema.Schema, m *unify.Mapping, leaves []int,
 	record func(leaf int, err error) error) (err error) {
 	f, err := parquet.Open(w.fs, w.own.Input.Files[file].Path)
 	if err != nil {
@@ -80,6 +80,15 @@ func (w *widening) checkFile(ctx context.Context, file int, m *unify.Mapping, le
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	as := &unify.File{File: f, Mapping: m}
+	if table := w.own.Input.Table; table != nil {
+		if as, err = table.Bind(f, w.own.Input.Files[file].Table); err != nil {
+			return err
+		}
+		if err := table.LeaveDeleted(ctx, as); err != nil {
+			return err
+		}
+		as = as.Through(m, fitted)
+	}
 	for _, leaf := range leaves {
 		for rg := range f.NumRowGroups() {
 			r, err := as.ReadLeaf(rg, leaf, nil)

@@ -50,7 +50,7 @@ func Fuse(ctx context.Context, c Config) (model.WriteOutput, error) {
 		return model.WriteOutput{}, errors.Join(err, d.abort(ctx))
 	}
 	left := c.Source.LeftOut()
-	out.Filtered = left.Filtered
+	out.Filtered, out.Deleted = left.Filtered, left.Deleted
 	out.BadFiles = left.BadFiles
 	out.BadRecords = left.BadRecords
 	out.InRows = m.inRows + out.Filtered

@@ -69,6 +69,7 @@ func (d *staged) output(m *mapper) model.MapOutput {
 		Spills:     d.spills,
 		Hash:       m.hash.Sum(),
 		Filtered:   left.Filtered,
+		Deleted:    left.Deleted,
 		BadFiles:   left.BadFiles,
 		BadRecords: left.BadRecords,
 	}

@@ -3,6 +3,7 @@
 //
 // A file is read as if it had the job's input schema: columns that it lacks, or has in another type, are added or
 // converted. Files are opened, and their row groups loaded, before the operator needs them, several at the same time.
+// The files of a table are read through package datafile, without their deleted rows.
 //
 // To add a file format, implement file and add a case to opener.openFormat. If the rows of a format are decoded
 // together, file.Next does it, as in records.go: Next is called for several files at the same time, each on a thread of
@@ -16,7 +17,9 @@ import (
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/recordfile"
+	"github.com/sluice-engine/sluice/dataset/table/datafile"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/input"
@@ -40,7 +43,7 @@ type Config struct {
 	// DefaultOpen, or more in a job that sorts.
 	MaxOpen int
 	// MemoryBytes is the budget of the attempt. The content of tiny Parquet files may take a small part of that in
-	// addition. With 0 each of their columns is read with a call of its own.
+	// addition, and so may the deletes of a table. With 0 each column of such files is read with a call of its own.
 	MemoryBytes int64
 	// Uncached removes the row groups of local Parquet files from the page cache after they were read.
 	Uncached bool
@@ -99,6 +102,10 @@ func New(c Config) (*Source, error) {
 		return nil, err
 	}
 	o.uncached = c.Uncached
+	if o.table != nil {
+		o.deletes = o.table.Deletes(lists.Of(c.Split.Chunks, dataFile),
+			datafile.Options{FS: c.FS, Threads: c.Threads, MemoryBytes: c.MemoryBytes})
+	}
 	s := &Source{threads: max(c.Threads, 1), maxOpen: c.MaxOpen, opener: o, chunks: c.Split.Chunks}
 	s.maxWhole = int(c.MemoryBytes / wholeShare / parquet.WholeBytes)
 	if o.records != nil {
@@ -122,6 +129,11 @@ func (s *Source) Load(ctx context.Context, want input.Want) ([]*input.RowGroup, 
 	want.Rows = max(want.Rows, 1)
 	if err := s.closeRead(); err != nil {
 		return nil, err
+	}
+	if s.opened == 0 && s.opener.deletes != nil {
+		if err := s.opener.deletes.Begin(ctx); err != nil {
+			return nil, err
+		}
 	}
 	for {
 		if err := s.openMore(ctx, want.Rows); err != nil {
@@ -181,7 +193,7 @@ func (s *Source) openMore(ctx context.Context, rows int64) error {
 	fresh := make([]*openFile, s.opened-from)
 	bad := make([]*model.BadFile, len(fresh))
 	err := parallel.Each(ctx, s.threads, len(fresh), func(i int) (err error) {
-		fresh[i], bad[i], err = s.openFile(from+i, len(s.open)+i < s.maxWhole)
+		fresh[i], bad[i], err = s.openFile(ctx, from+i, len(s.open)+i < s.maxWhole)
 		return err
 	})
 	for i, f := range fresh {
@@ -197,9 +209,9 @@ func (s *Source) openMore(ctx context.Context, rows int64) error {
 }
 
 // openFile opens the file of a chunk. whole permits it to stay in memory.
-func (s *Source) openFile(number int, whole bool) (*openFile, *model.BadFile, error) {
+func (s *Source) openFile(ctx context.Context, number int, whole bool) (*openFile, *model.BadFile, error) {
 	c := &s.chunks[number]
-	opened, bad, err := s.opener.open(c, whole)
+	opened, bad, err := s.opener.open(ctx, number, c, whole)
 	if bad != nil || err != nil {
 		return nil, bad, err
 	}
@@ -385,8 +397,9 @@ const maxBadFiles = 100
 
 // LeftOut reports the rows and files that are not part of the job.
 func (s *Source) LeftOut() input.LeftOut {
+	deleted := s.opener.deleted.Load()
 	return input.LeftOut{
-		Filtered: s.opener.where.Dropped(), BadFiles: model.ShortBadFiles(s.bad, maxBadFiles),
+		Filtered: s.opener.where.Dropped() + deleted, Deleted: deleted, BadFiles: model.ShortBadFiles(s.bad, maxBadFiles),
 		BadRecords: s.opener.badRecords,
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/recordfile"
+	"github.com/sluice-engine/sluice/dataset/table/datafile"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/parallel"
@@ -32,6 +33,10 @@ type opener struct {
 	// equal is the last schema of a file that was equal to schema. Files of one writer share this value.
 	equal atomic.Pointer[schema.Schema]
 
+	table   *datafile.Table   // nil unless the files are those of a table
+	deletes *datafile.Deletes // of the chunks of the split
+	deleted atomic.Int64      // rows that were skipped
+
 	records    *recordfile.Input                 // how files of records are read; nil for Parquet
 	spare      parallel.Spares[recordfile.Batch] // released, to be used again
 	mu         sync.Mutex                        // guards the rest
@@ -52,12 +57,21 @@ func newOpener(fs vfs.FS, conf *model.JobConf) (*opener, error) {
 	if o.records, err = recordfile.InputOf(conf); err != nil {
 		return nil, err
 	}
+	if o.table, err = datafile.New(conf.FromTable); err != nil {
+		return nil, err
+	}
 	o.where, err = input.NewFilter(conf, reading)
 	return o, err
 }
 
-// open opens the file of a chunk. For a damaged file that the job leaves out, it returns a description instead.
-func (o *opener) open(c *model.SplitChunk, whole bool) (file, *model.BadFile, error) {
+func dataFile(c model.SplitChunk) datafile.File {
+	return datafile.File{Path: c.Path, Table: c.Table, RowGroups: c.RowGroups}
+}
+
+// open opens the file of a chunk, which has a number in its split. For a damaged file that the job leaves out, it returns
+// a description instead.
+func (o *opener) open(ctx context.Context, number int, c *model.SplitChunk,
+	whole bool) (file, *model.BadFile, error) {
 	if o.records != nil && !c.Rewritten {
 		f, err := o.openRecords(c)
 		if err != nil {
@@ -74,13 +88,28 @@ func (o *opener) open(c *model.SplitChunk, whole bool) (file, *model.BadFile, er
 	if err != nil {
 		return nil, nil, err
 	}
-	o.target.Convert(f.File)
-	if o.skipBad && !c.Rewritten {
-		if bad, err := f.check(); bad != nil || err != nil {
-			return nil, bad, errors.Join(err, f.Close())
-		}
+	if c.Table != nil {
+		err = o.deletes.Apply(ctx, number, f.File)
+	} else {
+		o.target.Convert(f.File)
 	}
-	return f, nil, nil
+	skips := o.skipBad && !c.Rewritten
+	if skips && err == nil {
+		err = f.check()
+	}
+	switch {
+	case err == nil:
+		return f, nil, nil
+	case skips && isBadFile(err):
+		return nil, &model.BadFile{Path: c.Path, Rows: c.Rows, Error: err.Error()}, f.Close()
+	}
+	return nil, nil, errors.Join(err, f.Close())
+}
+
+// isBadFile reports whether an error is due to the content of a data file.
+func isBadFile(err error) bool {
+	var failure *model.Failure
+	return errors.As(err, &failure) && failure.Reason == model.ReasonInput && !errors.As(err, new(*datafile.DeleteError))
 }
 
 // changed is the failure of a file that is not the one that was planned.

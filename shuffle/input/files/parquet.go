@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"sync/atomic"
 
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/dataset/filter"
@@ -22,6 +23,8 @@ type parquetFile struct {
 	rows      *input.Selector
 	rowGroups []int // not returned yet
 	uncached  bool  // see Config.Uncached
+	// deleted counts the rows of all files that a table has deleted.
+	deleted *atomic.Int64
 }
 
 // openParquet opens the file of a chunk and checks that it is the one that was planned.
@@ -65,11 +68,17 @@ func (o *opener) openParquet(c *model.SplitChunk, whole bool) (_ *parquetFile, e
 		where = nil
 	}
 	return &parquetFile{File: as, chunk: c, where: where, rows: where.Selector(), rowGroups: c.RowGroups,
-		uncached: o.uncached}, nil
+		uncached: o.uncached, deleted: &o.deleted}, nil
 }
 
 // unified returns a file that is read with the schema of the job.
 func (o *opener) unified(f *parquet.File, c *model.SplitChunk) (*unify.File, error) {
+	if (c.Table != nil) != (o.table != nil) && !c.Rewritten {
+		return nil, model.Failf(model.ReasonInternal, "%s: the plan mixes plain files and those of a table", c.Path)
+	}
+	if c.Table != nil {
+		return o.table.BindAs(f, c.Table, o.schema)
+	}
 	own := f.Schema()
 	if len(c.FromPath) == 0 && own == o.equal.Load() {
 		return unify.NewFile(f, own, c.RelPath) // a schema is not compared with itself
@@ -85,7 +94,7 @@ func (f *parquetFile) Next(ctx context.Context) (*input.RowGroup, error) {
 	return next(ctx, f.rows, func(context.Context) (*input.RowGroup, error) { return f.next() })
 }
 
-// next returns the next row group, unless its statistics exclude all of its rows.
+// next returns the next row group, unless all of its rows are deleted, or its statistics exclude them.
 func (f *parquetFile) next() (*input.RowGroup, error) {
 	for {
 		f.skipEmpty()
@@ -100,7 +109,8 @@ func (f *parquetFile) next() (*input.RowGroup, error) {
 			end = io.EOF
 		}
 		group := &parquetGroup{file: f.File, index: index}
-		if !f.where.Excludes(f.RowGroup(index).Rows, group.Stats) {
+		f.deleted.Add(f.DeletedRows(index))
+		if rows := f.Rows(index); rows > 0 && !f.where.Excludes(rows, group.Stats) {
 			return f.rowGroup(group), end
 		}
 		if end != nil {
@@ -116,11 +126,15 @@ func (f *parquetFile) rowGroup(leaves *parquetGroup) *input.RowGroup {
 	if f.uncached && memory == 0 {
 		release = func() { f.Uncache(leaves.index) }
 	}
-	return &input.RowGroup{
-		Path: f.chunk.Path, RelPath: f.chunk.RelPath, Index: leaves.index, Rows: meta.Rows, Bytes: meta.Bytes,
+	g := &input.RowGroup{
+		Path: f.chunk.Path, RelPath: f.chunk.RelPath, Index: leaves.index, Rows: f.Rows(leaves.index), Bytes: meta.Bytes,
 		Memory: memory, Background: memory > 0, Alone: slices.Contains(f.chunk.Alone, leaves.index), Leaves: leaves,
 		Release: release,
 	}
+	if g.Rows < meta.Rows {
+		g.Leaves = decoded{leaves}
+	}
+	return g
 }
 
 // skipEmpty passes over row groups without rows.
@@ -139,21 +153,18 @@ func (f *parquetFile) MinValue(leaf int) [][]byte {
 }
 
 // check reads everything that the job will read. A damaged file can then be left out as a whole.
-func (f *parquetFile) check() (*model.BadFile, error) {
+func (f *parquetFile) check() (err error) {
 	var r unify.Reader
 	for _, g := range f.rowGroups {
-		var err error
-		r, err = unify.ReadAll(f.File, g, r)
-		var failure *model.Failure
-		if errors.As(err, &failure) && failure.Reason == model.ReasonInput {
-			return &model.BadFile{Path: f.chunk.Path, Rows: f.chunk.Rows, Error: err.Error()}, nil
-		}
-		if err != nil {
-			return nil, err
+		if r, err = unify.ReadAll(f.File, g, r); err != nil {
+			return err
 		}
 	}
-	return nil, nil
+	return nil
 }
+
+// decoded hides the stored pages of a row group, because they contain deleted rows.
+type decoded struct{ input.Leaves }
 
 // parquetGroup reads the leaves of a row group. Besides input.Leaves it has the methods that the operator needs to copy
 // pages without decoding them.
