@@ -214,11 +214,19 @@ func Compact(ctx context.Context, dir string, target Size, o Options) (*Receipt,
 	return Run(ctx, compaction(dir, target), o)
 }
 
+// CompactTable is Compact for an Iceberg table, such as "db.events", with the file size of the table. catalog is that
+// of JobSpec. Compact itself accepts the directory of a Delta table.
+func CompactTable(ctx context.Context, catalog, name string, o Options) (*Receipt, error) {
+	spec := compaction(model.TablePrefix+name, 0)
+	spec.Catalog = catalog
+	return Run(ctx, spec, o)
+}
+
 // Compactions returns what Compact would do with each partition, and why. It reads footers only.
 func Compactions(ctx context.Context, dir string, target Size) ([]Compaction, error) {
 	spec := compaction(dir, target)
 	spec.Normalize()
-	c, err := work.Compactions(ctx, vfs.OS, readingMemory, spec)
+	c, err := work.Compactions(ctx, vfs.OS, readingMemory, spec, true)
 	if err != nil {
 		return nil, err
 	}
@@ -275,7 +283,16 @@ func Verify(ctx context.Context, a, b string, o Options) (*VerifyResult, error) 
 // gc` does. A job that died less than olderThan ago keeps its staged files, so that it can be resumed; a publish that
 // it had begun is finished or undone in any case.
 func Collect(ctx context.Context, dir string, olderThan time.Duration) ([]Leftover, error) {
-	return work.Collect(ctx, vfs.OS, dir, publish.Sweep{Job: coordinator.NewJobID(time.Now()), OlderThan: olderThan})
+	return work.Collect(ctx, vfs.OS, dir, "", sweep(olderThan))
+}
+
+// CollectTable is Collect for an Iceberg table. catalog is that of JobSpec.
+func CollectTable(ctx context.Context, catalog, name string, olderThan time.Duration) ([]Leftover, error) {
+	return work.CollectTable(ctx, vfs.OS, name, catalog, sweep(olderThan))
+}
+
+func sweep(olderThan time.Duration) publish.Sweep {
+	return publish.Sweep{Job: coordinator.NewJobID(time.Now()), OlderThan: olderThan}
 }
 
 // receipt returns the receipt of a job that has ended, and an error unless the job succeeded.

@@ -21,7 +21,7 @@ func Explain(ctx context.Context, fsys vfs.FS, s *survey.Survey, slots, threads 
 	if s.Landing != nil {
 		s = s.WithNotes(notesOnAside(s.Landing.Receipt())...)
 	}
-	if s.Spec.AppendsOnce() {
+	if s.Spec.AppendsOnce() && s.Table == nil && s.Nothing != s.Spec.AppendedBefore() { // a table has been examined
 		m, err := readfs.Markers(ctx, fsys, s.Spec.Out)
 		if err != nil || m.HasKey(s.Spec.KeyHash()) {
 			return layout.Explanation{Nothing: s.Spec.AppendedBefore(), Input: s.Spec.Input, Out: s.Spec.Out}, err

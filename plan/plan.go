@@ -12,6 +12,7 @@
 // are known. Other packages call the steps:
 //
 //	compact    a source of files: the small files of an output
+//	source     a source of files: the snapshot of a table (dataset/table/source; see table.go)
 //	newfiles   a source of files: the files that an output has not read (--new)
 //	widen      gives columns of an output other types, and adds its old files to the input (--widen)
 //	stages     plans a job with queries, as several jobs without one
@@ -24,7 +25,9 @@ package plan
 
 import (
 	"context"
+	"errors"
 
+	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compact"
 	"github.com/sluice-engine/sluice/plan/listing"
@@ -58,18 +61,33 @@ func LookAtRows(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*survey.S
 
 // lookFor chooses the source of the files.
 func lookFor(ctx context.Context, fsys vfs.FS, spec model.JobSpec, purpose schemas.Purpose) (*survey.Survey, error) {
-	switch {
-	case spec.Mode == model.ModeCompact:
+	if spec.Mode == model.ModeCompact {
 		selection, err := compact.Select(ctx, fsys, spec)
 		if err != nil {
 			return nil, err
 		}
 		return selection.Survey(ctx, fsys, spec)
-	case spec.New:
+	}
+	if spec.Catalog == "" && spec.AsOf == "" && spec.Format != model.FormatDelta {
+		// The plan of files looks for tables in any case, so a job without tables needs no further request.
+		if s, err := lookAtFiles(ctx, fsys, spec, purpose); !errors.Is(err, tableformat.ErrDelta) {
+			return s, err
+		}
+	}
+	return lookWithTables(ctx, fsys, spec, purpose)
+}
+
+// lookAtFiles plans a job whose input and output are plain files.
+func lookAtFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
+	purpose schemas.Purpose) (*survey.Survey, error) {
+	if spec.New {
 		return newfiles.Survey(ctx, fsys, spec)
 	}
 	return surveyAllFiles(ctx, fsys, spec, purpose)
 }
+
+// noRows is the reason why an append of an empty input has nothing to do.
+const noRows = "the input has no rows"
 
 // surveyAllFiles plans a job that reads all files of its input.
 func surveyAllFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
@@ -89,7 +107,7 @@ func surveyAllFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
 	}
 	appends := spec.Mode == model.ModeAppend && purpose == schemas.ForFiles
 	if appends && listing.LacksRows(ctx, fsys, &spec, err) { // an empty day of a feed
-		return &survey.Survey{Nothing: "the input has no rows", Spec: spec, Notes: notes}, nil
+		return &survey.Survey{Nothing: noRows, Spec: spec, Notes: notes}, nil
 	}
 	return s, err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"math"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -18,7 +19,8 @@ func (a *app) newCompact() *cobra.Command {
 	var progress string
 	var dry bool
 	c := &cobra.Command{
-		Use: "compact DIR [flags]", Short: "Merge the small files of a dataset", GroupID: groupJobs, Args: exactArgs("DIR"),
+		Use: "compact DIR [flags]", Short: "Merge the small files of a dataset or a table", GroupID: groupJobs,
+		Args: exactArgs("DIR"),
 		Long: `Merges the small files of each partition of a dataset into files of the target size, in place. A partition is a directory,
 and in a bucketed Spark table each bucket in it.
 
@@ -39,22 +41,29 @@ A partition with a damaged file does not change, and the others are compacted; t
 With --on-bad-file skip only the damaged file stays unchanged.
 
 Other processes may read the dataset and add files meanwhile. Sluice reads either the old files or the new ones; readers that
-only list directories can see both for a short time at the end.`,
+only list directories can see both for a short time at the end.
+
+DIR can be a Delta table. With --catalog it is the name of an Iceberg table, such as db.events. Files with many deleted rows are
+then rewritten, too, with the file size, codec and sort order of the table, in one commit next to other writers. The old files
+stay for earlier snapshots until --expire-snapshots removes them.`,
 		Example: `  sluice compact mart --dry-run
   sluice compact mart --target-file-size 256MiB
-  sluice compact mart --where "day >= '2024-05-01' and type <> 'appOpen'"`,
+  sluice compact mart --where "day >= '2024-05-01' and type <> 'appOpen'"
+  sluice compact db.events --catalog prod --expire-snapshots 7d`,
 		RunE: func(c *cobra.Command, args []string) error {
 			job, err := j.compaction(c, args[0])
 			if err != nil {
 				return err
 			}
-			switch {
-			case cl.coordinator == "":
-				return a.compactHere(c.Context(), job, dry, progress)
-			case dry:
+			if cl.coordinator != "" && dry {
 				return usagef("--dry-run reads the files in this process: remove --coordinator")
 			}
-			return a.runJob(c, &j, cl, job, arrival{}, progress)
+			return a.whileFilesAreLeft(job, func() error {
+				if cl.coordinator == "" {
+					return a.compactHere(c.Context(), job, dry, progress)
+				}
+				return a.runJob(c, &j, cl, job, arrival{}, progress)
+			})
 		},
 	}
 	j.option(c, sectionInput, "where",
@@ -64,6 +73,10 @@ only list directories can see both for a short time at the end.`,
 	j.option(c, sectionMain, "sort_within",
 		"sort the rewritten rows of each partition by `COLUMNS`, ascending, nulls first (default the order that all files record)")
 	j.option(c, sectionMain, "unify", "also write the files again that lack a column or a field of the dataset")
+	j.option(c, sectionMain, "catalog", catalogHelp+"; DIR is the name of a table in it")
+	j.option(c, sectionMain, "expire_snapshots",
+		"afterwards expire the snapshots of the table that are older than `AGE`, such as 7d, and remove the files that only they need")
+	j.bindSafeWriters(c)
 	j.option(c, sectionAdvanced, "name",
 		"`NAME` of the job in lists, receipts and --metrics-file (default the last part of DIR)")
 	j.bindFiles(c)
@@ -78,9 +91,32 @@ only list directories can see both for a short time at the end.`,
 
 // compaction is the job that compacts a directory.
 func (j *jobFlags) compaction(c *cobra.Command, dir string) (job, error) {
+	if name, ok := tableOf(dir, j.flags.Catalog); ok {
+		dir = model.TablePrefix + name
+	}
 	out := job{JobSpec: model.JobSpec{Input: []string{dir}, Out: dir, Mode: model.ModeCompact}}
 	j.given(c.Flags(), &out)
 	return j.check(c, out)
+}
+
+// tableOf returns the name of the table in a catalog that the argument of compact or gc names. An argument with a slash
+// is a directory.
+func tableOf(arg, catalog string) (name string, ok bool) {
+	name, marked := model.TableName(arg)
+	return name, catalog != "" && (marked || !strings.Contains(arg, "/"))
+}
+
+// whileFilesAreLeft repeats the compaction of a table that has more files to merge than one job takes, except where a
+// program reads the output: it expects one receipt.
+func (a *app) whileFilesAreLeft(j job, compact func() error) error {
+	for before := int64(math.MaxInt64); ; before = a.filesLeft {
+		a.filesLeft = 0
+		a.started = false
+		err := compact()
+		if err != nil || a.filesLeft == 0 || a.filesLeft >= before || j.Receipt != "" || a.output == outputJSON {
+			return err
+		}
+	}
 }
 
 // compactHere shows the planned compactions and runs them in this process. One job merges the files of one schema. If
@@ -90,13 +126,19 @@ func (a *app) compactHere(ctx context.Context, j job, dry bool, progress string)
 		left := 0
 		a.started = false
 		if dry || a.output != outputJSON {
-			c, err := work.Compactions(ctx, a.fs, int64(j.MemoryLimit), j.JobSpec)
+			c, err := work.Compactions(ctx, a.fs, int64(j.MemoryLimit), j.JobSpec, dry)
 			if err != nil {
 				return err
 			}
 			parts := c.Partitions
-			if err := a.print(parts, func(w io.Writer) error { return ui.Compactions(w, parts) }); err != nil || dry {
+			if err := a.print(parts, func(w io.Writer) error { return ui.Compactions(w, parts) }); err != nil {
 				return err
+			}
+			if dry {
+				for _, note := range c.Foreseen {
+					a.stderr.Line("sluice: %s", note)
+				}
+				return nil
 			}
 			left = c.Later()
 			j.compaction = c

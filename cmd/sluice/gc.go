@@ -17,9 +17,11 @@ const defaultOlderThan = 24 * time.Hour
 
 func (a *app) newGC() *cobra.Command {
 	s := publish.Sweep{}
+	var catalog string
 	c := &cobra.Command{
 		Use: "gc DIR [flags]", Short: "Clean up after jobs whose process died", GroupID: groupJobs, Args: exactArgs("DIR"),
-		Long: `Cleans up after jobs whose process died while they wrote to DIR or below it. DIR is a directory or a URL.
+		Long: `Cleans up after jobs whose process died while they wrote to DIR or below it. DIR is a directory or a URL, or
+with --catalog the name of an Iceberg table.
 
 A publish that was interrupted is finished or undone, so that the output has either the new data or the old data. Staged files of
 other dead jobs are removed when they are older than --older-than; until then the jobs can be resumed. The same holds for rows that
@@ -28,13 +30,18 @@ a dead program has sent to a cluster.
 Running jobs and all other files are not touched. If only heartbeats show whether a job is running, gc waits
 30 seconds for one.`,
 		Example: `  sluice gc mart --dry-run
-  sluice gc s3://lake/mart --older-than 0`,
+  sluice gc s3://lake/mart --older-than 0
+  sluice gc db.events --catalog prod`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if s.OlderThan < 0 {
 				return usagef("--older-than %v: want 0 or more", s.OlderThan)
 			}
 			s.Job = coordinator.NewJobID(time.Now())
-			left, err := work.Collect(c.Context(), a.fs, args[0], s)
+			collect, place := work.Collect, args[0]
+			if name, ok := tableOf(place, catalog); ok {
+				collect, place = work.CollectTable, name
+			}
+			left, err := collect(c.Context(), a.fs, place, catalog, s)
 			if err != nil {
 				return err
 			}
@@ -45,7 +52,8 @@ Running jobs and all other files are not touched. If only heartbeats show whethe
 	f.DurationVar(&s.OlderThan, "older-than", defaultOlderThan,
 		"remove staged files of dead jobs after `AGE`; 0 removes them now (default 24h)")
 	f.BoolVar(&s.DryRun, "dry-run", false, "show what would be done, and change nothing")
-	section(f, sectionHere, "older-than", "dry-run")
+	f.StringVar(&catalog, "catalog", "", catalogHelp)
+	section(f, sectionHere, "older-than", "dry-run", "catalog")
 	a.outputFlag(c)
 	return c
 }

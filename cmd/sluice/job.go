@@ -14,8 +14,10 @@ import (
 
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/embedded"
+	"github.com/sluice-engine/sluice/node/work"
 	"github.com/sluice-engine/sluice/plan/compact"
 	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // job is the content of a job file: the job itself, and the resources for running it in this process. Its fields are
@@ -136,6 +138,14 @@ func (j *jobFlags) check(c *cobra.Command, out job) (job, error) {
 	var err error
 	if out.JobSpec, err = out.WithPaths(func(_, path string) (string, error) { return inHome(path) }); err != nil {
 		return job{}, usageError{j.named(c.Flags(), err)}
+	}
+	// A table has its own partitions, so such a job needs no flag for them.
+	lacksLayout := !out.HasLayout() && len(out.Stages) == 0
+	lacksColumns := out.Mode == model.ModeOverwritePartitions && len(out.PartitionBy) == 0
+	needsTable := lacksLayout || lacksColumns
+	writes := out.Out != "" && out.Mode != model.ModeCompact
+	if needsTable && writes && out.Format == "" && work.IsDelta(c.Context(), vfs.OS, out.Out) {
+		out.Format = model.FormatDelta
 	}
 	out.name = out.Name
 	out.Normalize()

@@ -62,13 +62,14 @@ func valuesOf[T ~string](values ...T) []string {
 func (j *jobFlags) bindSpec(c *cobra.Command) {
 	c.Flags().SortFlags = false
 	j.option(c, sectionMain, "out", "write the output to `DIR`")
+	j.bindOutTable(c)
 	j.option(c, sectionInput, "merge_schema",
 		"accept input files with different schemas: a missing column is null, names may differ in case, and a column of several types gets the type that represents all values exactly (int and double, decimals, times)")
 	j.bindInput(c)
 	j.option(c, sectionInput, "on_bad_file",
 		"`HOW` to treat a damaged input file: fail (default), or skip, which reads every file twice and lists the skipped files in the receipt", valuesOf(model.BadFileFail, model.BadFileSkip)...)
 	j.option(c, sectionInput, "plain_files",
-		"read all files of a table, such as one of Delta or Iceberg, without its log, and so also deleted rows; an output that is a table is always refused")
+		"read all files of a table, such as one of Delta or Iceberg, without its log, and so also deleted rows")
 	j.option(c, sectionMain, "partition_by",
 		"make a directory name=value for each value of `COLUMNS` and remove them from the files; separate columns by commas, or repeat the flag; day(TS) makes directories TS_day=2024-05-01 of a timestamp, which stays in the files, and year, month and hour do the same")
 	j.option(c, sectionMain, "by",
@@ -151,9 +152,32 @@ func (j *jobFlags) bindInput(c *cobra.Command) {
 	j.option(c, sectionInput, "hive_types",
 		"`COLUMN=TYPE` for columns that come from directory names: string, int, bigint, float, double, boolean, date, timestamp or decimal(p,s); default is the first of int, bigint, double, date and timestamp that represents every value exactly, else string")
 	j.bindFileNameColumn(c)
+	j.bindTables(c)
 	j.option(c, sectionInput, "select", "read only `COLUMNS`, in this order (default all)")
 	j.option(c, sectionInput, "where",
 		"read only rows that match `EXPRESSION`, such as \"type = 'x' and ts >= '2024-01-01'\"; operators: =, <>, <, <=, >, >=, in, between, is null, and, or, not")
+}
+
+// catalogHelp describes --catalog.
+const catalogHelp = "the Iceberg REST `CATALOG` of the tables: its URI, or a name in .pyiceberg.yaml or in PYICEBERG_CATALOG__* variables"
+
+// bindTables defines the flags for inputs that are tables.
+func (j *jobFlags) bindTables(c *cobra.Command) {
+	j.option(c, sectionInput, "catalog", catalogHelp+"; an input table:db.events is a table in it")
+	j.option(c, sectionInput, "as_of",
+		"read tables as they were at `STATE`: a snapshot, tag or branch of Iceberg, a version of Delta, or a time")
+}
+
+// bindOutTable defines the flags for an output that is a table.
+func (j *jobFlags) bindOutTable(c *cobra.Command) {
+	j.option(c, sectionFiles, "out_table", "write the output to the Iceberg table `NAME` in --catalog, such as db.events")
+	j.bindSafeWriters(c)
+}
+
+// bindSafeWriters defines --assume-safe-writers.
+func (j *jobFlags) bindSafeWriters(c *cobra.Command) {
+	j.option(c, sectionAdvanced, "assume_safe_writers",
+		"commit to a Delta table in S3: all programs that write it meanwhile use conditional writes, which Spark does not by default")
 }
 
 // bindFileNameColumn defines --file-name-column.
@@ -203,8 +227,8 @@ func (j *jobFlags) bindFiles(c *cobra.Command) {
 // bindFormats defines the flags about file formats and text files.
 func (j *jobFlags) bindFormats(c *cobra.Command) {
 	j.bindInputFormats(c)
-	j.option(c, sectionFiles, "format", "`FORMAT` of the output: parquet (default), csv, ndjson or arrow",
-		valuesOf(model.Formats...)...)
+	j.option(c, sectionFiles, "format", "`FORMAT` of the output: parquet (default), csv, ndjson, arrow, or delta for a new Delta table",
+		append(valuesOf(model.Formats...), string(model.FormatDelta))...)
 }
 
 // bindInputFormats defines the flags about the formats of input files.

@@ -44,7 +44,7 @@ the partition columns, which this process reads. With --coordinator they are for
 				return usagef("INPUT is missing: give the files, directories or globs to read, or a job file with -f")
 			}
 			// A plan needs no output directory.
-			if j.file == "" && j.flags.Out == "" {
+			if j.file == "" && j.flags.Out+j.flags.OutTable == "" {
 				j.flags.Out = unnamedOut
 				c.Flags().Lookup("out").Changed = true
 			}

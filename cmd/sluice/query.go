@@ -30,6 +30,7 @@ func (q *queryFlags) bind(c *cobra.Command) {
 	f.SortFlags = false
 	f.StringArrayVar(&q.inputs, "input", nil, "read the dataset `NAME=PATH`, and make it the table NAME; may be repeated")
 	q.option(c, sectionMain, "out", "write the result to `DIR`; - and the default are standard output")
+	q.bindOutTable(c)
 	f.BoolVar(&q.single, "single-file", false,
 		"write the result to one file with the name of --out, whose ending selects the format")
 	q.option(c, sectionMain, "partition_by", "make a directory name=value for each value of `COLUMNS` of the result")
@@ -51,6 +52,7 @@ func (q *queryFlags) bind(c *cobra.Command) {
 	q.option(c, sectionInput, "merge_schema", "accept input files with different schemas")
 	q.option(c, sectionInput, "hive_types", "`COLUMN=TYPE` for columns that come from directory names")
 	q.bindFileNameColumn(c)
+	q.bindTables(c)
 	q.option(c, sectionInput, "plain_files",
 		"read all files of a table, such as one of Delta or Iceberg, without its log, and so also deleted rows")
 	q.bindFiles(c)
@@ -193,7 +195,7 @@ the reasons.
 					return err
 				}
 			}
-			if q.flags.Out == "" || q.flags.Out == stdoutOut {
+			if q.flags.Out+q.flags.OutTable == "" || q.flags.Out == stdoutOut {
 				if err := c.Flags().Set("out", unnamedOut); err != nil {
 					return err
 				}

@@ -43,7 +43,7 @@ func (a *app) newRepartition() *cobra.Command {
 complete.
 
 INPUT is a directory, a glob, a file, or the URL of one in an object store: s3://, gs://, az:// or abfss://. DIR is a directory or
-such a URL.
+such a URL. Either can be a Delta table; an Iceberg table is table:db.events, or --out-table db.events, with --catalog.
 
 INPUT - is standard input: an Arrow IPC stream, Avro, CSV or NDJSON. A pipe does not report whether the program that writes to it succeeded:
 if the program fails, the rows that it has written are published like a complete input. With --input-command sluice starts the
@@ -255,7 +255,8 @@ func (a *app) runThere(ctx context.Context, f clusterFlags, j job, from arrival,
 // what follows.
 func hasContinued(spec model.JobSpec, end model.JobStatus) bool {
 	spec.Normalize()
-	return end.Spec.OnBadFile != spec.OnBadFile || len(end.Spec.Types) != len(spec.Types)
+	return end.Spec.OnBadFile != spec.OnBadFile || len(end.Spec.Types) != len(spec.Types) ||
+		end.Spec.Replans != spec.Replans
 }
 
 func (a *app) submitAndFollow(ctx context.Context, c *client.Cluster, spec model.JobSpec,
@@ -289,6 +290,9 @@ func (a *app) finish(st model.JobStatus, err error, receiptPath string, files ..
 	a.reportEnd(&st)
 	r := a.ofRepetition(receiptOf(st))
 	a.warnUncompacted(r)
+	if r.Table != nil {
+		a.filesLeft = r.Table.LaterFiles
+	}
 	errs := []error{stateError(st), err}
 	if receiptPath != "" {
 		if st.State != model.JobSucceeded {

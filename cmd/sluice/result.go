@@ -59,6 +59,8 @@ func (q *queryFlags) rowsOut(a *app, c *cobra.Command, coordinator string) (*row
 	s := &q.flags.JobSpec
 	stdout := s.Out == "" || s.Out == stdoutOut
 	switch {
+	case s.OutTable != "" && !q.single:
+		return nil, nil
 	case stdout && q.single:
 		return nil, usagef("--single-file: name the file with --out, such as --out result.parquet")
 	case !stdout && !q.single:

@@ -73,7 +73,7 @@ Clients and executors must send the token. Without a token and without --tls-ca 
 	f.DurationVar(&o.ExecutorTimeout, "executor-timeout", core.DefaultNoExecutorGrace,
 		"fail a job after `TIME` without any executor in the cluster, or without a byte of the map outputs that it waits for (default 1m0s)")
 	f.StringArrayVar(&o.Allow, "allow", nil,
-		"let jobs use only paths and URLs below `PREFIX`, after symbolic links are resolved; may be repeated (default all but the secrets of the cluster)")
+		"let jobs use only paths and URLs below `PREFIX`, after symbolic links are resolved, and the catalog with this URI; may be repeated (default all paths but the secrets of the cluster, and no URI)")
 	h.bindHistory(c, "", "each job that ends")
 	duckDBFlag(f, &o.DuckDB)
 	cl.bindAccess(c)
@@ -106,6 +106,10 @@ func (a *app) serveCoordinator(ctx context.Context, o node.CoordinatorOptions, c
 	for i, p := range o.Allow {
 		if !filepath.IsAbs(p) && !storage.IsURL(p) {
 			return usagef("--allow %q: want an absolute path, or a URL such as s3://bucket/dir", p)
+		}
+		if strings.HasPrefix(p, "http://") || strings.HasPrefix(p, "https://") {
+			o.Allow[i] = strings.TrimRight(p, "/") // the URI of a catalog
+			continue
 		}
 		if o.Allow[i], err = storage.Absolute(p); err != nil {
 			return usagef("--allow %w", err)

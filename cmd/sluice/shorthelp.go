@@ -85,6 +85,8 @@ var commonFlags = map[string][]flagSummary{
 		{"dry-run", "show what would be merged, and change nothing"},
 		{"where", "compact only partitions that match EXPRESSION"},
 		{"sort-within", "sort the rows of each partition by COLUMNS"},
+		{"catalog", "DIR is the name of an Iceberg table in CATALOG"},
+		{"expire-snapshots", "expire snapshots older than AGE, such as 7d"},
 		{"unify", "also write files again that lack a column"},
 		{"wait", "begin after another job that writes to DIR"},
 		fileSizeSummary, compressionSummary,

@@ -114,6 +114,10 @@ func (j *jobFlags) described(c *cobra.Command) (out job, ok bool) {
 			return out, false
 		}
 		out.Input, out.Out = args, args[0]
+		if name, ok := tableOf(out.Out, out.Catalog); ok {
+			out.Out = model.TablePrefix + name
+			out.Input = []string{out.Out}
+		}
 		out.Mode = model.ModeCompact
 	case "query":
 		if len(out.Stages) == 0 {

@@ -38,13 +38,18 @@ func (p *Publisher) check(ctx context.Context, l places, a commit.StepArgs) (com
 	if err != nil {
 		return commit.StepResult{}, err
 	}
-	res := commit.StepResult{Files: files.Load(), Rows: rows.Load(), Bytes: bytes.Load()}
+	return p.Compare(ctx, commit.StepResult{Files: files.Load(), Rows: rows.Load(), Bytes: bytes.Load()}, names, a)
+}
+
+// Compare completes the step check for new files whose rows have been counted. Only VerifyContent needs the files.
+func (p *Publisher) Compare(ctx context.Context, res commit.StepResult, files []parquet.Found,
+	a commit.StepArgs) (commit.StepResult, error) {
 	if res.Rows != a.ExpectedRows {
 		return res, model.Failf(model.ReasonVerification,
 			"%d rows were read, but the %d new files contain %d: nothing was published", a.ExpectedRows, res.Files, res.Rows)
 	}
 	if a.Verify == model.VerifyContent {
-		if err := p.checkContent(ctx, names, a); err != nil {
+		if err := p.checkContent(ctx, files, a); err != nil {
 			return res, err
 		}
 		res.ByContent = true

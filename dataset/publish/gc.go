@@ -21,6 +21,8 @@ type Sweep struct {
 	DryRun    bool
 	// Rows, if set, is called with each directory of rows that is found (IsRows). Package rows removes them.
 	Rows func(dir string)
+	// Output, if set, is called with each directory that has control files, before they are examined.
+	Output func(dir string)
 }
 
 // Leftover describes what a dead or running job has in an output.
@@ -46,6 +48,8 @@ const (
 	FateRemoved  Fate = "removed"  // its staged files were removed
 	FateUndone   Fate = "undone"   // the publication was undone: the output has its old data
 	FateFinished Fate = "finished" // the publication was finished: the output has the new data
+	// FateOpen is only for a dry run: the job has sent a commit to a table, which shows whether it has succeeded.
+	FateOpen Fate = "open"
 )
 
 // Collect finishes or undoes the publications of dead jobs, and removes their files, in the outputs at and below a
@@ -61,6 +65,9 @@ func Collect(ctx context.Context, fsys vfs.FS, dir string, s Sweep) ([]Leftover,
 	var found []Leftover
 	var errs []error
 	for _, out := range outs {
+		if s.Output != nil {
+			s.Output(out)
+		}
 		left, err := collect(ctx, fsys, out, s)
 		found = append(found, left...)
 		errs = append(errs, err)

@@ -45,6 +45,8 @@ type description struct {
 	list string
 	// compaction is advice on how to compact a table.
 	compaction string
+	// access is advice on how a job names a table; "" if jobs cannot read or write it.
+	access string
 	// internal are the directories in a table that contain no data files, except hidden ones.
 	internal []string
 }
@@ -52,9 +54,11 @@ type description struct {
 var descriptions = [numFormats]description{
 	None: {name: "no table"},
 	Delta: {name: "a Delta table", log: "_delta_log", list: "log",
-		compaction: "use OPTIMIZE in Spark, or DeltaTable.optimize.compact() of the Python package deltalake"},
+		compaction: "run `sluice compact` on the directory of the table, with --where for some partitions",
+		access:     "give the directory of the table, alone"},
 	Iceberg: {name: "an Iceberg table", log: "metadata", list: "log", internal: []string{"metadata"},
-		compaction: "use the procedure rewrite_data_files in Spark, or ALTER TABLE ... EXECUTE optimize in Trino"},
+		compaction: "run `sluice compact NAMESPACE.TABLE --catalog CATALOG`",
+		access:     "give --catalog, and the table as table:NAMESPACE.TABLE"},
 	Hudi: {name: "a Hudi table", log: ".hoodie", list: "log", compaction: "use Hudi's clustering"},
 	Sink: {name: "the sink of a Spark Structured Streaming query", log: sinkLog, list: "log",
 		compaction: "`sluice repartition` reads it by its log and writes right-sized files to another directory"},

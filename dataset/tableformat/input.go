@@ -1,6 +1,7 @@
 package tableformat
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -125,15 +126,15 @@ func (in Input) roots() []string {
 	return dirs
 }
 
-// refuse returns an error if the input contains a table whose log Sluice cannot read.
+// refuse returns an error if the input contains a table whose current files no listing shows.
 func (in Input) refuse(tables []Table) error {
 	for _, t := range tables {
 		if t.Format != Sink && t.Format != Hive {
-			return model.Failf(model.ReasonUser,
+			d := &descriptions[t.Format]
+			return t.refusal(model.Failf(model.ReasonUser,
 				"input %s %s: only its %s can show which files are current, the others hold deleted or replaced rows; "+
-					"read the table with a program that knows the format, or read all files regardless with --plain-files", in.of(t),
-				t,
-				descriptions[t.Format].list)
+					"%s, or read all files regardless with --plain-files", in.of(t), t, d.list,
+				cmp.Or(d.access, "read the table with a program that knows the format")))
 		}
 	}
 	return nil

@@ -54,7 +54,7 @@ func (o Output) CheckAround(ctx context.Context, fsys vfs.FS) error {
 	if len(f.found) == 0 {
 		return nil
 	}
-	return o.refuse(f.found[0], dirs)
+	return f.found[0].refusal(o.refuse(f.found[0], dirs))
 }
 
 // refuse returns the error for an output, given by all its names, that is a table or is located in one.
@@ -65,9 +65,12 @@ func (o Output) refuse(t Table, dirs []string) error {
 			"%s %s: its readers look for the files that its %s contains, and compacting would remove them; %s",
 			o.Dir, belongs(t, dirs), d.list, d.compaction)
 	}
-	return model.Failf(model.ReasonUser,
-		"output %s %s: files that are added or removed without its %s damage it; choose another --out", o.Dir,
-		belongs(t, dirs), d.list)
+	advice := "choose another --out"
+	if d.access != "" {
+		advice += ", or " + d.access
+	}
+	return model.Failf(model.ReasonUser, "output %s %s: files that are added or removed without its %s damage it; %s",
+		o.Dir, belongs(t, dirs), d.list, advice)
 }
 
 // belongs describes how a directory, given by all its names, belongs to a table.

@@ -20,7 +20,7 @@ type sign struct {
 
 // signs are ordered: a directory with signs of several formats has the first of them. A sign must not occur in ordinary
 // directories, such as one with the name snapshot. So it is the name of a hidden directory, or a name that only a
-// program gives to a file.
+// program gives to a file. The sign of Delta is the first.
 var signs = []sign{
 	directory(Delta, "_delta_log"),
 	directory(Hudi, ".hoodie"),

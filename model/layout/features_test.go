@@ -299,6 +299,8 @@ func setAny(v reflect.Value) {
 		v.SetInt(1)
 	case v.Kind() == reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+	case v.Kind() == reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
 	}
 }
 

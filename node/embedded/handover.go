@@ -28,6 +28,10 @@ type Handover struct {
 // NewHandover makes the directory for the rows of a job, and changes the job's spec to read from it. Like NewSpool it
 // checks the spec and its output first. ctx applies to all rows.
 func NewHandover(ctx context.Context, spec *model.JobSpec) (h *Handover, err error) {
+	if name, inCatalog := spec.InCatalog(spec.Out); inCatalog {
+		return nil, model.Failf(model.ReasonUser, "rows for a cluster are stored next to the output, and the table %s is no "+
+			"directory: run the job without a coordinator, or write the rows to files first", name)
+	}
 	if err := work.CheckOutput(ctx, vfs.OS, spec); err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ type Jobs struct {
 	publishing            map[model.JobID]time.Time // when the publish of a job began
 	// continued has the failed job that a job continues. Users see one job: the first, which ends after the last.
 	continued map[model.JobID]model.JobID
+	tables    *tables
 }
 
 // Jobs registers the counters of a coordinator.
@@ -29,6 +30,7 @@ func (m Metrics) Jobs() *Jobs {
 		publishTime: m.seconds("publish_duration_seconds", "Time from the last task of a job to its end."),
 		publishing:  map[model.JobID]time.Time{},
 		continued:   map[model.JobID]model.JobID{},
+		tables:      m.tables(),
 	}
 	// The series exist before their first event. Otherwise rate() and increase() do not count that event.
 	for _, s := range []model.JobState{model.JobSucceeded, model.JobFailed, model.JobCancelled} {
@@ -78,6 +80,7 @@ func (j *Jobs) recorded(e core.Entry) {
 		j.ended.WithLabelValues(state).Inc()
 		if r := e.JobEnded.Receipt; r != nil {
 			j.time.WithLabelValues(state).Observe(e.Now.Sub(r.Submitted).Seconds())
+			j.tables.ended(r)
 		}
 		if began := j.publishing[e.JobEnded.Job]; !began.IsZero() && e.JobEnded.State == model.JobSucceeded {
 			j.publishTime.WithLabelValues().Observe(e.Now.Sub(began).Seconds())

@@ -135,6 +135,10 @@ func jobAttributes(r *history.Record) (a attributes) {
 	if r.Failure != nil {
 		a.text("error.type", string(r.Failure.Reason))
 	}
+	if c := r.Receipt; c != nil && c.Table != nil {
+		a.text("sluice.table.snapshot_before", c.Table.Before)
+		a.text("sluice.table.snapshot_after", c.Table.After)
+	}
 	a.count("sluice.rows_in", s.RowsIn)
 	a.count("sluice.rows_out", s.RowsOut)
 	a.count("sluice.bytes_in", s.BytesIn)

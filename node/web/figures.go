@@ -219,6 +219,11 @@ func receiptFacts(r *history.Record) (facts []figure) {
 	add("Layout", c.Partitioning, c.Partitioning != "")
 	add("Compression", c.Codec, c.Codec != "")
 	add("Filtered", units.Counted(c.Filtered, "row"), c.Filtered > 0)
+	add("Deleted", units.Counted(c.Deleted, "row"), c.Deleted > 0)
+	if t := c.Table; t != nil {
+		add("Snapshot read", t.Before, t.Before != "")
+		add("Snapshot committed", t.After, t.After != "")
+	}
 	add("Replaced", units.Counted(c.FilesGone, "old file"), c.FilesGone > 0)
 	add("Network", units.Size(c.Fetch.RemoteBytes)+" of the shuffle", c.Fetch.RemoteBytes > 0)
 	add("Object store", units.Counted(c.Store.Requests(), "request")+", "+units.Count(c.Store.Retries)+" repeated",

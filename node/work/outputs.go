@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/publish/remote"
+	"github.com/sluice-engine/sluice/dataset/publish/tablejob"
 	"github.com/sluice-engine/sluice/dataset/verify"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
@@ -20,7 +21,8 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// claim is the right to write an output: a directory (package publish) or a part of a bucket (package remote).
+// claim is the right to write an output: a directory (package publish), a part of a bucket (package remote) or a table
+// (package tablejob).
 type claim interface {
 	// End removes the claim of a job whose cleanup is done.
 	End() error
@@ -56,6 +58,13 @@ func (w *Work) prepare(ctx context.Context, a core.PlanJob, out string,
 
 // adopt claims the output of a job again after a restart.
 func (w *Work) adopt(ctx context.Context, conf model.JobConf) (claim, error) {
+	if conf.ToTable != nil {
+		c, err := tablejob.Adopt(ctx, readfs.New(ctx, w.FS, w.Stores), &conf)
+		if err != nil {
+			return nil, err
+		}
+		return c, nil
+	}
 	if storage.IsURL(conf.Out) {
 		c, err := remote.Adopt(ctx, w.Stores, conf)
 		if err != nil {
@@ -72,6 +81,9 @@ func (w *Work) adopt(ctx context.Context, conf model.JobConf) (claim, error) {
 
 // publisherOf returns the publisher for the output of a job.
 func (w *Work) publisherOf(conf model.JobConf) publisher {
+	if c := w.tableClaim(conf.Job); c != nil {
+		return tablejob.Publisher{Claim: c, Check: w.checkTableFiles}
+	}
 	if storage.IsURL(conf.Out) {
 		return &remote.Publisher{Buckets: w.Stores, Check: w.checkObjects}
 	}

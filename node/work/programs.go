@@ -21,6 +21,10 @@ func (w *Work) lookAtPrograms(ctx context.Context, a core.PlanJob, slots int,
 	_ int64) (s *survey.Survey, j layout.Job, err error) {
 	err = w.programs(ctx, a.Spec, slots, func(job *stages.Job) error {
 		s = job.Result
+		if s.Nothing != "" {
+			j = layout.Job{Nothing: s.Nothing}
+			return nil
+		}
 		if j, err = job.Plan(ctx, a.Job, plan.UUIDOfQuery(a.Spec, a.UUID), slots); err != nil {
 			return err
 		}
@@ -82,6 +86,10 @@ func PlanQueries(ctx context.Context, c Config, spec model.JobSpec) (q layout.Qu
 	c.Stores = process.OpenStores(c.Memory)
 	defer func() { err = errors.Join(err, c.Stores.Close()) }()
 	err = New(c).programs(ctx, spec, 0, func(job *stages.Job) error {
+		if why := job.Result.Nothing; why != "" {
+			q = layout.Queries{Out: spec.Out, Notes: []string{"nothing to do: " + why}}
+			return nil
+		}
 		p, err := job.Plan(ctx, "plan", "00000000-0000-0000-0000-000000000000", 0)
 		q = job.Explain(p)
 		return err

@@ -28,12 +28,16 @@ func Reading(ctx context.Context, local vfs.FS, memory int64, read func(vfs.FS) 
 	return set.Counts().Use(), errors.Join(err, set.Close())
 }
 
-// Compactions returns what a compaction would do. It reads footers only.
-func Compactions(ctx context.Context, local vfs.FS, memory int64, spec model.JobSpec) (*compact.Selection, error) {
+// Compactions returns what a compaction would do. It reads footers only, and the deletes of a table. If no job follows,
+// which dryRun states, the result also has the notes of that job.
+func Compactions(ctx context.Context, local vfs.FS, memory int64, spec model.JobSpec,
+	dryRun bool) (*compact.Selection, error) {
 	var c *compact.Selection
 	use, err := Reading(ctx, local, memory, func(fsys vfs.FS) (err error) {
-		c, err = compact.Select(ctx, fsys, spec)
-		return err
+		if c, err = compact.Select(ctx, fsys, spec); err != nil || !dryRun {
+			return err
+		}
+		return c.Foresee(ctx)
 	})
 	if err != nil {
 		return nil, err
@@ -64,8 +68,9 @@ func OutputColumns(ctx context.Context, dir string, format model.Format) ([]stri
 const CollectMemory = 64 << 20
 
 // Collect finishes or undoes what dead jobs left in the outputs at and below a directory, or a prefix of a bucket. It
-// changes no other files.
-func Collect(ctx context.Context, local vfs.FS, dir string, s publish.Sweep) (left []publish.Leftover, err error) {
+// changes no other files. catalog is that of the Iceberg tables among them; "" if it is not known.
+func Collect(ctx context.Context, local vfs.FS, dir, catalog string,
+	s publish.Sweep) (left []publish.Leftover, err error) {
 	if dir, err = storage.Absolute(dir); err != nil {
 		return nil, err
 	}
@@ -73,11 +78,14 @@ func Collect(ctx context.Context, local vfs.FS, dir string, s publish.Sweep) (le
 	defer func() { err = errors.Join(err, set.Close()) }()
 	var found []string
 	s.Rows = func(dir string) { found = append(found, dir) }
+	tables := &tableSweep{fsys: readfs.New(ctx, local, set), catalog: catalog, sweep: s}
+	s.Output = func(dir string) { tables.collect(ctx, dir) }
 	if storage.IsURL(dir) {
 		left, err = remote.Collect(ctx, set, dir, s)
 	} else {
 		left, err = publish.Collect(ctx, local, dir, s)
 	}
+	left, err = append(left, tables.left...), errors.Join(err, tables.err)
 	if err != nil && len(left) == 0 && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}

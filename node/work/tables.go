@@ -12,23 +12,45 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// refuseTable returns an error if the output of a job is a table. It repeats the check of the plan before anything is
-// published: the output may have become a table since, or the job may have been planned by a release that did not
-// recognize tables.
+// refuseTable returns an error if a job would publish plain files in a table. It repeats the check of the plan before
+// anything is published: the output may have become a table since, or the job may have been planned by a release that
+// did not recognize tables.
 func (w *Work) refuseTable(ctx context.Context, args commit.StepArgs) error {
+	if args.Conf.ToTable != nil {
+		return nil
+	}
 	fsys := readfs.New(ctx, w.FS, w.Stores)
 	err := tableformat.Output{Dir: args.Conf.Out, Mode: args.Mode}.CheckAround(ctx, fsys)
 	return errors.Join(err, fsys.Close())
 }
 
-// CheckOutput returns an error if the output is a table, is located in one, or contains one that the job would write to
-// or remove.
+// CheckOutput returns an error if the output is a table that jobs cannot write, is located in a table, or contains one
+// that the job would write to or remove.
 func CheckOutput(ctx context.Context, local vfs.FS, spec *model.JobSpec) error {
+	if _, inCatalog := spec.InCatalog(spec.Out); inCatalog {
+		return nil
+	}
 	out := tableformat.OutputOf(spec)
 	var err error
 	if out.Dir, err = storage.Absolute(out.Dir); err != nil {
 		return err
 	}
 	_, err = Reading(ctx, local, CollectMemory, func(fsys vfs.FS) error { return out.Check(ctx, fsys) })
+	if errors.Is(err, tableformat.ErrDelta) && IsDelta(ctx, local, out.Dir) {
+		return nil
+	}
 	return err
+}
+
+// IsDelta reports whether a directory or a URL is known to be a Delta table. The plan of a job reports errors.
+func IsDelta(ctx context.Context, local vfs.FS, dir string) (is bool) {
+	dir, err := storage.Absolute(dir)
+	if err != nil {
+		return false
+	}
+	_, err = Reading(ctx, local, CollectMemory, func(fsys vfs.FS) (err error) {
+		is, err = tableformat.IsDelta(ctx, fsys, dir)
+		return err
+	})
+	return is && err == nil
 }

@@ -74,9 +74,11 @@ func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 	var tally storage.Tally
 	ctx = storage.WithTally(ctx, &tally)
 	planJob := w.planAll
-	if a.Spec.New {
+	switch {
+	case a.Spec.NamesOutTable(): // the table has the keys
+	case a.Spec.New:
 		planJob = w.planNew
-	} else if a.Spec.AppendsOnce() {
+	case a.Spec.AppendsOnce():
 		planJob = w.planOnce
 	}
 	j, err := planJob(ctx, a, slots, memory)
@@ -98,6 +100,9 @@ func (w *Work) planWith(ctx context.Context, a core.PlanJob, slots int, memory i
 	}
 	for range maxPlans {
 		s, j, err := look(ctx, a, slots, memory)
+		if err == nil && j.Nothing != "" && s.Table != nil {
+			return w.withoutCommit(ctx, s, j)
+		}
 		if err != nil || j.Nothing != "" {
 			return j, err
 		}
@@ -116,6 +121,9 @@ func (w *Work) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j
 		if err := w.NoneOlder(core.PlanVersion(layout.Features(&j), len(j.Stages) > 0)); err != nil {
 			return layout.Job{}, err
 		}
+	}
+	if s.Table != nil {
+		return w.claimTable(ctx, a.Job, s, j)
 	}
 	mode := s.Spec.Mode
 	replaces := s.Rewrites() || s.Spec.Again
@@ -259,8 +267,11 @@ func (w *Work) Publish(ctx context.Context, step commit.Step, args commit.StepAr
 	var tally storage.Tally
 	res, err := w.publishStep(storage.WithTally(ctx, &tally), step, args)
 	res.Store = tally.Counts().Use()
-	if err != nil || step != commit.Cleanup {
-		return res, err
+	if err != nil {
+		return res, errors.Join(err, w.releaseTable(step, args.Conf.Job))
+	}
+	if step != commit.Cleanup {
+		return res, nil
 	}
 	w.mu.Lock()
 	claim := w.claims[args.Conf.Job]
@@ -293,7 +304,7 @@ func (w *Work) mayPublish(ctx context.Context, step commit.Step, conf model.JobC
 		err = w.verify(conf.Job)
 	}
 	ends := step == commit.Finish || step == commit.Undo || step == commit.Cleanup
-	if err != nil && ends && storage.IsURL(conf.Out) &&
+	if err != nil && ends && storage.IsURL(conf.Out) && conf.ToTable == nil &&
 		model.AsFailure(err, model.ReasonIO).Reason == model.ReasonConflict {
 		return nil
 	}

@@ -1,5 +1,6 @@
 // Package compact is the source of files for a compaction. Select reads the footers of an output and chooses the files
-// that are merged. Selection.Survey runs the steps of a plan on these files.
+// that are merged. Selection.Survey runs the steps of a plan on these files. For a table, table.go takes the files and
+// their partitions from its snapshot, and tablefiles.go chooses among them.
 package compact
 
 import (
@@ -15,6 +16,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/recordfile"
+	"github.com/sluice-engine/sluice/dataset/table/locate"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -32,7 +34,10 @@ type Selection struct {
 	Partitions []layout.Compaction
 	// Store are the requests that it took to read the footers. The caller of Select sets them.
 	Store model.StoreUse
+	// Foreseen are the notes of a compaction of a table that does not run; see Foresee.
+	Foreseen []string
 
+	table     *tableSelection   // nil unless the output is a table; the following fields are not used then
 	files     []file            // of the selected partitions
 	sortBy    []string          // the sort columns of the job, or else those that all files have in common
 	notes     []string          // about files that are left out
@@ -56,6 +61,32 @@ func Select(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Selection, e
 	if err != nil {
 		return nil, err
 	}
+	// The listing of files looks for tables in any case, so a compaction of files needs no further request.
+	var s *Selection
+	_, inCatalog := spec.InCatalog(spec.Out)
+	if !inCatalog && spec.ExpireSnapshots == "" {
+		if s, err = selectFiles(ctx, fsys, spec); !errors.Is(err, tableformat.ErrDelta) {
+			return s, err
+		}
+	}
+	ref, isTable, findErr := locate.Find(ctx, fsys, &spec, spec.Out)
+	switch {
+	case findErr != nil:
+		return nil, findErr
+	case isTable:
+		return selectTable(ctx, fsys, spec, ref)
+	case err != nil:
+		return nil, err
+	}
+	if err := tableformat.OutputOf(&spec).Check(ctx, fsys); err != nil {
+		return nil, err
+	}
+	return nil, model.Failf(model.ReasonUser,
+		"expire_snapshots: %s is no table, so it has no snapshots: remove the option", spec.Out)
+}
+
+// selectFiles is Select for plain files.
+func selectFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Selection, error) {
 	found, notes, err := List(ctx, fsys, &spec)
 	s := &Selection{notes: notes}
 	if quiet, ok := spec.QuietTime(); ok {

@@ -18,6 +18,9 @@ import (
 // can be called once: s is empty afterwards, so that the memory is free while the job runs.
 func (s *Selection) Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*survey.Survey, error) {
 	defer func() { *s = Selection{} }()
+	if s.table != nil {
+		return s.table.survey(ctx, fsys, s.Partitions)
+	}
 	spec, err := listing.Absolute(spec)
 	if err != nil {
 		return nil, err
@@ -48,9 +51,7 @@ func (s *Selection) leftOut(on model.OnBadFile) (notes []string, skipped []model
 			skipped = append(skipped, model.BadFile{Path: f.found.Path, Error: f.err.Error()})
 			continue
 		}
-		notes = append(notes, fmt.Sprintf(
-			"the partition %s is not compacted, because a file in it cannot be read: %v; --on-bad-file skip compacts its other files",
-			path.Dir(f.found.RelPath), f.err))
+		notes = append(notes, partitionLeft(path.Dir(f.found.RelPath), f.err))
 	}
 	if later := s.Later(); later > 0 {
 		notes = append(notes, fmt.Sprintf(
@@ -58,6 +59,13 @@ func (s *Selection) leftOut(on model.OnBadFile) (notes []string, skipped []model
 			later))
 	}
 	return notes, skipped
+}
+
+// partitionLeft returns the note for a partition with a damaged file.
+func partitionLeft(dir string, damage error) string {
+	return fmt.Sprintf(
+		"the partition %s is not compacted, because a file in it cannot be read: %v; --on-bad-file skip compacts its other files",
+		dir, damage)
 }
 
 // chosen returns the files to rewrite, in an order that keeps the order of their rows. known has those whose footers

@@ -377,7 +377,7 @@ func longKeys(u *query.Use) []string {
 
 // shuffle returns the configuration of tasks that write rows of a schema by the key of a reader.
 func (b *builder) shuffle(path string, rows int64, u *query.Use, n int) (model.JobConf, error) {
-	spec := model.JobSpec{Input: []string{path}, Out: b.job.spec.Out, PlainFiles: true, N: n, Compression: "snappy"}
+	spec := model.JobSpec{Input: []string{path}, PlainFiles: true, N: n, Compression: "snappy"}
 	if u != nil {
 		spec.By = u.By
 	}

@@ -114,6 +114,9 @@ func Look(ctx context.Context, c Config, spec model.JobSpec) (*Job, error) {
 		}
 		tables = append(tables, t)
 	}
+	if spec.AsOf != "" && !j.readsTable() {
+		return nil, plan.NoTableAsOf()
+	}
 	for i := range spec.Stages {
 		t, err := j.analyse(ctx, spec.Stages[i], tables, spec.Stages[i+1:])
 		if err != nil {
@@ -134,8 +137,21 @@ func Look(ctx context.Context, c Config, spec model.JobSpec) (*Job, error) {
 	if err != nil {
 		return nil, err
 	}
-	j.Result = result.WithRows(last.rows)
+	j.Result = result
+	if result.Nothing == "" {
+		j.Result = result.WithRows(last.rows)
+	}
 	return j, nil
+}
+
+// readsTable reports whether an input is an Iceberg or Delta table.
+func (j *Job) readsTable() bool {
+	for _, in := range j.inputs {
+		if in.Schema.Input.Table != nil {
+			return true
+		}
+	}
+	return false
 }
 
 // inputSpec returns the options with which the datasets of a job are read.
@@ -148,7 +164,7 @@ func (j *Job) inputSpec(paths []string) model.JobSpec {
 		Input: paths, Out: s.Out, Exclude: s.Exclude, Base: s.Base, Prefer: s.Prefer, MergeSchema: s.MergeSchema,
 		HiveTypes: s.HiveTypes, FileNameColumn: s.FileNameColumn,
 		OnBadFile: s.OnBadFile, PlainFiles: s.PlainFiles, InputFormat: s.InputFormat, Schema: s.Schema,
-		OnBadRecord: s.OnBadRecord, LateTypes: s.LateTypes,
+		OnBadRecord: s.OnBadRecord, LateTypes: s.LateTypes, Catalog: s.Catalog, AsOf: s.AsOf,
 		TextOptions: s.TextOptions, SplitSize: s.SplitSize, OpenCost: s.OpenCost, NoShuffle: true,
 	}
 }

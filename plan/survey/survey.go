@@ -72,6 +72,8 @@ type Survey struct {
 	ReadAgain *filter.Expr
 	// Compacted is set for a compaction.
 	Compacted Compacted
+	// Table is set if the output is a table. With Nothing it is set only for a compaction.
+	Table *Table
 
 	fs      vfs.FS
 	purpose schemas.Purpose
@@ -164,7 +166,10 @@ func (s *Survey) Tasks(job model.JobID, uuid string, slots int, execution model.
 	}
 	j.Notes = slices.Clip(s.Notes)
 	j.Skipped = slices.Clip(s.Skipped)
-	return j, nil
+	if s.Table != nil {
+		err = s.Table.configure(&j.Conf)
+	}
+	return j, err
 }
 
 // ChooseLevels returns a result of Tasks with a shuffle in two levels, if it needs one; see partitioning.Result.Levels.

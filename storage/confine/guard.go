@@ -8,6 +8,7 @@ package confine
 import (
 	"fmt"
 	"io/fs"
+	"net/url"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -87,17 +88,19 @@ func (g *Guard) CheckInput(path string) error {
 	return refuse(path, g.rules.Load().againstReading(routeOf(path)))
 }
 
-// CheckCatalog returns a failure of ReasonUser unless --allow names the URI of a catalog. Without --allow no URI is
+// CheckCatalog returns a failure of ReasonUser unless --allow includes an address of a catalog. Without --allow none is
 // permitted, because jobs could make the coordinator send requests to any address.
 func (g *Guard) CheckCatalog(uri string) error {
 	if g == nil {
 		return nil
 	}
-	isURI := func(allowed string) bool { return strings.TrimRight(allowed, "/") == strings.TrimRight(uri, "/") }
-	if slices.ContainsFunc(g.Access().Allow, isURI) {
+	address, _, _ := strings.Cut(uri, "?")
+	decoded, err := url.PathUnescape(address)
+	leaves := err != nil || slices.Contains(strings.Split(decoded, "/"), "..")
+	if !leaves && inAny(g.Access().Allow, address) {
 		return nil
 	}
-	return refuse(uri, "no --allow of its coordinators names this catalog; give the name of a catalog that they "+
+	return refuse(address, "no --allow of its coordinators names this catalog; give the name of a catalog that they "+
 		"have in their configuration")
 }
 

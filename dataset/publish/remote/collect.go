@@ -32,6 +32,9 @@ func Collect(ctx context.Context, buckets Buckets, dir string, s publish.Sweep) 
 	for _, out := range outs {
 		o := p
 		o.prefix, o.url = out, p.at(strings.TrimSuffix(out, "/"))
+		if s.Output != nil {
+			s.Output(o.url.String())
+		}
 		left, err := o.collect(ctx, s)
 		if left != nil {
 			found = append(found, *left)

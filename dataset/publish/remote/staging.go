@@ -36,9 +36,12 @@ func (s Staging) Place(ctx context.Context, files []model.StagedFile) error {
 	return s.place.completeAll(ctx, files)
 }
 
-// Withdraw removes files, whether they have their final names or not.
+// Withdraw removes some files, whether they have their final names or not, and all files that are only staged.
 func (s Staging) Withdraw(ctx context.Context, files []model.StagedFile) error {
-	return s.place.withdrawAll(ctx, files)
+	if err := s.place.withdrawAll(ctx, files); err != nil {
+		return err
+	}
+	return s.place.abortStaged(ctx)
 }
 
 // Count returns the number of staged files and their bytes.

@@ -57,7 +57,8 @@ var repeated = []string{"csv_null", "exclude", "type"}
 
 // ofCompact are the options for which `sluice compact` has flags. A compaction with others needs a job file.
 var ofCompact = []string{"name", "where", "on_bad_file", "sort_within", "target_file_size", "row_group_size",
-	"max_rows_per_file", "compression", "compression_level", "bloom_filter", "delta", "verify", "writers_per_task", "wait"}
+	"max_rows_per_file", "compression", "compression_level", "bloom_filter", "delta", "verify", "writers_per_task", "wait",
+	"catalog", "expire_snapshots", "assume_safe_writers"}
 
 // Job returns the words of the command that runs a job, without the options that have their default. It leaves out the
 // key of the job, with which a cluster would not start it again. It returns nil for a job that needs a job file.
@@ -69,6 +70,9 @@ func Job(s model.JobSpec) []string {
 	if s.Mode == model.ModeCompact {
 		verb = "compact"
 		notFlags = append(notFlags, "out", "mode")
+	}
+	if s.OutTable != "" {
+		notFlags = append(notFlags, "out")
 	}
 	words := append([]string{"sluice", verb}, s.Input...)
 	usual := model.JobSpec{Out: s.Out, SparkTable: s.SparkTable}

@@ -46,6 +46,7 @@ func Receipt(w io.Writer, r model.Receipt) error {
 			p.line("job %s had nothing to do: %s", r.Job, r.Nothing)
 		}
 		p.setAside(r.Landing)
+		p.table(r.Table)
 		p.notes(r.Notes)
 		return p.err
 	}
@@ -53,6 +54,9 @@ func Receipt(w io.Writer, r model.Receipt) error {
 	rows := fmt.Sprintf("%s in, %s out", Count(r.RowsIn), Count(r.RowsOut))
 	if r.Filtered > 0 {
 		rows += fmt.Sprintf(", %s filtered", Count(r.Filtered))
+	}
+	if r.Deleted > 0 {
+		rows += fmt.Sprintf(", %s deleted", Count(r.Deleted))
 	}
 	p.pair("rows", "%s", rows)
 	p.pair("bytes", "%s in, %s out (%s)", Size(r.BytesIn), Size(r.BytesOut), r.Codec)
@@ -75,6 +79,7 @@ func Receipt(w io.Writer, r model.Receipt) error {
 		p.pair("object store", "%s", requests(r.Store))
 	}
 	p.pair("output", "%s (mode %s)", r.Out, r.Mode)
+	p.table(r.Table)
 	if r.NoFsync {
 		p.pair("durability", "not guaranteed yet: the system writes the files to the disk later (--no-fsync)")
 	}
@@ -87,6 +92,28 @@ func Receipt(w io.Writer, r model.Receipt) error {
 	p.notes(r.Notes)
 	p.sparkSQL(r)
 	return p.err
+}
+
+// table prints what a job has changed in its table.
+func (p *printer) table(t *model.TableReceipt) {
+	if t == nil {
+		return
+	}
+	if t.After != "" {
+		label := map[model.TableFormat]string{model.TableIceberg: "snapshot", model.TableDelta: "version"}[t.Format]
+		text := t.After
+		if t.Before != "" {
+			text += " (the job has read " + t.Before + ")"
+		}
+		if t.DeleteFiles > 0 {
+			text += ", " + counted(t.DeleteFiles, "delete file") + " no longer needed"
+		}
+		p.pair(label, "%s", text)
+	}
+	if t.Expired+t.ExpiredFiles > 0 {
+		p.pair("expired", "%s; %s with %s removed", counted(t.Expired, "snapshot"), counted(t.ExpiredFiles, "file"),
+			Size(t.ExpiredBytes))
+	}
 }
 
 // landing prints what a job that reads only new files has not read.

@@ -1,0 +1,159 @@
+package tablejob
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/locate"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// listed is a record that a listing has found.
+type listed struct {
+	record
+	job  model.JobID
+	seen time.Time // of its newest file
+	// publishes reports that the job has recorded its new files.
+	publishes bool
+}
+
+// recordsIn returns the records in a control directory.
+func recordsIn(ctx context.Context, store *table.Store, dir string) (all []*listed, err error) {
+	entries, err := store.List(ctx, dir, "")
+	for _, e := range entries {
+		name, job := recordOf(e.Name)
+		if name == "" {
+			continue
+		}
+		at := slices.IndexFunc(all, func(r *listed) bool { return r.name == name })
+		if at < 0 {
+			at = len(all)
+			all = append(all, &listed{record: record{store: store, dir: dir, name: name}, job: job})
+		}
+		r := all[at]
+		r.publishes = r.publishes || e.Name == name+filesSuffix
+		if e.Modified.After(r.seen) {
+			r.seen = e.Modified
+		}
+	}
+	return all, err
+}
+
+// Opener opens the table that a record names.
+type Opener func(locate.Ref) (*locate.Opened, error)
+
+// Collect ends the dead jobs that have a record in the table at a location. A job that may have committed is resolved
+// whatever its age.
+func Collect(ctx context.Context, store *table.Store, location string, open Opener,
+	s publish.Sweep) (found []publish.Leftover, err error) {
+	all, err := recordsIn(ctx, store, controlDir(location))
+	errs := []error{err}
+	for _, r := range all {
+		left, err := r.collect(ctx, open, s)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("job %s in %s: %w", r.job, location, err))
+			continue
+		}
+		found = append(found, left)
+	}
+	return found, errors.Join(errs...)
+}
+
+func (r *listed) collect(ctx context.Context, open Opener, s publish.Sweep) (left publish.Leftover, err error) {
+	left = publish.Leftover{Out: r.table(), Job: r.job, Seen: r.seen, Fate: publish.FateRemoved}
+	alive, err := r.alive(ctx)
+	if err != nil {
+		return left, err
+	}
+	var plan Plan
+	planned, err := r.read(ctx, planSuffix, &plan)
+	if err == nil && planned {
+		left.Files, left.Bytes, err = r.countStaged(ctx, &plan)
+	}
+	switch {
+	case err != nil:
+		return left, err
+	case alive:
+		left.Fate = publish.FateAlive
+		return left, nil
+	case planned && !r.publishes && time.Since(r.seen) < s.OlderThan:
+		left.Fate = publish.FateKept
+		return left, nil
+	case s.DryRun:
+		left.Fate, err = r.foresee(ctx, planned)
+		return left, err
+	case planned:
+		if left.Fate, err = r.end(ctx, open, &plan); err != nil {
+			return left, err
+		}
+	}
+	return left, r.cleanup(ctx)
+}
+
+func (r *listed) countStaged(ctx context.Context, plan *Plan) (files, bytes int64, err error) {
+	if plan.Job != r.job || plan.Change.ID == "" {
+		return 0, 0, model.Failf(model.ReasonCorruption, "%s is not the plan of this job", r.at(planSuffix))
+	}
+	staged, err := stagingOf(ctx, r.store, plan)
+	if err != nil {
+		return 0, 0, err
+	}
+	return staged.Count(ctx)
+}
+
+// alive reports whether the process of the job runs.
+func (r record) alive(ctx context.Context) (bool, error) {
+	var first heartbeat
+	if ok, err := r.read(ctx, aliveSuffix, &first); !ok || err != nil {
+		return false, err
+	}
+	return first.Process.Alive(ctx, func() (string, error) {
+		var now heartbeat
+		if ok, err := r.read(ctx, aliveSuffix, &now); !ok || err != nil {
+			return "", err
+		}
+		return now.Process.Host + "/" + strconv.FormatInt(now.Beat, 10), nil
+	})
+}
+
+// foresee returns the fate of a dead job as far as its record shows it.
+func (r *listed) foresee(ctx context.Context, planned bool) (publish.Fate, error) {
+	if !planned || !r.publishes {
+		return publish.FateRemoved, nil
+	}
+	if done, err := r.has(ctx, doneSuffix); done || err != nil {
+		return publish.FateFinished, err
+	}
+	stored, err := (&tries{record: r.record}).All(ctx)
+	if len(stored) > 0 {
+		return publish.FateOpen, err
+	}
+	return publish.FateUndone, err
+}
+
+// end finds out whether a dead job has committed, and removes its new files if it has not.
+func (r *listed) end(ctx context.Context, open Opener, plan *Plan) (publish.Fate, error) {
+	ref := plan.Table
+	if ref.Format == model.TableDelta {
+		ref = locate.DeltaAt(r.table()) // it may have been mounted at another path
+	}
+	t, err := open(ref)
+	if err != nil {
+		return "", err
+	}
+	_, committed, err := r.undo(ctx, t, plan)
+	fate := publish.FateRemoved
+	switch {
+	case committed:
+		fate = publish.FateFinished
+	case r.publishes:
+		fate = publish.FateUndone
+	}
+	return fate, errors.Join(err, t.Close())
+}

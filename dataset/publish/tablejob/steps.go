@@ -1,0 +1,226 @@
+package tablejob
+
+import (
+	"context"
+	"errors"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/tableschema"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// Publisher carries out the steps of a publication for the job of a claim. Every step can be repeated.
+type Publisher struct {
+	*Claim
+	// Check compares the new files, which are below a.Conf.Out, with the rows that were read.
+	Check func(ctx context.Context, files []model.StagedFile, a commit.StepArgs) (commit.StepResult, error)
+}
+
+// Do performs one step.
+func (p Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs) (res commit.StepResult, err error) {
+	if step == commit.Cleanup {
+		p.renewal.Stop()
+		return res, p.cleanup(ctx)
+	}
+	plan := new(Plan)
+	planned, err := p.read(ctx, planSuffix, plan)
+	if err != nil {
+		return res, err
+	}
+	if !planned {
+		return res, p.withoutPlan(step)
+	}
+	switch step {
+	case commit.Record:
+		return commit.StepResult{Table: plan.receipt()}, p.writeFiles(ctx, plan, a.Manifests)
+	case commit.Rename:
+		return res, p.place(ctx, plan)
+	case commit.Check:
+		files, err := p.files(ctx)
+		if err != nil {
+			return res, err
+		}
+		return p.Check(ctx, files.Staged, a)
+	case commit.Commit:
+		r, err := p.commit(ctx, plan)
+		return resultOf(plan, r, &a.Conf.Spec), err
+	case commit.Finish:
+		return p.finish(ctx, plan, &a.Conf.Spec)
+	case commit.Undo:
+		r, committed, err := p.undo(ctx, p.table, plan)
+		res = resultOf(plan, r, &a.Conf.Spec)
+		res.Committed = committed
+		return res, err
+	}
+	return res, model.Failf(model.ReasonInternal, "unknown publish step %q", step)
+}
+
+// withoutPlan returns the error of a step after another process has ended the job.
+func (p Publisher) withoutPlan(step commit.Step) error {
+	switch step {
+	case commit.Undo, commit.Finish:
+		return nil
+	case commit.Commit:
+		return p.ended()
+	}
+	return model.Failf(model.ReasonConflict,
+		"`sluice gc` has ended the job in the table %s, because its process did not run: run the job again", p.table.Name)
+}
+
+// Added returns the paths of the new files below the directory of the data files.
+func (p Publisher) Added(ctx context.Context, a commit.StepArgs) ([]string, error) {
+	staged, err := stagingOf(ctx, p.store, &Plan{Job: a.Conf.Job, DataDir: a.Conf.Out, Change: table.Change{ID: a.Conf.UUID}})
+	if err != nil {
+		return nil, err
+	}
+	files, err := staged.Files(ctx, a.Manifests)
+	return publish.Finals(files), err
+}
+
+// writeFiles records the files that the tasks have staged.
+func (r record) writeFiles(ctx context.Context, plan *Plan, manifests []model.ManifestRef) error {
+	staged, err := stagingOf(ctx, r.store, plan)
+	if err != nil {
+		return err
+	}
+	var files newFiles
+	if files.Staged, err = staged.Files(ctx, manifests); err != nil {
+		return err
+	}
+	for i := range files.Staged {
+		added, err := plan.newFile(&files.Staged[i])
+		if err != nil {
+			return err
+		}
+		files.Added = append(files.Added, added)
+		files.Staged[i].Table = nil // Added has it
+	}
+	return r.write(ctx, filesSuffix, files)
+}
+
+// newFile describes a staged file for the commit.
+func (p *Plan) newFile(f *model.StagedFile) (added table.NewFile, err error) {
+	if f.Table == nil {
+		return added, model.Failf(model.ReasonInternal, "the task that has written %s reports no metrics", f.Final)
+	}
+	added = table.NewFile{Location: strings.TrimSuffix(p.DataDir, "/") + "/" + f.Final, Bytes: f.Bytes, Rows: f.Rows,
+		Sorted: p.Sorted, Splits: f.Table.Splits}
+	if added.Stats, err = tableschema.NewStats(p.Fields, f.Table.Columns); err != nil {
+		return added, err
+	}
+	if p.Change.Mode != table.Compact {
+		added.Partition, err = tableschema.Partition(&p.Spec, f.Table.Values)
+		return added, err
+	}
+	partition, known := p.Partitions[path.Clean(f.Table.Partition)]
+	if !known {
+		return added, model.Failf(model.ReasonInternal, "%s belongs to no partition of the compaction", f.Final)
+	}
+	added.Partition = partition
+	return added, nil
+}
+
+// files returns the result of writeFiles.
+func (r record) files(ctx context.Context) (files newFiles, err error) {
+	recorded, err := r.read(ctx, filesSuffix, &files)
+	if err == nil && !recorded {
+		err = r.ended()
+	}
+	return files, err
+}
+
+// place gives the new files their names. No reader of the table finds them before the commit.
+func (r record) place(ctx context.Context, plan *Plan) error {
+	files, err := r.files(ctx)
+	if err != nil {
+		return err
+	}
+	staged, err := stagingOf(ctx, r.store, plan)
+	if err != nil {
+		return err
+	}
+	err = staged.Place(ctx, files.Staged)
+	if err != nil && model.AsFailure(err, model.ReasonIO).Reason == model.ReasonFilesLost {
+		return stale(err) // the undo ends the record, so the files are written again by a new plan
+	}
+	return err
+}
+
+// stale returns a conflict after which the job is planned again.
+func stale(err error) error {
+	f := model.Failf(model.ReasonConflict, "%w", err)
+	f.Stale = true
+	return f
+}
+
+// commit commits the change, unless that has happened.
+func (c *Claim) commit(ctx context.Context, plan *Plan) (r table.Result, err error) {
+	if done, err := c.read(ctx, doneSuffix, &r); done || err != nil {
+		return r, err
+	}
+	files, err := c.files(ctx)
+	if err != nil {
+		return r, err
+	}
+	change := plan.Change
+	change.Added = files.Added
+	r, err = c.table.Commit(ctx, &change, &tries{record: c.record})
+	// A job that replaces rows must not replace those that it has not seen.
+	repeatable := change.Mode == table.Compact || change.Mode == table.Append
+	switch {
+	case errors.Is(err, table.ErrConflict) && repeatable:
+		return r, stale(err)
+	case err != nil:
+		return r, err
+	case r.HasKey:
+		if own, committed, err := c.undo(ctx, c.table, plan); committed || err != nil {
+			return own, err
+		}
+	}
+	return r, c.write(ctx, doneSuffix, r)
+}
+
+// resultOf returns the result of a step that knows the outcome of the commit.
+func resultOf(plan *Plan, r table.Result, spec *model.JobSpec) commit.StepResult {
+	res := commit.StepResult{Table: plan.receipt(), Removed: r.Files, Notes: r.Notes}
+	if r.HasKey {
+		res.Nothing = spec.AppendedBefore()
+		return res
+	}
+	res.Table.After, res.Table.DeleteFiles = r.Snapshot, r.DeleteFiles
+	return res
+}
+
+// finish expires snapshots after the commit, if the job asks for that.
+func (c *Claim) finish(ctx context.Context, plan *Plan, spec *model.JobSpec) (commit.StepResult, error) {
+	var r table.Result
+	if done, err := c.read(ctx, doneSuffix, &r); !done || err != nil {
+		return commit.StepResult{}, err
+	}
+	res := resultOf(plan, r, spec)
+	notes, err := Expire(ctx, c.table, spec, res.Table)
+	res.Notes = append(res.Notes, notes...)
+	if err != nil && model.AsFailure(err, model.ReasonIO).Reason == model.ReasonUser { // no repetition helps
+		res.Notes = append(res.Notes, "no snapshots were expired: "+err.Error())
+		return res, nil
+	}
+	return res, err
+}
+
+// Expire expires the snapshots that the options of a job select, and counts them in a receipt.
+func Expire(ctx context.Context, t table.Table, spec *model.JobSpec, r *model.TableReceipt) (notes []string, err error) {
+	age, expires := spec.Expires()
+	if !expires {
+		return nil, nil
+	}
+	e, err := t.Expire(ctx, time.Now().Add(-age), false)
+	r.Expired = e.Snapshots
+	r.ExpiredFiles = e.Files
+	r.ExpiredBytes = e.Bytes
+	return e.Notes, err
+}

@@ -1,0 +1,173 @@
+// Package tablejob publishes the files of a job in a table: by one commit, which removes no file from the storage.
+//
+// Jobs do not exclude each other, because the commit detects conflicts. Each job has a record of its own in the
+// directory _sluice of the table, from which another process can continue or end it:
+//
+//	table-<job>.<n>.alive    identifies the process, and is renewed while it runs
+//	table-<job>.<n>.plan     the commit without its new files; written before any task runs
+//	table-<job>.<n>.files    the new files (step record), which then get their names (step rename)
+//	table-<job>.<n>.try-<k>  a try of the commit, stored before it is sent; or the fence, which no try follows
+//	table-<job>.<n>.done     the result of the commit
+//
+// n distinguishes the plans of one job. New files are removed only after the fence is in place, and the table has shown
+// that no stored try has succeeded or can succeed. The plan is removed before the other files, so a process that finds
+// the plan after it has read or written one of them knows that none is missing.
+package tablejob
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"path"
+	"strings"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/locate"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
+)
+
+// Plan is what a job knows about its commit before it has written files. It is durable.
+type Plan struct {
+	Job   model.JobID `json:"job"`
+	Table locate.Ref  `json:"table"`
+	// Change has no new files yet.
+	Change  table.Change `json:"change"`
+	DataDir string       `json:"data_dir"`
+	// Fields are those of the new files.
+	Fields []table.Field `json:"fields"`
+	// Partitions has the partitions of a compaction by model.FileMetrics.Partition. Spec is that of new rows.
+	Partitions map[string]table.Partition `json:"partitions,omitempty"`
+	Spec       table.Spec                 `json:"spec"`
+	Sorted     bool                       `json:"sorted,omitempty"`
+	// Later is model.TableReceipt.LaterFiles.
+	Later int64 `json:"later,omitempty"`
+}
+
+// receipt returns what is known about the table before the commit.
+func (p *Plan) receipt() *model.TableReceipt {
+	return &model.TableReceipt{Format: p.Table.Format, Name: p.Table.Name, Before: p.Change.Base.Snapshot,
+		LaterFiles: p.Later}
+}
+
+// newFiles are the files of a job, for the commit and for their staging.
+type newFiles struct {
+	Added  []table.NewFile    `json:"added"`
+	Staged []model.StagedFile `json:"staged"`
+}
+
+// The parts of the names in a record.
+const (
+	recordPrefix = "table-"
+	aliveSuffix  = ".alive"
+	planSuffix   = ".plan"
+	filesSuffix  = ".files"
+	trySuffix    = ".try-"
+	doneSuffix   = ".done"
+)
+
+// record is the files that a job has in the control directory of a table.
+type record struct {
+	store *table.Store
+	// dir is the control directory, and name the beginning of the names in it.
+	dir, name string
+}
+
+// controlDir returns the directory of the records of a table.
+func controlDir(location string) string {
+	return strings.TrimSuffix(location, "/") + "/" + storage.ControlDir
+}
+
+// recordAt returns the record with a location, which is a result of record.at("").
+func recordAt(store *table.Store, location string) record {
+	dir, name := path.Split(location)
+	return record{store: store, dir: strings.TrimSuffix(dir, "/"), name: name}
+}
+
+func (r record) at(suffix string) string { return r.dir + "/" + r.name + suffix }
+
+// table returns the location of the table.
+func (r record) table() string { return strings.TrimSuffix(r.dir, "/"+storage.ControlDir) }
+
+// read decodes a file of the record. ok is false if it does not exist.
+func (r record) read(ctx context.Context, suffix string, into any) (ok bool, err error) {
+	b, err := r.store.Read(ctx, r.at(suffix))
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	if err := json.Unmarshal(b, into); err != nil {
+		return false, model.Failf(model.ReasonCorruption, "%s is damaged: %w", r.at(suffix), err)
+	}
+	return true, nil
+}
+
+// write creates or replaces a file of the record.
+func (r record) write(ctx context.Context, suffix string, v any) error {
+	b, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	return r.store.Replace(ctx, r.at(suffix), b)
+}
+
+// has reports whether a file of the record exists.
+func (r record) has(ctx context.Context, suffix string) (bool, error) {
+	f, _, err := r.store.Open(ctx, r.at(suffix))
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	return true, f.Close()
+}
+
+// remove removes the record, the plan first.
+func (r record) remove(ctx context.Context) error {
+	if err := r.store.Remove(ctx, r.at(planSuffix)); err != nil {
+		return err
+	}
+	if !storage.IsURL(r.dir) {
+		if err := r.store.FS.SyncDir(r.dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	entries, err := r.store.List(ctx, r.dir, "")
+	if err != nil {
+		return err
+	}
+	var files []string
+	for _, e := range entries {
+		if name, _ := recordOf(e.Name); name == r.name {
+			files = append(files, r.dir+"/"+e.Name)
+		}
+	}
+	if err := r.store.Remove(ctx, files...); err != nil {
+		return err
+	}
+	removeIfEmpty(r.store, r.dir)
+	return nil
+}
+
+// recordOf returns the record and the job to which a file in a control directory belongs; "" for none.
+func recordOf(file string) (name string, job model.JobID) {
+	rest, ok := strings.CutPrefix(strings.TrimPrefix(file, table.TempPrefix), recordPrefix)
+	parts := strings.SplitN(rest, ".", 3)
+	if !ok || len(parts) < 3 {
+		return "", ""
+	}
+	return recordPrefix + parts[0] + "." + parts[1], model.JobID(parts[0])
+}
+
+// removeIfEmpty removes local directories unless another job or program has files in them.
+func removeIfEmpty(store *table.Store, dirs ...string) {
+	for _, dir := range dirs {
+		if !storage.IsURL(dir) {
+			_ = store.FS.Remove(dir) // an empty directory does no harm
+		}
+	}
+}

@@ -1,0 +1,111 @@
+// Package locate opens the table that an input or the output of a job names.
+package locate
+
+import (
+	"context"
+	"io"
+	"strings"
+
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/delta"
+	"github.com/sluice-engine/sluice/dataset/table/iceberg"
+	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
+	"github.com/sluice-engine/sluice/dataset/tableformat"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/confine"
+	"github.com/sluice-engine/sluice/storage/vfs"
+)
+
+// Ref identifies a table among those of a job.
+type Ref struct {
+	Format model.TableFormat `json:"format"`
+	// Name is the name in the catalog of the job, or the directory of a Delta table.
+	Name string `json:"name"`
+}
+
+// Find returns the table that an absolute path of a job names. ok is false if it names files.
+func Find(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, path string) (_ Ref, ok bool, err error) {
+	if name, inCatalog := spec.InCatalog(path); inCatalog {
+		return Ref{model.TableIceberg, name}, true, nil
+	}
+	ok, err = tableformat.IsDelta(ctx, fsys, path)
+	return DeltaAt(path), ok, err
+}
+
+// Output returns the output of a job that is known to be a table. dir is its location.
+func Output(spec *model.JobSpec, dir string) Ref {
+	if name, inCatalog := spec.InCatalog(spec.Out); inCatalog {
+		return Ref{model.TableIceberg, name}
+	}
+	return DeltaAt(dir)
+}
+
+// DeltaAt returns the Delta table in a directory, which may not exist yet.
+func DeltaAt(dir string) Ref { return Ref{model.TableDelta, strings.TrimSuffix(dir, "/")} }
+
+// Opened is a table, which must be closed after each use.
+type Opened struct {
+	table.Table
+	Ref
+	// Store has the files of the table.
+	Store *table.Store
+
+	safeWriters bool // see model.JobSpec.AssumeSafeWriters
+}
+
+// Open opens a table with the catalog and the options of a job. It sends no request. The limits of the file system also
+// apply to the catalog.
+func Open(fsys vfs.FS, spec *model.JobSpec, ref Ref) (*Opened, error) {
+	o := &Opened{Ref: ref, Store: readfs.TableStore(fsys), safeWriters: spec.AssumeSafeWriters}
+	if ref.Format == model.TableDelta {
+		o.Table = delta.Open(ref.Name, o.Store)
+		return o, nil
+	}
+	config, err := catalogOf(spec.Catalog, o.Store.Guard)
+	if err != nil {
+		return nil, err
+	}
+	if o.Table, err = iceberg.Open(config, ref.Name, o.Store); err != nil {
+		return nil, err
+	}
+	return o, nil
+}
+
+// catalogOf resolves the catalog of a job. guard is nil outside of a cluster.
+func catalogOf(catalog string, guard *confine.Guard) (restcatalog.Config, error) {
+	config, err := restcatalog.Resolve(catalog)
+	if err != nil || guard == nil {
+		return config, err
+	}
+	config.OwnCredentials = true
+	if restcatalog.IsURI(catalog) {
+		config.Allow = guard.CheckCatalog
+		err = guard.CheckCatalog(catalog)
+	}
+	return config, err
+}
+
+// Read is table.Table.Read. If the caller is going to commit, it refuses a table that other writers can damage then.
+func (o *Opened) Read(ctx context.Context, options table.ReadOptions) (*table.Snapshot, error) {
+	store, _, _ := model.SplitURL(o.Name)
+	if options.Mode != "" && o.Format == model.TableDelta && store == storage.S3 && !o.safeWriters {
+		return nil, model.Failf(model.ReasonUser, "%s is a Delta table in S3, where a commit can be lost unless all "+
+			"writers create it only if it is absent. Sluice and deltalake 1.0 or later, without a DynamoDB lock, do that; "+
+			"Spark's default log store and S3DynamoDBLogStore do not. If only safe writers, or none, change the table "+
+			"while the job runs, give --assume-safe-writers", o.Name)
+	}
+	return o.Table.Read(ctx, options)
+}
+
+// Use makes the table reach its files by another file system, because the earlier one has been closed.
+func (o *Opened) Use(fsys vfs.FS) { *o.Store = *readfs.TableStore(fsys) }
+
+// Close releases the connections of the table. A later call opens them again.
+func (o *Opened) Close() error {
+	if c, ok := o.Table.(io.Closer); ok {
+		return c.Close()
+	}
+	return nil
+}

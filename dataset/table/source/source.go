@@ -1,0 +1,138 @@
+// Package source makes the input of a job from the snapshot of a table: its files, and how tasks read them.
+package source
+
+import (
+	"context"
+	"errors"
+	"path"
+
+	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/locate"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage/confine"
+	"github.com/sluice-engine/sluice/storage/vfs"
+)
+
+// Options select the rows of an input. They are those of model.JobSpec.
+type Options struct {
+	Paths                []string // absolute
+	Catalog, AsOf, Where string
+}
+
+// Files are the data files of a table that a job reads.
+type Files struct {
+	Found   []parquet.Found
+	Reading *model.TableReading
+	Notes   []string
+}
+
+// Input returns the files of an input that is a table, without those that have no row for Where. It returns nil for any
+// other input.
+func Input(ctx context.Context, fsys vfs.FS, o Options) (_ *Files, err error) {
+	spec := &model.JobSpec{Catalog: o.Catalog}
+	for _, input := range o.Paths {
+		ref, isTable, err := locate.Find(ctx, fsys, spec, input)
+		switch {
+		case err != nil:
+			return nil, err
+		case isTable && len(o.Paths) > 1:
+			return nil, model.Failf(model.ReasonUser, "input %s is a table, which cannot be read together with other "+
+				"paths: run a job for each, or combine them with `sluice query` and UNION ALL", input)
+		case isTable:
+			t, err := locate.Open(fsys, spec, ref)
+			if err != nil {
+				return nil, err
+			}
+			files, err := read(ctx, fsys, t, o)
+			return files, errors.Join(err, t.Close())
+		}
+	}
+	return nil, nil
+}
+
+func read(ctx context.Context, fsys vfs.FS, t *locate.Opened, o Options) (*Files, error) {
+	options := table.ReadOptions{AsOf: o.AsOf}
+	var where *filter.Expr
+	var err error
+	if o.Where != "" {
+		if where, err = filter.Parse(o.Where); err != nil {
+			return nil, err
+		}
+		options.StatsOf = where.Columns()
+	}
+	s, err := t.Read(ctx, options)
+	if err != nil {
+		return nil, err
+	}
+	chosen, err := withRows(s, where)
+	if err != nil {
+		return nil, err
+	}
+	out := &Files{Found: make([]parquet.Found, len(chosen)), Notes: s.Notes}
+	for i, f := range chosen {
+		if err := CheckFormats(s, f); err != nil {
+			return nil, err
+		}
+		if out.Found[i], err = Found(s, f, path.Base(f.Location)); err != nil {
+			return nil, err
+		}
+	}
+	if err := CheckAllowed(t.Store.Guard, s, chosen); err != nil {
+		return nil, err
+	}
+	if out.Reading, err = Reading(s, s.Fields, chosen); err != nil {
+		return nil, err
+	}
+	return out, readfs.Examine(ctx, fsys, out.Found)
+}
+
+// CheckFormats returns a failure of ReasonUser if a data file, or one of its delete files, is not Parquet.
+func CheckFormats(s *table.Snapshot, f *table.File) error {
+	const advice = "Sluice reads only the Parquet files of a table: rewrite it with the program that has written it"
+	if f.Format != string(model.FormatParquet) {
+		return model.Failf(model.ReasonUser, "the data file %s has the format %s, and %s", f.Location, f.Format, advice)
+	}
+	for _, i := range f.Deletes {
+		if d := &s.Deletes[i]; d.Kind != table.Vector && d.Format != string(model.FormatParquet) {
+			return model.Failf(model.ReasonUser, "the delete file %s has the format %s, and %s", d.Location, d.Format, advice)
+		}
+	}
+	return nil
+}
+
+// CheckAllowed returns a failure of ReasonUser unless jobs may read some data files and their deletes.
+func CheckAllowed(guard *confine.Guard, s *table.Snapshot, files []*table.File) error {
+	for _, f := range files {
+		if err := guard.CheckInput(f.Location); err != nil {
+			return err
+		}
+	}
+	for _, d := range deletesOf(s, files) {
+		if d.Location == "" {
+			continue
+		}
+		if err := guard.CheckInput(d.Location); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// deletesOf returns the deletes that apply to one of some files, each once.
+func deletesOf(s *table.Snapshot, files []*table.File) (deletes []*table.Delete) {
+	applies := make([]bool, len(s.Deletes))
+	for _, f := range files {
+		for _, i := range f.Deletes {
+			applies[i] = true
+		}
+	}
+	for i := range s.Deletes {
+		if applies[i] {
+			deletes = append(deletes, &s.Deletes[i])
+		}
+	}
+	return deletes
+}

@@ -1,0 +1,70 @@
+package tableformat
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/vfs"
+)
+
+// ErrDelta is a cause of the refusal of plain files in a Delta table. A job can read or write them as a table if
+// IsDelta holds for its path.
+var ErrDelta = errors.New("the files belong to a Delta table")
+
+// deltaRefusal is a failure with the further cause ErrDelta.
+type deltaRefusal struct{ error }
+
+func (r deltaRefusal) Unwrap() []error { return []error{r.error, ErrDelta} }
+
+// refusal marks the refusal of files in the table.
+func (t Table) refusal(err error) error {
+	if t.Format == Delta {
+		return deltaRefusal{err}
+	}
+	return err
+}
+
+// IsDelta reports whether an absolute path or a URL is the directory of a Delta table. It refuses a table that also has
+// the signs of another format, or is located in another table: a commit would not change what that format lists.
+func IsDelta(ctx context.Context, fsys vfs.FS, dir string) (bool, error) {
+	f := newFinder(ctx, fsys)
+	dir = strings.TrimSuffix(dir, "/")
+	if is, err := f.has(dir, &signs[0]); !is || err != nil {
+		return false, failedSearch(err)
+	}
+	for i := range signs[1:] {
+		s := &signs[1+i]
+		has, err := f.has(strings.TrimSuffix(join(dir, s.dir), "/"), s)
+		if err != nil {
+			return false, failedSearch(err)
+		}
+		if has {
+			return false, model.Failf(model.ReasonUser, "%s is a Delta table, and also %s: Sluice reads and writes "+
+				"only tables of one format; use a program that keeps both current", dir, tableOf(s.format, dir))
+		}
+	}
+	if !storage.IsURL(dir) {
+		dir = Resolve(dir)
+	}
+	if above, ok := parent(dir); ok {
+		if err := f.around(above); err != nil {
+			return false, failedSearch(err)
+		}
+	}
+	if len(f.found) > 0 {
+		return false, model.Failf(model.ReasonUser,
+			"the Delta table %s is located in %s, whose maintenance can remove its files: move it", dir, f.found[0])
+	}
+	return true, nil
+}
+
+// failedSearch returns the failure for an error of a search, or nil.
+func failedSearch(err error) error {
+	if err == nil {
+		return nil
+	}
+	return model.AsFailure(err, model.ReasonIO)
+}

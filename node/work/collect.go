@@ -1,0 +1,67 @@
+package work
+
+import (
+	"context"
+	"errors"
+
+	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/dataset/publish/tablejob"
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/locate"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage/vfs"
+)
+
+// tableSweep ends the dead jobs in tables, and collects the results.
+type tableSweep struct {
+	fsys    vfs.FS
+	catalog string
+	// name is that of the only table in the catalog. If it is "", each record has a name.
+	name  string
+	sweep publish.Sweep
+
+	left []publish.Leftover
+	err  error
+}
+
+// collect handles the directory of a table, or any other one.
+func (t *tableSweep) collect(ctx context.Context, dir string) {
+	left, err := tablejob.Collect(ctx, readfs.TableStore(t.fsys), dir, t.open, t.sweep)
+	t.left, t.err = append(t.left, left...), errors.Join(t.err, err)
+}
+
+func (t *tableSweep) open(ref locate.Ref) (*locate.Opened, error) {
+	if ref.Format == model.TableIceberg && t.catalog == "" {
+		return nil, model.Failf(model.ReasonUser,
+			"only the catalog of the Iceberg table %s shows whether the job has committed: give --catalog", ref.Name)
+	}
+	if ref.Format == model.TableIceberg && t.name != "" {
+		ref.Name = t.name // it may have been renamed
+	}
+	return locate.Open(t.fsys, &model.JobSpec{Catalog: t.catalog}, ref)
+}
+
+// CollectTable is Collect for a table in a catalog.
+func CollectTable(ctx context.Context, local vfs.FS, name, catalog string,
+	s publish.Sweep) ([]publish.Leftover, error) {
+	t := &tableSweep{catalog: catalog, name: name, sweep: s}
+	_, err := Reading(ctx, local, CollectMemory, func(fsys vfs.FS) (err error) {
+		t.fsys = fsys
+		opened, err := t.open(locate.Ref{Format: model.TableIceberg})
+		if err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, opened.Close()) }()
+		snapshot, err := opened.Read(ctx, table.ReadOptions{NoFiles: true})
+		if errors.Is(err, table.ErrNoTable) {
+			return model.Failf(model.ReasonUser,
+				"%w; if a job has died before it created the table, give the directory of the table instead", err)
+		}
+		if err == nil {
+			t.collect(ctx, snapshot.Location)
+		}
+		return err
+	})
+	return t.left, errors.Join(err, t.err)
+}

@@ -1,0 +1,232 @@
+package compact
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/locate"
+	"github.com/sluice-engine/sluice/dataset/table/source"
+	"github.com/sluice-engine/sluice/dataset/table/tableschema"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/model/units"
+	"github.com/sluice-engine/sluice/plan/listing"
+	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/storage/vfs"
+)
+
+// maxTableBytes limits the files that one job rewrites in a table, so that a conflict does not cost more than that. A
+// larger partition is one job.
+const maxTableBytes = 100 << 30
+
+// tableSelection is the part of a Selection for a table. Its files have the indexes of Selection.Partitions.
+type tableSelection struct {
+	opened   *locate.Opened
+	snapshot *table.Snapshot
+	spec     model.JobSpec // with the file size, the codec and the order of the table
+	output   *survey.Table
+	files    []tableFile
+	// partitions has the indexes of the files in each partition, ordered by the name of the partition.
+	partitions []partition
+	notes      []string
+}
+
+// partition is the files that have one spec and the same partition values.
+type partition struct {
+	// dir is the directory of its new files. It has no meaning for the table, and is unique in the job.
+	dir   string
+	files []int
+}
+
+// selectTable is Select for a table.
+func selectTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, ref locate.Ref) (_ *Selection, err error) {
+	if spec.Unify {
+		return nil, model.Failf(model.ReasonUser,
+			"unify: %s is a table, whose readers find all its columns in every file: remove the option", ref.Name)
+	}
+	t := &tableSelection{spec: spec}
+	if t.opened, err = locate.Open(fsys, &spec, ref); err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, t.opened.Close()) }()
+	t.snapshot, err = t.opened.Read(ctx, table.ReadOptions{Mode: table.Compact})
+	if _, scheduled := spec.QuietTime(); scheduled && errors.Is(err, table.ErrNoTable) {
+		return &Selection{}, nil // the landing zone has had no files yet
+	}
+	if err != nil {
+		return nil, err
+	}
+	t.output, t.notes = survey.ApplyTable(&t.spec, t.snapshot)
+	t.output.Fields, t.output.Opened = rewrittenFields(t.snapshot), t.opened
+	t.notes = append(t.notes, t.snapshot.Notes...)
+	files, err := source.InPartitions(t.snapshot, spec.Where)
+	if err != nil {
+		return nil, err
+	}
+	if err := source.CheckAllowed(t.opened.Store.Guard, t.snapshot, files); err != nil {
+		return nil, err
+	}
+	if err := t.group(files); err != nil {
+		return nil, err
+	}
+	parts, err := t.choose(ctx, fsys)
+	if err != nil {
+		return nil, err
+	}
+	t.output.Later = limit(parts, maxTableBytes)
+	return &Selection{Partitions: parts, table: t}, nil
+}
+
+// rewrittenFields returns the fields that a compaction reads and writes.
+func rewrittenFields(s *table.Snapshot) []table.Field {
+	fields := slices.Clone(s.Fields)
+	if !s.PartitionsInFiles {
+		for _, p := range source.SpecOf(s, s.Spec).Fields {
+			fields = slices.DeleteFunc(fields, func(f table.Field) bool { return f.ID == p.Source })
+		}
+	}
+	if s.RowID != nil {
+		fields = append(fields, *s.RowID, *s.RowVersion)
+	}
+	return fields
+}
+
+// group sets the files and their partitions.
+func (t *tableSelection) group(files []*table.File) (err error) {
+	byKey := map[string]int{}
+	taken := map[string]bool{} // in lower case, which some file systems do not distinguish
+	t.files = make([]tableFile, len(files))
+	for i, f := range files {
+		p, known := byKey[f.Partition.Key]
+		if !known {
+			readable := cmp.Or(tableschema.Dir(source.SpecOf(t.snapshot, f.Partition.Spec), f.Partition.Values), ".")
+			dir := readable
+			for n := 2; taken[strings.ToLower(dir)]; n++ {
+				dir = path.Join(readable, strconv.Itoa(n))
+			}
+			taken[strings.ToLower(dir)] = true
+			p = len(t.partitions)
+			byKey[f.Partition.Key] = p
+			t.partitions = append(t.partitions, partition{dir: dir})
+		}
+		t.partitions[p].files = append(t.partitions[p].files, i)
+		t.files[i].entry = f
+		// The name of the file itself could be taken for that of a bucket of Spark.
+		relPath := path.Join(t.partitions[p].dir, strconv.Itoa(i)+".parquet")
+		if t.files[i].found, err = source.Found(t.snapshot, f, relPath); err != nil {
+			return err
+		}
+	}
+	slices.SortFunc(t.partitions, func(a, b partition) int { return cmp.Compare(a.dir, b.dir) })
+	return nil
+}
+
+// limit leaves partitions to a later job if those before them have enough bytes. It returns the number of their chosen
+// files.
+func limit(parts []layout.Compaction, maxBytes int64) (later int64) {
+	var bytes int64
+	for i := range parts {
+		p := &parts[i]
+		if bytes == 0 || p.Rewrite == 0 || bytes+p.RewriteBytes <= maxBytes {
+			bytes += p.RewriteBytes
+			continue
+		}
+		later += int64(p.Rewrite)
+		exclude(p, fmt.Sprintf("%s, left for the next job", p.Why))
+	}
+	return later
+}
+
+// survey runs the steps of a plan on the chosen files.
+func (t *tableSelection) survey(ctx context.Context, fsys vfs.FS, parts []layout.Compaction) (*survey.Survey, error) {
+	r := survey.Request{FS: fsys, Spec: t.spec, Known: map[string]*parquet.File{}}
+	r.Spec.Where = "" // it has selected partitions; all of their rows are kept
+	r.Notes, r.Skipped = t.leftOut()
+	var entries []*table.File
+	var chosen listing.Listing
+	t.output.Partitions = map[string]table.Partition{}
+	for _, p := range parts {
+		for _, i := range p.Chosen {
+			f := &t.files[i]
+			entries, chosen.Files = append(entries, f.entry), append(chosen.Files, f.found)
+			t.output.Removed = append(t.output.Removed, table.Removed{Location: f.entry.Location, Token: f.entry.Token})
+			t.output.Partitions[p.Dir] = f.entry.Partition
+			if f.footer != nil {
+				r.Known[f.found.Path] = f.footer
+			}
+		}
+		r.Compacted.Files += int64(p.After)
+	}
+	if len(entries) == 0 {
+		for _, bad := range r.Skipped { // the receipt of a job without a plan has notes only
+			r.Notes = append(r.Notes, "left out: "+bad.Error)
+		}
+		return &survey.Survey{Nothing: nothingToCompact, Spec: r.Spec, Notes: r.Notes, Table: t.output}, nil
+	}
+	r.Compacted.Partitions = int64(len(t.output.Partitions))
+	var err error
+	if r.Table, err = source.Reading(t.snapshot, t.output.Fields, entries); err != nil {
+		return nil, err
+	}
+	s, err := survey.Run(ctx, r, chosen)
+	if err != nil {
+		return nil, err
+	}
+	s.Table = t.output
+	return s, nil
+}
+
+// leftOut returns the notes of the job, and the files that it skips.
+func (t *tableSelection) leftOut() (notes []string, skipped []model.BadFile) {
+	notes = slices.Clone(t.notes)
+	var stay []error
+	for _, p := range t.partitions {
+		for _, i := range p.files {
+			switch f := &t.files[i]; {
+			case f.stays != nil:
+				stay = append(stay, f.stays)
+			case f.damage == nil:
+			case t.spec.OnBadFile == model.BadFileSkip:
+				skipped = append(skipped, model.BadFile{Path: f.found.Path, Error: f.damage.Error()})
+			default:
+				notes = append(notes, partitionLeft(p.dir, f.damage))
+			}
+		}
+	}
+	if len(stay) > 0 {
+		notes = append(notes, fmt.Sprintf("not compacted: %s; the first reason: %v",
+			units.Counted(int64(len(stay)), "data file"), stay[0]))
+	}
+	if t.output.Later > 0 {
+		notes = append(notes, fmt.Sprintf("one job compacts about %s of a table; left for the next one: %s",
+			model.Size(maxTableBytes), units.Counted(t.output.Later, "file")))
+	}
+	return notes, skipped
+}
+
+// Foresee sets Foreseen, for a compaction that does not run.
+func (s *Selection) Foresee(ctx context.Context) (err error) {
+	t := s.table
+	if t == nil {
+		return nil
+	}
+	s.Foreseen, _ = t.leftOut()
+	age, expires := t.spec.Expires()
+	if !expires {
+		return nil
+	}
+	defer func() { err = errors.Join(err, t.opened.Close()) }()
+	e, err := t.opened.Expire(ctx, time.Now().Add(-age), true)
+	s.Foreseen = append(slices.Concat(s.Foreseen, e.Notes), fmt.Sprintf("%s would expire now, and %s with %s be removed",
+		units.Counted(e.Snapshots, "snapshot"), units.Counted(e.Files, "file"), units.Size(e.Bytes)))
+	return err
+}

@@ -1,0 +1,66 @@
+package survey
+
+import (
+	"cmp"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/tableschema"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// Table describes the table to which a job commits its files.
+type Table struct {
+	// Snapshot is the state on which the commit is based, with the schema that the table has afterwards.
+	Snapshot *table.Snapshot
+	// Fields are those in the new files.
+	Fields []table.Field
+	// Sorted reports that the job sorts by the order of the table. Orders are its model.Writing.SortOrders.
+	Sorted bool
+	Orders []model.SortOrder
+	// Properties are those of table.Change.
+	Properties map[string]string
+
+	// Opened is the table that a compaction has read. The commit uses it, and so reads less again.
+	Opened table.Table
+	// Removed, Partitions and Later are set for a compaction; see tablejob.Plan.
+	Removed    []table.Removed
+	Partitions map[string]table.Partition
+	Later      int64
+}
+
+// minTargetBytes is the least file size that jobs accept.
+const minTargetBytes = 64 << 10
+
+// ApplyTable gives a job the file size, the codec and the sort order of a table, as far as the user has not chosen
+// others. The result has Snapshot, Sorted and Orders. A note explains an order that the job cannot follow.
+func ApplyTable(spec *model.JobSpec, s *table.Snapshot) (t *Table, notes []string) {
+	t = &Table{Snapshot: s}
+	if spec.PlansFileSize() && s.TargetBytes > 0 {
+		spec.TargetFileSize = model.Size(max(s.TargetBytes, minTargetBytes))
+	}
+	if spec.Compression == "keep" {
+		spec.Compression = cmp.Or(s.Codec, spec.Compression)
+	}
+	if len(spec.SortWithin) > 0 {
+		return t, nil
+	}
+	var note string
+	if spec.SortWithin, t.Orders, note = tableschema.SortColumns(s); note != "" {
+		return t, []string{note}
+	}
+	t.Sorted = len(spec.SortWithin) > 0
+	return t, nil
+}
+
+// configure makes the tasks of a job write the files of the table.
+func (t *Table) configure(conf *model.JobConf) error {
+	writing, err := tableschema.Writing(t.Fields)
+	if err != nil {
+		return err
+	}
+	if conf.ToTable != nil {
+		writing.Defaults = conf.ToTable.Defaults
+	}
+	conf.ToTable, conf.SortOrders = writing, t.Orders
+	return nil
+}
