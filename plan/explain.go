@@ -30,7 +30,7 @@ func Explain(ctx context.Context, fsys vfs.FS, s *survey.Survey, slots, threads 
 	if s.Nothing != "" {
 		return layout.Explanation{Nothing: s.Nothing, Input: s.Spec.Input, Out: s.Spec.Out, Notes: s.Notes}, nil
 	}
-	values, err := s.Rows().Values(ctx, s.Spec.PartitionBy)
+	values, err := partitionValues(ctx, s)
 	if err != nil {
 		return layout.Explanation{}, err
 	}
@@ -55,6 +55,14 @@ func Explain(ctx context.Context, fsys vfs.FS, s *survey.Survey, slots, threads 
 	e := layout.Explain(in)
 	explainRecords(&e, s)
 	return e, nil
+}
+
+// partitionValues counts the values that determine the partitions of a job.
+func partitionValues(ctx context.Context, s *survey.Survey) ([]layout.ColumnValues, error) {
+	if p := s.Partitioning.Rule; len(p.Fields) > 0 {
+		return s.Rows().TablePartitions(ctx, p)
+	}
+	return s.Rows().Values(ctx, s.Spec.PartitionBy)
 }
 
 // notesOnAside describes the files that a job would set aside.

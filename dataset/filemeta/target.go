@@ -36,6 +36,16 @@ func (t *Target) Unit(column string) string {
 	return t.units[firstLeaves(t.schema)[i]].String()
 }
 
+// AnyUnit returns a leaf, at any depth, whose numbers have a unit, and that unit; "" if there is none.
+func (t *Target) AnyUnit() (path, unit string) {
+	for leaf, u := range t.units {
+		if u != numbers {
+			return t.schema.Column(leaf).Path(), u.String()
+		}
+	}
+	return "", ""
+}
+
 // Convert adds conversions to a file that is read with the job's schema, or with its first columns. They apply to
 // columns in which the file's own metadata give equal values another meaning.
 func (t *Target) Convert(f *unify.File) {

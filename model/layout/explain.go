@@ -190,6 +190,12 @@ func Layout(spec model.JobSpec, planned model.Partitioning) string {
 	if planned.Joins() && len(spec.Stages) == 0 {
 		spec.InitialPartitionNum = planned.N
 	}
+	if len(planned.Fields) > 0 { // those of a table
+		spec.PartitionBy = planned.PartitionBy
+	}
+	if planned.Kind == model.PartitionNone && len(spec.Stages) == 0 {
+		spec.NoShuffle = true // a job that writes a table needs no option for its layout
+	}
 	return spec.Layout()
 }
 

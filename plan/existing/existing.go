@@ -48,6 +48,7 @@ type DataSet struct {
 	blank           []string // columns of text files without a value
 	paths           paths
 	rewritten       bool // see Rewritten
+	defaulted       []string // columns of a table that are not null in rows that lack them
 }
 
 // paths describes the directories of a data set.

@@ -44,9 +44,10 @@ func (d *DataSet) Knows(name string) bool {
 	return n != nil || d.Column(name) != nil
 }
 
-// KnownNames returns the columns of Known that are in files.
+// KnownNames returns the columns of Known that are in files, and are null in rows that lack them.
 func (d *DataSet) KnownNames() []string {
-	names := parquet.ColumnNames(d.Schema)
+	hasDefault := func(name string) bool { return slices.Contains(d.defaulted, name) }
+	names := slices.DeleteFunc(parquet.ColumnNames(d.Schema), hasDefault)
 	if sc := d.Description.Unstored; sc != nil {
 		stored := func(name string) bool { return d.Column(name) != nil }
 		names = append(names, slices.DeleteFunc(parquet.ColumnNames(sc), stored)...)

@@ -77,7 +77,7 @@ const (
 
 // rule completes the partitioner with what depends on the data: the number of ranges and their bounds.
 func (d *decider) rule(ctx context.Context) (model.Partitioning, error) {
-	p := d.spec.Partitioning()
+	p := d.schema.Partitioning(d.spec)
 	var err error
 	if p.InPlace() {
 		p.Kind, err = d.keepBuckets()

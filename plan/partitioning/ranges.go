@@ -141,7 +141,7 @@ func (d *decider) sortsParts() bool {
 			return false
 		}
 	}
-	return len(by) > 0 && len(within) > 0 && len(d.spec.PartitionBy) == 0
+	return len(by) > 0 && len(within) > 0 && len(d.schema.Partitioning(d.spec).PartitionBy) == 0
 }
 
 // leastKeys returns the least sort key of each row group, nil where it is not known.

@@ -28,7 +28,9 @@ type Fit struct {
 	Input *footers.Input
 	// Rewritten describes these files; nil if no type changes.
 	Rewritten *Rewritten
-	Notes     []string
+	// Table is set if the output is a table. Dataset is then nil if the job creates it.
+	Table *Table
+	Notes []string
 }
 
 // Rewritten describes the files of a dataset that a job writes again.
@@ -93,8 +95,11 @@ func (c *completion) takeFit(fit *Fit) error {
 	c.out.Input = fit.Input
 	c.out.Dataset = fit.Dataset
 	c.rewritten = fit.Rewritten
-	c.out.Notes = slices.Concat(c.out.Notes, fit.Notes,
-		c.out.Dataset.NotesOnTypes(c.out.Columns, blankColumns(c.out.Input, c.lacking)))
+	c.out.Table = fit.Table
+	c.out.Notes = append(c.out.Notes, fit.Notes...)
+	if d := fit.Dataset; d != nil {
+		c.out.Notes = append(c.out.Notes, d.NotesOnTypes(c.out.Columns, blankColumns(c.out.Input, c.lacking))...)
+	}
 	if parquet.Compatible(fit.Schema, c.out.Columns) == nil {
 		return nil
 	}
@@ -176,10 +181,11 @@ func (c *completion) sumLeaves() error {
 
 // checkColumns reports, before any task runs, a column that is missing or that the job cannot partition or sort by.
 func (c *completion) checkColumns() error {
-	if _, err := partition.New(c.Spec.Partitioning(), c.out.Columns); err != nil {
+	p := c.out.Partitioning(c.Spec)
+	if _, err := partition.New(p, c.out.Columns); err != nil {
 		return err
 	}
-	out, _, err := parquet.Project(c.out.Columns, c.Spec.Partitioning().Dropped())
+	out, _, err := parquet.Project(c.out.Columns, p.Dropped())
 	if err != nil {
 		return err
 	}

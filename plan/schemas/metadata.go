@@ -34,6 +34,9 @@ func (c *completion) joinMetadata() (err error) {
 	if err != nil {
 		return err
 	}
+	if c.out.Table != nil {
+		return c.dropMetadata()
+	}
 	if err := c.fitMetadataToDataset(); err != nil {
 		return err
 	}

@@ -38,6 +38,8 @@ type Schema struct {
 	LeafBytes []int64
 	// Directories are the partition columns of a job that adds files to Dataset.
 	Directories []existing.Partition
+	// Table is set if the job adds new rows to a table.
+	Table *Table
 	// Notes are lines for the user.
 	Notes []string
 
@@ -76,7 +78,7 @@ func (s *Schema) Filter(spec *model.JobSpec) (*filter.Filter, error) {
 
 // OutBytes estimates the compressed size of the output: that of the input without the partition columns.
 func (s *Schema) OutBytes(spec *model.JobSpec) (int64, error) {
-	_, leaves, err := parquet.Project(s.Columns, spec.Partitioning().Dropped())
+	_, leaves, err := parquet.Project(s.Columns, s.Partitioning(spec).Dropped())
 	if err != nil {
 		return 0, err
 	}
@@ -124,9 +126,9 @@ func (s *Schema) DirectoryColumns() (columns []layout.DirectoryColumn) {
 }
 
 // OfFirstKind returns the encoded schema of the first input file, before it gets the columns and types of Dataset; nil
-// if there is no dataset.
+// if there is neither a dataset nor a table.
 func (s *Schema) OfFirstKind() ([]byte, error) {
-	if s.Dataset == nil {
+	if s.Dataset == nil && s.Table == nil {
 		return nil, nil
 	}
 	return parquet.EncodeSchema(s.Input.Kinds[0].Schema, nil)

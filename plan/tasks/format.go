@@ -20,6 +20,9 @@ const pageCodec = "snappy"
 func (m *maker) readAs(conf *model.JobConf, reading *schema.Schema) error {
 	if m.schema.Dataset != nil && !m.schema.Dataset.Text() {
 		conf.TypesOf, conf.Widen = m.spec.Out, widen.Advice(m.spec)
+		if m.schema.Table != nil {
+			conf.Widen = "" // no option changes the types of a table
+		}
 		if m.schema.Input.IsText() {
 			conf.NewColumns = m.newColumns()
 		}

@@ -1,0 +1,18 @@
+package existing
+
+import (
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/dataset/description"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// OfTable returns a table as a data set without files, whose description is the schema of the table. Every column
+// counts as having values, so that none gets another type. defaulted are the columns with a default for new rows.
+func OfTable(name string, columns *schema.Schema, forms model.Forms, defaulted []string) *DataSet {
+	return &DataSet{
+		Dir: "table " + name, Format: model.FormatParquet, Schema: columns, defaulted: defaulted,
+		Description: &description.Description{Format: model.FormatParquet, Schema: columns,
+			Empty: make([]bool, columns.NumColumns()), Forms: forms},
+	}
+}

@@ -1,0 +1,50 @@
+package schemas
+
+import (
+	"github.com/sluice-engine/sluice/dataset/filemeta"
+	"github.com/sluice-engine/sluice/formats/text/textvalue"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// Table is what a table specifies for the rows that a job adds to it, apart from their columns.
+type Table struct {
+	// PartitionBy, Fields and KeepColumns are those of model.Partitioning.
+	PartitionBy []string
+	Fields      []model.PartitionField
+	KeepColumns bool
+	// Defaults are those of model.TableWriting.
+	Defaults []model.LeafDefault
+}
+
+// Partitioning is spec.Partitioning, with the partitions of the table if the job adds rows to one.
+func (s *Schema) Partitioning(spec *model.JobSpec) model.Partitioning {
+	if s.Table == nil || len(s.Table.Fields) == 0 {
+		return spec.Partitioning()
+	}
+	named := *spec
+	named.PartitionBy, named.WritePartitionColumns = s.Table.PartitionBy, s.Table.KeepColumns
+	p := named.Partitioning()
+	p.Fields = s.Table.Fields
+	return p
+}
+
+// dropMetadata removes the metadata of the input, which the files of a table do not have. It refuses columns whose
+// numbers would lose their meaning without them.
+func (c *completion) dropMetadata() error {
+	refuse := func(column, what string) error {
+		return model.Failf(model.ReasonUser,
+			"column %q has %s, for which a table has no type: convert the column in the input, or leave it out with --select",
+			column, what)
+	}
+	if column, unit := filemeta.NewTarget(c.out.Reading(), c.out.KeyValue).AnyUnit(); unit != "" {
+		return refuse(column, unit)
+	}
+	for _, f := range filemeta.Meanings(c.out.KeyValue) {
+		if _, periods := textvalue.IsPeriod(f); periods {
+			return refuse(f.Name, "periods of pandas")
+		}
+	}
+	c.out.KeyValue = nil
+	c.out.Target = filemeta.NewTarget(c.out.Reading(), nil)
+	return nil
+}

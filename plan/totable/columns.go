@@ -1,0 +1,174 @@
+package totable
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/tableschema"
+	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/schemas"
+)
+
+// define returns the state of the table to which the job adds its rows: with the columns that it adds, or the new table.
+func (t *target) define(ctx context.Context, spec *model.JobSpec,
+	own *schemas.Columns) (_ *table.Snapshot, notes []string, err error) {
+	rows := own.ToAdd
+	if t.Base == nil {
+		rows = unify.Input{Schema: own.Schema}
+	}
+	if a, b, found := unify.SameButCase(rows.Schema.Root(), ""); found {
+		return nil, nil, model.Failf(model.ReasonUser,
+			"columns %q and %q differ only in case, and the readers of a table cannot distinguish them: leave one out with --select",
+			a, b)
+	}
+	var d table.Definition
+	var added []string
+	if t.Base == nil {
+		d, err = t.newTable(spec, rows.Schema)
+	} else {
+		d.Fields, added, err = t.withColumnsOf(rows)
+	}
+	switch {
+	case err != nil:
+		return nil, nil, err
+	case t.Base != nil && len(added) == 0:
+		return t.Base, nil, nil
+	case t.Base != nil && !spec.MergeSchema:
+		return nil, nil, model.Failf(model.ReasonUser,
+			"table %s has no column %s: --merge-schema adds it to the table, and --select leaves it out", t.Name,
+			strings.Join(added, ", "))
+	case t.Base != nil:
+		notes = []string{fmt.Sprintf("table %s gets the column %s, which is null in its earlier rows", t.Name,
+			strings.Join(added, ", "))}
+	}
+	if _, err := t.merge(d.Fields, rows); err != nil { // a new column may not convert to its type in the table
+		return nil, nil, err
+	}
+	defined, err := t.Table.Define(ctx, t.Base, d)
+	return defined, notes, err
+}
+
+// merge returns the columns of fields, followed at each depth by those that only the rows have.
+func (t *target) merge(fields []table.Field, rows unify.Input) (*schema.Schema, error) {
+	columns, err := tableschema.Job(fields)
+	if err != nil {
+		return nil, err
+	}
+	merged, err := unify.Fit(columns, rows)
+	if diff := new(parquet.Mismatch); errors.As(err, &diff) {
+		return nil, model.Failf(model.ReasonUser,
+			"column %q is %s in table %s, but %s in this job: convert the column with --type or a query, or leave it out with --select",
+			diff.Column, diff.A, t.Name, diff.B)
+	}
+	return merged, err
+}
+
+// withColumnsOf returns the fields of the table with those that only the rows have, and the quoted names of these.
+func (t *target) withColumnsOf(rows unify.Input) (fields []table.Field, added []string, err error) {
+	merged, err := t.merge(t.Base.Fields, rows)
+	if err != nil {
+		return nil, nil, err
+	}
+	if merged.Root().NumFields() == len(t.Base.Fields)+rows.Schema.Root().NumFields() {
+		return nil, nil, model.Failf(model.ReasonUser,
+			"the input has the columns %.200s, and table %s has none of them: check the input, or choose another table",
+			strings.Join(parquet.ColumnNames(rows.Schema), ", "), t.Name)
+	}
+	e := &extension{format: t.Format}
+	fields, err = e.extend(t.Base.Fields, merged.Root(), "")
+	return fields, e.added, err
+}
+
+// extension adds fields to those of a table.
+type extension struct {
+	format model.TableFormat
+	added  []string
+}
+
+// extend returns a copy of fields with the further ones that a group of a result of merge has.
+func (e *extension) extend(fields []table.Field, group *schema.GroupNode, prefix string) (_ []table.Field, err error) {
+	fields = slices.Clone(fields)
+	for i := range fields {
+		f := &fields[i]
+		inner, nested := group.Field(i).(*schema.GroupNode)
+		if nested && f.Type.Kind != table.Struct {
+			inner, nested = inner.Field(0).(*schema.GroupNode) // the repeated group
+		}
+		if !nested {
+			continue
+		}
+		if f.Fields, err = e.extend(f.Fields, inner, prefix+f.Name+"."); err != nil {
+			return nil, err
+		}
+	}
+	for i := len(fields); i < group.NumFields(); i++ {
+		f, err := tableschema.FieldOf(group.Field(i), e.format)
+		if err != nil {
+			return nil, err
+		}
+		fields, e.added = append(fields, f), append(e.added, fmt.Sprintf("%q", prefix+f.Name))
+	}
+	return fields, nil
+}
+
+// defaults returns the write-defaults of the leaves of columns, which is the schema of fields. It refuses rows that
+// lack a column for which the table has no value.
+func (t *target) defaults(fields []table.Field, columns *schema.Schema,
+	own *schemas.Columns) (defaults []model.LeafDefault, _ error) {
+	for leaf, f := range table.Leaves(fields) {
+		v, err := tableschema.Plain(f.Type, f.WriteDefault)
+		if err != nil {
+			return nil, err
+		}
+		if v != nil {
+			defaults = append(defaults, model.LeafDefault{Leaf: leaf, Value: v})
+		}
+	}
+	m, err := unify.NewMapping(columns, own.Schema, "")
+	if err != nil {
+		return nil, err
+	}
+	if err := m.SetDefaults("the input", defaults); err != nil {
+		return nil, model.Failf(model.ReasonUser, "%s", err.Error()) // no other file of the input would help
+	}
+	for i := range own.Input.Kinds {
+		if m, err = unify.NewMapping(columns, own.Input.Kinds[i].Schema, ""); err != nil {
+			return nil, err
+		}
+		if f := lackedGroupWithDefault(fields, m, 0); f != nil {
+			return nil, model.Failf(model.ReasonUser,
+				"the input lacks column %q of table %s, and Sluice cannot write the default value of a %s: add the column to the input",
+				f.Name, t.Name, f.Type.Kind)
+		}
+	}
+	return defaults, nil
+}
+
+// lackedGroupWithDefault returns a field with parts and a default of which a mapping reads nothing, or nil. first is
+// the first leaf of the fields.
+func lackedGroupWithDefault(fields []table.Field, m *unify.Mapping, first int) *table.Field {
+	for i := range fields {
+		f := &fields[i]
+		end := first + len(table.Leaves(fields[i:i+1]))
+		lacked := len(f.Fields) > 0 && f.WriteDefault != nil
+		for leaf := first; leaf < end && lacked; leaf++ {
+			lacked = m.Source(leaf) < 0
+		}
+		if lacked {
+			return f
+		}
+		if inner := lackedGroupWithDefault(f.Fields, m, first); inner != nil {
+			return inner
+		}
+		first = end
+	}
+	return nil
+}

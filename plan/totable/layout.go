@@ -1,0 +1,186 @@
+package totable
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/tableschema"
+	"github.com/sluice-engine/sluice/dataset/table/transform"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/schemas"
+	"github.com/sluice-engine/sluice/plan/survey"
+)
+
+// transformed matches an element of --partition-by with a transform, such as day(ts) or bucket[16](id).
+var transformed = regexp.MustCompile(`^(year|month|day|hour|(?:bucket|truncate)\[\d+\])\((.+)\)$`)
+
+// parsePartitionBy parses an element of --partition-by. The name of a column has precedence over a transform.
+func parsePartitionBy(text string, fields []table.Field) table.PartitionBy {
+	isColumn := slices.ContainsFunc(fields, func(f table.Field) bool { return f.Name == text })
+	if parts := transformed.FindStringSubmatch(text); parts != nil && !isColumn {
+		return table.PartitionBy{Column: parts[2], Transform: parts[1]}
+	}
+	return table.PartitionBy{Column: text, Transform: transform.Identity}
+}
+
+// newTable returns the definition of a table for rows.
+func (t *target) newTable(spec *model.JobSpec, rows *schema.Schema) (d table.Definition, err error) {
+	if d.Fields, err = tableschema.FieldsOf(rows, t.Format); err != nil {
+		return d, err
+	}
+	columns, err := tableschema.Job(d.Fields)
+	if err != nil {
+		return d, err
+	}
+	var p model.Partitioning
+	for _, text := range t.partitionBy {
+		by := parsePartitionBy(text, d.Fields)
+		if _, err := parquet.Field(columns, by.Column); err != nil {
+			return d, model.Failf(model.ReasonUser, "partition_by: %w", err)
+		}
+		if by.Transform != transform.Identity && t.Format == model.TableDelta {
+			return d, model.Failf(model.ReasonUser,
+				"partition_by: %s: a Delta table is partitioned by columns only: compute such a column with `sluice query`", text)
+		}
+		d.PartitionBy = append(d.PartitionBy, by)
+		p.PartitionBy = append(p.PartitionBy, text)
+		p.Fields = append(p.Fields, model.PartitionField{Source: []string{by.Column}, Transform: by.Transform})
+	}
+	if _, err := transform.NewSpec(&p, columns); err != nil {
+		return d, err
+	}
+	for _, name := range spec.SortWithin {
+		if _, err := parquet.Field(columns, name); err != nil {
+			return d, model.Failf(model.ReasonUser, "sort_within: %w", err)
+		}
+	}
+	d.SortBy = spec.SortWithin
+	return d, nil
+}
+
+// currentSpec returns the partition fields for new rows.
+func currentSpec(s *table.Snapshot) []table.PartitionField {
+	for _, spec := range s.Specs {
+		if spec.ID == s.Spec {
+			return spec.Fields
+		}
+	}
+	return nil
+}
+
+// checkPartitionBy refuses a job that names other partitions than the existing table has.
+func (t *target) checkPartitionBy() error {
+	var have []string
+	for _, f := range currentSpec(t.Base) {
+		_, path := table.Find(t.Base.Fields, f.Source)
+		switch name := strings.Join(path, "."); f.Transform {
+		case transform.Void:
+		case transform.Identity:
+			have = append(have, name)
+		default:
+			have = append(have, f.Transform+"("+name+")")
+		}
+	}
+	if len(t.partitionBy) == 0 || slices.Equal(t.partitionBy, have) {
+		return nil
+	}
+	has := "has no partitions"
+	if len(have) > 0 {
+		has = "is partitioned by " + layout.Quote(strings.Join(have, ","))
+	}
+	return model.Failf(model.ReasonUser,
+		"partition_by: table %s %s, and new rows get the partitions of the table: remove --partition-by", t.Name, has)
+}
+
+// partitionsOf returns how tasks compute the partitions of a table. columns is the schema of its fields.
+func partitionsOf(s *table.Snapshot, columns *schema.Schema) (*schemas.Table, error) {
+	out := &schemas.Table{KeepColumns: s.PartitionsInFiles}
+	leaves := table.Leaves(s.Fields)
+	for _, f := range currentSpec(s) {
+		leaf := slices.IndexFunc(leaves, func(l *table.Field) bool { return l.ID == f.Source })
+		if f.Transform == transform.Void {
+			leaf = max(leaf, 0) // its source may have been dropped, and any other one gives the same result
+		}
+		if leaf < 0 {
+			return nil, model.Failf(model.ReasonUser,
+				"partition field %s is computed from the field with the id %d, which is not a column with one value for each row",
+				f.Name, f.Source)
+		}
+		name := f.Name
+		if !s.PartitionsInFiles {
+			name = leaves[leaf].Name
+		}
+		out.PartitionBy = append(out.PartitionBy, name)
+		out.Fields = append(out.Fields, model.PartitionField{Source: columns.Column(leaf).ColumnPath(),
+			Transform: f.Transform, EmptyIsNull: s.Format == model.TableDelta})
+	}
+	return out, nil
+}
+
+// fieldsInFiles returns the fields of a table that its data files have.
+func fieldsInFiles(s *table.Snapshot, p *schemas.Table) []table.Field {
+	return slices.DeleteFunc(slices.Clone(s.Fields), func(f table.Field) bool {
+		return !p.KeepColumns && slices.Contains(p.PartitionBy, f.Name)
+	})
+}
+
+// checkLayout refuses the options that contradict the partitions of the table.
+func (t *target) checkLayout(spec *model.JobSpec, p *schemas.Table) error {
+	partitioned := slices.ContainsFunc(p.Fields, func(f model.PartitionField) bool { return f.Transform != transform.Void })
+	if !partitioned && spec.Mode == model.ModeOverwritePartitions {
+		return model.Failf(model.ReasonUser, "mode: table %s has no partitions that %s could replace: use --mode overwrite",
+			t.Name, spec.Mode)
+	}
+	for _, o := range []struct {
+		flag string
+		set  bool
+	}{
+		{"--shuffle-rows", spec.ShuffleRows != ""}, {"--rebalance", spec.Rebalance},
+		{"--initial-partition-num", spec.InitialPartitionNum != 0}, {"--min-partition-size", spec.MinPartitionSize != 0},
+	} {
+		if o.set && len(p.Fields) > 0 {
+			return model.Failf(model.ReasonUser, "%s applies only to outputs without partitions, and table %s has some: remove it",
+				o.flag, t.Name)
+		}
+	}
+	return nil
+}
+
+// applyLayout completes the options of a job with those that follow from the table, and sets the order in out. The
+// order that the options ask for has precedence over that of the table.
+func applyLayout(spec *model.JobSpec, out *survey.Table, p *schemas.Table) (notes []string) {
+	asked := spec.SortWithin
+	survey.ApplyTable(spec, out.Snapshot)
+	if len(p.Fields) == 0 && !spec.HasLayout() {
+		spec.NoShuffle = true
+	}
+	by, orders, note := tableschema.SortColumns(out.Snapshot)
+	hasOwnOrder := len(asked)+len(spec.RangeBy)+len(spec.ClusterBy) > 0 || spec.ShuffleRows != ""
+	switch {
+	case len(by) == 0 && note != "":
+		notes = []string{note}
+	case len(by) == 0:
+	case !hasOwnOrder:
+		asked, out.Orders = by, orders
+		out.Sorted = true
+	case slices.Equal(asked, by) && orders == nil:
+		out.Sorted = true
+	default:
+		notes = []string{fmt.Sprintf("the new files have the order that the options ask for, and not that of the table (%s)",
+			strings.Join(by, ", "))}
+	}
+	spec.SortWithin = asked
+	if !p.KeepColumns { // the files lack these columns, which have one value in each of them
+		dropped := lists.Set(p.PartitionBy)
+		spec.SortWithin = slices.DeleteFunc(slices.Clone(asked), func(name string) bool { return dropped[name] })
+	}
+	return notes
+}

@@ -1,0 +1,128 @@
+// Package totable plans jobs that write new rows to a table. The schema of the table has the part that the description
+// has for a directory: text is read with its types, and other rows are converted to them. The table also determines the
+// partitions and the order of the rows. A missing table is defined by the rows and the options of the job.
+package totable
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/tableschema"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/existing"
+	"github.com/sluice-engine/sluice/plan/listing"
+	"github.com/sluice-engine/sluice/plan/schemas"
+	"github.com/sluice-engine/sluice/plan/survey"
+)
+
+// FormsProperty is the property of a table that has the forms of its text input: model.Forms as JSON.
+const FormsProperty = "sluice.text-forms"
+
+// Output is the table that a job writes.
+type Output struct {
+	Format model.TableFormat
+	Name   string // for messages
+	Table  table.Table
+	// Base is nil if the table does not exist.
+	Base *table.Snapshot
+}
+
+// target is an Output with the options that the steps before the fit do not get.
+type target struct {
+	Output
+	partitionBy []string
+}
+
+// Survey is survey.Run for a job that writes a table.
+func Survey(ctx context.Context, r survey.Request, l listing.Listing, o Output) (*survey.Survey, error) {
+	r, err := Request(r, o)
+	if err != nil {
+		return nil, err
+	}
+	return survey.Run(ctx, r, l)
+}
+
+// Request returns the request with which survey.Run plans a job that writes a table.
+func Request(r survey.Request, o Output) (survey.Request, error) {
+	t := &target{Output: o, partitionBy: r.Spec.PartitionBy}
+	if err := t.checkOptions(&r.Spec); err != nil {
+		return r, err
+	}
+	// The steps would make directories and columns of these options. The partitions of a table are in schemas.Table.
+	r.Spec.PartitionBy, r.Spec.WritePartitionColumns = nil, false
+	r.Output = survey.Output{FitTable: t.fit}
+	if o.Base == nil {
+		return r, nil
+	}
+	if err := t.checkPartitionBy(); err != nil {
+		return r, err
+	}
+	columns, err := tableschema.Job(o.Base.Fields)
+	if err != nil {
+		return r, fmt.Errorf("table %s: %w", o.Name, err)
+	}
+	var forms model.Forms
+	if text := o.Base.Properties[FormsProperty]; text != "" && json.Unmarshal([]byte(text), &forms) != nil {
+		forms = model.Forms{}
+		r.Notes = append(r.Notes, fmt.Sprintf("the property %s of table %s cannot be read, so the forms of earlier text "+
+			"input are not known", FormsProperty, o.Name))
+	}
+	var defaulted []string
+	for _, f := range o.Base.Fields {
+		if f.WriteDefault != nil {
+			defaulted = append(defaulted, f.Name)
+		}
+	}
+	r.Output.Dataset = existing.OfTable(o.Name, columns, forms, defaulted)
+	return r, nil
+}
+
+// checkOptions refuses the options that no table can follow.
+func (t *target) checkOptions(spec *model.JobSpec) error {
+	switch {
+	case spec.Widen:
+		return model.Failf(model.ReasonUser,
+			"widen: Sluice does not change the types of table %s: change the type of the column with an engine of the table, and remove --widen",
+			t.Name)
+	case spec.SparkTable != "":
+		return model.Failf(model.ReasonUser, "spark_table: %s is a table of the format %s already: remove the option",
+			t.Name, t.Format)
+	case spec.WritePartitionColumns && t.Format == model.TableDelta:
+		return model.Failf(model.ReasonUser,
+			"write_partition_columns: a Delta table has the values of its partitions in its log, and not in its files: remove the option")
+	}
+	return nil
+}
+
+// fit is survey.Output.FitTable.
+func (t *target) fit(ctx context.Context, o schemas.Options, own *schemas.Columns) (*schemas.Fit, *survey.Table, error) {
+	snapshot, notes, err := t.define(ctx, o.Spec, own)
+	if err != nil {
+		return nil, nil, err
+	}
+	fit := &schemas.Fit{Dataset: o.Dataset, Input: own.Input, Notes: notes}
+	if fit.Schema, err = tableschema.Job(snapshot.Fields); err != nil {
+		return nil, nil, err
+	}
+	if fit.Table, err = partitionsOf(snapshot, fit.Schema); err != nil {
+		return nil, nil, err
+	}
+	if fit.Table.Defaults, err = t.defaults(snapshot.Fields, fit.Schema, own); err != nil {
+		return nil, nil, err
+	}
+	if err := t.checkLayout(o.Spec, fit.Table); err != nil {
+		return nil, nil, err
+	}
+	out := &survey.Table{Snapshot: snapshot, Fields: fieldsInFiles(snapshot, fit.Table)}
+	fit.Notes = append(fit.Notes, applyLayout(o.Spec, out, fit.Table)...)
+	if own.Input.IsText() {
+		forms, err := json.Marshal(own.Input.Records.Sample.Forms)
+		if err != nil {
+			return nil, nil, err
+		}
+		out.Properties = map[string]string{FormsProperty: string(forms)}
+	}
+	return fit, out, nil
+}
