@@ -65,6 +65,10 @@ type leaf struct {
 	feature model.Feature
 	// inherited replaces the nulls of a flat leaf of INT64; nil for most leaves.
 	inherited *inherited
+	// lacked is the outermost node above the leaf, or the leaf itself, that the file does not have; nil if it has them all.
+	lacked schema.Node
+	// nullInPath means that the path of the file gives the leaf the value null.
+	nullInPath bool
 }
 
 // inherited are values that follow from the position of a row in its file: first + step * position.

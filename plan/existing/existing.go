@@ -47,7 +47,7 @@ type DataSet struct {
 	headerless      bool     // CSV without a header: columns have positions, not names
 	blank           []string // columns of text files without a value
 	paths           paths
-	rewritten       bool // see Rewritten
+	rewritten       bool     // see Rewritten
 	defaulted       []string // columns of a table that are not null in rows that lack them
 }
 

@@ -6,6 +6,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/existing"
 	"github.com/sluice-engine/sluice/plan/footers"
+	"github.com/sluice-engine/sluice/plan/schemas"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -17,6 +18,8 @@ type Output struct {
 	Footers *footers.DatasetFooters
 	// Notes are lines for the user.
 	Notes []string
+	// FitTable fits the columns of the job to the table that is its output; nil for other outputs.
+	FitTable func(context.Context, schemas.Options, *schemas.Columns) (*schemas.Fit, *Table, error)
 }
 
 // LookAtOutput examines the dataset to which a job adds files, if its mode adds files.

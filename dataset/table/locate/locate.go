@@ -60,7 +60,7 @@ type Opened struct {
 func Open(fsys vfs.FS, spec *model.JobSpec, ref Ref) (*Opened, error) {
 	o := &Opened{Ref: ref, Store: readfs.TableStore(fsys), safeWriters: spec.AssumeSafeWriters}
 	if ref.Format == model.TableDelta {
-		o.Table = delta.Open(ref.Name, o.Store)
+		o.Table = delta.Open(ref.Name, o.Store, delta.Options{AssumeSafeWriters: spec.AssumeSafeWriters})
 		return o, nil
 	}
 	config, err := catalogOf(spec.Catalog, o.Store.Guard)

@@ -46,7 +46,7 @@ func Receipt(w io.Writer, r model.Receipt) error {
 			p.line("job %s had nothing to do: %s", r.Job, r.Nothing)
 		}
 		p.setAside(r.Landing)
-		p.table(r.Table)
+		p.commit(r.Table)
 		p.notes(r.Notes)
 		return p.err
 	}
@@ -79,7 +79,7 @@ func Receipt(w io.Writer, r model.Receipt) error {
 		p.pair("object store", "%s", requests(r.Store))
 	}
 	p.pair("output", "%s (mode %s)", r.Out, r.Mode)
-	p.table(r.Table)
+	p.commit(r.Table)
 	if r.NoFsync {
 		p.pair("durability", "not guaranteed yet: the system writes the files to the disk later (--no-fsync)")
 	}
@@ -94,8 +94,8 @@ func Receipt(w io.Writer, r model.Receipt) error {
 	return p.err
 }
 
-// table prints what a job has changed in its table.
-func (p *printer) table(t *model.TableReceipt) {
+// commit prints what a job has changed in its table.
+func (p *printer) commit(t *model.TableReceipt) {
 	if t == nil {
 		return
 	}
