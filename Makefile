@@ -43,6 +43,10 @@ help: ## List the targets
 # - The linter includes vet.
 # - Compiler and linker collect no garbage below 1.5 GiB, which saves a third of their time.
 TAGS := grpcnotrace,netgo,osusergo,disable_grpc_modules
+# On macOS only the system's library finds the hosts of a VPN and the users, and Go calls it without cgo.
+ifeq ($(shell uname -s),Darwin)
+TAGS := grpcnotrace,disable_grpc_modules
+endif
 export GOFLAGS := -tags=$(TAGS) -trimpath -buildvcs=false -vet=off \
   -gcflags=all=-dwarf=false -ldflags=-w '-toolexec=env GOGC=off GOMEMLIMIT=1536MiB'
 export CGO_ENABLED := 0

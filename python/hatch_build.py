@@ -22,6 +22,9 @@ PLATFORMS = {
     ("darwin", "arm64"): "macosx_12_0_arm64",
 }
 
+# The build tags of the Makefile. With netgo and osusergo, Go would not ask the library of macOS for hosts and users.
+TAGS = {"linux": "grpcnotrace,netgo,osusergo", "darwin": "grpcnotrace"}
+
 WITHOUT_SOURCES = (
     "the Go sources of Sluice are missing next to the Python package, so the binary cannot be built: "
     "install a wheel, or install from a checkout or a git URL (pip install 'git+URL#subdirectory=python')"
@@ -67,7 +70,7 @@ def build(go: str, module: Path, to: Path, goos: str, goarch: str) -> None:
     version = "github.com/sluice-engine/sluice/internal/version"
     commit = git("describe", "--always", "--abbrev=40", "--dirty", "--exclude=*")
     flags = f"-s -w -X {version}.Commit={commit}"
-    command = [go, "build", "-tags", "grpcnotrace,netgo,osusergo", "-trimpath", "-buildvcs=false"]
+    command = [go, "build", "-tags", TAGS[goos], "-trimpath", "-buildvcs=false"]
     command += ["-gcflags=all=-dwarf=false", "-ldflags", flags, "-o", str(to), "./cmd/sluice"]
     env = {**os.environ, "CGO_ENABLED": "0", "GOOS": goos, "GOARCH": goarch}
     done = subprocess.run(command, cwd=module, env=env, capture_output=True, text=True)
