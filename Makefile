@@ -463,6 +463,10 @@ bench-tls: build ## Measure shuffles on a cluster with and without TLS, in BENCH
 bench-landing: build ## Measure --new with 1,000,000 files that were read before, and 100 new ones
 	python3 bench/landing.py --sluice $(BIN)/sluice
 
+.PHONY: bench-pieces
+bench-pieces: build ## Measure shuffles with small pieces, and with thousands of reduce tasks
+	python3 bench/pieces.py $(BIN)/sluice bench/data
+
 .PHONY: bench-tpch
 bench-tpch: build tool-duckdb bench/.venv/.installed ## Compare the answers to the 22 queries of TPC-H at scale factor 1 with DuckDB's
 	SLUICE_DUCKDB=$(BIN)/duckdb bench/.venv/bin/python bench/tpch.py bin/sluice bench/data

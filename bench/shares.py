@@ -1,4 +1,4 @@
-"""CPU seconds of profiles by kind of work, for "Where the time goes" in docs/benchmarks.md.
+"""CPU seconds of profiles by kind of work.
 
 usage: python bench/shares.py PROFILE...     each is a file of `perf record -F 499 -g -e cpu-clock`
 """
