@@ -125,6 +125,9 @@ func (c *Cluster) Start(ctx context.Context, spec JobSpec, waiting func(error)) 
 }
 
 func (c *Cluster) submit(ctx context.Context, spec JobSpec, request string) (JobID, error) {
+	if err := c.protectDelta(ctx, &spec); err != nil {
+		return "", err
+	}
 	spec.Key = cmp.Or(spec.Key, request) // for coordinators that do not know requests
 	return result(ctx, c, func(jobs *transport.JobsClient, ctx context.Context) (JobID, error) {
 		return jobs.Submit(process.WithOrigin(ctx, spec.Name != ""), spec, request)

@@ -193,7 +193,8 @@ func (a *app) runRows(ctx context.Context, j job, to *rowsOut, progress string) 
 	replace := mode == model.ModeOverwrite
 	if to.file != "" {
 		around := model.JobSpec{Out: filepath.Dir(to.file)}
-		if err := errors.Join(work.CheckOutput(ctx, a.fs, &around), embedded.CheckFile(a.fs, to.file, replace)); err != nil {
+		err := errors.Join(work.CheckPlainOutput(ctx, a.fs, &around), embedded.CheckFile(a.fs, to.file, replace))
+		if err != nil {
 			return err
 		}
 	}

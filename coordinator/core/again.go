@@ -19,7 +19,8 @@ import (
 //	                   the earlier job, which continues its publish, if that is neither finished nor undone
 //
 // An append stores its key in the output, where the plan of a new job finds it. So a new job is also started if the
-// output has lost the key, or if the outcome of the earlier append is unknown.
+// output has lost the key, if the outcome of the earlier append is unknown, or if the output is a table, whose keys
+// only a plan reads.
 
 // unsettled is the state of a job that ended while its publish was neither finished nor undone.
 type unsettled struct {
@@ -62,7 +63,8 @@ func (c *Core) repeatedJob(e Submit) *job {
 		if !e.Spec.Repeats(&j.Spec) || j.leftOutputUnchanged() {
 			continue
 		}
-		if e.Spec.AppendsOnce() && j.hasKeyInOutput() && (e.LacksKey || j.State != model.JobSucceeded) {
+		mayLackKey := e.LacksKey || j.State != model.JobSucceeded || j.wroteTable()
+		if e.Spec.AppendsOnce() && j.hasKeyInOutput() && mayLackKey {
 			return nil
 		}
 		return j
@@ -74,8 +76,11 @@ func (c *Core) repeatedJob(e Submit) *job {
 // output then contains the key as long as it contains the rows.
 func (j *job) hasKeyInOutput() bool {
 	foundKey := j.Spec.AppendsOnce() && j.Receipt != nil && j.Receipt.Nothing != ""
-	return j.State.Terminal() && !j.canContinue() && (j.KeyMarker != "" || foundKey)
+	return j.State.Terminal() && !j.canContinue() && (j.KeyMarker != "" || foundKey || j.wroteTable())
 }
+
+// wroteTable reports whether the job has ended after it began to publish in a table.
+func (j *job) wroteTable() bool { return j.Receipt != nil && j.Receipt.Table != nil }
 
 // leftOutputUnchanged reports whether the job has ended and its output is certainly unchanged.
 func (j *job) leftOutputUnchanged() bool {

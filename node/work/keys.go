@@ -62,6 +62,9 @@ func (w *Work) planOnce(ctx context.Context, a core.PlanJob, slots int, memory i
 // LacksKey reports whether the output of an append is known not to have its key, for another reason than the age of the
 // key. It implements coordinator.Config.LacksKey.
 func (w *Work) LacksKey(ctx context.Context, spec model.JobSpec) bool {
+	if spec.NamesOutTable() {
+		return true // the plan of a new job looks for it
+	}
 	out, err := storage.Absolute(spec.Out)
 	if err != nil || w.Guard.CheckJob(spec) != nil {
 		return false

@@ -24,21 +24,27 @@ func (w *Work) refuseTable(ctx context.Context, args commit.StepArgs) error {
 	return errors.Join(err, fsys.Close())
 }
 
-// CheckOutput returns an error if the output is a table that jobs cannot write, is located in a table, or contains one
-// that the job would write to or remove.
+// CheckOutput is CheckPlainOutput for a job, which can also write an Iceberg or Delta table.
 func CheckOutput(ctx context.Context, local vfs.FS, spec *model.JobSpec) error {
 	if _, inCatalog := spec.InCatalog(spec.Out); inCatalog {
 		return nil
 	}
+	err := CheckPlainOutput(ctx, local, spec)
+	if errors.Is(err, tableformat.ErrDelta) && IsDelta(ctx, local, spec.Out) {
+		return nil
+	}
+	return err
+}
+
+// CheckPlainOutput returns an error if the output is a table, is located in one, or contains one that the job would
+// write to or remove.
+func CheckPlainOutput(ctx context.Context, local vfs.FS, spec *model.JobSpec) error {
 	out := tableformat.OutputOf(spec)
 	var err error
 	if out.Dir, err = storage.Absolute(out.Dir); err != nil {
 		return err
 	}
 	_, err = Reading(ctx, local, CollectMemory, func(fsys vfs.FS) error { return out.Check(ctx, fsys) })
-	if errors.Is(err, tableformat.ErrDelta) && IsDelta(ctx, local, out.Dir) {
-		return nil
-	}
 	return err
 }
 

@@ -159,15 +159,23 @@ func (c *JobsClient) Submit(ctx context.Context, spec model.JobSpec, request str
 func (c *JobsClient) knows(ctx context.Context, spec *model.JobSpec) error {
 	unknown := spec.OptionsAfter(model.VersionPrograms)
 	if len(unknown) == 0 {
-		_, err := c.client.ListCoordinators(ctx, &jobsv1.ListCoordinatorsRequest{})
-		if status.Code(err) != codes.Unimplemented {
-			return fromStatus(err)
+		if first, err := c.IsFirstRelease(ctx); !first {
+			return err
 		}
 		unknown = spec.NewerOptions()
 	}
 	return model.Failf(model.ReasonUser,
 		"the coordinator has an older version of sluice, which does not know %s: replace the coordinators first",
 		strings.Join(unknown, ", "))
+}
+
+// IsFirstRelease reports whether the coordinator has the first release.
+func (c *JobsClient) IsFirstRelease(ctx context.Context) (bool, error) {
+	_, err := c.client.ListCoordinators(ctx, &jobsv1.ListCoordinatorsRequest{})
+	if status.Code(err) == codes.Unimplemented {
+		return true, nil
+	}
+	return false, fromStatus(err)
 }
 
 // Get returns the state of a job.

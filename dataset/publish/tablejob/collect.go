@@ -62,6 +62,9 @@ func Collect(ctx context.Context, store *table.Store, location string, open Open
 		}
 		found = append(found, left)
 	}
+	if !s.DryRun {
+		removeIfEmpty(store, controlDir(location))
+	}
 	return found, errors.Join(errs...)
 }
 
