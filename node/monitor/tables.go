@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -12,9 +13,13 @@ import (
 type tables struct {
 	deleted *prometheus.CounterVec
 	last    *prometheus.GaugeVec
+	names   []string // of the tables with series, the least recent first
 }
 
-const tableLabel = "table"
+const (
+	tableLabel = "table"
+	maxTables  = 1000
+)
 
 func (m Metrics) tables() *tables {
 	// The ids of snapshots are labels, because a value would lose digits.
@@ -31,6 +36,12 @@ func (t *tables) ended(r *model.Receipt) {
 		return
 	}
 	name := strings.ToValidUTF8(r.Table.Name, "\uFFFD")
+	t.names = append(slices.DeleteFunc(t.names, func(other string) bool { return other == name }), name)
+	if len(t.names) > maxTables {
+		t.deleted.DeleteLabelValues(t.names[0])
+		t.last.DeletePartialMatch(prometheus.Labels{tableLabel: t.names[0]})
+		t.names = t.names[1:]
+	}
 	t.deleted.WithLabelValues(name).Add(float64(r.Deleted))
 	t.last.DeletePartialMatch(prometheus.Labels{tableLabel: name})
 	t.last.WithLabelValues(name, r.Table.Before, r.Table.After).Set(float64(r.Ended.Unix()))
