@@ -1,6 +1,6 @@
 """The cost of shuffles with small pieces, and of serving many reduce tasks.
 
-usage: python bench/pieces.py SLUICE DIR [small|serving]     makes the files in DIR, and prints a line for each job
+usage: python bench/pieces.py SLUICE DIR [small|serving|thousands]     makes the files in DIR, and prints a line for each job
 """
 
 from __future__ import annotations
@@ -27,10 +27,10 @@ class Run:
     read_bytes: int = 0
 
 
-def events(sluice: str, work: Path, files: int, types: int) -> Path:
-    path = work / f"events-{ROWS}x{files}x{types}"
+def events(sluice: str, work: Path, files: int, types: int, rows: int = ROWS) -> Path:
+    path = work / f"events-{rows}x{files}x{types}"
     if not path.exists():
-        sizes = ["--rows", str(ROWS), "--files", str(files), "--types", str(types)]
+        sizes = ["--rows", str(rows), "--files", str(files), "--types", str(types)]
         subprocess.run([sluice, "gen", "events", "--out", str(path), *sizes], check=True, capture_output=True)
     return path
 
@@ -73,25 +73,32 @@ def small(sluice: str, work: Path) -> None:
                   f"map outputs {cluster.receipt['shuffle_bytes'] / size:.2f} x the input", flush=True)
 
 
+def served(sluice: str, source: Path, options: list[str], *executor_flags: str) -> None:
+    run = on_cluster(sluice, source, ["--by", "event_id", "--no-fsync", *options], *executor_flags)
+    print(f"{run.receipt['map_tasks']} map tasks, {run.receipt['write_tasks']} reduce tasks: {run.cpu:.1f} CPU s, "
+          f"{run.read_bytes / 1e6:.0f} MB read, {run.receipt['retries']} retries", flush=True)
+
+
 def serving(sluice: str, work: Path) -> None:
-    """More reduce tasks for the same map outputs, and then thousands of both, with 1,024 open files."""
+    """Ten times the reduce tasks for the same map outputs."""
+    for size in ("2MiB", "200KiB"):
+        options = ["--initial-partition-num", "1000", "--split-size", "4MiB", "--target-file-size", size]
+        served(sluice, events(sluice, work, 20, 500, ROWS // 8), options)
+
+
+def thousands(sluice: str, work: Path) -> None:
+    """5,000 map outputs and 2,000 reduce tasks at a time, with 1,024 open files."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (1024, 1024))
-    by_id = ["--by", "event_id", "--no-fsync"]
-    jobs = [(ROWS // 1000, ["--initial-partition-num", "3000", "--split-size", "8MiB", "--target-file-size", size], [])
-            for size in ("4MiB", "400KiB")]
-    jobs.append((5000, ["-n", "2000", "--split-size", "64KiB", "--target-file-size", "64KiB"],
-                 ["--threads", "667", "--memory-limit", "64GiB"]))
-    for files, options, executor_flags in jobs:
-        run = on_cluster(sluice, events(sluice, work, files, 500), by_id + options, *executor_flags)
-        print(f"{run.receipt['map_tasks']} map tasks, {run.receipt['write_tasks']} reduce tasks: {run.cpu:.1f} CPU s, "
-              f"{run.read_bytes / 1e6:.0f} MB read, {run.receipt['retries']} retries", flush=True)
+    options = ["-n", "2000", "--split-size", "1KiB"]
+    served(sluice, events(sluice, work, 5000, 500, 10_000), options, "--threads", "667", "--memory-limit", "64GiB")
 
 
 def main() -> None:
     sluice, work = sys.argv[1], Path(sys.argv[2]).resolve()
     work.mkdir(parents=True, exist_ok=True)
-    for name in sys.argv[3:] or ["small", "serving"]:
-        {"small": small, "serving": serving}[name](sluice, work)
+    parts = {"small": small, "serving": serving, "thousands": thousands}
+    for name in sys.argv[3:] or parts:
+        parts[name](sluice, work)
 
 
 if __name__ == "__main__":
