@@ -241,6 +241,7 @@ func compaction(dir string, target Size) JobSpec {
 type StatusOptions struct {
 	ReadList       string // as in the JobSpec of the jobs that write the output
 	TargetFileSize Size   // with which files are compared to find the partitions to compact; 0 is the default
+	Catalog        string // as in JobSpec; the output is then named like "table:db.events"
 }
 
 // Status returns what the jobs with JobSpec.New have read into an output, and what it contains, as `sluice status`
@@ -248,7 +249,7 @@ type StatusOptions struct {
 func Status(ctx context.Context, dir string, o StatusOptions) (*OutputStatus, error) {
 	var s *OutputStatus
 	_, err := work.Reading(ctx, vfs.OS, readingMemory, func(fsys vfs.FS) (err error) {
-		s, err = plan.Status(ctx, fsys, dir, o.ReadList, o.TargetFileSize)
+		s, err = plan.Status(ctx, fsys, dir, plan.StatusOptions(o))
 		return err
 	})
 	return s, err
@@ -259,7 +260,7 @@ func Status(ctx context.Context, dir string, o StatusOptions) (*OutputStatus, er
 func StatusOfInput(ctx context.Context, dir, file string, o StatusOptions) (*InputStatus, error) {
 	var s *InputStatus
 	_, err := work.Reading(ctx, vfs.OS, readingMemory, func(fsys vfs.FS) (err error) {
-		s, err = plan.StatusOfInput(ctx, fsys, dir, o.ReadList, file)
+		s, err = plan.StatusOfInput(ctx, fsys, dir, file, plan.StatusOptions(o))
 		return err
 	})
 	return s, err

@@ -4,8 +4,8 @@ import "slices"
 
 // setDefault sets an option without a value to its default, and records its key in Defaulted. The option cannot stay
 // zero, because coordinators of earlier versions plan the jobs in their journal without setting defaults.
-func setDefault[T ~int | ~int64](s *JobSpec, key string, option *T, value T) {
-	if *option != 0 {
+func setDefault[T comparable](s *JobSpec, key string, option *T, value T) {
+	if *option != *new(T) {
 		return
 	}
 	*option = value
@@ -22,14 +22,15 @@ func (s JobSpec) WithoutDefaults() JobSpec {
 	clearDefault(&s, "open_cost", &s.OpenCost, DefaultOpenCost)
 	clearDefault(&s, "buckets", &s.Buckets, DefaultBuckets)
 	clearDefault(&s, "max_partition_values", &s.MaxPartitionValues, DefaultMaxPartitionValues)
+	clearDefault(&s, mergeSchemaKey, &s.MergeSchema, true)
 	s.Defaulted = nil
 	return s
 }
 
 // clearDefault reverses setDefault, unless the option has been changed since.
-func clearDefault[T ~int | ~int64](s *JobSpec, key string, option *T, value T) {
+func clearDefault[T comparable](s *JobSpec, key string, option *T, value T) {
 	if *option == value && s.defaulted(key) {
-		*option = 0
+		*option = *new(T)
 	}
 }
 
@@ -43,6 +44,12 @@ func (s *JobSpec) PlansSharing() bool {
 	return s.Buckets == DefaultBuckets && s.MaxPartitionValues == DefaultMaxPartitionValues &&
 		s.defaulted("buckets", "max_partition_values")
 }
+
+// mergeSchemaKey is in Defaulted if only New has set MergeSchema.
+const mergeSchemaKey = "merge_schema"
+
+// AddsColumns reports whether the user has set MergeSchema, so that the job may add columns to a table.
+func (s *JobSpec) AddsColumns() bool { return s.MergeSchema && !s.defaulted(mergeSchemaKey) }
 
 func (s *JobSpec) defaulted(keys ...string) bool {
 	return !slices.ContainsFunc(keys, func(key string) bool { return !slices.Contains(s.Defaulted, key) })

@@ -70,7 +70,7 @@ func (s *JobSpec) normalizeLanding() {
 	s.New = s.New || s.FromNow || s.Again
 	if s.New {
 		s.Mode = cmp.Or(s.Mode, ModeAppend)
-		s.MergeSchema = true
+		setDefault(s, mergeSchemaKey, &s.MergeSchema, true)
 	}
 }
 
@@ -118,11 +118,17 @@ func (s *JobSpec) validateLanding(bad func(field, format string, a ...any)) {
 	s.validateAgain(bad)
 }
 
+// NotAgainInTables is the reason why a job with Again cannot write a table.
+const NotAgainInTables = "it is only for plain files: run the job with --new, and then replace partitions of the table " +
+	"with --mode overwrite_partitions --where"
+
 func (s *JobSpec) validateAgain(bad func(field, format string, a ...any)) {
 	switch {
 	case !s.Again:
 	case s.FromNow:
 		bad("again", "it reads the files of the list, and --from-now reads none: remove one of them")
+	case s.NamesOutTable():
+		bad("again", "%s", NotAgainInTables)
 	case len(s.PartitionBy) == 0:
 		bad("again", "it replaces partitions: give their columns with --partition-by, as in the jobs with --new")
 	case s.Where == "":

@@ -131,6 +131,8 @@ type TableWriting struct {
 	Metrics []MetricsMode `json:"metrics,omitempty"`
 	// Defaults are the values of the leaves that new rows lack.
 	Defaults []LeafDefault `json:"defaults,omitempty"`
+	// Omitted are the columns of the table that the job does not select. New rows lack them even if the input has them.
+	Omitted []string `json:"omitted,omitempty"`
 }
 
 // MetricsMode selects what a table records about a leaf of each file.

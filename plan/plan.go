@@ -81,7 +81,7 @@ func lookFor(ctx context.Context, fsys vfs.FS, spec model.JobSpec, purpose schem
 func lookAtFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
 	purpose schemas.Purpose) (*survey.Survey, error) {
 	if spec.New {
-		return newfiles.Survey(ctx, fsys, spec)
+		return newfiles.Survey(ctx, fsys, spec, nil)
 	}
 	return surveyAllFiles(ctx, fsys, spec, purpose)
 }
@@ -94,6 +94,9 @@ func surveyAllFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
 	purpose schemas.Purpose) (s *survey.Survey, err error) {
 	if spec, err = listing.Absolute(spec); err != nil {
 		return nil, err
+	}
+	if purpose == schemas.ForResult && !spec.HasLayout() {
+		spec.NoShuffle = true
 	}
 	var output survey.Output
 	files, notes, err := listing.List(ctx, fsys, &spec)

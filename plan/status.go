@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/status"
+	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
@@ -18,16 +19,33 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// Status describes an output and its read list. readList is "" for the default, and target 0 for the default size of
-// files. It reads the footers of the output, and changes nothing.
-func Status(ctx context.Context, fsys vfs.FS, out, readList string, target model.Size) (*status.Output, error) {
-	spec := model.JobSpec{Input: []string{out}, Out: out, Mode: model.ModeCompact, ReadList: readList,
-		TargetFileSize: target}
+// StatusOptions are the fields of model.JobSpec that a status depends on. The zero value has their defaults.
+type StatusOptions struct {
+	ReadList       string
+	TargetFileSize model.Size
+	Catalog        string
+}
+
+// Status describes an output and its read list. It reads the footers of the output, and changes nothing.
+func Status(ctx context.Context, fsys vfs.FS, out string, o StatusOptions) (*status.Output, error) {
+	spec := model.JobSpec{Input: []string{out}, Out: out, Mode: model.ModeCompact, ReadList: o.ReadList,
+		TargetFileSize: o.TargetFileSize, Catalog: o.Catalog}
 	spec.Normalize()
 	spec, err := listing.Absolute(spec)
 	if err != nil {
 		return nil, err
 	}
+	switch t, err := readListedTable(ctx, fsys, &spec, table.ReadOptions{}); {
+	case err != nil:
+		return nil, err
+	case t != nil:
+		return t.status(spec.Out), nil
+	}
+	return statusOfFiles(ctx, fsys, spec)
+}
+
+// statusOfFiles is Status for an output of plain files.
+func statusOfFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*status.Output, error) {
 	s, err := landing.StatusOf(ctx, fsys, spec.Out, spec.ReadList)
 	if err != nil {
 		return nil, err
@@ -70,14 +88,20 @@ func Status(ctx context.Context, fsys vfs.FS, out, readList string, target model
 	return s, nil
 }
 
-// StatusOfInput returns whether and when an output has read a file. readList is "" for the default.
-func StatusOfInput(ctx context.Context, fsys vfs.FS, out, readList, file string) (*landing.InputStatus, error) {
+// StatusOfInput returns whether and when an output has read a file.
+func StatusOfInput(ctx context.Context, fsys vfs.FS, out, file string, o StatusOptions) (*landing.InputStatus, error) {
 	if file == "" {
 		return nil, model.Failf(model.ReasonUser, "--file is empty: name a file of the landing zone")
 	}
-	spec, err := listing.Absolute(model.JobSpec{Input: []string{file}, Out: out, ReadList: readList})
+	spec, err := listing.Absolute(model.JobSpec{Input: []string{file}, Out: out, ReadList: o.ReadList, Catalog: o.Catalog})
 	if err != nil {
 		return nil, err
+	}
+	switch t, err := readListedTable(ctx, fsys, &spec, table.ReadOptions{NoFiles: true}); {
+	case err != nil:
+		return nil, err
+	case t != nil:
+		return landing.DescribeInput(ctx, fsys, spec.Out, t.list, spec.Input[0])
 	}
 	return landing.StatusOfInput(ctx, fsys, spec.Out, spec.ReadList, spec.Input[0])
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/existing"
 	"github.com/sluice-engine/sluice/plan/listing"
+	"github.com/sluice-engine/sluice/plan/newfiles"
 	"github.com/sluice-engine/sluice/plan/schemas"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/plan/totable"
@@ -160,6 +161,10 @@ func surveyToTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, purpose
 	spec.Format = model.FormatParquet
 	r := survey.Request{FS: fsys, Spec: spec, Purpose: purpose}
 	files, fromTable, err := listTable(ctx, &r)
+	to := totable.Output{Format: ref.Format, Name: ref.Name, Table: t, Base: base}
+	if err == nil && spec.New {
+		return newfiles.Survey(ctx, fsys, spec, &to)
+	}
 	if err == nil && !fromTable {
 		alone := spec
 		alone.Out = "" // it is known to be a table
@@ -168,7 +173,10 @@ func surveyToTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, purpose
 	}
 	var s *survey.Survey
 	if err == nil {
-		s, err = totable.Survey(ctx, r, files, totable.Output{Format: ref.Format, Name: ref.Name, Table: t, Base: base})
+		s, err = totable.Survey(ctx, r, files, to)
+	}
+	if err == nil {
+		err = newfiles.CheckZoneOfTable(ctx, fsys, s)
 	}
 	if spec.Mode == model.ModeAppend && purpose == schemas.ForFiles && listing.LacksRows(ctx, fsys, &spec, err) {
 		return &survey.Survey{Nothing: noRows, Spec: spec, Notes: r.Notes}, nil
@@ -179,7 +187,7 @@ func surveyToTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, purpose
 // refuseForTables returns an error for an option that a job with a table as its output cannot have.
 func refuseForTables(spec *model.JobSpec) error {
 	otherFormat := spec.Format != "" && !spec.WritesParquet()
-	flag := firstSet(option{"--new", spec.New}, option{"--no-fsync", spec.NoFsync}, option{"--format", otherFormat},
+	flag := firstSet(option{"--no-fsync", spec.NoFsync}, option{"--format", otherFormat},
 		option{"--spark-table", spec.SparkTable != ""})
 	if flag == "" {
 		return nil

@@ -18,7 +18,8 @@ func (a *app) newStatus() *cobra.Command {
 		GroupID: groupJobs, Args: exactArgs("DIR"),
 		Long: `Shows what the jobs with --new have read into the output DIR, and when; which files are set aside, and why; the
 description of the dataset, with its columns, their types and the forms of its text input; and which
-partitions would gain from ` + "`sluice compact`" + `. DIR is a directory or a URL. The command reads the read list and the
+partitions would gain from ` + "`sluice compact`" + `. DIR is a directory, a URL, or with --catalog an Iceberg table; for a table
+the description and the partitions are left out. The command reads the read list and the
 footers of the output, and changes nothing. It fails if a job with --new would refuse the read list.
 
 The state of a job on a cluster is shown by ` + "`sluice describe`" + `.`,
@@ -35,6 +36,9 @@ The state of a job on a cluster is shown by ` + "`sluice describe`" + `.`,
 			}
 			if err != nil {
 				return usageError{err}
+			}
+			if name, ok := tableOf(args[0], o.Catalog); ok {
+				dir = model.TablePrefix + name
 			}
 			if c.Flags().Changed("file") {
 				s, err := client.StatusOfInput(c.Context(), dir, file, o)
@@ -53,6 +57,7 @@ The state of a job on a cluster is shown by ` + "`sluice describe`" + `.`,
 	f := c.Flags()
 	f.StringVar(&file, "file", "", "show only whether and when the input file `PATH` was read; it need not exist any more")
 	f.StringVar(&o.ReadList, "read-list", "", "the `DIR` of the read list, if the jobs have --read-list")
+	f.StringVar(&o.Catalog, "catalog", "", catalogHelp)
 	f.Var(&o.TargetFileSize, "target-file-size",
 		"compare the files with `SIZE` to find the partitions to compact (default "+
 			ui.Size(int64(model.DefaultTargetFileSize))+")")

@@ -4,23 +4,29 @@ import (
 	"slices"
 
 	"github.com/apache/arrow-go/v18/parquet"
+	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/model"
 )
 
-// SetDefaults gives the leaves that the file lacks their default values, where the groups that contain them exist. It
-// must be called before a file is read with the schema of a table. The error is a *model.Failure of ReasonInput: the
-// file, which has the given name, lacks a required column without a default.
-func (m *Mapping) SetDefaults(name string, defaults []model.LeafDefault) error {
+// ToTable completes a mapping whose wanted schema is that of a table; to is nil for other outputs. Omitted columns are
+// not read, and leaves without a source get their default values where the groups that contain them exist. It must be
+// called before the file is read. The error is a *model.Failure of ReasonInput: the file, which has the given name,
+// lacks a required column without a default.
+func (m *Mapping) ToTable(want *schema.Schema, to *model.TableWriting, name string) error {
+	if to == nil {
+		return nil
+	}
+	m.omit(want, to.Omitted)
 	for i := range m.leaves {
 		l := &m.leaves[i]
 		if l.lacked == nil || l.constant != nil {
 			continue
 		}
-		at := slices.IndexFunc(defaults, func(d model.LeafDefault) bool { return d.Leaf == i })
+		at := slices.IndexFunc(to.Defaults, func(d model.LeafDefault) bool { return d.Leaf == i })
 		switch {
 		case at >= 0 && l.lacked == l.column.SchemaNode() && !l.nullInPath:
-			if err := l.setDefault(defaults[at].Value); err != nil {
+			if err := l.setDefault(to.Defaults[at].Value); err != nil {
 				return model.Failf(model.ReasonInput, "%s: %w", name, err)
 			}
 		case l.lacked.RepetitionType() == parquet.Repetitions.Required:
@@ -30,6 +36,16 @@ func (m *Mapping) SetDefaults(name string, defaults []model.LeafDefault) error {
 		}
 	}
 	return nil
+}
+
+// omit treats columns as if the file lacked them.
+func (m *Mapping) omit(want *schema.Schema, columns []string) {
+	for i := 0; len(columns) > 0 && i < want.NumColumns(); i++ {
+		if root := want.ColumnRoot(i); slices.Contains(columns, root.Name()) {
+			m.listLeaves(want)
+			m.leaves[i] = leaf{column: want.Column(i), source: -1, missing: true, lacked: root}
+		}
+	}
 }
 
 func (l *leaf) setDefault(v []byte) error {

@@ -24,6 +24,15 @@ type Dataset struct {
 	Rewritten bool
 }
 
+// DatasetOf returns the output of a job.
+func DatasetOf(conf *model.JobConf) Dataset {
+	d := Dataset{Dir: conf.TypesOf, Widen: conf.Widen}
+	if conf.ToTable == nil { // the partition columns of a table are like its other columns
+		d.PartitionBy = conf.Partitioning.PartitionBy
+	}
+	return d
+}
+
 // Mapping describes how the leaves of one schema are created from those of another.
 type Mapping struct {
 	// Dataset is the one whose types the wanted schema has, for messages about values that do not fit them.
@@ -110,6 +119,7 @@ func (m *Mapping) Same() bool { return m.leaves == nil }
 func (l *leaf) takeDirectory(relPath string) error {
 	text, null, ok := hive.Value(relPath, l.column.Name())
 	if !ok || null {
+		l.nullInPath = ok
 		return nil
 	}
 	var err error
@@ -182,7 +192,9 @@ func (m *mapper) fields(want, file *schema.GroupNode, l levels, byPlace bool) {
 			continue
 		}
 		if twin == nil || (file == m.file.Root() && m.takesPath(n.Name())) {
+			first := len(m.out)
 			m.lacks(n, file, l)
+			m.setLacked(first, n)
 			continue
 		}
 		if !byPlace && n.Name() != twin.Name() {
@@ -200,7 +212,9 @@ func (m *mapper) fields(want, file *schema.GroupNode, l levels, byPlace bool) {
 			if isString(twin) && isObject(g) {
 				m.empty(g, m.ordinals[twin], next, true)
 			} else {
+				first := len(m.out)
 				m.empty(g, m.ordinals[twin], l, false)
+				m.setLacked(first, n)
 			}
 			continue
 		}
@@ -258,6 +272,13 @@ func (m *mapper) lacks(n schema.Node, around *schema.GroupNode, l levels) {
 		}
 	}
 	m.out = append(m.out, out)
+}
+
+// setLacked records that the leaves from first on are those of a node for which the file has no values.
+func (m *mapper) setLacked(first int, n schema.Node) {
+	for i := first; i < len(m.out); i++ {
+		m.out[i].lacked = n
+	}
 }
 
 // EmptyObject is the text that is stored for a JSON object as long as no object of its column has a field.

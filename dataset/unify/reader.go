@@ -52,7 +52,7 @@ func (m *Mapping) Read(leaf int, rows int64, at Place, old Reader, open func(sou
 // plain reports whether the leaf equals a leaf of the file.
 func (l *leaf) plain() bool {
 	return !l.missing && l.source >= 0 && l.defs == nil && l.convert == nil && l.fits == nil && !l.nulls &&
-		l.inherited == nil
+		l.inherited == nil && len(l.refused) == 0
 }
 
 // leafReader creates the values of a leaf of the wanted schema.

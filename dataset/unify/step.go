@@ -15,12 +15,7 @@ type Step struct {
 
 // AddStep adds a conversion to a leaf of the wanted schema. It must be called before the file is read.
 func (m *Mapping) AddStep(want *schema.Schema, ordinal int, s Step) {
-	if m.leaves == nil { // so far all leaves are read without a conversion
-		m.leaves = make([]leaf, want.NumColumns())
-		for i := range m.leaves {
-			m.leaves[i] = leaf{column: want.Column(i), source: i}
-		}
-	}
+	m.listLeaves(want)
 	l := &m.leaves[ordinal]
 	if l.source < 0 || l.missing {
 		return
@@ -38,4 +33,15 @@ func (m *Mapping) AddStep(want *schema.Schema, ordinal int, s Step) {
 	}
 	l.unfit = s.Unfit
 	l.fits = func(v []byte) bool { return (fits == nil || fits(v)) && s.Fits(before(nil, v)) }
+}
+
+// listLeaves gives a mapping of equal schemas its leaves, so that they can be changed.
+func (m *Mapping) listLeaves(want *schema.Schema) {
+	if m.leaves != nil {
+		return
+	}
+	m.leaves = make([]leaf, want.NumColumns())
+	for i := range m.leaves {
+		m.leaves[i] = leaf{column: want.Column(i), source: i}
+	}
 }

@@ -54,7 +54,7 @@ func (w *world) wantDuplicates(j *layout.Job, want ...string) {
 
 func (w *world) statusOf(rel string) *landing.InputStatus {
 	w.Helper()
-	s, err := plan.StatusOfInput(w.Context(), w.start(-1).reader(), w.path("mart"), "", w.path(rel))
+	s, err := plan.StatusOfInput(w.Context(), w.start(-1).reader(), w.path("mart"), w.path(rel), plan.StatusOptions{})
 	w.must(err)
 	return s
 }

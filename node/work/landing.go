@@ -13,9 +13,11 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/readlist"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/plan/describe"
 	"github.com/sluice-engine/sluice/plan/landing"
 	"github.com/sluice-engine/sluice/plan/newfiles"
+	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage"
 )
 
@@ -32,19 +34,26 @@ func (w *Work) Pending(ctx context.Context, spec model.JobSpec) (bool, error) {
 		return false, err
 	}
 	fsys := readfs.New(ctx, w.FS, w.Stores)
-	pending, err := newfiles.Pending(ctx, fsys, spec)
+	pending, err := plan.Pending(ctx, fsys, spec)
 	return pending, errors.Join(err, fsys.Close())
 }
 
 // planNew is plan for a job that reads only new files. A plan counts only if the output has the same version of its
 // read list when the job has claimed it. A job without new files claims nothing, so it writes nothing.
 func (w *Work) planNew(ctx context.Context, a core.PlanJob, slots int, memory int64) (layout.Job, error) {
+	if a.Spec.NamesOutTable() { // its commit compares the versions
+		s, j, err := w.look(ctx, a, slots, memory)
+		if err != nil {
+			return layout.Job{}, err
+		}
+		return w.claimNew(ctx, a, s, j)
+	}
 	out, err := storage.Absolute(a.Spec.Out)
 	if err != nil {
 		return layout.Job{}, err
 	}
 	if dir := landing.Dir(out, a.Spec.ReadList); a.Spec.ReadList == "" && dir != "" {
-		if err := w.Guard.CheckOutput(dir); err != nil {
+		if err := w.Guard.CheckOutput(dir); err != nil && !IsDelta(ctx, w.FS, out) {
 			return layout.Job{}, fmt.Errorf("the read list needs another place (--read-list): %w", err)
 		}
 	}
@@ -101,27 +110,34 @@ func (w *Work) tryNew(ctx context.Context, a core.PlanJob, out string, slots int
 		}
 		return layout.Job{}, err
 	}
+	return w.claimNew(ctx, a, s, j)
+}
+
+// claimNew claims the output for a plan with new files, or with another change of the read list.
+func (w *Work) claimNew(ctx context.Context, a core.PlanJob, s *survey.Survey, j layout.Job) (layout.Job, error) {
 	j.Landing = s.Landing.Receipt()
 	if s.Nothing != "" {
-		if !s.Landing.Changes() {
+		lacksTable := s.Table != nil && s.Table.Snapshot == nil // only rows can create it
+		if lacksTable || !s.Landing.Changes() {
 			return j, nil
 		}
 		j.Nothing, j.Conf = "", model.JobConf{Job: a.Job, UUID: a.UUID, Execution: model.ExecutionStaged,
 			Partitioning: model.Partitioning{Kind: model.PartitionNone}}
+		if s.Table != nil {
+			j.Conf.ToTable = &model.TableWriting{}
+		}
 	}
 	return w.claimFor(ctx, a, s, j, func(j *layout.Job) error {
-		now, err := w.markers(ctx, out)
+		now, err := w.markers(ctx, s.Spec.Out)
 		if err != nil {
 			return err
 		}
 		if !now.Same(s.Landing.Markers) {
 			return errOutdated
 		}
-		file, change, err := newfiles.NextList(s, a.Job, j.Conf.UUID)
-		if err == nil {
-			change.Draft, err = w.lists().WriteDraft(ctx, change.Dir, file)
-		}
-		j.List = change
+		var file *readlist.File
+		file, j.List = newfiles.NextList(s, a.Job, j.Conf.UUID)
+		j.List.Draft, err = w.lists().WriteDraft(ctx, j.List.Dir, file)
 		return err
 	})
 }
@@ -136,18 +152,20 @@ func (w *Work) publishStep(ctx context.Context, step commit.Step, a commit.StepA
 		if err == nil {
 			err = w.lists().Complete(ctx, a.List, a.ExpectedRows, files, time.Now())
 		}
+		if f := new(model.Failure); errors.As(err, &f) && f.Reason == model.ReasonConflict && a.Conf.ToTable != nil {
+			f.Stale = true // jobs on a table run concurrently, and the one that commits first removes the other drafts
+		}
 		if err != nil {
 			return commit.StepResult{}, err
 		}
 	}
+	// Files of the list that stay are useless but harmless, and the next job removes them.
+	if a.List != nil && step == commit.Cleanup {
+		_ = w.lists().RemoveDraft(ctx, a.List)
+	}
 	res, err := w.publisherOf(a.Conf).Do(ctx, step, a)
-	switch {
-	case a.List == nil || err != nil:
-	case step == commit.Finish:
-		// The rows are published. Files that stay are useless but harmless, and the next job removes them.
+	if a.List != nil && step == commit.Finish && err == nil {
 		_ = w.lists().Prune(ctx, a.List)
-	case step == commit.Cleanup:
-		_ = w.lists().RemoveDraft(ctx, a.List) // as above
 	}
 	return res, err
 }

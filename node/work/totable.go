@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/dataset/publish/readlist"
 	"github.com/sluice-engine/sluice/dataset/publish/tablejob"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/locate"
@@ -22,6 +23,7 @@ import (
 	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/plan/footers"
 	"github.com/sluice-engine/sluice/plan/listing"
+	"github.com/sluice-engine/sluice/plan/newfiles"
 	"github.com/sluice-engine/sluice/plan/survey"
 )
 
@@ -56,9 +58,19 @@ func (w *Work) claimTable(ctx context.Context, id model.JobID, s *survey.Survey,
 	if s.Spec.AppendsOnce() {
 		p.Change.Key = s.Spec.KeyHash()
 	}
+	var list *readlist.File
+	if s.Landing != nil {
+		list, j.List = newfiles.NextList(s, id, j.Conf.UUID)
+		p.Change.List, p.Change.ListBase = j.List.Version, j.List.Base
+	}
 	claim, prepared, err := tablejob.Prepare(ctx, t, snapshot.Location, p)
 	if err != nil {
 		return layout.Job{}, err
+	}
+	if list != nil {
+		if j.List.Draft, err = w.lists().WriteDraft(ctx, j.List.Dir, list); err != nil {
+			return layout.Job{}, errors.Join(err, claim.Abandon(""))
+		}
 	}
 	w.keep(id, claim)
 	j.Conf.Out = snapshot.DataDir

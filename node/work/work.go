@@ -75,9 +75,9 @@ func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 	ctx = storage.WithTally(ctx, &tally)
 	planJob := w.planAll
 	switch {
-	case a.Spec.NamesOutTable(): // the table has the keys
 	case a.Spec.New:
 		planJob = w.planNew
+	case a.Spec.NamesOutTable(): // the table has the keys
 	case a.Spec.AppendsOnce():
 		planJob = w.planOnce
 	}

@@ -201,7 +201,7 @@ func (w *world) wantIDs(want ...int) {
 
 func (w *world) status() *status.Output {
 	w.Helper()
-	s, err := plan.Status(w.Context(), w.start(-1).reader(), w.path("mart"), "", 0)
+	s, err := plan.Status(w.Context(), w.start(-1).reader(), w.path("mart"), plan.StatusOptions{})
 	w.must(err)
 	return s
 }

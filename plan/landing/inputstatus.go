@@ -48,6 +48,12 @@ func StatusOfInput(ctx context.Context, fsys vfs.FS, out, dir, file string) (*In
 	if err != nil {
 		return nil, err
 	}
+	return DescribeInput(ctx, fsys, out, list, file)
+}
+
+// DescribeInput returns what a list reports about a file. list is nil if the output has none.
+func DescribeInput(ctx context.Context, fsys vfs.FS, out string, list *readlist.List,
+	file string) (*InputStatus, error) {
 	if list == nil {
 		return nil, model.Failf(model.ReasonUser, "%s has no read list: name the --out of a job with --new", out)
 	}

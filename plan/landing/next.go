@@ -87,9 +87,8 @@ func (r *Run) isAlwaysListed(path string) bool {
 	return slices.ContainsFunc(r.spec.Input, func(in string) bool { return within(strings.TrimRight(in, "/"), path) })
 }
 
-// Next returns the version that a job publishes, in which the files in New are read. writer describes the job if it
-// reads new files.
-func (r *Run) Next(job model.JobID, uuid string, writer readlist.Writer) (*readlist.File, *layout.ListChange) {
+// Next returns the version that a job publishes, in which the files in New are read.
+func (r *Run) Next(job model.JobID, uuid string) (*readlist.File, *layout.ListChange) {
 	base := r.Markers.Newest()
 	version := layout.ListVersion{Number: base.Number + 1, ID: uuid}
 	run := readlist.Run{Job: job, Time: r.now.UTC()}
@@ -123,10 +122,10 @@ func (r *Run) Next(job model.JobID, uuid string, writer readlist.Writer) (*readl
 	next.Roots = r.zones.list()
 	next.SetAside, next.NumSetAside = aside, numAside
 	if len(r.New) > 0 && !r.spec.FromNow {
-		next.Writer = writer
+		next.Writer = r.Writer
 		next.Writer.UUID = uuid
 		next.Writer.WhereSince = version.Number
-		if last := r.List.Writer; last.Where == writer.Where {
+		if last := r.List.Writer; last.Where == r.Writer.Where {
 			next.Writer.WhereSince = last.WhereSince
 		}
 		next.Covers = readlist.Spans{{version.Number, version.Number}}

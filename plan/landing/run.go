@@ -9,6 +9,7 @@
 //	duplicates.go   the entries with the same content; moves.go finds a zone under another path
 //	classify.go     which files are read, skipped or set aside; rewritten.go refuses files that Sluice made from others
 //	again.go        the files that --again reads
+//	table.go        the list of a table
 package landing
 
 import (
@@ -35,9 +36,12 @@ import (
 
 // Run is the comparison for one job.
 type Run struct {
-	Markers publish.Markers // of the output
+	Markers publish.Markers // of the output; for a table only the version of its list
 	Dir     string          // of the list
 	List    *readlist.List  // without versions if the job starts the list
+
+	// Writer describes the job for later jobs. The caller sets it.
+	Writer readlist.Writer
 
 	// New are the files that the list lacks, ordered by path. Listed are those that it has, for a job that reads them
 	// again. Compare sets both, and Notes.
@@ -71,7 +75,7 @@ type unread struct {
 // data files; it is called only if the output has no list.
 func Open(ctx context.Context, fsys vfs.FS, spec model.JobSpec, now time.Time,
 	hasRows func() (bool, error)) (r *Run, err error) {
-	r = &Run{spec: spec, fs: fsys, now: now, List: &readlist.List{}, asideBefore: map[string]readlist.Aside{}}
+	r = &Run{spec: spec, fs: fsys, now: now}
 	if r.Dir, err = dirOf(&spec); err != nil {
 		return nil, err
 	}
@@ -79,24 +83,30 @@ func Open(ctx context.Context, fsys vfs.FS, spec model.JobSpec, now time.Time,
 		return nil, err
 	}
 	list, err := Load(ctx, fsys, spec.Out, r.Dir, r.Markers)
+	return r, r.begin(list, err, func() error { return r.mayStart(hasRows) })
+}
+
+// begin continues the list that was loaded with an error, or starts one if there is none and mayStart permits it.
+func (r *Run) begin(list *readlist.List, err error, mayStart func() error) error {
+	r.List, r.asideBefore = &readlist.List{}, map[string]readlist.Aside{}
 	var refused *Unusable
 	switch {
-	case errors.As(err, &refused) && spec.FromNow:
+	case errors.As(err, &refused) && r.spec.FromNow:
 		r.Notes = append(r.Notes, "a new read list begins, because "+refused.Why)
-		err = r.mayStart(hasRows)
+		err = mayStart()
 	case err == nil && list == nil:
-		err = r.mayStart(hasRows)
+		err = mayStart()
 	case err == nil:
 		r.List = list
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for _, a := range r.List.SetAside {
 		r.asideBefore[a.Path] = a
 	}
-	r.zones = newZones(fsys, spec.Input, r.List.Roots)
-	return r, nil
+	r.zones = newZones(r.fs, r.spec.Input, r.List.Roots)
+	return nil
 }
 
 // Dir returns the directory of the list of an output: the given one, or else the default; "" if there is no default.
@@ -164,16 +174,22 @@ func Load(ctx context.Context, fsys vfs.FS, out, dir string, m publish.Markers) 
 	if len(m.Lists) == 0 {
 		return nil, overwritten
 	}
-	list, err := readlist.Load(ctx, fsys, dir, m.Newest())
+	list, err := loadVersion(ctx, fsys, out, dir, m.Newest())
+	if err == nil && !slices.Contains(m.Lists, list.List) {
+		return nil, overwritten
+	}
+	return list, err
+}
+
+// loadVersion reads a version of the list of an output.
+func loadVersion(ctx context.Context, fsys vfs.FS, out, dir string, v layout.ListVersion) (*readlist.List, error) {
+	list, err := readlist.Load(ctx, fsys, dir, v)
 	if damaged := new(readlist.Damaged); errors.As(err, &damaged) {
 		return nil, unusable("the read list of the output "+out+" cannot be used, because "+damaged.Error(),
 			"restore this file, or name the directory that has it with --read-list, as after the output was moved; if it is lost: "+fromNowAdvice)
 	}
 	if err != nil {
 		return nil, model.AsFailure(err, model.ReasonIO)
-	}
-	if !slices.Contains(m.Lists, list.List) {
-		return nil, overwritten
 	}
 	return list, nil
 }

@@ -22,13 +22,20 @@ func StatusOf(ctx context.Context, fsys vfs.FS, out, dir string) (*status.Output
 	if err != nil {
 		return nil, err
 	}
-	s := &status.Output{Out: out, Claimed: markers.Claimed, Inputs: []string{}, Runs: []readlist.Run{},
+	s := Describe(out, dir, list)
+	s.Claimed = markers.Claimed
+	return s, nil
+}
+
+// Describe returns what a list in a directory reports. list is nil if the output has none.
+func Describe(out, dir string, list *readlist.List) *status.Output {
+	s := &status.Output{Out: out, Inputs: []string{}, Runs: []readlist.Run{},
 		SetAside: []status.AsideFile{}, Duplicates: []status.AsideFile{}, Compact: []layout.Compaction{}}
 	if list != nil {
 		s.ReadList = dir
 		describeList(s, list)
 	}
-	return s, nil
+	return s
 }
 
 // loadNewest reads the list of an output that jobs may be changing. It is nil if the output has none.

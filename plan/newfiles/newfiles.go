@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/landing"
 	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/plan/totable"
 	"github.com/sluice-engine/sluice/storage/filenames"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -48,40 +49,56 @@ func (n *source) lookAtOutput(ctx context.Context) error {
 }
 
 // open reads the list of the output of a job, and lists the files of the input that it may lack.
-func open(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (n *source, all parquet.Listing, err error) {
+func open(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
+	to *totable.Output) (n *source, all parquet.Listing, err error) {
 	if spec, err = listing.Absolute(spec); err != nil {
 		return nil, all, err
 	}
-	if err := tableformat.OutputOf(&spec).Check(ctx, fsys); err != nil {
+	n = &source{fs: fsys, spec: spec}
+	if to != nil {
+		err = n.openTable(ctx, to)
+	} else {
+		err = n.openFiles(ctx)
+	}
+	if err == nil {
+		n.run.Writer, err = writerOf(&spec, to != nil)
+	}
+	if err != nil {
 		return nil, all, err
 	}
-	n = &source{fs: fsys, spec: spec}
-	n.run, err = landing.Open(ctx, fsys, spec, time.Now(), func() (bool, error) {
-		err := n.lookAtOutput(ctx)
-		return n.output.Dataset.HasFiles(), err
-	})
-	if err == nil {
-		err = n.checkPartitioner(ctx)
-	}
-	if err == nil {
-		all, n.notes, err = listing.FindWanted(ctx, fsys, &n.spec, n.run.Wanted)
-	}
+	all, notes, err := listing.FindWanted(ctx, fsys, &n.spec, n.run.Wanted)
+	n.notes = append(n.notes, notes...)
 	return n, all, err
 }
 
+// openFiles reads the list of an output of plain files.
+func (n *source) openFiles(ctx context.Context) (err error) {
+	if err := tableformat.OutputOf(&n.spec).Check(ctx, n.fs); err != nil {
+		return err
+	}
+	n.run, err = landing.Open(ctx, n.fs, n.spec, time.Now(), func() (bool, error) {
+		err := n.lookAtOutput(ctx)
+		return n.output.Dataset.HasFiles(), err
+	})
+	if err != nil {
+		return err
+	}
+	return n.checkPartitioner(ctx)
+}
+
 // Pending reports whether a job that reads only new files has work. It lists the input and reads the list, but opens no
-// input file. Files that are set aside and have not changed since do not count.
-func Pending(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (bool, error) {
-	n, all, err := open(ctx, fsys, spec)
+// input file. Files that are set aside and have not changed since do not count. to is that of Survey.
+func Pending(ctx context.Context, fsys vfs.FS, spec model.JobSpec, to *totable.Output) (bool, error) {
+	n, all, err := open(ctx, fsys, spec, to)
 	if err != nil {
 		return false, err
 	}
 	return n.run.Markers.Claimed || n.run.Pending(all.Files), nil
 }
 
-// Survey plans a job that reads only new files.
-func Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*survey.Survey, error) {
-	n, all, err := open(ctx, fsys, spec)
+// Survey plans a job that reads only new files. to is nil unless the output is a table.
+func Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec, to *totable.Output) (*survey.Survey, error) {
+	n, all, err := open(ctx, fsys, spec, to)
 	if err != nil {
 		return nil, err
 	}
@@ -114,9 +131,14 @@ func Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*survey.Surve
 		return nil, err
 	}
 	if s != nil {
-		return s.WithNotes(run.Notes[notes:]...), nil
+		s = s.WithNotes(run.Notes[notes:]...)
+	} else {
+		s = &survey.Survey{Nothing: nothingNew(&n.spec, run), Spec: n.spec, Notes: run.Notes, Landing: run}
 	}
-	return &survey.Survey{Nothing: nothingNew(&n.spec, run), Spec: n.spec, Notes: run.Notes, Landing: run}, nil
+	if to != nil {
+		n.setTable(s, to)
+	}
+	return s, nil
 }
 
 // nothingNew returns why a job reads no file.

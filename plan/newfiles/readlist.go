@@ -67,25 +67,24 @@ func partitionerOf(spec *model.JobSpec) string {
 }
 
 // writerOf describes a job for the jobs after it.
-func writerOf(spec *model.JobSpec) (readlist.Writer, error) {
+func writerOf(spec *model.JobSpec, toTable bool) (readlist.Writer, error) {
 	text := spec.TextOptions
 	text.Types = nil // a job that continues another one adds some
 	options, err := json.Marshal([]any{spec.ColumnOptions(), spec.Select, spec.Where, spec.HiveTypes, spec.Format,
 		spec.InputFormat, spec.Schema, text})
-	return readlist.Writer{PartitionBy: spec.PartitionBy, Partitioner: partitionerOf(spec), Where: spec.Where,
-		Options: fmt.Sprintf("%016x", xxh3.Hash(options))}, err
+	w := readlist.Writer{Where: spec.Where, Options: fmt.Sprintf("%016x", xxh3.Hash(options))}
+	if !toTable { // a table records its partitions itself
+		w.PartitionBy, w.Partitioner = spec.PartitionBy, partitionerOf(spec)
+	}
+	return w, err
 }
 
 // NextList returns the version of the read list that a job with --new publishes.
-func NextList(s *survey.Survey, job model.JobID, uuid string) (*readlist.File, *layout.ListChange, error) {
-	writer, err := writerOf(&s.Spec)
-	if err != nil {
-		return nil, nil, err
-	}
-	file, change := s.Landing.Next(job, uuid, writer)
+func NextList(s *survey.Survey, job model.JobID, uuid string) (*readlist.File, *layout.ListChange) {
+	file, change := s.Landing.Next(job, uuid)
 	change.Nothing = s.Nothing
 	change.OldRows = rewrittenRows(s.Files())
-	return file, change, nil
+	return file, change
 }
 
 // rewrittenRows returns the number of rows in the files that the job writes again.

@@ -44,17 +44,13 @@ type selection struct {
 // surveyOfFitting returns the survey of the new files that fit; nil if there are none. The others are removed from the
 // run.
 func (n *source) surveyOfFitting(ctx context.Context) (s *survey.Survey, err error) {
-	writer, err := writerOf(&n.spec)
-	if err != nil {
-		return nil, err
-	}
 	run := n.run
 	l, err := listing.Place(&n.spec, lists.Of(run.New, func(f landing.File) parquet.Found { return f.Found }))
 	if err != nil {
 		return nil, err
 	}
 	c := &selection{request: n.request(), run: run, files: l.Files, placing: l.Placing,
-		optionsWorked: writer.Options == run.List.Writer.Options}
+		optionsWorked: run.Writer.Options == run.List.Writer.Options}
 	if s, err = c.selectBySchemas(ctx); err != nil {
 		return nil, err
 	}

@@ -33,6 +33,9 @@ func (r *Reader) bind(f *parquet.File, c *model.SplitChunk, want *schema.Schema)
 	} else {
 		as, err = unify.NewFile(f, want, c.RelPath, c.FromPath...)
 	}
+	if err == nil {
+		err = as.ToTable(want, r.Schema.ToTable(), f.Name())
+	}
 	if err != nil {
 		return nil, err
 	}

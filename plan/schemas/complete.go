@@ -100,7 +100,7 @@ func (c *completion) takeFit(fit *Fit) error {
 	if d := fit.Dataset; d != nil {
 		c.out.Notes = append(c.out.Notes, d.NotesOnTypes(c.out.Columns, blankColumns(c.out.Input, c.lacking))...)
 	}
-	if parquet.Compatible(fit.Schema, c.out.Columns) == nil {
+	if fit.Table == nil && parquet.Compatible(fit.Schema, c.out.Columns) == nil {
 		return nil
 	}
 	c.out.Columns = fit.Schema
@@ -110,6 +110,12 @@ func (c *completion) takeFit(fit *Fit) error {
 	if len(c.out.Hidden) == 0 {
 		c.out.reading = fit.Schema
 		return nil
+	}
+	for _, name := range c.out.Hidden {
+		if fit.Table != nil && parquet.FieldIndex(fit.Schema.Root(), name) >= 0 {
+			return model.Failf(model.ReasonUser,
+				"where: column %q is a column of the table, but is not selected: add it to --select, or use `sluice query`", name)
+		}
 	}
 	hidden, err := unify.Select(c.out.reading, c.out.Hidden)
 	if err != nil {

@@ -56,12 +56,17 @@ func (s *Schema) Reading() *schema.Schema {
 }
 
 // Mapping describes how a file is read with the job's schema.
-func (s *Schema) Mapping(file int) (*unify.Mapping, error) {
+func (s *Schema) Mapping(file int) (m *unify.Mapping, err error) {
+	f := &s.Input.Files[file]
 	if s.Input.Table != nil {
-		return unify.NewMapping(s.Columns, s.Input.Table.Schema(), "")
+		m, err = unify.NewMapping(s.Columns, s.Input.Table.Schema(), "")
+	} else {
+		m, err = unify.NewMapping(s.Columns, s.Input.Kinds[s.Input.KindOf[file]].Schema, f.RelPath, f.FromPath...)
 	}
-	return unify.NewMapping(s.Columns, s.Input.Kinds[s.Input.KindOf[file]].Schema, s.Input.Files[file].RelPath,
-		s.Input.Files[file].FromPath...)
+	if err != nil {
+		return nil, err
+	}
+	return m, m.ToTable(s.Columns, s.ToTable(), f.Path)
 }
 
 // Filter returns the condition of a job for the leaves of Reading; nil if it has none.

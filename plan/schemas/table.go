@@ -12,8 +12,18 @@ type Table struct {
 	PartitionBy []string
 	Fields      []model.PartitionField
 	KeepColumns bool
-	// Defaults are those of model.TableWriting.
+	// Defaults and Omitted are those of model.TableWriting.
 	Defaults []model.LeafDefault
+	Omitted  []string
+}
+
+// ToTable returns the fields of model.JobConf.ToTable that determine how the input is read; nil unless the job adds new
+// rows to a table.
+func (s *Schema) ToTable() *model.TableWriting {
+	if s.Table == nil {
+		return nil
+	}
+	return &model.TableWriting{Defaults: s.Table.Defaults, Omitted: s.Table.Omitted}
 }
 
 // Partitioning is spec.Partitioning, with the partitions of the table if the job adds rows to one.

@@ -230,8 +230,8 @@ func (b *builder) output(s *step, st model.Stage, divided bool) error {
 	if st.Program.Result, err = b.job.Result.Schema.OfFirstKind(); err != nil {
 		return err
 	}
-	layout := b.job.spec.HasLayout()
-	if !divided || b.job.spec.NoShuffle { // the tasks of the program write the files
+	layout := b.job.spec.HasLayout() || len(st.Conf.Partitioning.Fields) > 0 // a table has its own partitions
+	if !divided || b.job.spec.NoShuffle {                                    // the tasks of the program write the files
 		st.Program.AnyOrder = !s.division.Ordered
 		if b.job.config.Memory > 0 && !b.job.spec.NoShuffle && !st.Conf.Partitioning.Joins() {
 			st.Conf.Execution = model.ExecutionFused

@@ -140,6 +140,7 @@ func Look(ctx context.Context, c Config, spec model.JobSpec) (*Job, error) {
 	j.Result = result
 	if result.Nothing == "" {
 		j.Result = result.WithRows(last.rows)
+		j.keepCodec(&j.Result.Spec)
 	}
 	return j, nil
 }
@@ -438,23 +439,22 @@ func (j *Job) outputSpec(path string) model.JobSpec {
 	s.Base = ""
 	s.Prefer = ""
 	s.FileNameColumn = ""
-	s.MergeSchema = false
 	s.HiveTypes = nil
 	s.InputFormat = ""
 	s.Schema = ""
 	s.Types = nil
 	s.OnBadFile = model.BadFileFail
-	if !s.HasLayout() {
-		s.NoShuffle = true
-	}
-	if s.Compression == "keep" && (s.Format == "" || s.Format == model.FormatParquet) {
-		codecs := parquet.CodecUse{}
-		for _, in := range j.inputs {
-			codecs.AddAll(in.Schema.Input.Codecs)
-		}
-		if len(codecs) > 0 {
-			s.Compression = codecs.Most()
-		}
-	}
 	return s
+}
+
+// keepCodec gives an output of Parquet files the codec of the inputs, unless the job or a table has chosen one.
+func (j *Job) keepCodec(output *model.JobSpec) {
+	codecs := parquet.CodecUse{}
+	for _, in := range j.inputs {
+		codecs.AddAll(in.Schema.Input.Codecs)
+	}
+	writesParquet := output.Format == "" || output.Format == model.FormatParquet
+	if output.Compression == "keep" && writesParquet && len(codecs) > 0 {
+		output.Compression = codecs.Most()
+	}
 }

@@ -16,10 +16,10 @@ type Output struct {
 	// Dataset and Footers are nil if the output has neither files nor a description.
 	Dataset *existing.DataSet
 	Footers *footers.DatasetFooters
+	// FitTable is set if the output is a table. It takes the place of widen.Fit, and may complete the options.
+	FitTable func(context.Context, schemas.Options, *schemas.Columns) (*schemas.Fit, *Table, error)
 	// Notes are lines for the user.
 	Notes []string
-	// FitTable fits the columns of the job to the table that is its output; nil for other outputs.
-	FitTable func(context.Context, schemas.Options, *schemas.Columns) (*schemas.Fit, *Table, error)
 }
 
 // LookAtOutput examines the dataset to which a job adds files, if its mode adds files.

@@ -72,7 +72,7 @@ type Survey struct {
 	ReadAgain *filter.Expr
 	// Compacted is set for a compaction.
 	Compacted Compacted
-	// Table is set if the output is a table. With Nothing it is set only for a compaction.
+	// Table is set if the output is a table. With Nothing it is set only for a compaction and for a job with Landing.
 	Table *Table
 
 	fs      vfs.FS
@@ -114,7 +114,7 @@ func alsoSelect(selected []string, column string) []string {
 
 // decide runs the steps that follow the footers.
 func decide(ctx context.Context, r *Request, in *footers.Input) (*Survey, error) {
-	sc, rewritten, err := decideSchema(ctx, r, in)
+	sc, rewritten, table, err := decideSchema(ctx, r, in)
 	if err != nil {
 		return nil, err
 	}
@@ -125,7 +125,7 @@ func decide(ctx context.Context, r *Request, in *footers.Input) (*Survey, error)
 	s := &Survey{
 		Spec: r.Spec, Notes: slices.Concat(r.Notes, sc.Notes, p.Notes), Skipped: slices.Concat(r.Skipped, in.Skipped),
 		Schema: sc, Partitioning: p, Stored: r.Output.Stored,
-		Landing: r.Landing, ReadAgain: r.ReadAgain, Compacted: r.Compacted,
+		Landing: r.Landing, ReadAgain: r.ReadAgain, Compacted: r.Compacted, Table: table,
 		fs: r.FS, purpose: r.Purpose, footers: in,
 	}
 	if rewritten == nil {
@@ -137,24 +137,29 @@ func decide(ctx context.Context, r *Request, in *footers.Input) (*Survey, error)
 	return s.WithNotes(widen.Note(&s.Spec, rewritten, s.Schema.Input)), nil
 }
 
-// decideSchema runs the step schemas. It also returns the files of the dataset that get other types, or nil.
-func decideSchema(ctx context.Context, r *Request, in *footers.Input) (*schemas.Schema, *schemas.Rewritten, error) {
+// decideSchema runs the step schemas. It also returns the files of the dataset that get other types, and the table that
+// gets the rows; each may be nil.
+func decideSchema(ctx context.Context, r *Request,
+	in *footers.Input) (sc *schemas.Schema, rewritten *schemas.Rewritten, table *Table, err error) {
 	o := schemas.Options{Spec: &r.Spec, Purpose: r.Purpose, Dataset: r.Output.Dataset, Unified: r.Unified,
 		OneOfMany: r.OneOfMany}
 	own, err := schemas.Join(o, in)
+	var fit *schemas.Fit
+	switch {
+	case err != nil:
+	case r.Output.FitTable != nil:
+		fit, table, err = r.Output.FitTable(ctx, o, own)
+	case o.Dataset != nil:
+		fit, err = widen.Fit(ctx, r.FS, o, r.Output.Footers, own)
+	}
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, nil, err
 	}
-	if o.Dataset == nil {
-		sc, err := schemas.Complete(o, own, nil)
-		return sc, nil, err
+	if fit != nil {
+		rewritten = fit.Rewritten
 	}
-	fit, err := widen.Fit(ctx, r.FS, o, r.Output.Footers, own)
-	if err != nil {
-		return nil, nil, err
-	}
-	sc, err := schemas.Complete(o, own, fit)
-	return sc, fit.Rewritten, err
+	sc, err = schemas.Complete(o, own, fit)
+	return sc, rewritten, table, err
 }
 
 // Tasks runs the last step; see tasks.Make. slots is the number of map tasks that can run at a time.

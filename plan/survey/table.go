@@ -59,7 +59,7 @@ func (t *Table) configure(conf *model.JobConf) error {
 		return err
 	}
 	if conf.ToTable != nil {
-		writing.Defaults = conf.ToTable.Defaults
+		writing.Defaults, writing.Omitted = conf.ToTable.Defaults, conf.ToTable.Omitted
 	}
 	conf.ToTable, conf.SortOrders = writing, t.Orders
 	return nil

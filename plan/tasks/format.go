@@ -20,12 +20,12 @@ const pageCodec = "snappy"
 func (m *maker) readAs(conf *model.JobConf, reading *schema.Schema) error {
 	if m.schema.Dataset != nil && !m.schema.Dataset.Text() {
 		conf.TypesOf, conf.Widen = m.spec.Out, widen.Advice(m.spec)
-		if m.schema.Table != nil {
-			conf.Widen = "" // no option changes the types of a table
-		}
 		if m.schema.Input.IsText() {
 			conf.NewColumns = m.newColumns()
 		}
+	}
+	if m.schema.Table != nil && (m.schema.Dataset != nil || !m.schema.Input.IsText()) {
+		conf.TypesOf, conf.Widen = m.spec.Out, "" // no option changes the types of a table
 	}
 	if m.schema.Input.Records == nil {
 		return nil

@@ -77,6 +77,7 @@ func (m *maker) job(o Options) (layout.Job, error) {
 				KeyBytes:  m.partitioning.KeyBytes,
 				Verbatim:  m.spec.Verify != model.VerifyContent,
 				NewOutput: existing.AddsFiles(m.spec) && !m.schema.Dataset.HasFiles(),
+				ToTable:   m.schema.ToTable(),
 			},
 		},
 		Splits:     layout.Splits(m.numberedFiles(), m.packing(o.Slots, execution)),

@@ -18,7 +18,7 @@ import (
 )
 
 // define returns the state of the table to which the job adds its rows: with the columns that it adds, or the new table.
-func (t *target) define(ctx context.Context, spec *model.JobSpec,
+func (t *target) define(ctx context.Context, o schemas.Options,
 	own *schemas.Columns) (_ *table.Snapshot, notes []string, err error) {
 	rows := own.ToAdd
 	if t.Base == nil {
@@ -32,7 +32,7 @@ func (t *target) define(ctx context.Context, spec *model.JobSpec,
 	var d table.Definition
 	var added []string
 	if t.Base == nil {
-		d, err = t.newTable(spec, rows.Schema)
+		d, err = t.newTable(o.Spec, rows.Schema)
 	} else {
 		d.Fields, added, err = t.withColumnsOf(rows)
 	}
@@ -41,7 +41,7 @@ func (t *target) define(ctx context.Context, spec *model.JobSpec,
 		return nil, nil, err
 	case t.Base != nil && len(added) == 0:
 		return t.Base, nil, nil
-	case t.Base != nil && !spec.MergeSchema:
+	case t.Base != nil && !o.Spec.AddsColumns():
 		return nil, nil, model.Failf(model.ReasonUser,
 			"table %s has no column %s: --merge-schema adds it to the table, and --select leaves it out", t.Name,
 			strings.Join(added, ", "))
@@ -51,6 +51,9 @@ func (t *target) define(ctx context.Context, spec *model.JobSpec,
 	}
 	if _, err := t.merge(d.Fields, rows); err != nil { // a new column may not convert to its type in the table
 		return nil, nil, err
+	}
+	if o.OneOfMany { // no job follows, and such surveys run concurrently
+		return &table.Snapshot{Format: t.Format, Fields: d.Fields, PartitionsInFiles: true}, nil, nil
 	}
 	defined, err := t.Table.Define(ctx, t.Base, d)
 	return defined, notes, err
@@ -117,58 +120,4 @@ func (e *extension) extend(fields []table.Field, group *schema.GroupNode, prefix
 		fields, e.added = append(fields, f), append(e.added, fmt.Sprintf("%q", prefix+f.Name))
 	}
 	return fields, nil
-}
-
-// defaults returns the write-defaults of the leaves of columns, which is the schema of fields. It refuses rows that
-// lack a column for which the table has no value.
-func (t *target) defaults(fields []table.Field, columns *schema.Schema,
-	own *schemas.Columns) (defaults []model.LeafDefault, _ error) {
-	for leaf, f := range table.Leaves(fields) {
-		v, err := tableschema.Plain(f.Type, f.WriteDefault)
-		if err != nil {
-			return nil, err
-		}
-		if v != nil {
-			defaults = append(defaults, model.LeafDefault{Leaf: leaf, Value: v})
-		}
-	}
-	m, err := unify.NewMapping(columns, own.Schema, "")
-	if err != nil {
-		return nil, err
-	}
-	if err := m.SetDefaults("the input", defaults); err != nil {
-		return nil, model.Failf(model.ReasonUser, "%s", err.Error()) // no other file of the input would help
-	}
-	for i := range own.Input.Kinds {
-		if m, err = unify.NewMapping(columns, own.Input.Kinds[i].Schema, ""); err != nil {
-			return nil, err
-		}
-		if f := lackedGroupWithDefault(fields, m, 0); f != nil {
-			return nil, model.Failf(model.ReasonUser,
-				"the input lacks column %q of table %s, and Sluice cannot write the default value of a %s: add the column to the input",
-				f.Name, t.Name, f.Type.Kind)
-		}
-	}
-	return defaults, nil
-}
-
-// lackedGroupWithDefault returns a field with parts and a default of which a mapping reads nothing, or nil. first is
-// the first leaf of the fields.
-func lackedGroupWithDefault(fields []table.Field, m *unify.Mapping, first int) *table.Field {
-	for i := range fields {
-		f := &fields[i]
-		end := first + len(table.Leaves(fields[i:i+1]))
-		lacked := len(f.Fields) > 0 && f.WriteDefault != nil
-		for leaf := first; leaf < end && lacked; leaf++ {
-			lacked = m.Source(leaf) < 0
-		}
-		if lacked {
-			return f
-		}
-		if inner := lackedGroupWithDefault(f.Fields, m, first); inner != nil {
-			return inner
-		}
-		first = end
-	}
-	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/plan/schemas"
 	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // FormsProperty is the property of a table that has the forms of its text input: model.Forms as JSON.
@@ -32,7 +33,9 @@ type Output struct {
 // target is an Output with the options that the steps before the fit do not get.
 type target struct {
 	Output
+	fs          vfs.FS
 	partitionBy []string
+	dataset     *existing.DataSet // Base, for the steps
 }
 
 // Survey is survey.Run for a job that writes a table.
@@ -46,7 +49,7 @@ func Survey(ctx context.Context, r survey.Request, l listing.Listing, o Output) 
 
 // Request returns the request with which survey.Run plans a job that writes a table.
 func Request(r survey.Request, o Output) (survey.Request, error) {
-	t := &target{Output: o, partitionBy: r.Spec.PartitionBy}
+	t := &target{Output: o, fs: r.FS, partitionBy: r.Spec.PartitionBy}
 	if err := t.checkOptions(&r.Spec); err != nil {
 		return r, err
 	}
@@ -75,7 +78,8 @@ func Request(r survey.Request, o Output) (survey.Request, error) {
 			defaulted = append(defaulted, f.Name)
 		}
 	}
-	r.Output.Dataset = existing.OfTable(o.Name, columns, forms, defaulted)
+	t.dataset = existing.OfTable(o.Name, columns, forms, defaulted)
+	r.Output.Dataset = t.dataset
 	return r, nil
 }
 
@@ -86,9 +90,8 @@ func (t *target) checkOptions(spec *model.JobSpec) error {
 		return model.Failf(model.ReasonUser,
 			"widen: Sluice does not change the types of table %s: change the type of the column with an engine of the table, and remove --widen",
 			t.Name)
-	case spec.SparkTable != "":
-		return model.Failf(model.ReasonUser, "spark_table: %s is a table of the format %s already: remove the option",
-			t.Name, t.Format)
+	case spec.Again:
+		return model.Failf(model.ReasonUser, "again: %s", model.NotAgainInTables)
 	case spec.WritePartitionColumns && t.Format == model.TableDelta:
 		return model.Failf(model.ReasonUser,
 			"write_partition_columns: a Delta table has the values of its partitions in its log, and not in its files: remove the option")
@@ -98,18 +101,21 @@ func (t *target) checkOptions(spec *model.JobSpec) error {
 
 // fit is survey.Output.FitTable.
 func (t *target) fit(ctx context.Context, o schemas.Options, own *schemas.Columns) (*schemas.Fit, *survey.Table, error) {
-	snapshot, notes, err := t.define(ctx, o.Spec, own)
+	snapshot, notes, err := t.define(ctx, o, own)
 	if err != nil {
 		return nil, nil, err
 	}
-	fit := &schemas.Fit{Dataset: o.Dataset, Input: own.Input, Notes: notes}
+	fit := &schemas.Fit{Dataset: o.Dataset, Notes: notes}
+	if fit.Input, err = t.withLackedColumns(ctx, o.Spec, snapshot.Fields, own.Input); err != nil {
+		return nil, nil, err
+	}
 	if fit.Schema, err = tableschema.Job(snapshot.Fields); err != nil {
 		return nil, nil, err
 	}
 	if fit.Table, err = partitionsOf(snapshot, fit.Schema); err != nil {
 		return nil, nil, err
 	}
-	if fit.Table.Defaults, err = t.defaults(snapshot.Fields, fit.Schema, own); err != nil {
+	if err := t.setDefaults(fit, snapshot.Fields, o.Spec, own); err != nil {
 		return nil, nil, err
 	}
 	if err := t.checkLayout(o.Spec, fit.Table); err != nil {

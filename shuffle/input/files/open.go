@@ -30,6 +30,7 @@ type opener struct {
 	uncached bool // see Config.Uncached
 	dataset  unify.Dataset
 	typed    []string // the columns whose types the job specifies
+	toTable  *model.TableWriting
 	// equal is the last schema of a file that was equal to schema. Files of one writer share this value.
 	equal atomic.Pointer[schema.Schema]
 
@@ -52,8 +53,8 @@ func newOpener(fs vfs.FS, conf *model.JobConf) (*opener, error) {
 		kv = nil // the files of a table have no metadata, so their values must not depend on an old calendar
 	}
 	o := &opener{fs: fs, schema: reading, target: filemeta.NewTarget(reading, kv), skipBad: conf.SkipBad,
-		typed:   model.TypedColumns(conf.Text.Types),
-		dataset: unify.Dataset{Dir: conf.TypesOf, Widen: conf.Widen, PartitionBy: conf.Partitioning.PartitionBy}}
+		typed: model.TypedColumns(conf.Text.Types), toTable: conf.ToTable,
+		dataset: unify.DatasetOf(conf)}
 	if o.records, err = recordfile.InputOf(conf); err != nil {
 		return nil, err
 	}

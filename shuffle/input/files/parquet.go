@@ -60,6 +60,9 @@ func (o *opener) openParquet(c *model.SplitChunk, whole bool) (_ *parquetFile, e
 	if err != nil {
 		return nil, err
 	}
+	if err := as.ToTable(o.schema, o.toTable, c.Path); err != nil {
+		return nil, err
+	}
 	as.Print(o.typed)
 	where := o.where
 	as.Dataset = o.dataset

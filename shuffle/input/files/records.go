@@ -42,6 +42,9 @@ func (o *opener) openRecords(c *model.SplitChunk) (*recordsFile, error) {
 		return nil, errors.Join(err, f.Close())
 	}
 	m, err := unify.NewMapping(o.schema, own, c.RelPath, c.FromPath...)
+	if err == nil {
+		err = m.ToTable(o.schema, o.toTable, c.Path)
+	}
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}

@@ -109,8 +109,10 @@ func (s *Source) open() error {
 	if s.mapping, err = unify.NewMapping(leaves, s.in.Lane.Parquet, ""); err != nil {
 		return err
 	}
-	s.mapping.Dataset = unify.Dataset{Dir: s.Conf.TypesOf, Widen: s.Conf.Widen,
-		PartitionBy: s.Conf.Partitioning.PartitionBy}
+	if err := s.mapping.ToTable(leaves, s.Conf.ToTable, s.Name); err != nil {
+		return err
+	}
+	s.mapping.Dataset = unify.DatasetOf(s.Conf)
 	s.where, err = input.NewFilter(s.Conf, leaves)
 	s.rows = s.where.Selector()
 	return err

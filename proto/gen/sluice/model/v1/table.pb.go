@@ -32,8 +32,8 @@ type TableReading struct {
 	ById bool `protobuf:"varint,3,opt,name=by_id,json=byId" json:"by_id,omitempty"`
 	// Whether other files are read by names.
 	ByName bool `protobuf:"varint,4,opt,name=by_name,json=byName" json:"by_name,omitempty"`
-	// Whether the constants of a file also apply if it contains the column.
-	ConstantsWin bool `protobuf:"varint,5,opt,name=constants_win,json=constantsWin" json:"constants_win,omitempty"`
+	// The format of the table: "iceberg" or "delta".
+	Format string `protobuf:"bytes,5,opt,name=format" json:"format,omitempty"`
 	// The equality delete files that may apply to a file of the job.
 	Equality      []*EqualityDelete `protobuf:"bytes,6,rep,name=equality" json:"equality,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -98,11 +98,11 @@ func (x *TableReading) GetByName() bool {
 	return false
 }
 
-func (x *TableReading) GetConstantsWin() bool {
+func (x *TableReading) GetFormat() string {
 	if x != nil {
-		return x.ConstantsWin
+		return x.Format
 	}
-	return false
+	return ""
 }
 
 func (x *TableReading) GetEquality() []*EqualityDelete {
@@ -686,6 +686,8 @@ type TableWriting struct {
 	Metrics []*MetricsMode `protobuf:"bytes,2,rep,name=metrics" json:"metrics,omitempty"`
 	// The values of the leaves that new rows lack.
 	Defaults []*LeafDefault `protobuf:"bytes,3,rep,name=defaults" json:"defaults,omitempty"`
+	// The columns of the table that are not read from the input.
+	Omitted []string `protobuf:"bytes,4,rep,name=omitted" json:"omitted,omitempty"`
 	// The location of the job's record in the table. Tasks do not read it.
 	Record        string `protobuf:"bytes,10,opt,name=record" json:"record,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -739,6 +741,13 @@ func (x *TableWriting) GetMetrics() []*MetricsMode {
 func (x *TableWriting) GetDefaults() []*LeafDefault {
 	if x != nil {
 		return x.Defaults
+	}
+	return nil
+}
+
+func (x *TableWriting) GetOmitted() []string {
+	if x != nil {
+		return x.Omitted
 	}
 	return nil
 }
@@ -1110,13 +1119,13 @@ var File_sluice_model_v1_table_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\n" +
-	"\x1bsluice/model/v1/table.proto\x12\x0fsluice.model.v1\"\x8a\x02\n" +
+	"\x1bsluice/model/v1/table.proto\x12\x0fsluice.model.v1\"\xfd\x01\n" +
 	"\fTableReading\x127\n" +
 	"\acolumns\x18\x01 \x01(\v2\x1d.sluice.model.v1.TableColumnsR\acolumns\x121\n" +
 	"\x04keys\x18\x02 \x01(\v2\x1d.sluice.model.v1.TableColumnsR\x04keys\x12\x13\n" +
 	"\x05by_id\x18\x03 \x01(\bR\x04byId\x12\x17\n" +
-	"\aby_name\x18\x04 \x01(\bR\x06byName\x12#\n" +
-	"\rconstants_win\x18\x05 \x01(\bR\fconstantsWin\x12;\n" +
+	"\aby_name\x18\x04 \x01(\bR\x06byName\x12\x16\n" +
+	"\x06format\x18\x05 \x01(\tR\x06format\x12;\n" +
 	"\bequality\x18\x06 \x03(\v2\x1f.sluice.model.v1.EqualityDeleteR\bequality\"[\n" +
 	"\fTableColumns\x12\x16\n" +
 	"\x06schema\x18\x01 \x01(\fR\x06schema\x123\n" +
@@ -1162,12 +1171,13 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\bsequence\x18\x04 \x01(\x03R\bsequence\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\tR\tpartition\x12\x16\n" +
 	"\x06global\x18\x06 \x01(\bR\x06global\x12\x10\n" +
-	"\x03ids\x18\a \x03(\x03R\x03ids\"\xb9\x01\n" +
+	"\x03ids\x18\a \x03(\x03R\x03ids\"\xd3\x01\n" +
 	"\fTableWriting\x12\x1f\n" +
 	"\vfile_schema\x18\x01 \x01(\fR\n" +
 	"fileSchema\x126\n" +
 	"\ametrics\x18\x02 \x03(\v2\x1c.sluice.model.v1.MetricsModeR\ametrics\x128\n" +
-	"\bdefaults\x18\x03 \x03(\v2\x1c.sluice.model.v1.LeafDefaultR\bdefaults\x12\x16\n" +
+	"\bdefaults\x18\x03 \x03(\v2\x1c.sluice.model.v1.LeafDefaultR\bdefaults\x12\x18\n" +
+	"\aomitted\x18\x04 \x03(\tR\aomitted\x12\x16\n" +
 	"\x06record\x18\n" +
 	" \x01(\tR\x06record\"U\n" +
 	"\vMetricsMode\x12\x16\n" +

@@ -1,0 +1,88 @@
+package landing
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-engine/sluice/dataset/publish/readlist"
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/storage/vfs"
+)
+
+// tableListDir is the directory of the list in the location of a table, which is all that the credentials of a table
+// may reach. Delta's VACUUM and Iceberg's removal of orphan files leave names that begin with an underscore.
+const tableListDir = "_sluice.read-list"
+
+// TableDir returns the directory of the list of a table: the given one, or else the default.
+func TableDir(s *table.Snapshot, given string) string {
+	return cmp.Or(strings.TrimRight(given, "/"), strings.TrimSuffix(s.Location, "/")+"/"+tableListDir)
+}
+
+// OpenTable is Open for a job that writes a table, whose commits name the version of the list. s is nil if the table
+// does not exist; the caller then sets Dir when it has defined the table.
+func OpenTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, now time.Time, s *table.Snapshot,
+	hasRows func() (bool, error)) (r *Run, err error) {
+	r = &Run{spec: spec, fs: fsys, now: now}
+	if s != nil {
+		spec.Out = s.Location
+	}
+	if spec.ReadList != "" {
+		if r.Dir, err = dirOf(&spec); err != nil {
+			return nil, err
+		}
+	}
+	switch {
+	case s == nil && spec.FromNow:
+		return nil, model.Failf(model.ReasonUser, "from_now: the table %s does not exist, so it cannot record files as "+
+			"read: create it first, or remove --from-now", r.spec.Out)
+	case s == nil:
+		return r, r.begin(nil, nil, func() error { return nil })
+	case s.ListErr != nil:
+		return nil, s.ListErr
+	case s.ListNote != "":
+		r.Notes = append(r.Notes, s.ListNote)
+	}
+	r.Dir = TableDir(s, spec.ReadList)
+	if s.List.Number > 0 {
+		r.Markers.Versions = []layout.ListVersion{s.List}
+	}
+	list, err := LoadOfTable(ctx, fsys, r.spec.Out, r.Dir, s)
+	return r, r.begin(list, err, func() error { return r.mayStartInTable(hasRows) })
+}
+
+// LoadOfTable is Load for a table.
+func LoadOfTable(ctx context.Context, fsys vfs.FS, out, dir string, s *table.Snapshot) (*readlist.List, error) {
+	if s.List.Number == 0 {
+		return nil, nil
+	}
+	return loadVersion(ctx, fsys, out, dir, s.List)
+}
+
+// mayStartInTable returns an error unless the job may start a list. The rows of a table can come from the same files,
+// by way of any program, so the user must state that they do or do not.
+func (r *Run) mayStartInTable(hasRows func() (bool, error)) error {
+	if r.spec.FromNow || r.spec.MovedFrom == model.NotMoved {
+		return nil
+	}
+	rows, err := hasRows()
+	if err != nil || !rows {
+		return err
+	}
+	return model.Failf(model.ReasonUser, "the output %s has rows, but no read list that shows which files they come "+
+		"from: if it has the rows of all files that are in the input now, run the job once with --from-now, which marks "+
+		"them as read; if it has none of them, run it once with --moved-from none", r.spec.Out)
+}
+
+// Unlisted is Contains for the files that the list lacks.
+func Unlisted(fsys vfs.FS, list *readlist.List, inputs []string, files []layout.File) string {
+	z := newZones(fsys, inputs, list.Roots)
+	return Contains(fsys, list, inputs, slices.DeleteFunc(slices.Clone(files), func(f layout.File) bool {
+		_, listed := z.find(list, f.Path)
+		return listed
+	}))
+}

@@ -1,0 +1,147 @@
+package totable
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/tableschema"
+	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/footers"
+	"github.com/sluice-engine/sluice/plan/listing"
+	"github.com/sluice-engine/sluice/plan/schemas"
+)
+
+// setDefaults determines the values of the columns that the rows lack, and adds notes about them. fit has the schema of
+// fields. It refuses rows that lack a column for which the table has no value.
+func (t *target) setDefaults(fit *schemas.Fit, fields []table.Field, spec *model.JobSpec, own *schemas.Columns) error {
+	to := &model.TableWriting{}
+	for leaf, f := range table.Leaves(fields) {
+		v, err := tableschema.Plain(f.Type, f.WriteDefault)
+		if err != nil {
+			return err
+		}
+		if v != nil {
+			to.Defaults = append(to.Defaults, model.LeafDefault{Leaf: leaf, Value: v})
+		}
+	}
+	lacked := map[bool][]string{} // by whether they have a default
+	for _, f := range fields {
+		if parquet.FieldIndex(own.Schema.Root(), f.Name) >= 0 {
+			continue
+		}
+		lacked[f.WriteDefault != nil] = append(lacked[f.WriteDefault != nil], f.Name)
+		if len(spec.Select) > 0 {
+			to.Omitted = append(to.Omitted, f.Name)
+		}
+	}
+	fit.Notes = slices.Concat(fit.Notes, t.noteLacked(lacked[false], "null"), t.noteLacked(lacked[true], "the default"))
+	fit.Table.Defaults, fit.Table.Omitted = to.Defaults, to.Omitted
+
+	m, err := unify.NewMapping(fit.Schema, own.Schema, "")
+	if err != nil {
+		return err
+	}
+	if err := m.ToTable(fit.Schema, to, "the input"); err != nil {
+		return model.Failf(model.ReasonUser, "%s", err.Error()) // no other file of the input would help
+	}
+	err = t.checkGroupDefaults(fields, fit.Schema, own.Schema)
+	for i := 0; err == nil && i < len(own.Input.Kinds); i++ {
+		err = t.checkGroupDefaults(fields, fit.Schema, own.Input.Kinds[i].Schema)
+	}
+	return err
+}
+
+// noteLacked returns a note about columns that have one value in all new rows, if there are such columns.
+func (t *target) noteLacked(columns []string, value string) []string {
+	if len(columns) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("missing in the input: %s of table %s; %s in the new rows", model.NameSome(columns),
+		t.Name, value)}
+}
+
+// checkGroupDefaults refuses rows that lack a struct, a list or a map with a default. columns is the schema of fields.
+func (t *target) checkGroupDefaults(fields []table.Field, columns, rows *schema.Schema) error {
+	m, err := unify.NewMapping(columns, rows, "")
+	if err != nil {
+		return err
+	}
+	if f := lackedGroupWithDefault(fields, m, 0); f != nil {
+		return model.Failf(model.ReasonUser, "the input lacks column %q of table %s, and Sluice cannot write the default "+
+			"value of a %s: add the column to the input", f.Name, t.Name, f.Type.Kind)
+	}
+	return nil
+}
+
+// lackedGroupWithDefault returns a field with parts and a default of which a mapping reads nothing, or nil. first is
+// the first leaf of the fields.
+func lackedGroupWithDefault(fields []table.Field, m *unify.Mapping, first int) *table.Field {
+	for i := range fields {
+		f := &fields[i]
+		end := first + len(table.Leaves(fields[i:i+1]))
+		lacked := len(f.Fields) > 0 && f.WriteDefault != nil
+		for leaf := first; leaf < end && lacked; leaf++ {
+			lacked = m.Source(leaf) < 0
+		}
+		if lacked {
+			return f
+		}
+		if inner := lackedGroupWithDefault(f.Fields, m, first); inner != nil {
+			return inner
+		}
+		first = end
+	}
+	return nil
+}
+
+// withLackedColumns returns an input whose files of records get the defaults of the columns that only other files have.
+// The readers of such files return null for them, so the tasks treat these columns as they do those of directories.
+func (t *target) withLackedColumns(ctx context.Context, spec *model.JobSpec, fields []table.Field,
+	in *footers.Input) (*footers.Input, error) {
+	if in.HasOwnSchemas() || len(in.Files) < 2 {
+		return in, nil
+	}
+	var defaulted []string
+	for _, f := range fields {
+		if f.WriteDefault != nil && parquet.FieldIndex(in.Kinds[0].Schema.Root(), f.Name) >= 0 {
+			defaulted = append(defaulted, f.Name)
+		}
+	}
+	if len(defaulted) == 0 {
+		return in, nil
+	}
+	in = in.Clone()
+	return in, parallel.Each(ctx, footers.FilesAtOnce, len(in.Files), func(i int) error {
+		f := &in.Files[i]
+		found := parquet.Found{Path: f.Path, RelPath: f.RelPath, Size: f.Size, ModTime: f.ModTime, ETag: f.ETag}
+		alone, err := footers.Read(ctx, footers.Options{FS: t.fs, Spec: spec, Dataset: t.dataset, OneOfMany: true},
+			listing.Listing{Files: []parquet.Found{found}})
+		if errors.Is(err, model.ErrNoRows) {
+			return nil
+		}
+		if err != nil || !showsAllColumns(alone) {
+			return err
+		}
+		for _, name := range defaulted {
+			has := func(column string) bool { return strings.EqualFold(column, name) }
+			if !slices.ContainsFunc(parquet.ColumnNames(alone.Kinds[0].Schema), has) {
+				f.FromPath = append(slices.Clip(f.FromPath), name)
+			}
+		}
+		return nil
+	})
+}
+
+// showsAllColumns reports whether the schema of a file has all its columns. In JSON others can follow the sample.
+func showsAllColumns(file *footers.Input) bool {
+	return len(file.Kinds) > 0 && (file.Records.Format != model.FormatNDJSON || file.Records.Sample.Whole)
+}
