@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"math"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -97,13 +96,6 @@ func (j *jobFlags) compaction(c *cobra.Command, dir string) (job, error) {
 	out := job{JobSpec: model.JobSpec{Input: []string{dir}, Out: dir, Mode: model.ModeCompact}}
 	j.given(c.Flags(), &out)
 	return j.check(c, out)
-}
-
-// tableOf returns the name of the table in a catalog that the argument of compact or gc names. An argument with a slash
-// is a directory.
-func tableOf(arg, catalog string) (name string, ok bool) {
-	name, marked := model.TableName(arg)
-	return name, catalog != "" && (marked || !strings.Contains(arg, "/"))
 }
 
 // whileFilesAreLeft repeats the compaction of a table that has more files to merge than one job takes, except where a

@@ -14,10 +14,8 @@ import (
 
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/embedded"
-	"github.com/sluice-engine/sluice/node/work"
 	"github.com/sluice-engine/sluice/plan/compact"
 	"github.com/sluice-engine/sluice/storage"
-	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // job is the content of a job file: the job itself, and the resources for running it in this process. Its fields are
@@ -139,17 +137,13 @@ func (j *jobFlags) check(c *cobra.Command, out job) (job, error) {
 	if out.JobSpec, err = out.WithPaths(func(_, path string) (string, error) { return inHome(path) }); err != nil {
 		return job{}, usageError{j.named(c.Flags(), err)}
 	}
-	// A table has its own partitions, so such a job needs no flag for them.
-	lacksLayout := !out.HasLayout() && len(out.Stages) == 0
-	lacksColumns := out.Mode == model.ModeOverwritePartitions && len(out.PartitionBy) == 0
-	needsTable := lacksLayout || lacksColumns
-	writes := out.Out != "" && out.Mode != model.ModeCompact
-	if needsTable && writes && out.Format == "" && work.IsDelta(c.Context(), vfs.OS, out.Out) {
-		out.Format = model.FormatDelta
-	}
+	markDelta(c.Context(), &out.JobSpec)
 	out.name = out.Name
 	out.Normalize()
-	if err := errors.Join(j.named(c.Flags(), out.Validate()), j.named(c.Flags(), checkURLs(out.JobSpec))); err != nil {
+	fs := c.Flags()
+	err = errors.Join(j.named(fs, out.Validate()), j.named(fs, checkURLs(out.JobSpec)),
+		j.named(fs, checkCatalog(&out.JobSpec)))
+	if err != nil {
 		return job{}, usageError{err}
 	}
 	return out, nil

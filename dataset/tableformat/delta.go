@@ -17,7 +17,8 @@ var ErrDelta = errors.New("the files belong to a Delta table")
 // deltaRefusal is a failure with the further cause ErrDelta.
 type deltaRefusal struct{ error }
 
-func (r deltaRefusal) Unwrap() []error { return []error{r.error, ErrDelta} }
+func (r deltaRefusal) Unwrap() error        { return r.error }
+func (r deltaRefusal) Is(target error) bool { return target == ErrDelta }
 
 // refusal marks the refusal of files in the table.
 func (t Table) refusal(err error) error {

@@ -25,6 +25,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/plan/newfiles"
 	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // openTable opens the table that a planned job writes.
@@ -131,6 +132,13 @@ func (w *Work) checkTableFiles(ctx context.Context, files []model.StagedFile,
 	fsys.Prefetch(listing.Paths(found))
 	var rows atomic.Int64
 	err = parallel.Each(ctx, footers.FilesAtOnce, len(files), func(i int) error {
+		if !storage.IsURL(found[i].Path) {
+			info, err := fsys.Stat(found[i].Path)
+			if err != nil {
+				return err
+			}
+			found[i].ModTime = info.ModTime().UnixNano()
+		}
 		n, err := verify.CountRows(ctx, fsys, found[i].Path, &a.Conf)
 		if err != nil {
 			return model.Failf(model.ReasonVerification, "reading a new file again: %w", err)

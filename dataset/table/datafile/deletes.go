@@ -160,7 +160,12 @@ func (d *Deletes) Of(ctx context.Context, i int, rows int64) (deleted unify.Dele
 	}
 	all := unify.NewDeleted(rows)
 	copy(all, deleted)
-	return all, addVector(d.options.FS, f, rows, all)
+	err = addVector(d.options.FS, f, rows, all)
+	if damaged := new(DeleteError); d.table.Reading.Format == model.TableDelta && errors.As(err, &damaged) {
+		// The vectors of Delta are part of its log, and jobs refuse a table whose log is damaged.
+		damaged.Err = model.Failf(model.ReasonUser, "%s", damaged.Err.Error())
+	}
+	return all, err
 }
 
 // window returns the result for a window. Only one is computed at a time, which limits the memory for keys.

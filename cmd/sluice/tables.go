@@ -1,0 +1,54 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/node/work"
+	"github.com/sluice-engine/sluice/storage/vfs"
+)
+
+// tableOf returns the name of the table in a catalog that the argument of compact or gc names. An argument with a slash
+// is a directory.
+func tableOf(arg, catalog string) (name string, ok bool) {
+	name, marked := model.TableName(arg)
+	return name, catalog != "" && (marked || !strings.Contains(arg, "/"))
+}
+
+// markDelta sets the format of a job that is valid only because its output is a Delta table, which has its own
+// partitions.
+func markDelta(ctx context.Context, s *model.JobSpec) {
+	lacksLayout := !s.HasLayout() && len(s.Stages) == 0
+	lacksColumns := s.Mode == model.ModeOverwritePartitions && len(s.PartitionBy) == 0
+	needsTable := lacksLayout || lacksColumns
+	writes := s.Out != "" && s.Mode != model.ModeCompact
+	if needsTable && writes && s.Format == "" && work.IsDelta(ctx, vfs.OS, s.Out) {
+		s.Format = model.FormatDelta
+	}
+}
+
+// checkCatalog refuses a catalog without a table, and a table without a catalog. Such a job would take the name of the
+// table for a directory.
+func checkCatalog(s *model.JobSpec) error {
+	paths := append([]string{s.Out}, s.Input...)
+	for _, name := range slices.Sorted(maps.Keys(s.Inputs)) {
+		paths = append(paths, s.Inputs[name]...)
+	}
+	named := slices.DeleteFunc(paths, func(path string) bool { return !strings.HasPrefix(path, model.TablePrefix) })
+	if s.Catalog != "" && len(named) == 0 {
+		return &model.SpecError{Field: "catalog", Problem: "the job names no table in it: write an input as " +
+			"table:db.events and an output as --out-table db.events, or remove the option; a Delta table needs none"}
+	}
+	for _, path := range named {
+		if _, err := vfs.OS.Lstat(path); s.Catalog+s.OutTable == "" && errors.Is(err, fs.ErrNotExist) {
+			return &model.SpecError{Field: "catalog", Problem: path + " is an Iceberg table, and its catalog is missing: " +
+				"give its URI, or its name in .pyiceberg.yaml; for a directory write ./" + path}
+		}
+	}
+	return nil
+}
