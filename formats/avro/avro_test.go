@@ -50,7 +50,8 @@ func sourceOf(file string) record.Source {
 }
 
 // eachBatch reads a file in ranges of a size, or as a whole if that is 0, until do returns false.
-func eachBatch(t *testing.T, src record.Source, l record.Limits, size int64, do func(*File, []*vector.Vector) bool) error {
+func eachBatch(t *testing.T, src record.Source, l record.Limits, size int64,
+	do func(*File, []*vector.Vector) bool) error {
 	f, err := Open(src, l)
 	if err != nil {
 		return err
@@ -143,16 +144,18 @@ var typeCases = []struct {
 	{`["float","double"]`, []any{float32(1.5), 0.1}, `1.5 0.1`},
 	{`["string"]`, []any{"", "é"}, `"" "é"`},
 	{`{"type":"fixed","name":"f","size":3}`, []any{[]byte("abc")}, `"YWJj"`},
+	{`{"type":"fixed","name":"f","size":3,"logicalType":"duration"}`, []any{[]byte("abc")}, `"YWJj"`},
 	{`{"type":"enum","name":"e","symbols":["A","B"]}`, []any{"B", "A"}, `"B" "A"`},
 	{`{"type":"int","logicalType":"date"}`, []any{-1}, `"1969-12-31"`},
 	{`{"type":"string","logicalType":"date"}`, []any{"x"}, `"x"`},
-	{`{"type":"bytes","logicalType":"decimal","precision":4,"scale":2}`, []any{big.NewRat(-9999, 100), big.NewRat(128, 100)},
-		`"-99.99" "1.28"`},
+	{`{"type":"bytes","logicalType":"decimal","precision":4,"scale":2}`,
+		[]any{big.NewRat(-9999, 100), big.NewRat(128, 100)}, `"-99.99" "1.28"`},
 	{`{"type":"fixed","name":"f","size":20,"logicalType":"decimal","precision":20}`, []any{big.NewRat(-129, 1)}, `"-129"`},
 	{`{"type":"record","name":"empty","fields":[]}`, []any{object{}}, `"{}"`},
 	{`{"type":"array","items":["null",{"type":"array","items":"int"}]}`, []any{[]any{}, []any{nil, []int{}, []int{1, 2}}},
 		`[] [null,[],[1,2]]`},
-	{`{"type":"map","values":["null",` + point + `]}`, []any{object{"a": object{"x": 1, "tags": []string{"t"}}}, object{"b": nil}},
+	{`{"type":"map","values":["null",` + point + `]}`,
+		[]any{object{"a": object{"x": 1, "tags": []string{"t"}}}, object{"b": nil}},
 		`[{"key":"a","value":{"tags":["t"],"x":1}}] [{"key":"b","value":null}]`},
 	{`["string","null",` + point + `,"boolean"]`, []any{"s", nil, object{"x": 2, "tags": []string{}}, true},
 		`{"member0":"s","member1":null,"member2":null} null {"member0":null,"member1":{"tags":[],"x":2},"member2":null} ` +
@@ -160,7 +163,8 @@ var typeCases = []struct {
 	{`{"type":"record","name":"a.q","fields":[{"name":"m","type":{"type":"enum","name":"e","symbols":["A"]}},
 		{"name":"n","type":{"type":"record","name":"b.q","fields":[{"name":"o","type":{"type":"enum","name":"e","symbols":["B"]}},
 		{"name":"p","type":"e"},{"name":"q","type":"a.e"}]}},{"name":"r","type":"e"}]}`,
-		[]any{object{"m": "A", "n": object{"o": "B", "p": "B", "q": "A"}, "r": "A"}}, `{"m":"A","n":{"o":"B","p":"B","q":"A"},"r":"A"}`},
+		[]any{object{"m": "A", "n": object{"o": "B", "p": "B", "q": "A"}, "r": "A"}},
+		`{"m":"A","n":{"o":"B","p":"B","q":"A"},"r":"A"}`},
 }
 
 func fileOfCase(t testing.TB, typ string, values []any, opts ...ocf.WriterOpt) string {
@@ -183,11 +187,13 @@ func TestValuesOfEachType(t *testing.T) {
 func TestUnusualFiles(t *testing.T) {
 	list := recordOf(`{"type":"array","items":"long"}`)
 	for name, c := range map[string]struct{ file, want string }{
-		"no record":       {header(`"long"`) + blockOf(1, long(7)), `[{"value":7}]`},
-		"optional record": {header(`["null",`+recordOf(`"int"`)+`]`) + blockOf(2, long(1)+long(7)+long(0)), `[{"v":7},{"v":null}]`},
+		"no record": {header(`"long"`) + blockOf(1, long(7)), `[{"value":7}]`},
+		"optional record": {header(`["null",`+recordOf(`"int"`)+`]`) + blockOf(2, long(1)+long(7)+long(0)),
+			`[{"v":7},{"v":null}]`},
 		"list with sizes": {header(list) + blockOf(1, long(-1)+long(1)+long(5)+long(1)+long(6)+long(0)), `[{"v":[5,6]}]`},
 		"empty blocks":    {header(list, "avro.codec", "snappy") + blockOf(0, "") + blockOf(0, ""), ``},
-		"long header":     {header(`"long"`, "note", strings.Repeat("x", 5*headBytes)) + blockOf(1, long(7)), `[{"value":7}]`},
+		"long header": {header(`"long"`, "note", strings.Repeat("x", 5*headBytes)) + blockOf(1, long(7)),
+			`[{"value":7}]`},
 		"lax writer": {header(`{"type":"record","name":"","fields":[{"name":"a-1","type":"int","default":null}]}`) +
 			blockOf(1, long(7)), `[{"a-1":7}]`},
 		"late day of Spark 2": {header(`{"type":"int","logicalType":"date"}`, "org.apache.spark.version", "2.4.8") +
@@ -250,7 +256,8 @@ func TestRangesOfEverySize(t *testing.T) {
 	file := header(`"long"`) + blockOf(0, "") + blockOf(2, long(0)+long(1)) + blockOf(0, "") + blockOf(1, long(2)) +
 		blockOf(1, long(3)) + blockOf(0, "")
 	for size := range int64(len(file)) {
-		if got, err := numbers(t, sourceOf(file), record.Limits{}, size); !slices.Equal(got, []int64{0, 1, 2, 3}) || err != nil {
+		got, err := numbers(t, sourceOf(file), record.Limits{}, size)
+		if !slices.Equal(got, []int64{0, 1, 2, 3}) || err != nil {
 			t.Errorf("ranges of %d bytes: got %v, %v; want 0 to 3", size, got, err)
 		}
 	}
@@ -330,7 +337,8 @@ func TestDamageLosesNoRowsSilently(t *testing.T) {
 func doubling(n int) string {
 	s := `{"type":"fixed","name":"t0","size":1}`
 	for i := 1; i <= n; i++ {
-		s = fmt.Sprintf(`{"type":"record","name":"t%d","fields":[{"name":"a","type":%s},{"name":"b","type":"t%d"}]}`, i, s, i-1)
+		s = fmt.Sprintf(`{"type":"record","name":"t%d","fields":[{"name":"a","type":%s},{"name":"b","type":"t%d"}]}`,
+			i, s, i-1)
 	}
 	return s
 }
@@ -351,16 +359,17 @@ func badFiles() map[string]string {
 		"nested deeper":           header(strings.Repeat(`{"type":"array","items":`, 70) + `"int"` + strings.Repeat("}", 70)),
 		`record "r" contains itself in column "v.element"`: header(recordOf(`{"type":"array","items":["null","r"]}`)),
 
-		"but the file ends":             header(`"int"`) + long(1) + long(huge) + marker,
-		"states -1 records":             header(`"int"`) + blockOf(-1, long(1)),
-		"records without any bytes":     header(`"null"`) + blockOf(huge, ""),
-		"record 2 of 1099511627776":     header(`"int"`) + blockOf(huge, long(1)),
-		"bytes follow its 0 records":    header(`"int"`) + blockOf(0, long(1)),
-		"Snappy cannot contain":         header(`"int"`, "avro.codec", "snappy") + blockOf(1, "\xff\xff\xff\xff\x03\x00abcd"),
-		"deflate: unexpected EOF":       header(`"int"`, "avro.codec", "deflate") + blockOf(1, "\x00"),
-		"bzip2":                         header(`"int"`, "avro.codec", "bzip2") + blockOf(1, "BZh9"),
-		"xz":                            header(`"int"`, "avro.codec", "xz") + blockOf(1, "\xfd7zXZ\x00"),
-		"window size exceeded":          header(`"int"`, "avro.codec", "zstandard") + blockOf(1, "\x28\xb5\x2f\xfd\x00\xa0\x01\x00\x00"),
+		"but the file ends":          header(`"int"`) + long(1) + long(huge) + marker,
+		"states -1 records":          header(`"int"`) + blockOf(-1, long(1)),
+		"records without any bytes":  header(`"null"`) + blockOf(huge, ""),
+		"record 2 of 1099511627776":  header(`"int"`) + blockOf(huge, long(1)),
+		"bytes follow its 0 records": header(`"int"`) + blockOf(0, long(1)),
+		"Snappy cannot contain":      header(`"int"`, "avro.codec", "snappy") + blockOf(1, "\xff\xff\xff\xff\x03\x00abcd"),
+		"deflate: unexpected EOF":    header(`"int"`, "avro.codec", "deflate") + blockOf(1, "\x00"),
+		"bzip2":                      header(`"int"`, "avro.codec", "bzip2") + blockOf(1, "BZh9"),
+		"xz":                         header(`"int"`, "avro.codec", "xz") + blockOf(1, "\xfd7zXZ\x00"),
+		"window size exceeded": header(`"int"`, "avro.codec", "zstandard") +
+			blockOf(1, "\x28\xb5\x2f\xfd\x00\xa0\x01\x00\x00"),
 		`column "v": the data ends`:     one(`"string"`, long(huge)),
 		"has the length -1":             one(`"bytes"`, long(-1)),
 		"is not UTF-8":                  one(`"string"`, text("\xff")),

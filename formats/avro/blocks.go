@@ -65,8 +65,8 @@ func (f *File) blockAt(w *window, offset int64) (block, error) {
 //
 // A range begins with its first entry: a block with records that follows a sync marker. It ends where a later range
 // begins. The bytes of a value can look like an entry, because some writers use the same marker for all files. So the
-// reader of a range repeats the search of the later ranges, and fails unless they begin at the end of one of its blocks.
-// Ranges that cover a file therefore read each block once, or one of them fails.
+// reader of a range repeats the search of the later ranges, and fails unless they begin at the end of one of its
+// blocks. Ranges that cover a file therefore read each block once, or one of them fails.
 type blocks struct {
 	f  *File
 	w  *window

@@ -22,7 +22,7 @@ const (
 	kindAbsent                 // reads nothing, and appends a slot without a value to its leaves
 	kindBoolean                // the other kinds append a value to one leaf
 	kindNumber                 // an int or a long, in the width of the leaf
-	kindFloat                  // size bytes unchanged
+	kindRaw                    // size bytes unchanged, for a leaf of that width
 	kindWidened                // a float as a double
 	kindBytes                  // bytes or fixed
 	kindString                 // UTF-8
@@ -134,7 +134,8 @@ func (d *decoder) items(n *node, rep uint8) {
 	}
 	for ; count > 0; count = d.count() {
 		if count > (d.maxItemBytes-d.itemBytes)/n.itemBytes {
-			d.fail(refusal{fmt.Errorf("it is damaged, or its %d items take more than %d bytes of memory: raise --max-record-size",
+			d.fail(refusal{fmt.Errorf(
+				"it is damaged, or its %d items take more than %d bytes of memory: raise --max-record-size",
 				count, d.maxItemBytes)})
 			return
 		}
@@ -173,7 +174,7 @@ func (d *decoder) leaf(n *node, to *vector.Values) {
 			d.fail(fmt.Errorf("the string %q is not UTF-8", record.Shorten(b)))
 		}
 		to.Append(b)
-	case kindFloat:
+	case kindRaw:
 		to.Data = append(to.Data, d.take(n.size)...)
 	case kindBoolean:
 		b := d.take(1)

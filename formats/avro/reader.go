@@ -61,9 +61,9 @@ func (f *File) Read(ctx context.Context, r record.Range) (*Reader, error) {
 	return out, nil
 }
 
-// Next appends a batch of at least one row to empty vectors, one for each leaf of the file's schema. It returns false at
-// the end of the range. The error is a *model.Failure that names the file and the block; the content of the vectors is
-// then undefined, and later calls return the same error.
+// Next appends a batch of at least one row to empty vectors, one for each leaf of the file's schema. It returns false
+// at the end of the range. The error is a *model.Failure that names the file and the block; the content of the vectors
+// is then undefined, and later calls return the same error.
 func (r *Reader) Next(to []*vector.Vector) (more bool, err error) {
 	rows := 0
 	if r.err == nil {

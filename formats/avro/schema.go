@@ -149,7 +149,8 @@ func (b *builder) items(t *library.SchemaNode, at place) (column schema.Node, n 
 	name, itemType := "element", t.Items
 	if t.Type == "map" {
 		name, itemType = "value", t.Values
-		if key, child, err = b.leaf(primitives["string"], at.child("key", at.def+2), parquet.Repetitions.Required); err != nil {
+		key, child, err = b.leaf(primitives["string"], at.child("key", at.def+2), parquet.Repetitions.Required)
+		if err != nil {
 			return nil, nil, err
 		}
 		n.children = append(n.children, child)
@@ -221,7 +222,7 @@ func widerBranch(types []*library.SchemaNode) int {
 // narrower returns the node that appends an int to the leaf of a long, or a float to that of a double.
 func narrower(wide *node) *node {
 	n := *wide
-	if n.kind == kindFloat {
+	if n.kind == kindRaw {
 		n.kind = kindWidened
 	}
 	return &n

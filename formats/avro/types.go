@@ -29,14 +29,13 @@ var primitives = map[string]leafType{
 	"int": {physical: parquet.Types.Int32,
 		node: node{kind: kindNumber, min: math.MinInt32, max: math.MaxInt32, outside: "is too large for an int" + correctIt}},
 	"long":   {physical: parquet.Types.Int64, node: node{kind: kindNumber, min: math.MinInt64, max: math.MaxInt64}},
-	"float":  {physical: parquet.Types.Float, node: node{kind: kindFloat, size: 4}},
-	"double": {physical: parquet.Types.Double, node: node{kind: kindFloat, size: 8}},
+	"float":  {physical: parquet.Types.Float, node: node{kind: kindRaw, size: 4}},
+	"double": {physical: parquet.Types.Double, node: node{kind: kindRaw, size: 8}},
 	"bytes":  {physical: parquet.Types.ByteArray, node: node{kind: kindBytes, size: -1}},
 	"string": {physical: parquet.Types.ByteArray, logical: schema.StringLogicalType{}, node: node{kind: kindString}},
 }
 
-// leafOf returns the type of a leaf. Logical types that Spark does not convert keep their underlying type: a UUID is
-// text or 16 bytes, and a duration is 12 bytes.
+// leafOf returns the type of a leaf. A UUID in a string stays text, and an unknown logical type is ignored.
 func (b *builder) leafOf(t *library.SchemaNode) (leafType, error) {
 	l, primitive := primitives[t.Type]
 	switch {
@@ -61,8 +60,18 @@ func (b *builder) leafOf(t *library.SchemaNode) (leafType, error) {
 		return l, nil
 	case t.LogicalType == "decimal":
 		return decimalOf(t.Precision, t.Scale, l.node.size)
+	case t.LogicalType == "duration":
+		return fixedOf(schema.IntervalLogicalType{}, t.Size), nil
+	case t.LogicalType == "uuid" && t.Type == "fixed":
+		return fixedOf(schema.UUIDLogicalType{}, t.Size), nil
 	}
 	return b.withTime(l, t.LogicalType), nil
+}
+
+// fixedOf returns a type of a fixed size whose values have the same bytes in Avro and in Parquet.
+func fixedOf(logical schema.LogicalType, size int) leafType {
+	return leafType{physical: parquet.Types.FixedLenByteArray, logical: logical, length: size,
+		node: node{kind: kindRaw, size: int64(size)}}
 }
 
 // The first values that have the same meaning in the Julian and the Gregorian calendar, in every time zone.

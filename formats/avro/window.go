@@ -29,7 +29,8 @@ func (w *window) loaded(off int64) []byte {
 	return w.buf[off-w.at:]
 }
 
-// view returns at least n bytes from an offset, or all up to the end of the file. They are valid until the window moves.
+// view returns at least n bytes from an offset, or all up to the end of the file. They are valid until the window
+// moves.
 func (w *window) view(off, n int64) ([]byte, error) { return w.scan(off, n, w.goal) }
 
 // scan is view for a caller that continues up to an offset.

@@ -31,11 +31,12 @@ type avroHeader struct {
 // Avro files are read in ranges of bytes like other records, but each has its own schema like a Parquet file.
 func readAvro(ctx context.Context, o Options, found []parquet.Found) (*Input, error) {
 	in := newInput(len(found))
-	in.Records = &Records{Input: recordfile.Input{Format: model.FormatAvro, Options: formats.TextOptions(o.Spec.TextOptions)}}
+	options := formats.TextOptions(o.Spec.TextOptions)
+	in.Records = &Records{Input: recordfile.Input{Format: model.FormatAvro, Options: options}}
 	headers := make([]avroHeader, len(found))
 	bad := make([]error, len(found))
 	err := parallel.Each(ctx, FilesAtOnce, len(found), func(i int) (err error) {
-		in.Files[i], headers[i], err = cutAvro(o, found[i], in.Records.Options.Limits)
+		in.Files[i], headers[i], err = cutAvro(o, found[i], options.Limits)
 		var f *model.Failure
 		if o.Spec.OnBadFile == model.BadFileSkip && errors.As(err, &f) && f.Reason == model.ReasonInput {
 			bad[i], err = err, nil
