@@ -2,7 +2,6 @@ package partitioning
 
 import (
 	"context"
-	"errors"
 	"math/rand/v2"
 	"strings"
 	"sync"
@@ -124,12 +123,10 @@ func (d *decider) sampleKeys(ctx context.Context, ref sample.RowGroup, share flo
 		into.Add(b.Vectors, rows)
 		return nil
 	}
-	err := d.rows.EachBatch(ctx, ref, into.Leaves(), add)
-	var bad *model.Failure
-	if d.spec.OnBadFile == model.BadFileSkip && errors.As(err, &bad) && bad.Reason == model.ReasonInput {
-		return nil // the job leaves the file out as well
+	if err := d.rows.EachBatch(ctx, ref, into.Leaves(), add); !d.rows.Skips(err) {
+		return err
 	}
-	return err
+	return nil
 }
 
 // sortsParts reports whether the order of ranges is also that of the rows within them, so that the parts of a range can

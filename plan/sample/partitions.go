@@ -31,7 +31,7 @@ func (r *Reader) TablePartitions(ctx context.Context, p model.Partitioning) ([]l
 			}
 			return err
 		})
-		if err != nil && !errors.Is(err, ErrEnough) {
+		if err != nil && !errors.Is(err, ErrEnough) && !r.Skips(err) {
 			return nil, err
 		}
 	}

@@ -50,6 +50,12 @@ type Batch struct {
 // ErrEnough is the error with which a caller ends the reading of a sample.
 var ErrEnough = errors.New("the sample is complete")
 
+// Skips reports whether an error is that of a damaged file which the job leaves out. A sample continues without it.
+func (r *Reader) Skips(err error) bool {
+	var f *model.Failure
+	return r.Spec.OnBadFile == model.BadFileSkip && errors.As(err, &f) && f.Reason == model.ReasonInput
+}
+
 // Goroutines returns the number of goroutines that read columns at a time. Reads from an object store mostly wait for
 // answers, so there are more of them than threads.
 func (r *Reader) Goroutines(threads int) int {

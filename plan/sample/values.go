@@ -54,6 +54,7 @@ func (r *Reader) columnValues(ctx context.Context, name string, leaf int) (layou
 	vfs.Prefetch(r.FS, lists.Of(r.Schema.Input.Files, func(f layout.File) string { return f.Path }))
 	files := &openedFiles{reader: r, leaf: leaf}
 	defer files.close()
+	exact := !r.Schema.Input.HasDeletes()
 	for i := range r.Schema.Input.Files {
 		if err := ctx.Err(); err != nil {
 			return layout.ColumnValues{}, err
@@ -76,11 +77,13 @@ func (r *Reader) columnValues(ctx context.Context, name string, leaf int) (layou
 		if err != nil {
 			return layout.ColumnValues{}, err
 		}
-		if err := errors.Join(dictionaries(f, i, leaf, &c), f.Close()); err != nil {
+		if err := errors.Join(dictionaries(f, i, leaf, &c), f.Close()); r.Skips(err) {
+			exact = false
+		} else if err != nil {
 			return layout.ColumnValues{}, err
 		}
 	}
-	v := layout.ColumnValues{Column: name, Exact: len(c.pending) == 0 && !c.full && !r.Schema.Input.HasDeletes()}
+	v := layout.ColumnValues{Column: name, Exact: exact && len(c.pending) == 0 && !c.full}
 	if err := r.samplePending(leaf, &c); err != nil {
 		return v, err
 	}
@@ -189,7 +192,7 @@ func (r *Reader) samplePending(leaf int, c *counter) error {
 		refs = slices.Compact(spread)
 	}
 	for _, ref := range refs {
-		if err := r.sampleChunk(ref, leaf, c); err != nil {
+		if err := r.sampleChunk(ref, leaf, c); err != nil && !r.Skips(err) {
 			return err
 		}
 	}
@@ -225,7 +228,8 @@ func (r *Reader) recordValues(ctx context.Context, name string, leaf int) (layou
 	c := counter{seen: map[string]struct{}{}}
 	files := len(r.Schema.Input.Files)
 	for i := range min(files, sampleGroups) {
-		if err := r.sampleRecords(ctx, i*(files-1)/max(min(files, sampleGroups)-1, 1), leaf, &c); err != nil {
+		file := i * (files - 1) / max(min(files, sampleGroups)-1, 1)
+		if err := r.sampleRecords(ctx, file, leaf, &c); err != nil && !r.Skips(err) {
 			return layout.ColumnValues{}, err
 		}
 	}
