@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/test/released"
 )
 
-// avroNumbers writes an Avro file whose column id has the numbers from 0 to 9999, in blocks of 100.
+// avroNumbers writes an Avro file whose column id has the numbers from 0 to 49,999, in blocks of 100.
 func avroNumbers(t *testing.T) string {
 	t.Helper()
 	const marker = "0123456789abcdef"
@@ -18,7 +18,7 @@ func avroNumbers(t *testing.T) string {
 	text := func(s string) string { return long(len(s)) + s }
 	schema := `{"type":"record","name":"row","fields":[{"name":"id","type":"long"}]}`
 	file := "Obj\x01" + long(1) + text("avro.schema") + text(schema) + long(0) + marker
-	for block := range 100 {
+	for block := range 500 {
 		records := ""
 		for i := range 100 {
 			records += long(100*block + i)
@@ -37,7 +37,7 @@ func TestAvroInAClusterOfTwoVersions(t *testing.T) {
 	t.Parallel()
 	c := startVersions(t, program, released.Program(t, "..", released.Third), "--executor-timeout", "3s")
 	out := filepath.Join(t.TempDir(), "out")
-	job := []string{"repartition", avroNumbers(t), "--by", "id", "-n", "3", "--split-size", "4KiB", "--out", out,
+	job := []string{"repartition", avroNumbers(t), "--by", "id", "-n", "3", "--split-size", "64KiB", "--out", out,
 		"--coordinator", c}
 	r := sluice(t, job...)
 	if r.code == 0 || !strings.Contains(r.stderr, "older version of sluice") || !strings.Contains(r.stderr, "Avro") {
@@ -51,7 +51,7 @@ func TestAvroInAClusterOfTwoVersions(t *testing.T) {
 		return strings.Count(r.stdout, `"alive"`) == 2, r.String()
 	})
 	mustSluice(t, job...)
-	compareRows(t, "the output", filesOf(t, out), duckRows(t, "SELECT * FROM range(10000)"))
+	compareRows(t, "the output", filesOf(t, out), duckRows(t, "SELECT * FROM range(50000)"))
 }
 
 // TestAvroOnAReleasedCoordinator requires that a coordinator that cannot read Avro publishes nothing, also if the job

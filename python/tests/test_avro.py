@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import datetime as dt
 import io
+import random
+import struct
 import tarfile
 import uuid
 from decimal import Decimal
 from pathlib import Path
 from typing import Any
 
+import duckdb
 import fastavro
 import polars as pl
 import pyarrow as pa
@@ -21,6 +24,7 @@ import sluice
 
 Row = dict[str, Any]
 UTC = dt.timezone.utc
+SPLIT = "64KiB"  # the smallest size
 
 
 def record(name: str, /, **fields: object) -> Row:
@@ -81,7 +85,7 @@ TYPES: dict[str, tuple[object, pa.DataType | None, list[object]]] = {
     ),
     "huge": (logical("bytes", "decimal", precision=64, scale=2), pa.decimal256(64, 2), [Decimal("-" + "8" * 62 + ".01")]),
     "key": (logical("string", "uuid"), pa.string(), [uuid.UUID(int=7)]),
-    "span": ({"type": "fixed", "name": "span", "size": 12, "logicalType": "duration"}, pa.binary(), [bytes(range(12))]),
+    "noise": ("bytes", pa.binary(), [random.Random(i).randbytes(700) for i in range(240)]),  # makes several splits
     "unknown": (logical("long", "distance"), pa.int64(), [3]),
     "integer": (["int", "long", "null"], pa.int64(), [1, 2**40, None]),
     "point": (["null", POINT], None, [{"x": 1.0, "tags": ["a", None]}, None, {"x": 2.0, "tags": []}]),
@@ -102,7 +106,7 @@ def test_each_type_has_the_values_that_fastavro_reads(tmp_path: Path, out: Path,
         row["key"], either = str(row["key"]), row["either"]
         if either is not None:
             row["either"] = {"member0": either if either == 5 else None, "member1": None if either == 5 else either}
-    sluice.repartition(path.parent, out, n=2, split_size=3000)
+    sluice.repartition(path.parent, out, n=2, split_size=SPLIT)
     assert rows_of(out) == want
     types = pq.read_table(out).schema
     assert all(types.field(name).type == arrow for name, (_, arrow, _) in TYPES.items() if arrow is not None)
@@ -117,10 +121,22 @@ def test_nanoseconds(tmp_path: Path) -> None:
     assert [column.cast(pa.int64()).to_pylist() for column in table.columns] == [[-1], [2**62 + 1]]
 
 
+def test_durations_and_fixed_uuids(tmp_path: Path, out: Path) -> None:
+    span, key = logical("fixed", "duration", size=12) | {"name": "d"}, logical("fixed", "uuid", size=16) | {"name": "u"}
+    row = {"span": struct.pack("<3I", 1, 2, 3), "key": bytes(range(16))}
+    path = write(tmp_path / "a.avro", record("r", span=["null", span], key=key), [row, row | {"span": None}])
+    with path.open("rb") as file:
+        spans = [row["span"] for row in fastavro.reader(file)]
+    sluice.repartition(path, out, no_shuffle=True)
+    got = duckdb.sql(f"select span, key from '{out}/*.parquet'").fetchall()
+    assert got == [(span, uuid.UUID(bytes=bytes(range(16)))) for span in spans]
+    assert sluice.verify(path, out)
+
+
 def test_files_of_polars(tmp_path: Path, out: Path) -> None:
-    frame = pl.DataFrame({"id": range(5000), "a b": [f"row {i}" for i in range(5000)]})
+    frame = pl.DataFrame({"id": range(20_000), "a b": [f"row {i}" for i in range(20_000)]})
     frame.write_avro(tmp_path / "a.avro")
-    sluice.repartition(tmp_path / "a.avro", out, no_shuffle=True, split_size=10_000)
+    sluice.repartition(tmp_path / "a.avro", out, no_shuffle=True, split_size=SPLIT)
     assert rows_of(out) == frame.to_dicts()
 
 
@@ -130,7 +146,7 @@ def test_schemas_are_joined_as_for_parquet(tmp_path: Path, out: Path) -> None:
     write(zone / "day=1" / "old", record("r", id="int", user=record("u", name="string")), [{"id": 1, "user": {"name": "a"}}])
     new = record("r", user=record("u", age="int", name="string"), id="long", note="string")
     write(zone / "day=2" / "new", new, [{"id": 2**40, "user": {"age": 3, "name": "b"}, "note": "n"}])
-    with pytest.raises(sluice.InvalidJobError, match=r"old.*new.*--merge-schema"):
+    with pytest.raises(sluice.InvalidJobError, match=r"old.*new.*merge_schema"):
         sluice.repartition(zone, out, n=1)
     sluice.repartition(zone, out, merge_schema=True, range_by=["id"], n=2)
     assert rows_of(out) == [
@@ -148,15 +164,16 @@ def test_a_landing_zone(tmp_path: Path, out: Path) -> None:
     zone = tmp_path / "in"
     numbered(zone / "empty.avro", range(0))
     numbered(zone / "a.avro", range(3))
-    assert sluice.repartition(zone, out, new=True, no_shuffle=True).rows == 3
+    assert sluice.repartition(zone, out, new=True, settle="0", no_shuffle=True).rows == 3
     write(zone / "b.avro", record("r", id="int", text=["null", "string"], more="int"), [{"id": 3, "text": None, "more": 1}])
     whole = numbered(zone / "c.avro", range(4, 6)).read_bytes()
     (zone / "c.avro").write_bytes(whole[:-5])
-    with pytest.raises(sluice.SluiceError, match=r"c\.avro: the Avro block at byte \d+"):
-        sluice.repartition(zone, out, new=True, no_shuffle=True)
+    receipt = sluice.repartition(zone, out, new=True, settle="0", no_shuffle=True)
+    assert (receipt.rows, list(receipt.set_aside)) == (1, [str(zone / "c.avro")])
+    assert "the Avro block at byte" in receipt.set_aside[str(zone / "c.avro")]
     (zone / "c.avro").write_bytes(whole)
-    sluice.repartition(zone, out, new=True, no_shuffle=True)
-    got = sluice.read(out, merge_schema=True).sort_by("id")
+    sluice.repartition(zone, out, new=True, settle="0", no_shuffle=True)
+    got = sluice.read(out).sort_by("id")
     assert got["id"].to_pylist() == list(range(6))
     assert got["more"].to_pylist() == [None, None, None, 1, None, None]
 
@@ -164,16 +181,31 @@ def test_a_landing_zone(tmp_path: Path, out: Path) -> None:
 def test_damaged_files_are_named_or_skipped(tmp_path: Path, out: Path) -> None:
     zone = tmp_path / "in"
     numbered(zone / "good.avro", range(10))
-    data = bytearray(numbered(zone / "damaged.avro", range(10, 5000), codec="snappy").read_bytes())
+    data = bytearray(numbered(zone / "damaged.avro", range(10, 30_000), codec="snappy").read_bytes())
     data[-30] ^= 1
     (zone / "damaged.avro").write_bytes(data)
     with pytest.raises(sluice.SluiceError, match=r"damaged\.avro: the Avro block at byte \d+"):
         sluice.repartition(zone, out, n=1)
     assert not out.exists()
     (zone / "cut.avro").write_bytes(data[:-1])
-    receipt = sluice.repartition(zone, out, n=1, on_bad_file="skip", split_size=3000)
+    receipt = sluice.repartition(zone, out, n=1, on_bad_file="skip", split_size=SPLIT)
     assert sorted(Path(bad["path"]).name for bad in receipt["bad_files"]) == ["cut.avro", "damaged.avro"]
     assert [row["id"] for row in rows_of(out)] == list(range(10))
+
+
+@pytest.mark.parametrize("ending", ["avro", "parquet"])
+def test_a_plan_skips_the_files_that_the_job_skips(tmp_path: Path, out: Path, ending: str) -> None:
+    zone = tmp_path / "in"
+    paths = [numbered(zone / f"{name}.{ending}", range(100), codec="snappy") for name in ("good", "damaged")]
+    if ending == "parquet":
+        for path in paths:
+            pq.write_table(pa.table({"id": range(100), "text": ["x"] * 100}), path, write_page_checksum=True)
+    data = bytearray(paths[1].read_bytes())
+    data[len(data) // 2 if ending == "avro" else 100] ^= 1
+    paths[1].write_bytes(data)
+    with pytest.raises(sluice.SluiceError, match="damaged"):
+        sluice.plan(zone, out, partition_by="id")
+    assert sluice.plan(zone, out, partition_by="id", on_bad_file="skip")
 
 
 def test_avro_is_not_written(tmp_path: Path) -> None:
