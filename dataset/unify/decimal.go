@@ -57,7 +57,7 @@ func widestDecimal(a, b leafType) (leafType, bool) {
 
 // decimalBytes returns the number of bytes that a precision needs.
 func decimalBytes(precision int32) int {
-	return int(math.Ceil((float64(precision)*math.Log2(10) + 1) / 8))
+	return int(math.Ceil((float64(float64(precision)*math.Log2(10)) + 1) / 8))
 }
 
 // integerBytes returns the number of bytes of an integer type, 0 for others.

@@ -164,5 +164,5 @@ func decimalBytes(t table.Type) int {
 	case t.Precision <= int64Digits:
 		return 8
 	}
-	return int(math.Ceil((float64(t.Precision)*math.Log2(10) + 1) / 8))
+	return int(math.Ceil((float64(float64(t.Precision)*math.Log2(10)) + 1) / 8))
 }
