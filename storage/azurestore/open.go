@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/redact"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/grant"
 	"github.com/sluice-engine/sluice/storage/internal/request"
 )
 
@@ -37,7 +38,10 @@ var (
 
 // Open finds the account of a container and its credentials in the environment. It sends no request. name is
 // storage.URL.Bucket. connections is the number of connections that are kept open. A failure is of ReasonUser.
-func Open(name string, connections int) (*Store, error) {
+func Open(name string, connections int) (*Store, error) { return OpenGranted(name, connections, nil) }
+
+// OpenGranted is Open with the keys of a grant, unless that is nil.
+func OpenGranted(name string, connections int, g *grant.Grant) (*Store, error) {
 	client := request.NewClient(connections)
 	opt := &container.ClientOptions{ClientOptions: azcore.ClientOptions{
 		Transport:       transport{client},
@@ -54,7 +58,11 @@ func Open(name string, connections int) (*Store, error) {
 	if named {
 		s, err = s.other(host)
 	}
-	if err == nil {
+	switch {
+	case err != nil:
+	case g != nil:
+		c, err = s.openGranted(short, *opt, g)
+	default:
 		c, err = s.open(short, opt)
 	}
 	if err != nil {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"strings"
 
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/google"
@@ -15,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/redact"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/grant"
 	"github.com/sluice-engine/sluice/storage/internal/request"
 )
 
@@ -33,6 +33,7 @@ type Store struct {
 	endpoint string // scheme and host
 	bucket   string
 	tokens   oauth2.TokenSource // nil for an emulator
+	granted  *grant.Grant       // replaces tokens if it is set
 	renewal  singleflight.Group
 	first    request.Tokens
 }
@@ -47,10 +48,7 @@ var (
 func Open(bucket string, connections int) (*Store, error) {
 	s := &Store{client: request.NewClient(connections), bucket: bucket}
 	if host := os.Getenv(emulatorEnv); host != "" {
-		if !strings.Contains(host, "://") {
-			host = "http://" + host
-		}
-		s.endpoint = strings.TrimSuffix(strings.TrimSuffix(host, "/"), "/storage/v1")
+		s.endpoint = endpointOf(host)
 		return s, nil
 	}
 	if err := s.findCredentials(); err != nil {
@@ -88,6 +86,11 @@ func (s *Store) Close() error {
 // authorize adds a token to a request. The library cannot cancel the renewal of a token, so one goroutine waits for it,
 // until the library's time limit, while callers can return earlier.
 func (s *Store) authorize(req *http.Request) error {
+	if s.granted != nil {
+		keys, err := s.granted.Keys(req.Context())
+		req.Header.Set("Authorization", "Bearer "+keys.Token)
+		return err
+	}
 	if s.tokens == nil {
 		return nil
 	}

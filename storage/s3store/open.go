@@ -25,6 +25,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/redact"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/grant"
 	"github.com/sluice-engine/sluice/storage/internal/request"
 )
 
@@ -38,6 +39,8 @@ type Options struct {
 	PathStyle *bool
 	// Anonymous sends unsigned requests, for public buckets.
 	Anonymous bool
+	// Keys, if set, replaces the search for credentials. See grant.Grant.
+	Keys func(context.Context) (grant.Keys, error)
 	// MaxConnections is the number of connections that are kept open: storage.Config.MaxInFlight.
 	MaxConnections int
 	// PageSize is the number of objects in a page of a listing; 0 stands for the store's default.
@@ -82,12 +85,15 @@ func Open(ctx context.Context, bucket string, opt Options) (*Store, error) {
 	if opt.Anonymous {
 		loads = append(loads, config.WithCredentialsProvider(aws.AnonymousCredentials{}))
 	}
+	if opt.Keys != nil {
+		loads = append(loads, config.WithCredentialsProvider(granted(opt.Keys)))
+	}
 	cfg, err := config.LoadDefaultConfig(ctx, loads...)
 	if err != nil {
 		return nil, model.Failf(model.ReasonUser, "s3://%s: the AWS configuration cannot be read: %w", bucket,
 			redact.Error(err))
 	}
-	if err := checkCredentials(ctx, bucket, cfg, opt.Anonymous); err != nil {
+	if err := checkCredentials(ctx, bucket, cfg, opt.Anonymous || opt.Keys != nil); err != nil {
 		return nil, err
 	}
 	client := s3.NewFromConfig(cfg, func(o *s3.Options) {
@@ -119,9 +125,18 @@ func Open(ctx context.Context, bucket string, opt Options) (*Store, error) {
 	return s, nil
 }
 
+// granted implements aws.CredentialsProvider.
+type granted func(context.Context) (grant.Keys, error)
+
+func (g granted) Retrieve(ctx context.Context) (aws.Credentials, error) {
+	keys, err := g(ctx)
+	return aws.Credentials{AccessKeyID: keys.ID, SecretAccessKey: keys.Secret, SessionToken: keys.Token,
+		CanExpire: !keys.Renew.IsZero(), Expires: keys.Renew}, err
+}
+
 // checkCredentials searches for credentials immediately, so that missing ones are reported once and clearly.
-func checkCredentials(ctx context.Context, bucket string, cfg aws.Config, anonymous bool) error {
-	if anonymous {
+func checkCredentials(ctx context.Context, bucket string, cfg aws.Config, known bool) error {
+	if known {
 		return nil
 	}
 	tctx, cancel := context.WithTimeout(ctx, request.CredentialTime)

@@ -3,13 +3,16 @@
 package stores
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"sync"
 
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/azurestore"
 	"github.com/sluice-engine/sluice/storage/gcsstore"
+	"github.com/sluice-engine/sluice/storage/grant"
 	"github.com/sluice-engine/sluice/storage/s3store"
 )
 
@@ -28,8 +31,9 @@ type Options struct {
 type Set struct {
 	opt Options
 
-	mu      sync.Mutex // guards buckets; not held while a bucket is opened
+	mu      sync.Mutex // guards the following fields; not held while a bucket is opened or a source is called
 	buckets map[string]*entry
+	sources []grant.Source
 }
 
 type entry struct {
@@ -45,17 +49,44 @@ func New(opt Options) *Set {
 	return &Set{opt: opt, buckets: map[string]*entry{}}
 }
 
-// Bucket returns the bucket of a URL. It searches for credentials at the first call for a bucket. A failure is of
+// Accept makes the set use the grants of a source from now on.
+func (s *Set) Accept(source grant.Source) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !slices.Contains(s.sources, source) {
+		s.sources = append(s.sources, source)
+	}
+}
+
+// grantFor returns the grant that applies to a URL, or nil.
+func (s *Set) grantFor(u storage.URL) (best *grant.Grant) {
+	s.mu.Lock()
+	sources := s.sources
+	s.mu.Unlock()
+	for _, source := range sources {
+		if g := source.Grant(u); g != nil && (best == nil || len(g.Root) > len(best.Root)) {
+			best = g
+		}
+	}
+	return best
+}
+
+// Bucket returns the bucket of a URL. It searches for credentials at the first call for a bucket. Objects with a grant
+// have a Bucket of their own, so the result is valid only for the URL and the objects below it. A failure is of
 // ReasonUser and is not cached.
 func (s *Set) Bucket(ctx context.Context, u storage.URL) (*storage.Bucket, error) {
 	name := u.Scheme + "://" + u.Bucket
+	g := s.grantFor(u)
+	if g != nil {
+		name += " " + g.Name
+	}
 	s.mu.Lock()
 	e := s.buckets[name]
 	if e == nil {
 		e = &entry{ready: make(chan struct{})}
 		s.buckets[name] = e
 		s.mu.Unlock()
-		s.open(ctx, u, e)
+		s.open(ctx, u, g, e)
 		if e.err != nil {
 			s.mu.Lock()
 			delete(s.buckets, name)
@@ -73,14 +104,17 @@ func (s *Set) Bucket(ctx context.Context, u storage.URL) (*storage.Bucket, error
 	}
 }
 
-func (s *Set) open(ctx context.Context, u storage.URL, e *entry) {
+func (s *Set) open(ctx context.Context, u storage.URL, g *grant.Grant, e *entry) {
 	var backend storage.Backend
 	e.close = func() error { return nil }
 	switch {
 	case s.opt.Backend != nil:
 		backend = s.opt.Backend
 	case u.Scheme == storage.S3:
-		backend, e.err = s3store.Open(ctx, u.Bucket, s.opt.S3)
+		backend, e.err = s3store.Open(ctx, u.Bucket, withGrant(s.opt.S3, g))
+	case u.Scheme == storage.GCS && g != nil:
+		store := gcsstore.OpenGranted(u.Bucket, s.opt.Config.MaxInFlight, g)
+		backend, e.close = store, store.Close
 	case u.Scheme == storage.GCS:
 		var store *gcsstore.Store
 		store, e.err = gcsstore.Open(u.Bucket, s.opt.Config.MaxInFlight)
@@ -89,7 +123,7 @@ func (s *Set) open(ctx context.Context, u storage.URL, e *entry) {
 		}
 	default:
 		var store *azurestore.Store
-		store, e.err = azurestore.Open(u.Bucket, s.opt.Config.MaxInFlight)
+		store, e.err = azurestore.OpenGranted(u.Bucket, s.opt.Config.MaxInFlight, g)
 		if e.err == nil {
 			backend, e.close = store, store.Close
 		}
@@ -97,6 +131,17 @@ func (s *Set) open(ctx context.Context, u storage.URL, e *entry) {
 	if e.err == nil {
 		e.bucket, e.err = storage.New(u.Scheme, u.Bucket, backend, s.opt.Config, s.opt.Memory)
 	}
+}
+
+// withGrant returns options with the settings of a grant, which may be nil.
+func withGrant(opt s3store.Options, g *grant.Grant) s3store.Options {
+	if g != nil {
+		opt.Endpoint = cmp.Or(g.Endpoint, opt.Endpoint)
+		opt.Region = cmp.Or(g.Region, opt.Region)
+		opt.PathStyle = cmp.Or(g.PathStyle, opt.PathStyle)
+		opt.Keys = g.Keys
+	}
+	return opt
 }
 
 // Output returns the bucket of a URL that a job writes to.

@@ -92,6 +92,11 @@ func Adopt(ctx context.Context, fsys vfs.FS, conf *model.JobConf) (*Claim, error
 	if err != nil {
 		return nil, err
 	}
+	if storage.IsURL(r.dir) {
+		if err := t.Connect(ctx); err != nil {
+			return nil, errors.Join(err, t.Close())
+		}
+	}
 	return begin(ctx, t, r)
 }
 

@@ -77,6 +77,7 @@ func keyOf(m ice.ManifestFile) manifestKey {
 
 // readFile returns the content of a file of the metadata.
 func (t *Table) readFile(ctx context.Context, name string) ([]byte, error) {
+	t.catalog.Include(name)
 	data, err := t.store.Read(ctx, name)
 	switch {
 	case err == nil:
@@ -134,6 +135,7 @@ func (t *Table) scan(ctx context.Context, specs map[int]*spec, m ice.ManifestFil
 	}
 	var visitErr error
 	err = decodeManifest(m, data, s, func(e *entry, f ice.DataFile) bool {
+		t.catalog.Include(e.location)
 		visitErr = visit(e, f)
 		return visitErr == nil
 	})

@@ -73,6 +73,9 @@ func (t *Table) parse(loaded *restcatalog.Metadata) (*metadata, error) {
 	if current := m.CurrentSnapshot(); current != nil {
 		m.main = m.snapshots[current.SnapshotID]
 	}
+	for _, dir := range []string{m.Location(), m.dataDir(), m.metadataDir()} {
+		t.catalog.Include(dir)
+	}
 	return m, nil
 }
 

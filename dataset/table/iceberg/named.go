@@ -67,6 +67,9 @@ func (t *Table) collect(ctx context.Context, m *metadata, snapshots []*snapshot,
 	if err != nil {
 		return nil, err
 	}
+	for location := range found {
+		t.catalog.Include(location) // for the statistics
+	}
 	distinct := slices.Collect(maps.Values(manifests))
 	return found, parallel.Each(ctx, readers, len(distinct), func(i int) error {
 		location, err := table.Canonical(distinct[i].FilePath())

@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage/grant"
 )
 
 const (
@@ -64,11 +65,10 @@ func (t *Table) Close() error {
 	return nil
 }
 
-// Credentials returns the settings that the catalog and its configuration specify for a location in S3. It may be
-// called concurrently with all methods.
-func (t *Table) Credentials(ctx context.Context, location string) (restcatalog.Credentials, error) {
-	return t.catalog.Credentials(ctx, location)
-}
+// Grants returns the access to object stores that the catalog and its configuration specify. It covers the directories
+// of the table after any request for it, and other files once the metadata that names them was read. It stays valid
+// after Close.
+func (t *Table) Grants() grant.Source { return t.catalog }
 
 func sleep(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)

@@ -3,6 +3,7 @@ package locate
 
 import (
 	"context"
+	"errors"
 	"io"
 	"strings"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/confine"
+	"github.com/sluice-engine/sluice/storage/grant"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -70,7 +72,29 @@ func Open(fsys vfs.FS, spec *model.JobSpec, ref Ref) (*Opened, error) {
 	if o.Table, err = iceberg.Open(config, ref.Name, o.Store); err != nil {
 		return nil, err
 	}
+	o.offerGrants()
 	return o, nil
+}
+
+// offerGrants makes the buckets of the store use the credentials that a catalog hands out for the table.
+func (o *Opened) offerGrants() {
+	t, inCatalog := o.Table.(*iceberg.Table)
+	buckets, accepts := o.Store.Buckets.(interface{ Accept(grant.Source) })
+	if inCatalog && accepts {
+		buckets.Accept(t.Grants())
+	}
+}
+
+// Connect obtains the credentials for the directory of the table, if its catalog may hand out some. Read does that,
+// too.
+func (o *Opened) Connect(ctx context.Context) error {
+	if o.Format != model.TableIceberg || o.Store.Guard != nil {
+		return nil
+	}
+	if _, err := o.Table.Read(ctx, table.ReadOptions{NoFiles: true}); !errors.Is(err, table.ErrNoTable) {
+		return err
+	}
+	return nil
 }
 
 // catalogOf resolves the catalog of a job. guard is nil outside of a cluster.
@@ -100,7 +124,10 @@ func (o *Opened) Read(ctx context.Context, options table.ReadOptions) (*table.Sn
 }
 
 // Use makes the table reach its files by another file system, because the earlier one has been closed.
-func (o *Opened) Use(fsys vfs.FS) { *o.Store = *readfs.TableStore(fsys) }
+func (o *Opened) Use(fsys vfs.FS) {
+	*o.Store = *readfs.TableStore(fsys)
+	o.offerGrants()
+}
 
 // Close releases the connections of the table. A later call opens them again.
 func (o *Opened) Close() error {

@@ -6,6 +6,7 @@
 package restcatalog
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -19,9 +20,11 @@ import (
 	ice "github.com/apache/iceberg-go"
 	"github.com/apache/iceberg-go/catalog"
 	icetable "github.com/apache/iceberg-go/table"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/sluice-engine/sluice/internal/redact"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 const (
@@ -38,9 +41,15 @@ type Client struct {
 	levels    []string // of the namespace, and the name of the table
 	transport *transport
 
+	now     func() time.Time
+	renewal singleflight.Group
+
 	mu      sync.Mutex // guards the following fields; not held during a request
 	session *session
-	handed  *handout // nil before the first answer
+	handed  *handout             // nil before the first answer
+	roots   map[storage.URL]bool // see Include
+	// restage repeats the request of Stage, for new credentials; nil unless the table is being created.
+	restage func(context.Context) error
 }
 
 // New returns a client. Dots separate the levels of the name, and backticks enclose a level that contains dots.
@@ -54,7 +63,7 @@ func New(c Config, name string) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Client{config: c, name: name, levels: levels, transport: t}, nil
+	return &Client{config: c, name: name, levels: levels, transport: t, now: time.Now, roots: map[storage.URL]bool{}}, nil
 }
 
 func splitName(name string) []string {
@@ -228,9 +237,10 @@ func (c *Client) accept(body []byte) (*Metadata, error) {
 		return nil, model.Failf(model.ReasonUser, "catalog %s: the answer about %s is not the metadata of a table. Is "+
 			"this the URI of an Iceberg REST catalog?", c.config.URI, c.name)
 	}
-	answer.received = time.Now()
+	answer.received = c.now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	answer.session = cmp.Or(c.session, &session{})
 	c.handed = &answer.handout
 	return &Metadata{JSON: answer.Metadata}, nil
 }
@@ -249,21 +259,32 @@ func (c *Client) IsView(ctx context.Context) bool {
 // requirement assert-create.
 func (c *Client) Stage(ctx context.Context, schema *ice.Schema, spec *ice.PartitionSpec, order icetable.SortOrder,
 	properties map[string]string) (*Metadata, error) {
-	x := exchange{firstOnly: true} // the library would commit at once
-	err := c.call(ctx, "create "+c.name, &x, func(ctx context.Context, s *session) error {
-		_, err := s.catalog.CreateTable(ctx, c.levels, schema, catalog.WithPartitionSpec(spec),
-			catalog.WithSortOrder(order), catalog.WithProperties(properties),
-			catalog.WithStagedUpdates(icetable.NewSetPropertiesUpdate(properties)))
-		return err
-	})
-	if err != nil {
-		return nil, err
+	stageAt := func(ctx context.Context, location string) (*Metadata, error) {
+		x := exchange{firstOnly: true} // the library would commit at once
+		err := c.call(ctx, "create "+c.name, &x, func(ctx context.Context, s *session) error {
+			_, err := s.catalog.CreateTable(ctx, c.levels, schema, catalog.WithPartitionSpec(spec),
+				catalog.WithSortOrder(order), catalog.WithProperties(properties), catalog.WithLocation(location),
+				catalog.WithStagedUpdates(icetable.NewSetPropertiesUpdate(properties)))
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		return c.accept(x.body)
 	}
-	m, err := c.accept(x.body)
+	m, err := stageAt(ctx, "")
 	if err != nil {
 		return nil, err
 	}
 	m.Parsed, m.Invalid = icetable.ParseMetadataBytes(m.JSON)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if m.Invalid == nil {
+		c.restage = func(ctx context.Context) error {
+			_, err := stageAt(ctx, m.Parsed.Location())
+			return err
+		}
+	}
 	return m, nil
 }
 

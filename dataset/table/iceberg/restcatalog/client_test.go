@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
 	"github.com/sluice-engine/sluice/internal/loopback"
@@ -150,34 +149,5 @@ func TestAURIGetsNoSecretsAndGoesNowhereElse(t *testing.T) {
 		})
 		_, err := c.Load(t.Context())
 		wantError(t, err, words)
-	}
-}
-
-func TestHandedOutCredentialsAreScopedAndRenewed(t *testing.T) {
-	catalog, c := open(t, "prod", "s3.endpoint: 'http://store', s3.access-key-id: configured")
-	var loads atomic.Int64
-	catalog.SetRelay(func(r *http.Request, run func() answer) answer {
-		a := run()
-		if r.URL.Path == "/v1/config" {
-			return a
-		}
-		n := loads.Add(1) // the first credentials have expired
-		end := fmt.Sprint(time.Now().Add(time.Duration(n-1) * 24 * time.Hour).UnixMilli())
-		scoped := func(prefix, key string) map[string]any {
-			return map[string]any{"prefix": prefix, "config": map[string]string{
-				"s3.access-key-id": fmt.Sprint(key, n), "s3.session-token-expires-at-ms": end,
-			}}
-		}
-		a.Body["storage-credentials"] = []any{scoped("s3a://lake/events/", "events"), scoped("s3://lake", "lake")}
-		return a
-	})
-	for _, want := range [][2]string{
-		{"s3://lake/events/a", "events1"}, {"s3://lake/events/a", "events2"}, {"s3://lake/b", "lake2"},
-		{"s3://other/c", "configured"},
-	} {
-		got, err := c.Credentials(t.Context(), want[0])
-		if err != nil || got.KeyID != want[1] || got.Endpoint != "http://store" {
-			t.Errorf("%s: got %v at %s, %v, want the key %s at the configured endpoint", want[0], got, got.Endpoint, err, want[1])
-		}
 	}
 }

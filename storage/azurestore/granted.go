@@ -1,0 +1,41 @@
+package azurestore
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
+
+	"github.com/sluice-engine/sluice/storage/grant"
+)
+
+// openGranted returns a client that has the address of the settings, and the SAS tokens of a grant.
+func (s settings) openGranted(name string, opt container.ClientOptions, g *grant.Grant) (*container.Client, error) {
+	address, err := s.containerURL(name)
+	if s.ConnectionString != "" {
+		var own *container.Client
+		if own, err = container.NewClientFromConnectionString(s.ConnectionString, name, nil); err == nil {
+			address = own.URL()
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	address, _, _ = strings.Cut(address, "?")
+	opt.PerRetryPolicies = append(opt.PerRetryPolicies, signature{g})
+	return container.NewClientWithNoCredential(address, &opt)
+}
+
+// signature adds the current SAS token of a grant to each request.
+type signature struct{ grant *grant.Grant }
+
+func (s signature) Do(req *policy.Request) (*http.Response, error) {
+	keys, err := s.grant.Keys(req.Raw().Context())
+	if err != nil {
+		return nil, err
+	}
+	u := req.Raw().URL
+	u.RawQuery = strings.TrimPrefix(u.RawQuery+"&"+strings.TrimPrefix(keys.Token, "?"), "&")
+	return req.Next()
+}

@@ -1,0 +1,44 @@
+// Package grant describes access to objects that does not come from the environment of the process, such as the
+// credentials that a catalog hands out for a table.
+package grant
+
+import (
+	"context"
+	"time"
+
+	"github.com/sluice-engine/sluice/storage"
+)
+
+// Source grants access to some objects. Its method may be called concurrently, and sends no request.
+type Source interface {
+	// Grant returns the access to an object, or to the objects below a prefix; nil if the source has none.
+	Grant(storage.URL) *Grant
+}
+
+// Grant is the access to some objects of one bucket.
+type Grant struct {
+	// Name is equal for grants that can replace each other.
+	Name string
+	// Root is the key of the object or directory to which the grant applies. The longest root takes precedence.
+	Root string
+	// Endpoint, Region and PathStyle replace the settings of the environment unless they are zero. Azure has none of
+	// them, and Google only the first.
+	Endpoint, Region string
+	PathStyle        *bool
+	// Keys returns valid keys. It may be called concurrently. Only for S3 it can be nil, which stands for the keys
+	// of the environment.
+	Keys func(context.Context) (Keys, error)
+}
+
+// Keys are credentials.
+type Keys struct {
+	// ID and Secret are set for S3.
+	ID, Secret string
+	// Token is the session token of S3, the access token of Google, or the SAS token of Azure.
+	Token string
+	// Renew is the time from which Grant.Keys returns newer keys; zero if they do not expire.
+	Renew time.Time
+}
+
+// String returns a text without the secrets.
+func (k Keys) String() string { return "keys " + k.ID }
