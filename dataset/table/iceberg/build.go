@@ -235,7 +235,7 @@ type addFunc func(ice.ManifestEntryStatus, *entry, details) error
 // A try after a conflict must be shorter than the pause between two commits of a stream.
 func (c *committer) writeOnce(ctx context.Context, m *metadata, s *spec, content ice.ManifestContent, contents string,
 	fill func(addFunc) error) (manifests []ice.ManifestFile, err error) {
-	key := fmt.Sprintln(m.Version(), s.ID, content, contents)
+	key := fmt.Sprintln(m.Version, s.ID, content, contents)
 	if earlier, ok := c.reusable[key]; ok {
 		return earlier, nil
 	}
@@ -272,8 +272,8 @@ func (c *committer) writeOnce(ctx context.Context, m *metadata, s *spec, content
 // newSnapshot returns a snapshot without its manifest list.
 func (c *committer) newSnapshot(m *metadata, added, removed []*entry) snapshot {
 	s := snapshot{
-		SnapshotID: c.snapshotID, SchemaID: &m.schemas[0].ID, Summary: summarize(c.change, m.main, added, removed),
-		TimestampMs: max(c.now().UnixMilli(), m.LastUpdatedMillis()), // catalogs refuse a time that runs backwards
+		SnapshotID: c.snapshotID, SchemaID: &m.Schemas[0].ID, Summary: summarize(c.change, m.main, added, removed),
+		TimestampMs: max(c.now().UnixMilli(), m.LastUpdated), // catalogs refuse a time that runs backwards
 	}
 	if c.state.Merged != nil {
 		s.SchemaID = &c.state.Merged.ID
@@ -281,8 +281,8 @@ func (c *committer) newSnapshot(m *metadata, added, removed []*entry) snapshot {
 	if m.main != nil {
 		s.ParentSnapshotID = &m.main.SnapshotID
 	}
-	if m.Version() > 1 {
-		s.SequenceNumber = m.LastSequenceNumber() + 1
+	if m.Version > 1 {
+		s.SequenceNumber = m.LastSequence + 1
 	}
 	return s
 }
@@ -291,13 +291,13 @@ func (c *committer) newSnapshot(m *metadata, added, removed []*entry) snapshot {
 func (c *committer) writeList(ctx context.Context, m *metadata, s *snapshot, manifests []ice.ManifestFile) (err error) {
 	var out bytes.Buffer
 	var w *ice.ManifestListWriter
-	switch m.Version() {
+	switch m.Version {
 	case 1:
 		w, err = ice.NewManifestListWriterV1(&out, s.SnapshotID, s.ParentSnapshotID)
 	case 2:
 		w, err = ice.NewManifestListWriterV2(&out, s.SnapshotID, s.SequenceNumber, s.ParentSnapshotID)
 	default:
-		w, err = ice.NewManifestListWriterV3(&out, s.SnapshotID, s.SequenceNumber, m.NextRowID(), s.ParentSnapshotID)
+		w, err = ice.NewManifestListWriterV3(&out, s.SnapshotID, s.SequenceNumber, m.NextRowID, s.ParentSnapshotID)
 	}
 	if err == nil {
 		err = errors.Join(w.AddManifests(manifests), w.Close())
@@ -306,7 +306,7 @@ func (c *committer) writeList(ctx context.Context, m *metadata, s *snapshot, man
 		return c.refuse("its manifest list cannot be written: %w", err)
 	}
 	if next := w.NextRowID(); next != nil {
-		s.FirstRowID, s.AddedRows = new(m.NextRowID()), new(*next-m.NextRowID())
+		s.FirstRowID, s.AddedRows = new(m.NextRowID), new(*next-m.NextRowID)
 	}
 	s.ManifestList = c.newName("snap")
 	return c.write(ctx, s.ManifestList, out.Bytes())

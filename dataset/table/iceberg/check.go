@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	ice "github.com/apache/iceberg-go"
-	icetable "github.com/apache/iceberg-go/table"
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/internal/civil"
@@ -18,7 +17,7 @@ import (
 func (c *committer) base(current *metadata) (*metadata, error) {
 	switch {
 	case c.change.Base.New && current == nil:
-		return c.staged()
+		return c.parse(c.state.Staged)
 	case c.change.Base.New:
 		return nil, c.conflict("it was created meanwhile")
 	case !c.isOurs(current):
@@ -49,9 +48,9 @@ func (c *committer) checkList(m *metadata) error {
 // checkSchema requires that the new files are valid in the current schema. Files stay valid when columns are added,
 // renamed, promoted or dropped, but new rows may have null in a column that is now required.
 func (c *committer) checkSchema(m *metadata) error {
-	current, planned := &m.schemas[0], m.schema(c.state.SchemaID)
+	current, planned := &m.Schemas[0], m.schema(c.state.SchemaID)
 	if c.state.Merged != nil {
-		if current.ID != c.state.SchemaID || m.LastColumnID() != c.state.LastColumnID {
+		if current.ID != c.state.SchemaID || m.LastColumnID != c.state.LastColumnID {
 			return c.conflict("its schema was changed")
 		}
 		return nil
@@ -121,7 +120,7 @@ func (c *committer) checkRowsUnchanged(ctx context.Context, m *metadata, in *sco
 			break
 		}
 		reached = parentOf(s)
-		if s.Summary != nil && s.Summary.Operation == icetable.OpReplace && s.ParentSnapshotID != nil {
+		if s.Summary[operationKey] == opReplace && s.ParentSnapshotID != nil {
 			continue
 		}
 		manifests, err := c.manifestsOf(ctx, s)

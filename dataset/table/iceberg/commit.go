@@ -170,7 +170,7 @@ func (c *committer) current(ctx context.Context) (*metadata, error) {
 	case c.isOurs(m):
 		c.dir = m.metadataDir()
 	case c.change.Base.New:
-		staged, err := c.staged()
+		staged, err := c.parse(c.state.Staged)
 		if err != nil {
 			return nil, err
 		}
@@ -181,7 +181,7 @@ func (c *committer) current(ctx context.Context) (*metadata, error) {
 
 // isOurs reports whether the metadata is that of the table on which the change is based.
 func (c *committer) isOurs(m *metadata) bool {
-	return m != nil && m.TableUUID().String() == c.change.Base.Table
+	return m != nil && m.UUID == c.change.Base.Table
 }
 
 // prepare checks the change against the current metadata, which it loads if m is nil, and writes the files of a try.

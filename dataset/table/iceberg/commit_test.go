@@ -198,7 +198,7 @@ func TestACommitWithoutAnAnswerHappensOnce(t *testing.T) {
 
 func TestAnAppendIsNotRepeatedAfterItsTracesHaveExpired(t *testing.T) {
 	for _, key := range []string{"", "key"} {
-		t.Run(key, func(t *testing.T) {
+		t.Run("key="+key, func(t *testing.T) {
 			w := newWorld(t)
 			w.other.Append(rows(0, 3, "a"))
 			c, tries := w.writing(table.Append), &memoryTries{}

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	ice "github.com/apache/iceberg-go"
-	icetable "github.com/apache/iceberg-go/table"
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
@@ -29,11 +28,11 @@ func (t *Table) Define(ctx context.Context, base *table.Snapshot, d table.Defini
 	if err != nil {
 		return nil, err
 	}
-	if m == nil || m.TableUUID().String() != base.Base.Table || m.schema(st.SchemaID) == nil {
+	if m == nil || m.UUID != base.Base.Table || m.schema(st.SchemaID) == nil {
 		return nil, t.conflict("it was dropped or replaced")
 	}
 	old, last := m.schema(st.SchemaID), st.LastColumnID
-	fields, err := newFields(d.Fields, old.Fields, &last, m.Version())
+	fields, err := newFields(d.Fields, old.Fields, &last, m.Version)
 	if err != nil {
 		return nil, t.refuse("%w", err)
 	}
@@ -41,7 +40,7 @@ func (t *Table) Define(ctx context.Context, base *table.Snapshot, d table.Defini
 		return base, nil
 	}
 	st.Merged = &jsonSchema{Type: string(table.Struct), Identifiers: old.Identifiers, Fields: fields}
-	for _, s := range m.schemas {
+	for _, s := range m.Schemas {
 		st.Merged.ID = max(st.Merged.ID, s.ID+1)
 	}
 	merged := *base
@@ -86,11 +85,11 @@ func newFields(defined []table.Field, old []jsonField, last *int, version int) (
 
 // stage asks the catalog for the metadata of a new table, which has its location and its field ids.
 func (t *Table) stage(ctx context.Context, d table.Definition) (*table.Snapshot, error) {
-	schema, spec, order, err := translate(d)
+	definition, err := translate(d)
 	if err != nil {
 		return nil, t.refuse("%w", err)
 	}
-	loaded, err := t.catalog.Stage(ctx, schema, &spec, order, map[string]string{icetable.PropertyFormatVersion: "2"})
+	loaded, err := t.catalog.Stage(ctx, definition)
 	switch status := restcatalog.StatusOf(err); {
 	case status == http.StatusConflict:
 		return nil, t.conflict("it was created meanwhile")
@@ -103,66 +102,61 @@ func (t *Table) stage(ctx context.Context, d table.Definition) (*table.Snapshot,
 	if err != nil {
 		return nil, err
 	}
-	s, specs, err := m.describe(nil, &m.schemas[0])
+	s, specs, err := m.describe(nil, &m.Schemas[0])
 	if err != nil {
 		return nil, t.refuse("%w", err)
 	}
 	if err := t.checkWritable(m, specs, s); err != nil {
 		return nil, err
 	}
-	st := m.stateAt(nil, &m.schemas[0])
+	st := m.stateAt(nil, &m.Schemas[0])
 	st.Staged, s.Base.New = m.text, true
 	s.Base.State, err = json.Marshal(st)
 	return s, err
 }
 
-// translate converts the definition of a new table for the library.
-func translate(d table.Definition) (schema *ice.Schema, spec ice.PartitionSpec, order icetable.SortOrder, err error) {
-	fields, err := newFields(d.Fields, nil, new(0), 2)
+// translate converts the definition of a new table for the catalog.
+func translate(d table.Definition) (out restcatalog.Definition, err error) {
+	const version = 2
+	fields, err := newFields(d.Fields, nil, new(0), version)
 	if err != nil {
-		return nil, spec, order, err
+		return out, err
 	}
-	text, err := json.Marshal(jsonSchema{Type: string(table.Struct), Fields: fields})
-	if err == nil {
-		err = json.Unmarshal(text, &schema)
-	}
+	schema, err := (&jsonSchema{Fields: fields}).forLibrary()
 	if err != nil {
-		return nil, spec, order, err
+		return out, err
 	}
-	idOf := func(name string) int { // 0, which is refused below, if there is none
+	column := func(name string) jsonField { // without an id, which is refused below, if there is none
 		if i := slices.IndexFunc(fields, func(f jsonField) bool { return f.Name == name }); i >= 0 {
-			return fields[i].ID
+			return fields[i]
 		}
-		return 0
+		return jsonField{}
 	}
 	var options []ice.PartitionOption
 	for _, by := range d.PartitionBy {
 		transform, err := ice.ParseTransform(by.Transform)
 		if err != nil {
-			return nil, spec, order, fmt.Errorf("--partition-by %s: %w", by.Column, err)
+			return out, fmt.Errorf("--partition-by %s: %w", by.Column, err)
 		}
-		options = append(options, ice.AddPartitionFieldBySourceID(idOf(by.Column), partitionName(by), transform, schema, nil))
+		options = append(options,
+			ice.AddPartitionFieldBySourceID(column(by.Column).ID, partitionName(by), transform, schema, nil))
 	}
-	if spec, err = ice.NewPartitionSpecOpts(options...); err != nil {
-		return nil, spec, order, fmt.Errorf("--partition-by: %w", err)
-	}
-	if len(d.SortBy) == 0 {
-		return schema, spec, icetable.UnsortedSortOrder, nil
-	}
-	var by []icetable.SortField
-	for _, name := range d.SortBy {
-		by = append(by, icetable.SortField{
-			SourceIDs: []int{idOf(name)}, Transform: ice.IdentityTransform{}, Direction: icetable.SortASC,
-			NullOrder: icetable.NullsFirst,
-		})
-	}
-	if order, err = icetable.NewSortOrder(icetable.InitialSortOrderID, by); err == nil {
-		err = order.CheckCompatibility(schema)
-	}
+	spec, err := ice.NewPartitionSpecOpts(options...)
 	if err != nil {
-		return nil, spec, order, fmt.Errorf("--sort-within: %w", err)
+		return out, fmt.Errorf("--partition-by: %w", err)
 	}
-	return schema, spec, order, nil
+	order := sortOrder{ID: min(1, len(d.SortBy)), Fields: []sortField{}} // 0 is the order without fields
+	for _, name := range d.SortBy {
+		f := column(name)
+		if f.ID == 0 || len(f.Type.Fields) > 0 {
+			return out, fmt.Errorf("--sort-within: %s is not a column of the table with single values", name)
+		}
+		order.Fields = append(order.Fields,
+			sortField{Source: f.ID, Transform: "identity", Direction: "asc", Nulls: "nulls-first"})
+	}
+	return restcatalog.Definition{
+		Schema: schema, Spec: &spec, Order: order, Properties: map[string]string{"format-version": fmt.Sprint(version)},
+	}, nil
 }
 
 // partitionName returns the name that Spark gives to a partition field.
@@ -175,11 +169,4 @@ func partitionName(by table.PartitionBy) string {
 	default:
 		return by.Column + "_" + name
 	}
-}
-
-// staged returns the metadata of the table that the change creates.
-func (c *committer) staged() (*metadata, error) {
-	loaded := &restcatalog.Metadata{JSON: c.state.Staged}
-	loaded.Parsed, loaded.Invalid = icetable.ParseMetadataBytes(loaded.JSON)
-	return c.parse(loaded)
 }

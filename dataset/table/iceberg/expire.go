@@ -12,8 +12,6 @@ import (
 	"strings"
 	"time"
 
-	icetable "github.com/apache/iceberg-go/table"
-
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
 	"github.com/sluice-engine/sluice/model/units"
@@ -28,7 +26,7 @@ func (t *Table) Expire(ctx context.Context, before time.Time, dryRun bool) (tabl
 	if err != nil {
 		return table.Expiry{}, err
 	}
-	if !strings.EqualFold(m.properties.Get("gc.enabled", "true"), "true") {
+	if !strings.EqualFold(m.Properties.Get("gc.enabled", "true"), "true") {
 		return table.Expiry{Notes: []string{"no snapshot is expired and no file is removed: the table has gc.enabled=false, " +
 			"so other tables may use its files"}}, nil
 	}
@@ -38,10 +36,12 @@ func (t *Table) Expire(ctx context.Context, before time.Time, dryRun bool) (tabl
 	}
 	current := m
 	if !dryRun {
-		if current, err = t.removeSnapshots(ctx, m, before); err != nil {
+		requested := map[*snapshot]bool{}
+		if current, err = t.removeSnapshots(ctx, m, before, requested); err != nil {
 			return table.Expiry{}, err
 		}
-		expiring = slices.DeleteFunc(expiring, func(s *snapshot) bool { return current.snapshots[s.SnapshotID] != nil })
+		maps.DeleteFunc(requested, func(s *snapshot, _ bool) bool { return current.snapshots[s.SnapshotID] != nil })
+		expiring = slices.Collect(maps.Keys(requested))
 	}
 	result := table.Expiry{Snapshots: int64(len(expiring)), Notes: notes}
 	unused, err := t.onlyIn(ctx, m, expiring, current)
@@ -58,29 +58,30 @@ func (t *Table) Expire(ctx context.Context, before time.Time, dryRun bool) (tabl
 	return result, t.store.Remove(ctx, slices.Sorted(maps.Keys(unused))...)
 }
 
-// removeSnapshots commits the expiry, and returns the metadata after it. Only snapshots of first expire. The request
-// asserts all references, because a catalog would remove one that was moved to an expiring snapshot. A repetition does
-// no harm, so a missing answer is treated like a conflict.
-func (t *Table) removeSnapshots(ctx context.Context, first *metadata, before time.Time) (*metadata, error) {
+// removeSnapshots commits the expiry, and returns the metadata after it. Only snapshots of first expire; it adds them
+// to requested. The request asserts all references, because a catalog would remove one that was moved to an expiring
+// snapshot. A repetition does no harm, so a missing answer is treated like a conflict.
+func (t *Table) removeSnapshots(ctx context.Context, first *metadata, before time.Time,
+	requested map[*snapshot]bool) (*metadata, error) {
 	deadline := t.now().Add(patience)
 	m := first
 	for round := 0; ; round++ {
 		expiring, _ := m.expiring(before, t.now())
 		var ids []int64
 		for _, s := range expiring {
-			if first.snapshots[s.SnapshotID] != nil {
-				ids = append(ids, s.SnapshotID)
+			if known := first.snapshots[s.SnapshotID]; known != nil {
+				ids, requested[known] = append(ids, s.SnapshotID), true
 			}
 		}
 		if len(ids) == 0 {
 			return m, nil
 		}
-		request := restcatalog.Commit{Requirements: icetable.Requirements{icetable.AssertTableUUID(m.TableUUID())}}
-		for name, ref := range m.Refs() {
-			request.Requirements = append(request.Requirements, icetable.AssertRefSnapshotID(name, &ref.SnapshotID))
+		request := restcatalog.Commit{Requirements: []requirement{{Type: restcatalog.AssertUUID, UUID: m.UUID}}}
+		for name := range m.Refs {
+			request.Requirements = append(request.Requirements, m.refUnchanged(name))
 		}
 		var err error
-		if request.Updates, err = marshalEach([]any{icetable.NewRemoveSnapshotsUpdate(ids, false)}); err != nil {
+		if request.Updates, err = marshalEach([]update{{"action": "remove-snapshots", "snapshot-ids": ids}}); err != nil {
 			return nil, err
 		}
 		answer := t.catalog.Commit(ctx, request)
@@ -96,7 +97,7 @@ func (t *Table) removeSnapshots(ctx context.Context, first *metadata, before tim
 		if m, err = t.load(ctx, deadline); err != nil {
 			return nil, err
 		}
-		if m == nil || m.TableUUID() != first.TableUUID() {
+		if m == nil || m.UUID != first.UUID {
 			return nil, t.conflict("it was dropped, renamed or replaced, so no file was removed")
 		}
 		if answer == nil {
@@ -124,7 +125,7 @@ func (t *Table) onlyIn(ctx context.Context, old *metadata, expiring []*snapshot,
 		if current, err = t.loadExisting(ctx); err != nil {
 			return nil, err
 		}
-		if current.TableUUID() != old.TableUUID() {
+		if current.UUID != old.UUID {
 			return nil, t.conflict("it was replaced, so no file was removed")
 		}
 	}
@@ -139,15 +140,15 @@ func (t *Table) onlyIn(ctx context.Context, old *metadata, expiring []*snapshot,
 // expiring returns the snapshots from before a time that nothing keeps, the oldest first.
 func (m *metadata) expiring(before, now time.Time) (expiring []*snapshot, notes []string) {
 	limit := before.UnixMilli()
-	if age := m.properties.GetInt64("history.expire.max-snapshot-age-ms", -1); age >= 0 {
+	if age := m.Properties.GetInt64("history.expire.max-snapshot-age-ms", -1); age >= 0 {
 		limit = min(limit, now.UnixMilli()-age)
 	}
-	least := m.properties.GetInt("history.expire.min-snapshots-to-keep", 1)
+	least := m.Properties.GetInt("history.expire.min-snapshots-to-keep", 1)
 	kept := map[*snapshot]bool{}
-	for _, ref := range m.Refs() {
+	for _, ref := range m.Refs {
 		head := m.snapshots[ref.SnapshotID]
 		kept[head] = true
-		if ref.SnapshotRefType != icetable.BranchRef {
+		if ref.Type != branchRef {
 			continue
 		}
 		left := *cmp.Or(ref.MinSnapshotsToKeep, &least)

@@ -198,7 +198,7 @@ func newEntry(read ice.ManifestEntry, s *spec) (_ *entry, err error) {
 		if !found && s.Fields[i].Transform != "void" {
 			return nil, fmt.Errorf("the file has no value for the partition field %s", s.Fields[i].Name)
 		}
-		v, err := fromLibrary(stored)
+		v, err := fromLibrary(stored, s.Fields[i].Type)
 		if err != nil {
 			return nil, err
 		}

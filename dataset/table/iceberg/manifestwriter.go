@@ -2,7 +2,9 @@ package iceberg
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	ice "github.com/apache/iceberg-go"
@@ -23,33 +25,34 @@ type manifestWriter struct {
 // it gets a schema that still has the column. It takes the names of partition fields as names in Avro, so it gets
 // valid ones; readers find the fields by their ids.
 func newManifestWriter(m *metadata, s *spec, content ice.ManifestContent, snapshotID int64) (*manifestWriter, error) {
-	schema := m.CurrentSchema()
+	notDecimal := func(f table.PartitionField) bool { return f.Type.Kind != table.Decimal }
+	if len(slices.DeleteFunc(slices.Clone(s.Fields), notDecimal)) > 1 { // the library gives their types one name
+		return nil, errors.New("it has several fields with decimal values, and Sluice writes only one")
+	}
+	columns := m.Schemas[0]
 	var fields []ice.PartitionField
-	for _, f := range m.PartitionSpecByID(s.ID).Fields() {
-		if _, has := schema.FindFieldByID(f.SourceID()); !has {
-			schema = withDropped(m, schema, f.SourceID())
+	for _, f := range m.specByID(s.ID).Fields() {
+		if pathTo(columns.Fields, f.SourceID()) == nil {
+			columns.Fields = append(slices.Clip(columns.Fields), m.dropped(f.SourceID()))
 		}
 		fields = append(fields, ice.PartitionField{
 			SourceIDs: f.SourceIDs, FieldID: f.FieldID, Name: avroName(f.Name), Transform: f.Transform,
 		})
 	}
 	w := &manifestWriter{spec: s, parsed: ice.NewPartitionSpecID(s.ID, fields...)}
-	var err error
-	w.writer, err = ice.NewManifestWriter(m.Version(), &w.out, w.parsed, schema, snapshotID,
+	schema, err := columns.forLibrary()
+	if err != nil {
+		return nil, err
+	}
+	w.writer, err = ice.NewManifestWriter(m.Version, &w.out, w.parsed, schema, snapshotID,
 		ice.WithManifestWriterContent(content))
 	return w, err
 }
 
-// withDropped returns a schema with a column that it no longer has, in its last type.
-func withDropped(m *metadata, schema *ice.Schema, id int) *ice.Schema {
-	column := ice.NestedField{ID: id, Name: fmt.Sprintf("_dropped_%d", id), Type: ice.PrimitiveTypes.Int32}
-	newest := -1
-	for _, old := range m.Schemas() {
-		if t, has := old.FindTypeByID(id); has && old.ID > newest {
-			column.Type, newest = t, old.ID
-		}
-	}
-	return ice.NewSchema(schema.ID, append(schema.Fields(), column)...)
+// dropped returns a column that the current schema no longer has, in its last type.
+func (m *metadata) dropped(id int) jsonField {
+	last, _ := m.typeOf(nil, id)
+	return jsonField{ID: id, Name: fmt.Sprintf("_dropped_%d", id), Type: jsonType{Name: typeName(last)}}
 }
 
 // avroName replaces the characters that a name in Avro cannot have, as Iceberg's Java writers do.

@@ -10,70 +10,50 @@ import (
 	"strings"
 
 	ice "github.com/apache/iceberg-go"
-	icetable "github.com/apache/iceberg-go/table"
 
 	"github.com/sluice-engine/sluice/dataset/table"
-	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
 )
 
 // maxVersion is the highest supported format version.
 const maxVersion = 3
 
-// snapshot is the library's record of a snapshot.
-type snapshot = icetable.Snapshot
-
-// metadata is one version of the metadata of a table.
+// metadata is one version of the metadata of a table. Schemas has the current one first, then the others from the
+// newest on.
 type metadata struct {
-	icetable.Metadata
-	text       json.RawMessage
-	schemas    []jsonSchema // the current one first, then the others from the newest on
-	properties ice.Properties
-	snapshots  map[int64]*snapshot
-	main       *snapshot // nil if the table has no rows yet
+	document
+	text      json.RawMessage
+	snapshots map[int64]*snapshot
+	main      *snapshot // nil if the table has no rows yet
 }
 
 // parse refuses what no operation supports.
-func (t *Table) parse(loaded *restcatalog.Metadata) (*metadata, error) {
-	var head struct {
-		Version int               `json:"format-version"`
-		Current int               `json:"current-schema-id"`
-		Schema  *jsonSchema       `json:"schema"` // the only one in old tables of version 1
-		Schemas []jsonSchema      `json:"schemas"`
-		Keys    []json.RawMessage `json:"encryption-keys"`
+func (t *Table) parse(text json.RawMessage) (*metadata, error) {
+	m := &metadata{text: text, snapshots: map[int64]*snapshot{}}
+	err := json.Unmarshal(text, &m.document)
+	if err != nil { // the decoder may have stopped before the version
+		_ = json.Unmarshal(text, &struct {
+			Version *int `json:"format-version"`
+		}{&m.Version})
 	}
-	err := json.Unmarshal(loaded.JSON, &head)
-	if head.Version > maxVersion {
-		return nil, t.refuse("it has format version %d, and only versions 1 to %d are supported", head.Version, maxVersion)
+	if m.Version > maxVersion {
+		return nil, t.refuse("it has format version %d, and only versions 1 to %d are supported", m.Version, maxVersion)
 	}
-	if len(head.Schemas) == 0 && head.Schema != nil {
-		head.Schemas = []jsonSchema{*head.Schema}
+	for i := range m.Snapshots {
+		m.snapshots[m.Snapshots[i].SnapshotID] = &m.Snapshots[i]
 	}
-	if err = cmp.Or(err, loaded.Invalid); err != nil {
-		for _, s := range head.Schemas { // the library's error names neither the column nor the type
-			if _, err := s.fields(); err != nil {
-				return nil, t.refuse("%w", err)
-			}
-		}
+	if err := cmp.Or(err, m.complete(), m.check()); err != nil {
 		return nil, t.refuse("the catalog %s has sent invalid metadata: %w", t.uri, err)
 	}
-	m := &metadata{Metadata: loaded.Parsed, text: loaded.JSON, schemas: head.Schemas}
-	m.properties = m.Properties()
-	if len(head.Keys) > 0 || m.properties["encryption.key-id"] != "" {
+	if len(m.EncryptionKeys) > 0 || m.Properties["encryption.key-id"] != "" {
 		return nil, t.refuse("it is encrypted, which is not supported")
 	}
-	slices.SortFunc(m.schemas, func(a, b jsonSchema) int { return b.ID - a.ID })
-	if i := slices.IndexFunc(m.schemas, func(s jsonSchema) bool { return s.ID == head.Current }); i > 0 {
-		m.schemas = slices.Concat(m.schemas[i:i+1], m.schemas[:i], m.schemas[i+1:])
+	slices.SortFunc(m.Schemas, func(a, b jsonSchema) int { return b.ID - a.ID })
+	i := slices.IndexFunc(m.Schemas, func(s jsonSchema) bool { return s.ID == m.CurrentSchema })
+	m.Schemas = slices.Concat(m.Schemas[i:i+1], m.Schemas[:i], m.Schemas[i+1:])
+	if ref, exists := m.Refs[mainBranch]; exists {
+		m.main = m.snapshots[ref.SnapshotID]
 	}
-	all := m.Snapshots()
-	m.snapshots = make(map[int64]*snapshot, len(all))
-	for i := range all {
-		m.snapshots[all[i].SnapshotID] = &all[i]
-	}
-	if current := m.CurrentSnapshot(); current != nil {
-		m.main = m.snapshots[current.SnapshotID]
-	}
-	for _, dir := range []string{m.Location(), m.dataDir(), m.metadataDir()} {
+	for _, dir := range []string{m.Location, m.dataDir(), m.metadataDir()} {
 		t.catalog.Include(dir)
 	}
 	return m, nil
@@ -81,8 +61,8 @@ func (t *Table) parse(loaded *restcatalog.Metadata) (*metadata, error) {
 
 // schema returns the schema with an id, or nil.
 func (m *metadata) schema(id int) *jsonSchema {
-	if i := slices.IndexFunc(m.schemas, func(s jsonSchema) bool { return s.ID == id }); i >= 0 {
-		return &m.schemas[i]
+	if i := slices.IndexFunc(m.Schemas, func(s jsonSchema) bool { return s.ID == id }); i >= 0 {
+		return &m.Schemas[i]
 	}
 	return nil
 }
@@ -116,21 +96,21 @@ func parentOf(s *snapshot) string {
 }
 
 func summaryOf(s *snapshot) ice.Properties {
-	if s == nil || s.Summary == nil {
+	if s == nil {
 		return nil
 	}
-	return s.Summary.Properties
+	return s.Summary
 }
 
 // directory returns the first of some properties that is set, or else a directory in the table's location. The result
 // has the table's spelling.
 func (m *metadata) directory(name string, properties ...string) string {
 	for _, key := range properties {
-		if dir := m.properties[key]; dir != "" {
+		if dir := m.Properties[key]; dir != "" {
 			return strings.TrimRight(dir, "/")
 		}
 	}
-	return strings.TrimRight(m.Location(), "/") + "/" + name
+	return strings.TrimRight(m.Location, "/") + "/" + name
 }
 
 func (m *metadata) dataDir() string {
@@ -139,9 +119,9 @@ func (m *metadata) dataDir() string {
 
 func (m *metadata) metadataDir() string { return m.directory("metadata", "write.metadata.path") }
 
-// lastPath returns the fields that lead to a field, in the first of m.schemas that has it; nil if none has it.
+// lastPath returns the fields that lead to a field, in the first of m.Schemas that has it; nil if none has it.
 func (m *metadata) lastPath(id int) []jsonField {
-	for _, s := range m.schemas {
+	for _, s := range m.Schemas {
 		if path := pathTo(s.Fields, id); path != nil {
 			return path
 		}
@@ -160,10 +140,10 @@ type spec struct {
 // specs returns all partition specs by their ids. A source has its type in fields, or its last type if it is not there.
 func (m *metadata) specs(fields []table.Field) (map[int]*spec, error) {
 	all := map[int]*spec{}
-	for _, parsed := range m.PartitionSpecs() {
+	for _, parsed := range m.Specs {
 		s := &spec{Spec: table.Spec{ID: parsed.ID()}, global: true}
 		for _, f := range parsed.Fields() {
-			if err := checkTransform(f.Transform, "the partition field "+f.Name); err != nil {
+			if err := checkTransform(f.Transform.String(), "the partition field "+f.Name); err != nil {
 				return nil, err
 			}
 			field := table.PartitionField{Name: f.Name, Source: f.SourceID(), Transform: f.Transform.String()}
@@ -193,9 +173,10 @@ func (m *metadata) typeOf(fields []table.Field, id int) (_ table.Type, known boo
 	return table.Type{Kind: table.Int}, false
 }
 
-func checkTransform(t ice.Transform, user string) error {
-	if _, unknown := t.(ice.UnknownTransform); unknown {
-		return fmt.Errorf("%s has the unknown transform %s", user, t)
+func checkTransform(name, user string) error {
+	t, err := ice.ParseTransform(name)
+	if _, unknown := t.(ice.UnknownTransform); unknown || err != nil {
+		return fmt.Errorf("%s has the unknown transform %s", user, name)
 	}
 	return nil
 }

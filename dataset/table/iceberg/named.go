@@ -100,16 +100,10 @@ func statisticsOf(m *metadata, snapshots []*snapshot) names {
 		ids[s.SnapshotID] = true
 	}
 	found := names{}
-	add := func(id int64, name string, size int64) {
-		if location, err := table.Canonical(name); err == nil && ids[id] {
-			found[location] = size
+	for _, f := range slices.Concat(m.Statistics, m.PartitionStatistics) {
+		if location, err := table.Canonical(f.Path); err == nil && ids[f.SnapshotID] {
+			found[location] = f.Bytes
 		}
-	}
-	for s := range m.Statistics() {
-		add(s.SnapshotID, s.StatisticsPath, s.FileSizeInBytes)
-	}
-	for s := range m.PartitionStatistics() {
-		add(s.SnapshotID, s.StatisticsPath, s.FileSizeInBytes)
 	}
 	return found
 }

@@ -17,7 +17,7 @@ const nameMapping = "schema.name-mapping.default"
 
 // setNames sets Field.Names from the name mapping. found is false if the table has none.
 func (m *metadata) setNames(fields []table.Field) (found bool, err error) {
-	text := m.properties[nameMapping]
+	text := m.Properties[nameMapping]
 	if text == "" {
 		return false, nil
 	}
@@ -115,15 +115,15 @@ func (t *Table) checkWritable(m *metadata, specs map[int]*spec, s *table.Snapsho
 			return t.refuse("manifests cannot be written for the partition spec %d: %w", sp.ID, err)
 		}
 	}
-	s.TargetBytes = max(0, m.properties.GetInt64("write.target-file-size-bytes", 0))
-	codec := strings.ToLower(m.properties["write.parquet.compression-codec"])
+	s.TargetBytes = max(0, m.Properties.GetInt64("write.target-file-size-bytes", 0))
+	codec := strings.ToLower(m.Properties["write.parquet.compression-codec"])
 	s.Codec = codecs[codec]
 	if s.Codec == "" {
 		s.Codec = codecs[""]
 		s.Notes = append(s.Notes, fmt.Sprintf("the table specifies the codec %s, which Sluice does not write: new files "+
 			"use %s", codec, s.Codec))
 	}
-	if format := strings.ToLower(m.properties.Get("write.format.default", "parquet")); format != "parquet" {
+	if format := strings.ToLower(m.Properties.Get("write.format.default", "parquet")); format != "parquet" {
 		s.Notes = append(s.Notes, fmt.Sprintf("the table specifies the format %s, but new files are Parquet", format))
 	}
 	return nil

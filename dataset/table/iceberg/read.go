@@ -10,10 +10,10 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	ice "github.com/apache/iceberg-go"
-	icetable "github.com/apache/iceberg-go/table"
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/internal/parallel"
@@ -119,9 +119,9 @@ func (t *Table) read(ctx context.Context, m *metadata, o table.ReadOptions) (*ta
 // rows are written.
 func (m *metadata) asOf(text string) (*snapshot, *jsonSchema, error) {
 	if text == "" {
-		return m.main, &m.schemas[0], nil
+		return m.main, &m.Schemas[0], nil
 	}
-	ref, isRef := maps.Collect(m.Refs())[text]
+	ref, isRef := m.Refs[text]
 	id := ref.SnapshotID
 	if !isRef {
 		var err error
@@ -133,8 +133,8 @@ func (m *metadata) asOf(text string) (*snapshot, *jsonSchema, error) {
 	switch {
 	case s == nil:
 		return nil, nil, fmt.Errorf("the table has no snapshot %d; it may have expired", id)
-	case ref.SnapshotRefType == icetable.BranchRef || s.SchemaID == nil:
-		return s, &m.schemas[0], nil
+	case ref.Type == branchRef || s.SchemaID == nil:
+		return s, &m.Schemas[0], nil
 	case m.schema(*s.SchemaID) == nil:
 		return nil, nil, fmt.Errorf("the table no longer has the schema of the snapshot %d", id)
 	}
@@ -149,9 +149,9 @@ func (m *metadata) snapshotAt(text string) (int64, error) {
 	at, err := parseTime(text)
 	if err != nil {
 		return 0, fmt.Errorf("that is neither a snapshot id, nor a time such as 2026-05-01T12:00:00Z, nor one of the "+
-			"tags and branches %v", slices.Sorted(maps.Keys(maps.Collect(m.Refs()))))
+			"tags and branches %v", slices.Sorted(maps.Keys(m.Refs)))
 	}
-	log := slices.Collect(m.SnapshotLogs())
+	log := m.SnapshotLog
 	for _, item := range slices.Backward(log) {
 		if item.TimestampMs <= at.UnixMilli() {
 			return item.SnapshotID, nil
@@ -167,10 +167,10 @@ func (m *metadata) snapshotAt(text string) (int64, error) {
 // describe returns a snapshot without its files.
 func (m *metadata) describe(chosen *snapshot, schema *jsonSchema) (_ *table.Snapshot, _ map[int]*spec, err error) {
 	s := &table.Snapshot{
-		Format: model.TableIceberg, ByID: true, PartitionsInFiles: true, Spec: m.DefaultPartitionSpec(),
-		Properties: m.properties, Base: table.Base{Table: m.TableUUID().String(), Snapshot: idOf(chosen)},
+		Format: model.TableIceberg, ByID: true, PartitionsInFiles: true, Spec: m.DefaultSpec,
+		Properties: m.Properties, Base: table.Base{Table: m.UUID, Snapshot: idOf(chosen)},
 	}
-	if s.Location, err = table.Canonical(m.Location()); err != nil {
+	if s.Location, err = table.Canonical(m.Location); err != nil {
 		return nil, nil, err
 	}
 	if s.DataDir, err = table.Canonical(m.dataDir()); err != nil {
@@ -189,17 +189,16 @@ func (m *metadata) describe(chosen *snapshot, schema *jsonSchema) (_ *table.Snap
 	for _, id := range slices.Sorted(maps.Keys(specs)) {
 		s.Specs = append(s.Specs, specs[id].Spec)
 	}
-	order := m.SortOrder()
-	for _, f := range order.Fields() {
+	for _, f := range m.order().Fields {
 		if err := checkTransform(f.Transform, "the sort order"); err != nil {
 			return nil, nil, err
 		}
-		s.Order = append(s.Order, table.SortField{Source: f.SourceID(), Transform: f.Transform.String(),
+		s.Order = append(s.Order, table.SortField{Source: f.Source, Transform: strings.ToLower(f.Transform),
 			SortOrder: model.SortOrder{
-				Descending: f.Direction == icetable.SortDESC, NullsLast: f.NullOrder == icetable.NullsLast,
+				Descending: strings.EqualFold(f.Direction, "desc"), NullsLast: strings.EqualFold(f.Nulls, "nulls-last"),
 			}})
 	}
-	if m.Version() >= 3 {
+	if m.Version >= 3 {
 		long, all := table.Type{Kind: table.Long}, model.MetricsMode{Counts: true, Bounds: true}
 		s.RowID = &table.Field{ID: rowIDField, Name: "_row_id", Type: long, Metrics: all}
 		s.RowVersion = &table.Field{ID: rowVersionField, Name: "_last_updated_sequence_number", Type: long, Metrics: all}
@@ -210,7 +209,7 @@ func (m *metadata) describe(chosen *snapshot, schema *jsonSchema) (_ *table.Snap
 }
 
 func (m *metadata) stateAt(chosen *snapshot, schema *jsonSchema) state {
-	st := state{SchemaID: schema.ID, OrderID: m.DefaultSortOrder(), LastColumnID: m.LastColumnID(), DataDir: m.dataDir()}
+	st := state{SchemaID: schema.ID, OrderID: m.DefaultOrder, LastColumnID: m.LastColumnID, DataDir: m.dataDir()}
 	if chosen != nil {
 		st.Sequence = chosen.SequenceNumber
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	ice "github.com/apache/iceberg-go"
+	iceio "github.com/apache/iceberg-go/io"
 	icetable "github.com/apache/iceberg-go/table"
 
 	"github.com/sluice-engine/sluice/dataset/table"
@@ -106,6 +107,7 @@ func TestUnsupportedTablesAreRefused(t *testing.T) {
 		"format version 4": func(m map[string]any) { m["format-version"] = 4 },
 		"encrypted":        func(m map[string]any) { m["properties"] = map[string]string{"encryption.key-id": "k"} },
 		"invalid metadata": func(m map[string]any) { delete(m, "partition-specs") },
+		"7 of main":        func(m map[string]any) { m["current-snapshot-id"] = 7 },
 		nameMapping:        func(m map[string]any) { m["properties"] = map[string]string{nameMapping: "{"} },
 		"unknown transform zorder": func(m map[string]any) {
 			m["partition-specs"] = json.RawMessage(
@@ -124,6 +126,20 @@ func TestUnsupportedTablesAreRefused(t *testing.T) {
 	}
 }
 
+func TestOldMetadataOfVersion1IsCompleted(t *testing.T) {
+	w := newWorld(t, "format-version", "1")
+	w.other.Append(rows(0, 3, "a"))
+	w.other.Append(rows(3, 6, "a"))
+	w.editMetadata(func(m map[string]any) {
+		m["schema"], m["partition-spec"] = m["schemas"].([]any)[0], []any{}
+		for _, key := range []string{"schemas", "partition-specs", "sort-orders", "refs", "last-sequence-number"} {
+			delete(m, key)
+		}
+	})
+	w.mustCommit(w.compaction())
+	w.has(1, 0)
+}
+
 func TestDamagedSnapshotsAreRefused(t *testing.T) {
 	w := newWorld(t)
 	files := w.other.DataFiles(rows(0, 3, "a"))
@@ -133,7 +149,7 @@ func TestDamagedSnapshotsAreRefused(t *testing.T) {
 	w.fails(err, model.ReasonUser, "twice", icebergtest.Local(files[0].FilePath()))
 
 	s := w.other.Metadata().CurrentSnapshot()
-	manifests, err := w.table.manifestsOf(t.Context(), s)
+	manifests, err := s.Manifests(iceio.LocalFS{})
 	w.must(err)
 	for _, name := range []string{manifests[0].FilePath(), s.ManifestList} {
 		content, err := os.ReadFile(icebergtest.Local(name))
@@ -150,13 +166,8 @@ func TestMissingTablesAndViewsAreNamed(t *testing.T) {
 	w.fails(err, model.ReasonUser, "db.other", w.catalog.URI)
 	w.equal("is ErrNoTable", errors.Is(err, table.ErrNoTable), true)
 	w.catalog.SetRelay(func(r *http.Request, run execute) answer {
-		switch r.URL.Path {
-		case "/v1/config":
-			return answer{Status: http.StatusOK, Body: map[string]any{"endpoints": []string{
-				"GET /v1/{prefix}/namespaces/{namespace}/tables/{table}", "HEAD /v1/{prefix}/namespaces/{namespace}/views/{view}",
-			}}}
-		case "/v1/namespaces/db/views/other":
-			return answer{Status: http.StatusNoContent}
+		if r.URL.Path == "/v1/namespaces/db/views/other" {
+			return answer{Status: http.StatusOK, Body: map[string]any{"metadata": map[string]any{}}}
 		}
 		return run()
 	})

@@ -28,12 +28,12 @@ func hashKey(key string) string {
 }
 
 func (m *metadata) hasKey(key string) bool {
-	return key != "" && slices.Contains(strings.Fields(m.properties[keysProperty]), hashKey(key))
+	return key != "" && slices.Contains(strings.Fields(m.Properties[keysProperty]), hashKey(key))
 }
 
 // keysWith returns the value of keysProperty with another key.
 func (m *metadata) keysWith(key string) string {
-	keys := append(strings.Fields(m.properties[keysProperty]), hashKey(key))
+	keys := append(strings.Fields(m.Properties[keysProperty]), hashKey(key))
 	return strings.Join(keys[max(0, len(keys)-maxKeys):], " ")
 }
 
@@ -45,7 +45,7 @@ type listRecord struct {
 
 // list returns the record of the read list; zero if the table has none.
 func (m *metadata) list() (r listRecord, err error) {
-	if text := m.properties[listProperty]; text != "" && json.Unmarshal([]byte(text), &r) != nil {
+	if text := m.Properties[listProperty]; text != "" && json.Unmarshal([]byte(text), &r) != nil {
 		return listRecord{}, fmt.Errorf("its property %s is invalid; restore the value from an earlier version", listProperty)
 	}
 	return r, nil
@@ -69,7 +69,7 @@ func (m *metadata) relationTo(id int64) relation {
 		return unrelated
 	}
 	for a := range m.ancestors(m.main) {
-		older := a.SequenceNumber < s.SequenceNumber || (m.Version() == 1 && a.TimestampMs < s.TimestampMs)
+		older := a.SequenceNumber < s.SequenceNumber || (m.Version == 1 && a.TimestampMs < s.TimestampMs)
 		sibling := s.ParentSnapshotID != nil && parentOf(a) == parentOf(s)
 		switch {
 		case a == s:

@@ -1,10 +1,10 @@
 package iceberg
 
 import (
+	"bytes"
 	"encoding/json"
 	"maps"
-
-	icetable "github.com/apache/iceberg-go/table"
+	"strconv"
 
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
 )
@@ -12,37 +12,76 @@ import (
 // lastAdded is the id with which an update refers to the schema, spec or order that the same commit adds.
 const lastAdded = -1
 
+type (
+	requirement = restcatalog.Requirement
+	// update is a change of the metadata, with the keys of the REST specification.
+	update map[string]any
+)
+
 // request returns the commit of a snapshot.
 func (c *committer) request(m *metadata, s *snapshot) (r restcatalog.Commit, err error) {
-	r.Requirements = icetable.Requirements{
-		icetable.AssertTableUUID(m.TableUUID()), icetable.AssertRefSnapshotID(icetable.MainBranch, s.ParentSnapshotID),
-		icetable.AssertCurrentSchemaID(m.schemas[0].ID),
+	r.Requirements = []requirement{
+		{Type: restcatalog.AssertUUID, UUID: m.UUID}, m.refUnchanged(mainBranch),
+		{Type: restcatalog.AssertSchema, Schema: &m.CurrentSchema},
 	}
-	var updates []any
+	var updates []update
 	if c.change.Base.New {
-		r.Requirements, updates = icetable.Requirements{icetable.AssertCreate()}, creation(m)
+		r.Requirements, updates = []requirement{{Type: restcatalog.AssertCreate}}, creation(m)
 	}
 	if merged := c.state.Merged; merged != nil {
-		r.Requirements = append(r.Requirements, icetable.AssertLastAssignedFieldID(m.LastColumnID()))
-		updates = append(updates, addSchema(merged, m.LastColumnID()), icetable.NewSetCurrentSchemaUpdate(lastAdded))
+		r.Requirements = append(r.Requirements, requirement{Type: restcatalog.AssertLastField, LastField: &m.LastColumnID})
+		updates = append(updates, setSchema(merged, m.LastColumnID)...)
 	}
-	// The update replaces the whole reference, so it repeats the retention of main.
-	main := maps.Collect(m.Refs())[icetable.MainBranch]
-	main.SnapshotID, main.SnapshotRefType = s.SnapshotID, icetable.BranchRef
-	updates = append(updates, icetable.NewAddSnapshotUpdate(s), struct {
-		Action string `json:"action"`
-		Name   string `json:"ref-name"`
-		icetable.SnapshotRef
-	}{icetable.UpdateSetSnapshotRef, icetable.MainBranch, main})
+	updates = append(updates, update{"action": "add-snapshot", "snapshot": s}, moveMain(m.Refs[mainBranch], s))
 	properties, err := c.properties(m)
 	if err != nil {
 		return r, err
 	}
-	if len(properties) > 0 {
-		updates = append(updates, icetable.NewSetPropertiesUpdate(properties))
-	}
-	r.Updates, err = marshalEach(updates)
+	r.Updates, err = marshalEach(append(updates, setProperties(properties)...))
 	return r, err
+}
+
+// moveMain returns the update that makes a snapshot current. It replaces the whole reference, so it repeats the
+// retention of main.
+func moveMain(old reference, s *snapshot) update {
+	u := update{"action": "set-snapshot-ref", "ref-name": mainBranch, "type": branchRef, "snapshot-id": s.SnapshotID}
+	if old.MinSnapshotsToKeep != nil {
+		u["min-snapshots-to-keep"] = old.MinSnapshotsToKeep
+	}
+	if old.MaxSnapshotAgeMs != nil {
+		u["max-snapshot-age-ms"] = old.MaxSnapshotAgeMs
+	}
+	if old.MaxRefAgeMs != nil {
+		u["max-ref-age-ms"] = old.MaxRefAgeMs
+	}
+	return u
+}
+
+// refUnchanged returns the requirement that a reference still has its snapshot, or still does not exist.
+func (m *metadata) refUnchanged(name string) requirement {
+	r := requirement{Type: restcatalog.AssertRef, Ref: name, Snapshot: json.RawMessage("null")}
+	if ref, exists := m.Refs[name]; exists {
+		r.Snapshot = strconv.AppendInt(nil, ref.SnapshotID, 10)
+	}
+	return r
+}
+
+// meets reports whether a catalog finds a requirement met by a table, which may be nil.
+func meets(m *metadata, r requirement) bool {
+	if m == nil {
+		return r.Type == restcatalog.AssertCreate
+	}
+	switch r.Type {
+	case restcatalog.AssertUUID:
+		return r.UUID == m.UUID
+	case restcatalog.AssertRef:
+		return bytes.Equal(r.Snapshot, m.refUnchanged(r.Ref).Snapshot)
+	case restcatalog.AssertSchema:
+		return r.Schema != nil && *r.Schema == m.CurrentSchema
+	case restcatalog.AssertLastField:
+		return r.LastField != nil && *r.LastField == m.LastColumnID
+	}
+	return false
 }
 
 // properties returns the properties that the commit sets.
@@ -60,7 +99,7 @@ func (c *committer) properties(m *metadata) (map[string]string, error) {
 	return properties, err
 }
 
-func marshalEach(updates []any) (texts []json.RawMessage, err error) {
+func marshalEach(updates []update) (texts []json.RawMessage, err error) {
 	for _, u := range updates {
 		text, err := json.Marshal(u)
 		if err != nil {
@@ -72,22 +111,33 @@ func marshalEach(updates []any) (texts []json.RawMessage, err error) {
 }
 
 // creation returns the updates that create a table with staged metadata.
-func creation(m *metadata) []any {
-	spec, order := m.PartitionSpec(), m.SortOrder()
-	return []any{
-		icetable.NewAssignUUIDUpdate(m.TableUUID()), icetable.NewUpgradeFormatVersionUpdate(m.Version()),
-		addSchema(&m.schemas[0], m.LastColumnID()), icetable.NewSetCurrentSchemaUpdate(lastAdded),
-		icetable.NewAddPartitionSpecUpdate(&spec, true), icetable.NewSetDefaultSpecUpdate(lastAdded),
-		icetable.NewAddSortOrderUpdate(&order), icetable.NewSetDefaultSortOrderUpdate(lastAdded),
-		icetable.NewSetLocationUpdate(m.Location()), icetable.NewSetPropertiesUpdate(m.properties),
+func creation(m *metadata) []update {
+	updates := []update{
+		{"action": "assign-uuid", "uuid": m.UUID}, {"action": "upgrade-format-version", "format-version": m.Version},
+	}
+	updates = append(updates, setSchema(&m.Schemas[0], m.LastColumnID)...)
+	updates = append(updates,
+		update{"action": "add-spec", "spec": m.specByID(m.DefaultSpec)},
+		update{"action": "set-default-spec", "spec-id": lastAdded},
+		update{"action": "add-sort-order", "sort-order": m.order()},
+		update{"action": "set-default-sort-order", "sort-order-id": lastAdded},
+		update{"action": "set-location", "location": m.Location})
+	return append(updates, setProperties(m.Properties)...)
+}
+
+// setSchema returns the updates for a new current schema. Older catalogs require the last column id.
+func setSchema(s *jsonSchema, lastColumnID int) []update {
+	return []update{
+		{"action": "add-schema", "schema": s, "last-column-id": max(lastColumnID, highestID(s.Fields))},
+		{"action": "set-current-schema", "schema-id": lastAdded},
 	}
 }
 
-// addSchema returns the update for a schema. Older catalogs require the last column id.
-func addSchema(s *jsonSchema, lastColumnID int) any {
-	return map[string]any{
-		"action": icetable.UpdateAddSchema, "schema": s, "last-column-id": max(lastColumnID, highestID(s.Fields)),
+func setProperties(properties map[string]string) []update {
+	if len(properties) == 0 {
+		return nil
 	}
+	return []update{{"action": "set-properties", "updates": properties}}
 }
 
 func highestID(fields []jsonField) (highest int) {

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strconv"
 
+	ice "github.com/apache/iceberg-go"
+
 	"github.com/sluice-engine/sluice/dataset/table"
 )
 
@@ -135,6 +137,17 @@ func pathTo(fields []jsonField, id int) []jsonField {
 		}
 	}
 	return nil
+}
+
+// forLibrary converts a schema.
+func (s *jsonSchema) forLibrary() (converted *ice.Schema, err error) {
+	typed := *s
+	typed.Type = string(table.Struct)
+	text, err := json.Marshal(typed)
+	if err == nil {
+		err = json.Unmarshal(text, &converted)
+	}
+	return converted, err
 }
 
 // fields returns the columns of a schema, with their defaults.

@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	icetable "github.com/apache/iceberg-go/table"
-
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
 )
@@ -102,14 +100,8 @@ func (c *committer) shows(m *metadata, y *try) bool {
 
 // isOpen reports whether the catalog would accept a try.
 func (c *committer) isOpen(ctx context.Context, m *metadata, y *try) (bool, error) {
-	var parsed icetable.Metadata
-	if m != nil {
-		parsed = m.Metadata
-	}
-	unmet := slices.ContainsFunc(y.Request.Requirements, func(r icetable.Requirement) bool {
-		return r.Validate(parsed) != nil
-	})
-	if unmet || (m != nil && m.Version() > 1 && m.LastSequenceNumber() >= y.Snapshot.SequenceNumber) {
+	unmet := slices.ContainsFunc(y.Request.Requirements, func(r requirement) bool { return !meets(m, r) })
+	if unmet || (m != nil && m.Version > 1 && m.LastSequence >= y.Snapshot.SequenceNumber) {
 		return false, nil
 	}
 	// A process that gives a try up removes its manifest list before the data files.
@@ -161,7 +153,7 @@ func (c *committer) afterClose(ctx context.Context, m *metadata, y *try, inDoubt
 
 // isRepeatable reports whether the checks of another try would notice that the change was committed.
 func (c *committer) isRepeatable(m *metadata) bool {
-	keysComplete := len(strings.Fields(m.properties[keysProperty])) < maxKeys
+	keysComplete := len(strings.Fields(m.Properties[keysProperty])) < maxKeys
 	list, err := m.list()
 	switch {
 	case c.change.Mode == table.Compact, m.hasKey(c.change.Key):
@@ -174,7 +166,7 @@ func (c *committer) isRepeatable(m *metadata) bool {
 
 // excludes reports whether sequence numbers prove that the table has never had a snapshot.
 func (m *metadata) excludes(s *snapshot) bool {
-	if m.Version() == 1 || s.SequenceNumber == 0 {
+	if m.Version == 1 || s.SequenceNumber == 0 {
 		return false
 	}
 	for _, other := range m.snapshots {
@@ -182,7 +174,7 @@ func (m *metadata) excludes(s *snapshot) bool {
 			return true
 		}
 	}
-	return m.LastSequenceNumber() < s.SequenceNumber
+	return m.LastSequence < s.SequenceNumber
 }
 
 // continuesWithout reports whether main still has the parent of a snapshot, or another child of it. Main then lacks

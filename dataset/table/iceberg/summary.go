@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	ice "github.com/apache/iceberg-go"
-	icetable "github.com/apache/iceberg-go/table"
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/internal/version"
@@ -50,40 +49,40 @@ func measureAll(entries []*entry) map[measure]int64 {
 }
 
 // summarize returns the summary of a new snapshot. A total is left out if the parent lacks it.
-func summarize(change *table.Change, parent *snapshot, added, removed []*entry) *icetable.Summary {
-	s := &icetable.Summary{Operation: icetable.OpOverwrite, Properties: ice.Properties{
-		"engine-name": "sluice", "engine-version": version.Version, "sluice.job-id": change.ID,
-	}}
+func summarize(change *table.Change, parent *snapshot, added, removed []*entry) ice.Properties {
+	s := ice.Properties{
+		operationKey: opOverwrite, "engine-name": "sluice", "engine-version": version.Version, "sluice.job-id": change.ID,
+	}
 	switch {
 	case change.Mode == table.Compact:
-		s.Operation = icetable.OpReplace
+		s[operationKey] = opReplace
 	case change.Mode == table.Append || parent == nil:
-		s.Operation = icetable.OpAppend
+		s[operationKey] = opAppend
 	case change.Mode == table.OverwritePartitions:
-		s.Properties["replace-partitions"] = "true"
+		s["replace-partitions"] = "true"
 	}
 	plus, minus := measureAll(added), measureAll(removed)
 	for _, m := range []measure{
 		dataFiles, records, filesSize, deleteFiles, positions, deletedKeys, positionFiles, equalityFiles, vectors,
 	} {
 		if plus[m] > 0 {
-			s.Properties[m.added] = strconv.FormatInt(plus[m], 10)
+			s[m.added] = strconv.FormatInt(plus[m], 10)
 		}
 		if minus[m] > 0 {
-			s.Properties[m.removed] = strconv.FormatInt(minus[m], 10)
+			s[m.removed] = strconv.FormatInt(minus[m], 10)
 		}
 		var before int64
 		if parent != nil {
 			before = summaryOf(parent).GetInt64(m.total, -1)
 		}
 		if total := before + plus[m] - minus[m]; m.total != "" && before >= 0 && total >= 0 {
-			s.Properties[m.total] = strconv.FormatInt(total, 10)
+			s[m.total] = strconv.FormatInt(total, 10)
 		}
 	}
 	partitions := map[string]bool{}
 	for _, e := range slices.Concat(added, removed) {
 		partitions[e.partition] = true
 	}
-	s.Properties["changed-partition-count"] = strconv.Itoa(len(partitions))
+	s["changed-partition-count"] = strconv.Itoa(len(partitions))
 	return s
 }

@@ -1,7 +1,7 @@
 // Package iceberg reads and changes the metadata of Iceberg tables in a REST catalog.
 //
-// iceberg-go supplies the requests, the checks of the metadata and the encoding of manifests. The rules are in this
-// package: which deletes apply to a file, when a change conflicts, what a missing answer means, and what expires.
+// iceberg-go supplies partition specs and the encoding of manifests. The rules are in this package:
+// which deletes apply to a file, when a change conflicts, what a missing answer means, and what expires.
 // docs/internals/adr/0133-iceberg.md has the reasons.
 package iceberg
 

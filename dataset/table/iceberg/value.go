@@ -135,8 +135,9 @@ func compare(a, b scalar) (order int, ok bool) {
 	return 0, false
 }
 
-// fromLibrary converts a partition value that the library has read from a manifest.
-func fromLibrary(v any) (scalar, error) {
+// fromLibrary converts a partition value that the library has read from a manifest. The library does not convert the
+// values of a type that the manifest specifies by its name, because an earlier field has it.
+func fromLibrary(v any, t table.Type) (scalar, error) {
 	switch v := v.(type) {
 	case nil, bool, int64, float64:
 		return v, nil
@@ -162,6 +163,10 @@ func fromLibrary(v any) (scalar, error) {
 		return v, nil
 	case uuid.UUID:
 		return v[:], nil
+	case [16]byte:
+		return v[:], nil
+	case *big.Rat:
+		return parseDecimal(v.RatString(), t.Scale)
 	}
 	return nil, fmt.Errorf("a partition value has the unknown type %T", v)
 }

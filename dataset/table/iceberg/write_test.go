@@ -158,7 +158,7 @@ func TestPartitionValuesOfAllTypesSurviveManifests(t *testing.T) {
 	}
 	add(table.Type{Kind: table.Fixed, Length: 2}, "identity", []byte{0xff, 0})
 	add(table.Type{Kind: table.Decimal, Precision: 20, Scale: 2}, "identity", big.NewInt(-128))
-	add(table.Type{Kind: table.Decimal, Precision: 20, Scale: 2}, "truncate[2]", big.NewInt(128))
+	add(table.Type{Kind: table.UUID}, "identity", []byte("fedcba9876543210"))
 	for _, transform := range []string{"year", "month", "day", "hour", "bucket[4]"} {
 		add(table.Type{Kind: table.Timestamp}, transform, int64(-3))
 	}
@@ -170,6 +170,9 @@ func TestPartitionValuesOfAllTypesSurviveManifests(t *testing.T) {
 		w.equal("order", s.Order, []table.SortField{{Source: 1, Transform: "identity"}})
 		w.mustCommit(w.compaction())
 	}
+	add(table.Type{Kind: table.Decimal, Precision: 20, Scale: 2}, "truncate[2]", big.NewInt(128))
+	_, err := w.open("db.decimals").Define(t.Context(), nil, d)
+	w.fails(err, model.ReasonUser, "several fields with decimal values")
 }
 
 func TestPartitionValuesSurvivePromotedAndDroppedSources(t *testing.T) {

@@ -50,33 +50,6 @@ func (w *Table) Upsert(rows, deleted []Row) {
 	w.Commit(append(w.DataFiles(rows), deletes...)...)
 }
 
-// Delete deletes the rows with some ids, by one position delete file for each partition.
-func (w *Table) Delete(ids ...int) {
-	m := w.Metadata()
-	name, position := ice.PositionalDeleteSchema.Field(0).ID, ice.PositionalDeleteSchema.Field(1).ID
-	data, _ := w.Entries()
-	slices.SortFunc(data, func(a, b ice.ManifestEntry) int {
-		return cmp.Compare(a.DataFile().FilePath(), b.DataFile().FilePath())
-	})
-	rows, first := map[string][]Row{}, map[string]ice.DataFile{}
-	for _, e := range data {
-		f := e.DataFile()
-		partition := fmt.Sprint(f.SpecID(), f.Partition())
-		for i, id := range w.idsOf(f.FilePath()) {
-			if slices.Contains(ids, id) {
-				rows[partition] = append(rows[partition], Row{name: f.FilePath(), position: i})
-				first[partition] = f
-			}
-		}
-	}
-	var files []ice.DataFile
-	for partition, f := range first {
-		files = append(files, w.writeFile(*m.PartitionSpecByID(int(f.SpecID())), f.Partition(), ice.EntryContentPosDeletes,
-			ice.PositionalDeleteSchema.Fields(), rows[partition]))
-	}
-	w.Commit(files...)
-}
-
 // idsOf returns the column ID of a data file.
 func (w *Table) idsOf(location string) (ids []int) {
 	columns, vectors := parquettest.Read(w.t, Local(location))
@@ -133,7 +106,7 @@ func (w *Table) writeFile(spec ice.PartitionSpec, partition map[int]any, content
 	w.check(err)
 	switch content {
 	case ice.EntryContentEqDeletes:
-		b.EqualityFieldIDs([]int{ID})
+		b.EqualityFieldIDs([]int{fields[0].ID})
 	case ice.EntryContentData:
 		byID := func(a, b Row) int { return cmp.Compare(fmt.Sprintf("%12d", a[ID]), fmt.Sprintf("%12d", b[ID])) }
 		t, _ := w.Metadata().CurrentSchema().FindTypeByID(ID)

@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -37,12 +36,14 @@ type Table struct {
 
 	t       testing.TB
 	catalog *Catalog
+	// positions has the positions that the writer has deleted, by delete file and data file.
+	positions map[[2]string][]int64
 }
 
 // Create creates a table without partitions. The property format-version selects its version.
 func (c *Catalog) Create(t testing.TB, name string, properties map[string]string) *Table {
 	location := c.Warehouse + "/" + name
-	w := &Table{Name: name, Dir: Local(location), t: t, catalog: c}
+	w := &Table{Name: name, Dir: Local(location), t: t, catalog: c, positions: map[[2]string][]int64{}}
 	schema := ice.NewSchema(0,
 		ice.NestedField{ID: ID, Name: "id", Type: ice.PrimitiveTypes.Int32},
 		ice.NestedField{ID: Part, Name: "part", Type: ice.PrimitiveTypes.String},
@@ -61,8 +62,7 @@ func Local(location string) string { return strings.TrimPrefix(location, "file:/
 func (w *Table) check(err error) {
 	w.t.Helper()
 	if err != nil {
-		w.t.Errorf("the other writer of %s: %v, want no error", w.Name, err)
-		runtime.Goexit()
+		w.t.Fatalf("the other writer of %s: %v, want no error", w.Name, err)
 	}
 }
 
@@ -213,6 +213,11 @@ func (w *Table) Write(dir, extension string, content []byte) string {
 
 // Commit adds data files and delete files to main.
 func (w *Table) Commit(files ...ice.DataFile) {
+	w.commit(files, func(ice.DataFile) bool { return false })
+}
+
+// commit also removes the delete files for which replaced is true.
+func (w *Table) commit(files []ice.DataFile, replaced func(ice.DataFile) bool) {
 	m := w.Metadata()
 	s := icetable.Snapshot{
 		SnapshotID: 1 + rand.Int64N(1<<62), TimestampMs: time.Now().UnixMilli(), SchemaID: &m.CurrentSchema().ID,
@@ -225,17 +230,22 @@ func (w *Table) Commit(files ...ice.DataFile) {
 	if parent != nil {
 		s.ParentSnapshotID = &parent.SnapshotID
 	}
-	manifests := w.manifests(parent)
-	var rows int64
+	manifests := w.without(m, s.SnapshotID, replaced)
 	for _, f := range files {
 		content := ice.ManifestContentData
 		if f.ContentType() != ice.EntryContentData {
 			content, s.Summary.Operation = ice.ManifestContentDeletes, icetable.OpOverwrite
 		}
-		rows += f.Count()
-		manifests = append(manifests, w.writeManifest(m, s.SnapshotID, content, f))
+		added := ice.NewManifestEntry(ice.EntryStatusADDED, &s.SnapshotID, nil, nil, f)
+		manifests = append(manifests, w.writeManifest(m, s.SnapshotID, content, added))
 	}
 	if m.Version() >= 3 {
+		var rows int64
+		for _, manifest := range manifests {
+			if manifest.ManifestContent() == ice.ManifestContentData && manifest.FirstRowID() == nil {
+				rows += manifest.AddedRows() + manifest.ExistingRows()
+			}
+		}
 		s.FirstRowID, s.AddedRows = new(m.NextRowID()), &rows
 	}
 	var list bytes.Buffer
@@ -246,13 +256,39 @@ func (w *Table) Commit(files ...ice.DataFile) {
 		icetable.NewSetSnapshotRefUpdate(icetable.MainBranch, s.SnapshotID, icetable.BranchRef, 0, 0, 0))
 }
 
+// without returns the manifests of main without some delete files.
+func (w *Table) without(m icetable.Metadata, snapshot int64, replaced func(ice.DataFile) bool) (kept []ice.ManifestFile) {
+	isReplaced := func(e ice.ManifestEntry) bool { return replaced(e.DataFile()) }
+	for _, manifest := range w.manifests(m.CurrentSnapshot()) {
+		var entries []ice.ManifestEntry
+		if manifest.ManifestContent() == ice.ManifestContentDeletes {
+			entries = w.entriesOf(manifest)
+		}
+		if !slices.ContainsFunc(entries, isReplaced) {
+			kept = append(kept, manifest)
+			continue
+		}
+		if rest := slices.DeleteFunc(entries, isReplaced); len(rest) > 0 {
+			kept = append(kept, w.writeManifest(m, snapshot, ice.ManifestContentDeletes, rest...))
+		}
+	}
+	return kept
+}
+
 func (w *Table) writeManifest(m icetable.Metadata, snapshot int64, content ice.ManifestContent,
-	f ice.DataFile) ice.ManifestFile {
+	entries ...ice.ManifestEntry) ice.ManifestFile {
 	var out bytes.Buffer
-	writer, err := ice.NewManifestWriter(m.Version(), &out, *m.PartitionSpecByID(int(f.SpecID())), m.CurrentSchema(),
-		snapshot, ice.WithManifestWriterContent(content))
+	spec := *m.PartitionSpecByID(int(entries[0].DataFile().SpecID()))
+	writer, err := ice.NewManifestWriter(m.Version(), &out, spec, m.CurrentSchema(), snapshot,
+		ice.WithManifestWriterContent(content))
 	w.check(err)
-	w.check(writer.Add(ice.NewManifestEntry(ice.EntryStatusADDED, &snapshot, nil, nil, f)))
+	for _, e := range entries {
+		if e.SnapshotID() == snapshot {
+			w.check(writer.Add(e))
+		} else {
+			w.check(writer.Existing(e))
+		}
+	}
 	w.check(writer.Close())
 	manifest, err := writer.ToManifestFile(w.Write("metadata", ".avro", out.Bytes()), int64(out.Len()))
 	w.check(err)

@@ -3,10 +3,13 @@ package restcatalog
 import (
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -90,7 +93,7 @@ func TestRequestsAreAuthenticated(t *testing.T) {
 			}
 			return run()
 		})
-		if m, err := c.Load(t.Context()); err != nil || m.Parsed == nil {
+		if m, err := c.Load(t.Context()); err != nil || m == nil {
 			t.Errorf("%s: got %v, want the table", properties, err)
 		}
 	}
@@ -131,23 +134,82 @@ func TestErrorsNameTheCatalogAndNoSecret(t *testing.T) {
 
 func TestAURIGetsNoSecretsAndGoesNowhereElse(t *testing.T) {
 	elsewhere := "http://" + loopback.Address(t)
-	for key, words := range map[string]string{"rest.sigv4-enabled": "a URI gets no keys", "uri": "not allowed"} {
-		catalog, c := open(t, "URI", "token: hunter2")
-		c.transport.allow = func(url string) error {
-			if strings.HasPrefix(url, elsewhere) {
-				return errors.New("not allowed")
-			}
-			return nil
+	catalog, _ := open(t, "prod", "token: hunter2")
+	c, err := New(Config{URI: catalog.URI, Allow: func(url string) error {
+		if strings.HasPrefix(url, elsewhere) {
+			return errors.New("not allowed")
 		}
+		return nil
+	}}, "db.events")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	for _, uri := range []string{catalog.URI, elsewhere} {
 		catalog.SetRelay(func(r *http.Request, run func() answer) answer {
 			if got := r.Header.Get("Authorization"); got != "" {
 				t.Errorf("got the header %q, want none", got)
 			}
 			a := run()
-			a.Body["overrides"] = map[string]string{key: map[bool]string{true: elsewhere, false: "true"}[key == "uri"]}
+			a.Body["overrides"] = map[string]string{"uri": uri, "rest.sigv4-enabled": "true"}
 			return a
 		})
-		_, err := c.Load(t.Context())
-		wantError(t, err, words)
+		c.session = nil
+		if _, err = c.Load(t.Context()); uri == catalog.URI && err != nil {
+			t.Errorf("got %v, want the table", err)
+		}
 	}
+	wantError(t, err, "not allowed")
+}
+
+func TestRoutesFollowTheConfigurationOfTheCatalog(t *testing.T) {
+	catalog, c := open(t, "prod", "warehouse: 's3://a b', header.x-team: blue")
+	c.namespace, c.table = []string{"lake", "a/b"}, "100%"
+	var got []string
+	var mu sync.Mutex
+	catalog.SetRelay(func(r *http.Request, _ func() answer) answer {
+		mu.Lock()
+		defer mu.Unlock()
+		got = append(got, r.RequestURI, r.Header.Get("X-Team"))
+		return answer{Status: http.StatusOK, Body: map[string]any{
+			"metadata": map[string]any{}, "defaults": map[string]string{"prefix": "arn%3Ax/y"},
+			"overrides": map[string]string{"namespace-separator": "%2E"},
+		}}
+	})
+	_, err := c.Load(t.Context())
+	mu.Lock()
+	defer mu.Unlock()
+	want := "[/v1/config?warehouse=s3%3A%2F%2Fa+b blue /v1/arn%3Ax/y/namespaces/lake%2Ea%2Fb/tables/100%25 blue]"
+	if err != nil || fmt.Sprint(got) != want {
+		t.Errorf("got %v, %v, want %s", got, err, want)
+	}
+}
+
+func TestOnlyTheAnswerOfACatalogConfirmsACommit(t *testing.T) {
+	for words, handler := range map[string]http.HandlerFunc{
+		"a redirection to /table": func(w http.ResponseWriter, r *http.Request) {
+			http.Redirect(w, r, "/table", http.StatusFound)
+		},
+		"without the metadata": func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "<html>") },
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodGet {
+				_, _ = io.WriteString(w, `{"metadata": {}}`)
+			} else {
+				handler(w, r)
+			}
+		}))
+		t.Cleanup(server.Close)
+		_, c := open(t, server.URL, "")
+		wantError(t, c.Commit(t.Context(), Commit{}), words)
+	}
+}
+
+func TestAWrongCredentialIsNoMissingTable(t *testing.T) {
+	catalog, c := open(t, "prod", "credential: 'client:hunter2'")
+	catalog.SetRelay(func(r *http.Request, _ func() answer) answer {
+		return icebergtest.Refusal(http.StatusNotFound, "unknown: "+r.FormValue("client_secret"))
+	})
+	_, err := c.Load(t.Context())
+	wantError(t, err, "not authenticated (401, no token from "+catalog.URI)
 }

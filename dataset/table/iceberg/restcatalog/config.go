@@ -30,7 +30,7 @@ type Config struct {
 	// OwnCredentials states that the process has its own credentials for storage, and asks the catalog for none.
 	OwnCredentials bool
 
-	named      bool // the user's configuration has the catalog, so its requests may be signed with the user's keys
+	named      bool // the user's configuration has the catalog, so it is trusted
 	properties map[string]string
 }
 

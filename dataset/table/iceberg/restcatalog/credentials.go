@@ -131,13 +131,14 @@ func (c *Client) renew(ctx context.Context) error {
 	defer c.Close() // the user of the table may have closed it already
 	m, err := c.Load(ctx)
 	c.mu.Lock()
-	restage := c.restage
+	staged := c.staged
 	c.mu.Unlock()
 	switch {
 	case err != nil || m != nil:
 		return err
-	case restage != nil:
-		return restage(ctx)
+	case staged != nil:
+		_, err := c.Stage(ctx, *staged)
+		return err
 	}
 	return fmt.Errorf("the catalog %s no longer has the table", c.config.URI)
 }

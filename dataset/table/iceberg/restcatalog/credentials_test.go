@@ -110,7 +110,8 @@ func TestCredentialsAreRenewed(t *testing.T) {
 		if !exists {
 			catalog.Drop("db.events")
 			schema := ice.NewSchema(0, ice.NestedField{ID: 1, Name: "id", Type: ice.PrimitiveTypes.Int32})
-			if _, err := c.Stage(t.Context(), schema, ice.UnpartitionedSpec, icetable.UnsortedSortOrder, nil); err != nil {
+			d := Definition{Schema: schema, Spec: ice.UnpartitionedSpec, Order: icetable.UnsortedSortOrder}
+			if _, err := c.Stage(t.Context(), d); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -1,0 +1,92 @@
+package restcatalog
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/sluice-engine/sluice/internal/redact"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// statusTokenExpired is the status with which the specification reports an expired token.
+const statusTokenExpired = 419
+
+// Error is the cause of the failure of a request. Its text contains no secrets.
+type Error struct {
+	// Sent reports that the request may have reached the catalog.
+	Sent bool
+	// Status is that of the answer; 0 if none has arrived.
+	Status int
+	text   string
+}
+
+func (e *Error) Error() string { return e.text }
+
+// Transient reports whether the same request may succeed later.
+func (e *Error) Transient() bool { return e.Unanswered() || e.Status == http.StatusTooManyRequests }
+
+// Unanswered reports whether the catalog may have executed the request, or may still execute it.
+func (e *Error) Unanswered() bool {
+	refused := e.Status >= 300 && e.Status < 500 && e.Status != http.StatusRequestTimeout
+	return e.Sent && !refused
+}
+
+func (e *Error) unauthenticated() bool {
+	return e.Status == http.StatusUnauthorized || e.Status == statusTokenExpired
+}
+
+// StatusOf returns the status of the answer that has caused an error; 0 for none.
+func StatusOf(err error) int {
+	var e *Error
+	if errors.As(err, &e) {
+		return e.Status
+	}
+	return 0
+}
+
+// failure returns a failure of ReasonUser whose cause is e, with an explanation and without secrets.
+func (c *Client) failure(action string, e *Error) error {
+	const maxTextBytes = 1000
+	text := c.withoutSecrets(e.text)
+	if len(text) > maxTextBytes {
+		text = strings.ToValidUTF8(text[:maxTextBytes], "") + "..."
+	}
+	switch {
+	case e.unauthenticated():
+		text = fmt.Sprintf("the client is not authenticated (%d, %s). Set token, credential or rest.sigv4-enabled for a "+
+			"name in ~/%s, and give that name to --catalog", e.Status, text, configFile)
+	case e.Status == http.StatusForbidden:
+		text = fmt.Sprintf("the client lacks the right (403, %s)", text)
+	case e.Status != 0:
+		text = fmt.Sprintf("the answer is %d, %s", e.Status, text)
+	case e.Sent:
+		text = "it cannot be reached: " + text
+	}
+	return model.Failf(model.ReasonUser, "catalog %s: cannot %s: %w", c.config.URI, action,
+		&Error{Sent: e.Sent, Status: e.Status, text: text})
+}
+
+// withoutSecrets removes the secrets from a text. A server can repeat those that it has received.
+func (c *Client) withoutSecrets(text string) string {
+	secrets := c.auth.secrets()
+	for key, value := range c.config.properties {
+		if _, second, _ := strings.Cut(value, ":"); isSecret(key) {
+			secrets = append(secrets, value, second)
+		}
+	}
+	for _, secret := range secrets {
+		if len(secret) > 3 { // a shorter one would match unrelated words
+			text = strings.ReplaceAll(text, secret, redact.Mark)
+		}
+	}
+	return redact.Error(errors.New(text)).Error()
+}
+
+func isSecret(key string) bool {
+	words := []string{"token", "credential", "secret", "password", "header."}
+	return !strings.HasSuffix(key, "-url") &&
+		slices.ContainsFunc(words, func(word string) bool { return strings.Contains(key, word) })
+}
