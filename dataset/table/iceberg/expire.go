@@ -27,8 +27,8 @@ func (t *Table) Expire(ctx context.Context, before time.Time, dryRun bool) (tabl
 		return table.Expiry{}, err
 	}
 	if !strings.EqualFold(m.Properties.Get("gc.enabled", "true"), "true") {
-		return table.Expiry{Notes: []string{"no snapshot is expired and no file is removed: the table has gc.enabled=false, " +
-			"so other tables may use its files"}}, nil
+		return table.Expiry{Notes: []string{"no snapshot is expired and no file is removed: the table has " +
+			"gc.enabled=false, so other tables may use its files"}}, nil
 	}
 	expiring, notes := m.expiring(before, t.now())
 	if len(expiring) == 0 {

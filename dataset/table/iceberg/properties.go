@@ -78,7 +78,8 @@ func setMetrics(s *table.Snapshot) {
 }
 
 func parseMetrics(text string) (_ model.MetricsMode, ok bool) {
-	switch text = strings.ToLower(strings.TrimSpace(text)); text {
+	text = strings.ToLower(strings.TrimSpace(text))
+	switch text {
 	case "none":
 		return model.MetricsMode{}, true
 	case "counts":

@@ -41,8 +41,8 @@ func TestEqualityDeletesApplyToOlderFilesOfTheirPartition(t *testing.T) {
 }
 
 func (w *world) vector(location, data string, offset int64) ice.DataFile {
-	b, err := ice.NewDataFileBuilder(*ice.UnpartitionedSpec, ice.EntryContentPosDeletes, location, ice.PuffinFile, nil, nil,
-		nil, 1, 100)
+	b, err := ice.NewDataFileBuilder(*ice.UnpartitionedSpec, ice.EntryContentPosDeletes, location, ice.PuffinFile,
+		nil, nil, nil, 1, 100)
 	w.must(err)
 	return b.ReferencedDataFile(data).ContentOffset(offset).ContentSizeInBytes(42).Build()
 }

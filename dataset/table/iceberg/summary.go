@@ -29,7 +29,8 @@ var (
 func measureAll(entries []*entry) map[measure]int64 {
 	sums := map[measure]int64{}
 	for _, e := range entries {
-		size, rows, kind := e.bytes, positions, positionFiles
+		size := e.bytes
+		rows, kind := positions, positionFiles
 		switch {
 		case e.isData():
 			rows, kind = records, dataFiles

@@ -131,7 +131,9 @@ func (w *world) create(name string, d table.Definition, values ...table.Value) {
 	s, err := w.table.Define(w.Context(), nil, d)
 	w.must(err)
 	w.equal("the table before its commit", w.catalog.Metadata(name), nil)
-	added := []table.NewFile{{Location: s.DataDir + "/0.parquet", Partition: table.Partition{Values: values}, Sorted: true}}
+	added := []table.NewFile{
+		{Location: s.DataDir + "/0.parquet", Partition: table.Partition{Values: values}, Sorted: true},
+	}
 	w.catalog.OnCommits(func(run execute) answer { run(); return timeout })
 	w.mustCommit(&table.Change{ID: uuid.NewString(), Mode: table.Append, Base: s.Base, Added: added})
 	w.equal("fields", w.read(table.ReadOptions{}).Fields, s.Fields)

@@ -101,8 +101,8 @@ func (w *Table) writeRows(spec ice.PartitionSpec, content ice.ManifestEntryConte
 func (w *Table) writeFile(spec ice.PartitionSpec, partition map[int]any, content ice.ManifestEntryContent,
 	fields []ice.NestedField, rows []Row) ice.DataFile {
 	data := w.encode(fields, rows)
-	b, err := ice.NewDataFileBuilder(spec, content, w.Write("data", ".parquet", data), ice.ParquetFile, partition, nil, nil,
-		int64(len(rows)), int64(len(data)))
+	b, err := ice.NewDataFileBuilder(spec, content, w.Write("data", ".parquet", data), ice.ParquetFile, partition,
+		nil, nil, int64(len(rows)), int64(len(data)))
 	w.check(err)
 	switch content {
 	case ice.EntryContentEqDeletes:

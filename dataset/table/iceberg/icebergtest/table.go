@@ -101,7 +101,8 @@ func (w *Table) ExpireOthers() {
 		ids = append(ids, s.SnapshotID)
 	}
 	current := w.Main()
-	w.Update(icetable.NewRemoveSnapshotsUpdate(slices.DeleteFunc(ids, func(id int64) bool { return id == current }), false))
+	ids = slices.DeleteFunc(ids, func(id int64) bool { return id == current })
+	w.Update(icetable.NewRemoveSnapshotsUpdate(ids, false))
 }
 
 // Evolve changes the columns. next is the id for a new one.
@@ -257,7 +258,8 @@ func (w *Table) commit(files []ice.DataFile, replaced func(ice.DataFile) bool) {
 }
 
 // without returns the manifests of main without some delete files.
-func (w *Table) without(m icetable.Metadata, snapshot int64, replaced func(ice.DataFile) bool) (kept []ice.ManifestFile) {
+func (w *Table) without(m icetable.Metadata, snapshot int64,
+	replaced func(ice.DataFile) bool) (kept []ice.ManifestFile) {
 	isReplaced := func(e ice.ManifestEntry) bool { return replaced(e.DataFile()) }
 	for _, manifest := range w.manifests(m.CurrentSnapshot()) {
 		var entries []ice.ManifestEntry

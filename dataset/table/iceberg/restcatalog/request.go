@@ -56,7 +56,8 @@ func (c *Client) sendOnce(ctx context.Context, r request) ([]byte, *Error) {
 		return nil, &Error{Sent: !errors.As(err, new(notAllowed)), text: err.Error()}
 	}
 	content, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswerBytes+1))
-	switch err = errors.Join(err, answer.Body.Close()); {
+	err = errors.Join(err, answer.Body.Close())
+	switch {
 	case err != nil:
 		return nil, &Error{Sent: true, text: err.Error()}
 	case len(content) > maxAnswerBytes:
