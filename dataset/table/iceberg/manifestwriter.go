@@ -190,5 +190,25 @@ func (w *manifestWriter) finish(name string) (ice.ManifestFile, []byte, error) {
 		return nil, nil, err
 	}
 	m, err := w.writer.ToManifestFile(name, int64(w.out.Len()))
-	return m, w.out.Bytes(), err
+	if err != nil {
+		return nil, nil, err
+	}
+	return withEmptyBounds(m), w.out.Bytes(), nil
+}
+
+// withEmptyBounds returns a new manifest whose partition summaries keep the bound "". The library would write null for
+// it, which states that all values are null, so readers with a filter would skip the manifest.
+func withEmptyBounds(m ice.ManifestFile) ice.ManifestFile {
+	summaries := m.Partitions()
+	for _, s := range summaries {
+		for _, bound := range []*[]byte{s.LowerBound, s.UpperBound} {
+			if bound != nil && *bound == nil {
+				*bound = []byte{}
+			}
+		}
+	}
+	return ice.NewManifestFile(m.Version(), m.FilePath(), m.Length(), m.PartitionSpecID(), m.SnapshotID()).
+		Content(m.ManifestContent()).SequenceNum(m.SequenceNum(), m.MinSequenceNum()).Partitions(summaries).
+		AddedFiles(m.AddedDataFiles()).ExistingFiles(m.ExistingDataFiles()).DeletedFiles(m.DeletedDataFiles()).
+		AddedRows(m.AddedRows()).ExistingRows(m.ExistingRows()).DeletedRows(m.DeletedRows()).Build()
 }
