@@ -157,7 +157,7 @@ func (f *File) Read(ctx context.Context, r record.Range, lane *arrowlane.Schema,
 	if f.format == model.FormatNDJSON {
 		out.inferRange = func() (*arrow.Schema, error) { return formats.InferJSON(ctx, f.Source, r, o) }
 	}
-	if f.format != model.FormatArrow || r.Offset > 0 {
+	if r.Offset > 0 || (f.format != model.FormatArrow && o.OnBad == model.BadRecordSkip) {
 		out.row = -1
 	}
 	for i := range lane.Parquet.NumColumns() {
