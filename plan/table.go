@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/dataset/publish/tablejob"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/locate"
 	"github.com/sluice-engine/sluice/dataset/table/source"
@@ -65,12 +67,17 @@ func outputTable(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) (ref loc
 		return ref, false, err
 	}
 	files, err := existing.List(ctx, fsys, spec.Out)
-	if err == nil && len(files) > 0 {
-		err = model.Failf(model.ReasonConflict, "output %s is no Delta table, and has files, such as %s: a new table "+
-			"needs an empty directory; choose another --out, or run `sluice gc` if a job has died there", spec.Out,
-			files[0].RelPath)
+	if err == nil && len(files) > 0 { // they can be those of a job that creates the table, or has died doing that
+		files, err = tablejob.WithoutFilesOfJobs(ctx, readfs.TableStore(fsys), spec.Out, files)
 	}
-	return ref, err == nil, err
+	if err != nil || len(files) == 0 {
+		return ref, err == nil, err
+	}
+	if ref, ok, err = locate.Find(ctx, fsys, spec, spec.Out); ok || err != nil { // that job may have ended meanwhile
+		return ref, ok, err
+	}
+	return ref, false, model.Failf(model.ReasonConflict, "output %s is no Delta table, and has files, such as %s: a new "+
+		"table needs an empty directory; choose another --out", spec.Out, files[0].RelPath)
 }
 
 // listTable returns the files of an input that is a table, and completes the request. ok is false for any other input.

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/locate"
+	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -43,6 +45,25 @@ func recordsIn(ctx context.Context, store *table.Store, dir string) (all []*list
 		}
 	}
 	return all, err
+}
+
+// WithoutFilesOfJobs removes from some files in the table at a location those of the jobs that have a record there.
+func WithoutFilesOfJobs(ctx context.Context, store *table.Store, location string,
+	files []parquet.Found) ([]parquet.Found, error) {
+	all, err := recordsIn(ctx, store, controlDir(location))
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range all {
+		var plan Plan
+		if _, err := r.read(ctx, planSuffix, &plan); err != nil {
+			return nil, err
+		}
+		if id := plan.Change.ID; id != "" {
+			files = slices.DeleteFunc(files, func(f parquet.Found) bool { return strings.Contains(f.RelPath, id) })
+		}
+	}
+	return files, nil
 }
 
 // Opener opens the table that a record names.
