@@ -51,8 +51,14 @@ func (w *world) rows(dir string) []string {
 		}
 		w.must(f.Close())
 	}
-	s, err := scan.Open(w.Context(), fsys,
-		model.JobSpec{Input: []string{w.path(dir)}, MergeSchema: true, SplitSize: model.DefaultSplitSize}, 1)
+	return w.scan(model.JobSpec{Input: []string{w.path(dir)}, MergeSchema: true})
+}
+
+// scan returns the rows of the input of a job as rows does.
+func (w *world) scan(spec model.JobSpec) []string {
+	w.Helper()
+	spec.SplitSize = model.DefaultSplitSize
+	s, err := scan.Open(w.Context(), w.start(-1).reader(), spec, 1)
 	w.must(err)
 	var stream, text bytes.Buffer
 	w.must(s.Write(w.Context(), &stream))
