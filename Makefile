@@ -344,6 +344,16 @@ race-e2e: build $(REPORTER)
 	@echo 'running the end-to-end tests with the race detector'
 	@$(E2E) $(RACE) ./...
 
+# The kit has awkward tables and their judge; it is not part of this repository.
+TABLES_KIT  ?= ../shared/tables
+TABLES_WORK ?= $(BIN)/tables
+TABLES_PORT ?= 18181
+HISTORIES   ?= 200
+
+.PHONY: test-tables
+test-tables: build test-modules tool-versitygw ## Compare tables with Spark, Iceberg's Java library and pyiceberg; needs TABLES_KIT, a JDK and micromamba
+	test/tables/run.sh $(BIN)/sluice $(TABLES_KIT) $(TABLES_WORK) $(TABLES_PORT) $(HISTORIES)
+
 CHAOS_RUNS ?= 20
 CHAOS_ONLY ?=
 CHAOS_SEED ?= 1
