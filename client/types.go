@@ -63,6 +63,8 @@ const (
 	FateRemoved  Fate = publish.FateRemoved  // its staged files were removed
 	FateUndone   Fate = publish.FateUndone   // the publication was undone: the output has its old data
 	FateFinished Fate = publish.FateFinished // the publication was finished: the output has the new data
+	// FateOpen is only for a dry run: the job has sent a commit to a table, which shows whether it has succeeded.
+	FateOpen Fate = publish.FateOpen
 )
 
 // Leftover describes what a dead or running job has in an output.
@@ -369,6 +371,8 @@ type ExecutorStatus = model.ExecutorStatus
 //		Type string
 //		// Busy reports that another job writes to the output: the same job can succeed after it.
 //		Busy bool
+//		// Stale reports that another writer has changed the table since the plan: a new plan can succeed.
+//		Stale bool
 //		// contains filtered or unexported fields
 //	}
 //
@@ -454,6 +458,11 @@ const (
 	FormatAvro    Format = model.FormatAvro // only for input
 )
 
+// FormatDelta, as the format of an output, is a Delta table of Parquet files. The job creates it if it is missing.
+const (
+	FormatDelta Format = model.FormatDelta
+)
+
 // Forms describe how the text files were written that a dataset got its rows from. The description of the dataset
 // stores them, so that later files are read in the same way. They contain no paths and no values. The JSON is durable.
 //
@@ -530,6 +539,21 @@ type JobID = model.JobID
 //
 //		Input []string // directories, globs, files, or their URLs in object stores
 //		Out   string   // output directory, or its URL
+//
+//		// Catalog is the Iceberg catalog of the inputs and the output that begin with TablePrefix: a URI, or a name from the
+//		// configuration of the process that plans the job.
+//		Catalog string
+//		// OutTable is the table in Catalog that the job writes. Normalize sets Out from it.
+//		OutTable string
+//		// AsOf selects the state of the tables in the input: a snapshot, a version, a tag, a branch or a time.
+//		AsOf string
+//		// ExpireSnapshots makes the compaction of a table expire the snapshots that are older than this, such as "7d".
+//		ExpireSnapshots string
+//		// AssumeSafeWriters permits a commit to a Delta table in S3, where it is safe only if all writers use conditions.
+//		AssumeSafeWriters bool
+//		// Replans is the number of earlier plans of the job that another writer of the table has made stale. A job file has no
+//		// such key.
+//		Replans int
 //
 //		// Inputs are the datasets that the programs of Stages read, by the name of their table. Input is then empty.
 //		Inputs map[string]InputPaths
@@ -675,6 +699,9 @@ type JobID = model.JobID
 //	// It does not add a type twice, nor one for a column whose type the user has set.
 //	func (s *JobSpec) AddLateType(late string) bool
 //
+//	// AddsColumns reports whether the user has set MergeSchema, so that the job may add columns to a table.
+//	func (s *JobSpec) AddsColumns() bool
+//
 //	// AppendedBefore returns the reason why a repeated append has nothing to do.
 //	func (s *JobSpec) AppendedBefore() string
 //
@@ -685,6 +712,9 @@ type JobID = model.JobID
 //	// CompactingRun returns the job of a schedule that compacts the output. Its files are like those of ReadingRun.
 //	func (s JobSpec) CompactingRun() JobSpec
 //
+//	// Expires returns the age from which on the job expires snapshots. ok is false if it expires none.
+//	func (s *JobSpec) Expires() (age time.Duration, ok bool)
+//
 //	// GivenTypes returns the entries of Types that the user has set.
 //	func (s *JobSpec) GivenTypes() []string
 //
@@ -693,6 +723,9 @@ type JobID = model.JobID
 //
 //	// HiveColumns are the types of HiveTypes by column. The error is a *SpecError.
 //	func (s *JobSpec) HiveColumns() (map[string]string, error)
+//
+//	// InCatalog returns the name of the table if an input or the output of the job is one in its catalog.
+//	func (s *JobSpec) InCatalog(path string) (name string, ok bool)
 //
 //	// Interval returns the time of Every; 0 if the job runs once.
 //	func (s *JobSpec) Interval() time.Duration
@@ -707,14 +740,17 @@ type JobID = model.JobID
 //	// Layout is how the job lays out its rows, for people: the partitioner, and the order within partitions.
 //	func (s *JobSpec) Layout() string
 //
+//	// NamesOutTable reports whether the options show that the output is a table. A directory can be one nevertheless.
+//	func (s *JobSpec) NamesOutTable() bool
+//
 //	// NewerOptions returns the flags of the job that the coordinator of some release does not know. It would run the job
 //	// without these options, so a client submits it by a call that it refuses.
 //	func (s *JobSpec) NewerOptions() []string
 //
 //	// Next returns the job that continues the work of a job that has failed: a compaction without the damaged partitions,
-//	// a job with the type that a column needs, or one that sets aside new files that cannot be read. ok is false for any
-//	// other end. The coordinator runs that job under the same id, so a client needs it only for coordinators of earlier
-//	// versions.
+//	// a job on a table that has changed, a job with the type that a column needs, or one that sets aside new files that
+//	// cannot be read. ok is false for any other end. The coordinator runs that job under the same id, so a client needs it
+//	// only for coordinators of earlier versions.
 //	func (s JobSpec) Next(end JobStatus) (next JobSpec, ok bool)
 //
 //	// NextOf is Next for a job that continues the work of s itself.
@@ -725,6 +761,9 @@ type JobID = model.JobID
 //
 //	// OptionsAfter returns the flags of the job that a coordinator of a version does not know.
 //	func (s *JobSpec) OptionsAfter(version int) (flags []string)
+//
+//	// PlansFileSize reports whether the user has not set TargetFileSize, so that the size of a table applies.
+//	func (s *JobSpec) PlansFileSize() bool
 //
 //	// PlansSharing reports whether the user has set neither Buckets nor MaxPartitionValues.
 //	func (s *JobSpec) PlansSharing() bool
@@ -777,6 +816,9 @@ type JobID = model.JobID
 //	// WithoutDefaults returns the job without the values that are recorded in Defaulted. Normalize sets and records them
 //	// again, so the plan may still change them.
 //	func (s JobSpec) WithoutDefaults() JobSpec
+//
+//	// WritesParquet reports whether the files of the output are Parquet files.
+//	func (s *JobSpec) WritesParquet() bool
 type JobSpec = model.JobSpec
 
 // JobState is the life of a job. States move forward only:
@@ -1084,6 +1126,10 @@ const (
 //		BadRecords BadRecords
 //		// Landing is set for a job that reads only new files.
 //		Landing *LandingReceipt
+//		// Deleted is the number of rows in RowsIn that the tables of the input had deleted. Filtered does not include them.
+//		Deleted int64
+//		// Table is set for a job whose output is a table.
+//		Table *TableReceipt
 //
 //		Verified VerifyLevel
 //		NoFsync  bool // the files may not have been on the disk when the job ended
@@ -1277,6 +1323,37 @@ type StageStatus = model.StageStatus
 //	// Requests returns the number of all requests.
 //	func (u StoreUse) Requests() int64
 type StoreUse = model.StoreUse
+
+// TableFormat is a format of tables that jobs can read and write.
+//
+//	type TableFormat string
+type TableFormat = model.TableFormat
+
+// The formats of tables.
+const (
+	TableIceberg TableFormat = model.TableIceberg
+	TableDelta   TableFormat = model.TableDelta
+)
+
+// TableReceipt describes the table that a job has changed.
+//
+//	type TableReceipt struct {
+//		Format TableFormat
+//		Name   string // in the catalog, or the directory
+//		// Before is the snapshot or version that the job has read, and After the one that it has committed; "" for none. They
+//		// are texts because many readers of JSON lose digits of numbers above 2^53.
+//		Before string
+//		After  string
+//		// DeleteFiles is the number of delete files and deletion vectors that the commit has removed from the table.
+//		DeleteFiles int64
+//		// Expired is the number of snapshots that were expired. ExpiredFiles and ExpiredBytes are what was removed with them.
+//		Expired      int64
+//		ExpiredFiles int64
+//		ExpiredBytes int64
+//		// LaterFiles is the number of files that a compaction has left to the next job because of their total size.
+//		LaterFiles int64
+//	}
+type TableReceipt = model.TableReceipt
 
 // TaskID names one task of a stage.
 //

@@ -51,7 +51,8 @@ func (c *Core) endStuck(j *job, s commit.Step) {
 	if j.Conf.ToTable != nil {
 		advice = "repair that, and run `sluice gc` on the table, which finds out whether the job is committed, and ends it"
 	}
-	c.end(j, model.JobFailed, &model.Failure{Reason: f.Reason, Message: fmt.Sprintf("%s: %s: %s", text, f.Message, advice)})
+	message := fmt.Sprintf("%s: %s: %s", text, f.Message, advice)
+	c.end(j, model.JobFailed, &model.Failure{Reason: f.Reason, Message: message})
 }
 
 // The first words of endStuck's messages. Earlier versions store the outcome only in the message: see

@@ -71,7 +71,7 @@ func Find(fields []Field, id int) (f *Field, path []string) {
 		if fields[i].ID == id {
 			return &fields[i], []string{fields[i].Name}
 		}
-		if f, path = Find(fields[i].Fields, id); f != nil {
+		if f, path := Find(fields[i].Fields, id); f != nil {
 			return f, append([]string{fields[i].Name}, path...)
 		}
 	}

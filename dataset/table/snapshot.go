@@ -15,8 +15,8 @@ type Snapshot struct {
 	// Fields is the schema. Dropped are fields that it no longer has and that equality deletes refer to, with their last
 	// types, inside the structs that contained them.
 	Fields, Dropped []Field
-	// RowID and RowVersion are the columns in which rewritten files store the id of each row and the commit that changed it
-	// last. Both are nil if the table does not track rows.
+	// RowID and RowVersion are the columns in which rewritten files store the id of each row and the commit that changed
+	// it last. Both are nil if the table does not track rows.
 	RowID, RowVersion *Field
 	// ByID and ByName are those of model.TableReading.
 	ByID, ByName bool

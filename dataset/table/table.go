@@ -38,8 +38,8 @@ type Table interface {
 	// outcome; the caller then removes nothing.
 	Resolve(ctx context.Context, c *Change, tries Tries) (r Result, committed bool, err error)
 
-	// Expire expires the snapshots from before a time, as far as the table permits it, and removes the files that only they
-	// name. With dryRun it only counts them.
+	// Expire expires the snapshots from before a time, as far as the table permits it, and removes the files that only
+	// they name. With dryRun it only counts them.
 	Expire(ctx context.Context, before time.Time, dryRun bool) (Expiry, error)
 }
 

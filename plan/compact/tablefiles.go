@@ -64,7 +64,8 @@ func (t *tableSelection) choose(ctx context.Context, fsys vfs.FS) ([]layout.Comp
 	var readable []*tableFile
 	for i := range t.files {
 		f := &t.files[i]
-		if f.stays = source.CheckFormats(t.snapshot, f.entry); f.stays == nil {
+		f.stays = source.CheckFormats(t.snapshot, f.entry)
+		if f.stays == nil {
 			readable = append(readable, f)
 		}
 	}
@@ -96,7 +97,8 @@ func (t *tableSelection) choose(ctx context.Context, fsys vfs.FS) ([]layout.Comp
 }
 
 // readFooters reads the footers of some files, and finds those that cannot be read with the columns of the table.
-func (t *tableSelection) readFooters(ctx context.Context, fsys vfs.FS, reader *datafile.Table, files []*tableFile) error {
+func (t *tableSelection) readFooters(ctx context.Context, fsys vfs.FS, reader *datafile.Table,
+	files []*tableFile) error {
 	found := lists.Of(files, func(f *tableFile) parquet.Found { return f.found })
 	if err := readfs.Examine(ctx, fsys, found); err != nil {
 		return err

@@ -44,11 +44,12 @@ func ApplyTable(spec *model.JobSpec, s *table.Snapshot) (t *Table, notes []strin
 	if len(spec.SortWithin) > 0 {
 		return t, nil
 	}
-	var note string
-	if spec.SortWithin, t.Orders, note = tableschema.SortColumns(s); note != "" {
+	by, orders, note := tableschema.SortColumns(s)
+	if note != "" {
 		return t, []string{note}
 	}
-	t.Sorted = len(spec.SortWithin) > 0
+	spec.SortWithin, t.Orders = by, orders
+	t.Sorted = len(by) > 0
 	return t, nil
 }
 

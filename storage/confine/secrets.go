@@ -24,7 +24,7 @@ var credentialVariables = []string{
 	"OTEL_EXPORTER_OTLP_CLIENT_KEY", "OTEL_EXPORTER_OTLP_TRACES_CLIENT_KEY",
 }
 
-// catalogFile has the secrets of Iceberg catalogs. It is in PYICEBERG_HOME, the home directory or the working directory.
+// catalogFile has the secrets of Iceberg catalogs. It is in PYICEBERG_HOME, or the home or working directory.
 const catalogFile = ".pyiceberg.yaml"
 
 // homeCredentials are the usual places of credentials in a home directory.

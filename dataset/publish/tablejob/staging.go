@@ -132,7 +132,8 @@ func (l localStaging) Withdraw(ctx context.Context, files []model.StagedFile) er
 	if err := l.Remove(ctx); err != nil {
 		return err
 	}
-	return l.store.Remove(ctx, lists.Of(files, func(f model.StagedFile) string { return filepath.Join(l.out, f.Final) })...)
+	named := lists.Of(files, func(f model.StagedFile) string { return filepath.Join(l.out, f.Final) })
+	return l.store.Remove(ctx, named...)
 }
 
 func (l localStaging) Count(ctx context.Context) (files, bytes int64, err error) {

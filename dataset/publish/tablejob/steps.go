@@ -74,7 +74,8 @@ func (p Publisher) withoutPlan(step commit.Step) error {
 
 // Added returns the paths of the new files below the directory of the data files.
 func (p Publisher) Added(ctx context.Context, a commit.StepArgs) ([]string, error) {
-	staged, err := stagingOf(ctx, p.store, &Plan{Job: a.Conf.Job, DataDir: a.Conf.Out, Change: table.Change{ID: a.Conf.UUID}})
+	plan := &Plan{Job: a.Conf.Job, DataDir: a.Conf.Out, Change: table.Change{ID: a.Conf.UUID}}
+	staged, err := stagingOf(ctx, p.store, plan)
 	if err != nil {
 		return nil, err
 	}
@@ -213,7 +214,8 @@ func (c *Claim) finish(ctx context.Context, plan *Plan, spec *model.JobSpec) (co
 }
 
 // Expire expires the snapshots that the options of a job select, and counts them in a receipt.
-func Expire(ctx context.Context, t table.Table, spec *model.JobSpec, r *model.TableReceipt) (notes []string, err error) {
+func Expire(ctx context.Context, t table.Table, spec *model.JobSpec,
+	r *model.TableReceipt) (notes []string, err error) {
 	age, expires := spec.Expires()
 	if !expires {
 		return nil, nil
