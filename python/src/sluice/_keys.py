@@ -28,6 +28,10 @@ class JobOptions(TLSOptions, total=False):
 
     name: str
     key: str
+    catalog: str
+    out_table: str
+    as_of: str
+    assume_safe_writers: bool
     exclude: Names
     new: bool
     read_list: Path | None
@@ -74,8 +78,8 @@ class JobOptions(TLSOptions, total=False):
     file_name: str
     spark_table: str
     writers_per_task: int
-    format: Literal["parquet", "csv", "ndjson", "arrow"]
-    input_format: Literal["parquet", "csv", "ndjson", "arrow"]
+    format: Literal["parquet", "csv", "ndjson", "arrow", "delta"]
+    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro"]
     schema: Path | None
     on_bad_record: Literal["fail", "skip", "null", "rescue"]
     csv_delimiter: str
@@ -125,6 +129,8 @@ class LayoutOptions(TLSOptions, total=False):
 
     name: str
     key: str
+    out_table: str
+    assume_safe_writers: bool
     select: Names
     where: str
     by: Names
@@ -153,7 +159,7 @@ class LayoutOptions(TLSOptions, total=False):
     file_name: str
     spark_table: str
     writers_per_task: int
-    format: Literal["parquet", "csv", "ndjson", "arrow"]
+    format: Literal["parquet", "csv", "ndjson", "arrow", "delta"]
     csv_delimiter: str
     csv_quote: str
     csv_escape: str
@@ -199,6 +205,10 @@ class QueryKeys(TLSOptions, total=False):
 
     name: str
     key: str
+    catalog: str
+    out_table: str
+    as_of: str
+    assume_safe_writers: bool
     exclude: Names
     file_name_column: str
     merge_schema: bool
@@ -219,8 +229,8 @@ class QueryKeys(TLSOptions, total=False):
     bloom_filter: Names
     delta: bool
     writers_per_task: int
-    format: Literal["parquet", "csv", "ndjson", "arrow"]
-    input_format: Literal["parquet", "csv", "ndjson", "arrow"]
+    format: Literal["parquet", "csv", "ndjson", "arrow", "delta"]
+    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro"]
     schema: Path | None
     on_bad_record: Literal["fail", "skip", "null", "rescue"]
     csv_delimiter: str
@@ -264,6 +274,9 @@ class CompactOptions(TLSOptions, total=False):
     """The options of `compact`."""
 
     name: str
+    catalog: str
+    expire_snapshots: str
+    assume_safe_writers: bool
     where: str
     on_bad_file: Literal["fail", "leave", "skip"]
     sort_within: Names
@@ -293,13 +306,15 @@ class CompactOptions(TLSOptions, total=False):
 class ReadOptions(TypedDict, total=False):
     """The options of `read`."""
 
+    catalog: str
+    as_of: str
     exclude: Names
     base: Path | None
     prefer: Literal["path", "file"]
     file_name_column: str
     hive_types: Names
     plain_files: bool
-    input_format: Literal["parquet", "csv", "ndjson", "arrow"]
+    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro"]
     schema: Path | None
     on_bad_record: Literal["fail", "skip", "null", "rescue"]
     csv_delimiter: str
