@@ -60,7 +60,8 @@ func TestAvroOnAReleasedCoordinator(t *testing.T) {
 	t.Parallel()
 	c := startVersions(t, released.Program(t, "..", released.Third), program)
 	in, out := avroNumbers(t), filepath.Join(t.TempDir(), "out")
-	for _, flags := range [][]string{nil, {"--on-bad-file", "skip"}, {"--input-format", "avro"}, {"--new"}} {
+	variants := [][]string{nil, {"--on-bad-file", "skip"}, {"--input-format", "avro"}, {"--new", "--settle", "0"}}
+	for _, flags := range variants {
 		r := sluice(t, append([]string{"repartition", in, "--no-shuffle", "--out", out, "--coordinator", c}, flags...)...)
 		if r.code == 0 || !strings.Contains(r.stderr, "avro") {
 			t.Errorf("want a failure that names the file or the format\n%s", r)

@@ -42,6 +42,11 @@ def write(path: Path, schema: Row, rows: list[Row], **options: Any) -> Path:
     return path
 
 
+def read_by_fastavro(path: Path) -> list[Any]:
+    with path.open("rb") as file:
+        return list(fastavro.reader(file))
+
+
 def rows_of(path: Path) -> list[Row]:
     return sorted(pq.read_table(path).to_pylist(maps_as_pydicts="strict"), key=lambda row: row["id"])
 
@@ -100,8 +105,7 @@ def test_each_type_has_the_values_that_fastavro_reads(tmp_path: Path, out: Path,
     schema = record("row", id="long", **{name: avro for name, (avro, _, _) in TYPES.items()})
     rows = [{"id": i} | {name: values[i % len(values)] for name, (_, _, values) in TYPES.items()} for i in range(240)]
     path = write(tmp_path / "in" / "a.avro", schema, rows, codec=codec, sync_interval=4000)
-    with path.open("rb") as file:
-        want = list(fastavro.reader(file))
+    want = read_by_fastavro(path)
     for row in want:
         row["key"], either = str(row["key"]), row["either"]
         if either is not None:
@@ -123,13 +127,11 @@ def test_nanoseconds(tmp_path: Path) -> None:
 
 def test_durations_and_fixed_uuids(tmp_path: Path, out: Path) -> None:
     span, key = logical("fixed", "duration", size=12) | {"name": "d"}, logical("fixed", "uuid", size=16) | {"name": "u"}
-    row = {"span": struct.pack("<3I", 1, 2, 3), "key": bytes(range(16))}
+    row: Row = {"span": struct.pack("<3I", 1, 2, 3), "key": bytes(range(16))}
     path = write(tmp_path / "a.avro", record("r", span=["null", span], key=key), [row, row | {"span": None}])
-    with path.open("rb") as file:
-        spans = [row["span"] for row in fastavro.reader(file)]
     sluice.repartition(path, out, no_shuffle=True)
     got = duckdb.sql(f"select span, key from '{out}/*.parquet'").fetchall()
-    assert got == [(span, uuid.UUID(bytes=bytes(range(16)))) for span in spans]
+    assert got == [(want["span"], uuid.UUID(bytes=row["key"])) for want in read_by_fastavro(path)]
     assert sluice.verify(path, out)
 
 
