@@ -195,6 +195,27 @@ func TestAvroInputNeedsItsFeature(t *testing.T) {
 	}
 }
 
+func TestCloudsNeedTheirFeature(t *testing.T) {
+	for _, c := range []struct {
+		in, out, list string
+		want          bool
+	}{
+		{in: "gs://lake/a", out: "s3://lake/mart"},
+		{in: "azblob://lake/a", out: "/mart"},
+		{in: "azblob://lake@other.blob.core.windows.net/a", out: "/mart", want: true},
+		{in: "/a", out: "gs://lake/mart", want: true},
+		{in: "/a", out: "azblob://lake/mart", want: true},
+		{in: "/a", out: "/mart", list: "gs://lake/list", want: true},
+	} {
+		j := &Job{Splits: []model.Split{{Chunks: make([]model.SplitChunk, 1)}}}
+		j.Splits[0].Chunks[0].Path = c.in
+		j.Conf.Out, j.Conf.Spec.ReadList = c.out, c.list
+		if got := slices.Contains(Features(j), model.FeatureClouds); got != c.want {
+			t.Errorf("%+v needs the feature: %v, want %v", c, got, c.want)
+		}
+	}
+}
+
 // fieldsOf adds the fields of a type of package model, and of the types in it, as Type.Field. The names of string types
 // are added as well.
 func fieldsOf(t reflect.Type, parts map[string]bool) {

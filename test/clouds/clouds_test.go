@@ -8,9 +8,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/streaming"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blockblob"
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/sas"
 
 	"github.com/sluice-engine/sluice/internal/loopback"
 	"github.com/sluice-engine/sluice/storage"
@@ -22,6 +25,7 @@ func TestAzure(t *testing.T) {
 	e.test(t, "Spellings", spellings)
 	e.test(t, "Directories", directories)
 	e.test(t, "WrongCredentials", wrongCredentials)
+	e.test(t, "LeastRights", leastRights)
 	e.testAll(t)
 }
 
@@ -184,6 +188,25 @@ func wrongCredentials(l *lake) {
 		return true
 	}
 	l.wantText(l.exits(2, noRequest, l.job("error", 1)...), "gets no credentials")
+}
+
+// leastRights uses SAS tokens with the permissions that the manual names, and with too few.
+func leastRights(l *lake) {
+	key, err := container.NewSharedKeyCredential(account, accountKey)
+	l.must(err)
+	grant := func(permissions string) {
+		token, err := sas.BlobSignatureValues{ContainerName: l.name, Permissions: permissions,
+			ExpiryTime: time.Now().AddDate(1, 0, 0)}.SignWithSharedKey(key)
+		l.must(err)
+		l.env["AZURE_STORAGE_KEY"], l.env["AZURE_STORAGE_SAS_TOKEN"] = "", token.Encode()
+	}
+	grant("rwdl")
+	l.sluice(l.job("error", 1)...)
+	l.sluice(l.job("overwrite", 2)...)
+	grant("rl")
+	l.sluice("repartition", l.mart, "--no-shuffle", "--out", l.TempDir())
+	l.wantText(l.exits(2, nil, l.job("append", 3)...), "AZURE_STORAGE_SAS_TOKEN", "rwdl")
+	l.want("2")
 }
 
 // spellings continues one read list with each form of the URLs.
