@@ -121,8 +121,11 @@ type process struct {
 	code   int // -1 if it was killed
 }
 
+// maxLife ends a process that hangs, so that its test fails with the output of all processes. A job takes a second.
+const maxLife = 10 * time.Minute
+
 func background(t *testing.T, cmd *exec.Cmd) *process {
-	ctx, cancel := context.WithCancel(t.Context())
+	ctx, cancel := context.WithTimeout(t.Context(), maxLife)
 	p := &process{kill: cancel, ended: make(chan struct{})}
 	cmd.Stdout, cmd.Stderr = &p.output, &p.output
 	go func() {
@@ -132,7 +135,12 @@ func background(t *testing.T, cmd *exec.Cmd) *process {
 		}
 		p.code = cmd.ProcessState.ExitCode()
 	}()
-	t.Cleanup(func() { <-p.ended })
+	t.Cleanup(func() {
+		<-p.ended
+		if t.Failed() && p.code < 0 {
+			t.Logf("%s was killed:\n%.10000s", cmd, &p.output)
+		}
+	})
 	return p
 }
 
