@@ -16,6 +16,7 @@ var codes = map[string]struct {
 	advice string
 }{
 	"ContainerNotFound":   {storage.NoBucket, "check the container's name and AZURE_STORAGE_ACCOUNT"},
+	"InvalidResourceName": {storage.Invalid, "a container's name has 3 to 63 lower-case letters, digits and hyphens"},
 	"BlobArchived":        {storage.Denied, "the blob is archived: rehydrate it first"},
 	"BlobBeingRehydrated": {storage.Denied, "run the job again when the blob has left the archive"},
 	"AuthenticationFailed": {storage.Denied,

@@ -222,10 +222,10 @@ func TestCredentials(t *testing.T) {
 				t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", writeFile(t, c.file))
 			}
 			store, b := open(t)
-			if want := "https://storage." + c.domain; store.endpoint != want {
-				t.Errorf("the endpoint is %s, want %s", store.endpoint, want)
+			if want := "https://storage." + c.domain; store.endpoint() != want {
+				t.Errorf("the endpoint is %s, want %s", store.endpoint(), want)
 			}
-			store.endpoint = url
+			store.endpoint = func() string { return url }
 			if _, err := b.List(t.Context(), ""); (err != nil) != c.denied || storage.IsKind(err, storage.Denied) != c.denied {
 				t.Errorf("listing: %v; want it denied: %v", err, c.denied)
 			}

@@ -17,10 +17,10 @@ func OpenGranted(bucket string, connections int, g *grant.Grant) *Store {
 	}
 }
 
-// endpointOf returns the scheme and the host of a server's address.
-func endpointOf(address string) string {
+// endpointOf returns the Store.endpoint for the address of a server.
+func endpointOf(address string) func() string {
 	if !strings.Contains(address, "://") {
 		address = "http://" + address
 	}
-	return strings.TrimSuffix(strings.TrimSuffix(address, "/"), "/storage/v1")
+	return func() string { return strings.TrimSuffix(strings.TrimSuffix(address, "/"), "/storage/v1") }
 }

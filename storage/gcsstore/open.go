@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"sync"
 
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/google"
@@ -29,8 +30,9 @@ const (
 
 // Store is one bucket. It may be used concurrently.
 type Store struct {
-	client   *http.Client
-	endpoint string // scheme and host
+	client *http.Client
+	// endpoint returns the scheme and the host. It can wait for a metadata server, unless authorize has succeeded.
+	endpoint func() string
 	bucket   string
 	tokens   oauth2.TokenSource // nil for an emulator
 	granted  *grant.Grant       // replaces tokens if it is set
@@ -67,12 +69,14 @@ func (s *Store) findCredentials() error {
 	if err != nil {
 		return err
 	}
-	domain, err := credentials.GetUniverseDomain()
-	if err != nil {
-		// Only metadata servers fail here. Those that imitate Google's often lack the entry.
-		domain = "googleapis.com"
-	}
-	s.endpoint = "https://storage." + domain
+	s.endpoint = sync.OnceValue(func() string {
+		domain, err := credentials.GetUniverseDomain()
+		if err != nil {
+			// Only metadata servers fail here. Those that imitate Google's often lack the entry.
+			domain = "googleapis.com"
+		}
+		return "https://storage." + domain
+	})
 	s.tokens = credentials.TokenSource
 	return nil
 }
@@ -83,30 +87,39 @@ func (s *Store) Close() error {
 	return nil
 }
 
-// authorize adds a token to a request. The library cannot cancel the renewal of a token, so one goroutine waits for it,
-// until the library's time limit, while callers can return earlier.
-func (s *Store) authorize(req *http.Request) error {
+// authorize adds a token to the header of a request. The library cannot cancel its own requests, so one goroutine waits
+// for them, until the library's time limit, while callers can return earlier.
+func (s *Store) authorize(ctx context.Context, header http.Header) error {
 	if s.granted != nil {
-		keys, err := s.granted.Keys(req.Context())
-		req.Header.Set("Authorization", "Bearer "+keys.Token)
+		keys, err := s.granted.Keys(ctx)
+		header.Set("Authorization", "Bearer "+keys.Token)
 		return err
 	}
 	if s.tokens == nil {
 		return nil
 	}
-	return s.first.Get(req.Context(), loginAdvice, func(ctx context.Context) error {
+	return s.first.Get(ctx, loginAdvice, func(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case result := <-s.renewal.DoChan("", func() (any, error) { return s.tokens.Token() }):
+		case result := <-s.renewal.DoChan("", s.renew):
 			if result.Err != nil {
 				return noToken(result.Err)
 			}
 			token, _ := result.Val.(*oauth2.Token)
-			token.SetAuthHeader(req)
+			header.Set("Authorization", token.Type()+" "+token.AccessToken)
 			return nil
 		}
 	})
+}
+
+// renew returns a valid token. With the first one it also determines the endpoint.
+func (s *Store) renew() (any, error) {
+	token, err := s.tokens.Token()
+	if err == nil {
+		s.endpoint()
+	}
+	return token, err
 }
 
 // noToken classifies the failure to get a token. It is temporary unless the server has refused the credentials.

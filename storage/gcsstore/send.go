@@ -40,17 +40,18 @@ func (s *Store) objectPath(key string) string { return s.bucketPath() + "/o/" + 
 
 // send sends a request and returns a successful answer. The caller closes the body.
 func (s *Store) send(ctx context.Context, c call) (*http.Response, error) {
-	req, err := http.NewRequestWithContext(ctx, c.method, s.endpoint+c.path, c.body)
+	header := http.Header{"User-Agent": {"sluice"}}
+	maps.Copy(header, c.header)
+	if err := s.authorize(ctx, header); err != nil {
+		return nil, err
+	}
+	req, err := http.NewRequestWithContext(ctx, c.method, s.endpoint()+c.path, c.body)
 	if err != nil {
 		return nil, &storage.Error{Kind: storage.Invalid, Err: request.WithoutURL(err), Advice: "check " + emulatorEnv}
 	}
 	req.URL.RawQuery = c.query.Encode()
 	req.ContentLength = c.size
-	maps.Copy(req.Header, c.header)
-	req.Header.Set("User-Agent", "sluice")
-	if err := s.authorize(req); err != nil {
-		return nil, err
-	}
+	req.Header = header
 	resp, err := s.client.Do(req)
 	if err != nil {
 		return nil, request.Unanswered(err, "the proxy settings", "SSL_CERT_FILE")
