@@ -68,8 +68,8 @@ func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 const (
-	signature = "c2lnbmF0dXJlIG9mIHRoZSB0ZXN0"
-	sas       = "sv=2022-11-02&sp=rl&sig=" + signature
+	secret = "c2lnbmF0dXJlIG9mIHRoZSB0ZXN0"
+	sas    = "sv=2022-11-02&sp=rl&sig=" + secret
 )
 
 var key = base64.StdEncoding.EncodeToString([]byte("the key of the test"))
@@ -206,7 +206,7 @@ func TestErrors(t *testing.T) {
 			t.Errorf("%d: got %v after %d requests, want the kind %q and %q after %d", c.status, err, requests.Load(), c.kind,
 				c.text, c.requests)
 		}
-		if strings.Contains(fmt.Sprint(err), signature) {
+		if strings.Contains(fmt.Sprint(err), secret) {
 			t.Errorf("%d: %v, want no signature in it", c.status, err)
 		}
 	}
@@ -260,14 +260,14 @@ func TestOtherAccountsGetNoSecret(t *testing.T) {
 func TestWrongSettings(t *testing.T) {
 	for want, env := range map[string]map[string]string{
 		"no account is set":      {"_SAS_TOKEN": sas},
-		"AZURE_STORAGE_KEY: ":    {"_ACCOUNT": "a", "_KEY": "?" + signature},
+		"AZURE_STORAGE_KEY: ":    {"_ACCOUNT": "a", "_KEY": "?" + secret},
 		"AZURE_STORAGE_PROTOCOL": {"_ACCOUNT": "a", "_SAS_TOKEN": sas, "_PROTOCOL": "ftp"},
 		"invalid port":           {"_ACCOUNT": "a", "_SAS_TOKEN": sas, "_DOMAIN": "localhost:port"},
-		"connection string":      {"_CONNECTION_STRING": signature},
+		"connection string":      {"_CONNECTION_STRING": secret},
 	} {
 		setEnv(t, env)
 		_, err := Open("lake", 1)
-		if text := fmt.Sprint(err); !strings.Contains(text, want) || strings.Contains(text, signature) {
+		if text := fmt.Sprint(err); !strings.Contains(text, want) || strings.Contains(text, secret) {
 			t.Errorf("got %v, want %q and no secret", err, want)
 		}
 	}
