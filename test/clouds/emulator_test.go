@@ -121,8 +121,8 @@ type process struct {
 	code   int // -1 if it was killed
 }
 
-// maxLife ends a process that hangs, so that its test fails with the output of all processes. A job takes a second.
-const maxLife = 10 * time.Minute
+// maxLife ends a process that hangs, so that its test fails with its output. The emulator needs a minute.
+const maxLife = 30 * time.Minute
 
 func background(t *testing.T, cmd *exec.Cmd) *process {
 	ctx, cancel := context.WithTimeout(t.Context(), maxLife)
