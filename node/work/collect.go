@@ -59,7 +59,7 @@ func CollectTable(ctx context.Context, local vfs.FS, name, catalog string,
 				"%w; if a job has died before it created the table, give the directory of the table instead", err)
 		}
 		if err == nil {
-			t.collect(ctx, snapshot.Location)
+			t.collect(ctx, tablejob.Home(snapshot))
 		}
 		return err
 	})

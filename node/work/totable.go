@@ -64,7 +64,7 @@ func (w *Work) claimTable(ctx context.Context, id model.JobID, s *survey.Survey,
 		list, j.List = newfiles.NextList(s, id, j.Conf.UUID)
 		p.Change.List, p.Change.ListBase = j.List.Version, j.List.Base
 	}
-	claim, prepared, err := tablejob.Prepare(ctx, t, snapshot.Location, p)
+	claim, prepared, err := tablejob.Prepare(ctx, t, tablejob.Home(snapshot), p)
 	if err != nil {
 		return layout.Job{}, err
 	}

@@ -48,7 +48,11 @@ func (n naming) staged(number int64) string {
 	return filepath.Join(n.staging, fmt.Sprintf("%s-%d.tmp", n.attempt, number))
 }
 
+// manifest returns the path of the attempt's manifest. A bucket for tables accepts a dot only in data files.
 func (n naming) manifest() string {
+	if n.table {
+		return filepath.Join(n.staging, strings.ReplaceAll(n.attempt.String(), ".", "-")+"-manifest")
+	}
 	return filepath.Join(n.staging, n.attempt.String()+".manifest.tmp")
 }
 

@@ -30,6 +30,7 @@ func pick[T any](h *history, from []T) T { return from[h.random.IntN(len(from))]
 func (h *history) change(from []func(*history)) {
 	h.past[h.other.Main()] = h.rows
 	pick(h, from)(h)
+	h.past[h.other.Main()] = h.rows
 }
 
 func (h *history) someIDs(most int) []int {

@@ -12,6 +12,7 @@ exit code 4. In the end the table must have exactly the rows of the commits, and
 import collections
 import itertools
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -153,7 +154,7 @@ def unnamed_files(writers: Writers) -> set[str]:
     named = {snapshot.manifest_list for snapshot in table.snapshots()} | manifests.keys()
     named |= {entry.data_file.file_path for m in manifests.values() for entry in m.fetch_manifest_entry(table.io)}
     others = writers.files(table.location()) - {without_scheme(location) for location in named}
-    return {path for path in others if any(mark in path for mark in ("_sluice/", "/part-", "-m-", "-snap-"))}
+    return {path for path in others if re.search(r"_sluice/|/part-|-m\d{6,}\.avro$", path)}
 
 
 def main(binary: str, catalog: str | None = None) -> None:

@@ -22,9 +22,12 @@ func (s Staging) Dir() string { return s.place.stagingDir() }
 
 // Prepare tests whether the store supports conditional writes.
 func (s Staging) Prepare(ctx context.Context) error {
-	_, err := s.place.bucket.Probe(ctx, s.place.probe())
+	_, err := s.place.bucket.Probe(ctx, s.probe())
 	return err
 }
+
+// probe has no dot in its name, which a bucket for tables accepts only in data files.
+func (s Staging) probe() string { return s.place.control() + "probe-" + string(s.place.job) }
 
 // Files returns the files in some manifests.
 func (s Staging) Files(ctx context.Context, manifests []model.ManifestRef) ([]model.StagedFile, error) {
@@ -50,7 +53,7 @@ func (s Staging) Count(ctx context.Context) (files, bytes int64, err error) {
 }
 
 // Remove removes all that is still staged. Files that have their final names stay.
-func (s Staging) Remove(ctx context.Context) error { return s.place.removeStaged(ctx) }
+func (s Staging) Remove(ctx context.Context) error { return s.place.removeStaged(ctx, s.probe()) }
 
 // completeAll makes an object of every staged file.
 func (p place) completeAll(ctx context.Context, files []model.StagedFile) (err error) {

@@ -32,11 +32,11 @@ type Claim struct {
 // Prepared has the fields of model.JobConf that a claim determines.
 type Prepared struct{ Record, StagingDir, ShareToken string }
 
-// Prepare writes the record of a job to the table at a location, and prepares its staging. The claim closes the table.
+// Prepare writes the record of a job to the Home of a table, and prepares its staging. The claim closes the table.
 // After an error nothing of the job is left, and the table is closed.
 func Prepare(ctx context.Context, t *locate.Opened, location string, p *Plan) (_ *Claim, r Prepared, err error) {
 	const nonce = 8 // characters of a UUID
-	name := recordPrefix + string(p.Job) + "." + uuid.NewString()[:nonce]
+	name := recordPrefix + string(p.Job) + "_" + uuid.NewString()[:nonce]
 	c, err := begin(ctx, t, record{store: t.Store, dir: controlDir(location), name: name})
 	if err != nil {
 		return nil, r, err

@@ -3,11 +3,11 @@
 // Jobs do not exclude each other, because the commit detects conflicts. Each job has a record of its own in the
 // directory _sluice of the table, from which another process can continue or end it:
 //
-//	table-<job>.<n>.alive    identifies the process, and is renewed while it runs
-//	table-<job>.<n>.plan     the commit without its new files; written before any task runs
-//	table-<job>.<n>.files    the new files (step record), which then get their names (step rename)
-//	table-<job>.<n>.try-<k>  a try of the commit, stored before it is sent; or the fence, which no try follows
-//	table-<job>.<n>.done     the result of the commit
+//	table-<job>_<n>_alive    identifies the process, and is renewed while it runs
+//	table-<job>_<n>_plan     the commit without its new files; written before any task runs
+//	table-<job>_<n>_files    the new files (step record), which then get their names (step rename)
+//	table-<job>_<n>_try-<k>  a try of the commit, stored before it is sent; or the fence, which no try follows
+//	table-<job>_<n>_done     the result of the commit
 //
 // n distinguishes the plans of one job. New files are removed only after the fence is in place, and the table has shown
 // that no stored try has succeeded or can succeed. The plan is removed before the other files, so a process that finds
@@ -57,14 +57,14 @@ type newFiles struct {
 	Staged []model.StagedFile `json:"staged"`
 }
 
-// The parts of the names in a record.
+// The parts of the names in a record. They have no dots: see Home.
 const (
 	recordPrefix = "table-"
-	aliveSuffix  = ".alive"
-	planSuffix   = ".plan"
-	filesSuffix  = ".files"
-	trySuffix    = ".try-"
-	doneSuffix   = ".done"
+	aliveSuffix  = "_alive"
+	planSuffix   = "_plan"
+	filesSuffix  = "_files"
+	trySuffix    = "_try-"
+	doneSuffix   = "_done"
 )
 
 // record is the files that a job has in the control directory of a table.
@@ -72,6 +72,16 @@ type record struct {
 	store *table.Store
 	// dir is the control directory, and name the beginning of the names in it.
 	dir, name string
+}
+
+// Home returns the directory whose _sluice has the records of a table. That is the location, except for an Iceberg
+// table in a bucket: SeaweedFS's buckets for tables accept other files than Iceberg's only below data, and only without
+// a dot in their names.
+func Home(s *table.Snapshot) string {
+	if s.Format == model.TableIceberg && storage.IsURL(s.Location) {
+		return strings.TrimSuffix(s.Location, "/") + "/data"
+	}
+	return s.Location
 }
 
 // controlDir returns the directory of the records of a table.
@@ -87,7 +97,7 @@ func recordAt(store *table.Store, location string) record {
 
 func (r record) at(suffix string) string { return r.dir + "/" + r.name + suffix }
 
-// table returns the location of the table.
+// table returns the Home of the table.
 func (r record) table() string { return strings.TrimSuffix(r.dir, "/"+storage.ControlDir) }
 
 // read decodes a file of the record. ok is false if it does not exist.
@@ -156,11 +166,11 @@ func (r record) remove(ctx context.Context) error {
 // recordOf returns the record and the job to which a file in a control directory belongs; "" for none.
 func recordOf(file string) (name string, job model.JobID) {
 	rest, ok := strings.CutPrefix(strings.TrimPrefix(file, table.TempPrefix), recordPrefix)
-	parts := strings.SplitN(rest, ".", 3)
+	parts := strings.SplitN(rest, "_", 3)
 	if !ok || len(parts) < 3 {
 		return "", ""
 	}
-	return recordPrefix + parts[0] + "." + parts[1], model.JobID(parts[0])
+	return recordPrefix + parts[0] + "_" + parts[1], model.JobID(parts[0])
 }
 
 // removeIfEmpty removes local directories unless another job or program has files in them.

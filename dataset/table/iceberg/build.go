@@ -241,7 +241,7 @@ func (c *committer) writeOnce(ctx context.Context, m *metadata, s *spec, content
 	}
 	var w *manifestWriter
 	flush := func() error {
-		manifest, data, err := w.finish(c.newName("m"))
+		manifest, data, err := w.finish(c.newName())
 		if err != nil {
 			return err
 		}
@@ -308,6 +308,6 @@ func (c *committer) writeList(ctx context.Context, m *metadata, s *snapshot, man
 	if next := w.NextRowID(); next != nil {
 		s.FirstRowID, s.AddedRows = new(m.NextRowID), new(*next-m.NextRowID)
 	}
-	s.ManifestList = c.newName("snap")
+	s.ManifestList = c.newName()
 	return c.write(ctx, s.ManifestList, out.Bytes())
 }

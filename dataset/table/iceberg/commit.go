@@ -274,7 +274,8 @@ func (c *committer) write(ctx context.Context, name string, data []byte) error {
 	return c.store.Create(ctx, name, data)
 }
 
-// newName returns a name for a manifest or a manifest list. It begins with the id of the change.
-func (c *committer) newName(kind string) string {
-	return fmt.Sprintf("%s/%s-%s-%016x.avro", c.dir, c.change.ID, kind, rand.Uint64())
+// newName returns a name for a manifest or a manifest list. It begins with the id of the change, and has the form of
+// Java's manifests, because SeaweedFS's buckets for tables refuse other names.
+func (c *committer) newName() string {
+	return fmt.Sprintf("%s/%s-m%d.avro", c.dir, c.change.ID, rand.Uint64())
 }
