@@ -74,7 +74,7 @@ type leaf struct {
 	feature model.Feature
 	// inherited replaces the nulls of a flat leaf of INT64; nil for most leaves.
 	inherited *inherited
-	// lacked is the outermost node above the leaf, or the leaf itself, that the file does not have; nil if it has them all.
+	// lacked is the outermost node above the leaf, or the leaf itself, that the file does not have; nil if none.
 	lacked schema.Node
 	// nullInPath means that the path of the file gives the leaf the value null.
 	nullInPath bool

@@ -29,7 +29,8 @@ func promotion(from, to *schema.Column) (c conversion, ok bool) {
 		}
 		a.logical = inZone(a.logical, wanted.utc)
 	}
-	if c, ok = widening(a, b); ok {
+	c, ok = widening(a, b)
+	if ok {
 		return c, true
 	}
 	return narrowing(a, b)
@@ -52,8 +53,8 @@ func inZone(t schema.LogicalType, utc bool) schema.LogicalType {
 	return t
 }
 
-// truncating makes a conversion of INT96 accept nanoseconds that are finer than its unit. They are not part of the value
-// in the table.
+// truncating makes a conversion of INT96 accept nanoseconds that are finer than its unit. They are not part of the
+// value in the table.
 func truncating(c conversion, unitNanos uint64) conversion {
 	exact := c.fits
 	c.fits = func(v []byte) bool {

@@ -32,7 +32,8 @@ func (t *Table) LeaveDeleted(ctx context.Context, f *unify.File) error {
 
 // HasDeletes reports whether the files may have rows that a table has deleted. Rows includes these.
 func (in *Input) HasDeletes() bool {
-	return in.Table != nil && slices.ContainsFunc(in.Files, func(f layout.File) bool { return in.Table.HasDeletes(f.Table) })
+	hasDeletes := func(f layout.File) bool { return in.Table.HasDeletes(f.Table) }
+	return in.Table != nil && slices.ContainsFunc(in.Files, hasDeletes)
 }
 
 // tableReader reads the footers of several files of a table at a time.
@@ -57,7 +58,8 @@ func readTable(ctx context.Context, o Options, found []parquet.Found) (*Input, e
 		r.sortLeaf = parquet.LeafIndex(sc, sortBy[0])
 	}
 	r.in.Metadata = filemeta.OfTable("the table", sc)
-	r.in.Kinds = []Kind{{Schema: sc, LeafBytes: make([]int64, sc.NumColumns()), Values: make([]LeafValues, sc.NumColumns())}}
+	leaves := sc.NumColumns()
+	r.in.Kinds = []Kind{{Schema: sc, LeafBytes: make([]int64, leaves), Values: make([]LeafValues, leaves)}}
 	bad, err := o.eachFooter(ctx, found, r.readFooter)
 	if err == nil && len(found) > 0 {
 		err = r.in.leaveOut(found, bad)

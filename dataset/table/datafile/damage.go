@@ -81,7 +81,8 @@ func (c *checker) check(ctx context.Context, f *File) error {
 func (c *checker) checkDeleteFiles(ctx context.Context, f *File, groups []*keyed) error {
 	fsys := c.options.FS
 	for _, p := range f.Table.Positions {
-		if err := c.once(deleteRead{path: p.Path}, func() error { return readPositions(ctx, fsys, p.Path, nil) }); err != nil {
+		err := c.once(deleteRead{path: p.Path}, func() error { return readPositions(ctx, fsys, p.Path, nil) })
+		if err != nil {
 			return err
 		}
 	}

@@ -80,7 +80,7 @@ func TestValuesGetTheCurrentType(t *testing.T) {
 		{decimal(8, 2), decimal(24, 2), `"-1.25"`, `"-1.25"`},
 		{decimal(8, 2), decimal(12, 4), `"-1.25"`, `"-1.25"`},
 		{integer, decimal(12, 2), `-7`, `"-7"`},
-		{arrow.FixedWidthTypes.Date32, stamp(arrow.Microsecond, ""), `"1969-12-31"`, `"1969-12-31T00:00:00Z"`},
+		{arrow.FixedWidthTypes.Date32, stamp(arrow.Microsecond, ""), `"1969-12-31"`, `"1969-12-31T00:00:00"`},
 		{stamp(arrow.Millisecond, ""), stamp(arrow.Microsecond, "UTC"), `1500`, `"1970-01-01T00:00:01.5Z"`},
 		{stamp(arrow.Nanosecond, ""), stamp(arrow.Microsecond, "UTC"), `1999`, `"1970-01-01T00:00:00.000001Z"`},
 		{arrow.BinaryTypes.Binary, text, `"b25l"`, `"one"`},

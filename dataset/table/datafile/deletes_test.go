@@ -69,7 +69,9 @@ func TestVectorsCountOverAllRowGroups(t *testing.T) {
 	bitmap := portable.Inline[16:]
 	native := append(binary.LittleEndian.AppendUint32([]byte{0xd0, 0xd3, 0x39, 0x64, 1, 0, 0, 0}, uint32(len(bitmap))),
 		bitmap...)
-	for _, v := range []*model.DeletionVector{portable, inFile(t, portable, slices.Clone), {Inline: native, Rows: portable.Rows}} {
+	for _, v := range []*model.DeletionVector{
+		portable, inFile(t, portable, slices.Clone), {Inline: native, Rows: portable.Rows},
+	} {
 		wantRows(t, iceberg(t, fields...), path, model.TableFile{Vector: v}, strings.Join(live, ","))
 	}
 }

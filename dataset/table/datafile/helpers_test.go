@@ -169,7 +169,8 @@ func wantRows(t *testing.T, r *model.TableReading, path string, of model.TableFi
 	t.Helper()
 	got, err := read(t, r, path, of)
 	check(t, err)
-	if want = strings.NewReplacer("\n", "", "\t", "").Replace(want); got != want {
+	want = strings.NewReplacer("\n", "", "\t", "").Replace(want)
+	if got != want {
 		t.Errorf("rows\n%s\nwant\n%s", got, want)
 	}
 }

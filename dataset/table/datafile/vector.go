@@ -28,7 +28,8 @@ var errShortVector = errors.New("it ends too early")
 // addVector adds the positions in the deletion vector of a file with a number of rows.
 func addVector(fsys vfs.FS, f *File, rows int64, to unify.Deleted) (err error) {
 	v := f.Table.Vector
-	data, path, where := v.Inline, f.Path, "the deletion vector of "+f.Path
+	data := v.Inline
+	path, where := f.Path, "the deletion vector of "+f.Path
 	if v.Path != "" {
 		path, where = v.Path, fmt.Sprintf("%s: %s, at byte %d", v.Path, where, v.Offset)
 		data, err = readVector(fsys, v)
@@ -112,7 +113,8 @@ func cutVectorHeader(data []byte) (magic uint32, bitmaps uint64, rest []byte, er
 	if len(data) < 8 {
 		return 0, 0, nil, errShortVector
 	}
-	switch magic = binary.LittleEndian.Uint32(data); {
+	magic = binary.LittleEndian.Uint32(data)
+	switch {
 	case magic == nativeMagic:
 		return magic, uint64(binary.LittleEndian.Uint32(data[4:])), data[8:], nil
 	case magic != portableMagic:

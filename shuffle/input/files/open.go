@@ -69,8 +69,8 @@ func dataFile(c model.SplitChunk) datafile.File {
 	return datafile.File{Path: c.Path, Table: c.Table, RowGroups: c.RowGroups}
 }
 
-// open opens the file of a chunk, which has a number in its split. For a damaged file that the job leaves out, it returns
-// a description instead.
+// open opens the file of a chunk, which has a number in its split. For a damaged file that the job leaves out, it
+// returns a description instead.
 func (o *opener) open(ctx context.Context, number int, c *model.SplitChunk,
 	whole bool) (file, *model.BadFile, error) {
 	if o.records != nil && !c.Rewritten {

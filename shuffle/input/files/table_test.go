@@ -40,7 +40,8 @@ func vectorOf(t *testing.T, from, to uint64) *model.DeletionVector {
 // file in part. The directories of its files look like those of a partition column.
 func plannedTable(t *testing.T, spec model.JobSpec) files.Config {
 	t.Helper()
-	spec.Input, spec.Out, spec.N = []string{events(t)}, filepath.Join(t.TempDir(), "out"), 1
+	spec.Input, spec.Out = []string{events(t)}, filepath.Join(t.TempDir(), "out")
+	spec.N = 1
 	spec.Normalize()
 	found, err := parquet.List(t.Context(), vfs.OS, spec.Input)
 	if err != nil {
@@ -131,7 +132,8 @@ func TestDeletedRowsAreCountedAndNeverCopied(t *testing.T) {
 		number += g.Rows
 	})
 	left := s.LeftOut()
-	if err != nil || left.Deleted != 7000-liveRows || left.Filtered != left.Deleted || c.Conf.Partitioning.Rows != liveRows {
+	if err != nil || left.Deleted != 7000-liveRows || left.Filtered != left.Deleted ||
+		c.Conf.Partitioning.Rows != liveRows {
 		t.Errorf("%+v are left out, the plan has %d rows, error %v; want %d rows and the others deleted", left,
 			c.Conf.Partitioning.Rows, err, liveRows)
 	}
