@@ -477,6 +477,11 @@ bench-landing: build ## Measure --new with 1,000,000 files that were read before
 bench-pieces: build ## Measure shuffles with small pieces, and with thousands of reduce tasks
 	python3 bench/pieces.py $(BIN)/sluice bench/data
 
+.PHONY: bench-tables
+bench-tables: build bench/.venv-tables/.installed ## Compare the compaction of Iceberg and Delta tables with Spark, iceberg-go and deltalake
+	bench/.venv-tables/bin/python bench/tables.py --sluice $(BIN)/sluice \
+	  $(foreach flag,ROWS FILES CODEC PAIRS THREADS PEERS WORK,$(if $(BENCH_$(flag)),--$(shell tr A-Z a-z <<<$(flag)) $(BENCH_$(flag))))
+
 .PHONY: bench-tpch
 bench-tpch: build tool-duckdb bench/.venv/.installed ## Compare the answers to the 22 queries of TPC-H at scale factor 1 with DuckDB's
 	SLUICE_DUCKDB=$(BIN)/duckdb bench/.venv/bin/python bench/tpch.py bin/sluice bench/data
@@ -490,7 +495,8 @@ check-duckdb-tests: build tool-duckdb bench/.venv/.installed ## Compare the quer
 
 bench/.venv/.installed: bench/requirements.txt
 bench/.venv-daft/.installed: bench/requirements-daft.txt
-bench/.venv/.installed bench/.venv-daft/.installed:
+bench/.venv-tables/.installed: bench/requirements-tables.txt
+bench/.venv/.installed bench/.venv-daft/.installed bench/.venv-tables/.installed:
 	python3 -m venv $(@D)
 	$(@D)/bin/pip install --quiet --disable-pip-version-check -r $<
 	touch $@
@@ -541,7 +547,7 @@ ci: ## Run everything that CI runs
 
 .PHONY: clean
 clean: ## Remove binaries and packages, and the data of demos, benchmarks and clusters
-	rm -rf bin dist demo bench/data bench/.venv bench/.venv-daft python/.venv python/src/sluice/_bin $(BROWSER)/node_modules $(AZURITE)/node_modules .cluster deploy/s3/bin
+	rm -rf bin dist demo bench/data bench/.venv* python/.venv python/src/sluice/_bin $(BROWSER)/node_modules $(AZURITE)/node_modules .cluster deploy/s3/bin
 
 # tool-NAME installs the tool pinned above as bin/NAME. The stamp has the
 # version, so a new version is installed.

@@ -10,10 +10,8 @@ from __future__ import annotations
 import json
 import os
 import shutil
-import signal
 import subprocess
 import sys
-import threading
 from argparse import Namespace
 from collections.abc import Callable
 from dataclasses import dataclass, replace
@@ -22,7 +20,7 @@ from pathlib import Path
 from typing import Any
 
 from cluster import Cluster
-from measure import BenchError, ProcessFailed, Span, Usage, run_process
+from measure import BenchError, ProcessFailed, Span, Usage, run_prepared, run_process
 
 HERE = Path(__file__).resolve().parent
 
@@ -187,7 +185,7 @@ def run_spark(plan: str) -> Runner:
     def run(task: Task) -> Usage:
         if not shutil.which("java") and "JAVA_HOME" not in os.environ:
             raise Unsupported("Spark needs Java, and there is none")
-        return run_prepared(python_command("peers.py", plan, task), task)
+        return run_prepared(python_command("peers.py", plan, task), task.log, task.options.timeout)
     return run
 
 
@@ -198,41 +196,13 @@ def run_daft(task: Task) -> Usage:
 
 def run_daft_on_ray(task: Task) -> Usage:
     """Measured from the moment that its processes run."""
-    return run_prepared(python_command("peers.py", "daft-ray", task, DAFT_PYTHON), task)
+    return run_prepared(python_command("peers.py", "daft-ray", task, DAFT_PYTHON), task.log, task.options.timeout)
 
 
 def run_frame(way: str, library: str = "pandas") -> Runner:
     """A DataFrame of the library that is in memory already: memory is what the write needs in addition."""
-    return lambda task: run_prepared([*python_command("frames.py", way, task), library], task, above_start=True,
-                                     environment={"SLUICE_BINARY": task.options.sluice})
-
-
-def run_prepared(command: list[str], task: Task, above_start: bool = False,
-                 environment: dict[str, str] | None = None) -> Usage:
-    """Measures a process and its children from the moment that it prints `ready` until it prints `done`."""
-    with open(task.log, "wb") as log:
-        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True,
-                                   start_new_session=True, env={**os.environ, **(environment or {})})
-    assert process.stdin
-    assert process.stdout
-    killer = threading.Timer(task.options.timeout, os.killpg, (process.pid, signal.SIGKILL))
-    killer.start()
-    try:
-        ready = process.stdout.readline()
-        with Span([process.pid], above_start) as span:
-            if ready == "ready\n":
-                process.stdin.write("go\n")
-                process.stdin.flush()
-            done = process.stdout.readline()
-        process.stdin.close()
-        process.wait()
-    finally:
-        killer.cancel()
-        if process.poll() is None:
-            os.killpg(process.pid, signal.SIGKILL)
-    if done != "done\n" or process.returncode != 0:
-        raise ProcessFailed(process.returncode, command, span.usage.wall, task.log.read_text(errors="replace")[-2000:])
-    return span.usage
+    return lambda task: run_prepared([*python_command("frames.py", way, task), library], task.log, task.options.timeout,
+                                     above_start=True, environment={"SLUICE_BINARY": task.options.sluice})
 
 
 @dataclass(frozen=True)

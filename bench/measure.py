@@ -127,6 +127,34 @@ class Span:
                 self.pids = descendants(self.roots)
 
 
+def run_prepared(command: list[str], log_path: Path, timeout: float, above_start: bool = False,
+                 environment: dict[str, str] | None = None) -> Usage:
+    """Measures a process and its children from the moment that it prints `ready` until it prints `done`."""
+    with open(log_path, "wb") as log:
+        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True,
+                                   start_new_session=True, env={**os.environ, **(environment or {})})
+    assert process.stdin
+    assert process.stdout
+    killer = threading.Timer(timeout, os.killpg, (process.pid, signal.SIGKILL))
+    killer.start()
+    try:
+        ready = process.stdout.readline()
+        with Span([process.pid], above_start) as span:
+            if ready == "ready\n":
+                process.stdin.write("go\n")
+                process.stdin.flush()
+            done = process.stdout.readline()
+        process.stdin.close()
+        process.wait()
+    finally:
+        killer.cancel()
+        if process.poll() is None:
+            os.killpg(process.pid, signal.SIGKILL)
+    if done != "done\n" or process.returncode != 0:
+        raise ProcessFailed(process.returncode, command, span.usage.wall, log_path.read_text(errors="replace")[-2000:])
+    return span.usage
+
+
 def proc_stat(pid: int | str) -> list[str] | None:
     """The fields of /proc/PID/stat from the state on, or None if the process is gone."""
     try:
