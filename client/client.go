@@ -272,9 +272,23 @@ func ParseSize(s string) (Size, error) { return model.ParseSize(s) }
 // Verify compares the rows of two datasets, without regard to their order and their division into files. That they
 // differ is a result, not an error.
 func Verify(ctx context.Context, a, b string, o Options) (*VerifyResult, error) {
+	return VerifyTables(ctx, a, b, TableOptions{}, o)
+}
+
+// TableOptions select the tables that VerifyTables reads.
+type TableOptions struct {
+	Catalog string // as in JobSpec: with it, "table:db.events" is an Iceberg table
+	// AsOf is that of JobSpec. If both datasets are the same table, the second one is its current state.
+	AsOf string
+}
+
+// VerifyTables is Verify for datasets of which one or both are Iceberg tables, or earlier states of tables. Verify
+// itself accepts the directory of a Delta table.
+func VerifyTables(ctx context.Context, a, b string, t TableOptions, o Options) (*VerifyResult, error) {
+	options := verify.Options{Threads: max(o.Threads, 1), Catalog: t.Catalog, AsOf: t.AsOf}
 	var res *VerifyResult
 	_, err := work.Reading(ctx, vfs.OS, readingMemory, func(fsys vfs.FS) (err error) {
-		res, err = verify.Compare(ctx, fsys, a, b, verify.Options{Threads: max(o.Threads, 1)})
+		res, err = verify.Compare(ctx, fsys, a, b, options)
 		return err
 	})
 	return res, err

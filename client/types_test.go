@@ -28,7 +28,7 @@ var rewrite = flag.Bool("rewrite", false, "write types.go again")
 // functions are the functions of this package.
 var functions = map[string]any{
 	"Run": Run, "Plan": Plan, "Resume": Resume, "Compact": Compact, "Compactions": Compactions, "Verify": Verify,
-	"Collect": Collect, "Status": Status, "StatusOfInput": StatusOfInput,
+	"VerifyTables": VerifyTables, "Collect": Collect, "Status": Status, "StatusOfInput": StatusOfInput,
 	"NewWriter": NewWriter, "Connect": Connect, "ConnectTLS": ConnectTLS, "ParseSize": ParseSize,
 }
 

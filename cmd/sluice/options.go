@@ -161,11 +161,13 @@ func (j *jobFlags) bindInput(c *cobra.Command) {
 // catalogHelp describes --catalog.
 const catalogHelp = "the Iceberg REST `CATALOG` of the tables: its URI, or a name in .pyiceberg.yaml or in PYICEBERG_CATALOG__* variables"
 
+// asOfHelp describes --as-of.
+const asOfHelp = "read tables as they were at `STATE`: a snapshot, tag or branch of Iceberg, a version of Delta, or a time"
+
 // bindTables defines the flags for inputs that are tables.
 func (j *jobFlags) bindTables(c *cobra.Command) {
 	j.option(c, sectionInput, "catalog", catalogHelp+"; an input table:db.events is a table in it")
-	j.option(c, sectionInput, "as_of",
-		"read tables as they were at `STATE`: a snapshot, tag or branch of Iceberg, a version of Delta, or a time")
+	j.option(c, sectionInput, "as_of", asOfHelp)
 }
 
 // bindOutTable defines the flags for an output that is a table.

@@ -22,6 +22,7 @@ const pythonHead = `"""The options of each command. Written by ` + "`go test ./c
 from __future__ import annotations
 
 from collections.abc import Iterable
+from datetime import date
 from typing import TYPE_CHECKING, Literal, TypedDict
 
 from sluice._paths import Path
@@ -32,6 +33,8 @@ if TYPE_CHECKING:
 Names: TypeAlias = "str | Iterable[str]"
 Size: TypeAlias = "int | str"
 """Bytes, or a text such as "128MB" or "512MiB"."""
+State: TypeAlias = "int | str | date"
+"""A snapshot, a version, a tag or a branch of a table, or a time, which is in UTC unless it has a zone."""
 
 
 class TLSOptions(TypedDict, total=False):
@@ -46,7 +49,7 @@ class TLSOptions(TypedDict, total=False):
 var tlsKeys = []string{"tls_ca", "tls_cert", "tls_key"}
 
 // ofRows are the options of input files that apply to rows that a program sends, too.
-var ofRows = []string{"select", "where", "type", "max_record_size"}
+var ofRows = []string{"select", "where", "type", "max_record_size", "catalog", "merge_schema"}
 
 func TestPythonOptionsFollowFromTheFlags(t *testing.T) {
 	var b strings.Builder
@@ -136,6 +139,8 @@ func pythonType(c *cobra.Command, f *pflag.Flag) string {
 	switch kind := f.Value.Type(); {
 	case f.NoOptDefVal != "" && kind != "bool":
 		return "bool | str"
+	case f.Name == "as-of":
+		return "State"
 	case kind == "bool", kind == "int":
 		return kind
 	case kind == "int64", kind == "seed":

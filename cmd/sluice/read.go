@@ -54,6 +54,9 @@ To look at rows, use sluice query.`,
 	return c
 }
 
+// readShare divides the memory limit for the deletes of a table. The rest is for record batches and for reading ahead.
+const readShare = 2
+
 func (a *app) read(ctx context.Context, j job) error {
 	if err := j.settle(); err != nil {
 		return err
@@ -64,6 +67,7 @@ func (a *app) read(ctx context.Context, j job) error {
 		if err != nil {
 			return err
 		}
+		s.MemoryBytes = int64(j.MemoryLimit) / readShare
 		for _, note := range s.Notes {
 			if _, err := fmt.Fprintf(a.stderr, "note: %s\n", note); err != nil {
 				return model.AsFailure(err, model.ReasonIO)

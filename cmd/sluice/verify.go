@@ -16,14 +16,12 @@ import (
 func (a *app) newVerify() *cobra.Command {
 	var r resources
 	var progress string
-	var plain bool
-	var prefer string
-	var columns []string
+	var o verify.Options
 	c := &cobra.Command{
 		Use: "verify A B [flags]", Short: "Compare two datasets by content", GroupID: groupJobs, Args: exactArgs("A", "B"),
-		Long: `Compares two datasets, each a directory or a file: the number of rows, a hash of each column, and a hash of whole rows. The order
-of rows and their division into files do not matter. Directories such as type=appOpen are read as a column. The exit code is 3 if
-the datasets differ.
+		Long: `Compares two datasets, each a directory, a file or a table: the number of rows, a hash of each column, and a hash of whole rows.
+The order of rows and their division into files do not matter. Directories such as type=appOpen are read as a column. The exit
+code is 3 if the datasets differ.
 
 Files of one dataset may have different columns: one that a file lacks is null there, as with --merge-schema. Columns of two types,
 such as INT32 and INT64, are compared by value. --select compares some columns only.
@@ -31,28 +29,34 @@ such as INT32 and INT64, are compared by value. --select compares some columns o
 A column also differs if equal values have different meanings: numbers in one dataset and durations in the other, or another
 calendar or coordinate reference system. Columns that store the same meaning in another type, such as another time zone, are
 listed and do not change the exit code.`,
-		Example: "  sluice verify landing mart",
+		Example: `  sluice verify landing mart
+  sluice verify table:db.events table:db.events --catalog prod --as-of audited`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := r.settle(); err != nil {
 				return err
 			}
-			if p := model.Prefer(prefer); p != "" && p != model.PreferPath && p != model.PreferFile {
-				return usagef("--prefer %q: want path or file", prefer)
+			if p := o.Prefer; p != "" && p != model.PreferPath && p != model.PreferFile {
+				return usagef("--prefer %q: want path or file", p)
 			}
-			return a.verify(c.Context(), args[0], args[1],
-				verify.Options{Threads: r.Threads, PlainFiles: plain, Select: columns, Prefer: model.Prefer(prefer)}, progress)
+			if err := checkCatalog(&model.JobSpec{Input: args}); err != nil && o.Catalog == "" {
+				return usagef("--%w", err)
+			}
+			o.Threads = r.Threads
+			return a.verify(c.Context(), args[0], args[1], o, progress)
 		},
 	}
 	f := c.Flags()
 	f.IntVar(&r.Threads, "threads", 0, "read with `N` threads (default one per CPU)")
 	section(f, sectionProcess, "threads")
-	f.BoolVar(&plain, "plain-files", false,
+	f.BoolVar(&o.PlainFiles, "plain-files", false,
 		"read all files of a table, such as one of Delta or Iceberg, without its log, and so also deleted rows")
-	f.StringSliceVar(&columns, "select", nil, "compare only `COLUMNS`, such as those of a job with --select")
-	f.StringVar(&prefer, "prefer", "",
+	f.StringSliceVar(&o.Select, "select", nil, "compare only `COLUMNS`, such as those of a job with --select")
+	f.StringVar((*string)(&o.Prefer), "prefer", "",
 		"read a column that is both in a file and in the name of its directory from `WHERE`: path (default) or file")
 	complete(c, "prefer", string(model.PreferPath), string(model.PreferFile))
-	section(f, sectionInput, "plain-files", "select", "prefer")
+	f.StringVar(&o.Catalog, "catalog", "", catalogHelp+"; table:db.events is a table in it")
+	f.StringVar(&o.AsOf, "as-of", "", asOfHelp+"; if A and B are the same table, B is its current state")
+	section(f, sectionInput, "plain-files", "select", "prefer", "catalog", "as-of")
 	progressFlag(c, &progress)
 	a.outputFlag(c)
 	return c

@@ -53,28 +53,35 @@ type dataset struct {
 	rows     int64
 	// metadata is the metadata of Parquet files. target, if set, converts values so that equal ones have the same
 	// meaning in both data sets.
-	metadata filemeta.Collector
+	metadata *filemeta.Collector
 	target   *filemeta.Target
 	// records describes how to read files that are not Parquet. Their number of rows is not known in advance.
 	records *recordfile.Input
+	// table is nil unless the data set is a table. It then has no directory columns, and may have no files.
+	table *tableRows
 }
 
 // openFiles opens a data set with at least one file: it reads every footer and joins the schemas. rec is nil for
 // Parquet.
 func openFiles(ctx context.Context, fsys vfs.FS, path string, files []parquet.Found, rec *recordfile.Input,
 	opt Options) (*dataset, error) {
-	d := &dataset{path: path, files: files, selected: opt.Select}
+	d := &dataset{path: path, files: files, selected: opt.Select, metadata: new(filemeta.Collector)}
 	if err := d.readDirs(); err != nil {
 		return nil, err
 	}
 	if rec != nil {
 		return d, d.openRecords(ctx, fsys, rec)
 	}
+	return d, d.readFooters(ctx, fsys, opt.Threads)
+}
+
+// readFooters sets the schema and the units of Parquet files.
+func (d *dataset) readFooters(ctx context.Context, fsys vfs.FS, threads int) error {
 	vfs.Prefetch(fsys, d.paths())
-	groups := make([][]parquet.RowGroup, len(files))
+	groups := make([][]parquet.RowGroup, len(d.files))
 	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(max(opt.Threads, 1))
-	for i := range files {
+	g.SetLimit(max(threads, 1))
+	for i := range d.files {
 		g.Go(func() error {
 			if err := ctx.Err(); err != nil {
 				return err
@@ -85,15 +92,15 @@ func openFiles(ctx context.Context, fsys vfs.FS, path string, files []parquet.Fo
 		})
 	}
 	if err := g.Wait(); err != nil {
-		return nil, err
+		return err
 	}
 	if err := d.joinSchemas(); err != nil {
-		return nil, err
+		return err
 	}
-	for i := range files {
+	for i := range d.files {
 		d.addUnits(i, groups[i])
 	}
-	return d, nil
+	return nil
 }
 
 // paths returns the paths of the files.
@@ -116,7 +123,11 @@ func (d *dataset) readFooter(fsys vfs.FS, file int) (groups []parquet.RowGroup, 
 		rg.Leaves = nil
 		groups = append(groups, rg)
 	}
-	d.metadata.Add(file, d.kindOf(f, file), f)
+	if d.table != nil { // no listing has found the file
+		d.files[file].Size, d.files[file].ModTime = f.Size(), f.ModTime()
+	} else {
+		d.metadata.Add(file, d.kindOf(f, file), f)
+	}
 	return groups, nil
 }
 
@@ -170,6 +181,15 @@ func dirList(names []string) string {
 		return "no partition directory"
 	}
 	return strings.Join(names, "=…/") + "=…"
+}
+
+// side describes the data set in a result.
+func (d *dataset) side(hash model.ContentHash) Side {
+	s := Side{Path: d.path, Files: len(d.files), Hash: hash}
+	if d.table != nil {
+		s.AsOf = d.table.asOf
+	}
+	return s
 }
 
 // field returns the index of a top-level column in the files' schema, -1 if there is none.

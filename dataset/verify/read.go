@@ -49,12 +49,9 @@ func (r *reader) read(ctx context.Context, u unit) (err error) {
 		return model.Failf(model.ReasonInput,
 			"%s changed while it was read: run the comparison again when no program writes to it", found.Path)
 	}
-	as, err := unify.NewFile(f, r.data.schema, found.RelPath, r.data.fromPath...)
+	as, err := r.data.bind(ctx, f, u.file)
 	if err != nil {
 		return err
-	}
-	if r.data.target != nil {
-		r.data.target.Convert(as)
 	}
 	var leaves []int
 	for _, c := range r.columns {
@@ -80,7 +77,7 @@ func (r *reader) read(ctx context.Context, u unit) (err error) {
 // rowGroup reads one leaf after another, so that only one column chunk is in memory. The hashes of the rows are kept in
 // batches until the last leaf has been added.
 func (r *reader) rowGroup(ctx context.Context, f *unify.File, file, rg int) error {
-	rows := f.RowGroup(rg).Rows
+	rows := f.Rows(rg)
 	var batches []*contenthash.Batch
 	for left := rows; left > 0; left -= batchRows {
 		batches = append(batches, r.hasher.Batch(int(min(left, batchRows))))

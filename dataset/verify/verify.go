@@ -33,6 +33,11 @@ type Options struct {
 	Progress func(done, total int64)
 	// PlainFiles ignores the logs of tables and reads all of their files.
 	PlainFiles bool
+	// Catalog is that of model.JobSpec. With it, a side such as "table:db.events" is a table in the catalog.
+	Catalog string
+	// AsOf selects the state of the sides that are tables, as in model.JobSpec. If both sides are the same table, it
+	// applies to the first, and the second is the current state.
+	AsOf string
 	// Prefer selects the source of columns that are both in a file and in the name of its directory; empty means
 	// model.PreferPath.
 	Prefer model.Prefer
@@ -45,6 +50,16 @@ type Side struct {
 	Path  string            `json:"path"`
 	Files int               `json:"files"`
 	Hash  model.ContentHash `json:"hash"` // over the columns that both sides have
+	// AsOf is the state of a table that was read; "" for the current one.
+	AsOf string `json:"as_of,omitempty"`
+}
+
+// Name returns the path, with the state of a table.
+func (s *Side) Name() string {
+	if s.AsOf == "" {
+		return s.Path
+	}
+	return s.Path + " as of " + s.AsOf
 }
 
 // Column compares one leaf column that both sides have.
@@ -76,8 +91,8 @@ type Result struct {
 	Swapped bool `json:"swapped"`
 }
 
-// Compare reads two data sets, each a directory or a file, and compares the number of rows, a hash per column and a
-// hash over whole rows (package contenthash). Columns are matched by name. Directories such as type=appOpen are a
+// Compare reads two data sets, each a directory, a file or a table, and compares the number of rows, a hash per column
+// and a hash over whole rows (package contenthash). Columns are matched by name. Directories such as type=appOpen are a
 // column; its text is converted to the type that the column has on the other side, and "" equals null there. Files that
 // readers ignore, such as _SUCCESS and _sluice, are ignored.
 //
@@ -109,12 +124,18 @@ func Compare(ctx context.Context, fsys vfs.FS, a, b string, opt Options) (*Resul
 	return judge(sides, m, meaning, hashes), nil
 }
 
-// openBoth opens both data sets. If one of them is Parquet or Avro, it is opened first, and text files on the other
-// side get the types of its columns. Otherwise the second side gets the types of the first.
+// openBoth opens both data sets. If one of them is a table, Parquet or Avro, it is opened first, and text files on the
+// other side get the types of its columns. Otherwise the second side gets the types of the first.
 func openBoth(ctx context.Context, fsys vfs.FS, paths [2]string, opt Options) (sides [2]*dataset, err error) {
+	if sides, err = openTables(ctx, fsys, paths, opt); err != nil {
+		return sides, err
+	}
 	var files [2][]parquet.Found
 	var formats [2]model.Format
 	for i, path := range paths {
+		if sides[i] != nil {
+			continue
+		}
 		if files[i], err = settled(ctx, fsys, path, opt.PlainFiles); err != nil {
 			return sides, err
 		}
@@ -129,6 +150,10 @@ func openBoth(ctx context.Context, fsys vfs.FS, paths [2]string, opt Options) (s
 	}
 	var like *dataset
 	for _, i := range order {
+		if sides[i] != nil {
+			like = sides[i]
+			continue
+		}
 		var rec *recordfile.Input
 		if formats[i] != "" {
 			if rec, err = inferRecords(ctx, fsys, files[i], formats[i], like); err != nil {
@@ -194,8 +219,7 @@ func hashBoth(ctx context.Context, fsys vfs.FS, sides [2]*dataset, m *matching,
 // judge compares the hashes.
 func judge(sides [2]*dataset, m *matching, meaning *filemeta.Comparison, hashes [2]model.ContentHash) *Result {
 	r := &Result{
-		A:     Side{Path: sides[0].path, Files: len(sides[0].files), Hash: hashes[0]},
-		B:     Side{Path: sides[1].path, Files: len(sides[1].files), Hash: hashes[1]},
+		A: sides[0].side(hashes[0]), B: sides[1].side(hashes[1]),
 		OnlyA: m.onlyA, OnlyB: m.onlyB, Meanings: append(meaning.Meanings, m.places...), Types: meaning.Types,
 		Metadata: meaning.Keys,
 	}
@@ -220,14 +244,15 @@ func (r *Result) Summary() string {
 		return fmt.Sprintf("equal: %d rows, hash %s", r.A.Hash.Rows, r.A.Hash.RowSum)
 	}
 	var parts []string
+	a, b := r.A.Name(), r.B.Name()
 	if r.A.Hash.Rows != r.B.Hash.Rows {
-		parts = append(parts, fmt.Sprintf("%d rows in %s but %d in %s", r.A.Hash.Rows, r.A.Path, r.B.Hash.Rows, r.B.Path))
+		parts = append(parts, fmt.Sprintf("%d rows in %s but %d in %s", r.A.Hash.Rows, a, r.B.Hash.Rows, b))
 	}
 	if len(r.OnlyA) > 0 {
-		parts = append(parts, fmt.Sprintf("only in %s: %s", r.A.Path, strings.Join(r.OnlyA, ", ")))
+		parts = append(parts, fmt.Sprintf("only in %s: %s", a, strings.Join(r.OnlyA, ", ")))
 	}
 	if len(r.OnlyB) > 0 {
-		parts = append(parts, fmt.Sprintf("only in %s: %s", r.B.Path, strings.Join(r.OnlyB, ", ")))
+		parts = append(parts, fmt.Sprintf("only in %s: %s", b, strings.Join(r.OnlyB, ", ")))
 	}
 	if len(r.OnlyA)+len(r.OnlyB) > 0 {
 		parts = append(parts, "--select compares some columns only")
@@ -237,8 +262,7 @@ func (r *Result) Summary() string {
 	}
 	for _, d := range r.Meanings {
 		parts = append(parts,
-			fmt.Sprintf("equal values of column %q do not mean the same: %s in %s but %s in %s", d.Column, d.A, r.A.Path, d.B,
-				r.B.Path))
+			fmt.Sprintf("equal values of column %q do not mean the same: %s in %s but %s in %s", d.Column, d.A, a, d.B, b))
 	}
 	if r.Swapped {
 		parts = append(parts, "every column has the same values, but values were swapped between rows")

@@ -43,6 +43,8 @@ const (
 type Scan struct {
 	// Notes describe how the files are read.
 	Notes []string
+	// MemoryBytes is that of files.Config. The caller may set it before Write.
+	MemoryBytes int64
 
 	fs      vfs.FS
 	conf    model.JobConf
@@ -140,7 +142,8 @@ func (s *Scan) write(ctx context.Context, w io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	source, err := files.New(files.Config{FS: s.fs, Conf: &s.conf, Split: s.split, Threads: s.threads})
+	source, err := files.New(files.Config{FS: s.fs, Conf: &s.conf, Split: s.split, Threads: s.threads,
+		MemoryBytes: s.MemoryBytes})
 	if err != nil {
 		return err
 	}

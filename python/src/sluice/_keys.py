@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from datetime import date
 from typing import TYPE_CHECKING, Literal, TypedDict
 
 from sluice._paths import Path
@@ -13,6 +14,8 @@ if TYPE_CHECKING:
 Names: TypeAlias = "str | Iterable[str]"
 Size: TypeAlias = "int | str"
 """Bytes, or a text such as "128MB" or "512MiB"."""
+State: TypeAlias = "int | str | date"
+"""A snapshot, a version, a tag or a branch of a table, or a time, which is in UTC unless it has a zone."""
 
 
 class TLSOptions(TypedDict, total=False):
@@ -30,7 +33,7 @@ class JobOptions(TLSOptions, total=False):
     key: str
     catalog: str
     out_table: str
-    as_of: str
+    as_of: State
     assume_safe_writers: bool
     exclude: Names
     new: bool
@@ -129,8 +132,10 @@ class LayoutOptions(TLSOptions, total=False):
 
     name: str
     key: str
+    catalog: str
     out_table: str
     assume_safe_writers: bool
+    merge_schema: bool
     select: Names
     where: str
     by: Names
@@ -207,7 +212,7 @@ class QueryKeys(TLSOptions, total=False):
     key: str
     catalog: str
     out_table: str
-    as_of: str
+    as_of: State
     assume_safe_writers: bool
     exclude: Names
     file_name_column: str
@@ -307,7 +312,7 @@ class ReadOptions(TypedDict, total=False):
     """The options of `read`."""
 
     catalog: str
-    as_of: str
+    as_of: State
     exclude: Names
     base: Path | None
     prefer: Literal["path", "file"]

@@ -7,13 +7,17 @@ import difflib
 import io
 import re
 from collections.abc import Callable, Iterable, Mapping
+from datetime import date
 from os import PathLike
 from typing import Any, Literal
 
-from sluice._keys import PATHS, WHOLE, JobOptions, Names, QueryKeys
+from sluice._keys import PATHS, WHOLE, CompactOptions, JobOptions, Names, QueryKeys
 from sluice._paths import Path, text_of
 
 Mode = Literal["error", "append", "overwrite", "overwrite_partitions", "ignore"]
+
+# Precedes the name of a table in a catalog where a job otherwise has a path.
+TABLE_PREFIX = "table:"
 
 
 class QueryOptions(QueryKeys, total=False):
@@ -55,11 +59,27 @@ def flags(options: Mapping[str, Any]) -> list[str]:
             out.append(f"{flag}={str(value).lower()}")
         elif isinstance(value, (str, int, PathLike)):
             out.append(f"{flag}={quoted(name, text(value), single=True)}")
+        elif isinstance(value, date):
+            out.append(f"{flag}={value.isoformat()}")
         elif isinstance(value, Iterable):
             out.extend(f"{flag}={quoted(name, text(v), single=False)}" for v in value)
         else:
             raise TypeError(f"{name}={value!r}: want a text, a number, True or False, or a list of texts")
     return out
+
+
+def output(function: str, out: Path | None, options: Mapping[str, Any]) -> list[str]:
+    """Returns the flag for the directory of an output, which a job with out_table does not need."""
+    if out is not None:
+        return [f"--out={text_of(out)}"]
+    if not options.get("out_table"):
+        raise TypeError(f"{function}() needs an output: give out, or out_table and catalog")
+    return []
+
+
+def names_table(out: Path | None, options: Mapping[str, Any]) -> bool:
+    """Reports whether the arguments show that the output is a table. A directory can be one nevertheless."""
+    return out is None or text_of(out).startswith(TABLE_PREFIX) or options.get("format") == "delta"
 
 
 def cluster(coordinator: str | None, token_file: Path | None) -> list[str]:
@@ -82,7 +102,7 @@ _FLAG = re.compile(r"(?<![\w-])--([a-z]+(?:-[a-z]+)*)\b")
 
 def as_arguments(message: str) -> str:
     """Replaces the flags in a message of the binary by the names of the arguments."""
-    known = {*names_of(JobOptions), *names_of(QueryOptions), "out", "coordinator", "token_file"}
+    known = {*names_of(JobOptions), *names_of(QueryOptions), *names_of(CompactOptions), "out", "coordinator", "token_file"}
 
     def name(m: re.Match[str]) -> str:
         argument = m[1].replace("-", "_")

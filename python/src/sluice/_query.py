@@ -12,8 +12,8 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, overload
 
 from sluice._errors import InvalidJobError
-from sluice._options import QueryOptions, check, cluster, flags, names_of
-from sluice._paths import Path, text_of, texts_of
+from sluice._options import QueryOptions, check, cluster, flags, names_of, output
+from sluice._paths import Path, texts_of
 from sluice._process import run as call
 from sluice._progress import Progress
 from sluice._receipt import Receipt
@@ -69,6 +69,8 @@ def query(
     inputs: Mapping[str, object],
     out: None = None,
     *,
+    coordinator: str | None = None,
+    token_file: Path | None = None,
     progress: Progress = None,
     **options: Unpack[QueryOptions],
 ) -> Any: ...
@@ -97,9 +99,10 @@ def query(
     progress: Progress = None,
     **options: Unpack[QueryOptions],
 ) -> Any:
-    """Returns the result of a query as a table of pyarrow, or publishes it in `out` and returns the receipt.
+    """Returns the result of a query as a table of pyarrow, or publishes it in out or out_table and returns the receipt.
 
-    inputs has a path, a list of paths or a DataFrame for the name of each table.
+    inputs has a path, a list of paths or a DataFrame for the name of each table. With catalog, "table:db.events" is an
+    Iceberg table.
 
     DuckDB runs the query: `pip install 'sluice-engine[query]'`. With coordinator (HOST:PORT) a cluster does it.
     """
@@ -111,15 +114,16 @@ def query(
     if "duckdb" not in options and coordinator is None:
         options["duckdb"] = find_duckdb()
     args = ["query", "--progress=json", *cluster(coordinator, token_file)]
-    if out is None:
+    returns_rows = out is None and not options.get("out_table")
+    if returns_rows:
         if options.get("format"):
             raise InvalidJobError("format is that of files: name their directory with out, or leave it out for a table")
         args += ["--out=-", "--format=arrow"]
     else:
-        args += [f"--out={text_of(out)}", "--output=json"]
+        args += [*output("query", out, options), "--output=json"]
     options["temp_dir"] = temp_dirs = texts_of(options.get("temp_dir") or ())
     with Tables(temp_dirs[0] if temp_dirs else None) as tables:
         for name, data in inputs.items():
             args.extend(tables.flags(name, data, coordinator))
         args += [*flags(options), "--", sql]
-        return table(args, progress=progress) if out is None else Receipt(call(args, progress=progress))
+        return table(args, progress=progress) if returns_rows else Receipt(call(args, progress=progress))

@@ -30,6 +30,8 @@ def read(
     data is a directory, a file, a URL, or several of them. columns selects columns, where selects rows, such as
     "day >= '2024-05-01' and type = 'login'". With batches=True the result is a RecordBatchReader, for data sets that are
     larger than the memory.
+
+    data can be a Delta table, or with catalog an Iceberg table: "table:db.events". as_of selects an earlier state of it.
     """
     check("read", options, [*names_of(ReadOptions), "columns", "where", "batches", "data"])
     args = ["read", *flags({"select": columns, "where": where, **options}), "--", *texts_of(data)]

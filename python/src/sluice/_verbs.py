@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
-from sluice._keys import CompactOptions, JobOptions
-from sluice._options import check, cluster, flags, names_of
+from sluice._keys import CompactOptions, JobOptions, State
+from sluice._options import check, cluster, flags, names_of, output
 from sluice._paths import Path, text_of, texts_of
 from sluice._process import run as call
 from sluice._progress import Progress
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 def repartition(
     data: Path | Iterable[Path],
-    out: Path,
+    out: Path | None = None,
     *,
     coordinator: str | None = None,
     token_file: Path | None = None,
@@ -28,18 +28,23 @@ def repartition(
 ) -> Receipt:
     """Reads files and publishes them in another layout. With coordinator (HOST:PORT) a cluster does it.
 
-    With new=True it reads only the files that earlier jobs with this output have not read, and appends their rows."""
+    With new=True it reads only the files that earlier jobs with this output have not read, and appends their rows.
+
+    The input and the output can be Delta tables. With catalog, "table:db.events" is an Iceberg table as the input, and
+    out_table="db.events" is one as the output."""
     check("repartition", options, [*names_of(JobOptions), "coordinator", "token_file", "progress", "out"])
-    args = ["repartition", f"--out={text_of(out)}", "--output=json", "--progress=json"]
+    args = ["repartition", *output("repartition", out, options), "--output=json", "--progress=json"]
     return Receipt(
         call([*args, *cluster(coordinator, token_file), *flags(options), "--", *texts_of(data)], progress=progress)
     )
 
 
-def plan(data: Path | Iterable[Path], out: Path, *, exact: bool = False, **options: Unpack[JobOptions]) -> Mapping[str, Any]:
+def plan(
+    data: Path | Iterable[Path], out: Path | None = None, *, exact: bool = False, **options: Unpack[JobOptions]
+) -> Mapping[str, Any]:
     """Returns the number of tasks, files and bytes that `repartition` would make, and changes nothing."""
     check("plan", options, [*names_of(JobOptions), "exact", "out"])
-    args = ["plan", f"--out={text_of(out)}", "--output=json", f"--exact={str(exact).lower()}"]
+    args = ["plan", *output("plan", out, options), "--output=json", f"--exact={str(exact).lower()}"]
     result: Mapping[str, Any] = call([*args, *flags(options), "--", *texts_of(data)])
     return result
 
@@ -52,7 +57,9 @@ def compact(
     progress: Progress = None,
     **options: Unpack[CompactOptions],
 ) -> Receipt:
-    """Writes the small files of each partition of a data set into fewer ones, in place."""
+    """Writes the small files of each partition of a data set into fewer ones, in place.
+
+    path can be a Delta table. With catalog it is the name of an Iceberg table, such as "db.events"."""
     check("compact", options, [*names_of(CompactOptions), "coordinator", "token_file", "progress"])
     args = ["compact", "--output=json", "--progress=json", *cluster(coordinator, token_file)]
     return Receipt(call([*args, *flags(options), "--", text_of(path)], progress=progress))
@@ -68,12 +75,12 @@ def run(file: Path, *, progress: Progress = None, **options: Unpack[JobOptions])
     )
 
 
-def verify(a: Path, b: Path, *, threads: int | None = None) -> bool:
-    """Reports whether two data sets have the same rows, whatever their order and their files."""
-    result = call(
-        ["verify", "--output=json", "--progress=none", *flags({"threads": threads}), "--", text_of(a), text_of(b)],
-        codes=(0, 3),
-    )
+def verify(a: Path, b: Path, *, threads: int | None = None, catalog: str | None = None, as_of: State | None = None) -> bool:
+    """Reports whether two data sets or tables have the same rows, whatever their order and their files.
+
+    as_of selects the state of the tables. If a and b are the same table, b is its current state."""
+    options = flags({"threads": threads, "catalog": catalog, "as_of": as_of})
+    result = call(["verify", "--output=json", "--progress=none", *options, "--", text_of(a), text_of(b)], codes=(0, 3))
     return bool(result["equal"])
 
 
@@ -93,7 +100,9 @@ def status(
     return result
 
 
-def gc(path: Path, *, dry_run: bool = False, older_than: str | None = None) -> list[Mapping[str, Any]]:
-    """Removes what dead jobs left in an output and below it, and returns what it found."""
-    args = ["gc", "--output=json", f"--dry-run={str(dry_run).lower()}", *flags({"older_than": older_than})]
+def gc(
+    path: Path, *, dry_run: bool = False, older_than: str | None = None, catalog: str | None = None
+) -> list[Mapping[str, Any]]:
+    """Removes what dead jobs left in an output and below it, and returns what it found. For catalog see `compact`."""
+    args = ["gc", "--output=json", *flags({"dry_run": dry_run, "older_than": older_than, "catalog": catalog})]
     return list(call([*args, "--", text_of(path)]) or [])

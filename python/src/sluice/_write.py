@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from sluice._errors import SluiceError
 from sluice._keys import LayoutOptions, Names
-from sluice._options import Mode, check, cluster, flags, has_layout, names_of
+from sluice._options import TABLE_PREFIX, Mode, check, cluster, flags, has_layout, names_of, names_table, output
 from sluice._pandas import UNNAMED_INDEX, IndexRule
 from sluice._paths import Path, text_of
 from sluice._process import Process, run
@@ -26,7 +26,7 @@ _ARGUMENTS = ("partition_by", "mode", "schema", "index", "coordinator", "token_f
 
 def write_dataset(
     data: object,
-    out: Path,
+    out: Path | None = None,
     *,
     partition_by: Names | None = None,
     mode: Mode = "error",
@@ -48,10 +48,13 @@ def write_dataset(
     a column; by default it does, unless it has no name and only whole numbers, and is not added to a data set with such an
     index. All other options are those of `sluice repartition`.
 
+    out can be a Delta table, and format="delta" creates one. out_table and catalog name an Iceberg table in place of out.
+
     With coordinator (HOST:PORT) a cluster runs the job. The rows are stored next to the output until the end of the job, so
     the output must be a directory that all executors reach, or a URL.
     """
     check("write_dataset", options, [*names_of(LayoutOptions), *_ARGUMENTS, "data"])
+    output("write_dataset", out, options)
     chunks = chunks_of(data)
     with Writer(
         out,
@@ -70,12 +73,15 @@ def write_dataset(
     return w.receipt
 
 
-def _has_index(out: Path, options: Mapping[str, Any]) -> bool:
+def _has_index(out: Path | None, options: Mapping[str, Any]) -> bool:
     """Reports whether a job adds rows to a data set that has a column for an index without a name."""
     if options["mode"] not in ("append", "overwrite_partitions"):
         return False
+    place = TABLE_PREFIX + options["out_table"] if out is None else text_of(out)
     try:
-        return UNNAMED_INDEX in run(["output-columns", *flags({"format": options.get("format")}), "--", text_of(out)])
+        return UNNAMED_INDEX in run(
+            ["output-columns", *flags({k: options.get(k) for k in ("format", "catalog")}), "--", place]
+        )
     except SluiceError:  # the job reads the same files: it reports the cause, or a column that its rows lack
         return False
 
@@ -91,7 +97,7 @@ class Writer:
 
     def __init__(
         self,
-        out: Path,
+        out: Path | None = None,
         schema: object = None,
         *,
         partition_by: Names | None = None,
@@ -104,9 +110,9 @@ class Writer:
     ) -> None:
         check("Writer", options, [*names_of(LayoutOptions), *_ARGUMENTS])
         given: dict[str, Any] = {"partition_by": partition_by, "mode": mode, **options}
-        if not has_layout(given):
+        if not has_layout(given) and not names_table(out, given):
             given["no_shuffle"] = True  # one partition: files of the target size in one directory
-        command = ["repartition", "-", f"--out={text_of(out)}", "--output=json", "--progress=json"]
+        command = ["repartition", "-", *output("Writer", out, given), "--output=json", "--progress=json"]
         command += [*cluster(coordinator, token_file), *flags(given)]
         self._process = Process(command, rows=True, progress=progress)
         self._rows = Rows(self._process.stdin, schema, IndexRule(index, lambda: _has_index(out, given)))

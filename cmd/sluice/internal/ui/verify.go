@@ -25,7 +25,7 @@ func Verify(w io.Writer, r *verify.Result) error {
 		}
 		t.AppendRow([]any{name, a, b, mark})
 	}
-	p.line("a  %s, %s\nb  %s, %s", r.A.Path, counted(int64(r.A.Files), "file"), r.B.Path,
+	p.line("a  %s, %s\nb  %s, %s", r.A.Name(), counted(int64(r.A.Files), "file"), r.B.Name(),
 		counted(int64(r.B.Files), "file"))
 	row("rows", Count(r.A.Hash.Rows), Count(r.B.Hash.Rows), r.A.Hash.Rows == r.B.Hash.Rows)
 	row("whole rows", r.A.Hash.RowSum.String(), r.B.Hash.RowSum.String(), r.A.Hash.RowSum == r.B.Hash.RowSum)
