@@ -198,7 +198,12 @@ type VerifyResult = verify.Result
 //		Path  string
 //		Files int
 //		Hash  ContentHash // over the columns that both sides have
+//		// AsOf is the state of a table that was read; "" for the current one.
+//		AsOf string
 //	}
+//
+//	// Name returns the path, with the state of a table.
+//	func (s *VerifySide) Name() string
 type VerifySide = verify.Side
 
 // AttemptID identifies an attempt to run a task. Numbers start at 0 and are never reused, so that the files of an
