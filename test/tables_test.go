@@ -72,7 +72,7 @@ func useTable(t *testing.T, lake, format, partition string) {
 	}
 }
 
-// deltaTable creates the files by which Sluice recognizes a Delta table, and some data.
+// deltaTable creates a Delta table with some data, whose log is invalid.
 func deltaTable(t *testing.T, table string) {
 	t.Helper()
 	for i := range 3 {
@@ -241,7 +241,7 @@ func TestTablesOfDeltaAndIceberg(t *testing.T) {
 		}
 	}
 	run(makeTables)
-	useTable(t, delta, "Delta", filepath.Join(delta, "table", "kind=a"))
+	mustSluice(t, "compact", delta+"/table")
 	useTable(t, iceberg, "Iceberg", filepath.Join(iceberg, "table", "data"))
 	run(judgeTables)
 }
