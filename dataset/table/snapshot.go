@@ -84,7 +84,7 @@ type File struct {
 	Location string
 	// Name is the location as position delete files spell it.
 	Name string
-	// Token is returned to the format in Removed. It identifies the file together with its deletes, and is valid UTF-8.
+	// Token is returned to the format in Removed. It identifies the deletes of the file, and is valid UTF-8.
 	Token string
 	// Format is "parquet", "avro" or "orc".
 	Format string

@@ -63,9 +63,15 @@ type ReadOptions struct {
 	NoFiles bool
 	// StatsOf are the names of the top-level columns whose leaves get File.Stats. Unknown names are ignored.
 	StatsOf []string
+	// Select, which may be nil, lets a format save memory: it may omit the files that the selector rejects, and then the
+	// Stats of the others.
+	Select Selector
 	// Key is the Change.Key that Snapshot.HasKey reports; "" for none.
 	Key string
 }
+
+// Selector returns the test for the files of a snapshot that a caller needs. The snapshot need not have its files yet.
+type Selector func(*Snapshot) (needs func(*File) bool, err error)
 
 // Definition describes a new table, or new fields of a table.
 type Definition struct {

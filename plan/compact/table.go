@@ -58,7 +58,8 @@ func selectTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, ref locat
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, t.opened.Close()) }()
-	t.snapshot, err = t.opened.Read(ctx, table.ReadOptions{Mode: table.Compact})
+	selector := source.InPartitions(spec.Where)
+	t.snapshot, err = t.opened.Read(ctx, table.ReadOptions{Mode: table.Compact, Select: selector})
 	if _, scheduled := spec.QuietTime(); scheduled && errors.Is(err, table.ErrNoTable) {
 		return &Selection{}, nil // the landing zone has had no files yet
 	}
@@ -68,7 +69,7 @@ func selectTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, ref locat
 	t.output, t.notes = survey.ApplyTable(&t.spec, t.snapshot)
 	t.output.Fields, t.output.Opened = rewrittenFields(t.snapshot), t.opened
 	t.notes = append(t.notes, t.snapshot.Notes...)
-	files, err := source.InPartitions(t.snapshot, spec.Where)
+	files, err := source.Selected(t.snapshot, selector)
 	if err != nil {
 		return nil, err
 	}

@@ -201,6 +201,11 @@ func TestANewTableHasTheLowestProtocol(t *testing.T) {
 	if got := f.actionsOf(1)[2].Metadata.Schema; got != want || s.Specs[0].Fields[0].Name != "day" {
 		t.Errorf("expected the partition column day and the schema %s, got %v and %s", want, s.Specs, got)
 	}
+	zoneless := newFixture(t)
+	zoneless.defineAndCommit(nil, table.Definition{Fields: []table.Field{leaf("at", table.Timestamp)}})
+	if got := zoneless.actionsOf(0)[1].Protocol.WriterFeatures; len(got) != 1 || got[0] != timestampNtz {
+		t.Errorf("expected only the feature %s in a new table, got %v", timestampNtz, got)
+	}
 	for want, field := range map[string]table.Field{"case": leaf("DAY", table.Int), "uuid": leaf("u", table.UUID)} {
 		_, err := f.Define(t.Context(), s, table.Definition{Fields: append(s.Fields, field)})
 		expectRefusal(t, err, want)

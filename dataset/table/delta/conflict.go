@@ -119,14 +119,15 @@ func (c *committer) findReplaced(ctx context.Context) error {
 // checkCompaction checks that a compaction has read the files that it removes, with their deletion vectors, and that
 // each partition keeps its number of rows.
 func (c *committer) checkCompaction() error {
-	read := make(map[string]bool, len(c.change.Removed))
+	read := make(map[table.Removed]bool, len(c.change.Removed))
 	for _, r := range c.change.Removed {
-		read[r.Token] = true
+		read[r] = true
 	}
 	lost := map[string]int64{} // rows by partition
 	uncounted := map[string]bool{}
 	for _, a := range c.replaced {
-		if !read[a.token()] {
+		location, err := locate(c.t.root, a.Path)
+		if err != nil || !read[table.Removed{Location: location, Token: a.Vector.id()}] {
 			return c.t.conflict("%s has other deleted rows", a.Path)
 		}
 		p, err := c.partitions.read(&a.logicalFile)

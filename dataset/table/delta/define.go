@@ -98,8 +98,8 @@ func (t *Table) redefined(base table.Base) (*definition, error) {
 type extender struct {
 	mapped bool
 	lastID int
-	// needsNtz reports that a new field is a timestamp without a zone.
-	needsNtz bool
+	// needsNtz reports that a new field is a timestamp without a zone, and needsInvariants that one is required.
+	needsNtz, needsInvariants bool
 }
 
 // extend returns the protocol and the metadata for a schema with more fields. It changes d.schema.
@@ -116,6 +116,9 @@ func (d *definition) extend(fields []table.Field) (redefinition, error) {
 	}
 	if e.needsNtz && !d.protocol.has(timestampNtz) {
 		r.Protocol = d.protocol.with(timestampNtz)
+		if isNew := d.metadata.Schema == ""; isNew && !e.needsInvariants {
+			r.Protocol.WriterFeatures = []string{timestampNtz}
+		}
 	}
 	return r, err
 }
@@ -199,6 +202,7 @@ func (e *extender) extendStruct(o *typeObject, fields []table.Field, prefix stri
 // newField returns a field without its type.
 func (e *extender) newField(f *table.Field) structField {
 	out := structField{Name: f.Name, Nullable: !f.Required, Metadata: map[string]json.RawMessage{}}
+	e.needsInvariants = e.needsInvariants || f.Required
 	if e.mapped {
 		e.lastID++
 		out.Metadata[idKey] = json.RawMessage(strconv.Itoa(e.lastID))

@@ -66,7 +66,7 @@ func spell(relative string) string {
 	return out.String()
 }
 
-// fileKey is the hash of a path, or of a token.
+// fileKey is the hash of a path, or of a logical file.
 type fileKey = xxh3.Uint128
 
 var escape = regexp.MustCompile(`%[0-9a-fA-F]{2}`)
@@ -86,12 +86,5 @@ func (f *logicalFile) uri() string {
 	return uri
 }
 
-// token identifies a logical file: a data file together with its deletion vector.
-func (f *logicalFile) token() string {
-	if f.Vector == nil {
-		return f.uri()
-	}
-	return f.uri() + "\n" + f.Vector.id()
-}
-
-func (f *logicalFile) key() fileKey { return xxh3.HashString128(f.token()) }
+// key identifies a logical file: a data file together with its deletion vector.
+func (f *logicalFile) key() fileKey { return xxh3.HashString128(f.uri() + "\n" + f.Vector.id()) }

@@ -43,6 +43,18 @@ func TestAbsolutePathsAndInlineVectors(t *testing.T) {
 	}
 }
 
+func TestOnlySelectedFilesAreKept(t *testing.T) {
+	from := func(id string) string { return `"stats":` + quoted(`{"minValues":{"id":`+id+`}}`) }
+	f := newFixture(t, plainProtocol, plainMetadata(""), addOf("a", from("1"), vectorOf(1)),
+		addOf("b", from("2"), vectorOf(2)))
+	s := f.read(table.ReadOptions{StatsOf: []string{"id"}, Select: func(*table.Snapshot) (func(*table.File) bool, error) {
+		return func(file *table.File) bool { return integerOf(file.Stats[0].Lower) == 2 }, nil
+	}})
+	if len(s.Files) != 1 || len(s.Deletes) != 1 || s.Deletes[s.Files[0].Deletes[0]].Rows != 2 {
+		t.Errorf("expected the file b with its vector, got %+v and %+v", s.Files, s.Deletes)
+	}
+}
+
 func TestDamagedLogsAreRefused(t *testing.T) {
 	second := "_delta_log/" + versionName(1, commitEnding)
 	for name, c := range map[string]struct{ file, content, want string }{

@@ -16,14 +16,15 @@ const unknown = -1
 
 // rowsOf returns the number of rows in a file, with the deleted ones, or unknown. Statistics are optional, so those
 // that cannot be parsed count as missing.
-func rowsOf(a *add) int64 {
-	var stats struct {
-		Rows *int64 `json:"numRecords"`
-	}
-	if json.Unmarshal([]byte(a.Stats), &stats) != nil || stats.Rows == nil || *stats.Rows < 0 {
+func rowsOf(a *add) int64 { return countOf(jsonText(a.Stats).member("numRecords")) }
+
+// countOf returns a count of the statistics, or unknown.
+func countOf(t jsonText) int64 {
+	n, err := strconv.ParseInt(string(t), 10, 64)
+	if err != nil {
 		return unknown
 	}
-	return *stats.Rows
+	return max(n, unknown)
 }
 
 // rowsOnly returns statistics with only a number of rows, or "" if it is unknown.
@@ -37,22 +38,6 @@ func rowsOnly(rows int64) string {
 // statsTree has a statistic for each field of a struct: a value, or the statsTree of a struct.
 type statsTree map[string]any
 
-func (t statsTree) child(name string) statsTree {
-	child, _ := t[name].(map[string]any)
-	return child
-}
-
-// text returns a string or a number as text.
-func (t statsTree) text(name string) (text string, ok bool) {
-	switch v := t[name].(type) {
-	case string:
-		return v, true
-	case json.Number:
-		return string(v), true
-	}
-	return "", false
-}
-
 // columnStats are the statistics of the fields of a struct.
 type columnStats struct {
 	Lower statsTree `json:"minValues"`
@@ -62,37 +47,35 @@ type columnStats struct {
 
 // readStats returns the statistics of the leaves of some columns in a file with a number of rows.
 func (d *definition) readStats(a *add, rows int64, columns []table.Field) (out []table.Stats) {
-	var all columnStats
-	decoder := json.NewDecoder(strings.NewReader(a.Stats))
-	decoder.UseNumber()
-	if len(columns) == 0 || decoder.Decode(&all) != nil {
+	if len(columns) == 0 {
 		return nil
 	}
-	var visit func(fields []table.Field, of columnStats)
-	visit = func(fields []table.Field, of columnStats) {
+	var visit func(fields []table.Field, lowers, uppers, counts jsonText)
+	visit = func(fields []table.Field, lowers, uppers, counts jsonText) {
 		for i := range fields {
 			f, name := &fields[i], physical(&fields[i])
+			lower, upper := lowers.member(name), uppers.member(name)
 			if f.Type.Kind == table.Struct {
-				visit(f.Fields, columnStats{of.Lower.child(name), of.Upper.child(name), of.Nulls.child(name)})
+				visit(f.Fields, lower, upper, counts.member(name))
 			}
 			if len(f.Fields) > 0 {
 				continue
 			}
 			s := table.Stats{ID: f.ID, Bytes: unknown, Values: rows, Nulls: unknown, NaNs: unknown}
-			text, _ := of.Nulls.text(name)
-			if n, err := strconv.ParseInt(text, 10, 64); err == nil && (a.Vector == nil || n == 0 || n == rows) {
+			if n := countOf(counts.member(name)); a.Vector == nil || n == 0 || n == rows {
 				s.Nulls = n
 			}
-			if text, ok := of.Lower.text(name); ok && !d.fromFloat[f.ID] {
+			if text, ok := lower.text(); ok && !d.fromFloat[f.ID] {
 				s.Lower = readBound(f.Type, text, false)
 			}
-			if text, ok := of.Upper.text(name); ok && !d.fromFloat[f.ID] {
+			if text, ok := upper.text(); ok && !d.fromFloat[f.ID] {
 				s.Upper = readBound(f.Type, text, true)
 			}
 			out = append(out, s)
 		}
 	}
-	visit(columns, all)
+	all := jsonText(a.Stats)
+	visit(columns, all.member("minValues"), all.member("maxValues"), all.member("nullCount"))
 	return out
 }
 

@@ -108,16 +108,22 @@ func (t *Table) snapshot(d *definition, base table.Base) *table.Snapshot {
 }
 
 // readFiles adds the live files to a snapshot.
-func (s *state) readFiles(ctx context.Context, d *definition, o table.ReadOptions, to *table.Snapshot) error {
+func (s *state) readFiles(ctx context.Context, d *definition, o table.ReadOptions, to *table.Snapshot) (err error) {
 	var columns []table.Field
 	for _, name := range o.StatsOf {
 		if f := fieldNamed(d.fields, name); f != nil && fieldNamed(columns, name) == nil {
 			columns = append(columns, *f)
 		}
 	}
+	var needs func(*table.File) bool
+	if o.Select != nil {
+		if needs, err = o.Select(to); err != nil {
+			return err
+		}
+	}
 	partitions := d.partitionReader()
 	seen := map[fileKey]struct{}{}
-	err := s.eachLive(ctx, func(a *add) error {
+	err = s.eachLive(ctx, func(a *add) error {
 		f, err := s.t.dataFile(a, partitions)
 		if err != nil {
 			return s.t.refuse("its log is damaged: %w", err)
@@ -128,6 +134,13 @@ func (s *state) readFiles(ctx context.Context, d *definition, o table.ReadOption
 				s.version, f.Location)
 		}
 		seen[key] = struct{}{}
+		f.Stats = d.readStats(a, f.Rows, columns)
+		if needs != nil {
+			if !needs(&f) {
+				return nil
+			}
+			f.Stats = nil
+		}
 		if a.Vector != nil {
 			deleted, err := a.Vector.describe(s.t.root)
 			if err != nil {
@@ -136,7 +149,6 @@ func (s *state) readFiles(ctx context.Context, d *definition, o table.ReadOption
 			f.Deletes = []int{len(to.Deletes)}
 			to.Deletes = append(to.Deletes, deleted)
 		}
-		f.Stats = d.readStats(a, f.Rows, columns)
 		to.Files = append(to.Files, f)
 		return nil
 	})
@@ -147,7 +159,7 @@ func (s *state) readFiles(ctx context.Context, d *definition, o table.ReadOption
 }
 
 func (t *Table) dataFile(a *add, partitions *partitionReader) (f table.File, err error) {
-	f = table.File{Token: a.token(), Format: "parquet", Bytes: *a.Size, Rows: rowsOf(a),
+	f = table.File{Token: a.Vector.id(), Format: "parquet", Bytes: *a.Size, Rows: rowsOf(a),
 		Sequence: orZero(a.CommitVersion), FirstRowID: unknown}
 	if a.BaseRowID != nil {
 		f.FirstRowID = *a.BaseRowID

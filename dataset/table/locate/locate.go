@@ -14,7 +14,6 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/confine"
 	"github.com/sluice-engine/sluice/storage/grant"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -53,14 +52,12 @@ type Opened struct {
 	Ref
 	// Store has the files of the table.
 	Store *table.Store
-
-	safeWriters bool // see model.JobSpec.AssumeSafeWriters
 }
 
 // Open opens a table with the catalog and the options of a job. It sends no request. The limits of the file system also
 // apply to the catalog.
 func Open(fsys vfs.FS, spec *model.JobSpec, ref Ref) (*Opened, error) {
-	o := &Opened{Ref: ref, Store: readfs.TableStore(fsys), safeWriters: spec.AssumeSafeWriters}
+	o := &Opened{Ref: ref, Store: readfs.TableStore(fsys)}
 	if ref.Format == model.TableDelta {
 		o.Table = delta.Open(ref.Name, o.Store, delta.Options{AssumeSafeWriters: spec.AssumeSafeWriters})
 		return o, nil
@@ -91,7 +88,7 @@ func (o *Opened) Connect(ctx context.Context) error {
 	if o.Format != model.TableIceberg || o.Store.Guard != nil {
 		return nil
 	}
-	if _, err := o.Table.Read(ctx, table.ReadOptions{NoFiles: true}); !errors.Is(err, table.ErrNoTable) {
+	if _, err := o.Read(ctx, table.ReadOptions{NoFiles: true}); !errors.Is(err, table.ErrNoTable) {
 		return err
 	}
 	return nil
@@ -109,18 +106,6 @@ func catalogOf(catalog string, guard *confine.Guard) (restcatalog.Config, error)
 		err = guard.CheckCatalog(catalog)
 	}
 	return config, err
-}
-
-// Read is table.Table.Read. If the caller is going to commit, it refuses a table that other writers can damage then.
-func (o *Opened) Read(ctx context.Context, options table.ReadOptions) (*table.Snapshot, error) {
-	store, _, _ := model.SplitURL(o.Name)
-	if options.Mode != "" && o.Format == model.TableDelta && store == storage.S3 && !o.safeWriters {
-		return nil, model.Failf(model.ReasonUser, "%s is a Delta table in S3, where a commit can be lost unless all "+
-			"writers create it only if it is absent. Sluice and deltalake 1.0 or later, without a DynamoDB lock, do that; "+
-			"Spark's default log store and S3DynamoDBLogStore do not. If only safe writers, or none, change the table "+
-			"while the job runs, give --assume-safe-writers", o.Name)
-	}
-	return o.Table.Read(ctx, options)
 }
 
 // Use makes the table reach its files by another file system, because the earlier one has been closed.

@@ -55,19 +55,18 @@ func Input(ctx context.Context, fsys vfs.FS, o Options) (_ *Files, err error) {
 
 func read(ctx context.Context, fsys vfs.FS, t *locate.Opened, o Options) (*Files, error) {
 	options := table.ReadOptions{AsOf: o.AsOf}
-	var where *filter.Expr
-	var err error
 	if o.Where != "" {
-		if where, err = filter.Parse(o.Where); err != nil {
+		where, err := filter.Parse(o.Where)
+		if err != nil {
 			return nil, err
 		}
-		options.StatsOf = where.Columns()
+		options.StatsOf, options.Select = where.Columns(), withRows(where)
 	}
 	s, err := t.Read(ctx, options)
 	if err != nil {
 		return nil, err
 	}
-	chosen, err := withRows(s, where)
+	chosen, err := Selected(s, options.Select)
 	if err != nil {
 		return nil, err
 	}

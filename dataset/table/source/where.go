@@ -13,9 +13,29 @@ import (
 // unknown are the statistics that exclude no row.
 var unknown = filter.Stats{Nulls: -1, Rows: math.MaxInt64}
 
-// withRows returns the files that may have a row for a condition, which may be nil.
-func withRows(s *table.Snapshot, where *filter.Expr) ([]*table.File, error) {
-	return selectFiles(s, where, s.Fields, func(f *table.File, leaf *table.Field) filter.Stats {
+// Selected returns the files of a snapshot that a selector accepts; all if it is nil.
+func Selected(s *table.Snapshot, selector table.Selector) (files []*table.File, err error) {
+	needs := func(*table.File) bool { return true }
+	if selector != nil {
+		if needs, err = selector(s); err != nil {
+			return nil, err
+		}
+	}
+	for i := range s.Files {
+		if needs(&s.Files[i]) {
+			files = append(files, &s.Files[i])
+		}
+	}
+	return files, nil
+}
+
+// withRows selects the files that may have a row for a condition.
+func withRows(where *filter.Expr) table.Selector {
+	return func(s *table.Snapshot) (func(*table.File) bool, error) { return rowsTest(s, where) }
+}
+
+func rowsTest(s *table.Snapshot, where *filter.Expr) (func(*table.File) bool, error) {
+	return statsTest(where, s.Fields, func(f *table.File, leaf *table.Field) filter.Stats {
 		stats := ofPartition(s, f, leaf)
 		if stats.Min != nil && slices.Equal(stats.Min, stats.Max) {
 			return stats
@@ -27,13 +47,17 @@ func withRows(s *table.Snapshot, where *filter.Expr) ([]*table.File, error) {
 	})
 }
 
-// InPartitions returns the files of the partitions that a condition selects; all if it is "". The condition can use the
+// InPartitions selects the files of the partitions for which a condition holds; all if it is "". It can use the
 // names of partition fields, and the columns whose values or times they have. A file of a spec without such a field
 // may contain matching rows, so it is selected.
-func InPartitions(s *table.Snapshot, where string) ([]*table.File, error) {
+func InPartitions(where string) table.Selector {
 	if where == "" {
-		return selectFiles(s, nil, nil, nil)
+		return nil
 	}
+	return func(s *table.Snapshot) (func(*table.File) bool, error) { return partitionsTest(s, where) }
+}
+
+func partitionsTest(s *table.Snapshot, where string) (func(*table.File) bool, error) {
 	expr, err := filter.Parse(where)
 	if err != nil {
 		return nil, err
@@ -44,7 +68,7 @@ func InPartitions(s *table.Snapshot, where string) ([]*table.File, error) {
 			return nil, notPartitionColumn(name, columns)
 		}
 	}
-	return selectFiles(s, expr, columns, func(f *table.File, column *table.Field) filter.Stats {
+	return statsTest(expr, columns, func(f *table.File, column *table.Field) filter.Stats {
 		if column.ID != 0 {
 			return ofPartition(s, f, column)
 		}
@@ -92,34 +116,25 @@ func notPartitionColumn(name string, columns []table.Field) error {
 		"where: a compaction selects whole partitions, and %q is no partition column; %s", name, advice)
 }
 
-// selectFiles returns the files for whose statistics a condition on some fields can hold.
-func selectFiles(s *table.Snapshot, where *filter.Expr, fields []table.Field,
-	statsOf func(*table.File, *table.Field) filter.Stats) (files []*table.File, err error) {
-	mayTake := func(*table.File) bool { return true }
-	if where != nil {
-		sc, err := tableschema.Job(fields)
-		if err != nil {
-			return nil, err
-		}
-		bound, err := where.Bind(sc)
-		if err != nil {
-			return nil, err
-		}
-		leaves, used := table.Leaves(fields), bound.Leaves()
-		stats := make([]filter.Stats, len(used))
-		mayTake = func(f *table.File) bool {
-			for i, leaf := range used {
-				stats[i] = statsOf(f, leaves[leaf])
-			}
-			return bound.MayTake(stats)
-		}
+// statsTest returns the test whether a condition on some fields can hold for the statistics of a file.
+func statsTest(where *filter.Expr, fields []table.Field,
+	statsOf func(*table.File, *table.Field) filter.Stats) (func(*table.File) bool, error) {
+	sc, err := tableschema.Job(fields)
+	if err != nil {
+		return nil, err
 	}
-	for i := range s.Files {
-		if mayTake(&s.Files[i]) {
-			files = append(files, &s.Files[i])
-		}
+	bound, err := where.Bind(sc)
+	if err != nil {
+		return nil, err
 	}
-	return files, nil
+	leaves, used := table.Leaves(fields), bound.Leaves()
+	stats := make([]filter.Stats, len(used))
+	return func(f *table.File) bool {
+		for i, leaf := range used {
+			stats[i] = statsOf(f, leaves[leaf])
+		}
+		return bound.MayTake(stats)
+	}, nil
 }
 
 // ofFile returns what a table records about the values of a leaf in a file.

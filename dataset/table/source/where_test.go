@@ -71,7 +71,7 @@ func TestFilesWithoutMatchingRowsAreSkipped(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		files, err := withRows(evolved(), expr)
+		files, err := Selected(evolved(), withRows(expr))
 		if got := locations(files); err != nil || got != want {
 			t.Errorf("%s: got %q, %v; want %q", where, got, err, want)
 		}
@@ -86,12 +86,13 @@ func TestCompactionsSelectPartitions(t *testing.T) {
 		"ts_day is null":        "old null",
 		"ts > '2024-05-01 12:00:00' and kind = 'a'": "old a1",
 	} {
-		files, err := InPartitions(evolved(), where)
+		files, err := Selected(evolved(), InPartitions(where))
 		if got := locations(files); err != nil || got != want {
 			t.Errorf("%s: got %q, %v; want %q", where, got, err, want)
 		}
 	}
-	if _, err := InPartitions(evolved(), "amount > 1"); err == nil || !strings.Contains(err.Error(), "ts_day") {
+	_, err := Selected(evolved(), InPartitions("amount > 1"))
+	if err == nil || !strings.Contains(err.Error(), "ts_day") {
 		t.Errorf("got %v, want a refusal that names the partition columns", err)
 	}
 }
