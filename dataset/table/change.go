@@ -46,6 +46,8 @@ type Change struct {
 	Added   []NewFile `json:"added,omitempty"`
 	// Key is recorded by the commit; "" for none. If the table has it already, nothing is committed: see Result.HasKey.
 	Key string `json:"key,omitempty"`
+	// DropsKeys reports that the change replaces all rows by those of another input. The earlier keys no longer count.
+	DropsKeys bool `json:"drops_keys,omitempty"`
 	// List is the version of the read list that the commit records, and ListBase the one that the table must have until
 	// then; otherwise the change conflicts. Both are zero for a job without a read list.
 	List     layout.ListVersion `json:"list,omitzero"`

@@ -59,6 +59,7 @@ func (w *Work) claimTable(ctx context.Context, id model.JobID, s *survey.Survey,
 	if s.Spec.AppendsOnce() {
 		p.Change.Key = s.Spec.KeyHash()
 	}
+	p.Change.DropsKeys = s.Spec.Mode == model.ModeOverwrite && !rewritesItself(&s.Spec)
 	var list *readlist.File
 	if s.Landing != nil {
 		list, j.List = newfiles.NextList(s, id, j.Conf.UUID)
@@ -79,6 +80,12 @@ func (w *Work) claimTable(ctx context.Context, id model.JobID, s *survey.Survey,
 	j.Conf.ShareToken = prepared.ShareToken
 	j.Conf.ToTable.Record = prepared.Record // the last stage of a query shares the value
 	return j, nil
+}
+
+// rewritesItself reports whether the only input of a job is the current state of its output.
+func rewritesItself(spec *model.JobSpec) bool {
+	return len(spec.Input) == 1 && len(spec.Stages) == 0 && spec.AsOf == "" &&
+		strings.TrimSuffix(spec.Input[0], "/") == strings.TrimSuffix(spec.Out, "/")
 }
 
 // withoutCommit completes the plan of a compaction that has no files to merge in a table. It may still have snapshots

@@ -40,7 +40,7 @@ func (c *committer) actions(ctx context.Context) ([]action, error) {
 	if err != nil {
 		return nil, err
 	}
-	progress, err := progressActions(c.change, c.state.version+1, now)
+	progress, err := c.state.progressActions(c.change, now)
 	if err != nil {
 		return nil, err
 	}

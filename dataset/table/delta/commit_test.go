@@ -139,8 +139,39 @@ func TestAKeyIsCommittedOnce(t *testing.T) {
 	}
 }
 
+const restore = `{"commitInfo":{"operation":"RESTORE","operationParameters":{"version":null}}}`
+
+func TestAKeyFollowsItsRows(t *testing.T) {
+	f := newFixture(t, plainProtocol, plainMetadata(""))
+	commit := func(mode table.Mode, file, key string, drops bool) {
+		c := f.change(mode)
+		c.Added[0].Location = join(f.root, file)
+		c.Key, c.DropsKeys = key, drops
+		f.apply(c)
+		if got := f.read(table.ReadOptions{Key: "day"}).HasKey; got == drops {
+			t.Fatalf("expected that the table has the key unless %s drops it, got %v", file, got)
+		}
+	}
+	expectRestored := func(want string) {
+		_, err := f.Read(t.Context(), table.ReadOptions{Key: "day"})
+		expectRefusal(t, err, want, "another --key")
+	}
+	commit(table.Append, "a", "day", false)
+	commit(table.Overwrite, "sorted", "", false)
+	commit(table.Overwrite, "other", "", true)
+	f.commit(restore, removeOf("other"), addOf("a"))
+	expectRestored("version 4 has restored")
+	f.commit(restore, removeOf("a"), addOf("other"))
+	commit(table.Append, "b", "day", false)
+	f.commit(restore, removeOf("b"))
+	expectRestored("version 7 has restored")
+	again := f.change(table.Append)
+	again.Key = "again"
+	f.apply(again)
+	f.expectFiles("", "other", "new")
+}
+
 func TestTheVersionOfTheReadList(t *testing.T) {
-	const restore = `{"commitInfo":{"operation":"RESTORE","operationParameters":{"version":null}}}`
 	f := newFixture(t, plainProtocol, plainMetadata(""))
 	f.commit(plainMetadata(`"sluice.read-list":"true"`))
 	expectRefusal(t, f.read(table.ReadOptions{}).ListErr, "txn")

@@ -1,6 +1,7 @@
 package delta
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,8 +30,8 @@ func (t *Table) Expire(ctx context.Context, before time.Time, dryRun bool) (out 
 		return out, t.refuse("%w; no file is removed", err)
 	}
 	if limit := t.options.Now().Add(-retention); limit.Before(before) {
-		out.Notes = append(out.Notes, fmt.Sprintf("removed files stay for %v because of the table's %s, whose default is "+
-			"one week", retention, retentionProperty))
+		out.Notes = append(out.Notes, fmt.Sprintf("removed files stay as long as the table's %s specifies: %s",
+			retentionProperty, cmp.Or(s.metadata.Configuration.get(retentionProperty), "7 days by default")))
 		before = limit
 	}
 	e := &expiry{t: t, before: before, old: map[string]bool{}, needed: map[string]bool{}, elsewhere: map[string]bool{}}

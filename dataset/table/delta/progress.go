@@ -4,6 +4,9 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 
 	"github.com/google/uuid"
 
@@ -16,6 +19,7 @@ import (
 // takes four: its number, both halves of its UUID, and the version of the table that has recorded it.
 const (
 	keyPrefix     = "sluice.key."
+	keysFromApp   = "sluice.keys-from" // the version of the table that has dropped the earlier keys
 	listNumberApp = "sluice.read-list.number"
 	listHighApp   = "sluice.read-list.id-high"
 	listLowApp    = "sluice.read-list.id-low"
@@ -25,7 +29,37 @@ const (
 // listProperty marks a table that has a read list, because other writers drop old txn actions.
 const listProperty = "sluice.read-list"
 
-func (s *state) hasKey(key string) bool { return key != "" && s.txns[keyPrefix+key] != nil }
+// key reports whether the table has a key. since is the version that has recorded or dropped it, or noVersion.
+func (s *state) key(key string) (has bool, since int64) {
+	recorded, dropped := s.txns[keyPrefix+key], s.txns[keysFromApp]
+	switch {
+	case key == "" || recorded == nil:
+		return false, noVersion
+	case dropped != nil && dropped.Version > recorded.Version:
+		return false, dropped.Version
+	}
+	return true, recorded.Version
+}
+
+func (s *state) hasKey(key string) bool {
+	has, _ := s.key(key)
+	return has
+}
+
+// checkKey refuses a key that no longer shows whether the table has its rows, because a RESTORE keeps all txn actions.
+func (s *state) checkKey(ctx context.Context, l *listing, key string) error {
+	_, since := s.key(key)
+	if since == noVersion {
+		return nil
+	}
+	restore, err := s.t.restoredBefore(ctx, l.after(since, s.version))
+	if err != nil || restore == noVersion {
+		return err
+	}
+	return model.Failf(model.ReasonUser, "key: version %d of the Delta table %s has added or replaced the rows of this "+
+		"key, and version %d has restored a version before that: if the table lacks the rows, append them with another --key",
+		since, s.t.root, restore)
+}
 
 // list returns the version of the read list and the version of the table that has recorded it. ok is false if the
 // table lacks one of the actions.
@@ -41,9 +75,14 @@ func (s *state) list() (v layout.ListVersion, commit int64, ok bool) {
 	return layout.ListVersion{Number: number.Version, ID: id.String()}, at.Version, true
 }
 
-// progressActions returns the txn actions of a change that becomes a version at a time in milliseconds.
-func progressActions(c *table.Change, version, now int64) (actions []action, err error) {
+// progressActions returns the txn actions of a change that becomes the next version at a time in milliseconds.
+func (s *state) progressActions(c *table.Change, now int64) (actions []action, err error) {
+	version := s.version + 1
 	record := func(app string, n int64) { actions = append(actions, action{Txn: &txn{app, n, &now}}) }
+	isKey := func(app string) bool { return strings.HasPrefix(app, keyPrefix) }
+	if c.DropsKeys && slices.ContainsFunc(slices.Collect(maps.Keys(s.txns)), isKey) {
+		record(keysFromApp, version)
+	}
 	if c.Key != "" {
 		record(keyPrefix+c.Key, version)
 	}

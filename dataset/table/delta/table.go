@@ -69,6 +69,9 @@ func (t *Table) Read(ctx context.Context, o table.ReadOptions) (*table.Snapshot,
 		return nil, err
 	}
 	snapshot := t.snapshot(d, table.Base{Table: s.metadata.ID, Snapshot: strconv.FormatInt(s.version, 10)})
+	if err := s.checkKey(ctx, l, o.Key); err != nil {
+		return nil, err
+	}
 	snapshot.HasKey = s.hasKey(o.Key)
 	if o.Mode != "" {
 		if err := d.permits(o.Mode); err != nil {
