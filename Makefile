@@ -25,6 +25,8 @@ GOTESTSUM          := gotest.tools/gotestsum@v1.13.0
 # The S3 server of the tests, which build it if it is missing (storage/s3test has
 # the same version).
 VERSITYGW          := github.com/versity/versitygw/cmd/versitygw@v1.8.0
+# The S3 server on which `make test-tables` runs Sluice next to deltalake.
+MINIO              := 2025.01.20.14.49.07
 # DuckDB's command-line program, which runs the SQL of jobs with programs.
 DUCKDB             := 2.0.1
 
@@ -351,7 +353,8 @@ TABLES_PORT ?= 18181
 HISTORIES   ?= 200
 
 .PHONY: test-tables
-test-tables: build test-modules tool-versitygw ## Compare tables with Spark, Iceberg's Java library and pyiceberg; needs TABLES_KIT, a JDK and micromamba
+test-tables: build test-modules tool-versitygw tool-minio ## Compare tables with Spark, Iceberg's Java library and pyiceberg; needs TABLES_KIT, a JDK and micromamba
+	@$(GOBUILD) -tags=$(TAGS),crashpoints -o $(BIN)/sluice-killable ./cmd/sluice
 	test/tables/run.sh $(BIN)/sluice $(TABLES_KIT) $(TABLES_WORK) $(TABLES_PORT) $(HISTORIES)
 
 CHAOS_RUNS ?= 20
@@ -601,6 +604,15 @@ $(BIN)/.tools/duckdb@$(DUCKDB):
 	  python3 -m zipfile -e "$$dir"/duckdb_cli-*.whl "$$dir" && \
 	  mkdir -p $(BIN) && install -m 755 "$$dir/duckdb_cli/duckdb" $(BIN)/duckdb
 	@mkdir -p $(@D) && rm -f $(@D)/duckdb@* && touch $@
+
+.PHONY: tool-minio
+tool-minio: $(BIN)/.tools/minio@$(MINIO)
+$(BIN)/.tools/minio@$(MINIO):
+	@echo 'installing MinIO $(MINIO) into bin/'
+	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && mkdir -p $(BIN) && \
+	  micromamba create -y -q -p "$$dir/env" -c conda-forge minio-server=$(MINIO) >/dev/null && \
+	  install -m 755 "$$dir/env/bin/minio" $(BIN)/minio
+	@mkdir -p $(@D) && rm -f $(@D)/minio@* && touch $@
 
 # The emulator of arm64: the one in PATH, or that of Debian. Its packages are only unpacked, because installing them
 # registers the emulator in the kernel. From Debian 13 on, the first package has only links to the second.
