@@ -173,7 +173,7 @@ func (p place) Recover(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return p.removeStaged(ctx)
+	return p.removeStaged(ctx, p.probe())
 }
 
 // Facts describes the publication without changing it.

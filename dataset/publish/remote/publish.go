@@ -278,12 +278,12 @@ func (p place) cleanup(ctx context.Context) error {
 	if err := p.bucket.DeleteAll(ctx, []string{p.record()}); err != nil {
 		return err
 	}
-	return p.removeStaged(ctx, p.commit(), p.finished())
+	return p.removeStaged(ctx, p.probe(), p.commit(), p.finished())
 }
 
 // removeStaged removes the uploads and the manifests of the job, and some other objects. Uploads remain from attempts
 // that could not be asked to abort them.
-func (p place) removeStaged(ctx context.Context, others ...string) error {
+func (p place) removeStaged(ctx context.Context, keys ...string) error {
 	uploads, err := p.uploads(ctx)
 	if err != nil {
 		return err
@@ -303,7 +303,6 @@ func (p place) removeStaged(ctx context.Context, others ...string) error {
 	if err != nil {
 		return err
 	}
-	keys := append(others, p.probe())
 	for i := range staged {
 		keys = append(keys, staged[i].Key)
 	}

@@ -113,7 +113,12 @@ func (r *listed) collect(ctx context.Context, open Opener, s publish.Sweep) (lef
 		left.Fate, err = r.foresee(ctx, planned)
 		return left, err
 	case planned:
-		if left.Fate, err = r.end(ctx, open, &plan); err != nil {
+		left.Fate, err = r.end(ctx, open, &plan)
+		if errors.Is(err, table.ErrUnknown) { // no later call finds out more
+			return left, errors.Join(fmt.Errorf("%w. The record of the job is removed, so this is reported once", err),
+				r.cleanup(ctx))
+		}
+		if err != nil {
 			return left, err
 		}
 	}

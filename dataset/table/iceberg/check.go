@@ -16,6 +16,8 @@ import (
 // base returns the metadata to which a try applies the change, if the change still fits it. current may be nil.
 func (c *committer) base(current *metadata) (*metadata, error) {
 	switch {
+	case c.missing != "":
+		return nil, c.conflict("the new file %s was removed", c.missing)
 	case c.change.Base.New && current == nil:
 		return c.parse(c.state.Staged)
 	case c.change.Base.New:

@@ -1,6 +1,7 @@
 package iceberg
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -46,6 +48,8 @@ type committer struct {
 
 	// resumed reports that an earlier call may have left files of the metadata.
 	resumed bool
+	// missing is a new file that was removed since an earlier call; "" if there is none.
+	missing string
 	// dir is the directory of the table's manifests; "" before the table was loaded.
 	dir string
 	// written are the files of the metadata that this call has written, and reusable the manifests among them by what
@@ -75,13 +79,35 @@ func (t *Table) begin(ctx context.Context, change *table.Change, tries table.Tri
 		return nil, nil, t.unknown("the last try of the job %s is damaged: %v", change.ID, err)
 	}
 	c.snapshotID, c.resumed = last.Snapshot.SnapshotID, true
+	if c.missing, err = c.findMissing(ctx); err != nil {
+		return nil, nil, t.undecided(err)
+	}
 	return c, last, nil
+}
+
+// findMissing returns a new file that does not exist, or "". A program that removes orphan files does not know that a
+// stored try names it.
+func (c *committer) findMissing(ctx context.Context) (string, error) {
+	missing := make([]string, len(c.change.Added))
+	err := parallel.Each(ctx, readers, len(missing), func(i int) error {
+		f, _, err := c.store.Open(ctx, c.change.Added[i].Location)
+		if errors.Is(err, fs.ErrNotExist) {
+			missing[i] = c.change.Added[i].Location
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		return f.Close()
+	})
+	return cmp.Or(missing...), err
 }
 
 // undecided returns an error that leaves the outcome open. Callers take a failure of ReasonUser as a certain refusal.
 func (t *Table) undecided(err error) error {
 	if model.AsFailure(err, model.ReasonIO).Reason == model.ReasonUser {
-		return t.unknown("%v. No file was removed; `sluice gc` ends the job later", err)
+		return model.Failf(model.ReasonUnknownOutcome, "table %s: it is not known whether the commit has succeeded: %s. "+
+			"No file was removed; `sluice gc` ends the job later", t.name, err.Error())
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strconv"
 	"testing"
 
 	ice "github.com/apache/iceberg-go"
@@ -212,7 +213,7 @@ func TestAnAppendIsNotRepeatedAfterItsTracesHaveExpired(t *testing.T) {
 			if key == "" {
 				w.fails(err, model.ReasonUnknownOutcome, "expired")
 			}
-			w.equal("finds its key", r.HasKey, key != "")
+			w.equal("finds its commit", r.Snapshot != "", key != "")
 			w.has(1, 0)
 		})
 	}
@@ -261,6 +262,30 @@ func TestEndlessConflictsEndWithoutANewPlan(t *testing.T) {
 	w.equal("asks for a new plan", errors.Is(err, table.ErrConflict), false)
 	w.discard(c)
 	w.other.CheckFiles()
+}
+
+func TestAStoredTryIsNotSentWithoutItsFiles(t *testing.T) {
+	for _, resolves := range []bool{true, false} {
+		t.Run(strconv.FormatBool(resolves), func(t *testing.T) {
+			w := newWorld(t)
+			w.other.Append(rows(0, 3, "a"))
+			before := w.other.Main()
+			c, tries := w.writing(table.Overwrite), &memoryTries{crash: true}
+			_, err := w.table.Commit(t.Context(), c, tries)
+			w.equal("error", err, errCrash)
+			tries.crash = false
+			w.discard(c)
+			if resolves {
+				_, committed, err := w.open(w.other.Name).Resolve(t.Context(), c, tries)
+				w.equal("committed", []any{committed, err}, []any{false, nil})
+			} else {
+				_, err = w.open(w.other.Name).Commit(t.Context(), c, tries)
+				w.fails(err, model.ReasonConflict, c.Added[0].Location)
+			}
+			w.equal("main", w.other.Main(), before)
+			w.other.CheckFiles()
+		})
+	}
 }
 
 func TestAnotherProcessEndsAStoredTry(t *testing.T) {

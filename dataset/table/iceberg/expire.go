@@ -80,8 +80,9 @@ func (t *Table) removeSnapshots(ctx context.Context, first *metadata, before tim
 		for name := range m.Refs {
 			request.Requirements = append(request.Requirements, m.refUnchanged(name))
 		}
+		updates := append(m.voidKeys(ids), update{"action": "remove-snapshots", "snapshot-ids": ids})
 		var err error
-		if request.Updates, err = marshalEach([]update{{"action": "remove-snapshots", "snapshot-ids": ids}}); err != nil {
+		if request.Updates, err = marshalEach(updates); err != nil {
 			return nil, err
 		}
 		answer := t.catalog.Commit(ctx, request)

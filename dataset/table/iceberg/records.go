@@ -1,41 +1,16 @@
 package iceberg
 
 import (
-	"crypto/sha256"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/model/layout"
 )
 
-// The properties in which a table records what jobs have added. Their names and values are durable. Only a commit that
-// also moves main changes them, so the requirement on main protects them, too.
-const (
-	// keysProperty has the hashes of the last maxKeys keys, separated by spaces, the oldest first.
-	keysProperty = "sluice.keys"
-	maxKeys      = 1000
-	// listProperty is a listRecord as JSON.
-	listProperty = "sluice.read-list"
-)
-
-func hashKey(key string) string {
-	sum := sha256.Sum256([]byte(key))
-	return base64.RawURLEncoding.EncodeToString(sum[:12])
-}
-
-func (m *metadata) hasKey(key string) bool {
-	return key != "" && slices.Contains(strings.Fields(m.Properties[keysProperty]), hashKey(key))
-}
-
-// keysWith returns the value of keysProperty with another key.
-func (m *metadata) keysWith(key string) string {
-	keys := append(strings.Fields(m.Properties[keysProperty]), hashKey(key))
-	return strings.Join(keys[max(0, len(keys)-maxKeys):], " ")
-}
+// listProperty is a listRecord as JSON. Its name and its value are durable. Only a commit that also moves main changes
+// it, so the requirement on main protects it, too.
+const listProperty = "sluice.read-list"
 
 // listRecord is the version of the read list, and the snapshot that has added the rows of its last files.
 type listRecord struct {

@@ -88,8 +88,8 @@ func meets(m *metadata, r requirement) bool {
 func (c *committer) properties(m *metadata) (map[string]string, error) {
 	properties := map[string]string{}
 	maps.Copy(properties, c.change.Properties)
-	if c.change.Key != "" {
-		properties[keysProperty] = m.keysWith(c.change.Key)
+	if keys := m.keysWith(c.change, c.snapshotID); keys != "" {
+		properties[keysProperty] = keys
 	}
 	if c.change.List.Number == 0 {
 		return properties, nil

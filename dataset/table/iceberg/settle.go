@@ -94,14 +94,17 @@ func (c *committer) shows(m *metadata, y *try) bool {
 			return true
 		}
 	}
+	if slices.Contains(m.keyEntries(), keyEntry(hashKey(c.change.Key), y.Snapshot.SnapshotID)) {
+		return true
+	}
 	list, err := m.list()
 	return err == nil && list.Snapshot == y.Snapshot.SnapshotID
 }
 
-// isOpen reports whether the catalog would accept a try.
+// isOpen reports whether the catalog would accept a try, and the table would then be whole.
 func (c *committer) isOpen(ctx context.Context, m *metadata, y *try) (bool, error) {
 	unmet := slices.ContainsFunc(y.Request.Requirements, func(r requirement) bool { return !meets(m, r) })
-	if unmet || (m != nil && m.Version > 1 && m.LastSequence >= y.Snapshot.SequenceNumber) {
+	if unmet || c.missing != "" || (m != nil && m.Version > 1 && m.LastSequence >= y.Snapshot.SequenceNumber) {
 		return false, nil
 	}
 	// A process that gives a try up removes its manifest list before the data files.
@@ -153,7 +156,7 @@ func (c *committer) afterClose(ctx context.Context, m *metadata, y *try, inDoubt
 
 // isRepeatable reports whether the checks of another try would notice that the change was committed.
 func (c *committer) isRepeatable(m *metadata) bool {
-	keysComplete := len(strings.Fields(m.Properties[keysProperty])) < maxKeys
+	keysComplete := len(m.keyEntries()) < maxKeys
 	list, err := m.list()
 	switch {
 	case c.change.Mode == table.Compact, m.hasKey(c.change.Key):

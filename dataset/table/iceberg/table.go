@@ -138,7 +138,7 @@ func (t *Table) conflict(format string, a ...any) error {
 	return model.Failf(model.ReasonConflict, "table %s: %w: %s", t.name, table.ErrConflict, fmt.Sprintf(format, a...))
 }
 
-// unknown returns the failure for a commit whose outcome is not known.
+// unknown returns the failure for a commit whose outcome no later call can find out.
 func (t *Table) unknown(format string, a ...any) error {
 	return model.Failf(model.ReasonUnknownOutcome, "table %s: %w: %s", t.name, table.ErrUnknown,
 		fmt.Sprintf(format, a...))

@@ -98,6 +98,31 @@ func TestAKeyAddsRowsOnce(t *testing.T) {
 	w.other.CheckFiles()
 }
 
+func TestKeysFollowTheirRows(t *testing.T) {
+	w := newWorld(t)
+	commit := func(mode table.Mode, key string) int64 {
+		c := w.writing(mode)
+		c.Key, c.DropsKeys = key, mode == table.Overwrite
+		w.equal("a commit finds its key", w.mustCommit(c).HasKey, false)
+		return w.other.Main()
+	}
+	has := func(when string, want ...string) {
+		t.Helper()
+		lacks := func(key string) bool { return !w.read(table.ReadOptions{Key: key, NoFiles: true}).HasKey }
+		w.equal("keys after "+when, slices.DeleteFunc([]string{"a", "b", "c"}, lacks), want)
+	}
+	first, second := commit(table.Append, "a"), commit(table.Append, "b")
+	commit(table.Overwrite, "c")
+	has("an overwrite", "c")
+	w.other.SetRef("main", icetable.BranchRef, second)
+	has("its rollback", "a", "b")
+	w.other.SetRef("main", icetable.BranchRef, first)
+	has("another rollback", "a")
+	commit(table.Append, "c")
+	w.expire()
+	has("the expiry", "a", "c")
+}
+
 func TestTheReadListFollowsTheRows(t *testing.T) {
 	w := newWorld(t)
 	w.other.Append(rows(0, 3, "a"))

@@ -41,7 +41,8 @@ var fates = map[publish.Fate][2]string{
 		"the job died while it was publishing: would be undone"},
 	publish.FateFinished: {"the job died after its commit: finished, the output has the new data",
 		"the job died after its commit: would be finished"},
-	publish.FateOpen: {"", "the job died during its commit: would be finished or undone, as the table shows"},
+	publish.FateOpen: {"",
+		"the job died during its commit: would be finished if the table still permits that, else undone"},
 }
 
 // rowFates are fates of the rows that a program has sent to a cluster.
