@@ -4,7 +4,6 @@ import (
 	"debug/elf"
 	"encoding/binary"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -86,15 +85,19 @@ func TestArm64WritesTheSamePartitions(t *testing.T) {
 	}
 }
 
+// The executor on amd64 joins after a map task has finished on arm64. Otherwise its second attempts could overtake all
+// attempts in the emulator.
 func TestArm64AndAmd64InOneCluster(t *testing.T) {
 	arm := armProgram(t)
 	in := events(t, armRows, armFiles)
 	c := startCluster(t, 0)
 	c.addExecutorOf(arm, "--id", "arm64", "--remote-blocks")
-	c.addExecutorOf(program, "--id", "amd64", "--remote-blocks")
-	c.waitForExecutors(2)
+	c.waitForExecutors(1)
 	j := newJob(t)
-	c.submit(in, j).wait().mustExit(t, 0)
+	client := c.submit(in, j)
+	c.waitForJob("a finished map task", func(s jobStatus) bool { return s.stage("map").Done > 0 })
+	c.addExecutorOf(program, "--id", "amd64", "--remote-blocks")
+	client.wait().mustExit(t, 0)
 	sameAsHere(t, j, in, "--partition-by", "type")
 
 	var described struct {
@@ -109,9 +112,8 @@ func TestArm64AndAmd64InOneCluster(t *testing.T) {
 	for _, task := range described.Tasks {
 		ran[fmt.Sprint(task.Executor, " ", task.Stage)] = true
 	}
-	want := map[string]bool{"amd64 0": true, "amd64 1": true, "arm64 0": true, "arm64 1": true}
-	if !maps.Equal(ran, want) {
-		t.Errorf("executors and stages of tasks: %v, want both kinds in both stages", ran)
+	if !ran["arm64 0"] || !ran["amd64 1"] {
+		t.Errorf("executors and stages of tasks: %v, want a map task on arm64 and a reduce task on amd64", ran)
 	}
 	c.stop()
 }
