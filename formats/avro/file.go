@@ -5,6 +5,7 @@
 //
 //	file.go      the header, and what a plan needs to know about a file
 //	schema.go    the columns of an Avro schema; types.go has the leaves, parse.go the JSON
+//	evolution.go compares the schemas of files
 //	blocks.go    finds the blocks of a range of a file; window.go buffers its bytes
 //	codecs.go    decompresses a block
 //	reader.go    reads the records of blocks in batches; decode.go appends their values to the leaves
@@ -57,6 +58,9 @@ func Open(src record.Source, limits record.Limits) (*File, error) {
 
 // Schema returns the columns of the file.
 func (f *File) Schema() *schema.Schema { return f.columns.schema }
+
+// Declarations returns what Versions needs of the schema.
+func (f *File) Declarations() *Declarations { return f.columns.declared }
 
 // EmptyLeaves reports for each leaf whether it has no value in the file, as far as the header shows that: its type is
 // null, or the file has no block.

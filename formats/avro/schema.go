@@ -18,6 +18,7 @@ import (
 type columns struct {
 	schema   *schema.Schema
 	root     *node
+	declared *Declarations
 	rowBytes int64 // memory of a row in vectors, without the bytes of its strings and its further items
 }
 
@@ -27,11 +28,12 @@ const valueColumn = "value"
 // builder makes the columns of a schema.
 type builder struct {
 	source
-	names   names
-	open    []*library.SchemaNode            // the records that contain the present type
-	symbols map[*library.SchemaNode][][]byte // of enums, which many columns can share
-	leaves  int
-	bytes   uint64 // memory of one slot in each leaf so far
+	names    names
+	open     []*library.SchemaNode            // the records that contain the present type
+	symbols  map[*library.SchemaNode][][]byte // of enums, which many columns can share
+	declared *Declarations
+	leaves   int
+	bytes    uint64 // memory of one slot in each leaf so far
 }
 
 // place is where a type is in the schema.
@@ -72,6 +74,7 @@ func (p place) structure(fields schema.FieldList) (schema.Node, error) {
 
 func newColumns(t *library.SchemaNode, s source) (*columns, error) {
 	b := &builder{source: s, names: names{}, symbols: map[*library.SchemaNode][][]byte{}}
+	b.declared = &Declarations{fields: map[string]bool{}}
 	b.names.add(t)
 	top := place{name: valueColumn, path: valueColumn, top: true}
 	column, root, err := b.column(t, top)
@@ -82,7 +85,7 @@ func newColumns(t *library.SchemaNode, s source) (*columns, error) {
 		return nil, err
 	}
 	group, _ := column.(*schema.GroupNode)
-	return &columns{schema: schema.NewSchema(group), root: root, rowBytes: int64(b.bytes)}, nil
+	return &columns{schema: schema.NewSchema(group), root: root, declared: b.declared, rowBytes: int64(b.bytes)}, nil
 }
 
 // maxDepth keeps the levels within those of a vector: a list takes two.
@@ -128,7 +131,9 @@ func (b *builder) record(t *library.SchemaNode, at place) (schema.Node, *node, e
 	n := &node{kind: kindRecord, path: at.path}
 	var fields schema.FieldList
 	for i := range t.Fields {
-		field, child, err := b.column(&t.Fields[i].Type, at.field(t.Fields[i].Name))
+		inner := at.field(t.Fields[i].Name)
+		b.declared.addField(inner.path, &t.Fields[i])
+		field, child, err := b.column(&t.Fields[i].Type, inner)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -236,6 +241,7 @@ func (b *builder) members(types []*library.SchemaNode, at place, branches []*nod
 	var after []*node
 	for i, t := range types {
 		member := at.field("member" + strconv.Itoa(i))
+		b.declared.addBranch(member.path, b.names.resolve(t, at.namespace))
 		before := &node{kind: kindAbsent, def: member.def, leaf: first, end: b.leaves, path: at.path}
 		field, value, err := b.column(t, member)
 		if err != nil {

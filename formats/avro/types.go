@@ -132,10 +132,16 @@ const (
 	maxDigits      = 1000
 )
 
+// maxArrowDigits is the precision of the widest decimal of Arrow.
+const maxArrowDigits = 76
+
 // decimalOf returns the type of a decimal whose values have a size in the file; see node.size.
 func decimalOf(precision, scale int, size int64) (leafType, error) {
 	if precision > maxDigits {
 		return leafType{}, fmt.Errorf("a decimal of %d digits is above the limit of %d", precision, maxDigits)
+	}
+	if precision == maxArrowDigits+1 && scale <= maxArrowDigits {
+		precision = maxArrowDigits // BigQuery exports BIGNUMERIC with 77 digits, and Arrow opens no file with such a column
 	}
 	l := leafType{physical: parquet.Types.Int64, logical: schema.NewDecimalLogicalType(int32(precision), int32(scale))}
 	l.node = node{kind: kindDecimal, size: size,

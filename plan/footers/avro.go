@@ -23,6 +23,7 @@ const avroFactor = 2
 // avroHeader is what a plan keeps of the header of a file.
 type avroHeader struct {
 	schema      *schema.Schema
+	declared    *avro.Declarations
 	empty       []bool // by leaf
 	columnBytes int64  // the estimated size of its rows as compressed columns
 }
@@ -46,12 +47,21 @@ func readAvro(ctx context.Context, o Options, found []parquet.Found) (*Input, er
 	if err != nil {
 		return nil, err
 	}
+	var versions avro.Versions
 	for i, h := range headers {
-		if bad[i] == nil {
-			in.KindOf[i] = in.addAvro(h, i)
-			in.count(&in.Files[i])
+		if bad[i] != nil {
+			continue
+		}
+		in.KindOf[i] = in.addAvro(h, i)
+		in.count(&in.Files[i])
+		if len(in.Files[i].RowGroups) == 0 {
+			continue
+		}
+		if err := versions.Add(found[i].Path, h.declared); err != nil {
+			return nil, err
 		}
 	}
+	in.Notes = append(in.Notes, versions.Notes()...)
 	in.WidestBytes = in.Bytes
 	return in, in.leaveOut(found, bad)
 }
@@ -65,7 +75,7 @@ func cutAvro(o Options, found parquet.Found, limits record.Limits) (layout.File,
 	if err != nil {
 		return file, avroHeader{}, err
 	}
-	h := avroHeader{schema: f.Schema(), empty: f.EmptyLeaves()}
+	h := avroHeader{schema: f.Schema(), declared: f.Declarations(), empty: f.EmptyLeaves()}
 	rowsPerByte, err := f.Survey()
 	if err != nil || rowsPerByte == 0 {
 		return file, h, err

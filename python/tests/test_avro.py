@@ -162,6 +162,36 @@ def test_schemas_are_joined_as_for_parquet(tmp_path: Path, out: Path) -> None:
     assert rows_of(out) == [{"id": "1"}, {"id": str(2**40)}]
 
 
+def test_branches_of_unions_are_not_mixed(tmp_path: Path, out: Path) -> None:
+    def events(name: str, *kinds: str) -> None:
+        branches = [record(kind, id="long") for kind in kinds]
+        write(tmp_path / "in" / name, record("r", id="long", e=branches), [{"id": int(name[0]), "e": (kinds[-1], {"id": 1})}])
+
+    events("0.avro", "Create", "Delete")
+    events("1.avro", "Create", "Update", "Delete")
+    with pytest.raises(sluice.SluiceError, match=r'"e.member1" is Delete in \S+0.avro, but Update in \S+1.avro'):
+        sluice.repartition(tmp_path / "in", out, n=1, merge_schema=True)
+    events("1.avro", "Create", "Delete", "Update")
+    sluice.repartition(tmp_path / "in", out, n=1, merge_schema=True)
+    assert [[k for k, v in r["e"].items() if v] for r in rows_of(out)] == [["member1"], ["member2"]]
+
+
+def test_a_default_that_is_not_applied_has_a_note(tmp_path: Path, out: Path) -> None:
+    write(tmp_path / "in" / "0.avro", record("r", id="long"), [{"id": 0}])
+    later = record("r", id="long", currency="string", note=["null", "string"])
+    later["fields"][1]["default"] = "EUR"
+    later["fields"][2]["default"] = None
+    write(tmp_path / "in" / "1.avro", later, [{"id": 1, "currency": "USD", "note": None}])
+    receipt = sluice.repartition(tmp_path / "in", out, n=1, merge_schema=True)
+    assert [note.split()[1] for note in receipt.notes if "aliases" in note] == ['"currency"']
+
+
+def test_bignumeric_of_bigquery(tmp_path: Path, out: Path) -> None:
+    schema = record("r", id=logical("bytes", "decimal", precision=77, scale=38))
+    sluice.repartition(write(tmp_path / "b.avro", schema, [{"id": Decimal("-1.5")}]), out, n=1)
+    assert rows_of(out) == [{"id": Decimal("-1.5")}]
+
+
 def test_a_landing_zone(tmp_path: Path, out: Path) -> None:
     zone = tmp_path / "in"
     numbered(zone / "empty.avro", range(0))
