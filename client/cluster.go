@@ -129,9 +129,10 @@ func (c *Cluster) submit(ctx context.Context, spec JobSpec, request string) (Job
 		return "", err
 	}
 	spec.Key = cmp.Or(spec.Key, request) // for coordinators that do not know requests
-	return result(ctx, c, func(jobs *transport.JobsClient, ctx context.Context) (JobID, error) {
+	id, err := result(ctx, c, func(jobs *transport.JobsClient, ctx context.Context) (JobID, error) {
 		return jobs.Submit(process.WithOrigin(ctx, spec.Name != ""), spec, request)
 	})
+	return id, explainDelta(&spec, err)
 }
 
 // started examines the job that a submission has returned. Coordinators of older versions compare only name and key, so

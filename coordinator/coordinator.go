@@ -391,7 +391,10 @@ func (co *Coordinator) publish(a core.PublishStep) {
 		}
 		if err != nil {
 			failure := model.AsFailure(err, model.ReasonIO)
-			if failure.Reason != model.ReasonUser { // otherwise the job fails with this message
+			switch {
+			case failure.Stale && a.Args.Conf.Spec.Replans < model.MaxReplans:
+				co.c.Logger.Warn("the job is planned again", "job", a.Job, "reason", err)
+			case failure.Reason != model.ReasonUser: // otherwise the job fails with this message
 				co.c.Logger.Warn("publish step failed", "job", a.Job, "step", a.Step, "error", err)
 			}
 			co.enqueue(core.PublishFailed{Job: a.Job, Step: a.Step, Failure: *failure})

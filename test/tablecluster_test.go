@@ -187,7 +187,7 @@ func TestReleasedProcessesRefuseTables(t *testing.T) {
 			old := table.live()
 			for _, job := range [][]string{
 				{"compact", table.name()},
-				{"repartition", rows, "-n", "1", "--out", table.name(), "--mode", "append"},
+				{"repartition", rows, "--out", table.name(), "--mode", "append"},
 				{"repartition", table.name(), "-n", "1", "--out", filepath.Join(t.TempDir(), "out")},
 			} {
 				t.Run(job[0], func(t *testing.T) {

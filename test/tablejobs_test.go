@@ -104,14 +104,18 @@ func TestCatalogAndTableNeedEachOther(t *testing.T) {
 	rows := tableRows(t, 0, 3)
 	for _, job := range [][]string{
 		{"compact", "table:db.events"},
+		{"compact", "db.events"},
+		{"gc", "db.events"},
+		{"repartition", rows, "--format", "iceberg", "--out", "events"},
 		{"compact", rows, "--catalog", "prod"},
 		{"repartition", rows, "-n", "1", "--out", "table:db.events"},
 		{"repartition", rows, "-n", "1", "--out", "db.events", "--catalog", "prod"},
 		{"repartition", rows, "--out-table", "db.events"},
 		{"query", "select * from e", "--input", "e=table:db.events"},
 	} {
-		if r := sluice(t, job...); r.code != 2 || !strings.Contains(r.stderr, "--catalog") {
-			t.Errorf("want exit code 2 and the name of the flag\n%s", r)
+		if r := sluice(t, job...); r.code != 2 || !strings.Contains(r.stderr, "--catalog") ||
+			strings.Count(r.stderr, "sluice: ") != 1 {
+			t.Errorf("want exit code 2, and one error with the name of the flag\n%s", r)
 		}
 	}
 }

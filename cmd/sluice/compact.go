@@ -92,6 +92,8 @@ stay for earlier snapshots until --expire-snapshots removes them.`,
 func (j *jobFlags) compaction(c *cobra.Command, dir string) (job, error) {
 	if name, ok := tableOf(dir, j.flags.Catalog); ok {
 		dir = model.TablePrefix + name
+	} else if err := checkDirectory(dir); err != nil {
+		return job{}, err
 	}
 	out := job{JobSpec: model.JobSpec{Input: []string{dir}, Out: dir, Mode: model.ModeCompact}}
 	j.given(c.Flags(), &out)

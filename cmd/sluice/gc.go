@@ -40,6 +40,8 @@ Running jobs and all other files are not touched. If only heartbeats show whethe
 			collect, place := work.Collect, args[0]
 			if name, ok := tableOf(place, catalog); ok {
 				collect, place = work.CollectTable, name
+			} else if err := checkDirectory(place); err != nil {
+				return err
 			}
 			left, err := collect(c.Context(), a.fs, place, catalog, s)
 			if err != nil {

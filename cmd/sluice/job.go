@@ -140,10 +140,10 @@ func (j *jobFlags) check(c *cobra.Command, out job) (job, error) {
 	markDelta(c.Context(), &out.JobSpec)
 	out.name = out.Name
 	out.Normalize()
-	fs := c.Flags()
-	err = errors.Join(j.named(fs, out.Validate()), j.named(fs, checkURLs(out.JobSpec)),
-		j.named(fs, checkCatalog(&out.JobSpec)))
-	if err != nil {
+	if err := checkTables(&out.JobSpec); err != nil { // further errors would only follow from this one
+		return job{}, usageError{j.named(c.Flags(), err)}
+	}
+	if err := errors.Join(j.named(c.Flags(), out.Validate()), j.named(c.Flags(), checkURLs(out.JobSpec))); err != nil {
 		return job{}, usageError{err}
 	}
 	return out, nil

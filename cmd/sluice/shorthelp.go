@@ -55,7 +55,7 @@ var (
 	}
 
 	modeSummary        = flagSummary{"mode", "if DIR has files: error, append, overwrite, ..."}
-	formatSummary      = flagSummary{"format", "write parquet, csv, ndjson or arrow"}
+	formatSummary      = flagSummary{"format", "write parquet, csv, ndjson, arrow or delta"}
 	fileSizeSummary    = flagSummary{"target-file-size", "write files of about SIZE (default 512 MiB)"}
 	compressionSummary = flagSummary{"compression", "keep (default), zstd, snappy, gzip, lz4 or none"}
 	duckDBSummary      = flagSummary{"duckdb", "run queries with the DuckDB program at PATH"}

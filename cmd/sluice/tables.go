@@ -27,28 +27,46 @@ func markDelta(ctx context.Context, s *model.JobSpec) {
 	lacksColumns := s.Mode == model.ModeOverwritePartitions && len(s.PartitionBy) == 0
 	needsTable := lacksLayout || lacksColumns
 	writes := s.Out != "" && s.Mode != model.ModeCompact
-	if needsTable && writes && s.Format == "" && work.IsDelta(ctx, vfs.OS, s.Out) {
+	writesParquet := s.Format == "" || s.Format == model.FormatParquet
+	if needsTable && writes && writesParquet && work.IsDelta(ctx, vfs.OS, s.Out) {
 		s.Format = model.FormatDelta
 	}
 }
 
-// checkCatalog refuses a catalog without a table, and a table without a catalog. Such a job would take the name of the
+// checkTables refuses a catalog without a table, and a table without a catalog. Such a job would take the name of the
 // table for a directory.
-func checkCatalog(s *model.JobSpec) error {
+func checkTables(s *model.JobSpec) error {
+	if s.Format == model.Format(model.TableIceberg) {
+		return &model.SpecError{Field: "format", Problem: "an Iceberg table has a name in a catalog: remove the option, " +
+			"and give --out-table and --catalog in place of --out"}
+	}
 	paths := append([]string{s.Out}, s.Input...)
 	for _, name := range slices.Sorted(maps.Keys(s.Inputs)) {
 		paths = append(paths, s.Inputs[name]...)
 	}
 	named := slices.DeleteFunc(paths, func(path string) bool { return !strings.HasPrefix(path, model.TablePrefix) })
-	if s.Catalog != "" && len(named) == 0 {
+	if s.Catalog != "" && s.OutTable == "" && len(named) == 0 {
 		return &model.SpecError{Field: "catalog", Problem: "the job names no table in it: write an input as " +
 			"table:db.events and an output as --out-table db.events, or remove the option; a Delta table needs none"}
 	}
 	for _, path := range named {
-		if _, err := vfs.OS.Lstat(path); s.Catalog+s.OutTable == "" && errors.Is(err, fs.ErrNotExist) {
+		if s.Catalog == "" && isMissing(path) {
 			return &model.SpecError{Field: "catalog", Problem: path + " is an Iceberg table, and its catalog is missing: " +
-				"give its URI, or its name in .pyiceberg.yaml; for a directory write ./" + path}
+				"give its URI, or its name in .pyiceberg.yaml"}
 		}
 	}
 	return nil
+}
+
+// checkDirectory returns an error if the argument of compact or gc is no directory, and may be the name of a table.
+func checkDirectory(arg string) error {
+	if strings.Contains(arg, "/") || !strings.Contains(arg, ".") || !isMissing(arg) {
+		return nil
+	}
+	return usagef("the directory %s does not exist; if it is the name of an Iceberg table, give --catalog", arg)
+}
+
+func isMissing(path string) bool {
+	_, err := vfs.OS.Lstat(path)
+	return errors.Is(err, fs.ErrNotExist)
 }

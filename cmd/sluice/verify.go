@@ -38,7 +38,7 @@ listed and do not change the exit code.`,
 			if p := o.Prefer; p != "" && p != model.PreferPath && p != model.PreferFile {
 				return usagef("--prefer %q: want path or file", p)
 			}
-			if err := checkCatalog(&model.JobSpec{Input: args}); err != nil && o.Catalog == "" {
+			if err := checkTables(&model.JobSpec{Input: args}); err != nil && o.Catalog == "" {
 				return usagef("--%w", err)
 			}
 			o.Threads = r.Threads

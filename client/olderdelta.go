@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/work"
@@ -31,8 +32,21 @@ func (c *Cluster) protectDelta(ctx context.Context, spec *JobSpec) error {
 		return err
 	}
 	if at := slices.IndexFunc(paths, isDelta); at >= 0 {
-		return model.Failf(model.ReasonUser, "%s is a Delta table, and the coordinator has an older version of sluice, "+
-			"which would ignore its log: replace the coordinators first", paths[at])
+		return olderThanDelta(paths[at])
 	}
 	return nil
+}
+
+// explainDelta replaces the answer with which released coordinators refuse the format delta. The command sets that
+// format itself for an output that is a table.
+func explainDelta(spec *JobSpec, err error) error {
+	if err != nil && spec.Format == model.FormatDelta && strings.Contains(err.Error(), `"delta": want one of`) {
+		return olderThanDelta(spec.Out)
+	}
+	return err
+}
+
+func olderThanDelta(path string) error {
+	return model.Failf(model.ReasonUser, "%s is a Delta table, and the coordinator has an older version of sluice, "+
+		"which cannot read or write its log: replace the coordinators first", path)
 }
