@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
@@ -45,7 +46,7 @@ func Hash(ctx context.Context, fsys vfs.FS, root string, files []parquet.Found, 
 	if err != nil {
 		return model.ContentHash{}, err
 	}
-	m, err := match(&dataset{path: "the input", schema: like}, data)
+	m, err := match(&dataset{path: "the input", schema: like, metadata: new(filemeta.Collector)}, data)
 	if err != nil {
 		return model.ContentHash{}, err
 	}
