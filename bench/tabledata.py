@@ -115,7 +115,7 @@ def expected(shape: Shape) -> dict[str, Any]:
     return content_of(f"select {VALUES} from ({live} {f'union all {changes}' if shape.upserts else ''})")
 
 
-class DeletesWriter(ManifestWriterV2):
+class DeletesWriter(ManifestWriterV2):  # type: ignore[misc, unused-ignore]
     """pyiceberg itself writes no manifests of delete files."""
 
     def content(self) -> ManifestContent:
@@ -124,6 +124,11 @@ class DeletesWriter(ManifestWriterV2):
     @property
     def _meta(self) -> dict[str, str]:
         return {**super()._meta, "content": "deletes"}
+
+    def _with_partition(self, format_version: Any) -> Schema:
+        """The equality ids are int, as Java requires. pyiceberg declares them as long."""
+        entry = super()._with_partition(format_version).model_dump_json()
+        return Schema.model_validate_json(entry.replace('136,"element":"long"', '136,"element":"int"'))
 
 
 class Iceberg:

@@ -138,7 +138,8 @@ class Table:
             usage = plans[name]()
             found = printed(script("tabledata.py", "content", self.dir))
         except ProcessFailed as error:
-            raise failure(f"{name}: exit {error.code}: {error.last_line()}") from error
+            kept = self.log.replace(self.log.with_name(f"{name}.log"))
+            raise failure(f"{name}: exit {error.code}: {error.last_line()}; see {kept}") from error
         finally:
             self.restore()
         if not self.content.items() <= found.items():
