@@ -12,7 +12,12 @@ import (
 	"github.com/sluice-engine/sluice/coordinator"
 	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/coordinator/journal"
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/dataset/publish/remote"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/stores"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -28,7 +33,7 @@ func Resume(ctx context.Context, o Options, id model.JobID,
 	}
 	return e.supervise(ctx, watch, func(watch func(model.JobStatus)) (model.JobStatus, error) {
 		e.adopted, e.rows = e.space.Adopt(string(id)), e.space.AdoptKind(WriterScratch, string(id))
-		if err := e.takeJournal(id); err != nil {
+		if err := e.takeJournal(ctx, id); err != nil {
 			return model.JobStatus{}, errors.Join(err, e.space.Leave(slices.Concat(e.adopted, e.rows)...))
 		}
 		return e.run(ctx, "", watch, func(context.Context, *coordinator.Coordinator) (model.JobID, error) { return id, nil })
@@ -37,7 +42,7 @@ func Resume(ctx context.Context, o Options, id model.JobID,
 
 // takeJournal moves the journal of a job that can be resumed to the run directory of this process. It first marks the
 // directory as that of the job, so that a crash in between loses nothing.
-func (e *embedded) takeJournal(id model.JobID) error {
+func (e *embedded) takeJournal(ctx context.Context, id model.JobID) error {
 	for _, dir := range e.adopted {
 		path := filepath.Join(dir, journalFile)
 		if _, err := vfs.OS.Stat(path); errors.Is(err, fs.ErrNotExist) {
@@ -51,7 +56,7 @@ func (e *embedded) takeJournal(id model.JobID) error {
 		if err != nil {
 			return err
 		}
-		if err := left.check(vfs.OS); err != nil {
+		if err := left.check(ctx, e.stores); err != nil {
 			return err
 		}
 		if err := file.check(id); err != nil {
@@ -118,31 +123,69 @@ func readLeft(path string, id model.JobID) (l leftJob, err error) {
 }
 
 // check returns an error if the plan of the job is no longer valid.
-func (l *leftJob) check(fsys vfs.FS) error {
+func (l *leftJob) check(ctx context.Context, buckets *stores.Set) error {
 	if l.ended != "" {
 		return model.Failf(model.ReasonUser, "job %s has ended: it %s", l.id, l.ended)
 	}
 	if l.publishing || l.conf.StagingDir == "" {
 		return nil // it has read its input, or has no plan yet
 	}
-	if _, err := fsys.Stat(l.conf.StagingDir); errors.Is(err, fs.ErrNotExist) {
+	staged, err := l.hasOutput(ctx, buckets)
+	if err != nil {
+		return err
+	}
+	if !staged {
 		return model.Failf(model.ReasonConflict,
 			"job %s cannot be resumed: another job, or sluice gc, has claimed the output %s since; run the job again", l.id,
 			l.conf.Out)
-	} else if err != nil {
+	}
+	var chunks []model.SplitChunk
+	for _, s := range l.splits {
+		chunks = append(chunks, s.Chunks...)
+	}
+	fsys := readfs.New(ctx, vfs.OS, buckets)
+	return parallel.Each(ctx, inputsAtOnce, len(chunks), func(i int) error {
+		if err := unchanged(fsys, &chunks[i]); err != nil {
+			return model.Failf(model.ReasonInput,
+				"job %s cannot be resumed: the input %s has changed since: %w; run the job again", l.id, chunks[i].Path, err)
+		}
+		return nil
+	})
+}
+
+// inputsAtOnce is the number of input files that are examined at the same time.
+const inputsAtOnce = 32
+
+// hasOutput reports whether nobody has removed what the job has staged.
+func (l *leftJob) hasOutput(ctx context.Context, buckets *stores.Set) (bool, error) {
+	switch _, inBucket := storage.FromPath(l.conf.StagingDir); {
+	case !inBucket:
+		_, err := vfs.OS.Stat(l.conf.StagingDir)
+		if errors.Is(err, fs.ErrNotExist) {
+			return false, nil
+		}
+		return err == nil, err
+	case l.conf.ToTable != nil:
+		return true, nil // the steps of the publish find out whether gc has ended the job
+	}
+	return remote.HasClaim(ctx, buckets, l.conf)
+}
+
+// unchanged returns an error if the file of a chunk is not the one that was planned.
+func unchanged(fsys vfs.FS, c *model.SplitChunk) error {
+	if _, inBucket := storage.FromPath(c.Path); inBucket && c.Table != nil {
+		return nil // the files of a table never change, and may need the credentials of its catalog
+	}
+	info, err := fsys.Stat(c.Path)
+	if err != nil {
 		return err
 	}
-	for _, s := range l.splits {
-		for _, c := range s.Chunks {
-			info, err := fsys.Stat(c.Path)
-			if err == nil && (info.Size() != c.FileSize || info.ModTime().UnixNano() != c.ModTime) {
-				err = errors.New("its size or modification time differs")
-			}
-			if err != nil {
-				return model.Failf(model.ReasonInput,
-					"job %s cannot be resumed: the input %s has changed since: %w; run the job again", l.id, c.Path, err)
-			}
-		}
+	object, inBucket := info.Sys().(storage.Info)
+	switch {
+	case inBucket && object.ETag != c.ETag:
+		return errors.New("its ETag differs")
+	case !inBucket && (info.Size() != c.FileSize || info.ModTime().UnixNano() != c.ModTime):
+		return errors.New("its size or modification time differs")
 	}
 	return nil
 }

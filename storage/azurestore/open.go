@@ -171,7 +171,8 @@ type transport struct{ client *http.Client }
 func (t transport) Do(req *http.Request) (*http.Response, error) {
 	resp, err := t.client.Do(req)
 	if err != nil {
-		return nil, request.Unanswered(err, "AZURE_STORAGE_ACCOUNT and AZURE_STORAGE_DOMAIN", "SSL_CERT_FILE")
+		const settings = "AZURE_STORAGE_ACCOUNT, AZURE_STORAGE_DOMAIN and AZURE_STORAGE_PROTOCOL"
+		return nil, request.Unanswered(err, settings, "SSL_CERT_FILE")
 	}
 	return resp, nil
 }

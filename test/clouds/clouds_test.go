@@ -59,6 +59,7 @@ func (e *emulator) testAll(t *testing.T) {
 	e.test(t, "Refusals", refusals)
 	e.test(t, "TwoWriters", twoWriters)
 	e.test(t, "Resume", resume)
+	e.test(t, "ResumeUploads", resumeUploads)
 	e.test(t, "LateCommit", func(l *lake) { lateRequest(l, isCommit) })
 	e.test(t, "LateFile", func(l *lake) { lateRequest(l, e.completesFile) })
 	e.test(t, "LateMarker", func(l *lake) { lateRequest(l, e.completesMarker) })

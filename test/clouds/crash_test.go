@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -121,6 +122,23 @@ func resume(l *lake) {
 	}
 	l.sluice(append([]string{"resume", id[1]}, scratch...)...)
 	l.gc()
+	l.want("1 2")
+}
+
+// resumeUploads resumes a job that has died before it published. Its input is in the bucket, too.
+func resumeUploads(l *lake) {
+	scratch := []string{"--temp-dir", l.TempDir()}
+	l.put("in/1.csv", csvOf(1, 2))
+	job := slices.Concat(l.job("error"), scratch, []string{"--execution", "staged"})
+	job[1] = l.cloud.spell(l.name, "in")
+	uploads := func(r *http.Request) bool { return changes(r) && (names(r, ".parquet") || names(r, "_sluice-uploads")) }
+	l.killAt(uploads, true, job...)
+	var left []struct{ Job string }
+	report := l.sluice("gc", l.mart, "--dry-run", "-o", "json")
+	if err := json.Unmarshal([]byte(report), &left); err != nil || len(left) != 1 {
+		l.Fatalf("gc reports %s (%v), want the killed job", report, err)
+	}
+	l.sluice(append([]string{"resume", left[0].Job}, scratch...)...)
 	l.want("1 2")
 }
 

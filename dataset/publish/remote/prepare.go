@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
@@ -61,6 +62,22 @@ func Prepare(ctx context.Context, buckets Buckets, out string, job model.JobID, 
 	r.Old = append(r.Old, above...)
 	r.StagingDir = p.stagingDir()
 	return c, r, nil
+}
+
+// HasClaim reports whether the output still has the claim of a job. A job that takes the output over, and gc, remove it
+// together with what the job has staged.
+func HasClaim(ctx context.Context, buckets Buckets, conf model.JobConf) (bool, error) {
+	p, err := openPlace(ctx, buckets, conf.Out, conf.Job, conf.UUID)
+	if err != nil {
+		return false, err
+	}
+	claims := p.newClaim().Claims
+	numbers, err := claims.List(ctx)
+	if err != nil || len(numbers) == 0 {
+		return false, err
+	}
+	owner, err := claims.Owner(ctx, slices.Max(numbers))
+	return owner != nil && owner.Job == conf.Job, err
 }
 
 // Adopt claims the output of a running job again after a restart of the coordinator.
