@@ -24,6 +24,24 @@ check() { # NAME COMMAND...
   "${@:2}" || failed+=("$1")
 }
 
+# The judge has its relay before the catalog at PORT+4.
+judge_on_a_cluster() (
+  dir=$(mktemp -d) at=127.0.0.1:$((port + 10))
+  trap 'kill $(jobs -p) || true; wait; rm -rf "$dir"' EXIT
+  "$sluice" coordinator --listen "$at" --http 127.0.0.1:0 --data-dir "$dir/journal" --allow "$WORK/lake" \
+    --allow "http://127.0.0.1:$((port + 4))" 2>"$WORK/run/coordinator.log" &
+  for n in 1 2; do
+    "$sluice" executor --coordinator "$at" --listen 127.0.0.1:0 --http 127.0.0.1:0 --temp-dir "$dir/$n" \
+      2>"$WORK/run/executor-$n.log" &
+  done
+  for _ in {1..100}; do
+    "$sluice" get executors --coordinator "$at" >/dev/null 2>&1 && break
+    sleep 0.2
+  done
+  "$python" "$kit/judge.py" --strict --twice --delta "${sluice@Q} compact {dir} --coordinator $at" \
+    --iceberg "${sluice@Q} compact {table} --catalog {catalog} --coordinator $at"
+)
+
 check_on_s3() (
   variables=$("$kit/catalog-up.sh" s3 $((port + 100))) || exit
   eval "$variables"
@@ -31,6 +49,7 @@ check_on_s3() (
 )
 
 check judge "$python" "$kit/judge.py" --sluice "$sluice" --strict --twice
+check 'judge, on a cluster' judge_on_a_cluster
 check 'judge, with expiry' "$python" "$kit/judge.py" --strict --twice --expires \
   --iceberg "${sluice@Q} compact {table} --catalog {catalog} --expire-snapshots 0s"
 check "Iceberg's Java library" go test -count=1 -timeout 3h . -histories "$histories" \
