@@ -165,7 +165,9 @@ def test_schemas_are_joined_as_for_parquet(tmp_path: Path, out: Path) -> None:
 def test_branches_of_unions_are_not_mixed(tmp_path: Path, out: Path) -> None:
     def events(name: str, *kinds: str) -> None:
         branches = [record(kind, id="long") for kind in kinds]
-        write(tmp_path / "in" / name, record("r", id="long", e=branches), [{"id": int(name[0]), "e": (kinds[-1], {"id": 1})}])
+        write(
+            tmp_path / "in" / name, record("r", id="long", e=branches), [{"id": int(name[0]), "e": (kinds[-1], {"id": 1})}]
+        )
 
     events("0.avro", "Create", "Delete")
     events("1.avro", "Create", "Update", "Delete")
