@@ -48,7 +48,8 @@ func (p *Publisher) Compare(ctx context.Context, res commit.StepResult, files []
 		return res, model.Failf(model.ReasonVerification,
 			"%d rows were read, but the %d new files contain %d: nothing was published", a.ExpectedRows, res.Files, res.Rows)
 	}
-	if a.Verify == model.VerifyContent {
+	onlyList := a.List != nil && a.List.Nothing != "" // such a job has no columns
+	if a.Verify == model.VerifyContent && !onlyList {
 		if err := p.checkContent(ctx, files, a); err != nil {
 			return res, err
 		}
