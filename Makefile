@@ -353,9 +353,9 @@ TABLES_PORT ?= 18181
 HISTORIES   ?= 200
 
 .PHONY: test-tables
-test-tables: build test-modules tool-versitygw tool-minio ## Compare tables with Spark, Iceberg's Java library and pyiceberg; needs TABLES_KIT, a JDK and micromamba
+test-tables: build test-modules tool-versitygw tool-minio tool-duckdb ## Compare tables with Spark, Iceberg's Java library and pyiceberg; needs TABLES_KIT, a JDK and micromamba
 	@$(GOBUILD) -tags=$(TAGS),crashpoints -o $(BIN)/sluice-killable ./cmd/sluice
-	test/tables/run.sh $(BIN)/sluice $(TABLES_KIT) $(TABLES_WORK) $(TABLES_PORT) $(HISTORIES)
+	SLUICE_DUCKDB=$(BIN)/duckdb test/tables/run.sh $(BIN)/sluice $(TABLES_KIT) $(TABLES_WORK) $(TABLES_PORT) $(HISTORIES)
 
 CHAOS_RUNS ?= 20
 CHAOS_ONLY ?=

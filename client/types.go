@@ -149,7 +149,7 @@ type AsideFile = status.AsideFile
 //		Bytes      int64
 //		Rows       int64
 //		Partitions int64
-//		// Compact has the partitions that a compaction would change.
+//		// Compact has the partitions that a compaction would change; nil for a table.
 //		Compact []Compaction
 //		// Description has the columns of the output; nil if it stores none and has no Parquet files.
 //		Description *DatasetDescription

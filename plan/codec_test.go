@@ -41,7 +41,7 @@ func TestKeepTakesTheCodecOfTheFiles(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			in := t.TempDir()
 			for file, opts := range c.files {
-				table(t, filepath.Join(in, file), arrow.PrimitiveTypes.Int64, texts, opts...)
+				twoColumns(t, filepath.Join(in, file), arrow.PrimitiveTypes.Int64, texts, opts...)
 			}
 			s, err := look(t, model.JobSpec{Input: []string{in}, Out: in + "-out", N: 1})
 			if err != nil {

@@ -27,7 +27,7 @@ func lake(t *testing.T, opts ...parquet.WriterProperty) string {
 		for i, name := range []string{"c", "b", "a"} {
 			path := filepath.Join(dir, part, name+".parquet")
 			write(t, path, "")
-			table(t, path, arrow.PrimitiveTypes.Int64, slices.Repeat([]string{strings.Repeat("x", 3-i)}, 10*(i+1)), opts...)
+			twoColumns(t, path, arrow.PrimitiveTypes.Int64, slices.Repeat([]string{strings.Repeat("x", 3-i)}, 10*(i+1)), opts...)
 			when := time.Unix(int64(1000+i), 0)
 			if err := os.Chtimes(path, when, when); err != nil {
 				t.Fatal(err)
@@ -127,7 +127,7 @@ func TestFilesOfOneSchemaAreMerged(t *testing.T) {
 		path := filepath.Join(dir, string(rune('a'+i))+".parquet")
 		write(t, path, "")
 		kind := []arrow.DataType{arrow.PrimitiveTypes.Int64, arrow.PrimitiveTypes.Int64, arrow.PrimitiveTypes.Float64}[i%3]
-		table(t, path, kind, []string{"x"})
+		twoColumns(t, path, kind, []string{"x"})
 		when := time.Unix(int64(1000+i), 0)
 		if err := os.Chtimes(path, when, when); err != nil {
 			t.Fatal(err)

@@ -37,7 +37,7 @@ func TestManyColumnsNameTheMemoryThatIsEnough(t *testing.T) {
 		t.Skip("14,000 columns take long with the race detector")
 	}
 	in := filepath.Join(t.TempDir(), "a.parquet")
-	table(t, in, arrow.PrimitiveTypes.Int64, []string{"x"})
+	twoColumns(t, in, arrow.PrimitiveTypes.Int64, []string{"x"})
 	wide := filepath.Join(t.TempDir(), "wide.csv")
 	var header []string
 	for i := range 14_000 {

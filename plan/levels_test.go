@@ -21,7 +21,7 @@ func textFiles(t *testing.T, files, rows int, text func(file, row int) string) s
 		for i := range texts {
 			texts[i] = text(f, i)
 		}
-		table(t, filepath.Join(in, fmt.Sprintf("%04d.parquet", f)), arrow.PrimitiveTypes.Int64, texts)
+		twoColumns(t, filepath.Join(in, fmt.Sprintf("%04d.parquet", f)), arrow.PrimitiveTypes.Int64, texts)
 	}
 	return in
 }

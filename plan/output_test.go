@@ -37,7 +37,7 @@ func addTo(t *testing.T, outFile, name, text string, spec model.JobSpec) (*surve
 	write(t, spec.Input[0], text)
 	outFile = filepath.Join(spec.Out, outFile)
 	write(t, outFile, "")
-	table(t, outFile, arrow.PrimitiveTypes.Int64, []string{"x"})
+	twoColumns(t, outFile, arrow.PrimitiveTypes.Int64, []string{"x"})
 	if spec.Mode == "" {
 		spec.Mode = model.ModeAppend
 	}
@@ -153,7 +153,7 @@ func TestFilesAddedToTheOutputDuringPlanningAreAConflict(t *testing.T) {
 		t.Errorf("an output that is still empty: %v", err)
 	}
 	write(t, filepath.Join(out, "a.parquet"), "")
-	table(t, filepath.Join(out, "a.parquet"), arrow.PrimitiveTypes.Int64, slices.Repeat([]string{"x"}, 2))
+	twoColumns(t, filepath.Join(out, "a.parquet"), arrow.PrimitiveTypes.Int64, slices.Repeat([]string{"x"}, 2))
 	if err := CheckStillEmpty(t.Context(), vfs.OS, s); err == nil ||
 		model.AsFailure(err, "").Reason != model.ReasonConflict {
 		t.Errorf("got %v, want a conflict", err)
@@ -163,7 +163,7 @@ func TestFilesAddedToTheOutputDuringPlanningAreAConflict(t *testing.T) {
 func TestFilesWithoutHeaderAreComparedByPlace(t *testing.T) {
 	dir := t.TempDir()
 	in, out := filepath.Join(dir, "in.parquet"), filepath.Join(dir, "out")
-	table(t, in, arrow.PrimitiveTypes.Int64, []string{"x"})
+	twoColumns(t, in, arrow.PrimitiveTypes.Int64, []string{"x"})
 	spec := model.JobSpec{Input: []string{in}, Out: out, NoShuffle: true, Mode: model.ModeAppend, Format: model.FormatCSV}
 	spec.CSVNoHeader = true
 	for text, fits := range map[string]bool{"x,1\n": true, "x,1,2\n": false} {
@@ -254,7 +254,7 @@ func TestAJobWithNothingToDoIsExplained(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	table(t, filepath.Join(dir, "a.parquet"), arrow.PrimitiveTypes.Int64, []string{"x"})
+	twoColumns(t, filepath.Join(dir, "a.parquet"), arrow.PrimitiveTypes.Int64, []string{"x"})
 	for want, s := range map[string]*survey.Survey{"has no rows": appended, "no partition": compacted(t, dir, "")} {
 		e, err := Explain(t.Context(), vfs.OS, s, 1, 1, model.ExecutionFused, 0)
 		if err != nil || !strings.Contains(e.Nothing, want) {

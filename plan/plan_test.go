@@ -22,8 +22,8 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// table writes a Parquet file of one text and one number column; second is the number column's type.
-func table(t *testing.T, path string, second arrow.DataType, texts []string, opts ...parquet.WriterProperty) {
+// twoColumns writes a Parquet file of one text and one number column; second is the number column's type.
+func twoColumns(t *testing.T, path string, second arrow.DataType, texts []string, opts ...parquet.WriterProperty) {
 	t.Helper()
 	sc := arrow.NewSchema([]arrow.Field{{Name: "type", Type: arrow.BinaryTypes.String, Nullable: true},
 		{Name: "n", Type: second}}, nil)
@@ -71,7 +71,7 @@ func look(t *testing.T, spec model.JobSpec) (*survey.Survey, error) {
 func TestSurveyWithSpec(t *testing.T) {
 	in := t.TempDir()
 	write := func(name string, texts ...string) {
-		table(t, filepath.Join(in, name), arrow.PrimitiveTypes.Int64, texts)
+		twoColumns(t, filepath.Join(in, name), arrow.PrimitiveTypes.Int64, texts)
 	}
 	write("a.parquet", "x", "y")
 	write("b.parquet", "x")
@@ -100,7 +100,7 @@ func TestSurveyWithSpec(t *testing.T) {
 func TestSurveyPlansTheJob(t *testing.T) {
 	in := t.TempDir()
 	for _, name := range []string{"a.parquet", "b.parquet"} {
-		table(t, filepath.Join(in, name), arrow.PrimitiveTypes.Int64, []string{"x", "y", "x", ""})
+		twoColumns(t, filepath.Join(in, name), arrow.PrimitiveTypes.Int64, []string{"x", "y", "x", ""})
 	}
 	s, err := look(t, model.JobSpec{Input: []string{in}, Out: in + "-out", PartitionBy: []string{"type"}})
 	if err != nil {
@@ -133,7 +133,7 @@ func TestSurveyPlansTheJob(t *testing.T) {
 // eighth of a row group.
 func TestPiecesAreRowGroups(t *testing.T) {
 	in := t.TempDir()
-	table(t, filepath.Join(in, "a.parquet"), arrow.PrimitiveTypes.Int64, []string{"x", "y"})
+	twoColumns(t, filepath.Join(in, "a.parquet"), arrow.PrimitiveTypes.Int64, []string{"x", "y"})
 	rows := func(execution model.Execution, change func(*model.JobSpec)) int64 {
 		spec := model.JobSpec{Input: []string{in}, Out: in + "-out", PartitionBy: []string{"type"}}
 		change(&spec)
@@ -173,7 +173,7 @@ func TestPiecesAreRowGroups(t *testing.T) {
 
 func TestValuesWithoutDictionaryAreSampled(t *testing.T) {
 	in := t.TempDir()
-	table(t, filepath.Join(in, "a.parquet"), arrow.PrimitiveTypes.Int64, []string{"x", "y", "z"},
+	twoColumns(t, filepath.Join(in, "a.parquet"), arrow.PrimitiveTypes.Int64, []string{"x", "y", "z"},
 		parquet.WithDictionaryDefault(false))
 	s, err := look(t, model.JobSpec{Input: []string{in}, Out: in + "-out", PartitionBy: []string{"type"}})
 	if err != nil {
@@ -187,9 +187,9 @@ func TestValuesWithoutDictionaryAreSampled(t *testing.T) {
 
 func TestInputErrorsNameFileColumnOrFlag(t *testing.T) {
 	in := t.TempDir()
-	table(t, filepath.Join(in, "a.parquet"), arrow.PrimitiveTypes.Int64, []string{"x"})
+	twoColumns(t, filepath.Join(in, "a.parquet"), arrow.PrimitiveTypes.Int64, []string{"x"})
 	other := t.TempDir()
-	table(t, filepath.Join(other, "b.parquet"), arrow.PrimitiveTypes.Float64, []string{"x"})
+	twoColumns(t, filepath.Join(other, "b.parquet"), arrow.PrimitiveTypes.Float64, []string{"x"})
 	for want, spec := range map[string]model.JobSpec{
 		"different schemas":   {Input: []string{in, other}, Out: in + "-out", PartitionBy: []string{"type"}},
 		"contains the other":  {Input: []string{in}, Out: filepath.Join(in, "out"), PartitionBy: []string{"type"}},
@@ -213,7 +213,7 @@ func TestInputErrorsNameFileColumnOrFlag(t *testing.T) {
 func TestLookReportsEveryFault(t *testing.T) {
 	in := t.TempDir()
 	for _, name := range []string{"a.parquet", "b.parquet"} {
-		table(t, filepath.Join(in, name), arrow.PrimitiveTypes.Int64, []string{"x", "y"})
+		twoColumns(t, filepath.Join(in, name), arrow.PrimitiveTypes.Int64, []string{"x", "y"})
 	}
 	spec := model.JobSpec{Input: []string{in}, Out: in + "-out", PartitionBy: []string{"type"}}
 	spec.Normalize()
@@ -238,8 +238,8 @@ func TestLookReportsEveryFault(t *testing.T) {
 // The methods that adapt a survey, and the last step, leave the values of the earlier steps unchanged.
 func TestLaterStepsChangeNoEarlierValue(t *testing.T) {
 	in := t.TempDir()
-	table(t, filepath.Join(in, "a.parquet"), arrow.PrimitiveTypes.Int64, []string{"x", "y"})
-	table(t, filepath.Join(in, "b.parquet"), arrow.PrimitiveTypes.Int64, []string{"z"})
+	twoColumns(t, filepath.Join(in, "a.parquet"), arrow.PrimitiveTypes.Int64, []string{"x", "y"})
+	twoColumns(t, filepath.Join(in, "b.parquet"), arrow.PrimitiveTypes.Int64, []string{"z"})
 	s, err := look(t, model.JobSpec{Input: []string{in}, Out: in + "-out", N: 2, ShuffleRows: "1"})
 	if err != nil {
 		t.Fatal(err)

@@ -67,9 +67,6 @@ func readListedTable(ctx context.Context, fsys vfs.FS, spec *model.JobSpec,
 	if err != nil {
 		return nil, err
 	}
-	if s.ListErr != nil {
-		return nil, s.ListErr
-	}
 	l := &listedTable{snapshot: s, dir: landing.TableDir(s, spec.ReadList)}
 	l.list, err = landing.LoadOfTable(ctx, fsys, spec.Out, l.dir, s)
 	return l, err
@@ -78,6 +75,7 @@ func readListedTable(ctx context.Context, fsys vfs.FS, spec *model.JobSpec,
 // status describes the table and its list. The rows are known only if the table has no deletes.
 func (l *listedTable) status(out string) *status.Output {
 	s := landing.Describe(out, l.dir, l.list)
+	s.Compact = nil
 	partitions, counted := map[string]bool{}, true
 	for _, f := range l.snapshot.Files {
 		partitions[f.Partition.Key] = true

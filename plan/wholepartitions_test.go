@@ -39,7 +39,7 @@ func TestRowGroupsThatAreAPartition(t *testing.T) {
 		"x": {"x", "x"}, "y1": {"y", "y"}, "y2": {"y"}, "mixed": {"k", "m"}, "between": {"l", "l"}, "null": {"", ""},
 		"half": {"z", ""}, "a": {"a"},
 	} {
-		table(t, filepath.Join(in, name+".parquet"), arrow.PrimitiveTypes.Int64, texts)
+		twoColumns(t, filepath.Join(in, name+".parquet"), arrow.PrimitiveTypes.Int64, texts)
 	}
 	if got := wholePartitions(t, in, "type"); !slices.Equal(got, []string{"a.parquet"}) {
 		t.Errorf("the file half can have rows of every value from k to z, but %v are marked as whole partitions", got)
@@ -61,7 +61,7 @@ func TestDirectoriesThatAreAPartition(t *testing.T) {
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(in, name)), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		table(t, filepath.Join(in, name), arrow.PrimitiveTypes.Int64, []string{"p", "q"})
+		twoColumns(t, filepath.Join(in, name), arrow.PrimitiveTypes.Int64, []string{"p", "q"})
 	}
 	if got := wholePartitions(t, in, "day"); !slices.Equal(got, []string{"day=1/a.parquet"}) {
 		t.Errorf("%v are marked as whole partitions", got)

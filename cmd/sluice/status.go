@@ -18,9 +18,10 @@ func (a *app) newStatus() *cobra.Command {
 		GroupID: groupJobs, Args: exactArgs("DIR"),
 		Long: `Shows what the jobs with --new have read into the output DIR, and when; which files are set aside, and why; the
 description of the dataset, with its columns, their types and the forms of its text input; and which
-partitions would gain from ` + "`sluice compact`" + `. DIR is a directory, a URL, or with --catalog an Iceberg table; for a table
-the description and the partitions are left out. The command reads the read list and the
+partitions would gain from ` + "`sluice compact`" + `. DIR is a directory or a URL. The command reads the read list and the
 footers of the output, and changes nothing. It fails if a job with --new would refuse the read list.
+
+For a table it shows the read list and the size. With --catalog, DIR is the name of an Iceberg table.
 
 The state of a job on a cluster is shown by ` + "`sluice describe`" + `.`,
 		Example: `  sluice status mart

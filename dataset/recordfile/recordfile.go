@@ -113,11 +113,12 @@ type Reader struct {
 	row    int64 // number of the next row in the file, from 0; -1 if it is not known
 
 	// The other fields are those of formats with record batches.
-	lane   *arrowlane.Schema
-	rd     record.Reader
-	output string // whose types the schema has; see model.JobConf.TypesOf
-	widen  string // see model.JobConf.Widen
-	wider  bool   // see format.Options
+	lane    *arrowlane.Schema
+	rd      record.Reader
+	output  string // whose types the schema has; see model.JobConf.TypesOf
+	widen   string // see model.JobConf.Widen
+	toTable bool   // output is a table
+	wider   bool   // see format.Options
 	// inferred is that of model.JobConf.
 	inferred bool
 	unread   []bool   // by column
@@ -135,8 +136,8 @@ type source interface {
 	Close() error
 }
 
-// Read begins to read a range with the leaves of a schema. An Avro file has those of File.Schema instead. The error is a
-// *model.Failure that names the file.
+// Read begins to read a range with the leaves of a schema. An Avro file has those of File.Schema instead. The error is
+// a *model.Failure that names the file.
 func (f *File) Read(ctx context.Context, r record.Range, lane *arrowlane.Schema, o formats.Options,
 	mem memory.Allocator) (*Reader, error) {
 	if f.format == model.FormatAvro {
@@ -151,7 +152,7 @@ func (f *File) Read(ctx context.Context, r record.Range, lane *arrowlane.Schema,
 		return nil, err
 	}
 	out := &Reader{file: f, lane: lane, length: r.Length, rd: rd, output: o.TypesOf, widen: o.Widen, wider: o.Wider,
-		inferred: o.Inferred, unread: o.Unread, fixed: o.Fixed, newColumns: o.NewColumns}
+		inferred: o.Inferred, unread: o.Unread, fixed: o.Fixed, newColumns: o.NewColumns, toTable: o.ToTable}
 	out.leaves, out.source = lane.Parquet, rd
 	out.decode = out.shred
 	if f.format == model.FormatNDJSON {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 
+	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
@@ -33,6 +34,8 @@ func (r *Reader) typesOf(err error) error {
 	}
 	advice := "choose another --out"
 	switch {
+	case r.toTable && wider != "":
+		advice = unify.TableAdvice
 	case !known || bad.Damaged || (r.widen == "" && !r.wider):
 	case wider != "" && slices.Contains(r.fixed, column.Name):
 		advice = "use --widen --type " + layout.Quote(wider)

@@ -40,7 +40,7 @@ type Output struct {
 	Bytes      int64 `json:"bytes"`
 	Rows       int64 `json:"rows"`
 	Partitions int64 `json:"partitions"`
-	// Compact has the partitions that a compaction would change.
+	// Compact has the partitions that a compaction would change; nil for a table.
 	Compact []layout.Compaction `json:"compact"`
 	// Description has the columns of the output; nil if it stores none and has no Parquet files.
 	Description *description.DatasetDescription `json:"description"`

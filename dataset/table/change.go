@@ -52,6 +52,8 @@ type Change struct {
 	// then; otherwise the change conflicts. Both are zero for a job without a read list.
 	List     layout.ListVersion `json:"list,omitzero"`
 	ListBase layout.ListVersion `json:"list_base,omitzero"`
+	// StartsList reports that List does not build on ListBase, so that the table need not have the rows of that version.
+	StartsList bool `json:"starts_list,omitempty"`
 	// Properties are set by the commit. Their names begin with "sluice.".
 	Properties map[string]string `json:"properties,omitempty"`
 }

@@ -46,6 +46,10 @@ type Snapshot struct {
 	Notes    []string
 }
 
+// ListAdvice is what helps against a Snapshot.ListErr in any table.
+const ListAdvice = "append the files whose rows are missing without --new, and then run the job once with " +
+	"--from-now, which marks all files of the input as read"
+
 // Spec is a partition spec. A table without partitions has one without fields.
 type Spec struct {
 	ID     int

@@ -22,15 +22,16 @@ type Dataset struct {
 	PartitionBy []string
 	// Rewritten states that the file belongs to the dataset, and is written again with wider types.
 	Rewritten bool
+	Table     bool // the output is a table
 }
+
+// TableAdvice is what helps, apart from another value, if a column of a table cannot store a value.
+const TableAdvice = "give the column a wider type with an engine of the table (ALTER TABLE)"
 
 // DatasetOf returns the output of a job.
 func DatasetOf(conf *model.JobConf) Dataset {
-	d := Dataset{Dir: conf.TypesOf, Widen: conf.Widen}
-	if conf.ToTable == nil { // the partition columns of a table are like its other columns
-		d.PartitionBy = conf.Partitioning.PartitionBy
-	}
-	return d
+	return Dataset{Dir: conf.TypesOf, Widen: conf.Widen, PartitionBy: conf.Partitioning.PartitionBy,
+		Table: conf.ToTable != nil}
 }
 
 // Mapping describes how the leaves of one schema are created from those of another.

@@ -153,7 +153,10 @@ func (w *Work) publishStep(ctx context.Context, step commit.Step, a commit.StepA
 			err = w.lists().Complete(ctx, a.List, a.ExpectedRows, files, time.Now())
 		}
 		if f := new(model.Failure); errors.As(err, &f) && f.Reason == model.ReasonConflict && a.Conf.ToTable != nil {
-			f.Stale = true // jobs on a table run concurrently, and the one that commits first removes the other drafts
+			// Jobs on a table run concurrently, and the one that commits first removes the drafts of the others.
+			f = model.Failf(model.ReasonConflict, "another job with --new has added rows to %s", a.Conf.Spec.Out)
+			f.Stale = true
+			err = f
 		}
 		if err != nil {
 			return commit.StepResult{}, err

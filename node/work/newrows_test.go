@@ -57,7 +57,10 @@ func (w *tableWorld) job(changes ...change) model.JobSpec {
 
 // of makes a job without --new read a path.
 func (w *tableWorld) of(path string, mode model.Mode) change {
-	return func(s *model.JobSpec) { s.New, s.Mode, s.Input = false, mode, []string{w.path(path)} }
+	return func(s *model.JobSpec) {
+		s.New, s.Mode = false, mode
+		s.Input = []string{w.path(path)}
+	}
 }
 
 func mergeSchema(s *model.JobSpec) { s.MergeSchema = true }
@@ -65,7 +68,8 @@ func mergeSchema(s *model.JobSpec) { s.MergeSchema = true }
 func (w *tableWorld) has(columns string, want ...string) {
 	w.Helper()
 	got := w.scan(model.JobSpec{Input: []string{w.out}, Catalog: w.uri, Select: strings.Split(columns, ",")})
-	if slices.Sort(want); !slices.Equal(got, want) {
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
 		w.Fatalf("the table has %q, want %q", got, want)
 	}
 }
@@ -107,7 +111,7 @@ func TestTableReadsEachNewFileOnce(t *testing.T) {
 		}
 		w.put("landing/b.json", events(2))
 		w.put("landing/copy.json", events(0, 1))
-		w.put("landing/wider.json", `{"id":3,"more":true}`)
+		w.put("landing/wider.json", `{"id":3,"type":"t0","more":true}`)
 		w.wantAside(w.run(w.job()), map[string]string{"wider.json": "--merge-schema"})
 		w.hasIDs(3)
 		w.put("landing/cut.json", events(9)+`{"id":`+"\n")
@@ -169,7 +173,7 @@ func TestRowsWithoutAListNeedAnAnswer(t *testing.T) {
 		w.refuses(w.job(fromNow), "does not exist")
 		w.run(w.job(w.of("landing", model.ModeAppend)))
 		w.refuses(w.job(), "--from-now", "--moved-from none")
-		w.run(w.job(fromNow))
+		w.run(w.job(fromNow, func(s *model.JobSpec) { s.Verify = model.VerifyContent }))
 		w.put("landing/b.json", events(1))
 		w.refuses(w.job(w.of("landing/a.json", model.ModeAppend)), "a.json", "use --new")
 		w.refuses(w.job(w.of("landing", model.ModeOverwrite)), "b.json", "--new first")
@@ -209,6 +213,36 @@ func TestNewIsRefusedAfterARollback(t *testing.T) {
 	w.hasIDs(4)
 	w.must(os.RemoveAll(w.status().ReadList))
 	w.refuses(w.job(), "is missing", "--from-now")
+}
+
+func TestNewBeginsAgainAfterARollback(t *testing.T) {
+	w := newIcebergWorld(t)
+	other := w.catalog.Create(t, "db.mart", nil)
+	w.put("landing/a.csv", "id,part\n0,a\n")
+	w.run(w.job())
+	first := other.Main()
+	w.put("landing/b.csv", "id,part\n1,b\n")
+	w.run(w.job())
+	other.SetRef("main", icetable.BranchRef, first)
+	w.refuses(w.job(), "without --new", "--from-now")
+	w.run(w.job(w.of("landing/b.csv", model.ModeAppend)))
+	w.run(w.job(func(s *model.JobSpec) { s.FromNow = true }))
+	w.put("landing/c.csv", "id,part\n2,c\n")
+	w.run(w.job())
+	w.hasIDs(3)
+}
+
+func TestFileWithoutAPartitionColumnOfATableIsSetAside(t *testing.T) {
+	inTables(t, func(w *tableWorld) {
+		w.put("landing/a.csv", "id,part\n0,\n1,a\n")
+		w.run(w.job(by("part")))
+		w.put("landing/b.csv", "id,part\n2,a\n")
+		w.put("landing/c.csv", "id\n3\n")
+		w.wantAside(w.run(w.job()), map[string]string{"c.csv": `no column "part"`})
+		w.put("other.csv", "id\n3\n")
+		w.refuses(w.job(w.of("other.csv", model.ModeOverwritePartitions)), `no column "part"`)
+		w.hasIDs(3)
+	})
 }
 
 func TestTableKeepsTheFormsOfText(t *testing.T) {
@@ -257,13 +291,15 @@ func TestRowsThatDoNotFitATableAreRefused(t *testing.T) {
 		"lacks.csv":  {"part\na\n", noShuffle, []string{`"id"`, "requires"}},
 		"more.csv":   {"id,more\n1,a\n", noShuffle, []string{`"more"`, "--merge-schema"}},
 		"other.csv":  {"x,y\n1,a\n", mergeSchema, []string{"none of them"}},
-		"large.csv":  {"id,part\n3000000000,a\n", noShuffle, []string{"large.csv", "3000000000"}},
+		"large.csv":  {"id,part\n3000000000,a\n", noShuffle, []string{"large.csv", "3000000000", "wider type"}},
 		"widen.csv":  {"id,part\n1,a\n", widen, []string{"--widen"}},
 		"layout.csv": {"id,part\n1,a\n", by("part"), []string{"partitioned by state"}},
 	} {
 		w.put(name, c.text)
 		w.refuses(w.job(w.of(name, model.ModeAppend), c.change), c.words...)
 	}
+	w.refuses(w.job(w.of("null.csv", model.ModeAppend), by("bucket(4", "id)"),
+		func(s *model.JobSpec) { s.Out = "table:db.new" }), "bucket[16](id)")
 	if m := w.catalog.Metadata("db.mart"); m.CurrentSnapshot() != nil {
 		t.Errorf("the table has the snapshot %v, want none", m.CurrentSnapshot())
 	}

@@ -64,6 +64,7 @@ func (w *Work) claimTable(ctx context.Context, id model.JobID, s *survey.Survey,
 	if s.Landing != nil {
 		list, j.List = newfiles.NextList(s, id, j.Conf.UUID)
 		p.Change.List, p.Change.ListBase = j.List.Version, j.List.Base
+		p.Change.StartsList = j.List.Starts()
 	}
 	claim, prepared, err := tablejob.Prepare(ctx, t, tablejob.Home(snapshot), p)
 	if err != nil {

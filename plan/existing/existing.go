@@ -44,11 +44,16 @@ type DataSet struct {
 	hasValues map[string]bool // by column
 	// representatives have the metadata of some files that stand for all others, the newest first.
 	representatives []filemeta.Existing
-	headerless      bool     // CSV without a header: columns have positions, not names
-	blank           []string // columns of text files without a value
+	text            textFiles
 	paths           paths
 	rewritten       bool     // see Rewritten
 	defaulted       []string // columns of a table that are not null in rows that lack them
+}
+
+// textFiles describes a data set of text files.
+type textFiles struct {
+	headerless bool     // CSV without a header: columns have positions, not names
+	blank      []string // columns without a value
 }
 
 // paths describes the directories of a data set.
@@ -102,7 +107,7 @@ func Complete(ctx context.Context, fsys vfs.FS, dir string, stored Stored, want 
 			return nil, err
 		}
 	}
-	d.headerless = d.Format == model.FormatCSV && text.CSVNoHeader
+	d.text.headerless = d.Format == model.FormatCSV && text.CSVNoHeader
 	return d, l.describe(ctx, known, found)
 }
 

@@ -46,7 +46,7 @@ func (d *DataSet) Fit(rows unify.Input, p model.Partitioning) (*schema.Schema, [
 	if err != nil {
 		return nil, nil, err
 	}
-	if d.headerless {
+	if d.text.headerless {
 		if a, b := old.Root().NumFields(), files.Root().NumFields(); a != b {
 			return nil, nil, model.Failf(model.ReasonUser,
 				"the files in the output %s have %d columns, and this job writes %d: without a header, the columns must be the same; choose another --out", d.Dir, a, b)
@@ -76,7 +76,7 @@ func (d *DataSet) Fit(rows unify.Input, p model.Partitioning) (*schema.Schema, [
 }
 
 // Rewritten returns the data set for a job that writes all of its files again, so that none lacks a new column.
-func (d *DataSet) Rewritten() *DataSet {
+func Rewritten(d *DataSet) *DataSet {
 	rewritten := *d
 	rewritten.rewritten = true
 	return &rewritten

@@ -246,7 +246,7 @@ func (l *loader) setDescription(next, stored *description.Description) error {
 	}
 	if l.out.Text() {
 		hasValues := func(name string) bool { return l.out.hasValues[name] }
-		l.out.blank = slices.DeleteFunc(parquet.ColumnNames(l.out.Schema), hasValues)
+		l.out.text.blank = slices.DeleteFunc(parquet.ColumnNames(l.out.Schema), hasValues)
 	}
 	return nil
 }

@@ -91,7 +91,7 @@ func (d *DataSet) NotesOnTypes(job *schema.Schema, blank []string) []string {
 	for i := range d.Schema.Root().NumFields() {
 		old := d.Schema.Root().Field(i)
 		k := job.Root().FieldIndexByName(old.Name())
-		if k < 0 || slices.Contains(d.blank, old.Name()) || slices.Contains(blank, old.Name()) {
+		if k < 0 || slices.Contains(d.text.blank, old.Name()) || slices.Contains(blank, old.Name()) {
 			continue
 		}
 		if a, b := kindOf(old), kindOf(job.Root().Field(k)); !staysKind(a, b) {

@@ -44,7 +44,7 @@ func (d *DataSet) Types(s Sample, valueless Valueless) (_ *schema.Schema, filled
 			n, err = d.directoryType(n, blank)
 		case known == nil:
 			n, err = d.unstoredType(n, blank)
-		case d.Text() && kindOf(n) != "" && hasOnlyText(d.blank, known):
+		case d.Text() && kindOf(n) != "" && hasOnlyText(d.text.blank, known):
 			n, err = hive.Node(name, "string") // written as it is read: 7 stays 7, also next to 2.5
 		case d.Text():
 			n, err = optional(n)

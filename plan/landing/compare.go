@@ -61,7 +61,7 @@ func (r *Run) readsSkipped(e readlist.Entry) bool {
 // Pending reports whether a job has something to do with the files of a listing. It opens none of them.
 func (r *Run) Pending(found []parquet.Found) bool {
 	return slices.ContainsFunc(found, func(f parquet.Found) bool {
-		return r.Wanted(f) && r.settled(f) && (!r.WasSetAside(f) || r.asideBefore[f.Path].Waits)
+		return r.Wanted(f) && r.settled(f) && (!r.WasSetAside(f) || r.unread.asideBefore[f.Path].Waits)
 	})
 }
 

@@ -51,15 +51,13 @@ type Run struct {
 	// Missing are the paths that were listed, but then not found. Most often they were moved or deleted in between.
 	Missing []string
 
-	spec  model.JobSpec
-	fs    vfs.FS
-	now   time.Time
-	zones *zones
-	// asideBefore has the files that the list has set aside, by path.
-	asideBefore map[string]readlist.Aside
-	unread      unread
-	touched     []readlist.Entry // the entries of known files that have another version now
-	covers      readlist.Spans   // see readlist.Header
+	spec    model.JobSpec
+	fs      vfs.FS
+	now     time.Time
+	zones   *zones
+	unread  unread
+	touched []readlist.Entry // the entries of known files that have another version now
+	covers  readlist.Spans   // see readlist.Header
 }
 
 // unread has what a job finds in its input or in its list, and does not read.
@@ -69,6 +67,8 @@ type unread struct {
 	gone     []readlist.Entry // for a job that reads files again: the entries with rows that have no file
 	known    int64            // the number of files that were read before
 	settling int64            // the number of files that have changed too recently
+	// asideBefore has the files that the list has set aside, by path.
+	asideBefore map[string]readlist.Aside
 }
 
 // Open reads the list of the output of a job. The paths of spec are absolute. hasRows reports whether the output has
@@ -83,12 +83,12 @@ func Open(ctx context.Context, fsys vfs.FS, spec model.JobSpec, now time.Time,
 		return nil, err
 	}
 	list, err := Load(ctx, fsys, spec.Out, r.Dir, r.Markers)
-	return r, r.begin(list, err, func() error { return r.mayStart(hasRows) })
+	return r, begin(r, list, err, func() error { return r.mayStart(hasRows) })
 }
 
 // begin continues the list that was loaded with an error, or starts one if there is none and mayStart permits it.
-func (r *Run) begin(list *readlist.List, err error, mayStart func() error) error {
-	r.List, r.asideBefore = &readlist.List{}, map[string]readlist.Aside{}
+func begin(r *Run, list *readlist.List, err error, mayStart func() error) error {
+	r.List, r.unread.asideBefore = &readlist.List{}, map[string]readlist.Aside{}
 	var refused *Unusable
 	switch {
 	case errors.As(err, &refused) && r.spec.FromNow:
@@ -103,7 +103,7 @@ func (r *Run) begin(list *readlist.List, err error, mayStart func() error) error
 		return err
 	}
 	for _, a := range r.List.SetAside {
-		r.asideBefore[a.Path] = a
+		r.unread.asideBefore[a.Path] = a
 	}
 	r.zones = newZones(r.fs, r.spec.Input, r.List.Roots)
 	return nil
@@ -247,14 +247,14 @@ func (r *Run) SetAside(f parquet.Found, why string, waits bool) {
 	}
 	a := readlist.Aside{Path: f.Path, Why: why, Since: r.now.UTC(), Version: versionOf(f), Waits: waits}
 	if r.WasSetAside(f) {
-		a.Since = r.asideBefore[f.Path].Since
+		a.Since = r.unread.asideBefore[f.Path].Since
 	}
 	r.unread.aside = append(r.unread.aside, a)
 }
 
 // WasSetAside reports whether the last job has set a file aside, and the file has not changed since.
 func (r *Run) WasSetAside(f parquet.Found) bool {
-	a, ok := r.asideBefore[f.Path]
+	a, ok := r.unread.asideBefore[f.Path]
 	return ok && a.Version == versionOf(f)
 }
 

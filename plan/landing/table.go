@@ -41,9 +41,7 @@ func OpenTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, now time.Ti
 		return nil, model.Failf(model.ReasonUser, "from_now: the table %s does not exist, so it cannot record files as "+
 			"read: create it first, or remove --from-now", r.spec.Out)
 	case s == nil:
-		return r, r.begin(nil, nil, func() error { return nil })
-	case s.ListErr != nil:
-		return nil, s.ListErr
+		return r, begin(r, nil, nil, func() error { return nil })
 	case s.ListNote != "":
 		r.Notes = append(r.Notes, s.ListNote)
 	}
@@ -52,11 +50,14 @@ func OpenTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, now time.Ti
 		r.Markers.Versions = []layout.ListVersion{s.List}
 	}
 	list, err := LoadOfTable(ctx, fsys, r.spec.Out, r.Dir, s)
-	return r, r.begin(list, err, func() error { return r.mayStartInTable(hasRows) })
+	return r, begin(r, list, err, func() error { return mayStartInTable(&r.spec, hasRows) })
 }
 
 // LoadOfTable is Load for a table.
 func LoadOfTable(ctx context.Context, fsys vfs.FS, out, dir string, s *table.Snapshot) (*readlist.List, error) {
+	if s.ListErr != nil {
+		return nil, &Unusable{Why: "the last one does not show which rows " + out + " has", error: s.ListErr}
+	}
 	if s.List.Number == 0 {
 		return nil, nil
 	}
@@ -65,8 +66,8 @@ func LoadOfTable(ctx context.Context, fsys vfs.FS, out, dir string, s *table.Sna
 
 // mayStartInTable returns an error unless the job may start a list. The rows of a table can come from the same files,
 // by way of any program, so the user must state that they do or do not.
-func (r *Run) mayStartInTable(hasRows func() (bool, error)) error {
-	if r.spec.FromNow || r.spec.MovedFrom == model.NotMoved {
+func mayStartInTable(spec *model.JobSpec, hasRows func() (bool, error)) error {
+	if spec.FromNow || spec.MovedFrom == model.NotMoved {
 		return nil
 	}
 	rows, err := hasRows()
@@ -75,7 +76,7 @@ func (r *Run) mayStartInTable(hasRows func() (bool, error)) error {
 	}
 	return model.Failf(model.ReasonUser, "the output %s has rows, but no read list that shows which files they come "+
 		"from: if it has the rows of all files that are in the input now, run the job once with --from-now, which marks "+
-		"them as read; if it has none of them, run it once with --moved-from none", r.spec.Out)
+		"them as read; if it has none of them, run it once with --moved-from none", spec.Out)
 }
 
 // Unlisted is Contains for the files that the list lacks.

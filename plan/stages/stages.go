@@ -140,7 +140,7 @@ func Look(ctx context.Context, c Config, spec model.JobSpec) (*Job, error) {
 	j.Result = result
 	if result.Nothing == "" {
 		j.Result = result.WithRows(last.rows)
-		j.keepCodec(&j.Result.Spec)
+		keepCodec(&j.Result.Spec, j.inputs)
 	}
 	return j, nil
 }
@@ -448,9 +448,9 @@ func (j *Job) outputSpec(path string) model.JobSpec {
 }
 
 // keepCodec gives an output of Parquet files the codec of the inputs, unless the job or a table has chosen one.
-func (j *Job) keepCodec(output *model.JobSpec) {
+func keepCodec(output *model.JobSpec, inputs map[string]*survey.Survey) {
 	codecs := parquet.CodecUse{}
-	for _, in := range j.inputs {
+	for _, in := range inputs {
 		codecs.AddAll(in.Schema.Input.Codecs)
 	}
 	writesParquet := output.Format == "" || output.Format == model.FormatParquet

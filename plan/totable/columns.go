@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/schemas"
 )
 
-// define returns the state of the table to which the job adds its rows: with the columns that it adds, or the new table.
+// define returns the table that gets the rows: the new one, or Base with the columns that the job adds.
 func (t *target) define(ctx context.Context, o schemas.Options,
 	own *schemas.Columns) (_ *table.Snapshot, notes []string, err error) {
 	rows := own.ToAdd
@@ -26,7 +26,8 @@ func (t *target) define(ctx context.Context, o schemas.Options,
 	}
 	if a, b, found := unify.SameButCase(rows.Schema.Root(), ""); found {
 		return nil, nil, model.Failf(model.ReasonUser,
-			"columns %q and %q differ only in case, and the readers of a table cannot distinguish them: leave one out with --select",
+			"columns %q and %q differ only in case, and the readers of a table cannot distinguish them: leave one out with --select, "+
+				"or if different files have them, read these in separate jobs, as --new does",
 			a, b)
 	}
 	var d table.Definition

@@ -43,7 +43,12 @@ func (t *target) newTable(spec *model.JobSpec, rows *schema.Schema) (d table.Def
 	var p model.Partitioning
 	for _, text := range t.partitionBy {
 		by := parsePartitionBy(text, d.Fields)
-		if _, err := parquet.Field(columns, by.Column); err != nil {
+		_, err := parquet.Field(columns, by.Column)
+		if err != nil && strings.Contains(by.Column, "(") {
+			return d, model.Failf(model.ReasonUser, "partition_by: %q is neither a column nor a transform: write one like "+
+				"year(ts), month(ts), day(ts), hour(ts), bucket[16](id) or truncate[4](name)", text)
+		}
+		if err != nil {
 			return d, model.Failf(model.ReasonUser, "partition_by: %w", err)
 		}
 		if by.Transform != transform.Identity && t.Format == model.TableDelta {
@@ -100,6 +105,26 @@ func (t *target) checkPartitionBy() error {
 		"partition_by: table %s %s, and new rows get the partitions of the table: remove --partition-by", t.Name, has)
 }
 
+// checkPartitionColumns refuses rows without a column from which the existing table computes its partitions, if their
+// way into the partition of null cannot be corrected: the job records their file as read, or replaces that partition.
+func (t *target) checkPartitionColumns(spec *model.JobSpec, rows *schema.Schema) error {
+	mayLack := !spec.New && spec.Mode != model.ModeOverwritePartitions
+	if t.Base == nil || mayLack {
+		return nil
+	}
+	for _, field := range currentSpec(t.Base) {
+		f, path := table.Find(t.Base.Fields, field.Source)
+		if f == nil || f.WriteDefault != nil || field.Transform == transform.Void {
+			continue
+		}
+		if parquet.FieldIndex(rows.Root(), path[0]) < 0 {
+			return model.Failf(model.ReasonUser, "the input has no column %q, by which table %s is partitioned: add it, "+
+				"or name it in --select or --type, with which it is null in these rows", path[0], t.Name)
+		}
+	}
+	return nil
+}
+
 // partitionsOf returns how tasks compute the partitions of a table. columns is the schema of its fields.
 func partitionsOf(s *table.Snapshot, columns *schema.Schema) (*schemas.Table, error) {
 	out := &schemas.Table{KeepColumns: s.PartitionsInFiles}
@@ -134,8 +159,8 @@ func fieldsInFiles(s *table.Snapshot, p *schemas.Table) []table.Field {
 
 // checkLayout refuses the options that contradict the partitions of the table.
 func (t *target) checkLayout(spec *model.JobSpec, p *schemas.Table) error {
-	partitioned := slices.ContainsFunc(p.Fields, func(f model.PartitionField) bool { return f.Transform != transform.Void })
-	if !partitioned && spec.Mode == model.ModeOverwritePartitions {
+	divides := func(f model.PartitionField) bool { return f.Transform != transform.Void }
+	if !slices.ContainsFunc(p.Fields, divides) && spec.Mode == model.ModeOverwritePartitions {
 		return model.Failf(model.ReasonUser, "mode: table %s has no partitions that %s could replace: use --mode overwrite",
 			t.Name, spec.Mode)
 	}

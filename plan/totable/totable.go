@@ -100,8 +100,12 @@ func (t *target) checkOptions(spec *model.JobSpec) error {
 }
 
 // fit is survey.Output.FitTable.
-func (t *target) fit(ctx context.Context, o schemas.Options, own *schemas.Columns) (*schemas.Fit, *survey.Table, error) {
+func (t *target) fit(ctx context.Context, o schemas.Options,
+	own *schemas.Columns) (*schemas.Fit, *survey.Table, error) {
 	snapshot, notes, err := t.define(ctx, o, own)
+	if err == nil {
+		err = t.checkPartitionColumns(o.Spec, own.Schema)
+	}
 	if err != nil {
 		return nil, nil, err
 	}

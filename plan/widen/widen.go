@@ -50,7 +50,7 @@ func Fit(ctx context.Context, fsys vfs.FS, o schemas.Options, datasetFooters *fo
 			return nil, err
 		}
 		if len(fit.Input.Files) == len(own.Input.Files)+len(w.old.Files) {
-			if _, fit.Notes, err = w.Dataset.Rewritten().Fit(own.ToAdd, o.Spec.Partitioning()); err != nil {
+			if _, fit.Notes, err = existing.Rewritten(w.Dataset).Fit(own.ToAdd, o.Spec.Partitioning()); err != nil {
 				return nil, err
 			}
 		}

@@ -176,8 +176,8 @@ func (k *Keyer) Append(dst *Keys, vecs []*vector.Vector) {
 	}
 }
 
-// appendInverse appends the key of a value with all bits inverted. That reverses the order only if no key is a prefix of
-// another one, so the key has its terminator also in the last column.
+// appendInverse appends the key of a value with all bits inverted. That reverses the order only if no key is a prefix
+// of another one, so the key has its terminator also in the last column.
 func appendInverse(dst []byte, l *spark.Leaf, v []byte) []byte {
 	from := len(dst)
 	dst = l.AppendKey(dst, v, false)

@@ -7,6 +7,7 @@ Each check also compares what the metadata claims about the new files with their
 
 import datetime as dt
 import json
+import os
 import shutil
 import subprocess
 import sys
@@ -47,7 +48,8 @@ COLUMNS: dict[str, tuple[str, pa.DataType, list]] = {
 }
 DECLARED = "id bigint NOT NULL, " + ", ".join(f"{name} {kind}" for name, (kind, _, _) in COLUMNS.items())
 FILTERS = [
-    "k = ''", "k = 'null'", "k = 'ü %2F'", "k IS NULL", "n = -7", "n > 299", "isnan(score)", "score = double('inf')", "score < 0",
+    "k = ''", "k = 'null'", "k = 'ü %2F'", "k IS NULL", "n = -7", "n > 299", "isnan(score)", "score < 0",
+    "score = double('inf')",
     f"text = '{LONG}'", "text > 'é'", "price = -1.28", "large < -1", "ts < timestamp '1970-01-01'",
     "ts > timestamp '2026-03-01'", "local > timestamp_ntz '2026-01-01 00:00:01'", "born = date '1900-01-01'",
     "raw = x'0080'", "raw > x'ffffffffffffffffffffffffffffffffff'", "NOT ok", "place.x = 0.5", "place.name = ''",
@@ -93,11 +95,13 @@ class Table:
     def has(self, source: str, filters: list[str]) -> None:
         """Requires the rows of a query, and that the filters find as many rows as they select."""
         got, want = (self.sql(f"SELECT * FROM {rows} ORDER BY id") for rows in ("{t}", f"({source})"))
-        assert got == want, f"{len(got)} rows, want {len(want)}: {[p for p in zip(got, want) if p[0] != p[1]][:1]}"
+        assert len(got) == len(want), f"{len(got)} rows, want {len(want)}"
+        assert got == want, f"got and want: {next(p for p in zip(got, want, strict=True) if p[0] != p[1])}"
         if filters:
             counts = ", ".join(f"count_if({f}) AS n{i}" for i, f in enumerate(filters))
             (selected,) = self.sql(f"SELECT {counts} FROM {{t}}")
-            found = self.sql(" UNION ALL ".join(f"SELECT {i} AS f, id FROM {{t}} WHERE {f}" for i, f in enumerate(filters)))
+            queries = (f"SELECT {i} AS f, id FROM {{t}} WHERE {f}" for i, f in enumerate(filters))
+            found = self.sql(" UNION ALL ".join(queries))
             lost = [f for i, f in enumerate(filters) if sum(row["f"] == i for row in found) != selected[f"n{i}"]]
             assert not lost, f"filters lose rows: {lost}"
 
@@ -153,6 +157,45 @@ def delta_of_spark() -> None:
     t.has(f"SELECT *, if(id < {ROWS}, NULL, id) AS more FROM ({as_table(a, b)})", [*FILTERS, "more IS NULL"])
 
 
+def new_files(t: Table, options: list[str], cleanup: str, rollback: Callable[[], str]) -> None:
+    """The read list of --new outlasts Spark's maintenance, and a job notices a rollback."""
+    landing = HOME / f"landing_{t.name}"
+    landing.mkdir()
+    job = ["repartition", landing, "--new", "--settle", "0", *options]
+    for n in range(3):
+        (landing / f"{n}.csv").write_text(f"id,name\n{n},x\n")
+        t.write(*job)
+        if n == 1:
+            for file in t.dir.glob("_sluice.read-list/*"):
+                os.utime(file, (0, 0))
+            t.sql(cleanup)
+    t.has("SELECT id, 'x' AS name FROM range(3)", [])
+    t.sql(rollback())
+    done = subprocess.run([BINARY, *map(str, job), *t.out], capture_output=True, text=True)
+    assert (done.returncode, "lacks rows" in done.stderr) == (2, True), f"after a rollback: {done.stderr}"
+    t.write("repartition", landing / "1.csv", landing / "2.csv", "--mode", "append")
+    t.write(*job, "--from-now")
+    (landing / "3.csv").write_text("id,name\n3,x\n")
+    t.write(*job)
+    t.has("SELECT id, 'x' AS name FROM range(4)", [])
+
+
+def iceberg_new_files() -> None:
+    t = Table("landing", False)
+    t.create("id bigint, name string")
+    table = f"table => '{kit.NAMESPACE}.{t.name}'"
+
+    def rollback() -> str:
+        first = kit.load(t.name)["metadata"]["snapshot-log"][0]["snapshot-id"]
+        return f"CALL ice.system.rollback_to_snapshot({table}, snapshot_id => {first})"
+
+    new_files(t, [], f"CALL ice.system.remove_orphan_files({table})", rollback)
+
+
+def delta_new_files() -> None:
+    new_files(Table("delta_landing", True), ["--format", "delta"], "OPTIMIZE {t}", lambda: "RESTORE {t} VERSION AS OF 0")
+
+
 def main(checks: list[Callable[[], None]]) -> int:
     shutil.rmtree(HOME, ignore_errors=True)
     HOME.mkdir(parents=True)
@@ -172,4 +215,5 @@ def main(checks: list[Callable[[], None]]) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main([iceberg_is_created, iceberg_of_spark, delta_is_created, delta_of_spark]))
+    sys.exit(main([iceberg_is_created, iceberg_of_spark, iceberg_new_files, delta_is_created, delta_of_spark,
+                   delta_new_files]))

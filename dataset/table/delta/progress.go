@@ -102,7 +102,7 @@ func (s *state) progressActions(c *table.Change, now int64) (actions []action, e
 
 // readList sets the fields of a snapshot that describe the read list.
 func (s *state) readList(ctx context.Context, l *listing, to *table.Snapshot) error {
-	const advice = "write to a new table, or append the missing files without --new"
+	const advice = table.ListAdvice
 	list, commit, ok := s.list()
 	if !ok {
 		if s.metadata.Configuration.get(listProperty) != "" {

@@ -41,7 +41,7 @@ func (c *committer) checkList(m *metadata) error {
 		return c.refuse("%w", err)
 	case r.ListVersion != c.change.ListBase:
 		return c.conflict("another job with --new has added rows")
-	case r.Snapshot != 0 && m.relationTo(r.Snapshot) == unrelated:
+	case r.Snapshot != 0 && !c.change.StartsList && m.relationTo(r.Snapshot) == unrelated:
 		return c.conflict("it was rolled back")
 	}
 	return nil

@@ -69,8 +69,7 @@ func (t *Table) describeList(m *metadata, s *table.Snapshot) {
 	switch m.relationTo(r.Snapshot) {
 	case unrelated:
 		s.ListErr = t.refuse("it was rolled back to before the snapshot %d, so it lacks rows of files that --new has "+
-			"recorded as read. Make that snapshot current again, or remove the table property %s to read all files again",
-			r.Snapshot, listProperty)
+			"recorded as read. Make that snapshot current again, or %s", r.Snapshot, table.ListAdvice)
 	case expired:
 		s.ListNote = fmt.Sprintf("another program has expired snapshots since the last job with --new (snapshot %d), so "+
 			"a rollback of its rows would not be noticed", r.Snapshot)

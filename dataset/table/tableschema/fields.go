@@ -40,7 +40,8 @@ func FieldOf(n schema.Node, format model.TableFormat) (f table.Field, err error)
 		}
 	}
 	if leaf, ok := n.(*schema.PrimitiveNode); ok && known {
-		if f.Type = inFormat(typeOf(leaf), format); f.Type.Kind != "" {
+		f.Type = inFormat(typeOf(leaf), format)
+		if f.Type.Kind != "" {
 			return f, nil
 		}
 	}
@@ -114,7 +115,8 @@ func typeOf(n *schema.PrimitiveNode) (t table.Type) {
 		if !l.IsSigned() {
 			bits *= 2
 		}
-		if t.Kind = integerKinds[bits]; t.Kind == "" {
+		t.Kind = integerKinds[bits]
+		if t.Kind == "" {
 			t = table.Type{Kind: table.Decimal, Precision: uint64Digits}
 		}
 	case schema.Float16LogicalType:

@@ -101,6 +101,9 @@ func noteOnRun(run readlist.Run) string {
 
 // toCompact prints the partitions that would lose most files.
 func (p *printer) toCompact(s *status.Output) {
+	if s.Compact == nil { // a table
+		return
+	}
 	if len(s.Compact) == 0 {
 		p.line("\nNo partition would gain from compaction.")
 		return
