@@ -61,10 +61,10 @@ func tpchQueries(t testing.TB) []string {
 	return queries
 }
 
-var rewrite = flag.Bool("rewrite", false, "write the table in docs/benchmarks.md again")
+var rewrite = flag.Bool("rewrite", false, "write the table in bench/README.md again")
 
 const (
-	docs  = "../../docs/benchmarks.md"
+	docs  = "../../bench/README.md"
 	begin = "<!-- tpch: written by go test ./plan/query -run TPCH -rewrite -->\n"
 	end   = "<!-- /tpch -->\n"
 )
