@@ -10,6 +10,7 @@ import copy
 import functools
 import json
 import random
+import re
 import shutil
 import tempfile
 from collections.abc import Callable
@@ -261,8 +262,9 @@ class History:
             readers["deltalake"] = lambda w: query(table, f"SELECT id FROM t {w}")
         for role in self.rng.sample(["k", "n", "x", "s", "ts", "price"], 3):
             where = self.model.random_filter(self.rng, [role])
+            exact = re.sub(r"(?<== )-?\d+\.\d{3}$", rf"CAST('\g<0>' AS {COLUMNS['price'][0]})", where.text)  # not a double
             for name, read in readers.items():
-                ids = sorted(row["id"] for row in read(f"WHERE {where.text}"))
+                ids = sorted(row["id"] for row in read(f"WHERE {exact}"))
                 assert ids == where.ids, f"{name}, where {where.text}: expected {where.ids}, got {ids}"
 
     def check_stream(self) -> None:

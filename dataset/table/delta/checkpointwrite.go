@@ -132,16 +132,25 @@ func orNull[T any](p *T) any {
 }
 
 // checkpointGroupBytes is the memory of the actions at which a row group ends.
-const checkpointGroupBytes = 16 << 20
+const checkpointGroupBytes = 4 << 20
 
 // checkpointWriter encodes a classic checkpoint. It keeps the compressed file and the actions of one row group.
 type checkpointWriter struct {
-	out     bytes.Buffer
+	out     pieces
 	file    *file.Writer
 	root    *schema.GroupNode
 	leaves  []leafBuffer
 	pending int // memory of leaves
 	actions int64
+}
+
+// pieces is a file in memory. Unlike a buffer that grows, it has no spare capacity, and is copied only once.
+type pieces [][]byte
+
+// Write implements io.Writer.
+func (p *pieces) Write(data []byte) (int, error) {
+	*p = append(*p, bytes.Clone(data))
+	return len(data), nil
 }
 
 // leafBuffer has the levels of a leaf, and its values that are not null.
@@ -272,5 +281,5 @@ func (w *checkpointWriter) finish() ([]byte, error) {
 	if err := errors.Join(w.flush(), w.file.Close()); err != nil {
 		return nil, err
 	}
-	return w.out.Bytes(), nil
+	return bytes.Join(w.out, nil), nil
 }
