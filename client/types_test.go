@@ -30,6 +30,7 @@ var functions = map[string]any{
 	"Run": Run, "Plan": Plan, "Resume": Resume, "Compact": Compact, "Compactions": Compactions, "Verify": Verify,
 	"VerifyTables": VerifyTables, "Collect": Collect, "Status": Status, "StatusOfInput": StatusOfInput,
 	"NewWriter": NewWriter, "Connect": Connect, "ConnectTLS": ConnectTLS, "ParseSize": ParseSize,
+	"CompactTable": CompactTable, "CollectTable": CollectTable,
 }
 
 // errorTypes are types that callers look for with errors.As. No signature contains them.

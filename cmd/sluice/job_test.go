@@ -32,7 +32,8 @@ func TestEveryRepartitionFlagIsAKeyOfTheSameName(t *testing.T) {
 			t.Errorf("flag --%s has no key %s", f.Name, keyOf(f.Name))
 		}
 	})
-	withoutFlag := []string{"input", "inputs", "stages"} // arguments, and what only a job file has
+	// arguments, what only a job file has, and a flag of compact
+	withoutFlag := []string{"input", "inputs", "stages", "expire_snapshots"}
 	for _, k := range keys {
 		if !slices.Contains(withoutFlag, k) && c.Flags().Lookup(flagOf(k)) == nil {
 			t.Errorf("key %s has no flag", k)
