@@ -46,8 +46,12 @@ func checkTables(s *model.JobSpec) error {
 	}
 	named := slices.DeleteFunc(paths, func(path string) bool { return !strings.HasPrefix(path, model.TablePrefix) })
 	if s.Catalog != "" && s.OutTable == "" && len(named) == 0 {
-		return &model.SpecError{Field: "catalog", Problem: "the job names no table in it: write an input as " +
-			"table:db.events and an output as --out-table db.events, or remove the option; a Delta table needs none"}
+		advice := "write an input as table:db.events and an output as --out-table db.events"
+		if s.Mode == model.ModeCompact {
+			advice = "give a name such as db.events in place of the directory"
+		}
+		return &model.SpecError{Field: "catalog",
+			Problem: "the job names no table in it: " + advice + ", or remove the option; a Delta table needs none"}
 	}
 	for _, path := range named {
 		if s.Catalog == "" && isMissing(path) {
