@@ -95,6 +95,8 @@ func TestRowsThatDoNotFitTheOutputAreRefused(t *testing.T) {
 			model.JobSpec{NoShuffle: true, Schema: "types.sql"}, `column "n" is INT64 in the output`},
 		"other columns": {"a.parquet", "a.csv", "a,b\nx,1\n", model.JobSpec{NoShuffle: true},
 			"has the columns a, b"},
+		"a column is not selected": {"a.parquet", "a.csv", "type,n\nx,1\n",
+			model.JobSpec{NoShuffle: true, Select: []string{"type"}}, `column "n" is in the input and in the dataset`},
 		"other format": {"a.parquet", "a.csv", "type,n\nx,1\n",
 			model.JobSpec{NoShuffle: true, Format: model.FormatCSV}, "--format parquet"},
 		"partitions in a flat output": {"a.parquet", "a.csv", "type,n\nx,1\n", byType, "has no partition columns"},

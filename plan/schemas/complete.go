@@ -103,6 +103,9 @@ func (c *completion) takeFit(fit *Fit) error {
 	if fit.Table == nil && parquet.Compatible(fit.Schema, c.out.Columns) == nil {
 		return nil
 	}
+	if err := c.checkUnselected(fit); err != nil {
+		return err
+	}
 	c.out.Columns = fit.Schema
 	if c.out.reading == nil {
 		return nil
@@ -123,6 +126,22 @@ func (c *completion) takeFit(fit *Fit) error {
 	}
 	c.out.reading, err = unify.Add(fit.Schema, unify.Fields(hidden))
 	return err
+}
+
+// checkUnselected refuses to leave out a column that both the input and the dataset have. Tasks read the files with the
+// columns of the dataset, so they would write its values regardless.
+func (c *completion) checkUnselected(fit *Fit) error {
+	if len(c.Spec.Select) == 0 || fit.Table != nil {
+		return nil
+	}
+	for _, field := range unify.Fields(fit.Schema) {
+		has := func(k footers.Kind) bool { return parquet.FieldIndex(k.Schema.Root(), field.Name()) >= 0 }
+		if parquet.FieldIndex(c.out.Columns.Root(), field.Name()) < 0 && slices.ContainsFunc(c.out.Input.Kinds, has) {
+			return model.Failf(model.ReasonUser, "select: column %q is in the input and in the dataset %s, but is not "+
+				"selected: add it to --select, or write nulls for it with `sluice query`", field.Name(), c.Spec.Out)
+		}
+	}
+	return nil
 }
 
 // unifyColumns gives the schema of a compaction with --unify all columns of the dataset, with their types.
