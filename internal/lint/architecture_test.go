@@ -41,7 +41,7 @@ func checkPackageTable(table string, packages []string) (problems []string) {
 	}
 	for _, p := range packages {
 		if !slices.Contains(listed, p) {
-			problems = append(problems, p+" has no row: add `| `"+p+"` | what it does | |` to its group")
+			problems = append(problems, p+" has no row: add `| `"+p+"` | what it does |` to its group")
 		}
 	}
 	return problems
