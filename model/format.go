@@ -18,7 +18,7 @@ const (
 	FormatAvro    Format = "avro" // only for input
 )
 
-// Formats are the formats that jobs write, and InputFormats those that they read, in the order in which they are listed.
+// Formats are the formats that jobs write, and InputFormats those that they read, in the order of messages.
 var (
 	Formats      = []Format{FormatParquet, FormatCSV, FormatNDJSON, FormatArrow}
 	InputFormats = append(slices.Clip(Formats), FormatAvro)

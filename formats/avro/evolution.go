@@ -56,8 +56,8 @@ type Versions struct {
 
 type firstBranch struct{ kind, file string }
 
-// Add adds the schema of a file. The error is a *model.Failure: the fields of a union are joined by their positions, and
-// one of them has another branch in an earlier file.
+// Add adds the schema of a file. The error is a *model.Failure: the fields of a union are joined by their positions,
+// and one of them has another branch in an earlier file.
 func (v *Versions) Add(file string, d *Declarations) error {
 	if _, seen := v.files[d]; seen {
 		return nil
@@ -74,14 +74,15 @@ func (v *Versions) Add(file string, d *Declarations) error {
 			v.branches[b.path] = firstBranch{b.kind, file}
 		} else if first.kind != b.kind {
 			return model.Failf(model.ReasonInput, "column %q is %s in %s, but %s in %s: the branches of their unions have "+
-				"another order; write the files of each schema to an output of its own", b.path, first.kind, first.file, b.kind, file)
+				"another order; write the files of each schema to an output of its own",
+				b.path, first.kind, first.file, b.kind, file)
 		}
 	}
 	return nil
 }
 
-// Notes returns a line for each field that some files lack, and for which Avro's own readers would use its default or an
-// alias.
+// Notes returns a line for each field that some files lack, and for which Avro's own readers would use its default
+// or an alias.
 func (v *Versions) Notes() []string {
 	var notes []string
 	noted := map[string]bool{}

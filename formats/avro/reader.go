@@ -171,7 +171,8 @@ func (r *Reader) nextBlock() (err error) {
 // openBlock gives the decoder the bytes of the block, or their source.
 func (r *Reader) openBlock() (err error) {
 	defer inputerr.RecoverInto(&err, "decompressing")
-	b, w, codec := r.block, r.blocks.w, r.file.codec
+	b, w := r.block, r.blocks.w
+	codec := r.file.codec
 	r.decoder.cursor, r.rest = cursor{}, nil
 	r.large = section{w: w, at: b.data, end: b.data + b.size}
 	if b.size > w.step && codec != codecSnappy {
@@ -186,7 +187,8 @@ func (r *Reader) openBlock() (err error) {
 	if err != nil {
 		return err
 	}
-	switch in = in[:b.size]; codec {
+	in = in[:b.size]
+	switch codec {
 	case codecNull:
 		r.decoder.buf = in
 	case codecSnappy:

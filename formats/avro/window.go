@@ -74,7 +74,8 @@ func (s *section) Read(p []byte) (int, error) {
 		return 0, io.EOF
 	}
 	var b []byte
-	if b, s.err = s.w.scan(s.at, 1, s.end); s.err != nil {
+	b, s.err = s.w.scan(s.at, 1, s.end)
+	if s.err != nil {
 		return 0, s.err
 	}
 	n := copy(p, b[:min(int64(len(b)), s.end-s.at)])

@@ -156,7 +156,8 @@ func TestEveryRequestSurvivesOneFault(t *testing.T) {
 	patient := w.out
 	// On a busy machine, other requests exceed this deadline too, and need more tries.
 	impatient := open(t, w.proxy.URL, func(c *storage.Config) {
-		c.RequestTime, c.SlowestRate, c.MaxTries = 100*time.Millisecond, 100<<20, 200
+		c.RequestTime, c.SlowestRate = 100*time.Millisecond, 100<<20
+		c.MaxTries = 200
 	})
 	for name, action := range map[string]s3test.Action{
 		"503": {Status: 503, Code: "SlowDown"}, "429": {Status: 429, Code: "TooManyRequests"},

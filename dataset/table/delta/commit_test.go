@@ -62,7 +62,8 @@ func TestCommitsOfOtherWriters(t *testing.T) {
 	}{
 		"append":           {[]string{addOf("d", one)}, [4]string{merged + " d", "a b c d new", "", ""}},
 		"append elsewhere": {[]string{addOf("d", two)}, [4]string{merged + " d", "a b c d new", "", "c d new"}},
-		"vector":           {[]string{removeOf("a", one), addOf("a", one, vectorOf(1))}, [4]string{"", "a-1 b c new", "", ""}},
+		"vector": {[]string{removeOf("a", one), addOf("a", one, vectorOf(1))},
+			[4]string{"", "a-1 b c new", "", ""}},
 		"bare remove":      {[]string{removeOf("b")}, [4]string{"", "a c new", "", ""}},
 		"remove elsewhere": {[]string{removeOf("c", two)}, [4]string{"", "a b new", "", "new"}},
 		"compaction": {[]string{removeOf("a", one, rearranged), addOf("d", one, rearranged)},
@@ -118,7 +119,8 @@ func TestRowIDsAndTimesFollowOtherCommits(t *testing.T) {
 	f.must(err)
 	actions := f.actionsOf(2)
 	info, merged := actions[0].info(), actions[4].Add
-	got := fmt.Sprint(*info.InCommitTimestamp-later, info.Tags, actions[1].Domain.Configuration, *actions[3].Remove.BaseRowID,
+	got := fmt.Sprint(*info.InCommitTimestamp-later, info.Tags, actions[1].Domain.Configuration,
+		*actions[3].Remove.BaseRowID,
 		*merged.BaseRowID, *merged.CommitVersion)
 	if want := `1 map[delta.rowTracking.preserved:true]{"rowIdHighWaterMark":49}10 30 2`; got != want {
 		t.Errorf("expected %s, got %s", want, got)

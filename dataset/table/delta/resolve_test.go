@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// TestACrashAtEachStep ends a commit with a checkpoint at each operation. Another process then continues or resolves it.
+// TestACrashAtEachStep ends a commit with a checkpoint at each operation. Another process continues or resolves it.
 func TestACrashAtEachStep(t *testing.T) {
 	for _, continued := range []bool{false, true} {
 		for step, fired := int64(0), true; fired; step++ {
@@ -73,7 +73,8 @@ func TestTheFirstVersionIsResolvedByItsCommit(t *testing.T) {
 
 func TestARemovedCommitProvesNothing(t *testing.T) {
 	f := newFixture(t, plainProtocol, plainMetadata(`"delta.checkpointInterval":"2"`))
-	c, lost, stored := f.change(table.Append), f.change(table.Append), &tries{}
+	c, lost := f.change(table.Append), f.change(table.Append)
+	stored := &tries{}
 	lost.Added[0].Location += "-lost"
 	_, err := f.Commit(t.Context(), c, stored)
 	f.must(err)

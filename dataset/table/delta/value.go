@@ -137,7 +137,8 @@ func parseMoment(text string) (m moment, ok bool) {
 		return n
 	}
 	const maxYears = 290_000 // of microseconds in 64 bits
-	year, month, day := number(1), int(number(2)), int(number(3))
+	year := number(1)
+	month, day := int(number(2)), int(number(3))
 	if month < 1 || month > 12 || max(year, -year) > maxYears || number(4) > 23 || number(5) > 59 || number(6) > 59 {
 		return m, false
 	}

@@ -55,7 +55,9 @@ func TestBoundsOfOtherWritersAreTrue(t *testing.T) {
 	if len(stats) != 5 {
 		t.Fatalf("expected statistics of 5 leaves, got %+v", stats)
 	}
-	at, x, text, big, wide := stats[0], stats[1], stats[2], stats[3], stats[4]
+	at, x := stats[0], stats[1]
+	text := stats[2]
+	big, wide := stats[3], stats[4]
 	for fact, holds := range map[string]bool{
 		"a time has its microseconds":   bytes.Equal(at.Upper, valueOf(t, "timestamp", "2026-01-01 00:00:00.123999")),
 		"a float may have NaN":          x.Upper == nil && x.NaNs == unknown && floatOf(x.Lower) == 1.5,
