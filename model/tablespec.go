@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// FormatDelta, as the format of an output, is a Delta table of Parquet files. The job creates it if it is missing.
+// FormatDelta is the format of an output that is a Delta table. The job creates it if it is missing.
 const FormatDelta Format = "delta"
 
 // MaxReplans is how often a job is planned again because another writer has changed its table.

@@ -193,7 +193,7 @@ func TestNumbersAndTexts(t *testing.T) {
 			t.Errorf("%s: %v, want %s", where, got, want)
 		}
 		if !strings.Contains(where, "'") && len(got) > 0 &&
-			!f.MayTake([]Stats{{Min: []byte("01"), Max: []byte("01"), Rows: 1}}) {
+			!f.MayTake([]Stats{{Min: []byte("01"), Max: []byte("02"), Rows: 2}}) {
 			t.Errorf("%s: excluded by the minimum and maximum of texts", where)
 		}
 	}

@@ -213,7 +213,7 @@ func (r *Reader) fill() (err error) {
 		}
 		n, err := r.rest.Read(buf[len(buf):min(cap(buf), want)])
 		buf = buf[:len(buf)+n]
-		if err == io.EOF { //nolint:errorlint // a decompressor may wrap the end of its input, which is damage
+		if err == io.EOF { // not errors.Is: a decompressor may wrap the end of its input, which is damage
 			r.rest = nil
 		} else if err != nil {
 			return r.inflating(err)

@@ -10,7 +10,7 @@ import (
 )
 
 var (
-	packageRow = regexp.MustCompile("(?m)^\\| `([a-z0-9_/]+)` \\| (.*?) \\|(.*)$")
+	packageRow = regexp.MustCompile("(?m)^\\| `([a-z0-9_/]+)` \\| (.*?) \\|.*$")
 	adrFile    = regexp.MustCompile(`\b\d{4}-[a-z-]+\.md\b`)
 )
 
@@ -80,7 +80,7 @@ func TestEveryRecordIsLinked(t *testing.T) {
 	}
 	var named []string
 	for _, row := range packageRow.FindAllStringSubmatch(architecture(t), -1) {
-		named = append(named, adrFile.FindAllString(row[3], -1)...)
+		named = append(named, adrFile.FindAllString(row[2], -1)...)
 	}
 	for _, s := range sources(t) {
 		if s.file.Doc != nil {

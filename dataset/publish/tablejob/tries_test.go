@@ -12,7 +12,7 @@ import (
 // planned returns the record of a job that has stored the try "first".
 func planned(t *testing.T) (record, *tries) {
 	t.Helper()
-	r := record{store: &table.Store{FS: vfs.OS}, dir: controlDir(t.TempDir()), name: recordPrefix + "job.1"}
+	r := record{store: &table.Store{FS: vfs.OS}, dir: controlDir(t.TempDir()), name: recordPrefix + "job_1"}
 	if err := r.write(t.Context(), planSuffix, Plan{}); err != nil {
 		t.Fatal(err)
 	}

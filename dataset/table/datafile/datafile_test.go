@@ -147,7 +147,8 @@ func TestListsOfOldWriters(t *testing.T) {
 		check(t, err)
 		w := file.NewParquetWriter(out,
 			schema.MustGroup(schema.NewGroupNode("s", arrowparquet.Repetitions.Required, schema.FieldList{list}, -1)))
-		group := w.AppendRowGroup()
+		group, err := w.AppendRowGroupChecked()
+		check(t, err)
 		chunk, err := group.NextColumn()
 		check(t, err)
 		numbers, _ := chunk.(*file.Int32ColumnChunkWriter)

@@ -94,7 +94,7 @@ func (t texts) retention() (time.Duration, error) {
 		if err != nil || n < 0 || unit == 0 {
 			return 0, invalid
 		}
-		total += min(time.Duration(n), (math.MaxInt64-total)/unit) * unit
+		total += time.Duration(min(n, int64((math.MaxInt64-total)/unit))) * unit
 	}
 	return total, nil
 }

@@ -137,8 +137,9 @@ func TestAsOfATime(t *testing.T) {
 		at := testTime.Add(time.Duration(version) * time.Hour)
 		f.must(os.Chtimes(f.inLog(versionName(version, commitEnding)), at, at))
 	}
-	at := func(hours time.Duration) string {
-		return fmt.Sprintf(`{"commitInfo":{"inCommitTimestamp":%d}}`, testTime.Add(hours*time.Hour).UnixMilli())
+	at := func(hours int) string {
+		committed := testTime.Add(time.Duration(hours) * time.Hour)
+		return fmt.Sprintf(`{"commitInfo":{"inCommitTimestamp":%d}}`, committed.UnixMilli())
 	}
 	f.commit(at(2), addOf("c"),
 		plainMetadata(`"delta.enableInCommitTimestamps":"true","delta.inCommitTimestampEnablementVersion":"2"`))

@@ -28,15 +28,7 @@ type files struct {
 	global   []int
 }
 
-// filesOf reads the manifests of a snapshot, which may be nil, and determines which deletes apply to each data file.
-func (t *Table) filesOf(ctx context.Context, specs map[int]*spec, s *snapshot) (*files, error) {
-	manifests, err := t.manifestsOf(ctx, s)
-	if err != nil {
-		return nil, err
-	}
-	return t.filesIn(ctx, specs, manifests)
-}
-
+// filesIn reads manifests, and determines which deletes apply to each data file.
 func (t *Table) filesIn(ctx context.Context, specs map[int]*spec, manifests []ice.ManifestFile) (_ *files, err error) {
 	f := &files{manifests: manifests}
 	if f.entries, err = t.entriesOf(ctx, specs, manifests); err != nil {

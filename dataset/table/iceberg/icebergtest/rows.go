@@ -146,7 +146,8 @@ func (w *Table) encode(fields []ice.NestedField, rows []Row) []byte {
 	writer := file.NewParquetWriter(&out, root)
 	const groupRows = 5
 	for group := range slices.Chunk(rows, groupRows) {
-		columns := writer.AppendRowGroup()
+		columns, err := writer.AppendRowGroupChecked()
+		w.check(err)
 		for _, f := range fields {
 			column, err := columns.NextColumn()
 			w.check(err)
