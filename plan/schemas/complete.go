@@ -135,13 +135,22 @@ func (c *completion) checkUnselected(fit *Fit) error {
 		return nil
 	}
 	for _, field := range unify.Fields(fit.Schema) {
-		has := func(k footers.Kind) bool { return parquet.FieldIndex(k.Schema.Root(), field.Name()) >= 0 }
-		if parquet.FieldIndex(c.out.Columns.Root(), field.Name()) < 0 && slices.ContainsFunc(c.out.Input.Kinds, has) {
+		if parquet.FieldIndex(c.out.Columns.Root(), field.Name()) < 0 && newRowsHave(c.out.Input, field.Name()) {
 			return model.Failf(model.ReasonUser, "select: column %q is in the input and in the dataset %s, but is not "+
 				"selected: add it to --select, or write nulls for it with `sluice query`", field.Name(), c.Spec.Out)
 		}
 	}
 	return nil
+}
+
+// newRowsHave reports whether a file of the input has a column, apart from the files of the output that are rewritten.
+func newRowsHave(in *footers.Input, column string) bool {
+	for i, f := range in.Files {
+		if !f.Rewritten && parquet.FieldIndex(in.Kinds[in.KindOf[i]].Schema.Root(), column) >= 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // unifyColumns gives the schema of a compaction with --unify all columns of the dataset, with their types.

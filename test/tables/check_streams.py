@@ -175,7 +175,8 @@ def main(binary: str, catalog: str | None = None) -> None:
         first.result()
         second.result()
 
-    found, expected = collections.Counter((row["id"], row["state"]) for row in writers.read()), collections.Counter(rows.items())
+    found = collections.Counter((row["id"], row["state"]) for row in writers.read())
+    expected = collections.Counter(rows.items())
     if found != expected:
         faults.append(f"lost rows: {list(expected - found)}, further rows: {list(found - expected)}")
     if left := unnamed_files(writers):
