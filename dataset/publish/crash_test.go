@@ -115,19 +115,21 @@ func crashAt(t *testing.T, dir string, c crashCase, inside bool, failAt int64) (
 	if got := seen(t, out); got != dataOf(c.before) && got != dataOf(c.after) {
 		t.Fatalf("crash at %d: a reader sees old and new files together:\n%s", failAt, got)
 	}
-	if failAt%2 == 0 {
-		if _, err := Collect(context.Background(), vfs.OS, parent, Sweep{Job: "gc"}); err != nil {
-			t.Fatalf("crash at %d: gc: %v", failAt, err)
+	withoutWaiting(t, func(t *testing.T) {
+		if failAt%2 == 0 {
+			if _, err := Collect(t.Context(), vfs.OS, parent, Sweep{Job: "gc"}); err != nil {
+				t.Fatalf("crash at %d: gc: %v", failAt, err)
+			}
+			return
 		}
-	} else {
-		next, p, err := Prepare(context.Background(), vfs.OS, Order{Job: "j2", Out: out, Mode: model.ModeAppend})
+		next, p, err := Prepare(t.Context(), vfs.OS, Order{Job: "j2", Out: out, Mode: model.ModeAppend})
 		if err == nil {
 			err = next.Abandon(p.StagingDir)
 		}
 		if err != nil {
 			t.Fatalf("crash at %d: the next job: %v", failAt, err)
 		}
-	}
+	})
 	got = strings.ReplaceAll(tree(t, parent), "mart/", "")
 	if err := os.RemoveAll(parent); err != nil {
 		t.Fatal(err)

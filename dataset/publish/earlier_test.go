@@ -88,13 +88,21 @@ func unpack(t *testing.T, files map[string]string) (w *world) {
 	return w
 }
 
-// collectForeign ends the jobs of other hosts in a directory. The clock is simulated, because Collect waits for their
-// leases unless the disk is known to be local.
-func collectForeign(t *testing.T, fsys vfs.FS, dir string) {
+// withoutWaiting runs a function with a simulated clock. Jobs and Collect wait for the lease of a claim that names no
+// process of this host, unless the disk is known to be local.
+func withoutWaiting(t *testing.T, do func(t *testing.T)) {
 	t.Helper()
 	now := time.Now().Round(0)
 	synctest.Test(t, func(t *testing.T) {
 		<-time.After(time.Until(now)) // the times of files are real
+		do(t)
+	})
+}
+
+// collectForeign ends the jobs of other hosts in a directory.
+func collectForeign(t *testing.T, fsys vfs.FS, dir string) {
+	t.Helper()
+	withoutWaiting(t, func(t *testing.T) {
 		if _, err := Collect(t.Context(), fsys, dir, Sweep{Job: "gc"}); err != nil {
 			t.Fatal(err)
 		}

@@ -161,6 +161,7 @@ export class Site {
       this.executors.push(this.start([
         "executor", "--coordinator", this.#cluster.SLUICE_COORDINATOR, "--id", `executor-${i}`, "--threads", "2",
         "--memory-limit", "1GiB", "--temp-dir", this.path(`executor-${i}`), "--token-file", this.path("tokens"),
+        "--temp-limit", "2GiB", // the page warns of a full disk, whatever has filled it
       ]));
     }
     await waitFor(`${n} executors`, async () => {
