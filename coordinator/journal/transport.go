@@ -29,6 +29,9 @@ func NewTransport(s Streams, log *slog.Logger) raft.Transport {
 	return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		ServerAddressProvider: byID{}, Logger: l, Stream: &layer{Streams: s, closed: make(chan struct{})},
 		MaxPool: streamsKept, Timeout: streamTimeout,
+		// No pipelining. After a refused request raft 1.8 reads no further answer from a pipeline, and its sender can
+		// then wait for ever: the follower gets no more entries, and the server cannot shut down.
+		MaxRPCsInFlight: 1,
 	})
 }
 
