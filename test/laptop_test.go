@@ -31,7 +31,8 @@ func TestJobsContinueAfterASleep(t *testing.T) {
 		t.Fatalf("the job has ended, want it to be stopped\n%s", single.wait())
 	case <-time.After(sleep):
 	}
-	alone.repartition(t, in, "--mode", "overwrite").mustExit(t, 4) // the output still belongs to the stopped job
+	// The output still belongs to the stopped job.
+	alone.repartition(t, in, "-n", "1", "--mode", "overwrite").mustExit(t, 4)
 
 	for _, p := range append(all, single) {
 		p.signal(syscall.SIGCONT)
