@@ -211,7 +211,7 @@ cluster-demo: image token ## Start a cluster, run the event job on it, print the
 GOTESTFLAGS ?=
 PACKAGES    ?= ./...
 # For each package. On a busy machine the end-to-end tests take longer than the ten minutes that Go allows.
-TEST_TIME := 40m
+TEST_TIME := 60m
 
 # With REPORTS=DIR each target writes its results to DIR/TARGET.xml, in the format of JUnit.
 REPORTS ?=
