@@ -14,7 +14,7 @@ import (
 func TestWidenKeepsAColumnThatOnlyTheConditionUses(t *testing.T) {
 	spec := model.JobSpec{NoShuffle: true, Widen: true, Select: []string{"n"}, Where: "type = 'x'"}
 	_, err := addTo(t, "a.parquet", "a.csv", "type,n\nx,1.5\n", spec)
-	if want := "add it to --select"; err == nil || !strings.Contains(err.Error(), want) {
+	if want := `column "type" is in the input and in the dataset`; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %q", err, want)
 	}
 }

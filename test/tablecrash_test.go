@@ -34,8 +34,8 @@ func (j tableJob) arguments(table testTable, rows string) []string {
 	return on(table, "repartition", rows, "--out", table.name(), "--mode", j.mode)
 }
 
-// recover requires that gc leaves the table as it was before a killed job or as it is after it, and that the job can be
-// repeated.
+// recover runs gc after a killed job. The table must then have its old rows or its new ones, and a repetition of the
+// job must succeed.
 func (j tableJob) recover(t *testing.T, table testTable, old, job []string) {
 	t.Helper()
 	mustSluice(t, on(table, "gc", table.name(), "--older-than", "0")...)

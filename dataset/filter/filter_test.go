@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 
@@ -195,6 +196,10 @@ func TestNumbersAndTexts(t *testing.T) {
 		if !strings.Contains(where, "'") && len(got) > 0 &&
 			!f.MayTake([]Stats{{Min: []byte("01"), Max: []byte("02"), Rows: 2}}) {
 			t.Errorf("%s: excluded by the minimum and maximum of texts", where)
+		}
+		only := []Stats{{Min: []byte("01"), Max: []byte("01"), Rows: 1}}
+		if want := slices.Contains(got, "01"); !strings.Contains(where, "'") && f.MayTake(only) != want {
+			t.Errorf("%s: MayTake is %t for rows that all have the text 01, want %t", where, !want, want)
 		}
 	}
 }

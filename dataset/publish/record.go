@@ -149,6 +149,15 @@ func eachStaged(fsys vfs.FS, manifests []model.ManifestRef, do func(model.Staged
 	return nil
 }
 
+// StagedFiles returns the staged files in some local manifests.
+func StagedFiles(fsys vfs.FS, manifests []model.ManifestRef) (all []model.StagedFile, err error) {
+	err = eachStaged(fsys, manifests, func(f model.StagedFile) error {
+		all = append(all, f)
+		return nil
+	})
+	return all, err
+}
+
 func readManifest(fsys vfs.FS, m model.ManifestRef, do func(model.StagedFile) error) (err error) {
 	f, err := fsys.Open(m.Path)
 	if err != nil {

@@ -198,7 +198,7 @@ func (r *attempt) written(conf model.JobConf, rows *schema.Schema) (table, error
 		return t, err
 	}
 	for _, e := range entries {
-		if name := e.Name(); !e.IsDir() && !strings.Contains(name, "manifest") {
+		if name := e.Name(); !e.IsDir() && !strings.HasSuffix(strings.TrimSuffix(name, ".tmp"), "manifest") {
 			t.files = append(t.files, filepath.Join(conf.StagingDir, name))
 		}
 	}

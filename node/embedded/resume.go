@@ -156,7 +156,7 @@ func (l *leftJob) check(ctx context.Context, buckets *stores.Set) error {
 // inputsAtOnce is the number of input files that are examined at the same time.
 const inputsAtOnce = 32
 
-// hasOutput reports whether nobody has removed what the job has staged.
+// hasOutput reports whether the staged files of the job still exist.
 func (l *leftJob) hasOutput(ctx context.Context, buckets *stores.Set) (bool, error) {
 	switch _, inBucket := storage.FromPath(l.conf.StagingDir); {
 	case !inBucket:

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/source"
 	"github.com/sluice-engine/sluice/dataset/table/tableschema"
 	"github.com/sluice-engine/sluice/dataset/table/transform"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -73,12 +74,7 @@ func (t *target) newTable(spec *model.JobSpec, rows *schema.Schema) (d table.Def
 
 // currentSpec returns the partition fields for new rows.
 func currentSpec(s *table.Snapshot) []table.PartitionField {
-	for _, spec := range s.Specs {
-		if spec.ID == s.Spec {
-			return spec.Fields
-		}
-	}
-	return nil
+	return source.SpecOf(s, s.Spec).Fields
 }
 
 // checkPartitionBy refuses a job that names other partitions than the existing table has.

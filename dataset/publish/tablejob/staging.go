@@ -3,8 +3,6 @@ package tablejob
 import (
 	"context"
 	"errors"
-	"fmt"
-	"hash/crc32"
 	"io/fs"
 	"maps"
 	"path/filepath"
@@ -76,23 +74,13 @@ func whileRemoved(create func() error) (err error) {
 	return err
 }
 
-func (l localStaging) Files(ctx context.Context, manifests []model.ManifestRef) (all []model.StagedFile, _ error) {
+func (l localStaging) Files(_ context.Context, manifests []model.ManifestRef) ([]model.StagedFile, error) {
 	for _, m := range manifests {
-		b, err := l.store.Read(ctx, m.Path)
-		if err != nil {
+		if err := l.store.Guard.CheckInput(m.Path); err != nil {
 			return nil, err
 		}
-		if int64(len(b)) != m.Bytes || crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)) != m.CRC {
-			return nil, model.Failf(model.ReasonCorruption,
-				"manifest %s is damaged: its length or checksum differs from the reported one", m.Path)
-		}
-		files, err := publish.ParseManifest(b)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", m.Path, err)
-		}
-		all = append(all, files...)
 	}
-	return all, nil
+	return publish.StagedFiles(l.store.FS, manifests)
 }
 
 // Place renames the files, which their tasks have synced, and syncs all directories that may be new.

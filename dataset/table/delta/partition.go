@@ -103,7 +103,7 @@ func (d *definition) identity(values []table.Value) string {
 		switch {
 		case len(v) == 0:
 		case kind == table.Decimal:
-			out.WriteString(unscaledOf(v).String())
+			out.WriteString(table.Unscaled(v).String())
 		case kind == table.Float || kind == table.Double:
 			fmt.Fprint(&out, floatOf(v)+0) // one text for all NaN, and for both zeros
 		default:

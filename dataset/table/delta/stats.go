@@ -88,7 +88,7 @@ func readBound(t table.Type, text string, upper bool) table.Value {
 	switch {
 	case !ok, t.Kind == table.Binary:
 		return nil
-	case t.Kind == table.Decimal && len(strings.TrimPrefix(unscaledOf(v).String(), "-")) > exactDigits:
+	case t.Kind == table.Decimal && len(strings.TrimPrefix(table.Unscaled(v).String(), "-")) > exactDigits:
 		return nil
 	case t.Kind == table.Float || t.Kind == table.Double:
 		if math.IsNaN(floatOf(v)) {
@@ -187,7 +187,7 @@ func writeBound(t table.Type, v table.Value, upper bool) any {
 	case table.Float, table.Double:
 		return finite(floatOf(v)) // a float has all digits of its double, so the bound stays true if the type is widened
 	case table.Decimal:
-		return json.Number(decimalText(unscaledOf(v), t.Scale))
+		return json.Number(decimalText(table.Unscaled(v), t.Scale))
 	case table.Date:
 		return dateStatistic(integerOf(v))
 	case table.Timestamp, table.TimestampTZ:

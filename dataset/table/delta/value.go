@@ -88,27 +88,11 @@ func parseDecimal(t table.Type, text string) (v table.Value, ok bool) {
 	if n.CmpAbs(powerOfTen(t.Precision)) >= 0 {
 		return nil, false
 	}
-	if n.Sign() >= 0 {
-		return n.FillBytes(make([]byte, n.BitLen()/8+1)), true
-	}
-	v = n.Not(n).FillBytes(make([]byte, n.BitLen()/8+1))
-	for i := range v {
-		v[i] = ^v[i]
-	}
-	return v, true
+	return table.DecimalValue(n), true
 }
 
 func powerOfTen(exponent int) *big.Int {
 	return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(exponent)), nil)
-}
-
-// unscaledOf returns the digits of a decimal, which is stored in two's complement.
-func unscaledOf(v table.Value) *big.Int {
-	n := new(big.Int).SetBytes(v)
-	if len(v) > 0 && v[0] >= 0x80 {
-		n.Sub(n, new(big.Int).Lsh(big.NewInt(1), uint(8*len(v))))
-	}
-	return n
 }
 
 func decimalText(unscaled *big.Int, scale int) string {
@@ -168,7 +152,7 @@ func formatValue(t table.Type, v table.Value) (string, error) {
 		text := strconv.FormatFloat(floatOf(v), 'f', -1, 8*len(v))
 		return strings.NewReplacer("+Inf", "Infinity", "-Inf", "-Infinity").Replace(text), nil
 	case table.Decimal:
-		return decimalText(unscaledOf(v), t.Scale), nil
+		return decimalText(table.Unscaled(v), t.Scale), nil
 	case table.Date:
 		return string(civil.AppendDate(nil, integerOf(v))), nil
 	case table.Timestamp:

@@ -41,23 +41,11 @@ func encode(v scalar, t table.Type) table.Value {
 		}
 		return binary.LittleEndian.AppendUint64(nil, math.Float64bits(v))
 	case *big.Int:
-		return twosComplement(v)
+		return table.DecimalValue(v)
 	case []byte:
 		return append([]byte{}, v...)
 	}
 	return nil
-}
-
-// twosComplement returns the fewest bytes for a number, the highest first.
-func twosComplement(n *big.Int) []byte {
-	if n.Sign() >= 0 {
-		return n.FillBytes(make([]byte, n.BitLen()/8+1))
-	}
-	inverted := twosComplement(new(big.Int).Not(n))
-	for i := range inverted {
-		inverted[i] = ^inverted[i]
-	}
-	return inverted
 }
 
 // decode is the inverse of encode. It also accepts the bytes of a type that was promoted to t. ok is false if the
@@ -72,11 +60,7 @@ func decode(b table.Value, t table.Type) (v scalar, ok bool) {
 	case table.String, table.UUID, table.Fixed, table.Binary:
 		return b, true
 	case table.Decimal:
-		n := new(big.Int).SetBytes(b)
-		if len(b) > 0 && b[0] >= 0x80 {
-			n.Sub(n, new(big.Int).Lsh(big.NewInt(1), uint(8*len(b))))
-		}
-		return n, len(b) > 0
+		return table.Unscaled(b), len(b) > 0
 	}
 	float := t.Kind == table.Float || t.Kind == table.Double
 	switch {

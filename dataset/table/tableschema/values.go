@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/transform"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -14,7 +15,7 @@ func Plain(t table.Type, v table.Value) ([]byte, error) {
 	if v == nil || t.Kind != table.Decimal {
 		return v, nil
 	}
-	v, width := shortest(v), decimalBytes(t)
+	v, width := transform.Shortest(v), decimalBytes(t)
 	if len(v) == 0 || len(v) > width {
 		return nil, model.Failf(model.ReasonUser, "the table has a value of %d bytes for decimal(%d,%d)", len(v),
 			t.Precision, t.Scale)
@@ -29,7 +30,7 @@ func Single(t table.Type, plain []byte) table.Value {
 	if plain == nil || t.Kind != table.Decimal {
 		return plain
 	}
-	return shortest(swapped(t, plain))
+	return transform.Shortest(swapped(t, plain))
 }
 
 // swapped changes between the byte order of a decimal in a file and big-endian order.
@@ -39,14 +40,6 @@ func swapped(t table.Type, v []byte) []byte {
 		return binary.BigEndian.AppendUint32(nil, binary.LittleEndian.Uint32(v))
 	case t.Precision <= int64Digits:
 		return binary.BigEndian.AppendUint64(nil, binary.LittleEndian.Uint64(v))
-	}
-	return v
-}
-
-// shortest removes the bytes that only repeat the sign of a big-endian number.
-func shortest(v []byte) []byte {
-	for len(v) > 1 && int8(v[0]) == int8(v[1])>>7 {
-		v = v[1:]
 	}
 	return v
 }

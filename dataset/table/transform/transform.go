@@ -121,7 +121,7 @@ func (t *Transform) hash(v []byte) uint32 {
 		if !t.from.bigEndian {
 			v = binary.BigEndian.AppendUint64(make([]byte, 0, 8), uint64(t.from.integer(v)))
 		}
-		return murmur3.Sum32(shortest(v))
+		return murmur3.Sum32(Shortest(v))
 	}
 	n := t.from.integer(v)
 	if t.from.perSecond > microsPerSec {
@@ -132,8 +132,8 @@ func (t *Transform) hash(v []byte) uint32 {
 	return murmur3.Sum32(long[:])
 }
 
-// shortest removes the bytes that only repeat the sign of a big-endian number.
-func shortest(v []byte) []byte {
+// Shortest removes the bytes that only repeat the sign of a big-endian number.
+func Shortest(v []byte) []byte {
 	for len(v) > 1 && int8(v[0]) == int8(v[1])>>7 {
 		v = v[1:]
 	}
