@@ -220,7 +220,7 @@ const judgeTables = `
 import sys, deltalake
 from pyiceberg.catalog.sql import SqlCatalog
 delta, iceberg = sys.argv[1:]
-got = sorted(deltalake.DeltaTable(delta + '/table').to_pyarrow_table()['id'].to_pylist())
+got = sorted(deltalake.DeltaTable(delta + '/table').to_pyarrow_table(engine='datafusion')['id'].to_pylist())
 assert got == [2, 3, 4, 5, 10, 11, 12, 13, 14, 15], got
 c = SqlCatalog('c', uri=f'sqlite:///{iceberg}/catalog.db', warehouse='file://' + iceberg)
 got = sorted(c.load_table('n.t').scan().to_arrow()['id'].to_pylist())
@@ -229,9 +229,9 @@ assert got == [0, 1, 2, 3, 10, 11, 12, 13], got
 
 func TestTablesOfDeltaAndIceberg(t *testing.T) {
 	t.Parallel()
-	python := os.Getenv("SLUICE_TEST_TABLES")
-	if python == "" {
-		t.Skip("set SLUICE_TEST_TABLES to the path of a Python with deltalake and pyiceberg[sql-sqlite]")
+	const python = "../python/.venv/bin/python"
+	if _, err := os.Stat(python); err != nil {
+		t.Skip("needs deltalake and pyiceberg: make python/.venv/.installed")
 	}
 	delta, iceberg := t.TempDir(), t.TempDir()
 	run := func(script string) {
