@@ -11,6 +11,7 @@ import (
 	"time"
 
 	pq "github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/duckdb"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/input/files"
@@ -170,7 +171,11 @@ func (s *result) look() (err error) {
 	return nil
 }
 
-// complete reports whether a file of a running query has its footer.
+// complete reports whether DuckDB has finished a file of a running query: it has written to the file and closed it.
+// The footer alone is no proof, because several threads write the parts of a file in any order, and a part that is
+// still missing is read as zeros. If the system cannot prove that a file is closed, it is read after the end of DuckDB.
+//
+// DuckDB also closes its files when it fails. The result then ends with that error, so its rows are not published.
 func complete(path string) bool {
 	f, err := vfs.OS.Open(path)
 	if err != nil {
@@ -184,11 +189,15 @@ func complete(path string) bool {
 	if err = errors.Join(err, f.Close()); err != nil || string(end[:]) != "PAR1" {
 		return false
 	}
+	// This check is the second one, because a new file is visible before it counts as open.
+	if !duckdb.Closed(path) {
+		return false
+	}
 	file, err := pq.Open(vfs.OS, path)
 	return err == nil && file.Close() == nil
 }
 
-// check returns io.EOF if every file was complete when it was read.
+// check returns io.EOF if every file was read with the size that DuckDB reports at its end.
 func (s *result) check() error {
 	for i, size := range s.sizes {
 		if path := s.file(i, true); s.written[path] != size {
