@@ -1,4 +1,4 @@
-# golangci-lint v2; the version is pinned in the Makefile (`make lint`).
+# golangci-lint v2; the version is pinned in .make/tools.mk (`make lint`).
 # Linters are listed alphabetically. A finding is fixed, not silenced; where it
 # cannot be, `//nolint:name // reason` stands on its line.
 version: "2"

@@ -1,4 +1,4 @@
-# `make generate` runs this. The plugins are local and pinned in the Makefile,
+# `make generate` runs this. The plugins are local and pinned in .make/tools.mk,
 # so that generating needs no remote registry and everyone gets the same code.
 version: v2
 # A .proto file that is gone takes its Go code with it.

@@ -89,7 +89,7 @@ def serving(sluice: str, work: Path) -> None:
 def thousands(sluice: str, work: Path) -> None:
     """5,000 map outputs and 2,000 reduce tasks at a time, with 1,024 open files."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (1024, 1024))
-    options = ["-n", "2000", "--split-size", "1KiB"]
+    options = ["-n", "2000", "--split-size", "64KiB"]
     served(sluice, events(sluice, work, 5000, 500, 10_000), options, "--threads", "667", "--memory-limit", "64GiB")
 
 

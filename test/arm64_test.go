@@ -1,3 +1,5 @@
+//sluice:part platforms
+
 package e2e
 
 import (
@@ -17,20 +19,26 @@ const (
 	armFiles = 20
 )
 
-// armBinary returns the build for linux/arm64, or skips the test.
-func armBinary(t *testing.T) string {
+// inBin returns a file that the part platforms puts into bin/, or skips the test.
+func inBin(t *testing.T, name string) string {
 	t.Helper()
-	path := os.Getenv("SLUICE_TEST_ARM64")
-	if path == "" {
-		t.Skip("needs a binary in SLUICE_TEST_ARM64 and its emulator in SLUICE_TEST_QEMU: make test-arm64")
+	path, err := filepath.Abs(filepath.Join("..", "bin", name))
+	if err == nil {
+		_, err = os.Stat(path)
+	}
+	if err != nil {
+		t.Skipf("needs a file of `make release-check PART=platforms`: %v", err)
 	}
 	return path
 }
 
+// armBinary returns the build for linux/arm64.
+func armBinary(t *testing.T) string { return inBin(t, "arm64/sluice") }
+
 // armProgram returns a program that runs armBinary in the emulator, so that the kernel need not know its format.
 func armProgram(t *testing.T) string {
 	t.Helper()
-	script := fmt.Sprintf("#!/bin/sh\nexec '%s' '%s' \"$@\"\n", os.Getenv("SLUICE_TEST_QEMU"), armBinary(t))
+	script := fmt.Sprintf("#!/bin/sh\nexec '%s' '%s' \"$@\"\n", inBin(t, "qemu-aarch64"), armBinary(t))
 	path := filepath.Join(t.TempDir(), "sluice")
 	if err := os.WriteFile(path, []byte(script), 0o777); err != nil {
 		t.Fatal(err)

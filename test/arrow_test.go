@@ -1,3 +1,5 @@
+//sluice:part e2e
+
 package e2e
 
 import (
@@ -12,6 +14,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/array"
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 	"github.com/apache/arrow-go/v18/arrow/memory"
+
+	"github.com/sluice-engine/sluice/internal/pythontest"
 )
 
 func writeArrowBatch(t *testing.T, path string, rec arrow.RecordBatch) {
@@ -134,14 +138,12 @@ func TestArrowFilesKeepTheirColumns(t *testing.T) {
 	}
 }
 
-// TestPyarrowFindsEveryArrowType writes every type with pyarrow, and compares the output of Sluice with it. It runs
-// with SLUICE_TEST_PYARROW=PYTHON, the path of a Python that has pyarrow.
+// TestPyarrowFindsEveryArrowType writes every type with pyarrow, and compares the output of Sluice with it.
+//
+//sluice:part python
 func TestPyarrowFindsEveryArrowType(t *testing.T) {
 	t.Parallel()
-	python := os.Getenv("SLUICE_TEST_PYARROW")
-	if python == "" {
-		t.Skip("SLUICE_TEST_PYARROW names no Python with pyarrow")
-	}
+	python := pythontest.Program(t, "pyarrow")
 	cmd := exec.CommandContext(t.Context(), python, "testdata/arrow_types.py", program, t.TempDir())
 	cmd.Env = environment(t)
 	if out, err := cmd.CombinedOutput(); err != nil {

@@ -1,3 +1,5 @@
+//sluice:part e2e
+
 package e2e
 
 import (

@@ -1,3 +1,5 @@
+//sluice:part e2e
+
 package e2e
 
 import (
@@ -27,6 +29,7 @@ func (j job) compact(t *testing.T, flags ...string) result {
 		flags...)...)
 }
 
+//sluice:part e2e race
 func TestCompactKeepsPartitionsAndRows(t *testing.T) {
 	t.Parallel()
 	for _, execution := range executions {

@@ -1,3 +1,5 @@
+//sluice:part deployment
+
 package e2e
 
 import (
@@ -41,9 +43,6 @@ var (
 // Executors get very little processor time until the faults have occurred, so that the faults occur while the job runs,
 // even on a fast machine.
 func TestComposeSurvives(t *testing.T) {
-	if os.Getenv("SLUICE_TEST_DOCKER") == "" {
-		t.Skip("set SLUICE_TEST_DOCKER=1 to run the cluster that loses containers (needs a Docker engine)")
-	}
 	t.Parallel()
 	useEngine(t)
 	c := startHA(t)

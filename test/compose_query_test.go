@@ -1,3 +1,5 @@
+//sluice:part deployment
+
 package e2e
 
 import (
@@ -11,9 +13,6 @@ import (
 // TestQueriesOnTheComposeCluster runs a group-by and a join on containers that have DuckDB, and kills one of them
 // before the join.
 func TestQueriesOnTheComposeCluster(t *testing.T) {
-	if os.Getenv("SLUICE_TEST_DOCKER") == "" {
-		t.Skip("set SLUICE_TEST_DOCKER=1 to run the compose cluster (needs a Docker engine)")
-	}
 	t.Parallel()
 	useEngine(t)
 	root := composeRoot(t)

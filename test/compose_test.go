@@ -1,3 +1,5 @@
+//sluice:part deployment
+
 package e2e
 
 import (
@@ -18,12 +20,8 @@ import (
 )
 
 // TestComposeCluster runs `make cluster-demo`, as the README describes it, and checks the result: the receipt must
-// count every row, the files must have the same rows as the input, and no container may remain. It needs a Docker
-// engine, so it runs only with SLUICE_TEST_DOCKER=1; then a missing engine is an error.
+// count every row, the files must have the same rows as the input, and no container may remain.
 func TestComposeCluster(t *testing.T) {
-	if os.Getenv("SLUICE_TEST_DOCKER") == "" {
-		t.Skip("set SLUICE_TEST_DOCKER=1 to run the compose cluster (needs a Docker engine)")
-	}
 	t.Parallel()
 	useEngine(t)
 	const rows, files, types = 2_000_000, 200, 500
@@ -100,6 +98,9 @@ var buildImage = sync.OnceValues(func() (root string, err error) {
 // composeRoot returns the directory of the compose files, after the image was built.
 func composeRoot(t *testing.T) string {
 	t.Helper()
+	if err := exec.CommandContext(t.Context(), "docker", "info").Run(); err != nil {
+		t.Skipf("needs a Docker engine: docker info: %v", err)
+	}
 	root, err := buildImage()
 	if err != nil {
 		t.Fatal(err)

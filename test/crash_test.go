@@ -1,3 +1,5 @@
+//sluice:part gate
+
 package e2e
 
 import (
@@ -26,6 +28,8 @@ const crashStride = 9
 // TestKilledAtEveryChange kills jobs in every mode before each change of files in or next to their output, from the
 // claim to the last deletion. After `sluice gc --older-than 0` or a second run of the job, DuckDB must find either the
 // old or the new rows, and no other files may remain.
+//
+//sluice:part test platforms
 func TestKilledAtEveryChange(t *testing.T) {
 	t.Parallel()
 	killable := killableProgram(t)

@@ -1,3 +1,5 @@
+//sluice:part e2e
+
 package e2e
 
 import (
@@ -62,6 +64,7 @@ func (m *growingMart) wantColumns(want string) {
 	}
 }
 
+//sluice:part versions
 func TestDescriptionsWithReleasedVersions(t *testing.T) {
 	t.Parallel()
 	layouts := map[string][]string{"flat": {"--no-shuffle"}, "directories": {"--partition-by", "shop"}}

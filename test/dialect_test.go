@@ -1,8 +1,11 @@
+//sluice:part e2e
+
 package e2e
 
 import (
 	"bytes"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -11,25 +14,22 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/pythontest"
+)
+
+var (
+	numDialects  = flag.Int("dialects", 60, "the number of tables of TestTablesInAnyDialectComeBack")
+	firstDialect = flag.Int("dialect-seed", 1, "the seed of the first one")
 )
 
 // TestTablesInAnyDialectComeBack writes random tables in random dialects with programs that are not Sluice, and
 // compares what Sluice reads with the tables. A column may be text instead of another type only if a note of the
-// receipt names it, and its texts are then those of the file. SLUICE_TEST_DIALECTS is the number of tables,
-// SLUICE_TEST_DIALECT_SEED the first seed.
+// receipt names it, and its texts are then those of the file.
 func TestTablesInAnyDialectComeBack(t *testing.T) {
 	t.Parallel()
-	count, first := 60, 1
-	for name, value := range map[string]*int{"SLUICE_TEST_DIALECTS": &count, "SLUICE_TEST_DIALECT_SEED": &first} {
-		if s := os.Getenv(name); s != "" {
-			n, err := strconv.Atoi(s)
-			if err != nil {
-				t.Fatalf("%s: %v", name, err)
-			}
-			*value = n
-		}
-	}
-	writers := textWriters(t)
+	count, first := *numDialects, *firstDialect
+	writers := []string{"duckdb", "csv", "pandas"}
 	dir := t.TempDir()
 	files := make([]*textFile, count)
 	for i := range files {
@@ -41,32 +41,6 @@ func TestTablesInAnyDialectComeBack(t *testing.T) {
 	for i, f := range files {
 		t.Run(fmt.Sprintf("seed %d %s", first+i, f.Writer), func(t *testing.T) { f.check(t) })
 	}
-}
-
-// textWriters returns the writers that this machine has.
-func textWriters(t *testing.T) []string {
-	writers := []string{"duckdb"}
-	for _, w := range []struct{ name, module string }{{"csv", "csv"}, {"pandas", "pandas"}} {
-		if out, err := exec.CommandContext(t.Context(), testPython(), "-c", "import "+w.module).CombinedOutput(); err != nil {
-			t.Logf("no files are written by %s: %v %s(`make python/.venv/.installed` installs it)", w.name, err, out)
-			continue
-		}
-		writers = append(writers, w.name)
-	}
-	return writers
-}
-
-// testPython is the Python of SLUICE_TEST_PYTHON, else that of the Python package's tests if it is installed.
-func testPython() string {
-	if p := os.Getenv("SLUICE_TEST_PYTHON"); p != "" {
-		return p
-	}
-	if p, err := filepath.Abs("../python/.venv/bin/python"); err == nil {
-		if _, err := os.Stat(p); err == nil {
-			return p
-		}
-	}
-	return "python3"
 }
 
 // writeTextFiles writes the files, those of Python with one process.
@@ -89,7 +63,7 @@ func writeTextFiles(t *testing.T, files []*textFile) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	write := exec.CommandContext(t.Context(), testPython(), "testdata/write_text.py")
+	write := exec.CommandContext(t.Context(), pythontest.Program(t, "pandas"), "testdata/write_text.py")
 	write.Stdin = bytes.NewReader(text)
 	if out, err := write.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

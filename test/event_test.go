@@ -1,3 +1,5 @@
+//sluice:part e2e
+
 package e2e
 
 import (
@@ -14,6 +16,7 @@ const (
 	eventTypes = 500
 )
 
+//sluice:part test race platforms
 func TestEventJobInOneProcess(t *testing.T) {
 	t.Parallel()
 	in := events(t, eventRows, eventFiles)
@@ -55,6 +58,7 @@ func TestEventJobCutsFilesAtTheTargetSize(t *testing.T) {
 	}
 }
 
+//sluice:part test race platforms
 func TestEventJobOnThreeExecutors(t *testing.T) {
 	t.Parallel()
 	in := events(t, eventRows, eventFiles)

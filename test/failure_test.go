@@ -1,9 +1,12 @@
+//sluice:part e2e
+
 package e2e
 
 import (
 	"testing"
 )
 
+//sluice:part e2e race
 func TestExecutorKilledWhileMapping(t *testing.T) {
 	in := events(t, eventRows, eventFiles)
 	c := startCluster(t, 3)
@@ -33,6 +36,7 @@ func TestExecutorKilledWhileMapping(t *testing.T) {
 	c.stop()
 }
 
+//sluice:part e2e race
 func TestExecutorKilledWhileWriting(t *testing.T) {
 	in := events(t, eventRows, eventFiles)
 	c := startCluster(t, 3)
@@ -60,6 +64,7 @@ func TestExecutorKilledWhileWriting(t *testing.T) {
 	c.stop()
 }
 
+//sluice:part e2e race
 func TestCoordinatorKilledAndStartedAgain(t *testing.T) {
 	in := events(t, eventRows, eventFiles)
 	c := startCluster(t, 3)

@@ -1,3 +1,5 @@
+//sluice:part e2e
+
 package e2e
 
 import (
@@ -195,6 +197,7 @@ func TestHistoryInABucket(t *testing.T) {
 	}
 }
 
+//sluice:part e2e race
 func TestHistoryAndTraceOfACluster(t *testing.T) {
 	t.Parallel()
 	in, dir := skewed(t), t.TempDir()
@@ -222,6 +225,7 @@ func TestHistoryAndTraceOfACluster(t *testing.T) {
 	traces.await(t, "sluice repartition", "plan", "stage 0: map", "stage 1: reduce", "publish")
 }
 
+//sluice:part versions
 func TestHistoryWithAReleasedExecutor(t *testing.T) {
 	t.Parallel()
 	old := released.Program(t, "..", released.First)

@@ -1,3 +1,5 @@
+//sluice:part deployment
+
 package e2e
 
 import (
@@ -71,9 +73,6 @@ func TestStoreWithItsOwnAuthority(t *testing.T) {
 // TestImageNeedsOnlyData runs the container image with only a mounted directory: as its own user, as another user with
 // a read-only root, with little memory, and with a store whose certificate authority is in a file of the directory.
 func TestImageNeedsOnlyData(t *testing.T) {
-	if os.Getenv("SLUICE_TEST_DOCKER") == "" {
-		t.Skip("set SLUICE_TEST_DOCKER=1 to run the container image (needs a Docker engine)")
-	}
 	composeRoot(t)
 	data := t.TempDir()
 	if err := os.CopyFS(filepath.Join(data, "landing"), os.DirFS(events(t, 100_000, 50))); err != nil {

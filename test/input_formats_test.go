@@ -1,3 +1,5 @@
+//sluice:part e2e
+
 package e2e
 
 import (
@@ -56,6 +58,7 @@ func TestTextInputBecomesParquet(t *testing.T) {
 	}
 }
 
+//sluice:part e2e race
 func TestTextInputOnACluster(t *testing.T) {
 	t.Parallel()
 	in := textInputs(t)

@@ -1,3 +1,5 @@
+//sluice:part e2e
+
 package e2e
 
 import (
@@ -5,6 +7,7 @@ import (
 	"testing"
 )
 
+//sluice:part e2e race
 func TestCancelledJobLeavesNothing(t *testing.T) {
 	in := events(t, eventRows, eventFiles)
 	c := startCluster(t, 3)

@@ -1,3 +1,5 @@
+//sluice:part gate
+
 package e2e
 
 import (
@@ -118,6 +120,8 @@ func TestRepeatedAppendsOnACluster(t *testing.T) {
 }
 
 // TestReleasesKeepAndRemoveKeys requires that a key stays exactly as long as its rows, whichever version changes them.
+//
+//sluice:part versions
 func TestReleasesKeepAndRemoveKeys(t *testing.T) {
 	t.Parallel()
 	for _, commit := range released.All {

@@ -1,3 +1,5 @@
+//sluice:part e2e
+
 package e2e
 
 import (
@@ -107,6 +109,7 @@ func (z *zone) versions() int {
 	return len(found)
 }
 
+//sluice:part test race
 func TestLandingZone(t *testing.T) {
 	t.Parallel()
 	z := newZone(t, byKind).filled()
@@ -155,6 +158,8 @@ func TestLandingZone(t *testing.T) {
 
 // TestLandingZoneOnClusters requires that a released coordinator does not run a job without its --new, and that a
 // released executor needs nothing for it.
+//
+//sluice:part versions
 func TestLandingZoneOnClusters(t *testing.T) {
 	t.Parallel()
 	old := released.Program(t, "..", released.Second)
@@ -179,6 +184,8 @@ func TestLandingZoneOnClusters(t *testing.T) {
 }
 
 // TestOtherCommandsOnAMart shows the table in docs/landing-zones.md.
+//
+//sluice:part versions
 func TestOtherCommandsOnAMart(t *testing.T) {
 	t.Parallel()
 	versions := map[string]string{"this": program, "released": released.Program(t, "..", released.Second)}
@@ -269,6 +276,8 @@ func killInBucket(proxy *s3test.Proxy) killedJob {
 
 // TestReleasedRecoveryKeepsMarkerAndRowsTogether kills a job at each change around its commit point. A released
 // version, which knows nothing of markers, must undo or finish the marker together with the rows.
+//
+//sluice:part versions
 func TestReleasedRecoveryKeepsMarkerAndRowsTogether(t *testing.T) {
 	t.Parallel()
 	old := released.Program(t, "..", released.Second)
@@ -312,6 +321,8 @@ func TestReleasedRecoveryKeepsMarkerAndRowsTogether(t *testing.T) {
 }
 
 // TestResumeOnAMart kills a job after it has named its files, and resumes it at once or after another job.
+//
+//sluice:part versions
 func TestResumeOnAMart(t *testing.T) {
 	t.Parallel()
 	old, kill := released.Program(t, "..", released.Second), killOnDisk(t)

@@ -1,7 +1,8 @@
+//sluice:part platforms
+
 package e2e
 
 import (
-	"os"
 	"syscall"
 	"testing"
 	"time"
@@ -9,9 +10,7 @@ import (
 
 // TestJobsContinueAfterASleep stops all processes of a job for longer than every lease, as closing a laptop does.
 func TestJobsContinueAfterASleep(t *testing.T) {
-	if os.Getenv("SLUICE_TEST_SLEEP") == "" {
-		t.Skip("takes a minute, and needs SLUICE_TEST_SLEEP=1: make test-portable")
-	}
+	t.Parallel()
 	const sleep = 35 * time.Second
 	in := events(t, eventRows, eventFiles)
 	c := startCluster(t, 2)

@@ -1,3 +1,5 @@
+//sluice:part e2e
+
 package e2e
 
 import (
@@ -36,6 +38,7 @@ func number(t *testing.T, query string) float64 {
 	return n
 }
 
+//sluice:part e2e race
 func TestRangeAndSortWithinSortEverything(t *testing.T) {
 	t.Parallel()
 	in := scattered(t, 5, 20_000)

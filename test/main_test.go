@@ -1,10 +1,8 @@
 // Package e2e runs the program as a user does, and checks its output with DuckDB.
 //
 // The tests run a binary that is built once per run (or the one in SLUICE_BIN), as one process or as a cluster of
-// processes on loopback. Some tests need more than Go and a C compiler, and run only if an environment variable is set:
-// SLUICE_TEST_DOCKER=1 for the compose clusters, SLUICE_TEST_PYSPARK (the path of a Python with pyspark) for the
-// comparison with Spark, SLUICE_TEST_TABLES (the path of a Python with deltalake and pyiceberg) for tables of other
-// programs.
+// processes on loopback. A test that needs another program, such as Docker or Spark, is skipped without it. Each test
+// names its part of the checks, which installs these programs (package parts).
 package e2e
 
 import (

@@ -1,3 +1,5 @@
+//sluice:part gate
+
 package e2e
 
 import (

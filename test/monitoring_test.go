@@ -1,3 +1,5 @@
+//sluice:part deployment
+
 package e2e
 
 import (

@@ -1,8 +1,9 @@
+//sluice:part e2e
+
 package e2e
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -12,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"golang.org/x/sys/unix"
+	"github.com/creack/pty"
 )
 
 // printed runs a query without --out on a table t, and returns what it prints. It checks that no temporary files
@@ -194,22 +195,12 @@ func TestTableOnATerminal(t *testing.T) {
 // onTerminal runs the program with a terminal of 60 columns as standard output, and returns what it writes there.
 func onTerminal(t *testing.T, args ...string) string {
 	t.Helper()
-	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
+	master, terminal, err := pty.Open()
 	if err != nil {
 		t.Skipf("needs pseudo-terminals: %v", err)
 	}
 	defer func() { _ = master.Close() }() // only read
-	fd := int(master.Fd())
-	number, err := unix.IoctlGetInt(fd, unix.TIOCGPTN)
-	if err == nil {
-		err = errors.Join(unix.IoctlSetPointerInt(fd, unix.TIOCSPTLCK, 0),
-			unix.IoctlSetWinsize(fd, unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: 60}))
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	terminal, err := os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|unix.O_NOCTTY, 0)
-	if err != nil {
+	if err := pty.Setsize(master, &pty.Winsize{Rows: 24, Cols: 60}); err != nil {
 		t.Fatal(err)
 	}
 	shown := make(chan string, 1)

@@ -1,12 +1,15 @@
+//sluice:part python
+
 package e2e
 
 import (
 	"encoding/json"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/internal/pythontest"
 )
 
 // sparkPlacement prints the partition in which Spark places the rows of each type: {"type": [partition, rows]}.
@@ -26,10 +29,7 @@ print("PLACED " + json.dumps(placed))
 
 func TestHashPartitionsAreThoseOfSpark(t *testing.T) {
 	t.Parallel()
-	python := os.Getenv("SLUICE_TEST_PYSPARK")
-	if python == "" {
-		t.Skip("set SLUICE_TEST_PYSPARK to the path of a Python with pyspark to compare partitions with Spark (needs Java)")
-	}
+	python := pythontest.Program(t, "pyspark")
 	in := events(t, 200_000, 20)
 	out, err := exec.CommandContext(t.Context(), python, "-c", sparkPlacement, in).Output()
 	if err != nil {

@@ -1,3 +1,5 @@
+//sluice:part e2e
+
 package e2e
 
 import (
@@ -169,6 +171,7 @@ func TestCommandInPlaceOfAQuery(t *testing.T) {
 	}
 }
 
+//sluice:part test race
 func TestChainOfQueries(t *testing.T) {
 	t.Parallel()
 	needDuckDB(t)

@@ -1,3 +1,5 @@
+//sluice:part e2e
+
 package e2e
 
 import (
@@ -57,6 +59,8 @@ func upload(t *testing.T, from, to string) {
 
 // TestEventJobOnS3 runs the event job with input and output in a bucket, while the store refuses every fiftieth
 // request.
+//
+//sluice:part e2e race
 func TestEventJobOnS3(t *testing.T) {
 	t.Parallel()
 	in := events(t, 100_000, 50)

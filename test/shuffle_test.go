@@ -1,24 +1,23 @@
+//sluice:part e2e
+
 package e2e
 
 import (
-	"cmp"
+	"flag"
 	"fmt"
 	"math"
-	"os"
 	"path/filepath"
-	"strconv"
 	"testing"
 )
 
+// 100,000,000 rows take two minutes and 10 GB of disk.
+var shuffledRows = flag.Int("shuffled-rows", 200_000, "the number of rows of TestShuffledRowsAreIndependent")
+
 // TestShuffledRowsAreIndependent checks by statistics that neighbours in the output are not neighbours in the input
-// more often than by chance. SLUICE_TEST_SHUFFLED_ROWS sets another number of rows, such as 100000000, which takes
-// two minutes and some 10 GB of disk.
+// more often than by chance.
 func TestShuffledRowsAreIndependent(t *testing.T) {
 	const files = 4
-	rows, err := strconv.Atoi(cmp.Or(os.Getenv("SLUICE_TEST_SHUFFLED_ROWS"), "200000"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	rows := *shuffledRows
 	in := filepath.Join(t.TempDir(), "in")
 	for f := range files {
 		writeParquet(t, filepath.Join(in, fmt.Sprintf("in-%d.parquet", f)),

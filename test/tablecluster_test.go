@@ -1,3 +1,5 @@
+//sluice:part e2e
+
 package e2e
 
 import (
@@ -179,6 +181,7 @@ func TestKeyOnAClusterIsThatOfTheTable(t *testing.T) {
 	}
 }
 
+//sluice:part versions
 func TestReleasedProcessesRefuseTables(t *testing.T) {
 	t.Parallel()
 	rows := tableRows(t, 100, 103)

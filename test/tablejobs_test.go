@@ -1,3 +1,5 @@
+//sluice:part e2e
+
 package e2e
 
 import (
@@ -13,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/storage/s3test"
 )
 
+//sluice:part e2e race
 func TestTableIsCompacted(t *testing.T) {
 	t.Parallel()
 	forEachFormat(t, func(t *testing.T, create func(*testing.T) testTable) {
@@ -51,6 +54,7 @@ func TestTableIsCompacted(t *testing.T) {
 	})
 }
 
+//sluice:part e2e race
 func TestTableIsWrittenInAllModes(t *testing.T) {
 	t.Parallel()
 	forEachFormat(t, func(t *testing.T, create func(*testing.T) testTable) {

@@ -1,11 +1,13 @@
+//sluice:part e2e
+
 package e2e
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -14,12 +16,14 @@ import (
 	"github.com/sluice-engine/sluice/internal/loopback"
 )
 
+var tlsPairs = flag.Int("tls-pairs", 0, "the number of measurements of TestCostOfTLS")
+
 // TestCostOfTLS measures jobs with and without TLS in pairs, on a coordinator and two executors that fetch all blocks
 // over loopback. It reports the medians of the ratios; `make bench-tls` runs it.
 func TestCostOfTLS(t *testing.T) {
-	pairs, err := strconv.Atoi(os.Getenv("SLUICE_TEST_TLS_PAIRS"))
-	if err != nil {
-		t.Skip("set SLUICE_TEST_TLS_PAIRS to the number of measurements")
+	pairs := *tlsPairs
+	if pairs == 0 {
+		t.Skip("make bench-tls runs this measurement")
 	}
 	in := events(t, 4_000_000, 40)
 	certs := filepath.Join(t.TempDir(), "tls")

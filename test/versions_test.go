@@ -1,3 +1,5 @@
+//sluice:part versions
+
 package e2e
 
 import (

@@ -1,5 +1,7 @@
 //go:build plantedbugs
 
+//sluice:part faults
+
 package sim
 
 import (

@@ -9,6 +9,8 @@ import (
 const smokeSeeds = 200 / slowdown
 
 // TestSeeds requires that some seeds violate no property and that all kinds of faults happen.
+//
+//sluice:part gate
 func TestSeeds(t *testing.T) {
 	var faults [numFaults]int
 	succeeded := 0
@@ -80,6 +82,8 @@ func TestALeaderThatChangesCostsNoOutput(t *testing.T) {
 }
 
 // TestLeavingLosesLittle requires that most map outputs of executors that leave are copied to others.
+//
+//sluice:part gate
 func TestLeavingLosesLittle(t *testing.T) {
 	leaves := 0
 	lost := 0

@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 
 	"github.com/sluice-engine/sluice/formats/arrowlane"
+	"github.com/sluice-engine/sluice/internal/pythontest"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -129,11 +130,9 @@ with pa.ipc.new_stream(sys.stdout.buffer, result.schema) as out:
     out.write_table(result)
 `
 
+//sluice:part python
 func TestCommandInPython(t *testing.T) {
-	python := os.Getenv("SLUICE_TEST_PYARROW")
-	if python == "" {
-		t.Skip("needs SLUICE_TEST_PYARROW, a Python with pyarrow")
-	}
+	python := pythontest.Program(t, "pyarrow")
 	q := newQueried(t)
 	q.exec = true
 	script := q.dir + "/latest.py"

@@ -268,6 +268,7 @@ func TestFusedRowsStayInTheirOrder(t *testing.T) {
 	}
 }
 
+//sluice:part faults race
 func TestFusedFaultsSurfaceAndLeaveNothing(t *testing.T) {
 	files, _ := typesFiles(t, 13, 3, 60, 3)
 	for _, cause := range []error{nil, unix.ENOSPC} {

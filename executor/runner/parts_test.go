@@ -138,6 +138,7 @@ func TestPartsAreSorted(t *testing.T) {
 	}
 }
 
+//sluice:part faults race
 func TestFaultsInPartsSurfaceAndLeaveNothing(t *testing.T) {
 	files, _ := oneGroup(t, 2, 20)
 	t.Run("shuffled", func(t *testing.T) {

@@ -8,6 +8,8 @@ import (
 )
 
 // The results are larger than one file of DuckDB, so they are read while the query runs.
+//
+//sluice:part e2e race
 func TestLargeResult(t *testing.T) {
 	q := newQueried(t)
 	thousand := q.file("thousand.parquet", "SELECT range AS id FROM range(1000)")

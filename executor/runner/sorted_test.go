@@ -157,6 +157,7 @@ func TestSortedOutputDoesNotDependOnThreads(t *testing.T) {
 	}
 }
 
+//sluice:part faults race
 func TestSortedFaultsSurfaceAndLeaveNothing(t *testing.T) {
 	files, _ := typesFiles(t, 13, 3, 60, 3)
 	for _, cause := range []error{nil, unix.ENOSPC} {

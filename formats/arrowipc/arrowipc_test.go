@@ -17,6 +17,7 @@ import (
 
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/recordtest"
+	"github.com/sluice-engine/sluice/internal/pythontest"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -467,12 +468,9 @@ func TestFilesOfOthers(t *testing.T) {
 	}
 }
 
-// TestPyarrowReadsWhatWeWrite runs with SLUICE_TEST_PYARROW=PYTHON, one that has pyarrow.
+//sluice:part python
 func TestPyarrowReadsWhatWeWrite(t *testing.T) {
-	python := os.Getenv("SLUICE_TEST_PYARROW")
-	if python == "" {
-		t.Skip("SLUICE_TEST_PYARROW names no Python with pyarrow")
-	}
+	python := pythontest.Program(t, "pyarrow")
 	dir := t.TempDir()
 	args := []string{"testdata/check.py"}
 	want := ""

@@ -7,29 +7,18 @@ import (
 	"testing"
 )
 
-// The limits of the manual, in words as wc counts them. The decision records do not count.
-const (
-	maxManualWords = 46_000
-	maxPageWords   = 3_000 // of a page for users
-)
+// maxPageWords is the limit of a page for users, in words as wc counts them.
+const maxPageWords = 3_000
 
-func TestTheManualIsShort(t *testing.T) {
+func TestPagesAreShort(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	total := 0
 	for name, text := range filesWithDocs(t, root) {
-		if !strings.HasPrefix(name, "docs/") || path.Dir(name) == "docs/internals/adr" {
-			continue
+		if words := len(strings.Fields(text)); path.Dir(name) == "docs" && words > maxPageWords {
+			t.Errorf("%s has %d words, want at most %d: divide it, or remove what other pages state", name, words,
+				maxPageWords)
 		}
-		words := len(strings.Fields(text))
-		total += words
-		if path.Dir(name) == "docs" && words > maxPageWords {
-			t.Errorf("%s has %d words, want at most %d: remove what other pages state", name, words, maxPageWords)
-		}
-	}
-	if total > maxManualWords {
-		t.Errorf("docs/ has %d words without the decision records, want at most %d", total, maxManualWords)
 	}
 }

@@ -2,30 +2,62 @@ package lint
 
 import (
 	"go/ast"
-	"reflect"
+	"go/types"
+	"runtime"
+	"strings"
 	"testing"
-
-	"github.com/sluice-engine/sluice/model"
 )
 
-// TestEveryOptionIsUsed requires that some code reads each field of a JobSpec. Generated code has getters with other
-// names.
+// TestEveryOptionIsUsed requires that the engine reads each field of a JobSpec. It compares the fields themselves,
+// because other types have fields with the same names.
+//
+//sluice:part gate
 func TestEveryOptionIsUsed(t *testing.T) {
-	used := map[string]bool{}
-	for _, s := range sources(t) {
-		if s.isTest() || under(s.dir, "proto") {
-			continue
-		}
-		ast.Inspect(s.file, func(n ast.Node) bool {
-			if field, ok := n.(*ast.SelectorExpr); ok {
-				used[field.Sel.Name] = true
+	c := newTypeChecker(t, runtime.GOARCH)
+	c.info = &types.Info{Uses: map[*ast.Ident]types.Object{}}
+	c.checkAll(listFor(t, "../..", runtime.GOOS, runtime.GOARCH))
+
+	read := map[types.Object]bool{}
+	for name, file := range c.files {
+		// The command line and the protocol only pass options on.
+		if !strings.Contains(name, "/cmd/sluice/options.go") && !strings.Contains(name, "/proto/") {
+			for _, field := range selectedForReading(file) {
+				read[c.info.Uses[field]] = true
 			}
-			return true
-		})
-	}
-	for _, f := range reflect.VisibleFields(reflect.TypeFor[model.JobSpec]()) {
-		if !f.Anonymous && !used[f.Name] {
-			t.Errorf("no code reads JobSpec.%s", f.Name)
 		}
 	}
+	var check func(options *types.Struct)
+	check = func(options *types.Struct) {
+		for f := range options.Fields() {
+			if inner, ok := f.Type().Underlying().(*types.Struct); ok && f.Embedded() {
+				check(inner)
+			} else if !read[f] {
+				t.Errorf("no code reads JobSpec.%s", f.Name())
+			}
+		}
+	}
+	check(c.packages[module+"/model"].Scope().Lookup("JobSpec").Type().Underlying().(*types.Struct))
+}
+
+// selectedForReading returns the names after a dot, except those that are only assigned, validated or given their
+// default.
+func selectedForReading(file *ast.File) (all []*ast.Ident) {
+	assigned := map[ast.Expr]bool{}
+	ast.Inspect(file, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.FuncDecl:
+			name := strings.ToLower(n.Name.Name)
+			return !strings.HasPrefix(name, "validate") && name != "normalize"
+		case *ast.AssignStmt:
+			for _, target := range n.Lhs {
+				assigned[target] = true
+			}
+		case *ast.SelectorExpr:
+			if !assigned[n] {
+				all = append(all, n.Sel)
+			}
+		}
+		return true
+	})
+	return all
 }

@@ -2,9 +2,11 @@ package embedded
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/sluice-engine/sluice/model"
@@ -14,6 +16,9 @@ import (
 // TestNamesThatAreNotUTF8 replaces files with names in another encoding, in a directory with such a name.
 func TestNamesThatAreNotUTF8(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "entrep\xf4t")
+	if err := os.Mkdir(dir, 0o777); errors.Is(err, syscall.EILSEQ) {
+		t.Skip("the file system accepts only names in UTF-8, as APFS does")
+	}
 	in, out := filepath.Join(dir, "in"), filepath.Join(dir, "out")
 	if _, err := gen.Events(context.Background(),
 		gen.Options{Dir: in, Rows: 100, Files: 1, Types: 2, Seed: 1}); err != nil {

@@ -61,6 +61,8 @@ func drawJob(t *rapid.T) model.JobSpec {
 
 // TestEveryJobKeepsItsRows runs jobs of all kinds on random tables, often with so little memory that they spill, and
 // compares the rows that arrow-go finds in the output with those that were written.
+//
+//sluice:part faults race
 func TestEveryJobKeepsItsRows(t *testing.T) {
 	top := t.TempDir()
 	run := 0

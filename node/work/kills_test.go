@@ -30,6 +30,8 @@ const killsInWorld = 25
 //
 // The seed determines what is done, and after how many operations a process is killed. Which of the concurrent
 // operations of one step have happened by then is up to the Go runtime.
+//
+//sluice:part faults race
 func TestKillsLoseAndDoubleNoRow(t *testing.T) {
 	killedIn := map[string]int{}
 	kills := *numKills

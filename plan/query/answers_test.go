@@ -47,6 +47,7 @@ var subtleQueries = []string{
 	`SELECT city, sum(kind) AS s FROM events GROUP BY city; -- by city`,
 }
 
+//sluice:part e2e
 func TestSubtleQueries(t *testing.T) {
 	w := events(t)
 	for _, sql := range subtleQueries {

@@ -24,6 +24,7 @@ var stagedQueries = []string{
 	`WITH "q_1" AS (SELECT max(kind) AS "a b" FROM events) SELECT (SELECT min(kind) FROM events) AS x, "a b" FROM "q_1"`,
 }
 
+//sluice:part e2e
 func TestStages(t *testing.T) {
 	w := events(t)
 	for _, sql := range stagedQueries {

@@ -161,6 +161,7 @@ func TestFilters(t *testing.T) {
 	}
 }
 
+//sluice:part e2e
 func TestDividedQueries(t *testing.T) {
 	w := events(t)
 	for _, q := range dividedQueries {

@@ -3,6 +3,7 @@ package query
 import (
 	"cmp"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -24,10 +25,17 @@ const (
 	randomTasks    = 3
 )
 
+var (
+	numQueries = flag.Uint64("queries", 100, "the number of queries of TestRandomQueries")
+	firstQuery = flag.Uint64("seed", 0, "the seed of the first one")
+)
+
 // TestRandomQueries compares the answers to random queries, computed in parts, with those that DuckDB gives for the
-// whole tables. SLUICE_TEST_QUERIES is their number, and SLUICE_TEST_QUERY_SEED the first seed.
+// whole tables.
+//
+//sluice:part e2e
 func TestRandomQueries(t *testing.T) {
-	n, first := numberOf(t, "SLUICE_TEST_QUERIES", 100), numberOf(t, "SLUICE_TEST_QUERY_SEED", 0)
+	n, first := *numQueries, *firstQuery
 	db := duckdbtest.Program(t)
 	var c counts
 	var known atomic.Pointer[dialect]
@@ -51,14 +59,6 @@ func TestRandomQueries(t *testing.T) {
 
 // counts are numbers of queries.
 type counts struct{ compared, refused, withRows, divided, merged, staged atomic.Uint64 }
-
-func numberOf(t *testing.T, variable string, otherwise uint64) uint64 {
-	n, err := strconv.ParseUint(cmp.Or(os.Getenv(variable), strconv.FormatUint(otherwise, 10)), 10, 64)
-	if err != nil {
-		t.Fatalf("%s: %v", variable, err)
-	}
-	return n
-}
 
 // bench analyses and runs queries in two DuckDB processes, because a process for each would take most of the time. As
 // in a job, rows pass from one step to the next in Parquet files.

@@ -24,7 +24,7 @@ var tpcdsBytes = map[string]int64{
 func TestTPCDS(t *testing.T) {
 	checkout := os.Getenv("SLUICE_TPCDS")
 	if checkout == "" {
-		t.Skip("SLUICE_TPCDS does not name a checkout of duckdb/duckdb")
+		t.Skip("needs a checkout of duckdb/duckdb: make bench-tpcds DUCKDB=DIR")
 	}
 	w := tpcdsTables(t, filepath.Join(checkout, "extension/tpcds/dsdgen/schema"))
 	files, err := filepath.Glob(filepath.Join(checkout, "extension/tpcds/dsdgen/queries/*.sql"))

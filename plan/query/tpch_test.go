@@ -70,6 +70,8 @@ const (
 )
 
 // TestTPCH runs the 22 queries on partitions, and compares what is divided with the table in the documentation.
+//
+//sluice:part e2e
 func TestTPCH(t *testing.T) {
 	w := tpch(t)
 	queries := tpchQueries(t)

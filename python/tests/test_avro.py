@@ -1,3 +1,4 @@
+# sluice:part python
 """Avro files as input. fastavro writes them, and its reader is the referee."""
 
 from __future__ import annotations

@@ -1,3 +1,4 @@
+# sluice:part python
 """Rows of a program are written by a cluster: a coordinator and executors on loopback."""
 
 from __future__ import annotations

@@ -1,3 +1,4 @@
+# sluice:part python
 """The description of a data set, for rows from Python."""
 
 from __future__ import annotations

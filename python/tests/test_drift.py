@@ -1,3 +1,4 @@
+# sluice:part python
 """Appends of rows whose types differ a little from those of the dataset."""
 
 from __future__ import annotations

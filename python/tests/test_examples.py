@@ -1,3 +1,4 @@
+# sluice:part python
 """The examples run, and write the same rows."""
 
 from __future__ import annotations

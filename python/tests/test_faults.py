@@ -1,3 +1,4 @@
+# sluice:part python
 """All rows or nothing, whatever fails."""
 
 from __future__ import annotations

@@ -1,3 +1,4 @@
+# sluice:part python
 """What a frame means survives the write: its index and its geometries."""
 
 import json

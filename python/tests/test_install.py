@@ -1,3 +1,4 @@
+# sluice:part python
 """The package as users install it, for each library alone, in environments outside of the checkout."""
 
 from __future__ import annotations

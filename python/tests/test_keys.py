@@ -1,3 +1,4 @@
+# sluice:part python
 """An append with a key can be repeated."""
 
 from __future__ import annotations

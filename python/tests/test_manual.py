@@ -1,3 +1,4 @@
+# sluice:part python
 """The examples of the README and of the pages for users work as they are written."""
 
 from __future__ import annotations

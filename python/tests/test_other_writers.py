@@ -1,3 +1,4 @@
+# sluice:part gate
 """deltalake and pyiceberg write a table before Sluice, and read, delete and append after it.
 
 The delete matters most. It removes files that Sluice has added, by their paths. If the two programs escape a path
@@ -17,8 +18,6 @@ from pyiceberg.catalog.sql import SqlCatalog
 from sql_catalog import serve
 
 import sluice
-
-pytestmark = pytest.mark.part("gate")
 
 # Partition values. "a%20b" is the escaped form of "a b", so a path that is decoded once too often names another partition.
 KINDS = ["plain", "a b", "a%20b", "100%", "a+b", "12:30", "a/b", "a=b", "größe 東京", None]

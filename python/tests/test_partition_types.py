@@ -1,3 +1,4 @@
+# sluice:part python
 """Partition columns whose type or spelling differs from that of the dataset."""
 
 from __future__ import annotations

@@ -1,3 +1,4 @@
+# sluice:part python
 """Periods of pandas in text files and in the names of directories."""
 
 from __future__ import annotations

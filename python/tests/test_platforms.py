@@ -1,3 +1,4 @@
+# sluice:part python
 """What the packages do on a system that is not Linux."""
 
 from __future__ import annotations

@@ -1,3 +1,4 @@
+# sluice:part test
 """Data sets are read as they were written."""
 
 from __future__ import annotations

@@ -1,3 +1,4 @@
+# sluice:part python
 """What --widen keeps of the files that it writes again."""
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
+# sluice:part python
 """Spark writes through the data source `sluice`, and reads the bucketed tables that the binary writes.
 
-One session serves all tests, because its start takes most of their time. `make test-all` runs a part of them, and
-`SLUICE_TEST_SPARK=all make test-python` all.
+One session serves all tests, because its start takes most of their time.
 """
 
 from __future__ import annotations
@@ -24,10 +24,6 @@ from loopback import free_port
 import sluice
 
 pytest.importorskip("pyspark", reason="PySpark is missing: pip install 'sluice-engine[spark]' (needs Java)")
-
-on_request = pytest.mark.skipif(
-    os.environ.get("SLUICE_TEST_SPARK") != "all", reason="SLUICE_TEST_SPARK=all runs all tests of Spark"
-)
 
 if TYPE_CHECKING:
     import pyarrow as pa
@@ -114,7 +110,6 @@ def test_a_failed_write_changes_nothing(spark: SparkSession, out: Path) -> None:
     assert left_by_tasks(out) == []
 
 
-@on_request
 def test_a_frame_without_rows_keeps_its_schema(spark: SparkSession, out: Path) -> None:
     frame = spark.createDataFrame([], "id int, at timestamp, tags array<string>")
     frame.write.format("sluice").mode("overwrite").save(str(out))
@@ -130,7 +125,6 @@ def test_a_frame_without_rows_keeps_its_schema(spark: SparkSession, out: Path) -
     assert spark.read.parquet(str(out)).count() == 1
 
 
-@on_request
 def test_types(spark: SparkSession, out: Path) -> None:
     schema = """tiny tinyint, small smallint, whole int, big bigint, one float, two double, yes boolean, name string,
         raw binary, price decimal(20,2), day date, at timestamp, local timestamp_ntz, tags array<string>,
@@ -169,10 +163,10 @@ def test_types_that_only_spark_has(spark: SparkSession, out: Path) -> None:
     ("mode", "options", "message"),
     [
         ("overwrite", {"partitionBy": "dya"}, "dya"),
-        pytest.param("overwrite", {"partition_cols": "id"}, "did you mean 'partition_by'", marks=on_request),
-        pytest.param("overwrite", {"targetFileSize": "many"}, "many", marks=on_request),
-        pytest.param("append", {"mode": "overwrite"}, "does not fit mode", marks=on_request),
-        pytest.param("error", {}, "UNSUPPORTED_DATA_SOURCE_SAVE_MODE|SaveMode|save mode", marks=on_request),
+        ("overwrite", {"partition_cols": "id"}, "did you mean 'partition_by'"),
+        ("overwrite", {"targetFileSize": "many"}, "many"),
+        ("append", {"mode": "overwrite"}, "does not fit mode"),
+        ("error", {}, "UNSUPPORTED_DATA_SOURCE_SAVE_MODE|SaveMode|save mode"),
     ],
 )
 def test_wrong_options_are_refused_before_the_first_task(
@@ -313,7 +307,6 @@ def test_compacting_keeps_the_buckets_of_spark(spark: SparkSession, tmp_path: Pa
         spark.sql("DROP TABLE visits")
 
 
-@on_request
 def test_a_bucketed_table_with_partitions(spark: SparkSession, tmp_path: Path) -> None:
     frame = spark.range(0, 1000).selectExpr("id % 70 AS user", "id AS amount", "concat('d', id % 2) AS day")
     frame.write.parquet(str(tmp_path / "in"))

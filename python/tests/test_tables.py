@@ -1,3 +1,4 @@
+# sluice:part python
 """Iceberg and Delta tables as inputs and outputs."""
 
 from __future__ import annotations

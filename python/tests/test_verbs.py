@@ -1,3 +1,4 @@
+# sluice:part test
 """The verbs that work on files."""
 
 from __future__ import annotations

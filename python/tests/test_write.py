@@ -1,3 +1,4 @@
+# sluice:part test
 """Rows of every library and every type, in chunks and with schemas."""
 
 from __future__ import annotations

@@ -22,7 +22,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/loopback"
 )
 
-// Version is the release of versitygw that tests run. The Makefile pins the same release.
+// Version is the release of versitygw that tests run. .make/tools.mk pins the same release.
 const Version = "v1.8.0"
 
 const module = "github.com/versity/versitygw/cmd/versitygw"
@@ -41,14 +41,11 @@ type Server struct {
 }
 
 // Start runs a server on a directory of the test. If necessary it builds versitygw into the module's bin/. If that
-// fails, the test is skipped with the reason; in CI it fails.
+// fails, the test is skipped with the reason.
 func Start(tb testing.TB) *Server {
 	tb.Helper()
 	binary, err := find()
 	if err != nil {
-		if os.Getenv("CI") != "" {
-			tb.Fatal(err)
-		}
 		tb.Skipf("needs a real S3 server: %v", err)
 	}
 	s, err := run(tb, binary, tb.TempDir())

@@ -1,3 +1,5 @@
+//sluice:part deployment
+
 // Drives every screen of the page in Chromium: first on a real cluster, then with `sluice ui` on the history that the
 // deleted cluster has left. The tests run in their order and share the cluster. SLUICE_SCREENSHOTS=DIR stores a picture
 // of each screen in each appearance.

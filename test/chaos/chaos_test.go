@@ -19,6 +19,12 @@ import (
 	"github.com/sluice-engine/sluice/test/referee"
 )
 
+var (
+	numRuns   = flag.Int("runs", 1, "how often each scenario runs")
+	only      = flag.String("only", "", "selects scenarios by a part of their names")
+	firstSeed = flag.Uint64("seed", 1, "the seed of the first run")
+)
+
 // State that the runs share; TestMain initializes it.
 var (
 	program     string
@@ -193,37 +199,35 @@ func texts(values []any) (out []string) {
 }
 
 // TestSmoke runs a few scenarios once, to test the harness and the most frequent faults.
+//
+//sluice:part gate race
 func TestSmoke(t *testing.T) {
-	if os.Getenv("SLUICE_CHAOS") != "" {
-		t.Skip("TestChaos runs all scenarios")
-	}
 	for _, s := range scenarios {
 		if !s.smoke {
 			continue
 		}
 		t.Run(strings.ReplaceAll(s.name, " ", "_"), func(t *testing.T) {
-			if o := play(t, s, uint64(time.Now().UnixNano())); !o.fired {
+			if o := play(t, s, *firstSeed); !o.fired {
 				t.Error("the fault had no effect")
 			}
 		})
 	}
 }
 
-// TestChaos runs every scenario SLUICE_CHAOS times and prints the results. If the job ended before the fault could have
-// an effect, the run is counted separately; the fault must have an effect in at least half of the runs.
-// SLUICE_CHAOS_ONLY selects scenarios by a part of their names. SLUICE_CHAOS_SEED is the first seed (1), so that runs
-// can be divided among several calls.
-func TestChaos(t *testing.T) {
-	runs, err := strconv.Atoi(os.Getenv("SLUICE_CHAOS"))
-	if err != nil {
-		t.Skip("set SLUICE_CHAOS=N to run every scenario N times")
-	}
-	seed := uint64(1)
-	if s := os.Getenv("SLUICE_CHAOS_SEED"); s != "" {
-		if seed, err = strconv.ParseUint(s, 10, 64); err != nil {
-			t.Fatal(err)
-		}
-	}
+// TestChaosOnLoopback runs the scenarios whose processes share the network of this machine.
+//
+//sluice:part chaos
+func TestChaosOnLoopback(t *testing.T) { playAll(t, func(s scenario) bool { return s.hosts == nil }) }
+
+// TestChaosOnHosts runs the scenarios that give each process a network namespace.
+//
+//sluice:part hosts
+func TestChaosOnHosts(t *testing.T) { playAll(t, func(s scenario) bool { return s.hosts != nil }) }
+
+// playAll runs some scenarios and prints the results. If the job ended before the fault could have an effect, the run
+// is counted separately; the fault must have an effect in at least half of the runs.
+func playAll(t *testing.T, wanted func(scenario) bool) {
+	runs, seed := *numRuns, *firstSeed
 	var table strings.Builder
 	w := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
 	row := func(columns ...any) {
@@ -233,7 +237,7 @@ func TestChaos(t *testing.T) {
 	}
 	row("SCENARIO", "RUNS", "FIRED", "WRONG", "MAPS AGAIN", "RETRIES", "LONGEST STALL", "LONGEST JOB")
 	for _, s := range scenarios {
-		if !strings.Contains(s.name, os.Getenv("SLUICE_CHAOS_ONLY")) {
+		if !wanted(s) || !strings.Contains(s.name, *only) {
 			continue
 		}
 		var sum outcome

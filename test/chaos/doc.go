@@ -9,6 +9,5 @@
 // The scenarios whose names begin with "hosts:" give every process a network namespace, and need root, iproute2 and
 // util-linux; without the right to create namespaces they are skipped.
 //
-// `go test ./chaos` runs a few of them once. SLUICE_CHAOS=N runs all of them N times and prints a table (`make
-// chaos`).
+// The gate runs a few of them, the release check each one once, and `make chaos` each one many times.
 package chaos

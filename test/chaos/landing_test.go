@@ -1,13 +1,14 @@
+//sluice:part faults
+
 package chaos
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -25,24 +26,16 @@ type runner interface {
 	stop() string
 }
 
-// TestLandingZone adds files to a landing zone and reads the mart, while a schedule runs and its processes are killed.
-// SLUICE_LANDING_KILLS is the number of kills in each of the three settings, and SLUICE_LANDING_TIME the least time for
-// which files are added (`make chaos-landing`).
-func TestLandingZone(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes half a minute")
-	}
-	kills, length := 5, 12*time.Second
-	seed := uint64(1)
-	if n, err := strconv.Atoi(os.Getenv("SLUICE_LANDING_KILLS")); err == nil {
-		kills = n
-	}
-	if d, err := time.ParseDuration(os.Getenv("SLUICE_LANDING_TIME")); err == nil {
-		length = d
-	}
-	if n, err := strconv.ParseUint(os.Getenv("SLUICE_CHAOS_SEED"), 10, 64); err == nil {
-		seed = n
-	}
+var (
+	numKills  = flag.Int("kills", 5, "the number of kills in each setting of TestLandingZoneSurvivesKills")
+	leastTime = flag.Duration("time", 12*time.Second, "the least time for which it adds files")
+)
+
+// TestLandingZoneSurvivesKills adds files to a landing zone and reads the mart, while a schedule runs and its processes
+// are killed.
+func TestLandingZoneSurvivesKills(t *testing.T) {
+	kills, length := *numKills, *leastTime
+	seed := *firstSeed
 	server := s3test.Start(t)
 	s3test.Env(t, server.URL)
 	// The settings wait most of the time, so they run side by side, whatever -parallel permits.

@@ -2,18 +2,16 @@ package clouds
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"io"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -163,6 +161,11 @@ func lateRequest(l *lake, matches func(*http.Request) bool) {
 	l.want("1 2 3")
 }
 
+var (
+	numKills = flag.Int("kills", 4, "at how many requests a job is killed; 0 for each")
+	seed     = flag.Uint64("seed", 1, "selects these requests")
+)
+
 // kills kills a job at requests that change the store, before or after the store performs them.
 func kills(l *lake) {
 	var total atomic.Int64
@@ -173,11 +176,9 @@ func kills(l *lake) {
 		}
 		return true
 	}, l.job("overwrite", 11, 13)...)
-	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("SLUICE_CLOUD_SEED"), "1"), 10, 64)
-	l.must(err)
-	points := rand.New(rand.NewPCG(seed, 0)).Perm(2 * int(total.Load()))
-	if os.Getenv("SLUICE_CLOUD_KILLS") != "all" {
-		points = points[:4]
+	points := rand.New(rand.NewPCG(*seed, 0)).Perm(2 * int(total.Load()))
+	if *numKills > 0 {
+		points = points[:min(len(points), *numKills)]
 	}
 	for _, point := range points {
 		at, performed := int64(point/2+1), point%2 == 1

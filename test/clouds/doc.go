@@ -2,5 +2,5 @@
 // test/azurite, and fake-gcs-server. Each process reaches its emulator through a relay, which can stop it at a request.
 //
 // The tests need the program in SLUICE_BIN, and DuckDB next to it. They kill a job at a few of its requests, which
-// SLUICE_CLOUD_SEED selects; with SLUICE_CLOUD_KILLS=all (`make sweep-clouds`) at each.
+// -seed selects; with -kills 0 (`make sweep-clouds`) at each.
 package clouds

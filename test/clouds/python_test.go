@@ -4,17 +4,16 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+
+	"github.com/sluice-engine/sluice/internal/pythontest"
 )
 
 // python writes with the data source for Spark and with the Python package.
 func python(l *lake) {
 	root, err := filepath.Abs("../../python")
 	l.must(err)
-	if _, err := os.Stat(filepath.Join(root, ".venv/.spark")); err != nil && os.Getenv("SLUICE_TEST_TOOLS") == "" {
-		l.Skip("needs pyspark: make python/.venv/.spark")
-	}
 	// The script inherits the variables of the emulator.
-	cmd := exec.Command(filepath.Join(root, ".venv/bin/python"), "testdata/write.py", l.mart)
+	cmd := exec.Command(pythontest.Program(l, "pyspark"), "testdata/write.py", l.mart)
 	cmd.Env = append(os.Environ(), "PYTHONPATH="+filepath.Join(root, "src"), "SLUICE_BINARY="+os.Getenv("SLUICE_BIN"))
 	p := background(l.T, cmd)
 	<-p.ended

@@ -141,7 +141,7 @@ const landing = "s3://lake/landing"
 // certs-coordinator and certs-executor, and with an input of some rows.
 func newNamespace(t *testing.T, rows int) *namespace {
 	t.Helper()
-	if os.Getenv("SLUICE_TEST_KUBERNETES") == "" {
+	if os.Getenv("SLUICE_TEST_REGISTRY")+os.Getenv("SLUICE_TEST_LOAD") == "" {
 		t.Skip("make test-kubernetes runs this test on the cluster that kubectl uses")
 	}
 	programs.Find(t, "helm")

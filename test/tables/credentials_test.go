@@ -1,3 +1,5 @@
+//sluice:part iceberg
+
 package tables
 
 import (

@@ -1,0 +1,68 @@
+# Runs the benchmarks, and the comparisons that need their Python packages. bench/README.md describes them.
+
+##@ Measure
+
+# ARGS are further arguments for the script of a target, such as a smaller size.
+ARGS ?=
+
+SCENARIO ?= events-s
+
+# Variables that are not set have the default of the scenario or of the runner.
+BENCH = bench/.venv/bin/python bench/run.py \
+  $(foreach flag,ROWS FILES PAIRS CODEC THREADS PEERS WORK,\
+    $(if $(BENCH_$(flag)),--$(shell tr A-Z a-z <<<$(flag)) $(BENCH_$(flag))))
+
+.PHONY: bench bench-smoke
+bench: build bench/.venv/.installed bench/.venv-daft/.installed ## Compare speed and memory with other engines: SCENARIO=NAME, or all (hours, 100 GB)
+	$(BENCH) $(SCENARIO)
+bench-smoke: build bench/.venv/.installed bench/.venv-daft/.installed ## Check that all scenarios run, with very little data
+	bench/.venv/bin/python bench/run.py --rows 20000 --files 4 --pairs 1 --work bench/data/smoke all
+
+.PHONY: roundtrip
+roundtrip: build bench/.venv/.installed ## Check that DuckDB, Polars, pandas, pyarrow and Spark read and filter every type in Sluice's files
+	bench/.venv/bin/python bench/roundtrip.py
+	bench/.venv/bin/python bench/answers.py $(ARGS)
+
+.PHONY: bench-objects
+bench-objects: build tool-versitygw ## Measure reading and writing with a slow S3 server
+	go test ./storage/s3store -run '^$$' -bench SmallObjects -benchtime 1x
+	$(IN_E2E) && go test -run '^$$' -bench 'WritersPerTask|InputOnS3' -benchtime 1x .
+
+.PHONY: bench-tls
+bench-tls: build ## Measure shuffles on a cluster with and without TLS, in BENCH_PAIRS (7) pairs
+	$(IN_E2E) && go test -count=1 -timeout 1h -v -run TestCostOfTLS . -tls-pairs $(or $(BENCH_PAIRS),7)
+
+.PHONY: bench-landing
+bench-landing: build ## Measure --new with 1,000,000 files that were read before, and 100 new ones
+	$(PYTHON3) bench/landing.py --sluice $(BIN)/sluice $(ARGS)
+
+.PHONY: bench-pieces
+bench-pieces: build ## Measure shuffles with small pieces, and with thousands of reduce tasks
+	$(PYTHON3) bench/pieces.py $(BIN)/sluice bench/data $(ARGS)
+
+.PHONY: bench-tables
+bench-tables: build bench/.venv-tables/.installed ## Compare the compaction of Iceberg and Delta tables with Spark, iceberg-go and deltalake
+	bench/.venv-tables/bin/python bench/tables.py --sluice $(BIN)/sluice $(ARGS) \
+	  $(foreach flag,ROWS FILES CODEC PAIRS THREADS PEERS WORK,$(if $(BENCH_$(flag)),--$(shell tr A-Z a-z <<<$(flag)) $(BENCH_$(flag))))
+
+.PHONY: bench-tpch
+bench-tpch: build tool-duckdb bench/.venv/.installed ## Compare the answers to the 22 queries of TPC-H at scale factor 1 with DuckDB's
+	SLUICE_DUCKDB=$(BIN)/duckdb bench/.venv/bin/python bench/tpch.py bin/sluice bench/data $(ARGS)
+
+# The queries of these two are those of a checkout of github.com/duckdb/duckdb in the directory DUCKDB.
+.PHONY: bench-tpcds check-duckdb-tests duckdb-checkout
+duckdb-checkout:
+	@[[ -d '$(DUCKDB)/extension/tpcds' ]] || { echo 'give DUCKDB=DIR, a checkout of github.com/duckdb/duckdb' >&2; exit 1; }
+bench-tpcds: duckdb-checkout build tool-duckdb bench/.venv/.installed ## Compare the answers to the 99 queries of TPC-DS, divided, with DuckDB's: DUCKDB=DIR; needs Maven
+	SLUICE_TPCDS=$(abspath $(DUCKDB)) go test -count=1 -run TestTPCDS -v ./plan/query
+	SLUICE_DUCKDB=$(BIN)/duckdb bench/.venv/bin/python bench/tpcds.py bin/sluice $(DUCKDB) bench/data $(ARGS)
+check-duckdb-tests: duckdb-checkout build tool-duckdb bench/.venv/.installed ## Compare the queries in DuckDB's own tests, divided, with DuckDB: DUCKDB=DIR
+	SLUICE_DUCKDB=$(BIN)/duckdb bench/.venv/bin/python bench/duckdbtests.py bin/sluice $(DUCKDB) bench/data/duckdb $(ARGS)
+
+bench/.venv/.installed: bench/requirements.txt
+bench/.venv-daft/.installed: bench/requirements-daft.txt
+bench/.venv-tables/.installed: bench/requirements-tables.txt
+bench/.venv/.installed bench/.venv-daft/.installed bench/.venv-tables/.installed: | check-python
+	$(PYTHON3) -m venv $(@D)
+	$(@D)/bin/pip install --quiet --disable-pip-version-check -r $<
+	touch $@

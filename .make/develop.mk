@@ -1,0 +1,44 @@
+# Generates code, and checks it without running it.
+
+##@ Develop
+
+.PHONY: generate
+generate: tool-buf tool-protoc-gen-go tool-protoc-gen-go-grpc tool-templ ## Generate the Go code of the protocols (proto/gen) and of the page (node/web/*_templ.go)
+	$(BIN)/buf generate
+	cd node/web && $(BIN)/templ generate -log-level warn
+
+# Compares with a second generation, not with git, so uncommitted changes are checked, too.
+.PHONY: generate-check
+generate-check: tool-buf tool-protoc-gen-go tool-protoc-gen-go-grpc tool-templ ## Check that the generated code is up to date
+	@fresh=$$(mktemp -d); trap 'rm -rf "$$fresh"' EXIT; \
+	  $(BIN)/buf generate -o "$$fresh"; \
+	  diff -r "$$fresh/proto/gen" proto/gen || { echo 'proto/gen is out of date: run make generate'; exit 1; }; \
+	  mkdir -p "$$fresh/node/web" && cp go.mod "$$fresh" && cp node/web/*.templ "$$fresh/node/web"; \
+	  (cd "$$fresh/node/web" && $(BIN)/templ generate -log-level warn); \
+	  diff <(cd "$$fresh/node/web" && tail -n +1 *_templ.go) <(cd node/web && tail -n +1 *_templ.go) || \
+	    { echo 'node/web/*_templ.go are out of date: run make generate'; exit 1; }
+
+# The linter's cache has the paths of the checkout, and its keys do not, because of -trimpath. With a cache that two
+# checkouts share, it would miss exclusions and generated files.
+export GOLANGCI_LINT_CACHE := $(BIN)/.tools/lint-cache
+
+.PHONY: lint
+lint: tool-golangci-lint tool-buf lint-python ## Check formatting, vet, golangci-lint, the protocols and the Python package
+	@unformatted=$$(gofmt -l .); \
+	  [[ -z $$unformatted ]] || { printf 'not formatted with gofmt:\n%s\n' "$$unformatted"; exit 1; }
+	$(BIN)/golangci-lint run ./...
+	cd test && CGO_ENABLED=1 $(BIN)/golangci-lint run ./...
+	$(BIN)/buf lint
+
+.PHONY: lint-python
+lint-python: python/.venv/.spark
+	cd python && .venv/bin/ruff check --config pyproject.toml . ../bench ../test && .venv/bin/ruff format --config pyproject.toml --check . && .venv/bin/mypy
+	cd python && MYPYPATH=src .venv/bin/mypy --no-warn-return-any ../bench
+
+.PHONY: screenshot
+screenshot: build test/browser/node_modules/.installed ## Make the picture of the page again, docs/images/job.png
+	cd test/browser && SLUICE_BIN=$(SLUICE) node screenshot.js $(CURDIR)/docs/images/job.png
+
+.PHONY: go-env
+go-env: ## Print the Go flags of these targets, for a shell: eval "$(make go-env)"
+	@printf 'export GOFLAGS=%q\n' "$$GOFLAGS"

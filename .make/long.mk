@@ -1,0 +1,74 @@
+# Runs single kinds of tests with more seeds than their part has time for.
+
+##@ Test for longer
+
+SEED ?= 1
+
+CHAOS_RUNS ?= 20
+CHAOS_ONLY ?=
+
+.PHONY: chaos
+chaos: build test-modules tool-versitygw ## Inject every fault that Sluice survives into a cluster, CHAOS_RUNS (20) times each: hours
+	$(IN_E2E) && go test -count=1 -timeout 6h -run 'TestChaos' -v ./chaos -runs $(CHAOS_RUNS) -only '$(CHAOS_ONLY)' -seed $(SEED) | grep -v '^=== '
+
+LANDING_KILLS ?= 100
+LANDING_TIME  ?= 10m
+
+.PHONY: chaos-landing
+chaos-landing: build test-modules tool-versitygw ## Add files for LANDING_TIME (10m) while --every runs, and kill its processes LANDING_KILLS (100) times
+	$(IN_E2E) && go test -count=1 -timeout 6h -run TestLandingZone -v ./chaos -kills $(LANDING_KILLS) -time $(LANDING_TIME) -seed $(SEED)
+
+SEEDS ?= 10000
+
+.PHONY: sim
+sim: planted-bugs ## Simulate SEEDS (10000) clusters with random faults, and check that built-in bugs are found
+	go run ./coordinator/sim/simulate -seeds $(SEEDS)
+
+KILLS ?= 10000
+
+.PHONY: sim-landing
+sim-landing: ## Kill jobs with --new KILLS (10000) times, on a disk and in a simulated bucket
+	go test -count=1 -timeout 3h -run TestKills -v ./node/work -kills $(KILLS) | grep -Ev '^=== |^ +--- PASS| killed (true|false) at '
+
+.PHONY: sweep-clouds
+sweep-clouds: build test-modules tool-duckdb test/azurite/node_modules/.installed ## Kill a job at each request that changes the emulators of Azure and Google
+	$(IN_E2E) && go test -count=1 -timeout 3h $(E2E_FLAGS) -run /Kills $(GOTESTFLAGS) ./clouds -kills 0
+
+FEEDS ?= 2000
+
+# A process gets 100 feeds, because cobra keeps the flags of each command line until the process ends.
+.PHONY: sim-feeds
+sim-feeds: ## Divide FEEDS (2000) random feeds among jobs, and compare each dataset with that of one job
+	go test -c -o $(BIN)/feeds.test ./cmd/sluice
+	@for ((seed = 1; seed <= $(FEEDS); seed += 100)); do \
+	  $(BIN)/feeds.test -test.run TestFeeds -test.v -seed $$seed -feeds $$((seed + 99 < $(FEEDS) ? 100 : $(FEEDS) - seed + 1)) | \
+	    grep -Ev '^=== |^ +--- PASS'; \
+	done
+
+.PHONY: scale
+scale: ## Measure the coordinator with 1,000 simulated executors (docs/internals/scale.md)
+	go run ./coordinator/sim/scale $(ARGS)
+
+SWEEP ?= 300
+
+.PHONY: sweep
+sweep: ## Lay out SWEEP (300) random datasets and check the sizes of the files: half an hour
+	SLUICE_SWEEP=$(SWEEP) go test -count=1 -timeout 3h -run TestFilesHaveTheirSize -v ./executor/runner | grep -Ev '^=== |^ +--- PASS'
+
+CHECKS ?= 5000
+
+.PHONY: properties
+properties: tool-duckdb ## Run every property test with CHECKS (5000) random values: an hour
+	go test -count=1 -timeout 3h $(or $(PACKAGES),$(sort $(addprefix ./,$(dir $(shell git grep -l '"pgregory.net/rapid"$$' -- '*_test.go'))))) -rapid.checks=$(CHECKS)
+
+QUERIES ?= 5000
+
+.PHONY: random-queries
+random-queries: tool-duckdb ## Compare QUERIES (5000) random queries, divided, with DuckDB's answers: a quarter of an hour
+	go test -count=1 -timeout 3h -run TestRandomQueries -v ./plan/query -queries $(QUERIES) -seed $(SEED)
+
+FUZZTIME ?= 2000x
+
+.PHONY: fuzz
+fuzz: modules ## Run every fuzz test, or those of PACKAGES, for FUZZTIME (2000x is a number of inputs, 1m a time)
+	@test/fuzz.sh $(FUZZTIME) $(PACKAGES)

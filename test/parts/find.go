@@ -1,0 +1,129 @@
+package main
+
+import (
+	"cmp"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// kind states which program runs a test, and in which directory.
+type kind string
+
+const (
+	unit   kind = "unit"   // go test, in the module of the product
+	e2e    kind = "e2e"    // go test, in the module test/
+	python kind = "python" // pytest, in python/
+	page   kind = "page"   // node --test, in test/browser/
+)
+
+var directories = map[kind]string{unit: "", e2e: "test/", python: "python/", page: "test/browser/"}
+
+// test is a test function of Go, or a file with tests in another language.
+type test struct {
+	kind  kind
+	file  string   // relative to the checkout
+	name  string   // of the function; empty for a file
+	parts []string // empty if a directive is missing
+	// constrained is set if the file is compiled only on some platforms or with a tag.
+	constrained bool
+}
+
+func (t test) String() string { return strings.TrimSpace(t.file + " " + t.name) }
+
+func (t test) isIn(parts []string) bool {
+	return slices.ContainsFunc(t.parts, func(p string) bool { return slices.Contains(parts, p) })
+}
+
+var (
+	directive       = regexp.MustCompile(`(?m)^(?://|# )sluice:part (.*)$`)
+	testName        = regexp.MustCompile(`^(Test|Fuzz|Example)($|[^a-z])`)
+	constrainedName = regexp.MustCompile(`_(linux|darwin|amd64|arm64)_test\.go$`)
+)
+
+// findTests returns all tests of a checkout, in the order of their files.
+func findTests(checkout fs.FS) (all []test, _ error) {
+	err := fs.WalkDir(checkout, ".", func(file string, d fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if d.IsDir() {
+			hidden := file != "." && strings.HasPrefix(d.Name(), ".")
+			generated := slices.Contains([]string{"bin", "dist", "demo", "bench/data"}, file)
+			if hidden || generated || d.Name() == "testdata" || d.Name() == "node_modules" {
+				return fs.SkipDir
+			}
+			return nil
+		}
+		k, ok := kindOf(file)
+		if !ok {
+			return nil
+		}
+		text, err := fs.ReadFile(checkout, file)
+		if err != nil {
+			return err
+		}
+		if k == python || k == page {
+			all = append(all, test{kind: k, file: file, parts: strings.Fields(partsIn(string(text)))})
+			return nil
+		}
+		functions, err := goTests(k, file, string(text))
+		all = append(all, functions...)
+		return err
+	})
+	return all, err
+}
+
+func kindOf(file string) (k kind, ok bool) {
+	switch name := path.Base(file); {
+	case strings.HasSuffix(name, "_test.go") && strings.HasPrefix(file, directories[e2e]):
+		return e2e, true
+	case strings.HasSuffix(name, "_test.go"):
+		return unit, true
+	case strings.HasPrefix(name, "test_") && strings.HasSuffix(name, ".py"):
+		return python, true
+	case strings.HasSuffix(name, ".test.js"):
+		return page, true
+	}
+	return "", false
+}
+
+// partsIn returns the names in the first directive of a text.
+func partsIn(text string) string {
+	if m := directive.FindStringSubmatch(text); m != nil {
+		return m[1]
+	}
+	return ""
+}
+
+func goTests(k kind, file, text string) (all []test, _ error) {
+	f, err := parser.ParseFile(token.NewFileSet(), file, text, parser.ParseComments|parser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	between := func(from, to token.Pos) string { return text[from-f.FileStart : to-f.FileStart] }
+	header := between(f.FileStart, f.Package)
+	ofFile := partsIn(header)
+	if k == unit {
+		ofFile = cmp.Or(ofFile, makeTest)
+	}
+	constrained := constrainedName.MatchString(file) || strings.Contains(header, "//go:build ")
+	for _, declaration := range f.Decls {
+		function, ok := declaration.(*ast.FuncDecl)
+		if !ok || function.Recv != nil || !testName.MatchString(function.Name.Name) || function.Name.Name == "TestMain" {
+			continue
+		}
+		own := ""
+		if function.Doc != nil {
+			own = partsIn(between(function.Doc.Pos(), function.Doc.End()))
+		}
+		all = append(all, test{kind: k, file: file, name: function.Name.Name,
+			parts: strings.Fields(cmp.Or(own, ofFile)), constrained: constrained})
+	}
+	return all, nil
+}

@@ -1,0 +1,76 @@
+package main
+
+import "slices"
+
+// part is the gate, or a part of the release check. A part must end within 25 minutes on two cores; divide it if it
+// takes longer.
+type part struct {
+	name, subject string
+	// steps are run in their order, also after a failure. A step is a target of make, or two that run side by side
+	// because their tests often wait. The target KIND.PART runs the tests of that kind which name the part.
+	steps []string
+	// background are targets that start after the first step, with the lowest priority. They have no deadlines, and
+	// get the processor whenever the tests wait. The last step waits for them.
+	background string
+}
+
+const (
+	gate = "gate"
+	// makeTest is the name of `make test` in directives. The gate runs it.
+	makeTest = "test"
+)
+
+var parts = []part{
+	{name: gate, subject: "make test, the linters, and the tests that guard data",
+		steps:      []string{"install-gate", "test", "e2e.gate unit.gate python.gate", "race-gate"},
+		background: "lint generate-check compile-race-gate"},
+	{name: "e2e", subject: "the commands, in one process and on clusters",
+		steps: []string{"e2e.e2e unit.e2e"}},
+	{name: "versions", subject: "clusters, data and upgrades with the programs of earlier releases",
+		steps: []string{"e2e.versions"}},
+	{name: "race", subject: "unit tests and the binary with the race detector",
+		steps: []string{"unit.race", "e2e.race"}},
+	{name: "tables", subject: "compactions of awkward tables, judged by Spark",
+		steps: []string{"e2e.tables"}},
+	{name: "iceberg", subject: "Iceberg next to its Java library and pyiceberg",
+		steps: []string{"e2e.iceberg"}},
+	{name: "delta", subject: "Delta next to Spark and deltalake",
+		steps: []string{"e2e.delta"}},
+	{name: "clouds", subject: "the emulators of Azure and Google Cloud Storage",
+		steps: []string{"e2e.clouds"}},
+	// Chromium aborts its requests when a network interface changes, so it does not run next to Docker.
+	{name: "deployment", subject: "the page, the image, Compose, the chart, monitoring and the workflows",
+		steps: []string{"page.deployment", "e2e.deployment", "lint-workflows"}},
+	{name: "python", subject: "the Python package, its wheel, pyarrow and Spark",
+		steps: []string{"python.python", "e2e.python", "unit.python"}},
+	{name: "platforms", subject: "the portable files, and linux/arm64 in an emulator",
+		steps: []string{"unit.platforms", "e2e.platforms", "unit-arm64"}},
+	{name: "faults", subject: "sweeps of faults, kills, and the planted bugs of the simulation",
+		steps: []string{"unit.faults e2e.faults", "planted-bugs"}},
+	{name: "chaos", subject: "each fault that a cluster on loopback survives",
+		steps: []string{"e2e.chaos"}},
+	{name: "hosts", subject: "each fault of networks and disks that a cluster survives; needs root",
+		steps: []string{"e2e.hosts"}},
+	{name: "fuzz", subject: "2,000 inputs for each fuzz test",
+		steps: []string{"fuzz"}},
+	{name: "vulnerabilities", subject: "published advisories of the dependencies",
+		steps: []string{"e2e.vulnerabilities"}},
+	{name: "release", subject: "the archives and wheels of all platforms, and vet for macOS",
+		steps: []string{"e2e.release", "vet-darwin"}},
+}
+
+func partNamed(name string) (part, bool) {
+	i := slices.IndexFunc(parts, func(p part) bool { return p.name == name })
+	if i < 0 {
+		return part{}, false
+	}
+	return parts[i], true
+}
+
+// names returns the names by which tests join the part.
+func (p part) names() []string {
+	if p.name == gate {
+		return []string{makeTest, gate}
+	}
+	return []string{p.name}
+}

@@ -1,0 +1,2 @@
+// Package release checks the files that `make release` has written to dist/release.
+package release
