@@ -68,7 +68,7 @@ func (m *growingMart) wantColumns(want string) {
 func TestDescriptionsWithReleasedVersions(t *testing.T) {
 	t.Parallel()
 	layouts := map[string][]string{"flat": {"--no-shuffle"}, "directories": {"--partition-by", "shop"}}
-	for _, commit := range []string{released.Second, released.Third} {
+	for _, commit := range released.Since(released.Second) {
 		for name, flags := range layouts {
 			t.Run(commit+" "+name, func(t *testing.T) {
 				t.Parallel()

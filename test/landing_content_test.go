@@ -13,7 +13,14 @@ import (
 // TestVersionsShareAReadList lets this version and a released one write one list in turns.
 func TestVersionsShareAReadList(t *testing.T) {
 	t.Parallel()
-	old := released.Program(t, "..", released.Third)
+	for _, commit := range released.Since(released.Third) {
+		t.Run(commit, func(t *testing.T) { shareAReadList(t, commit) })
+	}
+}
+
+func shareAReadList(t *testing.T, commit string) {
+	t.Parallel()
+	old := released.Program(t, "..", commit)
 	z := newZone(t, byKind)
 	runOld := func(flags ...string) result { return startProgram(t, old, commandDeadline, z.job(flags...)...).wait() }
 	again := []string{"--again", "--where", "kind = 'k1'"}
@@ -26,11 +33,18 @@ func TestVersionsShareAReadList(t *testing.T) {
 	}
 	z.arrive()
 	runOld().mustExit(t, 0)
-	runOld(again...).mustExit(t, 2) // it would read the copy, too
+	firstFile := ": read at"
+	if commit == released.Third { // it knows no duplicates, and stores no times
+		runOld(again...).mustExit(t, 2) // it would read the copy, too
+		firstFile = "earlier version"
+	} else {
+		runOld(again...).mustExit(t, 0)
+	}
+	z.hasRows(z.rows)
 	mustSluice(t, z.arrive().job()...)
 	mustSluice(t, z.job(again...)...)
 	z.hasRows(z.rows)
-	for file, want := range map[string]string{"0.csv": "earlier version", "4.csv": ": read at", "copy.csv": "duplicate"} {
+	for file, want := range map[string]string{"0.csv": firstFile, "4.csv": ": read at", "copy.csv": "duplicate"} {
 		if r := mustSluice(t, "status", z.out, "--file", z.landing+"/"+file); !strings.Contains(r.stdout, want) {
 			t.Errorf("want %q in the status of %s\n%s", want, file, r)
 		}
@@ -43,16 +57,32 @@ func TestVersionsShareAReadList(t *testing.T) {
 
 func TestDuplicatesOnClusters(t *testing.T) {
 	t.Parallel()
-	old := released.Program(t, "..", released.Third)
+	for _, commit := range released.Since(released.Third) {
+		t.Run(commit, func(t *testing.T) { findDuplicatesOnClusters(t, commit) })
+	}
+}
+
+func findDuplicatesOnClusters(t *testing.T, commit string) {
+	t.Parallel()
+	old := released.Program(t, "..", commit)
 	z := newZone(t, byKind).filled()
 	if err := os.Rename(z.landing+"/0.csv", z.landing+"/renamed.csv"); err != nil {
 		t.Fatal(err)
 	}
-	r := sluice(t, z.job("--coordinator", startVersions(t, old, program), "--duplicates", "read")...)
-	if r.code == 0 || !strings.Contains(r.stderr, "older version") {
-		t.Errorf("the released coordinator must refuse the option\n%s", r)
+	cluster := startVersions(t, old, program)
+	if commit == released.Third {
+		r := sluice(t, z.job("--coordinator", cluster, "--duplicates", "read")...)
+		if r.code == 0 || !strings.Contains(r.stderr, "older version") {
+			t.Errorf("the released coordinator must refuse the option\n%s", r)
+		}
+	} else {
+		twice := newZone(t, byKind).filled()
+		twice.write(twice.landing+"/copy.csv", 4, 4)
+		mustSluice(t, twice.job("--coordinator", cluster, "--duplicates", "read")...)
+		compareRows(t, "the mart with the copy", filesOf(t, twice.out),
+			duckRows(t, "SELECT i, 'k' || i % 2 FROM (FROM range(8) UNION ALL FROM range(4, 8)) t(i) ORDER BY ALL"))
 	}
-	r = mustSluice(t, z.arrive().job("--coordinator", startVersions(t, program, old))...)
+	r := mustSluice(t, z.arrive().job("--coordinator", startVersions(t, program, old))...)
 	if !strings.Contains(r.stdout, "duplicate     "+z.landing+"/renamed.csv") {
 		t.Errorf("the receipt does not name the duplicate\n%s", r)
 	}

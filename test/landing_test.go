@@ -162,11 +162,25 @@ func TestLandingZone(t *testing.T) {
 //sluice:part versions
 func TestLandingZoneOnClusters(t *testing.T) {
 	t.Parallel()
-	old := released.Program(t, "..", released.Second)
+	for _, commit := range []string{released.Second, released.Last} {
+		t.Run(commit, func(t *testing.T) { readNewFilesOnClusters(t, commit) })
+	}
+}
+
+func readNewFilesOnClusters(t *testing.T, commit string) {
+	t.Parallel()
+	old := released.Program(t, "..", commit)
 	z := newZone(t, byKind).filled().arrive()
-	r := sluice(t, z.job("--coordinator", startVersions(t, old, program))...)
-	if r.code == 0 || !strings.Contains(r.stderr, "--new") {
-		t.Errorf("want a message that names the option\n%s", r)
+	oldCluster := startVersions(t, old, program)
+	if commit == released.Second {
+		r := sluice(t, z.job("--coordinator", oldCluster)...)
+		if r.code == 0 || !strings.Contains(r.stderr, "--new") {
+			t.Errorf("want a message that names the option\n%s", r)
+		}
+	} else {
+		other := newZone(t, byKind).filled().arrive()
+		mustSluice(t, other.job("--coordinator", oldCluster)...)
+		other.hasRows(12)
 	}
 	z.hasRows(8)
 	cluster := startVersions(t, program, old)
@@ -188,11 +202,14 @@ func TestLandingZoneOnClusters(t *testing.T) {
 //sluice:part versions
 func TestOtherCommandsOnAMart(t *testing.T) {
 	t.Parallel()
-	versions := map[string]string{"this": program, "released": released.Program(t, "..", released.Second)}
 	lakeDir, _ := lake(t)
-	for version, other := range versions {
+	for _, version := range []string{"this", released.Second, released.Last} {
 		for _, place := range []string{"disk", "flat", "bucket"} {
 			t.Run(version+" "+place, func(t *testing.T) {
+				other := program
+				if version != "this" {
+					other = released.Program(t, "..", version)
+				}
 				z := newZone(t, byKind)
 				switch place {
 				case "flat":
@@ -221,7 +238,7 @@ func TestOtherCommandsOnAMart(t *testing.T) {
 				z.filled()
 				run("gc", z.out, "--older-than", "0")
 				run("compact", z.out)
-				if version == "released" && place == "flat" {
+				if version == released.Second && place == "flat" {
 					refused()
 				}
 				goesOn()
@@ -275,12 +292,19 @@ func killInBucket(proxy *s3test.Proxy) killedJob {
 }
 
 // TestReleasedRecoveryKeepsMarkerAndRowsTogether kills a job at each change around its commit point. A released
-// version, which knows nothing of markers, must undo or finish the marker together with the rows.
+// version must undo or finish the marker together with the rows, also the second, which knows nothing of markers.
 //
 //sluice:part versions
 func TestReleasedRecoveryKeepsMarkerAndRowsTogether(t *testing.T) {
 	t.Parallel()
-	old := released.Program(t, "..", released.Second)
+	for _, commit := range []string{released.Second, released.Last} {
+		t.Run(commit, func(t *testing.T) { recoverMarkerAndRows(t, commit) })
+	}
+}
+
+func recoverMarkerAndRows(t *testing.T, commit string) {
+	t.Parallel()
+	old := released.Program(t, "..", commit)
 	lakeDir, proxy := lake(t)
 	for place, kill := range map[string]killedJob{"disk": killOnDisk(t), "bucket": killInBucket(proxy)} {
 		t.Run(place, func(t *testing.T) {

@@ -209,7 +209,7 @@ func TestReleasedProcessesRefuseTables(t *testing.T) {
 			})
 		}
 	}
-	for _, commit := range released.All {
+	for _, commit := range released.Before(released.Fourth) {
 		t.Run("coordinator "+commit, func(t *testing.T) {
 			t.Parallel()
 			c := startVersions(t, released.Program(t, "..", commit), program)
@@ -224,4 +224,37 @@ func TestReleasedProcessesRefuseTables(t *testing.T) {
 			"--allow", table.catalog.URI, "--allow", "/")
 		refuse(t, c, "Iceberg and Delta tables", table, delta)
 	})
+}
+
+// TestTablesInClustersOfTwoVersions appends to tables, compacts and reads them, with a released coordinator and a new
+// executor, and the reverse. A key counts in both versions, whichever has stored it.
+//
+//sluice:part versions
+func TestTablesInClustersOfTwoVersions(t *testing.T) {
+	t.Parallel()
+	for _, commit := range released.Since(released.Fourth) {
+		for _, role := range []string{"coordinator", "executor"} {
+			t.Run(commit+" "+role, func(t *testing.T) {
+				t.Parallel()
+				coordinator, executor := released.Program(t, "..", commit), program
+				if role == "executor" {
+					coordinator, executor = executor, coordinator
+				}
+				iceberg, rows := newIceberg(t), tableRows(t, 100, 103)
+				c := startVersions(t, coordinator, executor, "--allow", iceberg.catalog.URI, "--allow", "/")
+				for _, table := range []testTable{iceberg, tableFormats["delta"](t)} {
+					job := on(table, "repartition", rows, "--out", table.name(), "--mode", "append", "--key", "monday")
+					mustSluice(t, slices.Concat(job, []string{"--coordinator", c})...)
+					wantTable(t, table, "63 2073", 12)
+					runOn(t, table, "compact", table.name(), "--coordinator", c)
+					// The version that has not stored the key repeats the job in one process.
+					startProgram(t, executor, commandDeadline, job...).wait().mustExit(t, 0)
+					wantTable(t, table, "63 2073", 3)
+					if got := readIDs(t, table, "--coordinator", c); got != "63 2073" {
+						t.Errorf("the cluster reads %s from %s, want 63 2073", got, table.name())
+					}
+				}
+			})
+		}
+	}
 }

@@ -73,3 +73,21 @@ func TestAvroOnAReleasedCoordinator(t *testing.T) {
 		}
 	}
 }
+
+// TestAvroWithReleasesThatReadIt runs a job with a released coordinator and a new executor, and the reverse.
+//
+//sluice:part versions
+func TestAvroWithReleasesThatReadIt(t *testing.T) {
+	t.Parallel()
+	for _, commit := range released.Since(released.Fourth) {
+		t.Run(commit, func(t *testing.T) {
+			old, in := released.Program(t, "..", commit), avroNumbers(t)
+			for _, c := range []string{startVersions(t, old, program), startVersions(t, program, old)} {
+				out := filepath.Join(t.TempDir(), "out")
+				mustSluice(t, "repartition", in, "--by", "id", "-n", "3", "--split-size", "64KiB", "--out", out,
+					"--coordinator", c)
+				compareRows(t, "the output", filesOf(t, out), duckRows(t, "SELECT * FROM range(50000)"))
+			}
+		})
+	}
+}

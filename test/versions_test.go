@@ -110,6 +110,28 @@ func TestNewPlansOnReleasedExecutors(t *testing.T) {
 	}
 }
 
+// TestNewPlansOnExecutorsOfTheLastRelease requires that such an executor writes what a new one writes.
+//
+//sluice:part versions
+func TestNewPlansOnExecutorsOfTheLastRelease(t *testing.T) {
+	t.Parallel()
+	c, in := startVersions(t, program, released.Program(t, "..", released.Last)), versionInputs(t)
+	for _, j := range versionJobs {
+		if j.name == "narrower types" { // its value does not fit
+			continue
+		}
+		out := t.TempDir()
+		job := append([]string{"repartition", filepath.Join(in, j.input)}, j.flags...)
+		if j.onto != "" {
+			writeParquet(t, out+"/cluster/a.parquet", j.onto)
+			writeParquet(t, out+"/here/a.parquet", j.onto)
+		}
+		mustSluice(t, append(job, "--out", out+"/cluster", "--coordinator", c)...)
+		mustSluice(t, append(job, "--out", out+"/here")...)
+		compareRows(t, j.name+" on the released executor", filesOf(t, out+"/cluster"), filesOf(t, out+"/here"))
+	}
+}
+
 // TestReleasedPlansOnNewExecutors requires that a plan of the first release keeps its meaning on a new executor.
 func TestReleasedPlansOnNewExecutors(t *testing.T) {
 	t.Parallel()
@@ -133,11 +155,18 @@ func TestReleasedPlansOnNewExecutors(t *testing.T) {
 	}
 }
 
-// TestClustersWithTheThirdRelease runs the plans of that release on a new executor, and its client and its executor
-// with a new coordinator.
-func TestClustersWithTheThirdRelease(t *testing.T) {
+// TestClustersSinceTheThirdRelease runs the plans of each of these releases on a new executor, and its client and its
+// executor with a new coordinator.
+func TestClustersSinceTheThirdRelease(t *testing.T) {
 	t.Parallel()
-	old, in := released.Program(t, "..", released.Third), versionInputs(t)
+	for _, commit := range released.Since(released.Third) {
+		t.Run(commit, func(t *testing.T) { mixClusters(t, commit) })
+	}
+}
+
+func mixClusters(t *testing.T, commit string) {
+	t.Parallel()
+	old, in := released.Program(t, "..", commit), versionInputs(t)
 	run := func(args ...string) { startProgram(t, old, commandDeadline, args...).wait().mustExit(t, 0) }
 	c := startVersions(t, old, program)
 	for _, j := range versionJobs {

@@ -21,22 +21,26 @@ type upgrade struct {
 	jobs     []*job
 }
 
-// TestRollingUpgrade replaces the processes of a cluster of the released version one after another, while a job runs at
-// each step. Clients of both versions are used.
+// TestRollingUpgrade replaces the processes of a cluster of the first and of the last release one after another, while
+// a job runs at each step. Clients of both versions are used.
 func TestRollingUpgrade(t *testing.T) {
-	old := released.Program(t, filepath.Join("..", ".."), released.First)
-	t.Run("coordinators_first", func(t *testing.T) {
-		u := &upgrade{cluster: newCluster(t, old, 3, 2), t: t, old: old, new: program}
-		u.replaceCoordinators()
-		u.replaceExecutors()
-		u.finish()
-	})
-	t.Run("executors_first", func(t *testing.T) {
-		u := &upgrade{cluster: newCluster(t, old, 3, 2), t: t, old: old, new: program}
-		u.replaceExecutors()
-		u.replaceCoordinators()
-		u.finish()
-	})
+	for _, commit := range []string{released.First, released.Last} {
+		t.Run(commit, func(t *testing.T) {
+			old := released.Program(t, filepath.Join("..", ".."), commit)
+			t.Run("coordinators_first", func(t *testing.T) {
+				u := &upgrade{cluster: newCluster(t, old, 3, 2), t: t, old: old, new: program}
+				u.replaceCoordinators()
+				u.replaceExecutors()
+				u.finish()
+			})
+			t.Run("executors_first", func(t *testing.T) {
+				u := &upgrade{cluster: newCluster(t, old, 3, 2), t: t, old: old, new: program}
+				u.replaceExecutors()
+				u.replaceCoordinators()
+				u.finish()
+			})
+		})
+	}
 }
 
 // replaceCoordinators replaces the leader twice. Then the last coordinator of the released version follows a leader of

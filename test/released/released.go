@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 
@@ -22,23 +23,40 @@ const Second = "7dff75a"
 // Third is the commit of the third release.
 const Third = "e260973c"
 
+// Fourth is the commit of release 0.4.0, the first with tables.
+const Fourth = "675f2928"
+
+// Last is the commit of the newest release.
+const Last = Fourth
+
 // All are the commits of all releases, oldest first.
-var All = []string{First, Second, Third}
+var All = []string{First, Second, Third, Fourth}
+
+// Before returns the releases that are older than a release.
+func Before(commit string) []string { return slices.Clone(All[:slices.Index(All, commit)]) }
+
+// Since returns a release and all newer ones.
+func Since(commit string) []string { return slices.Clone(All[slices.Index(All, commit):]) }
 
 // building lets parallel tests wait for one build.
 var building sync.Mutex
 
-// Program returns the program of a commit. It is built once and stored in bin/released. The test is skipped if the
-// history of this repository does not contain the commit.
+// Program returns the program of a commit. It is built once and stored in sluice/released of the user's cache
+// directory, which all checkouts share. The test is skipped if the program must be built and the history of this
+// repository does not contain the commit.
 func Program(t *testing.T, root, commit string) string {
 	t.Helper()
 	root, err := filepath.Abs(root)
 	if err != nil {
 		t.Fatal(err)
 	}
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		t.Fatalf("released versions are stored in the user's cache directory: %v", err)
+	}
 	building.Lock()
 	defer building.Unlock()
-	built := filepath.Join(root, "bin", "released", "sluice-"+commit)
+	built := filepath.Join(cache, "sluice", "released", "sluice-"+commit)
 	if _, err := os.Stat(built); err == nil {
 		return built
 	}
@@ -50,6 +68,9 @@ func Program(t *testing.T, root, commit string) string {
 	}
 	if out, err := in(source, "tar", "-xf", archive); err != nil {
 		t.Fatalf("unpacking the released version: %v: %s", err, out)
+	}
+	if err := os.MkdirAll(filepath.Dir(built), 0o777); err != nil {
+		t.Fatal(err)
 	}
 	// The program is built under another name and renamed, because other test runs may build it at the same time.
 	fresh := fmt.Sprintf("%s.%d", built, os.Getpid())
