@@ -1,7 +1,7 @@
 """Makes random histories of Delta tables with Spark, deltalake and Sluice, and compares all three readers with a model.
 
 Odd seeds make tables without features, which all three write. Even seeds make tables with random features, which Spark
-and Sluice write. Spark is that of the kit: see `make test-tables`.
+and Sluice write.
 """
 
 import argparse
@@ -322,11 +322,11 @@ def main() -> None:
     options = parser.parse_args()
     counts: collections.Counter[str] = collections.Counter()
     for seed in range(options.seed, options.seed + options.histories):
-        history = History(options.sluice, Path(tempfile.mkdtemp(prefix="history-", dir=kit.WORK / "tmp")), seed)
+        history = History(options.sluice, Path(tempfile.mkdtemp(prefix="history-", dir=kit.WORK)), seed)
         try:
             history.run(options.steps)
         except BaseException:
-            print(f"seed {seed} has failed in {history.work}, with {history.properties}, after {history.steps}")
+            print(f"seed {seed} has failed with {history.properties}, after {history.steps}")
             raise
         shutil.rmtree(history.work)
         counts.update(history.steps)

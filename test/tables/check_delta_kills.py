@@ -290,12 +290,14 @@ def is_of_deltalake(name: str, content: bytes) -> bool:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("sluice", type=Path, help="the programs sluice-killable and minio are in the same directory")
+    parser.add_argument("sluice")
+    parser.add_argument("killable", help="the program with the build tag crashpoints")
+    parser.add_argument("minio")
     parser.add_argument("--stride", type=int, default=1, help="the distance between the points that are tested")
     parser.add_argument("--places", nargs="+", default=["disk", "minio"], choices=["disk", "minio"])
     parser.add_argument("--modes", nargs="+", default=MODES, choices=MODES)
     options = parser.parse_args()
-    binary, killable, server = (str(options.sluice.with_name(n)) for n in (options.sluice.name, "sluice-killable", "minio"))
+    binary, killable, server = options.sluice, options.killable, options.minio
     for name in options.places:
         with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as servers:
             work = Path(directory)

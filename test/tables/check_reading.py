@@ -117,8 +117,6 @@ class Table:
 
 
 def main() -> None:
-    if not (kit.SAVED / "reading_nested").exists():
-        subprocess.run([sys.executable, "-B", Path(__file__).with_name("reading_tables.py")], check=True)
     failed = False
     for path in sorted(kit.SAVED.glob("*/table.json")):
         if not any(fnmatch.fnmatch(path.parent.name, pattern) for pattern in sys.argv[2:] or ["*"]):

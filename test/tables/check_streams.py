@@ -1,6 +1,6 @@
 """Compacts an Iceberg table again and again while one writer commits every second and another deletes rows.
 
-    check_streams.py BINARY [CATALOG]
+    check_streams.py BINARY COMMITS [CATALOG]
 
 Without CATALOG the table is in the kit's catalog: Iceberg's Java writers upsert, Spark deletes by position, and Spark reads.
 CATALOG is a name in pyiceberg's configuration: pyiceberg appends, deletes by rewriting files, and reads.
@@ -30,7 +30,7 @@ from pyiceberg.expressions import EqualTo
 
 NAME = "streams"
 TABLE = f"kit.{NAME}"
-COMMITS = int(os.environ.get("SLUICE_TEST_COMMITS", "60"))
+COMMITS = int(sys.argv[2])
 CONFLICT = 4
 # The ids that the second writer deletes. The first one adds them once, and never changes them.
 DELETED = range(1000, 1000 + COMMITS)
@@ -190,4 +190,4 @@ def main(binary: str, catalog: str | None = None) -> None:
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    main(sys.argv[1], *sys.argv[3:])

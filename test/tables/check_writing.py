@@ -22,7 +22,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 
 BINARY = str(Path(sys.argv[1]).resolve())
-HOME = kit.WORK / "tmp/check_writing"
+HOME = kit.WORK / "check_writing"
 ROWS = 24
 LONG = "x" * 15 + "\U0010ffff" + "y" * 70
 UTC = dt.timezone.utc
@@ -35,25 +35,49 @@ COLUMNS: dict[str, tuple[str, pa.DataType, list]] = {
     "text": ("string", pa.string(), [LONG, "é" * 40, "a", None]),
     "price": ("decimal(9,2)", pa.decimal128(9, 2), [Decimal("-1.28"), Decimal("1.28"), None]),
     "large": ("decimal(30,4)", pa.decimal128(30, 4), [Decimal("-12345678901234567890.0001"), Decimal(0)]),
-    "ts": ("timestamp", pa.timestamp("ns", "UTC"), [dt.datetime(1969, 12, 31, 23, 59, 59, 999_999, UTC),
-                                                    dt.datetime(2026, 3, 1, 0, 0, 0, 1, UTC), None]),
+    "ts": (
+        "timestamp",
+        pa.timestamp("ns", "UTC"),
+        [dt.datetime(1969, 12, 31, 23, 59, 59, 999_999, UTC), dt.datetime(2026, 3, 1, 0, 0, 0, 1, UTC), None],
+    ),
     "local": ("timestamp_ntz", pa.timestamp("ms"), [dt.datetime(1901, 1, 1), dt.datetime(2026, 1, 1, 0, 0, 1, 5000)]),
     "born": ("date", pa.date32(), [dt.date(1900, 1, 1), dt.date(2000, 2, 29), None]),
     "raw": ("binary", pa.binary(), [b"", b"\xff" * 20, b"\x00\x80", None]),
     "ok": ("boolean", pa.bool_(), [True, False, None]),
-    "place": ("struct<x: float, name: string>", pa.struct([("x", pa.float32()), ("name", pa.string())]),
-              [{"x": 0.5, "name": "n"}, None, {"x": None, "name": ""}]),
+    "place": (
+        "struct<x: float, name: string>",
+        pa.struct([("x", pa.float32()), ("name", pa.string())]),
+        [{"x": 0.5, "name": "n"}, None, {"x": None, "name": ""}],
+    ),
     "tags": ("array<bigint>", pa.list_(pa.int32()), [[1, None], [], None]),
     "attrs": ("map<string, double>", pa.map_(pa.string(), pa.float64()), [[("a", 1.0)], [], None]),
 }
 DECLARED = "id bigint NOT NULL, " + ", ".join(f"{name} {kind}" for name, (kind, _, _) in COLUMNS.items())
 FILTERS = [
-    "k = ''", "k = 'null'", "k = 'ü %2F'", "k IS NULL", "n = -7", "n > 299", "isnan(score)", "score < 0",
+    "k = ''",
+    "k = 'null'",
+    "k = 'ü %2F'",
+    "k IS NULL",
+    "n = -7",
+    "n > 299",
+    "isnan(score)",
+    "score < 0",
     "score = double('inf')",
-    f"text = '{LONG}'", "text > 'é'", "price = -1.28", "large < -1", "ts < timestamp '1970-01-01'",
-    "ts > timestamp '2026-03-01'", "local > timestamp_ntz '2026-01-01 00:00:01'", "born = date '1900-01-01'",
-    "raw = x'0080'", "raw > x'ffffffffffffffffffffffffffffffffff'", "NOT ok", "place.x = 0.5", "place.name = ''",
-    "place IS NULL", "id = 17",
+    f"text = '{LONG}'",
+    "text > 'é'",
+    "price = -1.28",
+    "large < -1",
+    "ts < timestamp '1970-01-01'",
+    "ts > timestamp '2026-03-01'",
+    "local > timestamp_ntz '2026-01-01 00:00:01'",
+    "born = date '1900-01-01'",
+    "raw = x'0080'",
+    "raw > x'ffffffffffffffffffffffffffffffffff'",
+    "NOT ok",
+    "place.x = 0.5",
+    "place.name = ''",
+    "place IS NULL",
+    "id = 17",
 ]
 
 
@@ -109,8 +133,9 @@ class Table:
 def rows(name: str, low: int) -> Path:
     """Writes a file with awkward values, some in other types than those of tables."""
     ids = range(low, low + ROWS)
-    columns = {column: pa.array([values[i % len(values)] for i in ids], kind)
-               for column, (_, kind, values) in COLUMNS.items()}
+    columns = {
+        column: pa.array([values[i % len(values)] for i in ids], kind) for column, (_, kind, values) in COLUMNS.items()
+    }
     pq.write_table(pa.table({"id": ids, **columns}), HOME / name, row_group_size=10, coerce_timestamps="us")
     return HOME / name
 
@@ -215,5 +240,6 @@ def main(checks: list[Callable[[], None]]) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main([iceberg_is_created, iceberg_of_spark, iceberg_new_files, delta_is_created, delta_of_spark,
-                   delta_new_files]))
+    sys.exit(
+        main([iceberg_is_created, iceberg_of_spark, iceberg_new_files, delta_is_created, delta_of_spark, delta_new_files])
+    )

@@ -1,4 +1,21 @@
-// Package tables tests the program with Iceberg tables in a catalog that runs in the process of the test.
+// Package tables tests the program in SLUICE_BIN with Iceberg and Delta tables, next to other implementations.
 //
-// The directory also has the checks of `make test-tables`, which need Java: see run.sh.
+// TestHistories and the test of credentials need only Go: their catalog runs in the process of the test. The other
+// tests compare Sluice with Spark, Iceberg's Java library, pyiceberg and deltalake. Most of them run a script
+// check_*.py. They need Python and a JDK 17 or 21; the test on S3 needs micromamba, and the test of kills bin/minio.
+//
+// The directory kit has what the scripts share:
+//
+//	kit.py, Host.java                  Iceberg's reference catalog and Spark, in one JVM on loopback
+//	make_tables.py, reading_tables.py  small tables on which a compaction or a reader can return wrong rows
+//	judge.py                           compacts each of these tables, and compares rows, commits and files
+//	audit.py                           compares the metadata of new files with their content
+//
+// Jars, Python packages, SeaweedFS and the tables of the kit are installed once, in sluice/tables in the user's cache
+// directory. They take 1.5 GB. The directory can be removed while no test runs.
+//
+// Flags select a smaller or a longer run:
+//
+//	go test ./tables -v -run 'TestJudge$' -tables 'delta_*'
+//	go test ./tables -timeout 3h -java-histories 200 -delta-histories 10 -commits 60 -kill-stride 1
 package tables

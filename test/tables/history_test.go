@@ -22,9 +22,9 @@ import (
 )
 
 var (
-	numHistories = flag.Int("histories", 5, "the number of histories of TestHistories")
-	firstSeed    = flag.Uint64("seed", 1, "the seed of the first one")
-	javaPath     = flag.String("java", "", "a class path with Iceberg and Hadoop, for the comparison with Iceberg's reader")
+	numHistories     = flag.Int("histories", 5, "the number of histories of TestHistories")
+	numJavaHistories = flag.Int("java-histories", 40, "the number of histories of TestHistoriesWithJava")
+	firstSeed        = flag.Uint64("seed", 1, "the seed of the first history, also for Delta")
 )
 
 const (
@@ -35,26 +35,40 @@ const (
 
 // TestHistories makes random histories of a table. Another writer appends, upserts, deletes, rolls back, and changes
 // schema, spec and format version, between Sluice's jobs and during their commits. After each job, Sluice's reader must
-// find the rows of a model. With -java, Iceberg's reader must find them, too.
+// find the rows of a model.
+//
+//sluice:part iceberg
 func TestHistories(t *testing.T) {
-	java := startJava(t, *javaPath)
+	playHistories(t, "histories", *numHistories, nil)
+}
+
+// TestHistoriesWithJava requires that Iceberg's Java reader finds the rows of the model, too.
+//
+//sluice:part iceberg
+func TestHistoriesWithJava(t *testing.T) {
+	playHistories(t, "java-histories", *numJavaHistories, startJava(t))
+}
+
+// playHistories plays n histories. flagName is the flag that sets n. java may be nil.
+func playHistories(t *testing.T, flagName string, n int, java *javaReader) {
+	test := t.Name()
 	counts := map[string]int{}
-	for i := range uint64(*numHistories) {
+	for i := range uint64(n) {
 		seed := *firstSeed + i
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			h := newHistory(t, seed, counts)
 			h.java = java
 			defer func() {
 				if t.Failed() {
-					t.Logf("to repeat: go test ./tables -run TestHistories -histories 1 -seed %d\n%s", seed,
+					t.Logf("to repeat: go test ./tables -run '^%s$' -%s 1 -seed %d\n%s", test, flagName, seed,
 						strings.Join(h.script, "\n"))
 				}
 			}()
 			h.play()
 		})
 	}
-	t.Logf("%d histories: %v", *numHistories, counts)
-	if len(counts) > 0 && *numHistories >= 5 && counts["snapshots of compactions"] == 0 {
+	t.Logf("%d histories: %v", n, counts)
+	if len(counts) > 0 && n >= 5 && counts["snapshots of compactions"] == 0 {
 		t.Error("no compaction has committed, want some")
 	}
 }

@@ -20,11 +20,8 @@ type javaReader struct {
 	answers  *bufio.Scanner
 }
 
-// startJava returns nil if the class path is empty.
-func startJava(t *testing.T, classPath string) *javaReader {
-	if classPath == "" {
-		return nil
-	}
+func startJava(t *testing.T) *javaReader {
+	classPath := icebergClassPath(t)
 	cmd := exec.Command("java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", classPath, "Rows.java")
 	cmd.Stderr = os.Stderr
 	requests, errIn := cmd.StdinPipe()

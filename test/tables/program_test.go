@@ -15,28 +15,40 @@ import (
 // program runs the binary in SLUICE_BIN.
 type program struct {
 	*testing.T
+	path string
 	home string
 	// env has further variables, as NAME=value.
 	env []string
 }
 
 func newProgram(t *testing.T) *program {
-	if os.Getenv("SLUICE_BIN") == "" {
+	return &program{T: t, path: sluicePath(t), home: t.TempDir()}
+}
+
+// sluicePath returns the path in SLUICE_BIN. Without the variable the test is skipped.
+func sluicePath(t *testing.T) string {
+	path := os.Getenv("SLUICE_BIN")
+	if path == "" {
 		t.Skip("needs the program in SLUICE_BIN")
 	}
-	return &program{T: t, home: t.TempDir()}
+	return path
 }
 
 func (p *program) must(err error) {
 	p.Helper()
+	must(p.T, err)
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
 	if err != nil {
-		p.Fatalf("got %v, want no error", err)
+		t.Fatalf("got %v, want no error", err)
 	}
 }
 
 // try returns the output of a command. The error includes its messages.
 func (p *program) try(args ...string) ([]byte, error) {
-	cmd := exec.CommandContext(p.Context(), os.Getenv("SLUICE_BIN"), args...)
+	cmd := exec.CommandContext(p.Context(), p.path, args...)
 	cmd.Dir = p.home
 	cmd.Env = append([]string{"HOME=" + p.home, "TMPDIR=" + p.home, "AWS_EC2_METADATA_DISABLED=true"}, p.env...)
 	var messages bytes.Buffer

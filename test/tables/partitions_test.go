@@ -1,9 +1,9 @@
-package transform_test
+package tables
 
 import (
 	"cmp"
+	"encoding/binary"
 	"encoding/hex"
-	"flag"
 	"fmt"
 	"math"
 	"math/big"
@@ -18,19 +18,18 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/tableschema"
 	"github.com/sluice-engine/sluice/dataset/table/transform"
+	"github.com/sluice-engine/sluice/model"
 )
-
-var javaPath = flag.String("java", "", "a class path with Iceberg's Java library")
 
 // refused is the result of Partitions.java for a transform that does not apply to a type.
 const refused = "refused"
 
 // TestPartitionValuesEqualThoseOfJava compares the values that a task reports with those of Iceberg's Java library, for
 // each type and transform.
+//
+//sluice:part iceberg
 func TestPartitionValuesEqualThoseOfJava(t *testing.T) {
-	if *javaPath == "" {
-		t.Skip("needs Iceberg's Java library: make test-tables")
-	}
+	classPath := icebergClassPath(t)
 	const values = 10_000
 	types := []table.Type{{Kind: table.Fixed, Length: 5}}
 	for _, kind := range []table.Kind{table.Boolean, table.Int, table.Long, table.Float, table.Double, table.Date,
@@ -46,7 +45,7 @@ func TestPartitionValuesEqualThoseOfJava(t *testing.T) {
 	for _, typ := range types {
 		for _, name := range []string{"identity", "void", "year", "month", "day", "hour", "bucket[16]",
 			"bucket[2147483647]", "truncate[3]", "truncate[1000]"} {
-			spec, _, _ := newSpec(t, typ, name) // nil if the transform does not apply
+			spec := newSpec(t, typ, name)
 			for i := 0; i == 0 || (spec != nil && i < values); i++ {
 				v := randomValue(r, typ)
 				questions = append(questions, fmt.Sprintf("%s %s %x", typeName(typ), name, v))
@@ -55,7 +54,7 @@ func TestPartitionValuesEqualThoseOfJava(t *testing.T) {
 		}
 	}
 	differing := map[string]bool{}
-	for i, want := range askJava(t, questions) {
+	for i, want := range askJava(t, classPath, questions) {
 		if kind := questions[i][:strings.LastIndexByte(questions[i], ' ')]; ours[i] != want && !differing[kind] {
 			differing[kind] = true
 			t.Errorf("%s: got %s, want %s", questions[i], ours[i], want)
@@ -64,8 +63,8 @@ func TestPartitionValuesEqualThoseOfJava(t *testing.T) {
 	t.Logf("%d values", len(questions))
 }
 
-func askJava(t *testing.T, questions []string) []string {
-	cmd := exec.Command("java", "-XX:+UseSerialGC", "-cp", *javaPath, "testdata/Partitions.java")
+func askJava(t *testing.T, classPath string, questions []string) []string {
+	cmd := exec.Command("java", "-XX:+UseSerialGC", "-cp", classPath, "Partitions.java")
 	cmd.Stdin, cmd.Stderr = strings.NewReader(strings.Join(questions, "\n")), os.Stderr
 	out, err := cmd.Output()
 	answers := strings.Split(strings.TrimSuffix(string(out), "\n"), "\n")
@@ -74,6 +73,21 @@ func askJava(t *testing.T, questions []string) []string {
 	}
 	return answers
 }
+
+// newSpec returns a spec with one transform of a column, or nil if the transform does not apply to the type.
+func newSpec(t *testing.T, typ table.Type, name string) transform.Spec {
+	schema, err := tableschema.Job([]table.Field{{Name: "c", Type: typ}})
+	must(t, err)
+	spec, err := transform.NewSpec(&model.Partitioning{PartitionBy: []string{"f"},
+		Fields: []model.PartitionField{{Source: []string{"c"}, Transform: name}}}, schema)
+	if err != nil {
+		return nil
+	}
+	return spec
+}
+
+func int32Of(n int64) []byte { return binary.LittleEndian.AppendUint32(nil, uint32(n)) }
+func int64Of(n int64) []byte { return binary.LittleEndian.AppendUint64(nil, uint64(n)) }
 
 func typeName(t table.Type) string {
 	switch t.Kind {

@@ -1,4 +1,4 @@
-"""More tables for the kit, each with a trap in reading. The arguments are those of its make_tables.py."""
+"""Makes more tables as make_tables.py does. Each has a property that a reader can get wrong without an error."""
 
 from __future__ import annotations
 
