@@ -1,0 +1,275 @@
+package main
+
+// The tests in this file open and continue what released versions have written. test/released/samples_test.go shows
+// how each sample was made.
+
+import (
+	"archive/tar"
+	"compress/gzip"
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/s3test"
+	"github.com/sluice-engine/sluice/storage/stores"
+)
+
+// sampledReleases are the commits whose samples are in testdata/released.
+var sampledReleases = []string{"675f2928"}
+
+// sampleRows are the rows of the samples and those that the tests add, by id.
+var sampleRows = map[int]string{
+	1: "1,a,2026-01-30,1234.5", 2: "2,b,2026-01-30,2.25", 3: "3,a,2026-01-31,3.75", // landing/1.csv and 2.csv
+	4: "4,b,2026-01-26,4.5", // monday.csv, which has the key monday
+	5: "5,a,2026-02-13,5.5", // landing/3.csv, which the killed jobs have read
+	6: "6,b,2026-02-01,1500.0", 7: "7,a,2026-03-02,2500.0",
+}
+
+// Only the stored forms show that these files have dates that begin with the day, and points between thousands.
+const (
+	sixthRow   = "id;shop;day;price\n6;b;01/02/2026;1.500\n"
+	seventhRow = "id;shop;day;price\n7;a;02/03/2026;2.500\n"
+)
+
+// sampleOutput is a dataset or a table in a sample.
+type sampleOutput struct {
+	dir   string   // in the bucket
+	write []string // options of a job that adds rows
+	name  []string // arguments of gc and compact
+	read  []string // arguments of a job that reads it
+}
+
+func sampleDataset(dir string) sampleOutput {
+	url := "s3://lake/" + dir
+	return sampleOutput{dir: dir, write: []string{"--out", url}, name: []string{url}, read: []string{url}}
+}
+
+func sampleDelta(dir string) sampleOutput {
+	o := sampleDataset(dir)
+	o.write = append(o.write, "--assume-safe-writers")
+	return o
+}
+
+func sampleIceberg(name string) sampleOutput {
+	return sampleOutput{
+		dir: "warehouse/" + name, write: []string{"--out-table", name, "--catalog", "prod"},
+		name: []string{name, "--catalog", "prod"}, read: []string{"table:" + name, "--catalog", "prod"},
+	}
+}
+
+// sample is an output of a released version, restored in a bucket and a catalog of the test.
+type sample struct {
+	sampleOutput
+	t       *testing.T
+	lake    *storage.Bucket
+	objects fs.FS
+}
+
+func openSample(t *testing.T, archive string, out sampleOutput) *sample {
+	server, catalog := s3test.Start(t), icebergtest.NewCatalog(t)
+	server.Bucket(t, "lake")
+	s3test.Env(t, server.URL)
+	t.Setenv("PYICEBERG_CATALOG__PROD__URI", catalog.URI)
+	s := &sample{sampleOutput: out, t: t, objects: os.DirFS(filepath.Join(server.Dir, "lake"))}
+	set := stores.New(stores.Options{Config: storage.Default()})
+	t.Cleanup(func() { s.check(set.Close()) })
+	var err error
+	s.lake, err = set.Output(t.Context(), storage.URL{Scheme: storage.S3, Bucket: "lake"})
+	s.check(err)
+
+	f, err := os.Open("testdata/released/" + archive + ".tar.gz")
+	s.check(err)
+	defer f.Close()
+	unzipped, err := gzip.NewReader(f)
+	s.check(err)
+	for files := tar.NewReader(unzipped); ; {
+		header, err := files.Next()
+		if errors.Is(err, io.EOF) {
+			return s
+		}
+		s.check(err)
+		content, err := io.ReadAll(files)
+		s.check(err)
+		place, name, _ := strings.Cut(header.Name, "/")
+		switch token := header.PAXRecords["SLUICE.token"]; {
+		case place == "catalog":
+			s.check(catalog.Register(name, content))
+		case strings.HasSuffix(name, "_alive"):
+			s.put(name, s.onThisHost(content))
+		case token != "":
+			s.upload(name, token, content)
+		default:
+			s.put(name, string(content))
+		}
+	}
+}
+
+// onThisHost changes the host in the heartbeat of a killed job, which is the only change to a sample. A process of
+// another host counts as dead only after it was watched for publish.ClaimTimeout.
+func (s *sample) onThisHost(heartbeat []byte) string {
+	host, err := json.Marshal(publish.ThisProcess().Host)
+	s.check(err)
+	return regexp.MustCompile(`"host":"[^"]*"`).ReplaceAllLiteralString(string(heartbeat), `"host":`+string(host))
+}
+
+func (s *sample) check(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *sample) put(key, content string) {
+	s.t.Helper()
+	_, err := s.lake.PutAbsent(s.t.Context(), key, []byte(content), nil)
+	s.check(err)
+}
+
+// upload restores an object that a job has staged. A job removes only objects with the tokens in its record.
+func (s *sample) upload(key, token string, content []byte) {
+	s.t.Helper()
+	u, err := s.lake.Stage(s.t.Context(), key,
+		storage.StageOptions{PartBytes: storage.PartBytes(0), Buffers: storage.NewBuffers(0), Token: token})
+	s.check(err)
+	_, err = u.Write(content)
+	s.check(err)
+	staged, err := u.Seal()
+	s.check(err)
+	_, err = s.lake.Complete(s.t.Context(), staged)
+	s.check(err)
+}
+
+// add runs a job that must add a number of rows from an input in the bucket.
+func (s *sample) add(rows int64, input string, options ...string) {
+	s.t.Helper()
+	args := slices.Concat([]string{"repartition", "s3://lake/" + input, "--partition-by", "shop", "-o", "json",
+		"--temp-dir", s.t.TempDir()}, s.write, options)
+	r := decode[model.Receipt](s.t, must(s.t, args...))
+	if r.RowsIn != rows || r.RowsOut != rows {
+		s.t.Fatalf("%q has read %d rows and written %d, want %d", args, r.RowsIn, r.RowsOut, rows)
+	}
+}
+
+// wantRows requires that the output has exactly the sampleRows with some ids, which are given in ascending order.
+func (s *sample) wantRows(ids ...int) {
+	s.t.Helper()
+	dir := s.t.TempDir()
+	must(s.t, slices.Concat([]string{"repartition"}, s.read,
+		[]string{"--select", "id,shop,day,price", "-n", "1", "--out", dir + "/rows", "--temp-dir", dir})...)
+	want := "id,shop,day,price"
+	for _, id := range ids {
+		want += " " + sampleRows[id]
+	}
+	if got := csvRows(s.t, dir+"/rows"); got != want {
+		s.t.Fatalf("the rows are\n%s, want\n%s", got, want)
+	}
+}
+
+// wantTidy requires that a table has a number of data files, and no file of a job's record.
+func (s *sample) wantTidy(dataFiles int) {
+	s.t.Helper()
+	var data []string
+	s.check(fs.WalkDir(s.objects, s.dir, func(path string, e fs.DirEntry, err error) error {
+		switch {
+		case err != nil || e.IsDir():
+		case strings.Contains(path, "/_sluice/"):
+			s.t.Errorf("%s is left, want no record of a job", path)
+		case strings.HasSuffix(path, ".parquet"):
+			data = append(data, path)
+		}
+		return err
+	}))
+	if len(data) != dataFiles {
+		s.t.Errorf("the data files are %q, want %d", data, dataFiles)
+	}
+}
+
+// TestReleasedOutputsContinue requires that the keys, the read list and the forms of text of each output apply.
+func TestReleasedOutputsContinue(t *testing.T) {
+	for _, commit := range sampledReleases {
+		for _, c := range []struct {
+			name, archive string
+			out           sampleOutput
+		}{
+			{"dataset", "dataset", sampleDataset("mart")},
+			{"delta", "tables", sampleDelta("delta")},
+			{"iceberg", "tables", sampleIceberg("db.iceberg")},
+		} {
+			t.Run(commit+" "+c.name, func(t *testing.T) {
+				s := openSample(t, c.archive+"-"+commit, c.out)
+				s.wantRows(1, 2, 3, 4)
+				s.add(0, "monday.csv", "--mode", "append", "--key", "monday")
+				s.add(0, "landing", "--new")
+
+				s.put("tuesday.csv", sixthRow)
+				s.add(1, "tuesday.csv", "--mode", "append", "--key", "tuesday")
+				s.put("landing/4.csv", seventhRow)
+				known, _, err := s.lake.Get(t.Context(), "landing/1.csv")
+				s.check(err)
+				s.put("landing/copy.csv", string(known)) // the list has its content
+				s.add(1, "landing", "--new")
+
+				// The old key and the old files still count after this version has written the output.
+				s.add(0, "monday.csv", "--mode", "append", "--key", "monday")
+				s.add(0, "landing", "--new")
+				s.wantRows(1, 2, 3, 4, 6, 7)
+			})
+		}
+	}
+}
+
+// TestKilledJobsOfReleasesAreSettled opens tables with the record of a job that was killed during its commit. Its row
+// must get into the table once, whether gc or the next job finds the record.
+func TestKilledJobsOfReleasesAreSettled(t *testing.T) {
+	for _, commit := range sampledReleases {
+		for _, c := range []struct {
+			name      string
+			out       sampleOutput
+			committed bool
+			fate      publish.Fate
+		}{
+			{"delta lost", sampleDelta("lost"), false, publish.FateUndone},
+			{"delta committed", sampleDelta("committed"), true, publish.FateFinished},
+			// The catalog could still accept the lost commit, so gc sends it again.
+			{"iceberg lost", sampleIceberg("db.lost"), false, publish.FateFinished},
+			{"iceberg committed", sampleIceberg("db.committed"), true, publish.FateFinished},
+		} {
+			collect := func(s *sample) []publish.Leftover {
+				return decode[[]publish.Leftover](s.t, must(s.t, slices.Concat([]string{"gc", "-o", "json"}, s.name)...))
+			}
+			t.Run(commit+" "+c.name+" gc", func(t *testing.T) {
+				s := openSample(t, "killed-"+commit, c.out)
+				if left := collect(s); len(left) != 1 || left[0].Fate != c.fate {
+					t.Fatalf("gc reports %+v, want one job that is %s", left, c.fate)
+				}
+				if c.fate == publish.FateUndone {
+					s.wantRows(1, 2, 3)
+					s.wantTidy(2)
+					s.add(1, "landing", "--new")
+				}
+				s.add(0, "landing", "--new")
+				s.wantRows(1, 2, 3, 5)
+				s.wantTidy(3)
+			})
+			t.Run(commit+" "+c.name+" next job", func(t *testing.T) {
+				s := openSample(t, "killed-"+commit, c.out)
+				s.put("landing/4.csv", seventhRow)
+				s.add(map[bool]int64{true: 1, false: 2}[c.committed], "landing", "--new")
+				collect(s)
+				s.wantRows(1, 2, 3, 5, 7)
+				s.wantTidy(map[bool]int{true: 4, false: 3}[c.committed])
+			})
+		}
+	}
+}

@@ -1,0 +1,197 @@
+//sluice:part versions
+
+package released
+
+// The tests in this file let the last release write the samples that the unit tests of cmd/sluice and node open and
+// continue. After a release, set Last and store its samples next to the earlier ones:
+//
+//	cd test && go test ./released -rewrite
+//
+// Without the flag the samples are discarded, which shows that they can still be made. A stored sample is never
+// replaced. Inputs and tables are in the bucket lake of a server on loopback, so their paths are the same everywhere.
+
+import (
+	"encoding/binary"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/fsouza/fake-gcs-server/fakestorage"
+
+	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
+	"github.com/sluice-engine/sluice/internal/loopback"
+	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/s3test"
+)
+
+const (
+	commandSamples = "cmd/sluice/testdata/released"
+	nodeSamples    = "node/testdata/released"
+)
+
+// deltaTable and icebergTable return the options that create a table or add rows to it.
+func deltaTable(name string) []string {
+	return []string{"--out", "s3://lake/" + name, "--format", "delta", "--assume-safe-writers"}
+}
+
+func icebergTable(name string) []string {
+	return []string{"--out-table", "db." + name, "--catalog", "prod"}
+}
+
+// putFeed stores files whose values prove a decimal comma, and dates that begin with the day.
+func (w *workshop) putFeed() {
+	const header = "id;shop;day;price\n"
+	w.put("landing/1.csv", header+"1;a;30/01/2026;1.234,50\n2;b;30/01/2026;2,25\n")
+	w.put("landing/2.csv", header+"3;a;31/01/2026;3,75\n")
+	w.put("monday.csv", header+"4;b;26/01/2026;4,50\n")
+}
+
+// readNew returns a job that reads the new files of the landing zone.
+func readNew(out []string) []string {
+	return slices.Concat([]string{"repartition", "s3://lake/landing", "--partition-by", "shop", "--new"}, out)
+}
+
+// fill reads the landing zone, and appends monday.csv with the key monday.
+func (w *workshop) fill(out []string) {
+	w.run(readNew(out)...)
+	w.run(slices.Concat([]string{"repartition", "s3://lake/monday.csv", "--partition-by", "shop", "--mode", "append",
+		"--key", "monday"}, out)...)
+}
+
+func TestWriteSampleOfADataset(t *testing.T) {
+	w := newWorkshop(t)
+	w.putFeed()
+	w.fill([]string{"--out", "s3://lake/mart"})
+	w.store(commandSamples, "dataset")
+}
+
+func TestWriteSampleOfTables(t *testing.T) {
+	w := newWorkshop(t)
+	w.putFeed()
+	w.fill(deltaTable("delta"))
+	w.fill(icebergTable("iceberg"))
+	w.keepMetadata("db.iceberg")
+	w.store(commandSamples, "tables")
+}
+
+// TestWriteSampleOfKilledJobs kills jobs that read landing/3.csv into tables. The commit of each job has been sent: the
+// tables named "lost" have not received it, and those named "committed" have executed it.
+func TestWriteSampleOfKilledJobs(t *testing.T) {
+	w := newWorkshop(t)
+	w.putFeed()
+	fates := []string{"lost", "committed"}
+	for _, fate := range fates {
+		w.run(readNew(deltaTable(fate))...)
+		w.run(readNew(icebergTable(fate))...)
+	}
+	w.put("landing/3.csv", "id;shop;day;price\n5;a;13/02/2026;5,50\n")
+	for _, fate := range fates {
+		w.runKilled(readNew(deltaTable(fate)), func(kill func()) {
+			action := s3test.Action{Do: kill, Reset: true}
+			if fate == "committed" {
+				action = s3test.Action{Then: kill}
+			}
+			w.proxy.Add(&s3test.Rule{Ops: []storage.Op{storage.OpPut}, Key: fate + "/_delta_log/", Action: action})
+		})
+		w.proxy.Clear()
+		w.runKilled(readNew(icebergTable(fate)), func(kill func()) {
+			w.catalog.OnCommits(func(execute func() icebergtest.Answer) icebergtest.Answer {
+				if fate == "committed" {
+					execute()
+				}
+				kill()
+				return icebergtest.Refusal(http.StatusGatewayTimeout, "no answer")
+			})
+		})
+		w.keepMetadata("db." + fate)
+	}
+	w.store(commandSamples, "killed")
+}
+
+// TestWriteSampleOfAJournal runs a job for each of the versions 9 to 13 of entries. Add a job for each new version.
+func TestWriteSampleOfAJournal(t *testing.T) {
+	w := newWorkshop(t)
+	w.serveGoogle()
+	w.putFeed()
+	w.put("numbers.avro", avroNumbers(3))
+	w.put("wide.csv", wideRows())
+
+	address, data := loopback.Address(t), t.TempDir()
+	coordinator := w.start("coordinator", "--listen", address, "--data-dir", data)
+	w.await("", "health", address)
+	// The journal has the paths of map outputs, so their directory has a name that is not specific to a machine.
+	scratch, err := os.MkdirTemp("/tmp", "lake")
+	w.check(err)
+	t.Cleanup(func() { w.check(os.RemoveAll(scratch)) })
+	w.start("executor", "--coordinator", address, "--id", "executor-1", "--temp-dir", scratch, "--threads", "1",
+		"--memory-limit", "512MiB")
+	w.await(`"alive"`, "get", "executors", "--coordinator", address, "-o", "json")
+
+	for _, job := range []string{
+		"--name rescue s3://lake/landing --out s3://lake/rescued --no-shuffle --on-bad-record rescue",
+		"--name slices s3://lake/wide.csv --out s3://lake/sliced --partition-by k --target-file-size 64KiB",
+		"--name avro s3://lake/numbers.avro --out s3://lake/numbers --no-shuffle",
+		"--name clouds s3://lake/monday.csv --out gs://lake/mart --no-shuffle",
+		"--name tables s3://lake/landing --out-table db.events --catalog prod --partition-by shop --new",
+	} {
+		w.run(append([]string{"repartition", "--coordinator", address}, strings.Fields(job)...)...)
+	}
+	coordinator.kill() // a coordinator that ends in order may replace its entries by a snapshot
+	w.check(os.CopyFS(filepath.Join(w.dir, "coordinator"), os.DirFS(data)))
+	w.bucket = "" // the journal is opened without the data of its jobs
+	w.store(nodeSamples, "coordinator")
+}
+
+// serveGoogle starts an emulator of Google Cloud Storage with the bucket lake.
+func (w *workshop) serveGoogle() {
+	const publicHost = "storage.test" // marks requests to the XML API; it is never resolved
+	emulator, err := fakestorage.NewServerWithOptions(fakestorage.Options{NoListener: true, PublicHost: publicHost})
+	w.check(err)
+	w.t.Cleanup(emulator.Stop)
+	emulator.CreateBucketWithOpts(fakestorage.CreateBucketOpts{Name: "lake"})
+	server := httptest.NewServer(http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
+		if !strings.Contains(r.URL.Path, "/storage/v1/") {
+			r.Host = publicHost
+		}
+		emulator.HTTPHandler().ServeHTTP(to, r)
+	}))
+	w.t.Cleanup(server.Close)
+	host := strings.TrimPrefix(server.URL, "http://")
+	w.env = append(w.env, "STORAGE_EMULATOR_HOST="+host, "GCE_METADATA_HOST="+host)
+}
+
+// avroNumbers returns an Avro file whose column id has the numbers from 0 to n-1.
+func avroNumbers(n int) string {
+	const marker = "0123456789abcdef"
+	const schema = `{"type":"record","name":"row","fields":[{"name":"id","type":"long"}]}`
+	long := func(n int) string { return string(binary.AppendVarint(nil, int64(n))) }
+	text := func(s string) string { return long(len(s)) + s }
+	var records string
+	for id := range n {
+		records += long(id)
+	}
+	return "Obj\x01" + long(1) + text("avro.schema") + text(schema) + long(0) + marker + long(n) + text(records) + marker
+}
+
+// wideRows returns 2,000 rows with 100 small values of k and a large one. They have so many columns that the small
+// values share pages, while several tasks write the large one.
+func wideRows() string {
+	const columns = 100
+	var b strings.Builder
+	b.WriteString("k")
+	for c := range columns {
+		fmt.Fprintf(&b, ",c%d", c)
+	}
+	for row := range 2000 {
+		fmt.Fprintf(&b, "\n%d", min(row, 100))
+		for c := range columns {
+			fmt.Fprintf(&b, ",%d", row*(c+1000))
+		}
+	}
+	return b.String() + "\n"
+}
