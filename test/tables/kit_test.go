@@ -2,10 +2,14 @@ package tables
 
 import (
 	"crypto/rand"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/loopback"
@@ -134,6 +138,11 @@ func (k *kit) startSeaweedFS() string {
 	k.useS3("127.0.0.1:" + ports["s3.port"])
 	cmd := command(k.T, k.env, weed, args...)
 	cmd.Dir = k.TempDir()
+	k.Cleanup(func() { // SeaweedFS creates these sockets regardless of TMPDIR, and leaves them when it is killed.
+		for _, service := range []string{"s3", "filer", "master", "volume"} {
+			must(k.T, os.RemoveAll("/tmp/seaweedfs-"+service+"-grpc-"+ports[service+".port.grpc"]+".sock"))
+		}
+	})
 	server := startServer(k.T, "SeaweedFS", cmd)
 	server.awaitPort(ports["s3.port.iceberg"])
 	server.awaitPort(ports["s3.port"])
@@ -145,11 +154,29 @@ func (k *kit) startSeaweedFS() string {
 	if out, err := shell.CombinedOutput(); !strings.Contains(string(out), "arn:") {
 		k.Fatalf("weed shell: %v: %s, want the ARN of a new bucket", err, out)
 	}
-	for _, setting := range []string{"URI=http://127.0.0.1:" + ports["s3.port.iceberg"], "WAREHOUSE=s3://warehouse",
+	// SeaweedFS 4.18 checks and applies a commit in separate steps. It can accept two concurrent commits, and lose one.
+	catalog := k.startSerialProxy("127.0.0.1:" + ports["s3.port.iceberg"])
+	for _, setting := range []string{"URI=" + catalog, "WAREHOUSE=s3://warehouse",
 		"S3__ENDPOINT=http://127.0.0.1:" + ports["s3.port"],
 		"S3__REGION=" + s3test.Region, // without it, pyiceberg asks AWS for the region of the bucket
 		"REST__SIGV4_ENABLED=true", "REST__SIGNING_NAME=s3", "REST__SIGNING_REGION=" + s3test.Region} {
 		k.env = append(k.env, "PYICEBERG_CATALOG__WEED__"+setting)
 	}
 	return "weed"
+}
+
+// startSerialProxy returns the URL of a proxy that passes one request at a time to an address. The header Host is
+// unchanged, because SigV4 signs it.
+func (k *kit) startSerialProxy(address string) string {
+	proxy := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.Out.URL.Scheme, r.Out.URL.Host = "http", address
+	}}
+	var mu sync.Mutex
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		mu.Lock()
+		defer mu.Unlock()
+		proxy.ServeHTTP(w, r)
+	}))
+	k.Cleanup(server.Close)
+	return server.URL
 }
