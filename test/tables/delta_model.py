@@ -13,6 +13,9 @@ import pyarrow as pa
 from delta_common import Row
 
 PARTITIONS = [None, "a", "a/b", "a%2Fb", "a b", "a+b", "ü=:"]
+# Spark logs a path with "ü" unescaped, and deltalake 1.7 escapes it when it removes the file. The file then stays in the
+# table for all readers, so tables that both programs write have only these values.
+ASCII_PARTITIONS = [value and value.replace("ü", "u") for value in PARTITIONS]
 TEXTS = [None, "", "m", "a" * 31 + "€€", "z" * 100, "z" * 31 + "y" + "z" * 9, "\U0010ffff" * 40]
 EPOCH = dt.datetime(1970, 1, 1, tzinfo=dt.timezone.utc)
 
@@ -53,11 +56,11 @@ class Model:
         return comparable({name: row.get(role) for role, name in self.names.items()} for row in self.rows.values())
 
     def random_row(self, rng: random.Random, row_id: int, extreme: bool) -> Row:
-        """With extreme, the row may have values for which deltalake writes statistics that are not true."""
+        """With extreme, the row may have values for which deltalake writes wrong statistics or paths."""
         micros = rng.choice([-1, 1_770_000_000_000_000]) + rng.choice([0, 999, rng.randrange(10**9)])
         row = {
             "id": row_id,
-            "k": rng.choice(PARTITIONS),
+            "k": rng.choice(PARTITIONS if extreme else ASCII_PARTITIONS),
             "n": rng.choice([None, rng.randrange(-9, 9), 2 ** (self.types["n"].bit_width - 1) - 1]),
             "x": rng.choice([None, 0.1, rng.uniform(-5, 5), *([math.nan, -math.inf] if extreme else [])]),
             "s": rng.choice(TEXTS),
