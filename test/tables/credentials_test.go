@@ -73,8 +73,6 @@ func requireOAuth(catalog *icebergtest.Catalog) {
 }
 
 // TestHandedOutCredentialsApplyToTheTableAlone runs each kind of job on a table in a bucket that also has plain files.
-//
-//sluice:part iceberg
 func TestHandedOutCredentialsApplyToTheTableAlone(t *testing.T) {
 	p := newProgram(t)
 	store := s3test.Start(t)
