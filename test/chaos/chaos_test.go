@@ -227,6 +227,9 @@ func TestChaosOnHosts(t *testing.T) { playAll(t, func(s scenario) bool { return 
 // playAll runs some scenarios and prints the results. If the job ended before the fault could have an effect, the run
 // is counted separately; the fault must have an effect in at least half of the runs.
 func playAll(t *testing.T, wanted func(scenario) bool) {
+	if !slices.ContainsFunc(scenarios, func(s scenario) bool { return strings.Contains(s.name, *only) }) {
+		t.Fatalf("-only: no scenario has %q in its name", *only)
+	}
 	runs, seed := *numRuns, *firstSeed
 	var table strings.Builder
 	w := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
