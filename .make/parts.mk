@@ -34,7 +34,8 @@ WITH_RACE := export CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 GATE_RACE := ./coordinator ./coordinator/journal ./storage ./node/membership
 # The packages that start goroutines, or run their tests in parallel. The generator runs in the tests of others, and the
 # planner of queries only waits for DuckDB.
-CONCURRENT = $(sort $(addprefix ./,$(dir $(shell git grep -lE '^\s+go [a-z]|\.Go\(|parallel\.(Each|Crew)|t\.Parallel\(' -- '*.go' \
+STARTS_GOROUTINES := ^[[:space:]]+go [a-z]|\.Go\(|parallel\.(Each|Crew)|t\.Parallel\(
+CONCURRENT = $(sort $(addprefix ./,$(dir $(shell git grep -lE '$(STARTS_GOROUTINES)' -- '*.go' \
   ':!test/' ':!internal/lint/' ':!shuffle/gen/' ':!plan/query/'))))
 
 .PHONY: compile-race-gate race-gate unit.race e2e.race

@@ -125,7 +125,7 @@ func TestWriteSampleOfAJournal(t *testing.T) {
 	coordinator := w.start("coordinator", "--listen", address, "--data-dir", data)
 	w.await("", "health", address)
 	// The journal has the paths of map outputs, so their directory has a name that is not specific to a machine.
-	scratch, err := os.MkdirTemp("/tmp", "lake")
+	scratch, err := os.MkdirTemp("/tmp", "lake") //nolint:usetesting // t.TempDir depends on the machine
 	w.check(err)
 	t.Cleanup(func() { w.check(os.RemoveAll(scratch)) })
 	w.start("executor", "--coordinator", address, "--id", "executor-1", "--temp-dir", scratch, "--threads", "1",
