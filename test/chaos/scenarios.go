@@ -216,17 +216,10 @@ var inside = []scenario{
 	}},
 	{name: "disk full", coordinators: 1, executors: 2, fault: func(r *run) {
 		// A third executor, whose scratch disk is smaller than one map output.
-		n := r.addExecutor("--temp-limit", "64KiB")
-		s := r.job.until("at its end", jobStatus.ended)
-		r.fired = s.stage(0).Failed > 0 || strings.Contains(n.log.String(), "disk is full") ||
-			strings.Contains(n.log.String(), "scratch")
-		r.mayRepeat = -1
+		r.untilEndWithoutSpace(r.addExecutor("--temp-limit", "64KiB"))
 	}},
 	{name: "disk full, a small tmpfs", coordinators: 1, executors: 2, lines: oneLevel, fault: func(r *run) {
-		n := r.addExecutorOn(r.tmpfs("2m"))
-		s := r.job.until("at its end", jobStatus.ended)
-		r.fired = s.stage(0).Failed > 0 && strings.Contains(n.log.String(), "disk is full")
-		r.mayRepeat = -1
+		r.untilEndWithoutSpace(r.addExecutorOn(r.tmpfs("2m")))
 	}},
 	{name: "bits flipped in blocks", coordinators: 1, executors: 2, smoke: true, fault: func(r *run) {
 		r.whileMapping() // the existing map outputs are read later
@@ -235,6 +228,14 @@ var inside = []scenario{
 		s := r.job.until("at its end", jobStatus.ended)
 		r.fired, r.mayRepeat = flipped > 0 && s.stage(0).Lost > 0, flipped
 	}},
+}
+
+// untilEndWithoutSpace waits for the end of the job. The fault had an effect if an attempt has filled the disk of n.
+func (r *run) untilEndWithoutSpace(n *node) {
+	r.t.Helper()
+	s := r.job.until("at its end", jobStatus.ended)
+	r.fired = s.stage(0).Failed > 0 && strings.Contains(n.log.String(), syscall.ENOSPC.Error())
+	r.mayRepeat = -1
 }
 
 // whileMappingALittle does the same as whileMapping for jobs that must continue for a long time afterwards.
