@@ -1,4 +1,4 @@
-//sluice:part iceberg
+//sluice:part gate
 
 package tables
 

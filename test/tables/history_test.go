@@ -37,14 +37,12 @@ const (
 // schema, spec and format version, between Sluice's jobs and during their commits. After each job, Sluice's reader must
 // find the rows of a model.
 //
-//sluice:part iceberg
+//sluice:part gate
 func TestHistories(t *testing.T) {
 	playHistories(t, "histories", *numHistories, nil)
 }
 
 // TestHistoriesWithJava requires that Iceberg's Java reader finds the rows of the model, too.
-//
-//sluice:part iceberg
 func TestHistoriesWithJava(t *testing.T) {
 	playHistories(t, "java-histories", *numJavaHistories, startJava(t))
 }
