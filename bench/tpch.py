@@ -18,7 +18,7 @@ from pathlib import Path
 
 import duckdb
 
-QUERIES = Path(__file__).resolve().parent.parent / "planner" / "query" / "testdata" / "tpch.sql"
+QUERIES = Path(__file__).resolve().parent.parent / "plan" / "query" / "testdata" / "tpch.sql"
 TASKS = 8
 
 Rows = list[tuple[object, ...]]
