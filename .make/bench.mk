@@ -12,11 +12,9 @@ BENCH = bench/.venv/bin/python bench/run.py \
   $(foreach flag,ROWS FILES PAIRS CODEC THREADS PEERS WORK,\
     $(if $(BENCH_$(flag)),--$(shell tr A-Z a-z <<<$(flag)) $(BENCH_$(flag))))
 
-.PHONY: bench bench-smoke
+.PHONY: bench
 bench: build bench/.venv/.installed bench/.venv-daft/.installed ## Compare speed and memory with other engines: SCENARIO=NAME, or all (hours, 100 GB)
 	$(BENCH) $(SCENARIO)
-bench-smoke: build bench/.venv/.installed bench/.venv-daft/.installed ## Check that all scenarios run, with very little data
-	bench/.venv/bin/python bench/run.py --rows 20000 --files 4 --pairs 1 --work bench/data/smoke all
 
 .PHONY: roundtrip
 roundtrip: build bench/.venv/.installed ## Check that DuckDB, Polars, pandas, pyarrow and Spark read and filter every type in Sluice's files

@@ -416,6 +416,9 @@ func TestTwoJobsArePlannedAtOnce(t *testing.T) {
 
 // The recovery of the first job exchanges the mart, with the claim of the job that recovers.
 func TestAJobThatFinishesAnExchangeHasItsClaim(t *testing.T) {
+	if errors.Is(vfs.OS.Exchange(t.TempDir(), t.TempDir()), errors.ErrUnsupported) {
+		t.Skip("directories cannot be exchanged")
+	}
 	w := newWorld(t, false)
 	w.put("landing/a.json", events(1))
 	first := w.start(math.MaxInt64)

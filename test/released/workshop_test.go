@@ -108,7 +108,8 @@ func (w *workshop) start(args ...string) *process {
 func (w *workshop) run(args ...string) {
 	w.t.Helper()
 	p := w.start(args...)
-	if <-p.ended; p.code != 0 {
+	<-p.ended
+	if p.code != 0 {
 		w.t.Fatalf("sluice %q: exit code %d, want 0\n%s", args, p.code, &p.output)
 	}
 }
@@ -124,7 +125,8 @@ func (w *workshop) runKilled(args []string, arrange func(kill func())) {
 	})
 	p = w.start(args...)
 	close(started)
-	if <-p.ended; p.code != -1 {
+	<-p.ended
+	if p.code != -1 {
 		w.t.Fatalf("sluice %q: exit code %d, want it killed\n%s", args, p.code, &p.output)
 	}
 }
@@ -136,7 +138,8 @@ func (w *workshop) await(text string, args ...string) {
 	defer tick.Stop()
 	for end := time.Now().Add(deadline); ; <-tick.C {
 		p := w.start(args...)
-		if <-p.ended; p.code == 0 && strings.Contains(p.output.String(), text) {
+		<-p.ended
+		if p.code == 0 && strings.Contains(p.output.String(), text) {
 			return
 		}
 		if time.Now().After(end) {
