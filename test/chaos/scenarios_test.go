@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -254,12 +255,12 @@ func (r *run) endedBefore(n *node) bool {
 func (r *run) tmpfs(size string) string {
 	r.t.Helper()
 	dir := r.t.TempDir()
-	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size="+size); err != nil {
-		r.t.Skipf("mounting a tmpfs: %v", err)
+	if out, err := exec.Command("mount", "-t", "tmpfs", "-o", "size="+size, "tmpfs", dir).CombinedOutput(); err != nil {
+		r.t.Skipf("mounting a tmpfs: %v: %s", err, out)
 	}
 	r.t.Cleanup(func() {
-		if err := syscall.Unmount(dir, syscall.MNT_DETACH); err != nil {
-			r.t.Error(err)
+		if out, err := exec.Command("umount", "--lazy", dir).CombinedOutput(); err != nil {
+			r.t.Errorf("umount: %v: %s", err, out)
 		}
 	})
 	return dir
