@@ -7,6 +7,11 @@ SHELL := /usr/bin/env bash -eu -o pipefail
 .DELETE_ON_ERROR:
 .DEFAULT_GOAL := help
 
+# make divides such a path into two, and a recipe would write or remove files outside the checkout.
+ifneq ($(words $(CURDIR)),1)
+$(error the path "$(CURDIR)" contains a space: move the checkout to a path without one)
+endif
+
 BIN     := $(CURDIR)/bin
 MODULE  := github.com/sluice-engine/sluice
 VERSION ?= $(shell sed -n 's/^[[:space:]]*Version = "\(.*\)"$$/\1/p' internal/version/version.go)

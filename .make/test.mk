@@ -29,7 +29,8 @@ E2E_FLAGS = -parallel 4
 
 .PHONY: test test-unit
 test: check-go check-python unit.test e2e.test python.test ## Run the unit tests and the main end-to-end tests; needs a C compiler and Python
-test-unit: unit.test ## Run only the unit tests, or those of PACKAGES=./shuffle/block
+test-unit: $(if $(PACKAGES),test-tools,unit.test) ## Run only the unit tests of make test, or all tests of PACKAGES=./shuffle/block
+	$(if $(PACKAGES),@$(GOTEST) $(GOTESTFLAGS) $(PACKAGES))
 
 .PHONY: tool-parts test-tools
 tool-parts: check-go

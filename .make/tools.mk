@@ -27,15 +27,14 @@ NO_INLINING := '-gcflags=all=-dwarf=false -l' -gcflags=std=-dwarf=false
 # The pinned packages of the tests need this version; the Python package itself runs with 3.10. The python3 of macOS is
 # older, and a newer one often has only a name with its number.
 PYTHON_NEEDED := 3.11
+PYTHON_SUITS  := -c 'import sys, ensurepip; sys.exit(sys.version_info < tuple(map(int, "$(PYTHON_NEEDED)".split("."))))'
 PYTHON3 ?= $(shell for p in python3 python3.14 python3.13 python3.12 python3.11; do \
-  if $$p -c 'import sys, ensurepip; sys.exit(sys.version_info < ($(subst .,$(COMMA),$(PYTHON_NEEDED))))' 2>/dev/null; \
-  then echo $$p; break; fi; done)
-COMMA := ,
+  if $$p $(PYTHON_SUITS) 2>/dev/null; then echo $$p; exit; fi; done; echo python3)
 
 .PHONY: check-python
 check-python:
-	@[[ -n '$(PYTHON3)' ]] || { \
-	  echo "the tests need Python $(PYTHON_NEEDED) or later with venv, and python3 is: $$(python3 --version 2>&1)"; \
+	@$(PYTHON3) $(PYTHON_SUITS) 2>/dev/null || { \
+	  echo "the tests need Python $(PYTHON_NEEDED) or later with venv, and $(PYTHON3) is: $$($(PYTHON3) --version 2>&1)"; \
 	  echo 'Install it (macOS: brew install python; Debian: apt-get install python3-venv), or give PYTHON3=PATH'; \
 	  exit 1; } >&2
 
@@ -108,7 +107,8 @@ tool-duckdb: $(BIN)/.tools/duckdb@$(DUCKDB_VERSION)
 $(BIN)/.tools/duckdb@$(DUCKDB_VERSION): | check-python
 	@echo 'installing DuckDB $(DUCKDB_VERSION) into bin/'
 	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && \
-	  $(PYTHON3) -m pip download --quiet --no-deps --only-binary=:all: --dest "$$dir" duckdb-cli==$(DUCKDB_VERSION) && \
+	  $(PYTHON3) -m venv "$$dir/venv" && \
+	  "$$dir/venv/bin/pip" download --disable-pip-version-check --quiet --no-deps --only-binary=:all: --dest "$$dir" duckdb-cli==$(DUCKDB_VERSION) && \
 	  $(PYTHON3) -m zipfile -e "$$dir"/duckdb_cli-*.whl "$$dir" && \
 	  mkdir -p $(BIN) && install -m 755 "$$dir/duckdb_cli/duckdb" $(BIN)/duckdb
 	@mkdir -p $(@D) && rm -f $(@D)/duckdb@* && touch $@

@@ -11,14 +11,16 @@ corpus=$(go env GOCACHE)/fuzz/$module
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-files=$(git grep --untracked -lE '^func Fuzz' -- "${@:2}" ':!*.md') || { echo "no fuzz test was found in ${*:2}" >&2; exit 1; }
+files=$(git grep --no-index --exclude-standard -lE '^func Fuzz' -- "${@:2}" ':!*.md') || { echo "no fuzz test was found in ${*:2}" >&2; exit 1; }
 status=0
 for dir in $(xargs -n1 dirname <<<"$files" | sort -u); do
   go test -c -gcflags="$module/...=-dwarf=false -d=libfuzzer" -o "$work/test" "./$dir"
-  for target in $(cd "$dir" && "$work/test" -test.list '^Fuzz'); do
+  targets=$(cd "$dir" && "$work/test" -test.list '^Fuzz')
+  for target in $targets; do
     echo "$dir: $target, $time"
     (cd "$dir" && "$work/test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "$time" -test.fuzzminimizetime 20x \
       -test.fuzzcachedir "$corpus/$dir") >"$work/log" 2>&1 </dev/null || { cat "$work/log"; status=1; }
+    grep -q '^fuzz: elapsed' "$work/log" || { echo "$target got no inputs"; status=1; }
     ! grep 'not built with coverage' "$work/log" || status=1
   done
 done

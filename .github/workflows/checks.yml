@@ -62,5 +62,7 @@ jobs:
       - *go
       - *python
       - *micromamba
-      # As root, because tests mount disks, create networks and install packages.
-      - run: sudo -E env "PATH=$PATH" sh -c 'git config --global --add safe.directory "$PWD" && make release-check PART=${{ matrix.part }}'
+      - run: git config --global --add safe.directory "$PWD"
+      # As root, because tests mount disks, create networks and install packages. With VULNDB, a database that does not
+      # answer is a failure.
+      - run: sudo -E env "PATH=$PATH" "HOME=$HOME" make release-check PART=${{ matrix.part }} VULNDB=https://vuln.go.dev

@@ -68,7 +68,7 @@ func (p prepared) make(t *testing.T) {
 	}
 	for name, value := range attrs {
 		if err := unix.Setxattr(p.path, name, []byte(value), 0); err != nil {
-			t.Skipf("%s has no attribute %s: %v", p.path, name, err)
+			t.Skipf("%s lacks the extended attribute %s: %v", p.path, name, err)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -30,7 +31,7 @@ type test struct {
 	file  string   // relative to the checkout
 	name  string   // of the function; empty for a file
 	parts []string // empty if a directive is missing
-	// constrained is set if the file is compiled only on some platforms or with a tag.
+	// constrained is set if the file is compiled only on some platforms, or depends on the race detector.
 	constrained bool
 }
 
@@ -41,7 +42,11 @@ func (t test) isIn(parts []string) bool {
 }
 
 var (
-	directive       = regexp.MustCompile(`(?m)^(?://|# )sluice:part (.*)$`)
+	directive = regexp.MustCompile(`(?m)^(?://|# )sluice:part (.*)$`)
+	// nearDirective also matches what its author has meant as a directive.
+	nearDirective = regexp.MustCompile(`^//\s*sluice:`)
+	// Only these tags excuse a test that does not run. A misspelled tag must not.
+	platformTag     = regexp.MustCompile(`(?m)^//go:build .*\b(linux|darwin|amd64|arm64|portable|race)\b`)
 	testName        = regexp.MustCompile(`^(Test|Fuzz|Example)($|[^a-z])`)
 	constrainedName = regexp.MustCompile(`_(linux|darwin|amd64|arm64)_test\.go$`)
 )
@@ -85,7 +90,7 @@ func kindOf(file string) (k kind, ok bool) {
 		return e2e, true
 	case strings.HasSuffix(name, "_test.go"):
 		return unit, true
-	case strings.HasPrefix(name, "test_") && strings.HasSuffix(name, ".py"):
+	case (strings.HasPrefix(name, "test_") && strings.HasSuffix(name, ".py")) || strings.HasSuffix(name, "_test.py"):
 		return python, true
 	case strings.HasSuffix(name, ".test.js"):
 		return page, true
@@ -108,11 +113,19 @@ func goTests(k kind, file, text string) (all []test, _ error) {
 	}
 	between := func(from, to token.Pos) string { return text[from-f.FileStart : to-f.FileStart] }
 	header := between(f.FileStart, f.Package)
-	ofFile := partsIn(header)
+	numUsed := 0
+	parts := func(comment string) string {
+		names := partsIn(comment)
+		if names != "" {
+			numUsed++
+		}
+		return names
+	}
+	ofFile := parts(header)
 	if k == unit {
 		ofFile = cmp.Or(ofFile, makeTest)
 	}
-	constrained := constrainedName.MatchString(file) || strings.Contains(header, "//go:build ")
+	constrained := constrainedName.MatchString(file) || platformTag.MatchString(header)
 	for _, declaration := range f.Decls {
 		function, ok := declaration.(*ast.FuncDecl)
 		if !ok || function.Recv != nil || !testName.MatchString(function.Name.Name) || function.Name.Name == "TestMain" {
@@ -120,10 +133,25 @@ func goTests(k kind, file, text string) (all []test, _ error) {
 		}
 		own := ""
 		if function.Doc != nil {
-			own = partsIn(between(function.Doc.Pos(), function.Doc.End()))
+			own = parts(between(function.Doc.Pos(), function.Doc.End()))
 		}
 		all = append(all, test{kind: k, file: file, name: function.Name.Name,
 			parts: strings.Fields(cmp.Or(own, ofFile)), constrained: constrained})
 	}
+	if countDirectives(f) != numUsed {
+		return nil, fmt.Errorf("%s has a directive without an effect: write one line //sluice:part NAME... "+
+			"directly above a test, or before the package clause", file)
+	}
 	return all, nil
+}
+
+func countDirectives(f *ast.File) (n int) {
+	for _, group := range f.Comments {
+		for _, comment := range group.List {
+			if nearDirective.MatchString(comment.Text) {
+				n++
+			}
+		}
+	}
+	return n
 }

@@ -110,6 +110,15 @@ func TestDirectivesSelectTests(t *testing.T) {
 	}
 }
 
+func TestDirectivesWithoutAnEffectAreRefused(t *testing.T) {
+	for _, comment := range []string{"// sluice:part e2e", "//sluice:parts e2e", "//sluice:part e2e\n",
+		"//sluice:part e2e\n//sluice:part race"} {
+		if _, err := goTests(unit, "a_test.go", "package a\n"+comment+"\nfunc TestA() {}"); err == nil {
+			t.Errorf("%q is accepted, want an error", comment)
+		}
+	}
+}
+
 // TestAPartReportsEveryFault runs the part clouds with a Makefile whose step writes a report and ends with a code.
 func TestAPartReportsEveryFault(t *testing.T) {
 	const (

@@ -99,7 +99,7 @@ func (r *runner) run(p part) (all []result, _ error) {
 		}
 		command := []string{"make"}
 		if strings.Contains(targets, " ") {
-			command = append(command, "--jobs=2", "--output-sync=target")
+			command = append(command, sideBySide()...)
 		}
 		all = append(all, r.step(r.out, reports, targets, command...)...)
 	}
@@ -107,6 +107,15 @@ func (r *runner) run(p part) (all []result, _ error) {
 		all[i] = permitted.judge(all[i])
 	}
 	return append(all, missing(r.tests, p, all)...), nil
+}
+
+// sideBySide returns the options with which make runs two targets at a time. The make of macOS cannot keep their output
+// apart, so it runs one after the other.
+func sideBySide() []string {
+	if exec.Command("make", "--output-sync=target", "--version").Run() != nil {
+		return nil
+	}
+	return []string{"--jobs=2", "--output-sync=target"}
 }
 
 // step runs targets of make, and returns the results of their tests. The step itself counts as a test if it has none,

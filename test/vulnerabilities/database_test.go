@@ -29,7 +29,11 @@ func govulncheck(t *testing.T, d database, pattern string) (string, error) {
 func TestNoKnownVulnerabilityIsCalled(t *testing.T) {
 	const notRun = "the check for vulnerabilities did not run"
 	const advice = "VULNDB=DIR names a current copy of the database, or a clone of golang/vulndb"
-	d, err := open(t.Context(), cmp.Or(os.Getenv("GOVULNDB"), "https://vuln.go.dev"))
+	named := os.Getenv("GOVULNDB")
+	d, err := open(t.Context(), cmp.Or(named, "https://vuln.go.dev"))
+	if err != nil && named != "" {
+		t.Fatalf("%s: %v\n%s", notRun, err, advice)
+	}
 	if err != nil {
 		t.Skipf("%s, because it has no database: %v\n%s", notRun, err, advice)
 	}
