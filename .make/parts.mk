@@ -61,7 +61,7 @@ e2e.race: test-modules test-tools
 
 # ---- deployment
 
-# The tests with Docker fail without an engine. Those on Kubernetes run if REGISTRY or LOAD is given (test-kubernetes).
+# The tests on Kubernetes run if REGISTRY or LOAD is given (test-kubernetes).
 .PHONY: e2e.deployment page.deployment lint-workflows
 e2e.deployment: build test-modules test-tools system-docker tool-helm tool-prometheus $(if $(REGISTRY)$(LOAD),image image-s3)
 	@echo 'running the tests of the image, of Compose, of the chart and of monitoring'
