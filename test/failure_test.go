@@ -6,7 +6,6 @@ import (
 	"testing"
 )
 
-//sluice:part e2e race
 func TestExecutorKilledWhileMapping(t *testing.T) {
 	in := events(t, eventRows, eventFiles)
 	c := startCluster(t, 3)
@@ -36,7 +35,6 @@ func TestExecutorKilledWhileMapping(t *testing.T) {
 	c.stop()
 }
 
-//sluice:part e2e race
 func TestExecutorKilledWhileWriting(t *testing.T) {
 	in := events(t, eventRows, eventFiles)
 	c := startCluster(t, 3)
@@ -64,7 +62,6 @@ func TestExecutorKilledWhileWriting(t *testing.T) {
 	c.stop()
 }
 
-//sluice:part e2e race
 func TestCoordinatorKilledAndStartedAgain(t *testing.T) {
 	in := events(t, eventRows, eventFiles)
 	c := startCluster(t, 3)

@@ -7,7 +7,6 @@ import (
 	"testing"
 )
 
-//sluice:part e2e race
 func TestCancelledJobLeavesNothing(t *testing.T) {
 	in := events(t, eventRows, eventFiles)
 	c := startCluster(t, 3)
