@@ -73,10 +73,11 @@ def small(sluice: str, work: Path) -> None:
                   f"map outputs {cluster.receipt['shuffle_bytes'] / size:.2f} x the input", flush=True)
 
 
-def served(sluice: str, source: Path, options: list[str], *executor_flags: str) -> None:
+def served(sluice: str, source: Path, options: list[str], *executor_flags: str) -> Run:
     run = on_cluster(sluice, source, ["--by", "event_id", "--no-fsync", *options], *executor_flags)
     print(f"{run.receipt['map_tasks']} map tasks, {run.receipt['write_tasks']} reduce tasks: {run.cpu:.1f} CPU s, "
           f"{run.read_bytes / 1e6:.0f} MB read, {run.receipt['retries']} retries", flush=True)
+    return run
 
 
 def serving(sluice: str, work: Path) -> None:
@@ -89,8 +90,12 @@ def serving(sluice: str, work: Path) -> None:
 def thousands(sluice: str, work: Path) -> None:
     """5,000 map outputs and 2,000 reduce tasks at a time, with 1,024 open files."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (1024, 1024))
-    options = ["-n", "2000", "--split-size", "64KiB"]
-    served(sluice, events(sluice, work, 5000, 500, 10_000), options, "--threads", "667", "--memory-limit", "64GiB")
+    # With -n, partitions of less than 4 MiB would share their tasks.
+    options = ["--initial-partition-num", "2000", "--split-size", "64KiB", "--target-file-size", "64KiB"]
+    source = events(sluice, work, 5000, 500)
+    receipt = served(sluice, source, options, "--threads", "667", "--memory-limit", "64GiB").receipt
+    if (receipt["map_tasks"], receipt["write_tasks"]) != (5000, 2000):
+        raise BenchError("the job was planned with other numbers of tasks than 5,000 and 2,000")
 
 
 def main() -> None:
