@@ -12,14 +12,14 @@ release-check: tool-parts ## Run all other tests, for hours, or one PART=NAME of
 # Downloads run next to the compilation. A download that fails here is repeated by the step that needs it.
 .PHONY: install-gate
 install-gate: check-python modules
-	@$(MAKE) --keep-going test-modules tool-buf tool-duckdb tool-golangci-lint python/.venv/.spark & \
+	@$(MAKE) --keep-going test-modules tool-buf tool-duckdb tool-golangci-lint python/.venv/.spark python/.venv/.tables & \
 	  status=0; $(MAKE) build tool-versitygw tool-gotestsum || status=$$?; wait; exit $$status
 
 # system-NAME installs a package of the system, if its program is missing.
 system-%:
 	@.ci/install $*
 
-e2e.gate e2e.e2e: python/.venv/.installed
+e2e.gate e2e.e2e python.gate: python/.venv/.tables
 unit.python e2e.python: system-java python/.venv/.spark
 python.python: system-java wheel python/.venv/.spark
 e2e.tables e2e.iceberg: system-java

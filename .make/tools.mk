@@ -47,7 +47,8 @@ python/.venv/.installed: python/requirements-dev.txt | check-python
 	@$(PIP) install --no-compile -r $<
 	@touch $@
 
-python/.venv/.spark: python/requirements-spark.txt python/.venv/.installed
+# Packages that make test does not need.
+python/.venv/.spark python/.venv/.tables: python/.venv/.%: python/requirements-%.txt python/.venv/.installed
 	@echo 'installing $< into python/.venv'
 	@$(PIP) install --no-compile -r $<
 	@touch $@

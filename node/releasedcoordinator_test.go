@@ -24,6 +24,8 @@ import (
 
 // TestJournalOfTheFourthReleaseContinues starts a coordinator in the data directory that one of 675f2928 has left when
 // it was killed. Its five jobs have entries of the versions 9 to 13; test/released/samples_test.go shows their options.
+//
+//sluice:part gate
 func TestJournalOfTheFourthReleaseContinues(t *testing.T) {
 	expectNoRequests(t)
 	c := newCoordinators(t, 1)

@@ -1,3 +1,5 @@
+//sluice:part gate
+
 package main
 
 // The tests in this file open and continue what released versions have written. test/released/samples_test.go shows

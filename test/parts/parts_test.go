@@ -1,4 +1,4 @@
-//sluice:part test
+//sluice:part gate
 
 package main
 
