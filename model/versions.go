@@ -21,7 +21,8 @@ const (
 	VersionOwnSlices    = 10
 	VersionAvro         = 11
 	VersionClouds       = 12
-	VersionTables       = 13
+	VersionTables       = 13 // the fourth release
+	VersionRepairs      = 14
 )
 
 // addition lists what a version has added to jobs and plans.
