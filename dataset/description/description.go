@@ -19,8 +19,8 @@ import (
 type Description struct {
 	// Format is that of the data files.
 	Format model.Format
-	// Schema has every column and field of the data files, also of those that were removed. CSV and NDJSON files have
-	// the types with which they were written.
+	// Schema has every column and field of the data files. CSV and NDJSON files have the types with which they were
+	// written.
 	Schema *schema.Schema
 	// Empty marks the leaves of Schema that have no value yet. A job finds them in a sample of its text, so only the
 	// footers prove that a leaf has no value: a job must read them before it changes the type of the leaf.
@@ -50,6 +50,11 @@ func (d *Description) HasValue(column string) bool {
 		}
 	}
 	return false
+}
+
+// HadRows reports whether the dataset had data files or values when it was described.
+func (d *Description) HadRows() bool {
+	return d.Covered != Coverage{} || slices.Contains(d.Empty, false)
 }
 
 // PartitionNames returns the names of the partition columns.

@@ -97,16 +97,15 @@ func TestTheDescriptionSurvives(t *testing.T) {
 				w.wantColumns(want)
 				w.run(w.compaction())
 				w.wantColumns(want)
-				w.removeAll("mart/shop=s01/")
+				w.removeAll("mart/shop=s00/")
 				w.wantColumns(want)
 				w.run(w.appending(`{"id":5,"shop":"s02"}`, as, inMode(model.ModeOverwritePartitions)))
 				w.wantColumns(want)
 				w.run(w.appending(`{"id":6,"shop":"s02"}`, as, func(s *model.JobSpec) { s.Where = "id < 0" }))
 				w.wantColumns(want)
 				w.removeAll("mart/shop=")
-				w.wantColumns(want)
 				w.run(w.appending(`{"id":7,"shop":"s02","discount":2}`, as))
-				w.wantColumns(want)
+				w.wantColumns("id bigint, discount bigint, shop string")
 				if names := w.files(descriptionPrefix); !strings.Contains(names[0], fmt.Sprintf("-1of%d-", len(names))) {
 					w.Errorf("the mart has the files %q, want those of one description", names)
 				}

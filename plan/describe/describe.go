@@ -53,7 +53,7 @@ func Next(ctx context.Context, fsys vfs.FS, s *survey.Survey) (*layout.Descripti
 		if now.DescriptionDigest() != s.Stored.Digest {
 			return nil, ErrOtherDescription
 		}
-		var before *description.Description
+		before := &description.Description{Forms: s.Stored.FormsWithoutRows()}
 		if d.schema.Dataset != nil {
 			before = d.schema.Dataset.Description
 		}

@@ -68,11 +68,13 @@ type loader struct {
 	fs   vfs.FS
 	text model.TextOptions
 	out  *DataSet
+	// removed are the columns of the stored description that no file has.
+	removed []string
 }
 
 // Look returns the data set in an output: its description, and what the files report that this does not cover. It
-// returns nil if the output has neither. want is the format of the files that the job adds. If the data set has several
-// formats, only the files of this format count.
+// returns nil if the output has neither, or if all its files were removed. want is the format of the files that the job
+// adds. If the data set has several formats, only the files of this format count.
 func Look(ctx context.Context, fsys vfs.FS, dir string, want model.Format, text model.TextOptions) (*DataSet, error) {
 	stored, err := ReadStored(ctx, fsys, dir)
 	if err != nil {
@@ -92,7 +94,7 @@ func Complete(ctx context.Context, fsys vfs.FS, dir string, stored Stored, want 
 	if known != nil && known.Format != want {
 		known = nil
 	}
-	if len(found) == 0 && known == nil {
+	if len(found) == 0 && (known == nil || known.HadRows()) { // the types of rows that were removed do not count
 		return nil, nil
 	}
 	d := &DataSet{Dir: dir, Format: want, hasValues: map[string]bool{}}

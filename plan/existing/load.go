@@ -85,7 +85,9 @@ func IsDescribed(ctx context.Context, fsys vfs.FS, input string) bool {
 func (l *loader) describe(ctx context.Context, stored *description.Description, listing []parquet.Found) error {
 	next := &description.Description{Format: l.out.Format}
 	uncovered := l.out.Files
+	changed := false // another program has added or removed files
 	if stored != nil {
+		changed = stored.Covered != coverageOf(listing)
 		next.Forms, next.Unstored = stored.Forms, stored.Unstored
 		uncovered = notCovered(&stored.Covered, listing, l.out.Files)
 		if l.out.HasFiles() && len(uncovered) == len(l.out.Files) {
@@ -97,6 +99,9 @@ func (l *loader) describe(ctx context.Context, stored *description.Description, 
 		// Only all files show whether the type of the description is still in use.
 		read, err = l.readUncovered(ctx, l.out.Files, true)
 		stored = read.withoutUnusedTypes(stored)
+	}
+	if err == nil && stored != nil && changed {
+		read, stored, err = l.withoutRemovedColumns(ctx, read, stored)
 	}
 	if err != nil {
 		return err
@@ -119,6 +124,7 @@ func (l *loader) describe(ctx context.Context, stored *description.Description, 
 		columns = stored.Columns() // the files do not state which columns have values
 	}
 	next.Schema, next.Empty = columns.Schema, columns.Empty
+	next.Forms = formsWithout(next.Forms, l.removed)
 	for _, f := range listing {
 		if read.errs[f.RelPath] == nil {
 			next.Covered.Add(fileOf(f))
@@ -128,6 +134,13 @@ func (l *loader) describe(ctx context.Context, stored *description.Description, 
 }
 
 func fileOf(f parquet.Found) description.File { return description.File{Path: f.RelPath, Size: f.Size} }
+
+func coverageOf(listing []parquet.Found) (c description.Coverage) {
+	for _, f := range listing {
+		c.Add(fileOf(f))
+	}
+	return c
+}
 
 // notCovered returns those of some files of a listing that a set may lack.
 func notCovered(c *description.Coverage, listing, files []parquet.Found) (uncovered []parquet.Found) {
@@ -157,7 +170,7 @@ func (l *loader) toOpen(uncovered []parquet.Found, described bool) (files []parq
 	if len(l.out.Files) == 0 {
 		return nil, 0
 	}
-	newest := slices.MaxFunc(l.out.Files, func(a, b parquet.Found) int { return cmp.Compare(a.ModTime, b.ModTime) })
+	newest := l.newest()
 	l.out.Newest = newest.RelPath
 	if described && l.out.Text() {
 		return uncovered, 0
@@ -179,6 +192,11 @@ func (l *loader) toOpen(uncovered []parquet.Found, described bool) (files []parq
 		take(f)
 	}
 	return files, numSample
+}
+
+// newest returns the file that was changed last. The data set must have files.
+func (l *loader) newest() parquet.Found {
+	return slices.MaxFunc(l.out.Files, func(a, b parquet.Found) int { return cmp.Compare(a.ModTime, b.ModTime) })
 }
 
 // joinKinds returns the columns of a description, which may be nil, and of files. If no type can store the values of

@@ -31,8 +31,11 @@ func Summarize(ctx context.Context, fsys vfs.FS, dir string) (*description.Datas
 		all = *stored.Description
 	case refused:
 		return nil, nil
-	case err != nil || d == nil:
+	case err != nil || (d == nil && stored.Description == nil):
 		return nil, err
+	case d == nil: // all files were removed
+		return &description.DatasetDescription{Stored: true, Format: format, Forms: stored.FormsWithoutRows(),
+			Columns: []description.DescribedColumn{}, PartitionColumns: []description.DescribedColumn{}}, nil
 	default:
 		if all, err = confirmedDescription(ctx, fsys, d); err != nil {
 			return nil, err

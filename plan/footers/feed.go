@@ -47,6 +47,7 @@ func (r *recordReader) feed(given *schema.Schema, input model.Format) (f textinf
 		f.Read = slices.Concat(f.Read, r.Spec.Select)
 	}
 	if r.Dataset == nil {
+		f.Known = r.Forms
 		return f, nil
 	}
 	d := r.Dataset.Description

@@ -37,6 +37,8 @@ type Options struct {
 	// Text is read with the types of this dataset.
 	Dataset        *existing.DataSet
 	DatasetFooters *DatasetFooters
+	// Forms are those with which text is read if there is no Dataset.
+	Forms model.Forms
 	// OneOfMany states that the listing has one file of a job, whose other files can have the columns that Spec names.
 	OneOfMany bool
 	// Landing is nil unless the job reads only new files. Disputes are those of the files that it has set aside.

@@ -89,6 +89,7 @@ func Run(ctx context.Context, r Request, l listing.Listing) (*Survey, error) {
 	r.Spec.Select = alsoSelect(r.Spec.Select, r.Spec.FileNameColumn)
 	in, err := footers.Read(ctx, footers.Options{
 		FS: r.FS, Spec: &r.Spec, Dataset: r.Output.Dataset, DatasetFooters: r.Output.Footers,
+		Forms:     r.Output.Stored.FormsWithoutRows(),
 		OneOfMany: r.OneOfMany, Landing: r.Landing, Disputes: r.Disputes, Known: r.Known, Table: r.Table,
 	}, l)
 	if err != nil {
