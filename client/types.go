@@ -463,7 +463,7 @@ const (
 	FormatAvro    Format = model.FormatAvro // only for input
 )
 
-// FormatDelta, as the format of an output, is a Delta table of Parquet files. The job creates it if it is missing.
+// FormatDelta is the format of an output that is a Delta table. The job creates it if it is missing.
 const (
 	FormatDelta Format = model.FormatDelta
 )
@@ -631,6 +631,9 @@ type JobID = model.JobID
 //		// Widen gives a column of the dataset to which rows are appended a type that can store the old and the new values, if
 //		// a new value does not fit the old type. Files with the old type are written again.
 //		Widen bool
+//		// Refill makes a repeated append add the rows of those partitions of its key that are empty. Without it such a job is
+//		// refused.
+//		Refill bool
 //		// MaxRowsPerFile limits the rows of an output file; 0 means no limit.
 //		MaxRowsPerFile int64
 //		// RowGroupSize is the size of row groups; 0 means a default that depends on the number of columns.

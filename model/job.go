@@ -198,6 +198,9 @@ type JobSpec struct {
 	// Widen gives a column of the dataset to which rows are appended a type that can store the old and the new values, if
 	// a new value does not fit the old type. Files with the old type are written again.
 	Widen bool `json:"widen,omitempty"`
+	// Refill makes a repeated append add the rows of those partitions of its key that are empty. Without it such a job is
+	// refused.
+	Refill bool `json:"refill,omitempty"`
 	// MaxRowsPerFile limits the rows of an output file; 0 means no limit.
 	MaxRowsPerFile int64 `json:"max_rows_per_file,omitempty"`
 	// RowGroupSize is the size of row groups; 0 means a default that depends on the number of columns.
@@ -483,6 +486,7 @@ func (s *JobSpec) Validate() error {
 	case s.Widen && len(s.Stages) > 0:
 		bad("widen", "the result of a query is not known before it runs: write it to another output, and append that with --widen")
 	}
+	s.validateRefill(bad)
 	if !slices.Contains(Compressions, s.Compression) {
 		bad("compression", "%q: want one of %s", s.Compression, strings.Join(Compressions, ", "))
 	}

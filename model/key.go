@@ -12,6 +12,17 @@ import (
 // is repeated. A job with New needs no key for that.
 func (s *JobSpec) AppendsOnce() bool { return s.Key != "" && s.Mode == ModeAppend && !s.New }
 
+// validateRefill checks the option Refill.
+func (s *JobSpec) validateRefill(bad func(field, format string, a ...any)) {
+	switch {
+	case !s.Refill:
+	case !s.AppendsOnce():
+		bad("refill", "it loads the empty partitions of a key: it needs --mode append and --key, without --new")
+	case s.NamesOutTable():
+		bad("refill", "the keys of a table record no partitions: remove the option")
+	}
+}
+
 // KeyHash returns the hash of the name and the key of a job. It is durable: outputs contain it. The default name
 // counts as empty, because it depends on the path by which the output is reached.
 func (s *JobSpec) KeyHash() string {

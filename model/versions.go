@@ -124,6 +124,10 @@ var additions = []addition{
 		exclusive: "catalog out_table as_of expire_snapshots assume_safe_writers replans",
 		features:  map[Feature]string{FeatureTables: "Iceberg and Delta tables"},
 	},
+	{
+		version: VersionRepairs,
+		options: "refill",
+	},
 }
 
 // Features are all features that this version knows, with a description for messages.

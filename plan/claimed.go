@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/existing"
@@ -83,9 +85,27 @@ func replacedByOverwrite(s *survey.Survey, old []layout.OldFile) ([]layout.OldFi
 			break
 		}
 		// The output keeps its rows, so its read list and its keys stay valid.
-		return slices.DeleteFunc(old, func(f layout.OldFile) bool { return publish.IsMarker(f.Path) }), nil
+		return withoutValidMarkers(&s.Spec, old), nil
 	}
 	return old, nil
+}
+
+// withoutValidMarkers returns the files of an output that its own rows replace. The partitions of a key stay valid only
+// if the rows stay in their directories.
+func withoutValidMarkers(spec *model.JobSpec, old []layout.OldFile) []layout.OldFile {
+	retyped := slices.Concat(model.TypedColumns(spec.Types), model.TypedColumns(spec.HiveTypes))
+	renames := slices.ContainsFunc(spec.PartitionBy, func(by string) bool {
+		part, _ := model.ParseTimePart(by)
+		return slices.Contains(retyped, cmp.Or(part.Column, by))
+	})
+	m := publish.MarkersAmong(lists.Of(old, func(f layout.OldFile) string { return f.Path }))
+	valid := lists.Set(m.PartitionMarkersBy(model.DirectoryColumns(spec.PartitionBy)))
+	return slices.DeleteFunc(old, func(f layout.OldFile) bool {
+		if publish.IsKeyPartitions(f.Path) {
+			return valid[f.Path] && !renames
+		}
+		return publish.IsMarker(f.Path)
+	})
 }
 
 // checkSameFiles returns a conflict if the dataset has got files since its types were read: they can have the old

@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/refill"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -22,8 +22,11 @@ func Explain(ctx context.Context, fsys vfs.FS, s *survey.Survey, slots, threads 
 		s = s.WithNotes(notesOnAside(s.Landing.Receipt())...)
 	}
 	if s.Spec.AppendsOnce() && s.Table == nil && s.Nothing != s.Spec.AppendedBefore() { // a table has been examined
-		m, err := readfs.Markers(ctx, fsys, s.Spec.Out)
-		if err != nil || m.HasKey(s.Spec.KeyHash()) {
+		key, err := refill.Look(ctx, fsys, &s.Spec)
+		if err == nil {
+			err = key.Refusal(&s.Spec)
+		}
+		if err != nil || key.Complete() {
 			return layout.Explanation{Nothing: s.Spec.AppendedBefore(), Input: s.Spec.Input, Out: s.Spec.Out}, err
 		}
 	}

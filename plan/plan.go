@@ -15,6 +15,7 @@
 //	source     a source of files: the snapshot of a table (dataset/table/source; see table.go)
 //	newfiles   a source of files: the files that an output has not read (--new)
 //	widen      gives columns of an output other types, and adds its old files to the input (--widen)
+//	refill     restricts a repeated append to the partitions of its key that are empty (--refill)
 //	stages     plans a job with queries, as several jobs without one
 //
 // A further source of files makes a listing.Listing, calls survey.Run, and gets a case in lookFor.
@@ -32,6 +33,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/compact"
 	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/plan/newfiles"
+	"github.com/sluice-engine/sluice/plan/refill"
 	"github.com/sluice-engine/sluice/plan/schemas"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -40,7 +42,18 @@ import (
 // Look lists the input of a job, reads every footer, and decides the schema and the partitioning. The error names the
 // file, the column or the flag.
 func Look(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*survey.Survey, error) {
-	return lookFor(ctx, fsys, spec, schemas.ForFiles)
+	s, err := lookFor(ctx, fsys, spec, schemas.ForFiles)
+	if err != nil || !spec.Refill {
+		return s, err
+	}
+	key, err := refill.Look(ctx, fsys, &spec)
+	if err == nil {
+		err = key.Refusal(&spec)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return key.Restrict(s)
 }
 
 // LookAtTable is Look for an input of a query; see schemas.ForQuery.

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -140,5 +141,68 @@ func TestReleasesKeepAndRemoveKeys(t *testing.T) {
 			l.once(l.job("--key", "0"))
 			l.hasRows(4)
 		})
+	}
+}
+
+// refills removes a partition of an append by id, and checks the refusal and its command.
+func (l keyedLoad) refills(job []string) {
+	l.t.Helper()
+	if err := os.RemoveAll(l.out + "/id=1"); err != nil {
+		l.t.Fatal(err)
+	}
+	r := startProgram(l.t, program, commandDeadline, slices.Concat(job, l.where)...).wait()
+	r.mustExit(l.t, 2)
+	_, command, _ := strings.Cut(r.stderr, "`sluice ")
+	command, _, _ = strings.Cut(command, "`")
+	startProgram(l.t, "sh", commandDeadline, "-c", `"$0" `+command, program).wait().mustExit(l.t, 0)
+	if r := l.run(job); r.Nothing == "" {
+		l.t.Errorf("after the refill the job has the receipt %+v, want nothing to do", r)
+	}
+	l.hasRows(2)
+}
+
+// byID returns a job that appends two rows to two partitions.
+func (l keyedLoad) byID(key string) []string {
+	writeParquet(l.t, l.in, "SELECT i AS id, 'x' AS v FROM range(2) t(i)")
+	return []string{"repartition", l.in, "--partition-by", "id", "--out", l.out, "--mode", "append", "--key", key}
+}
+
+//sluice:part e2e
+func TestRemovedPartitionsOfKeysOnACluster(t *testing.T) {
+	t.Parallel()
+	l := newKeyedLoad(t, "--coordinator", startVersions(t, program, program))
+	job := l.byID("a")
+	writeParquet(t, l.in, "SELECT i AS id, 'x' AS v FROM range(0) t(i)")
+	l.run(job) // it stores no key
+	l.once(l.byID("a"))
+	l.refills(job)
+	l.refills(job)
+
+	l.out += "-query"
+	query := slices.Concat([]string{"query", "SELECT * FROM t;", "--input", "t=" + l.in}, l.byID("a")[2:])
+	l.once(query)
+	l.refills(query)
+}
+
+// TestTheLastReleaseHonoursKeysWithPartitions also requires that the partitions stay exactly as long as they are valid.
+//
+//sluice:part versions
+func TestTheLastReleaseHonoursKeysWithPartitions(t *testing.T) {
+	t.Parallel()
+	old, l := released.Program(t, "..", released.Fourth), newKeyedLoad(t)
+	runOld := func(args ...string) { startProgram(t, old, commandDeadline, args...).wait().mustExit(t, 0) }
+	job := l.byID("a")
+	l.run(job)
+	runOld(job...)
+	l.hasRows(2)
+	runOld("compact", l.out)
+	l.refills(job)
+	runOld(job...)
+	l.hasRows(2)
+
+	runOld("repartition", l.out, "--no-shuffle", "--out", l.out, "--mode", "overwrite")
+	runOld("repartition", l.out, "--partition-by", "id", "--where", "id = 0", "--out", l.out, "--mode", "overwrite")
+	if r := l.run(job); r.Nothing == "" {
+		t.Errorf("after another partitioning the job has the receipt %+v, want nothing to do", r)
 	}
 }

@@ -88,6 +88,9 @@ func (a *app) execute(ctx context.Context, args []string) int {
 	if text := adviceFor(root, c, err); text != "" {
 		a.stderr.Error(text)
 	}
+	if text := a.refillCommand(c, err); text != "" {
+		a.stderr.Error(text)
+	}
 	a.reportUnstarted(ctx, c, began, err)
 	return a.exitCode(err)
 }

@@ -193,6 +193,8 @@ func (j *jobFlags) bindShare(c *cobra.Command) {
 	j.option(c, sectionAdvanced, "name", "`NAME` of the job in lists and receipts (default the last part of --out)")
 	j.option(c, sectionAdvanced, "key",
 		"`KEY` that makes the job repeatable: an append adds nothing if the output has the rows of this name and key; a cluster starts no second job with the same output, name and key, and returns the id of the first")
+	j.option(c, sectionAdvanced, "refill",
+		"when an append with --key is repeated: load the rows of those of its partitions that are empty now, instead of refusing the job")
 	j.option(c, sectionAdvanced, "pool",
 		"run the job in `POOL` of the cluster: pools share the threads evenly, and so do the jobs of a pool")
 	j.option(c, sectionAdvanced, "max_threads", "use at most `N` threads at a time, over all executors")

@@ -4,9 +4,14 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
 
 	"github.com/sluice-engine/sluice/client"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/node/web/shell"
+	"github.com/sluice-engine/sluice/plan/refill"
 )
 
 // start is client.Cluster.Start. It records for the receipt whether the job repeats an append.
@@ -19,6 +24,21 @@ func (a *app) start(ctx context.Context, c *client.Cluster, spec model.JobSpec,
 		a.repeated = s.Earlier
 	}
 	return s.Job, err
+}
+
+// refillCommand returns a line with the command that loads the empty partitions for which an error refuses an append;
+// "" for other errors. The job does not have that command: it is planned without the flags of the cluster, and without
+// the origin of rows that arrive.
+func (a *app) refillCommand(c *cobra.Command, err error) string {
+	typed := c.Flags().Lookup("refill") != nil && !c.Flags().Changed("confirm-fd")
+	if err == nil || !typed || !strings.Contains(err.Error(), refill.Advice) {
+		return ""
+	}
+	end := slices.Index(a.args, "--")
+	if end < 0 {
+		end = len(a.args)
+	}
+	return "run `" + shell.Join(slices.Concat([]string{"sluice"}, a.args[:end], []string{"--refill"}, a.args[end:])...) + "`"
 }
 
 // sameJob describes the job that a submission has repeated.

@@ -19,8 +19,8 @@ import (
 //	                   the earlier job, which continues its publish, if that is neither finished nor undone
 //
 // An append stores its key in the output, where the plan of a new job finds it. So a new job is also started if the
-// output has lost the key, if the outcome of the earlier append is unknown, or if the output is a table, whose keys
-// only a plan reads.
+// output has lost the key or one of its partitions, if the earlier append had no rows or its outcome is unknown, or if
+// the output is a table, whose keys only a plan reads.
 
 // unsettled is the state of a job that ended while its publish was neither finished nor undone.
 type unsettled struct {
@@ -63,7 +63,7 @@ func (c *Core) repeatedJob(e Submit) *job {
 		if !e.Spec.Repeats(&j.Spec) || j.leftOutputUnchanged() {
 			continue
 		}
-		mayLackKey := e.LacksKey || j.State != model.JobSucceeded || j.wroteTable()
+		mayLackKey := e.LacksKey || j.State != model.JobSucceeded || j.wroteTable() || j.hadNoRows()
 		if e.Spec.AppendsOnce() && j.hasKeyInOutput() && mayLackKey {
 			return nil
 		}
@@ -77,6 +77,12 @@ func (c *Core) repeatedJob(e Submit) *job {
 func (j *job) hasKeyInOutput() bool {
 	foundKey := j.Spec.AppendsOnce() && j.Receipt != nil && j.Receipt.Nothing != ""
 	return j.State.Terminal() && !j.canContinue() && (j.KeyMarker != "" || foundKey || j.wroteTable())
+}
+
+// hadNoRows reports whether the job has ended because of an input without rows, for which it stores no key.
+func (j *job) hadNoRows() bool {
+	r := j.Receipt
+	return r != nil && r.RowsIn+r.RowsOut == 0 && r.Nothing != j.Spec.AppendedBefore()
 }
 
 // wroteTable reports whether the job has ended after it began to publish in a table.

@@ -27,7 +27,8 @@ type Submit struct {
 	Spec    model.JobSpec
 	// TraceParent is the span of the caller; see model.JobStatus.
 	TraceParent string
-	// LacksKey reports that the job is an append with a key, and that its output does not have this key.
+	// LacksKey reports that the job is an append with a key, and that its output does not have this key, or may lack
+	// one of its partitions.
 	LacksKey bool
 	// Named reports that the user specified Spec.Name. The name may still equal the default.
 	Named bool

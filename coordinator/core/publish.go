@@ -110,6 +110,11 @@ func (c *Core) publishArgs(j *job) commit.StepArgs {
 	args.Manifests = j.manifests()
 	j.expectResult(&args)
 	args.List = j.List
+	if j.KeyMarker != "" && len(j.Stages) > 0 {
+		if read, written, _, _ := j.rows(); read+written == 0 {
+			args.KeyMarker = "" // the export may have been empty by mistake, so a repetition must be able to add its rows
+		}
+	}
 	return args
 }
 

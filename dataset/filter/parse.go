@@ -18,7 +18,7 @@ import (
 
 // Limits of an expression, which may come from the network.
 const (
-	maxText  = 64 << 10
+	MaxText  = 64 << 10 // bytes
 	maxDepth = 100
 )
 
@@ -71,9 +71,9 @@ type parser struct {
 
 // Parse parses an expression. The error is a *model.Failure of ReasonUser that contains the position.
 func Parse(text string) (e *Expr, err error) {
-	if len(text) > maxText {
+	if len(text) > MaxText {
 		return nil, model.Failf(model.ReasonUser, "where: the expression has %d bytes, but at most %d are allowed", len(text),
-			maxText)
+			MaxText)
 	}
 	p := &parser{text: text}
 	defer func() {

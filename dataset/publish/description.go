@@ -34,7 +34,7 @@ const fewFiles = 1000
 
 var descriptionName = regexp.MustCompile(`^` + descriptionPrefix + `(\d{1,18})-(.+?)-(\d{1,9})of(\d{1,9})-([\w-]+)$`)
 
-// DescriptionPart is a marker with a part of a description.
+// DescriptionPart is a marker with a part of a description, or of the partitions of a key.
 type DescriptionPart struct {
 	Path     string
 	number   int64
@@ -86,6 +86,11 @@ func (m Markers) splitDescriptions() (earlier, newest []DescriptionPart) {
 // Description returns the encoded description of the output; nil if it has none. An error means that it is damaged.
 func (m Markers) Description() ([]byte, error) {
 	_, parts := m.splitDescriptions()
+	return joinParts(parts)
+}
+
+// joinParts returns the bytes in the names of some markers, which are in order.
+func joinParts(parts []DescriptionPart) ([]byte, error) {
 	if len(parts) == 0 {
 		return nil, nil
 	}
@@ -174,7 +179,10 @@ func (m Markers) describe(a commit.StepArgs, added []model.StagedFile, removed [
 // isData reports whether a description covers a file of its output.
 func isData(rel string, size int64) bool { return parquet.Visible(rel, size) && !commit.IsSummary(rel) }
 
-// WithoutDescriptions returns the files of an output except its description, and those of outputs in its directories.
+// WithoutDescriptions returns the files of an output except its description and the partitions of its keys, and those
+// of outputs in its directories.
 func WithoutDescriptions(files []layout.OldFile) []layout.OldFile {
-	return slices.DeleteFunc(slices.Clone(files), func(f layout.OldFile) bool { return isDescription(path.Base(f.Path)) })
+	return slices.DeleteFunc(slices.Clone(files), func(f layout.OldFile) bool {
+		return isDescription(path.Base(f.Path)) || IsKeyPartitions(f.Path)
+	})
 }

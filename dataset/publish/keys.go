@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -71,10 +72,14 @@ func (m Markers) NextKey(hash, uuid string) string {
 }
 
 // permitKey returns a conflict if another job has committed the key of a marker. It can overtake a job that was
-// suspended, or whose coordinator was.
-func (m Markers) permitKey(out, marker string) error {
-	own, _ := parseKeyMarker(marker)
-	if !slices.ContainsFunc(m.Keys, func(k KeyMarker) bool { return k.Hash == own.Hash && k != own }) {
+// suspended, or whose coordinator was. A job that refills partitions adds a further marker to those of its plan.
+func (m Markers) permitKey(out string, a commit.StepArgs) error {
+	own, _ := parseKeyMarker(a.KeyMarker)
+	overtakes := func(k KeyMarker) bool {
+		planned := a.Conf.Spec.Refill && k.Number < own.Number
+		return k.Hash == own.Hash && k != own && !planned
+	}
+	if !slices.ContainsFunc(m.Keys, overtakes) {
 		return nil
 	}
 	return model.Failf(model.ReasonConflict,

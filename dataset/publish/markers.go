@@ -30,7 +30,7 @@ import (
 //	out/_sluice-read-<list>      the list marker
 //
 // The list marker is outside of the control directory, so that an overwrite by any version removes it. The names are
-// durable. keys.go and description.go describe two more kinds of markers.
+// durable. keys.go, keypartitions.go and description.go describe more kinds of markers.
 const (
 	versionPrefix = controlDir + "/read-"
 	listPrefix    = controlDir + "-read-"
@@ -51,7 +51,9 @@ func IsListMarker(rel string) bool {
 
 // IsMarker reports whether a file of an output is one of its own markers, or the key of an append to one of its
 // directories. They describe its rows, so they stay as long as the rows do.
-func IsMarker(rel string) bool { return isKeyMarker(rel) || IsListMarker(rel) || isDescription(rel) }
+func IsMarker(rel string) bool {
+	return isKeyMarker(rel) || IsKeyPartitions(rel) || IsListMarker(rel) || isDescription(rel)
+}
 
 // HasListMarker reports whether a list marker is among some files of an output.
 func HasListMarker(files []layout.OldFile) bool {
@@ -73,11 +75,14 @@ type Markers struct {
 	Descriptions []DescriptionPart
 	// Claimed reports that a job, which may be dead, has claimed the output.
 	Claimed bool
+
+	// partitions are the markers with the partitions of keys, by the UUID of the key and in order.
+	partitions map[string][]DescriptionPart
 }
 
 // MarkersAmong returns the markers among some paths below an output.
 func MarkersAmong(paths []string) Markers {
-	var m Markers
+	m := Markers{partitions: map[string][]DescriptionPart{}}
 	for _, rel := range paths {
 		m.Claimed = m.Claimed || strings.HasPrefix(rel, controlDir+"/claim-")
 		if IsListMarker(rel) {
@@ -89,6 +94,9 @@ func MarkersAmong(paths []string) Markers {
 		if part, ok := parseDescriptionPart(rel); ok {
 			m.Descriptions = append(m.Descriptions, part)
 		}
+		if part, ok := parsePartitionsPart(rel); ok {
+			m.partitions[part.uuid] = append(m.partitions[part.uuid], part)
+		}
 		text, ok := strings.CutPrefix(rel, versionPrefix)
 		number, id, _ := strings.Cut(text, "-")
 		n, err := strconv.ParseInt(number, 10, 64)
@@ -99,6 +107,9 @@ func MarkersAmong(paths []string) Markers {
 	slices.Sort(m.Lists)
 	slices.SortFunc(m.Keys, compareKeys)
 	slices.SortFunc(m.Descriptions, compareParts)
+	for _, parts := range m.partitions {
+		slices.SortFunc(parts, compareParts)
+	}
 	slices.SortFunc(m.Versions, func(a, b layout.ListVersion) int {
 		return cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.ID, b.ID))
 	})
@@ -121,7 +132,7 @@ func (m Markers) Same(o Markers) bool {
 // Permit returns a conflict if a job with markers may not commit.
 func (m Markers) Permit(out string, a commit.StepArgs) error {
 	if a.List == nil {
-		return cmp.Or(m.permitKey(out, a.KeyMarker), m.permitDescription(out, a))
+		return cmp.Or(m.permitKey(out, a), m.permitDescription(out, a))
 	}
 	return cmp.Or(m.permitList(out, a.List), m.permitDescription(out, a))
 }
@@ -143,7 +154,7 @@ func (m Markers) Outdated(a commit.StepArgs) (paths []string) {
 	paths = lists.Of(earlier, func(p DescriptionPart) string { return p.Path })
 	c := a.List
 	if c == nil {
-		return append(paths, m.oldKeys()...)
+		return slices.Concat(paths, m.oldKeys(), m.oldPartitions())
 	}
 	if m.Newest() != c.Version {
 		return paths // a later job has the output
@@ -176,7 +187,10 @@ func (m Markers) New(a commit.StepArgs, added []model.StagedFile, removed []layo
 	case c != nil:
 		paths = []string{VersionMarker(c.Version)}
 	case a.KeyMarker != "":
-		paths = []string{a.KeyMarker}
+		if paths, err = partitionMarkers(a, added); err != nil {
+			return nil, err
+		}
+		paths = append(paths, a.KeyMarker)
 	}
 	if !describes(a, added) {
 		return paths, nil
@@ -306,11 +320,8 @@ func (m Markers) keptBy(remove []layout.OldFile) (keep []string) {
 			removed[f.Path] = true
 		}
 	}
-	for _, k := range m.Keys {
-		if !removed[k.String()] {
-			keep = append(keep, k.String())
-		}
-	}
+	keep = append(lists.Of(m.Keys, KeyMarker.String), pathsOfParts(m.partitions)...)
+	keep = slices.DeleteFunc(keep, func(rel string) bool { return removed[rel] })
 	if len(m.Lists) == 0 || len(m.Versions) == 0 || HasListMarker(remove) {
 		return keep
 	}

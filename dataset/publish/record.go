@@ -33,7 +33,7 @@ type record struct {
 func (l places) writeRecord(a commit.StepArgs) (commit.StepResult, error) {
 	var added []model.StagedFile
 	err := eachStaged(l.fs, a.Manifests, func(f model.StagedFile) error {
-		added = append(added, model.StagedFile{Final: f.Final, Bytes: f.Bytes})
+		added = append(added, model.StagedFile{Final: f.Final, Rows: f.Rows, Bytes: f.Bytes})
 		return nil
 	})
 	var present Markers

@@ -114,6 +114,7 @@ var decisions = map[string]decision{
 	"JobSpec.Inputs":      ignored(planned),
 	"JobSpec.PlainFiles":  ignored(planned),
 	"JobSpec.Prefer":      ignored(planned),
+	"JobSpec.Refill":      ignored(planned),
 	"JobSpec.ShuffleRows": ignored(planned),
 	"JobSpec.SparkTable":  ignored(planned),
 	"JobSpec.Stages":      ignored(planned),

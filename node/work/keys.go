@@ -1,13 +1,22 @@
 package work
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/dataset/verify"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/footers"
+	"github.com/sluice-engine/sluice/plan/refill"
 	"github.com/sluice-engine/sluice/storage"
 )
 
@@ -24,24 +33,28 @@ func (w *Work) planOnce(ctx context.Context, a core.PlanJob, slots int, memory i
 	}
 	hash := a.Spec.KeyHash()
 	repeated := layout.Job{Nothing: a.Spec.AppendedBefore()}
-	before, err := w.settledMarkers(ctx, a, out)
-	if f := new(model.Failure); before.HasKey(hash) && (err == nil || (errors.As(err, &f) && f.Busy)) {
+	markers, claimErr := w.settledMarkers(ctx, a, out)
+	if f := new(model.Failure); claimErr != nil && (!errors.As(claimErr, &f) || !f.Busy) {
+		return layout.Job{}, claimErr
+	}
+	before, err := w.keyAmong(ctx, out, markers, hash)
+	if err == nil && before.Complete() {
 		return repeated, nil
 	}
-	if err != nil {
+	if err = cmp.Or(claimErr, err, before.Refusal(&a.Spec)); err != nil {
 		return layout.Job{}, err
 	}
 	j, err := w.planWith(ctx, a, slots, memory, func(j *layout.Job) error {
-		now, err := w.markers(ctx, out)
+		markers, now, err := w.key(ctx, out, hash)
 		switch {
 		case err != nil:
 			return err
-		case now.HasKey(hash):
+		case now.Stored != before.Stored || !slices.Equal(now.Empty, before.Empty):
 			return errOutdated
 		case w.NoneOlder != nil && w.NoneOlder(model.VersionMarkers) != nil:
 			j.Notes = append(j.Notes, noteWithoutKey)
 		default:
-			j.KeyMarker = now.NextKey(hash, a.UUID)
+			j.KeyMarker = markers.NextKey(hash, a.UUID)
 		}
 		return nil
 	})
@@ -49,18 +62,34 @@ func (w *Work) planOnce(ctx context.Context, a core.PlanJob, slots int, memory i
 		return j, err
 	}
 	// If the same job has published in the meantime, the error does not matter.
-	now, merr := w.markers(ctx, out)
-	if merr == nil && now.HasKey(hash) {
+	_, now, kerr := w.key(ctx, out, hash)
+	if kerr == nil && now.Complete() {
 		return repeated, nil
 	}
 	if errors.Is(err, errOutdated) {
-		err = errors.Join(publish.KeepsChanging(out), merr)
+		err = errors.Join(publish.KeepsChanging(out), kerr)
 	}
 	return layout.Job{}, err
 }
 
+// key returns the markers of an output, and the state of its key with a hash.
+func (w *Work) key(ctx context.Context, out, hash string) (publish.Markers, refill.Key, error) {
+	m, err := w.markers(ctx, out)
+	if err != nil {
+		return m, refill.Key{}, err
+	}
+	k, err := w.keyAmong(ctx, out, m, hash)
+	return m, k, err
+}
+
+func (w *Work) keyAmong(ctx context.Context, out string, m publish.Markers, hash string) (refill.Key, error) {
+	fsys := readfs.New(ctx, w.FS, w.Stores)
+	k, err := refill.Among(ctx, fsys, out, m, hash)
+	return k, errors.Join(err, fsys.Close())
+}
+
 // LacksKey reports whether the output of an append is known not to have its key, for another reason than the age of the
-// key. It implements coordinator.Config.LacksKey.
+// key, or may lack one of its partitions. It implements coordinator.Config.LacksKey.
 func (w *Work) LacksKey(ctx context.Context, spec model.JobSpec) bool {
 	if spec.NamesOutTable() {
 		return true // the plan of a new job looks for it
@@ -69,6 +98,27 @@ func (w *Work) LacksKey(ctx context.Context, spec model.JobSpec) bool {
 	if err != nil || w.Guard.CheckJob(spec) != nil {
 		return false
 	}
-	m, err := w.markers(ctx, out)
-	return err == nil && len(m.Keys) < publish.MaxKeys && !m.HasKey(spec.KeyHash())
+	m, key, err := w.key(ctx, out, spec.KeyHash())
+	if key.Stored { // the plan of a new job has the time to list a large output
+		return err != nil || !key.Complete()
+	}
+	return err == nil && len(m.Keys) < publish.MaxKeys
+}
+
+// rewrittenFiles returns commit.StepArgs.Rewritten. The files exist until the job has committed.
+func (w *Work) rewrittenFiles(ctx context.Context, a commit.StepArgs) (files []model.StagedFile, err error) {
+	if a.KeyMarker == "" || a.Mode != model.ModeCompact {
+		return nil, nil
+	}
+	for _, f := range a.Old {
+		if parquet.Visible(f.Path, f.Size) && !commit.IsSummary(f.Path) {
+			files = append(files, model.StagedFile{Final: f.Path})
+		}
+	}
+	fsys := readfs.New(ctx, w.FS, w.Stores)
+	err = parallel.Each(ctx, footers.FilesAtOnce, len(files), func(i int) (err error) {
+		files[i].Rows, err = verify.CountRows(ctx, fsys, a.Conf.Out+"/"+files[i].Final, &a.Conf)
+		return err
+	})
+	return files, errors.Join(err, fsys.Close())
 }

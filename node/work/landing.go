@@ -162,6 +162,12 @@ func (w *Work) publishStep(ctx context.Context, step commit.Step, a commit.StepA
 			return commit.StepResult{}, err
 		}
 	}
+	if step == commit.Record {
+		var err error
+		if a.Rewritten, err = w.rewrittenFiles(ctx, a); err != nil {
+			return commit.StepResult{}, err
+		}
+	}
 	// Files of the list that stay are useless but harmless, and the next job removes them.
 	if a.List != nil && step == commit.Cleanup {
 		_ = w.lists().RemoveDraft(ctx, a.List)

@@ -1,6 +1,7 @@
 package work
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/node/process"
 	"github.com/sluice-engine/sluice/plan"
+	"github.com/sluice-engine/sluice/plan/refill"
 	"github.com/sluice-engine/sluice/plan/stages"
 	"github.com/sluice-engine/sluice/plan/survey"
 )
@@ -53,6 +55,14 @@ func (w *Work) programs(ctx context.Context, spec model.JobSpec, slots int, f fu
 	}
 	input := readfs.New(ctx, w.FS, w.Stores)
 	defer func() { err = errors.Join(err, input.Close(), os.RemoveAll(dir)) }()
+	var notes []string
+	if spec.Refill {
+		key, err := refill.Look(ctx, input, &spec)
+		if err = cmp.Or(err, key.Refusal(&spec)); err != nil {
+			return err
+		}
+		spec, notes = key.RestrictQuery(spec)
+	}
 	alwaysStaged := w.Memory > 0 && w.Execution == model.ExecutionStaged
 	job, err := stages.Look(ctx, stages.Config{
 		FS: input, DuckDB: db, TempDir: dir, Threads: max(w.Threads, slots), Memory: w.Memory,
@@ -62,6 +72,7 @@ func (w *Work) programs(ctx context.Context, spec model.JobSpec, slots int, f fu
 	if err != nil {
 		return err
 	}
+	job.Notes = append(job.Notes, notes...)
 	return f(job)
 }
 

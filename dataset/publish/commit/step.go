@@ -39,6 +39,8 @@ type StepArgs struct {
 	List *layout.ListChange
 	// KeyMarker is the marker of a key that is published with the files; "" for most jobs.
 	KeyMarker string
+	// Rewritten has the names and rows of the files that an append with a key writes again. Only Record needs it.
+	Rewritten []model.StagedFile
 	// Description is published with the files; nil if the job leaves that of the output unchanged.
 	Description *layout.DescriptionChange
 }

@@ -67,6 +67,7 @@ class JobOptions(TLSOptions, total=False):
     write_partition_columns: bool
     target_file_size: Size
     widen: bool
+    refill: bool
     max_rows_per_file: int
     row_group_size: Size
     split_size: Size
@@ -151,6 +152,7 @@ class LayoutOptions(TLSOptions, total=False):
     write_partition_columns: bool
     target_file_size: Size
     widen: bool
+    refill: bool
     max_rows_per_file: int
     row_group_size: Size
     split_size: Size
@@ -225,6 +227,7 @@ class QueryKeys(TLSOptions, total=False):
     sort_within: Names
     write_partition_columns: bool
     target_file_size: Size
+    refill: bool
     max_rows_per_file: int
     row_group_size: Size
     mode: Literal["error", "append", "overwrite", "overwrite_partitions", "ignore"]

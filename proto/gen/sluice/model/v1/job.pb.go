@@ -98,6 +98,8 @@ type JobSpec struct {
 	Delta bool `protobuf:"varint,76,opt,name=delta" json:"delta,omitempty"`
 	// Give a column of the dataset a type for the old and the new values, if a new value does not fit the old type.
 	Widen bool `protobuf:"varint,402,opt,name=widen" json:"widen,omitempty"`
+	// Whether a repeated append adds the rows of those partitions of its key that are empty.
+	Refill bool `protobuf:"varint,780,opt,name=refill" json:"refill,omitempty"`
 	// Whether a compaction writes all files again that lack a column of their dataset.
 	Unify bool `protobuf:"varint,480,opt,name=unify" json:"unify,omitempty"`
 	// Whether the job may end before its output files are on the disk.
@@ -463,6 +465,13 @@ func (x *JobSpec) GetDelta() bool {
 func (x *JobSpec) GetWiden() bool {
 	if x != nil {
 		return x.Widen
+	}
+	return false
+}
+
+func (x *JobSpec) GetRefill() bool {
+	if x != nil {
+		return x.Refill
 	}
 	return false
 }
@@ -2816,7 +2825,7 @@ var File_sluice_model_v1_job_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xe5\x12\n" +
+	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xfe\x12\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -2862,7 +2871,8 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x17write_partition_columns\x18J \x01(\bR\x15writePartitionColumns\x12!\n" +
 	"\fbloom_filter\x18K \x03(\tR\vbloomFilter\x12\x14\n" +
 	"\x05delta\x18L \x01(\bR\x05delta\x12\x15\n" +
-	"\x05widen\x18\x92\x03 \x01(\bR\x05widen\x12\x15\n" +
+	"\x05widen\x18\x92\x03 \x01(\bR\x05widen\x12\x17\n" +
+	"\x06refill\x18\x8c\x06 \x01(\bR\x06refill\x12\x15\n" +
 	"\x05unify\x18\xe0\x03 \x01(\bR\x05unify\x12\x19\n" +
 	"\bno_fsync\x18M \x01(\bR\anoFsync\x12(\n" +
 	"\x10writers_per_task\x18N \x01(\x03R\x0ewritersPerTask\x12\x1b\n" +

@@ -1,0 +1,187 @@
+package publish
+
+import (
+	"bytes"
+	"compress/zlib"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// An append with a key also publishes the partitions that got its rows, in the names of markers:
+//
+//	out/_sluice-about-key-<uuid>-<i>of<parts>-<text>    uuid is that of the key marker
+//
+// The text is a zlib stream in base64, with one directory in each line. For released versions these are ordinary files,
+// which a compaction keeps and every overwrite removes. So no version changes the partitioning and leaves the list. The
+// names are durable.
+const partitionsPrefix = descriptionPrefix + "key-"
+
+// maxPartitionMarkers limits the markers with partitions in an output: four more requests for a listing in a bucket,
+// and room for about 200,000 dates or numbers. The oldest keys lose their partitions first.
+const maxPartitionMarkers = 4000
+
+// maxPartitionBytes limits the text of the partitions of one key.
+const maxPartitionBytes = 64 << 20
+
+var partitionsName = regexp.MustCompile(`^` + partitionsPrefix + `(.+?)-(\d{1,9})of(\d{1,9})-([\w-]+)$`)
+
+func parsePartitionsPart(rel string) (p DescriptionPart, ok bool) {
+	if !strings.HasPrefix(rel, partitionsPrefix) || strings.Contains(rel, "/") {
+		return p, false
+	}
+	m := partitionsName.FindStringSubmatch(rel)
+	if m == nil {
+		return p, false
+	}
+	p = DescriptionPart{Path: rel, uuid: m[1], text: m[4]}
+	p.index, _ = strconv.Atoi(m[2]) // the pattern permits only numbers that fit
+	p.numParts, _ = strconv.Atoi(m[3])
+	return p, true
+}
+
+// IsKeyPartitions reports whether a file has partitions of a key, of the output or of an output in one of its
+// directories.
+func IsKeyPartitions(rel string) bool {
+	_, ok := parsePartitionsPart(path.Base(rel))
+	return ok
+}
+
+// PartitionOf returns the directories column=value with which the path of a file below an output begins; "." if there
+// are none. All ways to escape a value give the same result.
+func PartitionOf(file string) string {
+	var names []string
+	for name := range strings.SplitSeq(path.Dir(file), "/") {
+		column, value, null, ok := hive.ParseDir(name)
+		if !ok {
+			break
+		}
+		if own, err := hive.Dir(column, []byte(value), null); err == nil {
+			name = own
+		}
+		names = append(names, name)
+	}
+	return path.Clean(strings.Join(names, "/"))
+}
+
+// KeyPartitions returns the partitions that got the rows of a key, as results of PartitionOf, in order. There are none
+// if a released version has stored the key, or if the markers are incomplete.
+func (m Markers) KeyPartitions(hash string) (all []string) {
+	for _, k := range m.Keys {
+		if k.Hash == hash {
+			all = append(all, decodePartitions(m.partitions[k.UUID])...)
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// decodePartitions returns the partitions in the markers of a job; none if they are incomplete or damaged.
+func decodePartitions(parts []DescriptionPart) []string {
+	encoded, err := joinParts(parts)
+	if err != nil {
+		return nil
+	}
+	r, err := zlib.NewReader(bytes.NewReader(encoded))
+	if err != nil {
+		return nil
+	}
+	text, err := io.ReadAll(io.LimitReader(r, maxPartitionBytes+1))
+	if err != nil || len(text) > maxPartitionBytes {
+		return nil
+	}
+	return strings.Split(string(text), "\n")
+}
+
+// partitionMarkers returns the paths of the markers with the partitions of a job that adds some files.
+func partitionMarkers(a commit.StepArgs, added []model.StagedFile) ([]string, error) {
+	text := strings.Join(partitionsWithNewRows(added, a.Rewritten), "\n")
+	if text == "" || len(text) > maxPartitionBytes {
+		return nil, nil
+	}
+	var b bytes.Buffer
+	w, err := zlib.NewWriterLevel(&b, zlib.BestCompression)
+	if err != nil {
+		return nil, err
+	}
+	_, err = io.WriteString(w, text)
+	if err = errors.Join(err, w.Close()); err != nil {
+		return nil, err
+	}
+	parts := slices.Collect(slices.Chunk([]byte(base64.RawURLEncoding.EncodeToString(b.Bytes())), partLength))
+	if len(parts) > maxPartitionMarkers {
+		return nil, nil
+	}
+	key, _ := parseKeyMarker(a.KeyMarker)
+	paths := make([]string, len(parts))
+	for i, part := range parts {
+		paths[i] = fmt.Sprintf("%s%s-%dof%d-%s", partitionsPrefix, key.UUID, i+1, len(parts), part)
+	}
+	return paths, nil
+}
+
+// partitionsWithNewRows returns the partitions that get more rows than the job writes again, in order. It returns none
+// if old rows get into other partitions, because these cannot be distinguished from those of the new rows.
+func partitionsWithNewRows(added, rewritten []model.StagedFile) (partitions []string) {
+	rows := map[string]int64{}
+	for _, f := range added {
+		rows[PartitionOf(f.Final)] += f.Rows
+	}
+	for _, f := range rewritten {
+		rows[PartitionOf(f.Final)] -= f.Rows
+	}
+	for _, p := range slices.Sorted(maps.Keys(rows)) {
+		if rows[p] < 0 {
+			return nil
+		}
+		if rows[p] > 0 {
+			partitions = append(partitions, p)
+		}
+	}
+	return partitions
+}
+
+// oldPartitions returns the paths of the markers with partitions whose key is not among the last MaxKeys, or that
+// exceed maxPartitionMarkers.
+func (m Markers) oldPartitions() (paths []string) {
+	old := maps.Clone(m.partitions)
+	room := maxPartitionMarkers
+	for _, k := range slices.Backward(m.Keys[max(len(m.Keys)-MaxKeys, 0):]) {
+		room -= len(old[k.UUID])
+		if room >= 0 {
+			delete(old, k.UUID)
+		}
+	}
+	return pathsOfParts(old)
+}
+
+func pathsOfParts(byJob map[string][]DescriptionPart) (paths []string) {
+	for _, parts := range byJob {
+		for _, p := range parts {
+			paths = append(paths, p.Path)
+		}
+	}
+	slices.Sort(paths)
+	return paths
+}
+
+// PartitionMarkersBy returns the paths of the markers with partitions that have some columns.
+func (m Markers) PartitionMarkersBy(columns []string) []string {
+	found := maps.Clone(m.partitions)
+	maps.DeleteFunc(found, func(_ string, parts []DescriptionPart) bool {
+		partitions := decodePartitions(parts)
+		return len(partitions) == 0 || !slices.Equal(hive.Names(partitions[0]+"/"), columns)
+	})
+	return pathsOfParts(found)
+}

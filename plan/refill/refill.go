@@ -1,0 +1,162 @@
+// Package refill compares the key of an append with the files of its output. A key stands for rows, so it must not
+// report them as appended after their partition was removed. Such a job is refused, and with model.JobSpec.Refill it
+// writes the rows of the empty partitions only.
+package refill
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow-go/v18/arrow"
+
+	"github.com/sluice-engine/sluice/dataset/description"
+	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/existing"
+	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/vfs"
+)
+
+// Advice is the part of a refusal that names the option.
+const Advice = "repeat the job with --refill"
+
+// Key is the state of the key of an append.
+type Key struct {
+	// Stored reports that the output has the key.
+	Stored bool
+	// Empty are the partitions that got rows of the key and have no data file, in order; see publish.PartitionOf.
+	Empty []string
+
+	numPartitions int
+}
+
+// Complete reports whether the job has nothing to add.
+func (k Key) Complete() bool { return k.Stored && len(k.Empty) == 0 }
+
+// Look returns the state of the key of a job.
+func Look(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) (Key, error) {
+	out, err := storage.Absolute(spec.Out)
+	if err != nil {
+		return Key{}, err
+	}
+	m, err := readfs.Markers(ctx, fsys, out)
+	if err != nil {
+		return Key{}, err
+	}
+	return Among(ctx, fsys, out, m, spec.KeyHash())
+}
+
+// Among is Look for an output whose markers have been read. It lists the output only if the key has partitions.
+func Among(ctx context.Context, fsys vfs.FS, out string, m publish.Markers, hash string) (Key, error) {
+	partitions := m.KeyPartitions(hash)
+	k := Key{Stored: m.HasKey(hash), numPartitions: len(partitions)}
+	if len(partitions) == 0 {
+		return k, nil
+	}
+	files, err := existing.List(ctx, fsys, out)
+	if err != nil {
+		return k, err
+	}
+	by := columnsOf(partitions[0], m)
+	filled := map[string]bool{}
+	for _, f := range files {
+		if values, ok := by.values(f.RelPath); ok {
+			filled[values] = true
+		}
+	}
+	if len(files) > 0 && len(filled) == 0 {
+		return k, nil // another program has changed the partitioning, so the rows can be anywhere
+	}
+	k.Empty = slices.DeleteFunc(partitions, func(p string) bool {
+		values, ok := by.values(p + "/")
+		return !ok || filled[values]
+	})
+	return k, nil
+}
+
+// columns are the partition columns of a key.
+type columns struct {
+	names []string
+	text  []string // those in which 1 and 01 are different values
+}
+
+func columnsOf(partition string, m publish.Markers) columns {
+	c := columns{names: hive.Names(partition + "/")}
+	encoded, _ := m.Description() // without one, all spellings of a value are one partition
+	if d, err := description.Decode(encoded); err == nil {
+		for _, f := range d.Partitions {
+			if f.Type.ID() == arrow.STRING || f.Type.ID() == arrow.LARGE_STRING {
+				c.text = append(c.text, f.Name)
+			}
+		}
+	}
+	return c
+}
+
+// values returns a text that is equal for the files of one partition, however its directories are spelled. ok is false
+// for a file below other columns.
+func (c columns) values(file string) (_ string, ok bool) {
+	var all []byte
+	for _, want := range c.names {
+		dir, rest, isDir := strings.Cut(file, "/")
+		name, value, _, ok := hive.ParseDir(dir)
+		if !isDir || !ok || !strings.EqualFold(name, want) {
+			return "", false
+		}
+		if !slices.Contains(c.text, want) {
+			_, value = hive.Meaning(value)
+		}
+		all = append(hive.AppendEscaped(all, []byte(value)), '/')
+		file = rest
+	}
+	return string(all), true
+}
+
+// Refusal returns the error for a job whose key has empty partitions, unless the job refills them.
+func (k Key) Refusal(spec *model.JobSpec) error {
+	if len(k.Empty) == 0 {
+		return nil
+	}
+	columns := hive.Names(k.Empty[0] + "/")
+	appended := fmt.Sprintf("the rows of the name %q and the key %q were appended to %s", spec.Name, spec.Key, spec.Out)
+	switch {
+	case !slices.Equal(columns, model.DirectoryColumns(spec.PartitionBy)):
+		return model.Failf(model.ReasonUser,
+			"%s, but %s; this job has other partition columns than that one: use those of the first job, or another key",
+			appended, k.describeEmpty())
+	case spec.Refill:
+		return nil
+	case len(columns) == 0:
+		return model.Failf(model.ReasonUser, "%s, but %s: nothing was added; %s to load the rows again", appended,
+			k.describeEmpty(), Advice)
+	}
+	return model.Failf(model.ReasonUser,
+		"%s, but %s: nothing was added; %s to load the rows of these partitions, and no others", appended,
+		k.describeEmpty(), Advice)
+}
+
+// maxNamed is the number of partitions that a message names.
+const maxNamed = 5
+
+func (k Key) describeEmpty() string {
+	if k.Empty[0] == "." {
+		return "it has no data files now"
+	}
+	verb := "are"
+	if len(k.Empty) == 1 {
+		verb = "is"
+	}
+	return fmt.Sprintf("%d of their %s %s empty now (%s)", len(k.Empty),
+		model.NumberOf(int64(k.numPartitions), "partition"), verb, nameSome(k.Empty))
+}
+
+func nameSome(partitions []string) string {
+	if more := len(partitions) - maxNamed; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(partitions[:maxNamed], ", "), more)
+	}
+	return strings.Join(partitions, ", ")
+}
