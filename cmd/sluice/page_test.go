@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/sluice-engine/sluice/node/web/shell"
+	"github.com/sluice-engine/sluice/model/shell"
 )
 
 // The command that the page shows for a job is read as the same job.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/sluice-engine/sluice/client"
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/node/web/shell"
+	"github.com/sluice-engine/sluice/model/shell"
 	"github.com/sluice-engine/sluice/plan/refill"
 )
 

@@ -187,6 +187,9 @@ const SideSuffix = ".tmp"
 // RowsPrefix begins the names of directories with the rows of a program, which package rows makes.
 const RowsPrefix = controlDir + "-rows-"
 
+// SpoolName is the name of the directory in scratch that has the rows of a program for a job in the same process.
+const SpoolName = "rows"
+
 // IsRows reports whether a directory contains the rows of a program for a job.
 func IsRows(name string) bool {
 	return strings.HasPrefix(name, RowsPrefix) && strings.HasSuffix(name, SideSuffix)

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"path/filepath"
 
+	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/formats/spool"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/process"
@@ -32,7 +33,8 @@ func NewSpool(ctx context.Context, tempDirs []string, spec *model.JobSpec, log *
 	if err != nil {
 		return nil, err
 	}
-	s = &Spool{Dir: &spool.Dir{FS: space.FS(), Path: filepath.Join(space.Dirs()[0], "rows")}, space: space, log: log}
+	dir := &spool.Dir{FS: space.FS(), Path: filepath.Join(space.Dirs()[0], publish.SpoolName)}
+	s = &Spool{Dir: dir, space: space, log: log}
 	spec.Input = []string{s.Path}
 	spec.PlainFiles = true // the scratch directory may be located in a table
 	spec.Normalize()

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/shell"
 	"github.com/sluice-engine/sluice/node/history"
-	"github.com/sluice-engine/sluice/node/web/shell"
 )
 
 // command is a command line that the user can copy.

@@ -11,10 +11,10 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/shell"
 	"github.com/sluice-engine/sluice/model/units"
 	"github.com/sluice-engine/sluice/node/history"
 	"github.com/sluice-engine/sluice/node/web/advice"
-	"github.com/sluice-engine/sluice/node/web/shell"
 	"github.com/sluice-engine/sluice/proto/transport"
 )
 

@@ -53,6 +53,7 @@ func (r *recordReader) inferRecords(ctx context.Context, sources []record.Source
 	if limits.Feed, err = r.feed(given, rec.Format); err != nil {
 		return err
 	}
+	r.likeFeed(&limits.Feed)
 	if rec.Sample, err = r.sample(ctx, sources, rec, limits); err != nil {
 		return err
 	}

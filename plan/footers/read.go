@@ -5,6 +5,7 @@
 //	table.go     the data files of a table
 //	avro.go      the headers of Avro files
 //	records.go   other formats; infer.go, feed.go and textcolumns.go determine the types of text
+//	like.go      text that is read like another dataset
 //	dataset.go   the footers of the dataset to which a job adds files
 package footers
 
@@ -39,6 +40,8 @@ type Options struct {
 	DatasetFooters *DatasetFooters
 	// Forms are those with which text is read if there is no Dataset.
 	Forms model.Forms
+	// Like is another dataset, in whose forms text is read. Without Dataset text also gets its types. It may be nil.
+	Like *existing.DataSet
 	// OneOfMany states that the listing has one file of a job, whose other files can have the columns that Spec names.
 	OneOfMany bool
 	// Landing is nil unless the job reads only new files. Disputes are those of the files that it has set aside.

@@ -77,6 +77,9 @@ func (r *recordReader) knownColumns(given *schema.Schema) ([]string, error) {
 	if r.Dataset != nil {
 		known = append(known, r.Dataset.Schema)
 	}
+	if r.Like != nil {
+		known = append(known, r.Like.Schema)
+	}
 	for _, sc := range known {
 		for i := 0; sc != nil && i < sc.Root().NumFields(); i++ {
 			names = append(names, sc.Root().Field(i).Name())

@@ -20,6 +20,11 @@ func (r *recordReader) textColumns(ctx context.Context, sc *schema.Schema, rec *
 	found []parquet.Found) (_ *schema.Schema, err error) {
 	typed := model.TypedColumns(r.Spec.Types)
 	rec.Blank = slices.DeleteFunc(rec.Sample.Blank(), func(name string) bool { return slices.Contains(typed, name) })
+	if r.Like != nil && r.Dataset == nil {
+		if sc, err = r.likeTypes(sc, rec); err != nil {
+			return nil, err
+		}
+	}
 	if r.Dataset != nil {
 		if sc, err = r.typesOfOutput(ctx, sc, rec); err != nil {
 			return nil, err

@@ -7,11 +7,15 @@ import (
 	"github.com/sluice-engine/sluice/plan/existing"
 	"github.com/sluice-engine/sluice/plan/footers"
 	"github.com/sluice-engine/sluice/plan/schemas"
+	"github.com/sluice-engine/sluice/plan/siblings"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// Output is what a job that adds files finds in its output. It is the zero value for other jobs.
+// Output is what a job that adds files finds in its output. Other jobs have only Siblings.
 type Output struct {
+	// Siblings is nil unless the output is a name=value directory.
+	Siblings *siblings.Set
+
 	Stored existing.Stored
 	// Dataset and Footers are nil if the output has neither files nor a description.
 	Dataset *existing.DataSet
@@ -24,6 +28,7 @@ type Output struct {
 
 // LookAtOutput examines the dataset to which a job adds files, if its mode adds files.
 func LookAtOutput(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) (o Output, err error) {
+	o.Siblings = siblings.Of(fsys, spec)
 	if !existing.AddsFiles(spec) {
 		return o, nil
 	}

@@ -86,8 +86,17 @@ type Compacted struct{ Partitions, Files int64 }
 // Run reads the footers of a listing, and decides the schema and the partitioning of the job. The error names the file,
 // the column or the flag.
 func Run(ctx context.Context, r Request, l listing.Listing) (*Survey, error) {
+	writes := r.Purpose == schemas.ForFiles || r.Purpose == schemas.ForResult
+	if r.Output.Siblings != nil && writes {
+		return runAmongSiblings(ctx, r, l)
+	}
+	return run(ctx, r, l, footers.Read)
+}
+
+// run is Run with a function that reads the footers.
+func run(ctx context.Context, r Request, l listing.Listing, read footersFunc) (*Survey, error) {
 	r.Spec.Select = alsoSelect(r.Spec.Select, r.Spec.FileNameColumn)
-	in, err := footers.Read(ctx, footers.Options{
+	in, err := read(ctx, footers.Options{
 		FS: r.FS, Spec: &r.Spec, Dataset: r.Output.Dataset, DatasetFooters: r.Output.Footers,
 		Forms:     r.Output.Stored.FormsWithoutRows(),
 		OneOfMany: r.OneOfMany, Landing: r.Landing, Disputes: r.Disputes, Known: r.Known, Table: r.Table,

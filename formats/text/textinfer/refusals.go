@@ -234,12 +234,13 @@ func errAmbiguous(q question, t *Texts, k Kind, why string) error {
 	for _, s := range q.fit {
 		flags = append(flags, optionFor(s, k, t.dates.clock))
 	}
-	return fmt.Errorf("column %q: %q can be read in several ways, and %s; %s decides", q.column, example, why,
-		strings.Join(flags, " or "))
+	return &ColumnError{q.column, fmt.Errorf("column %q: %q can be read in several ways, and %s; %s decides", q.column,
+		example, why, strings.Join(flags, " or "))}
 }
 
 // errVersions refuses version numbers in a column of numbers. note is that of Texts.Resolve.
 func errVersions(column, note string) error {
-	return fmt.Errorf("column %q has numbers in the dataset, but %s; --widen --type %s makes the column text",
-		column, note, shellWord(column+"=string"))
+	return &ColumnError{column, fmt.Errorf(
+		"column %q has numbers in the dataset, but %s; --widen --type %s makes the column text",
+		column, note, shellWord(column+"=string"))}
 }

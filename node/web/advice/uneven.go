@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/shell"
 	"github.com/sluice-engine/sluice/model/units"
-	"github.com/sluice-engine/sluice/node/web/shell"
 )
 
 // A task is large if it has unevenFrom times the data of the others, and slow if it needs so many times their time. For

@@ -202,7 +202,11 @@ func (p *printer) notes(notes []string) {
 		p.line("")
 	}
 	for _, n := range notes {
-		p.line("note: %s", n)
+		if strings.HasPrefix(n, "warning: ") {
+			p.line("%s", n)
+		} else {
+			p.line("note: %s", n)
+		}
 	}
 }
 

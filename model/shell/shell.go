@@ -100,6 +100,19 @@ func Job(s model.JobSpec) []string {
 	return words
 }
 
+// TextOptions returns the flags for options of text files, as a part of a command line.
+func TextOptions(o model.TextOptions) string {
+	var words []string
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[model.TextOptions]()) {
+		key, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		if v := reflect.ValueOf(o).FieldByIndex(f.Index); !v.IsZero() {
+			more, _ := option(key, v) // all these options have flags
+			words = append(words, more...)
+		}
+	}
+	return Join(words...)
+}
+
 // option returns the words for a key of a job file; ok is false if no flag takes such a value.
 func option(key string, v reflect.Value) (words []string, ok bool) {
 	flag := (&model.SpecError{Field: key}).Flag()

@@ -1,0 +1,53 @@
+package siblings
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage/vfs"
+)
+
+func TestLevelsOfAnOutput(t *testing.T) {
+	for out, want := range map[string]int{
+		"/mart": 0, "/mart/a=1/x": 0, "/mart/a=1": 1, "/b=1/mart/a=1/b=2": 2, "s3://lake/a=1/": 1, "s3://a=1": 0,
+	} {
+		got := 0
+		if s := Of(vfs.OS, &model.JobSpec{Out: out}); s != nil {
+			got = len(s.levels)
+		}
+		if got != want {
+			t.Errorf("%s has %d levels, want %d", out, got, want)
+		}
+	}
+}
+
+// unlisted is a file system whose directories may not be listed.
+type unlisted struct{ vfs.FS }
+
+func (unlisted) ReadDir(string) ([]fs.DirEntry, error) { return nil, fs.ErrPermission }
+
+func TestTheNeighbourIsTheLastEarlierDirectoryWithFiles(t *testing.T) {
+	mart := t.TempDir()
+	for _, name := range []string{"day=1/a.csv", "day=2/a.csv", "day=3/_SUCCESS", "day=5/a.csv", "hour=3/a.csv"} {
+		file := filepath.Join(mart, name)
+		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(file, []byte("id\n1\n"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for out, want := range map[string]string{"day=4": "day=2", "day=2": "day=1", "day=1": "day=2"} {
+		spec := &model.JobSpec{Out: filepath.Join(mart, out), Format: model.FormatCSV}
+		if got := Of(vfs.OS, spec).neighbour(t.Context()); got == nil || filepath.Base(got.dir) != want {
+			t.Errorf("the neighbour of %s is %+v, want %s", out, got, want)
+		}
+		s := Of(unlisted{vfs.OS}, spec)
+		if s.described(t.Context()) != nil || s.neighbour(t.Context()) != nil {
+			t.Errorf("%s has other partitions in a directory that may not be listed", out)
+		}
+	}
+}
