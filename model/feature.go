@@ -35,6 +35,7 @@ const (
 	// FeatureOwnSlices is optional, too. It also requires coordinators that know it, because they send Partitioning.Own.
 	FeatureOwnSlices Feature = "own_slices"
 	FeatureAvro      Feature = "avro"
+	FeatureDerived   Feature = "derived"
 	// FeatureClouds also requires coordinators that know it, because they publish the output.
 	FeatureClouds Feature = "clouds"
 	// FeatureTables also requires coordinators that know it, because they send the deletes and commit to the table.

@@ -142,6 +142,8 @@ type Reading struct {
 	// stream without rows. It is set for Arrow files that are read, or written.
 	ArrowSchema []byte      `json:"arrow_schema,omitempty"`
 	OnBadRecord OnBadRecord `json:"on_bad_record,omitempty"`
+	// Derived are TimeParts, such as day(ts), whose columns are computed for the rows that lack them.
+	Derived []string `json:"derived,omitempty"`
 	// FromTable is set if the files are those of a table.
 	FromTable *TableReading `json:"from_table,omitempty"`
 }

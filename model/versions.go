@@ -125,8 +125,9 @@ var additions = []addition{
 		features:  map[Feature]string{FeatureTables: "Iceberg and Delta tables"},
 	},
 	{
-		version: VersionRepairs,
-		options: "refill",
+		version:  VersionRepairs,
+		options:  "refill",
+		features: map[Feature]string{FeatureDerived: "columns of an earlier partitioning by day(…) that are computed"},
 	},
 }
 

@@ -54,6 +54,10 @@ func Replaces(s *survey.Survey, old []layout.OldFile) ([]layout.OldFile, error) 
 	if s.Spec.Mode == model.ModeCompact || s.Rewrites() {
 		overwritten, err := s.Replaced.Files(old)
 		overwritten = slices.DeleteFunc(overwritten, func(f layout.OldFile) bool { return commit.IsSummary(f.Path) })
+		if len(s.Schema.Dataset.MovedColumns()) > 0 { // the directories that keys have recorded get other names
+			overwritten = append(overwritten,
+				slices.DeleteFunc(slices.Clone(old), func(f layout.OldFile) bool { return !publish.IsKeyPartitions(f.Path) })...)
+		}
 		return slices.Concat(readFrom(s.Files(), s.Spec.Out), overwritten, commit.Summaries(old)), err
 	}
 	return replacedByOverwrite(s, old)

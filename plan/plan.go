@@ -118,6 +118,9 @@ func surveyAllFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
 		output, err = survey.LookAtOutput(ctx, fsys, &spec)
 		notes = append(notes, output.Notes...)
 	}
+	if purpose == schemas.ForResult && output.Dataset != nil {
+		output.Dataset.Derived = nil // tasks write the result of a query unchanged
+	}
 	if err == nil {
 		s, err = survey.Run(ctx, survey.Request{FS: fsys, Spec: spec, Purpose: purpose, Output: output, Notes: notes}, files)
 	}

@@ -30,6 +30,8 @@ type Description struct {
 	// Partitions are the partition columns, from the outermost to the innermost. The type is arrow.Null if no job has
 	// specified it.
 	Partitions []arrow.Field
+	// Derived are the model.TimeParts, such as day(ts), that have made columns of Schema or Partitions.
+	Derived []string
 	// Unstored has the columns that the input of a job had and the dataset lacks, because of --select; nil if there
 	// are none.
 	Unstored *schema.Schema

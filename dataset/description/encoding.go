@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -43,6 +45,8 @@ type head struct {
 	Format  model.Format `json:"format"`
 	Empty   []int        `json:"empty,omitempty"` // leaves
 	Forms   model.Forms  `json:"forms,omitzero"`
+	// Derived lacks the results of timeParts, which descriptions of 0.4.0 show as well.
+	Derived []string `json:"derived,omitempty"`
 }
 
 // Encode returns the bytes in which a description is stored.
@@ -73,6 +77,9 @@ func Digest(encoded []byte) string {
 
 func (d *Description) sections() (s [numSections][]byte, err error) {
 	h := head{Version: version, Format: d.Format, Forms: d.Forms}
+	h.Derived = slices.DeleteFunc(slices.Clone(d.Derived), func(part string) bool {
+		return slices.Contains(d.timeParts(), part)
+	})
 	for leaf, empty := range d.Empty {
 		if empty {
 			h.Empty = append(h.Empty, leaf)
@@ -135,7 +142,22 @@ func Decode(encoded []byte) (*Description, error) {
 		return nil, err
 	}
 	d.Partitions, err = fields(s[sectionPartitions])
+	d.Derived = append(h.Derived, d.timeParts()...)
 	return d, err
+}
+
+// timeParts returns the model.TimeParts among the partition columns. Every other partition column gets a type from the
+// job that writes its first value.
+func (d *Description) timeParts() (parts []string) {
+	for _, f := range d.Partitions {
+		for _, unit := range model.TimeUnits {
+			column, named := strings.CutSuffix(f.Name, "_"+unit)
+			if named && f.Type.ID() == arrow.NULL && d.Schema.Root().FieldIndexByName(column) >= 0 {
+				parts = append(parts, unit+"("+column+")")
+			}
+		}
+	}
+	return parts
 }
 
 // split returns the sections of an encoded description.

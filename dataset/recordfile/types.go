@@ -46,6 +46,9 @@ func (r *Reader) typesOf(err error) error {
 			advice = "make the values text with --widen --type " + layout.Quote(column.Name+"="+sqltype.Name(text))
 		}
 	}
+	if r.wider {
+		advice = strings.Replace(advice, "--widen --type", "--type", 1)
+	}
 	if known && bad.Code {
 		advice += ", or convert them with --type " + layout.Quote(column.Name+"="+sqltype.Name(column.Type))
 	}

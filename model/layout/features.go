@@ -61,6 +61,9 @@ func (found featureSet) ofConf(c *model.JobConf) {
 	if c.OnBadRecord == model.BadRecordRescue || c.Spec.OnBadRecord == model.BadRecordRescue {
 		found[model.FeatureRescue] = true
 	}
+	if len(c.Derived) > 0 {
+		found[model.FeatureDerived] = true
+	}
 	if c.Spec.FileNameColumn != "" {
 		found[model.FeatureFileColumns] = true
 	}

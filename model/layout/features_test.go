@@ -47,6 +47,7 @@ const schedules = "only a schedule has it, and not the jobs that are its runs"
 // formats than Parquet: tasks of such jobs need a feature in any case, and executors that know it know these fields.
 var decisions = map[string]decision{
 	"JobConf.ArrowSchema": ignored(formats),
+	"JobConf.Derived":     needs(model.FeatureDerived),
 	"JobConf.Dialects":    ignored(formats),
 	"JobConf.Features":    ignored("it is the list of the features"),
 	"JobConf.Inferred":    ignored("it decides whether a job that failed is repeated with another type"),

@@ -70,7 +70,8 @@ func Next(ctx context.Context, fsys vfs.FS, s *survey.Survey) (*layout.Descripti
 		return c, errors.Join(err, cerr)
 	}
 	c.Optional = false
-	return d.change(c, &description.Description{Forms: stored.Description.Forms, Unstored: stored.Description.Unstored})
+	return d.change(c, &description.Description{Forms: stored.Description.Forms, Unstored: stored.Description.Unstored,
+		Derived: stored.Description.Derived})
 }
 
 // descriptionOfCompacted returns the description for a compaction, which changes only the files that it covers.
@@ -132,6 +133,10 @@ func (d *describer) describeOutput(before *description.Description, hasRows bool
 		}
 		after.Partitions = append(after.Partitions, f)
 	}
+	after.Derived = slices.DeleteFunc(slices.Clone(before.Derived), func(part string) bool {
+		column := model.DirectoryColumn(part)
+		return after.Schema.Root().FieldIndexByName(column) < 0 && !slices.Contains(after.PartitionNames(), column)
+	})
 	after.Unstored, err = d.unstoredAfter(before, after)
 	return after, err
 }

@@ -54,6 +54,12 @@ func (d *DataSet) directoriesOf(column string) directories {
 			c.stored, c.field = leaf, field
 		}
 	}
+	for _, field := range d.MovedColumns() {
+		if field.Name == column { // the files still specify the old type
+			take(storedNode(field), &field)
+			return c
+		}
+	}
 	for _, f := range d.representatives {
 		for _, field := range filemeta.PartitionColumnsIn(f.KeyValue) {
 			if field.Name == column {

@@ -40,12 +40,15 @@ type DataSet struct {
 	Files  []parquet.Found  // of the format; none if only a description is left
 	// Widen states that columns may get wider types; see model.JobSpec.
 	Widen bool
+	// Derived are the model.TimeParts of an earlier partitioning, whose columns are in the files now.
+	Derived []string
 
 	hasValues map[string]bool // by column
 	// representatives have the metadata of some files that stand for all others, the newest first.
 	representatives []filemeta.Existing
 	text            textFiles
 	paths           paths
+	moves           []move   // see WithDirectoriesAs
 	rewritten       bool     // see Rewritten
 	defaulted       []string // columns of a table that are not null in rows that lack them
 }

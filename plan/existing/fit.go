@@ -63,16 +63,20 @@ func (d *DataSet) Fit(rows unify.Input, p model.Partitioning) (*schema.Schema, [
 	if err := checkSpelling(d.Dir, merged); err != nil {
 		return nil, nil, err
 	}
-	notes := d.notesOnColumns(old, files)
-	if len(dropped) == 0 {
-		return merged, notes, nil
+	if len(dropped) > 0 {
+		apart, err := unify.Select(job, dropped)
+		if err != nil {
+			return nil, nil, err
+		}
+		if merged, err = unify.Add(merged, unify.Fields(apart)); err != nil {
+			return nil, nil, err
+		}
 	}
-	apart, err := unify.Select(job, dropped)
-	if err != nil {
+	notes, computed := d.notesOnDerived(job, merged)
+	if old, err = without(old, computed); err != nil {
 		return nil, nil, err
 	}
-	out, err := unify.Add(merged, unify.Fields(apart))
-	return out, notes, err
+	return merged, append(d.notesOnColumns(old, files), notes...), nil
 }
 
 // Rewritten returns the data set for a job that writes all of its files again, so that none lacks a new column.
@@ -164,25 +168,45 @@ func (d *DataSet) Advice(old schema.Node, rows *schema.Schema) string {
 	if old == nil || d.Format != model.FormatParquet || indexOf(rows, old.Name()) < 0 {
 		return other
 	}
-	switch option, common := TextOption(old, rows.Root().Field(indexOf(rows, old.Name()))); {
-	case common:
+	own := rows.Root().Field(indexOf(rows, old.Name()))
+	option, common := TextOption(old, own)
+	if d.Widen { // a type that stores only some values has not helped
+		option, _ = textOption(old, own, func(a, b schema.Node) bool {
+			return TypeName(a) == TypeName(b) || unify.IsWider(a, b)
+		})
+	}
+	switch {
+	case common && !d.Widen:
 		return "use --widen, " + other
 	case option != "":
-		return "make it text with --widen " + option + ", " + other
+		return "make it text with " + d.WithWiden(option) + ", " + other
 	}
 	return other
+}
+
+// WithWiden returns an option that changes a type of the data set, after --widen unless the job has that already.
+func (d *DataSet) WithWiden(option string) string {
+	if d.Widen {
+		return option
+	}
+	return "--widen " + option
 }
 
 // TextOption returns the option that makes those leaves of a column text for which two files have no common type; "" if
 // their values have no text, or if there is no such leaf. common reports that all leaves have a common type.
 func TextOption(a, b schema.Node) (option string, common bool) {
+	return textOption(a, b, unify.Stores)
+}
+
+// textOption is TextOption with the function that reports whether the first of two leaves keeps its type.
+func textOption(a, b schema.Node, keeps func(a, b schema.Node) bool) (option string, common bool) {
 	text, err := hive.Node(a.Name(), "string")
 	if err != nil {
 		return "", false
 	}
 	common, asText := true, true
 	n, err := unify.Blend(a, b, func(a, b schema.Node) schema.Node {
-		if unify.Stores(a, b) || unify.IsWider(b, a) {
+		if keeps(a, b) || unify.IsWider(b, a) {
 			return a
 		}
 		common = false

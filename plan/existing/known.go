@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // Column returns a column of the files, or nil. Its name may differ in case.
@@ -46,7 +47,9 @@ func (d *DataSet) Knows(name string) bool {
 
 // KnownNames returns the columns of Known that are in files, and are null in rows that lack them.
 func (d *DataSet) KnownNames() []string {
-	hasDefault := func(name string) bool { return slices.Contains(d.defaulted, name) }
+	hasDefault := func(name string) bool {
+		return slices.Contains(d.defaulted, name) || slices.Contains(model.DirectoryColumns(d.Derived), name)
+	}
 	names := slices.DeleteFunc(parquet.ColumnNames(d.Schema), hasDefault)
 	if sc := d.Description.Unstored; sc != nil {
 		stored := func(name string) bool { return d.Column(name) != nil }

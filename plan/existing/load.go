@@ -89,9 +89,10 @@ func (l *loader) describe(ctx context.Context, stored *description.Description, 
 	if stored != nil {
 		changed = stored.Covered != coverageOf(listing)
 		next.Forms, next.Unstored = stored.Forms, stored.Unstored
+		next.Derived = stored.Derived
 		uncovered = notCovered(&stored.Covered, listing, l.out.Files)
 		if l.out.HasFiles() && len(uncovered) == len(l.out.Files) {
-			stored = nil // another program has replaced all files
+			stored, next.Derived = nil, nil // another program has replaced all files
 		}
 	}
 	read, err := l.readUncovered(ctx, uncovered, stored != nil)
@@ -124,7 +125,7 @@ func (l *loader) describe(ctx context.Context, stored *description.Description, 
 		columns = stored.Columns() // the files do not state which columns have values
 	}
 	next.Schema, next.Empty = columns.Schema, columns.Empty
-	next.Forms = formsWithout(next.Forms, l.removed)
+	next.Forms = FormsWithout(next.Forms, l.removed)
 	for _, f := range listing {
 		if read.errs[f.RelPath] == nil {
 			next.Covered.Add(fileOf(f))
@@ -258,6 +259,9 @@ func (l *loader) setDescription(next, stored *description.Description) error {
 		next.Partitions = append(next.Partitions, description.FieldNamed(partitions, name))
 	}
 	l.out.Description, l.out.Schema = next, next.Schema
+	l.out.Derived = slices.DeleteFunc(slices.Clone(next.Derived), func(part string) bool {
+		return slices.Contains(next.PartitionNames(), model.DirectoryColumn(part))
+	})
 	for leaf, empty := range next.Empty {
 		name := next.Schema.ColumnRoot(leaf).Name()
 		l.out.hasValues[name] = l.out.hasValues[name] || !empty

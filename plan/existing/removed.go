@@ -81,12 +81,13 @@ func (s Stored) FormsWithoutRows() model.Forms {
 	}
 	forms := s.Description.Forms
 	forms.OpenRows = ""
-	return formsWithout(forms, lists.Of(forms.Columns, func(c model.ColumnForms) string { return c.Name }))
+	return FormsWithout(forms, lists.Of(forms.Columns, func(c model.ColumnForms) string { return c.Name }))
 }
 
-// formsWithout returns the forms after the values of some columns were removed. What files have proved and options have
-// stated stays. Guesses only describe rows, and so does the statement that a column stays text.
-func formsWithout(forms model.Forms, removed []string) model.Forms {
+// FormsWithout returns the forms after the values of some columns were removed or converted. What files have proved
+// and options have stated stays. Guesses only describe the old values, and so does the statement that a column stays
+// text.
+func FormsWithout(forms model.Forms, removed []string) model.Forms {
 	gone := lists.Set(removed)
 	var columns []model.ColumnForms
 	for _, c := range forms.Columns {

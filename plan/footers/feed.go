@@ -2,6 +2,7 @@ package footers
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -9,10 +10,12 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 	"github.com/zeebo/xxh3"
 
+	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/existing"
 )
 
 // feed returns what inference needs to read text files like the earlier files of the dataset. given is the schema that
@@ -65,7 +68,53 @@ func (r *recordReader) feed(given *schema.Schema, input model.Format) (f textinf
 			delete(f.Stored, column)
 		}
 	}
+	for column, dt := range r.checkedPartitions() {
+		f.Stored[column] = textinfer.KindOf(dt)
+	}
+	rewrites := r.Dataset.HasFiles() && existing.CannotRewrite(r.Spec, r.Dataset) == ""
+	f.MayWiden, f.Widens = rewrites, r.Spec.Widen
+	if rewrites && r.Spec.Widen { // the text that a column has kept is converted
+		times := slices.DeleteFunc(slices.Collect(maps.Keys(f.Given)), func(c string) bool { return !f.Given[c].IsTime() })
+		f.Known = existing.FormsWithout(f.Known, times)
+	}
 	return f, nil
+}
+
+// checkedPartitions returns the types that the dataset has for the columns which determine the partition of a row, if
+// the job has an option for bad records. Without it, a value that does not fit makes such a column text, or the job is
+// refused.
+func (r *recordReader) checkedPartitions() map[string]arrow.DataType {
+	types := map[string]arrow.DataType{}
+	if r.Dataset == nil || r.Spec.OnBadRecord == "" || r.Spec.OnBadRecord == model.BadRecordFail {
+		return types
+	}
+	for _, name := range r.Spec.PartitionBy {
+		f := description.FieldNamed(r.Dataset.Description.Partitions, name)
+		if part, ok := model.ParseTimePart(name); ok {
+			if n, _ := r.Dataset.Known(part.Column); n != nil { // without a type the sample decides
+				f, _ = description.ArrowField(n)
+			}
+		}
+		if f.Type != nil && (textinfer.KindOf(f.Type) != textinfer.KindText || f.Type.ID() == arrow.TIME64) {
+			types[f.Name] = f.Type
+		}
+	}
+	return types
+}
+
+// followPartitions gives the columns of checkedPartitions their types, so that a value which does not fit is a bad
+// record. Timestamps for dates keep their type, because only the mapping converts midnights.
+func (r *recordReader) followPartitions(seen *textinfer.Result, f *textinfer.Feed) {
+	types, fields := r.checkedPartitions(), seen.Schema.Fields()
+	for i, c := range fields {
+		if types[c.Name] == nil || f.Given[c.Name] != 0 || slices.Contains(f.Late, c.Name) || c.Type.ID() == arrow.TIMESTAMP {
+			continue
+		}
+		fields[i].Type = types[c.Name]
+	}
+	if len(types) > 0 {
+		seen.Schema = arrow.NewSchema(fields, nil)
+	}
 }
 
 // textKinds returns the kinds of the columns of a schema, which may be nil.
@@ -98,7 +147,8 @@ func (r *recordReader) followDataset(seen *textinfer.Result, f *textinfer.Feed) 
 	fields, blank := seen.Schema.Fields(), seen.Blank()
 	follows := map[string]bool{}
 	for i, c := range fields {
-		if f.Stored[c.Name] <= textinfer.KindText || f.Given[c.Name] != 0 || c.Type.ID() != arrow.STRING {
+		typed := f.Stored[c.Name] > textinfer.KindText && stored.Arrow.HasField(c.Name)
+		if !typed || f.Given[c.Name] != 0 || c.Type.ID() != arrow.STRING {
 			continue
 		}
 		follows[c.Name] = !r.Dataset.Text()

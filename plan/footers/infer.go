@@ -72,6 +72,9 @@ func (r *recordReader) inferRecords(ctx context.Context, sources []record.Source
 	if err := r.followDataset(&rec.Sample, &limits.Feed); err != nil {
 		return err
 	}
+	if IsText(rec.Format) {
+		r.followPartitions(&rec.Sample, &limits.Feed)
+	}
 	r.in.Notes = append(r.in.Notes, rec.Sample.Told()...)
 	rec.Sample.Schema, err = r.keepSpelling(rec, rec.Sample.Schema)
 	return err

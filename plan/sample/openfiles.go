@@ -40,6 +40,7 @@ func (r *Reader) bind(f *parquet.File, c *model.SplitChunk, want *schema.Schema)
 		return nil, err
 	}
 	as.Print(model.TypedColumns(r.Spec.Types))
+	as.Derive(want, r.Schema.Derived)
 	if c.Table == nil {
 		r.Schema.Target.Convert(as)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/filemeta"
+	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
@@ -78,6 +79,7 @@ func Complete(o Options, own *Columns, fit *Fit) (*Schema, error) {
 	c.noteCase()
 	c.noteSimplified()
 	c.noteColumnsInFiles()
+	c.noteFormerTimeParts()
 	for _, apply := range []func() error{c.joinMetadata, c.sumLeaves, c.checkColumns, c.setSortMins} {
 		if err := apply(); err != nil {
 			return nil, err
@@ -98,6 +100,7 @@ func (c *completion) takeFit(fit *Fit) error {
 	c.out.Table = fit.Table
 	c.out.Notes = append(c.out.Notes, fit.Notes...)
 	if d := fit.Dataset; d != nil {
+		c.out.Derived = d.Computed(c.out.Columns, fit.Schema)
 		c.out.Notes = append(c.out.Notes, d.NotesOnTypes(c.out.Columns, blankColumns(c.out.Input, c.lacking))...)
 	}
 	if fit.Table == nil && parquet.Compatible(fit.Schema, c.out.Columns) == nil {
@@ -193,6 +196,22 @@ func (c *completion) noteColumnsInFiles() {
 	if c.Spec.WritePartitionColumns && len(c.Spec.PartitionBy) > 0 && !footers.IsText(c.Spec.Format) {
 		c.note("%s is in the files and in the names of their directories: DuckDB, Polars and Spark read both; pandas and pyarrow need pd.read_parquet(DIR, partitioning=None)",
 			strings.Join(c.Spec.PartitionBy, ", "))
+	}
+}
+
+// noteFormerTimeParts adds a note for each directory of the input, such as ts_day=…, that is named like a part of a
+// time and becomes a column of the files.
+func (c *completion) noteFormerTimeParts() {
+	if c.Purpose != ForFiles || c.Spec.Mode == model.ModeCompact || c.Dataset != nil || len(c.out.Input.Files) == 0 {
+		return
+	}
+	for _, name := range hive.Names(c.out.Input.Files[0].RelPath) {
+		at := strings.LastIndexByte(name, '_')
+		part := name[at+1:] + "(" + name[:max(at, 0)] + ")"
+		if !slices.Contains(c.Spec.PartitionBy, name) && unify.Derives(c.out.Columns, part) {
+			c.note("column %s comes from the directories of the input, and is now stored in the files: --select can leave it "+
+				"out; an append computes it as %s only if the description of the output records that", name, part)
+		}
 	}
 }
 

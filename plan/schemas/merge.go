@@ -111,7 +111,7 @@ func (m *merger) textOption(column string, a, b *schema.Schema) string {
 	}
 	option, _ := existing.TextOption(a.Root().Field(i), b.Root().Field(k))
 	if option != "" && m.Dataset != nil && m.Dataset.Column(column) != nil && m.Dataset.Format == model.FormatParquet {
-		return "--widen " + option
+		return m.Dataset.WithWiden(option)
 	}
 	return option
 }

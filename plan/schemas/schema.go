@@ -38,6 +38,8 @@ type Schema struct {
 	LeafBytes []int64
 	// Directories are the partition columns of a job that adds files to Dataset.
 	Directories []existing.Partition
+	// Derived is model.Reading.Derived.
+	Derived []string
 	// Table is set if the job adds new rows to a table.
 	Table *Table
 	// Notes are lines for the user.

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/footers"
 	"github.com/sluice-engine/sluice/plan/schemas"
 	"github.com/sluice-engine/sluice/plan/siblings"
+	"github.com/sluice-engine/sluice/plan/widen"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -38,6 +39,9 @@ func LookAtOutput(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) (o Outp
 	o.Dataset, err = existing.Complete(ctx, fsys, spec.Out, o.Stored, spec.Format, spec.TextOptions)
 	if o.Stored.Note != "" {
 		o.Notes = append(o.Notes, o.Stored.Note)
+	}
+	if err == nil {
+		o.Dataset, err = widen.Directories(spec, o.Dataset)
 	}
 	if o.Dataset != nil {
 		o.Dataset.Widen = spec.Widen

@@ -68,7 +68,7 @@ func (m *maker) job(o Options) (layout.Job, error) {
 		Conf: model.JobConf{
 			Job: o.Job, UUID: o.UUID, Out: m.spec.Out, Execution: execution, InputSchema: sc, Partitioning: partitions,
 			Reading: model.Reading{
-				Where: m.spec.Where, Hidden: m.schema.Hidden,
+				Where: m.spec.Where, Hidden: m.schema.Hidden, Derived: m.schema.Derived,
 				SkipBad: m.spec.OnBadFile == model.BadFileSkip && m.spec.Mode != model.ModeCompact,
 			},
 			Writing: model.Writing{

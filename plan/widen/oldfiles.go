@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/footers"
@@ -37,6 +38,7 @@ func (w *widening) addOldFiles(fitted *schema.Schema) (*footers.Input, *schemas.
 		if !rewritten {
 			continue
 		}
+		f.RelPath = w.Dataset.Moved(f.RelPath)
 		if err := w.keepsDirectory(fitted, more.Kinds[number].Schema, f.RelPath); err != nil {
 			return nil, nil, err
 		}
@@ -66,6 +68,10 @@ func (w *widening) describeChanges(fitted *schema.Schema, kinds []footers.Kind) 
 			change = fmt.Sprintf("column %s has had no value so far, and becomes %s", column, now)
 		}
 		changes = append(changes, change)
+	}
+	for _, f := range w.Dataset.MovedColumns() {
+		changes = append(changes, fmt.Sprintf("the directories of column %s become %s, and were text", f.Name,
+			sqltype.Name(f.Type)))
 	}
 	return changes
 }
@@ -128,6 +134,9 @@ func describeLeaves(n schema.Node) string {
 
 // hasOldType reports whether files with a schema have another type for one of the wider columns.
 func (w *widening) hasOldType(fitted, file *schema.Schema) bool {
+	if len(w.Dataset.MovedColumns()) > 0 { // every file has it in its path
+		return true
+	}
 	for column := range w.oldTypes {
 		k := parquet.FieldIndex(file.Root(), column)
 		if k >= 0 && parquet.CompareNodes(fitted.Root().Field(parquet.FieldIndex(fitted.Root(), column)),

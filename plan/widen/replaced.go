@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/existing"
 	"github.com/sluice-engine/sluice/plan/sample"
 	"github.com/sluice-engine/sluice/plan/schemas"
 	"github.com/sluice-engine/sluice/shuffle/partition"
@@ -20,6 +21,7 @@ import (
 // partitions.
 type Replaced struct {
 	out     string
+	dataset *existing.DataSet
 	columns []layout.DirectoryColumn
 	// dirs are the directories that the new rows get, each with a slash at its end, by partitionKey.
 	dirs map[string][]string
@@ -32,7 +34,7 @@ func LeaveReplaced(ctx context.Context, rows *sample.Reader, periods []string) (
 	if rows.Spec.Mode != model.ModeOverwritePartitions || !in.Rewrites() {
 		return rows.Schema, Replaced{}, nil
 	}
-	r := Replaced{out: rows.Spec.Out, columns: rows.Schema.DirectoryColumns()}
+	r := Replaced{out: rows.Spec.Out, dataset: rows.Schema.Dataset, columns: rows.Schema.DirectoryColumns()}
 	var err error
 	if r.dirs, err = r.partitionsOfInput(ctx, rows, periods); err != nil {
 		return nil, r, err
@@ -126,8 +128,11 @@ func (r *Replaced) contains(file string) (bool, error) {
 
 // Files returns the files of the output that are in the partitions which the job replaces.
 func (r *Replaced) Files(old []layout.OldFile) (files []layout.OldFile, err error) {
+	if r.dataset == nil {
+		return nil, nil
+	}
 	for _, f := range old {
-		replaced, err := r.contains(f.Path)
+		replaced, err := r.contains(r.dataset.Moved(f.Path))
 		if err != nil {
 			return nil, err
 		}

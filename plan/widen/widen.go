@@ -44,7 +44,13 @@ func Fit(ctx context.Context, fsys vfs.FS, o schemas.Options, datasetFooters *fo
 		return nil, err
 	}
 	fit := &schemas.Fit{Schema: fitted, Input: own.Input, Notes: notes}
-	hasOldFiles := len(w.oldTypes) > 0 && len(w.old.Files) > 0
+	moves := len(w.Dataset.MovedColumns()) > 0
+	if moves && !o.OneOfMany {
+		if w.old, err = datasetFooters.Read(ctx); err != nil {
+			return nil, err
+		}
+	}
+	hasOldFiles := (moves || len(w.oldTypes) > 0) && w.old != nil && len(w.old.Files) > 0
 	if hasOldFiles && !o.OneOfMany && existing.CannotRewrite(o.Spec, w.Dataset) == "" {
 		if fit.Input, fit.Rewritten, err = w.addOldFiles(fitted); err != nil {
 			return nil, err

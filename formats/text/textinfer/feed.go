@@ -16,6 +16,8 @@ type Feed struct {
 	Known model.Forms
 	// Adds states that the job adds rows to a dataset, or begins one that later jobs continue.
 	Adds bool
+	// MayWiden states that --widen can convert the values in the dataset, and Widens that the job has that option.
+	MayWiden, Widens bool
 	// Partial states that the job has more files, which may decide what these leave open.
 	Partial bool
 	// Stored are the kinds of the dataset's columns that have values. Given are those of the types that the user has
@@ -67,6 +69,17 @@ func (k Kind) spelled() Kind {
 		return KindDate
 	}
 	return k
+}
+
+// IsTime reports whether the kind is that of dates or timestamps.
+func (k Kind) IsTime() bool { return k.spelled() == KindDate }
+
+// widenFlag returns the beginning of options that change the type of a column; "" if the job has the flag already.
+func (f *Feed) widenFlag() string {
+	if f.Widens {
+		return ""
+	}
+	return "--widen "
 }
 
 // typed reports whether a column of the kind has another type than text.

@@ -46,6 +46,7 @@ type feedColumn struct {
 	proved         []model.Spelling // those in Reading.proofs
 	fileWithValues string           // a file with other values than text and words for null
 	boolean        string           // a file with true or false, next to which one word such as WAHR is a boolean, too
+	clock          bool             // a file has a date with a time of day
 	text           bool             // a file has values that are text in every spelling
 }
 
@@ -100,6 +101,7 @@ func (r *Reading) observe(f *File, i int, zone string) {
 	if !t.isText() && t.seen&anyBoolean != 0 {
 		c.boolean = cmp.Or(c.boolean, f.Name)
 	}
+	c.clock = c.clock || t.dates.clock || t.seen&form(textvalue.FormLocal) != 0
 	want := r.kind(name)
 	for _, k := range spelledKinds {
 		if t.isText() && want.spelled() != k {
@@ -255,7 +257,7 @@ func (r *Reading) resolve(f *File, t *Texts, q question) (out Resolved, err erro
 	versions := !t.isText() && h.Decimal != "," && t.versions.found() != ""
 	out.Form, out.Note = t.Resolve(q.column, h)
 	if versions && t.isString() && want == KindNumber && r.feed.Given[q.column] == 0 {
-		return out, errVersions(q.column, out.Note)
+		return out, r.errVersions(q.column, out.Note)
 	}
 	c.text = c.text || (t.isString() && t.seen != 0 && !h.Open)
 	out.Spare = t.isString() || isStandard(out.Form) || (want == KindText && !c.text)

@@ -121,10 +121,11 @@ func (r *Reading) errGuess(c *feedColumn, k *model.KnownForm) error {
 		shows += fmt.Sprintf(" in column %q", p.column)
 	}
 	if k.Basis == model.BasisOpen {
+		advice := "--type " + shellWord(c.Name+"=string") + " keeps it as text and adds this file"
+		advice += "; for the other type, write a new dataset from all files"
 		return record.InputFailure(p.file, fmt.Errorf(
-			"column %q: %s, so that one job for all files would give the column another type than text: %s; "+
-				"--type %s keeps it as text and adds this file; for the other type, write a new dataset from all files",
-			c.Name, shows, describeAffected(k), shellWord(c.Name+"=string")))
+			"column %q: %s, so that one job for all files would give the column another type than text: %s; %s",
+			c.Name, shows, describeAffected(k), advice))
 	}
 	return record.InputFailure(p.file, &wrongGuess{Dispute{c.Name, r.zone(&File{Name: p.file})}, fmt.Errorf(
 		"column %q: %s, so that an earlier guess may be wrong: %s; %s adds this file and does not change those rows; "+
@@ -239,8 +240,8 @@ func errAmbiguous(q question, t *Texts, k Kind, why string) error {
 }
 
 // errVersions refuses version numbers in a column of numbers. note is that of Texts.Resolve.
-func errVersions(column, note string) error {
+func (r *Reading) errVersions(column, note string) error {
 	return &ColumnError{column, fmt.Errorf(
-		"column %q has numbers in the dataset, but %s; --widen --type %s makes the column text",
-		column, note, shellWord(column+"=string"))}
+		"column %q has numbers in the dataset, but %s; %s--type %s makes the column text",
+		column, note, r.feed.widenFlag(), shellWord(column+"=string"))}
 }

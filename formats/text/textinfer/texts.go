@@ -175,6 +175,12 @@ var isNullWord = func() map[string]bool {
 	return m
 }()
 
+// MeansNull reports whether a text is null in a column of another type: it is blank, or a word such as NA.
+func MeansNull(text string) bool {
+	text = strings.TrimSpace(text)
+	return text == "" || isNullWord[text]
+}
+
 // maxNullText is the length of the words that are looked for in columns of text, for a note.
 const maxNullText = len("(null)")
 

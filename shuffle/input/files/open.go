@@ -31,6 +31,8 @@ type opener struct {
 	dataset  unify.Dataset
 	typed    []string // the columns whose types the job specifies
 	toTable  *model.TableWriting
+
+	derived []string // see model.Reading
 	// equal is the last schema of a file that was equal to schema. Files of one writer share this value.
 	equal atomic.Pointer[schema.Schema]
 
@@ -54,7 +56,7 @@ func newOpener(fs vfs.FS, conf *model.JobConf) (*opener, error) {
 	}
 	o := &opener{fs: fs, schema: reading, target: filemeta.NewTarget(reading, kv), skipBad: conf.SkipBad,
 		typed: model.TypedColumns(conf.Text.Types), toTable: conf.ToTable,
-		dataset: unify.DatasetOf(conf)}
+		dataset: unify.DatasetOf(conf), derived: conf.Derived}
 	if o.records, err = recordfile.InputOf(conf); err != nil {
 		return nil, err
 	}

@@ -69,6 +69,8 @@ func (o *opener) openParquet(c *model.SplitChunk, whole bool) (_ *parquetFile, e
 	if c.Rewritten {
 		as.Dataset.Rewritten = true
 		where = nil
+	} else {
+		as.Derive(o.schema, o.derived)
 	}
 	return &parquetFile{File: as, chunk: c, where: where, rows: where.Selector(), rowGroups: c.RowGroups,
 		uncached: o.uncached, deleted: &o.deleted}, nil

@@ -52,6 +52,7 @@ func (o *opener) openRecords(c *model.SplitChunk) (*recordsFile, error) {
 	if o.records.Format == model.FormatAvro { // the readers of other formats give the types themselves
 		m.Print(o.typed)
 	}
+	m.Derive(o.schema, o.derived)
 	return &recordsFile{opener: o, chunk: c, file: f, mapping: m, rows: o.where.Selector(), ranges: c.Ranges}, nil
 }
 

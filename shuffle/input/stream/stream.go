@@ -113,6 +113,7 @@ func (s *Source) open() error {
 		return err
 	}
 	s.mapping.Dataset = unify.DatasetOf(s.Conf)
+	s.mapping.Derive(leaves, s.Conf.Derived)
 	s.where, err = input.NewFilter(s.Conf, leaves)
 	s.rows = s.where.Selector()
 	return err

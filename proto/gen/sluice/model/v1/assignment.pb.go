@@ -590,6 +590,8 @@ type JobConf struct {
 	TypesOf string `protobuf:"bytes,140,opt,name=types_of,json=typesOf" json:"types_of,omitempty"`
 	// A part of error messages: what a user can do if a value needs a wider type than the existing data has.
 	Widen string `protobuf:"bytes,141,opt,name=widen" json:"widen,omitempty"`
+	// Parts of times, such as day(ts), whose columns are computed for the rows that lack them.
+	Derived []string `protobuf:"bytes,781,rep,name=derived" json:"derived,omitempty"`
 	// Columns of text input whose types the existing data does not determine.
 	NewColumns []string `protobuf:"bytes,480,rep,name=new_columns,json=newColumns" json:"new_columns,omitempty"`
 	// Dialects of text files that differ from the defaults and the options. See SplitChunk.dialect.
@@ -888,6 +890,13 @@ func (x *JobConf) GetWiden() string {
 	return ""
 }
 
+func (x *JobConf) GetDerived() []string {
+	if x != nil {
+		return x.Derived
+	}
+	return nil
+}
+
 func (x *JobConf) GetNewColumns() []string {
 	if x != nil {
 		return x.NewColumns
@@ -993,7 +1002,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x06select\x18\x04 \x01(\tR\x06select\"O\n" +
 	"\tReadStage\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x03R\x05stage\x12,\n" +
-	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\xf6\v\n" +
+	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\x91\f\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -1033,7 +1042,8 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\ron_bad_record\x18L \x01(\tR\vonBadRecord\x12\"\n" +
 	"\farrow_schema\x18\xaa\x01 \x01(\fR\varrowSchema\x12\x1a\n" +
 	"\btypes_of\x18\x8c\x01 \x01(\tR\atypesOf\x12\x15\n" +
-	"\x05widen\x18\x8d\x01 \x01(\tR\x05widen\x12 \n" +
+	"\x05widen\x18\x8d\x01 \x01(\tR\x05widen\x12\x19\n" +
+	"\aderived\x18\x8d\x06 \x03(\tR\aderived\x12 \n" +
 	"\vnew_columns\x18\xe0\x03 \x03(\tR\n" +
 	"newColumns\x125\n" +
 	"\bdialects\x18\xe6\x01 \x03(\v2\x18.sluice.model.v1.DialectR\bdialects\x12\x1b\n" +

@@ -1,0 +1,41 @@
+package main
+
+import (
+	"os"
+	"strings"
+)
+
+var _ = addAdvice(
+	advice{"an empty partition of a key", "to load the rows of these partitions, and no others", func(s *scene) {
+		const job = "repartition in.csv --out mart --partition-by day --mode append --key 'day 1'"
+		s.write("in.csv", "id,day\n1,a\n2,b\n")
+		s.must(job)
+		s.check(os.RemoveAll("mart/day=b"))
+		refusal := s.told(job)
+		refusal.again("--refill")
+		s.wantData("mart", "id BIGINT, day VARCHAR", "1|a", "2|b")
+
+		s.check(os.RemoveAll("mart/day=a"))
+		s.says = "run `sluice"
+		s.told(job).follow()
+		s.wantData("mart", "id BIGINT, day VARCHAR", "1|a", "2|b")
+	}},
+	advice{"an empty output with a key", "to load the rows again", func(s *scene) {
+		s.write("in.csv", "id\n1\n")
+		s.must("repartition in.csv --key a" + appendToMart)
+		removeMatches(s.T, "mart/*.parquet")
+		s.told("repartition in.csv --key a" + appendToMart).again("--refill")
+		s.wantData("mart", "id BIGINT", "1")
+	}},
+	advice{"decimal and double", "no type can store the values of both; convert the column in the input", func(s *scene) {
+		s.parquet("a.parquet", "SELECT 1 AS id, 1.5::DECIMAL(4,1) AS price")
+		s.parquet("b.parquet", "SELECT 2 AS id, 0.123::DOUBLE AS price")
+		s.must("repartition a.parquet" + appendToMart)
+		refusal := s.told("repartition b.parquet --widen" + appendToMart)
+		if _, advice, _ := strings.Cut(refusal.text, s.says); strings.Contains(advice, "--widen") {
+			s.Errorf("a job with --widen gets the advice %s", advice)
+		}
+		refusal.again("--type")
+		s.wantData("mart", "id INTEGER, price VARCHAR", "1|1.5", "2|0.123")
+	}},
+)

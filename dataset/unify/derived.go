@@ -1,0 +1,107 @@
+package unify
+
+import (
+	"slices"
+
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/columns/spark"
+	"github.com/sluice-engine/sluice/dataset/hive"
+	pq "github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// A partition column that a model.TimePart has made, such as ts_day, becomes a column of the files if the dataset gets
+// another partitioning. Later rows get the value that their directory would have had.
+
+// derivation computes a column of a schema from its column of times.
+type derivation struct {
+	from, to int // leaves
+	times    *hive.Times
+	parser   *spark.Leaf
+}
+
+// newDerivation returns false if the schema lacks one of the two columns, or if their types do not fit the part.
+func newDerivation(sc *schema.Schema, part string) (d derivation, ok bool) {
+	p, ok := model.ParseTimePart(part)
+	d.from, d.to = pq.LeafIndex(sc, p.Column), pq.LeafIndex(sc, p.Directory())
+	if !ok || d.from < 0 || d.to < 0 {
+		return d, false
+	}
+	from, to := sc.Column(d.from), sc.Column(d.to)
+	if _, isTime := TimePartField(part, from.SchemaNode()); !isTime || to.MaxDefinitionLevel() != 1 {
+		return d, false
+	}
+	var err error
+	if d.times, err = hive.NewTimes(from, p.Unit); err != nil {
+		return d, false
+	}
+	if d.parser, err = spark.NewLeaf(to); err != nil {
+		return d, false
+	}
+	_, err = d.parser.ParseString(nil, string(d.times.AppendStep(nil, 0)))
+	return d, err == nil && to.MaxRepetitionLevel() == 0
+}
+
+// value appends the derived value for a time.
+func (d derivation) value(dst, time []byte) ([]byte, error) {
+	return d.parser.ParseString(dst, string(d.times.AppendStep(nil, d.times.Step(time))))
+}
+
+// Derives reports whether Mapping.Derive computes the column of a model.TimePart, such as day(ts), in a schema.
+func Derives(sc *schema.Schema, part string) bool {
+	_, ok := newDerivation(sc, part)
+	return ok
+}
+
+// Derive makes the mapping compute the columns of some model.TimeParts that the file and its path lack. It must follow
+// all other changes of the mapping, because it uses the conversion of the times.
+func (m *Mapping) Derive(want *schema.Schema, parts []string) {
+	for _, part := range parts {
+		d, ok := newDerivation(want, part)
+		if !ok || m.leaves == nil {
+			continue
+		}
+		time, to := m.leaves[d.from], &m.leaves[d.to]
+		switch {
+		case to.source >= 0 || to.constant != nil || to.nullInPath:
+		case time.constant != nil:
+			if v, err := d.value([]byte{}, time.constant); err == nil {
+				to.constant, to.def = v, 1
+			}
+		case !time.missing && !time.nulls:
+			*to = d.leaf(time, to.column)
+		}
+	}
+}
+
+// leaf returns the leaf that reads the source of a leaf of times.
+func (d derivation) leaf(time leaf, column *schema.Column) leaf {
+	out := time
+	out.column = column
+	if time.column.MaxDefinitionLevel() == 0 {
+		out.defs = slices.Repeat([]uint8{1}, max(len(time.defs), 1))
+	}
+	converted := func(v []byte) []byte {
+		if time.convert == nil {
+			return v
+		}
+		return time.convert(nil, v)
+	}
+	out.fits = func(v []byte) bool {
+		if time.fits != nil && !time.fits(v) {
+			return false
+		}
+		_, err := d.value(nil, converted(v))
+		return err == nil
+	}
+	zero := make([]byte, max(time.column.TypeLength(), 12)) // a time of any width
+	out.convert = func(dst, v []byte) []byte {
+		value, err := d.value(dst, converted(v))
+		if err != nil { // a slot without a value
+			value, _ = d.value(dst, zero)
+		}
+		return value
+	}
+	return out
+}

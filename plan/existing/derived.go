@@ -1,0 +1,43 @@
+package existing
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// Computed returns those of Derived, such as day(ts), whose columns a job computes. job has the columns of its rows,
+// and fitted is the result of Fit for them.
+func (d *DataSet) Computed(job, fitted *schema.Schema) []string {
+	return slices.DeleteFunc(slices.Clone(d.Derived), func(name string) bool {
+		part, _ := model.ParseTimePart(name)
+		return indexOf(job, part.Column) < 0 || !unify.Derives(fitted, name)
+	})
+}
+
+// notesOnDerived returns notes about the columns of the files that a job lacks, and that are named like a part of one
+// of its times. It also returns the names of those that the job computes.
+func (d *DataSet) notesOnDerived(job, fitted *schema.Schema) (notes, computed []string) {
+	known := d.Computed(job, fitted)
+	for _, column := range unify.Fields(job) {
+		for _, unit := range model.TimeUnits {
+			name, part := unit+"("+column.Name()+")", model.TimePart{Unit: unit, Column: column.Name()}
+			switch {
+			case indexOf(job, part.Directory()) >= 0 || d.Column(part.Directory()) == nil:
+			case slices.Contains(known, name):
+				computed = append(computed, part.Directory())
+				notes = append(notes, fmt.Sprintf("column %s of %s is computed as %s, by which the dataset was partitioned",
+					part.Directory(), d.Dir, name))
+			case unify.Derives(fitted, name):
+				notes = append(notes, fmt.Sprintf("column %s of %s may come from an earlier partitioning by %s, but is not "+
+					"computed for the new rows, so a condition on it misses them: add it to the input, or use %s instead",
+					part.Directory(), d.Dir, name, part.Column))
+			}
+		}
+	}
+	return notes, computed
+}
