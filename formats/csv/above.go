@@ -190,8 +190,13 @@ func (d *division) isTitle(r *sniffed, width int) bool {
 	return used == 0 || len(r.cells) < width || (used <= width/2 && (width > 2 || r.cells[0].text != ""))
 }
 
-// isNumbered reports whether record i begins with a text, and its numbers are years or count up by one.
+// isNumbered reports whether record i begins with a text unlike that of the next record, and its numbers are years or
+// count up or down.
 func (d *division) isNumbered(i, width int) bool {
+	if next := i + 1; next < len(d.records) && len(d.records[next].cells) > 0 &&
+		areSiblings(d.records[i].cells[0].text, d.records[next].cells[0].text) {
+		return false
+	}
 	texts := make([]string, width)
 	for k := range texts {
 		texts[k] = d.records[i].cells[k].text

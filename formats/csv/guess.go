@@ -1,6 +1,7 @@
 package csv
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -20,6 +21,7 @@ const (
 	firstNames                   // the header, although it has numbers, as in country,2019,2020,2021
 	firstData                    // a record like the others
 	firstEither                  // both are plausible
+	firstGaps                    // both are plausible, and so is a title: it has no field above some values
 )
 
 // comparedRecords is the number of records that are compared with the first one.
@@ -35,11 +37,12 @@ type fieldEvidence struct {
 	texts     int // values that are plain text
 	sameKind  int // values of the same kind, or codes of the same shape
 	equal     int // values that equal the field
+	siblings  int // texts that differ from the field only in their last digits, as s2 does from s1
 	inSeries  int // numbers that can belong to the series of the first record
 	fractions int // numbers that are negative or not whole
 }
 
-// begin prepares the comparison. A first record of plain texts is the header, and needs no comparison.
+// begin prepares the comparison. A first record with a plain text in each field is the header, and needs no comparison.
 func (s *sample) begin() {
 	s.evidence = make([]fieldEvidence, len(s.firstFields))
 	texts := make([]string, len(s.firstFields))
@@ -51,7 +54,7 @@ func (s *sample) begin() {
 		}
 	}
 	s.series = seriesOf(texts)
-	if !slices.ContainsFunc(s.evidence, func(b fieldEvidence) bool { return b.kind > kindText || b.shape != "" }) {
+	if !slices.ContainsFunc(s.evidence, func(b fieldEvidence) bool { return b.kind != kindText || b.shape != "" }) {
 		s.evidence = nil
 	}
 }
@@ -66,11 +69,22 @@ func (b *fieldEvidence) compare(text []byte, names *series) {
 	b.texts += countIf(k == kindText)
 	b.sameKind += countIf((k > kindText && k == b.kind) || (b.shape != "" && shapeOf(text) == b.shape))
 	b.equal += countIf(string(text) == b.text)
+	b.siblings += countIf(b.kind == kindText && areSiblings(b.text, string(text)))
 	if b.kind == kindNumber && k == kindNumber {
 		n, ok := parsed(strings.TrimSpace(string(text)), '.')
 		b.inSeries += countIf(ok && names.contains(n))
 		b.fractions += countIf(!ok || n < 0 || n != math.Trunc(n))
 	}
+}
+
+// isRowLabel reports whether the field is a text like those of most rows below it.
+func (b *fieldEvidence) isRowLabel() bool { return b.siblings*2 > b.values }
+
+// areSiblings reports whether two texts end with digits, and are equal before them.
+func areSiblings(a, b string) bool {
+	const digits = "0123456789"
+	stemA, stemB := strings.TrimRight(a, digits), strings.TrimRight(b, digits)
+	return stemA != "" && stemA == stemB && stemA != a && stemB != b
 }
 
 // countIf returns 1 for true and 0 for false.
@@ -88,13 +102,14 @@ type series struct {
 	years        bool // all are years, in rising or falling order
 	ascending    bool // there are several, and each is greater than the one before
 	consecutive  bool // each is greater by one than the one before
+	fallsEvenly  bool // there are at least three, and each is less by the same amount than the one before
 	hasPointZero bool // a number ends with ".0", which is also the usual form of measured values
 }
 
 func isYear(n float64) bool { return n >= 1900 && n <= 2100 && n == math.Trunc(n) }
 
 func seriesOf(fields []string) series {
-	s := series{years: true, ascending: true, consecutive: true}
+	s := series{years: true, ascending: true, consecutive: true, fallsEvenly: true}
 	falling := true
 	for i, text := range fields {
 		if kindOf([]byte(text)) <= kindText {
@@ -111,6 +126,7 @@ func seriesOf(fields []string) series {
 			s.ascending = s.ascending && n > before
 			s.consecutive = s.consecutive && n == before+1
 			falling = falling && n < before
+			s.fallsEvenly = s.fallsEvenly && (len(s.numbers) == 1 || before-n == s.numbers[0]-s.numbers[1])
 		}
 		s.years = s.years && isYear(n)
 		s.hasPointZero = s.hasPointZero || pointed
@@ -118,14 +134,22 @@ func seriesOf(fields []string) series {
 	}
 	s.years = s.years && len(s.numbers) > 0 && (s.ascending || falling)
 	s.ascending = s.ascending && len(s.numbers) > 1
+	s.fallsEvenly = s.fallsEvenly && falling && len(s.numbers) > 2
 	return s
 }
 
 // countsUp reports whether at least three numbers count up by one.
 func (s *series) countsUp() bool { return s.consecutive && len(s.numbers) > 2 }
 
-// likeNames reports whether the numbers are several years or count up.
-func (s *series) likeNames() bool { return s.countsUp() || (s.years && len(s.numbers) > 1) }
+// countsDown reports whether at least three numbers count down by one to 1 or 0, as the stars of ratings do.
+func (s *series) countsDown() bool {
+	return s.fallsEvenly && s.numbers[0]-s.numbers[1] == 1 && s.numbers[len(s.numbers)-1] <= 1
+}
+
+// likeNames reports whether the numbers are several years, or count up or down.
+func (s *series) likeNames() bool {
+	return s.countsUp() || s.countsDown() || (s.years && len(s.numbers) > 1)
+}
 
 // contains reports whether a value could belong to the series: a year if these are years, otherwise a number in their
 // range.
@@ -133,11 +157,18 @@ func (s *series) contains(n float64) bool {
 	if s.years {
 		return isYear(n)
 	}
-	return len(s.numbers) > 0 && n >= s.numbers[0] && n <= s.numbers[len(s.numbers)-1]
+	if len(s.numbers) == 0 {
+		return false
+	}
+	first, last := s.numbers[0], s.numbers[len(s.numbers)-1]
+	return n >= min(first, last) && n <= max(first, last)
 }
 
 // roleBySeries decides what the first record is by its series alone.
 func (s *sample) roleBySeries() firstRole {
+	if s.evidence[0].isRowLabel() {
+		return firstData
+	}
 	var sum fieldEvidence
 	for _, b := range s.evidence {
 		if b.kind != kindNumber {
@@ -160,10 +191,33 @@ func (s *sample) roleBySeries() firstRole {
 		return firstNames // a year above 12.4 and -3
 	case plain && n.consecutive && n.numbers[0] == 0 && s.evidence[0].text == "":
 		return firstNames // pandas writes the positions of columns without names, next to the index
-	case n.countsUp(), plain && n.ascending, n.years && outside:
+	case n.countsUp(), n.countsDown(), plain && (n.ascending || n.fallsEvenly), n.years && outside:
 		return firstEither
 	}
 	return firstData
+}
+
+// roleByGaps decides what a first record is that has no value like those below it, and no name above such values. It
+// can be a row whose values are missing if it has texts, and a gap above values that are not text. Empty fields before
+// the first text are no gaps: pandas writes no names for an index.
+func (s *sample) roleByGaps() (is firstRole, example string) {
+	var gap, label bool
+	for _, b := range s.evidence {
+		switch {
+		case b.kind != kindNone:
+			example = cmp.Or(example, record.Shorten([]byte(b.text)))
+			label = label || b.isRowLabel()
+		case b.texts*2 < b.values:
+			gap = gap || example != "" || strings.TrimSpace(b.text) != ""
+		}
+	}
+	switch {
+	case !gap:
+		return firstHeader, ""
+	case label:
+		return firstData, example
+	}
+	return firstGaps, example
 }
 
 // guess decides what the first record is. The example is its first field that looks like data.
@@ -180,6 +234,9 @@ func (s *sample) guess() (is firstRole, example string) {
 		case b.kind != kindNone && b.values > 0 && b.texts == 0:
 			names++
 		}
+	}
+	if like == 0 && names == 0 {
+		return s.roleByGaps()
 	}
 	if like == 0 {
 		return firstHeader, ""
@@ -226,6 +283,10 @@ func (s *sample) decideHeader() error {
 		s.ambiguity = model.Failf(model.ReasonInput,
 			"its first line can be the header or data, as %q is like the values below it: use --csv-no-header if the file has no header, or --csv-header if this line is the header",
 			s.dataExample)
+	case firstGaps:
+		s.ambiguity = model.Failf(model.ReasonInput,
+			"its first line can be the header or a row with missing values, as it names no column of numbers or dates: use --csv-no-header if the file has no header, --csv-header if this line is the header, or --csv-skip-lines %d if it is a title",
+			s.layout.above+1)
 	case firstData:
 		set, err := s.options.With(&s.dialect).check()
 		if err != nil {

@@ -57,6 +57,12 @@ func TestHeaderOrData(t *testing.T) {
 		{"Anna,2024-01-02\n", "_c0 _c1", 1, data},
 		{"Anna,2024-01-02,2024-01-09\nLi,2024-01-03,2024-01-05\n", "_c0 _c1 _c2", 2, data},
 		{"Anna,5,2024-01-02\n", "_c0 _c1 _c2", 1, data},
+		{"Anna,9,5,4\nLi,70,50,90\n", "_c0 _c1 _c2 _c3", 2, data},
+		{"s1,3,2,1\ns2,70,50,90\n", "_c0 _c1 _c2 _c3", 2, data},
+		// The values of the first row are missing.
+		{"s1,,,\ns2,NA,4,5\ns3,1,4,6\ns4,2,4,6\n", "_c0 _c1 _c2 _c3", 4, data},
+		{"s1,,,\ns2,1,2,3\ns3,7,8,9\n", "_c0 _c1 _c2 _c3", 3, data},
+		{"pump-9;NA;NA\npump-10;1,5;2024-05-01\n", "_c0 _c1 _c2", 2, data},
 
 		{"country,2019,2020,2021\nGermany,83.1,83.2,83.4\nFrance,67.1,67.2,67.5\n", "country 2019 2020 2021", 2, header},
 		{"country,code,2021,2020\nGermany,DE,83.1,83.2\nFrance,FR,67.1,67.2\n", "country code 2021 2020", 2, header},
@@ -65,10 +71,15 @@ func TestHeaderOrData(t *testing.T) {
 		{",0\n0,5\n1,6\n", "_c0 0", 2, header},
 		{"id,36,38,44\n1,5,0,2\n2,1,1,1\n", "id 36 38 44", 2, header},
 		{"station,1,2,3,4\nBonn,71,58,64,51\nUlm,52,48,56,54\n", "station 1 2 3 4", 2, header},
+		{"product,5,4,3,2,1\nbolt,310,42,51,10,22\nnut,70,80,90,12,13\n", "product 5 4 3 2 1", 2, header},
+		{"Ratings\n\nproduct,2,1,0\nbolt,310,42,51\n", "product 2 1 0", 1, header},
 		{"district,2021\nAK-1,-15.2\nAL-1,3.25\nAL-2,4\n", "district 2021", 3, header},
 		{",0,1,2\n0,0.5,0.25,1.5\n1,2.5,0,1\n", "_c0 0 1 2", 2, header},
 		{"id,1,2,3\n7,yes,no,yes\n8,no,no,no\n", "id 1 2 3", 2, quiet},
 
+		{",name\n0,Anna\n1,Li\n", "_c0 name", 2, quiet},
+		{"name,age,\nAnna,30,5\nLi,40,6\n", "name age _c2", 2, quiet},
+		{"name,city,\nAnna,Ulm,\nLi,Bonn,\n", "name city _c2", 2, quiet},
 		{"code2024,name\nAB1234,x\nCD5678,y\n", "code2024 name", 2, quiet},
 		{"name,mail\nAnna,anna@example.com\n", "name mail", 1, quiet},
 		{"day,amount\n02.05.24,5 €\n", "day amount", 1, quiet},
@@ -98,6 +109,8 @@ func TestFirstLinesThatFitBoth(t *testing.T) {
 		"size,36,38,44\nred,5,0,2\nblue,1,1,1\n", "Acme,1999,2000,2001\nBolt,2003,2004,2005\n", "iPhone,1999\nPixel,899\n",
 		"country,2019,2020\n", "station,1,2,3\nBonn,2,3,1\n", "month,1.0,2.0,3.0\nBonn,4.0,5.0,6.0\n",
 		"country,2019.0\nPeru,83.1\n", "sku,2024-01-01,2024-01-02\n", "INV-2024-001,open\nINV-2024-002,5\n",
+		"product,5,4,3,2,1\nbolt,3,4,0,1,2\n", "size,44,42,40\nred,5,0,2\n", "grade,10,9,8\nred,50,0,2\n",
+		"Anna,,\nLi,3,5\nBo,4,1\n", "Anna,Ulm,NA\nLi,Bonn,5\n", "NA,Ulm\n5,Bonn\n",
 	} {
 		_, err := inferTexts(Options{}, text)
 		if err == nil || !strings.Contains(err.Error(), "--csv-no-header") || !strings.Contains(err.Error(), "--csv-header") {
