@@ -230,6 +230,32 @@ func TestDataFrames(t *testing.T) {
 	}
 }
 
+// TestALineThatResemblesADataFrame reads files with one event, whose fields have numbers as names.
+func TestALineThatResemblesADataFrame(t *testing.T) {
+	const event, other = `{"stars":{"0":3,"1":6}}`, `{"stars":4}` + "\n"
+	for _, c := range []struct {
+		name, text, sibling string
+		nested              []string
+		records             int64 // 0 if the input is refused
+	}{
+		{name: "a.json", text: event, sibling: event + "\n" + event, records: 3},
+		{name: "a.json", text: event, nested: []string{"stars"}, records: 1},
+		{name: "a.ndjson", text: event + "\n", records: 1},
+		{name: "a.jsonl", text: event + "\r\n", sibling: event, records: 2},
+		{name: "a.jsonl", text: event},
+		{name: "a.json", text: event + "\n"},
+		{name: "a.json", text: event, sibling: event},
+		{name: "a.json", text: event, sibling: other + other, nested: []string{"tags"}},
+	} {
+		files := []record.Source{recordtest.Source(c.name, []byte(c.text)), recordtest.Source("b.json", []byte(c.sibling))}
+		in, err := Infer(t.Context(), files, Options{KnownNested: c.nested}, textinfer.Limits{})
+		refused := err != nil && strings.Contains(err.Error(), "--json-rows none")
+		if in.Records != c.records || refused != (c.records == 0) {
+			t.Errorf("%+v: %d records, %v", c, in.Records, err)
+		}
+	}
+}
+
 // TestPartsOfObjectsAreNoRecords reads objects over several lines in which other lines are objects.
 func TestPartsOfObjectsAreNoRecords(t *testing.T) {
 	const inner = "{\n\"id\": 1,\n\"l\": [\n{\"id\":7},\n{\"id\":8}\n]\n}\n"

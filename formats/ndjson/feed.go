@@ -59,7 +59,7 @@ func (in *inference) sample(ctx context.Context, src record.Source) error {
 		return err
 	}
 	again := inference{options: in.options, limits: in.limits, table: textinfer.Table{Limit: in.table.Limit}}
-	again.rowsOfOtherFiles = in.rowsOfOtherFiles
+	again.rowsOfOtherFiles, again.frameIsRow = in.rowsOfOtherFiles, in.frameIsRow
 	if in.listless && in.dialect.Rows == "" && known.JSONRows != "" { // a page without rows
 		again.rowsOfOtherFiles = known.JSONRows
 	} else if !in.earlier.dates && !in.earlier.timestamps {

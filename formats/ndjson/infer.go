@@ -40,6 +40,9 @@ func Infer(ctx context.Context, files []record.Source, o Options, l textinfer.Li
 	if err != nil {
 		return textinfer.Result{}, err
 	}
+	if err := decideFrames(ctx, picked, samples); err != nil {
+		return textinfer.Result{}, err
+	}
 	if err := agree(ctx, picked, samples); err != nil {
 		return textinfer.Result{}, err
 	}
@@ -148,6 +151,7 @@ type inference struct {
 	limits           textinfer.Limits
 	table            textinfer.Table
 	rowsOfOtherFiles string // the field that has the rows, if other files show it
+	frameIsRow       bool   // see decideFrames
 	earlier          patterns
 
 	form
@@ -183,6 +187,8 @@ func (in *inference) words() string {
 			"the rows are the list %q of %s, whose other fields are left out (--json-rows none reads the object as one row)",
 			in.dialect.Rows, of))
 	case in.dialect.Rows != "":
+	case in.frameIsRow:
+		w = append(w, `its only object is one row (if it is a whole DataFrame of pandas, write it with to_json(orient="records", lines=True))`)
 	case in.rows != "" && !in.pages:
 		w = append(w, fmt.Sprintf("its only object is one row (--json-rows %s reads the objects of the list %q as rows)",
 			shellWord(in.rows), in.rows))
@@ -207,8 +213,8 @@ func (in *inference) file(ctx context.Context, src record.Source) (err error) {
 	if in.rowsOfOtherFiles != "" {
 		in.dialect.JSON, in.dialect.Rows = model.JSONArray, in.rowsOfOtherFiles
 	}
-	if in.frame != "" && in.rowsOfOtherFiles == "" && !in.limits.DialectOnly {
-		return errFrame(in.frame)
+	if in.mayBeFrame() {
+		return nil
 	}
 	o := in.options.With(&in.dialect)
 	o.OnBad = model.BadRecordSkip // a bad record is left to the policy

@@ -13,8 +13,10 @@ type outline struct {
 	listless bool
 	// pages states that there are several objects.
 	pages bool
-	// frame is the value of orient with which to_json of pandas writes such a file; "" for others.
-	frame string
+	// frame is the value of orient with which to_json of pandas writes such a file; "" for others. frameFields are the
+	// first fields of its object.
+	frame       string
+	frameFields []string
 }
 
 // outlineOf describes the text of an object, or of several pages. more states that the object continues after b, or
@@ -73,7 +75,7 @@ func outlineOfOne(b []byte, whole bool, known []string) (o outer, n int, more bo
 	}
 	o.fits = o.rows != "" && o.others == 0
 	o.page = o.fits && o.provesPage(o.length)
-	o.frame = o.shape.orient()
+	o.frame, o.frameFields = o.shape.orient(), o.shape.fields
 	found := o.rows != "" || o.frame != ""
 	if err != nil {
 		if s.i <= len(b)-nearEnd || whole {

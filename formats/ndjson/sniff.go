@@ -23,6 +23,7 @@ type form struct {
 	dialect         model.Dialect
 	encodingGuessed bool // the encoding is only likely
 	noBrackets      bool // an array has no brackets
+	oneLine         bool // the file is one line with its line feed
 	outline
 }
 
@@ -77,6 +78,8 @@ func sniff(src record.Source, o Options) (f form, err error) {
 			decoded = bytes.TrimPrefix(cs.Decode(b), []byte("\ufeff"))
 		}
 	}
+	line, rest, ended := bytes.Cut(decoded, newline)
+	f.oneLine = whole && ended && len(line) > 0 && len(bytes.TrimSpace(rest)) == 0
 	switch {
 	case o.Rows != "" && o.Rows != model.JSONRowsNone:
 		f.dialect.Rows = o.Rows

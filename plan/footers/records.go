@@ -84,7 +84,7 @@ func (r *recordReader) read(ctx context.Context, found []parquet.Found, f model.
 	rec.Options.JoinByName, rec.Options.OnBad = r.Spec.MergeSchema, r.Spec.OnBadRecord
 	rec.SetTypes(given == nil, r.Spec.GivenTypes())
 	rec.Options.NDJSON.FindRows = true
-	rec.Options.NDJSON.Known = known
+	rec.Options.NDJSON.Known, rec.Options.NDJSON.KnownNested = known, r.nestedColumns()
 	rec.Options.CSV.Known = known
 	sc, err := r.recordSchema(ctx, found, sources, rec, given)
 	if err != nil {

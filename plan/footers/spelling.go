@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/csv"
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
@@ -86,4 +87,17 @@ func (r *recordReader) knownColumns(given *schema.Schema) ([]string, error) {
 		}
 	}
 	return names, nil
+}
+
+// nestedColumns returns the columns of the dataset that are structures, maps or lists.
+func (r *recordReader) nestedColumns() (names []string) {
+	if r.Dataset == nil || r.Dataset.Schema == nil {
+		return nil
+	}
+	for _, column := range unify.Fields(r.Dataset.Schema) {
+		if column.Type() == schema.Group {
+			names = append(names, column.Name())
+		}
+	}
+	return names
 }
