@@ -39,10 +39,13 @@ func onlyGeo(kv metadata.KeyValueMetadata) metadata.KeyValueMetadata {
 }
 
 // geoOf returns the metadata for the geometries in a result, without their extent. DuckDB writes it only to files with
-// rows, such as out.
+// rows, such as out. For geometries without a reference system it writes no key crs, which stands for longitudes and
+// latitudes, so they get the value null here.
 func geoOf(run func(statement string) error, columns []query.Column, out string) (metadata.KeyValueMetadata, error) {
 	var list []string
+	unknown := map[string]bool{}
 	for _, c := range columns {
+		unknown[c.Name] = c.Type == withoutSystem
 		if t, err := sqltype.Parse(c.Type); err == nil && t.Name == "GEOMETRY" {
 			list = append(list, "CAST('POINT EMPTY' AS "+c.Type+") AS "+duckdb.Name(c.Name))
 		}
@@ -58,7 +61,10 @@ func geoOf(run func(statement string) error, columns []query.Column, out string)
 	if err != nil {
 		return nil, err
 	}
-	kv, err := changeGeo(f.KeyValue(), func(_ string, column map[string]any) {
+	kv, err := changeGeo(f.KeyValue(), func(name string, column map[string]any) {
+		if unknown[name] {
+			column["crs"] = nil
+		}
 		delete(column, "bbox")
 		column["geometry_types"] = []string{}
 	})
@@ -181,7 +187,70 @@ func (j *Job) keepGeometries(read []inputColumn, last *step) error {
 	if kept == nil || common == (shape{}) {
 		return nil
 	}
-	return setShape(last.schema, kept, common)
+	return changeSchema(last.schema, func(name string, column map[string]any) {
+		if slices.Contains(kept, name) {
+			common.set(column)
+		}
+	})
+}
+
+// withoutSystem is the type of DuckDB for geometries whose reference system is unknown.
+const withoutSystem = "GEOMETRY"
+
+// keepUnknownSystems decides what the output states about geometries without a reference system. If the job reads such
+// geometries, their system is unknown. Otherwise the query has made them, and they get the default as in DuckDB.
+func (j *Job) keepUnknownSystems(read []inputColumn, last *step) error {
+	unknown := slices.DeleteFunc(slices.Clone(read), func(c inputColumn) bool { return !hasUnknownSystem(&c) })
+	result := last.division.Result
+	if len(unknown) == 0 && slices.ContainsFunc(result, func(c query.Column) bool { return c.Type == withoutSystem }) {
+		return changeSchema(last.schema, func(_ string, column map[string]any) {
+			if column["crs"] == nil {
+				delete(column, "crs")
+			}
+		})
+	}
+	if len(unknown) > 0 && slices.ContainsFunc(result, hasGeometries) {
+		j.noteMixedSystems(read, &unknown[0], result)
+	}
+	return nil
+}
+
+func hasGeometries(c query.Column) bool {
+	t, err := sqltype.Parse(c.Type)
+	return err == nil && t.Has("GEOMETRY")
+}
+
+// noteMixedSystems adds a note if a result can have geometries with and without a reference system in one column.
+// DuckDB gives such a column the type of the first of them.
+func (j *Job) noteMixedSystems(read []inputColumn, unknown *inputColumn, result []query.Column) {
+	var known *inputColumn
+	separate := true // each column is in the result, with its name and its kind of system
+	for i := range read {
+		c := &read[i]
+		if _, ok := shapeOf(c); !ok {
+			continue
+		}
+		lacks := hasUnknownSystem(c)
+		if !lacks {
+			known = c
+		}
+		separate = separate && slices.ContainsFunc(result, func(r query.Column) bool {
+			return r.Name == c.name && (r.Type == withoutSystem) == lacks
+		})
+	}
+	if known != nil && !separate {
+		j.note(fmt.Sprintf("%s has no coordinate reference system, and %s has one. A column of the result with geometries "+
+			"of both states only the system of the first: return them in separate columns, under their names", unknown, known))
+	}
+}
+
+// hasUnknownSystem reports whether the metadata of a column state that its reference system is unknown.
+func hasUnknownSystem(c *inputColumn) bool {
+	var geo struct {
+		Columns map[string]map[string]json.RawMessage `json:"columns"`
+	}
+	text := c.input.Schema.KeyValue.FindValue(geoKey)
+	return text != nil && json.Unmarshal([]byte(*text), &geo) == nil && string(geo.Columns[c.name]["crs"]) == "null"
 }
 
 // hasOwnSystem reports whether a type of DuckDB has geometries in another reference system than GeoParquet's default.
@@ -205,23 +274,24 @@ func (j *Job) noteShape(c *inputColumn, s shape) {
 	}
 }
 
-// setShape writes a shape into the metadata of some columns, in the file path with the schema of a result.
-func setShape(path string, columns []string, s shape) error {
+// set writes the shape into the metadata of a column.
+func (s shape) set(column map[string]any) {
+	for key, value := range map[string]any{"edges": s.Edges, "orientation": s.Orientation, "epoch": s.Epoch} {
+		if fmt.Sprint(value) != "" {
+			column[key] = value
+		}
+	}
+}
+
+// changeSchema calls change with the metadata of each column of geometries, in the file path with the schema of a
+// result.
+func changeSchema(path string, change func(name string, column map[string]any)) error {
 	f, err := parquet.Open(vfs.OS, path)
 	if err != nil {
 		return err
 	}
 	sc := f.Schema()
-	kv, err := changeGeo(f.KeyValue(), func(name string, column map[string]any) {
-		if !slices.Contains(columns, name) {
-			return
-		}
-		for key, value := range map[string]any{"edges": s.Edges, "orientation": s.Orientation, "epoch": s.Epoch} {
-			if fmt.Sprint(value) != "" {
-				column[key] = value
-			}
-		}
-	})
+	kv, err := changeGeo(f.KeyValue(), change)
 	if err = errors.Join(err, f.Close(), vfs.OS.Remove(path)); err != nil {
 		return err
 	}

@@ -118,6 +118,32 @@ func TestEdgesAreKeptOrHaveANote(t *testing.T) {
 	}
 }
 
+//sluice:part e2e
+func TestAnUnknownReferenceSystemStaysUnknown(t *testing.T) {
+	optional := parquet.Repetitions.Optional
+	path := fileWith(t, geoKey, `{"version":"1.1.0","primary_column":"room","columns":{`+
+		`"room":{"encoding":"WKB","geometry_types":[],"crs":null},"site":{"encoding":"WKB","geometry_types":[]}}}`,
+		schema.NewByteArrayNode("room", optional, -1), schema.NewByteArrayNode("site", optional, -1))
+	mixed := []string{"column room of t has no coordinate reference system"}
+	for _, c := range []struct {
+		sql     string
+		unknown int // columns of the result
+		notes   []string
+	}{
+		{sql: "FROM t", unknown: 1},
+		{sql: "SELECT room AS a, room AS b FROM t", unknown: 2},
+		{sql: "SELECT site, 'POINT(1 2)'::GEOMETRY AS made FROM t"},
+		{sql: "SELECT site FROM t UNION ALL SELECT room FROM t", notes: mixed},
+		{sql: "SELECT room FROM t UNION ALL SELECT site FROM t", unknown: 1, notes: mixed},
+	} {
+		j := lookAtFile(t, path, c.sql, "")
+		checkNotes(t, j, c.notes...)
+		if geo := *j.Result.Schema.KeyValue.FindValue(geoKey); strings.Count(geo, `"crs":null`) != c.unknown {
+			t.Errorf("%s: %s, want %d unknown systems", c.sql, geo, c.unknown)
+		}
+	}
+}
+
 func TestAReferenceSystemThatIsLostHasANote(t *testing.T) {
 	path := fileWith(t, geoKey, `{"version":"1.1.0","primary_column":"plot","columns":{"plot":{"encoding":"WKB",`+
 		`"geometry_types":[],"crs":{"type":"ProjectedCRS","name":"Mercator","id":{"authority":"EPSG","code":3857}}}}}`,

@@ -130,7 +130,7 @@ func Look(ctx context.Context, c Config, spec model.JobSpec) (*Job, error) {
 	last := j.steps[len(j.steps)-1]
 	columns := j.columnsRead()
 	j.noteNumbers(columns)
-	if err := j.keepGeometries(columns, last); err != nil {
+	if err := errors.Join(j.keepGeometries(columns, last), j.keepUnknownSystems(columns, last)); err != nil {
 		return nil, err
 	}
 	result, err := plan.LookAtResult(ctx, c.FS, j.outputSpec(last.schema))
