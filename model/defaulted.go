@@ -23,6 +23,7 @@ func (s JobSpec) WithoutDefaults() JobSpec {
 	clearDefault(&s, "buckets", &s.Buckets, DefaultBuckets)
 	clearDefault(&s, "max_partition_values", &s.MaxPartitionValues, DefaultMaxPartitionValues)
 	clearDefault(&s, mergeSchemaKey, &s.MergeSchema, true)
+	clearDefault(&s, formatKey, &s.Format, FormatParquet)
 	s.Defaulted = nil
 	return s
 }
@@ -50,6 +51,14 @@ const mergeSchemaKey = "merge_schema"
 
 // AddsColumns reports whether the user has set MergeSchema, so that the job may add columns to a table.
 func (s *JobSpec) AddsColumns() bool { return s.MergeSchema && !s.defaulted(mergeSchemaKey) }
+
+// formatKey is in Defaulted only for a job with Delta.
+const formatKey = "format"
+
+// DeltaWithoutFormat reports whether the user has set the encoding Delta and no Format, and so may expect a table.
+func (s *JobSpec) DeltaWithoutFormat() bool {
+	return s.Delta && s.Format == FormatParquet && s.defaulted(formatKey)
+}
 
 func (s *JobSpec) defaulted(keys ...string) bool {
 	return !slices.ContainsFunc(keys, func(key string) bool { return !slices.Contains(s.Defaulted, key) })

@@ -309,6 +309,9 @@ func (s *JobSpec) Normalize() {
 	s.Compression = cmp.Or(s.Compression, "keep")
 	s.OnBadFile = cmp.Or(s.OnBadFile, BadFileFail)
 	s.Verify = cmp.Or(s.Verify, VerifyRows)
+	if s.Delta { // see DeltaWithoutFormat
+		setDefault(s, formatKey, &s.Format, FormatParquet)
+	}
 	s.Format = cmp.Or(s.Format, FormatParquet)
 	if s.SparkTable != "" {
 		s.FileName = cmp.Or(s.FileName, BucketFileName)

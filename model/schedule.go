@@ -61,6 +61,7 @@ func (s JobSpec) CompactingRun() JobSpec {
 		FileName: s.FileName, WritersPerTask: s.WritersPerTask, Wait: s.Wait,
 		Pool: s.Pool, MaxThreads: s.MaxThreads, MaxMemory: s.MaxMemory, MaxScratch: s.MaxScratch, Replicas: s.Replicas,
 	}
+	c.Format = FormatParquet // only the job that the user has written gets the note about Delta
 	c.Normalize()
 	return c
 }

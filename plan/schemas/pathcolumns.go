@@ -40,6 +40,7 @@ func (b *builder) addDirectories() error {
 	var more schema.FieldList
 	for _, c := range found {
 		if types[c.Name] == "" {
+			b.noteNullWord(c.Name)
 			if c, err = b.withTypeOfDataset(c); err != nil {
 				return err
 			}
@@ -147,6 +148,37 @@ func (b *builder) noteUnused() {
 		help = "use --merge-schema to add it as a column, which is null for the other inputs"
 	}
 	b.note("%s in the name of an input is not a column of the output: %s", model.NameSome(p.Unused), help)
+}
+
+// nullWord is the value that DuckDB writes for null in the name of a directory. Hive and Spark read it as a text.
+const nullWord = "NULL"
+
+// noteNullWord adds a note if nullWord is the only text among the values of a column in the paths.
+func (b *builder) noteNullWord(column string) {
+	files := b.out.Input.Files
+	first := slices.IndexFunc(files, func(f layout.File) bool {
+		text, _, _ := hive.Value(f.RelPath, column)
+		return text == nullWord
+	})
+	if first < 0 || (b.Spec.Prefer == model.PreferFile && parquet.FieldIndex(b.out.Schema.Root(), column) >= 0) {
+		return
+	}
+	var others hive.Kind
+	for i := range files {
+		text, _, _ := hive.Value(files[i].RelPath, column)
+		kind, _ := hive.Meaning(text)
+		others = others.Join(kind)
+		if others == hive.KindText {
+			return
+		}
+	}
+	among := ""
+	if others != "" {
+		among = fmt.Sprintf(", although its other values are %s", others)
+	}
+	b.note("column %q is read as text%s, because the path of %s gives it the text NULL. DuckDB writes this name for null: "+
+		"if null is meant, replace NULL in the name of the directory by %s; if the text is meant, use --hive-types %s",
+		column, among, b.nameOf(files[first].RelPath), hive.DefaultPartition, layout.Quote(column+"=string"))
 }
 
 // nameOf returns a name of a file for messages: its RelPath, unless that has directories that do not exist.

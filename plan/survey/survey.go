@@ -110,8 +110,20 @@ func run(ctx context.Context, r Request, l listing.Listing, read footersFunc) (*
 	if in.IsText() && r.Spec.OnBadRecord == model.BadRecordRescue {
 		r.Spec.Select = alsoSelect(r.Spec.Select, model.RescuedColumn)
 	}
-	r.Notes = slices.Concat(r.Notes, in.Notes)
+	r.Notes = slices.Concat(r.Notes, in.Notes, noteOnDelta(&r))
 	return decide(ctx, &r, in)
+}
+
+// noteOnDelta returns a note for a job whose option delta can be mistaken for the table format.
+func noteOnDelta(r *Request) []string {
+	if !r.Spec.DeltaWithoutFormat() {
+		return nil
+	}
+	note := "--delta is an encoding of integers in Parquet files, and makes no Delta table"
+	if r.Spec.Mode != model.ModeCompact && r.Output.FitTable == nil {
+		note += ": for a table, use --format delta in its place, with a new --out; --format parquet omits this note"
+	}
+	return []string{note}
 }
 
 // alsoSelect adds a column that an option makes to the columns that the user has selected, if there are such columns.
