@@ -93,6 +93,13 @@ func (c *Claim) Take(ctx context.Context) error {
 	}
 }
 
+// IsClaimed reports whether an output has the claim of a job, which may be dead. It takes no lock, so other jobs do not
+// notice it.
+func IsClaimed(fsys vfs.FS, out string) (bool, error) {
+	found, err := claims(fsys, filepath.Join(out, controlDir))
+	return len(found) > 0, notIf(missing, err)
+}
+
 // claimFiles implements Claims with the files in an output's control directory.
 type claimFiles struct {
 	places

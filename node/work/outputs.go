@@ -56,6 +56,18 @@ func (w *Work) prepare(ctx context.Context, a core.PlanJob, out string,
 	return c, p, nil
 }
 
+// isClaimed reports whether an output has the claim of a job, which may be dead.
+func (w *Work) isClaimed(ctx context.Context, out string) (bool, error) {
+	out, err := storage.Absolute(out)
+	if err != nil {
+		return false, err
+	}
+	if storage.IsURL(out) {
+		return remote.IsClaimed(ctx, w.Stores, out)
+	}
+	return publish.IsClaimed(w.FS, out)
+}
+
 // adopt claims the output of a job again after a restart.
 func (w *Work) adopt(ctx context.Context, conf model.JobConf) (claim, error) {
 	if conf.ToTable != nil {

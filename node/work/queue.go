@@ -9,13 +9,24 @@ import (
 	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/storage"
 )
 
-// A job whose output is in use is planned again after queueFirst, and after twice as long each time, up to queueMost.
+// A job whose output is in use is planned again as soon as the claim on the output is removed. The claim of a killed
+// job stays, so the job is also planned again after queueFirst, and after twice as long each time, up to queueMost.
 // Each attempt reads the footers of the input again, because the other job may have changed them.
 const (
 	queueFirst = time.Second
 	queueMost  = 8 * time.Second
+)
+
+// The time between two looks at the claim is 1/lookShare of the time that the job has waited, within limits. They are
+// bucketFactor times as high in a bucket, where each look is a request that is charged.
+const (
+	lookShare    = 16
+	lookLeast    = 10 * time.Millisecond
+	lookMost     = 100 * time.Millisecond
+	bucketFactor = 8
 )
 
 // queue plans a job. If JobSpec.Wait permits, it plans it again as long as another job writes to the output. When the
@@ -32,6 +43,7 @@ func (w *Work) queue(ctx context.Context, a core.PlanJob,
 	}
 	defer stop()
 	defer w.waits(a.Job, "")
+	began := time.Now()
 	for pause := queueFirst; ; pause = min(2*pause, queueMost) {
 		j, err := try(ctx)
 		var f *model.Failure
@@ -40,10 +52,30 @@ func (w *Work) queue(ctx context.Context, a core.PlanJob,
 		}
 		why, _, _ := strings.Cut(f.Message, ": use --wait")
 		w.waits(a.Job, why)
-		select {
-		case <-until.Done():
+		w.awaitRelease(until, a.Spec.Out, began, pause)
+		if until.Err() != nil {
 			return j, errors.Join(ctx.Err(), err)
-		case <-time.After(pause):
+		}
+	}
+}
+
+// awaitRelease returns when an output has no claim, after a pause, or when ctx ends. began is when the job began to
+// wait.
+func (w *Work) awaitRelease(ctx context.Context, out string, began time.Time, pause time.Duration) {
+	ctx, stop := context.WithTimeout(ctx, pause)
+	defer stop()
+	factor := time.Duration(1)
+	if storage.IsURL(out) {
+		factor = bucketFactor
+	}
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(min(max(time.Since(began)/lookShare, factor*lookLeast), factor*lookMost)):
+		}
+		if claimed, err := w.isClaimed(ctx, out); err == nil && !claimed { // the next plan reports a lasting error
+			return
 		}
 	}
 }

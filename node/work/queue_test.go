@@ -11,7 +11,40 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
+
+// A waiting job is planned again when the claim is removed, and not at each look at it.
+func TestAWaitingJobBeginsWhenTheClaimEnds(t *testing.T) {
+	for _, bucket := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			world := newWorld(t, bucket)
+			w := world.start(-1).Work
+			other := world.submit(world.spec())
+			held, p, err := w.prepare(t.Context(), other.PlanJob, other.Spec.Out, model.ModeAppend)
+			world.must(err)
+			const runs = 3200 * time.Millisecond
+			began := time.Now()
+			time.AfterFunc(runs, func() {
+				if err := held.Abandon(p.StagingDir); err != nil {
+					t.Error(err)
+				}
+			})
+			a := core.PlanJob{Job: "j", Spec: model.JobSpec{Wait: "true", Out: other.Spec.Out}}
+			plans := 0
+			_, err = w.queue(t.Context(), a, func(context.Context) (layout.Job, error) {
+				plans++
+				if time.Since(began) < runs {
+					return layout.Job{}, publish.Busy(a.Spec.Out, other.Job, 7)
+				}
+				return layout.Job{}, nil
+			})
+			if late := time.Since(began) - runs; err != nil || late > runs/lookShare+lookMost || plans > 4 {
+				t.Errorf("%s: the job begins %v late, after %d plans: %v", a.Spec.Out, late, plans, err)
+			}
+		})
+	}
+}
 
 func TestPlansWaitForTheirOutput(t *testing.T) {
 	busy := publish.Busy("mart", "other", 7)
@@ -27,12 +60,12 @@ func TestPlansWaitForTheirOutput(t *testing.T) {
 		{"true", time.Minute, 10 * time.Second, context.Canceled},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w := New(Config{Execution: model.ExecutionStaged})
+			w := New(Config{FS: vfs.OS, Execution: model.ExecutionStaged})
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			defer time.AfterFunc(c.stop, cancel).Stop()
 			end := time.Now().Add(c.busy)
-			a := core.PlanJob{Job: "j", Spec: model.JobSpec{Wait: c.wait}}
+			a := core.PlanJob{Job: "j", Spec: model.JobSpec{Wait: c.wait, Out: t.TempDir()}}
 			_, err := w.queue(ctx, a, func(context.Context) (layout.Job, error) {
 				if why := w.Waiting("j"); why != "" && why != "output mart is being written by job other (process 7)" {
 					t.Errorf("the job waits for %q", why)

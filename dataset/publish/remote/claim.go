@@ -53,6 +53,16 @@ func (p place) newClaim() *Claim {
 	return c
 }
 
+// IsClaimed reports whether an output has the claim of a job, which may be dead. It takes one request.
+func IsClaimed(ctx context.Context, buckets Buckets, out string) (bool, error) {
+	p, err := openPlace(ctx, buckets, out, "", "")
+	if err != nil {
+		return false, err
+	}
+	numbers, err := p.newClaim().Claims.List(ctx)
+	return len(numbers) > 0, err
+}
+
 func (p place) claimKey(number int) string { return p.control() + claimPrefix + strconv.Itoa(number) }
 
 // claimObjects implements publish.Claims with the objects below the output's control prefix.
