@@ -8,7 +8,10 @@ import decimal
 import io
 import json
 import pickle
+import threading
 import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -396,6 +399,30 @@ def test_waiting_for_another_writer(out: Path) -> None:
     second.write(FRAME[10:20])
     first.commit()
     second.commit()
+    assert rows_of(out).num_rows == 20
+
+
+def test_appends_of_threads_take_turns(out: Path) -> None:
+    link = out.parent / "link"
+    link.symlink_to(out.parent)
+    spellings = [str(out), f"{out}/", f"file://{out}", str(link / out.name)]
+    ready = threading.Barrier(len(spellings))
+
+    def append(i: int) -> int:
+        ready.wait()
+        return sluice.write_dataset(FRAME[10 * i : 10 * i + 10], spellings[i], partition_by=["day"], mode="append").rows
+
+    with ThreadPoolExecutor(len(spellings)) as pool:
+        assert list(pool.map(append, range(len(spellings)))) == [10] * len(spellings)
+    assert sorted(rows_of(out)["id"].to_pylist()) == sorted(FRAME[:40]["id"].to_list())
+
+
+def test_an_append_does_not_wait_for_its_own_thread(out: Path) -> None:
+    def chunks() -> Iterator[pl.DataFrame]:
+        sluice.write_dataset(FRAME[:10], out, mode="append")  # the outer job claims the output after its first rows
+        yield FRAME[10:20]
+
+    sluice.write_dataset(chunks(), out, mode="append")
     assert rows_of(out).num_rows == 20
 
 

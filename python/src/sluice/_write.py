@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import threading
 from collections.abc import Callable, Mapping
 from types import TracebackType
@@ -16,6 +17,7 @@ from sluice._process import Process, run
 from sluice._progress import Progress
 from sluice._receipt import Receipt
 from sluice._rows import Rows, chunks_of, rows_of
+from sluice._turns import turn_at
 
 if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
@@ -52,21 +54,26 @@ def write_dataset(
 
     With coordinator (HOST:PORT) a cluster runs the job. The rows are stored next to the output until the end of the job, so
     the output must be a directory that all executors reach, or a URL.
+
+    Calls with mode="append" from threads of one process take turns at the same output.
     """
     check("write_dataset", options, [*names_of(LayoutOptions), *_ARGUMENTS, "data"])
     output("write_dataset", out, options)
     chunks = chunks_of(data)
-    with Writer(
-        out,
-        schema,
-        partition_by=partition_by,
-        mode=mode,
-        index=index,
-        coordinator=coordinator,
-        token_file=token_file,
-        progress=progress,
-        **options,
-    ) as w:
+    with (
+        turn_at(out, options) if mode == "append" else contextlib.nullcontext(),
+        Writer(
+            out,
+            schema,
+            partition_by=partition_by,
+            mode=mode,
+            index=index,
+            coordinator=coordinator,
+            token_file=token_file,
+            progress=progress,
+            **options,
+        ) as w,
+    ):
         w.expect(rows_of(data))
         for chunk in chunks:
             w.write(chunk)
