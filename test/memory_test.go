@@ -69,6 +69,7 @@ func TestMemoryOfManyPartitions(t *testing.T) {
 		fmt.Sprintf("SELECT i %% 2000 AS product, i AS id, %s FROM range(8000) t(i)", strings.Join(columns, ", ")))
 	for name, args := range map[string][]string{
 		"values":  {"--partition-by", "product"},
+		"staged":  {"--partition-by", "product", "--execution", "staged"},
 		"numbers": {"--by", "product", "-n", "20000"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -80,6 +81,31 @@ func TestMemoryOfManyPartitions(t *testing.T) {
 			p.wait().mustExit(t, 0)
 			if peak == 0 || peak > 128*3/2 {
 				t.Errorf("the job used %d MiB, but its limit is 128", peak)
+			}
+		})
+	}
+}
+
+// TestMemoryOfNarrowRows measures jobs whose rows take almost no bytes in files, in one row group.
+func TestMemoryOfNarrowRows(t *testing.T) {
+	in := t.TempDir()
+	if err := judge.Exec(t.Context(), fmt.Sprintf(`COPY (SELECT i %% 2 AS k, NULL::VARCHAR AS note, false AS flag
+		FROM range(16000000) t(i)) TO '%s' (FORMAT parquet, ROW_GROUP_SIZE 16000000)`,
+		filepath.Join(in, "narrow.parquet"))); err != nil {
+		t.Fatal(err)
+	}
+	for name, args := range map[string][]string{
+		"values":   {"--partition-by", "k", "--verify", "content"},
+		"copied":   {"--no-shuffle"},
+		"shuffled": {"--shuffle-rows", "1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			j := newJob(t)
+			p := start(t, commandDeadline, j.arguments(in, append(args, "--memory-limit", "256MiB", "--threads", "2")...)...)
+			peak := p.peakMemory()
+			p.wait().mustExit(t, 0)
+			if peak == 0 || peak > 256*11/10 {
+				t.Errorf("the job used %d MiB, but its limit is 256", peak)
 			}
 		})
 	}

@@ -38,6 +38,8 @@ type Decoder struct {
 	packed  []byte   // values without slots for nulls
 	numbers []uint32 // codes or lengths without slots for nulls
 	parts   parts
+	long    long
+	cursors cursors
 }
 
 // Quirks are errors that some writers made in every page.
@@ -57,6 +59,7 @@ func (d *Decoder) Reset(leaf *schema.Column, codec Codec) {
 	d.boolean = leaf.PhysicalType() == parquet.Types.Boolean
 	d.maxDef, d.maxRep = uint8(leaf.MaxDefinitionLevel()), uint8(leaf.MaxRepetitionLevel())
 	d.parts.left = 0
+	d.long, d.cursors = long{}, cursors{}
 }
 
 // ReleaseBuffers releases the memory that the decoder reuses for every page.
@@ -70,7 +73,7 @@ func (d *Decoder) ReleaseBuffers() {
 func (d *Decoder) HeldBytes() int64 {
 	v := &d.dict.Values
 	return int64(cap(d.body)+cap(d.packed)+4*cap(d.numbers)+cap(v.Data)+4*cap(v.Pos)) +
-		int64(cap(d.parts.tail)+cap(d.parts.def))
+		int64(cap(d.parts.tail)+cap(d.parts.def)+cap(d.long.body))
 }
 
 // CheckCRC compares the stored body of a page with the CRC in its header, if there is one.
@@ -135,30 +138,38 @@ func (d *Decoder) Page(h *Header, stored []byte, v *vector.Vector) error {
 	if err != nil {
 		return err
 	}
+	p.total = p.present
+	err = d.values(h.Encoding, &p, v)
+	d.cursors = cursors{} // they refer to the page
+	return err
+}
+
+// values appends the slots whose levels have been appended.
+func (d *Decoder) values(e parquet.Encoding, p *open, v *vector.Vector) error {
 	if len(v.Values.Data) > maxVectorBytes {
 		return errTooLarge
 	}
-	switch h.Encoding {
+	switch e {
 	case parquet.Encodings.Plain:
-		return d.plain(&p, v)
+		return d.plain(p, v)
 	case parquet.Encodings.RLEDict, parquet.Encodings.PlainDict:
-		return d.coded(&p, v)
+		return d.coded(p, v)
 	}
 	d.uncode(v)
-	switch h.Encoding {
+	switch e {
 	case parquet.Encodings.RLE:
-		return d.runLength(&p, v)
+		return d.runLength(p, v)
 	case parquet.Encodings.DeltaBinaryPacked:
-		return d.delta(&p, v)
+		return d.delta(p, v)
 	case parquet.Encodings.DeltaLengthByteArray, parquet.Encodings.DeltaByteArray:
-		return d.deltaArrays(&p, v, h.Encoding)
+		return d.deltaArrays(p, v, e)
 	case parquet.Encodings.ByteStreamSplit:
-		return d.streamSplit(&p, v)
+		return d.streamSplit(p, v)
 	}
-	return corruptf("encoding %s of %s is not supported", h.Encoding, d.leaf.PhysicalType())
+	return corruptf("encoding %s of %s is not supported", e, d.leaf.PhysicalType())
 }
 
-// open is a page whose levels have been appended to the vector.
+// open is a page, or a part of a long page, whose levels have been appended to the vector.
 type open struct {
 	n       int     // levels
 	present int     // levels with a value
@@ -166,7 +177,13 @@ type open struct {
 	values  []byte  // what follows the levels
 	// place is the position of the values in the vector's data if they were decompressed there, else -1.
 	place int
+	// total is the number of values in the page, and before the number of those in earlier parts.
+	total, before int
+	partial       bool // it is a part of a long page
 }
+
+// begins reports whether no value of the page was decoded yet.
+func (p *open) begins() bool { return p.before == 0 }
 
 var errTooLarge = corruptf("values of more than %d bytes in one batch of rows", maxVectorBytes)
 
@@ -347,7 +364,7 @@ func (d *Decoder) codes(p *open, out []uint32) error {
 		return corruptf("the width of dictionary codes is missing")
 	}
 	dense := out[p.n-p.present : p.n]
-	if _, err := DecodeHybrid(dense, p.values[1:], int(p.values[0])); err != nil {
+	if err := d.denseCodes(p, dense); err != nil {
 		return err
 	}
 	highest := uint32(0)
@@ -361,6 +378,19 @@ func (d *Decoder) codes(p *open, out []uint32) error {
 		expand(bytesOf(out), bytesOf(dense), 4, p.def, d.maxDef)
 	}
 	return nil
+}
+
+// denseCodes decodes the codes of the slots with a value.
+func (d *Decoder) denseCodes(p *open, dense []uint32) error {
+	src, width := p.values[1:], int(p.values[0])
+	if !p.partial {
+		_, err := DecodeHybrid(dense, src, width)
+		return err
+	}
+	if p.begins() {
+		d.cursors.codes = runs[uint32]{src: src, width: width}
+	}
+	return d.cursors.codes.read(dense)
 }
 
 // bytesOf returns the memory of codes.

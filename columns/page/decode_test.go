@@ -304,6 +304,15 @@ func TestPagesOfAnyEncodingMixedInOneChunk(t *testing.T) {
 	})
 }
 
+// readDelta passes n numbers to put, and returns the bytes after them.
+func readDelta(b []byte, n int, put func(int64)) (rest []byte, err error) {
+	var numbers deltaNumbers
+	if rest, err = numbers.beginBefore(b, n); err != nil {
+		return nil, err
+	}
+	return rest, numbers.read(n, put)
+}
+
 func TestDeltasComeBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		width := rapid.SampledFrom([]int{4, 8}).Draw(t, "width")

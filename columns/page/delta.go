@@ -17,16 +17,22 @@ const (
 	deltaMini     = 32
 )
 
-// delta appends a page of numbers in DELTA_BINARY_PACKED.
+// delta appends numbers in DELTA_BINARY_PACKED.
 func (d *Decoder) delta(p *open, v *vector.Vector) error {
 	if t := d.leaf.PhysicalType(); t != parquet.Types.Int32 && t != parquet.Types.Int64 {
 		return corruptf("DELTA_BINARY_PACKED for values of type %s", t)
+	}
+	numbers := &d.cursors.numbers
+	if p.begins() {
+		if err := numbers.begin(p.values, p.total); err != nil {
+			return err
+		}
 	}
 	d.packed = slices.Grow(d.packed[:0], p.present*d.width)[:p.present*d.width]
 	out := d.packed
 	at := 0
 	width := d.width
-	_, err := readDelta(p.values, p.present, func(x int64) {
+	err := numbers.read(p.present, func(x int64) {
 		if width == 8 {
 			binary.LittleEndian.PutUint64(out[at:], uint64(x))
 		} else {
@@ -40,51 +46,97 @@ func (d *Decoder) delta(p *open, v *vector.Vector) error {
 	return d.spread(p, v, out)
 }
 
-// readDelta decodes n numbers in DELTA_BINARY_PACKED, passes each to put, and returns the bytes after them. The format
-// is: block size, miniblocks per block, number of values and first value; then blocks, each with the smallest delta,
-// one bit width per miniblock, and the miniblocks that have values.
-func readDelta(b []byte, n int, put func(int64)) (rest []byte, err error) {
-	r := deltaReader{b: b}
-	block := r.uvarint()
-	minis := r.uvarint()
-	total := r.uvarint()
-	value := r.varint()
+// deltaNumbers decodes numbers in DELTA_BINARY_PACKED, some at a time. The format is: block size, miniblocks per block,
+// number of values and first value; then blocks, each with the smallest delta, one bit width per miniblock, and the
+// miniblocks that have values.
+type deltaNumbers struct {
+	r              deltaReader
+	minis, perMini int
+	value          int64 // the last one that was read, or the first one
+	begun          bool  // the first value was read
+
+	least  int64  // smallest delta of the block
+	widths []byte // of the miniblocks of the block that follow
+	packed []byte // the current miniblock
+	width  int
+	at     int // deltas of the miniblock that were read
+}
+
+// begin reads the header of n numbers.
+func (x *deltaNumbers) begin(b []byte, n int) error {
+	*x = deltaNumbers{r: deltaReader{b: b}}
+	block := x.r.uvarint()
+	minis := x.r.uvarint()
+	total := x.r.uvarint()
+	x.value = x.r.varint()
 	switch {
 	case len(b) == 0 && n == 0:
-		return b, nil
-	case r.bad:
-		return nil, corruptf("the header of delta-coded numbers is truncated")
+		return nil
+	case x.r.bad:
+		return corruptf("the header of delta-coded numbers is truncated")
 	case total != uint64(n):
-		return nil, corruptf("%d delta-coded numbers for %d values", total, n)
+		return corruptf("%d delta-coded numbers for %d values", total, n)
 	case n == 0:
-		return r.b, nil
+		return nil
 	case block == 0 || block > maxDeltaBlock || minis == 0 || minis > block/8 || block%minis != 0 || block/minis%8 != 0:
-		return nil, corruptf("delta-coded numbers in %d miniblocks of a block of %d", minis, block)
+		return corruptf("delta-coded numbers in %d miniblocks of a block of %d", minis, block)
 	}
-	perMini := int(block / minis)
-	put(value)
-	for n--; n > 0; {
-		least := r.varint()
-		widths := r.take(int(minis))
-		if r.bad {
-			return nil, corruptf("a block of delta-coded numbers is truncated")
+	x.minis, x.perMini = int(minis), int(block/minis)
+	x.at = x.perMini
+	return nil
+}
+
+// read passes the next n numbers to put. If put is nil they are skipped, and later numbers cannot be read.
+func (x *deltaNumbers) read(n int, put func(int64)) error {
+	if n > 0 && !x.begun {
+		x.begun = true
+		if put != nil {
+			put(x.value)
 		}
-		for _, w := range widths {
-			if n == 0 {
-				break // writers omit miniblocks without values
+		n--
+	}
+	for n > 0 {
+		if x.at == x.perMini {
+			if err := x.nextMiniblock(); err != nil {
+				return err
 			}
-			packed := r.take(perMini * int(w) / 8)
-			if r.bad || w > 64 {
-				return nil, corruptf("a miniblock of %d-bit deltas is truncated", w)
-			}
-			for i := range min(perMini, n) {
-				value += least + int64(bitsAt(packed, i*int(w), int(w)))
-				put(value)
-			}
-			n -= min(perMini, n)
+		}
+		count := min(x.perMini-x.at, n)
+		for i := x.at; put != nil && i < x.at+count; i++ {
+			x.value += x.least + int64(bitsAt(x.packed, i*x.width, x.width))
+			put(x.value)
+		}
+		x.at += count
+		n -= count
+	}
+	return nil
+}
+
+// nextMiniblock begins a miniblock. It is called only if a number follows, because writers omit miniblocks without one.
+func (x *deltaNumbers) nextMiniblock() error {
+	if len(x.widths) == 0 {
+		x.least = x.r.varint()
+		x.widths = x.r.take(x.minis)
+		if x.r.bad {
+			return corruptf("a block of delta-coded numbers is truncated")
 		}
 	}
-	return r.b, nil
+	x.width, x.widths = int(x.widths[0]), x.widths[1:]
+	x.packed, x.at = x.r.take(x.perMini*x.width/8), 0
+	if x.r.bad || x.width > 64 {
+		return corruptf("a miniblock of %d-bit deltas is truncated", x.width)
+	}
+	return nil
+}
+
+// beginBefore is begin for numbers that other bytes follow. It returns these bytes.
+func (x *deltaNumbers) beginBefore(b []byte, n int) (rest []byte, err error) {
+	if err := x.begin(b, n); err != nil {
+		return nil, err
+	}
+	end := *x
+	err = end.read(n, nil)
+	return end.r.b, err
 }
 
 // bitsAt returns the number of width bits, at most 64, that begins at the given bit of b.
@@ -143,22 +195,26 @@ func (d *Decoder) deltaArrays(p *open, v *vector.Vector, e parquet.Encoding) err
 	if t := d.leaf.PhysicalType(); t != parquet.Types.ByteArray && (t != parquet.Types.FixedLenByteArray || !shared) {
 		return corruptf("%s for values of type %s", e, t)
 	}
-	d.numbers = slices.Grow(d.numbers[:0], 2*p.present)[:2*p.present]
-	prefixes, lengths := d.numbers[:p.present], d.numbers[p.present:]
-	clear(prefixes)
-	rest := p.values
-	var err error
-	if shared {
-		if rest, err = readLengths(rest, prefixes); err != nil {
+	arrays := &d.cursors.arrays
+	if p.begins() {
+		if err := arrays.begin(p.values, p.total, shared); err != nil {
 			return err
 		}
 	}
-	if rest, err = readLengths(rest, lengths); err != nil {
+	d.numbers = slices.Grow(d.numbers[:0], 2*p.present)[:2*p.present]
+	prefixes, lengths := d.numbers[:p.present], d.numbers[p.present:]
+	clear(prefixes)
+	if shared {
+		if err := arrays.prefixes.readLengths(prefixes); err != nil {
+			return err
+		}
+	}
+	if err := arrays.lengths.readLengths(lengths); err != nil {
 		return err
 	}
 	if d.width > 0 {
 		d.packed = d.packed[:0]
-		if err := joinArrays(&d.packed, rest, prefixes, lengths, d.width, nil); err != nil {
+		if err := arrays.join(&d.packed, prefixes, lengths, d.width, nil); err != nil {
 			return err
 		}
 		return d.spread(p, v, d.packed)
@@ -168,7 +224,7 @@ func (d *Decoder) deltaArrays(p *open, v *vector.Vector, e parquet.Encoding) err
 	vals.Pos = slices.Grow(vals.Pos, p.n)[:at+p.n]
 	clear(vals.Pos[at:]) // position 0 has the empty array, which stands for a missing value
 	k := 0
-	return joinArrays(&vals.Data, rest, prefixes, lengths, 0, func(pos uint32) {
+	return arrays.join(&vals.Data, prefixes, lengths, 0, func(pos uint32) {
 		for p.def != nil && p.def[k] != d.maxDef {
 			k++
 		}
@@ -177,17 +233,35 @@ func (d *Decoder) deltaArrays(p *open, v *vector.Vector, e parquet.Encoding) err
 	})
 }
 
-// joinArrays appends byte arrays to data. If width is not 0 all have width bytes and no length; otherwise they are in
-// PLAIN form, and place is called with the position of each.
-func joinArrays(data *[]byte, suffixes []byte, prefixes, lengths []uint32, width int, place func(uint32)) error {
-	last := 0 // start of the previous array
-	lastSize := 0
+// deltaBytes is the rest of the delta-coded byte arrays of a page.
+type deltaBytes struct {
+	prefixes, lengths deltaNumbers
+	suffixes          []byte
+	last              []byte // a copy of the previous array
+}
+
+// begin finds the parts of n arrays. shared states that they have prefixes.
+func (a *deltaBytes) begin(b []byte, n int, shared bool) (err error) {
+	if shared {
+		if b, err = a.prefixes.beginBefore(b, n); err != nil {
+			return err
+		}
+	}
+	a.last = nil
+	a.suffixes, err = a.lengths.beginBefore(b, n)
+	return err
+}
+
+// join appends the next byte arrays to data. If width is not 0 all have width bytes and no length; otherwise they are
+// in PLAIN form, and place is called with the position of each.
+func (a *deltaBytes) join(data *[]byte, prefixes, lengths []uint32, width int, place func(uint32)) error {
+	last, suffixes := a.last, a.suffixes
 	for i, size := range lengths {
 		shared := int(prefixes[i])
 		whole := shared + int(size)
 		switch {
-		case shared > lastSize:
-			return corruptf("a byte array shares %d bytes with an array of %d", shared, lastSize)
+		case shared > len(last):
+			return corruptf("a byte array shares %d bytes with an array of %d", shared, len(last))
 		case uint64(size) > uint64(len(suffixes)):
 			return corruptf("a byte array claims %d bytes but only %d are left", size, len(suffixes))
 		case width > 0 && whole != width:
@@ -200,41 +274,43 @@ func joinArrays(data *[]byte, suffixes []byte, prefixes, lengths []uint32, width
 			*data = binary.LittleEndian.AppendUint32(*data, uint32(whole))
 		}
 		at := len(*data)
-		*data = append(*data, (*data)[last:last+shared]...)
+		*data = append(*data, last[:shared]...)
 		*data = append(*data, suffixes[:size]...)
-		suffixes = suffixes[size:]
-		last, lastSize = at, whole
+		last, suffixes = (*data)[at:], suffixes[size:]
 	}
+	a.last, a.suffixes = slices.Clone(last), suffixes
 	return nil
 }
 
-func readLengths(b []byte, out []uint32) (rest []byte, err error) {
+// readLengths fills out with the next numbers, which are lengths of byte arrays.
+func (x *deltaNumbers) readLengths(out []uint32) error {
 	i := 0
 	bad := false
-	rest, err = readDelta(b, len(out), func(x int64) {
-		bad = bad || x < 0 || x > MaxBytes
-		out[i] = uint32(x)
+	err := x.read(len(out), func(n int64) {
+		bad = bad || n < 0 || n > MaxBytes
+		out[i] = uint32(n)
 		i++
 	})
 	if err == nil && bad {
 		err = corruptf("a byte array of an invalid length")
 	}
-	return rest, err
+	return err
 }
 
-// runLength appends a page of booleans in RLE.
+// runLength appends booleans in RLE.
 func (d *Decoder) runLength(p *open, v *vector.Vector) error {
 	if !d.boolean {
 		return corruptf("RLE for values of type %s", d.leaf.PhysicalType())
 	}
 	d.packed = slices.Grow(d.packed[:0], p.present)[:p.present]
-	if p.present > 0 {
+	if p.present > 0 && p.begins() {
 		if len(p.values) < 4 || uint64(binary.LittleEndian.Uint32(p.values)) > uint64(len(p.values)-4) {
 			return corruptf("run lengths are truncated")
 		}
-		if _, err := DecodeHybrid(d.packed, p.values[4:4+binary.LittleEndian.Uint32(p.values)], 1); err != nil {
-			return err
-		}
+		d.cursors.booleans = runs[uint8]{src: p.values[4 : 4+binary.LittleEndian.Uint32(p.values)], width: 1}
+	}
+	if err := d.cursors.booleans.read(d.packed); err != nil {
+		return err
 	}
 	return d.spread(p, v, d.packed)
 }
@@ -245,12 +321,12 @@ func (d *Decoder) streamSplit(p *open, v *vector.Vector) error {
 	if w == 0 || d.boolean {
 		return corruptf("BYTE_STREAM_SPLIT for values of type %s", d.leaf.PhysicalType())
 	}
-	if uint64(len(p.values)) < uint64(p.present)*uint64(w) {
-		return corruptf("%d bytes for %d values of %d bytes", len(p.values), p.present, w)
+	if uint64(len(p.values)) < uint64(p.total)*uint64(w) {
+		return corruptf("%d bytes for %d values of %d bytes", len(p.values), p.total, w)
 	}
 	d.packed = slices.Grow(d.packed[:0], p.present*w)[:p.present*w]
 	for k := range w {
-		for i, b := range p.values[k*p.present : (k+1)*p.present] {
+		for i, b := range p.values[k*p.total+p.before:][:p.present] {
 			d.packed[i*w+k] = b
 		}
 	}

@@ -217,27 +217,40 @@ func AppendBitLevels(dst, packed []byte, n, ones int) []byte {
 
 // decodeLevels decodes the levels of a data page of version 1 into dst and returns the rest of src.
 func decodeLevels(dst []uint8, src []byte, maxLevel uint8) (rest []byte, err error) {
+	levels, rest, err := cutLevels(src)
+	if err != nil {
+		return nil, err
+	}
+	return rest, hybridLevels(dst, levels, maxLevel)
+}
+
+// cutLevels returns the encoded levels at the start of a data page of version 1, and the rest of src.
+func cutLevels(src []byte) (levels, rest []byte, err error) {
 	if len(src) < 4 {
-		return nil, corruptf("the levels are truncated")
+		return nil, nil, corruptf("the levels are truncated")
 	}
 	n := binary.LittleEndian.Uint32(src)
 	src = src[4:]
 	if uint64(n) > uint64(len(src)) {
-		return nil, corruptf("the levels claim %d bytes but only %d are left", n, len(src))
+		return nil, nil, corruptf("the levels claim %d bytes but only %d are left", n, len(src))
 	}
-	return src[n:], hybridLevels(dst, src[:n], maxLevel)
+	return src[:n], src[n:], nil
 }
 
 // hybridLevels fills dst from src. Bytes after the last level are ignored: some writers add padding.
 func hybridLevels(dst []uint8, src []byte, maxLevel uint8) error {
-	width := bits.Len8(maxLevel)
-	if _, err := DecodeHybrid(dst, src, width); err != nil {
+	if _, err := DecodeHybrid(dst, src, bits.Len8(maxLevel)); err != nil {
 		return err
 	}
-	if maxLevel+1 == 1<<width { // every bit pattern is a valid level
+	return checkLevels(dst, maxLevel)
+}
+
+// checkLevels refuses decoded levels above the maximum.
+func checkLevels(levels []uint8, maxLevel uint8) error {
+	if maxLevel+1 == 1<<bits.Len8(maxLevel) { // every bit pattern is a valid level
 		return nil
 	}
-	for _, l := range dst {
+	for _, l := range levels {
 		if l > maxLevel {
 			return corruptf("level %d is above the maximum of %d", l, maxLevel)
 		}

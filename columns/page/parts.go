@@ -31,14 +31,20 @@ type parts struct {
 	size     int     // size of the decompressed page
 }
 
-// Begin is Page for a page that may be decoded in parts. For a large page it appends only n slots; More appends the
-// others. stored must not change until all slots were appended.
+// Begin is Page for a page that may be decoded in parts. For a large or long page it appends only n slots; More
+// appends the others. stored must not change until all slots were appended.
 func (d *Decoder) Begin(h *Header, stored []byte, v *vector.Vector, n int) error {
-	if !d.inParts(h) {
+	if !d.inParts(h) && !d.isLong(h) {
 		return d.Page(h, stored, v)
 	}
 	if len(stored) != h.Compressed || h.NumValues > MaxLevels || h.Uncompressed > MaxBytes {
 		return corruptf("%d bytes but the page header states %d", len(stored), h.Compressed)
+	}
+	if d.isLong(h) {
+		if err := d.beginLong(h, stored); err != nil {
+			return err
+		}
+		return d.More(v, n)
 	}
 	p := &d.parts
 	*p = parts{left: h.NumValues, def: p.def[:0], stored: stored, tail: p.tail[:0], size: h.Uncompressed}
@@ -64,6 +70,9 @@ func (d *Decoder) inParts(h *Header) bool {
 // PeakBytes returns the most memory that a page needs while it is decoded: its stored form and its decoded form.
 func (d *Decoder) PeakBytes(h *Header) int {
 	const slotBytes = 4 + 1 // code or position, and level
+	if d.isLong(h) {
+		return h.Compressed + h.Uncompressed
+	}
 	if d.inParts(h) {
 		return h.Compressed + h.NumValues
 	}
@@ -127,10 +136,13 @@ func (p *parts) atLeast(dst *[]byte, from, end, more int) error {
 }
 
 // Left returns how many slots of the page were not appended yet.
-func (d *Decoder) Left() int { return d.parts.left }
+func (d *Decoder) Left() int { return d.parts.left + d.long.left }
 
 // More appends the next n slots, or the remaining ones if they are fewer.
 func (d *Decoder) More(v *vector.Vector, n int) error {
+	if d.long.left > 0 {
+		return d.moreOfLong(v, min(n, d.long.left))
+	}
 	d.uncode(v)
 	v.Values.Begin()
 	p := &d.parts

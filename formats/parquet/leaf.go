@@ -128,11 +128,17 @@ func (r *LeafReader) next(maxRows int) (err error) {
 	return nil
 }
 
+// hasMore reports whether the chunk has slots that were not decoded yet.
+func (r *LeafReader) hasMore() bool { return r.src.left() > 0 || r.dec.Left() > 0 }
+
+// stepSlots is how many slots of a page that is decoded in parts are decoded at a time to search or skip rows.
+const stepSlots = 16 << 10
+
 // decodeFlat decodes pages until buf has n rows that were not returned yet. A row is one level here.
 func (r *LeafReader) decodeFlat(n int) error {
 	for r.buf.NumLevels() < r.taken+n {
 		missing := r.taken + n - r.buf.NumLevels()
-		if r.src.left() == 0 && r.dec.Left() == 0 {
+		if !r.hasMore() {
 			return fmt.Errorf("it ends %d rows before its row group, which has %d", missing, r.file.groups[r.rg].Rows)
 		}
 		if err := r.page(missing); err != nil {
@@ -148,8 +154,8 @@ func (r *LeafReader) decodeRepeated(n int) (slots int, err error) {
 	starts := r.starts[r.turn][:0]
 	defer func() { r.starts[r.turn] = starts }()
 	for ; ; slots++ {
-		for r.taken+slots == len(r.buf.Rep) && r.src.left() > 0 {
-			if err := r.page(0); err != nil {
+		for r.taken+slots == len(r.buf.Rep) && r.hasMore() {
+			if err := r.page(stepSlots); err != nil {
 				return 0, err
 			}
 		}

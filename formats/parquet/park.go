@@ -34,10 +34,18 @@ func (r *LeafReader) HeldBytes() int64 {
 	return n + 4*int64(cap(r.starts[0])+cap(r.starts[1]))
 }
 
-// ReleaseAll releases all memory of the reader. Vectors that it returned become invalid. If it was in the middle of a
-// page, the next call of Next decodes that page again.
+// keptLongBytes is the size up to which ReleaseAll keeps a long page. Otherwise the millions of slots that such a page
+// has in a few bytes would be decoded again after each pause.
+const keptLongBytes = 16 << 10
+
+// ReleaseAll releases all memory of the reader, except a few kilobytes. Vectors that it returned become invalid. If it
+// was in the middle of a page, the next call of Next may decode that page again.
 func (r *LeafReader) ReleaseAll() {
-	if r.err != nil {
+	if r.err != nil || r.parked.is {
+		return
+	}
+	if n, inLong := r.dec.LongBytes(); inLong && n <= keptLongBytes {
+		r.keepOnlyPage()
 		return
 	}
 	p := parked{is: true, place: r.place()}
@@ -46,6 +54,17 @@ func (r *LeafReader) ReleaseAll() {
 		p.place = r.places[0]
 	}
 	*r = LeafReader{file: r.file, rg: r.rg, leaf: r.leaf, col: r.col, rowsLeft: r.rowsLeft, parked: p}
+}
+
+// keepOnlyPage releases all memory except that of the current page, and of its slots that were not returned yet.
+func (r *LeafReader) keepOnlyPage() {
+	var rest vector.Vector
+	r.buf.Tail(&rest, r.taken)
+	r.forget(r.taken)
+	r.buf, r.taken = rest, 0
+	r.views, r.starts = [2]vector.Vector{}, [2][]uint32{}
+	r.src.goTo(r.place())
+	r.ReleaseBuffers()
 }
 
 // place returns the position of the next page.
@@ -81,10 +100,12 @@ func (r *LeafReader) unpark() error {
 		r.src.goTo(p)
 	}
 	for r.buf.NumLevels() < begun {
-		if r.src.left() == 0 && r.dec.Left() == 0 {
-			return fmt.Errorf("page %d ends after %d of %d values", p.pages, r.buf.NumLevels(), begun)
+		r.taken = r.buf.NumLevels() // the next step drops these slots
+		begun -= r.taken
+		if !r.hasMore() {
+			return fmt.Errorf("page %d ends %d values too early", p.pages, begun)
 		}
-		if err := r.page(begun - r.buf.NumLevels()); err != nil {
+		if err := r.page(min(begun, stepSlots)); err != nil {
 			return err
 		}
 	}

@@ -34,8 +34,13 @@ func (r *Result) parts(spec *model.JobSpec, sc *schemas.Schema, p *model.Partiti
 		groupBytes = min(groupBytes, max(r.AttemptMemory/partShare, leastPartBytes))
 	}
 	keys := sc.Input.Rows * r.KeyBytes / n / partKeyBytes
-	return int(max(min(max(bytes/n/groupBytes, sc.Input.WidestBytes/n/partLeafBytes, keys), maxParts/n), 1)), nil
+	needed := max(bytes/n/groupBytes, sc.Input.WidestBytes/n/partLeafBytes, keys, sc.Input.Rows/n/partRows)
+	return int(max(min(needed, maxParts/n), 1)), nil
 }
+
+// partRows is about the most rows of a part. A row takes about 50 bytes while its part is put into order, however few
+// it takes in a file.
+const partRows = 1 << 20
 
 // ForExecution returns the partitioning for an execution.
 func (r *Result) ForExecution(spec *model.JobSpec, sc *schemas.Schema,

@@ -75,7 +75,7 @@ func (m *maker) job(o Options) (layout.Job, error) {
 				Codec: m.codec(), SortBy: m.spec.SortColumns(),
 				TargetFileBytes: m.targetFileBytes(), RowGroupBytes: m.partitioning.RowGroupBytes(m.spec, m.schema),
 				KeyBytes:  m.partitioning.KeyBytes,
-				Verbatim:  m.spec.Verify != model.VerifyContent,
+				Verbatim:  m.spec.Verify != model.VerifyContent && !m.hasLongGroups(),
 				NewOutput: existing.AddsFiles(m.spec) && !m.schema.Dataset.HasFiles(),
 				ToTable:   m.schema.ToTable(),
 			},
@@ -104,6 +104,18 @@ func (m *maker) job(o Options) (layout.Job, error) {
 	}
 	j.Conf.PieceRows = j.Conf.RowsOfPiece(rowBytes)
 	return j, nil
+}
+
+// maxCopiedRows limits the rows of a row group that is copied without decoding. Its keys are verified in one batch,
+// which takes about 17 bytes for each row. The row groups that Sluice writes are below the limit.
+const maxCopiedRows = model.MaxRowGroupRows * 3 / 2
+
+// hasLongGroups reports whether a row group of the input has too many rows to be copied. The plan decides that, and not
+// each task, so that executors of all versions cut their pieces at the same rows.
+func (m *maker) hasLongGroups() bool {
+	return slices.ContainsFunc(m.schema.Input.Files, func(f layout.File) bool {
+		return !f.Records && slices.ContainsFunc(f.RowGroups, func(g layout.RowGroup) bool { return g.Rows > maxCopiedRows })
+	})
 }
 
 // numberedFiles returns the files of the input. If the job shuffles its rows, each row group has the number of its

@@ -166,32 +166,76 @@ func (p *Piece) Size() (n int64) {
 // DecodeChunk checks the CRCs of the pages and every count of the chunk and its pages. Afterwards v must be indexed;
 // after an error its content is undefined. Errors about the bytes have ErrCorrupt in their chain.
 func DecodeChunk(d *page.Decoder, leaf *schema.Column, c *Chunk, v *vector.Vector) error {
+	return decodePages(d, leaf, c, v, func() error { return nil })
+}
+
+// DecodeBatches decodes a chunk as DecodeChunk does, and passes its rows to do: in indexed batches of a number of rows,
+// whatever its pages are, and then the rest. The vectors of b keep their buffers for the next chunk.
+func DecodeBatches(d *page.Decoder, leaf *schema.Column, c *Chunk, b *Batches, rows int,
+	do func(*vector.Vector) error) error {
+	v := &b.decoded
+	v.SetLeaf(leaf)
+	err := decodePages(d, leaf, c, v, func() error {
+		if v.Rows <= rows {
+			return nil
+		}
+		v.Index()
+		from := 0
+		for ; v.Rows-from > rows; from += rows {
+			v.Slice(&b.view, from, from+rows)
+			if err := do(&b.view); err != nil {
+				return err
+			}
+		}
+		slot, _ := v.LevelRange(from)
+		v.Tail(&b.spare, slot)
+		b.spare.Rows = v.Rows - from
+		b.decoded, b.spare = b.spare, b.decoded
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	v.Index()
+	return do(v)
+}
+
+// Batches is the memory of DecodeBatches.
+type Batches struct{ decoded, spare, view vector.Vector }
+
+// decodePages is DecodeChunk. It calls decoded after each data page, which may remove rows from v.
+func decodePages(d *page.Decoder, leaf *schema.Column, c *Chunk, v *vector.Vector, decoded func() error) error {
 	if !v.Like(leaf) {
 		return fmt.Errorf("column %s: values cannot be decoded into a vector of column %s: it has another type", leaf.Path(),
 			v.Leaf.Path())
 	}
 	d.Reset(leaf, c.Codec)
-	first := v.NumLevels()
-	var rows, levels, nulls int64
+	var rows, levels, nulls, slots int64
 	for i := range c.Pages {
 		p := &c.Pages[i]
 		if p.Dictionary != (i == 0 && c.HasDictionary()) {
 			return corruptf("column %s: page %d is a second dictionary", leaf.Path(), i)
 		}
+		before := v.NumLevels()
 		if err := decodePage(d, p, v); err != nil {
 			return corruptf("column %s: page %d: %w", leaf.Path(), i, err)
 		}
-		if !p.Dictionary {
-			rows = rows + int64(p.Rows)
-			levels = levels + int64(p.Levels)
-			nulls = nulls + int64(p.Nulls)
+		if p.Dictionary {
+			continue
+		}
+		rows += int64(p.Rows)
+		levels += int64(p.Levels)
+		nulls += int64(p.Nulls)
+		slots += int64(v.NumLevels() - before)
+		v.Rows += p.Rows
+		if err := decoded(); err != nil {
+			return err
 		}
 	}
-	if rows != c.Rows || levels != c.Levels || nulls != c.Nulls || int64(v.NumLevels()-first) != levels {
+	if rows != c.Rows || levels != c.Levels || nulls != c.Nulls || slots != levels {
 		return corruptf("column %s: pages have %d rows, %d levels and %d nulls, the chunk table states %d, %d and %d",
 			leaf.Path(), rows, levels, nulls, c.Rows, c.Levels, c.Nulls)
 	}
-	v.Rows += int(rows)
 	return nil
 }
 

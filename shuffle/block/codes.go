@@ -1,7 +1,6 @@
 package block
 
 import (
-	"bytes"
 	"math/bits"
 	"slices"
 
@@ -402,33 +401,9 @@ func (e *Encoder) uncode(o *Open) error {
 		e.uncoded(o)
 		return nil
 	}
-	v := vector.New(e.leaf)
-	v.Rows = o.pageRows
-	switch {
-	case e.bitLevels && o.numValues == o.levels:
-		v.Def = bytes.Repeat([]byte{1}, o.levels)
-	case e.bitLevels:
-		for i := range o.levels {
-			v.Def = append(v.Def, o.def[i>>3]>>(i&7)&1)
-		}
-	case e.maxDef > 0:
-		v.Def = append(v.Def, o.def...)
-	}
-	v.Rep = append(v.Rep, o.rep...)
-	k := 0
-	v.Values.Codes = make([]uint32, o.levels)
-	for i := range o.levels {
-		if len(v.Def) == 0 || v.Def[i] == e.maxDef {
-			v.Values.Codes[i] = o.code(k)
-			k++
-		}
-	}
-	v.Values.Dict = &vector.Dictionary{Values: e.dict.vals, N: e.dict.n}
-	if e.dict.n == 0 { // no slot has a value, and all have code 0
-		v.Values.Dict.Values.AppendNone()
-	}
-	v.Index()
-	rows := o.rows
+	coded := *o
+	o.vals, o.def = nil, nil
+	o.rep = nil
 	e.releaseOpen(o)
 
 	saved := e.batch
@@ -444,14 +419,63 @@ func (e *Encoder) uncode(o *Open) error {
 		e.batches = number
 		e.s = space
 		e.plain = plain
+		for _, b := range [][]byte{coded.vals, coded.def, coded.rep} {
+			e.o.Buffers.Put(b)
+		}
 	}()
-	if err := e.load(v); err != nil {
-		return err
+	o.rows -= int64(coded.pageRows)
+	return e.appendCoded(o, &coded)
+}
+
+// appendCoded appends the open codes of a chunk as values, with the rows of one page at a time. A chunk can have
+// millions of nulls in a few bytes, and each takes 13 bytes in a batch.
+func (e *Encoder) appendCoded(o, coded *Open) error {
+	dict := &vector.Dictionary{Values: e.dict.vals, N: e.dict.n}
+	if e.dict.n == 0 { // no slot has a value, and all have code 0
+		dict.Values.AppendNone()
 	}
-	o.rows -= int64(v.Rows)
-	if err := e.appendAll(o); err != nil {
-		return err
+	v := vector.New(e.leaf)
+	k := 0 // codes so far
+	for from := 0; from < coded.levels; {
+		to, rows := e.pageEnd(coded, from)
+		e.levelsOf(v, coded, from, to)
+		v.Rows, v.Values.Dict = rows, dict
+		v.Values.Codes = slices.Grow(v.Values.Codes, to-from)[:to-from]
+		for i := range v.Values.Codes {
+			v.Values.Codes[i] = 0
+			if len(v.Def) == 0 || v.Def[i] == e.maxDef {
+				v.Values.Codes[i] = coded.code(k)
+				k++
+			}
+		}
+		v.Index()
+		if err := e.load(v); err != nil {
+			return err
+		}
+		if err := e.appendAll(o); err != nil {
+			return err
+		}
+		from = to
 	}
-	o.rows = rows
 	return nil
+}
+
+// levelsOf empties v, and gives it the open levels from to to-1 of a chunk.
+func (e *Encoder) levelsOf(v *vector.Vector, o *Open, from, to int) {
+	v.Reset()
+	switch {
+	case e.bitLevels && o.numValues == o.levels:
+		for range to - from {
+			v.Def = append(v.Def, 1)
+		}
+	case e.bitLevels:
+		for i := from; i < to; i++ {
+			v.Def = append(v.Def, o.def[i>>3]>>(i&7)&1)
+		}
+	case e.maxDef > 0:
+		v.Def = append(v.Def, o.def[from:to]...)
+	}
+	if e.maxRep > 0 {
+		v.Rep = append(v.Rep, o.rep[from:to]...)
+	}
 }

@@ -428,3 +428,24 @@ func TestSmallPiecesAreMergedInFewRounds(t *testing.T) {
 			2*pieces)
 	}
 }
+
+// TestManyValuesAreSeparatedInSteps separates a piece with a value in each row. Each of them gets a chunk in each leaf.
+func TestManyValuesAreSeparatedInSteps(t *testing.T) {
+	const rows = 2500
+	s := newSetup(t, nil, true, nil, 0, 0, 0, block.Options{})
+	var numbers []int
+	for i := range rows {
+		numbers, s.rows = append(numbers, i), append(s.rows, row{k: int64(i), list: i % 3, path: fmt.Sprintf("p=%04d", i)})
+	}
+	s.add(t, numbers, block.Options{})
+	m := s.merger(vfs.OS, t.TempDir(), 1<<20, 1000, block.Options{})
+	r := &result{s: s}
+	closed := 0
+	err := m.Merge(t.Context(), nil, s.pieces, func(path string, p *block.Piece, release func()) error {
+		closed = max(closed, len(m.leaves[0].chunks)*len(p.Chunks))
+		return r.emit(path, p, release)
+	})
+	if err != nil || !slices.Equal(r.numbers, numbers) || closed > maxClosedChunks {
+		t.Errorf("%d of %d rows, and %d closed chunks at a time: %v", len(r.numbers), rows, closed, err)
+	}
+}

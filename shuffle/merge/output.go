@@ -71,12 +71,37 @@ func (o *output) round(parts []part) error {
 	o.m.merged += int64(len(o.all))
 	o.m.rounds++
 	cuts := o.cuts()
-	err := o.m.crew.Each(len(o.leaves), func(i int) error { return o.leaves[i].gather(i, parts, o.all, cuts) })
-	if err != nil {
-		return err
+	for first, from := 0, 0; ; {
+		n := min(len(cuts)-first, max(maxClosedChunks/len(o.leaves), 1))
+		last := first+n == len(cuts)
+		to := len(o.all)
+		if !last {
+			to = cuts[first+n-1]
+		}
+		err := o.m.crew.Each(len(o.leaves), func(i int) error {
+			l := &o.leaves[i]
+			return l.enc.Encode(nil, func(s block.Session) error {
+				if first == 0 {
+					if err := l.collect(s, i, parts, len(o.all)); err != nil {
+						return err
+					}
+				}
+				return l.gather(s, o.all[:to], from, cuts[first:first+n])
+			})
+		})
+		if err == nil {
+			err = o.flush(o.ended[first : first+n])
+		}
+		if err != nil || last {
+			return err
+		}
+		first, from = first+n, to
 	}
-	return o.flush()
 }
+
+// maxClosedChunks limits the chunks that are closed before their pieces are passed on. A round can end a piece after
+// every row, and a chunk takes about 700 bytes even with one value.
+const maxClosedChunks = 4096
 
 // cuts ends pieces among the rows of the round, and returns the rows before which they end.
 func (o *output) cuts() (cuts []int) {
@@ -124,35 +149,38 @@ func (o *output) end() {
 // often than before, but to find that out takes some 80 kB for each leaf.
 const ManyLeaves = 256
 
-// gather appends the rows of a round to the open chunk, and closes the chunk before the rows in cuts.
-func (l *leaf) gather(i int, parts []part, rows []uint32, cuts []int) error {
-	return l.enc.Encode(nil, func(s block.Session) error {
-		all := s.Collect(&l.rows, len(rows))
-		for _, p := range parts {
-			if p.leaves[i].varied && len(p.leaves) > ManyLeaves {
-				l.enc.GiveUp()
-			}
-			p.leaves[i].vec.Slice(&l.view, p.from, p.to)
-			r, err := s.Rows(&l.view)
-			if err != nil {
-				return err
-			}
-			if err := all.AddAll(r); err != nil {
-				return err
-			}
+// collect collects the rows of a round, of which leaf i of the parts has a number.
+func (l *leaf) collect(s block.Session, i int, parts []part, rows int) error {
+	all := s.Collect(&l.rows, rows)
+	for _, p := range parts {
+		if p.leaves[i].varied && len(p.leaves) > ManyLeaves {
+			l.enc.GiveUp()
 		}
-		r, from := s.Collected(&l.rows), 0
-		for _, to := range cuts {
-			if err := r.Append(&l.open, rows[from:to]); err != nil {
-				return err
-			}
-			if err := l.cut(s); err != nil {
-				return err
-			}
-			from = to
+		p.leaves[i].vec.Slice(&l.view, p.from, p.to)
+		r, err := s.Rows(&l.view)
+		if err != nil {
+			return err
 		}
-		return r.Append(&l.open, rows[from:])
-	})
+		if err := all.AddAll(r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// gather appends the collected rows in rows[from:] to the open chunk, and closes the chunk before those at cuts.
+func (l *leaf) gather(s block.Session, rows []uint32, from int, cuts []int) error {
+	r := s.Collected(&l.rows)
+	for _, to := range cuts {
+		if err := r.Append(&l.open, rows[from:to]); err != nil {
+			return err
+		}
+		if err := l.cut(s); err != nil {
+			return err
+		}
+		from = to
+	}
+	return r.Append(&l.open, rows[from:])
 }
 
 // cut closes the open chunk.
@@ -177,13 +205,13 @@ func (o *output) finish() error {
 	}); err != nil {
 		return err
 	}
-	return o.flush()
+	return o.flush(o.ended)
 }
 
 // flush passes the closed pieces to emit.
-func (o *output) flush() error {
+func (o *output) flush(pieces []ended) error {
 	buffers := o.m.Block.Buffers
-	for k, e := range o.ended {
+	for k, e := range pieces {
 		p := &block.Piece{Span: e.span, Chunks: make([]block.Chunk, len(o.leaves))}
 		for i := range o.leaves {
 			l := &o.leaves[i]

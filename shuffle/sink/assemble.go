@@ -65,8 +65,8 @@ type coder struct {
 
 // decoder decodes a leaf of a piece.
 type decoder struct {
-	dec page.Decoder
-	vec vector.Vector // the values are decoded into it
+	dec     page.Decoder
+	batches block.Batches // the values are decoded into them
 }
 
 var decoders = sync.Pool{New: func() any { return new(decoder) }}
@@ -317,29 +317,38 @@ func (a *assembler) encodeValues(s block.Session, p Piece, leaf int) error {
 	c, to := &p.Chunks[leaf], &a.enc.leaves[leaf]
 	d := decoders.Get().(*decoder) //nolint:errcheck // the pool holds nothing else
 	defer decoders.Put(d)
-	v := &d.vec
-	v.SetLeaf(a.w.leaves[leaf])
-	if err := a.decode(&d.dec, p, leaf, v); err != nil {
-		return err
-	}
 	if c.Varied && !a.w.encodesAll() {
 		to.enc.GiveUp()
 	}
-	rows, err := s.Rows(v)
-	if err != nil {
-		return err
-	}
-	return rows.AppendAll(&to.open)
+	err := block.DecodeBatches(&d.dec, a.w.leaves[leaf], c, &d.batches, decodedRows, func(v *vector.Vector) error {
+		rows, err := s.Rows(v)
+		if err != nil {
+			return err
+		}
+		return rows.AppendAll(&to.open)
+	})
+	return a.corruption(err, p, leaf)
 }
+
+// decodedRows is how many rows of a piece are encoded again at a time. A piece can have millions of rows in a few
+// bytes, and each takes about 17 while it is encoded.
+const decodedRows = 128 << 10
 
 // decode appends the values of a piece's chunk to v and indexes it.
 func (a *assembler) decode(d *page.Decoder, p Piece, leaf int, v *vector.Vector) error {
 	err := block.DecodeChunk(d, a.w.leaves[leaf], &p.Chunks[leaf], v)
+	if err == nil {
+		v.Index()
+	}
+	return a.corruption(err, p, leaf)
+}
+
+// corruption adds the origin of a piece's chunk to an error about its bytes.
+func (a *assembler) corruption(err error, p Piece, leaf int) error {
 	if errors.Is(err, block.ErrCorrupt) {
 		return model.Failf(model.ReasonCorruption, "map output %s: partition %s, column %s: %w",
 			p.From, a.key, a.w.leaves[leaf].Path(), err)
 	}
-	v.Index()
 	return err
 }
 

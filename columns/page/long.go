@@ -1,0 +1,184 @@
+package page
+
+import (
+	"encoding/binary"
+	"math/bits"
+	"slices"
+
+	"github.com/apache/arrow-go/v18/parquet"
+
+	"github.com/sluice-engine/sluice/columns/vector"
+)
+
+// Some writers limit pages only by their bytes. Nulls and repeated values take almost none, so one page can have many
+// millions of slots, each of which takes five bytes or more in a vector. Such a long page is decompressed as a whole,
+// and its slots are decoded when they are needed.
+
+// longLevels is the number of slots from which a page is long: two batches of a map task. Tests change it.
+var longLevels = 256 << 10
+
+// long is the state of a long page.
+type long struct {
+	left     int // slots that were not decoded yet
+	encoding parquet.Encoding
+	body     []byte // the decompressed page
+	rep, def runs[uint8]
+	values   []byte // the end of body; in the encoding PLAIN without the values that were decoded
+	// total is the number of slots with a value, and done the number of those that were decoded.
+	total, done int
+}
+
+// cursors are the positions in the values of a page, in the encodings in which a value has no fixed place.
+type cursors struct {
+	codes    runs[uint32]
+	booleans runs[uint8]
+	numbers  deltaNumbers
+	arrays   deltaBytes
+}
+
+// isLong reports whether a page is decoded as a long one. A page with many bytes for each slot needs less memory if it
+// is decompressed in parts.
+func (d *Decoder) isLong(h *Header) bool {
+	rle := parquet.Encodings.RLE
+	inRuns := h.Type == DataV2 || ((d.maxRep == 0 || h.RepEncoding == rle) && (d.maxDef == 0 || h.DefEncoding == rle))
+	return h.Type != Dictionary && h.NumValues >= longLevels && inRuns && (!d.inParts(h) || h.Uncompressed < h.NumValues)
+}
+
+// beginLong decompresses a long page, and finds its levels and values.
+func (d *Decoder) beginLong(h *Header, stored []byte) (err error) {
+	l := long{left: h.NumValues, encoding: h.Encoding}
+	l.rep.width, l.def.width = bits.Len8(d.maxRep), bits.Len8(d.maxDef)
+	if h.Type == DataV2 {
+		err = d.openLongV2(&l, h, stored)
+	} else {
+		err = d.openLongV1(&l, h, stored)
+	}
+	if err != nil {
+		return err
+	}
+	l.total = l.left
+	if d.maxDef > 0 {
+		if l.total, err = countLevel(l.def, l.left, d.maxDef); err != nil {
+			return err
+		}
+	}
+	d.long = l
+	return nil
+}
+
+func (d *Decoder) openLongV1(l *long, h *Header, stored []byte) error {
+	err := d.decompress(&l.body, h, stored)
+	l.values = l.body
+	if err == nil && d.maxRep > 0 {
+		l.rep.src, l.values, err = cutLevels(l.values)
+	}
+	if err == nil && d.maxDef > 0 {
+		l.def.src, l.values, err = cutLevels(l.values)
+	}
+	return err
+}
+
+func (d *Decoder) openLongV2(l *long, h *Header, stored []byte) error {
+	end := h.RepBytes + h.DefBytes
+	if h.RepBytes < 0 || h.DefBytes < 0 || end > len(stored) {
+		return corruptf("the levels of a page are longer than the page")
+	}
+	l.body = slices.Clone(stored[:end])
+	if err := d.decompressV2(&l.body, h, stored[end:]); err != nil {
+		return err
+	}
+	l.rep.src, l.def.src = l.body[:h.RepBytes], l.body[h.RepBytes:end]
+	l.values = l.body[end:]
+	return nil
+}
+
+// countLevel returns how many of the next n levels equal a level.
+func countLevel(levels runs[uint8], n int, level uint8) (count int, err error) {
+	some := make([]uint8, 16<<10)
+	for ; n > 0 && err == nil; n -= len(some) {
+		some = some[:min(len(some), n)]
+		err = levels.read(some)
+		count += vector.CountPresent(some, level)
+	}
+	return count, err
+}
+
+// moreOfLong appends the next n slots of a long page.
+func (d *Decoder) moreOfLong(v *vector.Vector, n int) (err error) {
+	l := &d.long
+	p := open{n: n, present: n, values: l.values, place: -1, before: l.done, total: l.total, partial: true}
+	if d.maxRep > 0 {
+		if v.Rep, err = appendLevels(v.Rep, &l.rep, n, d.maxRep); err != nil {
+			return err
+		}
+	}
+	if d.maxDef > 0 {
+		if v.Def, err = appendLevels(v.Def, &l.def, n, d.maxDef); err != nil {
+			return err
+		}
+		def := v.Def[len(v.Def)-n:]
+		p.present = vector.CountPresent(def, d.maxDef)
+		if p.present < n {
+			p.def = def
+		}
+	}
+	if v.Values.Dict == nil && v.Values.Len() == 0 {
+		v.Values.Begin()
+	}
+	if l.encoding == parquet.Encodings.Plain {
+		err = d.plainOfLong(&p, v)
+	} else {
+		err = d.values(l.encoding, &p, v)
+	}
+	l.done += p.present
+	l.left -= n
+	if l.left == 0 {
+		d.long, d.cursors = long{}, cursors{}
+	}
+	return err
+}
+
+// appendLevels appends the next n levels.
+func appendLevels(dst []uint8, levels *runs[uint8], n int, maxLevel uint8) ([]uint8, error) {
+	at := len(dst)
+	dst = slices.Grow(dst, n)[:at+n]
+	if err := levels.read(dst[at:]); err != nil {
+		return dst, err
+	}
+	return dst, checkLevels(dst[at:], maxLevel)
+}
+
+// plainOfLong appends the next PLAIN values of a long page.
+func (d *Decoder) plainOfLong(p *open, v *vector.Vector) error {
+	l := &d.long
+	d.uncode(v)
+	size := p.present * d.width
+	switch {
+	case d.boolean:
+		skipped := p.before % 8 // bits of the first byte that were decoded
+		n := skipped + p.present
+		if len(l.values) < (n+7)/8 {
+			return corruptf("the page ends before its %d booleans", p.total)
+		}
+		d.packed = slices.Grow(d.packed[:0], n)[:n]
+		unpackBits(d.packed, l.values)
+		l.values = l.values[n/8:]
+		return d.spread(p, v, d.packed[skipped:])
+	case d.width == 0:
+		for i := 0; i < p.present && size+4 <= len(l.values); i++ {
+			size += 4 + int(binary.LittleEndian.Uint32(l.values[size:]))
+		}
+		size = min(size, len(l.values)) // Decoder.plain reports what is missing
+		p.place = len(v.Values.Data)
+		v.Values.Data = append(v.Values.Data, l.values[:size]...)
+	}
+	l.values = l.values[min(size, len(l.values)):]
+	return d.values(parquet.Encodings.Plain, p, v)
+}
+
+// LongBytes returns the memory that the decoder needs to continue a long page, and false if it is in none. The stored
+// page is not needed for it.
+func (d *Decoder) LongBytes() (int, bool) {
+	entries := &d.dict.Values
+	return cap(d.long.body) + cap(entries.Data) + 4*cap(entries.Pos), d.long.left > 0
+}
