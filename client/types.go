@@ -720,6 +720,9 @@ type JobID = model.JobID
 //	// CompactingRun returns the job of a schedule that compacts the output. Its files are like those of ReadingRun.
 //	func (s JobSpec) CompactingRun() JobSpec
 //
+//	// DeltaWithoutFormat reports whether the user has set the encoding Delta and no Format, and so may expect a table.
+//	func (s *JobSpec) DeltaWithoutFormat() bool
+//
 //	// Expires returns the age from which on the job expires snapshots. ok is false if it expires none.
 //	func (s *JobSpec) Expires() (age time.Duration, ok bool)
 //
