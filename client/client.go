@@ -25,6 +25,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/verify"
 	"github.com/sluice-engine/sluice/internal/memory"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/node/compaction"
 	"github.com/sluice-engine/sluice/node/embedded"
 	"github.com/sluice-engine/sluice/node/report"
 	"github.com/sluice-engine/sluice/node/work"
@@ -94,6 +95,10 @@ func (o Options) run(ctx context.Context, spec JobSpec) (st JobStatus, err error
 	h, err := o.history(spec)
 	if err != nil {
 		return st, err
+	}
+	if spec.Mode == ModeCompact {
+		run := func(ctx context.Context, spec JobSpec) (JobStatus, error) { return embedded.Run(ctx, e, spec, o.Watch) }
+		return compaction.Finish(ctx, spec, run, func(st *JobStatus) { o.report(ctx, h, st) })
 	}
 	if !spec.IsSchedule() {
 		st, err = embedded.Run(ctx, e, spec, o.Watch)
@@ -209,22 +214,23 @@ func Resume(ctx context.Context, id JobID, o Options) (*Receipt, error) {
 }
 
 // Compact merges the small files of each partition of a dataset, in place. target is the size of a file, 0 the default.
-// Receipt.Nothing has the reason if there is nothing to merge.
+// Receipt.Nothing has the reason if there is nothing to merge. Files of several schemas need several jobs, and the
+// receipt has their sums.
 func Compact(ctx context.Context, dir string, target Size, o Options) (*Receipt, error) {
-	return Run(ctx, compaction(dir, target), o)
+	return Run(ctx, compactionOf(dir, target), o)
 }
 
 // CompactTable is Compact for an Iceberg table, such as "db.events", with the file size of the table. catalog is that
 // of JobSpec. Compact itself accepts the directory of a Delta table.
 func CompactTable(ctx context.Context, catalog, name string, o Options) (*Receipt, error) {
-	spec := compaction(model.TablePrefix+name, 0)
+	spec := compactionOf(model.TablePrefix+name, 0)
 	spec.Catalog = catalog
 	return Run(ctx, spec, o)
 }
 
 // Compactions returns what Compact would do with each partition, and why. It reads footers only.
 func Compactions(ctx context.Context, dir string, target Size) ([]Compaction, error) {
-	spec := compaction(dir, target)
+	spec := compactionOf(dir, target)
 	spec.Normalize()
 	c, err := work.Compactions(ctx, vfs.OS, readingMemory, spec, true)
 	if err != nil {
@@ -233,7 +239,7 @@ func Compactions(ctx context.Context, dir string, target Size) ([]Compaction, er
 	return c.Partitions, nil
 }
 
-func compaction(dir string, target Size) JobSpec {
+func compactionOf(dir string, target Size) JobSpec {
 	return JobSpec{Input: []string{dir}, Out: dir, Mode: ModeCompact, TargetFileSize: target}
 }
 

@@ -186,6 +186,8 @@ type VerifyColumn = verify.Column
 //		Metadata []Difference
 //		// Swapped reports that every column has the same values, but not in the same rows.
 //		Swapped bool
+//		// FileNameColumn is the column of one side that was compared with the paths of the files of the other side.
+//		FileNameColumn string
 //	}
 //
 //	// Summary describes in one line how the two data sets differ, or that they are equal.
@@ -425,6 +427,18 @@ const (
 	FigureUpperBound FigureKind = model.FigureUpperBound
 )
 
+// FileBuckets states whether the numbers in the names of an output's files are buckets. If it is empty, they are
+// buckets if a name has a form that only bucketed tables have.
+//
+//	type FileBuckets string
+type FileBuckets = model.FileBuckets
+
+// The values of --file-buckets.
+const (
+	FileBucketsKeep   FileBuckets = model.FileBucketsKeep
+	FileBucketsIgnore FileBuckets = model.FileBucketsIgnore
+)
+
 // FileName is a pattern for the names of output files, without the extension. {task} is the number of the partition if
 // partitions are numbered, else the number of the task that wrote the file. {file} is the number of the file among
 // those of the task in a directory, and {uuid} the UUID of the job. Empty means DefaultFileName.
@@ -653,6 +667,9 @@ type JobID = model.JobID
 //		// SparkTable is the name of a bucketed Spark table: the file names contain the bucket, and the receipt contains the
 //		// statements that create the table. Empty means no table.
 //		SparkTable string
+//		// FileBuckets states whether the numbers in the names of the output's files are buckets, which a compaction keeps and
+//		// an append cannot; empty means that the names decide.
+//		FileBuckets FileBuckets
 //		// WritersPerTask limits the files that a task writes at a time; 0 means the default.
 //		WritersPerTask int
 //
@@ -1141,6 +1158,8 @@ const (
 //		Deleted int64
 //		// Table is set for a job whose output is a table.
 //		Table *TableReceipt
+//		// LaterFiles is the number of files that a compaction has left to the next job.
+//		LaterFiles int64
 //
 //		Verified VerifyLevel
 //		NoFsync  bool // the files may not have been on the disk when the job ended

@@ -15,6 +15,7 @@ const (
 	FeatureJoinedTypes  Feature = "joined_types"
 	FeatureTypeMetadata Feature = "type_metadata"
 	FeatureSparkBuckets Feature = "spark_buckets"
+	FeatureHiveBuckets  Feature = "hive_buckets"
 	FeatureTextNumbers  Feature = "text_numbers"
 	FeatureJSONRows     Feature = "json_rows"
 	FeatureShortYears   Feature = "short_years"

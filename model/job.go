@@ -220,6 +220,9 @@ type JobSpec struct {
 	// SparkTable is the name of a bucketed Spark table: the file names contain the bucket, and the receipt contains the
 	// statements that create the table. Empty means no table.
 	SparkTable string `json:"spark_table,omitempty"`
+	// FileBuckets states whether the numbers in the names of the output's files are buckets, which a compaction keeps and
+	// an append cannot; empty means that the names decide.
+	FileBuckets FileBuckets `json:"file_buckets,omitempty"`
 	// WritersPerTask limits the files that a task writes at a time; 0 means the default.
 	WritersPerTask int `json:"writers_per_task,omitempty"`
 
@@ -443,6 +446,7 @@ func (s *JobSpec) Validate() error {
 		}
 	}
 	s.validateSparkTable(bad)
+	s.validateFileBuckets(bad)
 	s.validateLanding(bad)
 	s.validateFileNameColumn(bad)
 	s.validateSchedule(bad)

@@ -23,6 +23,8 @@ const (
 	// directory. It is a partitioner of its own so that executors that do not know it refuse the job instead of mixing the
 	// buckets.
 	PartitionSparkBucket PartitionerKind = "spark_bucket"
+	// PartitionHiveBucket is PartitionSparkBucket that also finds the buckets of Hive, Trino, Presto and Athena.
+	PartitionHiveBucket PartitionerKind = "hive_bucket"
 )
 
 // Partitioning describes how rows are assigned to partitions.
@@ -141,7 +143,7 @@ func (p Partitioning) NumBuckets() int {
 
 // InPlace reports whether rows stay in the directory of their file.
 func (p Partitioning) InPlace() bool {
-	return p.Kind == PartitionDirectory || p.Kind == PartitionSparkBucket
+	return p.Kind == PartitionDirectory || p.Kind == PartitionSparkBucket || p.Kind == PartitionHiveBucket
 }
 
 func (p Partitioning) String() string {
@@ -160,7 +162,7 @@ func (p Partitioning) String() string {
 		s = fmt.Sprintf("shuffled(seed %s)", p.Seed)
 	case PartitionNone:
 		s = "none"
-	case PartitionDirectory, PartitionSparkBucket:
+	case PartitionDirectory, PartitionSparkBucket, PartitionHiveBucket:
 		s = "as it was"
 	}
 	if len(p.PartitionBy) > 0 {

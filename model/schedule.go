@@ -58,7 +58,7 @@ func (s JobSpec) CompactingRun() JobSpec {
 		CompactAfter: cmp.Or(s.CompactAfter, DefaultCompactAfter), SortWithin: s.SortColumns(),
 		TargetFileSize: s.TargetFileSize, RowGroupSize: s.RowGroupSize, Compression: s.Compression,
 		CompressionLevel: s.CompressionLevel, BloomFilter: s.BloomFilter, Delta: s.Delta, Verify: s.Verify,
-		FileName: s.FileName, WritersPerTask: s.WritersPerTask, Wait: s.Wait,
+		FileName: s.FileName, FileBuckets: s.FileBuckets, WritersPerTask: s.WritersPerTask, Wait: s.Wait,
 		Pool: s.Pool, MaxThreads: s.MaxThreads, MaxMemory: s.MaxMemory, MaxScratch: s.MaxScratch, Replicas: s.Replicas,
 	}
 	c.Format = FormatParquet // only the job that the user has written gets the note about Delta

@@ -1,9 +1,7 @@
 package model
 
 import (
-	"cmp"
 	"fmt"
-	"path"
 	"regexp"
 	"strings"
 
@@ -30,64 +28,18 @@ func bucketOf(name string) string {
 	return ""
 }
 
+const uuidText = `[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`
+
 // bucketFile matches the names that Spark and Sluice give to files of bucketed tables. Other files have a _ and a
 // number in their names, too, but rarely a UUID as well.
-var bucketFile = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(.*_|_)[0-9]{5,}(\.[^_]*)?$`)
+var bucketFile = regexp.MustCompile(uuidText + `(.*_|_)[0-9]{5,}(\.[^_]*)?$`)
 
 // InSparkBucket reports whether a file name is that of a file in a bucketed Spark table.
 func InSparkBucket(name string) bool { return bucketFile.MatchString(name) }
 
-// bucketMark begins the last element of the path of a partition that is one bucket of a directory. No directory has it
-// in its name.
-const bucketMark = "\x00_"
-
-// SparkBucketPath returns the path of the partition that has the rows of a file, for PartitionSparkBucket: its
-// directory, followed by its bucket if its name shows one.
-func SparkBucketPath(file string) string {
-	dir, name := path.Split(file)
-	if !InSparkBucket(name) {
-		return path.Dir(file)
-	}
-	return dir + bucketMark + bucketOf(name)
-}
-
-// splitBucket returns the directory of a partition, and the text that the names of its files need for Spark to find
-// their bucket.
-func splitBucket(partition string) (dir, suffix string) {
-	dir, last := path.Split(partition)
-	if bucket, ok := strings.CutPrefix(last, bucketMark); ok {
-		return dir, "_" + bucket
-	}
-	return partition, ""
-}
-
-// ReadablePath returns the path of a partition as people read it. That of a bucket is day=2024-05-01, bucket 7.
-func ReadablePath(partition string) string {
-	dir, bucket := splitBucket(partition)
-	if bucket == "" {
-		return dir
-	}
-	bucket = "bucket " + cmp.Or(strings.TrimLeft(bucket, "_0"), "0")
-	if dir == "" {
-		return bucket
-	}
-	return strings.TrimSuffix(dir, "/") + ", " + bucket
-}
-
-// FileIn returns the path of a file of a partition, without the extension. See FileName.Of for the other arguments.
-func FileIn(partition string, p FileName, task, file int, uuid string) string {
-	dir, suffix := splitBucket(partition)
-	if suffix != "" { // Spark looks for the bucket before a dot
-		p = cmp.Or(p, DefaultFileName)
-		dot := strings.Index(string(p)+".", ".")
-		p = p[:dot] + FileName(suffix) + p[dot:]
-	}
-	return path.Join(dir, p.Of(task, file, uuid))
-}
-
 // TakesBucket reports whether Spark finds the bucket in the names of files in the partitions of PartitionSparkBucket.
 func TakesBucket(p FileName) bool {
-	return bucketOf(FileIn(bucketMark+"12345", p, 67, 890, exampleUUID)+".snappy.parquet") == "12345"
+	return bucketOf(FileIn(bucketMark+"_12345", p, 67, 890, exampleUUID)+".snappy.parquet") == "12345"
 }
 
 // sparkTableName matches a table, with or without its database.

@@ -81,7 +81,7 @@ func TestFilesOfABucketKeepIt(t *testing.T) {
 			"a/b/part-00004-" + exampleUUID + "_00000.c003"},
 		{"day=1/some_00017.parquet", "day=1", "day=1/part-00004-" + exampleUUID + ".c003"},
 	} {
-		partition := SparkBucketPath(c.file)
+		partition := PartitionSparkBucket.PathOf(c.file)
 		if got := ReadablePath(partition); got != c.shown {
 			t.Errorf("%s: shown as %q, want %q", c.file, got, c.shown)
 		}

@@ -129,6 +129,11 @@ var additions = []addition{
 		options:  "refill",
 		features: map[Feature]string{FeatureDerived: "columns of an earlier partitioning by day(…) that are computed"},
 	},
+	{
+		version:   VersionRepairs,
+		exclusive: "file_buckets",
+		features:  map[Feature]string{FeatureHiveBuckets: "compactions of bucketed tables of Hive and Trino"},
+	},
 }
 
 // Features are all features that this version knows, with a description for messages.

@@ -11,8 +11,8 @@ import (
 func TestEachOptionHasAVersion(t *testing.T) {
 	rows := map[string]int{}
 	for i, a := range additions {
-		if a.version != VersionFirst+i {
-			t.Errorf("row %d has the version %d, want one row for each version", i, a.version)
+		if a.version != min(VersionFirst+i, VersionRepairs) {
+			t.Errorf("row %d has the version %d, want one row for each released version", i, a.version)
 		}
 		for _, key := range strings.Fields(a.options + " " + a.exclusive + " " + a.ignorable) {
 			rows[key]++

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/sluice-engine/sluice/test/released"
 )
 
 // manyFiles creates an output with several small files in each partition, and returns a dataset with the same rows.
@@ -138,5 +140,52 @@ func TestFilesAddedDuringJobsAreNeverLost(t *testing.T) {
 			}
 			j.leftNothingBeside(t)
 		})
+	}
+}
+
+// threeSchemas writes twelve small files of three schemas, with the names of two buckets of Trino.
+func threeSchemas(t *testing.T) (dir string) {
+	t.Helper()
+	dir = t.TempDir()
+	for i := range 12 {
+		name := fmt.Sprintf("%06d_0_20260301_101500_%05d_ab12c.parquet", i%2, i)
+		writeParquet(t, filepath.Join(dir, name), fmt.Sprintf("SELECT %d AS bucket, %d AS c%d", i%2, i, i%3))
+	}
+	return dir
+}
+
+func TestAClientRepeatsACompactionAndSubmitDoesNot(t *testing.T) {
+	t.Parallel()
+	c := startVersions(t, program, program)
+	dir := threeSchemas(t)
+	job := filepath.Join(t.TempDir(), "job.yaml")
+	if err := os.WriteFile(job, fmt.Appendf(nil, "input: [%s]\nout: %s\nmode: compact\n", dir, dir), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	r := mustSluice(t, "submit", "-f", job, "--wait", "--coordinator", c, "-o", "json")
+	if !strings.Contains(r.stdout, `"files_left": 8`) {
+		t.Errorf("want one job that leaves 8 files\n%s", r)
+	}
+	dir = threeSchemas(t)
+	r = mustSluice(t, "compact", dir, "--coordinator", c, "-o", "json")
+	if strings.Count(r.stdout, `"files_in"`) != 1 || !strings.Contains(r.stdout, `"files_in": 12`) {
+		t.Errorf("want one receipt for 12 files\n%s", r)
+	}
+	for bucket := range 2 {
+		if files, err := filepath.Glob(fmt.Sprintf("%s/%06d_0_*", dir, bucket)); err != nil || len(files) != 3 {
+			t.Errorf("bucket %d has the files %v (%v), want one for each schema", bucket, files, err)
+		}
+	}
+}
+
+//sluice:part versions
+func TestReleasedExecutorsDoNotMergeTheBucketsOfTrino(t *testing.T) {
+	t.Parallel()
+	c := startVersions(t, program, released.Program(t, "..", released.Last), "--executor-timeout", "3s")
+	dir := threeSchemas(t)
+	before := contents(t, dir)
+	r := sluice(t, "compact", dir, "--coordinator", c)
+	if r.code == 0 || !strings.Contains(r.stderr, "older version of sluice") || !maps.Equal(before, contents(t, dir)) {
+		t.Errorf("want unchanged files, and a message that names the executors with an older version\n%s", r)
 	}
 }

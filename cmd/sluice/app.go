@@ -43,7 +43,6 @@ type app struct {
 
 	jobCommands map[*cobra.Command]*jobFlags // see runsJob
 	started     bool                         // a coordinator has accepted the job of the command
-	filesLeft   int64                        // model.TableReceipt.LaterFiles of the last job
 	unparsed    bool                         // an error has ended the reading of the flags
 
 	// interrupted reports whether a signal was received. It is true before the context is cancelled.

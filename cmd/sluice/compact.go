@@ -3,13 +3,14 @@ package main
 import (
 	"context"
 	"io"
-	"math"
 
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/node/compaction"
 	"github.com/sluice-engine/sluice/node/work"
+	"github.com/sluice-engine/sluice/plan/compact"
 )
 
 func (a *app) newCompact() *cobra.Command {
@@ -21,15 +22,15 @@ func (a *app) newCompact() *cobra.Command {
 		Use: "compact DIR [flags]", Short: "Merge the small files of a dataset or a table", GroupID: groupJobs,
 		Args: exactArgs("DIR"),
 		Long: `Merges the small files of each partition of a dataset into files of the target size, in place. A partition is a directory,
-and in a bucketed Spark table each bucket in it.
+and in a bucketed table of Spark, Trino, Presto or Athena each bucket in it. The names of Hive, such as 000002_0, do not show
+whether a table has buckets: if it has, use --file-buckets keep.
 
 Only these files are rewritten: small files, if at most half as many replace them; files of twice the target size or more;
 and files with many small row groups. The output names the reason for each partition. A second run has nothing to do.
 
 In a dataset with a description, which appends store, files are merged although some lack a later column. Otherwise one job
-merges files with the same columns, and another job follows for the others; with --output json or --receipt they are left to
-the next run, and a note says so. --unify also writes all files again that lack a column, for readers that take the schema of
-one file for all.
+merges files with the same columns, and further jobs follow for the others; the receipt has their sums. --unify also writes
+all files again that lack a column, for readers that take the schema of one file for all.
 
 --where selects partitions by the columns in the names of their directories, such as day=2024-05-01.
 
@@ -57,12 +58,11 @@ stay for earlier snapshots until --expire-snapshots removes them.`,
 			if cl.coordinator != "" && dry {
 				return usagef("--dry-run reads the files in this process: remove --coordinator")
 			}
-			return a.whileFilesAreLeft(job, func() error {
-				if cl.coordinator == "" {
-					return a.compactHere(c.Context(), job, dry, progress)
-				}
-				return a.runJob(c, &j, cl, job, arrival{}, progress)
-			})
+			if dry {
+				return a.foresee(c.Context(), job)
+			}
+			job.showsCompactions = a.output != outputJSON
+			return a.runJob(c, &j, cl, job, arrival{}, progress)
 		},
 	}
 	j.option(c, sectionInput, "where",
@@ -100,48 +100,44 @@ func (j *jobFlags) compaction(c *cobra.Command, dir string) (job, error) {
 	return j.check(c, out)
 }
 
-// whileFilesAreLeft repeats the compaction of a table that has more files to merge than one job takes, except where a
-// program reads the output: it expects one receipt.
-func (a *app) whileFilesAreLeft(j job, compact func() error) error {
-	for before := int64(math.MaxInt64); ; before = a.filesLeft {
-		a.filesLeft = 0
-		a.started = false
-		err := compact()
-		if err != nil || a.filesLeft == 0 || a.filesLeft >= before || j.Receipt != "" || a.output == outputJSON {
-			return err
-		}
+// showCompactions prints what the next job of a compaction does with each partition.
+func (a *app) showCompactions(ctx context.Context, j job, dry bool) (*compact.Selection, error) {
+	c, err := work.Compactions(ctx, a.fs, int64(j.MemoryLimit), j.JobSpec, dry)
+	if err != nil {
+		return nil, err
 	}
+	return c, a.print(c.Partitions, func(w io.Writer) error { return ui.Compactions(w, c.Partitions) })
 }
 
-// compactHere shows the planned compactions and runs them in this process. One job merges the files of one schema. If
-// others are left, another job follows, except where a program reads the output: it expects one receipt.
-func (a *app) compactHere(ctx context.Context, j job, dry bool, progress string) error {
-	for later := math.MaxInt; ; {
-		left := 0
-		a.started = false
-		if dry || a.output != outputJSON {
-			c, err := work.Compactions(ctx, a.fs, int64(j.MemoryLimit), j.JobSpec, dry)
-			if err != nil {
-				return err
-			}
-			parts := c.Partitions
-			if err := a.print(parts, func(w io.Writer) error { return ui.Compactions(w, parts) }); err != nil {
-				return err
-			}
-			if dry {
-				for _, note := range c.Foreseen {
-					a.stderr.Line("sluice: %s", note)
-				}
-				return nil
-			}
-			left = c.Later()
-			j.compaction = c
-		}
-		if err := a.runHere(ctx, j, arrival{}, progress); err != nil || left == 0 || left >= later || j.Receipt != "" {
-			return err
-		}
-		later = left
+// foresee prints what a compaction would do, and its notes.
+func (a *app) foresee(ctx context.Context, j job) error {
+	c, err := a.showCompactions(ctx, j, true)
+	if err != nil {
+		return err
 	}
+	for _, note := range c.Foreseen {
+		a.stderr.Line("sluice: %s", note)
+	}
+	return nil
+}
+
+// compactHere runs the jobs of a compaction in this process, and prints one receipt.
+func (a *app) compactHere(ctx context.Context, j job, from arrival, progress string) error {
+	var files []model.FileReceipt
+	run := func(ctx context.Context, spec model.JobSpec) (st model.JobStatus, err error) {
+		one := j
+		one.JobSpec = spec
+		if j.showsCompactions {
+			if one.compaction, err = a.showCompactions(ctx, one, false); err != nil {
+				return st, err
+			}
+		}
+		st, written, err := a.runEmbedded(ctx, one, from, progress)
+		files = append(files, written...)
+		return st, err
+	}
+	st, err := compaction.Finish(ctx, j.JobSpec, run, a.reportEnd)
+	return a.present(st, err, j.Receipt, files...)
 }
 
 // warnUncompacted names the damaged files of a compaction on stderr, because a program may read the receipt.
@@ -151,7 +147,7 @@ func (a *app) warnUncompacted(r model.Receipt) {
 	}
 	if r.State != model.JobSucceeded {
 		if r.Failure != nil && r.Failure.Reason == model.ReasonInput {
-			a.stderr.Line("sluice: a file is damaged, and nothing was changed: use --on-bad-file leave to compact the partitions without damaged files, or --on-bad-file skip to compact all")
+			a.stderr.Line("sluice: a file is damaged, and the job has changed nothing: use --on-bad-file leave to compact the partitions without damaged files, or --on-bad-file skip to compact all")
 		}
 		return
 	}

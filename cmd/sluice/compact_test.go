@@ -1,12 +1,16 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 
+	"github.com/sluice-engine/sluice/client"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -51,5 +55,42 @@ func TestACompactionReadsFootersOnce(t *testing.T) {
 	}
 	if _, quiet := opened("-o", "json"); shown != quiet || quiet < 6 {
 		t.Errorf("the files were opened %d times with the table, and %d times without", shown, quiet)
+	}
+}
+
+//sluice:part e2e
+func TestEachWayToCompactMergesAllSchemas(t *testing.T) {
+	receipt := func(args ...string) model.Receipt {
+		must(t, append(args, "--receipt", "receipt.json")...)
+		return readReceipt(t, "receipt.json")
+	}
+	for name, compact := range map[string]func() model.Receipt{
+		"text": func() model.Receipt { return receipt("compact", "t") },
+		"json": func() model.Receipt { return decode[model.Receipt](t, must(t, "compact", "t", "-o", "json")) },
+		"job file": func() model.Receipt {
+			return receipt("run", "-f", writeFile(t, "job.yaml", "input: [t]\nout: t\nmode: compact\n"))
+		},
+		"Go": func() model.Receipt {
+			r, err := client.Compact(t.Context(), "t", 0, client.Options{TempDirs: []string{t.TempDir()}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return *r
+		},
+	} {
+		t.Chdir(t.TempDir())
+		if err := os.Mkdir("t", 0o755); err != nil {
+			t.Fatal(err)
+		}
+		for i := range 12 {
+			column := feedColumn{fmt.Sprint("c", i%3), int64Type, []cell{wholeCell(i)}}
+			writeParquet(t, fmt.Sprintf("t/%d.parquet", i), &feedFile{numRows: 1, columns: []feedColumn{column}})
+		}
+		r := compact()
+		got := []int64{int64(len(dataFilesOf(t, "t"))), r.FilesIn, r.FilesGone, r.FilesOut, r.RowsOut,
+			r.Partitions, r.LaterFiles}
+		if want := []int64{3, 12, 12, 3, 12, 1, 0}; !slices.Equal(got, want) || len(r.Notes) != 1 {
+			t.Errorf("%s: got the figures %v and the notes %q, want %v and one note", name, got, r.Notes, want)
+		}
 	}
 }

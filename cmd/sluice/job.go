@@ -34,6 +34,8 @@ type job struct {
 
 	file      *embedded.JobFile // the source of the job; nil for standard input
 	temporary bool              // the output is removed after the job, which then cannot be resumed
+	// showsCompactions prints what a compaction in this process does with each partition, before each of its jobs
+	showsCompactions bool
 	// compaction is what was read to show what the job does; nil if nothing was shown
 	compaction *compact.Selection
 }

@@ -224,6 +224,9 @@ func (j *jobFlags) bindFiles(c *cobra.Command) {
 		"write integers that rarely repeat as differences (DELTA_BINARY_PACKED): smaller files, which Impala before 4.0, Hive before 3 and parquet-mr before 1.8 cannot read")
 	j.option(c, sectionFiles, "verify",
 		"`HOW` to check the output before it is published: rows (default) compares row counts of the footers, content also reads the files back and compares the content hash", valuesOf(model.VerifyRows, model.VerifyContent)...)
+	j.option(c, sectionAdvanced, "file_buckets",
+		"`HOW` to treat the numbers in the names of the output's files, such as 000002_0: keep states that they are the buckets of a table, ignore that they are not (default keep for the names of bucketed tables of Spark, Trino, Presto and Athena)",
+		valuesOf(model.FileBucketsKeep, model.FileBucketsIgnore)...)
 	j.option(c, sectionAdvanced, "writers_per_task",
 		fmt.Sprintf("write at most `N` files at a time in a task, including files that are being synced or uploaded (default %d more than the task has threads)", model.DefaultWritersPerTask))
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/client"
 	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/node/compaction"
 	"github.com/sluice-engine/sluice/node/embedded"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -152,6 +153,9 @@ func (a *app) runHere(ctx context.Context, j job, from arrival, progress string)
 	if j.IsSchedule() {
 		return a.scheduleHere(ctx, j, from, progress)
 	}
+	if j.Mode == model.ModeCompact {
+		return a.compactHere(ctx, j, from, progress)
+	}
 	st, files, err := a.runEmbedded(ctx, j, from, progress)
 	return a.finish(st, err, j.Receipt, files...)
 }
@@ -238,6 +242,13 @@ func (a *app) runThere(ctx context.Context, f clusterFlags, j job, from arrival,
 				spec = next // the coordinator has an earlier version, or another one of the cluster has
 			}
 		}
+		if j.Mode == model.ModeCompact {
+			st, err := compaction.Finish(ctx, j.JobSpec, func(ctx context.Context, spec model.JobSpec) (model.JobStatus, error) {
+				return run(ctx, spec, func(model.JobStatus) {})
+			}, a.reportEnd)
+			p.Close()
+			return a.present(st, err, j.Receipt)
+		}
 		var st model.JobStatus
 		if slices.Contains(j.Input, stdinInput) {
 			if _, err = c.Executors(ctx); err == nil { // before the rows arrive
@@ -281,18 +292,22 @@ func waitOrCancel(ctx context.Context, c *client.Cluster, id model.JobID,
 	return st, err
 }
 
-// finish writes the receipt to stdout and to its file, and returns the failure of the job. The receipt's file also
-// lists the files of the output if they are known.
+// finish reports a job that has ended, and presents it.
 func (a *app) finish(st model.JobStatus, err error, receiptPath string, files ...model.FileReceipt) error {
+	if st.Job != "" && st.State.Terminal() {
+		a.reportEnd(&st)
+	}
+	return a.present(st, err, receiptPath, files...)
+}
+
+// present writes the receipt to stdout and to its file, and returns the failure of the job. The receipt's file also
+// lists the files of the output if they are known.
+func (a *app) present(st model.JobStatus, err error, receiptPath string, files ...model.FileReceipt) error {
 	if st.Job == "" || !st.State.Terminal() {
 		return err
 	}
-	a.reportEnd(&st)
 	r := a.ofRepetition(receiptOf(st))
 	a.warnUncompacted(r)
-	if r.Table != nil {
-		a.filesLeft = r.Table.LaterFiles
-	}
 	errs := []error{stateError(st), err}
 	if receiptPath != "" {
 		if st.State != model.JobSucceeded {

@@ -144,6 +144,7 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	j.Skipped = p.Skipped
 	j.Notes = p.Notes
 	j.Spark = p.Spark
+	j.Later = p.Later
 	j.Directories = p.Directories
 	j.Profile.Plan = p.Figures
 	j.List, j.Landing = p.List, p.Landing

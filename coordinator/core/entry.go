@@ -197,6 +197,7 @@ type JobPlanned struct {
 	Skipped []model.BadFile `json:"skipped,omitempty"`
 	Notes   []string        `json:"notes,omitempty"`
 	Spark   []string        `json:"spark_sql,omitempty"`
+	Later   int64           `json:"files_left,omitempty"`
 	Store   model.StoreUse  `json:"store,omitzero"`
 
 	Figures *model.PlanFigures    `json:"figures,omitempty"`

@@ -35,9 +35,10 @@ type job struct {
 	InFiles  int64                    `json:"in_files,omitempty"`
 	InRows   int64                    `json:"in_rows,omitempty"`
 	InBytes  int64                    `json:"in_bytes,omitempty"`
-	Skipped  []model.BadFile          `json:"skipped,omitempty"`   // files that planning left out
-	Notes    []string                 `json:"notes,omitempty"`     // of planning, for the receipt
-	Spark    []string                 `json:"spark_sql,omitempty"` // statements for the receipt
+	Skipped  []model.BadFile          `json:"skipped,omitempty"`    // files that planning left out
+	Notes    []string                 `json:"notes,omitempty"`      // of planning, for the receipt
+	Spark    []string                 `json:"spark_sql,omitempty"`  // statements for the receipt
+	Later    int64                    `json:"files_left,omitempty"` // of a compaction, for the receipt
 	Stages   []*stage                 `json:"stages,omitempty"`
 	SizePart sizeParts                `json:"size_part,omitzero"` // of a map output that is not complete
 
@@ -295,6 +296,7 @@ func (e Planned) handle(c *Core) {
 		Skipped: model.ShortBadFiles(e.Plan.Skipped, model.MaxBadFiles),
 		Notes:   model.ShortNotes(e.Plan.Notes),
 		Spark:   e.Plan.SparkSQL,
+		Later:   e.Plan.LaterFiles,
 		Store:   e.Plan.Store,
 		Figures: e.Plan.Figures,
 		List:    e.Plan.List,

@@ -116,7 +116,7 @@ func (j *job) makeReceipt(now time.Time, state model.JobState, f *model.Failure)
 		Partitioning: layout.Layout(j.Spec, j.Conf.Partitioning),
 		Codec:        j.Conf.FileCodec(), Mode: j.Spec.Mode, Submitted: j.Submitted, Started: j.Started, Ended: now,
 		FilesIn: j.InFiles, Nothing: j.whyNothing, Retries: j.Retries, Verified: model.VerifyRows, Failure: f,
-		Store: j.Published.Store, NoFsync: j.Spec.NoFsync,
+		Store: j.Published.Store, NoFsync: j.Spec.NoFsync, LaterFiles: j.Later,
 	}
 	if j.Pub.Committed() {
 		r.FilesGone = j.Published.Removed

@@ -42,19 +42,20 @@ const (
 func IsSmall(size, target int64) bool { return float64(size) < smallFile*float64(target) }
 
 // Compact chooses the files of an output that are written again. RelPath of each file is relative to the output.
-// Compactions are ordered by directory. In a bucketed Spark table only files of the same bucket are merged.
+// Compactions are ordered by directory. Only files of the same partition of kind are merged: of one directory, or of
+// one bucket in it.
 //
 // A file is chosen if its size is at least twice the target, if it has many small row groups, or OtherColumns. Small
 // files are chosen if half as many files can replace them, or together with other chosen files of the partition.
 //
 // The files of a partition have an order: see inOrder. Chosen has the same order. It includes all files between the
 // first and the last chosen one, so that only neighbours are merged and the rows keep their order.
-func Compact(files []File, target, rowGroup int64) []Compaction {
+func Compact(files []File, kind model.PartitionerKind, target, rowGroup int64) []Compaction {
 	rowGroup = min(rowGroup, target) // a file that is smaller than a row group has a smaller row group
 	byBucket := map[string][]int{}
 	buckets := map[string][]string{} // by directory
 	for i, f := range files {
-		dir, bucket := path.Dir(f.RelPath), model.SparkBucketPath(f.RelPath)
+		dir, bucket := path.Dir(f.RelPath), kind.PathOf(f.RelPath)
 		if byBucket[bucket] == nil {
 			buckets[dir] = append(buckets[dir], bucket)
 		}

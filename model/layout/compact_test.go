@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/sluice-engine/sluice/model"
 )
 
 // dataFile is a file with row groups of one size.
@@ -53,7 +55,7 @@ func TestCompactSaysWhy(t *testing.T) {
 		{6, 2, "2 of 2 buckets; the first: 3 small files"},
 		{0, 0, "none of 6 buckets would have better files"},
 	}
-	got := Compact(files, 100*mib, 16*mib)
+	got := Compact(files, model.PartitionSparkBucket, 100*mib, 16*mib)
 	if len(got) != len(want) {
 		t.Fatalf("got %d partitions", len(got))
 	}
@@ -76,7 +78,7 @@ func TestCompactTwiceIsOnce(t *testing.T) {
 			files = append(files, dataFile(fmt.Sprint("p=", rapid.IntRange(0, 3).Draw(t, "partition")), i, size+1, group))
 		}
 		var after []File
-		for _, c := range Compact(files, target, rowGroup) {
+		for _, c := range Compact(files, model.PartitionDirectory, target, rowGroup) {
 			chosen := map[int]bool{}
 			for _, i := range c.Chosen {
 				chosen[i] = true
@@ -93,7 +95,7 @@ func TestCompactTwiceIsOnce(t *testing.T) {
 				left -= size
 			}
 		}
-		for _, c := range Compact(after, target, rowGroup) {
+		for _, c := range Compact(after, model.PartitionDirectory, target, rowGroup) {
 			if c.Rewrite > 0 {
 				t.Fatalf("a second run would write %+v", c)
 			}

@@ -89,6 +89,9 @@ func (found featureSet) ofConf(c *model.JobConf) {
 	if p.Kind == model.PartitionSparkBucket {
 		found[model.FeatureSparkBuckets] = true
 	}
+	if p.Kind == model.PartitionHiveBucket {
+		found[model.FeatureHiveBuckets] = true
+	}
 	if slices.ContainsFunc(p.PartitionBy, func(name string) bool { _, ok := model.ParseTimePart(name); return ok }) {
 		found[model.FeatureTimeParts] = true
 	}

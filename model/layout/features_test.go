@@ -74,6 +74,11 @@ var decisions = map[string]decision{
 	"Partitioning.Rows":            ignored(shuffled),
 	"SplitChunk.Numbers":           ignored(shuffled),
 
+	"PartitionerKind=hive_bucket": needs(model.FeatureHiveBuckets),
+	"JobSpec.FileBuckets":         ignored(planned),
+	"FileBuckets=keep":            ignored(planned),
+	"FileBuckets=ignore":          ignored(planned),
+
 	"Partitioning.TwoLevels": ignored(unsliced),
 	"Partitioning.Own":       ignored(unsliced),
 	"Partitioning.OwnSlices": needs(model.FeatureOwnSlices),

@@ -30,6 +30,8 @@ type Job struct {
 	InputBytes int64
 	// Skipped are files that cannot be read. InputFiles does not include them.
 	Skipped []model.BadFile
+	// LaterFiles is the number of files that a compaction leaves to the next job.
+	LaterFiles int64
 	// Notes are lines for the receipt and the plan; see model.Receipt.
 	Notes []string
 	// SparkSQL are statements for the receipt; see model.Receipt.

@@ -40,7 +40,7 @@ func Compactions(ctx context.Context, local vfs.FS, memory int64, spec model.Job
 		if c, err = compact.Select(ctx, fsys, spec); err != nil || !dryRun {
 			return err
 		}
-		return c.Foresee(ctx)
+		return c.Foresee(ctx, &spec)
 	})
 	if err != nil {
 		return nil, err

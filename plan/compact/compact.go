@@ -11,14 +11,10 @@ import (
 	"io/fs"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/sluice-engine/sluice/dataset/hive"
-	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/dataset/table/locate"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
-	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
@@ -34,16 +30,17 @@ type Selection struct {
 	Partitions []layout.Compaction
 	// Store are the requests that it took to read the footers. The caller of Select sets them.
 	Store model.StoreUse
-	// Foreseen are the notes of a compaction of a table that does not run; see Foresee.
+	// Foreseen are the notes of a compaction that does not run; see Foresee.
 	Foreseen []string
 
-	table     *tableSelection   // nil unless the output is a table; the following fields are not used then
-	files     []file            // of the selected partitions
-	sortBy    []string          // the sort columns of the job, or else those that all files have in common
-	notes     []string          // about files that are left out
-	nothing   string            // why no file can be compacted; "" if that depends on their sizes
-	described bool              // the output has a description, and files with different columns
-	unified   *existing.DataSet // the output, if the job has Unify
+	table     *tableSelection       // nil unless the output is a table; the following fields are not used then
+	files     []file                // of the selected partitions
+	sortBy    []string              // the sort columns of the job, or else those that all files have in common
+	buckets   model.PartitionerKind // the partitioner that keeps the buckets of the files
+	notes     []string              // about files that are left out
+	nothing   string                // why no file can be compacted; "" if that depends on their sizes
+	described bool                  // the output has a description, and files with different columns
+	unified   *existing.DataSet     // the output, if the job has Unify
 }
 
 // Reasons why a compaction has nothing to do.
@@ -102,13 +99,16 @@ func selectFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Selecti
 		return nil, err
 	}
 	if len(found) > 0 && len(s.unreadable()) == len(found) {
-		if note := onlyParquet(fsys, &spec, found[0]); note != "" {
+		if note := noteOtherFormat(ctx, fsys, &spec, found); note != "" {
 			s.Partitions = s.decide(&spec)
 			for i := range s.Partitions {
 				s.Partitions[i].Why = notParquet
 			}
 			return &Selection{Partitions: s.Partitions, notes: append(s.notes, note), nothing: notParquet}, nil
 		}
+	}
+	if err := s.checkBuckets(&spec); err != nil {
+		return nil, err
 	}
 	if err := s.lookAtColumns(ctx, fsys, &spec); err != nil {
 		return nil, err
@@ -192,26 +192,6 @@ func (s *Selection) Later() (files int) {
 	return files
 }
 
-// onlyParquet returns a note if a file has another format, or "". The plan reports a file whose format is not known.
-func onlyParquet(fsys vfs.FS, spec *model.JobSpec, found parquet.Found) string {
-	f, err := formats.Guess(recordfile.Source(fsys, found.Path, found.Size))
-	if err == nil && f != model.FormatParquet {
-		flags := "--no-shuffle"
-		if by := hive.Names(found.RelPath); len(by) > 0 {
-			flags = "--partition-by " + layout.Quote(strings.Join(by, ","))
-		}
-		if f == model.FormatAvro {
-			return fmt.Sprintf(
-				"%s is %s, and a compaction merges only Parquet files, so the files are unchanged: `sluice repartition %s --out DIR --format parquet %s` converts them",
-				found.Path, f, layout.Quote(spec.Out), flags)
-		}
-		return fmt.Sprintf(
-			"%s is %s, and a compaction merges only Parquet files, so the files are unchanged: `sluice repartition %s --out %s --mode overwrite --format %s %s` merges them",
-			found.Path, f, layout.Quote(spec.Out), layout.Quote(spec.Out), f, flags)
-	}
-	return ""
-}
-
 // decide selects files to rewrite among those that can be read.
 func (s *Selection) decide(spec *model.JobSpec) []layout.Compaction {
 	groups := s.mergeable()
@@ -219,7 +199,7 @@ func (s *Selection) decide(spec *model.JobSpec) []layout.Compaction {
 	for k, group := range groups {
 		files := lists.Of(group, func(file int) layout.File { return s.files[file].layout })
 		groupBytes := spec.RowGroupBytes(s.files[group[0]].schema.NumColumns())
-		parts[k] = layout.Compact(files, int64(spec.TargetFileSize), groupBytes)
+		parts[k] = layout.Compact(files, s.buckets, int64(spec.TargetFileSize), groupBytes)
 		for p := range parts[k] {
 			for i, file := range parts[k][p].Chosen {
 				parts[k][p].Chosen[i] = group[file]

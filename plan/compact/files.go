@@ -40,6 +40,7 @@ const maxKept = 500_000
 func (s *Selection) read(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, found []parquet.Found) error {
 	vfs.Prefetch(fsys, listing.Paths(found))
 	s.files = make([]file, len(found))
+	s.buckets, _ = spec.FileBuckets.Partitioner(relPaths(found))
 	var chunks atomic.Int64
 	err := parallel.Each(ctx, footers.FilesAtOnce, len(found), func(i int) error {
 		f := &s.files[i]

@@ -28,7 +28,10 @@ func (s *Selection) Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec)
 	spec.MergeSchema = spec.MergeSchema || s.described || s.unified != nil
 	spec.SortWithin = s.sortBy
 	spec.Where = "" // it has selected partitions; all of their rows are kept
-	notes, skipped := s.leftOut(spec.OnBadFile)
+	notes, skipped := s.leftOut(&spec)
+	if s.buckets == model.PartitionHiveBucket { // the file that shows it need not be among the chosen ones
+		spec.FileBuckets = model.FileBucketsKeep
+	}
 	chosen, known, compacted := s.chosen()
 	if len(chosen) == 0 {
 		for _, bad := range skipped { // the receipt of a job without a plan has notes only
@@ -43,20 +46,18 @@ func (s *Selection) Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec)
 	return survey.Run(ctx, r, listing.Listing{Files: chosen})
 }
 
-// leftOut returns the notes about the files that are not compacted, and the files that the job skips.
-func (s *Selection) leftOut(on model.OnBadFile) (notes []string, skipped []model.BadFile) {
-	notes = slices.Clone(s.notes)
+// leftOut returns the notes of the job, and the files that it skips.
+func (s *Selection) leftOut(spec *model.JobSpec) (notes []string, skipped []model.BadFile) {
+	notes = slices.Concat(s.notes, s.bucketNotes(spec))
 	for _, f := range s.unreadable() {
-		if on == model.BadFileSkip {
+		if spec.OnBadFile == model.BadFileSkip {
 			skipped = append(skipped, model.BadFile{Path: f.found.Path, Error: f.err.Error()})
 			continue
 		}
 		notes = append(notes, partitionLeft(path.Dir(f.found.RelPath), f.err))
 	}
 	if later := s.Later(); later > 0 {
-		notes = append(notes, fmt.Sprintf(
-			"%d small files have other columns: one run writes files of one schema, and the next run merges these with each other",
-			later))
+		notes = append(notes, NoteOfFilesLeft(int64(later), false))
 	}
 	return notes, skipped
 }
@@ -72,6 +73,7 @@ func partitionLeft(dir string, damage error) string {
 // are still in memory.
 func (s *Selection) chosen() (files []parquet.Found, known map[string]*parquet.File, compacted survey.Compacted) {
 	known = map[string]*parquet.File{}
+	compacted.Later = int64(s.Later())
 	for _, p := range s.Partitions {
 		if len(p.Chosen) > 0 {
 			compacted.Partitions++

@@ -173,7 +173,7 @@ func (t *tableSelection) survey(ctx context.Context, fsys vfs.FS, parts []layout
 		}
 		return &survey.Survey{Nothing: nothingToCompact, Spec: r.Spec, Notes: r.Notes, Table: t.output}, nil
 	}
-	r.Compacted.Partitions = int64(len(t.output.Partitions))
+	r.Compacted.Partitions, r.Compacted.Later = int64(len(t.output.Partitions)), t.output.Later
 	var err error
 	if r.Table, err = source.Reading(t.snapshot, t.output.Fields, entries); err != nil {
 		return nil, err
@@ -208,16 +208,16 @@ func (t *tableSelection) leftOut() (notes []string, skipped []model.BadFile) {
 			units.Counted(int64(len(stay)), "data file"), stay[0]))
 	}
 	if t.output.Later > 0 {
-		notes = append(notes, fmt.Sprintf("one job compacts about %s of a table; left for the next one: %s",
-			model.Size(maxTableBytes), units.Counted(t.output.Later, "file")))
+		notes = append(notes, NoteOfFilesLeft(t.output.Later, true))
 	}
 	return notes, skipped
 }
 
 // Foresee sets Foreseen, for a compaction that does not run.
-func (s *Selection) Foresee(ctx context.Context) (err error) {
+func (s *Selection) Foresee(ctx context.Context, spec *model.JobSpec) (err error) {
 	t := s.table
 	if t == nil {
+		s.Foreseen = slices.Concat(s.notes, s.bucketNotes(spec))
 		return nil
 	}
 	s.Foreseen, _ = t.leftOut()

@@ -61,6 +61,7 @@ type textFiles struct {
 
 // paths describes the directories of a data set.
 type paths struct {
+	files   []string     // of all formats, below the data set
 	dirs    []string     // the different directories of the files, each with a slash at its end
 	layouts [][]string   // the different lists of partition columns in dirs
 	columns []hive.Found // the partition columns, with the types that their values show
@@ -149,11 +150,6 @@ func (l *loader) readPaths(found []parquet.Found) error {
 	paths := make([]string, len(found))
 	last := ""
 	for i, f := range found {
-		if model.InSparkBucket(path.Base(f.RelPath)) {
-			return model.Failf(model.ReasonUser,
-				"the output %s is a bucketed Spark table, as the name of %s shows, and Spark cannot read it with files of no bucket: write the whole table with --spark-table and --mode overwrite, or choose another --out",
-				l.out.Dir, f.RelPath)
-		}
 		paths[i] = f.RelPath
 		dir := path.Dir(f.RelPath)
 		if i > 0 && dir == last {
@@ -166,6 +162,7 @@ func (l *loader) readPaths(found []parquet.Found) error {
 			l.out.paths.layouts = append(l.out.paths.layouts, columns)
 		}
 	}
+	l.out.paths.files = paths
 	var err error
 	l.out.paths.columns, err = hive.Columns(paths, nil, true)
 	return err

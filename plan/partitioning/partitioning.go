@@ -111,20 +111,19 @@ func (d *decider) sizedByInput(p model.Partitioning) bool {
 	return p.Joins() && d.spec.InitialPartitionNum == 0 && d.purpose == schemas.ForFiles
 }
 
-// keepBuckets returns the partitioner of a compaction, which keeps the buckets of a bucketed Spark table.
+// keepBuckets returns the partitioner of a compaction, which keeps the buckets of a bucketed table.
 func (d *decider) keepBuckets() (model.PartitionerKind, error) {
-	i := slices.IndexFunc(d.schema.Input.Files, func(f layout.File) bool {
-		return model.InSparkBucket(path.Base(f.RelPath))
-	})
-	if i < 0 {
-		return model.PartitionDirectory, nil
+	files := d.schema.Input.RelPaths()
+	kind, _ := d.spec.FileBuckets.Partitioner(files)
+	if kind == model.PartitionDirectory || model.TakesBucket(d.spec.FileName) {
+		return kind, nil
 	}
-	if !model.TakesBucket(d.spec.FileName) {
+	if i := slices.IndexFunc(files, func(file string) bool { return model.InSparkBucket(path.Base(file)) }); i >= 0 {
 		return "", model.Failf(model.ReasonUser,
 			"%s is a file of a bucketed Spark table, and Spark finds the bucket of a file after the last _ of its name, before the first dot: file_name %q has a _ after that; leave it out",
-			d.schema.Input.Files[i].RelPath, d.spec.FileName)
+			files[i], d.spec.FileName)
 	}
-	return model.PartitionSparkBucket, nil
+	return kind, nil
 }
 
 // partitionPeriods returns model.Partitioning.Periods for the partition columns of a job.

@@ -40,6 +40,9 @@ func LookAtOutput(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) (o Outp
 	if o.Stored.Note != "" {
 		o.Notes = append(o.Notes, o.Stored.Note)
 	}
+	if err == nil && o.Dataset != nil {
+		err = o.Dataset.CheckBuckets(spec.FileBuckets)
+	}
 	if err == nil {
 		o.Dataset, err = widen.Directories(spec, o.Dataset)
 	}

@@ -81,7 +81,7 @@ type Survey struct {
 }
 
 // Compacted has the number of directories that a compaction changes, and of the files that it expects to write.
-type Compacted struct{ Partitions, Files int64 }
+type Compacted struct{ Partitions, Files, Later int64 }
 
 // Run reads the footers of a listing, and decides the schema and the partitioning of the job. The error names the file,
 // the column or the flag.
@@ -193,6 +193,7 @@ func (s *Survey) Tasks(job model.JobID, uuid string, slots int, execution model.
 	}
 	j.Notes = slices.Clip(s.Notes)
 	j.Skipped = slices.Clip(s.Skipped)
+	j.LaterFiles = s.Compacted.Later
 	if s.Table != nil {
 		err = s.Table.configure(&j.Conf)
 	}

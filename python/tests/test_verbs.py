@@ -38,6 +38,15 @@ def test_verbs(tmp_path: Path, out: Path) -> None:
     assert sluice.gc(tmp_path) == []
 
 
+def test_compact_merges_the_files_of_all_schemas(out: Path) -> None:
+    out.mkdir()
+    for i in range(12):
+        pl.DataFrame({"id": [i], f"c{i % 3}": [i]}).write_parquet(out / f"{i}.parquet")
+    receipt = sluice.compact(out)
+    assert (receipt.rows, receipt.files) == (12, 3)
+    assert len(list(out.glob("*.parquet"))) == 3
+
+
 def test_history(tmp_path: Path, out: Path) -> None:
     history = tmp_path / "history"
     receipt = sluice.write_dataset(pl.DataFrame({"id": range(10)}), out, history=history, history_keep="7d")

@@ -3,7 +3,6 @@ package partition
 
 import (
 	"math"
-	"path"
 	"slices"
 	"strconv"
 
@@ -122,7 +121,7 @@ func New(p model.Partitioning, input *schema.Schema) (*Assigner, error) {
 			return nil, model.Failf(model.ReasonUser, "%d buckets: the number must be positive", p.Buckets)
 		}
 	case model.PartitionNone:
-	case model.PartitionDirectory, model.PartitionSparkBucket:
+	case model.PartitionDirectory, model.PartitionSparkBucket, model.PartitionHiveBucket:
 		a.byPath = map[string]uint32{}
 	default:
 		return nil, model.Failf(model.ReasonUser, "unknown partitioner %q", p.Kind)
@@ -335,10 +334,7 @@ func (a *Assigner) AssignNumbered(src Source, vecs []*vector.Vector, rows int, n
 
 // directory returns the id of the directory that contains the file of a batch, or of the file's bucket in it.
 func (a *Assigner) directory(src Source) uint32 {
-	dir := path.Dir(src.RelPath)
-	if a.kind == model.PartitionSparkBucket {
-		dir = model.SparkBucketPath(src.RelPath)
-	}
+	dir := a.kind.PathOf(src.RelPath)
 	if dir == "." {
 		dir = "" // the file is not in a directory of its own
 	}

@@ -81,6 +81,7 @@ class JobOptions(TLSOptions, total=False):
     no_fsync: bool
     file_name: str
     spark_table: str
+    file_buckets: Literal["keep", "ignore"]
     writers_per_task: int
     format: Literal["parquet", "csv", "ndjson", "arrow", "delta"]
     input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro"]
@@ -165,6 +166,7 @@ class LayoutOptions(TLSOptions, total=False):
     no_fsync: bool
     file_name: str
     spark_table: str
+    file_buckets: Literal["keep", "ignore"]
     writers_per_task: int
     format: Literal["parquet", "csv", "ndjson", "arrow", "delta"]
     csv_delimiter: str
@@ -236,6 +238,7 @@ class QueryKeys(TLSOptions, total=False):
     verify: Literal["rows", "content"]
     bloom_filter: Names
     delta: bool
+    file_buckets: Literal["keep", "ignore"]
     writers_per_task: int
     format: Literal["parquet", "csv", "ndjson", "arrow", "delta"]
     input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro"]
@@ -296,6 +299,7 @@ class CompactOptions(TLSOptions, total=False):
     verify: Literal["rows", "content"]
     bloom_filter: Names
     delta: bool
+    file_buckets: Literal["keep", "ignore"]
     writers_per_task: int
     unify: bool
     memory_limit: Size

@@ -102,6 +102,8 @@ type JobSpec struct {
 	Refill bool `protobuf:"varint,780,opt,name=refill" json:"refill,omitempty"`
 	// Whether a compaction writes all files again that lack a column of their dataset.
 	Unify bool `protobuf:"varint,480,opt,name=unify" json:"unify,omitempty"`
+	// Whether the numbers in the names of the output's files are buckets, one of the values of model.FileBuckets.
+	FileBuckets string `protobuf:"bytes,760,opt,name=file_buckets,json=fileBuckets" json:"file_buckets,omitempty"`
 	// Whether the job may end before its output files are on the disk.
 	NoFsync bool `protobuf:"varint,77,opt,name=no_fsync,json=noFsync" json:"no_fsync,omitempty"`
 	// Number of files that a task writes at the same time; 0 means the default.
@@ -481,6 +483,13 @@ func (x *JobSpec) GetUnify() bool {
 		return x.Unify
 	}
 	return false
+}
+
+func (x *JobSpec) GetFileBuckets() string {
+	if x != nil {
+		return x.FileBuckets
+	}
+	return ""
 }
 
 func (x *JobSpec) GetNoFsync() bool {
@@ -2156,7 +2165,9 @@ type Receipt struct {
 	// Rows of rows_in that the tables of the input had deleted.
 	Deleted int64 `protobuf:"varint,600,opt,name=deleted" json:"deleted,omitempty"`
 	// Set for a job whose output is a table.
-	Table         *TableReceipt `protobuf:"bytes,601,opt,name=table" json:"table,omitempty"`
+	Table *TableReceipt `protobuf:"bytes,601,opt,name=table" json:"table,omitempty"`
+	// Number of files that a compaction has left to the next job.
+	LaterFiles    int64 `protobuf:"varint,761,opt,name=later_files,json=laterFiles" json:"later_files,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2483,6 +2494,13 @@ func (x *Receipt) GetTable() *TableReceipt {
 		return x.Table
 	}
 	return nil
+}
+
+func (x *Receipt) GetLaterFiles() int64 {
+	if x != nil {
+		return x.LaterFiles
+	}
+	return 0
 }
 
 // LandingReceipt is what a job that reads only new files has found in its input.
@@ -2825,7 +2843,7 @@ var File_sluice_model_v1_job_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xfe\x12\n" +
+	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xa2\x13\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -2873,7 +2891,8 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x05delta\x18L \x01(\bR\x05delta\x12\x15\n" +
 	"\x05widen\x18\x92\x03 \x01(\bR\x05widen\x12\x17\n" +
 	"\x06refill\x18\x8c\x06 \x01(\bR\x06refill\x12\x15\n" +
-	"\x05unify\x18\xe0\x03 \x01(\bR\x05unify\x12\x19\n" +
+	"\x05unify\x18\xe0\x03 \x01(\bR\x05unify\x12\"\n" +
+	"\ffile_buckets\x18\xf8\x05 \x01(\tR\vfileBuckets\x12\x19\n" +
 	"\bno_fsync\x18M \x01(\bR\anoFsync\x12(\n" +
 	"\x10writers_per_task\x18N \x01(\x03R\x0ewritersPerTask\x12\x1b\n" +
 	"\tfile_name\x18O \x01(\tR\bfileName\x12 \n" +
@@ -3041,7 +3060,7 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\anothing\x18\t \x01(\tR\anothing\x12\x18\n" +
 	"\afailure\x18\n" +
 	" \x01(\tR\afailure\x12\x14\n" +
-	"\x05notes\x18\v \x03(\tR\x05notes\"\xaf\v\n" +
+	"\x05notes\x18\v \x03(\tR\x05notes\"\xd1\v\n" +
 	"\aReceipt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3091,7 +3110,9 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\tspark_sql\x18\xad\x02 \x03(\tR\bsparkSql\x129\n" +
 	"\alanding\x18x \x01(\v2\x1f.sluice.model.v1.LandingReceiptR\alanding\x12\x19\n" +
 	"\adeleted\x18\xd8\x04 \x01(\x03R\adeleted\x124\n" +
-	"\x05table\x18\xd9\x04 \x01(\v2\x1d.sluice.model.v1.TableReceiptR\x05table\"\xcf\x02\n" +
+	"\x05table\x18\xd9\x04 \x01(\v2\x1d.sluice.model.v1.TableReceiptR\x05table\x12 \n" +
+	"\vlater_files\x18\xf9\x05 \x01(\x03R\n" +
+	"laterFiles\"\xcf\x02\n" +
 	"\x0eLandingReceipt\x12\x1b\n" +
 	"\tread_list\x18\x01 \x01(\tR\breadList\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x03R\aversion\x12\x14\n" +

@@ -1,0 +1,134 @@
+package compaction
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/compact"
+)
+
+// withEarlier returns the state of the last job of a compaction, with a receipt that includes the jobs before it.
+func withEarlier(done []*model.Receipt, last model.JobStatus) model.JobStatus {
+	if len(done) == 0 {
+		return last
+	}
+	sum := *done[0]
+	for _, r := range done[1:] {
+		sum = add(sum, r)
+	}
+	if last.State == model.JobSucceeded && last.Receipt != nil {
+		sum = add(sum, last.Receipt)
+	} else { // the figures of its receipt are those of files that were removed again
+		f := *cmp.Or(last.Failure, &model.Failure{Reason: model.ReasonKilled, Message: string(last.State)})
+		f.Message = fmt.Sprintf("%d files are merged into %d, but the job for the other files has not succeeded: %s",
+			sum.FilesIn, sum.FilesOut, f.Message)
+		last.Failure, sum.Failure = &f, &f
+	}
+	sum.Job = last.Job
+	sum.State = last.State
+	sum.Ended = last.Ended
+	jobs := append(lists.Of(done, func(r *model.Receipt) string { return string(r.Job) }), string(last.Job))
+	note := fmt.Sprintf("the figures are the sums of %d jobs: %s", len(jobs), model.NameSome(jobs))
+	sum.Notes = model.ShortNotes(slices.Concat([]string{note}, sum.Notes))
+	last.Submitted, last.Receipt = sum.Submitted, &sum
+	return last
+}
+
+// add returns the receipt of two jobs that have succeeded one after the other. It changes no list of its arguments.
+func add(sum model.Receipt, next *model.Receipt) model.Receipt {
+	outdated := compact.NoteOfFilesLeft(filesLeft(&sum), sum.Table != nil)
+	sum.Notes = slices.DeleteFunc(union(sum.Notes, next.Notes), func(note string) bool {
+		return note == outdated && !slices.Contains(next.Notes, note)
+	})
+	sum.BadFiles = model.ShortBadFiles(union(sum.BadFiles, next.BadFiles), model.MaxBadFiles)
+	sum.LaterFiles = next.LaterFiles
+	sum.Table = addTables(sum.Table, next.Table)
+	sum.Store.Add(next.Store)
+	if next.Nothing != "" { // another process has merged or removed the files
+		return sum
+	}
+	if sum.Nothing != "" || next.BytesOut > sum.BytesOut {
+		sum.Codec = next.Codec
+	}
+	sum.Nothing = ""
+	addCounts(&sum, next)
+	sum.FileSizes = addSizes(sum.FileSizes, next.FileSizes)
+	sum.Hash = addHashes(sum.Hash, next.Hash)
+
+	// Receipts name only their largest partitions, so a smaller one counts once for each job that has written to it.
+	var hot layout.Sizes
+	hot.Add(nil, slices.Concat(sum.HotKeys, next.HotKeys))
+	both := hot.Hot()
+	sum.Partitions += next.Partitions - int64(len(sum.HotKeys)+len(next.HotKeys)-len(both))
+	sum.HotKeys = layout.LargestValues(both)
+	return sum
+}
+
+func addCounts(sum, next *model.Receipt) {
+	sum.RowsIn += next.RowsIn
+	sum.RowsOut += next.RowsOut
+	sum.Filtered += next.Filtered
+	sum.Deleted += next.Deleted
+	sum.BytesIn += next.BytesIn
+	sum.BytesOut += next.BytesOut
+	sum.FilesIn += next.FilesIn
+	sum.FilesOut += next.FilesOut
+	sum.FilesGone += next.FilesGone
+	sum.EmptyText += next.EmptyText
+	sum.ShuffleBytes += next.ShuffleBytes
+	sum.Fetch.LocalBytes += next.Fetch.LocalBytes
+	sum.Fetch.RemoteBytes += next.Fetch.RemoteBytes
+	sum.Fetch.Refetches += next.Fetch.Refetches
+	sum.MapTasks += next.MapTasks
+	sum.Tasks += next.Tasks
+	sum.Retries += next.Retries
+	sum.Spills += next.Spills
+}
+
+// union returns a new list with the elements of a, and those of b that a lacks. Each job reports the same damaged
+// files, for example.
+func union[T comparable](a, b []T) []T {
+	known := lists.Set(a)
+	return slices.Concat(a, slices.DeleteFunc(slices.Clone(b), func(v T) bool { return known[v] }))
+}
+
+func addSizes(a, b []int64) []int64 {
+	sum := make([]int64, max(len(a), len(b)))
+	copy(sum, a)
+	for i, n := range b {
+		sum[i] += n
+	}
+	return sum
+}
+
+// addHashes adds the hashes of rows whose columns differ.
+func addHashes(a, b model.ContentHash) model.ContentHash {
+	sum := model.ContentHash{Rows: a.Rows + b.Rows, RowSum: a.RowSum + b.RowSum, Columns: slices.Clone(a.Columns)}
+	for _, c := range b.Columns {
+		if i := slices.IndexFunc(a.Columns, func(o model.ColumnHash) bool { return o.Name == c.Name }); i >= 0 {
+			sum.Columns[i].Sum += c.Sum
+		} else {
+			sum.Columns = append(sum.Columns, c)
+		}
+	}
+	return sum
+}
+
+// addTables returns the change from the snapshot that the first job has read to the last one that was committed.
+func addTables(a, b *model.TableReceipt) *model.TableReceipt {
+	if a == nil || b == nil {
+		return cmp.Or(a, b)
+	}
+	sum := *a
+	sum.After = cmp.Or(b.After, a.After)
+	sum.DeleteFiles += b.DeleteFiles
+	sum.Expired += b.Expired
+	sum.ExpiredFiles += b.ExpiredFiles
+	sum.ExpiredBytes += b.ExpiredBytes
+	sum.LaterFiles = b.LaterFiles
+	return &sum
+}

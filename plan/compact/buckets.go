@@ -1,0 +1,44 @@
+package compact
+
+import (
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model"
+)
+
+func relPaths(found []parquet.Found) []string {
+	return lists.Of(found, func(f parquet.Found) string { return f.RelPath })
+}
+
+// checkBuckets refuses a compaction that is to keep buckets, although no name shows one: it would merge all files.
+func (s *Selection) checkBuckets(spec *model.JobSpec) error {
+	if spec.FileBuckets != model.FileBucketsKeep || s.buckets != model.PartitionDirectory || len(s.files) == 0 ||
+		spec.CompactAfter != "" {
+		return nil
+	}
+	return model.Failf(model.ReasonUser,
+		"file_buckets: no file in %s has a bucket in its name, as 000002_0 has; the first is %s: remove the option if the files of each directory may be merged",
+		spec.Out, s.files[0].found.RelPath)
+}
+
+// bucketNotes returns a warning if the compaction merges files whose numbers may be buckets.
+func (s *Selection) bucketNotes(spec *model.JobSpec) []string {
+	if spec.FileBuckets != "" || s.buckets == model.PartitionHiveBucket {
+		return nil
+	}
+	for _, p := range s.Partitions {
+		i := slices.IndexFunc(p.Chosen,
+			func(file int) bool { return model.MayBeHiveBucket(path.Base(s.files[file].found.RelPath)) })
+		if i >= 0 {
+			return []string{fmt.Sprintf("warning: files with names of Hive, such as %s, are merged whatever their numbers are. "+
+				"In a bucketed table (CLUSTERED BY) these numbers are the buckets, and Hive and Trino need them: compact such a "+
+				"table with --file-buckets keep, and write it again with its engine if it was compacted without; "+
+				"--file-buckets ignore states that the table has no buckets", s.files[p.Chosen[i]].found.RelPath)}
+		}
+	}
+	return nil
+}
