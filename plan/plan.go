@@ -31,6 +31,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compact"
+	"github.com/sluice-engine/sluice/plan/footers"
 	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/plan/newfiles"
 	"github.com/sluice-engine/sluice/plan/refill"
@@ -42,7 +43,7 @@ import (
 // Look lists the input of a job, reads every footer, and decides the schema and the partitioning. The error names the
 // file, the column or the flag.
 func Look(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*survey.Survey, error) {
-	s, err := lookFor(ctx, fsys, spec, schemas.ForFiles)
+	s, err := lookFor(ctx, fsys, spec, schemas.ForFiles, nil)
 	if err != nil || !spec.Refill {
 		return s, err
 	}
@@ -56,24 +57,26 @@ func Look(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*survey.Survey,
 	return key.Restrict(s)
 }
 
-// LookAtTable is Look for an input of a query; see schemas.ForQuery.
-func LookAtTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*survey.Survey, error) {
-	return lookFor(ctx, fsys, spec, schemas.ForQuery)
+// LookAtTable is Look for an input of a query; see schemas.ForQuery. forms is footers.Options.QueryForms.
+func LookAtTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
+	forms footers.FormsFunc) (*survey.Survey, error) {
+	return lookFor(ctx, fsys, spec, schemas.ForQuery, forms)
 }
 
 // LookAtResult is Look for a file without rows that has the schema of the result of a query.
 func LookAtResult(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*survey.Survey, error) {
-	return lookFor(ctx, fsys, spec, schemas.ForResult)
+	return lookFor(ctx, fsys, spec, schemas.ForResult, nil)
 }
 
 // LookAtRows is Look for a program that reads the rows of a dataset, and has no output; see schemas.ForRows.
 func LookAtRows(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*survey.Survey, error) {
 	spec.Out = ""
-	return lookFor(ctx, fsys, spec, schemas.ForRows)
+	return lookFor(ctx, fsys, spec, schemas.ForRows, nil)
 }
 
 // lookFor chooses the source of the files.
-func lookFor(ctx context.Context, fsys vfs.FS, spec model.JobSpec, purpose schemas.Purpose) (*survey.Survey, error) {
+func lookFor(ctx context.Context, fsys vfs.FS, spec model.JobSpec, purpose schemas.Purpose,
+	forms footers.FormsFunc) (*survey.Survey, error) {
 	if spec.Mode == model.ModeCompact {
 		selection, err := compact.Select(ctx, fsys, spec)
 		if err != nil {
@@ -83,20 +86,20 @@ func lookFor(ctx context.Context, fsys vfs.FS, spec model.JobSpec, purpose schem
 	}
 	if spec.Catalog == "" && spec.AsOf == "" && spec.Format != model.FormatDelta {
 		// The plan of files looks for tables in any case, so a job without tables needs no further request.
-		if s, err := lookAtFiles(ctx, fsys, spec, purpose); !errors.Is(err, tableformat.ErrDelta) {
+		if s, err := lookAtFiles(ctx, fsys, spec, purpose, forms); !errors.Is(err, tableformat.ErrDelta) {
 			return s, err
 		}
 	}
-	return lookWithTables(ctx, fsys, spec, purpose)
+	return lookWithTables(ctx, fsys, spec, purpose, forms)
 }
 
 // lookAtFiles plans a job whose input and output are plain files.
 func lookAtFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
-	purpose schemas.Purpose) (*survey.Survey, error) {
+	purpose schemas.Purpose, forms footers.FormsFunc) (*survey.Survey, error) {
 	if spec.New {
 		return newfiles.Survey(ctx, fsys, spec, nil)
 	}
-	return surveyAllFiles(ctx, fsys, spec, purpose)
+	return surveyAllFiles(ctx, fsys, spec, purpose, forms)
 }
 
 // noRows is the reason why an append of an empty input has nothing to do.
@@ -104,7 +107,7 @@ const noRows = "the input has no rows"
 
 // surveyAllFiles plans a job that reads all files of its input.
 func surveyAllFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
-	purpose schemas.Purpose) (s *survey.Survey, err error) {
+	purpose schemas.Purpose, forms footers.FormsFunc) (s *survey.Survey, err error) {
 	if spec, err = listing.Absolute(spec); err != nil {
 		return nil, err
 	}
@@ -122,7 +125,8 @@ func surveyAllFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
 		output.Dataset.Derived = nil // tasks write the result of a query unchanged
 	}
 	if err == nil {
-		s, err = survey.Run(ctx, survey.Request{FS: fsys, Spec: spec, Purpose: purpose, Output: output, Notes: notes}, files)
+		r := survey.Request{FS: fsys, Spec: spec, Purpose: purpose, Output: output, Notes: notes, QueryForms: forms}
+		s, err = survey.Run(ctx, r, files)
 	}
 	appends := spec.Mode == model.ModeAppend && purpose == schemas.ForFiles
 	if appends && listing.LacksRows(ctx, fsys, &spec, err) { // an empty day of a feed

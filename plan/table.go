@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/existing"
+	"github.com/sluice-engine/sluice/plan/footers"
 	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/plan/newfiles"
 	"github.com/sluice-engine/sluice/plan/schemas"
@@ -22,7 +23,7 @@ import (
 
 // lookWithTables plans a job whose input or output may be a table, other than a compaction.
 func lookWithTables(ctx context.Context, fsys vfs.FS, given model.JobSpec,
-	purpose schemas.Purpose) (_ *survey.Survey, err error) {
+	purpose schemas.Purpose, forms footers.FormsFunc) (_ *survey.Survey, err error) {
 	spec, err := listing.Absolute(given)
 	if err != nil {
 		return nil, err
@@ -42,7 +43,7 @@ func lookWithTables(ctx context.Context, fsys vfs.FS, given model.JobSpec,
 	case err != nil:
 		return nil, err
 	case !fromTable:
-		return lookAtFiles(ctx, fsys, spec, purpose)
+		return lookAtFiles(ctx, fsys, spec, purpose, forms)
 	case spec.Out != "":
 		if err := tableformat.OutputOf(&spec).Check(ctx, fsys); err != nil {
 			return nil, err

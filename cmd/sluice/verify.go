@@ -26,6 +26,9 @@ code is 3 if the datasets differ.
 Files of one dataset may have different columns: one that a file lacks is null there, as with --merge-schema. Columns of two types,
 such as INT32 and INT64, are compared by value. --select compares some columns only.
 
+Text is read with the types of the other dataset, and in the forms that this has stored, such as the pattern of --date-format. A
+column of --file-name-column is compared with the paths of the files.
+
 A column also differs if equal values have different meanings: numbers in one dataset and durations in the other, or another
 calendar or coordinate reference system. Columns that store the same meaning in another type, such as another time zone, are
 listed and do not change the exit code.`,

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// headersAtOnce limits the Avro files whose headers are read at the same time.
+// headersAtOnce limits the files whose first bytes are read at the same time.
 const headersAtOnce = 16
 
 func (d *dataset) isAvro() bool { return d.records != nil && d.records.Format == model.FormatAvro }

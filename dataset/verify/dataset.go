@@ -49,8 +49,10 @@ type dataset struct {
 	fromPath []string
 	dirs     []string     // names of the directory columns
 	values   [][]dirValue // per file, in the order of dirs
-	units    []unit
-	rows     int64
+	// fileNames is the last of dirs if that column has the paths of the files; see filenames.go.
+	fileNames string
+	units     []unit
+	rows      int64
 	// metadata is the metadata of Parquet files. target, if set, converts values so that equal ones have the same
 	// meaning in both data sets.
 	metadata *filemeta.Collector

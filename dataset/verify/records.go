@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/memory"
@@ -11,60 +12,80 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/contenthash"
 	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
-	"github.com/sluice-engine/sluice/formats/csv"
-	"github.com/sluice-engine/sluice/formats/ndjson"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // recordFormat returns the format of a data set's files, which must be the same for all of them; "" is Parquet.
-func recordFormat(fsys vfs.FS, files []parquet.Found) (model.Format, error) {
-	first, _ := formats.Of(files[0].Path)
-	for _, f := range files[1:] {
-		if other, _ := formats.Of(f.Path); other != first {
-			return "", model.Failf(model.ReasonInput,
-				"%s and %s have different formats: compare the files of one format at a time", files[0].Path, f.Path)
+func recordFormat(ctx context.Context, fsys vfs.FS, files []parquet.Found) (model.Format, error) {
+	guessed := make([]model.Format, len(files))
+	err := parallel.Each(ctx, headersAtOnce, len(files), func(i int) (err error) {
+		guessed[i], err = formats.Guess(recordfile.Source(fsys, files[i].Path, files[i].Size))
+		return err
+	})
+	if err != nil {
+		return "", err
+	}
+	if i := slices.IndexFunc(guessed, func(f model.Format) bool { return f != guessed[0] }); i >= 0 {
+		return "", model.Failf(model.ReasonInput,
+			"%s and %s have different formats: compare the files of one format at a time", files[0].Path, files[i].Path)
+	}
+	if guessed[0] == model.FormatParquet {
+		return "", nil
+	}
+	return guessed[0], nil
+}
+
+// sample takes the sample of text or Arrow files. The columns of like, which may be nil, and the forms show how a job
+// has read the files.
+func sample(ctx context.Context, sources []record.Source, in *recordfile.Input, like *dataset,
+	forms model.Forms) (seen textinfer.Result, err error) {
+	feed, err := feedOf(forms, like)
+	if err != nil {
+		return seen, err
+	}
+	withHeader := in.Options
+	withHeader.CSV.Header = true
+	// The first line can be a header or data. An append would refuse files that contradict the forms, but in a comparison
+	// they are only different.
+	for _, o := range []formats.Options{in.Options, withHeader} {
+		for _, f := range []textinfer.Feed{feed, {}} {
+			seen, err = formats.Infer(ctx, in.Format, sources, o, textinfer.Limits{Feed: f})
+			if err == nil || !isText(in.Format) {
+				return seen, err
+			}
 		}
 	}
-	if first != "" {
-		return first, nil
-	}
-	// Some writers of Avro files give them no ending. The reader of Parquet reports an error of this read again.
-	if f, _ := formats.Guess(recordfile.Source(fsys, files[0].Path, files[0].Size)); f == model.FormatAvro {
-		return f, nil
-	}
-	return "", nil
+	return seen, err
 }
 
 // inferRecords determines the columns of text or Arrow files and their types. Columns that like contains have the type
-// that they have there, because text has no types.
-func inferRecords(ctx context.Context, fsys vfs.FS, files []parquet.Found, f model.Format,
-	like *dataset) (*recordfile.Input, error) {
+// that they have there, because text has no types. listed is the result of settled.
+func inferRecords(ctx context.Context, fsys vfs.FS, files []parquet.Found, listed []string, f model.Format,
+	like *dataset, forms model.Forms) (*recordfile.Input, error) {
 	if f == model.FormatAvro { // each file has its own columns
 		return &recordfile.Input{Format: f}, nil
 	}
-	sources := make([]record.Source, len(files))
-	for i, found := range files {
-		sources[i] = recordfile.Source(fsys, found.Path, found.Size)
-	}
-	var names []string // the columns of the other side show how a job has read the files
+	sources := lists.Of(files, func(f parquet.Found) record.Source { return recordfile.Source(fsys, f.Path, f.Size) })
+	var names, nested []string
 	if like != nil {
 		names = parquet.ColumnNames(like.schema)
+		isFlat := func(name string) bool { return like.schema.Root().Field(like.field(name)).Type() == schema.Primitive }
+		nested = slices.DeleteFunc(slices.Clone(names), isFlat)
 	}
-	o := formats.Options{CSV: csv.Options{Known: names}, NDJSON: ndjson.Options{FindRows: true, Known: names},
-		JoinByName: true}
-	seen, err := formats.Infer(ctx, f, sources, o, textinfer.Limits{})
-	if err != nil && f == model.FormatCSV { // the first line can be a header or data
-		o.CSV.Header = true
-		seen, err = formats.Infer(ctx, f, sources, o, textinfer.Limits{})
-	}
+	r := new(recordfile.NewInput(f, model.TextOptions{}, names))
+	r.Options.JoinByName, r.Options.NDJSON.KnownNested = true, nested
+	seen, err := sample(ctx, sources, r, like, forms)
 	if err != nil {
 		return nil, err
 	}
@@ -76,12 +97,17 @@ func inferRecords(ctx context.Context, fsys vfs.FS, files []parquet.Found, f mod
 			return nil, err
 		}
 	}
-	sc, err := asLike(seen.Schema, other)
+	var late []string
+	if like != nil && f == model.FormatNDJSON && !seen.Whole {
+		if late, err = like.lateFields(ctx, fsys, seen.Schema, hive.Names(files[0].RelPath), listed); err != nil {
+			return nil, err
+		}
+	}
+	sc, err := asLike(seen.Schema, other, late)
 	if err != nil {
 		return nil, err
 	}
-	r := &recordfile.Input{Format: f, Options: formats.Options{JoinByName: true}, Dialects: seen.Dialects,
-		DialectOf: seen.Dialect}
+	r.Dialects, r.DialectOf = seen.Dialects, seen.Dialect
 	if f == model.FormatArrow {
 		r.Lane, err = arrowlane.NewAs(sc, arrowlane.NewColumns(seen.Schema, nil))
 	} else {
@@ -90,15 +116,35 @@ func inferRecords(ctx context.Context, fsys vfs.FS, files []parquet.Found, f mod
 	return r, err
 }
 
-// asLike converts an Arrow schema to Parquet. Columns that like contains have the type that they have there.
-func asLike(seen *arrow.Schema, like *schema.Schema) (*schema.Schema, error) {
+// lateFields returns the columns that objects after a sample of JSON can have: those that the sample lacks, unless a
+// job has made them from the paths of the files.
+func (d *dataset) lateFields(ctx context.Context, fsys vfs.FS, seen *arrow.Schema,
+	inPaths, listed []string) (late []string, err error) {
+	for _, name := range parquet.ColumnNames(d.schema) {
+		if seen.HasField(name) || slices.Contains(inPaths, name) || slices.Contains(d.dirs, name) {
+			continue
+		}
+		value, err := d.firstText(ctx, fsys, name)
+		if err != nil {
+			return nil, err
+		}
+		if _, isPath := rootOf(value, listed); !isPath {
+			late = append(late, name)
+		}
+	}
+	return late, nil
+}
+
+// asLike converts an Arrow schema to Parquet, and adds the columns late of like. Columns that like contains have the
+// type that they have there.
+func asLike(seen *arrow.Schema, like *schema.Schema, late []string) (*schema.Schema, error) {
 	if like == nil {
 		return arrowlane.ToParquet(seen)
 	}
 	var drop []string
 	root := like.Root()
 	for i := range root.NumFields() {
-		if name := root.Field(i).Name(); !seen.HasField(name) {
+		if name := root.Field(i).Name(); !seen.HasField(name) && !slices.Contains(late, name) {
 			drop = append(drop, name)
 		}
 	}

@@ -3,6 +3,7 @@ package verify
 import (
 	"context"
 
+	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/table/datafile"
 	tablesource "github.com/sluice-engine/sluice/dataset/table/source"
@@ -22,6 +23,7 @@ type tableRows struct {
 	*datafile.Table
 	deletes *datafile.Deletes // of dataset.files
 	asOf    string            // the state that is read; "" for the current one
+	forms   model.Forms       // of its text input
 }
 
 // openTables opens the sides that are tables. The others are nil.
@@ -77,6 +79,7 @@ func openTable(ctx context.Context, fsys vfs.FS, path string, files *tablesource
 	all := lists.Of(d.files, func(f parquet.Found) datafile.File { return datafile.File{Path: f.Path, Table: f.Table} })
 	d.table = &tableRows{Table: t,
 		deletes: t.Deletes(all, datafile.Options{FS: fsys, Threads: opt.Threads, MemoryBytes: deletesMemory})}
+	d.table.forms, _ = description.FormsOfTable(files.Properties)
 	d.addKind(t.Schema(), make([]bool, t.Schema().NumColumns()), 0)
 	return d, d.readFooters(ctx, fsys, opt.Threads)
 }

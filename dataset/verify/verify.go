@@ -3,6 +3,7 @@
 package verify
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime"
@@ -13,13 +14,7 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/contenthash"
 	"github.com/sluice-engine/sluice/dataset/filemeta"
-	"github.com/sluice-engine/sluice/dataset/hive"
-	"github.com/sluice-engine/sluice/dataset/publish"
-	"github.com/sluice-engine/sluice/dataset/recordfile"
-	"github.com/sluice-engine/sluice/dataset/tableformat"
-	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -89,6 +84,8 @@ type Result struct {
 	Metadata []filemeta.Difference `json:"metadata,omitempty"`
 	// Swapped reports that every column has the same values, but not in the same rows.
 	Swapped bool `json:"swapped"`
+	// FileNameColumn is the column of one side that was compared with the paths of the files of the other side.
+	FileNameColumn string `json:"file_name_column,omitempty"`
 }
 
 // Compare reads two data sets, each a directory, a file or a table, and compares the number of rows, a hash per column
@@ -124,74 +121,6 @@ func Compare(ctx context.Context, fsys vfs.FS, a, b string, opt Options) (*Resul
 	return judge(sides, m, meaning, hashes), nil
 }
 
-// openBoth opens both data sets. If one of them is a table, Parquet or Avro, it is opened first, and text files on the
-// other side get the types of its columns. Otherwise the second side gets the types of the first.
-func openBoth(ctx context.Context, fsys vfs.FS, paths [2]string, opt Options) (sides [2]*dataset, err error) {
-	if sides, err = openTables(ctx, fsys, paths, opt); err != nil {
-		return sides, err
-	}
-	var files [2][]parquet.Found
-	var formats [2]model.Format
-	for i, path := range paths {
-		if sides[i] != nil {
-			continue
-		}
-		if files[i], err = settled(ctx, fsys, path, opt.PlainFiles); err != nil {
-			return sides, err
-		}
-		if formats[i], err = recordFormat(fsys, files[i]); err != nil {
-			return sides, err
-		}
-	}
-	order := []int{0, 1}
-	ownTypes := func(f model.Format) bool { return f == "" || f == model.FormatAvro }
-	if !ownTypes(formats[0]) && ownTypes(formats[1]) {
-		order = []int{1, 0}
-	}
-	var like *dataset
-	for _, i := range order {
-		if sides[i] != nil {
-			like = sides[i]
-			continue
-		}
-		var rec *recordfile.Input
-		if formats[i] != "" {
-			if rec, err = inferRecords(ctx, fsys, files[i], formats[i], like); err != nil {
-				return sides, err
-			}
-		}
-		if sides[i], err = openFiles(ctx, fsys, paths[i], files[i], rec, opt); err != nil {
-			return sides, err
-		}
-		like = sides[i]
-		if ownTypes(formats[i]) && opt.Prefer != model.PreferFile {
-			if err := sides[i].takeDirectories(); err != nil {
-				return sides, err
-			}
-		}
-	}
-	return sides, nil
-}
-
-// settled lists a data set as it is before or after a publication, never in the middle of one.
-func settled(ctx context.Context, fsys vfs.FS, path string, plain bool) ([]parquet.Found, error) {
-	abs, err := storage.Absolute(path)
-	if err != nil {
-		return nil, err
-	}
-	in := tableformat.Input{Paths: []string{abs}, Plain: plain}
-	found, _, err := in.List(ctx, fsys, func() ([]parquet.Found, error) {
-		return publish.Settled(fsys, []string{abs}, func() ([]parquet.Found, error) {
-			return parquet.List(ctx, fsys, []string{path})
-		})
-	})
-	templates := hive.TemplatesOf([]string{abs})
-	for i := range found {
-		found[i].RelPath = templates.Apply(found[i].Path, found[i].RelPath)
-	}
-	return found, err
-}
-
 // hashBoth reads both sides with one pool of goroutines.
 func hashBoth(ctx context.Context, fsys vfs.FS, sides [2]*dataset, m *matching,
 	opt Options) (out [2]model.ContentHash, err error) {
@@ -221,7 +150,7 @@ func judge(sides [2]*dataset, m *matching, meaning *filemeta.Comparison, hashes 
 	r := &Result{
 		A: sides[0].side(hashes[0]), B: sides[1].side(hashes[1]),
 		OnlyA: m.onlyA, OnlyB: m.onlyB, Meanings: append(meaning.Meanings, m.places...), Types: meaning.Types,
-		Metadata: meaning.Keys,
+		Metadata: meaning.Keys, FileNameColumn: cmp.Or(sides[0].fileNames, sides[1].fileNames),
 	}
 	for i, c := range hashes[0].Columns {
 		col := Column{Name: c.Name, A: c.Sum, B: hashes[1].Columns[i].Sum}

@@ -34,12 +34,13 @@ var ErrOtherDescription = errors.New("the description of the output has changed"
 type describer struct {
 	spec   *model.JobSpec
 	schema *schemas.Schema
+	forms  *model.Forms // of a query; see survey.Survey
 }
 
 // Next returns the description that the job publishes; nil if it leaves that of its output unchanged. The
 // caller holds the claim on the output.
 func Next(ctx context.Context, fsys vfs.FS, s *survey.Survey) (*layout.DescriptionChange, error) {
-	d := &describer{spec: &s.Spec, schema: s.Schema}
+	d := &describer{spec: &s.Spec, schema: s.Schema, forms: s.Forms}
 	switch {
 	case s.Nothing != "":
 		return nil, nil
@@ -59,7 +60,7 @@ func Next(ctx context.Context, fsys vfs.FS, s *survey.Survey) (*layout.Descripti
 		}
 		return d.change(layout.DescriptionChange{Base: s.Stored.Digest}, before)
 	}
-	c := layout.DescriptionChange{Replaces: true, Optional: !d.schema.Input.IsText()}
+	c := layout.DescriptionChange{Replaces: true, Optional: !d.schema.Input.IsText() && d.forms == nil}
 	if !listing.ReplacesInput(d.spec) {
 		return d.change(c, nil)
 	}
@@ -143,6 +144,9 @@ func (d *describer) describeOutput(before *description.Description, hasRows bool
 
 // formsAfter returns the forms of text that the output has after the job.
 func (d *describer) formsAfter(before model.Forms) model.Forms {
+	if d.forms != nil {
+		return *d.forms
+	}
 	// A job that replaces its input reads the files of the dataset, and not those of the feed.
 	if !d.schema.Input.IsText() || d.readsItsOutput() {
 		return before

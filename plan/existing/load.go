@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"slices"
-	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow"
 
@@ -18,7 +16,6 @@ import (
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -58,26 +55,10 @@ func ReadStored(ctx context.Context, fsys vfs.FS, dir string) (s Stored, err err
 	return s, nil
 }
 
-// IsDescribed reports whether a path or a pattern selects files of a dataset that stores a description. A directory
-// that cannot be listed has none.
+// IsDescribed reports whether a path or a pattern selects files of a dataset that stores a description.
 func IsDescribed(ctx context.Context, fsys vfs.FS, input string) bool {
-	dir, err := storage.Absolute(input)
-	if err != nil {
-		return false
-	}
-	parent := func(name string) string { return name[:max(strings.LastIndexByte(name, '/'), 0)] }
-	if i := strings.IndexAny(dir, "*?[{"); i >= 0 {
-		dir = parent(dir[:i])
-	}
-	for dir = strings.TrimSuffix(dir, "/"); dir != ""; dir = parent(dir) {
-		if m, err := readfs.Markers(ctx, fsys, dir); err == nil && len(m.Descriptions) > 0 {
-			return true
-		}
-		if !strings.Contains(path.Base(dir), "=") {
-			break
-		}
-	}
-	return false
+	_, ok := readfs.DescribedBy(ctx, fsys, input)
+	return ok
 }
 
 // describe completes the stored description, which may be nil, with the files that it does not cover. listing has the

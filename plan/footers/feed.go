@@ -1,16 +1,15 @@
 package footers
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet/schema"
-	"github.com/zeebo/xxh3"
 
 	"github.com/sluice-engine/sluice/dataset/description"
+	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
@@ -28,8 +27,8 @@ func (r *recordReader) feed(given *schema.Schema, input model.Format) (f textinf
 	f.Partial, f.Disputes = r.OneOfMany, r.Disputes
 	f.Now = time.Now().UTC().Truncate(time.Second)
 	zoneOf := r.Landing.ZoneOf(r.FS, r.Spec.Input)
-	f.Zone = func(file string) string { return fmt.Sprintf("%08x", uint32(xxh3.HashString(zoneOf(file)))) }
-	if f.Given, err = textKinds(given); err != nil {
+	f.Zone = func(file string) string { return recordfile.ZoneName(zoneOf(file)) }
+	if f.Given, err = recordfile.TextKinds(given); err != nil {
 		return f, err
 	}
 	for _, t := range r.Spec.Types {
@@ -49,13 +48,18 @@ func (r *recordReader) feed(given *schema.Schema, input model.Format) (f textinf
 		}
 		f.Read = slices.Concat(f.Read, r.Spec.Select)
 	}
+	if r.QueryForms != nil {
+		output, err := r.QueryForms()
+		f.Known, f.Adds = output.Forms, output.Adds
+		return f, err
+	}
 	if r.Dataset == nil {
 		f.Known = r.Forms
 		return f, nil
 	}
 	d := r.Dataset.Description
 	f.Known = d.Forms
-	if f.Stored, err = textKinds(r.Dataset.Schema); err != nil {
+	if f.Stored, err = recordfile.TextKinds(r.Dataset.Schema); err != nil {
 		return f, err
 	}
 	valued := map[string]bool{}
@@ -115,22 +119,6 @@ func (r *recordReader) followPartitions(seen *textinfer.Result, f *textinfer.Fee
 	if len(types) > 0 {
 		seen.Schema = arrow.NewSchema(fields, nil)
 	}
-}
-
-// textKinds returns the kinds of the columns of a schema, which may be nil.
-func textKinds(sc *schema.Schema) (map[string]textinfer.Kind, error) {
-	kinds := map[string]textinfer.Kind{}
-	if sc == nil {
-		return kinds, nil
-	}
-	lane, err := arrowlane.New(sc)
-	if err != nil {
-		return nil, err
-	}
-	for _, f := range lane.Arrow.Fields() {
-		kinds[f.Name] = textinfer.KindOf(f.Type)
-	}
-	return kinds, nil
 }
 
 // followDataset corrects what a sample shows of the columns that are text in it, and have another type in the dataset.

@@ -51,7 +51,19 @@ type Options struct {
 	Known map[string]*parquet.File
 	// Table is set if the files are those of a table.
 	Table *model.TableReading
+	// QueryForms is set for an input of a query. Only the forms of its output apply: the types there are those of the
+	// result.
+	QueryForms FormsFunc
 }
+
+// OutputForms are the forms of the text that earlier jobs have read. Adds is textinfer.Feed.Adds.
+type OutputForms struct {
+	model.Forms
+	Adds bool
+}
+
+// FormsFunc returns the forms of an output. It is called only for an input of text.
+type FormsFunc func() (OutputForms, error)
 
 // Read determines the format of the files, which must be the same for all, and reads what a plan needs from each file.
 func Read(ctx context.Context, o Options, l listing.Listing) (in *Input, err error) {

@@ -47,7 +47,7 @@ type Records struct {
 	CopiedAsText []arrow.Field
 	// NullLists are the columns of Arrow files in which a list of a fixed size is null.
 	NullLists []string
-	// CSVTrim is the value of the option csv_trim with which the files are read; see keepSpaces.
+	// CSVTrim is the value of the option csv_trim with which the files are read; see recordfile.NewInput.
 	CSVTrim string
 
 	rowLen int64 // estimated bytes of a row
@@ -55,13 +55,12 @@ type Records struct {
 
 // recordReader reads files that are not Parquet.
 type recordReader struct {
-	Options // with a copy of Spec, in which keepSpaces may set CSVTrim
-	in      *Input
+	Options
+	in *Input
 }
 
 // readRecords determines the schema of files that are not Parquet, and divides the files into ranges.
 func readRecords(ctx context.Context, o Options, found []parquet.Found, f model.Format) (*Input, error) {
-	o.Spec = new(*o.Spec)
 	r := &recordReader{Options: o, in: newInput(len(found))}
 	return r.in, r.read(ctx, found, f)
 }
@@ -78,14 +77,11 @@ func (r *recordReader) read(ctx context.Context, found []parquet.Found, f model.
 	if err != nil {
 		return err
 	}
-	r.keepSpaces(known)
-	rec := &Records{Input: recordfile.Input{Format: f, Options: formats.TextOptions(r.Spec.TextOptions)},
-		CSVTrim: r.Spec.CSVTrim, rowLen: rowBytes}
+	rec := &Records{Input: recordfile.NewInput(f, r.Spec.TextOptions, known), rowLen: rowBytes}
+	rec.CSVTrim = rec.Options.CSV.Trim
 	rec.Options.JoinByName, rec.Options.OnBad = r.Spec.MergeSchema, r.Spec.OnBadRecord
 	rec.SetTypes(given == nil, r.Spec.GivenTypes())
-	rec.Options.NDJSON.FindRows = true
-	rec.Options.NDJSON.Known, rec.Options.NDJSON.KnownNested = known, r.nestedColumns()
-	rec.Options.CSV.Known = known
+	rec.Options.NDJSON.KnownNested = r.nestedColumns()
 	sc, err := r.recordSchema(ctx, found, sources, rec, given)
 	if err != nil {
 		return err

@@ -2,14 +2,12 @@ package footers
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/unify"
-	"github.com/sluice-engine/sluice/formats/csv"
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/model"
@@ -57,14 +55,6 @@ func columnsWithTypes(spec *model.JobSpec) ([]string, error) {
 		out = append(out, e.Columns()...)
 	}
 	return out, nil
-}
-
-// keepSpaces keeps the spaces around the names in headers if the job, its schema or its output has such names. Earlier
-// versions never removed them.
-func (r *recordReader) keepSpaces(names []string) {
-	if r.Spec.CSVTrim == "" && slices.ContainsFunc(names, func(n string) bool { return strings.TrimSpace(n) != n }) {
-		r.Spec.CSVTrim = csv.TrimNone
-	}
 }
 
 // knownColumns returns the columns that the job, its schema or its output names.

@@ -20,6 +20,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"sync"
 	"time"
 
 	arrowparquet "github.com/apache/arrow-go/v18/parquet"
@@ -32,6 +33,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/plan/existing"
+	"github.com/sluice-engine/sluice/plan/footers"
 	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/plan/query"
 	"github.com/sluice-engine/sluice/plan/survey"
@@ -75,6 +77,7 @@ type Job struct {
 	config   Config
 	spec     model.JobSpec
 	inputs   map[string]*survey.Survey
+	forms    footers.FormsFunc // of the output
 	steps    []*step
 	analysed int // number of programs that were analysed
 }
@@ -106,6 +109,7 @@ type reader struct {
 // the query.
 func Look(ctx context.Context, c Config, spec model.JobSpec) (*Job, error) {
 	j := &Job{config: c, spec: spec, inputs: map[string]*survey.Survey{}}
+	j.forms = sync.OnceValues(func() (footers.OutputForms, error) { return plan.FormsOfOutput(ctx, c.FS, spec) })
 	var tables []query.Table
 	for _, name := range slices.Sorted(maps.Keys(spec.Inputs)) {
 		t, err := j.lookAtInput(ctx, name)
@@ -141,8 +145,9 @@ func Look(ctx context.Context, c Config, spec model.JobSpec) (*Job, error) {
 	if result.Nothing == "" {
 		j.Result = result.WithRows(last.rows)
 		keepCodec(&j.Result.Spec, j.inputs)
+		err = j.keepForms(columns)
 	}
-	return j, nil
+	return j, err
 }
 
 // readsTable reports whether an input is an Iceberg or Delta table.
@@ -182,7 +187,7 @@ func (j *Job) lookAtInput(ctx context.Context, name string) (query.Table, error)
 	if len(spec.Input) == 1 && !spec.MergeSchema { // the files of a dataset with a description are one table
 		spec.MergeSchema = existing.IsDescribed(ctx, j.config.FS, spec.Input[0])
 	}
-	s, err := plan.LookAtTable(ctx, j.config.FS, spec)
+	s, err := plan.LookAtTable(ctx, j.config.FS, spec, j.forms)
 	if errors.Is(err, listing.ErrOutIsInput) {
 		return query.Table{}, model.Failf(model.ReasonUser,
 			"out %s is the input %s, and a query cannot write to a dataset that it reads: choose another --out", spec.Out, name)
@@ -193,7 +198,7 @@ func (j *Job) lookAtInput(ctx context.Context, name string) (query.Table, error)
 	field := s.Schema.Input.JSONRows()
 	if spec.JSONRows == "" && field != "" && field != name && mentions(j.spec.Stages, field) {
 		spec.JSONRows = model.JSONRowsNone // a statement reads the list itself
-		if s, err = plan.LookAtTable(ctx, j.config.FS, spec); err != nil {
+		if s, err = plan.LookAtTable(ctx, j.config.FS, spec, j.forms); err != nil {
 			return query.Table{}, fmt.Errorf("input %s: %w", name, err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/dialects"
 	"github.com/sluice-engine/sluice/plan/existing"
 	"github.com/sluice-engine/sluice/plan/footers"
 	"github.com/sluice-engine/sluice/plan/landing"
@@ -42,6 +43,8 @@ type Request struct {
 	Landing   *landing.Run
 	Disputes  []textinfer.Dispute
 	Unified   *existing.DataSet
+	// QueryForms is that of footers.Options.
+	QueryForms footers.FormsFunc
 	// ReadAgain and Compacted are passed on to the Survey.
 	ReadAgain *filter.Expr
 	Compacted Compacted
@@ -63,6 +66,8 @@ type Survey struct {
 	Partitioning partitioning.Result
 	// Stored is the description in the output of a job that adds files.
 	Stored existing.Stored
+	// Forms are those that the output of a query stores; nil if the query reads no text that has any.
+	Forms *model.Forms
 	// Replaced has the partitions that a job replaces while it writes the others again.
 	Replaced widen.Replaced
 
@@ -80,7 +85,8 @@ type Survey struct {
 	footers *footers.Input // as they were read
 }
 
-// Compacted has the number of directories that a compaction changes, and of the files that it expects to write.
+// Compacted has the number of directories that a compaction changes, of the files that it expects to write, and of the
+// files that it leaves to the next job.
 type Compacted struct{ Partitions, Files, Later int64 }
 
 // Run reads the footers of a listing, and decides the schema and the partitioning of the job. The error names the file,
@@ -100,6 +106,7 @@ func run(ctx context.Context, r Request, l listing.Listing, read footersFunc) (*
 		FS: r.FS, Spec: &r.Spec, Dataset: r.Output.Dataset, DatasetFooters: r.Output.Footers,
 		Forms:     r.Output.Stored.FormsWithoutRows(),
 		OneOfMany: r.OneOfMany, Landing: r.Landing, Disputes: r.Disputes, Known: r.Known, Table: r.Table,
+		QueryForms: r.QueryForms,
 	}, l)
 	if err != nil {
 		return nil, err
@@ -111,7 +118,12 @@ func run(ctx context.Context, r Request, l listing.Listing, read footersFunc) (*
 		r.Spec.Select = alsoSelect(r.Spec.Select, model.RescuedColumn)
 	}
 	r.Notes = slices.Concat(r.Notes, in.Notes, noteOnDelta(&r))
-	return decide(ctx, &r, in)
+	s, err := decide(ctx, &r, in)
+	if err != nil || r.OneOfMany {
+		return s, err
+	}
+	warnings, err := dialects.Warnings(ctx, r.FS, &s.Spec, s.Schema)
+	return s.WithNotes(warnings...), err
 }
 
 // noteOnDelta returns a note for a job whose option delta can be mistaken for the table format.

@@ -5,9 +5,9 @@ package totable
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 
+	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/tableschema"
 	"github.com/sluice-engine/sluice/model"
@@ -17,9 +17,6 @@ import (
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
-
-// FormsProperty is the property of a table that has the forms of its text input: model.Forms as JSON.
-const FormsProperty = "sluice.text-forms"
 
 // Output is the table that a job writes.
 type Output struct {
@@ -66,11 +63,10 @@ func Request(r survey.Request, o Output) (survey.Request, error) {
 	if err != nil {
 		return r, fmt.Errorf("table %s: %w", o.Name, err)
 	}
-	var forms model.Forms
-	if text := o.Base.Properties[FormsProperty]; text != "" && json.Unmarshal([]byte(text), &forms) != nil {
-		forms = model.Forms{}
+	forms, ok := description.FormsOfTable(o.Base.Properties)
+	if !ok {
 		r.Notes = append(r.Notes, fmt.Sprintf("the property %s of table %s cannot be read, so the forms of earlier text "+
-			"input are not known", FormsProperty, o.Name))
+			"input are not known", description.FormsProperty, o.Name))
 	}
 	var defaulted []string
 	for _, f := range o.Base.Fields {
@@ -128,11 +124,7 @@ func (t *target) fit(ctx context.Context, o schemas.Options,
 	out := &survey.Table{Snapshot: snapshot, Fields: fieldsInFiles(snapshot, fit.Table)}
 	fit.Notes = append(fit.Notes, applyLayout(o.Spec, out, fit.Table)...)
 	if own.Input.IsText() {
-		forms, err := json.Marshal(own.Input.Records.Sample.Forms)
-		if err != nil {
-			return nil, nil, err
-		}
-		out.Properties = map[string]string{FormsProperty: string(forms)}
+		out.Properties, err = description.TableProperties(own.Input.Records.Sample.Forms)
 	}
-	return fit, out, nil
+	return fit, out, err
 }

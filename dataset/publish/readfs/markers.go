@@ -2,6 +2,8 @@ package readfs
 
 import (
 	"context"
+	"path"
+	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/remote"
@@ -21,4 +23,26 @@ func Markers(ctx context.Context, fsys vfs.FS, out string) (publish.Markers, err
 		return publish.Markers{}, err
 	}
 	return remote.ReadMarkers(ctx, b, u.Key)
+}
+
+// DescribedBy returns the markers of the dataset whose files a path or a pattern selects, if it stores a description. A
+// directory that cannot be listed has none.
+func DescribedBy(ctx context.Context, fsys vfs.FS, input string) (_ publish.Markers, ok bool) {
+	dir, err := storage.Absolute(input)
+	if err != nil {
+		return publish.Markers{}, false
+	}
+	parent := func(name string) string { return name[:max(strings.LastIndexByte(name, '/'), 0)] }
+	if i := strings.IndexAny(dir, "*?[{"); i >= 0 {
+		dir = parent(dir[:i])
+	}
+	for dir = strings.TrimSuffix(dir, "/"); dir != ""; dir = parent(dir) {
+		if m, err := Markers(ctx, fsys, dir); err == nil && len(m.Descriptions) > 0 {
+			return m, true
+		}
+		if !strings.Contains(path.Base(dir), "=") {
+			break
+		}
+	}
+	return publish.Markers{}, false
 }

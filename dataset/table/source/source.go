@@ -27,6 +27,8 @@ type Files struct {
 	Found   []parquet.Found
 	Reading *model.TableReading
 	Notes   []string
+	// Properties are those of the table.
+	Properties map[string]string
 }
 
 // Input returns the files of an input that is a table, without those that have no row for Where. It returns nil for any
@@ -70,7 +72,7 @@ func read(ctx context.Context, fsys vfs.FS, t *locate.Opened, o Options) (*Files
 	if err != nil {
 		return nil, err
 	}
-	out := &Files{Found: make([]parquet.Found, len(chosen)), Notes: s.Notes}
+	out := &Files{Found: make([]parquet.Found, len(chosen)), Notes: s.Notes, Properties: s.Properties}
 	for i, f := range chosen {
 		if err := CheckFormats(s, f); err != nil {
 			return nil, err

@@ -53,6 +53,9 @@ const maxValue = 60
 
 // types prints the columns that have different types for the same values, which is not a difference of the rows.
 func types(p *printer, r *verify.Result) {
+	if r.FileNameColumn != "" {
+		p.line("  column %s: compared with the paths of the files (--file-name-column)", r.FileNameColumn)
+	}
 	for _, d := range r.Types {
 		p.line("  column %s: different types with the same meaning: %s in a, %s in b", d.Column, d.A, d.B)
 	}

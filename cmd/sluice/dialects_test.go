@@ -1,0 +1,164 @@
+//sluice:part e2e
+
+package main
+
+import (
+	"bytes"
+	"compress/gzip"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// writeText is writeFile for a text that is compressed if the name ends in .gz.
+func writeText(t *testing.T, path, text string) string {
+	t.Helper()
+	if strings.HasSuffix(path, ".gz") {
+		var b bytes.Buffer
+		w := gzip.NewWriter(&b)
+		if _, err := io.WriteString(w, text); err != nil || w.Close() != nil {
+			t.Fatal(err)
+		}
+		text = b.String()
+	}
+	return writeFile(t, path, text)
+}
+
+// linesBelow returns the different lines of the files below a directory, each after its directory and the ending of
+// its compression.
+func linesBelow(t *testing.T, dir string) (lines []string) {
+	t.Helper()
+	err := filepath.WalkDir(dir, func(path string, e os.DirEntry, err error) error {
+		if err != nil || e.IsDir() || e.Name()[0] == '_' {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		place := filepath.Dir(path)
+		if strings.HasSuffix(path, ".gz") {
+			r, err := gzip.NewReader(bytes.NewReader(text))
+			if err != nil {
+				return err
+			}
+			if text, err = io.ReadAll(r); err != nil {
+				return err
+			}
+			place += " gz"
+		}
+		for line := range strings.SplitSeq(strings.TrimSuffix(string(text), "\n"), "\n") {
+			lines = append(lines, place+": "+line)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return slices.Compact(slices.Sorted(slices.Values(lines)))
+}
+
+func TestTheAdviceOfCompactKeepsText(t *testing.T) {
+	for _, c := range []struct {
+		name, text string // # is the number of the file
+		merges     bool
+	}{
+		{"#.csv", "id,price\n#,1.50\n1#,\"a,b\"", true},
+		{"day=1/#.csv.gz", "id;note\n#;x\n", true},
+		{"#.csv", "#|north\n1#|\\N\n", true},
+		{"#.ndjson", `{"id":#,"a":"x"}` + "\n", true},
+		{"#.csv", "id;price\n#;1.234,50\n", false},
+		{"#.csv", "id,day\n#,13.02.2026\n", false},
+		{"#.csv", "id,note\n#,\"x\"\n", false},
+		{"#.csv", "id,note\r\n#,x\r\n", false},
+		{"#.csv", "id,note\n#,M\xfcnchen\n", false},
+		{"#.csv", "id,c#\n#,x\n", false},
+		{"#.tsv", "id\tnote\n#\tx\n", false},
+		{"#.ndjson", `{"id": #, "price": 1.50}` + "\n", false},
+		{"part#.gz", "#\x01north, east\n1#\x01\\N\n", false},
+		{"DE/#.csv", "id,note\n#,x\n", false},
+		{"day=1/#.csv", "id,day\n#,1\n", false},
+		{"00000#_0", "id,note\n#,x\n", false},
+	} {
+		t.Chdir(t.TempDir())
+		for _, n := range []string{"1", "2", "3"} {
+			writeText(t, "t/"+strings.ReplaceAll(c.name, "#", n), strings.ReplaceAll(c.text, "#", n))
+		}
+		before := linesBelow(t, "t")
+		advice := regexp.MustCompile("`sluice (repartition .*)`").FindStringSubmatch(must(t, "compact", "t"))
+		if advice == nil || strings.Contains(advice[1], "--mode overwrite") != c.merges {
+			t.Errorf("%s with %q: the advice is %q; want an overwrite: %v", c.name, c.text, advice, c.merges)
+			continue
+		}
+		out := must(t, strings.Fields(strings.ReplaceAll(advice[1], "'", ""))...)
+		if after := linesBelow(t, "t"); !slices.Equal(after, before) || strings.Contains(out, "warning") {
+			t.Errorf("%s changes the lines %q to %q, and prints\n%s", advice[1], before, after, out)
+		}
+		if !c.merges {
+			must(t, "verify", "t", "DIR")
+		}
+	}
+}
+
+const dialectWarning = "in another dialect"
+
+func TestTextInAnotherDialectGetsAWarning(t *testing.T) {
+	for _, c := range []struct {
+		name, text, want string
+		same             []string // the options that write the same dialect
+	}{
+		{"a.csv", "id;v\n1;2\n", "--csv-delimiter", []string{"--csv-delimiter", ";"}},
+		{"a.tsv", "id\tv\n1\t2\n", "--csv-delimiter", []string{"--csv-delimiter", "tab"}},
+		{"a.csv.gz", "id,v\n1,2\n", "--compression", []string{"--compression", "gzip"}},
+		{"a.csv", "id,v\n1,2\n2,\\N\n", "--csv-null", []string{"--csv-null", `\N`}},
+		{"a.csv", "id,v\n1,13.02.2026\n", "spellings", []string{"--date-format", "dd.MM.yyyy"}},
+		{"a.csv", "id,v\n1,\"1.234,50\"\n", "spellings", nil},
+		{"a.csv", "id,v\n1,M\xfcnchen\n", "UTF-8", nil},
+		{"a.json", `[{"id":1,"v":2}]`, "JSON documents", nil},
+	} {
+		for _, mode := range []string{"append", "overwrite"} {
+			job := func(options ...string) string {
+				t.Chdir(t.TempDir())
+				writeText(t, "t/"+c.name, c.text)
+				in, format := "t", map[bool]string{false: "csv", true: "ndjson"}[c.name == "a.json"]
+				if mode == "append" {
+					in = writeText(t, c.name, c.text)
+				}
+				return must(t, append([]string{"repartition", in, "--out", "t", "--mode", mode, "--no-shuffle", "--format", format},
+					options...)...)
+			}
+			if out := job(); !regexp.MustCompile(dialectWarning + ".*" + c.want).MatchString(out) {
+				t.Errorf("%s of %q: want a warning with %s in\n%s", mode, c.text, c.want, out)
+			}
+			if c.same != nil && strings.Contains(job(c.same...), dialectWarning) {
+				t.Errorf("%s of %q with %v: got a warning", mode, c.text, c.same)
+			}
+		}
+	}
+}
+
+// TestAnAppendIsComparedWithTheFilesOfEarlierJobs appends with the options of the first job, and then without them.
+func TestAnAppendIsComparedWithTheFilesOfEarlierJobs(t *testing.T) {
+	for _, options := range [][]string{
+		nil, {"--csv-no-header"}, {"--csv-delimiter", ";"}, {"--csv-delimiter", "~"}, {"--csv-null", "NA"},
+		{"--csv-escape", `\`}, {"--compression", "zstd"}, {"--date-format", "dd/MM/yyyy"},
+		{"--timestamp-format", "dd.MM.yyyy HH:mm"},
+	} {
+		t.Chdir(t.TempDir())
+		const row = `{"id":%d,"x":%s,"day":"2026-02-01","at":"2026-02-01T10:00:00","ok":true,"note":%q}` + "\n"
+		text := fmt.Sprintf(row, 1, "1.234", `a "b", c; 1,5`) + fmt.Sprintf(row, 2, "null", "# 13.02.2026")
+		must(t, "repartition", writeText(t, "in.ndjson", text), "--out", "in", "--no-shuffle")
+		job := []string{"repartition", "in", "--out", "t", "--mode", "append", "--no-shuffle", "--format", "csv"}
+		must(t, append(job, options...)...)
+		if out := must(t, append(job, options...)...); strings.Contains(out, dialectWarning) {
+			t.Errorf("%v twice: got a warning\n%s", options, out)
+		}
+		for range 2 { // the second job finds the dialect in the oldest file only
+			if out := must(t, job...); strings.Contains(out, dialectWarning) != (options != nil) {
+				t.Errorf("after %v: got\n%s", options, out)
+			}
+		}
+	}
+}
