@@ -98,7 +98,8 @@ type Leftover = publish.Leftover
 //	}
 type ReadRun = readlist.Run
 
-// ReadTotals are sums over the runs that have read new files.
+// ReadTotals are sums over the runs that have read new files. Rows begins again with those of a run with AllRows, so that
+// it is the number of the rows in an output without partitions, unless other jobs have changed that.
 //
 //	type ReadTotals struct {
 //		Runs      int64
@@ -600,6 +601,11 @@ type JobID = model.JobID
 //		// Again reads the files of the list instead of the new ones, and replaces the partitions that Where selects. It
 //		// implies New.
 //		Again bool
+//		// AsTheyAre names files that a job with Again takes in their present state: corrected, grown or removed. A directory
+//		// stands for the files in it that have changed or grown. With FromNow only these files are marked.
+//		AsTheyAre []string
+//		// AllowLoss permits a job with Again to remove rows that it cannot read again.
+//		AllowLoss bool
 //
 //		// Base is the directory below which directories named column=value are read as columns; empty means the inputs
 //		// themselves.

@@ -153,6 +153,11 @@ type JobSpec struct {
 	// Again reads the files of the list instead of the new ones, and replaces the partitions that Where selects. It
 	// implies New.
 	Again bool `json:"again,omitempty"`
+	// AsTheyAre names files that a job with Again takes in their present state: corrected, grown or removed. A directory
+	// stands for the files in it that have changed or grown. With FromNow only these files are marked.
+	AsTheyAre []string `json:"as_they_are,omitempty"`
+	// AllowLoss permits a job with Again to remove rows that it cannot read again.
+	AllowLoss bool `json:"allow_loss,omitempty"`
 
 	// Base is the directory below which directories named column=value are read as columns; empty means the inputs
 	// themselves.

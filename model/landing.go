@@ -76,6 +76,12 @@ func (s *JobSpec) normalizeLanding() {
 
 // validateLanding checks the options of a job that reads new files.
 func (s *JobSpec) validateLanding(bad func(field, format string, a ...any)) {
+	if len(s.AsTheyAre) > 0 && !s.Again && !s.FromNow {
+		bad("as_they_are", "it names files whose rows a job replaces: add --again")
+	}
+	if s.AllowLoss && !s.Again {
+		bad("allow_loss", "it is for jobs that read files again: add --again, or remove it")
+	}
 	if !s.New {
 		for field, value := range map[string]string{
 			"read_list": s.ReadList, "changed": string(s.Changed), "settle": s.Settle, "moved_from": s.MovedFrom,
@@ -129,15 +135,16 @@ func (s *JobSpec) validateAgain(bad func(field, format string, a ...any)) {
 		bad("again", "it reads the files of the list, and --from-now reads none: remove one of them")
 	case s.NamesOutTable():
 		bad("again", "%s", NotAgainInTables)
-	case len(s.PartitionBy) == 0:
-		bad("again", "it replaces partitions: give their columns with --partition-by, as in the jobs with --new")
-	case s.Where == "":
+	case len(s.PartitionBy) == 0 && len(s.AsTheyAre) == 0:
+		bad("again", "it replaces partitions: give their columns with --partition-by, as in the jobs with --new; "+
+			"for an output without partitions, name the files that have changed with --as-they-are")
+	case s.Where == "" && len(s.AsTheyAre) == 0: // otherwise the plan names the partitions
 		bad("again", "select the partitions to replace with --where, such as \"%s = '...'\"",
 			DirectoryColumn(s.PartitionBy[0]))
 	case s.Widen:
 		bad("widen", "not with --again, which keeps the types of the output: remove it")
 	case s.Changed == ChangedRead:
-		bad("changed", "--again reads only files that are as they were read before: remove --changed")
+		bad("changed", "not with --again: remove --changed, and name the files that have changed with --as-they-are")
 	case s.Duplicates == DuplicatesRead:
 		bad("duplicates", "--again reads only files that were read before: remove --duplicates")
 	case s.OnBadFile != BadFileFail:

@@ -22,6 +22,8 @@ func TestOptionsOfLandingZonesAreChecked(t *testing.T) {
 		"read_list: hdfs://a/b":                    {New: true, ReadList: "hdfs://a/b"},
 		"again: select the partitions":             {Again: true},
 		"again: it reads the files":                {Again: true, FromNow: true},
+		"as_they_are: it names files":              {New: true, AsTheyAre: []string{"landing/a"}},
+		"allow_loss: it is for jobs":               {New: true, AllowLoss: true},
 		"on_bad_file: not with --again":            {Again: true, Where: "k = 1", OnBadFile: model.BadFileSkip},
 		"every: each run would mark":               {FromNow: true, Every: "5m"},
 	} {

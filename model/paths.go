@@ -42,6 +42,7 @@ func (s JobSpec) WithPaths(replace func(key, path string) (string, error)) (JobS
 	s.Base = one("base", s.Base)
 	s.Schema = one("schema", s.Schema)
 	s.ReadList = one("read_list", s.ReadList)
+	s.AsTheyAre = all("as_they_are", s.AsTheyAre)
 	if s.MovedFrom != NotMoved {
 		s.MovedFrom = one("moved_from", s.MovedFrom)
 	}

@@ -134,6 +134,7 @@ var additions = []addition{
 		exclusive: "file_buckets",
 		features:  map[Feature]string{FeatureHiveBuckets: "compactions of bucketed tables of Hive and Trino"},
 	},
+	{version: VersionRepairs, exclusive: "as_they_are allow_loss"},
 }
 
 // Features are all features that this version knows, with a description for messages.

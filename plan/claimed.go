@@ -14,7 +14,6 @@ import (
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/existing"
 	"github.com/sluice-engine/sluice/plan/listing"
-	"github.com/sluice-engine/sluice/plan/newfiles"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage/filenames"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -40,11 +39,11 @@ func CheckStillEmpty(ctx context.Context, fsys vfs.FS, s *survey.Survey) error {
 // again. A job that overwrites its input must have read all of it: a data file that was added after the job listed its
 // input and before it claimed the output would be lost.
 func Replaces(s *survey.Survey, old []layout.OldFile) ([]layout.OldFile, error) {
+	if s.Spec.Again {
+		return s.ReplacedAgain(old)
+	}
 	if s.Nothing != "" { // it changes only its read list
 		return nil, nil
-	}
-	if s.Spec.Again {
-		return newfiles.ReplacedAgain(s, old)
 	}
 	if s.Rewrites() {
 		if err := checkSameFiles(s, old); err != nil {

@@ -88,3 +88,46 @@ func findDuplicatesOnClusters(t *testing.T, commit string) {
 	}
 	z.hasRows(z.rows)
 }
+
+// TestReleasesReadAListWithGrownFiles requires that 0.4.0 continues a list with the beginnings of files, and with
+// entries whose rows --as-they-are has removed.
+func TestReleasesReadAListWithGrownFiles(t *testing.T) {
+	t.Parallel()
+	for _, commit := range released.Since(released.Fourth) {
+		t.Run(commit, func(t *testing.T) { continueAfterGrownFiles(t, commit) })
+	}
+}
+
+func continueAfterGrownFiles(t *testing.T, commit string) {
+	t.Parallel()
+	old := released.Program(t, "..", commit)
+	z := newZone(t, byKind).filled()
+	runOld := func(flags ...string) result { return startProgram(t, old, commandDeadline, z.job(flags...)...).wait() }
+	all := []string{"--again", "--where", "kind in ('k0', 'k1')"}
+	z.write(z.landing+"/4.csv", 4, 4) // touched: the released version writes its entry again, without the beginning
+	runOld().mustExit(t, 0)
+	if err := os.Remove(z.landing + "/4.csv"); err != nil {
+		t.Fatal(err)
+	}
+	rotated := z.landing + "/4.1.csv"
+	z.write(rotated, 4, 8)
+	if r := mustSluice(t, z.job()...); !strings.Contains(r.stdout, rotated+": it has grown") {
+		t.Fatalf("the receipt does not name the grown file\n%s", r)
+	}
+	z.hasRows(8)
+	revise := append([]string{"--as-they-are", rotated}, all...)
+	r := sluice(t, z.job(append([]string{"--coordinator", startVersions(t, old, program)}, revise...)...)...)
+	if r.code == 0 || !strings.Contains(r.stderr, "older version") {
+		t.Errorf("the released coordinator must refuse the option\n%s", r)
+	}
+	mustSluice(t, z.job(append([]string{"--coordinator", startVersions(t, program, old)}, revise...)...)...)
+	z.hasRows(12)
+
+	z.write(z.landing+"/4.csv", 12, 4) // a new file with the path of the withdrawn entry
+	runOld().mustExit(t, 0)
+	runOld(all...).mustExit(t, 0)
+	z.hasRows(16)
+	mustSluice(t, z.job()...)
+	mustSluice(t, z.job(all...)...)
+	z.hasRows(16)
+}

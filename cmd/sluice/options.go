@@ -14,7 +14,7 @@ import (
 )
 
 // unsplit are the lists whose values may contain commas: their flags are repeated.
-var unsplit = []string{"csv_null", "exclude", "type"}
+var unsplit = []string{"as_they_are", "csv_null", "exclude", "type"}
 
 // option defines the flag for a key of the job file. Its name, type and variable follow from the key. values are its
 // completions.
@@ -140,6 +140,10 @@ func (j *jobFlags) bindLanding(c *cobra.Command) {
 		"the input is the one that earlier jobs have read at the path `OLD`; none: it is another one, although files have the same names and content")
 	j.option(c, sectionLanding, "again",
 		"read the files of the list again, and no new ones, and replace the partitions that --where selects")
+	j.option(c, sectionLanding, "as_they_are",
+		"with --again: replace the rows of the file `PATH`, which was corrected, has grown or was removed, by those that it has now; a directory stands for its changed and grown files; with --from-now: mark only these files; may be repeated")
+	j.option(c, sectionLanding, "allow_loss",
+		"with --again: also remove rows that cannot be read again, because their files are gone or other jobs have added them")
 }
 
 // bindInput defines the flags that select columns and rows of the input.

@@ -114,7 +114,7 @@ func quoted(names []string) string {
 
 // pathKeys returns the keys whose values are paths.
 func pathKeys() (keys []string) {
-	spec := model.JobSpec{}
+	spec := model.JobSpec{AsTheyAre: []string{"x"}}
 	for _, f := range reflect.VisibleFields(reflect.TypeOf(spec)) {
 		if f.Type == reflect.TypeFor[string]() && f.IsExported() {
 			reflect.ValueOf(&spec).Elem().FieldByIndex(f.Index).SetString("x")
@@ -145,6 +145,8 @@ func pythonType(c *cobra.Command, f *pflag.Flag) string {
 		return kind
 	case kind == "int64", kind == "seed":
 		return "int"
+	case kind == "stringArray" && slices.Contains(pathKeys(), keyOf(f.Name)):
+		return "Path | Iterable[Path]"
 	case strings.HasPrefix(kind, "string") && kind != "string":
 		return "Names"
 	case slices.Contains(pathKeys(), keyOf(f.Name)):

@@ -102,6 +102,8 @@ var decisions = map[string]decision{
 	"Access.Temp":       ignored(leaderChecks),
 
 	"JobSpec.Again":     ignored(planned),
+	"JobSpec.AllowLoss": ignored(planned),
+	"JobSpec.AsTheyAre": ignored(planned),
 	"JobSpec.Changed":   ignored(planned),
 	"JobSpec.FromNow":   ignored(planned),
 	"JobSpec.MovedFrom": ignored(planned),

@@ -53,7 +53,7 @@ func quote(word string) string {
 }
 
 // repeated are the lists whose values may contain commas: their flags are repeated.
-var repeated = []string{"csv_null", "exclude", "type"}
+var repeated = []string{"as_they_are", "csv_null", "exclude", "type"}
 
 // ofCompact are the options for which `sluice compact` has flags. A compaction with others needs a job file.
 var ofCompact = []string{"name", "where", "on_bad_file", "sort_within", "target_file_size", "row_group_size",

@@ -124,7 +124,7 @@ func TestOtherValuesInPathsAreNoDuplicates(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, false)
-			spec := w.spec(from(w.path(dirs[2])), func(s *model.JobSpec) { s.FileNameColumn = "source" })
+			spec := w.spec(from(w.path(dirs[2])))
 			w.put("landing/"+dirs[0]+"/x.json", events(1))
 			w.run(spec)
 			w.put("landing/"+dirs[1]+"/x.json", events(1))

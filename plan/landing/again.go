@@ -1,6 +1,7 @@
 package landing
 
 import (
+	"context"
 	"slices"
 	"strings"
 
@@ -28,60 +29,143 @@ func (c *comparison) addRun(e readlist.Entry) {
 	}
 }
 
-// selectListed completes Listed. A file with the same rows stands in for one that was moved, compressed or replaced.
-func (c *comparison) selectListed(files []File) {
-	for _, f := range c.candidates(files) {
+// selectListed completes Listed, and sets Revised and Altered.
+func (c *comparison) selectListed(ctx context.Context, files []File) error {
+	r := c.run
+	all := c.candidates(files)
+	// A named file that the list has can have grown from another one, if it was marked or read nevertheless.
+	known := map[string]bool{}
+	for i := range files {
+		f := &files[i]
+		if e, listed := r.zones.find(r.List, f.Path); listed && f.hasContentOf(e) && c.named.hasFile(f.Path) {
+			all, known[f.Path] = append(all, candidate{File: f, entry: e, listed: true}), true
+		}
+	}
+	all, err := c.withGrowth(ctx, all)
+	if err != nil {
+		return err
+	}
+	var taken []candidate
+	for _, f := range all {
+		switch {
+		case known[f.Path]:
+			r.Revised.Files = append(r.Revised.Files, f.Found)
+			r.Revised.replace(f.grownFrom...)
+			continue
+		case c.named.takes(f):
+			taken = append(taken, f)
+			r.Revised.replace(f.grownFrom...)
+		case f.altered():
+			c.addAltered(f)
+		}
 		c.substitutes = append(c.substitutes, *f.File)
 	}
+	standIns := c.accountForMissing(taken)
+	if err := c.take(ctx, taken, standIns); err != nil {
+		return err
+	}
+	slices.SortFunc(r.Listed, func(a, b parquet.Found) int { return strings.Compare(a.Path, b.Path) })
+	return nil
+}
+
+// accountForMissing decides about each entry with rows whose file was not found. The job replaces its rows if a file
+// that it takes has grown from it. Otherwise a file with the same rows stands in for it, if there is one: it was moved
+// or compressed. Otherwise the job replaces its rows if it names the file, and else the file is gone. The result has
+// the paths of the files that stand in.
+func (c *comparison) accountForMissing(taken []candidate) (standIns map[string]bool) {
+	r := c.run
+	isNamed := c.namedEntries(taken)
 	substitutes := map[rowsKey][]parquet.Found{}
 	for _, f := range c.substitutes {
 		substitutes[f.rowsKey()] = append(substitutes[f.rowsKey()], f.Found)
 	}
-	for e := range c.run.List.All() {
-		if !e.State.HasRows() || c.found[e.Path] {
-			continue
-		}
+	standIns = map[string]bool{}
+	var kept []string
+	for e := range r.List.All() {
+		_, grown := r.Revised.earlier[e.Path]
+		hasRows, examined := c.prefixRows[e.Sum]
 		key := rowsKey{e.Sum, e.Values}
-		if others := substitutes[key]; e.Sum != 0 && len(others) > 0 {
+		switch others := substitutes[key]; {
+		case c.found[e.Path] || grown:
+		case !e.State.HasRows():
+			if c.named.removed[e.Path] && !e.IsWithdrawn() {
+				r.withdraw(e)
+			}
+		case examined && !hasRows: // it was only a header
+			r.withdraw(e)
+		case e.Sum != 0 && len(others) > 0:
 			c.listAgain(others[0], e)
-			substitutes[key] = others[1:]
-		} else {
-			c.run.unread.gone = append(c.run.unread.gone, e)
+			substitutes[key], standIns[others[0].Path] = others[1:], true
+			if isNamed(e) {
+				kept = append(kept, others[0].Path)
+			}
+		case isNamed(e):
+			r.Revised.replace(e)
+		default:
+			r.unread.gone = append(r.unread.gone, e)
 		}
 	}
-	slices.SortFunc(c.run.Listed, func(a, b parquet.Found) int { return strings.Compare(a.Path, b.Path) })
+	for _, e := range r.Revised.earlier {
+		r.withdraw(e)
+	}
+	if len(kept) > 0 {
+		slices.Sort(kept)
+		r.Notes = append(r.Notes, "the earlier rows of a named file stay, because another file of the input has them; "+
+			"to remove them, delete that file and name it with --as-they-are: "+model.NameSome(kept))
+	}
+	return standIns
 }
 
-// CheckGone refuses to read files again if a file that no longer exists may have rows in the partitions that the job
-// replaces. replaces reports whether a directory below the output can be one of these.
-func (r *Run) CheckGone(replaces func(dir string) bool) error {
-	var runs readlist.Spans
-	if len(r.unread.gone) > 0 {
-		for _, p := range r.List.Places {
-			if replaces(p.Dir) {
-				runs = append(runs, p.Runs...)
-			}
-		}
-		runs = runs.With(nil)
-	}
-	read := r.List.Count(func(e readlist.Entry) bool { return e.State.WasRead() })
-	// An earlier version keeps no entry for a file that was replaced, but it has counted the file.
-	counted := r.List.Totals().FilesRead
-	for _, run := range r.List.Runs {
-		counted += run.FilesMarked
-	}
-	gone := max(counted-int64(read), 0)
-	all := int64(read) + gone
-	for _, e := range r.unread.gone {
-		if e.State != readlist.Read || runs.Has(int64(e.Run)) {
-			gone++
+// namedEntries returns a function that reports whether an entry is the last version of a named file. If that version
+// was a duplicate, the entry of its original counts. The versions before the last one do not: they are other files, as
+// --changed read has stated.
+func (c *comparison) namedEntries(taken []candidate) func(readlist.Entry) bool {
+	paths, copies := map[uint64]bool{}, map[rowsKey]bool{}
+	add := func(e readlist.Entry) {
+		paths[e.Path] = true
+		if e.State == readlist.Duplicate {
+			copies[rowsKey{e.Sum, e.Values}] = true
 		}
 	}
-	if gone == 0 {
-		return nil
+	for _, f := range taken {
+		if f.listed {
+			add(f.entry)
+		}
 	}
-	return model.Failf(model.ReasonUser,
-		"again: %d of the %d files that %s has read are gone, were replaced, or are not in this input, and may have rows in these partitions, which would be lost: "+
-			"restore them under any name, name all inputs without patterns or --exclude that leave some out, or select other partitions",
-		gone, all, r.spec.Out)
+	for path := range c.named.removed {
+		if e, ok := c.run.List.Find(path); ok {
+			add(e)
+		}
+	}
+	return func(e readlist.Entry) bool {
+		return paths[e.Path] || copies[rowsKey{e.Sum, e.Values}] || copies[rowsKey{sum: e.Sum}]
+	}
+}
+
+// take gives entries to the files that the job takes as they are, and reads those that are no duplicates.
+func (c *comparison) take(ctx context.Context, taken []candidate, standIns map[string]bool) error {
+	r := c.run
+	if err := c.prepareSkipping(ctx, taken); err != nil {
+		return err
+	}
+	for _, f := range taken {
+		if standIns[f.Path] {
+			r.unread.skipped = append(r.unread.skipped,
+				skipped{File: *f.File, state: readlist.Duplicate, original: c.originals.byRows[f.rowsKey()]})
+		} else if !c.skip(f) {
+			c.accept(f)
+		}
+	}
+	for _, f := range r.New {
+		r.Listed, r.Revised.Files = append(r.Listed, f.Found), append(r.Revised.Files, f.Found)
+	}
+	return r.Conclude()
+}
+
+// withdraw records that the output has no rows of an entry after the job.
+func (r *Run) withdraw(e readlist.Entry) {
+	if r.withdrawn == nil {
+		r.withdrawn = map[uint64]readlist.Entry{}
+	}
+	r.withdrawn[e.Path] = e
 }

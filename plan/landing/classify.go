@@ -16,9 +16,6 @@ import (
 	"github.com/sluice-engine/sluice/storage"
 )
 
-const whyChanged = "it was read before, and has other content now: " +
-	"--changed read reads all its rows, which is right only for a new file under an old name"
-
 // skipped is a file that gets an entry although the job does not read it.
 type skipped struct {
 	File
@@ -32,6 +29,8 @@ type candidate struct {
 	entry    readlist.Entry
 	listed   bool // entry is set
 	symbolic bool // its path contains a symbolic link below the input
+	// grownFrom are the entries whose content it begins with; see growth.
+	grownFrom []readlist.Entry
 }
 
 // changed reports whether the file has taken the path of one whose rows the output may have.
@@ -59,6 +58,9 @@ func (c *comparison) candidates(files []File) (all []candidate) {
 		if f.listed && f.hasContentOf(f.entry) && !c.run.readsSkipped(f.entry) {
 			c.recordKnown(files[i], f.entry)
 			continue
+		}
+		if f.listed && !f.hasContentOf(f.entry) {
+			c.replaced[f.entry.Path] = true
 		}
 		if taken[real] {
 			continue
@@ -111,16 +113,16 @@ func (c *comparison) sameFile(f *File) (original, bool) {
 
 // classify decides for each file that was examined whether it is read, skipped or set aside.
 func (c *comparison) classify(ctx context.Context, files []File) error {
-	all := c.candidates(files)
-	if c.run.spec.FromNow {
-		c.run.New = lists.Of(all, func(f candidate) File { return *f.File })
-		return nil
+	all, err := c.withGrowth(ctx, c.candidates(files))
+	if err == nil {
+		err = c.prepareSkipping(ctx, all)
 	}
-	c.findLinks(all)
-	slices.SortFunc(all, originalFirst)
+	if err != nil {
+		return err
+	}
 	var copies []string
 	for _, f := range all {
-		if c.skip(f) {
+		if c.skip(f) || c.setAsideAltered(f) {
 			continue
 		}
 		if why := c.reasonToSetAside(f); why != "" {
@@ -140,6 +142,37 @@ func (c *comparison) classify(ctx context.Context, files []File) error {
 	return c.refuseRewritten(ctx)
 }
 
+// mark selects the files that a job with --from-now marks as read.
+func (c *comparison) mark(ctx context.Context, files []File) (err error) {
+	all := c.candidates(files)
+	if len(c.run.spec.AsTheyAre) > 0 {
+		all, err = c.withGrowth(ctx, all)
+		all = slices.DeleteFunc(all, func(f candidate) bool { return !c.named.takes(f) })
+	}
+	c.run.New = lists.Of(all, func(f candidate) File { return *f.File })
+	return err
+}
+
+// withGrowth sets grownFrom. It leaves out the files that have changed meanwhile.
+func (c *comparison) withGrowth(ctx context.Context, all []candidate) ([]candidate, error) {
+	g, err := c.findGrown(ctx, lists.Of(all, func(f candidate) *File { return f.File }))
+	for i := range all {
+		all[i].grownFrom = g.of[all[i].Path]
+		if err == nil && g.unsettled[all[i].Path] && c.named.hasFile(all[i].Path) {
+			err = changedMeanwhile(all[i].Path)
+		}
+	}
+	c.run.unread.settling += int64(len(g.unsettled))
+	return slices.DeleteFunc(all, func(f candidate) bool { return g.unsettled[f.Path] }), err
+}
+
+// prepareSkipping finds what skip needs to know about some files, and sorts them in the order in which it gets them.
+func (c *comparison) prepareSkipping(ctx context.Context, all []candidate) error {
+	c.findLinks(all)
+	slices.SortFunc(all, originalFirst)
+	return c.findEqual(ctx, all)
+}
+
 // skip records a file that is a link or a duplicate, and reports whether it is one.
 func (c *comparison) skip(f candidate) bool {
 	first, isLink := c.sameFile(f.File)
@@ -155,15 +188,16 @@ func (c *comparison) skip(f candidate) bool {
 	if !isCopy || f.rows != withRows || c.run.spec.Duplicates == model.DuplicatesRead || c.ofOtherZone(f.File, first) {
 		return false
 	}
+	f.equalTo = c.snapshotOf(f.File)
+	if f.equalTo != "" {
+		return false
+	}
 	c.run.unread.skipped = append(c.run.unread.skipped, skipped{File: *f.File, state: readlist.Duplicate, original: first})
 	return true
 }
 
 // reasonToSetAside returns why a file may not be read; "" if it may.
 func (c *comparison) reasonToSetAside(f candidate) string {
-	if f.changed() && c.run.spec.Changed != model.ChangedRead {
-		return whyChanged
-	}
 	// An entry of an earlier version has no proof of a duplicate. The same name below the same zone is a strong sign.
 	mayBeCopy := c.originals.bySizeAndEnd[f.content] && f.rows == withRows && !f.listed
 	if !mayBeCopy || c.run.spec.Duplicates == model.DuplicatesRead {
@@ -183,6 +217,7 @@ func (c *comparison) accept(f candidate) {
 		return
 	}
 	c.originals.addRows(f.rowsKey(), original{path: f.Path})
+	c.addEqual(f.File)
 	c.run.New = append(c.run.New, *f.File)
 }
 
@@ -190,8 +225,17 @@ func (c *comparison) accept(f candidate) {
 // error if a first job has found only files that are set aside.
 func (r *Run) Conclude() error {
 	taken := map[string]bool{"": true}
+	var equal []string
 	for i := range r.New {
-		taken[r.New[i].Path] = true
+		f := &r.New[i]
+		taken[f.Path] = true
+		if f.equalTo != "" {
+			equal = append(equal, f.Path+" (equal to "+f.equalTo+")")
+		}
+	}
+	if len(equal) > 0 {
+		r.Notes = append(r.Notes, "read although another file has the same content, because that file is still in place "+
+			"and --file-name-column gives the rows another value: "+model.NameSome(equal))
 	}
 	var links []string
 	kept := r.unread.skipped[:0]

@@ -34,8 +34,10 @@ type Planner interface {
 	IsBlank(ctx context.Context, f parquet.Found) bool
 	// LacksRows reports whether a file is known to have no rows. It is called concurrently.
 	LacksRows(ctx context.Context, f parquet.Found) (bool, error)
-	// ListAll lists the input again, and returns all its files.
-	ListAll(ctx context.Context) ([]parquet.Found, error)
+	// ContentLacksRows is LacksRows for a file if it had another content, which is not compressed.
+	ContentLacksRows(ctx context.Context, f parquet.Found, content []byte) (bool, error)
+	// List lists some inputs now. It returns the files that wanted accepts, and perhaps others.
+	List(ctx context.Context, inputs []string, wanted func(parquet.Found) bool) ([]parquet.Found, error)
 }
 
 func versionOf(f parquet.Found) uint32 { return readlist.VersionHash(f.Size, f.ModTime, f.ETag) }
@@ -44,7 +46,7 @@ func versionOf(f parquet.Found) uint32 { return readlist.VersionHash(f.Size, f.M
 // not used. Wanted may be called concurrently.
 func (r *Run) Wanted(f parquet.Found) bool {
 	_, unchanged := r.unchanged(f)
-	return r.spec.Again || !unchanged
+	return r.spec.Again || len(r.spec.AsTheyAre) > 0 || !unchanged
 }
 
 // unchanged returns the entry of a file that need not be opened.
@@ -88,7 +90,8 @@ func (r *Run) Compare(ctx context.Context, all parquet.Listing, p Planner) error
 	r.unread.known = all.Unwanted
 	r.Missing = all.Missing
 	c := &comparison{run: r, planner: p, examiner: newExaminer(r.fs), found: map[uint64]bool{},
-		originals: newOriginals()}
+		replaced: map[uint64]bool{}, originals: newOriginals(), equal: map[rowsKey]*equalFiles{},
+		prefixRows: map[uint64]bool{}, named: newNamed(r.zones, r.spec.AsTheyAre)}
 	if err := c.checkMovedFrom(); err != nil {
 		return err
 	}
@@ -118,9 +121,14 @@ func (r *Run) Compare(ctx context.Context, all parquet.Listing, p Planner) error
 	if len(r.Missing) > 0 {
 		r.Notes = append(r.Notes, "listed, but then not found, and not read by this job: "+model.NameSome(r.Missing))
 	}
-	if r.spec.Again {
-		c.selectListed(files)
-		return nil
+	if err := c.findRemoved(all.Files, files); err != nil {
+		return err
+	}
+	switch {
+	case r.spec.Again:
+		return c.selectListed(ctx, files)
+	case r.spec.FromNow:
+		return c.mark(ctx, files)
 	}
 	return c.classify(ctx, files)
 }
@@ -131,7 +139,11 @@ type comparison struct {
 	planner     Planner
 	examiner    *examiner
 	found       map[uint64]bool // the entries whose files were found, if the job reads again or they have another version
+	replaced    map[uint64]bool // the entries whose files were found with other content
+	prefixRows  map[uint64]bool // by the sums of the entries that new files begin with: whether they have rows
 	originals   originals
+	equal       map[rowsKey]*equalFiles // for a job with --file-name-column
+	named       named
 	substitutes []File // for a job that reads again: files that were not read, and can stand in for those that were
 }
 
@@ -139,7 +151,7 @@ type comparison struct {
 func (c *comparison) toOpen(found []parquet.Found) (open []parquet.Found) {
 	for _, f := range found {
 		switch e, unchanged := c.run.unchanged(f); {
-		case unchanged:
+		case unchanged && !c.named.hasFile(f.Path): // a named file is compared with the files that are gone
 			c.recordKnown(File{Found: f, content: e.Content}, e)
 		case !c.run.settled(f):
 			c.run.unread.settling++
@@ -175,6 +187,9 @@ func (c *comparison) recordKnown(f File, e readlist.Entry) {
 	if version != e.Version {
 		e.Version = version
 		e.Content, e.Node = f.content, f.node
+		if e.Sum != 0 {
+			e.Beginning = f.beginning()
+		}
 		c.run.touched = append(c.run.touched, e)
 	}
 }

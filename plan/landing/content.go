@@ -32,6 +32,11 @@ type File struct {
 	sum     uint64 // readlist.SumHash; 0 if the file could not be read
 	values  uint32 // see readlist.Details
 	node    uint32
+	// heads and size describe the content after decompression; see readlist.Beginning.
+	heads []uint32
+	size  uint32
+	// equalTo is a file with the same content, if this one is no duplicate of it because of --file-name-column.
+	equalTo string
 
 	compressed bool
 	maybeBlank bool // its beginning suggests that it has no rows
@@ -151,7 +156,7 @@ func (x *examiner) hash(f *File, src record.Source, chunk []byte) error {
 		return err
 	}
 	f.content = stored.content
-	f.sum, f.maybeBlank = stored.sum, stored.maybeBlank
+	f.describe(stored.head, stored.crc, uint32(src.Size))
 	if stored.codec == textfile.None {
 		return nil
 	}
@@ -166,7 +171,7 @@ func (x *examiner) hash(f *File, src record.Source, chunk []byte) error {
 	head = head[:n]
 	crc, size := crc32.ChecksumIEEE(head), uint32(n)
 	if err == nil && stored.hasTrailer {
-		crc, size = stored.crc, stored.size
+		crc, size = stored.trailer.crc, stored.trailer.size
 		err = io.EOF
 	}
 	for err == nil {
@@ -175,10 +180,18 @@ func (x *examiner) hash(f *File, src record.Source, chunk []byte) error {
 	}
 	if err == io.EOF { //nolint:errorlint // a bare io.EOF is the end
 		f.compressed = true
-		f.sum, f.maybeBlank = readlist.SumHash(head, crc, size), mayBeBlank(head)
+		f.describe(head, crc, size)
 	}
 	return text.Close()
 }
+
+// describe sets what follows from the arguments of readlist.SumHash.
+func (f *File) describe(head []byte, crc, size uint32) {
+	f.sum, f.maybeBlank = readlist.SumHash(head, crc, size), mayBeBlank(head)
+	f.heads, f.size = readlist.Heads(head), size
+}
+
+func (f *File) beginning() readlist.Beginning { return readlist.BeginningOf(f.heads, f.size) }
 
 // fill is io.ReadFull with the unchanged error of the reader.
 func fill(r io.Reader, p []byte) (n int, err error) {
@@ -192,12 +205,13 @@ func fill(r io.Reader, p []byte) (n int, err error) {
 
 // scanned describes the stored bytes of a file.
 type scanned struct {
-	content, sum uint64
-	maybeBlank   bool
-	codec        textfile.Compression
+	content uint64
+	head    []byte // the first readlist.HeadBytes
+	crc     uint32
+	codec   textfile.Compression
 	// hasTrailer reports a gzip file of one member. Its last bytes have the CRC-32 and the size of the whole content.
 	hasTrailer bool
-	crc, size  uint32
+	trailer    struct{ crc, size uint32 }
 }
 
 // scan reads all bytes of a file. The last read has the whole tail.
@@ -228,10 +242,10 @@ func scan(src record.Source, chunk []byte) (s scanned, err error) {
 		}
 	}
 	s.content = readlist.ContentHash(src.Size, b[max(len(b)-readlist.TailBytes, 0):])
-	s.sum, s.maybeBlank = readlist.SumHash(head, crc, uint32(src.Size)), mayBeBlank(head)
+	s.head, s.crc = head, crc
 	if s.codec == textfile.Gzip && !members && len(b) >= 8 {
-		s.crc, s.size = binary.LittleEndian.Uint32(b[len(b)-8:]), binary.LittleEndian.Uint32(b[len(b)-4:])
-		s.hasTrailer = int64(s.size) > src.Size // otherwise these can be zeros after the member
+		s.trailer.crc, s.trailer.size = binary.LittleEndian.Uint32(b[len(b)-8:]), binary.LittleEndian.Uint32(b[len(b)-4:])
+		s.hasTrailer = int64(s.trailer.size) > src.Size // otherwise these can be zeros after the member
 	}
 	return s, nil
 }

@@ -66,7 +66,12 @@ func DescribeInput(ctx context.Context, fsys vfs.FS, out string, list *readlist.
 	}
 	s := &InputStatus{Path: file, State: "not_read", Text: "not read"}
 	e, listed := newZones(fsys, []string{dirOfFile(file)}, list.Roots).find(list, file)
-	if listed {
+	switch {
+	case listed && e.IsWithdrawn():
+		listed = false
+		s.Text += ": --again has removed the rows of an earlier file with this path at " +
+			formatTime(time.Unix(int64(e.Time), 0))
+	case listed:
 		s.describe(list, e)
 	}
 	switch {

@@ -2,6 +2,7 @@ package landing
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -20,7 +21,7 @@ const (
 // Changes reports whether a job that reads no file has to publish a version nevertheless.
 func (r *Run) Changes() bool {
 	marks := r.spec.FromNow && (len(r.New) > 0 || r.List.List == "")
-	if marks || len(r.touched)+len(r.unread.skipped) > 0 || r.zones.changed {
+	if marks || r.spec.Again || len(r.touched)+len(r.unread.skipped) > 0 || r.zones.changed {
 		return true
 	}
 	aside, count := r.allAside()
@@ -32,8 +33,11 @@ func (r *Run) Changes() bool {
 // allAside returns the first files that are set aside after the job, and the number of all. Files that the job may not
 // have listed stay among them as long as they exist.
 func (r *Run) allAside() ([]readlist.Aside, int64) {
-	if r.spec.Again {
-		return r.List.SetAside, r.List.NumSetAside
+	if r.spec.Again || len(r.spec.AsTheyAre) > 0 { // the job decides only about the files that it names
+		entered := r.gettingEntries(r.List.SetAside)
+		left := slices.DeleteFunc(slices.Clone(r.List.SetAside),
+			func(a readlist.Aside) bool { return entered[a.Path] || slices.Contains(r.spec.AsTheyAre, a.Path) })
+		return left, r.List.NumSetAside - int64(len(r.List.SetAside)-len(left))
 	}
 	all := slices.Clone(r.unread.aside)
 	decided := r.gettingEntries(r.List.SetAside)
@@ -109,28 +113,60 @@ func (r *Run) Next(job model.JobID, uuid string) (*readlist.File, *layout.ListCh
 	for i := range r.unread.skipped {
 		add(&r.unread.skipped[i].File, r.unread.skipped[i].state)
 	}
+	var taken readlist.Totals // the totals leave out a run that reads again, but they count each entry; see Gone
 	if r.spec.Again {
-		run.Again = r.spec.Where
-		for _, f := range r.Listed {
-			run.FilesRead, run.BytesRead = run.FilesRead+1, run.BytesRead+f.Size
-		}
+		taken = readlist.Totals{FilesRead: run.FilesRead, BytesRead: run.BytesRead}
+		entries = r.appendWithdrawn(entries, version.Number, &taken)
+		run = r.runAgain(job)
 	}
 	next := r.List.Next(version, run, entries)
+	next.Before.FilesRead += taken.FilesRead
+	next.Before.BytesRead += taken.BytesRead
 	next.Duplicates = r.allDuplicates()
 	next.Covers = r.covers
+	if len(r.New) > 0 && !r.spec.FromNow {
+		next.Covers = r.covers.With(readlist.Spans{{version.Number, version.Number}})
+	}
 	next.Out = r.spec.Out
 	next.Roots = r.zones.list()
 	next.SetAside, next.NumSetAside = aside, numAside
-	if len(r.New) > 0 && !r.spec.FromNow {
+	if len(r.New) > 0 && !r.spec.FromNow && !r.spec.Again {
 		next.Writer = r.Writer
 		next.Writer.UUID = uuid
 		next.Writer.WhereSince = version.Number
 		if last := r.List.Writer; last.Where == r.Writer.Where {
 			next.Writer.WhereSince = last.WhereSince
 		}
-		next.Covers = readlist.Spans{{version.Number, version.Number}}
 	}
 	return next, &layout.ListChange{Dir: r.Dir, List: next.List, Version: next.Version, Base: base}
+}
+
+// runAgain returns the run of a job that reads files again.
+func (r *Run) runAgain(job model.JobID) readlist.Run {
+	run := readlist.Run{Job: job, Time: r.now.UTC(), Again: r.spec.Where, FilesRead: int64(len(r.Listed))}
+	if len(r.spec.PartitionBy) == 0 {
+		run.Again = readlist.AllRows
+	}
+	for _, f := range r.Listed {
+		run.BytesRead += f.Size
+	}
+	return run
+}
+
+// appendWithdrawn appends the withdrawn entries whose paths no other entry takes. It adds those to totals that did not
+// count as read before.
+func (r *Run) appendWithdrawn(entries []readlist.Entry, version int64, totals *readlist.Totals) []readlist.Entry {
+	left := maps.Clone(r.withdrawn)
+	for _, e := range entries {
+		delete(left, e.Path)
+	}
+	for _, e := range left {
+		entries = append(entries, e.Withdrawn(version, r.now))
+		if !e.State.WasRead() {
+			totals.FilesRead++
+		}
+	}
+	return entries
 }
 
 func (r *Run) stateOfNew(f *File) readlist.State {
@@ -148,8 +184,12 @@ func (r *Run) appendEntry(entries []readlist.Entry, f *File, state readlist.Stat
 	e := readlist.Entry{Content: f.content, Version: versionOf(f.Found), Details: readlist.Details{
 		Sum: f.sum, Values: f.values, Node: f.node, Run: uint32(version), Time: uint32(r.now.Unix()), State: state}}
 	e.Path, e.Dir = r.zones.place(f.Path)
+	e.Beginning = f.beginning()
 	if old, listed := r.zones.find(r.List, f.Path); listed {
 		e.Path = old.Path
+		if _, withdrawn := r.withdrawn[old.Path]; withdrawn {
+			old = old.Withdrawn(version, r.now)
+		}
 		if old.State.WasRead() {
 			entries = append(entries, old.Retired(version))
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/publish/readlist"
+	"github.com/sluice-engine/sluice/formats/parquet"
 )
 
 // Origin is where the rows of a job's files were before, within the dataset that the job writes. It is part of the
@@ -55,7 +56,7 @@ func (c *comparison) refuseRewritten(ctx context.Context) error {
 		return nil
 	}
 	// The first listing can have both a new file and its sources. This one begins after the new file was published.
-	all, err := c.planner.ListAll(ctx)
+	all, err := c.planner.List(ctx, c.run.spec.Input, func(parquet.Found) bool { return true })
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,10 @@
 //	compare.go      which files are opened; content.go computes their hashes
 //	duplicates.go   the entries with the same content; moves.go finds a zone under another path
 //	classify.go     which files are read, skipped or set aside; rewritten.go refuses files that Sluice made from others
-//	again.go        the files that --again reads
+//	grown.go        files that begin with the content of an entry; prefixes.go computes the hashes
+//	snapshots.go    equal files that are no duplicates; inplace.go finds out whether the file of an entry exists
+//	again.go        the files that --again reads; gone.go counts those that it cannot read
+//	revision.go     files that have changed or grown; named.go has the paths of --as-they-are
 //	table.go        the list of a table
 package landing
 
@@ -48,6 +51,9 @@ type Run struct {
 	New    []File
 	Listed []parquet.Found
 	Notes  []string
+	// Revised has the files that the job takes as they are; those with new content are in both New and Listed. Altered
+	// has the other files that have changed or grown, and are not read.
+	Revised, Altered Revision
 	// Missing are the paths that were listed, but then not found. Most often they were moved or deleted in between.
 	Missing []string
 
@@ -58,6 +64,8 @@ type Run struct {
 	unread  unread
 	touched []readlist.Entry // the entries of known files that have another version now
 	covers  readlist.Spans   // see readlist.Header
+	// withdrawn has the entries whose rows the job removes, by Entry.Path.
+	withdrawn map[uint64]readlist.Entry
 }
 
 // unread has what a job finds in its input or in its list, and does not read.
@@ -261,9 +269,13 @@ func (r *Run) WasSetAside(f parquet.Found) bool {
 // Unsettled records that a new file has changed since it was listed. A later job reads it.
 func (r *Run) Unsettled() { r.unread.settling++ }
 
+func (r *Run) sortAside() {
+	slices.SortFunc(r.unread.aside, func(a, b readlist.Aside) int { return cmp.Compare(a.Path, b.Path) })
+}
+
 // Receipt returns what the run has found.
 func (r *Run) Receipt() *model.LandingReceipt {
-	slices.SortFunc(r.unread.aside, func(a, b readlist.Aside) int { return cmp.Compare(a.Path, b.Path) })
+	r.sortAside()
 	out := &model.LandingReceipt{ReadList: r.Dir, Version: r.List.Version.Number, Known: r.unread.known,
 		Settling: r.unread.settling, NumSetAside: int64(len(r.unread.aside))}
 	if r.spec.FromNow {

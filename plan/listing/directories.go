@@ -37,7 +37,7 @@ func InPartitions(found []parquet.Found, where string) ([]parquet.Found, error) 
 			dirs, paths = append(dirs, dir), append(paths, f.RelPath)
 		}
 	}
-	sc, err := directorySchema(paths)
+	sc, err := DirectorySchema(paths)
 	if err != nil {
 		return nil, err
 	}
@@ -95,8 +95,8 @@ func CheckOrdered(where *filter.Filter, paths []string, blank ...string) error {
 	return nil
 }
 
-// directorySchema returns a schema of the columns that the names of the files' directories make.
-func directorySchema(paths []string) (*schema.Schema, error) {
+// DirectorySchema returns a schema of the columns that the names of the files' directories make.
+func DirectorySchema(paths []string) (*schema.Schema, error) {
 	columns, err := hive.Columns(paths, nil, true)
 	if err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package newfiles
 
 import (
 	"context"
+	"errors"
 	"path"
 	"slices"
 	"strings"
@@ -14,10 +15,12 @@ import (
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/formats/text/textfile"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/footers"
 	"github.com/sluice-engine/sluice/plan/listing"
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // Values implements landing.Planner. The column of --file-name-column does not count: it differs for all files.
@@ -65,17 +68,28 @@ func (n *source) IsBlank(ctx context.Context, f parquet.Found) bool {
 
 // LacksRows implements landing.Planner.
 func (n *source) LacksRows(ctx context.Context, f parquet.Found) (bool, error) {
+	return n.lacksRows(ctx, n.fs, f)
+}
+
+// ContentLacksRows implements landing.Planner.
+func (n *source) ContentLacksRows(ctx context.Context, f parquet.Found, content []byte) (bool, error) {
+	fsys := &otherContent{FS: n.fs, stored: f.Path, name: textfile.TrimEnding(f.Path), content: content}
+	return n.lacksRows(ctx, fsys,
+		parquet.Found{Path: fsys.name, RelPath: textfile.TrimEnding(f.RelPath), Size: int64(len(content))})
+}
+
+func (n *source) lacksRows(ctx context.Context, fsys vfs.FS, f parquet.Found) (bool, error) {
 	if err := n.lookAtOutput(ctx); err != nil {
 		return false, err
 	}
 	spec := n.spec
 	spec.Types, spec.Schema = nil, "" // with a schema there is no sample
 	spec.OnBadFile = model.BadFileFail
-	o := footers.Options{FS: n.fs, Spec: &spec, Dataset: n.output.Dataset, DatasetFooters: n.output.Footers}
+	o := footers.Options{FS: fsys, Spec: &spec, Dataset: n.output.Dataset, DatasetFooters: n.output.Footers}
 	in, err := footers.Read(ctx, o, listing.Listing{Files: []parquet.Found{f}})
 	switch {
 	case isCausedByFiles(err):
-		return false, nil
+		return errors.Is(err, model.ErrNoRows), nil
 	case err != nil:
 		return false, err
 	case in.HasOwnSchemas():
@@ -87,17 +101,16 @@ func (n *source) LacksRows(ctx context.Context, f parquet.Found) (bool, error) {
 	if f.Size > maxBytes {
 		return false, nil
 	}
-	src := recordfile.Source(n.fs, f.Path, f.Size)
+	src := recordfile.Source(fsys, f.Path, f.Size)
 	rows, err := formats.CountRows(ctx, model.FormatArrow, src, false, in.Records.Options)
 	return err == nil && rows == 0, nil
 }
 
-// ListAll implements landing.Planner.
-func (n *source) ListAll(ctx context.Context) ([]parquet.Found, error) {
-	all, err := parquet.ListSome(ctx, n.fs, n.spec.Input, func(string) bool { return true },
-		func(parquet.Found) bool { return true })
+// List implements landing.Planner.
+func (n *source) List(ctx context.Context, inputs []string, wanted func(parquet.Found) bool) ([]parquet.Found, error) {
+	all, err := parquet.ListSome(ctx, n.fs, inputs, func(string) bool { return true }, wanted)
 	if err != nil {
 		return nil, err
 	}
-	return publish.Committed(n.fs, n.spec.Input, all.Files)
+	return publish.Committed(n.fs, inputs, all.Files)
 }

@@ -130,6 +130,9 @@ func Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec, to *totable.Ou
 	if err := run.Conclude(); err != nil {
 		return nil, err
 	}
+	if err := n.adviseOnAltered(ctx, to != nil); err != nil {
+		return nil, err
+	}
 	if s != nil {
 		s = s.WithNotes(run.Notes[notes:]...)
 	} else {

@@ -170,7 +170,12 @@ func (c *selection) surveyOf(ctx context.Context, files []parquet.Found) (*surve
 
 // checkOneFile compares one file with the output. The file needs only the partition columns: the others may be null.
 func (c *selection) checkOneFile(ctx context.Context, f parquet.Found) error {
-	r := c.request
+	_, err := c.runSteps(ctx, forSomeFiles(c.request), []parquet.Found{f})
+	return err
+}
+
+// forSomeFiles returns a request for a part of the files of a job. It needs only the partition columns.
+func forSomeFiles(r survey.Request) survey.Request {
 	r.OneOfMany = true
 	spec := &r.Spec
 	spec.By = nil
@@ -178,8 +183,7 @@ func (c *selection) checkOneFile(ctx context.Context, f parquet.Found) error {
 	spec.SortWithin, spec.BloomFilter = nil, nil
 	spec.Where, spec.ShuffleRows = "", ""
 	spec.N, spec.NoShuffle = 0, true
-	_, err := c.runSteps(ctx, r, []parquet.Found{f})
-	return err
+	return r
 }
 
 // surveyOfCompatible returns the survey of as many files as can be read together, the oldest first; nil if there are

@@ -6,7 +6,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/model"
@@ -45,8 +44,7 @@ type Request struct {
 	Unified   *existing.DataSet
 	// QueryForms is that of footers.Options.
 	QueryForms footers.FormsFunc
-	// ReadAgain and Compacted are passed on to the Survey.
-	ReadAgain *filter.Expr
+	// Compacted is passed on to the Survey.
 	Compacted Compacted
 }
 
@@ -73,8 +71,9 @@ type Survey struct {
 
 	// Landing is the comparison of the input with the read list of the output; nil unless the job reads only new files.
 	Landing *landing.Run
-	// ReadAgain selects the partitions of a job with --again; nil for other jobs.
-	ReadAgain *filter.Expr
+	// ReplacedAgain returns those of the files of the output that a job with --again replaces, also with Nothing; nil
+	// for other jobs.
+	ReplacedAgain func(old []layout.OldFile) ([]layout.OldFile, error)
 	// Compacted is set for a compaction.
 	Compacted Compacted
 	// Table is set if the output is a table. With Nothing it is set only for a compaction and for a job with Landing.
@@ -159,7 +158,7 @@ func decide(ctx context.Context, r *Request, in *footers.Input) (*Survey, error)
 	s := &Survey{
 		Spec: r.Spec, Notes: slices.Concat(r.Notes, sc.Notes, p.Notes), Skipped: slices.Concat(r.Skipped, in.Skipped),
 		Schema: sc, Partitioning: p, Stored: r.Output.Stored,
-		Landing: r.Landing, ReadAgain: r.ReadAgain, Compacted: r.Compacted, Table: table,
+		Landing: r.Landing, Compacted: r.Compacted, Table: table,
 		fs: r.FS, purpose: r.Purpose, footers: in,
 	}
 	if rewritten == nil {

@@ -3,6 +3,7 @@ package readlist
 import (
 	"encoding/binary"
 	"errors"
+	"time"
 
 	"github.com/zeebo/xxh3"
 )
@@ -46,6 +47,7 @@ type Entry struct {
 	Content uint64 // ContentHash; 0 for a file that was marked and could not be read
 	Version uint32 // VersionHash
 	Details
+	Beginning
 }
 
 // Details are the fields of an entry that the first versions of Sluice neither read nor write. 0 stands for unknown.
@@ -68,6 +70,16 @@ func (e Entry) Retired(version int64) Entry {
 	e.Replaced = true
 	return e
 }
+
+// Withdrawn returns the entry of a file whose rows a job has removed from the output. To versions of Sluice that do
+// not know such entries it describes a file without rows: they need no file for it, and read a new one with its path.
+func (e Entry) Withdrawn(version int64, now time.Time) Entry {
+	return Entry{Path: e.Path,
+		Details: Details{State: NoRows, Replaced: e.Replaced, Run: uint32(version), Time: uint32(now.Unix())}}
+}
+
+// IsWithdrawn reports whether Withdrawn has made the entry. That of a file without rows has a Sum.
+func (e Entry) IsWithdrawn() bool { return e.State == NoRows && e.Sum == 0 }
 
 // PathHash identifies a file by its zone (Root) and its path below the root.
 func PathHash(zone uint32, rel string) uint64 { return pair(uint64(zone), xxh3.HashString(rel)) }

@@ -9,7 +9,7 @@
 //
 //	8 bytes    "SLUREAD1"
 //	4 bytes    the length of the header
-//	           the header, as JSON; its field "details" has the Details of all entries
+//	           the header, as JSON; "details" and "beginnings" have the Details and the Beginning of all entries
 //	20 bytes   for each entry, ordered by Path: Path, Content, Version
 //	4 bytes    the CRC32C of all bytes before
 //
@@ -98,7 +98,11 @@ type Run struct {
 	FilesWritten int64  `json:"files_written"`
 }
 
-// Totals are sums over the runs that have read new files.
+// AllRows is Run.Again for a job that has replaced all rows of an output without partitions.
+const AllRows = "all rows"
+
+// Totals are sums over the runs that have read new files. Rows begins again with those of a run with AllRows, so that
+// it is the number of the rows in an output without partitions, unless other jobs have changed that.
 type Totals struct {
 	Runs      int64 `json:"runs"`
 	FilesRead int64 `json:"files_read"`
@@ -149,7 +153,8 @@ func (h *Header) eachPath(do func(*string)) {
 // storedHeader is the JSON of a file.
 type storedHeader struct {
 	Header
-	Details []byte `json:"details,omitempty"`
+	Details    []byte `json:"details,omitempty"`
+	Beginnings []byte `json:"beginnings,omitempty"`
 }
 
 // File is the content of the file of one version.
@@ -160,7 +165,7 @@ type File struct {
 
 // Encode returns the bytes of a file.
 func (f *File) Encode() ([]byte, error) {
-	h := storedHeader{Header: f.Header, Details: encodeDetails(f.Entries)}
+	h := storedHeader{Header: f.Header, Details: encodeDetails(f.Entries), Beginnings: encodeBeginnings(f.Entries)}
 	h.Duplicates = slices.Clone(h.Duplicates)
 	h.Places = slices.Clone(h.Places)
 	h.Roots = slices.Clone(h.Roots)
@@ -218,7 +223,7 @@ func Decode(b []byte) (*File, error) {
 			return nil, errors.New("its entries are not in order")
 		}
 	}
-	if err := decodeDetails(h.Details, f.Entries); err != nil {
+	if err := errors.Join(decodeDetails(h.Details, f.Entries), decodeBeginnings(h.Beginnings, f.Entries)); err != nil {
 		return nil, err
 	}
 	return f, nil

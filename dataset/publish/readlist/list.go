@@ -129,6 +129,9 @@ func merge(older, newer []Entry) []Entry {
 		if found && e.State == Earlier && e.Content == older[at].Content {
 			e.Details = older[at].Details // a version without details has only changed Version
 		}
+		if found && e.Head == 0 && e.Sum != 0 && e.Sum == older[at].Sum {
+			e.Beginning = older[at].Beginning // so has a version without beginnings
+		}
 		out = append(append(out, older[:at]...), e)
 		older = older[at:]
 		if found {
@@ -165,7 +168,7 @@ func (l *List) Count(is func(Entry) bool) (n int) {
 
 // Len returns the number of the paths under which files were read or marked.
 func (l *List) Len() int {
-	return l.Count(func(e Entry) bool { return e.State.WasRead() && !e.Replaced })
+	return l.Count(func(e Entry) bool { return e.State.WasRead() && !e.Replaced && !e.IsWithdrawn() })
 }
 
 // Find returns the entry with a PathHash.

@@ -82,6 +82,9 @@ func (s Store) Complete(ctx context.Context, c *layout.ListChange, rows int64, f
 	}
 	run := &f.Runs[len(f.Runs)-1]
 	run.Rows = rows - c.OldRows
+	if run.Again == AllRows {
+		f.Before.Rows = run.Rows
+	}
 	run.FilesWritten = int64(len(files))
 	run.Time = now.UTC()
 	f.Places = append(f.Places, placesOf(files, f.Covers)...)

@@ -44,6 +44,8 @@ class JobOptions(TLSOptions, total=False):
     settle: str
     moved_from: Path | None
     again: bool
+    as_they_are: Path | Iterable[Path]
+    allow_loss: bool
     base: Path | None
     prefer: Literal["path", "file"]
     file_name_column: str
@@ -117,7 +119,7 @@ class JobOptions(TLSOptions, total=False):
     max_scratch: Size
     replicas: int
     memory_limit: Size
-    temp_dir: Names
+    temp_dir: Path | Iterable[Path]
     threads: int
     slots: int
     duckdb: Path | None
@@ -197,7 +199,7 @@ class LayoutOptions(TLSOptions, total=False):
     max_scratch: Size
     replicas: int
     memory_limit: Size
-    temp_dir: Names
+    temp_dir: Path | Iterable[Path]
     threads: int
     slots: int
     duckdb: Path | None
@@ -269,7 +271,7 @@ class QueryKeys(TLSOptions, total=False):
     max_scratch: Size
     replicas: int
     memory_limit: Size
-    temp_dir: Names
+    temp_dir: Path | Iterable[Path]
     threads: int
     slots: int
     duckdb: Path | None
@@ -303,7 +305,7 @@ class CompactOptions(TLSOptions, total=False):
     writers_per_task: int
     unify: bool
     memory_limit: Size
-    temp_dir: Names
+    temp_dir: Path | Iterable[Path]
     threads: int
     slots: int
     duckdb: Path | None
@@ -353,10 +355,11 @@ class ReadOptions(TypedDict, total=False):
 
 
 # Options whose values are not split at commas.
-WHOLE = {"csv_null", "exclude", "temp_dir", "type"}
+WHOLE = {"as_they_are", "csv_null", "exclude", "temp_dir", "type"}
 
 # Options whose values are paths.
 PATHS = {
+    "as_they_are",
     "base",
     "duckdb",
     "history",

@@ -40,7 +40,7 @@ func Receipt(w io.Writer, r model.Receipt) error {
 		head += fmt.Sprintf(", %s rows/s", Count(rate))
 	}
 	if r.Nothing != "" {
-		if r.Landing != nil && r.Landing.Marked > 0 {
+		if r.Landing != nil && r.Landing.Marked+r.FilesGone > 0 {
 			p.line("job %s: %s", r.Job, r.Nothing)
 		} else {
 			p.line("job %s had nothing to do: %s", r.Job, r.Nothing)

@@ -163,6 +163,10 @@ type JobSpec struct {
 	MovedFrom string `protobuf:"bytes,125,opt,name=moved_from,json=movedFrom" json:"moved_from,omitempty"`
 	// Whether the files of the list are read again, and the partitions that match where are replaced.
 	Again bool `protobuf:"varint,126,opt,name=again" json:"again,omitempty"`
+	// The files that a job with again takes in their present state.
+	AsTheyAre []string `protobuf:"bytes,800,rep,name=as_they_are,json=asTheyAre" json:"as_they_are,omitempty"`
+	// Whether a job with again may remove rows that it cannot read again.
+	AllowLoss bool `protobuf:"varint,801,opt,name=allow_loss,json=allowLoss" json:"allow_loss,omitempty"`
 	// What happens to a file whose content was read under another name, one of the values of model.Duplicates.
 	Duplicates string `protobuf:"bytes,127,opt,name=duplicates" json:"duplicates,omitempty"`
 	// The name of an additional column with the path of the file that contains the row.
@@ -691,6 +695,20 @@ func (x *JobSpec) GetMovedFrom() string {
 func (x *JobSpec) GetAgain() bool {
 	if x != nil {
 		return x.Again
+	}
+	return false
+}
+
+func (x *JobSpec) GetAsTheyAre() []string {
+	if x != nil {
+		return x.AsTheyAre
+	}
+	return nil
+}
+
+func (x *JobSpec) GetAllowLoss() bool {
+	if x != nil {
+		return x.AllowLoss
 	}
 	return false
 }
@@ -2843,7 +2861,7 @@ var File_sluice_model_v1_job_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xa2\x13\n" +
+	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xe3\x13\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -2925,7 +2943,10 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x06settle\x18| \x01(\tR\x06settle\x12\x1d\n" +
 	"\n" +
 	"moved_from\x18} \x01(\tR\tmovedFrom\x12\x14\n" +
-	"\x05again\x18~ \x01(\bR\x05again\x12\x1e\n" +
+	"\x05again\x18~ \x01(\bR\x05again\x12\x1f\n" +
+	"\vas_they_are\x18\xa0\x06 \x03(\tR\tasTheyAre\x12\x1e\n" +
+	"\n" +
+	"allow_loss\x18\xa1\x06 \x01(\bR\tallowLoss\x12\x1e\n" +
 	"\n" +
 	"duplicates\x18\x7f \x01(\tR\n" +
 	"duplicates\x12)\n" +

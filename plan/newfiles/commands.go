@@ -1,0 +1,70 @@
+package newfiles
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/shell"
+)
+
+// adviceToReplace recommends the job that takes some files as they are.
+func (n *source) adviceToReplace(named []string, where string) string {
+	scope := "all rows of the output"
+	if where != "" {
+		scope = "whole partitions, also rows that other jobs have appended there,"
+	}
+	return "to replace the earlier rows by the present ones, run this command, which replaces " + scope +
+		" by those of the files that were read: " + n.commandAgain(named, where, n.spec.AllowLoss)
+}
+
+// lastResort recommends what is left if a job cannot replace partitions without losing rows. A job that was to read
+// changed files can leave the output as it is. Any other job is pointless unless it replaces the partitions.
+func (n *source) lastResort(job proposal) string {
+	if len(n.run.New) > 0 {
+		return "add --allow-loss to give these rows up; or keep all rows, and record the named files as read without " +
+			"reading them: " + n.commandToMark(job.named)
+	}
+	return "if these rows are not needed, this command removes them permanently: " +
+		n.commandAgain(job.named, job.where, true)
+}
+
+// forOneRun returns the job without the options that are only for a run with new files.
+func (n *source) forOneRun() model.JobSpec {
+	s := n.spec
+	s.New, s.Mode = false, "" // both follow from --again and --from-now
+	s.Again, s.AllowLoss = false, false
+	s.Changed, s.Duplicates = "", ""
+	s.Settle, s.OnBadFile = "", ""
+	s.Every, s.CompactAfter = "", ""
+	s.Compact, s.Unify = false, false
+	s.Widen, s.Where = false, ""
+	s.Types, s.LateTypes = s.GivenTypes(), nil
+	return s
+}
+
+// commandAgain returns the command of a job with --again.
+func (n *source) commandAgain(named []string, where string, allowLoss bool) string {
+	s := n.forOneRun()
+	s.Again, s.AllowLoss = true, allowLoss
+	s.AsTheyAre = slices.Compact(slices.Sorted(slices.Values(named)))
+	command := shell.Join(shell.Job(s)...)
+	// A condition has single quotes, so it is easier to read in double ones.
+	special := func(r rune) bool { return strings.ContainsRune("\"$`\\!", r) || r == unicode.ReplacementChar }
+	invisible := func(r rune) bool { return !unicode.IsPrint(r) }
+	switch {
+	case where == "" || len(s.PartitionBy) == 0:
+		return command
+	case strings.ContainsFunc(where, special) || strings.ContainsFunc(where, invisible):
+		return command + " " + shell.Join("--where", where)
+	}
+	return command + ` --where "` + where + `"`
+}
+
+// commandToMark returns the command of a job that marks some files as read.
+func (n *source) commandToMark(named []string) string {
+	s := n.forOneRun()
+	s.FromNow, s.AsTheyAre = true, named
+	return shell.Join(shell.Job(s)...)
+}

@@ -1,0 +1,168 @@
+package newfiles
+
+import (
+	"path"
+	"slices"
+
+	arrowparquet "github.com/apache/arrow-go/v18/parquet"
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/listing"
+	"github.com/sluice-engine/sluice/plan/survey"
+)
+
+// partitions applies conditions to the directories of an output.
+type partitions struct {
+	spec    *model.JobSpec
+	names   []string       // of the partition columns, as the directories have them; none if there are no partitions
+	columns *schema.Schema // with these names
+	present []string       // the directories that have data files, each once
+}
+
+// partitionsOf returns the partitions of the output. Their columns have the types that they have in the rows of a
+// survey, so that a condition means the same for both. If s is nil, the names of the directories determine the types.
+func (n *source) partitionsOf(s *survey.Survey) (p partitions, err error) {
+	p = partitions{spec: &n.spec, names: model.DirectoryColumns(n.spec.PartitionBy)}
+	if d := n.output.Dataset; d != nil {
+		for _, f := range d.Files {
+			p.present = append(p.present, path.Dir(f.RelPath))
+		}
+		p.present = slices.Compact(slices.Sorted(slices.Values(p.present)))
+	}
+	switch {
+	case len(p.names) == 0:
+	case s != nil:
+		if p.columns, err = unify.Select(s.Schema.Columns, s.Spec.PartitionBy); err == nil {
+			p.columns, err = unify.NameTimeParts(p.columns)
+		}
+	default:
+		p.columns, err = p.columnsOfDirectories()
+	}
+	return p, err
+}
+
+// columnsOfDirectories returns the partition columns with the types that the present directories show.
+func (p partitions) columnsOfDirectories() (*schema.Schema, error) {
+	var files []string
+	for _, dir := range p.present {
+		files = append(files, dir+"/file")
+	}
+	if len(files) == 0 {
+		file := "file"
+		for _, name := range p.names {
+			file = hive.With(file, name, "text")
+		}
+		files = []string{file}
+	}
+	return listing.DirectorySchema(files)
+}
+
+// isOwn reports whether a directory below the output has the job's partitioning.
+func (p partitions) isOwn(dir string) bool { return slices.Equal(hive.Names(dir+"/file"), p.names) }
+
+// selector reports whether a condition selects a directory below the output.
+type selector func(dir string) (bool, error)
+
+// selectorOf returns the selector of a condition. Without partitions it selects everything; otherwise "" selects none.
+func (p partitions) selectorOf(where string) (selector, error) {
+	if len(p.names) == 0 || where == "" {
+		return func(string) (bool, error) { return len(p.names) == 0, nil }, nil
+	}
+	expr, err := filter.Parse(where)
+	if err != nil {
+		return nil, err
+	}
+	bound, err := expr.Bind(p.columns)
+	if err != nil {
+		return nil, err
+	}
+	matches := map[string]bool{}
+	return func(dir string) (bool, error) {
+		if match, known := matches[dir]; known || !p.isOwn(dir) {
+			return match, nil
+		}
+		match, err := matchesDirectory(p.spec, bound, p.columns, dir+"/file")
+		if err == nil {
+			matches[dir] = match
+		}
+		return match, err
+	}, nil
+}
+
+// has reports whether a condition selects all rows of a directory.
+func (s selector) has(dir string) bool {
+	match, err := s(dir)
+	return match && err == nil
+}
+
+// hasAll reports whether a condition selects all rows of some directories.
+func (s selector) hasAll(dirs []string) bool {
+	return !slices.ContainsFunc(dirs, func(dir string) bool { return !s.has(dir) })
+}
+
+// current returns the directories in which rows are now that were written to a directory. Rows of another partitioning,
+// or of a directory whose name does not fit the types, can be anywhere.
+func (p partitions) current(written string) (dirs []string, anywhere bool) {
+	anywhere = !p.isOwn(written)
+	for i := 0; !anywhere && i < len(p.names); i++ {
+		_, err := listing.DirectoryValues(p.column(p.names[i]), []string{written + "/file"})
+		anywhere = err != nil
+	}
+	if anywhere {
+		return p.present, true
+	}
+	return []string{written}, false
+}
+
+// column returns a partition column.
+func (p partitions) column(name string) *schema.Column {
+	return p.columns.Column(parquet.LeafIndex(p.columns, name))
+}
+
+// nullIncludesEmpty reports whether the directory for null also has the rows in which a column is an empty text.
+func nullIncludesEmpty(spec *model.JobSpec, column *schema.Column) bool {
+	return column.PhysicalType() == arrowparquet.Types.ByteArray && slices.Contains(spec.PartitionBy, column.Name())
+}
+
+// matchesDirectory reports whether a condition selects the partition of a file. The partition of null also has the rows
+// with an empty text, so the condition must select both or neither.
+func matchesDirectory(spec *model.JobSpec, where *filter.Filter, sc *schema.Schema, file string) (bool, error) {
+	var vecs []*vector.Vector
+	var nulls []int // in vecs: texts that are null
+	for i, leaf := range where.Leaves() {
+		column := sc.Column(leaf)
+		v, err := listing.DirectoryValues(column, []string{file})
+		if err != nil {
+			return false, model.Failf(model.ReasonUser, "again: the partition %s of the output: %w", path.Dir(file), err)
+		}
+		vecs = append(vecs, v)
+		_, null, _ := hive.Value(file, column.Name())
+		if null && nullIncludesEmpty(spec, column) {
+			nulls = append(nulls, i)
+		}
+	}
+	match := len(where.Select(vecs, 1, 0, nil)) > 0
+	for empty := 1; empty < 1<<len(nulls); empty++ {
+		other := slices.Clone(vecs)
+		name := ""
+		for k, i := range nulls {
+			if column := sc.Column(where.Leaves()[i]); empty&(1<<k) != 0 {
+				other[i], name = vector.New(column), column.Name()
+				other[i].Append(0, int(column.MaxDefinitionLevel()), []byte{})
+				other[i].Index()
+			}
+		}
+		if len(where.Select(other, 1, 0, nil)) > 0 != match {
+			return false, model.Failf(model.ReasonUser,
+				"where: the partition %s has the rows in which %s is null or an empty text, and the condition selects only one of the two: add \"and %s <> ''\", or select \"%s is null or %s = ''\"",
+				path.Dir(file), name, name, name, name)
+		}
+	}
+	return match, nil
+}
