@@ -20,6 +20,8 @@ type Info struct {
 	Token string `json:"token,omitempty"`
 	// Grows reports an object to which bytes can be appended. Only listings return it.
 	Grows bool `json:"-"`
+	// Hold is why the object cannot be deleted. Only listings return it.
+	Hold Hold `json:"-"`
 }
 
 // Range is a part of an object: Bytes bytes from Offset on.

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -128,11 +129,16 @@ func (b *Bucket) deleteMany(ctx context.Context, w WritableBackend, keys []strin
 
 // deleteEach is for stores that delete one object per request.
 func (b *Bucket) deleteEach(ctx context.Context, w WritableBackend, keys []string) error {
-	return parallel.Each(ctx, b.cfg.ListParallel, len(keys), func(i int) error {
+	refusals := make([]error, len(keys)) // one object with a hold does not keep the others
+	err := parallel.Each(ctx, b.cfg.ListParallel, len(keys), func(i int) error {
 		err := b.do(ctx, OpDelete, keys[i], 0, func(ctx context.Context) error { return w.Delete(ctx, keys[i], "") })
-		if IsKind(err, NotFound) {
+		if IsKind(err, Denied) {
+			refusals[i] = err
+		}
+		if IsKind(err, NotFound, Denied) {
 			return nil
 		}
 		return err
 	})
+	return cmp.Or(err, cmp.Or(refusals...))
 }

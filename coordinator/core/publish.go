@@ -3,9 +3,11 @@ package core
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 )
 
 // runPubAction carries out the last decision of a job's publication.
@@ -48,11 +50,18 @@ func (c *Core) endStuck(j *job, s commit.Step) {
 		text = fmt.Sprintf("%s; %s", j.Stopping.Failure.Message, notUndoneText)
 	}
 	advice := "repair that and submit the job again, or the next job that writes to " + j.Conf.Out + " finishes it"
+	reason := f.Reason
+	if s == commit.Finish && reason == model.ReasonUser {
+		reason = model.ReasonIO // ReasonUser would state that the job has changed nothing
+		if strings.Contains(j.Conf.Out, "://") {
+			advice = "repair that, and `sluice gc " + layout.Quote(j.Conf.Out) + "` removes what is left of the old files"
+		}
+	}
 	if j.Conf.ToTable != nil {
 		advice = "repair that, and run `sluice gc` on the table, which finds out whether the job is committed, and ends it"
 	}
 	message := fmt.Sprintf("%s: %s: %s", text, f.Message, advice)
-	c.end(j, model.JobFailed, &model.Failure{Reason: f.Reason, Message: message})
+	c.end(j, model.JobFailed, &model.Failure{Reason: reason, Message: message})
 }
 
 // The first words of endStuck's messages. Earlier versions store the outcome only in the message: see
@@ -152,6 +161,7 @@ func (e PublishFailed) handle(c *Core) {
 		Step: e.Step, Retryable: f.Reason.Retryable(), Lost: f.Reason == model.ReasonFilesLost,
 		Pending: f.Reason == model.ReasonPending,
 		Unknown: f.Reason == model.ReasonUnknownOutcome,
+		Refused: f.Reason == model.ReasonUser,
 	})
 	if err != nil {
 		return // an answer to a step that was not asked for

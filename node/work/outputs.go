@@ -156,3 +156,29 @@ func (w *Work) mayRemove(out string, old []layout.OldFile) error {
 	}
 	return nil
 }
+
+// mayReplace returns an error if a file that the job is certain to remove cannot be removed.
+func mayReplace(c claim, out string, old []layout.OldFile) error {
+	if inBucket, ok := c.(*remote.Claim); ok {
+		return inBucket.MayRemove(old)
+	}
+	return publish.MayReplace(out, old)
+}
+
+// resign gives up the claim in a bucket if the failure of a step ends the job after its commit point. Otherwise gc could
+// not finish the publication as long as this process runs.
+func (w *Work) resign(step commit.Step, job model.JobID, failure error) error {
+	if step != commit.Finish || model.AsFailure(failure, model.ReasonIO).Reason != model.ReasonUser {
+		return nil
+	}
+	w.mu.Lock()
+	c, inBucket := w.claims[job].(*remote.Claim)
+	if inBucket {
+		delete(w.claims, job)
+	}
+	w.mu.Unlock()
+	if !inBucket {
+		return nil
+	}
+	return c.Resign()
+}

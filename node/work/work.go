@@ -139,9 +139,8 @@ func (w *Work) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j
 	if err == nil && mode.Removes() {
 		err = w.mayRemove(p.Out, old)
 	}
-	if certain := mode == model.ModeCompact || mode == model.ModeOverwrite; err == nil && certain &&
-		!storage.IsURL(p.Out) {
-		err = publish.MayReplace(p.Out, old)
+	if certain := mode == model.ModeCompact || mode == model.ModeOverwrite; err == nil && certain {
+		err = mayReplace(claim, p.Out, old)
 	}
 	if replaces && storage.IsURL(p.Out) {
 		p.Tables = tableformat.Among(p.Out, p.Old)
@@ -268,7 +267,7 @@ func (w *Work) Publish(ctx context.Context, step commit.Step, args commit.StepAr
 	res, err := w.publishStep(storage.WithTally(ctx, &tally), step, args)
 	res.Store = tally.Counts().Use()
 	if err != nil {
-		return res, errors.Join(err, w.releaseTable(step, args.Conf.Job))
+		return res, errors.Join(err, w.releaseTable(step, args.Conf.Job), w.resign(step, args.Conf.Job, err))
 	}
 	if step != commit.Cleanup {
 		return res, nil

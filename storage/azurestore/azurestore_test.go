@@ -30,7 +30,7 @@ func (f *fake) list(w http.ResponseWriter, q url.Values) {
 		_, _ = fmt.Fprintf(w, `<Blob><Name Encoded="true">%s</Name><Properties><Last-Modified>%s</Last-Modified>`+
 			"<Etag>0x%s</Etag><Content-Length>%d</Content-Length><BlobType>%s</BlobType></Properties>",
 			url.QueryEscape(o.Key), storetest.Modified.Format(http.TimeFormat), o.Version, len(o.Content), kind)
-		if strings.HasSuffix(o.Key, "folder") && q.Get("include") == "metadata" {
+		if strings.HasSuffix(o.Key, "folder") && strings.Contains(q.Get("include"), "metadata") {
 			_, _ = fmt.Fprint(w, "<Metadata><hdi_isfolder>true</hdi_isfolder></Metadata>")
 		}
 		_, _ = fmt.Fprint(w, "</Blob>")

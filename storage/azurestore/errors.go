@@ -31,8 +31,8 @@ var codes = map[string]struct {
 	// Their status is 409 or 412, but neither a repetition nor another ETag helps.
 	"LeaseIdMissing":              {storage.Denied, "another program has leased the blob: end it, or break the lease"},
 	"SnapshotsPresent":            {storage.Denied, "delete the snapshots of the blob first"},
-	"BlobImmutableDueToPolicy":    {storage.Denied, "an output cannot be in a container with an immutability policy"},
-	"BlobImmutableDueToLegalHold": {storage.Denied, "an output cannot be in a container with a legal hold"},
+	"BlobImmutableDueToPolicy":    {storage.Denied, "an immutability policy protects the blob until it expires"},
+	"BlobImmutableDueToLegalHold": {storage.Denied, "a legal hold protects the blob until it is released"},
 	"ContainerBeingDeleted":       {storage.NoBucket, "create the container again"},
 	"ContainerDisabled":           {storage.Denied, "ask the administrator of the account to enable the container"},
 }

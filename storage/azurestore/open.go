@@ -10,6 +10,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
@@ -29,6 +30,8 @@ const credentialAdvice = "set AZURE_STORAGE_ACCOUNT, and AZURE_STORAGE_KEY or AZ
 type Store struct {
 	container *container.Client
 	client    *http.Client
+	// lacksHolds is set when the account has refused a listing with holds.
+	lacksHolds atomic.Bool
 }
 
 var (

@@ -11,6 +11,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blob"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/lease"
 
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/storage"
@@ -143,10 +144,17 @@ func (s *Store) List(ctx context.Context, req storage.ListRequest) (storage.Page
 	// Only the metadata distinguishes a directory from an empty file.
 	opt := container.ListBlobsHierarchyOptions{Prefix: &req.Prefix, MaxResults: &size,
 		Include: container.ListBlobsInclude{Metadata: true}}
+	holds := !s.lacksHolds.Load()
+	opt.Include.LegalHold, opt.Include.ImmutabilityPolicy = holds, holds
 	if req.Token != "" {
 		opt.Marker = &req.Token
 	}
 	out, err := s.list(ctx, req.Delimiter, opt)
+	if holds && storage.IsKind(err, storage.Invalid, storage.Unsupported) { // not every account or emulator has holds
+		opt.Include = container.ListBlobsInclude{Metadata: true}
+		out, err = s.list(ctx, req.Delimiter, opt)
+		s.lacksHolds.Store(err == nil)
+	}
 	if err != nil {
 		return storage.Page{}, err
 	}
@@ -164,9 +172,23 @@ func (s *Store) List(ctx context.Context, req storage.ListRequest) (storage.Page
 			return storage.Page{}, err
 		}
 		info.Grows = value(p.BlobType) == blob.BlobTypeAppendBlob
+		info.Hold = holdOf(&p)
 		if !request.IsMarker(info) && !isFolder(info, item.Metadata) {
 			page.Objects = append(page.Objects, info)
 		}
 	}
 	return page, nil
+}
+
+// holdOf returns why a listed blob cannot be deleted.
+func holdOf(p *container.BlobProperties) storage.Hold {
+	switch state := value(p.LeaseState); {
+	case value(p.LegalHold):
+		return storage.OnHold
+	case value(p.ImmutabilityPolicyExpiresOn).After(time.Now()):
+		return storage.Retention
+	case value(p.LeaseStatus) == lease.StatusTypeLocked, state == lease.StateTypeLeased, state == lease.StateTypeBreaking:
+		return storage.Leased
+	}
+	return 0
 }

@@ -20,6 +20,9 @@ import (
 // objectFields selects the fields of object in an answer.
 const objectFields = "name,size,generation,updated"
 
+// holdFields selects the fields that protect an object.
+const holdFields = "temporaryHold,eventBasedHold,retentionExpirationTime,retention"
+
 // object is the JSON API's resource for an object.
 type object struct {
 	Name       string      `json:"name"`
@@ -28,6 +31,24 @@ type object struct {
 	Updated    time.Time   `json:"updated"`
 	// Metadata is not requested in listings.
 	Metadata map[string]string `json:"metadata"`
+	// The other fields are requested only in listings.
+	TemporaryHold  bool      `json:"temporaryHold"`
+	EventBasedHold bool      `json:"eventBasedHold"`
+	RetainedUntil  time.Time `json:"retentionExpirationTime"` // by the policy of the bucket
+	Retention      struct {
+		Until time.Time `json:"retainUntilTime"`
+	} `json:"retention"`
+}
+
+// hold returns why the object cannot be deleted.
+func (o object) hold() storage.Hold {
+	switch now := time.Now(); {
+	case o.TemporaryHold || o.EventBasedHold:
+		return storage.OnHold
+	case o.RetainedUntil.After(now) || o.Retention.Until.After(now):
+		return storage.Retention
+	}
+	return 0
 }
 
 func (o object) info() (storage.Info, error) {
@@ -101,7 +122,7 @@ func (s *Store) List(ctx context.Context, req storage.ListRequest) (storage.Page
 }
 
 func (s *Store) list(ctx context.Context, req storage.ListRequest) (storage.Page, error) {
-	query := url.Values{"fields": {"nextPageToken,prefixes,items(" + objectFields + ")"}}
+	query := url.Values{"fields": {"nextPageToken,prefixes,items(" + objectFields + "," + holdFields + ")"}}
 	for name, value := range map[string]string{"prefix": req.Prefix, "delimiter": req.Delimiter, "pageToken": req.Token} {
 		if value != "" {
 			query.Set(name, value)
@@ -125,6 +146,7 @@ func (s *Store) list(ctx context.Context, req storage.ListRequest) (storage.Page
 		if err != nil {
 			return storage.Page{}, err
 		}
+		info.Hold = o.hold()
 		if !request.IsMarker(info) {
 			page.Objects = append(page.Objects, info)
 		}

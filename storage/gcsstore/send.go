@@ -12,6 +12,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 
 	"github.com/sluice-engine/sluice/storage"
@@ -92,6 +93,9 @@ func (s *Store) exchange(ctx context.Context, c call, resource any) error {
 	return nil
 }
 
+// protection matches the refusals to change an object for which no role helps.
+var protection = regexp.MustCompile(`(?i)retentionPolicyNotMet|UnderActiveHold|under active .*hold|subject to .*retention`)
+
 // refusal converts an answer with an error of either API. The status is sufficient if the body cannot be read.
 func refusal(resp *http.Response) *storage.Error {
 	var answer struct {
@@ -118,6 +122,8 @@ func refusal(resp *http.Response) *storage.Error {
 		e.Kind = storage.Denied
 	case e.Status == http.StatusBadRequest && strings.Contains(message, "CRC32C"): // damaged in transit
 		e.Kind = storage.Unavailable
+	case e.Status == http.StatusForbidden && protection.MatchString(e.Code+" "+message):
+		e.Advice = "a hold or a retention policy protects the object until it ends"
 	case e.Status == http.StatusForbidden:
 		e.Advice = "the account needs the role roles/storage.objectViewer to read, and roles/storage.objectUser to write, " +
 			"also for " + stagedDir + " in the bucket"

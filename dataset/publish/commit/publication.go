@@ -57,6 +57,9 @@ type Failed struct {
 	// Unknown is set by Finish if another process ended the publication, and nothing shows whether it was committed. The
 	// step is not repeated.
 	Unknown bool
+	// Refused is set by Finish if only the user can remove the cause, such as a hold on an old file. The step is not
+	// repeated.
+	Refused bool
 	// Pending is set by Undo if it is unknown whether a file will still get its name. The publication waits until it is
 	// known.
 	Pending bool
@@ -85,8 +88,8 @@ const (
 	GiveUp                   // a step before the commit point failed permanently: the caller sends Stop
 	Succeeded                // published and cleaned up
 	Stopped                  // not published, and cleaned up
-	// Finish, which follows the commit point, failed too often, or its outcome is unknown; a record remains for a later
-	// recovery
+	// Finish, which follows the commit point, failed too often, was refused, or its outcome is unknown; a record remains
+	// for a later recovery
 	Stuck
 )
 
@@ -257,7 +260,7 @@ func (p *Publication) failed(now time.Time, e Failed) (Action, error) {
 	}
 	switch e.Step {
 	case Finish:
-		if p.tries >= maxForward || e.Unknown {
+		if p.tries >= maxForward || e.Unknown || e.Refused {
 			return Action{Verdict: Stuck, Step: Finish}, nil
 		}
 	case Cleanup, Undo:

@@ -24,6 +24,9 @@ type claimBody struct {
 	// Outcomes reports that the job reads the content of its commit object. Released versions only check whether it
 	// exists.
 	Outcomes bool `json:"outcomes,omitempty"`
+	// Resigned reports that the job has ended without its publication. Process is then empty, so that released versions
+	// wait for a renewal.
+	Resigned bool `json:"resigned,omitempty"`
 }
 
 // of returns the place of the job that has a claim.
@@ -40,6 +43,7 @@ type Claim struct {
 	place place
 	// existing is the output, or the nearest directory above it that existed before the claim.
 	existing string
+	holds    holdsByPath // when the output was claimed
 
 	mu   sync.Mutex   // guards the next two fields; held while the claim is rewritten
 	info storage.Info // of the last version that was written
@@ -98,8 +102,13 @@ func (c claimObjects) Owner(ctx context.Context, number int) (*publish.Owner, er
 	}
 	return &publish.Owner{
 		Job: body.Job, PID: body.Process.PID, Seen: time.Unix(0, info.ModTime),
-		Alive: func(ctx context.Context) (bool, error) { return body.Process.Alive(ctx, version) },
-		Open:  func() (publish.Publication, error) { return p.of(body), nil },
+		Alive: func(ctx context.Context) (bool, error) {
+			if body.Resigned {
+				return false, nil
+			}
+			return body.Process.Alive(ctx, version)
+		},
+		Open: func() (publish.Publication, error) { return p.of(body), nil },
 		Remove: func(ctx context.Context) error {
 			_, err := p.bucket.DeleteIf(ctx, info)
 			return err
@@ -155,6 +164,24 @@ func (p place) readClaim(ctx context.Context, number int) (body claimBody, info 
 
 // Abandon ends the claim of a job that does not begin; nothing is staged yet.
 func (c *Claim) Abandon(string) error { return c.End() }
+
+// Resign closes the claim of a job that cannot finish its publication. The next job or gc then continues it at once,
+// although this process may still run.
+func (c *Claim) Resign() error {
+	if err := c.Close(); err != nil {
+		return err
+	}
+	now, info, err := c.place.readClaim(c.Ctx, c.Number) // a renewal may have been in progress
+	if err != nil || now.Job != c.Job {
+		return err
+	}
+	now.Process, now.Resigned = publish.Process{}, true
+	b, err := json.Marshal(now)
+	if err == nil {
+		_, err = c.place.bucket.Replace(c.Ctx, info.Key, b, info.ETag)
+	}
+	return err
+}
 
 // End removes the claim of a job after its cleanup, and the directories that were created only for the claim.
 func (c *Claim) End() error {

@@ -90,7 +90,7 @@ func (p place) collectJob(ctx context.Context, s publish.Sweep) (*publish.Leftov
 	if err != nil || !ended {
 		return left, err
 	}
-	if err := c.Take(ctx); err != nil {
+	if err := c.take(ctx); err != nil {
 		return nil, err
 	}
 	return left, c.End()

@@ -125,7 +125,8 @@ func (p place) removeOutdated(ctx context.Context, a commit.StepArgs) error {
 		return err
 	}
 	keys := lists.Of(m.Outdated(a), func(rel string) string { return p.prefix + rel })
-	if err := p.bucket.DeleteAll(ctx, keys); err != nil {
+	// A marker with a hold or a snapshot may stay: only the newest ones count, and the next job tries again.
+	if err := p.bucket.DeleteAll(ctx, keys); err != nil && !storage.IsKind(err, storage.Denied) {
 		return err
 	}
 	return p.tidy(ctx, keys)

@@ -95,13 +95,14 @@ func (p place) at(key string) storage.URL {
 	return storage.URL{Scheme: p.url.Scheme, Bucket: p.url.Bucket, Key: key}
 }
 
-// list returns the objects in the output, except those of Sluice.
-func (p place) list(ctx context.Context) ([]layout.OldFile, error) {
+// list returns the objects in the output, except those of Sluice, and their holds.
+func (p place) list(ctx context.Context) ([]layout.OldFile, holdsByPath, error) {
 	objects, err := p.bucket.List(ctx, p.prefix)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	var files []layout.OldFile
+	holds := holdsByPath{}
 	for _, o := range objects {
 		rel := strings.TrimPrefix(o.Key, p.prefix)
 		// Some tools create an empty object for a directory.
@@ -110,8 +111,11 @@ func (p place) list(ctx context.Context) ([]layout.OldFile, error) {
 			continue
 		}
 		files = append(files, layout.OldFile{Path: rel, Size: o.Size, ModTime: o.ModTime, ETag: o.ETag})
+		if o.Hold != 0 {
+			holds[rel] = o.Hold
+		}
 	}
-	return files, nil
+	return files, holds, nil
 }
 
 // exists reports whether an object exists.

@@ -25,7 +25,7 @@ func Prepare(ctx context.Context, buckets Buckets, out string, job model.JobID, 
 	if claim.existing, err = p.bucket.ExistingDirectory(ctx, p.prefix); err != nil {
 		return nil, r, err
 	}
-	if err = claim.Take(ctx); err != nil {
+	if err = claim.take(ctx); err != nil {
 		return nil, r, err
 	}
 	c = claim
@@ -39,7 +39,7 @@ func Prepare(ctx context.Context, buckets Buckets, out string, job model.JobID, 
 	if _, err = p.bucket.Probe(ctx, p.probe()); err != nil {
 		return c, r, err
 	}
-	if r.Old, err = p.list(ctx); err != nil {
+	if r.Old, c.holds, err = p.list(ctx); err != nil {
 		return c, r, err
 	}
 	if mode != model.ModeCompact { // a compaction checks the tables among the files that it reads

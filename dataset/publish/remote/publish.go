@@ -181,12 +181,21 @@ func (p place) complete(ctx context.Context, a commit.StepArgs) error {
 	if err != nil {
 		return err
 	}
-	now, err := p.list(ctx)
+	now, holds, err := p.list(ctx)
 	if err != nil {
 		return err
 	}
 	if err := publish.CheckLate(a, p.url.String(), now, publish.Finals(files)); err != nil {
 		return err
+	}
+	if len(holds) > 0 { // only now are the partitions known that the job replaces
+		removed, err := publish.Replaced(a, a.Conf.Out, publish.Finals(files))
+		if err == nil {
+			err = holds.check(p.url.String(), removed)
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return p.completeAll(ctx, files)
 }
@@ -205,18 +214,7 @@ func (p place) finish(ctx context.Context) error {
 	if r == nil || err != nil {
 		return err
 	}
-	if err := p.removeSummaries(ctx, r.Remove); err != nil {
-		return err
-	}
-	err = parallel.Each(ctx, atOnce, len(r.Remove), func(i int) error {
-		f := r.Remove[i]
-		if commit.IsSummary(f.Path) {
-			return nil
-		}
-		_, err := p.bucket.DeleteIf(ctx, storage.Info{Key: p.prefix + f.Path, Size: f.Size, ETag: f.ETag})
-		return err
-	})
-	if err != nil {
+	if err := p.removeOld(ctx, r.Remove); err != nil {
 		return err
 	}
 	if err := p.tidy(ctx, lists.Of(r.Remove, func(f layout.OldFile) string { return p.prefix + f.Path })); err != nil {
@@ -247,7 +245,7 @@ func (p place) readRecord(ctx context.Context) (*record, storage.Info, error) {
 
 // hasFiles reports whether the output contains files of the job.
 func (p place) hasFiles(ctx context.Context) (bool, error) {
-	files, err := p.list(ctx)
+	files, _, err := p.list(ctx)
 	return publish.HasFilesOf(files, p.uuid), err
 }
 

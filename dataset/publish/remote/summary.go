@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
-	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage"
 )
@@ -32,9 +31,7 @@ func (p place) summariesAbove(ctx context.Context) ([]layout.OldFile, error) {
 	return found, nil
 }
 
-// removeSummaries removes the outdated summary files among some files. A summary that was rewritten in the meantime is
-// outdated as well.
-func (p place) removeSummaries(ctx context.Context, files []layout.OldFile) error {
-	key := func(f layout.OldFile) string { return path.Join(p.prefix, f.Path) }
-	return p.bucket.DeleteAll(ctx, lists.Of(commit.Summaries(files), key))
+// removeSummary removes an outdated summary file. A summary that was rewritten in the meantime is outdated as well.
+func (p place) removeSummary(ctx context.Context, f layout.OldFile) error {
+	return p.bucket.DeleteAll(ctx, []string{path.Join(p.prefix, f.Path)})
 }

@@ -1,0 +1,118 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/storage"
+)
+
+// holdsByPath has the objects of an output that its listing shows as protected, by their paths below the output.
+type holdsByPath map[string]storage.Hold
+
+// MayRemove returns an error if one of some files of the output was protected when the output was claimed.
+func (c *Claim) MayRemove(files []layout.OldFile) error { return c.holds.check(c.Out, files) }
+
+// check refuses a job that would remove a protected object. Readers would find its rows twice after the commit.
+func (h holdsByPath) check(out string, removed []layout.OldFile) error {
+	var held []string
+	for _, f := range removed {
+		if h[f.Path] != 0 {
+			held = append(held, f.Path)
+		}
+	}
+	if len(held) == 0 {
+		return nil
+	}
+	others := ""
+	if len(held) > 1 {
+		others = "; also protected: " + model.NameSome(held[1:])
+	}
+	return model.Failf(model.ReasonUser, "the job would remove %s/%s, which %s and cannot be deleted%s: "+
+		"run the job when that has ended, or choose another --out or other partitions",
+		strings.TrimSuffix(out, "/"), held[0], h[held[0]], others)
+}
+
+// undeletedError reports old objects that the store refuses to delete, however often the request is repeated.
+type undeletedError struct {
+	paths []string // below the output, ascending
+	first error    // of the first path
+}
+
+func (e *undeletedError) Error() string {
+	if len(e.paths) == 1 {
+		return fmt.Sprintf("%v; all other old files are removed, and other programs read this one next to the new ones",
+			e.first)
+	}
+	return fmt.Sprintf("%v; %s cannot be deleted, and other programs read them next to the new ones: %s", e.first,
+		model.NumberOf(int64(len(e.paths)), "old file"), model.NameSome(e.paths))
+}
+
+func (e *undeletedError) Unwrap() error { return e.first }
+
+// maxOutages is the number of deletes that may fail for a passing reason before the others are not tried. Each has been
+// repeated for some time, so the store is probably unavailable.
+const maxOutages = atOnce
+
+// removeOld removes the files that a committed job replaces. A file that cannot be removed does not keep the others:
+// each one that stays has rows that readers find twice. The failure is of ReasonUser if only lasting refusals remain.
+func (p place) removeOld(ctx context.Context, old []layout.OldFile) error {
+	var mu sync.Mutex // guards refused and outages
+	refused := map[string]error{}
+	var outages []error
+	remove := func(files []layout.OldFile, one func(layout.OldFile) error) error {
+		return parallel.Each(ctx, atOnce, len(files), func(i int) error {
+			err := one(files[i])
+			mu.Lock()
+			defer mu.Unlock()
+			switch {
+			case err == nil:
+			case storage.IsKind(err, storage.Denied, storage.Invalid, storage.Unsupported):
+				refused[files[i].Path] = err
+			case ctx.Err() != nil || len(outages) == maxOutages:
+				return err
+			default:
+				outages = append(outages, err)
+			}
+			return nil
+		})
+	}
+	// Summaries are first, because readers open the files that they name.
+	err := remove(commit.Summaries(old), func(f layout.OldFile) error { return p.removeSummary(ctx, f) })
+	if err == nil && len(outages) == 0 {
+		data := slices.DeleteFunc(slices.Clone(old), func(f layout.OldFile) bool { return commit.IsSummary(f.Path) })
+		err = remove(data, func(f layout.OldFile) error {
+			_, err := p.bucket.DeleteIf(ctx, storage.Info{Key: p.prefix + f.Path, Size: f.Size, ETag: f.ETag})
+			return err
+		})
+	}
+	switch {
+	case err != nil:
+		return err
+	case len(outages) > 0:
+		return outages[0]
+	case len(refused) > 0:
+		paths := slices.Sorted(maps.Keys(refused))
+		return model.Failf(model.ReasonUser, "%w", &undeletedError{paths: paths, first: refused[paths[0]]})
+	}
+	return nil
+}
+
+// take takes the claim. If a committed job keeps the output because an old file cannot be deleted, the claim is removed
+// again: it would belong to a process that may live on, and so block the job or the gc that can end that publication.
+func (c *Claim) take(ctx context.Context) error {
+	err := c.Take(ctx)
+	if undeleted := new(undeletedError); errors.As(err, &undeleted) {
+		return errors.Join(fmt.Errorf("%w; the rows of that job are committed: repair that, and try again", err), c.remove())
+	}
+	return err
+}
