@@ -613,6 +613,8 @@ type JobID = model.JobID
 //		// Prefer selects the source of columns that are both in a file and in the name of its directory; empty means
 //		// PreferPath. A job that replaces its input must set it.
 //		Prefer Prefer
+//		// DropDirectoryNames permits an overwrite in place that dissolves directories whose names are no columns.
+//		DropDirectoryNames bool
 //		// FileNameColumn is the name of an additional column with the path of the file that contains the row; empty means
 //		// none.
 //		FileNameColumn string
@@ -1573,6 +1575,7 @@ type Directory = layout.Directory
 //		Codec        string
 //		FilesIn      Figure
 //		RowsIn       Figure
+//		RowsFiltered *Figure // counted only for an overwrite in place
 //		BytesIn      Figure
 //		Splits       Figure // map tasks
 //		LargestSplit Figure

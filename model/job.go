@@ -165,6 +165,8 @@ type JobSpec struct {
 	// Prefer selects the source of columns that are both in a file and in the name of its directory; empty means
 	// PreferPath. A job that replaces its input must set it.
 	Prefer Prefer `json:"prefer,omitempty"`
+	// DropDirectoryNames permits an overwrite in place that dissolves directories whose names are no columns.
+	DropDirectoryNames bool `json:"drop_directory_names,omitempty"`
 	// FileNameColumn is the name of an additional column with the path of the file that contains the row; empty means
 	// none.
 	FileNameColumn string `json:"file_name_column,omitempty"`

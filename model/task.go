@@ -126,6 +126,8 @@ type Reading struct {
 	// that only the filter needs.
 	Where  string   `json:"where,omitempty"`
 	Hidden []string `json:"hidden,omitempty"`
+	// DropsRows states that the rows which Where excludes are lost, because the job replaces its input.
+	DropsRows bool `json:"drops_rows,omitempty"`
 	// SkipBad makes tasks skip damaged files; see BadFile.
 	SkipBad bool `json:"skip_bad,omitempty"`
 	// InputFormat is the format of the input files; empty means Parquet. RecordSchema is the schema with which files of

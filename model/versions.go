@@ -128,6 +128,8 @@ var additions = []addition{
 		version:  VersionRepairs,
 		options:  "refill",
 		features: map[Feature]string{FeatureDerived: "columns of an earlier partitioning by day(…) that are computed"},
+		// A coordinator that does not know it dissolves all directories.
+		ignorable: "drop_directory_names",
 	},
 	{
 		version:   VersionRepairs,

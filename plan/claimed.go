@@ -64,10 +64,8 @@ func Replaces(s *survey.Survey, old []layout.OldFile) ([]layout.OldFile, error) 
 
 // replacedByOverwrite is Replaces for a job that overwrites its output, which can be one of its inputs.
 func replacedByOverwrite(s *survey.Survey, old []layout.OldFile) ([]layout.OldFile, error) {
-	for _, in := range s.Spec.Input {
-		if listing.Resolve(in) != listing.Resolve(s.Spec.Out) {
-			continue
-		}
+	roots := listing.ReplacedInputs(&s.Spec)
+	for _, in := range roots {
 		read := map[layout.OldFile]bool{}
 		for _, f := range readFrom(s.Files(), in) {
 			read[f] = true
@@ -84,7 +82,7 @@ func replacedByOverwrite(s *survey.Survey, old []layout.OldFile) ([]layout.OldFi
 					f.Path, s.Spec.Out)
 			}
 		}
-		if len(s.Spec.Input) > 1 || len(s.Spec.Stages) > 0 {
+		if len(s.Spec.Input) > len(roots) || len(s.Spec.Stages) > 0 {
 			break
 		}
 		// The output keeps its rows, so its read list and its keys stay valid.

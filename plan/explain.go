@@ -57,7 +57,10 @@ func Explain(ctx context.Context, fsys vfs.FS, s *survey.Survey, slots, threads 
 	}
 	e := layout.Explain(in)
 	explainRecords(&e, s)
-	return e, nil
+	if j.Conf.DropsRows {
+		err = explainDropped(ctx, &e, s)
+	}
+	return e, err
 }
 
 // partitionValues counts the values that determine the partitions of a job.

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
@@ -46,7 +45,5 @@ func UUIDOfQuery(spec model.JobSpec, random string) string {
 }
 
 func readsOutput(inputs []string, out string) bool {
-	dir := func(path string) string { return strings.TrimRight(listing.Resolve(path), "/") }
-	own := dir(out)
-	return slices.ContainsFunc(inputs, func(in string) bool { return dir(in) == own })
+	return slices.ContainsFunc(inputs, func(in string) bool { return listing.Replaces(in, out) })
 }

@@ -117,6 +117,9 @@ func surveyAllFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
 	var output survey.Output
 	files, notes, err := listing.List(ctx, fsys, &spec)
 	if err == nil {
+		err = checkPatterns(ctx, fsys, &spec, files.Files)
+	}
+	if err == nil {
 		vfs.Prefetch(fsys, listing.Paths(files.Files))
 		output, err = survey.LookAtOutput(ctx, fsys, &spec)
 		notes = append(notes, output.Notes...)
@@ -127,6 +130,9 @@ func surveyAllFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
 	if err == nil {
 		r := survey.Request{FS: fsys, Spec: spec, Purpose: purpose, Output: output, Notes: notes, QueryForms: forms}
 		s, err = survey.Run(ctx, r, files)
+	}
+	if err == nil && spec.Mode == model.ModeOverwrite {
+		return checkDirectories(s, files.Files)
 	}
 	appends := spec.Mode == model.ModeAppend && purpose == schemas.ForFiles
 	if appends && listing.LacksRows(ctx, fsys, &spec, err) { // an empty day of a feed

@@ -88,6 +88,8 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 		"sort the rows of each partition by `COLUMNS`, ascending, nulls first; the names of its files have the same order")
 	j.option(c, sectionFiles, "mode",
 		"`MODE` for an output that is not empty: error (default), append, overwrite (replace all files), overwrite_partitions (replace the partitions that the job writes) or ignore (do nothing)", model.Modes...)
+	j.option(c, sectionAdvanced, "drop_directory_names",
+		"let an overwrite of the input dissolve directories such as mart/DE, whose names are no columns and are lost")
 	j.option(c, sectionFiles, "widen",
 		"when rows are added: if a value does not fit the type of its column in the output, give the column a type for all old and new values, or that of --type, and write the files with the old type again")
 	j.option(c, sectionFiles, "no_fsync",

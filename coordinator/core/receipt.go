@@ -127,6 +127,9 @@ func (j *job) makeReceipt(now time.Time, state model.JobState, f *model.Failure)
 		r.Verified = model.VerifyContent
 	}
 	j.countStages(r)
+	if j.Conf.DropsRows && j.Pub.Committed() {
+		r.Notes = slices.Concat(r.Notes, layout.DroppedNotes(r.Out, r.Filtered, r.RowsIn))
+	}
 	j.addLanding(r)
 	j.addTable(r)
 	return r

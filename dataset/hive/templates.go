@@ -23,21 +23,24 @@ func TemplatesOf(inputs []string) (all Templates) {
 // Apply returns the relative path of a file with a directory column=value for each placeholder of the first template
 // that selects the file. So the values are read like those in the names of real directories. file is the absolute path.
 func (all Templates) Apply(file, relPath string) string {
-	for _, t := range all {
-		values, ok := t.Values(file)
-		if !ok {
-			continue
+	for _, v := range all.Values(file) {
+		text, null, known := Value(relPath, v.Column)
+		inPath := known && (text == v.Text || null || text == unescape(v.Text))
+		if !inPath { // day={day} is one column
+			relPath = With(relPath, v.Column, v.Text)
 		}
-		for _, v := range values {
-			text, null, known := Value(relPath, v.Column)
-			inPath := known && (text == v.Text || null || text == unescape(v.Text))
-			if !inPath { // day={day} is one column
-				relPath = With(relPath, v.Column, v.Text)
-			}
-		}
-		break
 	}
 	return relPath
+}
+
+// Values returns the values of the first template that selects a file, whose path is absolute.
+func (all Templates) Values(file string) []filenames.Value {
+	for _, t := range all {
+		if values, ok := t.Values(file); ok {
+			return values
+		}
+	}
+	return nil
 }
 
 // With returns the relative path of a file with one more directory, which has a value for a column. The empty value is

@@ -79,6 +79,7 @@ type Explanation struct {
 	Codec        string          `json:"codec"`
 	FilesIn      Figure          `json:"files_in"`
 	RowsIn       Figure          `json:"rows_in"`
+	RowsFiltered *Figure         `json:"rows_filtered,omitempty"` // counted only for an overwrite in place
 	BytesIn      Figure          `json:"bytes_in"`
 	Splits       Figure          `json:"splits"` // map tasks
 	LargestSplit Figure          `json:"largest_split_bytes"`

@@ -132,6 +132,9 @@ var decisions = map[string]decision{
 	"Prefer=file":         ignored(planned),
 	"Prefer=path":         ignored(planned),
 
+	"JobSpec.DropDirectoryNames": ignored(planned),
+	"JobConf.DropsRows":          ignored("only the receipt depends on it"),
+
 	"JobSpec.FileNameColumn": needs(model.FeatureFileColumns),
 	"JobSpec.Every":          ignored(schedules),
 	"JobSpec.Compact":        ignored(schedules),

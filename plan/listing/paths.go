@@ -2,12 +2,12 @@ package listing
 
 import (
 	"errors"
-	"slices"
 	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/filenames"
 )
 
 // Absolute makes the paths of a job absolute. It refuses an output directory that contains an input or is inside one.
@@ -22,6 +22,9 @@ func Absolute(spec model.JobSpec) (model.JobSpec, error) {
 	to := Resolve(spec.Out)
 	for _, input := range spec.Input {
 		in := Resolve(input)
+		if spec.Mode == model.ModeOverwrite && Replaces(input, spec.Out) {
+			continue
+		}
 		if in != to && (IsBelow(in, to) || IsBelow(to, in)) {
 			return spec, model.Failf(model.ReasonUser,
 				"one of out %s and input %s contains the other: choose an --out outside of the input directory", spec.Out, input)
@@ -51,6 +54,37 @@ func Resolve(path string) string {
 }
 
 // ReplacesInput reports whether the output replaces an input.
-func ReplacesInput(spec *model.JobSpec) bool {
-	return slices.ContainsFunc(spec.Input, func(in string) bool { return Resolve(in) == Resolve(spec.Out) })
+func ReplacesInput(spec *model.JobSpec) bool { return len(ReplacedInputs(spec)) > 0 }
+
+// Replaces reports whether an output replaces an input: the same directory, or a pattern with placeholders whose fixed
+// part is this directory.
+func Replaces(input, out string) bool { return replacedRoot(input, out) != "" }
+
+// ReplacedInputs returns the output as each of the inputs that it replaces spells it.
+func ReplacedInputs(spec *model.JobSpec) (roots []string) {
+	for _, in := range spec.Input {
+		if root := replacedRoot(in, spec.Out); root != "" {
+			roots = append(roots, root)
+		}
+	}
+	return roots
+}
+
+// replacedRoot returns the part of an input that is the output, or "".
+func replacedRoot(input, out string) string {
+	dir := func(path string) string { return strings.TrimSuffix(Resolve(path), "/") }
+	own := dir(out)
+	if dir(input) == own {
+		return input
+	}
+	if _, ok := filenames.ParseTemplate(input); !ok {
+		return ""
+	}
+	for root := input; strings.ContainsAny(root, filenames.Wildcards+"{"); {
+		root = root[:max(strings.LastIndexByte(root, '/'), 0)]
+		if root != "" && dir(root) == own {
+			return root
+		}
+	}
+	return ""
 }

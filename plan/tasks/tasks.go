@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/existing"
+	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/plan/partitioning"
 	"github.com/sluice-engine/sluice/plan/schemas"
 )
@@ -69,6 +70,8 @@ func (m *maker) job(o Options) (layout.Job, error) {
 			Job: o.Job, UUID: o.UUID, Out: m.spec.Out, Execution: execution, InputSchema: sc, Partitioning: partitions,
 			Reading: model.Reading{
 				Where: m.spec.Where, Hidden: m.schema.Hidden, Derived: m.schema.Derived,
+				DropsRows: m.spec.Where != "" && m.spec.Mode == model.ModeOverwrite && m.schema.Input.Table == nil &&
+					listing.ReplacesInput(m.spec),
 				SkipBad: m.spec.OnBadFile == model.BadFileSkip && m.spec.Mode != model.ModeCompact,
 			},
 			Writing: model.Writing{

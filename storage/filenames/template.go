@@ -25,7 +25,11 @@ type templatePart struct {
 }
 
 // Value is the text that a placeholder has matched.
-type Value struct{ Column, Text string }
+type Value struct {
+	Column, Text string
+	// Level is the number of the '/' in the path before the text.
+	Level int
+}
 
 // token matches a placeholder, and what can contain braces that are none: an escaped character and a class.
 var token = regexp.MustCompile(`\\.|\[(?:\\.|[^\]\\])*\]|\{[\pL_][\pL\pN_]*\}`)
@@ -93,16 +97,17 @@ func (t Template) Values(file string) (values []Value, ok bool) {
 	if t.dirs {
 		names = names[:len(names)-1]
 	}
-	return matchParts(t.parts, names, nil)
+	return matchParts(t.parts, names, 0, nil)
 }
 
-func matchParts(parts []templatePart, names []string, values []Value) ([]Value, bool) {
+// matchParts matches the rest of a path, whose first name has a level.
+func matchParts(parts []templatePart, names []string, level int, values []Value) ([]Value, bool) {
 	switch {
 	case len(parts) == 0:
 		return values, true // a directory selects all files below it
 	case parts[0].text == AllLevels:
 		for skip := range len(names) + 1 {
-			if all, ok := matchParts(parts[1:], names[skip:], values); ok {
+			if all, ok := matchParts(parts[1:], names[skip:], level+skip, values); ok {
 				return all, true
 			}
 		}
@@ -112,12 +117,16 @@ func matchParts(parts []templatePart, names []string, values []Value) ([]Value, 
 	}
 	p := &parts[0]
 	if ok := p.text == names[0] || matches(p.text, names[0]); !ok {
+		before := len(values)
 		values, ok = matchName(p.patterns, p.names, names[0], values)
 		if !ok {
 			return nil, false
 		}
+		for i := before; i < len(values); i++ {
+			values[i].Level = level
+		}
 	}
-	return matchParts(parts[1:], names[1:], values)
+	return matchParts(parts[1:], names[1:], level+1, values)
 }
 
 // matchName adds the values of the placeholders in one name.
@@ -132,7 +141,8 @@ func matchName(patterns, columns []string, name string, values []Value) ([]Value
 		}
 		for n := range name[from:] + "/" {
 			if to := from + n; matches(rest, name[to:]) {
-				return matchName(patterns[1:], columns[1:], name[to:], append(values, Value{columns[0], name[from:to]}))
+				values = append(values, Value{Column: columns[0], Text: name[from:to]})
+				return matchName(patterns[1:], columns[1:], name[to:], values)
 			}
 		}
 	}

@@ -29,7 +29,14 @@ func TestTemplateValues(t *testing.T) {
 		}
 		got := "no match"
 		if values, ok := template.Values(c.file); ok {
-			got = fmt.Sprint(values)
+			var pairs []struct{ column, text string }
+			for _, v := range values {
+				pairs = append(pairs, struct{ column, text string }{v.Column, v.Text})
+				if name := strings.Split(c.file, "/")[v.Level]; !strings.Contains(name, v.Text) {
+					t.Errorf("%s in %s: %q has the level of %q", c.template, c.file, v.Text, name)
+				}
+			}
+			got = fmt.Sprint(pairs)
 		}
 		if got != c.want {
 			t.Errorf("%s in %s: %s, want %s", c.template, c.file, got, c.want)

@@ -48,6 +48,7 @@ class JobOptions(TLSOptions, total=False):
     allow_loss: bool
     base: Path | None
     prefer: Literal["path", "file"]
+    drop_directory_names: bool
     file_name_column: str
     merge_schema: bool
     hive_types: Names
@@ -139,6 +140,7 @@ class LayoutOptions(TLSOptions, total=False):
     catalog: str
     out_table: str
     assume_safe_writers: bool
+    drop_directory_names: bool
     merge_schema: bool
     select: Names
     where: str

@@ -566,6 +566,8 @@ type JobConf struct {
 	Hidden []string `protobuf:"bytes,51,rep,name=hidden" json:"hidden,omitempty"`
 	// Whether damaged input files are skipped.
 	SkipBad bool `protobuf:"varint,52,opt,name=skip_bad,json=skipBad" json:"skip_bad,omitempty"`
+	// Whether the rows that the condition excludes are lost, because the job replaces its input.
+	DropsRows bool `protobuf:"varint,741,opt,name=drops_rows,json=dropsRows" json:"drops_rows,omitempty"`
 	// Maximum number of rows in an output file; 0 means no limit.
 	MaxFileRows int64 `protobuf:"varint,20,opt,name=max_file_rows,json=maxFileRows" json:"max_file_rows,omitempty"`
 	// Format of output files, one of the values of model.Format; empty means Parquet.
@@ -813,6 +815,13 @@ func (x *JobConf) GetSkipBad() bool {
 	return false
 }
 
+func (x *JobConf) GetDropsRows() bool {
+	if x != nil {
+		return x.DropsRows
+	}
+	return false
+}
+
 func (x *JobConf) GetMaxFileRows() int64 {
 	if x != nil {
 		return x.MaxFileRows
@@ -1002,7 +1011,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x06select\x18\x04 \x01(\tR\x06select\"O\n" +
 	"\tReadStage\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x03R\x05stage\x12,\n" +
-	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\x91\f\n" +
+	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\xb1\f\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -1031,7 +1040,9 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x11compression_level\x18P \x01(\x03R\x10compressionLevel\x12\x14\n" +
 	"\x05where\x182 \x01(\tR\x05where\x12\x16\n" +
 	"\x06hidden\x183 \x03(\tR\x06hidden\x12\x19\n" +
-	"\bskip_bad\x184 \x01(\bR\askipBad\x12\"\n" +
+	"\bskip_bad\x184 \x01(\bR\askipBad\x12\x1e\n" +
+	"\n" +
+	"drops_rows\x18\xe5\x05 \x01(\bR\tdropsRows\x12\"\n" +
 	"\rmax_file_rows\x18\x14 \x01(\x03R\vmaxFileRows\x12\x16\n" +
 	"\x06format\x18F \x01(\tR\x06format\x120\n" +
 	"\x04text\x18G \x01(\v2\x1c.sluice.model.v1.TextOptionsR\x04text\x12 \n" +

@@ -1,0 +1,100 @@
+package plan
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/model/shell"
+	"github.com/sluice-engine/sluice/plan/existing"
+	"github.com/sluice-engine/sluice/plan/footers"
+	"github.com/sluice-engine/sluice/plan/listing"
+	"github.com/sluice-engine/sluice/plan/sample"
+	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/storage/vfs"
+)
+
+// An overwrite in place removes the only copy of its input. The functions in this file report what would not be in the
+// output afterwards.
+
+// checkPatterns refuses an overwrite in place whose patterns miss a data file of the output.
+func checkPatterns(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, read []parquet.Found) error {
+	roots := listing.ReplacedInputs(spec)
+	if len(roots) == 0 || slices.Contains(spec.Input, roots[0]) {
+		return nil
+	}
+	all, err := existing.List(ctx, fsys, roots[0])
+	isRead := lists.Set(listing.Paths(read))
+	for _, f := range all {
+		if !isRead[f.Path] {
+			return model.Failf(model.ReasonUser, "the job replaces all files in %s, but its input does not select %s, whose "+
+				"rows would be lost: move this file, change the pattern, or choose another --out", spec.Out, f.RelPath)
+		}
+	}
+	return err
+}
+
+// checkDirectories refuses an overwrite in place that dissolves directories whose names can be values. For other
+// directories that are no columns the survey gets a note.
+func checkDirectories(s *survey.Survey, read []parquet.Found) (*survey.Survey, error) {
+	dirs := listing.FindPlainDirectories(&s.Spec, listing.Paths(read))
+	lost := fmt.Sprintf("%s in %s", model.NameSome(dirs.Lost), s.Spec.Out)
+	switch {
+	case len(dirs.Lost) == 0:
+		return s, nil
+	case !dirs.Significant || s.Spec.DropDirectoryNames:
+		return s.WithNotes("the overwrite dissolves the directories that are not named column=value, " +
+			"and does not keep their names: " + lost), nil
+	}
+	pattern, columns, missed := dirs.Pattern(func(column string) bool {
+		return slices.ContainsFunc(s.Schema.Input.Kinds, func(k footers.Kind) bool {
+			return parquet.FieldIndex(k.Schema.Root(), column) >= 0
+		}) || s.Schema.Input.InPaths(column)
+	})
+	keeping := s.Spec
+	keeping.Input = append(slices.DeleteFunc(slices.Clone(keeping.Input), func(in string) bool {
+		return listing.Replaces(in, s.Spec.Out)
+	}), pattern)
+	if len(keeping.Select) > 0 {
+		keeping.Select = slices.Concat(keeping.Select, columns)
+	}
+	advice := fmt.Sprintf("the input %s keeps them as %s", shell.Join(pattern), strings.Join(columns, ", "))
+	if words := shell.Job(keeping); missed == "" && words != nil {
+		advice += " (`" + shell.Join(words...) + "`)"
+	} else if missed != "" {
+		advice += fmt.Sprintf(", after you have moved files such as %s into such a directory", missed)
+	}
+	return nil, model.Failf(model.ReasonUser, "the overwrite would dissolve the directories %s, whose names are in no "+
+		"column and would be lost: %s; if you do not need the names, add --drop-directory-names", lost, advice)
+}
+
+// explainDropped adds to the plan of an overwrite in place how many rows its condition drops. It reads the columns of
+// the condition.
+func explainDropped(ctx context.Context, e *layout.Explanation, s *survey.Survey) error {
+	rows := s.Rows()
+	groups := rows.RowGroups()
+	var all, kept atomic.Int64
+	err := parallel.Each(ctx, rows.Goroutines(runtime.GOMAXPROCS(0)), len(groups), func(i int) error {
+		err := rows.EachBatch(ctx, groups[i], nil, func(_ int, b *sample.Batch) error {
+			all.Add(int64(b.Rows))
+			kept.Add(int64(len(b.Selected)))
+			return nil
+		})
+		if rows.Skips(err) {
+			return nil
+		}
+		return err
+	})
+	dropped := all.Load() - kept.Load()
+	e.RowsFiltered = &layout.Figure{Value: dropped, Kind: layout.Exact}
+	e.Notes = slices.Concat(e.Notes, layout.DroppedNotes(s.Spec.Out, dropped, all.Load()))
+	return err
+}

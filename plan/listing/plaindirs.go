@@ -1,0 +1,123 @@
+package listing
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage/filenames"
+)
+
+// PlainDirectories are the directories in the input of an overwrite in place whose names become no column, such as DE
+// in mart/DE. The job dissolves them.
+type PlainDirectories struct {
+	// Root is the input directory that the job replaces.
+	Root string
+	// Lost are some of these directories, below Root. Significant states that their names can be values.
+	Lost        []string
+	Significant bool
+
+	levels []map[string]bool // the names that are no name=value, by depth
+	files  [][]string        // the directories above each file
+}
+
+// FindPlainDirectories examines the files that an overwrite in place reads.
+func FindPlainDirectories(spec *model.JobSpec, files []string) *PlainDirectories {
+	p := &PlainDirectories{}
+	roots := ReplacedInputs(spec)
+	if len(roots) == 0 || spec.FileNameColumn != "" { // that column has the whole path
+		return p
+	}
+	p.Root = strings.TrimSuffix(roots[0], "/")
+	depth := strings.Count(p.Root, "/") + 1
+	templates := hive.TemplatesOf(spec.Input)
+	var lost []map[string]string // by depth: a path for each name
+	for _, file := range files {
+		if !IsBelow(p.Root, file) {
+			continue
+		}
+		names := strings.Split(file, "/")
+		dirs := names[depth : len(names)-1]
+		values := templates.Values(file)
+		p.files = append(p.files, names[depth:])
+		for i, name := range dirs {
+			if _, _, _, isColumn := hive.ParseDir(name); isColumn {
+				continue
+			}
+			for len(lost) <= i {
+				lost, p.levels = append(lost, map[string]string{}), append(p.levels, map[string]bool{})
+			}
+			p.levels[i][name] = true
+			kept := slices.ContainsFunc(values, func(v filenames.Value) bool { return v.Level == depth+i })
+			if !kept && lost[i][name] == "" {
+				lost[i][name] = strings.Join(dirs[:i+1], "/") + "/"
+			}
+		}
+	}
+	for _, level := range lost {
+		significant := len(level) > 1 && !onlyCount(slices.Collect(maps.Keys(level)))
+		if len(p.Lost) == 0 || (significant && !p.Significant) {
+			p.Lost, p.Significant = slices.Sorted(maps.Values(level)), significant
+		}
+	}
+	return p
+}
+
+// Pattern returns the input that makes a column of each level of plain directories, and the names of these columns. No
+// name is taken. missed is a file that the pattern does not select because it has fewer directories, or "".
+func (p *PlainDirectories) Pattern(taken func(column string) bool) (pattern string, columns []string, missed string) {
+	parts := []string{p.Root}
+	for i, names := range p.levels {
+		if len(names) == 0 {
+			parts = append(parts, "*")
+			continue
+		}
+		column := "dir"
+		if len(p.levels) > 1 {
+			column += strconv.Itoa(i + 1)
+		}
+		for taken(column) {
+			column += "_"
+		}
+		columns, parts = append(columns, column), append(parts, fmt.Sprintf("{%s}", column))
+	}
+	for _, names := range p.files {
+		if len(names) <= len(p.levels) {
+			missed = strings.Join(names, "/")
+			break
+		}
+	}
+	return strings.Join(parts, "/") + "/*", columns, missed
+}
+
+var (
+	// numbered matches a word with a number that is too short for a date.
+	numbered = regexp.MustCompile(`^(\pL[\pL_ .-]*?)[_ .-]?0*(\d{1,5})$`)
+	// deliveries matches words for the parts in which data arrives.
+	deliveries = regexp.MustCompile(`(?i)^(batch|part|chunk|run|load|shard|split|job|task|attempt)$`)
+	// periods matches words for times, whose numbers are values.
+	periods = regexp.MustCompile(`(?i)^(y|fy|year|q|quarter|m|month|w|wk|cw|kw|week|d|day|h|hour)$`)
+)
+
+// onlyCount reports whether some names are one word with numbers that count deliveries, as batch1 and batch2 are. After
+// an unknown word the numbers must count from 0 or 1 without a gap: those of shop17 and shop42 are values.
+func onlyCount(names []string) bool {
+	word := ""
+	var numbers []int
+	for _, name := range names {
+		m := numbered.FindStringSubmatch(name)
+		if m == nil || (word != "" && m[1] != word) {
+			return false
+		}
+		n, _ := strconv.Atoi(m[2]) // the pattern permits only numbers that fit
+		word, numbers = m[1], append(numbers, n)
+	}
+	first, last := slices.Min(numbers), slices.Max(numbers)
+	counts := first <= 1 && last-first == len(numbers)-1
+	return deliveries.MatchString(word) || (counts && !periods.MatchString(word))
+}
