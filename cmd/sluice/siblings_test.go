@@ -114,6 +114,10 @@ func TestTheCommandOfAWarningGivesAllDaysOneType(t *testing.T) {
 		"nested": {first: `{"id":1,"v":[10]}`, second: `{"id":2,"v":[2.5]}`, want: []string{"[10]", "[2.5]"}},
 		"large": {first: "id,v\n1,7", second: "id,v\n2,5000000000", options: []string{"--type", "v=int"},
 			want: []string{"7", "5000000000"}},
+		"decimal": {first: "id,v\n1,0.1", second: "id,v\n2,2.255", options: []string{"--type", "v=decimal(10,2)"},
+			want: []string{"0.1", "2.255"}},
+		"digits": {first: "id,v\n1,0.5", second: "id,v\n2,9007199254740993",
+			want: []string{`"0.5"`, `"9007199254740993"`}},
 		"both ways": {first: "id,v,w\n1,10,0.5", second: "id,v,w,more\n2,2.5,1,x", want: []string{"10", "2.5"}},
 	} {
 		for _, described := range []bool{true, false} {

@@ -38,7 +38,8 @@ type difference struct {
 	adapted, common string
 	// fromText and toText state that adapted converts values from text, or to text.
 	fromText, toText bool
-	// fits states that the input is text which can be read as adapted, with the forms of the other part.
+	// fits states that the input is text which can be read as adapted, and that no conversion of the output gives
+	// the same values.
 	fits bool
 }
 
@@ -80,18 +81,31 @@ func (c *comparison) differences(ctx context.Context) (all []difference, err err
 			all = append(all, d)
 		}
 	}
-	needsText := func(d difference) bool { return d.common != d.adapted || d.toText }
-	if !slices.ContainsFunc(all, needsText) || c.schema.Dataset != nil || !c.readsFeed(ctx) {
-		return all, nil
-	}
-	if in := c.readLike(ctx, c.other, true, func(*footers.Input) bool { return true }); in != nil {
-		root := in.Kinds[0].Schema.Root()
-		for i := range all {
-			at := root.FieldIndexByName(all[i].column)
-			all[i].fits = at >= 0 && existing.TypeName(root.Field(at)) == c.typeInOther(root.Field(at))
-		}
+	if len(all) > 0 && c.schema.Dataset == nil && c.readsFeed(ctx) {
+		c.tryOtherTypes(ctx, all)
 	}
 	return all, nil
+}
+
+// tryOtherTypes reads the text of the input like the other part, and corrects the differences by what its values show.
+func (c *comparison) tryOtherTypes(ctx context.Context, all []difference) {
+	in := c.readLike(ctx, c.other, true, func(*footers.Input) bool { return true })
+	if in == nil {
+		return
+	}
+	root := in.Kinds[0].Schema.Root()
+	for i := range all {
+		d := &all[i]
+		at := root.FieldIndexByName(d.column)
+		if at < 0 || slices.Contains(model.TypedColumns(c.spec.Types), d.column) || c.spec.Schema != "" {
+			continue // its type does not depend on the other part
+		}
+		fits := existing.TypeName(root.Field(at)) == c.typeInOther(root.Field(at))
+		if !fits && d.own == "bigint" && d.other == "double" {
+			d.common = "string" // a number has more digits than a double keeps
+		}
+		d.fits = fits && (d.common != d.adapted || d.toText)
+	}
 }
 
 // inOther returns the column of the other part that has the name of a column, or nil.
@@ -153,9 +167,9 @@ func (c *comparison) commonType(own, other schema.Node) schema.Node {
 		return other
 	case c.otherBlank.All(other) || untyped:
 		return own
-	case unify.Converts(own, other):
+	case converts(own, other):
 		return other
-	case unify.Converts(other, own):
+	case converts(other, own):
 		return own
 	}
 	if wider, err := widest(own, other); err == nil {
@@ -166,6 +180,15 @@ func (c *comparison) commonType(own, other schema.Node) schema.Node {
 		return nil
 	}
 	return text
+}
+
+// doubleDigits is the number of digits that a double keeps of every decimal number.
+const doubleDigits = 15
+
+// converts reports whether the option type can give a leaf another type, whatever its values are.
+func converts(from, to schema.Node) bool {
+	decimal, is := from.LogicalType().(schema.DecimalLogicalType)
+	return unify.Converts(from, to) || (is && decimal.Precision() <= doubleDigits && existing.TypeName(to) == "double")
 }
 
 // widest returns the type with which --merge-schema reads two leaves.

@@ -101,11 +101,11 @@ func (c *comparison) typeWarnings(ctx context.Context, again *model.JobSpec,
 
 // repairOf selects the repair of a column. repeats states that the job runs again for any column.
 func repairOf(d *difference, repeats bool) repair {
-	converts := d.common == d.adapted && d.common != ""
+	adapts := d.fits || (d.common == d.adapted && d.common != "")
 	switch {
-	case d.fits && d.fromText, repeats && (d.fits || converts):
+	case d.fits && d.fromText, repeats && adapts:
 		return readAgain
-	case d.fits || converts:
+	case adapts:
 		return convertOutput
 	case d.common != "":
 		return convertOthers
