@@ -165,8 +165,8 @@ func mayReplace(c claim, out string, old []layout.OldFile) error {
 	return publish.MayReplace(out, old)
 }
 
-// resign gives up the claim in a bucket if the failure of a step ends the job after its commit point. Otherwise gc could
-// not finish the publication as long as this process runs.
+// resign gives up the claim in a bucket if the failure of a step ends the job after its commit point. Otherwise gc
+// could not finish the publication as long as this process runs.
 func (w *Work) resign(step commit.Step, job model.JobID, failure error) error {
 	if step != commit.Finish || model.AsFailure(failure, model.ReasonIO).Reason != model.ReasonUser {
 		return nil
