@@ -318,6 +318,23 @@ type ContentHash = model.ContentHash
 //	}
 type CoordinatorStatus = model.CoordinatorStatus
 
+// Declaration is the part of a column's type that an Avro schema has and a Parquet schema lacks. The zero value is that
+// of a plain integer. The JSON is durable.
+//
+//	type Declaration struct {
+//		// Unit is what a number counts according to its attribute connect.name, such as "timestamp_ms".
+//		Unit string
+//		// Local states that the timestamps have no time zone.
+//		Local bool
+//		// Branches are the names of the branches of a union besides null, or the name of a record, an enum or a fixed type.
+//		Branches []string
+//		// Union states that Branches has the only branch of a union, which is a record.
+//		Union bool
+//		// Named states that the column is a structure with a field of each branch's name; see TypeUnion.
+//		Named bool
+//	}
+type Declaration = model.Declaration
+
 // Duplicates selects what a job with JobSpec.New does with a file whose content was read under another name.
 //
 //	type Duplicates string
@@ -497,6 +514,10 @@ const (
 //		Given GivenForms
 //		// Columns are ordered by name.
 //		Columns []ColumnForms
+//		// Declared has what Avro files have declared about columns and fields, by their paths.
+//		Declared map[string]Declaration
+//		// Types are the values of the option type that have converted numbers or text to times. Later jobs use them, too.
+//		Types []string
 //	}
 type Forms = model.Forms
 
@@ -751,7 +772,7 @@ type JobID = model.JobID
 //	// Expires returns the age from which on the job expires snapshots. ok is false if it expires none.
 //	func (s *JobSpec) Expires() (age time.Duration, ok bool)
 //
-//	// GivenTypes returns the entries of Types that the user has set.
+//	// GivenTypes returns the entries of Types that the user has set, apart from those of TypeUnion.
 //	func (s *JobSpec) GivenTypes() []string
 //
 //	// HasLayout reports whether the options select a partitioner.

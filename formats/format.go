@@ -8,6 +8,7 @@ import (
 	"io"
 	"path"
 	"strings"
+	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/memory"
@@ -75,6 +76,8 @@ type Options struct {
 	Fixed []string
 	// Strict reports whether a column has textvalue.Formats.Strict; nil means that none has.
 	Strict func(column string) bool
+	// Unit returns textvalue.Formats.Unit for the path of a column or field; nil means that none has one.
+	Unit func(path string) time.Duration
 }
 
 // OptionsOf returns the options for the files that a job writes.
@@ -111,7 +114,7 @@ func (o Options) csv(name string) csv.Options {
 	c.OnBad = o.OnBad
 	c.Limits = o.Limits
 	c.Unread = o.Unread
-	c.Strict = o.Strict
+	c.Strict, c.Unit = o.Strict, o.Unit
 	c = c.With(o.Dialect)
 	if c.Delimiter == "" {
 		c.Delimiter = csv.DelimiterOf(name)
@@ -125,7 +128,7 @@ func (o Options) ndjson() ndjson.Options {
 	n.OnBad = o.OnBad
 	n.Limits = o.Limits
 	n.Unread = o.Unread
-	n.Strict = o.Strict
+	n.Strict, n.Unit = o.Strict, o.Unit
 	return n.With(o.Dialect)
 }
 

@@ -41,4 +41,6 @@ const (
 	FeatureClouds Feature = "clouds"
 	// FeatureTables also requires coordinators that know it, because they send the deletes and commit to the table.
 	FeatureTables Feature = "tables"
+
+	FeatureDeclaredTypes Feature = "declared_types"
 )

@@ -190,17 +190,19 @@ func (s *JobSpec) validateText(bad func(field, format string, a ...any)) {
 	}
 }
 
-// CutType divides a value of the option type into the column and its type.
+// CutType divides a value of the option type into the column and its type, without a unit; see CutUnit.
 func CutType(option string) (column, typ string) {
+	option, _ = CutUnit(option)
 	at := strings.LastIndexByte(option, '=')
 	return option[:max(at, 0)], option[at+1:]
 }
 
-// TypedColumns returns the columns in values of the option type.
+// TypedColumns returns the columns in values of the option type, apart from those of TypeUnion.
 func TypedColumns(types []string) (columns []string) {
 	for _, t := range types {
-		column, _ := CutType(t)
-		columns = append(columns, column)
+		if column, _ := CutType(t); !IsUnionType(t) {
+			columns = append(columns, column)
+		}
 	}
 	return columns
 }

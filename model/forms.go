@@ -18,6 +18,10 @@ type Forms struct {
 	Given GivenForms `json:"given,omitzero"`
 	// Columns are ordered by name.
 	Columns []ColumnForms `json:"columns,omitempty"`
+	// Declared has what Avro files have declared about columns and fields, by their paths.
+	Declared map[string]Declaration `json:"declared,omitempty"`
+	// Types are the values of the option type that have converted numbers or text to times. Later jobs use them, too.
+	Types []string `json:"types,omitempty"`
 }
 
 // The values of Forms.Header.

@@ -385,9 +385,11 @@ func (s *JobSpec) AddLateType(late string) bool {
 	return true
 }
 
-// GivenTypes returns the entries of Types that the user has set.
+// GivenTypes returns the entries of Types that the user has set, apart from those of TypeUnion.
 func (s *JobSpec) GivenTypes() []string {
-	return slices.DeleteFunc(slices.Clone(s.Types), func(t string) bool { return slices.Contains(s.LateTypes, t) })
+	return slices.DeleteFunc(slices.Clone(s.Types), func(t string) bool {
+		return slices.Contains(s.LateTypes, t) || IsUnionType(t)
+	})
 }
 
 // WithoutDamaged returns a job that compacts the partitions without damaged files, after this compaction has failed

@@ -148,6 +148,8 @@ type Reading struct {
 	Derived []string `json:"derived,omitempty"`
 	// FromTable is set if the files are those of a table.
 	FromTable *TableReading `json:"from_table,omitempty"`
+	// Declared is Forms.Declared as JSON for the files of the dataset that the job writes again.
+	Declared []byte `json:"declared,omitempty"`
 }
 
 // Writing specifies the output files.

@@ -137,6 +137,12 @@ var additions = []addition{
 		features:  map[Feature]string{FeatureHiveBuckets: "compactions of bucketed tables of Hive and Trino"},
 	},
 	{version: VersionRepairs, exclusive: "as_they_are allow_loss"},
+	{
+		version: VersionRepairs,
+		features: map[Feature]string{
+			FeatureDeclaredTypes: "numbers and text that become times, unions by the names of their branches, and invalid logical types of Avro",
+		},
+	},
 }
 
 // Features are all features that this version knows, with a description for messages.

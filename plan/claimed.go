@@ -76,6 +76,11 @@ func replacedByOverwrite(s *survey.Survey, old []layout.OldFile) ([]layout.OldFi
 					"the job replaces all files in its input %s, but does not read %s, which by its name is unfinished or a backup: "+
 						"move this file, or choose another --out", s.Spec.Out, f.Path)
 			}
+			if _, companion := filenames.ValuesOf(f.Path); companion && parquet.Visible(f.Path, f.Size) && !read[f] {
+				return nil, model.Failf(model.ReasonUser,
+					"the job replaces all files in its input %s, but does not read %s, which by its name has the keys or headers "+
+						"of Kafka messages: move this file, or choose another --out", s.Spec.Out, f.Path)
+			}
 			if parquet.Visible(f.Path, f.Size) && !read[f] {
 				return nil, model.Failf(model.ReasonConflict,
 					"%s in %s was added or changed while the job was planned, and the job replaces its input: run the job again",

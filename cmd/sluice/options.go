@@ -268,7 +268,7 @@ func (j *jobFlags) bindInputFormats(c *cobra.Command) {
 	j.option(c, sectionText, "encoding", "`NAME` of the encoding of text input, such as windows-1252 (default detected)")
 	j.option(c, sectionText, "decimal", "decimal separator `CHAR` of numbers in CSV input: , or . (default detected)")
 	j.option(c, sectionInput, "type",
-		"`COLUMN=TYPE` of a column of the input; may be repeated, other types of csv and ndjson are inferred")
+		"`COLUMN=TYPE` of a column of the input; may be repeated, other types of csv and ndjson are inferred; timestamp:ms reads numbers as milliseconds since 1970 (also :s, :us, :ns, :days), and union names the fields of an Avro union after its branches")
 	j.option(c, sectionText, "json_rows",
 		"`FIELD` of the object in JSON input whose list has the rows, such as results; none reads the object as one row (default detected)")
 	j.option(c, sectionInput, "max_record_size", "`SIZE` of the longest record of text or Avro input (default 16MiB)")

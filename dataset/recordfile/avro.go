@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/avro"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -21,6 +22,14 @@ func (f *File) Schema(in *Input) (*schema.Schema, error) {
 		return nil, err
 	}
 	return f.avro.Schema(), nil
+}
+
+// Declared returns the declarations of the result of Schema; nil unless it is an Avro file.
+func (f *File) Declared() declared.Columns {
+	if f.avro == nil {
+		return nil
+	}
+	return f.avro.Declarations().Columns
 }
 
 func (f *File) openAvro(o formats.Options) (err error) {

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -78,7 +79,7 @@ func InputOf(conf *model.JobConf) (*Input, error) {
 	in.Options.OnBad = conf.OnBadRecord
 	in.Options.Inferred = conf.Inferred
 	types := model.JobSpec{TextOptions: conf.Text, LateTypes: conf.Spec.LateTypes} // older coordinators send no Spec
-	in.SetTypes(conf.Inferred, types.GivenTypes())
+	in.SetTypes(conf.Inferred, &types)
 	if conf.Inferred { // otherwise the user has given the types
 		in.Options.TypesOf = conf.TypesOf
 		in.Options.Widen = conf.Widen
@@ -122,8 +123,9 @@ func BadRecords(c record.Counts) model.BadRecords {
 
 // SetTypes sets the options that depend on the types which the user has given. inferred is false if the job has a
 // schema file.
-func (in *Input) SetTypes(inferred bool, given []string) {
-	in.Options.Fixed = model.TypedColumns(given)
+func (in *Input) SetTypes(inferred bool, spec *model.JobSpec) {
+	in.Options.Fixed = model.TypedColumns(spec.GivenTypes())
+	in.Options.Unit = declared.AskedBy(spec).Step
 	fixed := lists.Set(in.Options.Fixed)
 	in.Options.Strict = func(column string) bool { return inferred && !fixed[column] }
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"sync/atomic"
+	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/memory"
@@ -121,9 +122,10 @@ type Reader struct {
 	wider   bool   // see format.Options
 	// inferred is that of model.JobConf.
 	inferred bool
-	unread   []bool   // by column
-	fixed    []string // columns whose type the user has set
-	fields   []int    // by leaf
+	unread   []bool                          // by column
+	fixed    []string                        // columns whose type the user has set
+	fields   []int                           // by leaf
+	unit     func(path string) time.Duration // see formats.Options
 	// newColumns are those of model.JobConf.
 	newColumns []string
 	// inferRange returns the columns of all records in the range; nil unless the file is JSON.
@@ -154,7 +156,7 @@ func (f *File) Read(ctx context.Context, r record.Range, lane *arrowlane.Schema,
 	out := &Reader{file: f, lane: lane, length: r.Length, rd: rd, output: o.TypesOf, widen: o.Widen, wider: o.Wider,
 		inferred: o.Inferred, unread: o.Unread, fixed: o.Fixed, newColumns: o.NewColumns, toTable: o.ToTable}
 	out.leaves, out.source = lane.Parquet, rd
-	out.decode = out.shred
+	out.decode, out.unit = out.shred, o.Unit
 	if f.format == model.FormatNDJSON {
 		out.inferRange = func() (*arrow.Schema, error) { return formats.InferJSON(ctx, f.Source, r, o) }
 	}

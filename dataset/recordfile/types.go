@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow"
 
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
@@ -25,6 +27,10 @@ func (r *Reader) typesOf(err error) error {
 		return err
 	}
 	column, known := columnOf(r.lane.Arrow, bad.Column)
+	if advice := r.unitAdvice(column, bad); known && advice != "" {
+		return model.Failf(model.ReasonInput, "%w; a number needs a unit: %s; or use --on-bad-record skip or null",
+			bad, advice)
+	}
 	if r.output == "" || bad.Unknown || (known && slices.Contains(r.newColumns, column.Name)) {
 		return r.needsType(err, bad)
 	}
@@ -60,6 +66,24 @@ func (r *Reader) typesOf(err error) error {
 	}
 	return f
 }
+
+// unitAdvice returns the option that reads a number in a column of times whose type the user has set; "" for other
+// values.
+func (r *Reader) unitAdvice(column arrow.Field, bad *record.BadRecord) string {
+	if _, err := textvalue.ParseFloat64([]byte(bad.Text)); err != nil || !slices.Contains(r.fixed, column.Name) {
+		return ""
+	}
+	option := column.Name + "=" + sqltype.Name(column.Type)
+	path := elementIndex.ReplaceAllString(bad.Column, ".element")
+	t, isTime := declared.NewAsked(model.TextOptions{Types: []string{option}}, nil).Time(path)
+	if !isTime || (r.unit != nil && r.unit(path) > 0) {
+		return ""
+	}
+	return declared.UnitAdvice(option, declared.TimeOf(t.Leaf.SchemaNode()))
+}
+
+// elementIndex matches the position in a list in the path of a value.
+var elementIndex = regexp.MustCompile(`\[\d+\]`)
 
 // widerColumn returns the value of the option type with which a column stores a value that does not fit, without
 // becoming text; "" if there is none.

@@ -29,7 +29,13 @@ type File struct {
 
 // NewFile returns a file that is read with the schema want; see NewMapping.
 func NewFile(f *pq.File, want *schema.Schema, relPath string, fromPath ...string) (*File, error) {
-	m, err := NewMapping(want, f.Schema(), relPath, fromPath...)
+	return NewFileAs(f, f.Schema(), want, relPath, fromPath...)
+}
+
+// NewFileAs is NewFile for a file whose leaves have the names and groups of the schema own; see
+// declared.Asked.NameBranches.
+func NewFileAs(f *pq.File, own, want *schema.Schema, relPath string, fromPath ...string) (*File, error) {
+	m, err := NewMapping(want, own, relPath, fromPath...)
 	return &File{File: f, Mapping: m, leafCount: want.NumColumns()}, err
 }
 

@@ -39,7 +39,8 @@ type Mapping struct {
 	// Dataset is the one whose types the wanted schema has, for messages about values that do not fit them.
 	Dataset Dataset
 
-	leaves []leaf // nil if the schemas are equal
+	leaves []leaf         // nil if the schemas are equal
+	file   *schema.Schema // nil if leaves is
 	// otherCase states that the names of a column differ in case.
 	otherCase bool
 }
@@ -60,6 +61,8 @@ type leaf struct {
 	convert converter
 	fits    func(v []byte) bool // reports whether a value can be converted; nil if all can
 	unfit   string              // the error text of a Step for a value that cannot be converted
+	// misfit returns why a conversion of Apply refuses a value; nil for other leaves.
+	misfit func(v []byte) error
 	// missing means that the file does not have the leaf. The source is read only to determine where the groups that
 	// contain the leaf exist, and it has the value constant there. Slots with a repetition level above rep are ignored.
 	missing bool
@@ -69,7 +72,8 @@ type leaf struct {
 	nulls bool
 	// objects means that the source may have the value EmptyObject nevertheless, which becomes a group without values.
 	objects bool
-	// printed means that the values become their texts, which have another order.
+	// printed means that the values are converted to or from text, or by a unit, so the bounds of
+	// the source do not apply.
 	printed bool
 	// feature is what an executor must know to create the leaf; "" if all executors can.
 	feature model.Feature
@@ -110,7 +114,7 @@ func NewMapping(want, file *schema.Schema, relPath string, fromPath ...string) (
 			}
 		}
 	}
-	return &Mapping{leaves: m.out, otherCase: m.otherCase}, nil
+	return &Mapping{leaves: m.out, file: file, otherCase: m.otherCase}, nil
 }
 
 // Same reports whether every leaf is read unchanged from the same leaf of the file.

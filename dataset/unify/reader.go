@@ -226,6 +226,9 @@ func (r *leafReader) check(v *vector.Vector) error {
 		} else {
 			row += r.row
 		}
+		if err := r.leaf.refuse(r.name, v.Values.At(i), row); err != nil {
+			return err
+		}
 		if r.leaf.unfit != "" {
 			return model.Failf(model.ReasonInput, "%s: column %q %s", r.name, r.leaf.column.Path(), r.leaf.unfit)
 		}

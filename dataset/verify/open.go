@@ -81,7 +81,9 @@ func settled(ctx context.Context, fsys vfs.FS, path string,
 	in := tableformat.Input{Paths: []string{abs}, Plain: plain}
 	found, _, err = in.List(ctx, fsys, func() ([]parquet.Found, error) {
 		return publish.Settled(fsys, []string{abs}, func() ([]parquet.Found, error) {
-			return parquet.List(ctx, fsys, []string{path})
+			found, err := parquet.List(ctx, fsys, []string{path})
+			found, _ = (&parquet.Companions{Inputs: []string{path}}).Remove(found)
+			return found, err
 		})
 	})
 	templates := hive.TemplatesOf([]string{abs})

@@ -59,7 +59,7 @@ func Open(src record.Source, limits record.Limits) (*File, error) {
 // Schema returns the columns of the file.
 func (f *File) Schema() *schema.Schema { return f.columns.schema }
 
-// Declarations returns what Versions needs of the schema.
+// Declarations returns the parts of the schema that its columns do not show.
 func (f *File) Declarations() *Declarations { return f.columns.declared }
 
 // EmptyLeaves reports for each leaf whether it has no value in the file, as far as the header shows that: its type is

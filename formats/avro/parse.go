@@ -1,6 +1,7 @@
 package avro
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -55,7 +56,7 @@ func (c *cache) columnsOf(s source) (*columns, error) {
 }
 
 // parse parses a schema. It accepts the faults that writers make and that do not affect the values: names with any
-// characters, records without a name, and defaults of another type.
+// characters, records without a name, defaults of another type, and invalid decimals.
 func parse(text string) (*library.SchemaNode, error) {
 	anyName := library.WithLaxNames(func(string) error { return nil })
 	parsed, err := library.Parse(text, anyName)
@@ -72,7 +73,8 @@ func parse(text string) (*library.SchemaNode, error) {
 	return parsed.Root(), nil
 }
 
-// simplify removes the attributes from the JSON of a schema that only the resolution of two schemas needs.
+// simplify removes the attributes from the JSON of a schema that only the resolution of two schemas needs, and
+// invalid logical types.
 func simplify(tree any) {
 	switch t := tree.(type) {
 	case []any:
@@ -83,6 +85,9 @@ func simplify(tree any) {
 		for _, key := range []string{"default", "aliases", "order"} {
 			delete(t, key)
 		}
+		if t["logicalType"] == "decimal" {
+			ignoreInvalidDecimal(t)
+		}
 		if name, _ := t["name"].(string); name == "" && t["type"] == "record" {
 			t["name"] = "unnamed"
 		}
@@ -90,6 +95,40 @@ func simplify(tree any) {
 			simplify(t[key])
 		}
 	}
+}
+
+// ignoredType is the attribute that replaces an invalid logical type, with its description.
+const ignoredType = "sluice.ignored"
+
+// ignoreInvalidDecimal removes the logical type of a decimal whose precision or scale is not valid. The specification
+// requires that of readers, and Kafka Connect writes decimal(64,127) for a NUMBER of Oracle.
+func ignoreInvalidDecimal(t map[string]any) {
+	alone := map[string]any{"type": "bytes", "logicalType": "decimal"}
+	for _, key := range []string{"precision", "scale"} {
+		if value, ok := t[key]; ok {
+			alone[key] = value
+		}
+	}
+	if t["type"] == "fixed" {
+		alone["type"], alone["name"] = "fixed", "alone"
+		alone["size"] = t["size"]
+	}
+	text, err := json.Marshal(alone)
+	if err == nil {
+		_, err = library.Parse(string(text))
+	}
+	if err != nil {
+		delete(t, "logicalType")
+		t[ignoredType] = fmt.Sprintf("decimal(%v,%v)", cmp.Or(number(t["precision"]), "?"), cmp.Or(number(t["scale"]), "0"))
+	}
+}
+
+// number returns the text of a number of JSON; "" for other values.
+func number(value any) string {
+	if n, ok := value.(float64); ok {
+		return fmt.Sprint(n)
+	}
+	return ""
 }
 
 // names has the records, enums and fixed types of a schema by their full names.

@@ -3,11 +3,14 @@ package avro
 import (
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 	library "github.com/twmb/avro"
+
+	"github.com/sluice-engine/sluice/formats/declared"
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // columns are the Parquet columns of an Avro schema, and the nodes that decode a record into their leaves. They do not
@@ -64,6 +67,14 @@ func (p place) field(name string) place {
 	return p.child(name, p.def+1)
 }
 
+// structurePath returns the path of a structure at p; see declared.Path.
+func (p place) structurePath() string {
+	if p.top {
+		return ""
+	}
+	return p.path
+}
+
 // structure returns the column at p with some fields.
 func (p place) structure(fields schema.FieldList) (schema.Node, error) {
 	if p.top {
@@ -74,7 +85,7 @@ func (p place) structure(fields schema.FieldList) (schema.Node, error) {
 
 func newColumns(t *library.SchemaNode, s source) (*columns, error) {
 	b := &builder{source: s, names: names{}, symbols: map[*library.SchemaNode][][]byte{}}
-	b.declared = &Declarations{fields: map[string]bool{}}
+	b.declared = &Declarations{Columns: declared.Columns{}, Ignored: map[string]string{}, fields: map[string]bool{}}
 	b.names.add(t)
 	top := place{name: valueColumn, path: valueColumn, top: true}
 	column, root, err := b.column(t, top)
@@ -115,7 +126,11 @@ func (b *builder) column(t *library.SchemaNode, at place) (schema.Node, *node, e
 	if err != nil {
 		return nil, nil, fmt.Errorf("column %q: %w", at.path, err)
 	}
-	return b.leaf(l, at, parquet.Repetitions.Optional)
+	column, n, err := b.leaf(l, at, parquet.Repetitions.Optional)
+	if err == nil {
+		b.declared.addLeaf(at.path, t, declared.IsTime(column))
+	}
+	return column, n, err
 }
 
 func (b *builder) record(t *library.SchemaNode, at place) (schema.Node, *node, error) {
@@ -128,6 +143,7 @@ func (b *builder) record(t *library.SchemaNode, at place) (schema.Node, *node, e
 	b.open = append(b.open, t)
 	defer func() { b.open = b.open[:len(b.open)-1] }()
 	at.namespace = namespace
+	b.declared.Columns[at.structurePath()] = model.Declaration{Branches: branchNames([]*library.SchemaNode{t})}
 	n := &node{kind: kindRecord, path: at.path}
 	var fields schema.FieldList
 	for i := range t.Fields {
@@ -189,6 +205,10 @@ func (b *builder) union(t *library.SchemaNode, at place) (column schema.Node, n 
 		column, _, err = b.leaf(primitives["null"], at, parquet.Repetitions.Optional)
 	case len(types) == 1:
 		column, branches[0], err = b.column(types[0], at)
+		if only := b.names.resolve(types[0], at.namespace); defines(only) && len(only.Fields) > 0 {
+			b.declared.Columns[at.structurePath()] = model.Declaration{Union: true,
+				Branches: branchNames([]*library.SchemaNode{only})}
+		}
 	case wider >= 0:
 		if column, branches[wider], err = b.column(types[wider], at); err == nil {
 			branches[1-wider] = narrower(branches[wider])
@@ -239,9 +259,10 @@ func (b *builder) members(types []*library.SchemaNode, at place, branches []*nod
 	var fields schema.FieldList
 	first := b.leaves
 	var after []*node
+	resolve := func(t *library.SchemaNode) *library.SchemaNode { return b.names.resolve(t, at.namespace) }
+	b.declared.Columns[at.structurePath()] = model.Declaration{Branches: branchNames(lists.Of(types, resolve))}
 	for i, t := range types {
-		member := at.field("member" + strconv.Itoa(i))
-		b.declared.addBranch(member.path, b.names.resolve(t, at.namespace))
+		member := at.field(declared.Member(i))
 		before := &node{kind: kindAbsent, def: member.def, leaf: first, end: b.leaves, path: at.path}
 		field, value, err := b.column(t, member)
 		if err != nil {

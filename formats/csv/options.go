@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/text/charset"
@@ -77,6 +78,8 @@ type Options struct {
 	Limits record.Limits     `json:"-"`
 	// Strict reports whether a column has textvalue.Formats.Strict; nil means that none has.
 	Strict func(column string) bool `json:"-"`
+	// Unit returns textvalue.Formats.Unit for the path of a column or field; nil means that none has one.
+	Unit func(path string) time.Duration `json:"-"`
 }
 
 // settings are checked options.

@@ -89,6 +89,9 @@ func (r *Reader) bind(set *settings, file string, sc *arrow.Schema, mem memory.A
 		b := r.Builder.Field(i)
 		formats := set.formats
 		formats.Strict = set.Strict != nil && set.Strict(f.Name)
+		if set.Unit != nil {
+			formats.Unit = set.Unit(f.Name)
+		}
 		a, err := textvalue.NewAppender(b, &formats)
 		if err != nil {
 			r.Release()

@@ -178,7 +178,7 @@ func (k *block) value(n *node, i int) (f textcolumn.Field, end int) {
 	}
 	switch {
 	case c == '-' || c-'0' <= 9:
-		if n.shape == inString || end == len(b) || !k.isNumber(i, end) {
+		if (n.shape == inString && !n.takesNumbers()) || end == len(b) || !k.isNumber(i, end) {
 			return f, -1
 		}
 		return textcolumn.Plain(i, end), end

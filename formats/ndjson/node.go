@@ -28,6 +28,7 @@ const (
 // node is a column, or a part of one, with the builder of its values.
 type node struct {
 	arrow.Field
+	path           string // such as items.element.price
 	shape          shape
 	build          array.Builder
 	append         textvalue.Appender // nil for nested types
@@ -47,17 +48,20 @@ type node struct {
 }
 
 // newNode makes the node of a field for the builder of its values.
-func newNode(f arrow.Field, b array.Builder, set *settings, depth int, strict bool) (*node, error) {
+func newNode(f arrow.Field, path string, b array.Builder, set *settings, depth int, strict bool) (*node, error) {
 	if depth >= set.limits.Depth {
 		return nil, fmt.Errorf("types are nested deeper than the limit of %d", set.limits.Depth)
 	}
-	n := &node{Field: f, build: b, size: -1, width: record.FixedWidth(f.Type)}
+	n := &node{Field: f, path: path, build: b, size: -1, width: record.FixedWidth(f.Type)}
 	if n.width > int64(set.limits.RecordBytes) {
 		return nil, fmt.Errorf("%s takes %d bytes even where it is null, more than a record may have (%d)",
 			sqltype.Name(f.Type), n.width, set.limits.RecordBytes)
 	}
 	n.formats = set.formats
 	n.formats.Strict = strict
+	if set.Unit != nil {
+		n.formats.Unit = set.Unit(path)
+	}
 	var err error
 	switch b := b.(type) {
 	case *array.StructBuilder:
@@ -129,7 +133,7 @@ func (n *node) children(fields []arrow.Field, builder func(int) array.Builder, s
 		if n.build == nil { // the root
 			strict = set.Strict != nil && set.Strict(f.Name)
 		}
-		c, err := newNode(f, builder(i), set, depth+1, strict)
+		c, err := newNode(f, n.pathOf(i, f), builder(i), set, depth+1, strict)
 		if err != nil {
 			return fmt.Errorf("%q: %w", f.Name, err)
 		}
@@ -141,6 +145,22 @@ func (n *node) children(fields []arrow.Field, builder func(int) array.Builder, s
 	}
 	return nil
 }
+
+// pathOf returns the path of a child.
+func (n *node) pathOf(i int, child arrow.Field) string {
+	switch {
+	case n.build == nil: // the root
+		return child.Name
+	case n.shape == list:
+		return n.path + ".element"
+	case n.shape == mapping:
+		return n.path + [...]string{".key", ".value"}[i]
+	}
+	return n.path + "." + child.Name
+}
+
+// takesNumbers reports whether a number of JSON is a value: the node has numbers, or times with a unit.
+func (n *node) takesNumbers() bool { return n.shape == number || n.formats.Unit > 0 }
 
 // find returns the position of a field, or -1. guess is tried first, because most objects have their
 // fields in the same order.

@@ -222,7 +222,7 @@ func (p *parser) value(n *node) error {
 			return err
 		}
 		return p.addString(n, s)
-	case n.shape == number && k == isNumber:
+	case k == isNumber && n.takesNumbers():
 		s, err := p.number()
 		if err != nil {
 			return err

@@ -141,6 +141,7 @@ var decisions = map[string]decision{
 	"JobSpec.Unify":          ignored(planned),
 	"JobSpec.CompactAfter":   ignored(planned),
 
+	"JobConf.Declared":          ignored("the mappings that use it have model.FeatureDeclaredTypes"),
 	"JobConf.FromTable":         needs(model.FeatureTables),
 	"JobConf.ToTable":           needs(model.FeatureTables),
 	"JobConf.SortOrders":        needs(model.FeatureTables),

@@ -60,7 +60,8 @@ func Next(ctx context.Context, fsys vfs.FS, s *survey.Survey) (*layout.Descripti
 		}
 		return d.change(layout.DescriptionChange{Base: s.Stored.Digest}, before)
 	}
-	c := layout.DescriptionChange{Replaces: true, Optional: !d.schema.Input.IsText() && d.forms == nil}
+	inFooters := !d.schema.Input.IsText() && d.forms == nil && !d.schema.Declared.Matter()
+	c := layout.DescriptionChange{Replaces: true, Optional: inFooters}
 	if !listing.ReplacesInput(d.spec) {
 		return d.change(c, nil)
 	}
@@ -117,6 +118,7 @@ func (d *describer) describeOutput(before *description.Description, hasRows bool
 		before = &description.Description{}
 	}
 	after := &description.Description{Format: d.spec.Format, Covered: before.Covered, Forms: d.formsAfter(before.Forms)}
+	after.Forms = d.schema.Declared.AddTo(after.Forms, before.Forms)
 	valued, err := d.valuedPaths(hasRows)
 	if err != nil {
 		return nil, err

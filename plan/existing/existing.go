@@ -48,7 +48,8 @@ type DataSet struct {
 	representatives []filemeta.Existing
 	text            textFiles
 	paths           paths
-	moves           []move   // see WithDirectoriesAs
+	moves           []move // see WithDirectoriesAs
+	table           bool
 	rewritten       bool     // see Rewritten
 	defaulted       []string // columns of a table that are not null in rows that lack them
 }

@@ -11,7 +11,7 @@ import (
 // counts as having values, so that none gets another type. defaulted are the columns with a default for new rows.
 func OfTable(name string, columns *schema.Schema, forms model.Forms, defaulted []string) *DataSet {
 	return &DataSet{
-		Dir: "table " + name, Format: model.FormatParquet, Schema: columns, defaulted: defaulted,
+		Dir: "table " + name, Format: model.FormatParquet, Schema: columns, defaulted: defaulted, table: true,
 		Description: &description.Description{Format: model.FormatParquet, Schema: columns,
 			Empty: make([]bool, columns.NumColumns()), Forms: forms},
 	}

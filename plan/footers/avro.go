@@ -3,6 +3,7 @@ package footers
 import (
 	"context"
 	"errors"
+	"reflect"
 	"slices"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -10,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/avro"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/internal/parallel"
@@ -54,12 +56,14 @@ func readAvro(ctx context.Context, o Options, found []parquet.Found) (*Input, er
 		}
 		in.KindOf[i] = in.addAvro(h, i)
 		in.count(&in.Files[i])
+		in.Remarks.IgnoredTypes = in.Remarks.IgnoredTypes || len(h.declared.Ignored) > 0
 		if len(in.Files[i].RowGroups) == 0 {
 			continue
 		}
-		if err := versions.Add(found[i].Path, h.declared); err != nil {
-			return nil, err
-		}
+		versions.Add(found[i].Path, h.declared)
+	}
+	if err := in.nameBranches(declared.AskedBy(o.Spec)); err != nil {
+		return nil, err
 	}
 	in.Notes = append(in.Notes, versions.Notes()...)
 	in.WidestBytes = in.Bytes
@@ -96,13 +100,15 @@ func cutAvro(o Options, found parquet.Found, limits record.Limits) (layout.File,
 	return file, h, nil
 }
 
-// addAvro adds a file to the kind with its schema, and returns the index of the kind.
+// addAvro adds a file to the kind with its schema and declarations, and returns the index of the kind.
 func (in *Input) addAvro(h avroHeader, file int) int {
-	i := slices.IndexFunc(in.Kinds, func(k Kind) bool { return parquet.Compatible(k.Schema, h.schema) == nil })
+	i := slices.IndexFunc(in.Kinds, func(k Kind) bool {
+		return parquet.Compatible(k.Schema, h.schema) == nil && reflect.DeepEqual(k.Declared, h.declared.Columns)
+	})
 	if i < 0 {
 		i = len(in.Kinds)
 		in.Kinds = append(in.Kinds, Kind{Schema: h.schema, FirstFile: file, LeafBytes: make([]int64, len(h.empty)),
-			Values: newLeafValues(h.schema)})
+			Values: newLeafValues(h.schema), Declared: h.declared.Columns})
 	}
 	k := &in.Kinds[i]
 	for leaf, empty := range h.empty {
@@ -112,4 +118,17 @@ func (in *Input) addAvro(h avroHeader, file int) int {
 		v.onlyEmptyObjects = v.Empty
 	}
 	return i
+}
+
+// nameBranches gives the kinds the schemas in which unions have the names of their branches, as far as that is asked.
+func (in *Input) nameBranches(asked *declared.Asked) (err error) {
+	for i := range in.Kinds {
+		k := &in.Kinds[i]
+		stored := k.Schema
+		if k.Schema, k.Declared, err = asked.NameBranches(stored, k.Declared); err != nil {
+			return err
+		}
+		k.Renamed = k.Schema != stored
+	}
+	return nil
 }

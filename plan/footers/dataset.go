@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/existing"
@@ -20,6 +21,10 @@ import (
 type DatasetFooters struct {
 	options Options
 	files   []parquet.Found
+	// stored, asked and declarations are set by Declaring.
+	stored       *DatasetFooters
+	asked        *declared.Asked
+	declarations declared.Columns
 
 	once  sync.Once // sets input and err
 	input *Input
@@ -34,9 +39,33 @@ func OfDataset(fsys vfs.FS, spec model.JobSpec, d *existing.DataSet) *DatasetFoo
 	return &DatasetFooters{options: Options{FS: fsys, Spec: &spec}, files: d.Files}
 }
 
+// Declaring returns the same footers, whose kinds have the declarations of the dataset, and the names of branches that
+// are asked.
+func (f *DatasetFooters) Declaring(asked *declared.Asked, own declared.Columns) *DatasetFooters {
+	return &DatasetFooters{stored: f, asked: asked, declarations: own}
+}
+
+// readDeclaring is Read for a result of Declaring.
+func (f *DatasetFooters) readDeclaring(ctx context.Context) (*Input, error) {
+	stored, err := f.stored.Read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	in := *stored
+	in.Kinds = slices.Clone(in.Kinds)
+	for i := range in.Kinds {
+		in.Kinds[i].Declared = f.declarations
+	}
+	return &in, in.nameBranches(f.asked)
+}
+
 // Read returns the footers.
 func (f *DatasetFooters) Read(ctx context.Context) (*Input, error) {
 	f.once.Do(func() {
+		if f.stored != nil {
+			f.input, f.err = f.readDeclaring(ctx)
+			return
+		}
 		if len(f.files) == 0 {
 			f.input = &Input{}
 			return

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -12,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/schemafile"
 	"github.com/sluice-engine/sluice/formats/sqltype"
@@ -109,23 +109,32 @@ func (r *recordReader) sample(ctx context.Context, sources []record.Source, rec 
 	return seen, nil
 }
 
-// UnknownColumnError is the failure of a type in the options for a column that neither the files nor the dataset have.
-type UnknownColumnError struct{ error }
+// TypeError is the failure of a value of the option type that does not apply to an input.
+type TypeError struct {
+	Option string
+	// Missing states that neither the files nor the dataset have the column. Otherwise its values cannot get the type.
+	Missing bool
+	Failure error
+}
+
+func (e *TypeError) Error() string { return e.Failure.Error() }
 
 // Unwrap returns the *model.Failure.
-func (e *UnknownColumnError) Unwrap() error { return e.error }
+func (e *TypeError) Unwrap() error { return e.Failure }
 
 // fixTypes gives columns the types of the option type. whole states that the sample has all records.
 func (r *recordReader) fixTypes(sc *arrow.Schema, f model.Format, whole bool) (*arrow.Schema, error) {
 	fields := sc.Fields()
 	for _, t := range r.Spec.Types {
-		at := strings.LastIndexByte(t, '=')
-		if at < 1 {
+		if model.IsUnionType(t) { // package schemas checks it
+			continue
+		}
+		name, typ := model.CutType(t)
+		if name == "" {
 			return nil, model.Failf(model.ReasonUser, "type: %q: want COLUMN=TYPE, as in qty=double", t)
 		}
-		name := t[:at]
 		found := sc.FieldIndices(name)
-		dt, err := sqltype.Parse(t[at+1:])
+		dt, err := sqltype.Parse(typ)
 		if err != nil {
 			return nil, model.Failf(model.ReasonUser, "type: column %q: %w", name, err)
 		}
@@ -137,12 +146,19 @@ func (r *recordReader) fixTypes(sc *arrow.Schema, f model.Format, whole bool) (*
 			if slices.Contains(r.Spec.LateTypes, t) { // of a file that is set aside
 				continue
 			}
-			return nil, &UnknownColumnError{model.Failf(model.ReasonUser, "type: the input has no column %q", name)}
+			return nil, &TypeError{Option: t, Missing: true,
+				Failure: model.Failf(model.ReasonUser, "type: the input has no column %q", name)}
 		}
 		if len(found) == 0 { // a field of later objects
 			fields = append(fields, arrow.Field{Name: name, Type: dt, Nullable: true})
 		}
 		for _, i := range found {
+			if f == model.FormatArrow && r.becomesTime(fields[i]) {
+				continue // the mapping converts it, as it does for Parquet files
+			}
+			if r.hasUnit(t) {
+				dt = withOtherFields(dt, fields[i].Type)
+			}
 			if was := fields[i].Type; !arrow.TypeEqual(was, dt) {
 				r.in.Notes = append(r.in.Notes,
 					fmt.Sprintf("column %q is read as %s; the sample has %s", name, sqltype.Name(dt), sqltype.Name(was)))
@@ -157,4 +173,44 @@ func (r *recordReader) fixTypes(sc *arrow.Schema, f model.Format, whole bool) (*
 	}
 	meta := sc.Metadata()
 	return arrow.NewSchema(fields, &meta), nil
+}
+
+// becomesTime reports whether the option type makes times of numbers or text in a column.
+func (r *recordReader) becomesTime(column arrow.Field) bool {
+	sc, err := arrowlane.ToParquet(arrow.NewSchema([]arrow.Field{column}, nil))
+	return err == nil && len(declared.AskedBy(r.Spec).Converted(sc)) > 0
+}
+
+// hasUnit reports whether a value of the option type reads numbers as times.
+func (r *recordReader) hasUnit(option string) bool {
+	return slices.ContainsFunc(declared.AskedBy(r.Spec).Times(), func(t declared.Time) bool {
+		return t.Option == option && t.Step > 0
+	})
+}
+
+// withOtherFields returns a given type with the fields that only the type of the sample has, at any depth. So an option
+// for one field has the same effect as for Parquet and Avro files.
+func withOtherFields(given, seen arrow.DataType) arrow.DataType {
+	givenList, isList := given.(*arrow.ListType)
+	if seenList, both := seen.(*arrow.ListType); isList && both {
+		element := givenList.ElemField()
+		element.Type = withOtherFields(element.Type, seenList.Elem())
+		return arrow.ListOfField(element)
+	}
+	givenStruct, isStruct := given.(*arrow.StructType)
+	seenStruct, both := seen.(*arrow.StructType)
+	if !isStruct || !both {
+		return given
+	}
+	fields := slices.Clone(seenStruct.Fields())
+	for _, f := range givenStruct.Fields() {
+		i, found := seenStruct.FieldIdx(f.Name)
+		if !found {
+			fields = append(fields, f)
+			continue
+		}
+		f.Type = withOtherFields(f.Type, fields[i].Type)
+		fields[i] = f
+	}
+	return arrow.StructOf(fields...)
 }

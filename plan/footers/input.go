@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
@@ -55,6 +56,10 @@ type Kind struct {
 	LeafBytes []int64
 	// Values has an element for each leaf; nil unless the files are Parquet or Avro.
 	Values []LeafValues
+	// Declared has the units and branches of Avro files, and of the files of a dataset that a job writes again; else nil.
+	Declared declared.Columns
+	// Renamed states that Schema differs from that of the files, because the branches of a union have got their names.
+	Renamed bool
 }
 
 // Remarks are the findings in footers about which later steps may warn.
@@ -65,6 +70,8 @@ type Remarks struct {
 	LargeFiles []string
 	// Overlaps are the columns whose values differ from the names of directories.
 	Overlaps []Overlap
+	// IgnoredTypes states that an Avro file has an invalid logical type.
+	IgnoredTypes bool
 }
 
 // newInput returns an input with room for a number of files.
@@ -152,6 +159,14 @@ func (in *Input) ColumnsInPaths() map[string]bool {
 		}
 	}
 	return columns
+}
+
+// NamesBranches reports whether model.TypeUnion applies to a path in some file.
+func (in *Input) NamesBranches(path string) bool {
+	return slices.ContainsFunc(in.Kinds, func(k Kind) bool {
+		d, _ := declared.Find(k.Declared, path)
+		return d.Named
+	})
 }
 
 // Rewrites reports whether the input has files of the dataset to which the job adds rows; see package widen.

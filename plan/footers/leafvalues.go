@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -114,7 +115,7 @@ func (in *Input) CheckBounds(spec *model.JobSpec, kinds []int, merged *schema.Sc
 		if err != nil {
 			return err
 		}
-		m.Print(model.TypedColumns(spec.Types))
+		m.Apply(declared.AskedBy(spec), k.Declared)
 		for leaf := range merged.NumColumns() {
 			source := m.Source(leaf)
 			if source < 0 {
@@ -125,6 +126,9 @@ func (in *Input) CheckBounds(spec *model.JobSpec, kinds []int, merged *schema.Sc
 					continue
 				}
 				if v := binary.LittleEndian.AppendUint64(nil, b.value); m.Convert(leaf, v) == nil {
+					if err := m.Misfit(leaf, b.path, v, -1); err != nil {
+						return err
+					}
 					return refuse(b.path, k.Schema.Column(source), merged.Column(leaf), v, -1)
 				}
 			}

@@ -54,16 +54,19 @@ func Find(ctx context.Context, fsys vfs.FS, spec *model.JobSpec,
 		return nil, nil, err
 	}
 	var all parquet.Listing
+	var companionNotes []string
 	list := func() ([]parquet.Found, error) {
 		return publish.Settled(fsys, spec.Input, func() (found []parquet.Found, err error) {
 			if all, err = parquet.ListAll(ctx, fsys, spec.Input, excluded.matches); err == nil {
 				all, err = excluded.from(all)
 			}
+			all.Files, companionNotes = (&parquet.Companions{Inputs: spec.Input}).Remove(all.Files)
 			return all.Files, err
 		})
 	}
 	defer func() {
-		notes = slices.Concat(noteEmpty(all.Empty), filenames.Notes(Paths(all.LeftOut)), excluded.notes(), notes)
+		notes = slices.Concat(noteEmpty(all.Empty), filenames.Notes(Paths(all.LeftOut)), companionNotes,
+			excluded.notes(), notes)
 	}()
 	return choose(ctx, fsys, list)
 }
@@ -76,22 +79,29 @@ func FindWanted(ctx context.Context, fsys vfs.FS, spec *model.JobSpec,
 	if err != nil {
 		return all, nil, err
 	}
+	var companionNotes []string
 	lister := func(wanted func(parquet.Found) bool) func() ([]parquet.Found, error) {
 		return func() (_ []parquet.Found, err error) {
-			if all, err = parquet.ListSome(ctx, fsys, spec.Input, excluded.matches, wanted); err != nil {
+			companions := &parquet.Companions{Inputs: spec.Input, Arriving: true}
+			all, err = parquet.ListSome(ctx, fsys, spec.Input, excluded.matches, func(f parquet.Found) bool {
+				companions.See(f)
+				return wanted(f)
+			})
+			if err != nil {
 				return nil, err
 			}
 			isExcluded := func(f parquet.Found) bool { return excluded.matches(f.RelPath) }
 			all.LeftOut = slices.DeleteFunc(all.LeftOut, isExcluded)
 			all.Missing = slices.DeleteFunc(all.Missing, func(file string) bool { return excluded.matches(path.Base(file)) })
-			return publish.Committed(fsys, spec.Input, slices.DeleteFunc(all.Files, isExcluded))
+			all.Files, companionNotes = companions.Remove(slices.DeleteFunc(all.Files, isExcluded))
+			return publish.Committed(fsys, spec.Input, all.Files)
 		}
 	}
 	in := tableformat.InputOf(spec)
 	in.Whole = lister(func(parquet.Found) bool { return true })
 	found, notes, err := in.List(ctx, fsys, lister(wanted))
 	all.Files = found
-	return all, notes, err
+	return all, slices.Concat(notes, companionNotes), err
 }
 
 // LacksRows reports whether a plan has failed only because its input is JSON without rows, which shows no columns.

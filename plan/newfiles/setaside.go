@@ -141,7 +141,7 @@ func (c *selection) selectBySchemas(ctx context.Context) (*survey.Survey, error)
 // isCausedByOptions reports whether the error of all files is probably one of the job's options, such as a misspelled
 // column: the first and the last file have it, too. This saves a survey of each file.
 func (c *selection) isCausedByOptions(ctx context.Context, errOfAll error) bool {
-	if unknown := new(footers.UnknownColumnError); errors.As(errOfAll, &unknown) {
+	if unknown := new(footers.TypeError); errors.As(errOfAll, &unknown) && unknown.Missing {
 		return true
 	}
 	if other := new(existing.OtherType); c.optionsWorked || errors.As(errOfAll, &other) {

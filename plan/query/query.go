@@ -115,6 +115,8 @@ type Use struct {
 	// Empty states that the query names the table and needs no row of it, as with WHERE false. The table must exist. Whole
 	// is true, too.
 	Empty bool
+	// OnlyCounts states that the query needs only the number of rows, and no value of the one column in Columns.
+	OnlyCounts bool
 }
 
 // Column is a column of a result.

@@ -146,7 +146,7 @@ func (t *tableReads) use(r *read, c *choice) Use {
 		u.Filter, _ = combine("OR", slices.Compact(r.filters))
 	}
 	if !slices.Contains(used, true) && len(used) > 0 {
-		used[0] = true
+		used[0], u.OnlyCounts = true, true
 	}
 	var list []string
 	for i, name := range r.names {

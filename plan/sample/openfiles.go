@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/footers"
@@ -18,7 +19,8 @@ func (r *Reader) open(file int) (*unify.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &model.SplitChunk{RelPath: listed.RelPath, FromPath: listed.FromPath, Table: listed.Table}
+	c := &model.SplitChunk{RelPath: listed.RelPath, FromPath: listed.FromPath, Table: listed.Table,
+		Rewritten: listed.Rewritten}
 	as, err := r.bind(f, c, r.Schema.Columns)
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
@@ -28,10 +30,17 @@ func (r *Reader) open(file int) (*unify.File, error) {
 
 // bind returns the file of a chunk as a task reads it with a schema, but with the rows that a table has deleted.
 func (r *Reader) bind(f *parquet.File, c *model.SplitChunk, want *schema.Schema) (as *unify.File, err error) {
-	if c.Table != nil {
+	asked := declared.AskedBy(r.Spec)
+	own, declarations := f.Schema(), declared.Columns(nil)
+	if c.Rewritten {
+		own, declarations, err = asked.NameBranches(own, r.Schema.Declared.Before)
+	}
+	switch {
+	case err != nil:
+	case c.Table != nil:
 		as, err = r.Schema.Input.Table.BindAs(f, c.Table, want)
-	} else {
-		as, err = unify.NewFile(f, want, c.RelPath, c.FromPath...)
+	default:
+		as, err = unify.NewFileAs(f, own, want, c.RelPath, c.FromPath...)
 	}
 	if err == nil {
 		err = as.ToTable(want, r.Schema.ToTable(), f.Name())
@@ -39,7 +48,7 @@ func (r *Reader) bind(f *parquet.File, c *model.SplitChunk, want *schema.Schema)
 	if err != nil {
 		return nil, err
 	}
-	as.Print(model.TypedColumns(r.Spec.Types))
+	as.Apply(asked, declarations)
 	as.Derive(want, r.Schema.Derived)
 	if c.Table == nil {
 		r.Schema.Target.Convert(as)

@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/existing"
@@ -75,9 +76,7 @@ func (r Records) EachBatch(ctx context.Context, ref RowGroup, m *unify.Mapping,
 	defer func() { err = errors.Join(err, open.Close()) }()
 	g := f.RowGroups[ref.Index]
 	o := r.Input.Records.OptionsOf(f.Dialect)
-	if r.Input.HasOwnSchemas() {
-		m.Print(model.TypedColumns(r.Spec.Types))
-	}
+	m.Apply(declared.AskedBy(r.Spec), r.Input.Kinds[r.Input.KindOf[ref.File]].Declared)
 	o.Unread = r.Input.Records.Unread(m)
 	if r.Dataset == nil || r.Dataset.Text() { // otherwise the output determines the types
 		o.Inferred = r.Spec.Schema == "" && r.Input.IsText()

@@ -9,8 +9,10 @@ import (
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/existing"
 	"github.com/sluice-engine/sluice/plan/footers"
 	"github.com/sluice-engine/sluice/plan/listing"
@@ -26,6 +28,8 @@ type Columns struct {
 	TimeParts []string
 	// ToAdd is Schema with the types that partition columns have in Options.Dataset. It is empty without a dataset.
 	ToAdd unify.Input
+	// Declared has the units and branches that Schema does not show.
+	Declared Declared
 
 	reading     *schema.Schema       // Schema, followed by hidden; nil without the options select and where
 	hidden      []string             // the columns that only the filter needs
@@ -42,13 +46,18 @@ type builder struct {
 
 // Join returns the columns of a job: those of its files and their directories, as far as the job selects them.
 func Join(o Options, in *footers.Input) (*Columns, error) {
+	declarations, adopted, err := compareDeclared(o, in)
+	if err != nil {
+		return nil, err
+	}
 	merged, notes, err := mergeKinds(o, in)
 	if err != nil {
 		return nil, err
 	}
-	b := &builder{Options: o, out: Columns{Input: in.Clone(), Schema: merged, notes: notes}}
+	b := &builder{Options: o, out: Columns{Input: in.Clone(), Schema: merged, Declared: declarations,
+		notes: slices.Concat(notes, adopted)}}
 	for _, apply := range []func() error{
-		b.checkFileNameColumn, b.addKnown, b.addTimeParts, b.addDirectories, b.applyGivenTypes,
+		b.checkFileNameColumn, b.addKnown, b.addTimeParts, b.addDirectories, b.applyGivenTypes, b.recordTimes,
 		b.selectColumns, b.fitDirectories,
 	} {
 		if err := apply(); err != nil {
@@ -130,12 +139,8 @@ func (b *builder) addTimeParts() error {
 		if i < 0 {
 			return model.Failf(model.ReasonUser, "partition_by: %s: the files of the input have no column %q", name, part.Column)
 		}
-		node, ok := unify.TimePartField(name, root.Field(i))
-		if !ok {
-			return model.Failf(model.ReasonUser, "partition_by: %s: column %q is not a timestamp or a date, but %s", name,
-				part.Column, parquet.Describe(root.Field(i)))
-		}
-		if _, err := hive.NewTimes(b.out.Schema.Column(parquet.LeafIndex(b.out.Schema, part.Column)), part.Unit); err != nil {
+		node, err := b.timePartField(name, part, root.Field(i))
+		if err != nil {
 			return err
 		}
 		d := part.Directory()
@@ -154,4 +159,27 @@ func (b *builder) addTimeParts() error {
 	var err error
 	b.out.Schema, err = unify.Add(b.out.Schema, more)
 	return err
+}
+
+// timePartField returns the column for a part of the times in another column, which may get its type from an option.
+func (b *builder) timePartField(name string, part model.TimePart, from schema.Node) (schema.Node, error) {
+	convertible := declared.IsNumber(from) || declared.IsText(from)
+	var leaf *schema.Column
+	if t, asked := declared.AskedBy(b.Spec).Time(part.Column); asked && convertible {
+		from, leaf = t.Leaf.SchemaNode(), t.Leaf
+	}
+	node, ok := unify.TimePartField(name, from)
+	if !ok {
+		advice := ""
+		if convertible && leaf == nil {
+			advice = ": convert it with --type " + layout.Quote(part.Column+"=timestamp")
+		}
+		return nil, model.Failf(model.ReasonUser, "partition_by: %s: column %q is not a timestamp or a date, but %s%s", name,
+			part.Column, parquet.Describe(from), advice)
+	}
+	if leaf == nil {
+		leaf = b.out.Schema.Column(parquet.LeafIndex(b.out.Schema, part.Column))
+	}
+	_, err := hive.NewTimes(leaf, part.Unit)
+	return node, err
 }

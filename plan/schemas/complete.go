@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/existing"
@@ -57,7 +58,8 @@ type completion struct {
 // that would be lost, or that the job cannot partition or sort by.
 func Complete(o Options, own *Columns, fit *Fit) (*Schema, error) {
 	c := &completion{Options: o, lacking: own.lacking, out: Schema{Input: own.Input, Columns: own.Schema,
-		Hidden: own.hidden, Directories: own.directories, Notes: slices.Clone(own.notes), reading: own.reading}}
+		Hidden: own.hidden, Directories: own.directories, Notes: slices.Clone(own.notes), reading: own.reading,
+		Declared: own.Declared, asked: declared.AskedBy(o.Spec)}}
 	if fit != nil {
 		if err := c.takeFit(fit); err != nil {
 			return nil, err
@@ -78,6 +80,7 @@ func Complete(o Options, own *Columns, fit *Fit) (*Schema, error) {
 	}
 	c.noteCase()
 	c.noteSimplified()
+	c.noteWideDecimals()
 	c.noteColumnsInFiles()
 	c.noteFormerTimeParts()
 	for _, apply := range []func() error{c.joinMetadata, c.sumLeaves, c.checkColumns, c.setSortMins} {
@@ -279,7 +282,7 @@ func (c *completion) setSortMins() error {
 		for rg := range groups {
 			least, same := m.Constant(leaf)
 			if !same && m.Source(leaf) >= 0 && c.out.Input.MinValues[i] != nil {
-				least = m.Convert(leaf, c.out.Input.MinValues[i][rg])
+				least = m.Bound(leaf, c.out.Input.MinValues[i][rg])
 			}
 			if least != nil && !c.out.Input.Metadata.Converts(c.out.Target, leaf) {
 				groups[rg].SortMin = keyer.Bound(least)

@@ -1,17 +1,16 @@
 package schemas
 
 import (
+	"fmt"
 	"slices"
 
-	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/unify"
-	"github.com/sluice-engine/sluice/formats/arrowlane"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
-	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/existing"
@@ -70,7 +69,9 @@ func (b *builder) knownColumn(name string) (n schema.Node, err error) {
 	if n != nil || err != nil || !b.OneOfMany {
 		return n, err
 	}
-	if i := slices.Index(model.TypedColumns(b.Spec.Types), name); i >= 0 {
+	if i := slices.IndexFunc(b.Spec.Types, func(option string) bool {
+		return slices.Contains(model.TypedColumns([]string{option}), name)
+	}); i >= 0 {
 		return givenNode(b.Spec.Types[i])
 	}
 	return hive.Node(name, "string")
@@ -115,10 +116,16 @@ func (b *builder) applyGivenTypes() error {
 	}
 	for _, option := range b.Spec.GivenTypes() {
 		name, _ := model.CutType(option)
-		if !b.out.Input.HasOwnSchemas() && b.out.Input.Kinds[0].Schema.Root().FieldIndexByName(name) >= 0 {
+		if b.readerConverts(name) {
 			continue
 		}
 		i, err := parquet.Field(b.out.Schema, name)
+		unselected := slices.ContainsFunc(b.out.Input.Kinds, func(k footers.Kind) bool {
+			return k.Schema.Root().FieldIndexByName(name) >= 0
+		})
+		if b.out.Schema.Root().FieldIndexByName(name) < 0 && (unselected || b.Purpose == ForQuery) {
+			continue
+		}
 		if err != nil {
 			return model.Failf(model.ReasonUser, "type: %w", err)
 		}
@@ -133,46 +140,69 @@ func (b *builder) applyGivenTypes() error {
 		if b.out.Schema, err = unify.Replace(b.out.Schema, name, given); err != nil {
 			return err
 		}
-		if err := b.checkGiven(option, given); err != nil {
+	}
+	for i := range b.out.Input.Kinds {
+		if err := CheckGiven(b.Spec, b.out.Schema, b.out.Input, &b.out.Input.Kinds[i]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// checkGiven refuses a type for a column of Parquet files that can store none of its values.
-func (b *builder) checkGiven(option string, given schema.Node) error {
-	for i := range b.out.Input.Kinds {
-		k := &b.out.Input.Kinds[i]
-		m, err := unify.NewMapping(b.out.Schema, k.Schema, "")
-		if err != nil {
-			return err
+// readerConverts reports whether the reader of text or Arrow files gives a column the type of the option. It leaves the
+// conversion of Arrow's numbers and text to times to the mapping.
+func (b *builder) readerConverts(column string) bool {
+	if b.out.Input.HasOwnSchemas() {
+		return false
+	}
+	own := b.out.Input.Kinds[0].Schema
+	inColumn := func(leaf *schema.Column) bool { return leaf.ColumnPath()[0] == column }
+	mapped := !b.out.Input.IsText() && slices.ContainsFunc(declared.AskedBy(b.Spec).Converted(own), inColumn)
+	return own.Root().FieldIndexByName(column) >= 0 && !mapped
+}
+
+// CheckGiven refuses a value of the option type if it gives a column of want a type that can store none of the values
+// of a kind of files.
+func CheckGiven(spec *model.JobSpec, want *schema.Schema, in *footers.Input, k *footers.Kind) error {
+	given := spec.GivenTypes()
+	if len(given) == 0 {
+		return nil
+	}
+	m, err := unify.NewMapping(want, k.Schema, "")
+	if err != nil {
+		return err
+	}
+	asked := declared.AskedBy(spec)
+	m.Apply(asked, k.Declared)
+	for leaf := range want.NumColumns() {
+		source, needsEmpty := m.NeedsEmpty(leaf)
+		at := slices.Index(model.TypedColumns(given), want.ColumnRoot(leaf).Name())
+		if !needsEmpty || at < 0 || (k.Values != nil && k.Values[source].Empty) {
+			continue
 		}
-		m.Print([]string{given.Name()})
-		for leaf := range b.out.Schema.NumColumns() {
-			if source, ok := m.NeedsEmpty(leaf); ok && b.out.Schema.ColumnRoot(leaf).Name() == given.Name() &&
-				!k.Values[source].Empty {
-				where := "the table"
-				if b.out.Input.Table == nil {
-					where = b.out.Input.Files[k.FirstFile].Path
-				}
-				return model.Failf(model.ReasonUser,
-					"type: %s: column %q is %s in %s, whose values cannot get that type: remove the option, or convert the file",
-					option, k.Schema.Column(source).Path(), parquet.Describe(k.Schema.Column(source).SchemaNode()), where)
+		where := "the table"
+		if in.Table == nil {
+			where = in.Files[k.FirstFile].Path
+		}
+		option, from := given[at], k.Schema.Column(source)
+		problem := "whose values cannot get that type: remove the option, or convert the file"
+		if t, isTime := asked.Time(declared.Path(from.SchemaNode())); isTime && declared.IsNumber(from.SchemaNode()) {
+			option = t.Option
+			problem = "which declares no unit for these numbers: " +
+				declared.UnitAdvice(option, declared.TimeOf(t.Leaf.SchemaNode()))
+			if d, _ := declared.Find(k.Declared, t.Path); d.Unit != "" {
+				problem = fmt.Sprintf("whose %s cannot get that type: remove the option", declared.UnitOf(d))
 			}
 		}
+		return &footers.TypeError{Option: option, Failure: model.Failf(model.ReasonUser,
+			"type: %s: column %q is %s in %s, %s", option, from.Path(), parquet.Describe(from.SchemaNode()), where, problem)}
 	}
 	return nil
 }
 
 // givenNode returns the column that a value of the option type describes.
 func givenNode(option string) (schema.Node, error) {
-	name, typ := model.CutType(option)
-	dt, err := sqltype.Parse(typ)
-	if err != nil {
-		return nil, model.Failf(model.ReasonUser, "type: column %q: %w", name, err)
-	}
-	sc, err := arrowlane.ToParquet(arrow.NewSchema([]arrow.Field{{Name: name, Type: dt, Nullable: true}}, nil))
+	sc, err := declared.Column(option)
 	if err != nil {
 		return nil, err
 	}

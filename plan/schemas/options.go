@@ -20,8 +20,8 @@ type Purpose int
 const (
 	// ForFiles is the purpose of a job that writes the rows to files.
 	ForFiles Purpose = iota
-	// ForQuery is that of an input of a query. The option type applies only to text, because the query has one list of
-	// types for all its inputs.
+	// ForQuery is that of an input of a query. The option type may name columns that the input lacks, because the
+	// query has one list of types for all its inputs.
 	ForQuery
 	// ForResult is that of a file without rows that has the schema of the result of a query.
 	ForResult
@@ -44,7 +44,7 @@ type Options struct {
 
 // convertsFiles reports whether the option type applies to other columns than those of text.
 func (o *Options) convertsFiles() bool {
-	return (o.Purpose == ForFiles || o.Purpose == ForResult) && o.Spec.Mode != model.ModeCompact
+	return o.Spec.Mode != model.ModeCompact
 }
 
 // usedColumns returns the columns that the job uses; none if it uses all.

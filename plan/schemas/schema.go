@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
@@ -42,10 +43,13 @@ type Schema struct {
 	Derived []string
 	// Table is set if the job adds new rows to a table.
 	Table *Table
+	// Declared is Columns.Declared.
+	Declared Declared
 	// Notes are lines for the user.
 	Notes []string
 
 	reading *schema.Schema // nil if it is Columns
+	asked   *declared.Asked
 }
 
 // Reading returns the schema that files are read with: the job's schema, followed by the columns that only the
@@ -68,7 +72,11 @@ func (s *Schema) Mapping(file int) (m *unify.Mapping, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return m, m.ToTable(s.Columns, s.ToTable(), f.Path)
+	if err := m.ToTable(s.Columns, s.ToTable(), f.Path); err != nil {
+		return nil, err
+	}
+	m.Apply(s.asked, s.Input.Kinds[s.Input.KindOf[file]].Declared)
+	return m, nil
 }
 
 // Filter returns the condition of a job for the leaves of Reading; nil if it has none.

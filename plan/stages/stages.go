@@ -80,6 +80,8 @@ type Job struct {
 	forms    footers.FormsFunc // of the output
 	steps    []*step
 	analysed int // number of programs that were analysed
+	// unfitTypes are the failures of the types that do not apply to some input.
+	unfitTypes []*footers.TypeError
 }
 
 // step is a program of the job.
@@ -118,6 +120,9 @@ func Look(ctx context.Context, c Config, spec model.JobSpec) (*Job, error) {
 		}
 		tables = append(tables, t)
 	}
+	if err := j.checkTypes(); err != nil {
+		return nil, err
+	}
 	if spec.AsOf != "" && !j.readsTable() {
 		return nil, plan.NoTableAsOf()
 	}
@@ -134,6 +139,7 @@ func Look(ctx context.Context, c Config, spec model.JobSpec) (*Job, error) {
 	last := j.steps[len(j.steps)-1]
 	columns := j.columnsRead()
 	j.noteNumbers(columns)
+	j.noteWideDecimals()
 	if err := errors.Join(j.keepGeometries(columns, last), j.keepUnknownSystems(columns, last)); err != nil {
 		return nil, err
 	}
@@ -187,7 +193,7 @@ func (j *Job) lookAtInput(ctx context.Context, name string) (query.Table, error)
 	if len(spec.Input) == 1 && !spec.MergeSchema { // the files of a dataset with a description are one table
 		spec.MergeSchema = existing.IsDescribed(ctx, j.config.FS, spec.Input[0])
 	}
-	s, err := plan.LookAtTable(ctx, j.config.FS, spec, j.forms)
+	s, err := j.lookWithTypes(ctx, spec)
 	if errors.Is(err, listing.ErrOutIsInput) {
 		return query.Table{}, model.Failf(model.ReasonUser,
 			"out %s is the input %s, and a query cannot write to a dataset that it reads: choose another --out", spec.Out, name)
@@ -198,7 +204,7 @@ func (j *Job) lookAtInput(ctx context.Context, name string) (query.Table, error)
 	field := s.Schema.Input.JSONRows()
 	if spec.JSONRows == "" && field != "" && field != name && mentions(j.spec.Stages, field) {
 		spec.JSONRows = model.JSONRowsNone // a statement reads the list itself
-		if s, err = plan.LookAtTable(ctx, j.config.FS, spec, j.forms); err != nil {
+		if s, err = j.lookWithTypes(ctx, spec); err != nil {
 			return query.Table{}, fmt.Errorf("input %s: %w", name, err)
 		}
 	}

@@ -101,6 +101,9 @@ func Run(ctx context.Context, r Request, l listing.Listing) (*Survey, error) {
 // run is Run with a function that reads the footers.
 func run(ctx context.Context, r Request, l listing.Listing, read footersFunc) (*Survey, error) {
 	r.Spec.Select = alsoSelect(r.Spec.Select, r.Spec.FileNameColumn)
+	if d := r.Output.Dataset; d != nil && r.Purpose == schemas.ForFiles {
+		r.Spec.Types = d.WithEarlierTypes(r.Spec.Types)
+	}
 	in, err := read(ctx, footers.Options{
 		FS: r.FS, Spec: &r.Spec, Dataset: r.Output.Dataset, DatasetFooters: r.Output.Footers,
 		Forms:     r.Output.Stored.FormsWithoutRows(),

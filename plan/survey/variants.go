@@ -19,7 +19,7 @@ func (s *Survey) WithSpec(ctx context.Context, spec model.JobSpec) (*Survey, err
 		return nil, err
 	}
 	spec.JSONRows = cmp.Or(spec.JSONRows, s.footers.JSONRows())
-	spec.CSVTrim = s.Spec.CSVTrim
+	spec.CSVTrim, spec.Types = s.Spec.CSVTrim, s.Spec.Types
 	spec.MergeSchema = spec.MergeSchema || s.Spec.MergeSchema
 	return decide(ctx, &Request{FS: s.fs, Spec: spec, Purpose: s.purpose}, s.footers)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -16,12 +17,18 @@ import (
 // the plan.
 func (m *maker) features() ([]model.Feature, error) {
 	found := map[model.Feature]bool{}
+	asked := declared.AskedBy(m.spec)
+	hasUnit := func(t declared.Time) bool { return t.Step > 0 }
+	countsInText := m.schema.Input.IsText() && slices.ContainsFunc(asked.Times(), hasUnit)
+	if countsInText || len(asked.Unions) > 0 || m.schema.Input.Remarks.IgnoredTypes {
+		found[model.FeatureDeclaredTypes] = true
+	}
 	for i := range m.schema.Input.Kinds {
 		mapping, err := unify.NewMapping(m.schema.Reading(), m.schema.Input.Kinds[i].Schema, "")
 		if err != nil {
 			return nil, err
 		}
-		mapping.Print(model.TypedColumns(m.spec.Types))
+		mapping.Apply(asked, m.schema.Input.Kinds[i].Declared)
 		for _, f := range mapping.Features(m.schema.Input.Kinds[i].EmptyLeaves()) {
 			found[f] = true
 		}

@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"encoding/json"
 	"io"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
@@ -26,6 +27,12 @@ func (m *maker) readAs(conf *model.JobConf, reading *schema.Schema) error {
 	}
 	if m.schema.Table != nil && (m.schema.Dataset != nil || !m.schema.Input.IsText()) {
 		conf.TypesOf, conf.Widen = m.spec.Out, "" // no option changes the types of a table
+	}
+	if before := m.schema.Declared.Before; len(before) > 0 && m.schema.Input.Rewrites() {
+		var err error
+		if conf.Declared, err = json.Marshal(before); err != nil {
+			return err
+		}
 	}
 	if m.schema.Input.Records == nil {
 		return nil

@@ -123,8 +123,16 @@ func (t *target) fit(ctx context.Context, o schemas.Options,
 	}
 	out := &survey.Table{Snapshot: snapshot, Fields: fieldsInFiles(snapshot, fit.Table)}
 	fit.Notes = append(fit.Notes, applyLayout(o.Spec, out, fit.Table)...)
+	var before model.Forms
+	if t.dataset != nil {
+		before = t.dataset.Description.Forms
+	}
+	after := before
 	if own.Input.IsText() {
-		out.Properties, err = description.TableProperties(own.Input.Records.Sample.Forms)
+		after = own.Input.Records.Sample.Forms
+	}
+	if own.Input.IsText() || own.Declared.Matter() {
+		out.Properties, err = description.TableProperties(own.Declared.AddTo(after, before))
 	}
 	return fit, out, err
 }

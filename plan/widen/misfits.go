@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
@@ -34,6 +35,7 @@ func (w *widening) findMisfits(ctx context.Context, fitted *schema.Schema) (map[
 	if !slices.Contains(wanted, true) {
 		return found, nil
 	}
+	asked := declared.AskedBy(w.Spec)
 	var mu sync.Mutex // guards found
 	record := func(leaf int, err error) error {
 		if f := new(model.Failure); !errors.As(err, &f) || f.Reason != model.ReasonInput {
@@ -51,7 +53,7 @@ func (w *widening) findMisfits(ctx context.Context, fitted *schema.Schema) (map[
 			return err
 		}
 		m.Dataset = unify.Dataset{Dir: w.Spec.Out, Widen: Advice(w.Spec), PartitionBy: w.Spec.PartitionBy}
-		m.Print(model.TypedColumns(w.Spec.Types))
+		m.Apply(asked, k.Declared)
 		var leaves []int
 		for leaf := range fitted.NumColumns() {
 			source, needsEmpty := m.NeedsEmpty(leaf)

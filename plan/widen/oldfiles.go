@@ -1,6 +1,7 @@
 package widen
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/model"
@@ -27,7 +29,10 @@ func (w *widening) addOldFiles(fitted *schema.Schema) (*footers.Input, *schemas.
 	numbers := map[int]int{}        // the index in more.Kinds of each kind of the dataset that is written again
 	for i, f := range w.old.Files { // in their order, so that the metadata are the same in every run
 		k := &w.old.Kinds[w.old.KindOf[i]]
-		if k.FirstFile == i && w.hasOldType(fitted, k.Schema) {
+		if k.FirstFile == i && (k.Renamed || w.hasOldType(fitted, k.Schema)) {
+			if err := w.checkUnits(fitted, k); err != nil {
+				return nil, nil, err
+			}
 			numbers[w.old.KindOf[i]] = len(more.Kinds)
 			more.Kinds = append(more.Kinds, *k)
 			w.Dataset = w.Dataset.With(filemeta.Existing{Name: f.RelPath, Schema: k.Schema, KeyValue: k.KeyValue})
@@ -56,12 +61,26 @@ func (w *widening) addOldFiles(fitted *schema.Schema) (*footers.Input, *schemas.
 		Changes: w.describeChanges(fitted, more.Kinds)}, nil
 }
 
+// checkUnits refuses to convert numbers in files of the dataset to times if their unit is not known.
+func (w *widening) checkUnits(fitted *schema.Schema, k *footers.Kind) error {
+	if len(declared.AskedBy(w.Spec).Converted(k.Schema)) == 0 {
+		return nil
+	}
+	err := schemas.CheckGiven(w.Spec, fitted, w.old, k)
+	if errors.As(err, new(*footers.TypeError)) {
+		return &GivenTypeError{err}
+	}
+	return err
+}
+
 // describeChanges returns a text for each column that gets another type. kinds are those that are written again.
 func (w *widening) describeChanges(fitted *schema.Schema, kinds []footers.Kind) (changes []string) {
 	for _, column := range slices.Sorted(maps.Keys(w.oldTypes)) {
 		now := describeLeaves(fitted.Root().Field(parquet.FieldIndex(fitted.Root(), column)))
 		change := fmt.Sprintf("column %s becomes %s, and was %s", column, now, w.oldTypes[column])
 		switch {
+		case w.named[column]:
+			change = fmt.Sprintf("the union in column %s gets a field for each branch, under the name of the branch", column)
 		case strings.Count(now, "STRING") > strings.Count(w.oldTypes[column], "STRING") && hasValues(kinds, column):
 			change += " (its old values are printed in Sluice's form, which can differ from the text that they were read from)"
 		case !hasValues(kinds, column):

@@ -33,6 +33,7 @@ type widening struct {
 	datasetFooters  *footers.DatasetFooters
 	old             *footers.Input    // the result of datasetFooters; nil until a column needs it
 	oldTypes        map[string]string // of the columns that get another type
+	named           map[string]bool   // the columns in which a union gets the names of its branches
 }
 
 // Fit returns the columns with which a job adds its rows to o.Dataset, whose footers are datasetFooters.
@@ -67,6 +68,9 @@ func Fit(ctx context.Context, fsys vfs.FS, o schemas.Options, datasetFooters *fo
 
 // fit does the same as DataSet.Fit, and changes the types of the dataset as far as the job may.
 func (w *widening) fit(ctx context.Context) (*schema.Schema, []string, error) {
+	if err := w.nameBranches(ctx); err != nil {
+		return nil, nil, err
+	}
 	if err := w.applyGivenTypes(ctx); err != nil {
 		return nil, nil, err
 	}
@@ -135,7 +139,7 @@ func changedLeaves(old, given schema.Node, valueless existing.Valueless) (change
 	_, err := unify.Blend(old, given, func(a, b schema.Node) schema.Node {
 		if !valueless.All(a) && existing.TypeName(a) != existing.TypeName(b) {
 			changes = true
-			converts = converts && unify.Converts(a, b)
+			converts = converts && (unify.Converts(a, b) || unify.ConvertsIfAsked(a, b))
 		}
 		return a
 	})

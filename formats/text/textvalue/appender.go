@@ -271,50 +271,48 @@ func extension(b, storage array.Builder, f *Formats) (Appender, error) {
 func times(b array.Builder, f *Formats) Appender {
 	switch b := b.(type) {
 	case *array.Date32Builder:
-		return days(f.Date, math.MinInt32, math.MaxInt32, func(v int64) { b.Append(arrow.Date32(v)) })
+		return parsed(NewTimes(b.Type(), f), func(v int64) { b.Append(arrow.Date32(v)) })
 	case *array.Date64Builder:
 		const most = math.MaxInt64 / (secondsPerDay * 1000)
-		return days(f.Date, -most, most, func(v int64) { b.Append(arrow.Date64(v * secondsPerDay * 1000)) })
+		return parsed(days(f, -most, most), func(v int64) { b.Append(arrow.Date64(v * secondsPerDay * 1000)) })
 	case *array.Time32Builder:
-		per := perSecond(b.Type().(*arrow.Time32Type).Unit) //nolint:errcheck // of this builder
-		return clock(per, func(v int64) { b.Append(arrow.Time32(v)) })
+		return parsed(NewTimes(b.Type(), f), func(v int64) { b.Append(arrow.Time32(v)) })
 	case *array.Time64Builder:
-		per := perSecond(b.Type().(*arrow.Time64Type).Unit) //nolint:errcheck // of this builder
-		return clock(per, func(v int64) { b.Append(arrow.Time64(v)) })
+		return parsed(NewTimes(b.Type(), f), func(v int64) { b.Append(arrow.Time64(v)) })
 	case *array.TimestampBuilder:
 		return stamps(b, f)
 	}
 	return nil
 }
 
-func days(p *Pattern, lo, hi int64, add func(int64)) Appender {
-	return func(text []byte) error {
+func days(f *Formats, lo, hi int64) func(text []byte) (int64, error) {
+	p := f.Date
+	return orCounts(NewCounts(f.Unit, oneDay, false), func(text []byte) (int64, error) {
 		text = trim(text)
 		if p == nil {
 			v, ok := parseDay(text)
 			if !ok {
-				return errDate
+				return 0, errDate
 			}
 			if v < lo || v > hi {
-				return errRange
+				return 0, errRange
 			}
-			add(v)
-			return nil
+			return v, nil
 		}
 		var m moment
 		if !p.parse(text, &m) {
-			return Misfit(fmt.Sprintf("is no date in the form %q", p.text))
+			return 0, Misfit(fmt.Sprintf("is no date in the form %q", p.text))
 		}
 		if m.hour != 0 || m.minute != 0 || m.second != 0 || m.nano != 0 || m.zoned {
-			return Misfit("has a time of day, but the type is date")
+			return 0, errTimeOfDay
 		}
-		add(civil.Days(m.year, m.month, m.day)) // years of eight digits at most
-		return nil
-	}
+		return civil.Days(m.year, m.month, m.day), nil // years of eight digits at most
+	})
 }
 
-func clock(perSecond int64, add func(int64)) Appender {
-	return parsed(func(text []byte) (int64, error) { return parseTime(trim(text), perSecond) }, add)
+func clock(unit arrow.TimeUnit, f *Formats) func(text []byte) (int64, error) {
+	return orCounts(NewCounts(f.Unit, unit.Multiplier(), true),
+		func(text []byte) (int64, error) { return parseTime(trim(text), perSecond(unit)) })
 }
 
 func stamps(b *array.TimestampBuilder, f *Formats) Appender {

@@ -20,6 +20,10 @@ func ParseFloat64(text []byte) (float64, error) {
 
 // NewStamps returns a function that reads timestamps of a type as an Appender does, and returns their ticks.
 func NewStamps(dt *arrow.TimestampType, f *Formats) func(text []byte) (int64, error) {
+	return orCounts(NewCounts(f.Unit, dt.Unit.Multiplier(), false), writtenStamps(dt, f))
+}
+
+func writtenStamps(dt *arrow.TimestampType, f *Formats) func(text []byte) (int64, error) {
 	p := f.Timestamp
 	per := perSecond(dt.Unit)
 	zoned := dt.TimeZone != ""

@@ -6,6 +6,7 @@ package textvalue
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
 
@@ -31,6 +32,8 @@ type Formats struct {
 	// Strict refuses numbers that inference keeps as text, such as 01067, with ErrCode, and local times among points in
 	// time with ErrNoZone. It is for columns whose type the user has not set.
 	Strict bool
+	// Unit is that of numbers in a column of timestamps, dates or times of day; 0 refuses numbers.
+	Unit time.Duration
 }
 
 // SetPatterns sets the patterns of dates and timestamps that are not set yet. An empty text sets none.

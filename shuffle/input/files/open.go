@@ -2,6 +2,7 @@ package files
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"sync"
 	"sync/atomic"
@@ -12,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/dataset/table/datafile"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
@@ -23,14 +25,15 @@ import (
 type opener struct {
 	fs vfs.FS
 	// schema is what files are read as: the job's schema, followed by columns that only the condition needs.
-	schema   *schema.Schema
-	target   *filemeta.Target
-	where    *input.Filter // nil for all rows
-	skipBad  bool
-	uncached bool // see Config.Uncached
-	dataset  unify.Dataset
-	typed    []string // the columns whose types the job specifies
-	toTable  *model.TableWriting
+	schema    *schema.Schema
+	target    *filemeta.Target
+	where     *input.Filter // nil for all rows
+	skipBad   bool
+	uncached  bool // see Config.Uncached
+	dataset   unify.Dataset
+	asked     *declared.Asked
+	rewritten declared.Columns // of the files of the dataset
+	toTable   *model.TableWriting
 
 	derived []string // see model.Reading
 	// equal is the last schema of a file that was equal to schema. Files of one writer share this value.
@@ -55,8 +58,13 @@ func newOpener(fs vfs.FS, conf *model.JobConf) (*opener, error) {
 		kv = nil // the files of a table have no metadata, so their values must not depend on an old calendar
 	}
 	o := &opener{fs: fs, schema: reading, target: filemeta.NewTarget(reading, kv), skipBad: conf.SkipBad,
-		typed: model.TypedColumns(conf.Text.Types), toTable: conf.ToTable,
+		asked: declared.NewAsked(conf.Text, conf.Spec.LateTypes), toTable: conf.ToTable,
 		dataset: unify.DatasetOf(conf), derived: conf.Derived}
+	if len(conf.Declared) > 0 {
+		if err := json.Unmarshal(conf.Declared, &o.rewritten); err != nil {
+			return nil, model.Failf(model.ReasonInternal, "the declarations in the plan: %w", err)
+		}
+	}
 	if o.records, err = recordfile.InputOf(conf); err != nil {
 		return nil, err
 	}

@@ -7,9 +7,12 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/input"
@@ -56,14 +59,20 @@ func (o *opener) openParquet(c *model.SplitChunk, whole bool) (_ *parquetFile, e
 		return nil, model.Failf(model.ReasonInput, "%s changed while the job was running: it has %d rows, the plan has %d",
 			c.Path, rows, c.Rows)
 	}
-	as, err := o.unified(f, c)
+	own, declarations := f.Schema(), declared.Columns(nil)
+	if c.Rewritten {
+		if own, declarations, err = o.asked.NameBranches(own, o.rewritten); err != nil {
+			return nil, err
+		}
+	}
+	as, err := o.unified(f, own, c)
 	if err != nil {
 		return nil, err
 	}
 	if err := as.ToTable(o.schema, o.toTable, c.Path); err != nil {
 		return nil, err
 	}
-	as.Print(o.typed)
+	as.Apply(o.asked, declarations)
 	where := o.where
 	as.Dataset = o.dataset
 	if c.Rewritten {
@@ -76,19 +85,18 @@ func (o *opener) openParquet(c *model.SplitChunk, whole bool) (_ *parquetFile, e
 		uncached: o.uncached, deleted: &o.deleted}, nil
 }
 
-// unified returns a file that is read with the schema of the job.
-func (o *opener) unified(f *parquet.File, c *model.SplitChunk) (*unify.File, error) {
+// unified returns a file with the columns own that is read with the schema of the job.
+func (o *opener) unified(f *parquet.File, own *schema.Schema, c *model.SplitChunk) (*unify.File, error) {
 	if (c.Table != nil) != (o.table != nil) && !c.Rewritten {
 		return nil, model.Failf(model.ReasonInternal, "%s: the plan mixes plain files and those of a table", c.Path)
 	}
 	if c.Table != nil {
 		return o.table.BindAs(f, c.Table, o.schema)
 	}
-	own := f.Schema()
 	if len(c.FromPath) == 0 && own == o.equal.Load() {
-		return unify.NewFile(f, own, c.RelPath) // a schema is not compared with itself
+		return unify.NewFileAs(f, own, own, c.RelPath) // a schema is not compared with itself
 	}
-	as, err := unify.NewFile(f, o.schema, c.RelPath, c.FromPath...)
+	as, err := unify.NewFileAs(f, own, o.schema, c.RelPath, c.FromPath...)
 	if err == nil && as.Same() {
 		o.equal.Store(own)
 	}

@@ -38,6 +38,10 @@ func (o *opener) openRecords(c *model.SplitChunk) (*recordsFile, error) {
 		return nil, errors.Join(changed(c), f.Close())
 	}
 	own, err := f.Schema(o.records)
+	declarations := f.Declared()
+	if err == nil && declarations != nil {
+		own, declarations, err = o.asked.NameBranches(own, declarations)
+	}
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
@@ -49,9 +53,7 @@ func (o *opener) openRecords(c *model.SplitChunk) (*recordsFile, error) {
 		return nil, errors.Join(err, f.Close())
 	}
 	m.Dataset = o.dataset
-	if o.records.Format == model.FormatAvro { // the readers of other formats give the types themselves
-		m.Print(o.typed)
-	}
+	m.Apply(o.asked, declarations)
 	m.Derive(o.schema, o.derived)
 	return &recordsFile{opener: o, chunk: c, file: f, mapping: m, rows: o.where.Selector(), ranges: c.Ranges}, nil
 }

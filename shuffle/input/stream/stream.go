@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/internal/parallel"
@@ -112,6 +113,7 @@ func (s *Source) open() error {
 	if err := s.mapping.ToTable(leaves, s.Conf.ToTable, s.Name); err != nil {
 		return err
 	}
+	s.mapping.Apply(declared.NewAsked(s.Conf.Text, nil), nil)
 	s.mapping.Dataset = unify.DatasetOf(s.Conf)
 	s.mapping.Derive(leaves, s.Conf.Derived)
 	s.where, err = input.NewFilter(s.Conf, leaves)

@@ -564,6 +564,8 @@ type JobConf struct {
 	Where string `protobuf:"bytes,50,opt,name=where" json:"where,omitempty"`
 	// Columns at the end of input_schema that only the condition of the field where needs. They are not written.
 	Hidden []string `protobuf:"bytes,51,rep,name=hidden" json:"hidden,omitempty"`
+	// The units and branches of the columns in the files of the dataset that are written again, as JSON.
+	Declared []byte `protobuf:"bytes,700,opt,name=declared" json:"declared,omitempty"`
 	// Whether damaged input files are skipped.
 	SkipBad bool `protobuf:"varint,52,opt,name=skip_bad,json=skipBad" json:"skip_bad,omitempty"`
 	// Whether the rows that the condition excludes are lost, because the job replaces its input.
@@ -808,6 +810,13 @@ func (x *JobConf) GetHidden() []string {
 	return nil
 }
 
+func (x *JobConf) GetDeclared() []byte {
+	if x != nil {
+		return x.Declared
+	}
+	return nil
+}
+
 func (x *JobConf) GetSkipBad() bool {
 	if x != nil {
 		return x.SkipBad
@@ -1011,7 +1020,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x06select\x18\x04 \x01(\tR\x06select\"O\n" +
 	"\tReadStage\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x03R\x05stage\x12,\n" +
-	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\xb1\f\n" +
+	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\xce\f\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -1039,7 +1048,8 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\tfile_name\x18\x13 \x01(\tR\bfileName\x12+\n" +
 	"\x11compression_level\x18P \x01(\x03R\x10compressionLevel\x12\x14\n" +
 	"\x05where\x182 \x01(\tR\x05where\x12\x16\n" +
-	"\x06hidden\x183 \x03(\tR\x06hidden\x12\x19\n" +
+	"\x06hidden\x183 \x03(\tR\x06hidden\x12\x1b\n" +
+	"\bdeclared\x18\xbc\x05 \x01(\fR\bdeclared\x12\x19\n" +
 	"\bskip_bad\x184 \x01(\bR\askipBad\x12\x1e\n" +
 	"\n" +
 	"drops_rows\x18\xe5\x05 \x01(\bR\tdropsRows\x12\"\n" +

@@ -1,0 +1,125 @@
+package declared
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/formats/arrowlane"
+	"github.com/sluice-engine/sluice/formats/sqltype"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// Asked is what the option type asks of the values of files. It does not change.
+type Asked struct {
+	// Columns are the top-level columns that get a type.
+	Columns []string
+	// Unions are the paths with model.TypeUnion.
+	Unions []string
+	// DateFormat and TimestampFormat are the patterns of text that becomes a time.
+	DateFormat, TimestampFormat string
+
+	times map[string]Time // by path
+}
+
+// Time is a leaf that becomes a timestamp, a date or a time of day.
+type Time struct {
+	Path   string
+	Option string
+	Leaf   *schema.Column
+	// Step is the unit of numbers whose file declares none; 0 if it is not known. ByName reports that the name of the
+	// leaf shows it, and not the option.
+	Step   time.Duration
+	ByName bool
+}
+
+// NewAsked returns what the options of a job ask. late are the types that the job has added itself. Invalid options
+// are left out: the plan reports them.
+func NewAsked(o model.TextOptions, late []string) *Asked {
+	a := &Asked{Columns: model.TypedColumns(o.Types), DateFormat: o.DateFormat, TimestampFormat: o.TimestampFormat,
+		times: map[string]Time{}}
+	for _, option := range o.Types {
+		if path, _ := model.CutType(option); model.IsUnionType(option) {
+			a.Unions = append(a.Unions, path)
+		}
+		_, stated := model.CutUnit(option)
+		for _, leaf := range leavesOf(option) {
+			t := Time{Path: Path(leaf.SchemaNode()), Option: option, Leaf: leaf, Step: stated}
+			delete(a.times, t.Path) // the last option applies
+			to := TimeOf(leaf.SchemaNode())
+			if to.Step == 0 || slices.Contains(late, option) {
+				continue
+			}
+			// With a pattern, digits such as 20240501 are text.
+			if stated == 0 && to.From == Epoch && to.Step != day && o.TimestampFormat == "" {
+				t.Step = stepOfName(leaf.Name())
+				t.ByName = t.Step > 0
+			}
+			a.times[t.Path] = t
+		}
+	}
+	return a
+}
+
+// AskedBy returns what the options of a job ask.
+func AskedBy(spec *model.JobSpec) *Asked { return NewAsked(spec.TextOptions, spec.LateTypes) }
+
+// Column returns the column that a value of the option type describes.
+func Column(option string) (*schema.Schema, error) {
+	name, typ := model.CutType(option)
+	dt, err := sqltype.Parse(typ)
+	if err != nil {
+		return nil, model.Failf(model.ReasonUser, "type: column %q: %w", name, err)
+	}
+	return arrowlane.ToParquet(arrow.NewSchema([]arrow.Field{{Name: name, Type: dt, Nullable: true}}, nil))
+}
+
+// leavesOf returns the leaves that a value of the option type names; none if it is not valid.
+func leavesOf(option string) (leaves []*schema.Column) {
+	sc, err := Column(option)
+	for i := 0; err == nil && i < sc.NumColumns(); i++ {
+		leaves = append(leaves, sc.Column(i))
+	}
+	return leaves
+}
+
+// Without returns the values of the option type that name no leaf which one of the others names.
+func Without(options, others []string) []string {
+	named := map[string]bool{}
+	for _, option := range others {
+		for _, leaf := range leavesOf(option) {
+			named[Path(leaf.SchemaNode())] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(options), func(option string) bool {
+		return slices.ContainsFunc(leavesOf(option), func(c *schema.Column) bool { return named[Path(c.SchemaNode())] })
+	})
+}
+
+// Time returns the leaf at a path, if it becomes a time.
+func (a *Asked) Time(path string) (Time, bool) { return Find(a.times, path) }
+
+// Times returns all leaves that become times, ordered by path.
+func (a *Asked) Times() (times []Time) {
+	for _, path := range slices.Sorted(maps.Keys(a.times)) {
+		times = append(times, a.times[path])
+	}
+	return times
+}
+
+// Step returns Time.Step of the leaf at a path, or 0.
+func (a *Asked) Step(path string) time.Duration { return a.times[path].Step }
+
+// Converted returns the leaves of a schema with numbers or text that become times.
+func (a *Asked) Converted(sc *schema.Schema) (leaves []*schema.Column) {
+	for i := 0; len(a.times) > 0 && i < sc.NumColumns(); i++ {
+		n := sc.Column(i).SchemaNode()
+		if _, asked := a.Time(Path(n)); asked && (IsNumber(n) || IsText(n)) {
+			leaves = append(leaves, sc.Column(i))
+		}
+	}
+	return leaves
+}
