@@ -27,6 +27,15 @@ var _ = addAdvice(
 		s.told("repartition in.csv --key a" + appendToMart).again("--refill")
 		s.wantData("mart", "id BIGINT", "1")
 	}},
+	advice{"dates that were kept as text", "converts the stored text and adds this file", func(s *scene) {
+		job := s.twoDays("id,day,seen at\n1,05/12/2024,05/12/2024 10:30\n2,NA,\n",
+			"id,day,seen at\n3,05/13/2024,05/13/2024 9:00\n")
+		s.told(job).again("--widen")
+		s.write("tuesday.csv", "id,day,seen at\n4,06/01/2024,06/01/2024 9:00\n")
+		s.must(job)
+		s.wantRows(`SELECT id, day + 1, hour("seen at") FROM `+s.table("mart"), "1|2024-05-13|10", "2|NULL|NULL",
+			"3|2024-05-14|9", "4|2024-06-02|9")
+	}},
 	advice{"decimal and double", "no type can store the values of both; convert the column in the input", func(s *scene) {
 		s.parquet("a.parquet", "SELECT 1 AS id, 1.5::DECIMAL(4,1) AS price")
 		s.parquet("b.parquet", "SELECT 2 AS id, 0.123::DOUBLE AS price")

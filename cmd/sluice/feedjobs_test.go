@@ -188,6 +188,15 @@ func (r *feedRun) follow(options [][]string, why string) [][]string {
 			source = file.locale
 		}
 	}
+	if conversion, _, ok := strings.Cut(why, " converts the stored text"); ok { // it needs all its options at once
+		options = append(options, []string{"--widen"})
+		for _, m := range namedOption.FindAllStringSubmatch(conversion, -1) {
+			if m[2] != "" {
+				options = append(options, []string{m[2], strings.Trim(m[3], "'")})
+			}
+		}
+		return options
+	}
 	for _, m := range namedOption.FindAllStringSubmatch(why, -1) {
 		flag, value := m[2]+m[4], strings.Trim(m[3]+m[5], "'")
 		if (flag == "--decimal" && value != source.decimal) ||

@@ -62,6 +62,9 @@ func TestTextOfDirectoriesBecomesDates(t *testing.T) {
 			if name == "new" {
 				second = first
 			}
+			if r := sluice(t, second...); !strings.Contains(r.stdout+r.stderr, "--widen --type day=date --date-format") {
+				t.Errorf("the job prints %q and %q, want the options that convert the text", r.stdout, r.stderr)
+			}
 			must(t, slices.Concat(second, convert)...)
 			must(t, first...)
 			must(t, appendByDay(t, "c.csv", "id,day\n5,06/01/2024\n")...)
@@ -143,4 +146,32 @@ func TestAColumnWithoutARecordedTransformGetsANote(t *testing.T) {
 		t.Errorf("no note names ts_day:\n%s", out)
 	}
 	wantLines(t, "id,ts_day", "1,2024-05-03", "2,")
+}
+
+//sluice:part gate
+func TestTheTypeOfTimesOfTheFirstDayIsRemembered(t *testing.T) {
+	for _, c := range []struct{ name, typ, flags, first, second, want string }{
+		{"local times", "timestamp", "--no-shuffle", "2024-05-01 10:00:00", "2024-05-02 10:00:00", "2024-05-02T10:00:00Z"},
+		{"UTC first", "timestamp", "--no-shuffle", "2024-05-01T10:00:00Z", "2024-05-02 10:00:00", "2024-05-02T10:00:00Z"},
+		{"dates", "timestamp", "--no-shuffle", "2024-05-01", "2024-05-02", "2024-05-02T00:00:00Z"},
+		{"offsets in text", "timestamp", "--partition-by day(t) --format csv", "2024-05-01T10:00:00+02:00",
+			"2024-05-02T10:00:00+02:00", "2024-05-02T08:00:00Z"},
+		{"directories", "time", "--partition-by t", "10:00:00", "11:00:00", "11:00:00"},
+	} {
+		for _, form := range [][2]string{{"in.csv", "id,t\nID,T\n"}, {"in.json", `{"id":ID,"t":"T"}`}} {
+			t.Run(c.name+" "+form[0], func(t *testing.T) {
+				t.Chdir(t.TempDir())
+				day := func(id, value string, flags ...string) {
+					writeFile(t, form[0], strings.NewReplacer("ID", id, "T", value).Replace(form[1]))
+					must(t, slices.Concat([]string{"repartition", form[0], "--out", "mart", "--mode", "append"},
+						strings.Fields(c.flags), flags)...)
+				}
+				day("1", c.first, "--type", "t="+c.typ, "--where", "id = 1")
+				day("2", c.second)
+				day("3", c.second)
+				must(t, "repartition", "mart", "--out", "mart", "--mode", "overwrite", "--no-shuffle", "--where", "id > 1")
+				wantLines(t, "id,t", "2,"+c.want, "3,"+c.want)
+			})
+		}
+	}
 }

@@ -71,6 +71,7 @@ type leafReader struct {
 
 	out        vector.Vector
 	def, rep   []uint8
+	present    []uint8 // definition levels of the source; see withoutNullWords
 	values     vector.Values
 	codes      []uint32
 	dictionary vector.Dictionary // of converted entries
@@ -118,6 +119,9 @@ func (r *leafReader) next(maxRows int) (*vector.Vector, error) {
 	v, err := r.from.Next(maxRows)
 	if err != nil {
 		return nil, err
+	}
+	if r.leaf.nullWords {
+		v = r.withoutNullWords(v)
 	}
 	r.out = vector.Vector{Leaf: r.leaf.column, Rows: v.Rows}
 	if err := r.checkRequired(v); err != nil {
@@ -174,7 +178,7 @@ func (r *leafReader) ReleaseAll() {
 	r.out = vector.Vector{}
 	r.values = vector.Values{}
 	r.dictionary = vector.Dictionary{}
-	r.def = nil
+	r.def, r.present = nil, nil
 	r.rep = nil
 	r.codes = nil
 	r.madeOf = 0

@@ -81,6 +81,7 @@ func (s Stored) FormsWithoutRows() model.Forms {
 	}
 	forms := s.Description.Forms
 	forms.OpenRows = ""
+	forms.Types, forms.Declared = nil, nil
 	return FormsWithout(forms, lists.Of(forms.Columns, func(c model.ColumnForms) string { return c.Name }))
 }
 

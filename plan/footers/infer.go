@@ -66,8 +66,15 @@ func (r *recordReader) inferRecords(ctx context.Context, sources []record.Source
 		rec.Sample.Notes = nil
 		return nil
 	}
-	if rec.Sample.Schema, err = r.fixTypes(rec.Sample.Schema, rec.Format, rec.Sample.Whole); err != nil {
+	seen := rec.Sample.Schema
+	if rec.Sample.Schema, err = r.fixTypes(seen, rec.Format, rec.Sample.Whole); err != nil {
 		return err
+	}
+	for i, f := range seen.Fields() {
+		stamp, _ := f.Type.(*arrow.TimestampType)
+		if !arrow.TypeEqual(f.Type, rec.Sample.Schema.Field(i).Type) || (stamp != nil && stamp.TimeZone != "") {
+			rec.TypeMatters = append(rec.TypeMatters, f.Name)
+		}
 	}
 	if err := r.followDataset(&rec.Sample, &limits.Feed); err != nil {
 		return err

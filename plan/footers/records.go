@@ -45,6 +45,9 @@ type Records struct {
 	// CopiedAsText are the columns that the job reads as text although they have another type, with that type; see
 	// keepSpelling.
 	CopiedAsText []arrow.Field
+	// TypeMatters are the columns that are read in another way with the option type than without it: it has changed the
+	// type of the sample, or it admits local times among points in time.
+	TypeMatters []string
 	// NullLists are the columns of Arrow files in which a list of a fixed size is null.
 	NullLists []string
 	// CSVTrim is the value of the option csv_trim with which the files are read; see recordfile.NewInput.

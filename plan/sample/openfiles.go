@@ -49,7 +49,11 @@ func (r *Reader) bind(f *parquet.File, c *model.SplitChunk, want *schema.Schema)
 		return nil, err
 	}
 	as.Apply(asked, declarations)
-	as.Derive(want, r.Schema.Derived)
+	if c.Rewritten {
+		as.NullWords()
+	} else {
+		as.Derive(want, r.Schema.Derived)
+	}
 	if c.Table == nil {
 		r.Schema.Target.Convert(as)
 	}

@@ -91,7 +91,7 @@ func (r *Reader) EachBatch(ctx context.Context, ref RowGroup, leaves []int, do f
 		return r.eachRecordRows(ctx, ref, leaves, do)
 	}
 	chunk := model.SplitChunk{Path: f.Path, RelPath: f.RelPath, FromPath: f.FromPath, RowGroups: []int{ref.Index},
-		Table: f.Table}
+		Table: f.Table, Rewritten: f.Rewritten}
 	return r.eachParquetBatch(ctx, &chunk, leaves, do)
 }
 

@@ -334,7 +334,7 @@ func (b *builder) recordTimes() error {
 				"states another unit", t.Path, declared.Unit{Step: t.Step, From: declared.Epoch})
 		}
 		remembered := b.Dataset != nil && slices.Contains(b.Dataset.Description.Forms.Types, t.Option)
-		if (converts || remembered) && !slices.Contains(d.options, t.Option) {
+		if (converts || remembered || b.needsType(t.Path)) && !slices.Contains(d.options, t.Option) {
 			d.options = append(d.options, t.Option)
 		}
 		delete(d.after, t.Path)
@@ -348,6 +348,13 @@ func (b *builder) recordTimes() error {
 		}
 	}
 	return nil
+}
+
+// needsType reports whether later text needs the type that the user has given to a column of times. A date or a local
+// time needs none if the values show it by themselves: the column can then still get a wider type.
+func (b *builder) needsType(column string) bool {
+	in := b.out.Input
+	return in.IsText() && slices.Contains(in.Records.TypeMatters, column)
 }
 
 // noteWideDecimals adds a note for each column of the output with decimals that many readers misread. Package stages

@@ -122,7 +122,11 @@ func (r *Reading) errGuess(c *feedColumn, k *model.KnownForm) error {
 	}
 	if k.Basis == model.BasisOpen {
 		advice := "--type " + shellWord(c.Name+"=string") + " keeps it as text and adds this file"
-		advice += "; for the other type, write a new dataset from all files"
+		if r.feed.MayWiden && k.Pattern != "" && p.Pattern != "" {
+			advice = r.conversionOfDates(p.Spelling) + " converts the stored text and adds this file; or " + advice
+		} else {
+			advice += "; for the other type, write a new dataset from all files"
+		}
 		return record.InputFailure(p.file, fmt.Errorf(
 			"column %q: %s, so that one job for all files would give the column another type than text: %s; %s",
 			c.Name, shows, describeAffected(k), advice))
@@ -131,6 +135,35 @@ func (r *Reading) errGuess(c *feedColumn, k *model.KnownForm) error {
 		"column %q: %s, so that an earlier guess may be wrong: %s; %s adds this file and does not change those rows; "+
 			"to correct them, read their files again after that, or write a new dataset from all files",
 		c.Name, shows, describeAffected(k), optionFor(p.Spelling, r.kind(p.column), p.clock))})
+}
+
+// conversionOfDates returns the options that convert all columns whose dates were kept as text, because the pattern
+// of an option applies to all of them. proved has the order of day and month.
+func (r *Reading) conversionOfDates(proved model.Spelling) string {
+	var types, patterns []string
+	for _, name := range slices.Sorted(maps.Keys(r.columns)) {
+		c := r.columns[name]
+		i := slices.IndexFunc(c.earlier, func(k model.KnownForm) bool { return isOpen(k) && k.Pattern != "" })
+		if i < 0 || r.kind(name) == KindText {
+			continue
+		}
+		own := proved
+		if all := rivals(c.earlier[i].Spelling); !slices.Contains(all, proved) {
+			at := slices.IndexFunc(all, func(s model.Spelling) bool { return meaning(s) == meaning(proved) })
+			if at < 0 {
+				continue
+			}
+			own = all[at]
+		}
+		kind, typ := KindDate, "date"
+		if c.clock {
+			kind, typ = KindTimestamp, "timestamp_ntz"
+		}
+		types = append(types, "--type "+shellWord(name)+"="+typ)
+		patterns = append(patterns, optionFor(own, kind, c.clock))
+	}
+	slices.Sort(patterns)
+	return r.feed.widenFlag() + strings.Join(append(types, slices.Compact(patterns)...), " ")
 }
 
 // Dispute names a column for which a file in a zone has proved another form than earlier jobs have guessed. While that

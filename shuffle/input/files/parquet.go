@@ -77,6 +77,7 @@ func (o *opener) openParquet(c *model.SplitChunk, whole bool) (_ *parquetFile, e
 	as.Dataset = o.dataset
 	if c.Rewritten {
 		as.Dataset.Rewritten = true
+		as.NullWords()
 		where = nil
 	} else {
 		as.Derive(o.schema, o.derived)
