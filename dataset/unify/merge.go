@@ -124,7 +124,12 @@ func (m *merger) note(in Input) {
 }
 
 // SameColumns returns nil if both schemas have the same columns, in any order, else a *parquet.Mismatch.
-func SameColumns(a, b *schema.Schema) error {
+func SameColumns(a, b *schema.Schema) error { return sameColumns(a, b, pq.CompareNodes) }
+
+// SameButNulls is SameColumns for columns and fields that may be required in one schema and optional in the other.
+func SameButNulls(a, b *schema.Schema) error { return sameColumns(a, b, pq.CompareButNulls) }
+
+func sameColumns(a, b *schema.Schema, compare func(a, b schema.Node) *pq.Mismatch) error {
 	ra, rb := a.Root(), b.Root()
 	for i := range rb.NumFields() {
 		if n := rb.Field(i); ra.FieldIndexByName(n.Name()) < 0 {
@@ -137,7 +142,7 @@ func SameColumns(a, b *schema.Schema) error {
 		if k < 0 {
 			return &pq.Mismatch{Column: n.Name(), A: pq.Describe(n), B: "nothing"}
 		}
-		if m := pq.CompareNodes(n, rb.Field(k)); m != nil {
+		if m := compare(n, rb.Field(k)); m != nil {
 			return m
 		}
 	}

@@ -27,13 +27,18 @@ func Compatible(a, b *schema.Schema) error {
 	if a == b {
 		return nil
 	}
-	if m := compareFields(a.Root(), b.Root(), ""); m != nil {
+	if m := (comparison{}).fields(a.Root(), b.Root(), ""); m != nil {
 		return m
 	}
 	return nil
 }
 
-func compareFields(a, b *schema.GroupNode, prefix string) *Mismatch {
+// comparison compares the nodes of two schemas.
+type comparison struct {
+	anyNulls bool // required and optional nodes are equal
+}
+
+func (c comparison) fields(a, b *schema.GroupNode, prefix string) *Mismatch {
 	for i := range max(a.NumFields(), b.NumFields()) {
 		switch {
 		case i >= a.NumFields():
@@ -41,15 +46,15 @@ func compareFields(a, b *schema.GroupNode, prefix string) *Mismatch {
 		case i >= b.NumFields():
 			return &Mismatch{Column: prefix + a.Field(i).Name(), A: Describe(a.Field(i)), B: "nothing"}
 		}
-		if m := compareNodes(a, b, i, prefix); m != nil {
+		if m := c.field(a, b, i, prefix); m != nil {
 			return m
 		}
 	}
 	return nil
 }
 
-// compareNodes compares field i of two groups.
-func compareNodes(ga, gb *schema.GroupNode, i int, prefix string) *Mismatch {
+// field compares field i of two groups.
+func (c comparison) field(ga, gb *schema.GroupNode, i int, prefix string) *Mismatch {
 	a, b := ga.Field(i), gb.Field(i)
 	path := prefix + a.Name()
 	if a.Name() != b.Name() {
@@ -62,20 +67,27 @@ func compareNodes(ga, gb *schema.GroupNode, i int, prefix string) *Mismatch {
 		return &Mismatch{Column: path, A: fmt.Sprintf("at place %d", i+1),
 			B: fmt.Sprintf("at place %d", gb.FieldIndexByName(a.Name())+1)}
 	}
-	return compareTypes(a, b, path)
+	return c.types(a, b, path)
 }
 
 // CompareNodes compares two top-level columns with the same name as Compatible does, regardless of their positions.
-func CompareNodes(a, b schema.Node) *Mismatch { return compareTypes(a, b, a.Name()) }
+func CompareNodes(a, b schema.Node) *Mismatch { return comparison{}.types(a, b, a.Name()) }
 
-func compareTypes(a, b schema.Node, path string) *Mismatch {
+// CompareButNulls is CompareNodes without the difference between required and optional, at any depth.
+func CompareButNulls(a, b schema.Node) *Mismatch {
+	return comparison{anyNulls: true}.types(a, b, a.Name())
+}
+
+func (c comparison) types(a, b schema.Node, path string) *Mismatch {
 	if ta, tb := Describe(a), Describe(b); ta != tb {
 		return &Mismatch{Column: path, A: ta, B: tb}
 	}
 	if ta, tb := physical(a), physical(b); ta != tb {
 		return &Mismatch{Column: path, A: ta, B: tb}
 	}
-	if ra, rb := a.RepetitionType(), b.RepetitionType(); ra != rb {
+	ra, rb := a.RepetitionType(), b.RepetitionType()
+	repeated := ra == parquet.Repetitions.Repeated || rb == parquet.Repetitions.Repeated
+	if ra != rb && (repeated || !c.anyNulls) {
 		return &Mismatch{Column: path, A: strings.ToLower(ra.String()), B: strings.ToLower(rb.String())}
 	}
 	if a.FieldID() != b.FieldID() {
@@ -84,7 +96,7 @@ func compareTypes(a, b schema.Node, path string) *Mismatch {
 	inA, groupA := a.(*schema.GroupNode)
 	inB, groupB := b.(*schema.GroupNode)
 	if groupA && groupB { // one being a group means that both are, as they have the same physical type
-		return compareFields(inA, inB, path+".")
+		return c.fields(inA, inB, path+".")
 	}
 	return nil
 }

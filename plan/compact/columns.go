@@ -26,10 +26,12 @@ func (s *Selection) lookAtColumns(ctx context.Context, fsys vfs.FS, spec *model.
 	if s.unified, err = existing.Look(ctx, fsys, spec.Out, model.FormatParquet, model.TextOptions{}); s.unified == nil {
 		return err
 	}
-	for _, group := range s.sameKinds() {
-		for _, i := range group {
-			s.files[i].layout.OtherColumns = unify.SameColumns(s.unified.Schema, s.files[group[0]].schema) != nil
+	differs := map[*schema.Schema]bool{} // files of one writer share their schema in memory
+	for _, f := range s.readable() {
+		if _, known := differs[f.schema]; !known {
+			differs[f.schema] = unify.SameColumns(s.unified.Schema, f.schema) != nil
 		}
+		f.layout.OtherColumns = differs[f.schema]
 	}
 	return err
 }

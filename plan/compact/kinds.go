@@ -37,7 +37,7 @@ func (s *Selection) sameKinds() (kinds [][]int) {
 
 // sameKind reports whether two files have the same columns, in any order, and equal values mean the same in both.
 func (s *Selection) sameKind(a, b int) bool {
-	return unify.SameColumns(s.files[a].schema, s.files[b].schema) == nil && filemeta.Joins(s.metadata(a), s.metadata(b))
+	return unify.SameButNulls(s.files[a].schema, s.files[b].schema) == nil && filemeta.Joins(s.metadata(a), s.metadata(b))
 }
 
 func (s *Selection) metadata(i int) filemeta.Existing {

@@ -24,7 +24,7 @@ type merger struct {
 }
 
 // mergeKinds returns a schema for all files, and notes for the user. Without --merge-schema the files must have the
-// same columns.
+// same columns, of which the result has those as optional that are optional in some file.
 func mergeKinds(o Options, in *footers.Input) (_ *schema.Schema, notes []string, err error) {
 	if len(in.Kinds) == 1 {
 		return in.Kinds[0].Schema, nil, nil
@@ -39,7 +39,13 @@ func mergeKinds(o Options, in *footers.Input) (_ *schema.Schema, notes []string,
 		return nil, nil, err
 	}
 	if !o.Spec.MergeSchema {
-		return parts[0].Schema, nil, m.checkSameColumns(parts)
+		if err := m.checkSameColumns(parts); err != nil {
+			return nil, nil, err
+		}
+		differs := func(p unify.Input) bool { return unify.SameColumns(parts[0].Schema, p.Schema) != nil }
+		if !slices.ContainsFunc(parts, differs) {
+			return parts[0].Schema, nil, nil
+		}
 	}
 	merged, at, err := merge(parts)
 	if err != nil {
@@ -59,7 +65,7 @@ func mergeKinds(o Options, in *footers.Input) (_ *schema.Schema, notes []string,
 // checkSameColumns refuses kinds with different columns. The error recommends --merge-schema only if it helps.
 func (m *merger) checkSameColumns(parts []unify.Input) error {
 	for i, p := range parts[1:] {
-		diff := unify.SameColumns(parts[0].Schema, p.Schema)
+		diff := unify.SameButNulls(parts[0].Schema, p.Schema)
 		if diff == nil {
 			continue
 		}
