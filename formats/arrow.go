@@ -14,6 +14,8 @@ import (
 	"github.com/sluice-engine/sluice/formats/arrowipc"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/ordering"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -22,6 +24,8 @@ type column struct {
 	arrow.Field
 	from  string // the first file that has it
 	files int
+	// ordered states that some file has an ordered dictionary.
+	ordered bool
 }
 
 // arrowSchemas joins the schemas of Arrow files.
@@ -56,6 +60,9 @@ func inferArrow(ctx context.Context, files []record.Source, o Options) (textinfe
 	fields := make([]arrow.Field, len(all.columns))
 	for i, c := range all.columns {
 		fields[i] = c.Field
+		if c.ordered {
+			out.Ordered = append(out.Ordered, c.Name)
+		}
 		if o.JoinByName {
 			fields[i].Nullable = true
 		}
@@ -82,7 +89,7 @@ func (s *arrowSchemas) add(name string, sc *arrow.Schema) error {
 		seen[f.Name]++
 		if nth == len(s.place[f.Name]) {
 			s.place[f.Name] = append(s.place[f.Name], len(s.columns))
-			s.columns = append(s.columns, column{Field: f, from: name, files: 1})
+			s.columns = append(s.columns, column{Field: f, from: name, files: 1, ordered: isOrdered(f.Type)})
 			continue
 		}
 		at := s.place[f.Name][nth]
@@ -116,8 +123,17 @@ func (c *column) join(file string, f arrow.Field) error {
 	c.Type = dt
 	c.Nullable = c.Nullable || f.Nullable
 	c.Metadata = commonMetadata(c.Metadata, f.Metadata)
+	c.ordered = c.ordered || isOrdered(f.Type)
 	c.files++
 	return nil
+}
+
+func isOrdered(dt arrow.DataType) bool {
+	if nested, ok := dt.(arrow.NestedType); ok {
+		return slices.ContainsFunc(nested.Fields(), func(f arrow.Field) bool { return isOrdered(f.Type) })
+	}
+	d, ok := dt.(*arrow.DictionaryType)
+	return ok && d.Ordered
 }
 
 // joinTypes returns the type for a column that has the types a and b in different files; nil if no type keeps every
@@ -139,7 +155,29 @@ func joinTypes(a, b arrow.DataType) arrow.DataType {
 	case isB:
 		return joinTypes(a, db.ValueType)
 	}
+	if joined := withNullsOf(a, b); arrow.TypeEqual(joined, withNullsOf(b, a)) {
+		return joined
+	}
 	return nil
+}
+
+// withNullsOf returns a type whose fields are also nullable if those at the same places of another type are.
+func withNullsOf(dt, other arrow.DataType) arrow.DataType {
+	var twins []arrow.Field
+	record.WithFields(other, func(f arrow.Field) arrow.Field {
+		twins = append(twins, f)
+		return f
+	})
+	if dt.ID() != other.ID() {
+		return dt
+	}
+	return record.WithFields(dt, func(f arrow.Field) arrow.Field {
+		if len(twins) > 0 {
+			f.Type, f.Nullable = withNullsOf(f.Type, twins[0].Type), f.Nullable || twins[0].Nullable
+			twins = twins[1:]
+		}
+		return f
+	})
 }
 
 // commonMetadata returns the key-value pairs that are in both a and b.
@@ -164,14 +202,14 @@ const (
 
 // Dictionaries joins the dictionaries of each dictionary column over all Arrow files. sc is the schema that Infer
 // returned. The results are sc with index types that are large enough, and the dictionaries by column. A column is left
-// out if its dictionary is too large, or is ordered differently in some file.
+// out if its dictionary is too large. It is not ordered if its dictionaries do not determine one order.
 func Dictionaries(ctx context.Context, files []record.Source, sc *arrow.Schema,
 	o Options) (*arrow.Schema, map[int]arrow.Array, error) {
 	all := map[int]*dictionary{}
 	fields := sc.Fields()
 	for i, f := range fields {
 		if d, ok := f.Type.(*arrow.DictionaryType); ok {
-			all[i] = &dictionary{ordered: d.Ordered, seen: map[string]bool{}}
+			all[i] = &dictionary{ordered: d.Ordered, parts: map[string]arrow.Array{}}
 		}
 	}
 	if len(all) == 0 {
@@ -206,10 +244,11 @@ func Dictionaries(ctx context.Context, files []record.Source, sc *arrow.Schema,
 			continue
 		}
 		out[i] = values
+		joined := &arrow.DictionaryType{IndexType: t.IndexType, ValueType: t.ValueType, Ordered: d.ordered}
 		if int64(values.Len()) > maxIndex(t.IndexType) {
-			fields[i].Type = &arrow.DictionaryType{IndexType: arrow.PrimitiveTypes.Int32, ValueType: t.ValueType,
-				Ordered: t.Ordered}
+			joined.IndexType = arrow.PrimitiveTypes.Int32
 		}
+		fields[i].Type = joined
 	}
 	meta := sc.Metadata()
 	return arrow.NewSchema(fields, &meta), out, nil
@@ -266,10 +305,9 @@ func maxIndex(dt arrow.DataType) int64 {
 // dictionary joins the dictionaries that a column has in different files.
 type dictionary struct {
 	ordered bool
-	last    arrow.Array // the dictionary that was added last; most files have the same
-	parts   []arrow.Array
-	seen    map[string]bool
-	order   []string
+	last    arrow.Array            // the dictionary that was added last; most files have the same
+	parts   map[string]arrow.Array // each value by its text
+	texts   ordering.Set
 	bytes   int
 	dropped bool
 }
@@ -283,36 +321,27 @@ func (d *dictionary) add(values arrow.Array) {
 		d.last.Release()
 	}
 	d.last = values
-	var names []string
+	var texts []string
 	for i := range values.Len() {
-		if !values.IsNull(i) {
-			names = append(names, strings.Clone(values.ValueStr(i)))
-		}
-	}
-	if d.ordered && len(d.order) > 0 {
-		n := min(len(names), len(d.order))
-		if !slices.Equal(names[:n], d.order[:n]) {
-			d.dropped = true
-			return
-		}
-	}
-	for i := range values.Len() {
-		if values.IsNull(i) || d.seen[values.ValueStr(i)] {
+		if values.IsNull(i) {
 			continue
 		}
-		name := strings.Clone(values.ValueStr(i))
-		d.seen[name] = true
-		d.order = append(d.order, name)
-		d.bytes += len(name) + 8
+		text := strings.Clone(values.ValueStr(i))
+		texts = append(texts, text)
+		if d.parts[text] != nil {
+			continue
+		}
+		d.bytes += len(text) + 8
 		if d.bytes > maxDictionaryBytes {
 			d.dropped = true
 			return
 		}
-		d.parts = append(d.parts, array.NewSlice(values, int64(i), int64(i)+1))
+		d.parts[text] = array.NewSlice(values, int64(i), int64(i)+1)
 	}
+	d.texts.AddList(texts)
 }
 
-// values is the joined dictionary; nil if there is none.
+// values is the joined dictionary; nil if there is none. It resets ordered if the files do not determine one order.
 func (d *dictionary) values() (arrow.Array, error) {
 	defer func() {
 		for _, p := range d.parts {
@@ -325,5 +354,12 @@ func (d *dictionary) values() (arrow.Array, error) {
 	if d.dropped || len(d.parts) == 0 {
 		return nil, nil
 	}
-	return array.Concatenate(d.parts, memory.DefaultAllocator)
+	texts := d.texts.Values()
+	order, determined := d.texts.Order()
+	d.ordered = d.ordered && determined
+	if d.ordered {
+		texts = order
+	}
+	parts := lists.Of(texts, func(text string) arrow.Array { return d.parts[text] })
+	return array.Concatenate(parts, memory.DefaultAllocator)
 }

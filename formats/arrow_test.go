@@ -104,7 +104,8 @@ func TestDictionariesAreJoined(t *testing.T) {
 	}{
 		{false, `[{"v": "x"}, {"v": "y"}]`, `[{"v": "z"}, {"v": "x"}]`, `["x" "y" "z"]`},
 		{true, `[{"v": "x"}, {"v": "y"}]`, `[{"v": "x"}, {"v": "y"}, {"v": "z"}]`, `["x" "y" "z"]`},
-		{true, `[{"v": "x"}, {"v": "y"}]`, `[{"v": "y"}, {"v": "x"}]`, "-"},
+		{true, `[{"v": "x"}, {"v": "y"}]`, `[{"v": "y"}, {"v": "x"}]`, `["x" "y"] without an order`},
+		{true, `[{"v": "y"}, {"v": "z"}]`, `[{"v": "x"}, {"v": "y"}]`, `["x" "y" "z"]`},
 		{false, `[{"v": "` + strings.Repeat("x", maxDictionaryBytes) + `"}]`, `[{"v": "x"}]`, "-"},
 	} {
 		f := arrow.Field{Type: dictionaryOf(arrow.PrimitiveTypes.Int8, c.ordered)}
@@ -113,10 +114,13 @@ func TestDictionariesAreJoined(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, values, err := Dictionaries(t.Context(), files, seen.Schema, Options{})
+		sc, values, err := Dictionaries(t.Context(), files, seen.Schema, Options{})
 		got := "-"
 		if len(values) > 0 {
 			got = values[0].(*array.String).String()
+			if c.ordered && !isOrdered(sc.Field(0).Type) {
+				got += " without an order"
+			}
 		}
 		if err != nil || got != c.want {
 			t.Errorf("%.40s, %.40s: got %.40s, %v, want %s", c.a, c.b, got, err, c.want)

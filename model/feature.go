@@ -33,6 +33,7 @@ const (
 	FeatureFeedForms   Feature = "feed_forms"
 	FeatureAsText      Feature = "as_text"
 	FeatureRescue      Feature = "rescue"
+	FeatureCategories  Feature = "categories"
 	// FeatureOwnSlices is optional, too. It also requires coordinators that know it, because they send Partitioning.Own.
 	FeatureOwnSlices Feature = "own_slices"
 	FeatureAvro      Feature = "avro"

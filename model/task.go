@@ -179,6 +179,8 @@ type Writing struct {
 	SortOrders []SortOrder `json:"sort_orders,omitempty"`
 	// ToTable is set if the files are added to a table.
 	ToTable *TableWriting `json:"to_table,omitempty"`
+	// Categories are the leaves of Parquet files whose dictionaries readers depend on.
+	Categories []Category `json:"categories,omitempty"`
 }
 
 // PiecesPerUnit is the number of pieces in a row group or a file, whichever is smaller. Files end at cuts, so this

@@ -143,6 +143,7 @@ var additions = []addition{
 			FeatureDeclaredTypes: "numbers and text that become times, unions by the names of their branches, and invalid logical types of Avro",
 		},
 	},
+	{version: VersionRepairs, features: map[Feature]string{FeatureCategories: "columns with categories of pandas"}},
 }
 
 // Features are all features that this version knows, with a description for messages.

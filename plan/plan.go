@@ -6,9 +6,10 @@
 //	→ schemas.Join          the columns of the job
 //	  schemas.Complete      the types and the metadata of its output
 //	→ partitioning.Decide   the number of partitions, and the bounds of ranges
+//	→ categories.Decide     the dictionaries of columns with categories
 //	→ tasks.Make            the splits, and the configuration of the tasks
 //
-// survey.Run calls the steps from the footers to the partitioning, and Survey.Tasks the last one, when the executors
+// survey.Run calls the steps from the footers to the categories, and Survey.Tasks the last one, when the executors
 // are known. Other packages call the steps:
 //
 //	compact    a source of files: the small files of an output

@@ -32,6 +32,9 @@ In a dataset with a description, which appends store, files are merged although 
 merges files with the same columns, and further jobs follow for the others; the receipt has their sums. --unify also writes
 all files again that lack a column, for readers that take the schema of one file for all.
 
+Files are also rewritten if pandas could not read their categories together with those of the others. --unify gives all files
+the same categories, with an index of 32 bits.
+
 --where selects partitions by the columns in the names of their directories, such as day=2024-05-01.
 
 Rows keep their order: files are merged only with their neighbours in the order of modification. If --sort-within names
@@ -71,7 +74,7 @@ stay for earlier snapshots until --expire-snapshots removes them.`,
 		"`HOW` to treat a damaged file: fail (default) leaves its partition unchanged; leave does the same, and reads all files before the job begins; skip reads them, too, and leaves only that file unchanged", valuesOf(model.BadFileFail, model.BadFileLeave, model.BadFileSkip)...)
 	j.option(c, sectionMain, "sort_within",
 		"sort the rewritten rows of each partition by `COLUMNS`, ascending, nulls first (default the order that all files record)")
-	j.option(c, sectionMain, "unify", "also write the files again that lack a column or a field of the dataset")
+	j.option(c, sectionMain, "unify", "also write the files again that lack a column or a field of the dataset, or whose categories differ")
 	j.option(c, sectionMain, "catalog", catalogHelp+"; DIR is the name of a table in it")
 	j.option(c, sectionMain, "expire_snapshots",
 		"afterwards expire the snapshots of the table that are older than `AGE`, such as 7d, and remove the files that only they need")

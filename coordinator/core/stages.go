@@ -202,6 +202,11 @@ func checkStages(p layout.Job) error {
 // stages that it reads.
 func stageBytes(s model.Stage) int {
 	n := len(s.Conf.InputSchema) + len(s.Conf.RecordSchema) + len(s.Conf.ArrowSchema)
+	for _, c := range s.Conf.Categories {
+		for _, v := range c.Values {
+			n += len(v) + len(`"",`)
+		}
+	}
 	if s.Program == nil {
 		return n
 	}

@@ -341,10 +341,11 @@ func leafType(inferred arrow.DataType, stated []arrow.DataType, plain bool) arro
 	return inferred
 }
 
-// dictionaryOf returns the dictionary type that has the most values; nil if the types differ in more than that. pandas
-// and pyarrow choose the type of the indices by the number of values in a file.
+// dictionaryOf returns the dictionary type with the widest index, which is ordered if all types are; nil if one is not
+// a dictionary of text. Whether the index and the order fit the joined values is decided later; see WithCategories.
 func dictionaryOf(stated []arrow.DataType) arrow.DataType {
 	var widest *arrow.DictionaryType
+	ordered := true
 	for _, t := range stated {
 		d, ok := t.(*arrow.DictionaryType)
 		switch {
@@ -352,13 +353,12 @@ func dictionaryOf(stated []arrow.DataType) arrow.DataType {
 			return nil
 		case widest == nil:
 			widest = d
-		case d.Ordered != widest.Ordered || !arrow.TypeEqual(d.ValueType, widest.ValueType):
-			return nil
 		case d.IndexType.(arrow.FixedWidthDataType).Bytes() > widest.IndexType.(arrow.FixedWidthDataType).Bytes(): //nolint:errcheck // indices are integers
 			widest = d
 		}
+		ordered = ordered && d.Ordered
 	}
-	return widest
+	return &arrow.DictionaryType{IndexType: widest.IndexType, ValueType: widest.ValueType, Ordered: ordered}
 }
 
 func isText(t arrow.DataType) bool {

@@ -3,6 +3,8 @@ package arrowlane
 import (
 	"encoding/binary"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
@@ -45,6 +47,19 @@ func (n *node) encodeAs(like arrow.DataType, dictionary arrow.Array) error {
 	n.codes = c
 	n.field.Type = like
 	return nil
+}
+
+// Dictionary returns the dictionary of a leaf that is a top-level column, in PLAIN form, byte arrays without their
+// length. ok is false if the leaf has none, or if its values are not known.
+func (s *Schema) Dictionary(leaf int) (values []string, ordered, ok bool) {
+	for _, n := range s.fields {
+		d, isDictionary := n.field.Type.(*arrow.DictionaryType)
+		if n.leaf == leaf && n.codes != nil && isDictionary {
+			byCode := func(a, b string) int { return n.codes.of[a] - n.codes.of[b] }
+			return slices.SortedFunc(maps.Keys(n.codes.of), byCode), d.Ordered, true
+		}
+	}
+	return nil, false, false
 }
 
 func unextended(a arrow.Array) arrow.Array {

@@ -13,6 +13,15 @@ import (
 // or not. Values are in PLAIN form, byte arrays without their length, in one buffer that belongs to the caller. A
 // dictionary may have values that no row uses. For a chunk without rows the result is empty and ok is true.
 func (f *File) DictionaryValues(rg, leaf int, limit int64) (values [][]byte, ok bool, err error) {
+	return f.dictionary(rg, leaf, limit, true)
+}
+
+// DictionaryEntries is DictionaryValues for a chunk that may also have pages with other values.
+func (f *File) DictionaryEntries(rg, leaf int, limit int64) (values [][]byte, ok bool, err error) {
+	return f.dictionary(rg, leaf, limit, false)
+}
+
+func (f *File) dictionary(rg, leaf int, limit int64, complete bool) (values [][]byte, ok bool, err error) {
 	if rg < 0 || rg >= len(f.groups) || leaf < 0 || leaf >= f.meta.schema.NumColumns() {
 		return nil, false, inputFailure(f.name, fmt.Errorf("there is no column %d in row group %d", leaf, rg))
 	}
@@ -20,7 +29,7 @@ func (f *File) DictionaryValues(rg, leaf int, limit int64) (values [][]byte, ok 
 	switch {
 	case info.NumValues == 0:
 		return nil, true, nil
-	case !info.HasDict || !info.AllDict || info.DictBytes > limit:
+	case !info.HasDict || (complete && !info.AllDict) || info.DictBytes > limit:
 		return nil, false, nil
 	}
 	values, ok, err = f.readDictionary(rg, leaf, limit)

@@ -205,6 +205,9 @@ func (f *File) Schema() *schema.Schema { return f.meta.schema }
 // KeyValue is the file's key-value metadata.
 func (f *File) KeyValue() metadata.KeyValueMetadata { return f.meta.keyValue }
 
+// CreatedBy is the name and the version of the file's writer.
+func (f *File) CreatedBy() string { return f.meta.createdBy }
+
 // NumRows is the number of rows in all row groups.
 func (f *File) NumRows() int64 {
 	n := int64(0)

@@ -99,6 +99,7 @@ type head struct {
 	schema     *schema.Schema
 	keyValue   metadata.KeyValueMetadata
 	simplified []string // see File.Simplified
+	createdBy  string
 	quirks     page.Quirks
 	ordered    bool // the footer has ColumnOrders, without which bounds have no meaning
 	padded     bool // column chunks may be longer than their metadata states (PARQUET-816)
@@ -145,7 +146,7 @@ func parseHead(b []byte, types []annotation) (_ *head, err error) {
 	}
 	writer := md.WriterVersion()
 	return &head{
-		schema: sc, keyValue: md.KeyValueMetadata(), simplified: simplified(sc, types),
+		schema: sc, keyValue: md.KeyValueMetadata(), simplified: simplified(sc, types), createdBy: md.GetCreatedBy(),
 		quirks:  page.Quirks{LowBitsFirst: writer.App == "impala", DeniedCodec: writer.LessThan(truthfulArrow)},
 		ordered: len(md.ColumnOrders) > 0,
 		padded:  writer.LessThan(metadata.Parquet816FixedVersion),

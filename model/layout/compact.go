@@ -45,8 +45,9 @@ func IsSmall(size, target int64) bool { return float64(size) < smallFile*float64
 // Compactions are ordered by directory. Only files of the same partition of kind are merged: of one directory, or of
 // one bucket in it.
 //
-// A file is chosen if its size is at least twice the target, if it has many small row groups, or OtherColumns. Small
-// files are chosen if half as many files can replace them, or together with other chosen files of the partition.
+// A file is chosen if its size is at least twice the target, if it has many small row groups, OtherColumns or
+// OtherCategories. Small files are chosen if half as many files can replace them, or together with other chosen files
+// of the partition.
 //
 // The files of a partition have an order: see inOrder. Chosen has the same order. It includes all files between the
 // first and the last chosen one, so that only neighbours are merged and the rows keep their order.
@@ -109,7 +110,7 @@ func joinBuckets(parts []Compaction) Compaction {
 
 func compactBucket(dir string, in []int, files []File, target, rowGroup int64, keepsOrder bool) Compaction {
 	c := Compaction{Dir: dir, Files: len(in)}
-	var small, large, split, other, deletes []int
+	var small, large, split, other, categories, deletes []int
 	var smallBytes int64
 	in = inOrder(files, in)
 	first, last := len(in), -1 // of the files that may be chosen, in their order
@@ -119,6 +120,8 @@ func compactBucket(dir string, in []int, files []File, target, rowGroup int64, k
 		switch {
 		case f.OtherColumns:
 			other = append(other, i)
+		case f.OtherCategories:
+			categories = append(categories, i)
 		case f.ManyDeletes:
 			deletes = append(deletes, i)
 		case f.Size >= largeFile*target:
@@ -138,6 +141,8 @@ func compactBucket(dir string, in []int, files []File, target, rowGroup int64, k
 	switch {
 	case len(other) > 0:
 		c.Why = fmt.Sprintf("%d with other columns than the dataset", len(other))
+	case len(categories) > 0:
+		c.Why = fmt.Sprintf("%d whose categories need another index or order", len(categories))
 	case len(deletes) > 0:
 		c.Why = fmt.Sprintf("%d with many deletes", len(deletes))
 	case len(large) > 0:

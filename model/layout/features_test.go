@@ -36,6 +36,8 @@ const (
 	formats  = "it matters for other formats than Parquet only, and these need a feature themselves"
 )
 
+const categories = "it is a part of JobConf.Categories, which needs a feature"
+
 const leaderChecks = "it changes no rows, and the leader checks the files of every job as well"
 
 const unsliced = "without it, other values share pages, and reduce tasks find the rows of a value in both kinds of pages"
@@ -91,6 +93,14 @@ var decisions = map[string]decision{
 	"JobSpec.LateTypes":       ignored("without it, a type that a job has added accepts the same texts as before"),
 
 	"Format=avro": ignored("no job writes it; for the input see TestAvroInputNeedsItsFeature"),
+
+	"JobConf.Categories": needs(model.FeatureCategories),
+	"Category.Path":      ignored(categories),
+	"Category.Values":    ignored(categories),
+	"Category.Ordered":   ignored(categories),
+	"Category.Limit":     ignored(categories),
+	"Category.Pandas":    ignored(categories),
+	"Category.Differs":   ignored(categories),
 
 	"Program.Result": ignored("without it, a task fails unless the result has the columns of the output"),
 

@@ -138,6 +138,8 @@ type File struct {
 	OtherColumns  bool     // a compaction must write the file again, because its dataset has other columns
 	ManyDeletes   bool     // a compaction must write the file again, because its table has many deletes for it
 	FromPath      []string // columns whose values are taken from RelPath although the file contains them
+	// OtherCategories states that a compaction must write the file again, because its categories do not fit the others.
+	OtherCategories bool
 	// Records reports that the file is not Parquet. Its row groups are byte ranges that can be read independently, and
 	// their row counts are estimates.
 	Records bool

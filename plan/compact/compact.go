@@ -41,6 +41,8 @@ type Selection struct {
 	nothing   string                // why no file can be compacted; "" if that depends on their sizes
 	described bool                  // the output has a description, and files with different columns
 	unified   *existing.DataSet     // the output, if the job has Unify
+	// categories has what the choice of files has read about columns with categories.
+	categories categoryCheck
 }
 
 // Reasons why a compaction has nothing to do.
@@ -84,19 +86,33 @@ func Select(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Selection, e
 
 // selectFiles is Select for plain files.
 func selectFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Selection, error) {
+	s, blocked, err := selectAmong(ctx, fsys, spec, spec.Unify)
+	if _, scheduled := spec.QuietTime(); blocked != "" && scheduled && !spec.Unify {
+		s, blocked, err = selectAmong(ctx, fsys, spec, true)
+	}
+	if blocked != "" {
+		s.leaveForCategories(&spec, blocked)
+	}
+	return s, err
+}
+
+// selectAmong is selectFiles. With allQuiet a schedule also examines the partitions without small files. blocked is the
+// result of markConflicts.
+func selectAmong(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
+	allQuiet bool) (s *Selection, blocked string, err error) {
 	found, notes, err := List(ctx, fsys, &spec)
-	s := &Selection{notes: notes}
+	s = &Selection{notes: notes}
 	if quiet, ok := spec.QuietTime(); ok {
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, model.ErrNoFiles) {
-			return s, nil // the landing zone has had no files yet
+			return s, "", nil // the landing zone has had no files yet
 		}
-		found = inQuietPartitions(found, time.Now().Add(-quiet), &spec)
+		found = inQuietPartitions(found, time.Now().Add(-quiet), &spec, allQuiet)
 	}
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	if err := s.read(ctx, fsys, &spec, found); err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	if len(found) > 0 && len(s.unreadable()) == len(found) {
 		if note := noteOtherFormat(ctx, fsys, &spec, found); note != "" {
@@ -104,24 +120,36 @@ func selectFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Selecti
 			for i := range s.Partitions {
 				s.Partitions[i].Why = notParquet
 			}
-			return &Selection{Partitions: s.Partitions, notes: append(s.notes, note), nothing: notParquet}, nil
+			return &Selection{Partitions: s.Partitions, notes: append(s.notes, note), nothing: notParquet}, "", nil
 		}
 	}
 	if err := s.checkBuckets(&spec); err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	if err := s.lookAtColumns(ctx, fsys, &spec); err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	for checked := make([]bool, len(found)); ; {
-		s.Partitions = s.decide(&spec)
-		if spec.OnBadFile != model.BadFileSkip && spec.OnBadFile != model.BadFileLeave {
-			return s, nil
+	if err := s.findCategories(ctx, fsys, &spec); err != nil {
+		return nil, "", err
+	}
+	blocked, err = s.choose(ctx, fsys, &spec)
+	return s, blocked, err
+}
+
+// choose decides about the partitions, again and again until the chosen files make no other decision necessary.
+func (s *Selection) choose(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) (blocked string, err error) {
+	checked := make([]bool, len(s.files))
+	for again := true; again && err == nil; {
+		s.Partitions = s.decide(spec)
+		again = false
+		if spec.OnBadFile == model.BadFileSkip || spec.OnBadFile == model.BadFileLeave {
+			again, err = s.check(ctx, fsys, checked)
 		}
-		if damaged, err := s.check(ctx, fsys, checked); err != nil || !damaged {
-			return s, err
+		if !again && err == nil {
+			again, blocked, err = s.markConflicts(ctx, fsys, spec)
 		}
 	}
+	return blocked, err
 }
 
 // List returns the files of the partitions that a compaction selects, and notes about the files that are left out.
@@ -166,8 +194,8 @@ func Inspect(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, found []parq
 
 // inQuietPartitions returns the files of the partitions that have got no file after a time, and have several small
 // files. The listing shows both, so a schedule does not read the footers of the other partitions in each run. With
-// Unify any file may have to be written again.
-func inQuietPartitions(found []parquet.Found, since time.Time, spec *model.JobSpec) []parquet.Found {
+// all, partitions need no small files.
+func inQuietPartitions(found []parquet.Found, since time.Time, spec *model.JobSpec, all bool) []parquet.Found {
 	written, small := map[string]bool{}, map[string]int{}
 	for _, f := range found {
 		dir := path.Dir(f.RelPath)
@@ -180,7 +208,7 @@ func inQuietPartitions(found []parquet.Found, since time.Time, spec *model.JobSp
 	}
 	return slices.DeleteFunc(found, func(f parquet.Found) bool {
 		dir := path.Dir(f.RelPath)
-		return written[dir] || (small[dir] < 2 && !spec.Unify)
+		return written[dir] || (small[dir] < 2 && !all)
 	})
 }
 

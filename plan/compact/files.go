@@ -10,6 +10,8 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/metadata"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/dataset/category"
+	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/parallel"
@@ -31,6 +33,15 @@ type file struct {
 	sortedBy  []string      // the sort columns that its writer has recorded
 	minValues [][]byte      // of the first sort column, by row group; nil if the file has no such column
 	footer    *parquet.File // closed; nil beyond maxKept
+	// categories are set by findCategories. unchecked is category.WrittenUnchecked.
+	categories category.Columns
+	unchecked  bool
+}
+
+// has reports whether the file has a leaf with a name; see description.Path.
+func (f *file) has(name string) bool {
+	named := func(c *schema.Column) bool { return description.Path(c) == name }
+	return slices.ContainsFunc(parquet.Leaves(f.schema), named)
 }
 
 // maxKept limits the column chunks whose descriptions are kept for the job: some 100 MB.
@@ -83,6 +94,7 @@ func (f *file) read(fsys vfs.FS, sortBy []string, chunks *atomic.Int64) (err err
 	f.schema = footer.Schema()
 	f.keyValue = footer.KeyValue()
 	f.sortedBy = footer.SortedBy()
+	f.unchecked = len(f.keyValue) > 0 && category.WrittenUnchecked(footer)
 	total := chunks.Add(int64(footer.NumRowGroups() * f.schema.NumColumns()))
 	if total <= maxKept {
 		f.footer = footer

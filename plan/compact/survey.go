@@ -42,7 +42,7 @@ func (s *Selection) Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec)
 	unknown := slices.DeleteFunc(listing.Paths(chosen), func(path string) bool { return known[path] != nil })
 	vfs.Prefetch(fsys, unknown)
 	r := survey.Request{FS: fsys, Spec: spec, Notes: notes, Skipped: skipped, Known: known, Unified: s.unified,
-		Compacted: compacted}
+		Compacted: compacted, Kept: s.categories.kept, Categories: s.categories.reader}
 	return survey.Run(ctx, r, listing.Listing{Files: chosen})
 }
 

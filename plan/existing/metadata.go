@@ -1,10 +1,13 @@
 package existing
 
 import (
+	"slices"
+
 	"github.com/apache/arrow-go/v18/parquet/metadata"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/filemeta"
+	"github.com/sluice-engine/sluice/internal/lists"
 )
 
 // Describe returns the metadata for the files of a job that reads Parquet files, whose metadata are collected in of.
@@ -25,4 +28,23 @@ func (d *DataSet) DescribeRecords(want *schema.Schema, kv metadata.KeyValueMetad
 		return kv, nil
 	}
 	return filemeta.FitRecords(want, kv, d.representatives, own, described)
+}
+
+// SamplePaths returns the paths of the files whose metadata stand for those of all files.
+func (d *DataSet) SamplePaths() (paths []string) {
+	names := lists.Set(lists.Of(d.representatives, func(f filemeta.Existing) string { return f.Name }))
+	for _, f := range d.Files {
+		if names[f.RelPath] {
+			paths = append(paths, f.Path)
+		}
+	}
+	return paths
+}
+
+// HasCategories reports whether the dictionaries of new files must fit those of the data set.
+func (d *DataSet) HasCategories() bool {
+	return slices.ContainsFunc(d.representatives, func(f filemeta.Existing) bool {
+		return slices.ContainsFunc(filemeta.Categories(f.Schema, f.KeyValue),
+			func(c filemeta.Category) bool { return c.NeedsDictionary() })
+	})
 }

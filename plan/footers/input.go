@@ -174,6 +174,14 @@ func (in *Input) Rewrites() bool {
 	return slices.ContainsFunc(in.Files, func(f layout.File) bool { return f.Rewritten })
 }
 
+// OrderedColumns returns the columns that have ordered categories in some file.
+func (in *Input) OrderedColumns() []string {
+	if in.Records != nil {
+		return in.Records.Sample.Ordered
+	}
+	return in.Metadata.OrderedColumns()
+}
+
 // JSONRows returns the value of the option json_rows with which all files are read; "" if they differ or are not JSON.
 func (in *Input) JSONRows() string {
 	if in.Records == nil || in.Records.Format != model.FormatNDJSON {

@@ -124,7 +124,8 @@ func (c *completion) retyped(columns *arrowlane.Columns, as map[string]arrow.Fie
 		if f, ok := as[name]; ok && !arrow.TypeEqual(f.Type, fields[i].Type) {
 			fields[i].Type, fields[i].Metadata = f.Type, f.Metadata
 			delete(dictionaries, i)
-			if f.Type.ID() == arrow.DICTIONARY && c.Spec.Format == model.FormatArrow {
+			// An ordered column gets the dictionary of the dataset; see package categories.
+			if d, ok := f.Type.(*arrow.DictionaryType); ok && !d.Ordered && c.Spec.Format == model.FormatArrow {
 				c.note("column %s has a dictionary in %s, and the new files have its values: Polars reads them together only with categorical_to_string='allow'; make it a dictionary (category) in the input",
 					name, c.Spec.Out)
 			}

@@ -35,6 +35,8 @@ type Schema struct {
 	KeyValue metadata.KeyValueMetadata
 	// Target converts values to the meanings that KeyValue specifies, such as units of time.
 	Target *filemeta.Target
+	// Categories are set by package categories, in a copy.
+	Categories []model.Category
 	// LeafBytes are the compressed bytes of each leaf of Columns, summed over all files.
 	LeafBytes []int64
 	// Directories are the partition columns of a job that adds files to Dataset.

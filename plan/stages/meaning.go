@@ -42,7 +42,7 @@ func (j *Job) columnsRead() []inputColumn {
 	return list
 }
 
-// noteNumbers adds a note for each column with periods or durations.
+// noteNumbers adds a note for each column with periods, durations or ordered categories.
 func (j *Job) noteNumbers(columns []inputColumn) {
 	intervals := map[string]map[string]string{} // by table
 	for _, c := range columns {
@@ -53,6 +53,10 @@ func (j *Job) noteNumbers(columns []inputColumn) {
 		eachField(c.field, func(f arrow.Field) {
 			if d, ok := f.Type.(*arrow.DurationType); ok {
 				unit = unitNames[d.Unit]
+			}
+			if d, ok := f.Type.(*arrow.DictionaryType); ok && d.Ordered {
+				j.note(fmt.Sprintf("%s has ordered categories, and the query compares and returns their values without that "+
+					"order: for the order, cast the column to an ENUM of the categories", &c))
 			}
 			if _, ok := textvalue.IsPeriod(f); ok {
 				j.note(fmt.Sprintf("%s has periods of pandas, and the query reads their numbers, such as 650 for 2024-03: "+

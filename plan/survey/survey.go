@@ -6,6 +6,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/sluice-engine/sluice/dataset/category"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/model"
@@ -44,6 +45,9 @@ type Request struct {
 	Unified   *existing.DataSet
 	// QueryForms is that of footers.Options.
 	QueryForms footers.FormsFunc
+	// Kept are the paths of some files that a compaction does not change. Categories, if set, has read their categories.
+	Kept       []string
+	Categories *category.Reader
 	// Compacted is passed on to the Survey.
 	Compacted Compacted
 }
@@ -120,7 +124,7 @@ func run(ctx context.Context, r Request, l listing.Listing, read footersFunc) (*
 		r.Spec.Select = alsoSelect(r.Spec.Select, model.RescuedColumn)
 	}
 	r.Notes = slices.Concat(r.Notes, in.Notes, noteOnDelta(&r))
-	s, err := decide(ctx, &r, in)
+	s, err := decideWithCategories(ctx, &r, in)
 	if err != nil || r.OneOfMany {
 		return s, err
 	}
@@ -148,9 +152,9 @@ func alsoSelect(selected []string, column string) []string {
 	return append(slices.Clip(selected), column)
 }
 
-// decide runs the steps that follow the footers.
-func decide(ctx context.Context, r *Request, in *footers.Input) (*Survey, error) {
-	sc, rewritten, table, err := decideSchema(ctx, r, in)
+// decide runs the steps that follow the footers, except the one for categories.
+func decide(ctx context.Context, r *Request, in *footers.Input, recoded widen.Recoded) (*Survey, error) {
+	sc, rewritten, table, err := decideSchema(ctx, r, in, recoded)
 	if err != nil {
 		return nil, err
 	}
@@ -175,8 +179,8 @@ func decide(ctx context.Context, r *Request, in *footers.Input) (*Survey, error)
 
 // decideSchema runs the step schemas. It also returns the files of the dataset that get other types, and the table that
 // gets the rows; each may be nil.
-func decideSchema(ctx context.Context, r *Request,
-	in *footers.Input) (sc *schemas.Schema, rewritten *schemas.Rewritten, table *Table, err error) {
+func decideSchema(ctx context.Context, r *Request, in *footers.Input,
+	recoded widen.Recoded) (sc *schemas.Schema, rewritten *schemas.Rewritten, table *Table, err error) {
 	o := schemas.Options{Spec: &r.Spec, Purpose: r.Purpose, Dataset: r.Output.Dataset, Unified: r.Unified,
 		OneOfMany: r.OneOfMany}
 	own, err := schemas.Join(o, in)
@@ -186,7 +190,7 @@ func decideSchema(ctx context.Context, r *Request,
 	case r.Output.FitTable != nil:
 		fit, table, err = r.Output.FitTable(ctx, o, own)
 	case o.Dataset != nil:
-		fit, err = widen.Fit(ctx, r.FS, o, r.Output.Footers, own)
+		fit, err = widen.Fit(ctx, r.FS, o, r.Output.Footers, own, recoded)
 	}
 	if err != nil {
 		return nil, nil, nil, err

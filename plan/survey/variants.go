@@ -21,7 +21,7 @@ func (s *Survey) WithSpec(ctx context.Context, spec model.JobSpec) (*Survey, err
 	spec.JSONRows = cmp.Or(spec.JSONRows, s.footers.JSONRows())
 	spec.CSVTrim, spec.Types = s.Spec.CSVTrim, s.Spec.Types
 	spec.MergeSchema = spec.MergeSchema || s.Spec.MergeSchema
-	return decide(ctx, &Request{FS: s.fs, Spec: spec, Purpose: s.purpose}, s.footers)
+	return decideWithCategories(ctx, &Request{FS: s.fs, Spec: spec, Purpose: s.purpose}, s.footers)
 }
 
 // WithNotes returns the survey with more notes.

@@ -2,9 +2,12 @@ package tasks
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/array"
+	"github.com/apache/arrow-go/v18/arrow/memory"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/filemeta"
@@ -44,7 +47,7 @@ func (m *maker) describeArrow(conf *model.JobConf, out *schema.Schema) (err erro
 	}
 	if conf.Format == model.FormatArrow {
 		meta := filemeta.CopyPartitions(columns.Schema.Metadata(), m.schema.KeyValue)
-		columns = arrowlane.NewColumns(arrow.NewSchema(columns.Schema.Fields(), &meta), columns.Dictionaries)
+		columns = arrowlane.NewColumns(arrow.NewSchema(columns.Schema.Fields(), &meta), m.withOrders(columns))
 	}
 	if slices.ContainsFunc(arrowlane.UniqueNames(columns.Schema.Fields()),
 		func(name string) bool { return out.Root().FieldIndexByName(name) < 0 }) {
@@ -52,6 +55,32 @@ func (m *maker) describeArrow(conf *model.JobConf, out *schema.Schema) (err erro
 	}
 	conf.ArrowSchema, err = columns.Encode()
 	return err
+}
+
+// withOrders returns the dictionaries of some columns, with those that the plan has decided for ordered categories.
+func (m *maker) withOrders(columns *arrowlane.Columns) map[int]arrow.Array {
+	dictionaries := map[int]arrow.Array{}
+	maps.Copy(dictionaries, columns.Dictionaries)
+	names := arrowlane.UniqueNames(columns.Schema.Fields())
+	for _, c := range m.schema.Categories {
+		i := slices.Index(names, c.Path[0])
+		if i < 0 || !c.Ordered || len(c.Values) == 0 {
+			continue
+		}
+		d, ok := columns.Schema.Field(i).Type.(*arrow.DictionaryType)
+		if !ok {
+			continue
+		}
+		b := array.NewBuilder(memory.DefaultAllocator, d.ValueType)
+		if texts, ok := b.(interface{ Append(string) }); ok {
+			for _, v := range c.Values {
+				texts.Append(string(v))
+			}
+			dictionaries[i] = b.NewArray()
+		}
+		b.Release()
+	}
+	return dictionaries
 }
 
 // without removes a key from the metadata of the schema.

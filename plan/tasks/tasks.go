@@ -90,6 +90,9 @@ func (m *maker) job(o Options) (layout.Job, error) {
 	if table := m.schema.Input.Table; table != nil {
 		j.Conf.FromTable = table.Reading
 	}
+	if m.spec.Format == model.FormatParquet {
+		j.Conf.Categories = m.schema.Categories
+	}
 	j.Directories = m.schema.DirectoryColumns()
 	j.Conf.SetSpec(*m.spec)
 	if j.Conf.Features, err = m.features(); err != nil {

@@ -22,20 +22,23 @@ func Advice(spec *model.JobSpec) string {
 	return "use --widen, which gives the column a type for all old and new values, if there is one, and writes the files with the old type again"
 }
 
-// MayFill reports whether rows with some columns may change the type of a column that has no value in the output of a
-// job that adds files.
+// MayFill reports whether rows with some columns may change the type of a column in the output of a job that adds
+// files: of one that has no value there, or one with categories.
 func MayFill(ctx context.Context, fsys vfs.FS, spec model.JobSpec, rows *arrow.Schema) (bool, error) {
 	out, err := storage.Absolute(spec.Out)
 	if err != nil {
 		return false, err
 	}
 	stored, err := existing.ReadStored(ctx, fsys, out)
-	if err != nil || (stored.Description != nil && !slices.Contains(stored.Description.Empty, true)) {
+	if err != nil {
 		return false, err
 	}
 	d, err := existing.Complete(ctx, fsys, out, stored, cmp.Or(spec.Format, model.FormatParquet), spec.TextOptions)
 	if err != nil || d == nil {
 		return false, err
+	}
+	if d.HasCategories() {
+		return true, nil
 	}
 	valueless := d.EmptyLeaves()
 	return slices.ContainsFunc(rows.Fields(), func(f arrow.Field) bool {

@@ -92,7 +92,7 @@ func (w *widening) describeChanges(fitted *schema.Schema, kinds []footers.Kind) 
 		changes = append(changes, fmt.Sprintf("the directories of column %s become %s, and were text", f.Name,
 			sqltype.Name(f.Type)))
 	}
-	return changes
+	return append(changes, w.recoded.Changes...)
 }
 
 // hasValues reports whether some kinds have a value in a column.
@@ -151,7 +151,8 @@ func describeLeaves(n schema.Node) string {
 	return parquet.Describe(n) + "<" + strings.Join(inner, ", ") + ">"
 }
 
-// hasOldType reports whether files with a schema have another type for one of the wider columns.
+// hasOldType reports whether files with a schema have another type for one of the wider columns, or a
+// column whose categories change.
 func (w *widening) hasOldType(fitted, file *schema.Schema) bool {
 	if len(w.Dataset.MovedColumns()) > 0 { // every file has it in its path
 		return true
@@ -163,7 +164,7 @@ func (w *widening) hasOldType(fitted, file *schema.Schema) bool {
 			return true
 		}
 	}
-	return false
+	return slices.ContainsFunc(w.recoded.Columns, func(c string) bool { return parquet.FieldIndex(file.Root(), c) >= 0 })
 }
 
 // keepsDirectory returns an error if the rows of a file would get into another directory than that of the file.

@@ -34,24 +34,33 @@ type widening struct {
 	old             *footers.Input    // the result of datasetFooters; nil until a column needs it
 	oldTypes        map[string]string // of the columns that get another type
 	named           map[string]bool   // the columns in which a union gets the names of its branches
+	recoded         Recoded
+}
+
+// Recoded describes the columns of a dataset whose categories change, so that all files with them are written again.
+type Recoded struct {
+	Columns []string
+	// Changes has a text for each reason.
+	Changes []string
 }
 
 // Fit returns the columns with which a job adds its rows to o.Dataset, whose footers are datasetFooters.
 func Fit(ctx context.Context, fsys vfs.FS, o schemas.Options, datasetFooters *footers.DatasetFooters,
-	own *schemas.Columns) (*schemas.Fit, error) {
-	w := &widening{Options: o, fs: fsys, own: own, datasetFooters: datasetFooters, oldTypes: map[string]string{}}
+	own *schemas.Columns, recoded Recoded) (*schemas.Fit, error) {
+	w := &widening{Options: o, fs: fsys, own: own, datasetFooters: datasetFooters, oldTypes: map[string]string{},
+		recoded: recoded}
 	fitted, notes, err := w.fit(ctx)
 	if err != nil {
 		return nil, err
 	}
 	fit := &schemas.Fit{Schema: fitted, Input: own.Input, Notes: notes}
-	moves := len(w.Dataset.MovedColumns()) > 0
-	if moves && !o.OneOfMany {
+	movesOrRecodes := len(w.Dataset.MovedColumns())+len(recoded.Columns) > 0
+	if movesOrRecodes && !o.OneOfMany {
 		if w.old, err = datasetFooters.Read(ctx); err != nil {
 			return nil, err
 		}
 	}
-	hasOldFiles := (moves || len(w.oldTypes) > 0) && w.old != nil && len(w.old.Files) > 0
+	hasOldFiles := (movesOrRecodes || len(w.oldTypes) > 0) && w.old != nil && len(w.old.Files) > 0
 	if hasOldFiles && !o.OneOfMany && existing.CannotRewrite(o.Spec, w.Dataset) == "" {
 		if fit.Input, fit.Rewritten, err = w.addOldFiles(fitted); err != nil {
 			return nil, err
@@ -148,6 +157,9 @@ func changedLeaves(old, given schema.Node, valueless existing.Valueless) (change
 
 // GivenTypeError is the failure of a type in the options that the dataset cannot get, whichever files the job reads.
 type GivenTypeError struct{ error }
+
+// NewGivenTypeError marks a failure as one that no single file causes.
+func NewGivenTypeError(failure error) error { return &GivenTypeError{failure} }
 
 // Unwrap returns the *model.Failure.
 func (e *GivenTypeError) Unwrap() error { return e.error }

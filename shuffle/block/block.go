@@ -86,6 +86,9 @@ type Chunk struct {
 	// Varied reports that the leaf has too many different values for a dictionary. An encoder that encodes the chunk
 	// again can omit the search for repeated values.
 	Varied bool
+	// OwnCategories reports that the dictionary has categories, and that other chunks of the dataset may have other ones.
+	// It is set only for a chunk that is written to a file.
+	OwnCategories bool
 	// Buffers contain pages that were read from a file together.
 	Buffers [][]byte
 }

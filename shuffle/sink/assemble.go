@@ -367,6 +367,9 @@ func (a *assembler) endGroup() error {
 				a.key, a.w.leaves[i].Path(), chunks[i].Rows, a.groupRows)
 		}
 	}
+	if err := a.recode(chunks, encoded); err != nil {
+		return err
+	}
 	filters, err := a.filters(chunks)
 	if err != nil {
 		return err

@@ -190,6 +190,12 @@ func addEncodingStats(m *thrift.Writer, c *block.Chunk) {
 		m.End(outer)
 	}
 	pages, different := encodings(c.DataPages())
+	// fastparquet decodes all chunks of a column of categories with the dictionary of the last one, unless these counts
+	// name another encoding for some chunk. A count of zero suffices.
+	namesPlain := c.OwnCategories && pages[parquet.Encodings.Plain] == 0
+	if namesPlain {
+		different++
+	}
 	if c.HasDictionary() {
 		m.List(lastMetaData, thrift.Struct, different+1)
 		add(page.Dictionary, int64(c.Pages[0].Encoding), 1)
@@ -197,7 +203,7 @@ func addEncodingStats(m *thrift.Writer, c *block.Chunk) {
 		m.List(lastMetaData, thrift.Struct, different)
 	}
 	for e, n := range pages {
-		if n > 0 {
+		if n > 0 || (namesPlain && parquet.Encoding(e) == parquet.Encodings.Plain) {
 			add(page.Data, int64(e), n)
 		}
 	}

@@ -65,9 +65,11 @@ type Writer struct {
 	records *records // for other formats than Parquet; otherwise nil
 	table   *table   // nil unless the files are added to a table
 	footers *footers
-	lanes   []*lane   // started by the first Append
-	idle    sync.Pool // *coders
-	bufs    sync.Pool // *bufio.Writer
+	// categories are the leaves whose dictionaries the plan specifies.
+	categories []category
+	lanes      []*lane   // started by the first Append
+	idle       sync.Pool // *coders
+	bufs       sync.Pool // *bufio.Writer
 
 	key     model.PartitionKey
 	current *lane // lane of key; nil before the first one
@@ -157,6 +159,7 @@ func New(c Config) (*Writer, error) {
 	}
 	w.manifest.fs, w.manifest.path = c.FS, w.names.manifest()
 	w.leaves = parquet.Leaves(c.Schema)
+	w.categories = w.findCategories()
 	w.bloom = w.bloomLeaves(c.Conf.Spec.BloomFilter)
 	w.writers = make(chan struct{}, cmp.Or(c.Conf.Spec.WritersPerTask, max(c.Threads, 1)+model.DefaultWritersPerTask))
 	return w, w.findEarlier()

@@ -95,6 +95,8 @@ type Result struct {
 	Dialect  map[string]int
 	// Converted are the columns of which some file has values that are not in the standard form.
 	Converted map[string]bool
+	// Ordered are the columns that have an ordered dictionary in some Arrow file.
+	Ordered []string
 	// Found describes the dialects in words.
 	Found []string
 	// Forms are those of Limits.Feed and of these files.

@@ -614,7 +614,9 @@ type JobConf struct {
 	// Set if the output files are added to a table.
 	ToTable *TableWriting `protobuf:"bytes,601,opt,name=to_table,json=toTable" json:"to_table,omitempty"`
 	// The order of each of sort_by; empty means ascending with nulls first.
-	SortOrders    []*SortOrder `protobuf:"bytes,602,rep,name=sort_orders,json=sortOrders" json:"sort_orders,omitempty"`
+	SortOrders []*SortOrder `protobuf:"bytes,602,rep,name=sort_orders,json=sortOrders" json:"sort_orders,omitempty"`
+	// The leaves of Parquet files whose dictionaries readers depend on.
+	Categories    []*Category `protobuf:"bytes,720,rep,name=categories" json:"categories,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -978,6 +980,104 @@ func (x *JobConf) GetSortOrders() []*SortOrder {
 	return nil
 }
 
+func (x *JobConf) GetCategories() []*Category {
+	if x != nil {
+		return x.Categories
+	}
+	return nil
+}
+
+// Category specifies the dictionaries of a leaf that has categories.
+type Category struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The path of the leaf in the schema.
+	Path []string `protobuf:"bytes,1,rep,name=path" json:"path,omitempty"`
+	// The first entries of each dictionary, in PLAIN form, byte arrays without their length.
+	Values [][]byte `protobuf:"bytes,2,rep,name=values" json:"values,omitempty"`
+	// Whether the values have an order, so that no other value may be written.
+	Ordered bool `protobuf:"varint,3,opt,name=ordered" json:"ordered,omitempty"`
+	// The largest number of entries in a dictionary; 0 means no limit.
+	Limit int64 `protobuf:"varint,4,opt,name=limit" json:"limit,omitempty"`
+	// Whether the footer marks the chunks whose dictionary may differ from others, for fastparquet.
+	Pandas bool `protobuf:"varint,5,opt,name=pandas" json:"pandas,omitempty"`
+	// Whether other chunks of the dataset may have other dictionaries.
+	Differs       bool `protobuf:"varint,6,opt,name=differs" json:"differs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Category) Reset() {
+	*x = Category{}
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Category) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Category) ProtoMessage() {}
+
+func (x *Category) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Category.ProtoReflect.Descriptor instead.
+func (*Category) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Category) GetPath() []string {
+	if x != nil {
+		return x.Path
+	}
+	return nil
+}
+
+func (x *Category) GetValues() [][]byte {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
+func (x *Category) GetOrdered() bool {
+	if x != nil {
+		return x.Ordered
+	}
+	return false
+}
+
+func (x *Category) GetLimit() int64 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *Category) GetPandas() bool {
+	if x != nil {
+		return x.Pandas
+	}
+	return false
+}
+
+func (x *Category) GetDiffers() bool {
+	if x != nil {
+		return x.Differs
+	}
+	return false
+}
+
 var File_sluice_model_v1_assignment_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_assignment_proto_rawDesc = "" +
@@ -1020,7 +1120,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x06select\x18\x04 \x01(\tR\x06select\"O\n" +
 	"\tReadStage\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x03R\x05stage\x12,\n" +
-	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\xce\f\n" +
+	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\x8a\r\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -1077,7 +1177,17 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"from_table\x18\xd8\x04 \x01(\v2\x1d.sluice.model.v1.TableReadingR\tfromTable\x129\n" +
 	"\bto_table\x18\xd9\x04 \x01(\v2\x1d.sluice.model.v1.TableWritingR\atoTable\x12<\n" +
 	"\vsort_orders\x18\xda\x04 \x03(\v2\x1a.sluice.model.v1.SortOrderR\n" +
-	"sortOrdersBJZAgithub.com/sluice-engine/sluice/proto/gen/sluice/model/v1;modelv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"sortOrders\x12:\n" +
+	"\n" +
+	"categories\x18\xd0\x05 \x03(\v2\x19.sluice.model.v1.CategoryR\n" +
+	"categories\"\x98\x01\n" +
+	"\bCategory\x12\x12\n" +
+	"\x04path\x18\x01 \x03(\tR\x04path\x12\x16\n" +
+	"\x06values\x18\x02 \x03(\fR\x06values\x12\x18\n" +
+	"\aordered\x18\x03 \x01(\bR\aordered\x12\x14\n" +
+	"\x05limit\x18\x04 \x01(\x03R\x05limit\x12\x16\n" +
+	"\x06pandas\x18\x05 \x01(\bR\x06pandas\x12\x18\n" +
+	"\adiffers\x18\x06 \x01(\bR\adiffersBJZAgithub.com/sluice-engine/sluice/proto/gen/sluice/model/v1;modelv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_sluice_model_v1_assignment_proto_rawDescOnce sync.Once
@@ -1091,7 +1201,7 @@ func file_sluice_model_v1_assignment_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_assignment_proto_rawDescData
 }
 
-var file_sluice_model_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_sluice_model_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_sluice_model_v1_assignment_proto_goTypes = []any{
 	(*Assignment)(nil),            // 0: sluice.model.v1.Assignment
 	(*Access)(nil),                // 1: sluice.model.v1.Access
@@ -1100,45 +1210,47 @@ var file_sluice_model_v1_assignment_proto_goTypes = []any{
 	(*WholeTable)(nil),            // 4: sluice.model.v1.WholeTable
 	(*ReadStage)(nil),             // 5: sluice.model.v1.ReadStage
 	(*JobConf)(nil),               // 6: sluice.model.v1.JobConf
-	(*AttemptID)(nil),             // 7: sluice.model.v1.AttemptID
-	(*TaskSpec)(nil),              // 8: sluice.model.v1.TaskSpec
-	(*MapSource)(nil),             // 9: sluice.model.v1.MapSource
-	(*timestamppb.Timestamp)(nil), // 10: google.protobuf.Timestamp
-	(*Split)(nil),                 // 11: sluice.model.v1.Split
-	(*Partitioning)(nil),          // 12: sluice.model.v1.Partitioning
-	(*TextOptions)(nil),           // 13: sluice.model.v1.TextOptions
-	(*Dialect)(nil),               // 14: sluice.model.v1.Dialect
-	(*JobSpec)(nil),               // 15: sluice.model.v1.JobSpec
-	(*TableReading)(nil),          // 16: sluice.model.v1.TableReading
-	(*TableWriting)(nil),          // 17: sluice.model.v1.TableWriting
-	(*SortOrder)(nil),             // 18: sluice.model.v1.SortOrder
+	(*Category)(nil),              // 7: sluice.model.v1.Category
+	(*AttemptID)(nil),             // 8: sluice.model.v1.AttemptID
+	(*TaskSpec)(nil),              // 9: sluice.model.v1.TaskSpec
+	(*MapSource)(nil),             // 10: sluice.model.v1.MapSource
+	(*timestamppb.Timestamp)(nil), // 11: google.protobuf.Timestamp
+	(*Split)(nil),                 // 12: sluice.model.v1.Split
+	(*Partitioning)(nil),          // 13: sluice.model.v1.Partitioning
+	(*TextOptions)(nil),           // 14: sluice.model.v1.TextOptions
+	(*Dialect)(nil),               // 15: sluice.model.v1.Dialect
+	(*JobSpec)(nil),               // 16: sluice.model.v1.JobSpec
+	(*TableReading)(nil),          // 17: sluice.model.v1.TableReading
+	(*TableWriting)(nil),          // 18: sluice.model.v1.TableWriting
+	(*SortOrder)(nil),             // 19: sluice.model.v1.SortOrder
 }
 var file_sluice_model_v1_assignment_proto_depIdxs = []int32{
-	7,  // 0: sluice.model.v1.Assignment.attempt:type_name -> sluice.model.v1.AttemptID
-	8,  // 1: sluice.model.v1.Assignment.spec:type_name -> sluice.model.v1.TaskSpec
+	8,  // 0: sluice.model.v1.Assignment.attempt:type_name -> sluice.model.v1.AttemptID
+	9,  // 1: sluice.model.v1.Assignment.spec:type_name -> sluice.model.v1.TaskSpec
 	6,  // 2: sluice.model.v1.Assignment.conf:type_name -> sluice.model.v1.JobConf
-	9,  // 3: sluice.model.v1.Assignment.sources:type_name -> sluice.model.v1.MapSource
+	10, // 3: sluice.model.v1.Assignment.sources:type_name -> sluice.model.v1.MapSource
 	2,  // 4: sluice.model.v1.Assignment.program:type_name -> sluice.model.v1.Program
 	5,  // 5: sluice.model.v1.Assignment.reads:type_name -> sluice.model.v1.ReadStage
 	1,  // 6: sluice.model.v1.Assignment.access:type_name -> sluice.model.v1.Access
 	3,  // 7: sluice.model.v1.Program.reads:type_name -> sluice.model.v1.ProgramTable
 	4,  // 8: sluice.model.v1.Program.tables:type_name -> sluice.model.v1.WholeTable
-	10, // 9: sluice.model.v1.Program.now:type_name -> google.protobuf.Timestamp
+	11, // 9: sluice.model.v1.Program.now:type_name -> google.protobuf.Timestamp
 	6,  // 10: sluice.model.v1.WholeTable.conf:type_name -> sluice.model.v1.JobConf
-	11, // 11: sluice.model.v1.WholeTable.splits:type_name -> sluice.model.v1.Split
+	12, // 11: sluice.model.v1.WholeTable.splits:type_name -> sluice.model.v1.Split
 	6,  // 12: sluice.model.v1.ReadStage.conf:type_name -> sluice.model.v1.JobConf
-	12, // 13: sluice.model.v1.JobConf.partitioning:type_name -> sluice.model.v1.Partitioning
-	13, // 14: sluice.model.v1.JobConf.text:type_name -> sluice.model.v1.TextOptions
-	14, // 15: sluice.model.v1.JobConf.dialects:type_name -> sluice.model.v1.Dialect
-	15, // 16: sluice.model.v1.JobConf.spec:type_name -> sluice.model.v1.JobSpec
-	16, // 17: sluice.model.v1.JobConf.from_table:type_name -> sluice.model.v1.TableReading
-	17, // 18: sluice.model.v1.JobConf.to_table:type_name -> sluice.model.v1.TableWriting
-	18, // 19: sluice.model.v1.JobConf.sort_orders:type_name -> sluice.model.v1.SortOrder
-	20, // [20:20] is the sub-list for method output_type
-	20, // [20:20] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	13, // 13: sluice.model.v1.JobConf.partitioning:type_name -> sluice.model.v1.Partitioning
+	14, // 14: sluice.model.v1.JobConf.text:type_name -> sluice.model.v1.TextOptions
+	15, // 15: sluice.model.v1.JobConf.dialects:type_name -> sluice.model.v1.Dialect
+	16, // 16: sluice.model.v1.JobConf.spec:type_name -> sluice.model.v1.JobSpec
+	17, // 17: sluice.model.v1.JobConf.from_table:type_name -> sluice.model.v1.TableReading
+	18, // 18: sluice.model.v1.JobConf.to_table:type_name -> sluice.model.v1.TableWriting
+	19, // 19: sluice.model.v1.JobConf.sort_orders:type_name -> sluice.model.v1.SortOrder
+	7,  // 20: sluice.model.v1.JobConf.categories:type_name -> sluice.model.v1.Category
+	21, // [21:21] is the sub-list for method output_type
+	21, // [21:21] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_assignment_proto_init() }
@@ -1156,7 +1268,7 @@ func file_sluice_model_v1_assignment_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_assignment_proto_rawDesc), len(file_sluice_model_v1_assignment_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
