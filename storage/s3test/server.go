@@ -130,13 +130,15 @@ func install() (string, error) {
 	return binary, os.WriteFile(stamp, nil, 0o666)
 }
 
+// workingDir is the directory of the package under test. Tests may change the working directory later.
+var workingDir, errWorkingDir = os.Getwd()
+
 // moduleRoot returns the directory of Sluice's go.mod, also for the module of the end-to-end tests.
 func moduleRoot() (string, error) {
-	dir, err := os.Getwd()
-	if err != nil {
-		return "", err
+	if errWorkingDir != nil {
+		return "", errWorkingDir
 	}
-	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+	for dir := workingDir; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		b, err := os.ReadFile(filepath.Join(dir, "go.mod"))
 		if err == nil && bytes.HasPrefix(b, []byte("module github.com/sluice-engine/sluice\n")) {
 			return dir, nil
