@@ -63,8 +63,8 @@ type Options struct {
 	Limits record.Limits
 	// Dialect describes how the file is written that is read; nil means by the options and the defaults of the format.
 	Dialect *model.Dialect
-	// ToTable reports that TypesOf is a table.
-	ToTable bool
+	// ToTable is set if TypesOf is a table.
+	ToTable *model.TableWriting
 	// TypesOf, Widen, NewColumns and Inferred are those of model.JobConf.
 	TypesOf, Widen string
 	NewColumns     []string

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"time"
+
+	"github.com/sluice-engine/sluice/internal/quote"
 )
 
 // A schedule is a JobSpec with Every or Compact. It is no job itself, but starts jobs, its runs: one that reads the new
@@ -91,7 +93,7 @@ func (s *JobSpec) validateSchedule(bad func(field, format string, a ...any)) {
 	case s.MaxRowsPerFile > 0:
 		bad("compact", "it merges files by their size, and --max-rows-per-file keeps them small: remove one of them")
 	case !s.New:
-		bad("compact", "it follows a job with --new: add that, or run `sluice compact %s` afterwards", s.Out)
+		bad("compact", "it follows a job with --new: add that, or run `sluice compact %s` afterwards", quote.Word(s.Out))
 	}
 }
 
@@ -142,7 +144,8 @@ func (r *Receipt) Run() ScheduleRun {
 	if l := r.Landing; l != nil && len(l.SetAside) > 0 {
 		text := fmt.Sprintf("%s is set aside: %s", l.SetAside[0].Path, l.SetAside[0].Why)
 		if l.NumSetAside > 1 {
-			text = fmt.Sprintf("%d files are set aside (`sluice status %s` lists them), such as %s: %s", l.NumSetAside, r.Out,
+			text = fmt.Sprintf("%d files are set aside (`sluice status %s` lists them), such as %s: %s", l.NumSetAside,
+				quote.Word(r.Out),
 				l.SetAside[0].Path, l.SetAside[0].Why)
 		}
 		run.Notes = append(run.Notes, shortText(text))

@@ -133,6 +133,9 @@ type TableWriting struct {
 	Defaults []LeafDefault `json:"defaults,omitempty"`
 	// Omitted are the columns of the table that the job does not select. New rows lack them even if the input has them.
 	Omitted []string `json:"omitted,omitempty"`
+	// Nanoseconds is the advice for a time of the input that is finer than the microseconds of its column. It is only a
+	// part of messages.
+	Nanoseconds string `json:"nanoseconds,omitempty"`
 }
 
 // MetricsMode selects what a table records about a leaf of each file.

@@ -49,7 +49,7 @@ func Explain(ctx context.Context, fsys vfs.FS, s *survey.Survey, slots, threads 
 		return layout.Explanation{}, err
 	}
 	in := layout.ExplainInput{Spec: s.Spec, Job: j, Values: values, OutBytes: outBytes, Threads: threads,
-		Deletes: s.Schema.Input.HasDeletes()}
+		Deletes: s.Schema.Input.HasDeletes(), Given: s.Given}
 	if counters > 0 {
 		if in.Partitions, err = s.Rows().PartitionRows(ctx, j, counters); err != nil {
 			return layout.Explanation{}, err

@@ -45,8 +45,12 @@ import (
 // file, the column or the flag.
 func Look(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*survey.Survey, error) {
 	s, err := lookFor(ctx, fsys, spec, schemas.ForFiles, nil)
-	if err != nil || !spec.Refill {
-		return s, err
+	if err != nil {
+		return nil, err
+	}
+	s.Given = &spec
+	if !spec.Refill {
+		return s, nil
 	}
 	key, err := refill.Look(ctx, fsys, &spec)
 	if err == nil {

@@ -179,6 +179,35 @@ func (p printed) followWith(rest string) result {
 	return p.s.must(p.command() + " " + rest)
 }
 
+// namedCommand matches the verb and the flags of a command within a sentence.
+var namedCommand = regexp.MustCompile(` sluice ([a-z]+(?: --[a-z-]+)*)`)
+
+// followNamed is followWith for a command without backticks.
+func (p printed) followNamed(rest string) result {
+	p.s.Helper()
+	m := namedCommand.FindStringSubmatch(p.text)
+	if m == nil {
+		p.s.Fatalf("the message names no command: %s", p.text)
+	}
+	return p.instead(m[1], m[1]+" "+rest)
+}
+
+// wantAbsent checks that a command prints no text, such as a flag that it lacks.
+func (p printed) wantAbsent(text string) {
+	p.s.Helper()
+	if strings.Contains(p.stderr+p.stdout, text) {
+		p.s.Errorf("got %s%s, want no %q", p.stderr, p.stdout, text)
+	}
+}
+
+// instead runs a command line that does what a message without a command or an option describes in some words.
+func (p printed) instead(words, line string) result {
+	p.s.Helper()
+	p.from(words)
+	p.s.followed = true
+	return p.s.must(line)
+}
+
 // again repeats the command with options of the message, and it has to succeed. The options begin with the text first,
 // such as "--type", and end before the next word that is neither a flag nor its value.
 func (p printed) again(first string, placeholders ...string) result {
@@ -220,6 +249,7 @@ func (p printed) options(first string) string {
 	p.s.Helper()
 	c, _, err := testRoot().Find(p.args)
 	p.s.check(err)
+	p.text = strings.TrimPrefix(p.text, "sluice: "+first+":") // the subject of the message
 	text, end := p.from(first).text, 0
 	for {
 		m := printedFlag.FindStringSubmatch(text[end:])

@@ -1,5 +1,7 @@
 package main
 
+import "os"
+
 // smallFiles writes the dataset mart, which has two partitions of two small files.
 func (s *scene) smallFiles() {
 	s.sql(`COPY (SELECT i AS id, (i * 1.25)::DECIMAL(9,2) AS price, '0' || i AS zip, i % 2 AS shop FROM range(4) t(i))
@@ -46,5 +48,45 @@ var _ = addAdvice(
 		s.must(job)
 		m.followWith("mart")
 		s.wantNewColumn()
+	}},
+	advice{"compact without new", "it follows a job with --new", func(s *scene) {
+		s.smallFiles()
+		before := s.view("mart")
+		s.check(os.Rename("mart", "the mart"))
+		s.told("repartition in --out 'the mart' --partition-by shop --mode append --compact").follow()
+		s.wantSame(before, "the mart")
+		s.wantNumFiles("the mart", 2)
+	}},
+	advice{"a random order in a compaction", "use sluice repartition with --mode overwrite", func(s *scene) {
+		s.parquet("mart/a.parquet", "SELECT i AS id, '0' || i AS zip FROM range(5) t(i)")
+		before := s.view("mart")
+		s.write("job.yaml", "input: [mart]\nout: mart\nmode: compact\nshuffle_rows: 7\n")
+		m := s.told("run -f job.yaml")
+		m.followNamed("mart --out mart --shuffle-rows 7 " + m.options("--mode"))
+		s.wantSame(before, "mart")
+	}},
+	advice{"a damaged file", "--on-bad-file skip compacts its other files", func(s *scene) {
+		s.smallFiles()
+		before := s.view("mart")
+		const damaged, content = "mart/shop=0/damaged.parquet", "PAR1 and no footer"
+		s.write(damaged, content)
+		s.told("compact mart").again("--on-bad-file")
+		if left, err := os.ReadFile(damaged); err != nil || string(left) != content {
+			s.Errorf("the damaged file contains %q (%v), want it unchanged", left, err)
+		}
+		s.check(os.Remove(damaged))
+		s.wantSame(before, "mart")
+		s.wantNumFiles("mart", 2)
+	}},
+	advice{"Avro with the name of Parquet", "it is an Avro file, which `sluice repartition", func(s *scene) {
+		s.write("in/a.parquet", avroOfLongs(avroIDField, 1))
+		s.told("repartition in --out mart --no-shuffle").followWith("in --out mart --no-shuffle")
+		s.wantData("mart", "id BIGINT", "1")
+	}},
+	advice{"a flag that verify lacks", "write the data with `sluice repartition`, which has it", func(s *scene) {
+		s.write("in/a.csv", "a,b\n1,2\n1,2,3\n")
+		s.told("verify in in").from("write the data").followWith("in --out mart --no-shuffle --on-bad-record skip")
+		s.must("verify mart mart")
+		s.wantData("mart", "a BIGINT, b BIGINT", "1|2")
 	}},
 )

@@ -145,6 +145,11 @@ func adviceFor(root, c *cobra.Command, err error) string {
 			return fmt.Sprintf("`%s` has no %s: write the data with `sluice repartition`, which has it, and use the result",
 				c.CommandPath(), strings.Join(missing, ", "))
 		}
+	case "query":
+		if missing := missingFlags(root, c, err); len(missing) > 0 && !errors.As(err, new(usageError)) {
+			return fmt.Sprintf("`%s` has no %s: write its input or its result with `sluice repartition`, which has it",
+				c.CommandPath(), strings.Join(missing, ", "))
+		}
 	case "submit", "wait":
 		if busy(err) {
 			return "for a job file this is the key `wait: true`; `sluice submit --wait` waits for the end of the job"

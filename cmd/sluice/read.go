@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/process"
 	"github.com/sluice-engine/sluice/node/scan"
@@ -27,7 +28,8 @@ To look at rows, use sluice query.`,
 		Example: "  sluice read mart --select day,amount | python report.py",
 		RunE: func(c *cobra.Command, args []string) error {
 			if a.screen != nil {
-				return usagef("a terminal cannot show an Arrow stream: send it to a program, or look at the rows with `sluice query 'from t' --input t=%s`", args[0])
+				return usagef("a terminal cannot show an Arrow stream: send it to a program, or look at the rows with `sluice query 'from t' --input %s`",
+					quote.Word("t="+args[0]))
 			}
 			var job job
 			flags.given(c.Flags(), &job)

@@ -83,7 +83,7 @@ func InputOf(conf *model.JobConf) (*Input, error) {
 	if conf.Inferred { // otherwise the user has given the types
 		in.Options.TypesOf = conf.TypesOf
 		in.Options.Widen = conf.Widen
-		in.Options.ToTable = conf.ToTable != nil
+		in.Options.ToTable = conf.ToTable
 		in.Options.NewColumns = conf.NewColumns
 		in.Options.Wider = conf.Spec.Widen
 	}

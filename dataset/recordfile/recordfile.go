@@ -116,10 +116,10 @@ type Reader struct {
 	// The other fields are those of formats with record batches.
 	lane    *arrowlane.Schema
 	rd      record.Reader
-	output  string // whose types the schema has; see model.JobConf.TypesOf
-	widen   string // see model.JobConf.Widen
-	toTable bool   // output is a table
-	wider   bool   // see format.Options
+	output  string              // whose types the schema has; see model.JobConf.TypesOf
+	widen   string              // see model.JobConf.Widen
+	toTable *model.TableWriting // nil unless output is a table
+	wider   bool                // see format.Options
 	// inferred is that of model.JobConf.
 	inferred bool
 	unread   []bool                          // by column

@@ -40,8 +40,13 @@ func (r *Reader) typesOf(err error) error {
 	}
 	advice := "choose another --out"
 	switch {
-	case r.toTable && wider != "":
-		advice = unify.TableAdvice
+	case r.toTable != nil && known && hasNanoseconds(column, bad):
+		return model.Failf(model.ReasonInput, "%w; %s", bad, unify.NanosecondsAdvice(r.toTable, true))
+	case r.toTable != nil && wider != "":
+		advice = "convert the column with `sluice query`"
+		if promotes(column, wider) {
+			advice = unify.TableAdvice
+		}
 	case !known || bad.Damaged || (r.widen == "" && !r.wider):
 	case wider != "" && slices.Contains(r.fixed, column.Name):
 		advice = "use --widen --type " + layout.Quote(wider)
@@ -84,6 +89,21 @@ func (r *Reader) unitAdvice(column arrow.Field, bad *record.BadRecord) string {
 
 // elementIndex matches the position in a list in the path of a value.
 var elementIndex = regexp.MustCompile(`\[\d+\]`)
+
+// hasNanoseconds reports whether a value is a time with more digits than its top-level column stores.
+func hasNanoseconds(column arrow.Field, bad *record.BadRecord) bool {
+	stamp, ok := column.Type.(*arrow.TimestampType)
+	form := formOf(bad)
+	return ok && stamp.Unit == arrow.Microsecond && (form == textvalue.FormLocalNano || form == textvalue.FormUTCNano)
+}
+
+// promotes reports whether both Iceberg and Delta can give a column the type in a result of widerColumn.
+func promotes(column arrow.Field, wider string) bool {
+	if decimal, ok := column.Type.(*arrow.Decimal128Type); ok {
+		return strings.HasSuffix(wider, fmt.Sprintf(",%d)", decimal.Scale))
+	}
+	return wider == column.Name+"=bigint"
+}
 
 // widerColumn returns the value of the option type with which a column stores a value that does not fit, without
 // becoming text; "" if there is none.

@@ -1,6 +1,7 @@
 package unify
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -22,16 +23,16 @@ type Dataset struct {
 	PartitionBy []string
 	// Rewritten states that the file belongs to the dataset, and is written again with wider types.
 	Rewritten bool
-	Table     bool // the output is a table
+	Table     *model.TableWriting // nil unless the output is a table
 }
-
-// TableAdvice is what helps, apart from another value, if a column of a table cannot store a value.
-const TableAdvice = "give the column a wider type with an engine of the table (ALTER TABLE)"
 
 // DatasetOf returns the output of a job.
 func DatasetOf(conf *model.JobConf) Dataset {
-	return Dataset{Dir: conf.TypesOf, Widen: conf.Widen, PartitionBy: conf.Partitioning.PartitionBy,
-		Table: conf.ToTable != nil}
+	d := Dataset{Dir: conf.TypesOf, Widen: conf.Widen, PartitionBy: conf.Partitioning.PartitionBy}
+	if conf.ToTable != nil { // also a new table has types of its own
+		d.Dir, d.Table = cmp.Or(d.Dir, conf.Spec.Out), conf.ToTable
+	}
+	return d
 }
 
 // Mapping describes how the leaves of one schema are created from those of another.

@@ -252,8 +252,8 @@ func (r *leafReader) doesNotFit(from *schema.Column, value []byte, row int64) er
 	to := r.leaf.column
 	advice := "correct the value, or " + r.dataset.Widen
 	switch asText := "--type " + layout.Quote(to.Path()+"=string"); {
-	case r.dataset.Table:
-		advice = "convert the column in the input, or " + TableAdvice
+	case r.dataset.Table != nil:
+		advice = tableAdvice(r.dataset.Table, from, to)
 	case slices.Contains(r.dataset.PartitionBy, to.Path()):
 		advice = "convert the column in the input, or make it text with " + asText + ", or choose another --out"
 	case r.dataset.Widen == "":
@@ -289,9 +289,15 @@ func describeValue(c *schema.Column, value []byte, row int64) string {
 // CannotHold returns the error for a value that the column's type in the job cannot store. row is the number of the row
 // in the file, from 0; -1 if it is not known.
 func CannotHold(file string, from, to *schema.Column, value []byte, row int64) error {
+	return CannotHoldWith("leave the column out with --select, or the file with --on-bad-file skip", file, from, to,
+		value, row)
+}
+
+// CannotHoldWith is CannotHold with other advice.
+func CannotHoldWith(advice, file string, from, to *schema.Column, value []byte, row int64) error {
 	return model.Failf(model.ReasonInput,
-		"%s: column %q has %s, which %s, the type that fits the other files, cannot hold exactly: leave the column out with --select, or the file with --on-bad-file skip",
-		file, to.Path(), describeValue(from, value, row), pq.Describe(to.SchemaNode()))
+		"%s: column %q has %s, which %s, the type that fits the other files, cannot hold exactly: %s",
+		file, to.Path(), describeValue(from, value, row), pq.Describe(to.SchemaNode()), advice)
 }
 
 // same creates n rows with the leaf's constant.

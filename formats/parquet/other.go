@@ -14,7 +14,7 @@ func (f *File) otherFormat(unknown error) error {
 		return err
 	}
 	if bytes.HasPrefix(head, []byte("Obj\x01")) {
-		return fmt.Errorf("%w: it is an Avro file, which `sluice repartition` converts", errNotParquet)
+		return fmt.Errorf("%w: it is an Avro file, which `sluice repartition --input-format avro` converts", errNotParquet)
 	}
 	if err := foreign.CheckHead(f.name, head, f.size, f.readAt); err != nil {
 		return err

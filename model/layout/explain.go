@@ -1,13 +1,15 @@
 package layout
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strconv"
 	"strings"
 
-	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/shell"
 )
 
 // The kinds of figures.
@@ -55,6 +57,9 @@ func (v ColumnValues) Total(rows int64) int64 {
 type ExplainInput struct {
 	// Deletes states that the input is a table whose files may contain deleted rows.
 	Deletes bool
+
+	// Given is Spec as the user has given it, for commands in warnings; nil if the plan has not changed it.
+	Given *model.JobSpec
 
 	Spec   model.JobSpec
 	Job    Job
@@ -276,7 +281,7 @@ func (e *Explanation) warn(p model.Partitioning, in ExplainInput, distinct, full
 			Text: fmt.Sprintf("%s %s x %s values of %s = about %s files, %s each on average: every one of the %s writes its own file for every value it holds",
 				Count(n), what, Count(distinct), strings.Join(p.PartitionBy, ", "), Count(e.FilesOut.Value),
 				model.Size(e.FileBytes.Value), what),
-			Better: fmt.Sprintf("%s   # about %s files", betterCommand(in.Spec), Count(better)),
+			Better: betterCommand(*cmp.Or(in.Given, &in.Spec), better),
 		})
 	}
 	if p.MaxValues > 0 && !p.TwoLevels && distinct > int64(p.MaxValues) {
@@ -293,31 +298,20 @@ func (e *Explanation) warn(p model.Partitioning, in ExplainInput, distinct, full
 	}
 }
 
-// betterCommand returns a command that makes the same directories without the excess files.
-func betterCommand(s model.JobSpec) string {
-	parts := append([]string{"sluice repartition"}, lists.Of(s.Input, Quote)...)
-	parts = append(parts, "--partition-by", Quote(strings.Join(s.PartitionBy, ",")), "--out", Quote(s.Out))
-	if len(s.Select) > 0 {
-		parts = append(parts, "--select", Quote(strings.Join(s.Select, ",")))
+// betterCommand returns the command of a job without the options that cause excess files, and with the number of files
+// that it writes. It returns "" for a bucketed table, which needs these options.
+func betterCommand(s model.JobSpec, files int64) string {
+	if s.SparkTable != "" {
+		return ""
 	}
-	if s.Where != "" {
-		parts = append(parts, "--where", Quote(s.Where))
-	}
-	return strings.Join(parts, " ")
+	words := append([]string{"sluice", "repartition"}, s.Input...)
+	words = append(words, shell.Options(s, "partition_by")...)
+	words = append(words, shell.OptionsExcept(s, "partition_by", "by", "range_by", "cluster_by", "n", "no_shuffle")...)
+	return fmt.Sprintf("%s   # about %s files", shell.Join(words...), Count(files))
 }
 
 // Quote quotes a word for a shell if necessary.
-func Quote(s string) string {
-	plain := func(r rune) bool {
-		letter := (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z')
-		digit := r >= '0' && r <= '9'
-		return letter || digit || strings.ContainsRune("_-./=,:@%+", r)
-	}
-	if s != "" && strings.IndexFunc(s, func(r rune) bool { return !plain(r) }) < 0 {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
-}
+func Quote(s string) string { return quote.Word(s) }
 
 // Count formats a number with thousands separators.
 func Count(n int64) string {

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/csv"
 	"fmt"
+	"iter"
 	"reflect"
 	"slices"
 	"strconv"
@@ -13,21 +14,21 @@ import (
 	"unicode/utf8"
 
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/model/layout"
 )
 
 // Join returns the command line with the given words, each quoted if a shell would change it.
-func Join(words ...string) string { return strings.Join(lists.Of(words, quote), " ") }
+func Join(words ...string) string { return strings.Join(lists.Of(words, visible), " ") }
 
-// quote quotes a word. A word with line ends or invisible characters has the form $'…' of bash, zsh and POSIX 2024:
+// visible quotes a word. A word with line ends or invisible characters has the form $'…' of bash, zsh and POSIX 2024:
 // browsers and terminals do not copy such characters unchanged, and a user could not see them.
-func quote(word string) string {
+func visible(word string) string {
 	if utf8.ValidString(word) && !strings.ContainsFunc(word, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		if strings.HasPrefix(word, "=") { // zsh replaces =name by the path of a program
 			return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 		}
-		return layout.Quote(word)
+		return quote.Word(word)
 	}
 	var b strings.Builder
 	b.WriteString("$'")
@@ -66,38 +67,104 @@ func Job(s model.JobSpec) []string {
 	if len(s.Stages) > 0 || len(s.Input) == 0 {
 		return nil
 	}
-	verb, notFlags := "repartition", []string{"input", "key"}
+	verb, notFlags := "repartition", []string{"key"}
 	if s.Mode == model.ModeCompact {
 		verb = "compact"
 		notFlags = append(notFlags, "out", "mode")
 	}
-	if s.OutTable != "" {
-		notFlags = append(notFlags, "out")
-	}
 	words := append([]string{"sluice", verb}, s.Input...)
+	for key, more := range options(s) {
+		if slices.Contains(notFlags, key) {
+			continue
+		}
+		notOfVerb := verb == "compact" && !slices.Contains(ofCompact, key)
+		if more == nil || notOfVerb {
+			return nil
+		}
+		words = append(words, more...)
+	}
+	return words
+}
+
+// OfQuery are the options that have the same meaning for `sluice query` as for a job without a query.
+var OfQuery = []string{"out", "out_table", "partition_by", "sort_within", "write_partition_columns", "mode", "wait",
+	"merge_schema", "hive_types", "file_name_column", "catalog", "as_of", "plain_files", "type", "max_record_size",
+	"exclude", "input_format", "schema", "on_bad_record", "target_file_size", "row_group_size", "max_rows_per_file",
+	"compression", "compression_level", "bloom_filter", "delta", "verify", "format", "csv_delimiter", "csv_quote",
+	"csv_escape", "csv_no_header", "csv_null", "csv_one_line", "csv_header", "csv_skip_lines", "csv_comment",
+	"csv_boolean", "csv_trim", "csv_bom", "encoding", "decimal", "json_rows", "date_format", "timestamp_format",
+	"assume_safe_writers", "writers_per_task", "name", "key", "pool", "max_threads", "max_memory", "max_scratch",
+	"replicas"}
+
+// Query returns the words of the command that does the work of a job with a query, which reads the input as the table
+// t. It returns nil for a job with an option that `sluice query` lacks.
+func Query(s model.JobSpec, sql string) []string {
+	words := []string{"sluice", "query", sql}
+	for _, path := range s.Input {
+		words = append(words, "--input", "t="+path)
+	}
+	s.NoShuffle = false // the default of a query
+	for key, more := range options(s) {
+		if !slices.Contains(OfQuery, key) {
+			return nil
+		}
+		words = append(words, more...)
+	}
+	return words
+}
+
+// Options returns the words for those of some keys that do not have their default.
+func Options(s model.JobSpec, keys ...string) (words []string) {
+	for key, more := range options(s) {
+		if slices.Contains(keys, key) {
+			words = append(words, more...)
+		}
+	}
+	return words
+}
+
+// OptionsExcept is Options for all other keys.
+func OptionsExcept(s model.JobSpec, keys ...string) (words []string) {
+	for key, more := range options(s) {
+		if !slices.Contains(keys, key) {
+			words = append(words, more...)
+		}
+	}
+	return words
+}
+
+// options returns the key and the words of each option that does not have its default, except the input. The words are
+// nil if no flag takes the value.
+func options(s model.JobSpec) iter.Seq2[string, []string] {
 	usual := model.JobSpec{Out: s.Out, SparkTable: s.SparkTable}
 	usual.Normalize()
 	usual.Out, usual.SparkTable = "", ""
 	if len(s.Defaulted) > 0 { // a default that the user has set restricts the plan; earlier versions do not record that
 		s, usual = s.WithoutDefaults(), usual.WithoutDefaults()
 	}
-	for _, f := range reflect.VisibleFields(reflect.TypeFor[model.JobSpec]()) {
-		key, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if f.Anonymous || key == "" || key == "-" || model.InternalKey(key) || slices.Contains(notFlags, key) {
-			continue
-		}
-		v := reflect.ValueOf(s).FieldByIndex(f.Index)
-		if v.IsZero() || reflect.DeepEqual(v.Interface(), reflect.ValueOf(usual).FieldByIndex(f.Index).Interface()) {
-			continue
-		}
-		more, ok := option(key, v)
-		notOfVerb := verb == "compact" && !slices.Contains(ofCompact, key)
-		if !ok || notOfVerb {
-			return nil
-		}
-		words = append(words, more...)
+	s.Input = nil
+	if s.OutTable != "" {
+		s.Out = ""
 	}
-	return words
+	return func(yield func(string, []string) bool) {
+		for _, f := range reflect.VisibleFields(reflect.TypeFor[model.JobSpec]()) {
+			key, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+			if f.Anonymous || key == "" || key == "-" || model.InternalKey(key) {
+				continue
+			}
+			v := reflect.ValueOf(s).FieldByIndex(f.Index)
+			if v.IsZero() || reflect.DeepEqual(v.Interface(), reflect.ValueOf(usual).FieldByIndex(f.Index).Interface()) {
+				continue
+			}
+			words, ok := option(key, v)
+			if !ok {
+				words = nil
+			}
+			if !yield(key, words) {
+				return
+			}
+		}
+	}
 }
 
 // TextOptions returns the flags for options of text files, as a part of a command line.

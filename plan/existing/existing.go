@@ -42,6 +42,8 @@ type DataSet struct {
 	Widen bool
 	// Derived are the model.TimeParts of an earlier partitioning, whose columns are in the files now.
 	Derived []string
+	// timeParts are Derived, and the model.TimeParts that name directories.
+	timeParts []string
 
 	hasValues map[string]bool // by column
 	// representatives have the metadata of some files that stand for all others, the newest first.

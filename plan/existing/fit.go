@@ -102,7 +102,19 @@ func (d *DataSet) CheckPartitions(by []string) error {
 	}
 	return model.Failf(model.ReasonUser,
 		"partition_by: the output %s is partitioned by %s, and this job by %s: readers need the same columns for all files; "+
-			"give --partition-by %s, or choose another --out", d.Dir, strings.Join(have, ","), want, strings.Join(have, ","))
+			"give --partition-by %s, or choose another --out", d.Dir, strings.Join(have, ","), want,
+		layout.Quote(strings.Join(d.asOptions(have), ",")))
+}
+
+// asOptions returns the values of --partition-by that make the directories of some columns, such as day(ts) for ts_day.
+func (d *DataSet) asOptions(columns []string) []string {
+	options, derived := slices.Clone(columns), model.DirectoryColumns(d.timeParts)
+	for i, name := range columns {
+		if k := slices.Index(derived, name); k >= 0 {
+			options[i] = d.timeParts[k]
+		}
+	}
+	return options
 }
 
 // checkNames refuses a job whose columns are all missing in the data set.

@@ -240,6 +240,7 @@ func (l *loader) setDescription(next, stored *description.Description) error {
 		next.Partitions = append(next.Partitions, description.FieldNamed(partitions, name))
 	}
 	l.out.Description, l.out.Schema = next, next.Schema
+	l.out.timeParts = next.Derived
 	l.out.Derived = slices.DeleteFunc(slices.Clone(next.Derived), func(part string) bool {
 		return slices.Contains(next.PartitionNames(), model.DirectoryColumn(part))
 	})

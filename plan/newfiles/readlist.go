@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/model/shell"
 	"github.com/sluice-engine/sluice/plan/existing"
 	"github.com/sluice-engine/sluice/plan/landing"
 	"github.com/sluice-engine/sluice/plan/survey"
@@ -40,10 +41,23 @@ func (n *source) checkPartitioner(ctx context.Context) error {
 		n.output.Dataset.CheckPartitions(model.DirectoryColumns(last.PartitionBy)) != nil {
 		return nil //nolint:nilerr // neither fits the directories; the later check names these
 	}
-	out := layout.Quote(n.spec.Out)
 	return model.Failf(model.ReasonUser,
-		"the output %s was written with %s, and this job has %s: give the same flags as before, or write all rows again first, which keeps the read list: sluice repartition %s --out %s --mode overwrite %s",
-		n.spec.Out, last.Partitioner, own, out, out, own)
+		"the output %s was written with %s, and this job has %s: give the same flags as before, or %s",
+		n.spec.Out, last.Partitioner, own, n.repartitionAdvice(own))
+}
+
+// repartitionAdvice returns how the rows of the output get the partitions of some flags. Text is not replaced: reading
+// and writing it again can change its spelling, as from 1.50 to 1.5.
+func (n *source) repartitionAdvice(flags string) string {
+	if n.output.Dataset.Text() {
+		return "choose another --out"
+	}
+	out := layout.Quote(n.spec.Out)
+	files := shell.Options(n.spec, "format", "write_partition_columns", "sort_within", "target_file_size",
+		"row_group_size", "max_rows_per_file", "compression", "compression_level", "bloom_filter", "delta", "file_name")
+	return strings.TrimSpace(fmt.Sprintf(
+		"write all rows again first, which keeps the read list: sluice repartition %s --out %s --mode overwrite %s --merge-schema %s",
+		out, out, flags, shell.Join(files...)))
 }
 
 // partitionerOf returns the flags of a job that select the partition of a row.

@@ -147,8 +147,8 @@ func (b *builder) addTimeParts() error {
 		selected := len(b.Spec.Select) == 0 || slices.Contains(b.Spec.Select, d)
 		if selected && parquet.FieldIndex(root, d) >= 0 {
 			return model.Failf(model.ReasonUser,
-				"partition_by: %s makes directories named %s=..., and the input has a column %q, too: leave it out with --select",
-				name, d, d)
+				"partition_by: %s makes directories named %s=..., and the input has a column %q, too: %s",
+				name, d, d, b.Purpose.LeaveOut("it"))
 		}
 		more = append(more, node)
 		b.out.TimeParts = append(b.out.TimeParts, name)

@@ -52,7 +52,7 @@ func mergeKinds(o Options, in *footers.Input) (_ *schema.Schema, notes []string,
 		return nil, nil, m.cannotMerge(parts, at, err)
 	}
 	if o.Spec.OnBadFile != model.BadFileSkip { // otherwise the job skips the files with such values
-		if err := in.CheckBounds(o.Spec, m.order, merged.Schema, unify.CannotHold); err != nil {
+		if err := in.CheckBounds(o.Spec, m.order, merged.Schema, m.cannotHold); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -73,7 +73,7 @@ func (m *merger) checkSameColumns(parts []unify.Input) error {
 		if err != nil {
 			return m.cannotMerge(parts, at, err)
 		}
-		if err := m.in.CheckBounds(m.Spec, m.order, merged.Schema, unify.CannotHold); err != nil {
+		if err := m.in.CheckBounds(m.Spec, m.order, merged.Schema, m.cannotHold); err != nil {
 			return err
 		}
 		hint := "--merge-schema reads them together"
@@ -84,6 +84,17 @@ func (m *merger) checkSameColumns(parts []unify.Input) error {
 		return m.schemasDiffer(m.order[0], m.order[i+1], diff, hint)
 	}
 	return nil
+}
+
+// separateInputs is the advice for files that a query cannot read as one table.
+const separateInputs = "give these files to --input under different names, and combine the tables with UNION ALL"
+
+// cannotHold is unify.CannotHold with advice that the command of the job can follow.
+func (m *merger) cannotHold(file string, from, to *schema.Column, value []byte, row int64) error {
+	if m.Purpose == ForQuery {
+		return unify.CannotHoldWith(separateInputs, file, from, to, value, row)
+	}
+	return unify.CannotHold(file, from, to, value, row)
 }
 
 // cannotMerge returns an error that names the two files with incompatible column types.
@@ -102,7 +113,9 @@ func (m *merger) cannotMerge(parts []unify.Input, at int, err error) error {
 		if option := m.textOption(column, parts[other].Schema, parts[at].Schema); option != "" {
 			hint += ", or make it text with " + option
 		}
-		if len(m.Spec.Select) == 0 || !slices.Contains(m.Spec.Select, column) {
+		if m.Purpose == ForQuery {
+			hint += ", or " + separateInputs
+		} else if !slices.Contains(m.Spec.Select, column) {
 			hint += fmt.Sprintf(", or leave %q out with --select", column)
 		}
 	}

@@ -30,6 +30,22 @@ const (
 	ForRows
 )
 
+// LeaveOut returns the advice to leave out a column of the output, such as "it". A query has no --select.
+func (p Purpose) LeaveOut(column string) string {
+	if p == ForResult {
+		return "leave " + column + " out of the query's result"
+	}
+	return "leave " + column + " out with --select"
+}
+
+// Convert returns the advice to give a column of the output another type. --type does not apply to a query's result.
+func (p Purpose) Convert() string {
+	if p == ForResult {
+		return "cast it in the query"
+	}
+	return "convert it with --type or a query"
+}
+
 // Options determine the schema, together with the input.
 type Options struct {
 	Spec    *model.JobSpec

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/existing"
@@ -143,7 +144,7 @@ func (b *builder) noteUnused() {
 	if !slices.ContainsFunc(names, func(name string) bool { return parquet.FieldIndex(b.out.Schema.Root(), name) < 0 }) {
 		return
 	}
-	help := fmt.Sprintf("use --base %s to add it as a column", p.UnusedParent)
+	help := fmt.Sprintf("use --base %s to add it as a column", quote.Word(p.UnusedParent))
 	if len(b.Spec.Input) > 1 {
 		help = "use --merge-schema to add it as a column, which is null for the other inputs"
 	}

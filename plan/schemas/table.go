@@ -12,9 +12,10 @@ type Table struct {
 	PartitionBy []string
 	Fields      []model.PartitionField
 	KeepColumns bool
-	// Defaults and Omitted are those of model.TableWriting.
-	Defaults []model.LeafDefault
-	Omitted  []string
+	// Defaults, Omitted and Nanoseconds are those of model.TableWriting.
+	Defaults    []model.LeafDefault
+	Omitted     []string
+	Nanoseconds string
 }
 
 // ToTable returns the fields of model.JobConf.ToTable that determine how the input is read; nil unless the job adds new
@@ -23,7 +24,7 @@ func (s *Schema) ToTable() *model.TableWriting {
 	if s.Table == nil {
 		return nil
 	}
-	return &model.TableWriting{Defaults: s.Table.Defaults, Omitted: s.Table.Omitted}
+	return &model.TableWriting{Defaults: s.Table.Defaults, Omitted: s.Table.Omitted, Nanoseconds: s.Table.Nanoseconds}
 }
 
 // Partitioning is spec.Partitioning, with the partitions of the table if the job adds rows to one.
@@ -43,8 +44,8 @@ func (s *Schema) Partitioning(spec *model.JobSpec) model.Partitioning {
 func (c *completion) dropMetadata() error {
 	refuse := func(column, what string) error {
 		return model.Failf(model.ReasonUser,
-			"column %q has %s, for which a table has no type: convert the column in the input, or leave it out with --select",
-			column, what)
+			"column %q has %s, for which a table has no type: convert the column in the input, or %s",
+			column, what, c.Purpose.LeaveOut("it"))
 	}
 	if column, unit := filemeta.NewTarget(c.out.Reading(), c.out.KeyValue).AnyUnit(); unit != "" {
 		return refuse(column, unit)

@@ -58,6 +58,8 @@ type Survey struct {
 	Nothing string
 	// Spec is that of the request, completed with what follows from the input.
 	Spec model.JobSpec
+	// Given is the spec before the plan has changed it; nil for the inputs and the result of a query.
+	Given *model.JobSpec
 	// Notes are lines for the plan and the receipt; see model.Receipt.
 	Notes []string
 	// Skipped are the files that cannot be read and that the job leaves out.

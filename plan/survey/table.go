@@ -61,6 +61,7 @@ func (t *Table) configure(conf *model.JobConf) error {
 	}
 	if conf.ToTable != nil {
 		writing.Defaults, writing.Omitted = conf.ToTable.Defaults, conf.ToTable.Omitted
+		writing.Nanoseconds = conf.ToTable.Nanoseconds
 	}
 	conf.ToTable, conf.SortOrders = writing, t.Orders
 	return nil

@@ -26,9 +26,9 @@ func (t *target) define(ctx context.Context, o schemas.Options,
 	}
 	if a, b, found := unify.SameButCase(rows.Schema.Root(), ""); found {
 		return nil, nil, model.Failf(model.ReasonUser,
-			"columns %q and %q differ only in case, and the readers of a table cannot distinguish them: leave one out with --select, "+
+			"columns %q and %q differ only in case, and the readers of a table cannot distinguish them: %s, "+
 				"or if different files have them, read these in separate jobs, as --new does",
-			a, b)
+			a, b, o.Purpose.LeaveOut("one"))
 	}
 	var d table.Definition
 	var added []string
@@ -44,8 +44,8 @@ func (t *target) define(ctx context.Context, o schemas.Options,
 		return t.Base, nil, nil
 	case t.Base != nil && !o.Spec.AddsColumns():
 		return nil, nil, model.Failf(model.ReasonUser,
-			"table %s has no column %s: --merge-schema adds it to the table, and --select leaves it out", t.Name,
-			strings.Join(added, ", "))
+			"table %s has no column %s: --merge-schema adds it to the table; or %s", t.Name,
+			strings.Join(added, ", "), o.Purpose.LeaveOut("it"))
 	case t.Base != nil:
 		notes = []string{fmt.Sprintf("table %s gets the column %s, which is null in its earlier rows", t.Name,
 			strings.Join(added, ", "))}
@@ -69,8 +69,8 @@ func (t *target) merge(fields []table.Field, rows unify.Input) (*schema.Schema, 
 	merged, err := unify.Fit(columns, rows)
 	if diff := new(parquet.Mismatch); errors.As(err, &diff) {
 		return nil, model.Failf(model.ReasonUser,
-			"column %q is %s in table %s, but %s in this job: convert the column with --type or a query, or leave it out with --select",
-			diff.Column, diff.A, t.Name, diff.B)
+			"column %q is %s in table %s, but %s in this job: %s, or %s",
+			diff.Column, diff.A, t.Name, diff.B, t.purpose.Convert(), t.purpose.LeaveOut("it"))
 	}
 	return merged, err
 }
@@ -88,7 +88,15 @@ func (t *target) withColumnsOf(rows unify.Input) (fields []table.Field, added []
 	}
 	e := &extension{format: t.Format}
 	fields, err = e.extend(t.Base.Fields, merged.Root(), "")
-	return fields, e.added, err
+	return fields, e.added, t.withAdvice(err)
+}
+
+// withAdvice completes the error about a column for which the format of the table has no type.
+func (t *target) withAdvice(err error) error {
+	if err == nil {
+		return nil
+	}
+	return model.Failf(model.ReasonUser, "%w: %s, or %s", err, t.purpose.Convert(), t.purpose.LeaveOut("it"))
 }
 
 // extension adds fields to those of a table.

@@ -35,7 +35,7 @@ func parsePartitionBy(text string, fields []table.Field) table.PartitionBy {
 // newTable returns the definition of a table for rows.
 func (t *target) newTable(spec *model.JobSpec, rows *schema.Schema) (d table.Definition, err error) {
 	if d.Fields, err = tableschema.FieldsOf(rows, t.Format); err != nil {
-		return d, err
+		return d, t.withAdvice(err)
 	}
 	columns, err := tableschema.Job(d.Fields)
 	if err != nil {
@@ -114,8 +114,12 @@ func (t *target) checkPartitionColumns(spec *model.JobSpec, rows *schema.Schema)
 			continue
 		}
 		if parquet.FieldIndex(rows.Root(), path[0]) < 0 {
-			return model.Failf(model.ReasonUser, "the input has no column %q, by which table %s is partitioned: add it, "+
-				"or name it in --select or --type, with which it is null in these rows", path[0], t.Name)
+			advice := "add it, or name it in --select or --type, with which it is null in these rows"
+			if t.purpose == schemas.ForResult {
+				advice = "add it to the query's result"
+			}
+			return model.Failf(model.ReasonUser, "the input has no column %q, by which table %s is partitioned: %s",
+				path[0], t.Name, advice)
 		}
 	}
 	return nil

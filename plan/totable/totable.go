@@ -31,6 +31,8 @@ type Output struct {
 type target struct {
 	Output
 	fs          vfs.FS
+	given       model.JobSpec
+	purpose     schemas.Purpose
 	partitionBy []string
 	dataset     *existing.DataSet // Base, for the steps
 }
@@ -46,7 +48,7 @@ func Survey(ctx context.Context, r survey.Request, l listing.Listing, o Output) 
 
 // Request returns the request with which survey.Run plans a job that writes a table.
 func Request(r survey.Request, o Output) (survey.Request, error) {
-	t := &target{Output: o, fs: r.FS, partitionBy: r.Spec.PartitionBy}
+	t := &target{Output: o, fs: r.FS, given: r.Spec, purpose: r.Purpose, partitionBy: r.Spec.PartitionBy}
 	if err := t.checkOptions(&r.Spec); err != nil {
 		return r, err
 	}
@@ -118,6 +120,7 @@ func (t *target) fit(ctx context.Context, o schemas.Options,
 	if err := t.setDefaults(fit, snapshot.Fields, o.Spec, own); err != nil {
 		return nil, nil, err
 	}
+	fit.Table.Nanoseconds = t.adviceOnNanoseconds(own)
 	if err := t.checkLayout(o.Spec, fit.Table); err != nil {
 		return nil, nil, err
 	}

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -91,7 +92,7 @@ func Create(fsys vfs.FS, dir string, now time.Time, days int) (made []Made, err 
 func Renew(fsys vfs.FS, dir string, now time.Time, days int) (made []Made, err error) {
 	i, err := openCA(fsys, dir, now, days)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s has no CA: `sluice tls create %s` makes one", dir, dir)
+		return nil, fmt.Errorf("%s has no CA: `sluice tls create %s` makes one", dir, quote.Word(dir))
 	}
 	if err != nil {
 		return nil, err

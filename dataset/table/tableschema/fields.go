@@ -49,8 +49,7 @@ func FieldOf(n schema.Node, format model.TableFormat) (f table.Field, err error)
 	if n.ConvertedType() == schema.ConvertedTypes.List || !known {
 		kind = "a list in the form of an old writer"
 	}
-	return f, model.Failf(model.ReasonUser,
-		"column %q is %s, which Sluice cannot store in a table of the format %s: give it another type with --type, or leave it out with --select",
+	return f, model.Failf(model.ReasonUser, "column %q is %s, which Sluice cannot store in a table of the format %s",
 		n.Path(), kind, format)
 }
 

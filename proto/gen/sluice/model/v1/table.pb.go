@@ -689,7 +689,9 @@ type TableWriting struct {
 	// The columns of the table that are not read from the input.
 	Omitted []string `protobuf:"bytes,4,rep,name=omitted" json:"omitted,omitempty"`
 	// The location of the job's record in the table. Tasks do not read it.
-	Record        string `protobuf:"bytes,10,opt,name=record" json:"record,omitempty"`
+	Record string `protobuf:"bytes,10,opt,name=record" json:"record,omitempty"`
+	// The advice in the message about a time that is finer than its column.
+	Nanoseconds   string `protobuf:"bytes,840,opt,name=nanoseconds" json:"nanoseconds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -755,6 +757,13 @@ func (x *TableWriting) GetOmitted() []string {
 func (x *TableWriting) GetRecord() string {
 	if x != nil {
 		return x.Record
+	}
+	return ""
+}
+
+func (x *TableWriting) GetNanoseconds() string {
+	if x != nil {
+		return x.Nanoseconds
 	}
 	return ""
 }
@@ -1171,7 +1180,7 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\bsequence\x18\x04 \x01(\x03R\bsequence\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\tR\tpartition\x12\x16\n" +
 	"\x06global\x18\x06 \x01(\bR\x06global\x12\x10\n" +
-	"\x03ids\x18\a \x03(\x03R\x03ids\"\xd3\x01\n" +
+	"\x03ids\x18\a \x03(\x03R\x03ids\"\xf6\x01\n" +
 	"\fTableWriting\x12\x1f\n" +
 	"\vfile_schema\x18\x01 \x01(\fR\n" +
 	"fileSchema\x126\n" +
@@ -1179,7 +1188,8 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\bdefaults\x18\x03 \x03(\v2\x1c.sluice.model.v1.LeafDefaultR\bdefaults\x12\x18\n" +
 	"\aomitted\x18\x04 \x03(\tR\aomitted\x12\x16\n" +
 	"\x06record\x18\n" +
-	" \x01(\tR\x06record\"U\n" +
+	" \x01(\tR\x06record\x12!\n" +
+	"\vnanoseconds\x18\xc8\x06 \x01(\tR\vnanoseconds\"U\n" +
 	"\vMetricsMode\x12\x16\n" +
 	"\x06counts\x18\x01 \x01(\bR\x06counts\x12\x16\n" +
 	"\x06bounds\x18\x02 \x01(\bR\x06bounds\x12\x16\n" +
