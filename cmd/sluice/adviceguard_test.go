@@ -1,0 +1,198 @@
+package main
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// readOnlyVerbs change no dataset and no table. A new verb counts as one that does, until it is listed here.
+var readOnlyVerbs = []string{"plan", "verify", "status", "read", "get", "describe", "wait", "logs", "cancel", "health",
+	"coordinator", "executor", "tls", "ui", "version"}
+
+// notAdvice are parts of the texts that name another verb, and recommend no change of data.
+var notAdvice = []string{
+	// help
+	"sluice gen events --out landing", "as sluice compact does", "let jobs run commands (sluice query --exec)",
+	// commands that print rows
+	"a terminal cannot show an Arrow stream", "--input result=DIR` without a coordinator", "`sluice query ... | PROGRAM`",
+	"count(*) as num_rows from t",
+	// statements about a command
+	"`sluice submit --wait` waits for the end", "kept for sluice resume", "has ended the job in the table",
+	"it is an option of `sluice compact`: remove it", "or sluice gc, has claimed the output",
+	"For sluice run -f or sluice submit -f", "Jobs appear here when",
+}
+
+// followedElsewhere has the entry of TestAdviceWorks or the test that runs the command of a text. The key is a part of
+// the text, or its file if the text is only the words of the command.
+var followedElsewhere = map[string]string{
+	"model/layout/explain.go":              "too many files",
+	"plan/compact/otherformat.go":          "compact recommends a conversion of text",
+	"model/shell/shell.go":                 "nanoseconds into a table",
+	"node/web/advice/delays.go":            "status recommends compact",
+	"`PROGRAM | sluice repartition - ...`": "TestRowsFromStandardInput",
+	"run `sluice gc` on the table":         "TestKilledAtEveryChangeOfATable",
+	"`sluice gc` ends the job later":       "TestCommitOfAKilledJobArrivesLate",
+}
+
+// notFollowed has, for a part of a text, the reason why no test follows it.
+var notFollowed = map[string]string{
+	"compute a column for it with `sluice query`": "the plan refuses the transform first",
+	"which Delta lacks; convert it":               "the plan refuses the type first",
+	"which format version %d lacks; cast it":      "the plan gives new columns microseconds",
+	"for example with sluice query":               "it needs an Azure account that changes names",
+	"completes it when the disk answers":          "it needs a disk that hangs during the publish",
+	"`sluice repartition - --coordinator ...`":    "it needs a cluster",
+}
+
+//sluice:part gate
+func TestEveryRecommendedCommandHasATest(t *testing.T) {
+	texts, tests := readSource(t, "../..")
+	command := changingCommand()
+	var known []string
+	for _, a := range allAdvice {
+		known, tests = append(known, a.says), append(tests, a.name)
+	}
+	listed := slices.Clone(notAdvice)
+	for part, test := range followedElsewhere {
+		listed = append(listed, part)
+		if !slices.Contains(tests, test) {
+			t.Errorf("followedElsewhere names %q, which is neither a test nor an entry", test)
+		}
+	}
+	for part := range notFollowed {
+		listed = append(listed, part)
+	}
+	known = append(known, listed...)
+	texts = slices.DeleteFunc(texts, func(s sourceText) bool { return !command.MatchString(s.text) })
+	for _, s := range texts {
+		if !slices.ContainsFunc(known, s.contains) {
+			t.Errorf("%s: %q\nrecommends a command: add an entry with addAdvice, or a part of the text to notAdvice",
+				s.place, s.text)
+		}
+	}
+	for _, part := range listed {
+		if !slices.ContainsFunc(texts, func(s sourceText) bool { return s.contains(part) }) {
+			t.Errorf("no text with a command contains %q: remove it from its list", part)
+		}
+	}
+}
+
+// changingCommand matches the beginning of a command that can change data.
+func changingCommand() *regexp.Regexp {
+	var verbs []string
+	for _, c := range testRoot().Commands() {
+		if !slices.Contains(readOnlyVerbs, c.Name()) {
+			verbs = append(verbs, c.Name())
+		}
+	}
+	return regexp.MustCompile(`\bsluice (` + strings.Join(verbs, "|") + `)\b`)
+}
+
+// sourceText is a string of the source, or several that are joined with + or are the words of a command.
+type sourceText struct{ place, text string }
+
+func (s sourceText) contains(part string) bool {
+	return strings.Contains(s.text, part) || strings.Contains(s.place, "/"+part+":")
+}
+
+var testFunction = regexp.MustCompile(`(?m)^func (Test\w+)`)
+
+// readSource returns the texts of the product, except those of the help, and the names of all tests.
+func readSource(t *testing.T, root string) (texts []sourceText, tests []string) {
+	files := token.NewFileSet()
+	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+		if err != nil || path == root {
+			return err
+		}
+		isOther := d.Name()[0] == '.' || slices.Contains([]string{"bin", "bench", "testdata", "node_modules"}, d.Name())
+		if d.IsDir() && isOther {
+			return fs.SkipDir
+		}
+		if !strings.HasSuffix(path, ".go") {
+			return nil
+		}
+		source, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		if strings.HasSuffix(path, "_test.go") {
+			for _, m := range testFunction.FindAllSubmatch(source, -1) {
+				tests = append(tests, string(m[1]))
+			}
+			return nil
+		}
+		if strings.HasPrefix(path, filepath.Join(root, "test")+"/") {
+			return nil
+		}
+		file, err := parser.ParseFile(files, path, source, parser.SkipObjectResolution)
+		if err == nil {
+			texts = append(texts, textsOfFile(files, file)...)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return texts, tests
+}
+
+func textsOfFile(files *token.FileSet, file *ast.File) (texts []sourceText) {
+	ast.Inspect(file, func(n ast.Node) bool {
+		var text string
+		switch n := n.(type) {
+		case *ast.KeyValueExpr:
+			key, ok := n.Key.(*ast.Ident)
+			return !ok || !slices.Contains([]string{"Short", "Long", "Example"}, key.Name)
+		case *ast.CompositeLit:
+			text = wordsOfCommand(n.Elts)
+		case *ast.CallExpr:
+			text = wordsOfCommand(n.Args)
+		case *ast.BasicLit, *ast.BinaryExpr:
+			text = joinedText(n)
+		}
+		if text != "" {
+			texts = append(texts, sourceText{files.Position(n.Pos()).String(), text})
+		}
+		return text == ""
+	})
+	return texts
+}
+
+// joinedText returns the strings within a literal or a sum; "" for other operations.
+func joinedText(n ast.Node) (text string) {
+	if operation, ok := n.(*ast.BinaryExpr); ok && operation.Op != token.ADD {
+		return ""
+	}
+	ast.Inspect(n, func(n ast.Node) bool {
+		if literal, ok := n.(*ast.BasicLit); ok && literal.Kind == token.STRING {
+			part, _ := strconv.Unquote(literal.Value) // the parser has checked it
+			text += part
+		}
+		return true
+	})
+	return text
+}
+
+// wordsOfCommand joins a list of strings that begins with the name of the program; it returns "" for another list.
+func wordsOfCommand(list []ast.Expr) string {
+	if len(list) == 0 {
+		return ""
+	}
+	if first, ok := list[0].(*ast.BasicLit); !ok || first.Value != `"sluice"` {
+		return ""
+	}
+	var words []string
+	for _, e := range list {
+		words = append(words, joinedText(e))
+	}
+	return strings.Join(words, " ")
+}
