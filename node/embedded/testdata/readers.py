@@ -40,6 +40,13 @@ def add_categories(files, seed):
         pq.write_table(table.replace_schema_metadata(added.schema.metadata), file, row_group_size=chance.randint(20, 400))
 
 
+def with_pyarrow(directory, column):
+    # With NumPy's types, the dtype of nested values depends on whether their row group has a null.
+    nested = pa.types.is_nested(pq.read_schema(f"{directory}/00000.parquet").field(column).type)
+    options = {"dtype_backend": "pyarrow"} if nested else {}
+    return pd.read_parquet(directory, columns=["id", column], **options).sort_values("id")[column]
+
+
 def with_fastparquet(directory, column):
     # With strings of Arrow, fastparquet returns nulls for the PLAIN pages of a column that also has pages of codes, in
     # the files of all writers. Categories must not depend on this switch.
@@ -49,9 +56,7 @@ def with_fastparquet(directory, column):
 
 
 READERS = {
-    "pandas with pyarrow": lambda directory, column: pd.read_parquet(directory, columns=["id", column]).sort_values("id")[
-        column
-    ],
+    "pandas with pyarrow": with_pyarrow,
     "pandas with fastparquet": with_fastparquet,
     "Polars": lambda directory, column: pl.read_parquet(f"{directory}/*.parquet", columns=["id", column]).sort("id")[column],
 }
@@ -61,6 +66,8 @@ def view(series):
     """Returns the type, the values and the ordered categories of a column."""
     if isinstance(series, pl.Series):
         return str(series.dtype), [repr(v) for v in series.to_list()], None
+    if isinstance(series.dtype, pd.ArrowDtype):
+        return str(series.dtype), [repr(v) for v in pa.array(series).to_pylist()], None
     order = list(series.cat.categories) if getattr(series.dtype, "ordered", False) else None
     values = [repr(v.tolist() if hasattr(v, "tolist") else v) for v in series.astype(object).where(series.notna(), None)]
     return str(series.dtype), values, order
@@ -84,6 +91,14 @@ def read(files, only=None):
     return views
 
 
+def difference(got, before):
+    """Describes the first difference between two views."""
+    if isinstance(got, BaseException):
+        return repr(got)
+    pairs = [(got[0], before[0]), (len(got[1]), len(before[1])), *zip(got[1], before[1], strict=False)]
+    return next(f"{a!s:.300}, was {b!s:.300}" for a, b in pairs if a != b)
+
+
 class Session:
     def prepare(self, files, seed):
         add_categories(files, seed)
@@ -103,7 +118,7 @@ class Session:
         reader, column = key
         before = self.before[key]
         if column not in CATEGORIES:  # a reader may lack support for the type
-            return None if isinstance(before, BaseException) or got == before else f"{got!r:.500}, was {before!r:.500}"
+            return None if isinstance(before, BaseException) or got == before else difference(got, before)
         # The input as a whole can be unreadable, or have a wrong order. Each file of it is right.
         files = [views[key] for views in self.each]
         if isinstance(files[0], BaseException) and reader.endswith("fastparquet"):
