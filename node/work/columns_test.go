@@ -184,9 +184,8 @@ func TestOnlyWidenWithATypeMakesAColumnText(t *testing.T) {
 	everywhere(t, func(w *world) {
 		w.deliver("1.csv", "id,zip,x,ts,ok\n1,10115,1e21,2024-05-01T10:00:00Z,true\n", noShuffle)
 		w.put("landing/2.csv", "id,zip\n2,W1\n")
-		for _, changes := range [][]change{{noShuffle}, {noShuffle, widen}} {
-			w.wantAside(w.run(w.spec(changes...)), map[string]string{"2.csv": "--widen --type zip=string"})
-		}
+		w.wantAside(w.run(w.spec(noShuffle)), map[string]string{"2.csv": "--widen --type zip=string"})
+		w.wantAside(w.run(w.spec(noShuffle, widen)), map[string]string{"2.csv": "with --type zip=string"})
 		w.refuses(w.spec(noShuffle, types("zip=string")), "--widen --type zip=string")
 		w.refuses(w.spec(noShuffle, widen, types("zip=string", "x=int")), `column "x" is double`, "remove the option")
 		j := w.run(w.spec(noShuffle, widen, types("zip=string", "x=string", "ts=string", "ok=string", "id=double")))
