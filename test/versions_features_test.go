@@ -1,0 +1,74 @@
+//sluice:part versions
+
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/sluice-engine/sluice/test/released"
+)
+
+// TestFeaturesThatTheFourthReleaseLacks requires that a new executor writes what one process writes, and that an
+// executor of 0.4.0 gets no such task.
+func TestFeaturesThatTheFourthReleaseLacks(t *testing.T) {
+	t.Parallel()
+	in := versionInputs(t)
+	for name, text := range map[string]string{
+		"12th.csv": "id,day\n1,05/12/2024\n", "13th.csv": "id,day\n2,05/13/2024\n",
+	} {
+		if err := os.WriteFile(filepath.Join(in, name), []byte(text), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	categories, err := filepath.Abs("../python/tests/testdata/categories-0.4.0.parquet")
+	if err != nil {
+		t.Fatal(err)
+	}
+	current := startVersions(t, program, program)
+	old := startVersions(t, program, released.Program(t, "..", released.Fourth), "--executor-timeout", "3s")
+	const self = "OUT" // stands for the output
+	for name, jobs := range map[string][][]string{
+		"numbers as times": {{in + "/events", "--type", "id=timestamp:s", "--partition-by", "day(id)"}},
+		"categories":       {{categories, "--no-shuffle"}},
+		"a derived column": {
+			{in + "/events", "--partition-by", "day(ts)"},
+			{self, "--mode", "overwrite", "--partition-by", "kind"},
+			{in + "/events", "--mode", "append", "--partition-by", "kind"},
+		},
+		"stored text as dates": {
+			{in + "/12th.csv", "--mode", "append", "--no-shuffle"},
+			{in + "/13th.csv", "--mode", "append", "--no-shuffle", "--widen", "--type", "day=date",
+				"--date-format", "MM/dd/yyyy"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			// lastJob runs the other jobs in one process.
+			lastJob := func(out string, flags ...string) []string {
+				var args []string
+				for i, job := range jobs {
+					args = slices.Concat([]string{"repartition", job[0], "--out", out}, job[1:])
+					if job[0] == self {
+						args[1] = out
+					}
+					if i < len(jobs)-1 {
+						mustSluice(t, args...)
+					}
+				}
+				return append(args, flags...)
+			}
+			dir := t.TempDir()
+			mustSluice(t, lastJob(dir+"/here")...)
+			mustSluice(t, lastJob(dir+"/cluster", "--coordinator", current)...)
+			compareRows(t, "the output of the cluster", filesOf(t, dir+"/cluster"), filesOf(t, dir+"/here"))
+			r := sluice(t, lastJob(dir+"/old", "--coordinator", old)...)
+			if r.code == 0 || !strings.Contains(r.stderr, "older version of sluice") {
+				t.Errorf("want a message that names the executors with an older version\n%s", r)
+			}
+		})
+	}
+}
