@@ -42,6 +42,19 @@ func checkPatterns(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, read [
 	return err
 }
 
+// warnOfBuckets adds a warning to an overwrite in place that replaces the files of buckets of Hive or Trino.
+func warnOfBuckets(s *survey.Survey, read []parquet.Found) *survey.Survey {
+	if len(listing.ReplacedInputs(&s.Spec)) == 0 {
+		return s
+	}
+	kind, example := s.Spec.FileBuckets.Partitioner(listing.Paths(read))
+	if kind != model.PartitionHiveBucket {
+		return s
+	}
+	return s.WithNotes(fmt.Sprintf("warning: the overwrite dissolves the buckets that the name of %s shows: Hive, Trino, "+
+		"Presto and Athena cannot read the new files as a bucketed table", example))
+}
+
 // checkDirectories refuses an overwrite in place that dissolves directories whose names can be values. For other
 // directories that are no columns the survey gets a note.
 func checkDirectories(s *survey.Survey, read []parquet.Found) (*survey.Survey, error) {

@@ -137,7 +137,7 @@ func surveyAllFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
 		s, err = survey.Run(ctx, r, files)
 	}
 	if err == nil && spec.Mode == model.ModeOverwrite {
-		return checkDirectories(s, files.Files)
+		return checkDirectories(warnOfBuckets(s, files.Files), files.Files)
 	}
 	appends := spec.Mode == model.ModeAppend && purpose == schemas.ForFiles
 	if appends && listing.LacksRows(ctx, fsys, &spec, err) { // an empty day of a feed

@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/model/shell"
 	"github.com/sluice-engine/sluice/plan/existing"
 	"github.com/sluice-engine/sluice/plan/footers"
+	"github.com/sluice-engine/sluice/plan/listing"
 )
 
 // maxCommand is the length of the longest command in a warning. Longer notes are cut.
@@ -46,6 +47,7 @@ func (c *comparison) warnings(ctx context.Context) (warnings []string, err error
 	} else {
 		warnings, err = c.typeWarnings(ctx, &again, contradictions)
 	}
+	warnings = append(warnings, c.unitWarnings()...)
 	return append(warnings, c.formWarnings(&again, contradictions, reverse)...), err
 }
 
@@ -56,6 +58,10 @@ func (c *comparison) typeWarnings(ctx context.Context, again *model.JobSpec,
 	all, err := c.differences(ctx)
 	if err != nil || len(all) == 0 {
 		return nil, err
+	}
+	takesUnit := false
+	for i := range all {
+		takesUnit = c.keepTimes(&all[i]) || takesUnit
 	}
 	repeats := c.canRepeat() && slices.ContainsFunc(all, func(d difference) bool { return d.fits })
 	repeats = repeats || c.spec.Format == model.FormatArrow // no job converts the types of Arrow files
@@ -83,7 +89,8 @@ func (c *comparison) typeWarnings(ctx context.Context, again *model.JobSpec,
 		convertOutput: advise(c.conversionOfOutput(ownTypes), "converts the output"),
 		noRepair:      "no type stores the values of both: convert the column in the input",
 	}
-	if again.Decimal+again.DateFormat+again.TimestampFormat != c.spec.Decimal+c.spec.DateFormat+c.spec.TimestampFormat {
+	if takesUnit ||
+		again.Decimal+again.DateFormat+again.TimestampFormat != c.spec.Decimal+c.spec.DateFormat+c.spec.TimestampFormat {
 		advice[readAgain] = "if this input has the same forms as that of the other partitions, " + advice[readAgain]
 	}
 	if len(of[convertOthers]) > 0 {
@@ -265,7 +272,8 @@ func (c *comparison) adviseOthers(ctx context.Context, types []string) string {
 	case c.spec.Format == model.FormatArrow, !only && c.other.dir == levels[top].parent:
 		return "write all partitions again with " + shell.TextOptions(model.TextOptions{Types: types})
 	case !only:
-		return advise(c.conversion(c.other.dir, nil, types), "converts that directory; do the same for other partitions")
+		return c.adviseConversion(ctx, c.conversion(c.other.dir, nil, types),
+			"converts that directory; do the same for other partitions")
 	}
 	for ; top > 0; top-- {
 		if kind, _ := hive.Meaning(levels[top-1].value); kind == hive.KindText || !c.Set.hasOnlyPartitions(ctx, top-1) {
@@ -276,5 +284,21 @@ func (c *comparison) adviseOthers(ctx context.Context, types []string) string {
 	for _, l := range levels[top:] {
 		above = append(above, l.column)
 	}
-	return advise(c.conversion(levels[top].parent, above, types), "converts all partitions")
+	return c.adviseConversion(ctx, c.conversion(levels[top].parent, above, types), "converts all partitions")
+}
+
+// adviseConversion is advise for an overwrite of other partitions. It has no command if that would dissolve buckets, or
+// would separate the partitions from their read lists.
+func (c *comparison) adviseConversion(ctx context.Context, spec model.JobSpec, effect string) string {
+	types := shell.TextOptions(spec.TextOptions)
+	if c.spec.New {
+		return "an overwrite of the partitions would make their read lists invalid: load all of them into a new " +
+			"directory, with " + types + " in each job"
+	}
+	files, _ := existing.List(ctx, c.Set.fs, spec.Out) // the overwrite fails for a directory that cannot be listed
+	if _, example := c.spec.FileBuckets.Partitioner(listing.Paths(files)); example != "" {
+		return fmt.Sprintf("the name of %s shows a bucketed table, which an overwrite would dissolve: change the type, "+
+			"and add rows, with the program that has made the buckets", example)
+	}
+	return advise(spec, effect)
 }

@@ -8,6 +8,7 @@
 //	siblings.go   finds the description above the output, or else a neighbour
 //	follow.go     reads text with the types and forms of that description; fits.go checks the values
 //	compare.go    finds the differences that remain; repair.go makes the warnings and their commands
+//	units.go      compares numbers that count time
 package siblings
 
 import (
