@@ -33,6 +33,9 @@ func (w *Work) planOnce(ctx context.Context, a core.PlanJob, slots int, memory i
 	}
 	hash := a.Spec.KeyHash()
 	repeated := layout.Job{Nothing: a.Spec.AppendedBefore()}
+	if a.Spec.Refill {
+		repeated.Notes = []string{refill.NoteNoneEmpty}
+	}
 	markers, claimErr := w.settledMarkers(ctx, a, out)
 	if f := new(model.Failure); claimErr != nil && (!errors.As(claimErr, &f) || !f.Busy) {
 		return layout.Job{}, claimErr

@@ -51,6 +51,25 @@ func TestARefillAddsNoPartitionThatTheKeyLacks(t *testing.T) {
 	w.wantIDs(3)
 }
 
+//sluice:part gate
+func TestNotesOnOtherKeysAndUnits(t *testing.T) {
+	w := newWorld(t, false)
+	says := func(s model.JobSpec, want string) {
+		t.Helper()
+		if got := strings.Join(w.run(s).Notes, "\n"); !strings.Contains(got, want) {
+			t.Errorf("the notes are %q, want %q", got, want)
+		}
+	}
+	a, b := w.keyed("a", 1, 2), w.keyed("b", 3)
+	a.Types, b.Types = []string{"id=timestamp:s"}, []string{"id=timestamp:ms"}
+	says(a, "read as seconds since 1970")
+	says(b, "replaces the stored unit seconds")
+	w.removeAll("mart/type=t1/")
+	w.refuses(a, "1 other key also had rows")
+	says(refilling(a), "1 other key also had rows")
+	says(refilling(b), "another key has filled it again")
+}
+
 func TestAKeyOfAnOutputWithoutDirectories(t *testing.T) {
 	everywhere(t, func(w *world) {
 		a := flat(w.keyed("a", 1))

@@ -69,7 +69,8 @@ func (k Key) note(n int) string {
 	if more := len(k.Empty) - n; more > 0 {
 		text += fmt.Sprintf("; %d more stay empty, because one job cannot select that many: %s", more, Advice)
 	}
-	return text
+	return text + k.aboutOthers() + "; a partition for which the input has no rows stays empty: " +
+		"the input then differs from that of the first job, and its changed rows need another key and --where"
 }
 
 // term compares a partition column with the values in the names of directories.

@@ -32,7 +32,12 @@ type Key struct {
 	Empty []string
 
 	numPartitions int
+	numOthers     int // other keys with rows in the empty partitions
 }
+
+// NoteNoneEmpty is for a refill that finds no empty partition.
+const NoteNoneEmpty = "no partition of the key is empty; if one was removed and another key has filled it again, " +
+	"the rows of this key are missing there: they need a new key, and --where for that partition"
 
 // Complete reports whether the job has nothing to add.
 func (k Key) Complete() bool { return k.Stored && len(k.Empty) == 0 }
@@ -75,7 +80,36 @@ func Among(ctx context.Context, fsys vfs.FS, out string, m publish.Markers, hash
 		values, ok := by.values(p + "/")
 		return !ok || filled[values]
 	})
+	if len(k.Empty) > 0 {
+		k.numOthers = countOthers(m, hash, k.Empty)
+	}
 	return k, nil
+}
+
+// countOthers returns the number of other keys that had rows in some partitions, which are in order.
+func countOthers(m publish.Markers, hash string, partitions []string) (n int) {
+	shared := func(p string) bool {
+		_, found := slices.BinarySearch(partitions, p)
+		return found
+	}
+	seen := map[string]bool{hash: true}
+	for _, other := range m.Keys {
+		if !seen[other.Hash] && slices.ContainsFunc(m.KeyPartitions(other.Hash), shared) {
+			n++
+		}
+		seen[other.Hash] = true
+	}
+	return n
+}
+
+// aboutOthers returns the end of a message about empty partitions; "" if no other key had rows in them.
+func (k Key) aboutOthers() string {
+	if k.numOthers == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; %s also had rows there, which a refill of this key leaves missing: "+
+		"load each such input with a new key, restricted by --where to the removed rows",
+		model.NumberOf(int64(k.numOthers), "other key"))
 }
 
 // columns are the partition columns of a key.
@@ -131,12 +165,12 @@ func (k Key) Refusal(spec *model.JobSpec) error {
 	case spec.Refill:
 		return nil
 	case len(columns) == 0:
-		return model.Failf(model.ReasonUser, "%s, but %s: nothing was added; %s to load the rows again", appended,
-			k.describeEmpty(), Advice)
+		return model.Failf(model.ReasonUser, "%s, but %s: nothing was added; %s to load the rows again%s", appended,
+			k.describeEmpty(), Advice, k.aboutOthers())
 	}
 	return model.Failf(model.ReasonUser,
-		"%s, but %s: nothing was added; %s to load the rows of these partitions, and no others", appended,
-		k.describeEmpty(), Advice)
+		"%s, but %s: nothing was added; %s to load the rows of these partitions, and no others%s", appended,
+		k.describeEmpty(), Advice, k.aboutOthers())
 }
 
 // maxNamed is the number of partitions that a message names.

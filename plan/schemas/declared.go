@@ -333,6 +333,9 @@ func (b *builder) recordTimes() error {
 			b.note("numbers in column %s are read as %s, because of its name: an ending of its --type, such as timestamp:s, "+
 				"states another unit", t.Path, declared.Unit{Step: t.Step, From: declared.Epoch})
 		}
+		if converts && undeclared && t.Step > 0 {
+			b.noteUnit(t)
+		}
 		remembered := b.Dataset != nil && slices.Contains(b.Dataset.Description.Forms.Types, t.Option)
 		if (converts || remembered || b.needsType(t.Path)) && !slices.Contains(d.options, t.Option) {
 			d.options = append(d.options, t.Option)
@@ -348,6 +351,22 @@ func (b *builder) recordTimes() error {
 		}
 	}
 	return nil
+}
+
+// noteUnit names the unit with which numbers become times, and the stored unit that it replaces.
+func (b *builder) noteUnit(t declared.Time) {
+	unit := declared.Unit{Step: t.Step, From: declared.TimeOf(t.Leaf.SchemaNode()).From}
+	if !t.ByName { // that has its own note
+		b.note("numbers in column %s are read as %s", t.Path, unit)
+	}
+	if b.Dataset == nil {
+		return
+	}
+	stored := declared.NewAsked(model.TextOptions{Types: b.Dataset.Description.Forms.Types}, nil).Step(t.Path)
+	if stored > 0 && stored != t.Step {
+		b.note("warning: column %s: the unit %s replaces the stored unit %s, also for later jobs that state none",
+			t.Path, unit, declared.Unit{Step: stored, From: unit.From})
+	}
 }
 
 // needsType reports whether later text needs the type that the user has given to a column of times. A date or a local
