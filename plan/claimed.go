@@ -65,35 +65,35 @@ func Replaces(s *survey.Survey, old []layout.OldFile) ([]layout.OldFile, error) 
 // replacedByOverwrite is Replaces for a job that overwrites its output, which can be one of its inputs.
 func replacedByOverwrite(s *survey.Survey, old []layout.OldFile) ([]layout.OldFile, error) {
 	roots := listing.ReplacedInputs(&s.Spec)
-	for _, in := range roots {
-		read := map[layout.OldFile]bool{}
-		for _, f := range readFrom(s.Files(), in) {
-			read[f] = true
-		}
-		for _, f := range old {
-			if c := filenames.Classify(f.Path); c == filenames.Unfinished || c == filenames.Backup {
-				return nil, model.Failf(model.ReasonUser,
-					"the job replaces all files in its input %s, but does not read %s, which by its name is unfinished or a backup: "+
-						"move this file, or choose another --out", s.Spec.Out, f.Path)
-			}
-			if _, companion := filenames.ValuesOf(f.Path); companion && parquet.Visible(f.Path, f.Size) && !read[f] {
-				return nil, model.Failf(model.ReasonUser,
-					"the job replaces all files in its input %s, but does not read %s, which by its name has the keys or headers "+
-						"of Kafka messages: move this file, or choose another --out", s.Spec.Out, f.Path)
-			}
-			if parquet.Visible(f.Path, f.Size) && !read[f] {
-				return nil, model.Failf(model.ReasonConflict,
-					"%s in %s was added or changed while the job was planned, and the job replaces its input: run the job again",
-					f.Path, s.Spec.Out)
-			}
-		}
-		if len(s.Spec.Input) > len(roots) || len(s.Spec.Stages) > 0 {
-			break
-		}
-		// The output keeps its rows, so its read list and its keys stay valid.
-		return withoutValidMarkers(&s.Spec, old), nil
+	if len(roots) == 0 {
+		return old, nil
 	}
-	return old, nil
+	read := map[layout.OldFile]bool{}
+	for _, f := range readFrom(s.Files(), roots[0]) {
+		read[f] = true
+	}
+	for _, f := range old {
+		if c := filenames.Classify(f.Path); c == filenames.Unfinished || c == filenames.Backup {
+			return nil, model.Failf(model.ReasonUser,
+				"the job replaces all files in its input %s, but does not read %s, which by its name is unfinished or a backup: "+
+					"move this file, or choose another --out", s.Spec.Out, f.Path)
+		}
+		if _, companion := filenames.ValuesOf(f.Path); companion && parquet.Visible(f.Path, f.Size) && !read[f] {
+			return nil, model.Failf(model.ReasonUser,
+				"the job replaces all files in its input %s, but does not read %s, which by its name has the keys or headers "+
+					"of Kafka messages: move this file, or choose another --out", s.Spec.Out, f.Path)
+		}
+		if parquet.Visible(f.Path, f.Size) && !read[f] {
+			return nil, model.Failf(model.ReasonConflict,
+				"%s in %s was added or changed while the job was planned, and the job replaces its input: run the job again",
+				f.Path, s.Spec.Out)
+		}
+	}
+	if len(s.Spec.Input) > len(roots) || len(s.Spec.Stages) > 0 {
+		return old, nil
+	}
+	// The output keeps its rows, so its read list and its keys stay valid.
+	return withoutValidMarkers(&s.Spec, old), nil
 }
 
 // withoutValidMarkers returns the files of an output that its own rows replace. The partitions of a key stay valid only

@@ -64,15 +64,15 @@ func (w *Work) queue(ctx context.Context, a core.PlanJob,
 func (w *Work) awaitRelease(ctx context.Context, out string, began time.Time, pause time.Duration) {
 	ctx, stop := context.WithTimeout(ctx, pause)
 	defer stop()
-	factor := time.Duration(1)
+	least, most := lookLeast, lookMost
 	if storage.IsURL(out) {
-		factor = bucketFactor
+		least, most = bucketFactor*lookLeast, bucketFactor*lookMost
 	}
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(min(max(time.Since(began)/lookShare, factor*lookLeast), factor*lookMost)):
+		case <-time.After(min(max(time.Since(began)/lookShare, least), most)):
 		}
 		if claimed, err := w.isClaimed(ctx, out); err == nil && !claimed { // the next plan reports a lasting error
 			return
