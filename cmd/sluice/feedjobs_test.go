@@ -28,9 +28,16 @@ type feedRun struct {
 	*testing.T
 	*feed
 	rand   *rand.Rand
+	events *rand.Rand     // selects the changes of files and partitions
 	counts map[string]int // of events, for all feeds
 	script []string       // the commands so far, and their results
 	landed []string       // the files in the landing zones
+	notes  []string       // of the last job
+
+	// changing states that partitions are removed, and that landed files change. All jobs are then of one kind.
+	changing   bool
+	appends    []feedAppend
+	numChanges int // of landed files
 
 	numJobs int
 	hasRows bool
@@ -70,6 +77,7 @@ func (r *feedRun) put(dir string, file *feedFile) string {
 // play adds all files to the dataset mart: by appends, by --new, or by both.
 func (r *feedRun) play() {
 	how := oneOf(r.rand, "append", "new", "new", "both")
+	r.changing = how != "both" && r.events.IntN(4) > 0
 	for files := r.files; len(files) > 0; {
 		n := min(oneOf(r.rand, 1, 1, 1, 2, 2, 3), len(files), len(r.files)-1)
 		// A mart that has rows and no read list is refused by --new.
@@ -80,6 +88,7 @@ func (r *feedRun) play() {
 		}
 		r.hasRows = r.hasRows || slices.ContainsFunc(files[:n], func(f *feedFile) bool { return f.numRows > 0 })
 		files = files[n:]
+		r.change()
 		r.disturb()
 	}
 	if how != "append" && r.rand.IntN(2) == 0 {
@@ -94,32 +103,40 @@ func (r *feedRun) appendFiles(files []*feedFile) {
 		args = append(args, r.put("sent", file))
 	}
 	args = append(args, "--out", "mart", "--mode", "append", "--merge-schema")
-	if r.rand.IntN(5) == 0 {
-		args = append(args, "--key", strconv.Itoa(r.numJobs))
+	job := feedAppend{files: files, args: slices.Concat(args, r.layout)}
+	killable := r.rand.IntN(5) == 0
+	if killable || (r.changing && r.events.IntN(4) > 0) {
+		job.key = []string{"--key", strconv.Itoa(r.numJobs)}
 	}
-	r.add(slices.Concat(args, r.layout))
+	job.options = r.add(slices.Concat(job.args, job.key), killable)
+	r.appends = append(r.appends, job)
 }
 
-func (r *feedRun) landFiles(files []*feedFile) {
+// collection returns the job that reads the new files of the landing zones.
+func (r *feedRun) collection() []string {
 	args := []string{"repartition"}
 	for _, zone := range r.zones() {
 		args = append(args, filepath.Join("landing", zone))
 		r.must(os.MkdirAll(args[len(args)-1], 0o777))
 	}
+	return slices.Concat(args, []string{"--out", "mart", "--new", "--settle", "0"}, r.layout)
+}
+
+func (r *feedRun) landFiles(files []*feedFile) {
 	for _, file := range files {
 		r.landed = append(r.landed, r.put("landing", file))
 		r.record("# %s arrives", r.landed[len(r.landed)-1])
 	}
-	r.add(slices.Concat(args, []string{"--out", "mart", "--new", "--settle", "0"}, r.layout))
+	r.add(r.collection(), false)
 }
 
-// add runs a job. As long as it refuses a file, it is repeated with the option that the message names.
-func (r *feedRun) add(args []string) {
-	var options [][]string
+// add runs a job. As long as it refuses a file, it is repeated with the option that the message names. It returns
+// these options. With kill, each attempt first runs in a process that is killed; with --new, some do.
+func (r *feedRun) add(args []string, kill bool) (options [][]string) {
 	for {
 		command := slices.Concat(args, slices.Concat(options...))
 		// The notes of a job that states a form are needed for the comparison, and a killed process prints none.
-		killable := slices.Contains(args, "--key") || (slices.Contains(args, "--new") && r.rand.IntN(6) == 0)
+		killable := kill || (slices.Contains(args, "--new") && r.rand.IntN(6) == 0)
 		if killable && !slices.ContainsFunc(options, statesForm) {
 			r.kill(command)
 			r.disturb()
@@ -136,6 +153,7 @@ func (r *feedRun) add(args []string) {
 		r.keepEarlier(why)
 	}
 	r.options = append(r.options, options...)
+	return options
 }
 
 // statesForm reports whether an option states how numbers or dates are written.
@@ -156,6 +174,7 @@ func (r *feedRun) job(args []string) (why string) {
 	}
 	receipt := decode[model.Receipt](r.T, res.stdout)
 	r.record("  %d rows", receipt.RowsOut)
+	r.notes = receipt.Notes
 	for _, note := range receipt.Notes {
 		r.record("  note: %s", note)
 		if strings.HasSuffix(note, "they are not changed") {
@@ -281,14 +300,12 @@ func (r *feedRun) rename(from string) (to string) {
 	r.must(err)
 	dir, name := filepath.Split(from)
 	verb := oneOf(r.rand, "mv", "mv", "cp", "gzip", "gzip")
+	if verb == "cp" && r.changing { // a copy keeps the earlier rows of a corrected file, as the manual states
+		verb = "mv"
+	}
 	to = oneOf(r.rand, dir+"done/"+name, dir+"old-"+name)
 	if verb == "gzip" && r.format != feedParquet && !strings.HasSuffix(name, ".gz") {
-		var b bytes.Buffer
-		w, err := gzip.NewWriterLevel(&b, gzip.HuffmanOnly)
-		r.must(err)
-		_, err = w.Write(content)
-		r.must(errors.Join(err, w.Close()))
-		to, content = from+".gz", b.Bytes()
+		to, content = from+".gz", r.compress(content)
 		r.record("$ gzip %s", from)
 	} else {
 		r.record("$ %s %s %s", strings.Replace(verb, "gzip", "mv", 1), from, to)
@@ -300,13 +317,24 @@ func (r *feedRun) rename(from string) (to string) {
 	return to
 }
 
+func (r *feedRun) compress(content []byte) []byte {
+	var b bytes.Buffer
+	w, err := gzip.NewWriterLevel(&b, gzip.HuffmanOnly)
+	r.must(err)
+	_, err = w.Write(content)
+	r.must(errors.Join(err, w.Close()))
+	return b.Bytes()
+}
+
 // killVariable makes the test binary run its arguments as a command line of Sluice, and kill itself before the change
 // of the mart or its read list that has this number.
 const killVariable = "SLUICE_TEST_KILL_AT"
 
 // kill runs a command in another process, which is killed unless it makes few changes.
-func (r *feedRun) kill(args []string) {
-	at := r.rand.IntN(30)
+func (r *feedRun) kill(args []string) { r.killAt(args, r.rand.IntN(30)) }
+
+// killAt is kill for the change with a given number.
+func (r *feedRun) killAt(args []string, at int) {
 	r.recordCommand(args)
 	self, err := os.Executable()
 	r.must(err)

@@ -22,7 +22,9 @@ var (
 // ambiguous values no file is refused.
 //
 // Between the jobs the dataset is compacted, files are renamed, and processes are killed. After a refusal the job is
-// repeated with the options of the message, which the one job then gets as well.
+// repeated with the options of the message, which the one job then gets as well. Partitions are removed, and files are
+// corrected, grow and are rotated; the command of each such refusal has to succeed. Some feeds are also written to a
+// directory for each day.
 //
 // The seed determines the files, the commands, and before which change a process is killed. The order of concurrent
 // changes is up to the Go runtime.
@@ -33,7 +35,8 @@ func TestFeeds(t *testing.T) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			t.Chdir(t.TempDir())
 			random := rand.New(rand.NewPCG(seed, 0))
-			r := &feedRun{T: t, feed: newFeed(random), rand: random, counts: counts, earlier: feedRows{}}
+			r := &feedRun{T: t, feed: newFeed(random), rand: random, counts: counts, earlier: feedRows{},
+				events: rand.New(rand.NewPCG(seed, 1))}
 			defer func() {
 				if t.Failed() {
 					t.Logf("to repeat: go test ./cmd/sluice -run TestFeeds -feeds 1 -seed %d\n%s%s", seed, r.feed,
@@ -46,10 +49,14 @@ func TestFeeds(t *testing.T) {
 			}
 			r.play()
 			r.compare()
+			if len(r.zones()) == 1 && r.events.IntN(3) == 0 {
+				r.playDays()
+			}
 		})
 	}
 	t.Logf("%d feeds: %v", *numFeeds, counts)
-	for _, event := range []string{feedCSV, feedLines, feedParquet, "steady", "refusals", "compactions", "renames", "kills"} {
+	for _, event := range []string{feedCSV, feedLines, feedParquet, "steady", "refusals", "compactions", "renames", "kills",
+		"corrections", "growths", "rotations", "refills", "rereads", "days", "described days", "repairs of days"} {
 		if *numFeeds >= 20 && counts[event] == 0 {
 			t.Errorf("the feeds have no case of %q", event)
 		}

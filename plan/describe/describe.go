@@ -45,7 +45,7 @@ func Next(ctx context.Context, fsys vfs.FS, s *survey.Survey) (*layout.Descripti
 	case s.Nothing != "":
 		return nil, nil
 	case d.spec.Mode == model.ModeCompact:
-		return d.descriptionOfCompacted(ctx, fsys)
+		return d.descriptionOfCompacted(ctx, fsys, s.Unified)
 	case existing.AddsFiles(d.spec):
 		now, err := readfs.Markers(ctx, fsys, d.spec.Out)
 		if err != nil {
@@ -77,7 +77,9 @@ func Next(ctx context.Context, fsys vfs.FS, s *survey.Survey) (*layout.Descripti
 }
 
 // descriptionOfCompacted returns the description for a compaction, which changes only the files that it covers.
-func (d *describer) descriptionOfCompacted(ctx context.Context, fsys vfs.FS) (*layout.DescriptionChange, error) {
+// unified is the dataset whose columns the job writes, or nil.
+func (d *describer) descriptionOfCompacted(ctx context.Context, fsys vfs.FS,
+	unified *existing.DataSet) (*layout.DescriptionChange, error) {
 	stored, err := existing.ReadStored(ctx, fsys, d.spec.Out)
 	if err != nil || stored.Description == nil {
 		return nil, err
@@ -88,6 +90,10 @@ func (d *describer) descriptionOfCompacted(ctx context.Context, fsys vfs.FS) (*l
 	}
 	if err != nil || dataset == nil {
 		return nil, err
+	}
+	// The claim finishes the publication of a dead job, which can have changed a type in only some partitions so far.
+	if unified != nil && unify.SameColumns(unified.Schema, dataset.Schema) != nil {
+		return nil, ErrOtherDescription
 	}
 	next, err := dataset.Description.Encode()
 	return &layout.DescriptionChange{Next: next, WithoutRows: next, Base: stored.Digest}, err

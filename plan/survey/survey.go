@@ -82,6 +82,8 @@ type Survey struct {
 	ReplacedAgain func(old []layout.OldFile) ([]layout.OldFile, error)
 	// Compacted is set for a compaction.
 	Compacted Compacted
+	// Unified is the dataset whose columns a compaction with --unify writes; nil for other jobs.
+	Unified *existing.DataSet
 	// Table is set if the output is a table. With Nothing it is set only for a compaction and for a job with Landing.
 	Table *Table
 
@@ -167,7 +169,7 @@ func decide(ctx context.Context, r *Request, in *footers.Input, recoded widen.Re
 	s := &Survey{
 		Spec: r.Spec, Notes: slices.Concat(r.Notes, sc.Notes, p.Notes), Skipped: slices.Concat(r.Skipped, in.Skipped),
 		Schema: sc, Partitioning: p, Stored: r.Output.Stored,
-		Landing: r.Landing, Compacted: r.Compacted, Table: table,
+		Landing: r.Landing, Compacted: r.Compacted, Unified: r.Unified, Table: table,
 		fs: r.FS, purpose: r.Purpose, footers: in,
 	}
 	if rewritten == nil {
