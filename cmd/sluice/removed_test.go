@@ -67,6 +67,19 @@ func TestRefillOfPartitionsOfEachType(t *testing.T) {
 	}
 }
 
+//sluice:part gate
+func TestARefillWithoutRowsWarns(t *testing.T) {
+	t.Chdir(t.TempDir())
+	must(t, appendByDay(t, "a.csv", "id,day\n1,a\n2,typo\n", "--key", "k")...)
+	removeMatches(t, "mart/day=typo")
+	r := sluice(t, appendByDay(t, "a.csv", "id,day\n1,a\n2,b\n", "--key", "k", "--refill")...)
+	if out := r.stdout + r.stderr; !strings.Contains(out, "no rows were written") || !strings.Contains(out, "day=typo") {
+		t.Errorf("want a warning and the empty partition: %s", out)
+	}
+	must(t, appendByDay(t, "a.csv", "id,day\n1,a\n2,b\n", "--key", "k2", "--where", "day = 'b'")...)
+	must(t, "verify", "a.csv", "mart")
+}
+
 func TestAnInputWithoutRowsStoresNoKey(t *testing.T) {
 	t.Chdir(t.TempDir())
 	must(t, appendByDay(t, "a.csv", "id,day\n1,a\n")...)

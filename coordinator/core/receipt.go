@@ -109,6 +109,10 @@ func (j *job) rowsText() string {
 	return s
 }
 
+// noteRefilledNothing follows the note of the plan that names the empty partitions.
+const noteRefilledNothing = "warning: no rows were written, so the empty partitions of the key stay empty: " +
+	"if the input or an option differs from that of the first job, the changed rows need another key and --where"
+
 // makeReceipt returns the receipt of a job that ends, also if it failed.
 func (j *job) makeReceipt(now time.Time, state model.JobState, f *model.Failure) *model.Receipt {
 	r := &model.Receipt{
@@ -129,6 +133,9 @@ func (j *job) makeReceipt(now time.Time, state model.JobState, f *model.Failure)
 	j.countStages(r)
 	if j.Conf.DropsRows && j.Pub.Committed() {
 		r.Notes = slices.Concat(r.Notes, layout.DroppedNotes(r.Out, r.Filtered, r.RowsIn))
+	}
+	if j.Spec.Refill && state == model.JobSucceeded && r.Nothing == "" && r.RowsIn > 0 && r.RowsOut == 0 {
+		r.Notes = slices.Concat(r.Notes, []string{noteRefilledNothing})
 	}
 	j.addLanding(r)
 	j.addTable(r)
