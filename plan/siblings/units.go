@@ -25,7 +25,8 @@ func (c *comparison) keepTimes(d *difference) bool {
 		name, typ := model.CutType(option)
 		if _, unit := model.CutUnit(option); counts && name == d.column && unit > 0 {
 			typ = model.WithUnit(typ, unit)
-			d.adapted, d.common, d.fits, d.fromText = typ, typ, true, true
+			d.adapted, d.common = typ, typ
+			d.fits, d.fromText = true, true
 			return true
 		}
 	}
