@@ -25,6 +25,7 @@ import (
 //  9. After a job has ended, its map outputs and staged files are removed.
 //  10. Without faults, or with lasting faults of the shuffle, every job ends if there is an executor. If there is none,
 //     it fails after the grace period.
+//  11. While one job or one executor is bad, every other job succeeds; see isolation.go.
 type checker struct {
 	w   *World
 	now time.Time // of the last entry

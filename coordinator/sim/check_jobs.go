@@ -207,6 +207,7 @@ func (c *checker) ended(e *core.JobEnded) {
 	if e.State == model.JobSucceeded {
 		c.w.result.Succeeded++
 	}
+	c.othersSucceed(e)
 	c.output(e, j)
 }
 

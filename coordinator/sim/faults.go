@@ -80,6 +80,7 @@ type profile struct {
 	publish    int           // probability that a publish step fails, in permille
 	until      time.Duration // when faults stop
 	maxLasting int           // number of faults that do not stop
+	isolated   bool          // see isolation.go
 }
 
 func (w *World) drawProfile() profile {
@@ -108,6 +109,7 @@ func (w *World) drawProfile() profile {
 			p.enabled[f] = true
 		}
 	}
+	w.isolate(&p)
 	return p
 }
 

@@ -35,6 +35,7 @@ type simJob struct {
 	badStage   int        // whose program may fail; -1 for none
 	badProgram bool       // whether it does
 	fused      bool
+	bad        bool // a fault of the job itself has happened, so it may fail in an isolated run
 	// publishErrors counts the simulated failures of publish steps.
 	publishErrors int
 }
@@ -147,10 +148,12 @@ func (w *World) planJob(c *coordinator, a core.PlanJob) {
 			return
 		}
 		if w.hit(PlanError, 200) {
+			j.bad = true
 			c.receive(core.PlanFailed{Job: a.Job, Failure: *model.Failf(model.ReasonInput, "a footer cannot be read")})
 			return
 		}
 		if w.hit(BadInput, 300) {
+			j.bad = true
 			j.badSplit = w.rng.intn(len(j.splits))
 			if j.badStage >= 0 {
 				j.badSplit = -1

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"cmp"
 	"container/heap"
 	"fmt"
 	"io"
@@ -110,10 +109,10 @@ func (w *World) setUp() {
 	w.profile = w.drawProfile()
 	w.check = newChecker(w)
 	w.cluster = newCluster(w)
-	for range cmp.Or(w.opt.Executors, w.rng.between(1, 5)) {
+	for range w.numExecutors() {
 		w.newExecutor()
 	}
-	for i := range w.rng.between(1, 3) {
+	for i := range w.numJobs() {
 		w.newJob(i)
 	}
 	w.scheduleFaults()
