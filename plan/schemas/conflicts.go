@@ -34,8 +34,13 @@ func (c *comparison) refusal() error {
 			advice = c.howToConvert("convert the old and the new values with --widen " + options)
 		}
 	}
-	err := model.Failf(model.ReasonUser, "%s %s in %s, but %s in %s, so %s: %s", subject, first.describe(first.a),
-		first.a.where, first.describe(first.b), first.b.where, risk, advice)
+	inA, inB := first.describe(first.a), first.describe(first.b)
+	if i, ok := first.otherBranch(); ok {
+		subject = fmt.Sprintf("column %q is", strings.TrimPrefix(first.b.path+"."+declared.Member(i), "."))
+		inA, inB = first.a.Branches[i], first.b.Branches[i]
+	}
+	err := model.Failf(model.ReasonUser, "%s %s in %s, but %s in %s, so %s: %s", subject, inA, first.a.where, inB,
+		first.b.where, risk, advice)
 	if first.a.inDataset {
 		return existing.NewOtherType(declared.Top(first.b.node).Name(), err)
 	}
@@ -49,6 +54,17 @@ func (c *comparison) howToConvert(advice string) string {
 		return "the rows of this output cannot be converted: write the new files to another one"
 	}
 	return advice
+}
+
+// otherBranch returns the first position at which two unions with several branches differ.
+func (x conflict) otherBranch() (_ int, ok bool) {
+	n := min(len(x.a.Branches), len(x.b.Branches))
+	for i := 0; x.union && n > 1 && i < n; i++ {
+		if !declared.SameBranch(x.a.Branches[i], x.b.Branches[i]) {
+			return i, true
+		}
+	}
+	return 0, false
 }
 
 func (x conflict) describe(d declaration) string {

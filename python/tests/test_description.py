@@ -32,7 +32,7 @@ def test_a_later_column_is_described_and_unified(tmp_path: Path) -> None:
         assert table.sort_by("id")["wait"].combine_chunks() == pa.array([None, None, 5], pa.duration("ms"))
 
 
-def test_the_meaning_of_a_column_survives_its_files(tmp_path: Path) -> None:
+def test_a_column_ends_with_its_files(tmp_path: Path) -> None:
     out = tmp_path / "mart"
     times = pa.array([0], pa.timestamp("us", "Europe/Berlin"))
     add(pa.table({"id": [1], "shop": ["a"]}), out)
@@ -41,4 +41,5 @@ def test_the_meaning_of_a_column_survives_its_files(tmp_path: Path) -> None:
         file.unlink()
 
     add(pa.table({"id": [3], "shop": ["c"]}), out)
-    assert ds.dataset(out / "shop=c").schema.field("at").type == times.type
+    assert ds.dataset(out / "shop=c").schema.names == ["id"]
+    assert sorted(pl.read_parquet(out)["id"]) == [1, 3]

@@ -60,8 +60,10 @@ def write_dataset(
     check("write_dataset", options, [*names_of(LayoutOptions), *_ARGUMENTS, "data"])
     output("write_dataset", out, options)
     chunks = chunks_of(data)
+    # A cluster orders the jobs that wait, and lists them with the reason.
+    takes_turns = mode == "append" and not (coordinator and options.get("wait"))
     with (
-        turn_at(out, options) if mode == "append" else contextlib.nullcontext(),
+        turn_at(out, options) if takes_turns else contextlib.nullcontext(),
         Writer(
             out,
             schema,
