@@ -35,7 +35,7 @@ func TestFeaturesThatTheFourthReleaseLacks(t *testing.T) {
 		"numbers as times": {{in + "/events", "--type", "id=timestamp:s", "--partition-by", "day(id)"}},
 		"categories":       {{categories, "--no-shuffle"}},
 		"a derived column": {
-			{in + "/events", "--partition-by", "day(ts)"},
+			{in + "/events", "--mode", "append", "--partition-by", "day(ts)"}, // an append stores a description
 			{self, "--mode", "overwrite", "--partition-by", "kind"},
 			{in + "/events", "--mode", "append", "--partition-by", "kind"},
 		},
