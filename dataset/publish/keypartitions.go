@@ -28,6 +28,10 @@ import (
 // names are durable.
 const partitionsPrefix = descriptionPrefix + "key-"
 
+// emptiedMark begins the further lines of a refill, which repeat the directories that had no data file before it. It is
+// durable.
+const emptiedMark = "/"
+
 // maxPartitionMarkers limits the markers with partitions in an output: four more requests for a listing in a bucket,
 // and room for about 200,000 dates or numbers. The oldest keys lose their partitions first.
 const maxPartitionMarkers = 4000
@@ -80,33 +84,74 @@ func PartitionOf(file string) string {
 func (m Markers) KeyPartitions(hash string) (all []string) {
 	for _, k := range m.Keys {
 		if k.Hash == hash {
-			all = append(all, decodePartitions(m.partitions[k.UUID])...)
+			written, _ := decodePartitions(m.partitions[k.UUID])
+			all = append(all, written...)
 		}
 	}
 	slices.Sort(all)
 	return slices.Compact(all)
 }
 
-// decodePartitions returns the partitions in the markers of a job; none if they are incomplete or damaged.
-func decodePartitions(parts []DescriptionPart) []string {
+// EmptiedSince returns the partitions of a key that the refill of another key has found without data files, and that
+// have got no rows of this key since. They have files again, but none with its rows.
+func (m Markers) EmptiedSince(hash string) []string {
+	isLost := map[string]bool{}
+	for _, k := range m.Keys {
+		if k.Hash != hash && len(isLost) == 0 {
+			continue
+		}
+		written, emptied := decodePartitions(m.partitions[k.UUID])
+		if k.Hash == hash {
+			for _, p := range written {
+				isLost[p] = false
+			}
+			continue
+		}
+		for _, p := range emptied {
+			if _, isOwn := isLost[p]; isOwn {
+				isLost[p] = true
+			}
+		}
+	}
+	maps.DeleteFunc(isLost, func(_ string, lost bool) bool { return !lost })
+	return slices.Sorted(maps.Keys(isLost))
+}
+
+// decodePartitions returns the partitions in the markers of a job, and those of them that it has found without data
+// files. There are none if the markers are incomplete or damaged.
+func decodePartitions(parts []DescriptionPart) (written, emptied []string) {
 	encoded, err := joinParts(parts)
 	if err != nil {
-		return nil
+		return nil, nil
 	}
 	r, err := zlib.NewReader(bytes.NewReader(encoded))
 	if err != nil {
-		return nil
+		return nil, nil
 	}
 	text, err := io.ReadAll(io.LimitReader(r, maxPartitionBytes+1))
 	if err != nil || len(text) > maxPartitionBytes {
-		return nil
+		return nil, nil
 	}
-	return strings.Split(string(text), "\n")
+	for line := range strings.SplitSeq(string(text), "\n") {
+		if p, ok := strings.CutPrefix(line, emptiedMark); ok {
+			emptied = append(emptied, p)
+		} else {
+			written = append(written, line)
+		}
+	}
+	return written, emptied
 }
 
 // partitionMarkers returns the paths of the markers with the partitions of a job that adds some files.
 func partitionMarkers(a commit.StepArgs, added []model.StagedFile) ([]string, error) {
-	text := strings.Join(partitionsWithNewRows(added, a.Rewritten), "\n")
+	written := partitionsWithNewRows(added, a.Rewritten)
+	lines := slices.Clone(written)
+	for _, p := range a.Emptied {
+		if _, found := slices.BinarySearch(written, p); found {
+			lines = append(lines, emptiedMark+p)
+		}
+	}
+	text := strings.Join(lines, "\n")
 	if text == "" || len(text) > maxPartitionBytes {
 		return nil, nil
 	}
@@ -180,7 +225,7 @@ func pathsOfParts(byJob map[string][]DescriptionPart) (paths []string) {
 func (m Markers) PartitionMarkersBy(columns []string) []string {
 	found := maps.Clone(m.partitions)
 	maps.DeleteFunc(found, func(_ string, parts []DescriptionPart) bool {
-		partitions := decodePartitions(parts)
+		partitions, _ := decodePartitions(parts)
 		return len(partitions) == 0 || !slices.Equal(hive.Names(partitions[0]+"/"), columns)
 	})
 	return pathsOfParts(found)

@@ -57,6 +57,12 @@ func isKeyMarker(rel string) bool {
 	return ok
 }
 
+// HashOfKey returns the hash in the path of the marker of a key.
+func HashOfKey(marker string) string {
+	k, _ := parseKeyMarker(marker)
+	return k.Hash
+}
+
 // HasKey reports whether the output has the key with a hash.
 func (m Markers) HasKey(hash string) bool {
 	return slices.ContainsFunc(m.Keys, func(k KeyMarker) bool { return k.Hash == hash })

@@ -108,6 +108,15 @@ func (w *Work) LacksKey(ctx context.Context, spec model.JobSpec) bool {
 	return err == nil && len(m.Keys) < publish.MaxKeys
 }
 
+// emptiedPartitions returns commit.StepArgs.Emptied. The files of the job are not in the output yet.
+func (w *Work) emptiedPartitions(ctx context.Context, a commit.StepArgs) ([]string, error) {
+	if a.KeyMarker == "" || !a.Conf.Spec.Refill {
+		return nil, nil
+	}
+	_, key, err := w.key(ctx, a.Conf.Out, publish.HashOfKey(a.KeyMarker))
+	return key.WithoutFiles(), err
+}
+
 // rewrittenFiles returns commit.StepArgs.Rewritten. The files exist until the job has committed.
 func (w *Work) rewrittenFiles(ctx context.Context, a commit.StepArgs) (files []model.StagedFile, err error) {
 	if a.KeyMarker == "" || a.Mode != model.ModeCompact {

@@ -167,6 +167,9 @@ func (w *Work) publishStep(ctx context.Context, step commit.Step, a commit.StepA
 		if a.Rewritten, err = w.rewrittenFiles(ctx, a); err != nil {
 			return commit.StepResult{}, err
 		}
+		if a.Emptied, err = w.emptiedPartitions(ctx, a); err != nil {
+			return commit.StepResult{}, err
+		}
 	}
 	// Files of the list that stay are useless but harmless, and the next job removes them.
 	if a.List != nil && step == commit.Cleanup {

@@ -67,7 +67,44 @@ func TestNotesOnOtherKeysAndUnits(t *testing.T) {
 	w.removeAll("mart/type=t1/")
 	w.refuses(a, "1 other key also had rows")
 	says(refilling(a), "1 other key also had rows")
-	says(refilling(b), "another key has filled it again")
+	says(refilling(a), "no partition of the key is empty")
+}
+
+func TestEachKeyOfARemovedPartitionRefillsIt(t *testing.T) {
+	everywhere(t, func(w *world) {
+		a, b := w.keyed("a", 1, 2), w.keyed("b", 3, 4)
+		c := w.keyed("c", 6)
+		for _, s := range []model.JobSpec{a, b, c} {
+			w.run(s)
+		}
+		for range 2 {
+			w.removeAll("mart/type=t1/")
+			w.run(refilling(b))
+			w.refuses(a, "type=t1", "another key ran with --refill")
+			if !w.lacksKey(a) {
+				w.Error("a cluster would return the earlier job")
+			}
+			w.run(refilling(a))
+			for _, s := range []model.JobSpec{a, b, c} {
+				w.addsNothing(refilling(s))
+			}
+			w.wantIDs(1, 2, 3, 4, 6)
+		}
+	})
+}
+
+func TestAKeyWhoseFilesAreMovedBackAddsNothing(t *testing.T) {
+	w := newWorld(t, false)
+	a, b := w.keyed("a", 1), w.keyed("b", 3)
+	w.run(a)
+	file := w.files("mart/type=t1/")[0]
+	content := w.get(file)
+	w.run(b)
+	w.removeAll("mart/type=t1/")
+	w.run(refilling(b))
+	w.put(file, content)
+	w.addsNothing(refilling(a))
+	w.wantIDs(1, 3)
 }
 
 func TestAKeyOfAnOutputWithoutDirectories(t *testing.T) {

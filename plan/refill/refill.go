@@ -6,6 +6,7 @@ package refill
 import (
 	"context"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/existing"
 	"github.com/sluice-engine/sluice/storage"
@@ -28,16 +30,28 @@ const Advice = "repeat the job with --refill"
 type Key struct {
 	// Stored reports that the output has the key.
 	Stored bool
-	// Empty are the partitions that got rows of the key and have no data file, in order; see publish.PartitionOf.
+	// Empty are the partitions that got rows of the key and have lost them, in order; see publish.PartitionOf. They have
+	// no data file, or had none when another key refilled them.
 	Empty []string
 
+	refilled      []string // those of Empty that have files of other keys, in order
 	numPartitions int
-	numOthers     int // other keys with rows in the empty partitions
+	numOthers     int // other keys with rows in the partitions without files
+}
+
+// WithoutFiles returns those of Empty that have no data file.
+func (k Key) WithoutFiles() []string {
+	return slices.DeleteFunc(slices.Clone(k.Empty), func(p string) bool { return contains(k.refilled, p) })
+}
+
+func contains(sorted []string, p string) bool {
+	_, found := slices.BinarySearch(sorted, p)
+	return found
 }
 
 // NoteNoneEmpty is for a refill that finds no empty partition.
-const NoteNoneEmpty = "no partition of the key is empty; if one was removed and another key has filled it again, " +
-	"the rows of this key are missing there: they need a new key, and --where for that partition"
+const NoteNoneEmpty = "no partition of the key is empty; if one was removed and a job with a new key or without one " +
+	"has filled it again, the rows of this key can be missing there: they need a new key, and --where for that partition"
 
 // Complete reports whether the job has nothing to add.
 func (k Key) Complete() bool { return k.Stored && len(k.Empty) == 0 }
@@ -76,22 +90,42 @@ func Among(ctx context.Context, fsys vfs.FS, out string, m publish.Markers, hash
 	if len(files) > 0 && len(filled) == 0 {
 		return k, nil // another program has changed the partitioning, so the rows can be anywhere
 	}
-	k.Empty = slices.DeleteFunc(partitions, func(p string) bool {
-		values, ok := by.values(p + "/")
-		return !ok || filled[values]
-	})
-	if len(k.Empty) > 0 {
-		k.numOthers = countOthers(m, hash, k.Empty)
+	emptied := withoutRestored(m.EmptiedSince(hash), m, hash, files)
+	for _, p := range partitions {
+		switch values, ok := by.values(p + "/"); {
+		case ok && !filled[values]:
+			k.Empty = append(k.Empty, p)
+		case ok && contains(emptied, p):
+			k.Empty, k.refilled = append(k.Empty, p), append(k.refilled, p)
+		}
+	}
+	if empty := k.WithoutFiles(); len(empty) > 0 {
+		k.numOthers = countOthers(m, hash, empty)
 	}
 	return k, nil
 }
 
+// withoutRestored returns the partitions that have no file of a job with a key. A user can move such files back after a
+// refill of another key.
+func withoutRestored(partitions []string, m publish.Markers, hash string, files []parquet.Found) []string {
+	for _, k := range m.Keys {
+		if k.Hash != hash || len(partitions) == 0 {
+			continue
+		}
+		restored := map[string]bool{}
+		for _, f := range files {
+			if strings.Contains(path.Base(f.RelPath), k.UUID) {
+				restored[publish.PartitionOf(f.RelPath)] = true
+			}
+		}
+		partitions = slices.DeleteFunc(partitions, func(p string) bool { return restored[p] })
+	}
+	return partitions
+}
+
 // countOthers returns the number of other keys that had rows in some partitions, which are in order.
 func countOthers(m publish.Markers, hash string, partitions []string) (n int) {
-	shared := func(p string) bool {
-		_, found := slices.BinarySearch(partitions, p)
-		return found
-	}
+	shared := func(p string) bool { return contains(partitions, p) }
 	seen := map[string]bool{hash: true}
 	for _, other := range m.Keys {
 		if !seen[other.Hash] && slices.ContainsFunc(m.KeyPartitions(other.Hash), shared) {
@@ -108,7 +142,7 @@ func (k Key) aboutOthers() string {
 		return ""
 	}
 	return fmt.Sprintf("; %s also had rows there, which a refill of this key leaves missing: "+
-		"load each such input with a new key, restricted by --where to the removed rows",
+		"the job of each key needs --refill",
 		model.NumberOf(int64(k.numOthers), "other key"))
 }
 
@@ -177,8 +211,15 @@ func (k Key) Refusal(spec *model.JobSpec) error {
 const maxNamed = 5
 
 func (k Key) describeEmpty() string {
-	if k.Empty[0] == "." {
+	const refilled = "until the job of another key ran with --refill"
+	switch {
+	case k.Empty[0] == "." && len(k.refilled) > 0:
+		return "it had no data files " + refilled
+	case k.Empty[0] == ".":
 		return "it has no data files now"
+	case len(k.refilled) > 0:
+		return fmt.Sprintf("these rows are missing in %d of their %s (%s), because %s had no data files %s", len(k.Empty),
+			model.NumberOf(int64(k.numPartitions), "partition"), nameSome(k.Empty), nameSome(k.refilled), refilled)
 	}
 	verb := "are"
 	if len(k.Empty) == 1 {

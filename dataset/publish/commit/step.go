@@ -41,6 +41,8 @@ type StepArgs struct {
 	KeyMarker string
 	// Rewritten has the names and rows of the files that an append with a key writes again. Only Record needs it.
 	Rewritten []model.StagedFile
+	// Emptied has the partitions without data files that a job refills. Only Record needs it.
+	Emptied []string
 	// Description is published with the files; nil if the job leaves that of the output unchanged.
 	Description *layout.DescriptionChange
 }
