@@ -139,17 +139,25 @@ func (r *feedRun) removePartition() {
 	})
 }
 
-// appendAgain repeats the appends with a file that has lost rows. A partition that is filled again counts as present
-// for every key, so only the first job has its key, and the others select the rows with a condition.
+// appendAgain repeats the appends with a file that has lost rows. Jobs without a key select the rows with a condition.
+// They run last, because a partition that they have filled counts as present for every key.
 func (r *feedRun) appendAgain(where string, hasLostRows func(*feedFile) bool) {
 	jobs := slices.DeleteFunc(slices.Clone(r.appends),
 		func(job feedAppend) bool { return !slices.ContainsFunc(job.files, hasLostRows) })
-	if i := slices.IndexFunc(jobs, func(job feedAppend) bool { return job.key != nil }); i >= 0 {
-		r.followRefusal(slices.Concat(jobs[i].args, jobs[i].key, slices.Concat(jobs[i].options...)), "--refill")
-		r.counts["refills"]++
-		jobs = slices.Delete(jobs, i, i+1)
+	for _, job := range jobs {
+		if job.key != nil {
+			why := r.job(slices.Concat(job.args, job.key, slices.Concat(job.options...)))
+			if !slices.Contains(r.commandIn(why), "--refill") {
+				r.Fatalf("got the refusal %q, want one with a command with --refill", why)
+			}
+			// A later job can have changed a type, which is a further refusal with its own advice.
+			r.add(slices.DeleteFunc(r.commandIn(why), func(arg string) bool { return arg == "-o" || arg == "json" }), false)
+			r.counts["refills"]++
+		}
 	}
 	for _, job := range jobs {
-		r.add(slices.Concat(job.args, []string{"--where", where}), false)
+		if job.key == nil {
+			r.add(slices.Concat(job.args, []string{"--where", where}), false)
+		}
 	}
 }
