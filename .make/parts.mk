@@ -77,7 +77,7 @@ page.deployment: build tool-parts system-chromium system-node test/browser/node_
 lint-workflows: tool-actionlint
 	$(BIN)/actionlint
 
-# The cluster needs a default storage class, or nine free volumes of 10Gi. Without a registry, LOAD is the command that
+# The cluster needs a default storage class, or 30 free volumes of 10Gi. Without a registry, LOAD is the command that
 # loads an image into the cluster, such as "kind load docker-image".
 export SLUICE_TEST_REGISTRY := $(REGISTRY)
 export SLUICE_TEST_LOAD     := $(LOAD)

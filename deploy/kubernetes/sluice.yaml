@@ -167,6 +167,19 @@ spec:
         accessModes: [ReadWriteOnce]
         resources: {requests: {storage: 10Gi}}
 ---
+# An executor that stops copies its map outputs to the others, so a drain must not stop them all at once.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: sluice-executor
+  labels: {app.kubernetes.io/name: sluice, app.kubernetes.io/component: executor}
+spec:
+  maxUnavailable: 1
+  # An executor that cannot start does not hold up the drain of its node.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {app.kubernetes.io/name: sluice, app.kubernetes.io/component: executor}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -35,6 +35,7 @@ const (
 	monitored  = "podMonitor: {enabled: true}\n"
 	scaled     = "autoscaling: {enabled: true}\n"
 	restricted = "networkPolicy: {enabled: true}\n"
+	onClaims   = "executor: {scratch: {volumeClaim: true}}\n"
 )
 
 // The chart with default values is the plain manifest, except for the namespace and three labels of each object.
@@ -68,7 +69,7 @@ func differences(path string, got, want any) (found []string) {
 	if !gotMap || !wantMap {
 		both := []any{got, want}
 		if text(both, "0") != text(both, "1") {
-			found = append(found, fmt.Sprintf("%s\nchart: %s\nplain: %s", path, text(both, "0"), text(both, "1")))
+			found = append(found, fmt.Sprintf("%s\ngot:  %s\nwant: %s", path, text(both, "0"), text(both, "1")))
 		}
 		return found
 	}
@@ -82,7 +83,7 @@ func differences(path string, got, want any) (found []string) {
 
 // Two releases in a namespace share only the default Secrets of the token and the store.
 func TestAnotherReleaseHasOtherNames(t *testing.T) {
-	for _, values := range []string{monitored + scaled + restricted, asJob + restricted} {
+	for _, values := range []string{monitored + scaled + restricted + onClaims, asJob + restricted} {
 		manifest, err := template(t, "other", values+"serviceAccount: {create: true}")
 		if err != nil {
 			t.Fatal(err)
@@ -109,6 +110,8 @@ const (
 	container      = ".spec.containers.0"
 	autoscaler     = "HorizontalPodAutoscaler/sluice-executor.spec"
 	monitor        = "PodMonitor/sluice"
+	budget         = "PodDisruptionBudget/sluice-executor"
+	scratchClaim   = ".spec.volumes.0.ephemeral.volumeClaimTemplate.spec"
 	// Paths that begin with these names are checked in several pods.
 	everyPod   = "every pod"
 	clusterPod = "coordinator and executor"
@@ -180,6 +183,9 @@ var effects = []effect{
 	{"job.resources.requests", `{"cpu":7}`, asJob, jobPod + container + ".resources.requests.cpu", "7"},
 	{"job.resources.limits", `{"cpu":7}`, asJob, jobPod + container + ".resources.limits.cpu", "7"},
 	{"job.scratch.size", `"7Gi"`, asJob, jobPod + ".spec.volumes.0.emptyDir.sizeLimit", "7Gi"},
+	{"job.scratch.volumeClaim", "true", asJob, jobPod + scratchClaim, `"storage":"100Gi"`},
+	{"job.scratch.storageClass", `"ssd"`, "mode: job\njob: {args: [gc], scratch: {volumeClaim: true}}\n",
+		jobPod + scratchClaim + ".storageClassName", "ssd"},
 
 	{"allow", `["s3://b/a b","/l"]`, "", coordinatorPod + container + ".args", `"--allow=s3://b/a b","--allow=/l"`},
 	{"auth.existingSecret", `"t"`, "", clusterPod + ".spec.volumes", `"secretName":"t"`},
@@ -216,6 +222,13 @@ var effects = []effect{
 	{"executor.resources.limits", `{"cpu":7}`, "", executorPod + container + ".resources.limits.cpu", "7"},
 	{"executor.scratch.size", `"5Gi"`, "", executorPod + ".spec.volumes.0.emptyDir.sizeLimit", "5Gi"},
 	{"executor.scratch.size", `"5Gi"`, "", executorPod + container + ".args", "--temp-limit=4608MiB"},
+	{"executor.scratch.volumeClaim", "true", "", executorPod + scratchClaim, `"storage":"100Gi"`},
+	{"executor.scratch.volumeClaim", "true", "", executorPod + ".spec.volumes.0.emptyDir", "null"},
+	{"executor.scratch.size", `"5Gi"`, onClaims, executorPod + scratchClaim, `"storage":"5Gi"`},
+	{"executor.scratch.storageClass", `"ssd"`, onClaims, executorPod + scratchClaim + ".storageClassName", "ssd"},
+	{"executor.disruptionBudget.enabled", "false", "", budget, "null"},
+	{"executor.disruptionBudget.maxUnavailable", "3", "", budget + ".spec", `"maxUnavailable":3,`},
+	{"executor.disruptionBudget.maxUnavailable", `"10%"`, "", budget + ".spec", `"maxUnavailable":"10%"`},
 	{"executor.nodeSelector", `{"c":"d"}`, "nodeSelector: {a: b}\n", executorPod + ".spec.nodeSelector", `{"c":"d"}`},
 	{"executor.tolerations", `[{"key":"k"}]`, "", executorPod + ".spec.tolerations", `[{"key":"k"}]`},
 	{"executor.affinity", `{"nodeAffinity":{}}`, "", executorPod + ".spec.affinity", "nodeAffinity"},
@@ -336,6 +349,11 @@ func TestBadValuesAreRefused(t *testing.T) {
 		asJob + monitored:                              "podMonitor.enabled has no effect in mode job",
 		asJob + withTLS:                                "tls.existingSecret has no effect in mode job",
 
+		"executor: {disruptionBudget: {maxUnavailable: 0}}":    "maxUnavailable",
+		"executor: {disruptionBudget: {maxUnavailable: 0%}}":   "maxUnavailable",
+		"executor: {disruptionBudget: {maxUnavailable: '2'}}":  "maxUnavailable",
+		"executor: {scratch: {storageClass: ssd}}":             "set executor.scratch.volumeClaim",
+		"job: {scratch: {storageClass: ssd}}":                  "set job.scratch.volumeClaim",
 		"fullnameOverride: " + strings.Repeat("a", 41):         "at most 40",
 		"history: {url: s3://b/h, existingClaim: h}":           "set one of them",
 		"history: {url: /tmp/history}":                         "is not on a volume",
@@ -370,7 +388,7 @@ func TestChartUsesFlagsThatExist(t *testing.T) {
 }
 
 func TestChartPassesLint(t *testing.T) {
-	for _, values := range []string{withTLS + monitored + scaled + restricted, asJob} {
+	for _, values := range []string{withTLS + monitored + scaled + restricted + onClaims, asJob} {
 		mustRun(t, values, programs.Find(t, "helm"), "lint", "--strict", chart, "-f", "-")
 	}
 }

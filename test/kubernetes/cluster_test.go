@@ -49,7 +49,12 @@ func (n *namespace) awaitPods(tag string, executors int) {
 	if len(pods) != 3+executors {
 		n.t.Fatalf("%d pods, want 3 coordinators and %d executors", len(pods), executors)
 	}
-	for _, pod := range pods {
+	n.checkNoRestarts()
+}
+
+func (n *namespace) checkNoRestarts() {
+	n.t.Helper()
+	for _, pod := range list(n.get("pods", "-l", "app.kubernetes.io/name=sluice"), "items") {
 		if text(pod, "status.containerStatuses.0.restartCount") != "0" {
 			n.t.Errorf("%s was restarted: %s", text(pod, "metadata.name"), text(pod, "status.containerStatuses.0.lastState"))
 		}
@@ -105,7 +110,7 @@ func (j job) finish() {
 		s := j.status()
 		return text(s, "state") == "succeeded", fmt.Sprint(s)
 	})
-	j.n.sluice("verify", landing, j.out)
+	j.n.lake.checkEvents(j.out)
 }
 
 // duringJobs starts an upgrade when a job has map outputs, and keeps a job running until all pods have the new image.

@@ -26,15 +26,15 @@ const (
 )
 
 // images are the names under which the cluster finds the images of this run.
-type images struct{ repository, previous, current, next, s3, receiver string }
+type images struct{ repository, previous, last, current, next, s3, receiver string }
 
 var (
 	loadImages sync.Once
 	loaded     *images
 )
 
-// theImages gives the images of `make image image-s3` and of the previous release new tags, and loads them into the
-// cluster. next has the same program as current.
+// theImages gives the images of `make image image-s3` and of two releases new tags, and loads them into the cluster.
+// last is the newest release, and next has the same program as current.
 func theImages(t *testing.T) images {
 	t.Helper()
 	loadImages.Do(func() {
@@ -42,20 +42,23 @@ func theImages(t *testing.T) images {
 		if prefix != "" {
 			prefix = strings.TrimSuffix(prefix, "/") + "/"
 		}
-		i := images{repository: prefix + "sluice", previous: run + "-previous", current: run + "-current",
-			next: run + "-next", s3: prefix + "sluice-s3:" + run, receiver: prefix + "sluice-receiver:" + run}
-		context := t.TempDir()
-		mustRun(t, "", "cp", released.Program(t, root, previous), filepath.Join(context, "sluice"))
-		mustRun(t, "FROM sluice:latest\nCOPY sluice /sluice\n", "docker", "build", "-t", i.sluice(i.previous), "-f", "-",
-			context)
+		i := images{repository: prefix + "sluice", previous: run + "-previous", last: run + "-last",
+			current: run + "-current", next: run + "-next", s3: prefix + "sluice-s3:" + run,
+			receiver: prefix + "sluice-receiver:" + run}
+		for tag, commit := range map[string]string{i.previous: previous, i.last: released.Last} {
+			context := t.TempDir()
+			mustRun(t, "", "cp", released.Program(t, root, commit), filepath.Join(context, "sluice"))
+			mustRun(t, "FROM sluice:latest\nCOPY sluice /sluice\n", "docker", "build", "-t", i.sluice(tag), "-f", "-", context)
+		}
 		mustRun(t, "", "docker", "tag", "sluice:latest", i.sluice(i.current))
 		mustRun(t, "FROM sluice:latest\nLABEL test=next\n", "docker", "build", "-t", i.sluice(i.next), "-")
 		mustRun(t, "", "docker", "tag", "sluice-s3:latest", i.s3)
-		context = t.TempDir()
+		context := t.TempDir()
 		mustRun(t, "", "env", "CGO_ENABLED=0", "go", "build", "-o", context, "./testdata/receiver")
 		mustRun(t, "FROM scratch\nCOPY receiver /\nUSER 65532\nENTRYPOINT [\"/receiver\"]\n", "docker", "build", "-t",
 			i.receiver, "-f", "-", context)
-		for _, image := range []string{i.sluice(i.previous), i.sluice(i.current), i.sluice(i.next), i.s3, i.receiver} {
+		for _, image := range []string{i.sluice(i.previous), i.sluice(i.last), i.sluice(i.current), i.sluice(i.next),
+			i.s3, i.receiver} {
 			mustRun(t, "", "sh", "-c", cmp.Or(os.Getenv("SLUICE_TEST_LOAD"), "docker push")+` "$0"`, image)
 			mustRun(t, "", "docker", "rmi", image)
 		}
@@ -77,6 +80,8 @@ type namespace struct {
 	token  string
 	// tls has the flags for TLS that clients need.
 	tls []string
+	// lake is the bucket of the S3 server.
+	lake *lake
 }
 
 // fixtures is the manifest of a namespace. The image has no shell: a coordinator on loopback keeps the client's pod
@@ -170,6 +175,7 @@ func newNamespace(t *testing.T, rows int) *namespace {
 	}
 	n.kubectl(fmt.Sprintf(fixtures, n.images.s3, n.images.sluice(n.images.current), n.token), "apply", "-f", "-")
 	n.kubectl("", "wait", "--for=condition=Ready", "pod/s3", "pod/client", "--timeout", deadline.String())
+	n.lake = newLake(n)
 	n.sluice("gen", "events", "--out", landing, "--rows", fmt.Sprint(rows), "--files", "40", "--types", "20")
 	return n
 }
@@ -197,6 +203,11 @@ func (n *namespace) pods(component string) []any {
 
 // helm returns the output of a command of Helm for the chart with some values.
 func (n *namespace) helm(verb, release, values string, flags ...string) (string, error) {
+	return n.helmWith(chart, verb, release, values, flags...)
+}
+
+// helmWith is helm for the chart in another directory.
+func (n *namespace) helmWith(chart, verb, release, values string, flags ...string) (string, error) {
 	return run(values, "helm", append([]string{verb, release, chart, "-n", n.name, "-f", "-", "--set-string",
 		"image.repository=" + n.images.repository + ",image.tag=" + n.images.current}, flags...)...)
 }

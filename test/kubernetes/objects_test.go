@@ -1,5 +1,5 @@
-// Package kubernetes tests the Helm chart and the plain manifests. The tests in chart_test.go and command_test.go need
-// only Helm. The others install both on the cluster that kubectl uses, and run only in `make test-kubernetes`.
+// Package kubernetes tests the Helm chart and the plain manifests. Tests that render the chart need only Helm. Those
+// that call newNamespace install it on the cluster that kubectl uses, and run only in `make test-kubernetes`.
 package kubernetes
 
 import (

@@ -96,8 +96,11 @@ job:
   resources:
     requests: {cpu: "2", memory: 4Gi}
     limits: {memory: 4Gi}
+  # As executor.scratch.
   scratch:
     size: 100Gi
+    volumeClaim: false
+    storageClass: ""
 
 # Mode cluster
 
@@ -144,6 +147,12 @@ executor:
   replicas: null
   # The time in which an executor that stops copies its map outputs to others.
   leaveTimeoutSeconds: 50
+  # Limits evictions, such as those of a drain. Switch it off if a budget of your own selects the executors: Kubernetes
+  # evicts no pod that has two.
+  disruptionBudget:
+    enabled: true
+    # How many executors may be away at a time: a number, or a share such as 10%.
+    maxUnavailable: 1
   extraArgs: []
   # An executor derives its threads from the CPU request, and its memory from the limit.
   resources:
@@ -152,6 +161,10 @@ executor:
   scratch:
     # In Gi. An executor uses nine tenths of it, because Kubernetes evicts a pod that exceeds it.
     size: 100Gi
+    # false: on the disk of the node. true: on a PersistentVolumeClaim for each pod, which is deleted with the pod.
+    volumeClaim: false
+    # Of the claims. Default: that of the cluster.
+    storageClass: ""
   nodeSelector: {}
   tolerations: []
   affinity: {}

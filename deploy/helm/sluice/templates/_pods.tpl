@@ -161,3 +161,26 @@ livenessProbe:
 {{ toYaml . }}
 {{- end }}
 {{- end }}
+
+{{/*
+The volume for the scratch of an executor or a job. The claim is part of the pod and not of the StatefulSet, whose claims
+cannot change in an upgrade.
+*/}}
+{{- define "sluice.scratch" -}}
+{{- $scratch := (get (first .).Values (last .)).scratch -}}
+- name: scratch
+  {{- if $scratch.volumeClaim }}
+  ephemeral:
+    volumeClaimTemplate:
+      metadata:
+        labels: {{- include "sluice.selector" . | nindent 10 }}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: {{ $scratch.size }}}}
+        {{- with $scratch.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+  {{- else }}
+  emptyDir: {sizeLimit: {{ $scratch.size }}}
+  {{- end }}
+{{- end }}

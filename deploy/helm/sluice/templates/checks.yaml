@@ -26,6 +26,12 @@
 {{- fail (printf "podLabels: the chart selects its pods by %s: remove this label" .) }}
 {{- end }}
 {{- end }}
+{{- range list "executor" "job" }}
+{{- $scratch := (get $v .).scratch | default dict }}
+{{- if and $scratch.storageClass (not $scratch.volumeClaim) }}
+{{- fail (printf "%s.scratch.storageClass applies only to a claim: set %s.scratch.volumeClaim to true, or remove it" . .) }}
+{{- end }}
+{{- end }}
 
 {{- if eq $v.mode "job" }}
 

@@ -62,8 +62,7 @@ spec:
                 {{- end }}
                 {{- include "sluice.mounts" $pod | trim | nindent 16 }}
           volumes:
-            - name: scratch
-              emptyDir: {sizeLimit: {{ $v.scratch.size }}}
+            {{- include "sluice.scratch" $pod | nindent 12 }}
             {{- if $v.spec }}
             - name: job
               configMap: {name: {{ $name }}-job}

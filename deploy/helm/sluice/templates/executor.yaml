@@ -3,6 +3,23 @@
 {{- $pod := list . "executor" }}
 {{- $v := .Values.executor }}
 {{- $tenths := trimSuffix "Gi" $v.scratch.size | int | mul 9 }}
+{{- /* The defaults are repeated, because `helm upgrade --reuse-values` takes those of the installed chart. */}}
+{{- $budget := $v.disruptionBudget | default dict }}
+{{- if dig "enabled" true $budget }}
+# An executor that stops copies its map outputs to the others, so a drain must not stop them all at once.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ $name }}-executor
+  {{- include "sluice.metadata" $pod | nindent 2 }}
+spec:
+  maxUnavailable: {{ $budget.maxUnavailable | default 1 | toJson }}
+  # An executor that cannot start does not hold up the drain of its node.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {{- include "sluice.selector" $pod | nindent 6 }}
+---
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -46,7 +63,6 @@ spec:
             - {name: scratch, mountPath: /scratch}
             {{- include "sluice.mounts" $pod | trim | nindent 12 }}
       volumes:
-        - name: scratch
-          emptyDir: {sizeLimit: {{ $v.scratch.size }}}
+        {{- include "sluice.scratch" $pod | nindent 8 }}
         {{- include "sluice.volumes" $pod | trim | nindent 8 }}
 {{- end }}
