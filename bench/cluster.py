@@ -11,7 +11,7 @@ import subprocess
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import cast
+from typing import TypeVar, cast
 
 from measure import BenchError, ProcessFailed
 
@@ -22,6 +22,8 @@ EXECUTOR_MEMORY = "2GiB"
 START_SECONDS = 20
 LEAVE_SECONDS = 20
 
+AnyCluster = TypeVar("AnyCluster", bound="Cluster")
+
 
 class Cluster:
     """Processes of the binary to be measured, with directories of their own below `directory`.
@@ -30,12 +32,14 @@ class Cluster:
     not know a flag.
     """
 
-    def __init__(self, sluice: str, directory: Path, threads: int, executor_flags: Sequence[str] = ()) -> None:
+    def __init__(self, sluice: str, directory: Path, threads: int, executor_flags: Sequence[str] = (),
+                 memory: str = EXECUTOR_MEMORY) -> None:
         self.sluice = sluice
         self.directory = directory
         # Fewer threads than executors means one thread each: more than cores, but no executor without.
         self.threads = max(1, threads // EXECUTORS)
         self.executor_flags = executor_flags
+        self.memory = memory
         self.processes: list[subprocess.Popen[bytes]] = []
         self.address = f"127.0.0.1:{free_port()}"
 
@@ -43,16 +47,19 @@ class Cluster:
     def pids(self) -> list[int]:
         return [process.pid for process in self.processes]
 
-    def __enter__(self) -> Cluster:
+    def scratch(self, executor: int) -> Path:
+        return self.directory / f"executor-{executor}"
+
+    def __enter__(self: AnyCluster) -> AnyCluster:
         try:
             self.directory.mkdir(parents=True)
             self._start("coordinator", "--listen", self.address, "--data-dir", str(self.directory / "coordinator"))
             self._wait_for("a healthy coordinator", lambda: self._ask("health", self.address) is not None)
             for number in range(EXECUTORS):
-                scratch = self.directory / f"executor-{number}"
+                scratch = self.scratch(number)
                 scratch.mkdir()
                 self._start("executor", "--coordinator", self.address, "--temp-dir", str(scratch), "--threads",
-                            str(self.threads), "--memory-limit", EXECUTOR_MEMORY, *self.executor_flags)
+                            str(self.threads), "--memory-limit", self.memory, *self.executor_flags)
             self._wait_for(f"{EXECUTORS} executors", self._all_registered)
         except BaseException:
             self._stop()
@@ -64,8 +71,12 @@ class Cluster:
 
     def _start(self, *arguments: str) -> None:
         with open(self._log(len(self.processes)), "wb") as log:
-            self.processes.append(subprocess.Popen([self.sluice, *arguments], stdin=subprocess.DEVNULL, stdout=log,
+            self.processes.append(subprocess.Popen(self._command(arguments), stdin=subprocess.DEVNULL, stdout=log,
                                                    stderr=log, start_new_session=True))
+
+    def _command(self, arguments: Sequence[str]) -> list[str]:
+        """The command that starts the next process."""
+        return [self.sluice, *arguments]
 
     def _log(self, number: int) -> Path:
         return self.directory / f"process-{number}.log"
