@@ -10,6 +10,7 @@ import resource
 import shutil
 import subprocess
 import sys
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -18,6 +19,7 @@ from cluster import Cluster
 from measure import BenchError, cpu_seconds
 
 ROWS = 800_000
+WATCH_SECONDS = 10
 
 
 @dataclass
@@ -35,25 +37,54 @@ def events(sluice: str, work: Path, files: int, types: int, rows: int = ROWS) ->
     return path
 
 
-def repartition(sluice: str, source: Path, *options: str) -> Run:
-    """Runs a job. The CPU time is that of the command alone."""
+def repartition(sluice: str, source: Path, *options: str, watch: Callable[[], None] = lambda: None) -> Run:
+    """Runs a job, and calls `watch` every few seconds. The CPU time is that of the commands alone."""
     out = source.with_name("pieces-out")
     shutil.rmtree(out, ignore_errors=True)
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
     command = [sluice, "repartition", str(source), "--out", str(out), "-o", "json", *options]
-    done = subprocess.run(command, capture_output=True, text=True)
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as job:
+        try:
+            while job.returncode is None:
+                try:
+                    stdout, stderr = job.communicate(timeout=WATCH_SECONDS)
+                except subprocess.TimeoutExpired:
+                    watch()
+        finally:
+            job.kill()
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
-    if done.returncode != 0:
-        raise BenchError(done.stderr[-2000:])
+    if job.returncode != 0:
+        raise BenchError(stderr[-2000:])
     shutil.rmtree(out)
-    return Run(json.loads(done.stdout), after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime)
+    return Run(json.loads(stdout), after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime)
+
+
+def refuse_repeats(sluice: str, address: str) -> None:
+    """Raises BenchError, with lines of the job's log, if an attempt has failed or a map output was lost."""
+
+    def ask(*arguments: str) -> str:
+        return subprocess.run([sluice, *arguments, "--coordinator", address], capture_output=True, text=True).stdout
+
+    for job in json.loads(ask("get", "jobs", "-o", "json") or "[]"):
+        stages = job["stages"] or []
+        failed, lost = sum(s["failed_attempts"] for s in stages), sum(s["lost_outputs"] for s in stages)
+        if failed or lost:
+            lines = [line for line in ask("logs", job["id"]).splitlines() if "failed" in line or "lost" in line]
+            raise BenchError("\n".join([f"{failed} attempts have failed, and {lost} map outputs are lost:", *lines[:5]]))
 
 
 def on_cluster(sluice: str, source: Path, options: list[str], *executor_flags: str) -> Run:
-    """Runs a job on a new cluster. The bytes are those that its executors read from files and sockets."""
+    """Runs a job on a new cluster, where no task may run twice.
+
+    The bytes are those that its executors read from files and sockets.
+    """
     with Cluster(sluice, source.with_name("pieces-cluster"), 1, ["--remote-blocks", *executor_flags]) as cluster:
         before = cpu_seconds(cluster.pids)
-        run = repartition(sluice, source, "--coordinator", cluster.address, *options)
+        run = repartition(sluice, source, "--coordinator", cluster.address, *options,
+                          watch=lambda: refuse_repeats(sluice, cluster.address))
+        refuse_repeats(sluice, cluster.address)
+        if run.receipt["retries"] > 0:
+            raise BenchError(f"{run.receipt['retries']} attempts were started in addition to the first one of their task")
         read = sum(int(Path(f"/proc/{pid}/io").read_text().split()[1]) for pid in cluster.pids[1:])
         return Run(run.receipt, run.cpu + cpu_seconds(cluster.pids) - before, read)
 
@@ -88,7 +119,7 @@ def serving(sluice: str, work: Path) -> None:
 
 
 def thousands(sluice: str, work: Path) -> None:
-    """5,000 map outputs and 2,000 reduce tasks at a time, with 1,024 open files."""
+    """5,000 map outputs and 2,000 reduce tasks at a time, with 1,024 open files. No task may run twice."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (1024, 1024))
     # With -n, partitions of less than 4 MiB would share their tasks.
     options = ["--initial-partition-num", "2000", "--split-size", "64KiB", "--target-file-size", "64KiB"]

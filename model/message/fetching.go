@@ -26,7 +26,8 @@ type Fetching struct {
 	Bytes      int64
 	LocalBytes int64
 	// Waiting is the longest time for which a request, or a read of a file, has now been waiting for its next new byte,
-	// over all its tries. It is 0 if none waits. A request that its reader has paused does not wait.
+	// over all its tries. It is 0 if none waits. A request that its reader has paused does not wait. Unless Busy
+	// is set, the time begins at the last sign that the holder was busy.
 	Waiting time.Duration
 	// Cause is the last error of the request that waits longest; "" if the holder is only silent.
 	Cause string

@@ -332,6 +332,48 @@ func TestAHolderThatOpensManyIndexesIsNotSilent(t *testing.T) {
 	}
 }
 
+// The coordinator replaces a holder that is not busy after a wait of 15 s.
+func TestSilenceBeginsWhenAHolderStopsBeingBusy(t *testing.T) {
+	many := shape{maps: 200, holders: 1, segments: 1, buckets: 1, values: 1, pieces: 1, size: long.size}
+	simulate(t, "", many, func(t *testing.T, n *network) {
+		n.tracker.SetFollows(true)
+		n.lookup.Store(int64(400 * time.Millisecond))
+		r := n.read(n.options(), everything(), nil)
+		if f := n.last("e0", 61*time.Second); !f.Busy {
+			t.Errorf("got %+v, want a busy holder", f)
+		}
+		n.links["holder-0"].mute.Store(true)
+		if f := n.last("e0", 11*time.Second); f.Busy || f.Waiting > 12*time.Second {
+			t.Errorf("got %+v, want a silence of at most 12 s since the last notice", f)
+		}
+		if f := n.last("e0", 5*time.Second); f.Busy || f.Waiting < 15*time.Second {
+			t.Errorf("got %+v, want a silence of at least 15 s", f)
+		}
+		n.links["holder-0"].mute.Store(false)
+		n.wantAll(r, everything())
+	})
+}
+
+// An overloaded holder can take long to accept a call, while it sends notices to others.
+func TestANoticeExplainsAllWaitsForItsHolder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tracker := new(Tracker)
+		about := subject{job: "j"}
+		accepted, unanswered := tracker.watch(about, "a", nil), tracker.watch(about, "a", nil)
+		accepted.call()
+		unanswered.call()
+		for second := 1; second <= 30; second++ {
+			<-time.After(time.Second)
+			if second%3 == 0 {
+				accepted.notice()
+			}
+			if f := tracker.Report()[0]; !f.Busy && second >= 3 {
+				t.Fatalf("after %d s: got %+v, want a busy holder", second, f)
+			}
+		}
+	})
+}
+
 func TestCausesAreShort(t *testing.T) {
 	const dialing = `connection error: desc = "transport: Error while dialing: dial tcp 10.0.0.3:7400: `
 	const read = "read tcp 10.0.0.2:41752->10.0.0.3:7400: "

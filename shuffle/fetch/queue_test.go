@@ -94,21 +94,50 @@ func TestMessagesAreSmallerWithManyStreams(t *testing.T) {
 	}
 }
 
-func TestOnlyCallersThatRepeatLeaveTheQueue(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s, fetch := oneOutput(t, vfs.OS, 100)
-		for range maxOpening {
-			s.opening <- struct{}{}
-		}
-		repeats := metadata.NewIncomingContext(t.Context(), metadata.Pairs(repeatsWhenBusy, "1"))
-		if err := fetch(repeats, func(int) {}); status.Code(err) != codes.ResourceExhausted {
-			t.Errorf("got %v, want RESOURCE_EXHAUSTED", err)
-		}
-		time.AfterFunc(time.Hour, func() { <-s.opening })
-		if err := fetch(t.Context(), func(int) {}); err != nil {
-			t.Errorf("a caller of an earlier version got %v, want its pieces", err)
-		}
-	})
+// A stream stays in either queue for as long as it takes. It gets notices only while the disk works, and only if its
+// caller accepts them.
+func TestQueuedStreamsGetNotices(t *testing.T) {
+	takes := metadata.Pairs(repeatsWhenBusy, "1", takesNotices, "1")
+	for name, c := range map[string]struct {
+		reading bool
+		md      metadata.MD
+		step    time.Duration // of each stream that has a turn
+		want    int
+	}{
+		"for a lookup":       {false, takes, 100 * time.Millisecond, 20},
+		"for a read":         {true, takes, 100 * time.Millisecond, 20},
+		"a slow disk":        {true, takes, time.Second, 0},
+		"an earlier version": {false, nil, 100 * time.Millisecond, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s, fetch := oneOutput(t, vfs.OS, 100)
+			full := s.opening
+			if c.reading {
+				full = s.reading
+			}
+			for range cap(full) {
+				full <- struct{}{}
+			}
+			var others sync.WaitGroup
+			others.Go(func() {
+				for range 61 * time.Second / c.step {
+					<-time.After(c.step)
+					s.steps.Add(int64(cap(full)))
+				}
+				<-full
+			})
+			var notices atomic.Int64
+			err := fetch(metadata.NewIncomingContext(t.Context(), c.md), func(bytes int) {
+				if bytes == 0 {
+					notices.Add(1)
+				}
+			})
+			others.Wait()
+			if err != nil || notices.Load() != int64(c.want) {
+				t.Errorf("%s: %d notices and %v, want %d and the pieces", name, notices.Load(), err, c.want)
+			}
+		})
+	}
 }
 
 func TestAServerWithoutDescriptorsOrDiskLosesNoOutput(t *testing.T) {

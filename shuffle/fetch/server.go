@@ -56,6 +56,7 @@ type Server struct {
 	opening queue
 	reading queue
 	streams atomic.Int64 // that send pieces
+	steps   atomic.Int64 // lookups and reads that have ended; see sendNotices
 }
 
 // NewServer returns a block server. fsys should be a store.Cache. resolve returns the files of a finished map attempt
@@ -79,10 +80,13 @@ func (s *Server) Fetch(req *blocksv1.FetchRequest, stream grpc.ServerStreamingSe
 	if want := model.ExecutorID(req.GetExecutor()); want != "" && s.id != "" && want != s.id {
 		return wire.Status(codes.FailedPrecondition, fmt.Sprintf("this is executor %s, not %s", s.id, want)).Err()
 	}
+	var notices sync.WaitGroup
+	defer notices.Wait()
 	ctx, cancel := context.WithCancel(stream.Context())
 	defer cancel()
 	out := &outlet{stream: stream}
 	defer out.close()
+	notices.Go(func() { s.sendNotices(ctx, out) })
 	err := s.Await(func() error { return s.serve(ctx, req, out) })
 	var panicked *parallel.PanicError
 	if errors.As(err, &panicked) {
@@ -96,8 +100,9 @@ func (s *Server) Fetch(req *blocksv1.FetchRequest, stream grpc.ServerStreamingSe
 
 // outlet is the stream of a call, which must not be used after the call has returned.
 type outlet struct {
-	mu     sync.Mutex        // guards stream; held during a send
+	mu     sync.Mutex        // guards the rest; held during a send
 	stream grpc.ServerStream // nil after close
+	sent   bool              // a message was sent since the last call of notify
 }
 
 // send owns the buffers of the message.
@@ -108,6 +113,7 @@ func (o *outlet) send(data mem.BufferSlice) error {
 		data.Free()
 		return context.Canceled
 	}
+	o.sent = true
 	return o.stream.SendMsg(&rawMessage{data: data})
 }
 
@@ -125,7 +131,7 @@ func (s *Server) serve(ctx context.Context, req *blocksv1.FetchRequest, out *out
 			err = wire.Status(codes.Internal, cerr.Error()).Err()
 		}
 	}()
-	if err := s.open(ctx, &m, req, out); err != nil {
+	if err := s.open(ctx, &m, req); err != nil {
 		return err
 	}
 	s.streams.Add(1)
@@ -139,9 +145,9 @@ func (s *Server) serve(ctx context.Context, req *blocksv1.FetchRequest, out *out
 		if err := out.send(data); err != nil {
 			return err
 		}
-		return reading.begin(ctx, nil)
+		return reading.begin(ctx)
 	}
-	if err := reading.begin(ctx, nil); err != nil {
+	if err := reading.begin(ctx); err != nil {
 		return err
 	}
 	return s.stream(ctx, &m, &w, req)
@@ -172,13 +178,12 @@ func checkRequest(req *blocksv1.FetchRequest) error {
 }
 
 // open resolves the sources and opens their segments.
-func (s *Server) open(ctx context.Context, m *merged, req *blocksv1.FetchRequest, out *outlet) error {
+func (s *Server) open(ctx context.Context, m *merged, req *blocksv1.FetchRequest) error {
 	opening := turn{queue: s.opening}
-	if err := opening.begin(ctx, patienceOf(ctx)); err != nil {
+	if err := opening.begin(ctx); err != nil {
 		return err
 	}
 	defer opening.end()
-	notify := noticesOf(ctx, out)
 	rg := wire.Value[model.ReduceRange](req.GetRange())
 	var start *position
 	if p := req.GetStart(); p != nil {
@@ -210,9 +215,7 @@ func (s *Server) open(ctx context.Context, m *merged, req *blocksv1.FetchRequest
 		case err != nil:
 			return sourceStatus(codes.DataLoss, attempt, err)
 		}
-		if err := notify(); err != nil {
-			return err
-		}
+		s.steps.Add(1)
 	}
 	return nil
 }
@@ -258,6 +261,7 @@ func (s *Server) stream(ctx context.Context, m *merged, w *frameWriter, req *blo
 		if err := m.pop(); err != nil {
 			return sourceStatus(codes.DataLoss, attempt(at.source), err)
 		}
+		s.steps.Add(1)
 	}
 	var all totals
 	for _, t := range m.totals {

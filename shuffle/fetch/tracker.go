@@ -86,21 +86,8 @@ func (t *Tracker) Report() []message.Fetching {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.poll(time.Now())
-	notBusy := map[subject]bool{}
-	for w := range t.watches {
-		if !w.waits {
-			continue
-		}
-		sum := w.sum()
-		// A reader waits for a slow holder, too, whose last byte has just arrived.
-		waited := max(w.waited, time.Millisecond)
-		if waited > sum.Waiting {
-			sum.Waiting, sum.Cause = waited, w.cause
-		}
-		undecided := w.cause == "" && w.waited < busyFor // the request may be in the holder's queue
-		notBusy[w.subject] = notBusy[w.subject] || (!w.busy && !undecided)
-		sum.Busy = (sum.Busy || w.busy) && !notBusy[w.subject]
-	}
+	t.shareNotices()
+	t.sumWaits()
 	var out []message.Fetching
 	for _, sum := range t.sums {
 		out = append(out, *sum)
@@ -111,6 +98,45 @@ func (t *Tracker) Report() []message.Fetching {
 			cmp.Compare(a.Holder.Number, b.Holder.Number))
 	})
 	return out
+}
+
+// shareNotices applies the notices since the last report to all calls that wait for the same holder. A notice shows
+// that the network and the disk of the holder work, and an overloaded process can take long to accept or read a call.
+// The caller holds mu.
+func (t *Tracker) shareNotices() {
+	works := map[subject]bool{}
+	for w := range t.watches {
+		works[w.subject] = works[w.subject] || w.noticed
+		w.noticed = false
+	}
+	for w := range t.watches {
+		if works[w.subject] && w.waits && w.calling {
+			w.excuse()
+		}
+	}
+}
+
+// sumWaits adds the current waits to the next report. The holder is busy unless a request has a reason to doubt it; the
+// report then has the longest wait of such requests. The caller holds mu.
+func (t *Tracker) sumWaits() {
+	doubted := map[subject]bool{}
+	for w := range t.watches {
+		undecided := w.cause == "" && w.waiting() < busyFor // the request may be in the holder's queue
+		if w.waits && !w.busy && !undecided {
+			doubted[w.subject] = true
+		}
+	}
+	for w := range t.watches {
+		if !w.waits || (w.busy && doubted[w.subject]) {
+			continue
+		}
+		sum := w.sum()
+		sum.Busy = sum.Busy || w.busy
+		// A reader waits for a slow holder, too, whose last byte has just arrived.
+		if waited := max(w.waiting(), time.Millisecond); waited > sum.Waiting {
+			sum.Waiting, sum.Cause = waited, w.cause
+		}
+	}
 }
 
 // poll updates all watches, at most twice in a tick. The caller holds mu.

@@ -15,7 +15,7 @@ const (
 	minEstimate = 1 << 10
 	// maxEstimate limits the estimate of one message. Beyond it, the bytes on the connection belong to other calls.
 	maxEstimate = 4 * maxFrame
-	// busyFor is how long the answer "busy" explains that the next call gets no answer.
+	// busyFor is how long a notice or the answer "busy" explains that nothing else arrives.
 	busyFor = 10 * time.Second
 	// minPause is the least time between two messages that counts as a pause of the reader.
 	minPause = 20 * time.Millisecond
@@ -36,7 +36,11 @@ type watch struct {
 	updated time.Time     // when the time was last added to waited
 	waited  time.Duration // since the last progress
 	cause   string        // the last error since then
-	busy    bool          // that error does not indicate a fault
+	busy    bool          // that error does not indicate a fault, or the holder has sent a notice
+	noticed bool          // a notice has arrived since the last report
+	// excused is the part of waited before the last sign that the holder is busy. If the signs end, only the rest counts
+	// as silence. Otherwise one late notice would turn a wait of minutes in a queue into a silence of minutes.
+	excused time.Duration
 
 	calling bool          // a call is open
 	silent  time.Duration // the part of waited that belongs to this call
@@ -103,6 +107,7 @@ func (w *watch) sum() *message.Fetching {
 
 func (w *watch) progress() {
 	w.waited, w.silent = 0, 0
+	w.excused = 0
 	w.cause, w.busy = "", false
 }
 
@@ -177,12 +182,26 @@ func (w *watch) arrived(n int64) {
 	w.waits, w.polled = false, false
 }
 
-// notice records that the holder still looks up the pieces of the call. It is busy, but has made no progress.
+// notice records that the holder works, but has no piece for this call yet.
 func (w *watch) notice() {
 	w.lock()
 	defer w.unlock()
+	w.noticed = true
+	w.excuse()
+}
+
+// excuse records that the wait so far is no sign of a fault.
+func (w *watch) excuse() {
 	w.cause, w.busy = "", true
-	w.silent = 0
+	w.silent, w.excused = 0, w.waited
+}
+
+// waiting returns the time without progress while the holder is busy, and otherwise the time of its silence.
+func (w *watch) waiting() time.Duration {
+	if w.busy {
+		return w.waited
+	}
+	return w.waited - w.excused
 }
 
 // verified records that the last message has completed a piece.
@@ -206,6 +225,9 @@ func (w *watch) failed(cause string, busy bool) {
 	defer w.unlock()
 	w.countFiles()
 	w.cause, w.busy = cause, busy
+	if busy {
+		w.excused = w.waited
+	}
 	w.sampling = false
 	w.calling, w.polled = false, false
 	w.waits = true
@@ -228,12 +250,12 @@ func (w *watch) rest() {
 	w.calling, w.polled = false, false
 }
 
-// state returns the time without progress, and the last error in that time.
+// state returns the result of waiting, and the last error since the last progress.
 func (w *watch) state() (waited time.Duration, cause string, busy bool) {
 	w.lock()
 	defer w.unlock()
 	w.tracker.poll(w.updated)
-	return w.waited, w.cause, w.busy
+	return w.waiting(), w.cause, w.busy
 }
 
 // end removes the watch from its tracker.
