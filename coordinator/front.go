@@ -170,6 +170,14 @@ func (f *Front) Successes(ctx context.Context) (map[string]core.LastSuccess, err
 	return nil, f.notLeader()
 }
 
+// WantedExecutors returns the number of executors that an autoscaler should run.
+func (f *Front) WantedExecutors(ctx context.Context) (int, error) {
+	if co := f.current(); co != nil {
+		return co.WantedExecutors(ctx)
+	}
+	return 0, f.notLeader()
+}
+
 // Coordinators implements transport.JobsBackend. Every server answers this call itself, even if there is no leader.
 func (f *Front) Coordinators(context.Context) ([]model.CoordinatorStatus, error) {
 	return f.c.Coordinators(), nil

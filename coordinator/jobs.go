@@ -153,6 +153,15 @@ func (co *Coordinator) Successes(ctx context.Context) (map[string]core.LastSucce
 	return all, nil
 }
 
+// WantedExecutors returns the number of executors that an autoscaler should run.
+func (co *Coordinator) WantedExecutors(ctx context.Context) (int, error) {
+	var n int
+	if err := co.call(ctx, request{read: func(c *core.Core) { n = c.WantedExecutors() }}); err != nil {
+		return 0, err
+	}
+	return n, nil
+}
+
 // Executors returns all executors that the coordinator knows.
 func (co *Coordinator) Executors(ctx context.Context) (es []model.ExecutorStatus, err error) {
 	err = co.call(ctx, request{read: func(c *core.Core) { es = c.Executors() }})

@@ -45,8 +45,10 @@ func (e *Executor) start(a model.Assignment) {
 // runInTurn is run within Config.MaxReducing. Map attempts never wait, because reduce attempts may wait for them.
 func (e *Executor) runInTurn(ctx context.Context, a model.Assignment) {
 	if a.Spec.Kind == model.TaskReduce {
+		e.setQueued(a.Attempt, true)
 		select {
 		case e.reducing <- struct{}{}:
+			e.setQueued(a.Attempt, false)
 			defer func() { <-e.reducing }()
 		case <-ctx.Done():
 			e.finish(a.Attempt, model.AttemptResult{}, "",
@@ -55,6 +57,12 @@ func (e *Executor) runInTurn(ctx context.Context, a model.Assignment) {
 		}
 	}
 	e.run(ctx, a)
+}
+
+func (e *Executor) setQueued(id model.AttemptID, queued bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.running[id].queued = queued
 }
 
 // rowsOf returns the number of rows that an attempt has to process, or 0 if it is not known.

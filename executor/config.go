@@ -59,6 +59,8 @@ type Config struct {
 	Slots   int
 	Memory  int64 // bytes for all attempts together
 	Log     *slog.Logger
+	// MaxSlots is that of message.Register: 0, or from Slots to Threads.
+	MaxSlots int
 	// MaxReducing limits the reduce attempts that have begun, each of which keeps some files open. Further ones wait for
 	// their turn. 0 means no limit.
 	MaxReducing int

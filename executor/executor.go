@@ -64,6 +64,7 @@ type attempt struct {
 	kind      model.TaskKind
 	rows      int64 // rows that it has to process; 0 if that is not known
 	progress  model.Progress
+	queued    bool // it waits for its turn; see Config.MaxReducing
 	revoked   bool // its result is not reported
 	givenBack bool // it was stopped, or not started, because the executor leaves
 }

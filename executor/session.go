@@ -88,6 +88,7 @@ func (e *Executor) register() message.Register {
 	r := message.Register{
 		Executor: e.c.ID, Previous: e.incarnation, Addr: e.c.Addr, HostID: e.c.HostID, Node: e.c.Node,
 		Threads: e.c.Threads, Slots: e.c.Slots, Memory: e.c.Memory, Scratch: space, Leaving: e.leave != nil, Stages: true,
+		MaxSlots: e.c.MaxSlots,
 		Features: slices.Sorted(maps.Keys(model.Features)),
 		DuckDB:   e.c.DuckDB, Commands: e.c.Commands, Protected: e.c.Protected, Follows: e.c.Fetches != nil,
 	}
@@ -172,6 +173,9 @@ func (e *Executor) heartbeat() message.Heartbeat {
 	defer e.mu.Unlock()
 	for _, a := range e.running {
 		h.Progress = append(h.Progress, a.progress)
+		if a.queued {
+			h.Queued = append(h.Queued, a.progress.Attempt)
+		}
 	}
 	return h
 }

@@ -294,6 +294,9 @@ type Assignment struct {
 	Threads int         // number of threads that the attempt may use
 	// Memory is the number of bytes that the attempt may use. 0 means that the executor divides its memory by threads.
 	Memory int64
+	// WholeMemory is set if the attempt has less memory than usual, because it starts next to others. It is the usual
+	// amount. Limits that change the bytes of the output depend on it, and not on Memory.
+	WholeMemory int64
 	// Program is that of the task's stage; nil if the rows do not change.
 	Program *Program
 	// Reads are the stages whose shuffles the program reads, in the order of Program.Reads. It is empty if the task reads

@@ -36,7 +36,7 @@ type ExecutorOptions struct {
 	// earlier that no job needs it; 0 is scratch.DefaultKeep.
 	KeepScratch time.Duration
 	Threads     int
-	Slots       int
+	Slots       int // 0: one map task of each job at a time, and those of other jobs on the threads that are free
 	Memory      int64
 	transport.Protection
 	GossipPort int    // port of gossip, TCP and UDP; 0 = any free port
@@ -164,7 +164,7 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 	ex, err := executor.New(executor.Config{
 		ID: id, Scratch: space, HostID: hostID, Node: o.Node, Addr: addr,
 		Threads: o.Threads, Slots: max(o.Slots, 1), Memory: process.AttemptMemory(budget), Log: o.Logger,
-		Open: find.open, Stalled: space.Stalled, Indexes: indexes,
+		Open: find.open, Stalled: space.Stalled, Indexes: indexes, MaxSlots: cmp.Or(o.Slots, o.Threads),
 		Run: metrics.Attempts(process.Attempts{
 			Executor: id, Scratch: space, Stores: set, Buffers: buffers, Idle: idle, HostID: hostID, Pool: pool,
 			Indexes: indexes, Remote: o.RemoteBlocks, Protected: &protected, IsSecret: o.IsSecret,

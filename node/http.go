@@ -67,5 +67,6 @@ func (s *server) watched() monitor.Cluster {
 		Jobs:      s.front.Jobs,
 		Executors: s.front.Executors,
 		Successes: s.front.Successes,
+		Wanted:    s.front.WantedExecutors,
 	}
 }

@@ -24,6 +24,7 @@ func TestMetricsForAlerts(t *testing.T) {
 		Leads:     func() bool { return true },
 		Jobs:      func(context.Context) ([]model.JobStatus, error) { return nil, nil },
 		Executors: func(context.Context) ([]model.ExecutorStatus, error) { return nil, nil },
+		Wanted:    func(context.Context) (int, error) { return 0, nil },
 		Successes: func(context.Context) (map[string]core.LastSuccess, error) {
 			return map[string]core.LastSuccess{"nightly": {Ended: time.Unix(1234, 0), Regular: true},
 				"once": {Ended: time.Unix(1, 0), SetAside: new(int64(2))}}, nil

@@ -55,7 +55,7 @@ func (e JobStarted) apply(s *Scheduler, _ time.Time) error {
 		}
 	}
 	j := &job{id: e.Job, seq: s.nextSeq, shapes: slices.Clone(e.Shapes), pool: e.Pool, limits: e.Limits,
-		replicas: max(1, e.Replicas)}
+		replicas: max(1, e.Replicas), demand: e.Demand}
 	s.nextSeq++
 	if j.replicas > 1 {
 		s.replicated++
@@ -113,7 +113,7 @@ func (e ExecutorUp) apply(s *Scheduler, _ time.Time) error {
 	x.leaving = false
 	x.host, x.node = e.Host, cmp.Or(e.Node, e.Host)
 	x.threads = e.Threads
-	x.slots = e.Slots
+	x.slots, x.maxSlots = e.Slots, e.MaxSlots
 	x.memory = e.Memory
 	x.programs = e.Programs
 	x.slotThreads = max(1, e.Threads/e.Slots)
@@ -129,6 +129,9 @@ func (e ExecutorLost) apply(s *Scheduler, _ time.Time) error {
 		return nil
 	}
 	x := s.executors[at]
+	if x.up {
+		s.lastOffer = x.offer()
+	}
 	for _, r := range slices.Clone(x.running) {
 		s.end(r, AttemptLost)
 		r.st.requeue(r.task)
@@ -168,7 +171,7 @@ func (e AttemptStarted) apply(s *Scheduler, now time.Time) error {
 	}
 	x := s.name(e.On)
 	t.attempts = append(t.attempts, attempt{on: x, started: now, threads: e.Threads, memory: e.Memory})
-	t.waits = time.Time{}
+	t.waits, t.blocked = time.Time{}, time.Time{}
 	st.unqueue(e.Attempt.Task.Index)
 	st.running++
 	st.lookSoon(now)

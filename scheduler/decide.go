@@ -50,17 +50,16 @@ func (s *Scheduler) Quiet() { s.revokes = nil }
 
 // place proposes attempts. share.go determines the order of jobs. Within a job earlier stages come first, so that lost
 // outputs are written again before anything else, and within a stage larger tasks. Second attempts for stragglers start
-// only if no other attempt can.
-//
-// For a task that needs more than any executor has free, the executor with the lowest load is reserved. Otherwise
-// smaller tasks of other jobs would take every thread that becomes free.
+// only if no other attempt can. reserve.go describes how a task gets an executor if none has room for it.
 func (s *Scheduler) place(now time.Time, out []Action) []Action {
 	r := s.fillRoom(now)
 	if r.empty() {
 		return out
 	}
 	before := len(out)
+	s.applyClaims(now, r)
 	out = s.takeTurns(out, r, func(t *turn) (Launch, bool) { return s.nextLaunch(now, r, t) })
+	s.wakeForEndedClaims(now, r)
 	if len(out) > before || r.empty() || s.cfg.NoSpeculation {
 		return out
 	}
@@ -89,7 +88,7 @@ func (s *Scheduler) nextLaunch(now time.Time, r *room, t *turn) (l Launch, ok bo
 			case atLimit:
 				return Launch{}, false
 			case noRoom:
-				r.reserve(st)
+				r.reserve(now, t, st, &st.tasks[i])
 			}
 			t.passed++
 		}
@@ -132,7 +131,8 @@ func (s *Scheduler) nearer(now time.Time, r *room, t *turn, st *stage, tk *task,
 	if len(hosts) == 0 {
 		return far, false
 	}
-	if near := r.pick(t, st, tk, hosts, ""); near.x != nil && near.rank <= far.rank {
+	near := r.pick(t, st, tk, hosts, "")
+	if near.x != nil && near.rank <= far.rank && (far.narrow || !near.narrow) {
 		return near, false
 	}
 	if !r.someAt(hosts) {

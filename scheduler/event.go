@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 )
 
 // Event is a fact.
@@ -70,6 +71,8 @@ type JobStarted struct {
 	Limits Limits `json:"limits,omitzero"`
 	// Replicas is the number of executors that should hold a needed map output; values below 2 mean one.
 	Replicas int `json:"replicas,omitempty"`
+	// Demand is the least memory of its tasks that use a slot; see narrow.go.
+	Demand layout.Demand `json:"demand,omitzero"`
 }
 
 // StageStarted adds the tasks of a stage. Weights are their sizes in bytes; larger tasks start first. Durable.
@@ -88,6 +91,8 @@ type ExecutorUp struct {
 	Threads int
 	Slots   int   // map tasks at a time, or tasks with a program
 	Memory  int64 // bytes for all attempts together; 0 if unknown
+	// MaxSlots is that of message.Register; see narrow.go.
+	MaxSlots int
 	// Programs are the kinds of programs that it runs.
 	Programs Programs
 }

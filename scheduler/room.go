@@ -9,7 +9,7 @@ import (
 
 // room contains the free resources of the executors that may get attempts, during one round of placement.
 type room struct {
-	of     []space     // by incarnation; those with free threads that are not reserved
+	of     []space     // by incarnation; those with free threads that some task may take
 	usable []*executor // all of them, full ones too
 }
 
@@ -23,6 +23,9 @@ type space struct {
 	// aside states that the executor is set aside. It gets only attempts with a program, or with features, because no
 	// other executor runs them.
 	aside bool
+	// mapJobs has the job of each attempt that uses a slot, if the executor lets jobs exceed its slots together.
+	mapJobs []*job
+	reservation
 }
 
 // place is an executor for a task, with the resources that the attempt takes there.
@@ -30,7 +33,8 @@ type place struct {
 	x       *executor
 	threads int
 	memory  int64
-	rank    int // -1 where the task did not fail, else higher the later it did
+	narrow  bool // it has fewer threads or less memory than the task asks for
+	rank    int  // -1 where the task did not fail, else higher the later it did
 }
 
 // fillRoom computes the free resources. Executors that are set aside are omitted unless there are no others.
@@ -83,7 +87,7 @@ func (s *Scheduler) fillRoom(now time.Time) *room {
 func (r *room) add(x *executor, aside bool) {
 	if x.usedThreads < x.threads {
 		r.of = append(r.of, space{x: x, threads: x.usedThreads, memory: x.usedMemory, scratch: x.usedScratch, maps: x.maps,
-			aside: aside})
+			aside: aside, mapJobs: x.mapJobs()})
 	}
 }
 
@@ -142,7 +146,7 @@ func (sp *space) fits(st *stage, threads int, memory int64) bool {
 	if !sp.serves(st) {
 		return false
 	}
-	if st.usesSlot() && (sp.maps >= sp.x.slots || sp.x.lowScratch) {
+	if st.usesSlot() && (!sp.hasSlot(st.job) || sp.x.lowScratch) {
 		return false
 	}
 	return sp.threads+threads <= sp.x.threads && (sp.x.memory == 0 || sp.memory+memory <= sp.x.memory)
@@ -157,8 +161,9 @@ func (sp *space) short(st *stage, tk *task) bool {
 func emptier(a, b *space) bool { return a.threads*b.x.threads < b.threads*a.x.threads }
 
 // pick selects an executor for a task, among the given hosts if there are any, and never the excluded one. It prefers
-// executors on which the task did not fail, then those where it failed longest ago, then those with probably enough
-// scratch space, then the least loaded, then the first by id. x is nil if no executor has room.
+// executors on which the task did not fail, then those where it failed longest ago, then those with all that it asks
+// for, then those with probably enough scratch space, then the least loaded, then the first by id. x is nil if no
+// executor has room.
 func (r *room) pick(t *turn, st *stage, tk *task, hosts []string, not model.ExecutorID) place {
 	var best place
 	var bestSpace *space
@@ -172,7 +177,10 @@ func (r *room) pick(t *turn, st *stage, tk *task, hosts []string, not model.Exec
 		if hosts != nil && !slices.Contains(hosts, x.host) {
 			continue
 		}
-		threads, memory := x.asks(t, st, tk)
+		if !sp.admits(st.job, tk) {
+			continue
+		}
+		threads, memory, narrow := sp.grants(t, st, tk)
 		if !sp.fits(st, threads, memory) {
 			continue
 		}
@@ -182,6 +190,10 @@ func (r *room) pick(t *turn, st *stage, tk *task, hosts []string, not model.Exec
 		case bestSpace == nil || rank < best.rank:
 		case rank > best.rank:
 			continue
+		case narrow != best.narrow:
+			if narrow {
+				continue
+			}
 		case short != bestShort:
 			if short {
 				continue
@@ -189,7 +201,7 @@ func (r *room) pick(t *turn, st *stage, tk *task, hosts []string, not model.Exec
 		case !emptier(sp, bestSpace):
 			continue
 		}
-		best = place{x: x, threads: threads, memory: memory, rank: rank}
+		best = place{x: x, threads: threads, memory: memory, narrow: narrow, rank: rank}
 		bestSpace = sp
 		bestShort = short
 	}
@@ -204,6 +216,7 @@ func (r *room) take(st *stage, task int, p place) Launch {
 	sp.memory += p.memory
 	if st.usesSlot() {
 		sp.maps++
+		sp.mapJobs = append(sp.mapJobs, st.job)
 		sp.scratch += st.tasks[task].weight
 	}
 	if sp.threads >= p.x.threads {
@@ -211,21 +224,4 @@ func (r *room) take(st *stage, task int, p place) Launch {
 	}
 	return Launch{Attempt: st.attemptID(task, len(st.tasks[task].attempts)), On: p.x.on, Threads: p.threads,
 		Memory: p.memory}
-}
-
-// reserve excludes the executor with the lowest load on which a task of the stage may run from the rest of the round.
-func (r *room) reserve(st *stage) {
-	best := -1
-	for i := range r.of {
-		lacksScratch := r.of[i].x.lowScratch && st.usesSlot()
-		if !r.of[i].serves(st) || lacksScratch {
-			continue
-		}
-		if best < 0 || emptier(&r.of[i], &r.of[best]) {
-			best = i
-		}
-	}
-	if best >= 0 {
-		r.of = slices.Delete(r.of, best, best+1)
-	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 )
 
 // failer is what *testing.T and *rapid.T have in common.
@@ -223,7 +224,7 @@ func (h *harness) check() {
 			h.t.Fatalf("%s: %+v, the books say %+v", x.on, u, x)
 		}
 		overMemory := x.memory > 0 && x.usedMemory > x.memory
-		if x.up && (x.usedThreads > x.threads || x.maps > x.slots || overMemory) {
+		if x.up && (x.usedThreads > x.threads || x.maps > max(x.slots, x.maxSlots) || overMemory) {
 			h.t.Fatalf("%s gives more than it has: %+v", x.on, x)
 		}
 	}
@@ -310,10 +311,11 @@ func dump(t failer, s *Scheduler) string {
 //	config speculation=off
 //	executors a=2 b=4/2,memory:8,host:h threads, or threads/slots, and more of what it has
 //	submit job=j maps=W,W,… reduces=N   weights of the map tasks; hosts=h,-,…  bytes=N (of a map output)  reduce-bytes=N
-//	                                    pool=P  threads=N  memory=N  replicas=N
+//	                                    pool=P  threads=N  memory=N  replicas=N  demand=N (memory for each byte)
 //	report ATTEMPT ok | REASON          report ATTEMPT ok on=X: under X's present incarnation
 //	held ATTEMPT X     dropped ATTEMPT X [bad]     lost ATTEMPT [bad]     copy-failed ATTEMPT X
 //	lose X   close X   open X   leave X   scratch X free=N [low]
+//	queued ATTEMPT     busy X JOB (its readers wait for a busy holder)     wanted
 //	sleep DURATION     until-deadline    state     may-leave X     restore (from a snapshot; all is volatile that may be)
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, path string) {
@@ -415,6 +417,13 @@ func (h *harness) command(line string, numbers map[string]uint64) string {
 		return h.step(ExecutorLeaving{On: on(w.at[1])})
 	case "scratch":
 		return h.step(ExecutorScratch{On: on(w.at[1]), Free: int64(w.number("free")), Low: len(w.at) > 2})
+	case "queued":
+		a, _ := h.s.Attempt(w.attempt(w.at[1]))
+		return h.step(AttemptsDelayed{On: a.On, Attempts: []model.AttemptID{w.attempt(w.at[1])}})
+	case "busy":
+		return h.step(AttemptsDelayed{On: on(w.at[1]), Readers: []model.JobID{model.JobID(w.at[2])}})
+	case "wanted":
+		return fmt.Sprintln(h.s.WantedExecutors())
 	case "may-leave":
 		return fmt.Sprintln(h.s.MayLeave(on(w.at[1])))
 	case "sleep":
@@ -450,7 +459,7 @@ func (h *harness) configure(w words) {
 	h.s.cfg = h.cfg.withDefaults()
 }
 
-// parseOffer reads threads[/slots][,memory:N][,host:H].
+// parseOffer reads threads[/slots][,memory:N][,max-slots:N][,host:H].
 func parseOffer(t failer, on model.Incarnation, s string) ExecutorUp {
 	parts := strings.Split(s, ",")
 	threads, slots, ok := strings.Cut(parts[0], "/")
@@ -470,6 +479,8 @@ func parseOffer(t failer, on model.Incarnation, s string) ExecutorUp {
 		switch k, v, _ := strings.Cut(kv, ":"); k {
 		case "memory":
 			up.Memory = int64(number(v))
+		case "max-slots":
+			up.MaxSlots = number(v)
 		case "host":
 			up.Host = v
 		default:
@@ -500,7 +511,7 @@ func (h *harness) submit(w words) string {
 	out := h.step(JobStarted{
 		Job: job, Shapes: []Shape{{Kind: model.TaskMap}, {Kind: model.TaskReduce, Needs: []int{0}}},
 		Pool: w.keys["pool"], Limits: Limits{Threads: w.number("threads"), Memory: int64(w.number("memory"))},
-		Replicas: w.number("replicas"),
+		Replicas: w.number("replicas"), Demand: layout.Demand{PerByte: int64(w.number("demand"))},
 	})
 	return out + h.step(stage)
 }

@@ -93,7 +93,8 @@ func (s *Scheduler) Snapshot() Snapshot {
 		}
 	}
 	for _, j := range s.jobs {
-		started := JobStarted{Job: j.id, Shapes: j.shapes, Pool: j.pool, Limits: j.limits, Replicas: j.replicas}
+		started := JobStarted{Job: j.id, Shapes: j.shapes, Pool: j.pool, Limits: j.limits, Replicas: j.replicas,
+			Demand: j.demand}
 		js := JobSnapshot{JobStarted: started, Doomed: j.doomed, Parked: j.parked}
 		for _, st := range j.stages {
 			js.Stages = append(js.Stages, st.snapshot(of))

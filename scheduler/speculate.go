@@ -4,12 +4,45 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
 // A straggler is a running attempt of an almost finished stage that has taken much longer than the median of the
 // finished ones, in proportion to its size. It gets a second attempt on another executor if no other task needs the
 // threads. The first attempt that finishes commits, the other one is revoked.
+
+// AttemptsDelayed reports attempts of an incarnation that wait for their turn: some in the executor itself, and the
+// readers of some jobs at a busy holder. This time does not make them stragglers. With thousands of attempts at a time
+// the last ones in a queue take several times the median, and a second attempt would only join the same queue.
+// Volatile.
+type AttemptsDelayed struct {
+	On       model.Incarnation
+	Attempts []model.AttemptID
+	Readers  []model.JobID
+}
+
+func (e AttemptsDelayed) apply(s *Scheduler, now time.Time) error {
+	x := s.executor(e.On)
+	if x == nil {
+		return nil
+	}
+	queued := lists.Set(e.Attempts)
+	for _, r := range x.running {
+		if queued[r.id()] || (len(r.st.needs) > 0 && slices.Contains(e.Readers, r.st.job.id)) {
+			r.attempt().delayed = now
+		}
+	}
+	return nil
+}
+
+// began returns the time from which the run time of a straggler counts.
+func (a *attempt) began() time.Time {
+	if a.delayed.After(a.started) {
+		return a.delayed
+	}
+	return a.started
+}
 
 // took records the run time of a finished attempt.
 func (st *stage) took(d time.Duration) {
@@ -66,7 +99,7 @@ func (s *Scheduler) spareOf(now time.Time, r *room, t *turn, st *stage) (l Launc
 		if a == nil {
 			continue
 		}
-		if due := a.started.Add(s.patience(st, tk)); due.After(now) {
+		if due := a.began().Add(s.patience(st, tk)); due.After(now) {
 			if next.IsZero() || due.Before(next) {
 				next = due
 			}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 )
 
 // Scheduler is the state of all tasks and of the executors' resources. Create it with New. It must not be used by
@@ -29,6 +30,7 @@ type Scheduler struct {
 	leavers    int       // executors that leave
 	replicated int       // jobs with more than one replica
 	wake       time.Time // when Decide can have a new proposal without an event; zero for never
+	lastOffer  offer     // of the executor that was lost last; see wanted.go
 	room       room      // its slices are used again
 }
 
@@ -41,7 +43,7 @@ func New(c Config) *Scheduler {
 // attempt as the place where it ran.
 //
 // Invariant: threads, memory, maps and scratch in use are the sums over its running attempts. While it is up,
-// usedThreads <= threads, usedMemory <= memory if that is known, and maps <= slots.
+// usedThreads <= threads, usedMemory <= memory if that is known, and maps <= max(slots, maxSlots).
 type executor struct {
 	on      model.Incarnation
 	named   bool // a durable fact names it; otherwise it is known to this process only
@@ -61,6 +63,7 @@ type executor struct {
 	node        string // never empty: the host if the node is not known
 	threads     int
 	slots       int
+	maxSlots    int // 0: its attempts get all threads of a slot, or wait
 	programs    Programs
 	slotThreads int   // of one attempt that uses a slot
 	memory      int64 // 0: unknown
@@ -89,6 +92,8 @@ type job struct {
 	pool     string
 	limits   Limits
 	replicas int
+	demand   layout.Demand
+	claim    claim    // volatile; see reserve.go
 	stages   []*stage // those that started, by number
 	doomed   *FailJob // a task failed for good
 	parked   bool     // nothing of it runs
@@ -146,6 +151,7 @@ type task struct {
 	avoid     []model.ExecutorID // executors on which it failed, the last one last
 	hosts     []string           // near its input
 	waits     time.Time          // since when it waits for a thread near its data; volatile
+	blocked   time.Time          // since when no executor has room for it; volatile
 }
 
 // AttemptState is the state of an attempt: first running, then exactly one of the others:
@@ -174,6 +180,7 @@ func (s AttemptState) String() string { return attemptStates[s] }
 type attempt struct {
 	on      *executor
 	started time.Time
+	delayed time.Time // when it last waited for its turn; volatile; see AttemptsDelayed
 	memory  int64
 	threads int
 	state   AttemptState

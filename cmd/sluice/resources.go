@@ -42,7 +42,7 @@ func (r *resources) bind(f *pflag.FlagSet) {
 		"write temporary files to `DIR`; may be repeated to use several disks (default "+defaultTemp+")")
 	f.IntVar(&r.Threads, "threads", 0,
 		"use `N` threads (default, and 0: one per CPU, up to the CPU limit of the container)")
-	f.IntVar(&r.Slots, "slots", 0, "run `N` map tasks at a time, which share the threads (default 1)")
+	f.IntVar(&r.Slots, "slots", 0, "run `N` map tasks at a time, which share the threads (default 1; on an executor, 1 of each job)")
 	duckDBFlag(f, &r.DuckDB)
 	section(f, sectionProcess, "memory-limit", "temp-dir", "threads", "slots", "duckdb")
 }

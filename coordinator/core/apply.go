@@ -154,7 +154,7 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	j.shapes = shapesOf(j.Conf, j.Planned)
 	j.State, j.Running = model.JobRunning, now
 	return c.sched.Apply(now, scheduler.JobStarted{
-		Job: j.ID, Shapes: j.shapes, Pool: j.Spec.Pool, Replicas: j.Spec.Replicas,
+		Job: j.ID, Shapes: j.shapes, Pool: j.Spec.Pool, Replicas: j.Spec.Replicas, Demand: p.Demand,
 		Limits: scheduler.Limits{Threads: j.Spec.MaxThreads, Memory: int64(j.Spec.MaxMemory)},
 	})
 }

@@ -200,6 +200,9 @@ type JobPlanned struct {
 	Later   int64           `json:"files_left,omitempty"`
 	Store   model.StoreUse  `json:"store,omitzero"`
 
+	// Demand is ignored by coordinators of earlier versions, whose tasks then wait for a whole slot.
+	Demand layout.Demand `json:"demand,omitzero"`
+
 	Figures *model.PlanFigures    `json:"figures,omitempty"`
 	List    *layout.ListChange    `json:"list,omitempty"`
 	Landing *model.LandingReceipt `json:"landing,omitempty"`

@@ -166,7 +166,7 @@ func (c *Core) connect(x *executor, session uint64, e message.Register) {
 	x.lastHeard, x.leaseUntil = c.now, c.now.Add(c.cfg.Lease)
 	c.applyVolatile(scheduler.ExecutorUp{
 		On: x.incarnation(), Host: x.hostID, Node: x.node, Threads: x.threads, Slots: x.slots, Memory: x.memory,
-		Programs: x.programs,
+		Programs: x.programs, MaxSlots: e.MaxSlots,
 	})
 	c.applyVolatile(scheduler.ExecutorTrouble{On: x.incarnation(), Trouble: x.trouble.kind})
 	x.scratch = message.Scratch{}
@@ -307,6 +307,7 @@ func (c *Core) heartbeat(session uint64, e message.Heartbeat) {
 		return
 	}
 	c.updateScratch(x, e.Scratch)
+	c.noteDelays(e)
 	if x.suspect {
 		x.suspect = false
 		c.updateAvailability(x)

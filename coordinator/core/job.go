@@ -298,6 +298,7 @@ func (e Planned) handle(c *Core) {
 		Spark:   e.Plan.SparkSQL,
 		Later:   e.Plan.LaterFiles,
 		Store:   e.Plan.Store,
+		Demand:  e.Plan.Demand,
 		Figures: e.Plan.Figures,
 		List:    e.Plan.List,
 		Landing: e.Plan.Landing,

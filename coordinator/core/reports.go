@@ -16,6 +16,7 @@ import (
 func (c *Core) launch(p scheduler.Launch) {
 	task := p.Attempt.Task
 	j := c.jobs[task.Job]
+	whole := c.wholeMemory(j, p)
 	c.append(Entry{AttemptStarted: &AttemptStarted{Attempt: p.Attempt, On: p.On, Threads: p.Threads, Memory: p.Memory}})
 	a := model.Assignment{
 		Attempt: p.Attempt,
@@ -24,6 +25,7 @@ func (c *Core) launch(p scheduler.Launch) {
 		Threads: p.Threads,
 		Memory:  p.Memory,
 	}
+	a.WholeMemory = whole
 	if len(j.Planned) > 0 {
 		a.Program = j.Planned[task.Stage].Program
 	}

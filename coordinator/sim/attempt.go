@@ -54,6 +54,9 @@ func (x *executor) startAttempt(m message.Assign) {
 	if x.slowUntil > x.w.now || x.w.hit(SlowDisk, 10) {
 		d *= 10
 	}
+	if a.job.isLong(id) {
+		d = time.Duration(len(x.w.executors))*35*time.Second + x.w.rng.span(0, 20*time.Second)
+	}
 	a.ends = x.w.now + d
 	if a.reads {
 		x.later(d/2, a.fetch)
@@ -122,7 +125,8 @@ func (a *attempt) failure() *model.Failure {
 	case reads && a.job.largeSplit == id.Task.Index && a.a.Memory > 0 && a.a.Memory < x.memory && a.a.Memory < 200<<20 &&
 		w.hit(OutOfMemory, 1000):
 		return model.Failf(model.ReasonOutOfMemory, "%d bytes of memory are not enough", a.a.Memory)
-	case a.a.Spec.Kind == model.TaskMap && x.used > x.capacity && w.hit(DiskFull, 1000):
+	case a.a.Spec.Kind == model.TaskMap && x.used > x.capacity &&
+		(w.profile.enabled[Autoscaler] || w.hit(DiskFull, 1000)):
 		return model.Failf(model.ReasonDiskFull, "no space left")
 	case w.hit(AttemptIO, 60):
 		return model.Failf(model.ReasonIO, "input/output error")

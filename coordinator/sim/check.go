@@ -26,6 +26,8 @@ import (
 //  10. Without faults, or with lasting faults of the shuffle, every job ends if there is an executor. If there is none,
 //     it fails after the grace period.
 //  11. While one job or one executor is bad, every other job succeeds; see isolation.go.
+//
+// capacity.go and autoscaler.go have the checks from 20 on, which concern the use of threads and the wanted executors.
 type checker struct {
 	w   *World
 	now time.Time // of the last entry
@@ -177,6 +179,7 @@ func (c *checker) attemptStarted(a *core.AttemptStarted) {
 		reads:   c.inputs(a.Attempt)}
 	c.w.result.Attempts++
 	c.resources(a.On)
+	c.narrowAttempt(a)
 	c.jobLimit(a.Attempt.Task.Job)
 }
 
@@ -212,7 +215,7 @@ func (c *checker) resources(on model.Incarnation) {
 		}
 	}
 	overMemory := o.memory > 0 && memory > o.memory
-	if threads > o.threads || maps > o.slots || overMemory {
+	if threads > o.threads || maps > max(o.slots, o.maxSlots) || overMemory {
 		c.fail(4, "%s offers %d threads, %d slots and %d bytes, but its attempts use %d, %d and %d", on, o.threads, o.slots,
 			o.memory, threads, maps, memory)
 	}

@@ -35,6 +35,7 @@ type executor struct {
 	busyUntil                                    time.Duration
 
 	threads, slots   int
+	maxSlots         int // see message.Register
 	memory, capacity int64
 	duckDB           bool  // whether it runs queries
 	used             int64 // scratch bytes that outputs and attempts use
@@ -65,10 +66,13 @@ func (w *World) newExecutor() *executor {
 	x.threads = w.rng.between(1, 4)
 	x.slots = w.rng.between(1, x.threads)
 	if w.rng.chance(750) {
-		x.memory = int64(x.threads) * (64 << 20) // other executors report no memory
+		x.memory = int64(x.threads) * threadBytes // other executors report no memory
 	}
 	x.duckDB = !w.hit(NoDuckDB, 300)
 	x.follows = !w.hit(EarlierVersion, 300)
+	if x.follows {
+		x.maxSlots = []int{x.slots, x.threads, x.threads}[w.rng.intn(3)]
+	}
 	x.capacity = plentyOfScratch
 	if !w.calm && w.profile.enabled[DiskFull] && w.rng.chance(500) {
 		x.capacity = int64(w.rng.between(4, 60)) * rowBytes
@@ -78,9 +82,11 @@ func (w *World) newExecutor() *executor {
 	return x
 }
 
-// smallDisks reports whether the scratch space of some executor is limited.
+// smallDisks reports whether the scratch space of some executor is limited, or was until the faults stopped. The
+// coordinator learns of the larger disks only with the next heartbeats.
 func (w *World) smallDisks() bool {
-	return slices.ContainsFunc(w.executors, func(x *executor) bool { return x.capacity < plentyOfScratch })
+	return w.hadSmallDisks ||
+		slices.ContainsFunc(w.executors, func(x *executor) bool { return x.capacity < plentyOfScratch })
 }
 
 // executor returns the executor with an id.
@@ -156,6 +162,7 @@ func (x *executor) connect() {
 		Executor: x.id, Previous: x.incarnation, Addr: x.addr(), HostID: x.host, Threads: x.threads, Slots: x.slots,
 		Memory: x.memory, Scratch: x.scratch(), Leaving: x.leaving, Stages: true, Follows: x.follows,
 	}
+	r.MaxSlots = x.maxSlots
 	if x.duckDB {
 		r.DuckDB = "v1.5.0"
 	}

@@ -18,6 +18,8 @@ const (
 	MachineGone                   // a machine fails without closing its streams, and does not start again
 	ExecutorPaused                // a process stops for some time, then continues
 	ExecutorLeaves                // an executor shuts down, as after SIGTERM
+	Crowded                       // long, large and small jobs share few executors; see capacity.go
+	Autoscaler                    // executors start and leave as the wanted number changes; see autoscaler.go
 	ExecutorJoins                 // another executor joins
 	SlowDisk                      // attempts take ten times as long
 	DiskFull                      // a scratch disk is full
@@ -53,7 +55,8 @@ const (
 var faultNames = [numFaults]string{
 	"slow network", "lost message", "broken stream", "half-open stream", "repeated report", "partition",
 	"one-way partition",
-	"executor crash", "machine gone", "executor paused", "executor leaves", "executor joins", "slow disk", "disk full",
+	"executor crash", "machine gone", "executor paused", "executor leaves", "crowded", "autoscaler",
+	"executor joins", "slow disk", "disk full",
 	"bad block", "flipped bit", "attempt i/o error", "out of memory", "bad input", "false suspicion", "coordinator crash",
 	"leader change", "snapshot", "clock jump", "publish error", "expired file", "plan error", "cancelled",
 	"repeated submit", "all executors gone",
@@ -110,6 +113,7 @@ func (w *World) drawProfile() profile {
 		}
 	}
 	w.isolate(&p)
+	w.drawCapacity(&p)
 	return p
 }
 

@@ -35,6 +35,8 @@ type simJob struct {
 	badStage   int        // whose program may fail; -1 for none
 	badProgram bool       // whether it does
 	fused      bool
+	demand     layout.Demand
+	role       role // in a crowded run
 	bad        bool // a fault of the job itself has happened, so it may fail in an isolated run
 	// publishErrors counts the simulated failures of publish steps.
 	publishErrors int
@@ -42,15 +44,22 @@ type simJob struct {
 
 const numBuckets = 16
 
-func (w *World) newJob(number int) {
+// blankJob returns a job with a number of splits that has no partitioner yet.
+func (w *World) blankJob(number, splits int) *simJob {
 	j := &simJob{number: number, key: fmt.Sprint("key-", number), buckets: numBuckets, badSplit: -1, largeSplit: -1,
 		badStage: -1}
 	j.dir = newDirectory(w.rng.between(0, 3))
-	for range w.rng.between(1, 9) {
+	for range splits {
 		j.splits = append(j.splits, w.newRows(len(j.splits)))
 	}
 	j.spec = model.JobSpec{Name: "job", Key: j.key, Input: []string{"/in"}, Out: fmt.Sprint("/out/", number),
 		Mode: model.ModeOverwrite}
+	j.demand = layout.Demand{PerByte: int64(w.rng.intn(30))}
+	return j
+}
+
+func (w *World) newJob(number int) {
+	j := w.blankJob(number, w.rng.between(1, 9))
 	switch w.rng.intn(7) {
 	case 5, 6:
 		w.newGraph(j)
@@ -75,9 +84,14 @@ func (w *World) newJob(number int) {
 	if w.rng.chance(150) {
 		j.largeSplit = w.rng.intn(len(j.splits))
 	}
+	w.addJob(j, w.rng.span(0, w.profile.until/2))
+}
+
+// addJob adds a job that is submitted at a time.
+func (w *World) addJob(j *simJob, at time.Duration) {
 	w.jobs = append(w.jobs, j)
 	w.result.Jobs++
-	w.after(w.rng.span(0, w.profile.until/2), func() { w.submit(j) })
+	w.after(at, func() { w.submit(j) })
 }
 
 // submit submits the job to the leader, and repeats this until the client has received an answer.
@@ -175,7 +189,7 @@ func (j *simJob) plan(id model.JobID) layout.Job {
 			Writing: model.Writing{Codec: "zstd", TargetFileBytes: 8 * rowBytes, RowGroupBytes: rowBytes},
 			Out:     j.spec.Out, StagingDir: j.spec.Out + "/staging",
 		},
-		InputFiles: int64(len(j.splits)),
+		InputFiles: int64(len(j.splits)), Demand: j.demand,
 	}
 	if j.fused {
 		p.Conf.Execution = model.ExecutionFused

@@ -65,6 +65,8 @@ type World struct {
 	made      map[model.AttemptID]*made // of all attempts that finished
 	check     *checker
 
+	hadSmallDisks bool // when the faults stopped
+
 	// Faults of the shuffle; see fetch.go.
 	numLasting            int
 	firewall              bool
@@ -109,11 +111,13 @@ func (w *World) setUp() {
 	w.profile = w.drawProfile()
 	w.check = newChecker(w)
 	w.cluster = newCluster(w)
-	for range w.numExecutors() {
-		w.newExecutor()
-	}
-	for i := range w.numJobs() {
-		w.newJob(i)
+	if !w.setUpCapacity() {
+		for range w.numExecutors() {
+			w.newExecutor()
+		}
+		for i := range w.numJobs() {
+			w.newJob(i)
+		}
 	}
 	w.scheduleFaults()
 	w.gossip()
@@ -153,6 +157,7 @@ func (w *World) stopFaults() {
 	w.tracef("faults stop")
 	clear(w.blocked)
 	w.slowUntil = w.now
+	w.hadSmallDisks = w.smallDisks()
 	gone := w.profile.enabled[AllGone] && w.result.Faults[ExecutorLeaves] == 0
 	if gone {
 		w.count(AllGone)
@@ -167,9 +172,11 @@ func (w *World) stopFaults() {
 			x.pausedUntil = w.now
 		}
 		x.slowUntil = w.now
-		x.capacity = max(x.capacity, plentyOfScratch)
+		if !w.profile.enabled[Autoscaler] {
+			x.capacity = max(x.capacity, plentyOfScratch)
+		}
 	}
-	if !gone && !w.anyExecutor() {
+	if !gone && !w.anyExecutor() && !w.profile.enabled[Autoscaler] {
 		w.newExecutor()
 	}
 	w.check.deadline = w.now + calmLimit

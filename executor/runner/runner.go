@@ -166,7 +166,7 @@ func (r *attempt) dir() string { return filepath.Join(r.ScratchDir, r.Attempt.St
 // resources returns what the attempt may use, with the given scratch directory.
 func (r *attempt) resources(dir string) resources.Resources {
 	return resources.Resources{FS: r.FS, Dir: dir, Threads: r.Threads, MemoryBytes: r.MemoryBytes, Buffers: r.Buffers,
-		Uncached: r.uncached(), Meter: r.meter}
+		WholeBytes: r.WholeMemory, Uncached: r.uncached(), Meter: r.meter}
 }
 
 // uncached reports whether the split has more bytes than half of the machine's memory; see Resources.Uncached.

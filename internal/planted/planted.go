@@ -11,6 +11,18 @@ const (
 	DoubleCommit Bug = "double commit"
 	// LostOutputIgnored does not repeat a map task whose output was lost with its executor.
 	LostOutputIgnored Bug = "lost output ignored"
+	// NeverNarrow lets a map task wait for all threads of a slot.
+	NeverNarrow Bug = "never narrow"
+	// DemandIgnored starts a map task with the free threads although their memory is too little for it.
+	DemandIgnored Bug = "demand ignored"
+	// NoClaims reserves an executor for a large task only for the rest of a round.
+	NoClaims Bug = "no claims"
+	// AlwaysPassed lets small tasks start on a reserved executor for ever.
+	AlwaysPassed Bug = "always passed"
+	// HeldBytesIgnored computes the wanted executors from the tasks alone.
+	HeldBytesIgnored Bug = "held bytes ignored"
+	// LimitsIgnored computes the wanted executors without the limits of jobs.
+	LimitsIgnored Bug = "limits ignored"
 	// ZombieAccepted accepts reports of lost incarnations.
 	ZombieAccepted Bug = "zombie accepted"
 	// LeaseNeverExpires never declares a silent executor lost.
@@ -20,4 +32,5 @@ const (
 )
 
 // Bugs has all of them.
-var Bugs = []Bug{DoubleCommit, LostOutputIgnored, ZombieAccepted, LeaseNeverExpires, OldAttemptRead}
+var Bugs = []Bug{DoubleCommit, LostOutputIgnored, ZombieAccepted, LeaseNeverExpires, OldAttemptRead,
+	NeverNarrow, DemandIgnored, NoClaims, AlwaysPassed, HeldBytesIgnored, LimitsIgnored}

@@ -105,11 +105,13 @@ var decisions = map[string]decision{
 	"Program.Result": ignored("without it, a task fails unless the result has the columns of the output"),
 
 	"Assignment.Access": ignored(leaderChecks),
-	"MapSource.Content": ignored("without it, a task begins again if an output that it reads is made again"),
-	"Access.Allow":      ignored(leaderChecks),
-	"Access.History":    ignored(leaderChecks),
-	"Access.Secret":     ignored(leaderChecks),
-	"Access.Temp":       ignored(leaderChecks),
+
+	"Assignment.WholeMemory": ignored("it is set only for executors that announce Register.MaxSlots"),
+	"MapSource.Content":      ignored("without it, a task begins again if an output that it reads is made again"),
+	"Access.Allow":           ignored(leaderChecks),
+	"Access.History":         ignored(leaderChecks),
+	"Access.Secret":          ignored(leaderChecks),
+	"Access.Temp":            ignored(leaderChecks),
 
 	"JobSpec.Again":     ignored(planned),
 	"JobSpec.AllowLoss": ignored(planned),

@@ -28,6 +28,8 @@ type Job struct {
 	InputFiles int64
 	InputRows  int64
 	InputBytes int64
+	// Demand lets the scheduler start a task with less memory than that of a whole slot.
+	Demand Demand
 	// Skipped are files that cannot be read. InputFiles does not include them.
 	Skipped []model.BadFile
 	// LaterFiles is the number of files that a compaction leaves to the next job.

@@ -23,6 +23,9 @@ type Register struct {
 	Slots    int // map tasks at a time, each with Threads/Slots threads
 	Memory   int64
 	Scratch  Scratch `wire:",inline"`
+	// MaxSlots, if set, states that map tasks may also start with the threads that are free, and limits the map tasks of
+	// all jobs at a time. Slots then limits those of one job. It is 0 in earlier versions.
+	MaxSlots int
 	// DuckDB is the version of the DuckDB with which the executor runs queries; "" if it runs none. Commands states that
 	// it runs commands. Attempts with a program go only to executors that run its kind.
 	DuckDB   string
@@ -59,7 +62,8 @@ type Heartbeat struct {
 
 	Incarnation model.Incarnation
 	Progress    []model.Progress
-	Scratch     Scratch `wire:",inline"`
+	Queued      []model.AttemptID // attempts that wait for their turn in the executor
+	Scratch     Scratch           `wire:",inline"`
 	Fetching    []Fetching
 }
 

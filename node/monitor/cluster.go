@@ -3,7 +3,6 @@ package monitor
 import (
 	"context"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -16,18 +15,16 @@ import (
 type Cluster struct {
 	// Leads reports whether this process leads. Known reports whether any leader is known.
 	Leads, Known func() bool
-	// Jobs, Executors and Successes return the state of the cluster. They are called only while this process leads.
+	// The other functions return the state of the cluster. They are called only while this process leads.
 	Jobs      func(context.Context) ([]model.JobStatus, error)
 	Executors func(context.Context) ([]model.ExecutorStatus, error)
 	Successes func(context.Context) (map[string]core.LastSuccess, error)
+	Wanted    func(context.Context) (int, error)
 }
 
 // clusterState has the metrics of a coordinator process. Only the leader knows jobs and executors, so their metrics
 // exist there alone, and a sum over all coordinators is right.
-type clusterState struct {
-	Cluster
-	slots atomic.Int64 // of the executors that were seen last
-}
+type clusterState struct{ Cluster }
 
 // The metrics that are read on request.
 var (
@@ -37,7 +34,7 @@ var (
 	tasksDesc  = gauge("tasks", "Tasks of running jobs that wait for an executor, or run.", "state")
 	execDesc   = gauge("executors", "Executors that the coordinator knows, by state.", "state")
 	wantedDesc = gauge("executors_wanted",
-		"Executors that the tasks can use, for autoscaling. It is 0 only if no job is active.")
+		"Executors that hold the map outputs and that the tasks can use, for autoscaling. It is 0 only if no job is active.")
 	successDesc  = prometheus.NewDesc(lastSuccess, lastSuccessHelp, []string{nameLabel}, nil)
 	setAsideDesc = prometheus.NewDesc(setAside, setAsideHelp, []string{nameLabel}, nil)
 )
@@ -103,10 +100,25 @@ func (c *clusterState) Collect(ch chan<- prometheus.Metric) {
 	for s, n := range known {
 		set(execDesc, n, s)
 	}
-	if n := slotsOf(executors); n > 0 {
-		c.slots.Store(int64(n))
+	if n, err := c.Wanted(ctx); err == nil {
+		set(wantedDesc, n)
 	}
-	set(wantedDesc, wanted(jobs, executors, int(c.slots.Load())))
+}
+
+// tasks counts the tasks of running jobs.
+type tasks struct{ waiting, running int }
+
+func tasksOf(jobs []model.JobStatus) (t tasks) {
+	for _, j := range jobs {
+		if j.State != model.JobRunning {
+			continue
+		}
+		for _, s := range j.Stages {
+			t.running += s.Running
+			t.waiting += max(s.Tasks-s.Done-s.Running, 0)
+		}
+	}
+	return t
 }
 
 func (c *clusterState) collectSuccesses(ctx context.Context, ch chan<- prometheus.Metric) {

@@ -73,30 +73,6 @@ func TestOnlyHealthChecksAnswerEverybody(t *testing.T) {
 	check("/none", "0123456789abcdef", http.StatusNotFound)
 }
 
-func TestWantedExecutors(t *testing.T) {
-	running := func(tasks, done, now int) model.JobStatus {
-		return model.JobStatus{State: model.JobRunning, Stages: []model.StageStatus{{Tasks: tasks, Done: done, Running: now}}}
-	}
-	busy := model.ExecutorStatus{State: model.ExecutorAlive, Running: 1, Slots: 4}
-	for name, c := range map[string]struct {
-		jobs      []model.JobStatus
-		executors []model.ExecutorStatus
-		slots     int
-		want      int
-	}{
-		"nothing to do":         {nil, []model.ExecutorStatus{{State: model.ExecutorAlive}}, 4, 0},
-		"only ended jobs":       {[]model.JobStatus{{State: model.JobSucceeded}}, nil, 4, 0},
-		"a job is planned":      {[]model.JobStatus{{State: model.JobPlanning}}, nil, 4, 1},
-		"tasks wait":            {[]model.JobStatus{running(10, 1, 0)}, nil, 4, 3},
-		"no executor was seen":  {[]model.JobStatus{running(3, 0, 0)}, nil, 0, 3},
-		"busy ones are not few": {[]model.JobStatus{running(10, 8, 2)}, []model.ExecutorStatus{busy, busy}, 4, 2},
-	} {
-		if got := wanted(c.jobs, c.executors, c.slots); got != c.want {
-			t.Errorf("%s: %d executors are wanted, not %d", name, got, c.want)
-		}
-	}
-}
-
 // The counters of a process follow the results of attempts and the entries of the journal.
 func TestMetricsFollowTheWork(t *testing.T) {
 	m := New(nil)
@@ -111,6 +87,7 @@ func TestMetricsFollowTheWork(t *testing.T) {
 			return []model.ExecutorStatus{{State: model.ExecutorAlive, Slots: 2}, {State: "lost"}}, nil
 		},
 		Successes: func(context.Context) (map[string]core.LastSuccess, error) { return nil, nil },
+		Wanted:    func(context.Context) (int, error) { return 2, nil },
 	})
 	began := time.Unix(1000, 0)
 	led()

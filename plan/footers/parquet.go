@@ -110,8 +110,21 @@ func (r *parquetReader) readFooter(i int, f *parquet.File, found parquet.Found) 
 	r.in.Codecs.AddAll(codecs)
 	r.noteSimplified(f)
 	r.in.WidestBytes += widest
+	r.in.Expansion = max(r.in.Expansion, expansionOf(f))
 	r.in.count(&file)
 	return nil
+}
+
+// expansionOf returns the ratio of the uncompressed to the compressed bytes of a file.
+func expansionOf(f *parquet.File) float64 {
+	var compressed, uncompressed int64
+	for rg := range f.NumRowGroups() {
+		for _, leaf := range f.RowGroup(rg).Leaves {
+			compressed += leaf.Compressed
+			uncompressed += leaf.Uncompressed
+		}
+	}
+	return float64(uncompressed) / float64(max(compressed, 1))
 }
 
 // noteSimplified records the columns of a file whose logical types the output lacks. The caller holds the lock.

@@ -86,6 +86,7 @@ func (r *tableReader) readFooter(i int, stored *parquet.File, found parquet.Foun
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	in := r.in
+	in.Expansion = max(in.Expansion, expansionOf(stored))
 	largest := int64(0)
 	for rg := range f.NumRowGroups() {
 		widest := int64(0)

@@ -41,19 +41,20 @@ type valueSampler struct {
 
 // Levels returns the partitioning of a job whose splits are known: with a shuffle in two levels if its column chunks
 // would be small; see model.Partitioning.TwoLevels. canSlice reports that the cluster knows model.FeatureOwnSlices. The
-// choice depends on the input and the splits, and on the memory of attempts only if they spill.
+// choice depends on the input and the splits, and on the memory of attempts only if they spill. values is the
+// estimated number of partition values in a split; 0 if no sample was needed.
 func (r *Result) Levels(ctx context.Context, rows *sample.Reader, j *layout.Job,
-	canSlice bool) (model.Partitioning, error) {
+	canSlice bool) (_ model.Partitioning, values int64, err error) {
 	p := j.Conf.Partitioning
 	v := &valueSampler{rows: rows, in: rows.Schema.Input, rule: r.Rule}
 	staged := j.Conf.Execution != model.ExecutionFused
 	byValue := p.Kind == model.PartitionValue && len(p.PartitionBy) > 0
 	if !staged || !byValue || v.in.Rows == 0 || !rows.Spec.PlansSharing() {
-		return p, nil
+		return p, values, nil
 	}
 	bytes, err := rows.Schema.OutBytes(rows.Spec)
 	if err != nil {
-		return p, err
+		return p, values, err
 	}
 	sharing := layout.Sharing{Columns: rows.Schema.Columns.NumColumns(), Segments: int64(len(j.Splits)),
 		TargetFileBytes: j.Conf.TargetFileBytes}
@@ -62,29 +63,29 @@ func (r *Result) Levels(ctx context.Context, rows *sample.Reader, j *layout.Job,
 	}
 	values, selected, err := v.valuesOfSegment(ctx, j.Splits, float64(v.in.Rows)/float64(sharing.Segments))
 	if err != nil {
-		return p, err
+		return p, values, err
 	}
 	sharing.Values = values
 	sharing.Bytes = int64(float64(bytes) * selected)
 	buckets := sharing.Buckets()
 	if buckets == 0 {
-		return p, nil
+		return p, values, nil
 	}
 	var sizes map[string]int64
 	if sharing.MayHaveLargeValues() {
 		if sizes, err = v.valueSizes(ctx, bytes); err != nil {
-			return p, err
+			return p, values, err
 		}
 	}
 	own, sliced := sharing.Own(sizes)
 	sliced = sliced && j.Conf.Slices()
 	if sliced && !canSlice {
-		return p, nil
+		return p, values, nil
 	}
 	p.TwoLevels, p.OwnSlices = true, sliced
 	p.Own = own
 	p.Buckets, p.MaxValues = buckets, 1
-	return p, nil
+	return p, values, nil
 }
 
 // valuesOfSegment estimates the mean number of values in a number of consecutive rows of a split, and the part of the

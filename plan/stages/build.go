@@ -69,7 +69,33 @@ func (j *Job) Plan(ctx context.Context, id model.JobID, uuid string, slots int) 
 			return layout.Job{}, fmt.Errorf("%s%w", stagePrefix(j.spec, s.StageSpec), err)
 		}
 	}
+	b.out.Demand = demandOf(b.out.Stages)
 	return b.out, nil
+}
+
+// The memory of a program cannot be computed from its input, so these amounts are generous. DuckDB spills beyond its
+// limit, and an attempt that runs out of memory is repeated with the memory of a whole slot.
+const (
+	programBytes     = 128 << 20
+	programExpansion = 32
+)
+
+// demandOf estimates the memory of the tasks of stages. Every task reads the whole tables of its program.
+func demandOf(stages []model.Stage) layout.Demand {
+	var most int64
+	for _, s := range stages {
+		if s.Program == nil {
+			continue
+		}
+		var bytes int64
+		for _, t := range s.Program.Tables {
+			for _, split := range t.Splits {
+				bytes += split.Bytes
+			}
+		}
+		most = max(most, bytes)
+	}
+	return layout.Demand{Fixed: programBytes + programExpansion*most, PerByte: programExpansion}
 }
 
 // add adds a stage and returns its number.

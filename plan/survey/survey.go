@@ -224,7 +224,9 @@ func (s *Survey) Tasks(job model.JobID, uuid string, slots int, execution model.
 
 // ChooseLevels returns a result of Tasks with a shuffle in two levels, if it needs one; see partitioning.Result.Levels.
 func (s *Survey) ChooseLevels(ctx context.Context, j layout.Job, canSlice bool) (_ layout.Job, err error) {
-	j.Conf.Partitioning, err = s.Partitioning.Levels(ctx, s.Rows(), &j, canSlice)
+	var values int64
+	j.Conf.Partitioning, values, err = s.Partitioning.Levels(ctx, s.Rows(), &j, canSlice)
+	j.Demand = tasks.DemandWithValues(j.Demand, values, s.Schema.Columns.NumColumns())
 	return j, err
 }
 

@@ -109,6 +109,7 @@ func (m *maker) job(o Options) (layout.Job, error) {
 		rowBytes = max(rowBytes, float64(m.partitioning.KeyBytes))
 	}
 	j.Conf.PieceRows = j.Conf.RowsOfPiece(rowBytes)
+	j.Demand = m.demand(j.Conf.Partitioning)
 	return j, nil
 }
 

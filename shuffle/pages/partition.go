@@ -16,11 +16,14 @@ const (
 // has a number of leaves: as long as the chunks have few rows, they take at most half of the budget, unless there are
 // fewer than minPartitions. The rows of further partitions must share chunks.
 func MaxPartitions(memory int64, leaves int) int {
-	const (
-		smallChunk    = openSize + 256 + pageInfoSize // with the smallest buffer, and the page that is made of it
-		minPartitions = 16
-	)
-	return int(max(memory/2/(int64(max(leaves, 1))*smallChunk), minPartitions))
+	const minPartitions = 16
+	return int(max(memory/PartitionMemory(1, leaves), minPartitions))
+}
+
+// PartitionMemory returns the budget with which a number of partitions can have chunks of their own.
+func PartitionMemory(partitions int64, leaves int) int64 {
+	const smallChunk = openSize + 256 + pageInfoSize // with the smallest buffer, and the page that is made of it
+	return 2 * partitions * int64(max(leaves, 1)) * smallChunk
 }
 
 // chunkMemory is the memory of a closed chunk.

@@ -17,6 +17,9 @@ type Resources struct {
 	// MemoryBytes is the attempt's share of the memory budget. A low share costs speed (more spills, smaller pages), but
 	// never affects correctness. Each operator documents the meaning of 0.
 	MemoryBytes int64
+	// WholeBytes is model.Assignment.WholeMemory; 0 means MemoryBytes. The plan has estimated that all rows of the attempt
+	// take at most a quarter of MemoryBytes, so the larger limits that follow from it need no more memory.
+	WholeBytes int64
 	// Buffers provide the memory of pages, also for several attempts; nil means the heap.
 	Buffers *memory.Buffers
 	// Uncached reports that the input and its spills are too large for the page cache. They are then removed from it after

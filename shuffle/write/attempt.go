@@ -32,7 +32,8 @@ func newAttempt(c Config, rules pages.Rules) (*attempt, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.MemoryBytes = max(c.MemoryBytes-int64(in.NumColumns())*leafBytes, c.MemoryBytes/2)
+	forRows := func(memory int64) int64 { return max(memory-int64(in.NumColumns())*leafBytes, memory/2) }
+	c.MemoryBytes, c.WholeBytes = forRows(c.MemoryBytes), forRows(max(c.WholeBytes, c.MemoryBytes))
 	a := &attempt{Config: c, in: in, rules: rules, outputs: make([]int, in.NumColumns())}
 	var inputs []int // by output leaf
 	if a.out, inputs, err = parquet.Project(in, c.Conf.Partitioning.Dropped()); err != nil {
@@ -55,7 +56,7 @@ func newAttempt(c Config, rules pages.Rules) (*attempt, error) {
 		return nil, err
 	}
 	a.encoding = block.Options{
-		Codec: codec, Level: c.Conf.Spec.CompressionLevel, DictionaryBytes: dictionaryBytes(c.MemoryBytes, len(inputs)),
+		Codec: codec, Level: c.Conf.Spec.CompressionLevel, DictionaryBytes: dictionaryBytes(c.WholeBytes, len(inputs)),
 		Delta: c.Conf.Spec.Delta, Buffers: c.Buffers, SmallBytes: rules.SmallBytes,
 	}
 	store := pages.Config{

@@ -88,7 +88,7 @@ func (m *mapper) heldLimit() int64 {
 	if m.queue.decoded && m.sorter != nil {
 		return m.MemoryBytes / 4 // runs must be merged, so there should be few of them
 	}
-	return min(m.MemoryBytes/8, maxHeldBytes)
+	return min(m.WholeBytes/8, maxHeldBytes)
 }
 
 // fits reports whether there is memory for more rows. The rest of a row group that was begun always fits, because it is
@@ -141,7 +141,7 @@ func (m *mapper) planBatches(r *run) bool {
 		}
 		rowBytes := max(g.rowBytes, m.pages.RowBytes()) + keyCopies*m.Conf.KeyBytes
 		limit := min(int64(m.BatchRows), r.limit-r.rows,
-			max(min(m.MemoryBytes/16/rowBytes, batchBytes/g.leafBytes), m.minRowsOfBatch()))
+			max(min(m.WholeBytes/16/rowBytes, batchBytes/g.leafBytes), m.minRowsOfBatch()))
 		maybePure := m.queue.row == 0 && m.maybePure(g)
 		if maybePure {
 			limit, rowBytes = g.Rows, g.Bytes/g.Rows+1 // it is not decompressed

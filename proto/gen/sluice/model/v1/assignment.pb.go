@@ -37,6 +37,8 @@ type Assignment struct {
 	Threads int64 `protobuf:"varint,5,opt,name=threads" json:"threads,omitempty"`
 	// The memory that the attempt may use, in bytes. If it is 0, the executor chooses it.
 	Memory int64 `protobuf:"varint,6,opt,name=memory" json:"memory,omitempty"`
+	// If the attempt has less memory than usual: the usual amount, on which the bytes of its output depend.
+	WholeMemory int64 `protobuf:"varint,960,opt,name=whole_memory,json=wholeMemory" json:"whole_memory,omitempty"`
 	// The program that computes the rows which the task writes; absent if the rows do not change.
 	Program *Program `protobuf:"bytes,400,opt,name=program" json:"program,omitempty"`
 	// The stages whose shuffles the program reads, in the order of program.reads.
@@ -115,6 +117,13 @@ func (x *Assignment) GetThreads() int64 {
 func (x *Assignment) GetMemory() int64 {
 	if x != nil {
 		return x.Memory
+	}
+	return 0
+}
+
+func (x *Assignment) GetWholeMemory() int64 {
+	if x != nil {
+		return x.WholeMemory
 	}
 	return 0
 }
@@ -1082,7 +1091,7 @@ var File_sluice_model_v1_assignment_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\n" +
-	" sluice/model/v1/assignment.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x19sluice/model/v1/job.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xa1\x03\n" +
+	" sluice/model/v1/assignment.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x19sluice/model/v1/job.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xc5\x03\n" +
 	"\n" +
 	"Assignment\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x12-\n" +
@@ -1090,7 +1099,8 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x04conf\x18\x03 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\x124\n" +
 	"\asources\x18\x04 \x03(\v2\x1a.sluice.model.v1.MapSourceR\asources\x12\x18\n" +
 	"\athreads\x18\x05 \x01(\x03R\athreads\x12\x16\n" +
-	"\x06memory\x18\x06 \x01(\x03R\x06memory\x123\n" +
+	"\x06memory\x18\x06 \x01(\x03R\x06memory\x12\"\n" +
+	"\fwhole_memory\x18\xc0\a \x01(\x03R\vwholeMemory\x123\n" +
 	"\aprogram\x18\x90\x03 \x01(\v2\x18.sluice.model.v1.ProgramR\aprogram\x121\n" +
 	"\x05reads\x18\x91\x03 \x03(\v2\x1a.sluice.model.v1.ReadStageR\x05reads\x120\n" +
 	"\x06access\x18\xd6\x03 \x01(\v2\x17.sluice.model.v1.AccessR\x06access\"d\n" +

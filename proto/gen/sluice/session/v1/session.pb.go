@@ -358,6 +358,8 @@ type Register struct {
 	Threads int64 `protobuf:"varint,5,opt,name=threads" json:"threads,omitempty"`
 	// The number of map tasks that it runs at the same time.
 	Slots int64 `protobuf:"varint,6,opt,name=slots" json:"slots,omitempty"`
+	// If set, map tasks may also start with the threads that are free, up to this number of map tasks at a time.
+	MaxSlots int64 `protobuf:"varint,960,opt,name=max_slots,json=maxSlots" json:"max_slots,omitempty"`
 	// Its memory budget in bytes.
 	Memory int64 `protobuf:"varint,7,opt,name=memory" json:"memory,omitempty"`
 	// Finished map outputs that it holds and can serve.
@@ -459,6 +461,13 @@ func (x *Register) GetThreads() int64 {
 func (x *Register) GetSlots() int64 {
 	if x != nil {
 		return x.Slots
+	}
+	return 0
+}
+
+func (x *Register) GetMaxSlots() int64 {
+	if x != nil {
+		return x.MaxSlots
 	}
 	return 0
 }
@@ -626,6 +635,8 @@ type Heartbeat struct {
 	Stalled string `protobuf:"bytes,15,opt,name=stalled" json:"stalled,omitempty"`
 	// The progress of the running attempts. It is shown to users and has no other effect.
 	Progress []*v1.Progress `protobuf:"bytes,2,rep,name=progress" json:"progress,omitempty"`
+	// The running attempts that have not begun, because they wait for their turn in the executor.
+	Queued []*v1.AttemptID `protobuf:"bytes,960,rep,name=queued" json:"queued,omitempty"`
 	// See Register.
 	Scratch int64 `protobuf:"varint,3,opt,name=scratch" json:"scratch,omitempty"`
 	// See Register.
@@ -685,6 +696,13 @@ func (x *Heartbeat) GetStalled() string {
 func (x *Heartbeat) GetProgress() []*v1.Progress {
 	if x != nil {
 		return x.Progress
+	}
+	return nil
+}
+
+func (x *Heartbeat) GetQueued() []*v1.AttemptID {
+	if x != nil {
+		return x.Queued
 	}
 	return nil
 }
@@ -2033,14 +2051,15 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"\routput_copied\x18\a \x01(\v2\x1f.sluice.session.v1.OutputCopiedH\x00R\foutputCopied\x12@\n" +
 	"\vcopy_failed\x18\b \x01(\v2\x1d.sluice.session.v1.CopyFailedH\x00R\n" +
 	"copyFailedB\t\n" +
-	"\amessage\"\xeb\x04\n" +
+	"\amessage\"\x89\x05\n" +
 	"\bRegister\x12\x1a\n" +
 	"\bexecutor\x18\x01 \x01(\tR\bexecutor\x12\x1a\n" +
 	"\bprevious\x18\x02 \x01(\x04R\bprevious\x12\x12\n" +
 	"\x04addr\x18\x03 \x01(\tR\x04addr\x12\x17\n" +
 	"\ahost_id\x18\x04 \x01(\tR\x06hostId\x12\x18\n" +
 	"\athreads\x18\x05 \x01(\x03R\athreads\x12\x14\n" +
-	"\x05slots\x18\x06 \x01(\x03R\x05slots\x12\x16\n" +
+	"\x05slots\x18\x06 \x01(\x03R\x05slots\x12\x1c\n" +
+	"\tmax_slots\x18\xc0\a \x01(\x03R\bmaxSlots\x12\x16\n" +
 	"\x06memory\x18\a \x01(\x03R\x06memory\x121\n" +
 	"\x04held\x18\b \x03(\v2\x1d.sluice.session.v1.HeldOutputR\x04held\x124\n" +
 	"\arunning\x18\t \x03(\v2\x1a.sluice.model.v1.AttemptIDR\arunning\x12\x18\n" +
@@ -2060,11 +2079,12 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"\n" +
 	"HeldOutput\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x124\n" +
-	"\bsegments\x18\x02 \x03(\v2\x18.sluice.model.v1.SegmentR\bsegments\"\xb3\x02\n" +
+	"\bsegments\x18\x02 \x03(\v2\x18.sluice.model.v1.SegmentR\bsegments\"\xe8\x02\n" +
 	"\tHeartbeat\x12>\n" +
 	"\vincarnation\x18\x01 \x01(\v2\x1c.sluice.model.v1.IncarnationR\vincarnation\x12\x18\n" +
 	"\astalled\x18\x0f \x01(\tR\astalled\x125\n" +
-	"\bprogress\x18\x02 \x03(\v2\x19.sluice.model.v1.ProgressR\bprogress\x12\x18\n" +
+	"\bprogress\x18\x02 \x03(\v2\x19.sluice.model.v1.ProgressR\bprogress\x123\n" +
+	"\x06queued\x18\xc0\a \x03(\v2\x1a.sluice.model.v1.AttemptIDR\x06queued\x12\x18\n" +
 	"\ascratch\x18\x03 \x01(\x03R\ascratch\x12\x1f\n" +
 	"\vscratch_low\x18\x04 \x01(\bR\n" +
 	"scratchLow\x12!\n" +
@@ -2227,50 +2247,51 @@ var file_sluice_session_v1_session_proto_depIdxs = []int32{
 	27, // 12: sluice.session.v1.HeldOutput.segments:type_name -> sluice.model.v1.Segment
 	28, // 13: sluice.session.v1.Heartbeat.incarnation:type_name -> sluice.model.v1.Incarnation
 	29, // 14: sluice.session.v1.Heartbeat.progress:type_name -> sluice.model.v1.Progress
-	6,  // 15: sluice.session.v1.Heartbeat.fetching:type_name -> sluice.session.v1.Fetching
-	28, // 16: sluice.session.v1.Fetching.holder:type_name -> sluice.model.v1.Incarnation
-	30, // 17: sluice.session.v1.Fetching.waiting:type_name -> google.protobuf.Duration
-	30, // 18: sluice.session.v1.Fetching.sample_time:type_name -> google.protobuf.Duration
-	28, // 19: sluice.session.v1.MapFinished.incarnation:type_name -> sluice.model.v1.Incarnation
-	31, // 20: sluice.session.v1.MapFinished.output:type_name -> sluice.model.v1.MapOutput
-	28, // 21: sluice.session.v1.WriteFinished.incarnation:type_name -> sluice.model.v1.Incarnation
-	32, // 22: sluice.session.v1.WriteFinished.output:type_name -> sluice.model.v1.WriteOutput
-	28, // 23: sluice.session.v1.AttemptFailed.incarnation:type_name -> sluice.model.v1.Incarnation
-	25, // 24: sluice.session.v1.AttemptFailed.attempt:type_name -> sluice.model.v1.AttemptID
-	33, // 25: sluice.session.v1.AttemptFailed.failure:type_name -> sluice.model.v1.Failure
-	28, // 26: sluice.session.v1.Leaving.incarnation:type_name -> sluice.model.v1.Incarnation
-	28, // 27: sluice.session.v1.OutputCopied.incarnation:type_name -> sluice.model.v1.Incarnation
-	4,  // 28: sluice.session.v1.OutputCopied.output:type_name -> sluice.session.v1.HeldOutput
-	28, // 29: sluice.session.v1.CopyFailed.incarnation:type_name -> sluice.model.v1.Incarnation
-	25, // 30: sluice.session.v1.CopyFailed.attempt:type_name -> sluice.model.v1.AttemptID
-	33, // 31: sluice.session.v1.CopyFailed.failure:type_name -> sluice.model.v1.Failure
-	14, // 32: sluice.session.v1.OpenResponse.registered:type_name -> sluice.session.v1.Registered
-	15, // 33: sluice.session.v1.OpenResponse.assign:type_name -> sluice.session.v1.Assign
-	22, // 34: sluice.session.v1.OpenResponse.revoke:type_name -> sluice.session.v1.Revoke
-	23, // 35: sluice.session.v1.OpenResponse.forget_job:type_name -> sluice.session.v1.ForgetJob
-	24, // 36: sluice.session.v1.OpenResponse.refused:type_name -> sluice.session.v1.Refused
-	16, // 37: sluice.session.v1.OpenResponse.sources:type_name -> sluice.session.v1.Sources
-	19, // 38: sluice.session.v1.OpenResponse.copy_output:type_name -> sluice.session.v1.CopyOutput
-	20, // 39: sluice.session.v1.OpenResponse.ping:type_name -> sluice.session.v1.Ping
-	21, // 40: sluice.session.v1.OpenResponse.may_leave:type_name -> sluice.session.v1.MayLeave
-	28, // 41: sluice.session.v1.Registered.incarnation:type_name -> sluice.model.v1.Incarnation
-	30, // 42: sluice.session.v1.Registered.lease:type_name -> google.protobuf.Duration
-	34, // 43: sluice.session.v1.Assign.assignment:type_name -> sluice.model.v1.Assignment
-	17, // 44: sluice.session.v1.Sources.holders:type_name -> sluice.session.v1.SourceHolder
-	18, // 45: sluice.session.v1.Sources.outputs:type_name -> sluice.session.v1.SourceOutput
-	28, // 46: sluice.session.v1.SourceHolder.incarnation:type_name -> sluice.model.v1.Incarnation
-	27, // 47: sluice.session.v1.SourceOutput.segments:type_name -> sluice.model.v1.Segment
-	35, // 48: sluice.session.v1.CopyOutput.source:type_name -> sluice.model.v1.MapSource
-	25, // 49: sluice.session.v1.Revoke.attempt:type_name -> sluice.model.v1.AttemptID
-	0,  // 50: sluice.session.v1.SessionService.Discover:input_type -> sluice.session.v1.DiscoverRequest
-	2,  // 51: sluice.session.v1.SessionService.Open:input_type -> sluice.session.v1.OpenRequest
-	1,  // 52: sluice.session.v1.SessionService.Discover:output_type -> sluice.session.v1.DiscoverResponse
-	13, // 53: sluice.session.v1.SessionService.Open:output_type -> sluice.session.v1.OpenResponse
-	52, // [52:54] is the sub-list for method output_type
-	50, // [50:52] is the sub-list for method input_type
-	50, // [50:50] is the sub-list for extension type_name
-	50, // [50:50] is the sub-list for extension extendee
-	0,  // [0:50] is the sub-list for field type_name
+	25, // 15: sluice.session.v1.Heartbeat.queued:type_name -> sluice.model.v1.AttemptID
+	6,  // 16: sluice.session.v1.Heartbeat.fetching:type_name -> sluice.session.v1.Fetching
+	28, // 17: sluice.session.v1.Fetching.holder:type_name -> sluice.model.v1.Incarnation
+	30, // 18: sluice.session.v1.Fetching.waiting:type_name -> google.protobuf.Duration
+	30, // 19: sluice.session.v1.Fetching.sample_time:type_name -> google.protobuf.Duration
+	28, // 20: sluice.session.v1.MapFinished.incarnation:type_name -> sluice.model.v1.Incarnation
+	31, // 21: sluice.session.v1.MapFinished.output:type_name -> sluice.model.v1.MapOutput
+	28, // 22: sluice.session.v1.WriteFinished.incarnation:type_name -> sluice.model.v1.Incarnation
+	32, // 23: sluice.session.v1.WriteFinished.output:type_name -> sluice.model.v1.WriteOutput
+	28, // 24: sluice.session.v1.AttemptFailed.incarnation:type_name -> sluice.model.v1.Incarnation
+	25, // 25: sluice.session.v1.AttemptFailed.attempt:type_name -> sluice.model.v1.AttemptID
+	33, // 26: sluice.session.v1.AttemptFailed.failure:type_name -> sluice.model.v1.Failure
+	28, // 27: sluice.session.v1.Leaving.incarnation:type_name -> sluice.model.v1.Incarnation
+	28, // 28: sluice.session.v1.OutputCopied.incarnation:type_name -> sluice.model.v1.Incarnation
+	4,  // 29: sluice.session.v1.OutputCopied.output:type_name -> sluice.session.v1.HeldOutput
+	28, // 30: sluice.session.v1.CopyFailed.incarnation:type_name -> sluice.model.v1.Incarnation
+	25, // 31: sluice.session.v1.CopyFailed.attempt:type_name -> sluice.model.v1.AttemptID
+	33, // 32: sluice.session.v1.CopyFailed.failure:type_name -> sluice.model.v1.Failure
+	14, // 33: sluice.session.v1.OpenResponse.registered:type_name -> sluice.session.v1.Registered
+	15, // 34: sluice.session.v1.OpenResponse.assign:type_name -> sluice.session.v1.Assign
+	22, // 35: sluice.session.v1.OpenResponse.revoke:type_name -> sluice.session.v1.Revoke
+	23, // 36: sluice.session.v1.OpenResponse.forget_job:type_name -> sluice.session.v1.ForgetJob
+	24, // 37: sluice.session.v1.OpenResponse.refused:type_name -> sluice.session.v1.Refused
+	16, // 38: sluice.session.v1.OpenResponse.sources:type_name -> sluice.session.v1.Sources
+	19, // 39: sluice.session.v1.OpenResponse.copy_output:type_name -> sluice.session.v1.CopyOutput
+	20, // 40: sluice.session.v1.OpenResponse.ping:type_name -> sluice.session.v1.Ping
+	21, // 41: sluice.session.v1.OpenResponse.may_leave:type_name -> sluice.session.v1.MayLeave
+	28, // 42: sluice.session.v1.Registered.incarnation:type_name -> sluice.model.v1.Incarnation
+	30, // 43: sluice.session.v1.Registered.lease:type_name -> google.protobuf.Duration
+	34, // 44: sluice.session.v1.Assign.assignment:type_name -> sluice.model.v1.Assignment
+	17, // 45: sluice.session.v1.Sources.holders:type_name -> sluice.session.v1.SourceHolder
+	18, // 46: sluice.session.v1.Sources.outputs:type_name -> sluice.session.v1.SourceOutput
+	28, // 47: sluice.session.v1.SourceHolder.incarnation:type_name -> sluice.model.v1.Incarnation
+	27, // 48: sluice.session.v1.SourceOutput.segments:type_name -> sluice.model.v1.Segment
+	35, // 49: sluice.session.v1.CopyOutput.source:type_name -> sluice.model.v1.MapSource
+	25, // 50: sluice.session.v1.Revoke.attempt:type_name -> sluice.model.v1.AttemptID
+	0,  // 51: sluice.session.v1.SessionService.Discover:input_type -> sluice.session.v1.DiscoverRequest
+	2,  // 52: sluice.session.v1.SessionService.Open:input_type -> sluice.session.v1.OpenRequest
+	1,  // 53: sluice.session.v1.SessionService.Discover:output_type -> sluice.session.v1.DiscoverResponse
+	13, // 54: sluice.session.v1.SessionService.Open:output_type -> sluice.session.v1.OpenResponse
+	53, // [53:55] is the sub-list for method output_type
+	51, // [51:53] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_sluice_session_v1_session_proto_init() }

@@ -1,0 +1,34 @@
+package core
+
+import (
+	"github.com/sluice-engine/sluice/model/message"
+	"github.com/sluice-engine/sluice/scheduler"
+)
+
+// WantedExecutors returns the number of executors that an autoscaler should run. It is 0 only if no job is active: a
+// job that is planned or published needs no executor now, but can need one at any moment.
+func (c *Core) WantedExecutors() int {
+	return max(c.sched.WantedExecutors(), min(len(c.active), 1))
+}
+
+// wholeMemory returns model.Assignment.WholeMemory for a proposal. It is 0 in a job with programs, because the size of
+// a program's result is not known, and the limits of the larger amount could take more memory than the attempt has.
+func (c *Core) wholeMemory(j *job, p scheduler.Launch) int64 {
+	if len(j.Planned) > 0 {
+		return 0
+	}
+	return c.sched.WholeMemory(p)
+}
+
+// noteDelays reports the attempts of a heartbeat that wait for their turn to the scheduler.
+func (c *Core) noteDelays(e message.Heartbeat) {
+	delayed := scheduler.AttemptsDelayed{On: e.Incarnation, Attempts: e.Queued}
+	for _, f := range e.Fetching {
+		if f.Busy {
+			delayed.Readers = append(delayed.Readers, f.Job)
+		}
+	}
+	if len(delayed.Attempts)+len(delayed.Readers) > 0 {
+		c.applyVolatile(delayed)
+	}
+}
