@@ -227,6 +227,8 @@ type AttemptID = model.AttemptID
 //		Path  string
 //		Rows  int64 // according to its footer; 0 if the footer cannot be read
 //		Error string
+//		// Unreached is set in the report of an attempt that was refused the bytes of the file. They can be intact.
+//		Unreached bool
 //	}
 type BadFile = model.BadFile
 
@@ -380,7 +382,7 @@ type ExecutorID = model.ExecutorID
 //		LastHeard   time.Time
 //		ScratchFree int64  // bytes that tasks may still write
 //		ScratchSize int64  // of the disks, or their limit; 0 if it is not known
-//		Why         string // why it is lost or set aside, or who waits for it
+//		Why         string // why it is lost, set aside or avoided, or who waits for it
 //	}
 type ExecutorStatus = model.ExecutorStatus
 
@@ -398,6 +400,8 @@ type ExecutorStatus = model.ExecutorStatus
 //		Busy bool
 //		// Stale reports that another writer has changed the table since the plan: a new plan can succeed.
 //		Stale bool
+//		// Unreached is set in the report of an attempt that has not reached an input or its output.
+//		Unreached Unreached
 //		// contains filtered or unexported fields
 //	}
 //
@@ -422,6 +426,8 @@ type FetchCounters = model.FetchCounters
 //		Holder  Incarnation
 //		Attempt AttemptID
 //		Cause   string
+//		// Damaged states that the holder has answered, but the output is missing or has wrong bytes.
+//		Damaged bool
 //	}
 type FetchFailed = model.FetchFailed
 
@@ -1131,6 +1137,9 @@ const (
 	ReasonProgram      Reason = model.ReasonProgram   // the program of a stage refused its rows; no retry helps
 	// ReasonUnknownOutcome means that another process ended the publication, and nothing shows whether it was committed.
 	ReasonUnknownOutcome Reason = model.ReasonUnknownOutcome
+	// ReasonUnreached means that an attempt on a cluster has not reached an input or its output, and that other executors
+	// are tried. No job fails with it.
+	ReasonUnreached Reason = model.ReasonUnreached
 )
 
 // Receipt is the result of a job that has ended: its input, its output, and statistics about its tasks.
@@ -1495,6 +1504,25 @@ type TaskStatus = model.TaskStatus
 //		CSVBOM bool
 //	}
 type TextOptions = model.TextOptions
+
+// Unreached states why an attempt has not reached an input or its output. Such a failure can be one of the executor, so
+// a cluster compares it with the answers of other executors. The empty value stands for any other failure, such as
+// wrong data.
+//
+//	type Unreached string
+//
+//	// Mark returns an error that has the text and the chain of err, and for which UnreachedBy returns u.
+//	func (u Unreached) Mark(err error) error
+type Unreached = model.Unreached
+
+// The ways in which an input or an output is not reached.
+const (
+	// UnreachedRefused is a definite answer: a file, a mount, a right or credentials are missing, or the file is not the
+	// one that was planned.
+	UnreachedRefused Unreached = model.UnreachedRefused
+	// UnreachedOutage is the lack of an answer, or an error of the device. It can end without an action of the user.
+	UnreachedOutage Unreached = model.UnreachedOutage
+)
 
 // ValueSize is the size of one hot partition in a map output.
 //

@@ -137,6 +137,7 @@ func (e *Executor) run(ctx context.Context, a model.Assignment) {
 		dir = attemptDir(space.Dir(), a.Attempt)
 		if err = e.fs.MkdirAll(filepath.Dir(dir)); err == nil {
 			res, err = e.c.Run(ctx, filepath.Dir(dir), e.share(a), a, func(p model.Progress) { e.progress(a.Attempt, p) })
+			err = withUnreached(err, space.Dir())
 		}
 	}
 	if keep := err == nil && res.Map != nil; !keep && dir != "" {

@@ -91,6 +91,7 @@ func (e *Executor) register() message.Register {
 		MaxSlots: e.c.MaxSlots,
 		Features: slices.Sorted(maps.Keys(model.Features)),
 		DuckDB:   e.c.DuckDB, Commands: e.c.Commands, Protected: e.c.Protected, Follows: e.c.Fetches != nil,
+		Classifies: true,
 	}
 	r.Running = slices.AppendSeq(slices.Collect(maps.Keys(e.running)), maps.Keys(e.reports))
 	for id, out := range e.outputs {

@@ -31,6 +31,9 @@ const (
 	ReasonProgram      Reason = "program"    // the program of a stage refused its rows; no retry helps
 	// ReasonUnknownOutcome means that another process ended the publication, and nothing shows whether it was committed.
 	ReasonUnknownOutcome Reason = "unknown_outcome"
+	// ReasonUnreached means that an attempt on a cluster has not reached an input or its output, and that other executors
+	// are tried. No job fails with it.
+	ReasonUnreached Reason = "unreached"
 )
 
 // Retryable reports whether another attempt may succeed.
@@ -46,7 +49,7 @@ func (r Reason) Retryable() bool {
 // CountsTowardLimit reports whether the failure counts toward the four that end a task.
 func (r Reason) CountsTowardLimit() bool {
 	switch r {
-	case ReasonExecutorLost, ReasonFetchFailed, ReasonKilled, ReasonDiskFull:
+	case ReasonExecutorLost, ReasonFetchFailed, ReasonKilled, ReasonDiskFull, ReasonUnreached:
 		return false
 	}
 	return true
@@ -68,7 +71,9 @@ type Failure struct {
 	Busy bool `json:"busy,omitempty"`
 	// Stale reports that another writer has changed the table since the plan: a new plan can succeed.
 	Stale bool `json:"stale,omitempty"`
-	cause error
+	// Unreached is set in the report of an attempt that has not reached an input or its output.
+	Unreached Unreached `json:"-"`
+	cause     error
 }
 
 // ErrNoRows is the cause of the failure when the files of an input have neither rows nor names of columns.
@@ -82,6 +87,8 @@ type FetchFailed struct {
 	Holder  Incarnation `json:"holder"`
 	Attempt AttemptID   `json:"attempt"`
 	Cause   string      `json:"cause"`
+	// Damaged states that the holder has answered, but the output is missing or has wrong bytes.
+	Damaged bool `json:"damaged,omitempty"`
 }
 
 func (f *Failure) Error() string { return f.Message }
@@ -101,7 +108,7 @@ func AsFailure(err error, otherwise Reason) *Failure {
 	var f *Failure
 	if errors.As(err, &f) {
 		return &Failure{Reason: f.Reason, Message: message, Fetch: f.Fetch, Type: f.Type, Busy: f.Busy, Stale: f.Stale,
-			cause: err}
+			Unreached: f.Unreached, cause: err}
 	}
 	return &Failure{Reason: otherwise, Message: message, cause: err}
 }

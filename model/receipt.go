@@ -200,5 +200,5 @@ type ExecutorStatus struct {
 	LastHeard   time.Time  `json:"last_heard"`
 	ScratchFree int64      `json:"scratch_free"`           // bytes that tasks may still write
 	ScratchSize int64      `json:"scratch_size,omitempty"` // of the disks, or their limit; 0 if it is not known
-	Why         string     `json:"why,omitempty"`          // why it is lost or set aside, or who waits for it
+	Why         string     `json:"why,omitempty"`          // why it is lost, set aside or avoided, or who waits for it
 }

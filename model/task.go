@@ -370,6 +370,8 @@ type BadFile struct {
 	Path  string `json:"path"`
 	Rows  int64  `json:"rows"` // according to its footer; 0 if the footer cannot be read
 	Error string `json:"error"`
+	// Unreached is set in the report of an attempt that was refused the bytes of the file. They can be intact.
+	Unreached bool `json:"-"`
 }
 
 // MaxBadFiles is the maximum number of bad files in a receipt.
@@ -394,6 +396,7 @@ func ShortBadFiles(files []BadFile, most int) []BadFile {
 			out = append(out, BadFile{Error: fmt.Sprintf("%d more files", len(files)-most)})
 		}
 		out[most].Rows += f.Rows
+		out[most].Unreached = out[most].Unreached || f.Unreached
 	}
 	return out
 }

@@ -244,6 +244,9 @@ func (e AttemptFailed) apply(s *Scheduler, now time.Time) error {
 		t.memory++
 	}
 	s.blameAttempt(now, failedOn, e.Failure.Reason)
+	if e.Unreached != nil {
+		s.noteUnreached(now, r, e.Unreached, e.Failure.Message)
+	}
 	j := st.job
 	if j.doomed == nil && (!e.Failure.Reason.Retryable() || t.failures >= model.MaxTaskFailures) {
 		j.doomed = &FailJob{Job: j.id, Task: e.Attempt.Task, Failures: t.failures, On: a.on.on, Failure: e.Failure}

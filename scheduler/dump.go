@@ -1,6 +1,8 @@
 package scheduler
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -24,6 +26,9 @@ func (s *Scheduler) Dump(w io.Writer) error {
 		if j.doomed != nil {
 			d.printf("  doomed by %s on %s: %s\n", j.doomed.Task, j.doomed.On, j.doomed.Failure.Message)
 		}
+		if len(j.doubts.Of) > 0 || !j.doubts.OutageSince.IsZero() {
+			d.printf("  doubts %s\n", d.json(j.doubts))
+		}
 		for _, st := range j.stages {
 			d.printf("  stage %s %s missing=%d running=%d failed=%d lost=%d pending=%v\n",
 				st.id, st.kind, st.missing, st.running, st.failed, st.lost, st.waiting())
@@ -42,6 +47,14 @@ func (s *Scheduler) Dump(w io.Writer) error {
 		}
 		d.printf("\n")
 	}
+	if !s.recovered.IsZero() {
+		d.printf("outage ended %s\n", s.recovered.UTC().Format("15:04:05.000"))
+	}
+	for _, x := range s.executors {
+		if !x.suspicion.empty() {
+			d.printf("suspicion of %s %s\n", x.on, d.json(x.suspicion))
+		}
+	}
 	return d.err
 }
 
@@ -54,6 +67,12 @@ func (d *dumper) printf(format string, a ...any) {
 	if d.err == nil {
 		_, d.err = fmt.Fprintf(d.w, format, a...)
 	}
+}
+
+func (d *dumper) json(v any) []byte {
+	text, err := json.Marshal(v)
+	d.err = errors.Join(d.err, err)
+	return text
 }
 
 func (d *dumper) task(st *stage, i int) {
@@ -74,6 +93,9 @@ func (d *dumper) task(st *stage, i int) {
 	}
 	if len(t.avoid) > 0 {
 		d.printf(" avoid=%v not before %s", t.avoid, t.notBefore.UTC().Format("15:04:05.000"))
+	}
+	if len(t.witnesses) > 0 {
+		d.printf(" witnesses=%s", d.json(t.witnesses))
 	}
 	for n, a := range t.attempts {
 		d.printf(" | %d on %s x%d %s", n, a.on.on, a.threads, a.state)

@@ -133,6 +133,8 @@ type AttemptStarted struct {
 type AttemptFailed struct {
 	Attempt model.AttemptID
 	Failure model.Failure
+	// Unreached is set if the attempt has not reached an input or its output.
+	Unreached *Unreached
 }
 
 // Committed makes an attempt the result of its task. On is the holder and must not be lost; Bytes is the size of a map

@@ -129,6 +129,7 @@ func (e Committed) apply(s *Scheduler, now time.Time) error {
 		st.missing--
 		t.committed, t.bytes = n, e.Bytes
 		st.countStanding(t, +1)
+		s.noteReached(now, st, t, &t.attempts[n])
 	}
 	if st.kind == model.TaskMap {
 		st.addHolder(t, x)

@@ -103,10 +103,11 @@ func (r *room) reserve(now time.Time, t *turn, st *stage, tk *task) {
 	}
 	best := -1
 	renewed := false
+	promise := r.bestPromise(st, tk, "")
 	for i := range r.of {
 		sp := &r.of[i]
 		lacksScratch := sp.x.lowScratch && st.usesSlot()
-		if !sp.serves(st) || lacksScratch {
+		if !sp.serves(st) || lacksScratch || r.promise(st, tk, sp.x) > promise {
 			continue
 		}
 		if sp.owner == t.j {

@@ -11,6 +11,8 @@ import (
 type room struct {
 	of     []space     // by incarnation; those with free threads that some task may take
 	usable []*executor // all of them, full ones too
+	s      *Scheduler
+	now    time.Time
 }
 
 // space is one executor in a room. The used resources include those assigned in this round.
@@ -41,6 +43,8 @@ type place struct {
 func (s *Scheduler) fillRoom(now time.Time) *room {
 	r := &s.room
 	r.of, r.usable = r.of[:0], r.usable[:0]
+	r.s, r.now = s, now
+	s.wakeForAvoided(now)
 	var back time.Time // the earliest end of a pause
 	var omitted []*executor
 	least := s.leastTrouble()
@@ -72,10 +76,11 @@ func (s *Scheduler) fillRoom(now time.Time) *room {
 	} else if !back.IsZero() {
 		s.wakeAt(back)
 	}
+	aside := s.addWitnesses(r, append(omitted, troubled...))
 	for _, x := range r.usable {
 		r.add(x, false)
 	}
-	for _, x := range append(omitted, troubled...) {
+	for _, x := range aside {
 		if !r.covered(x) {
 			r.add(x, true)
 		}
@@ -168,6 +173,7 @@ func (r *room) pick(t *turn, st *stage, tk *task, hosts []string, not model.Exec
 	var best place
 	var bestSpace *space
 	bestShort := false
+	promise := r.bestPromise(st, tk, not)
 	for i := range r.of {
 		sp := &r.of[i]
 		x := sp.x
@@ -177,7 +183,7 @@ func (r *room) pick(t *turn, st *stage, tk *task, hosts []string, not model.Exec
 		if hosts != nil && !slices.Contains(hosts, x.host) {
 			continue
 		}
-		if !sp.admits(st.job, tk) {
+		if !sp.admits(st.job, tk) || r.promise(st, tk, x) > promise {
 			continue
 		}
 		threads, memory, narrow := sp.grants(t, st, tk)

@@ -16,6 +16,7 @@ type Snapshot struct {
 	Executors []ExecutorSnapshot `json:"executors,omitempty"`
 	Jobs      []JobSnapshot      `json:"jobs,omitempty"`
 	Blamed    []BlameSnapshot    `json:"blamed,omitempty"`
+	Recovered time.Time          `json:"recovered,omitzero"`
 }
 
 // ExecutorSnapshot is an incarnation.
@@ -23,6 +24,8 @@ type ExecutorSnapshot struct {
 	ID     model.ExecutorID `json:"id"`
 	Number uint64           `json:"n"`
 	Lost   bool             `json:"lost,omitempty"`
+
+	Suspicion Suspicion `json:"suspicion,omitzero"`
 }
 
 // JobSnapshot is a job.
@@ -31,6 +34,7 @@ type JobSnapshot struct {
 	Stages []StageSnapshot `json:"stages,omitempty"`
 	Doomed *FailJob        `json:"doomed,omitempty"`
 	Parked bool            `json:"parked,omitempty"`
+	Doubts Doubts          `json:"doubts,omitzero"`
 }
 
 // StageSnapshot is a stage that has started.
@@ -56,6 +60,7 @@ type TaskSnapshot struct {
 	NotBefore time.Time          `json:"t,omitzero"`
 	Avoid     []model.ExecutorID `json:"x,omitempty"`
 	Hosts     []string           `json:"p,omitempty"`
+	Witnesses []Witness          `json:"witnesses,omitempty"`
 }
 
 // AttemptSnapshot is an attempt.
@@ -76,14 +81,15 @@ type BlameSnapshot struct {
 
 // Snapshot returns the durable state. It shares no mutable data with the scheduler.
 func (s *Scheduler) Snapshot() Snapshot {
-	var out Snapshot
+	out := Snapshot{Recovered: s.recovered}
 	index := map[*executor]int{}
 	of := func(x *executor) int {
 		i, ok := index[x]
 		if !ok {
 			i = len(out.Executors)
 			index[x] = i
-			out.Executors = append(out.Executors, ExecutorSnapshot{ID: x.on.Executor, Number: x.on.Number, Lost: x.lost})
+			out.Executors = append(out.Executors, ExecutorSnapshot{ID: x.on.Executor, Number: x.on.Number, Lost: x.lost,
+				Suspicion: x.suspicion.clone()})
 		}
 		return i
 	}
@@ -95,7 +101,7 @@ func (s *Scheduler) Snapshot() Snapshot {
 	for _, j := range s.jobs {
 		started := JobStarted{Job: j.id, Shapes: j.shapes, Pool: j.pool, Limits: j.limits, Replicas: j.replicas,
 			Demand: j.demand}
-		js := JobSnapshot{JobStarted: started, Doomed: j.doomed, Parked: j.parked}
+		js := JobSnapshot{JobStarted: started, Doomed: j.doomed, Parked: j.parked, Doubts: j.doubts.clone()}
 		for _, st := range j.stages {
 			js.Stages = append(js.Stages, st.snapshot(of))
 		}
@@ -115,6 +121,7 @@ func (st *stage) snapshot(of func(*executor) int) StageSnapshot {
 		ts := TaskSnapshot{Weight: t.weight, Result: t.committed + 1, Last: t.last + 1, Bytes: t.bytes, Failures: t.failures,
 			Delays: t.delays,
 			Memory: t.memory, NotBefore: t.notBefore, Avoid: slices.Clone(t.avoid), Hosts: t.hosts}
+		ts.Witnesses = slices.Clone(t.witnesses)
 		for _, h := range t.holders {
 			ts.Holders = append(ts.Holders, of(h))
 		}
@@ -130,6 +137,7 @@ func (st *stage) snapshot(of func(*executor) int) StageSnapshot {
 // Restore returns a scheduler with the state of a snapshot. An inconsistent snapshot is an error.
 func Restore(c Config, in Snapshot) (*Scheduler, error) {
 	r := restorer{s: New(c)}
+	r.s.recovered = in.Recovered
 	for _, e := range in.Executors {
 		x := &executor{on: model.Incarnation{Executor: e.ID, Number: e.Number}, lost: e.Lost}
 		if !e.Lost {
@@ -138,6 +146,7 @@ func Restore(c Config, in Snapshot) (*Scheduler, error) {
 			}
 			x = r.s.name(x.on)
 		}
+		x.suspicion = e.Suspicion.clone()
 		r.executors = append(r.executors, x)
 	}
 	for _, js := range in.Jobs {
@@ -172,6 +181,7 @@ func (r *restorer) job(js JobSnapshot) error {
 	}
 	j := r.s.byID[js.Job]
 	j.doomed, j.parked = js.Doomed, js.Parked
+	j.doubts = js.Doubts.clone()
 	for n, ss := range js.Stages {
 		weights := lists.Of(ss.Tasks, func(t TaskSnapshot) int64 { return t.Weight })
 		started := StageStarted{Stage: model.StageID{Job: j.id, Stage: n}, Weights: weights}
@@ -205,6 +215,7 @@ func (r *restorer) task(st *stage, i int, ts TaskSnapshot) error {
 	t.notBefore = ts.NotBefore
 	t.avoid = slices.Clone(ts.Avoid)
 	t.hosts = ts.Hosts
+	t.witnesses = slices.Clone(ts.Witnesses)
 	if t.committed < -1 || t.committed >= len(ts.Attempts) {
 		return fmt.Errorf("result %d of %d attempts", t.committed, len(ts.Attempts))
 	}

@@ -21,6 +21,7 @@ type Scheduler struct {
 	nextSeq   int
 	executors []*executor // by incarnation, only those that are not lost
 	blamed    []blame     // by executor
+	recovered time.Time   // when the end of an outage was last noticed; see unreached.go
 	revokes   []Action    // returned by the next Decide
 
 	// Volatile.
@@ -52,6 +53,8 @@ type executor struct {
 	// outputs and bytes count the map outputs that it holds and that are results.
 	outputs int
 	bytes   int64
+
+	suspicion Suspicion // see unreached.go
 
 	// Volatile, except the fields that follow from running attempts.
 	up          bool // its resources are known: it registered with this coordinator process
@@ -97,6 +100,7 @@ type job struct {
 	stages   []*stage // those that started, by number
 	doomed   *FailJob // a task failed for good
 	parked   bool     // nothing of it runs
+	doubts   Doubts   // see unreached.go
 
 	// Resources in use by its running attempts.
 	threads int
@@ -149,6 +153,7 @@ type task struct {
 	memory    int         // how often an attempt ran out of memory
 	notBefore time.Time
 	avoid     []model.ExecutorID // executors on which it failed, the last one last
+	witnesses []Witness          // see unreached.go
 	hosts     []string           // near its input
 	waits     time.Time          // since when it waits for a thread near its data; volatile
 	blocked   time.Time          // since when no executor has room for it; volatile

@@ -52,6 +52,9 @@ func (s *Scheduler) CanTakeOver(on model.Incarnation, id model.JobID) bool {
 	if x == nil || j == nil || !x.takes() {
 		return false
 	}
+	if d := j.doubts.about(on); d != nil && d.Fault.Times > 0 { // it does not reach an input or the output
+		return false
+	}
 	wanted := j.wanted()
 	return !slices.ContainsFunc(j.stages, func(st *stage) bool {
 		return wanted[st.id.Stage] && !x.programs.Covers(st.program)

@@ -154,6 +154,17 @@ func (e *Error) Is(target error) bool {
 	return false
 }
 
+// Unreached classifies the failure for the comparison of executors; see model.UnreachedBy.
+func (e *Error) Unreached() model.Unreached {
+	switch e.Kind {
+	case Unavailable, Throttled, Timeout:
+		return model.UnreachedOutage
+	case NotFound, NoBucket, Denied, Changed, Unsupported, Invalid: // a wrong endpoint can give each of these answers
+		return model.UnreachedRefused
+	}
+	return ""
+}
+
 // IsKind reports whether err is a failed request of one of the kinds.
 func IsKind(err error, kinds ...Kind) bool {
 	var e *Error

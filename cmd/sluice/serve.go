@@ -71,7 +71,7 @@ Clients and executors must send the token. Without a token and without --tls-ca 
 	httpFlag(c, &o.HTTP, "the page (/), health checks")
 	httpHostFlag(c, &o.HTTPHosts)
 	f.DurationVar(&o.ExecutorTimeout, "executor-timeout", core.DefaultNoExecutorGrace,
-		"fail a job after `TIME` without any executor in the cluster, or without a byte of the map outputs that it waits for (default 1m0s)")
+		"fail a job after `TIME` without any executor in the cluster, without a byte of the map outputs that it waits for, or without an answer from its input or output (default 1m0s)")
 	f.StringArrayVar(&o.Allow, "allow", nil,
 		"let jobs use only paths and URLs below `PREFIX`, after symbolic links are resolved, and the catalog with this URI; may be repeated (default all paths but the secrets of the cluster, and no URI)")
 	h.bindHistory(c, "", "each job that ends")

@@ -19,9 +19,10 @@ type Config struct {
 	// a short network failure or a restarted proxy causes running work to be repeated. If it is too long, the tasks of a
 	// killed process wait for that time.
 	ReconnectGrace time.Duration
-	// NoExecutorGrace is how long a running job waits without any executor before it fails, and how long its readers
-	// wait without a byte after all remedies. Default 60 s. If it is too short, a job fails that is submitted before its
-	// executors start. If it is too long, users wait for a job that cannot run.
+	// NoExecutorGrace is how long a running job waits without any executor before it fails, how long its readers wait
+	// without a byte after all remedies, and how long it waits for an input or output that does not answer. Default 60 s.
+	// If it is too short, a job fails that is submitted before its executors start. If it is too long, users wait for a
+	// job that cannot run.
 	NoExecutorGrace time.Duration
 	// SuspectGrace is how long an executor that gossip suspects has to answer on its stream before it is lost. Default 2
 	// s. If it is too short, a garbage collection that gossip notices causes running work to be repeated. If it is too
@@ -31,6 +32,9 @@ type Config struct {
 	// and key again runs the job again. If it is too long, listings are long. The oldest jobs are removed in any case when
 	// the jobs exceed the limits on their number and size.
 	KeepJobs time.Duration
+	// OneProcess states that the only executor runs in the process of the coordinator. Its failures are then compared
+	// with no others, and an outage is not waited for.
+	OneProcess bool
 	// Scheduler configures the placement of attempts.
 	Scheduler scheduler.Config
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/scheduler"
 )
 
 // Version is the version of the core's durable entries. A coordinator refuses a journal with a newer version. The
@@ -239,6 +240,8 @@ type AttemptStarted struct {
 type AttemptFailure struct {
 	Attempt model.AttemptID `json:"attempt"`
 	Failure model.Failure   `json:"failure"`
+	// Unreached is set if the attempt has not reached an input or its output; see unreached.go.
+	Unreached *scheduler.Unreached `json:"unreached,omitempty"`
 }
 
 // SizesPart contains some of a map output's bucket and hot value sizes. Seq has the same meaning as in PlanPart. Packed

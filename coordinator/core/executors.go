@@ -46,6 +46,7 @@ type executor struct {
 	why         string                // the reason of its loss; "" while it is alive
 	sentChanges map[model.StageID]int // number of changes of a stage's sources that were sent on this session
 	follows     bool                  // its readers accept changes of sources while they run; see message.Register
+	classifies  bool                  // its reports state what it has not reached; see message.Register
 	resumed     bool                  // it had running attempts when this session began
 
 	// Evidence from the reports of readers; see links.go.
@@ -147,6 +148,7 @@ func (c *Core) connect(x *executor, session uint64, e message.Register) {
 	x.released = false
 	x.sentChanges = nil
 	x.follows = e.Follows
+	x.classifies = e.Classifies
 	x.resumed = len(e.Running) > 0
 	if x.addr != e.Addr {
 		x.trouble = trouble{}
@@ -475,6 +477,7 @@ func (c *Core) Executors() []model.ExecutorStatus {
 
 func (c *Core) stateOf(x *executor) string {
 	_, aside := c.sched.SetAside(c.now, x.id)
+	_, avoided := c.whyAvoided(x)
 	switch {
 	case !x.alive:
 		return "lost"
@@ -484,7 +487,7 @@ func (c *Core) stateOf(x *executor) string {
 		return "leaving"
 	case x.suspect:
 		return "suspect"
-	case aside, x.trouble.kind != scheduler.NoTrouble:
+	case aside, avoided, x.trouble.kind != scheduler.NoTrouble:
 		return "set aside"
 	case x.scratch.Low:
 		return "disk full"

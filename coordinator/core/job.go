@@ -380,6 +380,8 @@ func (c *Core) failJob(p scheduler.FailJob) {
 	if f.Reason.Retryable() {
 		f.Message = fmt.Sprintf("task %s failed %d times, the last time on executor %s: %s",
 			p.Task, p.Failures, p.On.Executor, f.Message)
+	} else if !c.cfg.OneProcess {
+		f.Message = onExecutor(p.On.Executor, f.Message)
 	}
 	failed := j.failedTask
 	if failed == nil || failed.Stage != p.Task.Stage || failed.Task != p.Task.Index { // a snapshot lacks failedTask

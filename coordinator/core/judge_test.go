@@ -351,22 +351,73 @@ func TestReadersGetSourcesAfterARestart(t *testing.T) {
 		"!session 5: all sources")
 }
 
-// Executors of earlier versions report an unreachable holder by a failed attempt.
-func TestFailedFetchesEndAJob(t *testing.T) {
-	s := newShuffle(t, "threads=1", "")
-	for range 15 {
-		source, ok := s.core.sched.Result(model.TaskID{Job: "j"})
-		if !ok {
-			break
+// The network between a and b is broken. Each direction can be used first.
+func TestOneEndOfABrokenLinkIsSetAside(t *testing.T) {
+	for name, begins := range map[string]map[model.ExecutorID]int{
+		"both at once": {}, "a first": {"b": 25}, "b first": {"a": 25},
+	} {
+		for _, serves := range []bool{true, false} { // whether c keeps receiving bytes from both
+			t.Run(fmt.Sprint(name, " ", serves), func(t *testing.T) {
+				s := newShuffle(t, "threads=3 slots=3", "")
+				n := func(reader, holder model.ExecutorID, seconds int) message.Fetching {
+					held, _ := s.core.sched.NeededOutputs("j")
+					switch {
+					case len(held[s.incarnation(holder)]) == 0:
+						return message.Fetching{}
+					case reader == "c" && serves:
+						return fast(1)
+					case reader == "c" || holder == "c":
+						return fast(seconds)
+					case seconds > begins[reader]:
+						return refused(seconds - begins[reader])
+					}
+					return message.Fetching{}
+				}
+				for range 13 {
+					s.pass(5, n)
+					s.finishMaps()
+				}
+				s.log.Reset()
+				s.do("executors")
+				if got := strings.Count(s.log.String(), "set aside"); got != 1 {
+					t.Errorf("%d executors are set aside, want 1:\n%s", got, &s.log)
+				}
+				s.want("c@1 alive", " running=0 outputs=0")
+			})
 		}
-		holder := s.core.sched.Holders(source)[0]
-		for _, x := range threeExecutors {
-			if readers := s.running(x, 1); len(readers) > 0 {
-				s.do(fmt.Sprintf("fetch-failed %s %s source=%s holder=%s", x, readers[0], source, holder))
-			}
-		}
-		s.finishMaps()
-		s.pass(5, only(everyLink, func(int) message.Fetching { return message.Fetching{} }))
 	}
-	s.want("as failed (fetch_failed): the output of task j.0.0 could not be read", ":1 (bad checksum)")
+}
+
+// A job ends if the output of one task is discarded again and again. Executors of earlier versions report an
+// unreachable holder in this way, and all executors report wrong bytes.
+func TestFailedFetchesEndAJob(t *testing.T) {
+	for name, c := range map[string]struct {
+		register, fetch string
+		want            []string
+	}{
+		"unreachable":            {"earlier", "unreachable", []string{":1 (connection refused)", "firewalls"}},
+		"bad checksums":          {"", "", []string{":1 (bad checksum)", "the memory of the machines", "!firewalls"}},
+		"bad checksums, earlier": {"earlier", "unclassified", []string{":1 (bad checksum)", "!firewalls"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newShuffle(t, "threads=1 "+c.register, "")
+			for range 15 {
+				source, ok := s.core.sched.Result(model.TaskID{Job: "j"})
+				if !ok {
+					break
+				}
+				holder := s.core.sched.Holders(source)[0]
+				at := slices.Index(threeExecutors, holder.Executor) // it reports last: it needs no network
+				for _, x := range slices.Concat(threeExecutors[at+1:], threeExecutors[:at+1]) {
+					if readers := s.running(x, 1); len(readers) > 0 {
+						s.do(fmt.Sprintf("fetch-failed %s %s source=%s holder=%s %s", x, readers[0], source, holder, c.fetch))
+					}
+				}
+				s.finishMaps()
+				s.pass(5, only(everyLink, func(int) message.Fetching { return message.Fetching{} }))
+			}
+			s.want("as failed (fetch_failed): the output of task j.0.0 could not be read")
+			s.want(c.want...)
+		})
+	}
 }

@@ -84,6 +84,9 @@ func (c *Core) mapFinished(e message.MapFinished) {
 		c.badReport(x, id, a, err)
 		return
 	}
+	if st.result(id) == nil && c.refusesSkipped(x, id, a, e.Output.BadFiles) {
+		return
+	}
 	e.Output.Work = validWorkTime(e.Output.Work)
 	entry := MapCommitted{On: e.Incarnation, Output: e.Output}
 	entry.Output.Buckets, entry.Output.Hot = nil, nil
@@ -141,6 +144,9 @@ func (c *Core) writeFinished(e message.WriteFinished) {
 		c.badReport(x, id, a, fmt.Errorf("negative counts, or more than %d hot keys", model.MaxHotKeys))
 		return
 	}
+	if c.refusesSkipped(x, id, a, e.Output.BadFiles) {
+		return
+	}
 	e.Output.Work = validWorkTime(e.Output.Work)
 	c.append(Entry{TaskCommitted: &TaskCommitted{On: e.Incarnation, Output: e.Output}})
 	c.noteDone(j, id.Task)
@@ -193,6 +199,10 @@ func (c *Core) attemptFailed(e message.AttemptFailed) {
 		return
 	}
 	f := e.Failure
+	if u := c.unreachedBy(x, e.Attempt, &f); u != nil {
+		c.compare(x, e.Attempt, f.Message, u)
+		return
+	}
 	f.Message = truncate(f.Message, maxFailureText)
 	if f.Fetch != nil {
 		fetch := *f.Fetch

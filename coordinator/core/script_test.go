@@ -24,9 +24,10 @@ import (
 //	plan JOB splits=N [kind=none] [execution=fused]        plan-failed JOB [type=COLUMN=TYPE]
 //	plan JOB stages=2!|<0!|<1            (2 splits, then stages that read others; ! means that it runs a query)
 //	register X [threads=N] [slots=N] [memory=MIB] [host=H] [prev=N] [leaving] [duckdb] [held=ATTEMPT,...]
-//	           [running=ATTEMPT,...] [follows]
+//	           [running=ATTEMPT,...] [follows] [earlier]
 //	map X ATTEMPT [rows=N] [as=N]        write X ATTEMPT [rows=N] [in=N]     (as: an older incarnation)
-//	fail X ATTEMPT REASON [as=N] [type=COLUMN=TYPE]       fetch-failed X ATTEMPT source=ATTEMPT holder=X@N
+//	fail X ATTEMPT REASON [as=N] [type=COLUMN=TYPE]
+//	fetch-failed X ATTEMPT source=ATTEMPT holder=X@N [unreachable] [unclassified]
 //	copied X ATTEMPT                     copy-failed X ATTEMPT       stalled X
 //	broken X   beat X [as=N] [disk-full]   suspect X   leaving X   cancel JOB [members=new]
 //	done JOB STEP [committed] [members=new]        step-failed JOB STEP REASON
@@ -226,7 +227,7 @@ func (e *env) executorCommand(a args) string {
 			Node:    a.keys["node"],
 			Threads: a.number("threads", 2), Slots: a.number("slots", 1), Memory: int64(a.number("memory", 0)) * mib,
 			Running: a.attempts("running"), Leaving: a.has("leaving"), Stages: !a.has("first-release"),
-			Follows: a.has("follows")}
+			Follows: a.has("follows"), Classifies: !a.has("earlier")}
 		if a.has("duckdb") {
 			r.DuckDB = "v1.5.0"
 		}
@@ -261,7 +262,11 @@ func (e *env) executorCommand(a args) string {
 		}
 		f := model.Failf(model.ReasonFetchFailed, "cannot read")
 		f.Fetch = &model.FetchFailed{Holder: model.Incarnation{Executor: model.ExecutorID(holder), Number: n},
-			Attempt: a.attempt(a.keys["source"]), Cause: "bad checksum"}
+			Attempt: a.attempt(a.keys["source"]), Cause: "bad checksum",
+			Damaged: !a.has("unreachable") && !a.has("unclassified")}
+		if a.has("unreachable") {
+			f.Fetch.Cause = "connection refused"
+		}
 		return describe(e.receive(message.AttemptFailed{Incarnation: on, Attempt: a.attempt(a.word(2)), Failure: *f}))
 	case "broken":
 		s := e.sessions[x]

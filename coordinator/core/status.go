@@ -66,6 +66,9 @@ func (c *Core) detail(j *job) string {
 	if waits != "" {
 		return waits
 	}
+	if outage := c.describeOutage(j); outage != "" {
+		return outage
+	}
 	why := c.sched.WhyIdle(j.ID)
 	if why != "" && j.lastFailed != "" {
 		why += "; the last failure: " + j.lastFailed

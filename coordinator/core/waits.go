@@ -29,22 +29,18 @@ const (
 const reachAdvice = "every executor must reach the address of every other one: check --listen and --advertise of the " +
 	"executors, firewalls and the MTU between them, and the disks of --temp-dir"
 
+const damageAdvice = "the executors reach each other, but map outputs are damaged or removed: check the disks of " +
+	"--temp-dir, programs that clean them, and the memory of the machines"
+
 func (w wait) String() string {
 	if len(w.readers) == 0 {
 		return fmt.Sprintf("executor %s at %s %s", w.holder, w.addr, w.cause)
 	}
-	var names []string
-	for _, id := range w.readers[:min(len(w.readers), maxNamedReaders)] {
-		names = append(names, string(id))
-	}
-	who, verb := "executors "+strings.Join(names, ", "), w.verbs
-	if more := len(w.readers) - len(names); more > 0 {
-		who += fmt.Sprintf(" and %d more", more)
-	}
+	verb := w.verbs
 	if len(w.readers) == 1 {
-		who, verb = "executor "+names[0], w.verb
+		verb = w.verb
 	}
-	return fmt.Sprintf("%s %s %s at %s (%s)", who, verb, w.holder, w.addr, w.cause)
+	return fmt.Sprintf("%s %s %s at %s (%s)", nameExecutors(w.readers), verb, w.holder, w.addr, w.cause)
 }
 
 // waitOf describes silent links to one holder.
@@ -143,10 +139,14 @@ func (c *Core) unreachable(j *job) *model.Failure {
 		c.now.Sub(j.fetches.lastProgress).Truncate(time.Second), describeWaits(waitsOf(links)), reachAdvice)
 }
 
-// whyTroubled returns why a living executor is set aside, or which executors wait for it; "" if neither applies.
+// whyTroubled returns why a living executor is set aside or avoided, or which executors wait for it; "" if none of that
+// applies.
 func (c *Core) whyTroubled(x *executor) string {
 	if x.trouble.why != "" {
 		return x.trouble.why
+	}
+	if why, _ := c.whyAvoided(x); why != "" {
+		return why
 	}
 	for _, j := range c.active {
 		if i := slices.IndexFunc(j.fetches.waits, func(w wait) bool { return w.holder == x.id }); i >= 0 && j.live() {

@@ -80,7 +80,7 @@ func (a *attempt) finish() {
 		a.fail(f)
 		return
 	}
-	if !a.reads {
+	if !a.reads && !a.skipsFile() {
 		for _, c := range a.a.Spec.Split.Chunks {
 			a.rows = append(a.rows, a.job.splits[c.RowGroups[0]]...)
 		}
@@ -94,6 +94,7 @@ func (a *attempt) finish() {
 	switch a.a.Spec.Kind {
 	case model.TaskMap:
 		o := w.mapOutput(id)
+		o.BadFiles = a.skipped()
 		x.outputs[id] = &output{id: id, bytes: o.Bytes}
 		x.used += o.Bytes
 		report = message.MapFinished{Output: o}
@@ -103,7 +104,9 @@ func (a *attempt) finish() {
 			a.fail(model.AsFailure(err, model.ReasonIO))
 			return
 		}
-		report = message.WriteFinished{Output: w.writeOutput(id, a.a.Spec.Kind == model.TaskDirect)}
+		o := w.writeOutput(id, a.a.Spec.Kind == model.TaskDirect)
+		o.BadFiles = a.skipped()
+		report = message.WriteFinished{Output: o}
 	}
 	x.drop(id)
 	x.reports[id] = report
@@ -117,6 +120,9 @@ func (a *attempt) failure() *model.Failure {
 	w := x.w
 	id := a.a.Attempt
 	reads := !a.reads
+	if f := a.unreached(); f != nil {
+		return f
+	}
 	switch {
 	case a.job.badProgram && a.job.badStage == id.Task.Stage && a.job.runsProgram(id.Task.Stage):
 		return model.Failf(model.ReasonProgram, "the query fails")

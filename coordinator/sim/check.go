@@ -26,6 +26,8 @@ import (
 //  10. Without faults, or with lasting faults of the shuffle, every job ends if there is an executor. If there is none,
 //     it fails after the grace period.
 //  11. While one job or one executor is bad, every other job succeeds; see isolation.go.
+//  12. No file is skipped that another executor can read, no executor is blamed for an outage of the store, and at most
+//     one end of a broken link is set aside; see check_access.go.
 //
 // capacity.go and autoscaler.go have the checks from 20 on, which concern the use of threads and the wanted executors.
 type checker struct {
@@ -47,6 +49,7 @@ type checker struct {
 	cancelled   map[model.JobID]bool
 	unreadable  map[heldBy]bool // copies that were dropped or lost because they could not be read
 	fresh       map[heldBy]bool // copies that executors have made since then
+	compared    comparisons
 
 	sources  map[*stream]map[model.StageID]*message.SourceTable
 	lastDump string        // state of the last coordinator, if all its entries became durable
@@ -105,6 +108,7 @@ func newChecker(w *World) *checker {
 		joined: map[model.Incarnation]bool{}, waitedFor: map[model.Incarnation]bool{},
 		unreadable: map[heldBy]bool{}, fresh: map[heldBy]bool{},
 		sources: map[*stream]map[model.StageID]*message.SourceTable{}, jumped: -time.Hour,
+		compared: newComparisons(),
 	}
 }
 
@@ -262,6 +266,9 @@ func (c *checker) attemptFailed(f *core.AttemptFailure) {
 	case n >= model.MaxTaskFailures:
 		j.mustFail = fmt.Sprintf("task %s failed %d times", f.Attempt.Task, n)
 	}
+	if f.Unreached != nil {
+		c.unreached(f)
+	}
 	if f.Failure.Reason == model.ReasonKilled {
 		c.w.result.Stopped++
 	}
@@ -315,6 +322,7 @@ func (c *checker) commit(id model.AttemptID, on model.Incarnation) {
 func (c *checker) mapCommitted(m *core.MapCommitted) {
 	id := m.Output.Attempt
 	c.commit(id, m.On)
+	c.reached(id, m.Output.BadFiles)
 	c.checkHolder(id, m.On)
 	c.ever[id] = true
 	c.holders[id] = []model.Incarnation{m.On}
@@ -345,6 +353,7 @@ func (c *checker) taskCommitted(t *core.TaskCommitted) {
 		c.fail(3, "attempt %s was assigned to %s, but its result is accepted from %s (%s)", id, a.on, t.On, a.ended)
 	}
 	c.commit(id, t.On)
+	c.reached(id, t.Output.BadFiles)
 	c.written[id.Task] = true
 	if c.each(id.Task.StageID(), func(task model.TaskID) bool { return c.written[task] }) {
 		c.endAll(id.Task.Job, "revoked") // map tasks that run again because of a lost output are not needed any more

@@ -113,6 +113,12 @@ func (c *checker) mayFail(id model.JobID, j *jobState, f *model.Failure) {
 		c.now.Sub(j.diskFull[0]) >= core.DefaultNoExecutorGrace:
 	case f.Reason == model.ReasonDiskFull && c.w.smallDisks() && strings.HasPrefix(f.Message, "the scratch disks"):
 		// The outputs of all stages and jobs can take more space than the disks have.
+	case c.endsComparison(id, f):
+	case f.Reason == model.ReasonFetchFailed && strings.Contains(f.Message, "(bad checksum)"):
+		// The output of one task is damaged again and again.
+		if faults[BadBlock]+faults[FlippedBit] == 0 || strings.Contains(f.Message, "firewall") {
+			c.fail(6, "job %s fails with a wrong cause: %s", id, f.Message)
+		}
 	case f.Reason == model.ReasonFetchFailed && c.w.numLasting > 0 && strings.Contains(f.Message, " at x"):
 		// The message names an address.
 	case strings.HasPrefix(f.Message, "publish failed") && faults[PublishError]+faults[ExpiredFile] > 0:
@@ -226,7 +232,10 @@ func (c *checker) output(e *core.JobEnded, j *jobState) {
 		return
 	}
 	var want, got []int
-	for _, rows := range sj.splits {
+	for i, rows := range sj.splits {
+		if i == sj.goneSplit {
+			continue
+		}
 		for _, r := range rows {
 			want = append(want, r.id)
 		}

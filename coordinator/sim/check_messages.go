@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -86,6 +87,8 @@ func (c *checker) heard(s *stream, m message.ToCoordinator) {
 	if h, ok := m.(message.Heartbeat); ok {
 		for _, f := range h.Fetching {
 			slow := c.w.executor(f.Holder.Executor).sendsSlowly || c.w.result.Faults[SlowCluster] > 0
+			// Several short waits on a broken link add up, and then look like a slow holder.
+			slow = slow || slices.Contains(c.w.brokenLinks, [2]*executor{s.x, c.w.executor(f.Holder.Executor)})
 			if f.Waiting >= 15*time.Second || (f.Waiting > 0 && slow) {
 				c.waitedFor[f.Holder] = true
 			}

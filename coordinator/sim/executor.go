@@ -34,6 +34,8 @@ type executor struct {
 	diskHangs, sendsSlowly, wrongAddress, cutOff bool
 	busyUntil                                    time.Duration
 
+	lacks access // see access.go
+
 	threads, slots   int
 	maxSlots         int // see message.Register
 	memory, capacity int64
@@ -161,6 +163,7 @@ func (x *executor) connect() {
 	r := message.Register{
 		Executor: x.id, Previous: x.incarnation, Addr: x.addr(), HostID: x.host, Threads: x.threads, Slots: x.slots,
 		Memory: x.memory, Scratch: x.scratch(), Leaving: x.leaving, Stages: true, Follows: x.follows,
+		Classifies: x.follows,
 	}
 	r.MaxSlots = x.maxSlots
 	if x.duckDB {

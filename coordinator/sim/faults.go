@@ -1,6 +1,10 @@
 package sim
 
-import "time"
+import (
+	"time"
+
+	"github.com/sluice-engine/sluice/model"
+)
 
 // Fault is a kind of fault.
 type Fault int
@@ -49,6 +53,13 @@ const (
 	ConnectionsReset              // all connections between executors are reset for some seconds
 	BusyHolder                    // an executor has too many streams or open files for some time
 	SlowCluster                   // all executors send very slowly for some time
+	BrokenLink                    // from now on, two executors do not reach each other
+	NoAccess                      // from now on, an executor lacks the mount or the credentials of inputs or outputs
+	NoRoute                       // from now on, an executor gets no answer from the store
+	FileDenied                    // from now on, an executor is refused the bytes of some input files
+	FileGone                      // all executors are refused the bytes of one input file
+	StoreAway                     // the store does not answer for some seconds
+	StoreGone                     // from now on, the store does not answer
 	numFaults
 )
 
@@ -62,6 +73,7 @@ var faultNames = [numFaults]string{
 	"repeated submit", "all executors gone",
 	"no duckdb", "earlier version", "disk hangs", "slow holder", "wrong address", "cut-off reader", "firewall",
 	"connections reset", "busy holder", "slow cluster",
+	"broken link", "no access", "no route", "file denied", "file gone", "store away", "store gone",
 }
 
 func (f Fault) String() string { return faultNames[f] }
@@ -103,6 +115,10 @@ func (w *World) drawProfile() profile {
 	for _, f := range []Fault{DiskHangs, SlowHolder, WrongAddress, CutOffReader, Firewall, SlowCluster} {
 		p.enabled[f] = w.rng.chance(120)
 	}
+	for _, f := range []Fault{BrokenLink, NoAccess, NoRoute, FileDenied, FileGone} {
+		p.enabled[f] = w.rng.chance(120)
+	}
+	p.enabled[StoreGone] = w.rng.chance(40)
 	p.maxLasting = w.rng.between(1, 3)
 	p.enabled[AttemptIO] = w.rng.chance(250)
 	if w.opt.Only != nil {
@@ -162,6 +178,10 @@ func (w *World) oneFault() {
 		{Firewall, w.lasting(func(*executor) { w.firewall = true })},
 		{ConnectionsReset, w.resetConnections}, {BusyHolder, w.atRandom((*executor).refuseStreams)},
 		{SlowCluster, w.slowCluster},
+		{BrokenLink, w.breakLink}, {StoreAway, w.storeAway}, {StoreGone, w.storeGone},
+		{NoAccess, w.loseAccess(w.drawAccess(model.UnreachedRefused))},
+		{NoRoute, w.loseAccess(w.drawAccess(model.UnreachedOutage))},
+		{FileDenied, w.loseAccess(func() access { return access{files: true} })},
 	}
 	for range 12 {
 		k := kinds[w.rng.intn(len(kinds))]

@@ -58,6 +58,7 @@ func (a *attempt) fetch() {
 			src := a.a.Sources[i]
 			f := model.Failf(model.ReasonFetchFailed, "%s: %w", src.Attempt, err)
 			f.Fetch = &model.FetchFailed{Holder: src.Holder, Attempt: src.Attempt, Cause: err.Error()}
+			f.Fetch.Damaged = a.x.follows && (errors.Is(err, errChecksum) || errors.Is(err, errNotHeld))
 			a.fail(f)
 			return
 		}
@@ -228,6 +229,8 @@ func (x *executor) open(src model.MapSource) (*output, error) {
 	case remote && (!w.reachable(x.node, h.node) || !w.reachable(h.node, x.node)):
 		return nil, errNoAnswer
 	case remote && (w.firewall || x.cutOff), h.pausedUntil > w.now:
+		return nil, errNoAnswer
+	case slices.Contains(w.brokenLinks, [2]*executor{x, h}):
 		return nil, errNoAnswer
 	case h.down, h.addr() != src.Addr, remote && (h.wrongAddress || w.resetUntil > w.now):
 		return nil, errRefused

@@ -18,6 +18,12 @@ var culprits = []Fault{
 	SlowHolder,
 	WrongAddress,
 	CutOffReader,
+	BrokenLink,
+	NoAccess,
+	NoRoute,
+	FileDenied,
+	FileGone,
+	StoreAway,
 }
 
 // harmless are the faults that never make a job fail.

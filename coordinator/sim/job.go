@@ -30,6 +30,7 @@ type simJob struct {
 	dir        *directory
 	asked      int        // number of submissions so far
 	badSplit   int        // index of a split that cannot be read; -1 for none
+	goneSplit  int        // index of a split whose bytes all executors are refused; -1 for none
 	largeSplit int        // index of a split that needs more memory; -1 for none
 	stages     []simStage // of a job with programs; see stages.go
 	badStage   int        // whose program may fail; -1 for none
@@ -47,7 +48,7 @@ const numBuckets = 16
 // blankJob returns a job with a number of splits that has no partitioner yet.
 func (w *World) blankJob(number, splits int) *simJob {
 	j := &simJob{number: number, key: fmt.Sprint("key-", number), buckets: numBuckets, badSplit: -1, largeSplit: -1,
-		badStage: -1}
+		badStage: -1, goneSplit: -1}
 	j.dir = newDirectory(w.rng.between(0, 3))
 	for range splits {
 		j.splits = append(j.splits, w.newRows(len(j.splits)))
@@ -84,6 +85,7 @@ func (w *World) newJob(number int) {
 	if w.rng.chance(150) {
 		j.largeSplit = w.rng.intn(len(j.splits))
 	}
+	w.removeFile(j)
 	w.addJob(j, w.rng.span(0, w.profile.until/2))
 }
 

@@ -71,6 +71,9 @@ type World struct {
 	numLasting            int
 	firewall              bool
 	resetUntil, slowUntil time.Duration
+	brokenLinks           [][2]*executor // reader and holder
+
+	storeBack time.Duration // when the last outage of the store ends; see access.go
 }
 
 // Run simulates one seed.
@@ -121,6 +124,7 @@ func (w *World) setUp() {
 	}
 	w.scheduleFaults()
 	w.gossip()
+	w.check.watchBlame()
 	w.after(w.profile.until, w.stopFaults)
 }
 

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
@@ -70,6 +72,26 @@ func (r *attempt) inPlace(ctx context.Context, conf *model.JobConf, split *model
 		}
 	}
 	return len(t.parts) <= maxParts, nil
+}
+
+// markUnreached marks the failure of a query if its cause is that DuckDB has not reached one of the files that it reads
+// in place, which are those outside of dir. DuckDB reports the path and the error of the system only as text.
+func markUnreached(failure, cause error, files []string, dir string) error {
+	var e *duckdb.Error
+	if !errors.As(cause, &e) || e.Kind != "IO" {
+		return failure
+	}
+	named := func(path string) bool { return !strings.HasPrefix(path, dir) && strings.Contains(e.Message, path) }
+	if !slices.ContainsFunc(files, named) {
+		return failure
+	}
+	text := strings.ToLower(e.Message)
+	for _, number := range []syscall.Errno{syscall.EIO, syscall.ESTALE, syscall.ENOTCONN, syscall.ETIMEDOUT} {
+		if strings.Contains(text, number.Error()) {
+			return model.UnreachedOutage.Mark(failure)
+		}
+	}
+	return model.UnreachedRefused.Mark(failure)
 }
 
 // stored returns the parts of a file that chunks consist of, and none if the file needs a conversion. whole reports

@@ -59,7 +59,7 @@ func (r *attempt) query(ctx context.Context, dir string, in *tableSet) (*result,
 	return r.startResult(ctx, out, func(ctx context.Context) ([]byte, error) {
 		rows, err := r.DuckDB.Run(ctx, limits, views, last)
 		if err != nil && ctx.Err() == nil {
-			err = r.queryError(err)
+			err = markUnreached(r.queryError(err), err, limits.Allowed, dir)
 		}
 		return rows, err
 	})

@@ -155,6 +155,9 @@ func (r *attempt) checkShare() error {
 	if err == nil {
 		err = errors.New("the token file has other content")
 	}
+	if model.UnreachedBy(err, nil) == "" {
+		err = model.UnreachedRefused.Mark(err)
+	}
 	return model.Failf(model.ReasonUser,
 		"executor %s on host %s does not see the output directory %s of the coordinator: mount this directory, and the staging directory %s, at the same paths (%w)",
 		r.Executor, r.Host, r.Conf.Out, filepath.Dir(filepath.Dir(r.Conf.StagingDir)), err)

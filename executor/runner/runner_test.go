@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -304,6 +305,8 @@ func (j *job) sweep(t *testing.T, cause error, keep int, do func() (model.Attemp
 			t.Fatalf("step %d: the fault did not surface as a failure: %v", step, err)
 		case errors.Is(err, unix.ENOSPC) && f.Reason != model.ReasonDiskFull:
 			t.Errorf("step %d: reason %s of a full disk: %v", step, f.Reason, err)
+		case f.Reason != model.ReasonFetchFailed && !errors.As(err, new(*fs.PathError)):
+			t.Errorf("step %d: the failure has lost its cause, by which the executor classifies it: %v", step, err)
 		}
 		if left := j.leftover(t); len(left) != keep {
 			t.Fatalf("step %d (%v) left %v", step, err, left)

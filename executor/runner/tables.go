@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -69,6 +70,10 @@ func (r *attempt) tables(ctx context.Context, dir string) (*tableSet, error) {
 		set.tables = append(set.tables, t)
 	}
 	if read != set {
+		// No report lists the files that are skipped in these tables, so the coordinator could not compare them.
+		if i := slices.IndexFunc(read.left.BadFiles, func(f model.BadFile) bool { return f.Unreached }); i >= 0 {
+			return nil, model.UnreachedRefused.Mark(model.Failf(model.ReasonInput, "%s", read.left.BadFiles[i].Error))
+		}
 		set.whole = read.rows
 		if r.Spec.Task.Index == 0 { // one task reports them for all
 			set.left.BadRecords.Add(read.left.BadRecords)

@@ -29,8 +29,17 @@ const (
 	LeaseNeverExpires Bug = "lease never expires"
 	// OldAttemptRead keeps what readers of a task with a program computed from an earlier attempt.
 	OldAttemptRead Bug = "old attempt read"
+	// FirstAnswerDecides fails a job when one executor does not reach an input or the output.
+	FirstAnswerDecides Bug = "first answer decides"
+	// SkippedUnconfirmed accepts a result without the files that only its executor has not reached.
+	SkippedUnconfirmed Bug = "skipped unconfirmed"
+	// OutageBlamed attributes the failures during an outage of the store to the executors.
+	OutageBlamed Bug = "outage blamed"
+	// BothEndsSetAside treats the two directions of a broken link as two faults.
+	BothEndsSetAside Bug = "both ends set aside"
 )
 
 // Bugs has all of them.
 var Bugs = []Bug{DoubleCommit, LostOutputIgnored, ZombieAccepted, LeaseNeverExpires, OldAttemptRead,
-	NeverNarrow, DemandIgnored, NoClaims, AlwaysPassed, HeldBytesIgnored, LimitsIgnored}
+	NeverNarrow, DemandIgnored, NoClaims, AlwaysPassed, HeldBytesIgnored, LimitsIgnored,
+	FirstAnswerDecides, SkippedUnconfirmed, OutageBlamed, BothEndsSetAside}

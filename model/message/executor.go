@@ -39,6 +39,8 @@ type Register struct {
 	Protected model.Access
 	// Follows states that its running attempts follow Sources to other locations, and that its heartbeats have Fetching.
 	Follows bool
+	// Classifies states that it sets Unreached in failures and in skipped files, and Damaged in failed fetches.
+	Classifies bool
 }
 
 // Scratch is the state of an executor's scratch disks.

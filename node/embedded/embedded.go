@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/coordinator"
+	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/coordinator/journal"
 	"github.com/sluice-engine/sluice/executor"
 	"github.com/sluice-engine/sluice/internal/duckdb"
@@ -170,7 +171,7 @@ func (e *embedded) run(ctx context.Context, execution model.Execution, watch fun
 		Files: e.o.Files, Memory: e.o.Memory, Warn: func(text string) { e.o.Logger.Warn(text) },
 		Compaction: e.o.Compaction,
 	})
-	conf := coordinator.Config{Log: log, Work: files, Logger: e.o.Logger}
+	conf := coordinator.Config{Log: log, Work: files, Logger: e.o.Logger, Core: core.Config{OneProcess: true}}
 	if e.o.Metrics != nil {
 		conf.Observe = e.o.Metrics.Jobs().Observe
 	}

@@ -39,7 +39,7 @@ func (m Metrics) Jobs() *Jobs {
 	}
 	for _, r := range []model.Reason{model.ReasonUser, model.ReasonInput, model.ReasonFetchFailed,
 		model.ReasonExecutorLost, model.ReasonCorruption, model.ReasonIO, model.ReasonDiskFull, model.ReasonOutOfMemory,
-		model.ReasonKilled, model.ReasonInternal, model.ReasonProgram} {
+		model.ReasonKilled, model.ReasonInternal, model.ReasonProgram, model.ReasonUnreached} {
 		j.failures.WithLabelValues(string(r))
 	}
 	j.publishTime.WithLabelValues()

@@ -15,6 +15,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/shuffle/block"
+	"github.com/sluice-engine/sluice/shuffle/store"
 	"github.com/sluice-engine/sluice/storage/openfiles"
 )
 
@@ -120,8 +122,15 @@ func (r *retries) pause(ctx context.Context, pauses []time.Duration) {
 func failed(src requested, cause error) *model.Failure {
 	f := model.Failf(model.ReasonFetchFailed, "fetching the output of %s from %s at %s: %w",
 		src.Attempt, src.Holder, src.Addr, cause)
-	f.Fetch = &model.FetchFailed{Holder: src.Holder, Attempt: src.Attempt, Cause: fmt.Sprint(cause)}
+	f.Fetch = &model.FetchFailed{Holder: src.Holder, Attempt: src.Attempt, Cause: fmt.Sprint(cause),
+		Damaged: damaged(cause)}
 	return f
+}
+
+// damaged reports whether an error shows that a map output is missing or has wrong bytes.
+func damaged(err error) bool {
+	kind := classify(err)
+	return kind == bad || kind == unknown || errors.Is(err, block.ErrCorrupt) || errors.Is(err, store.ErrCorrupt)
 }
 
 // tooManyFiles returns a failure that discards no map output. It counts, so that the job ends if the cause remains.

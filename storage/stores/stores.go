@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/azurestore"
 	"github.com/sluice-engine/sluice/storage/gcsstore"
@@ -128,8 +129,11 @@ func (s *Set) open(ctx context.Context, u storage.URL, g *grant.Grant, e *entry)
 			backend, e.close = store, store.Close
 		}
 	}
-	if e.err == nil {
+	switch {
+	case e.err == nil:
 		e.bucket, e.err = storage.New(u.Scheme, u.Bucket, backend, s.opt.Config, s.opt.Memory)
+	case model.UnreachedBy(e.err, nil) == "": // the credentials or settings of this process are missing or wrong
+		e.err = model.UnreachedRefused.Mark(e.err)
 	}
 }
 

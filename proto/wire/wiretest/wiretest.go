@@ -28,13 +28,14 @@ func config() rapid.MakeConfig {
 		return &model.FetchFailed{
 			Holder: model.Incarnation{Executor: model.ExecutorID(text.Draw(t, "executor")),
 				Number: rapid.Uint64().Draw(t, "n")},
-			Attempt: attempt.Draw(t, "attempt"), Cause: text.Draw(t, "cause"),
+			Attempt: attempt.Draw(t, "attempt"), Cause: text.Draw(t, "cause"), Damaged: rapid.Bool().Draw(t, "damaged"),
 		}
 	})
 	failure := rapid.Custom(func(t *rapid.T) model.Failure {
 		return model.Failure{Busy: rapid.Bool().Draw(t, "busy"), Reason: model.Reason(text.Draw(t, "reason")),
 			Message: text.Draw(t, "message"), Stale: rapid.Bool().Draw(t, "stale"),
-			Fetch: rapid.OneOf(rapid.Just[*model.FetchFailed](nil), fetch).Draw(t, "fetch")}
+			Unreached: model.Unreached(text.Draw(t, "unreached")),
+			Fetch:     rapid.OneOf(rapid.Just[*model.FetchFailed](nil), fetch).Draw(t, "fetch")}
 	})
 	return rapid.MakeConfig{
 		Kinds: map[reflect.Kind]*rapid.Generator[any]{reflect.String: text.AsAny()},

@@ -15,7 +15,7 @@ func (f *recordsFile) check() (*model.BadFile, error) {
 	all := *f
 	err := errors.Join(all.readAll(), all.endRange())
 	if failure := new(model.Failure); errors.As(err, &failure) && failure.Reason == model.ReasonInput {
-		return &model.BadFile{Path: f.chunk.Path, Error: err.Error()}, nil
+		return badFile(f.chunk.Path, 0, err), nil
 	}
 	return nil, err
 }

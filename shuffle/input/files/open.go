@@ -112,7 +112,7 @@ func (o *opener) open(ctx context.Context, number int, c *model.SplitChunk,
 	case err == nil:
 		return f, nil, nil
 	case skips && isBadFile(err):
-		return nil, &model.BadFile{Path: c.Path, Rows: c.Rows, Error: err.Error()}, f.Close()
+		return nil, badFile(c.Path, c.Rows, err), f.Close()
 	}
 	return nil, nil, errors.Join(err, f.Close())
 }
@@ -123,10 +123,16 @@ func isBadFile(err error) bool {
 	return errors.As(err, &failure) && failure.Reason == model.ReasonInput && !errors.As(err, new(*datafile.DeleteError))
 }
 
-// changed is the failure of a file that is not the one that was planned.
+// badFile describes a file that is skipped because of an error.
+func badFile(path string, rows int64, err error) *model.BadFile {
+	return &model.BadFile{Path: path, Rows: rows, Error: err.Error(), Unreached: model.UnreachedBy(err, nil) != ""}
+}
+
+// changed is the failure of a file that is not the one that was planned. Another executor can have the right one, if
+// this one has another disk at the same path.
 func changed(c *model.SplitChunk) error {
-	return model.Failf(model.ReasonInput,
-		"%s changed while the job was running: size or modification time differ from the plan's; run the job again", c.Path)
+	return model.UnreachedRefused.Mark(model.Failf(model.ReasonInput,
+		"%s changed while the job was running: size or modification time differ from the plan's; run the job again", c.Path))
 }
 
 // next returns the first row group of a file that has rows for the job. following returns the row groups of the file,

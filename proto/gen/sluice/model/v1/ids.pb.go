@@ -272,7 +272,9 @@ type Failure struct {
 	// Another job writes to the output: the same job can succeed after it.
 	Busy bool `protobuf:"varint,260,opt,name=busy" json:"busy,omitempty"`
 	// Another writer has changed the table since the plan: a new plan can succeed.
-	Stale         bool `protobuf:"varint,600,opt,name=stale" json:"stale,omitempty"`
+	Stale bool `protobuf:"varint,600,opt,name=stale" json:"stale,omitempty"`
+	// Set if an attempt has not reached an input or its output: one of the values of model.Unreached.
+	Unreached     string `protobuf:"bytes,940,opt,name=unreached" json:"unreached,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -349,6 +351,13 @@ func (x *Failure) GetStale() bool {
 	return false
 }
 
+func (x *Failure) GetUnreached() string {
+	if x != nil {
+		return x.Unreached
+	}
+	return ""
+}
+
 // FetchFailed identifies a map output that could not be read.
 type FetchFailed struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -357,7 +366,9 @@ type FetchFailed struct {
 	// The attempt that wrote it.
 	Attempt *AttemptID `protobuf:"bytes,2,opt,name=attempt" json:"attempt,omitempty"`
 	// Why it could not be read.
-	Cause         string `protobuf:"bytes,3,opt,name=cause" json:"cause,omitempty"`
+	Cause string `protobuf:"bytes,3,opt,name=cause" json:"cause,omitempty"`
+	// The holder has answered, but the output is missing or has wrong bytes.
+	Damaged       bool `protobuf:"varint,940,opt,name=damaged" json:"damaged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -413,6 +424,13 @@ func (x *FetchFailed) GetCause() string {
 	return ""
 }
 
+func (x *FetchFailed) GetDamaged() bool {
+	if x != nil {
+		return x.Damaged
+	}
+	return false
+}
+
 var File_sluice_model_v1_ids_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_ids_proto_rawDesc = "" +
@@ -430,18 +448,20 @@ const file_sluice_model_v1_ids_proto_rawDesc = "" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\":\n" +
 	"\fPartitionKey\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\rR\x06bucket\x12\x12\n" +
-	"\x04path\x18\x02 \x01(\tR\x04path\"\xb0\x01\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\"\xcf\x01\n" +
 	"\aFailure\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x122\n" +
 	"\x05fetch\x18\x03 \x01(\v2\x1c.sluice.model.v1.FetchFailedR\x05fetch\x12\x13\n" +
 	"\x04type\x18\xe6\x01 \x01(\tR\x04type\x12\x13\n" +
 	"\x04busy\x18\x84\x02 \x01(\bR\x04busy\x12\x15\n" +
-	"\x05stale\x18\xd8\x04 \x01(\bR\x05stale\"\x8f\x01\n" +
+	"\x05stale\x18\xd8\x04 \x01(\bR\x05stale\x12\x1d\n" +
+	"\tunreached\x18\xac\a \x01(\tR\tunreached\"\xaa\x01\n" +
 	"\vFetchFailed\x124\n" +
 	"\x06holder\x18\x01 \x01(\v2\x1c.sluice.model.v1.IncarnationR\x06holder\x124\n" +
 	"\aattempt\x18\x02 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x12\x14\n" +
-	"\x05cause\x18\x03 \x01(\tR\x05causeBJZAgithub.com/sluice-engine/sluice/proto/gen/sluice/model/v1;modelv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"\x05cause\x18\x03 \x01(\tR\x05cause\x12\x19\n" +
+	"\adamaged\x18\xac\a \x01(\bR\adamagedBJZAgithub.com/sluice-engine/sluice/proto/gen/sluice/model/v1;modelv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_sluice_model_v1_ids_proto_rawDescOnce sync.Once

@@ -1821,7 +1821,9 @@ type BadFile struct {
 	// Number of rows according to its footer.
 	Rows int64 `protobuf:"varint,2,opt,name=rows" json:"rows,omitempty"`
 	// The error that occurred when it was read.
-	Error         string `protobuf:"bytes,3,opt,name=error" json:"error,omitempty"`
+	Error string `protobuf:"bytes,3,opt,name=error" json:"error,omitempty"`
+	// The attempt was refused the bytes of the file. They can be intact.
+	Unreached     bool `protobuf:"varint,940,opt,name=unreached" json:"unreached,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1875,6 +1877,13 @@ func (x *BadFile) GetError() string {
 		return x.Error
 	}
 	return ""
+}
+
+func (x *BadFile) GetUnreached() bool {
+	if x != nil {
+		return x.Unreached
+	}
+	return false
 }
 
 // MapOutput is the report of a finished map attempt.
@@ -2886,11 +2895,12 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x06values\x18\x03 \x01(\x03R\x06values\x12\x14\n" +
 	"\x05first\x18\x04 \x03(\tR\x05first\x12\x18\n" +
 	"\arescued\x18\x05 \x01(\x03R\arescued\x12%\n" +
-	"\x0erescued_values\x18\x06 \x01(\x03R\rrescuedValues\"G\n" +
+	"\x0erescued_values\x18\x06 \x01(\x03R\rrescuedValues\"f\n" +
 	"\aBadFile\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"\x8b\x06\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\x12\x1d\n" +
+	"\tunreached\x18\xac\a \x01(\bR\tunreached\"\x8b\x06\n" +
 	"\tMapOutput\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x124\n" +
 	"\bsegments\x18\x02 \x03(\v2\x18.sluice.model.v1.SegmentR\bsegments\x12\x17\n" +

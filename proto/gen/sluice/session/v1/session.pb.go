@@ -388,7 +388,9 @@ type Register struct {
 	// Its secret paths and temporary directories, which can be on a shared file system. Earlier versions send none.
 	Protected *v1.Access `protobuf:"bytes,470,opt,name=protected" json:"protected,omitempty"`
 	// Whether its running attempts follow Sources to other locations, and its heartbeats contain fetching.
-	Follows       bool `protobuf:"varint,480,opt,name=follows" json:"follows,omitempty"`
+	Follows bool `protobuf:"varint,480,opt,name=follows" json:"follows,omitempty"`
+	// Whether it sets unreached in failures and in skipped files, and damaged in failed fetches.
+	Classifies    bool `protobuf:"varint,940,opt,name=classifies" json:"classifies,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -566,6 +568,13 @@ func (x *Register) GetProtected() *v1.Access {
 func (x *Register) GetFollows() bool {
 	if x != nil {
 		return x.Follows
+	}
+	return false
+}
+
+func (x *Register) GetClassifies() bool {
+	if x != nil {
+		return x.Classifies
 	}
 	return false
 }
@@ -2051,7 +2060,7 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"\routput_copied\x18\a \x01(\v2\x1f.sluice.session.v1.OutputCopiedH\x00R\foutputCopied\x12@\n" +
 	"\vcopy_failed\x18\b \x01(\v2\x1d.sluice.session.v1.CopyFailedH\x00R\n" +
 	"copyFailedB\t\n" +
-	"\amessage\"\x89\x05\n" +
+	"\amessage\"\xaa\x05\n" +
 	"\bRegister\x12\x1a\n" +
 	"\bexecutor\x18\x01 \x01(\tR\bexecutor\x12\x1a\n" +
 	"\bprevious\x18\x02 \x01(\x04R\bprevious\x12\x12\n" +
@@ -2075,7 +2084,10 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"\x06stages\x18\x9c\x03 \x01(\bR\x06stages\x12\x1b\n" +
 	"\bfeatures\x18\xb8\x03 \x03(\tR\bfeatures\x126\n" +
 	"\tprotected\x18\xd6\x03 \x01(\v2\x17.sluice.model.v1.AccessR\tprotected\x12\x19\n" +
-	"\afollows\x18\xe0\x03 \x01(\bR\afollows\"x\n" +
+	"\afollows\x18\xe0\x03 \x01(\bR\afollows\x12\x1f\n" +
+	"\n" +
+	"classifies\x18\xac\a \x01(\bR\n" +
+	"classifies\"x\n" +
 	"\n" +
 	"HeldOutput\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x124\n" +
