@@ -9,11 +9,15 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/storage/govern"
+	"github.com/sluice-engine/sluice/storage/pending"
 )
 
 // do sends a request until it is answered, within the limits of the configuration. key determines the adaptive limit,
 // bytes the time limit. try sends the request once, with a context of its own. The error is an *Error, or that of ctx.
 func (b *Bucket) do(ctx context.Context, op Op, key string, bytes int64, try func(ctx context.Context) error) error {
+	if calls := pending.Of(ctx); calls != nil {
+		defer calls.Begin("the request to "+op.String(), b.URL(key), bytes).End()
+	}
 	pause := b.cfg.FirstPause
 	for n := 1; ; n++ {
 		err := b.once(ctx, op, key, n, bytes, try)
