@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/sluice-engine/sluice/coordinator/core"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/message"
 	"github.com/sluice-engine/sluice/proto/transport"
@@ -39,16 +40,18 @@ func (co *Coordinator) ServeSession(s transport.CoordinatorSession) error {
 	co.mu.Unlock()
 
 	var received sync.WaitGroup
+	var broke error
 	received.Go(func() {
 		defer stop()
-		if err := co.receive(s, ses); !errors.Is(err, io.EOF) {
-			co.c.Logger.Debug("a session broke", "peer", s.Peer(), "error", err)
+		broke = co.receive(s, ses)
+		if !errors.Is(broke, io.EOF) {
+			co.c.Logger.Debug("a session broke", "peer", s.Peer(), "error", broke)
 		}
 	})
-	err := ses.sendAll(ctx, s)
+	err := co.sendAll(ctx, s, ses)
 	err = errors.Join(err, s.Close())
 	received.Wait()
-	co.endSession(ses)
+	co.endSession(ses, co.logPanic(errors.Join(err, broke)))
 	if err != nil && !errors.Is(err, context.Canceled) {
 		co.c.Logger.Debug("a session ended", "peer", s.Peer(), "error", err)
 	}
@@ -56,7 +59,8 @@ func (co *Coordinator) ServeSession(s transport.CoordinatorSession) error {
 }
 
 // receive passes messages from the executor to the core until the session ends.
-func (co *Coordinator) receive(s transport.CoordinatorSession, ses *session) error {
+func (co *Coordinator) receive(s transport.CoordinatorSession, ses *session) (err error) {
+	defer parallel.Recover(&err)
 	for {
 		m, err := s.Recv()
 		if err != nil {
@@ -70,14 +74,14 @@ func (co *Coordinator) receive(s transport.CoordinatorSession, ses *session) err
 }
 
 // sendAll sends the queued messages to the executor until the session ends.
-func (s *session) sendAll(ctx context.Context, stream transport.CoordinatorSession) error {
+func (co *Coordinator) sendAll(ctx context.Context, stream transport.CoordinatorSession, s *session) error {
 	for {
 		s.mu.Lock()
 		batch := s.unsent
 		s.unsent = nil
 		s.mu.Unlock()
 		for _, m := range batch {
-			if err := stream.Send(m); err != nil {
+			if err := co.sendOne(stream, s, m); err != nil {
 				return err
 			}
 		}
@@ -87,6 +91,35 @@ func (s *session) sendAll(ctx context.Context, stream transport.CoordinatorSessi
 		case <-s.wake:
 		}
 	}
+}
+
+// sendOne sends a message. A panic for an assignment is a failure of that attempt, and the session continues.
+func (co *Coordinator) sendOne(stream transport.CoordinatorSession, s *session, m message.ToExecutor) error {
+	err := func() (err error) {
+		defer parallel.Recover(&err)
+		return stream.Send(m)
+	}()
+	assign, ok := m.(message.Assign)
+	if !ok || co.logPanic(err) == "" {
+		return err
+	}
+	s.mu.Lock()
+	on := s.incarnation
+	s.mu.Unlock()
+	id := assign.Assignment.Attempt
+	co.enqueue(core.Received{Session: s.id, Message: message.AttemptFailed{Incarnation: on, Attempt: id,
+		Failure: *model.Failf(model.ReasonInternal, "assigning attempt %s: internal error, please report it: %w", id, err)}})
+	return nil
+}
+
+// logPanic logs the stack of a panic that was recovered in a session, and returns its text; "" if err is none.
+func (co *Coordinator) logPanic(err error) string {
+	var p *parallel.PanicError
+	if !errors.As(err, &p) {
+		return ""
+	}
+	co.c.Logger.Error("recovered a panic in a session", "panic", p.Value, "stack", string(p.Stack))
+	return p.Error()
 }
 
 // send queues a message, so that the event loop never waits for an executor.
@@ -117,7 +150,7 @@ func (co *Coordinator) send(a core.Send) {
 	}
 }
 
-func (co *Coordinator) endSession(s *session) {
+func (co *Coordinator) endSession(s *session, panicked string) {
 	co.mu.Lock()
 	delete(co.sessions, s.id)
 	co.mu.Unlock()
@@ -125,7 +158,7 @@ func (co *Coordinator) endSession(s *session) {
 	i := s.incarnation
 	s.mu.Unlock()
 	if i.Executor != "" {
-		co.enqueue(core.StreamBroken{Incarnation: i, Session: s.id})
+		co.enqueue(core.StreamBroken{Incarnation: i, Session: s.id, Panic: panicked})
 	}
 }
 

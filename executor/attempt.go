@@ -129,23 +129,32 @@ func programBytes(a model.Assignment) int64 {
 func (e *Executor) run(ctx context.Context, a model.Assignment) {
 	log := e.c.Log.With("attempt", a.Attempt.String(), "kind", a.Spec.Kind)
 	log.Debug("attempt starts")
-	var res model.AttemptResult
+	var out outcome
 	var dir string
-	space, err := e.reserve(a)
+	var abandoned bool
+	remove := func() {
+		if err := e.fs.RemoveAll(dir); err != nil {
+			log.Warn("cannot remove the scratch directory of the attempt", "error", err)
+		}
+	}
+	var space *scratch.Reservation
+	err := guard(func() (err error) {
+		space, err = e.reserve(a)
+		return err
+	})
+	e.logPanic(err)
 	if err == nil {
 		defer space.Release()
 		dir = attemptDir(space.Dir(), a.Attempt)
 		if err = e.fs.MkdirAll(filepath.Dir(dir)); err == nil {
-			res, err = e.c.Run(ctx, filepath.Dir(dir), e.share(a), a, func(p model.Progress) { e.progress(a.Attempt, p) })
-			err = withUnreached(err, space.Dir())
+			out, abandoned = e.runWatched(ctx, filepath.Dir(dir), a, remove)
+			err = withUnreached(out.err, space.Dir())
 		}
 	}
-	if keep := err == nil && res.Map != nil; !keep && dir != "" {
-		if rerr := e.fs.RemoveAll(dir); rerr != nil {
-			log.Warn("cannot remove the scratch directory of the attempt", "error", rerr)
-		}
+	if keep := err == nil && out.res.Map != nil; !keep && !abandoned && dir != "" {
+		remove()
 	}
-	e.finish(a.Attempt, res, dir, err)
+	e.finish(a.Attempt, out.res, dir, err)
 	switch {
 	case err == nil:
 		log.Debug("attempt finished")

@@ -43,6 +43,8 @@ type Config struct {
 	Scratch *scratch.Space
 	// Stalled is that method of Scratch if the executor is to count as lost while a disk does not answer; otherwise nil.
 	Stalled func() (changed <-chan struct{}, stall error)
+	// ReportHangs states that heartbeats list the attempts that hang. Otherwise they are only logged.
+	ReportHangs bool
 	// Indexes is the cache with which map outputs are read; the executor removes ended jobs from it. It may be nil.
 	Indexes *store.Cache
 	// Fetches is the tracker that the attempts of Run use. If it is nil, running attempts learn no new locations of map
@@ -76,7 +78,7 @@ type Config struct {
 
 // RunFunc runs an attempt. dir is the scratch directory of its job; the attempt may only write to the directory in it
 // that has the attempt's name. memory is the attempt's share of the budget, in bytes. The error is a *model.Failure if
-// the reason is known.
+// the reason is known. It records its calls of files in pending.Of(ctx).
 type RunFunc func(ctx context.Context, dir string, memory int64, a model.Assignment,
 	progress func(model.Progress)) (model.AttemptResult, error)
 

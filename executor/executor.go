@@ -29,6 +29,9 @@ type Executor struct {
 	// incarnation is 0 until the first registration.
 	incarnation uint64
 	running     map[model.AttemptID]*attempt
+	// hangs are the calls for which attempts wait, also abandoned ones; see hang.go.
+	hangs    map[model.AttemptID]string
+	panicked string // see message.Register.Panic
 	// outputs are the finished map outputs on the scratch disks: those of own attempts, copies, and those that were
 	// adopted from executors that died.
 	outputs map[model.AttemptID]held
@@ -79,6 +82,7 @@ func New(c Config) (*Executor, error) {
 		fs:        c.Scratch.FS(),
 		fetches:   cmp.Or(c.Fetches, new(fetch.Tracker)),
 		running:   map[model.AttemptID]*attempt{},
+		hangs:     map[model.AttemptID]string{},
 		outputs:   map[model.AttemptID]held{},
 		copies:    map[model.AttemptID]context.CancelFunc{},
 		adopted:   map[string]bool{},
@@ -100,7 +104,8 @@ func (e *Executor) Segments(a model.AttemptID) ([]model.Segment, bool) {
 }
 
 // Run keeps a session with the coordinator until ctx is cancelled or the executor has left (see Leave). Then it cancels
-// all attempts and waits for them. It returns the error of ctx, or nil if the executor has left.
+// all attempts and waits for them, except those that hang. It returns the error of ctx, nil if the executor has left,
+// or a *model.Failure if another executor has its id.
 func (e *Executor) Run(ctx context.Context) error {
 	work, stop := context.WithCancel(ctx)
 	var watching sync.WaitGroup
@@ -117,7 +122,7 @@ func (e *Executor) Run(ctx context.Context) error {
 	e.endRun() // ends the goroutine that Leave started
 	e.stopAll()
 	e.attempts.Wait()
-	if ctx.Err() == nil {
+	if ctx.Err() == nil && !errors.Is(err, errDuplicate) {
 		return nil
 	}
 	return err
@@ -131,10 +136,18 @@ func (e *Executor) keepSession(ctx context.Context) error {
 	var reported string // the last error that was logged, at reportedAt
 	var reportedAt time.Time
 	for {
-		registered, err := e.session(ctx)
+		var registered bool
+		err := guard(func() (err error) {
+			registered, err = e.session(ctx)
+			return err
+		})
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+		if errors.Is(err, errDuplicate) {
+			return err
+		}
+		e.notePanic(err)
 		if registered {
 			failures = 0
 		}
@@ -178,3 +191,6 @@ func attemptDir(run string, id model.AttemptID) string {
 
 // errLeaving is reported for attempts that an executor stops because it leaves.
 var errLeaving = errors.New("the executor leaves")
+
+// errDuplicate is the cause of the failure of an executor whose id another one has.
+var errDuplicate = errors.New("the coordinator refuses this executor")

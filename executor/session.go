@@ -52,7 +52,9 @@ func (e *Executor) session(ctx context.Context) (registered bool, err error) {
 	defer e.up(false)
 	wg.Go(func() {
 		defer cancel()
-		if err := e.send(ctx, s, r); err != nil && ctx.Err() == nil {
+		err := guard(func() error { return e.send(ctx, s, r) })
+		e.notePanic(err)
+		if err != nil && ctx.Err() == nil {
 			e.c.Log.Warn("cannot send messages to the coordinator", "error", err)
 		}
 	})
@@ -92,6 +94,7 @@ func (e *Executor) register() message.Register {
 		Features: slices.Sorted(maps.Keys(model.Features)),
 		DuckDB:   e.c.DuckDB, Commands: e.c.Commands, Protected: e.c.Protected, Follows: e.c.Fetches != nil,
 		Classifies: true,
+		Panic:      e.panicked,
 	}
 	r.Running = slices.AppendSeq(slices.Collect(maps.Keys(e.running)), maps.Keys(e.reports))
 	for id, out := range e.outputs {
@@ -112,6 +115,7 @@ func (e *Executor) registered(r message.Registered) {
 	e.mu.Lock()
 	fresh := e.incarnation != 0 && e.incarnation != r.Incarnation.Number
 	e.incarnation = r.Incarnation.Number
+	e.panicked = ""
 	if fresh {
 		for _, a := range e.running {
 			a.revoked = true
@@ -144,7 +148,7 @@ func (e *Executor) send(ctx context.Context, s Session, r message.Registered) er
 			if _, asked := ev.(message.Heartbeat); asked {
 				ev = e.heartbeat()
 			}
-			if err := s.Send(message.From(r.Incarnation, ev)); err != nil {
+			if err := e.sendMessage(s, r.Incarnation, ev); err != nil {
 				return err
 			}
 		}
@@ -178,6 +182,7 @@ func (e *Executor) heartbeat() message.Heartbeat {
 			h.Queued = append(h.Queued, a.progress.Attempt)
 		}
 	}
+	h.Hangs = e.reportedHangs()
 	return h
 }
 
@@ -187,7 +192,7 @@ func (e *Executor) handle(m message.ToExecutor) error {
 	case message.Sources:
 		return e.fetches.Take(m)
 	case message.Assign:
-		return e.assign(m)
+		return e.failOnPanic(m.Assignment.Attempt, func() error { return e.assign(m) })
 	case message.Ping:
 		e.enqueue(message.Heartbeat{})
 	case message.CopyOutput:
@@ -199,6 +204,9 @@ func (e *Executor) handle(m message.ToExecutor) error {
 	case message.ForgetJob:
 		e.forget(m.Job)
 	case message.Refused:
+		if m.Duplicate {
+			return model.Failf(model.ReasonUser, "%w: %s", errDuplicate, m.Why)
+		}
 		e.mu.Lock()
 		e.incarnation = 0
 		e.mu.Unlock()

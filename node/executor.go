@@ -164,7 +164,7 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 	ex, err := executor.New(executor.Config{
 		ID: id, Scratch: space, HostID: hostID, Node: o.Node, Addr: addr,
 		Threads: o.Threads, Slots: max(o.Slots, 1), Memory: process.AttemptMemory(budget), Log: o.Logger,
-		Open: find.open, Stalled: space.Stalled, Indexes: indexes, MaxSlots: cmp.Or(o.Slots, o.Threads),
+		Open: find.open, Stalled: space.Stalled, ReportHangs: true, Indexes: indexes, MaxSlots: cmp.Or(o.Slots, o.Threads),
 		Run: metrics.Attempts(process.Attempts{
 			Executor: id, Scratch: space, Stores: set, Buffers: buffers, Idle: idle, HostID: hostID, Pool: pool,
 			Indexes: indexes, Remote: o.RemoteBlocks, Protected: &protected, IsSecret: o.IsSecret,

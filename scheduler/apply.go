@@ -123,7 +123,7 @@ func (e ExecutorUp) apply(s *Scheduler, _ time.Time) error {
 }
 
 // apply ends the executor's running attempts; its outputs stay with their other holders.
-func (e ExecutorLost) apply(s *Scheduler, _ time.Time) error {
+func (e ExecutorLost) apply(s *Scheduler, now time.Time) error {
 	at, ok := s.search(e.On)
 	if !ok {
 		return nil
@@ -131,6 +131,9 @@ func (e ExecutorLost) apply(s *Scheduler, _ time.Time) error {
 	x := s.executors[at]
 	if x.up {
 		s.lastOffer = x.offer()
+	}
+	if e.Among > 0 {
+		s.died(now, x, e.Among)
 	}
 	for _, r := range slices.Clone(x.running) {
 		s.end(r, AttemptLost)
@@ -172,6 +175,7 @@ func (e AttemptStarted) apply(s *Scheduler, now time.Time) error {
 	x := s.name(e.On)
 	t.attempts = append(t.attempts, attempt{on: x, started: now, threads: e.Threads, memory: e.Memory})
 	t.waits, t.blocked = time.Time{}, time.Time{}
+	t.deaths.Tried = t.deaths.OnTrial
 	st.unqueue(e.Attempt.Task.Index)
 	st.running++
 	st.lookSoon(now)
@@ -202,6 +206,7 @@ func (s *Scheduler) end(r ref, to AttemptState) {
 	if a.state != AttemptRunning {
 		return
 	}
+	r.setHung(false)
 	a.state = to
 	st, t := r.st, &r.st.tasks[r.task]
 	st.running--

@@ -18,6 +18,7 @@ const (
 	unsuspected promise = iota
 	sameNode            // another executor on its node was refused, and probably has the same mounts
 	avoided             // it has failed in other tasks
+	hanging             // an attempt of the job hangs there; see hangs.go
 	worthRetry          // the task has failed there, but can succeed the next time
 	refused
 	noPromise promise = math.MaxUint8
@@ -30,6 +31,9 @@ func (r *room) promise(st *stage, t *task, x *executor) promise {
 			return worthRetry
 		}
 		return refused
+	}
+	if x.hangsIn(st.job) {
+		return hanging
 	}
 	if r.now.Before(x.avoidedUntil(st.job)) {
 		return avoided

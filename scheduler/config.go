@@ -29,6 +29,10 @@ type Config struct {
 	RemoteRate int64
 	// MaxLocalityDelay limits that wait. Default 3 s.
 	MaxLocalityDelay time.Duration
+
+	// WaveWait is how long a job whose task kills executors waits before it fails; see deaths.go. Default and upper limit
+	// 1 minute. If it is too short, the first death of a slow wave can fail a job. If it is too long, users wait.
+	WaveWait time.Duration
 }
 
 // withDefaults sets the defaults of zero fields.
@@ -38,6 +42,7 @@ func (c Config) withDefaults() Config {
 	c.SpeculationMin = cmp.Or(c.SpeculationMin, 5*time.Second)
 	c.RemoteRate = cmp.Or(c.RemoteRate, 100<<20)
 	c.MaxLocalityDelay = cmp.Or(c.MaxLocalityDelay, 3*time.Second)
+	c.WaveWait = min(cmp.Or(c.WaveWait, waveTime), waveTime)
 	return c
 }
 

@@ -25,6 +25,11 @@ func (s *Scheduler) Decide(now time.Time) []Action {
 			busy = true
 			continue
 		}
+		if fail, ok := s.verdict(now, j); ok {
+			out = append(out, fail)
+			busy = true
+			continue
+		}
 		if lost := j.orphans(); len(lost) > 0 {
 			out = append(out, LoseOutputs{Job: j.id, Attempts: lost})
 			busy = true
@@ -53,6 +58,9 @@ func (s *Scheduler) Quiet() { s.revokes = nil }
 // only if no other attempt can. reserve.go describes how a task gets an executor if none has room for it.
 func (s *Scheduler) place(now time.Time, out []Action) []Action {
 	r := s.fillRoom(now)
+	if l, ok := s.placeUrgent(now, r); ok {
+		return append(out, l)
+	}
 	if r.empty() {
 		return out
 	}
@@ -75,12 +83,15 @@ const maxPassedOver = 128
 func (s *Scheduler) nextLaunch(now time.Time, r *room, t *turn) (l Launch, ok bool) {
 	for ; t.stage < len(t.j.stages); t.stage, t.at, t.passed = t.stage+1, 0, 0 {
 		st := t.j.stages[t.stage]
-		if t.at >= len(st.pending) || !t.wanted[t.stage] || !st.ready() {
+		if t.at >= len(st.pending) || !t.wanted[t.stage] || !st.ready() || st.onHold {
 			continue
 		}
 		for t.at < len(st.pending) && t.passed < maxPassedOver && !r.empty() {
 			i := st.pending[t.at]
 			t.at++
+			if st.tasks[i].suspect() {
+				continue // placeUrgent starts it
+			}
 			p, why := s.choose(now, r, t, st, i)
 			switch why {
 			case placed:

@@ -55,6 +55,10 @@ func (s *Scheduler) Dump(w io.Writer) error {
 			d.printf("suspicion of %s %s\n", x.on, d.json(x.suspicion))
 		}
 	}
+	for _, x := range s.deaths {
+		d.printf("died %s at %s among=%d jobs=%v trial=%v explained=%v\n", x.On, x.At.UTC().Format("15:04:05.000"), x.Among,
+			x.Jobs, x.Trial, x.Explained)
+	}
 	return d.err
 }
 
@@ -80,6 +84,9 @@ func (d *dumper) task(st *stage, i int) {
 	d.printf("    task %d weight=%d failures=%d", i, t.weight, t.failures)
 	if t.memory > 0 {
 		d.printf(" out of memory=%d", t.memory)
+	}
+	if k := t.deaths; k.Count > 0 {
+		d.printf(" deaths=%d strikes=%d trial=%v/%v", k.Count, len(k.Strikes), k.OnTrial, k.Tried)
 	}
 	if t.committed >= 0 {
 		d.printf(" result=%d", t.committed)

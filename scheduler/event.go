@@ -118,7 +118,11 @@ type ExecutorScratch struct {
 type ExecutorLeaving struct{ On model.Incarnation }
 
 // ExecutorLost ends an incarnation, with its running attempts and the outputs that no other executor holds. Durable.
-type ExecutorLost struct{ On model.Incarnation }
+type ExecutorLost struct {
+	On model.Incarnation
+	// Among is set if the loss is a death (see deaths.go): the number of executors before it, this one included.
+	Among int
+}
 
 // AttemptStarted reports that an attempt was assigned to an incarnation that is not lost. The attempt's number is the
 // next one of its task. Durable.

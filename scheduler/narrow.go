@@ -50,7 +50,7 @@ func (x *executor) mapJobs() (jobs []*job) {
 		return nil
 	}
 	for _, r := range x.running {
-		if r.st.usesSlot() {
+		if r.st.usesSlot() && !r.attempt().hung {
 			jobs = append(jobs, r.st.job)
 		}
 	}

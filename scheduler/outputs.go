@@ -128,6 +128,7 @@ func (e Committed) apply(s *Scheduler, now time.Time) error {
 	if t.committed < 0 {
 		st.missing--
 		t.committed, t.bytes = n, e.Bytes
+		t.deaths.clear()
 		st.countStanding(t, +1)
 		s.noteReached(now, st, t, &t.attempts[n])
 	}

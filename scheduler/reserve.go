@@ -53,7 +53,8 @@ func (v *reservation) admits(j *job, tk *task) bool {
 func reservationFor(x *executor, tk *task) reservation {
 	small := max(smallTask, tk.weight/passShare)
 	delays := func(r ref) bool {
-		return r.attempt().started.Before(tk.blocked) || r.st.tasks[r.task].weight > small
+		a := r.attempt()
+		return !a.hung && (a.started.Before(tk.blocked) || r.st.tasks[r.task].weight > small)
 	}
 	if slices.ContainsFunc(x.running, delays) || planted.Is(planted.AlwaysPassed) {
 		return reservation{reserved: true, passing: small}

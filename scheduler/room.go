@@ -27,6 +27,8 @@ type space struct {
 	aside bool
 	// mapJobs has the job of each attempt that uses a slot, if the executor lets jobs exceed its slots together.
 	mapJobs []*job
+	// barred are the jobs whose tasks it does not get, because they hang there.
+	barred []*job
 	reservation
 }
 
@@ -143,6 +145,9 @@ func (x *executor) asks(t *turn, st *stage, tk *task) (threads int, memory int64
 
 // serves reports whether the executor can run attempts of a stage at all.
 func (sp *space) serves(st *stage) bool {
+	if slices.Contains(sp.barred, st.job) {
+		return false
+	}
 	return sp.x.programs.Covers(st.program) && (!sp.aside || st.program.Any() || st.program.Features != "")
 }
 

@@ -17,6 +17,7 @@ type Snapshot struct {
 	Jobs      []JobSnapshot      `json:"jobs,omitempty"`
 	Blamed    []BlameSnapshot    `json:"blamed,omitempty"`
 	Recovered time.Time          `json:"recovered,omitzero"`
+	Deaths    []Death            `json:"deaths,omitempty"`
 }
 
 // ExecutorSnapshot is an incarnation.
@@ -61,6 +62,7 @@ type TaskSnapshot struct {
 	Avoid     []model.ExecutorID `json:"x,omitempty"`
 	Hosts     []string           `json:"p,omitempty"`
 	Witnesses []Witness          `json:"witnesses,omitempty"`
+	Deaths    TaskDeaths         `json:"deaths,omitzero"`
 }
 
 // AttemptSnapshot is an attempt.
@@ -81,7 +83,7 @@ type BlameSnapshot struct {
 
 // Snapshot returns the durable state. It shares no mutable data with the scheduler.
 func (s *Scheduler) Snapshot() Snapshot {
-	out := Snapshot{Recovered: s.recovered}
+	out := Snapshot{Recovered: s.recovered, Deaths: slices.Clone(s.deaths)}
 	index := map[*executor]int{}
 	of := func(x *executor) int {
 		i, ok := index[x]
@@ -122,6 +124,7 @@ func (st *stage) snapshot(of func(*executor) int) StageSnapshot {
 			Delays: t.delays,
 			Memory: t.memory, NotBefore: t.notBefore, Avoid: slices.Clone(t.avoid), Hosts: t.hosts}
 		ts.Witnesses = slices.Clone(t.witnesses)
+		ts.Deaths = t.deaths.clone()
 		for _, h := range t.holders {
 			ts.Holders = append(ts.Holders, of(h))
 		}
@@ -138,6 +141,7 @@ func (st *stage) snapshot(of func(*executor) int) StageSnapshot {
 func Restore(c Config, in Snapshot) (*Scheduler, error) {
 	r := restorer{s: New(c)}
 	r.s.recovered = in.Recovered
+	r.s.deaths = slices.Clone(in.Deaths)
 	for _, e := range in.Executors {
 		x := &executor{on: model.Incarnation{Executor: e.ID, Number: e.Number}, lost: e.Lost}
 		if !e.Lost {
@@ -199,6 +203,7 @@ func (r *restorer) job(js JobSnapshot) error {
 			}
 		}
 		slices.SortFunc(st.pending, st.before)
+		slices.SortFunc(st.suspects, st.before)
 		slices.SortFunc(st.held, st.sooner)
 	}
 	return nil
@@ -216,6 +221,9 @@ func (r *restorer) task(st *stage, i int, ts TaskSnapshot) error {
 	t.avoid = slices.Clone(ts.Avoid)
 	t.hosts = ts.Hosts
 	t.witnesses = slices.Clone(ts.Witnesses)
+	if err := st.restoreDeaths(i, ts); err != nil {
+		return err
+	}
 	if t.committed < -1 || t.committed >= len(ts.Attempts) {
 		return fmt.Errorf("result %d of %d attempts", t.committed, len(ts.Attempts))
 	}
@@ -265,5 +273,19 @@ func (r *restorer) task(st *stage, i int, ts TaskSnapshot) error {
 		}
 	}
 	st.countStanding(t, +1)
+	return nil
+}
+
+func (st *stage) restoreDeaths(i int, ts TaskSnapshot) error {
+	n := len(ts.Attempts)
+	unknown := slices.ContainsFunc(ts.Deaths.Strikes, func(k Strike) bool { return k.Attempt < 0 || k.Attempt >= n })
+	if unknown || ts.Deaths.Count > n {
+		return fmt.Errorf("its deaths are not those of its %d attempts", n)
+	}
+	t := &st.tasks[i]
+	t.deaths = ts.Deaths.clone()
+	if t.suspect() {
+		st.suspects = append(st.suspects, i)
+	}
 	return nil
 }

@@ -70,7 +70,7 @@ func (s *Scheduler) nextSpare(now time.Time, r *room, t *turn) (l Launch, ok boo
 		st := t.j.stages[t.stage]
 		done := len(st.tasks) - st.missing
 		if st.running == 0 || len(st.durations) == 0 || done*100 < s.cfg.SpeculationPercent*len(st.tasks) ||
-			st.spares+t.passed >= st.maxSpares() || !st.ready() {
+			st.spares+t.passed >= st.maxSpares() || !st.ready() || st.onHold {
 			continue
 		}
 		if st.quiet.After(now) {
@@ -92,7 +92,7 @@ func (s *Scheduler) spareOf(now time.Time, r *room, t *turn, st *stage) (l Launc
 	for ; t.at < len(st.tasks); t.at++ {
 		tk := &st.tasks[t.at]
 		// A second attempt must not be the cause of a failed job: tasks close to the limit of failures get none.
-		if tk.committed >= 0 || tk.failures > model.MaxTaskFailures-3 || tk.notBefore.After(now) {
+		if tk.committed >= 0 || tk.failures > model.MaxTaskFailures-3 || tk.notBefore.After(now) || tk.suspect() {
 			continue
 		}
 		a := tk.onlyAttempt()

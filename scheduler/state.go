@@ -22,6 +22,7 @@ type Scheduler struct {
 	executors []*executor // by incarnation, only those that are not lost
 	blamed    []blame     // by executor
 	recovered time.Time   // when the end of an outage was last noticed; see unreached.go
+	deaths    []Death     // of the last minute, the newest last
 	revokes   []Action    // returned by the next Decide
 
 	// Volatile.
@@ -43,8 +44,9 @@ func New(c Config) *Scheduler {
 // executor is an incarnation. A lost incarnation is kept while a task names it as the holder of its result, or an
 // attempt as the place where it ran.
 //
-// Invariant: threads, memory, maps and scratch in use are the sums over its running attempts. While it is up,
-// usedThreads <= threads, usedMemory <= memory if that is known, and maps <= max(slots, maxSlots).
+// Invariant: threads, memory, maps and scratch in use are the sums over its running attempts that do not hang. While it
+// is up, usedThreads <= threads, usedMemory <= memory if that is known, and maps <= max(slots, maxSlots), unless a hang
+// has ended.
 type executor struct {
 	on      model.Incarnation
 	named   bool // a durable fact names it; otherwise it is known to this process only
@@ -62,6 +64,7 @@ type executor struct {
 	leaving     bool
 	lowScratch  bool
 	trouble     Trouble
+	hangs       []model.AttemptID // see ExecutorHangs
 	host        string
 	node        string // never empty: the host if the node is not known
 	threads     int
@@ -124,6 +127,8 @@ type stage struct {
 	pending []int
 	held    []int // tasks whose pause after a failure is not over, as far as is known: by its end, then index
 
+	suspects []int // tasks that run alone, in the order of pending ones; see deaths.go
+
 	// durations are the run times of the attempts that finished on the executor where they started, ascending.
 	durations []time.Duration
 	weight    int64 // of all tasks
@@ -134,6 +139,7 @@ type stage struct {
 
 	// Volatile.
 	told      bool             // StageDone was returned
+	onHold    bool             // in this round only its suspects start
 	spares    int              // running attempts beyond the first of their task
 	quiet     time.Time        // no attempt is a straggler before it
 	byHost    map[string]int64 // bytes of its outputs by holders' hosts; nil when they changed
@@ -151,6 +157,7 @@ type task struct {
 	failures  int         // counted ones
 	delays    int         // failures of any kind after which it had to pause
 	memory    int         // how often an attempt ran out of memory
+	deaths    TaskDeaths
 	notBefore time.Time
 	avoid     []model.ExecutorID // executors on which it failed, the last one last
 	witnesses []Witness          // see unreached.go
@@ -189,6 +196,7 @@ type attempt struct {
 	memory  int64
 	threads int
 	state   AttemptState
+	hung    bool // see hangs.go; volatile
 }
 
 func (t *task) isRunning() bool {

@@ -28,7 +28,7 @@ type Verdict struct {
 // patience is how long an outage is waited for.
 func (s *Scheduler) Verdict(now time.Time, id model.TaskID, patience time.Duration) (v Verdict, ok bool) {
 	st, t, err := s.task(id)
-	if err != nil || len(t.witnesses) == 0 || t.isRunning() {
+	if err != nil || len(t.witnesses) == 0 || t.works() {
 		return Verdict{}, false
 	}
 	v = Verdict{Tried: t.tried(), Witness: st.bestWitness(t)}
@@ -40,6 +40,7 @@ func (s *Scheduler) Verdict(now time.Time, id model.TaskID, patience time.Durati
 	if t.metOutage() {
 		// The other tasks of the job are evidence, too. Otherwise each task would have to wait for several time limits.
 		since, others := s.Outage(id.Job)
+		others = append(others, t.hungOn()...) // they get no answer either
 		v.Tried = slices.Compact(slices.Sorted(slices.Values(append(v.Tried, others...))))
 		v.Outage = now.Sub(since)
 		expired := v.Outage >= patience && !s.seemsToWork(now, st)
@@ -91,7 +92,7 @@ func (s *Scheduler) seemsToWork(now time.Time, st *stage) bool {
 	}
 	return slices.ContainsFunc(s.executors, func(x *executor) bool {
 		return slices.ContainsFunc(x.running, func(r ref) bool {
-			return r.st == st && now.Sub(r.attempt().started) > 2*longest
+			return r.st == st && !r.attempt().hung && now.Sub(r.attempt().started) > 2*longest
 		})
 	})
 }

@@ -53,6 +53,10 @@ func (s *Scheduler) WantedExecutors() int {
 			kept++
 		}
 	}
+	// A task whose only attempt hangs can use another executor. Further ones would only delay the failure of its job.
+	if slices.ContainsFunc(s.HungTasks(), func(t HungTask) bool { return !t.Compared }) {
+		kept++
+	}
 	return max(n, kept, h.replicas, s.executorsFor(h, o))
 }
 
@@ -94,7 +98,7 @@ func (j *job) usableExecutors(o offer) float64 {
 	wanted := j.wanted()
 	for n, st := range j.stages {
 		if wanted[n] && st.missing > 0 {
-			most = max(most, st.usableExecutors(o))
+			most = max(most, st.usableExecutors(o), float64(st.numAlone(o)))
 		}
 	}
 	return most

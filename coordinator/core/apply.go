@@ -465,10 +465,12 @@ func (l *ExecutorLost) apply(c *Core, _ *job, now time.Time) error {
 	x := c.executors[on.Executor]
 	if x.number == on.Number {
 		x.alive, x.why = false, l.Why
+		x.lastLoss = l.Why
+		x.hangs = nil
 	}
 	c.recordLost(x)
 	c.addressesChanged()
-	return c.sched.Apply(now, scheduler.ExecutorLost{On: on})
+	return c.sched.Apply(now, scheduler.ExecutorLost{On: on, Among: l.Among})
 }
 
 // recordLost appends an executor to Core.lost, and removes the oldest lost executors beyond the limit.

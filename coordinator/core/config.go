@@ -64,6 +64,7 @@ func (c Config) withDefaults() Config {
 	c.NoExecutorGrace = cmp.Or(c.NoExecutorGrace, DefaultNoExecutorGrace)
 	c.SuspectGrace = cmp.Or(c.SuspectGrace, DefaultSuspectGrace)
 	c.KeepJobs = cmp.Or(c.KeepJobs, DefaultKeepJobs)
+	c.Scheduler.WaveWait = cmp.Or(c.Scheduler.WaveWait, max(c.NoExecutorGrace, c.Lease))
 	return c
 }
 

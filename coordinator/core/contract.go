@@ -57,6 +57,8 @@ type Received struct {
 type StreamBroken struct {
 	Incarnation model.Incarnation
 	Session     uint64
+	// Panic is set if a panic of the shell has ended the session. The incarnation is then lost, which counts as a death.
+	Panic string
 }
 
 // Suspected reports that gossip does not reach an executor. The executor gets no new tasks until a heartbeat arrives on

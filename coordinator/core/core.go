@@ -39,6 +39,7 @@ type Core struct {
 	lost             []model.ExecutorID // in the order they were lost, each once
 	noExecutorSince  time.Time          // since when no executor is alive; zero while one is
 	scratchFullSince time.Time          // since when scratch is full everywhere and a job waits for it; see watchScratch
+	hung             []hungTask         // see watchHangs
 
 	actions      []Action        // the actions that the current call of Handle or Recovered returns
 	changed      []*job          // jobs whose watchers are notified at the end of that call
@@ -153,6 +154,7 @@ func (c *Core) advanceTo(now time.Time) {
 		j.fetches.lastProgress = now
 	}
 	c.scratchFullSince = time.Time{}
+	c.hung = nil
 }
 
 // collectActions carries out the scheduler's proposals until there are none, then the publish steps that are due, and
@@ -160,6 +162,7 @@ func (c *Core) advanceTo(now time.Time) {
 func (c *Core) collectActions() []Action {
 	c.watchExecutors()
 	c.watchScratch()
+	c.watchHangs()
 	for {
 		proposals := c.sched.Decide(c.now)
 		if len(proposals) == 0 && !c.stopBlockingReader() {
@@ -168,6 +171,9 @@ func (c *Core) collectActions() []Action {
 		for _, p := range proposals {
 			c.runProposal(p)
 		}
+	}
+	if len(c.hung) > 0 {
+		c.watchHangs() // some have got another attempt
 	}
 	c.pushSources()
 	c.releaseLeavers()
@@ -221,6 +227,8 @@ func (c *Core) runProposal(p scheduler.Action) {
 		}
 	case scheduler.FailJob:
 		c.failJob(p)
+	case scheduler.FailSuspect:
+		c.failSuspect(p.Suspect)
 	}
 }
 
@@ -300,6 +308,9 @@ func (c *Core) deadline() (at time.Time, ok bool) {
 		}
 	}
 	if t, waits := c.fullDeadline(); waits {
+		sooner(t)
+	}
+	if t, waits := c.hangDeadline(); waits {
 		sooner(t)
 	}
 	if t, waits := c.nextForgotten(); waits {

@@ -308,6 +308,9 @@ type ExecutorRegistered struct {
 type ExecutorLost struct {
 	Incarnation model.Incarnation `json:"incarnation"`
 	Why         string            `json:"why"`
+	// Among is set for an unannounced death: the number of executors before it, this one included. Coordinators before
+	// version 14 ignore it, and count no deaths.
+	Among int `json:"among,omitempty"`
 }
 
 // PublishMoved records that a publish step is done.

@@ -49,6 +49,12 @@ type executor struct {
 	classifies  bool                  // its reports state what it has not reached; see message.Register
 	resumed     bool                  // it had running attempts when this session began
 
+	joined   time.Time            // when this process made its incarnation; see diedAmong
+	broke    time.Time            // when its stream last broke
+	lastLoss string               // the reason of its last loss, also if it has registered again
+	hangs    []message.Hang       // of its last heartbeat
+	rivals   map[string]time.Time // by host and address: when they first registered; see rivals.go
+
 	// Evidence from the reports of readers; see links.go.
 	numHeartbeats int       // number of its heartbeats
 	served        time.Time // when another executor last received a byte from it
@@ -116,6 +122,9 @@ func (c *Core) register(session uint64, e message.Register) {
 		return
 	}
 	x := c.findOrAddExecutor(e.Executor)
+	if c.refuseRival(x, session, e) {
+		return
+	}
 	if x.session != 0 && x.session != session {
 		c.emit(Send{Session: x.session, Message: message.Refused{Why: "the executor registered on another stream"}})
 		x.session = 0
@@ -124,12 +133,19 @@ func (c *Core) register(session uint64, e message.Register) {
 	if !x.alive || x.number != e.Previous {
 		if x.alive {
 			x.session = 0
-			c.lose(x, "the executor registered again")
+			why := "the executor registered again"
+			if e.Panic != "" {
+				why = panicked(e.Panic)
+			}
+			c.lose(x, why)
 		}
 		on.Number = max(x.number, e.Previous) + 1
 	}
 	c.append(Entry{ExecutorRegistered: &ExecutorRegistered{Incarnation: on}})
 	x = c.executors[e.Executor] // c.lose may have removed it
+	if on.Number != e.Previous {
+		x.joined = c.now
+	}
 	c.connect(x, session, e)
 	c.emit(Send{Session: x.session,
 		Message: message.Registered{Incarnation: x.incarnation(), Lease: c.cfg.Lease, Follows: true}})
@@ -146,6 +162,7 @@ func (c *Core) connect(x *executor, session uint64, e message.Register) {
 	x.registered = true
 	x.suspect = false
 	x.released = false
+	x.rivals = nil
 	x.sentChanges = nil
 	x.follows = e.Follows
 	x.classifies = e.Classifies
@@ -274,7 +291,7 @@ func sameSegments(a, b []model.Segment) bool {
 // lose ends an incarnation. Every discovery of a lost executor calls it.
 func (c *Core) lose(x *executor, why string) {
 	on := x.incarnation()
-	c.append(Entry{ExecutorLost: &ExecutorLost{Incarnation: on, Why: why}})
+	c.append(Entry{ExecutorLost: &ExecutorLost{Incarnation: on, Why: why, Among: c.diedAmong(x)}})
 	c.send(on, message.Refused{Why: why})
 }
 
@@ -285,6 +302,11 @@ func (e StreamBroken) handle(c *Core) {
 	}
 	x.session = 0
 	if !x.alive {
+		return
+	}
+	x.broke = c.now
+	if e.Panic != "" {
+		c.lose(x, panicked(e.Panic))
 		return
 	}
 	if x.leaving {
@@ -310,6 +332,7 @@ func (c *Core) heartbeat(session uint64, e message.Heartbeat) {
 	}
 	c.updateScratch(x, e.Scratch)
 	c.noteDelays(e)
+	c.noteHangs(x, e.Hangs)
 	if x.suspect {
 		x.suspect = false
 		c.updateAvailability(x)
@@ -417,7 +440,8 @@ func (c *Core) watchExecutors() {
 			continue
 		}
 		c.stop(j, model.JobFailed, model.Failf(model.ReasonNoExecutors,
-			"no executor for %v: start some with `sluice executor --coordinator ...` and the cluster's --token-file, and submit again; the log of one that runs has the reason why it is not registered", c.cfg.NoExecutorGrace))
+			"no executor for %v%s: start some with `sluice executor --coordinator ...` and the cluster's --token-file, and submit again; the log of one that runs has the reason why it is not registered",
+			c.cfg.NoExecutorGrace, c.suspectNote(j)))
 	}
 }
 
@@ -468,7 +492,7 @@ func (c *Core) Executors() []model.ExecutorStatus {
 			ScratchFree: x.scratch.Free, ScratchSize: x.scratch.Size, Why: x.why,
 		}
 		if x.alive {
-			s.Why = c.whyTroubled(x)
+			s.Why = cmp.Or(c.whyTroubled(x), x.whyHung())
 		}
 		out = append(out, s)
 	}

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -55,6 +56,9 @@ func (c *Core) detail(j *job) string {
 		lack, _ := c.lacksPrograms(j)
 		return fmt.Sprintf("waiting until %s: %s", j.noProgramsSince.Add(c.cfg.NoExecutorGrace).UTC().Format("15:04:05"),
 			c.noProgramsText(lack))
+	}
+	if text := cmp.Or(c.hangDetail(j), c.suspectDetail(j)); text != "" {
+		return text
 	}
 	waits := describeWaits(j.fetches.waits)
 	for n := range j.Stages {

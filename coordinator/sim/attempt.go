@@ -70,7 +70,7 @@ func (a *attempt) runs() bool { return a.x.running[a.a.Attempt] == a }
 
 // finish ends an attempt successfully, or with a simulated failure.
 func (a *attempt) finish() {
-	if !a.runs() {
+	if !a.runs() || a.kill() || a.hang() {
 		return
 	}
 	x := a.x

@@ -28,6 +28,7 @@ import (
 //  11. While one job or one executor is bad, every other job succeeds; see isolation.go.
 //  12. No file is skipped that another executor can read, no executor is blamed for an outage of the store, and at most
 //     one end of a broken link is set aside; see check_access.go.
+//  13. A task that was running at two deaths runs alone, and one that kills executors fails its job; see deaths.go.
 //
 // capacity.go and autoscaler.go have the checks from 20 on, which concern the use of threads and the wanted executors.
 type checker struct {
@@ -47,8 +48,9 @@ type checker struct {
 	failedReads map[model.AttemptID]map[model.Incarnation]bool // where failed attempts could not read a map output
 	waitedFor   map[model.Incarnation]bool                     // holders that readers found slow or silent
 	cancelled   map[model.JobID]bool
-	unreadable  map[heldBy]bool // copies that were dropped or lost because they could not be read
-	fresh       map[heldBy]bool // copies that executors have made since then
+	deaths      map[model.TaskID]int // at which each task was running
+	unreadable  map[heldBy]bool      // copies that were dropped or lost because they could not be read
+	fresh       map[heldBy]bool      // copies that executors have made since then
 	compared    comparisons
 
 	sources  map[*stream]map[model.StageID]*message.SourceTable
@@ -82,6 +84,7 @@ type attemptState struct {
 	mapping bool
 	reads   map[int][]model.AttemptID // the map outputs that it reads, by stage and task
 	ended   string                    // "" while it runs
+	hung    bool                      // its executor has reported that it hangs
 }
 
 // heldBy is a map output on an executor's disk.
@@ -103,6 +106,7 @@ func newChecker(w *World) *checker {
 		committed: map[model.TaskID]model.AttemptID{}, last: map[model.TaskID]model.AttemptID{},
 		ever: map[model.AttemptID]bool{}, written: map[model.TaskID]bool{},
 		holders: map[model.AttemptID][]model.Incarnation{}, lost: map[model.Incarnation]time.Time{},
+		deaths:      map[model.TaskID]int{},
 		known:       map[model.Incarnation]*session{},
 		failedReads: map[model.AttemptID]map[model.Incarnation]bool{}, cancelled: map[model.JobID]bool{},
 		joined: map[model.Incarnation]bool{}, waitedFor: map[model.Incarnation]bool{},
@@ -165,7 +169,9 @@ func (c *checker) attemptStarted(a *core.AttemptStarted) {
 	others := 0
 	for n := range a.Attempt.Number {
 		if o := c.attempts[model.AttemptID{Task: a.Attempt.Task, Number: n}]; o != nil && o.ended == "" {
-			others++
+			if !o.hung {
+				others++
+			}
 			if o.on.Executor == a.On.Executor {
 				c.fail(7, "attempt %s starts on the executor that runs attempt %d of the same task", a.Attempt, n)
 			}
@@ -182,6 +188,7 @@ func (c *checker) attemptStarted(a *core.AttemptStarted) {
 		mapping: kind != model.TaskReduce || c.w.jobOf(a.Attempt.Task.Job).runsProgram(a.Attempt.Task.Stage),
 		reads:   c.inputs(a.Attempt)}
 	c.w.result.Attempts++
+	c.runsAlone(a.Attempt)
 	c.resources(a.On)
 	c.narrowAttempt(a)
 	c.jobLimit(a.Attempt.Task.Job)
@@ -210,7 +217,7 @@ func (c *checker) resources(on model.Incarnation) {
 	var threads, maps int
 	var memory int64
 	for _, a := range c.attempts {
-		if a.on == on && a.ended == "" {
+		if a.on == on && a.ended == "" && !a.hung {
 			threads += a.threads
 			memory += a.memory
 			if a.mapping {
@@ -229,7 +236,7 @@ func (c *checker) jobLimit(id model.JobID) {
 	limit := c.w.jobOf(id).spec.MaxThreads
 	threads := 0
 	for a, b := range c.attempts {
-		if a.Task.Job == id && b.ended == "" {
+		if a.Task.Job == id && b.ended == "" && !b.hung {
 			threads += b.threads
 		}
 	}
@@ -444,6 +451,7 @@ func (c *checker) executorLost(l *core.ExecutorLost) {
 		c.fail(5, "%s is lost twice", on)
 	}
 	c.lost[on] = c.now
+	c.died(l)
 	if o := c.known[on]; o != nil {
 		c.checkLoss(on, o, l.Why)
 	}

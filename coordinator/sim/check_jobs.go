@@ -107,6 +107,8 @@ func (c *checker) mayFail(id model.JobID, j *jobState, f *model.Failure) {
 	faults := &c.w.result.Faults
 	switch {
 	case j.mustFail != "":
+	case f.Reason == model.ReasonExecutorLost && c.killedExecutors(id):
+	case f.Reason == model.ReasonIO && c.hungEverywhere(id, f):
 	case f.Reason == model.ReasonNoExecutors:
 		c.noExecutors(id)
 	case f.Reason == model.ReasonDiskFull && len(j.diskFull) >= leastDiskFull &&

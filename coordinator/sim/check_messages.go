@@ -85,6 +85,7 @@ func (c *checker) heard(s *stream, m message.ToCoordinator) {
 		c.fresh[heldBy{o.Output.Attempt, o.Incarnation.Executor}] = true
 	}
 	if h, ok := m.(message.Heartbeat); ok {
+		c.heardHangs(h)
 		for _, f := range h.Fetching {
 			slow := c.w.executor(f.Holder.Executor).sendsSlowly || c.w.result.Faults[SlowCluster] > 0
 			// Several short waits on a broken link add up, and then look like a slow holder.

@@ -36,6 +36,9 @@ type executor struct {
 
 	lacks access // see access.go
 
+	mountHangs bool           // see hangs.go
+	hangs      []message.Hang // for heartbeats
+
 	threads, slots   int
 	maxSlots         int // see message.Register
 	memory, capacity int64
@@ -117,6 +120,7 @@ func (x *executor) start() {
 	x.copying = map[model.AttemptID]bool{}
 	x.sources = message.SourceTable{}
 	x.fetching = nil
+	x.hangs = nil
 	x.pausedUntil = 0
 	x.w.tracef("executor %s starts, process %d", x.id, x.proc)
 	x.later(x.w.rng.span(0, time.Second), x.connect)
@@ -217,7 +221,8 @@ func (x *executor) beat() {
 
 func (x *executor) heartbeat() {
 	if x.registered {
-		x.stream.sendUp(message.Heartbeat{Incarnation: x.self(), Scratch: x.scratch(), Fetching: x.takeFetching()})
+		x.stream.sendUp(message.Heartbeat{Incarnation: x.self(), Scratch: x.scratch(), Fetching: x.takeFetching(),
+			Hangs: slices.Clone(x.hangs)})
 	}
 }
 
@@ -347,6 +352,7 @@ func (x *executor) leave() {
 	if s := x.stream; s != nil {
 		s.endedX = true
 		s.down.cut = true
+		s.left = true
 		s.up.send(s.endAtCoordinator)
 		x.stream = nil
 	}

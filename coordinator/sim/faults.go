@@ -32,6 +32,10 @@ const (
 	AttemptIO                     // an attempt fails with an error that counts toward the limit
 	OutOfMemory                   // an attempt needs more memory than it may use
 	BadInput                      // an input file cannot be read
+	KillerTask                    // a task needs more memory than the container of any executor has
+	SpotWave                      // more than half of the executors die within seconds
+	MountHangs                    // from now on, reads and writes of one executor do not return
+	FileHangs                     // reads of one file return on no executor
 	FalseSuspicion                // gossip reports a working executor as failed
 	CoordinatorCrash              // the coordinator is killed and restarted
 	LeaderChange                  // another coordinator leads, and the old leader has not noticed it
@@ -68,7 +72,9 @@ var faultNames = [numFaults]string{
 	"one-way partition",
 	"executor crash", "machine gone", "executor paused", "executor leaves", "crowded", "autoscaler",
 	"executor joins", "slow disk", "disk full",
-	"bad block", "flipped bit", "attempt i/o error", "out of memory", "bad input", "false suspicion", "coordinator crash",
+	"bad block", "flipped bit", "attempt i/o error", "out of memory", "bad input",
+	"killer task", "spot wave", "mount hangs", "file hangs",
+	"false suspicion", "coordinator crash",
 	"leader change", "snapshot", "clock jump", "publish error", "expired file", "plan error", "cancelled",
 	"repeated submit", "all executors gone",
 	"no duckdb", "earlier version", "disk hangs", "slow holder", "wrong address", "cut-off reader", "firewall",
@@ -119,6 +125,9 @@ func (w *World) drawProfile() profile {
 		p.enabled[f] = w.rng.chance(120)
 	}
 	p.enabled[StoreGone] = w.rng.chance(40)
+	for _, f := range []Fault{KillerTask, SpotWave, MountHangs, FileHangs} {
+		p.enabled[f] = w.rng.chance(80)
+	}
 	p.maxLasting = w.rng.between(1, 3)
 	p.enabled[AttemptIO] = w.rng.chance(250)
 	if w.opt.Only != nil {
@@ -171,6 +180,7 @@ func (w *World) oneFault() {
 		{ExecutorJoins, w.joinExecutor}, {SlowDisk, w.atRandom((*executor).slow)}, {BadBlock, w.damageBlock},
 		{FalseSuspicion, w.suspectFalsely}, {CoordinatorCrash, w.crashCoordinator}, {LeaderChange, w.changeLeader},
 		{LogSnapshot, w.takeSnapshot}, {ClockJump, w.jumpClock}, {Cancelled, w.cancelJob}, {RepeatedSubmit, w.submitAgain},
+		{SpotWave, w.spotWave}, {MountHangs, w.hangMount},
 		{DiskHangs, w.lasting(func(x *executor) { x.diskHangs = true })},
 		{SlowHolder, w.lasting(func(x *executor) { x.sendsSlowly = true })},
 		{WrongAddress, w.lasting(func(x *executor) { x.wrongAddress = true })},

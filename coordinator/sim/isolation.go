@@ -12,6 +12,10 @@ import (
 
 // culprits are the faults that make one executor bad, or some jobs. A fault of a job sets simJob.bad.
 var culprits = []Fault{
+	KillerTask,
+	SpotWave,
+	MountHangs,
+	FileHangs,
 	BadInput,
 	PlanError,
 	DiskHangs,

@@ -41,6 +41,8 @@ type simJob struct {
 	bad        bool // a fault of the job itself has happened, so it may fail in an isolated run
 	// publishErrors counts the simulated failures of publish steps.
 	publishErrors int
+	kills         func(model.TaskID) bool // which tasks kill their executors; nil for none
+	hungFile      bool                    // see drawHungFile
 }
 
 const numBuckets = 16
@@ -85,6 +87,8 @@ func (w *World) newJob(number int) {
 	if w.rng.chance(150) {
 		j.largeSplit = w.rng.intn(len(j.splits))
 	}
+	w.drawKillers(j)
+	w.drawHungFile(j)
 	w.removeFile(j)
 	w.addJob(j, w.rng.span(0, w.profile.until/2))
 }

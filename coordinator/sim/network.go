@@ -75,6 +75,7 @@ type stream struct {
 	on   model.Incarnation // zero until the coordinator has registered the executor
 	// endedX and endedC report whether the executor and the coordinator know that the stream has ended.
 	endedX, endedC bool
+	left           bool // the executor has ended it after a shutdown
 }
 
 func (w *World) openStream(x *executor, c *coordinator) *stream {

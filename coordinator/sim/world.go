@@ -37,6 +37,7 @@ type Result struct {
 	// Followed counts the sources that running attempts have changed, Unread the attempts that failed to read one, and
 	// Stopped the attempts that the coordinator has stopped because of a bad executor or to make room.
 	Followed, Unread, Stopped int
+	Kills                     int // executors that tasks have killed
 }
 
 // Limits of a run. A run that exceeds them is regarded as endless.
@@ -64,6 +65,7 @@ type World struct {
 	jobs      []*simJob
 	made      map[model.AttemptID]*made // of all attempts that finished
 	check     *checker
+	waveUntil time.Duration // see spotWave
 
 	hadSmallDisks bool // when the faults stopped
 

@@ -37,9 +37,21 @@ const (
 	OutageBlamed Bug = "outage blamed"
 	// BothEndsSetAside treats the two directions of a broken link as two faults.
 	BothEndsSetAside Bug = "both ends set aside"
+	// DeathsNeverFail repeats a task that kills its executors for ever.
+	DeathsNeverFail Bug = "deaths never fail"
+	// NeighbourBlamed runs other tasks next to a task that kills executors, and blames them too.
+	NeighbourBlamed Bug = "neighbour blamed"
+	// WaveFailsJobs counts the death of most executors towards the failure of the jobs that ran there.
+	WaveFailsJobs Bug = "wave fails jobs"
+	// DepartureCounts counts an announced departure as a death.
+	DepartureCounts Bug = "departure counts"
+	// HangIgnored starts no second attempt for an attempt that hangs.
+	HangIgnored Bug = "hang ignored"
 )
 
 // Bugs has all of them.
 var Bugs = []Bug{DoubleCommit, LostOutputIgnored, ZombieAccepted, LeaseNeverExpires, OldAttemptRead,
 	NeverNarrow, DemandIgnored, NoClaims, AlwaysPassed, HeldBytesIgnored, LimitsIgnored,
-	FirstAnswerDecides, SkippedUnconfirmed, OutageBlamed, BothEndsSetAside}
+	FirstAnswerDecides, SkippedUnconfirmed, OutageBlamed, BothEndsSetAside,
+	DeathsNeverFail, NeighbourBlamed, WaveFailsJobs, DepartureCounts, HangIgnored,
+}

@@ -19,7 +19,11 @@ type Registered struct {
 }
 
 // Refused ends a session whose incarnation is lost: the executor must register again.
-type Refused struct{ Why string }
+type Refused struct {
+	Why string
+	// Duplicate states that another live process has the id of the executor. The executor ends with an error instead.
+	Duplicate bool
+}
 
 // Assign starts an attempt. The Sources messages before it contain the sources of the stages in Reads; the executor
 // stores them in a SourceTable, which completes the assignment.

@@ -41,6 +41,8 @@ type Register struct {
 	Follows bool
 	// Classifies states that it sets Unreached in failures and in skipped files, and Damaged in failed fetches.
 	Classifies bool
+	// Panic is the panic that has ended its last session, and with it the incarnation; "" if there was none.
+	Panic string
 }
 
 // Scratch is the state of an executor's scratch disks.
@@ -67,6 +69,7 @@ type Heartbeat struct {
 	Queued      []model.AttemptID // attempts that wait for their turn in the executor
 	Scratch     Scratch           `wire:",inline"`
 	Fetching    []Fetching
+	Hangs       []Hang
 }
 
 // Leaving announces that the executor shuts down and takes no more tasks. Its running attempts finish, or the executor

@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/store"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/confine"
+	"github.com/sluice-engine/sluice/storage/pending"
 	"github.com/sluice-engine/sluice/storage/scratch"
 	"github.com/sluice-engine/sluice/storage/stores"
 )
@@ -93,7 +94,8 @@ func (o Attempts) Run() executor.RunFunc {
 			}
 		}
 		guard := o.guard(a)
-		input := inputOf(ctx, guard.AttemptFS(o.Scratch.FS(), dir), o.Stores, a)
+		local := pending.Of(ctx).FS(guard.AttemptFS(o.Scratch.FS(), dir), dir)
+		input := inputOf(ctx, local, o.Stores, a)
 		files, err := filesOf(ctx, input, o.Stores, a, parts)
 		if err != nil {
 			return model.AttemptResult{}, errors.Join(err, input.Close())

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/peer"
 
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model/message"
 	sessionv1 "github.com/sluice-engine/sluice/proto/gen/sluice/session/v1"
 )
@@ -34,6 +35,7 @@ func startPump[T any](recv func() (T, error)) *pump[T] {
 	p := &pump[T]{messages: make(chan T), closed: make(chan struct{}), done: make(chan struct{})}
 	go func() {
 		defer close(p.done)
+		defer parallel.Recover(&p.err) // the session ends with it, not the process
 		for {
 			m, err := recv()
 			if err != nil {

@@ -390,7 +390,9 @@ type Register struct {
 	// Whether its running attempts follow Sources to other locations, and its heartbeats contain fetching.
 	Follows bool `protobuf:"varint,480,opt,name=follows" json:"follows,omitempty"`
 	// Whether it sets unreached in failures and in skipped files, and damaged in failed fetches.
-	Classifies    bool `protobuf:"varint,940,opt,name=classifies" json:"classifies,omitempty"`
+	Classifies bool `protobuf:"varint,940,opt,name=classifies" json:"classifies,omitempty"`
+	// The panic that has ended its last session, and with it the incarnation; empty if there was none.
+	Panic         string `protobuf:"bytes,900,opt,name=panic" json:"panic,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -579,6 +581,13 @@ func (x *Register) GetClassifies() bool {
 	return false
 }
 
+func (x *Register) GetPanic() string {
+	if x != nil {
+		return x.Panic
+	}
+	return ""
+}
+
 // HeldOutput is a finished map output on an executor's disk.
 type HeldOutput struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -653,7 +662,9 @@ type Heartbeat struct {
 	// See Register.
 	ScratchSize int64 `protobuf:"varint,5,opt,name=scratch_size,json=scratchSize" json:"scratch_size,omitempty"`
 	// The holders from which attempts have read since the last heartbeat, or for which they wait.
-	Fetching      []*Fetching `protobuf:"bytes,6,rep,name=fetching" json:"fetching,omitempty"`
+	Fetching []*Fetching `protobuf:"bytes,6,rep,name=fetching" json:"fetching,omitempty"`
+	// The attempts that hang, also those that were revoked and cannot end. Earlier versions send none.
+	Hangs         []*Hang `protobuf:"bytes,901,rep,name=hangs" json:"hangs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -744,6 +755,68 @@ func (x *Heartbeat) GetFetching() []*Fetching {
 	return nil
 }
 
+func (x *Heartbeat) GetHangs() []*Hang {
+	if x != nil {
+		return x.Hangs
+	}
+	return nil
+}
+
+// Hang reports an attempt whose call of a file system or an object store does not return.
+type Hang struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The attempt.
+	Attempt *v1.AttemptID `protobuf:"bytes,1,opt,name=attempt" json:"attempt,omitempty"`
+	// The operation and the file, for messages.
+	Call          string `protobuf:"bytes,2,opt,name=call" json:"call,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Hang) Reset() {
+	*x = Hang{}
+	mi := &file_sluice_session_v1_session_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Hang) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Hang) ProtoMessage() {}
+
+func (x *Hang) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_session_v1_session_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Hang.ProtoReflect.Descriptor instead.
+func (*Hang) Descriptor() ([]byte, []int) {
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Hang) GetAttempt() *v1.AttemptID {
+	if x != nil {
+		return x.Attempt
+	}
+	return nil
+}
+
+func (x *Hang) GetCall() string {
+	if x != nil {
+		return x.Call
+	}
+	return ""
+}
+
 // Fetching reports how the attempts of one job on an executor read from one holder.
 type Fetching struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -772,7 +845,7 @@ type Fetching struct {
 
 func (x *Fetching) Reset() {
 	*x = Fetching{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[6]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -784,7 +857,7 @@ func (x *Fetching) String() string {
 func (*Fetching) ProtoMessage() {}
 
 func (x *Fetching) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[6]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -797,7 +870,7 @@ func (x *Fetching) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fetching.ProtoReflect.Descriptor instead.
 func (*Fetching) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{6}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Fetching) GetJob() string {
@@ -876,7 +949,7 @@ type MapFinished struct {
 
 func (x *MapFinished) Reset() {
 	*x = MapFinished{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[7]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -888,7 +961,7 @@ func (x *MapFinished) String() string {
 func (*MapFinished) ProtoMessage() {}
 
 func (x *MapFinished) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[7]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -901,7 +974,7 @@ func (x *MapFinished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapFinished.ProtoReflect.Descriptor instead.
 func (*MapFinished) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{7}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *MapFinished) GetIncarnation() *v1.Incarnation {
@@ -931,7 +1004,7 @@ type WriteFinished struct {
 
 func (x *WriteFinished) Reset() {
 	*x = WriteFinished{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[8]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -943,7 +1016,7 @@ func (x *WriteFinished) String() string {
 func (*WriteFinished) ProtoMessage() {}
 
 func (x *WriteFinished) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[8]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -956,7 +1029,7 @@ func (x *WriteFinished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteFinished.ProtoReflect.Descriptor instead.
 func (*WriteFinished) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{8}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *WriteFinished) GetIncarnation() *v1.Incarnation {
@@ -990,7 +1063,7 @@ type AttemptFailed struct {
 
 func (x *AttemptFailed) Reset() {
 	*x = AttemptFailed{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[9]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1002,7 +1075,7 @@ func (x *AttemptFailed) String() string {
 func (*AttemptFailed) ProtoMessage() {}
 
 func (x *AttemptFailed) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[9]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1015,7 +1088,7 @@ func (x *AttemptFailed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptFailed.ProtoReflect.Descriptor instead.
 func (*AttemptFailed) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{9}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AttemptFailed) GetIncarnation() *v1.Incarnation {
@@ -1051,7 +1124,7 @@ type Leaving struct {
 
 func (x *Leaving) Reset() {
 	*x = Leaving{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[10]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1063,7 +1136,7 @@ func (x *Leaving) String() string {
 func (*Leaving) ProtoMessage() {}
 
 func (x *Leaving) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[10]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1076,7 +1149,7 @@ func (x *Leaving) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leaving.ProtoReflect.Descriptor instead.
 func (*Leaving) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{10}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Leaving) GetIncarnation() *v1.Incarnation {
@@ -1099,7 +1172,7 @@ type OutputCopied struct {
 
 func (x *OutputCopied) Reset() {
 	*x = OutputCopied{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[11]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1111,7 +1184,7 @@ func (x *OutputCopied) String() string {
 func (*OutputCopied) ProtoMessage() {}
 
 func (x *OutputCopied) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[11]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1124,7 +1197,7 @@ func (x *OutputCopied) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutputCopied.ProtoReflect.Descriptor instead.
 func (*OutputCopied) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{11}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *OutputCopied) GetIncarnation() *v1.Incarnation {
@@ -1156,7 +1229,7 @@ type CopyFailed struct {
 
 func (x *CopyFailed) Reset() {
 	*x = CopyFailed{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[12]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1168,7 +1241,7 @@ func (x *CopyFailed) String() string {
 func (*CopyFailed) ProtoMessage() {}
 
 func (x *CopyFailed) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[12]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1181,7 +1254,7 @@ func (x *CopyFailed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyFailed.ProtoReflect.Descriptor instead.
 func (*CopyFailed) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{12}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CopyFailed) GetIncarnation() *v1.Incarnation {
@@ -1228,7 +1301,7 @@ type OpenResponse struct {
 
 func (x *OpenResponse) Reset() {
 	*x = OpenResponse{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[13]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1240,7 +1313,7 @@ func (x *OpenResponse) String() string {
 func (*OpenResponse) ProtoMessage() {}
 
 func (x *OpenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[13]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1253,7 +1326,7 @@ func (x *OpenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenResponse.ProtoReflect.Descriptor instead.
 func (*OpenResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{13}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OpenResponse) GetMessage() isOpenResponse_Message {
@@ -1426,7 +1499,7 @@ type Registered struct {
 
 func (x *Registered) Reset() {
 	*x = Registered{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[14]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1438,7 +1511,7 @@ func (x *Registered) String() string {
 func (*Registered) ProtoMessage() {}
 
 func (x *Registered) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[14]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1451,7 +1524,7 @@ func (x *Registered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Registered.ProtoReflect.Descriptor instead.
 func (*Registered) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{14}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Registered) GetIncarnation() *v1.Incarnation {
@@ -1490,7 +1563,7 @@ type Assign struct {
 
 func (x *Assign) Reset() {
 	*x = Assign{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[15]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1502,7 +1575,7 @@ func (x *Assign) String() string {
 func (*Assign) ProtoMessage() {}
 
 func (x *Assign) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[15]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1515,7 +1588,7 @@ func (x *Assign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assign.ProtoReflect.Descriptor instead.
 func (*Assign) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{15}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Assign) GetAssignment() *v1.Assignment {
@@ -1556,7 +1629,7 @@ type Sources struct {
 
 func (x *Sources) Reset() {
 	*x = Sources{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[16]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1568,7 +1641,7 @@ func (x *Sources) String() string {
 func (*Sources) ProtoMessage() {}
 
 func (x *Sources) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[16]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1581,7 +1654,7 @@ func (x *Sources) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sources.ProtoReflect.Descriptor instead.
 func (*Sources) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{16}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Sources) GetJob() string {
@@ -1641,7 +1714,7 @@ type SourceHolder struct {
 
 func (x *SourceHolder) Reset() {
 	*x = SourceHolder{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[17]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1653,7 +1726,7 @@ func (x *SourceHolder) String() string {
 func (*SourceHolder) ProtoMessage() {}
 
 func (x *SourceHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[17]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1666,7 +1739,7 @@ func (x *SourceHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceHolder.ProtoReflect.Descriptor instead.
 func (*SourceHolder) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{17}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SourceHolder) GetIncarnation() *v1.Incarnation {
@@ -1709,7 +1782,7 @@ type SourceOutput struct {
 
 func (x *SourceOutput) Reset() {
 	*x = SourceOutput{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[18]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1721,7 +1794,7 @@ func (x *SourceOutput) String() string {
 func (*SourceOutput) ProtoMessage() {}
 
 func (x *SourceOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[18]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1734,7 +1807,7 @@ func (x *SourceOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceOutput.ProtoReflect.Descriptor instead.
 func (*SourceOutput) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{18}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SourceOutput) GetTask() int64 {
@@ -1785,7 +1858,7 @@ type CopyOutput struct {
 
 func (x *CopyOutput) Reset() {
 	*x = CopyOutput{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[19]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1797,7 +1870,7 @@ func (x *CopyOutput) String() string {
 func (*CopyOutput) ProtoMessage() {}
 
 func (x *CopyOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[19]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1810,7 +1883,7 @@ func (x *CopyOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyOutput.ProtoReflect.Descriptor instead.
 func (*CopyOutput) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{19}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CopyOutput) GetSource() *v1.MapSource {
@@ -1829,7 +1902,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[20]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1841,7 +1914,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[20]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1854,7 +1927,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{20}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{21}
 }
 
 // MayLeave tells an executor that leaves that its attempts and map outputs are not needed any more, or that no other
@@ -1867,7 +1940,7 @@ type MayLeave struct {
 
 func (x *MayLeave) Reset() {
 	*x = MayLeave{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[21]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1879,7 +1952,7 @@ func (x *MayLeave) String() string {
 func (*MayLeave) ProtoMessage() {}
 
 func (x *MayLeave) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[21]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1892,7 +1965,7 @@ func (x *MayLeave) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayLeave.ProtoReflect.Descriptor instead.
 func (*MayLeave) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{21}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{22}
 }
 
 // Revoke stops an attempt. The executor removes its staged files and does not report it. It ignores a Revoke for an
@@ -1907,7 +1980,7 @@ type Revoke struct {
 
 func (x *Revoke) Reset() {
 	*x = Revoke{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[22]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1919,7 +1992,7 @@ func (x *Revoke) String() string {
 func (*Revoke) ProtoMessage() {}
 
 func (x *Revoke) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[22]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1932,7 +2005,7 @@ func (x *Revoke) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Revoke.ProtoReflect.Descriptor instead.
 func (*Revoke) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{22}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Revoke) GetAttempt() *v1.AttemptID {
@@ -1953,7 +2026,7 @@ type ForgetJob struct {
 
 func (x *ForgetJob) Reset() {
 	*x = ForgetJob{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[23]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1965,7 +2038,7 @@ func (x *ForgetJob) String() string {
 func (*ForgetJob) ProtoMessage() {}
 
 func (x *ForgetJob) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[23]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1978,7 +2051,7 @@ func (x *ForgetJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetJob.ProtoReflect.Descriptor instead.
 func (*ForgetJob) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{23}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ForgetJob) GetJob() string {
@@ -1993,14 +2066,17 @@ func (x *ForgetJob) GetJob() string {
 type Refused struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The reason, for the executor's log.
-	Why           string `protobuf:"bytes,1,opt,name=why" json:"why,omitempty"`
+	Why string `protobuf:"bytes,1,opt,name=why" json:"why,omitempty"`
+	// Whether another live process has the id of the executor. The executor then ends with an error. Earlier versions
+	// register again, and are refused again.
+	Duplicate     bool `protobuf:"varint,902,opt,name=duplicate" json:"duplicate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Refused) Reset() {
 	*x = Refused{}
-	mi := &file_sluice_session_v1_session_proto_msgTypes[24]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2012,7 +2088,7 @@ func (x *Refused) String() string {
 func (*Refused) ProtoMessage() {}
 
 func (x *Refused) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_session_v1_session_proto_msgTypes[24]
+	mi := &file_sluice_session_v1_session_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2025,7 +2101,7 @@ func (x *Refused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refused.ProtoReflect.Descriptor instead.
 func (*Refused) Descriptor() ([]byte, []int) {
-	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{24}
+	return file_sluice_session_v1_session_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Refused) GetWhy() string {
@@ -2033,6 +2109,13 @@ func (x *Refused) GetWhy() string {
 		return x.Why
 	}
 	return ""
+}
+
+func (x *Refused) GetDuplicate() bool {
+	if x != nil {
+		return x.Duplicate
+	}
+	return false
 }
 
 var File_sluice_session_v1_session_proto protoreflect.FileDescriptor
@@ -2060,7 +2143,7 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"\routput_copied\x18\a \x01(\v2\x1f.sluice.session.v1.OutputCopiedH\x00R\foutputCopied\x12@\n" +
 	"\vcopy_failed\x18\b \x01(\v2\x1d.sluice.session.v1.CopyFailedH\x00R\n" +
 	"copyFailedB\t\n" +
-	"\amessage\"\xaa\x05\n" +
+	"\amessage\"\xc1\x05\n" +
 	"\bRegister\x12\x1a\n" +
 	"\bexecutor\x18\x01 \x01(\tR\bexecutor\x12\x1a\n" +
 	"\bprevious\x18\x02 \x01(\x04R\bprevious\x12\x12\n" +
@@ -2087,11 +2170,12 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"\afollows\x18\xe0\x03 \x01(\bR\afollows\x12\x1f\n" +
 	"\n" +
 	"classifies\x18\xac\a \x01(\bR\n" +
-	"classifies\"x\n" +
+	"classifies\x12\x15\n" +
+	"\x05panic\x18\x84\a \x01(\tR\x05panic\"x\n" +
 	"\n" +
 	"HeldOutput\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x124\n" +
-	"\bsegments\x18\x02 \x03(\v2\x18.sluice.model.v1.SegmentR\bsegments\"\xe8\x02\n" +
+	"\bsegments\x18\x02 \x03(\v2\x18.sluice.model.v1.SegmentR\bsegments\"\x98\x03\n" +
 	"\tHeartbeat\x12>\n" +
 	"\vincarnation\x18\x01 \x01(\v2\x1c.sluice.model.v1.IncarnationR\vincarnation\x12\x18\n" +
 	"\astalled\x18\x0f \x01(\tR\astalled\x125\n" +
@@ -2101,7 +2185,11 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"\vscratch_low\x18\x04 \x01(\bR\n" +
 	"scratchLow\x12!\n" +
 	"\fscratch_size\x18\x05 \x01(\x03R\vscratchSize\x127\n" +
-	"\bfetching\x18\x06 \x03(\v2\x1b.sluice.session.v1.FetchingR\bfetching\"\xc7\x02\n" +
+	"\bfetching\x18\x06 \x03(\v2\x1b.sluice.session.v1.FetchingR\bfetching\x12.\n" +
+	"\x05hangs\x18\x85\a \x03(\v2\x17.sluice.session.v1.HangR\x05hangs\"P\n" +
+	"\x04Hang\x124\n" +
+	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x12\x12\n" +
+	"\x04call\x18\x02 \x01(\tR\x04call\"\xc7\x02\n" +
 	"\bFetching\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x124\n" +
 	"\x06holder\x18\x02 \x01(\v2\x1c.sluice.model.v1.IncarnationR\x06holder\x12\x14\n" +
@@ -2185,9 +2273,10 @@ const file_sluice_session_v1_session_proto_rawDesc = "" +
 	"\x06Revoke\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\"\x1d\n" +
 	"\tForgetJob\x12\x10\n" +
-	"\x03job\x18\x01 \x01(\tR\x03job\"\x1b\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\":\n" +
 	"\aRefused\x12\x10\n" +
-	"\x03why\x18\x01 \x01(\tR\x03why2\xb2\x01\n" +
+	"\x03why\x18\x01 \x01(\tR\x03why\x12\x1d\n" +
+	"\tduplicate\x18\x86\a \x01(\bR\tduplicate2\xb2\x01\n" +
 	"\x0eSessionService\x12S\n" +
 	"\bDiscover\x12\".sluice.session.v1.DiscoverRequest\x1a#.sluice.session.v1.DiscoverResponse\x12K\n" +
 	"\x04Open\x12\x1e.sluice.session.v1.OpenRequest\x1a\x1f.sluice.session.v1.OpenResponse(\x010\x01BNZEgithub.com/sluice-engine/sluice/proto/gen/sluice/session/v1;sessionv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
@@ -2204,7 +2293,7 @@ func file_sluice_session_v1_session_proto_rawDescGZIP() []byte {
 	return file_sluice_session_v1_session_proto_rawDescData
 }
 
-var file_sluice_session_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_sluice_session_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_sluice_session_v1_session_proto_goTypes = []any{
 	(*DiscoverRequest)(nil),     // 0: sluice.session.v1.DiscoverRequest
 	(*DiscoverResponse)(nil),    // 1: sluice.session.v1.DiscoverResponse
@@ -2212,98 +2301,101 @@ var file_sluice_session_v1_session_proto_goTypes = []any{
 	(*Register)(nil),            // 3: sluice.session.v1.Register
 	(*HeldOutput)(nil),          // 4: sluice.session.v1.HeldOutput
 	(*Heartbeat)(nil),           // 5: sluice.session.v1.Heartbeat
-	(*Fetching)(nil),            // 6: sluice.session.v1.Fetching
-	(*MapFinished)(nil),         // 7: sluice.session.v1.MapFinished
-	(*WriteFinished)(nil),       // 8: sluice.session.v1.WriteFinished
-	(*AttemptFailed)(nil),       // 9: sluice.session.v1.AttemptFailed
-	(*Leaving)(nil),             // 10: sluice.session.v1.Leaving
-	(*OutputCopied)(nil),        // 11: sluice.session.v1.OutputCopied
-	(*CopyFailed)(nil),          // 12: sluice.session.v1.CopyFailed
-	(*OpenResponse)(nil),        // 13: sluice.session.v1.OpenResponse
-	(*Registered)(nil),          // 14: sluice.session.v1.Registered
-	(*Assign)(nil),              // 15: sluice.session.v1.Assign
-	(*Sources)(nil),             // 16: sluice.session.v1.Sources
-	(*SourceHolder)(nil),        // 17: sluice.session.v1.SourceHolder
-	(*SourceOutput)(nil),        // 18: sluice.session.v1.SourceOutput
-	(*CopyOutput)(nil),          // 19: sluice.session.v1.CopyOutput
-	(*Ping)(nil),                // 20: sluice.session.v1.Ping
-	(*MayLeave)(nil),            // 21: sluice.session.v1.MayLeave
-	(*Revoke)(nil),              // 22: sluice.session.v1.Revoke
-	(*ForgetJob)(nil),           // 23: sluice.session.v1.ForgetJob
-	(*Refused)(nil),             // 24: sluice.session.v1.Refused
-	(*v1.AttemptID)(nil),        // 25: sluice.model.v1.AttemptID
-	(*v1.Access)(nil),           // 26: sluice.model.v1.Access
-	(*v1.Segment)(nil),          // 27: sluice.model.v1.Segment
-	(*v1.Incarnation)(nil),      // 28: sluice.model.v1.Incarnation
-	(*v1.Progress)(nil),         // 29: sluice.model.v1.Progress
-	(*durationpb.Duration)(nil), // 30: google.protobuf.Duration
-	(*v1.MapOutput)(nil),        // 31: sluice.model.v1.MapOutput
-	(*v1.WriteOutput)(nil),      // 32: sluice.model.v1.WriteOutput
-	(*v1.Failure)(nil),          // 33: sluice.model.v1.Failure
-	(*v1.Assignment)(nil),       // 34: sluice.model.v1.Assignment
-	(*v1.MapSource)(nil),        // 35: sluice.model.v1.MapSource
+	(*Hang)(nil),                // 6: sluice.session.v1.Hang
+	(*Fetching)(nil),            // 7: sluice.session.v1.Fetching
+	(*MapFinished)(nil),         // 8: sluice.session.v1.MapFinished
+	(*WriteFinished)(nil),       // 9: sluice.session.v1.WriteFinished
+	(*AttemptFailed)(nil),       // 10: sluice.session.v1.AttemptFailed
+	(*Leaving)(nil),             // 11: sluice.session.v1.Leaving
+	(*OutputCopied)(nil),        // 12: sluice.session.v1.OutputCopied
+	(*CopyFailed)(nil),          // 13: sluice.session.v1.CopyFailed
+	(*OpenResponse)(nil),        // 14: sluice.session.v1.OpenResponse
+	(*Registered)(nil),          // 15: sluice.session.v1.Registered
+	(*Assign)(nil),              // 16: sluice.session.v1.Assign
+	(*Sources)(nil),             // 17: sluice.session.v1.Sources
+	(*SourceHolder)(nil),        // 18: sluice.session.v1.SourceHolder
+	(*SourceOutput)(nil),        // 19: sluice.session.v1.SourceOutput
+	(*CopyOutput)(nil),          // 20: sluice.session.v1.CopyOutput
+	(*Ping)(nil),                // 21: sluice.session.v1.Ping
+	(*MayLeave)(nil),            // 22: sluice.session.v1.MayLeave
+	(*Revoke)(nil),              // 23: sluice.session.v1.Revoke
+	(*ForgetJob)(nil),           // 24: sluice.session.v1.ForgetJob
+	(*Refused)(nil),             // 25: sluice.session.v1.Refused
+	(*v1.AttemptID)(nil),        // 26: sluice.model.v1.AttemptID
+	(*v1.Access)(nil),           // 27: sluice.model.v1.Access
+	(*v1.Segment)(nil),          // 28: sluice.model.v1.Segment
+	(*v1.Incarnation)(nil),      // 29: sluice.model.v1.Incarnation
+	(*v1.Progress)(nil),         // 30: sluice.model.v1.Progress
+	(*durationpb.Duration)(nil), // 31: google.protobuf.Duration
+	(*v1.MapOutput)(nil),        // 32: sluice.model.v1.MapOutput
+	(*v1.WriteOutput)(nil),      // 33: sluice.model.v1.WriteOutput
+	(*v1.Failure)(nil),          // 34: sluice.model.v1.Failure
+	(*v1.Assignment)(nil),       // 35: sluice.model.v1.Assignment
+	(*v1.MapSource)(nil),        // 36: sluice.model.v1.MapSource
 }
 var file_sluice_session_v1_session_proto_depIdxs = []int32{
 	3,  // 0: sluice.session.v1.OpenRequest.register:type_name -> sluice.session.v1.Register
 	5,  // 1: sluice.session.v1.OpenRequest.heartbeat:type_name -> sluice.session.v1.Heartbeat
-	7,  // 2: sluice.session.v1.OpenRequest.map_finished:type_name -> sluice.session.v1.MapFinished
-	8,  // 3: sluice.session.v1.OpenRequest.write_finished:type_name -> sluice.session.v1.WriteFinished
-	9,  // 4: sluice.session.v1.OpenRequest.attempt_failed:type_name -> sluice.session.v1.AttemptFailed
-	10, // 5: sluice.session.v1.OpenRequest.leaving:type_name -> sluice.session.v1.Leaving
-	11, // 6: sluice.session.v1.OpenRequest.output_copied:type_name -> sluice.session.v1.OutputCopied
-	12, // 7: sluice.session.v1.OpenRequest.copy_failed:type_name -> sluice.session.v1.CopyFailed
+	8,  // 2: sluice.session.v1.OpenRequest.map_finished:type_name -> sluice.session.v1.MapFinished
+	9,  // 3: sluice.session.v1.OpenRequest.write_finished:type_name -> sluice.session.v1.WriteFinished
+	10, // 4: sluice.session.v1.OpenRequest.attempt_failed:type_name -> sluice.session.v1.AttemptFailed
+	11, // 5: sluice.session.v1.OpenRequest.leaving:type_name -> sluice.session.v1.Leaving
+	12, // 6: sluice.session.v1.OpenRequest.output_copied:type_name -> sluice.session.v1.OutputCopied
+	13, // 7: sluice.session.v1.OpenRequest.copy_failed:type_name -> sluice.session.v1.CopyFailed
 	4,  // 8: sluice.session.v1.Register.held:type_name -> sluice.session.v1.HeldOutput
-	25, // 9: sluice.session.v1.Register.running:type_name -> sluice.model.v1.AttemptID
-	26, // 10: sluice.session.v1.Register.protected:type_name -> sluice.model.v1.Access
-	25, // 11: sluice.session.v1.HeldOutput.attempt:type_name -> sluice.model.v1.AttemptID
-	27, // 12: sluice.session.v1.HeldOutput.segments:type_name -> sluice.model.v1.Segment
-	28, // 13: sluice.session.v1.Heartbeat.incarnation:type_name -> sluice.model.v1.Incarnation
-	29, // 14: sluice.session.v1.Heartbeat.progress:type_name -> sluice.model.v1.Progress
-	25, // 15: sluice.session.v1.Heartbeat.queued:type_name -> sluice.model.v1.AttemptID
-	6,  // 16: sluice.session.v1.Heartbeat.fetching:type_name -> sluice.session.v1.Fetching
-	28, // 17: sluice.session.v1.Fetching.holder:type_name -> sluice.model.v1.Incarnation
-	30, // 18: sluice.session.v1.Fetching.waiting:type_name -> google.protobuf.Duration
-	30, // 19: sluice.session.v1.Fetching.sample_time:type_name -> google.protobuf.Duration
-	28, // 20: sluice.session.v1.MapFinished.incarnation:type_name -> sluice.model.v1.Incarnation
-	31, // 21: sluice.session.v1.MapFinished.output:type_name -> sluice.model.v1.MapOutput
-	28, // 22: sluice.session.v1.WriteFinished.incarnation:type_name -> sluice.model.v1.Incarnation
-	32, // 23: sluice.session.v1.WriteFinished.output:type_name -> sluice.model.v1.WriteOutput
-	28, // 24: sluice.session.v1.AttemptFailed.incarnation:type_name -> sluice.model.v1.Incarnation
-	25, // 25: sluice.session.v1.AttemptFailed.attempt:type_name -> sluice.model.v1.AttemptID
-	33, // 26: sluice.session.v1.AttemptFailed.failure:type_name -> sluice.model.v1.Failure
-	28, // 27: sluice.session.v1.Leaving.incarnation:type_name -> sluice.model.v1.Incarnation
-	28, // 28: sluice.session.v1.OutputCopied.incarnation:type_name -> sluice.model.v1.Incarnation
-	4,  // 29: sluice.session.v1.OutputCopied.output:type_name -> sluice.session.v1.HeldOutput
-	28, // 30: sluice.session.v1.CopyFailed.incarnation:type_name -> sluice.model.v1.Incarnation
-	25, // 31: sluice.session.v1.CopyFailed.attempt:type_name -> sluice.model.v1.AttemptID
-	33, // 32: sluice.session.v1.CopyFailed.failure:type_name -> sluice.model.v1.Failure
-	14, // 33: sluice.session.v1.OpenResponse.registered:type_name -> sluice.session.v1.Registered
-	15, // 34: sluice.session.v1.OpenResponse.assign:type_name -> sluice.session.v1.Assign
-	22, // 35: sluice.session.v1.OpenResponse.revoke:type_name -> sluice.session.v1.Revoke
-	23, // 36: sluice.session.v1.OpenResponse.forget_job:type_name -> sluice.session.v1.ForgetJob
-	24, // 37: sluice.session.v1.OpenResponse.refused:type_name -> sluice.session.v1.Refused
-	16, // 38: sluice.session.v1.OpenResponse.sources:type_name -> sluice.session.v1.Sources
-	19, // 39: sluice.session.v1.OpenResponse.copy_output:type_name -> sluice.session.v1.CopyOutput
-	20, // 40: sluice.session.v1.OpenResponse.ping:type_name -> sluice.session.v1.Ping
-	21, // 41: sluice.session.v1.OpenResponse.may_leave:type_name -> sluice.session.v1.MayLeave
-	28, // 42: sluice.session.v1.Registered.incarnation:type_name -> sluice.model.v1.Incarnation
-	30, // 43: sluice.session.v1.Registered.lease:type_name -> google.protobuf.Duration
-	34, // 44: sluice.session.v1.Assign.assignment:type_name -> sluice.model.v1.Assignment
-	17, // 45: sluice.session.v1.Sources.holders:type_name -> sluice.session.v1.SourceHolder
-	18, // 46: sluice.session.v1.Sources.outputs:type_name -> sluice.session.v1.SourceOutput
-	28, // 47: sluice.session.v1.SourceHolder.incarnation:type_name -> sluice.model.v1.Incarnation
-	27, // 48: sluice.session.v1.SourceOutput.segments:type_name -> sluice.model.v1.Segment
-	35, // 49: sluice.session.v1.CopyOutput.source:type_name -> sluice.model.v1.MapSource
-	25, // 50: sluice.session.v1.Revoke.attempt:type_name -> sluice.model.v1.AttemptID
-	0,  // 51: sluice.session.v1.SessionService.Discover:input_type -> sluice.session.v1.DiscoverRequest
-	2,  // 52: sluice.session.v1.SessionService.Open:input_type -> sluice.session.v1.OpenRequest
-	1,  // 53: sluice.session.v1.SessionService.Discover:output_type -> sluice.session.v1.DiscoverResponse
-	13, // 54: sluice.session.v1.SessionService.Open:output_type -> sluice.session.v1.OpenResponse
-	53, // [53:55] is the sub-list for method output_type
-	51, // [51:53] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	26, // 9: sluice.session.v1.Register.running:type_name -> sluice.model.v1.AttemptID
+	27, // 10: sluice.session.v1.Register.protected:type_name -> sluice.model.v1.Access
+	26, // 11: sluice.session.v1.HeldOutput.attempt:type_name -> sluice.model.v1.AttemptID
+	28, // 12: sluice.session.v1.HeldOutput.segments:type_name -> sluice.model.v1.Segment
+	29, // 13: sluice.session.v1.Heartbeat.incarnation:type_name -> sluice.model.v1.Incarnation
+	30, // 14: sluice.session.v1.Heartbeat.progress:type_name -> sluice.model.v1.Progress
+	26, // 15: sluice.session.v1.Heartbeat.queued:type_name -> sluice.model.v1.AttemptID
+	7,  // 16: sluice.session.v1.Heartbeat.fetching:type_name -> sluice.session.v1.Fetching
+	6,  // 17: sluice.session.v1.Heartbeat.hangs:type_name -> sluice.session.v1.Hang
+	26, // 18: sluice.session.v1.Hang.attempt:type_name -> sluice.model.v1.AttemptID
+	29, // 19: sluice.session.v1.Fetching.holder:type_name -> sluice.model.v1.Incarnation
+	31, // 20: sluice.session.v1.Fetching.waiting:type_name -> google.protobuf.Duration
+	31, // 21: sluice.session.v1.Fetching.sample_time:type_name -> google.protobuf.Duration
+	29, // 22: sluice.session.v1.MapFinished.incarnation:type_name -> sluice.model.v1.Incarnation
+	32, // 23: sluice.session.v1.MapFinished.output:type_name -> sluice.model.v1.MapOutput
+	29, // 24: sluice.session.v1.WriteFinished.incarnation:type_name -> sluice.model.v1.Incarnation
+	33, // 25: sluice.session.v1.WriteFinished.output:type_name -> sluice.model.v1.WriteOutput
+	29, // 26: sluice.session.v1.AttemptFailed.incarnation:type_name -> sluice.model.v1.Incarnation
+	26, // 27: sluice.session.v1.AttemptFailed.attempt:type_name -> sluice.model.v1.AttemptID
+	34, // 28: sluice.session.v1.AttemptFailed.failure:type_name -> sluice.model.v1.Failure
+	29, // 29: sluice.session.v1.Leaving.incarnation:type_name -> sluice.model.v1.Incarnation
+	29, // 30: sluice.session.v1.OutputCopied.incarnation:type_name -> sluice.model.v1.Incarnation
+	4,  // 31: sluice.session.v1.OutputCopied.output:type_name -> sluice.session.v1.HeldOutput
+	29, // 32: sluice.session.v1.CopyFailed.incarnation:type_name -> sluice.model.v1.Incarnation
+	26, // 33: sluice.session.v1.CopyFailed.attempt:type_name -> sluice.model.v1.AttemptID
+	34, // 34: sluice.session.v1.CopyFailed.failure:type_name -> sluice.model.v1.Failure
+	15, // 35: sluice.session.v1.OpenResponse.registered:type_name -> sluice.session.v1.Registered
+	16, // 36: sluice.session.v1.OpenResponse.assign:type_name -> sluice.session.v1.Assign
+	23, // 37: sluice.session.v1.OpenResponse.revoke:type_name -> sluice.session.v1.Revoke
+	24, // 38: sluice.session.v1.OpenResponse.forget_job:type_name -> sluice.session.v1.ForgetJob
+	25, // 39: sluice.session.v1.OpenResponse.refused:type_name -> sluice.session.v1.Refused
+	17, // 40: sluice.session.v1.OpenResponse.sources:type_name -> sluice.session.v1.Sources
+	20, // 41: sluice.session.v1.OpenResponse.copy_output:type_name -> sluice.session.v1.CopyOutput
+	21, // 42: sluice.session.v1.OpenResponse.ping:type_name -> sluice.session.v1.Ping
+	22, // 43: sluice.session.v1.OpenResponse.may_leave:type_name -> sluice.session.v1.MayLeave
+	29, // 44: sluice.session.v1.Registered.incarnation:type_name -> sluice.model.v1.Incarnation
+	31, // 45: sluice.session.v1.Registered.lease:type_name -> google.protobuf.Duration
+	35, // 46: sluice.session.v1.Assign.assignment:type_name -> sluice.model.v1.Assignment
+	18, // 47: sluice.session.v1.Sources.holders:type_name -> sluice.session.v1.SourceHolder
+	19, // 48: sluice.session.v1.Sources.outputs:type_name -> sluice.session.v1.SourceOutput
+	29, // 49: sluice.session.v1.SourceHolder.incarnation:type_name -> sluice.model.v1.Incarnation
+	28, // 50: sluice.session.v1.SourceOutput.segments:type_name -> sluice.model.v1.Segment
+	36, // 51: sluice.session.v1.CopyOutput.source:type_name -> sluice.model.v1.MapSource
+	26, // 52: sluice.session.v1.Revoke.attempt:type_name -> sluice.model.v1.AttemptID
+	0,  // 53: sluice.session.v1.SessionService.Discover:input_type -> sluice.session.v1.DiscoverRequest
+	2,  // 54: sluice.session.v1.SessionService.Open:input_type -> sluice.session.v1.OpenRequest
+	1,  // 55: sluice.session.v1.SessionService.Discover:output_type -> sluice.session.v1.DiscoverResponse
+	14, // 56: sluice.session.v1.SessionService.Open:output_type -> sluice.session.v1.OpenResponse
+	55, // [55:57] is the sub-list for method output_type
+	53, // [53:55] is the sub-list for method input_type
+	53, // [53:53] is the sub-list for extension type_name
+	53, // [53:53] is the sub-list for extension extendee
+	0,  // [0:53] is the sub-list for field type_name
 }
 
 func init() { file_sluice_session_v1_session_proto_init() }
@@ -2321,7 +2413,7 @@ func file_sluice_session_v1_session_proto_init() {
 		(*OpenRequest_OutputCopied)(nil),
 		(*OpenRequest_CopyFailed)(nil),
 	}
-	file_sluice_session_v1_session_proto_msgTypes[13].OneofWrappers = []any{
+	file_sluice_session_v1_session_proto_msgTypes[14].OneofWrappers = []any{
 		(*OpenResponse_Registered)(nil),
 		(*OpenResponse_Assign)(nil),
 		(*OpenResponse_Revoke)(nil),
@@ -2338,7 +2430,7 @@ func file_sluice_session_v1_session_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_session_v1_session_proto_rawDesc), len(file_sluice_session_v1_session_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   25,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
