@@ -33,6 +33,7 @@ type arrowSchemas struct {
 	columns []column
 	place   map[string][]int // of the columns with a name, in their order
 	byName  bool
+	typed   []string // see Options.Typed
 }
 
 // inferArrow reads the schemas of all files. They must have the same columns, or be joined by name.
@@ -41,7 +42,7 @@ func inferArrow(ctx context.Context, files []record.Source, o Options) (textinfe
 	if len(files) == 0 {
 		return out, model.Failf(model.ReasonInput, "there is no file to take a schema from")
 	}
-	all := arrowSchemas{place: map[string][]int{}, byName: o.JoinByName}
+	all := arrowSchemas{place: map[string][]int{}, byName: o.JoinByName, typed: o.Typed}
 	var meta arrow.Metadata
 	for i, src := range files {
 		sc, err := arrowipc.ReadSchema(ctx, src, o.arrow())
@@ -98,11 +99,26 @@ func (s *arrowSchemas) add(name string, sc *arrow.Schema) error {
 				"%s: its columns have another order than those of %s; join them by name with --merge-schema", name,
 				s.columns[0].from)
 		}
+		if c := &s.columns[at]; slices.Contains(s.typed, f.Name) && joinTypes(c.Type, f.Type) == nil &&
+			convertsAlike(c.Type) && convertsAlike(f.Type) {
+			// The reader converts the values of each file, or refuses them. It converts no time to a number or to text.
+			if id := f.Type.ID(); id == arrow.DATE32 || id == arrow.TIMESTAMP {
+				c.Type = f.Type
+			}
+			f.Type = c.Type
+		}
 		if err := s.columns[at].join(name, f); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// convertsAlike reports whether values of a type get a given type in the same way in all files.
+func convertsAlike(dt arrow.DataType) bool {
+	id := dt.ID()
+	return arrow.IsInteger(id) || arrow.IsFloating(id) || id == arrow.STRING || id == arrow.BOOL || id == arrow.DATE32 ||
+		id == arrow.TIMESTAMP
 }
 
 // join adds the same column of another file. Only equal metadata are kept. The metadata that define an extension type

@@ -56,6 +56,8 @@ type Options struct {
 	// JoinByName allows files to lack columns, as in a union of schemas. IgnoreExtra allows them to have more columns.
 	JoinByName  bool
 	IgnoreExtra bool
+	// Typed are the columns that get a given type, so that Arrow files may have different ones.
+	Typed []string
 	// Unread states for each column of the schema whether its values are not needed: they are then arbitrary. nil needs
 	// all.
 	Unread []bool

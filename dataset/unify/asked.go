@@ -43,6 +43,9 @@ func (m *Mapping) Apply(a *declared.Asked, own declared.Columns) {
 			}
 		}
 	}
+	if len(a.Null) > 0 {
+		m.nullIf(func(text string) bool { return slices.Contains(a.Null, text) })
+	}
 }
 
 // applyToTimePart computes a model.TimePart from a column of the file that becomes a time.

@@ -178,7 +178,7 @@ func (f *File) nulls(rg, leaf int, stored int64) int64 {
 		return f.table.nulls(rg, f.Mapping.Source(leaf), stored)
 	case f.leaves != nil && f.leaves[leaf].inherited != nil:
 		return 0
-	case f.leaves != nil && f.leaves[leaf].nullWords:
+	case f.leaves != nil && f.leaves[leaf].isNull != nil:
 	case stored == 0 || f.DeletedRows(rg) == 0:
 		return stored
 	}

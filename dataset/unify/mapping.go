@@ -82,8 +82,8 @@ type leaf struct {
 	inherited *inherited
 	// lacked is the outermost node above the leaf, or the leaf itself, that the file does not have; nil if none.
 	lacked schema.Node
-	// nullWords means that some texts of the source are null; see NullWords.
-	nullWords bool
+	// isNull, if it is set, selects the texts of the source that are null; see NullWords.
+	isNull func(text string) bool
 	// nullInPath means that the path of the file gives the leaf the value null.
 	nullInPath bool
 }

@@ -120,7 +120,7 @@ func (r *leafReader) next(maxRows int) (*vector.Vector, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.leaf.nullWords {
+	if r.leaf.isNull != nil {
 		v = r.withoutNullWords(v)
 	}
 	r.out = vector.Vector{Leaf: r.leaf.column, Rows: v.Rows}

@@ -81,6 +81,9 @@ func (n *node) cellsOf(a arrow.Array) (cells, error) {
 		}
 	}
 	if c.add == nil {
+		c = n.asked(a)
+	}
+	if c.add == nil {
 		return c, n.errType(a.DataType())
 	}
 	return c, nil

@@ -21,6 +21,8 @@ type Asked struct {
 	Unions []string
 	// DateFormat and TimestampFormat are the patterns of text that becomes a time.
 	DateFormat, TimestampFormat string
+	// Null are the texts that become null instead of a time.
+	Null []string
 
 	times map[string]Time // by path
 }
@@ -40,7 +42,7 @@ type Time struct {
 // are left out: the plan reports them.
 func NewAsked(o model.TextOptions, late []string) *Asked {
 	a := &Asked{Columns: model.TypedColumns(o.Types), DateFormat: o.DateFormat, TimestampFormat: o.TimestampFormat,
-		times: map[string]Time{}}
+		Null: o.CSVNull, times: map[string]Time{}}
 	for _, option := range o.Types {
 		if path, _ := model.CutType(option); model.IsUnionType(option) {
 			a.Unions = append(a.Unions, path)

@@ -156,3 +156,28 @@ func UnitAdvice(option string, to Unit) string {
 	return fmt.Sprintf("--type %s reads %s, and the ending %s states another unit",
 		layout.Quote(model.WithUnit(option, usual.Step)), usual, others)
 }
+
+// TimeType returns the type that stores the counts of some units; "" if there is none. local states that timestamps
+// have no time zone.
+func TimeType(local bool, units ...Unit) string {
+	finest := units[0]
+	for _, u := range units {
+		if u.From == NoOrigin || u.From != finest.From {
+			return ""
+		}
+		finest.Step = min(finest.Step, u.Step)
+	}
+	name := "timestamp"
+	switch {
+	case finest.From == Midnight:
+		name = "time"
+	case finest.Step > time.Second:
+		name = "date"
+	case local:
+		name = "timestamp_ntz"
+	}
+	if finest.Step == time.Nanosecond {
+		name += "(9)"
+	}
+	return name
+}

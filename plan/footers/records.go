@@ -83,6 +83,7 @@ func (r *recordReader) read(ctx context.Context, found []parquet.Found, f model.
 	rec := &Records{Input: recordfile.NewInput(f, r.Spec.TextOptions, known), rowLen: rowBytes}
 	rec.CSVTrim = rec.Options.CSV.Trim
 	rec.Options.JoinByName, rec.Options.OnBad = r.Spec.MergeSchema, r.Spec.OnBadRecord
+	rec.Options.Typed = model.TypedColumns(r.Spec.Types)
 	rec.SetTypes(given == nil, r.Spec)
 	rec.Options.NDJSON.KnownNested = r.nestedColumns()
 	sc, err := r.recordSchema(ctx, found, sources, rec, given)

@@ -167,18 +167,7 @@ func (c *comparison) timeOption(forms []declaration) string {
 			to = unit
 		}
 	}
-	name := "timestamp"
-	switch {
-	case to.From == declared.Midnight:
-		name = "time"
-	case to.Step > time.Second:
-		name = "date"
-	case local:
-		name = "timestamp_ntz"
-	}
-	if to.Step == time.Nanosecond {
-		name += "(9)"
-	}
+	name := cmp.Or(declared.TimeType(local, to), "timestamp")
 	if typed != nil && (forms[0].inDataset || declared.TimeOf(typed).Step <= to.Step) {
 		name = declared.TypeName(typed)
 	} else if t, ok := logicalOf(typed).(schema.TimestampLogicalType); ok && t.IsAdjustedToUTC() {

@@ -19,7 +19,8 @@ const (
 )
 
 const (
-	errYears     = Misfit("is not a time of the years 1 to 9999 in the unit of its column")
+	errYears = Misfit("is not a time of the years 1 to 9999 in the unit of its column " +
+		"(the ending :s, :ms, :us or :ns of its --type states the unit)")
 	errNotOfDay  = Misfit("is not a time of day in the unit of its column")
 	errTimeOfDay = Misfit("has a time of day, but the type is date")
 )
