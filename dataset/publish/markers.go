@@ -49,10 +49,35 @@ func IsListMarker(rel string) bool {
 	return strings.HasPrefix(rel, listPrefix) && !strings.Contains(rel, "/")
 }
 
-// IsMarker reports whether a file of an output is one of its own markers, or the key of an append to one of its
+// IsMarker reports whether a file of an output is one of its own markers, or one of an output in one of its
 // directories. They describe its rows, so they stay as long as the rows do.
 func IsMarker(rel string) bool {
-	return isKeyMarker(rel) || IsKeyPartitions(rel) || IsListMarker(rel) || isDescription(rel)
+	_, inner := InnerMarker(rel)
+	return inner != NoInnerMarker || isKeyMarker(rel) || IsKeyPartitions(rel) || IsListMarker(rel) || isDescription(rel)
+}
+
+// InnerKind is the kind of a marker of an output that is a directory of another output.
+type InnerKind int
+
+// The kinds.
+const (
+	NoInnerMarker InnerKind = iota
+	InnerList               // the list marker or a version marker
+	InnerDescription
+)
+
+// InnerMarker returns the directory and the kind of a file that belongs to the read list or the description of an
+// output in a directory, such as day=1/_sluice/read-3-ID.
+func InnerMarker(rel string) (dir string, kind InnerKind) {
+	i := strings.LastIndex(rel, "/"+controlDir)
+	switch own := rel[i+1:]; {
+	case i < 0:
+	case IsListMarker(own) || len(MarkersAmong([]string{own}).Versions) > 0:
+		return rel[:i], InnerList
+	case isDescription(own):
+		return rel[:i], InnerDescription
+	}
+	return "", NoInnerMarker
 }
 
 // HasListMarker reports whether a list marker is among some files of an output.

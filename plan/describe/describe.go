@@ -2,6 +2,7 @@
 package describe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -67,13 +69,44 @@ func Next(ctx context.Context, fsys vfs.FS, s *survey.Survey) (*layout.Descripti
 	}
 	// The rows stay, and so does what is known about their origin.
 	stored, err := existing.ReadStored(ctx, fsys, d.spec.Out)
-	if err != nil || stored.Description == nil {
-		c, cerr := d.change(c, nil)
-		return c, errors.Join(err, cerr)
+	if err != nil {
+		return nil, err
 	}
-	c.Optional = false
-	return d.change(c, &description.Description{Forms: stored.Description.Forms, Unstored: stored.Description.Unstored,
-		Derived: stored.Description.Derived})
+	var before description.Description
+	if kept := stored.Description; kept != nil {
+		before = description.Description{Forms: kept.Forms, Unstored: kept.Unstored, Derived: kept.Derived}
+		c.Optional = false
+	}
+	// A job that writes one more partition takes the types and the forms of times that the user has stated for all.
+	if len(d.spec.GivenTypes()) > 0 && len(d.spec.PartitionBy) > 0 && !d.schema.Input.IsText() {
+		before.Forms = d.withGivenPatterns(before.Forms)
+		c.Optional = false
+	}
+	return d.change(c, &before)
+}
+
+// withGivenPatterns returns forms with the patterns by which the job converts columns of text to times.
+func (d *describer) withGivenPatterns(forms model.Forms) model.Forms {
+	for _, t := range declared.AskedBy(d.spec).Times() {
+		given := model.GivenForms{TimestampFormat: d.spec.TimestampFormat}
+		if _, isDate := t.Leaf.LogicalType().(schema.DateLogicalType); isDate {
+			given = model.GivenForms{DateFormat: d.spec.DateFormat}
+		}
+		pattern := given.DateFormat + given.TimestampFormat
+		wasText := slices.ContainsFunc(d.schema.Input.Kinds, func(k footers.Kind) bool {
+			i := k.Schema.Root().FieldIndexByName(t.Path)
+			return i >= 0 && declared.IsText(k.Schema.Root().Field(i))
+		})
+		if pattern == "" || !wasText || declared.TimeOf(t.Leaf.SchemaNode()).From != declared.Epoch {
+			continue
+		}
+		forms.Given = forms.Given.With(given)
+		others := slices.DeleteFunc(slices.Clone(forms.Columns), func(c model.ColumnForms) bool { return c.Name == t.Path })
+		forms.Columns = append(others, model.ColumnForms{Name: t.Path,
+			Forms: []model.KnownForm{{Spelling: model.Spelling{Pattern: pattern}, Basis: model.BasisGiven}}})
+		slices.SortFunc(forms.Columns, func(a, b model.ColumnForms) int { return cmp.Compare(a.Name, b.Name) })
+	}
+	return forms
 }
 
 // descriptionOfCompacted returns the description for a compaction, which changes only the files that it covers.
