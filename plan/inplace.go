@@ -42,17 +42,17 @@ func checkPatterns(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, read [
 	return err
 }
 
-// warnOfBuckets adds a warning to an overwrite in place that replaces the files of buckets of Hive or Trino.
+// warnOfBuckets adds a warning to an overwrite in place that replaces the files of buckets by others.
 func warnOfBuckets(s *survey.Survey, read []parquet.Found) *survey.Survey {
 	if len(listing.ReplacedInputs(&s.Spec)) == 0 {
 		return s
 	}
 	kind, example := s.Spec.FileBuckets.Partitioner(listing.Paths(read))
-	if kind != model.PartitionHiveBucket {
+	if example == "" || (kind == model.PartitionSparkBucket && s.Spec.SparkTable != "") {
 		return s
 	}
-	return s.WithNotes(fmt.Sprintf("warning: the overwrite dissolves the buckets that the name of %s shows: Hive, Trino, "+
-		"Presto and Athena cannot read the new files as a bucketed table", example))
+	return s.WithNotes(fmt.Sprintf("warning: the overwrite dissolves the buckets that the name of %s shows: %s cannot "+
+		"read the new files as a bucketed table", example, existing.BucketReaders(kind)))
 }
 
 // checkDirectories refuses an overwrite in place that dissolves directories whose names can be values. For other

@@ -32,11 +32,13 @@ import (
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compact"
+	"github.com/sluice-engine/sluice/plan/existing"
 	"github.com/sluice-engine/sluice/plan/footers"
 	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/plan/newfiles"
 	"github.com/sluice-engine/sluice/plan/refill"
 	"github.com/sluice-engine/sluice/plan/schemas"
+	"github.com/sluice-engine/sluice/plan/siblings"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -139,9 +141,22 @@ func surveyAllFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
 	if err == nil && spec.Mode == model.ModeOverwrite {
 		return checkDirectories(warnOfBuckets(s, files.Files), files.Files)
 	}
-	appends := spec.Mode == model.ModeAppend && purpose == schemas.ForFiles
-	if appends && listing.LacksRows(ctx, fsys, &spec, err) { // an empty day of a feed
+	if purpose == schemas.ForFiles && err != nil && mayBeEmpty(ctx, fsys, &spec, err) {
 		return &survey.Survey{Nothing: noRows, Spec: spec, Notes: notes}, nil
 	}
 	return s, err
+}
+
+// mayBeEmpty reports whether a job has failed only because its input is an empty day of a feed. Such an input has no
+// columns, so it cannot be the whole content of a dataset, and cannot replace rows.
+func mayBeEmpty(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, failure error) bool {
+	appends := spec.Mode == model.ModeAppend
+	if (!appends && siblings.Of(fsys, spec) == nil) || !listing.LacksRows(ctx, fsys, spec, failure) {
+		return false
+	}
+	if appends {
+		return true
+	}
+	old, err := existing.List(ctx, fsys, spec.Out)
+	return err == nil && len(old) == 0
 }

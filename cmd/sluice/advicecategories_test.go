@@ -1,12 +1,14 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
+	"github.com/apache/arrow-go/v18/arrow/ipc"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 	"github.com/apache/arrow-go/v18/parquet/pqarrow"
 
@@ -15,7 +17,8 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// cities writes a file whose column city has 60 categories of its own, with an index of 8 bits.
+// cities writes a file whose column city has 60 categories of its own, with an index of 8 bits. Its ending
+// selects Parquet or Arrow.
 func (s *scene) cities(path string) {
 	kind := &arrow.DictionaryType{IndexType: arrow.PrimitiveTypes.Int8, ValueType: arrow.BinaryTypes.String}
 	b := array.NewRecordBuilder(memory.DefaultAllocator,
@@ -29,6 +32,12 @@ func (s *scene) cities(path string) {
 	s.check(os.MkdirAll(filepath.Dir(path), 0o755))
 	f, err := os.Create(path)
 	s.check(err)
+	if filepath.Ext(path) == ".arrow" {
+		w, err := ipc.NewFileWriter(f, ipc.WithSchema(rows.Schema()))
+		s.check(err)
+		s.check(errors.Join(w.Write(rows), w.Close(), f.Close()))
+		return
+	}
 	w, err := pqarrow.NewFileWriter(rows.Schema(), f, nil, pqarrow.NewArrowWriterProperties(pqarrow.WithStoreSchema()))
 	s.check(err)
 	s.check(w.Write(rows))

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 )
 
@@ -16,11 +15,10 @@ func (r *feedRun) playDays() {
 	r.counts["days"]++
 	described := r.events.IntN(2) == 0
 	open := map[string]bool{} // the columns of warnings without a command
-	files := r.days()
-	for i, file := range files {
+	for i, file := range r.files {
 		day := fmt.Sprintf("batch=%d", i+1)
 		args := []string{"repartition", r.put(filepath.Join("daily", day), file), "--out", "days/" + day, "--no-shuffle"}
-		if described && i == 0 {
+		if described && i == 0 && (file.numRows > 0 || r.format != feedLines) { // empty JSON has no columns to describe
 			args = []string{"repartition", "daily", "--out", "days", "--partition-by", "batch"}
 			r.counts["described days"]++
 		}
@@ -29,38 +27,12 @@ func (r *feedRun) playDays() {
 		}
 		r.followWarnings(open)
 	}
-	r.checkDays(files, open)
-}
-
-// days returns the files with rows, and of their columns those with a value in each file.
-//
-// An empty file has no types: without a dataset JSON is refused, and the columns of CSV are text. And a day is compared
-// with one other part only. If that part has no value in a column, a difference from the other days gets no warning, or
-// one whose command fails for these days.
-func (r *feedRun) days() (files []*feedFile) {
-	filled := map[string]int{} // the number of files, by column
-	for _, file := range r.files {
-		if file.numRows == 0 {
-			continue
-		}
-		day := *file
-		files = append(files, &day)
-		for _, c := range file.columns {
-			if slices.ContainsFunc(c.cells, func(v cell) bool { return v.truth != "" && v.truth != "[]" }) {
-				filled[c.name]++
-			}
-		}
-	}
-	for _, day := range files {
-		day.columns = slices.DeleteFunc(slices.Clone(day.columns),
-			func(c feedColumn) bool { return filled[c.name] < len(files) })
-	}
-	return files
+	r.checkDays(r.files, open)
 }
 
 var columnOfWarning = regexp.MustCompile(`column "(\w+)"`)
 
-// followWarnings runs each command in the warnings of the last job once, in their order. It adds the columns of the
+// followWarnings runs the commands in the warnings of the last job, in their order. It adds the columns of the
 // other warnings to open.
 func (r *feedRun) followWarnings(open map[string]bool) {
 	var commands [][]string
@@ -69,11 +41,15 @@ func (r *feedRun) followWarnings(open map[string]bool) {
 			continue
 		}
 		command := r.commandIn(note)
-		if m := columnOfWarning.FindStringSubmatch(note); m != nil && command == nil {
-			open[m[1]] = true
-		}
-		if command != nil && !slices.ContainsFunc(commands, func(c []string) bool { return slices.Equal(c, command) }) {
+		if command != nil {
 			commands = append(commands, command)
+			continue
+		}
+		if !strings.Contains(note, "no type stores") && !strings.Contains(note, "write those rows again") {
+			r.Fatalf("a warning has no command: %s", note)
+		}
+		for _, m := range columnOfWarning.FindAllStringSubmatch(note, -1) {
+			open[m[1]] = true
 		}
 	}
 	for _, command := range commands {

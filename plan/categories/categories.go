@@ -52,6 +52,10 @@ type column struct {
 	name string // see description.Path
 	join category.Join
 	kept []*category.Stored
+	// fromCodes states that some file is from fastparquet, whose dictionaries have the categories of any type.
+	fromCodes bool
+	// plain states that the leaf has text without categories; see Compare.
+	plain bool
 }
 
 // Decide returns the categories of a job that writes files.
@@ -110,7 +114,7 @@ func (r *Request) decide(columns []*column, out *Result) {
 		if conflict, found := c.conflict(&d); found {
 			out.Conflicts = append(out.Conflicts, conflict)
 		}
-		if c.Ordered && !d.Ordered {
+		if c.Ordered && !d.Ordered && r.hadOrder(c) {
 			out.Notes = append(out.Notes, droppedOrder(c.name, tooMany))
 		}
 	}

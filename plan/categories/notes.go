@@ -6,10 +6,20 @@ import (
 	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow"
+	arrowparquet "github.com/apache/arrow-go/v18/parquet"
 
+	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 )
+
+// hadOrder reports whether the input files store the order of a column. pyarrow stores it only for text: it writes
+// other categories as plain values, and reads them so.
+func (r *Request) hadOrder(c *column) bool {
+	sc := r.Rows.Schema
+	_, byArrow := filemeta.ArrowFields(sc.KeyValue)[c.leaf.ColumnPath()[0]]
+	return c.leaf.PhysicalType() == arrowparquet.Types.ByteArray || !byArrow || c.fromCodes || sc.Input.Records != nil
+}
 
 // droppedOrder returns the note for a column whose values have no order that the files could store.
 func droppedOrder(name string, tooMany bool) string {

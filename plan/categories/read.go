@@ -34,11 +34,7 @@ func (r *Request) readKept(ctx context.Context, columns []*column) error {
 	names := lists.Of(columns, func(c *column) string { return c.name })
 	files := make([][]*category.Stored, len(r.Kept))
 	err := parallel.Each(ctx, footers.FilesAtOnce, len(files), func(i int) (err error) {
-		if r.Rows.Spec.Format == model.FormatArrow {
-			files[i], err = r.readArrow(ctx, r.Kept[i], names)
-		} else {
-			files[i], err = r.Files.Read(r.Kept[i], names, category.OrderedValues)
-		}
+		files[i], err = r.readOne(ctx, r.Kept[i], names)
 		return UnlessDamaged(err)
 	})
 	for _, file := range files {
@@ -49,6 +45,14 @@ func (r *Request) readKept(ctx context.Context, columns []*column) error {
 		}
 	}
 	return err
+}
+
+// readOne reads the categories of some leaves in a file that has the format of the output.
+func (r *Request) readOne(ctx context.Context, path string, names []string) ([]*category.Stored, error) {
+	if r.Rows.Spec.Format == model.FormatArrow {
+		return r.readArrow(ctx, path, names)
+	}
+	return r.Files.Read(path, names, category.OrderedValues)
 }
 
 // found is what a file has in a column.
@@ -110,6 +114,7 @@ func (r *Request) readFiles(ctx context.Context, files []int, columns []*column)
 				inRows = append(inRows, columns[k])
 			} else if f.stored != nil {
 				columns[k].join.Add(f.stored)
+				columns[k].fromCodes = columns[k].fromCodes || f.stored.CodesOnly
 			}
 		}
 		for rg := 0; rg < len(r.Rows.Schema.Input.Files[files[i]].RowGroups) && len(inRows) > 0; rg++ {

@@ -17,3 +17,11 @@ func (d *DataSet) CheckBuckets(option model.FileBuckets) error {
 	}
 	return nil
 }
+
+// BucketReaders names the programs that need the buckets in the names of files.
+func BucketReaders(kind model.PartitionerKind) string {
+	if kind == model.PartitionSparkBucket {
+		return "Spark"
+	}
+	return "Hive, Trino, Presto and Athena"
+}

@@ -15,3 +15,8 @@ func OfDescription(dir string, of *description.Description) *DataSet {
 	}
 	return d
 }
+
+// Covers reports whether a description was made for exactly the files of a listing.
+func Covers(d *description.Description, listing []parquet.Found) bool {
+	return d.Covered == coverageOf(listing)
+}

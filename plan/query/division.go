@@ -12,6 +12,7 @@ import (
 func (a *analysis) division() (*Division, error) {
 	tables := a.findTables()
 	d := &Division{Query: a.sql, Ordered: a.unchanged.ordered, Result: a.unchanged.result, Note: a.note}
+	d.Origins = originsOf(a.unchanged.bound, len(d.Result))
 	if a.oneTaskReason != "" {
 		return a.undivided(d, tables, a.oneTaskReason)
 	}

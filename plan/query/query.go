@@ -89,7 +89,9 @@ type Division struct {
 	Ordered bool
 	// Result has the columns of the whole query, with DuckDB's types.
 	Result []Column
-	Why    []string // one line for each decision
+	// Origins has an element for each column of Result; it is nil if DuckDB's plan does not show them.
+	Origins []Origins
+	Why     []string // one line for each decision
 	// Note is something that the user should know, or empty.
 	Note string
 }

@@ -38,6 +38,15 @@ func (d *Declared) AddTo(forms, before model.Forms) model.Forms {
 	return forms
 }
 
+// With returns the declarations after a job that also writes numbers with some units.
+func (d *Declared) With(units declared.Columns) Declared {
+	next := *d
+	next.after = declared.Columns{}
+	maps.Copy(next.after, d.after)
+	maps.Copy(next.after, units)
+	return next
+}
+
 // Matter reports whether the output has a type that the footers of its files do not show.
 func (d *Declared) Matter() bool {
 	for _, c := range d.after {

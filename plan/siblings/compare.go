@@ -14,82 +14,104 @@ import (
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/categories"
 	"github.com/sluice-engine/sluice/plan/existing"
 	"github.com/sluice-engine/sluice/plan/footers"
+	"github.com/sluice-engine/sluice/plan/sample"
 	"github.com/sluice-engine/sluice/plan/schemas"
 )
 
-// comparison compares the planned output of a job with another part of the dataset.
+// comparison compares the planned output of a job with other parts of the dataset.
 type comparison struct {
 	*Job
 	spec   *model.JobSpec
 	schema *schemas.Schema
-	other  *other
+	// isResult states that the output is the result of a query, which is planned as a file without rows.
+	isResult bool
+	parts    []*other
+	// nearest is the first of the parts that is a partition, and if possible has values; nil if there is none.
+	nearest *other
+	forms   model.Forms // of the parts that findParts has selected
+	other   *joined     // the columns of the parts
+	scope   *scope      // see findScope
 	// ownBlank and otherBlank are the leaves without a value.
 	ownBlank, otherBlank existing.Valueless
 }
 
-// difference is a column whose types in the output and in the other part differ.
+// difference is a column whose types in the output and in another part differ.
 type difference struct {
 	column     string
 	own, other string // the types
-	// adapted is the type with which the output is like the other part. common is one that stores the values of both, or
+	dir        string // of the first part with another type
+	// adapted is the type with which the output is like the other parts. common is one that stores the values of all, or
 	// "" if there is none.
 	adapted, common string
+	// mixed states that some of the other parts do not have the type adapted.
+	mixed bool
 	// fromText and toText state that adapted converts values from text, or to text.
 	fromText, toText bool
 	// fits states that the input is text which can be read as adapted, and that no conversion of the output gives
 	// the same values.
 	fits bool
+	// form, if it is set, is the spelling of the times that the other parts have kept as text, and null are the words for
+	// null among them.
+	form model.Spelling
+	null []string
 }
 
-// Warnings returns a warning for each column whose type or form differs from that in the other partitions. Call Read
-// first.
-func (j *Job) Warnings(ctx context.Context, spec *model.JobSpec, sc *schemas.Schema) ([]string, error) {
-	c := &comparison{Job: j, spec: spec, schema: sc}
-	own := j.Set.compared(model.DirectoryColumns(parquet.ColumnNames(sc.Columns)), nil)
-	for _, find := range []func(context.Context) *other{j.Set.described, j.Set.neighbour} {
-		if o := find(ctx); o != nil && areSimilar(own, j.Set.columnsOf(o)) {
-			c.other = o
-			return c.warnings(ctx)
+// Result is the outcome of Compare.
+type Result struct {
+	// Notes has a warning for each column whose type, form or categories differ from those in the other partitions.
+	Notes []string
+	// Categories take the place of those of the schema.
+	Categories []model.Category
+}
+
+// Compare compares the output of a job with the other partitions. Call Read first.
+func (j *Job) Compare(ctx context.Context, rows *sample.Reader, purpose schemas.Purpose) (r Result, err error) {
+	c := &comparison{Job: j, spec: rows.Spec, schema: rows.Schema, isResult: purpose == schemas.ForResult}
+	r.Categories = c.schema.Categories
+	if !c.isResult {
+		if c.ownBlank, err = blankLeaves(c.schema); err != nil {
+			return r, err
 		}
 	}
-	return nil, nil
-}
-
-// areSimilar reports whether at least half of all columns are in both sets. Otherwise the directories are different
-// tables, such as table=orders and table=users.
-func areSimilar(a, b map[string]bool) bool {
-	shared := 0
-	for name := range a {
-		if b[name] {
-			shared++
-		}
+	c.findParts(ctx)
+	if len(c.parts) == 0 {
+		return r, nil
 	}
-	return 2*shared >= len(a)+len(b)-shared
+	c.forms = formsOf(c.parts)
+	if r.Notes, err = c.warnings(ctx); err != nil || c.nearest == nil {
+		return r, err
+	}
+	r.Notes = append(r.Notes, c.bucketWarnings()...)
+	return r, c.compareCategories(ctx, categories.Request{Rows: rows, Purpose: purpose}, &r)
 }
 
-// differences returns the columns in the files of both parts whose types differ.
+// differences returns the columns in the files of the output whose types differ from those of some part.
 func (c *comparison) differences(ctx context.Context) (all []difference, err error) {
-	if c.ownBlank, err = blankLeaves(c.schema); err != nil {
+	if c.other, err = join(c.parts, c.forms); err != nil {
 		return nil, err
 	}
-	c.otherBlank = existing.OfDescription(c.other.dir, c.other.Description).EmptyLeaves()
-	dropped := c.spec.Partitioning().Dropped()
+	c.otherBlank = c.other.blank()
 	for _, n := range unify.Fields(c.schema.Columns) {
-		if d, differs := c.compare(n); differs && !slices.Contains(dropped, n.Name()) && !c.Set.inPath(n.Name()) {
+		if d, differs := c.compare(n); differs && c.inFiles(n.Name()) {
 			all = append(all, d)
 		}
 	}
 	if len(all) > 0 && c.schema.Dataset == nil && c.readsFeed(ctx) {
 		c.tryOtherTypes(ctx, all)
 	}
+	for i := range all {
+		c.keepTimes(&all[i])
+		c.keepDates(&all[i])
+	}
 	return all, nil
 }
 
 // tryOtherTypes reads the text of the input like the other part, and corrects the differences by what its values show.
 func (c *comparison) tryOtherTypes(ctx context.Context, all []difference) {
-	in := c.readLike(ctx, c.other, true, func(*footers.Input) bool { return true })
+	in := c.readLike(ctx, c.other.other, true, func(*footers.Input) bool { return true })
 	if in == nil {
 		return
 	}
@@ -108,41 +130,52 @@ func (c *comparison) tryOtherTypes(ctx context.Context, all []difference) {
 	}
 }
 
-// inOther returns the column of the other part that has the name of a column, or nil.
-func (c *comparison) inOther(own schema.Node) schema.Node {
-	root := c.other.Schema.Root()
-	if i := parquet.FieldIndex(root, own.Name()); i >= 0 {
-		return root.Field(i)
-	}
-	return nil
-}
-
 // typeInOther returns the type of a column whose leaves have their types in the other part.
 func (c *comparison) typeInOther(own schema.Node) string {
-	n, err := unify.Blend(own, c.inOther(own), func(_, b schema.Node) schema.Node { return b })
+	n, err := unify.Blend(own, c.other.column(own.Name()), func(_, b schema.Node) schema.Node { return b })
 	if err != nil {
 		return ""
 	}
 	return existing.TypeName(n)
 }
 
-// compare compares a column with that of the other part. Fields that only one of the two has are no difference.
+// differ reports whether two columns have other types. Fields that only one of the two has are no difference.
+func differ(own, other schema.Node) (differs bool) {
+	_, err := unify.Blend(own, other, func(a, b schema.Node) schema.Node {
+		differs = differs || existing.TypeName(a) != existing.TypeName(b)
+		return a
+	})
+	return differs || (err != nil && existing.TypeName(own) != existing.TypeName(other))
+}
+
+// compare compares a column with that of the other parts.
 func (c *comparison) compare(own schema.Node) (d difference, differs bool) {
-	other := c.inOther(own)
-	if other == nil {
+	theirs := c.other.column(own.Name())
+	if theirs == nil {
 		return d, false
 	}
-	d = difference{column: own.Name(), own: existing.TypeName(own), other: existing.TypeName(other)}
-	hasCommon := true
-	common, err := unify.Blend(own, other, func(a, b schema.Node) schema.Node {
+	reconcilable, mixed := c.other.mixed[theirs.Name()]
+	if !mixed && !differ(own, theirs) {
+		return d, false
+	}
+	at := slices.IndexFunc(c.parts, func(o *other) bool {
+		n := o.column(own.Name())
+		return n != nil && differ(own, n)
+	})
+	if at < 0 {
+		return d, false
+	}
+	d = difference{column: own.Name(), own: existing.TypeName(own), dir: c.parts[at].dir, mixed: mixed,
+		other: existing.TypeName(c.parts[at].column(own.Name()))}
+	hasCommon := reconcilable || !mixed
+	common, err := unify.Blend(own, theirs, func(a, b schema.Node) schema.Node {
 		from, to := existing.TypeName(a), existing.TypeName(b)
 		if from == to {
 			return a
 		}
-		differs = true
 		d.fromText = d.fromText || (from == "string" && !c.ownBlank.All(a))
 		d.toText = d.toText || (to == "string" && !c.ownBlank.All(a) && !c.otherBlank.All(b))
-		n := c.commonType(a, b)
+		n := commonType(a, b, c.ownBlank, c.otherBlank)
 		if n == nil {
 			hasCommon = false
 			return a
@@ -150,22 +183,22 @@ func (c *comparison) compare(own schema.Node) (d difference, differs bool) {
 		return n
 	})
 	if err != nil {
-		return d, d.own != d.other
+		return d, true
 	}
 	d.adapted = c.typeInOther(own)
 	if hasCommon {
 		d.common = existing.TypeName(common)
 	}
-	return d, differs
+	return d, true
 }
 
-// commonType returns a type that stores the values of a leaf of the output and of the other part; nil if there is none.
-func (c *comparison) commonType(own, other schema.Node) schema.Node {
+// commonType returns a type that stores the values of two leaves, if possible that of other; nil if there is none.
+func commonType(own, other schema.Node, ownBlank, otherBlank existing.Valueless) schema.Node {
 	_, untyped := other.LogicalType().(schema.NullLogicalType)
 	switch {
-	case c.ownBlank.All(own) && !untyped:
+	case ownBlank.All(own) && !untyped:
 		return other
-	case c.otherBlank.All(other) || untyped:
+	case otherBlank.All(other) || untyped:
 		return own
 	case converts(own, other):
 		return other
@@ -216,9 +249,6 @@ func widest(a, b schema.Node) (schema.Node, error) {
 func blankLeaves(sc *schemas.Schema) (existing.Valueless, error) {
 	in := sc.Input
 	blank := existing.Valueless{}
-	if in.Rows == 0 && in.Records == nil {
-		return blank, nil // the result of a query is planned as a file without rows
-	}
 	inPaths := in.ColumnsInPaths()
 	for leaf, column := range parquet.Leaves(sc.Columns) {
 		name := sc.Columns.ColumnRoot(leaf).Name()
@@ -242,8 +272,8 @@ func blankLeaves(sc *schemas.Schema) (existing.Valueless, error) {
 	return blank, nil
 }
 
-// kindWarnings is for an output of text files. They have no types that a job could convert, but readers infer some.
-func (c *comparison) kindWarnings() ([]string, error) {
+// kindNotes is for an output of text files. They have no types that a job could convert, but readers infer some.
+func (c *comparison) kindNotes() ([]string, error) {
 	columns := c.schema.Columns
 	var blank []string
 	if records := c.schema.Input.Records; records != nil {
@@ -258,9 +288,6 @@ func (c *comparison) kindWarnings() ([]string, error) {
 			}
 		}
 	}
-	notes := existing.OfDescription(c.other.dir, c.other.Description).NotesOnTypes(columns, blank)
-	for i := range notes {
-		notes[i] = "warning: " + notes[i]
-	}
-	return notes, nil
+	first := c.parts[max(slices.IndexFunc(c.parts, (*other).hasValues), 0)]
+	return existing.OfDescription(first.dir, first.Description).NotesOnTypes(columns, blank), nil
 }

@@ -40,13 +40,41 @@ func (j *Job) Read(ctx context.Context, o footers.Options, l listing.Listing) (*
 	if j.readsFeed(ctx) {
 		if above := j.Set.described(ctx); above != nil {
 			same := func(in *footers.Input) bool { return maps.Equal(j.columnsOf(in), j.Set.columnsOf(above)) }
-			if in := j.readLike(ctx, above, false, same); in != nil {
+			in := j.readWithUnits(ctx, above, same)
+			if in == nil {
+				in = j.readLike(ctx, above, false, same)
+			}
+			if in != nil {
 				j.Follows = true
 				return in, nil
 			}
 		}
 	}
 	return footers.Read(ctx, o, l)
+}
+
+// readWithUnits is readLike with the options that have converted numbers to the times of a description. It adds them to
+// the job. It returns nil if there are none, or if a value does not fit.
+func (j *Job) readWithUnits(ctx context.Context, above *other, wanted func(*footers.Input) bool) *footers.Input {
+	spec := *j.options.Spec
+	var taken []string
+	for _, option := range existing.OfDescription(above.dir, above.Description).WithEarlierTypes(spec.Types) {
+		if _, unit := model.CutUnit(option); unit > 0 && !slices.Contains(spec.Types, option) {
+			taken = append(taken, option)
+		}
+	}
+	if len(taken) == 0 || j.options.Dataset != nil {
+		return nil
+	}
+	spec.Types = slices.Concat(taken, spec.Types)
+	trial := *j
+	trial.options.Spec = &spec
+	in := trial.readLike(ctx, above, false, wanted)
+	if in == nil || len(findMisfits(ctx, j.options.FS, in, model.TypedColumns(taken), true)) > 0 {
+		return nil
+	}
+	j.options.Spec.Types = spec.Types
+	return in
 }
 
 // readsFeed reports whether the input is text from outside of the dataset. Text in the dataset has the standard form,

@@ -5,21 +5,27 @@
 // The job owns only its output. So it is never refused because of the other partitions, it changes none of them, and it
 // ignores whatever it cannot read of them.
 //
-//	siblings.go   finds the description above the output, or else a neighbour
+//	siblings.go   finds the description above the output, and the neighbours
+//	plain.go      finds partitions whose names are dates without a column, such as 2026/03/02
 //	follow.go     reads text with the types and forms of that description; fits.go checks the values
-//	compare.go    finds the differences that remain; repair.go makes the warnings and their commands
-//	units.go      compares numbers that count time
+//	queries.go    does the same for the inputs of a query
+//	parts.go      selects the parts with which the output is compared, and joins their columns
+//	compare.go    finds the differences that remain; units.go and dates.go are for times that are numbers or text
+//	repair.go     selects the repairs and makes the warnings; commands.go makes their commands
+//	files.go      compares what only the files of a neighbour show: categories and buckets
 package siblings
 
 import (
 	"cmp"
 	"context"
+	"iter"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
@@ -31,7 +37,7 @@ import (
 // Limits on the search for a neighbour. With them a job costs the same on each day of a feed.
 const (
 	maxNames     = 10_000 // of a directory
-	maxTries     = 3      // directories that are examined on each level, because some can be empty
+	maxTries     = 32     // partitions, because some can be empty or lack a column
 	maxFilesRead = 8      // of a neighbour without a description; of more files only the largest one is read
 )
 
@@ -43,11 +49,11 @@ type Set struct {
 	out    string
 	levels []level // from the outermost to the innermost
 
-	onceAbove, onceNext sync.Once // set the next two fields
-	above, next         *other
+	onceAbove sync.Once // sets the next field
+	above     *other
 }
 
-// level is one of the name=value directories at the end of the path of the output.
+// level is one of the name=value directories at the end of the path of the output. Plain dates have no column.
 type level struct {
 	parent, name  string
 	column, value string
@@ -59,6 +65,8 @@ type other struct {
 	dir string
 	// level is the index of the level whose parent contains both dir and the output, or is dir.
 	level int
+	// files are those of a partition; the description above the output has none.
+	files []parquet.Found
 }
 
 // Of returns the partitions around the output of a job, whose path is absolute; nil if the output is no partition.
@@ -74,6 +82,9 @@ func Of(fsys vfs.FS, spec *model.JobSpec) *Set {
 		dir = dir[:i]
 	}
 	if len(s.levels) == 0 {
+		s.levels = dateLevels(s.out)
+	}
+	if len(s.levels) == 0 {
 		return nil
 	}
 	return s
@@ -86,16 +97,31 @@ func (s *Set) inPath(column string) bool {
 
 // contains reports whether a file is in one of the partitions.
 func (s *Set) contains(file string) bool {
-	return strings.HasPrefix(file, s.levels[0].parent+"/"+s.levels[0].prefix())
+	rest, below := strings.CutPrefix(file, s.levels[0].parent+"/")
+	name, _, _ := strings.Cut(rest, "/")
+	return below && s.levels[0].has(name)
 }
 
 // prefix returns the beginning of the names of all directories of the level.
-func (l *level) prefix() string { return l.name[:strings.IndexByte(l.name, '=')+1] }
+func (l *level) prefix() string {
+	if l.isPlain() && len(l.name) >= len("2026") {
+		return l.name[:len("20")]
+	}
+	return l.name[:strings.IndexByte(l.name, '=')+1]
+}
+
+// has reports whether a name is that of a directory of the level.
+func (l *level) has(name string) bool {
+	return strings.HasPrefix(name, l.prefix()) && (!l.isPlain() || shapeOf(name) == shapeOf(l.name))
+}
 
 // described returns the nearest description above the output; nil if there is none for files of the job's format.
 func (s *Set) described(ctx context.Context) *other {
 	s.onceAbove.Do(func() {
 		for i, l := range slices.Backward(s.levels) {
+			if l.isPlain() {
+				return
+			}
 			if d := s.stored(ctx, l.parent); d != nil {
 				s.above = &other{Description: d, dir: l.parent, level: i}
 				return
@@ -117,33 +143,37 @@ func (s *Set) stored(ctx context.Context, dir string) *description.Description {
 	return stored.Description
 }
 
-// neighbour returns the nearest partition with files; nil if there is none.
-func (s *Set) neighbour(ctx context.Context) *other {
-	s.onceNext.Do(func() {
-		for i := range slices.Backward(s.levels) {
-			s.next = s.search(ctx, s.levels[i].parent, i, s.levels[i].name)
-			if s.next != nil {
-				s.next.level = i
+// neighbours returns the partitions with files, the nearest first. It examines at most maxTries directories.
+func (s *Set) neighbours(ctx context.Context) iter.Seq[*other] {
+	return func(yield func(*other) bool) {
+		tries := 0
+		for i, l := range slices.Backward(s.levels) {
+			goesOn := s.search(ctx, l.parent, i, l.name, func(dir string) bool {
+				tries++
+				found := s.examine(ctx, dir, i)
+				return (found == nil || yield(found)) && tries < maxTries
+			})
+			if !goesOn {
 				return
 			}
 		}
-	})
-	return s.next
+	}
 }
 
-// search returns a partition with files among the directories of a level. It prefers the last names before own, because
-// the day before is most like the present one. own is empty in a directory that does not contain the output.
-func (s *Set) search(ctx context.Context, dir string, at int, own string) *other {
+// search calls visit for the partitions among the directories of a level, until it returns false. It begins with the
+// last names before own, because the day before is most like the present one. own is empty in a directory that does
+// not contain the output.
+func (s *Set) search(ctx context.Context, dir string, at int, own string, visit func(dir string) bool) bool {
 	if at == len(s.levels) {
-		return s.examine(ctx, dir)
+		return visit(dir)
 	}
 	if !readfs.MayRead(s.fs, dir) {
-		return nil
+		return true
 	}
 	var before, after []string
 	_, err := readfs.HasEntry(ctx, s.fs, dir, s.levels[at].prefix(), func(entry string) bool {
 		switch name, isDir := strings.CutSuffix(entry, "/"); {
-		case !isDir || name == own:
+		case !isDir || name == own || !s.levels[at].has(name):
 		case name < own || own == "":
 			before = append(before, name)
 		default:
@@ -152,23 +182,20 @@ func (s *Set) search(ctx context.Context, dir string, at int, own string) *other
 		return len(after) == maxTries || len(before) == maxNames
 	})
 	if err != nil {
-		return nil
+		return true
 	}
 	slices.Reverse(before)
 	names := slices.Concat(before, after)
 	for _, name := range names[:min(len(names), maxTries)] {
-		if found := s.search(ctx, dir+"/"+name, at+1, ""); found != nil {
-			return found
+		if !s.search(ctx, dir+"/"+name, at+1, "", visit) {
+			return false
 		}
 	}
-	return nil
+	return true
 }
 
 // examine returns the columns of a partition; nil if it has no files of the job's format that can be read.
-func (s *Set) examine(ctx context.Context, dir string) *other {
-	if d := s.stored(ctx, dir); d != nil {
-		return &other{Description: d, dir: dir}
-	}
+func (s *Set) examine(ctx context.Context, dir string, level int) *other {
 	if !readfs.MayRead(s.fs, dir) {
 		return nil
 	}
@@ -176,25 +203,52 @@ func (s *Set) examine(ctx context.Context, dir string) *other {
 	if err != nil || len(files) == 0 {
 		return nil
 	}
+	stored := s.stored(ctx, dir)
+	found := &other{Description: stored, dir: dir, level: level, files: files}
+	if stored != nil && existing.Covers(stored, files) {
+		return found
+	}
 	read := dir
 	if len(files) > maxFilesRead {
-		read = slices.MaxFunc(files, func(a, b parquet.Found) int { return cmp.Compare(a.Size, b.Size) }).Path
+		read = found.largest()
 	}
 	d, err := existing.Complete(ctx, s.fs, read, existing.Stored{}, s.format, s.text)
 	if err != nil || d == nil {
 		return nil
 	}
-	return &other{Description: d.Description, dir: dir}
+	columns := *d.Description
+	if stored != nil { // the files were written again, but their rows have the same origin
+		columns.Forms = stored.Forms
+	}
+	found.Description = &columns
+	return found
 }
 
-// hasOnlyPartitions reports whether all data in the parent of a level is in directories of that level.
+// largest returns the path of the largest file of a partition.
+func (o *other) largest() string {
+	return slices.MaxFunc(o.files, func(a, b parquet.Found) int { return cmp.Compare(a.Size, b.Size) }).Path
+}
+
+// hasNames reports whether the value of a level, or of one within it, is text. Such directories can be different tables
+// or sources, as table=orders and country=DE are.
+func (s *Set) hasNames(from int) bool {
+	return slices.ContainsFunc(s.levels[from:], func(l level) bool { return l.isText() })
+}
+
+func (l *level) isText() bool {
+	kind, _ := hive.Meaning(l.value)
+	return kind == hive.KindText && !l.isPlain()
+}
+
+// hasOnlyPartitions reports whether all data in the parent of a level is in directories of that level. It is false for
+// plain dates, whose names an overwrite of the parent would not keep.
 func (s *Set) hasOnlyPartitions(ctx context.Context, at int) bool {
 	l := &s.levels[at]
-	if !readfs.MayRead(s.fs, l.parent) {
+	if l.isPlain() || !readfs.MayRead(s.fs, l.parent) {
 		return false
 	}
 	foreign, err := readfs.HasEntry(ctx, s.fs, l.parent, "", func(name string) bool {
-		return name != "" && !strings.HasPrefix(name, l.prefix()) && !storage.Hidden(name)
+		return name != "" && !strings.HasPrefix(name, l.prefix()) && !storage.Hidden(name) && !commit.IsSummary(name)
 	})
 	return !foreign && err == nil
 }

@@ -40,13 +40,19 @@ func TestTheNeighbourIsTheLastEarlierDirectoryWithFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	nearest := func(s *Set) *other {
+		for o := range s.neighbours(t.Context()) {
+			return o
+		}
+		return nil
+	}
 	for out, want := range map[string]string{"day=4": "day=2", "day=2": "day=1", "day=1": "day=2"} {
 		spec := &model.JobSpec{Out: filepath.Join(mart, out), Format: model.FormatCSV}
-		if got := Of(vfs.OS, spec).neighbour(t.Context()); got == nil || filepath.Base(got.dir) != want {
+		if got := nearest(Of(vfs.OS, spec)); got == nil || filepath.Base(got.dir) != want {
 			t.Errorf("the neighbour of %s is %+v, want %s", out, got, want)
 		}
 		s := Of(unlisted{vfs.OS}, spec)
-		if s.described(t.Context()) != nil || s.neighbour(t.Context()) != nil {
+		if s.described(t.Context()) != nil || nearest(s) != nil {
 			t.Errorf("%s has other partitions in a directory that may not be listed", out)
 		}
 	}

@@ -11,7 +11,8 @@ import (
 
 // keepForms lets the output store the forms of the text that the programs read, so that the next append reads its text
 // in the same way. Other columns are left out: their values cannot change the result, so they must not refuse a file.
-func (j *Job) keepForms(columns []inputColumn) (err error) {
+// It also stores the units of the result.
+func (j *Job) keepForms(columns []inputColumn) error {
 	byName := map[string]model.ColumnForms{}
 	var read model.Forms
 	for _, c := range columns {
@@ -29,6 +30,13 @@ func (j *Job) keepForms(columns []inputColumn) (err error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		read.Columns = append(read.Columns, byName[name])
+	}
+	units, err := j.checkUnits()
+	if err != nil {
+		return err
+	}
+	if len(units) > 0 {
+		read.Declared = units
 	}
 	if !reflect.ValueOf(read).IsZero() {
 		j.Result, err = j.Result.WithForms(read)

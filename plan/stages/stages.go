@@ -17,6 +17,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -110,11 +111,30 @@ type reader struct {
 // Look reads the footers of the inputs and analyses the queries. The error names the input, the stage or the place in
 // the query.
 func Look(ctx context.Context, c Config, spec model.JobSpec) (*Job, error) {
+	j, err := lookWithTypes(ctx, c, spec, nil)
+	if err != nil || j.Result.Nothing != "" {
+		return j, err
+	}
+	if types := j.typesOfPartitions(ctx); len(types) > 0 {
+		if c.TempDir, err = os.MkdirTemp(c.TempDir, "typed-"); err != nil {
+			return nil, err
+		}
+		// A query can need the type that the sample shows, as zip > 5 does.
+		if typed, err := lookWithTypes(ctx, c, spec, types); err == nil {
+			j = typed
+		}
+	}
+	j.Result, err = j.Result.WithComparison(ctx)
+	return j, err
+}
+
+// lookWithTypes is Look with further values of the option type for some inputs.
+func lookWithTypes(ctx context.Context, c Config, spec model.JobSpec, types map[string][]string) (*Job, error) {
 	j := &Job{config: c, spec: spec, inputs: map[string]*survey.Survey{}}
 	j.forms = sync.OnceValues(func() (footers.OutputForms, error) { return plan.FormsOfOutput(ctx, c.FS, spec) })
 	var tables []query.Table
 	for _, name := range slices.Sorted(maps.Keys(spec.Inputs)) {
-		t, err := j.lookAtInput(ctx, name)
+		t, err := j.lookAtInput(ctx, name, types[name])
 		if err != nil {
 			return nil, err
 		}
@@ -187,8 +207,9 @@ func mentions(stages []model.StageSpec, word string) bool {
 	return slices.ContainsFunc(stages, func(s model.StageSpec) bool { return found.MatchString(s.SQL) })
 }
 
-func (j *Job) lookAtInput(ctx context.Context, name string) (query.Table, error) {
+func (j *Job) lookAtInput(ctx context.Context, name string, types []string) (query.Table, error) {
 	spec := j.inputSpec(j.spec.Inputs[name])
+	spec.Types = append(slices.Clip(spec.Types), types...)
 	spec.Normalize()
 	if len(spec.Input) == 1 && !spec.MergeSchema { // the files of a dataset with a description are one table
 		spec.MergeSchema = existing.IsDescribed(ctx, j.config.FS, spec.Input[0])

@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-engine/sluice/plan/existing"
 )
 
-// WithForms returns the survey of the result of a query that has read text in some forms. The output keeps the forms of
-// its other columns.
+// WithForms returns the survey of the result of a query that has read text in some forms, or has copied numbers
+// with declared units. The output keeps the forms of its other columns.
 func (s *Survey) WithForms(read model.Forms) (_ *Survey, err error) {
 	var forms model.Forms
 	if d := s.Schema.Dataset; d != nil && existing.AddsFiles(&s.Spec) {
@@ -24,6 +24,11 @@ func (s *Survey) WithForms(read model.Forms) (_ *Survey, err error) {
 	forms.Columns = slices.CompactFunc(forms.Columns, func(a, b model.ColumnForms) bool { return a.Name == b.Name })
 	next := *s
 	next.Forms = &forms
+	if len(read.Declared) > 0 {
+		next.Schema = new(*s.Schema)
+		next.Schema.Declared = s.Schema.Declared.With(read.Declared)
+		forms.Declared = next.Schema.Declared.AddTo(forms, forms).Declared
+	}
 	if s.Table != nil {
 		next.Table = new(*s.Table)
 		next.Table.Properties, err = description.TableProperties(forms)

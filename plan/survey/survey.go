@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/partitioning"
 	"github.com/sluice-engine/sluice/plan/sample"
 	"github.com/sluice-engine/sluice/plan/schemas"
+	"github.com/sluice-engine/sluice/plan/siblings"
 	"github.com/sluice-engine/sluice/plan/tasks"
 	"github.com/sluice-engine/sluice/plan/widen"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -90,6 +91,8 @@ type Survey struct {
 	fs      vfs.FS
 	purpose schemas.Purpose
 	footers *footers.Input // as they were read
+	around  *siblings.Job  // nil unless the output is a partition of a dataset
+	text    *textInput     // nil unless it is text that a query reads
 }
 
 // Compacted has the number of directories that a compaction changes, of the files that it expects to write, and of the
@@ -112,12 +115,13 @@ func run(ctx context.Context, r Request, l listing.Listing, read footersFunc) (*
 	if d := r.Output.Dataset; d != nil && r.Purpose == schemas.ForFiles {
 		r.Spec.Types = d.WithEarlierTypes(r.Spec.Types)
 	}
-	in, err := read(ctx, footers.Options{
+	o := footers.Options{
 		FS: r.FS, Spec: &r.Spec, Dataset: r.Output.Dataset, DatasetFooters: r.Output.Footers,
 		Forms:     r.Output.Stored.FormsWithoutRows(),
 		OneOfMany: r.OneOfMany, Landing: r.Landing, Disputes: r.Disputes, Known: r.Known, Table: r.Table,
 		QueryForms: r.QueryForms,
-	}, l)
+	}
+	in, err := read(ctx, o, l)
 	if err != nil {
 		return nil, err
 	}
@@ -131,6 +135,9 @@ func run(ctx context.Context, r Request, l listing.Listing, read footersFunc) (*
 	s, err := decideWithCategories(ctx, &r, in)
 	if err != nil || r.OneOfMany {
 		return s, err
+	}
+	if r.Purpose == schemas.ForQuery && in.IsText() {
+		s.text = &textInput{options: o, listing: l}
 	}
 	warnings, err := dialects.Warnings(ctx, r.FS, &s.Spec, s.Schema)
 	return s.WithNotes(warnings...), err

@@ -304,3 +304,41 @@ def test_required_and_optional_columns_are_read_together(job: str, out: Path, tm
     assert (
         pq.read_table(file).sort_by("id").to_pylist() == pl.read_parquet(file).sort("id", nulls_last=True).to_dicts() == rows
     )
+
+
+def write_day(mart: Mart, day: int, frame: Any) -> list[str]:
+    """Writes a frame to the directory of a day, and returns the warnings."""
+    receipt = sluice.write_dataset(frame, mart.path / f"day={day}")
+    return [note for note in receipt.notes if note.startswith("warning:")]
+
+
+def test_a_day_with_another_order_gets_a_warning(mart: Mart) -> None:
+    assert not write_day(mart, 1, mart.frame(["debug", "error"], ["debug", "error"], True))
+    (warning,) = write_day(mart, 2, mart.frame(["info", "error"], LEVELS, True))
+    assert 'column "c"' in warning
+    assert f"`sluice compact {mart.path} --unify`" in warning
+    sluice.compact(mart.path, unify=True)
+    mart.check(LEVELS)
+    assert not write_day(mart, 3, mart.frame(["info"], ["info", "error"], True))
+    mart.check(LEVELS, engines=["pyarrow"])
+
+
+def test_a_day_with_plain_text_next_to_categories_gets_a_warning(mart: Mart) -> None:
+    write_day(mart, 1, mart.frame(cities("a", 60)))
+    (warning,) = write_day(mart, 2, mart.frame(cities("b", 200)).astype({"c": str}))
+    assert "plain text in the output" in warning
+    sluice.compact(mart.path, unify=True)
+    mart.check()
+
+
+def test_days_with_other_categories_keep_their_values(mart: Mart) -> None:
+    for day in range(2):
+        assert not write_day(mart, day, mart.frame(cities(str(day), 60)))
+    mart.check()
+
+
+def test_ordered_numbers_of_pyarrow_get_no_note(mart: Mart) -> None:
+    mart.add("a.parquet", [3, 1], [3, 2, 1], True)
+    mart.add("b.parquet", [2], [3, 2, 1], True)
+    assert not noted(sluice.compact(mart.path), "ordered categories")
+    mart.check(engines=["pyarrow"])

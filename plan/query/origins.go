@@ -1,0 +1,152 @@
+package query
+
+import (
+	"encoding/json"
+	"slices"
+)
+
+// Origin is a column of a table, or a field in its structures.
+type Origin struct {
+	Table string
+	Path  []string
+}
+
+// Origins are the columns whose values a column of a result has unchanged. A computed column has none, and one of a
+// UNION can have several.
+type Origins []Origin
+
+// selecting are the aggregates that return one of the values of their first argument.
+var selecting = []string{"min", "max", "first", "last", "any_value", "arbitrary", "arg_min", "arg_max", "argmin",
+	"argmax", "min_by", "max_by", "mode"}
+
+// tracer follows the columns of a plan from the tables to the result.
+type tracer struct {
+	ctes map[uint64][]Origins
+	lost bool // the plan has an operator whose columns are not known
+}
+
+// originsOf returns the origins of each column of a plan that is not optimized; nil if they are not known.
+func originsOf(plan *operator, numColumns int) []Origins {
+	if plan == nil {
+		return nil
+	}
+	t := &tracer{ctes: map[uint64][]Origins{}}
+	if columns := t.columns(plan); !t.lost && len(columns) == numColumns {
+		return columns
+	}
+	return nil
+}
+
+func (t *tracer) columns(o *operator) []Origins {
+	if o.Type == "LOGICAL_MATERIALIZED_CTE" && len(o.Children) == 2 {
+		t.ctes[o.cte.TableIndex] = t.columns(o.Children[0])
+		return t.columns(o.Children[1])
+	}
+	var in [][]Origins
+	for _, child := range o.Children {
+		in = append(in, t.columns(child))
+	}
+	switch o.Type {
+	case "LOGICAL_GET":
+		t.lost = t.lost || len(in) > 0
+		return scanned(o)
+	case "LOGICAL_CTE_REF":
+		columns := make([]Origins, len(o.cte.ChunkTypes))
+		copy(columns, t.ctes[o.cte.CTEIndex])
+		return columns
+	case "LOGICAL_DUMMY_SCAN":
+		return make([]Origins, 1)
+	case "LOGICAL_EXPRESSION_GET", "LOGICAL_EMPTY_RESULT":
+		return make([]Origins, len(o.ExprTypes)+len(o.ReturnTypes))
+	}
+	if len(in) == 0 {
+		t.lost = true
+		return nil
+	}
+	return t.derived(o, in)
+}
+
+// derived is columns for an operator with inputs.
+func (t *tracer) derived(o *operator, in [][]Origins) []Origins {
+	list, err := o.expressionList()
+	t.lost = t.lost || err != nil
+	switch o.Type {
+	case "LOGICAL_PROJECTION":
+		return originsOfAll(list, in[0])
+	case "LOGICAL_FILTER", "LOGICAL_ORDER_BY":
+		return pick(in[0], o.ProjectionMap)
+	case "LOGICAL_DISTINCT", "LOGICAL_LIMIT", "LOGICAL_TOP_N", "LOGICAL_SAMPLE", "LOGICAL_EXCEPT", "LOGICAL_INTERSECT":
+		return in[0]
+	case "LOGICAL_WINDOW", "LOGICAL_UNNEST":
+		return slices.Concat(in[0], make([]Origins, len(list)))
+	case "LOGICAL_AGGREGATE_AND_GROUP_BY":
+		return slices.Concat(originsOfAll(o.aggregate.Groups, in[0]), originsOfAll(list, in[0]),
+			make([]Origins, len(o.aggregate.GroupingFunctions)))
+	case "LOGICAL_UNION":
+		columns := make([]Origins, len(in[0]))
+		for _, side := range in {
+			for i := range min(len(side), len(columns)) {
+				columns[i] = append(columns[i], side[i]...)
+			}
+		}
+		return columns
+	case "LOGICAL_COMPARISON_JOIN", "LOGICAL_ASOF_JOIN", "LOGICAL_ANY_JOIN", "LOGICAL_CROSS_PRODUCT":
+		if kind, ok := joinTypes[o.join.JoinType]; ok && len(in) == 2 {
+			return joinedOrigins(o, kind, in)
+		}
+	}
+	t.lost = true
+	return nil
+}
+
+func joinedOrigins(o *operator, kind joinType, in [][]Origins) (columns []Origins) {
+	if kind.output[0] {
+		columns = append(columns, pick(in[0], o.join.LeftProjectionMap)...)
+	}
+	if kind.output[1] {
+		columns = append(columns, pick(in[1], o.join.RightProjectionMap)...)
+	}
+	if kind.mark {
+		columns = append(columns, nil)
+	}
+	return columns
+}
+
+// scanned returns the columns of a LOGICAL_GET.
+func scanned(o *operator) []Origins {
+	table := o.tableName()
+	columns := make([]Origins, len(o.scan.ColumnIndexes))
+	for i, c := range o.scan.ColumnIndexes {
+		if name, ok := itemOf(c, o.scan.Names); ok && table != "" {
+			columns[i] = Origins{{Table: table, Path: []string{name}}}
+		}
+	}
+	return pick(columns, o.scan.ProjectionIDs)
+}
+
+func originsOfAll(list []expression, in []Origins) []Origins {
+	columns := make([]Origins, len(list))
+	for i := range list {
+		columns[i] = originsOfExpression(&list[i], in)
+	}
+	return columns
+}
+
+func originsOfExpression(e *expression, in []Origins) (found Origins) {
+	if i := copiedColumn(e); i >= 0 && i < len(in) {
+		return in[i]
+	}
+	var field string
+	switch name := e.Function.name(); {
+	case e.Type == "OPERATOR_COALESCE":
+		return slices.Concat(originsOfAll(e.Children, in)...)
+	case slices.Contains(selecting, name) && len(e.Children) > 0 && e.Children[0].ReturnType.ID == e.ReturnType.ID:
+		return originsOfExpression(&e.Children[0], in)
+	case name == "struct_extract" && len(e.Children) == 2 && e.Children[1].Value != nil &&
+		json.Unmarshal(e.Children[1].Value.Value, &field) == nil:
+		for _, o := range originsOfExpression(&e.Children[0], in) {
+			found = append(found, Origin{Table: o.Table, Path: append(slices.Clip(o.Path), field)})
+		}
+	}
+	return found
+}

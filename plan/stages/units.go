@@ -1,0 +1,110 @@
+package stages
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/formats/declared"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/shell"
+)
+
+// Avro files declare the unit of numbers that count time. A column of the result that copies such numbers has their
+// unit, which the output stores and compares as for a job without a query.
+
+// counted is a leaf of the result with a unit.
+type counted struct {
+	model.Declaration
+	source schema.Node // in an input
+}
+
+// resultUnits returns the leaves of the result that have numbers with a unit, by their paths.
+func (j *Job) resultUnits() map[string]counted {
+	last := j.steps[len(j.steps)-1]
+	all, mixed := map[string]counted{}, map[string]bool{}
+	for i, c := range last.division.Result {
+		for _, o := range j.origins(last, i) {
+			in := j.inputs[o.Table].Schema
+			declarations := in.Declared.AddTo(model.Forms{}, model.Forms{}).Declared
+			if len(declarations) == 0 {
+				continue
+			}
+			from := strings.ToLower(strings.Join(o.Path, "."))
+			for _, leaf := range parquet.Leaves(in.Columns) {
+				source := declared.Path(leaf.SchemaNode())
+				d := declarations[source]
+				if d.Unit == "" || !declared.IsNumber(leaf.SchemaNode()) ||
+					!strings.HasPrefix(strings.ToLower(source)+".", from+".") {
+					continue
+				}
+				path := c.Name + source[len(from):]
+				if other, seen := all[path]; seen && other.Unit != d.Unit {
+					mixed[path] = true
+					j.note(fmt.Sprintf("warning: column %q of the result gets %s and %s: --type %s converts the numbers of "+
+						"each input", path, declared.UnitOf(other.Declaration), declared.UnitOf(d),
+						shell.Join(timeOption(leaf.SchemaNode(), d, other.Declaration))))
+				}
+				all[path] = counted{Declaration: model.Declaration{Unit: d.Unit, Local: d.Local}, source: leaf.SchemaNode()}
+			}
+		}
+	}
+	maps.DeleteFunc(all, func(path string, _ counted) bool { return mixed[path] })
+	return all
+}
+
+// timeOption returns the value of the option type that converts a leaf to a time which stores two kinds of numbers.
+func timeOption(leaf schema.Node, a, b model.Declaration) string {
+	return declared.OptionFor(leaf, declared.TimeType(a.Local && b.Local, declared.UnitOf(a), declared.UnitOf(b)))
+}
+
+// checkUnits returns the units of the result. It refuses numbers that have another unit in the output.
+func (j *Job) checkUnits() (declared.Columns, error) {
+	units := j.resultUnits()
+	out := declared.Columns{}
+	for path, c := range units {
+		out[path] = c.Declaration
+	}
+	dataset := j.Result.Schema.Dataset
+	if dataset == nil || len(units) == 0 {
+		return out, nil
+	}
+	var subjects, ofOutput, ofInputs []string
+	for leaf, column := range parquet.Leaves(dataset.Description.Schema) {
+		n := column.SchemaNode()
+		own, copied := declared.Find(units, declared.Path(n))
+		stored, _ := declared.Find(j.Result.Schema.Declared.Before, declared.Path(n))
+		if !copied || stored.Unit == "" || stored.Unit == own.Unit || dataset.Description.Empty[leaf] ||
+			!declared.IsNumber(n) {
+			continue
+		}
+		subjects = append(subjects, fmt.Sprintf("column %q has %s in the output %s, but %s in the result", declared.Path(n),
+			declared.UnitOf(stored), dataset.Dir, declared.UnitOf(own.Declaration)))
+		if option := timeOption(n, stored, own.Declaration); option != "" {
+			ofOutput = append(ofOutput, model.WithUnit(option, declared.UnitOf(stored).Step))
+			ofInputs = append(ofInputs, timeOption(own.source, stored, own.Declaration))
+		}
+	}
+	if len(subjects) == 0 {
+		return out, nil
+	}
+	advice := "convert the numbers in the query, or write them to another output"
+	onePerColumn := func(options []string) bool {
+		return len(slices.Compact(slices.Sorted(slices.Values(model.TypedColumns(options))))) == len(subjects)
+	}
+	if s := &j.Result.Spec; s.Format == model.FormatParquet && !dataset.IsTable() && onePerColumn(ofOutput) &&
+		onePerColumn(ofInputs) {
+		conversion := model.JobSpec{Input: []string{s.Out}, Out: s.Out, Mode: model.ModeOverwrite, MergeSchema: true,
+			PartitionBy: model.DirectoryColumns(s.PartitionBy), NoShuffle: len(s.PartitionBy) == 0,
+			WritePartitionColumns: s.WritePartitionColumns, SortWithin: s.SortColumns(),
+			TextOptions: model.TextOptions{Types: ofOutput}}
+		advice = fmt.Sprintf("`%s` converts the old values; then run this query with %s",
+			shell.Join(shell.Job(conversion)...), shell.TextOptions(model.TextOptions{Types: ofInputs}))
+	}
+	return nil, model.Failf(model.ReasonUser, "%s, so the numbers would have different meanings: %s",
+		strings.Join(subjects, "; "), advice)
+}
