@@ -43,6 +43,9 @@ func (s *Scheduler) WantedExecutors() int {
 	}
 	const rounding = 1e-9 // three thirds are one executor
 	n := int(math.Ceil(used - rounding))
+	if n > 0 {
+		n += s.numAtFault()
+	}
 	h := s.holdings()
 	if planted.Is(planted.HeldBytesIgnored) {
 		h = holdings{}
@@ -58,6 +61,13 @@ func (s *Scheduler) WantedExecutors() int {
 		kept++
 	}
 	return max(n, kept, h.replicas, s.executorsFor(h, o))
+}
+
+// numAtFault returns the number of executors that do not reach what others reach. They do no work, and an autoscaler
+// may keep just them. The limit stops the growth of a cluster whose new executors all have such a fault.
+func (s *Scheduler) numAtFault() int {
+	atFault := func(x *executor) bool { return x.up && !x.leaving && x.suspicion.Last.Job != "" }
+	return min(lists.Count(s.executors, atFault), maxWitnesses-1)
 }
 
 // meanOffer returns the mean of the executors, which a new one is assumed to provide. Without executors it is the offer

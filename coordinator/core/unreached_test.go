@@ -330,3 +330,26 @@ func TestALaterOutageIsWaitedForAgain(t *testing.T) {
 	r.run(40, r.outage(25*time.Second))
 	r.want("publish j: record", "!job_stopping")
 }
+
+// An autoscaler removes any executor. With one wanted executor, it could keep only the one without credentials.
+func TestAnExecutorAtFaultIsWantedInAddition(t *testing.T) {
+	r := newTrial(t, Config{}, "e1", "e2")
+	r.submit("j", 4)
+	of := func(x model.ExecutorID, _ model.AttemptID) answer {
+		if x == "e1" {
+			return noKeys
+		}
+		return works
+	}
+	r.run(7, of)
+	if left := len(r.running("e2", 0)); left != 1 {
+		t.Fatalf("e2 runs %d attempts, want the last one", left)
+	}
+	if got := r.core.WantedExecutors(); got != 2 {
+		t.Errorf("%d executors are wanted for one task, want 2", got)
+	}
+	r.run(3, of)
+	if got := r.core.sched.WantedExecutors(); got != 0 {
+		t.Errorf("%d executors are wanted without a task, want 0", got)
+	}
+}
