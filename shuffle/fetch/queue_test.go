@@ -140,6 +140,35 @@ func TestQueuedStreamsGetNotices(t *testing.T) {
 	}
 }
 
+// A disk that reads large pieces completes few of them, although it works.
+func TestReadsOfLargePiecesShowThatTheDiskWorks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, fetch := oneOutput(t, vfs.OS, 1<<20)
+		s.streams.Store(2047) // for small messages
+		var reader sync.WaitGroup
+		reader.Go(func() {
+			if err := fetch(t.Context(), func(int) { <-time.After(50 * time.Millisecond) }); err != nil {
+				t.Error(err)
+			}
+			<-s.opening
+		})
+		synctest.Wait()
+		for range cap(s.opening) {
+			s.opening <- struct{}{}
+		}
+		var notices atomic.Int64
+		err := fetch(metadata.NewIncomingContext(t.Context(), metadata.Pairs(takesNotices, "1")), func(bytes int) {
+			if bytes == 0 {
+				notices.Add(1)
+			}
+		})
+		reader.Wait()
+		if err != nil || notices.Load() == 0 {
+			t.Errorf("%d notices and %v, want notices and then the pieces", notices.Load(), err)
+		}
+	})
+}
+
 func TestAServerWithoutDescriptorsOrDiskLosesNoOutput(t *testing.T) {
 	_, fetch := oneOutput(t, &vfs.FaultFS{FS: vfs.OS, Err: syscall.EMFILE}, 100)
 	if err := fetch(t.Context(), func(int) {}); status.Code(err) != codes.ResourceExhausted {

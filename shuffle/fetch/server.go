@@ -141,6 +141,7 @@ func (s *Server) serve(ctx context.Context, req *blocksv1.FetchRequest, out *out
 	w := frameWriter{limit: s.messageBytes()}
 	defer w.discard()
 	w.send = func(data mem.BufferSlice) error {
+		s.steps.Add(1) // a large piece takes many reads
 		reading.end()
 		if err := out.send(data); err != nil {
 			return err
