@@ -29,9 +29,9 @@ func TestManyReadersRunOnce(t *testing.T) {
 	}
 	c.waitForExecutors(3)
 	j := newJob(t)
-	job := start(t, commandDeadline, j.arguments(in, "--coordinator", c.address, "--by", "event_id", "--no-fsync",
-		"--initial-partition-num", fmt.Sprint(reduces), "--split-size", "64KiB", "--target-file-size", "64KiB",
-		"-o", "json")...)
+	job := start(t, commandDeadline, "repartition", in, "--out", j.out, "--coordinator", c.address, "--by", "event_id",
+		"--no-fsync", "--initial-partition-num", fmt.Sprint(reduces), "--split-size", "64KiB", "--target-file-size", "64KiB",
+		"-o", "json")
 	c.waitForJob("the reduce tasks", func(s jobStatus) bool { return s.stage("reduce").Tasks > 0 })
 	for until := time.Now().Add(15 * time.Second); job.running() && time.Now().Before(until); {
 		for _, e := range c.executors {
@@ -61,6 +61,7 @@ func TestManyReadersRunOnce(t *testing.T) {
 // three of its four threads.
 func TestOutputDoesNotDependOnFreeThreads(t *testing.T) {
 	t.Parallel()
+	needDuckDB(t)
 	in := events(t, 40_000, 4)
 	c := startCluster(t, 0)
 	c.addExecutorOf(program, "--threads", "4", "--memory-limit", "1GiB", "--allow-exec")
