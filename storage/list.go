@@ -84,7 +84,14 @@ func (l *lister) fork(work func()) bool {
 	select {
 	case l.slots <- struct{}{}:
 		l.wg.Go(func() {
-			defer func() { <-l.slots }()
+			var panicked error
+			defer func() {
+				if panicked != nil {
+					l.cancel(panicked)
+				}
+				<-l.slots
+			}()
+			defer parallel.Recover(&panicked)
 			work()
 		})
 		return true

@@ -10,8 +10,6 @@ import (
 	"slices"
 	"sync"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -39,7 +37,7 @@ type Upload struct {
 	whole   context.Context // of the upload
 	ctx     context.Context // of the goroutines in group
 	cancel  context.CancelCauseFunc
-	group   *errgroup.Group // goroutines that send parts
+	group   *parallel.Group // goroutines that send parts
 	created chan struct{}   // closed when staged.UploadID is set, or createErr
 	failed  error           // createErr; read after created is closed
 
@@ -65,7 +63,7 @@ func (b *Bucket) Stage(ctx context.Context, key string, opt StageOptions) (*Uplo
 	u := &Upload{b: b, w: w, opt: opt, created: make(chan struct{}),
 		staged: Staged{Key: key, Token: cmp.Or(opt.Token, rand.Text()), PartBytes: opt.PartBytes}}
 	u.whole, u.cancel = context.WithCancelCause(ctx)
-	u.group, u.ctx = errgroup.WithContext(u.whole)
+	u.group, u.ctx = parallel.WithContext(u.whole)
 	u.group.SetLimit(b.cfg.UploadParallel + 1) // plus the goroutine that creates the upload
 	u.group.Go(u.create)
 	return u, nil

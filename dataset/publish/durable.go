@@ -4,8 +4,7 @@ import (
 	"errors"
 	"path/filepath"
 
-	"golang.org/x/sync/errgroup"
-
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -54,7 +53,7 @@ func (n *names) sync() error {
 	if n.dirs == nil {
 		return n.barrier.Sync()
 	}
-	var g errgroup.Group
+	var g parallel.Group
 	g.SetLimit(atOnce)
 	for dir := range n.dirs {
 		g.Go(func() error { return n.fs.SyncDir(dir) })

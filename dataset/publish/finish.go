@@ -8,8 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
-
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -113,7 +112,7 @@ func (l places) finishInPlace(ctx context.Context, rec *record) error {
 // removeOld deletes the old files that did not change since they were listed, and the directories that become empty. It
 // runs concurrently, because readers that only list files can still find the old ones.
 func (l places) removeOld(root string, old []layout.OldFile) error {
-	var g errgroup.Group
+	var g parallel.Group
 	g.SetLimit(atOnce)
 	dirs := map[string]bool{}
 	old, err := l.removeSummaries(root, old, dirs)

@@ -7,8 +7,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"golang.org/x/sync/errgroup"
-
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -75,7 +74,7 @@ func (l places) chooseParts(remove []layout.OldFile, added []string) error {
 
 // eachDir calls do for every directory of the files, concurrently.
 func (l places) eachDir(files []layout.OldFile, do func(dir string, files []layout.OldFile) error) error {
-	var g errgroup.Group
+	var g parallel.Group
 	g.SetLimit(atOnce)
 	for dir, files := range byDir(files) {
 		g.Go(func() error { return do(dir, files) })

@@ -4,10 +4,9 @@ import (
 	"context"
 	"hash/crc32"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -86,7 +85,7 @@ func (l places) refuseLateFiles(a commit.StepArgs) error {
 // goroutine.
 func (l places) eachAtOnce(ctx context.Context, manifests []model.ManifestRef, most int,
 	do func(context.Context, model.StagedFile) error, note func(model.StagedFile) error) error {
-	g, gctx := errgroup.WithContext(ctx)
+	g, gctx := parallel.WithContext(ctx)
 	g.SetLimit(most)
 	err := eachStaged(l.fs, manifests, func(f model.StagedFile) error {
 		if err := gctx.Err(); err != nil {

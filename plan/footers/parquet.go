@@ -7,9 +7,8 @@ import (
 	"slices"
 	"sync"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -40,7 +39,7 @@ func readParquet(ctx context.Context, o Options, found []parquet.Found) (*Input,
 func (o *Options) eachFooter(ctx context.Context, found []parquet.Found,
 	do func(i int, f *parquet.File, found parquet.Found) error) ([]error, error) {
 	bad := make([]error, len(found))
-	g, ctx := errgroup.WithContext(ctx)
+	g, ctx := parallel.WithContext(ctx)
 	g.SetLimit(FilesAtOnce)
 	for i := range found {
 		g.Go(func() error {
@@ -91,10 +90,12 @@ func (r *parquetReader) readFooter(i int, f *parquet.File, found parquet.Found) 
 	mins := MinValues(f, r.Spec.SortColumns())
 	r.partitions.add(i, f, found.RelPath)
 	differing := r.directories.differing(f, found.RelPath)
-	r.mu.Lock()
-	r.addOverlaps(&file, differing)
-	k := r.kindOf(f, i)
-	r.mu.Unlock()
+	k := func() int {
+		r.mu.Lock()
+		defer r.mu.Unlock() // also after a panic, or the other readers would wait for ever
+		r.addOverlaps(&file, differing)
+		return r.kindOf(f, i)
+	}()
 	r.in.Metadata.Add(i, k, f)
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -5,7 +5,6 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet/schema"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/dataset/unify"
@@ -17,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/text/textfile"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -98,7 +98,7 @@ func (r *recordReader) read(ctx context.Context, found []parquet.Found, f model.
 	}
 	r.in.Records = rec
 	r.in.Kinds = []Kind{{Schema: sc, LeafBytes: make([]int64, sc.NumColumns())}}
-	g, gctx := errgroup.WithContext(ctx)
+	g, gctx := parallel.WithContext(ctx)
 	g.SetLimit(FilesAtOnce)
 	for i := range found {
 		g.Go(func() (err error) {

@@ -3,8 +3,7 @@ package partitioning
 import (
 	"context"
 
-	"golang.org/x/sync/errgroup"
-
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/sample"
 )
@@ -38,7 +37,7 @@ func (d *decider) countSelected(ctx context.Context) ([][]int64, error) {
 	if d.schema.Input.Records == nil && d.spec.Where == "" && !d.schema.Input.HasDeletes() {
 		return selected, nil
 	}
-	g, ctx := errgroup.WithContext(ctx)
+	g, ctx := parallel.WithContext(ctx)
 	g.SetLimit(d.rows.Goroutines(rangeReaders))
 	for f := range d.schema.Input.Files {
 		for rg := range d.schema.Input.Files[f].RowGroups {

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/footers"
 )
@@ -82,11 +83,13 @@ func (o *openedFiles) open(file int) (*unify.File, error) {
 			i := o.next
 			o.ahead = append(o.ahead, c)
 			go func() {
-				f, err := o.reader.open(i)
-				if err == nil && f.Source(o.leaf) >= 0 {
-					f.PinDictionaries(f.Source(o.leaf))
+				f := openedFile{index: i}
+				defer func() { c <- f }()
+				defer parallel.Recover(&f.err)
+				f.file, f.err = o.reader.open(i)
+				if f.err == nil && f.file.Source(o.leaf) >= 0 {
+					f.file.PinDictionaries(f.file.Source(o.leaf))
 				}
-				c <- openedFile{i, f, err}
 			}()
 		}
 		f := <-o.ahead[0]

@@ -1,0 +1,35 @@
+package parallel
+
+import (
+	"context"
+
+	"golang.org/x/sync/errgroup"
+)
+
+// Group is an errgroup.Group whose functions return their panics as a *PanicError. The zero value is ready to use.
+type Group struct {
+	own   errgroup.Group
+	bound *errgroup.Group // of WithContext
+}
+
+// WithContext returns a group, and a context that the first error of the group cancels.
+func WithContext(ctx context.Context) (*Group, context.Context) {
+	g, ctx := errgroup.WithContext(ctx)
+	return &Group{bound: g}, ctx
+}
+
+func (g *Group) group() *errgroup.Group {
+	if g.bound != nil {
+		return g.bound
+	}
+	return &g.own
+}
+
+// SetLimit makes Go wait while n functions run. It must be called before Go.
+func (g *Group) SetLimit(n int) { g.group().SetLimit(n) }
+
+// Go calls f in a new goroutine.
+func (g *Group) Go(f func() error) { g.group().Go(func() error { return call(f) }) }
+
+// Wait returns the first error after all functions have returned.
+func (g *Group) Wait() error { return g.group().Wait() }
