@@ -78,6 +78,15 @@ func OpenWhole(fsys vfs.FS, path string) (*File, error) {
 	return f, inputFailure(path, err)
 }
 
+// FooterLimiter is a file system that limits the memory of the footers that are decoded at a time.
+type FooterLimiter interface {
+	// ReserveFooter waits until a footer of this size may be read. release is called when it is decoded.
+	ReserveFooter(bytes int64) (release func())
+}
+
+// largeFooter is the size from which a footer needs a reservation.
+const largeFooter = 256 << 10
+
 func open(fsys vfs.FS, path string, whole bool) (_ *File, err error) {
 	file, err := fsys.Open(path)
 	if err != nil {
@@ -102,7 +111,13 @@ func open(fsys vfs.FS, path string, whole bool) (_ *File, err error) {
 			tailBuffers.Put(buf)
 		}
 	}()
-	footer, dataEnd, err := readFooter(f.readAt, f.size, buf)
+	release := func() {}
+	defer func() { release() }()
+	footer, dataEnd, err := readFooter(f.readAt, f.size, buf, func(bytes int64) {
+		if l, ok := fsys.(FooterLimiter); ok && bytes >= largeFooter {
+			release = l.ReserveFooter(bytes)
+		}
+	})
 	if errors.Is(err, errNotParquet) {
 		return nil, f.otherFormat(err)
 	}
@@ -125,11 +140,13 @@ func open(fsys vfs.FS, path string, whole bool) (_ *File, err error) {
 // ReadFooter checks the magic bytes at both ends of a file of the given size, and returns the bytes of the footer and
 // their position. read fills p with the bytes from off.
 func ReadFooter(read func(p []byte, off int64) error, size int64) (footer []byte, start int64, err error) {
-	return readFooter(read, size, new(tailBuffer))
+	return readFooter(read, size, new(tailBuffer), func(int64) {})
 }
 
-// readFooter reads the end of the file into buf, which the result may refer to.
-func readFooter(read func([]byte, int64) error, size int64, buf *tailBuffer) (footer []byte, start int64, err error) {
+// readFooter reads the end of the file into buf, which the result may refer to. It calls reserve with the size of a
+// footer before it allocates memory for it.
+func readFooter(read func([]byte, int64) error, size int64, buf *tailBuffer,
+	reserve func(bytes int64)) (footer []byte, start int64, err error) {
 	const smallest = int64(2*len(magic) + 4)
 	if size < smallest {
 		return nil, 0, fmt.Errorf("%w: a file of %d bytes is too small", errNotParquet, size)
@@ -157,6 +174,7 @@ func readFooter(read func([]byte, int64) error, size int64, buf *tailBuffer) (fo
 	if n <= int64(len(tail)-tailBytes) {
 		return tail[int64(len(tail)-tailBytes)-n : len(tail)-tailBytes], start, nil
 	}
+	reserve(n)
 	footer = make([]byte, n)
 	return footer, start, read(footer, start)
 }

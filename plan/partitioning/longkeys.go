@@ -45,15 +45,24 @@ func (d *decider) measureKeys(ctx context.Context) (int64, error) {
 	lengths := make([]int64, len(groups))
 	rows := d.rows
 	rows.KeyBytes = sample.BatchKeyBytes / measuredRows // for the size of these batches
-	rows.WithDeleted = true
+	rows.WithDeleted, rows.SmallBatches = true, true
 	err = parallel.Each(ctx, d.rows.Goroutines(1), len(groups), func(i int) error {
 		// The job itself reports or skips a file that cannot be read.
+		var key order.Keys
+		var bytes, n int64
 		_ = rows.EachBatch(ctx, groups[i], keyer.Leaves(), func(_ int, b *sample.Batch) error {
-			var keys order.Keys
-			keyer.Append(&keys, b.Vectors)
-			lengths[i] = keys.Memory() / int64(max(b.Rows, 1))
-			return sample.ErrEnough
+			wholeBatch := d.schema.Input.Records != nil // its reader limits its size
+			for row := 0; row < b.Rows && (wholeBatch || n <= measuredRows); row++ {
+				key.Reset()
+				keyer.AppendRows(&key, b.Vectors, row, row+1)
+				bytes, n = bytes+key.Memory(), n+1
+			}
+			if wholeBatch || n > measuredRows {
+				return sample.ErrEnough
+			}
+			return nil
 		})
+		lengths[i] = bytes / max(n, 1)
 		return context.Cause(ctx)
 	})
 	if longest := slices.Max(lengths); longest >= longKey {

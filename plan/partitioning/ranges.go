@@ -6,8 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"golang.org/x/sync/errgroup"
-
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/sample"
 	"github.com/sluice-engine/sluice/shuffle/partition"
@@ -40,7 +39,7 @@ func (d *decider) ranges(ctx context.Context, p model.Partitioning) (model.Parti
 		target := int64(d.spec.TargetFileSize)
 		p.N = int(min(max((bytes+target/2)/target, 1), model.MaxRanges))
 	}
-	all, err := partition.NewSample(d.schema.Columns, p.By, len(d.spec.ClusterBy) > 0)
+	all, err := partition.NewSample(d.schema.Columns, p.By, len(d.spec.ClusterBy) > 0, p.N)
 	if err != nil {
 		return p, err
 	}
@@ -51,9 +50,9 @@ func (d *decider) ranges(ctx context.Context, p model.Partitioning) (model.Parti
 	}
 	groups, share := d.rangeSample(max(p.N, p.N*p.Parts/partsPerRange))
 	var mu sync.Mutex // guards all
-	g, ctx := errgroup.WithContext(ctx)
+	g, ctx := parallel.WithContext(ctx)
 	readers := d.rows.Goroutines(rangeReaders)
-	if d.out.KeyBytes > 0 { // each reader has a page of long keys, and their dictionary
+	if d.out.KeyBytes > 0 || d.rows.HasLargeTexts(all.Leaves()) { // each reader has a page of keys, and their dictionary
 		readers = longKeyReaders
 	}
 	g.SetLimit(readers)
@@ -62,17 +61,7 @@ func (d *decider) ranges(ctx context.Context, p model.Partitioning) (model.Parti
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
-			ofGroup, err := partition.NewSample(d.schema.Columns, p.By, len(d.spec.ClusterBy) > 0)
-			if err == nil {
-				err = d.sampleKeys(ctx, ref, share, ofGroup)
-			}
-			if err != nil {
-				return err
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			all.AddAll(ofGroup)
-			return nil
+			return d.sampleKeys(ctx, ref, share, all, &mu)
 		})
 	}
 	if err := g.Wait(); err != nil {
@@ -110,8 +99,11 @@ func (d *decider) rangeSample(ranges int) (groups []sample.RowGroup, share float
 	return groups, min(float64(want)/float64(max(rows, 1)), 1)
 }
 
-// sampleKeys adds a share of the rows of a row group to a sample. The selection of rows depends on the row group alone.
-func (d *decider) sampleKeys(ctx context.Context, ref sample.RowGroup, share float64, into *partition.Sample) error {
+// sampleKeys adds a share of the rows of a row group to a sample, which mu guards. The selection of rows depends on the
+// row group alone.
+func (d *decider) sampleKeys(ctx context.Context, ref sample.RowGroup, share float64, into *partition.Sample,
+	mu *sync.Mutex) error {
+	halving := rand.NewPCG(^uint64(ref.File), uint64(ref.Index))
 	random := rand.New(rand.NewPCG(uint64(ref.File), uint64(ref.Index)))
 	add := func(_ int, b *sample.Batch) error {
 		rows := b.Selected[:0]
@@ -120,10 +112,14 @@ func (d *decider) sampleKeys(ctx context.Context, ref sample.RowGroup, share flo
 				rows = append(rows, row)
 			}
 		}
-		into.Add(b.Vectors, rows)
+		mu.Lock()
+		defer mu.Unlock()
+		into.Add(b.Vectors, rows, halving)
 		return nil
 	}
-	if err := d.rows.EachBatch(ctx, ref, into.Leaves(), add); !d.rows.Skips(err) {
+	reader := d.rows
+	reader.SmallBatches = true
+	if err := reader.EachBatch(ctx, ref, into.Leaves(), add); !d.rows.Skips(err) {
 		return err
 	}
 	return nil

@@ -19,8 +19,14 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// BatchKeyBytes limits the bytes of the long keys in a batch.
-const BatchKeyBytes = 512 << 10
+const (
+	// BatchKeyBytes limits the bytes of the long keys in a batch.
+	BatchKeyBytes = 512 << 10
+	// smallBatchBytes is the size of the batches of Reader.SmallBatches.
+	smallBatchBytes = 2 << 20
+	// maxOpenChunks limits the column chunks in the footers of the open files. Each takes about 500 bytes.
+	maxOpenChunks = 128 << 10
+)
 
 // Reader reads the input of a schema. Its methods may be called concurrently.
 type Reader struct {
@@ -31,6 +37,8 @@ type Reader struct {
 	KeyBytes int64
 	// WithDeleted also returns the rows that a table has deleted. That is faster, and suffices to measure values.
 	WithDeleted bool
+	// SmallBatches limits the batches of Parquet files by bytes, wherever in a column chunk its long values are.
+	SmallBatches bool
 }
 
 // RowGroup is a row group of a Parquet file, or a range of a file in another format.
@@ -57,12 +65,27 @@ func (r *Reader) Skips(err error) bool {
 }
 
 // Goroutines returns the number of goroutines that read columns at a time. Reads from an object store mostly wait for
-// answers, so there are more of them than threads.
+// answers, so there are more of them than threads. Each goroutine holds a footer, so large footers allow fewer.
 func (r *Reader) Goroutines(threads int) int {
-	if len(r.Schema.Input.Files) > 0 && storage.IsURL(r.Schema.Input.Files[0].Path) {
-		return max(threads, footers.FilesAtOnce)
+	in := r.Schema.Input
+	if len(in.Files) > 0 && storage.IsURL(in.Files[0].Path) {
+		threads = max(threads, footers.FilesAtOnce)
 	}
-	return threads
+	if in.Records != nil {
+		return threads
+	}
+	chunks := 1
+	for i := range in.Files {
+		chunks = max(chunks, len(in.Files[i].RowGroups)*r.Schema.Columns.NumColumns())
+	}
+	return min(threads, max(maxOpenChunks/chunks, 2))
+}
+
+// HasLargeTexts reports whether some of the leaves have values of any length, in an input with column chunks so large
+// that a page may take much memory.
+func (r *Reader) HasLargeTexts(leaves []int) bool {
+	isText := func(leaf int) bool { return vector.Width(r.Schema.Columns.Column(leaf)) == 0 }
+	return len(r.Schema.Input.Remarks.LargeFiles) > 0 && slices.ContainsFunc(leaves, isText)
 }
 
 // RowGroups returns all row groups of the input.
@@ -141,12 +164,12 @@ func (r *Reader) eachParquetBatch(ctx context.Context, c *model.SplitChunk, leav
 				return err
 			}
 		}
-		rows := as.Rows(rg)
+		rows, most := as.Rows(rg), r.rowsOfBatch(as, rg, all)
 		for b.FirstRow = 0; b.FirstRow < rows; b.FirstRow += int64(b.Rows) {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
-			b.Rows = int(min(r.rowsOfBatch(), rows-b.FirstRow))
+			b.Rows = int(min(most, rows-b.FirstRow))
 			for i, leaf := range readers {
 				vecs[i], err = leaf.Next(b.Rows)
 				short := err == nil && vecs[i].Rows != b.Rows
@@ -168,9 +191,18 @@ func (r *Reader) eachParquetBatch(ctx context.Context, c *model.SplitChunk, leav
 	return nil
 }
 
-// rowsOfBatch returns the number of rows that are read at a time.
-func (r *Reader) rowsOfBatch() int64 {
-	return min(footers.BatchRows, BatchKeyBytes/max(r.KeyBytes, 1)+1)
+// rowsOfBatch returns the number of rows of a row group that are read at a time.
+func (r *Reader) rowsOfBatch(f *unify.File, rg int, leaves []int) int64 {
+	most := min(footers.BatchRows, BatchKeyBytes/max(r.KeyBytes, 1)+1)
+	if !r.SmallBatches {
+		return most
+	}
+	bytes := int64(1)
+	for _, leaf := range leaves {
+		bytes += max(f.LeafBytes(rg, leaf), 0)
+	}
+	// All long values of a chunk can be within one usual batch.
+	return max(min(most, min(f.Rows(rg), footers.BatchRows)*smallBatchBytes/bytes), 1)
 }
 
 // filterLeaves returns the job's filter, nil if it has none, and the given leaves followed by those that the filter

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
+	"hash/crc32"
 	"math"
 	"slices"
 	"sort"
@@ -150,14 +151,18 @@ func (k *Keys) Memory() int64 {
 
 // Append adds the keys of a batch of rows. vecs are the vectors of Leaves.
 func (k *Keyer) Append(dst *Keys, vecs []*vector.Vector) {
-	if len(vecs) == 0 {
-		return
+	if len(vecs) > 0 {
+		k.AppendRows(dst, vecs, 0, vecs[0].Rows)
 	}
+}
+
+// AppendRows is Append for the rows of the batch from one up to, but not including, another.
+func (k *Keyer) AppendRows(dst *Keys, vecs []*vector.Vector, from, to int) {
 	if k.number {
-		k.appendNumbers(dst, vecs[0])
+		k.appendNumbers(dst, vecs[0], from, to)
 		return
 	}
-	for row := range vecs[0].Rows {
+	for row := from; row < to; row++ {
 		at := len(dst.data)
 		for i, l := range k.leaves {
 			switch v, o := vecs[i], k.orders[i]; {
@@ -200,13 +205,13 @@ func head(key []byte) uint64 {
 	return binary.BigEndian.Uint64(b[:])
 }
 
-func (k *Keyer) appendNumbers(dst *Keys, v *vector.Vector) {
+func (k *Keyer) appendNumbers(dst *Keys, v *vector.Vector, from, to int) {
 	l := k.leaves[0]
 	invert := uint64(0)
 	if k.Descends() {
 		invert = math.MaxUint64
 	}
-	for row := range v.Rows {
+	for row := from; row < to; row++ {
 		if !v.Present(row) {
 			if len(dst.nulls) == 0 {
 				dst.nulls = append(dst.nulls, make([]bool, len(dst.number))...)
@@ -268,6 +273,61 @@ func (k *Keys) Take(src *Keys, rows []uint32) {
 			k.ends = append(k.ends, uint32(len(k.data)))
 		}
 	}
+}
+
+// Shorten replaces the end of each long key, from a row on, by a checksum, so that different keys stay different. The
+// first limit bytes stay, which must include the nine that the number of a key stands for. A key that was shortened
+// does not change again.
+func (k *Keys) Shorten(from, limit int) {
+	if from >= len(k.ends) {
+		return
+	}
+	start := k.ends[from] - uint32(k.KeyLen(uint32(from)))
+	data := k.data[:start]
+	for row := from; row < len(k.ends); row++ {
+		key := k.data[start:k.ends[row]]
+		start = k.ends[row]
+		if len(key) > limit+crc32.Size {
+			sum := crc32.ChecksumIEEE(key[limit:])
+			data = binary.BigEndian.AppendUint32(append(data, key[:limit]...), sum)
+		} else {
+			data = append(data, key...)
+		}
+		k.ends[row] = uint32(len(data))
+	}
+	k.data = data
+}
+
+// Keep removes the rows for which keep returns false, without allocating memory.
+func (k *Keys) Keep(keep func(row int) bool) {
+	kept := Keys{number: k.number[:0], nulls: k.nulls[:0], data: k.data[:0], ends: k.ends[:0]}
+	end := uint32(0)
+	for row := range k.number {
+		start := end
+		if len(k.ends) > 0 {
+			end = k.ends[row]
+		}
+		if !keep(row) {
+			continue
+		}
+		kept.number = append(kept.number, k.number[row])
+		if len(k.nulls) > 0 {
+			kept.nulls = append(kept.nulls, k.nulls[row])
+		}
+		if len(k.ends) > 0 {
+			kept.data = append(kept.data, k.data[start:end]...)
+			kept.ends = append(kept.ends, uint32(len(kept.data)))
+		}
+	}
+	*k = kept
+}
+
+// KeyLen returns the stored bytes of the key of a row; 0 if keys are one number.
+func (k *Keys) KeyLen(row uint32) int {
+	if len(k.ends) == 0 {
+		return 0
+	}
+	return len(k.full(row))
 }
 
 // full returns a stored key.

@@ -3,6 +3,7 @@ package partition
 import (
 	"bytes"
 	"math/bits"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/apache/arrow-go/v18/parquet"
@@ -67,7 +68,7 @@ func TestRangesFollowTheOrderOfKeys(t *testing.T) {
 			v.Index()
 		}
 		onCurve := rapid.Bool().Draw(rt, "on curve")
-		sample, err := NewSample(sc, []string{"a", "b"}, onCurve)
+		sample, err := NewSample(sc, []string{"a", "b"}, onCurve, 9)
 		if err != nil {
 			rt.Fatal(err)
 		}
@@ -77,7 +78,7 @@ func TestRangesFollowTheOrderOfKeys(t *testing.T) {
 				some = append(some, uint32(row))
 			}
 		}
-		sample.Add(vecs, some)
+		sample.Add(vecs, some, rand.NewPCG(1, 2))
 		p := model.Partitioning{Kind: model.PartitionRange, By: []string{"a", "b"}, N: rapid.IntRange(1, 9).Draw(rt, "n")}
 		sample.Lay(&p)
 		assign, err := New(p, sc)

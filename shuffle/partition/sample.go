@@ -1,0 +1,205 @@
+package partition
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math/bits"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/shuffle/order"
+)
+
+// maxLongBytes limits the bytes in a sample by which keys exceed model.MaxBoundBytes. The caller limits the number of
+// keys, and with it the other bytes.
+const maxLongBytes = 48 << 20
+
+// Sample collects the keys of some rows of an input, to choose ranges from them.
+//
+// If long keys take too much memory, it first shortens them to the length that a bound can have, and then drops half of
+// the rows, as often as necessary. Each row gets its place in that order when it is added, so the result does not
+// depend on the order of the calls of Add.
+type Sample struct {
+	by     []string
+	leaves []int
+	keyer  *order.Keyer // nil for a curve
+	grid   []gridColumn
+	keys   order.Keys
+
+	longest   int     // the length of shortened keys
+	limit     int64   // of longBytes
+	longBytes int64   // see maxLongBytes
+	shortened bool    // keys have at most longest bytes, and a checksum
+	halvings  uint8   // how often half of the rows were dropped
+	survives  []uint8 // for each row, the number of halvings that keep it
+}
+
+// NewSample returns an empty sample for a number of ranges. onCurve reports that all columns have the same weight.
+func NewSample(input *schema.Schema, by []string, onCurve bool, ranges int) (*Sample, error) {
+	keyer, err := order.NewKeyer(input, by)
+	if err != nil {
+		return nil, err
+	}
+	s := &Sample{by: by, leaves: keyer.Leaves(), keyer: keyer, limit: maxLongBytes,
+		longest: lengths(model.MaxBoundBytes, ranges).Most}
+	if onCurve {
+		s.keyer = nil
+		s.grid, err = gridColumns(input, by)
+		s.longest = s.stepLengths().Most
+	}
+	return s, err
+}
+
+// Leaves returns the ordinals of the leaves that Add needs.
+func (s *Sample) Leaves() []int { return s.leaves }
+
+// Add adds some rows of a batch, given by their indices. vecs are the indexed vectors of Leaves. It takes one number
+// for each row from random.
+func (s *Sample) Add(vecs []*vector.Vector, rows []uint32, random rand.Source) {
+	for _, row := range rows {
+		survives := uint8(bits.TrailingZeros64(random.Uint64()))
+		if survives < s.halvings {
+			continue
+		}
+		s.survives = append(s.survives, survives)
+		if s.keyer != nil {
+			s.addKey(&s.keys, s.keyer, vecs, int(row))
+		}
+		for i := range s.grid {
+			s.addKey(&s.grid[i].keys, s.grid[i].keyer, vecs[i:i+1], int(row))
+		}
+		for s.longBytes > s.limit {
+			s.shrink()
+		}
+	}
+}
+
+func (s *Sample) addKey(to *order.Keys, keyer *order.Keyer, vecs []*vector.Vector, row int) {
+	keyer.AppendRows(to, vecs, row, row+1)
+	s.count(to, to.Len()-1)
+}
+
+// count shortens keys if that is necessary, from a row on, and adds their bytes to longBytes.
+func (s *Sample) count(keys *order.Keys, from int) {
+	if s.shortened {
+		keys.Shorten(from, s.longest)
+	}
+	for row := from; row < keys.Len(); row++ {
+		s.longBytes += int64(max(keys.KeyLen(uint32(row))-model.MaxBoundBytes, 0))
+	}
+}
+
+// shrink takes the next step that reduces the memory.
+func (s *Sample) shrink() {
+	if s.shortened {
+		s.halvings++
+	}
+	s.shortened, s.longBytes = true, 0
+	all := []*order.Keys{&s.keys}
+	for i := range s.grid {
+		all = append(all, &s.grid[i].keys)
+	}
+	for _, keys := range all {
+		keys.Keep(func(row int) bool { return s.survives[row] >= s.halvings })
+		s.count(keys, 0)
+	}
+	s.survives = slices.DeleteFunc(s.survives, func(n uint8) bool { return n < s.halvings })
+}
+
+// stepLengths returns the limits for the steps of a column of the grid.
+func (s *Sample) stepLengths() order.Lengths {
+	return lengths(model.MaxBoundBytes/2, len(s.grid)<<gridBits)
+}
+
+// Lay sets the bounds of a partitioning into p.N ranges of about the same number of rows, and of their parts. If many
+// rows have the same key, their part would be too large, so that there are no parts. tooLong reports that keys have
+// such a long common beginning that the plan has no room for all bounds between them.
+func (s *Sample) Lay(p *model.Partitioning) (tooLong bool) {
+	if s.keyer == nil {
+		return s.layCurve(p)
+	}
+	rows := sorted(&s.keys)
+	if p.Parts > 0 {
+		l := lengths(model.MaxBoundBytes, p.N*p.Parts)
+		bounds, tooShort := s.keys.Divide(rows, p.N, l)
+		all := s.keys.Subdivide(rows, bounds, p.Parts, l)
+		if !tooShort && len(slices.CompactFunc(slices.Clone(all), bytes.Equal)) == len(all) {
+			p.Bounds = all
+			return false
+		}
+		p.Parts = 0
+	}
+	p.Bounds, tooLong = s.keys.Divide(rows, p.N, lengths(model.MaxBoundBytes, p.N))
+	// Fewer bounds can be longer, unless the rest of the keys was dropped.
+	for n := p.N / 2; tooLong && !s.shortened && n > len(p.Bounds)+1; n /= 2 {
+		if bounds, _ := s.keys.Divide(rows, n, lengths(model.MaxBoundBytes, n)); len(bounds) > len(p.Bounds) {
+			p.Bounds = bounds
+		}
+	}
+	return tooLong
+}
+
+// lengths returns the limits for each of n bounds.
+func lengths(usual, n int) order.Lengths {
+	return order.Lengths{Usual: usual, Most: max(model.MaxAllBoundBytes/max(n, 1), usual)}
+}
+
+// layCurve is Lay for positions on a curve.
+func (s *Sample) layCurve(p *model.Partitioning) (tooLong bool) {
+	p.Grid, p.Bounds = nil, nil
+	for i := range s.grid {
+		keys := &s.grid[i].keys
+		steps, tooShort := keys.Divide(sorted(keys), 1<<gridBits, s.stepLengths())
+		tooLong = tooLong || tooShort
+		s.grid[i].steps = order.NewBounds(steps)
+		p.Grid = append(p.Grid, steps)
+	}
+	cell := make([]uint32, len(s.grid))
+	places := make([]uint64, s.grid[0].keys.Len())
+	for row := range places {
+		places[row] = placeOf(s.grid, uint32(row), cell)
+	}
+	slices.Sort(places)
+	last := uint64(0)
+	for i := 1; i < p.N && len(places) > 0; i++ {
+		if b := places[max(len(places)*i/p.N, 1)-1]; len(p.Bounds) == 0 || b > last {
+			p.Bounds = append(p.Bounds, binary.BigEndian.AppendUint64(nil, b))
+			last = b
+		}
+	}
+	return tooLong
+}
+
+// InOrder reports whether the input is nearly in the order of the keys: each row group has a range of keys for itself.
+// least has the least key of each row group, nil where it is not known.
+func (s *Sample) InOrder(least [][]byte) bool {
+	if s.keyer == nil || len(least) < 2 || s.keys.Len() == 0 {
+		return false
+	}
+	rows := sorted(&s.keys)
+	below := 0
+	for _, key := range least {
+		if key != nil {
+			below += s.keys.Below(rows, key)
+		}
+	}
+	// If the row groups do not overlap, the least key of each one is above the rows of all before it.
+	const nearly = 0.8
+	mean := float64(below) / float64(len(least)) / float64(len(rows))
+	return mean >= nearly*float64(len(least)-1)/float64(2*len(least))
+}
+
+// sorted returns the rows of keys in their order.
+func sorted(keys *order.Keys) []uint32 {
+	rows := make([]uint32, keys.Len())
+	for i := range rows {
+		rows[i] = uint32(i)
+	}
+	var sorter order.Sorter
+	sorter.Sort(keys, rows)
+	return rows
+}
