@@ -731,6 +731,9 @@ type JobID = model.JobID
 //		// Wait lets the job begin after another one that writes to the output, instead of failing: "true", or the longest time
 //		// to wait, such as "10m". Empty means that it fails.
 //		Wait string
+//		// Timeout fails the job if it has not reached its commit point this long after its submission, such as "2h". It
+//		// applies to each run of a schedule. Empty or "0" means no limit.
+//		Timeout string
 //
 //		// Every repeats the job at an interval, such as "5m"; see schedule.go. Empty means that it runs once.
 //		Every string
@@ -857,6 +860,9 @@ type JobID = model.JobID
 //	// are the definitions of all columns, partition columns included.
 //	func (s *JobSpec) SparkCreateTable(location string, columns []string) string
 //
+//	// TimeLimit returns the time of Timeout; 0 if the job has no limit.
+//	func (s *JobSpec) TimeLimit() time.Duration
+//
 //	// Validate returns an error for all invalid values that can be found without reading files. Each of the joined errors
 //	// is a *SpecError. Call Normalize first.
 //	func (s *JobSpec) Validate() error
@@ -920,6 +926,8 @@ const (
 //		RowsTotal int64 // rows to read
 //		Failure   *Failure
 //		Receipt   *Receipt
+//		// Warnings are problems that the plan predicts, while the job has not ended. Its receipt has them as notes.
+//		Warnings []string
 //		// TraceParent is the span of the program that submitted the job, in the form of the W3C header; "" for none.
 //		TraceParent string
 //		// Request identifies the call that submitted the job; "" if it is not known. It shows a client whether its call has
@@ -1135,6 +1143,7 @@ const (
 	ReasonFilesLost    Reason = model.ReasonFilesLost // staged files were removed before they were published
 	ReasonPending      Reason = model.ReasonPending   // an object store has not confirmed a written object
 	ReasonProgram      Reason = model.ReasonProgram   // the program of a stage refused its rows; no retry helps
+	ReasonTimeout      Reason = model.ReasonTimeout   // the job has exceeded JobSpec.Timeout
 	// ReasonUnknownOutcome means that another process ended the publication, and nothing shows whether it was committed.
 	ReasonUnknownOutcome Reason = model.ReasonUnknownOutcome
 	// ReasonUnreached means that an attempt on a cluster has not reached an input or its output, and that other executors

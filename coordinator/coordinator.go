@@ -44,7 +44,7 @@ var ErrLost = errors.New("another server leads the cluster")
 type Work interface {
 	// Plan lists the input, reads the footers, claims the output and plans the tasks. slots is the number of map tasks
 	// that can run at the same time, and memory the least that one of them gets; 0 if there is no executor yet. After an
-	// error the output is not claimed.
+	// error the output is not claimed. ctx has a meter (package meter), which the plan must pin before it claims anything.
 	Plan(ctx context.Context, job core.PlanJob, slots int, memory int64) (layout.Job, error)
 	// Waiting returns why the plan of a job waits for another job, or "".
 	Waiting(job model.JobID) string
@@ -108,7 +108,8 @@ type Coordinator struct {
 	inbox chan request
 	// recovered are the actions that core.Recovered returned. Run carries them out first.
 	recovered []core.Action
-	plans     map[model.JobID]context.CancelFunc // cancel the planning in progress; owned by Run's goroutine
+	plans     map[model.JobID]planning // owned by Run's goroutine
+	measurer  measurer
 
 	records *recorder // nil without a history
 
@@ -141,7 +142,7 @@ func New(c Config) (*Coordinator, error) {
 		return nil, err
 	}
 	co := &Coordinator{
-		plans: map[model.JobID]context.CancelFunc{},
+		plans: map[model.JobID]planning{},
 		c:     c, inbox: make(chan request, inboxSize), stopped: make(chan struct{}),
 		sessions: map[uint64]*session{}, watchers: map[model.JobID]map[chan struct{}]bool{},
 	}
@@ -212,14 +213,20 @@ func (co *Coordinator) loop(ctx context.Context) error {
 		var first request
 		select {
 		case <-ctx.Done():
+			co.resign()
 			return ctx.Err()
 		case <-co.c.Log.Lost():
 			return ErrLost
 		case first = <-co.inbox:
 		case <-timer.C:
 			first = request{event: core.Tick{}}
+		case <-co.nextMeasurement():
+			first = request{event: co.measurePlans()}
+			if first.event == nil {
+				continue
+			}
 		}
-		if err := co.batch(first); err != nil {
+		if err := co.batch(first, maxBatch); err != nil {
 			return co.ended(err)
 		}
 		co.arm(timer)
@@ -249,9 +256,9 @@ func (co *Coordinator) arm(t *time.Timer) {
 	t.Reset(max(at.Sub(co.c.Now()), time.Millisecond))
 }
 
-// batch handles a request and those that are queued after it, makes their entries durable together, and then carries
-// out the other actions.
-func (co *Coordinator) batch(first request) error {
+// batch handles a request and up to more requests that are queued after it, makes their entries durable together, and
+// then carries out the other actions.
+func (co *Coordinator) batch(first request, more int) error {
 	var actions []core.Action
 	var done []chan struct{}
 	for r, n := first, 0; ; n++ {
@@ -270,7 +277,7 @@ func (co *Coordinator) batch(first request) error {
 		if r.done != nil {
 			done = append(done, r.done)
 		}
-		if n == maxBatch {
+		if n == more {
 			break
 		}
 		select {
@@ -313,8 +320,12 @@ func (co *Coordinator) perform(actions []core.Action) error {
 		case core.PlanJob:
 			co.plan(a)
 		case core.StopPlan:
-			if stop := co.plans[a.Job]; stop != nil {
-				stop()
+			if p, ok := co.plans[a.Job]; ok {
+				p.stop()
+			}
+		case core.PausePlan:
+			if p, ok := co.plans[a.Job]; ok {
+				p.meter.SetPaused(a.Paused)
 			}
 		case core.PublishStep:
 			co.publish(a)
@@ -349,37 +360,6 @@ func (co *Coordinator) reportEnded(actions []core.Action) {
 			co.c.Ended(st)
 		}
 	}
-}
-
-// plan plans a job in a new goroutine.
-func (co *Coordinator) plan(a core.PlanJob) {
-	slots, memory := 0, int64(0)
-	for _, e := range co.core.Executors() {
-		if e.State != model.ExecutorAlive {
-			continue
-		}
-		slots += e.Slots
-		each := e.Memory / int64(max(e.Slots, 1))
-		isSmaller := each > 0 && each < memory
-		if memory == 0 || isSmaller {
-			memory = each
-		}
-	}
-	ctx, stop := context.WithCancel(co.work)
-	co.plans[a.Job] = stop
-	co.workers.Go(func() {
-		defer stop()
-		// An ordinary job must not stop an older coordinator, also not one whose version is unknown.
-		if co.c.AllRead != nil && co.c.AllRead(model.VersionOwnSlices) != nil {
-			a.OwnSlices = false
-		}
-		p, err := co.c.Work.Plan(ctx, a, max(slots, 1), memory)
-		answer := core.Event(core.Planned{Job: a.Job, Plan: p})
-		if err != nil {
-			answer = core.PlanFailed{Job: a.Job, Failure: *model.AsFailure(err, model.ReasonInternal)}
-		}
-		co.enqueueThen(answer, func(*core.Core) { delete(co.plans, a.Job) })
-	})
 }
 
 func (co *Coordinator) publish(a core.PublishStep) {

@@ -33,9 +33,16 @@ type fakeWork struct {
 	fail    map[commit.Step]*model.Failure
 	planErr error
 	closed  int
+	// beforePlan, if set, is the first step of each plan.
+	beforePlan func(context.Context, core.PlanJob) error
 }
 
-func (w *fakeWork) Plan(_ context.Context, a core.PlanJob, slots int, _ int64) (layout.Job, error) {
+func (w *fakeWork) Plan(ctx context.Context, a core.PlanJob, slots int, _ int64) (layout.Job, error) {
+	if w.beforePlan != nil {
+		if err := w.beforePlan(ctx, a); err != nil {
+			return layout.Job{}, err
+		}
+	}
 	if w.planErr != nil {
 		return layout.Job{}, w.planErr
 	}

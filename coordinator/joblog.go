@@ -91,9 +91,16 @@ func describe(e *core.Entry) (model.JobID, string) {
 			fmt.Sprintf("begins again as %s, with the options that the failure requires", e.JobSubmitted.Job)
 	case e.JobSubmitted != nil:
 		return e.JobSubmitted.Job, fmt.Sprintf("submitted: the output is %s", e.JobSubmitted.Spec.Out)
+	case e.PlanPart != nil && e.PlanPart.Died:
+		return e.PlanPart.Job, fmt.Sprintf("the coordinator died during the plan (%s so far)",
+			model.NumberOf(int64(e.PlanPart.Record.Deaths), "time"))
 	case e.JobPlanned != nil:
 		p := e.JobPlanned
-		return p.Job, fmt.Sprintf("planned: %d files, %d rows, %s", p.InputFiles, p.InputRows, model.Size(p.InputBytes))
+		text := fmt.Sprintf("planned: %d files, %d rows, %s", p.InputFiles, p.InputRows, model.Size(p.InputBytes))
+		for _, w := range p.Warnings {
+			text += "; warning: " + w
+		}
+		return p.Job, text
 	case e.StageStarted != nil:
 		s := e.StageStarted
 		return s.Stage.Job, fmt.Sprintf("stage %d started: %d %s tasks", s.Stage.Stage, s.Tasks, s.Kind)

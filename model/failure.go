@@ -29,6 +29,7 @@ const (
 	ReasonFilesLost    Reason = "files_lost" // staged files were removed before they were published
 	ReasonPending      Reason = "pending"    // an object store has not confirmed a written object
 	ReasonProgram      Reason = "program"    // the program of a stage refused its rows; no retry helps
+	ReasonTimeout      Reason = "timeout"    // the job has exceeded JobSpec.Timeout
 	// ReasonUnknownOutcome means that another process ended the publication, and nothing shows whether it was committed.
 	ReasonUnknownOutcome Reason = "unknown_outcome"
 	// ReasonUnreached means that an attempt on a cluster has not reached an input or its output, and that other executors
@@ -40,7 +41,7 @@ const (
 func (r Reason) Retryable() bool {
 	switch r {
 	case ReasonUser, ReasonInput, ReasonConflict, ReasonVerification, ReasonNoExecutors, ReasonProgram,
-		ReasonUnknownOutcome:
+		ReasonUnknownOutcome, ReasonTimeout:
 		return false
 	}
 	return true

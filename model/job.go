@@ -256,6 +256,9 @@ type JobSpec struct {
 	// Wait lets the job begin after another one that writes to the output, instead of failing: "true", or the longest time
 	// to wait, such as "10m". Empty means that it fails.
 	Wait string `json:"wait,omitempty"`
+	// Timeout fails the job if it has not reached its commit point this long after its submission, such as "2h". It
+	// applies to each run of a schedule. Empty or "0" means no limit.
+	Timeout string `json:"timeout,omitempty"`
 
 	// Every repeats the job at an interval, such as "5m"; see schedule.go. Empty means that it runs once.
 	Every string `json:"every,omitempty"`
@@ -419,6 +422,7 @@ func (s *JobSpec) Validate() error {
 		bad("out", "name the directory to write")
 	}
 	s.validateSecrets(bad)
+	s.validateTimeout(bad)
 	if _, ok := s.Waits(); !ok && s.Wait != "" {
 		bad("wait", "%q: want true, or a time such as 10m", s.Wait)
 	}

@@ -131,6 +131,8 @@ type JobStatus struct {
 	RowsTotal int64         `json:"rows_total"` // rows to read
 	Failure   *Failure      `json:"failure,omitempty"`
 	Receipt   *Receipt      `json:"receipt,omitempty"`
+	// Warnings are problems that the plan predicts, while the job has not ended. Its receipt has them as notes.
+	Warnings []string `json:"warnings,omitempty"`
 	// TraceParent is the span of the program that submitted the job, in the form of the W3C header; "" for none.
 	TraceParent string `json:"traceparent,omitempty"`
 	// Request identifies the call that submitted the job; "" if it is not known. It shows a client whether its call has

@@ -144,6 +144,7 @@ var additions = []addition{
 		},
 	},
 	{version: VersionRepairs, features: map[Feature]string{FeatureCategories: "columns with categories of pandas"}},
+	{version: VersionRepairs, options: "timeout"},
 }
 
 // Features are all features that this version knows, with a description for messages.

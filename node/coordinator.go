@@ -57,6 +57,8 @@ type CoordinatorOptions struct {
 	GossipPort int
 	// ExecutorTimeout is how long a job waits while there is no executor; 0 is the core's default.
 	ExecutorTimeout time.Duration
+	// Memory is the limit of the process in bytes; 0 = that of its container.
+	Memory int64
 	// HTTP is the host:port for health checks, metrics and the page; "" = none. HTTPHosts are further names under which
 	// browsers may call it.
 	HTTP      string
@@ -99,6 +101,7 @@ type server struct {
 	ended   func(model.JobStatus) // sends the trace of a job; nil without a receiver
 	elected func()                // counts that this server has become the leader
 	ready   sync.Once
+	stopped time.Time // see core.Config.Stopped; owned by leadTerms
 	// greeted is the text of the errors of the last search for the other coordinators.
 	greeted atomic.Pointer[string]
 }
@@ -120,6 +123,7 @@ func RunCoordinator(ctx context.Context, o CoordinatorOptions) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, closeListener(web)) }()
+	o.Memory = settleMemory(o.Memory)
 	s := &server{o: o, lis: lis, web: web}
 	s.dial = transport.DialOptions{Tokens: o.Tokens, TLS: o.TLS, Locate: s.locator.locate}
 	if s.ip, err = reachableIP(lis, o.Advertise); err != nil {
@@ -254,6 +258,8 @@ func (s *server) serve(ctx context.Context) error {
 
 // leadTerms runs a coordinator whenever this server leads.
 func (s *server) leadTerms(ctx context.Context) error {
+	s.stopped = s.lastStop()
+	defer s.noteStop()
 	for {
 		term, err := s.log.Lead(ctx)
 		if err == nil {
@@ -262,6 +268,7 @@ func (s *server) leadTerms(ctx context.Context) error {
 		if !errors.Is(err, coordinator.ErrLost) {
 			return s.ofDataDir(unlessStopped(ctx, err))
 		}
+		s.stopped = time.Now()
 		s.o.Logger.Info("this coordinator no longer leads", "server", s.id.server)
 	}
 }
@@ -282,17 +289,17 @@ func unlessStopped(ctx context.Context, err error) error {
 	return err
 }
 
-// coreConfig returns the configuration for the replicated state and for the leading coordinator, which must be the
-// same.
+// coreConfig returns the configuration for the replicated state and for the leading coordinator, whose limits must be
+// the same.
 func (s *server) coreConfig() core.Config {
-	return core.Config{NoExecutorGrace: s.o.ExecutorTimeout}
+	return core.Config{NoExecutorGrace: s.o.ExecutorTimeout, PlanMemory: planMemory(s.o.Memory), Stopped: s.stopped}
 }
 
 // coordinatorMemory limits the memory for reading footers from object stores.
 const coordinatorMemory = 1 << 30
 
 func (s *server) leadTerm(ctx context.Context, term *journal.Term) (err error) {
-	set := process.OpenStores(coordinatorMemory)
+	set := process.OpenStores(min(s.o.Memory, coordinatorMemory))
 	defer func() { err = errors.Join(err, set.Close()) }()
 	files := work.New(work.Config{
 		FS: vfs.OS, Stores: set, Guard: s.guard, Threads: runtime.GOMAXPROCS(0), Execution: model.ExecutionStaged,

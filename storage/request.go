@@ -8,9 +8,13 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/storage/govern"
 	"github.com/sluice-engine/sluice/storage/pending"
 )
+
+// listPageBytes is about the size of a full page of a listing.
+const listPageBytes = 128 << 10
 
 // do sends a request until it is answered, within the limits of the configuration. key determines the adaptive limit,
 // bytes the time limit. try sends the request once, with a context of its own. The error is an *Error, or that of ctx.
@@ -18,6 +22,11 @@ func (b *Bucket) do(ctx context.Context, op Op, key string, bytes int64, try fun
 	if calls := pending.Of(ctx); calls != nil {
 		defer calls.Begin("the request to "+op.String(), b.URL(key), bytes).End()
 	}
+	read := bytes
+	if op == OpList {
+		read = listPageBytes
+	}
+	defer meter.Remote(ctx, read)()
 	pause := b.cfg.FirstPause
 	for n := 1; ; n++ {
 		err := b.once(ctx, op, key, n, bytes, try)

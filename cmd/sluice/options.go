@@ -201,6 +201,7 @@ func (j *jobFlags) bindShare(c *cobra.Command) {
 		"`KEY` that makes the job repeatable: an append adds nothing if the output has the rows of this name and key; a cluster starts no second job with the same output, name and key, and returns the id of the first")
 	j.option(c, sectionAdvanced, "refill",
 		"when an append with --key is repeated: load the rows of those of its partitions that are empty now, instead of refusing the job")
+	j.bindTimeout(c)
 	j.option(c, sectionAdvanced, "pool",
 		"run the job in `POOL` of the cluster: pools share the threads evenly, and so do the jobs of a pool")
 	j.option(c, sectionAdvanced, "max_threads", "use at most `N` threads at a time, over all executors")
@@ -209,6 +210,12 @@ func (j *jobFlags) bindShare(c *cobra.Command) {
 		"use at most `SIZE` of scratch space for map outputs; a job that needs more fails")
 	j.option(c, sectionAdvanced, "replicas",
 		"store each map output on `N` executors: 1 (default), or 2, so that the loss of one executor loses none")
+}
+
+// bindTimeout defines --timeout.
+func (j *jobFlags) bindTimeout(c *cobra.Command) {
+	j.option(c, sectionAdvanced, "timeout",
+		"fail the job, and leave the output unchanged, if it has not begun to commit `TIME` after its start, such as 2h; waiting counts, and each run of a schedule has this time (default no limit)")
 }
 
 // bindFiles defines the flags about the content of output files.

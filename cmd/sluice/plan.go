@@ -83,11 +83,17 @@ func (a *app) plan(ctx context.Context, f clusterFlags, j job, exact bool, schem
 	if err != nil {
 		return err
 	}
+	var executors []model.ExecutorStatus
 	if f.coordinator != "" {
 		execution = model.ExecutionStaged
-		if slots, threads, err = a.clusterSize(ctx, f); err != nil {
+		err := a.withCluster(f, func(c *client.Cluster) (err error) {
+			executors, err = c.Executors(ctx)
+			return err
+		})
+		if err != nil {
 			return err
 		}
+		slots, threads = clusterSize(executors)
 	}
 	counters := 0
 	if exact {
@@ -111,6 +117,9 @@ func (a *app) plan(ctx context.Context, f clusterFlags, j job, exact bool, schem
 		return err
 	}
 	e.Store = use
+	if text := layout.ScratchWarning(e.ShuffleBytes, j.Replicas, executors); text != "" {
+		e.Warnings = append(e.Warnings, layout.Warning{Text: text})
+	}
 	if schemaOut != "" {
 		if err := writeSchema(schemaOut, e.Columns); err != nil {
 			return err
@@ -120,17 +129,13 @@ func (a *app) plan(ctx context.Context, f clusterFlags, j job, exact bool, schem
 }
 
 // clusterSize returns the number of map tasks that a cluster runs at a time, and the number of its threads.
-func (a *app) clusterSize(ctx context.Context, f clusterFlags) (slots, threads int, err error) {
-	err = a.withCluster(f, func(c *client.Cluster) error {
-		executors, err := c.Executors(ctx)
-		for _, e := range executors {
-			if e.State == model.ExecutorAlive {
-				slots, threads = slots+e.Slots, threads+e.Threads
-			}
+func clusterSize(executors []model.ExecutorStatus) (slots, threads int) {
+	for _, e := range executors {
+		if e.State == model.ExecutorAlive {
+			slots, threads = slots+e.Slots, threads+e.Threads
 		}
-		return err
-	})
-	return max(slots, 1), max(threads, 1), err
+	}
+	return max(slots, 1), max(threads, 1)
 }
 
 // writeSchema writes the columns of an input as a schema file.

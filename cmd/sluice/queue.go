@@ -65,10 +65,17 @@ func (j *jobFlags) bindRun(a *app, c *cobra.Command, progress *string) {
 }
 
 // update returns a function that shows the progress of a job. If the job waits for others, it names each of them once,
-// also without --progress.
+// also without --progress, and so it does with warnings.
 func (a *app) update(p ui.Progress) func(model.JobStatus) {
 	told := ""
+	warned := map[string]bool{}
 	return func(s model.JobStatus) {
+		for _, w := range s.Warnings {
+			if !warned[w] {
+				a.stderr.Line("sluice: warning: %s", ui.Escaped(w))
+			}
+			warned[w] = true
+		}
 		why, waits := strings.CutPrefix(s.Detail, "waiting: ")
 		if !waits || s.State != model.JobPlanning {
 			p.Update(ui.Of(s))

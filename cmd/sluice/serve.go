@@ -72,6 +72,8 @@ Clients and executors must send the token. Without a token and without --tls-ca 
 	httpHostFlag(c, &o.HTTPHosts)
 	f.DurationVar(&o.ExecutorTimeout, "executor-timeout", core.DefaultNoExecutorGrace,
 		"fail a job after `TIME` without any executor in the cluster, without a byte of the map outputs that it waits for, or without an answer from its input or output (default 1m0s)")
+	f.Var((*model.Size)(&o.Memory), "memory-limit",
+		"this process has `SIZE` of memory; jobs wait for their plan while other plans use three eighths of it (default the limit of the container; without one, plans assume 512MiB)")
 	f.StringArrayVar(&o.Allow, "allow", nil,
 		"let jobs use only paths and URLs below `PREFIX`, after symbolic links are resolved, and the catalog with this URI; may be repeated (default all paths but the secrets of the cluster, and no URI)")
 	h.bindHistory(c, "", "each job that ends")
@@ -123,6 +125,9 @@ func (a *app) serveCoordinator(ctx context.Context, o node.CoordinatorOptions, c
 	}
 	if len(o.HTTPHosts) > 0 && o.HTTP == "" {
 		return usagef("--http-host is a name for the page, which needs a port: give --http HOST:PORT")
+	}
+	if o.Memory != 0 && model.Size(o.Memory) < minMemory {
+		return usagef("--memory-limit %s: want at least %s", model.Size(o.Memory), minMemory)
 	}
 	if o.ExecutorTimeout < time.Second {
 		return usagef("--executor-timeout %v: want at least 1s", o.ExecutorTimeout)

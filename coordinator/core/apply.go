@@ -106,6 +106,9 @@ func (p *PlanPart) apply(_ *Core, j *job, _ time.Time) error {
 	if p.Seq == 0 {
 		j.Parts = planParts{}
 	}
+	if p.Record != nil {
+		j.Plan = *p.Record
+	}
 	if err := checkSeq("the plan", &j.Parts.Seq, p.Seq); err != nil {
 		return err
 	}
@@ -142,7 +145,8 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	j.InRows = p.InputRows
 	j.InBytes = p.InputBytes
 	j.Skipped = p.Skipped
-	j.Notes = p.Notes
+	j.Notes, j.Warnings = p.Notes, p.Warnings
+	j.Plan = PlanRecord{}
 	j.Spark = p.Spark
 	j.Later = p.Later
 	j.Directories = p.Directories
@@ -581,6 +585,7 @@ func (d *JobEnded) apply(c *Core, j *job, now time.Time) error {
 	j.Stages = nil
 	j.fetches = fetches{}
 	j.Parts = planParts{}
+	j.Plan, j.Warnings = PlanRecord{}, nil
 	j.SizePart = sizeParts{}
 	j.pubAction = commit.Action{}
 	j.Pub = commit.Publication{}

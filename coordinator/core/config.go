@@ -35,6 +35,12 @@ type Config struct {
 	// OneProcess states that the only executor runs in the process of the coordinator. Its failures are then compared
 	// with no others, and an outage is not waited for.
 	OneProcess bool
+	// PlanMemory is the size of the heap, in bytes, up to which several plans run at a time; see plans.go. If it is too
+	// small, jobs wait for their plans while processors are idle. If it is too large, many jobs at once kill the process.
+	// Default 0, for a process with one job: plans do not wait, and its deaths are not counted.
+	PlanMemory int64
+	// Stopped is when this server last stopped or lost the lead without dying; zero if it never has.
+	Stopped time.Time
 	// Scheduler configures the placement of attempts.
 	Scheduler scheduler.Config
 }

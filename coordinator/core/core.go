@@ -41,6 +41,10 @@ type Core struct {
 	scratchFullSince time.Time          // since when scratch is full everywhere and a job waits for it; see watchScratch
 	hung             []hungTask         // see watchHangs
 
+	tickets  uint64 // the last one that a plan has received; see plans.go
+	heap     int64  // of the last PlansMeasured
+	resigned bool
+
 	actions      []Action        // the actions that the current call of Handle or Recovered returns
 	changed      []*job          // jobs whose watchers are notified at the end of that call
 	forgetAt     time.Time       // when the next ended job is removed; zero if that must be computed
@@ -106,7 +110,7 @@ func (c *Core) Recovered(now time.Time) []Action {
 	for _, j := range c.active {
 		switch {
 		case j.State == model.JobPlanning && j.Stopping == nil:
-			c.askPlan(j)
+			c.recoverPlan(j)
 		case j.State == model.JobRunning && j.Stopping == nil:
 			if len(j.Stages) == 0 {
 				c.advance(j)
@@ -160,6 +164,7 @@ func (c *Core) advanceTo(now time.Time) {
 // collectActions carries out the scheduler's proposals until there are none, then the publish steps that are due, and
 // returns all actions.
 func (c *Core) collectActions() []Action {
+	c.watchTimeouts()
 	c.watchExecutors()
 	c.watchScratch()
 	c.watchHangs()
@@ -180,6 +185,7 @@ func (c *Core) collectActions() []Action {
 	for _, j := range slices.Clone(c.active) { // an ended job is removed from it
 		c.runPubAction(j)
 	}
+	c.decidePlans()
 	slices.SortFunc(c.changed, func(a, b *job) int { return cmp.Compare(a.Seq, b.Seq) })
 	for _, j := range c.changed {
 		j.changed = false
@@ -296,6 +302,9 @@ func (c *Core) deadline() (at time.Time, ok bool) {
 	}
 	for _, j := range c.active {
 		if t, waits := j.Pub.Deadline(); waits {
+			sooner(t)
+		}
+		if t, waits := c.timeoutOf(j); waits {
 			sooner(t)
 		}
 		if t, waits := c.noExecutorDeadline(j); waits {

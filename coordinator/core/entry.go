@@ -183,6 +183,11 @@ type PlanPart struct {
 	Splits []model.Split    `json:"splits,omitempty"`
 	Old    []layout.OldFile `json:"old,omitempty"`
 	Schema []byte           `json:"schema,omitempty"` // of JobConf.InputSchema
+
+	// Record is set in a first part without content; see plandeaths.go. Coordinators of earlier versions accept such a
+	// part and ignore the record, so they can remain members of the cluster. Died marks a record that counts a death.
+	Record *PlanRecord `json:"record,omitempty"`
+	Died   bool        `json:"died,omitempty"`
 }
 
 // JobPlanned follows the plan parts and contains the rest of the plan. Conf has neither InputSchema, which the parts
@@ -212,6 +217,8 @@ type JobPlanned struct {
 	Directories []layout.DirectoryColumn `json:"directories,omitempty"` // see plan.Job
 
 	Description *layout.DescriptionChange `json:"description,omitempty"`
+
+	Warnings []string `json:"warnings,omitempty"` // they are also among Notes
 }
 
 // ReducePart contains some of a reduce stage's ranges, in order. Seq has the same meaning as in PlanPart.

@@ -2,6 +2,7 @@ package core
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
@@ -26,6 +27,9 @@ type job struct {
 	Running   time.Time      `json:"running,omitzero"` // since when tasks may run
 	Started   time.Time      `json:"started,omitzero"` // when the first attempt started
 	Ended     time.Time      `json:"ended,omitzero"`
+
+	Plan     PlanRecord `json:"plan,omitzero"`      // until the plan is complete
+	Warnings []string   `json:"warnings,omitempty"` // of the plan
 
 	Parts    planParts                `json:"parts,omitzero"` // of a plan that is not complete
 	Conf     model.JobConf            `json:"conf"`
@@ -72,7 +76,8 @@ type job struct {
 	shapes          []scheduler.Shape // derived from Conf and Planned
 	followUp        *job              // the job that continues this one
 	allReadVersion  bool              // all coordinators of the cluster can read entries of Version
-	planning        bool              // PlanJob has no answer yet
+	planning        bool              // the plan is in line, or PlanJob has no answer yet
+	turn            turn              // valid while planning is set
 	whyNothing      string            // why the plan has nothing to do
 	unusedConf      model.JobConf     // of a plan that arrived after the job was stopped; Cleanup needs its directories
 	pubAction       commit.Action     // decision of the publication that is not carried out yet
@@ -241,16 +246,6 @@ func (e Submit) handle(c *Core) {
 	c.askPlan(j)
 }
 
-func (c *Core) askPlan(j *job) {
-	j.planning = true
-	spec := j.Spec
-	if spec.Key == c.firstOfChain(j).Request { // a client sets this key for coordinators that do not support requests
-		spec.Key = ""
-	}
-	c.emit(PlanJob{Job: j.ID, UUID: j.UUID, Spec: spec, SortedParts: c.allSupport(model.FeatureSortedParts),
-		OwnSlices: c.allSupport(model.FeatureOwnSlices)})
-}
-
 func (e Planned) handle(c *Core) {
 	j := c.jobs[e.Job]
 	if j == nil || !j.planning {
@@ -290,11 +285,12 @@ func (e Planned) handle(c *Core) {
 	}
 	conf := e.Plan.Conf
 	conf.InputSchema = nil
+	warnings := c.scratchWarnings(j, &e.Plan)
 	c.append(Entry{JobPlanned: &JobPlanned{
 		Job: j.ID, Conf: conf, Stages: e.Plan.Stages,
 		InputFiles: e.Plan.InputFiles, InputRows: e.Plan.InputRows, InputBytes: e.Plan.InputBytes,
 		Skipped: model.ShortBadFiles(e.Plan.Skipped, model.MaxBadFiles),
-		Notes:   model.ShortNotes(e.Plan.Notes),
+		Notes:   model.ShortNotes(slices.Concat(warnings, e.Plan.Notes)),
 		Spark:   e.Plan.SparkSQL,
 		Later:   e.Plan.LaterFiles,
 		Store:   e.Plan.Store,
@@ -306,6 +302,7 @@ func (e Planned) handle(c *Core) {
 		KeyMarker:   e.Plan.KeyMarker,
 		Directories: e.Plan.Directories,
 		Description: e.Plan.Description,
+		Warnings:    warnings,
 	}})
 	c.advance(j)
 }
@@ -353,9 +350,7 @@ func (e Cancel) handle(c *Core) {
 			why += ": " + e.Reason
 		}
 		c.stop(j, model.JobCancelled, &model.Failure{Reason: model.ReasonKilled, Message: why})
-		if j.planning {
-			c.emit(StopPlan{Job: j.ID})
-		}
+		c.stopPlan(j)
 	}
 	c.emit(answer)
 }

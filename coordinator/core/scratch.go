@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/scheduler"
 )
 
@@ -42,6 +43,15 @@ func (c *Core) failIfNoDiskFits(j *job) {
 	}
 	c.stopForTask(j.failedTask, j, model.JobFailed, model.Failf(model.ReasonDiskFull,
 		"no disk has enough space: give the executors more (--temp-dir, --temp-limit), or the output's disk, or make the tasks smaller with --split-size; the last failure: %s", j.lastFailed))
+}
+
+// scratchWarnings returns a warning if the map outputs of a plan do not fit on the executors. The job runs all the
+// same: the size is an estimate, other jobs release space, and executors can join.
+func (c *Core) scratchWarnings(j *job, p *layout.Job) []string {
+	if w := layout.ScratchWarning(p.ScratchBytes(), j.Spec.Replicas, c.Executors()); w != "" {
+		return []string{w}
+	}
+	return nil
 }
 
 // watchScratch fails a job when scratch is full everywhere for too long.

@@ -16,7 +16,7 @@ func (c *Core) status(first *job) model.JobStatus {
 		Job: first.ID, Name: j.Spec.Name, User: first.User, State: j.State, Detail: c.detail(j),
 		Submitted: first.Submitted, Ended: j.Ended, Spec: j.Spec,
 		Stages: j.Final, RowsTotal: j.InRows, Failure: j.Failure, Receipt: j.Receipt, TraceParent: first.TraceParent,
-		RunOf: first.RunOf, Request: first.Request,
+		RunOf: first.RunOf, Request: first.Request, Warnings: j.Warnings,
 	}
 	if !j.State.Terminal() {
 		if j.Final == nil {
@@ -44,7 +44,7 @@ func (c *Core) detail(j *job) string {
 	case j.Stopping != nil:
 		return fmt.Sprintf("stopping: %s", step)
 	case j.State == model.JobPlanning:
-		return "reading footers"
+		return j.planDetail()
 	case j.State == model.JobPublishing && step == "" && j.pubFailure != nil:
 		return fmt.Sprintf("%s failed and will be tried again: %s", j.Pub.Next(), j.pubFailure.Message)
 	case j.State == model.JobPublishing:

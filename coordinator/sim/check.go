@@ -29,6 +29,9 @@ import (
 //  12. No file is skipped that another executor can read, no executor is blamed for an outage of the store, and at most
 //     one end of a broken link is set aside; see check_access.go.
 //  13. A task that was running at two deaths runs alone, and one that kills executors fails its job; see deaths.go.
+//  14. Plans kill no coordinator together, and one that waits holds up no other. A plan that kills runs alone after two
+//     deaths, and fails its job, and no other, after four. An orderly stop is no death.
+//  15. After its timeout a job starts no attempt. It fails neither before its timeout nor after its commit.
 //
 // capacity.go and autoscaler.go have the checks from 20 on, which concern the use of threads and the wanted executors.
 type checker struct {
@@ -126,6 +129,7 @@ func (c *checker) entry(e *core.Entry) {
 		c.fail(5, "the time of the entries goes back from %v to %v", c.now, e.Now)
 	}
 	c.now = e.Now
+	c.planEntry(e)
 	switch {
 	case e.AttemptStarted != nil:
 		c.attemptStarted(e.AttemptStarted)

@@ -106,6 +106,7 @@ const leastDiskFull = 8
 func (c *checker) mayFail(id model.JobID, j *jobState, f *model.Failure) {
 	faults := &c.w.result.Faults
 	switch {
+	case c.failsByPlanOrTime(id, j, f):
 	case j.mustFail != "":
 	case f.Reason == model.ReasonExecutorLost && c.killedExecutors(id):
 	case f.Reason == model.ReasonIO && c.hungEverywhere(id, f):

@@ -41,12 +41,18 @@ type coordinator struct {
 	sessions map[uint64]*stream
 	ticks    int // number of the current timer; older ones are ignored
 	claims   map[*simJob]int
+
+	plans     []*simPlan
+	stepping  bool               // whether stepPlans is scheduled
+	measured  core.PlansMeasured // the last one
+	idleSteps int                // for how long plans have been in line while none has computed
+	resigned  bool
 }
 
 var epoch = time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC)
 
 func newCluster(w *World) *cluster {
-	cl := &cluster{w: w}
+	cl := &cluster{w: w, cfg: core.Config{PlanMemory: planMemory}}
 	if !w.profile.enabled[RepeatedSubmit] && w.rng.chance(300) {
 		cl.cfg.KeepJobs = 40 * time.Second
 	}
@@ -158,7 +164,7 @@ func (c *coordinator) clock() time.Time { return epoch.Add(c.w.now + c.skew) }
 
 // receive queues an event and handles the queued events.
 func (c *coordinator) receive(e core.Event) {
-	if !c.alive {
+	if !c.alive || c.resigned {
 		return
 	}
 	c.inbox = append(c.inbox, e)
@@ -236,7 +242,11 @@ func (c *coordinator) perform(actions []core.Action) {
 		case core.Send:
 			c.send(a)
 		case core.PlanJob:
-			c.w.planJob(c, a)
+			c.beginPlan(a)
+		case core.PausePlan:
+			c.changePlan(a.Job, func(p *simPlan) { p.paused = a.Paused })
+		case core.StopPlan:
+			c.changePlan(a.Job, func(p *simPlan) { p.stopped = true })
 		case core.PublishStep:
 			c.w.publishStep(c, a)
 		case core.Submitted:
@@ -290,6 +300,7 @@ func (c *coordinator) settle() {
 	all := n == len(c.pending)
 	c.w.cluster.append(c.pending[:n])
 	c.pending = nil
+	c.w.check.leaderDied()
 	if all {
 		// All entries became durable, so the next coordinator must start with the same state.
 		c.w.check.left(dump(c.core))
@@ -297,22 +308,26 @@ func (c *coordinator) settle() {
 }
 
 func (w *World) crashCoordinator() bool {
-	c := w.cluster.leader
-	if c == nil {
+	if w.cluster.leader == nil || !w.check.mayLoseLeader() {
 		return false
 	}
+	w.killLeader()
+	return true
+}
+
+func (w *World) killLeader() {
+	c := w.cluster.leader
 	w.tracef("coordinator %d is killed", c.id)
 	c.settle()
 	c.stop()
 	w.after(w.rng.span(50*time.Millisecond, 4*time.Second), w.cluster.start)
-	return true
 }
 
 // changeLeader makes another coordinator the leader. The old one continues for a short time. It cannot make entries
 // durable any more, but still receives messages, and sends those that need no entry.
 func (w *World) changeLeader() bool {
 	c := w.cluster.leader
-	if c == nil || w.cluster.stale != nil {
+	if c == nil || w.cluster.stale != nil || !w.check.mayLoseLeader() {
 		return false
 	}
 	w.tracef("coordinator %d is deposed and has not noticed it", c.id)

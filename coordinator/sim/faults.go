@@ -64,6 +64,11 @@ const (
 	FileGone                      // all executors are refused the bytes of one input file
 	StoreAway                     // the store does not answer for some seconds
 	StoreGone                     // from now on, the store does not answer
+	Backfill                      // many jobs are submitted at once, whose plans do not fit into the coordinator together
+	KillerPlan                    // a plan needs more memory than a coordinator has
+	PlanWaits                     // a plan waits for a slow store, a store that does not answer, or its output
+	HandOver                      // the leader stops in order, and another one leads
+	JobTimeout                    // a job has a timeout that may be too short
 	numFaults
 )
 
@@ -80,6 +85,7 @@ var faultNames = [numFaults]string{
 	"no duckdb", "earlier version", "disk hangs", "slow holder", "wrong address", "cut-off reader", "firewall",
 	"connections reset", "busy holder", "slow cluster",
 	"broken link", "no access", "no route", "file denied", "file gone", "store away", "store gone",
+	"backfill", "killer plan", "plan waits", "handover", "job timeout",
 }
 
 func (f Fault) String() string { return faultNames[f] }
@@ -126,6 +132,9 @@ func (w *World) drawProfile() profile {
 	}
 	p.enabled[StoreGone] = w.rng.chance(40)
 	for _, f := range []Fault{KillerTask, SpotWave, MountHangs, FileHangs} {
+		p.enabled[f] = w.rng.chance(80)
+	}
+	for _, f := range []Fault{Backfill, KillerPlan, PlanWaits, JobTimeout} {
 		p.enabled[f] = w.rng.chance(80)
 	}
 	p.maxLasting = w.rng.between(1, 3)
@@ -187,6 +196,7 @@ func (w *World) oneFault() {
 		{CutOffReader, w.lasting(func(x *executor) { x.cutOff = true })},
 		{Firewall, w.lasting(func(*executor) { w.firewall = true })},
 		{ConnectionsReset, w.resetConnections}, {BusyHolder, w.atRandom((*executor).refuseStreams)},
+		{HandOver, w.handOver},
 		{SlowCluster, w.slowCluster},
 		{BrokenLink, w.breakLink}, {StoreAway, w.storeAway}, {StoreGone, w.storeGone},
 		{NoAccess, w.loseAccess(w.drawAccess(model.UnreachedRefused))},

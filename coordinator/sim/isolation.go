@@ -18,6 +18,8 @@ var culprits = []Fault{
 	FileHangs,
 	BadInput,
 	PlanError,
+	KillerPlan,
+	JobTimeout,
 	DiskHangs,
 	SlowHolder,
 	WrongAddress,
@@ -32,7 +34,7 @@ var culprits = []Fault{
 
 // harmless are the faults that never make a job fail.
 var harmless = []Fault{SlowNetwork, RepeatedReport, RepeatedSubmit, SlowDisk, ExecutorJoins, CoordinatorCrash,
-	LeaderChange, LogSnapshot}
+	LeaderChange, LogSnapshot, HandOver, Backfill, PlanWaits}
 
 // isolatedShare is the part of the seeds whose runs are isolated, in permille.
 const isolatedShare = 250

@@ -43,6 +43,9 @@ type simJob struct {
 	publishErrors int
 	kills         func(model.TaskID) bool // which tasks kill their executors; nil for none
 	hungFile      bool                    // see drawHungFile
+
+	planNeeds planNeeds
+	planState planState
 }
 
 const numBuckets = 16
@@ -90,7 +93,7 @@ func (w *World) newJob(number int) {
 	w.drawKillers(j)
 	w.drawHungFile(j)
 	w.removeFile(j)
-	w.addJob(j, w.rng.span(0, w.profile.until/2))
+	w.addJob(j, w.drawPlan(j))
 }
 
 // addJob adds a job that is submitted at a time.
@@ -160,32 +163,27 @@ func (w *World) jobOf(id model.JobID) *simJob {
 	return w.jobs[n]
 }
 
-// planJob plans a job for a coordinator process.
-func (w *World) planJob(c *coordinator, a core.PlanJob) {
-	j := w.jobOf(a.Job)
-	w.after(w.rng.span(20*time.Millisecond, 2*time.Second), func() {
-		if !c.alive {
-			return
+// finishPlan ends the plan of a job in a coordinator process.
+func (w *World) finishPlan(c *coordinator, id model.JobID) {
+	j := w.jobOf(id)
+	if w.hit(PlanError, 200) {
+		j.bad = true
+		c.receive(core.PlanFailed{Job: id, Failure: *model.Failf(model.ReasonInput, "a footer cannot be read")})
+		return
+	}
+	if w.hit(BadInput, 300) {
+		j.bad = true
+		j.badSplit = w.rng.intn(len(j.splits))
+		if j.badStage >= 0 {
+			j.badSplit = -1
+			j.badProgram = true
 		}
-		if w.hit(PlanError, 200) {
-			j.bad = true
-			c.receive(core.PlanFailed{Job: a.Job, Failure: *model.Failf(model.ReasonInput, "a footer cannot be read")})
-			return
-		}
-		if w.hit(BadInput, 300) {
-			j.bad = true
-			j.badSplit = w.rng.intn(len(j.splits))
-			if j.badStage >= 0 {
-				j.badSplit = -1
-				j.badProgram = true
-			}
-		}
-		if c.deposed { // it cannot claim the output, because the leader has claimed it
-			return
-		}
-		c.take(j)
-		c.receive(core.Planned{Job: a.Job, Plan: j.plan(a.Job)})
-	})
+	}
+	if c.deposed { // it cannot claim the output, because the leader has claimed it
+		return
+	}
+	c.take(j)
+	c.receive(core.Planned{Job: id, Plan: j.plan(id)})
 }
 
 func (j *simJob) plan(id model.JobID) layout.Job {

@@ -124,6 +124,7 @@ func (w *World) setUp() {
 			w.newJob(i)
 		}
 	}
+	w.addBackfill()
 	w.scheduleFaults()
 	w.gossip()
 	w.check.watchBlame()

@@ -47,6 +47,18 @@ const (
 	DepartureCounts Bug = "departure counts"
 	// HangIgnored starts no second attempt for an attempt that hangs.
 	HangIgnored Bug = "hang ignored"
+	// PlansUnlimited begins all plans at once.
+	PlansUnlimited Bug = "plans unlimited"
+	// WaitingPlanHoldsUp lets a plan that waits keep its turn.
+	WaitingPlanHoldsUp Bug = "waiting plan holds up"
+	// PlanDeathsIgnored does not count the deaths of coordinators for their plans.
+	PlanDeathsIgnored Bug = "plan deaths ignored"
+	// PlanNotAlone lets other plans run next to one that was running at two deaths.
+	PlanNotAlone Bug = "plan not alone"
+	// HandoverCounts counts an orderly stop of the coordinator as a death.
+	HandoverCounts Bug = "handover counts"
+	// TimeoutFromPlan counts the timeout of a job from the end of its plan.
+	TimeoutFromPlan Bug = "timeout from plan"
 )
 
 // Bugs has all of them.
@@ -54,4 +66,5 @@ var Bugs = []Bug{DoubleCommit, LostOutputIgnored, ZombieAccepted, LeaseNeverExpi
 	NeverNarrow, DemandIgnored, NoClaims, AlwaysPassed, HeldBytesIgnored, LimitsIgnored,
 	FirstAnswerDecides, SkippedUnconfirmed, OutageBlamed, BothEndsSetAside,
 	DeathsNeverFail, NeighbourBlamed, WaveFailsJobs, DepartureCounts, HangIgnored,
+	PlansUnlimited, WaitingPlanHoldsUp, PlanDeathsIgnored, PlanNotAlone, HandoverCounts, TimeoutFromPlan,
 }

@@ -138,6 +138,7 @@ var decisions = map[string]decision{
 	"JobSpec.ShuffleRows": ignored(planned),
 	"JobSpec.SparkTable":  ignored(planned),
 	"JobSpec.Stages":      ignored(planned),
+	"JobSpec.Timeout":     ignored(planned),
 	"JobSpec.Wait":        ignored(planned),
 	"JobSpec.Widen":       ignored(planned),
 	"OnBadFile=leave":     ignored(planned),

@@ -23,6 +23,7 @@ type RunFunc func(ctx context.Context, spec model.JobSpec) (model.JobStatus, err
 func Finish(ctx context.Context, spec model.JobSpec, run RunFunc,
 	ended func(*model.JobStatus)) (model.JobStatus, error) {
 	var done []*model.Receipt
+	limit, first := spec.TimeLimit(), time.Now()
 	for {
 		began := time.Now()
 		var st model.JobStatus
@@ -41,7 +42,10 @@ func Finish(ctx context.Context, spec model.JobSpec, run RunFunc,
 			return withEarlier(done, st), err
 		}
 		done = append(done, st.Receipt)
-		spec.Key = "" // a cluster would return the job that has ended
+		spec.Key = ""  // a cluster would return the job that has ended
+		if limit > 0 { // the jobs share the time
+			spec.Timeout = max(limit-time.Since(first), time.Millisecond).Round(time.Millisecond).String()
+		}
 	}
 }
 

@@ -212,7 +212,9 @@ func (e *embedded) runJob(ctx context.Context, co *coordinator.Coordinator, watc
 	defer func() {
 		stop()
 		err = errors.Join(err, pipe.Close())
-		wg.Wait()
+		if !awaitEnd(&wg, &st) {
+			return // an attempt may still use the buffers
+		}
 		for _, e := range []error{coErr, exErr} {
 			if e != nil && !errors.Is(e, context.Canceled) {
 				err = errors.Join(err, e)

@@ -60,3 +60,26 @@ func stallAdvice(st model.JobStatus) string {
 	}
 	return "the job stops before it publishes: check the disk, or run the job again with another --temp-dir"
 }
+
+// lateAttempts is how long a job that has exceeded its timeout waits for its attempts to return.
+const lateAttempts = 3 * time.Second
+
+// awaitEnd waits for the coordinator and the executor of a job, and reports whether they have returned. After a timeout
+// it does not wait for ever: the cause may be a read that cannot be interrupted.
+func awaitEnd(wg *sync.WaitGroup, st *model.JobStatus) bool {
+	if st.Failure == nil || st.Failure.Reason != model.ReasonTimeout {
+		wg.Wait()
+		return true
+	}
+	done := make(chan struct{})
+	go func() {
+		wg.Wait()
+		close(done)
+	}()
+	select {
+	case <-done:
+		return true
+	case <-time.After(lateAttempts):
+		return false
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/publish/readlist"
+	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan"
@@ -86,14 +87,25 @@ func (w *Work) settledMarkers(ctx context.Context, a core.PlanJob, out string) (
 	if err != nil || !m.Claimed {
 		return m, err
 	}
-	claim, p, err := w.prepare(ctx, a, out, model.ModeAppend)
-	if err == nil {
-		err = claim.Abandon(p.StagingDir)
-	}
-	if err != nil {
+	if err := w.settle(ctx, a, out); err != nil {
 		return m, err
 	}
 	return w.markers(ctx, out)
+}
+
+// settle claims an output and releases it again, which finishes or undoes the publication of a dead job.
+func (w *Work) settle(ctx context.Context, a core.PlanJob, out string) error {
+	unpin, err := meter.Pin(ctx)
+	if err != nil {
+		return err
+	}
+	defer unpin()
+	defer meter.Local(ctx, 0)()
+	claim, p, err := w.prepare(ctx, a, out, model.ModeAppend)
+	if err != nil {
+		return err
+	}
+	return claim.Abandon(p.StagingDir)
 }
 
 // tryNew plans the job once.

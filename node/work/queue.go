@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/coordinator/core"
+	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage"
@@ -52,7 +53,9 @@ func (w *Work) queue(ctx context.Context, a core.PlanJob,
 		}
 		why, _, _ := strings.Cut(f.Message, ": use --wait")
 		w.waits(a.Job, why)
+		endIdling := meter.Idling(ctx)
 		w.awaitRelease(until, a.Spec.Out, began, pause)
+		endIdling()
 		if until.Err() != nil {
 			return j, errors.Join(ctx.Err(), err)
 		}

@@ -12,6 +12,8 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
+	"github.com/sluice-engine/sluice/internal/meter"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/node/process"
@@ -68,7 +70,10 @@ func (w *Work) Plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 
 // plan is Plan for an output that no other job writes to.
 func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64) (layout.Job, error) {
-	if err := w.Guard.CheckJob(a.Spec); err != nil {
+	endCall := meter.Local(ctx, 0) // the guard resolves the links in the paths
+	err := w.Guard.CheckJob(a.Spec)
+	endCall()
+	if err != nil {
 		return layout.Job{}, err
 	}
 	var tally storage.Tally
@@ -116,7 +121,18 @@ func (w *Work) planWith(ctx context.Context, a core.PlanJob, slots int, memory i
 // claimFor claims the output for a plan, and checks that the plan is still valid. last completes the plan when all else
 // has succeeded.
 func (w *Work) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j layout.Job,
-	last func(*layout.Job) error) (layout.Job, error) {
+	last func(*layout.Job) error) (_ layout.Job, err error) {
+	unpin, err := meter.Pin(ctx)
+	if err != nil {
+		return layout.Job{}, err
+	}
+	defer meter.Local(ctx, 0)() // most of what follows waits for the output
+	defer func() {
+		if err != nil { // otherwise the job holds the claim
+			unpin()
+		}
+	}()
+	defer parallel.Recover(&err)
 	if w.NoneOlder != nil {
 		if err := w.NoneOlder(core.PlanVersion(layout.Features(&j), len(j.Stages) > 0)); err != nil {
 			return layout.Job{}, err
@@ -135,6 +151,12 @@ func (w *Work) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j
 	if err != nil || p.Nothing != "" {
 		return layout.Job{Nothing: p.Nothing}, err
 	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, claim.Abandon(p.StagingDir))
+		}
+	}()
+	defer parallel.Recover(&err)
 	old, err := plan.Replaces(s, p.Old)
 	if err == nil && mode.Removes() {
 		err = w.mayRemove(p.Out, old)
@@ -155,7 +177,7 @@ func (w *Work) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j
 		err = last(&j)
 	}
 	if err != nil {
-		return layout.Job{}, errors.Join(err, claim.Abandon(p.StagingDir))
+		return layout.Job{}, err
 	}
 	w.keep(a.Job, claim)
 	j.Conf.Out = p.Out

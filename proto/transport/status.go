@@ -102,7 +102,7 @@ func reasonCode(r model.Reason) codes.Code {
 		return codes.DataLoss
 	case model.ReasonDiskFull, model.ReasonOutOfMemory:
 		return codes.ResourceExhausted
-	case model.ReasonKilled:
+	case model.ReasonKilled, model.ReasonTimeout:
 		return codes.Aborted
 	case model.ReasonExecutorLost, model.ReasonNoExecutors:
 		return codes.Unavailable

@@ -11,9 +11,12 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/sluice-engine/sluice/dataset/publish/remote"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -40,6 +43,7 @@ type FS struct {
 	vfs.FS  // for local paths
 	ctx     context.Context
 	buckets Buckets
+	footers *semaphore.Weighted // see ReserveFooter
 
 	mu      sync.Mutex              // guards the fields below; never held during a request
 	known   map[string]storage.Info // by URL
@@ -52,7 +56,8 @@ type FS struct {
 
 // New returns a file system. ctx applies to all requests. The file system must be closed if Prefetch was called.
 func New(ctx context.Context, local vfs.FS, buckets Buckets) *FS {
-	return &FS{FS: local, ctx: ctx, buckets: buckets, known: map[string]storage.Info{}}
+	return &FS{FS: local, ctx: ctx, buckets: buckets, known: map[string]storage.Info{},
+		footers: semaphore.NewWeighted(maxFooterBytes)}
 }
 
 // Know records the properties that an object had when the job was planned. The object is then opened without a request,
@@ -212,7 +217,7 @@ func (f *FS) find(u storage.URL) (*storage.Bucket, storage.Info, error) {
 func (f *FS) Open(name string) (vfs.File, error) {
 	u, remote := storage.FromPath(name)
 	if !remote {
-		return f.FS.Open(name)
+		return f.openLocal(name)
 	}
 	if kept := f.openKept(u.String()); kept != nil {
 		return kept, nil
@@ -231,6 +236,7 @@ func (f *FS) Open(name string) (vfs.File, error) {
 func (f *FS) Stat(name string) (fs.FileInfo, error) {
 	u, remote := storage.FromPath(name)
 	if !remote {
+		defer meter.Local(f.ctx, 0)()
 		return f.FS.Stat(name)
 	}
 	_, info, err := f.find(u)
@@ -243,6 +249,7 @@ func (f *FS) Stat(name string) (fs.FileInfo, error) {
 // Lstat does the same as Stat for objects, because they have no links.
 func (f *FS) Lstat(name string) (fs.FileInfo, error) {
 	if _, remote := storage.FromPath(name); !remote {
+		defer meter.Local(f.ctx, 0)()
 		return f.FS.Lstat(name)
 	}
 	return f.Stat(name)
@@ -279,6 +286,7 @@ func (f *FS) ReadDir(name string) ([]fs.DirEntry, error) {
 	if err := refuse("readdir", name); err != nil {
 		return nil, err
 	}
+	defer meter.Local(f.ctx, 0)()
 	return f.FS.ReadDir(name)
 }
 

@@ -26,6 +26,9 @@ func AfterFailure(r *history.Record) Text {
 		return text("Give another %v, or a %v that states what happens to the data in the output.", literal("--out"),
 			literal("--mode"))
 	case model.ReasonOutOfMemory:
+		if r.Plan == nil && len(r.Stages) == 0 && !j.local() {
+			return text("Give the coordinators more memory, or the job fewer files.")
+		}
 		return text("Give %v a larger %v, or fewer %v.", j.processes(), literal("--memory-limit"), literal("--threads"))
 	case model.ReasonDiskFull:
 		return text("Free space on the disk of the output, or give %v a %v with more space.", j.processes(),
@@ -35,6 +38,8 @@ func AfterFailure(r *history.Record) Text {
 			"a larger %v.", literal("sluice get executors"), literal("--executor-timeout"))
 	case model.ReasonExecutorLost, model.ReasonFetchFailed, model.ReasonCorruption:
 		return text("Check the disks and the network of %v, and run the job again.", j.machine())
+	case model.ReasonTimeout:
+		return text("Give the job a larger %v, or less input. The message states what it was doing.", literal("--timeout"))
 	case model.ReasonFilesLost:
 		return text("Find the program that removes files in or next to the output while a job runs, and run the job again.")
 	case model.ReasonVerification:

@@ -111,6 +111,7 @@ class JobOptions(TLSOptions, total=False):
     csv_bom: bool
     buckets: int
     max_partition_values: int
+    timeout: str
     compact: bool
     compact_after: str
     unify: bool
@@ -194,6 +195,7 @@ class LayoutOptions(TLSOptions, total=False):
     csv_bom: bool
     buckets: int
     max_partition_values: int
+    timeout: str
     unify: bool
     pool: str
     max_threads: int
@@ -267,6 +269,7 @@ class QueryKeys(TLSOptions, total=False):
     json_rows: str
     max_record_size: Size
     csv_bom: bool
+    timeout: str
     pool: str
     max_threads: int
     max_memory: Size
@@ -305,6 +308,7 @@ class CompactOptions(TLSOptions, total=False):
     delta: bool
     file_buckets: Literal["keep", "ignore"]
     writers_per_task: int
+    timeout: str
     unify: bool
     memory_limit: Size
     temp_dir: Path | Iterable[Path]

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/internal/version"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -51,6 +52,7 @@ func (c *Client) sendOnce(ctx context.Context, r request) ([]byte, *Error) {
 	if failed := c.auth.authorize(prepared, body); failed != nil {
 		return nil, failed
 	}
+	defer meter.Remote(ctx, 0)()
 	answer, err := c.http.Do(prepared)
 	if err != nil {
 		return nil, &Error{Sent: !errors.As(err, new(notAllowed)), text: err.Error()}

@@ -100,6 +100,8 @@ type JobSpec struct {
 	Widen bool `protobuf:"varint,402,opt,name=widen" json:"widen,omitempty"`
 	// Whether a repeated append adds the rows of those partitions of its key that are empty.
 	Refill bool `protobuf:"varint,780,opt,name=refill" json:"refill,omitempty"`
+	// The time after its submission at which the job fails, such as "2h"; empty or "0" means no limit.
+	Timeout string `protobuf:"bytes,920,opt,name=timeout" json:"timeout,omitempty"`
 	// Whether a compaction writes all files again that lack a column of their dataset.
 	Unify bool `protobuf:"varint,480,opt,name=unify" json:"unify,omitempty"`
 	// Whether the numbers in the names of the output's files are buckets, one of the values of model.FileBuckets.
@@ -482,6 +484,13 @@ func (x *JobSpec) GetRefill() bool {
 		return x.Refill
 	}
 	return false
+}
+
+func (x *JobSpec) GetTimeout() string {
+	if x != nil {
+		return x.Timeout
+	}
+	return ""
 }
 
 func (x *JobSpec) GetUnify() bool {
@@ -1685,6 +1694,8 @@ type JobStatus struct {
 	Schedule *ScheduleStatus `protobuf:"bytes,140,opt,name=schedule" json:"schedule,omitempty"`
 	// The schedule that started this job; empty for other jobs.
 	RunOf string `protobuf:"bytes,141,opt,name=run_of,json=runOf" json:"run_of,omitempty"`
+	// Problems that the plan predicts, while the job has not ended.
+	Warnings []string `protobuf:"bytes,921,rep,name=warnings" json:"warnings,omitempty"`
 	// The id of the submission that started the job; empty if it had none, or if the coordinator has an older version.
 	Request       string `protobuf:"bytes,170,opt,name=request" json:"request,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1852,6 +1863,13 @@ func (x *JobStatus) GetRunOf() string {
 		return x.RunOf
 	}
 	return ""
+}
+
+func (x *JobStatus) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 func (x *JobStatus) GetRequest() string {
@@ -2870,7 +2888,7 @@ var File_sluice_model_v1_job_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\x96\x14\n" +
+	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xb1\x14\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -2917,7 +2935,8 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\fbloom_filter\x18K \x03(\tR\vbloomFilter\x12\x14\n" +
 	"\x05delta\x18L \x01(\bR\x05delta\x12\x15\n" +
 	"\x05widen\x18\x92\x03 \x01(\bR\x05widen\x12\x17\n" +
-	"\x06refill\x18\x8c\x06 \x01(\bR\x06refill\x12\x15\n" +
+	"\x06refill\x18\x8c\x06 \x01(\bR\x06refill\x12\x19\n" +
+	"\atimeout\x18\x98\a \x01(\tR\atimeout\x12\x15\n" +
 	"\x05unify\x18\xe0\x03 \x01(\bR\x05unify\x12\"\n" +
 	"\ffile_buckets\x18\xf8\x05 \x01(\tR\vfileBuckets\x12\x19\n" +
 	"\bno_fsync\x18M \x01(\bR\anoFsync\x12(\n" +
@@ -3044,7 +3063,7 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\tbytes_out\x18\a \x01(\v2\x17.sluice.model.v1.FigureR\bbytesOut\x12!\n" +
 	"\finput_format\x18\b \x01(\tR\vinputFormat\x12\x1f\n" +
 	"\vinput_codec\x18\t \x01(\tR\n" +
-	"inputCodec\"\xb8\x06\n" +
+	"inputCodec\"\xd5\x06\n" +
 	"\tJobStatus\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3066,7 +3085,8 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x06failed\x18- \x01(\v2\x1b.sluice.model.v1.TaskStatusR\x06failed\x12!\n" +
 	"\ftrace_parent\x18n \x01(\tR\vtraceParent\x12<\n" +
 	"\bschedule\x18\x8c\x01 \x01(\v2\x1f.sluice.model.v1.ScheduleStatusR\bschedule\x12\x16\n" +
-	"\x06run_of\x18\x8d\x01 \x01(\tR\x05runOf\x12\x19\n" +
+	"\x06run_of\x18\x8d\x01 \x01(\tR\x05runOf\x12\x1b\n" +
+	"\bwarnings\x18\x99\a \x03(\tR\bwarnings\x12\x19\n" +
 	"\arequest\x18\xaa\x01 \x01(\tR\arequest\"\x98\x02\n" +
 	"\x0eScheduleStatus\x12.\n" +
 	"\x04next\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04next\x12\x18\n" +

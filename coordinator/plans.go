@@ -1,0 +1,180 @@
+package coordinator
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"runtime"
+	"runtime/metrics"
+	"slices"
+	"time"
+
+	"github.com/sluice-engine/sluice/coordinator/core"
+	"github.com/sluice-engine/sluice/internal/meter"
+	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+)
+
+const (
+	// measureEvery is the interval at which running plans are measured.
+	measureEvery = 25 * time.Millisecond
+	// measureStep is the unit in which memory is reported, so that few measurements are events.
+	measureStep = 4 << 20
+	// heldPerRead is an upper bound for the memory that a waiting plan holds for each byte that it has read.
+	heldPerRead = 16
+	// collectEvery is the least time between two collections of garbage that only serve the measurement.
+	collectEvery = 500 * time.Millisecond
+	// abandonAfter is how long a cancelled plan may take to return. A read of a local file cannot be interrupted.
+	abandonAfter = 2 * time.Second
+)
+
+// planning is a plan in progress.
+type planning struct {
+	stop  context.CancelFunc
+	meter *meter.Meter
+}
+
+// plan plans a job in a new goroutine.
+func (co *Coordinator) plan(a core.PlanJob) {
+	slots, memory := 0, int64(0)
+	for _, e := range co.core.Executors() {
+		if e.State != model.ExecutorAlive {
+			continue
+		}
+		slots += e.Slots
+		each := e.Memory / int64(max(e.Slots, 1))
+		isSmaller := each > 0 && each < memory
+		if memory == 0 || isSmaller {
+			memory = each
+		}
+	}
+	ctx, stop := context.WithCancel(co.work)
+	ctx, m := meter.With(ctx)
+	co.plans[a.Job] = planning{stop: stop, meter: m}
+	co.workers.Go(func() {
+		defer stop()
+		// An ordinary job must not stop an older coordinator, also not one whose version is unknown.
+		if co.c.AllRead != nil && co.c.AllRead(model.VersionOwnSlices) != nil {
+			a.OwnSlices = false
+		}
+		p, err := unlessAbandoned(ctx, m, func() (layout.Job, error) {
+			return co.c.Work.Plan(ctx, a, max(slots, 1), memory)
+		})
+		answer := core.Event(core.Planned{Job: a.Job, Plan: p})
+		if err != nil {
+			answer = core.PlanFailed{Job: a.Job, Failure: co.planFailure(a.Job, err)}
+		}
+		co.enqueueThen(answer, func(*core.Core) { delete(co.plans, a.Job) })
+	})
+}
+
+// unlessAbandoned returns the result of plan, and its panic as an error. If ctx is cancelled and plan does not return,
+// its goroutine is left behind as soon as it holds no claim; it cannot take one afterwards.
+func unlessAbandoned(ctx context.Context, m *meter.Meter, plan func() (layout.Job, error)) (layout.Job, error) {
+	var p layout.Job
+	var err error
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		defer parallel.Recover(&err)
+		p, err = plan()
+	}()
+	select {
+	case <-done:
+		return p, err
+	case <-ctx.Done():
+	}
+	again := time.NewTicker(abandonAfter)
+	defer again.Stop()
+	for {
+		select {
+		case <-done:
+			return p, err
+		case <-again.C:
+			if m.Abandon() {
+				return layout.Job{}, ctx.Err()
+			}
+		}
+	}
+}
+
+// planFailure returns the failure of a job whose plan has returned an error.
+func (co *Coordinator) planFailure(job model.JobID, err error) model.Failure {
+	if p := new(parallel.PanicError); errors.As(err, &p) {
+		co.c.Logger.Error("the plan of a job has panicked", "job", job, "error", err, "stack", string(p.Stack))
+		return *model.Failf(model.ReasonInternal,
+			"the plan failed because of a bug in Sluice, and the log has the stack: %w", err)
+	}
+	return *model.AsFailure(err, model.ReasonInternal)
+}
+
+// measurer is the state of the measurement of plans. The goroutine of the event loop owns it.
+type measurer struct {
+	ticker    *time.Ticker // nil while there is no plan
+	last      core.PlansMeasured
+	outdated  bool // plans have changed since the last collection of garbage that the measurer has caused
+	collected time.Time
+}
+
+// nextMeasurement returns a channel that is ready when the plans must be measured; nil if there is nothing to measure.
+func (co *Coordinator) nextMeasurement() <-chan time.Time {
+	m := &co.measurer
+	if len(co.plans) == 0 || co.c.Core.PlanMemory == 0 {
+		m.ticker = nil
+		return nil
+	}
+	if m.ticker == nil {
+		m.ticker = time.NewTicker(measureEvery)
+	}
+	return m.ticker.C
+}
+
+var activities = map[meter.Activity]core.PlanActivity{
+	meter.Computes: core.PlanComputes, meter.Waits: core.PlanWaits, meter.Hangs: core.PlanHangs,
+	meter.Idle: core.PlanIdle,
+}
+
+// measurePlans returns the state of the plans, or nil if it has not changed.
+func (co *Coordinator) measurePlans() core.Event {
+	m := &co.measurer
+	now := core.PlansMeasured{Heap: liveHeap() / measureStep * measureStep}
+	computes := false
+	for _, job := range slices.Sorted(maps.Keys(co.plans)) {
+		activity, read := co.plans[job].meter.Sample()
+		computes = computes || activity == meter.Computes
+		now.Plans = append(now.Plans,
+			core.PlanUse{Job: job, Activity: activities[activity], Bytes: read * heldPerRead / measureStep * measureStep})
+	}
+	changed := !slices.Equal(now.Plans, m.last.Plans)
+	m.outdated = m.outdated || changed
+	// Only a collection updates the size of the heap, and plans that wait cause none. Without one, the memory of a
+	// finished plan would keep the others in line.
+	matters := !computes && now.Heap > co.c.Core.PlanMemory/4
+	if matters && m.outdated && time.Since(m.collected) >= collectEvery {
+		m.outdated, m.collected = false, time.Now()
+		co.workers.Go(runtime.GC)
+	}
+	if !changed && now.Heap == m.last.Heap {
+		return nil
+	}
+	m.last = now
+	return now
+}
+
+// liveHeap returns the bytes that were in use at the last collection of garbage.
+func liveHeap() int64 {
+	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(sample)
+	return int64(sample[0].Value.Uint64())
+}
+
+// resign records that the coordinator stops in order, so that the next one counts no death for the plans.
+func (co *Coordinator) resign() {
+	if len(co.plans) == 0 {
+		return
+	}
+	if err := co.batch(request{event: core.Resign{}}, 0); err != nil {
+		co.c.Logger.Debug("the orderly stop cannot be recorded", "error", err)
+	}
+}

@@ -1,0 +1,35 @@
+package node
+
+import (
+	"cmp"
+	"os"
+	"runtime/debug"
+
+	"github.com/sluice-engine/sluice/internal/memory"
+)
+
+// assumedMemory is the memory of a coordinator that has neither a container nor a stated limit. It is the least that
+// the manual recommends, because the other programs on the machine are not known.
+const assumedMemory = 512 << 20
+
+// garbagePercent is the value of GOGC without a known limit. With it, one plan may take 300 MiB of assumedMemory.
+const garbagePercent = 50
+
+// settleMemory returns the memory of the process, and makes the garbage collector keep to it. stated is 0 for none. An
+// assumed limit is not given to the collector, which would run all the time if the state were larger.
+func settleMemory(stated int64) int64 {
+	limit := stated
+	if found, err := memory.Find(); limit == 0 && err == nil && found.Cgroup {
+		limit = found.Bytes
+	}
+	if limit > 0 && os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(limit / 4 * 3) // the rest is for the program, the pages of the journal, and DuckDB
+	}
+	if limit == 0 && os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(garbagePercent)
+	}
+	return cmp.Or(limit, assumedMemory)
+}
+
+// planMemory returns the size of the heap up to which several plans run at a time. Garbage can double it.
+func planMemory(limit int64) int64 { return limit / 8 * 3 }
