@@ -255,15 +255,15 @@ func (t *diagnosis) canServe(x, bad *executor) bool {
 func (t *diagnosis) replace(x *executor, why string) {
 	on := x.incarnation()
 	t.setAside(x, t.j, scheduler.CannotServe, why)
-	var only []model.AttemptID
-	for _, id := range t.held[on] {
-		if len(t.sched.Holders(id)) > 1 { // a copy is available at once, while a new output takes a task
-			t.append(Entry{OutputDropped: &OutputDropped{Attempt: id, On: on, Why: why}})
-		} else {
-			only = append(only, id)
+	// The tasks that run again can need outputs of earlier stages on the same holder. If each stage took a remedy of its
+	// own, a job with many stages would exceed maxRemedies.
+	for range t.j.Stages {
+		held, _ := t.sched.NeededOutputs(t.j.ID)
+		if len(held[on]) == 0 {
+			break
 		}
+		t.giveUp(held[on], on, why)
 	}
-	t.loseOutputs(only, why)
 	// Its map attempts are stopped, because they would add outputs. Its other attempts continue.
 	t.stopAttemptsOn(x, t.j, why, func(s scheduler.Shape) bool { return s.Kind == model.TaskMap })
 	// The slowest holder has set the pace of all links, so the measurements do not describe the others.
@@ -272,6 +272,19 @@ func (t *diagnosis) replace(x *executor, why string) {
 	for _, l := range t.j.fetches.links {
 		l.abandoned = l.abandoned || (l.holder == x && l.silent())
 	}
+}
+
+// giveUp ends the use of some outputs on a holder.
+func (t *diagnosis) giveUp(outputs []model.AttemptID, on model.Incarnation, why string) {
+	var only []model.AttemptID
+	for _, id := range outputs {
+		if len(t.sched.Holders(id)) > 1 { // a copy is available at once, while a new output takes a task
+			t.append(Entry{OutputDropped: &OutputDropped{Attempt: id, On: on, Why: why}})
+		} else {
+			only = append(only, id)
+		}
+	}
+	t.loseOutputs(only, why)
 }
 
 // readerAtFault reports whether a link shows that its reader is at fault.
