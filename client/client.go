@@ -96,7 +96,7 @@ func (o Options) run(ctx context.Context, spec JobSpec) (st JobStatus, err error
 	if err != nil {
 		return st, err
 	}
-	if spec.Mode == ModeCompact {
+	if spec.Mode == ModeCompact || spec.KeepOptions {
 		run := func(ctx context.Context, spec JobSpec) (JobStatus, error) { return embedded.Run(ctx, e, spec, o.Watch) }
 		return compaction.Finish(ctx, spec, run, func(st *JobStatus) { o.report(ctx, h, st) })
 	}

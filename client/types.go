@@ -95,6 +95,8 @@ type Leftover = publish.Leftover
 //		FilesMarked  int64 // as read, by --from-now
 //		Rows         int64 // written
 //		FilesWritten int64
+//		// Continues reports that a job with Again has only added the rows that the job before it had left.
+//		Continues bool
 //	}
 type ReadRun = readlist.Run
 
@@ -142,6 +144,8 @@ type AsideFile = status.AsideFile
 //		// newest first.
 //		NumDuplicates int64
 //		Duplicates    []AsideFile
+//		// Warnings are about rows that were read, and that the output lacks.
+//		Warnings []string
 //
 //		// Claimed reports that a job writes to the output, or has died there.
 //		Claimed bool
@@ -633,6 +637,9 @@ type JobID = model.JobID
 //		AsTheyAre []string
 //		// AllowLoss permits a job with Again to remove rows that it cannot read again.
 //		AllowLoss bool
+//		// KeepOptions makes a job with Again read each file with the options with which it was read before. Files that need
+//		// different options are read by several jobs, one after the other.
+//		KeepOptions bool
 //
 //		// Base is the directory below which directories named column=value are read as columns; empty means the inputs
 //		// themselves.
@@ -1205,7 +1212,7 @@ const (
 //		Deleted int64
 //		// Table is set for a job whose output is a table.
 //		Table *TableReceipt
-//		// LaterFiles is the number of files that a compaction has left to the next job.
+//		// LaterFiles is the number of files that a compaction, or a job with KeepOptions, has left to the next job.
 //		LaterFiles int64
 //
 //		Verified VerifyLevel

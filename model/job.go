@@ -158,6 +158,9 @@ type JobSpec struct {
 	AsTheyAre []string `json:"as_they_are,omitempty"`
 	// AllowLoss permits a job with Again to remove rows that it cannot read again.
 	AllowLoss bool `json:"allow_loss,omitempty"`
+	// KeepOptions makes a job with Again read each file with the options with which it was read before. Files that need
+	// different options are read by several jobs, one after the other.
+	KeepOptions bool `json:"keep_options,omitempty"`
 
 	// Base is the directory below which directories named column=value are read as columns; empty means the inputs
 	// themselves.

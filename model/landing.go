@@ -32,6 +32,9 @@ const DefaultSettle = 30 * time.Second
 // NotMoved is the value of JobSpec.MovedFrom for files that only look like those of another input.
 const NotMoved = "none"
 
+// FilesLeftNote begins the note of a job with KeepOptions that leaves files to the next job.
+const FilesLeftNote = "warning: another job has to read "
+
 // MaxSetAside is the number of files that a receipt names as set aside, and as duplicates.
 const MaxSetAside = 100
 
@@ -81,6 +84,9 @@ func (s *JobSpec) validateLanding(bad func(field, format string, a ...any)) {
 	}
 	if s.AllowLoss && !s.Again {
 		bad("allow_loss", "it is for jobs that read files again: add --again, or remove it")
+	}
+	if s.KeepOptions && !s.Again {
+		bad("keep_options", "it is for jobs that read files again: add --again, or remove it")
 	}
 	if !s.New {
 		for field, value := range map[string]string{
@@ -135,14 +141,12 @@ func (s *JobSpec) validateAgain(bad func(field, format string, a ...any)) {
 		bad("again", "it reads the files of the list, and --from-now reads none: remove one of them")
 	case s.NamesOutTable():
 		bad("again", "%s", NotAgainInTables)
-	case len(s.PartitionBy) == 0 && len(s.AsTheyAre) == 0:
+	case len(s.PartitionBy) == 0 && len(s.AsTheyAre) == 0 && !s.KeepOptions:
 		bad("again", "it replaces partitions: give their columns with --partition-by, as in the jobs with --new; "+
 			"for an output without partitions, name the files that have changed with --as-they-are")
-	case s.Where == "" && len(s.AsTheyAre) == 0: // otherwise the plan names the partitions
+	case s.Where == "" && len(s.AsTheyAre) == 0 && len(s.PartitionBy) > 0: // otherwise the plan names the partitions
 		bad("again", "select the partitions to replace with --where, such as \"%s = '...'\"",
 			DirectoryColumn(s.PartitionBy[0]))
-	case s.Widen:
-		bad("widen", "not with --again, which keeps the types of the output: remove it")
 	case s.Changed == ChangedRead:
 		bad("changed", "not with --again: remove --changed, and name the files that have changed with --as-they-are")
 	case s.Duplicates == DuplicatesRead:

@@ -76,7 +76,7 @@ type Receipt struct {
 	Deleted int64 `json:"rows_deleted,omitempty"`
 	// Table is set for a job whose output is a table.
 	Table *TableReceipt `json:"table,omitempty"`
-	// LaterFiles is the number of files that a compaction has left to the next job.
+	// LaterFiles is the number of files that a compaction, or a job with KeepOptions, has left to the next job.
 	LaterFiles int64 `json:"files_left,omitempty"`
 
 	Verified VerifyLevel `json:"verified"`

@@ -136,7 +136,7 @@ var additions = []addition{
 		exclusive: "file_buckets",
 		features:  map[Feature]string{FeatureHiveBuckets: "compactions of bucketed tables of Hive and Trino"},
 	},
-	{version: VersionRepairs, exclusive: "as_they_are allow_loss"},
+	{version: VersionRepairs, exclusive: "as_they_are allow_loss keep_options"},
 	{
 		version: VersionRepairs,
 		features: map[Feature]string{

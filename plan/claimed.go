@@ -41,7 +41,7 @@ func CheckStillEmpty(ctx context.Context, fsys vfs.FS, s *survey.Survey) error {
 // input and before it claimed the output would be lost.
 func Replaces(s *survey.Survey, old []layout.OldFile) ([]layout.OldFile, error) {
 	if s.Spec.Again {
-		return s.ReplacedAgain(old)
+		return replacedAgain(s, old)
 	}
 	if s.Nothing != "" { // it changes only its read list
 		return nil, nil
@@ -61,6 +61,15 @@ func Replaces(s *survey.Survey, old []layout.OldFile) ([]layout.OldFile, error) 
 		return slices.Concat(readFrom(s.Files(), s.Spec.Out), overwritten, commit.Summaries(old)), err
 	}
 	return replacedByOverwrite(s, old)
+}
+
+// replacedAgain is Replaces for a job with --again.
+func replacedAgain(s *survey.Survey, old []layout.OldFile) ([]layout.OldFile, error) {
+	replaced, err := s.ReplacedAgain(old)
+	if err != nil || !s.Rewrites() {
+		return replaced, err
+	}
+	return slices.Concat(replaced, readFrom(s.Files(), s.Spec.Out)), checkSameFiles(s, old)
 }
 
 // replacedByOverwrite is Replaces for a job that overwrites its output, which can be one of its inputs.

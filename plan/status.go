@@ -46,7 +46,7 @@ func Status(ctx context.Context, fsys vfs.FS, out string, o StatusOptions) (*sta
 
 // statusOfFiles is Status for an output of plain files.
 func statusOfFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*status.Output, error) {
-	s, err := landing.StatusOf(ctx, fsys, spec.Out, spec.ReadList)
+	s, places, err := landing.StatusOf(ctx, fsys, spec.Out, spec.ReadList)
 	if err != nil {
 		return nil, err
 	}
@@ -56,6 +56,7 @@ func statusOfFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*statu
 	found, _, err := compact.List(ctx, fsys, &spec)
 	switch {
 	case errors.Is(err, model.ErrNoFiles) && (s.Version > 0 || s.Claimed || s.Description != nil):
+		landing.WarnOfRemoved(s, places, nil)
 		return s, nil
 	case errors.Is(err, model.ErrNoFiles) || errors.Is(err, fs.ErrNotExist):
 		return nil, model.Failf(model.ReasonUser,
@@ -70,6 +71,7 @@ func statusOfFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*statu
 		s.Bytes += f.Size
 	}
 	s.Partitions = int64(len(dirs))
+	landing.WarnOfRemoved(s, places, dirs)
 	if !slices.ContainsFunc(found, func(f parquet.Found) bool { _, other := formats.Of(f.Path); return !other }) {
 		s.Rows = -1
 		return s, nil

@@ -146,6 +146,8 @@ func (j *jobFlags) bindLanding(c *cobra.Command) {
 		"with --again: replace the rows of the file `PATH`, which was corrected, has grown or was removed, by those that it has now; a directory stands for its changed and grown files; with --from-now: mark only these files; may be repeated")
 	j.option(c, sectionLanding, "allow_loss",
 		"with --again: also remove rows that cannot be read again, because their files are gone or other jobs have added them")
+	j.option(c, sectionLanding, "keep_options",
+		"with --again: read each file with the options with which it was read before, such as --date-format or --type; files that need different options take one job each, and their rows are missing until it has ended")
 }
 
 // bindInput defines the flags that select columns and rows of the input.

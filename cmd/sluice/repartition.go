@@ -153,7 +153,7 @@ func (a *app) runHere(ctx context.Context, j job, from arrival, progress string)
 	if j.IsSchedule() {
 		return a.scheduleHere(ctx, j, from, progress)
 	}
-	if j.Mode == model.ModeCompact {
+	if j.Mode == model.ModeCompact || j.KeepOptions {
 		return a.compactHere(ctx, j, from, progress)
 	}
 	st, files, err := a.runEmbedded(ctx, j, from, progress)
@@ -242,7 +242,7 @@ func (a *app) runThere(ctx context.Context, f clusterFlags, j job, from arrival,
 				spec = next // the coordinator has an earlier version, or another one of the cluster has
 			}
 		}
-		if j.Mode == model.ModeCompact {
+		if j.Mode == model.ModeCompact || j.KeepOptions {
 			st, err := compaction.Finish(ctx, j.JobSpec, func(ctx context.Context, spec model.JobSpec) (model.JobStatus, error) {
 				return run(ctx, spec, func(model.JobStatus) {})
 			}, a.reportEnd)

@@ -32,6 +32,8 @@ type Output struct {
 	// newest first.
 	NumDuplicates int64       `json:"files_duplicate"`
 	Duplicates    []AsideFile `json:"duplicates"`
+	// Warnings are about rows that were read, and that the output lacks.
+	Warnings []string `json:"warnings,omitempty"`
 
 	// Claimed reports that a job writes to the output, or has died there.
 	Claimed bool `json:"claimed"`

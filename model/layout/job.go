@@ -32,7 +32,7 @@ type Job struct {
 	Demand Demand
 	// Skipped are files that cannot be read. InputFiles does not include them.
 	Skipped []model.BadFile
-	// LaterFiles is the number of files that a compaction leaves to the next job.
+	// LaterFiles is the number of files that a compaction, or a job with --keep-options, leaves to the next job.
 	LaterFiles int64
 	// Notes are lines for the receipt and the plan; see model.Receipt.
 	Notes []string

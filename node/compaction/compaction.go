@@ -1,5 +1,5 @@
 // Package compaction runs the jobs that one compaction needs. A job merges the files of one schema, or a limited size
-// of a table, and reports how many files it has left.
+// of a table, and reports how many files it has left. A job with --keep-options is repeated in the same way.
 //
 // It is internal to Sluice. Programs use package client.
 package compaction
@@ -39,13 +39,14 @@ func Finish(ctx context.Context, spec model.JobSpec, run RunFunc,
 		}
 		ended(&st)
 		if err != nil || !continues(done, &st) {
-			return withEarlier(done, st), err
+			return withEarlier(done, st, spec.Again), err
 		}
 		done = append(done, st.Receipt)
-		spec.Key = ""  // a cluster would return the job that has ended
 		if limit > 0 { // the jobs share the time
 			spec.Timeout = max(limit-time.Since(first), time.Millisecond).Round(time.Millisecond).String()
 		}
+		spec.Key = ""        // a cluster would return the job that has ended
+		spec.AsTheyAre = nil // the read list has these files now
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
@@ -12,7 +13,8 @@ import (
 )
 
 // withEarlier returns the state of the last job of a compaction, with a receipt that includes the jobs before it.
-func withEarlier(done []*model.Receipt, last model.JobStatus) model.JobStatus {
+// again reports that they are jobs with --again instead.
+func withEarlier(done []*model.Receipt, last model.JobStatus, again bool) model.JobStatus {
 	if len(done) == 0 {
 		return last
 	}
@@ -24,8 +26,11 @@ func withEarlier(done []*model.Receipt, last model.JobStatus) model.JobStatus {
 		sum = add(sum, last.Receipt)
 	} else { // the figures of its receipt are those of files that were removed again
 		f := *cmp.Or(last.Failure, &model.Failure{Reason: model.ReasonKilled, Message: string(last.State)})
-		f.Message = fmt.Sprintf("%d files are merged into %d, but the job for the other files has not succeeded: %s",
-			sum.FilesIn, sum.FilesOut, f.Message)
+		state := fmt.Sprintf("%d files are merged into %d", sum.FilesIn, sum.FilesOut)
+		if again {
+			state = "the partitions have the rows of only " + model.NumberOf(sum.FilesIn, "file") + " until the command is repeated"
+		}
+		f.Message = state + ", but the job for the other files has not succeeded: " + f.Message
 		last.Failure, sum.Failure = &f, &f
 	}
 	sum.Job = last.Job
@@ -42,7 +47,7 @@ func withEarlier(done []*model.Receipt, last model.JobStatus) model.JobStatus {
 func add(sum model.Receipt, next *model.Receipt) model.Receipt {
 	outdated := compact.NoteOfFilesLeft(filesLeft(&sum), sum.Table != nil)
 	sum.Notes = slices.DeleteFunc(union(sum.Notes, next.Notes), func(note string) bool {
-		return note == outdated && !slices.Contains(next.Notes, note)
+		return (note == outdated || strings.HasPrefix(note, model.FilesLeftNote)) && !slices.Contains(next.Notes, note)
 	})
 	sum.BadFiles = model.ShortBadFiles(union(sum.BadFiles, next.BadFiles), model.MaxBadFiles)
 	sum.LaterFiles = next.LaterFiles

@@ -229,7 +229,7 @@ func (s *simulation) check() {
 	if len(ids) == 0 {
 		return
 	}
-	st, err := landing.StatusOf(s.Context(), s.start(-1).reader(), s.path("mart"), "")
+	st, _, err := landing.StatusOf(s.Context(), s.start(-1).reader(), s.path("mart"), "")
 	s.must(err)
 	if st.FilesKnown*rowsInFile != int64(len(ids)) || st.Totals.Rows != int64(len(ids)) {
 		s.Fatalf("the mart has %d rows, and its list %d files with %d rows", len(ids), st.FilesKnown, st.Totals.Rows)

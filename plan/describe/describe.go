@@ -36,13 +36,14 @@ var ErrOtherDescription = errors.New("the description of the output has changed"
 type describer struct {
 	spec   *model.JobSpec
 	schema *schemas.Schema
-	forms  *model.Forms // of a query; see survey.Survey
+	forms  *model.Forms                  // of a query; see survey.Survey
+	again  func(model.Forms) model.Forms // survey.Survey.FormsAgain
 }
 
 // Next returns the description that the job publishes; nil if it leaves that of its output unchanged. The
 // caller holds the claim on the output.
 func Next(ctx context.Context, fsys vfs.FS, s *survey.Survey) (*layout.DescriptionChange, error) {
-	d := &describer{spec: &s.Spec, schema: s.Schema, forms: s.Forms}
+	d := &describer{spec: &s.Spec, schema: s.Schema, forms: s.Forms, again: s.FormsAgain}
 	switch {
 	case s.Nothing != "":
 		return nil, nil
@@ -158,6 +159,9 @@ func (d *describer) describeOutput(before *description.Description, hasRows bool
 	}
 	after := &description.Description{Format: d.spec.Format, Covered: before.Covered, Forms: d.formsAfter(before.Forms)}
 	after.Forms = d.schema.Declared.AddTo(after.Forms, before.Forms)
+	if d.again != nil {
+		after.Forms = d.again(after.Forms)
+	}
 	valued, err := d.valuedPaths(hasRows)
 	if err != nil {
 		return nil, err

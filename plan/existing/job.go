@@ -16,8 +16,6 @@ func CannotRewrite(spec *model.JobSpec, d *DataSet) string {
 	case !d.HasFiles() && !d.Text():
 	case d.Format != model.FormatParquet:
 		return "only Parquet files are written again"
-	case spec.Again:
-		return "a job with --again" + writes
 	case spec.ShuffleRows != "":
 		return "a job with --shuffle-rows" + writes
 	case spec.NoFsync && !spec.Widen:

@@ -15,6 +15,7 @@ func (c *comparison) listAgain(f parquet.Found, e readlist.Entry) {
 	switch {
 	case e.State.HasRows():
 		c.run.Listed = append(c.run.Listed, f)
+		c.run.setOrigin(f.Path, e)
 		c.addRun(e)
 	case e.State != readlist.NoRows:
 		c.substitutes = append(c.substitutes, File{Found: f, sum: e.Sum, values: e.Values})
@@ -54,6 +55,7 @@ func (c *comparison) selectListed(ctx context.Context, files []File) error {
 			continue
 		case c.named.takes(f):
 			taken = append(taken, f)
+			r.setEarlier(f)
 			r.Revised.replace(f.grownFrom...)
 		case f.altered():
 			c.addAltered(f)

@@ -46,16 +46,11 @@ func (r *Run) Gone(replaces func(dir string) bool) Gone {
 }
 
 // runsIn returns the runs that have written to some directories, if a file is gone.
-func (r *Run) runsIn(dirs func(dir string) bool) (runs readlist.Spans) {
+func (r *Run) runsIn(dirs func(dir string) bool) readlist.Spans {
 	if len(r.unread.gone) == 0 {
 		return nil
 	}
-	for _, p := range r.List.Places {
-		if dirs(p.Dir) {
-			runs = append(runs, p.Runs...)
-		}
-	}
-	return runs.With(nil)
+	return r.RunsIn(dirs)
 }
 
 // GiveUp withdraws the entries of the files that are gone, and of whose rows none stays after a job with --allow-loss,

@@ -123,10 +123,12 @@ func (r *Run) Next(job model.JobID, uuid string) (*readlist.File, *layout.ListCh
 	next.Before.FilesRead += taken.FilesRead
 	next.Before.BytesRead += taken.BytesRead
 	next.Duplicates = r.allDuplicates()
-	next.Covers = r.covers
+	next.Covers = r.covers.With(r.Again.Covers)
 	if len(r.New) > 0 && !r.spec.FromNow {
-		next.Covers = r.covers.With(readlist.Spans{{version.Number, version.Number}})
+		next.Covers = next.Covers.With(readlist.Spans{{version.Number, version.Number}})
 	}
+	next.Replaces = r.Again.Replaces
+	r.recordReading(next)
 	next.Out = r.spec.Out
 	next.Roots = r.zones.list()
 	next.SetAside, next.NumSetAside = aside, numAside
@@ -143,7 +145,8 @@ func (r *Run) Next(job model.JobID, uuid string) (*readlist.File, *layout.ListCh
 
 // runAgain returns the run of a job that reads files again.
 func (r *Run) runAgain(job model.JobID) readlist.Run {
-	run := readlist.Run{Job: job, Time: r.now.UTC(), Again: r.spec.Where, FilesRead: int64(len(r.Listed))}
+	run := readlist.Run{Job: job, Time: r.now.UTC(), Again: r.spec.Where, FilesRead: int64(len(r.Listed)),
+		Continues: r.Again.Continues}
 	if len(r.spec.PartitionBy) == 0 {
 		run.Again = readlist.AllRows
 	}
@@ -185,6 +188,9 @@ func (r *Run) appendEntry(entries []readlist.Entry, f *File, state readlist.Stat
 		Sum: f.sum, Values: f.values, Node: f.node, Run: uint32(version), Time: uint32(r.now.Unix()), State: state}}
 	e.Path, e.Dir = r.zones.place(f.Path)
 	e.Beginning = f.beginning()
+	if r.Again.Later[f.Path] {
+		e.Run = r.origins[f.Path].Run
+	}
 	if old, listed := r.zones.find(r.List, f.Path); listed {
 		e.Path = old.Path
 		if _, withdrawn := r.withdrawn[old.Path]; withdrawn {

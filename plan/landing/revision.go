@@ -64,6 +64,7 @@ func (c *comparison) setAsideAltered(f candidate) bool {
 
 // addAltered records a file that has changed or grown, and that the job does not read.
 func (c *comparison) addAltered(f candidate) {
+	c.run.setEarlier(f)
 	v := &c.run.Altered
 	v.Files = append(v.Files, f.Found)
 	v.replace(f.grownFrom...)

@@ -12,6 +12,7 @@
 //	snapshots.go    equal files that are no duplicates; inplace.go finds out whether the file of an entry exists
 //	again.go        the files that --again reads; gone.go counts those that it cannot read
 //	revision.go     files that have changed or grown; named.go has the paths of --as-they-are
+//	readings.go     the options with which the runs have read their files
 //	table.go        the list of a table
 package landing
 
@@ -45,6 +46,9 @@ type Run struct {
 
 	// Writer describes the job for later jobs. The caller sets it.
 	Writer readlist.Writer
+	// Reading describes how the job reads its files; nil if it reads none. The caller sets it, and Again.
+	Reading *readlist.Reading
+	Again   Rereading
 
 	// New are the files that the list lacks, ordered by path. Listed are those that it has, for a job that reads them
 	// again. Compare sets both, and Notes.
@@ -66,6 +70,7 @@ type Run struct {
 	covers  readlist.Spans   // see readlist.Header
 	// withdrawn has the entries whose rows the job removes, by Entry.Path.
 	withdrawn map[uint64]readlist.Entry
+	origins   map[string]readlist.Entry // see EntryOf
 }
 
 // unread has what a job finds in its input or in its list, and does not read.

@@ -4,10 +4,12 @@ import (
 	"context"
 	"slices"
 
+	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/publish/readlist"
 	"github.com/sluice-engine/sluice/dataset/status"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -15,16 +17,43 @@ import (
 // maxReads limits how often a list is read because jobs publish other versions in the meantime.
 const maxReads = 3
 
-// StatusOf returns what the read list of an output reports. The paths are absolute; dir is "" for the default.
-func StatusOf(ctx context.Context, fsys vfs.FS, out, dir string) (*status.Output, error) {
+// StatusOf returns what the read list of an output reports, and the directories in which its jobs have left rows. The
+// paths are absolute; dir is "" for the default.
+func StatusOf(ctx context.Context, fsys vfs.FS, out, dir string) (_ *status.Output, places []string, _ error) {
 	dir = Dir(out, dir)
 	list, markers, err := loadNewest(ctx, fsys, out, dir)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	s := Describe(out, dir, list)
 	s.Claimed = markers.Claimed
-	return s, nil
+	if list == nil {
+		return s, nil, nil
+	}
+	for _, p := range list.Places {
+		if p.HasRows() && p.Dir != readlist.Anywhere {
+			places = append(places, p.Dir)
+		}
+	}
+	return s, places, nil
+}
+
+// WarnOfRemoved adds a warning to a status if some places are not among the directories that have files. Places of
+// another partitioning do not count.
+func WarnOfRemoved(s *status.Output, places []string, present map[string]bool) {
+	var names []string
+	for dir := range present {
+		names = hive.Names(dir + "/file")
+		break
+	}
+	removed := slices.DeleteFunc(slices.Clone(places), func(dir string) bool {
+		return present[dir] || (len(present) > 0 && !slices.Equal(hive.Names(dir+"/file"), names))
+	})
+	if len(removed) > 0 && !s.Claimed {
+		s.Warnings = append(s.Warnings, "jobs with --new have written partitions that have no files now, and --new does not "+
+			"read their rows again: "+model.NameSome(removed)+"; unless they were removed on purpose, run the job with "+
+			"--again --keep-options and a --where that selects them")
+	}
 }
 
 // Describe returns what a list in a directory reports. list is nil if the output has none.
@@ -64,6 +93,9 @@ func describeList(s *status.Output, list *readlist.List) {
 		if s.LastRead.IsZero() && run.FilesRead > 0 && run.Again == "" {
 			s.LastRead = run.Time
 		}
+	}
+	for _, u := range list.Unfinished {
+		s.Warnings = append(s.Warnings, u.Warning())
 	}
 	s.NumSetAside = list.NumSetAside
 	for _, a := range list.SetAside {

@@ -18,19 +18,17 @@ import (
 )
 
 // noFileLeft is the reason why a job that reads files again has no tasks.
-const noFileLeft = "no file of the read list has rows now, so the job only removes rows"
+const noFileLeft = "no file of the read list has rows for these partitions, so the job only removes rows"
 
 // surveyAgain returns the survey of a job that reads the files of the list again (model.JobSpec.Again).
 func (n *source) surveyAgain(ctx context.Context) (*survey.Survey, error) {
-	r, err := n.requestAgain()
+	selection, err := n.selectedRows()
 	if err != nil {
 		return nil, err
 	}
-	var s *survey.Survey
-	if len(n.run.Listed) > 0 {
-		if s, err = n.surveyListed(ctx, r); err != nil {
-			return nil, err
-		}
+	s, final, err := n.firstSurvey(ctx, selection)
+	if err != nil {
+		return nil, err
 	}
 	p, err := n.partitionsOf(s)
 	if err != nil {
@@ -40,48 +38,65 @@ func (n *source) surveyAgain(ctx context.Context) (*survey.Survey, error) {
 	if err != nil {
 		return nil, err
 	}
-	notes, err := n.checkAgain(ctx, p, selects)
-	switch {
-	case err != nil:
+	c, err := n.checkAgain(ctx, p, selects)
+	if err != nil {
 		return nil, err
-	case s == nil && len(n.spec.AsTheyAre) == 0 && !n.spec.AllowLoss:
-		return nil, model.Failf(model.ReasonUser, "again: the output %s has read no rows yet: run the job with --new",
-			r.Spec.Out)
-	case s == nil:
-		s = &survey.Survey{Nothing: noFileLeft, Spec: n.spec, Notes: r.Notes, Landing: n.run}
 	}
-	s = s.WithNotes(notes...)
+	if s == nil && len(n.spec.AsTheyAre) == 0 && !n.spec.AllowLoss {
+		return nil, model.Failf(model.ReasonUser, "again: the output %s has read no rows yet: run the job with --new",
+			n.spec.Out)
+	}
+	onRows, err := n.notesOnRows(ctx, c, p, selects)
+	if err != nil {
+		return nil, err
+	}
+	n.run.Listed = filesOf(c.groups)
+	if !final {
+		if s, err = n.surveyListed(ctx, c.reading, selection); err != nil {
+			return nil, err
+		}
+	}
+	if s == nil {
+		s = &survey.Survey{Nothing: noFileLeft, Spec: n.spec, Notes: n.notes, Landing: n.run}
+	} else {
+		n.run.Reading = recordOf(c.reading, s)
+	}
+	s = s.WithNotes(slices.Concat(c.notes, onRows, n.recordStep(c))...)
+	for _, place := range n.run.List.Places {
+		if len(p.names) > 0 && selects.has(place.Dir) && !n.run.Again.Continues {
+			n.run.Again.Replaces = append(n.run.Again.Replaces, place.Dir)
+		}
+	}
+	s.FormsAgain, s.LaterFiles = n.formsAfter(c.reading), int64(len(filesOf(c.later)))
 	s.ReplacedAgain = func(old []layout.OldFile) ([]layout.OldFile, error) { return n.replaced(old, selects) }
 	return s, nil
 }
 
-// requestAgain returns the request for the rows of the selected partitions.
-func (n *source) requestAgain() (survey.Request, error) {
-	r := n.request()
-	before := n.run.List.Writer.Where
-	var conditions []string
-	switch where := r.Spec.Where; {
+// firstSurvey returns a survey that shows the types of the partition columns; nil if there are no files. final reports
+// that it is the survey of the job, because all files were read with the options of the job.
+func (n *source) firstSurvey(ctx context.Context, selection string) (s *survey.Survey, final bool, err error) {
+	own, groups := n.ownReading(), n.groupsOf(n.run.Listed, nil)
+	differs := func(g *group) bool { return !g.first.equal(own) }
+	if len(groups) == 0 || (!n.spec.KeepOptions && !slices.ContainsFunc(groups, differs)) {
+		s, err = n.surveyListed(ctx, own, selection)
+		return s, true, err
+	}
+	s, _, err = n.surveyOfGroup(ctx, groups[0].files, append(n.candidates(groups[0]), own), nil)
+	return s, false, err
+}
+
+// selectedRows returns the condition for the rows of the selected partitions; "" if the output has none.
+func (n *source) selectedRows() (string, error) {
+	switch where := n.spec.Where; {
 	case where == "":
-	case len(r.Spec.PartitionBy) > 0:
-		inRows, err := n.conditionOnRows(where)
-		if err != nil {
-			return r, err
-		}
-		conditions = append(conditions, inRows)
-	case where != before:
-		return r, model.Failf(model.ReasonUser, "where: %s has no partitions, so --again replaces all its rows, and "+
-			"selects them as the last job with --new did; run the job without --where: %s", r.Spec.Out,
-			n.commandAgain(n.spec.AsTheyAre, "", n.spec.AllowLoss))
+	case len(n.spec.PartitionBy) > 0:
+		return n.conditionOnRows(where)
+	case where != n.run.List.Writer.Where:
+		return "", model.Failf(model.ReasonUser, "where: %s has no partitions, so --again replaces all its rows, and "+
+			"selects them as the last job with --new did; run the job without --where: %s", n.spec.Out,
+			n.commandAgain(n.proposalFor(n.spec.AsTheyAre, "")))
 	}
-	if before != "" {
-		conditions = append(conditions, before)
-		r.Notes = append(r.Notes, fmt.Sprintf("only rows with %s are read, as by the last job with --new", before))
-	}
-	r.Spec.Where = strings.Join(conditions, ") and (")
-	if len(conditions) > 1 {
-		r.Spec.Where = "(" + r.Spec.Where + ")"
-	}
-	return r, nil
+	return "", nil
 }
 
 // conditionOnRows returns a condition on directories with the names that their columns have in the rows.
@@ -104,9 +119,31 @@ func (n *source) conditionOnRows(where string) (string, error) {
 	return filter.Rename(where, inRows), nil
 }
 
-// surveyListed runs the steps on the files that the job reads again.
-func (n *source) surveyListed(ctx context.Context, r survey.Request) (*survey.Survey, error) {
+// surveyListed runs the steps on the files that the job reads again; nil if there are none.
+func (n *source) surveyListed(ctx context.Context, g reading, selection string) (*survey.Survey, error) {
 	files := n.run.Listed
+	if len(files) == 0 {
+		return nil, nil
+	}
+	r := n.requestFor(g, selection)
+	switch where := g.Options.Where; {
+	case where == "":
+	case n.spec.KeepOptions:
+		r.Notes = append(slices.Clip(r.Notes), fmt.Sprintf("only rows with %s are read, as before", where))
+	default:
+		r.Notes = append(slices.Clip(r.Notes),
+			fmt.Sprintf("only rows with %s are read, as by the last job with --new", where))
+	}
+	if len(n.runsLeft()) == 0 {
+		r.Replaces = func(s *survey.Survey) (func(string) bool, error) {
+			p, err := n.partitionsOf(s)
+			if err != nil {
+				return nil, err
+			}
+			selects, err := p.selectorOf(n.spec.Where)
+			return selects.has, err
+		}
+	}
 	l, err := listing.Place(&r.Spec, files)
 	if err != nil {
 		return nil, err
@@ -126,6 +163,9 @@ func (n *source) surveyListed(ctx context.Context, r survey.Request) (*survey.Su
 
 // replaced returns the files of the output that are in the partitions which the job reads again.
 func (n *source) replaced(old []layout.OldFile, selects selector) (replaced []layout.OldFile, err error) {
+	if n.run.Again.Continues {
+		return commit.Summaries(old), nil
+	}
 	if len(n.spec.PartitionBy) == 0 {
 		return n.allDataFiles(old)
 	}

@@ -16,7 +16,7 @@ func (n *source) adviceToReplace(named []string, where string) string {
 		scope = "whole partitions, also rows that other jobs have appended there,"
 	}
 	return "to replace the earlier rows by the present ones, run this command, which replaces " + scope +
-		" by those of the files that were read: " + n.commandAgain(named, where, n.spec.AllowLoss)
+		" by those of the files that were read: " + n.commandAgain(n.proposalFor(named, where))
 }
 
 // lastResort recommends what is left if a job cannot replace partitions without losing rows. A job that was to read
@@ -26,8 +26,9 @@ func (n *source) lastResort(job proposal) string {
 		return "add --allow-loss to give these rows up; or keep all rows, and record the named files as read without " +
 			"reading them: " + n.commandToMark(job.named)
 	}
-	return "if these rows are not needed, this command removes them permanently: " +
-		n.commandAgain(job.named, job.where, true)
+	lossy := n.proposalFor(job.named, job.where)
+	lossy.allowLoss = true
+	return "if these rows are not needed, this command removes them permanently: " + n.commandAgain(lossy)
 }
 
 // forOneRun returns the job without the options that are only for a run with new files.
@@ -35,6 +36,7 @@ func (n *source) forOneRun() model.JobSpec {
 	s := n.spec
 	s.New, s.Mode = false, "" // both follow from --again and --from-now
 	s.Again, s.AllowLoss = false, false
+	s.KeepOptions = false
 	s.Changed, s.Duplicates = "", ""
 	s.Settle, s.OnBadFile = "", ""
 	s.Every, s.CompactAfter = "", ""
@@ -44,11 +46,18 @@ func (n *source) forOneRun() model.JobSpec {
 	return s
 }
 
+// proposalFor returns the job that takes some files as they are, and changes no rows of other files.
+func (n *source) proposalFor(named []string, where string) proposal {
+	corrects := n.run.Revises() || len(n.run.Altered.Files) > 0
+	return proposal{named: named, where: where, keep: len(named) > 0 && corrects && n.hasOtherReadings()}
+}
+
 // commandAgain returns the command of a job with --again.
-func (n *source) commandAgain(named []string, where string, allowLoss bool) string {
-	s := n.forOneRun()
-	s.Again, s.AllowLoss = true, allowLoss
-	s.AsTheyAre = slices.Compact(slices.Sorted(slices.Values(named)))
+func (n *source) commandAgain(job proposal) string {
+	s, where := n.forOneRun(), job.where
+	s.Again, s.Widen = true, n.spec.Widen
+	s.AllowLoss, s.KeepOptions = job.allowLoss || n.spec.AllowLoss, job.keep || n.spec.KeepOptions
+	s.AsTheyAre = slices.Compact(slices.Sorted(slices.Values(job.named)))
 	command := shell.Join(shell.Job(s)...)
 	// A condition has single quotes, so it is easier to read in double ones.
 	special := func(r rune) bool { return strings.ContainsRune("\"$`\\!", r) || r == unicode.ReplacementChar }

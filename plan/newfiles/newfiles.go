@@ -126,6 +126,11 @@ func Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec, to *totable.Ou
 			return nil, err
 		}
 	}
+	if s != nil && to == nil {
+		g := reading{Options: statedOptions(&n.spec)}
+		g.Options.Where = n.spec.Where
+		run.Reading = recordOf(g, s)
+	}
 	notes := len(run.Notes)
 	if err := run.Conclude(); err != nil {
 		return nil, err
@@ -133,6 +138,7 @@ func Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec, to *totable.Ou
 	if err := n.adviseOnAltered(ctx, to != nil); err != nil {
 		return nil, err
 	}
+	run.Notes = append(run.Notes, warningsOf(run.List.Unfinished)...)
 	if s != nil {
 		s = s.WithNotes(run.Notes[notes:]...)
 	} else {

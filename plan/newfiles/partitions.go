@@ -120,6 +120,16 @@ func (p partitions) current(written string) (dirs []string, anywhere bool) {
 	return []string{written}, false
 }
 
+// mayReplace returns a function that reports whether rows that were written to a directory can be in the partitions
+// which a condition selects.
+func (p partitions) mayReplace(selects selector) func(written string) bool {
+	return func(written string) bool {
+		match, err := selects(written) // with an error it selects a part of the rows
+		_, anywhere := p.current(written)
+		return match || err != nil || anywhere
+	}
+}
+
 // column returns a partition column.
 func (p partitions) column(name string) *schema.Column {
 	return p.columns.Column(parquet.LeafIndex(p.columns, name))

@@ -3,45 +3,70 @@ package newfiles
 import (
 	"context"
 	"fmt"
+	"maps"
 	"runtime"
 	"slices"
 	"strings"
 
+	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
-	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/landing"
-	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/plan/widen"
 )
 
 // This file decides whether a job with --again would lose or repeat rows, and which command would not.
 
-// partitionsOfRows returns the directories into which the rows of some files belong, and the survey of these files. It
-// reads their partition columns. Both results are nil if there are no files or no partitions.
-func (n *source) partitionsOfRows(ctx context.Context, files []parquet.Found,
-	where string) ([]string, *survey.Survey, error) {
-	if len(files) == 0 || len(n.spec.PartitionBy) == 0 {
+// rowsByPartition returns the number of the rows that some files have for each directory, and the survey of these
+// files. It reads their partition columns with the first of some readings that can.
+func (n *source) rowsByPartition(ctx context.Context, files []parquet.Found,
+	readings []reading) (rows map[string]int64, s *survey.Survey, err error) {
+	if len(files) == 0 {
 		return nil, nil, nil
 	}
-	r := forSomeFiles(n.request())
-	r.Spec.Where, r.Spec.NoShuffle = where, false
-	r.Spec.OnBadFile, r.Spec.Widen = model.BadFileFail, false
-	l, err := listing.Place(&r.Spec, slices.SortedFunc(slices.Values(files), byPath))
-	if err != nil {
-		return nil, nil, err
+	s, _, err = n.surveyOfGroup(ctx, files, readings, func(s *survey.Survey) error {
+		if len(n.spec.PartitionBy) == 0 {
+			return nil
+		}
+		j, err := s.Tasks("check", "check", 1, model.ExecutionStaged)
+		if err != nil {
+			return err
+		}
+		counts, err := s.Rows().PartitionRows(ctx, j, runtime.GOMAXPROCS(0))
+		rows = map[string]int64{}
+		for _, c := range counts {
+			rows[c.Key.Path] += c.Rows
+		}
+		return err
+	})
+	return rows, s, err
+}
+
+// presentRows describes the present content of files that have changed.
+type presentRows struct {
+	dirs   []string       // into which the rows belong
+	survey *survey.Survey // of some of the files; nil if there are none
+	widens bool           // a column of the output gets another type
+}
+
+// presentRowsOf reads the partition columns of the files of a revision, each with the options that it gets.
+func (n *source) presentRowsOf(ctx context.Context, v landing.Revision) (p presentRows, err error) {
+	for _, g := range n.groupsOf(v.Files, nil) {
+		target, err := n.targetOf(ctx, g)
+		if err != nil {
+			return p, err
+		}
+		rows, s, err := n.rowsByPartition(ctx, g.files, []reading{target})
+		if err != nil {
+			return p, err
+		}
+		p.dirs, p.survey = slices.AppendSeq(p.dirs, maps.Keys(rows)), s
+		if d := n.output.Dataset; d.HasFiles() && !d.Text() {
+			p.widens = p.widens || unify.SameColumns(d.Schema, s.Schema.Dataset.Schema) != nil
+		}
 	}
-	s, err := survey.Run(ctx, r, l)
-	if err != nil {
-		return nil, nil, err
-	}
-	j, err := s.Tasks("check", "check", 1, model.ExecutionStaged)
-	if err != nil {
-		return nil, nil, err
-	}
-	counts, err := s.Rows().PartitionRows(ctx, j, runtime.GOMAXPROCS(0))
-	return lists.Of(counts, func(c layout.PartitionRows) string { return c.Key.Path }), s, err
+	return p, nil
 }
 
 // withEarlierRows adds the directories to dirs that can have the rows which a revision replaces.
@@ -62,25 +87,37 @@ type proposal struct {
 	named   []string // the values of --as-they-are
 	where   string
 	selects selector
+	needs   []string // the directories that widen has added
+	// keep and allowLoss add --keep-options and --allow-loss.
+	keep, allowLoss bool
+}
+
+// widen makes a proposal select further directories. What it has selected stays selected.
+func (job *proposal) widen(p partitions, dirs []string) (err error) {
+	dirs = slices.Concat(dirs, job.needs)
+	job.needs = dirs
+	for _, dir := range p.present {
+		if job.selects.has(dir) {
+			dirs = append(dirs, dir)
+		}
+	}
+	job.where = p.conditionFor(slices.Compact(slices.Sorted(slices.Values(dirs))))
+	job.selects, err = p.selectorOf(job.where)
+	return err
 }
 
 // cover makes a proposal select the partitions of the earlier and the present rows of a revision.
 func (n *source) cover(ctx context.Context, p partitions, v landing.Revision, job *proposal) error {
-	dirs, _, err := n.partitionsOfRows(ctx, v.Files, n.run.List.Writer.Where)
+	present, err := n.presentRowsOf(ctx, v)
 	if err != nil {
 		return err
 	}
-	dirs = n.withEarlierRows(dirs, p, v)
+	dirs := n.withEarlierRows(present.dirs, p, v)
 	lacksWhere := job.where == "" && len(p.names) > 0
 	if job.selects.hasAll(dirs) && !lacksWhere {
 		return nil
 	}
 	missing := slices.DeleteFunc(slices.Clone(dirs), job.selects.has)
-	for _, dir := range p.present { // what the user has selected stays selected
-		if job.selects.has(dir) {
-			dirs = append(dirs, dir)
-		}
-	}
 	if job.why == "" {
 		job.why = "--where must select all partitions with present rows of the named files, and all partitions of the " +
 			"runs that read their earlier versions"
@@ -88,13 +125,12 @@ func (n *source) cover(ctx context.Context, p partitions, v landing.Revision, jo
 			job.why += ", but it leaves out " + model.NameSome(missing)
 		}
 	}
-	job.where = p.conditionFor(dirs)
-	job.selects, err = p.selectorOf(job.where)
-	return err
+	return job.widen(p, dirs)
 }
 
-// checkAgain refuses a job that would keep outdated rows, or lose rows. The error has the command that does not.
-func (n *source) checkAgain(ctx context.Context, p partitions, selects selector) (notes []string, err error) {
+// checkAgain returns what the job reads. It refuses a job that would keep outdated rows, or lose or change rows. The
+// error has the command that does not.
+func (n *source) checkAgain(ctx context.Context, p partitions, selects selector) (c *choice, err error) {
 	run := n.run
 	for _, dir := range p.present {
 		if _, err := selects(dir); err != nil {
@@ -107,18 +143,19 @@ func (n *source) checkAgain(ctx context.Context, p partitions, selects selector)
 			return nil, err
 		}
 	}
-	mayReplace := func(written string) bool {
-		match, err := job.selects(written) // with an error it selects a part of the rows
-		_, anywhere := p.current(written)
-		return match || err != nil || anywhere
-	}
-	gone := run.Gone(mayReplace)
+	gone := run.Gone(p.mayReplace(job.selects))
 	if gone.Altered > 0 {
 		job.why, job.named = n.describeGone(gone), slices.Concat(job.named, run.NamesOf(run.Altered))
+		n = n.forRevised(run.Altered.Files)
 		if err := n.cover(ctx, p, run.Revised.With(run.Altered), &job); err != nil {
 			return nil, err
 		}
-		gone = run.Gone(mayReplace)
+		gone = run.Gone(p.mayReplace(job.selects))
+	}
+	if job.why == "" {
+		if c, err = n.choose(ctx, p, selects); err != nil {
+			return nil, err
+		}
 	}
 	losses, err := n.describeOtherRows(ctx)
 	remedy := ""
@@ -136,13 +173,14 @@ func (n *source) checkAgain(ctx context.Context, p partitions, selects selector)
 	case job.why != "":
 		return nil, model.Failf(model.ReasonUser, "again: %s; %s", job.why, n.adviceToReplace(job.named, job.where))
 	case loss == "":
-		return nil, nil
+		return c, nil
 	}
 	run.GiveUp(func(written string) bool {
 		now, _ := p.current(written)
 		return !selects.hasAll(now)
 	})
-	return []string{"with --allow-loss the job runs although " + loss}, nil
+	c.notes = append(c.notes, "with --allow-loss the job runs although "+loss)
+	return c, nil
 }
 
 // describeGone returns why files prevent a job.
@@ -185,21 +223,33 @@ func (n *source) adviseOnAltered(ctx context.Context, toTable bool) error {
 	if err := n.lookAtOutput(ctx); err != nil {
 		return err
 	}
-	filter := run.List.Writer.Where
-	if len(run.New) > 0 {
-		filter = run.Writer.Where
-	}
+	job := n.forRevised(run.Altered.Files)
 	problem := ""
-	dirs, s, err := n.partitionsOfRows(ctx, run.Altered.Files, filter)
-	if isCausedByFiles(err) {
+	present, err := job.presentRowsWithWiden(ctx)
+	if isCausedByFiles(err) || isOfGivenType(err) {
 		problem = "first correct this: " + err.Error() + "; then "
 	} else if err != nil {
 		return err
 	}
-	p, err := n.partitionsOf(s)
+	p, err := n.partitionsOf(present.survey)
 	if err != nil {
 		return err
 	}
-	run.Advise(problem + n.adviceToReplace(named, p.conditionFor(n.withEarlierRows(dirs, p, run.Altered))))
+	run.Advise(problem + job.adviceToReplace(named, p.conditionFor(n.withEarlierRows(present.dirs, p, run.Altered))))
 	return nil
+}
+
+// presentRowsWithWiden is presentRowsOf for the altered files. It gives the job --widen if that makes their values fit.
+func (n *source) presentRowsWithWiden(ctx context.Context) (presentRows, error) {
+	if d := n.output.Dataset; d.HasFiles() && widen.Advice(&n.spec) != "" {
+		wider := &source{fs: n.fs, spec: n.spec, run: n.run, output: n.output}
+		wider.output.Dataset = datasetWith(d, d.Description.Forms)
+		wider.spec.Widen, wider.output.Dataset.Widen = true, true
+		present, err := wider.presentRowsOf(ctx, n.run.Altered)
+		if err == nil {
+			n.spec.Widen = present.widens
+			return present, nil
+		}
+	}
+	return n.presentRowsOf(ctx, n.run.Altered)
 }

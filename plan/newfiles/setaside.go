@@ -82,11 +82,14 @@ func byPath(a, b parquet.Found) int { return strings.Compare(a.Path, b.Path) }
 // isCausedByFiles reports whether an error can be due to the content of files, and would occur again.
 func isCausedByFiles(err error) bool {
 	var f *model.Failure
-	if option := new(widen.GivenTypeError); errors.As(err, &option) {
+	if isOfGivenType(err) {
 		return false
 	}
 	return errors.As(err, &f) && (f.Reason == model.ReasonUser || f.Reason == model.ReasonInput)
 }
+
+// isOfGivenType reports whether an error is that of a type in the options which the output cannot get.
+func isOfGivenType(err error) bool { return errors.As(err, new(*widen.GivenTypeError)) }
 
 // setAside removes a file because of an error.
 func (c *selection) setAside(f parquet.Found, err error, waits bool) {

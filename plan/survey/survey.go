@@ -49,6 +49,9 @@ type Request struct {
 	// Kept are the paths of some files that a compaction does not change. Categories, if set, has read their categories.
 	Kept       []string
 	Categories *category.Reader
+	// Replaces is set for a job with --again. Its result reports whether the job replaces a directory of the output, whose
+	// files then need no other types.
+	Replaces func(*Survey) (func(dir string) bool, error)
 	// Compacted is passed on to the Survey.
 	Compacted Compacted
 }
@@ -81,6 +84,10 @@ type Survey struct {
 	// ReplacedAgain returns those of the files of the output that a job with --again replaces, also with Nothing; nil
 	// for other jobs.
 	ReplacedAgain func(old []layout.OldFile) ([]layout.OldFile, error)
+	// FormsAgain returns the forms that a job with --again stores, given those that follow from the files which it
+	// reads; nil for other jobs. LaterFiles counts the files that such a job leaves to the next one.
+	FormsAgain func(model.Forms) model.Forms
+	LaterFiles int64
 	// Compacted is set for a compaction.
 	Compacted Compacted
 	// Unified is the dataset whose columns a compaction with --unify writes; nil for other jobs.
@@ -185,6 +192,13 @@ func decide(ctx context.Context, r *Request, in *footers.Input, recoded widen.Re
 	if s.Schema, s.Replaced, err = widen.LeaveReplaced(ctx, s.Rows(), p.Rule.Periods); err != nil {
 		return nil, err
 	}
+	if r.Replaces != nil {
+		replaces, err := r.Replaces(s)
+		if err != nil {
+			return nil, err
+		}
+		s.Schema = widen.LeaveDirectories(s.Schema, replaces)
+	}
 	return s.WithNotes(widen.Note(&s.Spec, rewritten, s.Schema.Input)), nil
 }
 
@@ -222,7 +236,7 @@ func (s *Survey) Tasks(job model.JobID, uuid string, slots int, execution model.
 	}
 	j.Notes = slices.Clip(s.Notes)
 	j.Skipped = slices.Clip(s.Skipped)
-	j.LaterFiles = s.Compacted.Later
+	j.LaterFiles = s.Compacted.Later + s.LaterFiles
 	if s.Table != nil {
 		err = s.Table.configure(&j.Conf)
 	}

@@ -16,7 +16,7 @@ import (
 
 // Advice returns what helps if a value does not fit the type of its column in the dataset; "" if nothing does.
 func Advice(spec *model.JobSpec) string {
-	if spec.Again || spec.Widen || spec.ShuffleRows != "" || spec.Format != model.FormatParquet {
+	if spec.Widen || spec.ShuffleRows != "" || spec.Format != model.FormatParquet {
 		return ""
 	}
 	return "use --widen, which gives the column a type for all old and new values, if there is one, and writes the files with the old type again"

@@ -18,7 +18,8 @@ import (
 // Directories returns the dataset in which the partition columns of text have the dates or timestamps that --widen and
 // --type make of them. It precedes the other steps, because these compare the job with the directories.
 func Directories(spec *model.JobSpec, d *existing.DataSet) (*existing.DataSet, error) {
-	if !spec.Widen || !d.HasFiles() || existing.CannotRewrite(spec, d) != "" {
+	// A job with --again selects directories by their present names.
+	if !spec.Widen || spec.Again || !d.HasFiles() || existing.CannotRewrite(spec, d) != "" {
 		return d, nil
 	}
 	for _, option := range spec.GivenTypes() {

@@ -53,6 +53,13 @@ func LeaveReplaced(ctx context.Context, rows *sample.Reader, periods []string) (
 	return &sc, r, nil
 }
 
+// LeaveDirectories returns a schema whose input lacks the old files in the directories that the job replaces.
+func LeaveDirectories(sc *schemas.Schema, replaces func(dir string) bool) *schemas.Schema {
+	next, files := *sc, sc.Input.Files
+	next.Input = sc.Input.Filter(func(i int) bool { return !files[i].Rewritten || !replaces(path.Dir(files[i].RelPath)) })
+	return &next
+}
+
 // partitionsOfInput returns the directories that the new rows get, each with a slash at its end, by their keys.
 func (r *Replaced) partitionsOfInput(ctx context.Context, rows *sample.Reader,
 	periods []string) (map[string][]string, error) {

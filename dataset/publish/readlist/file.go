@@ -51,6 +51,10 @@ type Header struct {
 	Roots []Root               `json:"roots,omitempty"`
 	// Writer describes the last job that has read new files; it is the zero value if there was none.
 	Writer Writer `json:"writer,omitzero"`
+	// Readings have the options with which the runs have read their files, as far as they are known.
+	Readings Readings `json:"readings,omitempty"`
+	// Unfinished are the partitions that lack rows until a job with --again --keep-options continues.
+	Unfinished []Unfinished `json:"unfinished,omitempty"`
 	// Runs are the last jobs that the versions in Chain do not have, oldest first. The last one has written this version.
 	Runs []Run `json:"runs"`
 	// Before are the sums of all jobs before that one.
@@ -64,6 +68,8 @@ type Header struct {
 	Places []Place `json:"places,omitempty"`
 	// Covers is set only in a draft: the runs whose files the job reads. Store.Complete makes Places of it.
 	Covers Spans `json:"covers,omitempty"`
+	// Replaces is set only in a draft, too: the directories of Places that the job replaces.
+	Replaces []string `json:"replaces,omitempty"`
 }
 
 // Root is a directory below which files were read. A zone is a number for the files below one directory, whatever path
@@ -96,6 +102,8 @@ type Run struct {
 	FilesMarked  int64  `json:"files_marked"` // as read, by --from-now
 	Rows         int64  `json:"rows"`         // written
 	FilesWritten int64  `json:"files_written"`
+	// Continues reports that a job with Again has only added the rows that the job before it had left.
+	Continues bool `json:"continues,omitempty"`
 }
 
 // AllRows is Run.Again for a job that has replaced all rows of an output without partitions.
@@ -148,6 +156,9 @@ func (h *Header) eachPath(do func(*string)) {
 	for i := range h.Places {
 		do(&h.Places[i].Dir)
 	}
+	for i := range h.Replaces {
+		do(&h.Replaces[i])
+	}
 }
 
 // storedHeader is the JSON of a file.
@@ -168,6 +179,7 @@ func (f *File) Encode() ([]byte, error) {
 	h := storedHeader{Header: f.Header, Details: encodeDetails(f.Entries), Beginnings: encodeBeginnings(f.Entries)}
 	h.Duplicates = slices.Clone(h.Duplicates)
 	h.Places = slices.Clone(h.Places)
+	h.Replaces = slices.Clone(h.Replaces)
 	h.Roots = slices.Clone(h.Roots)
 	h.SetAside = slices.Clone(h.SetAside)
 	h.eachPath(func(p *string) { *p = model.TextOfPath(*p) })

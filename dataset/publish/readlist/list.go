@@ -67,6 +67,7 @@ func Load(ctx context.Context, fsys vfs.FS, dir string, v layout.ListVersion) (*
 		return nil, err
 	}
 	l := &List{Header: newest.Header, entries: newest.Entries}
+	l.recoverReadings(chain)
 	for _, f := range slices.Backward(chain) { // the oldest file is the large one
 		l.entries = merge(f.Entries, l.entries)
 		l.Runs = slices.Concat(f.Runs, l.Runs)

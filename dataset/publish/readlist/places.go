@@ -5,6 +5,8 @@ import (
 	"maps"
 	"path"
 	"slices"
+
+	"github.com/sluice-engine/sluice/internal/lists"
 )
 
 const (
@@ -32,6 +34,23 @@ func (s Spans) With(other Spans) Spans {
 	return joined
 }
 
+// Without returns the numbers that another set lacks.
+func (s Spans) Without(other Spans) (left Spans) {
+	for _, span := range s {
+		at, _ := slices.BinarySearchFunc(other, span[0], func(o [2]int64, n int64) int { return cmp.Compare(o[1], n) })
+		for ; at < len(other) && other[at][0] <= span[1]; at++ {
+			if other[at][0] > span[0] {
+				left = append(left, [2]int64{span[0], other[at][0] - 1})
+			}
+			span[0] = other[at][1] + 1
+		}
+		if span[0] <= span[1] {
+			left = append(left, span)
+		}
+	}
+	return left
+}
+
 // Has reports whether a number is in the set.
 func (s Spans) Has(number int64) bool {
 	at, _ := slices.BinarySearchFunc(s, number, func(span [2]int64, n int64) int { return cmp.Compare(span[1], n) })
@@ -42,6 +61,22 @@ func (s Spans) Has(number int64) bool {
 type Place struct {
 	Dir  string `json:"dir"` // below the output
 	Runs Spans  `json:"runs"`
+	// Emptied is the last version whose job has replaced the directory by no rows; 0 if there is none.
+	Emptied int64 `json:"emptied,omitempty"`
+}
+
+// HasRows reports whether the jobs of the list have left rows in the directory.
+func (p Place) HasRows() bool { return len(p.Runs) > 0 && p.Runs[len(p.Runs)-1][1] > p.Emptied }
+
+// emptiedPlaces returns the places of the replaced directories that have none of the files which a version has written.
+func emptiedPlaces(replaced, files []string, version int64) (places []Place) {
+	written := lists.Set(lists.Of(files, path.Dir))
+	for _, dir := range replaced {
+		if !written[dir] {
+			places = append(places, Place{Dir: dir, Emptied: version})
+		}
+	}
+	return places
 }
 
 // placesOf returns the places of the files that a job has written, given by their paths below the output.
@@ -64,12 +99,13 @@ func placesOf(files []string, runs Spans) (places []Place) {
 
 // joinPlaces returns one place for each directory, in the order of their names.
 func joinPlaces(all []Place) (places []Place) {
-	runs := map[string]Spans{}
+	runs, emptied := map[string]Spans{}, map[string]int64{}
 	for _, p := range all {
 		runs[p.Dir] = append(runs[p.Dir], p.Runs...)
+		emptied[p.Dir] = max(emptied[p.Dir], p.Emptied)
 	}
 	for _, dir := range slices.Sorted(maps.Keys(runs)) {
-		places = append(places, Place{Dir: dir, Runs: runs[dir].With(nil)})
+		places = append(places, Place{Dir: dir, Runs: runs[dir].With(nil), Emptied: emptied[dir]})
 	}
 	return places
 }

@@ -113,7 +113,7 @@ func TestTheListWithDetailsCanBeRead(t *testing.T) {
 			t.Errorf("the list has %+v, want %+v", got, want)
 		}
 	}
-	want := []Place{{"k=b", Spans{{1, 1}}}, {"k=caf\xe9", Spans{{1, 1}}}}
+	want := []Place{{Dir: "k=b", Runs: Spans{{1, 1}}}, {Dir: "k=caf\xe9", Runs: Spans{{1, 1}}}}
 	if !reflect.DeepEqual(l.Places, want) || l.Len() != 1 {
 		t.Errorf("the list has %d files and the places %v, want 1 and %v", l.Len(), l.Places, want)
 	}

@@ -82,13 +82,16 @@ func (s Store) Complete(ctx context.Context, c *layout.ListChange, rows int64, f
 	}
 	run := &f.Runs[len(f.Runs)-1]
 	run.Rows = rows - c.OldRows
-	if run.Again == AllRows {
+	if run.Again == AllRows && run.Continues {
+		f.Before.Rows += run.Rows
+	} else if run.Again == AllRows {
 		f.Before.Rows = run.Rows
 	}
 	run.FilesWritten = int64(len(files))
 	run.Time = now.UTC()
 	f.Places = append(f.Places, placesOf(files, f.Covers)...)
-	f.Covers = nil
+	f.Places = append(f.Places, emptiedPlaces(f.Replaces, files, f.Version.Number)...)
+	f.Covers, f.Replaces = nil, nil
 	b, err := f.Encode()
 	if err != nil {
 		return err

@@ -46,6 +46,7 @@ class JobOptions(TLSOptions, total=False):
     again: bool
     as_they_are: Path | Iterable[Path]
     allow_loss: bool
+    keep_options: bool
     base: Path | None
     prefer: Literal["path", "file"]
     drop_directory_names: bool

@@ -169,6 +169,8 @@ type JobSpec struct {
 	AsTheyAre []string `protobuf:"bytes,800,rep,name=as_they_are,json=asTheyAre" json:"as_they_are,omitempty"`
 	// Whether a job with again may remove rows that it cannot read again.
 	AllowLoss bool `protobuf:"varint,801,opt,name=allow_loss,json=allowLoss" json:"allow_loss,omitempty"`
+	// Whether a job with again reads each file with the options with which it was read before.
+	KeepOptions bool `protobuf:"varint,860,opt,name=keep_options,json=keepOptions" json:"keep_options,omitempty"`
 	// What happens to a file whose content was read under another name, one of the values of model.Duplicates.
 	Duplicates string `protobuf:"bytes,127,opt,name=duplicates" json:"duplicates,omitempty"`
 	// The name of an additional column with the path of the file that contains the row.
@@ -720,6 +722,13 @@ func (x *JobSpec) GetAsTheyAre() []string {
 func (x *JobSpec) GetAllowLoss() bool {
 	if x != nil {
 		return x.AllowLoss
+	}
+	return false
+}
+
+func (x *JobSpec) GetKeepOptions() bool {
+	if x != nil {
+		return x.KeepOptions
 	}
 	return false
 }
@@ -2888,7 +2897,7 @@ var File_sluice_model_v1_job_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xb1\x14\n" +
+	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xd5\x14\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -2974,7 +2983,8 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x05again\x18~ \x01(\bR\x05again\x12\x1f\n" +
 	"\vas_they_are\x18\xa0\x06 \x03(\tR\tasTheyAre\x12\x1e\n" +
 	"\n" +
-	"allow_loss\x18\xa1\x06 \x01(\bR\tallowLoss\x12\x1e\n" +
+	"allow_loss\x18\xa1\x06 \x01(\bR\tallowLoss\x12\"\n" +
+	"\fkeep_options\x18\xdc\x06 \x01(\bR\vkeepOptions\x12\x1e\n" +
 	"\n" +
 	"duplicates\x18\x7f \x01(\tR\n" +
 	"duplicates\x12)\n" +

@@ -1,0 +1,128 @@
+package newfiles
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/sluice-engine/sluice/dataset/publish/readlist"
+	"github.com/sluice-engine/sluice/formats/declared"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// This file decides which forms of text the output stores after a job with --again.
+
+// certainSpellings returns the different spellings of numbers and dates that decide how other files are read.
+func certainSpellings(forms model.Forms) (all []model.Spelling) {
+	for _, c := range forms.Columns {
+		for _, k := range c.Forms {
+			if k.Basis.Certain() && k.Decimal+k.Pattern != "" {
+				all = append(all, k.Spelling)
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b model.Spelling) int { return cmp.Compare(a.Decimal+a.Pattern, b.Decimal+b.Pattern) })
+	return slices.Compact(all)
+}
+
+// statedSpellings returns the spellings of numbers and dates that options state.
+func statedSpellings(o *readlist.Options) []model.Spelling {
+	all := []model.Spelling{{Decimal: o.Decimal}, {Pattern: o.DateFormat}, {Pattern: o.TimestampFormat}}
+	return slices.DeleteFunc(all, func(s model.Spelling) bool { return s == model.Spelling{} })
+}
+
+// hasKindOf reports whether one of some spellings is for the same values as s: numbers, or dates.
+func hasKindOf(all []model.Spelling, s model.Spelling) bool {
+	return slices.ContainsFunc(all, func(o model.Spelling) bool { return (o.Decimal == "") == (s.Decimal == "") })
+}
+
+func withoutForms(forms model.Forms, remove func(model.KnownForm) bool) model.Forms {
+	forms.Columns = slices.Clone(forms.Columns)
+	for i := range forms.Columns {
+		forms.Columns[i].Forms = slices.DeleteFunc(slices.Clone(forms.Columns[i].Forms), remove)
+	}
+	return forms
+}
+
+// wrongSpellings returns the spellings that options have stated for files which the job reads with another one, and
+// that no other rows depend on. others is the result of landing.Run.OtherReadings.
+func (n *source) wrongSpellings(others readlist.Readings) (wrong []model.Spelling) {
+	options := statedOptions(&n.spec)
+	right := statedSpellings(&options)
+	for _, r := range n.run.List.Readings {
+		if slices.Equal(r.Runs.Without(n.run.Again.Moved), r.Runs) {
+			continue
+		}
+		for _, s := range statedSpellings(&r.Options) {
+			needs := func(other readlist.Reading) bool {
+				if stated := statedSpellings(&other.Options); hasKindOf(stated, s) {
+					return slices.Contains(stated, s)
+				}
+				knewRight := slices.ContainsFunc(right, func(o model.Spelling) bool {
+					return hasKindOf([]model.Spelling{o}, s) && slices.Contains(other.Spellings, o)
+				})
+				return slices.Contains(other.Spellings, s) && !knewRight
+			}
+			if hasKindOf(right, s) && !slices.Contains(right, s) && !slices.ContainsFunc(others, needs) {
+				wrong = append(wrong, s)
+			}
+		}
+	}
+	return wrong
+}
+
+// formsAfter returns the function for survey.Survey.FormsAgain of a job with a reading. The options that later jobs
+// take from the output stay as long as they apply to some of its rows: reading old files again says nothing about the
+// next ones.
+func (n *source) formsAfter(g reading) func(model.Forms) model.Forms {
+	stored, others := n.storedForms(), n.run.OtherReadings()
+	if d := n.output.Stored.Description; n.output.Dataset == nil && d != nil && n.spec.KeepOptions {
+		stored.Types = d.Forms.Types // an output without rows forgets them, but this job restores its rows
+	}
+	wrong := n.wrongSpellings(others)
+	if r := n.run.Reading; r != nil {
+		r.Spellings = slices.DeleteFunc(r.Spellings, func(s model.Spelling) bool { return slices.Contains(wrong, s) })
+	}
+	stays := func(has func(r readlist.Reading) bool) bool { return slices.ContainsFunc(others, has) }
+	types := slices.DeleteFunc(slices.Clone(stored.Types), func(option string) bool {
+		column, _ := model.CutType(option)
+		widened := n.spec.Widen && slices.Contains(model.TypedColumns(n.spec.GivenTypes()), column)
+		return widened || !stays(func(r readlist.Reading) bool { return slices.Contains(r.Options.Types, option) })
+	})
+	var given model.GivenForms
+	for _, field := range []func(*model.GivenForms) *string{
+		func(f *model.GivenForms) *string { return &f.Decimal },
+		func(f *model.GivenForms) *string { return &f.DateFormat },
+		func(f *model.GivenForms) *string { return &f.TimestampFormat },
+	} {
+		if value := *field(&stored.Given); stays(func(r readlist.Reading) bool { return *field(&r.Given) == value }) {
+			*field(&given) = value
+		}
+	}
+	return func(read model.Forms) model.Forms {
+		read = withoutForms(read, func(k model.KnownForm) bool {
+			return k.Basis != model.BasisProved && slices.Contains(wrong, k.Spelling)
+		})
+		read.Given = read.Given.With(given)
+		read.Types = slices.Concat(declared.Without(read.Types, types), types)
+		return withHidden(read, stored, g.Hidden)
+	}
+}
+
+// withHidden adds the stored forms with some spellings to forms that a job has made without them.
+func withHidden(forms, stored model.Forms, hidden []model.Spelling) model.Forms {
+	for _, c := range stored.Columns {
+		for _, k := range c.Forms {
+			if !k.Basis.Certain() || !slices.Contains(hidden, k.Spelling) {
+				continue
+			}
+			i, found := slices.BinarySearchFunc(forms.Columns, c.Name,
+				func(c model.ColumnForms, name string) int { return cmp.Compare(c.Name, name) })
+			if !found {
+				forms.Columns = slices.Insert(forms.Columns, i, model.ColumnForms{Name: c.Name})
+			}
+			same := func(o model.KnownForm) bool { return o.Spelling == k.Spelling && o.Basis == k.Basis }
+			forms.Columns[i].Forms = append(slices.DeleteFunc(forms.Columns[i].Forms, same), k)
+		}
+	}
+	return forms
+}
