@@ -27,11 +27,6 @@ func (r *feedRun) change() {
 	if !r.changing || !r.hasRows {
 		return
 	}
-	// With --again, text gets the types of the mart, but a Parquet file keeps its own. If a column has numbers in one file
-	// and text in another, the job needs a --type that the recommended command lacks.
-	if len(r.landed) > 0 && r.format == feedParquet && !r.isSteady() {
-		return
-	}
 	if len(r.landed) > 0 && r.events.IntN(2) == 0 {
 		r.changeFile()
 	}
@@ -87,6 +82,9 @@ func (r *feedRun) changeFile() {
 	r.numChanges++
 	file.columns[0].cells[row] = wholeCell(100 + r.numChanges)
 	r.counts[event]++
+	if slices.ContainsFunc(r.options, func(o []string) bool { return o[0] == "--widen" }) {
+		r.counts["changes of "+r.format+" after --widen"]++
+	}
 	r.record("# %s changes: row %d of %d has the new id %d", r.landed[i], row+1, file.numRows, 100+r.numChanges)
 
 	content, err := r.content(file)
