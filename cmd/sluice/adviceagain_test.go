@@ -45,6 +45,17 @@ func (s *scene) collectedInTwoUnits() {
 	s.collectedWith(collectByDay, "id,t\n1,1700000000\n", inSeconds, "id,t\n2,1700000000000\n", inMilliseconds)
 }
 
+// landAsParquet puts a Parquet file with the rows of a CSV text into the landing zone.
+func (s *scene) landAsParquet(name, text string) {
+	s.write("text.csv", text)
+	s.must("repartition text.csv --out made --mode overwrite -n 1")
+	s.check(os.MkdirAll("landing", 0o755))
+	files, err := filepath.Glob("made/*.parquet")
+	s.check(err)
+	s.check(os.Rename(files[0], "landing/"+name))
+	s.check(os.RemoveAll("made"))
+}
+
 // correction is an entry in which b.csv is corrected, and the job with its options recommends a command.
 func correction(name, job, a, optionsOfA, b, optionsOfB, corrected, expressions string, rows ...string) advice {
 	return advice{name, wasCorrected, func(s *scene) {
@@ -77,9 +88,10 @@ var _ = addAdvice(
 	advice{"a column that an earlier run has not selected", "add it to --select", func(s *scene) {
 		s.collectedWith(collectByShop, "id,shop,v\n1,a,5\n", " --select id,shop", "id,shop,v\n2,a,6\n", "")
 		s.write("landing/b.csv", "id,shop,v\n3,a,7\n")
-		m := s.told(collectByShop + ` --again --keep-options --as-they-are landing/b.csv --where "shop = 'a'"`)
+		job := collectByShop + ` --again --keep-options --as-they-are landing/b.csv --where "shop = 'a'"`
+		m := s.told(job)
 		s.wantInMart("v", "1|NULL", "2|6")
-		m.again("--select id,shop,v")
+		m.instead("add it to --select", job+" --select id,shop,v")
 		s.wantInMart("v", "1|5", "3|7")
 	}},
 	correction("a correction next to a skipped record", collectByShop, "id,shop\n1,a\n5,a,x\n", " --on-bad-record skip",
@@ -106,21 +118,22 @@ var _ = addAdvice(
 		s.wantInMart("d::VARCHAR", "1|2024-04-03", "2|2024-04-06", "3|2024-03-04")
 	}},
 	advice{"a correction of Parquet with a column that became text", wasCorrected, func(s *scene) {
-		land := func(name, text string) {
-			s.write("text.csv", text)
-			s.must("repartition text.csv --out made --mode overwrite -n 1")
-			s.check(os.MkdirAll("landing", 0o755))
-			files, err := filepath.Glob("made/*.parquet")
-			s.check(err)
-			s.check(os.Rename(files[0], "landing/"+name))
-		}
-		land("a.parquet", "id,shop,v\n1,a,5\n")
+		s.landAsParquet("a.parquet", "id,shop,v\n1,a,5\n")
 		s.must(collectByShop)
-		land("b.parquet", "id,shop,v\n2,a,x\n")
+		s.landAsParquet("b.parquet", "id,shop,v\n2,a,x\n")
 		s.must(collectByShop + " --widen --type v=string")
-		land("a.parquet", "id,shop,v\n1,a,66\n")
+		s.landAsParquet("a.parquet", "id,shop,v\n1,a,66\n")
 		s.told(collectByShop).follow()
 		s.wantInMart("v", "1|66", "2|x")
+	}},
+	advice{"a correction of Parquet with directories that became text", wasCorrected, func(s *scene) {
+		s.landAsParquet("a.parquet", "id,shop\n1,7\n")
+		s.must(collectByShop)
+		s.landAsParquet("b.parquet", "id,shop\n2,x\n4,7\n")
+		s.must(collectByShop)
+		s.landAsParquet("b.parquet", "id,shop\n33,x\n4,7\n")
+		s.told(collectByShop).follow()
+		s.wantInMart("shop", "1|7", "4|7", "33|x")
 	}},
 	advice{"a correction that needs text", wasCorrected, func(s *scene) {
 		s.collectedWith(collectByShop, "id,shop,v\n1,a,5\n4,b,8\n", "", "id,shop,v\n2,a,6\n", "")

@@ -144,12 +144,8 @@ func (n *source) surveyListed(ctx context.Context, g reading, selection string) 
 			return selects.has, err
 		}
 	}
-	l, err := listing.Place(&r.Spec, files)
-	if err != nil {
-		return nil, err
-	}
 	vfs.Prefetch(n.fs, listing.Paths(files))
-	s, err := survey.Run(ctx, r, l)
+	s, err := surveyOfRead(ctx, r, files)
 	if err != nil {
 		return nil, err
 	}
@@ -159,6 +155,32 @@ func (n *source) surveyListed(ctx context.Context, g reading, selection string) 
 		}
 	}
 	return s, nil
+}
+
+// surveyOfRead runs the steps on files that earlier jobs have read. A partition column becomes text without an option,
+// so the files of different runs can have numbers and text in it, which one job reads only with a type.
+func surveyOfRead(ctx context.Context, r survey.Request, files []parquet.Found) (*survey.Survey, error) {
+	run := func(r survey.Request) (*survey.Survey, error) {
+		l, err := listing.Place(&r.Spec, files)
+		if err != nil {
+			return nil, err
+		}
+		return survey.Run(ctx, r, l)
+	}
+	s, err := run(r)
+	if d := r.Output.Dataset; isCausedByFiles(err) && d.HasFiles() {
+		typed := model.TypedColumns(r.Spec.Types)
+		for _, column := range r.Spec.PartitionBy {
+			if !d.HasTextDirectories(column) || slices.Contains(typed, column) {
+				continue
+			}
+			r.Spec.Types = append(slices.Clip(r.Spec.Types), column+"=string")
+			if asText, err := run(r); !isCausedByFiles(err) {
+				return asText, err
+			}
+		}
+	}
+	return s, err
 }
 
 // replaced returns the files of the output that are in the partitions which the job reads again.

@@ -112,11 +112,7 @@ func (n *source) surveyOfGroup(ctx context.Context, files []parquet.Found, readi
 func surveyWithLateTypes(ctx context.Context, r survey.Request, files []parquet.Found,
 	read func(*survey.Survey) error) (*survey.Survey, error) {
 	for {
-		l, err := listing.Place(&r.Spec, files)
-		if err != nil {
-			return nil, err
-		}
-		s, err := survey.Run(ctx, r, l)
+		s, err := surveyOfRead(ctx, r, files)
 		if err == nil && read != nil {
 			err = read(s)
 		}
