@@ -162,6 +162,18 @@ func TestAHeaderThatIsGonePreventsNoCorrection(t *testing.T) {
 	w.wantSettled(2)
 }
 
+func TestAHeaderThatWasMovedIsNotGone(t *testing.T) {
+	w := newWorld(t, false)
+	const header = "id,type,ts\n"
+	w.put("landing/a.csv", header+"1,t1,2024-05-01T10:00:00Z\n")
+	w.put("landing/b.csv", header)
+	w.run(w.spec())
+	w.move("landing/b.csv", "landing/done/b.csv")
+	w.run(w.spec())
+	w.run(w.spec(again(everyPartition)))
+	w.wantSettled(1)
+}
+
 func TestAnEarlierVersionCountsAsGone(t *testing.T) {
 	w := newWorld(t, false).filled()
 	w.put("landing/a.json", events(7, 8))

@@ -62,11 +62,38 @@ func (c *comparison) selectListed(ctx context.Context, files []File) error {
 		}
 		c.substitutes = append(c.substitutes, *f.File)
 	}
+	if err := c.findMovedHeaders(ctx); err != nil {
+		return err
+	}
 	standIns := c.accountForMissing(taken)
 	if err := c.take(ctx, taken, standIns); err != nil {
 		return err
 	}
 	slices.SortFunc(r.Listed, func(a, b parquet.Found) int { return strings.Compare(a.Path, b.Path) })
+	return nil
+}
+
+// findMovedHeaders finds the entries without a file that were only a header. Such a file is never a duplicate, so it
+// gets a second entry when it is moved, and cannot stand in for the first one.
+func (c *comparison) findMovedHeaders(ctx context.Context) error {
+	missing := map[uint64]bool{}
+	for e := range c.run.List.All() {
+		if _, examined := c.prefixRows[e.Sum]; !examined && e.Sum != 0 && e.State.HasRows() && !c.found[e.Path] {
+			missing[e.Sum] = true
+		}
+	}
+	for _, f := range c.run.Listed {
+		sum := c.run.origins[f.Path].Sum
+		if !missing[sum] {
+			continue
+		}
+		delete(missing, sum)
+		lacks, err := c.planner.LacksRows(ctx, f)
+		if err != nil {
+			return err
+		}
+		c.prefixRows[sum] = !lacks
+	}
 	return nil
 }
 
