@@ -67,6 +67,7 @@ func TestAnAttemptThatCannotBeCancelledBlocksNothing(t *testing.T) {
 		r := hanging(t)
 		s, _ := r.register(1)
 		s.down <- assign(0, model.TaskReduce)
+		synctest.Wait() // the call has begun
 		s.down <- message.ForgetJob{Job: "j"}
 		if got := hangsAfter(s, 10*time.Second); len(got) != 1 || r.ex.needed() || len(r.ex.reducing) != 0 {
 			t.Errorf("got %v, want a hang that is reported and holds nothing", got)
