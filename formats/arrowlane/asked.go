@@ -23,7 +23,7 @@ const maxExact = 1 << 53
 func Converts(from, to arrow.DataType, blank bool) bool {
 	_, nested := to.(arrow.NestedType)
 	switch {
-	case blank:
+	case blank && from.ID() != to.ID():
 		return !nested
 	case arrow.IsSignedInteger(from.ID()):
 		return to.ID() == arrow.FLOAT64 || to.ID() == arrow.STRING || holdsAllValues(from.ID(), to.ID())
@@ -31,9 +31,9 @@ func Converts(from, to arrow.DataType, blank bool) bool {
 	return from.ID() == arrow.FLOAT32 && to.ID() == arrow.FLOAT64
 }
 
-// asked converts signed integers to doubles or text, and an array of nulls to any type.
+// asked converts signed integers to doubles or text, and an array of nulls to any other kind of type.
 func (n *node) asked(a arrow.Array) cells {
-	if a.NullN() == a.Len() {
+	if a.NullN() == a.Len() && a.DataType().ID() != n.form.plain.ID() {
 		return cells{add: func(*vector.Values, int) error { return n.errType(a.DataType()) }}
 	}
 	var value func(i int) int64
