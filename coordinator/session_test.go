@@ -11,9 +11,13 @@ import (
 )
 
 // faultyBackend serves sessions that panic when they send an assignment, and when they receive Leaving.
-type faultyBackend struct{ backend }
+type faultyBackend struct {
+	backend
+	served chan struct{} // closed when the coordinator has got the end of the only session
+}
 
 func (b faultyBackend) ServeSession(s transport.CoordinatorSession) error {
+	defer close(b.served)
 	return b.backend.ServeSession(faultySession{s})
 }
 
@@ -40,7 +44,8 @@ func TestAPanicInASessionIsAFailure(t *testing.T) {
 	if err := r.pipe.Close(); err != nil {
 		t.Fatal(err)
 	}
-	r.pipe = transport.NewPipe(faultyBackend{backend{r.co}})
+	served := make(chan struct{})
+	r.pipe = transport.NewPipe(faultyBackend{backend{r.co}, served})
 	e := r.executor("a", 0, nil, -1)
 	if st := r.await(r.submit()); st.State != model.JobFailed || !strings.Contains(st.Failure.Message, "in Send") {
 		t.Errorf("got %s: %v, want a failure that names the panic", st.State, st.Failure)
@@ -48,7 +53,7 @@ func TestAPanicInASessionIsAFailure(t *testing.T) {
 	if err := e.s.Send(message.Leaving{}); err != nil {
 		t.Fatal(err)
 	}
-	<-e.ran // the session has ended
+	<-served
 	if got, err := r.co.Executors(t.Context()); err != nil || !strings.Contains(got[0].Why, "in Recv") {
 		t.Errorf("got %+v: %v, want an executor that is lost by the panic", got, err)
 	}
