@@ -53,6 +53,9 @@ type Work interface {
 	// Adopt takes the claim of a job again after a restart of the coordinator. If it fails, Publish tries again before
 	// its first step.
 	Adopt(ctx context.Context, conf model.JobConf) error
+	// Release gives up the claim of a job that has ended without its cleanup, so that the next job or gc continues its
+	// publication. It returns when that is done, or ctx has ended.
+	Release(ctx context.Context, job model.JobID) error
 	// Close releases the claims without removing them. The next coordinator takes them again with Adopt.
 	Close() error
 }
@@ -348,6 +351,7 @@ func (co *Coordinator) reportEnded(actions []core.Action) {
 		}
 	}
 	for _, id := range ended {
+		co.release(id)
 		isChanged := func(a core.Action) bool { c, ok := a.(core.JobChanged); return ok && c.Job == id }
 		st, ok := co.core.Job(id)
 		if !ok || !st.State.Terminal() || !slices.ContainsFunc(actions, isChanged) {
@@ -360,28 +364,6 @@ func (co *Coordinator) reportEnded(actions []core.Action) {
 			co.c.Ended(st)
 		}
 	}
-}
-
-func (co *Coordinator) publish(a core.PublishStep) {
-	co.workers.Go(func() {
-		var res commit.StepResult
-		err := co.c.Log.Verify() // a paused process may not have noticed that another server leads and publishes now
-		if err == nil {
-			res, err = co.c.Work.Publish(co.work, a.Step, a.Args)
-		}
-		if err != nil {
-			failure := model.AsFailure(err, model.ReasonIO)
-			switch {
-			case failure.Stale && a.Args.Conf.Spec.Replans < model.MaxReplans:
-				co.c.Logger.Warn("the job is planned again", "job", a.Job, "reason", err)
-			case failure.Reason != model.ReasonUser: // otherwise the job fails with this message
-				co.c.Logger.Warn("publish step failed", "job", a.Job, "step", a.Step, "error", err)
-			}
-			co.enqueue(core.PublishFailed{Job: a.Job, Step: a.Step, Failure: *failure})
-			return
-		}
-		co.enqueue(core.PublishDone{Job: a.Job, Step: a.Step, Result: res, AllRead: co.allRead()})
-	})
 }
 
 // allRead reports whether all coordinators of the cluster can read the entries of a job that continues another one.

@@ -73,6 +73,8 @@ func (w *fakeWork) Adopt(_ context.Context, c model.JobConf) error {
 	return nil
 }
 
+func (*fakeWork) Release(context.Context, model.JobID) error { return nil }
+
 func (*fakeWork) Waiting(model.JobID) string { return "" }
 
 func (w *fakeWork) Close() error { w.closed++; return nil }

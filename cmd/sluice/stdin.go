@@ -173,6 +173,8 @@ func newArrived(dir string) *arrived {
 // caller must close after the job, also if there is an error.
 func (a *app) receive(ctx context.Context, to *spool.Dir, rows *arrived, from arrival, spec *model.JobSpec,
 	o *embedded.Options, p ui.Progress) (got spool.Copied, c *confirmed, err error) {
+	ctx, received := withinTimeout(ctx, spec)
+	defer func() { err = received(rows.name, err) }()
 	switch {
 	case from.command != "":
 		rows.name = "the output of --input-command"

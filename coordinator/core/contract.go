@@ -88,6 +88,7 @@ type PublishFailed struct {
 	Job     model.JobID
 	Step    commit.Step
 	Failure model.Failure
+	Silent  bool // the shell has given up a brief step, which is not repeated
 }
 
 // Tick reports the time. Leases and grace periods expire only here.
@@ -122,6 +123,8 @@ type PublishStep struct {
 	Job  model.JobID
 	Step commit.Step
 	Args commit.StepArgs
+	// Brief lets the shell give up the step if the store does not answer; see PublishFailed.Silent.
+	Brief bool
 }
 
 // JobChanged notifies the clients that watch the job. The shell reads the new state with Core.Job.

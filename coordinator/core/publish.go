@@ -18,13 +18,13 @@ func (c *Core) runPubAction(j *job) {
 		switch next.Verdict {
 		case commit.Do:
 			c.markChanged(j)
-			c.emit(PublishStep{Job: j.ID, Step: next.Step, Args: c.publishArgs(j)})
+			c.emit(PublishStep{Job: j.ID, Step: next.Step, Args: c.publishArgs(j), Brief: c.isBrief(j, next.Step)})
 		case commit.GiveUp:
 			f := *j.pubFailure
 			// A table can accept a commit whose answer has failed; only the undo shows that.
 			mayBeCommitted := j.Conf.ToTable != nil && next.Step == commit.Commit && f.Reason.Retryable()
 			if f.Reason != model.ReasonUnknownOutcome && !mayBeCommitted {
-				f.Message = fmt.Sprintf("publish failed at step %s, the output is untouched: %s", next.Step, f.Message)
+				f.Message = fmt.Sprintf("publish failed at step %s%s: %s", next.Step, untouchedText, f.Message)
 			}
 			c.stop(j, model.JobFailed, &model.Failure{Reason: f.Reason, Message: f.Message, Stale: f.Stale})
 		case commit.Succeeded:
@@ -37,6 +37,22 @@ func (c *Core) runPubAction(j *job) {
 	}
 }
 
+// isBrief reports whether a step need not wait for a store. A job that has exceeded its time, or has already waited for
+// an outage, would otherwise end many minutes later. Its cleanup removes only files that no reader sees.
+func (c *Core) isBrief(j *job, s commit.Step) bool {
+	if s != commit.Cleanup || j.Stopping == nil || j.Stopping.Failure == nil || !strings.Contains(j.Conf.Out, "://") {
+		return false
+	}
+	reason := j.Stopping.Failure.Reason
+	return reason == model.ReasonTimeout || (reason == model.ReasonIO && !c.cfg.OneProcess)
+}
+
+// The words with which the failure of a job anticipates the success of its undo.
+const (
+	untouchedText = ", the output is untouched"
+	unchangedText = ", and the output is unchanged"
+)
+
 // endStuck ends a job whose publish can be neither finished nor undone for now. Its record stays in the output: the
 // next job that writes there finishes or undoes the publish.
 func (c *Core) endStuck(j *job, s commit.Step) {
@@ -47,7 +63,8 @@ func (c *Core) endStuck(j *job, s commit.Step) {
 	}
 	text := committedText
 	if s == commit.Undo {
-		text = fmt.Sprintf("%s; %s", j.Stopping.Failure.Message, notUndoneText)
+		why := strings.NewReplacer(untouchedText, "", unchangedText, "").Replace(j.Stopping.Failure.Message)
+		text = fmt.Sprintf("%s; %s", why, notUndoneText)
 	}
 	advice := "repair that and submit the job again, or the next job that writes to " + j.Conf.Out + " finishes it"
 	reason := f.Reason
@@ -162,6 +179,7 @@ func (e PublishFailed) handle(c *Core) {
 		Pending: f.Reason == model.ReasonPending,
 		Unknown: f.Reason == model.ReasonUnknownOutcome,
 		Refused: f.Reason == model.ReasonUser,
+		Silent:  e.Silent,
 	})
 	if err != nil {
 		return // an answer to a step that was not asked for

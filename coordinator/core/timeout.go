@@ -41,8 +41,8 @@ func (c *Core) watchTimeouts() {
 			state += " (" + detail + ")"
 		}
 		c.stop(j, model.JobFailed, model.Failf(model.ReasonTimeout,
-			"the job has exceeded its --timeout of %s, and the output is unchanged: give it more time or less input; it was %s",
-			j.Spec.Timeout, state))
+			"the job has exceeded its --timeout of %s%s: give it more time or less input; it was %s",
+			j.Spec.Timeout, unchangedText, state))
 		c.stopPlan(j)
 	}
 }

@@ -3,7 +3,9 @@ package work
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"strings"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -167,7 +169,7 @@ func mayReplace(c claim, out string, old []layout.OldFile) error {
 
 // resign gives up the claim in a bucket if the failure of a step ends the job after its commit point. Otherwise gc
 // could not finish the publication as long as this process runs.
-func (w *Work) resign(step commit.Step, job model.JobID, failure error) error {
+func (w *Work) resign(ctx context.Context, step commit.Step, job model.JobID, failure error) error {
 	if step != commit.Finish || model.AsFailure(failure, model.ReasonIO).Reason != model.ReasonUser {
 		return nil
 	}
@@ -180,5 +182,34 @@ func (w *Work) resign(step commit.Step, job model.JobID, failure error) error {
 	if !inBucket {
 		return nil
 	}
-	return c.Resign()
+	return c.Resign(context.WithoutCancel(ctx))
+}
+
+// releasePause is the time between two tries to give up a claim.
+const releasePause = 2 * time.Second
+
+// Release implements coordinator.Work. A claim in a bucket names this process, and so excludes the jobs of this host
+// until it is rewritten. That is repeated, because the store can have an outage.
+func (w *Work) Release(ctx context.Context, job model.JobID) error {
+	w.mu.Lock()
+	held := w.claims[job]
+	delete(w.claims, job)
+	w.mu.Unlock()
+	if held == nil {
+		return nil
+	}
+	c, inBucket := held.(*remote.Claim)
+	if err := held.Close(); err != nil || !inBucket {
+		return err
+	}
+	for {
+		if err := c.Resign(ctx); err == nil || errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(releasePause):
+		}
+	}
 }

@@ -289,7 +289,7 @@ func (w *Work) Publish(ctx context.Context, step commit.Step, args commit.StepAr
 	res, err := w.publishStep(storage.WithTally(ctx, &tally), step, args)
 	res.Store = tally.Counts().Use()
 	if err != nil {
-		return res, errors.Join(err, w.releaseTable(step, args.Conf.Job), w.resign(step, args.Conf.Job, err))
+		return res, errors.Join(err, w.releaseTable(step, args.Conf.Job), w.resign(ctx, step, args.Conf.Job, err))
 	}
 	if step != commit.Cleanup {
 		return res, nil

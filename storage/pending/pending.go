@@ -60,6 +60,13 @@ func (c Call) End() {
 	c.of.idle = 0
 }
 
+// Begun returns the number of all calls so far.
+func (c *Calls) Begun() uint64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.next
+}
+
 // Wait describes the oldest running call.
 type Wait struct {
 	Call string // the operation and the file; "" if no call runs

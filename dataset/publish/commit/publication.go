@@ -63,6 +63,8 @@ type Failed struct {
 	// Pending is set by Undo if it is unknown whether a file will still get its name. The publication waits until it is
 	// known.
 	Pending bool
+	// Silent is set by Cleanup if the store does not answer, and the job does not wait for it. The step is not repeated.
+	Silent bool
 }
 
 // Restarted reports that the process which carried out the steps has ended: no step is in progress.
@@ -271,7 +273,7 @@ func (p *Publication) failed(now time.Time, e Failed) (Action, error) {
 			p.again = false
 			return Action{Verdict: GiveUp, Step: e.Step}, nil
 		}
-		if p.tries >= maxTries {
+		if p.tries >= maxTries || e.Silent {
 			// Remaining files are found by the record and the claim. The result of the job does not change.
 			return p.skip(e.Step, now), nil
 		}

@@ -167,18 +167,18 @@ func (c *Claim) Abandon(string) error { return c.End() }
 
 // Resign closes the claim of a job that cannot finish its publication. The next job or gc then continues it at once,
 // although this process may still run.
-func (c *Claim) Resign() error {
+func (c *Claim) Resign(ctx context.Context) error {
 	if err := c.Close(); err != nil {
 		return err
 	}
-	now, info, err := c.place.readClaim(c.Ctx, c.Number) // a renewal may have been in progress
+	now, info, err := c.place.readClaim(ctx, c.Number) // a renewal may have been in progress
 	if err != nil || now.Job != c.Job {
 		return err
 	}
 	now.Process, now.Resigned = publish.Process{}, true
 	b, err := json.Marshal(now)
 	if err == nil {
-		_, err = c.place.bucket.Replace(c.Ctx, info.Key, b, info.ETag)
+		_, err = c.place.bucket.Replace(ctx, info.Key, b, info.ETag)
 	}
 	return err
 }

@@ -57,7 +57,7 @@ func TestAnObjectThatCannotBeDeletedKeepsNoOther(t *testing.T) {
 		}
 
 		// All this happens in the process of the job, as on a coordinator.
-		if err := j.claim.Resign(); err != nil {
+		if err := j.claim.Resign(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		_, err = w.begin("job-2", model.ModeAppend)
