@@ -171,9 +171,9 @@ func (sp *space) short(st *stage, tk *task) bool {
 func emptier(a, b *space) bool { return a.threads*b.x.threads < b.threads*a.x.threads }
 
 // pick selects an executor for a task, among the given hosts if there are any, and never the excluded one. It prefers
-// executors on which the task did not fail, then those where it failed longest ago, then those with all that it asks
-// for, then those with probably enough scratch space, then the least loaded, then the first by id. x is nil if no
-// executor has room.
+// executors on which the task did not fail, then those where it failed longest ago, then those on which no call
+// hangs, then those with all that it asks for, then those with probably enough scratch space, then the least loaded,
+// then the first by id. x is nil if no executor has room.
 func (r *room) pick(t *turn, st *stage, tk *task, hosts []string, not model.ExecutorID) place {
 	var best place
 	var bestSpace *space
@@ -201,6 +201,12 @@ func (r *room) pick(t *turn, st *stage, tk *task, hosts []string, not model.Exec
 		case bestSpace == nil || rank < best.rank:
 		case rank > best.rank:
 			continue
+		case (len(x.hangs) > 0) != (len(best.x.hangs) > 0):
+			// Hung attempts take no threads, so their executor would get the first task of every job. It is not excluded,
+			// because the cause can be a file of another job.
+			if len(x.hangs) > 0 {
+				continue
+			}
 		case narrow != best.narrow:
 			if narrow {
 				continue

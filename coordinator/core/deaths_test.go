@@ -183,6 +183,16 @@ func TestAHangStartsASecondAttempt(t *testing.T) {
 	wantWords(t, f.command("executors"), "a@1 alive: reading /in/0 does not return")
 }
 
+func TestOtherJobsPreferAnExecutorWithoutAHang(t *testing.T) {
+	f := newFleet(t, "a", "b")
+	f.hangAll()
+	f.command("submit k key=k")
+	f.command("plan k splits=1")
+	if got := f.running("k"); len(got) != 1 || got["b"].Task.Job != "k" {
+		t.Errorf("got %v, want the task on b", got)
+	}
+}
+
 func TestAJobFailsIfAllAttemptsHang(t *testing.T) {
 	f := newFleet(t, "a", "b")
 	f.hangAll()
