@@ -180,7 +180,7 @@ func TestAHangStartsASecondAttempt(t *testing.T) {
 	if got := f.running("j"); len(got) != 1 || got["b"].Task.Stage != 1 {
 		t.Errorf("got %v, want the reduce tasks on the executor without a hang", got)
 	}
-	wantWords(t, f.command("executors"), "a@1 alive: reading /in/0 does not return")
+	wantWords(t, f.command("executors"), "a@1 alive: reading /in/0 does not return on executor a")
 }
 
 func TestOtherJobsPreferAnExecutorWithoutAHang(t *testing.T) {

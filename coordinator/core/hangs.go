@@ -129,5 +129,5 @@ func (x *executor) whyHung() string {
 	if len(x.hangs) == 0 {
 		return ""
 	}
-	return truncate(x.hangs[0].Call, maxLossText) + " does not return"
+	return fmt.Sprintf("%s does not return on executor %s", truncate(x.hangs[0].Call, maxLossText), x.id)
 }
