@@ -126,3 +126,18 @@ func TestADayIsComparedWithDaysThatHaveItsColumns(t *testing.T) {
 		}
 	}
 }
+
+// The description of a conversion has no forms, and the nearest day has no value.
+//
+//sluice:part gate
+func TestTheFormOfAnEarlierDayOutlastsAConversion(t *testing.T) {
+	s := newScene(t, "", "")
+	for i, amount := range []string{"", "1.241,50", "", "5.625"} {
+		s.write(fmt.Sprint(i, ".csv"), "id;amount\n1;"+amount+"\n")
+	}
+	s.must("repartition 0.csv -n 1 --out m/day=0")
+	s.must("repartition 1.csv -n 1 --out m/day=1")
+	s.must("repartition m --out m --merge-schema --partition-by day --mode overwrite --type amount=double")
+	s.must("repartition 2.csv -n 1 --out m/day=2")
+	s.wantIn(s.must("repartition 3.csv -n 1 --out m/day=3"), "decimal comma", true)
+}

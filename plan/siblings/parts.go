@@ -67,8 +67,9 @@ func (c *comparison) isSameTable(o *other) bool {
 }
 
 // knowsAllColumns reports whether the parts have each column of the output, and values wherever the output has some.
+// The values of the description above do not count: after a conversion of all partitions, only these have the forms.
 func (c *comparison) knowsAllColumns() bool {
-	valued := valuedPaths(c.parts...)
+	valued := valuedPaths(slices.DeleteFunc(slices.Clone(c.parts), func(o *other) bool { return o.files == nil })...)
 	for _, leaf := range parquet.Leaves(c.schema.Columns) {
 		column := leaf.ColumnPath()[0]
 		has := func(o *other) bool { return o.column(column) != nil }
