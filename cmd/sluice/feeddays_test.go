@@ -81,6 +81,8 @@ func (r *feedRun) checkDays(files []*feedFile, open map[string]bool) {
 			for _, c := range file.columns {
 				v := rows[id.truth][c.name]
 				converted := r.unsteady[c.name] && isPrinted(v, c.cells[row].truth) // to text, by a command
+				// Within a file, the names of shops are numbers unless one has a leading zero.
+				converted = converted || (c.name == "shop" && v == c.cells[row].text)
 				if !converted && !r.isTrue(c.name, c.cells[row], v) {
 					r.Errorf("row %s: its day has %s for %s, want %s", id.truth, v, c.name, c.cells[row].truth)
 				}

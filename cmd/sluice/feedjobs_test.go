@@ -239,7 +239,8 @@ func (r *feedRun) follow(options [][]string, why string) [][]string {
 
 var (
 	columnOfGuess = regexp.MustCompile(`column "(\w+)": .*(does not change those rows|they are not changed)`)
-	columnAsText  = regexp.MustCompile(`--widen --type '?(\w+)=`)
+	// A job that has --widen is advised to add only the type.
+	columnAsText = regexp.MustCompile(`(?:--widen|of the files in .* text with) --type '?(\w+)=`)
 )
 
 // keepEarlier records the values of a column if a message states that rows in the mart will differ from those of one
