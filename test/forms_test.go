@@ -109,8 +109,8 @@ func TestACodeMakesAColumnTextOnlyWithOptions(t *testing.T) {
 	f := newTextFeed(t, "--mode", "append")
 	f.add("csv", "id,zip\n1,10115\n")
 	path := f.put("csv", "id,zip\n2,01067\n")
-	if r := f.run(path, "--widen"); r.code == 0 || !strings.Contains(r.stderr, "--widen --type zip=string") {
-		t.Fatalf("want a refusal that names the options:\n%s", r)
+	if r := f.run(path, "--widen"); r.code == 0 || !strings.Contains(r.stderr, "with --type zip=string") {
+		t.Fatalf("want a refusal that names the missing option:\n%s", r)
 	}
 	f.run(path, "--widen", "--type", "zip=string").mustExit(t, 0)
 	f.mustHave("parquet", "zip", "10115", "01067")
