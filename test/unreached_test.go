@@ -30,7 +30,9 @@ func (c *cluster) nextToABadExecutor(program, cause string, job ...string) {
 	c.waitForExecutors(3)
 	mustSluice(t, append(job, "--coordinator", c.address)...)
 	r := mustSluice(t, "get", "executors", "--coordinator", c.address)
-	if strings.Count(r.stdout, "has reached an input or output") != 1 || !strings.Contains(r.stdout, id+" has not") ||
+	earlier := strings.Count(r.stdout, " is disconnected: ") // the bad executor of the last call, until it is lost
+	if strings.Count(r.stdout, "has reached an input or output") != 1+earlier ||
+		!strings.Contains(r.stdout, id+" has not") ||
 		!strings.Contains(r.stdout, cause) {
 		t.Errorf("after %v, want the cause %q for %s only\n%s", job, cause, id, r)
 	}
@@ -86,13 +88,17 @@ func TestOneExecutorWithoutAMount(t *testing.T) {
 	for _, job := range [][]string{
 		{"repartition", in, "-n", "3", "--on-bad-file", "skip"},
 		{"repartition", in, "--no-shuffle", "--new", "--settle", "0"},
-		{"query", "FROM events", "--input", "events=" + in},
 	} {
 		out := newJob(t).out
 		c.nextToABadExecutor(hiding(in), "no such file or directory", append(job, "--out", out)...)
 		sameRows(t, in, out)
 	}
 	out := newJob(t).out
+	c.nextToABadExecutor(hiding(in), "no such file or directory", "query", "FROM events", "--input", "events="+in,
+		"--out", out)
+	mustSluice(t, "verify", in, out) // not sameRows, because the columns of a result are optional
+
+	out = newJob(t).out
 	c.nextToABadExecutor(hiding(filepath.Dir(out)), "does not see the output directory", "repartition", in,
 		"--no-shuffle", "--out", out)
 	sameRows(t, in, out)
