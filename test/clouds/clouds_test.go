@@ -28,6 +28,8 @@ func TestAzure(t *testing.T) {
 	e.test(t, "Directories", directories)
 	e.test(t, "WrongCredentials", wrongCredentials)
 	e.test(t, "LeastRights", leastRights)
+	e.test(t, "LeasedBlob", leasedBlob)
+	e.test(t, "BlobWithSnapshot", blobWithSnapshot)
 	e.testAll(t)
 }
 
