@@ -18,8 +18,9 @@ GOTEST = $(if $(REPORTS),$(BIN)/gotestsum --format pkgname --hide-summary skippe
   -timeout $(TEST_TIME)
 
 # $(call go-tests,KIND,PARTS,FLAGS,PACKAGES) runs the tests of some parts, by default in all packages that have one.
+# Go's cache of results knows no file outside the module, so it would not notice another bin/sluice.
 go-tests = selection=$$($(BIN)/parts select $(1) $(2)) && read -r flag names packages <<<"$$selection" && \
-  $(GOTEST) $$flag "$$names" $(3) $(GOTESTFLAGS) $(or $(PACKAGES),$(4),$$packages)
+  $(GOTEST) $$flag "$$names" $(if $(filter e2e,$(1)),-count=1) $(3) $(GOTESTFLAGS) $(or $(PACKAGES),$(4),$$packages)
 
 # All packages share one binary; otherwise each would build its own. Tests call make, which must not get these options.
 # Many tests wait for processes, so more of them run at a time than a small machine has cores.

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"go/ast"
+	"go/build"
 	"go/parser"
 	"go/token"
+	"io"
 	"io/fs"
 	"path"
 	"regexp"
@@ -27,12 +29,11 @@ var directories = map[kind]string{unit: "", e2e: "test/", python: "python/", pag
 
 // test is a test function of Go, or a file with tests in another language.
 type test struct {
-	kind  kind
-	file  string   // relative to the checkout
-	name  string   // of the function; empty for a file
-	parts []string // empty if a directive is missing
-	// constrained is set if the file is compiled only on some platforms, or depends on the race detector.
-	constrained bool
+	kind   kind
+	file   string   // relative to the checkout
+	name   string   // of the function; empty for a file
+	parts  []string // empty if a directive is missing
+	header string   // of a Go file, up to the name of its package; it has the build constraints
 }
 
 func (t test) String() string { return strings.TrimSpace(t.file + " " + t.name) }
@@ -41,14 +42,22 @@ func (t test) isIn(parts []string) bool {
 	return slices.ContainsFunc(t.parts, func(p string) bool { return slices.Contains(parts, p) })
 }
 
+// isCompiled reports whether the name and the constraints of the file select it for a platform and a part.
+func (t test) isCompiled(system, processor string, p part) bool {
+	c := build.Context{GOOS: system, GOARCH: processor, CgoEnabled: t.kind == e2e, ReleaseTags: build.Default.ReleaseTags,
+		OpenFile: func(string) (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(t.header)), nil }}
+	if t.kind == unit && p.tag != "" {
+		c.BuildTags = []string{p.tag}
+	}
+	matches, err := c.MatchFile("", path.Base(t.file))
+	return matches || err != nil // the compiler reports the error
+}
+
 var (
 	directive = regexp.MustCompile(`(?m)^(?://|# )sluice:part (.*)$`)
 	// nearDirective also matches what its author has meant as a directive.
 	nearDirective = regexp.MustCompile(`^//\s*sluice:`)
-	// Only these tags excuse a test that does not run. A misspelled tag must not.
-	platformTag     = regexp.MustCompile(`(?m)^//go:build .*\b(linux|darwin|amd64|arm64|portable|race)\b`)
-	testName        = regexp.MustCompile(`^(Test|Fuzz|Example)($|[^a-z])`)
-	constrainedName = regexp.MustCompile(`_(linux|darwin|amd64|arm64)_test\.go$`)
+	testName      = regexp.MustCompile(`^(Test|Fuzz|Example)($|[^a-z])`)
 )
 
 // findTests returns all tests of a checkout, in the order of their files.
@@ -74,6 +83,10 @@ func findTests(checkout fs.FS) (all []test, _ error) {
 			return err
 		}
 		if k == python || k == page {
+			if len(directive.FindAllIndex(text, 2)) > 1 {
+				return fmt.Errorf("%s has a second line sluice:part: the first applies to all its tests, so move the "+
+					"others to a file of their own", file)
+			}
 			all = append(all, test{kind: k, file: file, parts: strings.Fields(partsIn(string(text)))})
 			return nil
 		}
@@ -125,7 +138,6 @@ func goTests(k kind, file, text string) (all []test, _ error) {
 	if k == unit {
 		ofFile = cmp.Or(ofFile, makeTest)
 	}
-	constrained := constrainedName.MatchString(file) || platformTag.MatchString(header)
 	for _, declaration := range f.Decls {
 		function, ok := declaration.(*ast.FuncDecl)
 		if !ok || function.Recv != nil || !testName.MatchString(function.Name.Name) || function.Name.Name == "TestMain" {
@@ -136,7 +148,7 @@ func goTests(k kind, file, text string) (all []test, _ error) {
 			own = parts(between(function.Doc.Pos(), function.Doc.End()))
 		}
 		all = append(all, test{kind: k, file: file, name: function.Name.Name,
-			parts: strings.Fields(cmp.Or(own, ofFile)), constrained: constrained})
+			parts: strings.Fields(cmp.Or(own, ofFile)), header: between(f.FileStart, f.Name.End())})
 	}
 	if countDirectives(f) != numUsed {
 		return nil, fmt.Errorf("%s has a directive without an effect: write one line //sluice:part NAME... "+

@@ -35,14 +35,15 @@ func command(out io.Writer, args []string) error {
 	if err != nil {
 		return err
 	}
-	tests, err := findTests(os.DirFS(root))
-	if err != nil {
-		return err
-	}
+	find := func() ([]test, error) { return findTests(os.DirFS(root)) }
 	switch {
 	case len(args) > 0 && args[0] == "run":
-		return (&runner{root: root, tests: tests, out: out}).runAll(args[1:])
+		return (&runner{root: root, tests: find, out: out}).runAll(args[1:])
 	case len(args) > 2 && args[0] == "select":
+		tests, err := find()
+		if err != nil {
+			return err
+		}
 		selection, err := arguments(tests, kind(args[1]), args[2:])
 		if err != nil {
 			return err

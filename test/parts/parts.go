@@ -12,6 +12,10 @@ type part struct {
 	// background are targets that start after the first step, with the lowest priority. They have no deadlines, and
 	// get the processor whenever the tests wait. The last step waits for them.
 	background string
+	// tag is the build tag with which the steps compile unit tests.
+	tag string
+	// repeats is set if the part also runs the unit tests of make test.
+	repeats bool
 }
 
 const (
@@ -29,7 +33,7 @@ var parts = []part{
 	{name: "versions", subject: "clusters, data and upgrades with the programs of earlier releases",
 		steps: []string{"e2e.versions"}},
 	{name: "race", subject: "unit tests and the binary with the race detector",
-		steps: []string{"unit.race", "e2e.race"}},
+		steps: []string{"unit.race", "e2e.race"}, tag: "race", repeats: true},
 	{name: "tables", subject: "compactions of awkward tables, judged by Spark",
 		steps: []string{"e2e.tables"}},
 	{name: "iceberg", subject: "Iceberg next to its Java library and pyiceberg",
@@ -44,9 +48,9 @@ var parts = []part{
 	{name: "python", subject: "the Python package, its wheel, pyarrow and Spark",
 		steps: []string{"python.python", "e2e.python", "unit.python"}},
 	{name: "platforms", subject: "the portable files, and linux/arm64 in an emulator",
-		steps: []string{"unit.platforms", "e2e.platforms", "unit-arm64"}},
+		steps: []string{"unit.platforms", "e2e.platforms", "unit-arm64"}, tag: "portable", repeats: true},
 	{name: "faults", subject: "sweeps of faults, kills, and the planted bugs of the simulation",
-		steps: []string{"unit.faults e2e.faults", "planted-bugs"}},
+		steps: []string{"unit.faults e2e.faults", "planted-bugs"}, tag: "plantedbugs"},
 	{name: "chaos", subject: "each fault that a cluster on loopback survives",
 		steps: []string{"e2e.chaos"}},
 	{name: "hosts", subject: "each fault of networks and disks that a cluster survives; needs root",
@@ -73,4 +77,16 @@ func (p part) names() []string {
 		return []string{makeTest, gate}
 	}
 	return []string{p.name}
+}
+
+// runsAnywhere reports whether a part compiles a Go test on linux/amd64, or make test does on macOS.
+func runsAnywhere(t test) bool {
+	isQuick := slices.Contains(t.parts, makeTest)
+	if isQuick && t.isCompiled("darwin", "arm64", part{}) {
+		return true
+	}
+	return slices.ContainsFunc(parts, func(p part) bool {
+		isRepeated := p.repeats && isQuick && t.kind == unit
+		return (t.isIn(p.names()) || isRepeated) && t.isCompiled("linux", "amd64", p)
+	})
 }

@@ -5,6 +5,7 @@ package main
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -31,7 +32,10 @@ func TestEveryTestBelongsToAPart(t *testing.T) {
 			steps[target] = true
 		}
 	}
-	tests := must(findTests(os.DirFS("../..")))
+	tests, err := findTests(os.DirFS("../.."))
+	if err != nil {
+		t.Fatal(err)
+	}
 	if len(tests) < 1000 {
 		t.Fatalf("only %d tests were found", len(tests))
 	}
@@ -39,6 +43,8 @@ func TestEveryTestBelongsToAPart(t *testing.T) {
 	for _, found := range tests {
 		if len(found.parts) == 0 {
 			t.Errorf("%s belongs to no part: add a line sluice:part NAME (go doc ./parts)", found)
+		} else if found.name != "" && !runsAnywhere(found) {
+			t.Errorf("%s runs nowhere: its name or its line go:build excludes it from its parts", found)
 		}
 		for _, name := range found.parts {
 			if step := string(found.kind) + "." + name; !steps[step] {
@@ -119,6 +125,34 @@ func TestDirectivesWithoutAnEffectAreRefused(t *testing.T) {
 	}
 }
 
+func TestASecondDirectiveInPythonIsRefused(t *testing.T) {
+	text := "# sluice:part test\ndef test_a(): pass\n# sluice:part python\ndef test_b(): pass\n"
+	if _, err := findTests(fstest.MapFS{"python/test_a.py": {Data: []byte(text)}}); err == nil {
+		t.Error("the file is accepted, want an error")
+	}
+}
+
+func TestConstraintsThatNoPartMeets(t *testing.T) {
+	for _, c := range []struct {
+		file, constraint, part string
+		runs                   bool
+	}{
+		{"a_test.go", "linux && integration", "faults", false},
+		{"a_test.go", "race", "faults", false},
+		{"a_test.go", "race", "test", true},
+		{"a_test.go", "portable", "test", true},
+		{"a_test.go", "plantedbugs", "faults", true},
+		{"a_darwin_test.go", "!portable", "test", true},
+		{"a_darwin_test.go", "!portable", "faults", false},
+		{"a_windows_test.go", "!portable", "test", false},
+	} {
+		text := "//go:build " + c.constraint + "\n\n//sluice:part " + c.part + "\n\npackage a\nfunc TestA() {}"
+		if got := runsAnywhere(must(goTests(unit, c.file, text))[0]); got != c.runs {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
 // TestAPartReportsEveryFault runs the part clouds with a Makefile whose step writes a report and ends with a code.
 func TestAPartReportsEveryFault(t *testing.T) {
 	const (
@@ -127,10 +161,12 @@ func TestAPartReportsEveryFault(t *testing.T) {
 	)
 	skip := func(why string) string { return `"TestB"><skipped message="` + why + `"/></testcase>` }
 	for name, c := range map[string]struct{ cases, code, want string }{
-		"passed":          {good, "0", "1 passed, 0 failed, 0 skipped"},
-		"failed":          {begin + `"TestA"><failure>wrong</failure></testcase>`, "1", "0 passed, 1 failed, 0 skipped"},
-		"listed skip":     {good + begin + skip("no AVX2"), "0", "1 passed, 0 failed, 1 skipped"},
-		"other skip":      {good + begin + skip("no Java"), "0", "1 passed, 1 failed, 0 skipped"},
+		"passed":      {good, "0", "1 passed, 0 failed, 0 skipped"},
+		"failed":      {begin + `"TestA"><failure>wrong</failure></testcase>`, "1", "0 passed, 1 failed, 0 skipped"},
+		"listed skip": {good + begin + skip("no AVX2"), "0", "1 passed, 0 failed, 1 skipped"},
+		"other skip":  {good + begin + skip("no Java"), "0", "1 passed, 1 failed, 0 skipped"},
+		"listed text before another skip": {good + begin + skip(" a_test.go:1: no AVX&#xA; a_test.go:2: later"), "0",
+			"1 passed, 1 failed, 0 skipped"},
 		"failed step":     {good, "1", "1 passed, 1 failed, 0 skipped"},
 		"test is missing": {begin + `"TestC"/>`, "0", "1 passed, 1 failed, 0 skipped"},
 		"damaged report":  {good + "<", "0", "0 passed, 2 failed, 0 skipped"},
@@ -144,14 +180,21 @@ func TestAPartReportsEveryFault(t *testing.T) {
 			t.Fatal(err)
 		}
 		var out bytes.Buffer
-		r := &runner{root: root, out: &out,
-			tests: []test{{kind: e2e, file: "test/clouds/a_test.go", name: "TestA", parts: []string{"clouds"}}}}
+		r := &runner{root: root, out: &out, tests: func() ([]test, error) {
+			return goTests(e2e, "test/clouds/a_test.go", "package a\n//sluice:part clouds\nfunc TestA() {}")
+		}}
 		err := r.runAll([]string{"clouds"})
 		lines := strings.Split(strings.TrimSpace(out.String()), "\n")
 		last := lines[len(lines)-1]
 		if !strings.HasPrefix(last, "clouds at ") || !strings.Contains(last, c.want) ||
 			errors.Is(err, errFailed) == strings.Contains(c.want, " 0 failed") {
 			t.Errorf("%s: got %v and\n%s\nwant %q in the last line", name, err, &out, c.want)
+		}
+		reports := filepath.Join(root, "bin", "reports", "clouds")
+		ofStep, _ := readReports(filepath.Join(reports, "e2e.clouds")) // one is damaged
+		n := count(ofStep, failed) + count(must(readReports(reports)), failed)
+		if !strings.Contains(c.want, fmt.Sprintf(" %d failed", n)) {
+			t.Errorf("%s: the JUnit files have %d failures, want %s", name, n, c.want)
 		}
 	}
 }

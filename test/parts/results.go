@@ -9,6 +9,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 )
@@ -30,6 +31,7 @@ type result struct {
 	seconds     float64
 	outcome     outcome
 	detail      string // the output of a failure, or the reason of a skip
+	reported    bool   // a JUnit file has the failure
 }
 
 func (r result) String() string { return strings.TrimSpace(r.place + " " + r.name) }
@@ -52,12 +54,24 @@ type junitMessage struct {
 // progressLine matches the lines with which go test frames the output of a test.
 var progressLine = regexp.MustCompile(`(?m)^\s*(===|---) [A-Z]+:? .*\n?`)
 
+// logEntry matches the beginning of a text that a Go test has logged.
+var logEntry = regexp.MustCompile(`(?m)^\s*\w+\.go:\d+: `)
+
+// lastEntry returns the end of the output of a skipped test, which is the reason.
+func lastEntry(output string) string {
+	if entries := logEntry.FindAllStringIndex(output, -1); len(entries) > 0 {
+		return output[entries[len(entries)-1][0]:]
+	}
+	return output
+}
+
 func (c junitCase) result() result {
 	r := result{place: strings.TrimPrefix(c.Class, module+"/"), name: c.Name, seconds: c.Seconds}
 	if faults := slices.Concat(c.Failure, c.Error); len(faults) > 0 {
 		r.outcome, r.detail = failed, faults[0].Text
+		r.reported = true
 	} else if len(c.Skipped) > 0 {
-		r.outcome, r.detail = skipped, c.Skipped[0].Message
+		r.outcome, r.detail = skipped, lastEntry(c.Skipped[0].Message)
 	}
 	r.detail = strings.TrimSpace(progressLine.ReplaceAllString(r.detail, ""))
 	return r
@@ -113,10 +127,36 @@ func missing(tests []test, p part, results []result) (all []result) {
 	for _, t := range tests {
 		r := result{place: path.Dir(t.file), name: t.name, outcome: failed, detail: "the test did not run"}
 		// An example without an expected output is only compiled.
-		optional := t.name == "" || t.constrained || strings.HasPrefix(t.name, "Example")
-		if t.isIn(p.names()) && !optional && !ran[r.String()] {
+		optional := t.name == "" || strings.HasPrefix(t.name, "Example")
+		if !t.isIn(p.names()) || optional || ran[r.String()] {
+			continue
+		}
+		if t.isCompiled(runtime.GOOS, runtime.GOARCH, p) || !runsAnywhere(t) {
 			all = append(all, r)
 		}
 	}
 	return all
+}
+
+// writeVerdicts writes a JUnit file with the failures that no other file has, so that readers of these files find them.
+func writeVerdicts(file string, results []result) error {
+	var suite struct {
+		XMLName  xml.Name    `xml:"testsuite"`
+		Name     string      `xml:"name,attr"`
+		Tests    int         `xml:"tests,attr"`
+		Failures int         `xml:"failures,attr"`
+		Cases    []junitCase `xml:"testcase"`
+	}
+	for _, r := range results {
+		if r.outcome == failed && !r.reported {
+			suite.Cases = append(suite.Cases, junitCase{Class: r.place, Name: r.name, Failure: []junitMessage{{Text: r.detail}}})
+		}
+	}
+	suite.Name, suite.Tests = "parts", len(suite.Cases)
+	suite.Failures = suite.Tests
+	text, err := xml.MarshalIndent(suite, "", "\t")
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, text, 0o666)
 }

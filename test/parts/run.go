@@ -19,7 +19,7 @@ var errFailed = errors.New("a part has failed")
 // runner runs the steps of parts in a checkout.
 type runner struct {
 	root  string
-	tests []test
+	tests func() ([]test, error)
 	out   io.Writer
 }
 
@@ -86,6 +86,10 @@ func (r *runner) run(p part) (all []result, _ error) {
 	if err := os.RemoveAll(reports); err != nil {
 		return nil, err
 	}
+	tests, err := r.tests() // after the removal, so that a file that cannot be parsed leaves no old results
+	if err != nil {
+		return nil, err
+	}
 	var background chan []result
 	var backgroundOutput bytes.Buffer
 	for i, targets := range p.steps {
@@ -106,7 +110,8 @@ func (r *runner) run(p part) (all []result, _ error) {
 	for i := range all {
 		all[i] = permitted.judge(all[i])
 	}
-	return append(all, missing(r.tests, p, all)...), nil
+	all = append(all, missing(tests, p, all)...)
+	return all, writeVerdicts(filepath.Join(reports, "parts.xml"), all)
 }
 
 // sideBySide returns the options with which make runs two targets at a time. The make of macOS cannot keep their output
