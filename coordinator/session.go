@@ -95,10 +95,7 @@ func (co *Coordinator) sendAll(ctx context.Context, stream transport.Coordinator
 
 // sendOne sends a message. A panic for an assignment is a failure of that attempt, and the session continues.
 func (co *Coordinator) sendOne(stream transport.CoordinatorSession, s *session, m message.ToExecutor) error {
-	err := func() (err error) {
-		defer parallel.Recover(&err)
-		return stream.Send(m)
-	}()
+	err := parallel.Call(func() error { return stream.Send(m) })
 	assign, ok := m.(message.Assign)
 	if !ok || co.logPanic(err) == "" {
 		return err

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/message"
 	"github.com/sluice-engine/sluice/storage/scratch"
@@ -138,7 +139,7 @@ func (e *Executor) run(ctx context.Context, a model.Assignment) {
 		}
 	}
 	var space *scratch.Reservation
-	err := guard(func() (err error) {
+	err := parallel.Call(func() (err error) {
 		space, err = e.reserve(a)
 		return err
 	})

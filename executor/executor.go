@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/message"
 	"github.com/sluice-engine/sluice/shuffle/fetch"
@@ -137,7 +138,7 @@ func (e *Executor) keepSession(ctx context.Context) error {
 	var reportedAt time.Time
 	for {
 		var registered bool
-		err := guard(func() (err error) {
+		err := parallel.Call(func() (err error) {
 			registered, err = e.session(ctx)
 			return err
 		})

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/internal/redact"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/message"
@@ -70,7 +71,7 @@ func (e *Executor) runWatched(ctx context.Context, dir string, a model.Assignmen
 
 // runGuarded calls Config.Run. A panic is a failure of the attempt.
 func (e *Executor) runGuarded(ctx context.Context, dir string, a model.Assignment) (out outcome) {
-	err := guard(func() error {
+	err := parallel.Call(func() error {
 		out.res, out.err = e.c.Run(ctx, dir, e.share(a), a, func(p model.Progress) { e.progress(a.Attempt, p) })
 		return nil
 	})

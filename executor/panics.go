@@ -22,12 +22,6 @@ func (e *Executor) logPanic(err error) bool {
 	return true
 }
 
-// guard calls f and returns a panic as an error.
-func guard(f func() error) (err error) {
-	defer parallel.Recover(&err)
-	return f()
-}
-
 // notePanic ends the incarnation if the error of a session is a panic. The next registration reports it.
 func (e *Executor) notePanic(err error) {
 	if e.logPanic(err) {
@@ -41,7 +35,7 @@ func (e *Executor) notePanic(err error) {
 // failOnPanic calls f, which handles a message about an attempt. After a panic it reports the attempt as failed, in
 // place of any other report.
 func (e *Executor) failOnPanic(id model.AttemptID, f func() error) error {
-	err := guard(f)
+	err := parallel.Call(f)
 	if !e.logPanic(err) {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/message"
 )
@@ -52,7 +53,7 @@ func (e *Executor) session(ctx context.Context) (registered bool, err error) {
 	defer e.up(false)
 	wg.Go(func() {
 		defer cancel()
-		err := guard(func() error { return e.send(ctx, s, r) })
+		err := parallel.Call(func() error { return e.send(ctx, s, r) })
 		e.notePanic(err)
 		if err != nil && ctx.Err() == nil {
 			e.c.Log.Warn("cannot send messages to the coordinator", "error", err)

@@ -29,7 +29,7 @@ func (g *Group) group() *errgroup.Group {
 func (g *Group) SetLimit(n int) { g.group().SetLimit(n) }
 
 // Go calls f in a new goroutine.
-func (g *Group) Go(f func() error) { g.group().Go(func() error { return call(f) }) }
+func (g *Group) Go(f func() error) { g.group().Go(func() error { return Call(f) }) }
 
 // Wait returns the first error after all functions have returned.
 func (g *Group) Wait() error { return g.group().Wait() }

@@ -130,7 +130,7 @@ func (c *Crew) Each(n int, unit func(i int) error) error {
 					wg.Done()
 				}
 			}
-			if err := call(func() error { return unit(i) }); err != nil {
+			if err := Call(func() error { return unit(i) }); err != nil {
 				mu.Lock()
 				firstErr = err
 				mu.Unlock()
@@ -190,7 +190,7 @@ func EachCrew(ctx context.Context, threads, n int, unit func(i int, crew *Crew) 
 	}
 	work := func() {
 		for i, ok := take(false); ok; i, ok = take(true) {
-			if err := call(func() error { return unit(i, crew) }); err != nil {
+			if err := Call(func() error { return unit(i, crew) }); err != nil {
 				mu.Lock()
 				if i < failed {
 					failed, firstErr = i, err
@@ -211,7 +211,8 @@ func EachCrew(ctx context.Context, threads, n int, unit func(i int, crew *Crew) 
 	return firstErr
 }
 
-func call(unit func() error) (err error) {
+// Call calls f, and returns its panic as a *PanicError.
+func Call(f func() error) (err error) {
 	defer Recover(&err)
-	return unit()
+	return f()
 }
