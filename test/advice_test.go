@@ -4,7 +4,9 @@ package e2e
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -110,6 +112,32 @@ func TestAdviceAboutTextFilesHelps(t *testing.T) {
 				t.Errorf("with %s: %q, want %q", c.run, got, c.want)
 			}
 		})
+	}
+}
+
+// TestAdviceForStandardInputOnACluster runs the command that submit recommends for a job that reads standard input.
+func TestAdviceForStandardInputOnACluster(t *testing.T) {
+	t.Parallel()
+	c, j := startCluster(t, 1), newJob(t)
+	file := filepath.Join(t.TempDir(), "job.yaml")
+	if err := os.WriteFile(file, []byte("input: ['-']\npartition_by: [k]\nout: "+j.out+"\n"), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	r := sluice(t, "submit", "-f", file, "--coordinator", c.address)
+	r.mustExit(t, 2)
+	advice := regexp.MustCompile("`sluice (.*) \\.\\.\\.`").FindStringSubmatch(r.stderr)
+	if advice == nil {
+		t.Fatalf("the message has no command\n%s", r)
+	}
+	args := append(strings.Fields(advice[1]), c.address, "--partition-by", "k", "--out", j.out)
+	follow := exec.CommandContext(t.Context(), program, args...)
+	follow.Env, follow.Stdin = environment(t), strings.NewReader("id,k\n1,a\n2,b\n")
+	if out, err := follow.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", follow, err, out)
+	}
+	got := duckRows(t, "SELECT id::VARCHAR, k FROM '"+j.out+"/*/*.parquet' ORDER BY id")
+	if strings.Join(got, " ") != "1|a 2|b" {
+		t.Errorf("got the rows %q, want 1|a 2|b", got)
 	}
 }
 

@@ -34,23 +34,15 @@ var notAdvice = []string{
 // followedElsewhere has the entry of TestAdviceWorks or the test that runs the command of a text. The key is a part of
 // the text, or its file if the text is only the words of the command.
 var followedElsewhere = map[string]string{
-	"model/layout/explain.go":              "too many files",
-	"plan/compact/otherformat.go":          "compact recommends a conversion of text",
-	"model/shell/shell.go":                 "nanoseconds into a table",
-	"node/web/advice/delays.go":            "status recommends compact",
-	"`PROGRAM | sluice repartition - ...`": "TestRowsFromStandardInput",
-	"run `sluice gc` on the table":         "TestKilledAtEveryChangeOfATable",
-	"`sluice gc` ends the job later":       "TestCommitOfAKilledJobArrivesLate",
-}
-
-// notFollowed has, for a part of a text, the reason why no test follows it.
-var notFollowed = map[string]string{
-	"compute a column for it with `sluice query`": "the plan refuses the transform first",
-	"which Delta lacks; convert it":               "the plan refuses the type first",
-	"which format version %d lacks; cast it":      "the plan gives new columns microseconds",
-	"for example with sluice query":               "it needs an Azure account that changes names",
-	"completes it when the disk answers":          "it needs a disk that hangs during the publish",
-	"`sluice repartition - --coordinator ...`":    "it needs a cluster",
+	"model/layout/explain.go":                  "too many files",
+	"plan/compact/otherformat.go":              "compact recommends a conversion of text",
+	"model/shell/shell.go":                     "nanoseconds into a table",
+	"node/web/advice/delays.go":                "status recommends compact",
+	"`PROGRAM | sluice repartition - ...`":     "TestRowsFromStandardInput",
+	"run `sluice gc` on the table":             "TestKilledAtEveryChangeOfATable",
+	"`sluice gc` ends the job later":           "TestCommitOfAKilledJobArrivesLate",
+	"for example with sluice query":            "TestAzure",
+	"`sluice repartition - --coordinator ...`": "TestAdviceForStandardInputOnACluster",
 }
 
 //sluice:part gate
@@ -67,9 +59,6 @@ func TestEveryRecommendedCommandHasATest(t *testing.T) {
 		if !slices.Contains(tests, test) {
 			t.Errorf("followedElsewhere names %q, which is neither a test nor an entry", test)
 		}
-	}
-	for part := range notFollowed {
-		listed = append(listed, part)
 	}
 	known = append(known, listed...)
 	texts = slices.DeleteFunc(texts, func(s sourceText) bool { return !command.MatchString(s.text) })

@@ -7,8 +7,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -45,12 +47,45 @@ func (s *scene) interruptedJob() (r result) {
 	return r
 }
 
+// hangingPublish runs a command line on disks that stop answering when the job renames a file or directory to one
+// whose name has a part. When the command has given up, all further operations fail, as if its process had ended.
+func (s *scene) hangingPublish(line, part string) (r result) {
+	plain := vfs.OS
+	defer func() { vfs.OS = plain }()
+	synctest.Test(s.T, func(t *testing.T) { // the job waits for more than a minute
+		var hangs atomic.Bool
+		ended := make(chan struct{})
+		disk := &vfs.FaultFS{FS: plain, FailAt: -1, Before: func(op, name string) {
+			if op == "rename" && strings.Contains(name, part) {
+				hangs.Store(true)
+			}
+			if hangs.Load() {
+				<-ended
+			}
+		}}
+		vfs.OS = disk
+		r = call{env: s.env, ctx: t.Context()}.run(t, strings.Fields(line)...)
+		synctest.Wait()
+		disk.Crash = true
+		close(ended)
+		<-time.After(time.Hour)
+	})
+	return r
+}
+
 var jobInMessage = regexp.MustCompile(`\d{8}-\d{6}-[0-9a-f]{8}`)
 
 var _ = addAdvice(
 	advice{"an interrupted job", "` continues the job", func(s *scene) {
 		s.toldIn(s.interruptedJob()).follow()
 		s.wantData("mart", "id BIGINT, shop BIGINT", s.view("in").rows...)
+	}},
+	advice{"a disk that hangs during the publish", "completes it when the disk answers", func(s *scene) {
+		s.parquet("mart/shop=1/a.parquet", "SELECT 1 AS id")
+		s.parquet("mart/shop=2/a.parquet", "SELECT 2 AS id")
+		s.parquet("in/a.parquet", "FROM (VALUES (3, 1), (4, 2)) t(id, shop)")
+		s.toldIn(s.hangingPublish("repartition in --partition-by shop --mode append --out mart", "shop=2")).follow()
+		s.wantData("mart", "id INTEGER, shop BIGINT", "1|1", "2|2", "3|1", "4|2")
 	}},
 	advice{"a job file that has changed", "run the new job with `sluice run`", func(s *scene) {
 		id := jobInMessage.FindString(s.interruptedJob().stderr)

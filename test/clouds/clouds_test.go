@@ -26,6 +26,7 @@ func TestAzure(t *testing.T) {
 	e := startAzure(t)
 	e.test(t, "Spellings", spellings)
 	e.test(t, "Directories", directories)
+	e.test(t, "DroppedDots", droppedDots)
 	e.test(t, "WrongCredentials", wrongCredentials)
 	e.test(t, "LeastRights", leastRights)
 	e.test(t, "LeasedBlob", leasedBlob)
@@ -120,6 +121,26 @@ func values(l *lake) {
 	l.wantTidy()
 }
 
+// droppedDots plays an account that drops the dot at the end of a directory's name, and follows the advice.
+func droppedDots(l *lake) {
+	l.grant("rwdl") // a signature with the key includes the name
+	drop := func(_ http.ResponseWriter, r *http.Request) bool {
+		r.URL.Path, r.URL.RawPath = strings.ReplaceAll(r.URL.Path, "./", "/"), ""
+		return true
+	}
+	l.env["SLUICE_DUCKDB"] = filepath.Join(filepath.Dir(os.Getenv("SLUICE_BIN")), "duckdb")
+	in := filepath.Join(l.TempDir(), "rows.csv")
+	l.must(os.WriteFile(in, []byte("id,k\n1,Acme Inc.\n2,Bolt\n"), 0o666))
+	l.wantText(l.exits(2, drop, "repartition", in, "--partition-by", "k", "--out", l.mart),
+		"remove the dot from the partition value, for example with sluice query")
+	l.exits(0, drop, "query", "select id, rtrim(k, '.') k from t", "--input", "t="+in, "--partition-by", "k",
+		"--out", l.mart)
+	if got := l.query("SELECT string_agg(k, '|' ORDER BY id) FROM " + l.download()); got != "Acme Inc|Bolt" {
+		l.Errorf("the mart has the values %s, want Acme Inc|Bolt", got)
+	}
+	l.wantTidy()
+}
+
 // collect returns the arguments of a job that reads the new files of a zone.
 func collect(zone, mart string) []string {
 	return []string{"repartition", zone, "--partition-by", "k", "--out", mart, "--new"}
@@ -197,21 +218,23 @@ func wrongCredentials(l *lake) {
 
 // leastRights uses SAS tokens with the permissions that the manual names, and with too few.
 func leastRights(l *lake) {
-	key, err := container.NewSharedKeyCredential(account, accountKey)
-	l.must(err)
-	grant := func(permissions string) {
-		token, err := sas.BlobSignatureValues{ContainerName: l.name, Permissions: permissions,
-			ExpiryTime: time.Now().AddDate(1, 0, 0)}.SignWithSharedKey(key)
-		l.must(err)
-		l.env["AZURE_STORAGE_KEY"], l.env["AZURE_STORAGE_SAS_TOKEN"] = "", token.Encode()
-	}
-	grant("rwdl")
+	l.grant("rwdl")
 	l.sluice(l.job("error", 1)...)
 	l.sluice(l.job("overwrite", 2)...)
-	grant("rl")
+	l.grant("rl")
 	l.sluice("repartition", l.mart, "--no-shuffle", "--out", l.TempDir())
 	l.wantText(l.exits(2, nil, l.job("append", 3)...), "AZURE_STORAGE_SAS_TOKEN", "rwdl")
 	l.want("2")
+}
+
+// grant gives the program a token with some permissions for the container, instead of the key of the account.
+func (l *lake) grant(permissions string) {
+	key, err := container.NewSharedKeyCredential(account, accountKey)
+	l.must(err)
+	token, err := sas.BlobSignatureValues{ContainerName: l.name, Permissions: permissions,
+		ExpiryTime: time.Now().AddDate(1, 0, 0)}.SignWithSharedKey(key)
+	l.must(err)
+	l.env["AZURE_STORAGE_KEY"], l.env["AZURE_STORAGE_SAS_TOKEN"] = "", token.Encode()
 }
 
 // spellings continues one read list with each form of the URLs.

@@ -65,8 +65,9 @@ func (t *Table) blank(to table.Definition) (*definition, error) {
 		Configuration: texts{}, Created: new(t.options.Now().UnixMilli())}
 	for _, by := range to.PartitionBy {
 		if by.Transform != identityTransform {
+			// The plan refuses this first, and gives advice.
 			return nil, model.Failf(model.ReasonUser, "--partition-by: a Delta table is partitioned by columns, not by "+
-				"%s of %q; compute a column for it with `sluice query`", by.Transform, by.Column)
+				"%s of %q", by.Transform, by.Column)
 		}
 		m.PartitionColumns = append(m.PartitionColumns, by.Column)
 	}
@@ -176,8 +177,8 @@ func (e *extender) extend(d *dataType, f *table.Field, prefix string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("the column %q has the type %s, which Delta lacks; convert it with `sluice query`",
-		strings.TrimSuffix(prefix, "."), f.Type.Kind)
+	// The plan refuses such a type first, and gives advice.
+	return fmt.Errorf("the column %q has the type %s, which Delta lacks", strings.TrimSuffix(prefix, "."), f.Type.Kind)
 }
 
 func (e *extender) extendStruct(o *typeObject, fields []table.Field, prefix string) error {

@@ -66,8 +66,9 @@ func newFields(defined []table.Field, old []jsonField, last *int, version int) (
 		}
 		nanoseconds := f.Type.Kind == table.TimestampNS || f.Type.Kind == table.TimestampTZNS
 		if _, ok := parseType(typeName(f.Type)); !ok || (nanoseconds && version < 3) {
-			return nil, fmt.Errorf("the new column %s has the type %s, which format version %d lacks; cast it with "+
-				"`sluice query`", f.Name, f.Type.Kind, version)
+			// The plan gives new columns only types of the table's version.
+			return nil, fmt.Errorf("the new column %s has the type %s, which format version %d lacks", f.Name,
+				f.Type.Kind, version)
 		}
 		*last++
 		// Existing rows have null in a field that is added next to old ones.
