@@ -11,6 +11,10 @@ SHELL := /usr/bin/env bash -eu -o pipefail
 ifneq ($(words $(CURDIR)),1)
 $(error the path "$(CURDIR)" contains a space: move the checkout to a path without one)
 endif
+# Recipes do not quote it either.
+ifneq ($(shell pwd -P | grep -c '[][()'"'"'"`$$&;|<>*?:%=\!]'),0)
+$(error the path "$(CURDIR)" contains a character that make or the shell interprets: move the checkout to a path without one)
+endif
 
 BIN     := $(CURDIR)/bin
 MODULE  := github.com/sluice-engine/sluice

@@ -3,13 +3,13 @@
 ##@ Develop
 
 .PHONY: generate
-generate: tool-buf tool-protoc-gen-go tool-protoc-gen-go-grpc tool-templ ## Generate the Go code of the protocols (proto/gen) and of the page (node/web/*_templ.go)
+generate: check-go tool-buf tool-protoc-gen-go tool-protoc-gen-go-grpc tool-templ ## Generate the Go code of the protocols (proto/gen) and of the page (node/web/*_templ.go)
 	$(BIN)/buf generate
 	cd node/web && $(BIN)/templ generate -log-level warn
 
 # Compares with a second generation, not with git, so uncommitted changes are checked, too.
 .PHONY: generate-check
-generate-check: tool-buf tool-protoc-gen-go tool-protoc-gen-go-grpc tool-templ ## Check that the generated code is up to date
+generate-check: check-go tool-buf tool-protoc-gen-go tool-protoc-gen-go-grpc tool-templ ## Check that the generated code is up to date
 	@fresh=$$(mktemp -d); trap 'rm -rf "$$fresh"' EXIT; \
 	  $(BIN)/buf generate -o "$$fresh"; \
 	  diff -r "$$fresh/proto/gen" proto/gen || { echo 'proto/gen is out of date: run make generate'; exit 1; }; \

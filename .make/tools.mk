@@ -76,6 +76,10 @@ $(eval $(call tool,actionlint,$(ACTIONLINT)))
 $(eval $(call tool,templ,$(TEMPL)))
 $(eval $(call tool,versitygw,$(VERSITYGW)))
 
+# A tool that was removed by hand is installed again.
+STAMPS := $(wildcard $(BIN)/.tools/*@*)
+.PHONY: $(foreach stamp,$(STAMPS),$(if $(wildcard $(BIN)/$(firstword $(subst @, ,$(notdir $(stamp))))),,$(stamp)))
+
 # The linter takes minutes to compile. Where micromamba works, it is the build of conda-forge.
 LINTER_VERSION := $(lastword $(subst @v, ,$(GOLANGCI_LINT)))
 

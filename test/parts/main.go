@@ -22,6 +22,7 @@ import (
 )
 
 func main() {
+	passOnTermination()
 	if err := command(os.Stdout, os.Args[1:]); err != nil {
 		if !errors.Is(err, errFailed) { // the last line of a part reports its failures
 			fmt.Fprintln(os.Stderr, "parts:", err)

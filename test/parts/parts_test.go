@@ -198,3 +198,20 @@ func TestAPartReportsEveryFault(t *testing.T) {
 		}
 	}
 }
+
+func TestDescendantsIncludeGrandchildren(t *testing.T) {
+	shell := exec.CommandContext(t.Context(), "sh", "-c", "sleep 600 & echo $!; wait")
+	out := must(shell.StdoutPipe())
+	var sleeper int
+	if err := shell.Start(); err != nil {
+		t.Fatal(err)
+	}
+	must(fmt.Fscan(out, &sleeper))
+	found := descendants(os.Getpid())
+	if err := errors.Join(must(os.FindProcess(sleeper)).Kill(), shell.Wait()); err != nil {
+		t.Fatal(err)
+	}
+	if !slices.Contains(found, sleeper) || !slices.Contains(found, shell.Process.Pid) {
+		t.Errorf("found %v, want %d and %d", found, shell.Process.Pid, sleeper)
+	}
+}
