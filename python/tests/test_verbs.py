@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 import subprocess
 import sys
 from pathlib import Path
@@ -143,3 +144,16 @@ def test_only_new_files_are_read(tmp_path: Path, out: Path) -> None:
     assert sluice.repartition(landing, out, partition_by="kind", new=True, settle="0", duplicates="read").rows == 2
     with pytest.raises(TypeError, match="no argument 'new'"):
         sluice.write_dataset(pl.DataFrame({"id": [1]}), out, new=True)  # type: ignore[call-arg]
+
+
+def test_a_command_in_a_message_keeps_its_flags(tmp_path: Path, out: Path) -> None:
+    landing = tmp_path / "landing"
+    landing.mkdir()
+    for name, row, where in [("a.csv", "1,a", None), ("b.csv", "6,a", "id > 5")]:
+        (landing / name).write_text(f"id,shop\n{row}\n")
+        sluice.repartition(landing, out, partition_by="shop", new=True, settle="0s", where=where)
+    with pytest.raises(sluice.InvalidJobError, match="add allow_loss; .*: sluice .* --again --keep-options") as refusal:
+        sluice.repartition(landing, out, partition_by="shop", again=True, where="shop = 'a'")
+    command = shlex.split(str(refusal.value).rpartition(": sluice ")[2])
+    subprocess.run([sys.executable, "-m", "sluice", *command], check=True)
+    assert sorted(pl.read_parquet(out / "*" / "*.parquet")["id"]) == [1, 6]

@@ -97,15 +97,17 @@ def quoted(name: str, value: str, single: bool) -> str:
     return line.getvalue()
 
 
-_FLAG = re.compile(r"(?<![\w-])--([a-z]+(?:-[a-z]+)*)\b")
+# A command for the shell stands in backticks, or at the end of a line after a colon.
+_COMMAND = r"`[^`\n]*\bsluice [^`\n]+`|: +sluice [a-z]+ .*"
+_COMMAND_OR_FLAG = re.compile(_COMMAND + r"|(?<![\w-])--([a-z]+(?:-[a-z]+)*)\b")
 
 
 def as_arguments(message: str) -> str:
-    """Replaces the flags in a message of the binary by the names of the arguments."""
+    """Replaces the flags in a message of the binary by the names of the arguments, except within commands."""
     known = {*names_of(JobOptions), *names_of(QueryOptions), *names_of(CompactOptions), "out", "coordinator", "token_file"}
 
     def name(m: re.Match[str]) -> str:
-        argument = m[1].replace("-", "_")
+        argument = (m[1] or "").replace("-", "_")
         return argument if argument in known else m[0]
 
-    return _FLAG.sub(name, message)
+    return _COMMAND_OR_FLAG.sub(name, message)
