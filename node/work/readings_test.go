@@ -101,6 +101,28 @@ func TestReadingsThatAnEarlierVersionHasDropped(t *testing.T) {
 	w.dropReadings(1)
 	w.refuses(w.spec(again("type = 't1'")), "would remove 1 row")
 	w.dropReadings(2)
-	w.wantAmongNotes(w.run(w.spec(again("type = 't1'"))), "lacks the earlier options of 2 files", true)
-	w.wantIDs(7, 13)
+	w.refuses(w.spec(again("type = 't1'")), "another --where, which the read list lacks", "--keep-options")
+	spec := w.spec(again("type = 't1'"), keepOptions)
+	j := w.run(spec)
+	w.wantAmongNotes(j, "so all their rows in the selected partitions are written", true)
+	for j.LaterFiles > 0 {
+		j = w.run(spec)
+	}
+	w.wantIDs(1, 7, 13)
+}
+
+func TestAnUnfinishedJobFollowsAnotherPartitioning(t *testing.T) {
+	w := newWorld(t, false).withTwoFilters(atOnce)
+	w.run(w.spec(again("type = 't1'"), keepOptions))
+	byType := func(s *model.JobSpec) { s.PartitionBy = []string{"type"} }
+	w.run(w.spec(inMode(model.ModeOverwrite), from(w.path("mart")), byType,
+		func(s *model.JobSpec) { s.Select = []string{"id", "type", "ts"} }))
+	const all = "type is null or type is not null"
+	w.wantAmongNotes(w.run(w.spec(atOnce, byType)), `--partition-by type --where "`+all+`"`, true)
+	for w.run(w.spec(byType, again(all), keepOptions)).LaterFiles > 0 {
+	}
+	w.wantIDs(1, 13)
+	if got := w.status().Warnings; len(got) > 0 {
+		w.Errorf("got the warnings %q, want none", got)
+	}
 }

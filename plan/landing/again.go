@@ -56,7 +56,7 @@ func (c *comparison) selectListed(ctx context.Context, files []File) error {
 		case c.named.takes(f):
 			taken = append(taken, f)
 			r.setEarlier(f)
-			r.Revised.replace(f.grownFrom...)
+			r.Revised.addGrowth(f)
 		case f.altered():
 			c.addAltered(f)
 		}

@@ -24,6 +24,8 @@ type Revision struct {
 	Files []parquet.Found
 	// earlier has the entries of the versions whose rows they replace, by Entry.Path.
 	earlier map[uint64]readlist.Entry
+	// grown has the files that have grown from an entry, by Entry.Path.
+	grown map[uint64][]File
 }
 
 // With returns the union of two revisions.
@@ -41,6 +43,34 @@ func (v *Revision) replace(entries ...readlist.Entry) {
 	for _, e := range entries {
 		v.earlier[e.Path] = e
 	}
+}
+
+// addGrowth records the entries from which a file has grown.
+func (v *Revision) addGrowth(f candidate) {
+	v.replace(f.grownFrom...)
+	if v.grown == nil {
+		v.grown = map[uint64][]File{}
+	}
+	for _, e := range f.grownFrom {
+		// Of equal files only one is read.
+		if !slices.ContainsFunc(v.grown[e.Path], func(other File) bool { return other.sum == f.sum }) {
+			v.grown[e.Path] = append(v.grown[e.Path], *f.File)
+		}
+	}
+}
+
+// HasGrown reports whether one of the files has grown.
+func (v Revision) HasGrown() bool { return len(v.grown) > 0 }
+
+// DescribeCopies returns why the files cannot be read together, if several have grown from one file; otherwise "".
+func (v Revision) DescribeCopies() string {
+	for _, path := range slices.Sorted(maps.Keys(v.grown)) {
+		if files := v.grown[path]; len(files) > 1 {
+			return model.NameSome(lists.Of(files, func(f File) string { return f.Path })) + " have all grown from one " +
+				"file, so its rows would be read more than once: keep the most complete one in the input, and remove the others"
+		}
+	}
+	return ""
 }
 
 // altered reports whether a file is another version of one whose rows the output may have.
@@ -67,7 +97,7 @@ func (c *comparison) addAltered(f candidate) {
 	c.run.setEarlier(f)
 	v := &c.run.Altered
 	v.Files = append(v.Files, f.Found)
-	v.replace(f.grownFrom...)
+	v.addGrowth(f)
 	if f.changed() {
 		v.replace(f.entry)
 	}

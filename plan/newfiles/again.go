@@ -22,6 +22,7 @@ const noFileLeft = "no file of the read list has rows for these partitions, so t
 
 // surveyAgain returns the survey of a job that reads the files of the list again (model.JobSpec.Again).
 func (n *source) surveyAgain(ctx context.Context) (*survey.Survey, error) {
+	n.followPartitioning()
 	selection, err := n.selectedRows()
 	if err != nil {
 		return nil, err
@@ -59,7 +60,7 @@ func (n *source) surveyAgain(ctx context.Context) (*survey.Survey, error) {
 	if s == nil {
 		s = &survey.Survey{Nothing: noFileLeft, Spec: n.spec, Notes: n.notes, Landing: n.run}
 	} else {
-		n.run.Reading = recordOf(c.reading, s)
+		n.run.Reading = n.recordOf(c.reading, s)
 	}
 	s = s.WithNotes(slices.Concat(c.notes, onRows, n.recordStep(c))...)
 	for _, place := range n.run.List.Places {
@@ -77,7 +78,9 @@ func (n *source) surveyAgain(ctx context.Context) (*survey.Survey, error) {
 func (n *source) firstSurvey(ctx context.Context, selection string) (s *survey.Survey, final bool, err error) {
 	own, groups := n.ownReading(), n.groupsOf(n.run.Listed, nil)
 	differs := func(g *group) bool { return !g.first.equal(own) }
-	if len(groups) == 0 || (!n.spec.KeepOptions && !slices.ContainsFunc(groups, differs)) {
+	// The other jobs leave out the files whose runs have no rows in their partitions.
+	readsAll := !n.spec.KeepOptions && !n.run.Revises() && !slices.ContainsFunc(groups, differs)
+	if len(groups) == 0 || readsAll {
 		s, err = n.surveyListed(ctx, own, selection)
 		return s, true, err
 	}

@@ -56,6 +56,7 @@ func (n *source) proposalFor(named []string, where string) proposal {
 func (n *source) commandAgain(job proposal) string {
 	s, where := n.forOneRun(), job.where
 	s.Again, s.Widen = true, n.spec.Widen
+	s.Input = n.run.InputsOfList()
 	s.AllowLoss, s.KeepOptions = job.allowLoss || n.spec.AllowLoss, job.keep || n.spec.KeepOptions
 	s.AsTheyAre = slices.Compact(slices.Sorted(slices.Values(job.named)))
 	command := shell.Join(shell.Job(s)...)

@@ -29,6 +29,15 @@ func (p partitions) conditionFor(dirs []string) string {
 			return where
 		}
 	}
+	return p.conditionForAll()
+}
+
+// conditionForAll returns a --where that selects all partitions; "" for an output without partitions.
+func (p partitions) conditionForAll() string {
+	if len(p.names) == 0 {
+		return ""
+	}
+	first := columnInCondition(p.names[0])
 	return first + " is null or " + first + " is not null"
 }
 

@@ -22,7 +22,8 @@ import (
 type group struct {
 	files []parquet.Found
 	runs  readlist.Spans // that have read them, or their earlier versions
-	// first is how they were read. If that is not known, it is the reading of the job.
+	// first is how they were read. If that is not known, it is the reading of the job, without a condition that they
+	// have not had.
 	first reading
 	known bool
 	// revised reports that the files have new content, and elsewhere that their runs have no rows in the partitions of
@@ -48,6 +49,10 @@ func (n *source) groupsOf(files []parquet.Found, runs *readlist.Spans) (groups [
 	}
 	list := n.run.List
 	readings := append([]reading{n.ownReading()}, lists.Of(list.Readings, n.readingOf)...)
+	// Without a condition no row is lost that an unknown one has selected.
+	unfiltered := readings[0]
+	unfiltered.Options.Where = ""
+	readings = append(readings, unfiltered)
 	keys := lists.Of(readings, reading.key)
 	revised := lists.Set(slices.Concat(listing.Paths(n.run.Altered.Files),
 		lists.Of(n.run.New, func(f landing.File) string { return f.Path })))
@@ -59,7 +64,11 @@ func (n *source) groupsOf(files []parquet.Found, runs *readlist.Spans) (groups [
 			i = 1 + list.Readings.Of(run)
 		}
 		k := key{reading: keys[i], known: i > 0, revised: revised[f.Path]}
-		k.elsewhere = k.known && !k.revised && runs != nil && !runs.Has(run)
+		if listed && n.hadUnknownFilter(e) {
+			i = len(readings) - 1
+			k.reading = keys[i]
+		}
+		k.elsewhere = i > 0 && !k.revised && runs != nil && !runs.Has(run)
 		if found[k] == nil {
 			found[k] = &group{first: readings[i], known: k.known, revised: k.revised, elsewhere: k.elsewhere}
 			groups = append(groups, found[k])
@@ -185,6 +194,9 @@ func (g *group) describe(now reading) string {
 	subject := g.files[0].Path + " was"
 	if len(g.files) > 1 {
 		subject = fmt.Sprintf("%s and %s were", g.files[0].Path, model.NumberOf(int64(len(g.files)-1), "other file"))
+	}
+	if !g.known && g.first.Options.Where != now.Options.Where {
+		before = "another --where, which the read list lacks, so that all rows count"
 	}
 	return fmt.Sprintf("%s read with %s, and this job has %s", subject, before, after)
 }

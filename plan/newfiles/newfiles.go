@@ -129,7 +129,7 @@ func Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec, to *totable.Ou
 	if s != nil && to == nil {
 		g := reading{Options: statedOptions(&n.spec)}
 		g.Options.Where = n.spec.Where
-		run.Reading = recordOf(g, s)
+		run.Reading = n.recordOf(g, s)
 	}
 	notes := len(run.Notes)
 	if err := run.Conclude(); err != nil {
@@ -138,6 +138,7 @@ func Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec, to *totable.Ou
 	if err := n.adviseOnAltered(ctx, to != nil); err != nil {
 		return nil, err
 	}
+	n.followPartitioning()
 	run.Notes = append(run.Notes, warningsOf(run.List.Unfinished)...)
 	if s != nil {
 		s = s.WithNotes(run.Notes[notes:]...)

@@ -7,9 +7,11 @@ import (
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/publish/readlist"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/shell"
 )
 
 // This file decides whether a job with --again may read files with other options than their runs had. Options that
@@ -89,6 +91,9 @@ func (n *source) choose(ctx context.Context, p partitions, selects selector) (*c
 // consider adds a group to a choice, leaves it out, or refuses the job.
 func (n *source) consider(ctx context.Context, c *choice, g *group, p partitions, selects selector) error {
 	own := c.reading
+	if g.elsewhere && n.run.Revises() {
+		return nil
+	}
 	if g.first.equal(own) {
 		c.groups = append(c.groups, g)
 		return nil
@@ -100,7 +105,7 @@ func (n *source) consider(ctx context.Context, c *choice, g *group, p partitions
 	wanted := n.withStated(g.first)
 	wanted.Options.Where, wanted.Options.Select = own.Options.Where, own.Options.Select
 	if g.elsewhere {
-		if n.run.Revises() || wanted.equal(g.first) {
+		if wanted.equal(g.first) {
 			return nil
 		}
 		if r, err := n.resultOf(ctx, g, wanted); err != nil || r.rowsIn(selects) == 0 {
@@ -210,8 +215,7 @@ func (n *source) acceptChange(ctx context.Context, c *choice, g *group, p partit
 		}
 	}
 	needed = slices.DeleteFunc(needed, func(dir string) bool {
-		_, present := slices.BinarySearch(p.present, dir)
-		return selects.has(dir) || (!present && now.dirs[dir].Rows == 0)
+		return selects.has(dir) || (!p.has(dir) && now.dirs[dir].Rows == 0)
 	})
 	if len(needed) > 0 && c.why == "" {
 		c.why = g.describe(c.reading)
@@ -235,7 +239,7 @@ func (n *source) refuseOptions(g *group, effect string) error {
 
 // forRevised returns the source of a job that takes some changed files as they are. It lacks the options of this job
 // that other files were read with, and the earlier versions of these files were not: a job that runs regularly has the
-// options of the latest files.
+// options of the latest files. A grown file also keeps the options that it had, since its first rows are the same.
 func (n *source) forRevised(files []parquet.Found) *source {
 	next := &source{fs: n.fs, spec: n.spec, run: n.run, notes: n.notes, output: n.output}
 	groups := n.groupsOf(files, nil)
@@ -250,17 +254,40 @@ func (n *source) forRevised(files []parquet.Found) *source {
 	ofOthers := func(has func(readlist.Options) bool) bool {
 		return slices.ContainsFunc(used, has) && lists.Count(firsts, has) < len(firsts)
 	}
+	ofGrown := func(contradicts func(readlist.Options) bool) bool {
+		return n.run.Altered.HasGrown() && slices.ContainsFunc(firsts, contradicts)
+	}
 	stated := statedOptions(&n.spec)
 	values := byKey(stated)
 	for _, key := range slices.Collect(maps.Keys(values)) {
-		if ofOthers(func(o readlist.Options) bool { return string(byKey(o)[key]) == string(values[key]) }) {
+		has := func(o readlist.Options) bool { return string(byKey(o)[key]) == string(values[key]) }
+		if ofOthers(has) || ofGrown(func(o readlist.Options) bool { return byKey(o)[key] != nil && !has(o) }) {
 			delete(values, key)
 		}
 	}
 	kept := fromKeys(values)
 	kept.Types = slices.DeleteFunc(stated.Types, func(option string) bool {
-		return ofOthers(func(o readlist.Options) bool { return slices.Contains(o.Types, option) })
+		has := func(o readlist.Options) bool { return slices.Contains(o.Types, option) }
+		_, unit := model.CutUnit(option)
+		return ofOthers(has) || ofGrown(func(o readlist.Options) bool {
+			return unit > 0 && !has(o) && len(declared.Without(o.Types, []string{option})) < len(o.Types)
+		})
 	})
 	next.spec = withOptions(n.spec, kept)
 	return next
+}
+
+// optionsMissingIn returns the options that this job states, and the result of forRevised does not.
+func (n *source) optionsMissingIn(next *source) string {
+	stated, kept := statedOptions(&n.spec), statedOptions(&next.spec)
+	stated.Types = slices.DeleteFunc(stated.Types, func(option string) bool { return slices.Contains(kept.Types, option) })
+	kept.Types = nil
+	spec, remaining := withOptions(model.JobSpec{}, stated), byKey(kept)
+	var words []string
+	for _, key := range slices.Sorted(maps.Keys(byKey(stated))) {
+		if remaining[key] == nil {
+			words = append(words, shell.Options(spec, key)...)
+		}
+	}
+	return shell.Join(words...)
 }

@@ -63,6 +63,12 @@ func (p partitions) columnsOfDirectories() (*schema.Schema, error) {
 	return listing.DirectorySchema(files)
 }
 
+// has reports whether a directory below the output has data files.
+func (p partitions) has(dir string) bool {
+	_, found := slices.BinarySearch(p.present, dir)
+	return found
+}
+
 // isOwn reports whether a directory below the output has the job's partitioning.
 func (p partitions) isOwn(dir string) bool { return slices.Equal(hive.Names(dir+"/file"), p.names) }
 

@@ -34,7 +34,7 @@ func (g reading) equal(other reading) bool { return g.key() == other.key() }
 // statedOptions returns the options that a job states, without its condition.
 func statedOptions(s *model.JobSpec) readlist.Options {
 	o := readlist.Options{Select: s.Select, FileNameColumn: s.FileNameColumn, Base: s.Base, Prefer: s.Prefer,
-		HiveTypes: s.HiveTypes, InputFormat: s.InputFormat, TextOptions: s.TextOptions}
+		HiveTypes: s.HiveTypes, InputFormat: s.InputFormat, Schema: s.Schema, TextOptions: s.TextOptions}
 	o.Types = s.GivenTypes()
 	o.CSVBOM, o.CSVOneLine = false, false // they change no value
 	if s.OnBadRecord != model.BadRecordFail {
@@ -51,6 +51,7 @@ func withOptions(s model.JobSpec, o readlist.Options) model.JobSpec {
 	o.CSVBOM, o.CSVOneLine = s.CSVBOM, s.CSVOneLine
 	s.TextOptions, s.InputFormat = o.TextOptions, o.InputFormat
 	s.Select, s.FileNameColumn = o.Select, o.FileNameColumn
+	s.Schema = o.Schema
 	s.Base, s.Prefer = o.Base, o.Prefer
 	s.HiveTypes, s.OnBadRecord = o.HiveTypes, cmp.Or(o.OnBadRecord, model.BadRecordFail)
 	return s
@@ -136,6 +137,7 @@ func (n *source) readingOf(first readlist.Reading) reading {
 	g := reading{Options: first.Options, Given: forms.Given.With(first.Given)}
 	g.Given.CSVNull = nil // it does not apply to later files
 	g.Options.Types = n.fittingTypes(first.Options.Types)
+	g.Options.Schema = n.schemaFor(first)
 	for _, s := range certainSpellings(forms) {
 		if hasKindOf(first.Spellings, s) && !slices.Contains(first.Spellings, s) {
 			g.Hidden = append(g.Hidden, s)
@@ -187,8 +189,8 @@ func both(a, b string) string {
 }
 
 // recordOf returns what the list stores about a survey. g has the options of its request.
-func recordOf(g reading, s *survey.Survey) *readlist.Reading {
-	r := &readlist.Reading{Options: g.Options}
+func (n *source) recordOf(g reading, s *survey.Survey) *readlist.Reading {
+	r := &readlist.Reading{Options: g.Options, SchemaColumns: n.columnsOfSchema(g.Options.Schema)}
 	r.Options.Types = overlay(nil, s.Spec.GivenTypes())
 	if s.Schema.Input.IsText() {
 		forms := s.Schema.Input.Records.Sample.Forms
@@ -204,7 +206,8 @@ func (n *source) hasOtherReadings() bool {
 	if n.run.Reading != nil {
 		all = append(slices.Clip(all), *n.run.Reading)
 	}
-	return slices.ContainsFunc(all, func(r readlist.Reading) bool { return !n.readingOf(r).equal(own) })
+	return slices.ContainsFunc(all, func(r readlist.Reading) bool { return !n.readingOf(r).equal(own) }) ||
+		n.run.List.Count(n.hadUnknownFilter) > 0
 }
 
 // differences returns the options in which two readings differ, as each of them has them.
@@ -243,4 +246,11 @@ func differences(a, b reading) (inA, inB string) {
 	ofA, ofB := effective(a, b), effective(b, a)
 	return cmp.Or(describe(ofA, ofB), "the forms of text that were known then"),
 		cmp.Or(describe(ofB, ofA), "those of later files, too")
+}
+
+// hadUnknownFilter reports whether a file was read by a run whose options are not stored, and whose condition was
+// another one than that of the last job.
+func (n *source) hadUnknownFilter(e readlist.Entry) bool {
+	list, run := n.run.List, int64(e.Run)
+	return e.State == readlist.Read && list.Writer.Where != "" && run < list.Writer.WhereSince && list.Readings.Of(run) < 0
 }

@@ -29,7 +29,7 @@ func (n *source) notesOnRows(ctx context.Context, c *choice, p partitions, selec
 			func(f parquet.Found) bool { return !selects.has(path.Dir(f.RelPath)) })
 	}
 	runs := n.run.RunsIn(p.mayReplace(selects))
-	notes := n.noteOnUnknown(c, runs)
+	notes := slices.Concat(n.noteOnUnknown(c, runs), n.noteOnRemoved(p, selects))
 	size, files := int64(0), slices.DeleteFunc(filesOf(c.groups), func(f parquet.Found) bool {
 		e, _ := n.run.EntryOf(f.Path)
 		return len(old) > 0 && e.State == readlist.Read && !runs.Has(int64(e.Run))
@@ -55,12 +55,27 @@ func (n *source) notesOnRows(ctx context.Context, c *choice, p partitions, selec
 	return append(notes, more...), err
 }
 
+// noteOnRemoved warns if a job that is to correct files also restores partitions that have been removed.
+func (n *source) noteOnRemoved(p partitions, selects selector) []string {
+	var removed []string
+	for _, place := range n.run.List.Places {
+		if place.HasRows() && len(p.names) > 0 && selects.has(place.Dir) && !p.has(place.Dir) {
+			removed = append(removed, place.Dir)
+		}
+	}
+	if len(removed) == 0 || !n.run.Revises() {
+		return nil
+	}
+	return []string{"warning: partitions that were removed from the output come back, with the rows of all their files: " +
+		model.NameSome(removed)}
+}
+
 // compareRows compares the rows of files that have not changed with the old files of the selected partitions.
 func (n *source) compareRows(ctx context.Context, counts map[string]int64, old []parquet.Found, p partitions,
 	selects selector) ([]string, error) {
 	written := int64(0)
 	for dir, rows := range counts {
-		if _, present := slices.BinarySearch(p.present, dir); selects.has(dir) && (present || len(old) == 0) {
+		if selects.has(dir) && (p.has(dir) || len(old) == 0) {
 			written += rows
 		}
 	}

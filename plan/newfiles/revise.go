@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/landing"
 	"github.com/sluice-engine/sluice/plan/survey"
@@ -69,11 +70,14 @@ func (n *source) presentRowsOf(ctx context.Context, v landing.Revision) (p prese
 	return p, nil
 }
 
-// withEarlierRows adds the directories to dirs that can have the rows which a revision replaces.
+// withEarlierRows adds the directories to dirs that can have the rows which a revision replaces. One that has been
+// removed has none, and would get the rows of other files back.
 func (n *source) withEarlierRows(dirs []string, p partitions, v landing.Revision) []string {
 	for _, written := range n.run.PlacesOf(v) {
 		now, anywhere := p.current(written)
-		dirs = append(dirs, now...)
+		if anywhere || p.has(written) {
+			dirs = append(dirs, now...)
+		}
 		if anywhere {
 			break
 		}
@@ -137,6 +141,9 @@ func (n *source) checkAgain(ctx context.Context, p partitions, selects selector)
 			return nil, err
 		}
 	}
+	if copies := run.Revised.DescribeCopies(); copies != "" {
+		return nil, model.Failf(model.ReasonUser, "again: %s", copies)
+	}
 	job := proposal{named: n.spec.AsTheyAre, where: n.spec.Where, selects: selects}
 	if len(job.named) > 0 {
 		if err := n.cover(ctx, p, run.Revised, &job); err != nil {
@@ -164,10 +171,21 @@ func (n *source) checkAgain(ctx context.Context, p partitions, selects selector)
 		remedy = ": restore them under any name, name all inputs without patterns or --exclude that leave some out, or " +
 			"name files that you have removed with --as-they-are"
 	}
+	if c != nil {
+		edited := n.describeOtherSchemas(slices.Concat(c.groups, c.later))
+		if !run.Revises() { // such a job is the way to apply a corrected schema
+			c.notes = append(c.notes, lists.Of(edited, func(why string) string { return "warning: " + why })...)
+		} else if len(edited) > 0 {
+			losses, remedy = append(losses, edited...), remedy+": restore the schema, and give the new one another name"
+		}
+	}
 	loss := strings.Join(losses, "; ")
 	switch {
 	case err != nil:
 		return nil, err
+	case gone.Files > gone.Altered && !n.spec.AllowLoss && !slices.Equal(run.InputsOfList(), n.spec.Input):
+		return nil, model.Failf(model.ReasonUser, "again: %s; this command has all inputs of the read list: %s", loss,
+			n.commandAgain(n.proposalFor(job.named, job.where)))
 	case loss != "" && !n.spec.AllowLoss:
 		return nil, model.Failf(model.ReasonUser, "again: %s%s; %s", loss, remedy, n.lastResort(job))
 	case job.why != "":
@@ -220,6 +238,10 @@ func (n *source) adviseOnAltered(ctx context.Context, toTable bool) error {
 			"overwrite; this command records it: " + n.commandToMark(named))
 		return nil
 	}
+	if copies := run.Altered.DescribeCopies(); copies != "" {
+		run.Advise(copies + "; then the next job prints the command that replaces the rows")
+		return nil
+	}
 	if err := n.lookAtOutput(ctx); err != nil {
 		return err
 	}
@@ -234,6 +256,9 @@ func (n *source) adviseOnAltered(ctx context.Context, toTable bool) error {
 	p, err := n.partitionsOf(present.survey)
 	if err != nil {
 		return err
+	}
+	if dropped := n.optionsMissingIn(job); dropped != "" {
+		problem += "the command reads it with its earlier options, so add " + dropped + " if its present content needs that; "
 	}
 	run.Advise(problem + job.adviceToReplace(named, p.conditionFor(n.withEarlierRows(present.dirs, p, run.Altered))))
 	return nil

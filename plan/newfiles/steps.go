@@ -118,6 +118,13 @@ func (n *source) explainStep(ctx context.Context, c *choice, targets map[*group]
 			c.notes = append(c.notes, "the earlier options are kept: "+g.describe(own))
 		}
 	}
+	for _, g := range slices.Concat(c.groups, c.later) {
+		warnings, err := n.warningsOnKept(ctx, g, targets[g])
+		if err != nil {
+			return err
+		}
+		c.notes = append(c.notes, warnings...)
+	}
 	for _, g := range c.later {
 		if !g.revised {
 			continue
@@ -140,6 +147,18 @@ func (n *source) explainStep(ctx context.Context, c *choice, targets map[*group]
 	return nil
 }
 
+// followPartitioning replaces the unfinished jobs of another partitioning by one for all present partitions.
+func (n *source) followPartitioning() {
+	own, list := partitionerOf(&n.spec), n.run.List
+	isOutdated := func(u readlist.Unfinished) bool { return u.Partitioner != own }
+	if !slices.ContainsFunc(list.Unfinished, isOutdated) {
+		return
+	}
+	where := partitions{names: model.DirectoryColumns(n.spec.PartitionBy)}.conditionForAll()
+	list.Unfinished = []readlist.Unfinished{{Where: where, Partitioner: own,
+		Command: n.commandAgain(proposal{where: where, keep: true})}}
+}
+
 // recordStep sets what the list stores about a choice, and returns a warning if rows are missing after the job.
 func (n *source) recordStep(c *choice) (notes []string) {
 	again := &n.run.Again
@@ -157,7 +176,7 @@ func (n *source) recordStep(c *choice) (notes []string) {
 	}
 	again.Later = lists.Set(listing.Paths(filesOf(slices.DeleteFunc(slices.Clone(c.later),
 		func(g *group) bool { return !g.revised }))))
-	u := readlist.Unfinished{Where: n.unfinishedKey(), Runs: runsOf(c.later),
+	u := readlist.Unfinished{Where: n.unfinishedKey(), Runs: runsOf(c.later), Partitioner: partitionerOf(&n.spec),
 		Command: n.commandAgain(proposal{where: n.spec.Where, keep: true})}
 	again.Unfinished = append(again.Unfinished, u)
 	return append(notes, fmt.Sprintf("%s%s with other options, so the partitions lack these rows until the next job has "+

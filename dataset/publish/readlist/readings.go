@@ -24,6 +24,7 @@ type Options struct {
 	HiveTypes      []string          `json:"hive_types,omitempty"`
 	InputFormat    model.Format      `json:"input_format,omitempty"`
 	OnBadRecord    model.OnBadRecord `json:"on_bad_record,omitempty"`
+	Schema         string            `json:"schema,omitempty"`
 	// TextOptions.Types includes the types that the output had stored.
 	model.TextOptions
 }
@@ -35,6 +36,8 @@ type Reading struct {
 	// certain forms. They decide values that fit several forms.
 	Given     model.GivenForms `json:"given,omitzero"`
 	Spellings []model.Spelling `json:"spellings,omitempty"`
+	// SchemaColumns are the names that Options.Schema had then. Users edit that file.
+	SchemaColumns []string `json:"schema_columns,omitempty"`
 	// Runs may include versions that have read no file.
 	Runs Spans `json:"runs"`
 }
@@ -110,6 +113,8 @@ func (r Reading) key() string {
 // need other options.
 type Unfinished struct {
 	Where string `json:"where,omitempty"`
+	// Partitioner is the Writer.Partitioner to which Where and Command apply.
+	Partitioner string `json:"partitioner"`
 	// Runs are those whose files are still to be read. It is empty if another job may have replaced some of the
 	// partitions since, so that all of them have to be replaced again.
 	Runs Spans `json:"runs,omitempty"`

@@ -1,0 +1,62 @@
+package newfiles
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow-go/v18/arrow"
+
+	"github.com/sluice-engine/sluice/dataset/publish/readlist"
+	"github.com/sluice-engine/sluice/dataset/recordfile"
+	"github.com/sluice-engine/sluice/formats/schemafile"
+	"github.com/sluice-engine/sluice/internal/lists"
+)
+
+// The list stores only the path of a --schema, and the names in it. This file finds out whether that file still fits.
+
+// columnsOfSchema returns the names in a schema file; nil if there is none, or if it cannot be read.
+func (n *source) columnsOfSchema(path string) []string {
+	if path == "" {
+		return nil
+	}
+	info, err := n.fs.Stat(path)
+	if err != nil {
+		return nil
+	}
+	s, err := schemafile.Read(recordfile.Source(n.fs, path, info.Size()))
+	if err != nil {
+		return nil
+	}
+	return lists.Of(s.Arrow.Fields(), func(f arrow.Field) string { return f.Name })
+}
+
+// schemaFor returns the schema file with which an earlier reading is repeated: that of the job if its own is gone.
+func (n *source) schemaFor(first readlist.Reading) string {
+	path := first.Options.Schema
+	if path == "" || path == n.spec.Schema {
+		return path
+	}
+	if _, err := n.fs.Stat(path); err != nil {
+		return n.spec.Schema
+	}
+	return path
+}
+
+// describeOtherSchemas returns for each schema file why it may now put the fields of some groups into other columns.
+// Columns that were added at its end do not count.
+func (n *source) describeOtherSchemas(groups []*group) (reasons []string) {
+	runs := runsOf(slices.DeleteFunc(slices.Clone(groups), func(g *group) bool { return g.revised || !g.known }))
+	for _, r := range n.run.List.Readings {
+		before := r.SchemaColumns
+		if len(before) == 0 || slices.Equal(r.Runs.Without(runs), r.Runs) {
+			continue
+		}
+		if now := n.columnsOfSchema(n.schemaFor(r)); !slices.Equal(now[:min(len(now), len(before))], before) {
+			reasons = append(reasons, fmt.Sprintf("files of these partitions were read with --schema %s, which is gone or "+
+				"no longer begins with the columns %s, so their values may get into other columns", r.Options.Schema,
+				strings.Join(before, ", ")))
+		}
+	}
+	return reasons
+}
