@@ -15,8 +15,9 @@ import (
 // shop=1.0, city=New York and city=New%20York. The values that a job writes are known only when its tasks have ended,
 // so they are compared with the output here, by the rules of the plan (layout.DirectoryColumn).
 
-// Replaced returns the files that a job removes from the output out; see commit.Replaced. added are its new data files.
+// Replaced returns the files that a job removes from the output out; see commit.Replaced. added are its new files.
 func Replaced(a commit.StepArgs, out string, added []string) ([]layout.OldFile, error) {
+	added = slices.DeleteFunc(slices.Clone(added), IsMarker) // they are in no partition
 	if err := checkTypes(a.Directories, out, added); err != nil {
 		return nil, err
 	}

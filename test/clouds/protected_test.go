@@ -33,6 +33,9 @@ func leasedBlob(l *lake) {
 		l.Fatalf("exit code %d, want a refusal that names %s and its lease:\n%s", code, key, out)
 	}
 
+	l.sluice(l.job("overwrite_partitions", 12)...)
+	l.want("1 3 12")
+
 	_, err = holder.ReleaseLease(l.Context(), nil)
 	l.must(err)
 	l.sluice(l.job("overwrite", 4)...)
