@@ -242,6 +242,7 @@ func ids(t *testing.T, path string) (out []int64) {
 	return out
 }
 
+//sluice:part gate race platforms
 func TestFusedRowsStayInTheirOrder(t *testing.T) {
 	files, _ := typesFiles(t, 43, 9, 400, 20)
 	for _, p := range []model.Partitioning{byValue, byHash, {Kind: model.PartitionRoundRobin, N: 150}} {
