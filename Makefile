@@ -81,7 +81,7 @@ export DEMO_FILES ?= 200
 .PHONY: demo
 demo: build ## Generate event data, run the event job in one process, print the receipt
 	@stamp=demo/.landing-$(DEMO_ROWS)x$(DEMO_FILES); \
-	  if [[ -e $$stamp ]]; then echo 'demo/landing is there already (make clean removes it)'; \
+	  if [[ -e $$stamp && -d demo/landing ]]; then echo 'demo/landing is there already (make clean removes it)'; \
 	  else rm -rf demo && bin/sluice gen events --out demo/landing --rows $(DEMO_ROWS) --files $(DEMO_FILES) && touch $$stamp; fi
 	@rm -rf demo/mart
 	bin/sluice repartition demo/landing --partition-by type --out demo/mart

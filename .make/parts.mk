@@ -2,6 +2,10 @@
 # of each part.
 
 PART ?=
+# Without PART the release check takes hours, so a misspelled name must not start it.
+ifneq ($(and $(filter release-check,$(MAKECMDGOALS)),$(if $(PART),,all),$(PARTS)$(part)$(word 2,$(MAKECMDGOALS))),)
+$(error name one part as in `make release-check PART=clouds`, or give no other argument for all parts)
+endif
 
 .PHONY: gate release-check
 gate: tool-parts ## Run what CI runs: make test, the linters, and the tests that guard data; 30 minutes
@@ -25,7 +29,11 @@ python.python: system-java wheel python/.venv/.spark
 e2e.tables e2e.iceberg: system-java
 e2e.delta: system-java tool-minio
 e2e.clouds: system-java system-node python/.venv/.spark test/azurite/node_modules/.installed
-e2e.chaos e2e.hosts: system-ip
+e2e.chaos e2e.hosts: check-root system-ip
+
+.PHONY: check-root
+check-root:
+	@[[ $$(id -u) == 0 ]] || { echo 'this part creates networks and mounts disks: run it as root' >&2; exit 1; }
 
 # ---- race
 
@@ -33,10 +41,10 @@ e2e.chaos e2e.hosts: system-ip
 RACE := -race $(NO_INLINING) -gcflags=$(MODULE)/...=-dwarf=false '-gcflags=github.com/klauspost/...=-dwarf=false -d=checkptr=0'
 WITH_RACE := export CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 GATE_RACE := ./coordinator ./coordinator/journal ./storage ./node/membership
-# The packages that start goroutines, or run their tests in parallel. The generator runs in the tests of others, and the
-# planner of queries only waits for DuckDB.
-STARTS_GOROUTINES := ^[[:space:]]+go [a-z]|\.Go\(|parallel\.(Each|Crew)|t\.Parallel\(
-CONCURRENT = $(sort $(addprefix ./,$(dir $(shell git grep -lE '$(STARTS_GOROUTINES)' -- '*.go' \
+# The packages that start goroutines, or run their tests in parallel, or have a test that names the part. The generator
+# runs in the tests of others, and the planner of queries only waits for DuckDB.
+STARTS_GOROUTINES := ^[[:space:]]+go [a-z]|\.Go\(|parallel\.(Each|Crew)|t\.Parallel\(|^//sluice:part .*race
+CONCURRENT = $(sort $(addprefix ./,$(dir $(shell git grep --untracked -lE '$(STARTS_GOROUTINES)' -- '*.go' \
   ':!test/' ':!internal/lint/' ':!shuffle/gen/' ':!plan/query/'))))
 
 .PHONY: compile-race-gate race-gate unit.race e2e.race

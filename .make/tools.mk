@@ -41,6 +41,9 @@ check-python:
 PYTHON := python/.venv/bin/python
 PIP    := $(PYTHON) -m pip --quiet --disable-pip-version-check
 
+# `rm -r DIR/*` leaves the hidden stamps.
+.PHONY: $(foreach venv,python/.venv $(wildcard bench/.venv*),$(if $(wildcard $(venv)/bin/python),,$(venv)/.installed))
+
 python/.venv/.installed: python/requirements-dev.txt | check-python
 	@echo 'installing $< into python/.venv'
 	@$(PYTHON3) -m venv python/.venv

@@ -57,7 +57,7 @@ func Program(t *testing.T, root, commit string) string {
 	building.Lock()
 	defer building.Unlock()
 	built := filepath.Join(cache, "sluice", "released", "sluice-"+commit)
-	if _, err := os.Stat(built); err == nil {
+	if exec.Command(built, "version").Run() == nil { // a damaged file is replaced
 		return built
 	}
 	source := t.TempDir()

@@ -42,6 +42,9 @@ func open(ctx context.Context, location string) (database, error) {
 	if err != nil {
 		return database{}, err
 	}
+	if found, err := filepath.Glob(filepath.Join(dir, "ID", "GO-*.json")); err != nil || len(found) == 0 {
+		return database{}, fmt.Errorf("%s has an index, but no entries in ID", dir)
+	}
 	var i index
 	err = json.Unmarshal(text, &i)
 	return database{"file://" + dir, i.Modified}, err

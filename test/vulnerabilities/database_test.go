@@ -61,6 +61,8 @@ func TestEachKindOfDatabaseHasItsDate(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, fstest.MapFS{
 		"copy/index/db.json":               {Data: []byte(`{"modified": "` + modified + `"}`)},
+		"copy/ID/GO-2000-0001.json":        {Data: []byte(advisory)},
+		"empty/index/db.json":              {Data: []byte(`{"modified": "` + modified + `"}`)},
 		"clone/data/osv/GO-2000-0001.json": {Data: []byte(advisory)},
 	}); err != nil {
 		t.Fatal(err)
@@ -75,7 +77,7 @@ func TestEachKindOfDatabaseHasItsDate(t *testing.T) {
 	server := httptest.NewServer(http.FileServer(http.Dir(dir)))
 	defer server.Close()
 
-	for _, location := range []string{server.URL, dir} {
+	for _, location := range []string{server.URL, dir, filepath.Join(dir, "empty")} {
 		if d, err := open(t.Context(), location); err == nil {
 			t.Errorf("%s is no database, got %+v", location, d)
 		}
