@@ -152,7 +152,7 @@ def test_a_command_in_a_message_keeps_its_flags(tmp_path: Path, out: Path) -> No
     for name, row, where in [("a.csv", "1,a", None), ("b.csv", "6,a", "id > 5")]:
         (landing / name).write_text(f"id,shop\n{row}\n")
         sluice.repartition(landing, out, partition_by="shop", new=True, settle="0s", where=where)
-    with pytest.raises(sluice.InvalidJobError, match="add allow_loss; .*: sluice .* --again --keep-options") as refusal:
+    with pytest.raises(sluice.InvalidJobError, match=r"add allow_loss; .*: sluice .* --again --keep-options") as refusal:
         sluice.repartition(landing, out, partition_by="shop", again=True, where="shop = 'a'")
     command = shlex.split(str(refusal.value).rpartition(": sluice ")[2])
     subprocess.run([sys.executable, "-m", "sluice", *command], check=True)
