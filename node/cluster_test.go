@@ -175,6 +175,7 @@ func (c *coordinators) submit(i int, spec model.JobSpec) (id model.JobID) {
 	return id
 }
 
+//sluice:part gate race platforms
 func TestNobodyBeginsAloneAndALeaderIsReplaced(t *testing.T) {
 	c := newCoordinators(t, 3)
 	c.start(0)
@@ -238,6 +239,7 @@ func TestAJobWaitsForExecutorsAsLongAsToldTo(t *testing.T) {
 	}
 }
 
+//sluice:part gate race platforms
 func TestAServerWhoseDiskIsLostIsReplaced(t *testing.T) {
 	c := newCoordinators(t, 3)
 	for i := range 3 {

@@ -13,6 +13,8 @@ import (
 )
 
 // TestTheCoordinatorContinuesAFailedJob submits jobs that first fail, without a client that submits the next one.
+//
+//sluice:part gate race platforms
 func TestTheCoordinatorContinuesAFailedJob(t *testing.T) {
 	c := startCluster(t, 1, nil)
 	dir := t.TempDir()

@@ -12,6 +12,8 @@ import (
 )
 
 // The first leader cannot write the history, as if it had died between the end of the job and its record.
+//
+//sluice:part gate race platforms
 func TestTheNextLeaderWritesTheRecord(t *testing.T) {
 	place := filepath.Join(t.TempDir(), "history")
 	if err := os.WriteFile(place, nil, 0o600); err != nil {

@@ -116,6 +116,8 @@ func (c secureCluster) run(jobs *transport.JobsClient, each func(model.JobStatus
 }
 
 // All certificates are replaced by those of a new CA while a job runs, in the steps that docs/operations.md states.
+//
+//sluice:part gate race platforms
 func TestCertificatesAreReplacedDuringAJob(t *testing.T) {
 	old, next := certificates(t), certificates(t)
 	dir := t.TempDir()

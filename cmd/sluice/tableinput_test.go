@@ -57,6 +57,7 @@ func newChangedTable(t *testing.T) changedTable {
 		then: writeFile(t, filepath.Join(dir, "then.csv"), then)}
 }
 
+//sluice:part gate race platforms
 func TestEveryLayoutHasTheRowsOfATable(t *testing.T) {
 	table := newChangedTable(t)
 	for _, layout := range []string{

@@ -482,6 +482,8 @@ func (w *world) settle() {
 }
 
 // TestRandomEvents is safety under faults, then liveness without them.
+//
+//sluice:part gate
 func TestRandomEvents(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		w := newWorld(rt)

@@ -38,6 +38,8 @@ func TestSeeds(t *testing.T) {
 
 // TestSameSeedSameTrace runs seeds twice. If the traces differ, the tested code or the simulation depends on the real
 // clock, another random source or the order of a map.
+//
+//sluice:part gate
 func TestSameSeedSameTrace(t *testing.T) {
 	for seed := uint64(1); seed <= 20/slowdown; seed++ {
 		var a, b bytes.Buffer
@@ -65,6 +67,8 @@ func TestNothingIsDoneTwiceWithoutAFault(t *testing.T) {
 
 // TestALeaderThatChangesCostsNoOutput requires that no map output is lost when coordinators crash or the leader
 // changes, if another one leads within the grace period.
+//
+//sluice:part gate
 func TestALeaderThatChangesCostsNoOutput(t *testing.T) {
 	changes := 0
 	for seed := uint64(1); seed <= 100/slowdown; seed++ {
@@ -124,6 +128,8 @@ func sumOf(t *testing.T, seeds uint64, o Options) (sum Result) {
 }
 
 // TestOneBadExecutorStopsNoJob requires that all jobs succeed while a fault of one of four executors lasts.
+//
+//sluice:part gate
 func TestOneBadExecutorStopsNoJob(t *testing.T) {
 	for _, f := range []Fault{DiskHangs, SlowHolder, WrongAddress, CutOffReader} {
 		t.Run(f.String(), func(t *testing.T) {

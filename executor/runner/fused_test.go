@@ -138,6 +138,8 @@ var longTexts = arrow.NewSchema([]arrow.Field{
 
 // TestLargeRowGroupsAreReadAhead has row groups of several batches. While one batch is gathered, another goroutine
 // reads the next one.
+//
+//sluice:part gate race platforms
 func TestLargeRowGroupsAreReadAhead(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	want := map[string]int{}

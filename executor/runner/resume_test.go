@@ -51,6 +51,8 @@ func listed(t *testing.T, manifest string) map[string]bool {
 
 // TestInterruptedFusedTaskGoesOn interrupts attempts at any time, by cancelling them or by letting the process end. The
 // next attempt uses the finished files, and the output has every row once.
+//
+//sluice:part gate race platforms
 func TestInterruptedFusedTaskGoesOn(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		files := randomFiles(t, rt, randomSchema(rt))
@@ -106,6 +108,8 @@ func TestInterruptedFusedTaskGoesOn(t *testing.T) {
 
 // TestFilesOfADeadAttemptAreUsed ends attempts at later and later steps, until one finishes. Attempts that end late
 // leave files, which the next attempt uses.
+//
+//sluice:part gate race platforms
 func TestFilesOfADeadAttemptAreUsed(t *testing.T) {
 	files, want := typesFiles(t, 17, 4, 200, 3)
 	died, helped := 0, 0

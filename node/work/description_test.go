@@ -268,6 +268,7 @@ func TestAResumedJobDoesNotAddASecondType(t *testing.T) {
 	})
 }
 
+//sluice:part gate race platforms
 func TestTheDescriptionIsCommittedWithTheRows(t *testing.T) {
 	for _, bucket := range []bool{false, true} {
 		for killAt, killed := int64(0), true; killed; killAt += 3 {

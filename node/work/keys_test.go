@@ -165,6 +165,8 @@ func TestAKeyWithoutRowsKeepsTheFileWithTheColumns(t *testing.T) {
 
 // TestAKilledAppendIsRepeated kills an append at operations all over its run. The same job is submitted again, and
 // then the first one continues.
+//
+//sluice:part gate race platforms
 func TestAKilledAppendIsRepeated(t *testing.T) {
 	const numKills = 24
 	for _, first := range []bool{true, false} { // the first job of an output exchanges the directory

@@ -144,6 +144,7 @@ func TestJobsWithNewOvertakeEachOther(t *testing.T) {
 	})
 }
 
+//sluice:part gate race platforms
 func TestKilledJobsAddNewFilesToATableOnce(t *testing.T) {
 	inTables(t, func(w *tableWorld) {
 		id := -1

@@ -283,6 +283,8 @@ func TestSmallGroupsInsteadOfScratch(t *testing.T) {
 }
 
 // The segments are large enough to be discarded in parts while later buckets are read.
+//
+//sluice:part gate race platforms
 func TestUncachedPartsWriteTheSameBytes(t *testing.T) {
 	c := landing(t, 150_000, 6, 5)
 	c.Conf.Partitioning = model.Partitioning{Kind: model.PartitionShuffled, N: 1, Parts: 16, Seed: "1"}

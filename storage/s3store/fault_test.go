@@ -20,6 +20,8 @@ import (
 )
 
 // TestConformanceOnABadDay has every kind of passing fault all the time.
+//
+//sluice:part gate race platforms
 func TestConformanceOnABadDay(t *testing.T) {
 	server := s3test.Start(t)
 	server.Bucket(t, bucketName)
@@ -151,6 +153,8 @@ func (w *world) job() error {
 }
 
 // TestEveryRequestSurvivesOneFault plays each passing fault once for each kind of request.
+//
+//sluice:part gate race platforms
 func TestEveryRequestSurvivesOneFault(t *testing.T) {
 	w := newWorld(t, nil)
 	patient := w.out
