@@ -49,7 +49,7 @@ func (n *source) groupsOf(files []parquet.Found, runs *readlist.Spans) (groups [
 	}
 	list := n.run.List
 	readings := append([]reading{n.ownReading()}, lists.Of(list.Readings, n.readingOf)...)
-	// Without a condition no row is lost that an unknown one has selected.
+	// Files whose earlier --where is unknown are read without a filter, so that no row is lost.
 	unfiltered := readings[0]
 	unfiltered.Options.Where = ""
 	readings = append(readings, unfiltered)

@@ -49,8 +49,8 @@ func (n *source) warningsOnKept(ctx context.Context, g *group, target reading) (
 	return nil, nil
 }
 
-// laterReadings returns that of the last run, if it came after those of a group, and that of the job. They select the
-// rows and columns that the target selects, and differ from it.
+// laterReadings returns the readings to compare with the target: the reading of the job, and the reading of the last
+// run if that run is newer than the runs of the group. Both get the target's filter and columns.
 func (n *source) laterReadings(g *group, target reading) (all []reading) {
 	last := func(s readlist.Spans) int64 {
 		if len(s) == 0 {

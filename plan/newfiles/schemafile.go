@@ -31,7 +31,8 @@ func (n *source) columnsOfSchema(path string) []string {
 	return lists.Of(s.Arrow.Fields(), func(f arrow.Field) string { return f.Name })
 }
 
-// schemaFor returns the schema file with which an earlier reading is repeated: that of the job if its own is gone.
+// schemaFor returns the path of the --schema that an earlier run used. If that file no longer exists, the result is the
+// --schema of this job.
 func (n *source) schemaFor(first readlist.Reading) string {
 	path := first.Options.Schema
 	if path == "" || path == n.spec.Schema {
