@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"encoding/binary"
 	"math"
-	"math/big"
 	"strconv"
 
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/google/uuid"
 
 	"github.com/sluice-engine/sluice/internal/civil"
+	"github.com/sluice-engine/sluice/internal/decimal"
 )
 
 // HasText reports whether the type has a text form, which AppendString and ParseString need.
@@ -61,28 +61,9 @@ func (l *Leaf) appendDecimal(dst, v []byte) []byte {
 	if physical == parquet.Types.Int32 || physical == parquet.Types.Int64 || len(v) <= 8 {
 		digits = strconv.AppendInt(scratch[:0], l.integer(v), 10)
 	} else {
-		digits = bigFromBytes(v).Append(scratch[:0], 10)
+		digits = decimal.FromBytes(v).Append(scratch[:0], 10)
 	}
-	if digits[0] == '-' {
-		dst = append(dst, '-')
-		digits = digits[1:]
-	}
-	if l.scale <= 0 {
-		dst = append(dst, digits...)
-		if digits[0] == '0' {
-			return dst
-		}
-		return appendZeros(dst, -l.scale)
-	}
-	whole := len(digits) - l.scale
-	if whole <= 0 {
-		dst = append(dst, '0', '.')
-		dst = appendZeros(dst, -whole)
-		return append(dst, digits...)
-	}
-	dst = append(dst, digits[:whole]...)
-	dst = append(dst, '.')
-	return append(dst, digits[whole:]...)
+	return decimal.AppendText(dst, digits, l.scale)
 }
 
 func appendZeros(dst []byte, n int) []byte {
@@ -90,15 +71,6 @@ func appendZeros(dst []byte, n int) []byte {
 		dst = append(dst, '0')
 	}
 	return dst
-}
-
-// bigFromBytes parses a big-endian two's complement number.
-func bigFromBytes(b []byte) *big.Int {
-	x := new(big.Int).SetBytes(b)
-	if len(b) > 0 && b[0]&0x80 != 0 {
-		x.Sub(x, new(big.Int).Lsh(big.NewInt(1), uint(len(b))*8))
-	}
-	return x
 }
 
 // appendJavaFloat prints a number as Java does: without an exponent from 1e-3 to below 1e7, otherwise with one, and

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/internal/civil"
+	"github.com/sluice-engine/sluice/internal/decimal"
 	"github.com/sluice-engine/sluice/internal/half"
 )
 
@@ -257,14 +258,7 @@ func (l *Leaf) integer(b []byte) int64 {
 	case parquet.Types.Int64:
 		return int64(binary.LittleEndian.Uint64(b))
 	}
-	v := int64(0)
-	if len(b) > 0 && b[0]&0x80 != 0 {
-		v = -1
-	}
-	for _, c := range b {
-		v = v<<8 | int64(c)
-	}
-	return v
+	return decimal.Int64(b)
 }
 
 // float32At returns the value of a leaf of formFloat.
@@ -293,11 +287,7 @@ func (l *Leaf) bigInt(b []byte, buf *[9]byte) []byte {
 		buf[0] = 0
 		return buf[:1]
 	}
-	// The first byte is redundant if it only repeats the sign bit of the second.
-	for len(b) > 1 && ((b[0] == 0 && b[1] < 0x80) || (b[0] == 0xff && b[1] >= 0x80)) {
-		b = b[1:]
-	}
-	return b
+	return decimal.Shortest(b)
 }
 
 // JulianEpoch is the Julian day number of 1970-01-01.

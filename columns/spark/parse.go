@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/sluice-engine/sluice/internal/civil"
+	"github.com/sluice-engine/sluice/internal/decimal"
 	"github.com/sluice-engine/sluice/internal/half"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -157,7 +158,7 @@ func (l *Leaf) parseDecimal(dst []byte, text string) ([]byte, bool) {
 	}
 	if l.scale < 0 {
 		var rest big.Int
-		x.QuoRem(x, new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(-l.scale)), nil), &rest)
+		x.QuoRem(x, decimal.PowerOfTen(-l.scale), &rest)
 		if rest.Sign() != 0 {
 			return nil, false
 		}
@@ -177,25 +178,14 @@ func (l *Leaf) appendUnscaled(dst []byte, x *big.Int) ([]byte, bool) {
 	case parquet.Types.Int64:
 		return l.appendInteger(dst, x.Int64()), x.IsInt64()
 	}
-	// The sign takes one bit more than the magnitude. -2^k takes only k bits and the sign.
-	size := (x.BitLen() + 8) / 8
-	if l.column.PhysicalType() == parquet.Types.FixedLenByteArray {
-		n := l.column.TypeLength()
-		if size > n {
-			if size > n+1 || x.Sign() >= 0 || x.TrailingZeroBits() != uint(n*8-1) {
-				return nil, false
-			}
-		}
-		size = n
+	b := decimal.Bytes(x)
+	if l.column.PhysicalType() != parquet.Types.FixedLenByteArray {
+		return append(dst, b...), true
 	}
-	y := new(big.Int).Set(x)
-	if x.Sign() < 0 {
-		y.Add(y, new(big.Int).Lsh(big.NewInt(1), uint(size)*8))
+	if len(b) > l.column.TypeLength() {
+		return nil, false
 	}
-	start := len(dst)
-	dst = append(dst, make([]byte, size)...)
-	y.FillBytes(dst[start:])
-	return dst, true
+	return decimal.AppendFixed(dst, b, l.column.TypeLength()), true
 }
 
 // shorten limits a text in an error message to one line.

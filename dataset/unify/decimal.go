@@ -5,10 +5,11 @@ import (
 	"math"
 	"math/big"
 	"math/bits"
-	"slices"
 
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/internal/decimal"
 )
 
 // maxPrecision is the largest number of digits in a decimal that Spark, DuckDB and Arrow can read.
@@ -46,18 +47,13 @@ func widestDecimal(a, b leafType) (leafType, bool) {
 		t.physical = parquet.Types.ByteArray
 	case either(parquet.Types.FixedLenByteArray) || precision > 18:
 		t.physical = parquet.Types.FixedLenByteArray
-		t.length = max(a.length, b.length, integerBytes(a), integerBytes(b), decimalBytes(precision))
+		t.length = max(a.length, b.length, integerBytes(a), integerBytes(b), decimal.Width(int(precision)))
 	case either(parquet.Types.Int64) || precision > 9:
 		t.physical = parquet.Types.Int64
 	default:
 		t.physical = parquet.Types.Int32
 	}
 	return t, true
-}
-
-// decimalBytes returns the number of bytes that a precision needs.
-func decimalBytes(precision int32) int {
-	return int(math.Ceil((float64(float64(precision)*math.Log2(10)) + 1) / 8))
 }
 
 // integerBytes returns the number of bytes of an integer type, 0 for others.
@@ -90,9 +86,7 @@ func decimalConversion(a, b leafType) (conversion, bool) {
 		a.physical == b.physical && a.length == b.length {
 		return conversion{}, true
 	}
-	ten := big.NewInt(10)
-	r := &rescaling{from: a, to: b, big: new(big.Int).Exp(ten, big.NewInt(int64(sb-sa)), nil),
-		limit: new(big.Int).Exp(ten, big.NewInt(int64(pb)), nil)}
+	r := &rescaling{from: a, to: b, big: tenTo(sb - sa), limit: tenTo(pb)}
 	if r.big.IsInt64() {
 		r.factor = r.big.Int64()
 	}
@@ -114,19 +108,11 @@ func (r *rescaling) small(v []byte) (int64, bool) {
 			return 0, false
 		}
 	default:
-		fill := byte(0)
-		if len(v) > 0 && v[0]&0x80 != 0 {
-			fill, x = 0xff, -1
-		}
-		for len(v) > 8 && v[0] == fill {
-			v = v[1:]
-		}
-		if len(v) > 8 || (len(v) == 8 && (v[0]^fill)&0x80 != 0) { // the sign needs a ninth byte
+		v = decimal.Shortest(v)
+		if len(v) > 8 {
 			return 0, false
 		}
-		for _, c := range v {
-			x = x<<8 | int64(c)
-		}
+		x = decimal.Int64(v)
 	}
 	size := uint64(x)
 	if x < 0 {
@@ -149,10 +135,7 @@ func (r *rescaling) large(v []byte) *big.Int {
 			x.SetInt64(int64(n))
 		}
 	default:
-		x.SetBytes(v)
-		if len(v) > 0 && v[0]&0x80 != 0 {
-			x.Sub(x, new(big.Int).Lsh(big.NewInt(1), uint(8*len(v))))
-		}
+		x = decimal.FromBytes(v)
 	}
 	return x.Mul(x, r.big)
 }
@@ -183,7 +166,7 @@ func (t leafType) appendNumber(dst []byte, x int64) []byte {
 	case parquet.Types.Int64:
 		return binary.LittleEndian.AppendUint64(dst, uint64(x))
 	}
-	return appendSigned(dst, binary.BigEndian.AppendUint64(nil, uint64(x)), t.width())
+	return t.appendBytes(dst, binary.BigEndian.AppendUint64(nil, uint64(x)))
 }
 
 // appendLarge does the same for a number that an int64 cannot store.
@@ -192,42 +175,13 @@ func (t leafType) appendLarge(dst []byte, x *big.Int) []byte {
 	case parquet.Types.Int32, parquet.Types.Int64:
 		return t.appendNumber(dst, int64(x.Uint64()))
 	}
-	return appendSigned(dst, twosComplement(x), t.width())
+	return t.appendBytes(dst, decimal.Bytes(x))
 }
 
-// width returns the number of bytes of a decimal; 0 for byte arrays, whose length is variable.
-func (t leafType) width() int {
+// appendBytes appends a number in big-endian two's complement, with the length of the type if it has one.
+func (t leafType) appendBytes(dst, v []byte) []byte {
 	if t.physical == parquet.Types.FixedLenByteArray {
-		return t.length
-	}
-	return 0
-}
-
-// twosComplement returns a number in big-endian two's complement, with room for its sign.
-func twosComplement(x *big.Int) []byte {
-	n := x.BitLen()/8 + 1
-	if x.Sign() < 0 {
-		x = new(big.Int).Add(x, new(big.Int).Lsh(big.NewInt(1), uint(8*n)))
-	}
-	return x.FillBytes(make([]byte, n))
-}
-
-// appendSigned appends a number in big-endian two's complement, with width bytes, or with the length of v if width is
-// 0.
-func appendSigned(dst, v []byte, width int) []byte {
-	if width == 0 {
-		return append(dst, v...)
-	}
-	if len(v) > width {
-		return append(dst, v[len(v)-width:]...)
-	}
-	fill := byte(0)
-	if len(v) > 0 && v[0]&0x80 != 0 {
-		fill = 0xff
-	}
-	dst = slices.Grow(dst, width)
-	for range width - len(v) {
-		dst = append(dst, fill)
+		return decimal.AppendFixed(dst, v, t.length)
 	}
 	return append(dst, v...)
 }

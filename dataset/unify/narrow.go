@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/internal/decimal"
 	"github.com/sluice-engine/sluice/internal/half"
 )
 
@@ -133,7 +134,7 @@ func newExact(a, b leafType) *exact {
 	return e
 }
 
-func tenTo(n int32) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }
+func tenTo(n int32) *big.Int { return decimal.PowerOfTen(int(n)) }
 
 func (e *exact) conversion() conversion { return conversion{convert: e.convert, fits: e.fits} }
 

@@ -40,7 +40,7 @@ var (
 	text         = arrow.BinaryTypes.String
 )
 
-func decimal(p, s int32) arrow.DataType { return &arrow.Decimal128Type{Precision: p, Scale: s} }
+func decimalType(p, s int32) arrow.DataType { return &arrow.Decimal128Type{Precision: p, Scale: s} }
 
 // write creates a Parquet file with rows from JSON.
 func write(t *testing.T, rows string, fields ...arrow.Field) *pq.File {
@@ -127,20 +127,20 @@ func TestFilesAreReadAsTheMergedSchema(t *testing.T) {
 	}{
 		{
 			"widened", []arrow.Field{field("i", i32), field("f", f32), field("u", u32), field("s", i8),
-				field("d", decimal(12, 2))},
-			[]arrow.Field{field("i", i64), field("f", f64), field("u", u64), field("s", i32), field("d", decimal(20, 2))},
-			[]arrow.Field{field("i", i64), field("f", f64), field("u", u64), field("s", i32), field("d", decimal(20, 2))},
+				field("d", decimalType(12, 2))},
+			[]arrow.Field{field("i", i64), field("f", f64), field("u", u64), field("s", i32), field("d", decimalType(20, 2))},
+			[]arrow.Field{field("i", i64), field("f", f64), field("u", u64), field("s", i32), field("d", decimalType(20, 2))},
 			`[{"i": -1, "f": 0.5, "u": 4294967295, "s": -128, "d": "-1.50"}, {}, {"i": -1, "f": 3.25, "u": 1, "s": 1, "d": "1234567890.12"}]`,
 			`[{"i": 4294967296, "f": 0.1, "u": 18446744073709551615, "s": 100000, "d": "123456789012345678.90"}]`,
 		},
 		{
 			"numbers of other kinds",
-			[]arrow.Field{field("i", i64), field("j", i32), field("u", u32), field("s", i8), field("d", decimal(10, 2)),
+			[]arrow.Field{field("i", i64), field("j", i32), field("u", u32), field("s", i8), field("d", decimalType(10, 2)),
 				field("k", i64)},
 			[]arrow.Field{field("i", f64), field("j", f32), field("u", i32), field("s", arrow.PrimitiveTypes.Uint8),
-				field("d", decimal(12, 4)), field("k", decimal(20, 3))},
+				field("d", decimalType(12, 4)), field("k", decimalType(20, 3))},
 			[]arrow.Field{field("i", f64), field("j", f64), field("u", i64), field("s", arrow.PrimitiveTypes.Int16),
-				field("d", decimal(12, 4)), field("k", decimal(22, 3))},
+				field("d", decimalType(12, 4)), field("k", decimalType(22, 3))},
 			`[{"i": -9007199254740992, "j": -2147483648, "u": 4294967295, "s": -128, "d": "-99999999.99", "k": 9223372036854775807}, {}, {"i": 3, "d": "0.01", "k": -9223372036854775808}]`,
 			`[{"i": 0.5, "j": 0.5, "u": -1, "s": 255, "d": "-1.0001", "k": "-12345678901234567.890"}, {}]`,
 		},
@@ -351,8 +351,8 @@ func TestSchemasThatDoNotFitAreRefused(t *testing.T) {
 		want string
 	}{
 		{i32, text, "INT32 in one file but STRING in the other"},
-		{decimal(38, 2), decimal(38, 4), "DECIMAL(38,2) in one file but DECIMAL(38,4)"}, // 40 digits
-		{decimal(10, 2), f64, "DECIMAL(10,2)"},
+		{decimalType(38, 2), decimalType(38, 4), "DECIMAL(38,2) in one file but DECIMAL(38,4)"}, // 40 digits
+		{decimalType(10, 2), f64, "DECIMAL(10,2)"},
 		{arrow.ListOf(i32), i32, "LIST"},
 		{arrow.ListOf(i32), arrow.StructOf(field("x", i32)), "LIST"},
 		{arrow.StructOf(field("x", i32)), arrow.StructOf(field("x", text)), `column "c.x"`},

@@ -6,9 +6,9 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet"
-	"github.com/apache/arrow-go/v18/parquet/pqarrow"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/internal/decimal"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -208,7 +208,7 @@ func decimalType(t arrow.DecimalType) stored {
 	case digits <= maxInt64Digits:
 		s.physical = parquet.Types.Int64
 	default:
-		s.length = int(pqarrow.DecimalSize(digits))
+		s.length = decimal.Width(int(digits))
 	}
 	return s
 }

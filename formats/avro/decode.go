@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/internal/decimal"
 )
 
 // kind is what the decoder does for a node.
@@ -224,32 +225,20 @@ func (d *decoder) number(n *node, to *vector.Values, v int64) {
 
 // decimal appends a big-endian number in two's complement.
 func (d *decoder) decimal(n *node, to *vector.Values, b []byte) {
-	var sign byte
-	if len(b) > 0 && b[0] >= 0x80 {
-		sign = 0xff
-	}
-	for len(b) > to.Width && b[0] == sign && b[1]&0x80 == sign&0x80 {
-		b = b[1:]
-	}
+	b = decimal.Shortest(b)
 	if len(b) > to.Width {
 		d.fail(refusal{fmt.Errorf("a number %s", n.outside)})
 		return
 	}
 	if n.greatest == nil {
-		v := int64(int8(sign))
-		for _, digit := range b {
-			v = v<<8 | int64(digit)
-		}
-		d.number(n, to, v)
+		d.number(n, to, decimal.Int64(b))
 		return
 	}
 	at := len(to.Data)
-	for range to.Width - len(b) {
-		to.Data = append(to.Data, sign)
-	}
-	to.Data = append(to.Data, b...)
-	above := sign == 0 && bytes.Compare(to.Data[at:], n.greatest) > 0
-	below := sign != 0 && bytes.Compare(to.Data[at:], n.least) < 0
+	to.Data = decimal.AppendFixed(to.Data, b, to.Width)
+	negative := to.Data[at] >= 0x80
+	above := !negative && bytes.Compare(to.Data[at:], n.greatest) > 0
+	below := negative && bytes.Compare(to.Data[at:], n.least) < 0
 	if above || below {
 		d.fail(refusal{fmt.Errorf("a number %s", n.outside)})
 	}

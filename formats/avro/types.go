@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 	library "github.com/twmb/avro"
 
+	"github.com/sluice-engine/sluice/internal/decimal"
 	"github.com/sluice-engine/sluice/internal/lists"
 )
 
@@ -146,7 +147,7 @@ func decimalOf(precision, scale int, size int64) (leafType, error) {
 	l := leafType{physical: parquet.Types.Int64, logical: schema.NewDecimalLogicalType(int32(precision), int32(scale))}
 	l.node = node{kind: kindDecimal, size: size,
 		outside: fmt.Sprintf("has more digits than decimal(%d,%d)%s", precision, scale, correctIt)}
-	greatest := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(precision)), nil)
+	greatest := decimal.PowerOfTen(precision)
 	greatest.Sub(greatest, big.NewInt(1))
 	if precision <= maxInt64Digits {
 		l.node.min, l.node.max = -greatest.Int64(), greatest.Int64()
@@ -155,10 +156,9 @@ func decimalOf(precision, scale int, size int64) (leafType, error) {
 		}
 		return l, nil
 	}
-	l.physical, l.length = parquet.Types.FixedLenByteArray, greatest.BitLen()/8+1
-	least := new(big.Int).Lsh(big.NewInt(1), uint(8*l.length))
-	l.node.least = least.Sub(least, greatest).FillBytes(make([]byte, l.length))
-	l.node.greatest = greatest.FillBytes(make([]byte, l.length))
+	l.physical, l.length = parquet.Types.FixedLenByteArray, decimal.Width(precision)
+	l.node.least = decimal.AppendFixed(nil, decimal.Bytes(new(big.Int).Neg(greatest)), l.length)
+	l.node.greatest = decimal.AppendFixed(nil, decimal.Bytes(greatest), l.length)
 	return l, nil
 }
 

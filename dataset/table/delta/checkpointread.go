@@ -15,6 +15,7 @@ import (
 	leaves "github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/decimal"
 )
 
 // The columns of a checkpoint with the actions that describe the table, and with those for its files.
@@ -295,7 +296,7 @@ func (c cell) statistic() any {
 	case *array.Float64:
 		return finite(column.Value(c.row))
 	case *array.Decimal128:
-		return json.Number(decimalText(column.Value(c.row).BigInt(), int(typeOf[*arrow.Decimal128Type](column).Scale)))
+		return json.Number(decimal.Text(column.Value(c.row).BigInt(), int(typeOf[*arrow.Decimal128Type](column).Scale)))
 	case *array.Date32:
 		return dateStatistic(int64(column.Value(c.row)))
 	case *array.Timestamp:

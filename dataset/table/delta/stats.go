@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/internal/civil"
+	"github.com/sluice-engine/sluice/internal/decimal"
 )
 
 // unknown is a count that the log does not contain.
@@ -187,7 +188,7 @@ func writeBound(t table.Type, v table.Value, upper bool) any {
 	case table.Float, table.Double:
 		return finite(floatOf(v)) // a float has all digits of its double, so the bound stays true if the type is widened
 	case table.Decimal:
-		return json.Number(decimalText(table.Unscaled(v), t.Scale))
+		return json.Number(decimal.Text(table.Unscaled(v), t.Scale))
 	case table.Date:
 		return dateStatistic(integerOf(v))
 	case table.Timestamp, table.TimestampTZ:

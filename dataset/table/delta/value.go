@@ -12,6 +12,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/internal/civil"
+	"github.com/sluice-engine/sluice/internal/decimal"
 )
 
 const (
@@ -81,22 +82,14 @@ func parseDecimal(t table.Type, text string) (v table.Value, ok bool) {
 		return nil, false
 	}
 	x, ok := new(big.Rat).SetString(text)
-	if !ok || !x.Mul(x, new(big.Rat).SetInt(powerOfTen(t.Scale))).IsInt() {
+	if !ok || !x.Mul(x, new(big.Rat).SetInt(decimal.PowerOfTen(t.Scale))).IsInt() {
 		return nil, false
 	}
 	n := x.Num()
-	if n.CmpAbs(powerOfTen(t.Precision)) >= 0 {
+	if n.CmpAbs(decimal.PowerOfTen(t.Precision)) >= 0 {
 		return nil, false
 	}
 	return table.DecimalValue(n), true
-}
-
-func powerOfTen(exponent int) *big.Int {
-	return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(exponent)), nil)
-}
-
-func decimalText(unscaled *big.Int, scale int) string {
-	return new(big.Rat).SetFrac(unscaled, powerOfTen(scale)).FloatString(scale)
 }
 
 // moment is a date or a timestamp.
@@ -152,7 +145,7 @@ func formatValue(t table.Type, v table.Value) (string, error) {
 		text := strconv.FormatFloat(floatOf(v), 'f', -1, 8*len(v))
 		return strings.NewReplacer("+Inf", "Infinity", "-Inf", "-Infinity").Replace(text), nil
 	case table.Decimal:
-		return decimalText(table.Unscaled(v), t.Scale), nil
+		return decimal.Text(table.Unscaled(v), t.Scale), nil
 	case table.Date:
 		return string(civil.AppendDate(nil, integerOf(v))), nil
 	case table.Timestamp:

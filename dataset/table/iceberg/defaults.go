@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/internal/decimal"
 )
 
 // parseDefault converts a default from the JSON single-value serialization.
@@ -86,7 +87,7 @@ func parseDecimal(text string, scale int) (scalar, error) {
 	if !ok {
 		return nil, errors.ErrUnsupported
 	}
-	r.Mul(r, new(big.Rat).SetInt(new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(scale)), nil)))
+	r.Mul(r, new(big.Rat).SetInt(decimal.PowerOfTen(scale)))
 	if !r.IsInt() {
 		return nil, errors.ErrUnsupported
 	}

@@ -5,12 +5,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
 
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/internal/decimal"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -164,5 +164,5 @@ func decimalBytes(t table.Type) int {
 	case t.Precision <= int64Digits:
 		return 8
 	}
-	return int(math.Ceil((float64(float64(t.Precision)*math.Log2(10)) + 1) / 8))
+	return decimal.Width(t.Precision)
 }

@@ -16,7 +16,7 @@ func field(name string, kind table.Kind, parts ...table.Field) table.Field {
 	return table.Field{Name: name, Type: table.Type{Kind: kind}, Fields: parts}
 }
 
-func decimal(precision int) table.Type {
+func decimalType(precision int) table.Type {
 	return table.Type{Kind: table.Decimal, Precision: precision, Scale: 1}
 }
 
@@ -25,7 +25,7 @@ func TestFieldsSurviveTheirParquetSchema(t *testing.T) {
 	key.Required = true
 	fields := []table.Field{
 		field("m", table.Map, key, field("value", table.List, field("element", table.Struct, field("x", table.Long)))),
-		{Name: "fixed", Type: table.Type{Kind: table.Fixed, Length: 3}}, {Name: "decimal", Type: decimal(30)},
+		{Name: "fixed", Type: table.Type{Kind: table.Fixed, Length: 3}}, {Name: "decimal", Type: decimalType(30)},
 	}
 	for _, kind := range []table.Kind{table.Boolean, table.Int, table.Float, table.Double, table.Date, table.Time,
 		table.Timestamp, table.TimestampTZ, table.UUID, table.Binary} {
@@ -67,16 +67,16 @@ func TestFilesHaveThePhysicalNamesAndIDs(t *testing.T) {
 func TestDecimalsHaveTheWidthOfTheSpecification(t *testing.T) {
 	for precision, width := range map[int]int{1: 4, 9: 4, 10: 8, 18: 8, 19: 9, 21: 9, 22: 10, 35: 15, 36: 16, 38: 16} {
 		for _, v := range [][]byte{{0}, {0xff}, {0x00, 0x80}, {0xff, 0x7f}} {
-			plain, err := Plain(decimal(precision), v)
-			if err != nil || len(plain) != width || !bytes.Equal(Single(decimal(precision), plain), v) {
+			plain, err := Plain(decimalType(precision), v)
+			if err != nil || len(plain) != width || !bytes.Equal(Single(decimalType(precision), plain), v) {
 				t.Errorf("%x with %d digits is %x and %v, want %d bytes that give it back", v, precision, plain, err, width)
 			}
 		}
 	}
-	if got, err := Plain(decimal(9), []byte{0xff, 0x01}); err != nil || string(got) != "\x01\xff\xff\xff" {
+	if got, err := Plain(decimalType(9), []byte{0xff, 0x01}); err != nil || string(got) != "\x01\xff\xff\xff" {
 		t.Errorf("-255 is %x and %v, want little-endian order", got, err)
 	}
-	if _, err := Plain(decimal(9), []byte{1, 0, 0, 0, 0}); err == nil {
+	if _, err := Plain(decimalType(9), []byte{1, 0, 0, 0, 0}); err == nil {
 		t.Error("no error for five bytes, want one")
 	}
 }
@@ -84,7 +84,7 @@ func TestDecimalsHaveTheWidthOfTheSpecification(t *testing.T) {
 func TestDirShowsValues(t *testing.T) {
 	spec := &table.Spec{Fields: []table.PartitionField{
 		{Name: "ts_month", Transform: "month", Type: table.Type{Kind: table.Int}},
-		{Name: "price", Transform: "truncate[5]", Type: decimal(9)},
+		{Name: "price", Transform: "truncate[5]", Type: decimalType(9)},
 		{Name: "kind", Transform: "identity", Type: table.Type{Kind: table.String}},
 	}}
 	got := Dir(spec, []table.Value{{1, 0, 0, 0}, {0xfb}, nil})

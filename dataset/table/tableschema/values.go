@@ -1,11 +1,10 @@
 package tableschema
 
 import (
-	"bytes"
 	"encoding/binary"
 
 	"github.com/sluice-engine/sluice/dataset/table"
-	"github.com/sluice-engine/sluice/dataset/table/transform"
+	"github.com/sluice-engine/sluice/internal/decimal"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -15,14 +14,12 @@ func Plain(t table.Type, v table.Value) ([]byte, error) {
 	if v == nil || t.Kind != table.Decimal {
 		return v, nil
 	}
-	v, width := transform.Shortest(v), decimalBytes(t)
+	v, width := decimal.Shortest(v), decimalBytes(t)
 	if len(v) == 0 || len(v) > width {
 		return nil, model.Failf(model.ReasonUser, "the table has a value of %d bytes for decimal(%d,%d)", len(v),
 			t.Precision, t.Scale)
 	}
-	sign := byte(int8(v[0]) >> 7)
-	wide := append(bytes.Repeat([]byte{sign}, width-len(v)), v...)
-	return swapped(t, wide), nil
+	return swapped(t, decimal.AppendFixed(nil, v, width)), nil
 }
 
 // Single is the inverse of Plain.
@@ -30,7 +27,7 @@ func Single(t table.Type, plain []byte) table.Value {
 	if plain == nil || t.Kind != table.Decimal {
 		return plain
 	}
-	return transform.Shortest(swapped(t, plain))
+	return decimal.Shortest(swapped(t, plain))
 }
 
 // swapped changes between the byte order of a decimal in a file and big-endian order.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/internal/civil"
+	"github.com/sluice-engine/sluice/internal/decimal"
 )
 
 // appendText appends the text of a value. Different values have different texts, except that all NaN have one.
@@ -27,8 +28,7 @@ func (t *valueType) appendText(dst, v []byte) []byte {
 		}
 		return strconv.AppendFloat(dst, math.Float64frombits(binary.LittleEndian.Uint64(v)), 'g', -1, 64)
 	case kindDecimal:
-		scale := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(t.scale)), nil)
-		return append(dst, new(big.Rat).SetFrac(t.unscaled(v), scale).FloatString(t.scale)...)
+		return append(dst, decimal.Text(t.unscaled(v), t.scale)...)
 	}
 	n := t.integer(v)
 	switch t.kind {

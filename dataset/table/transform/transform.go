@@ -19,6 +19,7 @@ import (
 
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/civil"
+	"github.com/sluice-engine/sluice/internal/decimal"
 )
 
 // Names of the transforms. Bucket and Truncate are followed by a number in brackets, as in bucket[16].
@@ -121,7 +122,7 @@ func (t *Transform) hash(v []byte) uint32 {
 		if !t.from.bigEndian {
 			v = binary.BigEndian.AppendUint64(make([]byte, 0, 8), uint64(t.from.integer(v)))
 		}
-		return murmur3.Sum32(Shortest(v))
+		return murmur3.Sum32(decimal.Shortest(v))
 	}
 	n := t.from.integer(v)
 	if t.from.perSecond > microsPerSec {
@@ -130,14 +131,6 @@ func (t *Transform) hash(v []byte) uint32 {
 	var long [8]byte
 	binary.LittleEndian.PutUint64(long[:], uint64(n))
 	return murmur3.Sum32(long[:])
-}
-
-// Shortest removes the bytes that only repeat the sign of a big-endian number.
-func Shortest(v []byte) []byte {
-	for len(v) > 1 && int8(v[0]) == int8(v[1])>>7 {
-		v = v[1:]
-	}
-	return v
 }
 
 // timePart returns the years, months, days or hours from 1970 to a date or a timestamp, rounded down.

@@ -21,7 +21,7 @@ func int64Of(n int64) []byte { return binary.LittleEndian.AppendUint64(nil, uint
 
 func of(kind table.Kind) table.Type { return table.Type{Kind: kind} }
 
-func decimal(precision int) table.Type {
+func decimalType(precision int) table.Type {
 	return table.Type{Kind: table.Decimal, Precision: precision, Scale: 2}
 }
 
@@ -65,9 +65,9 @@ func TestBucketsHaveTheHashesOfTheSpecification(t *testing.T) {
 	}{
 		{of(table.Int), int32Of(34), 2017239379},
 		{of(table.Long), int64Of(34), 2017239379},
-		{decimal(9), int32Of(1420), -500754589},
-		{decimal(18), int64Of(1420), -500754589},
-		{decimal(38), append(make([]byte, 14), 0x05, 0x8c), -500754589},
+		{decimalType(9), int32Of(1420), -500754589},
+		{decimalType(18), int64Of(1420), -500754589},
+		{decimalType(38), append(make([]byte, 14), 0x05, 0x8c), -500754589},
 		{of(table.Date), int32Of(17486), -653330422},
 		{of(table.Time), int64Of(81068_000_000), -662762989},
 		{of(table.Timestamp), int64Of(stamp.UnixMicro()), -2047944441},
@@ -97,8 +97,8 @@ func TestPathsShowTheResults(t *testing.T) {
 	}{
 		{of(table.Int), "truncate[10]", int32Of(-1), "f=-10"},
 		{of(table.Long), "truncate[10]", int64Of(19), "f=10"},
-		{decimal(9), "truncate[50]", int32Of(1065), "f=10.50"},
-		{decimal(20), "truncate[50]", bytes.Repeat([]byte{0xff}, 9), "f=-0.50"},
+		{decimalType(9), "truncate[50]", int32Of(1065), "f=10.50"},
+		{decimalType(20), "truncate[50]", bytes.Repeat([]byte{0xff}, 9), "f=-0.50"},
 		{of(table.String), "truncate[2]", []byte("é€x"), "f=é€"},
 		{of(table.Binary), "truncate[2]", []byte("é€x"), "f=c3a9"},
 		{of(table.Timestamp), "year", int64Of(-1), "f=1969"},
@@ -126,7 +126,7 @@ func TestPathsShowTheResults(t *testing.T) {
 
 func TestPathsOfRandomValuesLoseNothing(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	types := []table.Type{decimal(9), decimal(18), decimal(38), of(table.Int), of(table.Long), of(table.Float),
+	types := []table.Type{decimalType(9), decimalType(18), decimalType(38), of(table.Int), of(table.Long), of(table.Float),
 		of(table.Double), of(table.Date), of(table.Time), of(table.Timestamp), of(table.TimestampTZNS), of(table.String),
 		of(table.UUID), of(table.Binary)}
 	for _, typ := range types {
@@ -162,7 +162,7 @@ func TestUnknownTransformsAreRefused(t *testing.T) {
 }
 
 func TestValuesWithoutAPartitionAreRefused(t *testing.T) {
-	spec, _, err := newSpec(t, decimal(4), "truncate[50]")
+	spec, _, err := newSpec(t, decimalType(4), "truncate[50]")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/internal/decimal"
 )
 
 // kind is the meaning of a value.
@@ -73,7 +74,7 @@ func typeOf(leaf *schema.Column) valueType {
 	case schema.DecimalLogicalType:
 		t.bigEndian = t.kind == kindFixed
 		t.kind, t.scale = kindDecimal, int(l.Scale())
-		t.limit = new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(l.Precision())), nil)
+		t.limit = decimal.PowerOfTen(int(l.Precision()))
 		known = known && t.width > 0
 	default:
 		known = false
@@ -104,11 +105,7 @@ func (t *valueType) unscaled(v []byte) *big.Int {
 	if !t.bigEndian {
 		return big.NewInt(t.integer(v))
 	}
-	n := new(big.Int).SetBytes(v)
-	if int8(v[0]) < 0 {
-		n.Sub(n, t.modulus())
-	}
-	return n
+	return decimal.FromBytes(v)
 }
 
 // appendUnscaled is the inverse of unscaled.
@@ -116,8 +113,5 @@ func (t *valueType) appendUnscaled(dst []byte, n *big.Int) []byte {
 	if !t.bigEndian {
 		return t.appendInteger(dst, n.Int64())
 	}
-	return append(dst, new(big.Int).Mod(n, t.modulus()).FillBytes(make([]byte, t.width))...)
+	return decimal.AppendFixed(dst, decimal.Bytes(n), t.width)
 }
-
-// modulus is the number of different values with the width of the type.
-func (t *valueType) modulus() *big.Int { return new(big.Int).Lsh(big.NewInt(1), uint(8*t.width)) }

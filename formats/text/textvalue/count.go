@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
+
+	"github.com/sluice-engine/sluice/internal/decimal"
 )
 
 // A number can stand for a time: it counts a unit since 1970, or since midnight.
@@ -64,7 +66,7 @@ func (c Counts) Parse(text []byte) (ticks int64, ok bool, err error) {
 	if err != nil {
 		return 0, false, err
 	}
-	divisor := new(big.Int).Exp(big.NewInt(10), big.NewInt(scale), nil)
+	divisor := decimal.PowerOfTen(scale)
 	divisor.Mul(divisor, big.NewInt(int64(c.tick)))
 	_, rest := x.QuoRem(x.Mul(x, big.NewInt(int64(c.unit))), divisor, new(big.Int))
 	switch {

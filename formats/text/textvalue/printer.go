@@ -14,6 +14,7 @@ import (
 
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/internal/civil"
+	"github.com/sluice-engine/sluice/internal/decimal"
 	"github.com/sluice-engine/sluice/internal/half"
 )
 
@@ -169,31 +170,11 @@ func printSmallDecimal(dt arrow.DataType, value func(int) int64) Printer {
 
 func appendSmall(dst []byte, v int64, scale int) []byte {
 	var buf [20]byte
-	return appendScaled(dst, strconv.AppendInt(buf[:0], v, 10), scale)
+	return decimal.AppendText(dst, strconv.AppendInt(buf[:0], v, 10), scale)
 }
 
 func appendBig(dst []byte, x *big.Int, scale int) []byte {
-	return appendScaled(dst, x.Append(nil, 10), scale)
-}
-
-// appendScaled sets the point before the last scale digits.
-func appendScaled(dst, digits []byte, scale int) []byte {
-	if scale == 0 {
-		return append(dst, digits...)
-	}
-	if digits[0] == '-' {
-		dst, digits = append(dst, '-'), digits[1:]
-	}
-	if len(digits) > scale {
-		dst = append(dst, digits[:len(digits)-scale]...)
-		dst = append(dst, '.')
-		return append(dst, digits[len(digits)-scale:]...)
-	}
-	dst = append(dst, "0."...)
-	for range scale - len(digits) {
-		dst = append(dst, '0')
-	}
-	return append(dst, digits...)
+	return decimal.AppendText(dst, x.Append(nil, 10), scale)
 }
 
 // AppendFloat prints the shortest number that is read back as v, with a point or an exponent to
