@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage/smallfile"
 )
 
 // Writer adds jobs to a history. Many processes may add jobs to the same history.
@@ -137,7 +138,7 @@ func (w *Writer) put(ctx context.Context, day, name string, content []byte) erro
 	version := ""
 	for race := 0; ; race++ {
 		err := w.history.files.write(ctx, day, name, content, version)
-		if !errors.Is(err, errChanged) || race == maxRaces {
+		if !smallfile.IsChanged(err) || race == maxRaces {
 			return err
 		}
 		if _, version, err = w.history.files.read(ctx, day, name); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -167,7 +168,7 @@ func (w *Writer) index(ctx context.Context, day string, added []Summary) (first 
 		if err != nil || len(jobs) == 0 || bytes.Equal(old, content) {
 			return first, err
 		}
-		if err := w.history.files.write(ctx, day, indexFile, content, version); err != nil && !errors.Is(err, errChanged) {
+		if err := w.history.files.write(ctx, day, indexFile, content, version); err != nil && !smallfile.IsChanged(err) {
 			return first, err
 		}
 	}

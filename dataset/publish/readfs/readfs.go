@@ -18,13 +18,12 @@ import (
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/smallfile"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // Buckets returns the bucket of a URL. *stores.Set implements it.
-type Buckets interface {
-	Bucket(ctx context.Context, u storage.URL) (*storage.Bucket, error)
-}
+type Buckets = smallfile.Buckets
 
 // window is the number of expected files that are fetched in advance. Each small object takes a round trip, so this is
 // the number of concurrent round trips. The memory for fetched bytes is limited by the bucket.

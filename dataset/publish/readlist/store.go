@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -15,9 +14,11 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/smallfile"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -111,7 +112,7 @@ func (s Store) RemoveDraft(ctx context.Context, c *layout.ListChange) error {
 // Prune removes the files that a committed version makes useless: old versions, and what failed jobs have left. Files
 // of later versions, of other lists and of other outputs stay.
 func (s Store) Prune(ctx context.Context, c *layout.ListChange) error {
-	names, err := s.names(ctx, c.Dir)
+	entries, err := s.files().Entries(ctx, c.Dir)
 	if err != nil {
 		return err
 	}
@@ -127,7 +128,11 @@ func (s Store) Prune(ctx context.Context, c *layout.ListChange) error {
 		needed[FileName(v)] = true
 	}
 	var useless []string
-	for _, name := range names {
+	for _, e := range entries {
+		if e.Type.IsDir() {
+			continue
+		}
+		name := e.Name
 		digits, _, _ := strings.Cut(name, "-")
 		if n, err := strconv.ParseInt(digits, 10, 64); err != nil || n > own.Version.Number || needed[name] {
 			continue
@@ -161,93 +166,27 @@ func (s Store) load(ctx context.Context, path string) (*File, error) {
 	return load(readfs.New(ctx, s.FS, s.Buckets), path)
 }
 
-// bucket returns the bucket of a directory and the prefix of its keys; nil for a local directory.
-func (s Store) bucket(ctx context.Context, dir string) (*storage.Bucket, string, error) {
-	u, remote := storage.FromPath(dir + "/")
-	if !remote {
-		return nil, "", nil
-	}
-	b, err := s.Buckets.Bucket(ctx, u)
-	return b, u.Key, err
-}
+func (s Store) files() *smallfile.Store { return &smallfile.Store{FS: s.FS, Buckets: s.Buckets} }
 
 // write stores a file durably. An object that exists stays: an earlier try of the same job has written it.
 func (s Store) write(ctx context.Context, dir, name string, body []byte) error {
-	b, prefix, err := s.bucket(ctx, dir)
-	if err != nil {
+	if err := s.files().MakeDurableDir(dir); err != nil {
 		return err
 	}
-	if b != nil {
-		_, err := b.PutAbsent(ctx, prefix+name, body, func([]byte) bool { return true })
-		if storage.IsKind(err, storage.Exists) { // it is too large to be compared
-			return nil
-		}
+	if _, err := s.files().Write(ctx, dir+"/"+name, body, ""); !smallfile.IsChanged(err) {
 		return err
 	}
-	if err := s.makeDir(dir); err != nil {
-		return err
-	}
-	return vfs.ReplaceFile(s.FS, filepath.Join(dir, name), body)
+	return nil
 }
 
-// makeDir creates a directory and those above it, durably.
-func (s Store) makeDir(dir string) error {
-	err := s.FS.Mkdir(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		if err = s.makeDir(filepath.Dir(dir)); err == nil {
-			err = s.FS.Mkdir(dir)
-		}
-	}
-	if err != nil && !errors.Is(err, fs.ErrExist) {
-		return err
-	}
-	return s.FS.SyncDir(filepath.Dir(dir))
-}
-
-func (s Store) names(ctx context.Context, dir string) (names []string, err error) {
-	b, prefix, err := s.bucket(ctx, dir)
-	if err != nil {
-		return nil, err
-	}
-	if b != nil {
-		level, err := b.Level(ctx, prefix)
-		for _, o := range level.Objects {
-			names = append(names, strings.TrimPrefix(o.Key, prefix))
-		}
-		return names, err
-	}
-	entries, err := s.FS.ReadDir(dir)
-	for _, e := range entries {
-		if !e.IsDir() {
-			names = append(names, e.Name())
-		}
-	}
-	return names, err
-}
-
+// remove removes files of a list. In a bucket it also removes the directories of DefaultDir that are empty then, as a
+// store without directories does. The user may have made any other directory.
 func (s Store) remove(ctx context.Context, dir string, names []string) error {
-	b, prefix, err := s.bucket(ctx, dir)
-	if err != nil {
+	err := s.files().Remove(ctx, lists.Of(names, func(name string) string { return dir + "/" + name })...)
+	u, remote := storage.FromPath(dir + "/")
+	_, below, isDefault := strings.Cut(u.Key, dirEnding+"/")
+	if err != nil || len(names) == 0 || !remote || !isDefault {
 		return err
 	}
-	var keys []string
-	for _, name := range names {
-		if b != nil {
-			keys = append(keys, prefix+name)
-		} else if err := s.FS.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-	}
-	if len(keys) == 0 {
-		return nil
-	}
-	if err := b.DeleteAll(ctx, keys); err != nil {
-		return err
-	}
-	// Only the directories of DefaultDir are removed: the user may have made any other.
-	own, _, isDefault := strings.Cut(prefix, dirEnding+"/")
-	if !isDefault {
-		return nil
-	}
-	return b.RemoveEmptyDirectories(ctx, storage.Parent(own), keys...)
+	return s.files().RemoveEmpty(ctx, dir, 1+strings.Count(below, "/"))
 }

@@ -96,7 +96,7 @@ func placesOf(ctx context.Context, local vfs.FS, buckets remote.Buckets, dir str
 // collect handles one directory. With foreign it may belong to an output outside of dir, and is then ignored.
 func collect(ctx context.Context, at place, foreign bool, dir string, running map[model.JobID]bool,
 	s publish.Sweep) (*publish.Leftover, error) {
-	text, _, err := at.owner(ctx)
+	text, _, err := readOwner(ctx, at)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -118,7 +118,7 @@ func collect(ctx context.Context, at place, foreign bool, dir string, running ma
 		left.Out = left.Rows[:strings.LastIndexByte(left.Rows, '/')]
 		s.OlderThan = max(s.OlderThan, unowned)
 	} else if alive, err := o.Process.Alive(ctx, func() (string, error) {
-		_, version, err := at.owner(ctx)
+		_, version, err := readOwner(ctx, at)
 		if errors.Is(err, fs.ErrNotExist) {
 			return "", nil
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/smallfile"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -20,13 +21,10 @@ type place interface {
 	path() string // as the input of a job
 	name() string // in files
 	files(context.Context) vfs.FS
-	// create makes the directory and its owner file, write replaces that file, and beat changes its version. beat never
-	// creates a file.
-	create(ctx context.Context, owner []byte) error
-	write(ctx context.Context, owner []byte) error
-	beat(ctx context.Context, owner []byte) error
-	// owner returns the content of the owner file and its version.
-	owner(context.Context) (text []byte, version string, err error)
+	// store has the small files of the place.
+	store() *smallfile.Store
+	// make creates the directory.
+	make() error
 	look(context.Context) (content, error)
 	remove(context.Context) error
 }
@@ -46,9 +44,6 @@ func (c *content) add(name string, bytes int64, changed time.Time) {
 	}
 }
 
-// maxOwner limits the size of the owner file.
-const maxOwner = 64 << 10
-
 // directory is a place in a local or shared file system.
 type directory struct {
 	fs      vfs.FS
@@ -60,10 +55,11 @@ type directory struct {
 func (d *directory) path() string                 { return d.dir }
 func (d *directory) name() string                 { return d.dir }
 func (d *directory) files(context.Context) vfs.FS { return d.fs }
+func (d *directory) store() *smallfile.Store      { return &smallfile.Store{FS: d.fs} }
 
-// create gives the directory the access of the output, so that no other users can read the rows. If the output belongs
+// make gives the directory the access of the output, so that no other users can read the rows. If the output belongs
 // to another user, the umask of this process decides.
-func (d *directory) create(_ context.Context, owner []byte) error {
+func (d *directory) make() error {
 	for up := filepath.Dir(d.dir); ; up = filepath.Dir(up) {
 		if _, err := d.fs.Stat(up); !errors.Is(err, fs.ErrNotExist) {
 			break
@@ -80,34 +76,9 @@ func (d *directory) create(_ context.Context, owner []byte) error {
 		if err := d.fs.Remove(d.dir); err != nil {
 			return err
 		}
-		if err := d.fs.Mkdir(d.dir); err != nil {
-			return err
-		}
+		return d.fs.Mkdir(d.dir)
 	}
-	return vfs.WriteFile(d.fs, filepath.Join(d.dir, ownerFile), owner)
-}
-
-func (d *directory) write(_ context.Context, owner []byte) error {
-	return vfs.ReplaceFile(d.fs, filepath.Join(d.dir, ownerFile), owner)
-}
-
-func (d *directory) beat(context.Context, []byte) error {
-	return d.fs.Touch(filepath.Join(d.dir, ownerFile))
-}
-
-// owner opens the file before it asks for its time, because an NFS client requests times from the server only on open.
-func (d *directory) owner(context.Context) (text []byte, version string, err error) {
-	f, err := d.fs.Open(filepath.Join(d.dir, ownerFile))
-	if err != nil {
-		return nil, "", err
-	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	info, err := f.Stat()
-	if err != nil {
-		return nil, "", err
-	}
-	text, err = io.ReadAll(io.LimitReader(f, maxOwner))
-	return text, info.ModTime().String(), err
+	return nil
 }
 
 func (d *directory) look(context.Context) (c content, err error) {
@@ -158,7 +129,6 @@ const (
 type prefix struct {
 	bucket *storage.Bucket
 	url    storage.URL
-	mark   storage.Info // of the owner file
 }
 
 func (p *prefix) path() string      { return p.url.String() }
@@ -172,31 +142,12 @@ func (p *prefix) objects(ctx context.Context) *objects {
 	return &objects{bucket: p.bucket, ctx: ctx, buffers: storage.NewBuffers(bufferBytes)}
 }
 
-func (p *prefix) create(ctx context.Context, owner []byte) (err error) {
-	p.mark, err = p.bucket.PutAbsent(ctx, p.ownerKey(), owner, nil)
-	return err
-}
+func (p *prefix) make() error { return nil }
 
-func (p *prefix) beat(ctx context.Context, owner []byte) error { return p.write(ctx, owner) }
+func (p *prefix) store() *smallfile.Store { return &smallfile.Store{Buckets: p} }
 
-func (p *prefix) write(ctx context.Context, owner []byte) error {
-	now, err := p.bucket.Replace(ctx, p.ownerKey(), owner, p.mark.ETag)
-	if storage.IsKind(err, storage.Changed, storage.NotFound) {
-		return errors.Join(err, fs.ErrNotExist) // only this process writes it
-	}
-	if err == nil {
-		p.mark = now
-	}
-	return err
-}
-
-func (p *prefix) owner(ctx context.Context) (text []byte, version string, err error) {
-	text, info, err := p.bucket.Get(ctx, p.ownerKey())
-	if storage.IsKind(err, storage.NotFound) {
-		err = errors.Join(err, fs.ErrNotExist)
-	}
-	return text, info.ETag, err
-}
+// Bucket implements smallfile.Buckets.
+func (p *prefix) Bucket(context.Context, storage.URL) (*storage.Bucket, error) { return p.bucket, nil }
 
 func (p *prefix) look(ctx context.Context) (c content, err error) {
 	found, err := p.bucket.List(ctx, p.directory())

@@ -44,7 +44,7 @@ func (p Prefix) Put(ctx context.Context, name string, content io.Reader) error {
 	if err := f.Close(); err != nil {
 		return err
 	}
-	_, _, err = p.at.owner(ctx)
+	_, _, err = readOwner(ctx, p.at)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

@@ -47,8 +47,9 @@ type Dir struct {
 	at      place
 	renewal *publish.Renewal
 
-	mu   sync.Mutex // guards body; held while the owner file is written
-	body owner
+	mu      sync.Mutex // guards body and version; held while the owner file is written
+	body    owner
+	version string // of the owner file
 }
 
 // Create makes a directory for the rows of a job that writes to out, an absolute path or a URL. The rows belong to a
@@ -62,7 +63,10 @@ func Create(ctx context.Context, local vfs.FS, buckets remote.Buckets, out strin
 	d := &Dir{Path: at.path(), at: at, body: owner{Out: out, Process: p}}
 	text, err := json.Marshal(d.body)
 	if err == nil {
-		err = at.create(ctx, text)
+		err = at.make()
+	}
+	if err == nil {
+		err = d.writeOwner(ctx, at.store().Write, text)
 	}
 	if err != nil {
 		return nil, model.Failf(model.ReasonUser, "the rows for %s cannot be stored next to it: %w", out,
@@ -105,7 +109,7 @@ func (d *Dir) Dir() string { return d.at.name() }
 
 // Submitted records the job that reads the rows.
 func (d *Dir) Submitted(ctx context.Context, job model.JobID) error {
-	return d.rewrite(ctx, d.at.write, func(o *owner) { o.Job = job })
+	return d.rewrite(ctx, d.at.store().Write, func(o *owner) { o.Job = job })
 }
 
 // holdEvery is the interval at which Hold checks whether the process runs.
@@ -134,8 +138,8 @@ func (d *Dir) Hold(ctx context.Context) error {
 	}
 }
 
-// rewrite changes the content of the owner file. write is a method of d.at.
-func (d *Dir) rewrite(ctx context.Context, write func(context.Context, []byte) error, change func(*owner)) error {
+// rewrite changes the content of the owner file.
+func (d *Dir) rewrite(ctx context.Context, write ownerWriter, change func(*owner)) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	next := d.body
@@ -143,7 +147,7 @@ func (d *Dir) rewrite(ctx context.Context, write func(context.Context, []byte) e
 	change(&next)
 	text, err := json.Marshal(next)
 	if err == nil {
-		err = write(ctx, text)
+		err = d.writeOwner(ctx, write, text)
 	}
 	if err == nil {
 		d.body = next
@@ -160,7 +164,7 @@ const giveUpAfter = 60
 func (d *Dir) renew() func(context.Context) bool {
 	failed := 0
 	return func(ctx context.Context) bool {
-		err := d.rewrite(ctx, d.at.beat, func(*owner) {})
+		err := d.rewrite(ctx, d.at.store().Touch, func(*owner) {})
 		if err == nil {
 			failed = 0
 			return true

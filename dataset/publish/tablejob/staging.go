@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/smallfile"
 )
 
 // atOnce limits concurrent operations on files, which mostly wait for the storage.
@@ -32,7 +33,7 @@ type staging interface {
 }
 
 // outputs implements remote.Buckets.
-type outputs struct{ table.Buckets }
+type outputs struct{ smallfile.Buckets }
 
 func (o outputs) Output(ctx context.Context, u storage.URL) (*storage.Bucket, error) {
 	return o.Bucket(ctx, u)
