@@ -9,6 +9,7 @@
 //	blocks.go    finds the blocks of a range of a file; window.go buffers its bytes
 //	codecs.go    decompresses a block
 //	reader.go    reads the records of blocks in batches; decode.go appends their values to the leaves
+//	values.go    reads single values of a file of metadata; valuetypes.go has their types
 //	cursor.go    reads the numbers and byte strings of the binary encoding
 //
 // The format: https://avro.apache.org/docs/1.12.0/specification/
