@@ -175,6 +175,17 @@ var _ = addAdvice(
 		}
 		s.wantRows("FROM read_parquet("+duckdb.List(icebergFiles(table))+")", before...)
 	}},
+	advice{"a key of a replaced Iceberg table", "Check whether the table has the rows; if not", func(s *scene) {
+		catalog := icebergtest.NewCatalog(s.T)
+		table := catalog.Create(s.T, "db.events", nil)
+		s.write("in.csv", "id,part,state\n7,p,new\n")
+		job := "repartition in.csv --out-table db.events --mode append --key monday --catalog " + catalog.URI
+		s.must(job)
+		table.RemoveMain()
+		table.Append(icebergtest.Rows(0, 1, "old"))
+		s.told(job).againWith("--key", "monday-2")
+		s.wantRows("SELECT id, state FROM read_parquet("+duckdb.List(icebergFiles(table))+")", "0|old", "7|new")
+	}},
 	advice{"compact in a streaming sink", "`sluice repartition` reads it by its log", func(s *scene) {
 		s.parquet("sink/part-1.parquet", "SELECT 1 AS id")
 		s.parquet("sink/part-2.parquet", "SELECT 2 AS id") // of a task that has failed

@@ -57,6 +57,10 @@ func (t *target) define(ctx context.Context, o schemas.Options,
 		return &table.Snapshot{Format: t.Format, Fields: d.Fields, PartitionsInFiles: true}, nil, nil
 	}
 	defined, err := t.Table.Define(ctx, t.Base, d)
+	if err == nil && t.Base != nil {
+		ofBase := func(note string) bool { return slices.Contains(t.Base.Notes, note) }
+		notes = append(notes, slices.DeleteFunc(slices.Clone(defined.Notes), ofBase)...)
+	}
 	return defined, notes, err
 }
 

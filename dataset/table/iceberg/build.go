@@ -64,6 +64,7 @@ func (c *committer) build(ctx context.Context, m *metadata) (*try, error) {
 			y.DeleteFiles++
 		}
 	}
+	// A manifest with only removed files is informational, and only for the snapshot that has removed them.
 	kept = slices.DeleteFunc(kept, func(f ice.ManifestFile) bool {
 		return f.SnapshotID() != c.snapshotID && !f.HasAddedFiles() && !f.HasExistingFiles()
 	})
@@ -75,7 +76,9 @@ func (c *committer) build(ctx context.Context, m *metadata) (*try, error) {
 }
 
 // addedEntries returns the entries of the new files. Those of a compaction get the sequence number of the snapshot that
-// was read, so that later equality deletes apply to them.
+// was read, so that later equality deletes apply to them: such a delete applies to files with a lower number
+// (specification, "Scan Planning"). Other files inherit the number of the commit, so their manifests are valid for
+// every try ("Sequence Number Inheritance").
 func (c *committer) addedEntries(specs map[int]*spec) ([]*entry, error) {
 	dir, err := table.Canonical(c.state.DataDir)
 	if err != nil {
@@ -139,7 +142,9 @@ type group struct {
 }
 
 // without returns the manifests of a snapshot after the removal of some entries. The manifests that have one of them
-// are merged. The entries stay, with the status DELETED: other writers find their conflicts by them.
+// are merged. The entries stay, with the status DELETED: other writers find their conflicts by them. The
+// other entries become EXISTING, and state the numbers that they had inherited, or they would get those of this commit
+// (specification, "Manifest Entry Fields").
 func (c *committer) without(ctx context.Context, m *metadata, specs map[int]*spec, f *files,
 	removed []*entry) (manifests []ice.ManifestFile, err error) {
 	gone := setOf(removed)
@@ -197,11 +202,11 @@ func (c *committer) copyEntries(ctx context.Context, specs map[int]*spec, manife
 	if !someStay {
 		return nil
 	}
-	return c.scan(ctx, specs, manifest, func(e *entry, f ice.DataFile) error {
+	return c.scan(ctx, specs, manifest, func(e *entry, d func() details) error {
 		if !e.live() || isGone(e) {
 			return nil
 		}
-		return add(ice.EntryStatusEXISTING, e, detailsOf(f))
+		return add(ice.EntryStatusEXISTING, e, d())
 	})
 }
 
@@ -269,7 +274,8 @@ func (c *committer) writeOnce(ctx context.Context, m *metadata, s *spec, content
 	return manifests, nil
 }
 
-// newSnapshot returns a snapshot without its manifest list.
+// newSnapshot returns a snapshot without its manifest list. Its sequence number follows the last one of the table, not
+// that of main, because other branches take numbers, too (specification, "Sequence Numbers").
 func (c *committer) newSnapshot(m *metadata, added, removed []*entry) snapshot {
 	s := snapshot{
 		SnapshotID: c.snapshotID, SchemaID: &m.Schemas[0].ID, Summary: summarize(c.change, m.main, added, removed),
@@ -287,7 +293,8 @@ func (c *committer) newSnapshot(m *metadata, added, removed []*entry) snapshot {
 	return s
 }
 
-// writeList writes the manifest list of a snapshot. In version 3 it assigns row ids.
+// writeList writes the manifest list of a snapshot. Each try needs its own, because the list has the sequence number
+// (specification, "Manifest Lists"). In version 3 it also assigns row ids ("First Row ID Assignment").
 func (c *committer) writeList(ctx context.Context, m *metadata, s *snapshot, manifests []ice.ManifestFile) (err error) {
 	var out bytes.Buffer
 	var w *ice.ManifestListWriter

@@ -14,6 +14,10 @@ import (
 )
 
 // base returns the metadata to which a try applies the change, if the change still fits it. current may be nil.
+//
+// The specification lists what a repeated commit must verify ("Commit Conflict Resolution and Retry"): nothing for an
+// append, the presence of its files for a rewrite, and an unchanged schema for a change of the schema. It leaves the
+// isolation level to the writer ("Optimistic Concurrency"). The checks in this file make overwrites serializable.
 func (c *committer) base(current *metadata) (*metadata, error) {
 	switch {
 	case c.missing != "":
@@ -31,6 +35,8 @@ func (c *committer) base(current *metadata) (*metadata, error) {
 	return current, c.checkSchema(current)
 }
 
+// checkList requires the read list by which the job has selected its files. With another one, it would add the rows of
+// a file twice, or continue a list whose rows the table has lost.
 func (c *committer) checkList(m *metadata) error {
 	if c.change.List.Number == 0 {
 		return nil
@@ -41,14 +47,16 @@ func (c *committer) checkList(m *metadata) error {
 		return c.refuse("%w", err)
 	case r.ListVersion != c.change.ListBase:
 		return c.conflict("another job with --new has added rows")
-	case r.Snapshot != 0 && !c.change.StartsList && m.relationTo(r.Snapshot) == unrelated:
+	case r.Snapshot != 0 && !c.change.StartsList && r.relationIn(m) == unrelated:
 		return c.conflict("it was rolled back")
 	}
 	return nil
 }
 
 // checkSchema requires that the new files are valid in the current schema. Files stay valid when columns are added,
-// renamed, promoted or dropped, but new rows may have null in a column that is now required.
+// renamed, promoted or dropped, because readers find them by their ids (specification, "Schema Evolution"). But new
+// rows may have null in a column that is now required. A job that adds columns needs the same schema and last id,
+// because its files contain the ids that it has chosen, and its schema would undo the other change.
 func (c *committer) checkSchema(m *metadata) error {
 	current, planned := &m.Schemas[0], m.schema(c.state.SchemaID)
 	if c.state.Merged != nil {
@@ -95,6 +103,9 @@ func (c *committer) replaced(ctx context.Context, m *metadata, specs map[int]*sp
 }
 
 // compacted requires that each file of a compaction is still live, and has the rows that were read from it.
+// Otherwise the new files would bring back rows that another writer has removed or rewritten. A position delete names
+// its data file (specification, "Position Delete Files"), so one that has arrived since would not apply to the new
+// files.
 func (c *committer) compacted(f *files) (removed []*entry, err error) {
 	live := make(map[string]*entry, len(f.data))
 	for _, e := range f.data {
@@ -113,8 +124,9 @@ func (c *committer) compacted(f *files) (removed []*entry, err error) {
 	return removed, nil
 }
 
-// checkRowsUnchanged requires that no commit since the base has added or deleted rows in the scope. A compaction
-// changes no rows.
+// checkRowsUnchanged requires that no commit since the base has added or deleted rows in the scope. The job has not
+// seen such rows, and would replace them. A snapshot of the operation replace changes no rows (specification,
+// "Snapshots"). If the walk does not reach the base, the changes in between are unknown, which is a conflict, too.
 func (c *committer) checkRowsUnchanged(ctx context.Context, m *metadata, in *scope) error {
 	reached := idOf(m.main)
 	for s := range m.ancestors(m.main) {
@@ -150,14 +162,16 @@ func (c *committer) checkRowsUnchanged(ctx context.Context, m *metadata, in *sco
 }
 
 // checkOtherSpecs refuses to replace partitions while files of another spec may have rows of them, which would stay.
+// A new spec does not rewrite old files (specification, "Partition Evolution"), so one of them can have rows both
+// inside and outside of the scope.
 func (c *committer) checkOtherSpecs(ctx context.Context, m *metadata, f *files, in *scope) error {
 	suspect := func(e *entry) bool { return e.live() && e.isData() && !in.contains(e) && in.mayOverlap(e) }
 	for i, manifest := range f.manifests {
 		if !slices.ContainsFunc(f.entries[i], suspect) {
 			continue
 		}
-		err := c.scan(ctx, in.specs, manifest, func(e *entry, file ice.DataFile) error {
-			if suspect(e) && in.mayOverlapByBounds(m, e, detailsOf(file)) {
+		err := c.scan(ctx, in.specs, manifest, func(e *entry, d func() details) error {
+			if suspect(e) && in.mayOverlapByBounds(m, e, d()) {
 				return c.refuse("%s has the earlier partition spec %d and may contain rows of the partitions that "+
 					"--mode overwrite_partitions replaces. Rewrite the table once with --mode overwrite", e.location, e.spec)
 			}
@@ -236,7 +250,8 @@ func (s *scope) mayOverlapByBounds(m *metadata, e *entry, d details) bool {
 	return false
 }
 
-// applyOrdered returns a bound of the results of a transform from a bound of its source; nil if none follows.
+// applyOrdered returns a bound of the results of a transform from a bound of its source; nil if none follows. Only
+// transforms that keep the order give one, so bucket does not (specification, "Partition Transforms").
 func applyOrdered(transform string, source table.Type, bound scalar) scalar {
 	n, integer := bound.(int64)
 	if transform == "identity" {

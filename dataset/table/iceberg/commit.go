@@ -113,6 +113,11 @@ func (t *Table) undecided(err error) error {
 }
 
 // Commit implements table.Table.
+//
+// Writers take no lock. Each builds on the metadata that it has loaded, and the catalog accepts only the first one; the
+// others check their change against the new metadata and build again (specification, "Optimistic Concurrency"). So a
+// round settles the last try, prepares another one, and stores it. It is stored before it is sent, because otherwise a
+// crash could leave a commit that no later process looks for.
 func (t *Table) Commit(ctx context.Context, change *table.Change, tries table.Tries) (table.Result, error) {
 	c, open, err := t.begin(ctx, change, tries)
 	if err != nil {
@@ -205,13 +210,15 @@ func (c *committer) current(ctx context.Context) (*metadata, error) {
 	return m, nil
 }
 
-// isOurs reports whether the metadata is that of the table on which the change is based.
+// isOurs reports whether the metadata is that of the table on which the change is based. A name can pass to another
+// table, but the UUID cannot (specification, "Table Metadata Fields").
 func (c *committer) isOurs(m *metadata) bool {
 	return m != nil && m.UUID == c.change.Base.Table
 }
 
 // prepare checks the change against the current metadata, which it loads if m is nil, and writes the files of a try.
-// It returns a result instead if there is nothing to commit.
+// It returns a result instead if there is nothing to commit. The key is checked first and for each try: a job with the
+// same key may have won the race, and its commit is then no conflict.
 func (c *committer) prepare(ctx context.Context, m *metadata) (y *try, done *table.Result, err error) {
 	for previous := "none"; ; previous, m = idOf(m.main), nil {
 		if !c.now().Before(c.deadline) {
@@ -222,8 +229,14 @@ func (c *committer) prepare(ctx context.Context, m *metadata) (y *try, done *tab
 				return nil, nil, err
 			}
 		}
-		if m != nil && m.hasKey(c.change.Key) {
-			return nil, &table.Result{Snapshot: idOf(m.main), HasKey: true}, nil
+		if m != nil {
+			has, err := c.hasKey(m, c.change.Key)
+			if err != nil {
+				return nil, nil, err
+			}
+			if has {
+				return nil, &table.Result{Snapshot: idOf(m.main), HasKey: true}, nil
+			}
 		}
 		if m, err = c.base(m); err != nil {
 			return nil, nil, err
@@ -264,6 +277,7 @@ func (c *committer) abandon(ctx context.Context, reason error) error {
 }
 
 // removeUnused removes the manifests and manifest lists of the change, except for those of a committed try.
+// No snapshot names the others, so no expiry would ever remove them.
 func (c *committer) removeUnused(ctx context.Context, committed *try) error {
 	own := slices.Clone(c.written)
 	if c.resumed && c.dir != "" {

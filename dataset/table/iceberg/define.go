@@ -50,6 +50,11 @@ func (t *Table) Define(ctx context.Context, base *table.Snapshot, d table.Defini
 	if _, err := m.setNames(merged.Fields); err != nil {
 		return nil, t.refuse("%w", err)
 	}
+	_, notes, err := m.mappingWith(st.Merged, st.LastColumnID)
+	if err != nil {
+		return nil, t.refuse("%w", err)
+	}
+	merged.Notes = slices.Concat(base.Notes, notes)
 	setMetrics(&merged)
 	merged.Base.State, err = json.Marshal(st)
 	return &merged, err

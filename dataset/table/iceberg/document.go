@@ -90,12 +90,6 @@ type sortField struct {
 	Nulls     string `json:"null-order"`
 }
 
-type statisticsFile struct {
-	SnapshotID int64  `json:"snapshot-id"`
-	Path       string `json:"statistics-path"`
-	Bytes      int64  `json:"file-size-in-bytes"`
-}
-
 // complete adds what the specification lets older writers leave out.
 func (d *document) complete() error {
 	if len(d.Schemas) == 0 && d.OnlySchema != nil {
@@ -112,6 +106,11 @@ func (d *document) complete() error {
 	}
 	if d.Current != nil && *d.Current == -1 {
 		d.Current = nil
+	}
+	for i, s := range d.Snapshots {
+		if s.ParentSnapshotID != nil && *s.ParentSnapshotID == -1 { // as ClickHouse writes for the first snapshot
+			d.Snapshots[i].ParentSnapshotID = nil
+		}
 	}
 	if _, stated := d.Refs[mainBranch]; !stated && d.Current != nil {
 		d.Refs[mainBranch] = reference{SnapshotID: *d.Current, Type: branchRef}

@@ -42,6 +42,8 @@ func (t *Table) Expire(ctx context.Context, before time.Time, dryRun bool) (tabl
 		}
 		maps.DeleteFunc(requested, func(s *snapshot, _ bool) bool { return current.snapshots[s.SnapshotID] != nil })
 		expiring = slices.Collect(maps.Keys(requested))
+	} else if moved := m.movedStatistics(expiring); moved != nil {
+		m.Statistics = append(m.Statistics, *moved)
 	}
 	result := table.Expiry{Snapshots: int64(len(expiring)), Notes: notes}
 	unused, err := t.onlyIn(ctx, m, expiring, current)
@@ -59,30 +61,22 @@ func (t *Table) Expire(ctx context.Context, before time.Time, dryRun bool) (tabl
 }
 
 // removeSnapshots commits the expiry, and returns the metadata after it. Only snapshots of first expire; it adds them
-// to requested. The request asserts all references, because a catalog would remove one that was moved to an expiring
-// snapshot. A repetition does no harm, so a missing answer is treated like a conflict.
+// to requested. A repetition does no harm, so a missing answer is treated like a conflict.
 func (t *Table) removeSnapshots(ctx context.Context, first *metadata, before time.Time,
 	requested map[*snapshot]bool) (*metadata, error) {
 	deadline := t.now().Add(patience)
 	m := first
 	for round := 0; ; round++ {
 		expiring, _ := m.expiring(before, t.now())
-		var ids []int64
-		for _, s := range expiring {
-			if known := first.snapshots[s.SnapshotID]; known != nil {
-				ids, requested[known] = append(ids, s.SnapshotID), true
-			}
-		}
-		if len(ids) == 0 {
+		expiring = slices.DeleteFunc(expiring, func(s *snapshot) bool { return first.snapshots[s.SnapshotID] == nil })
+		if len(expiring) == 0 {
 			return m, nil
 		}
-		request := restcatalog.Commit{Requirements: []requirement{{Type: restcatalog.AssertUUID, UUID: m.UUID}}}
-		for name := range m.Refs {
-			request.Requirements = append(request.Requirements, m.refUnchanged(name))
+		for _, s := range expiring {
+			requested[first.snapshots[s.SnapshotID]] = true
 		}
-		updates := append(m.voidKeys(ids), update{"action": "remove-snapshots", "snapshot-ids": ids})
-		var err error
-		if request.Updates, err = marshalEach(updates); err != nil {
+		request, err := m.expiryRequest(expiring)
+		if err != nil {
 			return nil, err
 		}
 		answer := t.catalog.Commit(ctx, request)
@@ -105,6 +99,27 @@ func (t *Table) removeSnapshots(ctx context.Context, first *metadata, before tim
 			return m, nil
 		}
 	}
+}
+
+// expiryRequest returns the commit that removes some snapshots. It asserts all references, because a catalog would
+// remove one that was moved to an expiring snapshot. It asserts main also if that is missing, which protects the keys.
+func (m *metadata) expiryRequest(expiring []*snapshot) (r restcatalog.Commit, err error) {
+	r.Requirements = []requirement{{Type: restcatalog.AssertUUID, UUID: m.UUID}, m.refUnchanged(mainBranch)}
+	for name := range m.Refs {
+		if name != mainBranch {
+			r.Requirements = append(r.Requirements, m.refUnchanged(name))
+		}
+	}
+	var ids []int64
+	for _, s := range expiring {
+		ids = append(ids, s.SnapshotID)
+	}
+	updates := setProperties(m.keysWithout(ids))
+	if moved := m.movedStatistics(expiring); moved != nil {
+		updates = append(updates, moved.registration())
+	}
+	r.Updates, err = marshalEach(append(updates, update{"action": "remove-snapshots", "snapshot-ids": ids}))
+	return r, err
 }
 
 // onlyIn returns the files of some snapshots of old that no other snapshot of current needs.
@@ -138,7 +153,8 @@ func (t *Table) onlyIn(ctx context.Context, old *metadata, expiring []*snapshot,
 	return unused, nil
 }
 
-// expiring returns the snapshots from before a time that nothing keeps, the oldest first.
+// expiring returns the snapshots from before a time that nothing keeps, the oldest first. References and
+// properties keep at least what the specification requires ("Snapshot Retention Policy").
 func (m *metadata) expiring(before, now time.Time) (expiring []*snapshot, notes []string) {
 	limit := before.UnixMilli()
 	if age := m.Properties.GetInt64("history.expire.max-snapshot-age-ms", -1); age >= 0 {
@@ -171,6 +187,13 @@ func (m *metadata) expiring(before, now time.Time) (expiring []*snapshot, notes 
 	if saved > 0 {
 		notes = append(notes, fmt.Sprintf("the expiry keeps %s from %d on: %s", units.Counted(saved, "older snapshot"),
 			line[len(line)-1].SnapshotID, reason))
+	}
+	// The statistics of partitions are exact for one snapshot (specification, "Partition Statistics"), so they cannot
+	// move to another one.
+	if f := m.latestOf(m.PartitionStatistics); f != nil && expires(m.snapshots[f.SnapshotID]) {
+		kept[m.snapshots[f.SnapshotID]] = true
+		notes = append(notes, fmt.Sprintf("the expiry keeps the snapshot %d and its files, because it has the latest "+
+			"partition statistics. It expires after they are computed for a later snapshot", f.SnapshotID))
 	}
 	for _, s := range m.snapshots {
 		if expires(s) {

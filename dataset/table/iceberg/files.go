@@ -28,7 +28,7 @@ type files struct {
 	global   []int
 }
 
-// filesIn reads manifests, and determines which deletes apply to each data file.
+// filesIn reads manifests, and determines which deletes apply to each data file (specification, "Scan Planning").
 func (t *Table) filesIn(ctx context.Context, specs map[int]*spec, manifests []ice.ManifestFile) (_ *files, err error) {
 	f := &files{manifests: manifests}
 	if f.entries, err = t.entriesOf(ctx, specs, manifests); err != nil {

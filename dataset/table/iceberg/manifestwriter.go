@@ -81,13 +81,6 @@ type details struct {
 	orderID                    *int
 }
 
-func detailsOf(f ice.DataFile) details {
-	return details{
-		sizes: f.ColumnSizes(), values: f.ValueCounts(), nulls: f.NullValueCounts(), nans: f.NaNValueCounts(),
-		lower: f.LowerBoundValues(), upper: f.UpperBoundValues(), splits: f.SplitOffsets(), orderID: f.SortOrderID(),
-	}
-}
-
 func detailsOfNew(f *table.NewFile, orderID int) details {
 	d := details{
 		sizes: map[int]int64{}, values: map[int]int64{}, nulls: map[int]int64{}, nans: map[int]int64{},

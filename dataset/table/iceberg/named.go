@@ -77,7 +77,7 @@ func (t *Table) collect(ctx context.Context, m *metadata, snapshots []*snapshot,
 			return err
 		}
 		own := names{location: distinct[i].Length()}
-		err = t.scan(ctx, specs, distinct[i], func(e *entry, _ ice.DataFile) error {
+		err = t.scan(ctx, specs, distinct[i], func(e *entry, _ func() details) error {
 			if e.live() {
 				own[e.location] = e.bytes
 			}

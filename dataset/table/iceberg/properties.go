@@ -1,7 +1,6 @@
 package iceberg
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -12,31 +11,6 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/model"
 )
-
-const nameMapping = "schema.name-mapping.default"
-
-// setNames sets Field.Names from the name mapping. found is false if the table has none.
-func (m *metadata) setNames(fields []table.Field) (found bool, err error) {
-	text := m.Properties[nameMapping]
-	if text == "" {
-		return false, nil
-	}
-	var mapping []ice.MappedField
-	if err := json.Unmarshal([]byte(text), &mapping); err != nil {
-		return false, fmt.Errorf("the property %s is invalid: %w", nameMapping, err)
-	}
-	applyMapping(fields, mapping)
-	return true, nil
-}
-
-func applyMapping(fields []table.Field, mapping []ice.MappedField) {
-	for _, mapped := range mapping {
-		if i := slices.IndexFunc(fields, func(f table.Field) bool { return f.ID == mapped.ID() }); i >= 0 {
-			fields[i].Names = mapped.Names
-			applyMapping(fields[i].Fields, mapped.Fields)
-		}
-	}
-}
 
 // eachPlainLeaf calls visit for the leaves that are not in a list or a map. The path is valid during the call.
 func eachPlainLeaf(fields []table.Field, parent []string, visit func(f *table.Field, path []string)) {

@@ -69,7 +69,9 @@ func (t *Table) read(ctx context.Context, m *metadata, o table.ReadOptions) (*ta
 	if err != nil {
 		return nil, t.refuse("%w", err)
 	}
-	s.HasKey = m.hasKey(o.Key)
+	if s.HasKey, err = t.hasKey(m, o.Key); err != nil {
+		return nil, err
+	}
 	t.describeList(m, s)
 	if o.Mode != "" {
 		if err := t.checkWritable(m, specs, s); err != nil {
@@ -297,10 +299,10 @@ func (t *Table) statsOf(ctx context.Context, specs map[int]*spec, manifests []ic
 	err := parallel.Each(ctx, readers, len(manifests), func(i int) error {
 		parts[i] = map[string][]table.Stats{}
 		var entries []*entry
-		err := t.scan(ctx, specs, manifests[i], func(e *entry, f ice.DataFile) error {
+		err := t.scan(ctx, specs, manifests[i], func(e *entry, d func() details) error {
 			entries = append(entries, e)
 			if e.live() && e.isData() {
-				parts[i][e.location] = statsIn(f, leaves)
+				parts[i][e.location] = statsIn(d(), leaves)
 			}
 			return nil
 		})
@@ -316,10 +318,7 @@ func (t *Table) statsOf(ctx context.Context, specs map[int]*spec, manifests []ic
 	return all, err
 }
 
-func statsIn(f ice.DataFile, leaves []*table.Field) (stats []table.Stats) {
-	sizes, values := f.ColumnSizes(), f.ValueCounts()
-	nulls, nans := f.NullValueCounts(), f.NaNValueCounts()
-	lower, upper := f.LowerBoundValues(), f.UpperBoundValues()
+func statsIn(d details, leaves []*table.Field) (stats []table.Stats) {
 	for _, leaf := range leaves {
 		count := func(counts map[int]int64) int64 {
 			if n, known := counts[leaf.ID]; known {
@@ -328,9 +327,9 @@ func statsIn(f ice.DataFile, leaves []*table.Field) (stats []table.Stats) {
 			return -1
 		}
 		stats = append(stats, table.Stats{
-			ID: leaf.ID, Bytes: count(sizes), Values: count(values), Nulls: count(nulls), NaNs: count(nans),
-			Lower: encode(decodeBound(lower[leaf.ID], leaf.Type), leaf.Type),
-			Upper: encode(decodeBound(upper[leaf.ID], leaf.Type), leaf.Type),
+			ID: leaf.ID, Bytes: count(d.sizes), Values: count(d.values), Nulls: count(d.nulls), NaNs: count(d.nans),
+			Lower: encode(decodeBound(d.lower[leaf.ID], leaf.Type), leaf.Type),
+			Upper: encode(decodeBound(d.upper[leaf.ID], leaf.Type), leaf.Type),
 		})
 	}
 	return stats

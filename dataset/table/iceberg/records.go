@@ -26,34 +26,13 @@ func (m *metadata) list() (r listRecord, err error) {
 	return r, nil
 }
 
-// relation states whether main contains a snapshot.
-type relation int
-
-const (
-	unrelated relation = iota // it does not: the table was rolled back
-	ancestor
-	expired // the snapshots that would show it have expired
-)
-
-func (m *metadata) relationTo(id int64) relation {
-	s := m.snapshots[id]
-	if s == nil {
+// relationIn returns the relation of main to the snapshot of the list. An expired snapshot is never unrelated,
+// because it cannot be made current again.
+func (r listRecord) relationIn(m *metadata) relation {
+	if m.snapshots[r.Snapshot] == nil {
 		return expired
 	}
-	if m.main == nil {
-		return unrelated
-	}
-	for a := range m.ancestors(m.main) {
-		older := a.SequenceNumber < s.SequenceNumber || (m.Version == 1 && a.TimestampMs < s.TimestampMs)
-		sibling := s.ParentSnapshotID != nil && parentOf(a) == parentOf(s)
-		switch {
-		case a == s:
-			return ancestor
-		case older || sibling:
-			return unrelated
-		}
-	}
-	return expired
+	return m.lineage().relationTo(r.Snapshot)
 }
 
 // describeList sets the fields of a snapshot that concern the read list.
@@ -66,11 +45,11 @@ func (t *Table) describeList(m *metadata, s *table.Snapshot) {
 	if r == (listRecord{}) {
 		return
 	}
-	switch m.relationTo(r.Snapshot) {
+	switch r.relationIn(m) {
 	case unrelated:
 		s.ListErr = t.refuse("it was rolled back to before the snapshot %d, so it lacks rows of files that --new has "+
 			"recorded as read. Make that snapshot current again, or %s", r.Snapshot, table.ListAdvice)
-	case expired:
+	case expired, severed:
 		s.ListNote = fmt.Sprintf("another program has expired snapshots since the last job with --new (snapshot %d), so "+
 			"a rollback of its rows would not be noticed", r.Snapshot)
 	case ancestor:

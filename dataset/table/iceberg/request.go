@@ -18,7 +18,16 @@ type (
 	update map[string]any
 )
 
-// request returns the commit of a snapshot.
+// request returns the commit of a snapshot (REST API, operation updateTable). The catalog applies the updates to its
+// own current metadata, so the requirements must cover all that the checks and the manifest list were based on:
+//
+//   - the UUID, because the name may belong to another table by now;
+//   - main, because the new list replaces the list of that snapshot, and the files of a later one would be lost;
+//   - the schema, because the new files were checked against it;
+//   - for new columns the last field id, because an id must never have two meanings ("Schema Evolution").
+//
+// The partition spec needs no requirement: each manifest names its own, and old specs stay valid ("Partition
+// Evolution").
 func (c *committer) request(m *metadata, s *snapshot) (r restcatalog.Commit, err error) {
 	r.Requirements = []requirement{
 		{Type: restcatalog.AssertUUID, UUID: m.UUID}, m.refUnchanged(mainBranch),
@@ -33,7 +42,7 @@ func (c *committer) request(m *metadata, s *snapshot) (r restcatalog.Commit, err
 		updates = append(updates, setSchema(merged, m.LastColumnID)...)
 	}
 	updates = append(updates, update{"action": "add-snapshot", "snapshot": s}, moveMain(m.Refs[mainBranch], s))
-	properties, err := c.properties(m)
+	properties, err := c.properties(m, s)
 	if err != nil {
 		return r, err
 	}
@@ -84,12 +93,20 @@ func meets(m *metadata, r requirement) bool {
 	return false
 }
 
-// properties returns the properties that the commit sets.
-func (c *committer) properties(m *metadata) (map[string]string, error) {
+// properties returns the properties that the commit sets. The REST API has no requirement for a property, so the others
+// protect them: that on main the keys and the read list, and that on the schema the name mapping.
+func (c *committer) properties(m *metadata, s *snapshot) (map[string]string, error) {
 	properties := map[string]string{}
 	maps.Copy(properties, c.change.Properties)
-	if keys := m.keysWith(c.change, c.snapshotID); keys != "" {
-		properties[keysProperty] = keys
+	maps.Copy(properties, m.keysWith(c.change, s))
+	if c.state.Merged != nil {
+		mapping, _, err := m.mappingWith(c.state.Merged, c.state.LastColumnID)
+		if err != nil {
+			return nil, c.refuse("%w", err)
+		}
+		if mapping != "" {
+			properties[nameMapping] = mapping
+		}
 	}
 	if c.change.List.Number == 0 {
 		return properties, nil

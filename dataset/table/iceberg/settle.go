@@ -27,7 +27,8 @@ type outcome struct {
 //
 // A request without an answer can be executed at any later time, as long as its requirements hold. Therefore the same
 // request is repeated, and no other, until the table has changed. A refusal proves nothing by itself: the catalog also
-// refuses the repetition of a request that has succeeded, and a proxy can repeat requests.
+// refuses the repetition of a request that has succeeded, and a proxy can repeat requests. The REST API
+// states for the statuses 500, 502 and 504 of updateTable that the state of the commit is unknown.
 func (c *committer) settle(ctx context.Context, y *try, inDoubt bool) (outcome, error) {
 	var answer error
 	for round := 0; ; round++ {
@@ -81,7 +82,8 @@ func (c *committer) afterAnswer(answer error, inDoubt bool) (o outcome, over boo
 	return outcome{refusal: answer}, true, nil
 }
 
-// shows reports whether the metadata contains the effect of a try.
+// shows reports whether the metadata contains the effect of a try. The snapshot can have expired since, so a child of
+// it counts, and so does a property that names it.
 func (c *committer) shows(m *metadata, y *try) bool {
 	if !c.isOurs(m) {
 		return false
@@ -101,7 +103,8 @@ func (c *committer) shows(m *metadata, y *try) bool {
 	return err == nil && list.Snapshot == y.Snapshot.SnapshotID
 }
 
-// isOpen reports whether the catalog would accept a try, and the table would then be whole.
+// isOpen reports whether the catalog would accept a try, and the table would then be whole. Besides the
+// requirements, a catalog refuses a sequence number that a commit to any branch has taken.
 func (c *committer) isOpen(ctx context.Context, m *metadata, y *try) (bool, error) {
 	unmet := slices.ContainsFunc(y.Request.Requirements, func(r requirement) bool { return !meets(m, r) })
 	if unmet || c.missing != "" || (m != nil && m.Version > 1 && m.LastSequence >= y.Snapshot.SequenceNumber) {
@@ -157,9 +160,10 @@ func (c *committer) afterClose(ctx context.Context, m *metadata, y *try, inDoubt
 // isRepeatable reports whether the checks of another try would notice that the change was committed.
 func (c *committer) isRepeatable(m *metadata) bool {
 	keysComplete := len(m.keyEntries()) < maxKeys
+	_, hasKey := m.findKey(c.change.Key)
 	list, err := m.list()
 	switch {
-	case c.change.Mode == table.Compact, m.hasKey(c.change.Key):
+	case c.change.Mode == table.Compact, hasKey:
 		return true
 	case c.change.Key != "" && keysComplete:
 		return true
@@ -167,7 +171,8 @@ func (c *committer) isRepeatable(m *metadata) bool {
 	return c.change.List.Number > 0 && err == nil && list.ListVersion == c.change.ListBase
 }
 
-// excludes reports whether sequence numbers prove that the table has never had a snapshot.
+// excludes reports whether sequence numbers prove that the table has never had a snapshot: each successful commit
+// gets a number of its own (specification, "Sequence Numbers"). Version 1 has none.
 func (m *metadata) excludes(s *snapshot) bool {
 	if m.Version == 1 || s.SequenceNumber == 0 {
 		return false

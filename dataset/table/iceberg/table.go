@@ -1,8 +1,11 @@
 // Package iceberg reads and changes the metadata of Iceberg tables in a REST catalog.
 //
-// iceberg-go supplies partition specs and the encoding of manifests. The rules are in this package:
+// iceberg-go supplies partition specs and writes manifests. The rules are in this package: how manifests are read,
 // which deletes apply to a file, when a change conflicts, what a missing answer means, and what expires.
 // docs/internals/adr/0133-iceberg.md has the reasons.
+//
+// Comments cite the sections of the specification, https://iceberg.apache.org/spec/, by their titles. The REST API is
+// defined in open-api/rest-catalog-open-api.yaml of the same project.
 package iceberg
 
 import (

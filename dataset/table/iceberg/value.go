@@ -119,42 +119,6 @@ func compare(a, b scalar) (order int, ok bool) {
 	return 0, false
 }
 
-// fromLibrary converts a partition value that the library has read from a manifest. The library does not convert the
-// values of a type that the manifest specifies by its name, because an earlier field has it.
-func fromLibrary(v any, t table.Type) (scalar, error) {
-	switch v := v.(type) {
-	case nil, bool, int64, float64:
-		return v, nil
-	case int:
-		return int64(v), nil
-	case int32:
-		return int64(v), nil
-	case ice.Date:
-		return int64(v), nil
-	case ice.Time:
-		return int64(v), nil
-	case ice.Timestamp:
-		return int64(v), nil
-	case ice.TimestampNano:
-		return int64(v), nil
-	case float32:
-		return float64(v), nil
-	case ice.DecimalLiteral:
-		return v.Val.BigInt(), nil
-	case string:
-		return []byte(v), nil
-	case []byte:
-		return v, nil
-	case uuid.UUID:
-		return v[:], nil
-	case [16]byte:
-		return v[:], nil
-	case *big.Rat:
-		return parseDecimal(v.RatString(), t.Scale)
-	}
-	return nil, fmt.Errorf("a partition value has the unknown type %T", v)
-}
-
 // toLibrary converts a partition value for the library's writer of manifests.
 func toLibrary(v scalar, t table.Type) any {
 	switch v := v.(type) {

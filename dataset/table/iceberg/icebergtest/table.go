@@ -94,6 +94,9 @@ func (w *Table) SetRef(name string, kind icetable.RefType, snapshot int64) {
 	w.Update(icetable.NewSetSnapshotRefUpdate(name, snapshot, kind, 0, 0, 0))
 }
 
+// RemoveMain leaves the table without a current snapshot, as CREATE OR REPLACE does before it adds rows.
+func (w *Table) RemoveMain() { w.Update(icetable.NewRemoveSnapshotRefUpdate(icetable.MainBranch)) }
+
 // ExpireOthers expires all snapshots but the current one. Their files stay.
 func (w *Table) ExpireOthers() {
 	var ids []int64
