@@ -44,4 +44,5 @@ const (
 	FeatureTables Feature = "tables"
 
 	FeatureDeclaredTypes Feature = "declared_types"
+	FeatureTextLengths   Feature = "text_lengths"
 )

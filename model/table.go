@@ -136,6 +136,16 @@ type TableWriting struct {
 	// Nanoseconds is the advice for a time of the input that is finer than the microseconds of its column. It is only a
 	// part of messages.
 	Nanoseconds string `json:"nanoseconds,omitempty"`
+	// PlainNames limits the paths of the files to characters that a URI contains without an escape.
+	PlainNames bool `json:"plain_names,omitempty"`
+	// Lengths are the limits for texts in new rows.
+	Lengths []LeafLength `json:"lengths,omitempty"`
+}
+
+// LeafLength is the most characters that a value in a leaf of JobConf.InputSchema may have.
+type LeafLength struct {
+	Leaf int `json:"leaf"`
+	Max  int `json:"max"`
 }
 
 // MetricsMode selects what a table records about a leaf of each file.

@@ -74,7 +74,8 @@ func Compact(files []File, kind model.PartitionerKind, target, rowGroup int64) [
 }
 
 // CompactPartition is Compact for the files of one partition of a table, which are files[i] for each i in in. It also
-// chooses the files with ManyDeletes. The rows of a table have no order, so it does not choose the files in between.
+// chooses the files with ManyDeletes or AmbiguousPath. The rows of a table have no order, so it does not choose the
+// files in between.
 func CompactPartition(dir string, in []int, files []File, target, rowGroup int64) Compaction {
 	return compactBucket(dir, in, files, target, min(rowGroup, target), false)
 }
@@ -110,7 +111,7 @@ func joinBuckets(parts []Compaction) Compaction {
 
 func compactBucket(dir string, in []int, files []File, target, rowGroup int64, keepsOrder bool) Compaction {
 	c := Compaction{Dir: dir, Files: len(in)}
-	var small, large, split, other, categories, deletes []int
+	var small, large, split, other, categories, deletes, ambiguous []int
 	var smallBytes int64
 	in = inOrder(files, in)
 	first, last := len(in), -1 // of the files that may be chosen, in their order
@@ -124,6 +125,8 @@ func compactBucket(dir string, in []int, files []File, target, rowGroup int64, k
 			categories = append(categories, i)
 		case f.ManyDeletes:
 			deletes = append(deletes, i)
+		case f.AmbiguousPath:
+			ambiguous = append(ambiguous, i)
 		case f.Size >= largeFile*target:
 			large = append(large, i)
 		case unhealthy(f, rowGroup):
@@ -145,6 +148,8 @@ func compactBucket(dir string, in []int, files []File, target, rowGroup int64, k
 		c.Why = fmt.Sprintf("%d whose categories need another index or order", len(categories))
 	case len(deletes) > 0:
 		c.Why = fmt.Sprintf("%d with many deletes", len(deletes))
+	case len(ambiguous) > 0:
+		c.Why = fmt.Sprintf("%d whose path other writers spell differently", len(ambiguous))
 	case len(large) > 0:
 		c.Why = fmt.Sprintf("%d too large", len(large))
 	case len(split) > 0:

@@ -74,6 +74,9 @@ func (found featureSet) ofConf(c *model.JobConf) {
 	if c.FromTable != nil || c.ToTable != nil || len(c.SortOrders)+len(p.Fields) > 0 {
 		found[model.FeatureTables] = true
 	}
+	if c.ToTable != nil && len(c.ToTable.Lengths) > 0 {
+		found[model.FeatureTextLengths] = true
+	}
 	if len(c.Categories) > 0 {
 		found[model.FeatureCategories] = true
 	}

@@ -140,6 +140,8 @@ type File struct {
 	FromPath      []string // columns whose values are taken from RelPath although the file contains them
 	// OtherCategories states that a compaction must write the file again, because its categories do not fit the others.
 	OtherCategories bool
+	// AmbiguousPath states that a compaction must write the file again, because writers spell its path differently.
+	AmbiguousPath bool
 	// Records reports that the file is not Parquet. Its row groups are byte ranges that can be read independently, and
 	// their row counts are estimates.
 	Records bool

@@ -691,7 +691,11 @@ type TableWriting struct {
 	// The location of the job's record in the table. Tasks do not read it.
 	Record string `protobuf:"bytes,10,opt,name=record" json:"record,omitempty"`
 	// The advice in the message about a time that is finer than its column.
-	Nanoseconds   string `protobuf:"bytes,840,opt,name=nanoseconds" json:"nanoseconds,omitempty"`
+	Nanoseconds string `protobuf:"bytes,840,opt,name=nanoseconds" json:"nanoseconds,omitempty"`
+	// The paths of the files have only characters that a URI contains without an escape.
+	PlainNames bool `protobuf:"varint,1620,opt,name=plain_names,json=plainNames" json:"plain_names,omitempty"`
+	// The limits for texts in new rows.
+	Lengths       []*LeafLength `protobuf:"bytes,1621,rep,name=lengths" json:"lengths,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -768,6 +772,75 @@ func (x *TableWriting) GetNanoseconds() string {
 	return ""
 }
 
+func (x *TableWriting) GetPlainNames() bool {
+	if x != nil {
+		return x.PlainNames
+	}
+	return false
+}
+
+func (x *TableWriting) GetLengths() []*LeafLength {
+	if x != nil {
+		return x.Lengths
+	}
+	return nil
+}
+
+// LeafLength limits the texts in a leaf.
+type LeafLength struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The index of the leaf in the input schema.
+	Leaf int64 `protobuf:"varint,1,opt,name=leaf" json:"leaf,omitempty"`
+	// The most characters of a value.
+	Max           int64 `protobuf:"varint,2,opt,name=max" json:"max,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeafLength) Reset() {
+	*x = LeafLength{}
+	mi := &file_sluice_model_v1_table_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeafLength) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeafLength) ProtoMessage() {}
+
+func (x *LeafLength) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_table_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeafLength.ProtoReflect.Descriptor instead.
+func (*LeafLength) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *LeafLength) GetLeaf() int64 {
+	if x != nil {
+		return x.Leaf
+	}
+	return 0
+}
+
+func (x *LeafLength) GetMax() int64 {
+	if x != nil {
+		return x.Max
+	}
+	return 0
+}
+
 // MetricsMode selects what a table records about a leaf of each file.
 type MetricsMode struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -783,7 +856,7 @@ type MetricsMode struct {
 
 func (x *MetricsMode) Reset() {
 	*x = MetricsMode{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -795,7 +868,7 @@ func (x *MetricsMode) String() string {
 func (*MetricsMode) ProtoMessage() {}
 
 func (x *MetricsMode) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -808,7 +881,7 @@ func (x *MetricsMode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricsMode.ProtoReflect.Descriptor instead.
 func (*MetricsMode) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{9}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *MetricsMode) GetCounts() bool {
@@ -845,7 +918,7 @@ type LeafDefault struct {
 
 func (x *LeafDefault) Reset() {
 	*x = LeafDefault{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -857,7 +930,7 @@ func (x *LeafDefault) String() string {
 func (*LeafDefault) ProtoMessage() {}
 
 func (x *LeafDefault) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -870,7 +943,7 @@ func (x *LeafDefault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeafDefault.ProtoReflect.Descriptor instead.
 func (*LeafDefault) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{10}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *LeafDefault) GetLeaf() int64 {
@@ -900,7 +973,7 @@ type SortOrder struct {
 
 func (x *SortOrder) Reset() {
 	*x = SortOrder{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -912,7 +985,7 @@ func (x *SortOrder) String() string {
 func (*SortOrder) ProtoMessage() {}
 
 func (x *SortOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -925,7 +998,7 @@ func (x *SortOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SortOrder.ProtoReflect.Descriptor instead.
 func (*SortOrder) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{11}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SortOrder) GetDescending() bool {
@@ -957,7 +1030,7 @@ type PartitionField struct {
 
 func (x *PartitionField) Reset() {
 	*x = PartitionField{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -969,7 +1042,7 @@ func (x *PartitionField) String() string {
 func (*PartitionField) ProtoMessage() {}
 
 func (x *PartitionField) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -982,7 +1055,7 @@ func (x *PartitionField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionField.ProtoReflect.Descriptor instead.
 func (*PartitionField) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{12}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PartitionField) GetSource() []string {
@@ -1033,7 +1106,7 @@ type TableReceipt struct {
 
 func (x *TableReceipt) Reset() {
 	*x = TableReceipt{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1045,7 +1118,7 @@ func (x *TableReceipt) String() string {
 func (*TableReceipt) ProtoMessage() {}
 
 func (x *TableReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1058,7 +1131,7 @@ func (x *TableReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableReceipt.ProtoReflect.Descriptor instead.
 func (*TableReceipt) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{13}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *TableReceipt) GetFormat() string {
@@ -1180,7 +1253,7 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\bsequence\x18\x04 \x01(\x03R\bsequence\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\tR\tpartition\x12\x16\n" +
 	"\x06global\x18\x06 \x01(\bR\x06global\x12\x10\n" +
-	"\x03ids\x18\a \x03(\x03R\x03ids\"\xf6\x01\n" +
+	"\x03ids\x18\a \x03(\x03R\x03ids\"\xd0\x02\n" +
 	"\fTableWriting\x12\x1f\n" +
 	"\vfile_schema\x18\x01 \x01(\fR\n" +
 	"fileSchema\x126\n" +
@@ -1189,7 +1262,14 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\aomitted\x18\x04 \x03(\tR\aomitted\x12\x16\n" +
 	"\x06record\x18\n" +
 	" \x01(\tR\x06record\x12!\n" +
-	"\vnanoseconds\x18\xc8\x06 \x01(\tR\vnanoseconds\"U\n" +
+	"\vnanoseconds\x18\xc8\x06 \x01(\tR\vnanoseconds\x12 \n" +
+	"\vplain_names\x18\xd4\f \x01(\bR\n" +
+	"plainNames\x126\n" +
+	"\alengths\x18\xd5\f \x03(\v2\x1b.sluice.model.v1.LeafLengthR\alengths\"2\n" +
+	"\n" +
+	"LeafLength\x12\x12\n" +
+	"\x04leaf\x18\x01 \x01(\x03R\x04leaf\x12\x10\n" +
+	"\x03max\x18\x02 \x01(\x03R\x03max\"U\n" +
 	"\vMetricsMode\x12\x16\n" +
 	"\x06counts\x18\x01 \x01(\bR\x06counts\x12\x16\n" +
 	"\x06bounds\x18\x02 \x01(\bR\x06bounds\x12\x16\n" +
@@ -1231,7 +1311,7 @@ func file_sluice_model_v1_table_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_table_proto_rawDescData
 }
 
-var file_sluice_model_v1_table_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_sluice_model_v1_table_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_sluice_model_v1_table_proto_goTypes = []any{
 	(*TableReading)(nil),   // 0: sluice.model.v1.TableReading
 	(*TableColumns)(nil),   // 1: sluice.model.v1.TableColumns
@@ -1242,11 +1322,12 @@ var file_sluice_model_v1_table_proto_goTypes = []any{
 	(*DeletionVector)(nil), // 6: sluice.model.v1.DeletionVector
 	(*EqualityDelete)(nil), // 7: sluice.model.v1.EqualityDelete
 	(*TableWriting)(nil),   // 8: sluice.model.v1.TableWriting
-	(*MetricsMode)(nil),    // 9: sluice.model.v1.MetricsMode
-	(*LeafDefault)(nil),    // 10: sluice.model.v1.LeafDefault
-	(*SortOrder)(nil),      // 11: sluice.model.v1.SortOrder
-	(*PartitionField)(nil), // 12: sluice.model.v1.PartitionField
-	(*TableReceipt)(nil),   // 13: sluice.model.v1.TableReceipt
+	(*LeafLength)(nil),     // 9: sluice.model.v1.LeafLength
+	(*MetricsMode)(nil),    // 10: sluice.model.v1.MetricsMode
+	(*LeafDefault)(nil),    // 11: sluice.model.v1.LeafDefault
+	(*SortOrder)(nil),      // 12: sluice.model.v1.SortOrder
+	(*PartitionField)(nil), // 13: sluice.model.v1.PartitionField
+	(*TableReceipt)(nil),   // 14: sluice.model.v1.TableReceipt
 }
 var file_sluice_model_v1_table_proto_depIdxs = []int32{
 	1,  // 0: sluice.model.v1.TableReading.columns:type_name -> sluice.model.v1.TableColumns
@@ -1257,13 +1338,14 @@ var file_sluice_model_v1_table_proto_depIdxs = []int32{
 	4,  // 5: sluice.model.v1.TableFile.constants:type_name -> sluice.model.v1.TableConstant
 	5,  // 6: sluice.model.v1.TableFile.positions:type_name -> sluice.model.v1.DeleteFile
 	6,  // 7: sluice.model.v1.TableFile.vector:type_name -> sluice.model.v1.DeletionVector
-	9,  // 8: sluice.model.v1.TableWriting.metrics:type_name -> sluice.model.v1.MetricsMode
-	10, // 9: sluice.model.v1.TableWriting.defaults:type_name -> sluice.model.v1.LeafDefault
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	10, // 8: sluice.model.v1.TableWriting.metrics:type_name -> sluice.model.v1.MetricsMode
+	11, // 9: sluice.model.v1.TableWriting.defaults:type_name -> sluice.model.v1.LeafDefault
+	9,  // 10: sluice.model.v1.TableWriting.lengths:type_name -> sluice.model.v1.LeafLength
+	11, // [11:11] is the sub-list for method output_type
+	11, // [11:11] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_table_proto_init() }
@@ -1277,7 +1359,7 @@ func file_sluice_model_v1_table_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_table_proto_rawDesc), len(file_sluice_model_v1_table_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
