@@ -23,6 +23,8 @@ type Snapshot struct {
 	// PartitionsInFiles reports that data files contain the sources of identity partitions. Otherwise new files lack these
 	// columns, and their values in old files are ignored.
 	PartitionsInFiles bool
+	// PlainNames is that of model.TableWriting.
+	PlainNames bool
 
 	// Specs are all partition specs, and Spec is the ID of the one for new rows.
 	Specs []Spec
@@ -90,6 +92,9 @@ type File struct {
 	Name string
 	// Token is returned to the format in Removed. It identifies the deletes of the file, and is valid UTF-8.
 	Token string
+	// AmbiguousPath reports that other writers would spell the path differently when they remove the file, so that its
+	// rows would stay in the table. A compaction writes such a file again.
+	AmbiguousPath bool
 	// Format is "parquet", "avro" or "orc".
 	Format string
 	Bytes  int64

@@ -113,6 +113,7 @@ func (t *tableSelection) readFooters(ctx context.Context, fsys vfs.FS, reader *d
 			return f.keep(err)
 		}
 		f.layout, f.rows = footers.FileOf(footer, f.found), footer.NumRows()
+		f.layout.AmbiguousPath = f.entry.AmbiguousPath
 		isEquality := func(d int) bool { return t.snapshot.Deletes[d].Kind == table.Equality }
 		f.layout.ManyDeletes = lists.Count(f.entry.Deletes, isEquality) >= maxEqualityFiles
 		if _, err := reader.Bind(footer, f.found.Table); f.entry.Rows >= 0 && f.entry.Rows != f.rows {

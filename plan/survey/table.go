@@ -62,7 +62,9 @@ func (t *Table) configure(conf *model.JobConf) error {
 	if conf.ToTable != nil {
 		writing.Defaults, writing.Omitted = conf.ToTable.Defaults, conf.ToTable.Omitted
 		writing.Nanoseconds = conf.ToTable.Nanoseconds
+		writing.Lengths = conf.ToTable.Lengths
 	}
+	writing.PlainNames = t.Snapshot.PlainNames
 	conf.ToTable, conf.SortOrders = writing, t.Orders
 	return nil
 }

@@ -21,6 +21,7 @@ type naming struct {
 	// numbered reports that the part number is the number of the partition, not the index of the task.
 	numbered bool
 	table    bool
+	plain    bool // see model.TableWriting.PlainNames
 }
 
 // endingOf returns the end of the names of a job's files.
@@ -40,6 +41,7 @@ func newNaming(c model.JobConf, attempt model.AttemptID) naming {
 	return naming{
 		staging: c.StagingDir, attempt: attempt, uuid: c.UUID, pattern: c.Spec.FileName, ending: endingOf(&c),
 		numbered: c.Partitioning.Numbered() && !c.Partitioning.Joins(), table: c.ToTable != nil,
+		plain: c.ToTable != nil && c.ToTable.PlainNames,
 	}
 }
 
@@ -67,11 +69,15 @@ func (n naming) final(key model.PartitionKey, count int) string {
 		number = int(key.Bucket)
 	}
 	dir, uuid := key.Path, n.uuid
+	pattern := n.pattern
+	if n.plain {
+		dir, pattern = plainDirectory(dir), plainPattern(pattern)
+	}
 	if n.table && dir != "" {
 		// Partitions of a table can share a directory: if its name is shortened, or if the file system ignores case.
-		dir, uuid = tableDirectory(dir), fmt.Sprintf("%s-%016x", uuid, xxh3.HashString(dir))
+		dir, uuid = tableDirectory(dir), fmt.Sprintf("%s-%016x", uuid, xxh3.HashString(key.Path))
 	}
-	return model.FileIn(dir, n.pattern, number, count, uuid) + n.ending
+	return model.FileIn(dir, pattern, number, count, uuid) + n.ending
 }
 
 // Limits of the directory of a table's file, in bytes. File systems take names of 255 bytes, and S3 keys of 1,024.

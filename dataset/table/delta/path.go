@@ -46,12 +46,16 @@ func below(dir, location string) (relative string, ok bool) {
 	return strings.CutPrefix(location, strings.TrimSuffix(dir, "/")+"/")
 }
 
-// unescaped are the characters, other than letters and digits, that spell leaves unchanged. deltalake decodes a path
-// and encodes it again when it removes the file, and readers compare paths without decoding them. So a path must have
-// the spelling that deltalake gives it.
-const unescaped = "/-._=!$&'()+,;@"
+// unescaped are the characters, other than letters and digits, that spell leaves unchanged: those that deltalake leaves
+// unchanged, without the colon, which would end the scheme of a URI.
+const unescaped = "/-._~=!$&'()+,;@"
 
-// spell returns the path of a file in the table as the log contains it.
+// spell returns the path of a file in the table as the log contains it, which is a URI (PROTOCOL.md, "Add File and
+// Remove File").
+//
+// deltalake and Trino decode a path, and encode it again by their own rules when they remove the file. Readers compare
+// paths without decoding them, so a remove with another spelling leaves the file in the table. Tasks therefore choose
+// paths that need no escape (table.Snapshot.PlainNames). Only the files of executors of 0.4.0 can need one.
 func spell(relative string) string {
 	var out strings.Builder
 	for _, c := range []byte(relative) {
@@ -64,6 +68,12 @@ func spell(relative string) string {
 		}
 	}
 	return out.String()
+}
+
+// hasEscapedTilde reports whether a path of the log has the spelling that Sluice 0.4.0 gave to a tilde. Other writers
+// do not repeat it in a remove.
+func hasEscapedTilde(spelled string) bool {
+	return strings.Contains(spelled, "%7E") || strings.Contains(spelled, "%7e")
 }
 
 // fileKey is the hash of a path, or of a logical file.

@@ -95,7 +95,7 @@ func (t *Table) Read(ctx context.Context, o table.ReadOptions) (*table.Snapshot,
 func (t *Table) snapshot(d *definition, base table.Base) *table.Snapshot {
 	s := &table.Snapshot{Format: model.TableDelta, Base: base, Location: t.root, DataDir: t.root, Fields: d.fields,
 		RowID: d.rowID, RowVersion: d.rowVersion, ByID: d.mapping == "id", ByName: d.mapping != "id",
-		Specs: make([]table.Spec, 1), TargetBytes: d.properties.targetBytes(),
+		PlainNames: true, Specs: make([]table.Spec, 1), TargetBytes: d.properties.targetBytes(),
 		Codec: codecs[strings.ToLower(d.properties.get(codecProperty))], Properties: map[string]string{}}
 	for key := range d.properties {
 		s.Properties[key] = d.properties.get(key)
@@ -163,7 +163,7 @@ func (s *state) readFiles(ctx context.Context, d *definition, o table.ReadOption
 
 func (t *Table) dataFile(a *add, partitions *partitionReader) (f table.File, err error) {
 	f = table.File{Token: a.Vector.id(), Format: "parquet", Bytes: *a.Size, Rows: rowsOf(a),
-		Sequence: orZero(a.CommitVersion), FirstRowID: unknown}
+		Sequence: orZero(a.CommitVersion), FirstRowID: unknown, AmbiguousPath: hasEscapedTilde(a.Path)}
 	if a.BaseRowID != nil {
 		f.FirstRowID = *a.BaseRowID
 	}
