@@ -7,6 +7,9 @@ differently, the file stays in the table, and its rows appear twice without an e
 
 from __future__ import annotations
 
+import json
+import re
+import string
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -136,3 +139,63 @@ def test_others_continue_after_an_append(other: Delta | Iceberg) -> None:
     sluice.write_dataset(model.add(100), mode="append", catalog=other.catalog, **other.output)
     assert other.num_files() == 2 * len(KINDS)
     model.continue_after_sluice(100)
+
+
+def commits(table: Path) -> list[Path]:
+    return sorted(table.glob("_delta_log/*.json"))
+
+
+def actions(commit: Path, kind: str) -> list[Row]:
+    return [action[kind] for action in map(json.loads, commit.read_text().splitlines()) if kind in action]
+
+
+def test_new_paths_of_delta_need_no_escape(out: Path) -> None:
+    """Programs escape different characters, so only a path without any escape is repeated by all of them."""
+    kinds = [f"{c}a{c}" for c in string.punctuation + " \u00fc\u00df\u6771"] + [string.ascii_letters + string.digits]
+    rows = [{"id": i, "kind": kind} for i, kind in enumerate(kinds * 4)]
+    other, n = Delta(out), len(kinds)
+    first, second = (pa.Table.from_pylist(part, SCHEMA) for part in (rows[: 2 * n], rows[2 * n :]))
+    sluice.write_dataset(first, out, format="delta", partition_by=["kind"], file_name="\u00fc:{task} {uuid}~{file}")
+    other.delete(f"id < {n}")
+    assert by_id(other.read()) == rows[n : 2 * n]
+    sluice.write_dataset(second, out, mode="append")
+    sluice.compact(other.name)
+    for version in (0, 2, 3):
+        adds = actions(commits(out)[version], "add")
+        assert sorted(add["partitionValues"]["kind"] for add in adds) == sorted(kinds)
+        assert [add["path"] for add in adds if not re.fullmatch(r"[\w./=-]+", add["path"], re.ASCII)] == []
+    other.delete(f"id < {3 * n}")
+    assert by_id(other.read()) == by_id(sluice.read(other.input)) == rows[3 * n :]
+
+
+def test_a_compaction_rewrites_a_file_with_an_escaped_tilde(out: Path) -> None:
+    other = Delta(out)
+    other.append(pa.Table.from_pylist([{"id": i, "kind": "a~b"} for i in (1, 2)], SCHEMA))
+    [commit] = commits(out)
+    [add] = actions(commit, "add")
+    (out / add["path"].replace("%25", "%")).parent.rename(out / "kind=a~b")
+    commit.write_text(commit.read_text().replace(add["path"], "kind=a%7Eb/" + Path(add["path"]).name))  # as 0.4.0 did
+    sluice.compact(other.name)
+    other.delete("id = 1")
+    assert by_id(other.read()) == [{"id": 2, "kind": "a~b"}]
+
+
+def test_csv_appends_leave_the_metadata_of_delta_alone(out: Path, tmp_path: Path) -> None:
+    """The forms also survive a checkpoint for which all `txn` actions of the present are too old."""
+
+    def append(text: str, **options: Any) -> None:
+        (tmp_path / "in.csv").write_text(text)
+        sluice.repartition(tmp_path / "in.csv", out, mode="append", **options)
+
+    def row(n: int) -> pa.Table:
+        return pa.table({"id": [n], "amount": [0.5]})
+
+    deltalake.write_deltalake(out, row(1), configuration={"delta.setTransactionRetentionDuration": "interval 0 seconds"})
+    running = deltalake.DeltaTable(out)
+    append("id;amount\n2;1.500\n", decimal=",")
+    deltalake.write_deltalake(running, row(3), mode="append")
+    deltalake.DeltaTable(out).create_checkpoint()
+    for commit in commits(out)[:-1]:
+        commit.unlink()
+    append("id;amount\n4;2.250\n")
+    assert [r["amount"] for r in by_id(sluice.read(out))] == [0.5, 1500, 0.5, 2250]

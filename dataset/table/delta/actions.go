@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strconv"
 	"unicode/utf8"
 
@@ -44,11 +45,15 @@ func (c *committer) actions(ctx context.Context) ([]action, error) {
 	if err != nil {
 		return nil, err
 	}
+	forms, err := c.formsActions(now)
+	if err != nil {
+		return nil, err
+	}
 	rowIDs, err := c.assignRowIDs()
 	if err != nil {
 		return nil, err
 	}
-	actions := append(append(append([]action{info}, c.redefines...), progress...), rowIDs...)
+	actions := slices.Concat([]action{info}, c.redefines, progress, forms, rowIDs)
 	for _, a := range c.replaced {
 		r := &remove{logicalFile: a.logicalFile, Deleted: &now, Extended: new(true), Stats: a.Stats}
 		r.DataChange = new(c.change.Mode != table.Compact)

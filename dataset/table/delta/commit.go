@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"reflect"
 	"strconv"
 	"time"
 
+	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
@@ -32,6 +34,7 @@ type committer struct {
 	// d is the definition after the change, and redefines has the actions that make it.
 	d          *definition
 	redefines  []action
+	baseForms  string // those of the version that the job has read
 	partitions *partitionReader
 	adds       []*add
 	// replaced has the files that the change removes; nil if they must be determined again.
@@ -136,6 +139,9 @@ func (c *committer) begin(ctx context.Context, l *listing) (err error) {
 			return c.t.conflict("it was replaced by another table")
 		}
 	}
+	if c.baseForms, err = c.state.forms(); err != nil {
+		return err
+	}
 	if err := c.redefine(); err != nil {
 		return err
 	}
@@ -172,7 +178,9 @@ func (c *committer) redefine() (err error) {
 	if err != nil {
 		return err
 	}
-	m := c.d.metadata.with(c.change.Properties)
+	properties := maps.Clone(c.change.Properties)
+	delete(properties, description.FormsProperty) // see formsActions
+	m := c.d.metadata.with(properties)
 	if c.change.List != (layout.ListVersion{}) {
 		m.Configuration[listProperty] = new("true")
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -69,6 +70,13 @@ func (t *Table) Read(ctx context.Context, o table.ReadOptions) (*table.Snapshot,
 		return nil, err
 	}
 	snapshot := t.snapshot(d, table.Base{Table: s.metadata.ID, Snapshot: strconv.FormatInt(s.version, 10)})
+	forms, err := s.forms()
+	if err != nil {
+		return nil, err
+	}
+	if forms != "" {
+		snapshot.Properties[description.FormsProperty] = forms
+	}
 	if err := s.checkKey(ctx, l, o.Key); err != nil {
 		return nil, err
 	}
