@@ -3,6 +3,7 @@ package delta
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -20,6 +21,9 @@ type action struct {
 	Add        *add            `json:"add,omitempty"`
 	Remove     *remove         `json:"remove,omitempty"`
 	Sidecar    *sidecar        `json:"sidecar,omitempty"`
+
+	// flaw is why the action is not valid, or nil. It refuses the table only if no later action replaces this one.
+	flaw error
 }
 
 // texts is a map of the log. Its values may be null.
@@ -130,15 +134,40 @@ func (a *action) file() *logicalFile {
 	return nil
 }
 
-// check reports a required field that an action lacks.
-func (a *action) check() error {
+// subject returns what an action describes: the protocol, the metadata or a logical file. A later action with the same
+// subject supersedes it (PROTOCOL.md, "Action Reconciliation"). ok is false for other actions.
+func (a *action) subject() (key fileKey, ok bool) {
+	switch f := a.file(); {
+	case a.Protocol != nil:
+		return fileKey{Lo: 1}, true
+	case a.Metadata != nil:
+		return fileKey{Lo: 2}, true
+	case f != nil:
+		return f.key(), true
+	}
+	return key, false
+}
+
+// check validates a decoded action. mistyped reports a field that has another type, or is nil. flaw is a fault that
+// has no effect once the action is superseded, such as the missing schema in the first version of Delta Live Tables.
+// err is any other fault.
+func (a *action) check(mistyped error) (flaw, err error) {
 	switch f := a.file(); {
 	case a.Add != nil && a.Remove != nil:
-		return errors.New("an action is both an add and a remove")
+		return nil, errors.New("an action is both an add and a remove")
 	case f != nil && f.Path == "":
-		return errors.New("an add or a remove has no path")
-	case a.Add != nil && (f.Size == nil || *f.Size < 0):
-		return fmt.Errorf("the add of %s has no size", f.Path)
+		return nil, cmp.Or(mistyped, errors.New("an add or a remove has no path"))
+	case a.Add == nil && a.Metadata == nil && a.Protocol == nil:
+		return nil, mistyped
+	}
+	return cmp.Or(mistyped, a.missingField()), nil
+}
+
+// missingField reports a required field that an action lacks.
+func (a *action) missingField() error {
+	switch {
+	case a.Add != nil && (a.Add.Size == nil || *a.Add.Size < 0):
+		return fmt.Errorf("the add of %s has no size", a.Add.Path)
 	case a.Metadata != nil && a.Metadata.Schema == "":
 		return errors.New("the metadata has no schema")
 	case a.Protocol != nil && (a.Protocol.Reader < 1 || a.Protocol.Writer < 1):
@@ -166,15 +195,19 @@ func decodeActions(r io.Reader, visit func(*action) error) error {
 			continue
 		}
 		var a action
+		var flaw error
 		err := json.Unmarshal(line, &a)
-		if err == nil {
-			err = a.check()
+		if err == nil || errors.As(err, new(*json.UnmarshalTypeError)) { // the decoder has read the other fields
+			flaw, err = a.check(err)
 		}
 		if err != nil && lines.Err() != nil {
 			return lines.Err() // the line was cut by the failed read
 		}
 		if err != nil {
 			return fmt.Errorf("%w in line %d: %w", errDamaged, number, err)
+		}
+		if flaw != nil {
+			a.flaw = fmt.Errorf("%w in line %d: %w", errDamaged, number, flaw)
 		}
 		found = true
 		if err := visit(&a); err != nil {

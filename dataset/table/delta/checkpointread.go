@@ -85,11 +85,12 @@ func decodeBatch(lane *arrowlane.Schema, readers []parquet.LeafReader, visit fun
 			}
 			var problem error
 			a := cell{column, row, &problem}.action(batch.ColumnName(i))
-			if problem == nil {
-				problem = a.check()
+			flaw, err := a.check(problem)
+			if err != nil {
+				return fmt.Errorf("%w: %w", errDamaged, err)
 			}
-			if problem != nil {
-				return fmt.Errorf("%w: %w", errDamaged, problem)
+			if flaw != nil {
+				a.flaw = fmt.Errorf("%w: %w", errDamaged, flaw)
 			}
 			if err := visit(a); err != nil {
 				return err

@@ -223,10 +223,12 @@ func (t *Table) readCheckpoint(ctx context.Context, location string, columns []s
 	})
 }
 
-// visiting reads a file with read. It returns an error of visit unchanged, and classifies the others.
+// visiting reads a file with read. It returns an error of visit unchanged, and classifies the others and the
+// flaws of actions.
 func (t *Table) visiting(location string, visit func(*action) error, read func(func(*action) error) error) error {
 	var stopped error
 	err := read(func(a *action) error {
+		a.flaw = t.unreadable(location, a.flaw)
 		stopped = visit(a)
 		return stopped
 	})

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -24,11 +26,13 @@ type state struct {
 	// last has the number of the last action for each file in commits. Adds and removes are numbered together from 1.
 	last       map[fileKey]int64
 	numActions int64
+	// flaws has the flaws of the actions that are not superseded, by their subjects, without the files of the checkpoint.
+	flaws map[fileKey]error
 }
 
 func (t *Table) emptyState() *state {
 	return &state{t: t, version: noVersion, txns: map[string]*txn{}, domains: map[string]*domain{},
-		last: map[fileKey]int64{}}
+		last: map[fileKey]int64{}, flaws: map[fileKey]error{}}
 }
 
 // listCurrent lists a log whose newest version can be read.
@@ -62,6 +66,7 @@ func (t *Table) load(ctx context.Context, l *listing, version int64) (*state, er
 	for _, part := range base.parts {
 		err := t.readCheckpoint(ctx, part, tableColumns, func(a *action) error {
 			s.describe(a)
+			s.noteFlaw(a)
 			return s.addSidecar(part, a.Sidecar)
 		})
 		if err != nil {
@@ -113,24 +118,43 @@ func (s *state) describe(a *action) {
 	}
 }
 
-// apply applies the next commits. observe, which may be nil, gets each action before it is applied.
+// noteFlaw records the flaw of an action in place of that of the action which it supersedes.
+func (s *state) noteFlaw(a *action) {
+	if a.flaw == nil && len(s.flaws) == 0 {
+		return
+	}
+	if key, ok := a.subject(); a.flaw != nil {
+		s.flaws[key] = a.flaw
+	} else if ok {
+		delete(s.flaws, key)
+	}
+}
+
+// apply applies the next commits. observe, which may be nil, gets each action before it is applied. It refuses a result
+// that contains an action with a flaw.
 func (s *state) apply(ctx context.Context, commits []commitFile, observe func(commitFile, *action)) error {
 	err := s.t.readCommits(ctx, commits, func(c commitFile, a *action) error {
 		if observe != nil {
 			observe(c, a)
 		}
 		s.describe(a)
+		s.noteFlaw(a)
 		if f := a.file(); f != nil {
 			s.numActions++
 			s.last[f.key()] = s.numActions
 		}
 		return nil
 	})
-	if err == nil {
-		s.commits = append(s.commits, commits...)
-		s.version += int64(len(commits))
+	if err != nil {
+		return err
 	}
-	return err
+	s.commits = append(s.commits, commits...)
+	s.version += int64(len(commits))
+	if len(s.flaws) == 0 {
+		return nil
+	}
+	byText := func(a, b error) int { return strings.Compare(a.Error(), b.Error()) }
+	return slices.MinFunc(slices.Collect(maps.Values(s.flaws)), byText) // the same one in every run
 }
 
 // eachFile calls visit for the add of each live file and for each tombstone, the oldest first. written is the time of
@@ -140,6 +164,9 @@ func (s *state) eachFile(ctx context.Context, visit func(a *action, written time
 		err := s.t.readCheckpoint(ctx, location, fileColumns, func(a *action) error {
 			if f := a.file(); f == nil || s.last[f.key()] != 0 {
 				return nil
+			}
+			if a.flaw != nil {
+				return a.flaw
 			}
 			return visit(a, s.base.modified)
 		})
