@@ -61,6 +61,8 @@ type Field struct {
 	// struct they are empty if the default is not null; its Fields have the values.
 	InitialDefault Value `json:"initial_default"`
 	WriteDefault   Value `json:"write_default"`
+	// MaxLength is the most characters of a text in new rows; nil if there is no limit.
+	MaxLength *int `json:"max_length,omitempty"`
 	// Metrics selects the Stats of a leaf in new files.
 	Metrics model.MetricsMode `json:"metrics,omitzero"`
 }

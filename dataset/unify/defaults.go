@@ -12,7 +12,7 @@ import (
 // ToTable completes a mapping whose wanted schema is that of a table; to is nil for other outputs. Omitted columns are
 // not read, and leaves without a source get their default values where the groups that contain them exist. It must be
 // called before the file is read. The error is a *model.Failure of ReasonInput: the file, which has the given name,
-// lacks a required column without a default.
+// lacks a required column without a default, or its path has a value that is too long.
 func (m *Mapping) ToTable(want *schema.Schema, to *model.TableWriting, name string) error {
 	if to == nil {
 		return nil
@@ -35,7 +35,7 @@ func (m *Mapping) ToTable(want *schema.Schema, to *model.TableWriting, name stri
 				name, l.lacked.Path())
 		}
 	}
-	return nil
+	return m.limitLengths(want, to.Lengths, name)
 }
 
 // omit treats columns as if the file lacked them.

@@ -44,6 +44,8 @@ type Mapping struct {
 	file   *schema.Schema // nil if leaves is
 	// otherCase states that the names of a column differ in case.
 	otherCase bool
+	// maxLengths has the most characters of the values in some leaves.
+	maxLengths map[int]int
 }
 
 // leaf describes how a leaf of the wanted schema is created.
@@ -86,6 +88,8 @@ type leaf struct {
 	isNull func(text string) bool
 	// nullInPath means that the path of the file gives the leaf the value null.
 	nullInPath bool
+	// limited means that the leaf is in Mapping.maxLengths.
+	limited bool
 }
 
 // inherited are values that follow from the position of a row in its file: first + step * position.
@@ -355,7 +359,7 @@ func (m *Mapping) Source(leaf int) int {
 
 // Checks reports whether values of the leaf's source may not fit the leaf.
 func (m *Mapping) Checks(leaf int) bool {
-	return m.leaves != nil && (m.leaves[leaf].fits != nil || m.leaves[leaf].nulls)
+	return m.leaves != nil && (m.leaves[leaf].fits != nil || m.leaves[leaf].nulls || m.leaves[leaf].limited)
 }
 
 // NeedsEmpty returns the leaf of the file that must not have a value, because the wanted leaf cannot store any.

@@ -26,6 +26,7 @@ func (m *Mapping) reader(leaf int, rows int64, old Reader) *leafReader {
 	r.madeOf = 0
 	r.row = -1
 	r.dataset = m.Dataset
+	r.maxLength, r.limited = m.maxLengths[leaf]
 	return r
 }
 
@@ -52,7 +53,7 @@ func (m *Mapping) Read(leaf int, rows int64, at Place, old Reader, open func(sou
 // plain reports whether the leaf equals a leaf of the file.
 func (l *leaf) plain() bool {
 	return !l.missing && l.source >= 0 && l.defs == nil && l.convert == nil && l.fits == nil && !l.nulls &&
-		l.inherited == nil && len(l.refused) == 0
+		l.inherited == nil && len(l.refused) == 0 && !l.limited
 }
 
 // leafReader creates the values of a leaf of the wanted schema.
@@ -68,6 +69,9 @@ type leafReader struct {
 	position int64
 	deleted  Deleted
 	numbers  []byte
+	// maxLength is the most characters of a value, if limited is set.
+	maxLength int
+	limited   bool
 
 	out        vector.Vector
 	def, rep   []uint8
@@ -79,7 +83,11 @@ type leafReader struct {
 }
 
 func (r *leafReader) Next(maxRows int) (*vector.Vector, error) {
+	first := r.row
 	v, err := r.next(maxRows)
+	if err == nil && r.limited {
+		err = r.checkLengths(v, first)
+	}
 	if err == nil && r.leaf.inherited != nil {
 		r.inherit(v)
 	}

@@ -12,10 +12,11 @@ type Table struct {
 	PartitionBy []string
 	Fields      []model.PartitionField
 	KeepColumns bool
-	// Defaults, Omitted and Nanoseconds are those of model.TableWriting.
+	// Defaults, Omitted, Nanoseconds and Lengths are those of model.TableWriting.
 	Defaults    []model.LeafDefault
 	Omitted     []string
 	Nanoseconds string
+	Lengths     []model.LeafLength
 }
 
 // ToTable returns the fields of model.JobConf.ToTable that determine how the input is read; nil unless the job adds new
@@ -24,7 +25,8 @@ func (s *Schema) ToTable() *model.TableWriting {
 	if s.Table == nil {
 		return nil
 	}
-	return &model.TableWriting{Defaults: s.Table.Defaults, Omitted: s.Table.Omitted, Nanoseconds: s.Table.Nanoseconds}
+	return &model.TableWriting{Defaults: s.Table.Defaults, Omitted: s.Table.Omitted, Nanoseconds: s.Table.Nanoseconds,
+		Lengths: s.Table.Lengths}
 }
 
 // Partitioning is spec.Partitioning, with the partitions of the table if the job adds rows to one.

@@ -121,6 +121,7 @@ func (t *target) fit(ctx context.Context, o schemas.Options,
 		return nil, nil, err
 	}
 	fit.Table.Nanoseconds = t.adviceOnNanoseconds(own)
+	fit.Table.Lengths = tableschema.Lengths(snapshot.Fields)
 	if err := t.checkLayout(o.Spec, fit.Table); err != nil {
 		return nil, nil, err
 	}

@@ -173,7 +173,7 @@ func (c *committer) redefine() (err error) {
 	if c.change.Base.State != nil {
 		c.d, err = c.t.redefined(c.change.Base)
 	} else {
-		c.d, err = c.t.define(c.state.protocol, c.state.metadata)
+		c.d, err = c.state.definition()
 	}
 	if err != nil {
 		return err

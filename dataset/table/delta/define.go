@@ -22,6 +22,8 @@ const identityTransform = "identity"
 type redefinition struct {
 	Protocol *protocol `json:"protocol"`
 	Metadata *metadata `json:"metadata"`
+	// ClusteredBy is definition.clusteredBy, which the change keeps.
+	ClusteredBy string `json:"clustered_by,omitempty"`
 }
 
 // Define implements table.Table.
@@ -40,7 +42,7 @@ func (t *Table) Define(ctx context.Context, base *table.Snapshot, to table.Defin
 	if err != nil {
 		return nil, t.refuse("%w", err)
 	}
-	d, err := t.define(r.Protocol, r.Metadata)
+	d, err := t.define(r)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +86,7 @@ func (t *Table) definitionOf(ctx context.Context, base table.Base) (*definition,
 	if err != nil {
 		return nil, err
 	}
-	return t.define(s.protocol, s.metadata)
+	return s.definition()
 }
 
 func (t *Table) redefined(base table.Base) (*definition, error) {
@@ -92,13 +94,14 @@ func (t *Table) redefined(base table.Base) (*definition, error) {
 	if err := json.Unmarshal(base.State, &r); err != nil || r.Protocol == nil || r.Metadata == nil {
 		return nil, model.Failf(model.ReasonInternal, "the job has a damaged definition of the table %s", t.root)
 	}
-	return t.define(r.Protocol, r.Metadata)
+	return t.define(r)
 }
 
 // extender adds fields to a schema.
 type extender struct {
 	mapped bool
 	lastID int
+	added  int // number of new fields
 	// needsNtz reports that a new field is a timestamp without a zone, and needsInvariants that one is required.
 	needsNtz, needsInvariants bool
 }
@@ -109,8 +112,11 @@ func (d *definition) extend(fields []table.Field) (redefinition, error) {
 	if err := e.extend(&d.schema, &table.Field{Type: table.Type{Kind: table.Struct}, Fields: fields}, ""); err != nil {
 		return redefinition{}, err
 	}
+	r := redefinition{d.protocol, d.metadata.with(nil), d.clusteredBy}
+	if e.added == 0 {
+		return r, nil // the same schema in another spelling would change the metadata
+	}
 	schema, err := json.Marshal(d.schema)
-	r := redefinition{d.protocol, d.metadata.with(nil)}
 	r.Metadata.Schema = string(schema)
 	if e.mapped {
 		r.Metadata.Configuration[maxIDProperty] = new(strconv.Itoa(e.lastID))
@@ -193,8 +199,13 @@ func (e *extender) extendStruct(o *typeObject, fields []table.Field, prefix stri
 			at = len(o.Fields)
 			o.Fields = append(o.Fields, e.newField(f))
 		}
+		before := e.added
 		if err := e.extend(&o.Fields[at].Type, f, prefix+f.Name+"."); err != nil {
 			return err
+		}
+		if _, declared := o.Fields[at].Metadata[declaredTypeKey]; declared && e.added > before {
+			return fmt.Errorf("no field can be added to the column %q, because its metadata repeat its type (%s); add the "+
+				"field with a program such as Spark", prefix+f.Name, declaredTypeKey)
 		}
 	}
 	return nil
@@ -203,6 +214,7 @@ func (e *extender) extendStruct(o *typeObject, fields []table.Field, prefix stri
 // newField returns a field without its type.
 func (e *extender) newField(f *table.Field) structField {
 	out := structField{Name: f.Name, Nullable: !f.Required, Metadata: map[string]json.RawMessage{}}
+	e.added++
 	e.needsInvariants = e.needsInvariants || f.Required
 	if e.mapped {
 		e.lastID++

@@ -19,6 +19,8 @@ type definition struct {
 	metadata   *metadata
 	properties texts
 	schema     dataType
+	// clusteredBy is the configuration of clusteringDomain, or "".
+	clusteredBy string
 	// mapping is "name" or "id", or "" without column mapping.
 	mapping    string
 	fields     []table.Field
@@ -27,11 +29,18 @@ type definition struct {
 	rowID, rowVersion *table.Field
 	voids             []string     // see converter
 	fromFloat         map[int]bool // see converter
+	// unchecked is a limit for the length of texts that Sluice cannot check, or nil.
+	unchecked error
 }
 
-// define interprets a protocol and metadata.
-func (t *Table) define(p *protocol, m *metadata) (*definition, error) {
-	d := &definition{protocol: p, metadata: m, properties: m.Configuration}
+// definition interprets the protocol, the metadata and the domains of a version.
+func (s *state) definition() (*definition, error) {
+	return s.t.define(redefinition{s.protocol, s.metadata, s.clusteredBy()})
+}
+
+func (t *Table) define(r redefinition) (*definition, error) {
+	d := &definition{protocol: r.Protocol, metadata: r.Metadata, properties: r.Metadata.Configuration,
+		clusteredBy: r.ClusteredBy}
 	if err := d.interpret(); err != nil {
 		return nil, t.refuse("%w", err)
 	}
@@ -53,6 +62,7 @@ func (d *definition) interpret() (err error) {
 		return err
 	}
 	d.voids, d.fromFloat = c.voids, c.fromFloat
+	d.unchecked = c.unchecked
 	for _, name := range d.metadata.PartitionColumns {
 		f := fieldNamed(d.fields, name)
 		if f == nil || len(f.Fields) > 0 {
@@ -109,7 +119,7 @@ func fieldNamed(fields []table.Field, name string) *table.Field {
 func physical(f *table.Field) string { return cmp.Or(f.Physical, f.Name) }
 
 // selectStats sets the metrics of the columns that the properties select: those in a list, or else the first ones. A
-// list or a map counts as one column, and has no statistics.
+// list or a map counts as one column, and has no statistics. Clustering columns always have them.
 func (d *definition) selectStats() {
 	left := d.properties.number(statsCountProperty, defaultStatsCount) // negative for all
 	list, listed := d.properties[statsColumnsProperty]
@@ -141,6 +151,10 @@ func (d *definition) selectStats() {
 		}
 	}
 	visit(d.fields, nil)
+	clustered, _ := d.clusteringFields() // checkNewRows reports the error, which does not concern readers
+	for _, f := range clustered {
+		f.Metrics = metricsOf(f.Type.Kind, length)
+	}
 }
 
 func metricsOf(kind table.Kind, length int) model.MetricsMode {
@@ -165,8 +179,12 @@ func (d *definition) timesCommits() bool {
 
 // permits returns the reason why Sluice must not commit an operation.
 func (d *definition) permits(mode table.Mode) error {
-	if err := d.protocol.checkWriting(); err != nil {
+	if err := d.protocol.checkWriting(clustering); err != nil {
 		return fmt.Errorf("%w; Sluice can only read this table", err)
+	}
+	if mode != table.Append && d.protocol.has(clustering) {
+		return fmt.Errorf("it has the feature %s, and Sluice does not cluster files; Sluice can read this table and "+
+			"append to it, but compacting and replacing rows need a program such as Spark", clustering)
 	}
 	if mode == table.Compact {
 		tracked := d.protocol.has(rowTracking) && d.properties.is(rowTrackingProperty, "true")
@@ -190,7 +208,6 @@ var rules = [][2]string{
 	{"delta.generationExpression", "is a generated column"},
 	{"delta.identity.", "is an identity column"},
 	{"CURRENT_DEFAULT", "has a default value"},
-	{"__CHAR_VARCHAR_TYPE_STRING", "has a constraint on its length"},
 }
 
 // checkNewRows returns a rule for new rows that Sluice cannot evaluate.
@@ -204,6 +221,9 @@ func (d *definition) checkNewRows() error {
 		if f.Type.Kind == table.Binary {
 			return fmt.Errorf("its partition column %q is binary, for which readers expect different texts", f.Name)
 		}
+	}
+	if _, err := d.clusteringFields(); err != nil || d.unchecked != nil {
+		return cmp.Or(err, d.unchecked)
 	}
 	return d.schema.eachField(func(f *structField) error {
 		for _, key := range slices.Sorted(maps.Keys(f.Metadata)) {

@@ -26,12 +26,33 @@ const (
 	timestampNtz      = "timestampNtz"
 	rowTracking       = "rowTracking"
 	inCommitTimestamp = "inCommitTimestamp"
+	clustering        = "clustering"
 )
 
 // readerFeatures are the features for readers and writers that Sluice implements. A preview has the same rules as its
 // feature.
 var readerFeatures = []string{columnMapping, "deletionVectors", timestampNtz, "typeWidening", "typeWidening-preview",
 	"v2Checkpoint", "vacuumProtocolCheck"}
+
+// typeFeatures are features for readers and writers that only permit types, with the names of these types. They have no
+// rules for a table without such a field (PROTOCOL.md, "Variant Data Type" and "Variant Shredding"), and the schema of
+// any other table is refused. deltalake lists variantType in tables that never had such a column.
+var typeFeatures = map[string][]string{
+	"variantType": {"variant"}, "variantType-preview": nil, "variantShredding": nil, "variantShredding-preview": nil,
+	"geospatial": {"geometry", "geography"}, "geospatial-dev": nil,
+	"timestampNanos": {"timestamp_nanos", "timestamp_nanos_ntz"},
+}
+
+// featureOfType returns the feature in typeFeatures that permits a type, or "".
+func featureOfType(name string) string {
+	name, _, _ = strings.Cut(name, "(")
+	for feature, types := range typeFeatures {
+		if slices.Contains(types, name) {
+			return feature
+		}
+	}
+	return ""
+}
 
 // writerFeatures are the features only for writers that Sluice implements. Those of the second line restrict new rows:
 // see definition.checkNewRows.
@@ -75,16 +96,20 @@ func (p *protocol) checkReading() error {
 	return unknownFeatures("readers", p.forReaders(), readerFeatures)
 }
 
-// checkWriting returns the reason why Sluice must not change the table, which it may read.
-func (p *protocol) checkWriting() error {
+// checkWriting returns the reason why Sluice must not change the table, which it may read. also are
+// further features whose rules the change follows.
+func (p *protocol) checkWriting(also ...string) error {
 	if p.Writer > listingWriter {
 		return fmt.Errorf("it needs writers of version %d, and Sluice implements version %d", p.Writer, listingWriter)
 	}
-	return unknownFeatures("writers", p.forWriters(), slices.Concat(readerFeatures, writerFeatures))
+	return unknownFeatures("writers", p.forWriters(), slices.Concat(readerFeatures, writerFeatures, also))
 }
 
 func unknownFeatures(role string, needed, known []string) error {
-	unknown := slices.DeleteFunc(slices.Clone(needed), func(f string) bool { return slices.Contains(known, f) })
+	unknown := slices.DeleteFunc(slices.Clone(needed), func(f string) bool {
+		_, permitsType := typeFeatures[f]
+		return permitsType || slices.Contains(known, f)
+	})
 	if len(unknown) == 0 {
 		return nil
 	}

@@ -87,6 +87,25 @@ func TestDamagedLogsAreRefused(t *testing.T) {
 	}
 }
 
+func TestSupersededActionsAreNotValidated(t *testing.T) {
+	for name, c := range map[string]struct{ flawed, later string }{
+		"no schema":    {`{"metaData":{"id":"table","configuration":{}}}`, plainMetadata("")},
+		"other type":   {plainMetadata(`"delta.appendOnly":false`), plainMetadata("")},
+		"no versions":  {`{"protocol":{}}`, plainProtocol},
+		"removed file": {`{"add":{"path":"b"}}`, removeOf("b")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t, plainProtocol, plainMetadata(""), addOf("a"))
+			f.commit(c.flawed)
+			f.commit(addOf("c"))
+			f.commit(c.later)
+			f.expectFiles("", "a", "c")
+			_, err := f.Read(t.Context(), table.ReadOptions{AsOf: "2", NoFiles: true})
+			expectRefusal(t, err, "0001.json is damaged in line 1")
+		})
+	}
+}
+
 func TestOnlyPermittedOperationsAreAccepted(t *testing.T) {
 	modes := []table.Mode{"", table.Compact, table.Append, table.Overwrite, table.OverwritePartitions}
 	legacy := `{"protocol":{"minReaderVersion":2,"minWriterVersion":6}}`
@@ -99,11 +118,13 @@ func TestOnlyPermittedOperationsAreAccepted(t *testing.T) {
 		want               string
 	}{
 		{legacy, plainMetadata(`"delta.appendOnly":"false"`), 5, ""},
-		{protocolWith(`"variantType"`, `"variantType"`), plainMetadata(""), 0, "variantType"},
+		{protocolWith(`"variantType","variantShredding"`, `"variantType","variantShredding"`), plainMetadata(""), 5, ""},
+		{protocolWith(`"variantType"`, `"variantType"`), metadataOf("", "", column("s", structOf(column("v", "variant")))), 0,
+			`"s.v" has the type "variant" of the feature variantType`},
 		{protocolWith(`"catalogManaged"`, `"catalogManaged"`), plainMetadata(""), 0, "catalogManaged"},
 		{`{"protocol":{"minReaderVersion":4,"minWriterVersion":7}}`, plainMetadata(""), 0, "version 4"},
 		{`{"protocol":{"minReaderVersion":1,"minWriterVersion":8}}`, plainMetadata(""), 1, "version 8"},
-		{protocolWith("", `"clustering","icebergCompatV2"`), plainMetadata(""), 1, "clustering, icebergCompatV2"},
+		{protocolWith("", `"clustering","icebergCompatV2"`), plainMetadata(""), 1, "requires icebergCompatV2"},
 		{legacy, plainMetadata(`"delta.constraints.positive":"id > 0"`), 2, "id > 0"},
 		{legacy, with("delta.invariants"), 2, "invariant"},
 		{legacy, with("delta.generationExpression"), 2, "generated"},

@@ -101,11 +101,11 @@ func (c *committer) take(ctx context.Context, l *listing) error {
 		if err != nil {
 			return err
 		}
-		d, err := c.t.define(s.protocol, s.metadata)
+		d, err := s.definition()
 		if err != nil {
 			return err
 		}
-		if err := d.protocol.checkWriting(); err != nil {
+		if err := d.protocol.checkWriting(clustering); err != nil {
 			return c.t.refuse("%w", err)
 		}
 		info, err := s.infoAction(ctx, d, commitInfo{Timestamp: c.t.options.Now().UnixMilli(), Operation: "Empty Commit",

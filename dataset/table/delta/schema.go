@@ -119,6 +119,8 @@ type converter struct {
 	voids []string
 	// fromFloat has the ids of the fields that were widened from float. Their old bounds are too short for double.
 	fromFloat map[int]bool
+	// unchecked is that of definition.
+	unchecked error
 }
 
 func newConverter(schema *dataType, mapped bool) *converter {
@@ -159,6 +161,7 @@ func (c *converter) fields(of []structField, prefix string) (out []table.Field, 
 		if err := cmp.Or(c.setType(&f, &from.Type, path), c.checkChanges(f.ID, from, path)); err != nil {
 			return nil, err
 		}
+		c.unchecked = cmp.Or(c.unchecked, setLengths(&f, from, path))
 		out = append(out, f)
 	}
 	return out, nil
@@ -207,6 +210,10 @@ func (c *converter) setType(f *table.Field, d *dataType, path string) (err error
 		return cmp.Or(part("key", o.Key, new(false)), part("value", o.Value, o.ValueContainsNull))
 	case o.Type == "udt" && o.Stored != nil:
 		return c.setType(f, o.Stored, path)
+	}
+	if feature := featureOfType(d.primitive); feature != "" {
+		return fmt.Errorf("the column %q has the type %q of the feature %s, which Sluice does not implement", path,
+			d.primitive, feature)
 	}
 	return fmt.Errorf("the column %q has the type %q, which Sluice cannot keep", path, cmp.Or(d.primitive, d.object.Type))
 }

@@ -65,7 +65,7 @@ func (t *Table) Read(ctx context.Context, o table.ReadOptions) (*table.Snapshot,
 	if err != nil {
 		return nil, err
 	}
-	d, err := t.define(s.protocol, s.metadata)
+	d, err := s.definition()
 	if err != nil {
 		return nil, err
 	}

@@ -36,7 +36,7 @@ type Files struct {
 func Input(ctx context.Context, fsys vfs.FS, o Options) (_ *Files, err error) {
 	spec := &model.JobSpec{Catalog: o.Catalog}
 	for _, input := range o.Paths {
-		ref, isTable, err := locate.Find(ctx, fsys, spec, input)
+		ref, isTable, err := locate.FindInput(ctx, fsys, spec, input)
 		switch {
 		case err != nil:
 			return nil, err

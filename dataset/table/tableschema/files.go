@@ -24,6 +24,16 @@ func Writing(fields []table.Field) (*model.TableWriting, error) {
 	return w, err
 }
 
+// Lengths returns model.TableWriting.Lengths for rows with some fields.
+func Lengths(fields []table.Field) (lengths []model.LeafLength) {
+	for leaf, f := range table.Leaves(fields) {
+		if f.MaxLength != nil {
+			lengths = append(lengths, model.LeafLength{Leaf: leaf, Max: *f.MaxLength})
+		}
+	}
+	return lengths
+}
+
 // metricsOf returns the metrics of a leaf. In a list or a map it has no bounds, which no reader uses there.
 func metricsOf(f *table.Field, repeated bool) model.MetricsMode {
 	m := f.Metrics
