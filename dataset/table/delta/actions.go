@@ -29,7 +29,9 @@ func (c *committer) newAdd(f *table.NewFile) (a *add, err error) {
 	return a, err
 }
 
-// actions returns the commit of the change as the next version.
+// actions returns the commit of the change as the next version. Each try computes it again, because times, row ids and
+// the numbers in txn actions depend on the version. commitInfo is first, as PROTOCOL.md demands if it has the time
+// ("Writer Requirements for In-Commit Timestamps").
 func (c *committer) actions(ctx context.Context) ([]action, error) {
 	if c.replaced == nil {
 		if err := c.findReplaced(ctx); err != nil {
@@ -54,6 +56,8 @@ func (c *committer) actions(ctx context.Context) ([]action, error) {
 		return nil, err
 	}
 	actions := slices.Concat([]action{info}, c.redefines, progress, forms, rowIDs)
+	// Whole files are added and removed. In a version without cdc actions, readers of the change feed take the rows of
+	// these files as inserted and deleted ("Reader Requirements for AddCDCFile").
 	for _, a := range c.replaced {
 		r := &remove{logicalFile: a.logicalFile, Deleted: &now, Extended: new(true), Stats: a.Stats}
 		r.DataChange = new(c.change.Mode != table.Compact)
@@ -110,6 +114,7 @@ func (s *state) infoAction(ctx context.Context, d *definition, info commitInfo) 
 		info.Tags = map[string]string{"delta.rowTracking.preserved": "true"}
 	}
 	if d.timesCommits() {
+		// The times must increase even if the clocks of writers differ ("Writer Requirements for In-Commit Timestamps").
 		before, err := s.t.readInfo(ctx, s.version)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return action{}, err
@@ -125,6 +130,7 @@ func (s *state) infoAction(ctx context.Context, d *definition, info commitInfo) 
 const rowTrackingDomain = "delta.rowTracking"
 
 // assignRowIDs gives the new files the next row ids and the next version, and returns the action that records the ids.
+// No id may be given twice, so they follow the mark of the newest version ("Writer Requirements for Row Tracking").
 func (c *committer) assignRowIDs() ([]action, error) {
 	if !c.d.assignsRowIDs() || len(c.adds) == 0 {
 		return nil, nil

@@ -44,6 +44,11 @@ type committer struct {
 }
 
 // Commit implements table.Table.
+//
+// A commit is the creation of the file of the next version, which must never replace an existing one (PROTOCOL.md,
+// "Creation of New Log Entries"; further names in quotes are its sections, too). So the store decides between two
+// writers, and the loser reads the winner's commit and tries the version after it. Earlier tries are examined first,
+// because the process that has sent one may have died before the answer.
 func (t *Table) Commit(ctx context.Context, change *table.Change, tries table.Tries) (table.Result, error) {
 	c, err := t.newCommitter(ctx, change, tries)
 	if err != nil {
@@ -96,6 +101,8 @@ func (t *Table) newCommitter(ctx context.Context, change *table.Change, tries ta
 	return c, nil
 }
 
+// run tries versions until one is committed. It needs every commit since the base, because a checkpoint shows only the
+// resulting state ("Checkpoints"), and not whether a commit conflicts or is the change's own.
 func (c *committer) run(ctx context.Context) (table.Result, error) {
 	l, err := c.t.listCurrent(ctx)
 	if err != nil {
@@ -135,6 +142,7 @@ func (c *committer) begin(ctx context.Context, l *listing) (err error) {
 		if c.state, err = c.t.load(ctx, l, c.base); err != nil {
 			return err
 		}
+		// A table that was removed and created again has the same numbers of versions, but another id ("Change Metadata").
 		if c.state.metadata.ID != c.change.Base.Table {
 			return c.t.conflict("it was replaced by another table")
 		}
@@ -168,7 +176,8 @@ func (c *committer) begin(ctx context.Context, l *listing) (err error) {
 }
 
 // redefine determines the definition after the change. The protocol and the metadata are written only if they change,
-// because that makes the commits of other writers fail.
+// because that makes the commits of other writers fail. A metaData action replaces all earlier metadata ("Change
+// Metadata"), so it repeats what the change keeps.
 func (c *committer) redefine() (err error) {
 	if c.change.Base.State != nil {
 		c.d, err = c.t.redefined(c.change.Base)
@@ -208,6 +217,7 @@ func (c *committer) try(ctx context.Context) (r table.Result, done bool, err err
 	if err != nil {
 		return r, false, err
 	}
+	// The try is stored before it is sent, so that another process knows where to look for the commit after a crash.
 	if err := c.tries.Add(ctx, strconv.AppendInt(nil, version, 10)); err != nil {
 		return r, false, uncertain(err)
 	}
@@ -222,6 +232,8 @@ func (c *committer) try(ctx context.Context) (r table.Result, done bool, err err
 	}
 	r = table.Result{Snapshot: strconv.FormatInt(version, 10)}
 	if err != nil {
+		// The file may exist although the request has failed. commitInfo may hold any data of the writer ("Commit
+		// Provenance Information"), and its id shows whose commit the version is.
 		info, unread := c.t.readInfo(ctx, version)
 		if unread != nil {
 			return table.Result{}, false, err
@@ -234,6 +246,8 @@ func (c *committer) try(ctx context.Context) (r table.Result, done bool, err err
 	for i := range actions {
 		count(&r, &actions[i])
 	}
+	// Only a committed version may have a checkpoint, and readers do not need one ("Checkpoints"). So its failure is a
+	// note.
 	if note := c.checkpointAfter(ctx, commitFile{version: version, size: int64(len(content))}); note != "" {
 		r.Notes = append(r.Notes, note)
 	}

@@ -11,6 +11,10 @@ import (
 	"github.com/sluice-engine/sluice/model/layout"
 )
 
+// PROTOCOL.md promises serializable transactions ("Overview"), but leaves it to each writer to decide which commits
+// conflict. The rule here: a change may follow the commits of other writers if its job would have had the same effect
+// after them, or if the result is that of running the job before them. Names in quotes are sections of PROTOCOL.md.
+
 // catchUp applies the commits of other writers: the listed ones, and all that follow them. done reports that the change
 // needs no commit, because another process has committed it or its key.
 func (c *committer) catchUp(ctx context.Context, listed []commitFile) (r table.Result, done bool, err error) {
@@ -27,9 +31,13 @@ func (c *committer) catchUp(ctx context.Context, listed []commitFile) (r table.R
 	if err := c.state.apply(ctx, listed, observe); err != nil {
 		return r, false, err
 	}
+	// Versions have no gaps ("Delta Log Entries"), so the first missing one ends the log, and no listing is needed.
 	for err == nil {
 		err = c.state.apply(ctx, []commitFile{{version: c.state.version + 1, size: unknown}}, observe)
 	}
+	// The change's own commit and its key precede a conflict: a job that is reported as failed is run again, and would add
+	// its rows twice. The number in a txn is just the last one written ("Transaction Identifiers"), so only this
+	// comparison keeps two jobs from continuing the same read list.
 	switch list, _, _ := c.state.list(); {
 	case !errors.Is(err, fs.ErrNotExist):
 		return r, false, err
@@ -48,14 +56,24 @@ func (c *committer) catchUp(ctx context.Context, listed []commitFile) (r table.R
 func (c *committer) check(version int64, a *action) error {
 	switch f := a.file(); {
 	case c.change.Base.New:
+		// The change would replace the whole metadata of the other table ("Change Metadata").
 		return c.t.conflict("it was created meanwhile")
 	case a.Protocol != nil && !reflect.DeepEqual(a.Protocol, c.state.protocol):
+		// A new feature can have rules for files that are already written ("Protocol Evolution", "Table Features").
 		return c.t.conflict("version %d has another protocol", version)
 	case a.Metadata != nil && !a.Metadata.equals(c.state.metadata):
+		// The new files must have the table's types and partitions ("Consistency Between Table Metadata and Data Files"),
+		// and any property may be a new constraint. Some writers repeat the metadata unchanged, which is harmless.
 		return c.t.conflict("version %d has another schema or other properties", version)
+	case a.Domain != nil && a.Domain.Name == clusteringDomain && *a.Domain != orZero(c.state.domains[clusteringDomain]):
+		// The new files may lack statistics for these columns ("Writer Requirements for Clustered Table"). Other domains
+		// cannot conflict: the only one that a change writes is computed again for each try.
+		return c.t.conflict("version %d has other clustering columns", version)
 	case a.CommitInfo != nil && a.info().TxnID == endedPrefix+c.change.ID:
+		// That process removes the new files. This is no table.ErrConflict, after which the job would be planned again.
 		return model.Failf(model.ReasonConflict, "%s: another process has ended the job in version %d", c.t.root, version)
 	case a.CommitInfo != nil && c.change.List != (layout.ListVersion{}) && a.info().Operation == restoreOperation:
+		// A RESTORE keeps the txn actions, so the read list may now name files whose rows the table lacks.
 		return c.t.conflict("version %d has restored an earlier version", version)
 	case f == nil:
 		return nil
@@ -65,16 +83,22 @@ func (c *committer) check(version int64, a *action) error {
 		case !affected || err != nil:
 			return err
 		case c.change.Mode == table.Compact:
+			// The new files would bring back deleted rows, or repeat rows that another compaction has moved. So dataChange
+			// makes no difference here.
 			return c.t.conflict("version %d has removed or changed %s", version, f.Path)
 		case f.changesData():
+			// The job may have computed its rows from the old ones, and must not remove rows that it has not seen.
 			return c.t.conflict("version %d has added or deleted rows that the job replaces (%s)", version, f.Path)
 		}
-		c.replaced = nil // the same rows are in other files now
+		// Without dataChange the same rows are in other files now ("Add File and Remove File"), which are replaced instead.
+		c.replaced = nil
 		return nil
 	}
 }
 
-// affects reports whether an add or a remove may refer to a file that the change replaces.
+// affects reports whether an add or a remove may refer to a file that the change replaces. An append replaces and reads
+// nothing, so no file affects it. Decoded paths and parsed partition values are compared, because writers spell both in
+// different ways ("Partition Value Serialization").
 func (c *committer) affects(a *action) (bool, error) {
 	switch f := a.file(); c.change.Mode {
 	case table.Compact:
@@ -84,7 +108,8 @@ func (c *committer) affects(a *action) (bool, error) {
 		}
 		return c.scope[location], nil
 	case table.OverwritePartitions:
-		if a.Remove != nil && len(f.Partition) == 0 { // a remove need not have partition values
+		if a.Remove != nil && len(f.Partition) == 0 {
+			// A remove need not have partition values ("Add File and Remove File"), so it may be in any partition.
 			return len(c.scope) > 0, nil
 		}
 		p, err := c.partitions.read(f)
@@ -96,7 +121,8 @@ func (c *committer) affects(a *action) (bool, error) {
 	return c.change.Mode == table.Overwrite, nil
 }
 
-// findReplaced determines the live files that the change removes.
+// findReplaced determines the live files that the change removes. It keeps their adds: a remove ends only the logical
+// file with the same path and deletion vector ("Action Reconciliation"), so it must repeat both exactly.
 func (c *committer) findReplaced(ctx context.Context) error {
 	c.replaced = []*add{}
 	if c.change.Mode == table.Append || c.change.Base.New {
@@ -117,7 +143,8 @@ func (c *committer) findReplaced(ctx context.Context) error {
 }
 
 // checkCompaction checks that a compaction has read the files that it removes, with their deletion vectors, and that
-// each partition keeps its number of rows.
+// each partition keeps its number of rows. Its actions have no dataChange, which states that the rows stay the same
+// ("Add File and Remove File"): streams skip such a commit, and would never see a difference.
 func (c *committer) checkCompaction() error {
 	read := make(map[table.Removed]bool, len(c.change.Removed))
 	for _, r := range c.change.Removed {

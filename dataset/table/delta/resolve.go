@@ -16,7 +16,8 @@ import (
 // Resolve implements table.Table.
 //
 // A try can still succeed while its version is free. Resolve takes that version with a commit without changes. It does
-// not send the try again, because a VACUUM may have removed the new files since.
+// not send the try again, because a VACUUM may have removed the new files since. The empty commit decides the
+// outcome because a version is written only once (PROTOCOL.md, "Creation of New Log Entries").
 func (t *Table) Resolve(ctx context.Context, change *table.Change,
 	tries table.Tries) (r table.Result, committed bool, err error) {
 	c, err := t.newCommitter(ctx, change, tries)
@@ -84,8 +85,8 @@ func (c *committer) resultOf(ctx context.Context, version int64) (table.Result, 
 // endedPrefix precedes the id of a change in the commit that takes the version of its last try.
 const endedPrefix = "ended-"
 
-// take commits the version after the listed ones. The first version of a table cannot be empty, so it is the change
-// itself; no VACUUM runs without a table.
+// take commits the version after the listed ones. The first version of a table must have metadata ("Change
+// Metadata"), so it is the change itself; no VACUUM runs without a table.
 func (c *committer) take(ctx context.Context, l *listing) error {
 	var actions []action
 	if l.newest() == noVersion {
@@ -123,7 +124,8 @@ func (c *committer) take(ctx context.Context, l *listing) error {
 }
 
 // resolveByFiles resolves a change whose try is for a version that the log does not have, although it is not the next
-// one. Another writer has removed old commits, or has replaced the table.
+// one. Another writer has removed old commits, or has replaced the table. A checkpoint has no commitInfo
+// ("Checkpoints"), but the names of data files are unique ("Data Files"), so an add or a tombstone proves the commit.
 func (c *committer) resolveByFiles(ctx context.Context, l *listing, version int64) (table.Result, bool, error) {
 	if l.newest() == noVersion {
 		return table.Result{}, false, c.t.unknown(version)
