@@ -9,9 +9,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"strings"
+	"syscall"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/ipc"
@@ -20,6 +22,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/arrowipc"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/internal/child"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -111,12 +114,21 @@ func Run(ctx context.Context, c Config) (rows int64, err error) {
 		return 0, err
 	case fedErr != nil && !errors.Is(fedErr, unix.EPIPE):
 		return 0, fmt.Errorf("writing the input of the command: %w", fedErr)
-	case errors.As(ended, new(*exec.ExitError)):
+	case readErr != nil && !errors.As(readErr, new(*model.Failure)) && errors.As(readErr, new(*fs.PathError)):
+		// The command has only failed because its result was no longer read.
+		return 0, fmt.Errorf("storing the result of the command: %w", readErr)
+	case errors.As(ended, new(*exec.ExitError)) && (readErr == nil || !lostItsReader(cmd)):
 		return 0, &Error{ended, stderr.String()}
 	case readErr != nil:
 		return 0, &Error{readErr, stderr.String()}
 	}
 	return rows, ended
+}
+
+// lostItsReader reports whether SIGPIPE has ended a command, or the last program of its shell.
+func lostItsReader(cmd *exec.Cmd) bool {
+	status, ok := cmd.ProcessState.Sys().(syscall.WaitStatus)
+	return ok && (status.Signal() == unix.SIGPIPE || status.ExitStatus() == 128+int(unix.SIGPIPE))
 }
 
 // run runs the processes of the command.
