@@ -6,8 +6,8 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/table"
-	"github.com/sluice-engine/sluice/dataset/table/locate"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/destination"
 	"github.com/sluice-engine/sluice/plan/existing"
 	"github.com/sluice-engine/sluice/plan/footers"
 	"github.com/sluice-engine/sluice/plan/siblings"
@@ -18,29 +18,17 @@ import (
 // FormsOfOutput returns the forms of the text that earlier jobs have read: into the dataset or the table to which a job
 // adds rows, or else into the dataset of which its output is a partition. The plan of the output reports forms that are
 // damaged.
-func FormsOfOutput(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (f footers.OutputForms, err error) {
-	if _, inCatalog := spec.InCatalog(spec.Out); !inCatalog {
-		if spec.Out, err = storage.Absolute(spec.Out); err != nil {
-			return f, model.AsFailure(err, model.ReasonUser)
-		}
+func FormsOfOutput(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
+	out destination.Output) (f footers.OutputForms, err error) {
+	spec, err = spec.WithPaths(func(_, path string) (string, error) { return storage.Absolute(path) })
+	if err != nil {
+		return f, model.AsFailure(err, model.ReasonUser)
 	}
 	f.Adds = existing.AddsFiles(&spec)
 	if f.Adds {
-		ref, isTable, err := locate.Find(ctx, fsys, &spec, spec.Out)
-		if err != nil {
+		var stored bool
+		if f.Forms, stored, err = outputOf(out).forms(ctx, fsys, &spec); stored || err != nil {
 			return f, err
-		}
-		if isTable {
-			f.Forms, err = formsOfTable(ctx, fsys, &spec, ref)
-			return f, err
-		}
-		stored, err := existing.ReadStored(ctx, fsys, spec.Out)
-		if err != nil {
-			return f, err
-		}
-		if stored.Description != nil {
-			f.Forms = stored.Description.Forms
-			return f, nil
 		}
 	}
 	if around := siblings.Of(fsys, &spec); around != nil {
@@ -49,19 +37,22 @@ func FormsOfOutput(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (f foot
 	return f, nil
 }
 
-// formsOfTable returns the forms that a table stores, which need not exist.
-func formsOfTable(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, ref locate.Ref) (f model.Forms, err error) {
-	t, err := locate.Open(fsys, spec, ref)
-	if err != nil {
-		return f, err
+func (o plainOutput) forms(ctx context.Context, fsys vfs.FS, _ *model.JobSpec) (f model.Forms, ok bool, err error) {
+	stored, err := existing.ReadStored(ctx, fsys, o.dir)
+	if err != nil || stored.Description == nil {
+		return f, false, err
 	}
-	defer func() { err = errors.Join(err, t.Close()) }()
-	s, err := t.Read(ctx, table.ReadOptions{NoFiles: true})
+	return stored.Description.Forms, true, nil
+}
+
+func (o tableOutput) forms(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) (f model.Forms, ok bool, err error) {
+	s, err := o.Snapshot(ctx, fsys, spec, table.ReadOptions{NoFiles: true})
 	if errors.Is(err, table.ErrNoTable) {
-		return f, nil
+		return f, false, nil
 	}
-	if err == nil {
-		f, _ = description.FormsOfTable(s.Properties)
+	if err != nil {
+		return f, false, err
 	}
-	return f, err
+	f, _ = description.FormsOfTable(s.Properties)
+	return f, true, nil
 }

@@ -8,11 +8,11 @@ import (
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/status"
-	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compact"
+	"github.com/sluice-engine/sluice/plan/destination"
 	"github.com/sluice-engine/sluice/plan/existing"
 	"github.com/sluice-engine/sluice/plan/landing"
 	"github.com/sluice-engine/sluice/plan/listing"
@@ -28,24 +28,22 @@ type StatusOptions struct {
 
 // Status describes an output and its read list. It reads the footers of the output, and changes nothing.
 func Status(ctx context.Context, fsys vfs.FS, out string, o StatusOptions) (*status.Output, error) {
-	spec := model.JobSpec{Input: []string{out}, Out: out, Mode: model.ModeCompact, ReadList: o.ReadList,
+	// A status names the partitions that this job would rewrite.
+	compaction := model.JobSpec{Input: []string{out}, Out: out, Mode: model.ModeCompact, ReadList: o.ReadList,
 		TargetFileSize: o.TargetFileSize, Catalog: o.Catalog}
-	spec.Normalize()
-	spec, err := listing.Absolute(spec)
+	compaction.Normalize()
+	compaction, err := listing.Absolute(compaction)
 	if err != nil {
 		return nil, err
 	}
-	switch t, err := readListedTable(ctx, fsys, &spec, table.ReadOptions{}); {
-	case err != nil:
+	d, err := destination.Existing(ctx, fsys, compaction)
+	if err != nil {
 		return nil, err
-	case t != nil:
-		return t.status(spec.Out), nil
 	}
-	return statusOfFiles(ctx, fsys, spec)
+	return outputOf(d).status(ctx, fsys, &compaction)
 }
 
-// statusOfFiles is Status for an output of plain files.
-func statusOfFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*status.Output, error) {
+func (plainOutput) status(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) (*status.Output, error) {
 	s, places, err := landing.StatusOf(ctx, fsys, spec.Out, spec.ReadList)
 	if err != nil {
 		return nil, err
@@ -53,7 +51,7 @@ func statusOfFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*statu
 	if s.Description, err = existing.Summarize(ctx, fsys, spec.Out); err != nil {
 		return nil, err
 	}
-	found, _, err := compact.List(ctx, fsys, &spec)
+	found, _, err := compact.List(ctx, fsys, spec)
 	switch {
 	case errors.Is(err, model.ErrNoFiles) && (s.Version > 0 || s.Claimed || s.Description != nil):
 		landing.WarnOfRemoved(s, places, nil)
@@ -77,7 +75,7 @@ func statusOfFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*statu
 		return s, nil
 	}
 	described := s.Description != nil && s.Description.Stored
-	rows, partitions, err := compact.Inspect(ctx, fsys, &spec, found, described)
+	rows, partitions, err := compact.Inspect(ctx, fsys, spec, found, described)
 	if err != nil {
 		return nil, err
 	}
@@ -99,11 +97,13 @@ func StatusOfInput(ctx context.Context, fsys vfs.FS, out, file string, o StatusO
 	if err != nil {
 		return nil, err
 	}
-	switch t, err := readListedTable(ctx, fsys, &spec, table.ReadOptions{NoFiles: true}); {
-	case err != nil:
+	d, err := destination.Find(ctx, fsys, spec)
+	if err != nil {
 		return nil, err
-	case t != nil:
-		return landing.DescribeInput(ctx, fsys, spec.Out, t.list, spec.Input[0])
 	}
+	return outputOf(d).statusOfInput(ctx, fsys, &spec)
+}
+
+func (plainOutput) statusOfInput(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) (*landing.InputStatus, error) {
 	return landing.StatusOfInput(ctx, fsys, spec.Out, spec.ReadList, spec.Input[0])
 }

@@ -4,15 +4,12 @@ import (
 	"context"
 	"errors"
 
-	"github.com/sluice-engine/sluice/dataset/publish/readfs"
-	"github.com/sluice-engine/sluice/dataset/publish/tablejob"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/locate"
-	"github.com/sluice-engine/sluice/dataset/table/source"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
-	"github.com/sluice-engine/sluice/plan/existing"
-	"github.com/sluice-engine/sluice/plan/footers"
+	"github.com/sluice-engine/sluice/plan/destination"
 	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/plan/newfiles"
 	"github.com/sluice-engine/sluice/plan/schemas"
@@ -21,102 +18,71 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// lookWithTables plans a job whose input or output may be a table, other than a compaction.
-func lookWithTables(ctx context.Context, fsys vfs.FS, given model.JobSpec,
-	purpose schemas.Purpose, forms footers.FormsFunc) (_ *survey.Survey, err error) {
-	spec, err := listing.Absolute(given)
+// tableOutput is an output that is a table, which the job may have to create.
+type tableOutput struct{ destination.Output }
+
+// survey reads the table before the input, which can be the same table: the commit then detects all rows that arrive
+// after the input was read.
+func (o tableOutput) survey(ctx context.Context, r survey.Request) (s *survey.Survey, err error) {
+	spec := &r.Spec
+	if err := refuseForTables(spec); err != nil {
+		return nil, err
+	}
+	t, err := locate.Open(r.FS, spec, o.Ref)
 	if err != nil {
 		return nil, err
 	}
-	out, toTable, err := outputTable(ctx, fsys, &spec)
+	defer func() { err = errors.Join(err, t.Close()) }()
+	base, nothing, err := readOutput(ctx, t, spec)
+	if err != nil || nothing != "" {
+		return &survey.Survey{Nothing: nothing, Spec: r.Spec}, err
+	}
+	spec.Format = model.FormatParquet // that of its files
+	to := totable.Output{Format: t.Format, Name: t.Name, Table: t, Base: base}
+	in, err := findInput(ctx, &r)
+	var files listing.Listing
 	switch {
 	case err != nil:
+	case spec.New:
+		return newfiles.Survey(ctx, r.FS, r.Spec, in.paths, &to)
+	case in.ofTable != nil:
+		files = *in.ofTable
+	default:
+		files, r.Notes, err = listing.List(ctx, r.FS, spec, in.paths, o.Dir)
+		vfs.Prefetch(r.FS, listing.Paths(files.Files))
+	}
+	if err == nil {
+		s, err = totable.Survey(ctx, r, files, to)
+	}
+	if err == nil {
+		err = newfiles.CheckZoneOfTable(ctx, r.FS, s)
+	}
+	if spec.Mode == model.ModeAppend && r.Purpose == schemas.ForFiles && listing.LacksRows(ctx, r.FS, spec, err) {
+		return &survey.Survey{Nothing: noRows, Spec: r.Spec, Notes: r.Notes}, nil
+	}
+	return s, err
+}
+
+func (o tableOutput) pending(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (_ bool, err error) {
+	t, err := locate.Open(fsys, &spec, o.Ref)
+	if err != nil {
+		return false, err
+	}
+	defer func() { err = errors.Join(err, t.Close()) }()
+	base, _, err := readOutput(ctx, t, &spec)
+	if err != nil {
+		return false, err
+	}
+	to := &totable.Output{Format: t.Format, Name: t.Name, Table: t, Base: base}
+	return newfiles.Pending(ctx, fsys, spec, tableformat.InputOf(&spec), to)
+}
+
+func (o tableOutput) columns(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) ([]string, error) {
+	s, err := o.Snapshot(ctx, fsys, spec, table.ReadOptions{NoFiles: true})
+	if err != nil {
 		return nil, err
-	case toTable && purpose != schemas.ForQuery:
-		return surveyToTable(ctx, fsys, spec, purpose, out)
-	case toTable: // the result of the query is planned for the table
-		spec.Out = ""
 	}
-	r := survey.Request{FS: fsys, Spec: spec, Purpose: purpose}
-	files, fromTable, err := listTable(ctx, &r)
-	switch {
-	case err != nil:
-		return nil, err
-	case !fromTable:
-		return lookAtFiles(ctx, fsys, spec, purpose, forms)
-	case spec.Out != "":
-		if err := tableformat.OutputOf(&spec).Check(ctx, fsys); err != nil {
-			return nil, err
-		}
-	}
-	if r.Output, err = survey.LookAtOutput(ctx, fsys, &r.Spec); err != nil {
-		return nil, err
-	}
-	r.Notes = append(r.Notes, r.Output.Notes...)
-	return survey.Run(ctx, r, files)
-}
-
-// outputTable returns the table that a job writes. ok is false if its output is files.
-func outputTable(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) (ref locate.Ref, ok bool, err error) {
-	if spec.Out == "" {
-		return ref, false, nil
-	}
-	if ref, ok, err = locate.Find(ctx, fsys, spec, spec.Out); ok || err != nil || spec.Format != model.FormatDelta {
-		return ref, ok, err
-	}
-	if err := (tableformat.Output{Dir: spec.Out, Mode: model.ModeOverwrite}).Check(ctx, fsys); err != nil {
-		return ref, false, err
-	}
-	files, err := existing.List(ctx, fsys, spec.Out)
-	if err == nil && len(files) > 0 { // they can be those of a job that creates the table, or has died doing that
-		files, err = tablejob.WithoutFilesOfJobs(ctx, readfs.TableStore(fsys), spec.Out, files)
-	}
-	if err != nil || len(files) == 0 {
-		return ref, err == nil, err
-	}
-	if ref, ok, err = locate.Find(ctx, fsys, spec, spec.Out); ok || err != nil { // that job may have ended meanwhile
-		return ref, ok, err
-	}
-	return ref, false, model.Failf(model.ReasonConflict, "output %s is no Delta table, and has files, such as %s: a new "+
-		"table needs an empty directory; choose another --out", spec.Out, files[0].RelPath)
-}
-
-// listTable returns the files of an input that is a table, and completes the request. ok is false for any other input.
-func listTable(ctx context.Context, r *survey.Request) (l listing.Listing, ok bool, err error) {
-	spec := &r.Spec
-	var files *source.Files
-	if !spec.PlainFiles || isInCatalog(spec) {
-		o := source.Options{Paths: spec.Input, Catalog: spec.Catalog, AsOf: spec.AsOf, Where: spec.Where}
-		if files, err = source.Input(ctx, r.FS, o); err != nil {
-			return l, false, err
-		}
-	}
-	if files == nil {
-		// A query refuses the option if none of its inputs is a table.
-		if spec.AsOf != "" && (r.Purpose == schemas.ForFiles || r.Purpose == schemas.ForRows) {
-			err = NoTableAsOf()
-		}
-		return l, false, err
-	}
-	if err := refuseFileOptions(spec, r.Purpose); err != nil {
-		return l, false, err
-	}
-	r.Table = files.Reading
-	r.Notes = append(r.Notes, files.Notes...)
-	vfs.Prefetch(r.FS, listing.Paths(files.Found))
-	return listing.Listing{Files: files.Found}, true, nil
-}
-
-func isInCatalog(spec *model.JobSpec) (ok bool) {
-	if len(spec.Input) > 0 {
-		_, ok = spec.InCatalog(spec.Input[0])
-	}
-	return ok
-}
-
-// NoTableAsOf returns the failure of a job that selects the state of a table, and reads none.
-func NoTableAsOf() error {
-	return model.Failf(model.ReasonUser, "as_of: no input is a table, and files have no earlier states: remove it")
+	return lists.Of(s.Fields, func(f table.Field) string { return f.Name }), nil
 }
 
 // option is a flag, and whether a job has it.
@@ -133,63 +99,6 @@ func firstSet(options ...option) string {
 		}
 	}
 	return ""
-}
-
-// refuseFileOptions returns an error for an option that selects files or reads their paths, in a job that reads a
-// table. The options of a query are also for its other inputs.
-func refuseFileOptions(spec *model.JobSpec, purpose schemas.Purpose) error {
-	own := purpose != schemas.ForQuery
-	flag := firstSet(option{"--new", spec.New}, option{"--file-name-column", spec.FileNameColumn != ""},
-		option{"--exclude", own && len(spec.Exclude) > 0}, option{"--base", own && spec.Base != ""},
-		option{"--hive-types", own && len(spec.HiveTypes) > 0}, option{"--schema", own && spec.Schema != ""},
-		option{"--plain-files", own && spec.PlainFiles})
-	if flag == "" {
-		return nil
-	}
-	return model.Failf(model.ReasonUser, "input %s is a table, whose metadata determine its files and columns: remove %s",
-		spec.Input[0], flag)
-}
-
-// surveyToTable plans a job that adds rows to a table. The table is read before the input, which can be the same table:
-// the commit then detects all rows that arrive after the input was read.
-func surveyToTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, purpose schemas.Purpose,
-	ref locate.Ref) (_ *survey.Survey, err error) {
-	if err := refuseForTables(&spec); err != nil {
-		return nil, err
-	}
-	t, err := locate.Open(fsys, &spec, ref)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, t.Close()) }()
-	base, nothing, err := readOutput(ctx, t, &spec)
-	if err != nil || nothing != "" {
-		return &survey.Survey{Nothing: nothing, Spec: spec}, err
-	}
-	spec.Format = model.FormatParquet
-	r := survey.Request{FS: fsys, Spec: spec, Purpose: purpose}
-	files, fromTable, err := listTable(ctx, &r)
-	to := totable.Output{Format: ref.Format, Name: ref.Name, Table: t, Base: base}
-	if err == nil && spec.New {
-		return newfiles.Survey(ctx, fsys, spec, &to)
-	}
-	if err == nil && !fromTable {
-		alone := spec
-		alone.Out = "" // it is known to be a table
-		files, r.Notes, err = listing.List(ctx, fsys, &alone)
-		vfs.Prefetch(fsys, listing.Paths(files.Files))
-	}
-	var s *survey.Survey
-	if err == nil {
-		s, err = totable.Survey(ctx, r, files, to)
-	}
-	if err == nil {
-		err = newfiles.CheckZoneOfTable(ctx, fsys, s)
-	}
-	if spec.Mode == model.ModeAppend && purpose == schemas.ForFiles && listing.LacksRows(ctx, fsys, &spec, err) {
-		return &survey.Survey{Nothing: noRows, Spec: spec, Notes: r.Notes}, nil
-	}
-	return s, err
 }
 
 // refuseForTables returns an error for an option that a job with a table as its output cannot have.

@@ -34,12 +34,13 @@ To look at rows, use sluice query.`,
 			var job job
 			flags.given(c.Flags(), &job)
 			job.Input = args
-			job.Out = unnamedOut
+			job.Out = unnamedOut // the checks of the options are those of a job that writes
 			job.NoShuffle = true
 			job, err := flags.check(c, job)
 			if err != nil {
 				return err
 			}
+			job.Out = ""
 			defer keepAfterClosedPipe()()
 			return a.read(c.Context(), job)
 		},

@@ -2,31 +2,12 @@ package tableformat
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
-
-// ErrDelta is a cause of the refusal of plain files in a Delta table. A job can read or write them as a table if
-// IsDelta holds for its path.
-var ErrDelta = errors.New("the files belong to a Delta table")
-
-// deltaRefusal is a failure with the further cause ErrDelta.
-type deltaRefusal struct{ error }
-
-func (r deltaRefusal) Unwrap() error        { return r.error }
-func (r deltaRefusal) Is(target error) bool { return target == ErrDelta }
-
-// refusal marks the refusal of files in the table.
-func (t Table) refusal(err error) error {
-	if t.Format == Delta {
-		return deltaRefusal{err}
-	}
-	return err
-}
 
 // IsDelta reports whether an absolute path or a URL is the directory of a Delta table. It refuses a table that also has
 // the signs of another format, or is located in another table: a commit would not change what that format lists.

@@ -19,10 +19,26 @@ type Input struct {
 	// Whole, if set, lists all files, whereas the argument of List leaves some out. The current files of a table can only
 	// be found among all of them.
 	Whole func() ([]parquet.Found, error)
+
+	finder *finder // has searched around Paths; nil before Examine
 }
 
 // InputOf returns the input of a job.
 func InputOf(s *model.JobSpec) Input { return Input{Paths: s.Input, Plain: s.PlainFiles} }
+
+// Examine searches for the tables that the paths are or are located in. List does not repeat the search for the result.
+func (in Input) Examine(ctx context.Context, fsys vfs.FS) (Input, error) {
+	if in.Plain || in.finder != nil {
+		return in, nil
+	}
+	in.finder = newFinder(ctx, fsys)
+	return in, failedSearch(in.finder.around(in.roots()...))
+}
+
+// InDelta reports whether Examine has found a Delta table. A job can read a path as a table if IsDelta holds for it.
+func (in Input) InDelta() bool {
+	return in.finder != nil && slices.ContainsFunc(in.finder.found, func(t Table) bool { return t.Format == Delta })
+}
 
 // List returns the files that list finds for the input. It refuses files that belong to a table, except those whose
 // current files it can determine: those of a streaming sink, by its log, and those of a transactional table of Hive, by
@@ -33,12 +49,12 @@ func (in Input) List(ctx context.Context, fsys vfs.FS,
 		found, err := list()
 		return withoutInternal(found), nil, err
 	}
-	f := newFinder(ctx, fsys)
 	// Tables are searched for before the listing, because the listing of a table without data files returns an error
 	// that does not name the table.
-	if err := f.around(in.roots()...); err != nil {
-		return nil, nil, model.AsFailure(err, model.ReasonIO)
+	if in, err = in.Examine(ctx, fsys); err != nil {
+		return nil, nil, err
 	}
+	f := in.finder
 	if err := in.refuse(f.found); err != nil {
 		return nil, nil, err
 	}
@@ -131,10 +147,10 @@ func (in Input) refuse(tables []Table) error {
 	for _, t := range tables {
 		if t.Format != Sink && t.Format != Hive {
 			d := &descriptions[t.Format]
-			return t.refusal(model.Failf(model.ReasonUser,
+			return model.Failf(model.ReasonUser,
 				"input %s %s: only its %s can show which files are current, the others hold deleted or replaced rows; "+
 					"%s, or read all files regardless with --plain-files", in.of(t), t, d.list,
-				cmp.Or(d.access, "read the table with a program that knows the format")))
+				cmp.Or(d.access, "read the table with a program that knows the format"))
 		}
 	}
 	return nil

@@ -28,8 +28,33 @@ func OutputOf(s *model.JobSpec) Output {
 // For an output in a bucket it does not search for tables below the output: they are found when the output is listed,
 // see Among.
 func (o Output) Check(ctx context.Context, fsys vfs.FS) error {
-	if err := o.CheckAround(ctx, fsys); err != nil || storage.IsURL(o.Dir) {
+	if err := o.CheckAround(ctx, fsys); err != nil {
 		return err
+	}
+	return o.checkContent(ctx, fsys)
+}
+
+// Examine is Check for a job that can also write a Delta table. It reports whether the output is one, which takes
+// further requests only if the output belongs to a Delta table.
+func (o Output) Examine(ctx context.Context, fsys vfs.FS) (isDelta bool, err error) {
+	t, dirs, err := o.around(ctx, fsys)
+	switch {
+	case err != nil:
+		return false, err
+	case t.Format == None:
+		return false, o.checkContent(ctx, fsys)
+	case t.Format == Delta:
+		if is, err := IsDelta(ctx, fsys, o.Dir); is || err != nil {
+			return is, err
+		}
+	}
+	return false, o.refuse(t, dirs)
+}
+
+// checkContent refuses a local output that contains a table which the job would write to or remove.
+func (o Output) checkContent(ctx context.Context, fsys vfs.FS) error {
+	if storage.IsURL(o.Dir) {
+		return nil
 	}
 	if o.Mode != model.ModeAppend && o.Mode != model.ModeOverwrite && o.Mode != model.ModeOverwritePartitions {
 		return nil // the job writes no files next to others, or, if it compacts, only next to files that it reads
@@ -43,18 +68,25 @@ func (o Output) Check(ctx context.Context, fsys vfs.FS) error {
 
 // CheckAround refuses an output that is a table or is located in one.
 func (o Output) CheckAround(ctx context.Context, fsys vfs.FS) error {
-	dirs := []string{o.Dir}
+	t, dirs, err := o.around(ctx, fsys)
+	if err != nil || t.Format == None {
+		return err
+	}
+	return o.refuse(t, dirs)
+}
+
+// around returns the innermost table that the output is or is located in, or the format None. dirs are all names of the
+// output.
+func (o Output) around(ctx context.Context, fsys vfs.FS) (t Table, dirs []string, err error) {
+	dirs = []string{o.Dir}
 	if !storage.IsURL(o.Dir) {
 		dirs = append(dirs, Resolve(o.Dir))
 	}
 	f := newFinder(ctx, fsys)
-	if err := f.around(dirs...); err != nil {
-		return model.AsFailure(err, model.ReasonIO)
+	if err := f.around(dirs...); err != nil || len(f.found) == 0 {
+		return Table{Format: None}, dirs, failedSearch(err)
 	}
-	if len(f.found) == 0 {
-		return nil
-	}
-	return f.found[0].refusal(o.refuse(f.found[0], dirs))
+	return f.found[0], dirs, nil
 }
 
 // refuse returns the error for an output, given by all its names, that is a table or is located in one.

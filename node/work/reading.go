@@ -9,14 +9,10 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/publish/remote"
 	"github.com/sluice-engine/sluice/dataset/publish/rows"
-	"github.com/sluice-engine/sluice/dataset/table"
-	"github.com/sluice-engine/sluice/dataset/table/locate"
-	"github.com/sluice-engine/sluice/formats/parquet"
-	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/process"
+	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/plan/compact"
-	"github.com/sluice-engine/sluice/plan/existing"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -49,43 +45,18 @@ func Compactions(ctx context.Context, local vfs.FS, memory int64, spec model.Job
 	return c, nil
 }
 
-// OutputColumns returns the names of the columns that an append finds in the output of a job: those of a table, or of
-// the files, if there are any.
+// OutputColumns is plan.ColumnsOfOutput for a caller without a file system.
 func OutputColumns(ctx context.Context, spec model.JobSpec) ([]string, error) {
 	spec, err := spec.WithPaths(func(_, path string) (string, error) { return storage.Absolute(path) })
 	if err != nil {
 		return nil, err
 	}
-	names := []string{}
-	_, err = Reading(ctx, vfs.OS, CollectMemory, func(fsys vfs.FS) error {
-		ref, isTable, err := locate.Find(ctx, fsys, &spec, spec.Out)
-		if err != nil {
-			return err
-		}
-		if isTable {
-			names, err = tableColumns(ctx, fsys, &spec, ref)
-			return err
-		}
-		d, err := existing.Look(ctx, fsys, spec.Out, spec.Format, model.TextOptions{})
-		if err == nil && d != nil && d.Schema != nil {
-			names = parquet.ColumnNames(d.Schema)
-		}
+	var names []string
+	_, err = Reading(ctx, vfs.OS, CollectMemory, func(fsys vfs.FS) (err error) {
+		names, err = plan.ColumnsOfOutput(ctx, fsys, spec)
 		return err
 	})
 	return names, err
-}
-
-func tableColumns(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, ref locate.Ref) (_ []string, err error) {
-	t, err := locate.Open(fsys, spec, ref)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, t.Close()) }()
-	s, err := t.Read(ctx, table.ReadOptions{NoFiles: true})
-	if err != nil {
-		return nil, err
-	}
-	return lists.Of(s.Fields, func(f table.Field) string { return f.Name }), nil
 }
 
 // CollectMemory is the memory limit for listings and small objects.

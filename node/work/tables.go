@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/destination"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -26,13 +27,10 @@ func (w *Work) refuseTable(ctx context.Context, args commit.StepArgs) error {
 
 // CheckOutput is CheckPlainOutput for a job, which can also write an Iceberg or Delta table.
 func CheckOutput(ctx context.Context, local vfs.FS, spec *model.JobSpec) error {
-	if _, inCatalog := spec.InCatalog(spec.Out); inCatalog {
-		return nil
-	}
-	err := CheckPlainOutput(ctx, local, spec)
-	if errors.Is(err, tableformat.ErrDelta) && IsDelta(ctx, local, spec.Out) {
-		return nil
-	}
+	_, err := Reading(ctx, local, CollectMemory, func(fsys vfs.FS) error {
+		_, err := destination.Existing(ctx, fsys, *spec)
+		return err
+	})
 	return err
 }
 

@@ -13,12 +13,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sluice-engine/sluice/dataset/table/locate"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/destination"
 	"github.com/sluice-engine/sluice/plan/existing"
 	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -60,28 +60,20 @@ func Select(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*Selection, e
 	if err != nil {
 		return nil, err
 	}
-	// The listing of files looks for tables in any case, so a compaction of files needs no further request.
-	var s *Selection
-	_, inCatalog := spec.InCatalog(spec.Out)
-	if !inCatalog && spec.ExpireSnapshots == "" {
-		if s, err = selectFiles(ctx, fsys, spec); !errors.Is(err, tableformat.ErrDelta) {
-			return s, err
-		}
-	}
-	ref, isTable, findErr := locate.Find(ctx, fsys, &spec, spec.Out)
+	out, err := destination.Resolve(ctx, fsys, spec)
+	_, scheduled := spec.QuietTime()
 	switch {
-	case findErr != nil:
-		return nil, findErr
-	case isTable:
-		return selectTable(ctx, fsys, spec, ref)
+	case scheduled && errors.Is(err, fs.ErrNotExist):
+		return &Selection{}, nil // the landing zone has had no files yet, so not even the bucket need exist
 	case err != nil:
 		return nil, err
+	case out.Kind == destination.Table:
+		return selectTable(ctx, fsys, spec, out.Ref)
+	case spec.ExpireSnapshots != "":
+		return nil, model.Failf(model.ReasonUser,
+			"expire_snapshots: %s is no table, so it has no snapshots: remove the option", spec.Out)
 	}
-	if err := tableformat.OutputOf(&spec).Check(ctx, fsys); err != nil {
-		return nil, err
-	}
-	return nil, model.Failf(model.ReasonUser,
-		"expire_snapshots: %s is no table, so it has no snapshots: remove the option", spec.Out)
+	return selectFiles(ctx, fsys, spec)
 }
 
 // selectFiles is Select for plain files.
@@ -152,7 +144,8 @@ func (s *Selection) choose(ctx context.Context, fsys vfs.FS, spec *model.JobSpec
 	return blocked, err
 }
 
-// List returns the files of the partitions that a compaction selects, and notes about the files that are left out.
+// List returns the files of the partitions that a compaction selects, and notes about the files that are left out. The
+// caller has resolved the output to plain files.
 func List(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) ([]parquet.Found, []string, error) {
 	choose := func(ctx context.Context, fsys vfs.FS,
 		list func() ([]parquet.Found, error)) ([]parquet.Found, []string, error) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/recordfile"
+	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/record"
@@ -103,10 +104,10 @@ func commandOf(job *model.JobSpec) string {
 // in the same directories, and in files with the same ending.
 func isHarmless(ctx context.Context, fsys vfs.FS, job model.JobSpec) bool {
 	job.Normalize()
-	if job.Validate() != nil {
+	if job.Validate() != nil || tableformat.OutputOf(&job).Check(ctx, fsys) != nil {
 		return false
 	}
-	l, leftOut, err := listing.List(ctx, fsys, &job)
+	l, leftOut, err := listing.List(ctx, fsys, &job, tableformat.InputOf(&job), job.Out)
 	if err != nil || len(leftOut) > 0 {
 		return false
 	}

@@ -33,10 +33,7 @@ type DatasetFooters struct {
 
 // OfDataset returns the footers of a dataset, without reading them yet.
 func OfDataset(fsys vfs.FS, spec model.JobSpec, d *existing.DataSet) *DatasetFooters {
-	spec.Mode = model.ModeCompact // the rows stay in their directories
-	spec.OnBadFile = model.BadFileFail
-	spec.PartitionBy = nil
-	return &DatasetFooters{options: Options{FS: fsys, Spec: &spec}, files: d.Files}
+	return &DatasetFooters{options: Options{FS: fsys, Spec: &spec, inOutput: true}, files: d.Files}
 }
 
 // Declaring returns the same footers, whose kinds have the declarations of the dataset, and the names of branches that

@@ -25,8 +25,11 @@ type parquetReader struct {
 
 // readParquet reads the footers of all files. If the job skips bad files, it leaves out the files that cannot be read.
 func readParquet(ctx context.Context, o Options, found []parquet.Found) (*Input, error) {
-	r := &parquetReader{Options: o, in: newInput(len(found)), partitions: newPartitionValues(o.Spec, len(found))}
-	r.directories.skip = o.Spec.Prefer == model.PreferFile || o.Spec.Mode == model.ModeCompact
+	r := &parquetReader{Options: o, in: newInput(len(found))}
+	if !o.inOutput {
+		r.partitions = newPartitionValues(o.Spec, len(found))
+	}
+	r.directories.skip = o.inOutput || o.Spec.Prefer == model.PreferFile || o.Spec.Mode == model.ModeCompact
 	bad, err := o.eachFooter(ctx, found, r.readFooter)
 	if err != nil {
 		return nil, err
@@ -39,6 +42,7 @@ func readParquet(ctx context.Context, o Options, found []parquet.Found) (*Input,
 func (o *Options) eachFooter(ctx context.Context, found []parquet.Found,
 	do func(i int, f *parquet.File, found parquet.Found) error) ([]error, error) {
 	bad := make([]error, len(found))
+	skips := o.Spec.OnBadFile == model.BadFileSkip && !o.inOutput
 	g, ctx := parallel.WithContext(ctx)
 	g.SetLimit(FilesAtOnce)
 	for i := range found {
@@ -48,7 +52,7 @@ func (o *Options) eachFooter(ctx context.Context, found []parquet.Found,
 			}
 			err := o.withFooter(found[i].Path, func(f *parquet.File) error { return do(i, f, found[i]) })
 			var f *model.Failure
-			if o.Spec.OnBadFile == model.BadFileSkip && errors.As(err, &f) && f.Reason == model.ReasonInput {
+			if skips && errors.As(err, &f) && f.Reason == model.ReasonInput {
 				bad[i], err = err, nil
 			}
 			return err

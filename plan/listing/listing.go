@@ -26,11 +26,14 @@ type Listing struct {
 	Placing Placing
 }
 
-// List lists the input of a job. notes describe the files that are left out; they are set after an error as well.
-func List(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) (l Listing, notes []string, err error) {
-	found, notes, err := Find(ctx, fsys, spec, tableformat.InputOf(spec).List)
+// List lists the input of a job. in is tableformat.InputOf(spec), or the result of its Examine. outDir is the directory
+// of the output if that has plain files, else "". notes describe the files that are left out; they are set after an
+// error as well.
+func List(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, in tableformat.Input,
+	outDir string) (l Listing, notes []string, err error) {
+	found, notes, err := Find(ctx, fsys, spec, in.List)
 	if err == nil {
-		l, err = Place(spec, found)
+		l, err = placeFor(spec, found, outDir)
 	}
 	return l, notes, err
 }
@@ -40,15 +43,9 @@ type Chooser func(ctx context.Context, fsys vfs.FS,
 	list func() ([]parquet.Found, error)) ([]parquet.Found, []string, error)
 
 // Find lists the data files of a job's input, as they are before or after a publication, never in the middle of one.
-// It refuses an output that belongs to a table format before it reads the input: no flag permits such an output. notes
-// describe the files that are left out.
+// notes describe the files that are left out.
 func Find(ctx context.Context, fsys vfs.FS, spec *model.JobSpec,
 	choose Chooser) (found []parquet.Found, notes []string, err error) {
-	if spec.Out != "" {
-		if err := tableformat.OutputOf(spec).Check(ctx, fsys); err != nil {
-			return nil, nil, err
-		}
-	}
 	excluded, err := newExclusion(spec.Exclude)
 	if err != nil {
 		return nil, nil, err
@@ -72,8 +69,8 @@ func Find(ctx context.Context, fsys vfs.FS, spec *model.JobSpec,
 }
 
 // FindWanted lists the data files of an input that wanted accepts. Unlike Find it does not wait until the input is
-// unchanged: it is for a landing zone, where the next job reads a file that a listing lacks.
-func FindWanted(ctx context.Context, fsys vfs.FS, spec *model.JobSpec,
+// unchanged: it is for a landing zone, where the next job reads a file that a listing lacks. in is that of List.
+func FindWanted(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, in tableformat.Input,
 	wanted func(parquet.Found) bool) (all parquet.Listing, notes []string, err error) {
 	excluded, err := newExclusion(spec.Exclude)
 	if err != nil {
@@ -97,7 +94,6 @@ func FindWanted(ctx context.Context, fsys vfs.FS, spec *model.JobSpec,
 			return publish.Committed(fsys, spec.Input, all.Files)
 		}
 	}
-	in := tableformat.InputOf(spec)
 	in.Whole = lister(func(parquet.Found) bool { return true })
 	found, notes, err := in.List(ctx, fsys, lister(wanted))
 	all.Files = found

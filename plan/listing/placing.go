@@ -21,9 +21,14 @@ type Placing struct {
 }
 
 // Place makes a listing of files: it gives a copy of each the RelPath that determines which columns its path makes.
-func Place(spec *model.JobSpec, found []parquet.Found) (l Listing, err error) {
+func Place(spec *model.JobSpec, found []parquet.Found) (Listing, error) {
+	return placeFor(spec, found, spec.Out)
+}
+
+// placeFor is Place for the directory of an output, or "".
+func placeFor(spec *model.JobSpec, found []parquet.Found, outDir string) (l Listing, err error) {
 	l.Files = slices.Clone(found)
-	if l.Placing, err = placeDirectories(spec, l.Files); err != nil {
+	if l.Placing, err = placeDirectories(spec, l.Files, outDir); err != nil {
 		return l, err
 	}
 	l.Placing.FileColumns, err = addFileColumns(spec, l.Files)
@@ -34,7 +39,7 @@ func Place(spec *model.JobSpec, found []parquet.Found) (l Listing, err error) {
 // name=value directories at the end of an input's own path are columns if several inputs are given, as when a shell
 // expands day=2024-05-*: then they distinguish the rows. A single input is one partition, and a directory that the
 // output's path contains too needs no column.
-func placeDirectories(spec *model.JobSpec, found []parquet.Found) (Placing, error) {
+func placeDirectories(spec *model.JobSpec, found []parquet.Found, outDir string) (Placing, error) {
 	var p Placing
 	if spec.Base != "" {
 		return p, placeBelow(strings.TrimSuffix(spec.Base, "/"), found)
@@ -57,7 +62,7 @@ func placeDirectories(spec *model.JobSpec, found []parquet.Found) (Placing, erro
 	}
 	areColumns := len(spec.Input) > 1 && (sameNames || spec.MergeSchema)
 	for i := range found {
-		left := withoutParts(parts[i], spec.Out)
+		left := withoutParts(parts[i], outDir)
 		switch {
 		case left == "":
 		case areColumns:

@@ -49,7 +49,7 @@ func (n *source) lookAtOutput(ctx context.Context) error {
 }
 
 // open reads the list of the output of a job, and lists the files of the input that it may lack.
-func open(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
+func open(ctx context.Context, fsys vfs.FS, spec model.JobSpec, in tableformat.Input,
 	to *totable.Output) (n *source, all parquet.Listing, err error) {
 	if spec, err = listing.Absolute(spec); err != nil {
 		return nil, all, err
@@ -66,16 +66,13 @@ func open(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
 	if err != nil {
 		return nil, all, err
 	}
-	all, notes, err := listing.FindWanted(ctx, fsys, &n.spec, n.run.Wanted)
+	all, notes, err := listing.FindWanted(ctx, fsys, &n.spec, in, n.run.Wanted)
 	n.notes = append(n.notes, notes...)
 	return n, all, err
 }
 
 // openFiles reads the list of an output of plain files.
 func (n *source) openFiles(ctx context.Context) (err error) {
-	if err := tableformat.OutputOf(&n.spec).Check(ctx, n.fs); err != nil {
-		return err
-	}
 	n.run, err = landing.Open(ctx, n.fs, n.spec, time.Now(), func() (bool, error) {
 		err := n.lookAtOutput(ctx)
 		return n.output.Dataset.HasFiles(), err
@@ -87,18 +84,21 @@ func (n *source) openFiles(ctx context.Context) (err error) {
 }
 
 // Pending reports whether a job that reads only new files has work. It lists the input and reads the list, but opens no
-// input file. Files that are set aside and have not changed since do not count. to is that of Survey.
-func Pending(ctx context.Context, fsys vfs.FS, spec model.JobSpec, to *totable.Output) (bool, error) {
-	n, all, err := open(ctx, fsys, spec, to)
+// input file. Files that are set aside and have not changed since do not count. in and to are those of Survey.
+func Pending(ctx context.Context, fsys vfs.FS, spec model.JobSpec, in tableformat.Input,
+	to *totable.Output) (bool, error) {
+	n, all, err := open(ctx, fsys, spec, in, to)
 	if err != nil {
 		return false, err
 	}
 	return n.run.Markers.Claimed || n.run.Pending(all.Files), nil
 }
 
-// Survey plans a job that reads only new files. to is nil unless the output is a table.
-func Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec, to *totable.Output) (*survey.Survey, error) {
-	n, all, err := open(ctx, fsys, spec, to)
+// Survey plans a job that reads only new files. in is that of listing.List. The caller has resolved the output: to
+// is nil unless it is a table.
+func Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec, in tableformat.Input,
+	to *totable.Output) (*survey.Survey, error) {
+	n, all, err := open(ctx, fsys, spec, in, to)
 	if err != nil {
 		return nil, err
 	}

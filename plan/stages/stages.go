@@ -33,6 +33,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/duckdb"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
+	"github.com/sluice-engine/sluice/plan/destination"
 	"github.com/sluice-engine/sluice/plan/existing"
 	"github.com/sluice-engine/sluice/plan/footers"
 	"github.com/sluice-engine/sluice/plan/listing"
@@ -77,6 +78,7 @@ type Job struct {
 
 	config   Config
 	spec     model.JobSpec
+	output   destination.Output
 	inputs   map[string]*survey.Survey
 	forms    footers.FormsFunc // of the output
 	steps    []*step
@@ -111,7 +113,11 @@ type reader struct {
 // Look reads the footers of the inputs and analyses the queries. The error names the input, the stage or the place in
 // the query.
 func Look(ctx context.Context, c Config, spec model.JobSpec) (*Job, error) {
-	j, err := lookWithTypes(ctx, c, spec, nil)
+	out, err := destination.Resolve(ctx, c.FS, spec)
+	if err != nil {
+		return nil, err
+	}
+	j, err := lookWithTypes(ctx, c, spec, out, nil)
 	if err != nil || j.Result.Nothing != "" {
 		return j, err
 	}
@@ -120,7 +126,7 @@ func Look(ctx context.Context, c Config, spec model.JobSpec) (*Job, error) {
 			return nil, err
 		}
 		// A query can need the type that the sample shows, as zip > 5 does.
-		if typed, err := lookWithTypes(ctx, c, spec, types); err == nil {
+		if typed, err := lookWithTypes(ctx, c, spec, out, types); err == nil {
 			j = typed
 		}
 	}
@@ -129,9 +135,10 @@ func Look(ctx context.Context, c Config, spec model.JobSpec) (*Job, error) {
 }
 
 // lookWithTypes is Look with further values of the option type for some inputs.
-func lookWithTypes(ctx context.Context, c Config, spec model.JobSpec, types map[string][]string) (*Job, error) {
-	j := &Job{config: c, spec: spec, inputs: map[string]*survey.Survey{}}
-	j.forms = sync.OnceValues(func() (footers.OutputForms, error) { return plan.FormsOfOutput(ctx, c.FS, spec) })
+func lookWithTypes(ctx context.Context, c Config, spec model.JobSpec, out destination.Output,
+	types map[string][]string) (*Job, error) {
+	j := &Job{config: c, spec: spec, output: out, inputs: map[string]*survey.Survey{}}
+	j.forms = sync.OnceValues(func() (footers.OutputForms, error) { return plan.FormsOfOutput(ctx, c.FS, spec, out) })
 	var tables []query.Table
 	for _, name := range slices.Sorted(maps.Keys(spec.Inputs)) {
 		t, err := j.lookAtInput(ctx, name, types[name])
@@ -163,7 +170,7 @@ func lookWithTypes(ctx context.Context, c Config, spec model.JobSpec, types map[
 	if err := errors.Join(j.keepGeometries(columns, last), j.keepUnknownSystems(columns, last)); err != nil {
 		return nil, err
 	}
-	result, err := plan.LookAtResult(ctx, c.FS, j.outputSpec(last.schema))
+	result, err := plan.LookAtResult(ctx, c.FS, j.outputSpec(last.schema), out)
 	if err != nil {
 		return nil, err
 	}

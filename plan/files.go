@@ -1,0 +1,98 @@
+package plan
+
+import (
+	"context"
+
+	"github.com/sluice-engine/sluice/dataset/tableformat"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/existing"
+	"github.com/sluice-engine/sluice/plan/listing"
+	"github.com/sluice-engine/sluice/plan/newfiles"
+	"github.com/sluice-engine/sluice/plan/schemas"
+	"github.com/sluice-engine/sluice/plan/siblings"
+	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/storage/vfs"
+)
+
+// plainOutput is an output of plain files, in a directory or a bucket. dir is "" for a job that only reads.
+type plainOutput struct{ dir string }
+
+func (o plainOutput) survey(ctx context.Context, r survey.Request) (*survey.Survey, error) {
+	in, err := findInput(ctx, &r)
+	switch {
+	case err != nil:
+		return nil, err
+	case in.ofTable == nil && r.Spec.New:
+		return newfiles.Survey(ctx, r.FS, r.Spec, in.paths, nil)
+	case in.ofTable == nil:
+		return o.surveyAllFiles(ctx, r, in.paths)
+	}
+	if r.Output, err = survey.LookAtOutput(ctx, r.FS, &r.Spec); err != nil {
+		return nil, err
+	}
+	r.Notes = append(r.Notes, r.Output.Notes...)
+	return survey.Run(ctx, r, *in.ofTable)
+}
+
+// surveyAllFiles plans a job that reads all files of its input.
+func (o plainOutput) surveyAllFiles(ctx context.Context, r survey.Request,
+	in tableformat.Input) (s *survey.Survey, err error) {
+	spec := &r.Spec
+	if r.Purpose == schemas.ForResult && !spec.HasLayout() {
+		spec.NoShuffle = true
+	}
+	var files listing.Listing
+	files, r.Notes, err = listing.List(ctx, r.FS, spec, in, o.dir)
+	if err == nil {
+		err = checkPatterns(ctx, r.FS, spec, files.Files)
+	}
+	if err == nil {
+		vfs.Prefetch(r.FS, listing.Paths(files.Files))
+		r.Output, err = survey.LookAtOutput(ctx, r.FS, spec)
+		r.Notes = append(r.Notes, r.Output.Notes...)
+	}
+	if r.Purpose == schemas.ForResult && r.Output.Dataset != nil {
+		r.Output.Dataset.Derived = nil // tasks write the result of a query unchanged
+	}
+	if err == nil {
+		s, err = survey.Run(ctx, r, files)
+	}
+	if err == nil && spec.Mode == model.ModeOverwrite {
+		return checkDirectories(warnOfBuckets(s, files.Files), files.Files)
+	}
+	if r.Purpose == schemas.ForFiles && err != nil && mayBeEmpty(ctx, r.FS, spec, err) {
+		return &survey.Survey{Nothing: noRows, Spec: r.Spec, Notes: r.Notes}, nil
+	}
+	return s, err
+}
+
+// mayBeEmpty reports whether a job has failed only because its input is an empty day of a feed. Such an input has no
+// columns, so it cannot be the whole content of a dataset, and cannot replace rows.
+func mayBeEmpty(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, failure error) bool {
+	appends := spec.Mode == model.ModeAppend
+	if (!appends && siblings.Of(fsys, spec) == nil) || !listing.LacksRows(ctx, fsys, spec, failure) {
+		return false
+	}
+	if appends {
+		return true
+	}
+	old, err := existing.List(ctx, fsys, spec.Out)
+	return err == nil && len(old) == 0
+}
+
+func (plainOutput) pending(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (bool, error) {
+	in, err := tableformat.InputOf(&spec).Examine(ctx, fsys)
+	if err != nil || in.InDelta() { // the plan refuses an input that is a table
+		return err == nil, err
+	}
+	return newfiles.Pending(ctx, fsys, spec, in, nil)
+}
+
+func (o plainOutput) columns(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) ([]string, error) {
+	d, err := existing.Look(ctx, fsys, o.dir, spec.Format, model.TextOptions{})
+	if err != nil || d == nil || d.Schema == nil {
+		return []string{}, err
+	}
+	return parquet.ColumnNames(d.Schema), nil
+}
