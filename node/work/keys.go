@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/destination"
 	"github.com/sluice-engine/sluice/plan/footers"
 	"github.com/sluice-engine/sluice/plan/refill"
 	"github.com/sluice-engine/sluice/storage"
@@ -24,9 +25,10 @@ import (
 // rows and leave the marker.
 const noteWithoutKey = "the key is not stored in the output, because a coordinator of the cluster has an older version of sluice: only the cluster's list of jobs prevents a repetition; replace that coordinator"
 
-// planOnce is plan for an append with a key. The output is examined before the input, which may have been removed
-// after the first job. The key is searched for again under the claim, where no other job can add it.
-func (w *Work) planOnce(ctx context.Context, a core.PlanJob, slots int, memory int64) (layout.Job, error) {
+// planOnce examines the markers before the input, which may have been removed after the first job. It does so also if
+// the plan would find a Delta table: a directory that was converted keeps its keys. The key is searched for again under
+// the claim, where no other job can add it.
+func (o plainOutput) planOnce(ctx context.Context, a core.PlanJob, slots int, memory int64) (layout.Job, error) {
 	out, err := storage.Absolute(a.Spec.Out)
 	if err != nil {
 		return layout.Job{}, err
@@ -36,25 +38,25 @@ func (w *Work) planOnce(ctx context.Context, a core.PlanJob, slots int, memory i
 	if a.Spec.Refill {
 		repeated.Notes = []string{refill.NoteNoneEmpty}
 	}
-	markers, claimErr := w.settledMarkers(ctx, a, out)
+	markers, claimErr := o.settledMarkers(ctx, a, out)
 	if f := new(model.Failure); claimErr != nil && (!errors.As(claimErr, &f) || !f.Busy) {
 		return layout.Job{}, claimErr
 	}
-	before, err := w.keyAmong(ctx, out, markers, hash)
+	before, err := o.keyAmong(ctx, out, markers, hash)
 	if err == nil && before.Complete() {
 		return repeated, nil
 	}
 	if err = cmp.Or(claimErr, err, before.Refusal(&a.Spec)); err != nil {
 		return layout.Job{}, err
 	}
-	j, err := w.planWith(ctx, a, slots, memory, func(j *layout.Job) error {
-		markers, now, err := w.key(ctx, out, hash)
+	j, err := o.planWith(ctx, a, slots, memory, func(j *layout.Job) error {
+		markers, now, err := o.key(ctx, out, hash)
 		switch {
 		case err != nil:
 			return err
 		case now.Stored != before.Stored || !slices.Equal(now.Empty, before.Empty):
 			return errOutdated
-		case w.NoneOlder != nil && w.NoneOlder(model.VersionMarkers) != nil:
+		case o.NoneOlder != nil && o.NoneOlder(model.VersionMarkers) != nil:
 			j.Notes = append(j.Notes, noteWithoutKey)
 		default:
 			j.KeyMarker = markers.NextKey(hash, a.UUID)
@@ -65,7 +67,7 @@ func (w *Work) planOnce(ctx context.Context, a core.PlanJob, slots int, memory i
 		return j, err
 	}
 	// If the same job has published in the meantime, the error does not matter.
-	_, now, kerr := w.key(ctx, out, hash)
+	_, now, kerr := o.key(ctx, out, hash)
 	if kerr == nil && now.Complete() {
 		return repeated, nil
 	}
@@ -94,14 +96,15 @@ func (w *Work) keyAmong(ctx context.Context, out string, m publish.Markers, hash
 // LacksKey reports whether the output of an append is known not to have its key, for another reason than the age of the
 // key, or may lack one of its partitions. It implements coordinator.Config.LacksKey.
 func (w *Work) LacksKey(ctx context.Context, spec model.JobSpec) bool {
-	if spec.NamesOutTable() {
-		return true // the plan of a new job looks for it
-	}
+	return w.outputOf(destination.Named(&spec).Kind).lacksKey(ctx, spec)
+}
+
+func (o plainOutput) lacksKey(ctx context.Context, spec model.JobSpec) bool {
 	out, err := storage.Absolute(spec.Out)
-	if err != nil || w.Guard.CheckJob(spec) != nil {
+	if err != nil || o.Guard.CheckJob(spec) != nil {
 		return false
 	}
-	m, key, err := w.key(ctx, out, spec.KeyHash())
+	m, key, err := o.key(ctx, out, spec.KeyHash())
 	if key.Stored { // the plan of a new job has the time to list a large output
 		return err != nil || !key.Complete()
 	}

@@ -39,27 +39,21 @@ func (w *Work) Pending(ctx context.Context, spec model.JobSpec) (bool, error) {
 	return pending, errors.Join(err, fsys.Close())
 }
 
-// planNew is plan for a job that reads only new files. A plan counts only if the output has the same version of its
-// read list when the job has claimed it. A job without new files claims nothing, so it writes nothing.
-func (w *Work) planNew(ctx context.Context, a core.PlanJob, slots int, memory int64) (layout.Job, error) {
-	if a.Spec.NamesOutTable() { // its commit compares the versions
-		s, j, err := w.look(ctx, a, slots, memory)
-		if err != nil {
-			return layout.Job{}, err
-		}
-		return w.claimNew(ctx, a, s, j)
-	}
+// planNew accepts a plan only if the output has the same version of its read list when the job has claimed it. A job
+// without new files claims nothing, so it writes nothing.
+func (o plainOutput) planNew(ctx context.Context, a core.PlanJob, slots int, memory int64) (layout.Job, error) {
 	out, err := storage.Absolute(a.Spec.Out)
 	if err != nil {
 		return layout.Job{}, err
 	}
+	// A directory that turns out to be a Delta table has its list inside, and needs no other place.
 	if dir := landing.Dir(out, a.Spec.ReadList); a.Spec.ReadList == "" && dir != "" {
-		if err := w.Guard.CheckOutput(dir); err != nil && !IsDelta(ctx, w.FS, out) {
+		if err := o.Guard.CheckOutput(dir); err != nil && !IsDelta(ctx, o.FS, out) {
 			return layout.Job{}, fmt.Errorf("the read list needs another place (--read-list): %w", err)
 		}
 	}
 	for range maxPlans {
-		j, err := w.tryNew(ctx, a, out, slots, memory)
+		j, err := o.tryNew(ctx, a, out, slots, memory)
 		if !errors.Is(err, errOutdated) && !errors.Is(err, describe.ErrOtherDescription) {
 			return j, err
 		}
@@ -82,26 +76,26 @@ func (w *Work) markers(ctx context.Context, out string) (publish.Markers, error)
 
 // settledMarkers is markers after the publication of a dead job is finished or undone. If a job that is alive has the
 // output, the markers are returned with the conflict.
-func (w *Work) settledMarkers(ctx context.Context, a core.PlanJob, out string) (publish.Markers, error) {
-	m, err := w.markers(ctx, out)
+func (o plainOutput) settledMarkers(ctx context.Context, a core.PlanJob, out string) (publish.Markers, error) {
+	m, err := o.markers(ctx, out)
 	if err != nil || !m.Claimed {
 		return m, err
 	}
-	if err := w.settle(ctx, a, out); err != nil {
+	if err := o.settle(ctx, a, out); err != nil {
 		return m, err
 	}
-	return w.markers(ctx, out)
+	return o.markers(ctx, out)
 }
 
 // settle claims an output and releases it again, which finishes or undoes the publication of a dead job.
-func (w *Work) settle(ctx context.Context, a core.PlanJob, out string) error {
+func (o plainOutput) settle(ctx context.Context, a core.PlanJob, out string) error {
 	unpin, err := meter.Pin(ctx)
 	if err != nil {
 		return err
 	}
 	defer unpin()
 	defer meter.Local(ctx, 0)()
-	claim, p, err := w.prepare(ctx, a, out, model.ModeAppend)
+	claim, p, err := o.prepare(ctx, a, out, model.ModeAppend)
 	if err != nil {
 		return err
 	}
@@ -109,35 +103,33 @@ func (w *Work) settle(ctx context.Context, a core.PlanJob, out string) error {
 }
 
 // tryNew plans the job once.
-func (w *Work) tryNew(ctx context.Context, a core.PlanJob, out string, slots int, memory int64) (layout.Job, error) {
-	before, err := w.settledMarkers(ctx, a, out)
+func (o plainOutput) tryNew(ctx context.Context, a core.PlanJob, out string,
+	slots int, memory int64) (layout.Job, error) {
+	before, err := o.settledMarkers(ctx, a, out)
 	if err != nil {
 		return layout.Job{}, err
 	}
-	s, j, err := w.look(ctx, a, slots, memory)
+	s, j, err := o.look(ctx, a, slots, memory)
 	if err != nil {
 		// A job that has published in the meantime can be the cause.
-		if now, nerr := w.markers(ctx, out); nerr == nil && (now.Claimed || !now.Same(before)) && ctx.Err() == nil {
+		if now, nerr := o.markers(ctx, out); nerr == nil && (now.Claimed || !now.Same(before)) && ctx.Err() == nil {
 			return layout.Job{}, errOutdated
 		}
 		return layout.Job{}, err
 	}
-	return w.claimNew(ctx, a, s, j)
+	return o.claimNew(ctx, a, s, j)
 }
 
 // claimNew claims the output for a plan with new files, or with another change of the read list.
 func (w *Work) claimNew(ctx context.Context, a core.PlanJob, s *survey.Survey, j layout.Job) (layout.Job, error) {
 	j.Landing = s.Landing.Receipt()
 	if s.Nothing != "" {
-		lacksTable := s.Table != nil && s.Table.Snapshot == nil // only rows can create it
-		if lacksTable || !s.Landing.Changes() {
+		conf := model.JobConf{Job: a.Job, UUID: a.UUID, Execution: model.ExecutionStaged,
+			Partitioning: model.Partitioning{Kind: model.PartitionNone}}
+		if !w.surveyed(s).configureList(s, &conf) || !s.Landing.Changes() {
 			return j, nil
 		}
-		j.Nothing, j.Conf = "", model.JobConf{Job: a.Job, UUID: a.UUID, Execution: model.ExecutionStaged,
-			Partitioning: model.Partitioning{Kind: model.PartitionNone}}
-		if s.Table != nil {
-			j.Conf.ToTable = &model.TableWriting{}
-		}
+		j.Nothing, j.Conf = "", conf
 	}
 	return w.claimFor(ctx, a, s, j, func(j *layout.Job) error {
 		now, err := w.markers(ctx, s.Spec.Out)
@@ -154,28 +146,30 @@ func (w *Work) claimNew(ctx context.Context, a core.PlanJob, s *survey.Survey, j
 	})
 }
 
+func (plainOutput) configureList(*survey.Survey, *model.JobConf) bool { return true }
+
+func (plainOutput) explainDraft(_ *model.JobConf, err error) error { return err }
+
 func (w *Work) lists() readlist.Store { return readlist.Store{FS: w.FS, Buckets: w.Stores} }
 
 // publishStep carries out a step. The file of a version of a read list is durable before the record, which lists its
 // marker.
-func (w *Work) publishStep(ctx context.Context, step commit.Step, a commit.StepArgs) (commit.StepResult, error) {
+func (w *Work) publishStep(ctx context.Context, out output, step commit.Step,
+	a commit.StepArgs) (commit.StepResult, error) {
+	p, err := out.publisher(a.Conf.Job)
+	if err != nil {
+		return commit.StepResult{}, err
+	}
 	if a.List != nil && step == commit.Record {
-		files, err := w.publisherOf(a.Conf).Added(ctx, a)
+		files, err := p.Added(ctx, a)
 		if err == nil {
 			err = w.lists().Complete(ctx, a.List, a.ExpectedRows, files, time.Now())
 		}
-		if f := new(model.Failure); errors.As(err, &f) && f.Reason == model.ReasonConflict && a.Conf.ToTable != nil {
-			// Jobs on a table run concurrently, and the one that commits first removes the drafts of the others.
-			f = model.Failf(model.ReasonConflict, "another job with --new has added rows to %s", a.Conf.Spec.Out)
-			f.Stale = true
-			err = f
-		}
 		if err != nil {
-			return commit.StepResult{}, err
+			return commit.StepResult{}, out.explainDraft(&a.Conf, err)
 		}
 	}
 	if step == commit.Record {
-		var err error
 		if a.Rewritten, err = w.rewrittenFiles(ctx, a); err != nil {
 			return commit.StepResult{}, err
 		}
@@ -187,7 +181,7 @@ func (w *Work) publishStep(ctx context.Context, step commit.Step, a commit.StepA
 	if a.List != nil && step == commit.Cleanup {
 		_ = w.lists().RemoveDraft(ctx, a.List)
 	}
-	res, err := w.publisherOf(a.Conf).Do(ctx, step, a)
+	res, err := p.Do(ctx, step, a)
 	if a.List != nil && step == commit.Finish && err == nil {
 		_ = w.lists().Prune(ctx, a.List)
 	}

@@ -77,10 +77,19 @@ func (w *Work) awaitRelease(ctx context.Context, out string, began time.Time, pa
 			return
 		case <-time.After(min(max(time.Since(began)/lookShare, least), most)):
 		}
-		if claimed, err := w.isClaimed(ctx, out); err == nil && !claimed { // the next plan reports a lasting error
+		if claimed, err := w.hasClaim(ctx, out); err == nil && !claimed { // the next plan reports a lasting error
 			return
 		}
 	}
+}
+
+// hasClaim reports whether an output has the claim of a job, which may be dead. Only plain files keep a job waiting.
+func (w *Work) hasClaim(ctx context.Context, out string) (bool, error) {
+	out, err := storage.Absolute(out)
+	if err != nil {
+		return false, err
+	}
+	return w.filesAt(out).isClaimed(ctx, out)
 }
 
 // waits records why the plan of a job waits; "" means that it does not.

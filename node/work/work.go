@@ -8,10 +8,8 @@ import (
 	"sync"
 
 	"github.com/sluice-engine/sluice/coordinator/core"
-	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
-	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
@@ -20,7 +18,7 @@ import (
 	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/plan/compact"
 	"github.com/sluice-engine/sluice/plan/describe"
-	"github.com/sluice-engine/sluice/plan/newfiles"
+	"github.com/sluice-engine/sluice/plan/destination"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/confine"
@@ -78,13 +76,14 @@ func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 	}
 	var tally storage.Tally
 	ctx = storage.WithTally(ctx, &tally)
+	// The first step of the plan resolves the output. Until then the options show where a key or a read list is.
+	named := w.outputOf(destination.Named(&a.Spec).Kind)
 	planJob := w.planAll
 	switch {
 	case a.Spec.New:
-		planJob = w.planNew
-	case a.Spec.NamesOutTable(): // the table has the keys
+		planJob = named.planNew
 	case a.Spec.AppendsOnce():
-		planJob = w.planOnce
+		planJob = named.planOnce
 	}
 	j, err := planJob(ctx, a, slots, memory)
 	j.Store.Add(tally.Counts().Use())
@@ -105,11 +104,11 @@ func (w *Work) planWith(ctx context.Context, a core.PlanJob, slots int, memory i
 	}
 	for range maxPlans {
 		s, j, err := look(ctx, a, slots, memory)
-		if err == nil && j.Nothing != "" && s.Table != nil {
-			return w.withoutCommit(ctx, s, j)
-		}
-		if err != nil || j.Nothing != "" {
+		if err != nil {
 			return j, err
+		}
+		if j.Nothing != "" {
+			return w.surveyed(s).withoutFiles(ctx, s, j)
 		}
 		if j, err = w.claimFor(ctx, a, s, j, last); !errors.Is(err, describe.ErrOtherDescription) {
 			return j, err
@@ -118,8 +117,7 @@ func (w *Work) planWith(ctx context.Context, a core.PlanJob, slots int, memory i
 	return layout.Job{}, keptBusy(a.Spec.Out)
 }
 
-// claimFor claims the output for a plan, and checks that the plan is still valid. last completes the plan when all else
-// has succeeded.
+// claimFor claims the output for a plan, and checks that the plan is still valid. See claimer for last.
 func (w *Work) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j layout.Job,
 	last func(*layout.Job) error) (_ layout.Job, err error) {
 	unpin, err := meter.Pin(ctx)
@@ -138,71 +136,7 @@ func (w *Work) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j
 			return layout.Job{}, err
 		}
 	}
-	if s.Table != nil {
-		return w.claimTable(ctx, a.Job, s, j)
-	}
-	mode := s.Spec.Mode
-	replaces := s.Rewrites() || s.Spec.Again
-	if replaces { // it replaces files as a compaction does
-		mode = model.ModeCompact
-	}
-	a.UUID = j.Conf.UUID // see plan.UUID
-	claim, p, err := w.prepare(ctx, a, s.Spec.Out, mode)
-	if err != nil || p.Nothing != "" {
-		return layout.Job{Nothing: p.Nothing}, err
-	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, claim.Abandon(p.StagingDir))
-		}
-	}()
-	defer parallel.Recover(&err)
-	old, err := plan.Replaces(s, p.Old)
-	if err == nil && mode.Removes() {
-		err = w.mayRemove(p.Out, old)
-	}
-	if certain := mode == model.ModeCompact || mode == model.ModeOverwrite; err == nil && certain {
-		err = mayReplace(claim, p.Out, old)
-	}
-	if replaces && storage.IsURL(p.Out) {
-		p.Tables = tableformat.Among(p.Out, p.Old)
-	}
-	if err == nil {
-		err = tableformat.OutputOf(&s.Spec).CheckBelow(p.Tables)
-	}
-	if err == nil {
-		j.Description, err = w.checkClaimed(ctx, s, p)
-	}
-	if err == nil {
-		err = last(&j)
-	}
-	if err != nil {
-		return layout.Job{}, err
-	}
-	w.keep(a.Job, claim)
-	j.Conf.Out = p.Out
-	j.Conf.StagingDir = p.StagingDir
-	j.Conf.ShareToken = p.ShareToken
-	j.Old = old
-	return j, nil
-}
-
-// checkClaimed checks that the claimed output is the one for which a job was planned, and returns the description that
-// the job publishes.
-func (w *Work) checkClaimed(ctx context.Context, s *survey.Survey,
-	p publish.Prepared) (c *layout.DescriptionChange, err error) {
-	output := readfs.New(ctx, w.FS, w.Stores)
-	defer func() { err = errors.Join(err, output.Close()) }()
-	if c, err = describe.Next(ctx, output, s); err != nil {
-		return nil, err
-	}
-	if err = plan.CheckStillEmpty(ctx, output, s); err == nil && p.Marked {
-		err = newfiles.CheckZone(ctx, output, s)
-	}
-	if w.NoneOlder != nil && w.NoneOlder(model.VersionMarkers) != nil {
-		return nil, err // such a coordinator could undo the rows and leave the markers
-	}
-	return c, err
+	return w.surveyed(s).claimFor(ctx, a, s, j, last)
 }
 
 // look plans a job without programs.
@@ -270,7 +204,8 @@ func (w *Work) checkMemory(ctx context.Context, s *survey.Survey) (*survey.Surve
 
 // Publish implements coordinator.Work. It removes the claim after the last step.
 func (w *Work) Publish(ctx context.Context, step commit.Step, args commit.StepArgs) (commit.StepResult, error) {
-	if err := w.mayPublish(ctx, step, args.Conf); err != nil {
+	out := w.planned(&args.Conf)
+	if err := w.mayPublish(ctx, out, step, args.Conf); err != nil {
 		return commit.StepResult{}, err
 	}
 	if step == commit.Record {
@@ -278,7 +213,7 @@ func (w *Work) Publish(ctx context.Context, step commit.Step, args commit.StepAr
 		if err := w.Guard.CheckOutput(args.Conf.Out); err != nil {
 			return commit.StepResult{}, err
 		}
-		if err := w.refuseTable(ctx, args); err != nil {
+		if err := out.mayRecord(ctx, args); err != nil {
 			return commit.StepResult{}, err
 		}
 	}
@@ -286,18 +221,15 @@ func (w *Work) Publish(ctx context.Context, step commit.Step, args commit.StepAr
 		return commit.StepResult{}, err
 	}
 	var tally storage.Tally
-	res, err := w.publishStep(storage.WithTally(ctx, &tally), step, args)
+	res, err := w.publishStep(storage.WithTally(ctx, &tally), out, step, args)
 	res.Store = tally.Counts().Use()
 	if err != nil {
-		return res, errors.Join(err, w.releaseTable(step, args.Conf.Job), w.resign(ctx, step, args.Conf.Job, err))
+		return res, errors.Join(err, out.afterFailure(ctx, step, args.Conf.Job, err))
 	}
 	if step != commit.Cleanup {
 		return res, nil
 	}
-	w.mu.Lock()
-	claim := w.claims[args.Conf.Job]
-	delete(w.claims, args.Conf.Job)
-	w.mu.Unlock()
+	claim := w.take(args.Conf.Job)
 	if claim == nil {
 		return res, nil
 	}
@@ -305,71 +237,4 @@ func (w *Work) Publish(ctx context.Context, step commit.Step, args commit.StepAr
 		return res, fmt.Errorf("the claim on %s cannot be removed: %w", args.Conf.Out, err)
 	}
 	return res, nil
-}
-
-// Adopt implements coordinator.Work.
-func (w *Work) Adopt(ctx context.Context, conf model.JobConf) error {
-	claim, err := w.adopt(ctx, conf)
-	if err != nil {
-		return err
-	}
-	w.keep(conf.Job, claim)
-	return nil
-}
-
-// mayPublish returns an error if the job has no claim on its output. In a bucket the steps that end a publication need
-// none: they change only objects of the job, and find out how another job has ended the publication.
-func (w *Work) mayPublish(ctx context.Context, step commit.Step, conf model.JobConf) error {
-	err := w.hold(ctx, conf)
-	if err == nil {
-		err = w.verify(conf.Job)
-	}
-	ends := step == commit.Finish || step == commit.Undo || step == commit.Cleanup
-	if err != nil && ends && storage.IsURL(conf.Out) && conf.ToTable == nil &&
-		model.AsFailure(err, model.ReasonIO).Reason == model.ReasonConflict {
-		return nil
-	}
-	return err
-}
-
-// hold claims the output of a planned job unless this process has the claim. The claim may have been unavailable when
-// the job was restored from the journal.
-func (w *Work) hold(ctx context.Context, conf model.JobConf) error {
-	w.mu.Lock()
-	held := w.claims[conf.Job] != nil
-	w.mu.Unlock()
-	if held || conf.StagingDir == "" {
-		return nil
-	}
-	return w.Adopt(ctx, conf)
-}
-
-// verify returns an error if another job has claimed the output while this process was paused. Not every claim can
-// detect that.
-func (w *Work) verify(job model.JobID) error {
-	w.mu.Lock()
-	held := w.claims[job]
-	w.mu.Unlock()
-	if c, ok := held.(interface{ Verify() error }); ok {
-		return c.Verify()
-	}
-	return nil
-}
-
-func (w *Work) keep(job model.JobID, c claim) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.claims[job] = c
-}
-
-// Close releases the claims without removing them. The next coordinator claims the outputs of its jobs again.
-func (w *Work) Close() error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	var errs []error
-	for job, c := range w.claims {
-		errs = append(errs, c.Close())
-		delete(w.claims, job)
-	}
-	return errors.Join(errs...)
 }

@@ -2,28 +2,13 @@ package work
 
 import (
 	"context"
-	"errors"
 
-	"github.com/sluice-engine/sluice/dataset/publish/commit"
-	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/destination"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
-
-// refuseTable returns an error if a job would publish plain files in a table. It repeats the check of the plan before
-// anything is published: the output may have become a table since, or the job may have been planned by a release that
-// did not recognize tables.
-func (w *Work) refuseTable(ctx context.Context, args commit.StepArgs) error {
-	if args.Conf.ToTable != nil {
-		return nil
-	}
-	fsys := readfs.New(ctx, w.FS, w.Stores)
-	err := tableformat.Output{Dir: args.Conf.Out, Mode: args.Mode}.CheckAround(ctx, fsys)
-	return errors.Join(err, fsys.Close())
-}
 
 // CheckOutput is CheckPlainOutput for a job, which can also write an Iceberg or Delta table.
 func CheckOutput(ctx context.Context, local vfs.FS, spec *model.JobSpec) error {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/publish/readlist"
@@ -28,24 +29,29 @@ import (
 	"github.com/sluice-engine/sluice/storage"
 )
 
-// openTable opens the table that a planned job writes.
-func (w *Work) openTable(ctx context.Context, s *survey.Survey) (*locate.Opened, error) {
-	fsys := readfs.New(ctx, w.FS, w.Stores)
+// tableOutput is an output that is a table. Its claim is a record that excludes no other writer, and its commits have
+// the keys and the version of the read list.
+type tableOutput struct{ *Work }
+
+// open opens the table that a planned job writes.
+func (o tableOutput) open(ctx context.Context, s *survey.Survey) (*locate.Opened, error) {
+	fsys := readfs.New(ctx, o.FS, o.Stores)
 	if t, ok := s.Table.Opened.(*locate.Opened); ok {
 		t.Use(fsys)
 		return t, nil
 	}
-	return locate.Open(fsys, &s.Spec, locate.Output(&s.Spec, s.Spec.Out))
+	return locate.Open(fsys, &s.Spec, plan.Destination(s).Ref)
 }
 
-// claimTable is claimFor for a job whose output is a table. Other writers may continue.
-func (w *Work) claimTable(ctx context.Context, id model.JobID, s *survey.Survey, j layout.Job) (layout.Job, error) {
+func (o tableOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j layout.Job,
+	_ func(*layout.Job) error) (layout.Job, error) {
+	id := a.Job
 	snapshot := s.Table.Snapshot
 	if s.Spec.Verify == model.VerifyContent && len(j.Conf.Partitioning.Dropped()) > 0 {
 		return layout.Job{}, model.Failf(model.ReasonUser, "verify: the files of %s lack its partition columns, so their "+
 			"content cannot be compared with the input: use --verify rows, and `sluice verify` afterwards", s.Spec.Out)
 	}
-	t, err := w.openTable(ctx, s)
+	t, err := o.open(ctx, s)
 	if err != nil {
 		return layout.Job{}, err
 	}
@@ -71,11 +77,11 @@ func (w *Work) claimTable(ctx context.Context, id model.JobID, s *survey.Survey,
 		return layout.Job{}, err
 	}
 	if list != nil {
-		if j.List.Draft, err = w.lists().WriteDraft(ctx, j.List.Dir, list); err != nil {
+		if j.List.Draft, err = o.lists().WriteDraft(ctx, j.List.Dir, list); err != nil {
 			return layout.Job{}, errors.Join(err, claim.Abandon(""))
 		}
 	}
-	w.keep(id, claim)
+	o.keep(id, claim)
 	j.Conf.Out = snapshot.DataDir
 	j.Conf.StagingDir = prepared.StagingDir
 	j.Conf.ShareToken = prepared.ShareToken
@@ -89,10 +95,9 @@ func rewritesItself(spec *model.JobSpec) bool {
 		strings.TrimSuffix(spec.Input[0], "/") == strings.TrimSuffix(spec.Out, "/")
 }
 
-// withoutCommit completes the plan of a compaction that has no files to merge in a table. It may still have snapshots
-// to expire.
-func (w *Work) withoutCommit(ctx context.Context, s *survey.Survey, j layout.Job) (layout.Job, error) {
-	t, err := w.openTable(ctx, s)
+// withoutFiles expires the snapshots of a table for a compaction that has no files to merge.
+func (o tableOutput) withoutFiles(ctx context.Context, s *survey.Survey, j layout.Job) (layout.Job, error) {
+	t, err := o.open(ctx, s)
 	if err != nil {
 		return layout.Job{}, err
 	}
@@ -102,32 +107,77 @@ func (w *Work) withoutCommit(ctx context.Context, s *survey.Survey, j layout.Job
 	return j, errors.Join(err, t.Close())
 }
 
-// tableClaim returns the claim of a job whose output is a table, or nil.
-func (w *Work) tableClaim(job model.JobID) *tablejob.Claim {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	c, _ := w.claims[job].(*tablejob.Claim)
-	return c
+func (o tableOutput) adopt(ctx context.Context, conf model.JobConf) (claim, error) {
+	c, err := tablejob.Adopt(ctx, readfs.New(ctx, o.FS, o.Stores), &conf)
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
 }
 
-// releaseTable lets gc end a job in a table after a step has failed that the coordinator does not repeat for long. The
-// next step claims the job again.
-func (w *Work) releaseTable(step commit.Step, job model.JobID) error {
-	c := w.tableClaim(job)
-	ends := step == commit.Undo || step == commit.Finish || step == commit.Cleanup
-	if c == nil || !ends {
+// planOnce needs no step of its own: the plan reads the key with the table, and the commit looks for it again.
+func (o tableOutput) planOnce(ctx context.Context, a core.PlanJob, slots int, memory int64) (layout.Job, error) {
+	return o.planAll(ctx, a, slots, memory)
+}
+
+// lacksKey leaves the search for the key to the plan of a new job.
+func (tableOutput) lacksKey(context.Context, model.JobSpec) bool { return true }
+
+// planNew plans the job once, because the commit compares the versions of the list.
+func (o tableOutput) planNew(ctx context.Context, a core.PlanJob, slots int, memory int64) (layout.Job, error) {
+	s, j, err := o.look(ctx, a, slots, memory)
+	if err != nil {
+		return layout.Job{}, err
+	}
+	return o.claimNew(ctx, a, s, j)
+}
+
+func (tableOutput) configureList(s *survey.Survey, conf *model.JobConf) bool {
+	conf.ToTable = &model.TableWriting{}
+	return s.Table.Snapshot != nil // only rows can create a table
+}
+
+// explainDraft lets the coordinator plan the job again after a conflict. Jobs on a table run concurrently, and the one
+// that commits first removes the drafts of the others.
+func (tableOutput) explainDraft(conf *model.JobConf, err error) error {
+	if f := new(model.Failure); !errors.As(err, &f) || f.Reason != model.ReasonConflict {
+		return err
+	}
+	f := model.Failf(model.ReasonConflict, "another job with --new has added rows to %s", conf.Spec.Out)
+	f.Stale = true
+	return f
+}
+
+func (o tableOutput) publisher(job model.JobID) (publisher, error) {
+	c, held := o.held(job).(*tablejob.Claim)
+	if !held {
+		return nil, model.Failf(model.ReasonIO, "job %s has released its claim on the table", job)
+	}
+	return tablejob.Publisher{Claim: c, Check: o.checkFiles}, nil
+}
+
+func (tableOutput) needsClaim(commit.Step) bool { return true }
+
+// mayRecord leaves the check for changes to the commit.
+func (tableOutput) mayRecord(context.Context, commit.StepArgs) error { return nil }
+
+// afterFailure lets gc end a job after a step has failed that the coordinator does not repeat for long. The next step
+// claims the job again.
+func (o tableOutput) afterFailure(_ context.Context, step commit.Step, job model.JobID, _ error) error {
+	if !endsPublication(step) {
 		return nil
 	}
-	w.mu.Lock()
-	delete(w.claims, job)
-	w.mu.Unlock()
+	c, held := o.take(job).(*tablejob.Claim)
+	if !held {
+		return nil
+	}
 	return c.Release()
 }
 
-// checkTableFiles reads the new files of a table again, and compares them with the input.
-func (w *Work) checkTableFiles(ctx context.Context, files []model.StagedFile,
+// checkFiles reads the new files of a table again, and compares them with the input.
+func (o tableOutput) checkFiles(ctx context.Context, files []model.StagedFile,
 	a commit.StepArgs) (res commit.StepResult, err error) {
-	fsys := readfs.New(ctx, w.FS, w.Stores)
+	fsys := readfs.New(ctx, o.FS, o.Stores)
 	defer func() { err = errors.Join(err, fsys.Close()) }()
 	found := lists.Of(files, func(f model.StagedFile) parquet.Found {
 		res.Bytes += f.Bytes
@@ -164,5 +214,5 @@ func (w *Work) checkTableFiles(ctx context.Context, files []model.StagedFile,
 	res.Files, res.Rows = int64(len(files)), rows.Load()
 	a.Conf.InputSchema = a.Conf.ToTable.FileSchema // the same leaves, with their names in the files
 	a.Conf.Hidden = nil
-	return newPublisher(fsys, w.Threads).Compare(ctx, res, found, a)
+	return newPublisher(fsys, o.Threads).Compare(ctx, res, found, a)
 }

@@ -25,7 +25,7 @@ func TestNothingIsPublishedInATable(t *testing.T) {
 		}
 	})
 	job := core.PlanJob{Job: "20260102-150405-1a2b3c4d", UUID: "u"}
-	claim, p, err := w.prepare(t.Context(), job, out, model.ModeAppend)
+	claim, p, err := w.filesAt(out).prepare(t.Context(), job, out, model.ModeAppend)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,88 @@
+package work
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/sluice-engine/sluice/coordinator/core"
+	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/dataset/publish/remote"
+	"github.com/sluice-engine/sluice/dataset/tableformat"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/storage"
+)
+
+// bucket is the place of an output in an object store.
+type bucket struct{ w *Work }
+
+func (b bucket) prepare(ctx context.Context, a core.PlanJob, out string,
+	mode model.Mode) (claim, publish.Prepared, error) {
+	c, p, err := remote.Prepare(ctx, b.w.Stores, out, a.Job, a.UUID, mode)
+	if err != nil || c == nil {
+		return nil, p, err
+	}
+	return c, p, nil
+}
+
+func (b bucket) isClaimed(ctx context.Context, out string) (bool, error) {
+	return remote.IsClaimed(ctx, b.w.Stores, out)
+}
+
+func (bucket) mayReplace(c claim, _ string, old []layout.OldFile) error {
+	return c.(*remote.Claim).MayRemove(old) //nolint:errcheck // it is a result of prepare
+}
+
+// tablesBelow examines the old files, because remote.Prepare leaves that to a compaction.
+func (bucket) tablesBelow(p publish.Prepared) []tableformat.Table {
+	return tableformat.Among(p.Out, p.Old)
+}
+
+func (b bucket) adopt(ctx context.Context, conf model.JobConf) (claim, error) {
+	c, err := remote.Adopt(ctx, b.w.Stores, conf)
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+func (b bucket) publisher(model.JobID) (publisher, error) {
+	return &remote.Publisher{Buckets: b.w.Stores, Check: b.checkObjects}, nil
+}
+
+// needsClaim is false for the steps that end a publication: they change only objects of the job, and find out how
+// another job has ended the publication.
+func (bucket) needsClaim(step commit.Step) bool { return !endsPublication(step) }
+
+// afterFailure gives up the claim if the failure ends the job after its commit point. Otherwise gc could not finish the
+// publication as long as this process runs.
+func (b bucket) afterFailure(ctx context.Context, step commit.Step, job model.JobID, failure error) error {
+	if step != commit.Finish || model.AsFailure(failure, model.ReasonIO).Reason != model.ReasonUser {
+		return nil
+	}
+	c, held := b.w.take(job).(*remote.Claim)
+	if !held {
+		return nil
+	}
+	return c.Resign(context.WithoutCancel(ctx))
+}
+
+// checkObjects compares the new objects with the input, with the code that checks files.
+func (b bucket) checkObjects(ctx context.Context, found []storage.Info, a commit.StepArgs) (commit.StepResult, error) {
+	fsys := readfs.New(ctx, b.w.FS, b.w.Stores)
+	out, _ := storage.FromPath(a.Conf.Out)
+	var names []string
+	for _, o := range found {
+		u := storage.URL{Scheme: out.Scheme, Bucket: out.Bucket, Key: o.Key}
+		fsys.Know(u, o)
+		if !storage.Hidden(strings.TrimPrefix(strings.TrimPrefix(o.Key, out.Key), "/")) {
+			names = append(names, u.String())
+		}
+	}
+	fsys.Prefetch(names)
+	res, err := newPublisher(fsys, b.w.Threads).Do(ctx, commit.Check, a)
+	return res, errors.Join(err, fsys.Close())
+}

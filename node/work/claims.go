@@ -1,0 +1,123 @@
+package work
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"time"
+
+	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/dataset/publish/remote"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// claim is the right to write an output: a directory (package publish), a part of a bucket (package remote) or a table
+// (package tablejob).
+type claim interface {
+	// End removes the claim of a job whose cleanup is done.
+	End() error
+	// Close releases the claim without removing it. The next job finds the claim of a dead process.
+	Close() error
+	// Abandon removes the files that preparing the output made, for a job that does not begin.
+	Abandon(stagingDir string) error
+}
+
+// Adopt implements coordinator.Work.
+func (w *Work) Adopt(ctx context.Context, conf model.JobConf) error {
+	claim, err := w.planned(&conf).adopt(ctx, conf)
+	if err != nil {
+		return err
+	}
+	w.keep(conf.Job, claim)
+	return nil
+}
+
+// mayPublish returns an error if the job has no claim on its output, and the step needs one.
+func (w *Work) mayPublish(ctx context.Context, out output, step commit.Step, conf model.JobConf) error {
+	err := w.hold(ctx, conf)
+	if err == nil {
+		err = w.verify(conf.Job)
+	}
+	if err != nil && !out.needsClaim(step) && model.AsFailure(err, model.ReasonIO).Reason == model.ReasonConflict {
+		return nil
+	}
+	return err
+}
+
+// hold claims the output of a planned job unless this process has the claim. The claim may have been unavailable when
+// the job was restored from the journal.
+func (w *Work) hold(ctx context.Context, conf model.JobConf) error {
+	if w.held(conf.Job) != nil || conf.StagingDir == "" {
+		return nil
+	}
+	return w.Adopt(ctx, conf)
+}
+
+// verify returns an error if another job has claimed the output while this process was paused. Not every claim can
+// detect that.
+func (w *Work) verify(job model.JobID) error {
+	if c, ok := w.held(job).(interface{ Verify() error }); ok {
+		return c.Verify()
+	}
+	return nil
+}
+
+func (w *Work) keep(job model.JobID, c claim) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.claims[job] = c
+}
+
+// held returns the claim of a job, or nil.
+func (w *Work) held(job model.JobID) claim {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.claims[job]
+}
+
+// take is held for a caller that ends the claim.
+func (w *Work) take(job model.JobID) claim {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	c := w.claims[job]
+	delete(w.claims, job)
+	return c
+}
+
+// releasePause is the time between two tries to give up a claim.
+const releasePause = 2 * time.Second
+
+// Release implements coordinator.Work. A claim in a bucket names this process, and so excludes the jobs of this host
+// until it is rewritten. That is repeated, because the store can have an outage.
+func (w *Work) Release(ctx context.Context, job model.JobID) error {
+	held := w.take(job)
+	if held == nil {
+		return nil
+	}
+	c, inBucket := held.(*remote.Claim)
+	if err := held.Close(); err != nil || !inBucket {
+		return err
+	}
+	for {
+		if err := c.Resign(ctx); err == nil || errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(releasePause):
+		}
+	}
+}
+
+// Close releases the claims without removing them. The next coordinator claims the outputs of its jobs again.
+func (w *Work) Close() error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	var errs []error
+	for job, c := range w.claims {
+		errs = append(errs, c.Close())
+		delete(w.claims, job)
+	}
+	return errors.Join(errs...)
+}

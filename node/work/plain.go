@@ -1,0 +1,133 @@
+package work
+
+import (
+	"context"
+	"errors"
+
+	"github.com/sluice-engine/sluice/coordinator/core"
+	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/dataset/tableformat"
+	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan"
+	"github.com/sluice-engine/sluice/plan/describe"
+	"github.com/sluice-engine/sluice/plan/newfiles"
+	"github.com/sluice-engine/sluice/plan/survey"
+)
+
+// plainOutput is an output of plain files. Its claim excludes other jobs, and its keys and the version of its read list
+// are markers among its files.
+type plainOutput struct {
+	*Work
+	place
+}
+
+// place has what differs between a directory and a bucket.
+type place interface {
+	// prepare claims an output. The claim is nil if the job has nothing to do.
+	prepare(ctx context.Context, a core.PlanJob, out string, mode model.Mode) (claim, publish.Prepared, error)
+	// isClaimed reports whether an absolute output has the claim of a job, which may be dead.
+	isClaimed(ctx context.Context, out string) (bool, error)
+	// mayReplace returns an error if a file that the job is certain to remove cannot be removed.
+	mayReplace(c claim, out string, old []layout.OldFile) error
+	// tablesBelow returns the tables in an output that was prepared as for a compaction.
+	tablesBelow(p publish.Prepared) []tableformat.Table
+
+	// The other methods are those of output.
+	adopt(ctx context.Context, conf model.JobConf) (claim, error)
+	publisher(job model.JobID) (publisher, error)
+	needsClaim(step commit.Step) bool
+	afterFailure(ctx context.Context, step commit.Step, job model.JobID, failure error) error
+}
+
+func (o plainOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j layout.Job,
+	last func(*layout.Job) error) (_ layout.Job, err error) {
+	mode := s.Spec.Mode
+	replaces := s.Rewrites() || s.Spec.Again
+	if replaces { // it replaces files as a compaction does
+		mode = model.ModeCompact
+	}
+	a.UUID = j.Conf.UUID // see plan.UUID
+	claim, p, err := o.prepare(ctx, a, s.Spec.Out, mode)
+	if err != nil || p.Nothing != "" {
+		return layout.Job{Nothing: p.Nothing}, err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, claim.Abandon(p.StagingDir))
+		}
+	}()
+	defer parallel.Recover(&err)
+	old, err := plan.Replaces(s, p.Old)
+	if err == nil && mode.Removes() {
+		err = o.mayRemove(p.Out, old)
+	}
+	if certain := mode == model.ModeCompact || mode == model.ModeOverwrite; err == nil && certain {
+		err = o.mayReplace(claim, p.Out, old)
+	}
+	if replaces {
+		p.Tables = o.tablesBelow(p)
+	}
+	if err == nil {
+		err = tableformat.OutputOf(&s.Spec).CheckBelow(p.Tables)
+	}
+	if err == nil {
+		j.Description, err = o.checkClaimed(ctx, s, p)
+	}
+	if err == nil {
+		err = last(&j)
+	}
+	if err != nil {
+		return layout.Job{}, err
+	}
+	o.keep(a.Job, claim)
+	j.Conf.Out = p.Out
+	j.Conf.StagingDir = p.StagingDir
+	j.Conf.ShareToken = p.ShareToken
+	j.Old = old
+	return j, nil
+}
+
+// checkClaimed checks that the claimed output is the one for which a job was planned, and returns the description that
+// the job publishes.
+func (o plainOutput) checkClaimed(ctx context.Context, s *survey.Survey,
+	p publish.Prepared) (c *layout.DescriptionChange, err error) {
+	fsys := readfs.New(ctx, o.FS, o.Stores)
+	defer func() { err = errors.Join(err, fsys.Close()) }()
+	if c, err = describe.Next(ctx, fsys, s); err != nil {
+		return nil, err
+	}
+	if err = plan.CheckStillEmpty(ctx, fsys, s); err == nil && p.Marked {
+		err = newfiles.CheckZone(ctx, fsys, s)
+	}
+	if o.NoneOlder != nil && o.NoneOlder(model.VersionMarkers) != nil {
+		return nil, err // such a coordinator could undo the rows and leave the markers
+	}
+	return c, err
+}
+
+// mayRemove returns an error if there is a secret among the files of an output that a job can remove.
+func (o plainOutput) mayRemove(out string, old []layout.OldFile) error {
+	for _, f := range old {
+		if err := o.Guard.CheckRemoval(out+"/"+f.Path, f.Size); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (plainOutput) withoutFiles(_ context.Context, _ *survey.Survey, j layout.Job) (layout.Job, error) {
+	return j, nil
+}
+
+// mayRecord returns an error if a job would publish plain files in a table. It repeats the check of the plan before
+// anything is published: the output may have become a table since, or the job may have been planned by a release that
+// did not recognize tables.
+func (o plainOutput) mayRecord(ctx context.Context, args commit.StepArgs) error {
+	fsys := readfs.New(ctx, o.FS, o.Stores)
+	err := tableformat.Output{Dir: args.Conf.Out, Mode: args.Mode}.CheckAround(ctx, fsys)
+	return errors.Join(err, fsys.Close())
+}
