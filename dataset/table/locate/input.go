@@ -18,8 +18,8 @@ const uniFormProperty = "delta.universalFormat.enabledFormats"
 // uniFormNames has the names of formats in uniFormProperty.
 var uniFormNames = map[tableformat.Format]string{tableformat.Iceberg: "iceberg", tableformat.Hudi: "hudi"}
 
-// FindInput is Find for a path that a job only reads. It also accepts a Delta table with UniForm, whose log is never
-// older than the metadata of its other formats.
+// FindInput returns the table that an absolute input of a job names. ok is false if it names files. It also accepts a
+// Delta table with UniForm, whose log is never older than the metadata of its other formats.
 func FindInput(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, path string) (_ Ref, ok bool, err error) {
 	if name, inCatalog := spec.InCatalog(path); inCatalog {
 		return Ref{model.TableIceberg, name}, true, nil

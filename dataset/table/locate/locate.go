@@ -12,7 +12,6 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table/delta"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
-	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/confine"
 	"github.com/sluice-engine/sluice/storage/grant"
@@ -24,15 +23,6 @@ type Ref struct {
 	Format model.TableFormat `json:"format"`
 	// Name is the name in the catalog of the job, or the directory of a Delta table.
 	Name string `json:"name"`
-}
-
-// Find returns the table that an absolute path of a job names. ok is false if it names files.
-func Find(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, path string) (_ Ref, ok bool, err error) {
-	if name, inCatalog := spec.InCatalog(path); inCatalog {
-		return Ref{model.TableIceberg, name}, true, nil
-	}
-	ok, err = tableformat.IsDelta(ctx, fsys, path)
-	return DeltaAt(path), ok, err
 }
 
 // Output returns the output of a job that is known to be a table. dir is its location.
