@@ -42,6 +42,8 @@ const (
 	FeatureClouds Feature = "clouds"
 	// FeatureTables also requires coordinators that know it, because they send the deletes and commit to the table.
 	FeatureTables Feature = "tables"
+	// FeatureEncryption also requires coordinators that know it, because they write the metadata of the table.
+	FeatureEncryption Feature = "encryption"
 
 	FeatureDeclaredTypes Feature = "declared_types"
 	FeatureTextLengths   Feature = "text_lengths"

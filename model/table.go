@@ -140,12 +140,24 @@ type TableWriting struct {
 	PlainNames bool `json:"plain_names,omitempty"`
 	// Lengths are the limits for texts in new rows.
 	Lengths []LeafLength `json:"lengths,omitempty"`
+	// Encryption applies to all objects that the job writes in the table, not only to the data files.
+	Encryption []Encryption `json:"encryption,omitempty"`
 }
 
 // LeafLength is the most characters that a value in a leaf of JobConf.InputSchema may have.
 type LeafLength struct {
 	Leaf int `json:"leaf"`
 	Max  int `json:"max"`
+}
+
+// Encryption specifies how S3 encrypts the new objects below a directory. It contains no secret.
+type Encryption struct {
+	// Dir is a URL in its normal form, without '/' at its end. The longest one that contains an object applies.
+	Dir string `json:"dir"`
+	// Method is AES256, aws:kms or aws:kms:dsse.
+	Method string `json:"method"`
+	// Key is the id, the ARN or the alias of a key of KMS; "" for the default key.
+	Key string `json:"key,omitempty"`
 }
 
 // MetricsMode selects what a table records about a leaf of each file.
@@ -216,4 +228,12 @@ type TableReceipt struct {
 	ExpiredBytes int64 `json:"expired_bytes,omitempty"`
 	// LaterFiles is the number of files that a compaction has left to the next job because of their total size.
 	LaterFiles int64 `json:"files_left,omitempty"`
+}
+
+// Encryption returns how the objects that the job writes in a table are encrypted; nil for other outputs.
+func (c *JobConf) Encryption() []Encryption {
+	if c.ToTable == nil {
+		return nil
+	}
+	return c.ToTable.Encryption
 }

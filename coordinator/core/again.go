@@ -43,7 +43,7 @@ func unsettledOf(j *job) *unsettled {
 		Pub:  j.Pub.State, Published: j.Published, Stopping: j.Stopping,
 	}
 	if t := j.Conf.ToTable; t != nil {
-		u.Conf.ToTable = &model.TableWriting{Record: t.Record}
+		u.Conf.ToTable = &model.TableWriting{Record: t.Record, Encryption: t.Encryption}
 	}
 	if !j.Pub.Committed() {
 		u.Manifests = j.manifests()

@@ -77,6 +77,9 @@ func (found featureSet) ofConf(c *model.JobConf) {
 	if c.ToTable != nil && len(c.ToTable.Lengths) > 0 {
 		found[model.FeatureTextLengths] = true
 	}
+	if len(c.Encryption()) > 0 {
+		found[model.FeatureEncryption] = true
+	}
 	if len(c.Categories) > 0 {
 		found[model.FeatureCategories] = true
 	}

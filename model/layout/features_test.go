@@ -243,6 +243,14 @@ func TestCloudsNeedTheirFeature(t *testing.T) {
 	}
 }
 
+func TestEncryptionNeedsItsFeature(t *testing.T) {
+	j := &Job{}
+	j.Conf.ToTable = &model.TableWriting{Encryption: []model.Encryption{{Dir: "s3://lake/events", Method: "aws:kms"}}}
+	if got := Features(j); !slices.Contains(got, model.FeatureEncryption) {
+		t.Errorf("the job needs %q, want %q among them", got, model.FeatureEncryption)
+	}
+}
+
 // fieldsOf adds the fields of a type of package model, and of the types in it, as Type.Field. The names of string types
 // are added as well.
 func fieldsOf(t reflect.Type, parts map[string]bool) {

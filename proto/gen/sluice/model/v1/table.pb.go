@@ -695,7 +695,9 @@ type TableWriting struct {
 	// The paths of the files have only characters that a URI contains without an escape.
 	PlainNames bool `protobuf:"varint,1620,opt,name=plain_names,json=plainNames" json:"plain_names,omitempty"`
 	// The limits for texts in new rows.
-	Lengths       []*LeafLength `protobuf:"bytes,1621,rep,name=lengths" json:"lengths,omitempty"`
+	Lengths []*LeafLength `protobuf:"bytes,1621,rep,name=lengths" json:"lengths,omitempty"`
+	// How the objects that the job writes in the table are encrypted.
+	Encryption    []*Encryption `protobuf:"bytes,1680,rep,name=encryption" json:"encryption,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -786,6 +788,13 @@ func (x *TableWriting) GetLengths() []*LeafLength {
 	return nil
 }
 
+func (x *TableWriting) GetEncryption() []*Encryption {
+	if x != nil {
+		return x.Encryption
+	}
+	return nil
+}
+
 // LeafLength limits the texts in a leaf.
 type LeafLength struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -841,6 +850,70 @@ func (x *LeafLength) GetMax() int64 {
 	return 0
 }
 
+// Encryption specifies how S3 encrypts the new objects below a directory.
+type Encryption struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The URL of the directory.
+	Dir string `protobuf:"bytes,1,opt,name=dir" json:"dir,omitempty"`
+	// AES256, aws:kms or aws:kms:dsse.
+	Method string `protobuf:"bytes,2,opt,name=method" json:"method,omitempty"`
+	// The id, the ARN or the alias of a key of KMS; empty for the default key.
+	Key           string `protobuf:"bytes,3,opt,name=key" json:"key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Encryption) Reset() {
+	*x = Encryption{}
+	mi := &file_sluice_model_v1_table_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Encryption) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Encryption) ProtoMessage() {}
+
+func (x *Encryption) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_table_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Encryption.ProtoReflect.Descriptor instead.
+func (*Encryption) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Encryption) GetDir() string {
+	if x != nil {
+		return x.Dir
+	}
+	return ""
+}
+
+func (x *Encryption) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *Encryption) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
 // MetricsMode selects what a table records about a leaf of each file.
 type MetricsMode struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -856,7 +929,7 @@ type MetricsMode struct {
 
 func (x *MetricsMode) Reset() {
 	*x = MetricsMode{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -868,7 +941,7 @@ func (x *MetricsMode) String() string {
 func (*MetricsMode) ProtoMessage() {}
 
 func (x *MetricsMode) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -881,7 +954,7 @@ func (x *MetricsMode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricsMode.ProtoReflect.Descriptor instead.
 func (*MetricsMode) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{10}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *MetricsMode) GetCounts() bool {
@@ -918,7 +991,7 @@ type LeafDefault struct {
 
 func (x *LeafDefault) Reset() {
 	*x = LeafDefault{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -930,7 +1003,7 @@ func (x *LeafDefault) String() string {
 func (*LeafDefault) ProtoMessage() {}
 
 func (x *LeafDefault) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -943,7 +1016,7 @@ func (x *LeafDefault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeafDefault.ProtoReflect.Descriptor instead.
 func (*LeafDefault) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{11}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *LeafDefault) GetLeaf() int64 {
@@ -973,7 +1046,7 @@ type SortOrder struct {
 
 func (x *SortOrder) Reset() {
 	*x = SortOrder{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -985,7 +1058,7 @@ func (x *SortOrder) String() string {
 func (*SortOrder) ProtoMessage() {}
 
 func (x *SortOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -998,7 +1071,7 @@ func (x *SortOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SortOrder.ProtoReflect.Descriptor instead.
 func (*SortOrder) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{12}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SortOrder) GetDescending() bool {
@@ -1030,7 +1103,7 @@ type PartitionField struct {
 
 func (x *PartitionField) Reset() {
 	*x = PartitionField{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1042,7 +1115,7 @@ func (x *PartitionField) String() string {
 func (*PartitionField) ProtoMessage() {}
 
 func (x *PartitionField) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1055,7 +1128,7 @@ func (x *PartitionField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionField.ProtoReflect.Descriptor instead.
 func (*PartitionField) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{13}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PartitionField) GetSource() []string {
@@ -1106,7 +1179,7 @@ type TableReceipt struct {
 
 func (x *TableReceipt) Reset() {
 	*x = TableReceipt{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1118,7 +1191,7 @@ func (x *TableReceipt) String() string {
 func (*TableReceipt) ProtoMessage() {}
 
 func (x *TableReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1131,7 +1204,7 @@ func (x *TableReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableReceipt.ProtoReflect.Descriptor instead.
 func (*TableReceipt) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{14}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *TableReceipt) GetFormat() string {
@@ -1253,7 +1326,7 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\bsequence\x18\x04 \x01(\x03R\bsequence\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\tR\tpartition\x12\x16\n" +
 	"\x06global\x18\x06 \x01(\bR\x06global\x12\x10\n" +
-	"\x03ids\x18\a \x03(\x03R\x03ids\"\xd0\x02\n" +
+	"\x03ids\x18\a \x03(\x03R\x03ids\"\x8e\x03\n" +
 	"\fTableWriting\x12\x1f\n" +
 	"\vfile_schema\x18\x01 \x01(\fR\n" +
 	"fileSchema\x126\n" +
@@ -1265,11 +1338,19 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\vnanoseconds\x18\xc8\x06 \x01(\tR\vnanoseconds\x12 \n" +
 	"\vplain_names\x18\xd4\f \x01(\bR\n" +
 	"plainNames\x126\n" +
-	"\alengths\x18\xd5\f \x03(\v2\x1b.sluice.model.v1.LeafLengthR\alengths\"2\n" +
+	"\alengths\x18\xd5\f \x03(\v2\x1b.sluice.model.v1.LeafLengthR\alengths\x12<\n" +
+	"\n" +
+	"encryption\x18\x90\r \x03(\v2\x1b.sluice.model.v1.EncryptionR\n" +
+	"encryption\"2\n" +
 	"\n" +
 	"LeafLength\x12\x12\n" +
 	"\x04leaf\x18\x01 \x01(\x03R\x04leaf\x12\x10\n" +
-	"\x03max\x18\x02 \x01(\x03R\x03max\"U\n" +
+	"\x03max\x18\x02 \x01(\x03R\x03max\"H\n" +
+	"\n" +
+	"Encryption\x12\x10\n" +
+	"\x03dir\x18\x01 \x01(\tR\x03dir\x12\x16\n" +
+	"\x06method\x18\x02 \x01(\tR\x06method\x12\x10\n" +
+	"\x03key\x18\x03 \x01(\tR\x03key\"U\n" +
 	"\vMetricsMode\x12\x16\n" +
 	"\x06counts\x18\x01 \x01(\bR\x06counts\x12\x16\n" +
 	"\x06bounds\x18\x02 \x01(\bR\x06bounds\x12\x16\n" +
@@ -1311,7 +1392,7 @@ func file_sluice_model_v1_table_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_table_proto_rawDescData
 }
 
-var file_sluice_model_v1_table_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_sluice_model_v1_table_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_sluice_model_v1_table_proto_goTypes = []any{
 	(*TableReading)(nil),   // 0: sluice.model.v1.TableReading
 	(*TableColumns)(nil),   // 1: sluice.model.v1.TableColumns
@@ -1323,11 +1404,12 @@ var file_sluice_model_v1_table_proto_goTypes = []any{
 	(*EqualityDelete)(nil), // 7: sluice.model.v1.EqualityDelete
 	(*TableWriting)(nil),   // 8: sluice.model.v1.TableWriting
 	(*LeafLength)(nil),     // 9: sluice.model.v1.LeafLength
-	(*MetricsMode)(nil),    // 10: sluice.model.v1.MetricsMode
-	(*LeafDefault)(nil),    // 11: sluice.model.v1.LeafDefault
-	(*SortOrder)(nil),      // 12: sluice.model.v1.SortOrder
-	(*PartitionField)(nil), // 13: sluice.model.v1.PartitionField
-	(*TableReceipt)(nil),   // 14: sluice.model.v1.TableReceipt
+	(*Encryption)(nil),     // 10: sluice.model.v1.Encryption
+	(*MetricsMode)(nil),    // 11: sluice.model.v1.MetricsMode
+	(*LeafDefault)(nil),    // 12: sluice.model.v1.LeafDefault
+	(*SortOrder)(nil),      // 13: sluice.model.v1.SortOrder
+	(*PartitionField)(nil), // 14: sluice.model.v1.PartitionField
+	(*TableReceipt)(nil),   // 15: sluice.model.v1.TableReceipt
 }
 var file_sluice_model_v1_table_proto_depIdxs = []int32{
 	1,  // 0: sluice.model.v1.TableReading.columns:type_name -> sluice.model.v1.TableColumns
@@ -1338,14 +1420,15 @@ var file_sluice_model_v1_table_proto_depIdxs = []int32{
 	4,  // 5: sluice.model.v1.TableFile.constants:type_name -> sluice.model.v1.TableConstant
 	5,  // 6: sluice.model.v1.TableFile.positions:type_name -> sluice.model.v1.DeleteFile
 	6,  // 7: sluice.model.v1.TableFile.vector:type_name -> sluice.model.v1.DeletionVector
-	10, // 8: sluice.model.v1.TableWriting.metrics:type_name -> sluice.model.v1.MetricsMode
-	11, // 9: sluice.model.v1.TableWriting.defaults:type_name -> sluice.model.v1.LeafDefault
+	11, // 8: sluice.model.v1.TableWriting.metrics:type_name -> sluice.model.v1.MetricsMode
+	12, // 9: sluice.model.v1.TableWriting.defaults:type_name -> sluice.model.v1.LeafDefault
 	9,  // 10: sluice.model.v1.TableWriting.lengths:type_name -> sluice.model.v1.LeafLength
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	10, // 11: sluice.model.v1.TableWriting.encryption:type_name -> sluice.model.v1.Encryption
+	12, // [12:12] is the sub-list for method output_type
+	12, // [12:12] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_table_proto_init() }
@@ -1359,7 +1442,7 @@ func file_sluice_model_v1_table_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_table_proto_rawDesc), len(file_sluice_model_v1_table_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
