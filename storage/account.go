@@ -35,6 +35,9 @@ func AzureAccount() Account {
 		Domain:   cmp.Or(env("DOMAIN"), azureDomains[0]),
 		Protocol: cmp.Or(env("PROTOCOL"), fields["DefaultEndpointsProtocol"]),
 	}
+	if a.Name == "" && connection == "" {
+		a.Name = env("ACCOUNT_NAME")
+	}
 	hasKey := env("ACCOUNT") != "" && env("KEY") != ""
 	if connection == "" || hasKey || strings.TrimSpace(env("SAS_TOKEN")) != "" {
 		return a
@@ -50,6 +53,21 @@ func AzureAccount() Account {
 		}
 	}
 	return a
+}
+
+// Key returns the key that the environment has for the account, or "". The variables ACCOUNT_NAME and ACCOUNT_KEY are
+// those of delta-rs and Polars. They come last, and a key is never applied to another account than its own.
+func (a Account) Key() string {
+	env := func(name string) string { return os.Getenv("AZURE_STORAGE_" + name) }
+	key, named := env("KEY"), cmp.Or(env("ACCOUNT"), env("ACCOUNT_NAME"))
+	hasToken := strings.TrimSpace(env("SAS_TOKEN")) != ""
+	if key == "" && !hasToken && a.ConnectionString == "" {
+		key, named = env("ACCOUNT_KEY"), cmp.Or(env("ACCOUNT_NAME"), named)
+	}
+	if named == "" || named != a.Name {
+		return ""
+	}
+	return key
 }
 
 // Host returns the host by which URLs name the account. An emulator or a proxy stands for an account of the default

@@ -25,6 +25,7 @@ type Bucket struct {
 	inFlight     *semaphore.Weighted
 	ahead        Memory
 	counts       counters
+	caveat       string                    // see SetCaveat
 	abilities    atomic.Pointer[Abilities] // set by Probe
 	unanswered   unanswered
 	changes      changes
@@ -57,6 +58,10 @@ func New(scheme, name string, backend Backend, cfg Config, memory Memory) (*Buck
 	b.changes.interval = b.traits.ChangeInterval
 	return b, nil
 }
+
+// SetCaveat sets a text that is added to the errors of refused requests, because it states a likely cause. It must be
+// called before the first request.
+func (b *Bucket) SetCaveat(text string) { b.caveat = text }
 
 // URL returns the URL of a key.
 func (b *Bucket) URL(key string) string { return URL{b.scheme, b.name, key}.String() }

@@ -109,6 +109,9 @@ type Error struct {
 	Region string // region of the bucket, if the answer names another one
 	Advice string // what the user can do, if the error does not make it clear
 	Err    error
+	// Renewed reports that the store has refused the credentials, and that the next try has others. The request is then
+	// repeated once.
+	Renewed bool
 }
 
 func (e *Error) Error() string {

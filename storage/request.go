@@ -28,6 +28,7 @@ func (b *Bucket) do(ctx context.Context, op Op, key string, bytes int64, try fun
 	}
 	defer meter.Remote(ctx, read)()
 	pause := b.cfg.FirstPause
+	renewed := false
 	for n := 1; ; n++ {
 		err := b.once(ctx, op, key, n, bytes, try)
 		if err == nil {
@@ -38,7 +39,9 @@ func (b *Bucket) do(ctx context.Context, op Op, key string, bytes int64, try fun
 		}
 		e := b.complain(op, key, err)
 		e.Tries = n
-		if !e.Kind.retryable() || n >= b.cfg.MaxTries {
+		if e.Renewed && !renewed {
+			renewed = true
+		} else if !e.Kind.retryable() || n >= b.cfg.MaxTries {
 			return e
 		}
 		if err := wait(ctx, pause); err != nil {
@@ -94,6 +97,9 @@ func (b *Bucket) complain(op Op, key string, err error) *Error {
 	}
 	if missing := e.Code == accessDenied || op == OpHead; missing && e.Kind == Denied && e.Advice == "" && b.scheme == S3 {
 		e.Advice = "the user of these credentials needs the right " + rights[op]
+	}
+	if b.caveat != "" && (e.Kind == Denied || e.Kind == Invalid) {
+		e.Advice = strings.TrimSuffix(b.caveat+"; "+e.Advice, "; ")
 	}
 	return &e
 }

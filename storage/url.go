@@ -70,8 +70,8 @@ func LocalPath(path string) (local string, ok bool, err error) {
 }
 
 // knownSchemes are the schemes that programs for data lakes use.
-var knownSchemes = []string{S3, "s3a", "s3n", GCS, "gcs", Azure, "az", "abfs", "abfss", "wasb", "wasbs", "adl", "hdfs",
-	"dbfs", "oss", "r2", "http", "https", file}
+var knownSchemes = []string{S3, "s3a", "s3n", GCS, "gcs", Azure, "az", "azure", "abfs", "abfss", "wasb", "wasbs",
+	"adl", "hdfs", "dbfs", "oss", "r2", "http", "https", file}
 
 // refuseCleanedURL returns an error for a URL that a program has treated as a local path: normpath makes s3:/lake of
 // s3://lake, and abspath puts the current directory before that. A job would create a directory named "s3:". Such a

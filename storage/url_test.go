@@ -20,6 +20,7 @@ func TestParseURL(t *testing.T) {
 		{in: "s3a://lake/a b%20c?d#e", want: storage.URL{Scheme: "s3", Bucket: "lake", Key: "a b%20c?d#e"}},
 		{in: "S3://lake", want: storage.URL{Scheme: "s3", Bucket: "lake"}},
 		{in: "gs://lake/", want: storage.URL{Scheme: "gs", Bucket: "lake"}},
+		{in: "gcs://lake/x", want: storage.URL{Scheme: "gs", Bucket: "lake", Key: "x"}},
 		{in: "azblob://lake//x", want: storage.URL{Scheme: "azblob", Bucket: "lake", Key: "/x"}},
 		{in: "s3:///x", fail: "has no bucket"},
 		{in: "hdfs://x/y", fail: "unknown scheme"},
@@ -56,6 +57,8 @@ func TestSpellingsOfAzure(t *testing.T) {
 		for in, want := range map[string]string{
 			own: own, "az://box/a b": own, "abfs://box/a b": own, "abfss://box@acct.dfs.core.windows.net/a b": own,
 			"WASBS://box@Acct.blob.core.windows.net/a b": own, "abfss://box@other.dfs.core.windows.net/a b": other,
+			"azure://box/a b": own, "azure://acct.blob.core.windows.net/box/a b": own,
+			"abfss://other.dfs.core.windows.net/box/a b": other,
 			other: other, "az://box@acct.example.test/a b": "azblob://box@acct.example.test/a b",
 		} {
 			if got, err := storage.Absolute(in); got != want || err != nil {

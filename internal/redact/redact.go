@@ -21,7 +21,7 @@ var (
 	// password matches the password of a URL. bucketPassword also allows '/', which secret keys contain: the name of a
 	// bucket has no port that could be taken for such a password.
 	password       = regexp.MustCompile(`(://[^\s/:@"]*:)[^\s/"]+@`)
-	bucketPassword = regexp.MustCompile(`(?i)(\b(?:s3[an]?|gs|az|azblob|abfss?|wasbs?)://[^\s/:@"]*:)[^\s@"]+@`)
+	bucketPassword = regexp.MustCompile(`(?i)(\b(?:s3[an]?|gc?s|az|azure|azblob|abfss?|wasbs?)://[^\s/:@"]*:)[^\s@"]+@`)
 	// accountKey matches the key in a connection string of Azure, which users give in the place of a URL. A directory
 	// of a partition column with this name has no semicolon before it.
 	accountKey = regexp.MustCompile(`(;AccountKey=)[A-Za-z0-9+/]+=*`)
@@ -31,7 +31,7 @@ var (
 	// argument matches a credential in a command of the shell: a variable, a flag or a header. A value that begins with
 	// $ is the name of a variable, and no secret.
 	argument = regexp.MustCompile(`((?:^|[\s;&|("'=])` +
-		`(?:[A-Z0-9_]*(?:TOKEN|SECRET|PASSWORD|(?:ACCESS|API|STORAGE)_KEY)=|` + secretFlag + `(?:=| +)|` +
+		`(?:[A-Z0-9_]*(?:TOKEN|SECRET|PASSWORD|(?:ACCESS|ACCOUNT|API|STORAGE)_KEY)=|` + secretFlag + `(?:=| +)|` +
 		`(?i:authorization: *(?:bearer|basic|token) +|(?:x-)?api-key: *)))` +
 		`(?:'[^']+'|"[^"$][^"]*"|[^\s"'$;|&][^\s"';|&]*)`)
 	wholeFlag = regexp.MustCompile(`^` + secretFlag + `$`)
@@ -43,7 +43,7 @@ const secretFlag = `--(?:[a-z]+-)*(?:token|secret|password|api-key)`
 // variables are the environment variables whose values are secret.
 var variables = []string{
 	"AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_CONTAINER_AUTHORIZATION_TOKEN",
-	"AZURE_STORAGE_KEY", "AZURE_CLIENT_SECRET",
+	"AZURE_STORAGE_KEY", "AZURE_STORAGE_ACCOUNT_KEY", "AZURE_CLIENT_SECRET",
 }
 
 // minSecretBytes is the length from which the value of a variable is replaced. Stores issue longer secrets; shorter

@@ -223,6 +223,8 @@ func TestAddresses(t *testing.T) {
 		"https://cdn.test/lake":                       {"_ACCOUNT": "a", "_KEY": key, "_DOMAIN": "cdn.test", "_IS_CDN": "1"},
 		"https://localhost:1/a/lake":                  {"_ACCOUNT": "a", "_KEY": key, "_DOMAIN": "localhost:1"},
 		"http://c.blob.example.test/lake":             {"BLOB_CONNECTIONSTRING": connection, "_KEY": "not applied"},
+		"https://d.blob.core.windows.net/lake": {
+			"_CONNECTION_STRING": "AccountName=d;AccountKey=" + key, "_ACCOUNT_NAME": "a", "_ACCOUNT_KEY": key},
 		"https://e.test/lake?" + sas: {
 			"_CONNECTION_STRING": "BlobEndpoint=https://e.test;SharedAccessSignature=" + sas},
 		"http://azurite:1/a/lake": {
@@ -279,10 +281,15 @@ func TestKeySignsRequests(t *testing.T) {
 		if got := r.Header.Get("Authorization"); !strings.HasPrefix(got, "SharedKey account:") {
 			t.Errorf("the request is authorized by %q, want the key of the account", got)
 		}
+		if got := r.Header.Values("X-Ms-Version"); len(got) != 1 || got[0] != serviceVersion {
+			t.Errorf("the request has the versions %q, want %s", got, serviceVersion)
+		}
 		f.ServeHTTP(w, r)
 	})
 	for _, env := range []map[string]string{
 		{"_ACCOUNT": "account", "_KEY": key, "_DOMAIN": host, "_PROTOCOL": "http"},
+		{"_ACCOUNT_NAME": "account", "_ACCOUNT_KEY": key, "_DOMAIN": host, "_PROTOCOL": "http"},
+		{"_ACCOUNT": "account", "_ACCOUNT_KEY": key, "_DOMAIN": host, "_PROTOCOL": "http"},
 		{"_CONNECTION_STRING": "AccountName=account;AccountKey=" + key + ";BlobEndpoint=http://" + host + "/account"},
 	} {
 		setEnv(t, env)

@@ -1,10 +1,15 @@
 package azurestore
 
 import (
+	"cmp"
+	"encoding/xml"
 	"errors"
 	"net/http"
+	"regexp"
+	"strings"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/runtime"
 
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/internal/request"
@@ -48,11 +53,38 @@ func classify(err error) error {
 		return request.WithoutURL(err) // transport and identity have classified theirs; others are of a damaged answer
 	}
 	e := &storage.Error{Kind: storage.KindOfStatus(answer.StatusCode), Status: answer.StatusCode, Code: answer.ErrorCode,
-		Err: errors.New(http.StatusText(answer.StatusCode))}
+		Err: errors.New(cmp.Or(explanation(answer.RawResponse), http.StatusText(answer.StatusCode)))}
 	if known, ok := codes[e.Code]; ok {
 		e.Kind, e.Advice = known.kind, known.advice
 	} else if e.Kind == storage.Denied {
 		e.Advice = rightsAdvice
 	}
 	return e
+}
+
+// signedText matches the parts of an explanation that repeat the signature of a request, or what was signed.
+var signedText = regexp.MustCompile(`(?is) '[A-Za-z0-9+/]{40,}=*'|\s*(Server used following )?string to sign.*`)
+
+// explanation returns what the body of an answer states about an error, in one line; "" if it states nothing. The value
+// of a parameter is left out, because it can be a signature.
+func explanation(resp *http.Response) string {
+	var report struct {
+		Message, AuthenticationErrorDetail, Reason  string
+		HeaderName, HeaderValue, QueryParameterName string
+	}
+	if resp == nil {
+		return ""
+	}
+	if body, err := runtime.Payload(resp); err != nil || xml.Unmarshal(body, &report) != nil {
+		return ""
+	}
+	text, _, _ := strings.Cut(report.Message, "RequestId:")
+	text += " " + signedText.ReplaceAllString(report.AuthenticationErrorDetail, "") + " " + report.Reason
+	if strings.EqualFold(report.HeaderName, "x-ms-version") {
+		report.HeaderName += ": " + report.HeaderValue
+	}
+	if name := cmp.Or(report.HeaderName, report.QueryParameterName); name != "" {
+		text += " (" + name + ")"
+	}
+	return strings.TrimSuffix(strings.Join(strings.Fields(text), " "), ".")
 }

@@ -1,6 +1,7 @@
 package azurestore
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 
@@ -10,7 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/storage/grant"
 )
 
-// openGranted returns a client that has the address of the settings, and the SAS tokens of a grant.
+// openGranted returns a client that has the address of the settings, and the SAS tokens or the key of a grant.
 func (s settings) openGranted(name string, opt container.ClientOptions, g *grant.Grant) (*container.Client, error) {
 	address, err := s.containerURL(name)
 	if s.ConnectionString != "" {
@@ -23,6 +24,13 @@ func (s settings) openGranted(name string, opt container.ClientOptions, g *grant
 		return nil, err
 	}
 	address, _, _ = strings.Cut(address, "?")
+	if g.Keys == nil {
+		key, err := container.NewSharedKeyCredential(s.Name, g.AccountKey)
+		if err != nil {
+			return nil, fmt.Errorf("adls.account-key: %w", err)
+		}
+		return container.NewClientWithSharedKeyCredential(address, key, &opt)
+	}
 	opt.PerRetryPolicies = append(opt.PerRetryPolicies, signature{g})
 	return container.NewClientWithNoCredential(address, &opt)
 }

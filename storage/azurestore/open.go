@@ -2,7 +2,6 @@ package azurestore
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -50,7 +49,7 @@ func OpenGranted(name string, connections int, g *grant.Grant) (*Store, error) {
 		Transport:       transport{client},
 		Retry:           policy.RetryOptions{MaxRetries: -1},
 		Telemetry:       policy.TelemetryOptions{ApplicationID: "sluice"},
-		PerCallPolicies: []policy.Policy{uncommittedOnly{}},
+		PerCallPolicies: []policy.Policy{fixedVersion{}, uncommittedOnly{}},
 	}}
 	short, host, named := strings.Cut(name, "@")
 	s := readSettings()
@@ -63,7 +62,7 @@ func OpenGranted(name string, connections int, g *grant.Grant) (*Store, error) {
 	}
 	switch {
 	case err != nil:
-	case g != nil:
+	case g != nil && (g.Keys != nil || g.AccountKey != ""):
 		c, err = s.openGranted(short, *opt, g)
 	default:
 		c, err = s.open(short, opt)
@@ -100,9 +99,7 @@ func readSettings() settings {
 		emulator: isTrue("IS_LOCAL_EMULATOR"),
 		cdn:      isTrue("IS_CDN"),
 	}
-	if env("ACCOUNT") != "" { // a key is not applied to the account of a connection string
-		s.key = env("KEY")
-	}
+	s.key = s.Key()
 	return s
 }
 
@@ -118,6 +115,7 @@ func (s settings) other(host string) (settings, error) {
 }
 
 // open returns a client with the first credential that is set: a key, a SAS token, a connection string, or an identity.
+// Without any, requests are anonymous, which suffices for a public container.
 func (s settings) open(name string, opt *container.ClientOptions) (*container.Client, error) {
 	if s.ConnectionString != "" {
 		return container.NewClientFromConnectionString(s.ConnectionString, name, opt)
@@ -136,13 +134,19 @@ func (s settings) open(name string, opt *container.ClientOptions) (*container.Cl
 	case s.sas != "":
 		return container.NewClientWithNoCredential(address, opt)
 	case s.Protocol == "http":
-		return nil, errors.New("there is neither a key nor a SAS token, and an identity needs https")
+		id := &identity{}
+		id.missing.Store(new(errors.New("there is neither a key nor a SAS token, and an identity needs https")))
+		opt.PerCallPolicies = append(opt.PerCallPolicies, explainAnonymous{id})
+		return container.NewClientWithNoCredential(address, opt)
 	}
 	chain, err := azidentity.NewDefaultAzureCredential(nil)
 	if err != nil {
 		return nil, err
 	}
-	return container.NewClient(address, &identity{source: chain}, opt)
+	id := &identity{source: chain}
+	opt.PerCallPolicies = append(opt.PerCallPolicies, explainAnonymous{id})
+	opt.PerRetryPolicies = append(opt.PerRetryPolicies, dropEmptyToken{})
+	return container.NewClient(address, id, opt)
 }
 
 // containerURL returns the address of a container. It includes the SAS token.
@@ -180,36 +184,16 @@ func (t transport) Do(req *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-// identity classifies the errors of a source of tokens.
-type identity struct {
-	source azcore.TokenCredential
-	tokens request.Tokens
-}
+// serviceVersion is the version of the API that requests ask for. That of the SDK is the newest, which some regions and
+// emulators refuse for months after its release. Listings need 2021-02-12, for names that XML cannot contain.
+const serviceVersion = "2021-12-02"
 
-const identityAdvice = "run az login, or " + credentialAdvice
+// fixedVersion sets serviceVersion, before a request is signed.
+type fixedVersion struct{}
 
-func (i *identity) GetToken(ctx context.Context, opt policy.TokenRequestOptions) (token azcore.AccessToken, err error) {
-	err = i.tokens.Get(ctx, identityAdvice, func(ctx context.Context) (err error) {
-		token, err = i.source.GetToken(ctx, opt)
-		if err == nil || ctx.Err() != nil {
-			return err
-		}
-		return noToken(err)
-	})
-	return token, err
-}
-
-// noToken classifies the failure to get a token.
-func noToken(err error) error {
-	e := &storage.Error{Kind: storage.Denied, Err: fmt.Errorf("no access token: %w", err), Advice: identityAdvice}
-	var failed *azidentity.AuthenticationFailedError
-	if errors.As(err, &failed) && !isRefusal(failed.RawResponse) {
-		e.Kind = storage.Unavailable
-	}
-	return e
-}
-
-// isRefusal reports whether a server for tokens has answered that the credentials are wrong. resp may be nil.
-func isRefusal(resp *http.Response) bool {
-	return resp != nil && resp.StatusCode/100 == 4 && resp.StatusCode != http.StatusTooManyRequests
+func (fixedVersion) Do(req *policy.Request) (*http.Response, error) {
+	const name = "x-ms-version"
+	delete(req.Raw().Header, name) // the SDK does not use the canonical spelling
+	req.Raw().Header.Set(name, serviceVersion)
+	return req.Next()
 }

@@ -13,7 +13,7 @@ import (
 func OpenGranted(bucket string, connections int, g *grant.Grant) *Store {
 	return &Store{
 		client: request.NewClient(connections), bucket: bucket, granted: g,
-		endpoint: endpointOf(cmp.Or(g.Endpoint, os.Getenv(emulatorEnv), "https://storage.googleapis.com")),
+		endpoint: endpointOf(cmp.Or(g.Endpoint, os.Getenv(emulatorEnv), publicEndpoint)),
 	}
 }
 

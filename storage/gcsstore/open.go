@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"strings"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/google"
@@ -25,7 +27,10 @@ const (
 	// scope limits nothing; the roles of the account do. It is the only scope that all kinds of credentials accept.
 	scope = "https://www.googleapis.com/auth/cloud-platform"
 
-	loginAdvice = "run gcloud auth application-default login, or set GOOGLE_APPLICATION_CREDENTIALS"
+	loginAdvice   = "run gcloud auth application-default login, or set GOOGLE_APPLICATION_CREDENTIALS"
+	noCredentials = "no Google credentials: " + loginAdvice
+
+	publicEndpoint = "https://storage.googleapis.com"
 )
 
 // Store is one bucket. It may be used concurrently.
@@ -34,10 +39,15 @@ type Store struct {
 	// endpoint returns the scheme and the host. It can wait for a metadata server, unless authorize has succeeded.
 	endpoint func() string
 	bucket   string
-	tokens   oauth2.TokenSource // nil for an emulator
-	granted  *grant.Grant       // replaces tokens if it is set
-	renewal  singleflight.Group
-	first    request.Tokens
+	granted  *grant.Grant // replaces tokens if it is set
+	// unsigned is set for an emulator, and if no credentials are configured. missing is set in the second case.
+	unsigned, missing bool
+
+	find    finder
+	renewal singleflight.Group
+	tokens  oauth2.TokenSource     // used only within renewal
+	refused atomic.Pointer[string] // the last token that the store has refused
+	first   request.Tokens
 }
 
 var (
@@ -45,30 +55,44 @@ var (
 	_ storage.Joiner          = (*Store)(nil)
 )
 
-// Open finds the Application Default Credentials. It sends no request to the bucket. connections is the number of
-// connections that are kept open. A failure is of ReasonUser.
+// Open finds the Application Default Credentials. If there are none, requests have no token, which suffices for a
+// public bucket. It sends no request to the bucket. connections is the number of connections that are kept open. A
+// failure is of ReasonUser.
 func Open(bucket string, connections int) (*Store, error) {
-	s := &Store{client: request.NewClient(connections), bucket: bucket}
+	return openWith(bucket, connections, google.FindDefaultCredentials)
+}
+
+// finder searches for credentials.
+type finder func(ctx context.Context, scopes ...string) (*google.Credentials, error)
+
+func openWith(bucket string, connections int, find finder) (*Store, error) {
+	s := &Store{client: request.NewClient(connections), bucket: bucket, find: find}
 	if host := os.Getenv(emulatorEnv); host != "" {
-		s.endpoint = endpointOf(host)
+		s.endpoint, s.unsigned = endpointOf(host), true
 		return s, nil
 	}
-	if err := s.findCredentials(); err != nil {
-		return nil, model.Failf(model.ReasonUser, "gs://%s: no Google credentials: %s (%w)", bucket, loginAdvice,
-			redact.Error(err))
+	credentials, err := s.findCredentials()
+	switch {
+	case err == nil:
+		s.use(credentials)
+	case strings.Contains(err.Error(), "could not find default credentials"): // the library has no type for this error
+		s.endpoint = endpointOf(publicEndpoint)
+		s.unsigned, s.missing = true, true
+	default:
+		return nil, model.Failf(model.ReasonUser, "gs://%s: %s (%w)", bucket, noCredentials, redact.Error(err))
 	}
 	return s, nil
 }
 
-// findCredentials sets the source of tokens, and the endpoint at which they are valid.
-func (s *Store) findCredentials() error {
+func (s *Store) findCredentials() (*google.Credentials, error) {
 	// The library keeps the context for all later renewals, so it cannot be that of the first job.
 	ctx := context.WithValue(context.Background(), oauth2.HTTPClient,
 		&http.Client{Transport: s.client.Transport, Timeout: request.CredentialTime})
-	credentials, err := google.FindDefaultCredentials(ctx, scope)
-	if err != nil {
-		return err
-	}
+	return s.find(ctx, scope)
+}
+
+// use sets the source of tokens, and the endpoint at which they are valid.
+func (s *Store) use(credentials *google.Credentials) {
 	s.endpoint = sync.OnceValue(func() string {
 		domain, err := credentials.GetUniverseDomain()
 		if err != nil {
@@ -78,7 +102,6 @@ func (s *Store) findCredentials() error {
 		return "https://storage." + domain
 	})
 	s.tokens = credentials.TokenSource
-	return nil
 }
 
 // Close closes the connections.
@@ -95,7 +118,7 @@ func (s *Store) authorize(ctx context.Context, header http.Header) error {
 		header.Set("Authorization", "Bearer "+keys.Token)
 		return err
 	}
-	if s.tokens == nil {
+	if s.unsigned {
 		return nil
 	}
 	return s.first.Get(ctx, loginAdvice, func(ctx context.Context) error {
@@ -116,10 +139,41 @@ func (s *Store) authorize(ctx context.Context, header http.Header) error {
 // renew returns a valid token. With the first one it also determines the endpoint.
 func (s *Store) renew() (any, error) {
 	token, err := s.tokens.Token()
+	if refused := s.refused.Swap(nil); err == nil && refused != nil && *refused == token.AccessToken {
+		// A source of the library keeps its token until it expires.
+		var credentials *google.Credentials
+		if credentials, err = s.findCredentials(); err != nil {
+			return nil, err
+		}
+		s.tokens = credentials.TokenSource
+		token, err = s.tokens.Token()
+	}
 	if err == nil {
 		s.endpoint()
 	}
 	return token, err
+}
+
+// explain completes the error of a request with some headers. After 401 the request is repeated with a new token:
+// Google sometimes refuses one that has not expired.
+func (s *Store) explain(e *storage.Error, header http.Header) *storage.Error {
+	if s.missing && e.Kind == storage.Denied {
+		e.Advice = "this is not public, and there are " + noCredentials
+		return e
+	}
+	if e.Status != http.StatusUnauthorized {
+		return e
+	}
+	e.Renewed = true
+	_, token, _ := strings.Cut(header.Get("Authorization"), " ")
+	switch {
+	case s.granted == nil:
+		s.refused.Store(&token)
+	case s.granted.Refused != nil:
+		s.granted.Refused(token)
+		e.Advice = "the token is that of the catalog (gcs.oauth2.token)"
+	}
+	return e
 }
 
 // noToken classifies the failure to get a token. It is temporary unless the server has refused the credentials.

@@ -61,7 +61,7 @@ func (s *Store) send(ctx context.Context, c call) (*http.Response, error) {
 		return resp, nil
 	}
 	defer resp.Body.Close() //nolint:errcheck // the request has failed already
-	return nil, refusal(resp)
+	return nil, s.explain(refusal(resp), header)
 }
 
 // post sends a resource of the JSON API, and decodes the answer.

@@ -25,9 +25,26 @@ type Grant struct {
 	// them, and Google only the first.
 	Endpoint, Region string
 	PathStyle        *bool
-	// Keys returns valid keys. It may be called concurrently. Only for S3 it can be nil, which stands for the keys
-	// of the environment.
+	// Keys returns valid keys. It may be called concurrently. nil stands for the keys of the environment.
 	Keys func(context.Context) (Keys, error)
+	// Refused, which may be nil, reports that the store has refused a token, so that the next call of Keys renews it.
+	Refused func(token string)
+	// Identity applies to S3.
+	Identity
+	// AccountKey is the shared key of an Azure account. It applies if Keys is nil.
+	AccountKey string
+	// Caveat names the settings for these objects that are not supported. It is added to the errors of refused requests.
+	Caveat string
+}
+
+// Identity selects with which keys requests to S3 are signed.
+type Identity struct {
+	// Profile replaces AWS_PROFILE.
+	Profile string
+	// Role is the ARN of a role that is assumed with the keys, and Session the name of its sessions.
+	Role, Session string
+	// Anonymous sends unsigned requests, for public buckets.
+	Anonymous bool
 }
 
 // Keys are credentials.

@@ -28,6 +28,9 @@ func (s *Store) fail(err error) error {
 	if adapted {
 		e.Kind, e.Advice = storage.Unavailable, ""
 	}
+	if e.Kind == storage.Denied && s.search.source != nil {
+		s.refusedUnsigned(e)
+	}
 	return err
 }
 

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -457,25 +455,6 @@ func open2(t *testing.T, name string) *storage.Bucket {
 		t.Fatal(err)
 	}
 	return b
-}
-
-func TestMissingCredentialsAreToldAtOnce(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		t.Errorf("a request was sent: %s %s", r.Method, r.URL)
-	}))
-	defer server.Close()
-	s3test.Env(t, server.URL)
-	t.Setenv("AWS_ACCESS_KEY_ID", "")
-	t.Setenv("AWS_SECRET_ACCESS_KEY", "")
-	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
-	_, err := s3store.Open(t.Context(), bucketName, s3store.Options{})
-	if f := model.AsFailure(err, ""); err == nil || f.Reason != model.ReasonUser ||
-		!strings.Contains(f.Message, "AWS_ACCESS_KEY_ID") {
-		t.Errorf("got %v, want a failure of ReasonUser that names AWS_ACCESS_KEY_ID", err)
-	}
-	if _, err := s3store.Open(t.Context(), bucketName, s3store.Options{Anonymous: true}); err != nil {
-		t.Errorf("anonymous: %v", err)
-	}
 }
 
 // TestOptionsInsteadOfEnvironment has everything from Options, and no checksums, which some stores do not know.

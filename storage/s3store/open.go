@@ -26,19 +26,16 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/grant"
-	"github.com/sluice-engine/sluice/storage/internal/request"
 )
 
 // Options override the environment. With the zero value the AWS_* variables and profiles determine everything.
 type Options struct {
 	Endpoint string // URL of a compatible store
 	Region   string
-	Profile  string
+	grant.Identity
 	// PathStyle puts the bucket into the path instead of the host name. If it is nil, that is done if an endpoint is set,
 	// here or in the environment.
 	PathStyle *bool
-	// Anonymous sends unsigned requests, for public buckets.
-	Anonymous bool
 	// Keys, if set, replaces the search for credentials. See grant.Grant.
 	Keys func(context.Context) (grant.Keys, error)
 	// MaxConnections is the number of connections that are kept open: storage.Config.MaxInFlight.
@@ -55,6 +52,9 @@ const (
 	payerEnv = "AWS_REQUEST_PAYER"
 )
 
+// defaultRegion is the default of compatible stores. S3 answers there with the region of any bucket.
+const defaultRegion = "us-east-1"
+
 func envTrue(name string) bool {
 	on, err := strconv.ParseBool(os.Getenv(name))
 	return err == nil && on
@@ -66,11 +66,13 @@ type Store struct {
 	bucket    *string
 	pageSize  *int32
 	checksums bool // parts are sent with a CRC32C
+	search    search
 }
 
 var _ storage.WritableBackend = (*Store)(nil)
 
-// Open finds credentials and the region for a bucket. It sends no request to the bucket. A failure is of ReasonUser.
+// Open finds credentials and the region for a bucket. It sends no request to the bucket. If no credentials are
+// configured, requests are not signed, which suffices for a public bucket. A failure is of ReasonUser.
 func Open(ctx context.Context, bucket string, opt Options) (*Store, error) {
 	loads := []func(*config.LoadOptions) error{
 		config.WithHTTPClient(httpClient(cmp.Or(opt.MaxConnections, 64))),
@@ -82,18 +84,19 @@ func Open(ctx context.Context, bucket string, opt Options) (*Store, error) {
 	if opt.Profile != "" {
 		loads = append(loads, config.WithSharedConfigProfile(opt.Profile))
 	}
-	if opt.Anonymous {
-		loads = append(loads, config.WithCredentialsProvider(aws.AnonymousCredentials{}))
-	}
-	if opt.Keys != nil {
+	switch {
+	case opt.Keys != nil:
 		loads = append(loads, config.WithCredentialsProvider(granted(opt.Keys)))
+	case opt.Anonymous:
+		loads = append(loads, config.WithCredentialsProvider(aws.AnonymousCredentials{}))
 	}
 	cfg, err := config.LoadDefaultConfig(ctx, loads...)
 	if err != nil {
 		return nil, model.Failf(model.ReasonUser, "s3://%s: the AWS configuration cannot be read: %w", bucket,
 			redact.Error(err))
 	}
-	if err := checkCredentials(ctx, bucket, cfg, opt.Anonymous || opt.Keys != nil); err != nil {
+	s := &Store{bucket: &bucket, checksums: cfg.RequestChecksumCalculation != aws.RequestChecksumCalculationWhenRequired}
+	if cfg.Credentials, err = s.findCredentials(ctx, cfg, opt); err != nil {
 		return nil, err
 	}
 	client := s3.NewFromConfig(cfg, func(o *s3.Options) {
@@ -109,47 +112,19 @@ func Open(ctx context.Context, bucket string, opt Options) (*Store, error) {
 		if payer := os.Getenv(payerEnv); payer != "" {
 			o.APIOptions = append(o.APIOptions, smithyhttp.SetHeaderValue("x-amz-request-payer", payer))
 		}
-		if o.Region == "" && o.BaseEndpoint != nil {
-			o.Region = "us-east-1" // the default of compatible stores
+		if o.Region == "" && (o.BaseEndpoint != nil || isAnonymous(cfg.Credentials)) {
+			o.Region = defaultRegion
 		}
 	})
 	if client.Options().Region == "" {
 		return nil, model.Failf(model.ReasonUser,
 			"s3://%s: no region is set: set AWS_REGION, or AWS_ENDPOINT_URL for a compatible store", bucket)
 	}
-	s := &Store{bucket: &bucket, checksums: cfg.RequestChecksumCalculation != aws.RequestChecksumCalculationWhenRequired}
 	s.client.Store(client)
 	if opt.PageSize > 0 {
 		s.pageSize = &opt.PageSize
 	}
 	return s, nil
-}
-
-// granted implements aws.CredentialsProvider.
-type granted func(context.Context) (grant.Keys, error)
-
-func (g granted) Retrieve(ctx context.Context) (aws.Credentials, error) {
-	keys, err := g(ctx)
-	return aws.Credentials{AccessKeyID: keys.ID, SecretAccessKey: keys.Secret, SessionToken: keys.Token,
-		CanExpire: !keys.Renew.IsZero(), Expires: keys.Renew}, err
-}
-
-// checkCredentials searches for credentials immediately, so that missing ones are reported once and clearly.
-func checkCredentials(ctx context.Context, bucket string, cfg aws.Config, known bool) error {
-	if known {
-		return nil
-	}
-	tctx, cancel := context.WithTimeout(ctx, request.CredentialTime)
-	defer cancel()
-	if _, err := cfg.Credentials.Retrieve(tctx); err != nil {
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		return model.Failf(model.ReasonUser,
-			"s3://%s: no AWS credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give this machine a role (%w)",
-			bucket, redact.Error(err))
-	}
-	return nil
 }
 
 // httpClient keeps as many connections as there are concurrent requests. Time limits come from the contexts.

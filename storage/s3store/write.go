@@ -25,6 +25,7 @@ import (
 func (s *Store) Put(ctx context.Context, key string, body []byte, cond storage.Condition) (string, error) {
 	in := &s3.PutObjectInput{Bucket: s.bucket, Key: &key, Body: bytes.NewReader(body),
 		ContentLength: aws.Int64(int64(len(body)))}
+	in.ServerSideEncryption, in.SSEKMSKeyId = s.encryption(ctx, key)
 	switch {
 	case cond.Absent:
 		in.IfNoneMatch = aws.String("*")
@@ -36,6 +37,15 @@ func (s *Store) Put(ctx context.Context, key string, body []byte, cond storage.C
 		return "", s.fail(err)
 	}
 	return trim(out.ETag), nil
+}
+
+// encryption returns the headers for a new object. Its parts inherit them from the upload.
+func (s *Store) encryption(ctx context.Context, key string) (_ types.ServerSideEncryption, kmsKey *string) {
+	rule := storage.EncryptionOf(ctx, storage.URL{Scheme: storage.S3, Bucket: *s.bucket, Key: key})
+	if rule.Key != "" {
+		kmsKey = &rule.Key
+	}
+	return types.ServerSideEncryption(rule.Method), kmsKey
 }
 
 // Delete implements storage.WritableBackend.
@@ -79,6 +89,7 @@ func (s *Store) DeleteMany(ctx context.Context, keys []string) (map[string]error
 // CreateUpload implements storage.WritableBackend.
 func (s *Store) CreateUpload(ctx context.Context, key, token string) (string, error) {
 	in := &s3.CreateMultipartUploadInput{Bucket: s.bucket, Key: &key, Metadata: map[string]string{tokenName: token}}
+	in.ServerSideEncryption, in.SSEKMSKeyId = s.encryption(ctx, key)
 	if s.checksums {
 		in.ChecksumAlgorithm = types.ChecksumAlgorithmCrc32c
 	}

@@ -107,13 +107,17 @@ func (s *Set) Bucket(ctx context.Context, u storage.URL) (*storage.Bucket, error
 
 func (s *Set) open(ctx context.Context, u storage.URL, g *grant.Grant, e *entry) {
 	var backend storage.Backend
+	var caveat string
+	if g != nil {
+		caveat = g.Caveat
+	}
 	e.close = func() error { return nil }
 	switch {
 	case s.opt.Backend != nil:
 		backend = s.opt.Backend
 	case u.Scheme == storage.S3:
 		backend, e.err = s3store.Open(ctx, u.Bucket, withGrant(s.opt.S3, g))
-	case u.Scheme == storage.GCS && g != nil:
+	case u.Scheme == storage.GCS && g != nil && g.Keys != nil:
 		store := gcsstore.OpenGranted(u.Bucket, s.opt.Config.MaxInFlight, g)
 		backend, e.close = store, store.Close
 	case u.Scheme == storage.GCS:
@@ -129,10 +133,16 @@ func (s *Set) open(ctx context.Context, u storage.URL, g *grant.Grant, e *entry)
 			backend, e.close = store, store.Close
 		}
 	}
-	switch {
-	case e.err == nil:
-		e.bucket, e.err = storage.New(u.Scheme, u.Bucket, backend, s.opt.Config, s.opt.Memory)
-	case model.UnreachedBy(e.err, nil) == "": // the credentials or settings of this process are missing or wrong
+	if e.err == nil {
+		if e.bucket, e.err = storage.New(u.Scheme, u.Bucket, backend, s.opt.Config, s.opt.Memory); e.err == nil {
+			e.bucket.SetCaveat(caveat)
+		}
+		return
+	}
+	if caveat != "" && ctx.Err() == nil {
+		e.err = model.Failf(model.ReasonUser, "%w; %s", e.err, caveat)
+	}
+	if model.UnreachedBy(e.err, nil) == "" { // the credentials or settings of this process are missing or wrong
 		e.err = model.UnreachedRefused.Mark(e.err)
 	}
 }
@@ -144,6 +154,7 @@ func withGrant(opt s3store.Options, g *grant.Grant) s3store.Options {
 		opt.Region = cmp.Or(g.Region, opt.Region)
 		opt.PathStyle = cmp.Or(g.PathStyle, opt.PathStyle)
 		opt.Keys = g.Keys
+		opt.Identity = cmp.Or(g.Identity, opt.Identity)
 	}
 	return opt
 }

@@ -63,13 +63,13 @@ func TestAFailureIsNotRemembered(t *testing.T) {
 	server.Bucket(t, "lake")
 	s3test.Env(t, server.URL)
 	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
-	t.Setenv("AWS_ACCESS_KEY_ID", "")
+	t.Setenv("AWS_PROFILE", "unknown")
 	s := stores.New(stores.Options{Config: storage.Default()})
 	if _, err := s.Bucket(t.Context(), parse(t, "s3://lake/x")); err == nil ||
 		model.AsFailure(err, "").Reason != model.ReasonUser {
-		t.Fatalf("without credentials: %v", err)
+		t.Fatalf("with an unknown profile: %v", err)
 	}
-	t.Setenv("AWS_ACCESS_KEY_ID", s3test.AccessKey)
+	t.Setenv("AWS_PROFILE", "")
 	b, err := s.Bucket(t.Context(), parse(t, "s3://lake/x"))
 	if err != nil {
 		t.Fatal(err)

@@ -76,7 +76,7 @@ def output(path: str) -> str:
         return os.path.abspath("/" + rest.lstrip("/"))
     if scheme in ("s3", "s3a", "s3n") and rest.startswith("//"):
         return "s3:" + rest.rstrip("/")
-    if scheme in ("gs", "az", "azblob", "abfs", "abfss", "wasb", "wasbs") and rest.startswith("//"):
+    if scheme in ("gs", "gcs", "az", "azure", "azblob", "abfs", "abfss", "wasb", "wasbs") and rest.startswith("//"):
         return path.rstrip("/")
     raise ValueError(
         f"sluice cannot write to {path}: give a directory that all executors reach, or an s3://, gs:// or abfss:// URL"

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 Path: TypeAlias = "str | PathLike[str]"
 
 # pathlib removes one of the slashes of a URL.
-_SHORT_URL = re.compile(r"^(s3[an]?|gs|az|azblob|abfss?|wasbs?|https?):/(?!/)", re.IGNORECASE)
+_SHORT_URL = re.compile(r"^(s3[an]?|gc?s|az|azure|azblob|abfss?|wasbs?|https?):/(?!/)", re.IGNORECASE)
 
 
 def text_of(path: Path) -> str:

@@ -15,7 +15,8 @@ from sluice._paths import Path, text_of
 _URL = re.compile(r"([A-Za-z][A-Za-z0-9+.-]*)://(.*)", re.DOTALL)
 
 # The schemes that name the same store as another one.
-_STORES = {"s3a": "s3", "s3n": "s3", "gcs": "gs", **dict.fromkeys(("azblob", "abfs", "abfss", "wasb", "wasbs"), "az")}
+_AZURE = ("azure", "azblob", "abfs", "abfss", "wasb", "wasbs")
+_STORES = {"s3a": "s3", "s3n": "s3", "gcs": "gs", **dict.fromkeys(_AZURE, "az")}
 
 
 class _Locks:
