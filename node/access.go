@@ -4,7 +4,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 
+	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/confine"
@@ -12,7 +14,8 @@ import (
 
 // guard returns what confines the jobs of a coordinator. It warns if users with roles can reach all its data.
 func (o *CoordinatorOptions) guard() (*confine.Guard, error) {
-	a := model.Access{Allow: o.Allow, Secret: confine.Secrets(os.Getenv, append(o.Files(), o.DataDir)...)}
+	secret := slices.Concat(o.Files(), restcatalog.SecretFiles(), []string{o.DataDir})
+	a := model.Access{Allow: o.Allow, Secret: confine.Secrets(os.Getenv, secret...)}
 	if o.History != "" {
 		place, err := storage.Absolute(o.History)
 		if err != nil {

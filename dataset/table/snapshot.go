@@ -34,6 +34,8 @@ type Snapshot struct {
 	TargetBytes int64
 	Codec       string
 	Properties  map[string]string
+	// Encryption applies to all new objects. It is set only for a caller that is going to commit.
+	Encryption []model.Encryption
 
 	Files   []File
 	Deletes []Delete

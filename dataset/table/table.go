@@ -52,6 +52,10 @@ var (
 	ErrUnknown  = errors.New("the table does not show whether the commit has succeeded")
 )
 
+// ErrOtherLayout reports that a table which a job had to create before its commit differs from the planned one. A
+// catalog may number nested fields in any order. A new plan finds the table, which has no rows.
+var ErrOtherLayout = errors.New("it was created with other fields, partitions or field ids than the job has planned")
+
 // ReadOptions select a snapshot, and what is read of it.
 type ReadOptions struct {
 	// AsOf is a snapshot id, a version, a tag, a branch or a time, as the user has written it; "" means the current state.

@@ -46,7 +46,6 @@ func (o tableOutput) open(ctx context.Context, s *survey.Survey) (*locate.Opened
 func (o tableOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j layout.Job,
 	_ func(*layout.Job) error) (layout.Job, error) {
 	id := a.Job
-	snapshot := s.Table.Snapshot
 	if s.Spec.Verify == model.VerifyContent && len(j.Conf.Partitioning.Dropped()) > 0 {
 		return layout.Job{}, model.Failf(model.ReasonUser, "verify: the files of %s lack its partition columns, so their "+
 			"content cannot be compared with the input: use --verify rows, and `sluice verify` afterwards", s.Spec.Out)
@@ -55,8 +54,13 @@ func (o tableOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Sur
 	if err != nil {
 		return layout.Job{}, err
 	}
+	snapshot, err := o.establish(ctx, t, s, &j)
+	if err != nil {
+		return layout.Job{}, errors.Join(err, t.Close())
+	}
+	ctx = storage.WithEncryption(ctx, snapshot.Encryption)
 	p := &tablejob.Plan{
-		Job: id, Table: t.Ref, DataDir: snapshot.DataDir,
+		Job: id, Table: t.Ref, DataDir: snapshot.DataDir, Encryption: snapshot.Encryption,
 		Change: table.Change{ID: j.Conf.UUID, Mode: plan.CommitMode(s.Spec.Mode), Base: snapshot.Base,
 			Removed: s.Table.Removed, Properties: s.Table.Properties},
 		Fields: s.Table.Fields, Partitions: s.Table.Partitions, Spec: *source.SpecOf(snapshot, snapshot.Spec),

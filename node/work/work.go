@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
@@ -86,6 +87,9 @@ func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 		planJob = named.planOnce
 	}
 	j, err := planJob(ctx, a, slots, memory)
+	if errors.Is(err, table.ErrOtherLayout) {
+		j, err = planJob(ctx, a, slots, memory)
+	}
 	j.Store.Add(tally.Counts().Use())
 	return j, err
 }
@@ -204,6 +208,7 @@ func (w *Work) checkMemory(ctx context.Context, s *survey.Survey) (*survey.Surve
 
 // Publish implements coordinator.Work. It removes the claim after the last step.
 func (w *Work) Publish(ctx context.Context, step commit.Step, args commit.StepArgs) (commit.StepResult, error) {
+	ctx = storage.WithEncryption(ctx, args.Conf.Encryption())
 	out := w.planned(&args.Conf)
 	if err := w.mayPublish(ctx, out, step, args.Conf); err != nil {
 		return commit.StepResult{}, err

@@ -87,6 +87,7 @@ func (c *Claim) removeEarlierPlans(ctx context.Context, job model.JobID) error {
 
 // Adopt continues a planned job in this process. It succeeds also if the job has been ended; its steps report that.
 func Adopt(ctx context.Context, fsys vfs.FS, conf *model.JobConf) (*Claim, error) {
+	ctx = storage.WithEncryption(ctx, conf.Encryption())
 	r := recordAt(readfs.TableStore(fsys), conf.ToTable.Record)
 	t, err := locate.Open(fsys, &conf.Spec, locate.Output(&conf.Spec, r.table()))
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table/locate"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // listed is a record that a listing has found.
@@ -97,6 +98,7 @@ func (r *listed) collect(ctx context.Context, open Opener, s publish.Sweep) (lef
 	}
 	var plan Plan
 	planned, err := r.read(ctx, planSuffix, &plan)
+	ctx = storage.WithEncryption(ctx, plan.Encryption)
 	if err == nil && planned {
 		left.Files, left.Bytes, err = r.countStaged(ctx, &plan)
 	}

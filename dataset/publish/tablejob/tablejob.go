@@ -35,6 +35,8 @@ type Plan struct {
 	// Change has no new files yet.
 	Change  table.Change `json:"change"`
 	DataDir string       `json:"data_dir"`
+	// Encryption also applies to the files that another process adds to the record.
+	Encryption []model.Encryption `json:"encryption,omitempty"`
 	// Fields are those of the new files.
 	Fields []table.Field `json:"fields"`
 	// Partitions has the partitions of a compaction by model.FileMetrics.Partition. Spec is that of new rows.

@@ -3,6 +3,7 @@ package iceberg
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -96,11 +97,14 @@ func (t *Table) stage(ctx context.Context, d table.Definition) (*table.Snapshot,
 		return nil, t.refuse("%w", err)
 	}
 	loaded, err := t.catalog.Stage(ctx, definition)
+	if refused, ok := errors.AsType[*restcatalog.NoStaging](err); ok {
+		return t.foresee(definition, refused.Location)
+	}
 	switch status := restcatalog.StatusOf(err); {
 	case status == http.StatusConflict:
 		return nil, t.conflict("it was created meanwhile")
 	case status == http.StatusNotFound:
-		return nil, t.refuse("its namespace does not exist in the catalog %s. Create the namespace first", t.uri)
+		return nil, t.noNamespace()
 	case err != nil:
 		return nil, err
 	}

@@ -85,6 +85,9 @@ func (t *Table) checkWritable(m *metadata, specs map[int]*spec, s *table.Snapsho
 			return err
 		}
 	}
+	if s.Encryption, err = t.catalog.Encryption(m.Properties, s.Location, s.DataDir, dir); err != nil {
+		return t.refuse("%w", err)
+	}
 	for _, sp := range specs {
 		if _, err := newManifestWriter(m, sp, ice.ManifestContentData, 0); err != nil {
 			return t.refuse("manifests cannot be written for the partition spec %d: %w", sp.ID, err)

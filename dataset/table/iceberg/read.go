@@ -16,6 +16,7 @@ import (
 	ice "github.com/apache/iceberg-go"
 
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -38,6 +39,8 @@ type state struct {
 	DataDir string `json:"data_dir"`
 	// Staged is the metadata of a table that the commit creates.
 	Staged json.RawMessage `json:"staged,omitempty"`
+	// Unstaged is the definition of a table that Table.Establish creates. No commit has it.
+	Unstaged *restcatalog.Definition `json:"unstaged,omitempty"`
 	// Merged is the schema that the commit makes the current one. Its new fields have ids above LastColumnID.
 	Merged *jsonSchema `json:"merged,omitempty"`
 }
@@ -54,7 +57,7 @@ func (t *Table) Read(ctx context.Context, o table.ReadOptions) (*table.Snapshot,
 		// A file is missing without a fault if another writer has committed and expired the snapshot meanwhile.
 		repeated := previous != nil && idOf(previous.main) == idOf(m.main)
 		if repeated || !errors.Is(err, fs.ErrNotExist) {
-			return s, err
+			return t.withCaveat(m, s, err)
 		}
 		previous = m
 	}

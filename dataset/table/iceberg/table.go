@@ -12,6 +12,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"math/rand/v2"
 	"sync"
 	"time"
@@ -72,6 +73,19 @@ func (t *Table) Close() error {
 // of the table after any request for it, and other files once the metadata that names them was read. It stays valid
 // after Close.
 func (t *Table) Grants() grant.Source { return t.catalog }
+
+// withCaveat adds the settings of the catalog that have no effect to the result of reading the table. Outside of a
+// cluster the error of a store names them already.
+func (t *Table) withCaveat(m *metadata, s *table.Snapshot, err error) (*table.Snapshot, error) {
+	switch caveat := t.catalog.Caveat(m.Location); {
+	case caveat == "":
+	case err == nil:
+		s.Notes = append(s.Notes, caveat)
+	case t.store.Guard != nil && errors.Is(err, fs.ErrPermission):
+		err = model.Failf(model.ReasonUser, "%w; %s", err, caveat)
+	}
+	return s, err
+}
 
 func sleep(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)

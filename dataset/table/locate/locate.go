@@ -84,9 +84,23 @@ func (o *Opened) Connect(ctx context.Context) error {
 	return nil
 }
 
+// Establish returns the snapshot on which a planned job commits. It differs from the planned one if the table had to be
+// created first; see iceberg.Table.Establish.
+func (o *Opened) Establish(ctx context.Context, planned *table.Snapshot) (*table.Snapshot, error) {
+	if t, inCatalog := o.Table.(*iceberg.Table); inCatalog && planned.Base.New {
+		return t.Establish(ctx, planned)
+	}
+	return planned, nil
+}
+
+// catalogs belongs to the process, as the transport of package http does: the steps of a job open their tables
+// independently of each other.
+var catalogs restcatalog.Pool
+
 // catalogOf resolves the catalog of a job. guard is nil outside of a cluster.
 func catalogOf(catalog string, guard *confine.Guard) (restcatalog.Config, error) {
 	config, err := restcatalog.Resolve(catalog)
+	config.Pool = &catalogs
 	if err != nil || guard == nil {
 		return config, err
 	}

@@ -4,6 +4,7 @@ package icebergtest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,6 +27,9 @@ type Answer struct {
 	Body   map[string]any
 }
 
+// RetryAfter is the key of Answer.Body whose text is sent as the header with this name.
+const RetryAfter = "Retry-After"
+
 // Refusal returns the answer for an error.
 func Refusal(status int, message string) Answer {
 	return Answer{status, map[string]any{"error": map[string]any{"message": message, "code": status}}}
@@ -40,6 +44,9 @@ type Catalog struct {
 	URI string
 	// Warehouse is the location below which each table has a directory.
 	Warehouse string
+	// NoStaging makes the catalog refuse stage-create. NeedsLocation makes it refuse a new table without a location; only
+	// then has a namespace one. Glue does both.
+	NoStaging, NeedsLocation bool
 
 	mu     sync.Mutex // guards the following fields; not held while the relay runs
 	tables map[string]icetable.Metadata
@@ -63,6 +70,9 @@ func NewCatalog(t testing.TB) *Catalog {
 		}
 		answer := relay(r, func() Answer { return c.execute(r.Method, r.URL.Path, body) })
 		w.Header().Set("Content-Type", "application/json")
+		if wait, ok := answer.Body[RetryAfter].(string); ok {
+			w.Header().Set(RetryAfter, wait)
+		}
 		w.WriteHeader(answer.Status)
 		_ = json.NewEncoder(w).Encode(answer.Body) // the client may have given up
 	}))
@@ -118,6 +128,9 @@ func (c *Catalog) execute(method, path string, body []byte) Answer {
 	prefix := strings.ReplaceAll(namespace, "\x1f", ".") + "."
 	name := prefix + strings.TrimPrefix(rest, "/")
 	switch {
+	case !found && c.NeedsLocation && !strings.Contains(namespace, "/"):
+		properties := map[string]string{"location": c.Warehouse + "/" + namespace}
+		return Answer{http.StatusOK, map[string]any{"properties": properties}}
 	case !found:
 		return Refusal(http.StatusNotFound, "no such route")
 	case method == http.MethodGet:
@@ -157,17 +170,29 @@ func (c *Catalog) stage(prefix string, body []byte) Answer {
 		Order      icetable.SortOrder `json:"write-order"`
 		Staged     bool               `json:"stage-create"`
 		Properties map[string]string
+		Location   string
 	}
-	if json.Unmarshal(body, &request) != nil || !request.Staged {
-		return Refusal(http.StatusBadRequest, "want the request for a staged table")
+	switch err := json.Unmarshal(body, &request); {
+	case err != nil:
+		return Refusal(http.StatusBadRequest, err.Error())
+	case c.NeedsLocation && request.Location == "":
+		return Refusal(http.StatusBadRequest, "want a location")
+	case request.Staged == c.NoStaging:
+		return Refusal(http.StatusBadRequest, fmt.Sprint("want stage-create: ", !c.NoStaging))
 	}
 	name := prefix + request.Name
 	if c.Metadata(name) != nil {
 		return Refusal(http.StatusConflict, "the table exists")
 	}
-	m, err := icetable.NewMetadata(request.Schema, &request.Spec, request.Order, c.Warehouse+"/"+name, request.Properties)
+	location := cmp.Or(request.Location, c.Warehouse+"/"+name)
+	m, err := icetable.NewMetadata(request.Schema, &request.Spec, request.Order, location, request.Properties)
 	if err != nil {
 		return Refusal(http.StatusBadRequest, err.Error())
+	}
+	if !request.Staged {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.tables[name] = m
 	}
 	return loaded(m)
 }

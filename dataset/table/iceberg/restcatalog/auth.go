@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -18,59 +17,48 @@ import (
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	awsconfig "github.com/aws/aws-sdk-go-v2/config"
 	"golang.org/x/oauth2"
-	"golang.org/x/oauth2/clientcredentials"
+	"golang.org/x/sync/singleflight"
 )
 
 // authenticator adds a token, a password or a signature to requests. Only the user's configuration determines which: a
 // catalog cannot ask for the keys of the process. It may be used concurrently.
 type authenticator struct {
 	properties map[string]string
-	http       *http.Client
-	// fixed is the header Authorization unless oauth is set; "" for none.
-	fixed string
-	oauth *clientcredentials.Config
+	// fixed is the header Authorization unless issuer is set; "" for none.
+	fixed  string
+	issuer *issuer
 
-	token atomic.Pointer[oauth2.Token]
-	aws   atomic.Pointer[aws.Config]
+	fetching singleflight.Group
+	token    atomic.Pointer[oauth2.Token]
+	aws      atomic.Pointer[aws.Config]
 }
 
 func newAuthenticator(c Config, sender *http.Client) (*authenticator, error) {
 	p := c.properties
-	a := &authenticator{properties: p, http: sender}
+	a := &authenticator{properties: p}
+	var err error
 	switch kind := strings.ToLower(p["auth.type"]); {
 	case kind == "basic":
 		a.fixed = "Basic " + base64.StdEncoding.EncodeToString([]byte(p["auth.basic.username"]+":"+p["auth.basic.password"]))
 	case kind == "oauth2":
-		a.oauth = oauthConfig(c, p["auth.oauth2.client-id"], p["auth.oauth2.client-secret"])
-		a.oauth.AuthStyle = oauth2.AuthStyleAutoDetect
+		config := oauthConfig(c, p["auth.oauth2.client-id"], p["auth.oauth2.client-secret"], "")
+		config.AuthStyle = oauth2.AuthStyleAutoDetect
+		a.issuer, err = oauthIssuer(c, config, sender)
+	case kind == "google":
+		a.issuer = googleIssuer(p)
 	case kind != "" && kind != "noop" && kind != "legacyoauth2":
-		return nil, fmt.Errorf("auth.type %s is not supported; use token, credential or rest.sigv4-enabled", kind)
+		return nil, fmt.Errorf("auth.type %s is not supported; use basic, oauth2 or google, or instead token, "+
+			"credential or rest.sigv4-enabled", kind)
 	case p["credential"] != "": // it comes first, because a token is not renewed
 		id, secret, hasID := strings.Cut(p["credential"], ":")
 		if !hasID {
 			id, secret = "", id
 		}
-		a.oauth = oauthConfig(c, id, secret)
+		a.issuer, err = oauthIssuer(c, oauthConfig(c, id, secret, "catalog"), sender)
 	case p["token"] != "":
 		a.fixed = "Bearer " + p["token"]
 	}
-	return a, nil
-}
-
-func oauthConfig(c Config, id, secret string) *clientcredentials.Config {
-	p := c.properties
-	config := &clientcredentials.Config{
-		ClientID: id, ClientSecret: secret, AuthStyle: oauth2.AuthStyleInParams, EndpointParams: url.Values{},
-		Scopes: []string{cmp.Or(p["auth.oauth2.scope"], p["scope"], "catalog")},
-		TokenURL: cmp.Or(p["auth.oauth2.token-url"], p["oauth2-server-uri"], p["rest.authorization-url"],
-			routesOf(c.URI)+"/oauth/tokens"),
-	}
-	for _, name := range []string{"audience", "resource"} {
-		if p[name] != "" {
-			config.EndpointParams.Set(name, p[name])
-		}
-	}
-	return config
+	return a, err
 }
 
 // secrets returns the secrets that the configuration does not contain in this form.
@@ -82,17 +70,10 @@ func (a *authenticator) secrets() []string {
 	return []string{fixed}
 }
 
-// discardToken makes the next request get a new token. It reports whether there was one to discard.
-func (a *authenticator) discardToken() bool { return a.token.Swap(nil) != nil }
-
-// authorize completes a request whose other headers are set.
-func (a *authenticator) authorize(r *http.Request, body []byte) *Error {
+// authorize completes a request whose other headers are set. token is the result of validToken.
+func (a *authenticator) authorize(r *http.Request, body []byte, token *oauth2.Token) *Error {
 	header := a.fixed
-	if a.oauth != nil {
-		token, failed := a.validToken(r.Context())
-		if failed != nil {
-			return failed
-		}
+	if token != nil {
 		header = "Bearer " + token.AccessToken
 	}
 	signs := strings.EqualFold(a.properties["rest.sigv4-enabled"], "true")
@@ -109,25 +90,6 @@ func (a *authenticator) authorize(r *http.Request, body []byte) *Error {
 		return &Error{text: "the request cannot be signed: " + err.Error()}
 	}
 	return nil
-}
-
-// validToken returns a token of OAuth2 that has not expired.
-func (a *authenticator) validToken(ctx context.Context) (*oauth2.Token, *Error) {
-	if token := a.token.Load(); token.Valid() {
-		return token, nil
-	}
-	token, err := a.oauth.Token(context.WithValue(ctx, oauth2.HTTPClient, a.http))
-	if err == nil {
-		a.token.Store(token)
-		return token, nil
-	}
-	// Sent makes callers repeat the request. Any other status would be taken for an answer about the table.
-	failed := &Error{Sent: true, text: fmt.Sprintf("no token from %s: %v", a.oauth.TokenURL, err)}
-	var refusal *oauth2.RetrieveError
-	if errors.As(err, &refusal) && !(&Error{Sent: true, Status: refusal.Response.StatusCode}).Transient() {
-		failed.Status = http.StatusUnauthorized
-	}
-	return nil, failed
 }
 
 // sign adds a signature of SigV4.

@@ -1,14 +1,12 @@
-// Package restcatalog loads and commits the metadata of one Iceberg table in a REST catalog.
+// Package restcatalog loads and commits the metadata of Iceberg tables in a REST catalog.
 //
 // Its configuration is that of pyiceberg, and its errors distinguish a refusal from a missing answer.
 // docs/internals/adr/0133-iceberg.md explains why it does not use the client of iceberg-go.
 package restcatalog
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"net/http"
 	"net/url"
 	"slices"
@@ -24,20 +22,19 @@ import (
 
 // Client sends the requests for one table. It may be used concurrently.
 type Client struct {
+	*connection
 	config    Config
 	name      string
 	namespace []string
 	table     string
-	http      *http.Client
-	auth      *authenticator
 	now       func() time.Time
+	sleep     func(context.Context, time.Duration) error
 	renewal   singleflight.Group
 
-	mu      sync.Mutex           // guards the following fields; not held during a request
-	session *session             // nil before the first answer
-	handed  *handout             // nil before the first answer about the table
-	roots   map[storage.URL]bool // see Include
-	staged  *Definition          // the table that Stage has described, with its location; else nil
+	mu     sync.Mutex           // guards the following fields; not held during a request
+	handed *handout             // nil before the first answer about the table
+	roots  map[storage.URL]bool // see Include
+	staged *Definition          // the table that Stage has described, with its location; else nil
 }
 
 // New returns a client. Dots separate the levels of the name, and backticks enclose a level that contains dots.
@@ -48,14 +45,14 @@ func New(c Config, name string) (*Client, error) {
 		return nil, model.Failf(model.ReasonUser, "%q is not the name of a table in a catalog: write NAMESPACE.TABLE, "+
 			"such as db.events", name)
 	}
-	sender, errTransport := newHTTPClient(c)
-	auth, errAuth := newAuthenticator(c, sender)
-	if err := errors.Join(errTransport, errAuth); err != nil {
+	shared, err := c.Pool.connection(c)
+	if err != nil {
 		return nil, model.Failf(model.ReasonUser, "catalog %s: %w", c.URI, err)
 	}
 	last := len(levels) - 1
 	return &Client{
-		config: c, name: name, namespace: levels[:last], table: levels[last], http: sender, auth: auth, now: time.Now,
+		connection: shared, config: c, name: name, namespace: levels[:last], table: levels[last], now: time.Now,
+		sleep: sleep,
 		roots: map[storage.URL]bool{},
 	}, nil
 }
@@ -76,7 +73,7 @@ func splitName(name string) []string {
 	return levels
 }
 
-// Close closes the connections. A later request opens another one.
+// Close closes the idle connections. A later request opens another one.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
 // call sends a request for a route below the namespace of the table.
@@ -85,7 +82,9 @@ func (c *Client) call(ctx context.Context, action, method, route string, body an
 	if err != nil {
 		return nil, err
 	}
-	answer, failed := c.send(ctx, request{method: method, url: s.namespace + route, properties: s.properties, body: body})
+	_, isCommit := body.(commitRequest)
+	answer, failed := c.send(ctx,
+		request{method: method, url: s.urlOf(c.namespace) + route, properties: s.properties, body: body, once: isCommit})
 	if failed != nil {
 		return nil, c.failure(action, failed)
 	}
@@ -118,10 +117,9 @@ func (c *Client) accept(body []byte) (json.RawMessage, error) {
 			"this the URI of an Iceberg REST catalog?", c.config.URI, c.name)
 	}
 	h := answer.handout
-	h.received = c.now()
+	h.received, h.session = c.now(), c.session.Load()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	h.session = c.session
 	c.handed = &h
 	return answer.Metadata, nil
 }
@@ -136,38 +134,6 @@ func (c *Client) IsView(ctx context.Context) bool {
 func hasMetadata(answer []byte) bool {
 	var fields map[string]json.RawMessage
 	return json.Unmarshal(answer, &fields) == nil && fields["metadata"] != nil
-}
-
-// Definition describes a new table. Schema, Spec and Order are encoded as JSON.
-type Definition struct {
-	Schema     any               `json:"schema"`
-	Spec       any               `json:"partition-spec"`
-	Order      any               `json:"write-order"`
-	Properties map[string]string `json:"properties,omitempty"`
-	// Location is chosen by the catalog if it is empty.
-	Location string `json:"location,omitempty"`
-}
-
-// Stage returns the metadata that the table would have if it were created. It exists only after a commit with the
-// requirement assert-create.
-func (c *Client) Stage(ctx context.Context, d Definition) (json.RawMessage, error) {
-	answer, err := c.call(ctx, "create "+c.name, http.MethodPost, "/tables", struct {
-		Name  string `json:"name"`
-		Stage bool   `json:"stage-create"`
-		Definition
-	}{c.table, true, d})
-	if err != nil {
-		return nil, err
-	}
-	metadata, err := c.accept(answer)
-	var chosen struct{ Location string }
-	if err == nil && json.Unmarshal(metadata, &chosen) == nil {
-		d.Location = cmp.Or(d.Location, chosen.Location)
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.staged = &d
-	}
-	return metadata, err
 }
 
 // Commit is the request for a change of a table. It can be stored as JSON and sent again.
@@ -196,13 +162,17 @@ type Requirement struct {
 	LastField *int            `json:"last-assigned-field-id,omitempty"`
 }
 
-// Commit sends a commit once. An error has an *Error in its chain.
+type commitRequest struct {
+	Identifier map[string]any `json:"identifier"`
+	Commit
+}
+
+// Commit sends a commit once, after any pause that the catalog has asked for.
+// An error has an *Error in its chain.
 func (c *Client) Commit(ctx context.Context, commit Commit) error {
 	action := "commit to " + c.name
-	answer, err := c.call(ctx, action, http.MethodPost, "/tables/"+url.PathEscape(c.table), struct {
-		Identifier map[string]any `json:"identifier"`
-		Commit
-	}{map[string]any{"namespace": c.namespace, "name": c.table}, commit})
+	answer, err := c.call(ctx, action, http.MethodPost, "/tables/"+url.PathEscape(c.table),
+		commitRequest{map[string]any{"namespace": c.namespace, "name": c.table}, commit})
 	if err == nil && !hasMetadata(answer) {
 		return c.failure(action, &Error{Sent: true, Status: http.StatusOK, text: "without the metadata of a table"})
 	}

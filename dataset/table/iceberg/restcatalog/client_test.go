@@ -154,7 +154,7 @@ func TestAURIGetsNoSecretsAndGoesNowhereElse(t *testing.T) {
 			a.Body["overrides"] = map[string]string{"uri": uri, "rest.sigv4-enabled": "true"}
 			return a
 		})
-		c.session = nil
+		c.session.Store(nil)
 		if _, err = c.Load(t.Context()); uri == catalog.URI && err != nil {
 			t.Errorf("got %v, want the table", err)
 		}

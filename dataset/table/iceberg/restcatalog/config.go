@@ -1,6 +1,7 @@
 package restcatalog
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"maps"
@@ -12,6 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -29,6 +31,8 @@ type Config struct {
 	Allow func(url string) error
 	// OwnCredentials states that the process has its own credentials for storage, and asks the catalog for none.
 	OwnCredentials bool
+	// Pool, if set, has the connection that the client shares with those of other tables.
+	Pool *Pool
 
 	named      bool // the user's configuration has the catalog, so it is trusted
 	properties map[string]string
@@ -82,6 +86,15 @@ func ConfigFiles() []string {
 		}
 	}
 	return files
+}
+
+// SecretFiles returns the files with credentials that the configured catalogs name.
+func SecretFiles() (files []string) {
+	catalogs, _ := readCatalogs(ConfigFiles(), os.Environ()) // the first job that uses a catalog reports the error
+	for _, p := range catalogs {
+		files = append(files, p[googleFile], cmp.Or(p["ssl.client.key"], p["ssl.client.cert"]))
+	}
+	return slices.DeleteFunc(files, func(name string) bool { return name == "" })
 }
 
 func checkURI(uri string) error {
@@ -162,13 +175,18 @@ func readCatalogs(files, environment []string) (map[string]map[string]string, er
 	return catalogs, nil
 }
 
-// flatten calls set for each scalar below a node, with the keys that lead to it joined by dots.
+// flatten calls set for each scalar below a node, with the keys that lead to it joined by dots. The elements of a list
+// are joined by spaces, as scopes are.
 func flatten(node *yaml.Node, path string, set func(key, value string)) {
 	if node.Kind == yaml.AliasNode && node.Alias.Kind == yaml.ScalarNode {
 		node = node.Alias
 	}
 	if node.Kind == yaml.ScalarNode {
 		set(strings.TrimPrefix(path, "."), node.Value)
+	}
+	if node.Kind == yaml.SequenceNode {
+		values := lists.Of(node.Content, func(n *yaml.Node) string { return n.Value })
+		set(strings.TrimPrefix(path, "."), strings.Join(values, " "))
 	}
 	for i := 0; node.Kind == yaml.MappingNode && i+1 < len(node.Content); i += 2 {
 		flatten(node.Content[i+1], path+"."+node.Content[i].Value, set)

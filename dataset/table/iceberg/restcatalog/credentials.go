@@ -1,12 +1,10 @@
 package restcatalog
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"path"
-	"strconv"
 	"strings"
 	"time"
 
@@ -22,15 +20,18 @@ const (
 	renewalPause = 10 * time.Second
 )
 
-// handout is what the answer about a table specifies for its files. It does not change, except for notBefore.
+// handout is what the answer about a table specifies for its files. It does not change, except for its last
+// two fields.
 type handout struct {
 	Config map[string]string `json:"config"`
 	Scoped []scope           `json:"storage-credentials"`
 
 	session  *session
 	received time.Time
-	// notBefore is the earliest time for the next renewal. Client.mu guards it.
+	// notBefore is the earliest time for the next renewal, and refused a token that a store has refused. Client.mu guards
+	// them.
 	notBefore time.Time
+	refused   string
 }
 
 // scope has the properties for the locations with a prefix.
@@ -79,29 +80,44 @@ func (c *Client) Grant(u storage.URL) *grant.Grant {
 		return nil
 	}
 	a := c.accessIn(h, u)
-	g := &grant.Grant{
-		Name: fmt.Sprintln(c.config.URI, c.name, h.scopeOf(u).Prefix), Root: root,
-		Endpoint: a.endpoint, Region: a.region, PathStyle: a.pathStyle,
-	}
-	if a.keys != (grant.Keys{}) {
+	g := &grant.Grant{Root: root, AccountKey: a.accountKey, Caveat: c.caveat(&a)}
+	hasKeys := a.keys != grant.Keys{}
+	if hasKeys {
 		g.Keys = func(ctx context.Context) (grant.Keys, error) { return c.keys(ctx, u) }
-		return g
+		g.Refused = c.refused
 	}
-	// The requests would be signed with the user's keys, and only a catalog that the user has configured directs those.
-	hasSettings := a.endpoint != "" || a.region != "" || a.pathStyle != nil
-	if !c.config.named || u.Scheme != storage.S3 || !hasSettings {
+	// Without keys the requests are signed with the user's, and only a catalog that the user has configured directs
+	// those.
+	if hasKeys || (c.config.named && u.Scheme == storage.S3) {
+		g.Endpoint, g.Region = a.endpoint, a.region
+		g.PathStyle, g.Identity = a.pathStyle, a.identity
+	}
+	hasSettings := g.Endpoint+g.Region+g.AccountKey+g.Caveat != "" || g.PathStyle != nil || g.Identity != grant.Identity{}
+	if !hasKeys && !hasSettings {
 		return nil
 	}
+	g.Name = fmt.Sprintln(c.config.URI, c.name, h.scopeOf(u).Prefix, hasKeys, g.Identity, g.Caveat)
 	return g
 }
 
-// keys returns the keys for an object. It renews them after half of their time.
+// refused implements grant.Grant.Refused.
+func (c *Client) refused(token string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.handed.refused = token
+}
+
+// keys returns the keys for an object. It renews them after half of their time, or when a store has refused them.
 func (c *Client) keys(ctx context.Context, u storage.URL) (grant.Keys, error) {
 	c.mu.Lock()
-	h, notBefore := c.handed, c.handed.notBefore
+	h := c.handed
+	notBefore, refused := h.notBefore, h.refused
 	c.mu.Unlock()
 	a := c.accessIn(h, u)
 	valid := c.now().Before(a.end)
+	if refused != "" && refused == a.keys.Token {
+		a.keys.Renew = h.received
+	}
 	if valid && a.keys.Renew.Before(notBefore) {
 		a.keys.Renew = notBefore
 	}
@@ -162,76 +178,4 @@ func (h *handout) scopeOf(u storage.URL) (best scope) {
 		}
 	}
 	return best
-}
-
-// access is the result of all properties for an object.
-type access struct {
-	endpoint, region string
-	pathStyle        *bool
-	keys             grant.Keys
-	end              time.Time // of the keys; zero if they do not expire
-}
-
-func (c *Client) accessIn(h *handout, u storage.URL) (a access) {
-	for _, p := range []map[string]string{
-		h.session.Defaults, c.config.properties, h.session.Overrides, h.Config, h.scopeOf(u).Config,
-	} {
-		switch u.Scheme {
-		case storage.S3:
-			a.updateS3(p, h.received)
-		case storage.GCS:
-			a.endpoint = cmp.Or(p["gcs.service.host"], a.endpoint)
-			a.setKeys(grant.Keys{Token: p["gcs.oauth2.token"]}, p["gcs.oauth2.token-expires-at"], h.received)
-		default:
-			a.updateAzure(p, u, h.received)
-		}
-	}
-	return a
-}
-
-// updateS3 applies properties that take precedence over the earlier ones.
-func (a *access) updateS3(p map[string]string, received time.Time) {
-	a.endpoint = cmp.Or(p["s3.endpoint"], a.endpoint)
-	a.region = cmp.Or(p["s3.region"], p["client.region"], a.region)
-	if on, err := strconv.ParseBool(p["s3.path-style-access"]); err == nil {
-		a.pathStyle = &on
-	}
-	if on, err := strconv.ParseBool(p["s3.force-virtual-addressing"]); err == nil {
-		a.pathStyle = new(!on)
-	}
-	for _, prefix := range []string{"client.", "s3."} {
-		if id := p[prefix+"access-key-id"]; id != "" {
-			a.setKeys(grant.Keys{ID: id, Secret: p[prefix+"secret-access-key"], Token: p[prefix+"session-token"]},
-				cmp.Or(p["s3.session-token-expires-at-ms"], p["expiration-time"]), received)
-		}
-	}
-}
-
-// updateAzure is updateS3 for Azure. The name of a property can end with the account, or with one of its hosts.
-func (a *access) updateAzure(p map[string]string, u storage.URL, received time.Time) {
-	_, host, named := strings.Cut(u.Bucket, "@")
-	if !named {
-		host = storage.AzureAccount().Host()
-	}
-	account, _, _ := strings.Cut(host, ".")
-	for _, suffix := range []string{"", "." + account, "." + host, "." + strings.Replace(host, ".blob.", ".dfs.", 1)} {
-		a.setKeys(grant.Keys{Token: p["adls.sas-token"+suffix]},
-			cmp.Or(p["adls.sas-token-expires-at-ms"+suffix], p["expiration-time"]), received)
-	}
-}
-
-// setKeys replaces the keys, unless the new ones are empty. end is in milliseconds since 1970, or is not stated.
-func (a *access) setKeys(keys grant.Keys, end string, received time.Time) {
-	if keys == (grant.Keys{}) {
-		return
-	}
-	a.keys, a.end = keys, time.Time{}
-	if ms, err := strconv.ParseInt(end, 10, 64); err == nil {
-		a.end = time.UnixMilli(ms)
-	} else if keys.Token != "" {
-		a.end = received.Add(assumedLifetime)
-	}
-	if !a.end.IsZero() {
-		a.keys.Renew = received.Add(a.end.Sub(received) / 2)
-	}
 }

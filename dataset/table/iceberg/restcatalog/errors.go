@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/sluice-engine/sluice/internal/redact"
 	"github.com/sluice-engine/sluice/model"
@@ -21,12 +22,20 @@ type Error struct {
 	// Status is that of the answer; 0 if none has arrived.
 	Status int
 	text   string
+
+	// overloaded reports that the answer asks for a pause, and retryAfter is its length if it states one.
+	overloaded bool
+	retryAfter time.Duration
+	// exhausted reports that the request has waited for the catalog as long as it may.
+	exhausted bool
 }
 
 func (e *Error) Error() string { return e.text }
 
 // Transient reports whether the same request may succeed later.
-func (e *Error) Transient() bool { return e.Unanswered() || e.Status == http.StatusTooManyRequests }
+func (e *Error) Transient() bool {
+	return !e.exhausted && (e.Unanswered() || e.Status == http.StatusTooManyRequests)
+}
 
 // Unanswered reports whether the catalog may have executed the request, or may still execute it.
 func (e *Error) Unanswered() bool {
@@ -47,7 +56,8 @@ func StatusOf(err error) int {
 	return 0
 }
 
-// failure returns a failure of ReasonUser whose cause is e, with an explanation and without secrets.
+// failure returns a failure whose cause is e, with an explanation and without secrets. It is of ReasonUser, unless the
+// catalog has stayed overloaded.
 func (c *Client) failure(action string, e *Error) error {
 	const maxTextBytes = 1000
 	text := c.withoutSecrets(e.text)
@@ -56,8 +66,8 @@ func (c *Client) failure(action string, e *Error) error {
 	}
 	switch {
 	case e.unauthenticated():
-		text = fmt.Sprintf("the client is not authenticated (%d, %s). Set token, credential or rest.sigv4-enabled for a "+
-			"name in ~/%s, and give that name to --catalog", e.Status, text, configFile)
+		text = fmt.Sprintf("the client is not authenticated (%d, %s). Set token, credential, auth.type or "+
+			"rest.sigv4-enabled for a name in ~/%s, and give that name to --catalog", e.Status, text, configFile)
 	case e.Status == http.StatusForbidden:
 		text = fmt.Sprintf("the client lacks the right (403, %s)", text)
 	case e.Status != 0:
@@ -65,8 +75,12 @@ func (c *Client) failure(action string, e *Error) error {
 	case e.Sent:
 		text = "it cannot be reached: " + text
 	}
-	return model.Failf(model.ReasonUser, "catalog %s: cannot %s: %w", c.config.URI, action,
-		&Error{Sent: e.Sent, Status: e.Status, text: text})
+	reason := model.ReasonUser
+	if e.exhausted {
+		reason = model.ReasonIO
+	}
+	return model.Failf(reason, "catalog %s: cannot %s: %w", c.config.URI, action,
+		&Error{Sent: e.Sent, Status: e.Status, text: text, exhausted: e.exhausted})
 }
 
 // withoutSecrets removes the secrets from a text. A server can repeat those that it has received.
@@ -86,7 +100,7 @@ func (c *Client) withoutSecrets(text string) string {
 }
 
 func isSecret(key string) bool {
-	words := []string{"token", "credential", "secret", "password", "header."}
-	return !strings.HasSuffix(key, "-url") &&
+	words := []string{"token", "credential", "secret", "password", "header.", "account-key", "account.key"}
+	return !strings.HasSuffix(key, "-url") && !strings.HasSuffix(key, "-path") &&
 		slices.ContainsFunc(words, func(word string) bool { return strings.Contains(key, word) })
 }

@@ -8,9 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"strings"
 	"time"
+
+	"golang.org/x/oauth2"
 
 	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/internal/version"
@@ -22,6 +25,8 @@ const (
 	requestTimeout = 90 * time.Second
 	// maxAnswerBytes limits the body of an answer. The metadata of a table with 100,000 snapshots has about 100 MB.
 	maxAnswerBytes = 512 << 20
+	// delegation is the header that asks for the credentials of a table.
+	delegation = "X-Iceberg-Access-Delegation"
 )
 
 // request is a request to the catalog.
@@ -30,26 +35,51 @@ type request struct {
 	// properties can contain headers.
 	properties map[string]string
 	body       any // encoded as JSON; nil for none
+	// once is set if the caller examines the table before it repeats the request.
+	once bool
 }
 
-// send returns the body of a successful answer. If the catalog refuses a token of OAuth2, it repeats the request once,
-// with a new one.
+// send returns the body of a successful answer. It repeats the request while the catalog is overloaded.
 func (c *Client) send(ctx context.Context, r request) ([]byte, *Error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	answer, failed := c.sendOnce(ctx, r)
-	if failed != nil && failed.unauthenticated() && c.auth.discardToken() {
-		return c.sendOnce(ctx, r)
+	deadline := c.now().Add(patience)
+	for refusals := 0; ; refusals++ {
+		if failed := c.awaitPause(ctx, deadline); failed != nil {
+			return nil, failed
+		}
+		answer, failed := c.sendWithToken(ctx, r)
+		if failed == nil || !failed.overloaded {
+			return answer, failed
+		}
+		c.beginPause(failed, refusals)
+		if r.once {
+			return nil, failed
+		}
 	}
-	return answer, failed
 }
 
-func (c *Client) sendOnce(ctx context.Context, r request) ([]byte, *Error) {
+// sendWithToken repeats a request once, with a new token, if the catalog refuses one that can be renewed.
+func (c *Client) sendWithToken(ctx context.Context, r request) ([]byte, *Error) {
+	ctx, cancel := context.WithTimeout(context.WithValue(ctx, allowKey{}, c.config.Allow), requestTimeout)
+	defer cancel()
+	for first := true; ; first = false {
+		token, failed := c.auth.validToken(ctx)
+		if failed != nil {
+			return nil, failed
+		}
+		answer, failed := c.sendOnce(ctx, r, token)
+		if failed == nil || !failed.unauthenticated() || token == nil || !first {
+			return answer, failed
+		}
+		c.auth.token.CompareAndSwap(token, nil) // another request may have got a new one already
+	}
+}
+
+func (c *Client) sendOnce(ctx context.Context, r request, token *oauth2.Token) ([]byte, *Error) {
 	prepared, body, err := c.prepare(ctx, r)
 	if err != nil {
 		return nil, &Error{text: err.Error()}
 	}
-	if failed := c.auth.authorize(prepared, body); failed != nil {
+	if failed := c.auth.authorize(prepared, body, token); failed != nil {
 		return nil, failed
 	}
 	defer meter.Remote(ctx, 0)()
@@ -65,7 +95,9 @@ func (c *Client) sendOnce(ctx context.Context, r request) ([]byte, *Error) {
 	case len(content) > maxAnswerBytes:
 		return nil, &Error{Sent: true, text: fmt.Sprintf("the answer has more than %s", model.Size(maxAnswerBytes))}
 	case answer.StatusCode != http.StatusOK:
-		return nil, &Error{Sent: true, Status: answer.StatusCode, text: reasonIn(answer, content)}
+		failed := &Error{Sent: true, Status: answer.StatusCode, text: reasonIn(answer, content)}
+		failed.noteOverload(answer)
+		return nil, failed
 	}
 	return content, nil
 }
@@ -80,19 +112,25 @@ func (c *Client) prepare(ctx context.Context, r request) (prepared *http.Request
 	if prepared, err = http.NewRequestWithContext(ctx, r.method, r.url, bytes.NewReader(body)); err != nil {
 		return nil, nil, err
 	}
-	const delegation = "X-Iceberg-Access-Delegation"
 	prepared.Header.Set("Content-Type", "application/json")
 	prepared.Header.Set("User-Agent", "sluice/"+version.Version)
 	prepared.Header.Set(delegation, "vended-credentials")
-	for key, value := range r.properties {
-		if name, isHeader := strings.CutPrefix(key, "header."); isHeader {
-			prepared.Header.Set(name, value)
-		}
-	}
+	maps.Copy(prepared.Header, headersIn(r.properties))
 	if c.config.OwnCredentials || prepared.Header.Get(delegation) == "" {
 		prepared.Header.Del(delegation)
 	}
 	return prepared, body, nil
+}
+
+// headersIn returns the properties header.*.
+func headersIn(properties map[string]string) http.Header {
+	header := http.Header{}
+	for key, value := range properties {
+		if name, isHeader := strings.CutPrefix(key, "header."); isHeader {
+			header.Set(name, value)
+		}
+	}
+	return header
 }
 
 // reasonIn returns the reason that an answer states for an error.

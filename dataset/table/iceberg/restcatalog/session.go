@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/internal/lists"
-	"github.com/sluice-engine/sluice/model"
 )
 
 // session is the configuration that a catalog specifies for its clients. It does not change.
@@ -20,17 +19,24 @@ type session struct {
 
 	// properties are those of the user, between these two.
 	properties map[string]string
-	// namespace is the URL of the namespace of the table.
-	namespace string
+	// namespaces is the URL below which the namespaces are.
+	namespaces string
 }
 
 // connect returns the configuration of the catalog, which it fetches once.
 func (c *Client) connect(ctx context.Context) (*session, error) {
-	c.mu.Lock()
-	s := c.session
-	c.mu.Unlock()
-	if s != nil {
+	if s := c.session.Load(); s != nil {
 		return s, nil
+	}
+	if failed := together(ctx, &c.connecting, func() *Error { return c.fetchSession(ctx) }); failed != nil {
+		return nil, c.failure("get its configuration", failed)
+	}
+	return c.session.Load(), nil
+}
+
+func (c *Client) fetchSession(ctx context.Context) *Error {
+	if c.session.Load() != nil {
+		return nil
 	}
 	r := request{method: http.MethodGet, url: routesOf(c.config.URI) + "/config", properties: c.config.properties}
 	if warehouse := c.config.properties["warehouse"]; warehouse != "" {
@@ -38,27 +44,28 @@ func (c *Client) connect(ctx context.Context) (*session, error) {
 	}
 	answer, failed := c.send(ctx, r)
 	if failed != nil {
-		return nil, c.failure("get its configuration", failed)
+		return failed
 	}
-	s = &session{properties: map[string]string{}}
+	s := &session{properties: map[string]string{}}
 	if json.Unmarshal(answer, s) != nil {
-		return nil, model.Failf(model.ReasonUser, "catalog %s: cannot get its configuration: %w", c.config.URI,
-			&Error{Status: http.StatusOK, text: "the answer is invalid. Is this the URI of an Iceberg REST catalog?"})
+		return &Error{text: "the answer is invalid. Is this the URI of an Iceberg REST catalog?"}
 	}
 	for _, layer := range []map[string]string{s.Defaults, c.config.properties, s.Overrides} {
 		maps.Copy(s.properties, layer)
 	}
-	// The prefix and the separator are already escaped.
-	s.namespace = routesOf(cmp.Or(s.Overrides["uri"], c.config.URI))
-	if prefix := strings.Trim(s.properties["prefix"], "/"); prefix != "" {
-		s.namespace += "/" + prefix
+	s.namespaces = routesOf(cmp.Or(s.Overrides["uri"], c.config.URI))
+	if prefix := strings.Trim(s.properties["prefix"], "/"); prefix != "" { // it is already escaped
+		s.namespaces += "/" + prefix
 	}
+	s.namespaces += "/namespaces/"
+	c.session.Store(s)
+	return nil
+}
+
+// urlOf returns the URL of a namespace. The separator is already escaped.
+func (s *session) urlOf(namespace []string) string {
 	separator := cmp.Or(s.properties["namespace-separator"], "%1F")
-	s.namespace += "/namespaces/" + strings.Join(lists.Of(c.namespace, url.PathEscape), separator)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.session = s
-	return s, nil
+	return s.namespaces + strings.Join(lists.Of(namespace, url.PathEscape), separator)
 }
 
 // routesOf returns the URL below which a catalog has its routes.

@@ -1,0 +1,42 @@
+package work
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/locate"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/landing"
+	"github.com/sluice-engine/sluice/plan/survey"
+)
+
+// establish returns the snapshot on which a job commits. If the table must exist before the job writes, establish
+// creates it, and completes the plan with what the catalog states only then.
+func (w *Work) establish(ctx context.Context, t *locate.Opened, s *survey.Survey,
+	j *layout.Job) (*table.Snapshot, error) {
+	snapshot, err := t.Establish(ctx, s.Table.Snapshot)
+	if err != nil {
+		return nil, err
+	}
+	if snapshot != s.Table.Snapshot {
+		j.Notes = append(j.Notes, fmt.Sprintf("table %s was created before its rows were written, because the catalog "+
+			"refuses stage-create", t.Name))
+		if s.Landing != nil {
+			s.Landing.Dir = landing.TableDir(snapshot, s.Spec.ReadList)
+			j.Landing = s.Landing.Receipt()
+		}
+	}
+	for _, note := range snapshot.Notes {
+		if t.Format == model.TableIceberg && !slices.Contains(j.Notes, note) { // such as those about its catalog
+			j.Notes = append(j.Notes, note)
+		}
+	}
+	j.Conf.ToTable.Encryption = snapshot.Encryption // the last stage of a query shares the value
+	if len(snapshot.Encryption) > 0 && w.NoneOlder != nil {
+		err = w.NoneOlder(model.FeatureEncryption.Version())
+	}
+	return snapshot, err
+}
