@@ -134,7 +134,8 @@ func (s *Set) open(ctx context.Context, u storage.URL, g *grant.Grant, e *entry)
 		}
 	}
 	if e.err == nil {
-		if e.bucket, e.err = storage.New(u.Scheme, u.Bucket, backend, s.opt.Config, s.opt.Memory); e.err == nil {
+		e.bucket, e.err = storage.New(u.Scheme, u.Bucket, backend, s.opt.Config, s.opt.Memory)
+		if e.err == nil {
 			e.bucket.SetCaveat(caveat)
 		}
 		return

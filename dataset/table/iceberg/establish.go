@@ -75,7 +75,7 @@ func (t *Table) Establish(ctx context.Context, planned *table.Snapshot) (*table.
 	if !sameFields(s.Fields, planned.Fields) || !sameSpec || !slices.Equal(s.Order, planned.Order) {
 		return nil, model.Failf(model.ReasonConflict, "table %s: %w", t.name, table.ErrOtherLayout)
 	}
-	return s, nil
+	return t.withCaveat(m, s, nil)
 }
 
 // create creates the table, and returns its metadata. If a request gets no answer, or finds the name taken, that is the

@@ -88,7 +88,8 @@ func TestAnOverloadedCatalogGetsItsPause(t *testing.T) {
 		var refusals atomic.Int64
 		catalog.SetRelay(func(r *http.Request, run func() answer) answer {
 			switch {
-			case strings.HasSuffix(r.URL.Path, c.route) && refusals.Add(1) <= 2:
+			case strings.HasSuffix(r.URL.Path, c.route) && refusals.Load() < 2:
+				refusals.Add(1)
 				return c.refusal
 			case strings.HasSuffix(r.URL.Path, "/tokens"):
 				return issued
@@ -131,7 +132,8 @@ func TestACommitIsSentOnceAndDelaysTheNextRequest(t *testing.T) {
 	if err := c.Commit(t.Context(), Commit{}); StatusOf(err) != 503 || *slept != 0 {
 		t.Errorf("got %v after %v, want the answer 503 at once", err, *slept)
 	}
-	if load(t, c); *slept != 9*time.Second {
+	load(t, c)
+	if *slept != 9*time.Second {
 		t.Errorf("the next request has waited %v, want 9 s", *slept)
 	}
 }
@@ -190,6 +192,7 @@ func TestOnlyCredentialHasADefaultScope(t *testing.T) {
 }
 
 func TestTokensOfGoogle(t *testing.T) {
+	t.Setenv("HOME", t.TempDir())
 	var tokens atomic.Int64
 	google := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("X-Goog-User-Project") != "" {
@@ -199,7 +202,6 @@ func TestTokensOfGoogle(t *testing.T) {
 		_, _ = fmt.Fprintf(w, `{"access_token": "t%d", "expires_in": 3600}`, tokens.Add(1))
 	}))
 	t.Cleanup(google.Close)
-	t.Setenv("HOME", t.TempDir())
 	t.Setenv("GCE_METADATA_HOST", strings.TrimPrefix(google.URL, "http://"))
 	file := filepath.Join(t.TempDir(), "user.json")
 	text := fmt.Appendf(nil, `{"type": "authorized_user", "refresh_token": "r", "token_uri": %q}`, google.URL)
