@@ -69,7 +69,7 @@ func (t *Table) Commit(ctx context.Context, change *table.Change, tries table.Tr
 	if len(open) > 0 {
 		return table.Result{}, uncertain(cmp.Or(failure, t.unknown(open[0])))
 	}
-	return r, failure
+	return r, t.conflictIfCleaned(failure)
 }
 
 // uncertain returns an error that does not state how a commit has ended, and nil for nil.
@@ -242,6 +242,9 @@ func (c *committer) try(ctx context.Context) (r table.Result, done bool, err err
 			return table.Result{}, false, nil
 		}
 		r.Notes = append(r.Notes, fmt.Sprintf("version %d is committed, although its write has reported: %v", version, err))
+	}
+	if err := c.checkVisible(ctx, version); err != nil {
+		return table.Result{}, false, err
 	}
 	for i := range actions {
 		count(&r, &actions[i])

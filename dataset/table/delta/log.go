@@ -270,7 +270,7 @@ func (t *Table) unreadable(location string, err error) error {
 		return t.refuse("%s %w; %s", location, err, advice)
 	case errors.Is(err, fs.ErrNotExist):
 		return model.Failf(model.ReasonUser, "the Delta table %s is refused: %s: %w; %s", t.root, location,
-			fs.ErrNotExist, advice)
+			errNotInLog, advice)
 	case errors.Is(err, fs.ErrPermission):
 		return t.refuse("%w", err)
 	case failure.Reason == model.ReasonInput:

@@ -68,6 +68,9 @@ func (c *committer) examineTries(ctx context.Context) (r table.Result, found boo
 
 // resultOf returns the result of the change, which is committed as a version.
 func (c *committer) resultOf(ctx context.Context, version int64) (table.Result, error) {
+	if err := c.checkVisible(ctx, version); err != nil {
+		return table.Result{}, err
+	}
 	r := table.Result{Snapshot: strconv.FormatInt(version, 10)}
 	err := c.t.readJSON(ctx, c.t.inLog(versionName(version, commitEnding)), func(a *action) error {
 		count(&r, a)

@@ -54,8 +54,8 @@ func (t *Table) checkWriters() error {
 		"run at the same time as this job", t.root)
 }
 
-// Read implements table.Table.
-func (t *Table) Read(ctx context.Context, o table.ReadOptions) (*table.Snapshot, error) {
+// readOnce is Read with one listing of the log.
+func (t *Table) readOnce(ctx context.Context, o table.ReadOptions) (*table.Snapshot, error) {
 	if o.Mode != "" {
 		if err := t.checkWriters(); err != nil {
 			return nil, err
