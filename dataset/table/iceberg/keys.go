@@ -100,7 +100,7 @@ func (t *Table) hasKey(m *metadata, key string) (bool, error) {
 	r, found := m.findKey(key)
 	if found && r.relation == severed {
 		return false, model.Failf(model.ReasonUser, "key: the snapshot %d of the table %s has added the rows of this key, "+
-			"but the current history begins at a later snapshot without a parent, as after CREATE OR REPLACE or an expiry. "+
+			"but the current history does not lead to it, as after CREATE OR REPLACE, a rollback or an expiry. "+
 			"Check whether the table has the rows; if not, append them with another --key", r.snapshot, t.name)
 	}
 	return found, nil
@@ -157,10 +157,15 @@ func (l *lineage) voided(expiring []int64) []string {
 // keyProperties returns the properties for some entries. They also get the origins of the keys of release 0.4.0, as far
 // as their snapshots exist.
 func (l *lineage) keyProperties(entries []string) map[string]string {
+	offLine := map[int64]bool{}
+	for _, r := range l.keyRecords() {
+		offLine[r.snapshot] = r.relation == unrelated || r.relation == severed
+	}
 	var origins []string
 	for _, entry := range entries {
 		_, id := parseKeyEntry(entry)
 		if o, known := l.origins[id]; known {
+			o.offLine = offLine[id]
 			origins = append(origins, originEntry(id, o))
 		}
 	}

@@ -16,7 +16,7 @@ import (
 
 // play runs the steps of a history. Snapshots have the numbers of their commits, from 1 on.
 //
-//	a, b     Sluice appends with that key
+//	a, b, d  Sluice appends with that key
 //	+        another writer appends
 //	<N       it makes a snapshot current
 //	-N       it expires a snapshot
@@ -100,7 +100,11 @@ func TestAKeyCountsUnlessMainBypassesIt(t *testing.T) {
 		{history: "a replace b", want: absent},
 		{history: "a replace +", want: refused},
 		{history: "a replace + b +", want: refused},
-		{history: "a replace + expire", want: counts},
+		{history: "a replace + expire", want: refused},
+		{history: "a replace + -1", want: counts},
+		{history: "+ a <1 b + + -1 -2 -3 -4", want: refused, forgets: true},
+		{history: "+ a <1 b <2 d + -1 -2 -3 -4", want: counts, forgets: true},
+		{history: "a + + expire", want: counts, forgets: true},
 		{history: "a old + + -1 -2", want: counts},
 		{history: "+ a old <1 -2", want: absent},
 		{history: "+ b a old <2 -3 -1", want: absent},

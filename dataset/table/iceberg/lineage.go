@@ -10,8 +10,11 @@ import (
 // and its value are durable. Release 0.4.0 leaves it unchanged, so it can lack entries.
 //
 // The entries are separated by spaces. Each has four numbers in base 36, separated by colons: the id of the snapshot,
-// and the sequence, timeMs and parent of its origin. Readers ignore further parts.
+// and the sequence, timeMs and parent of its origin. offLineMark can follow. Readers ignore further parts.
 const originsProperty = "sluice.key-snapshots"
+
+// offLineMark is the fifth part of an entry with origin.offLine.
+const offLineMark = "off"
 
 // The values of origin.parent that are no ids.
 const (
@@ -28,6 +31,8 @@ type origin struct {
 	// timeMs orders the snapshots of version 1, whose sequence numbers are 0. It is 0 for other snapshots.
 	timeMs int64
 	parent int64
+	// offLine reports that main did not lead to the snapshot when Sluice last wrote the property.
+	offLine bool
 }
 
 func originOf(s *snapshot) origin {
@@ -52,6 +57,9 @@ func originEntry(id int64, o origin) string {
 	for _, n := range []int64{id, o.sequence, o.timeMs, o.parent} {
 		parts = append(parts, strconv.FormatInt(n, 36))
 	}
+	if o.offLine {
+		parts = append(parts, offLineMark)
+	}
 	return strings.Join(parts, ":")
 }
 
@@ -68,7 +76,8 @@ func parseOriginEntry(entry string) (id int64, _ origin, ok bool) {
 			return 0, origin{}, false
 		}
 	}
-	return numbers[0], origin{sequence: numbers[1], timeMs: numbers[2], parent: numbers[3]}, true
+	offLine := len(parts) > len(numbers) && parts[len(numbers)] == offLineMark
+	return numbers[0], origin{sequence: numbers[1], timeMs: numbers[2], parent: numbers[3], offLine: offLine}, true
 }
 
 // relation states whether main contains a snapshot.
@@ -79,7 +88,8 @@ const (
 	ancestor
 	expired // the snapshots that would show it have expired
 	// severed means that the snapshot exists, but main begins at a later one without a parent. Either the table was
-	// replaced, or the snapshots between them have expired.
+	// replaced, or the snapshots between them have expired. It also applies if main was seen not to lead to the snapshot,
+	// and the snapshots that would show whether this still holds have expired.
 	severed
 )
 
@@ -108,6 +118,7 @@ func (m *metadata) lineage() *lineage {
 	for id, s := range m.snapshots {
 		o := originOf(s)
 		o.parent = cmp.Or(o.parent, l.origins[id].parent)
+		o.offLine = l.origins[id].offLine
 		l.origins[id] = o
 	}
 	for s := range m.ancestors(m.main) {
@@ -150,7 +161,7 @@ func (l *lineage) relationTo(id int64) relation {
 		return ancestor
 	case l.complete, known && (l.line[o.parent] || l.oldest.compare(o) < 0):
 		return unrelated
-	case l.m.snapshots[id] != nil && l.first.ParentSnapshotID == nil:
+	case o.offLine, l.m.snapshots[id] != nil && l.first.ParentSnapshotID == nil:
 		return severed
 	}
 	return expired

@@ -71,3 +71,13 @@ func TestANameOfTheMappingSelectsOneField(t *testing.T) {
 		t.Errorf("got the notes %q, want one about each name", notes)
 	}
 }
+
+func TestADroppedColumnOfAnotherTypeKeepsItsName(t *testing.T) {
+	w := newWorld(t, nameMapping, `[{"field-id": 3, "names": ["state"]}]`)
+	w.other.Evolve(func(fields []ice.NestedField, _ int) []ice.NestedField { return fields[:2] })
+	notes := w.merge(adding(fieldOf("state", table.Boolean)), func() {})
+	w.hasMapping("[{[state],3}]")
+	if len(notes) != 1 || !strings.Contains(notes[0], "column state of another type") {
+		t.Errorf("got the notes %q, want one about the name", notes)
+	}
+}
