@@ -602,6 +602,8 @@ type JobID = model.JobID
 //		ExpireSnapshots string
 //		// AssumeSafeWriters permits a commit to a Delta table in S3, where it is safe only if all writers use conditions.
 //		AssumeSafeWriters bool
+//		// WillRegenerateManifest permits a commit to a Delta table whose symlink manifest the user then generates again.
+//		WillRegenerateManifest bool
 //		// Replans is the number of earlier plans of the job that another writer of the table has made stale. A job file has no
 //		// such key.
 //		Replans int

@@ -123,6 +123,8 @@ type JobSpec struct {
 	ExpireSnapshots string `json:"expire_snapshots,omitempty"`
 	// AssumeSafeWriters permits a commit to a Delta table in S3, where it is safe only if all writers use conditions.
 	AssumeSafeWriters bool `json:"assume_safe_writers,omitempty"`
+	// WillRegenerateManifest permits a commit to a Delta table whose symlink manifest the user then generates again.
+	WillRegenerateManifest bool `json:"will_regenerate_manifest,omitempty"`
 	// Replans is the number of earlier plans of the job that another writer of the table has made stale. A job file has no
 	// such key.
 	Replans int `json:"replans,omitempty"`

@@ -140,8 +140,29 @@ type TableWriting struct {
 	PlainNames bool `json:"plain_names,omitempty"`
 	// Lengths are the limits for texts in new rows.
 	Lengths []LeafLength `json:"lengths,omitempty"`
+	// BloomFilters are those that the table specifies, in addition to JobSpec.BloomFilter. GroupRows is its limit for the
+	// rows of a row group, or 0. StatedGroupBytes reports that it specifies their size. Executors that ignore these write
+	// the same rows, so they need no feature.
+	BloomFilters     []LeafBloom `json:"bloom_filters,omitempty"`
+	GroupRows        int64       `json:"group_rows,omitempty"`
+	StatedGroupBytes bool        `json:"stated_group_bytes,omitempty"`
 	// Encryption applies to all objects that the job writes in the table, not only to the data files.
 	Encryption []Encryption `json:"encryption,omitempty"`
+}
+
+// ShapesGroups reports whether the table specifies anything for row groups. t may be nil.
+func (t *TableWriting) ShapesGroups() bool {
+	return t != nil && (len(t.BloomFilters) > 0 || t.GroupRows > 0 || t.StatedGroupBytes)
+}
+
+// LeafBloom specifies the Bloom filters of a leaf of the files. Zero values select the defaults.
+type LeafBloom struct {
+	Leaf int `json:"leaf"`
+	// Rate is the share of missing values for which a filter reports that they may exist.
+	Rate float64 `json:"rate,omitempty"`
+	// Values is the number of different values for which a filter is made; by default that in its row group.
+	Values   int64 `json:"values,omitempty"`
+	MaxBytes int64 `json:"max_bytes,omitempty"`
 }
 
 // LeafLength is the most characters that a value in a leaf of JobConf.InputSchema may have.

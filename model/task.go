@@ -206,7 +206,18 @@ func (c *JobConf) RowsOfPiece(rowBytes float64) int64 {
 	if limit := c.Spec.MaxRowsPerFile; limit > 0 && c.Partitioning.Kind != PartitionShuffled {
 		rows = min(rows, limit/PiecesPerUnit)
 	}
-	return min(max(rows, 1), MaxRowGroupRows)
+	return min(max(rows, 1), c.MaxPieceRows())
+}
+
+// groupsPerPiece limits the row groups into which a piece is divided. Their chunks are in memory together.
+const groupsPerPiece = 64
+
+// MaxPieceRows returns the limit of PieceRows.
+func (c *JobConf) MaxPieceRows() int64 {
+	if c.ToTable == nil || c.ToTable.GroupRows == 0 {
+		return MaxRowGroupRows
+	}
+	return min(c.ToTable.GroupRows, MaxRowGroupRows/groupsPerPiece) * groupsPerPiece
 }
 
 // SortsRuns reports whether map tasks sort the rows of each partition as far as they have them. In other jobs that

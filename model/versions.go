@@ -147,6 +147,7 @@ var additions = []addition{
 	{version: VersionRepairs, options: "timeout"},
 	{version: VersionRepairs, features: map[Feature]string{FeatureTextLengths: "new rows for varchar columns"}},
 	{version: VersionRepairs, features: map[Feature]string{FeatureEncryption: "tables with s3.sse.type"}},
+	{version: VersionRepairs, options: "will_regenerate_manifest"},
 }
 
 // Features are all features that this version knows, with a description for messages.

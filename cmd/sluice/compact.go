@@ -78,7 +78,7 @@ stay for earlier snapshots until --expire-snapshots removes them.`,
 	j.option(c, sectionMain, "catalog", catalogHelp+"; DIR is the name of a table in it")
 	j.option(c, sectionMain, "expire_snapshots",
 		"afterwards expire the snapshots of the table that are older than `AGE`, such as 7d, and remove the files that only they need")
-	j.bindSafeWriters(c)
+	j.bindDeltaCommits(c)
 	j.option(c, sectionAdvanced, "name",
 		"`NAME` of the job in lists, receipts and --metrics-file (default the last part of DIR)")
 	j.bindTimeout(c)

@@ -181,13 +181,15 @@ func (j *jobFlags) bindTables(c *cobra.Command) {
 // bindOutTable defines the flags for an output that is a table.
 func (j *jobFlags) bindOutTable(c *cobra.Command) {
 	j.option(c, sectionFiles, "out_table", "write the output to the Iceberg table `NAME` in --catalog, such as db.events")
-	j.bindSafeWriters(c)
+	j.bindDeltaCommits(c)
 }
 
-// bindSafeWriters defines --assume-safe-writers.
-func (j *jobFlags) bindSafeWriters(c *cobra.Command) {
+// bindDeltaCommits defines the flags that permit a commit to a Delta table.
+func (j *jobFlags) bindDeltaCommits(c *cobra.Command) {
 	j.option(c, sectionAdvanced, "assume_safe_writers",
 		"commit to a Delta table in S3: all programs that write it meanwhile use conditional writes, which Spark does not by default")
+	j.option(c, sectionAdvanced, "will_regenerate_manifest",
+		"commit to a Delta table that keeps a symlink manifest: you generate the manifest again after the job")
 }
 
 // bindFileNameColumn defines --file-name-column.

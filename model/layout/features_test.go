@@ -169,6 +169,8 @@ var decisions = map[string]decision{
 	"JobSpec.Replans":           ignored(planned),
 	"Format=delta":              ignored(planned),
 
+	"JobSpec.WillRegenerateManifest": ignored(planned),
+
 	"FileName=" + string(model.BucketFileName): ignored("it is a pattern like all others"),
 }
 

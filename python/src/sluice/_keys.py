@@ -35,6 +35,7 @@ class JobOptions(TLSOptions, total=False):
     out_table: str
     as_of: State
     assume_safe_writers: bool
+    will_regenerate_manifest: bool
     exclude: Names
     new: bool
     read_list: Path | None
@@ -142,6 +143,7 @@ class LayoutOptions(TLSOptions, total=False):
     catalog: str
     out_table: str
     assume_safe_writers: bool
+    will_regenerate_manifest: bool
     drop_directory_names: bool
     merge_schema: bool
     select: Names
@@ -225,6 +227,7 @@ class QueryKeys(TLSOptions, total=False):
     out_table: str
     as_of: State
     assume_safe_writers: bool
+    will_regenerate_manifest: bool
     exclude: Names
     file_name_column: str
     merge_schema: bool
@@ -296,6 +299,7 @@ class CompactOptions(TLSOptions, total=False):
     catalog: str
     expire_snapshots: str
     assume_safe_writers: bool
+    will_regenerate_manifest: bool
     where: str
     on_bad_file: Literal["fail", "leave", "skip"]
     sort_within: Names

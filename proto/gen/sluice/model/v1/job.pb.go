@@ -191,6 +191,8 @@ type JobSpec struct {
 	ExpireSnapshots string `protobuf:"bytes,603,opt,name=expire_snapshots,json=expireSnapshots" json:"expire_snapshots,omitempty"`
 	// Whether a commit to a Delta table in S3 is permitted.
 	AssumeSafeWriters bool `protobuf:"varint,604,opt,name=assume_safe_writers,json=assumeSafeWriters" json:"assume_safe_writers,omitempty"`
+	// Whether a commit to a Delta table with a symlink manifest is permitted.
+	WillRegenerateManifest bool `protobuf:"varint,1740,opt,name=will_regenerate_manifest,json=willRegenerateManifest" json:"will_regenerate_manifest,omitempty"`
 	// Whether an overwrite in place may dissolve directories whose names are no columns.
 	DropDirectoryNames bool `protobuf:"varint,740,opt,name=drop_directory_names,json=dropDirectoryNames" json:"drop_directory_names,omitempty"`
 	// The number of earlier plans of the job that another writer of the table has made stale.
@@ -799,6 +801,13 @@ func (x *JobSpec) GetExpireSnapshots() string {
 func (x *JobSpec) GetAssumeSafeWriters() bool {
 	if x != nil {
 		return x.AssumeSafeWriters
+	}
+	return false
+}
+
+func (x *JobSpec) GetWillRegenerateManifest() bool {
+	if x != nil {
+		return x.WillRegenerateManifest
 	}
 	return false
 }
@@ -2897,7 +2906,7 @@ var File_sluice_model_v1_job_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xd5\x14\n" +
+	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\x90\x15\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -2996,7 +3005,8 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\tout_table\x18\xd9\x04 \x01(\tR\boutTable\x12\x14\n" +
 	"\x05as_of\x18\xda\x04 \x01(\tR\x04asOf\x12*\n" +
 	"\x10expire_snapshots\x18\xdb\x04 \x01(\tR\x0fexpireSnapshots\x12/\n" +
-	"\x13assume_safe_writers\x18\xdc\x04 \x01(\bR\x11assumeSafeWriters\x121\n" +
+	"\x13assume_safe_writers\x18\xdc\x04 \x01(\bR\x11assumeSafeWriters\x129\n" +
+	"\x18will_regenerate_manifest\x18\xcc\r \x01(\bR\x16willRegenerateManifest\x121\n" +
 	"\x14drop_directory_names\x18\xe4\x05 \x01(\bR\x12dropDirectoryNames\x12\x19\n" +
 	"\areplans\x18\xdd\x04 \x01(\x03R\areplans\"6\n" +
 	"\n" +

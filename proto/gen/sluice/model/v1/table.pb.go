@@ -696,6 +696,12 @@ type TableWriting struct {
 	PlainNames bool `protobuf:"varint,1620,opt,name=plain_names,json=plainNames" json:"plain_names,omitempty"`
 	// The limits for texts in new rows.
 	Lengths []*LeafLength `protobuf:"bytes,1621,rep,name=lengths" json:"lengths,omitempty"`
+	// The leaves for which the table specifies Bloom filters.
+	BloomFilters []*LeafBloom `protobuf:"bytes,1741,rep,name=bloom_filters,json=bloomFilters" json:"bloom_filters,omitempty"`
+	// The most rows of a row group; 0 if the table has no limit.
+	GroupRows int64 `protobuf:"varint,1742,opt,name=group_rows,json=groupRows" json:"group_rows,omitempty"`
+	// Whether the table specifies the size of row groups.
+	StatedGroupBytes bool `protobuf:"varint,1743,opt,name=stated_group_bytes,json=statedGroupBytes" json:"stated_group_bytes,omitempty"`
 	// How the objects that the job writes in the table are encrypted.
 	Encryption    []*Encryption `protobuf:"bytes,1680,rep,name=encryption" json:"encryption,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -788,11 +794,105 @@ func (x *TableWriting) GetLengths() []*LeafLength {
 	return nil
 }
 
+func (x *TableWriting) GetBloomFilters() []*LeafBloom {
+	if x != nil {
+		return x.BloomFilters
+	}
+	return nil
+}
+
+func (x *TableWriting) GetGroupRows() int64 {
+	if x != nil {
+		return x.GroupRows
+	}
+	return 0
+}
+
+func (x *TableWriting) GetStatedGroupBytes() bool {
+	if x != nil {
+		return x.StatedGroupBytes
+	}
+	return false
+}
+
 func (x *TableWriting) GetEncryption() []*Encryption {
 	if x != nil {
 		return x.Encryption
 	}
 	return nil
+}
+
+// LeafBloom specifies the Bloom filters of a leaf. Zero values select the defaults.
+type LeafBloom struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The index of the leaf in the files.
+	Leaf int64 `protobuf:"varint,1,opt,name=leaf" json:"leaf,omitempty"`
+	// The share of missing values for which a filter reports that they may exist.
+	Rate float64 `protobuf:"fixed64,2,opt,name=rate" json:"rate,omitempty"`
+	// The number of different values for which a filter is made.
+	Values int64 `protobuf:"varint,3,opt,name=values" json:"values,omitempty"`
+	// The most bytes of a filter.
+	MaxBytes      int64 `protobuf:"varint,4,opt,name=max_bytes,json=maxBytes" json:"max_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeafBloom) Reset() {
+	*x = LeafBloom{}
+	mi := &file_sluice_model_v1_table_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeafBloom) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeafBloom) ProtoMessage() {}
+
+func (x *LeafBloom) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_table_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeafBloom.ProtoReflect.Descriptor instead.
+func (*LeafBloom) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *LeafBloom) GetLeaf() int64 {
+	if x != nil {
+		return x.Leaf
+	}
+	return 0
+}
+
+func (x *LeafBloom) GetRate() float64 {
+	if x != nil {
+		return x.Rate
+	}
+	return 0
+}
+
+func (x *LeafBloom) GetValues() int64 {
+	if x != nil {
+		return x.Values
+	}
+	return 0
+}
+
+func (x *LeafBloom) GetMaxBytes() int64 {
+	if x != nil {
+		return x.MaxBytes
+	}
+	return 0
 }
 
 // LeafLength limits the texts in a leaf.
@@ -808,7 +908,7 @@ type LeafLength struct {
 
 func (x *LeafLength) Reset() {
 	*x = LeafLength{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -820,7 +920,7 @@ func (x *LeafLength) String() string {
 func (*LeafLength) ProtoMessage() {}
 
 func (x *LeafLength) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -833,7 +933,7 @@ func (x *LeafLength) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeafLength.ProtoReflect.Descriptor instead.
 func (*LeafLength) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{9}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *LeafLength) GetLeaf() int64 {
@@ -865,7 +965,7 @@ type Encryption struct {
 
 func (x *Encryption) Reset() {
 	*x = Encryption{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -877,7 +977,7 @@ func (x *Encryption) String() string {
 func (*Encryption) ProtoMessage() {}
 
 func (x *Encryption) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -890,7 +990,7 @@ func (x *Encryption) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Encryption.ProtoReflect.Descriptor instead.
 func (*Encryption) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{10}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Encryption) GetDir() string {
@@ -929,7 +1029,7 @@ type MetricsMode struct {
 
 func (x *MetricsMode) Reset() {
 	*x = MetricsMode{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -941,7 +1041,7 @@ func (x *MetricsMode) String() string {
 func (*MetricsMode) ProtoMessage() {}
 
 func (x *MetricsMode) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -954,7 +1054,7 @@ func (x *MetricsMode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricsMode.ProtoReflect.Descriptor instead.
 func (*MetricsMode) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{11}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *MetricsMode) GetCounts() bool {
@@ -991,7 +1091,7 @@ type LeafDefault struct {
 
 func (x *LeafDefault) Reset() {
 	*x = LeafDefault{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1003,7 +1103,7 @@ func (x *LeafDefault) String() string {
 func (*LeafDefault) ProtoMessage() {}
 
 func (x *LeafDefault) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1016,7 +1116,7 @@ func (x *LeafDefault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeafDefault.ProtoReflect.Descriptor instead.
 func (*LeafDefault) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{12}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *LeafDefault) GetLeaf() int64 {
@@ -1046,7 +1146,7 @@ type SortOrder struct {
 
 func (x *SortOrder) Reset() {
 	*x = SortOrder{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1058,7 +1158,7 @@ func (x *SortOrder) String() string {
 func (*SortOrder) ProtoMessage() {}
 
 func (x *SortOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1071,7 +1171,7 @@ func (x *SortOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SortOrder.ProtoReflect.Descriptor instead.
 func (*SortOrder) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{13}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SortOrder) GetDescending() bool {
@@ -1103,7 +1203,7 @@ type PartitionField struct {
 
 func (x *PartitionField) Reset() {
 	*x = PartitionField{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1115,7 +1215,7 @@ func (x *PartitionField) String() string {
 func (*PartitionField) ProtoMessage() {}
 
 func (x *PartitionField) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1128,7 +1228,7 @@ func (x *PartitionField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionField.ProtoReflect.Descriptor instead.
 func (*PartitionField) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{14}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PartitionField) GetSource() []string {
@@ -1179,7 +1279,7 @@ type TableReceipt struct {
 
 func (x *TableReceipt) Reset() {
 	*x = TableReceipt{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1191,7 +1291,7 @@ func (x *TableReceipt) String() string {
 func (*TableReceipt) ProtoMessage() {}
 
 func (x *TableReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1204,7 +1304,7 @@ func (x *TableReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableReceipt.ProtoReflect.Descriptor instead.
 func (*TableReceipt) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{15}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *TableReceipt) GetFormat() string {
@@ -1326,7 +1426,7 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\bsequence\x18\x04 \x01(\x03R\bsequence\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\tR\tpartition\x12\x16\n" +
 	"\x06global\x18\x06 \x01(\bR\x06global\x12\x10\n" +
-	"\x03ids\x18\a \x03(\x03R\x03ids\"\x8e\x03\n" +
+	"\x03ids\x18\a \x03(\x03R\x03ids\"\x9f\x04\n" +
 	"\fTableWriting\x12\x1f\n" +
 	"\vfile_schema\x18\x01 \x01(\fR\n" +
 	"fileSchema\x126\n" +
@@ -1338,10 +1438,19 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\vnanoseconds\x18\xc8\x06 \x01(\tR\vnanoseconds\x12 \n" +
 	"\vplain_names\x18\xd4\f \x01(\bR\n" +
 	"plainNames\x126\n" +
-	"\alengths\x18\xd5\f \x03(\v2\x1b.sluice.model.v1.LeafLengthR\alengths\x12<\n" +
+	"\alengths\x18\xd5\f \x03(\v2\x1b.sluice.model.v1.LeafLengthR\alengths\x12@\n" +
+	"\rbloom_filters\x18\xcd\r \x03(\v2\x1a.sluice.model.v1.LeafBloomR\fbloomFilters\x12\x1e\n" +
+	"\n" +
+	"group_rows\x18\xce\r \x01(\x03R\tgroupRows\x12-\n" +
+	"\x12stated_group_bytes\x18\xcf\r \x01(\bR\x10statedGroupBytes\x12<\n" +
 	"\n" +
 	"encryption\x18\x90\r \x03(\v2\x1b.sluice.model.v1.EncryptionR\n" +
-	"encryption\"2\n" +
+	"encryption\"h\n" +
+	"\tLeafBloom\x12\x12\n" +
+	"\x04leaf\x18\x01 \x01(\x03R\x04leaf\x12\x12\n" +
+	"\x04rate\x18\x02 \x01(\x01R\x04rate\x12\x16\n" +
+	"\x06values\x18\x03 \x01(\x03R\x06values\x12\x1b\n" +
+	"\tmax_bytes\x18\x04 \x01(\x03R\bmaxBytes\"2\n" +
 	"\n" +
 	"LeafLength\x12\x12\n" +
 	"\x04leaf\x18\x01 \x01(\x03R\x04leaf\x12\x10\n" +
@@ -1392,7 +1501,7 @@ func file_sluice_model_v1_table_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_table_proto_rawDescData
 }
 
-var file_sluice_model_v1_table_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_sluice_model_v1_table_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_sluice_model_v1_table_proto_goTypes = []any{
 	(*TableReading)(nil),   // 0: sluice.model.v1.TableReading
 	(*TableColumns)(nil),   // 1: sluice.model.v1.TableColumns
@@ -1403,13 +1512,14 @@ var file_sluice_model_v1_table_proto_goTypes = []any{
 	(*DeletionVector)(nil), // 6: sluice.model.v1.DeletionVector
 	(*EqualityDelete)(nil), // 7: sluice.model.v1.EqualityDelete
 	(*TableWriting)(nil),   // 8: sluice.model.v1.TableWriting
-	(*LeafLength)(nil),     // 9: sluice.model.v1.LeafLength
-	(*Encryption)(nil),     // 10: sluice.model.v1.Encryption
-	(*MetricsMode)(nil),    // 11: sluice.model.v1.MetricsMode
-	(*LeafDefault)(nil),    // 12: sluice.model.v1.LeafDefault
-	(*SortOrder)(nil),      // 13: sluice.model.v1.SortOrder
-	(*PartitionField)(nil), // 14: sluice.model.v1.PartitionField
-	(*TableReceipt)(nil),   // 15: sluice.model.v1.TableReceipt
+	(*LeafBloom)(nil),      // 9: sluice.model.v1.LeafBloom
+	(*LeafLength)(nil),     // 10: sluice.model.v1.LeafLength
+	(*Encryption)(nil),     // 11: sluice.model.v1.Encryption
+	(*MetricsMode)(nil),    // 12: sluice.model.v1.MetricsMode
+	(*LeafDefault)(nil),    // 13: sluice.model.v1.LeafDefault
+	(*SortOrder)(nil),      // 14: sluice.model.v1.SortOrder
+	(*PartitionField)(nil), // 15: sluice.model.v1.PartitionField
+	(*TableReceipt)(nil),   // 16: sluice.model.v1.TableReceipt
 }
 var file_sluice_model_v1_table_proto_depIdxs = []int32{
 	1,  // 0: sluice.model.v1.TableReading.columns:type_name -> sluice.model.v1.TableColumns
@@ -1420,15 +1530,16 @@ var file_sluice_model_v1_table_proto_depIdxs = []int32{
 	4,  // 5: sluice.model.v1.TableFile.constants:type_name -> sluice.model.v1.TableConstant
 	5,  // 6: sluice.model.v1.TableFile.positions:type_name -> sluice.model.v1.DeleteFile
 	6,  // 7: sluice.model.v1.TableFile.vector:type_name -> sluice.model.v1.DeletionVector
-	11, // 8: sluice.model.v1.TableWriting.metrics:type_name -> sluice.model.v1.MetricsMode
-	12, // 9: sluice.model.v1.TableWriting.defaults:type_name -> sluice.model.v1.LeafDefault
-	9,  // 10: sluice.model.v1.TableWriting.lengths:type_name -> sluice.model.v1.LeafLength
-	10, // 11: sluice.model.v1.TableWriting.encryption:type_name -> sluice.model.v1.Encryption
-	12, // [12:12] is the sub-list for method output_type
-	12, // [12:12] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	12, // 8: sluice.model.v1.TableWriting.metrics:type_name -> sluice.model.v1.MetricsMode
+	13, // 9: sluice.model.v1.TableWriting.defaults:type_name -> sluice.model.v1.LeafDefault
+	10, // 10: sluice.model.v1.TableWriting.lengths:type_name -> sluice.model.v1.LeafLength
+	9,  // 11: sluice.model.v1.TableWriting.bloom_filters:type_name -> sluice.model.v1.LeafBloom
+	11, // 12: sluice.model.v1.TableWriting.encryption:type_name -> sluice.model.v1.Encryption
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_table_proto_init() }
@@ -1442,7 +1553,7 @@ func file_sluice_model_v1_table_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_table_proto_rawDesc), len(file_sluice_model_v1_table_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
