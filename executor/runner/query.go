@@ -84,7 +84,7 @@ func (r *attempt) copiesResult() bool {
 	unpartitioned := r.Spec.Kind != model.TaskMap && p.Kind == model.PartitionNone
 	return c.Verbatim && (unpartitioned || p.RowGroups) &&
 		len(c.SortBy) == 0 && !c.RecordOutput() &&
-		c.Spec.MaxRowsPerFile == 0 && len(c.Spec.BloomFilter) == 0
+		c.Spec.MaxRowsPerFile == 0 && len(c.Spec.BloomFilter) == 0 && !c.ToTable.ShapesGroups()
 }
 
 // encoding returns the options of COPY for the codec and the size of row groups.

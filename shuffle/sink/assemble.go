@@ -127,6 +127,19 @@ func (a *assembler) append(p Piece) (kept bool, err error) {
 	if p.Rows == 0 {
 		return false, nil
 	}
+	if len(p.Chunks) != len(a.w.leaves) {
+		return false, model.Failf(model.ReasonCorruption,
+			"map output %s: a piece of partition %s has %d columns, the output %d",
+			p.From, a.key, len(p.Chunks), len(a.w.leaves))
+	}
+	if rows := a.partRows(p); rows != nil {
+		return false, a.appendDivided(p, rows)
+	}
+	return a.appendWhole(p)
+}
+
+// appendWhole is append for a piece that is not divided.
+func (a *assembler) appendWhole(p Piece) (kept bool, err error) {
 	if a.w.records == nil && a.groupRows > 0 && a.endsBefore(a.w.sizeOf(p)) {
 		a.enter()
 		if err := a.endGroup(); err != nil {
@@ -139,11 +152,6 @@ func (a *assembler) append(p Piece) (kept bool, err error) {
 		if err := a.endFile(); err != nil {
 			return false, err
 		}
-	}
-	if len(p.Chunks) != len(a.w.leaves) {
-		return false, model.Failf(model.ReasonCorruption,
-			"map output %s: a piece of partition %s has %d columns, the output %d",
-			p.From, a.key, len(p.Chunks), len(a.w.leaves))
 	}
 	if a.w.records != nil {
 		return false, a.appendRecords(p)
@@ -188,7 +196,7 @@ func (a *assembler) append(p Piece) (kept bool, err error) {
 	endsGroup := size+piece/2 >= a.w.cfg.Conf.RowGroupBytes || a.groupRows+p.Rows/2 >= model.MaxRowGroupRows
 	rest := p.Left - p.Rows
 	a.full = a.ends(a.file.pos+size, piece, rest)
-	if !a.full && !endsGroup {
+	if !a.full && !endsGroup && !a.hasAllRows() {
 		return true, nil
 	}
 	share := float64(piece) / float64(max(size, 1))

@@ -1,6 +1,9 @@
 package sink
 
 import (
+	"cmp"
+	"math"
+	"math/bits"
 	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
@@ -10,25 +13,57 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 )
 
 // A Bloom filter shows a reader that no row of a row group has a value (BloomFilter.md of the Parquet format). For one
 // of a hundred missing values the filter reports that it may exist. The rate is higher in row groups with so many
-// different values that the filter would exceed maxBloomBytes.
+// different values that the filter would exceed maxBloomBytes. A table can specify other numbers.
 const (
 	bloomMistakes = 0.01
 	maxBloomBytes = 1 << 20
 )
 
-// bloomLeaves returns the leaves of some columns that can have a filter.
-func (w *Writer) bloomLeaves(columns []string) (leaves []int) {
+// bloomLeaves returns the filters that the table or the job specifies, for the leaves that can have one.
+func (w *Writer) bloomLeaves() (filters []model.LeafBloom) {
+	conf := &w.cfg.Conf
+	var ofTable []model.LeafBloom
+	if conf.ToTable != nil {
+		ofTable = conf.ToTable.BloomFilters
+	}
 	for i, leaf := range w.leaves {
-		if bloomable(leaf) && slices.Contains(columns, leaf.ColumnPath()[0]) {
-			leaves = append(leaves, i)
+		f := model.LeafBloom{Leaf: i}
+		k := slices.IndexFunc(ofTable, func(f model.LeafBloom) bool { return f.Leaf == i })
+		if k >= 0 {
+			f = ofTable[k]
+		}
+		asked := k >= 0 || slices.Contains(conf.Spec.BloomFilter, leaf.ColumnPath()[0])
+		if asked && bloomable(leaf) && hasOwnPath(w.footers.schema, i) {
+			filters = append(filters, f)
 		}
 	}
-	return leaves
+	// The filters of a row group are in memory together with it, so a table cannot make them larger than that.
+	group := max(conf.RowGroupBytes, int64(model.DefaultRowGroupSize))
+	for i := range filters {
+		f := &filters[i]
+		f.Rate = cmp.Or(f.Rate, bloomMistakes)
+		most := min(cmp.Or(f.MaxBytes, maxBloomBytes), max(group/int64(len(filters)), maxBloomBytes))
+		f.MaxBytes = 1 << (bits.Len64(uint64(most)) - 1) // arrow-go would round up to a power of two
+	}
+	return filters
+}
+
+// hasOwnPath reports whether no other leaf has the path of a leaf, as the column "a.b" and the field b of a do.
+// arrow-go assigns filters by their paths, and a filter of another leaf would make readers skip rows.
+func hasOwnPath(s *schema.Schema, leaf int) bool {
+	path := s.Column(leaf).Path()
+	for i := range s.NumColumns() {
+		if i != leaf && s.Column(i).Path() == path {
+			return false
+		}
+	}
+	return true
 }
 
 // maxDecimal is the highest precision of decimals that DuckDB reads as decimals.
@@ -54,43 +89,97 @@ func (a *assembler) filters(chunks []block.Chunk) (map[string]metadata.BloomFilt
 	}
 	filters := make(map[string]metadata.BloomFilterBuilder, len(a.w.bloom))
 	var d page.Decoder
-	for _, i := range a.w.bloom {
-		v := vector.New(a.w.leaves[i])
-		if err := block.DecodeChunk(&d, v.Leaf, &chunks[i], v); err != nil {
+	var batches block.Batches
+	for _, spec := range a.w.bloom {
+		c, leaf := &chunks[spec.Leaf], a.w.leaves[spec.Leaf]
+		b := newFilterBuilder(spec, leaf, c.Levels-c.Nulls)
+		if err := block.DecodeBatches(&d, leaf, c, &batches, decodedRows, b.add); err != nil {
 			return nil, err
 		}
-		filters[a.w.footers.schema.Column(i).Path()] = bloomFilter(v)
+		filters[a.w.footers.schema.Column(spec.Leaf).Path()] = b.finish()
 	}
 	return filters, nil
 }
 
-// bloomFilter returns a filter for the values of a vector. Its size depends on the number of different values.
-func bloomFilter(v *vector.Vector) metadata.BloomFilterBuilder {
-	hasher := metadata.NewBloomFilter(0, 0, memory.DefaultAllocator).Hasher()
-	order := page.OrderOf(v.Leaf)
-	var hashes []uint64
-	add := func(b []byte) {
-		hashes = append(hashes, hasher.Sum64(b))
-		for _, equal := range order.Equal(b) {
-			hashes = append(hashes, hasher.Sum64(equal))
-		}
+// maxCounted limits the hashes that are kept to count the different values of a chunk. Half as many need a filter of
+// maxBloomBytes already.
+const maxCounted = 1 << 20
+
+// filterBuilder makes the filter of a chunk. Its size depends on the number of different values.
+type filterBuilder struct {
+	spec   model.LeafBloom
+	order  page.Order
+	hasher metadata.Hasher
+	values int64 // of the chunk
+
+	hashes     []uint64                    // not in the filter yet
+	filter     metadata.BloomFilterBuilder // nil until its size is decided
+	dictionary bool                        // that of the chunk is added
+}
+
+func newFilterBuilder(spec model.LeafBloom, leaf *schema.Column, values int64) *filterBuilder {
+	b := &filterBuilder{spec: spec, order: page.OrderOf(leaf), values: values,
+		hasher: metadata.NewBloomFilter(0, 0, memory.DefaultAllocator).Hasher()}
+	if spec.Values > 0 {
+		b.begin(spec.Values)
 	}
-	if dict := v.Values.Dict; dict != nil {
-		for k := range dict.N {
-			add(dict.Values.At(k))
-		}
-	} else {
+	return b
+}
+
+// begin makes the filter for a number of different values.
+func (b *filterBuilder) begin(values int64) {
+	b.filter = metadata.NewBloomFilterFromNDVAndFPP(uint32(min(values, math.MaxUint32)), b.spec.Rate, b.spec.MaxBytes,
+		memory.DefaultAllocator)
+}
+
+// add adds the next batch of the chunk.
+func (b *filterBuilder) add(v *vector.Vector) error {
+	switch dict := v.Values.Dict; {
+	case dict == nil:
 		for i := range v.NumLevels() {
 			if v.Present(i) {
-				add(v.Values.At(i))
+				b.addValue(v.Values.At(i))
 			}
 		}
+	case !b.dictionary:
+		b.dictionary = true
+		for k := range dict.N {
+			b.addValue(dict.Values.At(k))
+		}
 	}
-	slices.Sort(hashes)
-	hashes = slices.Compact(hashes)
-	f := metadata.NewBloomFilterFromNDVAndFPP(uint32(len(hashes)), bloomMistakes, maxBloomBytes, memory.DefaultAllocator)
-	f.InsertBulk(hashes)
-	return f
+	return nil
+}
+
+func (b *filterBuilder) addValue(value []byte) {
+	b.hashes = append(b.hashes, b.hasher.Sum64(value))
+	for _, equal := range b.order.Equal(value) {
+		b.hashes = append(b.hashes, b.hasher.Sum64(equal))
+	}
+	if len(b.hashes) < maxCounted {
+		return
+	}
+	if b.filter == nil && b.count() > maxCounted/2 {
+		b.begin(b.values)
+	}
+	if b.filter != nil {
+		b.filter.InsertBulk(b.hashes)
+		b.hashes = b.hashes[:0]
+	}
+}
+
+// count removes repeated hashes, and returns the number of the others.
+func (b *filterBuilder) count() int64 {
+	slices.Sort(b.hashes)
+	b.hashes = slices.Compact(b.hashes)
+	return int64(len(b.hashes))
+}
+
+func (b *filterBuilder) finish() metadata.BloomFilterBuilder {
+	if b.filter == nil {
+		b.begin(b.count())
+	}
+	b.filter.InsertBulk(b.hashes)
+	return b.filter
 }
 
 // writeFilters writes the filters of a row group after it, and adds them to the footer. arrow-go does this for each row

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/apache/arrow-go/v18/parquet/file"
+	"github.com/apache/arrow-go/v18/parquet/metadata"
 
 	"github.com/sluice-engine/sluice/columns/page"
-	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 )
@@ -15,9 +15,31 @@ import (
 // TestAFilterOfNothing makes the filter of a column with only nulls.
 func TestAFilterOfNothing(t *testing.T) {
 	leaf := testSchema(t).Column(0)
-	f := bloomFilter(vector.New(leaf))
+	f := newFilterBuilder(model.LeafBloom{Rate: bloomMistakes, MaxBytes: maxBloomBytes}, leaf, 0).finish()
 	if f.Size() == 0 {
 		t.Error("it has no bytes")
+	}
+}
+
+// TestAFilterOfMoreValuesThanAreCounted adds values before and after the size of the filter is decided.
+//
+//sluice:part e2e
+func TestAFilterOfMoreValuesThanAreCounted(t *testing.T) {
+	const values = maxCounted + 1000
+	b := newFilterBuilder(model.LeafBloom{Rate: bloomMistakes, MaxBytes: 8 << 20}, testSchema(t).Column(0), values)
+	value := func(i int) []byte { return binary.LittleEndian.AppendUint64(nil, uint64(i)) }
+	for i := range values {
+		b.addValue(value(i))
+	}
+	kept := len(b.hashes)
+	f := b.finish().(metadata.BloomFilter)
+	if f.Size() != 2<<20 || kept != 1000 {
+		t.Errorf("got a filter of %d bytes and %d kept hashes, want 2 MiB and 1000", f.Size(), kept)
+	}
+	for i := range values {
+		if !f.CheckHash(f.Hasher().Sum64(value(i))) {
+			t.Fatalf("the filter lacks the value %d", i)
+		}
 	}
 }
 

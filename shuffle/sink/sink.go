@@ -61,9 +61,9 @@ type Writer struct {
 	codec   page.Codec
 	leaves  []*schema.Column
 	names   naming
-	bloom   []int    // leaves that get Bloom filters
-	records *records // for other formats than Parquet; otherwise nil
-	table   *table   // nil unless the files are added to a table
+	bloom   []model.LeafBloom // without zero values, except for Values
+	records *records          // for other formats than Parquet; otherwise nil
+	table   *table            // nil unless the files are added to a table
 	footers *footers
 	// categories are the leaves whose dictionaries the plan specifies.
 	categories []category
@@ -160,7 +160,7 @@ func New(c Config) (*Writer, error) {
 	w.manifest.fs, w.manifest.path = c.FS, w.names.manifest()
 	w.leaves = parquet.Leaves(c.Schema)
 	w.categories = w.findCategories()
-	w.bloom = w.bloomLeaves(c.Conf.Spec.BloomFilter)
+	w.bloom = w.bloomLeaves()
 	w.writers = make(chan struct{}, cmp.Or(c.Conf.Spec.WritersPerTask, max(c.Threads, 1)+model.DefaultWritersPerTask))
 	return w, w.findEarlier()
 }
