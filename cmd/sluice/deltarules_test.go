@@ -66,9 +66,10 @@ func TestTheLengthOfVarcharIsChecked(t *testing.T) {
 func TestAUniFormTableIsOnlyRead(t *testing.T) {
 	for formats, readable := range map[string]bool{"hudi, Iceberg": true, "hudi": false, "": false} {
 		t.Chdir(t.TempDir())
-		createDelta(t, "", `"delta.universalFormat.enabledFormats":"`+formats+`"`,
-			`{"name":"id","type":"long","nullable":true,"metadata":{}}`)
+		const id = `{"name":"id","type":"long","nullable":true,"metadata":{}}`
+		createDelta(t, "", "", id)
 		must(t, appendTo(writeText(t, "a.csv", "id\n7\n"))...)
+		createDelta(t, "", `"delta.universalFormat.enabledFormats":"`+formats+`"`, id)
 		writeText(t, "mart/metadata/00001-a.metadata.json", "{}")
 		refused := [][]string{{"compact", "mart"}, appendTo("a.csv")}
 		if read := []string{"repartition", "mart", "--out", "copy", "--no-shuffle"}; readable {

@@ -34,6 +34,9 @@ type Snapshot struct {
 	TargetBytes int64
 	Codec       string
 	Properties  map[string]string
+	// SettingNotes name the settings that the commit does not follow. They are set only for a caller that is going to
+	// commit.
+	SettingNotes []string
 	// Encryption applies to all new objects. It is set only for a caller that is going to commit.
 	Encryption []model.Encryption
 

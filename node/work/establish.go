@@ -29,7 +29,7 @@ func (w *Work) establish(ctx context.Context, t *locate.Opened, s *survey.Survey
 			j.Landing = s.Landing.Receipt()
 		}
 	}
-	for _, note := range snapshot.Notes {
+	for _, note := range slices.Concat(snapshot.Notes, snapshot.SettingNotes) {
 		if t.Format == model.TableIceberg && !slices.Contains(j.Notes, note) { // such as those about its catalog
 			j.Notes = append(j.Notes, note)
 		}

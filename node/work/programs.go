@@ -20,8 +20,11 @@ import (
 
 // lookAtPrograms plans a job with programs.
 func (w *Work) lookAtPrograms(ctx context.Context, a core.PlanJob, slots int,
-	_ int64) (s *survey.Survey, j layout.Job, err error) {
+	memory int64) (s *survey.Survey, j layout.Job, err error) {
 	err = w.programs(ctx, a.Spec, slots, func(job *stages.Job) error {
+		if w.Memory == 0 {
+			job.Result = job.Result.WithGroupsForAttempts(memory)
+		}
 		s = job.Result
 		if s.Nothing != "" {
 			j = layout.Job{Nothing: s.Nothing}
@@ -73,6 +76,9 @@ func (w *Work) programs(ctx context.Context, spec model.JobSpec, slots int, f fu
 		return err
 	}
 	job.Notes = append(job.Notes, notes...)
+	if w.Memory > 0 {
+		job.Result = job.Result.WithGroupsForProcess(w.Memory)
+	}
 	return f(job)
 }
 

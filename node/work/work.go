@@ -174,7 +174,7 @@ func (w *Work) look(ctx context.Context, a core.PlanJob, slots int,
 		s = s.WithSortedParts()
 	}
 	if w.Memory == 0 {
-		slots = s.ClusterSlots(slots)
+		s, slots = s.WithGroupsForAttempts(memory), s.ClusterSlots(slots)
 	}
 	j, err := s.Tasks(a.Job, plan.UUID(s, a.UUID), slots, w.Execution)
 	j.Store = store

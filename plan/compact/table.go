@@ -68,7 +68,7 @@ func selectTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, ref locat
 	}
 	t.output, t.notes = survey.ApplyTable(&t.spec, t.snapshot)
 	t.output.Fields, t.output.Opened = rewrittenFields(t.snapshot), t.opened
-	t.notes = append(t.notes, t.snapshot.Notes...)
+	t.notes = slices.Concat(t.notes, t.snapshot.Notes, t.output.ApplySettings(&t.spec, spec.RowGroupSize))
 	files, err := source.Selected(t.snapshot, selector)
 	if err != nil {
 		return nil, err

@@ -215,18 +215,38 @@ func checkFiles(ctx context.Context, reader *datafile.Table, o datafile.Options,
 // decide selects the files to rewrite among those that can be read.
 func (t *tableSelection) decide() []layout.Compaction {
 	files := lists.Of(t.files, func(f tableFile) layout.File { return f.layout })
-	groupBytes := t.spec.RowGroupBytes(len(table.Leaves(t.output.Fields)))
 	quiet, onlyQuiet := t.spec.QuietTime()
 	isRecent := func(i int) bool { return time.Since(time.Unix(0, files[i].ModTime)) < quiet }
 	return lists.Of(t.partitions, func(p partition) layout.Compaction {
 		usable := slices.DeleteFunc(slices.Clone(p.files), func(i int) bool { return !t.files[i].usable() })
-		c := layout.CompactPartition(p.dir, usable, files, int64(t.spec.TargetFileSize), groupBytes)
+		c := layout.CompactPartition(p.dir, usable, files, int64(t.spec.TargetFileSize), t.groupBytes(usable))
 		t.addUnusable(&c, p)
 		if onlyQuiet && slices.ContainsFunc(usable, isRecent) {
 			exclude(&c, "it has recent files")
 		}
 		return c
 	})
+}
+
+// groupBytes returns the size against which the row groups of some files count as too small. A compaction must not
+// choose its own files again, whose row groups can be smaller than the table specifies: because of the memory limit, or
+// because of the table's limit for their rows.
+func (t *tableSelection) groupBytes(files []int) int64 {
+	leaves := len(table.Leaves(t.output.Fields))
+	bytes, stated := t.spec.RowGroupBytes(leaves), t.output.Files
+	if stated.GroupBytes > 0 {
+		bytes = min(bytes, int64(model.DefaultRowGroupSize))
+	}
+	for _, i := range files {
+		if f := &t.files[i]; 0 < stated.GroupRows && stated.GroupRows < f.rows {
+			var all int64
+			for _, g := range f.layout.RowGroups {
+				all += g.Bytes
+			}
+			bytes = min(bytes, int64(float64(all)/float64(f.rows)*float64(stated.GroupRows)))
+		}
+	}
+	return bytes
 }
 
 // addUnusable adds the files that cannot be rewritten to the figures of their partition. A damaged one excludes the

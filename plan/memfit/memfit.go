@@ -24,10 +24,23 @@ const (
 // thread, and as many bytes again in pages that are still open.
 const rowGroupShare = 32
 
+// attemptShare is rowGroupShare for the memory of an attempt, which is a quarter of the limit with two threads.
+const attemptShare = rowGroupShare / 4
+
+// MaxRowGroup returns the largest size of row groups that a plan chooses for a process with a memory limit.
+func MaxRowGroup(limit int64) model.Size {
+	return max(model.Size(limit/rowGroupShare), model.DefaultRowGroupSize)
+}
+
+// MaxRowGroupOfAttempt is MaxRowGroup for the memory of an attempt, or for 0 if that is not known.
+func MaxRowGroupOfAttempt(memory int64) model.Size {
+	return max(model.Size(memory/attemptShare), model.DefaultRowGroupSize)
+}
+
 // RowGroupSize returns the option row_group_size for a process with a memory limit. It is that of the job, unless the
 // job has none and the process could not hold row groups of the default size.
 func RowGroupSize(spec *model.JobSpec, sc *schemas.Schema, p partitioning.Result, limit int64) model.Size {
-	size := max(model.Size(limit/rowGroupShare), model.DefaultRowGroupSize)
+	size := MaxRowGroup(limit)
 	if spec.RowGroupSize == 0 && int64(size) < p.RowGroupBytes(spec, sc) {
 		return size
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/settings"
 	"github.com/sluice-engine/sluice/dataset/table/tableschema"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -19,6 +20,8 @@ type Table struct {
 	Orders []model.SortOrder
 	// Properties are those of table.Change.
 	Properties map[string]string
+	// Files is what the job follows of the table's settings for row groups; see ApplySettings.
+	Files settings.Files
 
 	// Opened is the table that a compaction has read. The commit uses it, and so reads less again.
 	Opened table.Table
@@ -66,5 +69,6 @@ func (t *Table) configure(conf *model.JobConf) error {
 	}
 	writing.PlainNames = t.Snapshot.PlainNames
 	conf.ToTable, conf.SortOrders = writing, t.Orders
+	t.configureFiles(conf)
 	return nil
 }

@@ -51,7 +51,7 @@ func (s *Survey) WithMemoryLimit(ctx context.Context, limit int64, threads int) 
 	notes, err := memfit.Notes(ctx, s.Rows(), limit, threads)
 	next := s.WithNotes(notes...)
 	next.Spec.RowGroupSize = memfit.RowGroupSize(&s.Spec, s.Schema, s.Partitioning, limit)
-	return next, err
+	return next.WithGroupsForProcess(limit), err
 }
 
 // WithAttemptMemory returns the survey for attempts with some memory, 0 if it is not known; see memfit.Partitions.

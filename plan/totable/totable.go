@@ -127,6 +127,7 @@ func (t *target) fit(ctx context.Context, o schemas.Options,
 	}
 	out := &survey.Table{Snapshot: snapshot, Fields: fieldsInFiles(snapshot, fit.Table)}
 	fit.Notes = append(fit.Notes, applyLayout(o.Spec, out, fit.Table)...)
+	fit.Notes = append(fit.Notes, out.ApplySettings(o.Spec, t.given.RowGroupSize)...)
 	var before model.Forms
 	if t.dataset != nil {
 		before = t.dataset.Description.Forms

@@ -199,3 +199,16 @@ def test_csv_appends_leave_the_metadata_of_delta_alone(out: Path, tmp_path: Path
         commit.unlink()
     append("id;amount\n4;2.250\n")
     assert [r["amount"] for r in by_id(sluice.read(out))] == [0.5, 1500, 0.5, 2250]
+
+
+def test_a_symlink_manifest_is_left_to_the_user(tmp_path: Path) -> None:
+    out, rows = tmp_path / "events", pa.table({"id": [1]})
+    deltalake.write_deltalake(out, rows)
+    enabled = {"delta.compatibility.symlinkFormatManifest.enabled": "true"}
+    deltalake.DeltaTable(out).alter.set_table_properties(enabled, raise_if_not_exists=False)
+    with pytest.raises(sluice.SluiceError, match="manifest"):
+        sluice.write_dataset(rows, out, mode="append")
+    receipt = sluice.write_dataset(rows, out, mode="append", will_regenerate_manifest=True)
+    assert any("GENERATE symlink_format_manifest" in note for note in receipt.notes)
+    deltalake.DeltaTable(out).generate()
+    assert len((out / "_symlink_format_manifest" / "manifest").read_text().splitlines()) == 2

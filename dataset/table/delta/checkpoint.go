@@ -8,6 +8,8 @@ import (
 	"io/fs"
 	"maps"
 	"slices"
+
+	"github.com/sluice-engine/sluice/dataset/table/settings"
 	"time"
 )
 
@@ -18,7 +20,7 @@ func (c *committer) checkpointAfter(ctx context.Context, commit commitFile) (not
 	switch {
 	case commit.version == 0 || commit.version%interval != 0, properties.is(checkpointPolicyProperty, "v2"):
 		return ""
-	case properties.is(statsAsStructProperty, "true") || properties.is(statsAsJSONProperty, "false"):
+	case len(settings.Delta.Among(properties.plain(), settings.Checkpoints)) > 0:
 		return fmt.Sprintf("the checkpoint of version %d is left to other writers, because the table requires statistics "+
 			"as structs in it", commit.version)
 	}

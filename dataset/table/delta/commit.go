@@ -153,8 +153,9 @@ func (c *committer) begin(ctx context.Context, l *listing) (err error) {
 	if err := c.redefine(); err != nil {
 		return err
 	}
-	if err := c.d.permits(c.change.Mode); err != nil {
-		return c.t.refuse("%w", err)
+	// A later version with other properties is a conflict, so the check holds for the version that the commit follows.
+	if _, err := c.t.checkChange(c.d, c.change.Mode, c.change.Key); err != nil {
+		return err
 	}
 	c.partitions = c.d.partitionReader()
 	c.scope = map[string]bool{}

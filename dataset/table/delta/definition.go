@@ -177,7 +177,7 @@ func (d *definition) timesCommits() bool {
 	return d.protocol.has(inCommitTimestamp) && d.properties.is(timestampsProperty, "true")
 }
 
-// permits returns the reason why Sluice must not commit an operation.
+// permits returns the reason why the protocol or the schema forbids an operation.
 func (d *definition) permits(mode table.Mode) error {
 	if err := d.protocol.checkWriting(clustering); err != nil {
 		return fmt.Errorf("%w; Sluice can only read this table", err)
@@ -192,9 +192,6 @@ func (d *definition) permits(mode table.Mode) error {
 			return fmt.Errorf("it has rowTracking, but lacks the property %s or %s", rowIDProperty, rowVersionProperty)
 		}
 		return nil
-	}
-	if mode != table.Append && d.properties.is(appendOnlyProperty, "true") {
-		return fmt.Errorf("its property %s forbids replacing rows; use --mode append", appendOnlyProperty)
 	}
 	if err := d.checkNewRows(); err != nil {
 		return fmt.Errorf("%w; Sluice can compact and read this table, but new rows need a program such as Spark", err)
@@ -212,11 +209,6 @@ var rules = [][2]string{
 
 // checkNewRows returns a rule for new rows that Sluice cannot evaluate.
 func (d *definition) checkNewRows() error {
-	for _, key := range slices.Sorted(maps.Keys(d.properties)) {
-		if strings.HasPrefix(strings.ToLower(key), constraintPrefix) {
-			return fmt.Errorf("it has the constraint %s (%s)", key, d.properties.get(key))
-		}
-	}
 	for _, f := range d.partitions {
 		if f.Type.Kind == table.Binary {
 			return fmt.Errorf("its partition column %q is binary, for which readers expect different texts", f.Name)

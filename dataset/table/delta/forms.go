@@ -20,9 +20,9 @@ import (
 // format is durable.
 const formsPrefix = description.FormsProperty + "."
 
-// neverExpires is the lastUpdated of the current forms: the last second of the year 9999. With the property
-// delta.setTransactionRetentionDuration, other writers omit a txn from their checkpoints if its time is old, and Spark
-// also if it has none.
+// neverExpires is the lastUpdated of the current forms and of the read list: the last second of the year 9999. With the
+// property delta.setTransactionRetentionDuration, other writers omit a txn from their checkpoints if its time is old,
+// and Spark also if it has none.
 const neverExpires = 253402300799000
 
 // formsTxn returns the action with the newest forms, or nil.

@@ -26,7 +26,7 @@ const (
 	listCommitApp = "sluice.read-list.commit"
 )
 
-// listProperty marks a table that has a read list, because other writers drop old txn actions.
+// listProperty marks a table that has a read list, because other writers can drop the txn actions of 0.4.0.
 const listProperty = "sluice.read-list"
 
 // key reports whether the table has a key. since is the version that has recorded or dropped it, or noVersion.
@@ -93,10 +93,15 @@ func (s *state) progressActions(c *table.Change, now int64) (actions []action, e
 	if err != nil || id.String() != c.List.ID {
 		return nil, model.Failf(model.ReasonInternal, "the version of a read list has the id %q, which is no UUID", c.List.ID)
 	}
-	record(listNumberApp, c.List.Number)
-	record(listHighApp, int64(binary.BigEndian.Uint64(id[:8])))
-	record(listLowApp, int64(binary.BigEndian.Uint64(id[8:])))
-	record(listCommitApp, version)
+	// Keys expire as the table specifies, because each has an action of its own. These four never become more, and a
+	// feed that pauses for longer than the retention must continue.
+	keep := func(app string, n int64) {
+		actions = append(actions, action{Txn: &txn{app, n, new(int64(neverExpires))}})
+	}
+	keep(listNumberApp, c.List.Number)
+	keep(listHighApp, int64(binary.BigEndian.Uint64(id[:8])))
+	keep(listLowApp, int64(binary.BigEndian.Uint64(id[8:])))
+	keep(listCommitApp, version)
 	return actions, nil
 }
 

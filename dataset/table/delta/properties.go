@@ -9,13 +9,11 @@ import (
 	"time"
 )
 
-// The properties of a table that Sluice follows.
+// The properties of a table that Sluice follows. settings.Delta lists all that are known.
 const (
-	appendOnlyProperty         = "delta.appendOnly"
 	checkpointIntervalProperty = "delta.checkpointInterval"
 	checkpointPolicyProperty   = "delta.checkpointPolicy"
 	codecProperty              = "delta.parquet.compression.codec"
-	constraintPrefix           = "delta.constraints."
 	mappingProperty            = "delta.columnMapping.mode"
 	maxIDProperty              = "delta.columnMapping.maxColumnId"
 	prefixLengthProperty       = "delta.dataSkippingStringPrefixLength"
@@ -23,8 +21,6 @@ const (
 	rowIDProperty              = "delta.rowTracking.materializedRowIdColumnName"
 	rowTrackingProperty        = "delta.enableRowTracking"
 	rowVersionProperty         = "delta.rowTracking.materializedRowCommitVersionColumnName"
-	statsAsJSONProperty        = "delta.checkpoint.writeStatsAsJson"
-	statsAsStructProperty      = "delta.checkpoint.writeStatsAsStruct"
 	statsColumnsProperty       = "delta.dataSkippingStatsColumns"
 	statsCountProperty         = "delta.dataSkippingNumIndexedCols"
 	suspendedProperty          = "delta.rowTrackingSuspended"
@@ -55,9 +51,14 @@ func (t texts) number(key string, otherwise int64) int64 {
 	return n
 }
 
-// codecs has Sluice's names for the values of codecProperty.
-var codecs = map[string]string{"uncompressed": "none", "none": "none", "snappy": "snappy", "gzip": "gzip",
-	"lz4": "lz4", "lz4_raw": "lz4", "zstd": "zstd"}
+// plain returns the properties with "" for null.
+func (t texts) plain() map[string]string {
+	out := make(map[string]string, len(t))
+	for key := range t {
+		out[key] = t.get(key)
+	}
+	return out
+}
 
 var byteSize = regexp.MustCompile(`^(\d{1,12})\s*([kmg]?)i?b?$`)
 

@@ -1,6 +1,7 @@
 package delta
 
 import (
+	"cmp"
 	"context"
 	"strconv"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/settings"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -18,6 +20,8 @@ type Options struct {
 	// AssumeSafeWriters states that all writers of a table in S3 create their commits with the condition If-None-Match.
 	// Without it such a table can only be read.
 	AssumeSafeWriters bool
+	// WillRegenerateManifest permits commits to a table that keeps a symlink manifest.
+	WillRegenerateManifest bool
 	// Now returns the time; nil means time.Now.
 	Now func() time.Time
 }
@@ -54,6 +58,17 @@ func (t *Table) checkWriters() error {
 		"run at the same time as this job", t.root)
 }
 
+// checkChange refuses an operation that a table does not permit, or returns the notes on its settings.
+func (t *Table) checkChange(d *definition, mode table.Mode, key string) (notes []string, err error) {
+	properties := d.properties.plain()
+	job := settings.Job{Mode: mode, HasKey: key != "", Partitioned: len(d.partitions) > 0,
+		WillRegenerateManifest: t.options.WillRegenerateManifest, Table: t.root}
+	if err := cmp.Or(d.permits(mode), settings.Delta.Refusal(properties, job)); err != nil {
+		return nil, t.refuse("%w", err)
+	}
+	return settings.Delta.Notes(properties, job), nil
+}
+
 // readOnce is Read with one listing of the log.
 func (t *Table) readOnce(ctx context.Context, o table.ReadOptions) (*table.Snapshot, error) {
 	if o.Mode != "" {
@@ -82,8 +97,8 @@ func (t *Table) readOnce(ctx context.Context, o table.ReadOptions) (*table.Snaps
 	}
 	snapshot.HasKey = s.hasKey(o.Key)
 	if o.Mode != "" {
-		if err := d.permits(o.Mode); err != nil {
-			return nil, t.refuse("%w", err)
+		if snapshot.SettingNotes, err = t.checkChange(d, o.Mode, o.Key); err != nil {
+			return nil, err
 		}
 	}
 	if o.Mode != table.Compact {
@@ -104,10 +119,7 @@ func (t *Table) snapshot(d *definition, base table.Base) *table.Snapshot {
 	s := &table.Snapshot{Format: model.TableDelta, Base: base, Location: t.root, DataDir: t.root, Fields: d.fields,
 		RowID: d.rowID, RowVersion: d.rowVersion, ByID: d.mapping == "id", ByName: d.mapping != "id",
 		PlainNames: true, Specs: make([]table.Spec, 1), TargetBytes: d.properties.targetBytes(),
-		Codec: codecs[strings.ToLower(d.properties.get(codecProperty))], Properties: map[string]string{}}
-	for key := range d.properties {
-		s.Properties[key] = d.properties.get(key)
-	}
+		Codec: settings.Codec(d.properties.get(codecProperty)), Properties: d.properties.plain()}
 	for _, f := range d.partitions {
 		s.Specs[0].Fields = append(s.Specs[0].Fields,
 			table.PartitionField{Name: f.Name, Source: f.ID, Transform: identityTransform, Type: f.Type})

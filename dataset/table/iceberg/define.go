@@ -116,7 +116,7 @@ func (t *Table) stage(ctx context.Context, d table.Definition) (*table.Snapshot,
 	if err != nil {
 		return nil, t.refuse("%w", err)
 	}
-	if err := t.checkWritable(m, specs, s); err != nil {
+	if err := t.checkWritable(m, specs, s, table.Append); err != nil {
 		return nil, err
 	}
 	st := m.stateAt(nil, &m.Schemas[0])

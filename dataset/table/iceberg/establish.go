@@ -44,7 +44,7 @@ func (t *Table) foresee(d restcatalog.Definition, location string) (*table.Snaps
 	if location == "" { // the limits of a cluster are checked when the location is known
 		checker = &Table{name: t.name, catalog: t.catalog, store: &table.Store{}}
 	}
-	if err := checker.checkWritable(m, specs, s); err != nil {
+	if err := checker.checkWritable(m, specs, s, table.Append); err != nil {
 		return nil, err
 	}
 	s.Base.New = true

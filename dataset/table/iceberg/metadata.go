@@ -12,6 +12,7 @@ import (
 	ice "github.com/apache/iceberg-go"
 
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/settings"
 )
 
 // maxVersion is the highest supported format version.
@@ -44,7 +45,10 @@ func (t *Table) parse(text json.RawMessage) (*metadata, error) {
 	if err := cmp.Or(err, m.complete(), m.check()); err != nil {
 		return nil, t.refuse("the catalog %s has sent invalid metadata: %w", t.uri, err)
 	}
-	if len(m.EncryptionKeys) > 0 || m.Properties["encryption.key-id"] != "" {
+	if err := settings.Iceberg.Refusal(m.Properties, settings.Job{}); err != nil {
+		return nil, t.refuse("%w", err)
+	}
+	if len(m.EncryptionKeys) > 0 {
 		return nil, t.refuse("it is encrypted, which is not supported")
 	}
 	slices.SortFunc(m.Schemas, func(a, b jsonSchema) int { return b.ID - a.ID })

@@ -1,7 +1,7 @@
 package iceberg
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,6 +9,7 @@ import (
 	ice "github.com/apache/iceberg-go"
 
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/settings"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -68,14 +69,9 @@ func parseMetrics(text string) (_ model.MetricsMode, ok bool) {
 	return model.MetricsMode{}, false
 }
 
-// codecs are the names of Sluice's codecs for the values of write.parquet.compression-codec.
-var codecs = map[string]string{
-	"": "zstd", "zstd": "zstd", "snappy": "snappy", "gzip": "gzip", "lz4": "lz4", "lz4_raw": "lz4", "uncompressed": "none",
-}
-
 // checkWritable refuses, before any row is written, a table to which no commit can succeed. It also sets the options
 // for new files.
-func (t *Table) checkWritable(m *metadata, specs map[int]*spec, s *table.Snapshot) error {
+func (t *Table) checkWritable(m *metadata, specs map[int]*spec, s *table.Snapshot, mode table.Mode) error {
 	dir, err := table.Canonical(m.metadataDir())
 	if err != nil {
 		return err
@@ -94,15 +90,11 @@ func (t *Table) checkWritable(m *metadata, specs map[int]*spec, s *table.Snapsho
 		}
 	}
 	s.TargetBytes = max(0, m.Properties.GetInt64("write.target-file-size-bytes", 0))
-	codec := strings.ToLower(m.Properties["write.parquet.compression-codec"])
-	s.Codec = codecs[codec]
-	if s.Codec == "" {
-		s.Codec = codecs[""]
-		s.Notes = append(s.Notes, fmt.Sprintf("the table specifies the codec %s, which Sluice does not write: new files "+
-			"use %s", codec, s.Codec))
+	s.Codec = cmp.Or(settings.Codec(m.Properties["write.parquet.compression-codec"]), "zstd")
+	job := settings.Job{Mode: mode, Partitioned: !specs[m.DefaultSpec].global}
+	if err := settings.Iceberg.Refusal(m.Properties, job); err != nil {
+		return t.refuse("%w", err)
 	}
-	if format := strings.ToLower(m.Properties.Get("write.format.default", "parquet")); format != "parquet" {
-		s.Notes = append(s.Notes, fmt.Sprintf("the table specifies the format %s, but new files are Parquet", format))
-	}
+	s.SettingNotes = slices.Concat(settings.Iceberg.Notes(m.Properties, job), t.catalog.Notes(m.Location, job))
 	return nil
 }

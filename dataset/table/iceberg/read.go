@@ -77,7 +77,7 @@ func (t *Table) read(ctx context.Context, m *metadata, o table.ReadOptions) (*ta
 	}
 	t.describeList(m, s)
 	if o.Mode != "" {
-		if err := t.checkWritable(m, specs, s); err != nil {
+		if err := t.checkWritable(m, specs, s, o.Mode); err != nil {
 			return nil, err
 		}
 	}

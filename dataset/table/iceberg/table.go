@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -79,6 +80,7 @@ func (t *Table) Grants() grant.Source { return t.catalog }
 func (t *Table) withCaveat(m *metadata, s *table.Snapshot, err error) (*table.Snapshot, error) {
 	switch caveat := t.catalog.Caveat(m.Location); {
 	case caveat == "":
+	case err == nil && slices.Contains(s.SettingNotes, caveat):
 	case err == nil:
 		s.Notes = append(s.Notes, caveat)
 	case t.store.Guard != nil && errors.Is(err, fs.ErrPermission):

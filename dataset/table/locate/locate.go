@@ -49,7 +49,9 @@ type Opened struct {
 func Open(fsys vfs.FS, spec *model.JobSpec, ref Ref) (*Opened, error) {
 	o := &Opened{Ref: ref, Store: readfs.TableStore(fsys)}
 	if ref.Format == model.TableDelta {
-		o.Table = delta.Open(ref.Name, o.Store, delta.Options{AssumeSafeWriters: spec.AssumeSafeWriters})
+		o.Table = delta.Open(ref.Name, o.Store, delta.Options{
+			AssumeSafeWriters: spec.AssumeSafeWriters, WillRegenerateManifest: spec.WillRegenerateManifest,
+		})
 		return o, nil
 	}
 	config, err := catalogOf(spec.Catalog, o.Store.Guard)

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/sluice-engine/sluice/dataset/table/settings"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/grant"
 )
@@ -109,51 +109,34 @@ func (a *access) setKeys(keys grant.Keys, end string, received time.Time) {
 	}
 }
 
-// unsupported are the properties for each store that determine the access to it, and that Sluice does not follow.
-// Those of Azure can end with an account.
-var unsupported = map[string][]string{
-	storage.S3:  {"s3.remote-signing-enabled", "s3.signer", "s3.proxy-uri"},
-	storage.GCS: {"gcs.decryption-key"},
-	storage.Azure: {
-		"adls.connection-string", "adls.credential", "adls.token", "adls.tenant-id", "adls.client-id", "adls.client-secret",
-	},
-}
-
-// ofOneProcess are the properties that select the user's own credentials. The processes of a cluster have theirs.
-var ofOneProcess = map[string][]string{
-	storage.S3:    {"s3.profile-name", "s3.role-arn", "client.role-arn"},
-	storage.Azure: {"adls.account-key", "adls.auth.shared-key.account.key"},
-}
-
-// among returns the names that are set and not false.
-func (a *access) among(names []string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		for key, value := range a.properties {
-			matches := key == name || (a.scheme == storage.Azure && strings.HasPrefix(key, name+"."))
-			if matches && value != "" && !strings.EqualFold(value, "false") {
-				return false
-			}
-		}
-		return true
-	})
+// settingsOf returns the known properties for a store.
+func settingsOf(scheme string) *settings.List {
+	switch scheme {
+	case storage.S3:
+		return &settings.S3
+	case storage.GCS:
+		return &settings.Google
+	}
+	return &settings.Azure
 }
 
 // caveat names the properties that have no effect on the access to an object, or returns "". They are no reason to
 // refuse a job, because the credentials of the process may suffice.
 func (c *Client) caveat(a *access) string {
 	var parts []string
+	known := settingsOf(a.scheme)
 	if strings.EqualFold(a.properties["s3.sse.type"], customerKey) && a.scheme == storage.S3 {
 		parts = append(parts, "s3.sse.type "+customerKey+", which is not supported")
 	}
 	handed := !c.config.OwnCredentials && (a.keys != grant.Keys{} || a.accountKey != "")
-	if names := a.among(unsupported[a.scheme]); len(names) > 0 && !handed {
+	if names := known.Among(a.properties, settings.Access); len(names) > 0 && !handed {
 		text := strings.Join(names, ", ")
 		if strings.Contains(text, "sign") {
 			text = "remote signing (" + text + ")"
 		}
 		parts = append(parts, text+", which is not supported")
 	}
-	switch names := a.among(ofOneProcess[a.scheme]); {
+	switch names := known.Among(a.properties, settings.Shared); {
 	case len(names) == 0 || handed:
 	case c.config.OwnCredentials:
 		parts = append(parts, strings.Join(names, ", ")+", which is not supported on a cluster")
@@ -179,6 +162,21 @@ func (c *Client) Caveat(location string) string {
 	}
 	a := c.accessIn(h, u)
 	return c.caveat(&a)
+}
+
+// Notes returns the Caveat for a job that changes the table, and the notes on the properties for new objects.
+func (c *Client) Notes(location string, job settings.Job) []string {
+	u, err := storage.ParseURL(location)
+	h := c.lastHandout()
+	if err != nil || h == nil {
+		return nil
+	}
+	a := c.accessIn(h, u)
+	notes := settingsOf(u.Scheme).Notes(a.properties, job) // Encryption has the refusals
+	if caveat := c.caveat(&a); caveat != "" {
+		notes = append(notes, caveat)
+	}
+	return notes
 }
 
 // lastHandout returns what is known about the files of the table; nil before the first answer of the catalog.

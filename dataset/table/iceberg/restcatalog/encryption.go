@@ -1,29 +1,22 @@
 package restcatalog
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/settings"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 )
 
-const (
-	// customerKey is the s3.sse.type for a key that the client sends with each request. Executors could get it only with
-	// the plan, which contains no secrets.
-	customerKey = "custom"
-	// The values of the header x-amz-server-side-encryption.
-	byS3, byKMS, byKMSTwice = "AES256", "aws:kms", "aws:kms:dsse"
-)
+// customerKey is the s3.sse.type for a key that the client sends with each request, also to read.
+const customerKey = "custom"
 
-// methods has the header for each value of s3.sse.type (Java) and s3.server-side-encryption (pyiceberg), in lower case.
-var methods = map[string]string{
-	"none": "", "s3": byS3, "aes256": byS3, "kms": byKMS, byKMS: byKMS, "dsse-kms": byKMSTwice, byKMSTwice: byKMSTwice,
-}
-
-// googleKeys are the properties that specify a key for new objects in Google's store.
-var googleKeys = []string{"gcs.encryption-key", "gcs.kms-key-name"}
+// anyChange is a job to which the refusals of encryption apply.
+var anyChange = settings.Job{Mode: table.Append}
 
 // Encryption returns how new objects in the directories of the table must be encrypted. The error names a property that
 // cannot be followed. ofTable are the properties of the table, which pyiceberg also passes to its stores. They have the
@@ -41,8 +34,8 @@ func (c *Client) Encryption(ofTable map[string]string, dirs ...string) (rules []
 		case storage.S3:
 			rule.Method, rule.Key, err = encryptionOfS3(layers)
 		case storage.GCS:
-			if name, _ := lastOf(layers, googleKeys...); name != "" {
-				err = fmt.Errorf("%s is not supported: give the bucket a default key instead", name)
+			for _, p := range layers {
+				err = cmp.Or(err, settings.Google.Refusal(p, anyChange))
 			}
 		}
 		if err != nil {
@@ -59,15 +52,16 @@ func (c *Client) Encryption(ofTable map[string]string, dirs ...string) (rules []
 func encryptionOfS3(layers []map[string]string) (method, key string, err error) {
 	typeName, kind := lastOf(layers, "s3.sse.type", "s3.server-side-encryption")
 	keyName, key := lastOf(layers, "s3.sse.key", "s3.sse-kms-key-id")
-	method, known := methods[strings.ToLower(kind)]
+	if err := settings.S3.Refusal(map[string]string{typeName: kind}, anyChange); err != nil {
+		return "", "", err
+	}
+	method = settings.EncryptionMethods[strings.ToLower(kind)]
 	switch {
 	case kind == "" && keyName == "s3.sse.key":
 		return "", "", fmt.Errorf("%s has no s3.sse.type: set that to kms if it is a key of KMS", keyName)
 	case kind == "" && key != "":
-		return byKMS, key, nil
-	case kind != "" && !known:
-		return "", "", fmt.Errorf("%s %s is not supported, only kms, dsse-kms and s3 are", typeName, kind)
-	case method == byKMS || method == byKMSTwice:
+		return settings.ByKMS, key, nil
+	case method == settings.ByKMS || method == settings.ByKMSTwice:
 		return method, key, nil
 	}
 	return method, "", nil

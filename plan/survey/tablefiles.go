@@ -1,0 +1,64 @@
+package survey
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/sluice-engine/sluice/dataset/table/settings"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/memfit"
+	"github.com/sluice-engine/sluice/plan/schemas"
+)
+
+// minGroupBytes is the least size of row groups that jobs accept.
+const minGroupBytes = 64 << 10
+
+// ApplySettings sets Files, and gives a job the size of the table's row groups. asked is the size that the user has
+// chosen, which has precedence, or 0. Snapshot and Fields must be set. The notes are about all settings of the table.
+func (t *Table) ApplySettings(spec *model.JobSpec, asked model.Size) (notes []string) {
+	t.Files = settings.OfFiles(t.Snapshot.Properties, t.Fields)
+	if asked != 0 {
+		t.Files.GroupBytes, t.Files.GroupRows = 0, 0
+	}
+	if t.Files.GroupBytes > 0 {
+		spec.RowGroupSize = model.Size(max(t.Files.GroupBytes, minGroupBytes))
+	}
+	return slices.Concat(t.Snapshot.SettingNotes, t.Files.Notes)
+}
+
+// configureFiles makes the tasks of a job follow Files.
+func (t *Table) configureFiles(conf *model.JobConf) {
+	to := conf.ToTable
+	to.BloomFilters = t.Files.BloomFilters
+	to.StatedGroupBytes, to.GroupRows = t.Files.GroupBytes > 0, t.Files.GroupRows
+	if to.GroupRows > 0 {
+		conf.PieceRows = min(conf.PieceRows, conf.MaxPieceRows())
+		conf.Verbatim = false // a copied row group can have more rows than that
+	}
+}
+
+// WithGroupsForProcess returns the survey with row groups that a process with a memory limit can hold, if a table asks
+// for larger ones. The table's size is meant for any writer, whereas the user's is meant for this one, and stays.
+func (s *Survey) WithGroupsForProcess(limit int64) *Survey {
+	return s.withGroupsUpTo(memfit.MaxRowGroup(limit), "--memory-limit")
+}
+
+// WithGroupsForAttempts is WithGroupsForProcess for the attempts of a cluster. memory is 0 if it is not known.
+func (s *Survey) WithGroupsForAttempts(memory int64) *Survey {
+	return s.withGroupsUpTo(memfit.MaxRowGroupOfAttempt(memory), "the memory of the executors")
+}
+
+func (s *Survey) withGroupsUpTo(size model.Size, limit string) *Survey {
+	if s.Nothing != "" || s.Table == nil || s.Table.Files.GroupBytes <= int64(size) {
+		return s
+	}
+	next := *s
+	next.Spec.RowGroupSize = size
+	// The size of a query's result is not known.
+	mayFill := s.purpose == schemas.ForResult || s.Schema.Input.Bytes > int64(size)
+	if !mayFill || s.Spec.TargetFileSize <= size {
+		return &next
+	}
+	return next.WithNotes(fmt.Sprintf("row groups have about %s because of %s, although the table's %s is %s", size,
+		limit, settings.RowGroupSize, model.Size(s.Table.Files.GroupBytes)))
+}
