@@ -37,9 +37,9 @@ func (t *Table) conflictIfCleaned(failure error) error {
 	return failure
 }
 
-// checkVisible returns an error if readers skip the version that has the change. That happens if another writer's commit
-// of that number was removed before the change was written, because a checkpoint replaces it. The oldest commits are
-// removed first, so the commit before the version proves that this has not happened.
+// checkVisible returns an error if readers skip the version that has the change. That happens if another writer's
+// commit of that number was removed before the change was written, because a checkpoint replaces it. The oldest commits
+// are removed first, so the commit before the version proves that this has not happened.
 func (c *committer) checkVisible(ctx context.Context, version int64) error {
 	if version > 0 {
 		f, _, err := c.t.store.Open(ctx, c.t.inLog(versionName(version-1, commitEnding)))
