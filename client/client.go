@@ -286,12 +286,15 @@ type TableOptions struct {
 	Catalog string // as in JobSpec: with it, "table:db.events" is an Iceberg table
 	// AsOf is that of JobSpec. If both datasets are the same table, the second one is its current state.
 	AsOf string
+	// WriterTimeZone is that of JobSpec.
+	WriterTimeZone string
 }
 
 // VerifyTables is Verify for datasets of which one or both are Iceberg tables, or earlier states of tables. Verify
 // itself accepts the directory of a Delta table.
 func VerifyTables(ctx context.Context, a, b string, t TableOptions, o Options) (*VerifyResult, error) {
-	options := verify.Options{Threads: max(o.Threads, 1), Catalog: t.Catalog, AsOf: t.AsOf}
+	options := verify.Options{Threads: max(o.Threads, 1), Catalog: t.Catalog, AsOf: t.AsOf,
+		WriterTimeZone: t.WriterTimeZone}
 	var res *VerifyResult
 	_, err := work.Reading(ctx, vfs.OS, readingMemory, func(fsys vfs.FS) (err error) {
 		res, err = verify.Compare(ctx, fsys, a, b, options)

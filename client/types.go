@@ -598,6 +598,9 @@ type JobID = model.JobID
 //		OutTable string
 //		// AsOf selects the state of the tables in the input: a snapshot, a version, a tag, a branch or a time.
 //		AsOf string
+//		// WriterTimeZone is the time zone of those partition values of Delta tables that are timestamps without a zone in the
+//		// log: a name such as "Europe/Berlin", or an offset such as "+02:00".
+//		WriterTimeZone string
 //		// ExpireSnapshots makes the compaction of a table expire the snapshots that are older than this, such as "7d".
 //		ExpireSnapshots string
 //		// AssumeSafeWriters permits a commit to a Delta table in S3, where it is safe only if all writers use conditions.

@@ -45,6 +45,7 @@ const (
 	// FeatureEncryption also requires coordinators that know it, because they write the metadata of the table.
 	FeatureEncryption Feature = "encryption"
 
+	FeatureTableCalendar Feature = "table_calendar"
 	FeatureDeclaredTypes Feature = "declared_types"
 	FeatureTextLengths   Feature = "text_lengths"
 )

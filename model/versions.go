@@ -148,6 +148,8 @@ var additions = []addition{
 	{version: VersionRepairs, features: map[Feature]string{FeatureTextLengths: "new rows for varchar columns"}},
 	{version: VersionRepairs, features: map[Feature]string{FeatureEncryption: "tables with s3.sse.type"}},
 	{version: VersionRepairs, options: "will_regenerate_manifest"},
+	{version: VersionRepairs, exclusive: "writer_time_zone"},
+	{version: VersionRepairs, features: map[Feature]string{FeatureTableCalendar: "early dates of Spark for a table"}},
 }
 
 // Features are all features that this version knows, with a description for messages.

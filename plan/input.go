@@ -34,7 +34,8 @@ func findInput(ctx context.Context, r *survey.Request) (in input, err error) {
 	}
 	var files *source.Files
 	if inCatalog || in.paths.InDelta() {
-		o := source.Options{Paths: spec.Input, Catalog: spec.Catalog, AsOf: spec.AsOf, Where: spec.Where}
+		o := source.Options{Paths: spec.Input, Catalog: spec.Catalog, AsOf: spec.AsOf, Where: spec.Where,
+			WriterTimeZone: spec.WriterTimeZone, Replaced: spec.Mode == model.ModeOverwrite && listing.ReplacesInput(spec)}
 		if files, err = source.Input(ctx, r.FS, o); err != nil {
 			return in, err
 		}

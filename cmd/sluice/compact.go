@@ -70,6 +70,7 @@ stay for earlier snapshots until --expire-snapshots removes them.`,
 	}
 	j.option(c, sectionInput, "where",
 		"compact only partitions that match `EXPRESSION` on the columns of their directory names")
+	j.option(c, sectionInput, "writer_time_zone", "for --where: "+writerTimeZoneHelp)
 	j.option(c, sectionInput, "on_bad_file",
 		"`HOW` to treat a damaged file: fail (default) leaves its partition unchanged; leave does the same, and reads all files before the job begins; skip reads them, too, and leaves only that file unchanged", valuesOf(model.BadFileFail, model.BadFileLeave, model.BadFileSkip)...)
 	j.option(c, sectionMain, "sort_within",

@@ -172,10 +172,14 @@ const catalogHelp = "the Iceberg REST `CATALOG` of the tables: its URI, or a nam
 // asOfHelp describes --as-of.
 const asOfHelp = "read tables as they were at `STATE`: a snapshot, tag or branch of Iceberg, a version of Delta, or a time"
 
+// writerTimeZoneHelp describes --writer-time-zone.
+const writerTimeZoneHelp = "the time `ZONE`, such as Europe/Berlin, of the timestamp partitions that the log of a Delta table has without a zone"
+
 // bindTables defines the flags for inputs that are tables.
 func (j *jobFlags) bindTables(c *cobra.Command) {
 	j.option(c, sectionInput, "catalog", catalogHelp+"; an input table:db.events is a table in it")
 	j.option(c, sectionInput, "as_of", asOfHelp)
+	j.option(c, sectionInput, "writer_time_zone", writerTimeZoneHelp)
 }
 
 // bindOutTable defines the flags for an output that is a table.

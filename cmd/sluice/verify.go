@@ -59,7 +59,8 @@ listed and do not change the exit code.`,
 	complete(c, "prefer", string(model.PreferPath), string(model.PreferFile))
 	f.StringVar(&o.Catalog, "catalog", "", catalogHelp+"; table:db.events is a table in it")
 	f.StringVar(&o.AsOf, "as-of", "", asOfHelp+"; if A and B are the same table, B is its current state")
-	section(f, sectionInput, "plain-files", "select", "prefer", "catalog", "as-of")
+	f.StringVar(&o.WriterTimeZone, "writer-time-zone", "", writerTimeZoneHelp)
+	section(f, sectionInput, "plain-files", "select", "prefer", "catalog", "as-of", "writer-time-zone")
 	progressFlag(c, &progress)
 	a.outputFlag(c)
 	return c

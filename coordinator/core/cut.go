@@ -48,6 +48,7 @@ func truncate(s string, n int) string {
 func specBytes(s model.JobSpec) int {
 	n := 1024 + textJSON(s.Name) + textJSON(s.Key) + textJSON(s.Out) + textJSON(s.Pool)
 	n += textJSON(s.Catalog) + textJSON(s.OutTable) + textJSON(s.AsOf) + textJSON(s.ExpireSnapshots)
+	n += textJSON(s.WriterTimeZone)
 	for _, in := range s.Inputs {
 		for _, path := range in {
 			n += textJSON(path) + 1

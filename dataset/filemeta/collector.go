@@ -27,6 +27,9 @@ type Collector struct {
 	files  [2]int // number of files without rows and with rows
 	// partitions are the different values of keyPartitions, in ascending order.
 	partitions []string
+	// spark is the latest version of Spark among the files. early is the result of NeedsMark.
+	spark string
+	early bool
 
 	known map[any]described // by key-value metadata in memory, which the files of one writer share
 }
@@ -68,6 +71,7 @@ func (c *Collector) Add(number, kind int, f *parquet.File) {
 		c.order = f.KeyValue().Keys()
 		c.first = number
 	}
+	c.noteMark(d.pairs[keySparkVersion], old)
 	g := c.groups[key]
 	switch {
 	case g == nil:
@@ -115,8 +119,8 @@ func (c *Collector) Add(number, kind int, f *parquet.File) {
 	}
 }
 
-// OfTable returns the collector of a table with a schema. It has no metadata: that of the files describes the columns
-// that they had when they were written.
+// OfTable returns the collector of a table with a schema. Its only metadata are the mark of the calendar, which
+// AddOfTable collects: the others describe the columns that the files had when they were written.
 func OfTable(name string, sc *schema.Schema) *Collector {
 	all := &group{source: newSource(name, sc, nil), rows: true}
 	return &Collector{groups: map[string]*group{"": all}, files: [2]int{0, 1}}
@@ -179,7 +183,7 @@ func (c *Collector) Clone() *Collector {
 		groups[key] = &own
 	}
 	return &Collector{groups: groups, others: c.others, order: c.order, copied: slices.Clone(c.copied), index: c.index,
-		first: c.first, files: c.files, partitions: slices.Clone(c.partitions)}
+		first: c.first, files: c.files, partitions: slices.Clone(c.partitions), spark: c.spark, early: c.early}
 }
 
 // Join returns the metadata of a job that reads the files with a schema. Files without rows are used only if there are

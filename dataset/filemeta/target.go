@@ -110,7 +110,7 @@ func rebase(c *schema.Column, zone string) unify.Step {
 	if datedOf(c) != days && !isUTC(zone) {
 		s.Fits = func(v []byte) bool { return isRecent(c, v) }
 		s.Unfit = fmt.Sprintf(
-			"has a timestamp before 1900 in the legacy calendar of Spark 2 (%s %q), and the job's other files use today's calendar: such a value can be converted only if that zone is UTC; write the file again with Spark 3 or later", keySparkZone, zone)
+			"has a timestamp before 1900 in the legacy calendar of Spark 2 (%s %q), and the job's other files or its table use today's calendar: such a value can be converted only if that zone is UTC; write the file again with Spark 3 or later", keySparkZone, zone)
 	}
 	return s
 }

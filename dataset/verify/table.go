@@ -38,7 +38,8 @@ func openTables(ctx context.Context, fsys vfs.FS, paths [2]string, opt Options) 
 		if _, inCatalog := model.TableName(place); opt.PlainFiles && !inCatalog {
 			continue
 		}
-		o := tablesource.Options{Paths: []string{place}, Catalog: opt.Catalog, AsOf: opt.AsOf}
+		o := tablesource.Options{Paths: []string{place}, Catalog: opt.Catalog, AsOf: opt.AsOf,
+			WriterTimeZone: opt.WriterTimeZone}
 		if i == 1 && place == places[0] {
 			o.AsOf = ""
 		}

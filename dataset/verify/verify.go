@@ -33,6 +33,8 @@ type Options struct {
 	// AsOf selects the state of the sides that are tables, as in model.JobSpec. If both sides are the same table, it
 	// applies to the first, and the second is the current state.
 	AsOf string
+	// WriterTimeZone is that of model.JobSpec.
+	WriterTimeZone string
 	// Prefer selects the source of columns that are both in a file and in the name of its directory; empty means
 	// model.PreferPath.
 	Prefer model.Prefer

@@ -164,6 +164,7 @@ var decisions = map[string]decision{
 	"JobSpec.Catalog":           ignored(planned),
 	"JobSpec.OutTable":          ignored(planned),
 	"JobSpec.AsOf":              ignored(planned),
+	"JobSpec.WriterTimeZone":    ignored(planned),
 	"JobSpec.ExpireSnapshots":   ignored(planned),
 	"JobSpec.AssumeSafeWriters": ignored(planned),
 	"JobSpec.Replans":           ignored(planned),

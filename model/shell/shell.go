@@ -59,7 +59,7 @@ var repeated = []string{"as_they_are", "csv_null", "exclude", "type"}
 // ofCompact are the options for which `sluice compact` has flags. A compaction with others needs a job file.
 var ofCompact = []string{"name", "where", "on_bad_file", "sort_within", "target_file_size", "row_group_size",
 	"max_rows_per_file", "compression", "compression_level", "bloom_filter", "delta", "verify", "writers_per_task", "wait",
-	"catalog", "expire_snapshots", "assume_safe_writers", "will_regenerate_manifest", "timeout"}
+	"catalog", "expire_snapshots", "assume_safe_writers", "will_regenerate_manifest", "writer_time_zone", "timeout"}
 
 // Job returns the words of the command that runs a job, without the options that have their default. It leaves out the
 // key of the job, with which a cluster would not start it again. It returns nil for a job that needs a job file.
@@ -94,7 +94,7 @@ var OfQuery = []string{"out", "out_table", "partition_by", "sort_within", "write
 	"csv_escape", "csv_no_header", "csv_null", "csv_one_line", "csv_header", "csv_skip_lines", "csv_comment",
 	"csv_boolean", "csv_trim", "csv_bom", "encoding", "decimal", "json_rows", "date_format", "timestamp_format",
 	"assume_safe_writers", "writers_per_task", "name", "key", "pool", "max_threads", "max_memory", "max_scratch",
-	"will_regenerate_manifest", "replicas", "timeout"}
+	"will_regenerate_manifest", "writer_time_zone", "replicas", "timeout"}
 
 // Query returns the words of the command that does the work of a job with a query, which reads the input as the table
 // t. It returns nil for a job with an option that `sluice query` lacks.

@@ -83,6 +83,7 @@ func (r *tableReader) readFooter(i int, stored *parquet.File, found parquet.Foun
 		return err
 	}
 	file := FileOf(stored, found)
+	r.in.Metadata.AddOfTable(stored)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	in := r.in

@@ -41,8 +41,8 @@ func (s *Schema) Partitioning(spec *model.JobSpec) model.Partitioning {
 	return p
 }
 
-// dropMetadata removes the metadata of the input, which the files of a table do not have. It refuses columns whose
-// numbers would lose their meaning without them.
+// dropMetadata removes the metadata of the input, which the files of a table do not have, except for the mark of the
+// calendar. It refuses columns whose numbers would lose their meaning without them.
 func (c *completion) dropMetadata() error {
 	refuse := func(column, what string) error {
 		return model.Failf(model.ReasonUser,
@@ -57,7 +57,7 @@ func (c *completion) dropMetadata() error {
 			return refuse(f.Name, "periods of pandas")
 		}
 	}
-	c.out.KeyValue = nil
+	c.out.KeyValue = c.out.Input.Metadata.ForTable()
 	c.out.Target = filemeta.NewTarget(c.out.Reading(), nil)
 	return nil
 }

@@ -204,7 +204,8 @@ func (j *Job) inputSpec(paths []string) model.JobSpec {
 		HiveTypes: s.HiveTypes, FileNameColumn: s.FileNameColumn,
 		OnBadFile: s.OnBadFile, PlainFiles: s.PlainFiles, InputFormat: s.InputFormat, Schema: s.Schema,
 		OnBadRecord: s.OnBadRecord, LateTypes: s.LateTypes, Catalog: s.Catalog, AsOf: s.AsOf,
-		TextOptions: s.TextOptions, SplitSize: s.SplitSize, OpenCost: s.OpenCost, NoShuffle: true,
+		WriterTimeZone: s.WriterTimeZone,
+		TextOptions:    s.TextOptions, SplitSize: s.SplitSize, OpenCost: s.OpenCost, NoShuffle: true,
 	}
 }
 

@@ -239,6 +239,9 @@ func (s *Survey) Tasks(job model.JobID, uuid string, slots int, execution model.
 	j.LaterFiles = s.Compacted.Later + s.LaterFiles
 	if s.Table != nil {
 		err = s.Table.configure(&j.Conf)
+		if s.Schema.Input.Metadata.NeedsMark() { // released executors omit it
+			j.Conf.Features = append(j.Conf.Features, model.FeatureTableCalendar)
+		}
 	}
 	return j, err
 }

@@ -61,6 +61,9 @@ func Request(r survey.Request, o Output) (survey.Request, error) {
 	if err := t.checkPartitionBy(); err != nil {
 		return r, err
 	}
+	if r.Spec.Mode == model.ModeOverwritePartitions && o.Format == model.TableDelta {
+		r.Notes = append(r.Notes, o.Base.Notes...) // they state how the values of the partitions are read
+	}
 	columns, err := tableschema.Job(o.Base.Fields)
 	if err != nil {
 		return r, fmt.Errorf("table %s: %w", o.Name, err)

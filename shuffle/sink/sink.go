@@ -152,7 +152,7 @@ func New(c Config) (*Writer, error) {
 	}
 	columns, keyValue := c.Schema, c.KeyValue
 	if w.table != nil {
-		columns, keyValue = w.table.schema, nil
+		columns, keyValue = w.table.schema, filemeta.ForTable(keyValue)
 	}
 	if w.footers, err = newFooters(columns, keyValue); err != nil {
 		return nil, err

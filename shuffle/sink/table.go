@@ -11,7 +11,8 @@ import (
 )
 
 // table describes the files that a Writer adds to a table. They have the table's names and field ids, and no key-value
-// metadata: the table defines the meaning of their columns. The manifest has the metrics of each file.
+// metadata but the mark of the calendar: the table defines the meaning of their columns. The manifest has the metrics
+// of each file.
 type table struct {
 	schema *schema.Schema // of the footers
 	modes  []model.MetricsMode

@@ -182,6 +182,38 @@ def delta_of_spark() -> None:
     t.has(f"SELECT *, if(id < {ROWS}, NULL, id) AS more FROM ({as_table(a, b)})", [*FILTERS, "more IS NULL"])
 
 
+def delta_in_local_time() -> None:
+    """Spark logs hours in the zone of its session, and writes early days in both calendars."""
+    t, new = Table("delta_local", True), HOME / "hour.parquet"
+    settings = {
+        "spark.sql.session.timeZone": "Europe/Berlin",
+        "spark.databricks.delta.write.utcTimestampPartitionValues": "false",
+        "spark.sql.parquet.datetimeRebaseModeInRead": "EXCEPTION",  # as in Spark 3
+    }
+    calendar = "spark.sql.parquet.datetimeRebaseModeInWrite"
+    row = "SELECT {}L AS id, DATE '0001-01-01' AS born, TIMESTAMP '2024-01-01 0{}:00:00Z' AS hour".format
+    try:
+        for key, value in settings.items():
+            kit.run(f"SET {key} = {value}")
+        layout = "PARTITIONED BY (hour) TBLPROPERTIES ('delta.checkpointInterval' = 1)"
+        t.create("id bigint, born date, hour timestamp", layout)
+        for n, (mode, hour) in enumerate([("LEGACY", 8), ("CORRECTED", 8), ("CORRECTED", 9)]):
+            kit.run(f"SET {calendar} = {mode}")
+            t.sql(f"INSERT INTO {{t}} {row(n, hour)}")
+        subprocess.run([BINARY, "compact", t.dir], check=True, capture_output=True)
+        kit.run(f"INSERT OVERWRITE DIRECTORY '{new}' USING parquet {row(3, 9)}")
+        job = ["repartition", str(new), "--mode", "overwrite_partitions"]
+        t.write(*job, "--writer-time-zone", "Europe/Berlin")
+        t.has(" UNION ALL ".join([row(0, 8), row(1, 8), row(3, 9)]), ["born = '0001-01-01'"])
+        t.sql("ALTER TABLE {t} SET TBLPROPERTIES ('x' = 'y')")  # a checkpoint of Spark, with the compacted file
+        done = subprocess.run([BINARY, *job, *t.out], capture_output=True, text=True)
+        assert (done.returncode, "--writer-time-zone" in done.stderr) == (2, True), f"without the zone: {done.stderr}"
+    finally:
+        for key in [*settings, calendar]:
+            kit.run(f"RESET {key}")
+        kit.run("SET spark.sql.session.timeZone = UTC")
+
+
 def new_files(t: Table, options: list[str], cleanup: str, rollback: Callable[[], str]) -> None:
     """The read list of --new outlasts Spark's maintenance, and a job notices a rollback."""
     landing = HOME / f"landing_{t.name}"
@@ -240,6 +272,5 @@ def main(checks: list[Callable[[], None]]) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(
-        main([iceberg_is_created, iceberg_of_spark, iceberg_new_files, delta_is_created, delta_of_spark, delta_new_files])
-    )
+    of_delta = [delta_is_created, delta_of_spark, delta_in_local_time, delta_new_files]
+    sys.exit(main([iceberg_is_created, iceberg_of_spark, iceberg_new_files, *of_delta]))

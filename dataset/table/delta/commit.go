@@ -157,7 +157,7 @@ func (c *committer) begin(ctx context.Context, l *listing) (err error) {
 	if _, err := c.t.checkChange(c.d, c.change.Mode, c.change.Key); err != nil {
 		return err
 	}
-	c.partitions = c.d.partitionReader()
+	c.partitions = c.d.partitionReader(c.t.options.Zone)
 	c.scope = map[string]bool{}
 	for _, r := range c.change.Removed {
 		c.scope[r.Location] = true

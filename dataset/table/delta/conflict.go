@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"reflect"
+	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/model"
@@ -81,6 +82,9 @@ func (c *committer) check(version int64, a *action) error {
 		affected, err := c.affects(a)
 		switch {
 		case !affected || err != nil:
+			if c.change.Mode == table.OverwritePartitions && len(c.partitions.local) > 0 {
+				c.replaced = nil // checkLocalReplaced must see the new file
+			}
 			return err
 		case c.change.Mode == table.Compact:
 			// The new files would bring back deleted rows, or repeat rows that another compaction has moved. So dataChange
@@ -116,10 +120,16 @@ func (c *committer) affects(a *action) (bool, error) {
 		if err != nil {
 			return false, c.t.refuse("its log is damaged: %w", err)
 		}
-		return c.scope[c.d.identity(p.Values)], nil
+		if local := c.partitions.local[p.Key]; local != nil {
+			return slices.ContainsFunc(local.readings, c.inScope), nil
+		}
+		return c.inScope(p.Values), nil
 	}
 	return c.change.Mode == table.Overwrite, nil
 }
+
+// inScope reports whether the change overwrites the partition with some values.
+func (c *committer) inScope(values []table.Value) bool { return c.scope[c.d.identity(values)] }
 
 // findReplaced determines the live files that the change removes. It keeps their adds: a remove ends only the logical
 // file with the same path and deletion vector ("Action Reconciliation"), so it must repeat both exactly.
@@ -128,18 +138,28 @@ func (c *committer) findReplaced(ctx context.Context) error {
 	if c.change.Mode == table.Append || c.change.Base.New {
 		return nil
 	}
+	var local []localFile
 	err := c.state.eachLive(ctx, func(a *add) error {
 		affected, err := c.affects(&action{Add: a})
 		if affected {
 			a.Stats = rowsOnly(rowsOf(a))
 			c.replaced = append(c.replaced, a)
 		}
+		if err == nil && (c.change.Mode == table.OverwritePartitions || (c.change.Mode == table.Compact && affected)) {
+			local, err = c.appendLocal(local, a)
+		}
 		return err
 	})
-	if err != nil || c.change.Mode != table.Compact {
+	switch {
+	case err != nil || c.change.Mode == table.Overwrite:
+		return err
+	case c.change.Mode == table.OverwritePartitions:
+		return c.checkLocalReplaced(ctx, local)
+	}
+	if err := c.checkCompaction(); err != nil {
 		return err
 	}
-	return c.checkCompaction()
+	return c.recordWriters(ctx, local)
 }
 
 // checkCompaction checks that a compaction has read the files that it removes, with their deletion vectors, and that

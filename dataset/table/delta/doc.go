@@ -7,5 +7,8 @@
 // A commit is a file that must not exist yet. A writer tries a version only after it has read all earlier ones, so at
 // most one try of a change succeeds. The id of the change is in commitInfo.txnId (commit.go, resolve.go).
 //
+// A timestamp in a partition value can lack its zone (zone.go). Its meaning then depends on the program that has
+// written the file (writers.go), and a job must not change rows by a wrong guess (localtimes.go).
+//
 // Table features are a list of what is permitted (protocol.go).
 package delta

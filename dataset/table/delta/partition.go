@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/sluice-engine/sluice/dataset/table"
 )
@@ -12,12 +13,14 @@ import (
 type partitionReader struct {
 	columns []*table.Field
 	known   map[string]table.Partition
-	// zoneless reports that a timestamp had no zone, so that its meaning depends on the zone of its writer.
-	zoneless bool
+	// zone is Options.Zone. local has the known partitions whose values depend on it, by their keys.
+	zone  *time.Location
+	local map[string]*localPartition
 }
 
-func (d *definition) partitionReader() *partitionReader {
-	return &partitionReader{columns: d.partitions, known: map[string]table.Partition{}}
+func (d *definition) partitionReader(zone *time.Location) *partitionReader {
+	return &partitionReader{columns: d.partitions, known: map[string]table.Partition{}, zone: zone,
+		local: map[string]*localPartition{}}
 }
 
 // read returns the partition of a file. Its key is the JSON of the values, so new files repeat their spelling.
@@ -46,10 +49,10 @@ func (r *partitionReader) read(f *logicalFile) (table.Partition, error) {
 			return p, fmt.Errorf("the partition value %q of %s is no value of the column %q (%s)", text, f.Path,
 				column.Name, column.Type.Kind)
 		}
-		if m, _ := parseMoment(text); column.Type.Kind == table.TimestampTZ && m.zone == "" {
-			r.zoneless = true
-		}
 		p.Values = append(p.Values, v)
+	}
+	if local := r.withZone(spelled, p.Values); local != nil {
+		r.local[p.Key], p.Values = local, local.readings[0]
 	}
 	r.known[p.Key] = p
 	return p, nil

@@ -22,6 +22,8 @@ type Options struct {
 	AssumeSafeWriters bool
 	// WillRegenerateManifest permits commits to a table that keeps a symlink manifest.
 	WillRegenerateManifest bool
+	// Zone is the time zone of the partition values that lack one; nil if the user has not stated it.
+	Zone *time.Location
 	// Now returns the time; nil means time.Now.
 	Now func() time.Time
 }
@@ -144,7 +146,8 @@ func (s *state) readFiles(ctx context.Context, d *definition, o table.ReadOption
 			return err
 		}
 	}
-	partitions := d.partitionReader()
+	partitions := d.partitionReader(s.t.options.Zone)
+	var all, selected []localFile
 	seen := map[fileKey]struct{}{}
 	err = s.eachLive(ctx, func(a *add) error {
 		f, err := s.t.dataFile(a, partitions)
@@ -158,10 +161,17 @@ func (s *state) readFiles(ctx context.Context, d *definition, o table.ReadOption
 		}
 		seen[key] = struct{}{}
 		f.Stats = d.readStats(a, f.Rows, columns)
-		if needs != nil {
-			if !needs(&f) {
-				return nil
+		needed := needs == nil || needs(&f)
+		if local := partitions.local[f.Partition.Key]; local != nil {
+			all = append(all, newLocalFile(a, f.Location, local))
+			if needed {
+				selected = append(selected, all[len(all)-1])
 			}
+		}
+		if !needed {
+			return nil
+		}
+		if needs != nil {
 			f.Stats = nil
 		}
 		if a.Vector != nil {
@@ -175,9 +185,11 @@ func (s *state) readFiles(ctx context.Context, d *definition, o table.ReadOption
 		to.Files = append(to.Files, f)
 		return nil
 	})
-	if partitions.zoneless && o.Mode != table.Compact {
-		to.Notes = append(to.Notes, "partition values that are timestamps without a zone in the log are read as UTC")
+	if err != nil {
+		return err
 	}
+	notes, err := s.t.checkLocalTimes(ctx, o, all, selected)
+	to.Notes = append(to.Notes, notes...)
 	return err
 }
 

@@ -47,10 +47,14 @@ type Opened struct {
 // Open opens a table with the catalog and the options of a job. It sends no request. The limits of the file system also
 // apply to the catalog.
 func Open(fsys vfs.FS, spec *model.JobSpec, ref Ref) (*Opened, error) {
+	zone, err := delta.ParseZone(spec.WriterTimeZone)
+	if err != nil {
+		return nil, err
+	}
 	o := &Opened{Ref: ref, Store: readfs.TableStore(fsys)}
 	if ref.Format == model.TableDelta {
 		o.Table = delta.Open(ref.Name, o.Store, delta.Options{
-			AssumeSafeWriters: spec.AssumeSafeWriters, WillRegenerateManifest: spec.WillRegenerateManifest,
+			AssumeSafeWriters: spec.AssumeSafeWriters, WillRegenerateManifest: spec.WillRegenerateManifest, Zone: zone,
 		})
 		return o, nil
 	}

@@ -20,6 +20,9 @@ import (
 type Options struct {
 	Paths                []string // absolute
 	Catalog, AsOf, Where string
+	WriterTimeZone       string
+	// Replaced is that of table.ReadOptions.
+	Replaced bool
 }
 
 // Files are the data files of a table that a job reads.
@@ -34,7 +37,7 @@ type Files struct {
 // Input returns the files of an input that is a table, without those that have no row for Where. It returns nil for any
 // other input.
 func Input(ctx context.Context, fsys vfs.FS, o Options) (_ *Files, err error) {
-	spec := &model.JobSpec{Catalog: o.Catalog}
+	spec := &model.JobSpec{Catalog: o.Catalog, WriterTimeZone: o.WriterTimeZone}
 	for _, input := range o.Paths {
 		ref, isTable, err := locate.FindInput(ctx, fsys, spec, input)
 		switch {
@@ -56,7 +59,7 @@ func Input(ctx context.Context, fsys vfs.FS, o Options) (_ *Files, err error) {
 }
 
 func read(ctx context.Context, fsys vfs.FS, t *locate.Opened, o Options) (*Files, error) {
-	options := table.ReadOptions{AsOf: o.AsOf}
+	options := table.ReadOptions{AsOf: o.AsOf, Replaced: o.Replaced}
 	if o.Where != "" {
 		where, err := filter.Parse(o.Where)
 		if err != nil {

@@ -34,6 +34,7 @@ class JobOptions(TLSOptions, total=False):
     catalog: str
     out_table: str
     as_of: State
+    writer_time_zone: str
     assume_safe_writers: bool
     will_regenerate_manifest: bool
     exclude: Names
@@ -226,6 +227,7 @@ class QueryKeys(TLSOptions, total=False):
     catalog: str
     out_table: str
     as_of: State
+    writer_time_zone: str
     assume_safe_writers: bool
     will_regenerate_manifest: bool
     exclude: Names
@@ -297,6 +299,7 @@ class CompactOptions(TLSOptions, total=False):
 
     name: str
     catalog: str
+    writer_time_zone: str
     expire_snapshots: str
     assume_safe_writers: bool
     will_regenerate_manifest: bool
@@ -333,6 +336,7 @@ class ReadOptions(TypedDict, total=False):
 
     catalog: str
     as_of: State
+    writer_time_zone: str
     exclude: Names
     base: Path | None
     prefer: Literal["path", "file"]

@@ -75,11 +75,19 @@ def run(file: Path, *, progress: Progress = None, **options: Unpack[JobOptions])
     )
 
 
-def verify(a: Path, b: Path, *, threads: int | None = None, catalog: str | None = None, as_of: State | None = None) -> bool:
+def verify(
+    a: Path,
+    b: Path,
+    *,
+    threads: int | None = None,
+    catalog: str | None = None,
+    as_of: State | None = None,
+    writer_time_zone: str | None = None,
+) -> bool:
     """Reports whether two data sets or tables have the same rows, whatever their order and their files.
 
     as_of selects the state of the tables. If a and b are the same table, b is its current state."""
-    options = flags({"threads": threads, "catalog": catalog, "as_of": as_of})
+    options = flags({"threads": threads, "catalog": catalog, "as_of": as_of, "writer_time_zone": writer_time_zone})
     result = call(["verify", "--output=json", "--progress=none", *options, "--", text_of(a), text_of(b)], codes=(0, 3))
     return bool(result["equal"])
 

@@ -55,7 +55,7 @@ func newOpener(fs vfs.FS, conf *model.JobConf) (*opener, error) {
 		return nil, err
 	}
 	if conf.ToTable != nil {
-		kv = nil // the files of a table have no metadata, so their values must not depend on an old calendar
+		kv = nil // the values in a table must not depend on an old calendar
 	}
 	o := &opener{fs: fs, schema: reading, target: filemeta.NewTarget(reading, kv), skipBad: conf.SkipBad,
 		asked: declared.NewAsked(conf.Text, conf.Spec.LateTypes), toTable: conf.ToTable,

@@ -187,6 +187,8 @@ type JobSpec struct {
 	OutTable string `protobuf:"bytes,601,opt,name=out_table,json=outTable" json:"out_table,omitempty"`
 	// The snapshot, version, tag, branch or time at which tables are read.
 	AsOf string `protobuf:"bytes,602,opt,name=as_of,json=asOf" json:"as_of,omitempty"`
+	// The time zone of partition values of Delta tables that have none.
+	WriterTimeZone string `protobuf:"bytes,1760,opt,name=writer_time_zone,json=writerTimeZone" json:"writer_time_zone,omitempty"`
 	// The age from which on the compaction of a table expires snapshots, such as "7d".
 	ExpireSnapshots string `protobuf:"bytes,603,opt,name=expire_snapshots,json=expireSnapshots" json:"expire_snapshots,omitempty"`
 	// Whether a commit to a Delta table in S3 is permitted.
@@ -787,6 +789,13 @@ func (x *JobSpec) GetOutTable() string {
 func (x *JobSpec) GetAsOf() string {
 	if x != nil {
 		return x.AsOf
+	}
+	return ""
+}
+
+func (x *JobSpec) GetWriterTimeZone() string {
+	if x != nil {
+		return x.WriterTimeZone
 	}
 	return ""
 }
@@ -2906,7 +2915,7 @@ var File_sluice_model_v1_job_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\x90\x15\n" +
+	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xbb\x15\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -3003,7 +3012,8 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\rcompact_after\x18\x8f\x01 \x01(\tR\fcompactAfter\x12\x19\n" +
 	"\acatalog\x18\xd8\x04 \x01(\tR\acatalog\x12\x1c\n" +
 	"\tout_table\x18\xd9\x04 \x01(\tR\boutTable\x12\x14\n" +
-	"\x05as_of\x18\xda\x04 \x01(\tR\x04asOf\x12*\n" +
+	"\x05as_of\x18\xda\x04 \x01(\tR\x04asOf\x12)\n" +
+	"\x10writer_time_zone\x18\xe0\r \x01(\tR\x0ewriterTimeZone\x12*\n" +
 	"\x10expire_snapshots\x18\xdb\x04 \x01(\tR\x0fexpireSnapshots\x12/\n" +
 	"\x13assume_safe_writers\x18\xdc\x04 \x01(\bR\x11assumeSafeWriters\x129\n" +
 	"\x18will_regenerate_manifest\x18\xcc\r \x01(\bR\x16willRegenerateManifest\x121\n" +
