@@ -183,7 +183,8 @@ func (r *attempt) tableConf(conf model.JobConf, dir string) (model.JobConf, erro
 	conf.Execution = model.ExecutionFused
 	conf.Format = ""
 	conf.Compression = ""
-	conf.SortBy = nil
+	conf.SortBy, conf.SortOrders = nil, nil
+	conf.ToTable = nil // it describes the result of the program
 	if r.Program.Command != "" {
 		conf.Format, conf.Compression = model.FormatArrow, "none"
 	}
