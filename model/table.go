@@ -146,6 +146,8 @@ type TableWriting struct {
 	BloomFilters     []LeafBloom `json:"bloom_filters,omitempty"`
 	GroupRows        int64       `json:"group_rows,omitempty"`
 	StatedGroupBytes bool        `json:"stated_group_bytes,omitempty"`
+	// Derived is Reading.Derived for the result of a program, because the Reading of such a task is that of its input.
+	Derived []string `json:"derived,omitempty"`
 	// Encryption applies to all objects that the job writes in the table, not only to the data files.
 	Encryption []Encryption `json:"encryption,omitempty"`
 }

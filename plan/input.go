@@ -50,7 +50,7 @@ func findInput(ctx context.Context, r *survey.Request) (in input, err error) {
 	if err := refuseFileOptions(spec, r.Purpose); err != nil {
 		return in, err
 	}
-	r.Table = files.Reading
+	r.Table, r.TableParts = files.Reading, files.TimeParts
 	r.Notes = append(r.Notes, files.Notes...)
 	vfs.Prefetch(r.FS, listing.Paths(files.Found))
 	in.ofTable = &listing.Listing{Files: files.Found}

@@ -129,11 +129,11 @@ var _ = addAdvice(
 		s.told("repartition in --out lake --mode append").again("--merge-schema")
 		s.wantDelta("lake", "1|NULL", "2|b")
 	}},
-	advice{"a day of a Delta table", "compute such a column with `sluice query`", func(s *scene) {
+	advice{"a bucket of a Delta table", "compute such a column with `sluice query`", func(s *scene) {
 		s.parquet("in/a.parquet", "SELECT 1 AS id, TIMESTAMP '2024-01-02 23:00:00' AS ts")
-		s.told("repartition in --out lake --format delta --partition-by 'day(ts)'").
-			followWith("'select *, ts::date d from t' --input t=in --out lake --format delta --partition-by d")
-		s.wantDelta("lake", "1|2024-01-02 23:00:00|2024-01-02")
+		s.told("repartition in --out lake --format delta --partition-by 'bucket[4](id)'").
+			followWith("'select *, id % 4 d from t' --input t=in --out lake --format delta --partition-by d")
+		s.wantDelta("lake", "1|2024-01-02 23:00:00|1")
 	}},
 	advice{"a condition on a column that is not selected", "is a column of the table, but is not selected",
 		func(s *scene) {

@@ -63,6 +63,9 @@ type Field struct {
 	WriteDefault   Value `json:"write_default"`
 	// MaxLength is the most characters of a text in new rows; nil if there is no limit.
 	MaxLength *int `json:"max_length,omitempty"`
+	// TimePart is the model.TimePart, such as day(ts), as which Sluice computes a partition column of Delta for rows
+	// that lack it; "" for other fields.
+	TimePart string `json:"time_part,omitempty"`
 	// Metrics selects the Stats of a leaf in new files.
 	Metrics model.MetricsMode `json:"metrics,omitzero"`
 }

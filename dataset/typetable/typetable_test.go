@@ -107,7 +107,7 @@ func TestTypes(t *testing.T) {
 			}
 		})
 	}
-	text += table(titles, rows)
+	text += table(titles, rows) + tablesSection(t, all)
 	got, err := os.ReadFile(page)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		t.Fatal(err)

@@ -1,6 +1,7 @@
 package unify
 
 import (
+	"encoding/binary"
 	"slices"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -12,19 +13,37 @@ import (
 )
 
 // A partition column that a model.TimePart has made, such as ts_day, becomes a column of the files if the dataset gets
-// another partitioning. Later rows get the value that their directory would have had.
+// another partitioning. In a Delta table it is a column from the start. Later rows get the value that their directory
+// would have had.
 
 // derivation computes a column of a schema from its column of times.
 type derivation struct {
 	from, to int // leaves
 	times    *hive.Times
 	parser   *spark.Leaf
+	// isDay reports that the value is a date, and equal to the step of the time.
+	isDay bool
+}
+
+// The days of the years 1 to 9999, which need no check of their text.
+const (
+	firstDerivedDay = -719_162
+	lastDerivedDay  = 2_932_896
+)
+
+// leafNamed returns the leaf of a flat column whose name may differ in case, or -1.
+func leafNamed(sc *schema.Schema, name string) int {
+	i := pq.FieldIndex(sc.Root(), name)
+	if i < 0 {
+		return -1
+	}
+	return pq.LeafIndex(sc, sc.Root().Field(i).Name())
 }
 
 // newDerivation returns false if the schema lacks one of the two columns, or if their types do not fit the part.
 func newDerivation(sc *schema.Schema, part string) (d derivation, ok bool) {
 	p, ok := model.ParseTimePart(part)
-	d.from, d.to = pq.LeafIndex(sc, p.Column), pq.LeafIndex(sc, p.Directory())
+	d.from, d.to = leafNamed(sc, p.Column), leafNamed(sc, p.Directory())
 	if !ok || d.from < 0 || d.to < 0 {
 		return d, false
 	}
@@ -39,13 +58,19 @@ func newDerivation(sc *schema.Schema, part string) (d derivation, ok bool) {
 	if d.parser, err = spark.NewLeaf(to); err != nil {
 		return d, false
 	}
+	_, isDate := to.LogicalType().(schema.DateLogicalType)
+	d.isDay = isDate && p.Unit == "day"
 	_, err = d.parser.ParseString(nil, string(d.times.AppendStep(nil, 0)))
 	return d, err == nil && to.MaxRepetitionLevel() == 0
 }
 
 // value appends the derived value for a time.
 func (d derivation) value(dst, time []byte) ([]byte, error) {
-	return d.parser.ParseString(dst, string(d.times.AppendStep(nil, d.times.Step(time))))
+	step := d.times.Step(time)
+	if d.isDay && step >= firstDerivedDay && step <= lastDerivedDay {
+		return binary.LittleEndian.AppendUint32(dst, uint32(step)), nil
+	}
+	return d.parser.ParseString(dst, string(d.times.AppendStep(nil, step)))
 }
 
 // Derives reports whether Mapping.Derive computes the column of a model.TimePart, such as day(ts), in a schema.
@@ -70,6 +95,7 @@ func (m *Mapping) Derive(want *schema.Schema, parts []string) {
 				to.constant, to.def = v, 1
 			}
 		case !time.missing && !time.nulls:
+			time.limited = to.limited
 			*to = d.leaf(time, to.column)
 		}
 	}

@@ -21,6 +21,8 @@ type source struct {
 	leaf, dir int // one of them is -1
 	column    *schema.Column
 	times     *hive.Times // set if the leaf has times, and the other side has directories that are computed from them
+	// parser is set with times if the other side is a table, which has the results with the type of column.
+	parser *spark.Leaf
 	// periods is set for a directory column with periods of pandas.
 	periods *period.Frequency
 }

@@ -24,6 +24,7 @@ type tableRows struct {
 	deletes *datafile.Deletes // of dataset.files
 	asOf    string            // the state that is read; "" for the current one
 	forms   model.Forms       // of its text input
+	parts   []string          // see tablesource.Files.TimeParts
 }
 
 // openTables opens the sides that are tables. The others are nil.
@@ -78,7 +79,7 @@ func openTable(ctx context.Context, fsys vfs.FS, path string, files *tablesource
 	}
 	d := &dataset{path: path, files: files.Found, selected: opt.Select, metadata: filemeta.OfTable(path, t.Schema())}
 	all := lists.Of(d.files, func(f parquet.Found) datafile.File { return datafile.File{Path: f.Path, Table: f.Table} })
-	d.table = &tableRows{Table: t,
+	d.table = &tableRows{Table: t, parts: files.TimeParts,
 		deletes: t.Deletes(all, datafile.Options{FS: fsys, Threads: opt.Threads, MemoryBytes: deletesMemory})}
 	d.table.forms, _ = description.FormsOfTable(files.Properties)
 	d.addKind(t.Schema(), make([]bool, t.Schema().NumColumns()), 0)

@@ -6,14 +6,20 @@ import (
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/columns/spark"
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 )
 
 // matchTimes compares the directories that a job made for an item of partition_by such as day(ts), named ts_day, with
 // the times on the other side, which has no such column. ok is false for other columns.
 func matchTimes(dirs, other *dataset, name string) (p pair, ok bool) {
+	if dirs.table != nil {
+		return matchComputed(dirs, other, name)
+	}
 	dir := slices.Index(dirs.dirs, name)
 	if dir < 0 || dirs.field(name) >= 0 {
 		return p, false
@@ -39,12 +45,46 @@ func matchTimes(dirs, other *dataset, name string) (p pair, ok bool) {
 	return p, false
 }
 
+// matchComputed is matchTimes for a column that a table records as a part of a time.
+func matchComputed(table, other *dataset, name string) (p pair, ok bool) {
+	i := slices.Index(model.DirectoryColumns(table.table.parts), name)
+	if i < 0 || !unify.Derives(table.schema, table.table.parts[i]) {
+		return p, false
+	}
+	part, _ := model.ParseTimePart(table.table.parts[i])
+	own, leaf := parquet.LeafIndex(table.schema, name), parquet.LeafIndex(other.schema, part.Column)
+	if own < 0 || leaf < 0 || other.schema.Column(leaf).MaxRepetitionLevel() > 0 {
+		return p, false
+	}
+	column := table.schema.Column(own)
+	times, errTimes := hive.NewTimes(other.schema.Column(leaf), part.Unit)
+	parser, errParser := spark.NewLeaf(column)
+	return pair{name: name, side: [2]source{{leaf: own, dir: -1, column: column},
+		{leaf: leaf, dir: -1, column: column, times: times, parser: parser}}}, errTimes == nil && errParser == nil
+}
+
 // convert returns the values of the source for a batch of its leaf.
 func (s *source) convert(v *vector.Vector) *vector.Vector {
 	if s.times == nil {
 		return v
 	}
-	return textOfTimes(s.times, s.column, v)
+	texts := textOfTimes(s.times, s.column, v)
+	if s.parser == nil {
+		return texts
+	}
+	out := vector.New(s.column)
+	var value []byte
+	for i := range texts.Rows {
+		text, present := texts.Value(i)
+		var err error
+		if value, err = s.parser.ParseString(value[:0], string(text)); present && err == nil {
+			out.Append(0, 1, value)
+		} else {
+			out.Append(0, 0, nil)
+		}
+	}
+	out.Index()
+	return out
 }
 
 // textOfTimes returns the texts that the directories of times contain.

@@ -79,6 +79,9 @@ func (r *attempt) write(ctx context.Context, dir string, in *tableSet, chunks []
 		next.Spec.Split.Bytes += c.Bytes
 	}
 	next.Conf.Reading = model.Reading{} // of the files of the split
+	if to := r.Conf.ToTable; to != nil {
+		next.Conf.Derived = to.Derived
+	}
 	if r.Program.Command != "" {
 		next.Conf.InputFormat = model.FormatArrow
 		columns, err := r.resultColumns()

@@ -87,7 +87,7 @@ func merge(files []record.Source, samples []*inference, set *settings, all bool)
 	sum.Schema = out.Schema
 	sum.Notes = out.Notes
 	sum.Found = append(sum.Found, textinfer.Spellings(sum.Schema)...)
-	sum.BlankFields = out.BlankFields
+	sum.BlankFields, sum.EmptyObjects = out.BlankFields, out.EmptyObjects
 	if sum.Schema.NumFields() == 0 {
 		return sum, errNoColumns(files, samples, sum.Whole && sum.Records == 0)
 	}

@@ -61,7 +61,7 @@ func (found featureSet) ofConf(c *model.JobConf) {
 	if c.OnBadRecord == model.BadRecordRescue || c.Spec.OnBadRecord == model.BadRecordRescue {
 		found[model.FeatureRescue] = true
 	}
-	if len(c.Derived) > 0 {
+	if len(c.Derived) > 0 || (c.ToTable != nil && len(c.ToTable.Derived) > 0) {
 		found[model.FeatureDerived] = true
 	}
 	if c.Spec.FileNameColumn != "" {

@@ -380,6 +380,8 @@ func TestFeaturesOfValues(t *testing.T) {
 		{model.JobConf{Writing: model.Writing{Format: model.FormatCSV}, Text: model.TextOptions{DateFormat: "d-M-RR"}},
 			[]model.Feature{model.FeatureOtherFormats, model.FeatureShortYears}},
 		{model.JobConf{Reading: model.Reading{Dialects: []model.Dialect{{LineEnd: "\r"}}}}, nil},
+		{model.JobConf{Writing: model.Writing{ToTable: &model.TableWriting{Derived: []string{"day(ts)"}}}},
+			[]model.Feature{model.FeatureDerived, model.FeatureTables}},
 		{model.JobConf{Writing: model.Writing{ToTable: &model.TableWriting{Lengths: []model.LeafLength{{Max: 3}}}}},
 			[]model.Feature{model.FeatureTables, model.FeatureTextLengths}},
 		{model.JobConf{Reading: model.Reading{Dialects: []model.Dialect{{LineEnd: "\r\r\n"}}}},

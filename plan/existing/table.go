@@ -8,7 +8,8 @@ import (
 )
 
 // OfTable returns a table as a data set without files, whose description is the schema of the table. Every column
-// counts as having values, so that none gets another type. defaulted are the columns with a default for new rows.
+// counts as having values, so that none gets another type. defaulted are the columns that are not null in new rows
+// that lack them.
 func OfTable(name string, columns *schema.Schema, forms model.Forms, defaulted []string) *DataSet {
 	return &DataSet{
 		Dir: "table " + name, Format: model.FormatParquet, Schema: columns, defaulted: defaulted, table: true,

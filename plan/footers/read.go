@@ -54,6 +54,8 @@ type Options struct {
 	// QueryForms is set for an input of a query. Only the forms of its output apply: the types there are those of the
 	// result.
 	QueryForms FormsFunc
+	// TablePartitionBy is the option partition_by of a job that creates a table, which Spec lacks.
+	TablePartitionBy []string
 
 	// inOutput states that the files are those of the dataset to which the job adds rows. Their rows stay in their
 	// directories, and the options for bad files of the input do not apply to them.

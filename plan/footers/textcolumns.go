@@ -98,7 +98,7 @@ func (r *recordReader) withKnownFields(sc *schema.Schema, rec *Records, found []
 
 // blankTimes makes columns without a value timestamps if the job partitions by a part of their time.
 func (r *recordReader) blankTimes(sc *schema.Schema, blank []string) (*schema.Schema, error) {
-	for _, name := range r.Spec.PartitionBy {
+	for _, name := range slices.Concat(r.Spec.PartitionBy, r.TablePartitionBy) {
 		part, ok := model.ParseTimePart(name)
 		if !ok || !slices.Contains(blank, part.Column) {
 			continue

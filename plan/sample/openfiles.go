@@ -52,11 +52,12 @@ func (r *Reader) bind(f *parquet.File, c *model.SplitChunk, want *schema.Schema)
 	as.Apply(asked, declarations)
 	if c.Rewritten {
 		as.NullWords()
-	} else {
-		as.Derive(want, r.Schema.Derived)
 	}
 	if c.Table == nil {
 		r.Schema.Target.Convert(as)
+	}
+	if !c.Rewritten {
+		as.Derive(want, r.Schema.Derived)
 	}
 	return as, nil
 }

@@ -106,6 +106,9 @@ func (c *completion) takeFit(fit *Fit) error {
 		c.out.Derived = d.Computed(c.out.Columns, fit.Schema)
 		c.out.Notes = append(c.out.Notes, d.NotesOnTypes(c.out.Columns, blankColumns(c.out.Input, c.lacking))...)
 	}
+	if fit.Table != nil {
+		c.out.Derived = fit.Table.Derived
+	}
 	if fit.Table == nil && parquet.Compatible(fit.Schema, c.out.Columns) == nil {
 		return nil
 	}
@@ -208,10 +211,11 @@ func (c *completion) noteFormerTimeParts() {
 	if c.Purpose != ForFiles || c.Spec.Mode == model.ModeCompact || c.Dataset != nil || len(c.out.Input.Files) == 0 {
 		return
 	}
+	partitionBy := c.out.Partitioning(c.Spec).PartitionBy
 	for _, name := range hive.Names(c.out.Input.Files[0].RelPath) {
 		at := strings.LastIndexByte(name, '_')
 		part := name[at+1:] + "(" + name[:max(at, 0)] + ")"
-		if !slices.Contains(c.Spec.PartitionBy, name) && unify.Derives(c.out.Columns, part) {
+		if !slices.Contains(partitionBy, name) && unify.Derives(c.out.Columns, part) {
 			c.note("column %s comes from the directories of the input, and is now stored in the files: --select can leave it "+
 				"out; an append computes it as %s only if the description of the output records that", name, part)
 		}

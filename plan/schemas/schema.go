@@ -78,6 +78,9 @@ func (s *Schema) Mapping(file int) (m *unify.Mapping, err error) {
 		return nil, err
 	}
 	m.Apply(s.asked, s.Input.Kinds[s.Input.KindOf[file]].Declared)
+	if !f.Rewritten {
+		m.Derive(s.Columns, s.Derived)
+	}
 	return m, nil
 }
 

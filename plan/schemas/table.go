@@ -17,6 +17,8 @@ type Table struct {
 	Omitted     []string
 	Nanoseconds string
 	Lengths     []model.LeafLength
+	// Derived is model.Reading.Derived.
+	Derived []string
 }
 
 // ToTable returns the fields of model.JobConf.ToTable that determine how the input is read; nil unless the job adds new
@@ -26,7 +28,7 @@ func (s *Schema) ToTable() *model.TableWriting {
 		return nil
 	}
 	return &model.TableWriting{Defaults: s.Table.Defaults, Omitted: s.Table.Omitted, Nanoseconds: s.Table.Nanoseconds,
-		Lengths: s.Table.Lengths}
+		Lengths: s.Table.Lengths, Derived: s.Table.Derived}
 }
 
 // Partitioning is spec.Partitioning, with the partitions of the table if the job adds rows to one.

@@ -178,6 +178,7 @@ func lookWithTypes(ctx context.Context, c Config, spec model.JobSpec, out destin
 	if result.Nothing == "" {
 		j.Result = result.WithRows(last.rows)
 		keepCodec(&j.Result.Spec, j.inputs)
+		j.noteValueless(last)
 		err = j.keepForms(columns)
 	}
 	return j, err

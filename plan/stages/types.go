@@ -11,7 +11,9 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/plan/footers"
+	"github.com/sluice-engine/sluice/plan/query"
 	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/plan/totable"
 )
 
 // A job has one list of types for all its inputs. A type applies to each input that has the column, and whose column
@@ -56,6 +58,23 @@ func (j *Job) checkTypes() error {
 		}
 	}
 	return nil
+}
+
+// noteValueless adds a note for each new column of a table that is a copy of a column of text without a value.
+func (j *Job) noteValueless(last *step) {
+	if j.Result.Table == nil {
+		return
+	}
+	hasValues := func(o query.Origin) bool {
+		in := j.inputs[o.Table].Schema.Input
+		return !in.IsText() || !slices.Contains(in.Records.Blank, o.Path[0]) || in.InPaths(o.Path[0])
+	}
+	for i, c := range last.division.Result {
+		from := j.origins(last, i)
+		if len(from) > 0 && slices.Contains(j.Result.Table.Added, c.Name) && !slices.ContainsFunc(from, hasValues) {
+			j.note(totable.NoteOnValueless([]string{c.Name}, "string", from[0].Path[0]+"=double"))
+		}
+	}
 }
 
 // noteWideDecimals warns of each column that DuckDB reads as DOUBLE because it has no such decimal.

@@ -23,6 +23,8 @@ type Output struct {
 	Footers *footers.DatasetFooters
 	// FitTable is set if the output is a table. It takes the place of widen.Fit, and may complete the options.
 	FitTable func(context.Context, schemas.Options, *schemas.Columns) (*schemas.Fit, *Table, error)
+	// TablePartitionBy is that of footers.Options.
+	TablePartitionBy []string
 	// Notes are lines for the user.
 	Notes []string
 }

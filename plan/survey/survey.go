@@ -44,6 +44,8 @@ type Request struct {
 	Landing   *landing.Run
 	Disputes  []textinfer.Dispute
 	Unified   *existing.DataSet
+	// TableParts are the model.TimeParts that an input which is a table records for its columns.
+	TableParts []string
 	// QueryForms is that of footers.Options.
 	QueryForms footers.FormsFunc
 	// Kept are the paths of some files that a compaction does not change. Categories, if set, has read their categories.
@@ -126,7 +128,7 @@ func run(ctx context.Context, r Request, l listing.Listing, read footersFunc) (*
 		FS: r.FS, Spec: &r.Spec, Dataset: r.Output.Dataset, DatasetFooters: r.Output.Footers,
 		Forms:     r.Output.Stored.FormsWithoutRows(),
 		OneOfMany: r.OneOfMany, Landing: r.Landing, Disputes: r.Disputes, Known: r.Known, Table: r.Table,
-		QueryForms: r.QueryForms,
+		QueryForms: r.QueryForms, TablePartitionBy: r.Output.TablePartitionBy,
 	}
 	in, err := read(ctx, o, l)
 	if err != nil {

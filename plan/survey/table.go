@@ -15,6 +15,8 @@ type Table struct {
 	Snapshot *table.Snapshot
 	// Fields are those in the new files.
 	Fields []table.Field
+	// Added are the columns that the job adds to the table; all if it creates the table.
+	Added []string
 	// Sorted reports that the job sorts by the order of the table. Orders are its model.Writing.SortOrders.
 	Sorted bool
 	Orders []model.SortOrder
@@ -65,7 +67,7 @@ func (t *Table) configure(conf *model.JobConf) error {
 	if conf.ToTable != nil {
 		writing.Defaults, writing.Omitted = conf.ToTable.Defaults, conf.ToTable.Omitted
 		writing.Nanoseconds = conf.ToTable.Nanoseconds
-		writing.Lengths = conf.ToTable.Lengths
+		writing.Lengths, writing.Derived = conf.ToTable.Lengths, conf.ToTable.Derived
 	}
 	writing.PlainNames = t.Snapshot.PlainNames
 	conf.ToTable, conf.SortOrders = writing, t.Orders

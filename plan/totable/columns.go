@@ -33,7 +33,7 @@ func (t *target) define(ctx context.Context, o schemas.Options,
 	var d table.Definition
 	var added []string
 	if t.Base == nil {
-		d, err = t.newTable(o.Spec, rows.Schema)
+		d, err = t.newTable(ctx, o.Spec, own)
 	} else {
 		d.Fields, added, err = t.withColumnsOf(rows)
 	}
@@ -57,11 +57,21 @@ func (t *target) define(ctx context.Context, o schemas.Options,
 		return &table.Snapshot{Format: t.Format, Fields: d.Fields, PartitionsInFiles: true}, nil, nil
 	}
 	defined, err := t.Table.Define(ctx, t.Base, d)
-	if err == nil && t.Base != nil {
-		ofBase := func(note string) bool { return slices.Contains(t.Base.Notes, note) }
+	if err == nil {
+		ofBase := func(note string) bool { return t.Base != nil && slices.Contains(t.Base.Notes, note) }
 		notes = append(notes, slices.DeleteFunc(slices.Clone(defined.Notes), ofBase)...)
 	}
 	return defined, notes, err
+}
+
+// addedColumns returns the columns of a result of define that Base lacks.
+func (t *target) addedColumns(s *table.Snapshot) (names []string) {
+	for _, f := range s.Fields {
+		if t.Base == nil || fieldNamed(t.Base.Fields, f.Name) == nil {
+			names = append(names, f.Name)
+		}
+	}
+	return names
 }
 
 // merge returns the columns of fields, followed at each depth by those that only the rows have.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
@@ -23,7 +22,7 @@ import (
 // setDefaults determines the values of the columns that the rows lack, and adds notes about them. fit has the schema of
 // fields. It refuses rows that lack a column for which the table has no value.
 func (t *target) setDefaults(fit *schemas.Fit, fields []table.Field, spec *model.JobSpec, own *schemas.Columns) error {
-	to := &model.TableWriting{}
+	to := &model.TableWriting{Omitted: fit.Table.Omitted}
 	for leaf, f := range table.Leaves(fields) {
 		v, err := tableschema.Plain(f.Type, f.WriteDefault)
 		if err != nil {
@@ -38,7 +37,9 @@ func (t *target) setDefaults(fit *schemas.Fit, fields []table.Field, spec *model
 		if parquet.FieldIndex(own.Schema.Root(), f.Name) >= 0 {
 			continue
 		}
-		lacked[f.WriteDefault != nil] = append(lacked[f.WriteDefault != nil], f.Name)
+		if !containsFold(model.DirectoryColumns(fit.Table.Derived), f.Name) {
+			lacked[f.WriteDefault != nil] = append(lacked[f.WriteDefault != nil], f.Name)
+		}
 		if len(spec.Select) > 0 {
 			to.Omitted = append(to.Omitted, f.Name)
 		}
@@ -103,19 +104,28 @@ func lackedGroupWithDefault(fields []table.Field, m *unify.Mapping, first int) *
 	return nil
 }
 
-// withLackedColumns returns an input whose files of records get the defaults of the columns that only other files have.
+// notNullIfLacked returns the columns for which rows that lack them differ from rows with null: they get a default or a
+// part of a time, or are refused.
+func notNullIfLacked(s *table.Snapshot) (names []string) {
+	for _, f := range s.Fields {
+		if f.WriteDefault != nil {
+			names = append(names, f.Name)
+		}
+	}
+	for _, c := range timeColumns(s) {
+		names = append(names, c.name)
+	}
+	return names
+}
+
+// withLackedColumns returns an input whose files of records lack those of notNullIfLacked that only other files have.
 // The readers of such files return null for them, so the tasks treat these columns as they do those of directories.
-func (t *target) withLackedColumns(ctx context.Context, spec *model.JobSpec, fields []table.Field,
+func (t *target) withLackedColumns(ctx context.Context, spec *model.JobSpec, s *table.Snapshot,
 	in *footers.Input) (*footers.Input, error) {
 	if in.HasOwnSchemas() || len(in.Files) < 2 {
 		return in, nil
 	}
-	var defaulted []string
-	for _, f := range fields {
-		if f.WriteDefault != nil && parquet.FieldIndex(in.Kinds[0].Schema.Root(), f.Name) >= 0 {
-			defaulted = append(defaulted, f.Name)
-		}
-	}
+	defaulted := slices.DeleteFunc(notNullIfLacked(s), func(name string) bool { return !has(in.Kinds[0].Schema, name) })
 	if len(defaulted) == 0 {
 		return in, nil
 	}
@@ -132,8 +142,7 @@ func (t *target) withLackedColumns(ctx context.Context, spec *model.JobSpec, fie
 			return err
 		}
 		for _, name := range defaulted {
-			has := func(column string) bool { return strings.EqualFold(column, name) }
-			if !slices.ContainsFunc(parquet.ColumnNames(alone.Kinds[0].Schema), has) {
+			if !containsFold(parquet.ColumnNames(alone.Kinds[0].Schema), name) {
 				f.FromPath = append(slices.Clip(f.FromPath), name)
 			}
 		}

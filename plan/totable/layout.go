@@ -1,6 +1,7 @@
 package totable
 
 import (
+	"context"
 	"fmt"
 	"regexp"
 	"slices"
@@ -32,17 +33,24 @@ func parsePartitionBy(text string, fields []table.Field) table.PartitionBy {
 	return table.PartitionBy{Column: text, Transform: transform.Identity}
 }
 
-// newTable returns the definition of a table for rows.
-func (t *target) newTable(spec *model.JobSpec, rows *schema.Schema) (d table.Definition, err error) {
-	if d.Fields, err = tableschema.FieldsOf(rows, t.Format); err != nil {
+// newTable returns the definition of a table for the rows of a job.
+func (t *target) newTable(ctx context.Context, spec *model.JobSpec,
+	own *schemas.Columns) (d table.Definition, err error) {
+	if d.Fields, err = tableschema.FieldsOf(own.Schema, t.Format); err != nil {
 		return d, t.withAdvice(err)
+	}
+	partitionBy := t.partitionBy
+	if t.Format == model.TableDelta {
+		if d.Fields, partitionBy, err = t.withTimeColumns(ctx, d.Fields, own); err != nil {
+			return d, err
+		}
 	}
 	columns, err := tableschema.Job(d.Fields)
 	if err != nil {
 		return d, err
 	}
 	var p model.Partitioning
-	for _, text := range t.partitionBy {
+	for _, text := range partitionBy {
 		by := parsePartitionBy(text, d.Fields)
 		_, err := parquet.Field(columns, by.Column)
 		if err != nil && strings.Contains(by.Column, "(") {
@@ -54,7 +62,8 @@ func (t *target) newTable(spec *model.JobSpec, rows *schema.Schema) (d table.Def
 		}
 		if by.Transform != transform.Identity && t.Format == model.TableDelta {
 			return d, model.Failf(model.ReasonUser,
-				"partition_by: %s: a Delta table is partitioned by columns only: compute such a column with `sluice query`", text)
+				"partition_by: %s: a Delta table is partitioned only by columns and by parts of times, such as day(ts): "+
+					"compute such a column with `sluice query`", text)
 		}
 		d.PartitionBy = append(d.PartitionBy, by)
 		p.PartitionBy = append(p.PartitionBy, text)
@@ -77,9 +86,8 @@ func currentSpec(s *table.Snapshot) []table.PartitionField {
 	return source.SpecOf(s, s.Spec).Fields
 }
 
-// checkPartitionBy refuses a job that names other partitions than the existing table has.
-func (t *target) checkPartitionBy() error {
-	var have []string
+// partitionsOfBase returns the partitions of the existing table as elements of --partition-by.
+func (t *target) partitionsOfBase() (have []string) {
 	for _, f := range currentSpec(t.Base) {
 		_, path := table.Find(t.Base.Fields, f.Source)
 		switch name := strings.Join(path, "."); f.Transform {
@@ -90,22 +98,33 @@ func (t *target) checkPartitionBy() error {
 			have = append(have, f.Transform+"("+name+")")
 		}
 	}
-	if len(t.partitionBy) == 0 || slices.Equal(t.partitionBy, have) {
+	return have
+}
+
+// checkPartitionBy refuses a job that names other partitions than the existing table has. day(ts) names the column
+// ts_day, too.
+func (t *target) checkPartitionBy() error {
+	have := t.partitionsOfBase()
+	names := func(given, own string) bool {
+		part, isPart := timePartIn(given, t.Base.Fields)
+		return given == own || (isPart && strings.EqualFold(part.Directory(), own))
+	}
+	if len(t.partitionBy) == 0 || slices.EqualFunc(t.partitionBy, have, names) {
 		return nil
 	}
-	has := "has no partitions"
+	state := "has no partitions"
 	if len(have) > 0 {
-		has = "is partitioned by " + layout.Quote(strings.Join(have, ","))
+		state = "is partitioned by " + layout.Quote(strings.Join(have, ","))
 	}
 	return model.Failf(model.ReasonUser,
-		"partition_by: table %s %s, and new rows get the partitions of the table: remove --partition-by", t.Name, has)
+		"partition_by: table %s %s, and new rows get the partitions of the table: remove --partition-by", t.Name, state)
 }
 
 // checkPartitionColumns refuses rows without a column from which the existing table computes its partitions, if their
 // way into the partition of null cannot be corrected: the job records their file as read, or replaces that partition.
-func (t *target) checkPartitionColumns(spec *model.JobSpec, rows *schema.Schema) error {
-	mayLack := !spec.New && spec.Mode != model.ModeOverwritePartitions
-	if t.Base == nil || mayLack {
+// As in a directory, a job that names day(ts) needs ts. computed are the columns that the job computes.
+func (t *target) checkPartitionColumns(spec *model.JobSpec, rows *schema.Schema, computed []timeColumn) error {
+	if t.Base == nil {
 		return nil
 	}
 	for _, field := range currentSpec(t.Base) {
@@ -113,13 +132,17 @@ func (t *target) checkPartitionColumns(spec *model.JobSpec, rows *schema.Schema)
 		if f == nil || f.WriteDefault != nil || field.Transform == transform.Void {
 			continue
 		}
-		if parquet.FieldIndex(rows.Root(), path[0]) < 0 {
+		name, needed := path[0], spec.New || spec.Mode == model.ModeOverwritePartitions
+		if i := slices.IndexFunc(computed, func(c timeColumn) bool { return c.name == name }); i >= 0 && !has(rows, name) {
+			name, needed = computed[i].part.Column, needed || t.gives(computed[i])
+		}
+		if needed && !has(rows, name) {
 			advice := "add it, or name it in --select or --type, with which it is null in these rows"
 			if t.purpose == schemas.ForResult {
 				advice = "add it to the query's result"
 			}
 			return model.Failf(model.ReasonUser, "the input has no column %q, by which table %s is partitioned: %s",
-				path[0], t.Name, advice)
+				name, t.Name, advice)
 		}
 	}
 	return nil

@@ -6,6 +6,7 @@ package totable
 import (
 	"context"
 	"fmt"
+	"sync"
 
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/table"
@@ -35,6 +36,11 @@ type target struct {
 	purpose     schemas.Purpose
 	partitionBy []string
 	dataset     *existing.DataSet // Base, for the steps
+	// tableParts is survey.Request.TableParts.
+	tableParts []string
+
+	describedOnce sync.Once // sets described
+	described     []string  // see describedParts
 }
 
 // Survey is survey.Run for a job that writes a table.
@@ -48,7 +54,8 @@ func Survey(ctx context.Context, r survey.Request, l listing.Listing, o Output) 
 
 // Request returns the request with which survey.Run plans a job that writes a table.
 func Request(r survey.Request, o Output) (survey.Request, error) {
-	t := &target{Output: o, fs: r.FS, given: r.Spec, purpose: r.Purpose, partitionBy: r.Spec.PartitionBy}
+	t := &target{Output: o, fs: r.FS, given: r.Spec, purpose: r.Purpose, partitionBy: r.Spec.PartitionBy,
+		tableParts: r.TableParts}
 	if err := t.checkOptions(&r.Spec); err != nil {
 		return r, err
 	}
@@ -56,6 +63,7 @@ func Request(r survey.Request, o Output) (survey.Request, error) {
 	r.Spec.PartitionBy, r.Spec.WritePartitionColumns = nil, false
 	r.Output = survey.Output{FitTable: t.fit}
 	if o.Base == nil {
+		r.Output.TablePartitionBy = t.partitionBy
 		return r, nil
 	}
 	if err := t.checkPartitionBy(); err != nil {
@@ -73,13 +81,7 @@ func Request(r survey.Request, o Output) (survey.Request, error) {
 		r.Notes = append(r.Notes, fmt.Sprintf("the property %s of table %s cannot be read, so the forms of earlier text "+
 			"input are not known", description.FormsProperty, o.Name))
 	}
-	var defaulted []string
-	for _, f := range o.Base.Fields {
-		if f.WriteDefault != nil {
-			defaulted = append(defaulted, f.Name)
-		}
-	}
-	t.dataset = existing.OfTable(o.Name, columns, forms, defaulted)
+	t.dataset = existing.OfTable(o.Name, columns, forms, notNullIfLacked(o.Base))
 	r.Output.Dataset = t.dataset
 	return r, nil
 }
@@ -104,20 +106,24 @@ func (t *target) checkOptions(spec *model.JobSpec) error {
 func (t *target) fit(ctx context.Context, o schemas.Options,
 	own *schemas.Columns) (*schemas.Fit, *survey.Table, error) {
 	snapshot, notes, err := t.define(ctx, o, own)
-	if err == nil {
-		err = t.checkPartitionColumns(o.Spec, own.Schema)
-	}
 	if err != nil {
 		return nil, nil, err
 	}
 	fit := &schemas.Fit{Dataset: o.Dataset, Notes: notes}
-	if fit.Input, err = t.withLackedColumns(ctx, o.Spec, snapshot.Fields, own.Input); err != nil {
+	if fit.Input, err = t.withLackedColumns(ctx, o.Spec, snapshot, own.Input); err != nil {
 		return nil, nil, err
 	}
 	if fit.Schema, err = tableschema.Job(snapshot.Fields); err != nil {
 		return nil, nil, err
 	}
 	if fit.Table, err = partitionsOf(snapshot, fit.Schema); err != nil {
+		return nil, nil, err
+	}
+	computed, err := t.setTimeParts(ctx, o, fit, snapshot, own)
+	if err == nil {
+		err = t.checkPartitionColumns(o.Spec, own.Schema, computed)
+	}
+	if err != nil {
 		return nil, nil, err
 	}
 	if err := t.setDefaults(fit, snapshot.Fields, o.Spec, own); err != nil {
@@ -128,7 +134,10 @@ func (t *target) fit(ctx context.Context, o schemas.Options,
 	if err := t.checkLayout(o.Spec, fit.Table); err != nil {
 		return nil, nil, err
 	}
-	out := &survey.Table{Snapshot: snapshot, Fields: fieldsInFiles(snapshot, fit.Table)}
+	out := &survey.Table{Snapshot: snapshot, Fields: fieldsInFiles(snapshot, fit.Table), Added: t.addedColumns(snapshot)}
+	if err := t.noteTypes(o, fit, snapshot, own); err != nil {
+		return nil, nil, err
+	}
 	fit.Notes = append(fit.Notes, applyLayout(o.Spec, out, fit.Table)...)
 	fit.Notes = append(fit.Notes, out.ApplySettings(o.Spec, t.given.RowGroupSize)...)
 	var before model.Forms

@@ -56,6 +56,7 @@ func (t *Table) Define(ctx context.Context, base *table.Snapshot, to table.Defin
 		extended.RowID, extended.RowVersion = out.RowID, out.RowVersion
 		out = &extended
 	}
+	out.Notes = slices.Concat(out.Notes, t.notesOnNames(d, base))
 	out.Base.State, err = json.Marshal(r)
 	return out, err
 }
@@ -216,6 +217,9 @@ func (e *extender) newField(f *table.Field) structField {
 	out := structField{Name: f.Name, Nullable: !f.Required, Metadata: map[string]json.RawMessage{}}
 	e.added++
 	e.needsInvariants = e.needsInvariants || f.Required
+	if f.TimePart != "" {
+		out.Metadata[timePartKey], _ = json.Marshal(f.TimePart) // every text has an encoding
+	}
 	if e.mapped {
 		e.lastID++
 		out.Metadata[idKey] = json.RawMessage(strconv.Itoa(e.lastID))

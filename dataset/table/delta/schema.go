@@ -43,6 +43,8 @@ const (
 	idKey          = "delta.columnMapping.id"
 	physicalKey    = "delta.columnMapping.physicalName"
 	typeChangesKey = "delta.typeChanges"
+	// timePartKey has table.Field.TimePart. Other programs keep the key, and do not interpret it. It is durable.
+	timePartKey = "sluice.computedAs"
 )
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -158,6 +160,7 @@ func (c *converter) fields(of []structField, prefix string) (out []table.Field, 
 			return nil, err
 		}
 		f.Required = !from.Nullable
+		_ = json.Unmarshal(from.Metadata[timePartKey], &f.TimePart) // without a text the column is not computed
 		if err := cmp.Or(c.setType(&f, &from.Type, path), c.checkChanges(f.ID, from, path)); err != nil {
 			return nil, err
 		}

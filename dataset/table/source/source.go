@@ -32,6 +32,8 @@ type Files struct {
 	Notes   []string
 	// Properties are those of the table.
 	Properties map[string]string
+	// TimeParts are the values of table.Field.TimePart that its columns have.
+	TimeParts []string
 }
 
 // Input returns the files of an input that is a table, without those that have no row for Where. It returns nil for any
@@ -76,6 +78,11 @@ func read(ctx context.Context, fsys vfs.FS, t *locate.Opened, o Options) (*Files
 		return nil, err
 	}
 	out := &Files{Found: make([]parquet.Found, len(chosen)), Notes: s.Notes, Properties: s.Properties}
+	for _, f := range s.Fields {
+		if f.TimePart != "" {
+			out.TimeParts = append(out.TimeParts, f.TimePart)
+		}
+	}
 	for i, f := range chosen {
 		if err := CheckFormats(s, f); err != nil {
 			return nil, err

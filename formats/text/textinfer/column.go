@@ -256,22 +256,21 @@ func (c *Column) object() (arrow.DataType, string) {
 	return arrow.StructOf(out...), notes
 }
 
-// appendBlank appends the paths of the fields in a column that have no value, or only objects without a field.
-func (c *Column) appendBlank(paths []string, path string) []string {
+// addBlank adds the fields of a column to Result.BlankFields and Result.EmptyObjects.
+func (c *Column) addBlank(r *Result, path string) {
 	switch c.seen {
 	case 0:
-		return append(paths, path)
+		r.BlankFields = append(r.BlankFields, path)
 	case sawList:
-		return c.elem.appendBlank(paths, path)
+		c.elem.addBlank(r, path)
 	case sawObject:
 		if len(c.fields.names) == 0 && c.fields.values == nil {
-			return append(paths, path)
+			r.BlankFields, r.EmptyObjects = append(r.BlankFields, path), append(r.EmptyObjects, path)
 		}
 		for _, n := range c.fields.names {
-			paths = c.fields.byName[n].appendBlank(paths, path+"."+n)
+			c.fields.byName[n].addBlank(r, path+"."+n)
 		}
 	}
-	return paths
 }
 
 // zoned reports whether the column is text only because its timestamps have time zones.

@@ -104,6 +104,9 @@ func (o *opener) open(ctx context.Context, number int, c *model.SplitChunk,
 	} else {
 		o.target.Convert(f.File)
 	}
+	if !c.Rewritten {
+		f.Derive(o.schema, o.derived)
+	}
 	skips := o.skipBad && !c.Rewritten
 	if skips && err == nil {
 		err = f.check()

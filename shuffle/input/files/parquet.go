@@ -79,8 +79,6 @@ func (o *opener) openParquet(c *model.SplitChunk, whole bool) (_ *parquetFile, e
 		as.Dataset.Rewritten = true
 		as.NullWords()
 		where = nil
-	} else {
-		as.Derive(o.schema, o.derived)
 	}
 	return &parquetFile{File: as, chunk: c, where: where, rows: where.Selector(), rowGroups: c.RowGroups,
 		uncached: o.uncached, deleted: &o.deleted}, nil

@@ -694,6 +694,8 @@ type TableWriting struct {
 	Nanoseconds string `protobuf:"bytes,840,opt,name=nanoseconds" json:"nanoseconds,omitempty"`
 	// The paths of the files have only characters that a URI contains without an escape.
 	PlainNames bool `protobuf:"varint,1620,opt,name=plain_names,json=plainNames" json:"plain_names,omitempty"`
+	// The parts of times, such as day(ts), whose columns are computed for the result of a program.
+	Derived []string `protobuf:"bytes,1780,rep,name=derived" json:"derived,omitempty"`
 	// The limits for texts in new rows.
 	Lengths []*LeafLength `protobuf:"bytes,1621,rep,name=lengths" json:"lengths,omitempty"`
 	// The leaves for which the table specifies Bloom filters.
@@ -785,6 +787,13 @@ func (x *TableWriting) GetPlainNames() bool {
 		return x.PlainNames
 	}
 	return false
+}
+
+func (x *TableWriting) GetDerived() []string {
+	if x != nil {
+		return x.Derived
+	}
+	return nil
 }
 
 func (x *TableWriting) GetLengths() []*LeafLength {
@@ -1426,7 +1435,7 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\bsequence\x18\x04 \x01(\x03R\bsequence\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\tR\tpartition\x12\x16\n" +
 	"\x06global\x18\x06 \x01(\bR\x06global\x12\x10\n" +
-	"\x03ids\x18\a \x03(\x03R\x03ids\"\x9f\x04\n" +
+	"\x03ids\x18\a \x03(\x03R\x03ids\"\xba\x04\n" +
 	"\fTableWriting\x12\x1f\n" +
 	"\vfile_schema\x18\x01 \x01(\fR\n" +
 	"fileSchema\x126\n" +
@@ -1437,7 +1446,8 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	" \x01(\tR\x06record\x12!\n" +
 	"\vnanoseconds\x18\xc8\x06 \x01(\tR\vnanoseconds\x12 \n" +
 	"\vplain_names\x18\xd4\f \x01(\bR\n" +
-	"plainNames\x126\n" +
+	"plainNames\x12\x19\n" +
+	"\aderived\x18\xf4\r \x03(\tR\aderived\x126\n" +
 	"\alengths\x18\xd5\f \x03(\v2\x1b.sluice.model.v1.LeafLengthR\alengths\x12@\n" +
 	"\rbloom_filters\x18\xcd\r \x03(\v2\x1a.sluice.model.v1.LeafBloomR\fbloomFilters\x12\x1e\n" +
 	"\n" +
