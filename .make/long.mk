@@ -45,6 +45,13 @@ sim-feeds: ## Divide FEEDS (2000) random feeds among jobs, and compare each data
 	    grep -Ev '^=== |^ +--- PASS'; \
 	done
 
+HISTORIES ?= 100
+TABLES    ?=
+
+.PHONY: table-histories
+table-histories: build test-modules system-java ## Let other engines write after Sluice in HISTORIES (100) histories of each format, or of TABLES=Delta or Iceberg
+	$(IN_E2E) && go test -count=1 -timeout 6h -run '^TestTurnsOn$(TABLES)' -v ./tables -turn-histories $(HISTORIES) -seed $(SEED)
+
 .PHONY: scale
 scale: ## Measure the coordinator with 1,000 simulated executors (docs/internals/scale.md)
 	go run ./coordinator/sim/scale $(ARGS)

@@ -17,6 +17,7 @@ const (
 	// sparkVersion must be a version for which kit/ivy.xml names the jars of Iceberg and Delta.
 	sparkVersion     = "4.1.3"
 	seaweedFSVersion = "4.18"
+	trinoVersion     = "434"
 )
 
 // cached returns a directory in the user's cache. fill is called with the empty directory, unless an earlier call has
@@ -103,11 +104,17 @@ func icebergClassPath(t *testing.T) string {
 // installSeaweedFS returns the path of the program weed.
 func installSeaweedFS(t *testing.T) string {
 	t.Helper()
-	dir := cached(t, "seaweedfs", []string{seaweedFSVersion}, func(dir string) {
+	return filepath.Join(installFromConda(t, "seaweedfs", "seaweedfs", seaweedFSVersion), "bin", "weed")
+}
+
+// installFromConda returns the directory of an environment that has a package of conda-forge.
+func installFromConda(t *testing.T, name, pkg, version string) string {
+	t.Helper()
+	dir := cached(t, name, []string{version}, func(dir string) {
 		run(t, nil, programs.Find(t, "micromamba"), "create", "--yes", "--quiet", "--root-prefix", t.TempDir(),
-			"--prefix", filepath.Join(dir, "env"), "--channel", "conda-forge", "seaweedfs="+seaweedFSVersion)
+			"--prefix", filepath.Join(dir, "env"), "--channel", "conda-forge", pkg+"="+version)
 	})
-	return filepath.Join(dir, "env", "bin", "weed")
+	return filepath.Join(dir, "env")
 }
 
 // installTables returns a directory with the saved tables of the kit. A table can only be restored to the path at which

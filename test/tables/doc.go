@@ -1,8 +1,12 @@
 // Package tables tests the program in SLUICE_BIN with Iceberg and Delta tables, next to other implementations.
 //
 // TestHistories and the test of credentials need only Go: their catalog runs in the process of the test. The other
-// tests compare Sluice with Spark, Iceberg's Java library, pyiceberg and deltalake. Most of them run a script
-// check_*.py. They need Python and a JDK 17 or 21; the test on S3 needs micromamba, and the test of kills bin/minio.
+// tests compare Sluice with Spark, Iceberg's Java library, pyiceberg, deltalake and Trino. Most of them run a script
+// check_*.py. They need Python and a JDK 17 or 21; the test on S3 and Trino need micromamba, and the test of kills
+// bin/minio.
+//
+// The scripts check_*_turns.py play the short histories of turns.py, in which another engine changes the files that
+// Sluice has just written. `make table-histories` plays many of them.
 //
 // The directory kit has what the scripts share:
 //
@@ -11,8 +15,8 @@
 //	judge.py                           compacts each of these tables, and compares rows, commits and files
 //	audit.py                           compares the metadata of new files with their content
 //
-// Jars, Python packages, SeaweedFS and the tables of the kit are installed once, in sluice/tables in the user's cache
-// directory. They take 1.5 GB. The directory can be removed while no test runs.
+// Jars, Python packages, SeaweedFS, Trino and the tables of the kit are installed once, in sluice/tables in the user's
+// cache directory. They take 3 GB. The directory can be removed while no test runs.
 //
 // Flags select a smaller or a longer run:
 //

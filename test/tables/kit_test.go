@@ -30,6 +30,8 @@ type kit struct {
 	work string
 	// env is the environment of all processes. The last value of a variable applies.
 	env []string
+	// catalog is the URL of the catalog that startCatalog has started.
+	catalog string
 }
 
 // newKit returns a kit whose processes find none of the user's catalogs, credentials or proxies.
@@ -70,20 +72,27 @@ func (k *kit) script(name string, args ...string) {
 	run(k.T, k.env, k.python, append([]string{name}, args...)...)
 }
 
+// javaOptions returns the options of a JVM. The simple compiler and collector need less CPU time for tiny tables, and
+// so does a heap that need not grow.
+func (k *kit) javaOptions() []string {
+	return []string{"-Xmx3g", "-Xms1500m", "-Xss8m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+		"-XX:ReservedCodeCacheSize=400m", "-XX:MetaspaceSize=400m", "-Duser.timezone=UTC", "-Dfile.encoding=UTF-8",
+		"-Djava.net.preferIPv4Stack=true", "-Djava.io.tmpdir=" + k.work}
+}
+
 // startCatalog starts a JVM with Iceberg's reference catalog, in which the scripts also run Spark. The tables are
 // stored below a directory. The JVM runs until the test ends, or until stop is called.
 func (k *kit) startCatalog(tables string) (stop func()) {
 	k.Helper()
-	jars, gateway := installJars(k.T), k.port()
-	k.env = append(k.env, "KIT_WORK="+k.work, "KIT_TABLES="+tables, "KIT_JARS="+jars, "KIT_CATALOG_PORT="+k.port(),
+	jars := installJars(k.T)
+	catalog, gateway := k.port(), k.port()
+	k.catalog = "http://127.0.0.1:" + catalog
+	k.env = append(k.env, "KIT_WORK="+k.work, "KIT_TABLES="+tables, "KIT_JARS="+jars, "KIT_CATALOG_PORT="+catalog,
 		"KIT_GATEWAY_PORT="+gateway, "KIT_GATEWAY_TOKEN="+rand.Text(),
 		"SPARK_LOCAL_IP=127.0.0.1", "SPARK_LOCAL_HOSTNAME=localhost")
 	host, err := filepath.Abs("kit/Host.java")
 	must(k.T, err)
-	// The simple compiler and collector need less CPU time for tiny tables.
-	args := []string{"-Xmx3g", "-Xss8m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=400m",
-		"-Duser.timezone=UTC", "-Dfile.encoding=UTF-8", "-Djava.net.preferIPv4Stack=true", "-Djava.io.tmpdir=" + k.work,
-		"-Dio.netty.tryReflectionSetAccessible=true"}
+	args := append(k.javaOptions(), "-Dio.netty.tryReflectionSetAccessible=true")
 	for _, name := range openPackages {
 		args = append(args, "--add-opens=java.base/"+name+"=ALL-UNNAMED")
 	}
