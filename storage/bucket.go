@@ -112,7 +112,7 @@ func (b *Bucket) explain(ctx context.Context, key string, refused error) error {
 	switch {
 	case err == nil && (len(p.Objects) == 0 || p.Objects[0].Key != key):
 		return b.complain(OpHead, key, &Error{Kind: NotFound, Err: errors.New("there is no such object")})
-	case errors.As(err, &cause) && cause.Code != "" && cause.Code != accessDenied:
+	case errors.As(err, &cause) && cause.Code != "" && cause.Code != accessDenied && cause.Kind != Unsupported:
 		return cause
 	}
 	return refused

@@ -208,8 +208,8 @@ func (b *Bucket) probe(ctx context.Context, key string) (able Abilities, err err
 	}
 	err = b.do(ctx, OpDelete, key, 0, func(ctx context.Context) error { return w.Delete(ctx, key, probeETag) })
 	able.DeleteIfMatch = IsKind(err, Precondition)
-	if err != nil && !IsKind(err, Precondition, NotFound, Unsupported) {
-		return able, err
+	if err == nil || IsKind(err, Precondition, NotFound, Unsupported) {
+		err = b.do(ctx, OpDelete, key, 0, func(ctx context.Context) error { return w.Delete(ctx, key, "") })
 	}
-	return able, b.do(ctx, OpDelete, key, 0, func(ctx context.Context) error { return w.Delete(ctx, key, "") })
+	return able, Excuse(ctx, err)
 }

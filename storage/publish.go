@@ -173,7 +173,7 @@ func (b *Bucket) CompleteAll(ctx context.Context, prefix string, staged []Staged
 		return err
 	}
 	objects, err := b.List(ctx, prefix)
-	if err != nil {
+	if err != nil && !IsForbidden(err) { // without a listing each object is checked separately
 		return err
 	}
 	doubtful := make(map[string]int, len(staged)) // by key
@@ -238,7 +238,7 @@ func (b *Bucket) Withdraw(ctx context.Context, s Staged) error {
 		return b.unsettled(&s, err)
 	case state == Placed:
 		_, err = b.DeleteIf(ctx, info)
-		return err
+		return Excuse(ctx, err)
 	case state == Missing && !aborted:
 		return b.unsettled(&s, nil)
 	}

@@ -61,7 +61,7 @@ func (b *Bucket) abort(ctx context.Context, key, uploadID string) (bool, error) 
 	if IsKind(err, NoUpload, NotFound) {
 		return false, nil
 	}
-	return err == nil, failure(err)
+	return err == nil, Excuse(ctx, failure(err))
 }
 
 // deleteBatch is the number of objects that stores delete with one request.

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"io"
 	"time"
 )
 
@@ -33,6 +34,16 @@ func (b *Bucket) Traits() Traits { return b.traits }
 type Joiner interface {
 	// JoinParts replaces consecutive parts of an upload by one part with their bytes. It may be called again.
 	JoinParts(ctx context.Context, key, uploadID string, parts []Part) (Part, error)
+}
+
+// PartKeeper is a WritableBackend whose parts are objects. CreateUpload keeps them in a place of its own choice.
+type PartKeeper interface {
+	// UploadIn returns the id of an upload whose parts are in a directory, which ends with '/'. Such an upload needs no
+	// other right than to read and write there and under its key: parts that may not be removed stay.
+	UploadIn(dir, token string) (uploadID string)
+	// PutWhole makes the object of such an upload from its only part, which is not stored separately. It may be called
+	// again. The result stands for the part in a later call of CompleteUpload, which fails with NoUpload.
+	PutWhole(ctx context.Context, key, uploadID string, body io.ReadSeeker, size int64, crc uint32) (Part, error)
 }
 
 // DirectoryBackend is a WritableBackend that creates the directories of a key when it writes an object or a part. The

@@ -25,6 +25,9 @@ type StageOptions struct {
 	// Token distinguishes the object of this upload from all others. It must never be reused. If it is "", a random token
 	// is used. Simulations set it to be reproducible.
 	Token string
+	// PartsDir is the directory for the parts in a store that is a PartKeeper, with '/' at its end. If it is "", the store
+	// chooses the place.
+	PartsDir string
 }
 
 // Upload is a file that is being staged: a multipart upload that is not completed here. Files of every size, including
@@ -50,7 +53,7 @@ type Upload struct {
 }
 
 // Stage starts to stage a file with this key. The request that creates the upload and the requests that send parts run
-// concurrently with Write. ctx applies to the whole upload. The caller must end it with Seal or Discard.
+// concurrently with Write. ctx applies to the whole upload. The caller must end it with Seal, Place or Discard.
 func (b *Bucket) Stage(ctx context.Context, key string, opt StageOptions) (*Upload, error) {
 	w, err := b.writable(OpCreateUpload, key)
 	if err != nil {
@@ -72,6 +75,10 @@ func (b *Bucket) Stage(ctx context.Context, key string, opt StageOptions) (*Uplo
 // create creates the upload. If an answer is lost, the store keeps an unknown upload, which gc finds by its key.
 func (u *Upload) create() error {
 	defer close(u.created)
+	if keeper := u.keeper(); keeper != nil {
+		u.staged.UploadID = keeper.UploadIn(u.opt.PartsDir, u.staged.Token)
+		return nil
+	}
 	u.failed = u.b.do(u.ctx, OpCreateUpload, u.staged.Key, 0, func(ctx context.Context) (err error) {
 		u.staged.UploadID, err = u.w.CreateUpload(ctx, u.staged.Key, u.staged.Token)
 		return err

@@ -86,6 +86,9 @@ func (s *Store) UploadPart(ctx context.Context, key, token string, number int, b
 func (s *Store) checkName(ctx context.Context, key string) error {
 	for marker := ""; ; {
 		out, err := s.listUncommitted(ctx, key, marker)
+		if storage.IsForbidden(err) {
+			return nil // only a table is written without listings, and no reader takes values from its paths
+		}
 		if err != nil {
 			return err
 		}

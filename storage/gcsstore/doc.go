@@ -5,7 +5,8 @@
 //
 // The parts of a staged upload are objects below _sluice-uploads/ in the root of the bucket, which listings leave out.
 // They are composed to one object, and its rewrite to the final name completes the upload. There are no resumable
-// uploads, so no URL of a session, which would be a credential, is stored or logged.
+// uploads, so no URL of a session, which would be a credential, is stored or logged. The parts of a table's files are
+// in a directory of the table instead (storage.PartKeeper), and are composed to the final name.
 //
 // The package relies on these properties of the service. Tests run only against fake-gcs-server.
 //

@@ -29,7 +29,7 @@ var stagedName = regexp.MustCompile(`(?s)^` + stagedDir + `(.+)\.([^./]+)\.(\d+)
 
 // part is an object with some consecutive parts of an upload.
 type part struct {
-	key, token  string // of the upload
+	key, token  string // of the upload; token is its id
 	first, last int
 	generation  string
 }
@@ -57,10 +57,18 @@ func (p part) etag() string { return fmt.Sprintf("%d-%d:%s", p.first, p.last, p.
 
 // name has numbers of one length, so that parts are listed in their order.
 func (p part) name() string {
+	if isKept(p.token) {
+		return fmt.Sprintf("%s%05d-%05d", partsPrefix(p.key, p.token), p.first, p.last)
+	}
 	return fmt.Sprintf("%s%05d-%05d.tmp", partsPrefix(p.key, p.token), p.first, p.last)
 }
 
-func partsPrefix(key, token string) string { return stagedDir + key + "." + token + "." }
+func partsPrefix(key, token string) string {
+	if isKept(token) {
+		return token + "-"
+	}
+	return stagedDir + key + "." + token + "."
+}
 
 // refuseReserved returns an error for a key that listings leave out.
 func refuseReserved(key string) error {
@@ -88,7 +96,7 @@ func (s *Store) CreateUpload(_ context.Context, key, token string) (string, erro
 func (s *Store) UploadPart(ctx context.Context, key, token string, number int, body io.ReadSeeker, size int64,
 	crc uint32) (string, error) {
 	p := part{key: key, token: token, first: number, last: number}
-	info, err := s.insert(ctx, p.name(), body, size, crc, storage.Condition{Absent: true})
+	info, err := s.insert(ctx, p.name(), body, size, crc, storage.Condition{Absent: true}, nil)
 	if storage.IsKind(err, storage.Precondition) {
 		info, err = s.earlier(ctx, p)
 	}
@@ -112,25 +120,40 @@ func (s *Store) earlier(ctx context.Context, p part) (storage.Info, error) {
 func (s *Store) JoinParts(ctx context.Context, key, token string, parts []storage.Part) (storage.Part, error) {
 	sources := lists.Of(parts, func(p storage.Part) part { return partOf(key, token, p.ETag) })
 	joined := part{key: key, token: token, first: sources[0].first, last: sources[len(sources)-1].last}
-	var o object
-	err := s.post(ctx, s.objectPath(joined.name())+"/compose", conditions(storage.Condition{Absent: true}), map[string]any{
-		"destination": map[string]string{"contentType": contentType},
-		"sourceObjects": lists.Of(sources, func(p part) map[string]any {
-			return map[string]any{"name": p.name(), "objectPreconditions": map[string]string{"ifGenerationMatch": p.generation}}
-		}),
-	}, &o)
-	var info storage.Info
-	switch {
-	case err == nil:
-		info, err = o.info()
-	case storage.IsKind(err, storage.Precondition, storage.NotFound):
+	info, err := s.compose(ctx, joined.name(), sources, nil)
+	if storage.IsKind(err, storage.Precondition, storage.NotFound) {
 		info, err = s.earlier(ctx, joined)
 	}
 	if err != nil {
 		return storage.Part{}, err
 	}
 	joined.generation = info.ETag
-	return storage.Part{ETag: joined.etag()}, s.remove(ctx, sources...)
+	return storage.Part{ETag: joined.etag()}, s.removeUsed(ctx, sources...)
+}
+
+// compose creates an object from parts, if they are unchanged and no object has the name.
+func (s *Store) compose(ctx context.Context, name string, sources []part,
+	metadata map[string]string) (storage.Info, error) {
+	var o object
+	err := s.post(ctx, s.objectPath(name)+"/compose", conditions(storage.Condition{Absent: true}), map[string]any{
+		"destination": newObject{ContentType: contentType, Metadata: metadata},
+		"sourceObjects": lists.Of(sources, func(p part) map[string]any {
+			return map[string]any{"name": p.name(), "objectPreconditions": map[string]string{"ifGenerationMatch": p.generation}}
+		}),
+	}, &o)
+	if err != nil {
+		return storage.Info{}, err
+	}
+	return o.info()
+}
+
+// removeUsed removes parts whose bytes are in another object.
+func (s *Store) removeUsed(ctx context.Context, parts ...part) error {
+	err := s.remove(ctx, parts...)
+	if isKept(parts[0].token) && storage.IsForbidden(err) {
+		return nil // the caller finds them in its directory
+	}
+	return err
 }
 
 // remove deletes parts for good, also in a bucket with versions.
@@ -147,17 +170,25 @@ func (s *Store) CompleteUpload(ctx context.Context, key, token string, parts []s
 		return "", &storage.Error{Kind: storage.BadParts, Err: errors.New("the parts were not joined")}
 	}
 	source := partOf(key, token, parts[0].ETag)
-	info, err := s.rewrite(ctx, source)
+	info, err := s.makeObject(ctx, source)
 	switch {
 	case storage.IsKind(err, storage.NotFound):
 		return "", noUpload()
 	case err != nil && !storage.IsKind(err, storage.Precondition): // an earlier try may have made the object
 		return "", err
 	}
-	if err := s.remove(ctx, source); err != nil {
+	if err := s.removeUsed(ctx, source); err != nil {
 		return "", err
 	}
 	return info.ETag, err
+}
+
+// makeObject makes the object of an upload from its joined parts.
+func (s *Store) makeObject(ctx context.Context, source part) (storage.Info, error) {
+	if isKept(source.token) {
+		return s.compose(ctx, source.key, []part{source}, metadataOf(source.token))
+	}
+	return s.rewrite(ctx, source)
 }
 
 // rewrite copies a part to the key of its upload, if both are unchanged.
@@ -165,14 +196,14 @@ func (s *Store) rewrite(ctx context.Context, source part) (storage.Info, error) 
 	path := s.objectPath(source.name()) + "/rewriteTo/b/" + url.PathEscape(s.bucket) + "/o/" + url.PathEscape(source.key)
 	query := conditions(storage.Condition{Absent: true})
 	query.Set("ifSourceGenerationMatch", source.generation)
-	resource := map[string]any{"contentType": contentType, "metadata": map[string]string{tokenName: source.token}}
+	target := newObject{ContentType: contentType, Metadata: metadataOf(source.token)}
 	for {
 		var answer struct {
 			Done         bool   `json:"done"`
 			RewriteToken string `json:"rewriteToken"`
 			Resource     object `json:"resource"`
 		}
-		if err := s.post(ctx, path, query, resource, &answer); err != nil {
+		if err := s.post(ctx, path, query, target, &answer); err != nil {
 			return storage.Info{}, err
 		}
 		if answer.Done {
@@ -194,7 +225,7 @@ func (s *Store) stored(ctx context.Context, key, token string) (parts []part, si
 			return nil, nil, err
 		}
 		for _, o := range page.Objects {
-			if p, ok := listedPart(o); ok && p.key == key && p.token == token {
+			if p, ok := partOfUpload(o, key, token); ok {
 				parts, sizes = append(parts, p), append(sizes, o.Size)
 			}
 		}

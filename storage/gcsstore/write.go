@@ -60,14 +60,22 @@ func (s *Store) Put(ctx context.Context, key string, body []byte, cond storage.C
 	if err := refuseReserved(key); err != nil {
 		return "", err
 	}
-	info, err := s.insert(ctx, key, bytes.NewReader(body), int64(len(body)), crc32.Checksum(body, castagnoli), cond)
+	info, err := s.insert(ctx, key, bytes.NewReader(body), int64(len(body)), crc32.Checksum(body, castagnoli), cond, nil)
 	return info.ETag, err
+}
+
+// newObject describes an object in the request that creates it.
+type newObject struct {
+	Name        string            `json:"name,omitempty"`
+	CRC32C      string            `json:"crc32c,omitempty"`
+	ContentType string            `json:"contentType"`
+	Metadata    map[string]string `json:"metadata,omitempty"`
 }
 
 // insert writes an object with one request, whose body has two parts: the metadata and the content.
 func (s *Store) insert(ctx context.Context, key string, content io.Reader, size int64, crc uint32,
-	cond storage.Condition) (storage.Info, error) {
-	metadata, err := json.Marshal(map[string]string{"name": key, "crc32c": checksum(crc), "contentType": contentType})
+	cond storage.Condition, own map[string]string) (storage.Info, error) {
+	metadata, err := json.Marshal(newObject{Name: key, CRC32C: checksum(crc), ContentType: contentType, Metadata: own})
 	if err != nil {
 		return storage.Info{}, err
 	}

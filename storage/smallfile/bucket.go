@@ -81,7 +81,7 @@ func (b bucket) write(ctx context.Context, key string, data []byte, version stri
 
 func (b bucket) replace(ctx context.Context, key string, data []byte) error {
 	o, err := b.objects.Stat(ctx, key)
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) || storage.IsKind(err, storage.Denied) { // S3 hides that without the right to list
 		return b.create(ctx, key, data)
 	}
 	if err == nil {
