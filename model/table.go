@@ -138,6 +138,14 @@ type TableWriting struct {
 	Nanoseconds string `json:"nanoseconds,omitempty"`
 	// PlainNames limits the paths of the files to characters that a URI contains without an escape.
 	PlainNames bool `json:"plain_names,omitempty"`
+	// Tag distinguishes this plan from other plans of the job. If it is set, each attempt writes its files under final
+	// names that contain an OwnID, and nothing is written outside of the table. If it is "", and on an executor that
+	// does not know it, files are staged as for a directory.
+	Tag string `json:"tag,omitempty"`
+	// Staged makes the attempts of a plan with a Tag stage their files nevertheless, inside the table.
+	Staged bool `json:"staged,omitempty"`
+	// Hashed is set if the paths of files with an OwnID begin with a hash.
+	Hashed *HashedPaths `json:"hashed,omitempty"`
 	// Lengths are the limits for texts in new rows.
 	Lengths []LeafLength `json:"lengths,omitempty"`
 	// BloomFilters are those that the table specifies, in addition to JobSpec.BloomFilter. GroupRows is its limit for the

@@ -496,7 +496,7 @@ type ManifestRef struct {
 
 // StagedFile is one line of a manifest.
 type StagedFile struct {
-	Staged string `json:"staged"` // absolute path; ends in .tmp
+	Staged string `json:"staged"` // absolute path; ends in .tmp unless the file is in place
 	Final  string `json:"final"`  // relative to the output directory
 	// Upload is the data with which an object store completes the upload; nil for a local file.
 	Upload json.RawMessage `json:"upload,omitempty"`
@@ -507,7 +507,13 @@ type StagedFile struct {
 	From int64 `json:"from,omitempty"`
 	// Table is set if the file is added to a table.
 	Table *FileMetrics `json:"table,omitempty"`
+	// Slot is set if the attempt has written the file in place, under a name of its own. It is the name that the file
+	// would have in all attempts of the task if it were staged.
+	Slot string `json:"slot,omitempty"`
 }
+
+// InPlace reports whether the file has had its final name from the start.
+func (f *StagedFile) InPlace() bool { return f.Slot != "" }
 
 // Progress of a running attempt. It is an estimate and is not journaled.
 type Progress struct {

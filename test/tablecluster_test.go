@@ -241,12 +241,17 @@ func TestTablesInClustersOfTwoVersions(t *testing.T) {
 					coordinator, executor = executor, coordinator
 				}
 				iceberg, rows := newIceberg(t), tableRows(t, 100, 103)
-				c := startVersions(t, coordinator, executor, "--allow", iceberg.catalog.URI, "--allow", "/")
-				for _, table := range []testTable{iceberg, tableFormats["delta"](t)} {
-					job := on(table, "repartition", rows, "--out", table.name(), "--mode", "append", "--key", "monday")
+				dir, _ := lake(t)
+				inBucket := newDelta(t, dir+"/events")
+				inBucket.url = "s3://lake/events"
+				c := startVersions(t, coordinator, executor, "--allow", iceberg.catalog.URI, "--allow", "/", "--allow",
+					"s3://lake")
+				for _, table := range []testTable{iceberg, tableFormats["delta"](t), inBucket} {
+					job := on(table, "repartition", rows, "--out", table.name(), "--mode", "append", "--key", "monday",
+						"--assume-safe-writers")
 					mustSluice(t, slices.Concat(job, []string{"--coordinator", c})...)
 					wantTable(t, table, "63 2073", 12)
-					runOn(t, table, "compact", table.name(), "--coordinator", c)
+					runOn(t, table, "compact", table.name(), "--coordinator", c, "--assume-safe-writers")
 					// The version that has not stored the key repeats the job in one process.
 					startProgram(t, executor, commandDeadline, job...).wait().mustExit(t, 0)
 					wantTable(t, table, "63 2073", 3)

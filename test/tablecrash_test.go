@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
+	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/s3test"
 )
 
@@ -99,7 +100,8 @@ func TestKilledAtEveryChangeOfATable(t *testing.T) {
 	})
 }
 
-// TestKilledWhileATableIsCreated requires that gc leaves a complete table, or no file.
+// TestKilledWhileATableIsCreated requires that a plain reader finds no rows before the commit, and that gc leaves a
+// complete table, or no file.
 func TestKilledWhileATableIsCreated(t *testing.T) {
 	t.Parallel()
 	rows := tableRows(t, 0, 60)
@@ -109,11 +111,44 @@ func TestKilledWhileATableIsCreated(t *testing.T) {
 		job := []string{"repartition", rows, "--partition-by", "part", "--format", "delta", "--out", table.root, "--mode",
 			"ignore", "--temp-dir", t.TempDir()}
 		killed := killAt(t, lake, at, job...)
+		wantNoPlainRows(t, table)
 		mustSluice(t, "gc", lake, "--older-than", "0")
 		mustSluice(t, job...)
 		wantTable(t, table, firstIDs, 3)
 		return killed
 	})
+}
+
+// wantNoPlainRows requires that DuckDB reads no rows from the files of a Delta table that has no version.
+func wantNoPlainRows(t *testing.T, table *deltaDir) {
+	t.Helper()
+	if len(table.commits()) > 0 {
+		return
+	}
+	for _, pattern := range []string{"/**/*.parquet", "/*/*.parquet"} {
+		if rows, err := judge.Text(t.Context(), "SELECT count(*)::VARCHAR FROM '"+table.root+pattern+"'"); err == nil {
+			t.Errorf("%s has %s rows, want an error", pattern, rows)
+		}
+	}
+}
+
+// TestKilledCreationIsRepeatedWithoutGC kills the job when one of its three files has its name.
+func TestKilledCreationIsRepeatedWithoutGC(t *testing.T) {
+	t.Parallel()
+	dir, proxy := lake(t)
+	table := &deltaDir{t: t, root: dir + "/events", url: "s3://lake/events"}
+	job := []string{"repartition", tableRows(t, 0, 60), "--partition-by", "part", "--format", "delta", "--out", table.url,
+		"--assume-safe-writers", "--temp-dir", t.TempDir()}
+	k := newKiller()
+	completes := []storage.Op{storage.OpCompleteUpload}
+	proxy.Add(&s3test.Rule{Ops: completes, Key: "part=p2", Action: s3test.Action{Then: k.kill}})
+	proxy.Add(&s3test.Rule{Ops: completes, Action: s3test.Action{Hang: true}})
+	k.run(t, job...).mustExit(t, -1)
+	proxy.Clear()
+	wantNoPlainRows(t, table)
+	mustSluice(t, job...)
+	mustSluice(t, "gc", table.url)
+	wantTable(t, table, firstIDs, 3)
 }
 
 // killer kills a process from the handler of a request, which can arrive before start has returned.

@@ -43,11 +43,21 @@ Running jobs and all other files are not touched. If only heartbeats show whethe
 			} else if err := checkDirectory(place); err != nil {
 				return err
 			}
+			noted := false
+			s.Notes = func(text string) {
+				noted = true
+				a.stderr.Line("sluice: %s", text)
+			}
 			left, err := collect(c.Context(), a.fs, place, catalog, s)
 			if err != nil {
 				return err
 			}
-			return a.print(notNil(left), func(w io.Writer) error { return ui.Leftovers(w, left, s.DryRun) })
+			return a.print(notNil(left), func(w io.Writer) error {
+				if noted && len(left) == 0 { // the note states why no job was found
+					return nil
+				}
+				return ui.Leftovers(w, left, s.DryRun)
+			})
 		},
 	}
 	f := c.Flags()

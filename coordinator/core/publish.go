@@ -133,7 +133,7 @@ func (c *Core) publishArgs(j *job) commit.StepArgs {
 		args.Conf.UUID = j.UUID
 		args.Conf.Out = j.Spec.Out
 	}
-	args.Manifests = j.manifests()
+	args.Manifests, args.Repeated = j.manifests(), j.Retries > 0
 	j.expectResult(&args)
 	args.List = j.List
 	if j.KeyMarker != "" && len(j.Stages) > 0 {
@@ -191,6 +191,7 @@ func (e PublishFailed) handle(c *Core) {
 // takeTableResult keeps what a step reports about the table of the job.
 func (j *job) takeTableResult(r commit.StepResult) {
 	if r.Table == nil {
+		j.Published.Notes = model.ShortNotes(slices.Concat(j.Published.Notes, r.Notes))
 		return
 	}
 	j.Published.Table = r.Table

@@ -23,6 +23,15 @@ type Sweep struct {
 	Rows func(dir string)
 	// Output, if set, is called with each directory that has control files, before they are examined.
 	Output func(dir string)
+	// Notes, if set, is called with each note for the user.
+	Notes func(text string)
+}
+
+// Note passes a note to Notes.
+func (s Sweep) Note(text string) {
+	if s.Notes != nil {
+		s.Notes(text)
+	}
 }
 
 // Leftover describes what a dead or running job has in an output.
@@ -32,7 +41,7 @@ type Leftover struct {
 	Fate Fate        `json:"fate"`
 	// Rows is the directory with the rows that a program has sent to a job, if the leftover is such a directory.
 	Rows string `json:"rows,omitempty"`
-	// Files and Bytes are those in its staging directory.
+	// Files and Bytes are those that it has staged, or has written in a table before it began to publish.
 	Files int64     `json:"staged_files"`
 	Bytes int64     `json:"staged_bytes"`
 	Seen  time.Time `json:"last_seen"`
@@ -50,6 +59,8 @@ const (
 	FateFinished Fate = "finished" // the publication was finished: the output has the new data
 	// FateOpen is only for a dry run: the job has sent a commit to a table, which shows whether it has succeeded.
 	FateOpen Fate = "open"
+	// FateEnded is FateRemoved for a job on a table whose cleaning is forbidden. It cannot commit, and files may stay.
+	FateEnded Fate = "ended"
 )
 
 // Collect finishes or undoes the publications of dead jobs, and removes their files, in the outputs at and below a

@@ -25,6 +25,8 @@ type Snapshot struct {
 	PartitionsInFiles bool
 	// PlainNames is that of model.TableWriting.
 	PlainNames bool
+	// Hashed is that of model.TableWriting.
+	Hashed *model.HashedPaths
 
 	// Specs are all partition specs, and Spec is the ID of the one for new rows.
 	Specs []Spec

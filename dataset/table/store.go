@@ -1,6 +1,7 @@
 package table
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/confine"
@@ -116,6 +118,21 @@ func (s *Store) Create(ctx context.Context, location string, data []byte) error 
 	return s.files().Create(ctx, location, data)
 }
 
+// CreateInPlace is Create for a file whose content may be incomplete after a crash. It leaves no temporary file.
+func (s *Store) CreateInPlace(ctx context.Context, location string, data []byte) error {
+	location, err := s.prepare(location)
+	if err != nil {
+		return err
+	}
+	if storage.IsURL(location) {
+		return s.files().Create(ctx, location, data)
+	}
+	if err := vfs.WriteFile(s.FS, location, data); err != nil {
+		return err
+	}
+	return s.FS.SyncDir(filepath.Dir(location))
+}
+
 // Replace is Create for a file that may exist. In a bucket it fails if another process writes the file meanwhile.
 func (s *Store) Replace(ctx context.Context, location string, data []byte) error {
 	location, err := s.prepare(location)
@@ -147,4 +164,42 @@ func (s *Store) Remove(ctx context.Context, locations ...string) error {
 		}
 	}
 	return errors.Join(append(errs, s.files().Remove(ctx, paths...))...)
+}
+
+// RemoveExpired removes the files that an expiry has counted. If that is forbidden, the result has a note and counts
+// no files.
+func (s *Store) RemoveExpired(ctx context.Context, e Expiry, locations []string) (Expiry, error) {
+	err := s.Remove(ctx, locations...)
+	if !storage.IsKind(err, storage.Denied, storage.Unsupported) {
+		return e, err
+	}
+	e.Files, e.Bytes = 0, 0
+	e.Notes = append(e.Notes, "expired files stay, because the store forbids their removal: "+FirstLine(err))
+	return e, nil
+}
+
+// FirstLine returns the text of the first of some joined errors. A store refuses each of many files in the same words.
+func FirstLine(err error) string {
+	line, _, _ := strings.Cut(err.Error(), "\n")
+	return line
+}
+
+// filesAtOnce is the number of files that FindMissing examines concurrently.
+const filesAtOnce = 64
+
+// FindMissing returns the location of a new file that does not exist, or "".
+func (s *Store) FindMissing(ctx context.Context, files []NewFile) (string, error) {
+	missing := make([]string, len(files))
+	err := parallel.Each(ctx, filesAtOnce, len(files), func(i int) error {
+		f, _, err := s.Open(ctx, files[i].Location)
+		if errors.Is(err, fs.ErrNotExist) {
+			missing[i] = files[i].Location
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		return f.Close()
+	})
+	return cmp.Or(missing...), err
 }

@@ -29,12 +29,18 @@ func (w *Work) establish(ctx context.Context, t *locate.Opened, s *survey.Survey
 			j.Landing = s.Landing.Receipt()
 		}
 	}
+	if s.Landing != nil && s.Table.Snapshot.Base.New { // the plan has checked a table that existed
+		if err := landing.CheckTableDir(ctx, t.Store, &s.Spec, snapshot); err != nil {
+			return nil, err
+		}
+	}
 	for _, note := range slices.Concat(snapshot.Notes, snapshot.SettingNotes) {
 		if t.Format == model.TableIceberg && !slices.Contains(j.Notes, note) { // such as those about its catalog
 			j.Notes = append(j.Notes, note)
 		}
 	}
 	j.Conf.ToTable.Encryption = snapshot.Encryption // the last stage of a query shares the value
+	j.Conf.ToTable.Hashed = snapshot.Hashed
 	if len(snapshot.Encryption) > 0 && w.NoneOlder != nil {
 		err = w.NoneOlder(model.FeatureEncryption.Version())
 	}

@@ -90,6 +90,7 @@ func (o tableOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Sur
 	j.Conf.StagingDir = prepared.StagingDir
 	j.Conf.ShareToken = prepared.ShareToken
 	j.Conf.ToTable.Record = prepared.Record // the last stage of a query shares the value
+	j.Conf.ToTable.Tag, j.Conf.ToTable.Staged = prepared.Tag, prepared.Staged
 	return j, nil
 }
 

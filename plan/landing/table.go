@@ -7,10 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/publish/readlist"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -21,6 +23,20 @@ const tableListDir = "_sluice.read-list"
 // TableDir returns the directory of the list of a table: the given one, or else the default.
 func TableDir(s *table.Snapshot, given string) string {
 	return cmp.Or(strings.TrimRight(given, "/"), strings.TrimSuffix(s.Location, "/")+"/"+tableListDir)
+}
+
+// CheckTableDir refuses a job that would keep its list in a table whose store cannot list. Old versions of the list and
+// the drafts of dead jobs are found by a listing, and would stay for ever. A Delta table cannot be read without one.
+func CheckTableDir(ctx context.Context, store *table.Store, spec *model.JobSpec, s *table.Snapshot) error {
+	if spec.ReadList != "" || s.Format != model.TableIceberg || !storage.IsURL(s.Location) {
+		return nil
+	}
+	_, err := store.List(ctx, TableDir(s, ""), "")
+	if !storage.IsKind(err, storage.Denied, storage.Unsupported) {
+		return err
+	}
+	return model.Failf(model.ReasonUser, "the store of %s cannot list files, so the table cannot contain the read list "+
+		"of --new: name a directory or another bucket for the list with --read-list (%w)", spec.Out, err)
 }
 
 // OpenTable is Open for a job that writes a table, whose commits name the version of the list. s is nil if the table
@@ -44,6 +60,9 @@ func OpenTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, now time.Ti
 		return r, begin(r, nil, nil, func() error { return nil })
 	case s.ListNote != "":
 		r.Notes = append(r.Notes, s.ListNote)
+	}
+	if err := CheckTableDir(ctx, readfs.TableStore(fsys), &r.spec, s); err != nil {
+		return nil, err
 	}
 	r.Dir = TableDir(s, spec.ReadList)
 	if s.List.Number > 0 {

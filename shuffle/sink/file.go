@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"path/filepath"
 
 	"github.com/apache/arrow-go/v18/parquet/metadata"
 
@@ -29,7 +30,7 @@ const cachedBytes = 16 << 20
 // footerBytes is the end of a file that stays in the page cache, because the publish reads the footer.
 const footerBytes = 64 << 10
 
-// outFile is an open file under its staged name. It is a Parquet file unless records is set.
+// outFile is an open file under its staged name, or in place. It is a Parquet file unless records is set.
 type outFile struct {
 	fs     vfs.FS
 	path   string
@@ -39,6 +40,9 @@ type outFile struct {
 	footer footer
 	pos    int64 // bytes written so far
 	rows   int64
+	// slot is that of model.StagedFile. place creates the file if it is written in place on a disk.
+	slot  string
+	place *inPlace
 	// from is the file's first row in its partition, for model.StagedFile; 0 if no attempt can continue after the file.
 	from int64
 	// forget reports that the file is not synced.
@@ -50,7 +54,7 @@ type outFile struct {
 	metrics *fileMetrics  // for a table
 }
 
-// create begins the attempt's next staged file.
+// create begins the attempt's next file. final is a result of naming.final.
 func (w *Writer) create(final string) (*outFile, error) {
 	number := w.files.Add(1) - 1
 	if err := w.openBarrier(); err != nil {
@@ -59,6 +63,12 @@ func (w *Writer) create(final string) (*outFile, error) {
 	o := &outFile{
 		fs: w.cfg.FS, path: w.names.staged(number), final: final, forget: w.cfg.Conf.Spec.NoFsync,
 		footer: footer{common: w.footers}, uncached: w.finished.Load() > cachedBytes,
+	}
+	if own := w.names.own; own != nil {
+		o.slot, o.final = final, own.final(final, number)
+	}
+	if w.place != nil {
+		o.place, o.path = w.place, filepath.Join(w.cfg.Conf.Out, o.final)
 	}
 	o.buf = w.buffer(opener{o})
 	var err error
@@ -75,7 +85,11 @@ func (w *Writer) create(final string) (*outFile, error) {
 
 // open creates the staged file, if it does not exist yet.
 func (o *outFile) open() (err error) {
-	if o.f == nil {
+	switch {
+	case o.f != nil:
+	case o.place != nil:
+		o.f, err = o.place.create(o.path)
+	default:
 		o.f, err = stage(o.fs, o.path, o.final)
 	}
 	return err
@@ -153,7 +167,7 @@ func (o *outFile) finish(w *Writer) (model.StagedFile, error) {
 	}
 	w.bufs.Put(o.buf)
 	staged := model.StagedFile{Staged: o.path, Final: o.final, Rows: o.rows, Bytes: o.pos, From: o.from,
-		Table: o.metrics.finish()}
+		Table: o.metrics.finish(), Slot: o.slot}
 	w.keep(o.f, staged)
 	o.f, o.buf = nil, nil
 	return staged, nil

@@ -19,7 +19,7 @@ import (
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // Stager is a file system on which files are staged under their final names, because it has no rename: an object store.
-// Sync makes a file durable; Remove with the staged name deletes it.
+// Sync makes a file durable, and completes it if it is written in place. Remove with the staged name deletes it.
 type Stager interface {
 	// Stage begins a file whose final name is below the output directory.
 	Stage(staged, final string) (vfs.File, error)

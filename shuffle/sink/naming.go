@@ -22,6 +22,8 @@ type naming struct {
 	numbered bool
 	table    bool
 	plain    bool // see model.TableWriting.PlainNames
+	// own is set if the attempt writes its files in place.
+	own *ownNames
 }
 
 // endingOf returns the end of the names of a job's files.
@@ -41,7 +43,7 @@ func newNaming(c model.JobConf, attempt model.AttemptID) naming {
 	return naming{
 		staging: c.StagingDir, attempt: attempt, uuid: c.UUID, pattern: c.Spec.FileName, ending: endingOf(&c),
 		numbered: c.Partitioning.Numbered() && !c.Partitioning.Joins(), table: c.ToTable != nil,
-		plain: c.ToTable != nil && c.ToTable.PlainNames,
+		plain: c.ToTable != nil && c.ToTable.PlainNames, own: newOwnNames(&c, attempt),
 	}
 }
 
@@ -59,7 +61,7 @@ func (n naming) manifest() string {
 }
 
 // final returns the path of file number count of a partition, relative to the output directory. It is the same in every
-// attempt of a task.
+// attempt of a task. For a file that is written in place it is only the model.StagedFile.Slot.
 //
 // The names of two tasks differ: only partitions without a number of their own are divided among tasks, and if several
 // partitions share a directory, their numbers differ.

@@ -2,6 +2,7 @@ package sink
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -14,7 +15,7 @@ import (
 // partition have the same order in every attempt: then a file is a range of rows of its partition. The manifest of the
 // interrupted attempt, which has no end, lists these ranges.
 
-// earlier has the files that earlier attempts have finished, by their final names.
+// earlier has the files that earlier attempts have finished, by the results of naming.final.
 type earlier map[string][]model.StagedFile
 
 // taken is the files of a partition that earlier attempts have finished.
@@ -32,7 +33,8 @@ func (w *Writer) findEarlier() error {
 	attempt := w.cfg.Attempt
 	for attempt.Number--; attempt.Number >= 0; attempt.Number-- {
 		err := eachResumable(w.cfg.FS, newNaming(w.cfg.Conf, attempt).manifest(), func(f model.StagedFile) {
-			w.earlier[f.Final] = append(w.earlier[f.Final], f)
+			slot := cmp.Or(f.Slot, f.Final)
+			w.earlier[slot] = append(w.earlier[slot], f)
 		})
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err

@@ -2,7 +2,8 @@
 // pieces, or files of other formats.
 //
 // Files are staged: they are written under the attempt's names in the staging directory, synced, and listed in a
-// manifest. They are not visible in the output until the job is published.
+// manifest. They are not visible in the output until the job is published. No reader of a table finds a file before the
+// commit, so there each attempt writes its files in place, under final names of its own.
 package sink
 
 import (
@@ -64,6 +65,7 @@ type Writer struct {
 	bloom   []model.LeafBloom // without zero values, except for Values
 	records *records          // for other formats than Parquet; otherwise nil
 	table   *table            // nil unless the files are added to a table
+	place   *inPlace          // nil unless the files are written in place on a disk
 	footers *footers
 	// categories are the leaves whose dictionaries the plan specifies.
 	categories []category
@@ -156,6 +158,9 @@ func New(c Config) (*Writer, error) {
 	}
 	if w.footers, err = newFooters(columns, keyValue); err != nil {
 		return nil, err
+	}
+	if _, inBucket := c.FS.(Stager); w.names.own != nil && !inBucket {
+		w.place = &inPlace{fs: c.FS}
 	}
 	w.manifest.fs, w.manifest.path = c.FS, w.names.manifest()
 	w.leaves = parquet.Leaves(c.Schema)
@@ -264,6 +269,9 @@ func (w *Writer) Close() (model.WriteOutput, error) {
 		return model.WriteOutput{}, err
 	}
 	m := &w.manifest
+	if w.names.own != nil && m.files == 0 { // no step reads such a manifest, and only a listing would find it
+		return model.WriteOutput{Attempt: w.cfg.Attempt}, nil
+	}
 	ref, err := m.close()
 	if err != nil {
 		return model.WriteOutput{}, err
@@ -331,6 +339,9 @@ func (w *Writer) Abort() error {
 		errs = append(errs, p.asm.abort())
 	}
 	clear(w.open)
+	if w.place != nil {
+		return errors.Join(append(errs, w.place.remove(kept))...)
+	}
 	for n := range w.files.Swap(0) {
 		if name := w.names.staged(n); !kept[name] {
 			errs = append(errs, removeStaged(w.cfg.FS, name))

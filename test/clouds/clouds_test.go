@@ -70,6 +70,7 @@ func (e *emulator) testAll(t *testing.T) {
 	e.test(t, "LateMarker", func(l *lake) { lateRequest(l, e.completesMarker) })
 	e.test(t, "Kills", kills)
 	e.test(t, "Python", python)
+	e.testTables(t)
 }
 
 func eventJob(l *lake) {

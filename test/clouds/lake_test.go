@@ -27,6 +27,7 @@ type lake struct {
 	bucket *storage.Bucket
 	mart   string            // the URL, as users write it
 	env    map[string]string // replaces variables of the program
+	rights relay             // refuses requests of each process; may be nil
 }
 
 func (e *emulator) newLake(t *testing.T) *lake {
@@ -70,7 +71,8 @@ func (l *lake) start(via relay, args ...string) *run {
 		defer cancel()
 		r = r.Clone(ctx)
 		r.Body = io.NopCloser(bytes.NewReader(body))
-		if via == nil || via(w, r) {
+		passes := via == nil || via(w, r)
+		if passes && (l.rights == nil || l.rights(w, r)) {
 			l.cloud.ServeHTTP(w, r)
 		}
 	}))

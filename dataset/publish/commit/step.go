@@ -35,6 +35,8 @@ type StepArgs struct {
 	ExpectedHash model.ContentHash
 	// empty strings in partition columns, which are read back as null: the content check treats them as equal
 	EmptyText int64
+	// Repeated reports that a task has had several attempts. Those that were not accepted may have left files.
+	Repeated bool
 	// List is the version of the read list that is published with the files; nil for most jobs.
 	List *layout.ListChange
 	// KeyMarker is the marker of a key that is published with the files; "" for most jobs.
@@ -70,7 +72,8 @@ type StepResult struct {
 	// nothing was undone and the job continues forward.
 	Committed bool
 	// Table is set if the output is a table, by every step that knows more than the one before. Removed is then also set
-	// by Commit and Undo, and so are Notes for the receipt and Nothing, the reason why no commit was needed.
+	// by Commit and Undo, and so are Notes for the receipt and Nothing, the reason why no commit was needed. Notes
+	// without Table are added to the earlier ones.
 	Table   *model.TableReceipt `json:",omitempty"`
 	Notes   []string            `json:",omitempty"`
 	Nothing string              `json:",omitempty"`

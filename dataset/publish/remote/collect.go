@@ -125,7 +125,9 @@ func (p place) Staged(ctx context.Context) (files, bytes int64, err error) {
 			return 0, 0, err
 		}
 		for i := range list {
-			bytes += list[i].Bytes
+			if !list[i].InPlace() {
+				bytes += list[i].Bytes
+			}
 		}
 	}
 	return files, bytes, nil

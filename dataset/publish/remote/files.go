@@ -16,12 +16,14 @@ import (
 
 // Files is the file system of an attempt whose output is in a bucket. It implements sink.Stager: a staged file is an
 // upload that is not completed yet. Small files in the staging directory, which are manifests, are objects. All other
-// names refer to the underlying file system.
+// names refer to the underlying file system. The upload of a file that is written in place is completed by Sync.
 type Files struct {
 	vfs.FS
 	ctx   context.Context
 	place place
 	opt   storage.StageOptions
+	// inPlace is model.JobConf.WritesInPlace.
+	inPlace bool
 
 	mu     sync.Mutex         // guards staged
 	staged map[string]*upload // by their staged names
@@ -35,8 +37,15 @@ func NewFiles(ctx context.Context, below vfs.FS, buckets Buckets, conf model.Job
 	if err != nil {
 		return nil, err
 	}
-	return &Files{FS: below, ctx: ctx, place: p, staged: map[string]*upload{},
-		opt: storage.StageOptions{PartBytes: storage.PartBytes(conf.TargetFileBytes), Buffers: buffers}}, nil
+	f := &Files{FS: below, ctx: ctx, place: p, staged: map[string]*upload{}, inPlace: conf.WritesInPlace(),
+		opt: storage.StageOptions{PartBytes: storage.PartBytes(conf.TargetFileBytes), Buffers: buffers}}
+	if to := conf.ToTable; to != nil {
+		f.ctx = storage.WithExcuses(ctx) // the cleanup of the job reports what an attempt may not remove
+		if to.Tag != "" {
+			f.opt.PartsDir = p.parts()
+		}
+	}
+	return f, nil
 }
 
 // Stage implements sink.Stager.
@@ -45,7 +54,13 @@ func (f *Files) Stage(staged, final string) (vfs.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	u := &upload{writeOnly: writeOnly{name: staged}, up: up}
+	u := &upload{writeOnly: writeOnly{name: staged}, up: up, end: up.Seal}
+	if f.inPlace {
+		u.end = func() (storage.Staged, error) {
+			u.object = f.place.prefix + final
+			return up.Place(f.ctx)
+		}
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.staged[staged] = u
@@ -89,12 +104,23 @@ func (f *Files) Remove(name string) error {
 	f.mu.Unlock()
 	ctx := context.WithoutCancel(f.ctx)
 	if u != nil {
-		return u.up.Discard(ctx)
+		return f.discard(ctx, u)
 	}
 	if key, ok := f.own(name); ok {
-		return f.place.bucket.DeleteAll(ctx, []string{key})
+		return storage.Excuse(ctx, f.place.bucket.DeleteAll(ctx, []string{key}))
 	}
 	return f.FS.Remove(name)
+}
+
+// discard removes an upload, and the object that may have been made of it.
+func (f *Files) discard(ctx context.Context, u *upload) (err error) {
+	if completed := f.inPlace && u.sealed != nil; !completed {
+		err = u.up.Discard(ctx)
+	}
+	if u.object == "" {
+		return err
+	}
+	return errors.Join(err, storage.Excuse(ctx, f.place.bucket.DeleteAll(ctx, []string{u.object})))
 }
 
 // SyncDir does nothing for objects, because they have no directory entries that could be lost.
@@ -117,14 +143,16 @@ func (f *Files) OpenBarrier(dir string) (vfs.Barrier, error) {
 type upload struct {
 	writeOnly
 	up     *storage.Upload
+	end    func() (storage.Staged, error)
 	sealed *storage.Staged // set by Sync
+	object string          // the key, from the time at which Sync may make the object
 }
 
 func (u *upload) Write(p []byte) (int, error) { return u.up.Write(p) }
 
 // Sync waits until all parts are stored.
 func (u *upload) Sync() error {
-	s, err := u.up.Seal()
+	s, err := u.end()
 	if err == nil {
 		u.sealed = &s
 	}

@@ -279,20 +279,24 @@ func (p place) cleanup(ctx context.Context) error {
 	return p.removeStaged(ctx, p.probe(), p.commit(), p.finished())
 }
 
+// abortOwn aborts those of some uploads that belong to the job. The others belong to other programs.
+func (p place) abortOwn(ctx context.Context, uploads []storage.PendingUpload) error {
+	uploads = slices.DeleteFunc(uploads, func(u storage.PendingUpload) bool { return !strings.Contains(u.Key, p.uuid) })
+	err := parallel.Each(ctx, atOnce, len(uploads), func(i int) error {
+		return p.bucket.AbortUpload(ctx, uploads[i].Key, uploads[i].UploadID)
+	})
+	if err != nil {
+		return err
+	}
+	return p.tidy(ctx, lists.Of(uploads, func(u storage.PendingUpload) string { return u.Key }))
+}
+
 // removeStaged removes the uploads and the manifests of the job, and some other objects. Uploads remain from attempts
 // that could not be asked to abort them.
 func (p place) removeStaged(ctx context.Context, keys ...string) error {
 	uploads, err := p.uploads(ctx)
-	if err != nil {
-		return err
-	}
-	// The others belong to other programs.
-	uploads = slices.DeleteFunc(uploads, func(u storage.PendingUpload) bool { return !strings.Contains(u.Key, p.uuid) })
-	err = parallel.Each(ctx, atOnce, len(uploads), func(i int) error {
-		return p.bucket.AbortUpload(ctx, uploads[i].Key, uploads[i].UploadID)
-	})
 	if err == nil {
-		err = p.tidy(ctx, lists.Of(uploads, func(u storage.PendingUpload) string { return u.Key }))
+		err = p.abortOwn(ctx, uploads)
 	}
 	if err != nil {
 		return err
@@ -341,7 +345,7 @@ func (p place) abortStaged(ctx context.Context) error {
 			return nil //nolint:nilerr // the rule of the bucket removes uploads that are not known
 		}
 		for f := range files {
-			if s, err := p.upload(&files[f]); err == nil {
+			if s, err := p.upload(&files[f]); err == nil && !files[f].InPlace() {
 				if err := p.bucket.AbortUpload(ctx, s.Key, s.UploadID); err != nil {
 					return err
 				}

@@ -82,6 +82,9 @@ func placesOf(ctx context.Context, local vfs.FS, buckets remote.Buckets, dir str
 		above += "/"
 	}
 	near, err := bucket.List(ctx, above+publish.RowsPrefix)
+	if storage.IsKind(err, storage.Denied) { // the rights end at the output, as those for a table can
+		return places, nil
+	}
 	last := ""
 	for _, o := range near {
 		if name, _, isDir := strings.Cut(strings.TrimPrefix(o.Key, above), "/"); isDir && name != last &&

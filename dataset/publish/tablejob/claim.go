@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"sync/atomic"
 
 	"github.com/google/uuid"
 
@@ -19,6 +20,10 @@ import (
 type heartbeat struct {
 	Process publish.Process `json:"process"`
 	Beat    int64           `json:"beat"`
+	// Ended replaces the removal of the file where that is forbidden. Tidy then reports that all attempts of the job were
+	// accepted, so that no search can find a file.
+	Ended bool `json:"ended,omitempty"`
+	Tidy  bool `json:"tidy,omitempty"`
 }
 
 // Claim is the record of a job that this process runs. It also carries out the steps of the publication.
@@ -27,16 +32,25 @@ type Claim struct {
 	table   *locate.Opened
 	ctx     context.Context // for the record; not cancelled together with the job
 	renewal *publish.Renewal
+	// adopted reports that another process, or another claim, has begun the job.
+	adopted bool
+	// hasFiles reports that the new files were found while this claim was held.
+	hasFiles atomic.Bool
 }
 
 // Prepared has the fields of model.JobConf that a claim determines.
-type Prepared struct{ Record, StagingDir, ShareToken string }
+type Prepared struct {
+	Record, StagingDir, ShareToken, Tag string
+	Staged                              bool
+}
 
 // Prepare writes the record of a job to the Home of a table, and prepares its staging. The claim closes the table.
 // After an error nothing of the job is left, and the table is closed.
 func Prepare(ctx context.Context, t *locate.Opened, location string, p *Plan) (_ *Claim, r Prepared, err error) {
 	const nonce = 8 // characters of a UUID
-	name := recordPrefix + string(p.Job) + "_" + uuid.NewString()[:nonce]
+	p.Tag = uuid.NewString()[:nonce]
+	name := recordPrefix + string(p.Job) + "_" + p.Tag
+	ctx = storage.WithExcuses(ctx) // the cleanup of the job reports that it may not remove files
 	c, err := begin(ctx, t, record{store: t.Store, dir: controlDir(location), name: name})
 	if err != nil {
 		return nil, r, err
@@ -55,13 +69,13 @@ func (c *Claim) prepare(ctx context.Context, p *Plan) (r Prepared, err error) {
 	if err := c.write(ctx, planSuffix, p); err != nil {
 		return r, err
 	}
-	if err := c.removeEarlierPlans(ctx, p.Job); err != nil {
+	if err := storage.Excuse(ctx, c.removeEarlierPlans(ctx, p.Job)); err != nil {
 		return r, err
 	}
 	if err := staged.Prepare(ctx); err != nil {
 		return r, err
 	}
-	r = Prepared{Record: c.at(""), StagingDir: staged.Dir()}
+	r = Prepared{Record: c.at(""), StagingDir: staged.Dir(), Tag: p.Tag, Staged: p.createsDelta()}
 	if storage.IsURL(p.DataDir) {
 		return r, nil
 	}
@@ -98,7 +112,11 @@ func Adopt(ctx context.Context, fsys vfs.FS, conf *model.JobConf) (*Claim, error
 			return nil, errors.Join(err, t.Close())
 		}
 	}
-	return begin(ctx, t, r)
+	c, err := begin(storage.WithExcuses(ctx), t, r)
+	if err == nil {
+		c.adopted = true
+	}
+	return c, err
 }
 
 // begin writes the heartbeat of a job, and renews it. After an error the table is closed.
@@ -125,11 +143,16 @@ func (c *Claim) Close() error {
 
 // Release is Close for a job that cannot be ended now. gc may end it although this process still runs.
 func (c *Claim) Release() error {
-	return errors.Join(c.Close(), c.store.Remove(c.ctx, c.at(aliveSuffix)))
+	closeErr := c.Close()
+	err := c.store.Remove(c.ctx, c.at(aliveSuffix))
+	if storage.IsForbidden(err) {
+		err = c.write(c.ctx, aliveSuffix, heartbeat{Ended: true})
+	}
+	return errors.Join(closeErr, err)
 }
 
 // End ends the claim of a job after its cleanup.
 func (c *Claim) End() error { return c.Close() }
 
 // Abandon undoes Prepare for a job that does not begin.
-func (c *Claim) Abandon(string) error { return errors.Join(c.Close(), c.cleanup(c.ctx)) }
+func (c *Claim) Abandon(string) error { return errors.Join(c.Close(), c.cleanup(c.ctx, leftovers{})) }

@@ -75,9 +75,20 @@ type Opener func(locate.Ref) (*locate.Opened, error)
 func Collect(ctx context.Context, store *table.Store, location string, open Opener,
 	s publish.Sweep) (found []publish.Leftover, err error) {
 	all, err := recordsIn(ctx, store, controlDir(location))
+	if storage.IsKind(err, storage.Denied, storage.Unsupported) {
+		s.Note("the store cannot list the files of " + location + ", so gc finds no dead jobs there. Their files stay, " +
+			"and readers of the table ignore them: " + table.FirstLine(err))
+		return nil, nil
+	}
 	errs := []error{err}
+	noted := false
 	for _, r := range all {
+		ctx := storage.WithExcuses(ctx)
 		left, err := r.collect(ctx, open, s)
+		if notes := refusalNotes(ctx); len(notes) > 0 && !noted { // the other jobs have the same cause
+			s.Note("job " + string(r.job) + ": " + notes[0])
+			noted = true
+		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("job %s in %s: %w", r.job, location, err))
 			continue
@@ -92,15 +103,16 @@ func Collect(ctx context.Context, store *table.Store, location string, open Open
 
 func (r *listed) collect(ctx context.Context, open Opener, s publish.Sweep) (left publish.Leftover, err error) {
 	left = publish.Leftover{Out: r.table(), Job: r.job, Seen: r.seen, Fate: publish.FateRemoved}
-	alive, err := r.alive(ctx)
+	beat, alive, err := r.alive(ctx)
 	if err != nil {
 		return left, err
 	}
+	rest := leftovers{strays: !beat.Tidy}
 	var plan Plan
 	planned, err := r.read(ctx, planSuffix, &plan)
 	ctx = storage.WithEncryption(ctx, plan.Encryption)
 	if err == nil && planned {
-		left.Files, left.Bytes, err = r.countStaged(ctx, &plan)
+		left.Files, left.Bytes, err = r.countStaged(ctx, &plan, rest.strays && !r.publishes)
 	}
 	switch {
 	case err != nil:
@@ -118,16 +130,21 @@ func (r *listed) collect(ctx context.Context, open Opener, s publish.Sweep) (lef
 		left.Fate, err = r.end(ctx, open, &plan)
 		if errors.Is(err, table.ErrUnknown) { // no later call finds out more
 			return left, errors.Join(fmt.Errorf("%w. The record of the job is removed, so this is reported once", err),
-				r.cleanup(ctx))
+				r.cleanup(ctx, rest))
 		}
 		if err != nil {
 			return left, err
 		}
 	}
-	return left, r.cleanup(ctx)
+	err = r.cleanup(ctx, rest)
+	if left.Fate == publish.FateRemoved && storage.Excused(ctx) != nil {
+		left.Fate = publish.FateEnded
+	}
+	return left, err
 }
 
-func (r *listed) countStaged(ctx context.Context, plan *Plan) (files, bytes int64, err error) {
+// countStaged counts the staged files of a job, and with inPlace also those that it has written in place.
+func (r *listed) countStaged(ctx context.Context, plan *Plan, inPlace bool) (files, bytes int64, err error) {
 	if plan.Job != r.job || plan.Change.ID == "" {
 		return 0, 0, model.Failf(model.ReasonCorruption, "%s is not the plan of this job", r.at(planSuffix))
 	}
@@ -135,22 +152,29 @@ func (r *listed) countStaged(ctx context.Context, plan *Plan) (files, bytes int6
 	if err != nil {
 		return 0, 0, err
 	}
-	return staged.Count(ctx)
+	if files, bytes, err = staged.Count(ctx); err != nil || !inPlace {
+		return files, bytes, err
+	}
+	found, err := findInPlace(ctx, plan, staged)
+	for _, f := range found {
+		bytes += f.Size
+	}
+	return files + int64(len(found)), bytes, err
 }
 
-// alive reports whether the process of the job runs.
-func (r record) alive(ctx context.Context) (bool, error) {
-	var first heartbeat
-	if ok, err := r.read(ctx, aliveSuffix, &first); !ok || err != nil {
-		return false, err
+// alive returns the heartbeat of the job, if it has one, and whether its process runs it.
+func (r record) alive(ctx context.Context) (first heartbeat, alive bool, err error) {
+	if ok, err := r.read(ctx, aliveSuffix, &first); !ok || first.Ended || err != nil {
+		return first, false, err
 	}
-	return first.Process.Alive(ctx, func() (string, error) {
+	alive, err = first.Process.Alive(ctx, func() (string, error) {
 		var now heartbeat
-		if ok, err := r.read(ctx, aliveSuffix, &now); !ok || err != nil {
+		if ok, err := r.read(ctx, aliveSuffix, &now); !ok || now.Ended || err != nil {
 			return "", err
 		}
 		return now.Process.Host + "/" + strconv.FormatInt(now.Beat, 10), nil
 	})
+	return first, alive, err
 }
 
 // foresee returns the fate of a dead job as far as its record shows it.

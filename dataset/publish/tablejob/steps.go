@@ -3,6 +3,7 @@ package tablejob
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path"
 	"strings"
 	"time"
@@ -11,7 +12,9 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/tableschema"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // Publisher carries out the steps of a publication for the job of a claim. Every step can be repeated.
@@ -23,10 +26,28 @@ type Publisher struct {
 
 // Do performs one step.
 func (p Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs) (res commit.StepResult, err error) {
+	ctx = storage.WithExcuses(ctx)
 	if step == commit.Cleanup {
-		p.renewal.Stop()
-		return res, p.cleanup(ctx)
+		err = p.end(ctx, a)
+	} else {
+		res, err = p.publish(ctx, step, a)
 	}
+	if step != commit.Commit { // its note is stored with its result
+		res.Notes = append(res.Notes, refusalNotes(ctx)...)
+	}
+	return res, err
+}
+
+// end is the step cleanup.
+func (c *Claim) end(ctx context.Context, a commit.StepArgs) error {
+	c.renewal.Stop()
+	allAccepted := c.hasFiles.Load() && !c.adopted && !a.Repeated
+	return c.cleanup(ctx, leftovers{manifests: a.Manifests, strays: !allAccepted})
+}
+
+// publish performs the other steps.
+func (p Publisher) publish(ctx context.Context, step commit.Step,
+	a commit.StepArgs) (res commit.StepResult, err error) {
 	plan := new(Plan)
 	planned, err := p.read(ctx, planSuffix, plan)
 	if err != nil {
@@ -42,6 +63,9 @@ func (p Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs) 
 		return res, p.place(ctx, plan)
 	case commit.Check:
 		files, err := p.files(ctx)
+		if err == nil {
+			err = p.requireFiles(ctx, files.Added)
+		}
 		if err != nil {
 			return res, err
 		}
@@ -80,10 +104,13 @@ func (p Publisher) Added(ctx context.Context, a commit.StepArgs) ([]string, erro
 		return nil, err
 	}
 	files, err := staged.Files(ctx, a.Manifests)
+	if a.Conf.ToTable.Hashed != nil { // the directories show no partitions, and each file has another one
+		return lists.Of(publish.Finals(files), path.Base), err
+	}
 	return publish.Finals(files), err
 }
 
-// writeFiles records the files that the tasks have staged.
+// writeFiles records the files of the accepted attempts.
 func (r record) writeFiles(ctx context.Context, plan *Plan, manifests []model.ManifestRef) error {
 	staged, err := stagingOf(ctx, r.store, plan)
 	if err != nil {
@@ -135,20 +162,50 @@ func (r record) files(ctx context.Context) (files newFiles, err error) {
 	return files, err
 }
 
-// place gives the new files their names. No reader of the table finds them before the commit.
-func (r record) place(ctx context.Context, plan *Plan) error {
-	files, err := r.files(ctx)
+// place gives the staged files their names, and checks that the others exist. No reader of the table finds them before
+// the commit.
+func (c *Claim) place(ctx context.Context, plan *Plan) error {
+	files, err := c.files(ctx)
 	if err != nil {
 		return err
 	}
-	staged, err := stagingOf(ctx, r.store, plan)
+	staged, err := stagingOf(ctx, c.store, plan)
 	if err != nil {
+		return err
+	}
+	if err := c.placeGuard(ctx, plan, &files); err != nil {
 		return err
 	}
 	err = staged.Place(ctx, files.Staged)
 	if err != nil && model.AsFailure(err, model.ReasonIO).Reason == model.ReasonFilesLost {
 		return stale(err) // the undo ends the record, so the files are written again by a new plan
 	}
+	if err != nil {
+		return err
+	}
+	var inPlace []table.NewFile
+	for i := range files.Staged {
+		if files.Staged[i].InPlace() {
+			inPlace = append(inPlace, files.Added[i])
+		}
+	}
+	return c.requireFiles(ctx, inPlace)
+}
+
+// errFileRemoved reports that a new file does not exist.
+var errFileRemoved = errors.New("it was removed before the commit, as by VACUUM or a removal of orphan files")
+
+// requireFiles checks once for each claim that the new files exist. While a job is interrupted, another program can
+// remove them, because no snapshot names them.
+func (c *Claim) requireFiles(ctx context.Context, files []table.NewFile) error {
+	if c.hasFiles.Load() {
+		return nil
+	}
+	missing, err := c.store.FindMissing(ctx, files)
+	if missing != "" {
+		return stale(fmt.Errorf("the new file %s does not exist: %w", missing, errFileRemoved))
+	}
+	c.hasFiles.Store(err == nil)
 	return err
 }
 
@@ -168,9 +225,24 @@ func (c *Claim) commit(ctx context.Context, plan *Plan) (r table.Result, err err
 	if err != nil {
 		return r, err
 	}
+	if err := c.requireFiles(ctx, files.Added); errors.Is(err, errFileRemoved) {
+		// An earlier process may have committed the file, which an expiry has removed since.
+		if own, committed, undoErr := c.undo(ctx, c.table, plan); committed || undoErr != nil {
+			return own, undoErr
+		}
+		return r, err
+	} else if err != nil {
+		return r, err
+	}
 	change := plan.Change
 	change.Added = files.Added
-	r, err = c.table.Commit(ctx, &change, &tries{record: c.record})
+	stored := &tries{record: c.record}
+	r, err = c.table.Commit(ctx, &change, stored)
+	if isRefusal(err) {
+		if err := stored.giveUp(ctx); err != nil {
+			return r, model.Failf(model.ReasonIO, "recording that the commit has failed: %s", err.Error())
+		}
+	}
 	// A job that replaces rows must not replace those that it has not seen.
 	repeatable := change.Mode == table.Compact || change.Mode == table.Append
 	switch {
@@ -183,7 +255,17 @@ func (c *Claim) commit(ctx context.Context, plan *Plan) (r table.Result, err err
 			return own, err
 		}
 	}
+	r.Notes = append(r.Notes, refusalNotes(ctx)...)
 	return r, c.write(ctx, doneSuffix, r)
+}
+
+// isRefusal reports whether a commit has failed for a reason that no repetition changes.
+func isRefusal(err error) bool {
+	if err == nil {
+		return false
+	}
+	reason := model.AsFailure(err, model.ReasonIO).Reason
+	return reason == model.ReasonUser || reason == model.ReasonConflict
 }
 
 // resultOf returns the result of a step that knows the outcome of the commit.

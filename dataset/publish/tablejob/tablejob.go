@@ -5,9 +5,14 @@
 //
 //	table-<job>_<n>_alive    identifies the process, and is renewed while it runs
 //	table-<job>_<n>_plan     the commit without its new files; written before any task runs
-//	table-<job>_<n>_files    the new files (step record), which then get their names (step rename)
+//	table-<job>_<n>_files    the files of the accepted attempts (step record); no others are committed
 //	table-<job>_<n>_try-<k>  a try of the commit, stored before it is sent; or the fence, which no try follows
 //	table-<job>_<n>_done     the result of the commit
+//	table-<job>_<n>_void     no try may be sent again; only where the files of a failed try may not be removed
+//
+// Attempts write their files in place, under names that contain n. Only the files of a new Delta table, and those of
+// executors of 0.4.0, are staged, and get their names in the step rename. A job that commits needs no other requests
+// than reads and writes: all else is cleaning, whose refusal gives a note.
 //
 // n distinguishes the plans of one job. New files are removed only after the fence is in place, and the table has shown
 // that no stored try has succeeded or can succeed. The plan is removed before the other files, so a process that finds
@@ -35,6 +40,8 @@ type Plan struct {
 	// Change has no new files yet.
 	Change  table.Change `json:"change"`
 	DataDir string       `json:"data_dir"`
+	// Tag is that of model.TableWriting; "" in a plan of 0.4.0.
+	Tag string `json:"tag,omitempty"`
 	// Encryption also applies to the files that another process adds to the record.
 	Encryption []model.Encryption `json:"encryption,omitempty"`
 	// Fields are those of the new files.
@@ -53,6 +60,9 @@ func (p *Plan) receipt() *model.TableReceipt {
 		LaterFiles: p.Later}
 }
 
+// createsDelta reports whether the job writes a directory that is no table before the commit.
+func (p *Plan) createsDelta() bool { return p.Table.Format == model.TableDelta && p.Change.Base.New }
+
 // newFiles are the files of a job, for the commit and for their staging.
 type newFiles struct {
 	Added  []table.NewFile    `json:"added"`
@@ -67,6 +77,7 @@ const (
 	filesSuffix  = "_files"
 	trySuffix    = "_try-"
 	doneSuffix   = "_done"
+	voidSuffix   = "_void"
 )
 
 // record is the files that a job has in the control directory of a table.
@@ -104,7 +115,7 @@ func (r record) table() string { return strings.TrimSuffix(r.dir, "/"+storage.Co
 
 // read decodes a file of the record. ok is false if it does not exist.
 func (r record) read(ctx context.Context, suffix string, into any) (ok bool, err error) {
-	b, err := r.store.Read(ctx, r.at(suffix))
+	b, err := r.content(ctx, suffix)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
@@ -126,16 +137,47 @@ func (r record) write(ctx context.Context, suffix string, v any) error {
 	return r.store.Replace(ctx, r.at(suffix), b)
 }
 
+// content returns a file of the record.
+func (r record) content(ctx context.Context, suffix string) ([]byte, error) {
+	b, err := r.store.Read(ctx, r.at(suffix))
+	return b, r.unhide(ctx, suffix, err)
+}
+
 // has reports whether a file of the record exists.
 func (r record) has(ctx context.Context, suffix string) (bool, error) {
-	f, _, err := r.store.Open(ctx, r.at(suffix))
+	err := r.unhide(ctx, suffix, r.stat(ctx, suffix))
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
+	return err == nil, err
+}
+
+func (r record) stat(ctx context.Context, suffix string) error {
+	f, _, err := r.store.Open(ctx, r.at(suffix))
 	if err != nil {
-		return false, err
+		return err
 	}
-	return true, f.Close()
+	return f.Close()
+}
+
+// unhide converts the error of a read to fs.ErrNotExist if it hides that a file is missing: S3 answers 403 instead of
+// 404 to a caller that may not list. The refusal counts as that answer if it is repeated, and another file of the
+// record can be read afterwards. That does not apply to the plan, whose absence would end the job.
+func (r record) unhide(ctx context.Context, suffix string, err error) error {
+	if !storage.IsKind(err, storage.Denied) {
+		return err
+	}
+	again := r.stat(ctx, suffix)
+	if errors.Is(again, fs.ErrNotExist) {
+		return again
+	}
+	if suffix == planSuffix || !storage.IsKind(again, storage.Denied) {
+		return err
+	}
+	if r.stat(ctx, planSuffix) == nil || r.stat(ctx, aliveSuffix) == nil {
+		return fs.ErrNotExist
+	}
+	return err
 }
 
 // remove removes the record, the plan first.
@@ -148,21 +190,33 @@ func (r record) remove(ctx context.Context) error {
 			return err
 		}
 	}
-	entries, err := r.store.List(ctx, r.dir, "")
+	files, err := r.locations(ctx)
 	if err != nil {
 		return err
-	}
-	var files []string
-	for _, e := range entries {
-		if name, _ := recordOf(e.Name); name == r.name {
-			files = append(files, r.dir+"/"+e.Name)
-		}
 	}
 	if err := r.store.Remove(ctx, files...); err != nil {
 		return err
 	}
 	removeIfEmpty(r.store, r.dir)
 	return nil
+}
+
+// locations returns the files of the record. Where listings are forbidden, it returns all that may exist but the plan.
+func (r record) locations(ctx context.Context) (files []string, err error) {
+	entries, err := r.store.List(ctx, r.dir, "")
+	if storage.IsForbidden(err) {
+		stored, err := (&tries{record: r}).All(ctx)
+		for n := range len(stored) + 1 { // with the fence
+			files = append(files, r.at(trySuffixOf(n+1)))
+		}
+		return append(files, r.at(filesSuffix), r.at(doneSuffix), r.at(voidSuffix), r.at(aliveSuffix)), err
+	}
+	for _, e := range entries {
+		if name, _ := recordOf(e.Name); name == r.name {
+			files = append(files, r.dir+"/"+e.Name)
+		}
+	}
+	return files, err
 }
 
 // recordOf returns the record and the job to which a file in a control directory belongs; "" for none.

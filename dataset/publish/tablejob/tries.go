@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // The content of the fence, and the beginning of that of a try. They are durable.
@@ -23,12 +24,14 @@ type tries struct {
 	fenced bool
 }
 
-func (t *tries) next() string { return t.at(trySuffix + strconv.Itoa(len(t.stored)+1)) }
+func trySuffixOf(number int) string { return trySuffix + strconv.Itoa(number) }
+
+func (t *tries) next() string { return t.at(trySuffixOf(len(t.stored) + 1)) }
 
 // All implements table.Tries.
 func (t *tries) All(ctx context.Context) ([][]byte, error) {
 	for !t.fenced {
-		b, err := t.store.Read(ctx, t.next())
+		b, err := t.content(ctx, trySuffixOf(len(t.stored)+1))
 		if errors.Is(err, fs.ErrNotExist) {
 			break
 		}
@@ -66,7 +69,7 @@ func (t *tries) Add(ctx context.Context, try []byte) error {
 	}
 	planned, err := t.has(ctx, planSuffix)
 	if err == nil && !planned { // the fence has been removed with the record
-		return errors.Join(t.ended(), t.store.Remove(ctx, name))
+		return errors.Join(t.ended(), storage.Excuse(ctx, t.store.Remove(ctx, name)))
 	}
 	t.stored = append(t.stored, bytes.Clone(try))
 	return err
@@ -84,6 +87,27 @@ func (t *tries) fence(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// void is the content of the file that states that some tries have failed for good. A format normally ensures that by
+// removing their files, because Resolve sends a try again that the table could still accept.
+type void struct {
+	Tries int `json:"tries"`
+}
+
+// giveUp is called when the stored tries have failed. It records that if any cleaning was forbidden.
+func (t *tries) giveUp(ctx context.Context) error {
+	if storage.Excused(ctx) == nil || len(t.stored) == 0 {
+		return nil
+	}
+	return t.write(ctx, voidSuffix, void{Tries: len(t.stored)})
+}
+
+// givenUp reports whether giveUp has recorded all tries. The fence must be in place.
+func (t *tries) givenUp(ctx context.Context) (bool, error) {
+	var v void
+	found, err := t.read(ctx, voidSuffix, &v)
+	return found && v.Tries == len(t.stored), err
 }
 
 // ended is the failure of a commit that another process has ended, and may have completed.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // undo ends the commit of a job, and removes its new files unless it has succeeded.
@@ -27,8 +28,26 @@ func (r record) undo(ctx context.Context, t table.Table, plan *Plan) (res table.
 	if planned, err := r.has(ctx, planSuffix); !planned || err != nil {
 		return res, false, err // another process has ended the job, and may have removed tries
 	}
+	if !recorded && len(stored.stored) > 0 {
+		return res, false, model.Failf(model.ReasonCorruption, "%s is missing", r.at(filesSuffix))
+	}
 	if !recorded {
-		return res, false, r.withdraw(ctx, plan, nil)
+		return res, false, nil // the cleanup removes the files
+	}
+	if res, committed, err = resolve(ctx, t, plan, files, stored); err != nil {
+		return res, false, err
+	}
+	if committed {
+		return res, true, r.write(ctx, doneSuffix, res)
+	}
+	return table.Result{}, false, storage.Excuse(ctx, r.withdraw(ctx, plan, files.Staged))
+}
+
+// resolve finds out whether one of the tries before the fence has succeeded.
+func resolve(ctx context.Context, t table.Table, plan *Plan, files newFiles,
+	stored *tries) (res table.Result, committed bool, err error) {
+	if void, err := stored.givenUp(ctx); void || err != nil {
+		return res, false, err
 	}
 	change := plan.Change
 	change.Added = files.Added
@@ -36,46 +55,28 @@ func (r record) undo(ctx context.Context, t table.Table, plan *Plan) (res table.
 		return res, false, err
 	}
 	if committed && !res.HasKey {
-		return res, true, r.write(ctx, doneSuffix, res)
+		return res, true, nil
 	}
-	return table.Result{}, false, r.withdraw(ctx, plan, files.Staged)
+	return res, false, stored.giveUp(ctx)
 }
 
-// withdraw removes the new files of a job that can no longer commit.
+// withdraw removes the recorded files of a job that can no longer commit.
 func (r record) withdraw(ctx context.Context, plan *Plan, files []model.StagedFile) error {
+	var inPlace []string
 	for _, f := range files {
 		if !filepath.IsLocal(f.Final) || plan.Change.ID == "" || !strings.Contains(path.Base(f.Final), plan.Change.ID) {
 			return model.Failf(model.ReasonCorruption, "%s names %q, which is no file of the job", r.at(filesSuffix), f.Final)
+		}
+		if f.InPlace() {
+			inPlace = append(inPlace, f.Final)
 		}
 	}
 	staged, err := stagingOf(ctx, r.store, plan)
 	if err != nil {
 		return err
 	}
-	return staged.Withdraw(ctx, files)
-}
-
-// cleanup removes the staged files and the record of a job that is committed or undone, or has named no file.
-func (r record) cleanup(ctx context.Context) error {
-	var plan Plan
-	planned, err := r.read(ctx, planSuffix, &plan)
-	if err != nil {
+	if err := staged.Withdraw(ctx, files); err != nil {
 		return err
 	}
-	if planned {
-		staged, err := stagingOf(ctx, r.store, &plan)
-		if err != nil {
-			return err
-		}
-		if err := staged.Remove(ctx); err != nil {
-			return err
-		}
-	}
-	if err := r.remove(ctx); err != nil {
-		return err
-	}
-	if plan.Change.Base.New {
-		removeIfEmpty(r.store, plan.DataDir, r.table())
-	}
-	return nil
+	return staged.Discard(ctx, inPlace)
 }

@@ -11,6 +11,8 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table/settings"
 	"time"
+
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // checkpointAfter writes the checkpoint of the change's commit if one is due. It returns a note if it does not.
@@ -97,6 +99,9 @@ func (t *Table) writeHint(ctx context.Context, hint checkpointHint) error {
 	}
 	if err := t.store.Replace(ctx, t.inLog(lastCheckpoint), content); err != nil {
 		return err
+	}
+	if storage.IsURL(t.root) {
+		return nil
 	}
 	// Hadoop's local file system rejects a file that differs from the checksum next to it.
 	return t.store.Remove(ctx, t.inLog("."+lastCheckpoint+checksumEnding))

@@ -62,7 +62,7 @@ func (t *Table) Expire(ctx context.Context, before time.Time, dryRun bool) (out 
 	if dryRun {
 		return out, nil
 	}
-	return out, t.store.Remove(ctx, locations...)
+	return t.store.RemoveExpired(ctx, out, locations)
 }
 
 // expiry determines the files that no version needs any more. It compares locations, however the log spells them.

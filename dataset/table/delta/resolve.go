@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // Resolve implements table.Table.
@@ -93,7 +94,13 @@ const endedPrefix = "ended-"
 func (c *committer) take(ctx context.Context, l *listing) error {
 	var actions []action
 	if l.newest() == noVersion {
-		err := c.begin(ctx, l)
+		missing, err := c.t.store.FindMissing(ctx, c.change.Added)
+		if missing != "" { // the commit must not name it, and no other one can take the version
+			return c.t.unknown(0)
+		}
+		if err == nil {
+			err = c.begin(ctx, l)
+		}
 		if err == nil {
 			actions, err = c.actions(ctx)
 		}
@@ -175,5 +182,5 @@ func (c *committer) removeTemporary(ctx context.Context) error {
 			locations = append(locations, c.t.inLog(e.Name))
 		}
 	}
-	return c.t.store.Remove(ctx, locations...)
+	return storage.Excuse(ctx, c.t.store.Remove(ctx, locations...))
 }

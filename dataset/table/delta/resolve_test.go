@@ -65,7 +65,12 @@ func TestTheFirstVersionIsResolvedByItsCommit(t *testing.T) {
 	f.must(err)
 	c := &table.Change{ID: uuid.NewString(), Mode: table.Append, Base: s.Base,
 		Added: []table.NewFile{{Location: join(f.root, "new")}}}
-	if _, committed, err := f.Resolve(t.Context(), c, &tries{stored: [][]byte{[]byte("0")}}); !committed || err != nil {
+	stored := &tries{stored: [][]byte{[]byte("0")}}
+	if _, _, err := f.Resolve(t.Context(), c, stored); !errors.Is(err, table.ErrUnknown) {
+		t.Fatalf("expected no commit while its file is missing, got %v", err)
+	}
+	f.must(os.WriteFile(c.Added[0].Location, nil, 0o666))
+	if _, committed, err := f.Resolve(t.Context(), c, stored); !committed || err != nil {
 		t.Fatalf("expected a commit, got %v and %v", committed, err)
 	}
 	f.expectFiles("", "new")

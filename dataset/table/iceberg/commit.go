@@ -1,7 +1,6 @@
 package iceberg
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,14 +10,15 @@ import (
 	"math/rand/v2"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	ice "github.com/apache/iceberg-go"
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
-	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // try is one request for the commit of a change. It is durable, and is stored before it is sent.
@@ -48,6 +48,8 @@ type committer struct {
 
 	// resumed reports that an earlier call may have left files of the metadata.
 	resumed bool
+	// lists has the manifest list of the last try of an earlier call. It is removed also where no listing finds it.
+	lists []string
 	// missing is a new file that was removed since an earlier call; "" if there is none.
 	missing string
 	// dir is the directory of the table's manifests; "" before the table was loaded.
@@ -79,28 +81,14 @@ func (t *Table) begin(ctx context.Context, change *table.Change, tries table.Tri
 		return nil, nil, t.unknown("the last try of the job %s is damaged: %v", change.ID, err)
 	}
 	c.snapshotID, c.resumed = last.Snapshot.SnapshotID, true
-	if c.missing, err = c.findMissing(ctx); err != nil {
+	if list := last.Snapshot.ManifestList; strings.HasPrefix(path.Base(list), change.ID+"-") {
+		c.lists = []string{list}
+	}
+	// A program that removes orphan files does not know that a stored try names them.
+	if c.missing, err = t.store.FindMissing(ctx, change.Added); err != nil {
 		return nil, nil, t.undecided(err)
 	}
 	return c, last, nil
-}
-
-// findMissing returns a new file that does not exist, or "". A program that removes orphan files does not know that a
-// stored try names it.
-func (c *committer) findMissing(ctx context.Context) (string, error) {
-	missing := make([]string, len(c.change.Added))
-	err := parallel.Each(ctx, readers, len(missing), func(i int) error {
-		f, _, err := c.store.Open(ctx, c.change.Added[i].Location)
-		if errors.Is(err, fs.ErrNotExist) {
-			missing[i] = c.change.Added[i].Location
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		return f.Close()
-	})
-	return cmp.Or(missing...), err
 }
 
 // undecided returns an error that leaves the outcome open. Callers take a failure of ReasonUser as a certain refusal.
@@ -283,7 +271,7 @@ func (c *committer) removeUnused(ctx context.Context, committed *try) error {
 	if c.resumed && c.dir != "" {
 		for _, prefix := range []string{c.change.ID + "-", table.TempPrefix + c.change.ID + "-"} {
 			found, err := c.store.List(ctx, c.dir, prefix)
-			if err != nil {
+			if err = storage.Excuse(ctx, err); err != nil {
 				return err
 			}
 			for _, f := range found {
@@ -291,6 +279,7 @@ func (c *committer) removeUnused(ctx context.Context, committed *try) error {
 			}
 		}
 	}
+	own = append(own, c.lists...)
 	used := map[string]bool{}
 	if committed != nil {
 		manifests, err := c.manifestsOf(ctx, &committed.Snapshot)
@@ -305,7 +294,9 @@ func (c *committer) removeUnused(ctx context.Context, committed *try) error {
 			used[path.Base(m.FilePath())] = true
 		}
 	}
-	return c.store.Remove(ctx, slices.DeleteFunc(own, func(name string) bool { return used[path.Base(name)] })...)
+	slices.Sort(own)
+	own = slices.DeleteFunc(slices.Compact(own), func(name string) bool { return used[path.Base(name)] })
+	return storage.Excuse(ctx, c.store.Remove(ctx, own...))
 }
 
 // write stores a file of the metadata.

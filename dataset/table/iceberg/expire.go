@@ -57,7 +57,7 @@ func (t *Table) Expire(ctx context.Context, before time.Time, dryRun bool) (tabl
 	if dryRun {
 		return result, nil
 	}
-	return result, t.store.Remove(ctx, slices.Sorted(maps.Keys(unused))...)
+	return t.store.RemoveExpired(ctx, result, slices.Sorted(maps.Keys(unused)))
 }
 
 // removeSnapshots commits the expiry, and returns the metadata after it. Only snapshots of first expire; it adds them

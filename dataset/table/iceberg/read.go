@@ -181,6 +181,7 @@ func (m *metadata) describe(chosen *snapshot, schema *jsonSchema) (_ *table.Snap
 	if s.DataDir, err = table.Canonical(m.dataDir()); err != nil {
 		return nil, nil, err
 	}
+	s.Hashed = m.hashedPaths()
 	if s.Fields, err = schema.fields(); err != nil {
 		return nil, nil, err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // outcome is the end of a try: it is committed, or it never will be.
@@ -150,7 +151,7 @@ func (c *committer) afterClose(ctx context.Context, m *metadata, y *try, inDoubt
 	case !inDoubt || m.continuesWithout(&y.Snapshot) || c.isRepeatable(m):
 		return failed, nil
 	}
-	if err := errors.Join(c.removeUnused(ctx, nil), c.store.Remove(ctx, added...)); err != nil {
+	if err := errors.Join(c.removeUnused(ctx, nil), storage.Excuse(ctx, c.store.Remove(ctx, added...))); err != nil {
 		return outcome{}, err
 	}
 	return outcome{}, c.unknown("the commit had no answer, and the snapshots of that time have expired. Check whether "+

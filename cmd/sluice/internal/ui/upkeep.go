@@ -37,6 +37,7 @@ var fates = map[publish.Fate][2]string{
 		"the job died recently: its files would be kept for sluice resume"},
 	publish.FateRemoved: {"the job died: its staged files were removed",
 		"the job died: its staged files would be removed"},
+	publish.FateEnded: {"the job died: it cannot commit any more, but not all cleaning is permitted", ""},
 	publish.FateUndone: {"the job died while it was publishing: undone, the output has the old data",
 		"the job died while it was publishing: would be undone"},
 	publish.FateFinished: {"the job died after its commit: finished, the output has the new data",

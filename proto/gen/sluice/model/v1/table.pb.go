@@ -705,7 +705,13 @@ type TableWriting struct {
 	// Whether the table specifies the size of row groups.
 	StatedGroupBytes bool `protobuf:"varint,1743,opt,name=stated_group_bytes,json=statedGroupBytes" json:"stated_group_bytes,omitempty"`
 	// How the objects that the job writes in the table are encrypted.
-	Encryption    []*Encryption `protobuf:"bytes,1680,rep,name=encryption" json:"encryption,omitempty"`
+	Encryption []*Encryption `protobuf:"bytes,1680,rep,name=encryption" json:"encryption,omitempty"`
+	// If it is set, each attempt writes its files under final names of its own, which contain it.
+	Tag string `protobuf:"bytes,1700,opt,name=tag" json:"tag,omitempty"`
+	// Attempts stage their files although there is a tag, inside the table.
+	Staged bool `protobuf:"varint,1701,opt,name=staged" json:"staged,omitempty"`
+	// Set if the paths of the files begin with a hash.
+	Hashed        *HashedPaths `protobuf:"bytes,1702,opt,name=hashed" json:"hashed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -831,6 +837,82 @@ func (x *TableWriting) GetEncryption() []*Encryption {
 	return nil
 }
 
+func (x *TableWriting) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
+}
+
+func (x *TableWriting) GetStaged() bool {
+	if x != nil {
+		return x.Staged
+	}
+	return false
+}
+
+func (x *TableWriting) GetHashed() *HashedPaths {
+	if x != nil {
+		return x.Hashed
+	}
+	return nil
+}
+
+// HashedPaths is the layout of an Iceberg table with write.object-storage.enabled.
+type HashedPaths struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The directories after the hash, if the data files are outside of the table.
+	Context string `protobuf:"bytes,1,opt,name=context" json:"context,omitempty"`
+	// The directories of partitions are kept.
+	Partitions    bool `protobuf:"varint,2,opt,name=partitions" json:"partitions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HashedPaths) Reset() {
+	*x = HashedPaths{}
+	mi := &file_sluice_model_v1_table_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HashedPaths) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HashedPaths) ProtoMessage() {}
+
+func (x *HashedPaths) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_table_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HashedPaths.ProtoReflect.Descriptor instead.
+func (*HashedPaths) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *HashedPaths) GetContext() string {
+	if x != nil {
+		return x.Context
+	}
+	return ""
+}
+
+func (x *HashedPaths) GetPartitions() bool {
+	if x != nil {
+		return x.Partitions
+	}
+	return false
+}
+
 // LeafBloom specifies the Bloom filters of a leaf. Zero values select the defaults.
 type LeafBloom struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -848,7 +930,7 @@ type LeafBloom struct {
 
 func (x *LeafBloom) Reset() {
 	*x = LeafBloom{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -860,7 +942,7 @@ func (x *LeafBloom) String() string {
 func (*LeafBloom) ProtoMessage() {}
 
 func (x *LeafBloom) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -873,7 +955,7 @@ func (x *LeafBloom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeafBloom.ProtoReflect.Descriptor instead.
 func (*LeafBloom) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{9}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *LeafBloom) GetLeaf() int64 {
@@ -917,7 +999,7 @@ type LeafLength struct {
 
 func (x *LeafLength) Reset() {
 	*x = LeafLength{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -929,7 +1011,7 @@ func (x *LeafLength) String() string {
 func (*LeafLength) ProtoMessage() {}
 
 func (x *LeafLength) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -942,7 +1024,7 @@ func (x *LeafLength) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeafLength.ProtoReflect.Descriptor instead.
 func (*LeafLength) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{10}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *LeafLength) GetLeaf() int64 {
@@ -974,7 +1056,7 @@ type Encryption struct {
 
 func (x *Encryption) Reset() {
 	*x = Encryption{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -986,7 +1068,7 @@ func (x *Encryption) String() string {
 func (*Encryption) ProtoMessage() {}
 
 func (x *Encryption) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -999,7 +1081,7 @@ func (x *Encryption) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Encryption.ProtoReflect.Descriptor instead.
 func (*Encryption) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{11}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Encryption) GetDir() string {
@@ -1038,7 +1120,7 @@ type MetricsMode struct {
 
 func (x *MetricsMode) Reset() {
 	*x = MetricsMode{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1050,7 +1132,7 @@ func (x *MetricsMode) String() string {
 func (*MetricsMode) ProtoMessage() {}
 
 func (x *MetricsMode) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1063,7 +1145,7 @@ func (x *MetricsMode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricsMode.ProtoReflect.Descriptor instead.
 func (*MetricsMode) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{12}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *MetricsMode) GetCounts() bool {
@@ -1100,7 +1182,7 @@ type LeafDefault struct {
 
 func (x *LeafDefault) Reset() {
 	*x = LeafDefault{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1112,7 +1194,7 @@ func (x *LeafDefault) String() string {
 func (*LeafDefault) ProtoMessage() {}
 
 func (x *LeafDefault) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1125,7 +1207,7 @@ func (x *LeafDefault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeafDefault.ProtoReflect.Descriptor instead.
 func (*LeafDefault) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{13}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *LeafDefault) GetLeaf() int64 {
@@ -1155,7 +1237,7 @@ type SortOrder struct {
 
 func (x *SortOrder) Reset() {
 	*x = SortOrder{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1167,7 +1249,7 @@ func (x *SortOrder) String() string {
 func (*SortOrder) ProtoMessage() {}
 
 func (x *SortOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1180,7 +1262,7 @@ func (x *SortOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SortOrder.ProtoReflect.Descriptor instead.
 func (*SortOrder) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{14}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SortOrder) GetDescending() bool {
@@ -1212,7 +1294,7 @@ type PartitionField struct {
 
 func (x *PartitionField) Reset() {
 	*x = PartitionField{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1224,7 +1306,7 @@ func (x *PartitionField) String() string {
 func (*PartitionField) ProtoMessage() {}
 
 func (x *PartitionField) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1237,7 +1319,7 @@ func (x *PartitionField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionField.ProtoReflect.Descriptor instead.
 func (*PartitionField) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{15}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PartitionField) GetSource() []string {
@@ -1288,7 +1370,7 @@ type TableReceipt struct {
 
 func (x *TableReceipt) Reset() {
 	*x = TableReceipt{}
-	mi := &file_sluice_model_v1_table_proto_msgTypes[16]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1300,7 +1382,7 @@ func (x *TableReceipt) String() string {
 func (*TableReceipt) ProtoMessage() {}
 
 func (x *TableReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_table_proto_msgTypes[16]
+	mi := &file_sluice_model_v1_table_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1313,7 +1395,7 @@ func (x *TableReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableReceipt.ProtoReflect.Descriptor instead.
 func (*TableReceipt) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{16}
+	return file_sluice_model_v1_table_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *TableReceipt) GetFormat() string {
@@ -1435,7 +1517,7 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\bsequence\x18\x04 \x01(\x03R\bsequence\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\tR\tpartition\x12\x16\n" +
 	"\x06global\x18\x06 \x01(\bR\x06global\x12\x10\n" +
-	"\x03ids\x18\a \x03(\x03R\x03ids\"\xba\x04\n" +
+	"\x03ids\x18\a \x03(\x03R\x03ids\"\x9d\x05\n" +
 	"\fTableWriting\x12\x1f\n" +
 	"\vfile_schema\x18\x01 \x01(\fR\n" +
 	"fileSchema\x126\n" +
@@ -1455,7 +1537,15 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\x12stated_group_bytes\x18\xcf\r \x01(\bR\x10statedGroupBytes\x12<\n" +
 	"\n" +
 	"encryption\x18\x90\r \x03(\v2\x1b.sluice.model.v1.EncryptionR\n" +
-	"encryption\"h\n" +
+	"encryption\x12\x11\n" +
+	"\x03tag\x18\xa4\r \x01(\tR\x03tag\x12\x17\n" +
+	"\x06staged\x18\xa5\r \x01(\bR\x06staged\x125\n" +
+	"\x06hashed\x18\xa6\r \x01(\v2\x1c.sluice.model.v1.HashedPathsR\x06hashed\"G\n" +
+	"\vHashedPaths\x12\x18\n" +
+	"\acontext\x18\x01 \x01(\tR\acontext\x12\x1e\n" +
+	"\n" +
+	"partitions\x18\x02 \x01(\bR\n" +
+	"partitions\"h\n" +
 	"\tLeafBloom\x12\x12\n" +
 	"\x04leaf\x18\x01 \x01(\x03R\x04leaf\x12\x12\n" +
 	"\x04rate\x18\x02 \x01(\x01R\x04rate\x12\x16\n" +
@@ -1511,7 +1601,7 @@ func file_sluice_model_v1_table_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_table_proto_rawDescData
 }
 
-var file_sluice_model_v1_table_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_sluice_model_v1_table_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_sluice_model_v1_table_proto_goTypes = []any{
 	(*TableReading)(nil),   // 0: sluice.model.v1.TableReading
 	(*TableColumns)(nil),   // 1: sluice.model.v1.TableColumns
@@ -1522,14 +1612,15 @@ var file_sluice_model_v1_table_proto_goTypes = []any{
 	(*DeletionVector)(nil), // 6: sluice.model.v1.DeletionVector
 	(*EqualityDelete)(nil), // 7: sluice.model.v1.EqualityDelete
 	(*TableWriting)(nil),   // 8: sluice.model.v1.TableWriting
-	(*LeafBloom)(nil),      // 9: sluice.model.v1.LeafBloom
-	(*LeafLength)(nil),     // 10: sluice.model.v1.LeafLength
-	(*Encryption)(nil),     // 11: sluice.model.v1.Encryption
-	(*MetricsMode)(nil),    // 12: sluice.model.v1.MetricsMode
-	(*LeafDefault)(nil),    // 13: sluice.model.v1.LeafDefault
-	(*SortOrder)(nil),      // 14: sluice.model.v1.SortOrder
-	(*PartitionField)(nil), // 15: sluice.model.v1.PartitionField
-	(*TableReceipt)(nil),   // 16: sluice.model.v1.TableReceipt
+	(*HashedPaths)(nil),    // 9: sluice.model.v1.HashedPaths
+	(*LeafBloom)(nil),      // 10: sluice.model.v1.LeafBloom
+	(*LeafLength)(nil),     // 11: sluice.model.v1.LeafLength
+	(*Encryption)(nil),     // 12: sluice.model.v1.Encryption
+	(*MetricsMode)(nil),    // 13: sluice.model.v1.MetricsMode
+	(*LeafDefault)(nil),    // 14: sluice.model.v1.LeafDefault
+	(*SortOrder)(nil),      // 15: sluice.model.v1.SortOrder
+	(*PartitionField)(nil), // 16: sluice.model.v1.PartitionField
+	(*TableReceipt)(nil),   // 17: sluice.model.v1.TableReceipt
 }
 var file_sluice_model_v1_table_proto_depIdxs = []int32{
 	1,  // 0: sluice.model.v1.TableReading.columns:type_name -> sluice.model.v1.TableColumns
@@ -1540,16 +1631,17 @@ var file_sluice_model_v1_table_proto_depIdxs = []int32{
 	4,  // 5: sluice.model.v1.TableFile.constants:type_name -> sluice.model.v1.TableConstant
 	5,  // 6: sluice.model.v1.TableFile.positions:type_name -> sluice.model.v1.DeleteFile
 	6,  // 7: sluice.model.v1.TableFile.vector:type_name -> sluice.model.v1.DeletionVector
-	12, // 8: sluice.model.v1.TableWriting.metrics:type_name -> sluice.model.v1.MetricsMode
-	13, // 9: sluice.model.v1.TableWriting.defaults:type_name -> sluice.model.v1.LeafDefault
-	10, // 10: sluice.model.v1.TableWriting.lengths:type_name -> sluice.model.v1.LeafLength
-	9,  // 11: sluice.model.v1.TableWriting.bloom_filters:type_name -> sluice.model.v1.LeafBloom
-	11, // 12: sluice.model.v1.TableWriting.encryption:type_name -> sluice.model.v1.Encryption
-	13, // [13:13] is the sub-list for method output_type
-	13, // [13:13] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	13, // 8: sluice.model.v1.TableWriting.metrics:type_name -> sluice.model.v1.MetricsMode
+	14, // 9: sluice.model.v1.TableWriting.defaults:type_name -> sluice.model.v1.LeafDefault
+	11, // 10: sluice.model.v1.TableWriting.lengths:type_name -> sluice.model.v1.LeafLength
+	10, // 11: sluice.model.v1.TableWriting.bloom_filters:type_name -> sluice.model.v1.LeafBloom
+	12, // 12: sluice.model.v1.TableWriting.encryption:type_name -> sluice.model.v1.Encryption
+	9,  // 13: sluice.model.v1.TableWriting.hashed:type_name -> sluice.model.v1.HashedPaths
+	14, // [14:14] is the sub-list for method output_type
+	14, // [14:14] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_table_proto_init() }
@@ -1563,7 +1655,7 @@ func file_sluice_model_v1_table_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_table_proto_rawDesc), len(file_sluice_model_v1_table_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,88 @@
+//sluice:part e2e
+
+package e2e
+
+import (
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/s3test"
+	"github.com/sluice-engine/sluice/test/released"
+)
+
+func TestHashedPathsOfIceberg(t *testing.T) {
+	t.Parallel()
+	const hash = `/[01]{4}/[01]{4}/[01]{4}/[01]{8}`
+	table := newIceberg(t)
+	rows, shared := tableRows(t, 100, 103), t.TempDir()
+	context := filepath.Base(filepath.Dir(table.Dir)) + "/" + filepath.Base(table.Dir)
+	for _, c := range []struct{ property, value, dir, want string }{
+		{"write.object-storage.enabled", "true", table.Dir + "/data", hash + `/[^/]*=p\d/part-[^/]+`},
+		{"write.object-storage.partitioned-paths", "false", table.Dir + "/data", hash + `-part-[^/]+`},
+		{"write.data.path", shared, shared, hash + "/" + context + `/part-[^/]+`},
+	} {
+		table.SetProperty(c.property, c.value)
+		old := table.live()
+		runOn(t, table, "repartition", rows, "--out", table.name(), "--mode", "append")
+		want := regexp.MustCompile("^" + regexp.QuoteMeta(c.dir) + c.want + "$")
+		for _, file := range table.live() {
+			if !slices.Contains(old, file) && !want.MatchString(file) {
+				t.Errorf("after %s a new file is %s, want %s", c.property, file, want)
+			}
+		}
+	}
+	runOn(t, table, "compact", table.name())
+	wantTable(t, table, "69 2679", 3)
+}
+
+// TestDeadJobsOnTablesOfAnotherVersion kills a job in a bucket at two points, and lets the other version end it or
+// continue it.
+//
+//sluice:part versions
+func TestDeadJobsOnTablesOfAnotherVersion(t *testing.T) {
+	t.Parallel()
+	dir, proxy := lake(t)
+	rows, j := tableRows(t, 100, 103), tableJobs[1]
+	n := 0
+	for _, commit := range released.Since(released.Fourth) {
+		old := released.Program(t, "..", commit)
+		for _, c := range []struct{ first, at, second, verb string }{
+			{old, "-manifest", program, "gc"}, {old, "_try-1", program, "gc"},
+			{old, "-manifest", program, "resume"}, {old, "_files", program, "resume"},
+			{program, "_files", old, "gc"}, {program, "_files", old, "resume"},
+		} {
+			n++
+			table := newDelta(t, fmt.Sprint(dir, "/events-", n))
+			table.url = fmt.Sprint("s3://lake/events-", n)
+			before, temp := table.live(), t.TempDir()
+			job := append(j.arguments(table, rows), "--assume-safe-writers", "--temp-dir", temp)
+			k := newKiller()
+			proxy.Add(&s3test.Rule{Ops: []storage.Op{storage.OpPut}, Key: c.at, Action: s3test.Action{Then: k.kill}})
+			k.p = startProgram(t, c.first, commandDeadline, job...)
+			close(k.started)
+			k.p.wait().mustExit(t, -1)
+			proxy.Clear()
+			args := []string{"gc", table.url, "--older-than", "0"}
+			if c.verb == "resume" {
+				id := regexp.MustCompile(`\d{8}-\d{6}-[0-9a-f]{8}`).FindString(fmt.Sprint(tree(t, table.root+"/_sluice")))
+				args = []string{"resume", id, "--temp-dir", temp}
+			}
+			startProgram(t, c.second, commandDeadline, args...).wait().mustExit(t, 0)
+			if c.verb == "gc" {
+				wantTable(t, table, firstIDs, len(before))
+				mustSluice(t, job...)
+			}
+			wantTable(t, table, j.ids, j.files)
+		}
+	}
+	for name := range tree(t, dir) {
+		if strings.Contains(name, "multipart/") && !strings.HasSuffix(name, "/") {
+			t.Errorf("the bucket has %s, want no part of an upload", name)
+		}
+	}
+}
