@@ -40,6 +40,34 @@ func TestHashedPathsOfIceberg(t *testing.T) {
 	wantTable(t, table, "69 2679", 3)
 }
 
+// TestFilesOfALostAttemptAreRemoved kills an executor that has written its files and has not reported them.
+func TestFilesOfALostAttemptAreRemoved(t *testing.T) {
+	t.Parallel()
+	dir, proxy := lake(t)
+	table := newDelta(t, dir+"/events")
+	table.url = "s3://lake/events"
+	c := startCluster(t, 1)
+	first, killed := c.executors[0], make(chan struct{})
+	kill := func() {
+		first.kill()
+		<-first.ended
+		close(killed)
+	}
+	proxy.Add(&s3test.Rule{Ops: []storage.Op{storage.OpPut}, Key: "-manifest", Times: 1,
+		Action: s3test.Action{Do: kill, Reset: true}})
+	j := tableJobs[1]
+	job := start(t, commandDeadline, append(j.arguments(table, tableRows(t, 100, 103)), "--assume-safe-writers",
+		"--coordinator", c.address)...)
+	select {
+	case <-killed:
+	case <-job.ended:
+		t.Fatalf("the job has ended, want it at its manifest\n%s", job.wait())
+	}
+	c.addExecutor()
+	job.wait().mustExit(t, 0)
+	wantTable(t, table, j.ids, j.files)
+}
+
 // TestDeadJobsOnTablesOfAnotherVersion kills a job in a bucket at two points, and lets the other version end it or
 // continue it.
 //

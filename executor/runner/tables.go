@@ -193,11 +193,6 @@ func (r *attempt) tableConf(conf model.JobConf, dir string) (model.JobConf, erro
 	conf.Job = r.Conf.Job
 	conf.StagingDir = dir
 	conf.ShareToken = ""
-	if conf.WritesInPlace() { // these files are no part of the output
-		staged := *conf.ToTable
-		staged.Staged = true
-		conf.ToTable = &staged
-	}
 	return conf, r.FS.MkdirAll(dir)
 }
 
