@@ -83,6 +83,12 @@ func (b *Bucket) find(ctx context.Context, input string, f *Finding) error {
 			f.Files = []Found{{info, path.Base(input)}}
 			return nil
 		}
+		if IsKind(err, Denied) { // rights for a folder do not include its name without '/'
+			listErr := b.below(ctx, asDirectory(input), asDirectory(input), filenames.Pattern{}, f)
+			if hasFiles := len(f.Files) > 0 || f.Unwanted > 0; hasFiles && listErr == nil {
+				return nil
+			}
+		}
 		if !IsKind(err, NotFound) {
 			return err
 		}

@@ -130,6 +130,17 @@ func wantNoPlainRows(t *testing.T, table *deltaDir) {
 			t.Errorf("%s has %s rows, want an error", pattern, rows)
 		}
 	}
+	files, _ := filepath.Glob(table.root + "/part=*/part-*.parquet") // the pattern is valid
+	for _, file := range files {
+		partition := filepath.Dir(file)
+		if rows, err := judge.Text(t.Context(), "SELECT count(*)::VARCHAR FROM '"+partition+"/*.parquet'"); err == nil {
+			t.Errorf("%s has %s rows, want an error", partition, rows)
+		}
+	}
+	if len(files) > 0 && table.url == "" {
+		sluice(t, "compact", table.root).mustExit(t, 4)
+		sluice(t, "repartition", table.root, "--no-shuffle", "--on-bad-file", "skip", "--out", t.TempDir()).mustExit(t, 4)
+	}
 }
 
 // TestKilledCreationIsRepeatedWithoutGC kills the job when one of its three files has its name.

@@ -64,7 +64,7 @@ func (in Input) List(ctx context.Context, fsys vfs.FS,
 	if err := f.of(found); err != nil {
 		return nil, nil, model.AsFailure(err, model.ReasonIO)
 	}
-	if err := in.refuse(f.found); err != nil {
+	if err := cmp.Or(in.refuse(f.found), CheckFinished(found)); err != nil {
 		return nil, nil, err
 	}
 	if len(f.found) > 0 && in.Whole != nil {

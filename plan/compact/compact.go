@@ -161,7 +161,7 @@ func List(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) ([]parquet.Foun
 		if err != nil {
 			return nil, nil, err
 		}
-		return found, nil, tableformat.OutputOf(spec).CheckBelow(tables)
+		return found, nil, cmp.Or(tableformat.OutputOf(spec).CheckBelow(tables), tableformat.CheckFinished(found))
 	}
 	return listing.Find(ctx, fsys, spec, choose)
 }

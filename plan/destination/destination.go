@@ -6,6 +6,7 @@ package destination
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/publish/tablejob"
@@ -139,7 +140,11 @@ func mayCreateDelta(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) error
 	if err := (tableformat.Output{Dir: spec.Out, Mode: model.ModeOverwrite}).Check(ctx, fsys); err != nil {
 		return err
 	}
-	files, err := existing.List(ctx, fsys, spec.Out)
+	dir := spec.Out
+	if storage.IsURL(dir) { // rights for a folder do not include its name without '/'
+		dir = strings.TrimSuffix(dir, "/") + "/"
+	}
+	files, err := existing.List(ctx, fsys, dir)
 	if err == nil && len(files) > 0 { // they can be those of a job that creates the table, or has died doing that
 		files, err = tablejob.WithoutFilesOfJobs(ctx, readfs.TableStore(fsys), spec.Out, files)
 	}

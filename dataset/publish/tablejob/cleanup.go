@@ -63,7 +63,7 @@ func (r record) removeFiles(ctx context.Context, plan *Plan, left leftovers) err
 			return err
 		}
 	}
-	if err := r.removeGuard(ctx, plan, staged); err != nil {
+	if err := r.removeGuards(ctx, plan, staged); err != nil {
 		return err
 	}
 	return staged.Remove(ctx, left.manifests)

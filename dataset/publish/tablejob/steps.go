@@ -173,7 +173,7 @@ func (c *Claim) place(ctx context.Context, plan *Plan) error {
 	if err != nil {
 		return err
 	}
-	if err := c.placeGuard(ctx, plan, &files); err != nil {
+	if err := c.placeGuards(ctx, plan, &files); err != nil {
 		return err
 	}
 	err = staged.Place(ctx, files.Staged)
