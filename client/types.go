@@ -65,6 +65,8 @@ const (
 	FateFinished Fate = publish.FateFinished // the publication was finished: the output has the new data
 	// FateOpen is only for a dry run: the job has sent a commit to a table, which shows whether it has succeeded.
 	FateOpen Fate = publish.FateOpen
+	// FateEnded is FateRemoved for a job on a table whose cleaning is forbidden. It cannot commit, and files may stay.
+	FateEnded Fate = publish.FateEnded
 )
 
 // Leftover describes what a dead or running job has in an output.
@@ -75,7 +77,7 @@ const (
 //		Fate Fate
 //		// Rows is the directory with the rows that a program has sent to a job, if the leftover is such a directory.
 //		Rows string
-//		// Files and Bytes are those in its staging directory.
+//		// Files and Bytes are those that it has staged, or has written in a table before it began to publish.
 //		Files int64
 //		Bytes int64
 //		Seen  time.Time

@@ -39,7 +39,8 @@ func (w *world) putDay(rel string, day int32, pairs map[string]string) {
 	w.must(err)
 	var content bytes.Buffer
 	out := file.NewParquetWriter(&content, root, file.WithWriteMetadata(kv))
-	group := out.AppendRowGroup()
+	group, err := out.AppendRowGroupChecked()
+	w.must(err)
 	column, err := group.NextColumn()
 	w.must(err)
 	_, err = column.(*file.Int32ColumnChunkWriter).WriteBatch([]int32{day}, []int16{1}, nil)
