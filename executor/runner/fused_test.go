@@ -60,6 +60,7 @@ func randomFiles(t *testing.T, rt *rapid.T, schema *arrow.Schema) []string {
 	return files
 }
 
+//sluice:part gate race platforms
 func TestFusedAndStagedGiveTheSameRows(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		files := randomFiles(t, rt, randomSchema(rt))

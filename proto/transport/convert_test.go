@@ -86,6 +86,7 @@ func checkDown[V message.ToExecutor](t *testing.T) {
 	})
 }
 
+//sluice:part gate race platforms
 func TestDownMessagesLoseNothing(t *testing.T) {
 	checkDown[message.Sources](t)
 	checkDown[message.CopyOutput](t)

@@ -241,6 +241,8 @@ func (w *world) changeClaims(change func(claim map[string]any)) {
 
 // TestEveryCrashLeavesOldOrNew stops the publisher after every request, either before or after the store has executed
 // it. The next job finds either the old or the new data, and nothing else remains.
+//
+//sluice:part gate race platforms
 func TestEveryCrashLeavesOldOrNew(t *testing.T) {
 	dead := &storage.Error{Kind: storage.Invalid, Err: errors.New("the process is dead")}
 	old := []string{"mart/a/old.parquet", "mart/b/old.parquet"}
