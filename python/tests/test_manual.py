@@ -18,8 +18,8 @@ from sluice._binary import binary
 ROOT = Path(__file__).parents[2]
 PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
 
-# The examples of these pages need Docker, Kubernetes or the peers of the benchmarks.
-WITHOUT_EXAMPLES = {"benchmarks.md", "containers.md", "kubernetes.md"}
+# The examples of these pages need a catalog, Docker, Kubernetes or the peers of the benchmarks.
+WITHOUT_EXAMPLES = {"benchmarks.md", "catalogs.md", "containers.md", "kubernetes.md"}
 
 CODE = re.compile(r"^```(\w*)\n(.*?)^```", re.MULTILINE | re.DOTALL)
 INTERPRETERS = {"sh": ["sh", "-ec"], "python": [sys.executable, "-c"]}
