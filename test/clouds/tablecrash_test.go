@@ -1,3 +1,5 @@
+//sluice:part clouds
+
 package clouds
 
 import (
