@@ -96,7 +96,7 @@ func lengthsOnly(bins []string, ranges []Range) []string {
 	return out
 }
 
-//sluice:part gate race platforms
+//sluice:part gate platforms
 func TestEveryRowGroupIsOwnedOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		files := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) File {
