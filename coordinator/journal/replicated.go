@@ -350,6 +350,10 @@ func (r *Replicated) Close() error {
 			}
 		}
 		r.closed = r.raft.Shutdown().Error()
+		// Raft leaves the transport open if it has shut itself down, after its removal from the cluster.
+		if t, ok := r.c.Transport.(raft.WithClose); ok {
+			r.closed = errors.Join(r.closed, t.Close())
+		}
 		close(r.stop)
 		r.workers.Wait()
 		r.closed = errors.Join(r.closed, r.store.Close())
