@@ -6,6 +6,7 @@ import (
 
 	"github.com/apache/arrow-go/v18/parquet"
 
+	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/internal/civil"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -55,6 +56,29 @@ func (l *Leaf) NumberKey(b []byte) uint64 {
 		return floatKey(math.Float64frombits(binary.LittleEndian.Uint64(b)))
 	}
 	return uint64(l.integer(b)) ^ sign
+}
+
+// NumberKeys sets keys to the NumberKey of the slots of vals from first on. The key of a slot without a value is
+// arbitrary.
+func (l *Leaf) NumberKeys(keys []uint64, vals *vector.Values, first int) {
+	const sign = 1 << 63
+	physical := l.column.PhysicalType()
+	switch coded := vals.Dict != nil; {
+	case !coded && physical == parquet.Types.Int64 && l.kind != kindUint64:
+		data := vals.Data[8*first:]
+		for i := range keys {
+			keys[i] = binary.LittleEndian.Uint64(data[8*i:]) ^ sign
+		}
+	case !coded && (l.kind == kindInt32 || l.kind == kindDate):
+		data := vals.Data[4*first:]
+		for i := range keys {
+			keys[i] = uint64(int32(binary.LittleEndian.Uint32(data[4*i:]))) ^ sign
+		}
+	default:
+		for i := range keys {
+			keys[i] = l.NumberKey(vals.At(first + i))
+		}
+	}
 }
 
 // floatKey inverts the bits of negative numbers and the sign of others, so that their order is that of integers.

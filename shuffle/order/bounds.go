@@ -11,7 +11,15 @@ import (
 type Bounds struct {
 	keys  [][]byte
 	heads []uint64
+
+	// The numbers from the first head on are divided into cells of equal width, 1<<shift. before has the number of heads
+	// before each cell, and before the end of the last one. Most cells have no head, so that most rows need no search.
+	before []uint32
+	shift  int
 }
+
+// cellsPerBound is the least number of cells for each bound.
+const cellsPerBound = 16
 
 // NewBounds returns bounds from keys or prefixes of keys.
 func NewBounds(keys [][]byte) *Bounds {
@@ -19,7 +27,36 @@ func NewBounds(keys [][]byte) *Bounds {
 	for _, k := range keys {
 		b.heads = append(b.heads, head(k))
 	}
+	if len(keys) == 0 {
+		return b
+	}
+	width := b.heads[len(keys)-1] - b.heads[0]
+	b.shift = max(bits.Len64(width)-bits.Len(uint(2*cellsPerBound*len(keys))), 0)
+	b.before = make([]uint32, width>>b.shift+2)
+	for _, h := range b.heads {
+		b.before[(h-b.heads[0])>>b.shift+1]++
+	}
+	for cell := 1; cell < len(b.before); cell++ {
+		b.before[cell] += b.before[cell-1]
+	}
 	return b
+}
+
+// FindAll sets out to the range of each row of k.
+func (b *Bounds) FindAll(k *Keys, out []uint32) {
+	if len(b.heads) == 0 {
+		clear(out)
+		return
+	}
+	least, before := b.heads[0], b.before
+	for row, n := range k.number[:len(out)] {
+		cell := (n - least) >> (b.shift & 63)
+		if n >= least && cell < uint64(len(before)-1) && before[cell] == before[cell+1] {
+			out[row] = before[cell]
+		} else {
+			out[row] = uint32(b.Find(k, uint32(row)))
+		}
+	}
 }
 
 // Find returns the range that contains the key of a row.

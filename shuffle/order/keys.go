@@ -205,24 +205,28 @@ func head(key []byte) uint64 {
 	return binary.BigEndian.Uint64(b[:])
 }
 
+// appendNumbers is AppendRows for keys that are one number.
 func (k *Keyer) appendNumbers(dst *Keys, v *vector.Vector, from, to int) {
-	l := k.leaves[0]
-	invert := uint64(0)
+	at := len(dst.number)
+	dst.number = slices.Grow(dst.number, to-from)[:at+to-from]
+	numbers := dst.number[at:]
+	k.leaves[0].NumberKeys(numbers, &v.Values, from)
 	if k.Descends() {
-		invert = math.MaxUint64
-	}
-	for row := from; row < to; row++ {
-		if !v.Present(row) {
-			if len(dst.nulls) == 0 {
-				dst.nulls = append(dst.nulls, make([]bool, len(dst.number))...)
-			}
-			dst.nulls = append(dst.nulls, true)
-			dst.number = append(dst.number, 0)
-			continue
+		for i, n := range numbers {
+			numbers[i] = ^n
 		}
-		dst.number = append(dst.number, l.NumberKey(v.Values.At(row))^invert)
-		if len(dst.nulls) > 0 {
-			dst.nulls = append(dst.nulls, false)
+	}
+	maxDef := uint8(v.Leaf.MaxDefinitionLevel())
+	hasNulls := maxDef > 0 && vector.CountPresent(v.Def[from:to], maxDef) < to-from
+	if hasNulls || len(dst.nulls) > 0 {
+		dst.nulls = append(dst.nulls, make([]bool, len(dst.number)-len(dst.nulls))...)
+	}
+	if !hasNulls {
+		return
+	}
+	for i, level := range v.Def[from:to] {
+		if level != maxDef {
+			dst.nulls[at+i], numbers[i] = true, 0
 		}
 	}
 }

@@ -2,6 +2,7 @@ package order
 
 import (
 	"cmp"
+	"math"
 	"math/bits"
 	"slices"
 )
@@ -11,13 +12,7 @@ const radixRows = 256
 
 // Sorter sorts rows by their keys, and keeps its buffers. One goroutine at a time uses it.
 type Sorter struct {
-	rows, other []keyed
-}
-
-// keyed is a row with the number of its key.
-type keyed struct {
-	number uint64
-	row    uint32
+	rows, other []uint64
 }
 
 // Sort sorts rows, given by ascending indices, by their keys. Rows with equal keys keep their order.
@@ -26,24 +21,8 @@ func (s *Sorter) Sort(k *Keys, rows []uint32) {
 		return
 	}
 	s.rows = slices.Grow(s.rows[:0], len(rows))[:len(rows)]
-	for i, r := range rows {
-		s.rows[i] = keyed{number: k.number[r], row: r}
-	}
-	if len(rows) < radixRows {
-		slices.SortFunc(s.rows, func(a, b keyed) int {
-			if a.number != b.number {
-				return cmp.Compare(a.number, b.number)
-			}
-			return cmp.Or(k.Compare(a.row, k, b.row), cmp.Compare(a.row, b.row))
-		})
-	} else {
-		s.other = slices.Grow(s.other[:0], len(rows))[:len(rows)]
-		radix(s.rows, s.other)
-		s.ties(k)
-	}
-	for i := range rows {
-		rows[i] = s.rows[i].row
-	}
+	s.other = slices.Grow(s.other[:0], len(rows))[:len(rows)]
+	k.sort(rows, s.rows, s.other)
 }
 
 // Sorted reports whether rows are sorted by their keys.
@@ -61,93 +40,95 @@ func (k *Keys) Sorted(rows []uint32) bool {
 // millions of numbers that are spread evenly.
 const (
 	digitBits    = 11
+	digitMask    = 1<<digitBits - 1
 	windowDigits = 2
+	indexBits    = 32
 	// insertionRows is the number of rows up to which inserting is faster than comparing.
 	insertionRows = 24
 )
 
-// radix sorts rows by number and keeps the order of equal ones. It sorts by the highest bits in which the numbers
-// differ, with one counting sort for each digit, and then each run of rows in which these bits are equal. other is a
-// buffer of the same length.
-func radix(rows, other []keyed) {
-	least, most := rows[0].number, rows[0].number
-	for _, r := range rows {
-		least, most = min(least, r.number), max(most, r.number)
-	}
-	if least == most {
-		return
-	}
-	shift := max(bits.Len64(most-least)-windowDigits*digitBits, 0)
-	const mask = 1<<digitBits - 1
-	var counts [windowDigits][mask + 1]uint32
-	for _, r := range rows {
-		window := (r.number - least) >> shift
-		counts[0][window&mask]++
-		counts[1][window>>digitBits&mask]++
-	}
-	from, to := rows, other
-	for d := range counts { // an even number of passes ends in rows
-		c := &counts[d]
-		at := uint32(0)
-		for i, n := range c {
-			c[i], at = at, at+n
-		}
-		below := (shift + d*digitBits) & 63
-		for _, r := range from {
-			digit := (r.number - least) >> below & mask
-			to[c[digit]] = r
-			c[digit]++
-		}
-		from, to = to, from
-	}
-	if shift == 0 {
-		return
-	}
-	for first := 0; first < len(rows); {
-		end, window := first+1, (rows[first].number-least)>>shift
-		for end < len(rows) && (rows[end].number-least)>>shift == window {
-			end++
-		}
-		if end-first > 1 {
-			sortRun(rows[first:end], other[first:end])
-		}
-		first = end
-	}
-}
-
-// sortRun is radix for any number of rows. Rows with equal numbers are in ascending order.
-func sortRun(rows, other []keyed) {
+// sort is Sort with two buffers that are as long as rows.
+func (k *Keys) sort(rows []uint32, a, b []uint64) {
 	switch {
 	case len(rows) >= radixRows:
-		radix(rows, other)
+		k.radix(rows, a, b)
 	case len(rows) > insertionRows:
-		slices.SortFunc(rows, func(a, b keyed) int {
-			return cmp.Or(cmp.Compare(a.number, b.number), cmp.Compare(a.row, b.row))
-		})
+		k.sortByComparing(rows)
 	default:
 		for i := 1; i < len(rows); i++ {
-			for k := i; k > 0 && rows[k-1].number > rows[k].number; k-- {
-				rows[k-1], rows[k] = rows[k], rows[k-1]
+			for j := i; j > 0 && k.Compare(rows[j-1], k, rows[j]) > 0; j-- {
+				rows[j-1], rows[j] = rows[j], rows[j-1]
 			}
 		}
 	}
 }
 
-// ties sorts rows with equal numbers by the whole keys.
-func (s *Sorter) ties(k *Keys) {
-	if len(k.ends) == 0 && len(k.nulls) == 0 {
+func (k *Keys) sortByComparing(rows []uint32) {
+	slices.SortFunc(rows, func(a, b uint32) int {
+		if x, y := k.number[a], k.number[b]; x != y {
+			return cmp.Compare(x, y)
+		}
+		return cmp.Or(k.Compare(a, k, b), cmp.Compare(a, b))
+	})
+}
+
+// radix sorts by a window of the highest bits in which the numbers of the keys differ, with one counting sort for each
+// digit, and then each run of rows in which these bits are equal. The counting sorts move one word for each row: its
+// window, followed by its index.
+func (k *Keys) radix(rows []uint32, a, b []uint64) {
+	a, b = a[:len(rows)], b[:len(rows)]
+	least, most := uint64(math.MaxUint64), uint64(0)
+	for i, r := range rows {
+		n := k.number[r]
+		a[i] = n
+		least, most = min(least, n), max(most, n)
+	}
+	onlyNumbers := len(k.ends) == 0 && len(k.nulls) == 0
+	if least == most {
+		if !onlyNumbers {
+			k.sortByComparing(rows)
+		}
 		return
 	}
-	for from := 0; from < len(s.rows); {
-		to := from + 1
-		for to < len(s.rows) && s.rows[to].number == s.rows[from].number {
-			to++
+	shift := max(bits.Len64(most-least)-windowDigits*digitBits, 0)
+	var low, high digitCounts
+	for i, r := range rows {
+		window := (a[i] - least) >> (shift & 63)
+		low[window&digitMask]++
+		high[window>>digitBits&digitMask]++
+		a[i] = window<<indexBits | uint64(r)
+	}
+	low.distribute(b, a, indexBits)
+	high.distribute(a, b, indexBits+digitBits)
+	for i, word := range a {
+		rows[i] = uint32(word)
+	}
+	if shift == 0 && onlyNumbers {
+		return
+	}
+	for first, end := 0, 1; first < len(a); first, end = end, end+1 {
+		for end < len(a) && a[end]>>indexBits == a[first]>>indexBits {
+			end++
 		}
-		if to-from > 1 {
-			slices.SortFunc(s.rows[from:to], func(a, b keyed) int {
-				return cmp.Or(k.Compare(a.row, k, b.row), cmp.Compare(a.row, b.row))
-			})
+		if end-first > 1 {
+			k.sort(rows[first:end], a[first:end], b[first:end])
 		}
-		from = to
+	}
+}
+
+// digitCounts has the number of words with each value of a digit.
+type digitCounts [digitMask + 1]uint32
+
+// distribute copies words in the order of the digit that begins at a bit, and keeps the order of equal ones. It changes
+// the counts.
+func (c *digitCounts) distribute(to, from []uint64, bit int) {
+	at := uint32(0)
+	for i, n := range c {
+		c[i], at = at, at+n
+	}
+	for _, word := range from {
+		digit := word >> (bit & 63) & digitMask
+		to[c[digit]] = word
+		c[digit]++
 	}
 }

@@ -100,9 +100,7 @@ func (r *ranges) find(vecs []*vector.Vector, keys *order.Keys, out []uint32) {
 	}
 	keys.Reset()
 	r.keyer.Append(keys, of)
-	for row := range out {
-		out[row] = uint32(r.bounds.Find(keys, uint32(row)))
-	}
+	r.bounds.FindAll(keys, out)
 }
 
 func readGrid(grid []gridColumn, vecs []*vector.Vector) {
