@@ -16,6 +16,7 @@ type batch struct {
 	codes []uint32 // of each slot, in the encoder's dictionary; used if coded
 	data  []byte   // values of all slots; used if not coded
 	pos   []uint32 // positions of byte arrays in data
+	pages windows  // replace data if the values are located
 	ahead int      // see fetchSize
 	// touched prevents the compiler from removing the reads of fetch.
 	touched byte
@@ -63,6 +64,7 @@ func (e *Encoder) free() {
 // hold sets the vector.
 func (b *batch) hold(v *vector.Vector) {
 	b.v = v
+	b.pages = nil
 	b.def = v.Def
 	if v.NumPresent() == v.NumLevels() {
 		b.def = nil

@@ -169,7 +169,7 @@ func (p *Piece) Size() (n int64) {
 // DecodeChunk checks the CRCs of the pages and every count of the chunk and its pages. Afterwards v must be indexed;
 // after an error its content is undefined. Errors about the bytes have ErrCorrupt in their chain.
 func DecodeChunk(d *page.Decoder, leaf *schema.Column, c *Chunk, v *vector.Vector) error {
-	return decodePages(d, leaf, c, v, func() error { return nil })
+	return decodePages(d, d.Page, leaf, c, v, func() error { return nil })
 }
 
 // DecodeBatches decodes a chunk as DecodeChunk does, and passes its rows to do: in indexed batches of a number of rows,
@@ -178,7 +178,7 @@ func DecodeBatches(d *page.Decoder, leaf *schema.Column, c *Chunk, b *Batches, r
 	do func(*vector.Vector) error) error {
 	v := &b.decoded
 	v.SetLeaf(leaf)
-	err := decodePages(d, leaf, c, v, func() error {
+	err := decodePages(d, d.Page, leaf, c, v, func() error {
 		if v.Rows <= rows {
 			return nil
 		}
@@ -206,8 +206,12 @@ func DecodeBatches(d *page.Decoder, leaf *schema.Column, c *Chunk, b *Batches, r
 // Batches is the memory of DecodeBatches.
 type Batches struct{ decoded, spare, view vector.Vector }
 
+// dataDecoder appends the slots of a data page to a vector.
+type dataDecoder func(h *page.Header, stored []byte, v *vector.Vector) error
+
 // decodePages is DecodeChunk. It calls decoded after each data page, which may remove rows from v.
-func decodePages(d *page.Decoder, leaf *schema.Column, c *Chunk, v *vector.Vector, decoded func() error) error {
+func decodePages(d *page.Decoder, data dataDecoder, leaf *schema.Column, c *Chunk, v *vector.Vector,
+	decoded func() error) error {
 	if !v.Like(leaf) {
 		return fmt.Errorf("column %s: values cannot be decoded into a vector of column %s: it has another type", leaf.Path(),
 			v.Leaf.Path())
@@ -220,7 +224,7 @@ func decodePages(d *page.Decoder, leaf *schema.Column, c *Chunk, v *vector.Vecto
 			return corruptf("column %s: page %d is a second dictionary", leaf.Path(), i)
 		}
 		before := v.NumLevels()
-		if err := decodePage(d, p, v); err != nil {
+		if err := decodePageWith(d, data, p, v); err != nil {
 			return corruptf("column %s: page %d: %w", leaf.Path(), i, err)
 		}
 		if p.Dictionary {
@@ -264,6 +268,10 @@ func (p *Page) open() (h page.Header, stored []byte, err error) {
 
 // decodePage decodes one page and compares it with its description.
 func decodePage(d *page.Decoder, p *Page, v *vector.Vector) error {
+	return decodePageWith(d, d.Page, p, v)
+}
+
+func decodePageWith(d *page.Decoder, data dataDecoder, p *Page, v *vector.Vector) error {
 	h, stored, err := p.open()
 	if err != nil {
 		return err
@@ -272,7 +280,7 @@ func decodePage(d *page.Decoder, p *Page, v *vector.Vector) error {
 		return d.Dictionary(&h, stored)
 	}
 	first := v.NumLevels()
-	if err := d.Page(&h, stored, v); err != nil {
+	if err := data(&h, stored, v); err != nil {
 		return err
 	}
 	rows, present := p.Levels, p.Levels

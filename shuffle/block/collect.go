@@ -13,7 +13,8 @@ import (
 // They are codes of the encoder's dictionary as long as it has one.
 type Collected struct {
 	vec      vector.Vector
-	expected int // rows
+	expected int     // rows
+	pages    windows // have the values if they are located; vec then has only their positions
 }
 
 func (c *Collected) Rows() int { return c.vec.Rows }
@@ -29,6 +30,7 @@ func (c *Collected) Bytes() int64 {
 func (e *Encoder) startCollecting(c *Collected, rows int) {
 	c.vec.SetLeaf(e.leaf)
 	c.expected = rows
+	c.pages = nil
 }
 
 // maxRoom limits the elements for which memory is reserved in advance, unless that is less than four times the elements
@@ -146,6 +148,14 @@ func (e *Encoder) collectChunks(c *Collected, d *page.Decoder, chunks []*Chunk) 
 		e.plain = e.plain || chunk.Varied
 	}
 	e.startCollecting(c, int(rows))
+	if e.locates(chunks) {
+		for _, chunk := range chunks {
+			if err := e.locate(c, d, chunk); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
 	if e.plain && cap(c.vec.Values.Data) < int(size) {
 		c.vec.Values.Data = make([]byte, 0, size)
 	}
@@ -219,4 +229,8 @@ func (e *Encoder) loadCollected(c *Collected) {
 	}
 	b.data, b.pos = v.Values.Data, v.Values.Pos
 	b.ahead = fetchSize(b.data, b.pos)
+	b.pages = c.pages
+	if len(b.pages) > 0 {
+		b.ahead = min(len(b.pages)*windowBytes/len(b.pos)+lineBytes, fetchBytes)
+	}
 }

@@ -83,6 +83,8 @@ func (e *Encoder) gather(o *Open, rows []uint32) int {
 	switch {
 	case e.maxRep > 0:
 		return e.gatherRepeated(o, rows)
+	case len(e.batch.pages) > 0:
+		return e.gatherLocated(o, rows)
 	case e.width == 0:
 		return e.gatherArrays(o, rows)
 	}

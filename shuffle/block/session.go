@@ -81,7 +81,8 @@ func (s Session) Collect(c *Collected, rows int) Collector {
 	return Collector{c}
 }
 
-// CollectChunks replaces the rows of c by those of finished chunks of the leaf, which it decodes with d.
+// CollectChunks replaces the rows of c by those of finished chunks of the leaf, which it decodes with d. c may refer to
+// their pages. Its rows can only be appended to open chunks, not added to another Collected.
 func (s Session) CollectChunks(c *Collected, d *page.Decoder, chunks []*Chunk) error {
 	return s.e.collectChunks(c, d, chunks)
 }
