@@ -65,6 +65,11 @@ func AppendPiece(dst []byte, p *Piece) ([]byte, error) {
 // Parts appends the bytes of AppendPiece to parts, as slices that follow one another. They share the memory of the
 // pages. The last slice has eight bytes, and crc is the CRC32C of those before it.
 func (p *Piece) Parts(parts [][]byte) (all [][]byte, crc uint32, err error) {
+	return p.parts(parts, func(p *Page) []byte { return p.Bytes })
+}
+
+// parts is Parts with a CRC32C that covers some bytes of each page.
+func (p *Piece) parts(parts [][]byte, covered func(*Page) []byte) (all [][]byte, crc uint32, err error) {
 	table, err := appendTable(nil, p)
 	if err != nil {
 		return nil, 0, err
@@ -84,12 +89,10 @@ func (p *Piece) Parts(parts [][]byte) (all [][]byte, crc uint32, err error) {
 	head = binary.LittleEndian.AppendUint32(head, uint32(len(table)))
 	head = append(head, table...)
 	parts = append(parts, head)
-	crc = crc32.Checksum(head, castagnoli)
+	crc = p.checksum(head, covered)
 	for i := range p.Chunks {
 		for j := range p.Chunks[i].Pages {
-			b := p.Chunks[i].Pages[j].Bytes
-			parts = append(parts, b)
-			crc = crc32.Update(crc, castagnoli, b)
+			parts = append(parts, p.Chunks[i].Pages[j].Bytes)
 		}
 	}
 	end := binary.LittleEndian.AppendUint32(make([]byte, 0, trailerSize), crc)

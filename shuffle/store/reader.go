@@ -76,6 +76,9 @@ func openData(fsys vfs.FS, seg model.Segment) (vfs.File, error) {
 	return f, nil
 }
 
+// Path returns the path of the data file.
+func (r *Reader) Path() string { return r.seg.DataPath }
+
 // Entries returns all pieces in order. The caller must not change them.
 func (r *Reader) Entries() []Entry { return r.entries }
 

@@ -27,6 +27,8 @@ func (d *bucketWriter) isLarge(id uint32) bool {
 
 // merge writes the rows of a large bucket. All of its pages must be in files, so that they can be loaded twice.
 func (d *bucketWriter) merge(ctx context.Context, crew *parallel.Crew, id uint32, spillReader *spills) (err error) {
+	for d.arrangers.Get() != nil { // the merge needs their memory
+	}
 	sorted := &sortedFile{bucketWriter: d}
 	defer func() { err = errors.Join(err, sorted.close()) }()
 	a, err := arrange.New(&d.Conf, d.out, d.encoding, &d.collected)

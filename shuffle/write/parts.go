@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/pages"
 	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/shuffle/sink"
+	"github.com/sluice-engine/sluice/shuffle/store"
 )
 
 // bucketWriter writes partitions that consist of several buckets, each small enough to be put into order in memory; see
@@ -20,7 +21,7 @@ import (
 // arranges its rows, and writes them. Several buckets are arranged at the same time, and written in their order.
 type bucketWriter struct {
 	*fused
-	arrangers parallel.Spares[arrange.Arranger]
+	arrangers parallel.Spares[arranger]
 	collected parallel.Spares[block.Collected]
 	widest    map[uint32]int64 // by bucket: the sum of pages.Partition.Widest over its sealed rows
 
@@ -35,6 +36,7 @@ const maxSealedFiles = 4
 
 func newBucketWriter(f *fused) *bucketWriter {
 	d := &bucketWriter{fused: f, widest: map[uint32]int64{}}
+	d.sealer.spilled = true
 	d.sealer.files = min(d.Threads, maxSealedFiles)
 	d.sealer.closed = func(id uint32, p pages.Partition) {
 		d.widest[id] += p.Widest()
@@ -85,7 +87,16 @@ func (d *bucketWriter) finish(ctx context.Context) error {
 	if err == nil && d.partition != nil {
 		err = d.partition.Close()
 	}
+	if err == nil {
+		err = errors.Join(spillReader.close(), d.removeSegments(ctx))
+	}
 	return d.removeScratch(spillReader, err)
+}
+
+// removeSegments removes the segments with all threads, because the system takes long to free their page cache.
+func (d *bucketWriter) removeSegments(ctx context.Context) error {
+	segments := d.sealer.segments
+	return parallel.Each(ctx, d.Threads, len(segments), func(i int) error { return store.Remove(d.FS, segments[i]) })
 }
 
 // writeAll arranges and writes the buckets. ids are in their order.
@@ -154,6 +165,12 @@ func (d *bucketWriter) concurrentBuckets(ids []uint32) int {
 	return int(min(int64(d.Threads), max(room/(bucketCopies*largest), 1)))
 }
 
+// arranger is the memory for one bucket at a time.
+type arranger struct {
+	*arrange.Arranger
+	spilled []byte // the pieces of the bucket that were read from segments
+}
+
 // arrange returns the rows of a bucket in their order, and the function that releases a piece.
 func (d *bucketWriter) arrange(ctx context.Context, crew *parallel.Crew, id uint32,
 	spillReader *spills) (pieces []*block.Piece, recycle func(*block.Piece), err error) {
@@ -162,33 +179,64 @@ func (d *bucketWriter) arrange(ctx context.Context, crew *parallel.Crew, id uint
 		return nil, nil, err
 	}
 	defer d.arrangers.Put(a, 0)
-	var loaded []*block.Piece
-	var releases []func()
-	defer func() {
-		for _, release := range releases {
-			release()
-		}
-	}()
-	for _, load := range d.pieceLoaders(id, spillReader) {
-		if ctx.Err() != nil {
-			return nil, nil, context.Cause(ctx)
-		}
-		p, release, err := load()
+	var held []*block.Piece
+	for i := range d.pages.Partition(id).NumPieces() {
+		p, release, err := d.load(id, i)
 		if err != nil {
 			return nil, nil, err
 		}
-		loaded, releases = append(loaded, p), append(releases, release)
+		defer release()
+		held = append(held, p)
 	}
-	pieces, err = a.Arrange(crew, d.key(id).Bucket, loaded)
+	key := d.key(id)
+	entries := spillReader.partitions[key]
+	loaded, err := a.load(ctx, entries, spillReader.readUnchecked)
+	if err == nil {
+		pieces, err = a.Arrange(crew, key.Bucket, append(loaded, held...))
+		if len(entries) == 0 || !errors.Is(err, block.ErrCorrupt) {
+			return pieces, a.Recycle, err
+		}
+	}
+	// Read again: the bytes can be wrong in memory and right on the disk. If they are not, the error names the file.
+	spillReader.refetches.Add(1)
+	if loaded, err = a.load(ctx, entries, spillReader.readChecked); err != nil {
+		return nil, nil, err
+	}
+	pieces, err = a.Arrange(crew, key.Bucket, append(loaded, held...))
 	return pieces, a.Recycle, err
 }
 
 // arranger returns an arranger that is not in use.
-func (d *bucketWriter) arranger() (*arrange.Arranger, error) {
+func (d *bucketWriter) arranger() (*arranger, error) {
 	if a := d.arrangers.Get(); a != nil {
 		return a, nil
 	}
-	return arrange.New(&d.Conf, d.out, d.encoding, &d.collected)
+	a, err := arrange.New(&d.Conf, d.out, d.encoding, &d.collected)
+	return &arranger{Arranger: a}, err
+}
+
+// load reads the spilled pieces of a bucket. They are valid until the next call.
+func (a *arranger) load(ctx context.Context, entries []spilled,
+	read func(spilled, []byte) (*block.Piece, error)) (pieces []*block.Piece, err error) {
+	size := int64(0)
+	for _, e := range entries {
+		size += e.Length
+	}
+	if int64(len(a.spilled)) < size {
+		a.spilled = make([]byte, size+size/8) // buckets differ by some percent
+	}
+	rest := a.spilled
+	for _, e := range entries {
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
+		p, err := read(e, rest[:e.Length])
+		if err != nil {
+			return nil, err
+		}
+		pieces, rest = append(pieces, p), rest[e.Length:]
+	}
+	return pieces, nil
 }
 
 // pieceLoaders returns the functions that load the pieces of a bucket, in the order of the input.

@@ -20,6 +20,8 @@ type sealer struct {
 	counts   map[uint32]count // in all segments, by partition
 	// files is the number of segments that one seal writes at the same time, each with other partitions.
 	files int
+	// spilled reports that pieces are written in the form of block.DecodeSpilled.
+	spilled bool
 	// closed, if set, is called for each partition before it is written.
 	closed func(id uint32, p pages.Partition)
 	// sealed, if set, is called with the pieces of each segment.
@@ -127,11 +129,15 @@ func (s *sealer) writeAll(ctx context.Context, writers []*store.Writer, ids []ui
 func (s *sealer) write(w *store.Writer, id uint32) error {
 	p := s.pages.Partition(id)
 	var piece block.Piece
+	frame := piece.Parts
+	if s.spilled {
+		frame = piece.SpilledParts
+	}
 	for i := range p.NumPieces() {
 		if err := p.Load(i, &piece); err != nil {
 			return fmt.Errorf("partition %s: %w", s.key(id), err)
 		}
-		parts, crc, err := piece.Parts(make([][]byte, 0, 2*len(piece.Chunks)+2))
+		parts, crc, err := frame(make([][]byte, 0, 2*len(piece.Chunks)+2))
 		if err != nil {
 			return err
 		}

@@ -3,6 +3,7 @@ package write
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -24,6 +25,7 @@ type spills struct {
 	attempt          model.AttemptID
 	leaves           []*schema.Column
 	segments         []model.Segment
+	spilledForm      bool // see sealer.spilled
 	readers          []*store.Reader
 	partitions       map[model.PartitionKey][]spilled // in the order of their rows
 	buffers          sync.Pool                        // *[]byte
@@ -45,7 +47,8 @@ const (
 
 // newSpills returns the reader of the segments that were sealed. No partition is open.
 func (d *fused) newSpills() *spills {
-	return &spills{fs: d.FS, attempt: d.Attempt, leaves: parquet.Leaves(d.out), segments: d.sealer.segments}
+	return &spills{fs: d.FS, attempt: d.Attempt, leaves: parquet.Leaves(d.out), segments: d.sealer.segments,
+		spilledForm: d.sealer.spilled}
 }
 
 // numOpenable returns how many of the first partitions can be open together: at least one, if there is one.
@@ -118,26 +121,59 @@ func (s *spills) read(e spilled) (sink.Piece, error) {
 	if !ok {
 		buf = new([]byte)
 	}
-	data, err := e.reader.Read(e.Entry, *buf)
+	*buf = slices.Grow((*buf)[:0], int(e.Length))[:e.Length]
+	p, err := s.readChecked(e, *buf)
 	if err != nil {
 		// Read again: the bytes can be wrong in memory and right on the disk.
 		s.refetches.Add(1)
-		if data, err = e.reader.Read(e.Entry, *buf); err != nil {
+		if p, err = s.readChecked(e, *buf); err != nil {
 			return sink.Piece{}, err
 		}
 	}
-	*buf = data
-	s.bytes.Add(e.Length)
-	leaves := s.leaves
-	if e.Key.Shared() {
-		leaves = append(leaves[:len(leaves):len(leaves)], partition.PathLeaf)
-	}
-	p, err := block.DecodeVerified(leaves, data, e.CRC)
-	if err != nil {
-		return sink.Piece{}, model.Failf(model.ReasonCorruption, "spilled data of attempt %s: partition %s, piece %d: %w",
-			s.attempt, e.Key, e.Seq, err)
-	}
 	return sink.Piece{Piece: p, From: s.attempt, Release: func() { s.buffers.Put(buf) }}, nil
+}
+
+// readChecked reads a piece into buf, which has its length, and verifies all of its bytes.
+func (s *spills) readChecked(e spilled, buf []byte) (*block.Piece, error) {
+	if s.spilledForm {
+		p, err := s.readUnchecked(e, buf)
+		if err != nil {
+			return nil, err
+		}
+		return p, s.corruption(e, p.Check())
+	}
+	if _, err := e.reader.Read(e.Entry, buf); err != nil {
+		return nil, err
+	}
+	s.bytes.Add(e.Length)
+	p, err := block.DecodeVerified(s.leavesOf(e), buf, e.CRC)
+	return p, s.corruption(e, err)
+}
+
+// readUnchecked is readChecked for a piece in the spilled form whose pages are all decoded afterwards, which checks them.
+func (s *spills) readUnchecked(e spilled, buf []byte) (*block.Piece, error) {
+	if err := e.reader.ReadPart(e.Entry, 0, buf); err != nil {
+		return nil, err
+	}
+	s.bytes.Add(e.Length)
+	p, err := block.DecodeSpilled(s.leavesOf(e), buf, e.CRC)
+	return p, s.corruption(e, err)
+}
+
+func (s *spills) leavesOf(e spilled) []*schema.Column {
+	if e.Key.Shared() {
+		return append(slices.Clip(s.leaves), partition.PathLeaf)
+	}
+	return s.leaves
+}
+
+// corruption adds the origin of a piece to an error about its bytes, which may be nil.
+func (s *spills) corruption(e spilled, err error) error {
+	if err == nil {
+		return nil
+	}
+	return model.Failf(model.ReasonCorruption, "spilled data of attempt %s: %s: partition %s, piece %d: %w", s.attempt,
+		e.reader.Path(), e.Key, e.Seq, err)
 }
 
 // discard releases the disk space of the partitions before an open one, in the segments that have pieces of it.

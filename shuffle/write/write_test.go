@@ -286,14 +286,7 @@ func TestSmallGroupsInsteadOfScratch(t *testing.T) {
 //
 //sluice:part gate race platforms
 func TestUncachedPartsWriteTheSameBytes(t *testing.T) {
-	c := landing(t, 150_000, 6, 5)
-	c.Conf.Partitioning = model.Partitioning{Kind: model.PartitionShuffled, N: 1, Parts: 16, Seed: "1"}
-	for i := range c.Split.Chunks {
-		chunk := &c.Split.Chunks[i]
-		chunk.Numbers = []int64{c.Conf.Partitioning.Rows}
-		c.Conf.Partitioning.Rows += chunk.Rows
-	}
-	c.Conf.TargetFileBytes, c.Conf.RowGroupBytes = 1<<40, 2<<20
+	c := shuffledParts(t, 150_000, 16)
 	c.MemoryBytes = 32 << 20
 	var first []byte
 	threads := []int{1, 2, 3}
