@@ -9,8 +9,8 @@ import (
 )
 
 // The CRC32C of a *spilled* piece leaves out the bodies of its pages, so that they are not read for a second checksum:
-// it covers the header of each page, which has the CRC of the body. Only the attempt that has written such a piece reads
-// it. DecodePiece refuses it.
+// it covers the header of each page, which has the CRC of the body. Only the attempt that has written such a piece
+// reads it. DecodePiece refuses it.
 
 // SpilledParts is Parts for a spilled piece.
 func (p *Piece) SpilledParts(parts [][]byte) (all [][]byte, crc uint32, err error) {

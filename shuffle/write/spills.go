@@ -150,7 +150,8 @@ func (s *spills) readChecked(e spilled, buf []byte) (*block.Piece, error) {
 	return p, s.corruption(e, err)
 }
 
-// readUnchecked is readChecked for a piece in the spilled form whose pages are all decoded afterwards, which checks them.
+// readUnchecked is readChecked for a piece in the spilled form whose pages are all decoded afterwards.
+// Decoding checks them.
 func (s *spills) readUnchecked(e spilled, buf []byte) (*block.Piece, error) {
 	if err := e.reader.ReadPart(e.Entry, 0, buf); err != nil {
 		return nil, err
