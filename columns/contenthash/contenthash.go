@@ -203,9 +203,7 @@ func (b *Batch) AddConstant(i int, value []byte, null bool) error {
 	}
 	b.columns[i] = cell * uint64(b.rows)
 	var cells [stripeRows]uint64
-	for j := range cells {
-		cells[j] = cell
-	}
+	fill(cells[:min(stripeRows, b.rows)], cell)
 	for from := 0; from < b.rows; from += stripeRows {
 		b.addRows(from, cells[:min(stripeRows, b.rows-from)])
 	}
@@ -250,9 +248,7 @@ func (b *Batch) Done() error {
 	var hashes [stripeRows]uint64
 	for sums := range slices.Chunk(b.sums, stripeRows) {
 		rows := hashes[:len(sums)]
-		for i := range rows {
-			rows[i] = spark.Seed
-		}
+		fill(rows, spark.Seed)
 		spark.XXHashLongs(sums, rows)
 		for _, h := range rows {
 			total += h

@@ -1,7 +1,8 @@
+#include "go_asm.h"
 #include "textflag.h"
 
 // XXHashBytes of eight byte arrays at a time, with AVX-512. A mask selects the arrays that take a step, so no branch
-// depends on the length of a single array.
+// depends on the length of a single array. stripes8 processes the stripes of 32 bytes, and tails8 the bytes after them.
 
 DATA primes<>+0(SB)/8, $0x9E3779B185EBCA87
 DATA primes<>+8(SB)/8, $0xC2B2AE3D27D4EB4F
@@ -28,7 +29,6 @@ GLOBL lanes<>(SB), RODATA|NOPTR, $48
 
 #define HASH Z1
 #define LENGTHS Z3
-#define WORD Z8
 #define PRIME1 Z11
 #define PRIME2 Z12
 #define PRIME3 Z13
@@ -98,40 +98,17 @@ GLOBL lanes<>(SB), RODATA|NOPTR, $48
 	ANDL $-32, AX; \
 	ADDQ AX, position
 
-// EIGHT is xxWord for the arrays whose rest, Z9, has at least n bytes. next becomes their WORD.
-#define EIGHT(n, word, next) \
-	CONSTANT(n, Z0); \
-	VPCMPUQ   $5, Z0, Z9, K1; \
-	MIX(word); \
-	VPXORQ    HASH, word, word; \
-	VPROLQ    $27, word, word; \
-	VPMULLQ   PRIME1, word, word; \
-	VPADDQ    PRIME4, word, K1, HASH; \
-	VMOVDQA64 next, K1, WORD
-
-// ONE adds the lowest byte of WORD for the arrays whose rest, Z9, has at least n bytes. Z10 is 255.
-#define ONE(n) \
-	CONSTANT(n, Z0); \
-	VPCMPUQ $5, Z0, Z9, K1; \
-	VPANDQ  Z10, WORD, Z0; \
-	VPSRLQ  $8, WORD, WORD; \
-	VPMULLQ PRIME5, Z0, Z0; \
-	VPXORQ  HASH, Z0, Z0; \
-	VPROLQ  $11, Z0, Z0; \
-	VPMULLQ PRIME1, Z0, K1, HASH
-
 #define FOLD(n) \
 	VPSRLQ $n, HASH, Z2; \
 	VPXORQ Z2, HASH, HASH
 
-// func arrays8(data *byte, size int, pos *uint32, h *uint64, n int) int
-TEXT ·arrays8(SB), NOSPLIT, $0-48
+// func stripes8(data *byte, size int, pos *uint32, h *uint64, n int, tails *tail) int
+TEXT ·stripes8(SB), NOSPLIT, $0-56
 	MOVQ data+0(FP), SI
 	XORQ CX, CX
 
 	VPBROADCASTQ    primes<>+0(SB), PRIME1
 	VPBROADCASTQ    primes<>+8(SB), PRIME2
-	VPBROADCASTQ    primes<>+16(SB), PRIME3
 	VPBROADCASTQ    primes<>+24(SB), PRIME4
 	VPBROADCASTQ    primes<>+32(SB), PRIME5
 	VPMOVZXBQ       lanes<>+32(SB), EVEN
@@ -240,39 +217,16 @@ rest:
 	LOAD(SI, R12, R13, Y6, Z6)
 	LOAD(SI, R14, DI, Y7, Z7)
 	TRANSPOSE
-	VMOVDQA64 Z4, WORD
 	CONSTANT(31, Z0)
 	VPANDQ    Z0, LENGTHS, Z9
-	EIGHT(8, Z4, Z5)
-	EIGHT(16, Z5, Z6)
-	EIGHT(24, Z6, Z7)
 
-	// Four bytes.
-	CONSTANT(4, Z0)
-	VPTESTMQ Z0, LENGTHS, K1
-	CONSTANT(0xFFFFFFFF, Z0)
-	VPANDQ   Z0, WORD, Z0
-	VPSRLQ   $32, WORD, K1, WORD
-	VPMULLQ  PRIME1, Z0, Z0
-	VPXORQ   HASH, Z0, Z0
-	VPROLQ   $23, Z0, Z0
-	VPMULLQ  PRIME2, Z0, Z0
-	VPADDQ   PRIME3, Z0, K1, HASH
-
-	CONSTANT(3, Z0)
-	VPANDQ Z0, LENGTHS, Z9
-	CONSTANT(255, Z10)
-	ONE(1)
-	ONE(2)
-	ONE(3)
-
-	// xxFinish
-	FOLD(33)
-	VPMULLQ PRIME2, HASH, HASH
-	FOLD(29)
-	VPMULLQ PRIME3, HASH, HASH
-	FOLD(32)
-
+	IMUL3Q    $(tail__size/8), CX, AX
+	ADDQ      tails+40(FP), AX
+	VMOVDQU64 Z4, tail_words+0(AX)
+	VMOVDQU64 Z5, tail_words+64(AX)
+	VMOVDQU64 Z6, tail_words+128(AX)
+	VMOVDQU64 Z7, tail_words+192(AX)
+	VMOVDQU64 Z9, tail_lengths(AX)
 	MOVQ      h+24(FP), AX
 	VMOVDQU64 HASH, (AX)(CX*8)
 	ADDQ      $8, CX
@@ -281,5 +235,144 @@ rest:
 
 end:
 	VZEROUPPER
-	MOVQ CX, ret+40(FP)
+	MOVQ CX, ret+48(FP)
+	RET
+
+// A step needs the result of the step before it, and a multiplication takes 15 cycles. So each step is a loop over all
+// tails, whose iterations overlap in the processor. A step that no tail needs is left out. Every step takes its bytes
+// from the first word of a tail, and leaves the following bytes there.
+
+#define LONGEST Z23
+#define MOST_BYTES Z24
+#define ANY Z25
+#define LEAST Z26
+#define STEP Z27
+#define THREE Z28
+
+// FIRST begins a loop over the tails in SI and their hashes in DI.
+#define FIRST \
+	MOVQ h+0(FP), DI; \
+	MOVQ n+8(FP), CX; \
+	MOVQ tails+16(FP), SI
+
+#define NEXT(loop) \
+	ADDQ $64, DI; \
+	ADDQ $tail__size, SI; \
+	SUBQ $8, CX; \
+	JG   loop
+
+// UNLESS jumps to a label unless a lane of z is at least LEAST.
+#define UNLESS(z, label) \
+	VPCMPUQ  $5, LEAST, z, K1; \
+	KORTESTB K1, K1; \
+	JZ       label
+
+// func tails8(h *uint64, n int, tails *tail)
+TEXT ·tails8(SB), NOSPLIT, $0-24
+	VPBROADCASTQ primes<>+0(SB), PRIME1
+	VPBROADCASTQ primes<>+8(SB), PRIME2
+	VPBROADCASTQ primes<>+16(SB), PRIME3
+	VPBROADCASTQ primes<>+24(SB), PRIME4
+	VPBROADCASTQ primes<>+32(SB), PRIME5
+	CONSTANT(3, THREE)
+	VPXORQ       LONGEST, LONGEST, LONGEST
+	VPXORQ       MOST_BYTES, MOST_BYTES, MOST_BYTES
+	VPXORQ       ANY, ANY, ANY
+	FIRST
+
+measure:
+	VMOVDQU64 tail_lengths(SI), LENGTHS
+	VPMAXUD   LENGTHS, LONGEST, LONGEST
+	VPORQ     LENGTHS, ANY, ANY
+	VPANDQ    THREE, LENGTHS, Z0
+	VPMAXUD   Z0, MOST_BYTES, MOST_BYTES
+	NEXT(measure)
+
+	// xxWord, up to three times. BX is the offset of the next word.
+	CONSTANT(8, STEP)
+	VMOVDQA64 STEP, LEAST
+	MOVQ      $64, BX
+
+words:
+	UNLESS(LONGEST, half)
+	FIRST
+
+word:
+	VPCMPUQ   $2, tail_lengths(SI), LEAST, K1
+	VMOVDQU64 tail_words(SI), Z0
+	VMOVDQU64 tail_words(SI)(BX*1), Z2
+	VMOVDQU64 Z2, K1, tail_words(SI)
+	MIX(Z0)
+	VPXORQ    (DI), Z0, Z0
+	VPROLQ    $27, Z0, Z0
+	VPMULLQ   PRIME1, Z0, Z0
+	VPADDQ    PRIME4, Z0, Z0
+	VMOVDQU64 Z0, K1, (DI)
+	NEXT(word)
+	VPADDQ    STEP, LEAST, LEAST
+	ADDQ      $64, BX
+	JMP       words
+
+	// Four bytes.
+half:
+	CONSTANT(4, LEAST)
+	VPANDQ LEAST, ANY, ANY
+	UNLESS(ANY, single)
+	CONSTANT(0xFFFFFFFF, Z10)
+	FIRST
+
+four:
+	VPTESTMQ  tail_lengths(SI), LEAST, K1
+	VMOVDQU64 tail_words(SI), Z0
+	VPSRLQ    $32, Z0, Z2
+	VMOVDQU64 Z2, K1, tail_words(SI)
+	VPANDQ    Z10, Z0, Z0
+	VPMULLQ   PRIME1, Z0, Z0
+	VPXORQ    (DI), Z0, Z0
+	VPROLQ    $23, Z0, Z0
+	VPMULLQ   PRIME2, Z0, Z0
+	VPADDQ    PRIME3, Z0, Z0
+	VMOVDQU64 Z0, K1, (DI)
+	NEXT(four)
+
+	// One byte, up to three times.
+single:
+	CONSTANT(255, Z10)
+	CONSTANT(1, STEP)
+	VMOVDQA64 STEP, LEAST
+
+bytes:
+	UNLESS(MOST_BYTES, finish)
+	FIRST
+
+one:
+	VPANDQ    tail_lengths(SI), THREE, Z0
+	VPCMPUQ   $5, LEAST, Z0, K1
+	VMOVDQU64 tail_words(SI), Z0
+	VPSRLQ    $8, Z0, Z2
+	VMOVDQU64 Z2, tail_words(SI)
+	VPANDQ    Z10, Z0, Z0
+	VPMULLQ   PRIME5, Z0, Z0
+	VPXORQ    (DI), Z0, Z0
+	VPROLQ    $11, Z0, Z0
+	VPMULLQ   PRIME1, Z0, Z0
+	VMOVDQU64 Z0, K1, (DI)
+	NEXT(one)
+	VPADDQ    STEP, LEAST, LEAST
+	JMP       bytes
+
+	// xxFinish
+finish:
+	FIRST
+
+last:
+	VMOVDQU64 (DI), HASH
+	FOLD(33)
+	VPMULLQ   PRIME2, HASH, HASH
+	FOLD(29)
+	VPMULLQ   PRIME3, HASH, HASH
+	FOLD(32)
+	VMOVDQU64 HASH, (DI)
+	NEXT(last)
+	VZEROUPPER
 	RET

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -341,6 +342,22 @@ func BenchmarkXXHash64(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
 				l.XXHash64(vals, 0, h)
+			}
+			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(len(h)), "ns/value")
+		})
+	}
+}
+
+func BenchmarkXXHashArrays(b *testing.B) {
+	for _, lengths := range [][2]int{{2, 2}, {16, 16}, {36, 36}, {0, 30}, {20, 120}} {
+		var vals vector.Values
+		for i := range 1024 {
+			vals.Append(make([]byte, lengths[0]+int(XXHashInt(uint32(i), Seed)>>8)%(lengths[1]-lengths[0]+1)))
+		}
+		h := make([]uint64, len(vals.Pos))
+		b.Run(fmt.Sprintf("%d-%d", lengths[0], lengths[1]), func(b *testing.B) {
+			for b.Loop() {
+				xxHashArrays(vals.Data, vals.Pos, h)
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(len(h)), "ns/value")
 		})

@@ -1,7 +1,7 @@
 #include "textflag.h"
 
-// Eight hashes at a time, one in each lane of a vector: Z0 has the numbers, Z1 the seeds and then the hashes.
-// What XXHashLong and XXHashInt do to one number stands there in Go.
+// XXHashLong and XXHashInt of eight numbers in each vector, with AVX-512. Z0 to Z3 have 32 numbers, and then their
+// hashes. The instructions for the four vectors alternate, because a multiplication takes 15 cycles.
 
 DATA constants<>+0(SB)/8, $0x9E3779B185EBCA87 // prime1
 DATA constants<>+8(SB)/8, $0xC2B2AE3D27D4EB4F // prime2
@@ -24,49 +24,83 @@ GLOBL constants<>(SB), RODATA|NOPTR, $64
 	VPBROADCASTQ constants<>+16(SB), Z13; \
 	VPBROADCASTQ constants<>+24(SB), Z14
 
+// EACH applies an instruction with the operand x to all four vectors.
+#define EACH(op, x) \
+	op x, Z0, Z0; \
+	op x, Z1, Z1; \
+	op x, Z2, Z2; \
+	op x, Z3, Z3
+
+// JOIN joins Z4 to Z7 with the four vectors.
+#define JOIN \
+	VPXORQ Z4, Z0, Z0; \
+	VPXORQ Z5, Z1, Z1; \
+	VPXORQ Z6, Z2, Z2; \
+	VPXORQ Z7, Z3, Z3
+
+// SEED8 adds the seeds to Z15 and joins them with the numbers.
+#define SEED8 \
+	VPADDQ (DI), Z15, Z4; \
+	VPADDQ 64(DI), Z15, Z5; \
+	VPADDQ 128(DI), Z15, Z6; \
+	VPADDQ 192(DI), Z15, Z7; \
+	JOIN
+
+#define FOLD8(n) \
+	VPSRLQ $n, Z0, Z4; \
+	VPSRLQ $n, Z1, Z5; \
+	VPSRLQ $n, Z2, Z6; \
+	VPSRLQ $n, Z3, Z7; \
+	JOIN
+
 // xxFinish
 #define FINISH \
-	VPSRLQ  $33, Z1, Z2; \
-	VPXORQ  Z2, Z1, Z1; \
-	VPMULLQ Z12, Z1, Z1; \
-	VPSRLQ  $29, Z1, Z2; \
-	VPXORQ  Z2, Z1, Z1; \
-	VPMULLQ Z13, Z1, Z1; \
-	VPSRLQ  $32, Z1, Z2; \
-	VPXORQ  Z2, Z1, Z1
+	FOLD8(33); \
+	EACH(VPMULLQ, Z12); \
+	FOLD8(29); \
+	EACH(VPMULLQ, Z13); \
+	FOLD8(32); \
+	VMOVDQU64 Z0, (DI); \
+	VMOVDQU64 Z1, 64(DI); \
+	VMOVDQU64 Z2, 128(DI); \
+	VMOVDQU64 Z3, 192(DI)
 
 // XXHashLong; Z15 is prime5 + 8
 #define LONG \
-	VPMULLQ   Z12, Z0, Z0; \
-	VPROLQ    $31, Z0, Z0; \
-	VPMULLQ   Z11, Z0, Z0; \
-	VPADDQ    (DI), Z15, Z1; \
-	VPXORQ    Z0, Z1, Z1; \
-	VPROLQ    $27, Z1, Z1; \
-	VPMULLQ   Z11, Z1, Z1; \
-	VPADDQ    Z14, Z1, Z1; \
-	FINISH; \
-	VMOVDQU64 Z1, (DI)
+	EACH(VPMULLQ, Z12); \
+	EACH(VPROLQ, $31); \
+	EACH(VPMULLQ, Z11); \
+	SEED8; \
+	EACH(VPROLQ, $27); \
+	EACH(VPMULLQ, Z11); \
+	EACH(VPADDQ, Z14); \
+	FINISH
 
 // XXHashInt; Z15 is prime5 + 4
 #define INT \
-	VPMULLQ   Z11, Z0, Z0; \
-	VPADDQ    (DI), Z15, Z1; \
-	VPXORQ    Z0, Z1, Z1; \
-	VPROLQ    $23, Z1, Z1; \
-	VPMULLQ   Z12, Z1, Z1; \
-	VPADDQ    Z13, Z1, Z1; \
-	FINISH; \
-	VMOVDQU64 Z1, (DI)
+	EACH(VPMULLQ, Z11); \
+	SEED8; \
+	EACH(VPROLQ, $23); \
+	EACH(VPMULLQ, Z12); \
+	EACH(VPADDQ, Z13); \
+	FINISH
 
-// NEXT goes on with the eight numbers behind these, which take size bytes, or returns.
-#define NEXT(size) \
-	ADDQ $size, SI; \
-	ADDQ $64, DI; \
-	SUBQ $8, CX; \
+// NEXT continues after n numbers of a width, or returns.
+#define NEXT(n, width) \
+	ADDQ $(n*width), SI; \
+	ADDQ $(n*8), DI; \
+	SUBQ $n, CX; \
 	JG   next; \
 	VZEROUPPER; \
 	RET
+
+// AHEAD prefetches the numbers 2 KiB after an offset. The hash is often the first code that reads them, and the
+// processor does not prefetch beyond a page.
+#define AHEAD(at) PREFETCHT0 (2048+at)(SI)
+
+#define LOAD_LONGS(at, z) \
+	AHEAD(at); \
+	VMOVDQU64 at(SI), z
 
 // func longs8(vals *byte, h *uint64, n int)
 TEXT ·longs8(SB), NOSPLIT, $0-24
@@ -75,9 +109,20 @@ TEXT ·longs8(SB), NOSPLIT, $0-24
 	VPBROADCASTQ constants<>+32(SB), Z15
 
 next:
-	VMOVDQU64 (SI), Z0
+	LOAD_LONGS(0, Z0)
+	LOAD_LONGS(64, Z1)
+	LOAD_LONGS(128, Z2)
+	LOAD_LONGS(192, Z3)
 	LONG
-	NEXT(64)
+	NEXT(32, 8)
+
+// LOAD_DOUBLES makes the two zeros equal, and all NaN, which are not ordered. Z9 is zero, and Z10 is NaN.
+#define LOAD_DOUBLES(at, z) \
+	LOAD_LONGS(at, z); \
+	VCMPPD    $3, z, z, K1; \
+	VCMPPD    $0, Z9, z, K2; \
+	VMOVDQA64 Z10, K1, z; \
+	VMOVDQA64 Z9, K2, z
 
 // func doubles8(vals *byte, h *uint64, n int)
 TEXT ·doubles8(SB), NOSPLIT, $0-24
@@ -88,13 +133,12 @@ TEXT ·doubles8(SB), NOSPLIT, $0-24
 	VPXORQ       Z9, Z9, Z9
 
 next:
-	VMOVDQU64 (SI), Z0
-	VCMPPD    $3, Z0, Z0, K1  // NaN is not ordered, even with itself
-	VMOVDQA64 Z10, K1, Z0
-	VCMPPD    $0, Z9, Z0, K1  // -0 equals 0
-	VMOVDQA64 Z9, K1, Z0
+	LOAD_DOUBLES(0, Z0)
+	LOAD_DOUBLES(64, Z1)
+	LOAD_DOUBLES(128, Z2)
+	LOAD_DOUBLES(192, Z3)
 	LONG
-	NEXT(64)
+	NEXT(32, 8)
 
 // func ints8(vals *byte, h *uint64, n int)
 TEXT ·ints8(SB), NOSPLIT, $0-24
@@ -103,27 +147,39 @@ TEXT ·ints8(SB), NOSPLIT, $0-24
 	VPBROADCASTQ constants<>+40(SB), Z15
 
 next:
+	AHEAD(0)
+	AHEAD(64)
 	VPMOVZXDQ (SI), Z0
+	VPMOVZXDQ 32(SI), Z1
+	VPMOVZXDQ 64(SI), Z2
+	VPMOVZXDQ 96(SI), Z3
 	INT
-	NEXT(32)
+	NEXT(32, 4)
+
+// LOAD_FLOATS is LOAD_DOUBLES for 16 floats, which fill two vectors.
+#define LOAD_FLOATS(at, first, second) \
+	LOAD_LONGS(at, Z4); \
+	VCMPPS        $3, Z4, Z4, K1; \
+	VCMPPS        $0, Z9, Z4, K2; \
+	VMOVDQA32     Z10, K1, Z4; \
+	VMOVDQA32     Z9, K2, Z4; \
+	VEXTRACTI64X4 $1, Z4, Y5; \
+	VPMOVZXDQ     Y4, first; \
+	VPMOVZXDQ     Y5, second
 
 // func floats8(vals *byte, h *uint64, n int)
 TEXT ·floats8(SB), NOSPLIT, $0-24
 	ARGUMENTS
 	PRIMES
 	VPBROADCASTQ constants<>+40(SB), Z15
-	VPBROADCASTQ constants<>+56(SB), Y10
+	VPBROADCASTQ constants<>+56(SB), Z10
 	VPXORQ       Z9, Z9, Z9
 
 next:
-	VMOVDQU32 (SI), Y0
-	VCMPPS    $3, Y0, Y0, K1
-	VMOVDQA32 Y10, K1, Y0
-	VCMPPS    $0, Y9, Y0, K1
-	VMOVDQA32 Y9, K1, Y0
-	VPMOVZXDQ Y0, Z0
+	LOAD_FLOATS(0, Z0, Z1)
+	LOAD_FLOATS(64, Z2, Z3)
 	INT
-	NEXT(32)
+	NEXT(32, 4)
 
 // Without AVX-512, two vectors of four numbers: Y0 and Y4 have the numbers, Y1 and Y5 the seeds and then the hashes.
 // Their instructions alternate, because each one needs the result of the one before it.
@@ -214,7 +270,7 @@ next:
 	VMOVDQU (SI), Y0
 	VMOVDQU 32(SI), Y4
 	LONG4
-	NEXT(64)
+	NEXT(8, 8)
 
 // DOUBLES makes all NaN in x equal, and the two zeros.
 #define DOUBLES(x) \
@@ -237,7 +293,7 @@ next:
 	DOUBLES(Y0)
 	DOUBLES(Y4)
 	LONG4
-	NEXT(64)
+	NEXT(8, 8)
 
 // func ints4(vals *byte, h *uint64, n int)
 TEXT ·ints4(SB), NOSPLIT, $0-24
@@ -249,7 +305,7 @@ next:
 	VPMOVZXDQ (SI), Y0
 	VPMOVZXDQ 16(SI), Y4
 	INT4
-	NEXT(32)
+	NEXT(8, 4)
 
 // func floats4(vals *byte, h *uint64, n int)
 TEXT ·floats4(SB), NOSPLIT, $0-24
@@ -269,4 +325,4 @@ next:
 	VPMOVZXDQ    X0, Y0
 	VPMOVZXDQ    X4, Y4
 	INT4
-	NEXT(32)
+	NEXT(8, 4)

@@ -77,13 +77,18 @@ func TestVectorsHashAsSingleArrays(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = unix.Munmap(memory) })
 	rng := rand.New(rand.NewPCG(3, 4))
-	for _, longest := range []int{0, 3, 7, 31, 32, 33, 64, 200, 1000} {
+	ranges := [][2]int{{0, 3}, {0, 7}, {0, 31}, {0, 32}, {0, 33}, {0, 64}, {0, 200}, {0, 1000}}
+	for n := range 66 { // with equal lengths, steps are left out
+		ranges = append(ranges, [2]int{n, n})
+	}
+	for _, lengths := range ranges {
+		shortest, longest := lengths[0], lengths[1]
 		for _, shuffled := range []bool{false, true} {
 			var plain []byte
 			pos := make([]uint32, 803)
 			for i := range pos {
 				pos[i] = uint32(len(plain))
-				n := rng.IntN(longest + 1)
+				n := shortest + rng.IntN(longest-shortest+1)
 				plain = binary.LittleEndian.AppendUint32(plain, uint32(n))
 				for range n {
 					plain = append(plain, byte(rng.Uint32()))
