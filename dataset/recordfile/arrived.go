@@ -11,8 +11,8 @@ import (
 	"github.com/sluice-engine/sluice/internal/parallel"
 )
 
-// Arrived is a record batch that did not come from a file. Each column is converted when one of its leaves is read for
-// the first time, so that the threads of a job convert different columns at the same time.
+// Arrived is a record batch that did not come from a file. The threads of a job convert different columns at the same
+// time: a flat column is converted by its reader, and a nested one when one of its leaves is read for the first time.
 type Arrived struct {
 	Batch
 	rec    arrow.RecordBatch
@@ -70,20 +70,37 @@ func (a *Arrived) LeafBytes(leaf int) int64 {
 	return 0
 }
 
-// Memory is about the size of the batch and of its converted columns.
+// Memory is about the size of the batch and of its columns if all are converted at once, as nested ones are.
 func (a *Arrived) Memory() int64 { return 2*a.Bytes + a.Bytes/2 }
 
-// ReadLeaf is Batch.ReadLeaf. The error is a *model.Failure that names the column.
-func (a *Arrived) ReadLeaf(leaf int, old unify.Reader) (unify.Reader, error) {
-	var err error
-	r := a.mapping.Read(leaf, a.Rows, a.at, old, func(source int, old unify.Reader) unify.Reader {
-		err = a.convert(a.fields[source])
-		r, ok := old.(*vectorReader)
-		if !ok {
-			r = new(vectorReader)
+// arrivedReader reads a leaf of the wanted schema from one of its two other readers.
+type arrivedReader struct {
+	wanted unify.Reader
+	flat   arrowlane.FlatReader
+	nested vectorReader
+}
+
+func (r *arrivedReader) Next(maxRows int) (_ *vector.Vector, err error) {
+	defer parallel.Recover(&err)
+	return r.wanted.Next(maxRows)
+}
+
+// ReadLeaf is Batch.ReadLeaf. An error of a conversion, which the reader can also return, is a *model.Failure that
+// names the column.
+func (a *Arrived) ReadLeaf(leaf int, old unify.Reader) (_ unify.Reader, err error) {
+	r, ok := old.(*arrivedReader)
+	if !ok {
+		r = new(arrivedReader)
+	}
+	r.wanted = a.mapping.Read(leaf, a.Rows, a.at, r.wanted, func(source int, _ unify.Reader) unify.Reader {
+		field := a.fields[source]
+		if a.lane.IsFlat(field) {
+			r.flat.Begin(a.lane, a.rec, field)
+			return &r.flat
 		}
-		r.all, r.at = a.leaves[source], 0
-		return r
+		err = a.convert(field)
+		r.nested.all, r.nested.at = a.leaves[source], 0
+		return &r.nested
 	})
 	return r, err
 }

@@ -217,15 +217,31 @@ func (w *walk) offsets(n, width int64) (b []byte, last int64, err error) {
 	if int64(len(b)) < (n+1)*width {
 		return nil, 0, fmt.Errorf("a buffer of %d bytes is too short for %d offsets", len(b), n+1)
 	}
-	before := int64(0)
-	for i := range n + 1 {
-		o := offset(b, i, width)
+	var i int
+	if width == 4 {
+		i = ascending(arrow.GetData[int32](b)[:n+1])
+	} else {
+		i = ascending(arrow.GetData[int64](b)[:n+1])
+	}
+	if i > 0 {
+		last = offset(b, int64(i-1), width)
+	}
+	if int64(i) <= n {
+		return nil, 0, fmt.Errorf("offset %d is %d after %d", i, offset(b, int64(i), width), last)
+	}
+	return b, last, nil
+}
+
+// ascending returns the number of the first offsets of which none is negative or smaller than the one before.
+func ascending[T int32 | int64](offsets []T) int {
+	before := T(0)
+	for i, o := range offsets {
 		if o < before {
-			return nil, 0, fmt.Errorf("offset %d is %d after %d", i, o, before)
+			return i
 		}
 		before = o
 	}
-	return b, before, nil
+	return len(offsets)
 }
 
 func (w *walk) bytes(dt arrow.DataType, n int64, valid []byte) error {

@@ -23,9 +23,8 @@ type cells struct {
 	raw []byte
 	// add appends element i, which is not null.
 	add func(to *vector.Values, i int) error
-	// addAll, if set, appends every element whose level is the maximum, and nothing for the others; without levels every
-	// element. It returns false if there is no room for them.
-	addAll func(to *vector.Values, levels []uint8, maximum uint8) bool
+	// texts is set if the elements are byte arrays that need no conversion.
+	texts texts
 }
 
 // cellsOf selects the conversion from an array's values to the leaf's.
@@ -77,7 +76,7 @@ func (n *node) cellsOf(a arrow.Array) (cells, error) {
 		if arrow.IsInteger(a.DataType().ID()) {
 			c = integers(a, want)
 		} else {
-			c = texts(a, want)
+			c = textCells(a, want)
 		}
 	}
 	if c.add == nil {
@@ -101,109 +100,6 @@ func bytesOf(add func(b []byte, i int) []byte) func(*vector.Values, int) error {
 		return nil
 	}
 }
-
-// texts converts byte arrays of any layout. Bytes cannot become text, which has to be UTF-8.
-func texts(a arrow.Array, want arrow.DataType) cells {
-	var value func(i int) []byte
-	var all func(*vector.Values, []uint8, uint8) bool
-	text := false
-	switch t := a.(type) {
-	case *array.String:
-		value = bytesAt[int32](t.Data(), nil)
-		text = true
-		if t.Len() > 0 {
-			value, all = bytesAt(t.Data(), t.ValueOffsets()), allTexts(t.Data(), t.ValueOffsets())
-		}
-	case *array.LargeString:
-		value = bytesAt[int64](t.Data(), nil)
-		text = true
-		if t.Len() > 0 {
-			value, all = bytesAt(t.Data(), t.ValueOffsets()), allTexts(t.Data(), t.ValueOffsets())
-		}
-	case *array.StringView:
-		value = func(i int) []byte { return []byte(t.Value(i)) }
-		text = true
-	case *array.Binary:
-		value = t.Value
-	case *array.LargeBinary:
-		value = t.Value
-	case *array.BinaryView:
-		value = t.Value
-	}
-	if e, ok := want.(arrow.ExtensionType); ok {
-		want = e.StorageType()
-	}
-	if value == nil {
-		return cells{}
-	}
-	storable := want.ID() == arrow.BINARY || (want.ID() == arrow.STRING && text)
-	if !storable {
-		return cells{}
-	}
-	return cells{addAll: all, add: func(to *vector.Values, i int) error {
-		if len(to.Data) > math.MaxUint32-maxValueBytes {
-			return fmt.Errorf("its values take more than %d bytes in one batch", len(to.Data))
-		}
-		to.Append(value(i))
-		return nil
-	}}
-}
-
-// bytesAt reads strings without copying them.
-func bytesAt[T int32 | int64](a arrow.ArrayData, offsets []T) func(i int) []byte {
-	var data []byte
-	if b := a.Buffers()[2]; b != nil {
-		data = b.Bytes()
-	}
-	return func(i int) []byte { return data[offsets[i]:offsets[i+1]] }
-}
-
-// shortText is the size in which short strings are copied: two moves take less time than a call.
-const shortText = 32
-
-// allTexts appends the strings of an array at once, with one check of the size for all.
-func allTexts[T int32 | int64](a arrow.ArrayData, offsets []T) func(*vector.Values, []uint8, uint8) bool {
-	var data []byte
-	if b := a.Buffers()[2]; b != nil {
-		data = b.Bytes()
-	}
-	return func(to *vector.Values, levels []uint8, maximum uint8) bool {
-		const prefix = 4
-		n := len(offsets) - 1
-		size := int64(offsets[n]-offsets[0]) + int64(n+1)*prefix
-		if int64(len(to.Data))+size > math.MaxUint32-maxValueBytes {
-			return false
-		}
-		to.Begin()
-		at, first := len(to.Data), len(to.Pos)
-		out := slices.Grow(to.Data, int(size)+shortText)[:at+int(size)+shortText]
-		to.Pos = slices.Grow(to.Pos, n)[:first+n]
-		pos := to.Pos[first:]
-		for i := range pos {
-			if levels != nil && levels[i] != maximum {
-				pos[i] = 0
-				continue
-			}
-			from, length := int(offsets[i]), int(offsets[i+1]-offsets[i])
-			pos[i] = uint32(at)
-			slot := (*[prefix + shortText]byte)(out[at:])
-			binary.LittleEndian.PutUint32(slot[:], uint32(length))
-			if length <= shortText && from+shortText <= len(data) {
-				text := (*[shortText]byte)(data[from:])
-				*(*[shortText / 2]byte)(slot[prefix:]) = [shortText / 2]byte(text[:])
-				*(*[shortText / 2]byte)(slot[prefix+shortText/2:]) = [shortText / 2]byte(text[shortText/2:])
-			} else {
-				copy(out[at+prefix:], data[from:from+length])
-			}
-			at += prefix + length
-		}
-		to.Data = out[:at]
-		return true
-	}
-}
-
-// maxValueBytes is the longest value that an array can hold.
-const maxValueBytes = math.MaxInt32
 
 func floats(a arrow.Array, want arrow.DataType) cells {
 	switch t := a.(type) {

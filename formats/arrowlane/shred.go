@@ -1,8 +1,8 @@
 package arrowlane
 
 import (
-	"bytes"
 	"fmt"
+	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
@@ -36,12 +36,16 @@ func (s *Schema) Shred(rec arrow.RecordBatch, to []*vector.Vector, unread []bool
 // vectors. Several goroutines may call it for different fields of a batch.
 func (s *Schema) ShredField(rec arrow.RecordBatch, field int, to []*vector.Vector) error {
 	n := s.fields[field]
-	var a arrow.Array // nil if the column is missing
-	if at := rec.Schema().FieldIndices(n.field.Name); n.nth < len(at) {
-		a = rec.Column(at[n.nth])
-	}
-	if err := n.shred(a, slots{n: int(rec.NumRows())}, 0, to); err != nil {
+	if err := n.shred(n.arrayOf(rec), slots{n: int(rec.NumRows())}, 0, to); err != nil {
 		return model.AsFailure(err, model.ReasonInput)
+	}
+	return nil
+}
+
+// arrayOf returns the array of a top-level field; nil if the batch lacks the column.
+func (n *node) arrayOf(rec arrow.RecordBatch) arrow.Array {
+	if at := rec.Schema().FieldIndices(n.field.Name); n.nth < len(at) {
+		return rec.Column(at[n.nth])
 	}
 	return nil
 }
@@ -53,6 +57,8 @@ type slots struct {
 	// at is the element of the node's array that each slot is for; nil: slot i is for element i. It is
 	// valid only where the definition level has an element.
 	at []int32
+	// spare is nil, or memory for the definition levels of a flat column.
+	spare []uint8
 }
 
 // element is the array element of slot i.
@@ -212,8 +218,11 @@ func (n *node) columnLevels(a arrow.Array, s slots) []uint8 {
 	if !n.nullable || a == nil || s.def != nil || s.at != nil || a.Len() != s.n {
 		return nil
 	}
-	def := bytes.Repeat([]byte{n.def}, s.n)
+	def := slices.Grow(s.spare[:0], s.n)[:s.n]
 	if a.NullN() == 0 {
+		for filled := copy(def, []uint8{n.def}); filled < len(def); {
+			filled += copy(def[filled:], def[:filled])
+		}
 		return def
 	}
 	valid := a.NullBitmapBytes()
@@ -221,10 +230,20 @@ func (n *node) columnLevels(a arrow.Array, s slots) []uint8 {
 	if len(valid)*8 < from+s.n {
 		return nil
 	}
-	for i := range def {
-		def[i] *= valid[(from+i)/8] >> ((from + i) % 8) & 1
+	i := 0
+	for ; from%8 == 0 && i+8 <= len(def); i += 8 {
+		le.PutUint64(def[i:], spread(valid[(from+i)/8])*uint64(n.def))
+	}
+	for ; i < len(def); i++ {
+		def[i] = n.def * (valid[(from+i)/8] >> ((from + i) % 8) & 1)
 	}
 	return def
+}
+
+// spread moves bit i of b to byte i of the result.
+func spread(b byte) uint64 {
+	const ones, diagonal = 0x0101010101010101, 0x8040201008040201
+	return (uint64(b)*ones&diagonal + 0x7f*ones) >> 7 & ones
 }
 
 // has reports whether any slot has the definition level def.
@@ -292,7 +311,7 @@ func (n *node) values(a arrow.Array, s slots, v *vector.Vector) error {
 		v.Values.Data = append(v.Values.Data, from.raw...)
 		return nil
 	}
-	if from.addAll != nil && s.at == nil && from.addAll(&v.Values, s.def, maxDef) {
+	if from.texts != nil && s.at == nil && from.texts.appendAll(&v.Values, s.def, maxDef) {
 		return nil
 	}
 	for i := range s.n {

@@ -104,8 +104,15 @@ func (c *Charset) Stream() bool { return c != nil && c.table == nil }
 
 // ASCII reports whether a text has only ASCII characters, which need no decoding.
 func ASCII(b []byte) bool {
+	const high = 0x8080808080808080
+	le := binary.LittleEndian
+	for ; len(b) >= 32; b = b[32:] {
+		if (le.Uint64(b)|le.Uint64(b[8:])|le.Uint64(b[16:])|le.Uint64(b[24:]))&high != 0 {
+			return false
+		}
+	}
 	for ; len(b) >= 8; b = b[8:] {
-		if binary.LittleEndian.Uint64(b)&0x8080808080808080 != 0 {
+		if le.Uint64(b)&high != 0 {
 			return false
 		}
 	}
