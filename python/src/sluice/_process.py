@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
-import fcntl
 import json
 import os
 import signal
@@ -19,9 +17,6 @@ from sluice._progress import Display, Progress, display
 
 END_MARK = b"\xff\xff\xff\xff\x00\x00\x00\x00"
 """The end of an Arrow IPC stream; in place of a stream it ends the rows."""
-
-PIPE_BYTES = 1 << 20
-"""The largest size of a pipe that Linux allows by default."""
 
 
 class Process:
@@ -74,18 +69,10 @@ class Process:
         finally:
             for fd in inherited:
                 os.close(fd)
-        if rows:
-            self._enlarge_pipe()
         tasks = [self._read_stderr] if stream else [self._read_stderr, self._read_stdout]
         self._readers = [threading.Thread(target=t, daemon=True) for t in tasks]
         for t in self._readers:
             t.start()
-
-    def _enlarge_pipe(self) -> None:
-        """Lets more data wait in the pipe, so that the two processes wait for each other less often."""
-        if hasattr(fcntl, "F_SETPIPE_SZ"):  # only Linux has it
-            with contextlib.suppress(OSError):  # the memory of all pipes of a user is limited
-                fcntl.fcntl(self.stdin, fcntl.F_SETPIPE_SZ, PIPE_BYTES)
 
     @property
     def stdin(self) -> IO[bytes]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import sys
 import threading
 from collections.abc import Iterable, Iterator, Mapping, Sized
 from typing import IO, Any
@@ -10,9 +11,13 @@ from typing import IO, Any
 from sluice._errors import InvalidJobError
 from sluice._misfits import check_names, misfit
 from sluice._pandas import IndexRule, PandasFrames
+from sluice._pipe import Pipe
 
 BATCH_ROWS = 32_768
 """The most rows of a record batch. The binary holds several in memory: those that wait, and those that it processes."""
+
+IMPORT_BYTES = 64 << 20
+"""The size from which a frame of Polars is worth the time that the import of pyarrow takes."""
 
 PYARROW = "pip install 'sluice-engine[arrow]'"
 OLDEST_PYARROW = 16
@@ -92,7 +97,7 @@ class Rows:
         self.rows = 0
         self.chunks = 0
         self._index = index or IndexRule()
-        self._to = to
+        self._to = Pipe(to)
         self._schema = schema
         self._form: PolarsForm | ArrowForm | None = None
         self._lock = threading.Lock()
@@ -136,12 +141,17 @@ class Rows:
 
 
 class PolarsForm:
-    """Frames of Polars, which writes Arrow IPC itself: a stream for each chunk."""
+    """Frames of Polars, with the types that all Arrow readers have: texts are arrays, and not views.
+
+    Polars can write Arrow IPC itself, a stream for each part of a chunk, but copies all values to do so. pyarrow passes
+    their memory to the pipe. The first chunk decides which of the two writes.
+    """
 
     def __init__(self, schema: Any) -> None:
         self._schema = schema
+        self._writer: Any = None  # of pyarrow
 
-    def write(self, to: IO[bytes], frame: Any, number: int) -> int:
+    def write(self, to: Pipe, frame: Any, number: int) -> int:
         import polars
 
         if self._schema is None:
@@ -160,10 +170,17 @@ class PolarsForm:
                 raise InvalidJobError(
                     f"column {name!r} has the type {dtype}, which files do not have: cast it, for example to Decimal(38, 0)"
                 )
-        to.flush()
+        level = polars.CompatLevel.oldest()
+        if number == 1 and (pyarrow := pyarrow_for(frame)):
+            self._writer = pyarrow.ipc.new_stream(to, frame.clear().to_arrow(compat_level=level).schema)
+        if self._writer is not None:
+            for part in frame.iter_slices(BATCH_ROWS):
+                self._writer.write_table(part.to_arrow(compat_level=level))
+            to.flush()
+            return int(frame.height)
         try:
             for part in self._parts(frame):
-                part.write_ipc_stream(to, compat_level=polars.CompatLevel.oldest())
+                part.write_ipc_stream(to.file, compat_level=level)
         except Exception as e:
             if "roken pipe" in str(e):
                 raise BrokenPipeError(str(e)) from e
@@ -184,7 +201,25 @@ class PolarsForm:
         return slices or [frame]
 
     def close(self) -> None:
-        pass
+        if self._writer is not None:
+            self._writer.close()
+
+
+def pyarrow_for(frame: Any) -> Any:
+    """Returns pyarrow if it is installed, and is the faster writer for frames of Polars like this one. Otherwise None.
+
+    Only Polars writes categories and nested columns, whose forms differ between the versions of the two libraries.
+    """
+    import polars
+
+    others = (polars.String, polars.Binary, polars.Boolean)
+    flat = all(t.is_numeric() or t.is_temporal() or t in others for t in frame.dtypes)
+    if not flat or frame.is_empty() or ("pyarrow" not in sys.modules and frame.estimated_size() < IMPORT_BYTES):
+        return None
+    try:
+        return import_pyarrow("speed")
+    except ImportError:
+        return None
 
 
 class ArrowForm:
@@ -193,7 +228,7 @@ class ArrowForm:
     A mapping as schema has the types of all columns or of some. The first chunk decides everything else.
     """
 
-    def __init__(self, to: IO[bytes], schema: Any, index: IndexRule) -> None:
+    def __init__(self, to: Pipe, schema: Any, index: IndexRule) -> None:
         self._pa = import_pyarrow("a schema" if schema is not None else "this kind of rows")
         self._frames = PandasFrames(self._pa, index)
         self._to = to
@@ -216,12 +251,17 @@ class ArrowForm:
         self._schema = schema
         self._writer = self._pa.ipc.new_stream(self._to, schema)
 
-    def write(self, to: IO[bytes], chunk: Any, number: int) -> int:
+    def write(self, to: Pipe, chunk: Any, number: int) -> int:
+        # Any other producer may fill the memory of a batch with the rows of the next one.
+        complete = is_pandas(chunk) or isinstance(chunk, self._pa.Table)
         rows = 0
         for batch in self._batches(chunk, number):
             for start in range(0, batch.num_rows, BATCH_ROWS):
                 self._writer.write_batch(batch.slice(start, BATCH_ROWS))
             rows += batch.num_rows
+            if not complete:
+                to.flush()
+        to.flush()
         return rows
 
     def _batches(self, chunk: Any, number: int) -> Iterator[Any]:

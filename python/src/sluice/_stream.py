@@ -8,7 +8,8 @@ import warnings
 from collections.abc import Iterator, Sequence
 from typing import Any, cast
 
-from sluice._process import PIPE_BYTES, Process
+from sluice._pipe import PIPE_BYTES
+from sluice._process import Process
 from sluice._progress import Progress
 from sluice._rows import import_pyarrow
 
