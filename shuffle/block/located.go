@@ -11,8 +11,8 @@ import (
 	"github.com/sluice-engine/sluice/columns/vector"
 )
 
-// Byte arrays that do not compress, such as hashes, images and encrypted values, have the same form in their pages as in
-// a vector. So they are not copied into a Collected, but *located*: they are gathered from the pages of their chunks.
+// Byte arrays that do not compress, such as hashes, images and encrypted values, have the same form in their pages as
+// in a vector. So they are not copied into a Collected, but *located*: they are gathered from their pages.
 
 // windows give positions of 32 bits to the bytes of pages that are not adjacent in memory. Each window has windowBytes
 // positions, and each page begins a new one. The slice of a window reaches to the end of its page.
