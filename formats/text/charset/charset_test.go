@@ -118,3 +118,14 @@ func TestInvalidTextsAreErrors(t *testing.T) {
 		t.Error("an unknown encoding was accepted")
 	}
 }
+
+func TestASCIIExaminesEveryByte(t *testing.T) {
+	text := []byte(strings.Repeat("\x7f", 2*32+8+3))
+	for i := range text {
+		text[i] = 0x80
+		if ASCII(text) || !ASCII(text[:i]) {
+			t.Errorf("byte %d is the first that is not ASCII: %t with it, %t without", i, ASCII(text), ASCII(text[:i]))
+		}
+		text[i] = 0x7f
+	}
+}
