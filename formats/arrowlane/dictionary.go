@@ -137,10 +137,11 @@ func (d *dictionary) lookUp(t texts, keys []key, from int) bool {
 		if keys[i] != (key{}) { // the bytes of a null must not be read
 			text = t.at(from + i)
 		}
-		var ok bool
-		if codes[i], ok = d.code(keys[i], text); !ok {
+		code, ok := d.code(keys[i], text)
+		if !ok {
 			return false
 		}
+		codes[i] = code
 	}
 }
 
