@@ -25,7 +25,8 @@ type Config struct {
 	SettleTime time.Duration
 
 	// MaxInFlight limits the concurrent requests to the bucket, and thereby its connections. StartInFlight is the initial
-	// value of the adaptive limit of each prefix.
+	// value of the adaptive limit of each prefix. These limits apply to all kinds of requests, so a caller with many
+	// independent ones starts MaxInFlight goroutines, and needs no limit of its own.
 	MaxInFlight, StartInFlight int
 	// PrefixDepth is the number of path segments of a key that determine its adaptive limit: stores limit request rates
 	// per prefix. If it is 0, the bucket has one limit. MaxPrefixes limits the number of adaptive limits; further
@@ -60,7 +61,7 @@ func Default() Config {
 	return Config{
 		MaxTries: 8, FirstPause: 100 * time.Millisecond, MaxPause: 10 * time.Second,
 		RequestTime: 20 * time.Second, SlowestRate: 128 << 10, SettleTime: 10 * time.Minute,
-		MaxInFlight: 256, StartInFlight: 32, PrefixDepth: 2, MaxPrefixes: 256,
+		MaxInFlight: 256, StartInFlight: 128, PrefixDepth: 2, MaxPrefixes: 256,
 		ListParallel: 16, MaxListed: 20_000_000,
 		WholeBytes: 1 << 20, GapBytes: 256 << 10, RangeBytes: 8 << 20, RangeParallel: 4,
 		AheadBytes: 64 << 20, FileAheadBytes: 32 << 20,
