@@ -29,7 +29,7 @@ func Guess(src record.Source) (model.Format, error) {
 	if slices.Contains(parquetEndings, strings.ToLower(path.Ext(src.Name))) || src.Size == 0 {
 		return model.FormatParquet, nil
 	}
-	head := make([]byte, min(src.Size, guessBytes))
+	head := make([]byte, min(src.Size, GuessBytes))
 	if err := src.ReadFull(head, 0); err != nil {
 		return "", record.InputFailure(src.Name, err)
 	}
@@ -63,8 +63,8 @@ func Guess(src record.Source) (model.Format, error) {
 	return guessText(head[:n]), nil
 }
 
-// guessBytes is how much of a file is read to find its format.
-const guessBytes = 4 << 10
+// GuessBytes is how much of a file is read to find its format.
+const GuessBytes = 4 << 10
 
 func guessText(b []byte) model.Format {
 	found := charset.Find(b, false)

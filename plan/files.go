@@ -48,7 +48,6 @@ func (o plainOutput) surveyAllFiles(ctx context.Context, r survey.Request,
 		err = checkPatterns(ctx, r.FS, spec, files.Files)
 	}
 	if err == nil {
-		vfs.Prefetch(r.FS, listing.Paths(files.Files))
 		r.Output, err = survey.LookAtOutput(ctx, r.FS, spec)
 		r.Notes = append(r.Notes, r.Output.Notes...)
 	}

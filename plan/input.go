@@ -10,7 +10,6 @@ import (
 	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/plan/schemas"
 	"github.com/sluice-engine/sluice/plan/survey"
-	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // input is what a job reads: a table, or the files at some paths.
@@ -52,7 +51,6 @@ func findInput(ctx context.Context, r *survey.Request) (in input, err error) {
 	}
 	r.Table, r.TableParts = files.Reading, files.TimeParts
 	r.Notes = append(r.Notes, files.Notes...)
-	vfs.Prefetch(r.FS, listing.Paths(files.Found))
 	in.ofTable = &listing.Listing{Files: files.Found}
 	return in, nil
 }

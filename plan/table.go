@@ -49,7 +49,6 @@ func (o tableOutput) survey(ctx context.Context, r survey.Request) (s *survey.Su
 		files = *in.ofTable
 	default:
 		files, r.Notes, err = listing.List(ctx, r.FS, spec, in.paths, o.Dir)
-		vfs.Prefetch(r.FS, listing.Paths(files.Files))
 	}
 	if err == nil {
 		s, err = totable.Survey(ctx, r, files, to)

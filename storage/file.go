@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
@@ -21,6 +22,8 @@ type File struct {
 	cancel context.CancelFunc
 	info   Info
 	wg     sync.WaitGroup // spans being fetched
+	// answered is the version of the first answer, if info has no ETag.
+	answered atomic.Pointer[Info]
 
 	mu    sync.Mutex // guards the following fields; no request is sent and nothing is waited for while it is locked
 	spans []*span    // by offset, without overlaps
@@ -48,8 +51,8 @@ type hold struct {
 }
 
 // Open returns an object for reading. It sends no request. want comes from a listing or Stat: the object is read only
-// while it has that size and ETag; otherwise reading fails with kind Changed. ctx applies to all reads. The file must
-// be closed, because it keeps memory.
+// while it has that size and ETag; otherwise reading fails with kind Changed. Without an ETag, that of the first answer
+// applies. ctx applies to all reads. The file must be closed, because it keeps memory.
 func (b *Bucket) Open(ctx context.Context, want Info) *File {
 	f := &File{b: b, info: want}
 	f.ctx, f.cancel = context.WithCancel(ctx)
@@ -58,6 +61,46 @@ func (b *Bucket) Open(ctx context.Context, want Info) *File {
 
 // Info returns the metadata that the file was opened with.
 func (f *File) Info() Info { return f.info }
+
+// Answered waits for the first prefetched bytes of an object that was opened without an ETag, and returns the metadata
+// of their answer. ok is false if no bytes are prefetched, or if their request has failed.
+func (f *File) Answered() (info Info, ok bool) {
+	s := f.firstSpan()
+	if s == nil {
+		return Info{}, false
+	}
+	<-s.done
+	if answered := f.answered.Load(); s.err == nil && answered != nil {
+		return *answered, true
+	}
+	return Info{}, false
+}
+
+// Head returns the bytes at the beginning of the object that one request has brought into memory; nil if there are
+// none. They stay valid after Close, and must not be changed.
+func (f *File) Head() []byte {
+	s := f.firstSpan()
+	if s == nil || s.Offset > 0 {
+		return nil
+	}
+	select {
+	case <-s.done:
+		if s.err == nil {
+			return s.buf
+		}
+	default:
+	}
+	return nil
+}
+
+func (f *File) firstSpan() *span {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if len(f.spans) == 0 {
+		return nil
+	}
+	return f.spans[0]
+}
 
 // Size returns the object's size in bytes.
 func (f *File) Size() int64 { return f.info.Size }
@@ -101,7 +144,9 @@ func (f *File) readSome(p []byte, off int64) (int, error) {
 	f.mu.Lock()
 	i, found := f.find(off)
 	if !found {
-		f.beginHolds() // it may add spans before and at off
+		// There may be memory now that was lacking before. These calls may add spans before and at off.
+		f.beginHolds()
+		f.queue = f.fetchAll(f.queue, nil)
 		i, found = f.find(off)
 	}
 	if found {
@@ -114,7 +159,7 @@ func (f *File) readSome(p []byte, off int64) (int, error) {
 	}
 	f.unqueue(Range{off, int64(len(p))})
 	f.mu.Unlock()
-	if err := f.b.readRange(f.ctx, f.info, off, p); err != nil {
+	if err := f.readRange(off, p); err != nil {
 		return 0, err
 	}
 	return len(p), nil
@@ -346,7 +391,7 @@ func (f *File) fetch(s *span) bool {
 	f.held += s.Bytes
 	f.wg.Go(func() {
 		defer close(s.done)
-		s.err = f.b.readRange(f.ctx, f.info, s.Offset, s.buf)
+		s.err = f.readRange(s.Offset, s.buf)
 	})
 	return true
 }
@@ -368,26 +413,38 @@ func (f *File) Close() error {
 }
 
 // readRange fills p with the object's bytes from off on. The range must be within the object.
-func (b *Bucket) readRange(ctx context.Context, want Info, off int64, p []byte) error {
-	size := b.cfg.RangeBytes
+func (f *File) readRange(off int64, p []byte) error {
+	size := f.b.cfg.RangeBytes
 	pieces := int((int64(len(p)) + size - 1) / size)
-	return parallel.Each(ctx, b.cfg.RangeParallel, pieces, func(i int) error {
+	return parallel.Each(f.ctx, f.b.cfg.RangeParallel, pieces, func(i int) error {
 		from := int64(i) * size
-		return b.readPiece(ctx, want, off+from, p[from:min(from+size, int64(len(p)))])
+		return f.readPiece(off+from, p[from:min(from+size, int64(len(p)))])
 	})
 }
 
+// check returns an error if an answer is that of another version than the one that is read.
+func (f *File) check(info Info) error {
+	if info.Size != f.info.Size {
+		return &Error{Kind: Changed,
+			Err: fmt.Errorf("it had %d bytes when it was listed and has %d now", f.info.Size, info.Size)}
+	}
+	if f.info.ETag == "" && !f.answered.CompareAndSwap(nil, &info) && f.answered.Load().ETag != info.ETag {
+		return &Error{Kind: Precondition}
+	}
+	return nil
+}
+
 // readPiece fills p with one request. After an interruption it continues at the same position.
-func (b *Bucket) readPiece(ctx context.Context, want Info, off int64, p []byte) error {
+func (f *File) readPiece(off int64, p []byte) error {
+	b, want := f.b, &f.info
 	n := 0
-	err := b.do(ctx, OpGet, want.Key, int64(len(p)), func(ctx context.Context) error {
+	err := b.do(f.ctx, OpGet, want.Key, int64(len(p)), func(ctx context.Context) error {
 		r, info, err := b.backend.Get(ctx, want.Key, Range{off + int64(n), int64(len(p) - n)}, want.ETag)
 		if err != nil {
 			return err
 		}
-		if info.Size != want.Size {
-			return errors.Join(&Error{Kind: Changed,
-				Err: fmt.Errorf("it had %d bytes when it was listed and has %d now", want.Size, info.Size)}, r.Close())
+		if err := f.check(info); err != nil {
+			return errors.Join(err, r.Close())
 		}
 		m, err := b.fill(ctx, r, p[n:])
 		n += m

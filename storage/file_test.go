@@ -350,3 +350,23 @@ func TestFailedReadIsNamedAndEndsTheFile(t *testing.T) {
 		}
 	}
 }
+
+func TestTheFirstAnswerIsTheVersionOfAnObjectWithoutETag(t *testing.T) {
+	store := &memstore.Store{}
+	fill(t, store, []string{"file"}, func(string) []byte { return random(1000, 1) })
+	want, err := store.Head(t.Context(), "file")
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := bucket(t, store, func(c *storage.Config) { c.WholeBytes = 0 }).Open(t.Context(),
+		storage.Info{Key: "file", Size: 1000})
+	defer f.Close()
+	f.Prefetch(storage.Range{Bytes: 10})
+	if got, ok := f.Answered(); !ok || got != want {
+		t.Errorf("got %+v, %t; want %+v", got, ok, want)
+	}
+	fill(t, store, []string{"file"}, func(string) []byte { return random(1000, 2) })
+	if _, err := f.ReadAt(make([]byte, 10), 500); !storage.IsKind(err, storage.Changed) {
+		t.Errorf("got %v, want storage.Changed", err)
+	}
+}

@@ -107,6 +107,9 @@ func (j *jobFlags) compaction(c *cobra.Command, dir string) (job, error) {
 
 // showCompactions prints what the next job of a compaction does with each partition.
 func (a *app) showCompactions(ctx context.Context, j job, dry bool) (*compact.Selection, error) {
+	if err := j.settle(); err != nil {
+		return nil, err
+	}
 	c, err := work.Compactions(ctx, a.fs, int64(j.MemoryLimit), j.JobSpec, dry)
 	if err != nil {
 		return nil, err

@@ -43,6 +43,10 @@ func (p pathReader) ReadAt(b []byte, off int64) (n int, err error) {
 	return n, errors.Join(err, f.Close())
 }
 
+// HeadBytes is how much a reader needs of the beginning of a file, whichever range it reads: the header, and the bytes
+// that show the codec.
+const HeadBytes = avro.HeadBytes
+
 // File is an open file.
 type File struct {
 	record.Source

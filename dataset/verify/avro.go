@@ -5,6 +5,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/formats/avro"
+	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
@@ -19,6 +20,7 @@ func (d *dataset) isAvro() bool { return d.records != nil && d.records.Format ==
 // openAvro joins the schemas of Avro files, and divides the files into units.
 func (d *dataset) openAvro(ctx context.Context, fsys vfs.FS) error {
 	source := func(i int) record.Source { return recordfile.Source(fsys, d.files[i].Path, d.files[i].Size) }
+	defer parquet.Announce(fsys, d.files, avro.HeadBytes)()
 	err := parallel.Each(ctx, headersAtOnce, len(d.files), func(i int) error {
 		f, err := avro.Open(source(i), d.records.Options.Limits)
 		if err == nil {

@@ -9,13 +9,13 @@ import (
 	"sync"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -79,21 +79,13 @@ func openFiles(ctx context.Context, fsys vfs.FS, path string, files []parquet.Fo
 
 // readFooters sets the schema and the units of Parquet files.
 func (d *dataset) readFooters(ctx context.Context, fsys vfs.FS, threads int) error {
-	vfs.Prefetch(fsys, d.paths())
+	defer parquet.Announce(fsys, d.files, 0)()
 	groups := make([][]parquet.RowGroup, len(d.files))
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(max(threads, 1))
-	for i := range d.files {
-		g.Go(func() error {
-			if err := ctx.Err(); err != nil {
-				return err
-			}
-			var err error
-			groups[i], err = d.readFooter(fsys, i)
-			return err
-		})
-	}
-	if err := g.Wait(); err != nil {
+	err := parallel.Each(ctx, max(threads, 1), len(d.files), func(i int) (err error) {
+		groups[i], err = d.readFooter(fsys, i)
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	if err := d.joinSchemas(); err != nil {
@@ -105,13 +97,12 @@ func (d *dataset) readFooters(ctx context.Context, fsys vfs.FS, threads int) err
 	return nil
 }
 
-// paths returns the paths of the files.
-func (d *dataset) paths() []string {
-	names := make([]string, len(d.files))
-	for i := range d.files {
-		names[i] = d.files[i].Path
+// announce announces the files before their rows are read.
+func (d *dataset) announce(fsys vfs.FS) (done func()) {
+	if d.records != nil {
+		return parquet.Announce(fsys, d.files, recordfile.HeadBytes)
 	}
-	return names
+	return parquet.Announce(fsys, d.files, 0)
 }
 
 func (d *dataset) readFooter(fsys vfs.FS, file int) (groups []parquet.RowGroup, err error) {

@@ -59,7 +59,7 @@ func Hash(ctx context.Context, fsys vfs.FS, root string, files []parquet.Found, 
 	if err != nil {
 		return model.ContentHash{}, err
 	}
-	vfs.Prefetch(fsys, data.paths())
+	defer data.announce(fsys)()
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(max(threads, 1))
 	(&reader{fsys: fsys, data: data, columns: m.columns, side: 1, hasher: h, progress: &progress{}}).start(ctx, g)

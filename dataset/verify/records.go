@@ -28,6 +28,7 @@ import (
 
 // recordFormat returns the format of a data set's files, which must be the same for all of them; "" is Parquet.
 func recordFormat(ctx context.Context, fsys vfs.FS, files []parquet.Found) (model.Format, error) {
+	defer parquet.Announce(fsys, files, formats.GuessBytes)()
 	guessed := make([]model.Format, len(files))
 	err := parallel.Each(ctx, headersAtOnce, len(files), func(i int) (err error) {
 		guessed[i], err = formats.Guess(recordfile.Source(fsys, files[i].Path, files[i].Size))
@@ -85,7 +86,9 @@ func inferRecords(ctx context.Context, fsys vfs.FS, files []parquet.Found, liste
 	}
 	r := new(recordfile.NewInput(f, model.TextOptions{}, names))
 	r.Options.JoinByName, r.Options.NDJSON.KnownNested = true, nested
+	done := parquet.Announce(fsys, files, textinfer.HeadBytes(len(files)))
 	seen, err := sample(ctx, sources, r, like, forms)
+	done()
 	if err != nil {
 		return nil, err
 	}
@@ -179,6 +182,7 @@ func (d *dataset) openRecords(ctx context.Context, fsys vfs.FS, r *recordfile.In
 		return d.openAvro(ctx, fsys)
 	}
 	d.schema = r.Lane.Parquet
+	defer parquet.Announce(fsys, d.files, formats.GuessBytes)()
 	for i, f := range d.files {
 		cuts, err := formats.Splits(ctx, r.Format, recordfile.Source(fsys, f.Path, f.Size), rangeBytes,
 			r.OptionsOf(r.DialectOf[f.Path]))

@@ -129,7 +129,8 @@ func hashBoth(ctx context.Context, fsys vfs.FS, sides [2]*dataset, m *matching,
 	p := &progress{tell: opt.Progress, total: sides[0].rows + sides[1].rows}
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(opt.Threads)
-	vfs.Prefetch(fsys, append(sides[0].paths(), sides[1].paths()...))
+	defer sides[1].announce(fsys)()
+	defer sides[0].announce(fsys)() // the latest announcement of a file applies first
 	var hashers [2]*contenthash.Hasher
 	for i, d := range sides {
 		if hashers[i], err = m.hasher(i); err != nil {

@@ -192,7 +192,7 @@ func TestUnusualFiles(t *testing.T) {
 			`[{"v":7},{"v":null}]`},
 		"list with sizes": {header(list) + blockOf(1, long(-1)+long(1)+long(5)+long(1)+long(6)+long(0)), `[{"v":[5,6]}]`},
 		"empty blocks":    {header(list, "avro.codec", "snappy") + blockOf(0, "") + blockOf(0, ""), ``},
-		"long header": {header(`"long"`, "note", strings.Repeat("x", 5*headBytes)) + blockOf(1, long(7)),
+		"long header": {header(`"long"`, "note", strings.Repeat("x", 5*HeadBytes)) + blockOf(1, long(7)),
 			`[{"value":7}]`},
 		"lax writer": {header(`{"type":"record","name":"","fields":[{"name":"a-1","type":"int","default":null}]}`) +
 			blockOf(1, long(7)), `[{"a-1":7}]`},

@@ -31,8 +31,8 @@ const Magic = "Obj\x01"
 
 const (
 	syncBytes = 16
-	// headBytes is the size of the first read. It contains an ordinary header, and all of a small file.
-	headBytes = 64 << 10
+	// HeadBytes is the size of the first read. It contains an ordinary header, and all of a small file.
+	HeadBytes = 64 << 10
 	// maxHeaderBytes limits the header.
 	maxHeaderBytes = 16 << 20
 )
@@ -108,7 +108,7 @@ func isJulian(meta map[string]string) bool {
 
 // readMetadata reads more and more of the file, until it has the whole header.
 func (f *File) readMetadata() (map[string]string, error) {
-	for n := int64(headBytes); ; n *= 4 {
+	for n := int64(HeadBytes); ; n *= 4 {
 		f.head = make([]byte, min(n, f.src.Size))
 		if err := f.src.ReadFull(f.head, 0); err != nil {
 			return nil, err

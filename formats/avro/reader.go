@@ -176,7 +176,7 @@ func (r *Reader) openBlock() (err error) {
 	r.decoder.cursor, r.rest = cursor{}, nil
 	r.large = section{w: w, at: b.data, end: b.data + b.size}
 	if b.size > w.step && codec != codecSnappy {
-		r.rest, err = r.memory.open(codec, bufio.NewReaderSize(&r.large, headBytes))
+		r.rest, err = r.memory.open(codec, bufio.NewReaderSize(&r.large, HeadBytes))
 		return r.inflating(err)
 	}
 	maxSnappy := snappyRecords * int64(r.file.limits.RecordBytes)
@@ -209,7 +209,7 @@ func (r *Reader) fill() (err error) {
 	buf := append(r.memory.data[:0], d.buf[d.pos:]...)
 	for want := 2 * r.file.limits.RecordBytes; len(buf) < want && r.rest != nil; {
 		if len(buf) == cap(buf) {
-			buf = slices.Grow(buf, min(max(len(buf), headBytes), want-len(buf)))
+			buf = slices.Grow(buf, min(max(len(buf), HeadBytes), want-len(buf)))
 		}
 		n, err := r.rest.Read(buf[len(buf):min(cap(buf), want)])
 		buf = buf[:len(buf)+n]

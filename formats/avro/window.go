@@ -39,7 +39,7 @@ func (w *window) scan(off, n, until int64) ([]byte, error) {
 	if int64(len(kept)) >= min(n, w.src.Size-off) {
 		return kept, nil
 	}
-	n = max(n, min(w.step, max(w.goal-off, until-off, 0)+headBytes))
+	n = max(n, min(w.step, max(w.goal-off, until-off, 0)+HeadBytes))
 	n = min(n, w.src.Size-off)
 	if int64(cap(w.own)) < n {
 		w.own = make([]byte, n)

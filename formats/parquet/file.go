@@ -21,6 +21,7 @@ type File struct {
 	file    vfs.File
 	size    int64
 	modTime int64
+	etag    string
 	dataEnd int64 // start of the footer and end of the column chunks
 	meta    *footer
 	groups  []RowGroup
@@ -105,6 +106,9 @@ func open(fsys vfs.FS, path string, whole bool) (_ *File, err error) {
 		return nil, fmt.Errorf("%w: it is a directory", errNotParquet)
 	}
 	f := &File{name: path, file: file, size: st.Size(), modTime: st.ModTime().UnixNano()}
+	if object, ok := st.(interface{ ETag() string }); ok {
+		f.etag = object.ETag()
+	}
 	buf := tailBuffers.Get().(*tailBuffer) //nolint:errcheck // the pool holds nothing else
 	defer func() {
 		if f.whole == nil {
@@ -125,10 +129,7 @@ func open(fsys vfs.FS, path string, whole bool) (_ *File, err error) {
 		return nil, err
 	}
 	f.dataEnd = dataEnd
-	if f.meta, err = parseFooter(footer, &allHeads); err != nil {
-		return nil, err
-	}
-	if err := f.checkFooter(); err != nil {
+	if err := f.parse(footer, footersOf(fsys)); err != nil {
 		return nil, err
 	}
 	if whole && f.size <= WholeBytes && !f.Remote() {
@@ -216,6 +217,9 @@ func (f *File) Size() int64 { return f.size }
 
 // ModTime is the file's modification time in Unix nanoseconds when it was opened.
 func (f *File) ModTime() int64 { return f.modTime }
+
+// ETag is the version of an object in a store, and "" for a local file.
+func (f *File) ETag() string { return f.etag }
 
 // Schema is the file's schema. It is shared: callers must not change it or use its nodes in another schema.
 func (f *File) Schema() *schema.Schema { return f.meta.schema }

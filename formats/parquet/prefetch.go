@@ -2,6 +2,18 @@ package parquet
 
 import "github.com/sluice-engine/sluice/storage/vfs"
 
+// Announce announces files to their file system. headBytes is that of vfs.Announcement.
+func Announce(fsys vfs.FS, files []Found, headBytes int64) (done func()) {
+	a := vfs.Announcement{Names: make([]string, len(files)), Sizes: make([]int64, len(files)), HeadBytes: headBytes}
+	for i := range files {
+		a.Names[i] = files[i].Path
+		if files[i].Table != nil {
+			a.Sizes[i] = files[i].Size
+		}
+	}
+	return vfs.Announce(fsys, a)
+}
+
 // Remote reports whether the file is in an object store.
 func (f *File) Remote() bool {
 	_, ok := f.file.(vfs.Remote)

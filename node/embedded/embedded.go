@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-engine/sluice/coordinator"
 	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/coordinator/journal"
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/executor"
 	"github.com/sluice-engine/sluice/internal/duckdb"
 	"github.com/sluice-engine/sluice/internal/memory"
@@ -66,6 +67,8 @@ type Options struct {
 
 	// attemptMemory replaces the memory that an attempt may use, so that tests spill small data; 0 changes nothing.
 	attemptMemory int64
+	// stores replaces the object stores in tests.
+	stores *stores.Set
 }
 
 // journalFile is the journal of a job that runs in one process, in the first of its run directories.
@@ -130,6 +133,7 @@ type embedded struct {
 	duckdb  *process.DuckDB
 	space   *scratch.Space
 	stores  *stores.Set
+	cache   *readfs.Cache
 	adopted []string // run directories of the job from before it was resumed
 	rows    []string // run directories with the rows that a writer or standard input delivered
 	// alive has the values of the caller's context, and is cancelled when supervise abandons the job.
@@ -148,7 +152,12 @@ func (o Options) open() (*embedded, error) {
 	space.Sweep()
 	process.TuneCollector(memory)
 	o.Memory = memory
-	return &embedded{o: o, duckdb: &process.DuckDB{Path: o.DuckDB}, space: space, stores: process.OpenStores(memory)}, nil
+	e := &embedded{o: o, duckdb: &process.DuckDB{Path: o.DuckDB}, space: space,
+		stores: cmp.Or(o.stores, process.OpenStores(memory)), cache: process.NewCache(memory)}
+	if o.Compaction != nil {
+		e.cache = o.Compaction.Cache
+	}
+	return e, nil
 }
 
 // close removes the scratch data of the job, unless keep has released it.
@@ -169,7 +178,7 @@ func (e *embedded) run(ctx context.Context, execution model.Execution, watch fun
 	files := work.New(work.Config{
 		FS: vfs.OS, Stores: e.stores, Threads: e.o.Threads, Execution: execution, DuckDB: e.duckdb,
 		Files: e.o.Files, Memory: e.o.Memory, Warn: func(text string) { e.o.Logger.Warn(text) },
-		Compaction: e.o.Compaction,
+		Compaction: e.o.Compaction, Cache: e.cache,
 	})
 	conf := coordinator.Config{Log: log, Work: files, Logger: e.o.Logger, Core: core.Config{OneProcess: true}}
 	if e.o.Metrics != nil {
@@ -248,7 +257,7 @@ func (e *embedded) newExecutor(pipe *transport.Pipe, buffers *memory.Buffers) (*
 	indexes := process.NewIndexes(e.space, e.o.Memory)
 	run := process.Attempts{
 		Executor: "embedded", Scratch: e.space, Stores: e.stores, Buffers: buffers, Idle: idle, HostID: hostID,
-		Indexes: indexes, Source: e.o.Source, DuckDB: e.duckdb, Commands: true, Log: e.o.Logger,
+		Indexes: indexes, Source: e.o.Source, DuckDB: e.duckdb, Commands: true, Log: e.o.Logger, Cache: e.cache,
 	}.Run()
 	if e.o.Metrics != nil {
 		run = e.o.Metrics.Attempts(run)

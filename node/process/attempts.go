@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/executor"
 	"github.com/sluice-engine/sluice/executor/runner"
 	"github.com/sluice-engine/sluice/internal/duckdb"
@@ -29,6 +30,8 @@ type Attempts struct {
 	Scratch  *scratch.Space
 	Indexes  *store.Cache // reads map outputs
 	Stores   *stores.Set
+	// Cache is that of the only job of this process; nil on a cluster.
+	Cache *readfs.Cache
 	// Buffers hold the pages of all attempts. Unused ones are returned to the system after a failed attempt, and when no
 	// attempt has begun or ended for the time Idle.
 	Buffers *memory.Buffers
@@ -95,7 +98,7 @@ func (o Attempts) Run() executor.RunFunc {
 		}
 		guard := o.guard(a)
 		local := pending.Of(ctx).FS(guard.AttemptFS(o.Scratch.FS(), dir), dir)
-		input := inputOf(ctx, local, o.Stores, a)
+		input := inputOf(ctx, local, o.Stores, o.Cache, a)
 		files, err := filesOf(ctx, input, o.Stores, a, parts)
 		if err != nil {
 			return model.AttemptResult{}, errors.Join(err, input.Close())

@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/publish/remote"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/shuffle/input/files"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/stores"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -29,10 +30,24 @@ func OpenStores(memory int64) *stores.Set {
 	return stores.New(stores.Options{Config: cfg})
 }
 
+// The cache of a job has an eighth of the memory limit for objects, and half as much for footers. The first
+// uncachedBytes do not count: the program and its buffers need the half of them that attempts do not use.
+const (
+	cacheShare    = 8
+	uncachedBytes = 256 << 20
+	minCacheBytes = 8 << 20
+)
+
+// NewCache returns the cache of the only job in a process with the given memory limit.
+func NewCache(memory int64) *readfs.Cache {
+	bytes := max((memory-uncachedBytes)/cacheShare, minCacheBytes)
+	return readfs.NewCache(bytes, bytes/2)
+}
+
 // inputOf returns the file system from which an attempt reads its input. It reads objects in the version that the plan
 // recorded, and fetches them in the order of the split. The whole tables of a program follow. It must be closed.
-func inputOf(ctx context.Context, local vfs.FS, set *stores.Set, a model.Assignment) *readfs.FS {
-	fsys := readfs.New(ctx, local, set)
+func inputOf(ctx context.Context, local vfs.FS, set *stores.Set, cache *readfs.Cache, a model.Assignment) *readfs.FS {
+	fsys := readfs.New(ctx, local, set).WithCache(cache)
 	var chunks []model.SplitChunk
 	if a.Spec.Split != nil {
 		chunks = a.Spec.Split.Chunks
@@ -48,7 +63,7 @@ func inputOf(ctx context.Context, local vfs.FS, set *stores.Set, a model.Assignm
 	if len(chunks) == 0 {
 		return fsys
 	}
-	var names []string
+	var changeable []string
 	for i := range chunks {
 		c := &chunks[i]
 		if c.ETag == "" {
@@ -56,10 +71,13 @@ func inputOf(ctx context.Context, local vfs.FS, set *stores.Set, a model.Assignm
 		}
 		if u, err := storage.ParseURL(c.Path); err == nil {
 			fsys.Know(u, storage.Info{Key: u.Key, Size: c.FileSize, ETag: c.ETag, ModTime: c.ModTime})
-			names = append(names, c.Path)
+		}
+		if c.Table == nil { // the files of a table never change
+			changeable = append(changeable, c.Path)
 		}
 	}
-	fsys.Prefetch(names)
+	fsys.Confirm(ctx, changeable)
+	fsys.Announce(files.Announcement(chunks))
 	return fsys
 }
 

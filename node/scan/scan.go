@@ -142,6 +142,7 @@ func (s *Scan) write(ctx context.Context, w io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
+	defer vfs.Announce(s.fs, files.Announcement(s.split.Chunks))()
 	source, err := files.New(files.Config{FS: s.fs, Conf: &s.conf, Split: s.split, Threads: s.threads,
 		MemoryBytes: s.MemoryBytes})
 	if err != nil {

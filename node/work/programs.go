@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/coordinator/core"
-	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/node/process"
@@ -56,7 +55,7 @@ func (w *Work) programs(ctx context.Context, spec model.JobSpec, slots int, f fu
 	if err != nil {
 		return err
 	}
-	input := readfs.New(ctx, w.FS, w.Stores)
+	input := w.planInput(ctx)
 	defer func() { err = errors.Join(err, input.Close(), os.RemoveAll(dir)) }()
 	var notes []string
 	if spec.Refill {

@@ -20,8 +20,13 @@ import (
 // Reading calls read with a file system that also contains object stores, and returns the number of requests to them.
 // memory is the memory limit of the process.
 func Reading(ctx context.Context, local vfs.FS, memory int64, read func(vfs.FS) error) (model.StoreUse, error) {
+	return reading(ctx, local, memory, process.NewCache(memory), read)
+}
+
+func reading(ctx context.Context, local vfs.FS, memory int64, cache *readfs.Cache,
+	read func(vfs.FS) error) (model.StoreUse, error) {
 	set := process.OpenStores(memory)
-	fsys := readfs.New(ctx, local, set)
+	fsys := readfs.New(ctx, local, set).WithCache(cache)
 	err := read(fsys)
 	err = errors.Join(err, fsys.Close())
 	return set.Counts().Use(), errors.Join(err, set.Close())
@@ -32,7 +37,8 @@ func Reading(ctx context.Context, local vfs.FS, memory int64, read func(vfs.FS) 
 func Compactions(ctx context.Context, local vfs.FS, memory int64, spec model.JobSpec,
 	dryRun bool) (*compact.Selection, error) {
 	var c *compact.Selection
-	use, err := Reading(ctx, local, memory, func(fsys vfs.FS) (err error) {
+	cache := process.NewCache(memory)
+	use, err := reading(ctx, local, memory, cache, func(fsys vfs.FS) (err error) {
 		if c, err = compact.Select(ctx, fsys, spec); err != nil || !dryRun {
 			return err
 		}
@@ -41,7 +47,7 @@ func Compactions(ctx context.Context, local vfs.FS, memory int64, spec model.Job
 	if err != nil {
 		return nil, err
 	}
-	c.Store = use
+	c.Store, c.Cache = use, cache
 	return c, nil
 }
 

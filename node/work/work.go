@@ -2,6 +2,7 @@
 package work
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,6 +46,8 @@ type Config struct {
 	// Compaction is what the caller has read for the only job, a compaction; else nil. The first plan uses it. Another
 	// plan reads the output again, because it may have changed.
 	Compaction *compact.Selection
+	// Cache is that of the only job, whose attempts run in this process; else nil.
+	Cache *readfs.Cache
 }
 
 // Work plans jobs, claims outputs and publishes. It implements coordinator.Work.
@@ -143,10 +146,19 @@ func (w *Work) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j
 	return w.surveyed(s).claimFor(ctx, a, s, j, last)
 }
 
+// planCacheBytes limits the objects that a plan keeps if other processes run the job.
+const planCacheBytes = 32 << 20
+
+// planInput returns the file system from which a plan reads files. No other work of a coordinator has a cache: the
+// checks after a claim must see the store as it is.
+func (w *Work) planInput(ctx context.Context) *readfs.FS {
+	return readfs.New(ctx, w.FS, w.Stores).WithCache(cmp.Or(w.Cache, readfs.NewCache(planCacheBytes, 0)))
+}
+
 // look plans a job without programs.
 func (w *Work) look(ctx context.Context, a core.PlanJob, slots int,
 	memory int64) (*survey.Survey, layout.Job, error) {
-	input := readfs.New(ctx, w.FS, w.Stores)
+	input := w.planInput(ctx)
 	look, store := plan.Look, model.StoreUse{}
 	if c := w.Compaction; c != nil {
 		w.Compaction = nil

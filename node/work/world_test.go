@@ -224,7 +224,9 @@ func (w *world) start(killAt int64) *proc {
 	return p
 }
 
-func (p *proc) reader() vfs.FS { return readfs.New(p.w.Context(), p.FS, p.Stores) }
+func (p *proc) reader() vfs.FS {
+	return readfs.New(p.w.Context(), p.FS, p.Stores).WithCache(readfs.NewCache(1<<20, 0))
+}
 
 // step counts an operation, and reports whether the process is dead.
 func (p *proc) step() bool { return p.ops.Add(1) > p.killAt && p.killAt >= 0 }

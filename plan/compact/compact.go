@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -30,6 +31,8 @@ type Selection struct {
 	Partitions []layout.Compaction
 	// Store are the requests that it took to read the footers. The caller of Select sets them.
 	Store model.StoreUse
+	// Cache has what was read, for the job that follows in this process. The caller of Select sets it.
+	Cache *readfs.Cache
 	// Foreseen are the notes of a compaction that does not run; see Foresee.
 	Foreseen []string
 

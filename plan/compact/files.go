@@ -14,11 +14,11 @@ import (
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/footers"
-	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/shuffle/order"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -49,7 +49,7 @@ const maxKept = 500_000
 
 // read reads the footers of the files of an output.
 func (s *Selection) read(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, found []parquet.Found) error {
-	vfs.Prefetch(fsys, listing.Paths(found))
+	defer parquet.Announce(fsys, found, 0)()
 	s.files = make([]file, len(found))
 	s.buckets, _ = spec.FileBuckets.Partitioner(relPaths(found))
 	var chunks atomic.Int64
@@ -165,6 +165,7 @@ func (s *Selection) check(ctx context.Context, fsys vfs.FS, checked []bool) (dam
 			}
 		}
 	}
+	defer parquet.Announce(fsys, lists.Of(todo, func(i int) parquet.Found { return s.files[i].found }), 0)()
 	err = parallel.Each(ctx, runtime.GOMAXPROCS(0), len(todo), func(k int) error {
 		f := &s.files[todo[k]]
 		return f.keepDamage(readWhole(fsys, f.found.Path))

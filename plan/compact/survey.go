@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/listing"
@@ -39,8 +40,7 @@ func (s *Selection) Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec)
 		}
 		return &survey.Survey{Nothing: cmp.Or(s.nothing, nothingToCompact), Spec: spec, Notes: notes, Skipped: skipped}, nil
 	}
-	unknown := slices.DeleteFunc(listing.Paths(chosen), func(path string) bool { return known[path] != nil })
-	vfs.Prefetch(fsys, unknown)
+	readfs.KnowAll(fsys, chosen)
 	r := survey.Request{FS: fsys, Spec: spec, Notes: notes, Skipped: skipped, Known: known, Unified: s.unified,
 		Compacted: compacted, Kept: s.categories.kept, Categories: s.categories.reader}
 	return survey.Run(ctx, r, listing.Listing{Files: chosen})

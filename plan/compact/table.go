@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/locate"
 	"github.com/sluice-engine/sluice/dataset/table/source"
@@ -178,6 +179,7 @@ func (t *tableSelection) survey(ctx context.Context, fsys vfs.FS, parts []layout
 	if r.Table, err = source.Reading(t.snapshot, t.output.Fields, entries); err != nil {
 		return nil, err
 	}
+	readfs.KnowAll(fsys, chosen.Files)
 	s, err := survey.Run(ctx, r, chosen)
 	if err != nil {
 		return nil, err

@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/datafile"
 	"github.com/sluice-engine/sluice/dataset/table/source"
@@ -20,7 +19,6 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/footers"
-	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -99,19 +97,16 @@ func (t *tableSelection) choose(ctx context.Context, fsys vfs.FS) ([]layout.Comp
 // readFooters reads the footers of some files, and finds those that cannot be read with the columns of the table.
 func (t *tableSelection) readFooters(ctx context.Context, fsys vfs.FS, reader *datafile.Table,
 	files []*tableFile) error {
-	found := lists.Of(files, func(f *tableFile) parquet.Found { return f.found })
-	if err := readfs.Examine(ctx, fsys, found); err != nil {
-		return err
-	}
-	vfs.Prefetch(fsys, listing.Paths(found))
+	defer parquet.Announce(fsys, lists.Of(files, func(f *tableFile) parquet.Found { return f.found }), 0)()
 	var chunks atomic.Int64
 	return parallel.Each(ctx, footers.FilesAtOnce, len(files), func(i int) error {
 		f := files[i]
-		f.found = found[i]
 		footer, err := parquet.Open(fsys, f.found.Path)
 		if err != nil {
 			return f.keep(err)
 		}
+		f.found.Size = footer.Size()
+		f.found.ModTime, f.found.ETag = footer.ModTime(), footer.ETag()
 		f.layout, f.rows = footers.FileOf(footer, f.found), footer.NumRows()
 		f.layout.AmbiguousPath = f.entry.AmbiguousPath
 		isEquality := func(d int) bool { return t.snapshot.Deletes[d].Kind == table.Equality }

@@ -20,6 +20,7 @@ func (d *DataSet) CountRows(ctx context.Context, fsys vfs.FS, text model.TextOpt
 	o.CSV.Header = !d.text.headerless
 	oneColumn := d.Schema != nil && d.Schema.Root().NumFields() == 1
 	var rows atomic.Int64
+	defer parquet.Announce(fsys, d.Files, 0)()
 	err := parallel.Each(ctx, 4*runtime.GOMAXPROCS(0), len(d.Files), func(i int) error {
 		found := d.Files[i]
 		if d.Format != model.FormatParquet {

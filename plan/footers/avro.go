@@ -38,6 +38,7 @@ func readAvro(ctx context.Context, o Options, found []parquet.Found) (*Input, er
 	in.Records = &Records{Input: recordfile.Input{Format: model.FormatAvro, Options: options}}
 	headers := make([]avroHeader, len(found))
 	bad := make([]error, len(found))
+	defer parquet.Announce(o.FS, found, avro.HeadBytes)()
 	err := parallel.Each(ctx, FilesAtOnce, len(found), func(i int) (err error) {
 		in.Files[i], headers[i], err = cutAvro(o, found[i], options.Limits)
 		var f *model.Failure

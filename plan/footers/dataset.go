@@ -12,7 +12,6 @@ import (
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/existing"
-	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -67,7 +66,6 @@ func (f *DatasetFooters) Read(ctx context.Context) (*Input, error) {
 			f.input = &Input{}
 			return
 		}
-		vfs.Prefetch(f.options.FS, listing.Paths(f.files))
 		f.input, f.err = readParquet(ctx, f.options, f.files)
 	})
 	return f.input, f.err

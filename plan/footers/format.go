@@ -19,6 +19,7 @@ func FormatOf(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, found []par
 	if spec.InputFormat != "" {
 		return spec.InputFormat, nil
 	}
+	defer parquet.Announce(fsys, found, formats.GuessBytes)()
 	guessed := make([]model.Format, len(found))
 	err := parallel.Each(ctx, FilesAtOnce, len(found), func(i int) (err error) {
 		guessed[i], err = formats.Guess(recordfile.Source(fsys, found[i].Path, found[i].Size))

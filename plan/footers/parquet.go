@@ -43,22 +43,19 @@ func (o *Options) eachFooter(ctx context.Context, found []parquet.Found,
 	do func(i int, f *parquet.File, found parquet.Found) error) ([]error, error) {
 	bad := make([]error, len(found))
 	skips := o.Spec.OnBadFile == model.BadFileSkip && !o.inOutput
-	g, ctx := parallel.WithContext(ctx)
-	g.SetLimit(FilesAtOnce)
-	for i := range found {
-		g.Go(func() error {
-			if err := ctx.Err(); err != nil {
-				return err
-			}
-			err := o.withFooter(found[i].Path, func(f *parquet.File) error { return do(i, f, found[i]) })
-			var f *model.Failure
-			if skips && errors.As(err, &f) && f.Reason == model.ReasonInput {
-				bad[i], err = err, nil
-			}
-			return err
-		})
+	unknown := found
+	if len(o.Known) > 0 {
+		unknown = slices.DeleteFunc(slices.Clone(found), func(f parquet.Found) bool { return o.Known[f.Path] != nil })
 	}
-	return bad, g.Wait()
+	defer parquet.Announce(o.FS, unknown, 0)()
+	return bad, parallel.Each(ctx, FilesAtOnce, len(found), func(i int) error {
+		err := o.withFooter(found[i].Path, func(f *parquet.File) error { return do(i, f, found[i]) })
+		var f *model.Failure
+		if skips && errors.As(err, &f) && f.Reason == model.ReasonInput {
+			bad[i], err = err, nil
+		}
+		return err
+	})
 }
 
 // withFooter calls do for a file, which it opens unless its footer is known.
@@ -159,8 +156,8 @@ func MinValues(f *parquet.File, sortBy []string) [][]byte {
 
 // FileOf describes a file for the plan.
 func FileOf(f *parquet.File, found parquet.Found) layout.File {
-	file := layout.File{Path: found.Path, RelPath: found.RelPath, Size: f.Size(), ModTime: f.ModTime(), ETag: found.ETag,
-		Table: found.Table}
+	file := layout.File{Path: found.Path, RelPath: found.RelPath, Size: f.Size(), ModTime: f.ModTime(),
+		ETag: cmp.Or(found.ETag, f.ETag()), Table: found.Table}
 	for rg := range f.NumRowGroups() {
 		g := f.RowGroup(rg)
 		file.RowGroups = append(file.RowGroups, layout.RowGroup{Start: f.RowGroupStart(rg), Bytes: g.Bytes, Rows: g.Rows})

@@ -86,7 +86,9 @@ func (r *recordReader) read(ctx context.Context, found []parquet.Found, f model.
 	rec.Options.Typed = model.TypedColumns(r.Spec.Types)
 	rec.SetTypes(given == nil, r.Spec)
 	rec.Options.NDJSON.KnownNested = r.nestedColumns()
+	done := parquet.Announce(r.FS, found, textinfer.HeadBytes(len(found)))
 	sc, err := r.recordSchema(ctx, found, sources, rec, given)
+	done()
 	if err != nil {
 		return err
 	}
@@ -98,15 +100,12 @@ func (r *recordReader) read(ctx context.Context, found []parquet.Found, f model.
 	}
 	r.in.Records = rec
 	r.in.Kinds = []Kind{{Schema: sc, LeafBytes: make([]int64, sc.NumColumns())}}
-	g, gctx := parallel.WithContext(ctx)
-	g.SetLimit(FilesAtOnce)
-	for i := range found {
-		g.Go(func() (err error) {
-			r.in.Files[i], err = r.cutRecords(gctx, found[i], sources[i])
-			return err
-		})
-	}
-	if err := g.Wait(); err != nil {
+	defer parquet.Announce(r.FS, found, formats.GuessBytes)()
+	err = parallel.Each(ctx, FilesAtOnce, len(found), func(i int) (err error) {
+		r.in.Files[i], err = r.cutRecords(ctx, found[i], sources[i])
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	for i := range r.in.Files {

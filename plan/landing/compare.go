@@ -201,6 +201,7 @@ func (c *comparison) examineAll(ctx context.Context, found []parquet.Found) ([]F
 		return nil, err
 	}
 	files, errs := make([]File, len(found)), make([]error, len(found))
+	defer c.examiner.announce(found)()
 	err = parallel.Each(ctx, filesAtOnce, len(found), func(i int) error {
 		files[i], errs[i] = c.examiner.examine(ctx, found[i])
 		files[i].values = values[i]

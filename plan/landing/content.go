@@ -68,6 +68,17 @@ func newExaminer(fsys vfs.FS) *examiner {
 		chunks: sync.Pool{New: func() any { return new([chunkBytes]byte) }}}
 }
 
+// announce has the small objects among some files fetched before they are examined. Large ones are read in parts.
+func (x *examiner) announce(files []parquet.Found) (done func()) {
+	var small []string
+	for i := range files {
+		if files[i].ETag != "" && files[i].Size <= smallObjectBytes {
+			small = append(small, files[i].Path)
+		}
+	}
+	return vfs.Announce(x.fs, vfs.Announcement{Names: small})
+}
+
 // examine reads a file once, and returns its hashes.
 func (x *examiner) examine(ctx context.Context, found parquet.Found) (f File, err error) {
 	f.Found = found
@@ -102,7 +113,7 @@ func (x *examiner) examine(ctx context.Context, found parquet.Found) (f File, er
 	return f, nil
 }
 
-// source prepares the reading of a file. A small object is fetched with one request, and is kept for the planner.
+// source prepares the reading of a file. A small object is fetched with one request.
 func (x *examiner) source(f parquet.Found, file vfs.File, stored io.ReaderAt) (record.Source, error) {
 	src := record.Source{Size: f.Size, ReaderAt: stored}
 	remote, isRemote := file.(vfs.Remote)
@@ -116,9 +127,6 @@ func (x *examiner) source(f parquet.Found, file vfs.File, stored io.ReaderAt) (r
 	whole := make([]byte, f.Size)
 	if err := src.ReadFull(whole, 0); err != nil {
 		return src, err
-	}
-	if keeper, ok := x.fs.(vfs.Keeper); ok {
-		keeper.Keep(f.Path, whole)
 	}
 	src.ReaderAt = bytes.NewReader(whole)
 	return src, nil

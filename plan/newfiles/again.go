@@ -14,7 +14,6 @@ import (
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/plan/survey"
-	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // noFileLeft is the reason why a job that reads files again has no tasks.
@@ -147,7 +146,6 @@ func (n *source) surveyListed(ctx context.Context, g reading, selection string) 
 			return selects.has, err
 		}
 	}
-	vfs.Prefetch(n.fs, listing.Paths(files))
 	s, err := surveyOfRead(ctx, r, files)
 	if err != nil {
 		return nil, err

@@ -19,7 +19,6 @@ import (
 	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/plan/widen"
-	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // maxConflicts limits the surveys that find out which files conflict with each other. Files that are not decided then
@@ -167,7 +166,6 @@ func (c *selection) runSteps(ctx context.Context, r survey.Request, files []parq
 
 // surveyOf returns the survey of the job for some of its files.
 func (c *selection) surveyOf(ctx context.Context, files []parquet.Found) (*survey.Survey, error) {
-	vfs.Prefetch(c.request.FS, listing.Paths(files))
 	return c.runSteps(ctx, c.request, files)
 }
 

@@ -122,8 +122,8 @@ func hint(f File, call func(fd int) error) {
 
 // Prefetcher is an FS with remote files, which it can prefetch.
 type Prefetcher interface {
-	// Prefetch announces the files that will be opened, once each and approximately in this order. It replaces earlier
-	// announcements.
+	// Prefetch announces the Parquet files that will be opened, as Announcer does. It ends the announcement of its
+	// previous call.
 	Prefetch(names []string)
 }
 
@@ -132,12 +132,6 @@ func Prefetch(fsys FS, names []string) {
 	if e, ok := fsys.(Prefetcher); ok {
 		e.Prefetch(names)
 	}
-}
-
-// Keeper is an FS with remote files, which it can keep in memory.
-type Keeper interface {
-	// Keep offers all bytes of a file that will be read again. It does not retain the slice.
-	Keep(name string, content []byte)
 }
 
 // Range is a part of a file.

@@ -27,7 +27,7 @@ func Examine(ctx context.Context, fsys vfs.FS, files []parquet.Found) error {
 	if !ok {
 		return nil
 	}
-	return parallel.Each(ctx, window, len(files), func(i int) error {
+	return parallel.Each(ctx, storage.Default().MaxInFlight, len(files), func(i int) error {
 		u, remote := storage.FromPath(files[i].Path)
 		if !remote {
 			return nil

@@ -48,6 +48,9 @@ func NewFiles(ctx context.Context, below vfs.FS, buckets Buckets, conf model.Job
 	return f, nil
 }
 
+// Unwrap implements vfs.Wrapper: the input is opened in the underlying file system.
+func (f *Files) Unwrap() vfs.FS { return f.FS }
+
 // Stage implements sink.Stager.
 func (f *Files) Stage(staged, final string) (vfs.File, error) {
 	up, err := f.place.bucket.Stage(f.ctx, f.place.prefix+final, f.opt)

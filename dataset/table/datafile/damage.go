@@ -8,7 +8,9 @@ import (
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // Damaged reads data files and all delete files that may apply to them. It returns for each data file why a job cannot
@@ -16,6 +18,7 @@ import (
 func (t *Table) Damaged(ctx context.Context, files []File, o Options) ([]error, error) {
 	c := &checker{table: t, options: o, results: map[deleteRead]func() error{}}
 	damage := make([]error, len(files))
+	defer vfs.Announce(o.FS, vfs.Announcement{Names: lists.Of(files, func(f File) string { return f.Path })})()
 	err := parallel.Each(ctx, max(o.Threads, 1), len(files), func(i int) error {
 		err := c.check(ctx, &files[i])
 		if isDamage(err) {

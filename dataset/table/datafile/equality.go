@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -65,18 +66,21 @@ func (j *join) run(ctx context.Context, targets []*target) error {
 	for _, t := range targets {
 		numDeletes = max(numDeletes, j.applying(t.Table))
 	}
+	var deletes vfs.Announcement
 	for _, f := range j.files[:numDeletes] {
 		j.keys.expected += cmp.Or(max(f.Rows, 0), math.MaxInt32)
+		deletes.Names, deletes.Sizes = append(deletes.Names, f.Path), append(deletes.Sizes, f.Size)
 	}
+	data := vfs.Announcement{Names: lists.Of(targets, func(t *target) string { return t.Path })}
 	for more := numDeletes > 0; more; more = j.keys.advance() {
-		err := j.each(ctx, numDeletes, func(rank int, r *keyReader) error { return j.collect(ctx, rank, r) })
+		err := j.each(ctx, deletes, func(rank int, r *keyReader) error { return j.collect(ctx, rank, r) })
 		if err != nil {
 			return err
 		}
 		if j.keys.numKeys == 0 {
 			continue
 		}
-		err = j.each(ctx, len(targets), func(i int, r *keyReader) error { return j.probe(ctx, targets[i], r) })
+		err = j.each(ctx, data, func(i int, r *keyReader) error { return j.probe(ctx, targets[i], r) })
 		if err != nil {
 			return err
 		}
@@ -84,9 +88,10 @@ func (j *join) run(ctx context.Context, targets []*target) error {
 	return nil
 }
 
-// each processes n files on all threads.
-func (j *join) each(ctx context.Context, n int, do func(i int, r *keyReader) error) error {
-	return parallel.Each(ctx, j.options.Threads, n, func(i int) error {
+// each processes some files on all threads.
+func (j *join) each(ctx context.Context, files vfs.Announcement, do func(i int, r *keyReader) error) error {
+	defer vfs.Announce(j.options.FS, files)()
+	return parallel.Each(ctx, j.options.Threads, len(files.Names), func(i int) error {
 		r := j.spare.Get()
 		if r == nil {
 			r = new(keyReader)

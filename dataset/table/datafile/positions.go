@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -40,19 +41,21 @@ type named map[string][]*target
 
 // addPositions reads each position delete file once, for all targets to which it applies.
 func (d *Deletes) addPositions(ctx context.Context, targets []*target) error {
-	applies := map[string]named{}
+	applies, sizes := map[string]named{}, map[string]int64{}
 	for _, t := range targets {
 		for _, p := range t.Table.Positions {
 			if t.Table.Name == "" {
 				return model.Failf(model.ReasonInternal, "%s has position deletes, but the plan lacks its name", t.Path)
 			}
 			if applies[p.Path] == nil {
-				applies[p.Path] = named{}
+				applies[p.Path], sizes[p.Path] = named{}, p.Size
 			}
 			applies[p.Path][t.Table.Name] = append(applies[p.Path][t.Table.Name], t)
 		}
 	}
 	paths := slices.Sorted(maps.Keys(applies))
+	a := vfs.Announcement{Names: paths, Sizes: lists.Of(paths, func(path string) int64 { return sizes[path] })}
+	defer vfs.Announce(d.options.FS, a)()
 	return parallel.Each(ctx, d.options.Threads, len(paths), func(i int) error {
 		return readPositions(ctx, d.options.FS, paths[i], applies[paths[i]])
 	})

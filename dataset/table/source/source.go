@@ -7,7 +7,6 @@ import (
 	"path"
 
 	"github.com/sluice-engine/sluice/dataset/filter"
-	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/locate"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -53,14 +52,14 @@ func Input(ctx context.Context, fsys vfs.FS, o Options) (_ *Files, err error) {
 			if err != nil {
 				return nil, err
 			}
-			files, err := read(ctx, fsys, t, o)
+			files, err := read(ctx, t, o)
 			return files, errors.Join(err, t.Close())
 		}
 	}
 	return nil, nil
 }
 
-func read(ctx context.Context, fsys vfs.FS, t *locate.Opened, o Options) (*Files, error) {
+func read(ctx context.Context, t *locate.Opened, o Options) (*Files, error) {
 	options := table.ReadOptions{AsOf: o.AsOf, Replaced: o.Replaced}
 	if o.Where != "" {
 		where, err := filter.Parse(o.Where)
@@ -97,7 +96,7 @@ func read(ctx context.Context, fsys vfs.FS, t *locate.Opened, o Options) (*Files
 	if out.Reading, err = Reading(s, s.Fields, chosen); err != nil {
 		return nil, err
 	}
-	return out, readfs.Examine(ctx, fsys, out.Found)
+	return out, nil
 }
 
 // CheckFormats returns a failure of ReasonUser if a data file, or one of its delete files, is not Parquet.

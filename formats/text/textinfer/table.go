@@ -202,6 +202,14 @@ const (
 	MaxFileBytes = 4 << 20
 )
 
+// HeadBytes returns how much of each of a number of remote files is fetched before their sample is taken. A sample
+// reads at least 64 KiB at a time, and once more for the end of its last record. Larger reads are few, so they need not
+// overlap.
+func HeadBytes(files int) int64 {
+	const least, most = 64 << 10, 1 << 20
+	return min(2*max(SampleBytes/int64(max(files, 1)), least), most)
+}
+
 // Share selects the files of a sample and fills in the limits for each.
 func (l Limits) Share(all []record.Source) ([]record.Source, Limits) {
 	picked := all

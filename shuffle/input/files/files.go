@@ -95,6 +95,15 @@ type openFile struct {
 	least    [][]byte // see bounds
 }
 
+// Announcement returns the files of some chunks, which a file system can fetch before a Source opens them.
+func Announcement(chunks []model.SplitChunk) vfs.Announcement {
+	a := vfs.Announcement{Names: lists.Of(chunks, func(c model.SplitChunk) string { return c.Path })}
+	if len(chunks) > 0 && len(chunks[0].Ranges) > 0 {
+		a.HeadBytes = recordfile.HeadBytes
+	}
+	return a
+}
+
 // New returns the source of a split. No file is open before the first Load.
 func New(c Config) (*Source, error) {
 	o, err := newOpener(c.FS, c.Conf)
@@ -179,6 +188,10 @@ func (s *Source) atEnd() bool {
 	return true
 }
 
+// remoteOpens is how many objects are opened at the same time. One can need further requests, such as those for its
+// deletion vector.
+const remoteOpens = 32
+
 // openMore opens files until they have a number of unread rows, by the plan.
 func (s *Source) openMore(ctx context.Context, rows int64) error {
 	have := int64(0)
@@ -192,7 +205,11 @@ func (s *Source) openMore(ctx context.Context, rows int64) error {
 	}
 	fresh := make([]*openFile, s.opened-from)
 	bad := make([]*model.BadFile, len(fresh))
-	err := parallel.Each(ctx, s.threads, len(fresh), func(i int) (err error) {
+	threads := s.threads
+	if len(fresh) > 0 && s.chunks[from].ETag != "" && !s.opener.skipBad { // skipBad decodes all rows of a file
+		threads = max(threads, remoteOpens)
+	}
+	err := parallel.Each(ctx, threads, len(fresh), func(i int) (err error) {
 		fresh[i], bad[i], err = s.openFile(ctx, from+i, len(s.open)+i < s.maxWhole)
 		return err
 	})

@@ -92,6 +92,7 @@ func (o *opener) open(ctx context.Context, number int, c *model.SplitChunk,
 			if bad, err := f.check(); bad != nil || err != nil {
 				return nil, bad, errors.Join(err, f.Close())
 			}
+			f.follow()
 		}
 		return f, nil, nil
 	}

@@ -55,7 +55,16 @@ func (o *opener) openRecords(c *model.SplitChunk) (*recordsFile, error) {
 	m.Dataset = o.dataset
 	m.Apply(o.asked, declarations)
 	m.Derive(o.schema, o.derived)
-	return &recordsFile{opener: o, chunk: c, file: f, mapping: m, rows: o.where.Selector(), ranges: c.Ranges}, nil
+	opened := &recordsFile{opener: o, chunk: c, file: f, mapping: m, rows: o.where.Selector(), ranges: c.Ranges}
+	opened.follow()
+	return opened, nil
+}
+
+// follow has the ranges of a remote file fetched. That begins long before a thread is free to decode them.
+func (f *recordsFile) follow() {
+	for _, r := range f.ranges {
+		f.file.Follow(record.Range(r))
+	}
 }
 
 // batchText is about how much text one batch is read from.
@@ -109,7 +118,6 @@ func (f *recordsFile) next(ctx context.Context) (*input.RowGroup, error) {
 			r := f.ranges[0]
 			f.ranges, f.index = f.ranges[1:], int(r.Offset)
 			in := f.opener.records
-			f.file.Follow(record.Range(r))
 			var err error
 			o := in.OptionsOf(f.chunk.Dialect)
 			o.Unread = in.Unread(f.mapping)

@@ -1,0 +1,48 @@
+package parquet
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/apache/arrow-go/v18/parquet/compress"
+
+	"github.com/sluice-engine/sluice/storage/vfs"
+)
+
+type keeping struct {
+	vfs.FS
+	footers *Footers
+}
+
+func (k keeping) Footers() *Footers { return k.footers }
+
+func TestTheSameFooterIsParsedOnce(t *testing.T) {
+	content := smallFile(t, compress.Codecs.Uncompressed)
+	path := filepath.Join(t.TempDir(), "a.parquet")
+	open := func(fsys vfs.FS) *File {
+		t.Helper()
+		if err := os.WriteFile(path, content, 0o666); err != nil {
+			t.Fatal(err)
+		}
+		f, err := Open(fsys, path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer f.Close()
+		return f
+	}
+	if small := (keeping{vfs.OS, NewFooters(100)}); open(small).meta == open(small).meta {
+		t.Error("a footer was kept beyond the limit")
+	}
+	fsys := keeping{vfs.OS, NewFooters(1 << 20)}
+	first := open(fsys)
+	if open(fsys).meta != first.meta {
+		t.Error("the footer was parsed again")
+	}
+	content[bytes.LastIndex(content, []byte(first.CreatedBy()))] = '#' // the size stays
+	if got := open(fsys).CreatedBy(); got != "#"+first.CreatedBy()[1:] {
+		t.Errorf("the writer of the changed file is %q, as in the old footer", got)
+	}
+}
