@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import Any
 
 from cluster import Cluster
-from measure import BenchError, ProcessFailed, Span, Usage, run_prepared, run_process
+from measure import BenchError, ProcessFailed, Span, Usage, run_call, run_prepared, run_process
 
 HERE = Path(__file__).resolve().parent
 
@@ -177,7 +177,7 @@ def python_command(script: str, plan: str, task: Task, python: str = sys.executa
 
 
 def run_peer(plan: str) -> Runner:
-    return lambda task: run_process(python_command("peers.py", plan, task), task.log, task.options.timeout)
+    return lambda task: run_call(python_command("peers.py", plan, task), task.log, task.options.timeout)
 
 
 def run_spark(plan: str) -> Runner:
@@ -190,8 +190,8 @@ def run_spark(plan: str) -> Runner:
 
 
 def run_daft(task: Task) -> Usage:
-    """Measured from start to exit, as the other libraries."""
-    return run_process(python_command("peers.py", "daft", task, DAFT_PYTHON), task.log, task.options.timeout)
+    """Only its call is timed, as for the other libraries."""
+    return run_call(python_command("peers.py", "daft", task, DAFT_PYTHON), task.log, task.options.timeout)
 
 
 def run_daft_on_ray(task: Task) -> Usage:

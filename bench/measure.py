@@ -1,8 +1,9 @@
 """Measures processes: wall time, CPU time and peak memory, as the kernel reports them.
 
-Two ways. A process that does one job and exits is measured whole, from start to exit
-(`run_process`). Processes that live longer than the job (a cluster, a JVM that is
-warm already) are measured between two moments, by their entries in /proc (`Span`).
+Three ways. A program that does one job and exits is measured whole, from start to exit
+(`run_process`). Of a library in Python only the call is timed (`run_call`). Processes that
+live longer than the job (a cluster, a JVM that is warm already) are measured between two
+moments, by their entries in /proc (`Span`).
 
 Only the standard library is used here and in everything that bench/run.py imports,
 so that the process that starts the others stays small: a child's peak memory is
@@ -12,6 +13,7 @@ never reported below that of its parent.
 from __future__ import annotations
 
 import contextlib
+import json
 import os
 import platform
 import resource
@@ -21,6 +23,7 @@ import subprocess
 import sys
 import threading
 import time
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -29,6 +32,8 @@ from pathlib import Path
 SAMPLE_SECONDS = 0.05
 # Looks between two searches for new children, which are dearer: all of /proc is read.
 SAMPLES_PER_SEARCH = 5
+# Begins the line in which a process prints the times of its call.
+CALL_TIMES = "times of the call: "
 
 
 class BenchError(Exception):
@@ -79,6 +84,29 @@ def run_process(arguments: list[str], log_path: Path, timeout: float) -> Usage:
         raise ProcessFailed(process.returncode, arguments, wall, log_path.read_text(errors="replace")[-2000:])
     # ru_maxrss is in KiB on Linux.
     return Usage(wall, usage.ru_utime + usage.ru_stime, usage.ru_maxrss * 1024 / 1e6)
+
+
+@contextlib.contextmanager
+def timed_call() -> Iterator[None]:
+    """Prints the wall and CPU time of a block for `run_call`. The CPU time includes all threads, and children that ended."""
+    def cpu() -> float:
+        usages = (resource.getrusage(who) for who in (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
+        return sum(usage.ru_utime + usage.ru_stime for usage in usages)
+
+    cpu_before, began = cpu(), time.perf_counter()
+    yield
+    print(f"\n{CALL_TIMES}{json.dumps([time.perf_counter() - began, cpu() - cpu_before])}", flush=True)
+
+
+def run_call(arguments: list[str], log_path: Path, timeout: float) -> Usage:
+    """Runs a script that imports a library and then calls it in a `timed_call`. The times are those of the call, without
+    the start of Python, the import and the exit. The memory is the peak of the process."""
+    whole = run_process(arguments, log_path, timeout)
+    lines = [line for line in log_path.read_text(errors="replace").splitlines() if line.startswith(CALL_TIMES)]
+    if len(lines) != 1:
+        raise BenchError(f"{shlex.join(arguments)} has timed {len(lines)} calls instead of one")
+    wall, cpu = json.loads(lines[0].removeprefix(CALL_TIMES))
+    return Usage(wall, cpu, whole.rss)
 
 
 class Span:

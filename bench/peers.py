@@ -8,9 +8,9 @@ directories; with `buckets` the column that is hashed into so many partitions) a
 `order` (the column that rows of a partition are sorted by, in the plans that sort).
 The key does not stay in the files where it is in the directory names.
 
-bench/run.py starts this script and measures the whole process, so starting Python
-and importing the library are part of the figure, as starting Sluice is of Sluice's.
-Only the JVM's start is left out, see `spark_rebalance`.
+bench/run.py starts this script and takes the time of the plan alone: a program that uses
+a library has started Python and imported it before. For the start of a JVM or of Ray,
+see `spark_write` and `daft_ray`.
 
 Every plan was chosen by trying what its documentation offers on the event data (2 M
 and 10 M rows); where two are best on different data, both are here.
@@ -18,6 +18,7 @@ and 10 M rows); where two are best on different data, both are here.
 
 from __future__ import annotations
 
+import importlib
 import json
 import os
 import sys
@@ -25,6 +26,8 @@ import tempfile
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+
+from measure import timed_call
 
 Plan = dict[str, Any]
 
@@ -98,15 +101,6 @@ def duckdb_order(job: Plan) -> None:
                        f"TO '{job['out']}/data.parquet' (FORMAT parquet, COMPRESSION {job['codec']})")
 
 
-def polars_import(job: Plan) -> Any:
-    # Read when the library is imported, not later.
-    os.environ["POLARS_MAX_THREADS"] = str(job["threads"])
-    os.environ["POLARS_TEMP_DIR"] = job["scratch"]
-    import polars
-
-    return polars
-
-
 def polars_write(polars: Any, frame: Any, job: Plan) -> None:
     key = polars.col(job["key"])
     if job["buckets"]:
@@ -119,27 +113,32 @@ def polars_write(polars: Any, frame: Any, job: Plan) -> None:
 def polars_sink(job: Plan) -> None:
     # What the documentation recommends, and the plan with the least memory: streaming from scan to sink.
     # Other chunk sizes and maintain_order=False do not make it faster.
-    polars = polars_import(job)
+    import polars
+
     polars_write(polars, polars.scan_parquet(f"{job['source']}/*.parquet"), job)
 
 
 def polars_rechunk(job: Plan) -> None:
     # One piece of memory per column before the sink: on data that fits well into memory 1.5 times
     # faster than streaming many small files, at a higher peak.
-    polars = polars_import(job)
+    import polars
+
     polars_write(polars, polars.scan_parquet(f"{job['source']}/*.parquet").collect().rechunk().lazy(), job)
 
 
 def polars_sorted(job: Plan) -> None:
     # The sink keeps the order of rows, so sorting by the column alone is enough; sorting by (key, column)
     # takes 40 % longer on 10 M rows, and partition_by with a sort of every part 20 % longer on 2 M.
-    polars = polars_import(job)
+    import polars
+
     polars_write(polars, polars.scan_parquet(f"{job['source']}/*.parquet").sort(job["order"]), job)
 
 
 def polars_order(job: Plan) -> None:
     """One sorted file."""
-    frame = polars_import(job).scan_parquet(f"{job['source']}/*.parquet").sort(job["order"])
+    import polars
+
+    frame = polars.scan_parquet(f"{job['source']}/*.parquet").sort(job["order"])
     frame.sink_parquet(f"{job['out']}/data.parquet", mkdir=True, compression=job["codec"])
 
 
@@ -208,11 +207,6 @@ def daft_write(job: Plan, tasks: int = 0) -> None:
     rows.write_parquet(job["out"], partition_cols=[job["key"]], compression=job["codec"])
 
 
-def daft_partition(job: Plan) -> None:
-    os.environ["DO_NOT_TRACK"] = "1"
-    daft_write(job)
-
-
 def daft_ray(job: Plan) -> None:
     """Three CPUs on loopback. The start of Ray's processes is not measured, nor that of Daft's: a cluster is there
     before the job."""
@@ -241,7 +235,8 @@ def daft_ray(job: Plan) -> None:
         ray.shutdown()
 
 
-PLANS = {
+# Plans that are one call of the library whose name they begin with.
+CALLS: dict[str, Callable[[Plan], None]] = {
     "duckdb": duckdb_partition,
     "duckdb-sorted": duckdb_sorted,
     "duckdb-text": duckdb_text,
@@ -251,15 +246,28 @@ PLANS = {
     "polars-sorted": polars_sorted,
     "polars-order": polars_order,
     "polars-avro": polars_avro,
+    "duckdb-query": duckdb_query,
+    "daft": daft_write,
+}
+# Plans that start other processes, and print `ready` and `done`.
+CLUSTERS: dict[str, Callable[[Plan], None]] = {
     "spark": spark_rebalance,
     "spark-cluster": spark_cluster,
-    "duckdb-query": duckdb_query,
     "spark-query": spark_query,
-    "daft": daft_partition,
     "daft-ray": daft_ray,
 }
 
 
+def main(plan: str, job: Plan) -> None:
+    if plan in CLUSTERS:
+        CLUSTERS[plan](job)
+        return
+    # The libraries read these when they are imported, not later.
+    os.environ |= {"POLARS_MAX_THREADS": str(job["threads"]), "POLARS_TEMP_DIR": job["scratch"], "DO_NOT_TRACK": "1"}
+    importlib.import_module(plan.partition("-")[0])
+    with timed_call():
+        CALLS[plan](job)
+
+
 if __name__ == "__main__":
-    plan, job = sys.argv[1:]
-    PLANS[plan](json.loads(job))
+    main(sys.argv[1], json.loads(sys.argv[2]))

@@ -1,7 +1,7 @@
 """Runs Sluice and its peers on the same jobs, pair by pair, and prints the ratios.
 
 A pair is one run of Sluice and, right after it, one of the peer: same files, same
-codec, same number of threads, whole processes from start to exit. What changes on
+codec, same number of threads; the whole process of Sluice, the call of a peer. What changes on
 the machine while the benchmark runs (clock, neighbours, disk) touches both halves
 of a pair, so the ratio within a pair is the figure to trust; the table of medians
 is for orientation. bench/README.md says what is and is not compared.

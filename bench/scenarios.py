@@ -39,7 +39,7 @@ def event_job(name: str, about: str, data: DataSet, polars_memory: float) -> Sce
     """The event job with both codecs. What is asked of memory depends on the size of the data."""
     memory = (Bar("rss", "duckdb", 3), Bar("rss", "polars", polars_memory))
     return Scenario(name, about, data, BY_TYPE, PARTITIONING, ("snappy", "zstd"),
-                    {"snappy": (Bar("wall", FASTEST, 2.5), *memory, SIZE), "zstd": (Bar("wall", FASTEST, 1.8), SIZE)})
+                    {"snappy": (Bar("wall", FASTEST, 2.1), *memory, SIZE), "zstd": (Bar("wall", FASTEST, 1.7), SIZE)})
 
 
 def snappy(name: str, about: str, data: DataSet, job: Job, pairs: tuple[Pair, ...], *bars: Bar | Limit) -> Scenario:
@@ -77,13 +77,14 @@ def polars_frame_job() -> Scenario:
     base, peer = "sluice-polars", "polars-sink"
     return snappy("dataframe-polars", "a DataFrame of Polars with random numbers, by day; memory is what the write adds",
                   DataSet("floats", 5_000_000, 8), Job(partition_by="day"), ((base, peer),),
-                  Bar("wall", peer, 1.3, base=base), Bar("cpu", peer, 1.3, base=base), Limit("rss", base, 734))
+                  Bar("wall", peer, 1, base=base), Bar("cpu", peer, 1, base=base), Limit("rss", base, 734))
 
 
 def sort_job() -> Scenario:
     """A sort of the whole data, fused and staged. Only DuckDB keeps a limit of memory, too."""
-    bases = ("sluice", "sluice-staged")
-    bars = [bar for base in bases for bar in (Bar("wall", "duckdb-order", 1.5, base=base), Limit("rss", base, 1074))]
+    bases = {"sluice": 2.1, "sluice-staged": 1.5}
+    bars = [bar for base, at_least in bases.items()
+            for bar in (Bar("wall", "duckdb-order", at_least, base=base), Limit("rss", base, 1074))]
     return snappy("sort", "a global sort of random bytes", DataSet("noise", 20_000_000, 20),
                   Job(range_by="k", sort_within="k", memory="1GiB"),
                   tuple((base, peer) for base in bases for peer in ("duckdb-order", "polars-order")), *bars)
@@ -91,9 +92,8 @@ def sort_job() -> Scenario:
 
 def large_sort_job() -> Scenario:
     """20 GB: more than the page cache holds. A pair takes minutes, so only one is compared."""
-    small = sort_job()
-    return replace(small, name="sort-large", data=DataSet("noise", 180_000_000, 180), pairs=against("duckdb-order"),
-                   bars={"snappy": tuple(bar for bar in small.bars["snappy"] if bar.base == "sluice")})
+    return replace(sort_job(), name="sort-large", data=DataSet("noise", 180_000_000, 180), pairs=against("duckdb-order"),
+                   bars={"snappy": (Bar("wall", "duckdb-order", 1.5), Limit("rss", "sluice", 1074))})
 
 
 def query_job(name: str, about: str, data: DataSet, sql: str, other: DataSet | None = None) -> Scenario:
