@@ -51,7 +51,14 @@ var crashCases = []crashCase{
 // TestCrashAtEveryAction stops a publication at every file system call, from the claim to the last deletion, in every
 // mode and layout. The next job there, or gc, must restore the old output or complete the new one, with no other files.
 // After a crash that led to the new output, later crashes must never lead to the old one.
-func TestCrashAtEveryAction(t *testing.T) {
+func TestCrashAtEveryAction(t *testing.T) { crashAtEveryAction(t, vfs.OS) }
+
+// TestCrashAtEveryActionOnMacOS has the calls with which macOS makes many directories durable.
+//
+//sluice:part gate
+func TestCrashAtEveryActionOnMacOS(t *testing.T) { crashAtEveryAction(t, vfs.SimulatedMac(nil)) }
+
+func crashAtEveryAction(t *testing.T, fsys vfs.FS) {
 	for _, c := range crashCases {
 		for _, inside := range []bool{false, true} {
 			name := string(c.mode)
@@ -66,7 +73,7 @@ func TestCrashAtEveryAction(t *testing.T) {
 				dir := memoryDir(t)
 				committed := false
 				for failAt := int64(0); ; failAt++ {
-					got, fired := crashAt(t, dir, c, inside, failAt)
+					got, fired := crashAt(t, fsys, dir, c, inside, failAt)
 					if got != c.before && got != c.after {
 						t.Fatalf("crash at %d: old and new files together, or other files:\n%s", failAt, got)
 					}
@@ -87,7 +94,7 @@ func TestCrashAtEveryAction(t *testing.T) {
 }
 
 // crashAt publishes, stops at one call, runs the next job or gc, and returns the tree after it.
-func crashAt(t *testing.T, dir string, c crashCase, inside bool, failAt int64) (got string, fired bool) {
+func crashAt(t *testing.T, fsys vfs.FS, dir string, c crashCase, inside bool, failAt int64) (got string, fired bool) {
 	parent := filepath.Join(dir, "lake")
 	out := filepath.Join(parent, "mart")
 	if err := os.Mkdir(parent, 0o777); err != nil {
@@ -96,7 +103,7 @@ func crashAt(t *testing.T, dir string, c crashCase, inside bool, failAt int64) (
 	if c.seeded {
 		seed(t, out)
 	}
-	crash := &vfs.FaultFS{FS: vfs.OS, FailAt: failAt, Crash: true}
+	crash := &vfs.FaultFS{FS: fsys, FailAt: failAt, Crash: true}
 	w := &world{t: t, fs: crash, out: out, job: "j1", inside: inside}
 	err := w.prepare(c.mode)
 	if err == nil {

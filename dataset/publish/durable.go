@@ -11,6 +11,7 @@ import (
 // names collects new names below a directory and makes them durable.
 type names struct {
 	fs      vfs.FS
+	root    string
 	dirs    map[string]bool // the directories with new names; nil if the barrier makes them durable
 	barrier vfs.Barrier     // nil if the file system has none, or if durability is not requested
 }
@@ -18,7 +19,7 @@ type names struct {
 // newNames must be called before the first name is created. If forget is set, the content of the files is not made
 // durable.
 func newNames(fsys vfs.FS, root string, forget bool) (*names, error) {
-	n := &names{fs: fsys, dirs: map[string]bool{root: true}}
+	n := &names{fs: fsys, root: root, dirs: map[string]bool{root: true}}
 	if forget {
 		return n, nil
 	}
@@ -43,7 +44,7 @@ func (n *names) add(path string) {
 	for dir := filepath.Dir(path); !n.dirs[dir]; dir = filepath.Dir(dir) {
 		n.dirs[dir] = true
 	}
-	if n.barrier != nil && len(n.dirs) > before && n.barrier.Faster(int64(len(n.dirs))) {
+	if n.barrier != nil && n.barrier.Whole() && len(n.dirs) > before && n.barrier.Faster(int64(len(n.dirs))) {
 		n.dirs = nil
 	}
 }
@@ -53,12 +54,14 @@ func (n *names) sync() error {
 	if n.dirs == nil {
 		return n.barrier.Sync()
 	}
-	var g parallel.Group
-	g.SetLimit(atOnce)
-	for dir := range n.dirs {
-		g.Go(func() error { return n.fs.SyncDir(dir) })
-	}
-	return g.Wait()
+	return vfs.SyncDirs(n.fs, n.root, func(syncDir func(string) error) error {
+		var g parallel.Group
+		g.SetLimit(atOnce)
+		for dir := range n.dirs {
+			g.Go(func() error { return syncDir(dir) })
+		}
+		return g.Wait()
+	})
 }
 
 func (n *names) close() error {

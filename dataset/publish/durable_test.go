@@ -3,10 +3,13 @@ package publish
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -38,6 +41,8 @@ func (s *syncs) OpenBarrier(string) (vfs.Barrier, error) {
 
 type barrier struct{ s *syncs }
 
+func (b barrier) Add(string) error    { return nil }
+func (b barrier) Whole() bool         { return true }
 func (b barrier) Sync() error         { b.s.all++; return nil }
 func (b barrier) Faster(n int64) bool { return n > manyDirs }
 func (b barrier) Close() error        { return nil }
@@ -72,4 +77,64 @@ func TestNamesAreMadeDurable(t *testing.T) {
 				c.partitions, c.unsupported, c.forget, len(s.dirs), s.all, c.dirs, c.all)
 		}
 	}
+}
+
+// TestOnMacOSNamesAreDurableBeforeTheCommit follows each directory that gets a new file: from the rename, to the drive,
+// and out of its cache. The number of flushes must not grow with the directories.
+func TestOnMacOSNamesAreDurableBeforeTheCommit(t *testing.T) {
+	for _, noFsync := range []bool{false, true} {
+		few, many := flushesOfPublish(t, 2, noFsync), flushesOfPublish(t, manyDirs, noFsync)
+		if few != many {
+			t.Errorf("without fsync %v: %d flushes for 2 directories and %d for %d, want as many", noFsync, few, many, manyDirs)
+		}
+	}
+}
+
+// flushesOfPublish publishes a file in each of some directories, and returns how often the drive was flushed.
+func flushesOfPublish(t *testing.T, partitions int, noFsync bool) (flushes int) {
+	w := &world{t: t, out: filepath.Join(memoryDir(t), "mart"), job: "j1", files: map[string]string{}}
+	for i := range partitions {
+		w.files[fmt.Sprintf("a=1/b=%d/part-0.parquet", i)] = "x"
+	}
+	var mu sync.Mutex
+	state := map[string]vfs.Call{} // the last call that concerns a directory with new names
+	committed := func() bool {
+		_, err := os.Stat(placesOf(vfs.OS, w.args.Conf).commit())
+		return err == nil
+	}
+	w.fs = vfs.SimulatedMac(func(call vfs.Call, names ...string) error {
+		mu.Lock()
+		defer mu.Unlock()
+		switch {
+		case call == vfs.CallRename && strings.HasSuffix(names[1], ".parquet"):
+			dir := filepath.Dir(names[1])
+			state[dir], state[filepath.Dir(dir)] = call, call
+		case call == vfs.CallSyncToDrive && state[names[0]] == vfs.CallRename:
+			state[names[0]] = call
+		case call == vfs.CallFlushDrive, call == vfs.CallSyncDir:
+			flushes++
+			for dir := range state {
+				if state[dir] == vfs.CallSyncToDrive && !committed() {
+					state[dir] = vfs.CallFlushDrive
+				}
+			}
+		}
+		return nil
+	})
+	if err := w.prepare(model.ModeError); err != nil {
+		t.Fatal(err)
+	}
+	w.args.ExpectedRows, w.args.Conf.Spec.NoFsync = int64(partitions), noFsync
+	if err := w.publish(); err != nil {
+		t.Fatal(err)
+	}
+	if len(state) != partitions+1 {
+		t.Errorf("%d directories got new names, want %d", len(state), partitions+1)
+	}
+	for dir, last := range state {
+		if last != vfs.CallFlushDrive {
+			t.Errorf("%s is not durable at the commit: its last call is %q", dir, last)
+		}
+	}
+	return flushes
 }

@@ -18,6 +18,8 @@ func (volatile) OpenBarrier(string) (vfs.Barrier, error) { return noBarrier{}, n
 
 type noBarrier struct{}
 
+func (noBarrier) Add(string) error    { return nil }
+func (noBarrier) Whole() bool         { return true }
 func (noBarrier) Sync() error         { return nil }
 func (noBarrier) Faster(n int64) bool { return n > 20 }
 func (noBarrier) Close() error        { return nil }

@@ -52,7 +52,9 @@ func (w *Writer) keep(f vfs.File, staged model.StagedFile) {
 		case w.waits(staged.Bytes):
 			staged.From = 0
 			vfs.WriteBack(f, 0, staged.Bytes)
-			err = w.syncEarly(staged.Bytes)
+			if err = w.barrier.Add(staged.Staged); err == nil {
+				err = w.syncEarly(staged.Bytes)
+			}
 		default:
 			if err = f.Sync(); large {
 				vfs.Uncache(f, staged.Bytes-footerBytes)
@@ -72,9 +74,9 @@ func (w *Writer) keep(f vfs.File, staged model.StagedFile) {
 const earlyBytes = 8 << 20
 
 // syncEarly syncs the small files that exist if their total size is large. A disk with a cache may not write anything
-// before a sync, and the attempt would wait for all of it at the end.
+// before a sync, and the attempt would wait for all of it at the end. Other barriers than whole ones write in Add.
 func (w *Writer) syncEarly(bytes int64) error {
-	if w.unsynced.Add(bytes) < earlyBytes || !w.syncing.TryLock() {
+	if !w.barrier.Whole() || w.unsynced.Add(bytes) < earlyBytes || !w.syncing.TryLock() {
 		return nil
 	}
 	defer w.syncing.Unlock()

@@ -3,6 +3,7 @@ package sink
 import (
 	"errors"
 	"fmt"
+	"math"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -83,6 +84,10 @@ func (b lazyBarrier) Sync() error {
 	return err
 }
 
+func (b lazyBarrier) Add(string) error { return nil }
+
+func (b lazyBarrier) Whole() bool { return true }
+
 func (b lazyBarrier) Faster(int64) bool { return !b.d.busy }
 
 func (b lazyBarrier) Close() error { return nil }
@@ -148,6 +153,72 @@ func TestManySmallFilesAreMadeDurableTogether(t *testing.T) {
 				t.Errorf("%d files in the manifest, reported %d with %d rows", n, out.Files, out.Rows)
 			}
 		})
+	}
+}
+
+// TestOnMacOSTheDriveIsFlushedOnce requires that each small file reaches the drive after its last write, and that the
+// cache of the drive is flushed after that and before the manifest is synced.
+func TestOnMacOSTheDriveIsFlushedOnce(t *testing.T) {
+	const files = 100
+	broken := errors.New("the disk is gone")
+	for _, failing := range []vfs.Call{"", vfs.CallSyncToDrive, vfs.CallFlushDrive} {
+		var mu sync.Mutex
+		last := map[string]string{} // operation of each staged file
+		flushes, singly := 0, 0
+		record := func(op, name string) {
+			mu.Lock()
+			defer mu.Unlock()
+			switch {
+			case op == string(vfs.CallFlushDrive):
+				flushes++
+				for name := range last {
+					last[name] = strings.Replace(last[name], string(vfs.CallSyncToDrive), "sync", 1)
+				}
+			case op == "sync" && strings.HasSuffix(name, ".manifest.tmp"):
+				for name, op := range last {
+					if op != "sync" {
+						t.Errorf("the manifest is synced before %s, whose last operation is %q", name, op)
+					}
+				}
+			case strings.HasSuffix(name, ".manifest.tmp"):
+			case op == "sync":
+				singly++
+				last[name] = op
+			case op == "write", op == string(vfs.CallSyncToDrive):
+				last[name] = op
+			}
+		}
+		conf := testConfig(t)
+		conf.Threads = 2
+		conf.FS = &vfs.FaultFS{FailAt: math.MaxInt64, Before: record,
+			FS: vfs.SimulatedMac(func(call vfs.Call, names ...string) error {
+				if call == failing {
+					return broken
+				}
+				record(string(call), names[0])
+				return nil
+			})}
+		w, err := New(conf)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := Piece{Piece: piece(t, conf.Schema, block.Options{Codec: page.Snappy}, 0, 3, 5)}
+		for i := 0; err == nil && i < files; i++ {
+			err = w.Append(model.PartitionKey{Bucket: uint32(i), Path: fmt.Sprint("k=", i)}, p)
+		}
+		if err == nil {
+			_, err = w.Close()
+		}
+		if failing == "" && (err != nil || len(last) != files || flushes != 1 || singly >= files/3) {
+			t.Errorf("%v, %d files, %d flushes and %d files synced separately; want %d files and one flush for most of them",
+				err, len(last), flushes, singly, files)
+		}
+		if failing != "" && !errors.Is(err, broken) {
+			t.Errorf("the %s fails: got %v, want its error", failing, err)
+		}
+		if err := w.Abort(); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 

@@ -159,6 +159,11 @@ type barrier struct {
 	dir string
 }
 
+func (b barrier) Add(name string) error {
+	defer b.fs.begin("syncing", name).End()
+	return b.Barrier.Add(name)
+}
+
 func (b barrier) Sync() error {
 	defer b.fs.calls.Begin("syncing", b.dir, b.fs.written.Load()).End()
 	return b.Barrier.Sync()

@@ -15,7 +15,7 @@ import (
 // since the directory was opened.
 type barrier struct{ dir *os.File }
 
-func (osFS) OpenBarrier(dir string) (Barrier, error) {
+func (osFS) openBarrier(dir string) (Barrier, error) {
 	d, err := os.Open(dir)
 	if err != nil {
 		return nil, err
@@ -52,6 +52,10 @@ func tellsErrors(d *os.File) error {
 	return nil
 }
 
+func (barrier) Add(string) error { return nil }
+
+func (barrier) Whole() bool { return true }
+
 func (b barrier) Sync() error {
 	if err := unix.Syncfs(int(b.dir.Fd())); err != nil {
 		return &os.PathError{Op: "syncfs", Path: b.dir.Name(), Err: err}
@@ -64,8 +68,6 @@ const (
 	manySyncs = 1000
 	// syncBytes is approximately what a disk writes during the sync of one more file.
 	syncBytes = 1 << 20
-	// For fewer files the data of other writers is not checked.
-	fewSyncs = 32
 )
 
 func (b barrier) Faster(n int64) bool {

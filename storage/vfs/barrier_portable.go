@@ -1,10 +1,7 @@
-//go:build portable || !linux
+//go:build portable || !(linux || darwin)
 
 package vfs
 
-import "io/fs"
-
-// OpenBarrier fails, because only syncfs of Linux waits for a whole file system and reports its errors.
-func (osFS) OpenBarrier(dir string) (Barrier, error) {
-	return nil, &fs.PathError{Op: "sync the file system of", Path: dir, Err: errUnsupported}
-}
+// openBarrier returns the barrier of macOS, so that the tests with the tag portable run it. On other systems the fsync
+// of each file makes it durable already.
+func (o osFS) openBarrier(dir string) (Barrier, error) { return o.openDrive(dir) }

@@ -152,6 +152,8 @@ type faultBarrier struct {
 	dir string
 }
 
+func (b faultBarrier) Add(name string) error { return b.fs.do("add", name, b.Barrier.Add) }
+
 func (b faultBarrier) Sync() error {
 	if err := b.fs.step("syncfs", b.dir); err != nil {
 		return err

@@ -25,6 +25,8 @@ const (
 	CallLink         Call = "link"
 	CallRemove       Call = "remove"
 	CallSyncDir      Call = "fsync of a directory"
+	CallSyncToDrive  Call = "fsync that ends in the cache of the drive"
+	CallFlushDrive   Call = "flush of the cache of the drive"
 	CallLock         Call = "flock"
 	CallLockReadOnly Call = "flock of a file that is open for reading"
 	CallSetAccess    Call = "chmod, chown, setxattr"
@@ -36,9 +38,15 @@ type Answer func(call Call, names ...string) error
 
 // Simulated returns the file system of the operating system with the errors of another kind of file system: a network
 // file system, one of a container, one in user space. Tests use it.
-func Simulated(answer Answer) FS { return osFS{answer} }
+func Simulated(answer Answer) FS { return osFS{answer: answer} }
 
-type osFS struct{ answer Answer }
+// SimulatedMac is Simulated with the Barrier of macOS on every system. answer may be nil.
+func SimulatedMac(answer Answer) FS { return osFS{answer: answer, mac: true} }
+
+type osFS struct {
+	answer Answer
+	mac    bool
+}
 
 func (o osFS) ask(call Call, names ...string) error {
 	if o.answer == nil {
@@ -168,8 +176,13 @@ func unsupported(err error) bool {
 	return errors.Is(err, errUnsupported) || errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ENOTTY)
 }
 
-// SyncDir ignores file systems that cannot sync directories: SMB and file systems in user space return one of several
-// errors, and there is no alternative call.
+func (o osFS) OpenBarrier(dir string) (Barrier, error) {
+	if o.mac {
+		return o.openDrive(dir)
+	}
+	return o.openBarrier(dir)
+}
+
 func (o osFS) SyncDir(name string) (err error) {
 	d, err := os.Open(name)
 	if errors.Is(err, fs.ErrPermission) {
@@ -182,6 +195,12 @@ func (o osFS) SyncDir(name string) (err error) {
 	if err = o.ask(CallSyncDir, name); err == nil {
 		err = d.Sync()
 	}
+	return ofDirSync(err)
+}
+
+// ofDirSync returns the error of the sync of a directory, or nil if the file system cannot sync directories: SMB and
+// file systems in user space return one of several errors, and there is no alternative call.
+func ofDirSync(err error) error {
 	if unsupported(err) || errors.Is(err, unix.EBADF) || errors.Is(err, fs.ErrPermission) {
 		return nil
 	}

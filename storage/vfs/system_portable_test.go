@@ -12,9 +12,11 @@ func TestPortableFilesImitateNoGuarantee(t *testing.T) {
 	if err := OS.Exchange(a, b); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("exchange: %v, want ErrUnsupported", err)
 	}
-	if _, err := OS.OpenBarrier(a); !errors.Is(err, errors.ErrUnsupported) {
-		t.Errorf("barrier: %v, want ErrUnsupported", err)
+	barrier, err := OS.OpenBarrier(a)
+	if err != nil || barrier.Whole() {
+		t.Fatalf("barrier: %v, want one that syncs each file", err)
 	}
+	defer barrier.Close()
 	if medium, path := MediumOf(a), RealPath(a); medium != UnknownMedium || path != "" {
 		t.Errorf("medium %d and path %q, want both to be unknown", medium, path)
 	}

@@ -73,15 +73,43 @@ type FS interface {
 	OpenBarrier(dir string) (Barrier, error)
 }
 
-// Barrier makes many small files durable with one call.
+// Barrier makes many small files and directories durable together. Its methods may be called concurrently.
 type Barrier interface {
-	// Sync makes all data durable that any process has written to the file system since the barrier was opened, including
-	// names and the data of closed files. It reports writes that failed in the background.
+	// Add includes a file or a directory in the next Sync. It must be called after the last change, and before a written
+	// file is closed. By itself it makes nothing durable.
+	Add(name string) error
+	// Sync makes the data of the added files durable, and the entries of the added directories. It reports writes that
+	// failed in the background.
 	Sync() error
-	// Faster reports whether Sync is currently faster than one call for each of n files or directories. Sync also waits
-	// for the data of other processes.
+	// Whole reports whether Sync also writes and waits for everything else in the file system, added or not.
+	Whole() bool
+	// Faster reports whether Sync is currently faster than one call for each of n files or directories.
 	Faster(n int64) bool
 	Close() error
+}
+
+// fewSyncs is the number of files below which no barrier is faster. Files that are synced separately can be used by an
+// attempt that continues after a crash.
+const fewSyncs = 32
+
+// SyncDirs makes the entries of several directories in the file system of root durable, and writes no other data. each
+// must call syncDir for every directory, which it may do concurrently. The errors of syncDir are those of FS.SyncDir.
+func SyncDirs(fsys FS, root string, each func(syncDir func(name string) error) error) (err error) {
+	b, err := fsys.OpenBarrier(root)
+	if errors.Is(err, errors.ErrUnsupported) || errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist) {
+		return each(fsys.SyncDir)
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, b.Close()) }()
+	if b.Whole() {
+		return each(fsys.SyncDir)
+	}
+	if err := each(b.Add); err != nil {
+		return err
+	}
+	return b.Sync()
 }
 
 // WriteBytes is the recommended size of a write that combines many small pieces. Smaller writes cost more in system

@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // localStaging implements staging on a disk.
@@ -56,12 +57,14 @@ func (l localStaging) Place(ctx context.Context, files []model.StagedFile) error
 		}
 	}
 	dirs := slices.Collect(maps.Keys(changed))
-	return parallel.Each(ctx, atOnce, len(dirs), func(i int) error {
-		err := fsys.SyncDir(dirs[i])
-		if dirs[i] == filepath.Dir(l.out) && errors.Is(err, fs.ErrPermission) {
-			return nil // the job has created nothing in a directory that it may not open
-		}
-		return lostIfMissing(err)
+	return vfs.SyncDirs(fsys, l.out, func(syncDir func(string) error) error {
+		return parallel.Each(ctx, atOnce, len(dirs), func(i int) error {
+			err := syncDir(dirs[i])
+			if dirs[i] == filepath.Dir(l.out) && errors.Is(err, fs.ErrPermission) {
+				return nil // the job has created nothing in a directory that it may not open
+			}
+			return lostIfMissing(err)
+		})
 	})
 }
 
