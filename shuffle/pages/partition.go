@@ -139,6 +139,9 @@ func (p Partition) ClosedRows() (n int64) {
 	return n
 }
 
+// Rows is the number of rows in closed pieces and in the open chunks.
+func (p Partition) Rows() int64 { return p.ClosedRows() + p.s.leaves[0].parts[p.id].open.Rows() }
+
 // Recount makes the next piece end after the full number of rows, although the last one ended early. No slices may
 // begin at the cuts of this partition; see Rules.AnyCut.
 func (p Partition) Recount() {

@@ -2,6 +2,7 @@ package sink
 
 import (
 	"errors"
+	"sync"
 
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
@@ -41,11 +42,12 @@ func (w *Writer) waits(bytes int64) bool {
 
 // keep syncs a finished file, closes it and adds it to the manifest, in the background. Until then the file keeps the
 // place for writers that its assembler had.
-func (w *Writer) keep(f vfs.File, staged model.StagedFile) {
+func (w *Writer) keep(f vfs.File, sending *sync.WaitGroup, staged model.StagedFile) {
 	large := w.finished.Add(staged.Bytes) > cachedBytes
 	w.syncs.Go(func() (err error) {
 		defer func() { <-w.writers }()
 		defer parallel.Recover(&err)
+		sending.Wait()
 		switch {
 		case w.cfg.Conf.Spec.NoFsync:
 			staged.From = 0 // no attempt can continue after it

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"path/filepath"
+	"sync"
 
 	"github.com/apache/arrow-go/v18/parquet/metadata"
 
@@ -49,6 +50,8 @@ type outFile struct {
 	forget bool
 	// uncached reports that the attempt had written cachedBytes when it began the file.
 	uncached bool
+	// sending is the goroutine that passes a row group to the disk.
+	sending sync.WaitGroup
 
 	records record.Writer // for other formats
 	metrics *fileMetrics  // for a table
@@ -145,11 +148,21 @@ func (o *outFile) writeGroup(chunks []block.Chunk, rows int64, filters map[strin
 	if err := o.buf.Flush(); err != nil {
 		return err
 	}
-	vfs.WriteBack(o.f, start, o.pos-start)
-	if o.uncached || o.pos > cachedBytes {
-		vfs.Uncache(o.f, start)
-	}
+	o.send(start)
 	return nil
+}
+
+// send passes the bytes from start on to the disk, in the background: the call waits while the queue of the disk is
+// full. Only one row group of a file is sent at a time, so a slow disk still slows down the writer.
+func (o *outFile) send(start int64) {
+	f, end := o.f, o.pos
+	o.sending.Wait()
+	o.sending.Go(func() {
+		vfs.WriteBack(f, start, end-start)
+		if o.uncached || end > cachedBytes {
+			vfs.Uncache(f, start)
+		}
+	})
 }
 
 // finish writes the end of the file and passes it on to be synced and added to the manifest; Close waits for that. The
@@ -168,7 +181,7 @@ func (o *outFile) finish(w *Writer) (model.StagedFile, error) {
 	w.bufs.Put(o.buf)
 	staged := model.StagedFile{Staged: o.path, Final: o.final, Rows: o.rows, Bytes: o.pos, From: o.from,
 		Table: o.metrics.finish(), Slot: o.slot}
-	w.keep(o.f, staged)
+	w.keep(o.f, &o.sending, staged)
 	o.f, o.buf = nil, nil
 	return staged, nil
 }
@@ -203,6 +216,7 @@ func (c counted) Write(b []byte) (int, error) {
 func (o *outFile) abort() error {
 	var err error
 	o.dropRecords()
+	o.sending.Wait()
 	if o.f != nil {
 		err = o.f.Close()
 		o.f = nil

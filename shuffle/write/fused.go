@@ -77,6 +77,7 @@ type fused struct {
 	mu       sync.Mutex                 // guards ended during mapping
 	ended    map[uint32]*sink.Partition // partitions that seem to be complete, and have no open file
 	sealed   map[uint32]int64           // memory that each sealed partition has used
+	due      []dueGroups                // written during the next run
 	spills   int
 	mergers  mergers             // of partitions whose pieces overlap
 	merging  chan struct{}       // has one element for each large merge that runs
@@ -104,6 +105,10 @@ func (d *fused) takeOver(key model.PartitionKey) (int64, error) { return d.w.Tak
 
 func (d *fused) freeMemory(ctx context.Context) error {
 	defer d.shrink()
+	d.dropWritten()
+	if d.overlaps() {
+		return d.postponeFullGroups()
+	}
 	if err := d.passFullGroups(ctx); err != nil {
 		return err
 	}
@@ -137,14 +142,23 @@ func (d *fused) writePartition(id uint32, b *block.Piece) error {
 
 // passFullGroups passes every full row group to the sink.
 func (d *fused) passFullGroups(ctx context.Context) error {
-	var ready []uint32
+	return d.passPieces(ctx, d.withFullGroups(), d.takes, nil)
+}
+
+// withFullGroups returns the partitions that can write a full row group, and gives each an open file.
+func (d *fused) withFullGroups() (ready []uint32) {
 	for _, id := range d.pages.Partitions() {
-		if d.sealed[id] == 0 && !d.pages.Partition(id).Overlaps() && d.fillsGroup(id, 0, d.writing[id]) && d.openFile(id) {
+		inOrder := d.sealed[id] == 0 && !d.pages.Partition(id).Overlaps()
+		if inOrder && d.fillsGroup(d.writing[id], d.pieceSizes(id)) && d.openFile(id) {
 			ready = append(ready, id)
 		}
 	}
-	return d.passPieces(ctx, ready,
-		func(p *sink.Partition, id uint32, piece int) bool { return p.Bytes() > 0 || d.fillsGroup(id, piece, p) }, nil)
+	return ready
+}
+
+// takes reports whether the first of some pieces is passed to the sink during mapping.
+func (d *fused) takes(p *sink.Partition, sizes []int64) bool {
+	return p.Bytes() > 0 || d.fillsGroup(p, sizes)
 }
 
 // openFile gives a partition an open file, unless there are too many. It reports whether the partition has one.
@@ -184,7 +198,7 @@ func (d *fused) writeSmallGroups(ctx context.Context) error {
 	if err := d.pages.Close(ctx, ids); err != nil {
 		return err
 	}
-	err := d.passPieces(ctx, ids, func(*sink.Partition, uint32, int) bool { return true }, (*sink.Partition).EndGroup)
+	err := d.passPieces(ctx, ids, func(*sink.Partition, []int64) bool { return true }, (*sink.Partition).EndGroup)
 	for _, id := range ids {
 		d.pages.Partition(id).Recount()
 	}
@@ -194,7 +208,7 @@ func (d *fused) writeSmallGroups(ctx context.Context) error {
 // passPieces passes the pieces of the ready partitions to the sink, in order, as long as takes accepts them. end, if
 // not nil, is called after the last piece of a partition.
 func (d *fused) passPieces(ctx context.Context, ready []uint32,
-	takes func(p *sink.Partition, id uint32, piece int) bool, end func(*sink.Partition) error) error {
+	takes func(p *sink.Partition, sizes []int64) bool, end func(*sink.Partition) error) error {
 	if len(ready) == 0 {
 		return nil
 	}
@@ -208,7 +222,7 @@ func (d *fused) passPieces(ctx context.Context, ready []uint32,
 		p := d.writing[id]
 		p.Share(crew)
 		defer p.Share(nil)
-		for n := d.pages.Partition(id).NumPieces(); taken[i] < n && takes(p, id, taken[i]); taken[i]++ {
+		for sizes := d.pieceSizes(id); taken[i] < len(sizes) && takes(p, sizes[taken[i]:]); taken[i]++ {
 			if err := d.append(ctx, p, id, taken[i], new(int64)); err != nil {
 				return err
 			}
@@ -227,20 +241,27 @@ func (d *fused) passPieces(ctx context.Context, ready []uint32,
 	return nil
 }
 
-// fillsGroup reports whether the pieces of a partition, beginning with piece from, fill a row group together with those
-// that the sink has. It applies the rule of the sink: a row group closes at the cut nearest to its target size.
-func (d *fused) fillsGroup(id uint32, from int, p *sink.Partition) bool {
+// pieceSizes returns the sizes of the closed pieces of a partition.
+func (d *fused) pieceSizes(id uint32) []int64 {
+	held := d.pages.Partition(id)
+	sizes := make([]int64, held.NumPieces())
+	for i := range sizes {
+		sizes[i] = held.PieceSize(i)
+	}
+	return sizes
+}
+
+// fillsGroup reports whether pieces of some sizes fill a row group together with those that the sink has. It applies
+// the rule of the sink: a row group closes at the cut nearest to its target size.
+func (d *fused) fillsGroup(p *sink.Partition, sizes []int64) bool {
 	size, last := int64(0), int64(0)
 	if p != nil {
 		size = p.Bytes()
 	}
-	held := d.pages.Partition(id)
-	n := held.NumPieces()
-	for i := from; i < n; i++ {
-		last = held.PieceSize(i)
+	for _, last = range sizes {
 		size += last
 	}
-	return from < n && size+last/2 >= d.Conf.RowGroupBytes
+	return len(sizes) > 0 && size+last/2 >= d.Conf.RowGroupBytes
 }
 
 // append passes a piece of the page store to the sink. Its pages are shared, not copied. left is the number of
@@ -372,15 +393,18 @@ func (d *fused) concurrentWriters(ids []uint32) int {
 	return int(min(int64(d.Threads), max(room/(2*each), 1)))
 }
 
-// finish completes every partition, in the order of the keys. It removes the scratch files before the output is
-// complete.
+// finish completes every partition. It removes the scratch files before the output is complete.
 func (d *fused) finish(ctx context.Context) (err error) {
+	d.dropWritten()
 	if err := d.makeRoomForMerges(ctx); err != nil {
 		return err
 	}
 	d.Meter.Enter(resources.Writing)
 	ids := d.remaining()
 	sortByKey(ids, d.key)
+	if len(d.sealed) == 0 { // segments are read in the order of their keys
+		d.sortLargestFirst(ids)
+	}
 	spillReader := d.newSpills()
 	// While the partitions of one group are written, the pages of the next group are closed.
 	var group, next []uint32
@@ -401,6 +425,14 @@ func (d *fused) finish(ctx context.Context) (err error) {
 		group = next
 	}
 	return d.removeScratch(spillReader, err)
+}
+
+// sortLargestFirst sorts partitions by their rows in the page store. Large partitions have many finished pages and few
+// open ones. So the disk gets most bytes early, and writes them while the pages of small partitions are closed.
+func (d *fused) sortLargestFirst(ids []uint32) {
+	slices.SortStableFunc(ids, func(a, b uint32) int {
+		return cmp.Compare(d.pages.Partition(b).Rows(), d.pages.Partition(a).Rows())
+	})
 }
 
 // removeScratch removes the scratch files, after all rows were written or writing has failed with err.

@@ -40,7 +40,12 @@ func (m *mapper) gather(ctx context.Context, r *run) error {
 	leaves := m.heaviestFirst(r)
 	whole := m.wholePartitions(r)
 	progress := m.progress(r, len(leaves)+len(whole))
-	err := parallel.EachCrew(ctx, m.Threads, len(leaves)+len(whole), func(i int, crew *parallel.Crew) error {
+	due := m.numDue()
+	err := parallel.EachCrew(ctx, m.Threads, due+len(leaves)+len(whole), func(unit int, crew *parallel.Crew) error {
+		if unit < due { // first, so that the leaves use the memory that writing releases
+			return m.files.writeDue(ctx, unit, crew)
+		}
+		i := unit - due
 		var err error
 		if i < len(leaves) {
 			u := leafUnit{mapper: m, leaf: leaves[i], batches: r.batches, sorted: r.sorted, lowMemory: lowMemory, crew: crew}
@@ -113,6 +118,14 @@ func (m *mapper) skipWrittenRows(r *run) error {
 
 // resumes reports whether an earlier attempt has left output files.
 func (m *mapper) resumes() bool { return m.files != nil && m.files.resumes() }
+
+// numDue is the number of partitions whose full row groups are written during the run.
+func (m *mapper) numDue() int {
+	if m.files == nil {
+		return 0
+	}
+	return m.files.numDue()
+}
 
 // leafUnit processes one leaf of a run.
 type leafUnit struct {

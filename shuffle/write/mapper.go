@@ -35,6 +35,10 @@ type outputFiles interface {
 	// writePartition writes a row group that seems to be a whole partition, and takes ownership of b. Several
 	// goroutines may call it at the same time.
 	writePartition(id uint32, b *block.Piece) error
+	// numDue is the number of partitions whose full row groups are written while a run is gathered. writeDue writes those
+	// of one partition. Several goroutines may call it at the same time.
+	numDue() int
+	writeDue(ctx context.Context, i int, crew *parallel.Crew) error
 }
 
 // mapper reads the rows of an attempt and gathers them in the page store.
