@@ -17,6 +17,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
 
+	"github.com/sluice-engine/sluice/columns/page/fastzstd"
+	"github.com/sluice-engine/sluice/columns/page/lz"
 	"github.com/sluice-engine/sluice/columns/page/snappy"
 )
 
@@ -81,6 +83,9 @@ func (c Codec) Compress(dst, src []byte, level int) ([]byte, error) {
 	case Snappy:
 		return CompressSnappy(dst, nil, src, false), nil
 	case Zstd:
+		if isFastZstd(len(src), level) {
+			return appendFastZstd(dst, src, true), nil
+		}
 		return zstdEncoders[min(max(level, 1), MaxLevel)-1]().EncodeAll(src, dst), nil
 	case Gzip:
 		return gzipCompress(dst, src)
@@ -203,6 +208,29 @@ func (c Codec) decompressInto(dst, src []byte) error {
 
 // MaxLevel is the highest level of a codec.
 const MaxLevel = 3
+
+// isFastZstd reports whether package fastzstd compresses a page, which takes little more than half the library's time.
+// The library has the higher levels, and compresses pages of several blocks.
+func isFastZstd(size, level int) bool { return level <= 1 && size <= fastzstd.MaxBytes }
+
+// zstdCoder is the memory of appendFastZstd.
+type zstdCoder struct {
+	finder  lz.Finder
+	encoder fastzstd.Encoder
+}
+
+var zstdCoders = sync.Pool{New: func() any { return new(zstdCoder) }}
+
+// appendFastZstd appends a frame with src. Without a search, all bytes are literals.
+func appendFastZstd(dst, src []byte, search bool) []byte {
+	c := zstdCoders.Get().(*zstdCoder) //nolint:errcheck // the pool holds nothing else
+	defer zstdCoders.Put(c)
+	var matches []lz.Match
+	if search {
+		matches = c.finder.Find(src)
+	}
+	return c.encoder.AppendFrame(dst, src, matches)
+}
 
 // zstdEncoders (by level) and zstdDecoder are shared: EncodeAll and DecodeAll may be called concurrently and use as
 // many states as there are processors. The fastest level is the default: on event data the next level takes 1.6 times

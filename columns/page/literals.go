@@ -1,18 +1,10 @@
 package page
 
-import (
-	"encoding/binary"
-	"sync"
+import "encoding/binary"
 
-	"github.com/klauspost/compress/huff0"
-)
-
-// Sizes of the pages for which CompressArrays considers a frame without matches. Smaller ones have too few probes, and
-// larger ones need more than one block of zstd.
-const (
-	minLiteralBytes = 8 << 10
-	maxLiteralBytes = 128 << 10
-)
+// minLiteralBytes is the least size of a page for which CompressArrays considers a frame without matches. Smaller ones
+// have too few probes.
+const minLiteralBytes = 8 << 10
 
 // minLiteralValue is the least mean size of the values of such a page, with their lengths. The lengths of shorter
 // values are matches that are worth finding.
@@ -20,13 +12,11 @@ const minLiteralValue = 24
 
 // CompressArrays is Compress for a page with a number of byte arrays in PLAIN form. Random texts, such as UUIDs and
 // hashes, shrink almost only by entropy coding. At the fastest level of zstd they are compressed without a search for
-// matches, which takes less than a third of the time. Pages of UUIDs are then up to 5 % larger.
+// matches, which takes less than half the time. Pages of UUIDs are then up to 5 % larger.
 func (c Codec) CompressArrays(dst, src []byte, values, level int) ([]byte, error) {
-	suitable := len(src) >= max(minLiteralBytes, values*minLiteralValue) && len(src) <= maxLiteralBytes
-	if c == Zstd && level <= 1 && suitable && !repeats(src) {
-		if frame, ok := appendLiteralFrame(dst, src); ok {
-			return frame, nil
-		}
+	suitable := c == Zstd && isFastZstd(len(src), level) && len(src) >= max(minLiteralBytes, values*minLiteralValue)
+	if suitable && !repeats(src) {
+		return appendFastZstd(dst, src, false), nil
 	}
 	return c.Compress(dst, src, level)
 }
@@ -69,33 +59,8 @@ func repeats(src []byte) bool {
 	return false
 }
 
-var huffmanCoders = sync.Pool{New: func() any { return &huff0.Scratch{Reuse: huff0.ReusePolicyNone} }}
-
-// The parts of a zstd frame with one compressed block that has only literals; see RFC 8878, section 3.1.1.
+// Parts of the header of a zstd frame; see RFC 8878, section 3.1.1.
 const (
-	zstdMagic           = 0xfd2fb528
-	singleSegment32     = 0xa0     // frame header: the window is the content, whose size has four bytes
-	lastCompressedBlock = 1 | 2<<1 // block header, before the size
-	fourStreams18       = 2 | 3<<2 // header of literals: Huffman coding in four streams, two sizes of 18 bits
-	literalsHeaderBytes = 5
-	noSequences         = 0
+	zstdMagic       = 0xfd2fb528
+	singleSegment32 = 0xa0 // the window is the content, whose size has four bytes
 )
-
-// appendLiteralFrame appends a zstd frame that has src as Huffman-coded literals. ok is false if src does not shrink.
-func appendLiteralFrame(dst, src []byte) (frame []byte, ok bool) {
-	s := huffmanCoders.Get().(*huff0.Scratch) //nolint:errcheck // the pool holds nothing else
-	defer huffmanCoders.Put(s)
-	coded, _, err := huff0.Compress4X(src, s)
-	block := literalsHeaderBytes + len(coded) + 1
-	if err != nil || block >= len(src) {
-		return nil, false
-	}
-	le := binary.LittleEndian
-	var head [8]byte
-	dst = le.AppendUint32(append(le.AppendUint32(dst, zstdMagic), singleSegment32), uint32(len(src)))
-	le.PutUint64(head[:], lastCompressedBlock|uint64(block)<<3)
-	dst = append(dst, head[:3]...)
-	le.PutUint64(head[:], fourStreams18|uint64(len(src))<<4|uint64(len(coded))<<22)
-	dst = append(append(dst, head[:literalsHeaderBytes]...), coded...)
-	return append(dst, noSequences), true
-}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/sluice-engine/sluice/columns/page/fastzstd"
 )
 
 // arraysPage returns about size bytes of values in PLAIN form, and their number.
@@ -47,7 +49,7 @@ func TestArraysWithoutRepeatsSkipTheSearchForMatches(t *testing.T) {
 			return string(b)
 		}, false},
 	} {
-		for _, size := range []int{100, minLiteralBytes + 4100, 50_000, maxLiteralBytes, 2 * maxLiteralBytes} {
+		for _, size := range []int{100, minLiteralBytes + 4100, 50_000, fastzstd.MaxBytes, 2 * fastzstd.MaxBytes} {
 			src, n := arraysPage(size, c.value)
 			got, err := Zstd.CompressArrays([]byte("head"), src, n, 0)
 			if err != nil {

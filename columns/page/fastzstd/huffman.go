@@ -1,0 +1,260 @@
+package fastzstd
+
+import (
+	"encoding/binary"
+	"math/bits"
+	"slices"
+)
+
+// maxCodeBits limits the length of a Huffman code (4.2.1).
+const maxCodeBits = 11
+
+// huffman is the Huffman code of the literals of one block.
+type huffman struct {
+	counts  [256]uint32
+	codes   [256]code
+	weights [256]uint8 // 0 for a byte that does not occur; the longest codes have 1, and each bit less adds one
+	highest int        // the highest byte that occurs
+	table   table      // for the weights
+}
+
+// code is the bits of a byte. The assembly depends on the fields.
+type code struct{ value, length uint16 }
+
+// count counts the bytes of literals, and returns how many different ones there are. It reads eight at a time and has
+// four tables, so that an increment does not wait for the previous one.
+func (h *huffman) count(literals []byte) (used int) {
+	var t [4][256]uint32
+	for ; len(literals) >= 8; literals = literals[8:] {
+		low, high := binary.LittleEndian.Uint32(literals), binary.LittleEndian.Uint32(literals[4:])
+		t[0][byte(low)]++
+		t[1][byte(low>>8)]++
+		t[2][byte(low>>16)]++
+		t[3][low>>24]++
+		t[0][byte(high)]++
+		t[1][byte(high>>8)]++
+		t[2][byte(high>>16)]++
+		t[3][high>>24]++
+	}
+	for _, b := range literals {
+		t[0][b]++
+	}
+	for b := range h.counts {
+		h.counts[b] = t[0][b] + t[1][b] + t[2][b] + t[3][b]
+		if h.counts[b] > 0 {
+			used++
+			h.highest = b
+		}
+	}
+	return used
+}
+
+// nearlyRandom reports whether two of n counted literals are equal less often than with 7.5 random bits. No code then
+// saves half a bit for each.
+func (h *huffman) nearlyRandom(n int) bool {
+	const values = 181 // of 7.5 bits
+	pairs := 0
+	for _, count := range h.counts {
+		pairs += int(count) * (int(count) - 1)
+	}
+	return pairs*values < n*(n-1)
+}
+
+// build makes the code for the counts of at least two bytes, and returns the size of the coded literals.
+func (h *huffman) build() (size int) {
+	var room [256]uint32
+	leaves := room[:0] // each count with its byte, ascending
+	for b, n := range h.counts[:h.highest+1] {
+		if n > 0 {
+			leaves = append(leaves, n<<8|uint32(b))
+		}
+	}
+	slices.Sort(leaves)
+	numCodes := codeLengths(leaves)
+	longest := maxCodeBits
+	for numCodes[longest] == 0 {
+		longest--
+	}
+	// Longer codes have the lower values, and codes of one length are in the order of their bytes (4.2.1.3).
+	var next [maxCodeBits + 1]uint16
+	clear(h.weights[:])
+	value := 0
+	for length := longest; length > 0; length-- {
+		for _, leaf := range leaves[:numCodes[length]] {
+			h.weights[byte(leaf)] = uint8(longest + 1 - length)
+			size += int(leaf>>8) * length
+		}
+		leaves = leaves[numCodes[length]:]
+		next[length] = uint16(value)
+		value = (value + numCodes[length]) / 2
+	}
+	for b, weight := range h.weights[:h.highest+1] {
+		if weight > 0 {
+			length := longest + 1 - int(weight)
+			h.codes[b] = code{value: next[length], length: uint16(length)}
+			next[length]++
+		}
+	}
+	return size / 8
+}
+
+// codeLengths returns how many codes have each length, for ascending counts. The codes use all sequences of bits.
+func codeLengths(leaves []uint32) (numCodes [maxCodeBits + 1]int) {
+	// Huffman's algorithm with two queues: nodes are numbered after the leaves, and are made in ascending order.
+	var counts [2 * 256]uint32
+	var parents, depths [2 * 256]uint16
+	n := len(leaves)
+	for i, leaf := range leaves {
+		counts[i] = leaf >> 8
+	}
+	leaf, node := 0, n
+	for made := n; made < 2*n-1; made++ {
+		for range 2 {
+			least := node
+			if leaf < n && (node == made || counts[leaf] <= counts[node]) {
+				least = leaf
+				leaf++
+			} else {
+				node++
+			}
+			counts[made] += counts[least]
+			parents[least] = uint16(made)
+		}
+	}
+	excess := -1 << maxCodeBits // how far the codes exceed all sequences, in units of a longest code
+	for i := 2*n - 3; i >= 0; i-- {
+		depths[i] = depths[parents[i]] + 1
+		if i < n {
+			length := min(depths[i], maxCodeBits)
+			numCodes[length]++
+			excess += 1 << (maxCodeBits - length)
+		}
+	}
+	// Codes that were too long need room. Each step makes one of them the sibling of the longest shorter code.
+	for ; excess > 0; excess-- {
+		length := maxCodeBits - 1
+		for numCodes[length] == 0 {
+			length--
+		}
+		numCodes[length]--
+		numCodes[length+1] += 2
+		numCodes[maxCodeBits]--
+	}
+	return numCodes
+}
+
+// The forms of the weights (4.2.1.1).
+const (
+	maxListedWeights = 128 // that can be listed with four bits each
+	maxCodedWeights  = 127 // bytes of weights that are coded with finite state entropy
+	maxWeightsLog    = 6
+)
+
+// appendWeights appends the description of the code, in the shorter form. A decoder computes the last weight. ok is
+// false if neither form can hold the weights.
+func (h *huffman) appendWeights(dst []byte) (_ []byte, ok bool) {
+	weights, start := h.weights[:h.highest], len(dst)
+	dst = h.appendCodedWeights(append(dst, 0), weights)
+	size := len(dst) - start - 1
+	canList := len(weights) <= maxListedWeights
+	if size > 0 && size <= maxCodedWeights && (!canList || size < len(weights)/2) {
+		dst[start] = byte(size)
+		return dst, true
+	}
+	dst = dst[:start]
+	if !canList {
+		return dst, false
+	}
+	dst = append(dst, byte(maxCodedWeights+len(weights)))
+	for pair := range slices.Chunk(weights, 2) {
+		b := pair[0] << 4
+		if len(pair) == 2 {
+			b |= pair[1]
+		}
+		dst = append(dst, b)
+	}
+	return dst, true
+}
+
+// appendCodedWeights appends a table and the weights, for which two states take turns (4.2.1.2). It appends nothing if
+// all weights are equal.
+func (h *huffman) appendCodedWeights(dst, weights []byte) []byte {
+	var counts [maxSymbols]uint32
+	for _, weight := range weights {
+		counts[weight]++
+	}
+	if int(counts[weights[0]]) == len(weights) {
+		return dst
+	}
+	var room [maxCodeBits + 1]int
+	shares := room[:slices.Max(weights)+1]
+	log := min(max(bits.Len(uint(len(weights)))-2, minLog), maxWeightsLog)
+	divide(shares, &counts, len(weights), 1<<log)
+	t := &h.table
+	t.build(offsetField, shares, log) // the field only selects the extra bits, which are not used
+	dst = slices.Grow(appendDescription(dst, shares, log), len(weights)+16)
+	w := stream{buf: dst[:cap(dst)], size: len(dst)}
+	last := len(weights) - 1
+	w.states[last%2], w.states[(last-1)%2] = t.firstState(weights[last]), t.firstState(weights[last-1])
+	for i := last - 2; i >= 0; i-- {
+		w.putSymbol(i%2, t, uint32(weights[i]))
+		w.flush()
+	}
+	w.put(w.states[1], t.log)
+	w.put(w.states[0], t.log)
+	w.put(1, 1) // marks the end
+	return w.close()
+}
+
+// appendStreams appends four streams, each with a quarter of the literals, after the sizes of the first three.
+func (h *huffman) appendStreams(dst, literals []byte, assembly bool) []byte {
+	sizes, quarter := len(dst), (len(literals)+3)/4
+	dst = appendNumber(dst, 0, 3*2)
+	for i := range 3 {
+		start := len(dst)
+		dst = h.appendStream(dst, literals[i*quarter:(i+1)*quarter], assembly)
+		binary.LittleEndian.PutUint16(dst[sizes+2*i:], uint16(len(dst)-start)) // at most 44 KiB
+	}
+	return h.appendStream(dst, literals[3*quarter:], assembly)
+}
+
+// group is how many literals are coded between two calls of stream.flush.
+const group = 4
+
+// appendStream appends the codes of literals, the last one first (4.2.2).
+func (h *huffman) appendStream(dst, literals []byte, assembly bool) []byte {
+	dst = slices.Grow(dst, len(literals)*maxCodeBits/8+16)
+	w := stream{buf: dst[:cap(dst)], size: len(dst)}
+	whole := len(literals) / (2 * group) * (2 * group)
+	for _, b := range slices.Backward(literals[whole:]) {
+		w.put(uint32(h.codes[b].value), uint8(h.codes[b].length))
+		w.flush()
+	}
+	if assembly {
+		putCodesWide(&w, literals[:whole], &h.codes)
+	} else {
+		w.putCodes(literals[:whole], &h.codes)
+	}
+	w.put(1, 1) // marks the end
+	return w.close()
+}
+
+// putCodes writes the codes of whole groups of literals, the last one first.
+func (w *stream) putCodes(literals []byte, codes *[256]code) {
+	pending, n := w.pending, w.numPending
+	size := w.size
+	for end := len(literals); end >= group; end -= group {
+		four := binary.LittleEndian.Uint32(literals[end-group : end])
+		a, b := codes[four>>24], codes[byte(four>>16)]
+		c, d := codes[byte(four>>8)], codes[byte(four)]
+		first, second := uint64(a.value)|uint64(b.value)<<(a.length&63), uint64(c.value)|uint64(d.value)<<(c.length&63)
+		pending |= (first | second<<((a.length+b.length)&63)) << (n & 63)
+		n += uint64(a.length + b.length + c.length + d.length)
+		binary.LittleEndian.PutUint64(w.buf[size:], pending)
+		size += int(n / 8)
+		pending >>= n & 56
+		n %= 8
+	}
+	w.pending, w.numPending = pending, n
+	w.size = size
+}
