@@ -64,7 +64,7 @@ func TestArraysWithoutRepeatsSkipTheSearchForMatches(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if limit := len(full) * 106 / 100; len(frame) > limit {
+			if limit := len(zstdEncoders[0]().EncodeAll(src, nil)) * 106 / 100; len(frame) > limit {
 				t.Errorf("%s, %d bytes: the frame has %d bytes, want at most %d", name, size, len(frame), limit)
 			}
 			if literals := !bytes.Equal(frame, full); size == 50_000 && literals != c.literals {
