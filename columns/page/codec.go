@@ -210,8 +210,13 @@ func (c Codec) decompressInto(dst, src []byte) error {
 const MaxLevel = 3
 
 // isFastZstd reports whether package fastzstd compresses a page, which takes little more than half the library's time.
-// The library has the higher levels, and compresses pages of several blocks.
-func isFastZstd(size, level int) bool { return level <= 1 && size <= fastzstd.MaxBytes }
+// The library has the higher levels, and compresses small pages and those of several blocks.
+func isFastZstd(size, level int) bool {
+	return level <= 1 && size >= minFastZstd && size <= fastzstd.MaxBytes
+}
+
+// minFastZstd is the size from which it hardly matters that package lz begins no match in the last 32 bytes.
+const minFastZstd = 2 << 10
 
 // zstdCoder is the memory of appendFastZstd.
 type zstdCoder struct {
