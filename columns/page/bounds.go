@@ -95,7 +95,9 @@ func MinMax(o Order, width int, vals []byte) (lo, hi []byte, nans int) {
 	case orderDecimal:
 		lo, hi = minMaxFunc(width, vals, compareDecimal)
 	default:
-		lo, hi = minMaxBytes(width, vals)
+		if !allLong(width, vals) {
+			lo, hi = minMaxBytes(width, vals)
+		}
 	}
 	if lo == nil || len(lo) > MaxBoundBytes || len(hi) > MaxBoundBytes {
 		return nil, nil, 0
@@ -161,18 +163,38 @@ func minMaxNumbers[T uint16 | uint32 | uint64](o Order, vals []byte, inf T) (lo,
 // long as compressing them.
 const longSample = 32
 
-// minMaxBytes compares byte by byte. The first eight bytes decide most comparisons.
-func minMaxBytes(width int, vals []byte) (lo, hi []byte) {
-	if allLong(width, vals) {
-		return nil, nil
+// PrefixBytes is the length of Prefixes. It determines the bounds that tables record by default: those of Delta have 32
+// characters of up to four bytes.
+const PrefixBytes = 132
+
+// Prefixes are the first PrefixBytes of the least and of the greatest value of a page that has no bounds.
+type Prefixes struct{ Min, Max []byte }
+
+// PrefixesOf returns the prefixes of values as in MinMax; nil unless they are byte arrays in the order of their bytes.
+func PrefixesOf(o Order, width int, vals []byte) *Prefixes {
+	if o != orderBytes || width > 0 || len(vals) == 0 {
+		return nil
 	}
+	lo, hi := minMaxBytes(width, vals)
+	lo, hi = pair(lo[:min(len(lo), PrefixBytes)], hi[:min(len(hi), PrefixBytes)])
+	return &Prefixes{Min: lo, Max: hi}
+}
+
+// minMaxBytes compares byte by byte. The eight bytes after those with which all values begin, as URLs do, decide most
+// comparisons.
+func minMaxBytes(width int, vals []byte) (lo, hi []byte) {
 	lo, vals = nextPlain(width, vals)
 	hi = lo
-	loKey, hiKey := prefix(lo), prefix(lo)
+	common := lo[:min(max(len(lo)-8, 0), MaxBoundBytes)]
+	loKey, hiKey := prefix(lo[len(common):]), prefix(lo[len(common):])
 	for len(vals) > 0 {
 		var v []byte
 		v, vals = nextPlain(width, vals)
-		k := prefix(v)
+		for len(common) > 0 && !bytes.HasPrefix(v, common) {
+			common = common[:len(common)-1]
+			loKey, hiKey = prefix(lo[len(common):]), prefix(hi[len(common):])
+		}
+		k := prefix(v[len(common):])
 		switch {
 		case k < loKey || (k == loKey && bytes.Compare(v, lo) < 0):
 			lo, loKey = v, k

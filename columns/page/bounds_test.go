@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math/rand/v2"
+	"slices"
 	"testing"
 )
 
@@ -64,5 +65,24 @@ func TestBoundsOfNumbers(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestBoundsOfTextsThatBeginAlike(t *testing.T) {
+	rng := rand.New(rand.NewPCG(8, 9))
+	for range 2000 {
+		var vals []byte
+		texts := make([]string, 1+rng.IntN(6))
+		for i := range texts {
+			text := make([]byte, rng.IntN(30))
+			for range min(rng.IntN(3), len(text)) {
+				text[rng.IntN(len(text))] = byte(rng.IntN(3))
+			}
+			texts[i] = string(text)
+			vals = append(binary.LittleEndian.AppendUint32(vals, uint32(len(text))), text...)
+		}
+		if lo, hi, _ := MinMax(orderBytes, 0, vals); string(lo) != slices.Min(texts) || string(hi) != slices.Max(texts) {
+			t.Fatalf("%q have the bounds %q and %q", texts, lo, hi)
+		}
 	}
 }

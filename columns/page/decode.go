@@ -40,6 +40,7 @@ type Decoder struct {
 	parts   parts
 	long    long
 	cursors cursors
+	seen    seen
 }
 
 // Quirks are errors that some writers made in every page.
@@ -110,13 +111,16 @@ func (d *Decoder) Dictionary(h *Header, stored []byte) error {
 		if len(v.Data) < h.NumValues*d.width {
 			return corruptf("%d bytes for a dictionary of %d values of %d bytes", len(v.Data), h.NumValues, d.width)
 		}
+		d.seen.record(v.Data, h.NumValues*d.width)
 		v.Data = v.Data[:h.NumValues*d.width]
 	} else {
 		v.Pos = slices.Grow(v.Pos, max(h.NumValues, 1))
 		pos := v.Pos[:h.NumValues]
-		if _, err := places(pos, nil, 0, v.Data, base); err != nil {
+		end, err := places(pos, nil, 0, v.Data, base)
+		if err != nil {
 			return err
 		}
+		d.seen.record(v.Data[base:], end-base)
 		v.Pos = pos
 	}
 	if h.NumValues == 0 {
@@ -258,6 +262,12 @@ func (d *Decoder) roomForLevels(h *Header, stored []byte, v *vector.Vector) (rep
 func (d *Decoder) decompress(dst *[]byte, h *Header, stored []byte) error {
 	if d.codec == None && h.Uncompressed != len(stored) {
 		return corruptf("an uncompressed page claims %d bytes but has %d", h.Uncompressed, len(stored))
+	}
+	if d.seen.wanted && d.codec == Snappy {
+		if standardSnappy(dst, stored, h.Uncompressed) {
+			return nil
+		}
+		d.seen.extended = true
 	}
 	out, err := d.codec.Decompress(*dst, stored, h.Uncompressed)
 	if err == nil {
@@ -465,7 +475,8 @@ func (d *Decoder) plain(p *open, v *vector.Vector) error {
 		vals := &v.Values
 		at := len(vals.Pos)
 		vals.Pos = slices.Grow(vals.Pos, p.n)[:at+p.n]
-		_, err := places(vals.Pos[at:], p.def, d.maxDef, vals.Data, p.place)
+		end, err := places(vals.Pos[at:], p.def, d.maxDef, vals.Data, p.place)
+		d.seen.record(p.values, end-p.place)
 		return err
 	case d.boolean:
 		d.uncode(v)
@@ -480,6 +491,7 @@ func (d *Decoder) plain(p *open, v *vector.Vector) error {
 	if uint64(len(p.values)) < uint64(p.present)*uint64(d.width) {
 		return corruptf("%d bytes for %d values of %d bytes", len(p.values), p.present, d.width)
 	}
+	d.seen.record(p.values, p.present*d.width)
 	if p.place >= 0 {
 		v.Values.Data = v.Values.Data[:p.place+p.n*d.width]
 		return nil

@@ -35,6 +35,7 @@ type LeafReader struct {
 
 	places []pagePlace // of the pages in buf; see Park
 	parked parked
+	copier *page.Copier // during NextCopying; otherwise nil
 }
 
 // ReadLeaf opens column chunk leaf of row group rg in a new reader.
@@ -96,6 +97,17 @@ func (r *LeafReader) Next(maxRows int) (*vector.Vector, error) {
 	return &r.views[r.turn], nil
 }
 
+// NextCopying is Next for a leaf that is not repeated. c, which may be nil, copies the pages that are decoded, and is
+// closed. They can have later rows than the result.
+func (r *LeafReader) NextCopying(maxRows int, c *page.Copier) (*vector.Vector, error) {
+	if c != nil {
+		defer c.Close()
+	}
+	r.copier = c
+	defer func() { r.copier = nil }()
+	return r.Next(maxRows)
+}
+
 func (r *LeafReader) next(maxRows int) (err error) {
 	defer inputerr.RecoverInto(&err, "decoding the column")
 	if maxRows <= 0 {
@@ -142,6 +154,11 @@ func (r *LeafReader) decodeFlat(n int) error {
 			return fmt.Errorf("it ends %d rows before its row group, which has %d", missing, r.file.groups[r.rg].Rows)
 		}
 		if err := r.page(missing); err != nil {
+			return err
+		}
+	}
+	for r.copier.Undecided() && r.hasMore() && r.src.seen < r.copier.To {
+		if err := r.page(stepSlots); err != nil {
 			return err
 		}
 	}
@@ -198,9 +215,9 @@ func (r *LeafReader) page(n int) error {
 			return err
 		}
 		if h.Type == page.Dictionary {
-			err = r.dec.Dictionary(&h, body)
+			err = r.copier.Dictionary(&r.dec, &h, body, r.src.hasAll())
 		} else {
-			err = r.dec.Begin(&h, body, &r.buf, n)
+			err = r.copier.Begin(&r.dec, &h, body, &r.buf, n, r.src.seen-int64(h.NumValues))
 		}
 	}
 	if err != nil {

@@ -74,6 +74,9 @@ func (s *pageSource) rest() {
 	}
 }
 
+// hasAll reports whether the window has the end of the chunk. Its bytes then stay in their place.
+func (s *pageSource) hasAll() bool { return s.base+int64(s.to) == s.end }
+
 // left returns the number of level entries in the pages that were not read yet.
 func (s *pageSource) left() int64 { return s.values - s.seen }
 
@@ -176,7 +179,7 @@ func (s *pageSource) need(n int) error {
 
 // atMost fills the window with the next n bytes, or with the rest of the chunk if that is shorter.
 func (s *pageSource) atMost(n int) error {
-	if s.to-s.from >= n || s.base+int64(s.to) == s.end {
+	if s.to-s.from >= n || s.hasAll() {
 		return nil
 	}
 	// The unread part moves to the start of the window, or of a larger window if needed.

@@ -13,6 +13,7 @@ import (
 	"errors"
 	"slices"
 
+	google "github.com/golang/snappy"
 	"github.com/klauspost/compress/snappy"
 )
 
@@ -30,6 +31,18 @@ func Decode(dst, src []byte) error {
 	}
 	_, err := snappy.Decode(dst, src) // returns the reason, or decodes an extension of the format
 	return err
+}
+
+// DecodeStandard is Decode without the extension. It reports whether the block is valid and fills dst.
+func DecodeStandard(dst, src []byte) bool {
+	if n, err := google.DecodedLen(src); err != nil || n != len(dst) {
+		return false
+	}
+	if fast {
+		return decode(dst, src)
+	}
+	_, err := google.Decode(dst, src)
+	return err == nil
 }
 
 func decode(dst, src []byte) bool {
