@@ -52,6 +52,8 @@ type Page struct {
 	// Loose bounds are lost if the page is encoded again or stored in a file.
 	Min, Max []byte
 	Loose    bool
+	// Prefixes may be set if the values are too long for Min and Max. Pieces do not store them.
+	Prefixes *page.Prefixes
 	// NaNs is counted in the pages of floating point leaves that an Encoder has made.
 	NaNs page.NaNs
 	// Shared reports that Bytes belong to Buffers of the chunk, or to another chunk.

@@ -78,8 +78,12 @@ func (e *Encoder) gatherRepeatedCodes(o *Open, rows []uint32) {
 	o.vals = e.roomForCodes(o, slots*w)
 	dst := o.vals[at : at+slots*w+w]
 	k := 0
-	for _, r := range rows {
-		from, to := starts[r], starts[r+1]
+	for i := 0; i < len(rows); i++ {
+		from := starts[rows[i]]
+		for i+1 < len(rows) && rows[i+1] == rows[i]+1 { // consecutive rows are copied together
+			i++
+		}
+		to := starts[rows[i]+1]
 		o.rep = append(o.rep, v.Rep[from:to]...)
 		var def []uint8
 		if e.maxDef > 0 {

@@ -65,6 +65,8 @@ type Encoder struct {
 	verdict  verdict     // about compression of PLAIN pages
 	coded    verdict     // about compression of dictionaries and codes
 	numCoded int         // open chunks that hold codes
+	trial    trial       // for copied pages
+	prefixes bool        // see KeepPrefixes
 
 	// raw and stored are the total sizes of the closed PLAIN pages, before encoding and in the file.
 	raw, stored int64
@@ -169,6 +171,7 @@ func (e *Encoder) reset() {
 	e.stored = 0
 	e.verdict = untried
 	e.coded = untried
+	e.trial = trial{}
 	e.batch.mapped = 0
 }
 

@@ -27,7 +27,8 @@ var measurers = sync.Pool{New: func() any { return new(measurer) }}
 
 // Measure calls visit for each data page of a chunk that has a value. The bytes of Measured are valid until visit
 // returns. It uses the statistics of a page if they are complete, so they must be those of an Encoder or of Restate.
-func Measure(leaf *schema.Column, c *Chunk, visit func(Measured)) error {
+// With prefixes, the first page.PrefixBytes of a value may stand for it.
+func Measure(leaf *schema.Column, c *Chunk, prefixes bool, visit func(Measured)) error {
 	m := measurers.Get().(*measurer) //nolint:errcheck // the pool holds nothing else
 	defer measurers.Put(m)
 	floating := page.OrderOf(leaf).Floating()
@@ -41,6 +42,9 @@ func Measure(leaf *schema.Column, c *Chunk, visit func(Measured)) error {
 			continue
 		case p.Min != nil && p.Max != nil && !p.Loose && !mayHaveNaNs:
 			visit(Measured{Min: p.Min, Max: p.Max})
+			continue
+		case p.Prefixes != nil && prefixes:
+			visit(Measured{Min: p.Prefixes.Min, Max: p.Prefixes.Max})
 			continue
 		case !begun:
 			begun = true

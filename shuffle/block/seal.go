@@ -49,12 +49,16 @@ func (e *Encoder) sealPlain(o *Open, codec page.Codec) error {
 		return fmt.Errorf("column %s: a row has %d bytes and %d entries, more than a page may hold (%d and %d)",
 			e.leaf.Path(), raw, r.levels, page.MaxBytes, page.MaxLevels)
 	}
-	if e.crew != nil && (codec == page.None || e.verdict != untried) && e.sealLater(o, r, codec) {
+	isTrial := codec != page.None && (e.verdict == untried || e.trial.again)
+	if e.crew != nil && !isTrial && e.sealLater(o, r, codec) {
 		return nil
 	}
 	p, b, err := e.plainPage(e.workspace(), &r, codec)
 	if err != nil {
 		return err
+	}
+	if isTrial {
+		e.trial.record(&p, b.size())
 	}
 	if codec != page.None && e.verdict == untried && b.size() >= judgeBytes {
 		e.verdict = compress
@@ -99,13 +103,16 @@ func (e *Encoder) plainPage(s *workspace, r *rawPage, codec page.Codec) (Page, b
 	p := Page{Rows: r.rows, Levels: r.levels, Nulls: r.levels - r.numValues, Encoding: parquet.Encodings.Plain}
 	p.NaNs.Counted = e.order.Floating()
 	p.Min, p.Max, p.NaNs.Count = page.MinMax(e.order, e.width, r.vals)
+	if p.Min == nil && e.prefixes {
+		p.Prefixes = page.PrefixesOf(e.order, e.width, r.vals)
+	}
 	levels := e.levelRange(s.body[:0], r, 0, r.levels, r.numValues)
 	b := body{levels, r.vals}
 	switch {
 	case e.boolean:
 		b = body{values: page.AppendBools(levels, r.vals)}
 		s.body = b.values[:0]
-	case e.o.Delta && (e.leaf.PhysicalType() == parquet.Types.Int32 || e.leaf.PhysicalType() == parquet.Types.Int64):
+	case e.usesDelta():
 		packed := page.AppendDelta(levels, r.vals, e.width)
 		s.body = packed[:0]
 		if len(packed) < b.size() {

@@ -59,6 +59,9 @@ func (r Rows) Append(o *Open, rows []uint32) error {
 	return r.e.appendRows(o, rows)
 }
 
+// All returns the indices of all rows.
+func (r Rows) All() []uint32 { return r.e.workspace().everything(r.e.batch.v.Rows) }
+
 // AppendAll copies all rows to an open chunk.
 func (r Rows) AppendAll(o *Open) error {
 	if r.number != r.e.batches {

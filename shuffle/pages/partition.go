@@ -10,6 +10,7 @@ const (
 	openSize     = 208
 	chunkSize    = 160
 	pageInfoSize = 192
+	prefixesSize = 336
 )
 
 // MaxPartitions returns how many partitions can have chunks of their own in an attempt with this budget, if the output
@@ -32,6 +33,9 @@ func chunkMemory(c *block.Chunk) int64 {
 	for i := range c.Pages {
 		if !c.Pages[i].Shared {
 			n += int64(cap(c.Pages[i].Bytes))
+		}
+		if c.Pages[i].Prefixes != nil {
+			n += prefixesSize
 		}
 	}
 	for _, buf := range c.Buffers {

@@ -45,7 +45,8 @@ func (m *leafMetrics) add(c *block.Chunk) error {
 		m.sum.NaNs += int64(nans.Count)
 		return nil
 	}
-	return block.Measure(m.leaf, c, func(p block.Measured) {
+	prefixes := m.mode.Length > 0 && m.mode.Length < page.PrefixBytes/utf8.UTFMax
+	return block.Measure(m.leaf, c, prefixes, func(p block.Measured) {
 		m.sum.NaNs += int64(p.NaNs)
 		if p.Min == nil || !m.mode.Bounds {
 			return

@@ -23,6 +23,10 @@ const bundleShare = 32
 
 // groupRun groups the rows of a run by partition, bundle by bundle.
 func (m *mapper) groupRun(ctx context.Context, r *run) error {
+	if m.copying {
+		groupWhole(r.batches)
+		return nil
+	}
 	var bundles [][]batch
 	for rest := r.batches; len(rest) > 0; {
 		n := m.bundled(rest)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/shuffle/block"
@@ -137,12 +138,14 @@ type leafUnit struct {
 	crew      *parallel.Crew
 	ahead     map[int]*decoded // batches that are being decoded in advance
 	own       decoded          // the last batch that was not decoded in advance
+	copied    []page.Copied    // of the decoded batches, until they are appended
 }
 
 // decoded is a batch of a leaf.
 type decoded struct {
 	reader *leafReader    // owns vec
 	vec    *vector.Vector // the values
+	copied []page.Copied  // pages that begin in the batch, or after it
 	err    error
 	done   chan struct{} // closed when another goroutine has decoded the batch
 }
@@ -160,6 +163,9 @@ func (u *leafUnit) run(ctx context.Context) error {
 		defer u.drain()
 		if u.sorted != nil {
 			return u.gatherSorted(ctx, g)
+		}
+		if u.copying {
+			return u.gatherCopying(ctx, g)
 		}
 		return u.gather(ctx, g)
 	})
@@ -206,6 +212,7 @@ func (u *leafUnit) each(ctx context.Context, pure func(b *batch) error,
 			return d.err
 		}
 		u.lookAhead(k, d.reader)
+		u.copied = append(u.copied, d.copied...)
 		if err := do(b, d.vec); err != nil {
 			return err
 		}
@@ -245,9 +252,13 @@ func (u *leafUnit) decode(b *batch, d *decoded) {
 		d.vec = b.pathVector()
 		return
 	}
-	d.err = d.reader.read(b.extent)
+	copier := u.copier(b)
+	d.err = d.reader.readCopying(b.extent, copier)
 	if d.err != nil {
 		return
+	}
+	if copier != nil {
+		d.copied = copier.Pages
 	}
 	d.vec = d.reader.vec
 	if !b.pure() {

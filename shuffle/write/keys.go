@@ -134,13 +134,13 @@ func (m *mapper) readKeys(ctx context.Context) (*run, error) {
 // planBatches adds batches from the loaded row groups to the run, and returns false if there was none.
 func (m *mapper) planBatches(r *run) bool {
 	before := len(r.batches)
-	for len(r.batches) == 0 || (!r.full() && m.fits(r)) {
+	for len(r.batches) == 0 || (!r.full() && m.fits(r)) || m.inSection() {
 		g := m.queue.current()
 		if g == nil {
 			break
 		}
 		rowBytes := max(g.rowBytes, m.pages.RowBytes()) + keyCopies*m.Conf.KeyBytes
-		limit := min(int64(m.BatchRows), r.limit-r.rows,
+		limit := min(int64(m.BatchRows), m.roomOfRun(r, g),
 			max(min(m.WholeBytes/16/rowBytes, batchBytes/g.leafBytes), m.minRowsOfBatch()))
 		maybePure := m.queue.row == 0 && m.maybePure(g)
 		if maybePure {

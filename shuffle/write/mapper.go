@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/contenthash"
+	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
@@ -59,6 +60,7 @@ type mapper struct {
 	numKeys int
 	// sorter is nil until rows need an order.
 	sorter        *sorter
+	copying       bool // see copied.go
 	pausedReaders pausedReaders
 	collected     parallel.Spares[block.Collected] // memory for the rows of one leaf
 	bundles       parallel.Spares[block.Bundle]    // memory for a bundle of one leaf
@@ -77,6 +79,8 @@ type leaf struct {
 	*pages.Leaf
 	input  int         // leaf of the input schema, or pathInput
 	reader *leafReader // set while a row group is partly read; otherwise nil
+	// copyRules is nil unless pages of the input can be copied.
+	copyRules *page.CopyRules
 }
 
 func newMapper(a *attempt, files outputFiles) (*mapper, error) {
@@ -99,6 +103,9 @@ func newMapper(a *attempt, files outputFiles) (*mapper, error) {
 		if output < 0 && !slices.Contains(a.assign.Leaves(), leaf) {
 			m.keys = append(m.keys, leaf)
 		}
+	}
+	if copiesPages(&a.Conf) {
+		m.enableCopying()
 	}
 	if a.Conf.SortsRuns() {
 		err = m.enableSorting()

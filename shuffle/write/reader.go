@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/parallel"
@@ -87,7 +88,11 @@ func (p *readers) put(r *leafReader) {
 }
 
 // read sets vec to the rows of the extent. The extent must begin its row group, or follow the previous one.
-func (r *leafReader) read(e extent) (err error) {
+func (r *leafReader) read(e extent) error { return r.readCopying(e, nil) }
+
+// readCopying is read with a copier, which may be nil. It gets pages only if the rows are the stored ones: no value or
+// level is converted, and no row is left out.
+func (r *leafReader) readCopying(e extent, c *page.Copier) (err error) {
 	defer e.group.meter.Part(resources.Reading, time.Now())
 	if r.group != e.group {
 		if r.rd, err = e.group.Leaves.ReadLeaf(r.leaf, r.rd); err != nil {
@@ -95,7 +100,11 @@ func (r *leafReader) read(e extent) (err error) {
 		}
 		r.group = e.group
 	}
-	r.vec, err = r.rd.Next(e.rows)
+	if stored, ok := r.rd.(*parquet.LeafReader); ok {
+		r.vec, err = stored.NextCopying(e.rows, c)
+	} else {
+		r.vec, err = r.rd.Next(e.rows)
+	}
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}

@@ -1,0 +1,128 @@
+package write
+
+import (
+	"context"
+	"slices"
+
+	"github.com/sluice-engine/sluice/columns/page"
+	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/shuffle/pages"
+)
+
+// In a compaction without a sort, all rows of a row group go to one partition, in their order. So the stored bytes of a
+// page can become a page of the output; see page.Copier. All values are still decoded and hashed.
+//
+// A page can have rows of several batches, but not of several runs: between two runs all leaves must have the same
+// rows. The ends of runs depend on the memory of an attempt, and the output must not. So a row group is divided into
+// sections by its size alone. A run has whole sections, and a page is copied only if it is within one.
+
+// copiesPages reports whether a job keeps the rows of each row group together and in order.
+func copiesPages(c *model.JobConf) bool {
+	return c.Partitioning.InPlace() && len(c.SortBy) == 0 && !c.RecordOutput()
+}
+
+// enableCopying sets the rules of the leaves whose pages can be copied.
+func (m *mapper) enableCopying() {
+	m.copying = true
+	for i, l := range m.leaves {
+		// Map outputs do not store prefixes.
+		if to := m.Conf.ToTable; to != nil && m.files != nil && i < len(to.Metrics) && to.Metrics[i].Bounds {
+			l.KeepPrefixes()
+		}
+		isCategory := slices.ContainsFunc(m.Conf.Categories, func(c model.Category) bool {
+			return slices.Equal(l.Column().ColumnPath(), c.Path)
+		})
+		if !isCategory { // the sink gives categories a dictionary
+			l.copyRules = l.CopyRules()
+		}
+	}
+}
+
+// sectionShare limits the decoded rows of a section to 1/sectionShare of the budget.
+const sectionShare = 16
+
+// sectionRows returns the number of rows of the sections of a row group. The last one may have fewer.
+func (m *mapper) sectionRows(g *rowGroup) int64 {
+	return min(int64(m.RunRows), max(m.WholeBytes/sectionShare/g.rowBytes, minBatchRows))
+}
+
+// sectionEnd returns the row after the section that has a row.
+func (m *mapper) sectionEnd(g *rowGroup, row int64) int64 {
+	n := m.sectionRows(g)
+	return min(row-row%n+n, g.Rows)
+}
+
+// inSection reports whether the next row of the queue continues a section.
+func (m *mapper) inSection() bool {
+	q := &m.queue
+	return m.copying && q.group != nil && q.row%m.sectionRows(q.group) != 0
+}
+
+// roomOfRun limits the rows of the next batch of a run, which come from g.
+func (m *mapper) roomOfRun(r *run, g *rowGroup) int64 {
+	if m.copying {
+		return m.sectionEnd(g, m.queue.row) - m.queue.row
+	}
+	return r.limit - r.rows
+}
+
+// groupWhole makes the rows of each batch one group, which needs no order.
+func groupWhole(batches []batch) {
+	for i := range batches {
+		b := &batches[i]
+		b.Groups = append(b.Groups[:0], pages.Group{ID: b.ids[0], End: uint32(b.rows)})
+	}
+}
+
+// copier returns the copier for the pages that begin in a batch; nil if the leaf has no rules.
+func (u *leafUnit) copier(b *batch) *page.Copier {
+	if u.leaf.copyRules == nil {
+		return nil
+	}
+	return &page.Copier{CopyRules: u.leaf.copyRules, From: b.first, To: u.sectionEnd(b.group, b.first)}
+}
+
+// gatherCopying appends one batch after another: the copied pages that its partition accepts, and the values of the
+// other rows.
+func (u *leafUnit) gatherCopying(ctx context.Context, g pages.Gathering) error {
+	var view vector.Vector
+	next := int64(0) // the first row of the row group that was not appended; it can be in a later batch
+	return u.each(ctx, nil, func(b *batch, v *vector.Vector) error {
+		to := b.Groups[0]
+		if b.first == 0 {
+			next = 0
+		}
+		next = max(next, b.first+int64(to.Done))
+		appendUpTo := func(row int64) error {
+			if row <= next {
+				return nil
+			}
+			part := v
+			if row-next < int64(b.rows) {
+				part = &view
+				v.Slice(part, int(next-b.first), int(row-b.first))
+			}
+			next = row
+			return g.AppendAll(to.ID, part)
+		}
+		end := b.first + int64(b.rows)
+		for ; len(u.copied) > 0 && u.copied[0].First < end; u.copied = u.copied[1:] {
+			p := &u.copied[0]
+			err := appendUpTo(p.First)
+			added := false
+			if err == nil && next == p.First { // otherwise an earlier attempt has written some of its rows
+				added, err = g.AppendCopied(to.ID, p)
+			}
+			switch {
+			case err != nil:
+				return err
+			case added:
+				next += int64(p.Rows)
+			default:
+				u.Buffers.Put(p.Bytes)
+			}
+		}
+		return appendUpTo(end)
+	})
+}
