@@ -120,21 +120,26 @@ func (b *Bucket) explain(ctx context.Context, key string, refused error) error {
 
 // Get reads a whole object of at most Config.MaxControlBytes.
 func (b *Bucket) Get(ctx context.Context, key string) ([]byte, Info, error) {
-	body, info, err := b.get(ctx, key)
+	return b.GetUpTo(ctx, key, b.cfg.MaxControlBytes)
+}
+
+// GetUpTo is Get with another limit. The error for a larger object has kind TooLarge.
+func (b *Bucket) GetUpTo(ctx context.Context, key string, maxBytes int64) ([]byte, Info, error) {
+	body, info, err := b.get(ctx, key, maxBytes)
 	return body, info, failure(err)
 }
 
-func (b *Bucket) get(ctx context.Context, key string) (body []byte, info Info, err error) {
+func (b *Bucket) get(ctx context.Context, key string, maxBytes int64) (body []byte, info Info, err error) {
 	err = b.do(ctx, OpGet, key, 0, func(ctx context.Context) error {
 		r, i, err := b.backend.Get(ctx, key, Range{0, -1}, "")
 		if err != nil {
 			return err
 		}
 		info = i
-		if info.Size > b.cfg.MaxControlBytes {
+		if info.Size > maxBytes {
 			return errors.Join(&Error{Kind: TooLarge,
 				Err: fmt.Errorf("it has %d bytes, more than the %d that Sluice reads into memory",
-					info.Size, b.cfg.MaxControlBytes)}, r.Close())
+					info.Size, maxBytes)}, r.Close())
 		}
 		body = make([]byte, info.Size)
 		_, err = b.fill(ctx, r, body)

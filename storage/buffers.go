@@ -21,6 +21,9 @@ type Buffers interface {
 // pieceBytes is the size of the pieces of NewBuffers.
 const pieceBytes = 256 << 10
 
+// UploadBytes returns the most memory that the upload of a file takes from NewBuffers.
+func UploadBytes(fileBytes int64) int64 { return (fileBytes/pieceBytes + 1) * pieceBytes }
+
 // NewBuffers returns Buffers of up to the given number of bytes. If they are used up, Get blocks while parts are being
 // sent. If no part is being sent, all memory belongs to parts that are not full, and blocking could last forever: Get
 // then exceeds the limit. This happens only if more uploads are open than the limit has parts for.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/sluice-engine/sluice/model"
 )
@@ -75,7 +74,7 @@ func (b *Bucket) putIf(ctx context.Context, key string, body []byte, cond Condit
 		if !IsKind(err, Precondition) {
 			return Info{}, err
 		}
-		existing, info, gerr := b.get(ctx, key)
+		existing, info, gerr := b.get(ctx, key, b.cfg.MaxControlBytes)
 		switch {
 		case gerr == nil && mine(existing):
 			return info, nil
@@ -148,68 +147,4 @@ func (b *Bucket) DeleteIf(ctx context.Context, want Info) (Outcome, error) {
 		return Kept, nil
 	}
 	return Kept, failure(err)
-}
-
-// Abilities are the conditions that a store supports.
-type Abilities struct {
-	PutIfAbsent   bool // putting an object that exists fails
-	PutIfMatch    bool // putting an object fails if it has another ETag
-	DeleteIfMatch bool // deleting an object fails if it has another ETag
-}
-
-// Probe tests which conditions the store supports: many stores accept the headers and ignore them. It writes and
-// removes an object under key, which no other process may use. Without PutIfAbsent no output can be published safely;
-// the error then explains that and has kind Unsupported.
-func (b *Bucket) Probe(ctx context.Context, key string) (Abilities, error) {
-	able, err := b.probe(ctx, key)
-	if err != nil {
-		return able, failure(err)
-	}
-	b.abilities.Store(&able)
-	if !able.PutIfAbsent {
-		return able, failure(&Error{Op: OpPut, Where: b.URL(key), Kind: Unsupported, Tries: 1,
-			Err:    errors.New("the store ignores \"If-None-Match: *\": two jobs could write the same output without noticing"),
-			Advice: "use a store with conditional writes, or write to a local directory"})
-	}
-	return able, nil
-}
-
-// probeETag is an ETag that no object has.
-const probeETag = "00000000000000000000000000000000"
-
-func (b *Bucket) probe(ctx context.Context, key string) (able Abilities, err error) {
-	w, err := b.writable(OpPut, key)
-	if err != nil {
-		return able, err
-	}
-	put := func(text string, cond Condition) (kept bool, err error) {
-		err = b.do(ctx, OpPut, key, 0, func(ctx context.Context) error {
-			_, err := w.Put(ctx, key, []byte(text), cond)
-			return err
-		})
-		switch {
-		case err == nil:
-			return false, nil
-		case IsKind(err, Precondition, NotFound):
-			return true, nil
-		case IsKind(err, Unsupported) && cond != (Condition{}):
-			return false, nil
-		}
-		return false, err
-	}
-	if _, err = put("probe 1", Condition{}); err != nil {
-		return able, fmt.Errorf("testing whether the output can be written: %w", err)
-	}
-	if able.PutIfAbsent, err = put("probe 2", Condition{Absent: true}); err != nil {
-		return able, err
-	}
-	if able.PutIfMatch, err = put("probe 3", Condition{ETag: probeETag}); err != nil {
-		return able, err
-	}
-	err = b.do(ctx, OpDelete, key, 0, func(ctx context.Context) error { return w.Delete(ctx, key, probeETag) })
-	able.DeleteIfMatch = IsKind(err, Precondition)
-	if err == nil || IsKind(err, Precondition, NotFound, Unsupported) {
-		err = b.do(ctx, OpDelete, key, 0, func(ctx context.Context) error { return w.Delete(ctx, key, "") })
-	}
-	return able, Excuse(ctx, err)
 }

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
@@ -77,23 +78,7 @@ func (b *Bucket) FindSome(ctx context.Context, input string, wanted func(Info) b
 }
 
 func (b *Bucket) find(ctx context.Context, input string, f *Finding) error {
-	if input != "" && !strings.HasSuffix(input, "/") {
-		info, err := b.stat(ctx, input)
-		if err == nil {
-			f.Files = []Found{{info, path.Base(input)}}
-			return nil
-		}
-		if IsKind(err, Denied) { // rights for a folder do not include its name without '/'
-			listErr := b.below(ctx, asDirectory(input), asDirectory(input), filenames.Pattern{}, f)
-			if hasFiles := len(f.Files) > 0 || f.Unwanted > 0; hasFiles && listErr == nil {
-				return nil
-			}
-		}
-		if !IsKind(err, NotFound) {
-			return err
-		}
-	}
-	err := b.below(ctx, asDirectory(input), asDirectory(input), filenames.Pattern{}, f)
+	err := b.objectOrDirectory(ctx, input, f)
 	if err != nil || len(f.Files) > 0 || f.Unwanted > 0 || !strings.ContainsAny(input, filenames.Wildcards) {
 		return err
 	}
@@ -103,6 +88,40 @@ func (b *Bucket) find(ctx context.Context, input string, f *Finding) error {
 		return model.Failf(model.ReasonUser, "input %s: %w", b.URL(input), err)
 	}
 	return b.glob(ctx, base, pattern, f)
+}
+
+// objectOrDirectory finds the object with a name, or else the files below the directory with this name.
+func (b *Bucket) objectOrDirectory(ctx context.Context, input string, f *Finding) error {
+	dir := asDirectory(input)
+	if dir == input {
+		return b.below(ctx, dir, dir, filenames.Pattern{}, f)
+	}
+	listCtx, stop := context.WithCancel(ctx)
+	defer stop()
+	inDir := Finding{wanted: f.wanted}
+	list := sync.OnceValue(func() error { return b.below(listCtx, dir, dir, filenames.Pattern{}, &inDir) })
+	var early parallel.Group
+	if path.Ext(input) == "" { // it is probably a directory, so the listing does not wait for the answer
+		early.Go(list)
+	}
+	defer func() {
+		stop()
+		_ = early.Wait() // list returns the error again if it matters
+	}()
+	info, err := b.stat(ctx, input)
+	switch {
+	case err == nil:
+		f.Files = []Found{{info, path.Base(input)}}
+		return nil
+	case IsKind(err, NotFound):
+		err = list()
+	case !IsKind(err, Denied):
+		return err
+	case list() == nil && (len(inDir.Files) > 0 || inDir.Unwanted > 0):
+		err = nil // rights for a folder do not include its name without '/'
+	}
+	*f = inDir
+	return err
 }
 
 // below lists the data files below a directory that a pattern matches; the zero pattern matches all. Their RelPath
@@ -195,7 +214,7 @@ func (b *Bucket) glob(ctx context.Context, base string, pattern filenames.Patter
 		}
 		last := i == len(pattern.Parts())-1
 		next := make([]matches, len(dirs))
-		err := parallel.Each(ctx, b.cfg.ListParallel, len(dirs), func(d int) (err error) {
+		err := parallel.Each(ctx, b.directoriesAtOnce(), len(dirs), func(d int) (err error) {
 			next[d], err = b.level(ctx, dirs[d], part)
 			return err
 		})
@@ -217,12 +236,30 @@ func (b *Bucket) glob(ctx context.Context, base string, pattern filenames.Patter
 	return b.eachBelow(ctx, dirs, base, filenames.Pattern{}, f)
 }
 
+// directoriesAtOnce is the number of the directories of a pattern that are listed side by side. It exceeds the limit of
+// one listing, because most of them have less than a page.
+func (b *Bucket) directoriesAtOnce() int { return 4 * b.cfg.ListParallel }
+
+// eachBelow is below for several directories.
 func (b *Bucket) eachBelow(ctx context.Context, dirs []string, base string, pattern filenames.Pattern,
 	f *Finding) error {
-	for _, dir := range dirs {
-		if err := b.below(ctx, dir, base, pattern, f); err != nil {
-			return err
-		}
+	parts := make([]Finding, len(dirs))
+	err := parallel.Each(ctx, b.directoriesAtOnce(), len(dirs), func(i int) error {
+		parts[i].wanted = f.wanted
+		return b.below(ctx, dirs[i], base, pattern, &parts[i])
+	})
+	if err != nil {
+		return err
+	}
+	for i, part := range parts {
+		f.Files = append(f.Files, part.Files...)
+		f.Empty = append(f.Empty, part.Empty...)
+		f.LeftOut = append(f.LeftOut, part.LeftOut...)
+		f.Outputs = append(f.Outputs, part.Outputs...)
+		f.Listed = append(f.Listed, part.Listed...)
+		f.Hidden = append(f.Hidden, part.Hidden...)
+		f.Unwanted += part.Unwanted
+		parts[i] = Finding{}
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ const beyond = "\U0010FFFF"
 //
 // The listing is divided among Config.ListParallel goroutines. If a page is not the last one, the lister searches after
 // it for other prefixes, which may differ within names as well as between directories. Each prefix is listed separately
-// and may be divided again. If a store cannot begin a listing after a key, the listing is divided by directories.
+// and may be divided again. If a store cannot begin a listing after a key, see walk.
 func (b *Bucket) List(ctx context.Context, prefix string) ([]Info, error) {
 	all, _, err := b.listSome(ctx, prefix, nil)
 	return all, err
@@ -29,13 +29,14 @@ func (b *Bucket) List(ctx context.Context, prefix string) ([]Info, error) {
 
 // listSome is List without the objects for which wanted, which may be nil, returns false. It returns their number.
 func (b *Bucket) listSome(ctx context.Context, prefix string, wanted func(Info) bool) ([]Info, int64, error) {
-	l := &lister{b: b, prefix: prefix, wanted: wanted, slots: make(chan struct{}, b.cfg.ListParallel-1)}
+	l := &lister{b: b, prefix: prefix, wanted: wanted, slots: make(chan struct{}, b.cfg.ListParallel-1),
+		turns: make(chan struct{}, b.cfg.ListParallel)}
 	l.ctx, l.cancel = context.WithCancelCause(ctx)
 	defer l.cancel(nil)
 	if b.backend.ListsFrom() && !b.ignoresAfter.Load() {
 		l.scan(section{prefix: prefix, shared: len(prefix)})
 	} else {
-		l.descend(prefix)
+		l.walk(prefix, -1, flatPages)
 	}
 	l.wg.Wait()
 	if err := context.Cause(l.ctx); errors.Is(err, errIgnoresAfter) {
@@ -51,7 +52,7 @@ func (b *Bucket) listSome(ctx context.Context, prefix string, wanted func(Info) 
 }
 
 // errIgnoresAfter ends a listing from a store that ignores ListRequest.After, as some compatible stores do. The bucket
-// is then listed by directories.
+// is then listed as that of a store without this feature.
 var errIgnoresAfter = errors.New("the store ignores start-after")
 
 // lister is the state of one listing. Its first error cancels the listing and becomes the cause of its context.
@@ -61,6 +62,7 @@ type lister struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 	slots  chan struct{} // for goroutines in addition to the first one
+	turns  chan struct{} // has an element for each page that is being requested
 	wg     sync.WaitGroup
 	total  atomic.Int64
 
@@ -111,6 +113,8 @@ func (b *Bucket) page(ctx context.Context, req ListRequest) (p Page, err error) 
 
 // page requests one page. Its error ends the listing.
 func (l *lister) page(req ListRequest) (p Page, ok bool) {
+	l.turns <- struct{}{}
+	defer func() { <-l.turns }()
 	p, err := l.b.page(l.ctx, req)
 	if err == nil && req.After != "" && len(p.Objects) > 0 && p.Objects[0].Key <= req.After {
 		err = errIgnoresAfter
@@ -195,6 +199,10 @@ func (l *lister) divide(s section, first string) string {
 // spread lists the part of a section that begins with the prefix branch. Prefixes that differ from it in the last
 // character are passed to other goroutines.
 func (l *lister) spread(s section, branch string) {
+	if last := branch[len(branch)-1]; last >= '0' && last <= '9' {
+		l.spreadDigits(s, branch[:len(branch)-1], last)
+		return
+	}
 	if len(l.slots) < cap(l.slots) {
 		p, ok := l.page(ListRequest{Prefix: s.prefix, After: branch + beyond, Max: 1})
 		if !ok {
@@ -213,6 +221,27 @@ func (l *lister) spread(s section, branch string) {
 		}
 	}
 	l.scan(s)
+}
+
+// spreadDigits is spread for a branch that ends with a digit. Names are often numbered, so the higher digits are listed
+// at once: a search finds only one prefix in each round trip.
+func (l *lister) spreadDigits(s section, stem string, first byte) {
+	var parts []section
+	for digit := first; digit <= '9'; digit++ {
+		prefix := stem + string(rune(digit))
+		parts = append(parts, section{prefix: prefix, until: s.until, shared: len(prefix)})
+	}
+	s.after = stem + "9" + beyond
+	parts = slices.DeleteFunc(append(parts, s), func(p section) bool {
+		return s.until != "" && max(p.prefix, p.after) >= s.until
+	})
+	err := parallel.Each(l.ctx, len(parts), len(parts), func(i int) error {
+		l.scan(parts[i])
+		return nil
+	})
+	if err != nil {
+		l.cancel(err)
+	}
 }
 
 // branches finds the prefixes after s.after. For each prefix of s.after it takes the next key that continues
@@ -266,25 +295,4 @@ func before(s string) string {
 		r = 0xD7FF // surrogates are not characters
 	}
 	return s[:len(s)-size] + string(r) + beyond
-}
-
-// descend lists a directory and the directories below it.
-func (l *lister) descend(dir string) {
-	token := ""
-	for {
-		p, ok := l.page(ListRequest{Prefix: dir, Delimiter: "/", Token: token})
-		if !ok {
-			return
-		}
-		l.keep(p.Objects)
-		for _, below := range p.Prefixes {
-			if !l.fork(func() { l.descend(below) }) {
-				l.descend(below)
-			}
-		}
-		if !p.More {
-			return
-		}
-		token = p.Token
-	}
 }

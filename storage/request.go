@@ -19,6 +19,11 @@ const listPageBytes = 128 << 10
 // do sends a request until it is answered, within the limits of the configuration. key determines the adaptive limit,
 // bytes the time limit. try sends the request once, with a context of its own. The error is an *Error, or that of ctx.
 func (b *Bucket) do(ctx context.Context, op Op, key string, bytes int64, try func(ctx context.Context) error) error {
+	if op.changes() {
+		if err := AwaitChecks(ctx); err != nil {
+			return err
+		}
+	}
 	if calls := pending.Of(ctx); calls != nil {
 		defer calls.Begin("the request to "+op.String(), b.URL(key), bytes).End()
 	}

@@ -130,7 +130,7 @@ func (b *Bucket) deleteMany(ctx context.Context, w WritableBackend, keys []strin
 // deleteEach is for stores that delete one object per request.
 func (b *Bucket) deleteEach(ctx context.Context, w WritableBackend, keys []string) error {
 	refusals := make([]error, len(keys)) // one object with a hold does not keep the others
-	err := parallel.Each(ctx, b.cfg.ListParallel, len(keys), func(i int) error {
+	err := parallel.Each(ctx, b.cfg.MaxInFlight, len(keys), func(i int) error {
 		err := b.do(ctx, OpDelete, keys[i], 0, func(ctx context.Context) error { return w.Delete(ctx, keys[i], "") })
 		if IsKind(err, Denied) {
 			refusals[i] = err

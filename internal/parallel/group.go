@@ -2,6 +2,7 @@ package parallel
 
 import (
 	"context"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -33,3 +34,20 @@ func (g *Group) Go(f func() error) { g.group().Go(func() error { return Call(f) 
 
 // Wait returns the first error after all functions have returned.
 func (g *Group) Wait() error { return g.group().Wait() }
+
+// All calls some functions concurrently, and returns after all of them have ended. Of several failures that of the
+// first function is returned, so the result is the same as for calls in a row that end at a failure.
+func All(calls ...func() error) error {
+	errs := make([]error, len(calls))
+	var wg sync.WaitGroup
+	for i, call := range calls {
+		wg.Go(func() { errs[i] = Call(call) })
+	}
+	wg.Wait()
+	for _, err := range errs {
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -121,7 +121,7 @@ func (s *Store) changedOrMissing(ctx context.Context, key string, err error) err
 	return err
 }
 
-// ListsFrom implements storage.Backend. Listings are divided by directories.
+// ListsFrom implements storage.Backend.
 func (s *Store) ListsFrom() bool { return false }
 
 // list returns one page of the SDK. Its Segment is set.
@@ -138,6 +138,26 @@ func (s *Store) list(ctx context.Context, delimiter string,
 	return out, nil
 }
 
+// listAny is list, but sends no delimiter if it is empty: a server can take an empty one for '/'.
+func (s *Store) listAny(ctx context.Context, delimiter string,
+	opt container.ListBlobsHierarchyOptions) (out container.ListBlobsHierarchyResponse, err error) {
+	if delimiter != "" {
+		return s.list(ctx, delimiter, opt)
+	}
+	defer parallel.Recover(&err) // as in list
+	flat, err := s.container.NewListBlobsFlatPager(&container.ListBlobsFlatOptions{
+		Include: opt.Include, Marker: opt.Marker, MaxResults: opt.MaxResults, Prefix: opt.Prefix}).NextPage(ctx)
+	if err != nil {
+		return out, classify(err)
+	}
+	if flat.Segment == nil {
+		return out, request.Incomplete("the list of blobs")
+	}
+	out.NextMarker = flat.NextMarker
+	out.Segment = &container.BlobHierarchyListSegment{BlobItems: flat.Segment.BlobItems}
+	return out, nil
+}
+
 // List implements storage.Backend.
 func (s *Store) List(ctx context.Context, req storage.ListRequest) (storage.Page, error) {
 	size := int32(cmp.Or(req.Max, pageSize))
@@ -149,10 +169,10 @@ func (s *Store) List(ctx context.Context, req storage.ListRequest) (storage.Page
 	if req.Token != "" {
 		opt.Marker = &req.Token
 	}
-	out, err := s.list(ctx, req.Delimiter, opt)
+	out, err := s.listAny(ctx, req.Delimiter, opt)
 	if holds && storage.IsKind(err, storage.Invalid, storage.Unsupported) { // not every account or emulator has holds
 		opt.Include = container.ListBlobsInclude{Metadata: true}
-		out, err = s.list(ctx, req.Delimiter, opt)
+		out, err = s.listAny(ctx, req.Delimiter, opt)
 		s.lacksHolds.Store(err == nil)
 	}
 	if err != nil {

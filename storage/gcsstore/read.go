@@ -109,7 +109,7 @@ func infoOf(resp *http.Response, asked storage.Range) (info storage.Info, err er
 	return info, err
 }
 
-// ListsFrom implements storage.Backend. Listings are divided by directories.
+// ListsFrom implements storage.Backend.
 func (s *Store) ListsFrom() bool { return false }
 
 // List implements storage.Backend. It leaves out the parts of uploads.

@@ -42,6 +42,8 @@ type Store struct {
 	Faults func(Request) Fault
 	// Now provides the time for new objects; nil stands for time.Now.
 	Now func() time.Time
+	// Latency is the time before each request has its effect and its answer.
+	Latency time.Duration
 	// PageSize is the number of objects in a page of a listing; 0 stands for 1,000.
 	PageSize int
 	// Conditions that the store ignores.
@@ -84,6 +86,9 @@ var _ storage.WritableBackend = (*Store)(nil)
 
 // answer performs a request under the lock, changed by the fault for it.
 func (s *Store) answer(ctx context.Context, op storage.Op, key string, do func() error) error {
+	if s.Latency > 0 {
+		time.Sleep(s.Latency)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := ctx.Err(); err != nil {
