@@ -25,6 +25,9 @@ type input struct {
 func findInput(ctx context.Context, r *survey.Request) (in input, err error) {
 	spec := &r.Spec
 	in.paths = tableformat.InputOf(spec)
+	if r.Searched != nil {
+		in.paths = *r.Searched
+	}
 	inCatalog := readsCatalog(spec)
 	if !inCatalog {
 		if in.paths, err = in.paths.Examine(ctx, r.FS); err != nil {
@@ -34,7 +37,8 @@ func findInput(ctx context.Context, r *survey.Request) (in input, err error) {
 	var files *source.Files
 	if inCatalog || in.paths.InDelta() {
 		o := source.Options{Paths: spec.Input, Catalog: spec.Catalog, AsOf: spec.AsOf, Where: spec.Where,
-			WriterTimeZone: spec.WriterTimeZone, Replaced: spec.Mode == model.ModeOverwrite && listing.ReplacesInput(spec)}
+			WriterTimeZone: spec.WriterTimeZone, Replaced: spec.Mode == model.ModeOverwrite && listing.ReplacesInput(spec),
+			Searched: in.paths}
 		if files, err = source.Input(ctx, r.FS, o); err != nil {
 			return in, err
 		}

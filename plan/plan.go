@@ -29,7 +29,9 @@ package plan
 
 import (
 	"context"
+	"slices"
 
+	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compact"
 	"github.com/sluice-engine/sluice/plan/destination"
@@ -38,6 +40,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/refill"
 	"github.com/sluice-engine/sluice/plan/schemas"
 	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -75,11 +78,33 @@ func lookForFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*survey
 	if err != nil {
 		return nil, err
 	}
-	out, err := destination.Resolve(ctx, fsys, spec)
+	r := survey.Request{FS: fsys, Spec: spec, Purpose: schemas.ForFiles}
+	var out destination.Output
+	err = storage.Together(spec.Out, func() (err error) {
+		out, err = destination.Resolve(ctx, fsys, spec)
+		return err
+	}, func() error {
+		r.Searched = searchEarly(ctx, fsys, &spec)
+		return nil
+	})
 	if err != nil {
 		return nil, err
 	}
-	return outputOf(out).survey(ctx, survey.Request{FS: fsys, Spec: spec, Purpose: schemas.ForFiles})
+	return outputOf(out).survey(ctx, r)
+}
+
+// searchEarly searches for the tables around the input of a job while its output is resolved, if both are in buckets.
+// It returns nil otherwise, and after an error: a job that finds its key in a table does not need its input.
+func searchEarly(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) *tableformat.Input {
+	isLocal := func(path string) bool { return !storage.IsURL(path) }
+	if isLocal(spec.Out) || slices.ContainsFunc(spec.Input, isLocal) {
+		return nil
+	}
+	in, err := tableformat.InputOf(spec).Examine(ctx, fsys)
+	if err != nil {
+		return nil
+	}
+	return &in
 }
 
 // LookAtTable is Look for an input of a query with a resolved output; see schemas.ForQuery. Only the result is fitted

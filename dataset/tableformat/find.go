@@ -19,7 +19,7 @@ import (
 const atOnce = 64
 
 // maxNames limits the names of a directory in a bucket that are listed to find all signs at once: a page of a listing
-// has as many. In a directory with more names, each sign is requested by its prefix.
+// has as many. In a directory with a full page, each sign is requested by its prefix.
 const maxNames = 1000
 
 // Stores is a file system that can also find names in object stores.
@@ -38,10 +38,21 @@ type finder struct {
 	fs    vfs.FS
 	asked map[string]bool
 	found []Table
+	// deltas are directories that are known to be Delta tables; see formatsOf.
+	deltas []string
+	// answers are shared with the finders that continue the same search.
+	answers *answers
 }
 
 func newFinder(ctx context.Context, fsys vfs.FS) *finder {
-	return &finder{ctx: ctx, fs: fsys, asked: map[string]bool{}}
+	return &finder{ctx: ctx, fs: fsys, asked: map[string]bool{}, answers: &answers{}}
+}
+
+// again returns a finder that has found no table yet, and repeats no request of f.
+func (f *finder) again() *finder {
+	next := newFinder(f.ctx, f.fs)
+	next.answers = f.answers
+	return next
 }
 
 func (f *finder) add(t Table) {
@@ -59,11 +70,7 @@ func (f *finder) around(dirs ...string) error {
 			ask = append(ask, dir)
 		}
 	}
-	formats := make([]Format, len(ask))
-	err := parallel.Each(f.ctx, atOnce, len(ask), func(i int) (err error) {
-		formats[i], err = f.formatOf(ask[i])
-		return err
-	})
+	formats, err := f.formatsOf(ask)
 	if err != nil {
 		return err
 	}
@@ -75,42 +82,70 @@ func (f *finder) around(dirs ...string) error {
 	return nil
 }
 
-// formatOf returns the format whose signs a directory has. A directory that cannot be read is treated as one without
-// signs, because many processes have no permission to read the directories above their data.
-func (f *finder) formatOf(dir string) (Format, error) {
-	names, all, err := f.names(dir)
-	if err != nil {
-		return None, err
+// formatsOf returns the format whose signs each of some directories has. A directory that cannot be read is treated as
+// one without signs, because many processes have no permission to read the directories above their data.
+//
+// Where a store refuses the listing, each sign is still requested, because the rights may cover some folders of a
+// table. That is not done above a Delta table: rights that end at its folder are the usual ones, and each job would
+// cause a refusal for each sign and level.
+func (f *finder) formatsOf(dirs []string) ([]Format, error) {
+	formats, refused := make([]Format, len(dirs)), make([]bool, len(dirs))
+	err := parallel.Each(f.ctx, atOnce, len(dirs), func(i int) error {
+		names, all, err := f.names(dirs[i])
+		if refused[i] = f.answers.isRefused(dirs[i]); err == nil && !refused[i] {
+			formats[i], err = f.formatWith(dirs[i], names, all)
+		}
+		return err
+	})
+	if err != nil || !slices.Contains(refused, true) {
+		return formats, err
 	}
-	return f.formatWith(dir, names, all)
+	for i, dir := range dirs {
+		if formats[i] == Delta {
+			f.deltas = append(f.deltas, dir)
+		}
+	}
+	return formats, parallel.Each(f.ctx, atOnce, len(dirs), func(i int) (err error) {
+		if refused[i] && !slices.ContainsFunc(f.deltas, func(table string) bool { return within(dirs[i], table) }) {
+			formats[i], err = f.formatWith(dirs[i], nil, false)
+		}
+		return err
+	})
 }
 
-// formatWith is formatOf for a directory with the names that f.names has returned.
-func (f *finder) formatWith(dir string, names []string, all bool) (Format, error) {
-	has := func(s *sign) (bool, error) {
-		switch {
-		case s.dir != "" && all && !slices.Contains(names, s.dir+"/"):
-			return false, nil
-		case s.dir != "":
-			return f.has(join(dir, s.dir), s)
-		case all:
-			return slices.ContainsFunc(names, func(name string) bool { return s.shows(name, "") }), nil
-		}
-		return f.has(dir, s)
+// hasAmong reports whether a directory has a sign. names and all are the results of f.names.
+func (f *finder) hasAmong(dir string, names []string, all bool, s *sign) (bool, error) {
+	switch {
+	case s.dir != "" && all && !slices.Contains(names, s.dir+"/"):
+		return false, nil
+	case s.dir != "":
+		return f.has(join(dir, s.dir), s)
+	case all:
+		return slices.ContainsFunc(names, func(name string) bool { return s.shows(name, "") }), nil
 	}
+	return f.has(dir, s)
+}
+
+// signsAmong is hasAmong for each sign.
+func (f *finder) signsAmong(dir string, names []string, all bool) ([]bool, error) {
+	found := make([]bool, len(signs))
+	return found, parallel.Each(f.ctx, len(signs), len(signs), func(i int) (err error) {
+		found[i], err = f.hasAmong(dir, names, all, &signs[i])
+		return err
+	})
+}
+
+// formatWith returns the format of a directory with the names that f.names has returned.
+func (f *finder) formatWith(dir string, names []string, all bool) (Format, error) {
 	if all { // few signs need a request, or none
 		for i := range signs {
-			if ok, err := has(&signs[i]); ok || err != nil {
+			if ok, err := f.hasAmong(dir, names, all, &signs[i]); ok || err != nil {
 				return signs[i].format, err
 			}
 		}
 		return None, nil
 	}
-	found := make([]bool, len(signs))
-	err := parallel.Each(f.ctx, len(signs), len(signs), func(i int) (err error) {
-		found[i], err = has(&signs[i])
-		return err
-	})
+	found, err := f.signsAmong(dir, names, all)
 	if i := slices.Index(found, true); i >= 0 && err == nil {
 		return signs[i].format, nil
 	}
@@ -121,18 +156,8 @@ func (f *finder) formatWith(dir string, names []string, all bool) (Format, error
 // process may not list the directory.
 func (f *finder) names(dir string) (names []string, all bool, err error) {
 	if u, remote := remoteURL(dir); remote {
-		stores, ok := f.fs.(Stores)
-		if !ok {
-			return nil, true, nil
-		}
-		more, err := stores.HasName(f.ctx, u, "", func(name string) bool {
-			names = append(names, name)
-			return len(names) > maxNames
-		})
-		if storage.IsKind(err, storage.Denied, storage.NotFound) {
-			return nil, false, nil
-		}
-		return names, !more, err
+		a, err := f.ask(u, nil)
+		return a.names, !a.found && !a.refused, err
 	}
 	entries, err := f.fs.ReadDir(dir)
 	if errors.Is(err, fs.ErrPermission) {
@@ -162,15 +187,8 @@ func (f *finder) names(dir string) (names []string, all bool, err error) {
 // has reports whether a directory, which may not exist, has a name that a sign accepts.
 func (f *finder) has(dir string, s *sign) (bool, error) {
 	if u, remote := remoteURL(dir); remote {
-		stores, ok := f.fs.(Stores)
-		if !ok {
-			return false, nil
-		}
-		found, err := stores.HasName(f.ctx, u, s.prefix, s.match)
-		if storage.IsKind(err, storage.Denied, storage.NotFound) {
-			return false, nil
-		}
-		return found, err
+		a, err := f.ask(u, s)
+		return a.found, err
 	}
 	if s.match(s.prefix + "/") { // the name is known, so it is found without permission to list the directory
 		info, err := f.fs.Stat(filepath.Join(dir, s.prefix))

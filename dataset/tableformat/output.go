@@ -37,14 +37,15 @@ func (o Output) Check(ctx context.Context, fsys vfs.FS) error {
 // Examine is Check for a job that can also write a Delta table. It reports whether the output is one, which takes
 // further requests only if the output belongs to a Delta table.
 func (o Output) Examine(ctx context.Context, fsys vfs.FS) (isDelta bool, err error) {
-	t, dirs, err := o.around(ctx, fsys)
+	f := newFinder(ctx, fsys)
+	t, dirs, err := o.around(f)
 	switch {
 	case err != nil:
 		return false, err
 	case t.Format == None:
 		return false, o.checkContent(ctx, fsys)
 	case t.Format == Delta:
-		if is, err := IsDelta(ctx, fsys, o.Dir); is || err != nil {
+		if is, err := f.again().isDelta(o.Dir, noneDerived); is || err != nil {
 			return is, err
 		}
 	}
@@ -68,7 +69,7 @@ func (o Output) checkContent(ctx context.Context, fsys vfs.FS) error {
 
 // CheckAround refuses an output that is a table or is located in one.
 func (o Output) CheckAround(ctx context.Context, fsys vfs.FS) error {
-	t, dirs, err := o.around(ctx, fsys)
+	t, dirs, err := o.around(newFinder(ctx, fsys))
 	if err != nil || t.Format == None {
 		return err
 	}
@@ -77,12 +78,11 @@ func (o Output) CheckAround(ctx context.Context, fsys vfs.FS) error {
 
 // around returns the innermost table that the output is or is located in, or the format None. dirs are all names of the
 // output.
-func (o Output) around(ctx context.Context, fsys vfs.FS) (t Table, dirs []string, err error) {
+func (o Output) around(f *finder) (t Table, dirs []string, err error) {
 	dirs = []string{o.Dir}
 	if !storage.IsURL(o.Dir) {
 		dirs = append(dirs, Resolve(o.Dir))
 	}
-	f := newFinder(ctx, fsys)
 	if err := f.around(dirs...); err != nil || len(f.found) == 0 {
 		return Table{Format: None}, dirs, failedSearch(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/category"
+	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/model"
@@ -30,6 +31,8 @@ type Request struct {
 	FS      vfs.FS
 	Spec    model.JobSpec // with absolute paths
 	Purpose schemas.Purpose
+	// Searched is the input of Spec if the search for its tables is done, else nil.
+	Searched *tableformat.Input
 	// Output is the result of LookAtOutput.
 	Output Output
 	// Notes and Skipped are those of the source of the files. The steps add theirs.

@@ -19,13 +19,14 @@ const uniFormProperty = "delta.universalFormat.enabledFormats"
 var uniFormNames = map[tableformat.Format]string{tableformat.Iceberg: "iceberg", tableformat.Hudi: "hudi"}
 
 // FindInput returns the table that an absolute input of a job names. ok is false if it names files. It also accepts a
-// Delta table with UniForm, whose log is never older than the metadata of its other formats.
-func FindInput(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, path string) (_ Ref, ok bool, err error) {
+// Delta table with UniForm, whose log is never older than the metadata of its other formats. searched may be empty.
+func FindInput(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, searched tableformat.Input,
+	path string) (_ Ref, ok bool, err error) {
 	if name, inCatalog := spec.InCatalog(path); inCatalog {
 		return Ref{model.TableIceberg, name}, true, nil
 	}
 	ref := DeltaAt(path)
-	ok, err = tableformat.IsDeltaToRead(ctx, fsys, path, func(f tableformat.Format) (bool, error) {
+	ok, err = searched.IsDeltaToRead(ctx, fsys, path, func(f tableformat.Format) (bool, error) {
 		name, known := uniFormNames[f]
 		if !known {
 			return false, nil

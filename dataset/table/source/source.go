@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/locate"
+	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/confine"
@@ -22,6 +23,8 @@ type Options struct {
 	WriterTimeZone       string
 	// Replaced is that of table.ReadOptions.
 	Replaced bool
+	// Searched is the result of a search around Paths, if the caller has one.
+	Searched tableformat.Input
 }
 
 // Files are the data files of a table that a job reads.
@@ -40,7 +43,7 @@ type Files struct {
 func Input(ctx context.Context, fsys vfs.FS, o Options) (_ *Files, err error) {
 	spec := &model.JobSpec{Catalog: o.Catalog, WriterTimeZone: o.WriterTimeZone}
 	for _, input := range o.Paths {
-		ref, isTable, err := locate.FindInput(ctx, fsys, spec, input)
+		ref, isTable, err := locate.FindInput(ctx, fsys, spec, o.Searched, input)
 		switch {
 		case err != nil:
 			return nil, err
