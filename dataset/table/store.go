@@ -46,6 +46,7 @@ type Entry struct {
 	Name     string
 	Size     int64
 	Modified time.Time
+	ETag     string // "" on a disk
 }
 
 // Reader is an open file.
@@ -103,7 +104,7 @@ func (s *Store) List(ctx context.Context, dir, prefix string) (files []Entry, er
 		if err != nil {
 			return nil, err
 		}
-		files = append(files, Entry{Name: e.Name, Size: info.Size, Modified: info.Modified})
+		files = append(files, Entry{Name: e.Name, Size: info.Size, Modified: info.Modified, ETag: e.ETag})
 	}
 	return files, err
 }

@@ -1,6 +1,6 @@
 // Package table defines what jobs need from a table format. The packages iceberg and delta implement it.
 //
-// A job reads a Snapshot, writes new data files, and commits one Change. A Table keeps nothing between these calls, so
+// A job reads a Snapshot, writes new data files, and commits one Change. A Table needs nothing of an earlier call, so
 // another process can continue the commit of a job, or find out how it has ended.
 //
 // A location is a path or a URL as Canonical returns it. An error of ReasonUser refuses a table or a change; it names

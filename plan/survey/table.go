@@ -25,7 +25,7 @@ type Table struct {
 	// Files is what the job follows of the table's settings for row groups; see ApplySettings.
 	Files settings.Files
 
-	// Opened is the table that a compaction has read. The commit uses it, and so reads less again.
+	// Opened is the table that the plan has read, or nil. The commit uses it, and so reads less again.
 	Opened table.Table
 	// Removed, Partitions and Later are set for a compaction; see tablejob.Plan.
 	Removed    []table.Removed

@@ -135,6 +135,9 @@ func (t *target) fit(ctx context.Context, o schemas.Options,
 		return nil, nil, err
 	}
 	out := &survey.Table{Snapshot: snapshot, Fields: fieldsInFiles(snapshot, fit.Table), Added: t.addedColumns(snapshot)}
+	if t.Format == model.TableDelta {
+		out.Opened = t.Table
+	}
 	if err := t.noteTypes(o, fit, snapshot, own); err != nil {
 		return nil, nil, err
 	}

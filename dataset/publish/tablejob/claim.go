@@ -66,13 +66,12 @@ func (c *Claim) prepare(ctx context.Context, p *Plan) (r Prepared, err error) {
 	if err != nil {
 		return r, err
 	}
-	if err := c.write(ctx, planSuffix, p); err != nil {
+	if err := c.writeNew(ctx, planSuffix, p); err != nil {
 		return r, err
 	}
-	if err := storage.Excuse(ctx, c.removeEarlierPlans(ctx, p.Job)); err != nil {
-		return r, err
-	}
-	if err := staged.Prepare(ctx); err != nil {
+	err = storage.Together(c.dir, func() error { return storage.Excuse(ctx, c.removeEarlierPlans(ctx, p.Job)) },
+		func() error { return staged.Prepare(ctx) })
+	if err != nil {
 		return r, err
 	}
 	r = Prepared{Record: c.at(""), StagingDir: staged.Dir(), Tag: p.Tag, Staged: p.createsDelta()}
@@ -122,7 +121,7 @@ func Adopt(ctx context.Context, fsys vfs.FS, conf *model.JobConf) (*Claim, error
 // begin writes the heartbeat of a job, and renews it. After an error the table is closed.
 func begin(ctx context.Context, t *locate.Opened, r record) (*Claim, error) {
 	beat := heartbeat{Process: publish.ThisProcess()}
-	if err := whileRemoved(func() error { return r.write(ctx, aliveSuffix, beat) }); err != nil {
+	if err := whileRemoved(func() error { return r.writeNew(ctx, aliveSuffix, beat) }); err != nil {
 		return nil, errors.Join(model.Failf(model.AsFailure(err, model.ReasonUser).Reason,
 			"the table %s cannot be written: %w", t.Name, err), t.Close())
 	}

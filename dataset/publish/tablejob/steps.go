@@ -48,33 +48,32 @@ func (c *Claim) end(ctx context.Context, a commit.StepArgs) error {
 // publish performs the other steps.
 func (p Publisher) publish(ctx context.Context, step commit.Step,
 	a commit.StepArgs) (res commit.StepResult, err error) {
-	plan := new(Plan)
-	planned, err := p.read(ctx, planSuffix, plan)
+	now, err := p.readFor(ctx, step)
 	if err != nil {
 		return res, err
 	}
-	if !planned {
+	plan := now.plan
+	if plan == nil {
 		return res, p.withoutPlan(step)
+	}
+	if needsFiles := step == commit.Rename || step == commit.Check; needsFiles && now.files == nil {
+		return res, p.ended()
 	}
 	switch step {
 	case commit.Record:
 		return commit.StepResult{Table: plan.receipt()}, p.writeFiles(ctx, plan, a.Manifests)
 	case commit.Rename:
-		return res, p.place(ctx, plan)
+		return res, p.place(ctx, plan, now.files)
 	case commit.Check:
-		files, err := p.files(ctx)
-		if err == nil {
-			err = p.requireFiles(ctx, files.Added)
-		}
-		if err != nil {
+		if err := p.requireFiles(ctx, now.files.Added); err != nil {
 			return res, err
 		}
-		return p.Check(ctx, files.Staged, a)
+		return p.Check(ctx, now.files.Staged, a)
 	case commit.Commit:
-		r, err := p.commit(ctx, plan)
+		r, err := p.commit(ctx, now)
 		return resultOf(plan, r, &a.Conf.Spec), err
 	case commit.Finish:
-		return p.finish(ctx, plan, &a.Conf.Spec)
+		return p.finish(ctx, now, &a.Conf.Spec)
 	case commit.Undo:
 		r, committed, err := p.undo(ctx, p.table, plan)
 		res = resultOf(plan, r, &a.Conf.Spec)
@@ -128,7 +127,7 @@ func (r record) writeFiles(ctx context.Context, plan *Plan, manifests []model.Ma
 		files.Added = append(files.Added, added)
 		files.Staged[i].Table = nil // Added has it
 	}
-	return r.write(ctx, filesSuffix, files)
+	return r.writeNew(ctx, filesSuffix, files)
 }
 
 // newFile describes a staged file for the commit.
@@ -164,16 +163,12 @@ func (r record) files(ctx context.Context) (files newFiles, err error) {
 
 // place gives the staged files their names, and checks that the others exist. No reader of the table finds them before
 // the commit.
-func (c *Claim) place(ctx context.Context, plan *Plan) error {
-	files, err := c.files(ctx)
-	if err != nil {
-		return err
-	}
+func (c *Claim) place(ctx context.Context, plan *Plan, files *newFiles) error {
 	staged, err := stagingOf(ctx, c.store, plan)
 	if err != nil {
 		return err
 	}
-	if err := c.placeGuards(ctx, plan, &files); err != nil {
+	if err := c.placeGuards(ctx, plan, files); err != nil {
 		return err
 	}
 	err = staged.Place(ctx, files.Staged)
@@ -217,14 +212,14 @@ func stale(err error) error {
 }
 
 // commit commits the change, unless that has happened.
-func (c *Claim) commit(ctx context.Context, plan *Plan) (r table.Result, err error) {
-	if done, err := c.read(ctx, doneSuffix, &r); done || err != nil {
-		return r, err
+func (c *Claim) commit(ctx context.Context, now recorded) (r table.Result, err error) {
+	if now.done != nil {
+		return *now.done, nil
 	}
-	files, err := c.files(ctx)
-	if err != nil {
-		return r, err
+	if now.files == nil {
+		return r, c.ended()
 	}
+	plan, files := now.plan, now.files
 	if err := c.requireFiles(ctx, files.Added); errors.Is(err, errFileRemoved) {
 		// An earlier process may have committed the file, which an expiry has removed since.
 		if own, committed, undoErr := c.undo(ctx, c.table, plan); committed || undoErr != nil {
@@ -256,7 +251,7 @@ func (c *Claim) commit(ctx context.Context, plan *Plan) (r table.Result, err err
 		}
 	}
 	r.Notes = append(r.Notes, refusalNotes(ctx)...)
-	return r, c.write(ctx, doneSuffix, r)
+	return r, c.writeNew(ctx, doneSuffix, r)
 }
 
 // isRefusal reports whether a commit has failed for a reason that no repetition changes.
@@ -280,12 +275,11 @@ func resultOf(plan *Plan, r table.Result, spec *model.JobSpec) commit.StepResult
 }
 
 // finish expires snapshots after the commit, if the job asks for that.
-func (c *Claim) finish(ctx context.Context, plan *Plan, spec *model.JobSpec) (commit.StepResult, error) {
-	var r table.Result
-	if done, err := c.read(ctx, doneSuffix, &r); !done || err != nil {
-		return commit.StepResult{}, err
+func (c *Claim) finish(ctx context.Context, now recorded, spec *model.JobSpec) (commit.StepResult, error) {
+	if now.done == nil {
+		return commit.StepResult{}, nil
 	}
-	res := resultOf(plan, r, spec)
+	res := resultOf(now.plan, *now.done, spec)
 	notes, err := Expire(ctx, c.table, spec, res.Table)
 	res.Notes = append(res.Notes, notes...)
 	if err != nil && model.AsFailure(err, model.ReasonIO).Reason == model.ReasonUser { // no repetition helps

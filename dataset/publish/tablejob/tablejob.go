@@ -137,6 +137,21 @@ func (r record) write(ctx context.Context, suffix string, v any) error {
 	return r.store.Replace(ctx, r.at(suffix), b)
 }
 
+// writeNew is write for a file that probably does not exist yet. In a bucket it then takes one request.
+func (r record) writeNew(ctx context.Context, suffix string, v any) error {
+	if !storage.IsURL(r.dir) {
+		return r.write(ctx, suffix, v)
+	}
+	b, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	if err := r.store.Create(ctx, r.at(suffix), b); !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return r.store.Replace(ctx, r.at(suffix), b)
+}
+
 // content returns a file of the record.
 func (r record) content(ctx context.Context, suffix string) ([]byte, error) {
 	b, err := r.store.Read(ctx, r.at(suffix))

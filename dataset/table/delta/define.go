@@ -83,6 +83,9 @@ func (t *Table) definitionOf(ctx context.Context, base table.Base) (*definition,
 	if base.State != nil {
 		return t.redefined(base)
 	}
+	if read := t.lastRead; read.version != "" && read.version == base.Snapshot && read.id == base.Table {
+		return t.define(read.definition)
+	}
 	_, s, err := t.loadAsOf(ctx, base.Snapshot)
 	if err != nil {
 		return nil, err

@@ -18,7 +18,6 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/formats/parquet"
-	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -44,24 +43,26 @@ func versionName(version int64, ending string) string {
 
 func (t *Table) inLog(name string) string { return join(t.root, logDir, name) }
 
-// commitFile is a commit in the log.
+// commitFile is a commit in the log, or its checksum file.
 type commitFile struct {
 	version  int64
 	size     int64 // -1 if it is not known
+	etag     string
 	modified time.Time
 }
 
 // checkpoint is a complete checkpoint.
 type checkpoint struct {
 	version  int64
-	parts    []string // locations
+	parts    []logFile
 	modified time.Time
 }
 
-// listing has the commits and the checkpoints of a log, ordered by version.
+// listing has the commits, the checkpoints and the checksum files of a log, ordered by version.
 type listing struct {
 	commits     []commitFile
 	checkpoints []checkpoint
+	checksums   []commitFile
 }
 
 var (
@@ -76,24 +77,27 @@ func (t *Table) list(ctx context.Context) (*listing, error) {
 		return nil, t.unreadable(join(t.root, logDir), err)
 	}
 	l := &listing{}
-	parts := map[string][]string{} // by version and number of parts
+	parts := map[string][]logFile{} // by version and number of parts
 	for _, e := range entries {
 		if len(e.Name) <= versionDigits {
 			continue
 		}
 		version, err := strconv.ParseInt(e.Name[:versionDigits], 10, 64)
+		file := logFile{t.inLog(e.Name), e.Size, e.ETag}
 		switch ending := e.Name[versionDigits:]; {
 		case err != nil:
 		case ending == commitEnding:
-			l.commits = append(l.commits, commitFile{version, e.Size, e.Modified})
+			l.commits = append(l.commits, commitFile{version, e.Size, e.ETag, e.Modified})
+		case ending == checksumEnding:
+			l.checksums = append(l.checksums, commitFile{version, e.Size, e.ETag, e.Modified})
 		case e.Size == 0: // a checkpoint whose writer has just begun, or has failed
 		case singleCheckpoint.MatchString(ending):
-			l.checkpoints = append(l.checkpoints, checkpoint{version, []string{t.inLog(e.Name)}, e.Modified})
+			l.checkpoints = append(l.checkpoints, checkpoint{version, []logFile{file}, e.Modified})
 		case checkpointPart.MatchString(ending):
 			numbers := checkpointPart.FindStringSubmatch(ending)
 			set := e.Name[:versionDigits] + numbers[2]
 			if numbers[1] == fmt.Sprintf("%010d", len(parts[set])+1) {
-				parts[set] = append(parts[set], t.inLog(e.Name))
+				parts[set] = append(parts[set], file)
 				if numbers[1] == numbers[2] {
 					l.checkpoints = append(l.checkpoints, checkpoint{version, parts[set], e.Modified})
 				}
@@ -152,29 +156,19 @@ func (l *listing) segment(version int64) (base checkpoint, commits []commitFile,
 	return base, commits, missing
 }
 
-// Small commits are read ahead, because in a bucket each takes a round trip. They take at most 16 MiB.
-const (
-	readAheadFiles = 32
-	readAheadBytes = 512 << 10
-)
-
-// readCommits calls visit for each action of the commits, in their order.
+// readCommits calls visit for each action of the commits, in their order. Small commits are read ahead, because in a
+// bucket each takes a round trip.
 func (t *Table) readCommits(ctx context.Context, commits []commitFile, visit func(commitFile, *action) error) error {
-	for batch := range slices.Chunk(commits, readAheadFiles) {
-		ahead := make([][]byte, len(batch))
-		err := parallel.Each(ctx, len(batch), len(batch), func(i int) (err error) {
-			if c := batch[i]; c.size >= 0 && c.size <= readAheadBytes {
-				location := t.inLog(versionName(c.version, commitEnding))
-				ahead[i], err = t.store.Read(ctx, location)
-				return t.unreadable(location, err)
-			}
-			return nil
-		})
+	for len(commits) > 0 {
+		files := t.aheadOf(commits)
+		ahead, err := t.readSmall(ctx, files)
 		if err != nil {
 			return err
 		}
+		batch := commits[:len(files)]
+		commits = commits[len(files):]
 		for i, c := range batch {
-			location := t.inLog(versionName(c.version, commitEnding))
+			location := files[i].location
 			each := func(a *action) error { return visit(c, a) }
 			if ahead[i] == nil {
 				err = t.readJSON(ctx, location, each)
@@ -206,8 +200,9 @@ func (t *Table) readJSON(ctx context.Context, location string, visit func(*actio
 
 // readCheckpoint calls visit for the actions in a part of a checkpoint, or in a sidecar. It may omit those that are not
 // in the columns.
-func (t *Table) readCheckpoint(ctx context.Context, location string, columns []string,
+func (t *Table) readCheckpoint(ctx context.Context, part logFile, columns []string,
 	visit func(*action) error) error {
+	location := part.location
 	if strings.HasSuffix(location, commitEnding) {
 		return t.readJSON(ctx, location, visit)
 	}
@@ -215,7 +210,7 @@ func (t *Table) readCheckpoint(ctx context.Context, location string, columns []s
 		if err := t.store.Guard.CheckInput(location); err != nil {
 			return err
 		}
-		f, err := parquet.Open(readfs.New(ctx, t.store.FS, t.store.Buckets), location)
+		f, err := parquet.Open(t.kept.fileSystem(readfs.New(ctx, t.store.FS, t.store.Buckets), part), location)
 		if err != nil {
 			return err
 		}

@@ -20,8 +20,9 @@ type state struct {
 	txns     map[string]*txn
 	domains  map[string]*domain
 
+	listed   *listing // nil for a table that does not exist
 	base     checkpoint
-	sidecars []string // locations
+	sidecars []logFile
 	commits  []commitFile
 	// last has the number of the last action for each file in commits. Adds and removes are numbered together from 1.
 	last       map[fileKey]int64
@@ -61,20 +62,24 @@ func (t *Table) load(ctx context.Context, l *listing, version int64) (*state, er
 	if missing != noVersion {
 		return nil, t.gap(missing)
 	}
+	if err := t.keepSegment(ctx, base, commits); err != nil {
+		return nil, err
+	}
 	s := t.emptyState()
-	s.base = base
+	s.base, s.listed = base, l
 	for _, part := range base.parts {
 		err := t.readCheckpoint(ctx, part, tableColumns, func(a *action) error {
 			s.describe(a)
 			s.noteFlaw(a)
-			return s.addSidecar(part, a.Sidecar)
+			return s.addSidecar(part.location, a.Sidecar)
 		})
 		if err != nil {
 			return nil, err
 		}
 	}
 	if len(base.parts) > 0 && (s.protocol == nil || s.metadata == nil) {
-		return nil, t.refuse("the checkpoint %s is damaged: it lacks the protocol or the metadata", base.parts[0])
+		return nil, t.refuse("the checkpoint %s is damaged: it lacks the protocol or the metadata",
+			base.parts[0].location)
 	}
 	s.version = base.version
 	if err := s.apply(ctx, commits, nil); err != nil {
@@ -98,7 +103,7 @@ func (s *state) addSidecar(part string, c *sidecar) error {
 	if err != nil {
 		return s.t.refuse("the checkpoint %s is damaged: %w", part, err)
 	}
-	s.sidecars = append(s.sidecars, location)
+	s.sidecars = append(s.sidecars, logFile{location: location, size: unknown})
 	return nil
 }
 
@@ -160,8 +165,8 @@ func (s *state) apply(ctx context.Context, commits []commitFile, observe func(co
 // eachFile calls visit for the add of each live file and for each tombstone, the oldest first. written is the time of
 // the file of the log that contains the action.
 func (s *state) eachFile(ctx context.Context, visit func(a *action, written time.Time) error) error {
-	for _, location := range slices.Concat(s.base.parts, s.sidecars) {
-		err := s.t.readCheckpoint(ctx, location, fileColumns, func(a *action) error {
+	for _, part := range slices.Concat(s.base.parts, s.sidecars) {
+		err := s.t.readCheckpoint(ctx, part, fileColumns, func(a *action) error {
 			if f := a.file(); f == nil || s.last[f.key()] != 0 {
 				return nil
 			}
@@ -204,11 +209,27 @@ func (s *state) eachLive(ctx context.Context, visit func(*add) error) error {
 	return s.checkCount(ctx, live)
 }
 
+// checksumFile returns the checksum file of the version. The listing shows whether a version that it has, has one.
+func (s *state) checksumFile() (_ logFile, mayExist bool) {
+	if s.listed == nil || s.version > s.listed.newest() {
+		return s.t.fileOf(commitFile{version: s.version, size: unknown}, checksumEnding), true
+	}
+	i := slices.IndexFunc(s.listed.checksums, func(c commitFile) bool { return c.version == s.version })
+	if i < 0 {
+		return logFile{}, false
+	}
+	return s.t.fileOf(s.listed.checksums[i], checksumEnding), true
+}
+
 // checkCount compares the number of live files with that in the version's checksum file, which is optional. Nothing
 // else shows that a commit has lost whole lines.
 func (s *state) checkCount(ctx context.Context, live int64) error {
-	location := s.t.inLog(versionName(s.version, checksumEnding))
-	content, err := s.t.store.Read(ctx, location)
+	f, mayExist := s.checksumFile()
+	if !mayExist {
+		return nil
+	}
+	location := f.location
+	content, err := s.t.read(ctx, f)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -33,6 +33,15 @@ type Table struct {
 	root    string
 	store   *table.Store
 	options Options
+	kept    keptFiles
+	// lastRead is the version that Read has returned last, so that Define does not read it again.
+	lastRead versionRead
+}
+
+// versionRead has the definition of a version of the table with an id.
+type versionRead struct {
+	id, version string
+	definition  redefinition
 }
 
 var _ table.Table = (*Table)(nil)
@@ -87,6 +96,8 @@ func (t *Table) readOnce(ctx context.Context, o table.ReadOptions) (*table.Snaps
 		return nil, err
 	}
 	snapshot := t.snapshot(d, table.Base{Table: s.metadata.ID, Snapshot: strconv.FormatInt(s.version, 10)})
+	t.lastRead = versionRead{snapshot.Base.Table, snapshot.Base.Snapshot,
+		redefinition{s.protocol, s.metadata, d.clusteredBy}}
 	forms, err := s.forms()
 	if err != nil {
 		return nil, err

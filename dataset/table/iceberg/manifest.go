@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // filePathID is the field id of the column of a position delete file that names data files.
@@ -86,6 +87,14 @@ func (t *Table) readFile(ctx context.Context, name string) ([]byte, error) {
 	return nil, model.AsFailure(fmt.Errorf("table %s: %w", t.name, err), model.ReasonIO)
 }
 
+// readersOf returns how many of some manifests are read at a time.
+func readersOf(manifests []ice.ManifestFile) int {
+	if len(manifests) > 0 && storage.IsURL(manifests[0].FilePath()) {
+		return readersInBucket
+	}
+	return readers
+}
+
 // scan calls visit for each entry of a manifest, also for those of removed files.
 func (t *Table) scan(ctx context.Context, specs map[int]*spec, m ice.ManifestFile, visit visitFunc) error {
 	s := specs[int(m.PartitionSpecID())]
@@ -96,6 +105,11 @@ func (t *Table) scan(ctx context.Context, specs map[int]*spec, m ice.ManifestFil
 		return t.refuse("the manifest %s has the partition spec %d, which the table lacks", m.FilePath(),
 			m.PartitionSpecID())
 	}
+	bytes := min(max(m.Length(), 0), manifestBytes)
+	if err := t.reading.Acquire(ctx, bytes); err != nil {
+		return context.Cause(ctx)
+	}
+	defer t.reading.Release(bytes)
 	data, err := t.readFile(ctx, m.FilePath())
 	if err != nil {
 		return err
@@ -115,7 +129,7 @@ func (t *Table) scan(ctx context.Context, specs map[int]*spec, m ice.ManifestFil
 // entriesOf returns the entries of each manifest. The callers must not change them.
 func (t *Table) entriesOf(ctx context.Context, specs map[int]*spec, manifests []ice.ManifestFile) ([][]*entry, error) {
 	all := make([][]*entry, len(manifests))
-	return all, parallel.Each(ctx, readers, len(manifests), func(i int) error {
+	return all, parallel.Each(ctx, readersOf(manifests), len(manifests), func(i int) error {
 		key := keyOf(manifests[i])
 		t.mu.Lock()
 		entries, known := t.manifests[key]

@@ -71,7 +71,7 @@ func (t *Table) collect(ctx context.Context, m *metadata, snapshots []*snapshot,
 		t.catalog.Include(location) // for the statistics
 	}
 	distinct := slices.Collect(maps.Values(manifests))
-	return found, parallel.Each(ctx, readers, len(distinct), func(i int) error {
+	return found, parallel.Each(ctx, readersOf(distinct), len(distinct), func(i int) error {
 		location, err := table.Canonical(distinct[i].FilePath())
 		if err != nil || skip.has(location) {
 			return err

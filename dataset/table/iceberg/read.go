@@ -300,7 +300,7 @@ func (t *Table) statsOf(ctx context.Context, specs map[int]*spec, manifests []ic
 		return nil, nil
 	}
 	parts := make([]map[string][]table.Stats, len(manifests))
-	err := parallel.Each(ctx, readers, len(manifests), func(i int) error {
+	err := parallel.Each(ctx, readersOf(manifests), len(manifests), func(i int) error {
 		parts[i] = map[string][]table.Stats{}
 		var entries []*entry
 		err := t.scan(ctx, specs, manifests[i], func(e *entry, d func() details) error {

@@ -18,6 +18,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
 	"github.com/sluice-engine/sluice/model"
@@ -25,8 +27,11 @@ import (
 )
 
 const (
-	// readers is the number of manifests and delete files that are read at a time. It hides the latency of a bucket.
-	readers = 16
+	// readers is the number of files that are read at a time. For manifests in a bucket it is
+	// readersInBucket, which hides the latency; manifestBytes limits the memory of those manifests.
+	readers         = 16
+	readersInBucket = 256
+	manifestBytes   = 32 << 20
 	// patience is the time for which a commit is tried again.
 	patience = 5 * time.Minute
 	// patienceOfResolve is that time for Resolve, whose caller can ask again later.
@@ -46,6 +51,9 @@ type Table struct {
 	// sleep returns after a time, or with the error of the context.
 	sleep func(context.Context, time.Duration) error
 
+	// reading limits the bytes of the manifests that are being read.
+	reading *semaphore.Weighted
+
 	// Files of a table never change, so a try reads only those that other writers have added since the last one.
 	mu        sync.Mutex // guards the maps
 	manifests map[manifestKey][]*entry
@@ -61,6 +69,7 @@ func Open(c restcatalog.Config, name string, store *table.Store) (*Table, error)
 	return &Table{
 		name: name, uri: c.URI, catalog: client, store: store, now: time.Now, sleep: sleep,
 		manifests: map[manifestKey][]*entry{}, targets: map[string]map[string]bool{},
+		reading: semaphore.NewWeighted(manifestBytes),
 	}, nil
 }
 
