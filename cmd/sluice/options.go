@@ -249,7 +249,7 @@ func (j *jobFlags) bindFiles(c *cobra.Command) {
 		"`HOW` to treat the numbers in the names of the output's files, such as 000002_0: keep states that they are the buckets of a table, ignore that they are not (default keep for the names of bucketed tables of Spark, Trino, Presto and Athena)",
 		valuesOf(model.FileBucketsKeep, model.FileBucketsIgnore)...)
 	j.option(c, sectionAdvanced, "writers_per_task",
-		fmt.Sprintf("write at most `N` files at a time in a task, including files that are being synced or uploaded (default %d more than the task has threads)", model.DefaultWritersPerTask))
+		fmt.Sprintf("write at most `N` files at a time in a task, including files that are being synced or uploaded (default %d more than the task has threads, and in a bucket as many uploads as memory and the store permit)", model.DefaultWritersPerTask))
 }
 
 // bindFormats defines the flags about file formats and text files.

@@ -122,10 +122,10 @@ func (l places) nameFile(f model.StagedFile, in madeDir) error {
 // find returns the current place of a file of the job: staged, in the new output, or in the output. In a bucket all
 // files have their final names.
 func (l places) find(f model.StagedFile) (found parquet.Found, err error) {
-	places := []string{f.Staged, filepath.Join(l.next(), f.Final), filepath.Join(l.out, f.Final),
-		filepath.Join(l.part(filepath.Dir(f.Final)).next(), filepath.Base(f.Final))}
-	if storage.IsURL(l.out) {
-		places = places[2:3]
+	places := []string{filepath.Join(l.out, f.Final)}
+	if _, inBucket := storage.FromPath(l.out); !inBucket {
+		places = []string{f.Staged, filepath.Join(l.next(), f.Final), places[0],
+			filepath.Join(l.part(filepath.Dir(f.Final)).next(), filepath.Base(f.Final))}
 	}
 	for _, path := range places {
 		info, err := l.fs.Lstat(path)

@@ -200,6 +200,11 @@ func AddsMarkers(a commit.StepArgs, added []model.StagedFile) bool {
 	return a.List != nil || a.KeyMarker != "" || describes(a, added)
 }
 
+// MayAddMarkers is AddsMarkers for a job whose files are not known yet.
+func MayAddMarkers(a commit.StepArgs) bool {
+	return a.List != nil || a.KeyMarker != "" || a.Description != nil
+}
+
 // HasMarkers reports whether the record of a job lists markers.
 func HasMarkers(a commit.StepArgs) bool { return a.Record.Markers.Path != "" }
 

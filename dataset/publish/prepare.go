@@ -39,6 +39,10 @@ type Prepared struct {
 	Tables []tableformat.Table
 	// Marked reports that the output has a read list.
 	Marked bool
+	// Markers are those that the listing of an output in a bucket has shown under the claim; nil if they must be read.
+	// Empty reports that this listing has shown no file.
+	Markers *Markers
+	Empty   bool
 	// Nothing is the reason why there is nothing to do. If it is set, nothing is claimed.
 	Nothing string
 }

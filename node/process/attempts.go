@@ -99,7 +99,7 @@ func (o Attempts) Run() executor.RunFunc {
 		guard := o.guard(a)
 		local := pending.Of(ctx).FS(guard.AttemptFS(o.Scratch.FS(), dir), dir)
 		input := inputOf(ctx, local, o.Stores, o.Cache, a)
-		files, err := filesOf(ctx, input, o.Stores, a, parts)
+		files, err := filesOf(ctx, input, o.Stores, a, parts, budget)
 		if err != nil {
 			return model.AttemptResult{}, errors.Join(err, input.Close())
 		}

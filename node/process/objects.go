@@ -85,12 +85,21 @@ func inputOf(ctx context.Context, local vfs.FS, set *stores.Set, cache *readfs.C
 // parts for.
 const partBytes = 128 << 20
 
+// waitingShare determines the memory for the finished files of an attempt whose uploads are in progress: this part of
+// its budget, and so a sixteenth of the memory limit for all attempts. It belongs to the half that attempts do not use.
+const waitingShare = 8
+
 // filesOf returns the file system to which an attempt writes its output: that of its input, unless the output is in a
 // bucket.
 func filesOf(ctx context.Context, input *readfs.FS, set *stores.Set, a model.Assignment,
-	parts storage.Buffers) (vfs.FS, error) {
+	parts storage.Buffers, budget int64) (vfs.FS, error) {
 	if a.Spec.Kind == model.TaskMap || !storage.IsURL(a.Conf.Out) {
 		return input, nil
 	}
-	return remote.NewFiles(ctx, input, set, a.Conf, parts)
+	files, err := remote.NewFiles(ctx, input, set, a.Conf, parts)
+	if err != nil {
+		return nil, err
+	}
+	files.AllowWaiting(min(budget/waitingShare, partBytes))
+	return files, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/publish/remote"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage"
@@ -74,11 +75,13 @@ func (b bucket) afterFailure(ctx context.Context, step commit.Step, job model.Jo
 func (b bucket) checkObjects(ctx context.Context, found []storage.Info, a commit.StepArgs) (commit.StepResult, error) {
 	fsys := readfs.New(ctx, b.w.FS, b.w.Stores)
 	out, _ := storage.FromPath(a.Conf.Out)
-	var names []string
+	// The manifests are opened first, and the new files are fetched with them. Those have the UUID in their names.
+	names := lists.Of(a.Manifests, func(m model.ManifestRef) string { return m.Path })
 	for _, o := range found {
 		u := storage.URL{Scheme: out.Scheme, Bucket: out.Bucket, Key: o.Key}
 		fsys.Know(u, o)
-		if !storage.Hidden(strings.TrimPrefix(strings.TrimPrefix(o.Key, out.Key), "/")) {
+		rel := strings.TrimPrefix(strings.TrimPrefix(o.Key, out.Key), "/")
+		if strings.Contains(rel, a.Conf.UUID) && !storage.Hidden(rel) {
 			names = append(names, u.String())
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/publish/remote"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // claim is the right to write an output: a directory (package publish), a part of a bucket (package remote) or a table
@@ -32,16 +33,36 @@ func (w *Work) Adopt(ctx context.Context, conf model.JobConf) error {
 	return nil
 }
 
-// mayPublish returns an error if the job has no claim on its output, and the step needs one.
-func (w *Work) mayPublish(ctx context.Context, out output, step commit.Step, conf model.JobConf) error {
-	err := w.hold(ctx, conf)
-	if err == nil {
-		err = w.verify(conf.Job)
-	}
+// excuseConflict returns the error of a job's claim, unless another job has the claim and the step needs none.
+func excuseConflict(out output, step commit.Step, err error) error {
 	if err != nil && !out.needsClaim(step) && model.AsFailure(err, model.ReasonIO).Reason == model.ReasonConflict {
 		return nil
 	}
 	return err
+}
+
+// mayPublish returns an error if a step may not begin: the job has lost a claim that the step needs, or its output has
+// changed.
+func (w *Work) mayPublish(ctx context.Context, out output, step commit.Step, a commit.StepArgs) error {
+	return storage.Together(a.Conf.Out, func() error { return excuseConflict(out, step, w.verify(a.Conf.Job)) },
+		func() error {
+			if step != commit.Record {
+				return nil
+			}
+			return out.mayRecord(ctx, a)
+		})
+}
+
+// afterCheck calls check and then work, unless check has failed. In a bucket work may read before the end of check; see
+// storage.WhileChecking.
+func afterCheck(ctx context.Context, out string, check func() error, work func(context.Context) error) error {
+	if storage.IsURL(out) {
+		return storage.WhileChecking(ctx, check, work)
+	}
+	if err := check(); err != nil {
+		return err
+	}
+	return work(ctx)
 }
 
 // hold claims the output of a planned job unless this process has the claim. The claim may have been unavailable when

@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/footers"
 	"github.com/sluice-engine/sluice/plan/refill"
 	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // noteWithoutKey is for an append that cannot store its key. A coordinator that does not know markers could undo the
@@ -49,8 +50,12 @@ func (o plainOutput) planOnce(ctx context.Context, a core.PlanJob, slots int, me
 	if err = cmp.Or(claimErr, err, before.Refusal(&a.Spec)); err != nil {
 		return layout.Job{}, err
 	}
-	j, err := o.planWith(ctx, a, slots, memory, func(j *layout.Job) error {
-		markers, now, err := o.key(ctx, out, hash)
+	j, err := o.planWith(ctx, a, slots, memory, func(claimed vfs.FS, j *layout.Job) error {
+		markers, err := readfs.Markers(ctx, claimed, out)
+		if err != nil {
+			return err
+		}
+		now, err := refill.Among(ctx, claimed, out, markers, hash)
 		switch {
 		case err != nil:
 			return err

@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/newfiles"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // maxPlans limits how often a job is planned because other jobs have changed its output in the meantime.
@@ -109,7 +110,9 @@ func (o plainOutput) tryNew(ctx context.Context, a core.PlanJob, out string,
 	if err != nil {
 		return layout.Job{}, err
 	}
-	s, j, err := o.look(ctx, a, slots, memory)
+	input := o.planInput(ctx)
+	input.KnowMarkers(out, before) // claimNew compares them with those under the claim
+	s, j, err := o.lookIn(ctx, input, a, slots, memory)
 	if err != nil {
 		// A job that has published in the meantime can be the cause.
 		if now, nerr := o.markers(ctx, out); nerr == nil && (now.Claimed || !now.Same(before)) && ctx.Err() == nil {
@@ -131,8 +134,8 @@ func (w *Work) claimNew(ctx context.Context, a core.PlanJob, s *survey.Survey, j
 		}
 		j.Nothing, j.Conf = "", conf
 	}
-	return w.claimFor(ctx, a, s, j, func(j *layout.Job) error {
-		now, err := w.markers(ctx, s.Spec.Out)
+	return w.claimFor(ctx, a, s, j, func(claimed vfs.FS, j *layout.Job) error {
+		now, err := readfs.Markers(ctx, claimed, s.Spec.Out)
 		if err != nil {
 			return err
 		}
@@ -152,38 +155,51 @@ func (plainOutput) explainDraft(_ *model.JobConf, err error) error { return err 
 
 func (w *Work) lists() readlist.Store { return readlist.Store{FS: w.FS, Buckets: w.Stores} }
 
-// publishStep carries out a step. The file of a version of a read list is durable before the record, which lists its
-// marker.
+// publishStep carries out a step, and changes the files of the read list with it. The file of a version is durable
+// before the record, which lists its marker. Files of the list that stay are useless but harmless, and the next job
+// removes them.
 func (w *Work) publishStep(ctx context.Context, out output, step commit.Step,
-	a commit.StepArgs) (commit.StepResult, error) {
+	a commit.StepArgs) (res commit.StepResult, err error) {
 	p, err := out.publisher(a.Conf.Job)
 	if err != nil {
-		return commit.StepResult{}, err
-	}
-	if a.List != nil && step == commit.Record {
-		files, err := p.Added(ctx, a)
-		if err == nil {
-			err = w.lists().Complete(ctx, a.List, a.ExpectedRows, files, time.Now())
-		}
-		if err != nil {
-			return commit.StepResult{}, out.explainDraft(&a.Conf, err)
-		}
+		return res, err
 	}
 	if step == commit.Record {
 		if a.Rewritten, err = w.rewrittenFiles(ctx, a); err != nil {
-			return commit.StepResult{}, err
+			return res, err
 		}
 		if a.Emptied, err = w.emptiedPartitions(ctx, a); err != nil {
-			return commit.StepResult{}, err
+			return res, err
 		}
 	}
-	// Files of the list that stay are useless but harmless, and the next job removes them.
-	if a.List != nil && step == commit.Cleanup {
-		_ = w.lists().RemoveDraft(ctx, a.List)
+	do := func(ctx context.Context) (err error) {
+		res, err = p.Do(ctx, step, a)
+		return err
 	}
-	res, err := p.Do(ctx, step, a)
-	if a.List != nil && step == commit.Finish && err == nil {
-		_ = w.lists().Prune(ctx, a.List)
+	switch {
+	case a.List != nil && step == commit.Record:
+		err = afterCheck(ctx, a.Conf.Out, func() error { return w.completeList(ctx, out, p, a) }, do)
+	case a.List != nil && step == commit.Finish:
+		err = afterCheck(ctx, a.Conf.Out, func() error { return do(ctx) }, func(ctx context.Context) error {
+			_ = w.lists().Prune(ctx, a.List)
+			return nil
+		})
+	case a.List != nil && step == commit.Cleanup:
+		err = storage.Together(a.Conf.Out, func() error {
+			_ = w.lists().RemoveDraft(ctx, a.List)
+			return nil
+		}, func() error { return do(ctx) })
+	default:
+		err = do(ctx)
 	}
 	return res, err
+}
+
+// completeList writes the file of the version of the read list that a job publishes.
+func (w *Work) completeList(ctx context.Context, out output, p publisher, a commit.StepArgs) error {
+	added := func() ([]string, error) { return p.Added(ctx, a) }
+	if err := w.lists().Complete(ctx, a.List, a.ExpectedRows, added, time.Now()); err != nil {
+		return out.explainDraft(&a.Conf, err)
+	}
+	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/plan/destination"
 	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // output has what differs between a directory, a bucket and a table. It has no state of its own: the claims are in
@@ -27,12 +28,15 @@ type claimer interface {
 	// error nothing of the job is left. Where a claim excludes other jobs, last completes the plan under the claim, when
 	// all else has succeeded. A table does not call it: its commit compares keys and read lists.
 	claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j layout.Job,
-		last func(*layout.Job) error) (layout.Job, error)
+		last lastStep) (layout.Job, error)
 	// withoutFiles completes the plan of a job that has nothing to write, and so needs no claim.
 	withoutFiles(ctx context.Context, s *survey.Survey, j layout.Job) (layout.Job, error)
 	// adopt claims the output of a job again after a restart.
 	adopt(ctx context.Context, conf model.JobConf) (claim, error)
 }
+
+// lastStep completes a plan under the claim. claimed has only what was read of the output after the claim was taken.
+type lastStep func(claimed vfs.FS, j *layout.Job) error
 
 // keyStore has the keys of the appends to an output.
 type keyStore interface {

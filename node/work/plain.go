@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/describe"
 	"github.com/sluice-engine/sluice/plan/newfiles"
 	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // plainOutput is an output of plain files. Its claim excludes other jobs, and its keys and the version of its read list
@@ -44,7 +45,7 @@ type place interface {
 }
 
 func (o plainOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j layout.Job,
-	last func(*layout.Job) error) (_ layout.Job, err error) {
+	last lastStep) (_ layout.Job, err error) {
 	mode := s.Spec.Mode
 	replaces := s.Rewrites() || s.Spec.Again
 	if replaces { // it replaces files as a compaction does
@@ -75,10 +76,7 @@ func (o plainOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Sur
 		err = tableformat.OutputOf(&s.Spec).CheckBelow(p.Tables)
 	}
 	if err == nil {
-		j.Description, err = o.checkClaimed(ctx, s, p)
-	}
-	if err == nil {
-		err = last(&j)
+		err = o.completeClaimed(ctx, s, p, &j, last)
 	}
 	if err != nil {
 		return layout.Job{}, err
@@ -91,16 +89,31 @@ func (o plainOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Sur
 	return j, nil
 }
 
-// checkClaimed checks that the claimed output is the one for which a job was planned, and returns the description that
-// the job publishes.
-func (o plainOutput) checkClaimed(ctx context.Context, s *survey.Survey,
-	p publish.Prepared) (c *layout.DescriptionChange, err error) {
+// completeClaimed completes a plan with what the output has under the claim.
+func (o plainOutput) completeClaimed(ctx context.Context, s *survey.Survey, p publish.Prepared, j *layout.Job,
+	last lastStep) (err error) {
 	fsys := readfs.New(ctx, o.FS, o.Stores)
 	defer func() { err = errors.Join(err, fsys.Close()) }()
+	if p.Markers != nil {
+		fsys.KnowMarkers(p.Out, *p.Markers)
+	}
+	if j.Description, err = o.checkClaimed(ctx, fsys, s, p); err != nil {
+		return err
+	}
+	return last(fsys, j)
+}
+
+// checkClaimed checks that the claimed output is the one for which a job was planned, and returns the description that
+// the job publishes.
+func (o plainOutput) checkClaimed(ctx context.Context, fsys vfs.FS, s *survey.Survey,
+	p publish.Prepared) (c *layout.DescriptionChange, err error) {
 	if c, err = describe.Next(ctx, fsys, s); err != nil {
 		return nil, err
 	}
-	if err = plan.CheckStillEmpty(ctx, fsys, s); err == nil && p.Marked {
+	if !p.Empty {
+		err = plan.CheckStillEmpty(ctx, fsys, s)
+	}
+	if err == nil && p.Marked {
 		err = newfiles.CheckZone(ctx, fsys, s)
 	}
 	if o.NoneOlder != nil && o.NoneOlder(model.VersionMarkers) != nil {

@@ -44,7 +44,7 @@ func (o tableOutput) open(ctx context.Context, s *survey.Survey) (*locate.Opened
 }
 
 func (o tableOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j layout.Job,
-	_ func(*layout.Job) error) (layout.Job, error) {
+	_ lastStep) (layout.Job, error) {
 	id := a.Job
 	if s.Spec.Verify == model.VerifyContent && len(j.Conf.Partitioning.Dropped()) > 0 {
 		return layout.Job{}, model.Failf(model.ReasonUser, "verify: the files of %s lack its partition columns, so their "+

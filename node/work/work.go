@@ -99,12 +99,12 @@ func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 
 // planAll is plan for a job that reads all files of its input.
 func (w *Work) planAll(ctx context.Context, a core.PlanJob, slots int, memory int64) (layout.Job, error) {
-	return w.planWith(ctx, a, slots, memory, func(*layout.Job) error { return nil })
+	return w.planWith(ctx, a, slots, memory, func(vfs.FS, *layout.Job) error { return nil })
 }
 
 // planWith is planAll with the argument last of claimFor.
 func (w *Work) planWith(ctx context.Context, a core.PlanJob, slots int, memory int64,
-	last func(*layout.Job) error) (layout.Job, error) {
+	last lastStep) (layout.Job, error) {
 	look := w.look
 	if len(a.Spec.Stages) > 0 {
 		look = w.lookAtPrograms
@@ -126,7 +126,7 @@ func (w *Work) planWith(ctx context.Context, a core.PlanJob, slots int, memory i
 
 // claimFor claims the output for a plan, and checks that the plan is still valid. See claimer for last.
 func (w *Work) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j layout.Job,
-	last func(*layout.Job) error) (_ layout.Job, err error) {
+	last lastStep) (_ layout.Job, err error) {
 	unpin, err := meter.Pin(ctx)
 	if err != nil {
 		return layout.Job{}, err
@@ -158,7 +158,12 @@ func (w *Work) planInput(ctx context.Context) *readfs.FS {
 // look plans a job without programs.
 func (w *Work) look(ctx context.Context, a core.PlanJob, slots int,
 	memory int64) (*survey.Survey, layout.Job, error) {
-	input := w.planInput(ctx)
+	return w.lookIn(ctx, w.planInput(ctx), a, slots, memory)
+}
+
+// lookIn is look with a file system, which it closes.
+func (w *Work) lookIn(ctx context.Context, input *readfs.FS, a core.PlanJob, slots int,
+	memory int64) (*survey.Survey, layout.Job, error) {
 	look, store := plan.Look, model.StoreUse{}
 	if c := w.Compaction; c != nil {
 		w.Compaction = nil
@@ -222,7 +227,7 @@ func (w *Work) checkMemory(ctx context.Context, s *survey.Survey) (*survey.Surve
 func (w *Work) Publish(ctx context.Context, step commit.Step, args commit.StepArgs) (commit.StepResult, error) {
 	ctx = storage.WithEncryption(ctx, args.Conf.Encryption())
 	out := w.planned(&args.Conf)
-	if err := w.mayPublish(ctx, out, step, args.Conf); err != nil {
+	if err := excuseConflict(out, step, w.hold(ctx, args.Conf)); err != nil {
 		return commit.StepResult{}, err
 	}
 	if step == commit.Record {
@@ -230,15 +235,22 @@ func (w *Work) Publish(ctx context.Context, step commit.Step, args commit.StepAr
 		if err := w.Guard.CheckOutput(args.Conf.Out); err != nil {
 			return commit.StepResult{}, err
 		}
-		if err := out.mayRecord(ctx, args); err != nil {
-			return commit.StepResult{}, err
-		}
 	}
-	if err := w.tellFiles(step, args); err != nil {
-		return commit.StepResult{}, err
-	}
+	var res commit.StepResult
 	var tally storage.Tally
-	res, err := w.publishStep(storage.WithTally(ctx, &tally), out, step, args)
+	var refusal error
+	err := afterCheck(ctx, args.Conf.Out, func() error {
+		if refusal = w.mayPublish(ctx, out, step, args); refusal == nil {
+			refusal = w.tellFiles(step, args)
+		}
+		return refusal
+	}, func(ctx context.Context) (err error) {
+		res, err = w.publishStep(storage.WithTally(ctx, &tally), out, step, args)
+		return err
+	})
+	if refusal != nil {
+		return commit.StepResult{}, refusal
+	}
 	res.Store = tally.Counts().Use()
 	if err != nil {
 		return res, errors.Join(err, out.afterFailure(ctx, step, args.Conf.Job, err))

@@ -41,11 +41,12 @@ func (w *Writer) waits(bytes int64) bool {
 }
 
 // keep syncs a finished file, closes it and adds it to the manifest, in the background. Until then the file keeps the
-// place for writers that its assembler had.
+// place for writers that its assembler had; see leaveWriters.
 func (w *Writer) keep(f vfs.File, sending *sync.WaitGroup, staged model.StagedFile) {
 	large := w.finished.Add(staged.Bytes) > cachedBytes
+	synced := w.leaveWriters(staged.Bytes)
 	w.syncs.Go(func() (err error) {
-		defer func() { <-w.writers }()
+		defer synced()
 		defer parallel.Recover(&err)
 		sending.Wait()
 		switch {

@@ -27,6 +27,24 @@ type Stager interface {
 	Upload(staged string) (json.RawMessage, error)
 }
 
+// Uploader is a Stager that limits the finished files whose Sync is in progress by their bytes.
+type Uploader interface {
+	// Reserve reserves the memory of a finished file until release is called. It does not wait.
+	Reserve(fileBytes int64) (release func(), ok bool)
+}
+
+// leaveWriters returns the function that ends the sync of a finished file. An upload gives up its place for writers
+// before that if there is memory for it, so that the store limits the uploads. A limit that the user has set holds.
+func (w *Writer) leaveWriters(fileBytes int64) (synced func()) {
+	if u, ok := w.cfg.FS.(Uploader); ok && w.cfg.Conf.Spec.WritersPerTask == 0 {
+		if release, ok := u.Reserve(fileBytes); ok {
+			<-w.writers
+			return release
+		}
+	}
+	return func() { <-w.writers }
+}
+
 // stage creates a staged file.
 func stage(fsys vfs.FS, staged, final string) (vfs.File, error) {
 	if s, ok := fsys.(Stager); ok {

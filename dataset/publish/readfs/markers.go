@@ -11,12 +11,36 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
+// knownMarkers are the markers of one output in a bucket.
+type knownMarkers struct {
+	publish.Markers
+	out string // see outputName
+}
+
+func outputName(u storage.URL) string { return strings.TrimSuffix(u.String(), "/") }
+
+// KnowMarkers records the markers that the caller has just read of an output. If it is in a bucket, Markers returns
+// them without a request. A step that must detect a later change needs another FS.
+func (f *FS) KnowMarkers(out string, m publish.Markers) {
+	if u, isURL := storage.FromPath(out); isURL {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.markers = knownMarkers{m, outputName(u)}
+	}
+}
+
 // Markers returns the committed markers of an output. For an output in a bucket, fsys must be an *FS.
 func Markers(ctx context.Context, fsys vfs.FS, out string) (publish.Markers, error) {
 	u, isURL := storage.FromPath(out)
 	f, ok := fsys.(*FS)
 	if !isURL || !ok {
 		return publish.ReadMarkers(fsys, out)
+	}
+	f.mu.Lock()
+	known := f.markers
+	f.mu.Unlock()
+	if known.out == outputName(u) {
+		return known.Markers, nil
 	}
 	b, err := f.buckets.Bucket(f.ctx, u)
 	if err != nil {

@@ -37,6 +37,7 @@ type FS struct {
 	mu          sync.Mutex              // guards the fields below; never held during a request
 	known       map[string]storage.Info // by URL
 	listing     listing
+	markers     knownMarkers
 	queues      []*queue // the announcements, the latest last
 	endPrefetch func()   // ends the announcement of the last call of Prefetch
 }

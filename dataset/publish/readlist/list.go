@@ -9,6 +9,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -25,7 +26,7 @@ const (
 	// maxFileBytes is the size of a file with 200 million entries.
 	maxFileBytes = 4 << 30
 	// readAtOnce limits the files that are read at the same time.
-	readAtOnce = 16
+	readAtOnce = 32
 	indexBits  = 16
 )
 
@@ -102,7 +103,7 @@ func loadVersion(fsys vfs.FS, dir string, v layout.ListVersion) (*File, error) {
 }
 
 func load(fsys vfs.FS, path string) (*File, error) {
-	b, err := vfs.ReadFile(fsys, path, maxFileBytes)
+	b, err := readfs.ReadFile(fsys, path, maxFileBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, &Damaged{Path: path, Err: err}
 	}

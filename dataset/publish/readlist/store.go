@@ -72,9 +72,18 @@ func (s Store) WriteDraft(ctx context.Context, dir string, f *File) (string, err
 }
 
 // Complete makes the file of a version from its draft and the results of its job. The file is durable afterwards, and
-// counts when the job commits. files are the paths of the job's files below the output.
-func (s Store) Complete(ctx context.Context, c *layout.ListChange, rows int64, files []string, now time.Time) error {
-	f, err := s.load(ctx, c.Dir+"/"+c.Draft)
+// counts when the job commits. added returns the paths of the job's files below the output.
+func (s Store) Complete(ctx context.Context, c *layout.ListChange, rows int64, added func() ([]string, error),
+	now time.Time) error {
+	var files []string
+	var f *File
+	err := storage.Together(c.Dir, func() (err error) {
+		files, err = added()
+		return err
+	}, func() (err error) {
+		f, err = s.load(ctx, c.Dir+"/"+c.Draft)
+		return err
+	})
 	if damaged := new(Damaged); errors.As(err, &damaged) {
 		return model.Failf(model.ReasonConflict, "the draft of the read list, %w: run the job again", err)
 	}
@@ -112,11 +121,15 @@ func (s Store) RemoveDraft(ctx context.Context, c *layout.ListChange) error {
 // Prune removes the files that a committed version makes useless: old versions, and what failed jobs have left. Files
 // of later versions, of other lists and of other outputs stay.
 func (s Store) Prune(ctx context.Context, c *layout.ListChange) error {
-	entries, err := s.files().Entries(ctx, c.Dir)
-	if err != nil {
+	var entries []smallfile.Entry
+	var own *File
+	err := storage.Together(c.Dir, func() (err error) {
+		entries, err = s.files().Entries(ctx, c.Dir)
 		return err
-	}
-	own, err := s.load(ctx, c.Dir+"/"+FileName(c.Version))
+	}, func() (err error) {
+		own, err = s.load(ctx, c.Dir+"/"+FileName(c.Version))
+		return err
+	})
 	if damaged := new(Damaged); errors.As(err, &damaged) {
 		return nil // the next job reports it, unless later versions have replaced it
 	}
@@ -170,6 +183,9 @@ func (s Store) files() *smallfile.Store { return &smallfile.Store{FS: s.FS, Buck
 
 // write stores a file durably. An object that exists stays: an earlier try of the same job has written it.
 func (s Store) write(ctx context.Context, dir, name string, body []byte) error {
+	if err := storage.AwaitChecks(ctx); err != nil { // the list of an output in a bucket can be on a disk
+		return err
+	}
 	if err := s.files().MakeDurableDir(dir); err != nil {
 		return err
 	}
@@ -182,6 +198,9 @@ func (s Store) write(ctx context.Context, dir, name string, body []byte) error {
 // remove removes files of a list. In a bucket it also removes the directories of DefaultDir that are empty then, as a
 // store without directories does. The user may have made any other directory.
 func (s Store) remove(ctx context.Context, dir string, names []string) error {
+	if err := storage.AwaitChecks(ctx); err != nil { // as in write
+		return err
+	}
 	err := s.files().Remove(ctx, lists.Of(names, func(name string) string { return dir + "/" + name })...)
 	u, remote := storage.FromPath(dir + "/")
 	_, below, isDefault := strings.Cut(u.Key, dirEnding+"/")

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -25,6 +27,9 @@ type Files struct {
 	// inPlace is model.JobConf.WritesInPlace.
 	inPlace bool
 
+	// waiting is the memory for finished files whose uploads are in progress; see Reserve.
+	waiting *semaphore.Weighted
+
 	mu     sync.Mutex         // guards staged
 	staged map[string]*upload // by their staged names
 }
@@ -38,7 +43,8 @@ func NewFiles(ctx context.Context, below vfs.FS, buckets Buckets, conf model.Job
 		return nil, err
 	}
 	f := &Files{FS: below, ctx: ctx, place: p, staged: map[string]*upload{}, inPlace: conf.WritesInPlace(),
-		opt: storage.StageOptions{PartBytes: storage.PartBytes(conf.TargetFileBytes), Buffers: buffers}}
+		waiting: semaphore.NewWeighted(0),
+		opt:     storage.StageOptions{PartBytes: storage.PartBytes(conf.TargetFileBytes), Buffers: buffers}}
 	if to := conf.ToTable; to != nil {
 		f.ctx = storage.WithExcuses(ctx) // the cleanup of the job reports what an attempt may not remove
 		if to.Tag != "" {
@@ -50,6 +56,18 @@ func NewFiles(ctx context.Context, below vfs.FS, buckets Buckets, conf model.Job
 
 // Unwrap implements vfs.Wrapper: the input is opened in the underlying file system.
 func (f *Files) Unwrap() vfs.FS { return f.FS }
+
+// AllowWaiting sets the memory that Reserve may use. It must be called before the first file is staged.
+func (f *Files) AllowWaiting(bytes int64) { f.waiting = semaphore.NewWeighted(bytes) }
+
+// Reserve implements sink.Uploader.
+func (f *Files) Reserve(fileBytes int64) (release func(), ok bool) {
+	bytes := storage.UploadBytes(fileBytes)
+	if !f.waiting.TryAcquire(bytes) {
+		return nil, false
+	}
+	return func() { f.waiting.Release(bytes) }, true
+}
 
 // Stage implements sink.Stager.
 func (f *Files) Stage(staged, final string) (vfs.File, error) {

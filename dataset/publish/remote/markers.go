@@ -46,6 +46,23 @@ func (p place) markers(ctx context.Context) (publish.Markers, error) {
 	return publish.Markers{}, publish.KeepsChanging(p.bucket.URL(p.prefix))
 }
 
+// markersUnderClaim returns the markers in a listing of the output by the job that has just claimed it. All of them are
+// committed, because the claim has ended the publications of other jobs. A publish record shows the opposite: the
+// result is then nil.
+func (p place) markersUnderClaim(objects []storage.Info) *publish.Markers {
+	var paths []string
+	for _, o := range objects {
+		rel := strings.TrimPrefix(o.Key, p.prefix)
+		if strings.HasPrefix(rel, controlPrefix+recordPrefix) && o.Size > 0 {
+			return nil
+		}
+		if strings.HasPrefix(rel, storage.ControlDir) {
+			paths = append(paths, rel)
+		}
+	}
+	return new(publish.MarkersAmong(paths))
+}
+
 // controlObjects returns the state of the output, and the paths of its markers and of other objects of Sluice.
 func (p place) controlObjects(ctx context.Context) (s state, paths []string, err error) {
 	objects, err := p.bucket.List(ctx, p.prefix+storage.ControlDir)
@@ -60,12 +77,9 @@ func (p place) controlObjects(ctx context.Context) (s state, paths []string, err
 }
 
 // stageMarkers stages the markers of a job, and returns their manifest. A step that is repeated after it has written
-// the record returns the manifest of that record, or none if a coordinator without descriptions has written it.
-func (p place) stageMarkers(ctx context.Context, a commit.StepArgs, paths []string) (ref model.ManifestRef, err error) {
-	r, _, err := p.readRecord(ctx)
-	if err != nil {
-		return ref, err
-	}
+// the record r returns the manifest of that record, or none if a coordinator without descriptions has written it.
+func (p place) stageMarkers(ctx context.Context, a commit.StepArgs, r *record,
+	paths []string) (ref model.ManifestRef, err error) {
 	if r != nil && len(r.Manifests) > len(a.Manifests) {
 		return r.Manifests[len(r.Manifests)-1], nil
 	}
@@ -105,25 +119,17 @@ func (p place) stageEmpty(ctx context.Context, rel string) ([]byte, error) {
 	return json.Marshal(sealed)
 }
 
-// permitMarkers returns the markers of the output, or a conflict if a job with markers may not commit.
-func (p place) permitMarkers(ctx context.Context, a commit.StepArgs) (publish.Markers, error) {
+// permitMarkers returns a conflict if a job with markers may not commit.
+func (p place) permitMarkers(ctx context.Context, a commit.StepArgs) error {
 	_, paths, err := p.controlObjects(ctx)
-	if err != nil {
-		return publish.Markers{}, err
-	}
-	m := publish.MarkersAmong(paths)
-	return m, m.Permit(p.url.String(), a)
-}
-
-// removeOutdated removes the markers that a committed job makes useless.
-func (p place) removeOutdated(ctx context.Context, a commit.StepArgs) error {
-	if !publish.HasMarkers(a) {
-		return nil
-	}
-	m, err := p.markers(ctx)
 	if err != nil {
 		return err
 	}
+	return publish.MarkersAmong(paths).Permit(p.url.String(), a)
+}
+
+// removeOutdated removes the markers that a committed job makes useless. m are the committed markers of the output.
+func (p place) removeOutdated(ctx context.Context, a commit.StepArgs, m publish.Markers) error {
 	keys := lists.Of(m.Outdated(a), func(rel string) string { return p.prefix + rel })
 	// A marker with a hold or a snapshot may stay: only the newest ones count, and the next job tries again.
 	if err := p.bucket.DeleteAll(ctx, keys); err != nil && !storage.IsKind(err, storage.Denied) {

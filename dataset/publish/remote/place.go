@@ -41,8 +41,8 @@ const (
 	finishedPrefix = "finished-"
 )
 
-// atOnce limits concurrent requests. It is larger than the number of processors, because requests mostly wait for the
-// store.
+// atOnce limits the objects that are read or listed concurrently, whose content takes memory. It is larger than the
+// number of processors, because requests mostly wait for the store.
 const atOnce = 64
 
 // Buckets returns the bucket of an output. *stores.Set implements it.
@@ -78,6 +78,10 @@ func openPlace(ctx context.Context, buckets Buckets, out string, job model.JobID
 	return p, err
 }
 
+// changesAtOnce limits concurrent requests without content, such as deletes. It is the highest limit of the bucket, so
+// the answers of the store decide.
+func (p place) changesAtOnce() int { return p.bucket.Config().MaxInFlight }
+
 func (p place) control() string { return p.prefix + controlPrefix }
 func (p place) record() string {
 	return p.control() + recordPrefix + string(p.job) + recordSuffix
@@ -105,6 +109,12 @@ func (p place) list(ctx context.Context) ([]layout.OldFile, holdsByPath, error) 
 	if err != nil {
 		return nil, nil, err
 	}
+	files, holds := p.filesAmong(objects)
+	return files, holds, nil
+}
+
+// filesAmong is list for a listing of the output.
+func (p place) filesAmong(objects []storage.Info) ([]layout.OldFile, holdsByPath) {
 	var files []layout.OldFile
 	holds := holdsByPath{}
 	for _, o := range objects {
@@ -119,7 +129,7 @@ func (p place) list(ctx context.Context) ([]layout.OldFile, holdsByPath, error) 
 			holds[rel] = o.Hold
 		}
 	}
-	return files, holds, nil
+	return files, holds
 }
 
 // exists reports whether an object exists.

@@ -8,7 +8,10 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // Prepare claims the output for a job, and finishes or undoes the publication of a dead job there. Then it tests
@@ -36,12 +39,23 @@ func Prepare(ctx context.Context, buckets Buckets, out string, job model.JobID, 
 		}
 	}()
 	r.Out = p.url.String()
-	if _, err = p.bucket.Probe(ctx, p.probe()); err != nil {
+	var objects []storage.Info
+	var above []layout.OldFile
+	err = parallel.All(func() error {
+		_, err := p.bucket.Probe(ctx, p.probe())
+		return err
+	}, func() (err error) {
+		objects, err = p.bucket.List(ctx, p.prefix)
+		return err
+	}, func() (err error) {
+		above, err = p.summariesAbove(ctx)
+		return err
+	})
+	if err != nil {
 		return c, r, err
 	}
-	if r.Old, c.holds, err = p.list(ctx); err != nil {
-		return c, r, err
-	}
+	r.Old, c.holds = p.filesAmong(objects)
+	r.Markers, r.Empty = p.markersUnderClaim(objects), len(r.Old) == 0
 	if mode != model.ModeCompact { // a compaction checks the tables among the files that it reads
 		r.Tables = tableformat.Among(r.Out, r.Old)
 	}
@@ -54,10 +68,6 @@ func Prepare(ctx context.Context, buckets Buckets, out string, job model.JobID, 
 	}
 	if mode == model.ModeAppend {
 		r.Old = commit.Summaries(r.Old)
-	}
-	above, err := p.summariesAbove(ctx)
-	if err != nil {
-		return c, r, err
 	}
 	r.Old = append(r.Old, above...)
 	r.StagingDir = p.stagingDir()

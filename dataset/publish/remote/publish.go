@@ -62,15 +62,13 @@ func (p *Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs)
 		return p.Check(ctx, found, a)
 	case commit.Commit:
 		if publish.HasMarkers(a) {
-			_, err = l.permitMarkers(ctx, a)
+			err = l.permitMarkers(ctx, a)
 		}
 		if err == nil {
 			err = l.commitJob(ctx)
 		}
 	case commit.Finish:
-		if err = l.finish(ctx); err == nil {
-			err = l.removeOutdated(ctx, a)
-		}
+		err = l.finish(ctx, a)
 	case commit.Undo:
 		res.Committed, err = l.undo(ctx)
 	case commit.Cleanup:
@@ -83,10 +81,26 @@ func (p *Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs)
 
 // writeRecord is step 1: it writes the publish record.
 func (p place) writeRecord(ctx context.Context, a commit.StepArgs) (commit.StepResult, error) {
-	files, err := p.added(ctx, a.Manifests)
-	var present publish.Markers
+	var files []model.StagedFile
+	var control []string
+	var earlier *record
+	reads := []func() error{func() (err error) {
+		files, err = p.added(ctx, a.Manifests)
+		return err
+	}}
+	if publish.MayAddMarkers(a) {
+		reads = append(reads, func() (err error) {
+			_, control, err = p.controlObjects(ctx)
+			return err
+		}, func() (err error) {
+			earlier, _, err = p.readRecord(ctx)
+			return err
+		})
+	}
+	err := parallel.All(reads...)
+	present := publish.MarkersAmong(control)
 	if err == nil && publish.AddsMarkers(a, files) {
-		present, err = p.permitMarkers(ctx, a)
+		err = present.Permit(p.url.String(), a)
 	}
 	if err != nil {
 		return commit.StepResult{}, err
@@ -99,7 +113,7 @@ func (p place) writeRecord(ctx context.Context, a commit.StepArgs) (commit.StepR
 	if publish.AddsMarkers(a, files) {
 		paths, err := present.New(a, files, r.Remove)
 		if err == nil {
-			markers, err = p.stageMarkers(ctx, a, paths)
+			markers, err = p.stageMarkers(ctx, a, earlier, paths)
 		}
 		if err != nil {
 			return commit.StepResult{}, err
@@ -177,11 +191,16 @@ func (p place) upload(f *model.StagedFile) (s storage.Staged, err error) {
 // complete is step 2: every staged file becomes an object. First it lists the output again: a file that was added since
 // the plan may be a conflict, because it would be lost or mixed with the new files.
 func (p place) complete(ctx context.Context, a commit.StepArgs) error {
-	files, err := p.added(ctx, a.Manifests)
-	if err != nil {
+	var files []model.StagedFile
+	var now []layout.OldFile
+	var holds holdsByPath
+	err := parallel.All(func() (err error) {
+		files, err = p.added(ctx, a.Manifests)
 		return err
-	}
-	now, holds, err := p.list(ctx)
+	}, func() (err error) {
+		now, holds, err = p.list(ctx)
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -198,32 +217,6 @@ func (p place) complete(ctx context.Context, a commit.StepArgs) error {
 		}
 	}
 	return p.completeAll(ctx, files)
-}
-
-// finish is step 5: the old files are removed. If there is no record, the step is already complete. The outcome is
-// checked first, because another process may have undone the publication.
-func (p place) finish(ctx context.Context) error {
-	decision, err := p.outcome(ctx)
-	if err != nil {
-		return err
-	}
-	if decision != committed {
-		return p.unknown()
-	}
-	r, _, err := p.readRecord(ctx)
-	if r == nil || err != nil {
-		return err
-	}
-	if err := p.removeOld(ctx, r.Remove); err != nil {
-		return err
-	}
-	if err := p.tidy(ctx, lists.Of(r.Remove, func(f layout.OldFile) string { return p.prefix + f.Path })); err != nil {
-		return err
-	}
-	if _, err := p.bucket.PutAbsent(ctx, p.prefix+successObject, nil, func([]byte) bool { return true }); err != nil {
-		return err
-	}
-	return p.bucket.DeleteAll(ctx, []string{p.record()})
 }
 
 // readRecord returns nil if there is no record.
@@ -273,16 +266,14 @@ func (p place) withdraw(ctx context.Context, r *record) error {
 // cleanup removes everything of the job except data; then the caller releases the claim.
 func (p place) cleanup(ctx context.Context) error {
 	// The record is removed first, because it cannot be processed without the manifests.
-	if err := p.bucket.DeleteAll(ctx, []string{p.record()}); err != nil {
-		return err
-	}
-	return p.removeStaged(ctx, p.probe(), p.commit(), p.finished())
+	return storage.WhileChecking(ctx, func() error { return p.bucket.DeleteAll(ctx, []string{p.record()}) },
+		func(ctx context.Context) error { return p.removeStaged(ctx, p.probe(), p.commit(), p.finished()) })
 }
 
 // abortOwn aborts those of some uploads that belong to the job. The others belong to other programs.
 func (p place) abortOwn(ctx context.Context, uploads []storage.PendingUpload) error {
 	uploads = slices.DeleteFunc(uploads, func(u storage.PendingUpload) bool { return !strings.Contains(u.Key, p.uuid) })
-	err := parallel.Each(ctx, atOnce, len(uploads), func(i int) error {
+	err := parallel.Each(ctx, p.changesAtOnce(), len(uploads), func(i int) error {
 		return p.bucket.AbortUpload(ctx, uploads[i].Key, uploads[i].UploadID)
 	})
 	if err != nil {
@@ -294,14 +285,17 @@ func (p place) abortOwn(ctx context.Context, uploads []storage.PendingUpload) er
 // removeStaged removes the uploads and the manifests of the job, and some other objects. Uploads remain from attempts
 // that could not be asked to abort them.
 func (p place) removeStaged(ctx context.Context, keys ...string) error {
-	uploads, err := p.uploads(ctx)
-	if err == nil {
-		err = p.abortOwn(ctx, uploads)
-	}
-	if err != nil {
+	var staged []storage.Info
+	err := parallel.All(func() error {
+		uploads, err := p.uploads(ctx)
+		if err != nil {
+			return err
+		}
+		return p.abortOwn(ctx, uploads)
+	}, func() (err error) {
+		staged, err = p.bucket.List(ctx, p.stage())
 		return err
-	}
-	staged, err := p.bucket.List(ctx, p.stage())
+	})
 	if err != nil {
 		return err
 	}

@@ -61,7 +61,7 @@ func (e *undeletedError) Unwrap() error { return e.first }
 
 // maxOutages is the number of deletes that may fail for a passing reason before the others are not tried. Each has been
 // repeated for some time, so the store is probably unavailable.
-const maxOutages = atOnce
+const maxOutages = 64
 
 // removeOld removes the files that a committed job replaces. A file that cannot be removed does not keep the others:
 // each one that stays has rows that readers find twice. The failure is of ReasonUser if only lasting refusals remain.
@@ -70,7 +70,7 @@ func (p place) removeOld(ctx context.Context, old []layout.OldFile) error {
 	refused := map[string]error{}
 	var outages []error
 	remove := func(files []layout.OldFile, one func(layout.OldFile) error) error {
-		return parallel.Each(ctx, atOnce, len(files), func(i int) error {
+		return parallel.Each(ctx, p.changesAtOnce(), len(files), func(i int) error {
 			err := one(files[i])
 			mu.Lock()
 			defer mu.Unlock()

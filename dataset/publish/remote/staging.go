@@ -133,12 +133,12 @@ func (p place) completeAll(ctx context.Context, files []model.StagedFile) (err e
 			return err
 		}
 	}
-	return p.bucket.CompleteAll(ctx, p.prefix, staged, atOnce)
+	return p.bucket.CompleteAll(ctx, p.prefix, staged, p.changesAtOnce())
 }
 
 // withdrawAll reverts completeAll.
 func (p place) withdrawAll(ctx context.Context, files []model.StagedFile) error {
-	err := parallel.Each(ctx, atOnce, len(files), func(i int) error {
+	err := parallel.Each(ctx, p.changesAtOnce(), len(files), func(i int) error {
 		s, err := p.upload(&files[i])
 		if err != nil {
 			return err
