@@ -28,6 +28,9 @@ from measure import BenchError, pin_to_cores, read_once
 from scenarios import SCENARIOS
 
 HERE = Path(__file__).resolve().parent
+# This scenario has no data set and no pairs. It runs in another process, because its libraries take much memory.
+ROUND_TRIPS = "round-trips"
+NAMES = (*SCENARIOS, ROUND_TRIPS)
 
 
 def main() -> None:
@@ -48,7 +51,11 @@ def run_scenarios(options: argparse.Namespace) -> None:
     failed = []
     for name in options.scenarios:
         try:
-            run_scenario(adapted(SCENARIOS[name], options), options)
+            if name == ROUND_TRIPS:
+                subprocess.run([sys.executable, HERE / "trips.py", "--sluice", options.sluice, "--work", options.work,
+                                "--timeout", str(options.timeout)], check=True)
+            else:
+                run_scenario(adapted(SCENARIOS[name], options), options)
         except (BenchError, subprocess.SubprocessError) as error:
             failed.append(name)
             print(f"bench: {name}: {error}", file=sys.stderr, flush=True)
@@ -59,7 +66,7 @@ def run_scenarios(options: argparse.Namespace) -> None:
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("scenarios", nargs="*", default=["events-s"], metavar="SCENARIO",
-                        help=f"all, or some of: {', '.join(SCENARIOS)} (default events-s)")
+                        help=f"all, or some of: {', '.join(NAMES)} (default events-s)")
     parser.add_argument("--sluice", default=str(HERE.parent / "bin" / "sluice"), help="the binary to measure")
     parser.add_argument("--rows", type=int, help="rows of the data set, instead of the scenario's")
     parser.add_argument("--files", type=int, help="files of the data set, instead of the scenario's")
@@ -73,8 +80,8 @@ def parse_options() -> argparse.Namespace:
     options = parser.parse_args()
     options.work = str(Path(options.work).resolve())
     if options.scenarios == ["all"]:
-        options.scenarios = list(SCENARIOS)
-    for kind, names, known in (("scenario", options.scenarios, SCENARIOS), ("peer", options.peers or (), CONTESTANTS)):
+        options.scenarios = list(NAMES)
+    for kind, names, known in (("scenario", options.scenarios, NAMES), ("peer", options.peers or (), CONTESTANTS)):
         for name in names:
             if name not in known or (kind == "peer" and name == "sluice"):
                 parser.error(f"no {kind} is called {name!r}; there are {', '.join(known)}")
