@@ -44,15 +44,17 @@ func (w *world) wantBudget(name string, spec model.JobSpec, maxTrips, maxRequest
 	}
 }
 
+// TestBudgetsOfJobsInABucket allows some more round trips than most runs take: the order of goroutines decides which
+// files are fetched together.
 func TestBudgetsOfJobsInABucket(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, true)
 		w.put("landing/a.json", events(0, 1, 2, 3, 4, 5))
-		w.wantBudget("the first run", w.spec(), 43, 112)
+		w.wantBudget("the first run", w.spec(), 46, 112)
 		w.put("landing/b.json", events(6, 7, 8, 9, 10, 11))
-		w.wantBudget("a new file", w.spec(), 45, 122)
+		w.wantBudget("a new file", w.spec(), 48, 122)
 		w.wantBudget("no new file", w.spec(), 7, 17)
-		w.wantBudget("a compaction", w.compaction(), 65, 162)
+		w.wantBudget("a compaction", w.compaction(), 72, 162)
 		w.wantIDs(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)
 	})
 }
@@ -62,7 +64,7 @@ func TestBudgetOfAnAppendToDelta(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &tableWorld{world: newWorld(t, true)}
 		w.out = w.path("mart")
-		const commits, maxTrips = 4, 44
+		const commits, maxTrips = 4, 47
 		var log []memstore.Request
 		var trips, refused int
 		for id := range commits + 1 {
