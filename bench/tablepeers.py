@@ -1,4 +1,4 @@
-"""The compactions of other programs, for tables.py. Each runs as a process of its own, with its default file size.
+"""The compactions of other programs, for tables.py and compaction.py. Each is a process, with its default file size.
 
     tablepeers.py spark THREADS DIR CATALOG TABLE    DIR is for its jars and scratch files
     tablepeers.py deltalake THREADS DIR CODEC        DIR is the table
@@ -38,10 +38,15 @@ def spark(threads: str, directory: str, catalog: str, table: str) -> None:
 
 
 def deltalake(threads: str, directory: str, codec: Any) -> None:
+    """The start of Python and the import are not measured."""
     from deltalake import DeltaTable, WriterProperties
 
+    print("ready", flush=True)
+    sys.stdin.readline()
     DeltaTable(directory).optimize.compact(max_concurrent_tasks=int(threads),
                                            writer_properties=WriterProperties(compression=codec.upper()))
+    print("done", flush=True)
+    sys.stdin.read()
 
 
 if __name__ == "__main__":

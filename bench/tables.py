@@ -126,7 +126,8 @@ class Table:
         return run_prepared(command, self.log, self.options.timeout)
 
     def deltalake(self) -> Usage:
-        return self.process(script("tablepeers.py", "deltalake", self.options.threads, self.dir, self.scenario.shape.codec))
+        command = script("tablepeers.py", "deltalake", self.options.threads, self.dir, self.scenario.shape.codec)
+        return run_prepared(command, self.log, self.options.timeout)
 
     def run(self, name: str, pair: tuple[str, str]) -> Run:
         """One contestant once. A failure or wrong rows of a peer are a result, and those of Sluice end the benchmark."""

@@ -1,0 +1,143 @@
+"""Compares the compaction of many small files with `optimize` of deltalake, and with another build of Sluice.
+
+Each table is made once. Every run compacts a copy of hard links, whose rows are then checked.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from contest import Bar, Outcome, Run
+from datasets import DataSet, make
+from measure import BenchError, Usage, machine, pin_to_cores, read_once, run_prepared, run_process
+from tables import printed, script
+
+LOG = "_delta_log"
+# The least ratio of wall times, deltalake / Sluice, for the tables of events.
+BARS = {"snappy": 2.2, "zstd": 1.7}
+
+
+@dataclass(frozen=True)
+class Scenario:
+    """Each file of the source becomes a file in each of 10 partitions."""
+
+    source: DataSet
+    writer: str  # of the small files; see compactiondata.py
+    plain: bool = False  # Sluice gets the files without the log
+    has_bar: bool = False
+
+
+EVENTS = DataSet("events", 2_000_000, 100)
+SCENARIOS = {
+    "delta": Scenario(EVENTS, "deltalake", has_bar=True),
+    "directory": Scenario(EVENTS, "deltalake", plain=True, has_bar=True),
+    "spark": Scenario(EVENTS, "spark"),
+    "lineitem": Scenario(DataSet("lineitem", 6_000_000, 100), "duckdb"),
+}
+
+
+@dataclass
+class ScannedRun(Run):
+    scan: float = 0.0  # seconds in which DuckDB reads all values of the result
+
+
+class Table:
+    """The table of a scenario in one codec."""
+
+    def __init__(self, scenario: Scenario, codec: str, options: argparse.Namespace) -> None:
+        self.scenario, self.codec, self.options = scenario, codec, options
+        source = scenario.source.resized(options.rows, options.files)
+        work = options.work / "compaction"
+        self.dir = work / f"{source.name}-{scenario.writer}-{codec}"
+        self.copy, self.scratch, self.log = work / "copy", work / "scratch", work / "process.log"
+        if not self.dir.exists():
+            partial = self.dir.with_suffix(".partial")
+            shutil.rmtree(partial, ignore_errors=True)
+            partial.mkdir(parents=True)
+            subprocess.run(script("compactiondata.py", scenario.writer, partial, make(source, options).path, codec),
+                           check=True)
+            partial.rename(self.dir)
+        self.before = printed(script("compactiondata.py", "content", self.dir, options.threads, 1))
+        read_once(self.dir)
+
+    def compact(self, name: str) -> Usage:
+        options = self.options
+        if name == "deltalake":
+            command = script("tablepeers.py", "deltalake", options.threads, self.copy, self.codec)
+            return run_prepared(command, self.log, options.timeout)
+        return run_process([options.sluice if name == "sluice" else options.other, "compact", str(self.copy),
+                            "--compression", self.codec, "--threads", str(options.threads), "--temp-dir",
+                            str(self.scratch), "--progress", "none"], self.log, options.timeout)
+
+    def run(self, name: str, pair: tuple[str, str]) -> ScannedRun:
+        shutil.rmtree(self.copy, ignore_errors=True)
+        # Writers change _last_checkpoint in place, which would change the original through the link.
+        left_out = LOG if self.scenario.plain and name != "deltalake" else "_last_checkpoint"
+        shutil.copytree(self.dir, self.copy, copy_function=os.link, ignore=shutil.ignore_patterns(left_out))
+        os.sync()
+        usage = self.compact(name)
+        found = printed(script("compactiondata.py", "content", self.copy, self.options.threads, self.options.scans))
+        shutil.rmtree(self.copy)
+        if found["content"] != self.before["content"] or found["files"] >= self.before["files"]:
+            raise BenchError(f"{name} has left {found}, and the table had {self.before}")
+        print(f"  {name:9} {usage.wall:6.2f} s wall {usage.cpu:6.2f} s CPU {usage.rss:6.0f} MB", file=sys.stderr)
+        return ScannedRun(name, pair, usage.wall, usage.cpu, usage.rss, found["files"], found["bytes"] / 1e6,
+                          scan=found["seconds"])
+
+
+def report(name: str, table: Table, outcome: Outcome) -> Iterator[str]:
+    metrics = ("wall", "cpu", "rss", "size", "scan")
+    before = table.before
+    files = f"{before['files']:,} files of {table.scenario.writer}"
+    yield f"\n## {name}: {files}, {before['bytes'] / 1e6:.0f} MB, {table.codec}\n"
+    yield "| | wall s | CPU s | peak RSS MB | MB out | DuckDB's scan s |\n|---|---:|---:|---:|---:|---:|"
+    for contestant in dict.fromkeys(run.name for run in outcome.runs):
+        wall, cpu, rss, size, scan = (outcome.typical(contestant, metric) for metric in metrics)
+        yield f"| {contestant} | {wall:.2f} | {cpu:.2f} | {rss:.0f} | {size:.1f} | {scan:.3f} |"
+    for pair in outcome.compared():
+        yield f"| {pair[1]} / sluice | " + " | ".join(f"{outcome.median(pair, metric):.3f}" for metric in metrics) + " |"
+    bar = Bar("wall", "deltalake", at_least=BARS[table.codec])
+    if table.scenario.has_bar and (judged := bar.pair(outcome)):
+        value = bar.measured(outcome, judged)
+        yield f"\n- {bar}: {value:.2f}, {'held' if bar.holds(value) else 'MISSED'}"
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("scenarios", nargs="*", help=f"{', '.join(SCENARIOS)}; default all")
+    parser.add_argument("--sluice", default="bin/sluice")
+    parser.add_argument("--other", help="another build of Sluice, as a second peer")
+    parser.add_argument("--work", type=Path, default=Path("bench/data"), help="the directory for the tables")
+    parser.add_argument("--rows", type=int, help="default 2,000,000 events, or 6,000,000 of lineitem")
+    parser.add_argument("--files", type=int, help="in each of the 10 partitions; default 100")
+    parser.add_argument("--codec", choices=list(BARS), help="default both")
+    parser.add_argument("--pairs", type=int, default=5)
+    parser.add_argument("--scans", type=int, default=3, help="how often DuckDB reads each result; the fastest counts")
+    parser.add_argument("--threads", type=int, default=2)
+    parser.add_argument("--timeout", type=float, default=3600, help="seconds for a run")
+    options = parser.parse_args()
+    if unknown := set(options.scenarios) - SCENARIOS.keys():
+        parser.error(f"no scenario {min(unknown)}: choose among {', '.join(SCENARIOS)}")
+    options.work = options.work.absolute()
+    pin_to_cores(options.threads)
+    print(f"{machine()}; {options.threads} threads, medians of {options.pairs} pairs")
+    pairs = [("sluice", "deltalake"), *([("sluice", "other")] if options.other else [])]
+    for name in options.scenarios or SCENARIOS:
+        for codec in [options.codec] if options.codec else BARS:
+            table = Table(SCENARIOS[name], codec, options)
+            runs: list[Run] = [table.run(each, pair) for pair in pairs for _ in range(options.pairs) for each in pair]
+            print(*report(name, table, Outcome(codec, runs)), sep="\n", flush=True)
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except BenchError as failed:
+        sys.exit(str(failed))
