@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import datetime as dt
 import os
+import random
 import shutil
 import socket
 import subprocess
@@ -20,6 +21,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 from loopback import free_port
+from small_files import copied_share, write_files
 
 import sluice
 
@@ -318,3 +320,29 @@ def test_a_bucketed_table_with_partitions(spark: SparkSession, tmp_path: Path) -
         assert rows_of(found) == rows_of(frame.where("day = 'd1'").groupBy("user").count())
     finally:
         spark.sql("DROP TABLE days")
+
+
+@pytest.mark.parametrize("codec", ["snappy", "zstd"])
+@pytest.mark.parametrize("writer", ["pyarrow", "polars", "duckdb", "spark"])
+def test_copied_pages_are_read(spark: SparkSession, writer: str, codec: str, out: Path) -> None:
+    r = random.Random(f"{writer} {codec}")
+    if writer == "spark":
+        write_files(r, "duckdb", out.with_name("source"), codec)
+        source = spark.read.parquet(str(out.with_name("source"))).coalesce(1)
+        source.write.options(compression=codec, maxRecordsPerFile=1500).parquet(str(out))
+    else:
+        write_files(r, writer, out, codec)
+    before = [file.read_bytes() for file in out.glob("*.parquet")]
+
+    def answers() -> list[list[tuple[Any, ...]]]:
+        """Spark skips pages by their indexes, and so reads the columns of a row from pages that begin at other rows."""
+        frame = spark.read.parquet(str(out))
+        conditions = ["true", "id BETWEEN 9000 AND 9100", "ratio >= 8000 OR ratio = 0", "small IS NULL AND id > 7000"]
+        return [rows_of(frame.where(condition).selectExpr("id", "xxhash64(*)")) for condition in conditions]
+
+    want = answers()
+    sluice.compact(out, compression=codec)
+    assert copied_share(before, list(out.glob("*.parquet"))) > 0.1
+    for vectorized in "false", "true":
+        spark.conf.set("spark.sql.parquet.enableVectorizedReader", vectorized)
+        assert answers() == want
