@@ -50,11 +50,6 @@ func (a *answers) ofNames(dir string) (answer, bool) {
 	return a.get(question{dir: u})
 }
 
-func (a *answers) isRefused(dir string) bool {
-	known, _ := a.ofNames(dir)
-	return known.refused
-}
-
 // ask returns the answer to a question. A file system without stores has empty directories.
 func (f *finder) ask(dir storage.URL, s *sign) (a answer, err error) {
 	q := question{dir, s}

@@ -40,7 +40,6 @@ func (f *finder) isDelta(dir string, derived func(Format) (bool, error)) (bool, 
 	if !storage.IsURL(dir) {
 		real = Resolve(dir)
 	}
-	f.deltas = []string{real}
 	var found []bool
 	err := storage.Together(dir, func() (err error) {
 		found, err = f.signsOf(dir)

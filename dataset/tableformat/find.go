@@ -38,8 +38,6 @@ type finder struct {
 	fs    vfs.FS
 	asked map[string]bool
 	found []Table
-	// deltas are directories that are known to be Delta tables; see formatsOf.
-	deltas []string
 	// answers are shared with the finders that continue the same search.
 	answers *answers
 }
@@ -70,7 +68,11 @@ func (f *finder) around(dirs ...string) error {
 			ask = append(ask, dir)
 		}
 	}
-	formats, err := f.formatsOf(ask)
+	formats := make([]Format, len(ask))
+	err := parallel.Each(f.ctx, atOnce, len(ask), func(i int) (err error) {
+		formats[i], err = f.formatOf(ask[i])
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -82,35 +84,15 @@ func (f *finder) around(dirs ...string) error {
 	return nil
 }
 
-// formatsOf returns the format whose signs each of some directories has. A directory that cannot be read is treated as
-// one without signs, because many processes have no permission to read the directories above their data.
-//
-// Where a store refuses the listing, each sign is still requested, because the rights may cover some folders of a
-// table. That is not done above a Delta table: rights that end at its folder are the usual ones, and each job would
-// cause a refusal for each sign and level.
-func (f *finder) formatsOf(dirs []string) ([]Format, error) {
-	formats, refused := make([]Format, len(dirs)), make([]bool, len(dirs))
-	err := parallel.Each(f.ctx, atOnce, len(dirs), func(i int) error {
-		names, all, err := f.names(dirs[i])
-		if refused[i] = f.answers.isRefused(dirs[i]); err == nil && !refused[i] {
-			formats[i], err = f.formatWith(dirs[i], names, all)
-		}
-		return err
-	})
-	if err != nil || !slices.Contains(refused, true) {
-		return formats, err
+// formatOf returns the format whose signs a directory has. A directory that cannot be read is treated as one without
+// signs, because many processes have no permission to read the directories above their data. Where a store refuses the
+// listing, each sign is still requested, because the rights may cover some folders of a table.
+func (f *finder) formatOf(dir string) (Format, error) {
+	names, all, err := f.names(dir)
+	if err != nil {
+		return None, err
 	}
-	for i, dir := range dirs {
-		if formats[i] == Delta {
-			f.deltas = append(f.deltas, dir)
-		}
-	}
-	return formats, parallel.Each(f.ctx, atOnce, len(dirs), func(i int) (err error) {
-		if refused[i] && !slices.ContainsFunc(f.deltas, func(table string) bool { return within(dirs[i], table) }) {
-			formats[i], err = f.formatWith(dirs[i], nil, false)
-		}
-		return err
-	})
+	return f.formatWith(dir, names, all)
 }
 
 // hasAmong reports whether a directory has a sign. names and all are the results of f.names.

@@ -214,6 +214,19 @@ func TestParentsThatMayNotBeListed(t *testing.T) {
 	check(t, tableformat.Output{Dir: "s3://lake/delta/day=1", Mode: model.ModeAppend}.Check(t.Context(), p.fs))
 }
 
+// The rights of a process can cover the folders of a table, and not the table itself.
+func TestADeltaTableInATableThatMayNotBeListed(t *testing.T) {
+	p := bucket(t, "outer/_delta_log/00000000000000000000.json", "outer/inner/_delta_log/00000000000000000000.json")
+	p.store.Faults = func(r memstore.Request) memstore.Fault {
+		if r.Op == storage.OpList && !strings.HasPrefix(r.Key, "outer/inner/") && !strings.HasPrefix(r.Key, "outer/_") {
+			return memstore.Fault{Before: &storage.Error{Kind: storage.Denied, Status: 403}}
+		}
+		return memstore.Fault{}
+	}
+	_, err := tableformat.IsDelta(t.Context(), p.fs, "s3://lake/outer/inner")
+	check(t, err, "is located in", "s3://lake/outer")
+}
+
 // In a bucket, each check is a request. A data set with many partitions must not need more checks than one without
 // partitions.
 func TestRequests(t *testing.T) {
