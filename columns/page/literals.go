@@ -58,9 +58,3 @@ func repeats(src []byte) bool {
 	}
 	return false
 }
-
-// Parts of the header of a zstd frame; see RFC 8878, section 3.1.1.
-const (
-	zstdMagic       = 0xfd2fb528
-	singleSegment32 = 0xa0 // the window is the content, whose size has four bytes
-)

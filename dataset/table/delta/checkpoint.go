@@ -8,10 +8,9 @@ import (
 	"io/fs"
 	"maps"
 	"slices"
-
-	"github.com/sluice-engine/sluice/dataset/table/settings"
 	"time"
 
+	"github.com/sluice-engine/sluice/dataset/table/settings"
 	"github.com/sluice-engine/sluice/storage"
 )
 
