@@ -99,10 +99,12 @@ func (d *dataset) readFooters(ctx context.Context, fsys vfs.FS, threads int) err
 
 // announce announces the files before their rows are read.
 func (d *dataset) announce(fsys vfs.FS) (done func()) {
+	a := parquet.Announcement(d.files, 0)
+	a.Confirm = true
 	if d.records != nil {
-		return parquet.Announce(fsys, d.files, recordfile.HeadBytes)
+		a.HeadBytes = recordfile.HeadBytes
 	}
-	return parquet.Announce(fsys, d.files, 0)
+	return vfs.Announce(fsys, a)
 }
 
 func (d *dataset) readFooter(fsys vfs.FS, file int) (groups []parquet.RowGroup, err error) {

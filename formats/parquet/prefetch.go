@@ -4,6 +4,11 @@ import "github.com/sluice-engine/sluice/storage/vfs"
 
 // Announce announces files to their file system. headBytes is that of vfs.Announcement.
 func Announce(fsys vfs.FS, files []Found, headBytes int64) (done func()) {
+	return vfs.Announce(fsys, Announcement(files, headBytes))
+}
+
+// Announcement returns the announcement of some files.
+func Announcement(files []Found, headBytes int64) vfs.Announcement {
 	a := vfs.Announcement{Names: make([]string, len(files)), Sizes: make([]int64, len(files)), HeadBytes: headBytes}
 	for i := range files {
 		a.Names[i] = files[i].Path
@@ -11,7 +16,7 @@ func Announce(fsys vfs.FS, files []Found, headBytes int64) (done func()) {
 			a.Sizes[i] = files[i].Size
 		}
 	}
-	return vfs.Announce(fsys, a)
+	return a
 }
 
 // Remote reports whether the file is in an object store.

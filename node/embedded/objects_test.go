@@ -36,7 +36,7 @@ func fetchesOnce(t *testing.T, lake *nodetest.Lake, keys []string, execution mod
 		t.Fatalf("%s: %+v", st.State, st.Failure)
 	}
 	mostHeads := 0
-	if execution == model.ExecutionStaged { // its last task has too few objects to confirm them by a listing
+	if execution == model.ExecutionStaged || len(keys) <= 12 { // a task has too few objects to confirm them by a listing
 		mostHeads = 12
 	}
 	if gets, heads := lake.Reads(keys); gets != len(keys) || heads > mostHeads {
@@ -70,9 +70,10 @@ func TestNewFilesAreFetchedOnce(t *testing.T) {
 	}
 }
 
-//sluice:part gate
-func TestACompactionFetchesTheFilesOfATableOnce(t *testing.T) {
-	lake := nodetest.NewLake()
+// smallTable returns a bucket with the Delta table t, and the keys of its four files.
+func smallTable(t *testing.T) (lake *nodetest.Lake, keys []string) {
+	t.Helper()
+	lake = nodetest.NewLake()
 	lake.Fill(t, "in/%d.csv", 1, func(int) []byte { return []byte("id,type\n1,a\n2,b\n") })
 	for range 2 {
 		st := runOn(t, lake, "", model.JobSpec{Input: []string{"s3://lake/in"}, Out: "s3://lake/t", Format: "delta",
@@ -85,10 +86,29 @@ func TestACompactionFetchesTheFilesOfATableOnce(t *testing.T) {
 	if err != nil || len(page.Objects) != 4 {
 		t.Fatalf("%+v, %v; want four files", page, err)
 	}
-	var keys []string
 	for _, o := range page.Objects {
 		keys = append(keys, o.Key)
 	}
+	return lake, keys
+}
+
+//sluice:part gate
+func TestAFileOfATableThatIsRemovedAfterItsFetchFailsTheJob(t *testing.T) {
+	lake, keys := smallTable(t)
+	o := options(t)
+	o.stores = stores.New(stores.Options{Config: storage.Default(), Backend: &beforePut{lake, func(ctx context.Context) {
+		_ = lake.Delete(ctx, keys[1], "") // only the first call finds it
+	}}})
+	st, err := Run(t.Context(), o,
+		model.JobSpec{Input: []string{"s3://lake/t"}, Out: "s3://lake/out", NoShuffle: true}, nil)
+	if err != nil || st.State != model.JobFailed || !strings.Contains(st.Failure.Message, keys[1]) {
+		t.Errorf("got %v, %s, %+v; want a failure that names %s", err, st.State, st.Failure, keys[1])
+	}
+}
+
+//sluice:part gate
+func TestACompactionFetchesTheFilesOfATableOnce(t *testing.T) {
+	lake, keys := smallTable(t)
 	r := fetchesOnce(t, lake, keys, "", model.JobSpec{Input: []string{"s3://lake/t"}, Out: "s3://lake/t",
 		Mode: model.ModeCompact, AssumeSafeWriters: true})
 	if r.RowsOut != 4 {

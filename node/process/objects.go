@@ -63,7 +63,6 @@ func inputOf(ctx context.Context, local vfs.FS, set *stores.Set, cache *readfs.C
 	if len(chunks) == 0 {
 		return fsys
 	}
-	var changeable []string
 	for i := range chunks {
 		c := &chunks[i]
 		if c.ETag == "" {
@@ -72,11 +71,7 @@ func inputOf(ctx context.Context, local vfs.FS, set *stores.Set, cache *readfs.C
 		if u, err := storage.ParseURL(c.Path); err == nil {
 			fsys.Know(u, storage.Info{Key: u.Key, Size: c.FileSize, ETag: c.ETag, ModTime: c.ModTime})
 		}
-		if c.Table == nil { // the files of a table never change
-			changeable = append(changeable, c.Path)
-		}
 	}
-	fsys.Confirm(ctx, changeable)
 	fsys.Announce(files.Announcement(chunks))
 	return fsys
 }

@@ -2,6 +2,9 @@ package scan_test
 
 import (
 	"bytes"
+	"context"
+	"io"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,21 +16,23 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/nodetest"
 	"github.com/sluice-engine/sluice/node/scan"
+	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/stores"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // readers read the objects below s3://lake/in with one thread, and return the number of their rows.
-var readers = map[string]func(t *testing.T, fsys vfs.FS) int64{
-	"read": func(t *testing.T, fsys vfs.FS) (rows int64) {
+var readers = map[string]func(t *testing.T, fsys vfs.FS) (int64, error){
+	"read": func(t *testing.T, fsys vfs.FS) (rows int64, err error) {
 		spec := model.JobSpec{Input: []string{"s3://lake/in"}, Select: []string{"type"}}
 		spec.Normalize()
 		s, err := scan.Open(t.Context(), fsys, spec, 1)
 		if err != nil {
-			t.Fatal(err)
+			return 0, err
 		}
 		var out bytes.Buffer
 		if err := s.Write(t.Context(), &out); err != nil {
-			t.Fatal(err)
+			return 0, err
 		}
 		r, err := ipc.NewReader(&out)
 		if err != nil {
@@ -37,15 +42,15 @@ var readers = map[string]func(t *testing.T, fsys vfs.FS) int64{
 		for r.Next() {
 			rows += r.RecordBatch().NumRows()
 		}
-		return rows
+		return rows, r.Err()
 	},
-	"verify": func(t *testing.T, fsys vfs.FS) int64 {
+	"verify": func(t *testing.T, fsys vfs.FS) (int64, error) {
 		r, err := verify.Compare(t.Context(), fsys, "s3://lake/in", "s3://lake/one",
 			verify.Options{Threads: 1, Select: []string{"type"}})
 		if err != nil {
-			t.Fatal(err)
+			return 0, err
 		}
-		return r.A.Hash.Rows
+		return r.A.Hash.Rows, nil
 	},
 }
 
@@ -58,9 +63,9 @@ func TestSmallObjectsAreFetchedTogether(t *testing.T) {
 		content := nodetest.SmallFile(t, ending)
 		for name, read := range readers {
 			for _, c := range []struct {
-				cacheBytes  int64
-				gets, trips int // at most
-			}{{8 << 20, files, 6}, {40_000, 3 * files, 14}} {
+				cacheBytes         int64
+				gets, heads, trips int // at most; a few objects in the cache are confirmed by HEAD requests
+			}{{8 << 20, files, 0, 7}, {40_000, 3 * files, 24, 16}} {
 				synctest.Test(t, func(t *testing.T) {
 					lake := nodetest.NewLake()
 					lake.Latency = time.Second
@@ -69,10 +74,13 @@ func TestSmallObjectsAreFetchedTogether(t *testing.T) {
 					fsys := readfs.New(t.Context(), vfs.OS, lake.Stores()).WithCache(readfs.NewCache(c.cacheBytes, 0))
 					defer fsys.Close()
 					began := time.Now()
-					rows := read(t, fsys)
+					rows, err := read(t, fsys)
+					if err != nil {
+						t.Fatal(err)
+					}
 					trips := int(time.Since(began) / lake.Latency)
 					gets, heads := lake.Reads(keys)
-					if rows != files*nodetest.SmallRows || gets > c.gets || heads > 0 || trips > c.trips {
+					if rows != files*nodetest.SmallRows || gets > c.gets || heads > c.heads || trips > c.trips {
 						t.Errorf("%s of %s: %d rows with %d GET and %d HEAD requests in %d round trips, want %+v", name, ending,
 							rows, gets, heads, trips, c)
 					}
@@ -80,4 +88,36 @@ func TestSmallObjectsAreFetchedTogether(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestAnObjectThatChangesAfterItsFetchFailsTheReader(t *testing.T) {
+	for _, ending := range []string{"parquet", "csv"} {
+		content := nodetest.SmallFile(t, ending)
+		for name, read := range readers {
+			lake := nodetest.NewLake()
+			key := lake.Fill(t, "in/%02d."+ending, 20, func(int) []byte { return content })[7]
+			lake.Fill(t, "one/%d."+ending, 1, func(int) []byte { return content })
+			set := stores.New(stores.Options{Config: storage.Default(), Backend: replacing{lake, key}})
+			fsys := readfs.New(t.Context(), vfs.OS, set).WithCache(readfs.NewCache(8<<20, 0))
+			if _, err := read(t, fsys); err == nil || !strings.Contains(err.Error(), key+": get: its ETag differs") {
+				t.Errorf("%s of %s: %v, want an error that names %s", name, ending, err, key)
+			}
+			fsys.Close()
+		}
+	}
+}
+
+// replacing replaces one object after it was read.
+type replacing struct {
+	*nodetest.Lake
+	key string
+}
+
+func (r replacing) Get(ctx context.Context, key string, part storage.Range,
+	etag string) (io.ReadCloser, storage.Info, error) {
+	body, info, err := r.Lake.Get(ctx, key, part, etag)
+	if key == r.key && err == nil {
+		_, err = r.Put(ctx, key, []byte("other"), storage.Condition{})
+	}
+	return body, info, err
 }

@@ -3,11 +3,13 @@ package vfs
 // Announcement names the remote files that one step of a job will open, in approximately this order.
 type Announcement struct {
 	Names []string
-	// Sizes is nil, or has for each name the size that a table records, and 0 for a file of no table. Such a file never
-	// changes, so it is fetched without a request for its properties.
+	// Sizes is nil, or has for each name the size that a table records, and 0 for a file of no table. A file with a size
+	// is fetched without a request for its properties.
 	Sizes []int64
 	// HeadBytes is how much the step reads from the beginning of a large file. 0 stands for the footer of a Parquet file.
 	HeadBytes int64
+	// Confirm reports that the step must fail if a file has changed since an earlier step has fetched it.
+	Confirm bool
 }
 
 // Announcer is an FS with remote files, which it fetches before they are opened.

@@ -77,6 +77,9 @@ func (f *FS) expect(names []string, sizes []int64) (objects []expected) {
 // Announce implements vfs.Announcer: when a file is opened, the files that follow it are fetched. Close ends all
 // announcements.
 func (f *FS) Announce(a vfs.Announcement) (done func()) {
+	if a.Confirm {
+		f.confirm(a.Names)
+	}
 	q := &queue{files: f.expect(a.Names, a.Sizes), place: map[string]int{}}
 	if len(q.files) == 0 {
 		return func() {}

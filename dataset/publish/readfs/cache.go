@@ -1,7 +1,6 @@
 package readfs
 
 import (
-	"context"
 	"sync"
 
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -113,9 +112,9 @@ func (f *FS) Footers() *parquet.Footers {
 	return f.cache.footers
 }
 
-// Confirm asks the stores whether some known objects in the cache are unchanged, and removes the others from it. So an
+// confirm asks the stores whether some known objects in the cache are unchanged, and removes the others from it. So an
 // object that was replaced or deleted after it was fetched fails its next read, as it does without a cache.
-func (f *FS) Confirm(ctx context.Context, names []string) {
+func (f *FS) confirm(names []string) {
 	if f.cache == nil {
 		return
 	}
@@ -126,7 +125,7 @@ func (f *FS) Confirm(ctx context.Context, names []string) {
 		}
 	}
 	for b, objects := range asked {
-		same := b.Unchanged(ctx, objects)
+		same := b.Unchanged(f.ctx, objects)
 		f.cache.mu.Lock()
 		for _, o := range objects {
 			if !same[o.Key] {

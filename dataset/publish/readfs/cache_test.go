@@ -108,7 +108,7 @@ func TestChangedObjectsLeaveTheCache(t *testing.T) {
 	if err := l.store.Delete(t.Context(), keyOf(1), ""); err != nil {
 		t.Fatal(err)
 	}
-	fsys.Confirm(t.Context(), l.names)
+	fsys.Announce(vfs.Announcement{Names: l.names, Confirm: true})()
 	if _, err := vfs.ReadFile(fsys, l.names[0], 100); !storage.IsKind(err, storage.Changed) {
 		t.Errorf("a replaced object: %v, want storage.Changed", err)
 	}

@@ -97,7 +97,7 @@ type openFile struct {
 
 // Announcement returns the files of some chunks, which a file system can fetch before a Source opens them.
 func Announcement(chunks []model.SplitChunk) vfs.Announcement {
-	a := vfs.Announcement{Names: lists.Of(chunks, func(c model.SplitChunk) string { return c.Path })}
+	a := vfs.Announcement{Names: lists.Of(chunks, func(c model.SplitChunk) string { return c.Path }), Confirm: true}
 	if len(chunks) > 0 && len(chunks[0].Ranges) > 0 {
 		a.HeadBytes = recordfile.HeadBytes
 	}
