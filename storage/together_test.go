@@ -16,7 +16,8 @@ func TestNothingChangesBeforeAllChecksHavePassed(t *testing.T) {
 	for _, results := range [][2]error{{nil, nil}, {lost, nil}, {nil, lost}} {
 		synctest.Test(t, func(t *testing.T) {
 			b := bucket(t, &memstore.Store{}, nil)
-			outer, inner, done := make(chan error), make(chan error), make(chan error)
+			outer, inner := make(chan error), make(chan error)
+			done := make(chan error)
 			work := func(ctx context.Context) error {
 				if _, err := b.List(ctx, ""); err != nil {
 					return err

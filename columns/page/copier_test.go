@@ -258,7 +258,7 @@ func TestBoundsOfCopiedPagesFollowFromTheValues(t *testing.T) {
 // FuzzCopier changes bytes of a chunk, before or after compression. A page that is copied must have the decoded rows.
 func FuzzCopier(f *testing.F) {
 	for kind := range uint8(16) {
-		f.Add(kind, uint8(kind%3), uint16(kind)*997, []byte{kind})
+		f.Add(kind, kind%3, uint16(kind)*997, []byte{kind})
 	}
 	f.Fuzz(func(t *testing.T, kind, which uint8, at uint16, change []byte) {
 		leaf := leafOf([]parquet.Type{parquet.Types.ByteArray, parquet.Types.Double}[kind&1], -1,

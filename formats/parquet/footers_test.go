@@ -33,7 +33,8 @@ func TestTheSameFooterIsParsedOnce(t *testing.T) {
 		defer f.Close()
 		return f
 	}
-	if small := (keeping{vfs.OS, NewFooters(100)}); open(small).meta == open(small).meta {
+	small := keeping{vfs.OS, NewFooters(100)}
+	if once, again := open(small), open(small); once.meta == again.meta {
 		t.Error("a footer was kept beyond the limit")
 	}
 	fsys := keeping{vfs.OS, NewFooters(1 << 20)}

@@ -240,7 +240,8 @@ func (w *Work) Publish(ctx context.Context, step commit.Step, args commit.StepAr
 	var tally storage.Tally
 	var refusal error
 	err := afterCheck(ctx, args.Conf.Out, func() error {
-		if refusal = w.mayPublish(ctx, out, step, args); refusal == nil {
+		refusal = w.mayPublish(ctx, out, step, args)
+		if refusal == nil {
 			refusal = w.tellFiles(step, args)
 		}
 		return refusal

@@ -78,7 +78,10 @@ func smallFile(t *testing.T, root *schema.GroupNode, number int, codec compress.
 	w := file.NewParquetWriter(&out, root, file.WithWriterProps(pq.NewWriterProperties(pq.WithCompression(codec),
 		pq.WithCompressionLevel(1), pq.WithDictionaryFor("plain", false), pq.WithBatchSize(smallFileRows/3),
 		pq.WithDataPageSize(1<<10))))
-	group := w.AppendRowGroup()
+	group, err := w.AppendRowGroupChecked()
+	if err != nil {
+		t.Fatal(err)
+	}
 	for leaf := range numSmallLeaves {
 		rng := rand.New(rand.NewPCG(uint64(leaf), uint64(number)))
 		if leaf == sameLeaf {

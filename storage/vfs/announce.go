@@ -32,7 +32,8 @@ type Wrapper interface{ Unwrap() FS }
 // As returns the first FS in a chain of Wrappers that implements T.
 func As[T any](fsys FS) (found T, ok bool) {
 	for {
-		if found, ok = fsys.(T); ok {
+		found, ok = fsys.(T)
+		if ok {
 			return found, true
 		}
 		w, wraps := fsys.(Wrapper)

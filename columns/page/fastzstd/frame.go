@@ -138,7 +138,7 @@ func (e *Encoder) appendLiterals(dst, literals []byte, assembly bool) []byte {
 	return append(appendPlainHeader(dst, rawLiterals, uint64(n)), literals...)
 }
 
-// appendCodedLiterals appends a section with Huffman codes for the counted literals. ok is false if it saves too little.
+// appendCodedLiterals appends the counted literals with Huffman codes. ok is false if it saves too little.
 func (e *Encoder) appendCodedLiterals(dst, literals []byte, assembly bool) (_ []byte, ok bool) {
 	n, h := len(literals), &e.huffman
 	limit := n - n>>minSavingBits

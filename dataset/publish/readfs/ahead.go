@@ -60,7 +60,8 @@ func (f *FS) expect(names []string, sizes []int64) (objects []expected) {
 		seen[name] = true
 		e := expected{url: u.String()}
 		var known bool
-		if e.info, known = f.knownAs(e.url); !known {
+		e.info, known = f.knownAs(e.url)
+		if !known {
 			if sizes == nil || sizes[i] <= 0 {
 				continue
 			}

@@ -74,7 +74,8 @@ func (f *FS) openOfTable(u storage.URL, e *expected) vfs.File {
 			e.fetch()
 		}
 		var ok bool
-		if e.info, ok = e.file.Answered(); !ok {
+		e.info, ok = e.file.Answered()
+		if !ok {
 			_ = e.file.Close() // it never fails
 			return nil
 		}

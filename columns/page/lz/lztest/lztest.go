@@ -11,7 +11,9 @@ import (
 // offsets: from a single value to all that fit.
 func Page(r *rand.Rand, size int) (src []byte, matches []lz.Match) {
 	letters := 1 << r.IntN(9)
-	literals, length, offset := numbers(r), numbers(r), numbers(r)
+	literals := numbers(r)
+	length := numbers(r)
+	offset := numbers(r)
 	for len(src) < size {
 		m := lz.Match{Length: uint32(lz.MinLength + length())}
 		n := max(literals(), 1-len(src))
