@@ -86,7 +86,9 @@ func (c Codec) Compress(dst, src []byte, level int) ([]byte, error) {
 		if isFastZstd(len(src), level) {
 			return appendFastZstd(dst, src, true), nil
 		}
-		return zstdEncoders[min(max(level, 1), MaxLevel)-1]().EncodeAll(src, dst), nil
+		out := zstdEncoders[min(max(level, 1), MaxLevel)-1]().EncodeAll(src, dst)
+		stateSize(out[len(dst):], len(src))
+		return out, nil
 	case Gzip:
 		return gzipCompress(dst, src)
 	case LZ4:
@@ -208,6 +210,14 @@ func (c Codec) decompressInto(dst, src []byte) error {
 
 // MaxLevel is the highest level of a codec.
 const MaxLevel = 3
+
+// stateSize gives a frame of the library the size of its content, which it lacks below 256 bytes. Some readers take the
+// window of such a frame for its size, and refuse a page that claims less. The size takes the place of the window.
+func stateSize(frame []byte, size int) {
+	if size < 1<<8 && len(frame) > descriptorAt+1 && frame[descriptorAt] == 0 {
+		frame[descriptorAt], frame[descriptorAt+1] = isSingleSegment, byte(size)
+	}
+}
 
 // isFastZstd reports whether package fastzstd compresses a page, which takes little more than half the library's time.
 // The library has the higher levels, and compresses small pages and those of several blocks.

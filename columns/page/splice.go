@@ -49,6 +49,7 @@ func spliceSnappy(dst, prefix, stored []byte, size int) (head, rest []byte, ok b
 // The parts of a zstd frame that a splice reads and writes; see RFC 8878, section 3.1.1.
 const (
 	frameMagic        = 0xfd2fb528
+	descriptorAt      = 4
 	hasChecksum       = 1 << 2 // in the descriptor of a frame
 	isSingleSegment   = 1 << 5
 	splicedDescriptor = 2<<6 | isSingleSegment // the size of the content has four bytes
@@ -79,7 +80,6 @@ func spliceZstd(dst, prefix, stored []byte, size int) (head, rest []byte, ok boo
 // zstdBlocks returns the blocks of a body that is exactly one frame without a dictionary. A block may not be larger
 // than the window of its frame, so ok is also false if one has more than maxBlock bytes.
 func zstdBlocks(stored []byte, maxBlock int) (blocks []byte, ok bool) {
-	const descriptorAt = 4
 	if len(stored) <= descriptorAt || binary.LittleEndian.Uint32(stored) != frameMagic {
 		return nil, false
 	}
