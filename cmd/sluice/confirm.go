@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -38,6 +39,7 @@ type confirmed struct {
 	in     pipe
 	broken chan os.Signal
 	unread *arrowipc.Pipe // the rows, until an attempt takes them from the pipe
+	procs  int            // GOMAXPROCS before addReceiver has raised it; otherwise 0
 }
 
 // maxConfirmation is above the length of any confirmation.
@@ -98,6 +100,17 @@ func (c *confirmed) close() {
 	if c.in.close != nil {
 		c.in.close()
 	}
+	if c.procs > 0 {
+		runtime.GOMAXPROCS(c.procs)
+	}
+}
+
+// addReceiver lets one goroutine more run than the job has threads. While all processors of the Go runtime are busy, it
+// looks for input only every 10 ms. The pipe holds 1 MiB, so the program and the job would mostly take turns.
+func (c *confirmed) addReceiver(threads int) {
+	if runtime.GOMAXPROCS(0) == threads {
+		c.procs = runtime.GOMAXPROCS(threads + 1)
+	}
 }
 
 // programMemory is the largest default of --memory-limit for a job whose rows a program confirms. The program usually
@@ -126,6 +139,7 @@ func (a *app) fromProgram(ctx context.Context, to *spool.Dir, fd int, spec *mode
 	if readOnce(spec, o) && !rows.HasDictionaries() && !a.mayFill(ctx, spec, rows) {
 		in.show = nil // the job shows its own progress
 		o.Source = c.source(rows)
+		c.addReceiver(o.Threads)
 		return c, to.Header(rows)
 	}
 	n, err := to.CopyPipe(c.lost, rows)
