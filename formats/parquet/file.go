@@ -129,7 +129,7 @@ func open(fsys vfs.FS, path string, whole bool) (_ *File, err error) {
 		return nil, err
 	}
 	f.dataEnd = dataEnd
-	if err := f.parse(footer, footersOf(fsys)); err != nil {
+	if err := f.parse(footer, f.footersOf(fsys)); err != nil {
 		return nil, err
 	}
 	if whole && f.size <= WholeBytes && !f.Remote() {

@@ -8,9 +8,9 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// Footers keeps parsed footers until its memory is used up, for the later steps of a job. A file is still opened and
-// its footer read: only the same bytes at the same place are not parsed again. A nil value keeps nothing. It may be
-// used concurrently.
+// Footers keeps the parsed footers of objects until its memory is used up, for the later steps of a job. An object is
+// still opened and its footer read: only the same bytes at the same place are not parsed again. A nil value keeps
+// nothing. It may be used concurrently.
 type Footers struct {
 	seed maphash.Seed
 
@@ -46,8 +46,9 @@ type FooterKeeper interface {
 	Footers() *Footers
 }
 
-func footersOf(fsys vfs.FS) *Footers {
-	if keeper, ok := vfs.As[FooterKeeper](fsys); ok {
+// footersOf returns nil for a local file: there the fresh memory for its footer takes more time than a second parse.
+func (f *File) footersOf(fsys vfs.FS) *Footers {
+	if keeper, ok := vfs.As[FooterKeeper](fsys); ok && f.Remote() {
 		return keeper.Footers()
 	}
 	return nil

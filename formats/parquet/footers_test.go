@@ -18,6 +18,19 @@ type keeping struct {
 
 func (k keeping) Footers() *Footers { return k.footers }
 
+// objects is a file system whose files count as those of a store.
+type objects struct{ vfs.FS }
+
+type object struct{ vfs.File }
+
+func (object) Pin([]vfs.Range) func() { return func() {} }
+func (object) Follow(vfs.Range)       {}
+
+func (o objects) Open(name string) (vfs.File, error) {
+	f, err := o.FS.Open(name)
+	return object{f}, err
+}
+
 func TestTheSameFooterIsParsedOnce(t *testing.T) {
 	content := smallFile(t, compress.Codecs.Uncompressed)
 	path := filepath.Join(t.TempDir(), "a.parquet")
@@ -33,11 +46,15 @@ func TestTheSameFooterIsParsedOnce(t *testing.T) {
 		defer f.Close()
 		return f
 	}
-	small := keeping{vfs.OS, NewFooters(100)}
+	small := keeping{objects{vfs.OS}, NewFooters(100)}
 	if once, again := open(small), open(small); once.meta == again.meta {
 		t.Error("a footer was kept beyond the limit")
 	}
-	fsys := keeping{vfs.OS, NewFooters(1 << 20)}
+	local := keeping{vfs.OS, NewFooters(1 << 20)}
+	if once, again := open(local), open(local); once.meta == again.meta {
+		t.Error("the footer of a local file was kept")
+	}
+	fsys := keeping{objects{vfs.OS}, NewFooters(1 << 20)}
 	first := open(fsys)
 	if open(fsys).meta != first.meta {
 		t.Error("the footer was parsed again")
