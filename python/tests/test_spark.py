@@ -340,7 +340,10 @@ def test_copied_pages_are_read(spark: SparkSession, writer: str, codec: str, out
         conditions = ["true", "id BETWEEN 9000 AND 9100", "ratio >= 8000 OR ratio = 0", "small IS NULL AND id > 7000"]
         return [rows_of(frame.where(condition).selectExpr("id", "xxhash64(*)")) for condition in conditions]
 
+    # The bounds of pyarrow and Polars leave out NaN, which is the largest number in Spark, so it would skip such rows.
+    spark.conf.set("spark.sql.parquet.filterPushdown", "false")
     want = answers()
+    spark.conf.unset("spark.sql.parquet.filterPushdown")
     sluice.compact(out, compression=codec)
     assert copied_share(before, list(out.glob("*.parquet"))) > 0.1
     for vectorized in "false", "true":

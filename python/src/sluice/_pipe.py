@@ -49,7 +49,7 @@ def enlarge(pipe: IO[bytes]) -> int | None:
 
     Returns the size of the pipe, or None if it is unknown.
     """
-    if sys.platform != "linux":
+    if sys.platform != "linux" or not hasattr(fcntl, "F_SETPIPE_SZ"):
         return None
     with contextlib.suppress(OSError):  # the memory of all pipes of a user is limited
         fcntl.fcntl(pipe, fcntl.F_SETPIPE_SZ, PIPE_BYTES)
