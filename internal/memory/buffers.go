@@ -109,7 +109,7 @@ func (b *Buffers) Get(n int) []byte {
 // grow allocates a slab for a buffer of the given size. That takes long, so the lock is released meanwhile.
 func (b *Buffers) grow(size int) {
 	slab := b.takeSpan(size)
-	pages, fill := wholePages(slab), populate
+	pages := wholePages(slab)
 	if slab == nil {
 		if len(b.region) == 0 {
 			b.region = newRegion()
@@ -117,10 +117,10 @@ func (b *Buffers) grow(size int) {
 		}
 		slab = b.region[:slabBytes:slabBytes]
 		b.region = b.region[slabBytes:]
-		pages, fill = slab, populateHuge
+		pages = slab
 	}
 	b.mu.Unlock()
-	fill(pages)
+	populate(pages)
 	b.mu.Lock()
 	b.fresh = append(b.fresh, slab)
 	b.taken += int64(len(pages))

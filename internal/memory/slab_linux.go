@@ -8,14 +8,5 @@ import "golang.org/x/sys/unix"
 // faults. Before Linux 5.14 the call fails, and the memory is allocated at the first access.
 func populate(slab []byte) { _ = unix.Madvise(slab, unix.MADV_POPULATE_WRITE) }
 
-// populateHuge is populate for a slab that was never used. It asks for huge pages, which take a third of the time to
-// allocate and release. The request ends afterwards. Otherwise the kernel would fill the gaps that discard leaves in a
-// huge page again, and the process would exceed its memory limit.
-func populateHuge(slab []byte) {
-	_ = unix.Madvise(slab, unix.MADV_HUGEPAGE) // without huge pages the slab gets small ones
-	populate(slab)
-	_ = unix.Madvise(slab, unix.MADV_NOHUGEPAGE)
-}
-
 // discard releases the memory of whole pages. Their addresses remain usable; their content is zero then.
 func discard(pages []byte) { _ = unix.Madvise(pages, unix.MADV_DONTNEED) }

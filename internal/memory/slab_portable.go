@@ -11,9 +11,6 @@ import (
 // populate has no effect: the memory is allocated at the first access.
 func populate([]byte) {}
 
-// populateHuge has no effect either.
-func populateHuge([]byte) {}
-
 // discard releases the memory of whole pages by mapping new ones at their addresses. MADV_DONTNEED releases memory only
 // on Linux.
 func discard(pages []byte) {
