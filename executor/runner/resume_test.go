@@ -145,3 +145,28 @@ func TestFilesOfADeadAttemptAreUsed(t *testing.T) {
 	}
 	t.Logf("of %d interrupted attempts, %d left files that the next one used", died, helped)
 }
+
+// With little memory most of 150 partitions share their pages. The key of shared pages has a number like a partition,
+// and must not get the file that an earlier attempt has written for the partition with this number.
+//
+//sluice:part gate race platforms
+func TestSharedPagesTakeOverNoFile(t *testing.T) {
+	files, want := typesFiles(t, 17, 2, 150, 3)
+	for step := int64(20); ; step *= 2 {
+		j := newJob(t, files, len(files), model.Partitioning{Kind: model.PartitionRoundRobin, N: 150})
+		j.threads, j.env.MemoryBytes = 1, 8
+		j.fuse()
+		j.fs = &vfs.FaultFS{FS: vfs.OS, FailAt: step, Crash: true}
+		if _, err := j.attempt(t.Context(), 0); err == nil {
+			return
+		}
+		j.fs = vfs.OS
+		res, err := j.attempt(t.Context(), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		j.writes = append(j.writes, *res.Write)
+		j.publish(t, res.Write)
+		j.checkOutput(t, want)
+	}
+}

@@ -49,6 +49,11 @@ func (w *Writer) Resumes() bool { return len(w.earlier) > 0 }
 // TakeOver uses the files of a partition that earlier attempts have finished, and returns how many of its first rows
 // they contain. Call it before Partition, which continues after these files.
 func (w *Writer) TakeOver(key model.PartitionKey) (rows int64, err error) {
+	// Shared pages have rows of many partitions, and no file of their own. The name for their key would be that of the
+	// partition with the same number, whose file would then stand in for other rows.
+	if key.Shared() {
+		return 0, nil
+	}
 	var t taken
 	for found := true; found; {
 		found = false
