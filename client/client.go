@@ -1,7 +1,7 @@
 // Package client is the Go API of Sluice: it re-partitions, compacts and compares datasets in this process or on a
 // cluster, and publishes Arrow record batches as a partitioned dataset. Programs need no other package of this module.
 //
-// Run, Plan, Compact, Verify, Status, Collect and Resume work in this process, as the verbs of the program do. A
+// Run, Plan, Compact, Keep, Verify, Status, Collect and Resume work in this process, as the verbs of the program do. A
 // Cluster submits jobs to coordinators and executors that run elsewhere. A Writer makes a dataset of rows that the
 // program itself has.
 //

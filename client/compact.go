@@ -10,13 +10,17 @@ import (
 // left, waits for them, and returns one receipt with their sums. It calls each, which may be nil, with every state.
 // Cancelling ctx ends the waiting and not the current job.
 func (c *Cluster) Compact(ctx context.Context, dir string, target Size, each func(JobStatus)) (*Receipt, error) {
-	run := func(ctx context.Context, spec JobSpec) (JobStatus, error) {
+	reported := func(*JobStatus) {} // by the cluster
+	return receipt(compaction.Finish(ctx, compactionOf(dir, target), c.runner(each), reported))
+}
+
+// runner returns a function that submits a job, and waits for it.
+func (c *Cluster) runner(each func(JobStatus)) compaction.RunFunc {
+	return func(ctx context.Context, spec JobSpec) (JobStatus, error) {
 		id, err := c.Submit(ctx, spec)
 		if err != nil {
 			return JobStatus{}, err
 		}
 		return c.Wait(ctx, id, each)
 	}
-	reported := func(*JobStatus) {} // by the cluster
-	return receipt(compaction.Finish(ctx, compactionOf(dir, target), run, reported))
 }

@@ -47,6 +47,24 @@ func TestTablesAreWrittenCompactedAndRead(t *testing.T) {
 	leftNothing(t, o)
 }
 
+func TestKeepRunsOneRound(t *testing.T) {
+	catalog, dir := icebergtest.NewCatalog(t).URI, filepath.Join(t.TempDir(), "plain")
+	o := options(t)
+	for _, output := range []JobSpec{{Catalog: catalog, OutTable: "db.events"}, {Out: dir}} {
+		output.Mode, output.PartitionBy = ModeAppend, []string{"kind"}
+		writeBatch(t, output, 0, o)
+		writeBatch(t, output, 30, o)
+	}
+	k := KeepOptions{Targets: []string{"table:db.*", dir}, Job: JobSpec{Catalog: catalog, CompactAfter: "1ns"}}
+	for _, saved := range []int64{6, 0} {
+		r, err := Keep(t.Context(), k, o)
+		if err != nil || len(r.Tables) != 2 || r.Work.FilesSaved != saved {
+			t.Fatalf("round: %+v, %v; want two tables, and %d files saved", r, err, saved)
+		}
+	}
+	leftNothing(t, o)
+}
+
 // writeBatch publishes 30 rows with a Writer.
 func writeBatch(t *testing.T, spec JobSpec, from int, o Options) *Receipt {
 	t.Helper()

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/node/embedded"
+	"github.com/sluice-engine/sluice/node/keep"
 	"github.com/sluice-engine/sluice/plan/landing"
 	"github.com/sluice-engine/sluice/proto/certs"
 )
@@ -605,6 +606,11 @@ type JobID = model.JobID
 //		WriterTimeZone string
 //		// ExpireSnapshots makes the compaction of a table expire the snapshots that are older than this, such as "7d".
 //		ExpireSnapshots string
+//		// CleanLog makes that expiry also remove the old commits and checkpoints of a Delta table.
+//		CleanLog bool
+//		// JobBytes limits the partitions that one job of a compaction rewrites. It takes at least one, or none if the limit
+//		// is negative; 0 means the default. A job file has no such key.
+//		JobBytes Size
 //		// AssumeSafeWriters permits a commit to a Delta table in S3, where it is safe only if all writers use conditions.
 //		AssumeSafeWriters bool
 //		// WillRegenerateManifest permits a commit to a Delta table whose symlink manifest the user then generates again.
@@ -756,6 +762,8 @@ type JobID = model.JobID
 //		// partitions.
 //		Compact      bool
 //		CompactAfter string
+//		// CompactBusy also merges neighbours of similar size in the other partitions, once they have 50 small files.
+//		CompactBusy bool
 //		// Unify makes a compaction write all files again that lack a column or a field of their dataset.
 //		Unify bool
 //
@@ -794,6 +802,11 @@ type JobID = model.JobID
 //
 //	// Expires returns the age from which on the job expires snapshots. ok is false if it expires none.
 //	func (s *JobSpec) Expires() (age time.Duration, ok bool)
+//
+//	// ExpiresBefore returns the time before which a snapshot must have stopped being current to expire; zero if the job
+//	// expires none. An expiry reads the manifests of all remaining snapshots, however few end. So for a job that is repeated
+//	// often, the time advances in steps: of 7 hours for 7d.
+//	func (s *JobSpec) ExpiresBefore(now time.Time) time.Time
 //
 //	// GivenTypes returns the entries of Types that the user has set, apart from those of TypeUnion.
 //	func (s *JobSpec) GivenTypes() []string
@@ -899,6 +912,9 @@ type JobID = model.JobID
 //	// WithoutDefaults returns the job without the values that are recorded in Defaulted. Normalize sets and records them
 //	// again, so the plan may still change them.
 //	func (s JobSpec) WithoutDefaults() JobSpec
+//
+//	// WithoutSchedule returns the job without the options for its repetition and its compaction.
+//	func (s JobSpec) WithoutSchedule() JobSpec
 //
 //	// WritesParquet reports whether the files of the output are Parquet files.
 //	func (s *JobSpec) WritesParquet() bool
@@ -1437,11 +1453,13 @@ const (
 //		After  string
 //		// DeleteFiles is the number of delete files and deletion vectors that the commit has removed from the table.
 //		DeleteFiles int64
-//		// Expired is the number of snapshots that were expired. ExpiredFiles and ExpiredBytes are what was removed with them.
+//		// Expired is the number of snapshots that were expired, or of the commits that were removed from the log of Delta.
+//		// ExpiredFiles and ExpiredBytes are all removed files.
 //		Expired      int64
 //		ExpiredFiles int64
 //		ExpiredBytes int64
-//		// LaterFiles is the number of files that a compaction has left to the next job because of their total size.
+//		// LaterFiles is the number of files that a compaction has left to the next job: because of their number
+//		// or total size, or because another writer has changed their partitions.
 //		LaterFiles int64
 //	}
 type TableReceipt = model.TableReceipt
@@ -1616,6 +1634,8 @@ type ColumnValues = layout.ColumnValues
 //		// Later is the number of files of another schema that another compaction can rewrite.
 //		Later int
 //
+//		// Since is when a partition that is rewritten has become due; zero if that is not known.
+//		Since time.Time
 //		// Chosen are the indexes of the files that are written again.
 //		Chosen []int
 //	}
@@ -1695,6 +1715,122 @@ type Warning = layout.Warning
 //	// Unwrap returns context.Canceled, because a signal or the caller interrupted the job.
 //	func (s *Suspended) Unwrap() error
 type Suspended = embedded.Suspended
+
+// KeepOptions select what is kept, and how.
+//
+//	type KeepOptions struct {
+//		// Targets are directories or URLs, with plain files or a Delta table, and patterns for the tables in Job.Catalog, such
+//		// as "table:sales.*". In a pattern * stands for any text, also for further namespaces, and ? for one character.
+//		Targets []string
+//		// Exclude leaves out the tables and directories that match such a pattern.
+//		Exclude []string
+//		// Job has the options of the compactions, such as Catalog, ExpireSnapshots, CompactAfter and TargetFileSize. An expiry
+//		// applies only to tables, and includes CleanLog. FileBuckets is "keep" unless it is set.
+//		Job JobSpec
+//		// MaxBytes and MaxTime limit what a round starts; 0 means no limit. The partition that has waited longest is
+//		// compacted whatever its size is.
+//		MaxBytes Size
+//		MaxTime  time.Duration
+//		// OlderThan is the time after which the files of a dead compaction are removed; 0 means a day, and a negative time at
+//		// once.
+//		OlderThan time.Duration
+//		// DryRun only examines the tables. It needs only the right to read.
+//		DryRun bool
+//	}
+type KeepOptions = keep.Options
+
+// KeepRound is the result of a round.
+//
+//	type KeepRound struct {
+//		Began  time.Time
+//		Ended  time.Time
+//		DryRun bool
+//		// Tables are ordered with the worst first: those with a fault, then by the files that are saved.
+//		Tables []KeptTable
+//		// Work has the sums of the tables.
+//		KeepWork KeepWork
+//		// Faults counts the tables that are damaged, refused or failed.
+//		Faults int
+//		// LongestWait is for how many seconds the table that has waited longest has been due, at the end of the round.
+//		LongestWait float64
+//		// Problems are the listings of the catalog that have failed. Their tables are missing in this round.
+//		Problems []string
+//	}
+//
+//	// Err returns a failure if a table has a fault, or a listing has failed. It is of ReasonUser if tables were only refused.
+//	func (r *KeepRound) Err() error
+type KeepRound = keep.Round
+
+// KeepState is the state of a table at the end of a round.
+//
+//	type KeepState string
+//
+//	// IsFault reports whether a table needs its owner.
+//	func (s KeepState) IsFault() bool
+type KeepState = keep.State
+
+// The states.
+const (
+	// StateGood means that nothing was due.
+	StateGood KeepState = keep.StateGood
+	// StateDone means that the jobs of the round have done all that was due.
+	StateDone KeepState = keep.StateDone
+	// StateDue means that work is left: in a dry run, beyond a limit, or after a conflict with another writer.
+	StateDue KeepState = keep.StateDue
+	// StateDamaged means that a file cannot be read. Its partition stays as it is, and the others are kept.
+	StateDamaged KeepState = keep.StateDamaged
+	// StateRefused means that Sluice does not support the table, or may not change it.
+	StateRefused KeepState = keep.StateRefused
+	// StateFailed means that the examination or a job has failed, in this round or before a pause.
+	StateFailed KeepState = keep.StateFailed
+)
+
+// KeptTable is what a round has found in a table or a directory, and what it has done.
+//
+//	type KeptTable struct {
+//		// Name is a directory, or like "table:db.events".
+//		Name string
+//		// Format is "iceberg", "delta" or "directory"; "" if it is not known.
+//		Format    string
+//		KeepState KeepState
+//		// Reason explains the state, if that is necessary.
+//		Reason string
+//		// Due reports that work is left, as far as that is known; DueSince is when the oldest of it became due.
+//		Due      bool
+//		DueSince time.Time
+//		// PausedUntil is when a table that has failed is examined again.
+//		PausedUntil time.Time
+//
+//		// These describe the table before the jobs of the round. Snapshots are the commits in the log of Delta, which only a
+//		// dry run counts.
+//		Files       int64
+//		Bytes       int64
+//		SmallFiles  int64
+//		DeleteFiles int64
+//		Snapshots   int64
+//
+//		// Work is what the jobs have done, or in a dry run would do.
+//		KeepWork KeepWork
+//		Jobs     []JobID
+//		// Notes are those that the process has not reported for the table before.
+//		Notes []string
+//		// Repeated reports that the round before had the same state and reason, and that no new failure has occurred.
+//		Repeated bool
+//	}
+type KeptTable = keep.Table
+
+// KeepWork counts what compactions do.
+//
+//	type KeepWork struct {
+//		FilesRewritten int64
+//		BytesRewritten int64
+//		// FilesSaved is the number of data files that the table has fewer afterwards.
+//		FilesSaved       int64
+//		SnapshotsExpired int64
+//		ExpiredFiles     int64
+//		ExpiredBytes     int64
+//	}
+type KeepWork = keep.Work
 
 // InputStatus reports whether and when an output has read a file.
 //

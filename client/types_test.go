@@ -30,7 +30,7 @@ var functions = map[string]any{
 	"Run": Run, "Plan": Plan, "Resume": Resume, "Compact": Compact, "Compactions": Compactions, "Verify": Verify,
 	"VerifyTables": VerifyTables, "Collect": Collect, "Status": Status, "StatusOfInput": StatusOfInput,
 	"NewWriter": NewWriter, "Connect": Connect, "ConnectTLS": ConnectTLS, "ParseSize": ParseSize,
-	"CompactTable": CompactTable, "CollectTable": CollectTable,
+	"CompactTable": CompactTable, "CollectTable": CollectTable, "Keep": Keep,
 }
 
 // errorTypes are types that callers look for with errors.As. No signature contains them.
@@ -40,6 +40,8 @@ var errorTypes = []any{model.Failure{}, model.SpecError{}, embedded.Suspended{}}
 var ownNames = map[string]string{
 	"verify.Result": "VerifyResult", "verify.Side": "VerifySide", "verify.Column": "VerifyColumn",
 	"status.Output": "OutputStatus", "readlist.Run": "ReadRun", "readlist.Totals": "ReadTotals",
+	"keep.Options": "KeepOptions", "keep.Round": "KeepRound", "keep.Table": "KeptTable", "keep.Work": "KeepWork",
+	"keep.State": "KeepState",
 }
 
 const (

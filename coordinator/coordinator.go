@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/coordinator/journal"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/internal/clock"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -179,6 +180,7 @@ func New(c Config) (*Coordinator, error) {
 // Run handles events until ctx is cancelled, another server owns the journal (ErrLost), or the journal fails. When it
 // returns, all goroutines of the coordinator have ended and the journal is closed.
 func (co *Coordinator) Run(ctx context.Context) error {
+	co.work = clock.Like(co.work, ctx)
 	if co.records != nil {
 		co.workers.Go(func() { co.records.run(co.work) })
 	}

@@ -124,6 +124,11 @@ type JobSpec struct {
 	WriterTimeZone string `json:"writer_time_zone,omitempty"`
 	// ExpireSnapshots makes the compaction of a table expire the snapshots that are older than this, such as "7d".
 	ExpireSnapshots string `json:"expire_snapshots,omitempty"`
+	// CleanLog makes that expiry also remove the old commits and checkpoints of a Delta table.
+	CleanLog bool `json:"clean_log,omitempty"`
+	// JobBytes limits the partitions that one job of a compaction rewrites. It takes at least one, or none if the limit
+	// is negative; 0 means the default. A job file has no such key.
+	JobBytes Size `json:"job_bytes,omitempty"`
 	// AssumeSafeWriters permits a commit to a Delta table in S3, where it is safe only if all writers use conditions.
 	AssumeSafeWriters bool `json:"assume_safe_writers,omitempty"`
 	// WillRegenerateManifest permits a commit to a Delta table whose symlink manifest the user then generates again.
@@ -275,6 +280,8 @@ type JobSpec struct {
 	// partitions.
 	Compact      bool   `json:"compact,omitempty"`
 	CompactAfter string `json:"compact_after,omitempty"`
+	// CompactBusy also merges neighbours of similar size in the other partitions, once they have 50 small files.
+	CompactBusy bool `json:"compact_busy,omitempty"`
 	// Unify makes a compaction write all files again that lack a column or a field of their dataset.
 	Unify bool `json:"unify,omitempty"`
 

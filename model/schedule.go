@@ -42,9 +42,17 @@ func (s *JobSpec) QuietTime() (d time.Duration, ok bool) {
 // ReadingRun returns the job of a schedule that reads the new files.
 func (s JobSpec) ReadingRun() JobSpec {
 	s.Key = ""
+	return s.WithoutSchedule()
+}
+
+// WithoutSchedule returns the job without the options for its repetition and its compaction.
+func (s JobSpec) WithoutSchedule() JobSpec {
 	s.Every = ""
 	s.Compact = false
 	s.CompactAfter = ""
+	s.CompactBusy = false
+	s.ExpireSnapshots = ""
+	s.CleanLog = false
 	s.Unify = false
 	return s
 }
@@ -62,7 +70,7 @@ func (s JobSpec) CompactingRun() JobSpec {
 		CompressionLevel: s.CompressionLevel, BloomFilter: s.BloomFilter, Delta: s.Delta, Verify: s.Verify,
 		FileName: s.FileName, FileBuckets: s.FileBuckets, WritersPerTask: s.WritersPerTask, Wait: s.Wait,
 		Pool: s.Pool, MaxThreads: s.MaxThreads, MaxMemory: s.MaxMemory, MaxScratch: s.MaxScratch, Replicas: s.Replicas,
-		Timeout: s.Timeout,
+		Timeout: s.Timeout, CompactBusy: s.CompactBusy, ExpireSnapshots: s.ExpireSnapshots, CleanLog: s.CleanLog,
 	}
 	c.Format = FormatParquet // only the job that the user has written gets the note about Delta
 	c.Normalize()
@@ -75,6 +83,9 @@ func (s *JobSpec) validateSchedule(bad func(field, format string, a ...any)) {
 		bad("compact_after", "%q: want a time with its unit, such as 30m or 24h", s.CompactAfter)
 	} else if ok && !s.Compact && s.Mode != ModeCompact {
 		bad("compact_after", "it selects the partitions for --compact: add that")
+	}
+	if s.CompactBusy && !s.Compact && s.CompactAfter == "" {
+		bad("compact_busy", "it selects the partitions for --compact: add that")
 	}
 	switch {
 	case s.Every == "":

@@ -253,11 +253,13 @@ type TableReceipt struct {
 	After  string `json:"snapshot_after,omitempty"`
 	// DeleteFiles is the number of delete files and deletion vectors that the commit has removed from the table.
 	DeleteFiles int64 `json:"delete_files_removed,omitempty"`
-	// Expired is the number of snapshots that were expired. ExpiredFiles and ExpiredBytes are what was removed with them.
+	// Expired is the number of snapshots that were expired, or of the commits that were removed from the log of Delta.
+	// ExpiredFiles and ExpiredBytes are all removed files.
 	Expired      int64 `json:"snapshots_expired,omitempty"`
 	ExpiredFiles int64 `json:"expired_files,omitempty"`
 	ExpiredBytes int64 `json:"expired_bytes,omitempty"`
-	// LaterFiles is the number of files that a compaction has left to the next job because of their total size.
+	// LaterFiles is the number of files that a compaction has left to the next job: because of their number
+	// or total size, or because another writer has changed their partitions.
 	LaterFiles int64 `json:"files_left,omitempty"`
 }
 

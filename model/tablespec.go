@@ -44,6 +44,23 @@ func (s *JobSpec) Expires() (age time.Duration, ok bool) {
 	return age, err == nil && age >= 0
 }
 
+// expirySteps is the number of steps into which a schedule divides the age of ExpireSnapshots.
+const expirySteps = 24
+
+// ExpiresBefore returns the time before which a snapshot must have stopped being current to expire; zero if the job
+// expires none. An expiry reads the manifests of all remaining snapshots, however few end. So for a job that is
+// repeated often, the time advances in steps: of 7 hours for 7d.
+func (s *JobSpec) ExpiresBefore(now time.Time) time.Time {
+	age, expires := s.Expires()
+	if !expires {
+		return time.Time{}
+	}
+	if _, repeated := s.QuietTime(); repeated {
+		return now.Add(-age).Truncate(age / expirySteps)
+	}
+	return now.Add(-age)
+}
+
 // replanned returns the job that is planned again after another writer has changed its table.
 func (s JobSpec) replanned(end JobStatus) (next JobSpec, ok bool) {
 	if end.State != JobFailed || end.Failure == nil || !end.Failure.Stale || s.Replans >= MaxReplans {
@@ -74,8 +91,11 @@ func (s *JobSpec) validateTables(bad func(field, format string, a ...any)) {
 	case s.ExpireSnapshots == "":
 	case !expires:
 		bad("expire_snapshots", "%q: want a time with its unit, such as 7d or 12h", s.ExpireSnapshots)
-	case s.Mode != ModeCompact:
-		bad("expire_snapshots", "it is an option of `sluice compact`: remove it")
+	case s.Mode != ModeCompact && !s.Compact:
+		bad("expire_snapshots", "it is an option of `sluice compact`, and of --new --compact: remove it")
+	}
+	if s.CleanLog && s.ExpireSnapshots == "" {
+		bad("clean_log", "a commit is removed only after its files have expired: add --expire-snapshots, such as 7d")
 	}
 	if s.AsOf != "" && s.Mode == ModeCompact {
 		bad("as_of", "a compaction reads the current state of a table: remove it")

@@ -150,6 +150,8 @@ var additions = []addition{
 	{version: VersionRepairs, options: "will_regenerate_manifest"},
 	{version: VersionRepairs, exclusive: "writer_time_zone"},
 	{version: VersionRepairs, features: map[Feature]string{FeatureTableCalendar: "early dates of Spark for a table"}},
+	// Without job_bytes, a job takes more partitions.
+	{version: VersionRepairs, exclusive: "clean_log compact_busy", ignorable: "job_bytes"},
 }
 
 // Features are all features that this version knows, with a description for messages.
@@ -203,6 +205,9 @@ func (s *JobSpec) optionsAfter(version int) (set []newerOption) {
 		v := spec.FieldByIndex(o.field)
 		isList := v.Kind() == reflect.Slice || v.Kind() == reflect.Map
 		empty := v.IsZero() || (isList && v.Len() == 0)
+		if o.key == "expire_snapshots" && s.IsSchedule() { // release 0.4.0 would pass it to the job that reads
+			o.version = VersionRepairs
+		}
 		if o.version > version && !empty {
 			set = append(set, o)
 		}

@@ -46,7 +46,7 @@ func (o plainOutput) forms(ctx context.Context, fsys vfs.FS, _ *model.JobSpec) (
 }
 
 func (o tableOutput) forms(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) (f model.Forms, ok bool, err error) {
-	s, err := o.Snapshot(ctx, fsys, spec, table.ReadOptions{NoFiles: true})
+	s, err := o.Snapshot(ctx, fsys, spec, table.ReadOptions{NoFiles: true, NoList: true})
 	if errors.Is(err, table.ErrNoTable) {
 		return f, false, nil
 	}

@@ -77,7 +77,7 @@ func (o tableOutput) pending(ctx context.Context, fsys vfs.FS, spec model.JobSpe
 }
 
 func (o tableOutput) columns(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) ([]string, error) {
-	s, err := o.Snapshot(ctx, fsys, spec, table.ReadOptions{NoFiles: true})
+	s, err := o.Snapshot(ctx, fsys, spec, table.ReadOptions{NoFiles: true, NoList: true})
 	if err != nil {
 		return nil, err
 	}

@@ -29,19 +29,41 @@ func (b *Bucket) List(ctx context.Context, prefix string) ([]Info, error) {
 
 // listSome is List without the objects for which wanted, which may be nil, returns false. It returns their number.
 func (b *Bucket) listSome(ctx context.Context, prefix string, wanted func(Info) bool) ([]Info, int64, error) {
+	all, unwanted, err := b.listAfter(ctx, prefix, "", wanted)
+	if errors.Is(err, errIgnoresAfter) { // the bucket has recorded that
+		return b.listAfter(ctx, prefix, "", wanted)
+	}
+	return all, unwanted, err
+}
+
+// ListAfter is List for the keys after one. The error is errors.ErrUnsupported if the store cannot begin a listing
+// there.
+func (b *Bucket) ListAfter(ctx context.Context, prefix, after string) ([]Info, error) {
+	if !b.beginsAfter() {
+		return nil, errors.ErrUnsupported
+	}
+	all, _, err := b.listAfter(ctx, prefix, after, nil)
+	if errors.Is(err, errIgnoresAfter) {
+		return nil, errors.ErrUnsupported
+	}
+	return all, err
+}
+
+// listAfter ignores after if the store does not support it.
+func (b *Bucket) listAfter(ctx context.Context, prefix, after string, wanted func(Info) bool) ([]Info, int64, error) {
 	l := &lister{b: b, prefix: prefix, wanted: wanted, slots: make(chan struct{}, b.cfg.ListParallel-1),
 		turns: make(chan struct{}, b.cfg.ListParallel)}
 	l.ctx, l.cancel = context.WithCancelCause(ctx)
 	defer l.cancel(nil)
-	if b.backend.ListsFrom() && !b.ignoresAfter.Load() {
-		l.scan(section{prefix: prefix, shared: len(prefix)})
+	if b.beginsAfter() {
+		l.scan(section{prefix: prefix, after: after, shared: len(prefix)})
 	} else {
 		l.walk(prefix, -1, flatPages)
 	}
 	l.wg.Wait()
 	if err := context.Cause(l.ctx); errors.Is(err, errIgnoresAfter) {
 		b.ignoresAfter.Store(true)
-		return b.listSome(ctx, prefix, wanted)
+		return nil, 0, err
 	} else if err != nil {
 		return nil, 0, failure(err)
 	}

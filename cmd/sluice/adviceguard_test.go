@@ -22,12 +22,13 @@ var readOnlyVerbs = []string{"plan", "verify", "status", "read", "get", "describ
 var notAdvice = []string{
 	// help
 	"sluice gen events --out landing", "as sluice compact does", "let jobs run commands (sluice query --exec)",
+	"on those that are due", "sluice keep mart events", "as sluice gc does", "as sluice keep does",
 	// commands that print rows
 	"a terminal cannot show an Arrow stream", "--input result=DIR` without a coordinator", "`sluice query ... | PROGRAM`",
-	"count(*) as num_rows from t",
+	"count(*) as num_rows from t", "`sluice keep --dry-run --catalog",
 	// statements about a command
 	"`sluice submit --wait` waits for the end", "kept for sluice resume", "has ended the job in the table",
-	"it is an option of `sluice compact`: remove it", "or sluice gc, has claimed the output",
+	"it is an option of `sluice compact`, and of", "or sluice gc, has claimed the output",
 	"For sluice run -f or sluice submit -f", "Jobs appear here when",
 }
 
@@ -41,6 +42,7 @@ var followedElsewhere = map[string]string{
 	"`PROGRAM | sluice repartition - ...`":     "TestRowsFromStandardInput",
 	"run `sluice gc` on the table":             "TestKilledAtEveryChangeOfATable",
 	"`sluice gc` ends the job later":           "TestCommitOfAKilledJobArrivesLate",
+	"which an unfinished job has read":         "TestAnUnfinishedJobKeepsItsVersions",
 	"for example with sluice query":            "TestAzure",
 	"`sluice repartition - --coordinator ...`": "TestAdviceForStandardInputOnACluster",
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/compaction"
+	"github.com/sluice-engine/sluice/node/process"
 	"github.com/sluice-engine/sluice/node/work"
 	"github.com/sluice-engine/sluice/plan/compact"
 )
@@ -26,7 +27,7 @@ and in a bucketed table of Spark, Trino, Presto or Athena each bucket in it. The
 whether a table has buckets: if it has, use --file-buckets keep.
 
 Only these files are rewritten: small files, if at most half as many replace them; files of twice the target size or more;
-and files with many small row groups. The output names the reason for each partition. A second run has nothing to do.
+and files with many small row groups. The output names the reasons. A second run has nothing to do.
 
 In a dataset with a description, which appends store, files are merged although some lack a later column. Otherwise one job
 merges files with the same columns, and further jobs follow for the others; the receipt has their sums. --unify also writes
@@ -77,8 +78,7 @@ stay for earlier snapshots until --expire-snapshots removes them.`,
 		"sort the rewritten rows of each partition by `COLUMNS`, ascending, nulls first (default the order that all files record)")
 	j.option(c, sectionMain, "unify", "also write the files again that lack a column or a field of the dataset, or whose categories differ")
 	j.option(c, sectionMain, "catalog", catalogHelp+"; DIR is the name of a table in it")
-	j.option(c, sectionMain, "expire_snapshots",
-		"afterwards expire the snapshots of the table that are older than `AGE`, such as 7d, and remove the files that only they need")
+	j.bindExpiry(c, sectionMain, "afterwards")
 	j.bindDeltaCommits(c)
 	j.option(c, sectionAdvanced, "name",
 		"`NAME` of the job in lists, receipts and --metrics-file (default the last part of DIR)")
@@ -91,6 +91,14 @@ stay for earlier snapshots until --expire-snapshots removes them.`,
 	section(c.Flags(), sectionHere, "dry-run")
 	j.bindRun(a, c, &progress)
 	return c
+}
+
+// bindExpiry defines the flags of an expiry. when begins the help.
+func (j *jobFlags) bindExpiry(c *cobra.Command, group, when string) {
+	j.option(c, group, "expire_snapshots",
+		when+" expire the snapshots of the table that were replaced more than `AGE` ago, such as 7d, and remove the files that only they need")
+	j.option(c, group, "clean_log",
+		"with --expire-snapshots: also remove the commits of a Delta table that are older than its delta.logRetentionDuration, by default 30 days")
 }
 
 // compaction is the job that compacts a directory.
@@ -110,6 +118,7 @@ func (a *app) showCompactions(ctx context.Context, j job, dry bool) (*compact.Se
 	if err := j.settle(); err != nil {
 		return nil, err
 	}
+	process.TuneCollector(int64(j.MemoryLimit))
 	c, err := work.Compactions(ctx, a.fs, int64(j.MemoryLimit), j.JobSpec, dry)
 	if err != nil {
 		return nil, err

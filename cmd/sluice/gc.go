@@ -9,11 +9,12 @@ import (
 	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
 	"github.com/sluice-engine/sluice/coordinator"
 	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/node/keep"
 	"github.com/sluice-engine/sluice/node/work"
 )
 
 // defaultOlderThan is the default of --older-than.
-const defaultOlderThan = 24 * time.Hour
+const defaultOlderThan = keep.DefaultOlderThan
 
 func (a *app) newGC() *cobra.Command {
 	s := publish.Sweep{}

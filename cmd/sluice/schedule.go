@@ -26,6 +26,9 @@ func (j *jobFlags) bindSchedule(c *cobra.Command) {
 		"with --new: afterwards merge the small files of partitions that got no file for an hour, as sluice compact does")
 	j.option(c, sectionAdvanced, "compact_after",
 		"with --compact: merge the files of partitions that got no file for `TIME` (default "+model.DefaultCompactAfter+")")
+	j.option(c, sectionAdvanced, "compact_busy",
+		"with --compact: also merge neighbours of similar size in partitions that keep getting files, from 50 small files on, as sluice keep does")
+	j.bindExpiry(c, sectionAdvanced, "with --compact:")
 	j.option(c, sectionAdvanced, "unify",
 		"with --compact: also write the files again that lack a column or a field of the dataset")
 }

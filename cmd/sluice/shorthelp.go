@@ -91,6 +91,16 @@ var commonFlags = map[string][]flagSummary{
 		{"wait", "begin after another job that writes to DIR"},
 		fileSizeSummary, compressionSummary,
 	}, machineSummaries, []flagSummary{clusterSummary, jsonSummary}),
+	"keep": slices.Concat([]flagSummary{
+		{"catalog", "the Iceberg CATALOG of the targets table:PATTERN"},
+		{"dry-run", "report the state of each table, and change nothing"},
+		{"every", "begin a round at intervals of TIME, such as 15m"},
+		{"expire-snapshots", "expire snapshots older than AGE, such as 7d"},
+		{"compact-after", "compact a partition that has got no file for TIME"},
+		{"exclude", "leave out the tables that match PATTERN"},
+		{"max-bytes", "rewrite at most about SIZE in a round"},
+		{"max-time", "start no job when a round has taken TIME"},
+	}, machineSummaries, []flagSummary{clusterSummary, jsonSummary}),
 	"read": {
 		{"select", "read only COLUMNS"},
 		{"where", "read only rows that match EXPRESSION"},

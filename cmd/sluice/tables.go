@@ -62,6 +62,15 @@ func checkTables(s *model.JobSpec) error {
 	return nil
 }
 
+// checkExpiry refuses a schedule that would add rows to plain files, and then fail to expire their snapshots.
+func checkExpiry(ctx context.Context, s *model.JobSpec) error {
+	if !s.Compact || s.ExpireSnapshots == "" || s.NamesOutTable() || work.IsDelta(ctx, vfs.OS, s.Out) {
+		return nil
+	}
+	return &model.SpecError{Field: "expire_snapshots", Problem: s.Out + " is no table that this process can read, so it " +
+		"has no snapshots: remove the option, or add --format delta"}
+}
+
 // checkDirectory returns an error if the argument of compact or gc is no directory, and may be the name of a table.
 func checkDirectory(arg string) error {
 	if strings.Contains(arg, "/") || !strings.Contains(arg, ".") || !isMissing(arg) {

@@ -249,12 +249,6 @@ end:
 #define STEP Z27
 #define THREE Z28
 
-// FIRST begins a loop over the tails in SI and their hashes in DI.
-#define FIRST \
-	MOVQ h+0(FP), DI; \
-	MOVQ n+8(FP), CX; \
-	MOVQ tails+16(FP), SI
-
 #define NEXT(loop) \
 	ADDQ $64, DI; \
 	ADDQ $tail__size, SI; \
@@ -269,6 +263,12 @@ end:
 
 // func tails8(h *uint64, n int, tails *tail)
 TEXT ·tails8(SB), NOSPLIT, $0-24
+// FIRST begins a loop over the tails in SI and their hashes in DI. It follows TEXT, so that vet finds its arguments.
+#define FIRST \
+	MOVQ h+0(FP), DI; \
+	MOVQ n+8(FP), CX; \
+	MOVQ tails+16(FP), SI
+
 	VPBROADCASTQ primes<>+0(SB), PRIME1
 	VPBROADCASTQ primes<>+8(SB), PRIME2
 	VPBROADCASTQ primes<>+16(SB), PRIME3

@@ -19,6 +19,8 @@ type Sweep struct {
 	// A publication that was in progress is finished or undone regardless of its age.
 	OlderThan time.Duration
 	DryRun    bool
+	// Compactions leaves the other jobs in a table alone. They are reported as kept, also if they run.
+	Compactions bool
 	// Rows, if set, is called with each directory of rows that is found (IsRows). Package rows removes them.
 	Rows func(dir string)
 	// Output, if set, is called with each directory that has control files, before they are examined.

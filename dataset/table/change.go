@@ -3,7 +3,9 @@ package table
 import (
 	"context"
 	"encoding/json"
+	"slices"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model/layout"
 )
 
@@ -12,8 +14,8 @@ type Mode string
 
 // The operations.
 const (
-	// Compact replaces Change.Removed by files with the same rows. It conflicts if one of them was removed, or has other
-	// deletes, except for newer equality deletes.
+	// Compact replaces Change.Removed by files with the same rows. A partition conflicts if one of its files was removed,
+	// or has other deletes, except for newer equality deletes. The other partitions are committed: see Result.Left.
 	Compact Mode = "compact"
 	// Append adds rows.
 	Append Mode = "append"
@@ -62,6 +64,20 @@ type Change struct {
 type Removed struct {
 	Location string `json:"location"`
 	Token    string `json:"token"`
+	// Partition is its Partition.Key. Release 0.4.0 has not stored it.
+	Partition string `json:"partition,omitempty"`
+}
+
+// Without returns a compaction without the partitions with some keys. ok is false if none remains, or if the change
+// does not show the partitions of its files.
+func (c *Change) Without(partitions []string) (_ *Change, ok bool) {
+	if len(partitions) == 0 {
+		return c, true
+	}
+	left, rest := lists.Set(partitions), *c
+	rest.Removed = slices.DeleteFunc(slices.Clone(c.Removed), func(r Removed) bool { return left[r.Partition] })
+	rest.Added = slices.DeleteFunc(slices.Clone(c.Added), func(f NewFile) bool { return left[f.Partition.Key] })
+	return &rest, len(rest.Removed) > 0 && !left[""]
 }
 
 // NewFile is a Parquet file that a change adds. It has the fields of the base snapshot.
@@ -94,5 +110,8 @@ type Result struct {
 	HasKey bool
 	// Files and DeleteFiles count what the commit has removed from the table. Deletion vectors count as delete files.
 	Files, DeleteFiles int64
-	Notes              []string
+	// Left has the keys of the partitions that a compaction has not committed because of a conflict. No snapshot names
+	// their new files, and none ever will.
+	Left  []string `json:",omitempty"`
+	Notes []string
 }

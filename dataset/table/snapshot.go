@@ -1,8 +1,12 @@
 package table
 
 import (
+	"strings"
+	"time"
+
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 // Snapshot is the state of a table at one time.
@@ -44,6 +48,12 @@ type Snapshot struct {
 
 	Files   []File
 	Deletes []Delete
+	// Untidy reports that a compaction has work in the metadata even if it rewrites no file.
+	Untidy bool
+	// LogNote recommends ExpireOptions.CleanLog; "" if the log is short. Both are set only for the mode Compact.
+	LogNote string
+	// Versions are the snapshots or versions that the table still has, the oldest first; see ReadOptions.History.
+	Versions []Version
 
 	// HasKey reports that a commit has recorded ReadOptions.Key.
 	HasKey bool
@@ -53,6 +63,22 @@ type Snapshot struct {
 	ListErr  error
 	ListNote string
 	Notes    []string
+}
+
+// Version is a snapshot of Iceberg, or a version of Delta.
+type Version struct {
+	ID   string // as in Base.Snapshot
+	Time time.Time
+}
+
+// Home returns the directory whose _sluice has the records of jobs and expiries. That is the location, except for an
+// Iceberg table in a bucket: SeaweedFS's buckets for tables accept other files than Iceberg's only below data, and only
+// without a dot in their names.
+func Home(format model.TableFormat, location string) string {
+	if format == model.TableIceberg && storage.IsURL(location) {
+		return strings.TrimSuffix(location, "/") + "/data"
+	}
+	return location
 }
 
 // ListAdvice is what helps against a Snapshot.ListErr in any table.
@@ -110,6 +136,8 @@ type File struct {
 	Partition Partition
 	// Sequence is that of model.TableFile. FirstRowID is -1 if the rows have no ids.
 	Sequence, FirstRowID int64
+	// AddedMs is when the table has got the file, in milliseconds since 1970; 0 if the table no longer shows that.
+	AddedMs int64
 	// Deletes are the indexes in Snapshot.Deletes of the deletes that apply. A file with a vector has no position deletes.
 	Deletes []int
 	// Stats are those of ReadOptions.StatsOf, as far as they are known.
@@ -134,6 +162,8 @@ type Delete struct {
 	Bytes            int64
 	// Rows is the number of positions or keys.
 	Rows int64
+	// AddedMs is like that of File. It is 0 for the vectors of Delta.
+	AddedMs int64
 	// Vector is set for that kind.
 	Vector *model.DeletionVector
 	// Sequence, Partition, Global and IDs are set for the kind Equality; see model.EqualityDelete.
@@ -141,6 +171,8 @@ type Delete struct {
 	Partition Partition
 	Global    bool
 	IDs       []int
+	// Unique reports that IDs contain the identifier of the table's rows, so that a key deletes at most one row.
+	Unique bool
 }
 
 // Stats describes the values of a leaf in a file. A count is -1 if it is not known.

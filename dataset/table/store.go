@@ -1,17 +1,18 @@
 package table
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io/fs"
 	"math"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/google/uuid"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
@@ -91,11 +92,24 @@ func (s *Store) Read(ctx context.Context, location string) ([]byte, error) {
 }
 
 // List returns the files in a directory whose names begin with a prefix, ordered by name. A missing directory has none.
-func (s *Store) List(ctx context.Context, dir, prefix string) (files []Entry, err error) {
+func (s *Store) List(ctx context.Context, dir, prefix string) (_ []Entry, err error) {
 	if dir, err = permitted(dir, s.Guard.CheckInput); err != nil {
 		return nil, err
 	}
-	found, err := s.files().Files(ctx, dir, prefix)
+	return described(s.files().Files(ctx, dir, prefix))
+}
+
+// ListAfter is List for the names after one. The error is errors.ErrUnsupported in a store that cannot begin a listing
+// there.
+func (s *Store) ListAfter(ctx context.Context, dir, prefix, after string) (_ []Entry, err error) {
+	if dir, err = permitted(dir, s.Guard.CheckInput); err != nil {
+		return nil, err
+	}
+	return described(s.files().FilesAfter(ctx, dir, prefix, after))
+}
+
+// described adds sizes and times to the result of a listing, and leaves out the files that were removed since.
+func described(found []smallfile.Entry, listErr error) (files []Entry, _ error) {
 	for _, e := range found {
 		info, err := e.Info()
 		if errors.Is(err, fs.ErrNotExist) {
@@ -106,7 +120,7 @@ func (s *Store) List(ctx context.Context, dir, prefix string) (files []Entry, er
 		}
 		files = append(files, Entry{Name: e.Name, Size: info.Size, Modified: info.Modified, ETag: e.ETag})
 	}
-	return files, err
+	return files, listErr
 }
 
 // Create writes a file atomically and durably, and creates its directory. The error is fs.ErrExist if the name is
@@ -167,16 +181,34 @@ func (s *Store) Remove(ctx context.Context, locations ...string) error {
 	return errors.Join(append(errs, s.files().Remove(ctx, paths...))...)
 }
 
-// RemoveExpired removes the files that an expiry has counted. If that is forbidden, the result has a note and counts
-// no files.
-func (s *Store) RemoveExpired(ctx context.Context, e Expiry, locations []string) (Expiry, error) {
-	err := s.Remove(ctx, locations...)
+// RemoveExpired removes files for an expiry. If that is forbidden, removed is false and the expiry gets a note.
+func (s *Store) RemoveExpired(ctx context.Context, e *Expiry, locations []string) (removed bool, err error) {
+	err = s.Remove(ctx, locations...)
 	if !storage.IsKind(err, storage.Denied, storage.Unsupported) {
-		return e, err
+		return err == nil, err
 	}
-	e.Files, e.Bytes = 0, 0
 	e.Notes = append(e.Notes, "expired files stay, because the store forbids their removal: "+FirstLine(err))
-	return e, nil
+	return false, nil
+}
+
+// RemoveIfEmpty removes local directories unless another job or program has files in them.
+func (s *Store) RemoveIfEmpty(dirs ...string) {
+	for _, dir := range dirs {
+		if !storage.IsURL(dir) {
+			_ = s.FS.Remove(dir) // an empty directory does no harm
+		}
+	}
+}
+
+// WhileRemoved repeats the creation of a file in a directory that another job removes if it is empty.
+func WhileRemoved(create func() error) (err error) {
+	const maxTries = 5
+	for range maxTries {
+		if err = create(); !errors.Is(err, fs.ErrNotExist) {
+			break
+		}
+	}
+	return err
 }
 
 // FirstLine returns the text of the first of some joined errors. A store refuses each of many files in the same words.
@@ -185,22 +217,34 @@ func FirstLine(err error) string {
 	return line
 }
 
-// filesAtOnce is the number of files that FindMissing examines concurrently.
+// filesAtOnce is the number of files that Sizes examines concurrently.
 const filesAtOnce = 64
 
-// FindMissing returns the location of a new file that does not exist, or "".
-func (s *Store) FindMissing(ctx context.Context, files []NewFile) (string, error) {
-	missing := make([]string, len(files))
-	err := parallel.Each(ctx, filesAtOnce, len(files), func(i int) error {
-		f, _, err := s.Open(ctx, files[i].Location)
+// Missing is the size of a file that does not exist.
+const Missing = -1
+
+// Sizes returns the size of each file, or Missing.
+func (s *Store) Sizes(ctx context.Context, locations []string) ([]int64, error) {
+	sizes := make([]int64, len(locations))
+	return sizes, parallel.Each(ctx, filesAtOnce, len(locations), func(i int) error {
+		f, size, err := s.Open(ctx, locations[i])
 		if errors.Is(err, fs.ErrNotExist) {
-			missing[i] = files[i].Location
+			sizes[i] = Missing
 			return nil
 		}
 		if err != nil {
 			return err
 		}
+		sizes[i] = size
 		return f.Close()
 	})
-	return cmp.Or(missing...), err
+}
+
+// FindMissing returns the location of a new file that does not exist, or "".
+func (s *Store) FindMissing(ctx context.Context, files []NewFile) (string, error) {
+	sizes, err := s.Sizes(ctx, lists.Of(files, func(f NewFile) string { return f.Location }))
+	if i := slices.Index(sizes, Missing); i >= 0 {
+		return files[i].Location, err
+	}
+	return "", err
 }

@@ -38,9 +38,13 @@ type Table interface {
 	// outcome; the caller then removes nothing.
 	Resolve(ctx context.Context, c *Change, tries Tries) (r Result, committed bool, err error)
 
-	// Expire expires the snapshots from before a time, as far as the table permits it, and removes the files that only
-	// they name. With dryRun it only counts them.
-	Expire(ctx context.Context, before time.Time, dryRun bool) (Expiry, error)
+	// Expire expires old snapshots, as far as the table permits it, and removes the files that only they name. It also
+	// finishes the work of an earlier call that was interrupted.
+	Expire(ctx context.Context, o ExpireOptions) (Expiry, error)
+
+	// Stamp returns a text that stays the same as long as the table is unchanged, and an expiry with ExpireOptions.Before
+	// has the same effect. before is zero without an expiry. It reads no manifest and no commit.
+	Stamp(ctx context.Context, before time.Time) (string, error)
 }
 
 // The errors that callers distinguish. Implementations wrap them in a *model.Failure that names the table and the
@@ -51,6 +55,9 @@ var (
 	ErrConflict = errors.New("another writer has changed the table")
 	ErrUnknown  = errors.New("the table does not show whether the commit has succeeded")
 )
+
+// ErrView reports that a name in a catalog is that of a view.
+var ErrView = errors.New("it is a view, and only tables are supported")
 
 // ErrOtherLayout reports that a table which a job had to create before its commit differs from the planned one. A
 // catalog may number nested fields in any order. A new plan finds the table, which has no rows.
@@ -68,6 +75,10 @@ type ReadOptions struct {
 	Replaced bool
 	// NoFiles leaves out Snapshot.Files and Snapshot.Deletes.
 	NoFiles bool
+	// NoList leaves out the fields of the read list, for which a format may have to read old commits.
+	NoList bool
+	// History asks for Snapshot.Versions.
+	History bool
 	// StatsOf are the names of the top-level columns whose leaves get File.Stats. Unknown names are ignored.
 	StatsOf []string
 	// Select, which may be nil, lets a format save memory: it may omit the files that the selector rejects, and then the
@@ -77,8 +88,29 @@ type ReadOptions struct {
 	Key string
 }
 
-// Selector returns the test for the files of a snapshot that a caller needs. The snapshot need not have its files yet.
-type Selector func(*Snapshot) (needs func(*File) bool, err error)
+// Selector returns the tests for the files of a snapshot that a caller needs. The snapshot need not have its files yet.
+type Selector func(*Snapshot) (Selection, error)
+
+// Selection has the tests of a Selector.
+type Selection struct {
+	Needs func(*File) bool
+	// MayNeed is false only if no row in a range of partitions is needed. It may be nil.
+	MayNeed func(PartitionRange) bool
+}
+
+// PartitionRange contains the partitions of some files with one spec.
+type PartitionRange struct {
+	Spec int
+	// Fields has an element for each field of the spec.
+	Fields []ValueRange
+}
+
+// ValueRange contains the values of a partition field. Lower and Upper are nil if they are not known.
+type ValueRange struct {
+	Lower, Upper Value
+	// HasNull reports that null is among them, and OnlyNull that there is no other value.
+	HasNull, OnlyNull bool
+}
 
 // Definition describes a new table, or new fields of a table.
 type Definition struct {
@@ -93,10 +125,4 @@ type Definition struct {
 type PartitionBy struct {
 	Column    string // top-level
 	Transform string // as in PartitionField
-}
-
-// Expiry is the result of Table.Expire.
-type Expiry struct {
-	Snapshots, Files, Bytes int64
-	Notes                   []string
 }

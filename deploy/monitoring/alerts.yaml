@@ -41,6 +41,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The job {{ $labels.name }} does not read {{ $value }} of its new files'
+      # The wait is that at the end of the last round, so it also grows while no round ends.
+      - alert: SluiceKeepFallsBehind
+        expr: >-
+          max by (namespace, job) (sluice_keep_longest_wait_seconds + time() - sluice_keep_last_round_timestamp_seconds) > 6 * 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A table may have waited for its compaction for {{ $value | humanizeDuration }}'
       - alert: SluiceCertificateExpires
         expr: min by (namespace, job, kind, subject) (sluice_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
         for: 5m

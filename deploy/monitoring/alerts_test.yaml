@@ -76,6 +76,24 @@ tests:
           - exp_labels: {severity: warning, name: feed}
             exp_annotations: {summary: The job feed does not read 2 of its new files}
       - {eval_time: 25h30m, alertname: SluiceFilesSetAside}
+  # One process keeps up, one has a table that stays due, and one ends no round after the first.
+  - interval: 5m
+    input_series:
+      - {series: 'sluice_keep_longest_wait_seconds{job="good"}', values: '600x96'}
+      - {series: 'sluice_keep_last_round_timestamp_seconds{job="good"}', values: '0+300x96'}
+      - {series: 'sluice_keep_longest_wait_seconds{job="behind"}', values: '0+300x96'}
+      - {series: 'sluice_keep_last_round_timestamp_seconds{job="behind"}', values: '0+300x96'}
+      - {series: 'sluice_keep_longest_wait_seconds{job="stuck"}', values: '0x96'}
+      - {series: 'sluice_keep_last_round_timestamp_seconds{job="stuck"}', values: '0x96'}
+    alert_rule_test:
+      - {eval_time: 6h, alertname: SluiceKeepFallsBehind}
+      - eval_time: 7h
+        alertname: SluiceKeepFallsBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, job: behind}
+            exp_annotations: {summary: A table may have waited for its compaction for 7h 0m 0s}
+          - exp_labels: {severity: warning, job: stuck}
+            exp_annotations: {summary: A table may have waited for its compaction for 7h 0m 0s}
   # A certificate has ten days left and is replaced. One token is wrong once, and one certificate all the time.
   - interval: 1m
     input_series:

@@ -43,7 +43,7 @@ func Scan(file []byte, visit func(Value) error) error {
 		return err
 	}
 	var err error
-	if s.root, err = parseType(meta["avro.schema"]); err != nil {
+	if s.root, err = recentTypes.parse(meta["avro.schema"]); err != nil {
 		return fmt.Errorf("its Avro schema is not valid: %w", err)
 	}
 	for c.pos < len(file) {

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"time"
 
 	"github.com/sluice-engine/sluice/model"
 )
@@ -26,6 +27,8 @@ type Compaction struct {
 	// Later is the number of files of another schema that another compaction can rewrite.
 	Later int `json:"later,omitempty"`
 
+	// Since is when a partition that is rewritten has become due; zero if that is not known.
+	Since time.Time `json:"-"`
 	// Chosen are the indexes of the files that are written again.
 	Chosen []int `json:"-"`
 }
@@ -53,6 +56,14 @@ func IsSmall(size, target int64) bool { return float64(size) < smallFile*float64
 // first and the last chosen one, so that only neighbours are merged and the rows keep their order.
 func Compact(files []File, kind model.PartitionerKind, target, rowGroup int64) []Compaction {
 	rowGroup = min(rowGroup, target) // a file that is smaller than a row group has a smaller row group
+	return eachBucket(files, kind, func(dir string, in []int) Compaction {
+		return compactBucket(dir, in, files, target, rowGroup, true)
+	})
+}
+
+// eachBucket returns the decisions for the partitions of some files, by directory. decide gets the files in their
+// order.
+func eachBucket(files []File, kind model.PartitionerKind, decide func(dir string, in []int) Compaction) []Compaction {
 	byBucket := map[string][]int{}
 	buckets := map[string][]string{} // by directory
 	for i, f := range files {
@@ -66,18 +77,18 @@ func Compact(files []File, kind model.PartitionerKind, target, rowGroup int64) [
 	for _, dir := range slices.Sorted(maps.Keys(buckets)) {
 		var parts []Compaction
 		for _, bucket := range slices.Sorted(slices.Values(buckets[dir])) {
-			parts = append(parts, compactBucket(dir, byBucket[bucket], files, target, rowGroup, true))
+			parts = append(parts, decide(dir, inOrder(files, byBucket[bucket])))
 		}
 		out = append(out, joinBuckets(parts))
 	}
 	return out
 }
 
-// CompactPartition is Compact for the files of one partition of a table, which are files[i] for each i in in. It also
-// chooses the files with ManyDeletes or AmbiguousPath. The rows of a table have no order, so it does not choose the
+// CompactPartition is Compact for the files of one partition of a table, in their order. It also chooses the files with
+// ManyDeletes or AmbiguousPath, and needs no row groups. The rows of a table have no order, so it does not choose the
 // files in between.
-func CompactPartition(dir string, in []int, files []File, target, rowGroup int64) Compaction {
-	return compactBucket(dir, in, files, target, min(rowGroup, target), false)
+func CompactPartition(dir string, files []File, target int64) Compaction {
+	return compactBucket(dir, indexes(len(files)), files, target, 0, false)
 }
 
 // joinBuckets returns what happens to a directory with several buckets.
@@ -113,7 +124,6 @@ func compactBucket(dir string, in []int, files []File, target, rowGroup int64, k
 	c := Compaction{Dir: dir, Files: len(in)}
 	var small, large, split, other, categories, deletes, ambiguous []int
 	var smallBytes int64
-	in = inOrder(files, in)
 	first, last := len(in), -1 // of the files that may be chosen, in their order
 	for at, i := range in {
 		f := files[i]
@@ -140,7 +150,7 @@ func compactBucket(dir string, in []int, files []File, target, rowGroup int64, k
 		first, last = min(first, at), at
 		c.Chosen = append(c.Chosen, i)
 	}
-	after := filesFor(smallBytes, target)
+	after := FilesFor(smallBytes, target)
 	switch {
 	case len(other) > 0:
 		c.Why = fmt.Sprintf("%d with other columns than the dataset", len(other))
@@ -168,7 +178,7 @@ func compactBucket(dir string, in []int, files []File, target, rowGroup int64, k
 	for _, i := range c.Chosen {
 		c.RewriteBytes += files[i].Size
 	}
-	c.After = filesFor(c.RewriteBytes, target)
+	c.After = FilesFor(c.RewriteBytes, target)
 	return c
 }
 
@@ -191,7 +201,7 @@ func inOrder(files []File, in []int) []int {
 	keys := make(map[int][]byte, len(in))
 	for _, i := range in {
 		if len(files[i].RowGroups) > 0 {
-			keys[i] = files[i].sortMin(allGroups(files[i]))
+			keys[i] = files[i].sortMin(indexes(len(files[i].RowGroups)))
 		}
 	}
 	sorted := !slices.ContainsFunc(in, func(i int) bool { return keys[i] == nil })
@@ -207,16 +217,17 @@ func inOrder(files []File, in []int) []int {
 	return in
 }
 
-func allGroups(f File) []int {
-	all := make([]int, len(f.RowGroups))
+// indexes returns the numbers from 0 to n-1.
+func indexes(n int) []int {
+	all := make([]int, n)
 	for i := range all {
 		all[i] = i
 	}
 	return all
 }
 
-// filesFor returns about how many files of the target size hold the given number of bytes.
-func filesFor(bytes, target int64) int { return int((bytes + target - 1) / max(target, 1)) }
+// FilesFor returns about how many files of the target size hold the given number of bytes.
+func FilesFor(bytes, target int64) int { return int((bytes + target - 1) / max(target, 1)) }
 
 // unhealthy reports whether a file has so many small row groups that readers spend most of their time on opening row
 // groups.

@@ -154,6 +154,9 @@ var decisions = map[string]decision{
 	"JobSpec.Compact":        ignored(schedules),
 	"JobSpec.Unify":          ignored(planned),
 	"JobSpec.CompactAfter":   ignored(planned),
+	"JobSpec.CompactBusy":    ignored(planned),
+	"JobSpec.CleanLog":       ignored(planned),
+	"JobSpec.JobBytes":       ignored(planned),
 
 	"JobConf.Declared":          ignored("the mappings that use it have model.FeatureDeclaredTypes"),
 	"JobConf.FromTable":         needs(model.FeatureTables),

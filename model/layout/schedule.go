@@ -107,15 +107,11 @@ func (s *Schedule) record(r model.ScheduleRun) {
 }
 
 // after sets the pace after a run. Runs begin at the interval, and one that takes longer is followed by the next one at
-// once. After a failure the pause is twice the interval, and doubles with each further failure.
+// once.
 func (p *pace) after(r model.ScheduleRun, interval time.Duration) {
 	if r.State == model.JobFailed {
 		p.Failures++
-		pause := interval
-		for i := 0; i < p.Failures && pause > 0 && pause < MaxPause; i++ {
-			pause = min(2*pause, MaxPause)
-		}
-		p.Next = r.Ended.Add(pause)
+		p.Next = r.Ended.Add(PauseAfter(p.Failures, interval))
 		return
 	}
 	if r.State == model.JobSucceeded {
@@ -125,6 +121,16 @@ func (p *pace) after(r model.ScheduleRun, interval time.Duration) {
 	if p.Next.Before(r.Ended) {
 		p.Next = r.Ended
 	}
+}
+
+// PauseAfter returns the pause after a number of failures in a row: twice the interval after the first, and twice as
+// long after each further one.
+func PauseAfter(failures int, interval time.Duration) time.Duration {
+	pause := interval
+	for i := 0; i < failures && pause > 0 && pause < MaxPause; i++ {
+		pause = min(2*pause, MaxPause)
+	}
+	return pause
 }
 
 // withCompaction returns the receipt of the job that has read the new files, with the result of the compaction that

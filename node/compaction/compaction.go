@@ -56,12 +56,12 @@ func continues(done []*model.Receipt, last *model.JobStatus) bool {
 	if last.State != model.JobSucceeded || last.Receipt == nil {
 		return false
 	}
-	left := filesLeft(last.Receipt)
-	return left > 0 && (len(done) == 0 || left < filesLeft(done[len(done)-1]))
+	left := FilesLeft(last.Receipt)
+	return left > 0 && (len(done) == 0 || left < FilesLeft(done[len(done)-1]))
 }
 
-// filesLeft returns the number of files that a job has left. Coordinators of 0.4.0 report it only for tables.
-func filesLeft(r *model.Receipt) int64 {
+// FilesLeft returns the number of files that a job has left. Coordinators of 0.4.0 report it only for tables.
+func FilesLeft(r *model.Receipt) int64 {
 	if r.Table != nil {
 		return r.Table.LaterFiles
 	}

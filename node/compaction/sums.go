@@ -22,9 +22,15 @@ func withEarlier(done []*model.Receipt, last model.JobStatus, again bool) model.
 	for _, r := range done[1:] {
 		sum = add(sum, r)
 	}
-	if last.State == model.JobSucceeded && last.Receipt != nil {
+	switch {
+	case last.State == model.JobSucceeded && last.Receipt != nil:
 		sum = add(sum, last.Receipt)
-	} else { // the figures of its receipt are those of files that were removed again
+	case sum.Table != nil && last.Failure != nil && last.Failure.Stale:
+		// A partition that a stream keeps changing would otherwise fail every compaction of its table.
+		sum.Notes = append(slices.Clip(sum.Notes), fmt.Sprintf("warning: %s are not compacted, because other writers keep "+
+			"changing their partitions: %s", model.NumberOf(FilesLeft(&sum), "file"), last.Failure.Message))
+		last.State, last.Failure = model.JobSucceeded, nil
+	default: // the figures of its receipt are those of files that were removed again
 		f := *cmp.Or(last.Failure, &model.Failure{Reason: model.ReasonKilled, Message: string(last.State)})
 		state := fmt.Sprintf("%d files are merged into %d", sum.FilesIn, sum.FilesOut)
 		if again {
@@ -45,7 +51,7 @@ func withEarlier(done []*model.Receipt, last model.JobStatus, again bool) model.
 
 // add returns the receipt of two jobs that have succeeded one after the other. It changes no list of its arguments.
 func add(sum model.Receipt, next *model.Receipt) model.Receipt {
-	outdated := compact.NoteOfFilesLeft(filesLeft(&sum), sum.Table != nil)
+	outdated := compact.NoteOfFilesLeft(FilesLeft(&sum), sum.Table != nil)
 	sum.Notes = slices.DeleteFunc(union(sum.Notes, next.Notes), func(note string) bool {
 		return (note == outdated || strings.HasPrefix(note, model.FilesLeftNote)) && !slices.Contains(next.Notes, note)
 	})

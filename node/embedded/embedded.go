@@ -67,8 +67,8 @@ type Options struct {
 
 	// attemptMemory replaces the memory that an attempt may use, so that tests spill small data; 0 changes nothing.
 	attemptMemory int64
-	// stores replaces the object stores in tests.
-	stores *stores.Set
+	// Stores replaces the object stores in tests. The job closes them.
+	Stores *stores.Set
 }
 
 // journalFile is the journal of a job that runs in one process, in the first of its run directories.
@@ -153,7 +153,7 @@ func (o Options) open() (*embedded, error) {
 	process.TuneCollector(memory)
 	o.Memory = memory
 	e := &embedded{o: o, duckdb: &process.DuckDB{Path: o.DuckDB}, space: space,
-		stores: cmp.Or(o.stores, process.OpenStores(memory)), cache: process.NewCache(memory)}
+		stores: cmp.Or(o.Stores, process.OpenStores(memory)), cache: process.NewCache(memory)}
 	if o.Compaction != nil {
 		e.cache = o.Compaction.Cache
 	}

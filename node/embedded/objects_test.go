@@ -18,7 +18,7 @@ const smallObjects = 40
 func runOn(t *testing.T, lake *nodetest.Lake, execution model.Execution, spec model.JobSpec) model.JobStatus {
 	t.Helper()
 	o := options(t)
-	o.Execution, o.stores = execution, lake.Stores()
+	o.Execution, o.Stores = execution, lake.Stores()
 	st, err := Run(t.Context(), o, spec, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -96,7 +96,7 @@ func smallTable(t *testing.T) (lake *nodetest.Lake, keys []string) {
 func TestAFileOfATableThatIsRemovedAfterItsFetchFailsTheJob(t *testing.T) {
 	lake, keys := smallTable(t)
 	o := options(t)
-	o.stores = stores.New(stores.Options{Config: storage.Default(), Backend: &beforePut{lake, func(ctx context.Context) {
+	o.Stores = stores.New(stores.Options{Config: storage.Default(), Backend: &beforePut{lake, func(ctx context.Context) {
 		_ = lake.Delete(ctx, keys[1], "") // only the first call finds it
 	}}})
 	st, err := Run(t.Context(), o,
@@ -121,7 +121,7 @@ func TestAnObjectThatChangesAfterItsFetchFailsTheJob(t *testing.T) {
 	lake, content := nodetest.NewLake(), nodetest.SmallFile(t, "csv")
 	keys := lake.Fill(t, "in/%02d.csv", smallObjects, func(int) []byte { return content })
 	o := options(t)
-	o.stores = stores.New(stores.Options{Config: storage.Default(), Backend: &beforePut{lake, func(ctx context.Context) {
+	o.Stores = stores.New(stores.Options{Config: storage.Default(), Backend: &beforePut{lake, func(ctx context.Context) {
 		if _, err := lake.Put(ctx, keys[7], []byte("id,type\n3,a\n4,b\n"), storage.Condition{}); err != nil {
 			t.Error(err)
 		}

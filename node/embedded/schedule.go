@@ -55,7 +55,7 @@ func RunSchedule(ctx context.Context, spec model.JobSpec, run RunFunc, each func
 			each(ended)
 		}
 		if !s.Over && !s.Compacts {
-			pause(ctx, s.Due().Sub(r.Ended))
+			Pause(ctx, s.Due().Sub(r.Ended))
 		}
 	}
 	st.Ended = time.Now().UTC()
@@ -81,8 +81,8 @@ func receiptOfError(job *model.JobSpec, id model.JobID, began time.Time, err err
 	}
 }
 
-// pause waits until the next run is due or ctx is cancelled. The system gets the memory of the last run back.
-func pause(ctx context.Context, d time.Duration) {
+// Pause waits until the next run is due or ctx is cancelled. The system gets the memory of the last run back.
+func Pause(ctx context.Context, d time.Duration) {
 	if d <= 0 {
 		return
 	}

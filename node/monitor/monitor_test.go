@@ -208,6 +208,7 @@ func TestAlertsAndDashboardUseMetricsThatExist(t *testing.T) {
 	m.Protect(&transport.Protection{})
 	m.Resources(disk{}, 1)
 	m.Attempts(nil)
+	m.Keep()
 	descriptions := make(chan *prometheus.Desc, 1000)
 	m.Registerer.(*prometheus.Registry).Describe(descriptions)
 	close(descriptions)

@@ -42,6 +42,14 @@ func (t *tableSweep) open(ref locate.Ref) (*locate.Opened, error) {
 	return locate.Open(t.fsys, &model.JobSpec{Catalog: t.catalog}, ref)
 }
 
+// CollectAt ends the dead jobs in a table, whose records are in a directory; see tablejob.Home.
+func CollectAt(ctx context.Context, fsys vfs.FS, home string, ref locate.Ref, catalog string,
+	s publish.Sweep) ([]publish.Leftover, error) {
+	t := &tableSweep{fsys: fsys, catalog: catalog, name: ref.Name, sweep: s}
+	t.collect(ctx, home)
+	return t.left, t.err
+}
+
 // CollectTable is Collect for a table in a catalog.
 func CollectTable(ctx context.Context, local vfs.FS, name, catalog string,
 	s publish.Sweep) ([]publish.Leftover, error) {
@@ -53,7 +61,7 @@ func CollectTable(ctx context.Context, local vfs.FS, name, catalog string,
 			return err
 		}
 		defer func() { err = errors.Join(err, opened.Close()) }()
-		snapshot, err := opened.Read(ctx, table.ReadOptions{NoFiles: true})
+		snapshot, err := opened.Read(ctx, table.ReadOptions{NoFiles: true, NoList: true})
 		if errors.Is(err, table.ErrNoTable) {
 			return model.Failf(model.ReasonUser,
 				"%w; if a job has died before it created the table, give the directory of the table instead", err)

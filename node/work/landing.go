@@ -127,8 +127,7 @@ func (o plainOutput) tryNew(ctx context.Context, a core.PlanJob, out string,
 func (w *Work) claimNew(ctx context.Context, a core.PlanJob, s *survey.Survey, j layout.Job) (layout.Job, error) {
 	j.Landing = s.Landing.Receipt()
 	if s.Nothing != "" {
-		conf := model.JobConf{Job: a.Job, UUID: a.UUID, Execution: model.ExecutionStaged,
-			Partitioning: model.Partitioning{Kind: model.PartitionNone}}
+		conf := withoutTasks(a)
 		if !w.surveyed(s).configureList(s, &conf) || !s.Landing.Changes() {
 			return j, nil
 		}

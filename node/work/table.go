@@ -22,6 +22,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan"
+	"github.com/sluice-engine/sluice/plan/compact"
 	"github.com/sluice-engine/sluice/plan/footers"
 	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/plan/newfiles"
@@ -98,6 +99,14 @@ func (o tableOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Sur
 func rewritesItself(spec *model.JobSpec) bool {
 	return len(spec.Input) == 1 && len(spec.Stages) == 0 && spec.AsOf == "" &&
 		strings.TrimSuffix(spec.Input[0], "/") == strings.TrimSuffix(spec.Out, "/")
+}
+
+// tidying returns a plan without tasks, whose commit changes only the metadata of a table. It is published like any
+// other plan, so that gc finds its manifests after a crash.
+func tidying(a core.PlanJob, idle layout.Job) layout.Job {
+	conf := withoutTasks(a)
+	conf.Spec, conf.ToTable = a.Spec, &model.TableWriting{}
+	return layout.Job{Conf: conf, Notes: append(idle.Notes, compact.NoteOfTidying)}
 }
 
 // withoutFiles expires the snapshots of a table for a compaction that has no files to merge.

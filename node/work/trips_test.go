@@ -82,7 +82,7 @@ func TestBudgetOfAnAppendToDelta(t *testing.T) {
 			switch inLog := strings.Contains(r.Key, "_delta_log/"); {
 			case inLog && r.Op == storage.OpList:
 				listings++
-			case inLog && r.Op == storage.OpGet:
+			case inLog && r.Op == storage.OpGet && strings.HasSuffix(r.Key, ".json"):
 				reads++
 			}
 		}

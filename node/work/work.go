@@ -114,6 +114,9 @@ func (w *Work) planWith(ctx context.Context, a core.PlanJob, slots int, memory i
 		if err != nil {
 			return j, err
 		}
+		if j.Nothing != "" && s.Table != nil && s.Table.Snapshot != nil && s.Table.Snapshot.Untidy {
+			j = tidying(a, j)
+		}
 		if j.Nothing != "" {
 			return w.surveyed(s).withoutFiles(ctx, s, j)
 		}
@@ -122,6 +125,12 @@ func (w *Work) planWith(ctx context.Context, a core.PlanJob, slots int, memory i
 		}
 	}
 	return layout.Job{}, keptBusy(a.Spec.Out)
+}
+
+// withoutTasks returns the configuration of a job that only publishes.
+func withoutTasks(a core.PlanJob) model.JobConf {
+	return model.JobConf{Job: a.Job, UUID: a.UUID, Execution: model.ExecutionStaged,
+		Partitioning: model.Partitioning{Kind: model.PartitionNone}}
 }
 
 // claimFor claims the output for a plan, and checks that the plan is still valid. See claimer for last.

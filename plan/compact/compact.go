@@ -1,6 +1,6 @@
 // Package compact is the source of files for a compaction. Select reads the footers of an output and chooses the files
 // that are merged. Selection.Survey runs the steps of a plan on these files. For a table, table.go takes the files and
-// their partitions from its snapshot, and tablefiles.go chooses among them.
+// their partitions from its snapshot, tabledecide.go chooses among them, and tablefiles.go opens the chosen ones.
 package compact
 
 import (
@@ -9,13 +9,14 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"path"
 	"slices"
-	"time"
 
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/clock"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
@@ -46,6 +47,12 @@ type Selection struct {
 	unified   *existing.DataSet     // the output, if the job has Unify
 	// categories has what the choice of files has read about columns with categories.
 	categories categoryCheck
+	listed     Health // as far as the listing shows it
+	// due has the directories that a schedule examines. neglected counts those that only CompactBusy would compact.
+	due       map[string]due
+	neglected int
+	// beyond counts the files that JobBytes leaves to the next job.
+	beyond int64
 }
 
 // Reasons why a compaction has nothing to do.
@@ -97,11 +104,12 @@ func selectAmong(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
 	allQuiet bool) (s *Selection, blocked string, err error) {
 	found, notes, err := List(ctx, fsys, &spec)
 	s = &Selection{notes: notes}
-	if quiet, ok := spec.QuietTime(); ok {
+	s.listed = healthOf(found, int64(spec.TargetFileSize))
+	if _, scheduled := spec.QuietTime(); scheduled {
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, model.ErrNoFiles) {
 			return s, "", nil // the landing zone has had no files yet
 		}
-		found = inQuietPartitions(found, time.Now().Add(-quiet), &spec, allQuiet)
+		found = s.narrow(found, clock.Now(ctx), &spec, allQuiet)
 	}
 	if err != nil {
 		return nil, "", err
@@ -115,9 +123,12 @@ func selectAmong(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
 			for i := range s.Partitions {
 				s.Partitions[i].Why = notParquet
 			}
-			return &Selection{Partitions: s.Partitions, notes: append(s.notes, note), nothing: notParquet}, "", nil
+			s.listed.Refusal = model.Failf(model.ReasonUser, "%s", note)
+			return &Selection{Partitions: s.Partitions, notes: append(s.notes, note), nothing: notParquet,
+				listed: s.listed}, "", nil
 		}
 	}
+	s.dropUnfinished(clock.Now(ctx), &spec)
 	if err := s.checkBuckets(&spec); err != nil {
 		return nil, "", err
 	}
@@ -143,6 +154,10 @@ func (s *Selection) choose(ctx context.Context, fsys vfs.FS, spec *model.JobSpec
 		if !again && err == nil {
 			again, blocked, err = s.markConflicts(ctx, fsys, spec)
 		}
+	}
+	s.listed.Work = workOf(s.Partitions)
+	if spec.JobBytes != 0 && len(s.categories.names) == 0 { // the files with categories must change together
+		s.beyond = limit(s.Partitions, int64(spec.JobBytes), math.MaxInt)
 	}
 	return blocked, err
 }
@@ -188,26 +203,6 @@ func Inspect(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, found []parq
 	return rows, s.decide(spec), nil
 }
 
-// inQuietPartitions returns the files of the partitions that have got no file after a time, and have several small
-// files. The listing shows both, so a schedule does not read the footers of the other partitions in each run. With
-// all, partitions need no small files.
-func inQuietPartitions(found []parquet.Found, since time.Time, spec *model.JobSpec, all bool) []parquet.Found {
-	written, small := map[string]bool{}, map[string]int{}
-	for _, f := range found {
-		dir := path.Dir(f.RelPath)
-		if f.ModTime > since.UnixNano() {
-			written[dir] = true
-		}
-		if layout.IsSmall(f.Size, int64(spec.TargetFileSize)) {
-			small[dir]++
-		}
-	}
-	return slices.DeleteFunc(found, func(f parquet.Found) bool {
-		dir := path.Dir(f.RelPath)
-		return written[dir] || (small[dir] < 2 && !all)
-	})
-}
-
 // Later returns the number of small files that the next compaction merges, because they have other columns.
 func (s *Selection) Later() (files int) {
 	for _, p := range s.Partitions {
@@ -218,18 +213,7 @@ func (s *Selection) Later() (files int) {
 
 // decide selects files to rewrite among those that can be read.
 func (s *Selection) decide(spec *model.JobSpec) []layout.Compaction {
-	groups := s.mergeable()
-	parts := make([][]layout.Compaction, len(groups))
-	for k, group := range groups {
-		files := lists.Of(group, func(file int) layout.File { return s.files[file].layout })
-		groupBytes := spec.RowGroupBytes(s.files[group[0]].schema.NumColumns())
-		parts[k] = layout.Compact(files, s.buckets, int64(spec.TargetFileSize), groupBytes)
-		for p := range parts[k] {
-			for i, file := range parts[k][p].Chosen {
-				parts[k][p].Chosen[i] = group[file]
-			}
-		}
-	}
+	parts := lists.Of(s.mergeable(), func(group []int) []layout.Compaction { return s.decideGroup(group, spec) })
 	return s.leaveBad(bestGroup(parts), spec.OnBadFile)
 }
 

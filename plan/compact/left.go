@@ -2,16 +2,45 @@ package compact
 
 import (
 	"fmt"
+	"slices"
 
-	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/model/units"
 )
+
+// These limit what one job rewrites in a table: the bytes so that a failure does not cost more, and the files for the
+// memory of the plan. A partition with more bytes is one job.
+const (
+	maxTableBytes = 100 << 30
+	maxTableFiles = 10_000
+)
+
+// limit leaves partitions to a later job if those that have waited longer have enough bytes or files. It returns the
+// number of their chosen files.
+func limit(parts []layout.Compaction, maxBytes int64, maxFiles int) (later int64) {
+	var due []*layout.Compaction
+	for i := range parts {
+		if parts[i].Rewrite > 0 {
+			due = append(due, &parts[i])
+		}
+	}
+	slices.SortStableFunc(due, func(a, b *layout.Compaction) int { return a.Since.Compare(b.Since) })
+	bytes, files := int64(0), 0
+	for _, p := range due {
+		if (files == 0 && maxBytes > 0) || (bytes+p.RewriteBytes <= maxBytes && files+p.Rewrite <= maxFiles) {
+			bytes, files = bytes+p.RewriteBytes, files+p.Rewrite
+			continue
+		}
+		later += int64(p.Rewrite)
+		exclude(p, p.Why+", left for the next job")
+	}
+	return later
+}
 
 // NoteOfFilesLeft returns the note of a compaction that leaves a number of files to the next job.
 func NoteOfFilesLeft(files int64, inTable bool) string {
 	if inTable {
-		return fmt.Sprintf("one job compacts about %s of a table; left for the next one: %s",
-			model.Size(maxTableBytes), units.Counted(files, "file"))
+		return "one job compacts only a part of a large table; left for the next one: " + units.Counted(files, "file")
 	}
 	return fmt.Sprintf(
 		"%d small files have other columns: one run writes files of one schema, and the next run merges these with each other",

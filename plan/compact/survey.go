@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -48,7 +49,7 @@ func (s *Selection) Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec)
 
 // leftOut returns the notes of the job, and the files that it skips.
 func (s *Selection) leftOut(spec *model.JobSpec) (notes []string, skipped []model.BadFile) {
-	notes = slices.Concat(s.notes, s.bucketNotes(spec))
+	notes = slices.Concat(s.notes, s.bucketNotes(spec), busyNotes(s.neglected))
 	for _, f := range s.unreadable() {
 		if spec.OnBadFile == model.BadFileSkip {
 			skipped = append(skipped, model.BadFile{Path: f.found.Path, Error: f.err.Error()})
@@ -62,18 +63,22 @@ func (s *Selection) leftOut(spec *model.JobSpec) (notes []string, skipped []mode
 	return notes, skipped
 }
 
+// damageNote is the middle of the note for a partition with a damaged file.
+const damageNote = " is not compacted, because a file in it cannot be read: "
+
 // partitionLeft returns the note for a partition with a damaged file.
 func partitionLeft(dir string, damage error) string {
-	return fmt.Sprintf(
-		"the partition %s is not compacted, because a file in it cannot be read: %v; --on-bad-file skip compacts its other files",
-		dir, damage)
+	return fmt.Sprintf("the partition %s%s%v; --on-bad-file skip compacts its other files", dir, damageNote, damage)
 }
+
+// IsNoteOfDamage reports whether a note of a compaction is about a partition with a damaged file.
+func IsNoteOfDamage(note string) bool { return strings.Contains(note, damageNote) }
 
 // chosen returns the files to rewrite, in an order that keeps the order of their rows. known has those whose footers
 // are still in memory.
 func (s *Selection) chosen() (files []parquet.Found, known map[string]*parquet.File, compacted survey.Compacted) {
 	known = map[string]*parquet.File{}
-	compacted.Later = int64(s.Later())
+	compacted.Later = int64(s.Later()) + s.beyond
 	for _, p := range s.Partitions {
 		if len(p.Chosen) > 0 {
 			compacted.Partitions++

@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table/source"
 	"github.com/sluice-engine/sluice/dataset/table/tableschema"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/clock"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/model/units"
@@ -25,10 +26,6 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// maxTableBytes limits the files that one job rewrites in a table, so that a conflict does not cost more than that. A
-// larger partition is one job.
-const maxTableBytes = 100 << 30
-
 // tableSelection is the part of a Selection for a table. Its files have the indexes of Selection.Partitions.
 type tableSelection struct {
 	opened   *locate.Opened
@@ -36,15 +33,21 @@ type tableSelection struct {
 	spec     model.JobSpec // with the file size, the codec and the order of the table
 	output   *survey.Table
 	files    []tableFile
-	// partitions has the indexes of the files in each partition, ordered by the name of the partition.
+	// partitions are ordered by their names.
 	partitions []partition
 	notes      []string
+	now        time.Time
+	// work and next are those of Health. neglected counts the partitions that only CompactBusy would compact.
+	work      Work
+	next      time.Time
+	neglected int
 }
 
 // partition is the files that have one spec and the same partition values.
 type partition struct {
 	// dir is the directory of its new files. It has no meaning for the table, and is unique in the job.
-	dir   string
+	dir string
+	// files are in the order in which the table has got them.
 	files []int
 }
 
@@ -54,7 +57,7 @@ func selectTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, ref locat
 		return nil, model.Failf(model.ReasonUser,
 			"unify: %s is a table, whose readers find all its columns in every file: remove the option", ref.Name)
 	}
-	t := &tableSelection{spec: spec}
+	t := &tableSelection{spec: spec, now: clock.Now(ctx)}
 	if t.opened, err = locate.Open(fsys, &spec, ref); err != nil {
 		return nil, err
 	}
@@ -70,6 +73,9 @@ func selectTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, ref locat
 	t.output, t.notes = survey.ApplyTable(&t.spec, t.snapshot)
 	t.output.Fields, t.output.Opened = rewrittenFields(t.snapshot), t.opened
 	t.notes = slices.Concat(t.notes, t.snapshot.Notes, t.output.ApplySettings(&t.spec, spec.RowGroupSize))
+	if t.snapshot.LogNote != "" && !spec.CleanLog {
+		t.notes = append(t.notes, t.snapshot.LogNote)
+	}
 	files, err := source.Selected(t.snapshot, selector)
 	if err != nil {
 		return nil, err
@@ -77,14 +83,11 @@ func selectTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, ref locat
 	if err := source.CheckAllowed(t.opened.Store.Guard, t.snapshot, files); err != nil {
 		return nil, err
 	}
-	if err := t.group(files); err != nil {
-		return nil, err
-	}
+	t.group(files)
 	parts, err := t.choose(ctx, fsys)
 	if err != nil {
 		return nil, err
 	}
-	t.output.Later = limit(parts, maxTableBytes)
 	return &Selection{Partitions: parts, table: t}, nil
 }
 
@@ -103,7 +106,11 @@ func rewrittenFields(s *table.Snapshot) []table.Field {
 }
 
 // group sets the files and their partitions.
-func (t *tableSelection) group(files []*table.File) (err error) {
+func (t *tableSelection) group(files []*table.File) {
+	// The times of the files in the store are not used, because a copy of the table changes them.
+	slices.SortStableFunc(files, func(a, b *table.File) int {
+		return cmp.Or(cmp.Compare(a.Sequence, b.Sequence), cmp.Compare(a.AddedMs, b.AddedMs))
+	})
 	byKey := map[string]int{}
 	taken := map[string]bool{} // in lower case, which some file systems do not distinguish
 	t.files = make([]tableFile, len(files))
@@ -121,31 +128,9 @@ func (t *tableSelection) group(files []*table.File) (err error) {
 			t.partitions = append(t.partitions, partition{dir: dir})
 		}
 		t.partitions[p].files = append(t.partitions[p].files, i)
-		t.files[i].entry = f
-		// The name of the file itself could be taken for that of a bucket of Spark.
-		relPath := path.Join(t.partitions[p].dir, strconv.Itoa(i)+".parquet")
-		if t.files[i].found, err = source.Found(t.snapshot, f, relPath); err != nil {
-			return err
-		}
+		t.files[i] = tableFile{entry: f, dir: t.partitions[p].dir}
 	}
 	slices.SortFunc(t.partitions, func(a, b partition) int { return cmp.Compare(a.dir, b.dir) })
-	return nil
-}
-
-// limit leaves partitions to a later job if those before them have enough bytes. It returns the number of their chosen
-// files.
-func limit(parts []layout.Compaction, maxBytes int64) (later int64) {
-	var bytes int64
-	for i := range parts {
-		p := &parts[i]
-		if bytes == 0 || p.Rewrite == 0 || bytes+p.RewriteBytes <= maxBytes {
-			bytes += p.RewriteBytes
-			continue
-		}
-		later += int64(p.Rewrite)
-		exclude(p, fmt.Sprintf("%s, left for the next job", p.Why))
-	}
-	return later
 }
 
 // survey runs the steps of a plan on the chosen files.
@@ -159,11 +144,12 @@ func (t *tableSelection) survey(ctx context.Context, fsys vfs.FS, parts []layout
 	for _, p := range parts {
 		for _, i := range p.Chosen {
 			f := &t.files[i]
-			entries, chosen.Files = append(entries, f.entry), append(chosen.Files, f.found)
-			t.output.Removed = append(t.output.Removed, table.Removed{Location: f.entry.Location, Token: f.entry.Token})
+			entries, chosen.Files = append(entries, f.entry), append(chosen.Files, f.opened.found)
+			t.output.Removed = append(t.output.Removed,
+				table.Removed{Location: f.entry.Location, Token: f.entry.Token, Partition: f.entry.Partition.Key})
 			t.output.Partitions[p.Dir] = f.entry.Partition
-			if f.footer != nil {
-				r.Known[f.found.Path] = f.footer
+			if f.opened.footer != nil {
+				r.Known[f.entry.Location] = f.opened.footer
 			}
 		}
 		r.Compacted.Files += int64(p.After)
@@ -199,7 +185,7 @@ func (t *tableSelection) leftOut() (notes []string, skipped []model.BadFile) {
 				stay = append(stay, f.stays)
 			case f.damage == nil:
 			case t.spec.OnBadFile == model.BadFileSkip:
-				skipped = append(skipped, model.BadFile{Path: f.found.Path, Error: f.damage.Error()})
+				skipped = append(skipped, model.BadFile{Path: f.entry.Location, Error: f.damage.Error()})
 			default:
 				notes = append(notes, partitionLeft(p.dir, f.damage))
 			}
@@ -212,24 +198,5 @@ func (t *tableSelection) leftOut() (notes []string, skipped []model.BadFile) {
 	if t.output.Later > 0 {
 		notes = append(notes, NoteOfFilesLeft(t.output.Later, true))
 	}
-	return notes, skipped
-}
-
-// Foresee sets Foreseen, for a compaction that does not run.
-func (s *Selection) Foresee(ctx context.Context, spec *model.JobSpec) (err error) {
-	t := s.table
-	if t == nil {
-		s.Foreseen = slices.Concat(s.notes, s.bucketNotes(spec))
-		return nil
-	}
-	s.Foreseen, _ = t.leftOut()
-	age, expires := t.spec.Expires()
-	if !expires {
-		return nil
-	}
-	defer func() { err = errors.Join(err, t.opened.Close()) }()
-	e, err := t.opened.Expire(ctx, time.Now().Add(-age), true)
-	s.Foreseen = append(slices.Concat(s.Foreseen, e.Notes), fmt.Sprintf("%s would expire now, and %s with %s be removed",
-		units.Counted(e.Snapshots, "snapshot"), units.Counted(e.Files, "file"), units.Size(e.Bytes)))
-	return err
+	return append(notes, busyNotes(t.neglected)...), skipped
 }

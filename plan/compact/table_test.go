@@ -26,7 +26,7 @@ func TestAJobTakesWholePartitionsUpToItsLimit(t *testing.T) {
 			}
 			parts = append(parts, p)
 		}
-		later := limit(parts, 100)
+		later := limit(parts, 100, maxTableFiles)
 		var taken []int64
 		for _, p := range parts {
 			if len(p.Chosen) > 0 {

@@ -33,14 +33,12 @@ func (n *source) lastResort(job proposal) string {
 
 // forOneRun returns the job without the options that are only for a run with new files.
 func (n *source) forOneRun() model.JobSpec {
-	s := n.spec
+	s := n.spec.WithoutSchedule()
 	s.New, s.Mode = false, "" // both follow from --again and --from-now
 	s.Again, s.AllowLoss = false, false
 	s.KeepOptions = false
 	s.Changed, s.Duplicates = "", ""
 	s.Settle, s.OnBadFile = "", ""
-	s.Every, s.CompactAfter = "", ""
-	s.Compact, s.Unify = false, false
 	s.Widen, s.Where = false, ""
 	s.Types, s.LateTypes = s.GivenTypes(), nil
 	return s

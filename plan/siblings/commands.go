@@ -34,9 +34,7 @@ func (c *comparison) adviseAgain(again *model.JobSpec) string {
 	if !c.canRepeat() {
 		return "write all rows of the output again with " + shell.TextOptions(again.TextOptions)
 	}
-	spec := *again
-	spec.Every, spec.CompactAfter = "", ""
-	spec.Compact, spec.Unify = false, false
+	spec := again.WithoutSchedule()
 	spec.Widen = false
 	if !spec.New && !spec.AppendsOnce() {
 		spec.Mode = model.ModeOverwrite

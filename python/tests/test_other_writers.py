@@ -11,6 +11,7 @@ import json
 import re
 import string
 from collections.abc import Iterator
+from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any
 
@@ -130,6 +131,29 @@ def test_others_continue_after_a_compaction(other: Delta | Iceberg) -> None:
     model.delete(200, 205)
     sluice.compact(other.name, catalog=other.catalog)
     assert other.num_files() == len(KINDS)
+    model.continue_after_sluice(100)
+
+
+def test_filters_of_deltalake_find_the_rows_of_a_compaction(out: Path) -> None:
+    """Its default reader skips a file that has no bounds for the column."""
+    times = [datetime(2020, 1, 1, tzinfo=timezone.utc), datetime(9999, 12, 31, 23, 59, 59, 999999, timezone.utc)]
+    rows = pa.table({"ok": [True, False], "valid_to": times})
+    for i in range(2):
+        deltalake.write_deltalake(out, rows.slice(i, 1), mode="append")
+    sluice.compact(out)
+    for row in rows.to_pylist():
+        for column, value in row.items():
+            assert deltalake.DeltaTable(out).to_pyarrow_table(filters=[(column, "=", value)]).to_pylist() == [row]
+
+
+def test_others_continue_after_a_round_of_keep(other: Delta | Iceberg) -> None:
+    model = Model(other)
+    for first in (0, 100):
+        other.append(model.add(first))
+    for dry_run, state, files in (True, "due", 2 * len(KINDS)), (False, "done", len(KINDS)):
+        report = sluice.keep(other.input, catalog=other.catalog, compact_after="1ms", dry_run=dry_run)
+        assert [(table["state"], table["work"]["files_saved"]) for table in report["tables"]] == [(state, len(KINDS))]
+        assert other.num_files() == files
     model.continue_after_sluice(100)
 
 

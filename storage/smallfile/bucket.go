@@ -43,6 +43,11 @@ func (b bucket) files(ctx context.Context, dir, prefix string) ([]Entry, error) 
 	return filesAmong(found, below(dir)), err
 }
 
+func (b bucket) filesAfter(ctx context.Context, dir, prefix, after string) ([]Entry, error) {
+	found, err := b.objects.ListAfter(ctx, below(dir)+prefix, below(dir)+after)
+	return filesAmong(found, below(dir)), err
+}
+
 func (b bucket) entries(ctx context.Context, dir string) ([]Entry, error) {
 	dir = below(dir)
 	level, err := b.objects.Level(ctx, dir)

@@ -65,6 +65,11 @@ func (d disk) files(ctx context.Context, dir, prefix string) ([]Entry, error) {
 	return slices.DeleteFunc(all, func(e Entry) bool { return e.Type.IsDir() || !strings.HasPrefix(e.Name, prefix) }), err
 }
 
+func (d disk) filesAfter(ctx context.Context, dir, prefix, after string) ([]Entry, error) {
+	all, err := d.files(ctx, dir, prefix)
+	return slices.DeleteFunc(all, func(e Entry) bool { return e.Name <= after }), err
+}
+
 func (d disk) entries(_ context.Context, dir string) ([]Entry, error) {
 	found, err := d.store.FS.ReadDir(dir)
 	all := make([]Entry, len(found))

@@ -64,6 +64,7 @@ type medium interface {
 	open(ctx context.Context, name string) (Reader, Info, error)
 	read(ctx context.Context, name string, maxBytes int64) ([]byte, string, error)
 	files(ctx context.Context, dir, prefix string) ([]Entry, error)
+	filesAfter(ctx context.Context, dir, prefix, after string) ([]Entry, error)
 	entries(ctx context.Context, dir string) ([]Entry, error)
 	create(ctx context.Context, name string, data []byte) error
 	write(ctx context.Context, name string, data []byte, version string) (string, error)
@@ -109,6 +110,16 @@ func (s *Store) Files(ctx context.Context, dir, prefix string) ([]Entry, error) 
 		return nil, err
 	}
 	return m.files(ctx, name, prefix)
+}
+
+// FilesAfter is Files for the names after one. The error is errors.ErrUnsupported in a store that cannot begin a
+// listing there.
+func (s *Store) FilesAfter(ctx context.Context, dir, prefix, after string) ([]Entry, error) {
+	m, name, err := s.locate(ctx, dir)
+	if err != nil {
+		return nil, err
+	}
+	return m.filesAfter(ctx, name, prefix, after)
 }
 
 // Entries returns the files and the subdirectories of a directory, in any order. A missing directory has none.

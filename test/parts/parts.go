@@ -36,6 +36,8 @@ var parts = []part{
 		steps: []string{"unit.race", "e2e.race"}, tag: "race", repeats: true},
 	{name: "tables", subject: "compactions of awkward tables, judged by Spark",
 		steps: []string{"e2e.tables"}},
+	{name: "keep", subject: "tables under sluice keep: 500 simulated days, and ten minutes next to other writers",
+		steps: []string{"unit.keep", "e2e.keep"}},
 	{name: "iceberg", subject: "Iceberg next to its Java library and pyiceberg",
 		steps: []string{"e2e.iceberg"}},
 	{name: "delta", subject: "Delta next to Spark and deltalake",

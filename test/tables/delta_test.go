@@ -44,3 +44,9 @@ func TestMemoryForALargeDeltaLog(t *testing.T) {
 	k := newKit(t)
 	k.script("check_delta_large_log.py", k.sluice, "--files", strconv.Itoa(*numLogFiles))
 }
+
+func TestOthersReadEachKindOfCheckpoint(t *testing.T) {
+	k := newKit(t)
+	k.startCatalog(t.TempDir())
+	k.script("check_delta_checkpoints.py", k.sluice)
+}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/locate"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
@@ -121,7 +122,7 @@ func Adopt(ctx context.Context, fsys vfs.FS, conf *model.JobConf) (*Claim, error
 // begin writes the heartbeat of a job, and renews it. After an error the table is closed.
 func begin(ctx context.Context, t *locate.Opened, r record) (*Claim, error) {
 	beat := heartbeat{Process: publish.ThisProcess()}
-	if err := whileRemoved(func() error { return r.writeNew(ctx, aliveSuffix, beat) }); err != nil {
+	if err := table.WhileRemoved(func() error { return r.writeNew(ctx, aliveSuffix, beat) }); err != nil {
 		return nil, errors.Join(model.Failf(model.AsFailure(err, model.ReasonUser).Reason,
 			"the table %s cannot be written: %w", t.Name, err), t.Close())
 	}

@@ -44,7 +44,7 @@ func (r record) removeAll(ctx context.Context, left leftovers) error {
 		return err
 	}
 	if plan.Change.Base.New {
-		removeIfEmpty(r.store, plan.DataDir, r.table())
+		r.store.RemoveIfEmpty(plan.DataDir, r.table())
 	}
 	return nil
 }

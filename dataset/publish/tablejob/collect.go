@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/locate"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/clock"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 )
@@ -29,17 +30,17 @@ type listed struct {
 // recordsIn returns the records in a control directory.
 func recordsIn(ctx context.Context, store *table.Store, dir string) (all []*listed, err error) {
 	entries, err := store.List(ctx, dir, "")
+	byName := map[string]*listed{}
 	for _, e := range entries {
 		name, job := recordOf(e.Name)
 		if name == "" {
 			continue
 		}
-		at := slices.IndexFunc(all, func(r *listed) bool { return r.name == name })
-		if at < 0 {
-			at = len(all)
-			all = append(all, &listed{record: record{store: store, dir: dir, name: name}, job: job})
+		r := byName[name]
+		if r == nil {
+			r = &listed{record: record{store: store, dir: dir, name: name}, job: job}
+			byName[name], all = r, append(all, r)
 		}
-		r := all[at]
 		r.publishes = r.publishes || e.Name == name+filesSuffix
 		if e.Modified.After(r.seen) {
 			r.seen = e.Modified
@@ -84,10 +85,18 @@ func Collect(ctx context.Context, store *table.Store, location string, open Open
 	noted := false
 	for _, r := range all {
 		ctx := storage.WithExcuses(ctx)
+		// Where removals are forbidden, each job leaves its record, and an unattended sweep must not examine them all.
+		if (noted && s.Compactions) || r.isLeftAlone(ctx, s) {
+			found = append(found, publish.Leftover{Out: r.table(), Job: r.job, Seen: r.seen, Fate: publish.FateKept})
+			continue
+		}
 		left, err := r.collect(ctx, open, s)
 		if notes := refusalNotes(ctx); len(notes) > 0 && !noted { // the other jobs have the same cause
 			s.Note("job " + string(r.job) + ": " + notes[0])
 			noted = true
+			if s.Compactions {
+				left.Fate = publish.FateKept
+			}
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("job %s in %s: %w", r.job, location, err))
@@ -96,9 +105,27 @@ func Collect(ctx context.Context, store *table.Store, location string, open Open
 		found = append(found, left)
 	}
 	if !s.DryRun {
-		removeIfEmpty(store, controlDir(location))
+		store.RemoveIfEmpty(controlDir(location))
 	}
 	return found, errors.Join(errs...)
+}
+
+// isLeftAlone reports whether a sweep of compactions passes over a job. It need not find out whether such a job is
+// alive, which can take half a minute.
+func (r *listed) isLeftAlone(ctx context.Context, s publish.Sweep) bool {
+	if !s.Compactions {
+		return false
+	}
+	var plan Plan
+	if planned, _ := r.read(ctx, planSuffix, &plan); !planned { // collect reports an error
+		return false
+	}
+	return plan.Change.Mode != table.Compact || r.mayBeResumed(ctx, s)
+}
+
+// mayBeResumed reports whether a planned job is too young for the removal of its files.
+func (r *listed) mayBeResumed(ctx context.Context, s publish.Sweep) bool {
+	return !r.publishes && clock.Now(ctx).Sub(r.seen) < s.OlderThan
 }
 
 func (r *listed) collect(ctx context.Context, open Opener, s publish.Sweep) (left publish.Leftover, err error) {
@@ -120,7 +147,7 @@ func (r *listed) collect(ctx context.Context, open Opener, s publish.Sweep) (lef
 	case alive:
 		left.Fate = publish.FateAlive
 		return left, nil
-	case planned && !r.publishes && time.Since(r.seen) < s.OlderThan:
+	case planned && r.mayBeResumed(ctx, s):
 		left.Fate = publish.FateKept
 		return left, nil
 	case s.DryRun:
@@ -202,7 +229,10 @@ func (r *listed) end(ctx context.Context, open Opener, plan *Plan) (publish.Fate
 	if err != nil {
 		return "", err
 	}
-	_, committed, err := r.undo(ctx, t, plan)
+	res, committed, err := r.undo(ctx, t, plan)
+	if err == nil {
+		err = r.removeLeft(ctx, plan, res.Left)
+	}
 	fate := publish.FateRemoved
 	switch {
 	case committed:

@@ -28,7 +28,7 @@ type localStaging struct {
 func (l localStaging) Dir() string { return filepath.Join(controlDir(l.out), "stage-"+string(l.job)) }
 
 func (l localStaging) Prepare(context.Context) error {
-	return whileRemoved(func() error { return l.store.FS.MkdirAll(l.Dir()) })
+	return table.WhileRemoved(func() error { return l.store.FS.MkdirAll(l.Dir()) })
 }
 
 func (l localStaging) Files(_ context.Context, manifests []model.ManifestRef) ([]model.StagedFile, error) {
@@ -78,7 +78,7 @@ func (l localStaging) rename(staged, final string) error {
 	if _, err := fsys.Lstat(final); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return lostIfMissing(whileRemoved(func() error {
+	return lostIfMissing(table.WhileRemoved(func() error {
 		if err := fsys.MkdirAll(filepath.Dir(final)); err != nil {
 			return err
 		}
@@ -166,6 +166,6 @@ func (l localStaging) Remove(context.Context, []model.ManifestRef) error {
 	if err := l.store.FS.RemoveAll(l.Dir()); err != nil {
 		return err
 	}
-	removeIfEmpty(l.store, controlDir(l.out))
+	l.store.RemoveIfEmpty(controlDir(l.out))
 	return nil
 }

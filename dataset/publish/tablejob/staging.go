@@ -2,8 +2,6 @@ package tablejob
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 
 	"github.com/sluice-engine/sluice/dataset/publish/remote"
 	"github.com/sluice-engine/sluice/dataset/table"
@@ -47,15 +45,4 @@ func stagingOf(ctx context.Context, store *table.Store, p *Plan) (staging, error
 		return remote.OpenStaging(ctx, outputs{store.Buckets}, p.DataDir, p.Job, p.Change.ID)
 	}
 	return localStaging{store: store, out: p.DataDir, job: p.Job}, nil
-}
-
-// whileRemoved repeats the creation of a file in a control directory, which another job removes if it is empty.
-func whileRemoved(create func() error) (err error) {
-	const maxTries = 5
-	for range maxTries {
-		if err = create(); !errors.Is(err, fs.ErrNotExist) {
-			break
-		}
-	}
-	return err
 }

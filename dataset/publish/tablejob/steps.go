@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
-	"time"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
@@ -271,15 +271,23 @@ func resultOf(plan *Plan, r table.Result, spec *model.JobSpec) commit.StepResult
 		return res
 	}
 	res.Table.After, res.Table.DeleteFiles = r.Snapshot, r.DeleteFiles
+	if len(r.Left) > 0 {
+		files, note := plan.describeLeft(r.Left)
+		res.Table.LaterFiles += files
+		res.Notes = append(slices.Clip(res.Notes), note)
+	}
 	return res
 }
 
-// finish expires snapshots after the commit, if the job asks for that.
+// finish removes the new files that the commit has left out, and expires snapshots if the job asks for that.
 func (c *Claim) finish(ctx context.Context, now recorded, spec *model.JobSpec) (commit.StepResult, error) {
 	if now.done == nil {
 		return commit.StepResult{}, nil
 	}
 	res := resultOf(now.plan, *now.done, spec)
+	if err := c.removeLeft(ctx, now.plan, now.done.Left); err != nil {
+		return res, err
+	}
 	notes, err := Expire(ctx, c.table, spec, res.Table)
 	res.Notes = append(res.Notes, notes...)
 	if err != nil && model.AsFailure(err, model.ReasonIO).Reason == model.ReasonUser { // no repetition helps
@@ -287,18 +295,4 @@ func (c *Claim) finish(ctx context.Context, now recorded, spec *model.JobSpec) (
 		return res, nil
 	}
 	return res, err
-}
-
-// Expire expires the snapshots that the options of a job select, and counts them in a receipt.
-func Expire(ctx context.Context, t table.Table, spec *model.JobSpec,
-	r *model.TableReceipt) (notes []string, err error) {
-	age, expires := spec.Expires()
-	if !expires {
-		return nil, nil
-	}
-	e, err := t.Expire(ctx, time.Now().Add(-age), false)
-	r.Expired = e.Snapshots
-	r.ExpiredFiles = e.Files
-	r.ExpiredBytes = e.Bytes
-	return e.Notes, err
 }

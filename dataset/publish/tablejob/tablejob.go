@@ -87,15 +87,8 @@ type record struct {
 	dir, name string
 }
 
-// Home returns the directory whose _sluice has the records of a table. That is the location, except for an Iceberg
-// table in a bucket: SeaweedFS's buckets for tables accept other files than Iceberg's only below data, and only without
-// a dot in their names.
-func Home(s *table.Snapshot) string {
-	if s.Format == model.TableIceberg && storage.IsURL(s.Location) {
-		return strings.TrimSuffix(s.Location, "/") + "/data"
-	}
-	return s.Location
-}
+// Home is table.Home for a snapshot.
+func Home(s *table.Snapshot) string { return table.Home(s.Format, s.Location) }
 
 // controlDir returns the directory of the records of a table.
 func controlDir(location string) string {
@@ -212,7 +205,7 @@ func (r record) remove(ctx context.Context) error {
 	if err := r.store.Remove(ctx, files...); err != nil {
 		return err
 	}
-	removeIfEmpty(r.store, r.dir)
+	r.store.RemoveIfEmpty(r.dir)
 	return nil
 }
 
@@ -242,13 +235,4 @@ func recordOf(file string) (name string, job model.JobID) {
 		return "", ""
 	}
 	return recordPrefix + parts[0] + "_" + parts[1], model.JobID(parts[0])
-}
-
-// removeIfEmpty removes local directories unless another job or program has files in them.
-func removeIfEmpty(store *table.Store, dirs ...string) {
-	for _, dir := range dirs {
-		if !storage.IsURL(dir) {
-			_ = store.FS.Remove(dir) // an empty directory does no harm
-		}
-	}
 }

@@ -64,8 +64,8 @@ func resolve(ctx context.Context, t table.Table, plan *Plan, files newFiles,
 func (r record) withdraw(ctx context.Context, plan *Plan, files []model.StagedFile) error {
 	var inPlace []string
 	for _, f := range files {
-		if !filepath.IsLocal(f.Final) || plan.Change.ID == "" || !strings.Contains(path.Base(f.Final), plan.Change.ID) {
-			return model.Failf(model.ReasonCorruption, "%s names %q, which is no file of the job", r.at(filesSuffix), f.Final)
+		if err := r.checkOwn(plan, f); err != nil {
+			return err
 		}
 		if f.InPlace() {
 			inPlace = append(inPlace, f.Final)
@@ -79,4 +79,12 @@ func (r record) withdraw(ctx context.Context, plan *Plan, files []model.StagedFi
 		return err
 	}
 	return staged.Discard(ctx, inPlace)
+}
+
+// checkOwn returns an error unless a recorded file has a name that only the job can have chosen.
+func (r record) checkOwn(plan *Plan, f model.StagedFile) error {
+	if !filepath.IsLocal(f.Final) || plan.Change.ID == "" || !strings.Contains(path.Base(f.Final), plan.Change.ID) {
+		return model.Failf(model.ReasonCorruption, "%s names %q, which is no file of the job", r.at(filesSuffix), f.Final)
+	}
+	return nil
 }

@@ -21,6 +21,7 @@ type action struct {
 	Add        *add            `json:"add,omitempty"`
 	Remove     *remove         `json:"remove,omitempty"`
 	Sidecar    *sidecar        `json:"sidecar,omitempty"`
+	Change     *changeFile     `json:"cdc,omitempty"`
 
 	// flaw is why the action is not valid, or nil. It refuses the table only if no later action replaces this one.
 	flaw error
@@ -97,6 +98,11 @@ type remove struct {
 
 // sidecar names a file with the adds and removes of a checkpoint.
 type sidecar struct {
+	Path string `json:"path"`
+}
+
+// changeFile names a file with the rows that a commit has changed, for the readers of the change feed.
+type changeFile struct {
 	Path string `json:"path"`
 }
 

@@ -15,13 +15,13 @@ import (
 )
 
 // newAdd returns the add of a new file without the fields that depend on its version.
-func (c *committer) newAdd(f *table.NewFile) (a *add, err error) {
+func (c *committer) newAdd(ctx context.Context, f *table.NewFile) (a *add, err error) {
 	relative, ok := below(c.t.root, f.Location)
 	if !ok || !utf8.ValidString(relative) {
 		return nil, fmt.Errorf("the new file %q has no path in its directory", f.Location)
 	}
 	a = &add{logicalFile: logicalFile{Path: spell(relative), Size: &f.Bytes,
-		DataChange: new(c.change.Mode != table.Compact)}, Modified: c.t.options.Now().UnixMilli()}
+		DataChange: new(c.change.Mode != table.Compact)}, Modified: c.t.now(ctx).UnixMilli()}
 	if a.Partition, err = c.d.partitionValues(f.Partition); err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (c *committer) actions(ctx context.Context) ([]action, error) {
 			return nil, err
 		}
 	}
-	now := c.t.options.Now().UnixMilli()
+	now := c.t.now(ctx).UnixMilli()
 	info, err := c.state.infoAction(ctx, c.d, c.info(now))
 	if err != nil {
 		return nil, err

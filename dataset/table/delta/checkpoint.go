@@ -10,20 +10,16 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sluice-engine/sluice/dataset/table/settings"
 	"github.com/sluice-engine/sluice/storage"
 )
 
 // checkpointAfter writes the checkpoint of the change's commit if one is due. It returns a note if it does not.
 func (c *committer) checkpointAfter(ctx context.Context, commit commitFile) (note string) {
-	properties := c.d.properties
-	interval := max(properties.number(checkpointIntervalProperty, defaultCheckpointInterval), 1)
-	switch {
-	case commit.version == 0 || commit.version%interval != 0, properties.is(checkpointPolicyProperty, "v2"):
+	interval := max(c.d.properties.number(checkpointIntervalProperty, defaultCheckpointInterval), 1)
+	// A checkpoint is also due if an earlier one was missed, because another writer had its version and wrote none.
+	missed := commit.version-c.state.lastCheckpoint() > interval
+	if commit.version == 0 || (commit.version%interval != 0 && !missed) {
 		return ""
-	case len(settings.Delta.Among(properties.plain(), settings.Checkpoints)) > 0:
-		return fmt.Sprintf("the checkpoint of version %d is left to other writers, because the table requires statistics "+
-			"as structs in it", commit.version)
 	}
 	err := c.state.apply(ctx, []commitFile{commit}, nil)
 	if err == nil {
@@ -35,19 +31,40 @@ func (c *committer) checkpointAfter(ctx context.Context, commit commitFile) (not
 	return ""
 }
 
+// lastCheckpoint returns the newest listed version with a checkpoint, or 0.
+func (s *state) lastCheckpoint() int64 {
+	if s.listed == nil || len(s.listed.checkpoints) == 0 {
+		return 0
+	}
+	return s.listed.checkpoints[len(s.listed.checkpoints)-1].version
+}
+
 // checkpointHint is the content of _last_checkpoint.
 type checkpointHint struct {
 	Version int64 `json:"version"`
 	Actions int64 `json:"size"`
-	Bytes   int   `json:"sizeInBytes"`
+	Bytes   int   `json:"sizeInBytes,omitempty"`
 	Files   int64 `json:"numOfAddFiles"`
 }
 
-// writeCheckpoint writes a classic checkpoint. It keeps all tombstones, so that Expire finds their files.
+// writeCheckpoint writes a checkpoint of the kind that the table specifies. It always has one file and the classic
+// name, which PROTOCOL.md permits for both versions ("Classic checkpoint"). Tombstones beyond the retention are
+// dropped: Expire finds their files in the commits.
 func (s *state) writeCheckpoint(ctx context.Context) error {
-	w, err := newCheckpointWriter()
+	kind, err := s.checkpointKind(ctx)
 	if err != nil {
 		return err
+	}
+	w, err := newCheckpointWriter(kind)
+	if err != nil {
+		return err
+	}
+	var expired int64 // an invalid retention keeps all tombstones
+	if retention, err := s.metadata.Configuration.retention(); err == nil {
+		expired = s.t.now(ctx).Add(-retention).UnixMilli()
+	}
+	if kind.second {
+		w.writeVersion(s.version)
 	}
 	head := []action{{Protocol: s.protocol}, {Metadata: s.metadata}}
 	for _, app := range slices.Sorted(maps.Keys(s.txns)) {
@@ -65,6 +82,8 @@ func (s *state) writeCheckpoint(ctx context.Context) error {
 	err = s.eachFile(ctx, func(a *action, _ time.Time) error {
 		if a.Add != nil {
 			hint.Files++
+		} else if deleted := a.Remove.Deleted; deleted != nil && *deleted < expired {
+			return nil
 		}
 		return w.write(a)
 	})
@@ -86,14 +105,22 @@ func (s *state) writeCheckpoint(ctx context.Context) error {
 	return s.t.writeHint(ctx, hint)
 }
 
+// readHint returns the content of _last_checkpoint; zero if it cannot be read, because no reader needs it.
+func (t *Table) readHint(ctx context.Context) (hint checkpointHint) {
+	content, err := t.store.Read(ctx, t.inLog(lastCheckpoint))
+	if err != nil || json.Unmarshal(content, &hint) != nil {
+		return checkpointHint{}
+	}
+	return hint
+}
+
 // writeHint replaces _last_checkpoint unless it names a later checkpoint.
 func (t *Table) writeHint(ctx context.Context, hint checkpointHint) error {
-	var old checkpointHint
-	content, err := t.store.Read(ctx, t.inLog(lastCheckpoint))
-	if err == nil && json.Unmarshal(content, &old) == nil && old.Version > hint.Version {
+	if t.readHint(ctx).Version > hint.Version {
 		return nil
 	}
-	if content, err = json.Marshal(hint); err != nil {
+	content, err := json.Marshal(hint)
+	if err != nil {
 		return err
 	}
 	if err := t.store.Replace(ctx, t.inLog(lastCheckpoint), content); err != nil {

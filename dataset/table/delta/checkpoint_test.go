@@ -14,7 +14,7 @@ import (
 // writeParquet writes actions to a Parquet file in the log.
 func (f *fixture) writeParquet(name string, actions ...string) {
 	f.t.Helper()
-	w, err := newCheckpointWriter()
+	w, err := newCheckpointWriter(checkpointKind{})
 	f.must(err)
 	f.must(decodeActions(strings.NewReader(strings.Join(actions, "\n")), w.write))
 	content, err := w.finish()
@@ -53,7 +53,7 @@ func TestACheckpointHasTheWholeState(t *testing.T) {
 		first = append(first, addOf(fmt.Sprint("file", i), inPartition(`"v"`)))
 	}
 	f := newFixture(t, first...)
-	f.commit(domain("gone", true), removeOf("a", daysAgo(100), vectorOf(2)))
+	f.commit(domain("gone", true), removeOf("a", daysAgo(1), vectorOf(2)))
 	c := f.change(table.Append, nil)
 	c.Key = "key"
 	if r := f.apply(c); len(r.Notes) > 0 {

@@ -302,7 +302,7 @@ func (c cell) statistic() any {
 		return dateStatistic(int64(column.Value(c.row)))
 	case *array.Timestamp:
 		of := typeOf[*arrow.TimestampType](column)
-		return timeStatistic(column.Value(c.row).ToTime(of.Unit).UnixMicro(), of.TimeZone != "")
+		return timeStatistic(column.Value(c.row).ToTime(of.Unit).UnixMicro(), of.TimeZone != "", 3)
 	}
 	return nil
 }

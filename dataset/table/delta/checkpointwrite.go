@@ -14,12 +14,14 @@ import (
 )
 
 // record is the value of a group of a checkpoint: one value for each of its fields. A value is nil, a record, a string,
-// an int64 or a bool; that of a repeated group is a []record.
+// an int64, a float64, a bool or the bytes of a decimal; that of a repeated group is a []record.
 type record []any
 
-// checkpointSchema returns the schema of a classic checkpoint. The fields have the order of checkpointRow.
-func checkpointSchema() *schema.GroupNode {
-	const noID = -1
+// noID is the field id of all nodes of a checkpoint.
+const noID = -1
+
+// checkpointSchema returns the schema of a checkpoint. The fields have the order of checkpointRow.
+func checkpointSchema(kind checkpointKind) *schema.GroupNode {
 	optional, required := parquet.Repetitions.Optional, parquet.Repetitions.Required
 	group := func(name string, r parquet.Repetition, logical schema.LogicalType, of ...schema.Node) schema.Node {
 		return schema.MustGroup(schema.NewGroupNodeLogical(name, r, of, logical, noID))
@@ -47,8 +49,15 @@ func checkpointSchema() *schema.GroupNode {
 				integer("sizeInBytes"), long("cardinality")),
 			long("baseRowId"), long("defaultRowCommitVersion")}, own...)...)
 	}
-	return schema.MustGroup(schema.NewGroupNode("schema", required, schema.FieldList{
-		fileAction("add", long("modificationTime"), text("stats"), dictionary("tags"), text("clusteringProvider")),
+	ofAdd := []schema.Node{long("modificationTime"), dictionary("tags"), text("clusteringProvider")}
+	if !kind.noJSON {
+		ofAdd = append(ofAdd, text("stats"))
+	}
+	for _, f := range kind.parsed {
+		ofAdd = append(ofAdd, f.node())
+	}
+	columns := schema.FieldList{
+		fileAction("add", ofAdd...),
 		fileAction("remove", long("deletionTimestamp"), flag("extendedFileMetadata")),
 		object("txn", text("appId"), long("version"), long("lastUpdated")),
 		object("domainMetadata", text("domain"), text("configuration"), flag("removed")),
@@ -57,12 +66,24 @@ func checkpointSchema() *schema.GroupNode {
 			dictionary("configuration"), long("createdTime")),
 		object("protocol", integer("minReaderVersion"), integer("minWriterVersion"), list("readerFeatures"),
 			list("writerFeatures")),
-	}, noID))
+	}
+	if kind.second {
+		columns = append(columns, object("checkpointMetadata", long("version"), dictionary("tags")),
+			object("sidecar", text("path"), long("sizeInBytes"), long("modificationTime"), dictionary("tags")))
+	}
+	return schema.MustGroup(schema.NewGroupNode("schema", required, columns, noID))
 }
 
+// checkpointColumns is the number of the columns of a checkpoint of version 2, and versionColumn the position of
+// checkpointMetadata among them.
+const (
+	checkpointColumns = 8
+	versionColumn     = 6
+)
+
 // checkpointRow returns an action as a row of checkpointSchema.
-func checkpointRow(a *action) record {
-	row := make(record, 6)
+func checkpointRow(a *action, kind checkpointKind) record {
+	row := make(record, checkpointColumns)
 	switch {
 	case a.Add != nil:
 		var stats, tags any
@@ -72,7 +93,11 @@ func checkpointRow(a *action) record {
 		if a.Add.Tags != nil {
 			tags = mapRecord(a.Add.Tags)
 		}
-		row[0] = append(fileRecord(a.file()), a.Add.Modified, stats, tags, orNull(a.Add.Provider))
+		fields := append(fileRecord(a.file()), a.Add.Modified, tags, orNull(a.Add.Provider))
+		if !kind.noJSON {
+			fields = append(fields, stats)
+		}
+		row[0] = append(fields, kind.parsedValues(a.Add)...)
 	case a.Remove != nil:
 		row[1] = append(fileRecord(a.file()), orNull(a.Remove.Deleted), orNull(a.Remove.Extended))
 	case a.Txn != nil:
@@ -134,8 +159,9 @@ func orNull[T any](p *T) any {
 // checkpointGroupBytes is the memory of the actions at which a row group ends.
 const checkpointGroupBytes = 4 << 20
 
-// checkpointWriter encodes a classic checkpoint. It keeps the compressed file and the actions of one row group.
+// checkpointWriter encodes a checkpoint. It keeps the compressed file and the actions of one row group.
 type checkpointWriter struct {
+	kind    checkpointKind
 	out     pieces
 	file    *file.Writer
 	root    *schema.GroupNode
@@ -159,8 +185,8 @@ type leafBuffer struct {
 	values   []any
 }
 
-func newCheckpointWriter() (w *checkpointWriter, err error) {
-	w = &checkpointWriter{root: checkpointSchema()}
+func newCheckpointWriter(kind checkpointKind) (w *checkpointWriter, err error) {
+	w = &checkpointWriter{kind: kind, root: checkpointSchema(kind)}
 	properties := parquet.NewWriterProperties(parquet.WithCompression(compress.Codecs.Snappy),
 		parquet.WithDictionaryDefault(false), parquet.WithStats(false))
 	if w.file, err = file.NewParquetWriterWithError(&w.out, w.root, file.WithWriterProps(properties)); err != nil {
@@ -172,11 +198,19 @@ func newCheckpointWriter() (w *checkpointWriter, err error) {
 
 func (w *checkpointWriter) write(a *action) error {
 	w.actions++
-	w.shredFields(w.root, checkpointRow(a), 0, levels{})
+	w.shredFields(w.root, checkpointRow(a, w.kind), 0, levels{})
 	if w.pending < checkpointGroupBytes {
 		return nil
 	}
 	return w.flush()
+}
+
+// writeVersion writes the action checkpointMetadata.
+func (w *checkpointWriter) writeVersion(version int64) {
+	row := make(record, checkpointColumns)
+	row[versionColumn] = record{version, nil}
+	w.actions++
+	w.shredFields(w.root, row, 0, levels{})
 }
 
 // levels are the definition and repetition level of a value, and the number of repeated groups around it.
@@ -260,6 +294,12 @@ func (b leafBuffer) writeTo(column file.ColumnChunkWriter) (err error) {
 		_, err = column.WriteBatch(valuesAs(b, func(n int64) int64 { return n }), b.def, b.rep)
 	case *file.Int32ColumnChunkWriter:
 		_, err = column.WriteBatch(valuesAs(b, func(n int64) int32 { return int32(n) }), b.def, b.rep)
+	case *file.Float32ColumnChunkWriter:
+		_, err = column.WriteBatch(valuesAs(b, func(x float64) float32 { return float32(x) }), b.def, b.rep)
+	case *file.Float64ColumnChunkWriter:
+		_, err = column.WriteBatch(valuesAs(b, func(x float64) float64 { return x }), b.def, b.rep)
+	case *file.FixedLenByteArrayColumnChunkWriter:
+		_, err = column.WriteBatch(valuesAs(b, func(v []byte) parquet.FixedLenByteArray { return v }), b.def, b.rep)
 	case *file.BooleanColumnChunkWriter:
 		_, err = column.WriteBatch(valuesAs(b, func(flag bool) bool { return flag }), b.def, b.rep)
 	default:

@@ -5,11 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"time"
 
 	"github.com/sluice-engine/sluice/dataset/table"
 )
 
-// Other writers remove the commits and the checkpoints that a newer checkpoint replaces (PROTOCOL.md, "Metadata
+// Writers remove the commits and the checkpoints that a newer checkpoint replaces (PROTOCOL.md, "Metadata
 // Cleanup"). They can do that at any time, so a listed file can be gone, and a free version can be an old one.
 
 // errNotInLog is fs.ErrNotExist for a file of the log.
@@ -37,6 +38,24 @@ func (t *Table) conflictIfCleaned(failure error) error {
 	return failure
 }
 
+// awake is the time between the last look at the log and a try within which no cleaning is expected.
+const awake = time.Second
+
+// checkNotCleaned returns errNotInLog if a process has slept so long that the version which it is going to try was
+// committed and removed again. Sluice keeps the versions of unfinished jobs, but other programs do not know them.
+func (c *committer) checkNotCleaned(ctx context.Context, version int64) error {
+	if c.t.now(ctx).Sub(c.caughtUp) < awake {
+		return nil
+	}
+	l, err := c.t.listRecent(ctx)
+	if err != nil || l.newest() < version {
+		return err
+	}
+	// The log has the version or later ones, so this try cannot succeed. It finds the file, unless that was removed.
+	_, err = c.t.readInfo(ctx, version)
+	return err
+}
+
 // checkVisible returns an error if readers skip the version that has the change. That happens if another writer's
 // commit of that number was removed before the change was written, because a checkpoint replaces it. The oldest commits
 // are removed first, so the commit before the version proves that this has not happened.
@@ -50,7 +69,7 @@ func (c *committer) checkVisible(ctx context.Context, version int64) error {
 			return err
 		}
 	}
-	l, err := c.t.list(ctx)
+	l, err := c.t.listRecent(ctx)
 	if err != nil {
 		return err
 	}

@@ -23,9 +23,11 @@ const maxCommitTime = 5 * time.Minute
 
 // committer commits one change.
 type committer struct {
-	t      *Table
-	change *table.Change
-	tries  table.Tries
+	t *Table
+	// whole is the change of the caller, and change the rest of it without the partitions in left, which have conflicts.
+	whole, change *table.Change
+	left          []string
+	tries         table.Tries
 	// tried are the versions that a process may have sent.
 	tried []int64
 	base  int64
@@ -41,6 +43,10 @@ type committer struct {
 	replaced []*add
 	// scope has the locations of the files of a compaction, or the identities of the partitions to overwrite.
 	scope map[string]bool
+	// changed has the files of a compaction that other writers have removed or changed, with the conflict for each.
+	changed map[string]error
+	// caughtUp is when the next version was last found to be free.
+	caughtUp time.Time
 }
 
 // Commit implements table.Table.
@@ -81,7 +87,7 @@ func uncertain(err error) error {
 }
 
 func (t *Table) newCommitter(ctx context.Context, change *table.Change, tries table.Tries) (*committer, error) {
-	c := &committer{t: t, change: change, tries: tries, base: noVersion}
+	c := &committer{t: t, whole: change, change: change, tries: tries, base: noVersion}
 	stored, err := tries.All(ctx)
 	if err != nil {
 		return nil, err
@@ -107,6 +113,11 @@ func (c *committer) run(ctx context.Context) (table.Result, error) {
 	l, err := c.t.listCurrent(ctx)
 	if err != nil {
 		return table.Result{}, err
+	}
+	if !c.change.Base.New {
+		if l, err = c.t.withSegment(ctx, l, c.base); err != nil {
+			return table.Result{}, err
+		}
 	}
 	if err := c.begin(ctx, l); err != nil {
 		return table.Result{}, err
@@ -158,13 +169,19 @@ func (c *committer) begin(ctx context.Context, l *listing) (err error) {
 		return err
 	}
 	c.partitions = c.d.partitionReader(c.t.options.Zone)
-	c.scope = map[string]bool{}
+	return c.prepareFiles(ctx)
+}
+
+// prepareFiles determines what the change adds, and which files or partitions it replaces.
+func (c *committer) prepareFiles(ctx context.Context) error {
+	c.scope, c.changed = map[string]bool{}, map[string]error{}
+	c.adds, c.replaced = nil, nil
 	for _, r := range c.change.Removed {
 		c.scope[r.Location] = true
 	}
 	for i := range c.change.Added {
 		f := &c.change.Added[i]
-		a, err := c.newAdd(f)
+		a, err := c.newAdd(ctx, f)
 		if err != nil {
 			return c.t.refuse("%w", err)
 		}
@@ -222,6 +239,9 @@ func (c *committer) try(ctx context.Context) (r table.Result, done bool, err err
 	if err := c.tries.Add(ctx, strconv.AppendInt(nil, version, 10)); err != nil {
 		return r, false, uncertain(err)
 	}
+	if err := c.checkNotCleaned(ctx, version); err != nil {
+		return r, false, err
+	}
 	location := c.t.inLog(versionName(version, commitEnding))
 	err = c.t.store.Create(ctx, location, content)
 	if isDenied(err) {
@@ -231,7 +251,7 @@ func (c *committer) try(ctx context.Context) (r table.Result, done bool, err err
 	if errors.Is(err, fs.ErrExist) {
 		return r, false, nil
 	}
-	r = table.Result{Snapshot: strconv.FormatInt(version, 10)}
+	r = table.Result{Snapshot: strconv.FormatInt(version, 10), Left: c.left}
 	if err != nil {
 		// The file may exist although the request has failed. commitInfo may hold any data of the writer ("Commit
 		// Provenance Information"), and its id shows whose commit the version is.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -63,11 +64,13 @@ func TestCommitsOfOtherWriters(t *testing.T) {
 		"append":           {[]string{addOf("d", one)}, [4]string{merged + " d", "a b c d new", "", ""}},
 		"append elsewhere": {[]string{addOf("d", two)}, [4]string{merged + " d", "a b c d new", "", "c d new"}},
 		"vector": {[]string{removeOf("a", one), addOf("a", one, vectorOf(1))},
-			[4]string{"", "a-1 b c new", "", ""}},
-		"bare remove":      {[]string{removeOf("b")}, [4]string{"", "a c new", "", ""}},
-		"remove elsewhere": {[]string{removeOf("c", two)}, [4]string{"", "a b new", "", "new"}},
+			[4]string{"a-1 merged1 merged2", "a-1 b c new", "", ""}},
+		"bare remove":      {[]string{removeOf("b")}, [4]string{"merged0 merged2", "a c new", "", ""}},
+		"remove elsewhere": {[]string{removeOf("c", two)}, [4]string{"merged0 merged1", "a b new", "", "new"}},
 		"compaction": {[]string{removeOf("a", one, rearranged), addOf("d", one, rearranged)},
-			[4]string{"", "b c d new", "new", "c new"}},
+			[4]string{"d merged1 merged2", "b c d new", "new", "c new"}},
+		"all partitions": {[]string{removeOf("a", one), removeOf("b", one), removeOf("c", two)},
+			[4]string{"", "new", "", ""}},
 		"same protocol": {[]string{plainProtocol}, [4]string{merged, "a b c new", "new", "c new"}},
 		"protocol":      {[]string{protocolWith("", "")}, [4]string{}},
 		"schema":        {[]string{metadataOf(`"k"`, "", column("key", "long"), column("k", "integer"))}, [4]string{}},
@@ -258,4 +261,21 @@ func TestANewColumnGetsAnUnusedID(t *testing.T) {
 	if got := f.actionsOf(1)[1].Metadata.Schema; !strings.Contains(got, old) {
 		t.Errorf("expected the unchanged column %s, got %s", old, got)
 	}
+}
+
+func TestAConflictCostsOnlyItsPartition(t *testing.T) {
+	f := newFixture(t, plainProtocol, metadataOf(`"k"`, "", column("id", "long"), column("k", "string")),
+		addOf("a1", inPartition(`"a"`)), addOf("a2", inPartition(`"a"`)), addOf("b1", inPartition(`"b"`)),
+		addOf("b2", inPartition(`"b"`)), addOf("c1", inPartition(`"c"`)), addOf("c2", inPartition(`"c"`)))
+	c := f.change(table.Compact)
+	f.commit(removeOf("a1"))
+	stored := &tries{before: func() { f.commit(removeOf("c2")) }}
+	for range 2 { // the second process finds the commit of the first
+		r, err := f.Commit(t.Context(), c, stored)
+		f.must(err)
+		if r.Files != 2 || !slices.Equal(r.Left, []string{`{"k":"a"}`, `{"k":"c"}`}) {
+			t.Errorf("expected that only the partition b is committed, got %+v", r)
+		}
+	}
+	f.expectFiles("", "a2", "merged1", "c1")
 }

@@ -2,8 +2,7 @@ package delta
 
 import (
 	"context"
-	"errors"
-	"io/fs"
+	"maps"
 	"reflect"
 	"slices"
 
@@ -32,16 +31,14 @@ func (c *committer) catchUp(ctx context.Context, listed []commitFile) (r table.R
 	if err := c.state.apply(ctx, listed, observe); err != nil {
 		return r, false, err
 	}
-	// Versions have no gaps ("Delta Log Entries"), so the first missing one ends the log, and no listing is needed.
-	for err == nil {
-		err = c.state.apply(ctx, []commitFile{{version: c.state.version + 1, size: unknown}}, observe)
+	if err := c.state.applyLater(ctx, observe); err != nil {
+		return r, false, err
 	}
+	c.caughtUp = c.t.now(ctx).Round(0) // the monotonic clock stops while a machine is suspended
 	// The change's own commit and its key precede a conflict: a job that is reported as failed is run again, and would add
 	// its rows twice. The number in a txn is just the last one written ("Transaction Identifiers"), so only this
 	// comparison keeps two jobs from continuing the same read list.
 	switch list, _, _ := c.state.list(); {
-	case !errors.Is(err, fs.ErrNotExist):
-		return r, false, err
 	case own != noVersion:
 		r, err = c.resultOf(ctx, own)
 		return r, true, err
@@ -49,11 +46,32 @@ func (c *committer) catchUp(ctx context.Context, listed []commitFile) (r table.R
 		return table.Result{HasKey: true}, true, nil
 	case conflict == nil && c.change.List != (layout.ListVersion{}) && list != c.change.ListBase:
 		conflict = c.t.conflict("another job has recorded version %d of its read list", list.Number)
+	case conflict == nil && len(c.changed) > 0:
+		conflict = c.leaveChanged(ctx)
 	}
 	return r, false, conflict
 }
 
-// check returns the conflict of the change with an action of another writer.
+// leaveChanged takes the partitions with changed files out of a compaction. It returns a conflict if none would remain.
+func (c *committer) leaveChanged(ctx context.Context) error {
+	var conflict error
+	partitions := map[string]bool{}
+	for _, r := range c.change.Removed {
+		if changed := c.changed[r.Location]; changed != nil {
+			conflict, partitions[r.Partition] = changed, true
+		}
+	}
+	left := slices.Sorted(maps.Keys(partitions))
+	rest, ok := c.change.Without(left)
+	if !ok {
+		return conflict
+	}
+	c.change, c.left = rest, append(c.left, left...)
+	return c.prepareFiles(ctx)
+}
+
+// check returns the conflict of the change with an action of another writer. One that concerns only a partition of a
+// compaction is recorded in c.changed instead.
 func (c *committer) check(version int64, a *action) error {
 	switch f := a.file(); {
 	case c.change.Base.New:
@@ -89,7 +107,9 @@ func (c *committer) check(version int64, a *action) error {
 		case c.change.Mode == table.Compact:
 			// The new files would bring back deleted rows, or repeat rows that another compaction has moved. So dataChange
 			// makes no difference here.
-			return c.t.conflict("version %d has removed or changed %s", version, f.Path)
+			location, err := locate(c.t.root, f.Path)
+			c.changed[location] = c.t.conflict("version %d has removed or changed %s", version, f.Path)
+			return err
 		case f.changesData():
 			// The job may have computed its rows from the old ones, and must not remove rows that it has not seen.
 			return c.t.conflict("version %d has added or deleted rows that the job replaces (%s)", version, f.Path)
@@ -168,7 +188,7 @@ func (c *committer) findReplaced(ctx context.Context) error {
 func (c *committer) checkCompaction() error {
 	read := make(map[table.Removed]bool, len(c.change.Removed))
 	for _, r := range c.change.Removed {
-		read[r] = true
+		read[table.Removed{Location: r.Location, Token: r.Token}] = true
 	}
 	lost := map[string]int64{} // rows by partition
 	uncounted := map[string]bool{}

@@ -159,7 +159,7 @@ func (d *definition) selectStats() {
 
 func metricsOf(kind table.Kind, length int) model.MetricsMode {
 	switch kind {
-	case table.Boolean, table.Binary:
+	case table.Binary: // Spark has no bounds for booleans either, but a filter of deltalake skips a file without them
 		return model.MetricsMode{Counts: true}
 	case table.String:
 		return model.MetricsMode{Counts: true, Bounds: true, Length: length}

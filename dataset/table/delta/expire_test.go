@@ -23,7 +23,7 @@ func (f *fixture) expectExpiry(days int, files string, want ...string) {
 	}
 	before := testTime.Add(-time.Duration(days) * 24 * time.Hour)
 	for i, dryRun := range []bool{true, false, false} {
-		r, err := f.Expire(f.t.Context(), before, dryRun)
+		r, err := f.Expire(f.t.Context(), table.ExpireOptions{Before: before, DryRun: dryRun})
 		f.must(err)
 		if n := int64(len(want)); (i < 2 && (r.Files != n || r.Bytes != 3*n)) || (i == 2 && r.Files != 0) {
 			f.t.Fatalf("run %d: expected %d files once, got %+v", i, n, r)
@@ -61,8 +61,8 @@ func TestExpiryFindsRemovesThatACheckpointLacks(t *testing.T) {
 	f.expectExpiry(0, "old live", "old")
 
 	f.commit(protocolWith("", `"future"`))
-	_, err := f.Expire(t.Context(), testTime, false)
+	_, err := f.Expire(t.Context(), table.ExpireOptions{Before: testTime})
 	expectRefusal(t, err, "future")
-	_, err = newFixture(t).Expire(t.Context(), testTime, false)
+	_, err = newFixture(t).Expire(t.Context(), table.ExpireOptions{Before: testTime})
 	expectRefusal(t, err, table.ErrNoTable.Error())
 }

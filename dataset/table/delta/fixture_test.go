@@ -119,7 +119,8 @@ func (f *fixture) change(mode table.Mode, values ...table.Value) *table.Change {
 		return c
 	}
 	for _, file := range s.Files {
-		c.Removed = append(c.Removed, table.Removed{Location: file.Location, Token: file.Token})
+		c.Removed = append(c.Removed,
+			table.Removed{Location: file.Location, Token: file.Token, Partition: file.Partition.Key})
 		i := slices.IndexFunc(c.Added, func(n table.NewFile) bool { return n.Partition.Key == file.Partition.Key })
 		if i < 0 {
 			i = len(c.Added)

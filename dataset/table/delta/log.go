@@ -3,17 +3,12 @@ package delta
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"regexp"
-	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/table"
@@ -42,119 +37,6 @@ func versionName(version int64, ending string) string {
 }
 
 func (t *Table) inLog(name string) string { return join(t.root, logDir, name) }
-
-// commitFile is a commit in the log, or its checksum file.
-type commitFile struct {
-	version  int64
-	size     int64 // -1 if it is not known
-	etag     string
-	modified time.Time
-}
-
-// checkpoint is a complete checkpoint.
-type checkpoint struct {
-	version  int64
-	parts    []logFile
-	modified time.Time
-}
-
-// listing has the commits, the checkpoints and the checksum files of a log, ordered by version.
-type listing struct {
-	commits     []commitFile
-	checkpoints []checkpoint
-	checksums   []commitFile
-}
-
-var (
-	singleCheckpoint = regexp.MustCompile(`^\.checkpoint\.(parquet|[0-9a-fA-F-]{36}\.(json|parquet))$`)
-	checkpointPart   = regexp.MustCompile(`^\.checkpoint\.(\d{10})\.(\d{10})\.parquet$`)
-)
-
-// list lists the log. It does not use _last_checkpoint, which can be outdated or name an incomplete checkpoint.
-func (t *Table) list(ctx context.Context) (*listing, error) {
-	entries, err := t.store.List(ctx, join(t.root, logDir), "0")
-	if err != nil {
-		return nil, t.unreadable(join(t.root, logDir), err)
-	}
-	l := &listing{}
-	parts := map[string][]logFile{} // by version and number of parts
-	for _, e := range entries {
-		if len(e.Name) <= versionDigits {
-			continue
-		}
-		version, err := strconv.ParseInt(e.Name[:versionDigits], 10, 64)
-		file := logFile{t.inLog(e.Name), e.Size, e.ETag}
-		switch ending := e.Name[versionDigits:]; {
-		case err != nil:
-		case ending == commitEnding:
-			l.commits = append(l.commits, commitFile{version, e.Size, e.ETag, e.Modified})
-		case ending == checksumEnding:
-			l.checksums = append(l.checksums, commitFile{version, e.Size, e.ETag, e.Modified})
-		case e.Size == 0: // a checkpoint whose writer has just begun, or has failed
-		case singleCheckpoint.MatchString(ending):
-			l.checkpoints = append(l.checkpoints, checkpoint{version, []logFile{file}, e.Modified})
-		case checkpointPart.MatchString(ending):
-			numbers := checkpointPart.FindStringSubmatch(ending)
-			set := e.Name[:versionDigits] + numbers[2]
-			if numbers[1] == fmt.Sprintf("%010d", len(parts[set])+1) {
-				parts[set] = append(parts[set], file)
-				if numbers[1] == numbers[2] {
-					l.checkpoints = append(l.checkpoints, checkpoint{version, parts[set], e.Modified})
-				}
-			}
-		}
-	}
-	return l, nil
-}
-
-// noVersion is the version of a table that does not exist.
-const noVersion = -1
-
-// newest returns the newest version, or noVersion.
-func (l *listing) newest() int64 {
-	newest := int64(noVersion)
-	if n := len(l.commits); n > 0 {
-		newest = l.commits[n-1].version
-	}
-	if n := len(l.checkpoints); n > 0 {
-		newest = max(newest, l.checkpoints[n-1].version)
-	}
-	return newest
-}
-
-// after returns the commits after a version, up to the last one.
-func (l *listing) after(version, last int64) []commitFile {
-	position := func(version int64) int {
-		i, _ := slices.BinarySearchFunc(l.commits, version, func(c commitFile, version int64) int {
-			return cmp.Compare(c.version, version)
-		})
-		return i
-	}
-	return slices.Clip(l.commits[position(min(version, last)+1):position(last+1)])
-}
-
-// consecutive is after for a caller that needs all commits. missing is the first version without one, or noVersion.
-func (l *listing) consecutive(version, last int64) (commits []commitFile, missing int64) {
-	commits = l.after(version, last)
-	for i := range last - version {
-		if i == int64(len(commits)) || commits[i].version != version+1+i {
-			return nil, version + 1 + i
-		}
-	}
-	return commits, noVersion
-}
-
-// segment returns the files that make up a version. The checkpoint has no parts if the commits begin with version 0.
-func (l *listing) segment(version int64) (base checkpoint, commits []commitFile, missing int64) {
-	base.version = noVersion
-	for _, c := range l.checkpoints {
-		if c.version <= version {
-			base = c
-		}
-	}
-	commits, missing = l.consecutive(base.version, version)
-	return base, commits, missing
-}
 
 // readCommits calls visit for each action of the commits, in their order. Small commits are read ahead, because in a
 // bucket each takes a round trip.

@@ -23,6 +23,21 @@ func (t jsonText) member(name string) jsonText {
 	return ""
 }
 
+// members returns all values of an object by their names.
+func (t jsonText) members() map[string]jsonText {
+	all := map[string]jsonText{}
+	rest, isObject := strings.CutPrefix(strings.TrimSpace(string(t)), "{")
+	for isObject && rest != "" {
+		var key, value jsonText
+		key, rest = cutValue(rest)
+		value, rest = cutValue(rest)
+		if name, ok := key.text(); ok {
+			all[name] = value
+		}
+	}
+	return all
+}
+
 // cutValue returns the first key or value of a text, and what follows its delimiter.
 func cutValue(text string) (value jsonText, rest string) {
 	depth, quoted := 0, false

@@ -52,7 +52,11 @@ func (s *state) checkKey(ctx context.Context, l *listing, key string) error {
 	if since == noVersion {
 		return nil
 	}
-	restore, err := s.t.restoredBefore(ctx, l.after(since, s.version))
+	l, err := s.t.reaching(ctx, l, since)
+	if err != nil {
+		return err
+	}
+	restore, err := s.undoneBy(ctx, since, l.after(since, s.version))
 	if err != nil || restore == noVersion {
 		return err
 	}
@@ -117,58 +121,19 @@ func (s *state) readList(ctx context.Context, l *listing, to *table.Snapshot) er
 		return nil
 	}
 	to.List = list
+	l, err := s.t.reaching(ctx, l, commit)
+	if err != nil {
+		return err
+	}
 	commits := l.after(commit, s.version)
 	if int64(len(commits)) != s.version-commit {
 		to.ListNote = fmt.Sprintf("the log no longer has all commits after version %d, which recorded the read list; a "+
-			"RESTORE among the removed ones is not detected", commit)
+			"RESTORE among those that another program has removed is not detected", commit)
 	}
-	restore, err := s.t.restoredBefore(ctx, commits)
+	restore, err := s.undoneBy(ctx, commit, commits)
 	if err == nil && restore != noVersion {
 		to.ListErr = s.t.refuse("version %d has restored a version before %d, so the table lacks rows of files that its "+
 			"read list contains; restore version %d or a later one, or %s", restore, commit, commit, advice)
 	}
 	return err
-}
-
-// restoredBefore returns the commit that has restored a version before the one that the commits follow, the first
-// version. It returns noVersion if there is none, or if a later RESTORE has undone it.
-//
-// A RESTORE by time does not record the version. Its result is therefore compared with the sets of files that the
-// versions from the first on had.
-func (t *Table) restoredBefore(ctx context.Context, commits []commitFile) (int64, error) {
-	var files fileKey // XOR of the keys of the files that were added or removed since the first version
-	live := map[fileKey]bool{}
-	good := map[fileKey]bool{files: true} // the sets of the versions that have the rows of the first
-	bad := int64(noVersion)
-	var restores bool
-	current := int64(noVersion)
-	endCommit := func() {
-		switch {
-		case restores && good[files]:
-			bad = noVersion
-		case restores:
-			bad = current
-		case bad == noVersion:
-			good[files] = true
-		}
-	}
-	err := t.readCommits(ctx, commits, func(c commitFile, a *action) error {
-		if c.version != current {
-			endCommit()
-			current, restores = c.version, false
-		}
-		if a.CommitInfo != nil {
-			restores = a.info().Operation == restoreOperation
-		}
-		if f := a.file(); f != nil {
-			key, added := f.key(), a.Add != nil
-			if was, known := live[key]; !known || was != added {
-				files = fileKey{Hi: files.Hi ^ key.Hi, Lo: files.Lo ^ key.Lo}
-			}
-			live[key] = added
-		}
-		return nil
-	})
-	endCommit()
-	return bad, err
 }

@@ -13,6 +13,10 @@ import (
 const (
 	checkpointIntervalProperty = "delta.checkpointInterval"
 	checkpointPolicyProperty   = "delta.checkpointPolicy"
+	cleanupProperty            = "delta.enableExpiredLogCleanup"
+	jsonStatsProperty          = "delta.checkpoint.writeStatsAsJson"
+	logRetentionProperty       = "delta.logRetentionDuration"
+	structStatsProperty        = "delta.checkpoint.writeStatsAsStruct"
 	codecProperty              = "delta.parquet.compression.codec"
 	mappingProperty            = "delta.columnMapping.mode"
 	maxIDProperty              = "delta.columnMapping.maxColumnId"
@@ -32,6 +36,7 @@ const (
 // The defaults of the reference implementation.
 const (
 	defaultCheckpointInterval = 10
+	defaultLogRetention       = 30 * 24 * time.Hour
 	defaultPrefixLength       = 32
 	defaultRetention          = 7 * 24 * time.Hour
 	defaultStatsCount         = 32
@@ -77,13 +82,18 @@ var intervalUnits = map[string]time.Duration{"nanosecond": time.Nanosecond, "mic
 	"millisecond": time.Millisecond, "second": time.Second, "minute": time.Minute, "hour": time.Hour,
 	"day": 24 * time.Hour, "week": 7 * 24 * time.Hour}
 
-// retention returns how long removed files must stay. The property is like "interval 1 week 2 days".
+// retention returns how long removed files must stay.
 func (t texts) retention() (time.Duration, error) {
-	text := t.get(retentionProperty)
+	return t.interval(retentionProperty, defaultRetention)
+}
+
+// interval returns a property that is like "interval 1 week 2 days", or otherwise if it is missing.
+func (t texts) interval(key string, otherwise time.Duration) (time.Duration, error) {
+	text := t.get(key)
 	if text == "" {
-		return defaultRetention, nil
+		return otherwise, nil
 	}
-	invalid := fmt.Errorf("its property %s is %q, which is not like \"interval 7 days\"", retentionProperty, text)
+	invalid := fmt.Errorf("its property %s is %q, which is not like \"interval 7 days\"", key, text)
 	words := strings.Fields(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(text)), "interval"))
 	if len(words) == 0 || len(words)%2 != 0 {
 		return 0, invalid

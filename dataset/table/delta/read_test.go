@@ -20,6 +20,7 @@ func TestAFileIsItsPathAndItsVector(t *testing.T) {
 	f.commit(removeOf("a", vectorOf(1)), addOf("a", vectorOf(2)), `{"future":{"x":1}}`, `{"commitInfo":{"txnId":7}}`)
 	f.commit(removeOf("a"), removeOf("b"))
 	f.expectFiles("", "a-2", "k=a%2Fb/c+d e")
+	f.write("b", "") // without it the version counts as expired
 	f.expectFiles("1", "a-1", "b", "k=a%2Fb/c+d e")
 	f.commit(addOf("b"), removeOf("k=a%252Fb/c%2Bd%20e")) // Spark keeps a file whose remove has another spelling
 	f.expectFiles("", "a-2", "b", "k=a%2Fb/c+d e")
@@ -47,8 +48,8 @@ func TestOnlySelectedFilesAreKept(t *testing.T) {
 	from := func(id string) string { return `"stats":` + quoted(`{"minValues":{"id":`+id+`}}`) }
 	f := newFixture(t, plainProtocol, plainMetadata(""), addOf("a", from("1"), vectorOf(1)),
 		addOf("b", from("2"), vectorOf(2)))
-	s := f.read(table.ReadOptions{StatsOf: []string{"id"}, Select: func(*table.Snapshot) (func(*table.File) bool, error) {
-		return func(file *table.File) bool { return integerOf(file.Stats[0].Lower) == 2 }, nil
+	s := f.read(table.ReadOptions{StatsOf: []string{"id"}, Select: func(*table.Snapshot) (table.Selection, error) {
+		return table.Selection{Needs: func(file *table.File) bool { return integerOf(file.Stats[0].Lower) == 2 }}, nil
 	}})
 	if len(s.Files) != 1 || len(s.Deletes) != 1 || s.Deletes[s.Files[0].Deletes[0]].Rows != 2 {
 		t.Errorf("expected the file b with its vector, got %+v and %+v", s.Files, s.Deletes)

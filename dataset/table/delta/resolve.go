@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"maps"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 )
@@ -73,17 +76,39 @@ func (c *committer) resultOf(ctx context.Context, version int64) (table.Result, 
 		return table.Result{}, err
 	}
 	r := table.Result{Snapshot: strconv.FormatInt(version, 10)}
+	named := map[string]bool{}
 	err := c.t.readJSON(ctx, c.t.inLog(versionName(version, commitEnding)), func(a *action) error {
 		count(&r, a)
+		if f := a.file(); f != nil {
+			location, err := locate(c.t.root, f.Path)
+			named[path.Base(location)] = true
+			return err
+		}
 		return nil
 	})
 	if err != nil {
 		return r, uncertain(err)
 	}
+	r.Left = partitionsLeft(c.whole, named)
 	if err := c.removeTemporary(ctx); err != nil {
 		r.Notes = append(r.Notes, "a temporary file in the log was not removed: "+err.Error())
 	}
 	return r, nil
+}
+
+// partitionsLeft returns the keys of the partitions of a compaction whose new files its commit lacks. named has the
+// last names of the files in the commit, because another process may have the table at another path.
+func partitionsLeft(c *table.Change, named map[string]bool) []string {
+	if c.Mode != table.Compact {
+		return nil
+	}
+	left := lists.Set(lists.Of(c.Added, func(f table.NewFile) string { return f.Partition.Key }))
+	for _, f := range c.Added {
+		if named[path.Base(f.Location)] {
+			delete(left, f.Partition.Key)
+		}
+	}
+	return slices.Sorted(maps.Keys(left))
 }
 
 // endedPrefix precedes the id of a change in the commit that takes the version of its last try.
@@ -112,15 +137,7 @@ func (c *committer) take(ctx context.Context, l *listing) error {
 		if err != nil {
 			return err
 		}
-		d, err := s.definition()
-		if err != nil {
-			return err
-		}
-		if err := d.protocol.checkWriting(clustering); err != nil {
-			return c.t.refuse("%w", err)
-		}
-		info, err := s.infoAction(ctx, d, commitInfo{Timestamp: c.t.options.Now().UnixMilli(), Operation: "Empty Commit",
-			Parameters: map[string]string{}, BlindAppend: true, TxnID: endedPrefix + c.change.ID})
+		info, err := s.emptyCommit(ctx, endedPrefix+c.change.ID)
 		if err != nil {
 			return err
 		}
@@ -131,6 +148,19 @@ func (c *committer) take(ctx context.Context, l *listing) error {
 		return err
 	}
 	return c.t.store.Create(ctx, c.t.inLog(versionName(l.newest()+1, commitEnding)), content)
+}
+
+// emptyCommit returns the provenance of a next version that changes no file.
+func (s *state) emptyCommit(ctx context.Context, id string) (action, error) {
+	d, err := s.definition()
+	if err != nil {
+		return action{}, err
+	}
+	if err := d.protocol.checkWriting(clustering); err != nil {
+		return action{}, s.t.refuse("%w", err)
+	}
+	return s.infoAction(ctx, d, commitInfo{Timestamp: s.t.now(ctx).UnixMilli(), Operation: "Empty Commit",
+		Parameters: map[string]string{}, BlindAppend: true, TxnID: id})
 }
 
 // resolveByFiles resolves a change whose try is for a version that the log does not have, although it is not the next

@@ -41,7 +41,7 @@ func (t *Table) listCurrent(ctx context.Context) (*listing, error) {
 	// The listing of a directory can omit a file that is created meanwhile, and contain a later one. A gap therefore
 	// counts only if the next listing has it too.
 	for earlier := int64(noVersion); ; {
-		l, err := t.list(ctx)
+		l, err := t.listRecent(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -160,6 +160,20 @@ func (s *state) apply(ctx context.Context, commits []commitFile, observe func(co
 	}
 	byText := func(a, b error) int { return strings.Compare(a.Error(), b.Error()) }
 	return slices.MinFunc(slices.Collect(maps.Values(s.flaws)), byText) // the same one in every run
+}
+
+// applyLater is apply for all commits after the version. Versions have no gaps (PROTOCOL.md, "Delta Log Entries"), so
+// the first missing one ends the log, and no listing is needed.
+func (s *state) applyLater(ctx context.Context, observe func(commitFile, *action)) error {
+	for {
+		err := s.apply(ctx, []commitFile{{version: s.version + 1, size: unknown}}, observe)
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+	}
 }
 
 // eachFile calls visit for the add of each live file and for each tombstone, the oldest first. written is the time of

@@ -1,6 +1,7 @@
 package delta
 
 import (
+	"cmp"
 	"encoding/json"
 	"math"
 	"strconv"
@@ -180,6 +181,8 @@ func writeBound(t table.Type, v table.Value, upper bool) any {
 		return nil
 	}
 	switch t.Kind {
+	case table.Boolean:
+		return v[0] != 0
 	case table.String:
 		if !utf8.Valid(v) {
 			return nil
@@ -192,11 +195,13 @@ func writeBound(t table.Type, v table.Value, upper bool) any {
 	case table.Date:
 		return dateStatistic(integerOf(v))
 	case table.Timestamp, table.TimestampTZ:
-		micros := integerOf(v)
-		if upper && micros < math.MaxInt64-999 {
-			micros += 999 // not every reader allows for a maximum that is cut to milliseconds
+		micros, utc := integerOf(v), t.Kind == table.TimestampTZ
+		if !upper || micros >= math.MaxInt64-999 {
+			return timeStatistic(micros, utc, 3)
 		}
-		return timeStatistic(micros, t.Kind == table.TimestampTZ)
+		// Not every reader allows for a maximum that is cut to milliseconds. The last one of the year 9999, which marks
+		// the current rows of a history, cannot be rounded up.
+		return cmp.Or(timeStatistic(micros+999, utc, 3), timeStatistic(micros, utc, 6))
 	}
 	return integerOf(v)
 }
@@ -217,13 +222,13 @@ func dateStatistic(days int64) any {
 	return string(civil.AppendDate(nil, days))
 }
 
-// timeStatistic is dateStatistic for a timestamp, which it cuts to milliseconds.
-func timeStatistic(micros int64, utc bool) any {
+// timeStatistic is dateStatistic for a timestamp, whose fraction it cuts to some digits.
+func timeStatistic(micros int64, utc bool, digits int) any {
 	switch {
 	case dateStatistic(civil.FloorDiv(micros, microsPerDay)) == nil:
 		return nil
 	case utc:
-		return clockText(micros, 'T', 3) + "Z"
+		return clockText(micros, 'T', digits) + "Z"
 	}
-	return clockText(micros, 'T', 3)
+	return clockText(micros, 'T', digits)
 }

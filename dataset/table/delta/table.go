@@ -3,6 +3,7 @@ package delta
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/settings"
+	"github.com/sluice-engine/sluice/internal/clock"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -36,6 +38,9 @@ type Table struct {
 	kept    keptFiles
 	// lastRead is the version that Read has returned last, so that Define does not read it again.
 	lastRead versionRead
+	// hint is the version at which listRecent begins, once hasHint is set.
+	hint    int64
+	hasHint bool
 }
 
 // versionRead has the definition of a version of the table with an id.
@@ -53,6 +58,8 @@ func Open(dir string, store *table.Store, o Options) *Table {
 	}
 	return &Table{root: join(dir), store: store, options: o}
 }
+
+func (t *Table) now(ctx context.Context) time.Time { return clock.Or(ctx, t.options.Now) }
 
 func (t *Table) refuse(format string, a ...any) error {
 	return model.Failf(model.ReasonUser, "the Delta table %s is refused: "+format, append([]any{t.root}, a...)...)
@@ -114,17 +121,41 @@ func (t *Table) readOnce(ctx context.Context, o table.ReadOptions) (*table.Snaps
 			return nil, err
 		}
 	}
-	if o.Mode != table.Compact {
+	switch {
+	case o.Mode == table.Compact:
+		snapshot.LogNote = s.logNote(ctx)
+	case !o.NoList:
 		if err := s.readList(ctx, l, snapshot); err != nil {
 			return nil, err
 		}
 	}
-	if !o.NoFiles {
-		if err := s.readFiles(ctx, d, o, snapshot); err != nil {
+	if o.History {
+		if snapshot.Versions, err = t.versions(ctx, l); err != nil {
 			return nil, err
 		}
 	}
+	if o.NoFiles {
+		return snapshot, nil
+	}
+	if err := s.readFiles(ctx, d, o, snapshot); err != nil {
+		return nil, err
+	}
+	if err := t.checkNotExpired(ctx, l, s.version, o.AsOf, snapshot); err != nil {
+		return nil, err
+	}
 	return snapshot, nil
+}
+
+// Stamp implements table.Table. Only the commits show whether an expiry has work, so the stamp contains its time.
+func (t *Table) Stamp(ctx context.Context, before time.Time) (string, error) {
+	l, err := t.listCurrent(ctx)
+	if err != nil {
+		return "", err
+	}
+	if l.newest() == noVersion {
+		return "", t.absent()
+	}
+	return fmt.Sprint(l.newest(), l.after(l.newest()-1, l.newest()), before.UnixNano()), nil
 }
 
 // snapshot returns a snapshot without files.
@@ -153,9 +184,11 @@ func (s *state) readFiles(ctx context.Context, d *definition, o table.ReadOption
 	}
 	var needs func(*table.File) bool
 	if o.Select != nil {
-		if needs, err = o.Select(to); err != nil {
+		selection, err := o.Select(to)
+		if err != nil {
 			return err
 		}
+		needs = selection.Needs
 	}
 	partitions := d.partitionReader(s.t.options.Zone)
 	var all, selected []localFile
@@ -205,7 +238,7 @@ func (s *state) readFiles(ctx context.Context, d *definition, o table.ReadOption
 }
 
 func (t *Table) dataFile(a *add, partitions *partitionReader) (f table.File, err error) {
-	f = table.File{Token: a.Vector.id(), Format: "parquet", Bytes: *a.Size, Rows: rowsOf(a),
+	f = table.File{Token: a.Vector.id(), Format: "parquet", Bytes: *a.Size, Rows: rowsOf(a), AddedMs: a.Modified,
 		Sequence: orZero(a.CommitVersion), FirstRowID: unknown, AmbiguousPath: hasEscapedTilde(a.Path)}
 	if a.BaseRowID != nil {
 		f.FirstRowID = *a.BaseRowID

@@ -14,6 +14,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -27,36 +28,33 @@ func (c *committer) build(ctx context.Context, m *metadata) (*try, error) {
 	if err != nil {
 		return nil, c.refuse("%w", err)
 	}
-	added, err := c.addedEntries(specs)
-	if err != nil {
-		return nil, err
-	}
 	kept, err := c.manifestsOf(ctx, m.main)
 	if err != nil {
 		return nil, err
 	}
 	var removed []*entry
 	if c.change.Mode != table.Append {
-		f, err := c.filesIn(ctx, specs, kept)
-		if err != nil {
+		if kept, removed, err = c.remove(ctx, m, specs, kept); err != nil {
 			return nil, err
 		}
-		if removed, err = c.replaced(ctx, m, specs, f, added); err != nil {
-			return nil, err
-		}
-		removed = append(removed, f.deadDeletes(c.remaining(f, removed, added))...)
-		if c.change.Mode == table.Compact && len(removed)+len(added) == 0 {
-			return nil, nil
-		}
-		if kept, err = c.without(ctx, m, specs, f, removed); err != nil {
-			return nil, err
-		}
+	}
+	added, err := c.addedEntries(specs)
+	if err != nil {
+		return nil, err
 	}
 	manifests, err := c.writeAdded(ctx, m, specs, added)
 	if err != nil {
 		return nil, err
 	}
-	y := &try{Snapshot: c.newSnapshot(m, added, removed)}
+	// A manifest with only removed files is informational, and only for the snapshot that has removed them.
+	kept = slices.DeleteFunc(kept, func(f ice.ManifestFile) bool {
+		return f.SnapshotID() != c.snapshotID && !f.HasAddedFiles() && !f.HasExistingFiles()
+	})
+	manifests, merged, err := c.withMerges(ctx, m, specs, append(manifests, kept...))
+	if err != nil || (c.change.Mode == table.Compact && len(removed)+len(added) == 0 && !merged) {
+		return nil, err
+	}
+	y := &try{Snapshot: c.newSnapshot(ctx, m, added, removed), Left: c.left}
 	for _, e := range removed {
 		if e.isData() {
 			y.Files++
@@ -64,15 +62,39 @@ func (c *committer) build(ctx context.Context, m *metadata) (*try, error) {
 			y.DeleteFiles++
 		}
 	}
-	// A manifest with only removed files is informational, and only for the snapshot that has removed them.
-	kept = slices.DeleteFunc(kept, func(f ice.ManifestFile) bool {
-		return f.SnapshotID() != c.snapshotID && !f.HasAddedFiles() && !f.HasExistingFiles()
-	})
-	if err := c.writeList(ctx, m, &y.Snapshot, append(manifests, kept...)); err != nil {
+	if err := c.writeList(ctx, m, &y.Snapshot, manifests); err != nil {
 		return nil, err
 	}
 	y.Request, err = c.request(m, &y.Snapshot)
 	return y, err
+}
+
+// remove returns the manifests of main without the data files that the change replaces, and without the deletes that
+// then apply to nothing. It also returns the entries of both. A compaction loses its conflicting partitions here.
+func (c *committer) remove(ctx context.Context, m *metadata, specs map[int]*spec,
+	manifests []ice.ManifestFile) (kept []ice.ManifestFile, removed []*entry, err error) {
+	added, err := c.addedEntries(specs)
+	if err != nil {
+		return nil, nil, err
+	}
+	concerned, others := c.concerned(manifests, specs, added)
+	f, err := c.filesIn(ctx, specs, concerned)
+	if err != nil {
+		return nil, nil, err
+	}
+	if removed, err = c.replaced(ctx, m, specs, f, added); err != nil {
+		return nil, nil, err
+	}
+	left := lists.Set(c.left)
+	added = slices.DeleteFunc(added, func(e *entry) bool { return left[e.partition] })
+	dead := f.deadDeletes(c.remaining(f, removed, added))
+	if len(others) > 0 { // the data files of other partitions are not known
+		own := lists.Set(lists.Of(added, func(e *entry) string { return e.partition }))
+		dead = slices.DeleteFunc(dead, func(e *entry) bool { return !own[e.partition] })
+	}
+	removed = append(removed, dead...)
+	kept, err = c.without(ctx, m, specs, f, removed)
+	return append(kept, others...), removed, err
 }
 
 // addedEntries returns the entries of the new files. Those of a compaction get the sequence number of the snapshot that
@@ -85,7 +107,7 @@ func (c *committer) addedEntries(specs map[int]*spec) ([]*entry, error) {
 		return nil, err
 	}
 	var added []*entry
-	for _, f := range c.change.Added {
+	for _, f := range c.rest.Added {
 		s := specs[f.Partition.Spec]
 		if s == nil {
 			return nil, c.conflict("the partition spec %d was removed", f.Partition.Spec)
@@ -141,6 +163,10 @@ type group struct {
 	content ice.ManifestContent
 }
 
+func groupOf(m ice.ManifestFile) group {
+	return group{spec: int(m.PartitionSpecID()), content: m.ManifestContent()}
+}
+
 // without returns the manifests of a snapshot after the removal of some entries. The manifests that have one of them
 // are merged. The entries stay, with the status DELETED: other writers find their conflicts by them. The
 // other entries become EXISTING, and state the numbers that they had inherited, or they would get those of this commit
@@ -156,7 +182,7 @@ func (c *committer) without(ctx context.Context, m *metadata, specs map[int]*spe
 			manifests = append(manifests, manifest)
 			continue
 		}
-		g := group{spec: int(manifest.PartitionSpecID()), content: manifest.ManifestContent()}
+		g := groupOf(manifest)
 		if changed[g] == nil {
 			groups = append(groups, g)
 		}
@@ -172,12 +198,17 @@ func (c *committer) without(ctx context.Context, m *metadata, specs map[int]*spe
 		}
 		digest := fmt.Sprint(xxh3.Hash128(contents))
 		merged, err := c.writeOnce(ctx, m, specs[g.spec], g.content, digest, func(add addFunc) error {
+			// A manifest is read again only for the statistics of files that stay.
+			var again []ice.ManifestFile
 			for _, i := range changed[g] {
-				if err := c.copyEntries(ctx, specs, f.manifests[i], f.entries[i], isGone, add); err != nil {
+				if slices.ContainsFunc(f.entries[i], func(e *entry) bool { return e.live() && !isGone(e) }) {
+					again = append(again, f.manifests[i])
+				}
+				if err := addRemoved(f.entries[i], isGone, add); err != nil {
 					return err
 				}
 			}
-			return nil
+			return c.copyLive(ctx, specs, again, gone, add)
 		})
 		if err != nil {
 			return nil, err
@@ -187,23 +218,23 @@ func (c *committer) without(ctx context.Context, m *metadata, specs map[int]*spe
 	return manifests, nil
 }
 
-// copyEntries adds the live entries of a manifest. It reads the manifest again only for the statistics of files that
-// stay.
-func (c *committer) copyEntries(ctx context.Context, specs map[int]*spec, manifest ice.ManifestFile, entries []*entry,
-	isGone func(*entry) bool, add addFunc) error {
-	someStay := false
+func addRemoved(entries []*entry, isGone func(*entry) bool, add addFunc) error {
 	for _, e := range entries {
 		if !isGone(e) {
-			someStay = someStay || e.live()
-		} else if err := add(ice.EntryStatusDELETED, e, details{}); err != nil {
+			continue
+		}
+		if err := add(ice.EntryStatusDELETED, e, details{}); err != nil {
 			return err
 		}
 	}
-	if !someStay {
-		return nil
-	}
-	return c.scan(ctx, specs, manifest, func(e *entry, d func() details) error {
-		if !e.live() || isGone(e) {
+	return nil
+}
+
+// copyLive adds the live entries of some manifests, except for those with some identities.
+func (c *committer) copyLive(ctx context.Context, specs map[int]*spec, manifests []ice.ManifestFile,
+	except map[string]bool, add addFunc) error {
+	return c.scanInOrder(ctx, specs, manifests, func(e *entry, d func() details) error {
+		if !e.live() || except[e.identity()] {
 			return nil
 		}
 		return add(ice.EntryStatusEXISTING, e, d())
@@ -218,9 +249,10 @@ func (c *committer) writeAdded(ctx context.Context, m *metadata, specs map[int]*
 		bySpec[e.spec] = append(bySpec[e.spec], i)
 	}
 	for _, id := range slices.Sorted(maps.Keys(bySpec)) {
-		written, err := c.writeOnce(ctx, m, specs[id], ice.ManifestContentData, "added", func(add addFunc) error {
+		contents := fmt.Sprint("added ", len(bySpec[id])) // a later try can only have fewer partitions
+		written, err := c.writeOnce(ctx, m, specs[id], ice.ManifestContentData, contents, func(add addFunc) error {
 			for _, i := range bySpec[id] {
-				if err := add(ice.EntryStatusADDED, added[i], detailsOfNew(&c.change.Added[i], c.state.OrderID)); err != nil {
+				if err := add(ice.EntryStatusADDED, added[i], detailsOfNew(&c.rest.Added[i], c.state.OrderID)); err != nil {
 					return err
 				}
 			}
@@ -276,10 +308,10 @@ func (c *committer) writeOnce(ctx context.Context, m *metadata, s *spec, content
 
 // newSnapshot returns a snapshot without its manifest list. Its sequence number follows the last one of the table, not
 // that of main, because other branches take numbers, too (specification, "Sequence Numbers").
-func (c *committer) newSnapshot(m *metadata, added, removed []*entry) snapshot {
+func (c *committer) newSnapshot(ctx context.Context, m *metadata, added, removed []*entry) snapshot {
 	s := snapshot{
 		SnapshotID: c.snapshotID, SchemaID: &m.Schemas[0].ID, Summary: summarize(c.change, m.main, added, removed),
-		TimestampMs: max(c.now().UnixMilli(), m.LastUpdated), // catalogs refuse a time that runs backwards
+		TimestampMs: max(c.time(ctx).UnixMilli(), m.LastUpdated), // catalogs refuse a time that runs backwards
 	}
 	if c.state.Merged != nil {
 		s.SchemaID = &c.state.Merged.ID

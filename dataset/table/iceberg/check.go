@@ -2,6 +2,7 @@ package iceberg
 
 import (
 	"context"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/internal/civil"
+	"github.com/sluice-engine/sluice/internal/lists"
 )
 
 // base returns the metadata to which a try applies the change, if the change still fits it. current may be nil.
@@ -102,7 +104,7 @@ func (c *committer) replaced(ctx context.Context, m *metadata, specs map[int]*sp
 	return slices.DeleteFunc(slices.Clone(f.data), func(e *entry) bool { return !scope.contains(e) }), nil
 }
 
-// compacted requires that each file of a compaction is still live, and has the rows that were read from it.
+// compacted leaves each partition of a compaction unless its files are still live, and have the rows that were read.
 // Otherwise the new files would bring back rows that another writer has removed or rewritten. A position delete names
 // its data file (specification, "Position Delete Files"), so one that has arrived since would not apply to the new
 // files.
@@ -111,17 +113,32 @@ func (c *committer) compacted(f *files) (removed []*entry, err error) {
 	for _, e := range f.data {
 		live[e.location] = e
 	}
-	for _, r := range c.change.Removed {
+	var conflict error
+	changed := map[string]bool{}
+	for _, r := range c.rest.Removed {
 		switch e := live[r.Location]; {
 		case e == nil:
-			return nil, c.conflict("%s was removed", r.Location)
+			conflict, changed[r.Partition] = c.conflict("%s was removed", r.Location), true
 		case f.token(e, c.state.Sequence) != r.Token:
-			return nil, c.conflict("the deletes of %s have changed", r.Location)
-		default:
-			removed = append(removed, e)
+			conflict, changed[r.Partition] = c.conflict("the deletes of %s have changed", r.Location), true
 		}
 	}
-	return removed, nil
+	if !c.leave(slices.Sorted(maps.Keys(changed))) {
+		return nil, conflict
+	}
+	return lists.Of(c.rest.Removed, func(r table.Removed) *entry { return live[r.Location] }), nil
+}
+
+// leave takes the partitions with some keys out of a compaction. It returns false if no other one would remain.
+//
+// Invariant: a partition that a try has left is left by all later ones, also in other processes. So the new files of
+// that partition may be removed on the word of any try.
+func (c *committer) leave(partitions []string) bool {
+	rest, ok := c.rest.Without(partitions)
+	if ok {
+		c.rest, c.left = rest, slices.Concat(c.left, partitions)
+	}
+	return ok
 }
 
 // checkRowsUnchanged requires that no commit since the base has added or deleted rows in the scope. The job has not

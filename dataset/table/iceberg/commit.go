@@ -28,13 +28,14 @@ import (
 type try struct {
 	Snapshot snapshot           `json:"snapshot"`
 	Request  restcatalog.Commit `json:"request"`
-	// Files and DeleteFiles are those of table.Result.
-	Files       int64 `json:"files,omitempty"`
-	DeleteFiles int64 `json:"delete_files,omitempty"`
+	// Files, DeleteFiles and Left are those of table.Result.
+	Files       int64    `json:"files,omitempty"`
+	DeleteFiles int64    `json:"delete_files,omitempty"`
+	Left        []string `json:"left,omitempty"`
 }
 
 func (y *try) result() table.Result {
-	return table.Result{Snapshot: idOf(&y.Snapshot), Files: y.Files, DeleteFiles: y.DeleteFiles}
+	return table.Result{Snapshot: idOf(&y.Snapshot), Files: y.Files, DeleteFiles: y.DeleteFiles, Left: y.Left}
 }
 
 // committer is one call of Commit or Resolve.
@@ -45,6 +46,9 @@ type committer struct {
 	tries      table.Tries
 	deadline   time.Time
 	snapshotID int64
+	// rest is the change without the partitions in left, which have conflicts.
+	rest *table.Change
+	left []string
 
 	// resumed reports that an earlier call may have left files of the metadata.
 	resumed bool
@@ -58,12 +62,16 @@ type committer struct {
 	// they contain.
 	written  []string
 	reusable map[string][]ice.ManifestFile
+	// merges are those that the first try of this call has written, after which hasMerged is set.
+	merges    []merge
+	hasMerged bool
+	notes     []string
 }
 
 // begin returns the last stored try, or nil.
 func (t *Table) begin(ctx context.Context, change *table.Change, tries table.Tries) (*committer, *try, error) {
 	c := &committer{
-		Table: t, change: change, tries: tries, deadline: t.now().Add(patience),
+		Table: t, change: change, rest: change, tries: tries, deadline: t.now().Add(patience),
 		snapshotID: 1 + rand.Int64N(math.MaxInt64), reusable: map[string][]ice.ManifestFile{},
 	}
 	if err := json.Unmarshal(change.Base.State, &c.state); err != nil {
@@ -81,11 +89,12 @@ func (t *Table) begin(ctx context.Context, change *table.Change, tries table.Tri
 		return nil, nil, t.unknown("the last try of the job %s is damaged: %v", change.ID, err)
 	}
 	c.snapshotID, c.resumed = last.Snapshot.SnapshotID, true
+	c.leave(last.Left)
 	if list := last.Snapshot.ManifestList; strings.HasPrefix(path.Base(list), change.ID+"-") {
 		c.lists = []string{list}
 	}
 	// A program that removes orphan files does not know that a stored try names them.
-	if c.missing, err = t.store.FindMissing(ctx, change.Added); err != nil {
+	if c.missing, err = t.store.FindMissing(ctx, c.rest.Added); err != nil {
 		return nil, nil, t.undecided(err)
 	}
 	return c, last, nil
@@ -248,6 +257,7 @@ func (c *committer) outpaced() error {
 // finish removes the files of the tries that have failed.
 func (c *committer) finish(ctx context.Context, committed *try) table.Result {
 	r := committed.result()
+	r.Notes = c.notes
 	if err := c.removeUnused(ctx, committed); err != nil {
 		r.Notes = append(r.Notes, fmt.Sprintf("manifests of failed tries of the commit were not removed: %v", err))
 	}

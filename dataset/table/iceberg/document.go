@@ -51,6 +51,8 @@ type document struct {
 		SnapshotID  int64 `json:"snapshot-id"`
 		TimestampMs int64 `json:"timestamp-ms"`
 	} `json:"snapshot-log"`
+	MetadataLog []struct{} `json:"metadata-log"`
+
 	Statistics          []statisticsFile  `json:"statistics"`
 	PartitionStatistics []statisticsFile  `json:"partition-statistics"`
 	EncryptionKeys      []json.RawMessage `json:"encryption-keys"`

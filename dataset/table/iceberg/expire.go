@@ -9,73 +9,128 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
+
+	"github.com/zeebo/xxh3"
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
-	"github.com/sluice-engine/sluice/model/units"
+	"github.com/sluice-engine/sluice/internal/lists"
 )
 
-// streamRetention is the time after its last commit for which a stream finds its position in the table.
-const streamRetention = 30 * 24 * time.Hour
+// maxExpiring limits the snapshots in one request, because a catalog applies their updates one by one.
+const maxExpiring = 1000
 
 // Expire implements table.Table.
-func (t *Table) Expire(ctx context.Context, before time.Time, dryRun bool) (table.Expiry, error) {
+//
+// After the commit the table no longer names the files of the expired snapshots. So the snapshots are recorded first,
+// and the record is removed last.
+func (t *Table) Expire(ctx context.Context, o table.ExpireOptions) (table.Expiry, error) {
 	m, err := t.loadExisting(ctx)
 	if err != nil {
 		return table.Expiry{}, err
 	}
-	if !strings.EqualFold(m.Properties.Get("gc.enabled", "true"), "true") {
-		return table.Expiry{Notes: []string{"no snapshot is expired and no file is removed: the table has " +
-			"gc.enabled=false, so other tables may use its files"}}, nil
+	end := m.ending(o.Before, t.time(ctx))
+	result := table.Expiry{Notes: slices.Concat(end.notes, m.metadataNotes())}
+	if !m.permitsRemoval() {
+		return result, nil
 	}
-	expiring, notes := m.expiring(before, t.now())
-	if len(expiring) == 0 {
-		return table.Expiry{Notes: notes}, nil
-	}
-	current := m
-	if !dryRun {
-		requested := map[*snapshot]bool{}
-		if current, err = t.removeSnapshots(ctx, m, before, requested); err != nil {
-			return table.Expiry{}, err
-		}
-		maps.DeleteFunc(requested, func(s *snapshot, _ bool) bool { return current.snapshots[s.SnapshotID] != nil })
-		expiring = slices.Collect(maps.Keys(requested))
-	} else if moved := m.movedStatistics(expiring); moved != nil {
-		m.Statistics = append(m.Statistics, *moved)
-	}
-	result := table.Expiry{Snapshots: int64(len(expiring)), Notes: notes}
-	unused, err := t.onlyIn(ctx, m, expiring, current)
+	records, err := t.expiryRecords(ctx, m)
 	if err != nil {
 		return result, err
 	}
-	for _, size := range unused {
-		result.Files++
-		result.Bytes += size
-	}
-	if dryRun {
+	result.Due = !end.isEmpty() || slices.ContainsFunc(records, func(r *expiryRecord) bool { return r.hasWork(m) })
+	if !result.Due {
 		return result, nil
 	}
-	return t.store.RemoveExpired(ctx, result, slices.Sorted(maps.Keys(unused)))
+	if len(end.snapshots) > 0 {
+		result.Oldest = time.UnixMilli(m.replacedAt()[end.snapshots[0].SnapshotID])
+	}
+	own := m.recordOf(end.snapshots)
+	current := m
+	switch {
+	case o.DryRun:
+		current = m.after(end)
+	case !end.isEmpty():
+		if err := t.storeRecord(ctx, m, own); err != nil {
+			return result, err
+		}
+		if current, err = t.removeSnapshots(ctx, m, o.Before); err != nil {
+			return result, err
+		}
+	}
+	describeEnd(&result, end, current)
+	if o.OnlyDue {
+		return result, nil
+	}
+	own.isSettled = true
+	err = t.removeUnneeded(ctx, current, append(records, own), o.DryRun, &result)
+	return result, err
 }
 
-// removeSnapshots commits the expiry, and returns the metadata after it. Only snapshots of first expire; it adds them
-// to requested. A repetition does no harm, so a missing answer is treated like a conflict.
-func (t *Table) removeSnapshots(ctx context.Context, first *metadata, before time.Time,
-	requested map[*snapshot]bool) (*metadata, error) {
+// Stamp implements table.Table. It takes one request.
+func (t *Table) Stamp(ctx context.Context, before time.Time) (string, error) {
+	m, err := t.loadExisting(ctx)
+	if err != nil {
+		return "", err
+	}
+	var end ending
+	if !before.IsZero() {
+		end = m.ending(before, t.time(ctx))
+	}
+	// The text of the metadata is not compared, because a catalog may order its keys differently each time.
+	facts := fmt.Sprint(m.UUID, m.LastUpdated, idOf(m.main), len(m.snapshots), m.CurrentSchema, m.Properties,
+		len(end.snapshots), end.references)
+	return fmt.Sprint(xxh3.HashString128(facts)), nil
+}
+
+// after returns the metadata as far as an expiry changes the files that it names.
+func (m *metadata) after(end ending) *metadata {
+	next := *m
+	next.snapshots, next.Refs = maps.Clone(m.snapshots), maps.Clone(m.Refs)
+	for _, s := range end.snapshots {
+		delete(next.snapshots, s.SnapshotID)
+	}
+	for _, name := range end.references {
+		delete(next.Refs, name)
+	}
+	if moved := m.movedStatistics(end.snapshots); moved != nil {
+		next.Statistics = append(slices.Clip(m.Statistics), *moved)
+	}
+	return &next
+}
+
+// describeEnd adds to a result those of the planned snapshots and references that the table no longer has.
+func describeEnd(result *table.Expiry, planned ending, current *metadata) {
+	for _, s := range planned.snapshots {
+		if current.snapshots[s.SnapshotID] == nil {
+			result.Snapshots++
+			result.First, result.Last = cmp.Or(result.First, idOf(s)), idOf(s)
+		}
+	}
+	for _, name := range planned.references {
+		if _, exists := current.Refs[name]; !exists {
+			result.References = append(result.References, name)
+		}
+	}
+}
+
+// removeSnapshots commits the expiry, and returns the metadata after it. Only what ends in first is removed, because
+// the record has no other snapshots. A repetition does no harm, so a missing answer is treated like a conflict.
+func (t *Table) removeSnapshots(ctx context.Context, first *metadata, before time.Time) (*metadata, error) {
+	now := t.time(ctx)
+	planned := first.ending(before, now)
+	recorded := lists.Set(lists.Of(planned.snapshots, idOf))
 	deadline := t.now().Add(patience)
-	m := first
-	for round := 0; ; round++ {
-		expiring, _ := m.expiring(before, t.now())
-		expiring = slices.DeleteFunc(expiring, func(s *snapshot) bool { return first.snapshots[s.SnapshotID] == nil })
-		if len(expiring) == 0 {
+	for m, failures := first, 0; ; {
+		end := m.ending(before, now)
+		end.snapshots = slices.DeleteFunc(end.snapshots, func(s *snapshot) bool { return !recorded[idOf(s)] })
+		if end.isEmpty() {
 			return m, nil
 		}
-		for _, s := range expiring {
-			requested[first.snapshots[s.SnapshotID]] = true
-		}
-		request, err := m.expiryRequest(expiring)
+		isLast := len(end.snapshots) <= maxExpiring
+		end.snapshots = end.snapshots[:min(len(end.snapshots), maxExpiring)]
+		request, err := m.expiryRequest(end)
 		if err != nil {
 			return nil, err
 		}
@@ -85,8 +140,14 @@ func (t *Table) removeSnapshots(ctx context.Context, first *metadata, before tim
 			if !repeatable || !t.now().Before(deadline) {
 				return nil, answer
 			}
-			if err := t.pause(ctx, min(round, 3)); err != nil {
+			if err := t.pause(ctx, min(failures, 3)); err != nil {
 				return nil, err
+			}
+			failures++
+		} else {
+			deadline = t.now().Add(patience)
+			for _, s := range end.snapshots { // they are not requested again if the catalog has kept them
+				delete(recorded, idOf(s))
 			}
 		}
 		if m, err = t.load(ctx, deadline); err != nil {
@@ -95,156 +156,105 @@ func (t *Table) removeSnapshots(ctx context.Context, first *metadata, before tim
 		if m == nil || m.UUID != first.UUID {
 			return nil, t.conflict("it was dropped, renamed or replaced, so no file was removed")
 		}
-		if answer == nil {
+		if answer == nil && isLast {
 			return m, nil
 		}
 	}
 }
 
-// expiryRequest returns the commit that removes some snapshots. It asserts all references, because a catalog would
-// remove one that was moved to an expiring snapshot. It asserts main also if that is missing, which protects the keys.
-func (m *metadata) expiryRequest(expiring []*snapshot) (r restcatalog.Commit, err error) {
+// expiryRequest returns the commit that removes some snapshots and references. It asserts all references, because a
+// catalog would remove one that was moved to an expiring snapshot. It asserts main also if that is missing, which
+// protects the keys.
+func (m *metadata) expiryRequest(end ending) (r restcatalog.Commit, err error) {
 	r.Requirements = []requirement{{Type: restcatalog.AssertUUID, UUID: m.UUID}, m.refUnchanged(mainBranch)}
 	for name := range m.Refs {
 		if name != mainBranch {
 			r.Requirements = append(r.Requirements, m.refUnchanged(name))
 		}
 	}
-	var ids []int64
-	for _, s := range expiring {
-		ids = append(ids, s.SnapshotID)
-	}
+	ids := lists.Of(end.snapshots, func(s *snapshot) int64 { return s.SnapshotID })
 	updates := setProperties(m.keysWithout(ids))
-	if moved := m.movedStatistics(expiring); moved != nil {
+	if moved := m.movedStatistics(end.snapshots); moved != nil {
 		updates = append(updates, moved.registration())
 	}
-	r.Updates, err = marshalEach(append(updates, update{"action": "remove-snapshots", "snapshot-ids": ids}))
+	for _, name := range end.references {
+		updates = append(updates, update{"action": "remove-snapshot-ref", "ref-name": name})
+	}
+	for _, id := range ids { // Iceberg's Java library before 1.9 refuses an update with several ids
+		updates = append(updates, update{"action": "remove-snapshots", "snapshot-ids": []int64{id}})
+	}
+	r.Updates, err = marshalEach(updates)
 	return r, err
 }
 
-// onlyIn returns the files of some snapshots of old that no other snapshot of current needs.
-func (t *Table) onlyIn(ctx context.Context, old *metadata, expiring []*snapshot, current *metadata) (names, error) {
-	var needed names
-	for i := 1; ; i++ {
-		remaining := maps.Clone(current.snapshots)
-		for _, s := range expiring {
-			delete(remaining, s.SnapshotID)
+// removeUnneeded removes the files of the recorded snapshots that the table no longer has, unless another snapshot
+// needs them. Then it removes the records.
+func (t *Table) removeUnneeded(ctx context.Context, current *metadata, records []*expiryRecord, dryRun bool,
+	result *table.Expiry) error {
+	unused, err := t.onlyIn(ctx, current, records)
+	if err != nil {
+		return err
+	}
+	result.Notes = append(result.Notes, current.outsideNotes(unused.files)...)
+	// A file is removed before the one that names it, so that the next expiry finds what an interrupted one has left.
+	for _, files := range []names{unused.files, unused.manifests, unused.lists} {
+		if !dryRun {
+			removed, err := t.store.RemoveExpired(ctx, result, slices.Sorted(maps.Keys(files)))
+			if !removed {
+				return err
+			}
 		}
-		var err error
-		if needed, err = t.namedBy(ctx, current, slices.Collect(maps.Values(remaining))); err == nil {
-			break
-		}
-		if i == loadTries || !errors.Is(err, fs.ErrNotExist) {
-			return nil, err
-		}
-		// Another program may be expiring snapshots, too.
-		if current, err = t.loadExisting(ctx); err != nil {
-			return nil, err
-		}
-		if current.UUID != old.UUID {
-			return nil, t.conflict("it was replaced, so no file was removed")
+		for _, size := range files {
+			result.Files++
+			result.Bytes += size
 		}
 	}
-	unused, err := t.collect(ctx, old, expiring, needed)
+	if dryRun {
+		return nil
+	}
+	return t.removeRecords(ctx, current, records)
+}
+
+// onlyIn returns the files of the recorded snapshots that are gone, as far as no snapshot of the table needs them.
+func (t *Table) onlyIn(ctx context.Context, current *metadata, records []*expiryRecord) (*tree, error) {
+	gone := map[int64]*snapshot{}
+	var statistics []statisticsFile
+	for _, r := range records {
+		for _, s := range r.Snapshots {
+			if current.snapshots[s.ID] == nil {
+				gone[s.ID] = &snapshot{SnapshotID: s.ID, ManifestList: s.List}
+				statistics = append(statistics, s.Statistics...)
+			}
+		}
+	}
+	if len(gone) == 0 {
+		return &tree{}, nil
+	}
+	needed, err := t.neededNow(ctx, current)
 	if err != nil {
 		return nil, err
 	}
-	t.subtract(unused, needed)
+	unused, err := t.collect(ctx, current, slices.Collect(maps.Values(gone)), statistics, needed)
+	if err != nil {
+		return nil, err
+	}
+	t.subtract(needed, unused.files, unused.manifests, unused.lists)
 	return unused, nil
 }
 
-// expiring returns the snapshots from before a time that nothing keeps, the oldest first. References and
-// properties keep at least what the specification requires ("Snapshot Retention Policy").
-func (m *metadata) expiring(before, now time.Time) (expiring []*snapshot, notes []string) {
-	limit := before.UnixMilli()
-	if age := m.Properties.GetInt64("history.expire.max-snapshot-age-ms", -1); age >= 0 {
-		limit = min(limit, now.UnixMilli()-age)
-	}
-	least := m.Properties.GetInt("history.expire.min-snapshots-to-keep", 1)
-	kept := map[*snapshot]bool{}
-	for _, ref := range m.Refs {
-		head := m.snapshots[ref.SnapshotID]
-		kept[head] = true
-		if ref.Type != branchRef {
-			continue
+// neededNow returns the files that all snapshots of a table need.
+func (t *Table) neededNow(ctx context.Context, m *metadata) (names, error) {
+	for i, uuid := 1, m.UUID; ; i++ {
+		needed, err := t.namedBy(ctx, m)
+		if i == loadTries || !errors.Is(err, fs.ErrNotExist) {
+			return needed, err
 		}
-		left := *cmp.Or(ref.MinSnapshotsToKeep, &least)
-		for s := range m.ancestors(head) {
-			young := ref.MaxSnapshotAgeMs != nil && s.TimestampMs > now.UnixMilli()-*ref.MaxSnapshotAgeMs
-			kept[s] = kept[s] || left > 0 || young
-			left--
+		// Another program may be expiring snapshots, too.
+		if m, err = t.loadExisting(ctx); err != nil {
+			return nil, err
+		}
+		if m.UUID != uuid {
+			return nil, t.conflict("it was replaced, so no file was removed")
 		}
 	}
-	expires := func(s *snapshot) bool { return !kept[s] && s.TimestampMs <= limit }
-	line, reason := m.neededByWriters(now)
-	saved := 0
-	for _, s := range line {
-		if expires(s) {
-			kept[s] = true
-			saved++
-		}
-	}
-	if saved > 0 {
-		notes = append(notes, fmt.Sprintf("the expiry keeps %s from %d on: %s", units.Counted(saved, "older snapshot"),
-			line[len(line)-1].SnapshotID, reason))
-	}
-	// The statistics of partitions are exact for one snapshot (specification, "Partition Statistics"), so they cannot
-	// move to another one.
-	if f := m.latestOf(m.PartitionStatistics); f != nil && expires(m.snapshots[f.SnapshotID]) {
-		kept[m.snapshots[f.SnapshotID]] = true
-		notes = append(notes, fmt.Sprintf("the expiry keeps the snapshot %d and its files, because it has the latest "+
-			"partition statistics. It expires after they are computed for a later snapshot", f.SnapshotID))
-	}
-	for _, s := range m.snapshots {
-		if expires(s) {
-			expiring = append(expiring, s)
-		}
-	}
-	slices.SortFunc(expiring, func(a, b *snapshot) int {
-		return cmp.Or(cmp.Compare(a.TimestampMs, b.TimestampMs), cmp.Compare(a.SnapshotID, b.SnapshotID))
-	})
-	return expiring, notes
-}
-
-// neededByWriters returns main and its ancestors down to the oldest one that a writer looks for after a restart, and
-// the reason for that one. These writers follow the parents from main on, so the line must have no gap.
-func (m *metadata) neededByWriters(now time.Time) (line []*snapshot, reason string) {
-	list, _ := m.list() // an invalid record names no snapshot
-	seen := map[string]bool{}
-	length := 0
-	for s := range m.ancestors(m.main) {
-		line = append(line, s)
-		recent := now.UnixMilli()-s.TimestampMs < streamRetention.Milliseconds()
-		for _, stream := range streamsOf(s) {
-			if recent && !seen[stream] {
-				length = len(line)
-				reason = fmt.Sprintf("without its last commit, the stream %s would write its rows again. It is kept for "+
-					"30 days", stream)
-			}
-			seen[stream] = true
-		}
-		if s.SnapshotID == list.Snapshot {
-			length, reason = len(line), "it shows --new that the table was not rolled back"
-		}
-	}
-	// After a rollback, the snapshot of the read list is the only proof of it.
-	if s := m.snapshots[list.Snapshot]; s != nil && !slices.Contains(line, s) {
-		return append(line[:length], s), "it shows --new whether the table was rolled back"
-	}
-	return line[:length], reason
-}
-
-// streamsOf returns the streams whose positions a snapshot records.
-func streamsOf(s *snapshot) (streams []string) {
-	summary := summaryOf(s)
-	for _, key := range slices.Sorted(maps.Keys(summary)) {
-		switch {
-		case key == "flink.max-committed-checkpoint-id":
-			ids := strings.TrimSpace(summary["flink.job-id"] + " " + summary["flink.operator-id"])
-			streams = append(streams, strings.TrimSpace("of Flink "+ids))
-		case strings.HasPrefix(key, "kafka.connect.offsets."):
-			streams = append(streams, key)
-		}
-	}
-	return streams
 }

@@ -27,7 +27,7 @@ func (w *world) history(summaries map[int]map[string]string) (ids []int64) {
 
 func (w *world) expire() table.Expiry {
 	w.Helper()
-	result, err := w.table.Expire(w.Context(), w.table.now(), false)
+	result, err := w.table.Expire(w.Context(), table.ExpireOptions{Before: w.table.now()})
 	w.must(err)
 	return result
 }
@@ -48,7 +48,7 @@ func TestExpiryRemovesWhatNoSnapshotNeeds(t *testing.T) {
 	ids := w.history(nil)
 	w.other.Delete(1)
 	w.mustCommit(w.compaction())
-	planned, err := w.table.Expire(t.Context(), w.table.now(), true)
+	planned, err := w.table.Expire(t.Context(), table.ExpireOptions{Before: w.table.now(), DryRun: true})
 	w.must(err)
 	w.equal("snapshots after a dry run", len(w.other.Metadata().Snapshots()), 8)
 	w.catalog.OnCommits(func(run execute) answer { run(); return timeout })
@@ -83,6 +83,8 @@ func TestExpiryNoticesARollback(t *testing.T) {
 	ids := w.history(nil)
 	w.catalog.OnCommits(meanwhile(func() { w.other.SetRef("main", icetable.BranchRef, ids[2]) }))
 	w.expire()
+	w.keeps(ids, 2, 5) // the last one was current a moment ago
+	w.expire()
 	w.keeps(ids, 2)
 }
 
@@ -92,6 +94,7 @@ func TestExpiryKeepsTheLastCommitOfEachStream(t *testing.T) {
 	}
 	for name, last := range map[string]map[string]string{
 		"j b": flink("b"), "kafka.connect.offsets.c": {"kafka.connect.offsets.c": "{}"},
+		"Spark q": {"spark.sql.streaming.queryId": "q", "spark.sql.streaming.epochId": "7"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)

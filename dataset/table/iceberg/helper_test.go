@@ -111,7 +111,7 @@ func (w *world) compaction(chosen ...int) *table.Change {
 		if len(chosen) > 0 && !slices.Contains(chosen, i) {
 			continue
 		}
-		c.Removed = append(c.Removed, table.Removed{Location: f.Location, Token: f.Token})
+		c.Removed = append(c.Removed, table.Removed{Location: f.Location, Token: f.Token, Partition: f.Partition.Key})
 		if !seen[f.Partition.Key] {
 			c.Added = append(c.Added, w.newFile(f.Partition))
 		}

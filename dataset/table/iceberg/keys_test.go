@@ -35,7 +35,7 @@ func (w *world) play(history string) {
 		case step == "old":
 			w.other.Update(icetable.NewRemovePropertiesUpdate([]string{originsProperty}))
 		case step == "expire":
-			_, err := w.table.Expire(w.Context(), w.table.now().Add(time.Hour), false)
+			_, err := w.table.Expire(w.Context(), table.ExpireOptions{Before: w.table.now().Add(time.Hour)})
 			w.must(err)
 		case step[0] == '<':
 			w.other.SetRef(mainBranch, icetable.BranchRef, ids[n])

@@ -97,25 +97,59 @@ func readersOf(manifests []ice.ManifestFile) int {
 
 // scan calls visit for each entry of a manifest, also for those of removed files.
 func (t *Table) scan(ctx context.Context, specs map[int]*spec, m ice.ManifestFile, visit visitFunc) error {
-	s := specs[int(m.PartitionSpecID())]
-	switch {
-	case len(m.KeyMetadata()) > 0:
-		return t.refuse("the manifest %s is encrypted, which is not supported", m.FilePath())
-	case s == nil:
-		return t.refuse("the manifest %s has the partition spec %d, which the table lacks", m.FilePath(),
-			m.PartitionSpecID())
-	}
 	bytes := min(max(m.Length(), 0), manifestBytes)
 	if err := t.reading.Acquire(ctx, bytes); err != nil {
 		return context.Cause(ctx)
 	}
 	defer t.reading.Release(bytes)
-	data, err := t.readFile(ctx, m.FilePath())
+	data, err := t.fetch(ctx, specs, m)
 	if err != nil {
 		return err
 	}
+	return t.decode(specs, m, data, visit)
+}
+
+// scanInOrder is scan for several manifests, one after the other. It fetches them side by side.
+func (t *Table) scanInOrder(ctx context.Context, specs map[int]*spec, manifests []ice.ManifestFile,
+	visit visitFunc) error {
+	for len(manifests) > 0 {
+		n, bytes := 0, int64(0)
+		for ; n < min(len(manifests), readersOf(manifests)) && bytes < manifestBytes; n++ {
+			bytes += manifests[n].Length()
+		}
+		contents := make([][]byte, n)
+		err := parallel.Each(ctx, n, n, func(i int) (err error) {
+			contents[i], err = t.fetch(ctx, specs, manifests[i])
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		for i, data := range contents {
+			if err := t.decode(specs, manifests[i], data, visit); err != nil {
+				return err
+			}
+		}
+		manifests = manifests[n:]
+	}
+	return nil
+}
+
+// fetch returns the content of a manifest that decode supports.
+func (t *Table) fetch(ctx context.Context, specs map[int]*spec, m ice.ManifestFile) ([]byte, error) {
+	switch {
+	case len(m.KeyMetadata()) > 0:
+		return nil, t.refuse("the manifest %s is encrypted, which is not supported", m.FilePath())
+	case specs[int(m.PartitionSpecID())] == nil:
+		return nil, t.refuse("the manifest %s has the partition spec %d, which the table lacks", m.FilePath(),
+			m.PartitionSpecID())
+	}
+	return t.readFile(ctx, m.FilePath())
+}
+
+func (t *Table) decode(specs map[int]*spec, m ice.ManifestFile, data []byte, visit visitFunc) error {
 	var visitErr error
-	err = decodeManifest(m, data, s, func(e *entry, d func() details) error {
+	err := decodeManifest(m, data, specs[int(m.PartitionSpecID())], func(e *entry, d func() details) error {
 		t.catalog.Include(e.location)
 		visitErr = visit(e, d)
 		return visitErr

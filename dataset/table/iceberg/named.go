@@ -32,14 +32,26 @@ func (n names) add(name string, size int64) error {
 	return err
 }
 
-// namedBy returns the files that some snapshots need: manifest lists, manifests, live files and statistics.
-func (t *Table) namedBy(ctx context.Context, m *metadata, snapshots []*snapshot) (names, error) {
-	return t.collect(ctx, m, snapshots, nil)
+// tree has the files of some snapshots, by their levels. files are data files, deletes and statistics.
+type tree struct{ lists, manifests, files names }
+
+// namedBy returns the files that the snapshots of a table need.
+func (t *Table) namedBy(ctx context.Context, m *metadata) (names, error) {
+	statistics := slices.DeleteFunc(slices.Concat(m.Statistics, m.PartitionStatistics),
+		func(f statisticsFile) bool { return m.snapshots[f.SnapshotID] == nil })
+	found, err := t.collect(ctx, m, slices.Collect(maps.Values(m.snapshots)), statistics, nil)
+	if err != nil {
+		return nil, err
+	}
+	maps.Copy(found.files, found.manifests)
+	maps.Copy(found.files, found.lists)
+	return found.files, nil
 }
 
-// collect is namedBy. If skip is not nil, the result is for a removal: it leaves out the manifests in skip with their
-// files, and those that are missing already.
-func (t *Table) collect(ctx context.Context, m *metadata, snapshots []*snapshot, skip names) (names, error) {
+// collect returns the live files of some snapshots. If skip is not nil, the result is for a removal: it leaves out the
+// manifests in skip with their files, and those that are missing already.
+func (t *Table) collect(ctx context.Context, m *metadata, snapshots []*snapshot, statistics []statisticsFile,
+	skip names) (*tree, error) {
 	specs, err := m.specs(nil)
 	if err != nil {
 		return nil, t.refuse("%w", err)
@@ -51,7 +63,13 @@ func (t *Table) collect(ctx context.Context, m *metadata, snapshots []*snapshot,
 		return err
 	}
 	var mu sync.Mutex // guards found and manifests
-	found, manifests := statisticsOf(m, snapshots), map[string]ice.ManifestFile{}
+	found, manifests := &tree{lists: names{}, manifests: names{}, files: names{}}, map[string]ice.ManifestFile{}
+	for _, f := range statistics {
+		if location, err := table.Canonical(f.Path); err == nil { // no store has an invalid location
+			found.files[location] = f.Bytes
+			t.catalog.Include(location)
+		}
+	}
 	err = parallel.Each(ctx, readers, len(snapshots), func(i int) error {
 		listed, err := t.manifestsOf(ctx, snapshots[i])
 		if err != nil {
@@ -62,13 +80,10 @@ func (t *Table) collect(ctx context.Context, m *metadata, snapshots []*snapshot,
 		for _, manifest := range listed {
 			manifests[manifest.FilePath()] = manifest
 		}
-		return found.add(snapshots[i].ManifestList, 0)
+		return found.lists.add(snapshots[i].ManifestList, 0)
 	})
 	if err != nil {
 		return nil, err
-	}
-	for location := range found {
-		t.catalog.Include(location) // for the statistics
 	}
 	distinct := slices.Collect(maps.Values(manifests))
 	return found, parallel.Each(ctx, readersOf(distinct), len(distinct), func(i int) error {
@@ -76,7 +91,7 @@ func (t *Table) collect(ctx context.Context, m *metadata, snapshots []*snapshot,
 		if err != nil || skip.has(location) {
 			return err
 		}
-		own := names{location: distinct[i].Length()}
+		own := names{}
 		err = t.scan(ctx, specs, distinct[i], func(e *entry, _ func() details) error {
 			if e.live() {
 				own[e.location] = e.bytes
@@ -88,29 +103,15 @@ func (t *Table) collect(ctx context.Context, m *metadata, snapshots []*snapshot,
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		maps.Copy(found, own)
+		found.manifests[location] = distinct[i].Length()
+		maps.Copy(found.files, own)
 		return nil
 	})
 }
 
-// statisticsOf returns the statistics files of some snapshots. It leaves out invalid locations, which no store has.
-func statisticsOf(m *metadata, snapshots []*snapshot) names {
-	ids := map[int64]bool{}
-	for _, s := range snapshots {
-		ids[s.SnapshotID] = true
-	}
-	found := names{}
-	for _, f := range slices.Concat(m.Statistics, m.PartitionStatistics) {
-		if location, err := table.Canonical(f.Path); err == nil && ids[f.SnapshotID] {
-			found[location] = f.Bytes
-		}
-	}
-	return found
-}
-
 // subtract removes the files of needed from candidates, however they are spelled. Readers differ in whether they decode
 // escapes and join slashes, and a local file has several paths if a directory is linked or mounted.
-func (t *Table) subtract(candidates, needed names) {
+func (t *Table) subtract(needed names, candidates ...names) {
 	loose, byBase := map[string]bool{}, map[string][]string{}
 	for location := range needed {
 		loose[looseSpelling(location)] = true
@@ -118,11 +119,14 @@ func (t *Table) subtract(candidates, needed names) {
 			byBase[path.Base(location)] = append(byBase[path.Base(location)], location)
 		}
 	}
-	maps.DeleteFunc(candidates, func(location string, _ int64) bool {
+	isNeeded := func(location string, _ int64) bool {
 		return loose[looseSpelling(location)] || slices.ContainsFunc(byBase[path.Base(location)], func(other string) bool {
 			return t.sameFile(location, other)
 		})
-	})
+	}
+	for _, some := range candidates {
+		maps.DeleteFunc(some, isNeeded)
+	}
 }
 
 func looseSpelling(location string) string {

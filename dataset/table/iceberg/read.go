@@ -9,9 +9,7 @@ import (
 	"io/fs"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	ice "github.com/apache/iceberg-go"
 
@@ -37,6 +35,8 @@ type state struct {
 	LastColumnID int `json:"last_column_id"`
 	// DataDir is the directory of new files as the table spells it.
 	DataDir string `json:"data_dir"`
+	// Selective reports that the job has read only the manifests of some partitions.
+	Selective bool `json:"selective,omitempty"`
 	// Staged is the metadata of a table that the commit creates.
 	Staged json.RawMessage `json:"staged,omitempty"`
 	// Unstaged is the definition of a table that Table.Establish creates. No commit has it.
@@ -81,38 +81,14 @@ func (t *Table) read(ctx context.Context, m *metadata, o table.ReadOptions) (*ta
 			return nil, err
 		}
 	}
+	if o.History {
+		s.Versions = m.versions()
+	}
 	if o.NoFiles {
 		return s, nil
 	}
-	manifests, err := t.manifestsOf(ctx, chosen)
-	if err != nil {
+	if err := t.readFiles(ctx, m, chosen, specs, o, s); err != nil {
 		return nil, err
-	}
-	stats, err := t.statsOf(ctx, specs, manifests, leavesNamed(s.Fields, o.StatsOf))
-	if err != nil {
-		return nil, err
-	}
-	f, err := t.filesIn(ctx, specs, manifests)
-	if err != nil {
-		return nil, err
-	}
-	for _, e := range f.data {
-		file := table.File{
-			Location: e.location, Name: e.name, Format: e.format, Bytes: e.bytes, Rows: e.rows, Sequence: e.sequence,
-			Partition: e.partitionIn(specs), FirstRowID: *cmp.Or(e.firstRowID, new(int64(-1))), Deletes: f.deletesOf(e),
-			Stats: stats[e.location],
-		}
-		if o.Mode == table.Compact {
-			file.Token = f.token(e, chosen.SequenceNumber)
-		}
-		s.Files = append(s.Files, file)
-	}
-	// The order of manifests and entries is arbitrary. Rows keep the order in which they have arrived.
-	slices.SortStableFunc(s.Files, func(a, b table.File) int {
-		return cmp.Or(cmp.Compare(a.Sequence, b.Sequence), cmp.Compare(a.Location, b.Location))
-	})
-	for _, d := range f.deletes {
-		s.Deletes = append(s.Deletes, d.asDelete(specs))
 	}
 	if err := m.addDropped(s); err != nil {
 		return nil, t.refuse("%w", err)
@@ -120,53 +96,63 @@ func (t *Table) read(ctx context.Context, m *metadata, o table.ReadOptions) (*ta
 	return s, nil
 }
 
-// asOf returns the snapshot that a text selects, and its schema. A branch has the current schema, with which its next
-// rows are written.
-func (m *metadata) asOf(text string) (*snapshot, *jsonSchema, error) {
-	if text == "" {
-		return m.main, &m.Schemas[0], nil
-	}
-	ref, isRef := m.Refs[text]
-	id := ref.SnapshotID
-	if !isRef {
-		var err error
-		if id, err = m.snapshotAt(text); err != nil {
-			return nil, nil, err
+// readFiles adds the files of the chosen snapshot to its description.
+func (t *Table) readFiles(ctx context.Context, m *metadata, chosen *snapshot, specs map[int]*spec, o table.ReadOptions,
+	s *table.Snapshot) (err error) {
+	var selection table.Selection
+	if o.Select != nil {
+		if selection, err = o.Select(s); err != nil {
+			return err
 		}
 	}
-	s := m.snapshots[id]
-	switch {
-	case s == nil:
-		return nil, nil, fmt.Errorf("the table has no snapshot %d; it may have expired", id)
-	case ref.Type == branchRef || s.SchemaID == nil:
-		return s, &m.Schemas[0], nil
-	case m.schema(*s.SchemaID) == nil:
-		return nil, nil, fmt.Errorf("the table no longer has the schema of the snapshot %d", id)
-	}
-	return s, m.schema(*s.SchemaID), nil
-}
-
-// snapshotAt returns the id in a text, or the id that main had at the time in it.
-func (m *metadata) snapshotAt(text string) (int64, error) {
-	if id, err := strconv.ParseInt(text, 10, 64); err == nil {
-		return id, nil
-	}
-	at, err := parseTime(text)
+	all, err := t.manifestsOf(ctx, chosen)
 	if err != nil {
-		return 0, fmt.Errorf("that is neither a snapshot id, nor a time such as 2026-05-01T12:00:00Z, nor one of the "+
-			"tags and branches %v", slices.Sorted(maps.Keys(m.Refs)))
+		return err
 	}
-	log := m.SnapshotLog
-	for _, item := range slices.Backward(log) {
-		if item.TimestampMs <= at.UnixMilli() {
-			return item.SnapshotID, nil
+	manifests, skipped := inRanges(all, specs, selection.MayNeed)
+	stats, err := t.statsOf(ctx, specs, manifests, leavesNamed(s.Fields, o.StatsOf))
+	if err != nil {
+		return err
+	}
+	f, err := t.filesIn(ctx, specs, manifests)
+	if err != nil {
+		return err
+	}
+	partitions := map[string]table.Partition{}
+	s.Files = slices.Grow(s.Files, len(f.data))
+	for _, e := range f.data {
+		if _, known := partitions[e.partition]; !known {
+			partitions[e.partition] = e.partitionIn(specs)
 		}
+		file := table.File{
+			Location: e.location, Name: e.name, Format: e.format, Bytes: e.bytes, Rows: e.rows, Sequence: e.sequence,
+			Partition: partitions[e.partition], FirstRowID: *cmp.Or(e.firstRowID, new(int64(-1))), Deletes: f.deletesOf(e),
+			Stats: stats[e.location], AddedMs: m.timeOf(e.snapshot),
+		}
+		if o.Mode == table.Compact {
+			file.Token = f.token(e, chosen.SequenceNumber)
+		}
+		s.Files = append(s.Files, file)
 	}
-	if len(log) == 0 {
-		return 0, errors.New("the table has no snapshots")
+	// The order of manifests and entries is arbitrary. Rows keep the order in which they have arrived. In version 1, where
+	// all sequence numbers are 0, only the times show it.
+	slices.SortStableFunc(s.Files, func(a, b table.File) int {
+		return cmp.Or(cmp.Compare(a.Sequence, b.Sequence), cmp.Compare(a.AddedMs, b.AddedMs),
+			cmp.Compare(a.Location, b.Location))
+	})
+	for _, d := range f.deletes {
+		s.Deletes = append(s.Deletes, m.asDelete(d, specs))
 	}
-	return 0, fmt.Errorf("the history of the table begins at %s",
-		time.UnixMilli(log[0].TimestampMs).UTC().Format(time.RFC3339Nano))
+	switch {
+	case o.Mode != table.Compact:
+	case len(skipped) > 0:
+		st := m.stateAt(chosen, &m.Schemas[0])
+		st.Selective = true
+		s.Base.State, err = json.Marshal(st)
+	default:
+		s.Untidy = len(f.deadDeletes(f.data)) > 0 || len(m.merges(all, nil)) > 0
+	}
+	return err
 }
 
 // describe returns a snapshot without its files.
@@ -230,8 +216,9 @@ func (e *entry) partitionIn(specs map[int]*spec) table.Partition {
 	return p
 }
 
-func (e *entry) asDelete(specs map[int]*spec) table.Delete {
-	d := table.Delete{Kind: table.Positions, Location: e.location, Format: e.format, Bytes: e.bytes, Rows: e.rows}
+func (m *metadata) asDelete(e *entry, specs map[int]*spec) table.Delete {
+	d := table.Delete{Kind: table.Positions, Location: e.location, Format: e.format, Bytes: e.bytes, Rows: e.rows,
+		AddedMs: m.timeOf(e.snapshot)}
 	switch {
 	case e.isVector():
 		const lengthAndChecksum = 8
@@ -243,6 +230,9 @@ func (e *entry) asDelete(specs map[int]*spec) table.Delete {
 		d.Kind, d.IDs = table.Equality, e.equalityIDs
 		d.Sequence, d.Partition = e.sequence, e.partitionIn(specs)
 		d.Global = specs[e.spec].global
+		identifiers := m.Schemas[0].Identifiers
+		d.Unique = len(identifiers) > 0 &&
+			!slices.ContainsFunc(identifiers, func(id int) bool { return !slices.Contains(d.IDs, id) })
 	}
 	return d
 }

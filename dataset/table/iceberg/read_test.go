@@ -59,7 +59,7 @@ func TestAVectorReplacesPositionDeletesAndEndsWithItsFile(t *testing.T) {
 	s := w.read(table.ReadOptions{})
 	w.equal("the other vector", *s.Deletes[s.Files[0].Deletes[0]].Vector,
 		model.DeletionVector{Path: icebergtest.Local(puffin), Offset: 46, Bytes: 34, Rows: 1})
-	_, err := w.table.Expire(t.Context(), w.table.now(), false)
+	_, err := w.table.Expire(t.Context(), table.ExpireOptions{Before: w.table.now()})
 	w.must(err)
 	w.other.CheckFiles()
 

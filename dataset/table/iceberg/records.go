@@ -50,8 +50,8 @@ func (t *Table) describeList(m *metadata, s *table.Snapshot) {
 		s.ListErr = t.refuse("it was rolled back to before the snapshot %d, so it lacks rows of files that --new has "+
 			"recorded as read. Make that snapshot current again, or %s", r.Snapshot, table.ListAdvice)
 	case expired, severed:
-		s.ListNote = fmt.Sprintf("another program has expired snapshots since the last job with --new (snapshot %d), so "+
-			"a rollback of its rows would not be noticed", r.Snapshot)
+		s.ListNote = fmt.Sprintf("snapshots have expired since the last job with --new (snapshot %d), so a rollback of "+
+			"its rows would not be noticed", r.Snapshot)
 	case ancestor:
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"maps"
 	"net/http"
 	"path"
 	"slices"
@@ -133,7 +132,7 @@ func (c *committer) afterClose(ctx context.Context, m *metadata, y *try, inDoubt
 	if m.excludes(&y.Snapshot) {
 		return failed, nil
 	}
-	named, err := c.namedBy(ctx, m, slices.Collect(maps.Values(m.snapshots)))
+	named, err := c.namedBy(ctx, m)
 	if err != nil {
 		return outcome{}, err
 	}

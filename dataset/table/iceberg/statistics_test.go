@@ -8,6 +8,7 @@ import (
 
 	icetable "github.com/apache/iceberg-go/table"
 
+	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
 )
 
@@ -35,7 +36,7 @@ func TestTheLatestStatisticsOutlastTheirSnapshot(t *testing.T) {
 	rolledBack := w.analyze(ids[5])
 	w.other.SetRef(mainBranch, icetable.BranchRef, ids[4])
 	for _, oldest := range ids[3:5] {
-		planned, err := w.table.Expire(t.Context(), w.table.now(), true)
+		planned, err := w.table.Expire(t.Context(), table.ExpireOptions{Before: w.table.now(), DryRun: true})
 		w.must(err)
 		w.equal("result", w.expire(), planned)
 		w.equal("files", []bool{exists(older), exists(latest), exists(rolledBack)}, []bool{false, true, false})

@@ -22,6 +22,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
+	"github.com/sluice-engine/sluice/internal/clock"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/grant"
 )
@@ -139,6 +140,9 @@ func (t *Table) load(ctx context.Context, deadline time.Time) (*metadata, error)
 	}
 }
 
+// time returns the time of new snapshots, and that by which ages are judged.
+func (t *Table) time(ctx context.Context) time.Time { return clock.Or(ctx, t.now) }
+
 // loadExisting is load for a table that must exist.
 func (t *Table) loadExisting(ctx context.Context) (*metadata, error) {
 	m, err := t.load(ctx, time.Time{})
@@ -146,7 +150,7 @@ func (t *Table) loadExisting(ctx context.Context) (*metadata, error) {
 	case err != nil || m != nil:
 		return m, err
 	case t.catalog.IsView(ctx):
-		return nil, t.refuse("it is a view, and only tables are supported. Give the name of a table")
+		return nil, t.refuse("%w. Give the name of a table", table.ErrView)
 	}
 	return nil, model.Failf(model.ReasonUser, "%s in the catalog %s: %w", t.name, t.uri, table.ErrNoTable)
 }

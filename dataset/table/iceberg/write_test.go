@@ -35,7 +35,7 @@ func TestOverwritesConflictWithChangedRows(t *testing.T) {
 		{"all, expiry", table.Overwrite, func(w *world) {
 			w.other.Append(rows(1, 2, "b"))
 			w.mustCommit(w.compaction())
-			_, err := w.table.Expire(w.Context(), w.table.now(), false)
+			_, err := w.table.Expire(w.Context(), table.ExpireOptions{Before: w.table.now()})
 			w.must(err)
 		}, 0},
 		{"p0, append to p1", table.OverwritePartitions, func(w *world) { w.other.Append(rows(1, 2, "b")) }, 4},
@@ -133,14 +133,14 @@ func TestTheReadListFollowsTheRows(t *testing.T) {
 	listed := w.other.Main()
 	w.conflicts(second, "--new")
 	w.other.Commit()
-	_, err := w.table.Expire(t.Context(), w.table.now().Add(-1e12), false)
+	_, err := w.table.Expire(t.Context(), table.ExpireOptions{Before: w.table.now().Add(-1e12)})
 	w.must(err)
 	s := w.read(table.ReadOptions{})
 	w.equal("the list", []any{s.List, s.ListErr, s.ListNote}, []any{first.List, nil, ""})
 
 	w.other.SetRef("main", icetable.BranchRef, before)
 	w.other.Commit()
-	_, err = w.table.Expire(t.Context(), w.table.now(), false)
+	_, err = w.table.Expire(t.Context(), table.ExpireOptions{Before: w.table.now()})
 	w.must(err)
 	w.fails(w.read(table.ReadOptions{}).ListErr, model.ReasonUser, "rolled back", text(listed))
 

@@ -44,7 +44,7 @@ func uniFormOf(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, ref Ref) (
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, t.Close()) }()
-	s, err := t.Read(ctx, table.ReadOptions{NoFiles: true})
+	s, err := t.Read(ctx, table.ReadOptions{NoFiles: true, NoList: true})
 	if errors.Is(err, table.ErrNoTable) {
 		return nil, nil
 	}

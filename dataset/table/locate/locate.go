@@ -84,7 +84,7 @@ func (o *Opened) Connect(ctx context.Context) error {
 	if o.Format != model.TableIceberg || o.Store.Guard != nil {
 		return nil
 	}
-	if _, err := o.Read(ctx, table.ReadOptions{NoFiles: true}); !errors.Is(err, table.ErrNoTable) {
+	if _, err := o.Read(ctx, table.ReadOptions{NoFiles: true, NoList: true}); !errors.Is(err, table.ErrNoTable) {
 		return err
 	}
 	return nil
@@ -97,6 +97,15 @@ func (o *Opened) Establish(ctx context.Context, planned *table.Snapshot) (*table
 		return t.Establish(ctx, planned)
 	}
 	return planned, nil
+}
+
+// ListCatalog returns a lister for the catalog of a job. It shares its connection and its token with the tables.
+func ListCatalog(catalog string) (*restcatalog.Lister, error) {
+	config, err := catalogOf(catalog, nil)
+	if err != nil {
+		return nil, err
+	}
+	return restcatalog.NewLister(config)
 }
 
 // catalogs belongs to the process, as the transport of package http does: the steps of a job open their tables

@@ -47,22 +47,21 @@ var Delta = List{Prefixes: []string{"delta."}, Settings: slices.Concat([]Setting
 		Effect: "new files are in the directories of their partitions"},
 	{Names: "delta.writePartitionColumnsToParquet", Treatment: Noted, When: Partitions, With: on,
 		Effect: "only the log has the values of the partition columns of new files"},
-	{Names: "delta.checkpoint.writeStatsAsStruct", Treatment: Noted, When: Checkpoints, With: on,
-		Effect: "the checkpoint is left to other writers"},
-	{Names: "delta.checkpoint.writeStatsAsJson", Treatment: Noted, When: Checkpoints, With: off,
-		Effect: "the checkpoint is left to other writers"},
 	{Names: "delta.autoOptimize delta.autoOptimize.* delta.tuneFileSizesForRewrites delta.randomPrefixLength",
 		Treatment: Noted, Effect: "new files have the target size; only a compaction merges small ones"},
-	{Names: "delta.logRetentionDuration delta.enableExpiredLogCleanup delta.checkpointRetentionDuration " +
+	{Names: "delta.checkpointRetentionDuration " +
 		"delta.enableFullRetentionRollback delta.logCompactionInterval delta.sampleRetentionDuration " +
 		"delta.dropFeatureTruncateHistory.retentionDuration", Treatment: Noted,
-		Effect: "Sluice keeps the whole log; other writers clean it"},
+		Effect: "Sluice compacts no commits, and `--clean-log` keeps checkpoints as long as their commits"},
+	{Names: "delta.logRetentionDuration delta.enableExpiredLogCleanup", Treatment: Honoured,
+		Effect: "they limit `--clean-log`"},
 
 	{Names: "delta.targetFileSize", Treatment: Honoured, Effect: targetEffect},
 	{Names: "delta.dataSkippingNumIndexedCols delta.dataSkippingStatsColumns delta.dataSkippingStringPrefixLength",
 		Treatment: Honoured, Effect: "the statistics of new files"},
-	{Names: "delta.checkpointInterval delta.checkpointPolicy", Treatment: Honoured,
-		Effect: "Sluice writes classic checkpoints, and leaves those of the policy `v2` to other writers"},
+	{Names: "delta.checkpointInterval delta.checkpointPolicy delta.checkpoint.writeStatsAsStruct " +
+		"delta.checkpoint.writeStatsAsJson", Treatment: Honoured,
+		Effect: "the time and the kind of checkpoints. Each is one file, without sidecars"},
 	{Names: "delta.deletedFileRetentionDuration", Treatment: Honoured, Effect: "limits `--expire-snapshots`"},
 	{Names: "delta.isolationLevel", Treatment: Honoured, Effect: "commits are serializable"},
 	{Names: "delta.columnMapping.mode delta.columnMapping.maxColumnId delta.enableRowTracking delta.rowTracking.* " +

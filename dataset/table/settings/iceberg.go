@@ -39,12 +39,14 @@ var Iceberg = List{Prefixes: []string{"write."}, Settings: slices.Concat([]Setti
 	{Names: "write.distribution-mode", Treatment: Noted,
 		Effect: "the rows of a partition are brought together and sorted by the table's order; `--range-by` gives " +
 			"files ranges that do not overlap"},
-	{Names: "commit.* compatibility.snapshot-id-inheritance.enabled write.manifest.compression-* " +
-		"write.avro.compression-*", Treatment: Noted,
-		Effect: "Sluice tries a commit for five minutes, chooses the codec of manifests, and merges only those from " +
-			"which it removes files"},
-	{Names: "history.expire.max-ref-age-ms", Treatment: Noted, Effect: "Sluice removes no tag and no branch"},
+	{Names: "commit.retry.* commit.status-check.* compatibility.snapshot-id-inheritance.enabled " +
+		"write.manifest.compression-* write.avro.compression-*", Treatment: Noted,
+		Effect: "Sluice tries a commit for five minutes, and chooses the codec of manifests"},
 
+	{Names: "commit.manifest-merge.enabled commit.manifest.min-count-to-merge commit.manifest.target-size-bytes",
+		Treatment: Honoured, Effect: "each commit merges small manifests, by default from 100 on"},
+	{Names: "history.expire.max-ref-age-ms", Treatment: Honoured,
+		Effect: "`--expire-snapshots` ends older tags and branches that state no age themselves"},
 	{Names: "write.target-file-size-bytes", Treatment: Honoured, Effect: targetEffect},
 	{Names: "write.metadata.metrics.default write.metadata.metrics.column.* " +
 		"write.metadata.metrics.max-inferred-column-defaults", Treatment: Honoured,

@@ -42,9 +42,8 @@ const (
 	Keys        Occasion = "`--key`"
 	Partitions  Occasion = "changes of a partitioned table"
 	// The other occasions do not follow from a Job. The caller detects them, and calls List.Among.
-	Checkpoints Occasion = "a commit at which a checkpoint is due"
-	Access      Occasion = "jobs without credentials from the catalog"
-	Shared      Occasion = "jobs on a cluster, or with a URI as `--catalog`"
+	Access Occasion = "jobs without credentials from the catalog"
+	Shared Occasion = "jobs on a cluster, or with a URI as `--catalog`"
 )
 
 // Setting describes properties that have the same treatment.

@@ -63,7 +63,7 @@ func Input(ctx context.Context, fsys vfs.FS, o Options) (_ *Files, err error) {
 }
 
 func read(ctx context.Context, t *locate.Opened, o Options) (*Files, error) {
-	options := table.ReadOptions{AsOf: o.AsOf, Replaced: o.Replaced}
+	options := table.ReadOptions{AsOf: o.AsOf, Replaced: o.Replaced, NoList: true}
 	if o.Where != "" {
 		where, err := filter.Parse(o.Where)
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/tableschema"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -15,14 +16,14 @@ var unknown = filter.Stats{Nulls: -1, Rows: math.MaxInt64}
 
 // Selected returns the files of a snapshot that a selector accepts; all if it is nil.
 func Selected(s *table.Snapshot, selector table.Selector) (files []*table.File, err error) {
-	needs := func(*table.File) bool { return true }
+	selection := table.Selection{Needs: func(*table.File) bool { return true }}
 	if selector != nil {
-		if needs, err = selector(s); err != nil {
+		if selection, err = selector(s); err != nil {
 			return nil, err
 		}
 	}
 	for i := range s.Files {
-		if needs(&s.Files[i]) {
+		if selection.Needs(&s.Files[i]) {
 			files = append(files, &s.Files[i])
 		}
 	}
@@ -31,20 +32,32 @@ func Selected(s *table.Snapshot, selector table.Selector) (files []*table.File, 
 
 // withRows selects the files that may have a row for a condition.
 func withRows(where *filter.Expr) table.Selector {
-	return func(s *table.Snapshot) (func(*table.File) bool, error) { return rowsTest(s, where) }
+	return func(s *table.Snapshot) (table.Selection, error) {
+		holds, err := statsTest(where, s.Fields)
+		needs := func(f *table.File) bool {
+			partition := rangeOf(f)
+			return holds(func(leaf *table.Field) filter.Stats {
+				stats := ofPartitions(s, partition, leaf)
+				if stats.Min != nil && slices.Equal(stats.Min, stats.Max) {
+					return stats
+				}
+				if own := ofFile(s, f, leaf); own.Min != nil || stats.Nulls < 0 {
+					return own
+				}
+				return stats
+			})
+		}
+		mayNeed := func(r table.PartitionRange) bool {
+			return holds(func(leaf *table.Field) filter.Stats { return ofPartitions(s, r, leaf) })
+		}
+		return table.Selection{Needs: needs, MayNeed: mayNeed}, err
+	}
 }
 
-func rowsTest(s *table.Snapshot, where *filter.Expr) (func(*table.File) bool, error) {
-	return statsTest(where, s.Fields, func(f *table.File, leaf *table.Field) filter.Stats {
-		stats := ofPartition(s, f, leaf)
-		if stats.Min != nil && slices.Equal(stats.Min, stats.Max) {
-			return stats
-		}
-		if own := ofFile(s, f, leaf); own.Min != nil || stats.Nulls < 0 {
-			return own
-		}
-		return stats
-	})
+// rangeOf returns the range that has only the partition of a file.
+func rangeOf(f *table.File) table.PartitionRange {
+	only := func(v table.Value) table.ValueRange { return table.ValueRange{Lower: v, Upper: v, OnlyNull: v == nil} }
+	return table.PartitionRange{Spec: f.Partition.Spec, Fields: lists.Of(f.Partition.Values, only)}
 }
 
 // InPartitions selects the files of the partitions for which a condition holds; all if it is "". It can use the
@@ -54,10 +67,13 @@ func InPartitions(where string) table.Selector {
 	if where == "" {
 		return nil
 	}
-	return func(s *table.Snapshot) (func(*table.File) bool, error) { return partitionsTest(s, where) }
+	return func(s *table.Snapshot) (table.Selection, error) {
+		mayNeed, err := partitionsTest(s, where)
+		return table.Selection{Needs: func(f *table.File) bool { return mayNeed(rangeOf(f)) }, MayNeed: mayNeed}, err
+	}
 }
 
-func partitionsTest(s *table.Snapshot, where string) (func(*table.File) bool, error) {
+func partitionsTest(s *table.Snapshot, where string) (func(table.PartitionRange) bool, error) {
 	expr, err := filter.Parse(where)
 	if err != nil {
 		return nil, err
@@ -68,17 +84,20 @@ func partitionsTest(s *table.Snapshot, where string) (func(*table.File) bool, er
 			return nil, notPartitionColumn(name, columns)
 		}
 	}
-	return statsTest(expr, columns, func(f *table.File, column *table.Field) filter.Stats {
-		if column.ID != 0 {
-			return ofPartition(s, f, column)
-		}
-		for i, p := range SpecOf(s, f.Partition.Spec).Fields {
-			if p.Name == column.Name && p.Type == column.Type {
-				return between(p.Type, f.Partition.Values[i], f.Partition.Values[i])
+	holds, err := statsTest(expr, columns)
+	return func(r table.PartitionRange) bool {
+		return holds(func(column *table.Field) filter.Stats {
+			if column.ID != 0 {
+				return ofPartitions(s, r, column)
 			}
-		}
-		return unknown
-	})
+			for i, p := range SpecOf(s, r.Spec).Fields {
+				if p.Name == column.Name && p.Type == column.Type {
+					return between(p.Type, r.Fields[i])
+				}
+			}
+			return unknown
+		})
+	}, err
 }
 
 // partitionColumns returns the columns of InPartitions. Those that stand for partition fields have no ID.
@@ -116,9 +135,11 @@ func notPartitionColumn(name string, columns []table.Field) error {
 		"where: a compaction selects whole partitions, and %q is no partition column; %s", name, advice)
 }
 
-// statsTest returns the test whether a condition on some fields can hold for the statistics of a file.
-func statsTest(where *filter.Expr, fields []table.Field,
-	statsOf func(*table.File, *table.Field) filter.Stats) (func(*table.File) bool, error) {
+// statsOfLeaf returns what is known about the values of a leaf in some rows.
+type statsOfLeaf func(*table.Field) filter.Stats
+
+// statsTest returns the test whether a condition on some fields can hold for rows with some statistics.
+func statsTest(where *filter.Expr, fields []table.Field) (func(statsOfLeaf) bool, error) {
 	sc, err := tableschema.Job(fields)
 	if err != nil {
 		return nil, err
@@ -129,9 +150,9 @@ func statsTest(where *filter.Expr, fields []table.Field,
 	}
 	leaves, used := table.Leaves(fields), bound.Leaves()
 	stats := make([]filter.Stats, len(used))
-	return func(f *table.File) bool {
+	return func(statsOf statsOfLeaf) bool {
 		for i, leaf := range used {
-			stats[i] = statsOf(f, leaves[leaf])
+			stats[i] = statsOf(leaves[leaf])
 		}
 		return bound.MayTake(stats)
 	}, nil
@@ -155,30 +176,40 @@ func ofFile(s *table.Snapshot, f *table.File, leaf *table.Field) filter.Stats {
 	return stats
 }
 
-// ofPartition returns what the partition of a file shows about the values of a leaf.
-func ofPartition(s *table.Snapshot, f *table.File, leaf *table.Field) filter.Stats {
+// ofPartitions returns what a range of partitions shows about the values of a leaf.
+func ofPartitions(s *table.Snapshot, r table.PartitionRange, leaf *table.Field) filter.Stats {
 	stats := unknown
-	for i, p := range SpecOf(s, f.Partition.Spec).Fields {
-		value := f.Partition.Values[i]
+	for i, p := range SpecOf(s, r.Spec).Fields {
+		values := r.Fields[i]
 		switch {
 		case p.Source != leaf.ID:
 		case p.Transform == identity:
-			return between(leaf.Type, value, value)
+			return between(leaf.Type, values)
 		case slices.Contains(model.TimeUnits, p.Transform):
-			if first, last, ok := timeRange(p.Transform, value, leaf.Type.Kind); ok {
-				stats = between(leaf.Type, first, last)
+			first, _, hasFirst := timeRange(p.Transform, values.Lower, leaf.Type.Kind)
+			_, last, hasLast := timeRange(p.Transform, values.Upper, leaf.Type.Kind)
+			if hasFirst && hasLast {
+				values.Lower, values.Upper = first, last
+				stats = between(leaf.Type, values)
 			}
 		}
 	}
 	return stats
 }
 
-// between returns the statistics of rows whose values are in a range, or all null if its ends are.
-func between(t table.Type, first, last table.Value) filter.Stats {
-	if first == nil {
+// between returns the statistics of rows whose values are in a range.
+func between(t table.Type, r table.ValueRange) filter.Stats {
+	switch {
+	case r.OnlyNull:
 		return filter.Stats{Nulls: 1, Rows: 1}
+	case r.Lower == nil || r.Upper == nil:
+		return unknown
 	}
-	return filter.Stats{Min: plain(t, first), Max: plain(t, last), NoNaN: true, Rows: 1}
+	stats := filter.Stats{Min: plain(t, r.Lower), Max: plain(t, r.Upper), NoNaN: true, Rows: 2}
+	if r.HasNull {
+		stats.Nulls = 1
+	}
+	return stats
 }
 
 // plain returns a bound for package filter; nil if it is not valid.

@@ -44,6 +44,7 @@ serviceAccount:
   annotations: {}
 
 extraEnv: []
+# Such as [{secretRef: {name: sluice-catalog}}], with PYICEBERG_CATALOG__PROD__URI and the other keys of an Iceberg catalog.
 extraEnvFrom: []
 # For data on a shared file system. All pods mount it at the same path.
 extraVolumes: []

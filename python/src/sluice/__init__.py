@@ -11,7 +11,7 @@ from sluice._errors import ConflictError, DifferenceError, InterruptedJobError, 
 from sluice._query import query
 from sluice._read import read
 from sluice._receipt import Receipt
-from sluice._verbs import compact, gc, plan, repartition, run, status, verify
+from sluice._verbs import compact, gc, keep, plan, repartition, run, status, verify
 from sluice._write import Writer, write_dataset
 
 try:
@@ -30,6 +30,7 @@ __all__ = [
     "binary",
     "compact",
     "gc",
+    "keep",
     "plan",
     "query",
     "read",

@@ -35,6 +35,8 @@ class JobOptions(TLSOptions, total=False):
     out_table: str
     as_of: State
     writer_time_zone: str
+    expire_snapshots: str
+    clean_log: bool
     assume_safe_writers: bool
     will_regenerate_manifest: bool
     exclude: Names
@@ -117,6 +119,7 @@ class JobOptions(TLSOptions, total=False):
     timeout: str
     compact: bool
     compact_after: str
+    compact_busy: bool
     unify: bool
     pool: str
     max_threads: int
@@ -301,6 +304,7 @@ class CompactOptions(TLSOptions, total=False):
     catalog: str
     writer_time_zone: str
     expire_snapshots: str
+    clean_log: bool
     assume_safe_writers: bool
     will_regenerate_manifest: bool
     where: str
@@ -329,6 +333,36 @@ class CompactOptions(TLSOptions, total=False):
     metrics_file: Path | None
     history: Path | None
     history_keep: str
+
+
+class KeepOptions(TLSOptions, total=False):
+    """The options of `keep`, which runs one round."""
+
+    catalog: str
+    expire_snapshots: str
+    assume_safe_writers: bool
+    will_regenerate_manifest: bool
+    exclude: Names
+    on_bad_file: Literal["fail", "skip"]
+    target_file_size: Size
+    verify: Literal["rows", "content"]
+    file_buckets: Literal["keep", "ignore"]
+    timeout: str
+    compact_after: str
+    pool: str
+    max_threads: int
+    memory_limit: Size
+    temp_dir: Path | Iterable[Path]
+    threads: int
+    slots: int
+    duckdb: Path | None
+    metrics_file: Path | None
+    history: Path | None
+    history_keep: str
+    max_bytes: Size
+    max_time: str
+    older_than: str
+    dry_run: bool
 
 
 class ReadOptions(TypedDict, total=False):

@@ -123,7 +123,7 @@ class Process:
         except BrokenPipeError:
             pass  # the process has ended, and its exit code has the reason
 
-    def finish(self) -> Any:
+    def finish(self, reports_failures: bool = False) -> Any:
         """Waits for the end and returns the JSON document that was printed. An interrupt ends the job cleanly."""
         try:
             self._process.wait()
@@ -132,7 +132,8 @@ class Process:
             raise
         self._release()
         message = as_arguments("\n".join(self._messages))
-        if self._process.returncode not in self._codes:
+        reported = reports_failures and self._process.returncode in (1, 2) and self._output.strip()
+        if self._process.returncode not in self._codes and not reported:
             raise of_exit_code(self._process.returncode, message or f"the binary ended with code {self._process.returncode}")
         if self._display_error is not None:
             raise self._display_error
@@ -169,6 +170,6 @@ class Process:
             self._confirm = None
 
 
-def run(args: Sequence[str], *, progress: Progress = False, codes: Sequence[int] = (0,)) -> Any:
-    """Runs the binary to its end."""
-    return Process(args, progress=progress, codes=codes).finish()
+def run(args: Sequence[str], *, progress: Progress = False, codes: Sequence[int] = (0,), reports_failures: bool = False) -> Any:
+    """Runs the binary to its end. With reports_failures, a failure that has printed a document raises no error."""
+    return Process(args, progress=progress, codes=codes).finish(reports_failures)

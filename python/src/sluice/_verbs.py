@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
-from sluice._keys import CompactOptions, JobOptions, State
+from sluice._keys import CompactOptions, JobOptions, KeepOptions, State
 from sluice._options import check, cluster, flags, names_of, output
 from sluice._paths import Path, text_of, texts_of
 from sluice._process import run as call
@@ -63,6 +63,19 @@ def compact(
     check("compact", options, [*names_of(CompactOptions), "coordinator", "token_file", "progress"])
     args = ["compact", "--output=json", "--progress=json", *cluster(coordinator, token_file)]
     return Receipt(call([*args, *flags(options), "--", text_of(path)], progress=progress))
+
+
+def keep(
+    *targets: Path, coordinator: str | None = None, token_file: Path | None = None, **options: Unpack[KeepOptions]
+) -> Mapping[str, Any]:
+    """Runs one round of `sluice keep` on directories and patterns such as "table:sales.*", and returns its report.
+
+    A table that is damaged, refused or fails raises no error, so that the report of the others is not lost: "faults"
+    counts these tables, and each has a "state" and a "reason". With dry_run=True nothing is changed."""
+    check("keep", options, [*names_of(KeepOptions), "coordinator", "token_file"])
+    args = ["keep", "--output=json", *cluster(coordinator, token_file), *flags(options)]
+    report: Mapping[str, Any] = call([*args, "--", *texts_of(targets)], reports_failures=True)
+    return report
 
 
 def run(file: Path, *, progress: Progress = None, **options: Unpack[JobOptions]) -> Receipt:

@@ -111,7 +111,8 @@ func (p *printer) commit(t *model.TableReceipt) {
 		p.pair(label, "%s", text)
 	}
 	if t.Expired+t.ExpiredFiles > 0 {
-		p.pair("expired", "%s; %s with %s removed", counted(t.Expired, "snapshot"), counted(t.ExpiredFiles, "file"),
+		noun := map[model.TableFormat]string{model.TableIceberg: "snapshot", model.TableDelta: "version"}[t.Format]
+		p.pair("expired", "%s; %s with %s removed", counted(t.Expired, noun), counted(t.ExpiredFiles, "file"),
 			Size(t.ExpiredBytes))
 	}
 }

@@ -1,33 +1,75 @@
 package ui
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model/layout"
 )
 
-// Compactions prints what a compaction does with each partition, and the reason.
+// maxPartitionLines limits the partitions that Compactions lists.
+const maxPartitionLines = 20
+
+// Compactions prints what a compaction does with the partitions, and the reasons. Of many partitions it lists those
+// with the most rewritten files, and has one line for the other ones that change, and one for those that do not.
 func Compactions(w io.Writer, parts []layout.Compaction) error {
+	lines, total := parts, sumOf(parts)
+	if len(parts) > maxPartitionLines {
+		lines = summarized(parts)
+	}
 	t := columns("partition", ">files", ">size", "rewritten files", "why")
-	files, after := 0, 0
-	for _, c := range parts {
+	for _, c := range lines {
 		what := "no change"
 		if c.Rewrite > 0 {
 			what = fmt.Sprintf("%d into about %d", c.Rewrite, c.After)
 		}
-		files, after = files+c.Rewrite, after+c.After
 		t.AppendRow([]any{c.Dir, Count(int64(c.Files)), Size(c.Bytes), what, c.Why})
 	}
 	p := &printer{w: w}
 	p.line("%s", t.Render())
-	if files == 0 {
+	if len(parts) > maxPartitionLines {
+		p.line("(--dry-run -o json lists each partition)")
+	}
+	if total.Rewrite == 0 {
 		p.line("\nnothing to do")
 	} else {
-		p.line("\n%s into about %s", counted(int64(files), "file"), Count(int64(after)))
+		p.line("\n%s into about %s", counted(int64(total.Rewrite), "file"), Count(int64(total.After)))
 	}
 	return p.err
+}
+
+func summarized(parts []layout.Compaction) (lines []layout.Compaction) {
+	parts = slices.Clone(parts)
+	slices.SortStableFunc(parts, func(a, b layout.Compaction) int { return cmp.Compare(b.Rewrite, a.Rewrite) })
+	changed := lists.Count(parts, func(c layout.Compaction) bool { return c.Rewrite > 0 })
+	listed := min(changed, maxPartitionLines/2)
+	lines = slices.Clone(parts[:listed])
+	for _, rest := range [][]layout.Compaction{parts[listed:changed], parts[changed:]} {
+		if len(rest) > 0 {
+			sum := sumOf(rest)
+			sum.Dir = counted(int64(len(rest)), "partition")
+			lines = append(lines, sum)
+		}
+	}
+	return lines
+}
+
+// sumOf returns the sums of some partitions, with their reason if all have the same one.
+func sumOf(parts []layout.Compaction) (sum layout.Compaction) {
+	for i, c := range parts {
+		sum.Files, sum.Bytes = sum.Files+c.Files, sum.Bytes+c.Bytes
+		sum.Rewrite, sum.After = sum.Rewrite+c.Rewrite, sum.After+c.After
+		if i == 0 {
+			sum.Why = c.Why
+		} else if c.Why != parts[0].Why {
+			sum.Why = "for example: " + parts[0].Why
+		}
+	}
+	return sum
 }
 
 // fates describe the fates of leftovers, and those in a dry run.

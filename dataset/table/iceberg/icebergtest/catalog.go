@@ -16,6 +16,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	ice "github.com/apache/iceberg-go"
 	icetable "github.com/apache/iceberg-go/table"
@@ -47,6 +48,12 @@ type Catalog struct {
 	// NoStaging makes the catalog refuse stage-create. NeedsLocation makes it refuse a new table without a location; only
 	// then has a namespace one. Glue does both.
 	NoStaging, NeedsLocation bool
+	// Views are the names of views, which listings of tables contain, as those of some catalogs do.
+	Views []string
+	// PageSize limits the names in the answer to a listing; 0 means no limit.
+	PageSize int
+	// Now replaces the time of changes. It must be in the past.
+	Now func() time.Time
 
 	mu     sync.Mutex // guards the following fields; not held while the relay runs
 	tables map[string]icetable.Metadata
@@ -68,7 +75,12 @@ func NewCatalog(t testing.TB) *Catalog {
 		if relay == nil {
 			relay = func(_ *http.Request, execute func() Answer) Answer { return execute() }
 		}
-		answer := relay(r, func() Answer { return c.execute(r.Method, r.URL.Path, body) })
+		answer := relay(r, func() Answer {
+			if listing, ok := c.list(r); ok {
+				return listing
+			}
+			return c.execute(r.Method, r.URL.Path, body)
+		})
 		w.Header().Set("Content-Type", "application/json")
 		if wait, ok := answer.Body[RetryAfter].(string); ok {
 			w.Header().Set(RetryAfter, wait)
@@ -186,6 +198,9 @@ func (c *Catalog) stage(prefix string, body []byte) Answer {
 	}
 	location := cmp.Or(request.Location, c.Warehouse+"/"+name)
 	m, err := icetable.NewMetadata(request.Schema, &request.Spec, request.Order, location, request.Properties)
+	if err == nil {
+		m, err = c.dated(m)
+	}
 	if err != nil {
 		return Refusal(http.StatusBadRequest, err.Error())
 	}
@@ -224,6 +239,23 @@ func (c *Catalog) commit(name string, requirements icetable.Requirements,
 	if m, err = b.Build(); err != nil {
 		return nil, err
 	}
+	if m, err = c.dated(m); err != nil {
+		return nil, err
+	}
 	c.tables[name] = m
 	return m, nil
+}
+
+// dated returns metadata whose last change has the time of Now. The library has no clock that could be replaced.
+func (c *Catalog) dated(m icetable.Metadata) (icetable.Metadata, error) {
+	if c.Now == nil {
+		return m, nil
+	}
+	text, err := json.Marshal(m)
+	if err != nil {
+		return nil, err
+	}
+	const field = `"last-updated-ms":%d`
+	return icetable.ParseMetadataBytes(bytes.Replace(text, fmt.Appendf(nil, field, m.LastUpdatedMillis()),
+		fmt.Appendf(nil, field, c.Now().UnixMilli()), 1))
 }

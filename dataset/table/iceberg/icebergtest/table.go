@@ -33,6 +33,8 @@ type Table struct {
 	Dir string
 	// Summary is added to the summaries of the next snapshots.
 	Summary map[string]string
+	// PerManifest is the number of new data files that share a manifest; 0 means 1.
+	PerManifest int
 
 	t       testing.TB
 	catalog *Catalog
@@ -161,6 +163,9 @@ func (w *Table) Entries() (data, deletes []ice.ManifestEntry) {
 	return data, deletes
 }
 
+// Manifests returns the manifests of main.
+func (w *Table) Manifests() []ice.ManifestFile { return w.manifests(w.Metadata().CurrentSnapshot()) }
+
 func (w *Table) manifests(s *icetable.Snapshot) []ice.ManifestFile {
 	if s == nil {
 		return nil
@@ -235,13 +240,16 @@ func (w *Table) commit(files []ice.DataFile, replaced func(ice.DataFile) bool) {
 		s.ParentSnapshotID = &parent.SnapshotID
 	}
 	manifests := w.without(m, s.SnapshotID, replaced)
-	for _, f := range files {
+	for some := range slices.Chunk(files, max(w.PerManifest, 1)) {
 		content := ice.ManifestContentData
-		if f.ContentType() != ice.EntryContentData {
+		if some[0].ContentType() != ice.EntryContentData {
 			content, s.Summary.Operation = ice.ManifestContentDeletes, icetable.OpOverwrite
 		}
-		added := ice.NewManifestEntry(ice.EntryStatusADDED, &s.SnapshotID, nil, nil, f)
-		manifests = append(manifests, w.writeManifest(m, s.SnapshotID, content, added))
+		var added []ice.ManifestEntry
+		for _, f := range some {
+			added = append(added, ice.NewManifestEntry(ice.EntryStatusADDED, &s.SnapshotID, nil, nil, f))
+		}
+		manifests = append(manifests, w.writeManifest(m, s.SnapshotID, content, added...))
 	}
 	if m.Version() >= 3 {
 		var rows int64

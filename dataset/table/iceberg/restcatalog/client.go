@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 )
@@ -39,25 +40,43 @@ type Client struct {
 
 // New returns a client. Dots separate the levels of the name, and backticks enclose a level that contains dots.
 func New(c Config, name string) (*Client, error) {
-	levels := splitName(name)
+	levels := SplitName(name)
 	invalid := func(level string) bool { return strings.Trim(level, ".") == "" || strings.Contains(level, "\x1f") }
 	if len(levels) < 2 || slices.ContainsFunc(levels, invalid) {
 		return nil, model.Failf(model.ReasonUser, "%q is not the name of a table in a catalog: write NAMESPACE.TABLE, "+
 			"such as db.events", name)
 	}
+	client, err := newClient(c)
+	if err != nil {
+		return nil, err
+	}
+	last := len(levels) - 1
+	client.name = name
+	client.namespace, client.table = levels[:last], levels[last]
+	return client, nil
+}
+
+// newClient returns a client without a table.
+func newClient(c Config) (*Client, error) {
 	shared, err := c.Pool.connection(c)
 	if err != nil {
 		return nil, model.Failf(model.ReasonUser, "catalog %s: %w", c.URI, err)
 	}
-	last := len(levels) - 1
-	return &Client{
-		connection: shared, config: c, name: name, namespace: levels[:last], table: levels[last], now: time.Now,
-		sleep: sleep,
-		roots: map[storage.URL]bool{},
-	}, nil
+	return &Client{connection: shared, config: c, now: time.Now, sleep: sleep, roots: map[storage.URL]bool{}}, nil
 }
 
-func splitName(name string) []string {
+// JoinName is the inverse of SplitName.
+func JoinName(levels []string) string {
+	return strings.Join(lists.Of(levels, func(level string) string {
+		if strings.Contains(level, ".") {
+			return "`" + level + "`"
+		}
+		return level
+	}), ".")
+}
+
+// SplitName returns the levels of a name.
+func SplitName(name string) []string {
 	levels := []string{""}
 	quoted := false
 	for _, r := range name {

@@ -43,6 +43,18 @@ func (e *Error) Unanswered() bool {
 	return e.Sent && !refused
 }
 
+// IsRefusedLogin reports whether an error is that of a catalog which does not accept the credentials of the client.
+func IsRefusedLogin(err error) bool {
+	e, failed := errors.AsType[*Error](err)
+	return failed && e.unauthenticated()
+}
+
+// IsOutage reports whether an error is that of a catalog which did not answer, or was overloaded.
+func IsOutage(err error) bool {
+	e, failed := errors.AsType[*Error](err)
+	return failed && (e.exhausted || e.Transient())
+}
+
 func (e *Error) unauthenticated() bool {
 	return e.Status == http.StatusUnauthorized || e.Status == statusTokenExpired
 }

@@ -62,11 +62,13 @@ func (c *Client) fetchSession(ctx context.Context) *Error {
 	return nil
 }
 
-// urlOf returns the URL of a namespace. The separator is already escaped.
+// urlOf returns the URL of a namespace.
 func (s *session) urlOf(namespace []string) string {
-	separator := cmp.Or(s.properties["namespace-separator"], "%1F")
-	return s.namespaces + strings.Join(lists.Of(namespace, url.PathEscape), separator)
+	return s.namespaces + strings.Join(lists.Of(namespace, url.PathEscape), s.separator())
 }
+
+// separator returns what stands between the levels of a namespace in a URL. It is already escaped.
+func (s *session) separator() string { return cmp.Or(s.properties["namespace-separator"], "%1F") }
 
 // routesOf returns the URL below which a catalog has its routes.
 func routesOf(uri string) string { return strings.TrimRight(uri, "/") + "/v1" }

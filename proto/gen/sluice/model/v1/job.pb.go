@@ -181,6 +181,12 @@ type JobSpec struct {
 	Compact bool `protobuf:"varint,142,opt,name=compact" json:"compact,omitempty"`
 	// The age of the newest file from which on a partition is compacted, such as "1h".
 	CompactAfter string `protobuf:"bytes,143,opt,name=compact_after,json=compactAfter" json:"compact_after,omitempty"`
+	// Whether partitions that keep getting files are compacted, too.
+	CompactBusy bool `protobuf:"varint,1810,opt,name=compact_busy,json=compactBusy" json:"compact_busy,omitempty"`
+	// Whether an expiry also removes old commits of a Delta table.
+	CleanLog bool `protobuf:"varint,1811,opt,name=clean_log,json=cleanLog" json:"clean_log,omitempty"`
+	// The size of the partitions that one job of a compaction rewrites; 0 for the default.
+	JobBytes int64 `protobuf:"varint,1812,opt,name=job_bytes,json=jobBytes" json:"job_bytes,omitempty"`
 	// The URI or the name of an Iceberg catalog.
 	Catalog string `protobuf:"bytes,600,opt,name=catalog" json:"catalog,omitempty"`
 	// The table in the catalog that the job writes.
@@ -770,6 +776,27 @@ func (x *JobSpec) GetCompactAfter() string {
 		return x.CompactAfter
 	}
 	return ""
+}
+
+func (x *JobSpec) GetCompactBusy() bool {
+	if x != nil {
+		return x.CompactBusy
+	}
+	return false
+}
+
+func (x *JobSpec) GetCleanLog() bool {
+	if x != nil {
+		return x.CleanLog
+	}
+	return false
+}
+
+func (x *JobSpec) GetJobBytes() int64 {
+	if x != nil {
+		return x.JobBytes
+	}
+	return 0
 }
 
 func (x *JobSpec) GetCatalog() string {
@@ -2915,7 +2942,7 @@ var File_sluice_model_v1_job_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xbb\x15\n" +
+	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\x9b\x16\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -3009,7 +3036,10 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x10file_name_column\x18\x8c\x01 \x01(\tR\x0efileNameColumn\x12\x15\n" +
 	"\x05every\x18\x8d\x01 \x01(\tR\x05every\x12\x19\n" +
 	"\acompact\x18\x8e\x01 \x01(\bR\acompact\x12$\n" +
-	"\rcompact_after\x18\x8f\x01 \x01(\tR\fcompactAfter\x12\x19\n" +
+	"\rcompact_after\x18\x8f\x01 \x01(\tR\fcompactAfter\x12\"\n" +
+	"\fcompact_busy\x18\x92\x0e \x01(\bR\vcompactBusy\x12\x1c\n" +
+	"\tclean_log\x18\x93\x0e \x01(\bR\bcleanLog\x12\x1c\n" +
+	"\tjob_bytes\x18\x94\x0e \x01(\x03R\bjobBytes\x12\x19\n" +
 	"\acatalog\x18\xd8\x04 \x01(\tR\acatalog\x12\x1c\n" +
 	"\tout_table\x18\xd9\x04 \x01(\tR\boutTable\x12\x14\n" +
 	"\x05as_of\x18\xda\x04 \x01(\tR\x04asOf\x12)\n" +

@@ -1,0 +1,55 @@
+package tablejob
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/units"
+	"github.com/sluice-engine/sluice/storage"
+)
+
+// describeLeft returns the number of the old files in the partitions that a commit has left, and a note about them.
+func (p *Plan) describeLeft(keys []string) (files int64, note string) {
+	left := lists.Set(keys)
+	var dirs []string
+	for _, dir := range slices.Sorted(maps.Keys(p.Partitions)) {
+		if left[p.Partitions[dir].Key] {
+			dirs = append(dirs, dir)
+		}
+	}
+	files = int64(lists.Count(p.Change.Removed, func(r table.Removed) bool { return left[r.Partition] }))
+	return files, fmt.Sprintf("job %s has committed all partitions but %s, which another writer has changed meanwhile; "+
+		"the figures include the %s read there", p.Job, model.NameSome(dirs), units.Counted(files, "file"))
+}
+
+// removeLeft removes the new files of the partitions that a commit has left.
+func (r record) removeLeft(ctx context.Context, plan *Plan, keys []string) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	var files newFiles
+	if _, err := r.read(ctx, filesSuffix, &files); err != nil {
+		return err
+	}
+	left := lists.Set(keys)
+	var paths []string
+	for i, f := range files.Staged {
+		if !left[files.Added[i].Partition.Key] {
+			continue
+		}
+		if err := r.checkOwn(plan, f); err != nil {
+			return err
+		}
+		paths = append(paths, f.Final)
+	}
+	staged, err := stagingOf(ctx, r.store, plan)
+	if err != nil {
+		return err
+	}
+	return storage.Excuse(ctx, staged.Discard(ctx, paths))
+}

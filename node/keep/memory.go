@@ -1,0 +1,122 @@
+package keep
+
+import (
+	"context"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
+	"github.com/sluice-engine/sluice/internal/clock"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+)
+
+const (
+	// maxValidity is the time after which an unchanged table is examined again. A job can die in it without a commit.
+	maxValidity = 24 * time.Hour
+	// maxNotes limits the notes that are remembered for a table.
+	maxNotes = 100
+)
+
+// memory is what a process remembers about a table between its rounds.
+type memory struct {
+	// idle is the last finding, if it had nothing to do.
+	idle *finding
+	// failed is the finding of the last failure, and failures their number since the last success.
+	failed   *finding
+	failures int
+	// state and reason are those of the last round, and noted has the reported notes without their numbers.
+	state  State
+	reason string
+	noted  map[string]bool
+}
+
+// examined remembers a finding that later rounds can use again.
+func (m *memory) examined(f *finding) {
+	m.idle = nil
+	if f.stamp != "" && f.err == nil && f.damage == nil && !f.hasWork() { // a file can be restored without a commit
+		m.idle = new(*f)
+	}
+}
+
+// withStamp returns the last finding if it still holds; else nil.
+func (m *memory) withStamp(stamp string, now time.Time) *finding {
+	if m.idle == nil || m.idle.stamp != stamp || !now.Before(m.idle.validUntil) {
+		return nil
+	}
+	return m.idle
+}
+
+// duringPause returns the finding for a table that has failed, if its pause lasts; else nil.
+func (m *memory) duringPause(now time.Time) *finding {
+	if m.failed == nil || !now.Before(m.failed.PausedUntil) {
+		return nil
+	}
+	f := *m.failed
+	f.paused = true
+	f.Work, f.Jobs = Work{}, nil
+	return &f
+}
+
+// conclude sets the state of a table at the end of its turn, and removes what was reported before.
+func (k *Keeper) conclude(ctx context.Context, f *finding) {
+	m := k.memories[f.Name]
+	switch {
+	case f.paused:
+	case f.err != nil && isRefusal(f.err):
+		f.State, f.Reason = StateRefused, f.err.Error()
+	case f.err != nil:
+		f.State, f.Reason = StateFailed, f.err.Error()
+	case f.damage != nil:
+		f.State, f.Reason = StateDamaged, f.damage.Error()
+		f.Due = true
+	case f.Due:
+		f.State = StateDue
+	case len(f.Jobs) > 0:
+		f.State = StateDone
+	default:
+		f.State = StateGood
+	}
+	if !f.Due {
+		f.DueSince = time.Time{}
+	}
+	// A refusal that only a job finds, such as that of a commit, costs the work of the job. So it gets the pause, too.
+	switch {
+	case f.paused:
+	case f.State == StateFailed || (f.err != nil && len(f.Jobs) > 0):
+		m.failures++
+		if k.c.Interval > 0 {
+			f.PausedUntil = clock.Now(ctx).Add(layout.PauseAfter(m.failures, k.c.Interval)).UTC()
+		}
+		m.failed = new(*f)
+	default:
+		m.failed, m.failures = nil, 0
+	}
+	failedAgain := f.State == StateFailed && !f.paused
+	f.Repeated = f.State == m.state && f.Reason == m.reason && !failedAgain
+	m.state, m.reason = f.State, f.Reason
+	f.Notes = m.unreported(f.Notes, f.Reason)
+}
+
+// isRefusal reports whether an error lasts until the table or an option is changed.
+func isRefusal(err error) bool {
+	return model.AsFailure(err, model.ReasonIO).Reason == model.ReasonUser && !restcatalog.IsOutage(err)
+}
+
+var numbers = regexp.MustCompile(`[0-9][0-9,.]*`)
+
+// unreported returns the notes that are new, apart from their numbers, and do not repeat a reason.
+func (m *memory) unreported(notes []string, reason string) (fresh []string) {
+	if m.noted == nil || len(m.noted) > maxNotes {
+		m.noted = map[string]bool{}
+	}
+	for _, note := range notes {
+		shape := numbers.ReplaceAllString(note, "")
+		if !m.noted[shape] && (reason == "" || !strings.Contains(note, reason)) {
+			fresh = append(fresh, note)
+		}
+		m.noted[shape] = true
+	}
+	return fresh
+}

@@ -1,0 +1,133 @@
+package compact
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-engine/sluice/dataset/publish/tablejob"
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/datafile"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/model/units"
+)
+
+// Health describes an output as a compaction has found it.
+type Health struct {
+	Files, Bytes, SmallFiles, DeleteFiles int64
+	// Untidy is that of table.Snapshot.
+	Untidy bool
+	Work   Work
+	// Next is when a partition of a table can become due although the table does not change; zero for never.
+	Next time.Time
+	// Damage is why a file cannot be read, and Refusal why none can be merged. Both may be nil.
+	Damage, Refusal error
+	// Notes are those of the job.
+	Notes []string
+}
+
+// Work is what the jobs of a compaction rewrite together.
+type Work struct {
+	// Files are rewritten, have Bytes, and become about After files.
+	Files, Bytes, After int64
+	// Since is when the partition that the first job begins with has become due, and FirstBytes is its part of Bytes.
+	Since      time.Time
+	FirstBytes int64
+}
+
+func workOf(parts []layout.Compaction) (w Work) {
+	for _, p := range parts {
+		if p.Rewrite > 0 && (w.Files == 0 || p.Since.Before(w.Since)) {
+			w.Since, w.FirstBytes = p.Since, p.RewriteBytes
+		}
+		w.Files, w.After = w.Files+int64(p.Rewrite), w.After+int64(p.After)
+		w.Bytes += p.RewriteBytes
+	}
+	return w
+}
+
+func (h *Health) count(bytes, target int64) {
+	h.Files++
+	h.Bytes += bytes
+	if layout.IsSmall(bytes, target) {
+		h.SmallFiles++
+	}
+}
+
+func healthOf(found []parquet.Found, target int64) (h Health) {
+	for _, f := range found {
+		h.count(f.Size, target)
+	}
+	return h
+}
+
+// Health describes the output of the job for which the selection was made.
+func (s *Selection) Health(spec *model.JobSpec) Health {
+	t := s.table
+	if t == nil {
+		h := s.listed
+		h.Notes, _ = s.leftOut(spec)
+		if damaged := s.unreadable(); len(damaged) > 0 {
+			h.Damage = damaged[0].err
+		}
+		return h
+	}
+	h := Health{DeleteFiles: int64(len(t.snapshot.Deletes)), Untidy: t.snapshot.Untidy, Work: t.work, Next: t.next}
+	h.Notes, _ = t.leftOut()
+	for i := range t.files {
+		f := &t.files[i]
+		h.count(f.entry.Bytes, int64(t.spec.TargetFileSize))
+		h.Damage = cmp.Or(h.Damage, f.damage)
+		if errors.As(f.stays, new(*datafile.DeleteError)) {
+			h.Damage = cmp.Or(h.Damage, f.stays)
+		}
+	}
+	return h
+}
+
+// NoteOfTidying is the note of a compaction that rewrites no file, and commits.
+const NoteOfTidying = "no data file is rewritten: the commit removes delete files that apply to nothing, and merges " +
+	"small manifests"
+
+// Foresee sets Foreseen, for a compaction that does not run.
+func (s *Selection) Foresee(ctx context.Context, spec *model.JobSpec) (err error) {
+	t := s.table
+	if t == nil {
+		s.Foreseen = slices.Concat(s.notes, s.bucketNotes(spec))
+		return nil
+	}
+	s.Foreseen, _ = t.leftOut()
+	if t.snapshot.Untidy {
+		s.Foreseen = append(s.Foreseen, "the commit would also remove the delete files that apply to nothing, and merge "+
+			"small manifests")
+	}
+	o, expires := tablejob.ExpireOptions(ctx, t.opened, &t.spec)
+	if !expires {
+		return nil
+	}
+	defer func() { err = errors.Join(err, t.opened.Close()) }()
+	o.DryRun = true
+	e, err := t.opened.Expire(ctx, o)
+	s.Foreseen = slices.Concat(s.Foreseen, e.Notes, WouldExpire(e))
+	return err
+}
+
+// WouldExpire describes the result of a dry run.
+func WouldExpire(e table.Expiry) (notes []string) {
+	if len(e.References) > 0 {
+		notes = append(notes, "these tags and branches would end: "+strings.Join(e.References, ", "))
+	}
+	snapshots := units.Counted(e.Snapshots, "snapshot")
+	note := fmt.Sprintf("%s would expire now, and %s with %s be removed", snapshots, units.Counted(e.Files, "file"),
+		units.Size(e.Bytes))
+	if e.Snapshots > 0 {
+		note += fmt.Sprintf("; the oldest is %s, and the newest %s", e.First, e.Last)
+	}
+	return append(notes, note)
+}

@@ -1,0 +1,131 @@
+package compact
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+)
+
+// directory is what the listing shows about the files of a directory.
+type directory struct {
+	newest time.Time
+	// small has the times of the small files in each bucket.
+	small map[string][]time.Time
+}
+
+// due is a directory that a schedule examines.
+type due struct {
+	busy  bool
+	since time.Time
+}
+
+// narrow returns the files of the directories that a schedule may compact: quiet ones with several small files, and
+// busy ones with many. The listing shows both, so the footers of other directories are not read in each run. With
+// allQuiet, quiet ones need no small files.
+func (s *Selection) narrow(found []parquet.Found, now time.Time, spec *model.JobSpec, allQuiet bool) []parquet.Found {
+	quiet, _ := spec.QuietTime()
+	s.due = map[string]due{}
+	for dir, d := range directoriesOf(found, spec) {
+		var crowded time.Time
+		several := false
+		for _, times := range d.small {
+			several = several || len(times) > 1
+			crowded = cmp.Or(crowded, crowdedAt(times))
+		}
+		switch quietAt := d.newest.Add(quiet); {
+		case !quietAt.After(now):
+			if several || allQuiet {
+				s.due[dir] = due{since: quietAt}
+			}
+		case crowded.IsZero():
+		case spec.CompactBusy:
+			s.due[dir] = due{busy: true, since: crowded}
+		default:
+			s.neglected++
+		}
+	}
+	return slices.DeleteFunc(found, func(f parquet.Found) bool {
+		_, examined := s.due[path.Dir(f.RelPath)]
+		return !examined
+	})
+}
+
+func directoriesOf(found []parquet.Found, spec *model.JobSpec) map[string]*directory {
+	buckets, _ := spec.FileBuckets.Partitioner(relPaths(found))
+	dirs := map[string]*directory{}
+	for _, f := range found {
+		name, modified := path.Dir(f.RelPath), time.Unix(0, f.ModTime)
+		if dirs[name] == nil {
+			dirs[name] = &directory{small: map[string][]time.Time{}}
+		}
+		d := dirs[name]
+		if modified.After(d.newest) {
+			d.newest = modified
+		}
+		if bucket := buckets.PathOf(f.RelPath); layout.IsSmall(f.Size, int64(spec.TargetFileSize)) {
+			d.small[bucket] = append(d.small[bucket], modified)
+		}
+	}
+	return dirs
+}
+
+// crowdedAt returns when a partition has got its file number layout.BusyFiles; zero if it has fewer. It sorts the
+// times.
+func crowdedAt(times []time.Time) time.Time {
+	if len(times) < layout.BusyFiles {
+		return time.Time{}
+	}
+	slices.SortFunc(times, time.Time.Compare)
+	return times[layout.BusyFiles-1]
+}
+
+// dropUnfinished leaves out the recent files of busy directories that cannot be read. Their writers have not written
+// the footers yet, and there may always be such a file.
+func (s *Selection) dropUnfinished(now time.Time, spec *model.JobSpec) {
+	quiet, _ := spec.QuietTime()
+	s.files = slices.DeleteFunc(s.files, func(f file) bool {
+		return f.err != nil && s.due[path.Dir(f.found.RelPath)].busy && now.Sub(time.Unix(0, f.found.ModTime)) < quiet
+	})
+}
+
+// decideGroup returns what happens to the directories of files that can be merged with each other.
+func (s *Selection) decideGroup(group []int, spec *model.JobSpec) (parts []layout.Compaction) {
+	target := int64(spec.TargetFileSize)
+	for _, busy := range []bool{false, true} {
+		some := slices.DeleteFunc(slices.Clone(group), func(i int) bool {
+			return s.due[path.Dir(s.files[i].found.RelPath)].busy != busy
+		})
+		files := lists.Of(some, func(i int) layout.File { return s.files[i].layout })
+		var decided []layout.Compaction
+		if busy {
+			decided = layout.CompactBusy(files, s.buckets, target)
+		} else {
+			decided = layout.Compact(files, s.buckets, target, spec.RowGroupBytes(s.files[group[0]].schema.NumColumns()))
+		}
+		for _, p := range decided {
+			for at, file := range p.Chosen {
+				p.Chosen[at] = some[file]
+			}
+			p.Since = s.due[p.Dir].since
+			parts = append(parts, p)
+		}
+	}
+	slices.SortFunc(parts, func(a, b layout.Compaction) int { return cmp.Compare(a.Dir, b.Dir) })
+	return parts
+}
+
+// busyNotes returns the note for a number of partitions that a schedule never compacts.
+func busyNotes(partitions int) []string {
+	if partitions == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("a partition with %d or more small files keeps getting new ones, so it is not compacted: "+
+		"--compact-busy merges neighbours of similar size in it", layout.BusyFiles)}
+}
