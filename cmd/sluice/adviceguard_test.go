@@ -22,7 +22,7 @@ var readOnlyVerbs = []string{"plan", "verify", "status", "read", "get", "describ
 var notAdvice = []string{
 	// help
 	"sluice gen events --out landing", "as sluice compact does", "let jobs run commands (sluice query --exec)",
-	"on those that are due", "sluice keep mart events", "as sluice gc does", "as sluice keep does",
+	"as sluice gc does", "as sluice keep does",
 	// commands that print rows
 	"a terminal cannot show an Arrow stream", "--input result=DIR` without a coordinator", "`sluice query ... | PROGRAM`",
 	"count(*) as num_rows from t", "`sluice keep --dry-run --catalog",
