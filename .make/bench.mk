@@ -47,6 +47,10 @@ bench-tables: build bench/.venv-tables/.installed ## Compare the compaction of I
 	bench/.venv-tables/bin/python bench/tables.py --sluice $(BIN)/sluice $(ARGS) \
 	  $(foreach flag,ROWS FILES CODEC PAIRS THREADS PEERS WORK,$(if $(BENCH_$(flag)),--$(shell tr A-Z a-z <<<$(flag)) $(BENCH_$(flag))))
 
+.PHONY: bench-layouts
+bench-layouts: build bench/.venv/.installed ## Measure the same queries of DuckDB on several layouts of the events
+	bench/.venv/bin/python bench/layouts.py --sluice $(BIN)/sluice $(ARGS)
+
 .PHONY: bench-compaction
 bench-compaction: build bench/.venv/.installed ## Compare the compaction of 1,000 small files with deltalake; files of Spark need Java
 	bench/.venv/bin/python bench/compaction.py --sluice $(BIN)/sluice $(ARGS) \

@@ -63,7 +63,8 @@ func Replaces(s *survey.Survey, old []layout.OldFile) ([]layout.OldFile, error) 
 	return replacedByOverwrite(s, old)
 }
 
-// replacedAgain is Replaces for a job with --again.
+// replacedAgain returns the files of the partitions that a job with --again loads again, and those that it writes again
+// for a wider type.
 func replacedAgain(s *survey.Survey, old []layout.OldFile) ([]layout.OldFile, error) {
 	replaced, err := s.ReplacedAgain(old)
 	if err != nil || !s.Rewrites() {
@@ -72,7 +73,8 @@ func replacedAgain(s *survey.Survey, old []layout.OldFile) ([]layout.OldFile, er
 	return slices.Concat(replaced, readFrom(s.Files(), s.Spec.Out)), checkSameFiles(s, old)
 }
 
-// replacedByOverwrite is Replaces for a job that overwrites its output, which can be one of its inputs.
+// replacedByOverwrite returns the files that an overwrite removes. If the output is also an input, the job removes the
+// only copy of its rows, so a file that the job has not read is an error.
 func replacedByOverwrite(s *survey.Survey, old []layout.OldFile) ([]layout.OldFile, error) {
 	roots := listing.ReplacedInputs(&s.Spec)
 	if len(roots) == 0 {

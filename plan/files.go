@@ -37,33 +37,44 @@ func (o plainOutput) survey(ctx context.Context, r survey.Request) (*survey.Surv
 
 // surveyAllFiles plans a job that reads all files of its input.
 func (o plainOutput) surveyAllFiles(ctx context.Context, r survey.Request,
-	in tableformat.Input) (s *survey.Survey, err error) {
+	in tableformat.Input) (*survey.Survey, error) {
+	s, err := o.runSteps(ctx, &r, in)
+	// An input without rows fails in the listing or in a later step, depending on whether it has empty files.
+	if err != nil && r.Purpose == schemas.ForFiles && mayBeEmpty(ctx, r.FS, &r.Spec, err) {
+		return &survey.Survey{Nothing: noRows, Spec: r.Spec, Notes: r.Notes}, nil
+	}
+	return s, err
+}
+
+// runSteps lists the input and the output, and runs the steps of a plan. It adds its notes to the request.
+func (o plainOutput) runSteps(ctx context.Context, r *survey.Request, in tableformat.Input) (*survey.Survey, error) {
 	spec := &r.Spec
 	if r.Purpose == schemas.ForResult && !spec.HasLayout() {
-		spec.NoShuffle = true
+		spec.NoShuffle = true // each task of the query writes its own rows
 	}
-	var files listing.Listing
-	files, r.Notes, err = listing.List(ctx, r.FS, spec, in, o.dir)
-	if err == nil {
-		err = checkPatterns(ctx, r.FS, spec, files.Files)
+	files, notes, err := listing.List(ctx, r.FS, spec, in, o.dir)
+	r.Notes = notes
+	if err != nil {
+		return nil, err
 	}
-	if err == nil {
-		r.Output, err = survey.LookAtOutput(ctx, r.FS, spec)
-		r.Notes = append(r.Notes, r.Output.Notes...)
+	if err := checkPatterns(ctx, r.FS, spec, files.Files); err != nil {
+		return nil, err
+	}
+	// The output is examined before the footers of the input, because text is read with the output's types and forms.
+	r.Output, err = survey.LookAtOutput(ctx, r.FS, spec)
+	r.Notes = append(r.Notes, r.Output.Notes...)
+	if err != nil {
+		return nil, err
 	}
 	if r.Purpose == schemas.ForResult && r.Output.Dataset != nil {
 		r.Output.Dataset.Derived = nil // tasks write the result of a query unchanged
 	}
-	if err == nil {
-		s, err = survey.Run(ctx, r, files)
+	s, err := survey.Run(ctx, *r, files)
+	if err != nil || spec.Mode != model.ModeOverwrite {
+		return s, err
 	}
-	if err == nil && spec.Mode == model.ModeOverwrite {
-		return checkDirectories(warnOfBuckets(s, files.Files), files.Files)
-	}
-	if r.Purpose == schemas.ForFiles && err != nil && mayBeEmpty(ctx, r.FS, spec, err) {
-		return &survey.Survey{Nothing: noRows, Spec: r.Spec, Notes: r.Notes}, nil
-	}
-	return s, err
+	// An overwrite can remove its own input. What only the names of these files and directories state would be lost.
+	return checkDirectories(warnOfBuckets(s, files.Files), files.Files)
 }
 
 // mayBeEmpty reports whether a job has failed only because its input is an empty day of a feed. Such an input has no
@@ -78,14 +89,6 @@ func mayBeEmpty(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, failure e
 	}
 	old, err := existing.List(ctx, fsys, spec.Out)
 	return err == nil && len(old) == 0
-}
-
-func (plainOutput) pending(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (bool, error) {
-	in, err := tableformat.InputOf(&spec).Examine(ctx, fsys)
-	if err != nil || in.InDelta() { // the plan refuses an input that is a table
-		return err == nil, err
-	}
-	return newfiles.Pending(ctx, fsys, spec, in, nil)
 }
 
 func (o plainOutput) columns(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) ([]string, error) {

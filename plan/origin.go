@@ -28,7 +28,8 @@ func UUID(s *survey.Survey, random string) string {
 	return origin.Mark(random)
 }
 
-// UUIDOfQuery is UUID for a job with programs.
+// UUIDOfQuery returns the UUID for the files of a job with programs, made from a random one. A query can move any row,
+// so the UUID shows only whether the job reads its own output.
 func UUIDOfQuery(spec model.JobSpec, random string) string {
 	spec, err := spec.WithPaths(func(_, path string) (string, error) { return storage.Absolute(path) })
 	if err != nil {

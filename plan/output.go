@@ -7,7 +7,6 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/destination"
 	"github.com/sluice-engine/sluice/plan/landing"
-	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -16,20 +15,18 @@ import (
 type output interface {
 	// survey chooses the source of the files, and runs the steps. r has FS, Spec, Purpose and QueryForms.
 	survey(ctx context.Context, r survey.Request) (*survey.Survey, error)
-	// pending is Pending.
-	pending(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (bool, error)
 	content
 }
 
 // content describes what an output has. Its methods change nothing.
 type content interface {
-	// columns is ColumnsOfOutput.
+	// columns returns the names of the columns that an append finds.
 	columns(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) ([]string, error)
 	// forms returns the forms of earlier text input. If stored is false, those of the surrounding dataset apply.
 	forms(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) (f model.Forms, stored bool, err error)
-	// status is Status, given the job that would compact the output.
+	// status describes the output. compaction is the job whose choice of files the status shows.
 	status(ctx context.Context, fsys vfs.FS, compaction *model.JobSpec) (*status.Output, error)
-	// statusOfInput is StatusOfInput for the only input of a job.
+	// statusOfInput returns whether and when the output has read the only input of a job.
 	statusOfInput(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) (*landing.InputStatus, error)
 }
 
@@ -48,19 +45,6 @@ func Destination(s *survey.Survey) destination.Output {
 		return destination.TableOf(&s.Spec)
 	}
 	return destination.Files(s.Spec.Out)
-}
-
-// Pending reports whether a job that reads only new files has work; see newfiles.Pending.
-func Pending(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (bool, error) {
-	spec, err := listing.Absolute(spec)
-	if err != nil {
-		return false, err
-	}
-	out, err := destination.Resolve(ctx, fsys, spec)
-	if err != nil {
-		return false, err
-	}
-	return outputOf(out).pending(ctx, fsys, spec)
 }
 
 // ColumnsOfOutput returns the names of the columns that an append finds in the output of a job: those of a table, or of

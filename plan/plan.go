@@ -55,11 +55,12 @@ func Look(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*survey.Survey,
 	if !spec.Refill {
 		return s, nil
 	}
+	// A refill is planned as the whole append first, because only that plan shows the partition of each row.
 	key, err := refill.Look(ctx, fsys, &spec)
-	if err == nil {
-		err = key.Refusal(&spec)
-	}
 	if err != nil {
+		return nil, err
+	}
+	if err := key.Refusal(&spec); err != nil {
 		return nil, err
 	}
 	return key.Restrict(s)
@@ -79,6 +80,8 @@ func lookForFiles(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*survey
 		return nil, err
 	}
 	r := survey.Request{FS: fsys, Spec: spec, Purpose: schemas.ForFiles}
+	// Both searches look for the marks of table formats in all directories above a path. In a bucket each takes several
+	// round trips, and neither needs the other's result.
 	var out destination.Output
 	err = storage.Together(spec.Out, func() (err error) {
 		out, err = destination.Resolve(ctx, fsys, spec)
@@ -107,21 +110,24 @@ func searchEarly(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) *tablefo
 	return &in
 }
 
-// LookAtTable is Look for an input of a query with a resolved output; see schemas.ForQuery. Only the result is fitted
-// to a table. forms is footers.Options.QueryForms.
-func LookAtTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, out destination.Output,
+// LookAtQueryInput lists and examines one input of a query. The input is not fitted to the output, even if that is a
+// table: only the result of the query must have the output's columns. forms returns the forms in which earlier queries
+// have read their text.
+func LookAtQueryInput(ctx context.Context, fsys vfs.FS, spec model.JobSpec, out destination.Output,
 	forms footers.FormsFunc) (*survey.Survey, error) {
 	r := survey.Request{FS: fsys, Spec: spec, Purpose: schemas.ForQuery, QueryForms: forms}
 	return lookFor(ctx, plainOutput{dir: out.Dir}, r)
 }
 
-// LookAtResult is Look for a file without rows that has the schema of the result of a query.
+// LookAtResult plans how the result of a query is written. The input of spec is a file without rows that has the schema
+// of the result, so the steps that fit rows to an output need no case for queries.
 func LookAtResult(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
 	out destination.Output) (*survey.Survey, error) {
 	return lookFor(ctx, outputOf(out), survey.Request{FS: fsys, Spec: spec, Purpose: schemas.ForResult})
 }
 
-// LookAtRows is Look for a program that reads the rows of a dataset. The job has no output; see schemas.ForRows.
+// LookAtRows lists and examines a dataset for a program that reads its rows. The job has no output, so nothing is
+// partitioned.
 func LookAtRows(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*survey.Survey, error) {
 	return lookFor(ctx, plainOutput{}, survey.Request{FS: fsys, Spec: spec, Purpose: schemas.ForRows})
 }

@@ -6,11 +6,14 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strings"
 
+	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/status"
-	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compact"
 	"github.com/sluice-engine/sluice/plan/destination"
 	"github.com/sluice-engine/sluice/plan/existing"
@@ -70,22 +73,56 @@ func (plainOutput) status(ctx context.Context, fsys vfs.FS, spec *model.JobSpec)
 	}
 	s.Partitions = int64(len(dirs))
 	landing.WarnOfRemoved(s, places, dirs)
-	if !slices.ContainsFunc(found, func(f parquet.Found) bool { _, other := formats.Of(f.Path); return !other }) {
-		s.Rows = -1
-		return s, nil
+	s.FileSizes = sizesOf(lists.Of(found, func(f parquet.Found) int64 { return f.Size }))
+	format, ofFormats := formatsOf(spec.Out, found)
+	columns, ofPartitions := partitionProblems(spec.Out, found)
+	s.Format, s.Problems = format, append(s.Problems, slices.Concat(ofFormats, ofPartitions)...)
+	if !strings.Contains(s.Format, string(model.FormatParquet)) {
+		return s, describeRecords(ctx, fsys, s, columns)
 	}
-	described := s.Description != nil && s.Description.Stored
-	rows, partitions, err := compact.Inspect(ctx, fsys, spec, found, described)
+	in, err := compact.Inspect(ctx, fsys, spec, found, s.Description != nil && s.Description.Stored)
 	if err != nil {
 		return nil, err
 	}
-	s.Rows = rows
-	for _, p := range partitions {
-		if p.Rewrite > 0 {
-			s.Compact = append(s.Compact, p)
-		}
-	}
+	s.Rows, s.Examined = in.Rows, "the footers of all files, and none of their rows"
+	s.Problems = append(s.Problems, damageProblems(in.Files)...)
+	s.Problems = append(s.Problems, schemaProblems(spec.Out, in.Files, columns)...)
+	s.Compact = changed(in.Partitions)
 	return s, nil
+}
+
+// changed returns the partitions in which a compaction would rewrite a file.
+func changed(partitions []layout.Compaction) []layout.Compaction {
+	return slices.DeleteFunc(append([]layout.Compaction{}, partitions...),
+		func(p layout.Compaction) bool { return p.Rewrite == 0 })
+}
+
+// describeRecords completes the status of CSV, NDJSON, Arrow or Avro files. They have no footers, so it plans a job
+// that reads them. columns are those of the directories.
+func describeRecords(ctx context.Context, fsys vfs.FS, s *status.Output, columns []string) error {
+	s.Rows = -1
+	s.Examined = "the names of all files; the columns and their types are from a sample of their beginnings"
+	if len(s.Problems) > 0 { // the job would report the same
+		s.Examined = "the names of all files"
+		return nil
+	}
+	read := model.JobSpec{Input: []string{s.Out}, NoShuffle: true}
+	read.Normalize()
+	planned, err := LookAtRows(ctx, fsys, read)
+	if err != nil {
+		if reason := model.AsFailure(err, model.ReasonIO).Reason; reason != model.ReasonUser && reason != model.ReasonInput {
+			return err
+		}
+		s.Problems = append(s.Problems, status.Problem{Text: "a job cannot read the files without options", Help: err.Error()})
+		return nil
+	}
+	if s.Description != nil && s.Description.Stored {
+		return nil
+	}
+	all := planned.Schema.Columns
+	d := description.Description{Format: model.Format(s.Format), Schema: all, Empty: make([]bool, all.NumColumns())}
+	s.Description = d.Summary().WithPartitions(columns)
+	return nil
 }
 
 // StatusOfInput returns whether and when an output has read a file.

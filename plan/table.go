@@ -6,7 +6,6 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/locate"
-	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/destination"
@@ -40,40 +39,33 @@ func (o tableOutput) survey(ctx context.Context, r survey.Request) (s *survey.Su
 	spec.Format = model.FormatParquet // that of its files
 	to := totable.Output{Format: t.Format, Name: t.Name, Table: t, Base: base}
 	in, err := findInput(ctx, &r)
-	var files listing.Listing
-	switch {
-	case err != nil:
-	case spec.New:
+	if err == nil && spec.New {
 		return newfiles.Survey(ctx, r.FS, r.Spec, in.paths, &to)
-	case in.ofTable != nil:
-		files = *in.ofTable
-	default:
-		files, r.Notes, err = listing.List(ctx, r.FS, spec, in.paths, o.Dir)
 	}
 	if err == nil {
-		s, err = totable.Survey(ctx, r, files, to)
+		s, err = o.runSteps(ctx, &r, in, to)
 	}
-	if err == nil {
-		err = newfiles.CheckZoneOfTable(ctx, r.FS, s)
-	}
+	// An empty day of a feed is no error for an append. Any other mode would replace rows by nothing.
 	if spec.Mode == model.ModeAppend && r.Purpose == schemas.ForFiles && listing.LacksRows(ctx, r.FS, spec, err) {
 		return &survey.Survey{Nothing: noRows, Spec: r.Spec, Notes: r.Notes}, nil
 	}
 	return s, err
 }
 
-func (o tableOutput) pending(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (_ bool, err error) {
-	t, err := locate.Open(fsys, &spec, o.Ref)
-	if err != nil {
-		return false, err
+// runSteps lists the input, and fits its rows to the table. It adds the notes of the listing to the request.
+func (o tableOutput) runSteps(ctx context.Context, r *survey.Request, in input,
+	to totable.Output) (s *survey.Survey, err error) {
+	var files listing.Listing
+	if in.ofTable != nil {
+		files = *in.ofTable
+	} else if files, r.Notes, err = listing.List(ctx, r.FS, &r.Spec, in.paths, o.Dir); err != nil {
+		return nil, err
 	}
-	defer func() { err = errors.Join(err, t.Close()) }()
-	base, _, err := readOutput(ctx, t, &spec)
-	if err != nil {
-		return false, err
+	if s, err = totable.Survey(ctx, *r, files, to); err != nil {
+		return nil, err
 	}
-	to := &totable.Output{Format: t.Format, Name: t.Name, Table: t, Base: base}
-	return newfiles.Pending(ctx, fsys, spec, tableformat.InputOf(&spec), to)
+	// If jobs with --new feed the table, they would read the files of their zone a second time.
+	return s, newfiles.CheckZoneOfTable(ctx, r.FS, s)
 }
 
 func (o tableOutput) columns(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) ([]string, error) {

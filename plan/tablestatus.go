@@ -1,12 +1,19 @@
 package plan
 
 import (
+	"cmp"
 	"context"
+	"slices"
 
+	"github.com/sluice-engine/sluice/dataset/description"
 	"github.com/sluice-engine/sluice/dataset/publish/readlist"
 	"github.com/sluice-engine/sluice/dataset/status"
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/source"
+	"github.com/sluice-engine/sluice/dataset/table/tableschema"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/compact"
 	"github.com/sluice-engine/sluice/plan/landing"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -41,12 +48,11 @@ func (o tableOutput) statusOfInput(ctx context.Context, fsys vfs.FS,
 
 // status describes the table and its list. The rows are known only if the table has no deletes.
 func (o tableOutput) status(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) (*status.Output, error) {
-	l, err := o.readListed(ctx, fsys, spec, table.ReadOptions{})
+	l, err := o.readListed(ctx, fsys, spec, table.ReadOptions{History: true})
 	if err != nil {
 		return nil, err
 	}
 	s := landing.Describe(spec.Out, l.dir, l.list)
-	s.Compact = nil
 	partitions, counted := map[string]bool{}, true
 	for _, f := range l.snapshot.Files {
 		partitions[f.Partition.Key] = true
@@ -59,5 +65,77 @@ func (o tableOutput) status(ctx context.Context, fsys vfs.FS, spec *model.JobSpe
 	if !counted {
 		s.Rows = -1
 	}
-	return s, nil
+	s.Format, s.Description = string(l.snapshot.Format), columnsOf(l.snapshot)
+	s.FileSizes = sizesOf(lists.Of(l.snapshot.Files, func(f table.File) int64 { return f.Bytes }))
+	s.Table = historyOf(l.snapshot)
+	if l.snapshot.Format == model.TableIceberg {
+		s.Table.Catalog = spec.Catalog
+	}
+	s.Examined = "the metadata of the table, and the footers of the files that a compaction would rewrite"
+	return s, foreseeCompaction(ctx, fsys, *spec, s)
+}
+
+// foreseeCompaction adds to the status of a table what its compaction would do and find.
+func foreseeCompaction(ctx context.Context, fsys vfs.FS, compaction model.JobSpec, s *status.Output) error {
+	// Nothing is committed, so the statements that a commit needs from the user do not matter.
+	compaction.AssumeSafeWriters, compaction.WillRegenerateManifest = true, true
+	selection, err := compact.Select(ctx, fsys, compaction)
+	if err != nil {
+		if ctx.Err() != nil {
+			return err
+		}
+		// A user who may read only the metadata still gets the rest of the status.
+		s.Compact, s.Table.NotCompacted = nil, err.Error()
+		s.Examined = "the metadata of the table"
+		return nil
+	}
+	s.Compact = changed(selection.Partitions)
+	if damage := selection.Health(&compaction).Damage; damage != nil {
+		s.Problems = append(s.Problems, status.Problem{Text: "a file of the table cannot be read: " + damage.Error(),
+			Help: "restore it from a backup; --as-of reads an earlier version that lacks it"})
+	}
+	return nil
+}
+
+func historyOf(s *table.Snapshot) *status.Table {
+	t := &status.Table{Current: s.Base.Snapshot, DeleteFiles: int64(len(s.Deletes)), NumVersions: int64(len(s.Versions))}
+	t.Versions = []status.Version{}
+	for _, v := range slices.Backward(s.Versions[max(len(s.Versions)-status.MaxVersions, 0):]) {
+		t.Versions = append(t.Versions, status.Version(v))
+	}
+	return t
+}
+
+// columnsOf describes the columns of a table with the names that its format has for their types.
+func columnsOf(s *table.Snapshot) *description.DatasetDescription {
+	var leaves func(prefix string, fields []table.Field) []description.DescribedColumn
+	leaves = func(prefix string, fields []table.Field) (all []description.DescribedColumn) {
+		for _, f := range fields {
+			if len(f.Fields) > 0 {
+				all = append(all, leaves(prefix+f.Name+".", f.Fields)...)
+			} else {
+				all = append(all, description.DescribedColumn{Name: prefix + f.Name, Type: tableschema.TypeName(f.Type, s.Format)})
+			}
+		}
+		return all
+	}
+	d := &description.DatasetDescription{Stored: true, Format: model.FormatParquet,
+		PartitionColumns: []description.DescribedColumn{}}
+	names := map[int]string{}
+	for _, f := range s.Fields {
+		names[f.ID] = f.Name
+		d.Columns = append(d.Columns, description.DescribedColumn{Name: f.Name, Type: tableschema.TypeName(f.Type, s.Format),
+			Fields: leaves(f.Name+".", f.Fields)})
+	}
+	for _, p := range source.SpecOf(s, s.Spec).Fields {
+		switch name, isColumn := names[p.Source]; {
+		case p.Transform == "void":
+		case isColumn && p.Transform == "identity":
+			d = d.WithPartitions([]string{name})
+		default:
+			d.PartitionColumns = append(d.PartitionColumns, description.DescribedColumn{
+				Name: p.Transform + "(" + cmp.Or(name, p.Name) + ")", Type: tableschema.TypeName(p.Type, s.Format)})
+		}
+	}
+	return d
 }

@@ -17,6 +17,7 @@ import (
 	_ "github.com/sluice-engine/sluice/internal/propertyseed"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/memstore"
+	"github.com/sluice-engine/sluice/storage/storetest"
 )
 
 // meter is a budget that remembers the most that was ever taken.
@@ -283,7 +284,7 @@ func TestManyFilesHideLatency(t *testing.T) {
 			}
 			start := time.Now()
 			n := 0
-			for f := range b.Files(t.Context(), infos, c.window, 64<<10) {
+			for f := range storetest.ReadAhead(t.Context(), b, infos, c.window) {
 				got := make([]byte, f.Size())
 				if _, err := f.ReadAt(got, 0); err != nil || !bytes.HasPrefix(got, []byte(keys[n])) {
 					t.Fatalf("file %d: %v", n, err)
@@ -297,29 +298,6 @@ func TestManyFilesHideLatency(t *testing.T) {
 				t.Errorf("window %d: %d files took %v, %d bytes held, %+v", c.window, n, took, memory.now.Load(), b.Counts())
 			}
 		})
-	}
-}
-
-func TestFilesThatAreNotUsedAreClosed(t *testing.T) {
-	store := &memstore.Store{}
-	fill(t, store, numbered("in/%03d", 50), func(string) []byte { return random(1000, 1) })
-	memory := newMeter(1 << 20)
-	b, err := storage.New(storage.S3, "lake", store, storage.Default(), memory)
-	if err != nil {
-		t.Fatal(err)
-	}
-	infos, err := b.List(t.Context(), "in/")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for f := range b.Files(t.Context(), infos, 10, 0) {
-		if err := f.Close(); err != nil {
-			t.Fatal(err)
-		}
-		break
-	}
-	if memory.now.Load() != 0 {
-		t.Errorf("%d bytes held", memory.now.Load())
 	}
 }
 

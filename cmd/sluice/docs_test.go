@@ -11,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/sluice-engine/sluice/internal/lists"
 )
 
 // docsPath is the reference of the command line. The program writes all of it.
@@ -23,10 +25,10 @@ commands work together.
 
 ## Commands
 
-A flag of one command is listed with that command, and all others [below](#flags-of-several-commands).
+Each command has its own flags, and links to the [subjects](#flags-by-subject) of its other flags.
 ` + "`-h` shows the common flags of a command, and `--help` all of them.\n`sluice completion SHELL`" + ` prints a completion script for bash, zsh, fish or powershell.
 
-%s## Flags of several commands
+%s## Flags by subject
 
 %s## Keys of the job file
 
@@ -37,8 +39,7 @@ A flag of one command is listed with that command, and all others [below](#flags
 
 func TestDocsSayWhatTheProgramSays(t *testing.T) {
 	commands := docsCommands(testRoot())
-	flags := docsFlags(commands)
-	want := fmt.Sprintf(docsPage, docsVerbs(commands, flags), docsSharedFlags(flags), docsKeys(t), docsEnvironment())
+	want := fmt.Sprintf(docsPage, docsVerbs(commands), docsSubjects(commands), docsKeys(t), docsEnvironment())
 	page, err := os.ReadFile(docsPath)
 	if err == nil && want == string(page) {
 		return
@@ -66,7 +67,6 @@ func docsKeys(t *testing.T) string {
 		"inputs": "in place of `input`, the datasets that `stages` read, by the name of their table",
 		"stages": "the [queries or commands](../queries.md#several-queries) that compute the rows of the output",
 
-		"expire_snapshots": "with `mode: compact`, the flag of `compact`",
 	}
 	var b strings.Builder
 	var keys []string
@@ -123,35 +123,29 @@ type flagUse struct {
 	verbs        []string
 }
 
-// docsFlags describes each flag once. A key of the result lists commands, separated by commas, and its value describes
-// the flags that exactly these commands have.
-func docsFlags(commands []*cobra.Command) map[string]string {
-	uses := map[string][]flagUse{}
-	verbs := map[string][]string{}
-	for _, c := range commands {
-		add := func(f *pflag.Flag) {
-			if f.Hidden || f.Name == "help" {
-				return
-			}
-			verbs[f.Name] = append(verbs[f.Name], verbOf(c))
-			uses[f.Name] = addFlagUse(uses[f.Name], f, verbOf(c))
+// subjectOfJobs is the subject of the main flags of repartition, which several commands have.
+const subjectOfJobs = "Partitions and output"
+
+// subjects returns the flags of a command by their subjects. Its own flags have sectionMain.
+func subjects(c *cobra.Command) map[string][]*pflag.Flag {
+	repartition, _, _ := c.Root().Find([]string{"repartition"})
+	flags := map[string][]*pflag.Flag{}
+	add := func(f *pflag.Flag, subject string) {
+		if marked := f.Annotations[sectionKey]; len(marked) > 0 && marked[0] != sectionMain {
+			subject = marked[0]
+		} else if same := repartition.LocalFlags().Lookup(f.Name); same != nil && same.Usage == f.Usage {
+			subject = cmp.Or(slices.Concat(same.Annotations[sectionKey], []string{""})[0], subjectOfJobs)
 		}
-		c.LocalFlags().VisitAll(add)
-		c.InheritedFlags().VisitAll(add)
-	}
-	groups := map[string]string{}
-	for _, name := range slices.Sorted(maps.Keys(uses)) {
-		key := strings.Join(verbs[name], ", ")
-		if len(verbs[name]) == len(commands) {
-			key = allCommands
+		if !f.Hidden && f.Name != "help" {
+			flags[subject] = append(flags[subject], f)
 		}
-		groups[key] += docsFlag(uses[name])
 	}
-	return groups
+	c.LocalFlags().VisitAll(func(f *pflag.Flag) { add(f, sectionMain) })
+	c.InheritedFlags().VisitAll(func(f *pflag.Flag) { add(f, sectionHere) })
+	return flags
 }
 
-// allCommands is the key of docsFlags for the flags that every command has.
-const allCommands = "all commands"
+func allSubjects() []string { return append([]string{subjectOfJobs}, sections[1:]...) }
 
 // addFlagUse adds a command to the meaning that the flag has in it.
 func addFlagUse(uses []flagUse, f *pflag.Flag, verb string) []flagUse {
@@ -176,13 +170,17 @@ func docsFlag(uses []flagUse) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "- `%s`: %s\n", uses[0].syntax, uses[0].text)
 	for _, u := range uses[1:] {
-		fmt.Fprintf(&b, "  - *%s*: %s\n", strings.Join(u.verbs, ", "), u.text)
+		syntax := ""
+		if u.syntax != uses[0].syntax {
+			syntax = "`" + u.syntax + "`: "
+		}
+		fmt.Fprintf(&b, "  - *%s*: %s%s\n", strings.Join(u.verbs, ", "), syntax, u.text)
 	}
 	return b.String()
 }
 
-// docsVerbs describes each command, with the flags that only it has. A text of several commands appears once.
-func docsVerbs(commands []*cobra.Command, flags map[string]string) string {
+// docsVerbs describes each command, and names all its flags. A text of several commands appears once.
+func docsVerbs(commands []*cobra.Command) string {
 	var b strings.Builder
 	for _, c := range commands {
 		about := cmp.Or(c.Long, c.Short)
@@ -196,20 +194,39 @@ func docsVerbs(commands []*cobra.Command, flags map[string]string) string {
 			fmt.Fprintf(&b, "\nExamples:\n%s\n", strings.TrimRight(c.Example, "\n"))
 		}
 		b.WriteString("```\n\n")
-		if own := flags[verbOf(c)]; own != "" {
-			b.WriteString(own + "\n")
+		flags := subjects(c)
+		for _, f := range flags[sectionMain] {
+			b.WriteString(docsFlag(addFlagUse(nil, f, verbOf(c))))
 		}
+		for _, subject := range allSubjects() {
+			names := lists.Of(flags[subject], func(f *pflag.Flag) string {
+				return "`" + map[bool]string{true: "-", false: "--"}[f.Name == f.Shorthand] + f.Name + "`"
+			})
+			anchor := strings.NewReplacer(" ", "-", ",", "").Replace(strings.ToLower(subject))
+			if len(names) > 0 {
+				fmt.Fprintf(&b, "- [%s](#%s): %s\n", subject, anchor, strings.Join(names, ", "))
+			}
+		}
+		b.WriteString("\n")
 	}
 	return b.String()
 }
 
-// docsSharedFlags describes the flags that several commands have.
-func docsSharedFlags(flags map[string]string) string {
+// docsSubjects describes the flags of each subject, each once.
+func docsSubjects(commands []*cobra.Command) string {
 	var b strings.Builder
-	for _, verbs := range slices.Sorted(maps.Keys(flags)) {
-		if verbs == allCommands || strings.Contains(verbs, ",") {
-			fmt.Fprintf(&b, "**Flags of %s**\n\n%s\n", verbs, flags[verbs])
+	for _, subject := range allSubjects() {
+		uses := map[string][]flagUse{}
+		for _, c := range commands {
+			for _, f := range subjects(c)[subject] {
+				uses[f.Name] = addFlagUse(uses[f.Name], f, verbOf(c))
+			}
 		}
+		fmt.Fprintf(&b, "### %s\n\n", subject)
+		for _, name := range slices.Sorted(maps.Keys(uses)) {
+			b.WriteString(docsFlag(uses[name]))
+		}
+		b.WriteString("\n")
 	}
 	return b.String()
 }

@@ -100,7 +100,7 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 	j.option(c, sectionFiles, "spark_table",
 		"with --by and -n: name the files as Spark names those of a bucketed table, and print the CREATE TABLE statement of the table `NAME`")
 	j.option(c, sectionFiles, "write_partition_columns",
-		"keep the columns of --partition-by in the files, too: for DuckDB, Polars, Spark and tables of Delta and Iceberg; pandas and pyarrow then need partitioning=None")
+		"keep the columns of --partition-by in the files, too: for readers of single files; pandas and pyarrow then need partitioning=None. Delta refuses it, and Iceberg always keeps them")
 	j.option(c, sectionAdvanced, "split_size",
 		fmt.Sprintf("read at most `SIZE` of input in one map task (default %s)", ui.Size(int64(model.DefaultSplitSize))))
 	j.option(c, sectionAdvanced, "open_cost",

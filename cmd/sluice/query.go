@@ -36,7 +36,7 @@ func (q *queryFlags) bind(c *cobra.Command) {
 	q.option(c, sectionMain, "partition_by", "make a directory name=value for each value of `COLUMNS` of the result")
 	q.option(c, sectionMain, "sort_within", "sort the rows of each partition by `COLUMNS`, ascending, nulls first")
 	q.option(c, sectionMain, "write_partition_columns",
-		"keep the columns of --partition-by in the files, too: for DuckDB, Polars, Spark and tables of Delta and Iceberg; pandas and pyarrow then need partitioning=None")
+		"keep the columns of --partition-by in the files, too: for readers of single files; pandas and pyarrow then need partitioning=None. Delta refuses it, and Iceberg always keeps them")
 	q.option(c, sectionMain, "mode",
 		"`MODE` for an output that is not empty: error (default), append, overwrite, overwrite_partitions or ignore",
 		model.Modes...)

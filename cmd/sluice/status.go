@@ -14,14 +14,18 @@ func (a *app) newStatus() *cobra.Command {
 	var o client.StatusOptions
 	var file string
 	c := &cobra.Command{
-		Use: "status DIR [flags]", Short: "Show what an output has read with --new, and what it contains",
+		Use: "status DIR [flags]", Short: "Show what a directory or a table contains, and whether it is in good shape",
 		GroupID: groupJobs, Args: exactArgs("DIR"),
-		Long: `Shows what the jobs with --new have read into the output DIR, and when; which files are set aside, and why; the
-description of the dataset, with its columns, their types and the forms of its text input; and which
-partitions would gain from ` + "`sluice compact`" + `. DIR is a directory or a URL. The command reads the read list and the
-footers of the output, and changes nothing. It fails if a job with --new would refuse the read list.
+		Long: `Shows the format, the size, the partitions and the columns of DIR, and the recent versions of a table. It names what
+keeps other programs from reading the files together: conflicting types, several partitionings or formats, and damaged
+files. It also shows which partitions would gain from ` + "`sluice compact`" + `. DIR is a directory or a URL, and with --catalog the
+name of an Iceberg table.
 
-For a table it shows the read list and the size. With --catalog, DIR is the name of an Iceberg table.
+If jobs with --new write to DIR, it shows what they have read and when, and which files are set aside and why. It fails if
+such a job would refuse the read list.
+
+The command reads only footers and metadata, and a sample of text files. It changes nothing, and a problem in DIR does not
+change its exit code.
 
 The state of a job on a cluster is shown by ` + "`sluice describe`" + `.`,
 		Example: `  sluice status mart

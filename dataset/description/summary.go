@@ -1,6 +1,8 @@
 package description
 
 import (
+	"slices"
+
 	"github.com/apache/arrow-go/v18/arrow"
 	arrowparquet "github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -70,6 +72,17 @@ func (d *Description) Summary() *DatasetDescription {
 			c.Type = sqltype.Name(f.Type)
 		}
 		s.PartitionColumns = append(s.PartitionColumns, c)
+	}
+	return s
+}
+
+// WithPartitions moves the columns with some names to the partition columns.
+func (s *DatasetDescription) WithPartitions(names []string) *DatasetDescription {
+	for _, name := range names {
+		if at := slices.IndexFunc(s.Columns, func(c DescribedColumn) bool { return c.Name == name }); at >= 0 {
+			s.PartitionColumns = append(s.PartitionColumns, s.Columns[at])
+			s.Columns = slices.Delete(s.Columns, at, at+1)
+		}
 	}
 	return s
 }

@@ -38,17 +38,8 @@ func (l places) emptyOld() error {
 		if err := l.moveLate(late); err != nil {
 			return err
 		}
-		kept, err := l.removeDirs(l.next(), controlDir, successFile)
-		if err == nil {
-			err = removeIfThere(l.fs, filepath.Join(l.next(), successFile))
-		}
-		if err == nil {
-			err = l.fs.RemoveAll(l.nextControl())
-		}
-		if err == nil && !kept { // otherwise cleanup waits until the deleted files are closed
-			err = l.fs.Remove(l.next())
-		}
-		if !inUse(err) {
+		// A directory that is not empty has got another file since the listing.
+		if err := l.removeEmptied(); !inUse(err) {
 			return err
 		}
 	}
@@ -156,16 +147,35 @@ func (l places) moveLate(files []layout.OldFile) (err error) {
 	return names.sync()
 }
 
+// removeEmptied removes the directories and the control files of the old output.
+func (l places) removeEmptied() error {
+	kept, err := l.removeDirs(l.next(), controlDir, successFile)
+	if err != nil {
+		return err
+	}
+	if err := removeIfThere(l.fs, filepath.Join(l.next(), successFile)); err != nil {
+		return err
+	}
+	if err := l.fs.RemoveAll(l.nextControl()); err != nil {
+		return err
+	}
+	if kept { // cleanup waits until the deleted files are closed
+		return nil
+	}
+	return l.fs.Remove(l.next())
+}
+
 // sameFile reports whether two names refer to the same file.
 func (l places) sameFile(a, b string) (bool, error) {
-	ai, err := l.fs.Lstat(a)
-	if err == nil {
-		var bi fs.FileInfo
-		if bi, err = l.fs.Lstat(b); err == nil {
-			return os.SameFile(ai, bi), nil
-		}
+	first, err := l.fs.Lstat(a)
+	if err != nil {
+		return false, notIf(missing, err)
 	}
-	return false, notIf(missing, err)
+	second, err := l.fs.Lstat(b)
+	if err != nil {
+		return false, notIf(missing, err)
+	}
+	return os.SameFile(first, second), nil
 }
 
 // freeName returns a name for a late file in the new output. If its own name is taken there, the name contains the

@@ -189,15 +189,17 @@ func (l *Lease) Examine(ctx context.Context, s Sweep) (left *Leftover, ended boo
 	left = &Leftover{Out: l.Out, Job: o.Job, Seen: o.Seen, Fate: FateRemoved}
 	if o.Job != "" {
 		p, err := o.Open()
-		if err == nil {
-			left.Files, left.Bytes, err = p.Staged(ctx)
-		}
-		var facts commit.Facts
-		if err == nil && !alive {
-			facts, err = p.Facts(ctx)
-		}
 		if err != nil {
 			return nil, false, err
+		}
+		if left.Files, left.Bytes, err = p.Staged(ctx); err != nil {
+			return nil, false, err
+		}
+		var facts commit.Facts
+		if !alive { // the facts of a running job change while they are read
+			if facts, err = p.Facts(ctx); err != nil {
+				return nil, false, err
+			}
 		}
 		left.Fate = s.FateOf(facts, left.Seen)
 	}

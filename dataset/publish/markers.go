@@ -200,7 +200,8 @@ func AddsMarkers(a commit.StepArgs, added []model.StagedFile) bool {
 	return a.List != nil || a.KeyMarker != "" || describes(a, added)
 }
 
-// MayAddMarkers is AddsMarkers for a job whose files are not known yet.
+// MayAddMarkers reports whether a job can publish markers. It is for the time before its files are known, whose number
+// decides whether the description is stored.
 func MayAddMarkers(a commit.StepArgs) bool {
 	return a.List != nil || a.KeyMarker != "" || a.Description != nil
 }

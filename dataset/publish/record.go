@@ -36,12 +36,15 @@ func (l places) writeRecord(a commit.StepArgs) (commit.StepResult, error) {
 		added = append(added, model.StagedFile{Final: f.Final, Rows: f.Rows, Bytes: f.Bytes})
 		return nil
 	})
-	var present Markers
-	if err == nil && AddsMarkers(a, added) {
-		present, err = l.permitMarkers(a)
-	}
 	if err != nil {
 		return commit.StepResult{}, err
+	}
+	// These checks precede the record, so that a refusal has nothing to undo.
+	var present Markers
+	if AddsMarkers(a, added) {
+		if present, err = l.permitMarkers(a); err != nil {
+			return commit.StepResult{}, err
+		}
 	}
 	r := record{Job: l.job, Side: model.TextOfPath(l.side), Manifests: a.Manifests}
 	if r.Remove, err = Replaced(a, l.out, Finals(added)); err != nil {
@@ -52,11 +55,12 @@ func (l places) writeRecord(a commit.StepArgs) (commit.StepResult, error) {
 	}
 	var markers model.ManifestRef
 	if AddsMarkers(a, added) {
+		// Markers are staged like data files, so that one commit publishes both.
 		paths, err := present.New(a, added, r.Remove)
-		if err == nil {
-			markers, err = l.stageMarkers(paths)
-		}
 		if err != nil {
+			return commit.StepResult{}, err
+		}
+		if markers, err = l.stageMarkers(paths); err != nil {
 			return commit.StepResult{}, err
 		}
 		r.Manifests = append(slices.Clip(r.Manifests), markers)

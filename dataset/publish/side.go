@@ -145,19 +145,18 @@ func (l places) tryExchange() error {
 
 // tryOwn tests the operations of an exchange with directories in the side, and leaves a directory at full that is not
 // empty.
-func (l places) tryOwn(full string) error {
+func (l places) tryOwn(full string) (err error) {
 	other := filepath.Join(l.side, "a.tmp")
 	if err := errors.Join(l.fs.MkdirAll(other), l.fs.MkdirAll(filepath.Join(full, "full"))); err != nil {
 		return err
 	}
-	err := l.fs.Exchange(other, full)
-	if err == nil {
-		err = l.fs.Exchange(other, full)
+	defer func() { err = errors.Join(err, l.fs.RemoveAll(other)) }()
+	for range 2 { // the second exchange restores the directories
+		if err := l.fs.Exchange(other, full); err != nil {
+			return err
+		}
 	}
-	if err == nil {
-		err = l.tryRename(other, full)
-	}
-	return errors.Join(err, l.fs.RemoveAll(other))
+	return l.tryRename(other, full)
 }
 
 // tryRename tests whether a directory can be renamed, with a rename that must fail: a directory does not replace one

@@ -37,15 +37,62 @@ type Output struct {
 
 	// Claimed reports that a job writes to the output, or has died there.
 	Claimed bool `json:"claimed"`
+	// Format is "delta", "iceberg", or that of the data files, such as "parquet". Several are separated by ", ".
+	Format string `json:"format"`
 	// The data files of the output. Rows is -1 unless all of them are Parquet files that can be read.
-	Files      int64 `json:"files"`
-	Bytes      int64 `json:"bytes"`
-	Rows       int64 `json:"rows"`
-	Partitions int64 `json:"partitions"`
-	// Compact has the partitions that a compaction would change; nil for a table.
+	Files      int64     `json:"files"`
+	Bytes      int64     `json:"bytes"`
+	Rows       int64     `json:"rows"`
+	Partitions int64     `json:"partitions"`
+	FileSizes  FileSizes `json:"file_sizes"`
+	// Problems are the reasons why other programs cannot read all files together, or need an option for that.
+	Problems []Problem `json:"problems"`
+	// Examined states what was read for the status, and what was only sampled.
+	Examined string `json:"examined"`
+	// Table is nil for plain files.
+	Table *Table `json:"table,omitempty"`
+	// Compact has the partitions that a compaction would change; nil for a table that Sluice cannot compact.
 	Compact []layout.Compaction `json:"compact"`
-	// Description has the columns of the output; nil if it stores none and has no Parquet files.
+	// Description has the columns of the output; nil if its files cannot be read together.
 	Description *description.DatasetDescription `json:"description"`
+}
+
+// FileSizes are bytes of data files.
+type FileSizes struct {
+	Smallest int64 `json:"smallest"`
+	Median   int64 `json:"median"`
+	Largest  int64 `json:"largest"`
+}
+
+// Problem is a fault of an output. Help states what to do, with a command if there is one.
+type Problem struct {
+	Text string `json:"text"`
+	Help string `json:"help"`
+}
+
+// MaxVersions limits Table.Versions.
+const MaxVersions = 100
+
+// Table is what only an Iceberg or Delta table has.
+type Table struct {
+	// Catalog is that of an Iceberg table, as the caller has named it.
+	Catalog string `json:"catalog,omitempty"`
+	// Current is the snapshot or the version that the status describes.
+	Current string `json:"current"`
+	// DeleteFiles counts delete files and deletion vectors.
+	DeleteFiles int64 `json:"delete_files"`
+	// NumVersions counts the snapshots, or the commits in the log. Versions has the last ones, newest first. The files of
+	// an old version of Delta may have expired.
+	NumVersions int64     `json:"num_versions"`
+	Versions    []Version `json:"versions"`
+	// NotCompacted is why Sluice refuses to compact the table; "" if it does not.
+	NotCompacted string `json:"not_compacted,omitempty"`
+}
+
+// Version is a state of a table. Its ID is a value for --as-of.
+type Version struct {
+	ID   string    `json:"id"`
+	Time time.Time `json:"time"`
 }
 
 // AsideFile is an input file that is set aside, or is a duplicate.

@@ -10,7 +10,8 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// CheckOutput is CheckPlainOutput for a job, which can also write an Iceberg or Delta table.
+// CheckOutput returns an error if a job cannot write to its output because of a table: one that Sluice does not
+// support, one around the output, or one inside it. Callers check that before they spend time on the input.
 func CheckOutput(ctx context.Context, local vfs.FS, spec *model.JobSpec) error {
 	_, err := Reading(ctx, local, CollectMemory, func(fsys vfs.FS) error {
 		_, err := destination.Existing(ctx, fsys, *spec)

@@ -96,7 +96,7 @@ func (w *Work) held(job model.JobID) claim {
 	return w.claims[job]
 }
 
-// take is held for a caller that ends the claim.
+// take returns the claim of a job, or nil, and removes it from the map. The caller must end or close it.
 func (w *Work) take(job model.JobID) claim {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -50,7 +50,8 @@ func CollectAt(ctx context.Context, fsys vfs.FS, home string, ref locate.Ref, ca
 	return t.left, t.err
 }
 
-// CollectTable is Collect for a table in a catalog.
+// CollectTable finishes or undoes what dead jobs left in an Iceberg table. It asks the catalog for the directory with
+// their records.
 func CollectTable(ctx context.Context, local vfs.FS, name, catalog string,
 	s publish.Sweep) ([]publish.Leftover, error) {
 	t := &tableSweep{catalog: catalog, name: name, sweep: s}

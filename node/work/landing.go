@@ -14,7 +14,6 @@ import (
 	"github.com/sluice-engine/sluice/internal/meter"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
-	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/plan/describe"
 	"github.com/sluice-engine/sluice/plan/landing"
 	"github.com/sluice-engine/sluice/plan/newfiles"
@@ -28,17 +27,6 @@ const maxPlans = 5
 
 // errOutdated reports that the output has changed since its markers were read.
 var errOutdated = errors.New("the markers of the output have changed")
-
-// Pending reports whether a job that reads only new files has work, also that of recovering a dead job. It changes
-// nothing and opens no input file. Files that are set aside and have not changed since do not count.
-func (w *Work) Pending(ctx context.Context, spec model.JobSpec) (bool, error) {
-	if err := w.Guard.CheckJob(spec); err != nil {
-		return false, err
-	}
-	fsys := readfs.New(ctx, w.FS, w.Stores)
-	pending, err := plan.Pending(ctx, fsys, spec)
-	return pending, errors.Join(err, fsys.Close())
-}
 
 // planNew accepts a plan only if the output has the same version of its read list when the job has claimed it. A job
 // without new files claims nothing, so it writes nothing.
@@ -75,8 +63,9 @@ func (w *Work) markers(ctx context.Context, out string) (publish.Markers, error)
 	return readfs.Markers(ctx, readfs.New(ctx, w.FS, w.Stores), out)
 }
 
-// settledMarkers is markers after the publication of a dead job is finished or undone. If a job that is alive has the
-// output, the markers are returned with the conflict.
+// settledMarkers returns the markers of an output. A dead job may have published half of its markers, so its
+// publication is finished or undone first. If a job that is alive has the output, the markers are returned with the
+// conflict.
 func (o plainOutput) settledMarkers(ctx context.Context, a core.PlanJob, out string) (publish.Markers, error) {
 	m, err := o.markers(ctx, out)
 	if err != nil || !m.Claimed {

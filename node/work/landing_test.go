@@ -48,10 +48,6 @@ func (w *world) idle(spec model.JobSpec) {
 	if j := w.run(spec); j.Nothing == "" || !slices.Equal(before, w.files("")) {
 		w.Fatalf("a job without new files has read %d files, and changed %q to %q", j.InputFiles, before, w.files(""))
 	}
-	spec.Normalize()
-	if pending, err := w.start(-1).Pending(w.Context(), spec); pending || err != nil {
-		w.Fatalf("without new files Pending returns %v, %v", pending, err)
-	}
 }
 
 func TestOnlyNewFilesAreRead(t *testing.T) {
@@ -60,11 +56,6 @@ func TestOnlyNewFilesAreRead(t *testing.T) {
 		w.filled().idle(w.spec())
 		w.clock = w.clock.Add(-time.Hour) // older than all that was read
 		w.put("landing/0.json", events(4))
-		spec := w.spec()
-		spec.Normalize()
-		if pending, err := w.start(-1).Pending(w.Context(), spec); !pending || err != nil {
-			w.Errorf("with a new file Pending returns %v, %v", pending, err)
-		}
 		if j := w.run(w.spec()); j.InputFiles != 1 || j.Landing.Known != 2 {
 			w.Errorf("%d files were read and %d known, want 1 and 2", j.InputFiles, j.Landing.Known)
 		}
@@ -223,11 +214,6 @@ func TestFilesThatDoNotFitEachOther(t *testing.T) {
 		w.filled().put("landing/c.csv", "id,type,ts\n4,t0,2024-05-01T10:00:00Z\n")
 		w.put("landing/d.json", events(5))
 		w.wantAside(w.run(w.spec()), map[string]string{"d.json": "several formats"})
-		spec := w.spec()
-		spec.Normalize()
-		if pending, err := w.start(-1).Pending(w.Context(), spec); !pending || err != nil {
-			w.Errorf("with a file that waits Pending returns %v, %v", pending, err)
-		}
 		w.wantAside(w.run(w.spec()), nil)
 		w.wantIDs(1, 2, 3, 4, 5)
 	})

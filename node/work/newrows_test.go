@@ -91,21 +91,10 @@ func (w *tableWorld) status() *status.Output {
 	return s
 }
 
-func (w *tableWorld) wantPending(want bool) {
-	w.Helper()
-	spec := w.job()
-	spec.Normalize()
-	if got, err := w.start(-1).Pending(w.Context(), spec); got != want || err != nil {
-		w.Fatalf("pending is %v with %v, want %v", got, err, want)
-	}
-}
-
 func TestTableReadsEachNewFileOnce(t *testing.T) {
 	inTables(t, func(w *tableWorld) {
 		w.put("landing/a.json", events(0, 1))
-		w.wantPending(true)
 		w.run(w.job(by("type")))
-		w.wantPending(false)
 		if j := w.run(w.job()); j.Nothing == "" {
 			w.Fatal("the job has work, want none")
 		}
@@ -116,7 +105,6 @@ func TestTableReadsEachNewFileOnce(t *testing.T) {
 		w.hasIDs(3)
 		w.put("landing/cut.json", events(9)+`{"id":`+"\n")
 		w.run(w.job()) // a commit without rows
-		w.wantPending(false)
 		if s := w.status(); s.Version != 3 || s.Rows != 3 || s.NumSetAside != 2 || s.NumDuplicates != 1 {
 			w.Fatalf("the status is %+v, want version 3 with 3 rows, 2 files set aside and a duplicate", s)
 		}

@@ -40,15 +40,15 @@ type lastStep func(claimed vfs.FS, j *layout.Job) error
 
 // keyStore has the keys of the appends to an output.
 type keyStore interface {
-	// planOnce is Work.plan for an append with a key.
+	// planOnce plans an append with a key, and claims the output. The plan has nothing to do if the key is stored.
 	planOnce(ctx context.Context, a core.PlanJob, slots int, memory int64) (layout.Job, error)
-	// lacksKey is Work.LacksKey.
+	// lacksKey reports whether an append must run again although the coordinator knows a job with its key.
 	lacksKey(ctx context.Context, spec model.JobSpec) bool
 }
 
 // listStore has the version of the read list of an output.
 type listStore interface {
-	// planNew is Work.plan for a job that reads only new files.
+	// planNew plans a job that reads only new files, and claims the output if there are any.
 	planNew(ctx context.Context, a core.PlanJob, slots int, memory int64) (layout.Job, error)
 	// configureList completes the configuration of a job that changes only the list. It reports whether the output can
 	// store a list without rows.
@@ -99,5 +99,5 @@ func (w *Work) filesAt(dir string) plainOutput { return w.plainOutput(destinatio
 // surveyed returns the output that a plan has resolved.
 func (w *Work) surveyed(s *survey.Survey) output { return w.outputOf(plan.Destination(s).Kind) }
 
-// planned is surveyed for a job whose plan is in the journal.
+// planned returns the output of a job whose plan is in the journal, and so needs no request to resolve it.
 func (w *Work) planned(conf *model.JobConf) output { return w.outputOf(destination.KindOf(conf)) }

@@ -62,23 +62,21 @@ func (o plainOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Sur
 		}
 	}()
 	defer parallel.Recover(&err)
-	old, err := plan.Replaces(s, p.Old)
-	if err == nil && mode.Removes() {
-		err = o.mayRemove(p.Out, old)
-	}
-	if certain := mode == model.ModeCompact || mode == model.ModeOverwrite; err == nil && certain {
-		err = o.mayReplace(claim, p.Out, old)
-	}
 	if replaces {
 		p.Tables = o.tablesBelow(p)
 	}
-	if err == nil {
-		err = tableformat.OutputOf(&s.Spec).CheckBelow(p.Tables)
-	}
-	if err == nil {
-		err = o.completeClaimed(ctx, s, p, &j, last)
-	}
+	// The listing under the claim is the one that counts: no other job adds a file from here on.
+	old, err := plan.Replaces(s, p.Old)
 	if err != nil {
+		return layout.Job{}, err
+	}
+	if err := o.checkRemovals(claim, p.Out, mode, old); err != nil {
+		return layout.Job{}, err
+	}
+	if err := tableformat.OutputOf(&s.Spec).CheckBelow(p.Tables); err != nil {
+		return layout.Job{}, err
+	}
+	if err := o.completeClaimed(ctx, s, p, &j, last); err != nil {
 		return layout.Job{}, err
 	}
 	o.keep(a.Job, claim)
@@ -87,6 +85,21 @@ func (o plainOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Sur
 	j.Conf.ShareToken = p.ShareToken
 	j.Old = old
 	return j, nil
+}
+
+// checkRemovals returns an error if a job could not remove the files that it replaces. After the commit it would be too
+// late: the output would have both the old and the new rows.
+func (o plainOutput) checkRemovals(c claim, out string, mode model.Mode, old []layout.OldFile) error {
+	if mode.Removes() {
+		if err := o.mayRemove(out, old); err != nil {
+			return err
+		}
+	}
+	// Which files overwrite_partitions removes is known only when its rows are written.
+	if mode != model.ModeCompact && mode != model.ModeOverwrite {
+		return nil
+	}
+	return o.mayReplace(c, out, old)
 }
 
 // completeClaimed completes a plan with what the output has under the claim.
@@ -111,15 +124,19 @@ func (o plainOutput) checkClaimed(ctx context.Context, fsys vfs.FS, s *survey.Su
 		return nil, err
 	}
 	if !p.Empty {
-		err = plan.CheckStillEmpty(ctx, fsys, s)
+		if err := plan.CheckStillEmpty(ctx, fsys, s); err != nil {
+			return nil, err
+		}
 	}
-	if err == nil && p.Marked {
-		err = newfiles.CheckZone(ctx, fsys, s)
+	if p.Marked { // the output may have a read list, whose files the job must not add a second time
+		if err := newfiles.CheckZone(ctx, fsys, s); err != nil {
+			return nil, err
+		}
 	}
 	if o.NoneOlder != nil && o.NoneOlder(model.VersionMarkers) != nil {
-		return nil, err // such a coordinator could undo the rows and leave the markers
+		return nil, nil // such a coordinator could undo the rows and leave the markers
 	}
-	return c, err
+	return c, nil
 }
 
 // mayRemove returns an error if there is a secret among the files of an output that a job can remove.

@@ -51,7 +51,7 @@ func Compactions(ctx context.Context, local vfs.FS, memory int64, spec model.Job
 	return c, nil
 }
 
-// OutputColumns is plan.ColumnsOfOutput for a caller without a file system.
+// OutputColumns returns the names of the columns that an append finds in the output of a job.
 func OutputColumns(ctx context.Context, spec model.JobSpec) ([]string, error) {
 	spec, err := spec.WithPaths(func(_, path string) (string, error) { return storage.Absolute(path) })
 	if err != nil {

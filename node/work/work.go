@@ -70,7 +70,7 @@ func (w *Work) Plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 	return w.queue(ctx, a, func(ctx context.Context) (layout.Job, error) { return w.plan(ctx, a, slots, memory) })
 }
 
-// plan is Plan for an output that no other job writes to.
+// plan plans a job and claims its output. If another job has the output, the error is a conflict with Busy set.
 func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64) (layout.Job, error) {
 	endCall := meter.Local(ctx, 0) // the guard resolves the links in the paths
 	err := w.Guard.CheckJob(a.Spec)
@@ -90,19 +90,22 @@ func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 		planJob = named.planOnce
 	}
 	j, err := planJob(ctx, a, slots, memory)
-	if errors.Is(err, table.ErrOtherLayout) {
+	if errors.Is(err, table.ErrOtherLayout) { // the catalog has created the table with other field ids than planned
 		j, err = planJob(ctx, a, slots, memory)
 	}
 	j.Store.Add(tally.Counts().Use())
 	return j, err
 }
 
-// planAll is plan for a job that reads all files of its input.
+// planAll plans a job that reads all files of its input, and has no key.
 func (w *Work) planAll(ctx context.Context, a core.PlanJob, slots int, memory int64) (layout.Job, error) {
 	return w.planWith(ctx, a, slots, memory, func(vfs.FS, *layout.Job) error { return nil })
 }
 
-// planWith is planAll with the argument last of claimFor.
+// planWith examines the input, claims the output, and calls last under the claim.
+//
+// The claim comes second, so that a long plan or a wrong option does not block other jobs. They can therefore change
+// the output in between. If they change its description, the columns of the plan are outdated, and it is made again.
 func (w *Work) planWith(ctx context.Context, a core.PlanJob, slots int, memory int64,
 	last lastStep) (layout.Job, error) {
 	look := w.look
@@ -133,9 +136,10 @@ func withoutTasks(a core.PlanJob) model.JobConf {
 		Partitioning: model.Partitioning{Kind: model.PartitionNone}}
 }
 
-// claimFor claims the output for a plan, and checks that the plan is still valid. See claimer for last.
+// claimFor claims the output for a plan, and checks that the plan is still valid. last completes it under the claim.
 func (w *Work) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j layout.Job,
 	last lastStep) (_ layout.Job, err error) {
+	// The coordinator may abandon a plan that hangs. From here on it must not, because nothing would release the claim.
 	unpin, err := meter.Pin(ctx)
 	if err != nil {
 		return layout.Job{}, err
@@ -147,7 +151,7 @@ func (w *Work) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j
 		}
 	}()
 	defer parallel.Recover(&err)
-	if w.NoneOlder != nil {
+	if w.NoneOlder != nil { // any coordinator can become the leader, and must then continue the job
 		if err := w.NoneOlder(core.PlanVersion(layout.Features(&j), len(j.Stages) > 0)); err != nil {
 			return layout.Job{}, err
 		}
@@ -170,7 +174,8 @@ func (w *Work) look(ctx context.Context, a core.PlanJob, slots int,
 	return w.lookIn(ctx, w.planInput(ctx), a, slots, memory)
 }
 
-// lookIn is look with a file system, which it closes.
+// lookIn examines the input of a job and makes its tasks, without claiming the output. It closes input, from which it
+// reads the files.
 func (w *Work) lookIn(ctx context.Context, input *readfs.FS, a core.PlanJob, slots int,
 	memory int64) (*survey.Survey, layout.Job, error) {
 	look, store := plan.Look, model.StoreUse{}
@@ -204,13 +209,15 @@ func (w *Work) lookIn(ctx context.Context, input *readfs.FS, a core.PlanJob, slo
 	}
 	j, err := s.Tasks(a.Job, plan.UUID(s, a.UUID), slots, w.Execution)
 	j.Store = store
-	if err == nil {
-		j, err = s.ChooseLevels(ctx, j, a.OwnSlices && w.allRead(model.FeatureOwnSlices))
-		err = errors.Join(err, input.Close())
+	if err != nil {
+		return s, j, err
 	}
-	if err == nil {
-		j.Figures, err = plan.Figures(s, j)
+	// The choice depends on the splits, and can read a sample of the rows. So the files are closed once more.
+	j, err = s.ChooseLevels(ctx, j, a.OwnSlices && w.allRead(model.FeatureOwnSlices))
+	if err := errors.Join(err, input.Close()); err != nil {
+		return s, j, err
 	}
+	j.Figures, err = plan.Figures(s, j)
 	return s, j, err
 }
 

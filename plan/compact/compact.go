@@ -13,6 +13,8 @@ import (
 	"path"
 	"slices"
 
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -184,23 +186,41 @@ func List(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) ([]parquet.Foun
 	return listing.Find(ctx, fsys, spec, choose)
 }
 
-// Inspect reads the footers of the result of List, for the status of an output. It returns their rows, -1 if a file
-// cannot be read, and what a compaction would do. described states that the output stores a description.
+// Inspection is what the footers of an output show.
+type Inspection struct {
+	// Rows is -1 if a file cannot be read.
+	Rows       int64
+	Files      []Footer
+	Partitions []layout.Compaction
+}
+
+// Footer has the schema of a file, or why it cannot be read.
+type Footer struct {
+	RelPath string
+	Schema  *schema.Schema
+	Err     error
+}
+
+// Inspect reads the footers of the result of List, and decides what a compaction would do. described states that the
+// output stores a description.
 func Inspect(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, found []parquet.Found,
-	described bool) (rows int64, partitions []layout.Compaction, err error) {
+	described bool) (in Inspection, err error) {
 	s := &Selection{described: described}
 	if err := s.read(ctx, fsys, spec, found); err != nil {
-		return 0, nil, err
+		return in, err
 	}
 	for i := range s.files {
-		for _, g := range s.files[i].layout.RowGroups {
-			rows += g.Rows
+		f := &s.files[i]
+		in.Files = append(in.Files, Footer{RelPath: f.found.RelPath, Schema: f.schema, Err: f.err})
+		for _, g := range f.layout.RowGroups {
+			in.Rows += g.Rows
 		}
 	}
 	if len(s.unreadable()) > 0 {
-		rows = -1
+		in.Rows = -1
 	}
-	return rows, s.decide(spec), nil
+	in.Partitions = s.decide(spec)
+	return in, nil
 }
 
 // Later returns the number of small files that the next compaction merges, because they have other columns.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -58,13 +57,6 @@ func (r *Run) unchanged(f parquet.Found) (readlist.Entry, bool) {
 // readsSkipped reports whether the job reads the file of an entry, which an earlier job has skipped.
 func (r *Run) readsSkipped(e readlist.Entry) bool {
 	return e.State == readlist.Duplicate && r.spec.Duplicates == model.DuplicatesRead
-}
-
-// Pending reports whether a job has something to do with the files of a listing. It opens none of them.
-func (r *Run) Pending(found []parquet.Found) bool {
-	return slices.ContainsFunc(found, func(f parquet.Found) bool {
-		return r.Wanted(f) && r.settled(f) && (!r.WasSetAside(f) || r.unread.asideBefore[f.Path].Waits)
-	})
 }
 
 // settled reports whether a file has been unchanged for long enough. Most objects are complete when they appear, so

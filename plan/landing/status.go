@@ -59,7 +59,8 @@ func WarnOfRemoved(s *status.Output, places []string, present map[string]bool) {
 // Describe returns what a list in a directory reports. list is nil if the output has none.
 func Describe(out, dir string, list *readlist.List) *status.Output {
 	s := &status.Output{Out: out, Inputs: []string{}, Runs: []readlist.Run{},
-		SetAside: []status.AsideFile{}, Duplicates: []status.AsideFile{}, Compact: []layout.Compaction{}}
+		SetAside: []status.AsideFile{}, Duplicates: []status.AsideFile{}, Compact: []layout.Compaction{},
+		Problems: []status.Problem{}}
 	if list != nil {
 		s.ReadList = dir
 		describeList(s, list)

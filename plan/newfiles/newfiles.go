@@ -83,17 +83,6 @@ func (n *source) openFiles(ctx context.Context) (err error) {
 	return n.checkPartitioner(ctx)
 }
 
-// Pending reports whether a job that reads only new files has work. It lists the input and reads the list, but opens no
-// input file. Files that are set aside and have not changed since do not count. in and to are those of Survey.
-func Pending(ctx context.Context, fsys vfs.FS, spec model.JobSpec, in tableformat.Input,
-	to *totable.Output) (bool, error) {
-	n, all, err := open(ctx, fsys, spec, in, to)
-	if err != nil {
-		return false, err
-	}
-	return n.run.Markers.Claimed || n.run.Pending(all.Files), nil
-}
-
 // Survey plans a job that reads only new files. in is that of listing.List. The caller has resolved the output: to
 // is nil unless it is a table.
 func Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec, in tableformat.Input,

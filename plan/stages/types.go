@@ -22,7 +22,7 @@ import (
 // lookWithTypes returns the survey of an input with the types that apply to it.
 func (j *Job) lookWithTypes(ctx context.Context, spec model.JobSpec) (*survey.Survey, error) {
 	for {
-		s, err := plan.LookAtTable(ctx, j.config.FS, spec, j.output, j.forms)
+		s, err := plan.LookAtQueryInput(ctx, j.config.FS, spec, j.output, j.forms)
 		unfit := new(footers.TypeError)
 		if len(j.spec.Inputs) == 1 || !errors.As(err, &unfit) || !slices.Contains(spec.Types, unfit.Option) {
 			return s, err

@@ -19,7 +19,8 @@ ROOT = Path(__file__).parents[2]
 PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
 
 # The examples of these pages need a catalog, Docker, Kubernetes or the peers of the benchmarks.
-WITHOUT_EXAMPLES = {"benchmarks.md", "catalogs.md", "containers.md", "kubernetes.md"}
+WITHOUT_EXAMPLES = {"benchmarks.md", "catalogs.md", "containers.md", "iceberg.md", "kubernetes.md"}
+WITHOUT_EXAMPLES |= {"recipes.md", "tutorial.md"}  # test_tutorial.py runs all of these pages
 
 CODE = re.compile(r"^```(\w*)\n(.*?)^```", re.MULTILINE | re.DOTALL)
 INTERPRETERS = {"sh": ["sh", "-ec"], "python": [sys.executable, "-c"]}

@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/s3store"
 	"github.com/sluice-engine/sluice/storage/s3test"
+	"github.com/sluice-engine/sluice/storage/storetest"
 )
 
 // BenchmarkSmallObjects reads 5,000 objects of 20 kB from a server 30 ms away, by one goroutine through
@@ -46,7 +47,7 @@ func BenchmarkSmallObjects(b *testing.B) {
 		}
 		got := make([]byte, size)
 		start := time.Now()
-		for f := range bucket.Files(b.Context(), infos[:n], window, 0) {
+		for f := range storetest.ReadAhead(b.Context(), bucket, infos[:n], window) {
 			if _, err := f.ReadAt(got, 0); err != nil {
 				b.Fatal(err)
 			}

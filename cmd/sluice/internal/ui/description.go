@@ -11,13 +11,16 @@ import (
 )
 
 // description prints the columns of a dataset, and the forms of the text that they were read from.
-func (p *printer) description(d *description.DatasetDescription) {
+func (p *printer) description(d *description.DatasetDescription, ofTable bool) {
 	if d == nil {
 		return
 	}
-	if d.Stored {
+	switch {
+	case ofTable:
+		p.line("\nColumns of the table:")
+	case d.Stored:
 		p.line("\nDescription of the %s files:", d.Format)
-	} else {
+	default:
 		p.line("\nColumns of the %s files; the next append stores them as a description:", d.Format)
 	}
 	forms := map[string]string{}

@@ -25,7 +25,19 @@ func OutputStatus(w io.Writer, s *status.Output) error {
 	if s.Rows >= 0 {
 		content = counted(s.Rows, "row") + ", " + content
 	}
+	if s.Format != "" {
+		p.pair("format", "%s", s.Format)
+	}
 	p.pair("contains", "%s", content)
+	if sizes := s.FileSizes; s.Files > 1 {
+		p.pair("file sizes", "%s to %s, median %s", Size(sizes.Smallest), Size(sizes.Largest), Size(sizes.Median))
+	}
+	if s.Table != nil && s.Table.DeleteFiles > 0 {
+		p.pair("deletes", "%s or deletion vectors", counted(s.Table.DeleteFiles, "delete file"))
+	}
+	if s.Examined != "" {
+		p.pair("examined", "%s", s.Examined)
+	}
 	if s.Claimed {
 		p.pair("claimed", "a job is writing to it, or has died; its rows count when it has committed")
 	}
@@ -34,9 +46,27 @@ func OutputStatus(w io.Writer, s *status.Output) error {
 	} else {
 		p.readList(s)
 	}
-	p.description(s.Description)
+	p.description(s.Description, s.Table != nil)
+	p.versions(s.Table)
+	for _, problem := range s.Problems {
+		p.line("\nProblem: %s\n  %s", problem.Text, problem.Help)
+	}
 	p.toCompact(s)
 	return p.err
+}
+
+// versions prints the recent versions of a table, which may be nil.
+func (p *printer) versions(table *status.Table) {
+	if table == nil || len(table.Versions) == 0 {
+		return
+	}
+	p.line("\n%s; --as-of selects one by its id or by a time:", counted(table.NumVersions, "version"))
+	t := columns(">id", "committed", "")
+	for _, v := range table.Versions[:min(len(table.Versions), shownRows)] {
+		t.AppendRow([]any{v.ID, moment(v.Time), map[bool]string{true: "current"}[v.ID == table.Current]})
+	}
+	p.line("%s", t.Render())
+	p.more(int64(len(table.Versions)))
 }
 
 func moment(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }
@@ -104,16 +134,24 @@ func noteOnRun(run readlist.Run) string {
 
 // toCompact prints the partitions that would lose most files.
 func (p *printer) toCompact(s *status.Output) {
-	if s.Compact == nil { // a table
-		return
+	target := layout.Quote(s.Out)
+	if s.Table != nil && s.Table.Catalog != "" {
+		target += " --catalog " + layout.Quote(s.Table.Catalog)
 	}
-	if len(s.Compact) == 0 {
+	switch {
+	case s.Table != nil && s.Table.NotCompacted != "":
+		p.line("\nSluice cannot compact the table: %s", s.Table.NotCompacted)
+		return
+	case len(s.Compact) > 0:
+	case len(s.Problems) > 0, s.Table == nil && s.Rows < 0: // only intact Parquet files were judged
+		return
+	default:
 		p.line("\nNo partition would gain from compaction.")
 		return
 	}
 	parts := slices.SortedStableFunc(slices.Values(s.Compact),
 		func(a, b layout.Compaction) int { return cmp.Compare(b.Rewrite-b.After, a.Rewrite-a.After) })
-	p.line("\n%s would gain from `sluice compact %s`:", counted(int64(len(parts)), "partition"), layout.Quote(s.Out))
+	p.line("\n%s would gain from `sluice compact %s`:", counted(int64(len(parts)), "partition"), target)
 	t := columns("partition", ">files", ">size", "rewritten files")
 	for _, c := range parts[:min(len(parts), shownRows)] {
 		t.AppendRow([]any{c.Dir, Count(int64(c.Files)), Size(c.Bytes), fmt.Sprintf("%d into about %d", c.Rewrite, c.After)})

@@ -1,0 +1,157 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/status"
+	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/quote"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/units"
+	"github.com/sluice-engine/sluice/plan/compact"
+)
+
+// Checks of a directory for `sluice status`. Each finds one reason why a reader cannot open all files together, or
+// needs an option for that.
+
+// maxSchemas limits the different schemas that are compared with each other.
+const maxSchemas = 100
+
+// formatsOf returns the formats that the names of some files state, and a problem if there are several.
+func formatsOf(dir string, found []parquet.Found) (names string, problems []status.Problem) {
+	first := map[string]string{} // the first file of each format
+	for _, f := range found {
+		format, known := formats.Of(f.Path)
+		if !known {
+			format = model.FormatParquet // as Hive names its files
+		}
+		first[string(format)] = cmp.Or(first[string(format)], f.RelPath)
+	}
+	all := slices.Sorted(maps.Keys(first))
+	if len(all) > 1 {
+		problems = append(problems, status.Problem{
+			Text: fmt.Sprintf("the files have several formats, such as %s and %s", first[all[0]], first[all[1]]),
+			Help: "move the files of each format to a directory of their own, outside " + dir,
+		})
+	}
+	return strings.Join(all, ", "), problems
+}
+
+// partitionProblems returns a problem if the files are not all in directories of the same columns. columns are those of
+// the most files that have any.
+func partitionProblems(dir string, found []parquet.Found) (columns []string, problems []status.Problem) {
+	files := map[string][]string{} // by the columns of their directories
+	for _, f := range found {
+		by := strings.Join(hive.Names(f.RelPath), "/")
+		files[by] = append(files[by], f.RelPath)
+	}
+	kinds := slices.SortedFunc(maps.Keys(files), func(a, b string) int {
+		return cmp.Or(lists.TrueFirst(a != "", b != ""), cmp.Compare(len(files[b]), len(files[a])), cmp.Compare(a, b))
+	})
+	columns = hive.Names(files[kinds[0]][0])
+	if len(kinds) == 1 {
+		return columns, nil
+	}
+	return columns, []status.Problem{{
+		Text: fmt.Sprintf("the files are partitioned in %d ways, such as %s and %s, so readers fail or lose a column",
+			len(kinds), files[kinds[0]][0], files[kinds[1]][0]),
+		Help: fmt.Sprintf("`sluice repartition %s --merge-schema%s --out NEW` writes them in one way", quote.Word(dir),
+			layoutFlag(columns)),
+	}}
+}
+
+// layoutFlag returns the flag that keeps the directories of some columns, after a space.
+func layoutFlag(columns []string) string {
+	if len(columns) == 0 {
+		return " --no-shuffle"
+	}
+	return " --partition-by " + quote.Word(strings.Join(columns, ","))
+}
+
+// damageProblems returns a problem if a Parquet file has no footer that can be read.
+func damageProblems(files []compact.Footer) []status.Problem {
+	damaged := slices.DeleteFunc(slices.Clone(files), func(f compact.Footer) bool {
+		format, known := formats.Of(f.RelPath)
+		return f.Err == nil || (known && format != model.FormatParquet)
+	})
+	if len(damaged) == 0 {
+		return nil
+	}
+	return []status.Problem{{
+		Text: fmt.Sprintf("%s cannot be read; the first: %v", units.Counted(len(damaged), "file"), damaged[0].Err),
+		Help: "if no program is still writing it, restore it from its source, or move it out of the directory",
+	}}
+}
+
+// schemaProblems returns a problem if the files have different columns or types. columns are those of the directories.
+func schemaProblems(dir string, files []compact.Footer, columns []string) []status.Problem {
+	var kinds []compact.Footer // the first file of each schema
+	for _, f := range files {
+		isLike := func(k compact.Footer) bool { return unify.SameButNulls(k.Schema, f.Schema) == nil }
+		if f.Err == nil && len(kinds) < maxSchemas && !slices.ContainsFunc(kinds, isLike) {
+			kinds = append(kinds, f)
+		}
+	}
+	if len(kinds) < 2 {
+		return nil
+	}
+	for i, later := range kinds {
+		for _, earlier := range kinds[:i] {
+			if _, err := unify.Merge(earlier.Schema, later.Schema); err != nil {
+				return []status.Problem{conflictOf(dir, earlier, later, err, columns)}
+			}
+		}
+	}
+	return []status.Problem{{
+		Text: fmt.Sprintf("the files have %d schemas, so most readers need an option such as union_by_name; %s and %s: %v",
+			len(kinds), kinds[0].RelPath, kinds[1].RelPath, unify.SameButNulls(kinds[0].Schema, kinds[1].Schema)),
+		Help: fmt.Sprintf("`sluice compact %s --unify` gives all files the same columns", quote.Word(dir)),
+	}}
+}
+
+// conflictOf describes two files with types that no type can replace without a conversion.
+func conflictOf(dir string, a, b compact.Footer, conflict error, columns []string) status.Problem {
+	p := status.Problem{
+		Text: fmt.Sprintf("the types conflict, so no reader opens %s and %s together: %v", a.RelPath, b.RelPath, conflict),
+		Help: "write one of the files again, with the types of the other",
+	}
+	var types string
+	for _, name := range parquet.ColumnNames(a.Schema) {
+		own, ownErr := unify.Select(a.Schema, []string{name})
+		other, otherErr := unify.Select(b.Schema, []string{name})
+		if ownErr != nil || otherErr != nil {
+			continue
+		}
+		if _, err := unify.Merge(own, other); err == nil {
+			continue
+		}
+		if own.Root().Field(0).Type() != schema.Primitive || other.Root().Field(0).Type() != schema.Primitive {
+			return p // only single values can become text
+		}
+		types += " --type " + quote.Word(name+"=string")
+	}
+	if types != "" {
+		p.Help = fmt.Sprintf("`sluice repartition %s --merge-schema%s%s --out NEW` writes the values as text",
+			quote.Word(dir), types, layoutFlag(columns))
+	}
+	return p
+}
+
+// sizesOf summarizes the sizes of some files, which it sorts.
+func sizesOf(sizes []int64) status.FileSizes {
+	if len(sizes) == 0 {
+		return status.FileSizes{}
+	}
+	slices.Sort(sizes)
+	return status.FileSizes{Smallest: sizes[0], Median: sizes[len(sizes)/2], Largest: sizes[len(sizes)-1]}
+}
