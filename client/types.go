@@ -30,6 +30,9 @@ import (
 //		// Notes are about a damaged description, and about files that contradict the others.
 //		Notes []string
 //	}
+//
+//	// WithPartitions moves the columns with some names to the partition columns.
+//	func (s *DatasetDescription) WithPartitions(names []string) *DatasetDescription
 type DatasetDescription = description.DatasetDescription
 
 // DescribedColumn is a column, or a field in one.
@@ -123,6 +126,15 @@ type ReadTotals = readlist.Totals
 //	}
 type AsideFile = status.AsideFile
 
+// FileSizes are bytes of data files.
+//
+//	type FileSizes struct {
+//		Smallest int64
+//		Median   int64
+//		Largest  int64
+//	}
+type FileSizes = status.FileSizes
+
 // OutputStatus describes an output: what it has read, and what it contains.
 //
 //	type OutputStatus struct {
@@ -152,17 +164,60 @@ type AsideFile = status.AsideFile
 //
 //		// Claimed reports that a job writes to the output, or has died there.
 //		Claimed bool
+//		// Format is "delta", "iceberg", or that of the data files, such as "parquet". Several are separated by ", ".
+//		Format string
 //		// The data files of the output. Rows is -1 unless all of them are Parquet files that can be read.
 //		Files      int64
 //		Bytes      int64
 //		Rows       int64
 //		Partitions int64
-//		// Compact has the partitions that a compaction would change; nil for a table.
+//		FileSizes  FileSizes
+//		// Problems are the reasons why other programs cannot read all files together, or need an option for that.
+//		Problems []Problem
+//		// Examined states what was read for the status, and what was only sampled.
+//		Examined string
+//		// Table is nil for plain files.
+//		Table *Table
+//		// Compact has the partitions that a compaction would change; nil for a table that Sluice cannot compact.
 //		Compact []Compaction
-//		// Description has the columns of the output; nil if it stores none and has no Parquet files.
+//		// Description has the columns of the output; nil if its files cannot be read together.
 //		Description *DatasetDescription
 //	}
 type OutputStatus = status.Output
+
+// Problem is a fault of an output. Help states what to do, with a command if there is one.
+//
+//	type Problem struct {
+//		Text string
+//		Help string
+//	}
+type Problem = status.Problem
+
+// Table is what only an Iceberg or Delta table has.
+//
+//	type Table struct {
+//		// Catalog is that of an Iceberg table, as the caller has named it.
+//		Catalog string
+//		// Current is the snapshot or the version that the status describes.
+//		Current string
+//		// DeleteFiles counts delete files and deletion vectors.
+//		DeleteFiles int64
+//		// NumVersions counts the snapshots, or the commits in the log. Versions has the last ones, newest first. The files of
+//		// an old version of Delta may have expired.
+//		NumVersions int64
+//		Versions    []Version
+//		// NotCompacted is why Sluice refuses to compact the table; "" if it does not.
+//		NotCompacted string
+//	}
+type Table = status.Table
+
+// Version is a state of a table. Its ID is a value for --as-of.
+//
+//	type Version struct {
+//		ID   string
+//		Time time.Time
+//	}
+type Version = status.Version
 
 // VerifyColumn compares one leaf column that both sides have.
 //
@@ -804,8 +859,8 @@ type JobID = model.JobID
 //	func (s *JobSpec) Expires() (age time.Duration, ok bool)
 //
 //	// ExpiresBefore returns the time before which a snapshot must have stopped being current to expire; zero if the job
-//	// expires none. An expiry reads the manifests of all remaining snapshots, however few end. So for a job that is repeated
-//	// often, the time advances in steps: of 7 hours for 7d.
+//	// expires none. An expiry reads the manifests of all remaining snapshots, however few end. So for a job that is
+//	// repeated often, the time advances in steps: of 7 hours for 7d.
 //	func (s *JobSpec) ExpiresBefore(now time.Time) time.Time
 //
 //	// GivenTypes returns the entries of Types that the user has set, apart from those of TypeUnion.
@@ -1757,7 +1812,8 @@ type KeepOptions = keep.Options
 //		Problems []string
 //	}
 //
-//	// Err returns a failure if a table has a fault, or a listing has failed. It is of ReasonUser if tables were only refused.
+//	// Err returns a failure if a table has a fault, or a listing has failed. It is of ReasonUser if tables were only
+//	// refused.
 //	func (r *KeepRound) Err() error
 type KeepRound = keep.Round
 
