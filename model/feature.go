@@ -48,4 +48,7 @@ const (
 	FeatureTableCalendar Feature = "table_calendar"
 	FeatureDeclaredTypes Feature = "declared_types"
 	FeatureTextLengths   Feature = "text_lengths"
+	// FeatureSplitsToTable is needed by a task that reads a split, runs a program and writes the result to a table.
+	// Executors of 0.4.0 apply the columns of the table to the split, too.
+	FeatureSplitsToTable Feature = "splits_to_table"
 )

@@ -146,6 +146,7 @@ var additions = []addition{
 	{version: VersionRepairs, features: map[Feature]string{FeatureCategories: "columns with categories of pandas"}},
 	{version: VersionRepairs, options: "timeout"},
 	{version: VersionRepairs, features: map[Feature]string{FeatureTextLengths: "new rows for varchar columns"}},
+	{version: VersionRepairs, features: map[Feature]string{FeatureSplitsToTable: "large queries that write a table"}},
 	{version: VersionRepairs, features: map[Feature]string{FeatureEncryption: "tables with s3.sse.type"}},
 	{version: VersionRepairs, options: "will_regenerate_manifest"},
 	{version: VersionRepairs, exclusive: "writer_time_zone"},

@@ -72,3 +72,26 @@ func TestFeaturesThatTheFourthReleaseLacks(t *testing.T) {
 		})
 	}
 }
+
+// An executor of 0.4.0 would read the input of this query with the columns of the table, and so exchange a and b.
+func TestALargeQueryWritesATableOnlyOnNewExecutors(t *testing.T) {
+	t.Parallel()
+	needDuckDB(t)
+	setenv(t, taskSize, "1")
+	dir := t.TempDir()
+	if err := os.WriteFile(dir+"/pairs.csv", []byte("a,b\n1,2\n"), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	query := func(out, coordinator string) []string {
+		return []string{"query", "select b, a from t", "--input", "t=" + dir + "/pairs.csv", "--format", "delta",
+			"--out", dir + out, "--coordinator", coordinator}
+	}
+	mustSluice(t, query("/new", startVersions(t, program, program))...)
+	if r := mustSluice(t, "query", "from t", "--input", "t="+dir+"/new"); r.stdout != "b,a\n2,1\n" {
+		t.Errorf("the table has other rows\n%s", r)
+	}
+	old := startVersions(t, program, released.Program(t, "..", released.Fourth), "--executor-timeout", "3s")
+	if r := sluice(t, query("/old", old)...); r.code == 0 || !strings.Contains(r.stderr, "older version of sluice") {
+		t.Errorf("want a message that names the executors with an older version\n%s", r)
+	}
+}

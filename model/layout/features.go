@@ -21,6 +21,9 @@ func Features(j *Job) []model.Feature {
 		if s.Program == nil {
 			continue
 		}
+		if readsSplit := len(s.Needs) == 0 && len(s.Program.Reads) > 0; readsSplit && s.Conf.ToTable != nil {
+			found[model.FeatureSplitsToTable] = true
+		}
 		for k := range s.Program.Tables {
 			found.ofConf(&s.Program.Tables[k].Conf)
 			found.ofSplits(s.Program.Tables[k].Splits)

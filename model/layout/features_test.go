@@ -406,3 +406,23 @@ func TestFeaturesOfValues(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAProgramOnSplitsNeedsTheFeatureForTables(t *testing.T) {
+	toTable := model.JobConf{Writing: model.Writing{ToTable: &model.TableWriting{}}}
+	reads := &model.Program{Reads: []model.ProgramTable{{Name: "t"}}}
+	for _, c := range []struct {
+		stage model.Stage
+		want  bool
+	}{
+		{model.Stage{Splits: 2, Program: reads, Conf: toTable}, true},
+		{model.Stage{Splits: 1, Program: &model.Program{Tables: []model.WholeTable{{}}}, Conf: toTable}, false},
+		{model.Stage{Needs: []int{0}, Program: reads, Conf: toTable}, false},
+		{model.Stage{Splits: 2, Program: reads}, false},
+		{model.Stage{Splits: 2, Conf: toTable}, false},
+	} {
+		got := Features(&Job{Stages: []model.Stage{c.stage}})
+		if slices.Contains(got, model.FeatureSplitsToTable) != c.want {
+			t.Errorf("%+v needs %q", c.stage, got)
+		}
+	}
+}

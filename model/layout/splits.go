@@ -87,20 +87,13 @@ func CutFile(file int, size, maxSplit int64) []Range {
 	return rs
 }
 
-// Pack distributes ranges to bins as Spark does: the longest first (stable), next fit. A bin is closed when the next
-// range does not fit. The open cost is added only for ranges that the bin already contains, so that a range of exactly
-// maxSplit bytes fits.
-func Pack(ranges []Range, maxSplit, openCost int64) [][]Range {
-	ranges = slices.Clone(ranges)
-	longestFirst(ranges)
-	return nextFit(ranges, maxSplit, maxSplit, openCost)
-}
-
 func longestFirst(ranges []Range) {
 	slices.SortStableFunc(ranges, func(a, b Range) int { return cmp.Compare(b.Length, a.Length) })
 }
 
-// nextFit distributes ranges to bins in their order. The bins of the last third of all bytes have about the size last.
+// nextFit distributes ranges to bins in their order, as Spark does: a bin is closed when the next range does not fit.
+// The open cost is added only for ranges that the bin already contains, so that a range of exactly limit bytes fits.
+// The bins of the last third of all bytes have about the size last.
 func nextFit(ranges []Range, limit, last, openCost int64) [][]Range {
 	var bins [][]Range
 	var bin []Range

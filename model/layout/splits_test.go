@@ -47,7 +47,8 @@ func TestSplitsAreSparks(t *testing.T) {
 			}
 		}
 		var got, want []string
-		for _, bin := range Pack(ranges, maxSplit, c.OpenCost) {
+		longestFirst(ranges)
+		for _, bin := range nextFit(ranges, maxSplit, maxSplit, c.OpenCost) {
 			s := ""
 			for _, r := range bin {
 				s += fmt.Sprintf("[%d %d]", r.Start, r.Length)
