@@ -111,7 +111,7 @@ func bucket(t *testing.T, store *Store) *storage.Bucket {
 
 func open(t *testing.T) *storage.Bucket {
 	t.Helper()
-	store, err := Open("lake", 16)
+	store, err := Open("lake", 16, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -231,7 +231,7 @@ func TestAddresses(t *testing.T) {
 			"_ACCOUNT": "a", "_KEY": key, "_DOMAIN": "azurite:1", "_IS_LOCAL_EMULATOR": "true", "_PROTOCOL": "http"},
 	} {
 		setEnv(t, env)
-		if store, err := Open("lake", 1); err != nil {
+		if store, err := Open("lake", 1, nil); err != nil {
 			t.Errorf("%v: %v, want %s", env, err, want)
 		} else if got := store.container.URL(); got != want {
 			t.Errorf("%v: the address is %s, want %s", env, got, want)
@@ -252,7 +252,7 @@ func TestOtherAccountsGetNoSecret(t *testing.T) {
 			t.Errorf("%v: another account has the settings %+v, %v; want %+v", env, got, err, want)
 		}
 		for _, host := range []string{"a.other.test", "a.blob.example.test.other.test", "a.b.blob.example.test"} {
-			if _, err := Open("lake@"+host, 1); err == nil || !strings.Contains(err.Error(), "gets no credentials") {
+			if _, err := Open("lake@"+host, 1, nil); err == nil || !strings.Contains(err.Error(), "gets no credentials") {
 				t.Errorf("%s: got %v, want a refusal", host, err)
 			}
 		}
@@ -268,7 +268,7 @@ func TestWrongSettings(t *testing.T) {
 		"connection string":      {"_CONNECTION_STRING": secret},
 	} {
 		setEnv(t, env)
-		_, err := Open("lake", 1)
+		_, err := Open("lake", 1, nil)
 		if text := fmt.Sprint(err); !strings.Contains(text, want) || strings.Contains(text, secret) {
 			t.Errorf("got %v, want %q and no secret", err, want)
 		}
@@ -322,7 +322,7 @@ func TestIdentity(t *testing.T) {
 	t.Setenv("IDENTITY_HEADER", "secret")
 	for _, path := range []string{"/unknown", "/known"} { // in this order, because the SDK caches tokens
 		t.Setenv("IDENTITY_ENDPOINT", tokens+path)
-		store, err := Open("lake", 1)
+		store, err := Open("lake", 1, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

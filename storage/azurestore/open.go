@@ -40,10 +40,8 @@ var (
 
 // Open finds the account of a container and its credentials in the environment. It sends no request. name is
 // storage.URL.Bucket. connections is the number of connections that are kept open. A failure is of ReasonUser.
-func Open(name string, connections int) (*Store, error) { return OpenGranted(name, connections, nil) }
-
-// OpenGranted is Open with the keys of a grant, unless that is nil.
-func OpenGranted(name string, connections int, g *grant.Grant) (*Store, error) {
+// The keys of g, unless it is nil, take the place of those in the environment.
+func Open(name string, connections int, g *grant.Grant) (*Store, error) {
 	client := request.NewClient(connections)
 	opt := &container.ClientOptions{ClientOptions: azcore.ClientOptions{
 		Transport:       transport{client},

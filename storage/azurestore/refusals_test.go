@@ -49,7 +49,7 @@ func TestAPublicContainerNeedsNoCredentials(t *testing.T) {
 		t.Setenv("AZURE_TOKEN_CREDENTIALS", "EnvironmentCredential") // the only source, which reads variables
 		t.Setenv("AZURE_AUTHORITY_HOST", "https://"+host)
 		t.Setenv("AZURE_POD_IDENTITY_AUTHORITY_HOST", server.URL)
-		store, err := Open("lake", 1)
+		store, err := Open("lake", 1, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -128,7 +128,7 @@ func (s *Set) open(ctx context.Context, u storage.URL, g *grant.Grant, e *entry)
 		}
 	default:
 		var store *azurestore.Store
-		store, e.err = azurestore.OpenGranted(u.Bucket, s.opt.Config.MaxInFlight, g)
+		store, e.err = azurestore.Open(u.Bucket, s.opt.Config.MaxInFlight, g)
 		if e.err == nil {
 			backend, e.close = store, store.Close
 		}

@@ -100,7 +100,7 @@ func (f *FS) FindSome(ctx context.Context, input string,
 			return wanted(parquet.Found{Path: b.URL(o.Key), Size: o.Size, ModTime: o.ModTime, ETag: o.ETag})
 		}
 	}
-	all, err := remote.FindSome(ctx, b, u.Key, objects)
+	all, err := remote.Find(ctx, b, u.Key, objects)
 	if err != nil {
 		return found, true, err
 	}

@@ -121,7 +121,7 @@ func (w *world) seen(input string, after int, do func()) (keys []string) {
 	if err != nil {
 		w.Fatal(err)
 	}
-	found, err := remote.Find(w.Context(), b, input)
+	found, err := remote.Find(w.Context(), b, input, nil)
 	if err != nil {
 		w.Fatal(err)
 	}

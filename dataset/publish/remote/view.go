@@ -24,12 +24,9 @@ const maxLists = 10
 // output that contains the input or is below it: its new files before its commit point, and the files that it replaces
 // after it. So a reader sees either the old or the new data, never both. Only a job that begins and ends during the
 // listing is not detected, unless it has a read list.
-func Find(ctx context.Context, b *storage.Bucket, input string) (storage.Finding, error) {
-	return FindSome(ctx, b, input, nil)
-}
-
-// FindSome is Find for storage.Bucket.FindSome.
-func FindSome(ctx context.Context, b *storage.Bucket, input string,
+//
+// wanted is that of storage.Bucket.FindSome.
+func Find(ctx context.Context, b *storage.Bucket, input string,
 	wanted func(storage.Info) bool) (found storage.Finding, err error) {
 	outs := storage.Ancestors(input)
 	var last []storage.Found
