@@ -10,7 +10,7 @@ from pathlib import Path
 
 import duckdb
 
-# Small files and row groups give two million rows as many of both as a table of some hundred gigabytes has with the defaults.
+# With these sizes, two million rows have as many files and row groups as a large table has with the defaults.
 SIZES = ["--target-file-size", "16MiB", "--row-group-size", "4MiB"]
 LAYOUTS = [
     "--no-shuffle",

@@ -14,7 +14,7 @@ func (a *app) newStatus() *cobra.Command {
 	var o client.StatusOptions
 	var file string
 	c := &cobra.Command{
-		Use: "status DIR [flags]", Short: "Show what a directory or a table contains, and whether it is in good shape",
+		Use: "status DIR [flags]", Short: "Show what a directory or a table contains, and its problems",
 		GroupID: groupJobs, Args: exactArgs("DIR"),
 		Long: `Shows the format, the size, the partitions and the columns of DIR, and the recent versions of a table. It names what
 keeps other programs from reading the files together: conflicting types, several partitionings or formats, and damaged

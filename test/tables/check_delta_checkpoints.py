@@ -43,7 +43,8 @@ def check_rows(path: Path, rows: int, by_deltalake: bool) -> None:
     conditions = {"day = DATE '2024-05-02'": rows // 2, "rare": rows // 4}
     for i in (0, rows - 1):
         conditions |= {f"{name} = {value.format(i)}": 1 for name, value in {**COLUMNS, "nested.n": "{}"}.items()}
-    counts = " UNION ALL ".join(f"SELECT {i} AS i, count(*) AS n FROM delta.`{path}` WHERE {c}" for i, c in enumerate(conditions))
+    selects = (f"SELECT {i} AS i, count(*) AS n FROM delta.`{path}` WHERE {c}" for i, c in enumerate(conditions))
+    counts = " UNION ALL ".join(selects)
     got = [row["n"] for row in sorted(kit.sql(counts), key=lambda row: row["i"])]
     assert got == list(conditions.values()), f"{path}: Spark counts {dict(zip(conditions, got, strict=True))}"
     if by_deltalake:

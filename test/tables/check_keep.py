@@ -122,7 +122,7 @@ def write(tables: list[Table], damaged: Table, until: threading.Thread, seconds:
 def check_leftovers(table: Table) -> None:
     """Requires that no file of a killed job is left, after all earlier versions have expired."""
     named = table.named_files()
-    left = [p for p in table.directory.rglob("_sluice/*")]
+    left = list(table.directory.rglob("_sluice/*"))
     if named is not None:
         left += [p for p in table.directory.rglob("*.parquet") if OF_SLUICE.match(p.name) and p.name not in named]
     assert not left, f"{table.target}: left: {left}"
@@ -176,7 +176,8 @@ def main() -> None:
     counts = {word: log.count(word) for word in ("rewrote", "expired", "had died", "still due", "not kept", "refused")}
     print(f"{steps} changes, {keep.kills} kills, {versions} retained versions; lines of keep: {counts}")
     print(*(line for line in log.splitlines() if "not kept" in line or "refused" in line or "not ended" in line), sep="\n")
-    assert Path(damaged.target).name in log and min(counts["rewrote"], counts["expired"], counts["had died"]) > 0, log
+    assert Path(damaged.target).name in log, log
+    assert min(counts["rewrote"], counts["expired"], counts["had died"]) > 0, log
 
 
 if __name__ == "__main__":

@@ -130,7 +130,8 @@ class Iceberg(Table):
         self.name, self.target, self.in_sql = name, f"table:kit.{name}", f"ice.kit.{name}"
         self.directory = kit.LAKE / name
         kit.run(
-            f"CREATE TABLE {self.in_sql} ({COLUMNS}) USING iceberg PARTITIONED BY (part) LOCATION '{self.directory.as_uri()}' "
+            f"CREATE TABLE {self.in_sql} ({COLUMNS}) USING iceberg PARTITIONED BY (part) "
+            f"LOCATION '{self.directory.as_uri()}' "
             f"TBLPROPERTIES ({properties} 'write.metadata.delete-after-commit.enabled' = 'true', "
             "'write.metadata.previous-versions-max' = '5', 'commit.manifest.min-count-to-merge' = '10')"
         )

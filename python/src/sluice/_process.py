@@ -170,6 +170,8 @@ class Process:
             self._confirm = None
 
 
-def run(args: Sequence[str], *, progress: Progress = False, codes: Sequence[int] = (0,), reports_failures: bool = False) -> Any:
+def run(
+    args: Sequence[str], *, progress: Progress = False, codes: Sequence[int] = (0,), reports_failures: bool = False
+) -> Any:
     """Runs the binary to its end. With reports_failures, a failure that has printed a document raises no error."""
     return Process(args, progress=progress, codes=codes).finish(reports_failures)
