@@ -20,6 +20,17 @@ var _ = addAdvice(
 		s.told(s.correctedNextTo("east/a.csv", "east", "west/b.csv", "west")).follow()
 		s.wantInMart("shop", "1|a", "22|a")
 	}},
+	advice{"a correction with a wider type in the partition of a day", wasCorrected, func(s *scene) {
+		s.write("landing/a.csv", "id,t,v\n1,2024-05-01 10:00:00,10\n")
+		s.must(collectByDay)
+		s.write("landing/b.csv", "id,t,v\n2,2024-05-02 10:00:00,20\n")
+		s.must(collectByDay)
+		s.write("landing/c.csv", "id,t,v\n3,2024-05-02 11:00:00,30\n")
+		s.must(collectByDay)
+		s.write("landing/b.csv", "id,t,v\n2,2024-05-02 10:00:00,2.5\n")
+		s.told(collectByDay).follow()
+		s.wantInMart("v::VARCHAR", "1|10.0", "2|2.5", "3|30.0")
+	}},
 	advice{"a correction next to another pattern", wasCorrected, func(s *scene) {
 		s.told(s.correctedNextTo("in/04/a.csv", "'in/04*/*'", "in/05/b.csv", "'in/05*/*'")).follow()
 		s.wantInMart("shop", "1|a", "22|a")

@@ -55,8 +55,13 @@ func LeaveReplaced(ctx context.Context, rows *sample.Reader, periods []string) (
 
 // LeaveDirectories returns a schema whose input lacks the old files in the directories that the job replaces.
 func LeaveDirectories(sc *schemas.Schema, replaces func(dir string) bool) *schemas.Schema {
+	// The input's RelPath is not the place of an old file: withTimeParts has added directories to it.
+	replaced := map[string]bool{}
+	for _, f := range sc.Dataset.Files {
+		replaced[f.Path] = replaces(path.Dir(f.RelPath))
+	}
 	next, files := *sc, sc.Input.Files
-	next.Input = sc.Input.Filter(func(i int) bool { return !files[i].Rewritten || !replaces(path.Dir(files[i].RelPath)) })
+	next.Input = sc.Input.Filter(func(i int) bool { return !files[i].Rewritten || !replaced[files[i].Path] })
 	return &next
 }
 
