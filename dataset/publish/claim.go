@@ -43,22 +43,11 @@ func Adopt(ctx context.Context, fsys vfs.FS, conf model.JobConf) (*Claim, error)
 	return c, nil
 }
 
-// mirrorAgain replaces the copy of the claim in the new output, which the process before the restart has written, by a
-// copy of this claim. After the exchange of directories, a copy with the old number would remain there without an
-// owner.
+// mirrorAgain copies the claim to the new output, if the job has one that is not published yet.
 func (c *Claim) mirrorAgain(l places) error {
 	unpublished, err := exists(l.fs, filepath.Join(l.nextControl(), l.newMark()))
 	if err != nil || !unpublished {
 		return err
-	}
-	found, err := claims(l.fs, l.nextControl())
-	if err != nil {
-		return err
-	}
-	for _, f := range found {
-		if err := f.remove(l.fs); err != nil {
-			return err
-		}
 	}
 	return c.mirrorTo(l.nextControl())
 }
@@ -222,8 +211,18 @@ func (c *Claim) unlock() (err error) {
 }
 
 // mirrorTo creates a copy of the claim in the control directory of the new output. After the exchange of directories,
-// other jobs find the copy.
+// other jobs find the copy. It replaces the copies that the job has made before a restart, which would remain in the
+// output without an owner.
 func (c *Claim) mirrorTo(control string) error {
+	earlier, err := claims(c.fs, control)
+	if err != nil {
+		return err
+	}
+	for _, f := range earlier {
+		if err := f.remove(c.fs); err != nil {
+			return err
+		}
+	}
 	return c.make(control, c.Number)
 }
 

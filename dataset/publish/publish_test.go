@@ -350,6 +350,25 @@ func TestAdoptedClaimIsRemovedWithTheJob(t *testing.T) {
 	}
 }
 
+// A job that is resumed before its plan was stored prepares its output a second time.
+func TestAJobThatIsPreparedTwiceLeavesNoClaim(t *testing.T) {
+	w := &world{t: t, fs: vfs.OS, out: filepath.Join(t.TempDir(), "out"), job: "job-1"}
+	seed(t, w.out)
+	first, _, err := Prepare(t.Context(), w.fs, Order{Job: w.job, Token: "token", Out: w.out, Mode: model.ModeOverwrite})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(first.Close(), w.prepare(model.ModeOverwrite)); err != nil {
+		t.Fatal(err)
+	}
+	if err := w.publish(); err != nil {
+		t.Fatal(err)
+	}
+	if claimed, err := IsClaimed(w.fs, w.out); claimed || err != nil {
+		t.Errorf("a claim has stayed: %v\n%s", err, tree(t, w.out))
+	}
+}
+
 // TestAdoptWhileTheFormerProcessHoldsItsLock covers a coordinator that is paused while another one continues its jobs.
 func TestAdoptWhileTheFormerProcessHoldsItsLock(t *testing.T) {
 	w := &world{t: t, fs: vfs.OS, out: filepath.Join(t.TempDir(), "out"), job: "job-1"}
