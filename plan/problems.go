@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/units"
 	"github.com/sluice-engine/sluice/plan/compact"
+	"github.com/sluice-engine/sluice/plan/footers"
 )
 
 // Checks of a directory for `sluice status`. Each finds one reason why a reader cannot open all files together, or
@@ -93,8 +94,26 @@ func damageProblems(files []compact.Footer) []status.Problem {
 	}}
 }
 
-// schemaProblems returns a problem if the files have different columns or types. columns are those of the directories.
-func schemaProblems(dir string, files []compact.Footer, columns []string) []status.Problem {
+// emptyProblems returns a problem if one of some files of 0 bytes is no text. All other formats need a header.
+func emptyProblems(empty []parquet.Found) []status.Problem {
+	broken := slices.DeleteFunc(slices.Clone(empty), func(f parquet.Found) bool {
+		format, _ := formats.Of(f.Path)
+		return footers.IsText(format)
+	})
+	if len(broken) == 0 {
+		return nil
+	}
+	return []status.Problem{{
+		Text: fmt.Sprintf("%s of 0 bytes, which Sluice leaves out and most readers fail at; the first: %s",
+			units.Counted(len(broken), "file"), broken[0].RelPath),
+		Help: "if no program is still writing it, remove it",
+	}}
+}
+
+// schemaProblems returns a problem if the files have different columns or types. columns and ofPartitions are the
+// results of partitionProblems.
+func schemaProblems(dir string, files []compact.Footer, columns []string,
+	ofPartitions []status.Problem) []status.Problem {
 	var kinds []compact.Footer // the first file of each schema
 	for _, f := range files {
 		isLike := func(k compact.Footer) bool { return unify.SameButNulls(k.Schema, f.Schema) == nil }
@@ -111,6 +130,9 @@ func schemaProblems(dir string, files []compact.Footer, columns []string) []stat
 				return []status.Problem{conflictOf(dir, earlier, later, err, columns)}
 			}
 		}
+	}
+	if len(ofPartitions) > 0 {
+		return nil // the command for that problem merges the schemas, too
 	}
 	return []status.Problem{{
 		Text: fmt.Sprintf("the files have %d schemas, so most readers need an option such as union_by_name; %s and %s: %v",

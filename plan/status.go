@@ -59,9 +59,10 @@ func (plainOutput) status(ctx context.Context, fsys vfs.FS, spec *model.JobSpec)
 	case errors.Is(err, model.ErrNoFiles) && (s.Version > 0 || s.Claimed || s.Description != nil):
 		landing.WarnOfRemoved(s, places, nil)
 		return s, nil
-	case errors.Is(err, model.ErrNoFiles) || errors.Is(err, fs.ErrNotExist):
-		return nil, model.Failf(model.ReasonUser,
-			"%s has neither data files nor a read list: name the --out of a job that has succeeded", spec.Out)
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, model.Failf(model.ReasonUser, "%s does not exist", spec.Out)
+	case errors.Is(err, model.ErrNoFiles):
+		return nil, model.Failf(model.ReasonUser, "%w", err)
 	case err != nil:
 		return nil, err
 	}
@@ -77,6 +78,12 @@ func (plainOutput) status(ctx context.Context, fsys vfs.FS, spec *model.JobSpec)
 	format, ofFormats := formatsOf(spec.Out, found)
 	columns, ofPartitions := partitionProblems(spec.Out, found)
 	s.Format, s.Problems = format, append(s.Problems, slices.Concat(ofFormats, ofPartitions)...)
+	// Jobs leave out files of 0 bytes, so found lacks them.
+	all, err := parquet.ListAll(ctx, fsys, spec.Input, nil)
+	if err != nil {
+		return nil, err
+	}
+	s.Problems = append(s.Problems, emptyProblems(all.Empty)...)
 	if !strings.Contains(s.Format, string(model.FormatParquet)) {
 		return s, describeRecords(ctx, fsys, s, columns)
 	}
@@ -86,7 +93,7 @@ func (plainOutput) status(ctx context.Context, fsys vfs.FS, spec *model.JobSpec)
 	}
 	s.Rows, s.Examined = in.Rows, "the footers of all files, and none of their rows"
 	s.Problems = append(s.Problems, damageProblems(in.Files)...)
-	s.Problems = append(s.Problems, schemaProblems(spec.Out, in.Files, columns)...)
+	s.Problems = append(s.Problems, schemaProblems(spec.Out, in.Files, columns, ofPartitions)...)
 	s.Compact = changed(in.Partitions)
 	return s, nil
 }
@@ -113,7 +120,8 @@ func describeRecords(ctx context.Context, fsys vfs.FS, s *status.Output, columns
 		if reason := model.AsFailure(err, model.ReasonIO).Reason; reason != model.ReasonUser && reason != model.ReasonInput {
 			return err
 		}
-		s.Problems = append(s.Problems, status.Problem{Text: "a job cannot read the files without options", Help: err.Error()})
+		s.Problems = append(s.Problems,
+			status.Problem{Text: "a job cannot read the files without options", Help: err.Error()})
 		return nil
 	}
 	if s.Description != nil && s.Description.Stored {

@@ -31,6 +31,14 @@ var _ = addAdvice(
 		s.told("status mart").follow("NEW", "new")
 		s.wantData("new", "id VARCHAR, day BIGINT", "1|1", "x|2")
 	}},
+	advice{"a whole number that no double holds", "keep all values as text with", func(s *scene) {
+		s.parquet("mart/a.parquet", "SELECT 9007199254740993 AS id")
+		s.parquet("mart/b.parquet", "SELECT 1.5::DOUBLE AS id")
+		m := s.told("compact mart --unify")
+		m.wantAbsent("damaged")
+		m.instead("--type id=string", "repartition mart --merge-schema --type id=string --no-shuffle --out new")
+		s.wantData("new", "id VARCHAR", "1.5", "9007199254740993")
+	}},
 	advice{"status recommends the compaction of a table", "would gain from `sluice compact", func(s *scene) {
 		catalog := icebergtest.NewCatalog(s.T)
 		table := catalog.Create(s.T, "db.events", nil)

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
+	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/compaction"
 	"github.com/sluice-engine/sluice/node/process"
@@ -163,7 +164,7 @@ func (a *app) warnUncompacted(r model.Receipt) {
 		return
 	}
 	if r.State != model.JobSucceeded {
-		if r.Failure != nil && r.Failure.Reason == model.ReasonInput {
+		if r.Failure != nil && r.Failure.Reason == model.ReasonInput && !unify.IsCannotHold(r.Failure.Error()) {
 			a.stderr.Line("sluice: a file is damaged, and the job has changed nothing: use --on-bad-file leave to compact the partitions without damaged files, or --on-bad-file skip to compact all")
 		}
 		return

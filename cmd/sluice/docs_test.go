@@ -66,7 +66,6 @@ func docsKeys(t *testing.T) string {
 		"input":  "the files, directories and patterns to read",
 		"inputs": "in place of `input`, the datasets that `stages` read, by the name of their table",
 		"stages": "the [queries or commands](../queries.md#several-queries) that compute the rows of the output",
-
 	}
 	var b strings.Builder
 	var keys []string

@@ -15,6 +15,8 @@ func TestStatusDescribesAnyDirectory(t *testing.T) {
 	must(t, "repartition", "text", "--partition-by", "day", "--format", "parquet", "--out", "mixed")
 	writeFile(t, "mixed/day=1/b.csv", "id,name\n2,y\n")
 	writeFile(t, "mixed/day=1/cut.parquet", "PAR1")
+	writeFile(t, "mixed/day=1/begun.parquet", "")
+	writeFile(t, "text/day=1/no-rows.csv", "")
 	for range 2 {
 		must(t, "repartition", "text", "--partition-by", "day", "--format", "delta", "--out", "table", "--mode", "append")
 	}
@@ -24,7 +26,7 @@ func TestStatusDescribesAnyDirectory(t *testing.T) {
 		words             []string
 	}{
 		"text":  {"csv", 0, 2, []string{"from a sample", "day (partition)"}},
-		"mixed": {"csv, parquet", 2, 2, []string{"several formats", "cut.parquet"}},
+		"mixed": {"csv, parquet", 3, 2, []string{"several formats", "cut.parquet", "begun.parquet"}},
 		"table": {"delta", 0, 2, []string{"--as-of", "day (partition)", "2 into about 1"}},
 	} {
 		s := decode[client.OutputStatus](t, must(t, "status", dir, "-o", "json"))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -12,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/spark"
 	"github.com/sluice-engine/sluice/columns/vector"
 	pq "github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
@@ -297,14 +299,27 @@ func describeValue(c *schema.Column, value []byte, row int64) string {
 // CannotHold returns the error for a value that the column's type in the job cannot store. row is the number of the row
 // in the file, from 0; -1 if it is not known.
 func CannotHold(file string, from, to *schema.Column, value []byte, row int64) error {
-	return CannotHoldWith("leave the column out with --select, or the file with --on-bad-file skip", file, from, to,
-		value, row)
+	return CannotHoldWith(KeepOrLeaveOut(to)+"; --on-bad-file skip leaves the file out", file, from, to, value, row)
 }
+
+// KeepOrLeaveOut returns the advice for a column whose values do not fit one type.
+func KeepOrLeaveOut(c *schema.Column) string {
+	if len(c.ColumnPath()) > 1 { // only a whole column can become text
+		return "leave the column out with --select"
+	}
+	return "keep all values as text with --type " + quote.Word(c.Name()+"=string") + ", or leave the column out with --select"
+}
+
+// cannotHoldText is the middle of the errors of CannotHold.
+const cannotHoldText = ", the type that fits the other files, cannot hold exactly: "
+
+// IsCannotHold reports whether a message is one of CannotHold. The file is not damaged then.
+func IsCannotHold(message string) bool { return strings.Contains(message, cannotHoldText) }
 
 // CannotHoldWith is CannotHold with other advice.
 func CannotHoldWith(advice, file string, from, to *schema.Column, value []byte, row int64) error {
 	return model.Failf(model.ReasonInput,
-		"%s: column %q has %s, which %s, the type that fits the other files, cannot hold exactly: %s",
+		"%s: column %q has %s, which %s"+cannotHoldText+"%s",
 		file, to.Path(), describeValue(from, value, row), pq.Describe(to.SchemaNode()), advice)
 }
 

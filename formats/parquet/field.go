@@ -28,6 +28,11 @@ func Field(sc *schema.Schema, name string) (int, error) {
 	if found >= 0 {
 		return found, nil
 	}
+	// A function of another engine, such as date(ts) or days(ts).
+	if _, rest, isCall := strings.Cut(name, "("); isCall && root.FieldIndexByName(strings.TrimSuffix(rest, ")")) >= 0 {
+		return 0, model.Failf(model.ReasonUser, "the input has no column %q: only --partition-by accepts a function, "+
+			"and only %s, as in day(%s", name, strings.Join(model.TimeUnits, ", "), rest)
+	}
 	near := nearestColumns(root, name)
 	if len(near) == 0 {
 		return 0, model.Failf(model.ReasonUser, "the input has no column %q: %s", name, listColumns(root))

@@ -286,13 +286,13 @@ func (e *Explanation) warn(p model.Partitioning, in ExplainInput, distinct, full
 	}
 	if p.MaxValues > 0 && !p.TwoLevels && distinct > int64(p.MaxValues) {
 		e.Warnings = append(e.Warnings, Warning{
-			Text: fmt.Sprintf("%s values of %s are more than have pages of their own (--max-partition-values %s): the others share pages until they are written, which keeps to the memory limit and takes more time",
+			Text: fmt.Sprintf("%s values of %s exceed --max-partition-values %s: the rows of the further values are buffered together and separated later, which keeps to the memory limit and takes more time",
 				Count(distinct), strings.Join(p.PartitionBy, ", "), Count(int64(p.MaxValues))),
 		})
 	}
 	if p.Kind == model.PartitionValue && distinct > model.DefaultMaxPartitionValues {
 		e.Warnings = append(e.Warnings, Warning{
-			Text: fmt.Sprintf("%s values of %s make as many directories, %s each on average: readers will open a file per value",
+			Text: fmt.Sprintf("%s values of %s make as many directories, %s each on average: readers will open a file per value. --range-by in place of --partition-by writes a few large files, which readers skip by these values",
 				Count(distinct), strings.Join(p.PartitionBy, ", "), model.Size(e.FileBytes.Value)),
 		})
 	}

@@ -93,7 +93,7 @@ func TestExplainSaysThatValuesSharePages(t *testing.T) {
 	e := explain(t, model.JobSpec{PartitionBy: []string{"type"}, MaxPartitionValues: 400}, 2_000_000, 418e6, 10, types)
 	if len(e.Warnings) != 1 ||
 		!strings.Contains(e.Warnings[0].Text,
-			"500 values of type are more than have pages of their own (--max-partition-values 400)") {
+			"500 values of type exceed --max-partition-values 400") {
 		t.Errorf("warnings: %+v", e.Warnings)
 	}
 }

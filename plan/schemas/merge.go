@@ -94,6 +94,9 @@ func (m *merger) cannotHold(file string, from, to *schema.Column, value []byte, 
 	if m.Purpose == ForQuery {
 		return unify.CannotHoldWith(separateInputs, file, from, to, value, row)
 	}
+	if m.Spec.Mode == model.ModeCompact { // it skips only files that it cannot read
+		return unify.CannotHoldWith(unify.KeepOrLeaveOut(to), file, from, to, value, row)
+	}
 	return unify.CannotHold(file, from, to, value, row)
 }
 

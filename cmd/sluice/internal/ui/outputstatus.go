@@ -60,7 +60,7 @@ func (p *printer) versions(table *status.Table) {
 	if table == nil || len(table.Versions) == 0 {
 		return
 	}
-	p.line("\n%s; --as-of selects one by its id or by a time:", counted(table.NumVersions, "version"))
+	p.line("\n%s; --as-of selects one by its id or by a time, unless its files have expired:", counted(table.NumVersions, "version"))
 	t := columns(">id", "committed", "")
 	for _, v := range table.Versions[:min(len(table.Versions), shownRows)] {
 		t.AppendRow([]any{v.ID, moment(v.Time), map[bool]string{true: "current"}[v.ID == table.Current]})

@@ -111,9 +111,12 @@ func (p *printer) commit(t *model.TableReceipt) {
 		p.pair(label, "%s", text)
 	}
 	if t.Expired+t.ExpiredFiles > 0 {
-		noun := map[model.TableFormat]string{model.TableIceberg: "snapshot", model.TableDelta: "version"}[t.Format]
-		p.pair("expired", "%s; %s with %s removed", counted(t.Expired, noun), counted(t.ExpiredFiles, "file"),
-			Size(t.ExpiredBytes))
+		text := fmt.Sprintf("%s with %s removed", counted(t.ExpiredFiles, "file"), Size(t.ExpiredBytes))
+		if t.Expired > 0 { // Delta removes files without the commits that name them
+			noun := map[model.TableFormat]string{model.TableIceberg: "snapshot", model.TableDelta: "version"}[t.Format]
+			text = counted(t.Expired, noun) + "; " + text
+		}
+		p.pair("expired", "%s", text)
 	}
 }
 
