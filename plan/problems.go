@@ -104,7 +104,7 @@ func emptyProblems(empty []parquet.Found) []status.Problem {
 		return nil
 	}
 	return []status.Problem{{
-		Text: fmt.Sprintf("%s of 0 bytes, which Sluice leaves out and most readers fail at; the first: %s",
+		Text: fmt.Sprintf("most readers fail at a file of 0 bytes, which Sluice leaves out. Found: %s, beginning with %s",
 			units.Counted(len(broken), "file"), broken[0].RelPath),
 		Help: "if no program is still writing it, remove it",
 	}}

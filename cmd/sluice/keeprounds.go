@@ -122,10 +122,11 @@ func (l *roundLog) round(r *keep.Round) error {
 	}
 	isNews := !l.began || r.Work != (keep.Work{})
 	l.began, l.problems = true, r.Problems
-	if l.repeats && l.a.output == outputJSON {
-		return json.NewEncoder(l.a.stdout).Encode(r)
+	a := l.a
+	if l.repeats && a.output == outputJSON {
+		return json.NewEncoder(a.stdout).Encode(r)
 	}
-	return l.a.print(r, func(w io.Writer) error {
+	return a.print(r, func(w io.Writer) error {
 		switch {
 		case r.DryRun:
 			return ui.Health(w, r)

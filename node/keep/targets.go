@@ -154,7 +154,7 @@ func (p *pattern) find(ctx context.Context, l *restcatalog.Lister) (names []stri
 			errs[i] = cmp.Or(err, errs[i])
 			return nil
 		})
-		failures = append(failures, slices.DeleteFunc(append(errs, err), func(err error) bool { return err == nil })...)
+		failures = slices.DeleteFunc(slices.Concat(failures, errs, []error{err}), func(err error) bool { return err == nil })
 		for i, namespace := range level {
 			for _, last := range tables[i] {
 				if name := restcatalog.JoinName(append(slices.Clip(namespace), last)); p.MatchString(name) {

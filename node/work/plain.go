@@ -134,7 +134,7 @@ func (o plainOutput) checkClaimed(ctx context.Context, fsys vfs.FS, s *survey.Su
 		}
 	}
 	if o.NoneOlder != nil && o.NoneOlder(model.VersionMarkers) != nil {
-		return nil, nil // such a coordinator could undo the rows and leave the markers
+		return nil, nil //nolint:nilerr // such a coordinator could undo the rows and leave the markers
 	}
 	return c, nil
 }

@@ -116,6 +116,9 @@ func Note(spec *model.JobSpec, r *schemas.Rewritten, in *footers.Input) string {
 			size += f.Size
 		}
 	}
+	if numFiles == 0 { // the job replaces all partitions
+		return strings.Join(r.Changes, "; ")
+	}
 	verb := "are"
 	if numFiles == 1 {
 		verb = "is"

@@ -106,7 +106,7 @@ func (s *state) cutoff(ctx context.Context, l *listing, e *expiry,
 	}
 	retention, err := properties.interval(logRetentionProperty, defaultLogRetention)
 	if err != nil {
-		return 0, "the log is not cleaned: " + err.Error(), nil
+		return 0, "the log is not cleaned: " + err.Error(), nil //nolint:nilerr // the files have expired all the same
 	}
 	now := s.t.now(ctx)
 	limit := now.Add(-max(retention, now.Sub(e.before)))

@@ -291,11 +291,11 @@ func TestAnExpiredVersionNamesTheOldestOne(t *testing.T) {
 
 func TestAnAgeBeyondTheRetentionOfTheLogGetsANote(t *testing.T) {
 	f := newFixture(t, plainProtocol, plainMetadata(""))
-	for days, want := range map[time.Duration]bool{7: false, 30: false, 90: true} {
-		e, err := f.Expire(t.Context(), table.ExpireOptions{Before: testTime.Add(-days * day)})
+	for age, want := range map[time.Duration]bool{7 * day: false, 30 * day: false, 90 * day: true} {
+		e, err := f.Expire(t.Context(), table.ExpireOptions{Before: testTime.Add(-age)})
 		f.must(err)
 		if strings.Contains(fmt.Sprint(e.Notes), "Only VACUUM") != want {
-			t.Errorf("%d days: expected a note to be %v, got %q", days, want, e.Notes)
+			t.Errorf("%v: expected a note to be %v, got %q", age, want, e.Notes)
 		}
 	}
 }
