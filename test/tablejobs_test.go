@@ -138,16 +138,16 @@ func TestCompactionIsPlannedAgainAfterADelete(t *testing.T) {
 	metrics := filepath.Join(t.TempDir(), "sluice.prom")
 	deleted := make(chan string, 1)
 	table.catalog.OnCommits(otherFirst(func() {
-		table.Delete(10, 20)
+		table.Delete(10, 20, 30) // in each partition, so that the first job can commit nothing
 		deleted <- table.current()
 	}))
 	r := runOn(t, table, "compact", "db.events", "--history", history, "--metrics-file", metrics)
 	read := <-deleted
-	wantTable(t, table, "58 1740", 3)
-	if r.RowsDeleted != 2 || r.Table.Name != "db.events" || r.Table.Before != read {
-		t.Errorf("the receipt is %+v, want 2 deleted rows in the snapshot %s of db.events", r, read)
+	wantTable(t, table, "57 1710", 3)
+	if r.RowsDeleted != 3 || r.Table.Name != "db.events" || r.Table.Before != read {
+		t.Errorf("the receipt is %+v, want 3 deleted rows in the snapshot %s of db.events", r, read)
 	}
-	for file, deletedRows := range map[string]string{history: `"rows_deleted":2`, metrics: `table="db.events"}2`} {
+	for file, deletedRows := range map[string]string{history: `"rows_deleted":3`, metrics: `table="db.events"}3`} {
 		text := strings.ReplaceAll(allText(t, file), " ", "")
 		for _, want := range []string{deletedRows, read, table.current()} {
 			if !strings.Contains(text, want) {
@@ -166,9 +166,9 @@ func TestJobsThatLoseAgainstOtherWritersLeaveNothing(t *testing.T) {
 	wantTable(t, table, "61 1830", 10)
 
 	deleting := func(id int) func(func() icebergtest.Answer) icebergtest.Answer {
-		return otherFirst(func() { table.Delete(id) })
+		return otherFirst(func() { table.Delete(id, id+1, id+2) }) // in each partition
 	}
-	table.catalog.OnCommits(deleting(1), deleting(2), deleting(3), deleting(4))
+	table.catalog.OnCommits(deleting(1), deleting(4), deleting(7), deleting(10))
 	sluice(t, on(table, "compact", "db.events")...).mustExit(t, 4)
 	wantTable(t, table, "61 1830", 10)
 }
