@@ -259,6 +259,7 @@ func checkUnchangedTables(t *testing.T, n int) {
 	}
 }
 
+//sluice:part gate
 func TestAnUnchangedTableBecomesDueWithTime(t *testing.T) {
 	for _, format := range []string{"iceberg", "delta"} {
 		l := newLake(t, 60)

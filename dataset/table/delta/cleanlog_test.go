@@ -90,6 +90,7 @@ func (f *feed) expectDataFiles(want int) {
 
 var cleaning = table.ExpireOptions{CleanLog: true}
 
+//sluice:part gate
 func TestTheLogIsCleanedBeyondTheLongestRetention(t *testing.T) {
 	for _, c := range []struct {
 		properties    string
@@ -119,6 +120,7 @@ func TestTheLogIsCleanedBeyondTheLongestRetention(t *testing.T) {
 	}
 }
 
+//sluice:part keep
 func TestRequestsDoNotGrowWithTheLog(t *testing.T) {
 	for _, bucket := range []*memstore.Store{{PageSize: 100}, {Directories: true}} {
 		f := newFeed(t, "", bucket)
