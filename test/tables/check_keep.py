@@ -5,6 +5,7 @@ table, and in each version that was to be retained. After two more rounds only t
 """
 
 import argparse
+import glob
 import json
 import logging
 import os
@@ -65,7 +66,8 @@ class Keep:
     def await_job(rng: random.Random) -> None:
         pattern = rng.choice(["*_plan", "*_files", "*_try-1", "*_done", "expiry-*", "*"])
         deadline = time.monotonic() + 2
-        while time.monotonic() < deadline and not any(kit.LAKE.glob(f"*/_sluice/{pattern}")):
+        # Path.glob fails if a job removes a directory during the search.
+        while time.monotonic() < deadline and not glob.glob(f"*/_sluice/{pattern}", root_dir=kit.LAKE):
             time.sleep(0.002)
 
     def round(self, *flags: str) -> dict[str, Any]:
@@ -98,10 +100,11 @@ class PassingTables:
 
 
 def damage(table: Table, rng: random.Random) -> None:
-    for _ in range(2):
-        table.step(rng, "append")
-    newest = max((p for p in table.directory.glob("part=*/*.parquet") if not OF_SLUICE.match(p.name)), key=os.path.getmtime)
-    os.truncate(newest, 20)
+    table.step(rng, "append")
+    before = set(table.directory.glob("part=*/*.parquet"))  # an expiry can remove any of these meanwhile
+    table.step(rng, "append")
+    added = set(table.directory.glob("part=*/*.parquet")) - before
+    os.truncate(min(p for p in added if not OF_SLUICE.match(p.name)), 20)
 
 
 def write(tables: list[Table], damaged: Table, until: threading.Thread, seconds: float, rng: random.Random) -> int:
