@@ -62,6 +62,9 @@ class Table:
         self.rows: Rows = {}
         self.next_id = 0
         self.written: dict[int, Rows] = {}  # by the order of the version
+        # A delete of pyiceberg commits two versions: the first drops whole files, and the second rewrites the others.
+        # For such a first version, these are the rows after the second.
+        self.halfway: dict[int, Rows] = {}
         self.seen: dict[int, Version] = {}
 
     def append(self, rows: Rows) -> None:
@@ -101,6 +104,8 @@ class Table:
                 return
             raise
         if own := [v.order for v in self.look() if not v.by_sluice]:
+            if operation == "delete":
+                self.halfway |= {order: self.rows for order in own if max(self.written) < order < max(own)}
             self.written[max(own)] = self.rows
 
     def look(self) -> list[Version]:
@@ -114,7 +119,14 @@ class Table:
             want = self.written.get(max((order for order in self.written if order <= version.order), default=-1), {})
             clause = f" VERSION AS OF {version.id}"
         got = sorted(kit.sql(f"SELECT id, part, state FROM {self.in_sql}{clause}"), key=lambda row: row["id"])
-        assert got == as_dicts(dict(sorted(want.items()))), f"{self.target}{clause}: Spark finds {got}, want {want}"
+        if version and version.order in self.halfway:  # each of the deleted rows may be gone already
+            staying = {*self.halfway[version.order], *(row["id"] for row in got)}
+            want = {i: state for i, state in want.items() if i in staying}
+        wanted = as_dicts(dict(sorted(want.items())))
+        assert got == wanted, (
+            f"{self.target}{clause}: Spark finds {len(got)} rows, want {len(wanted)}; "
+            f"it lacks {[row for row in wanted if row not in got]}, and has {[row for row in got if row not in wanted]}"
+        )
 
     def retained(self, since: float) -> list[Version]:
         """Returns the versions that were current at some time after since."""
