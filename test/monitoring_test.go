@@ -78,7 +78,7 @@ func TestPrometheusWatchesACluster(t *testing.T) {
 	t.Log("the job fills the scratch space of the only executor")
 	c.startExecutor(0, smallScratch...)
 	p.await(firing("SluiceScratchNearlyFull"))
-	c.startExecutor(1)
+	c.startExecutor(1, "--temp-limit", "1GiB") // without a limit, a disk that is nearly full keeps the alert firing
 	finish()
 	p.await(quiet("SluiceScratchNearlyFull|SluiceTasksWait"))
 	p.await("sluice_executors_wanted == 0")
