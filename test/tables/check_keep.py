@@ -122,6 +122,20 @@ def write(tables: list[Table], damaged: Table, until: threading.Thread, seconds:
     return steps
 
 
+def age_empty_records() -> None:
+    """Makes the records two days old that an expiry had created and not yet written when it was killed.
+
+    Such a record stays for a day, because a running expiry has one, too. Few kills leave one, so one is added.
+    """
+    added = kit.LAKE / "python1" / "_sluice" / "expiry-empty"
+    added.parent.mkdir(exist_ok=True)
+    added.touch()
+    earlier = time.time() - 2 * 24 * 3600
+    for record in kit.LAKE.glob("*/_sluice/expiry-*"):
+        if record.stat().st_size == 0:
+            os.utime(record, (earlier, earlier))
+
+
 def check_leftovers(table: Table) -> None:
     """Requires that no file of a killed job is left, after all earlier versions have expired."""
     named = table.named_files()
@@ -168,6 +182,7 @@ def main() -> None:
             versions += 1
 
     time.sleep(max(since + 2 * RETENTION + QUIET - time.time(), 0))  # all but the current versions have expired then
+    age_empty_records()
     for _ in range(2):
         keep.round(*keep.expiry)
     keep.expect_only(damaged, *keep.expiry)

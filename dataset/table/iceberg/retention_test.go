@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -17,6 +19,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -135,6 +138,22 @@ func TestTheNextExpiryFinishesAnInterruptedOne(t *testing.T) {
 			w.equal("a third expiry", w.expire(), table.Expiry{})
 		})
 	}
+}
+
+// An empty record is that of an expiry which was killed before its write, or which is about to write.
+func TestAnEmptyRecordStaysForADay(t *testing.T) {
+	w := newWorld(t)
+	ids := w.history(nil)
+	record := filepath.Join(w.other.Dir, storage.ControlDir, expiryPrefix+uuid.NewString())
+	w.must(os.MkdirAll(filepath.Dir(record), 0o755))
+	w.must(os.WriteFile(record, nil, 0o644))
+	w.equal("expired snapshots", w.expire().Snapshots, 5)
+	w.equal("a second expiry", w.expire(), table.Expiry{})
+	w.must(os.Chtimes(record, time.Time{}, time.Now().Add(-expiryLifetime-time.Minute)))
+	w.equal("an expiry after a day", w.expire(), table.Expiry{Due: true})
+	_, err := os.Stat(record)
+	w.equal("the record is removed", errors.Is(err, os.ErrNotExist), true)
+	w.keeps(ids, 5)
 }
 
 func TestARecordRemovesNothingThatTheTableNeeds(t *testing.T) {
