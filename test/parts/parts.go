@@ -37,7 +37,7 @@ var parts = []part{
 	{name: "tables", subject: "compactions of awkward tables, judged by Spark",
 		steps: []string{"e2e.tables"}},
 	{name: "keep", subject: "tables under sluice keep: 500 simulated days, and ten minutes next to other writers",
-		steps: []string{"unit.keep", "e2e.keep"}},
+		steps: []string{"unit.keep e2e.keep"}},
 	{name: "iceberg", subject: "Iceberg next to its Java library and pyiceberg",
 		steps: []string{"e2e.iceberg"}},
 	{name: "delta", subject: "Delta next to Spark and deltalake",
