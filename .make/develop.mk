@@ -22,12 +22,15 @@ generate-check: check-go tool-buf tool-protoc-gen-go tool-protoc-gen-go-grpc too
 # checkouts share, it would miss exclusions and generated files.
 export GOLANGCI_LINT_CACHE := $(BIN)/.tools/lint-cache
 
+# Like the compiler, the linter collects no garbage below a limit, which saves a fifth of its time.
+LINTER := GOGC=off GOMEMLIMIT=4GiB $(BIN)/golangci-lint
+
 .PHONY: lint
 lint: tool-golangci-lint tool-buf lint-python ## Check formatting, vet, golangci-lint, the protocols and the Python package
 	@unformatted=$$(gofmt -l .); \
 	  [[ -z $$unformatted ]] || { printf 'not formatted with gofmt:\n%s\n' "$$unformatted"; exit 1; }
-	$(BIN)/golangci-lint run ./...
-	cd test && CGO_ENABLED=1 $(BIN)/golangci-lint run ./...
+	$(LINTER) run ./...
+	cd test && CGO_ENABLED=1 $(LINTER) run ./...
 	$(BIN)/buf lint
 
 .PHONY: lint-python
