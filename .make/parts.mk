@@ -119,7 +119,8 @@ unit-arm64: test-tools tool-qemu
 
 # ---- release
 
-# The packages of test/ that use DuckDB need a C compiler for macOS. TestTypesOnMacOS checks their types in the gate.
+# The packages of test/ that use DuckDB need a C compiler for macOS. TestTypesOnMacOS checks their types in the
+# part slow.
 .PHONY: vet-darwin
 vet-darwin: modules test-modules
 	@echo 'vetting darwin/arm64'

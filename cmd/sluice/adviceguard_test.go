@@ -47,7 +47,7 @@ var followedElsewhere = map[string]string{
 	"`sluice repartition - --coordinator ...`": "TestAdviceForStandardInputOnACluster",
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestEveryRecommendedCommandHasATest(t *testing.T) {
 	texts, tests := readSource(t, "../..")
 	command := changingCommand()

@@ -29,7 +29,7 @@ var (
 // The seed determines the files, the commands, and before which change a process is killed. The order of concurrent
 // changes is up to the Go runtime.
 //
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestFeeds(t *testing.T) {
 	counts := map[string]int{}
 	for i := range uint64(*numFeeds) {

@@ -40,7 +40,7 @@ func textOfFile(t *testing.T, name string) string {
 	return string(b)
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestTextOfDirectoriesBecomesDates(t *testing.T) {
 	convert := []string{"--widen", "--type", "day=date", "--date-format", "M/d/yyyy"}
 	for name, flags := range map[string][]string{
@@ -86,7 +86,7 @@ func TestADirectoryThatIsNoDateIsNotConverted(t *testing.T) {
 	wantDirectories(t, "day=soon")
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestABadValueInAPartitionColumnIsABadRecord(t *testing.T) {
 	for _, c := range []struct{ name, by, format, first, good, dir string }{
 		{"dates", "day", "parquet", "2024-05-01", "2024-05-02", "day=2024-05-02"},
@@ -112,7 +112,7 @@ func TestABadValueInAPartitionColumnIsABadRecord(t *testing.T) {
 	}
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestAColumnOfAnEarlierPartitioningIsComputed(t *testing.T) {
 	for unit, want := range map[string][2]string{
 		"year": {"2024", "2025"}, "month": {"2024-05-01", "2025-06-01"}, "day": {"2024-05-02", "2025-06-03"},
@@ -148,7 +148,7 @@ func TestAColumnWithoutARecordedTransformGetsANote(t *testing.T) {
 	wantLines(t, "id,ts_day", "1,2024-05-03", "2,")
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestTheTypeOfTimesOfTheFirstDayIsRemembered(t *testing.T) {
 	for _, c := range []struct{ name, typ, flags, first, second, want string }{
 		{"local times", "timestamp", "--no-shuffle", "2024-05-01 10:00:00", "2024-05-02 10:00:00", "2024-05-02T10:00:00Z"},

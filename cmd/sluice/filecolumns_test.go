@@ -80,7 +80,7 @@ func TestColumnsFromPathsKeepTheTypeOfTheOutput(t *testing.T) {
 	}
 }
 
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestColumnsFromPathsInAQuery(t *testing.T) {
 	duckdb := duckdbtest.Program(t).Path
 	dir := t.TempDir()

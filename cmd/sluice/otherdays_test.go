@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-//sluice:part gate
+//sluice:part slow
 func TestWarningsAboutOtherDaysKeepData(t *testing.T) {
 	t.Run("buckets", func(t *testing.T) {
 		s := newScene(t, "", "")
@@ -42,7 +42,7 @@ func TestWarningsAboutOtherDaysKeepData(t *testing.T) {
 	})
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestAnEmptyDayOfJSONIsNoError(t *testing.T) {
 	s := newScene(t, "", "")
 	s.write("a.ndjson", `{"id":1}`+"\n")
@@ -57,7 +57,7 @@ func TestAnEmptyDayOfJSONIsNoError(t *testing.T) {
 	s.wantDirs("m", "day=1")
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestOneWarningHasAllColumnsOfACommand(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeDay(t, 1, "id,v,w\n1,1,1")
@@ -72,7 +72,7 @@ func TestOneWarningHasAllColumnsOfACommand(t *testing.T) {
 	wantOneSchema(t)
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestTextOutputsGetNoWarningAboutTypes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeDay(t, 1, "id,v\n1,1", "--format", "csv")
@@ -81,7 +81,7 @@ func TestTextOutputsGetNoWarningAboutTypes(t *testing.T) {
 	}
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestADayTakesTheUnitOfTheDescriptionAbove(t *testing.T) {
 	t.Chdir(t.TempDir())
 	describeMart(t, "id,v\n1,1700000000", "--type", "v=timestamp:s")
@@ -129,7 +129,7 @@ func TestADayIsComparedWithDaysThatHaveItsColumns(t *testing.T) {
 
 // The description of a conversion has no forms, and the nearest day has no value.
 //
-//sluice:part gate
+//sluice:part slow
 func TestTheFormOfAnEarlierDayOutlastsAConversion(t *testing.T) {
 	s := newScene(t, "", "")
 	for i, amount := range []string{"", "1.241,50", "", "5.625"} {

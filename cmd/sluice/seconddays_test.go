@@ -47,7 +47,7 @@ func wantOutput(t *testing.T, want string, args []string) {
 	}
 }
 
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestEmptyListsAndObjectsGetTheTypesOfLaterValues(t *testing.T) {
 	for name, days := range map[string][]string{
 		"a list after null":      {`null`, `[]`, `[1]`},

@@ -70,7 +70,7 @@ func wantOneSchema(t *testing.T) {
 	must(t, "plan", "mart", "--no-shuffle")
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestADayTakesTypesAndFormsOfTheDescriptionAbove(t *testing.T) {
 	for name, c := range map[string]struct {
 		first, second string
@@ -140,7 +140,7 @@ func TestTheCommandOfAWarningGivesAllDaysOneType(t *testing.T) {
 	}
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestADayTakesNothingFromItsNeighbour(t *testing.T) {
 	for name, c := range map[string]struct {
 		first, second string
@@ -171,7 +171,7 @@ func TestADayTakesNothingFromItsNeighbour(t *testing.T) {
 	}
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestOptionsWinOverTheDescriptionAbove(t *testing.T) {
 	t.Chdir(t.TempDir())
 	describeMart(t, "id;v\n1;1.234,5")
@@ -187,7 +187,7 @@ func TestOptionsWinOverTheDescriptionAbove(t *testing.T) {
 
 // A type that another partition suggests must not make a value a bad one.
 //
-//sluice:part gate
+//sluice:part slow
 func TestAValueThatDoesNotFitTheDescriptionAboveIsKept(t *testing.T) {
 	t.Chdir(t.TempDir())
 	describeMart(t, "id,v,w\n1,7,7", "--type", "v=int", "--type", "w=int")
@@ -200,7 +200,7 @@ func TestAValueThatDoesNotFitTheDescriptionAboveIsKept(t *testing.T) {
 	wantValues(t, "v", "7", "8", "5000000000")
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestPartitionsOfOtherInputsAreComparedToo(t *testing.T) {
 	for format, texts := range map[string][]string{
 		"parquet": {"id,v\n1,10", "id,v\n2,11", "id,v\n3,2.5"},
@@ -232,7 +232,7 @@ func TestOtherTablesAreNoNeighbours(t *testing.T) {
 	}
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestARepairDoesNotReplaceOtherData(t *testing.T) {
 	t.Chdir(t.TempDir())
 	must(t, "repartition", feedText(t, 9, "name\nx"), "--no-shuffle", "--out", "mart/users")

@@ -68,7 +68,7 @@ func TestAnUnknownFieldIsAnEntryOfNoFact(t *testing.T) {
 // TestLongEntriesAreCut plans a job whose every list is longer than an entry; env fails the test
 // when an entry is too long, and when a replay gives another state.
 //
-//sluice:part gate
+//sluice:part slow
 func TestLongEntriesAreCut(t *testing.T) {
 	e := newEnv(t, Config{})
 	e.command("register a threads=2")

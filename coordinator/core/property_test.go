@@ -483,7 +483,7 @@ func (w *world) settle() {
 
 // TestRandomEvents is safety under faults, then liveness without them.
 //
-//sluice:part gate
+//sluice:part slow
 func TestRandomEvents(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		w := newWorld(rt)

@@ -4,7 +4,7 @@ import "testing"
 
 // TestJobsEndWithoutTheStore requires that jobs end, some with a failure, if the store never answers again.
 //
-//sluice:part gate
+//sluice:part slow
 func TestJobsEndWithoutTheStore(t *testing.T) {
 	for _, faults := range [][]Fault{{StoreGone}, {StoreGone, EarlierVersion, CoordinatorCrash}} {
 		if r := sumOf(t, 15/slowdown, Options{Only: faults, Executors: 4}); r.Succeeded == r.Jobs && slowdown == 1 {
@@ -16,7 +16,7 @@ func TestJobsEndWithoutTheStore(t *testing.T) {
 // TestEarlierVersionsWithoutAccessStopNoJob requires that executors which do not classify their failures are compared,
 // too.
 //
-//sluice:part gate
+//sluice:part slow
 func TestEarlierVersionsWithoutAccessStopNoJob(t *testing.T) {
 	for _, f := range []Fault{NoAccess, NoRoute, FileDenied, StoreAway} {
 		if r := sumOf(t, 15/slowdown, Options{Only: []Fault{f, EarlierVersion}, Executors: 4}); r.Succeeded != r.Jobs {

@@ -4,7 +4,7 @@ import "testing"
 
 // TestEveryOtherJobSucceeds runs each culprit in isolation, where the checker requires that all other jobs succeed.
 //
-//sluice:part gate
+//sluice:part slow
 func TestEveryOtherJobSucceeds(t *testing.T) {
 	for _, f := range culprits {
 		t.Run(f.String(), func(t *testing.T) {

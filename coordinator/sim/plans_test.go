@@ -4,7 +4,7 @@ import "testing"
 
 // TestABackfillIsPlannedInTurn requires that all jobs of a backfill succeed, also if plans wait and leaders change.
 //
-//sluice:part gate
+//sluice:part slow
 func TestABackfillIsPlannedInTurn(t *testing.T) {
 	for _, faults := range [][]Fault{{Backfill}, {Backfill, PlanWaits, CoordinatorCrash, HandOver, LogSnapshot}} {
 		if r := sumOf(t, 10/slowdown+1, Options{Only: faults, Executors: 4}); r.Succeeded != r.Jobs {
@@ -15,7 +15,7 @@ func TestABackfillIsPlannedInTurn(t *testing.T) {
 
 // TestAPlanThatKillsLeadersFailsOnlyItsJob requires that exactly the jobs with such a plan fail.
 //
-//sluice:part gate
+//sluice:part slow
 func TestAPlanThatKillsLeadersFailsOnlyItsJob(t *testing.T) {
 	killers := 0
 	for seed := uint64(1); seed <= 10; seed++ {

@@ -87,7 +87,7 @@ func TestALeaderThatChangesCostsNoOutput(t *testing.T) {
 
 // TestLeavingLosesLittle requires that most map outputs of executors that leave are copied to others.
 //
-//sluice:part gate
+//sluice:part slow
 func TestLeavingLosesLittle(t *testing.T) {
 	leaves := 0
 	lost := 0
@@ -129,7 +129,7 @@ func sumOf(t *testing.T, seeds uint64, o Options) (sum Result) {
 
 // TestOneBadExecutorStopsNoJob requires that all jobs succeed while a fault of one of four executors lasts.
 //
-//sluice:part gate
+//sluice:part slow
 func TestOneBadExecutorStopsNoJob(t *testing.T) {
 	for _, f := range []Fault{DiskHangs, SlowHolder, WrongAddress, CutOffReader} {
 		t.Run(f.String(), func(t *testing.T) {

@@ -74,7 +74,7 @@ var uses = []struct {
 	}},
 }
 
-//sluice:part gate platforms
+//sluice:part slow platforms
 func TestTypes(t *testing.T) {
 	head := "# Parquet types\n\nWhich types each format and each option supports. `go test ./dataset/typetable -rewrite` writes this page; the test\n" +
 		"`TestTypes/FORMAT/TYPE` or `TestTypes/FLAG/TYPE` checks each cell.\n\n" +

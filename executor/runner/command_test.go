@@ -85,7 +85,7 @@ func TestBatchesOfACommand(t *testing.T) {
 	}
 }
 
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestFailedCommands(t *testing.T) {
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "the secret")
 	q, run := commands(t)

@@ -60,7 +60,7 @@ func randomFiles(t *testing.T, rt *rapid.T, schema *arrow.Schema) []string {
 	return files
 }
 
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestFusedAndStagedGiveTheSameRows(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		files := randomFiles(t, rt, randomSchema(rt))
@@ -140,7 +140,7 @@ var longTexts = arrow.NewSchema([]arrow.Field{
 // TestLargeRowGroupsAreReadAhead has row groups of several batches. While one batch is gathered, another goroutine
 // reads the next one.
 //
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestLargeRowGroupsAreReadAhead(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	want := map[string]int{}
@@ -245,7 +245,7 @@ func ids(t *testing.T, path string) (out []int64) {
 	return out
 }
 
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestFusedRowsStayInTheirOrder(t *testing.T) {
 	files, _ := typesFiles(t, 43, 9, 400, 20)
 	for _, p := range []model.Partitioning{byValue, byHash, {Kind: model.PartitionRoundRobin, N: 150}} {

@@ -112,7 +112,7 @@ func (j *job) sortParts(t *testing.T, file, by string, least ...string) {
 // TestPartsAreSorted sorts ranges part by part. With little memory, the parts do not fit, and their pieces are merged.
 // Most rows are in one part, and with the bounds of the second case all are.
 //
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestPartsAreSorted(t *testing.T) {
 	files, want := oneGroup(t, 5, 300)
 	for _, least := range variants([]string{"10", "20", "3", "8", "9"}, []string{"x", "x", "x", "y", "z"}) {

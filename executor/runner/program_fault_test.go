@@ -43,7 +43,7 @@ func programmed(t *testing.T, p model.Program) (*job, func(context.Context) (mod
 	}
 }
 
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestFaultsOfPrograms(t *testing.T) {
 	for name, p := range map[string]model.Program{"query": {SQL: "FROM events"}, "command": {Command: "cat"}} {
 		t.Run(name, func(t *testing.T) {
@@ -77,7 +77,7 @@ func TestCancelledProgram(t *testing.T) {
 
 // The query returns its rows in another order after an interruption, so the files of the first attempt cannot be used.
 //
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestInterruptedQueryBeginsAgain(t *testing.T) {
 	q := newQueried(t)
 	events := q.file("events.parquet", "SELECT range AS id, 'text ' || range AS text FROM range(5000)")

@@ -236,7 +236,7 @@ func TestProgramOfPartsOfAFile(t *testing.T) {
 	}
 }
 
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestFailedQueries(t *testing.T) {
 	q := newQueried(t)
 	events := q.file("events.parquet", "SELECT range AS id, 'x' || range AS text FROM range(2000000)")

@@ -52,7 +52,7 @@ func listed(t *testing.T, manifest string) map[string]bool {
 // TestInterruptedFusedTaskGoesOn interrupts attempts at any time, by cancelling them or by letting the process end. The
 // next attempt uses the finished files, and the output has every row once.
 //
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestInterruptedFusedTaskGoesOn(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		files := randomFiles(t, rt, randomSchema(rt))
@@ -109,7 +109,7 @@ func TestInterruptedFusedTaskGoesOn(t *testing.T) {
 // TestFilesOfADeadAttemptAreUsed ends attempts at later and later steps, until one finishes. Attempts that end late
 // leave files, which the next attempt uses.
 //
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestFilesOfADeadAttemptAreUsed(t *testing.T) {
 	files, want := typesFiles(t, 17, 4, 200, 3)
 	died, helped := 0, 0
@@ -149,7 +149,7 @@ func TestFilesOfADeadAttemptAreUsed(t *testing.T) {
 // With little memory most of 150 partitions share their pages. The key of shared pages has a number like a partition,
 // and must not get the file that an earlier attempt has written for the partition with this number.
 //
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestSharedPagesTakeOverNoFile(t *testing.T) {
 	files, want := typesFiles(t, 17, 2, 150, 3)
 	for step := int64(20); ; step *= 2 {

@@ -104,7 +104,7 @@ func (j *job) wantOneFilePerValue(t *testing.T) {
 	}
 }
 
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestAnySizesGiveTheSameRows(t *testing.T) {
 	files, want := typesFiles(t, 11, 5, 50, 5)
 	var hash model.ContentHash

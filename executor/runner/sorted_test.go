@@ -132,7 +132,7 @@ func idsAndTexts(t testing.TB, path string) (ids []int64, texts []string) {
 // TestSortedOutputDoesNotDependOnThreads compares jobs with one thread and eight threads. Either no pieces overlap (id)
 // or all do (text), with and without spills.
 //
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestSortedOutputDoesNotDependOnThreads(t *testing.T) {
 	files, _ := typesFiles(t, 3, 8, 500, 12)
 	for _, by := range variants("text", "id") {

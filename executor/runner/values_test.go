@@ -27,7 +27,7 @@ func (j *job) rowsByDirectory(t *testing.T) map[string][]int64 {
 // Values beyond the limit share pages until they are written. Both executions write the same rows to the same
 // directories as without a limit, and in order if the job sorts.
 //
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestLimitOfValuesDoesNotChangeTheOutput(t *testing.T) {
 	for _, seed := range variants[uint64](0, 1, 2, 3, 4, 5) {
 		r := rand.New(rand.NewPCG(seed, 5))

@@ -49,7 +49,7 @@ func pureFiles(t *testing.T, groupRows int,
 // TestPureRowGroupsAreCopied has row groups of one partition between others, with and without a page index that has the
 // positions of nulls, and with spills.
 //
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestPureRowGroupsAreCopied(t *testing.T) {
 	for name, props := range map[string][]parquet.WriterProperty{
 		"page index":    {parquet.WithPageIndexEnabled(true), parquet.WithBatchSize(16), parquet.WithDataPageSize(200)},
@@ -97,7 +97,7 @@ func TestPureRowGroupsAreCopied(t *testing.T) {
 // TestSlicesOfCopiedRowGroups reads slices of a partition from map outputs that were written with little memory and
 // with much, because an output may be lost and written again in between.
 //
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestSlicesOfCopiedRowGroups(t *testing.T) {
 	pure, want, _ := pureFiles(t, 150)
 	mixed, rows := typesFiles(t, 9, 3, 1500, 4)

@@ -308,7 +308,7 @@ func damaged(t testing.TB, b []byte) ([]arrow.RecordBatch, error) {
 
 // TestEveryFlippedBitIsSurvived goes through small files of every type.
 //
-//sluice:part gate platforms
+//sluice:part slow platforms
 func TestEveryFlippedBitIsSurvived(t *testing.T) {
 	for n, s := range recordtest.Samples() {
 		rec := s.Batch(t, recordtest.Allocator(t))

@@ -232,7 +232,7 @@ func numberedRows(n int) (rows []any, want []int64) {
 	return rows, want
 }
 
-//sluice:part gate platforms
+//sluice:part slow platforms
 func TestRangesReadEachRecordOnce(t *testing.T) {
 	rows, want := numberedRows(8000) // more than the head of a file, also if compressed
 	for _, perBlock := range []int{7, 3000} {

@@ -74,7 +74,7 @@ func columnsText(rng *rand.Rand, o Options, records int) string {
 
 // TestNextColumns compares NextColumns with Next, for regular and for irregular records.
 //
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestNextColumns(t *testing.T) {
 	sc, err := arrowlane.ToParquet(recordtest.Schema(t,
 		"i bigint, f double, t timestamp, s string, d date, n decimal(5,2), x string"))

@@ -76,7 +76,7 @@ func columnsText(rng *rand.Rand, objects int) string {
 
 // TestNextColumns compares NextColumns with Next, for regular and for irregular objects.
 //
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestNextColumns(t *testing.T) {
 	sc, err := arrowlane.ToParquet(recordtest.Schema(t,
 		"i bigint, f double, t timestamp, s string, l array<bigint>, b boolean"))

@@ -11,7 +11,7 @@ import (
 // TestEveryOptionIsUsed requires that the engine reads each field of a JobSpec. It compares the fields themselves,
 // because other types have fields with the same names.
 //
-//sluice:part gate
+//sluice:part slow
 func TestEveryOptionIsUsed(t *testing.T) {
 	c := newTypeChecker(t, runtime.GOARCH)
 	c.info = &types.Info{Uses: map[*ast.Ident]types.Object{}}

@@ -5,7 +5,7 @@ import "testing"
 // TestTypesOnMacOS finds the errors that the compiler would report on a Mac, also in the tests of both modules. The
 // compiler and `go vet` need minutes for that, because they compile all dependencies, and a C compiler for macOS.
 //
-//sluice:part gate
+//sluice:part slow
 func TestTypesOnMacOS(t *testing.T) {
 	for dir, want := range map[string]string{"../..": "/cmd/sluice", "../../test": "/test/referee"} {
 		c := newTypeChecker(t, "arm64")

@@ -97,7 +97,7 @@ func lengthsOnly(bins []string, ranges []Range) []string {
 	return out
 }
 
-//sluice:part gate platforms
+//sluice:part slow platforms
 func TestEveryRowGroupIsOwnedOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		files := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) File {

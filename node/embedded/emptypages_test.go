@@ -76,7 +76,7 @@ func emptyPage(t *rapid.T, leaf *schema.Column, compression compress.Compression
 
 // TestEmptyPagesInCopiedRowGroups runs a job that copies row groups without decoding them, which few random jobs do.
 //
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestEmptyPagesInCopiedRowGroups(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		dir := t.TempDir()

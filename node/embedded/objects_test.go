@@ -45,7 +45,7 @@ func fetchesOnce(t *testing.T, lake *nodetest.Lake, keys []string, execution mod
 	return st.Receipt
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestAJobFetchesASmallObjectOnce(t *testing.T) {
 	for _, ending := range []string{"parquet", "csv", "json", "avro"} {
 		for _, execution := range []model.Execution{model.ExecutionFused, model.ExecutionStaged} {
@@ -92,7 +92,7 @@ func smallTable(t *testing.T) (lake *nodetest.Lake, keys []string) {
 	return lake, keys
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestAFileOfATableThatIsRemovedAfterItsFetchFailsTheJob(t *testing.T) {
 	lake, keys := smallTable(t)
 	o := options(t)
@@ -106,7 +106,7 @@ func TestAFileOfATableThatIsRemovedAfterItsFetchFailsTheJob(t *testing.T) {
 	}
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestACompactionFetchesTheFilesOfATableOnce(t *testing.T) {
 	lake, keys := smallTable(t)
 	r := fetchesOnce(t, lake, keys, "", model.JobSpec{Input: []string{"s3://lake/t"}, Out: "s3://lake/t",

@@ -56,7 +56,7 @@ var readers = map[string]func(t *testing.T, fsys vfs.FS) (int64, error){
 
 // TestSmallObjectsAreFetchedTogether counts the round trips by the clock of the bubble, which only requests advance.
 //
-//sluice:part gate
+//sluice:part slow
 func TestSmallObjectsAreFetchedTogether(t *testing.T) {
 	const files = 300
 	for _, ending := range []string{"parquet", "csv", "json", "avro"} {

@@ -78,7 +78,7 @@ func look(t *testing.T, c Config, spec model.JobSpec) (string, error) {
 	return strings.TrimSuffix(b.String(), "; "), nil
 }
 
-//sluice:part gate platforms
+//sluice:part slow platforms
 func TestStagesOfQueries(t *testing.T) {
 	db := duckdbtest.Program(t)
 	in := tables(t, db)

@@ -86,7 +86,7 @@ func checkDown[V message.ToExecutor](t *testing.T) {
 	})
 }
 
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestDownMessagesLoseNothing(t *testing.T) {
 	checkDown[message.Sources](t)
 	checkDown[message.CopyOutput](t)

@@ -22,7 +22,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/page"
 )
 
-//sluice:part gate platforms
+//sluice:part slow platforms
 func TestSameBytesWithAnyNumberOfThreads(t *testing.T) {
 	sum := func(o Options) (sum [32]byte) {
 		o.Dir = filepath.Join(t.TempDir(), "out")

@@ -365,7 +365,7 @@ func TestFewRowsAreWrittenTwice(t *testing.T) {
 
 // TestFaults lets each operation on scratch files fail in turn.
 //
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestFaults(t *testing.T) {
 	s := newSetup(t, rand.New(rand.NewPCG(3, 1)), false, []string{"k"}, 9, 50, 20, block.Options{})
 	for at := 0; ; at++ {

@@ -175,7 +175,7 @@ func copiedFiles(t *testing.T, c job, written []byte) (copied [numSmallLeaves][]
 	return copied
 }
 
-//sluice:part gate
+//sluice:part slow
 func TestACompactionCopiesPagesOfValuesThatDoNotRepeat(t *testing.T) {
 	for _, codec := range []compress.Compression{compress.Codecs.Snappy, compress.Codecs.Zstd} {
 		c := smallFiles(t, 7, codec)
@@ -211,7 +211,7 @@ func TestACompactionCopiesPagesOfValuesThatDoNotRepeat(t *testing.T) {
 	}
 }
 
-//sluice:part gate race
+//sluice:part slow race
 func TestCopiedPagesDoNotDependOnRunsAndThreads(t *testing.T) {
 	c := smallFiles(t, 12, compress.Codecs.Zstd)
 	c.Conf.PieceRows = 5*smallFileRows + 100
@@ -247,7 +247,7 @@ func TestCopiedPagesDoNotDependOnRunsAndThreads(t *testing.T) {
 
 // Runs end within row groups, readers release their pages there, and pieces are spilled.
 //
-//sluice:part gate race
+//sluice:part slow race
 func TestCopiedPagesWithLittleMemory(t *testing.T) {
 	c := smallFiles(t, 20, compress.Codecs.Snappy)
 	c.RunRows, c.BatchRows = 700, 250

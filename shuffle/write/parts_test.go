@@ -54,7 +54,7 @@ func (f damagingFile) ReadAt(b []byte, offset int64) (int, error) {
 	return n, err
 }
 
-//sluice:part gate race
+//sluice:part slow race
 func TestDamageInSpilledPartsIsFound(t *testing.T) {
 	c := shuffledParts(t, 1200, 2)
 	c.Conf.Codec = "none" // only a checksum can find a changed value

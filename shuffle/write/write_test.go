@@ -284,7 +284,7 @@ func TestSmallGroupsInsteadOfScratch(t *testing.T) {
 
 // The segments are large enough to be discarded in parts while later buckets are read.
 //
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestUncachedPartsWriteTheSameBytes(t *testing.T) {
 	c := shuffledParts(t, 150_000, 16)
 	c.MemoryBytes = 32 << 20

@@ -19,7 +19,7 @@ import (
 
 // TestConformanceOnABadDay has every kind of passing fault all the time.
 //
-//sluice:part gate race platforms
+//sluice:part slow race platforms
 func TestConformanceOnABadDay(t *testing.T) {
 	server := s3test.Start(t)
 	server.Bucket(t, bucketName)

@@ -28,6 +28,8 @@ var parts = []part{
 	{name: gate, subject: "make test, the linters, and the tests that guard data",
 		steps:      []string{"install-gate", "test", "e2e.gate unit.gate python.gate", "race-gate"},
 		background: "lint generate-check compile-race-gate"},
+	{name: "slow", subject: "the slower unit tests of tasks, readers, feeds and the simulation, and the types on macOS",
+		steps: []string{"unit.slow"}},
 	{name: "e2e", subject: "the commands, in one process and on clusters",
 		steps: []string{"e2e.e2e unit.e2e"}},
 	{name: "versions", subject: "clusters, data and upgrades with the programs of earlier releases",
