@@ -32,6 +32,7 @@ func TestFieldsNextToTheRowsOfJSONAreNotOverwrittenUnasked(t *testing.T) {
 	}
 }
 
+//sluice:part slow race platforms
 func TestManyColumnsNameTheMemoryThatIsEnough(t *testing.T) {
 	if testing.Short() {
 		t.Skip("14,000 columns take long with the race detector")

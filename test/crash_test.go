@@ -29,7 +29,7 @@ const crashStride = 9
 // claim to the last deletion. After `sluice gc --older-than 0` or a second run of the job, DuckDB must find either the
 // old or the new rows, and no other files may remain.
 //
-//sluice:part test platforms
+//sluice:part gate platforms
 func TestKilledAtEveryChange(t *testing.T) {
 	t.Parallel()
 	killable := killableProgram(t)

@@ -37,6 +37,7 @@ func monthly(t *testing.T, dir, format string) (paths []string) {
 	return paths
 }
 
+//sluice:part slow race platforms
 func TestColumnsFromPaths(t *testing.T) {
 	for _, format := range []string{"parquet", "csv", "ndjson", "arrow"} {
 		dir := t.TempDir()

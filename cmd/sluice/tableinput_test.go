@@ -77,6 +77,7 @@ func TestEveryLayoutHasTheRowsOfATable(t *testing.T) {
 	}
 }
 
+//sluice:part slow race platforms
 func TestQueriesAndReadHaveTheRowsOfATable(t *testing.T) {
 	table := newChangedTable(t)
 	got := must(t, "query", "select part, count(*) n from t group by all order by all", "--input", "t="+changedName,

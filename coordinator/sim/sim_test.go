@@ -145,6 +145,8 @@ func TestOneBadExecutorStopsNoJob(t *testing.T) {
 }
 
 // TestJobsEndBehindAFirewall requires that jobs end, some with a failure, if no executor reaches another one.
+//
+//sluice:part slow platforms
 func TestJobsEndBehindAFirewall(t *testing.T) {
 	for _, faults := range [][]Fault{{Firewall}, {Firewall, EarlierVersion}} {
 		if r := sumOf(t, 30/slowdown, Options{Only: faults, Executors: 4}); r.Succeeded == r.Jobs && slowdown == 1 {
@@ -155,6 +157,8 @@ func TestJobsEndBehindAFirewall(t *testing.T) {
 
 // TestPassingFaultsCostNoWork requires that no output is lost and no attempt repeated while connections are reset for
 // some seconds, or holders are busy.
+//
+//sluice:part slow platforms
 func TestPassingFaultsCostNoWork(t *testing.T) {
 	for _, f := range []Fault{ConnectionsReset, BusyHolder} {
 		t.Run(f.String(), func(t *testing.T) {

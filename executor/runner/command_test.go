@@ -53,6 +53,8 @@ func TestCommand(t *testing.T) {
 }
 
 // The columns of a result do not have the Arrow types of the input's columns with the same names.
+//
+//sluice:part slow race platforms
 func TestTypesOfACommand(t *testing.T) {
 	q, run := commands(t)
 	if _, err := run("tee " + q.dir + "/result"); err != nil {

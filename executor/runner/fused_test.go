@@ -175,6 +175,8 @@ func TestLargeRowGroupsAreReadAhead(t *testing.T) {
 }
 
 // TestClosedPagesWaitInFiles has full pages that do not fit into memory, of few partitions and of many.
+//
+//sluice:part slow race platforms
 func TestClosedPagesWaitInFiles(t *testing.T) {
 	rng := rand.New(rand.NewPCG(2, 1))
 	want := map[string]int{}

@@ -239,6 +239,7 @@ func (j *job) leftover(t *testing.T) []string {
 	return left
 }
 
+//sluice:part slow race platforms
 func TestEveryFaultSurfacesAndLeavesNothing(t *testing.T) {
 	files, _ := typesFiles(t, 13, 2, 60, 3)
 	for _, cause := range []error{nil, unix.ENOSPC} {

@@ -200,6 +200,8 @@ func TestRowGroupsInAnotherCodecAreHashed(t *testing.T) {
 
 // TestUncompressedColumnsAreCopied has an uncompressed column in a compressed file, which means that the codec did not
 // make it smaller. In this test the codec would, so that the result shows whether the column was encoded again.
+//
+//sluice:part slow race platforms
 func TestUncompressedColumnsAreCopied(t *testing.T) {
 	files, want, rows := pureFiles(t, 600, parquet.WithCompressionFor("text", compress.Codecs.Uncompressed),
 		parquet.WithDictionaryFor("text", false))

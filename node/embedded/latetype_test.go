@@ -13,6 +13,8 @@ import (
 )
 
 // TestALateValueWidensItsColumn reads a file in which the last records need other types than the sample has.
+//
+//sluice:part slow race platforms
 func TestALateValueWidensItsColumn(t *testing.T) {
 	dir := t.TempDir()
 	var b strings.Builder

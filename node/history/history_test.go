@@ -221,6 +221,7 @@ func TestManyProcessesWriteOneHistory(t *testing.T) {
 	}
 }
 
+//sluice:part slow race platforms
 func TestARecordHasAtMost256KiB(t *testing.T) {
 	r := ended(noon, 1)
 	paths := slices.Repeat([]string{strings.Repeat("<ä", 500)}, 250)

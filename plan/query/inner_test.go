@@ -53,6 +53,8 @@ func TestStages(t *testing.T) {
 }
 
 // These queries have aggregations, too, but their stages could return other rows.
+//
+//sluice:part slow platforms
 func TestQueriesWithoutStages(t *testing.T) {
 	w := events(t)
 	for name, sql := range map[string]string{

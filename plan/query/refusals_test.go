@@ -7,6 +7,8 @@ import (
 )
 
 // These queries need all rows in one task.
+//
+//sluice:part slow platforms
 func TestQueriesForOneTask(t *testing.T) {
 	w := events(t)
 	for sql, want := range map[string]string{
@@ -69,6 +71,7 @@ func TestMistakesInQueries(t *testing.T) {
 	}
 }
 
+//sluice:part slow platforms
 func TestDecisionsOfTheUser(t *testing.T) {
 	w := events(t)
 	for _, test := range []struct {

@@ -171,6 +171,8 @@ func TestTheDataSetIsAsDescribed(t *testing.T) {
 
 // TestStatisticsSayWhatIsInTheColumn has a file of two row groups of several pages, whose last page is
 // not full.
+//
+//sluice:part slow platforms
 func TestStatisticsSayWhatIsInTheColumn(t *testing.T) {
 	const rows = groupRows + 4109
 	dir := t.TempDir()

@@ -289,6 +289,7 @@ func TestNoRowsNoFile(t *testing.T) {
 	}
 }
 
+//sluice:part slow race platforms
 func TestAbortRemovesEverything(t *testing.T) {
 	for _, closed := range []bool{false, true} {
 		for i, threads := range []int{1, 4, 1, 4} {
