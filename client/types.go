@@ -819,7 +819,8 @@ type JobID = model.JobID
 //		CompactAfter string
 //		// CompactBusy also merges neighbours of similar size in the other partitions, once they have 50 small files.
 //		CompactBusy bool
-//		// Unify makes a compaction write all files again that lack a column or a field of their dataset.
+//		// Unify makes a compaction write all files again that lack a column or a field of their dataset, or that Spark
+//		// misreads.
 //		Unify bool
 //
 //		// Pool is the pool of the job on a cluster. Pools with running jobs get equal shares of the threads, and so do

@@ -51,4 +51,7 @@ const (
 	// FeatureSplitsToTable is needed by a task that reads a split, runs a program and writes the result to a table.
 	// Executors of 0.4.0 apply the columns of the table to the split, too.
 	FeatureSplitsToTable Feature = "splits_to_table"
+	// FeaturePageOrder is announced by executors that never write dictionary codes after a page without codes. All tasks
+	// that write Parquet prefer them. Only a plan that repairs files with such pages requires them.
+	FeaturePageOrder Feature = "page_order"
 )

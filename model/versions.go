@@ -22,7 +22,8 @@ const (
 	VersionAvro         = 11
 	VersionClouds       = 12
 	VersionTables       = 13 // the fourth release
-	VersionRepairs      = 14
+	VersionRepairs      = 14 // the fifth release
+	VersionPageOrder    = 15
 )
 
 // addition lists what a version has added to jobs and plans.
@@ -153,6 +154,7 @@ var additions = []addition{
 	{version: VersionRepairs, features: map[Feature]string{FeatureTableCalendar: "early dates of Spark for a table"}},
 	// Without job_bytes, a job takes more partitions.
 	{version: VersionRepairs, exclusive: "clean_log compact_busy", ignorable: "job_bytes"},
+	{version: VersionPageOrder, features: map[Feature]string{FeaturePageOrder: "the repair of files that Spark misreads"}},
 }
 
 // Features are all features that this version knows, with a description for messages.

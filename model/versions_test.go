@@ -10,10 +10,12 @@ import (
 // TestEachOptionHasAVersion requires a decision on what an older coordinator does with a new option.
 func TestEachOptionHasAVersion(t *testing.T) {
 	rows := map[string]int{}
+	last := VersionFirst
 	for i, a := range additions {
-		if a.version != min(VersionFirst+i, VersionRepairs) {
-			t.Errorf("row %d has the version %d, want one row for each released version", i, a.version)
+		if a.version != last && a.version != last+1 {
+			t.Errorf("row %d has the version %d, want %d or the next one", i, a.version, last)
 		}
+		last = a.version
 		for _, key := range strings.Fields(a.options + " " + a.exclusive + " " + a.ignorable) {
 			rows[key]++
 		}

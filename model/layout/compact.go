@@ -48,9 +48,9 @@ func IsSmall(size, target int64) bool { return float64(size) < smallFile*float64
 // Compactions are ordered by directory. Only files of the same partition of kind are merged: of one directory, or of
 // one bucket in it.
 //
-// A file is chosen if its size is at least twice the target, if it has many small row groups, OtherColumns or
-// OtherCategories. Small files are chosen if half as many files can replace them, or together with other chosen files
-// of the partition.
+// A file is chosen if its size is at least twice the target, if it has many small row groups, OtherColumns,
+// OtherCategories or LateCodes. Small files are chosen if half as many files can replace them, or together with other
+// chosen files of the partition.
 //
 // The files of a partition have an order: see inOrder. Chosen has the same order. It includes all files between the
 // first and the last chosen one, so that only neighbours are merged and the rows keep their order.
@@ -122,13 +122,15 @@ func joinBuckets(parts []Compaction) Compaction {
 
 func compactBucket(dir string, in []int, files []File, target, rowGroup int64, keepsOrder bool) Compaction {
 	c := Compaction{Dir: dir, Files: len(in)}
-	var small, large, split, other, categories, deletes, ambiguous []int
+	var small, large, split, other, categories, deletes, ambiguous, misread []int
 	var smallBytes int64
 	first, last := len(in), -1 // of the files that may be chosen, in their order
 	for at, i := range in {
 		f := files[i]
 		c.Bytes += f.Size
 		switch {
+		case f.LateCodes:
+			misread = append(misread, i)
 		case f.OtherColumns:
 			other = append(other, i)
 		case f.OtherCategories:
@@ -152,6 +154,8 @@ func compactBucket(dir string, in []int, files []File, target, rowGroup int64, k
 	}
 	after := FilesFor(smallBytes, target)
 	switch {
+	case len(misread) > 0:
+		c.Why = fmt.Sprintf("%d that Spark misreads", len(misread))
 	case len(other) > 0:
 		c.Why = fmt.Sprintf("%d with other columns than the dataset", len(other))
 	case len(categories) > 0:

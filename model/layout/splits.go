@@ -135,6 +135,8 @@ type File struct {
 	OtherCategories bool
 	// AmbiguousPath states that a compaction must write the file again, because writers spell its path differently.
 	AmbiguousPath bool
+	// LateCodes states that a compaction must write the file again, because a page of codes follows one without codes.
+	LateCodes bool
 	// Records reports that the file is not Parquet. Its row groups are byte ranges that can be read independently, and
 	// their row counts are estimates.
 	Records bool
