@@ -32,6 +32,8 @@ type storedChunk struct {
 	listed  encodingUse // from the list of encodings, which includes those of levels and of the dictionary page
 	counted encodingUse // from the counts of data pages by encoding
 	counts  bool        // the chunk has such counts
+	// codedPages and otherPages are the sums of these counts.
+	codedPages, otherPages int32
 }
 
 // statistics has the statistics that are defined for the order of the type, not the deprecated ones.
@@ -173,13 +175,15 @@ func (k *storedChunk) encodingStats(r *thrift.Reader) {
 	n := r.List(thrift.Struct)
 	k.counts = n > 0
 	for i := 0; i < n && r.Err == nil; i++ {
-		var kind, encoding int64
+		var kind, encoding, pages int64
 		for id, typ := r.Field(0); typ != thrift.Stop; id, typ = r.Field(id) {
 			switch {
 			case id == 1 && typ == thrift.I32:
 				kind = r.Number()
 			case id == 2 && typ == thrift.I32:
 				encoding = r.Number()
+			case id == 3 && typ == thrift.I32:
+				pages = r.Number()
 			default:
 				r.Skip(typ)
 			}
@@ -189,6 +193,11 @@ func (k *storedChunk) encodingStats(r *thrift.Reader) {
 			coded := e == parquet.Encodings.RLEDict || e == parquet.Encodings.PlainDict
 			k.counted.dictionary = k.counted.dictionary || coded
 			k.counted.others = k.counted.others || !coded
+			if coded {
+				k.codedPages += int32(pages)
+			} else {
+				k.otherPages += int32(pages)
+			}
 		}
 	}
 }
