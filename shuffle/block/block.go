@@ -124,6 +124,21 @@ func (c *Chunk) DataPages() []Page {
 	return c.Pages
 }
 
+// CodesFirst reports whether no page of codes follows a page without codes. The format permits any order, but the
+// vectorized reader of Spark applies the dictionary to its whole batch when a page of codes begins. So it returns wrong
+// values for up to 4,095 earlier rows, without an error.
+func (c *Chunk) CodesFirst() bool {
+	pages := c.DataPages()
+	for i := 1; i < len(pages); i++ {
+		if pages[i].hasCodes() && !pages[i-1].hasCodes() {
+			return false
+		}
+	}
+	return true
+}
+
+func (p *Page) hasCodes() bool { return p.Encoding == parquet.Encodings.RLEDict }
+
 // NaNs is the number of NaN values in all data pages. It is counted if the number of each page is.
 func (c *Chunk) NaNs() page.NaNs {
 	sum := page.NaNs{Counted: true}

@@ -148,20 +148,20 @@ func (e *Encoder) widen(o *Open, width uint8) {
 const dictionaryOverhead = 32
 
 // closeCodes makes pages of the open codes, with a dictionary of the values that the chunk uses, if that is smaller
-// than PLAIN pages. Otherwise the open page holds values in PLAIN form afterwards.
+// than PLAIN pages. Otherwise the open page holds values in PLAIN form afterwards. Only the first pages of a chunk
+// get codes; see Chunk.CodesFirst.
 func (e *Encoder) closeCodes(o *Open) error {
+	if len(o.pages) > 0 {
+		return e.uncode(o)
+	}
 	entries, plain := e.localize(o)
 	width := max(1, bits.Len(uint(max(entries-1, 0))))
 	coded := len(e.s.values) + (o.numValues*width+7)/8 + dictionaryOverhead
-	hasDictionary := len(o.pages) > 0 && o.pages[0].Dictionary
-	if hasDictionary || coded >= plain {
+	if coded >= plain {
 		return e.uncode(o)
 	}
 	codec := e.o.Codec
-	switch {
-	case len(o.pages) > 0:
-		codec = o.codec
-	case e.coded == store:
+	if e.coded == store {
 		codec = page.None
 	}
 	pages, stored, err := e.codedPages(o, codec)
@@ -169,7 +169,7 @@ func (e *Encoder) closeCodes(o *Open) error {
 		return err
 	}
 	// The first chunk that is large enough decides whether later ones are compressed.
-	if raw := uncompressed(pages); codec != page.None && len(o.pages) == 0 && e.coded == untried && raw >= judgeBytes {
+	if raw := uncompressed(pages); codec != page.None && e.coded == untried && raw >= judgeBytes {
 		e.coded = compress
 		if float64(stored) > maxStored*float64(raw) {
 			e.coded = store
@@ -185,9 +185,6 @@ func (e *Encoder) closeCodes(o *Open) error {
 	o.codec = codec
 	for i := range pages {
 		o.size += int64(len(pages[i].Bytes))
-	}
-	if len(o.pages) > 0 { // the dictionary comes first, also before pages that were copied
-		pages = append(append([]Page{pages[0]}, o.pages...), pages[1:]...)
 	}
 	o.pages = pages
 	e.releaseOpen(o)

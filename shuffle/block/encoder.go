@@ -264,6 +264,7 @@ func (e *Encoder) appendVerbatim(o *Open, c *Chunk) error {
 	if err := e.closeOpen(o); err != nil {
 		return err
 	}
+	e.plain = true // no codes may follow these pages
 	for _, p := range c.Pages {
 		p.Shared = true
 		o.pages = append(o.pages, p)

@@ -280,10 +280,11 @@ func verbatim(c *block.Chunk) bool {
 }
 
 // whole reports whether a chunk that is alone in its row group is written unchanged, with its dictionary. Only chunks
-// with small pages are encoded again. A page of codes counts with the size of its values.
+// with small pages are encoded again, and those of earlier versions whose pages have the wrong order. A page of codes
+// counts with the size of its values.
 func (a *assembler) whole(c *block.Chunk) bool {
 	otherCodec := c.Codec != a.w.codec && c.Codec != page.None
-	if otherCodec || len(c.Pages) == 0 {
+	if otherCodec || len(c.Pages) == 0 || !c.CodesFirst() {
 		return false
 	}
 	if c.Codec != a.w.codec && !c.HasDictionary() && c.CompressedSize() < block.DefaultSmallBytes {

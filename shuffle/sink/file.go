@@ -129,6 +129,10 @@ func (o *outFile) write(b []byte) error {
 func (o *outFile) writeGroup(chunks []block.Chunk, rows int64, filters map[string]metadata.BloomFilterBuilder) error {
 	start := o.pos
 	for i := range chunks {
+		if !chunks[i].CodesFirst() {
+			return model.Failf(model.ReasonInternal, "%s: column %s has a page of codes after a page without codes",
+				o.final, o.footer.common.columns[i].leaf.Path())
+		}
 		o.footer.addChunk(&chunks[i], o.pos)
 		for k := range chunks[i].Pages {
 			if err := o.write(chunks[i].Pages[k].Bytes); err != nil {

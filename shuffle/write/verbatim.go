@@ -179,7 +179,7 @@ func (m *mapper) copyStored(l *leaf, b *batch, r *leafReader) (c block.Chunk, ok
 		c.Pages = append(c.Pages, out)
 		return nil
 	})
-	if err != nil || !ok || rows != b.rows {
+	if err != nil || !ok || rows != b.rows || !c.CodesFirst() {
 		c.Recycle(m.Buffers)
 		return c, false, err
 	}
