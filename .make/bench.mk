@@ -54,7 +54,7 @@ bench-layouts: build bench/.venv/.installed ## Measure the same queries of DuckD
 .PHONY: bench-compaction
 bench-compaction: build bench/.venv/.installed ## Compare the compaction of 1,000 small files with deltalake; files of Spark need Java
 	bench/.venv/bin/python bench/compaction.py --sluice $(BIN)/sluice $(ARGS) \
-	  $(foreach flag,ROWS FILES CODEC PAIRS THREADS WORK,$(if $(BENCH_$(flag)),--$(shell tr A-Z a-z <<<$(flag)) $(BENCH_$(flag))))
+	  $(foreach flag,ROWS FILES CODEC PAIRS THREADS PEERS WORK,$(if $(BENCH_$(flag)),--$(shell tr A-Z a-z <<<$(flag)) $(BENCH_$(flag))))
 
 .PHONY: bench-tpch
 bench-tpch: build tool-duckdb bench/.venv/.installed ## Compare the answers to the 22 queries of TPC-H at scale factor 1 with DuckDB's

@@ -1,4 +1,4 @@
-"""Compares the compaction of many small files with `optimize` of deltalake, and with another build of Sluice.
+"""Compares the compaction of many small files with `optimize` of deltalake, and with another commit of Sluice.
 
 Each table is made once. Every run compacts a copy of hard links, whose rows are then checked.
 """
@@ -14,6 +14,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+import commits
 from contest import Bar, Outcome, Run
 from datasets import DataSet, make
 from measure import BenchError, Usage, machine, pin_to_cores, read_once, run_prepared, run_process
@@ -72,7 +73,7 @@ class Table:
         if name == "deltalake":
             command = script("tablepeers.py", "deltalake", options.threads, self.copy, self.codec)
             return run_prepared(command, self.log, options.timeout)
-        return run_process([options.sluice if name == "sluice" else options.other, "compact", str(self.copy),
+        return run_process([options.sluice if name == "sluice" else commits.program(name), "compact", str(self.copy),
                             "--compression", self.codec, "--threads", str(options.threads), "--temp-dir",
                             str(self.scratch), "--progress", "none"], self.log, options.timeout)
 
@@ -113,7 +114,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("scenarios", nargs="*", help=f"{', '.join(SCENARIOS)}; default all")
     parser.add_argument("--sluice", default="bin/sluice")
-    parser.add_argument("--other", help="another build of Sluice, as a second peer")
+    parser.add_argument("--peers", default="deltalake", help=f"separated by commas; default deltalake; {commits.HELP}")
     parser.add_argument("--work", type=Path, default=Path("bench/data"), help="the directory for the tables")
     parser.add_argument("--rows", type=int, help="default 2,000,000 events, or 6,000,000 of lineitem")
     parser.add_argument("--files", type=int, help="in each of the 10 partitions; default 100")
@@ -125,10 +126,16 @@ def main() -> None:
     options = parser.parse_args()
     if unknown := set(options.scenarios) - SCENARIOS.keys():
         parser.error(f"no scenario {min(unknown)}: choose among {', '.join(SCENARIOS)}")
+    peers = options.peers.split(",")
+    for peer in peers:
+        if commits.is_commit(peer):
+            commits.program(peer)
+        elif peer != "deltalake":
+            parser.error(f"no peer is called {peer!r}: there is deltalake, and {commits.HELP}")
     options.work = options.work.absolute()
     pin_to_cores(options.threads)
     print(f"{machine()}; {options.threads} threads, medians of {options.pairs} pairs")
-    pairs = [("sluice", "deltalake"), *([("sluice", "other")] if options.other else [])]
+    pairs = [("sluice", peer) for peer in peers]
     for name in options.scenarios or SCENARIOS:
         for codec in [options.codec] if options.codec else BARS:
             table = Table(SCENARIOS[name], codec, options)

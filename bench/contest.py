@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from commits import is_commit
 from contestants import CONTESTANTS, Job, Task, Unsupported
 from datasets import DataSet, Made, check
 from measure import BenchError, ProcessFailed, inventory
@@ -82,7 +83,7 @@ class Bar:
 
     def pair(self, outcome: Outcome) -> Pair | None:
         """The pair that is checked, or None if it is missing."""
-        pairs = [pair for pair in outcome.compared() if pair[0] == self.base]
+        pairs = [pair for pair in outcome.compared() if pair[0] == self.base and not is_commit(pair[1])]
         if self.other == FASTEST:
             return min(pairs, key=lambda pair: outcome.median(pair, "wall"), default=None)
         return (self.base, self.other) if (self.base, self.other) in pairs else None

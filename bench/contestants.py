@@ -19,6 +19,7 @@ from importlib import metadata
 from pathlib import Path
 from typing import Any
 
+import commits
 from cluster import Cluster
 from measure import BenchError, ProcessFailed, Span, Usage, run_call, run_prepared, run_process
 
@@ -211,6 +212,7 @@ class Contestant:
     package: str  # on PyPI; "" for Sluice itself
     plan: str  # for the report
     durability: str  # what it does so that its output survives a power cut
+    program: str = ""  # of another commit of Sluice
 
 
 # What Sluice does is in docs/internals/failure-model.md.
@@ -264,11 +266,24 @@ CONTESTANTS = {
 }
 
 
+def add_commit(base: str, peer: str) -> str:
+    """Adds a contestant that runs the command of `base` with another commit, and returns its name."""
+    ours, program = CONTESTANTS[base], commits.program(peer)
+
+    def run(task: Task) -> Usage:
+        return ours.run(replace(task, options=Namespace(**vars(task.options) | {"sluice": program})))
+
+    name = peer if base == "sluice" else f"{peer} {base}"
+    CONTESTANTS[name] = replace(ours, run=run, program=program)
+    return name
+
+
 def version(name: str, options: Namespace) -> str:
     package = CONTESTANTS[name].package
     if package:
         places = [*sys.path, *map(str, DAFT.glob("lib/*/site-packages"))]
         return next(iter(metadata.distributions(name=package, path=places))).version
-    printed = subprocess.run([options.sluice, "version"], check=True, capture_output=True, text=True)
+    program = CONTESTANTS[name].program or options.sluice
+    printed = subprocess.run([program, "version"], check=True, capture_output=True, text=True)
     # "sluice VERSION (commit, ...)"
     return printed.stdout.split()[1]

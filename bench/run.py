@@ -20,9 +20,10 @@ import sys
 from dataclasses import replace
 from pathlib import Path
 
+import commits
 import report
 from contest import Scenario, compare
-from contestants import CONTESTANTS
+from contestants import CONTESTANTS, add_commit
 from datasets import make
 from measure import BenchError, pin_to_cores, read_once
 from scenarios import SCENARIOS
@@ -74,14 +75,15 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--codec", help="codec of every output, instead of the scenario's")
     parser.add_argument("--threads", type=int, default=2, help="threads, and cores, for everyone")
     parser.add_argument("--peers", type=lambda text: text.split(","),
-                        help="only these, of: " + ", ".join(list(CONTESTANTS)[1:]))
+                        help=f"only these, of: {', '.join(list(CONTESTANTS)[1:])}; {commits.HELP}")
     parser.add_argument("--work", default=str(HERE / "data"), help="directory for data, outputs and results")
     parser.add_argument("--timeout", type=float, default=900, help="seconds that one run may take")
     options = parser.parse_args()
     options.work = str(Path(options.work).resolve())
     if options.scenarios == ["all"]:
         options.scenarios = list(NAMES)
-    for kind, names, known in (("scenario", options.scenarios, NAMES), ("peer", options.peers or (), CONTESTANTS)):
+    engines = [peer for peer in options.peers or () if not commits.is_commit(peer)]
+    for kind, names, known in (("scenario", options.scenarios, NAMES), ("peer", engines, CONTESTANTS)):
         for name in names:
             if name not in known or (kind == "peer" and name == "sluice"):
                 parser.error(f"no {kind} is called {name!r}; there are {', '.join(known)}")
@@ -98,6 +100,8 @@ def adapted(scenario: Scenario, options: argparse.Namespace) -> Scenario:
         scenario = replace(scenario, codecs=(options.codec,))
     if options.peers and scenario.pairs:
         chosen = tuple(pair for pair in scenario.pairs if pair[1] in options.peers)
+        ours = dict.fromkeys(name for pair in scenario.pairs for name in pair if not CONTESTANTS[name].package)
+        chosen += tuple((base, add_commit(base, peer)) for peer in filter(commits.is_commit, options.peers) for base in ours)
         if not chosen:
             raise BenchError(f"none of {', '.join(options.peers)} is in this scenario")
         scenario = replace(scenario, pairs=chosen)

@@ -17,7 +17,8 @@ from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from contest import FASTEST, Bar, Limit, Outcome, PeerFailed, Run
+import commits
+from contest import FASTEST, METRICS, Bar, Limit, Outcome, PeerFailed, Run
 from measure import BenchError, ProcessFailed, Usage, machine, pin_to_cores, read_once, run_prepared, run_process
 
 HERE = Path(__file__).resolve().parent
@@ -109,10 +110,11 @@ class Table:
     def process(self, command: list[str]) -> Usage:
         return run_process(command, self.log, self.options.timeout)
 
-    def sluice(self) -> Usage:
+    def sluice(self, program: str = "") -> Usage:
         shape = self.scenario.shape
         table = [str(self.dir), "--compression", shape.codec] if shape.delta else [self.name, "--catalog", self.catalog]
-        return self.process([self.options.sluice, "compact", *table, "--threads", str(self.options.threads), "--temp-dir",
+        program = program or self.options.sluice
+        return self.process([program, "compact", *table, "--threads", str(self.options.threads), "--temp-dir",
                              str(self.options.work / "scratch"), "--progress", "none", *self.scenario.flags])
 
     def iceberg_go(self) -> Usage:
@@ -136,7 +138,7 @@ class Table:
         failure = BenchError if name == "sluice" else PeerFailed
         os.sync()
         try:
-            usage = plans[name]()
+            usage = self.sluice(commits.program(name)) if commits.is_commit(name) else plans[name]()
             found = printed(script("tabledata.py", "content", self.dir))
         except ProcessFailed as error:
             kept = self.log.replace(self.log.with_name(f"{name}.log"))
@@ -174,6 +176,10 @@ def report(name: str, scenario: Scenario, outcome: Outcome) -> Iterator[str]:
         yield f"| {contestant} | {wall:.2f} | {cpu:.2f} | {rss:.0f} | {files:.0f} | {size:.0f} |"
     yield ""
     yield from (f"- failed: {why}" for why in outcome.missing.values())
+    for ours, peer in outcome.compared():
+        if commits.is_commit(peer):
+            ratios = (f"{text} {outcome.median((ours, peer), metric):.3f}" for metric, text in METRICS.items())
+            yield f"- {peer} / {ours}: {', '.join(ratios)}"
     has_peers = any(peer for _, peer in outcome.compared())
     for bar in scenario.bars:
         if (has_peers or isinstance(bar, Limit)) and (pair := bar.pair(outcome)):
@@ -189,7 +195,7 @@ def main() -> None:
     parser.add_argument("--rows", type=int, default=10_000_000, help="a fifth as many upserts, twice as many keys")
     parser.add_argument("--files", type=int, default=2000, help="a tenth as many commits of upserts")
     parser.add_argument("--codec", choices=["zstd", "snappy"], help="default zstd for Iceberg, snappy for Delta")
-    parser.add_argument("--peers", help="only these, separated by commas")
+    parser.add_argument("--peers", help=f"only these, separated by commas; {commits.HELP}")
     parser.add_argument("--pairs", type=int, default=3)
     parser.add_argument("--threads", type=int, default=2)
     parser.add_argument("--timeout", type=float, default=3600, help="seconds for a run")
@@ -201,13 +207,16 @@ def main() -> None:
         parser.error(f"no scenario {min(unknown)}: choose among {', '.join(known)}")
     options.work = options.work.absolute() / "tables"
     options.work.mkdir(parents=True, exist_ok=True)
+    others = list(filter(commits.is_commit, (options.peers or "").split(",")))
+    for peer in others:
+        commits.program(peer)
     pin_to_cores(options.threads)
     print(f"{machine()}; {options.threads} threads, medians of {options.pairs} pairs")
     with serve(options.work) as catalog:
         for name in options.scenarios or known:
             scenario = known[name]
             peers = [peer for peer in scenario.peers if options.peers is None or peer in options.peers.split(",")]
-            outcome = compare(Table(scenario, options, catalog), peers, options.pairs)
+            outcome = compare(Table(scenario, options, catalog), peers + others, options.pairs)
             print(*report(name, scenario, outcome), sep="\n", flush=True)
 
 
