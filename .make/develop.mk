@@ -37,6 +37,7 @@ lint: tool-golangci-lint tool-buf lint-python ## Check formatting, vet, golangci
 lint-python: python/.venv/.spark
 	cd python && .venv/bin/ruff check --config pyproject.toml . ../bench ../test && .venv/bin/ruff format --config pyproject.toml --check . && .venv/bin/mypy
 	cd python && MYPYPATH=src .venv/bin/mypy --no-warn-return-any ../bench
+	cd python && MYPYPATH=src:tests .venv/bin/mypy --no-warn-return-any tests/uneven
 
 .PHONY: screenshot
 screenshot: build test/browser/node_modules/.installed ## Make the picture of the page again, docs/images/job.png

@@ -52,6 +52,19 @@ TABLES    ?=
 table-histories: build test-modules system-java ## Let other engines write after Sluice in HISTORIES (100) histories of each format, or of TABLES=Delta or Iceberg
 	$(IN_E2E) && go test -count=1 -timeout 6h -run '^TestTurnsOn$(TABLES)' -v ./tables -turn-histories $(HISTORIES) -seed $(SEED)
 
+DATASETS ?= 200
+
+# With SLUICE=PATH these two test another binary.
+UNEVEN_NEEDS = $(if $(filter file,$(origin SLUICE)),build) tool-duckdb python/.venv/.tables
+
+.PHONY: uneven uneven-sizes
+uneven: $(UNEVEN_NEEDS) test-modules system-java python/.venv/.spark ## Write DATASETS (200) uneven datasets, and let six engines judge the files
+	$(IN_E2E) SLUICE_BIN=$(abspath $(SLUICE)) && go test -count=1 -timeout 6h -run TestUnevenData -v ./tables \
+	  -datasets $(DATASETS) -seed $(SEED) -uneven '$(ARGS)'
+uneven-sizes: $(UNEVEN_NEEDS) ## Only compare the sizes of these files with pyarrow's
+	SLUICE_BINARY=$(abspath $(SLUICE)) SLUICE_DUCKDB=$(BIN)/duckdb PYTHONPATH=python/src:python/tests \
+	  $(PYTHON) -m uneven --sizes-only --datasets $(DATASETS) --seed $(SEED) $(ARGS)
+
 .PHONY: scale
 scale: ## Measure the coordinator with 1,000 simulated executors (docs/internals/scale.md)
 	go run ./coordinator/sim/scale $(ARGS)

@@ -46,6 +46,8 @@ var parts = []part{
 		steps: []string{"e2e.delta"}},
 	{name: "trino", subject: "a directory, a bucketed table, Delta and Iceberg next to Trino",
 		steps: []string{"e2e.trino"}},
+	{name: "uneven", subject: "files of uneven data, judged by six engines, and their sizes next to pyarrow's",
+		steps: []string{"e2e.uneven"}},
 	{name: "clouds", subject: "the emulators of Azure and Google Cloud Storage",
 		steps: []string{"e2e.clouds"}},
 	// Chromium aborts its requests when a network interface changes, so it does not run next to Docker.

@@ -5,18 +5,15 @@ Trino 434 writes only ASCII partition values to Hive and Delta tables.
 
 import argparse
 import functools
-import json
 import random
-import urllib.request
 from pathlib import Path
 from typing import Any
 
 import kit
+import trino_client
 import turns
-from delta_common import COMMAND_SECONDS, Row
+from delta_common import Row
 from turns_engines import SCHEMA, Condition, SqlEngine, removing_files
-
-OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 class Trino(SqlEngine):
@@ -30,17 +27,7 @@ class Trino(SqlEngine):
         self.arguments = f"'{kit.NAMESPACE}', '{name}'"  # by which a procedure names the table
 
     def run(self, statement: str, session: str = "") -> list[Any]:
-        """Follows the answers of Trino's client protocol until the statement has ended, and returns its rows."""
-        headers, rows = {"X-Trino-User": "test", "X-Trino-Session": session}, []
-        request = urllib.request.Request(f"{self.url}/v1/statement", statement.encode(), headers)
-        while True:
-            with OPENER.open(request, timeout=COMMAND_SECONDS) as response:
-                answer = json.load(response)
-            assert "error" not in answer, f"{statement}: expected success, got {answer['error']['message']}"
-            rows += answer.get("data", [])
-            if "nextUri" not in answer:
-                return rows
-            request = urllib.request.Request(answer["nextUri"], headers=headers)
+        return trino_client.run(self.url, statement, session)
 
     def read(self, where: Condition | None) -> list[Row]:
         return [dict(zip(SCHEMA.names, row, strict=True)) for row in self.run(self.selection(where))]

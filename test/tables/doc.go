@@ -8,11 +8,14 @@
 // The scripts check_*_turns.py play the short histories of turns.py, in which another engine changes the files that
 // Sluice has just written. `make table-histories` plays many of them.
 //
+// TestUnevenData starts Spark and Trino for python/tests/uneven.
+//
 // The directory kit has what the scripts share:
 //
 //	kit.py, Host.java                  Iceberg's reference catalog and Spark, in one JVM on loopback
 //	make_tables.py, reading_tables.py  small tables on which a compaction or a reader can return wrong rows
 //	judge.py                           compacts each of these tables, and compares rows, commits and files
+//	trino_client.py                    runs a statement on Trino
 //	audit.py                           compares the metadata of new files with their content
 //
 // Jars, Python packages, SeaweedFS, Trino and the tables of the kit are installed once, in sluice/tables in the user's

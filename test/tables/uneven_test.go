@@ -1,0 +1,38 @@
+//sluice:part uneven
+
+package tables
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/sluice-engine/sluice/internal/loopback"
+)
+
+var (
+	numDatasets = flag.Int("datasets", 130, "the number of datasets of TestUnevenData")
+	unevenArgs  = flag.String("uneven", "", "further arguments for python/tests/uneven, such as --threads 32")
+)
+
+// TestUnevenData runs python/tests/uneven with all judges, and compares the sizes of the outputs with pyarrow's.
+func TestUnevenData(t *testing.T) {
+	root, err := filepath.Abs(filepath.Join("..", ".."))
+	must(t, err)
+	venv := filepath.Join(root, "python", ".venv")
+	if _, err := os.Stat(filepath.Join(venv, ".spark")); err != nil {
+		t.Skip("needs PySpark: make python/.venv/.spark")
+	}
+	k := newKit(t)
+	k.startCatalog(t.TempDir())
+	trino := k.startTrino("http://" + loopback.Address(t)) // no table is in a bucket
+	python := filepath.Join(venv, "bin", "python")
+	k.env = append(k.env, "SLUICE_BINARY="+k.sluice, "PYSPARK_PYTHON="+python,
+		fmt.Sprintf("PYTHONPATH=%[1]s/python/src:%[1]s/python/tests:%[1]s/test/tables/kit", root))
+	args := []string{"-m", "uneven", "--trino", trino, "--seed", fmt.Sprint(*firstSeed),
+		"--datasets", fmt.Sprint(*numDatasets)}
+	run(t, k.env, python, append(args, strings.Fields(*unevenArgs)...)...)
+}
