@@ -1,5 +1,5 @@
 // Package order makes sort keys for rows: bytes whose order is Spark's order of the columns' values. It is ascending
-// with nulls first, unless the sort order of a table specifies another one.
+// with nulls first, unless a table or the files of a compaction specify another one.
 package order
 
 import (
@@ -73,7 +73,6 @@ func ForJob(sc *schema.Schema, conf *model.JobConf) (*Keyer, error) {
 		return nil, err
 	}
 	copy(k.orders, conf.SortOrders)
-	k.number = k.number && !k.orders[0].NullsLast
 	return k, nil
 }
 
@@ -224,9 +223,13 @@ func (k *Keyer) appendNumbers(dst *Keys, v *vector.Vector, from, to int) {
 	if !hasNulls {
 		return
 	}
+	ofNull := uint64(0)
+	if k.orders[0].NullsLast {
+		ofNull = math.MaxUint64
+	}
 	for i, level := range v.Def[from:to] {
 		if level != maxDef {
-			dst.nulls[at+i], numbers[i] = true, 0
+			dst.nulls[at+i], numbers[i] = true, ofNull
 		}
 	}
 }
@@ -349,6 +352,9 @@ func (k *Keys) AppendKey(dst []byte, row uint32) []byte {
 	case len(k.ends) > 0:
 		return append(dst, k.full(row)...)
 	case len(k.nulls) > 0 && k.nulls[row]:
+		if k.number[row] != 0 {
+			return append(dst, lastNull)
+		}
 		return append(dst, null)
 	}
 	return binary.BigEndian.AppendUint64(append(dst, value), k.number[row])
@@ -362,10 +368,13 @@ func (k *Keys) Compare(row uint32, o *Keys, other uint32) int {
 	if len(k.ends) > 0 {
 		return bytes.Compare(k.full(row), o.full(other))
 	}
+	if k.number[row] != 0 { // a null with this number comes last
+		return rank(k.nulls, row) - rank(o.nulls, other)
+	}
 	return rank(o.nulls, other) - rank(k.nulls, row)
 }
 
-// rank is 1 for null, which comes first.
+// rank is 1 for null.
 func rank(nulls []bool, row uint32) int {
 	if len(nulls) > 0 && nulls[row] {
 		return 1
