@@ -40,7 +40,8 @@ the same categories, with an index of 32 bits.
 --where selects partitions by the columns in the names of their directories, such as day=2024-05-01.
 
 Rows keep their order: files are merged only with their neighbours in the order of modification. If --sort-within names
-columns, or if all files record the same sort order, the rows are sorted instead.
+columns, or if the files of a partition record a sort order for at least half of the rows, the rows are sorted instead. Columns
+keep their Bloom filters.
 
 A partition with a damaged file does not change, and the others are compacted; the exit code is 0 and a note names the file.
 With --on-bad-file skip only the damaged file stays unchanged.
@@ -76,7 +77,7 @@ stay for earlier snapshots until --expire-snapshots removes them.`,
 	j.option(c, sectionInput, "on_bad_file",
 		"`HOW` to treat a damaged file: fail (default) leaves its partition unchanged; leave does the same, and reads all files before the job begins; skip reads them, too, and leaves only that file unchanged", valuesOf(model.BadFileFail, model.BadFileLeave, model.BadFileSkip)...)
 	j.option(c, sectionMain, "sort_within",
-		"sort the rewritten rows of each partition by `COLUMNS`, ascending, nulls first (default the order that all files record)")
+		"sort the rewritten rows of each partition by `COLUMNS`, ascending, nulls first (default the order that the files record)")
 	j.option(c, sectionMain, "unify", "also write the files again that lack a column or a field of the dataset, or whose categories differ")
 	j.option(c, sectionMain, "catalog", catalogHelp+"; DIR is the name of a table in it")
 	j.bindExpiry(c, sectionMain, "afterwards")

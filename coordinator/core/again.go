@@ -131,7 +131,7 @@ func (r *JobReopened) apply(c *Core, _ *job, _ time.Time) error {
 	j.Pub = commit.Publication{State: u.Pub}
 	j.Published = u.Published
 	j.Stopping = u.Stopping
-	j.Conf.SetSpec(j.Spec)
+	j.setOptions()
 	j.State = model.JobPublishing
 	j.Failure = nil
 	j.Unsettled = nil

@@ -131,8 +131,8 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	if j.State != model.JobPlanning {
 		return fmt.Errorf("job %s is %s already", j.ID, j.State)
 	}
-	j.Conf = p.Conf
-	j.Conf.SetSpec(j.Spec)
+	j.Conf, j.Filters = p.Conf, p.Filters
+	j.setOptions()
 	j.Conf.InputSchema = j.Parts.Schema
 	j.Planned = p.Stages
 	if len(j.Planned) == 0 {

@@ -205,6 +205,7 @@ type JobPlanned struct {
 	Notes   []string        `json:"notes,omitempty"`
 	Spark   []string        `json:"spark_sql,omitempty"`
 	Later   int64           `json:"files_left,omitempty"`
+	Filters []string        `json:"bloom_filter,omitempty"` // the option of the job, if the plan has added columns
 	Store   model.StoreUse  `json:"store,omitzero"`
 
 	// Demand is ignored by coordinators of earlier versions, whose tasks then wait for a whole slot.

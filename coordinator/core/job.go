@@ -43,6 +43,7 @@ type job struct {
 	Notes    []string                 `json:"notes,omitempty"`      // of planning, for the receipt
 	Spark    []string                 `json:"spark_sql,omitempty"`  // statements for the receipt
 	Later    int64                    `json:"files_left,omitempty"` // of a compaction, for the receipt
+	Filters  []string                 `json:"filters,omitempty"`    // those of JobPlanned
 	Stages   []*stage                 `json:"stages,omitempty"`
 	SizePart sizeParts                `json:"size_part,omitzero"` // of a map output that is not complete
 
@@ -293,6 +294,7 @@ func (e Planned) handle(c *Core) {
 		Notes:   model.ShortNotes(slices.Concat(warnings, e.Plan.Notes)),
 		Spark:   e.Plan.SparkSQL,
 		Later:   e.Plan.LaterFiles,
+		Filters: plannedFilters(&j.Spec, &conf),
 		Store:   e.Plan.Store,
 		Demand:  e.Plan.Demand,
 		Figures: e.Plan.Figures,

@@ -185,7 +185,7 @@ func (c *Core) restoreJob(j *job) error {
 		return errors.New("the snapshot contains it twice")
 	}
 	if j.Conf.Job != "" {
-		j.Conf.SetSpec(j.Spec)
+		j.setOptions()
 	}
 	if j.State == model.JobRunning || j.State == model.JobPublishing {
 		j.shapes = shapesOf(j.Conf, j.Planned)

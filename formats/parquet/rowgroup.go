@@ -13,7 +13,7 @@ import (
 type storedGroup struct {
 	rows    int64
 	chunks  []storedChunk
-	sorting []sortingColumn
+	sorting []SortingColumn
 }
 
 // storedChunk is a ColumnChunk with its ColumnMetaData. Its values are unchecked.

@@ -4,24 +4,28 @@ import (
 	"slices"
 
 	"github.com/sluice-engine/sluice/internal/thrift"
+	"github.com/sluice-engine/sluice/model"
 )
 
-// sortingColumn is SortingColumn of parquet.thrift. Its values are unchecked.
-type sortingColumn struct {
-	leaf       int64
-	descending bool
+// SortingColumn is SortingColumn of parquet.thrift.
+type SortingColumn struct {
+	Leaf int
+	model.SortOrder
 }
 
-func sortingColumns(r *thrift.Reader) []sortingColumn {
-	var out []sortingColumn
+// sortingColumns parses a list of SortingColumns. Their leaves are unchecked.
+func sortingColumns(r *thrift.Reader) []SortingColumn {
+	var out []SortingColumn
 	for n := r.List(thrift.Struct); n > 0 && r.Err == nil; n-- {
-		var s sortingColumn
+		var s SortingColumn
 		for id, typ := r.Field(0); typ != thrift.Stop; id, typ = r.Field(id) {
 			switch {
 			case id == 1 && typ == thrift.I32:
-				s.leaf = r.Number()
+				s.Leaf = int(r.Number())
 			case id == 2 && typ == thrift.True:
-				s.descending = true
+				s.Descending = true
+			case id == 3 && typ == thrift.False:
+				s.NullsLast = true
 			default:
 				r.Skip(typ)
 			}
@@ -31,29 +35,26 @@ func sortingColumns(r *thrift.Reader) []sortingColumn {
 	return out
 }
 
-// SortedBy returns the top-level columns by which the rows of every row group are sorted in ascending order, the most
-// significant column first, as the writer recorded it. It returns none if a row group has another order or no record of
-// it.
-func (f *File) SortedBy() []string {
-	if len(f.meta.groups) == 0 {
-		return nil
-	}
-	first := f.meta.groups[0].sorting
-	for _, g := range f.meta.groups[1:] {
-		if !slices.Equal(g.sorting, first) {
-			return nil
+// Sorting returns the leaves by which every row group with rows is sorted, as the writer has recorded them, the most
+// significant one first. The result belongs to the File.
+func (f *File) Sorting() (common []SortingColumn) {
+	first := true
+	for _, g := range f.meta.groups {
+		if g.rows == 0 {
+			continue
 		}
-	}
-	var out []string
-	for _, s := range first {
-		if s.descending || s.leaf < 0 || s.leaf >= int64(f.meta.schema.NumColumns()) {
-			break
+		if first {
+			common, first = g.sorting, false
 		}
-		path := f.meta.schema.Column(int(s.leaf)).ColumnPath()
-		if len(path) != 1 {
-			break
+		n := 0
+		for n < min(len(common), len(g.sorting)) && common[n] == g.sorting[n] {
+			n++
 		}
-		out = append(out, path[0])
+		common = common[:n]
 	}
-	return out
+	isInvalid := func(s SortingColumn) bool { return s.Leaf < 0 || s.Leaf >= f.meta.schema.NumColumns() }
+	if i := slices.IndexFunc(common, isInvalid); i >= 0 {
+		return common[:i]
+	}
+	return common
 }

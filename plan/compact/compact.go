@@ -41,7 +41,7 @@ type Selection struct {
 
 	table     *tableSelection       // nil unless the output is a table; the following fields are not used then
 	files     []file                // of the selected partitions
-	sortBy    []string              // the sort columns of the job, or else those that all files have in common
+	order     rowOrder              // that the chosen files record; nil if the job has sort columns
 	buckets   model.PartitionerKind // the partitioner that keeps the buckets of the files
 	notes     []string              // about files that are left out
 	nothing   string                // why no file can be compacted; "" if that depends on their sizes
@@ -53,8 +53,8 @@ type Selection struct {
 	// due has the directories that a schedule examines. neglected counts those that only CompactBusy would compact.
 	due       map[string]due
 	neglected int
-	// beyond counts the files that JobBytes leaves to the next job.
-	beyond int64
+	// beyond counts the files that JobBytes leaves to the next job, and otherOrders those that need another order.
+	beyond, otherOrders int64
 }
 
 // Reasons why a compaction has nothing to do.
@@ -149,6 +149,8 @@ func (s *Selection) choose(ctx context.Context, fsys vfs.FS, spec *model.JobSpec
 	checked := make([]bool, len(s.files))
 	for again := true; again && err == nil; {
 		s.Partitions = s.decide(spec)
+		s.listed.Work = workOf(s.Partitions)
+		s.keepOrder(spec)
 		again = false
 		if spec.OnBadFile == model.BadFileSkip || spec.OnBadFile == model.BadFileLeave {
 			again, err = s.check(ctx, fsys, checked)
@@ -157,7 +159,6 @@ func (s *Selection) choose(ctx context.Context, fsys vfs.FS, spec *model.JobSpec
 			again, blocked, err = s.markConflicts(ctx, fsys, spec)
 		}
 	}
-	s.listed.Work = workOf(s.Partitions)
 	if spec.JobBytes != 0 && len(s.categories.names) == 0 { // the files with categories must change together
 		s.beyond = limit(s.Partitions, int64(spec.JobBytes), math.MaxInt)
 	}
@@ -223,8 +224,10 @@ func Inspect(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, found []parq
 	return in, nil
 }
 
-// Later returns the number of small files that the next compaction merges, because they have other columns.
-func (s *Selection) Later() (files int) {
+// Later returns the number of small files that the next compaction merges, because they have other columns or another
+// order.
+func (s *Selection) Later() int {
+	files := int(s.otherOrders)
 	for _, p := range s.Partitions {
 		files += p.Later
 	}

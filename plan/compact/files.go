@@ -25,14 +25,16 @@ import (
 
 // file is a file of the output, with what its footer reports.
 type file struct {
-	found     parquet.Found
-	err       error // why it cannot be read; nil if it can
-	layout    layout.File
-	schema    *schema.Schema
-	keyValue  metadata.KeyValueMetadata
-	sortedBy  []string      // the sort columns that its writer has recorded
-	minValues [][]byte      // of the first sort column, by row group; nil if the file has no such column
-	footer    *parquet.File // closed; nil beyond maxKept
+	found    parquet.Found
+	err      error // why it cannot be read; nil if it can
+	layout   layout.File
+	schema   *schema.Schema
+	keyValue metadata.KeyValueMetadata
+	footer   *parquet.File // closed; nil beyond maxKept
+	// record, span and bloomLeaves describe what lets readers skip rows.
+	record      orderRecord
+	span        span
+	bloomLeaves []int
 	// categories are set by findCategories. unchecked is category.WrittenUnchecked.
 	categories category.Columns
 	unchecked  bool
@@ -61,24 +63,7 @@ func (s *Selection) read(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, 
 	if err != nil {
 		return err
 	}
-	s.sortBy = spec.SortWithin
-	if len(s.sortBy) == 0 {
-		s.sortBy = s.commonSortColumns()
-	}
-	if len(s.sortBy) == 0 {
-		return nil
-	}
-	for _, f := range s.readable() {
-		keyer, err := order.NewKeyer(f.schema, s.sortBy)
-		if err != nil {
-			return err
-		}
-		for rg, least := range f.minValues {
-			if least != nil {
-				f.layout.RowGroups[rg].SortMin = keyer.Bound(least)
-			}
-		}
-	}
+	s.placeByBounds(int64(spec.TargetFileSize))
 	return nil
 }
 
@@ -93,17 +78,22 @@ func (f *file) read(fsys vfs.FS, sortBy []string, chunks *atomic.Int64) (err err
 	f.layout = footers.FileOf(footer, f.found)
 	f.schema = footer.Schema()
 	f.keyValue = footer.KeyValue()
-	f.sortedBy = footer.SortedBy()
+	f.record = recordOf(footer, f.schema, func(leaf int) int { return leaf })
+	f.bloomLeaves = footer.BloomLeaves()
 	f.unchecked = len(f.keyValue) > 0 && category.WrittenUnchecked(footer)
 	total := chunks.Add(int64(footer.NumRowGroups() * f.schema.NumColumns()))
 	if total <= maxKept {
 		f.footer = footer
 	}
-	if len(sortBy) == 0 {
-		sortBy = f.sortedBy
+	switch {
+	case len(sortBy) > 0:
+		if _, err = order.NewKeyer(f.schema, sortBy); err == nil {
+			f.span, err = spanOf(footer, sortBy[0])
+		}
+	case len(f.record.order) > 0:
+		f.span, err = spanOf(footer, f.record.order[0].name)
 	}
-	f.minValues = footers.MinValues(footer, sortBy)
-	return nil
+	return err
 }
 
 // keepDamage stores an error that is due to the content of the file, and returns any other error.
@@ -125,31 +115,6 @@ func (s *Selection) filter(keep func(*file) bool) (files []*file) {
 		}
 	}
 	return files
-}
-
-// commonSortColumns returns the sort columns that the writers of all files have recorded.
-func (s *Selection) commonSortColumns() []string {
-	files := s.readable()
-	if len(files) == 0 {
-		return nil
-	}
-	common := files[0].sortedBy
-	for _, f := range files {
-		n := 0
-		for n < min(len(common), len(f.sortedBy)) && common[n] == f.sortedBy[n] {
-			n++
-		}
-		common = common[:n]
-	}
-	if len(common) == 0 {
-		return nil
-	}
-	for _, f := range files {
-		if _, err := order.NewKeyer(f.schema, common); err != nil {
-			return nil // Sluice has no order for this type
-		}
-	}
-	return common
 }
 
 // check reads the selected files that were not read before, and reports whether one of them is damaged; then the

@@ -99,7 +99,7 @@ const NoteOfTidying = "no data file is rewritten: the commit removes delete file
 func (s *Selection) Foresee(ctx context.Context, spec *model.JobSpec) (err error) {
 	t := s.table
 	if t == nil {
-		s.Foreseen = slices.Concat(s.notes, s.bucketNotes(spec))
+		s.Foreseen = slices.Concat(s.notes, s.bucketNotes(spec), s.orderNotes(spec))
 		return nil
 	}
 	s.Foreseen, _ = t.leftOut()

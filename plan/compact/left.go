@@ -18,15 +18,8 @@ const (
 // limit leaves partitions to a later job if those that have waited longer have enough bytes or files. It returns the
 // number of their chosen files.
 func limit(parts []layout.Compaction, maxBytes int64, maxFiles int) (later int64) {
-	var due []*layout.Compaction
-	for i := range parts {
-		if parts[i].Rewrite > 0 {
-			due = append(due, &parts[i])
-		}
-	}
-	slices.SortStableFunc(due, func(a, b *layout.Compaction) int { return a.Since.Compare(b.Since) })
 	bytes, files := int64(0), 0
-	for _, p := range due {
+	for _, p := range dueFirst(parts) {
 		if (files == 0 && maxBytes > 0) || (bytes+p.RewriteBytes <= maxBytes && files+p.Rewrite <= maxFiles) {
 			bytes, files = bytes+p.RewriteBytes, files+p.Rewrite
 			continue
@@ -37,12 +30,24 @@ func limit(parts []layout.Compaction, maxBytes int64, maxFiles int) (later int64
 	return later
 }
 
+// dueFirst returns the partitions that are rewritten, beginning with the one that has waited longest.
+func dueFirst(parts []layout.Compaction) (due []*layout.Compaction) {
+	for i := range parts {
+		if parts[i].Rewrite > 0 {
+			due = append(due, &parts[i])
+		}
+	}
+	slices.SortStableFunc(due, func(a, b *layout.Compaction) int { return a.Since.Compare(b.Since) })
+	return due
+}
+
 // NoteOfFilesLeft returns the note of a compaction that leaves a number of files to the next job.
 func NoteOfFilesLeft(files int64, inTable bool) string {
 	if inTable {
-		return "one job compacts only a part of a large table; left for the next one: " + units.Counted(files, "file")
+		return "one job compacts only a part of a large table, and files of one sort order; left for the next one: " +
+			units.Counted(files, "file")
 	}
 	return fmt.Sprintf(
-		"%d small files have other columns: one run writes files of one schema, and the next run merges these with each other",
+		"%d small files have other columns or another sort order: one run writes files of one schema and order, and the next run merges these with each other",
 		files)
 }

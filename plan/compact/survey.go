@@ -28,7 +28,6 @@ func (s *Selection) Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec)
 		return nil, err
 	}
 	spec.MergeSchema = spec.MergeSchema || s.described || s.unified != nil
-	spec.SortWithin = s.sortBy
 	spec.Where = "" // it has selected partitions; all of their rows are kept
 	notes, skipped := s.leftOut(&spec)
 	if s.buckets == model.PartitionHiveBucket { // the file that shows it need not be among the chosen ones
@@ -41,15 +40,21 @@ func (s *Selection) Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec)
 		}
 		return &survey.Survey{Nothing: cmp.Or(s.nothing, nothingToCompact), Spec: spec, Notes: notes, Skipped: skipped}, nil
 	}
+	compacted.Orders = s.order.apply(&spec)
 	readfs.KnowAll(fsys, chosen)
 	r := survey.Request{FS: fsys, Spec: spec, Notes: notes, Skipped: skipped, Known: known, Unified: s.unified,
 		Compacted: compacted, Kept: s.categories.kept, Categories: s.categories.reader}
-	return survey.Run(ctx, r, listing.Listing{Files: chosen})
+	result, err := survey.Run(ctx, r, listing.Listing{Files: chosen})
+	if err != nil {
+		return nil, err
+	}
+	s.keepFilters(&result.Spec, result.Schema.Columns)
+	return result, nil
 }
 
 // leftOut returns the notes of the job, and the files that it skips.
 func (s *Selection) leftOut(spec *model.JobSpec) (notes []string, skipped []model.BadFile) {
-	notes = slices.Concat(s.notes, s.bucketNotes(spec), busyNotes(s.neglected))
+	notes = slices.Concat(s.notes, s.bucketNotes(spec), s.orderNotes(spec), busyNotes(s.neglected))
 	for _, f := range s.unreadable() {
 		if spec.OnBadFile == model.BadFileSkip {
 			skipped = append(skipped, model.BadFile{Path: f.found.Path, Error: f.err.Error()})

@@ -88,6 +88,8 @@ func selectTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, ref locat
 	if err != nil {
 		return nil, err
 	}
+	t.keepOrder(parts)
+	t.keepFilters(parts)
 	return &Selection{Partitions: parts, table: t}, nil
 }
 

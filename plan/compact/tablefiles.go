@@ -9,9 +9,12 @@ import (
 	"strconv"
 	"sync/atomic"
 
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/datafile"
 	"github.com/sluice-engine/sluice/dataset/table/source"
+	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
@@ -38,6 +41,23 @@ type openedFile struct {
 	rows    int64
 	footer  *parquet.File // closed; nil beyond maxKeptOfTable
 	checked bool          // all its pages have been read
+	// record and bloomLeaves refer to the current columns of the table. A leaf that it no longer has is -1.
+	record      orderRecord
+	bloomLeaves []int
+}
+
+// describe sets record and bloomLeaves from a file that is read with the schema of its table.
+func (o *openedFile) describe(f *unify.File, sc *schema.Schema) {
+	leafOf := func(stored int) int {
+		for leaf := range f.NumLeaves() {
+			if f.Source(leaf) == stored {
+				return leaf
+			}
+		}
+		return -1
+	}
+	o.record = recordOf(f.File, sc, leafOf)
+	o.bloomLeaves = lists.Of(f.BloomLeaves(), leafOf)
 }
 
 // maxKeptOfTable is maxKept for a table, whose list of files takes memory, too.
@@ -101,10 +121,7 @@ func (c *chooser) examine(ctx context.Context, parts []layout.Compaction, doubtf
 	if len(doubtful) > 0 {
 		return true, c.countDeleted(ctx, doubtful)
 	}
-	var chosen []int
-	for _, p := range parts {
-		chosen = append(chosen, p.Chosen...)
-	}
+	chosen := chosenOf(parts)
 	if slices.ContainsFunc(chosen, func(i int) bool { return c.files[i].opened == nil }) {
 		return true, c.open(ctx, chosen)
 	}
@@ -141,9 +158,12 @@ func (c *chooser) open(ctx context.Context, indexes []int) error {
 		}
 		o.found.Size, o.rows = footer.Size(), footer.NumRows()
 		o.found.ModTime, o.found.ETag = footer.ModTime(), footer.ETag()
-		if _, err := c.reader.Bind(footer, o.found.Table); f.entry.Rows >= 0 && f.entry.Rows != o.rows {
+		switch bound, err := c.reader.Bind(footer, o.found.Table); {
+		case err == nil:
+			o.describe(bound, c.reader.Schema())
+		case f.entry.Rows >= 0 && f.entry.Rows != o.rows:
 			f.damage = err
-		} else {
+		default:
 			f.stays = err
 		}
 		if c.chunks.Add(int64(footer.NumRowGroups()*footer.Schema().NumColumns())) <= maxKeptOfTable {

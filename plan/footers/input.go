@@ -62,6 +62,25 @@ type Kind struct {
 	Declared declared.Columns
 	// Renamed states that Schema differs from that of the files, because the branches of a union have got their names.
 	Renamed bool
+	// SortColumns and BloomColumns are the columns for which some file records an order or has a Bloom filter, ordered by
+	// name. They are set only for the files of an output.
+	SortColumns, BloomColumns []string
+}
+
+// addLayout adds a file to SortColumns and BloomColumns.
+func (k *Kind) addLayout(f *parquet.File) {
+	add := func(names *[]string, leaf int) {
+		name := f.Schema().ColumnRoot(leaf).Name()
+		if i, known := slices.BinarySearch(*names, name); !known {
+			*names = slices.Insert(*names, i, name)
+		}
+	}
+	for _, s := range f.Sorting() {
+		add(&k.SortColumns, s.Leaf)
+	}
+	for _, leaf := range f.BloomLeaves() {
+		add(&k.BloomColumns, leaf)
+	}
 }
 
 // Remarks are the findings in footers about which later steps may warn.

@@ -88,7 +88,7 @@ func (r *parquetReader) readFooter(i int, f *parquet.File, found parquet.Found) 
 		largest = max(largest, wide)
 		widest += wide
 	}
-	mins := MinValues(f, r.Spec.SortColumns())
+	mins := minValues(f, r.Spec.SortColumns())
 	r.partitions.add(i, f, found.RelPath)
 	differing := r.directories.differing(f, found.RelPath)
 	k := func() int {
@@ -108,6 +108,9 @@ func (r *parquetReader) readFooter(i int, f *parquet.File, found parquet.Found) 
 	}
 	for l, n := range leaves {
 		r.in.Kinds[k].LeafBytes[l] += n
+	}
+	if r.inOutput {
+		r.in.Kinds[k].addLayout(f)
 	}
 	r.in.Codecs.AddAll(codecs)
 	r.noteSimplified(f)
@@ -138,8 +141,8 @@ func (r *parquetReader) noteSimplified(f *parquet.File) {
 	}
 }
 
-// MinValues returns, for each row group of a file, the least value of the first sort column, or nil if it is not known.
-func MinValues(f *parquet.File, sortBy []string) [][]byte {
+// minValues returns, for each row group of a file, the least value of the first sort column, or nil if it is not known.
+func minValues(f *parquet.File, sortBy []string) [][]byte {
 	if len(sortBy) == 0 {
 		return nil
 	}

@@ -107,9 +107,14 @@ type Survey struct {
 	text    *textInput     // nil unless it is text that a query reads
 }
 
-// Compacted has the number of directories that a compaction changes, of the files that it expects to write, and of the
-// files that it leaves to the next job.
-type Compacted struct{ Partitions, Files, Later int64 }
+// Compacted describes a compaction.
+type Compacted struct {
+	// Partitions counts the directories that it changes, Files the files that it expects to write, and Later those that it
+	// leaves to the next job.
+	Partitions, Files, Later int64
+	// Orders are model.Writing.SortOrders for plain files.
+	Orders []model.SortOrder
+}
 
 // Run reads the footers of a listing, and decides the schema and the partitioning of the job. The error names the file,
 // the column or the flag.
@@ -204,7 +209,8 @@ func decide(ctx context.Context, r *Request, in *footers.Input, recoded widen.Re
 		}
 		s.Schema = widen.LeaveDirectories(s.Schema, replaces)
 	}
-	return s.WithNotes(widen.Note(&s.Spec, rewritten, s.Schema.Input)), nil
+	s = s.WithNotes(widen.Note(&s.Spec, rewritten, s.Schema.Input))
+	return s.WithNotes(widen.LayoutNotes(&s.Spec, s.Schema.Input)...), nil
 }
 
 // decideSchema runs the step schemas. It also returns the files of the dataset that get other types, and the table that
@@ -242,6 +248,7 @@ func (s *Survey) Tasks(job model.JobID, uuid string, slots int, execution model.
 	j.Notes = slices.Clip(s.Notes)
 	j.Skipped = slices.Clip(s.Skipped)
 	j.LaterFiles = s.Compacted.Later + s.LaterFiles
+	j.Conf.SortOrders = s.Compacted.Orders
 	if s.Table != nil {
 		err = s.Table.configure(&j.Conf)
 		if s.Schema.Input.Metadata.NeedsMark() { // released executors omit it

@@ -17,7 +17,7 @@ type Table struct {
 	Fields []table.Field
 	// Added are the columns that the job adds to the table; all if it creates the table.
 	Added []string
-	// Sorted reports that the job sorts by the order of the table. Orders are its model.Writing.SortOrders.
+	// Sorted reports that the job sorts by the order of the table. Orders are the job's model.Writing.SortOrders.
 	Sorted bool
 	Orders []model.SortOrder
 	// Properties are those of table.Change.

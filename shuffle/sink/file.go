@@ -67,6 +67,7 @@ func (w *Writer) create(final string) (*outFile, error) {
 		fs: w.cfg.FS, path: w.names.staged(number), final: final, forget: w.cfg.Conf.Spec.NoFsync,
 		footer: footer{common: w.footers}, uncached: w.finished.Load() > cachedBytes,
 	}
+	o.footer.sorted.columns = w.sorting
 	if own := w.names.own; own != nil {
 		o.slot, o.final = final, own.final(final, number)
 	}
@@ -142,6 +143,9 @@ func (o *outFile) writeGroup(chunks []block.Chunk, rows int64, filters map[strin
 	}
 	size := o.pos - start
 	if err := o.writeFilters(filters); err != nil {
+		return err
+	}
+	if err := o.footer.sorted.check(o.footer.common.schema, chunks); err != nil {
 		return err
 	}
 	o.footer.addGroup(chunks, rows)

@@ -99,6 +99,7 @@ type footer struct {
 	metas  []chunkMeta
 	groups []groupMeta
 	index  pageIndex
+	sorted fileSorting
 }
 
 // chunkMeta has the fields of a chunk that are unknown when its ColumnMetaData is begun.
@@ -289,6 +290,7 @@ func (f *footer) bytes(pos int64) []byte {
 		}
 		out.Number(2, thrift.I64, g.uncompressed)
 		out.Number(3, thrift.I64, g.rows)
+		f.sorted.write(&out)
 		out.Number(5, thrift.I64, metas[0].start)
 		out.Number(6, thrift.I64, g.compressed)
 		out.Number(7, thrift.I16, int64(i))

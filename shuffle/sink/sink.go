@@ -67,6 +67,7 @@ type Writer struct {
 	table   *table            // nil unless the files are added to a table
 	place   *inPlace          // nil unless the files are written in place on a disk
 	footers *footers
+	sorting []parquet.SortingColumn
 	// categories are the leaves whose dictionaries the plan specifies.
 	categories []category
 	lanes      []*lane   // started by the first Append
@@ -166,6 +167,7 @@ func New(c Config) (*Writer, error) {
 	w.leaves = parquet.Leaves(c.Schema)
 	w.categories = w.findCategories()
 	w.bloom = w.bloomLeaves()
+	w.sorting = sortingColumns(&c)
 	w.writers = make(chan struct{}, cmp.Or(c.Conf.Spec.WritersPerTask, max(c.Threads, 1)+model.DefaultWritersPerTask))
 	return w, w.findEarlier()
 }

@@ -54,6 +54,9 @@ var ofFiles = []Setting{
 type Files struct {
 	GroupBytes, GroupRows int64
 	BloomFilters          []model.LeafBloom
+	// NoBloomFilters are the leaves whose filters are turned off. BloomBytes limits each filter.
+	NoBloomFilters []int
+	BloomBytes     int64
 	// Notes name the properties that have invalid values, or that name no suitable column.
 	Notes []string
 }
@@ -62,21 +65,25 @@ type Files struct {
 func OfFiles(properties map[string]string, fields []table.Field) Files {
 	r := &reader{properties: properties}
 	f := Files{GroupBytes: r.count(RowGroupSize), GroupRows: r.count(rowGroupLimit)}
-	maxBytes := r.count(bloomBytes)
+	f.BloomBytes = r.count(bloomBytes)
 	leaves := table.Leaves(fields)
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
 		column, ok := strings.CutPrefix(name, bloomEnabled)
-		if !ok || normal(properties[name]) != "true" {
+		if !ok {
 			continue
 		}
 		switch leaf := slices.Index(leaves, named(fields, column, false)); {
+		case normal(properties[name]) != "true":
+			if leaf >= 0 {
+				f.NoBloomFilters = append(f.NoBloomFilters, leaf)
+			}
 		case leaf < 0:
 			r.ignore(name, "the files have no such column of a primitive type")
 		case leaves[leaf].Type.Kind == table.Boolean:
 			r.ignore(name, "Parquet has no Bloom filter for a boolean column")
 		default:
 			f.BloomFilters = append(f.BloomFilters, model.LeafBloom{Leaf: leaf, Rate: r.share(bloomRate + column),
-				Values: r.count(bloomValues + column), MaxBytes: maxBytes})
+				Values: r.count(bloomValues + column), MaxBytes: f.BloomBytes})
 		}
 	}
 	f.Notes = r.notes

@@ -1,0 +1,22 @@
+package core
+
+import "github.com/sluice-engine/sluice/model"
+
+// Tasks get the options of a job as the user has given them, except that a compaction adds the columns that have Bloom
+// filters in its files. Executors of all versions follow this option.
+
+// plannedFilters returns the columns with Bloom filters if a plan has added some to those of the job, and else nil.
+func plannedFilters(given *model.JobSpec, planned *model.JobConf) []string {
+	if len(planned.Spec.BloomFilter) <= len(given.BloomFilter) {
+		return nil
+	}
+	return planned.Spec.BloomFilter
+}
+
+// setOptions sets the options in the configuration of the tasks. Journals and snapshots do not contain them there.
+func (j *job) setOptions() {
+	j.Conf.SetSpec(j.Spec)
+	if len(j.Filters) > 0 {
+		j.Conf.Spec.BloomFilter = j.Filters
+	}
+}

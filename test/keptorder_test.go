@@ -1,0 +1,29 @@
+//sluice:part versions
+
+package e2e
+
+import (
+	"testing"
+
+	"github.com/sluice-engine/sluice/test/released"
+)
+
+// TestAClusterKeepsOrderAndFilters compacts sorted files on a new executor, and on one of the last release.
+func TestAClusterKeepsOrderAndFilters(t *testing.T) {
+	t.Parallel()
+	in := t.TempDir() + "/in.parquet"
+	writeParquet(t, in, "SELECT i AS id, md5(i::TEXT) AS code FROM range(8000) t(i)")
+	for _, executor := range []string{program, released.Program(t, "..", released.Last)} {
+		c, out := startVersions(t, program, executor), t.TempDir()+"/out"
+		mustSluice(t, "repartition", in, "--by", "code", "-n", "40", "--sort-within", "id", "--bloom-filter", "code",
+			"--out", out)
+		mustSluice(t, "compact", out, "--coordinator", c)
+		files := "'" + out + "/*.parquet'"
+		compareRows(t, "the rows at their places",
+			duckRows(t, "SELECT file_row_number, code FROM read_parquet("+files+", file_row_number = true) ORDER BY 1"),
+			duckRows(t, "FROM '"+in+"' ORDER BY 1"))
+		compareRows(t, "the columns with filters",
+			duckRows(t, "SELECT path_in_schema FROM parquet_metadata("+files+") WHERE bloom_filter_offset > 0"),
+			duckRows(t, "SELECT 'code'"))
+	}
+}
