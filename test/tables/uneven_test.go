@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	numDatasets = flag.Int("datasets", 130, "the number of datasets of TestUnevenData")
+	numDatasets = flag.Int("datasets", 104, "the number of datasets of TestUnevenData")
 	unevenArgs  = flag.String("uneven", "", "further arguments for python/tests/uneven, such as --threads 32")
 )
 

@@ -35,6 +35,7 @@ class Source:
 
 class Judge(ABC):
     name: str
+    num_columns = 3  # about which questions are asked; structure.py checks the bounds of all columns
     nan_is_largest = True  # in comparisons
     nan_is_maximum = True
 

@@ -59,7 +59,7 @@ def verdicts(judge: Judge, job: Job, schema: pa.Schema, hashes: dict[str, Any]) 
         text = got if isinstance(got, str) else f"other values in {', '.join(k for k in want if got[k] != want[k])}"
         yield "rows", EXCUSED if isinstance(judge, Library) and before.hashes() != want else WRONG, text
 
-    questions = questions_about(job.data, judge.nan_is_maximum)
+    questions = questions_about(job.data, judge.num_columns, judge.nan_is_maximum)
     for question, got in zip(questions, after.answers(questions), strict=True):
         right = question.right_answer(job.data.rows, judge.nan_is_largest)
         if got == right:

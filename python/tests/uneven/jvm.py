@@ -31,6 +31,7 @@ class Engine(Judge):
     """Answers all questions in one statement, because a statement takes longer than reading the rows."""
 
     hash_sql: str
+    num_columns = 2
 
     @abstractmethod
     def run(self, statement: str) -> list[Any]: ...

@@ -17,8 +17,6 @@ from .data import ID, Dataset
 from .values import NESTED
 
 OPERATORS: dict[str, Callable[[Any, Any], Any]] = {"=": operator.eq, "<=": operator.le, ">=": operator.ge}
-# The number of columns about which questions are asked. structure.py checks the bounds of all columns.
-NUM_COLUMNS = 3
 Answer = tuple[int, int]
 Literal = Callable[[pa.Scalar], str]
 
@@ -104,14 +102,14 @@ def count_and_sum(rows: pa.Table) -> Answer:
     return len(rows), pc.sum(rows[ID]).as_py() or 0
 
 
-def questions_about(data: Dataset, nan_is_maximum: bool) -> list[Question]:
+def questions_about(data: Dataset, num_columns: int, nan_is_maximum: bool) -> list[Question]:
     """Prefers columns with NaNs or long texts."""
     rng = random.Random(f"questions {data.seed}")
     flat = [ID, *(name for name, column in data.columns.items() if column.kind not in NESTED)]
     rng.shuffle(flat)
-    preferred = [name for name in flat if name in data.with_outliers][: NUM_COLUMNS - 1]
+    preferred = [name for name in flat if name in data.with_outliers][: num_columns - 1]
     questions: list[Question] = []
-    for name in list(dict.fromkeys(preferred + flat))[:NUM_COLUMNS]:
+    for name in list(dict.fromkeys(preferred + flat))[:num_columns]:
         values = data.rows[name].drop_null()
         if with_nan := has_nan(values):
             values = values.filter(pc.invert(pc.is_nan(values)))

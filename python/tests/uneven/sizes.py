@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 import pyarrow as pa
 import pyarrow.parquet as pq
 
-from .data import PADDING
+from .data import ID, PADDING
 from .ways import Job, way_of
 
 MIN_BYTES = 1_000_000
@@ -62,6 +62,8 @@ class Comparison:
     way: str
     size: int
     ratio: float
+    # pyarrow begins each chunk with a dictionary, which makes the unique ids larger. That dominates narrow datasets.
+    ratio_without_id: float
     details: str
 
 
@@ -93,7 +95,8 @@ def compare(job: Job) -> Comparison:
         if our.compressed > their.compressed:
             lines.append(f"{name} {our.compressed / their.compressed:.2f}  {job.data.columns.get(name, '')}")
             lines += [f"  Sluice   {our}", f"  pyarrow  {their}"]
-    return Comparison(way, ours.size, ratio, "\n  ".join(lines))
+    without_id = (ours.size - ours.columns[ID].compressed) / (theirs.size - theirs.columns[ID].compressed)
+    return Comparison(way, ours.size, ratio, without_id, "\n  ".join(lines))
 
 
 def report(comparisons: list[Comparison], num_worst: int) -> list[str]:
@@ -110,6 +113,7 @@ def report(comparisons: list[Comparison], num_worst: int) -> list[str]:
     ratios = [c.ratio for c in large]
     median, of_most = statistics.median(ratios), ratios[math.ceil(0.95 * len(ratios)) - 1]
     print(f"all: median {median:.3f}, 95th percentile {of_most:.3f}, largest {ratios[-1]:.3f}")
+    print(f"without the column {ID}: median {statistics.median(c.ratio_without_id for c in large):.3f}")
     faults = [f"an output has {ratios[-1]:.3f} times pyarrow's size, want less than {NEVER}"] if ratios[-1] >= NEVER else []
     if len(ratios) < MIN_OUTPUTS:
         print(f"the median and the percentile are checked only with {MIN_OUTPUTS} outputs or more")
