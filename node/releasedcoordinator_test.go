@@ -27,19 +27,30 @@ import (
 //
 //sluice:part gate
 func TestJournalOfTheFourthReleaseContinues(t *testing.T) {
+	continueJournal(t, "675f2928", model.VersionTables,
+		map[string]int64{"rescue": 3, "slices": 2000, "avro": 3, "clouds": 1, "tables": 3})
+}
+
+//sluice:part gate
+func TestJournalOfTheFifthReleaseContinues(t *testing.T) {
+	continueJournal(t, "5bd55cf9", model.VersionRepairs,
+		map[string]int64{"rescue": 3, "slices": 2000, "avro": 3, "clouds": 1, "tables": 3, "timeout": 1})
+}
+
+// continueJournal opens the journal of a release, whose jobs have written some rows, and runs another job.
+func continueJournal(t *testing.T, commit string, newest int, rows map[string]int64) {
 	expectNoRequests(t)
 	c := newCoordinators(t, 1)
-	c.dirs[0] = filepath.Join(untar(t, "testdata/released/coordinator-675f2928.tar.gz"), "coordinator")
+	c.dirs[0] = filepath.Join(untar(t, "testdata/released/coordinator-"+commit+".tar.gz"), "coordinator")
 	log, err := os.ReadFile(filepath.Join(c.dirs[0], "journal", "log.db"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for version := model.VersionDescriptions; version <= model.VersionTables; version++ {
+	for version := model.VersionDescriptions; version <= newest; version++ {
 		if !bytes.Contains(log, fmt.Appendf(nil, `{"version":%d,"now":`, version)) {
 			t.Errorf("the sample has no entry of version %d", version)
 		}
 	}
-	rows := map[string]int64{"rescue": 3, "slices": 2000, "avro": 3, "clouds": 1, "tables": 3}
 	c.start(0)
 	wantSucceeded(t, c, rows)
 

@@ -181,7 +181,7 @@ func TestAClientRepeatsACompactionAndSubmitDoesNot(t *testing.T) {
 //sluice:part versions
 func TestReleasedExecutorsDoNotMergeTheBucketsOfTrino(t *testing.T) {
 	t.Parallel()
-	c := startVersions(t, program, released.Program(t, "..", released.Last), "--executor-timeout", "3s")
+	c := startVersions(t, program, released.Program(t, "..", released.Fourth), "--executor-timeout", "3s")
 	dir := threeSchemas(t)
 	before := contents(t, dir)
 	r := sluice(t, "compact", dir, "--coordinator", c)

@@ -28,7 +28,7 @@ import (
 )
 
 // sampledReleases are the commits whose samples are in testdata/released.
-var sampledReleases = []string{"675f2928"}
+var sampledReleases = []string{"675f2928", "5bd55cf9"}
 
 // sampleRows are the rows of the samples and those that the tests add, by id.
 var sampleRows = map[int]string{
@@ -274,4 +274,42 @@ func TestKilledJobsOfReleasesAreSettled(t *testing.T) {
 			})
 		}
 	}
+}
+
+// TestInterruptedKeepOptionsOfReleasesIsFinished follows the command that the read list has stored.
+func TestInterruptedKeepOptionsOfReleasesIsFinished(t *testing.T) {
+	for _, commit := range sampledReleases[1:] {
+		s := openSample(t, "options-"+commit, sampleDataset("mart"))
+		scene := &scene{T: t, says: "rows are missing", env: map[string]string{"SLUICE_TEMP_DIR": t.TempDir()}}
+		scene.told("status s3://lake/mart").follow()
+		s.wantRows(1, 7) // only the stored options show that one date begins with the day, and the other with the month
+		scene.wantSaid(scene.must("status s3://lake/mart"), "Warning", false)
+		s.add(0, "landing", "--new")
+	}
+}
+
+func TestKilledExpiriesOfReleasesAreFinished(t *testing.T) {
+	for _, commit := range sampledReleases[1:] {
+		for record, out := range map[string]sampleOutput{
+			"_sluice.expired": sampleDelta("delta"), "data/_sluice/expiry-*": sampleIceberg("db.iceberg"),
+		} {
+			t.Run(commit+" "+out.dir, func(t *testing.T) {
+				s := openSample(t, "expiries-"+commit, out)
+				if found, err := fs.Glob(s.objects, s.dir+"/"+record); len(found) != 1 {
+					t.Fatalf("the sample has %q (%v), want one %s", found, err, record)
+				}
+				if r := s.compact("--expire-snapshots", "0s"); r.Table.ExpiredFiles == 0 {
+					t.Errorf("got %+v, want removed files", r.Table)
+				}
+				s.wantTidy(2)
+				s.wantRows(1, 2, 3)
+			})
+		}
+	}
+}
+
+func (s *sample) compact(options ...string) model.Receipt {
+	s.t.Helper()
+	return decode[model.Receipt](s.t, must(s.t, slices.Concat(
+		[]string{"compact", "-o", "json", "--assume-safe-writers", "--temp-dir", s.t.TempDir()}, s.name, options)...))
 }

@@ -26,11 +26,14 @@ const Third = "e260973c"
 // Fourth is the commit of release 0.4.0, the first with tables.
 const Fourth = "675f2928"
 
+// Fifth is the commit of release 0.5.0, the last whose files Spark can misread.
+const Fifth = "5bd55cf9"
+
 // Last is the commit of the newest release.
-const Last = Fourth
+const Last = Fifth
 
 // All are the commits of all releases, oldest first.
-var All = []string{First, Second, Third, Fourth}
+var All = []string{First, Second, Third, Fourth, Fifth}
 
 // Before returns the releases that are older than a release.
 func Before(commit string) []string { return slices.Clone(All[:slices.Index(All, commit)]) }

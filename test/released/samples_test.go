@@ -17,6 +17,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -113,7 +114,78 @@ func TestWriteSampleOfKilledJobs(t *testing.T) {
 	w.store(commandSamples, "killed")
 }
 
-// TestWriteSampleOfAJournal runs a job for each of the versions 9 to 13 of entries. Add a job for each new version.
+// TestWriteSampleOfMisreadFiles writes a dataset and two tables. Spark misreads their file of the shop a.
+func TestWriteSampleOfMisreadFiles(t *testing.T) {
+	if Last != Fifth {
+		t.Fatal("the last release does not write such files: remove this test, and keep its sample")
+	}
+	w := newWorkshop(t)
+	for name, content := range LateCodesInput() {
+		w.put("landing/"+name, content)
+	}
+	for _, out := range [][]string{{"--out", "s3://lake/mart"}, deltaTable("delta"), icebergTable("iceberg")} {
+		w.run(slices.Concat([]string{"repartition", "s3://lake/landing"}, LateCodesFlags, out)...)
+	}
+	w.keepMetadata("db.iceberg")
+	w.store(commandSamples, "misread")
+}
+
+// TestWriteSampleOfKeptOptions reads two files with different forms of dates. Reading them again takes two jobs, and
+// the command is killed when the second one opens a file.
+func TestWriteSampleOfKeptOptions(t *testing.T) {
+	w := newWorkshop(t)
+	job := readNew([]string{"--out", "s3://lake/mart"})
+	w.put("landing/1.csv", "id,shop,day,price\n1,a,30/01/2026,1234.5\n")
+	w.run(append(job, "--date-format", "d/M/yyyy")...)
+	w.put("landing/2.csv", "id,shop,day,price\n7,a,03/02/2026,2500.0\n")
+	w.run(append(job, "--date-format", "M/d/yyyy")...)
+	w.runKilled(append(job, "--again", "--keep-options", "--where", "shop = 'a'"), func(kill func()) {
+		w.proxy.Add(&s3test.Rule{Key: "landing/", Action: s3test.Action{Do: func() {
+			if files, err := filepath.Glob(w.bucket + "/mart/shop=a/*.parquet"); err == nil && len(files) == 1 {
+				kill()
+			}
+		}}})
+	})
+	w.store(commandSamples, "options")
+}
+
+// TestWriteSampleOfKilledExpiries kills two expiries before they remove the replaced files. The Iceberg table has lost
+// its old snapshot by then, and the Delta table has the mark of an earlier expiry.
+func TestWriteSampleOfKilledExpiries(t *testing.T) {
+	w := newWorkshop(t)
+	w.putFeed()
+	overwrite := func(out []string, options ...string) {
+		w.run(slices.Concat([]string{"repartition", "--partition-by", "shop", "--mode", "overwrite"}, options, out)...)
+	}
+	overwrite(icebergTable("iceberg"), "s3://lake/monday.csv")
+	overwrite(icebergTable("iceberg"), "s3://lake/landing")
+	w.runKilled([]string{"compact", "db.iceberg", "--catalog", "prod", "--expire-snapshots", "0s"}, func(kill func()) {
+		w.catalog.OnCommits(func(execute func() icebergtest.Answer) icebergtest.Answer {
+			defer kill()
+			return execute()
+		})
+	})
+	w.keepMetadata("db.iceberg")
+
+	w.put("many.csv", "id;shop;day;price\n"+strings.Repeat("9;a;30/01/2026;1.234,50\n", 40))
+	overwrite(deltaTable("delta"), "s3://lake/many.csv", "--max-rows-per-file", "1")
+	first, _, err := w.lake.Get(t.Context(), "delta/_delta_log/00000000000000000000.json")
+	w.check(err)
+	w.put("delta/_delta_log/00000000000000000001.json",
+		strings.Replace(regexp.MustCompile(`\{"metaData".*\n`).FindString(string(first)), `"configuration":{}`,
+			`"configuration":{"delta.deletedFileRetentionDuration":"interval 0 seconds"}`, 1))
+	expire := []string{"compact", "s3://lake/delta", "--assume-safe-writers", "--expire-snapshots", "0s"}
+	overwrite(deltaTable("delta"), "s3://lake/monday.csv")
+	w.run(expire...)
+	overwrite(deltaTable("delta"), "s3://lake/landing")
+	w.runKilled(expire, func(kill func()) {
+		w.proxy.Add(&s3test.Rule{Ops: []storage.Op{storage.OpDelete, storage.OpDeleteMany},
+			Action: s3test.Action{Do: kill, Reset: true}})
+	})
+	w.store(commandSamples, "expiries")
+}
+
+// TestWriteSampleOfAJournal runs a job for each of the versions 9 to 14 of entries. Add a job for each new version.
 func TestWriteSampleOfAJournal(t *testing.T) {
 	w := newWorkshop(t)
 	w.serveGoogle()
@@ -138,6 +210,7 @@ func TestWriteSampleOfAJournal(t *testing.T) {
 		"--name avro s3://lake/numbers.avro --out s3://lake/numbers --no-shuffle",
 		"--name clouds s3://lake/monday.csv --out gs://lake/mart --no-shuffle",
 		"--name tables s3://lake/landing --out-table db.events --catalog prod --partition-by shop --new",
+		"--name timeout s3://lake/monday.csv --out s3://lake/limited --no-shuffle --timeout 1h",
 	} {
 		w.run(append([]string{"repartition", "--coordinator", address}, strings.Fields(job)...)...)
 	}
