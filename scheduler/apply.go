@@ -115,7 +115,7 @@ func (e ExecutorUp) apply(s *Scheduler, _ time.Time) error {
 	x.threads = e.Threads
 	x.slots, x.maxSlots = e.Slots, e.MaxSlots
 	x.memory = e.Memory
-	x.programs = e.Programs
+	x.programs, x.outdated = e.Programs, e.Outdated
 	x.slotThreads = max(1, e.Threads/e.Slots)
 	s.dropCopies(func(c copying) bool { return c.to == x })
 	s.holdersChanged()

@@ -33,7 +33,12 @@ type Shape struct {
 	// Program is the kind of program that the tasks run. Attempts of a task with a program can have different results; see
 	// replace.go.
 	Program Programs `json:"program,omitzero"`
+	// Records states that the files of the job have another format than Parquet.
+	Records bool `json:"records,omitempty"`
 }
+
+// WritesParquet reports whether the tasks write Parquet files.
+func (s Shape) WritesParquet() bool { return s.Kind != model.TaskMap && !s.Records }
 
 // Programs are the kinds of programs, and the features of a plan, that a stage needs or that an executor runs.
 type Programs struct {
@@ -95,6 +100,8 @@ type ExecutorUp struct {
 	MaxSlots int
 	// Programs are the kinds of programs that it runs.
 	Programs Programs
+	// Outdated states that it lacks model.FeaturePageOrder; see outdated.go.
+	Outdated bool
 }
 
 // ExecutorKnown adds an incarnation that is not lost. Durable.

@@ -13,6 +13,8 @@ type room struct {
 	usable []*executor // all of them, full ones too
 	s      *Scheduler
 	now    time.Time
+	// current are the executors that tasks which write Parquet wait for; see outdated.go.
+	current []*executor
 }
 
 // space is one executor in a room. The used resources include those assigned in this round.
@@ -78,6 +80,7 @@ func (s *Scheduler) fillRoom(now time.Time) *room {
 	} else if !back.IsZero() {
 		s.wakeAt(back)
 	}
+	r.current = r.findCurrent()
 	aside := s.addWitnesses(r, append(omitted, troubled...))
 	for _, x := range r.usable {
 		r.add(x, false)
@@ -188,7 +191,7 @@ func (r *room) pick(t *turn, st *stage, tk *task, hosts []string, not model.Exec
 		if hosts != nil && !slices.Contains(hosts, x.host) {
 			continue
 		}
-		if !sp.admits(st.job, tk) || r.promise(st, tk, x) > promise {
+		if !sp.admits(st.job, tk) || r.promise(st, tk, x) > promise || r.passesOver(st, tk, x) {
 			continue
 		}
 		threads, memory, narrow := sp.grants(t, st, tk)

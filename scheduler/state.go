@@ -71,6 +71,7 @@ type executor struct {
 	slots       int
 	maxSlots    int // 0: its attempts get all threads of a slot, or wait
 	programs    Programs
+	outdated    bool
 	slotThreads int   // of one attempt that uses a slot
 	memory      int64 // 0: unknown
 	scratch     int64 // free bytes; 0: unknown

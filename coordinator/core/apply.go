@@ -382,6 +382,7 @@ func (t *TaskCommitted) apply(c *Core, j *job, now time.Time) error {
 	delete(j.progress, id)
 	st := j.Stages[id.Task.Stage]
 	st.Tasks[id.Task.Index].Write = &o
+	st.Tasks[id.Task.Index].PagesInOrder = t.PagesInOrder
 	st.Rows += e.rows
 	st.Bytes += e.bytes
 	st.Files += o.Files

@@ -296,6 +296,8 @@ type JobsForgotten struct {
 type TaskCommitted struct {
 	On     model.Incarnation `json:"on"`
 	Output model.WriteOutput `json:"output"`
+	// PagesInOrder states that the executor has announced model.FeaturePageOrder. Earlier releases omit and ignore it.
+	PagesInOrder bool `json:"pages_in_order,omitempty"`
 }
 
 // OutputsLost records that map outputs are lost and that their tasks must run again. Bad outputs could not be read on

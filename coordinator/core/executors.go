@@ -185,7 +185,7 @@ func (c *Core) connect(x *executor, session uint64, e message.Register) {
 	x.lastHeard, x.leaseUntil = c.now, c.now.Add(c.cfg.Lease)
 	c.applyVolatile(scheduler.ExecutorUp{
 		On: x.incarnation(), Host: x.hostID, Node: x.node, Threads: x.threads, Slots: x.slots, Memory: x.memory,
-		Programs: x.programs, MaxSlots: e.MaxSlots,
+		Programs: x.programs, MaxSlots: e.MaxSlots, Outdated: x.outdated(),
 	})
 	c.applyVolatile(scheduler.ExecutorTrouble{On: x.incarnation(), Trouble: x.trouble.kind})
 	x.scratch = message.Scratch{}

@@ -42,7 +42,7 @@ func TestTasksWaitForAnExecutorThatKnowsTheirFeatures(t *testing.T) {
 	if running("j2") == 0 {
 		t.Error("an ordinary job does not run on an executor of the first release")
 	}
-	e.command("register early host=h2")
+	e.command("register early outdated host=h2")
 	if running("j1") == 0 {
 		t.Error("the job does not run on an executor that knows its features")
 	}

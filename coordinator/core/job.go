@@ -144,6 +144,8 @@ type taskResult struct {
 	Outputs []mapResult        `json:"o,omitempty"`
 	Current int                `json:"c,omitempty"`
 	Write   *model.WriteOutput `json:"w,omitempty"`
+	// PagesInOrder is about the files of Write; see TaskCommitted.
+	PagesInOrder bool `json:"p,omitempty"`
 }
 
 // mapResult is the output of one attempt, with the executors that have or had it.

@@ -137,6 +137,9 @@ func (j *job) makeReceipt(now time.Time, state model.JobState, f *model.Failure)
 	if j.Spec.Refill && state == model.JobSucceeded && r.Nothing == "" && r.RowsIn > 0 && r.RowsOut == 0 {
 		r.Notes = slices.Concat(r.Notes, []string{noteRefilledNothing})
 	}
+	if j.Pub.Committed() && j.Published.Nothing == "" {
+		r.Notes = slices.Concat(j.outdatedNotes(), r.Notes)
+	}
 	j.addLanding(r)
 	j.addTable(r)
 	return r

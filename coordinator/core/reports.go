@@ -148,7 +148,7 @@ func (c *Core) writeFinished(e message.WriteFinished) {
 		return
 	}
 	e.Output.Work = validWorkTime(e.Output.Work)
-	c.append(Entry{TaskCommitted: &TaskCommitted{On: e.Incarnation, Output: e.Output}})
+	c.append(Entry{TaskCommitted: &TaskCommitted{On: e.Incarnation, Output: e.Output, PagesInOrder: !x.outdated()}})
 	c.noteDone(j, id.Task)
 }
 

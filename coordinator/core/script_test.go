@@ -228,6 +228,9 @@ func (e *env) executorCommand(a args) string {
 			Threads: a.number("threads", 2), Slots: a.number("slots", 1), Memory: int64(a.number("memory", 0)) * mib,
 			Running: a.attempts("running"), Leaving: a.has("leaving"), Stages: !a.has("first-release"),
 			Follows: a.has("follows"), Classifies: !a.has("earlier")}
+		if r.Stages && !a.has("outdated") {
+			r.Features = append([]model.Feature{model.FeaturePageOrder}, model.EarlyFeatures...)
+		}
 		if a.has("duckdb") {
 			r.DuckDB = "v1.5.0"
 		}

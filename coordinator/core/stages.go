@@ -28,6 +28,7 @@ func shapesOf(c model.JobConf, stages []model.Stage) []scheduler.Shape {
 	}
 	for i := range shapes {
 		shapes[i].Program.Features = scheduler.NewFeatures(c.Features)
+		shapes[i].Records = c.RecordOutput()
 	}
 	return shapes
 }

@@ -170,6 +170,9 @@ func (x *executor) connect() {
 		Classifies: x.follows,
 	}
 	r.MaxSlots = x.maxSlots
+	if x.follows { // the others stand for earlier releases
+		r.Features = append([]model.Feature{model.FeaturePageOrder}, model.EarlyFeatures...)
+	}
 	if x.duckDB {
 		r.DuckDB = "v1.5.0"
 	}
