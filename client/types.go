@@ -176,6 +176,8 @@ type FileSizes = status.FileSizes
 //		Problems []Problem
 //		// Examined states what was read for the status, and what was only sampled.
 //		Examined string
+//		// PageOrder is nil for a directory without Parquet files.
+//		PageOrder *PageOrder
 //		// Table is nil for plain files.
 //		Table *Table
 //		// Compact has the partitions that a compaction would change; nil for a table that Sluice cannot compact.
@@ -184,6 +186,21 @@ type FileSizes = status.FileSizes
 //		Description *DatasetDescription
 //	}
 type OutputStatus = status.Output
+
+// PageOrder is the result of the search for files that Spark misreads, because a page of dictionary codes follows a
+// page without codes. Releases before 0.6.0 have written such files. Each number counts a part of the one before it.
+//
+//	type PageOrder struct {
+//		Footers  int64 // files whose footers were read
+//		Suspects int64 // files of such a release with both kinds of pages in one column chunk
+//		Checked  int64 // suspects whose page headers were read
+//		Faulty   int64
+//		// FaultyFiles are their paths.
+//		FaultyFiles []string
+//		// Complete is false if files were only sampled or could not be read. Faulty is a lower bound then.
+//		Complete bool
+//	}
+type PageOrder = status.PageOrder
 
 // Problem is a fault of an output. Help states what to do, with a command if there is one.
 //

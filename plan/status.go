@@ -95,7 +95,7 @@ func (plainOutput) status(ctx context.Context, fsys vfs.FS, spec *model.JobSpec)
 	s.Problems = append(s.Problems, damageProblems(in.Files)...)
 	s.Problems = append(s.Problems, schemaProblems(spec.Out, in.Files, columns, ofPartitions)...)
 	s.Compact = changed(in.Partitions)
-	return s, nil
+	return s, misreadInDirectory(ctx, fsys, s, in.Files)
 }
 
 // changed returns the partitions in which a compaction would rewrite a file.

@@ -72,7 +72,10 @@ func (o tableOutput) status(ctx context.Context, fsys vfs.FS, spec *model.JobSpe
 		s.Table.Catalog = spec.Catalog
 	}
 	s.Examined = "the metadata of the table, and the footers of the files that a compaction would rewrite"
-	return s, foreseeCompaction(ctx, fsys, *spec, s)
+	if err := foreseeCompaction(ctx, fsys, *spec, s); err != nil {
+		return nil, err
+	}
+	return s, misreadInTable(ctx, fsys, s, l.snapshot)
 }
 
 // foreseeCompaction adds to the status of a table what its compaction would do and find.

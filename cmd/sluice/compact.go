@@ -37,6 +37,9 @@ all files again that lack a column, for readers that take the schema of one file
 Files are also rewritten if pandas could not read their categories together with those of the others. --unify gives all files
 the same categories, with an index of 32 bits.
 
+--unify also examines all files for an order of pages that Spark misreads, and that releases before 0.6.0 have written. It
+rewrites the faulty files whatever their size. In a table, that is its only effect.
+
 --where selects partitions by the columns in the names of their directories, such as day=2024-05-01.
 
 Rows keep their order: files are merged only with their neighbours in the order of modification. If --sort-within names
@@ -78,7 +81,7 @@ stay for earlier snapshots until --expire-snapshots removes them.`,
 		"`HOW` to treat a damaged file: fail (default) leaves its partition unchanged; leave does the same, and reads all files before the job begins; skip reads them, too, and leaves only that file unchanged", valuesOf(model.BadFileFail, model.BadFileLeave, model.BadFileSkip)...)
 	j.option(c, sectionMain, "sort_within",
 		"sort the rewritten rows of each partition by `COLUMNS`, ascending, nulls first (default the order that the files record)")
-	j.option(c, sectionMain, "unify", "also write the files again that lack a column or a field of the dataset, or whose categories differ")
+	j.option(c, sectionMain, "unify", "also write the files again that lack a column or a field of the dataset, whose categories differ, or that Spark misreads")
 	j.option(c, sectionMain, "catalog", catalogHelp+"; DIR is the name of a table in it")
 	j.bindExpiry(c, sectionMain, "afterwards")
 	j.bindDeltaCommits(c)

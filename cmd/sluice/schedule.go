@@ -30,7 +30,7 @@ func (j *jobFlags) bindSchedule(c *cobra.Command) {
 		"with --compact: also merge neighbours of similar size in partitions that keep getting files, from 50 small files on, as sluice keep does")
 	j.bindExpiry(c, sectionAdvanced, "with --compact:")
 	j.option(c, sectionAdvanced, "unify",
-		"with --compact: also write the files again that lack a column or a field of the dataset")
+		"with --compact: also write the files again that lack a column or a field of the dataset, or that Spark misreads")
 }
 
 // scheduleHere runs the jobs of a schedule in this process. With --every it ends at a signal, and that is no error.

@@ -87,7 +87,7 @@ var commonFlags = map[string][]flagSummary{
 		{"sort-within", "sort the rows of each partition by COLUMNS"},
 		{"catalog", "DIR is the name of an Iceberg table in CATALOG"},
 		{"expire-snapshots", "expire snapshots older than AGE, such as 7d"},
-		{"unify", "also write files again that lack a column"},
+		{"unify", "also rewrite files that lack a column or are faulty"},
 		{"wait", "begin after another job that writes to DIR"},
 		fileSizeSummary, compressionSummary,
 	}, machineSummaries, []flagSummary{clusterSummary, jsonSummary}),

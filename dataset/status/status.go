@@ -49,6 +49,8 @@ type Output struct {
 	Problems []Problem `json:"problems"`
 	// Examined states what was read for the status, and what was only sampled.
 	Examined string `json:"examined"`
+	// PageOrder is nil for a directory without Parquet files.
+	PageOrder *PageOrder `json:"page_order,omitempty"`
 	// Table is nil for plain files.
 	Table *Table `json:"table,omitempty"`
 	// Compact has the partitions that a compaction would change; nil for a table that Sluice cannot compact.
@@ -62,6 +64,19 @@ type FileSizes struct {
 	Smallest int64 `json:"smallest"`
 	Median   int64 `json:"median"`
 	Largest  int64 `json:"largest"`
+}
+
+// PageOrder is the result of the search for files that Spark misreads, because a page of dictionary codes follows a
+// page without codes. Releases before 0.6.0 have written such files. Each number counts a part of the one before it.
+type PageOrder struct {
+	Footers  int64 `json:"footers"`  // files whose footers were read
+	Suspects int64 `json:"suspects"` // files of such a release with both kinds of pages in one column chunk
+	Checked  int64 `json:"checked"`  // suspects whose page headers were read
+	Faulty   int64 `json:"faulty"`
+	// FaultyFiles are their paths.
+	FaultyFiles []string `json:"faulty_files"`
+	// Complete is false if files were only sampled or could not be read. Faulty is a lower bound then.
+	Complete bool `json:"complete"`
 }
 
 // Problem is a fault of an output. Help states what to do, with a command if there is one.

@@ -134,6 +134,11 @@ func selectAmong(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
 	if err := s.checkBuckets(&spec); err != nil {
 		return nil, "", err
 	}
+	if spec.Unify {
+		if err := s.findLateCodes(ctx, fsys); err != nil {
+			return nil, "", err
+		}
+	}
 	if err := s.lookAtColumns(ctx, fsys, &spec); err != nil {
 		return nil, "", err
 	}
@@ -197,8 +202,10 @@ type Inspection struct {
 
 // Footer has the schema of a file, or why it cannot be read.
 type Footer struct {
+	Path    string
 	RelPath string
 	Schema  *schema.Schema
+	Suspect bool // it may have late codes
 	Err     error
 }
 
@@ -212,7 +219,8 @@ func Inspect(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, found []parq
 	}
 	for i := range s.files {
 		f := &s.files[i]
-		in.Files = append(in.Files, Footer{RelPath: f.found.RelPath, Schema: f.schema, Err: f.err})
+		in.Files = append(in.Files,
+			Footer{Path: f.found.Path, RelPath: f.found.RelPath, Schema: f.schema, Suspect: f.suspect, Err: f.err})
 		for _, g := range f.layout.RowGroups {
 			in.Rows += g.Rows
 		}

@@ -38,6 +38,7 @@ type file struct {
 	// categories are set by findCategories. unchecked is category.WrittenUnchecked.
 	categories category.Columns
 	unchecked  bool
+	suspect    bool // it may have late codes
 }
 
 // has reports whether the file has a leaf with a name; see description.Path.
@@ -81,6 +82,7 @@ func (f *file) read(fsys vfs.FS, sortBy []string, chunks *atomic.Int64) (err err
 	f.record = recordOf(footer, f.schema, func(leaf int) int { return leaf })
 	f.bloomLeaves = footer.BloomLeaves()
 	f.unchecked = len(f.keyValue) > 0 && category.WrittenUnchecked(footer)
+	f.suspect = footer.MayHaveLateCodes()
 	total := chunks.Add(int64(footer.NumRowGroups() * f.schema.NumColumns()))
 	if total <= maxKept {
 		f.footer = footer

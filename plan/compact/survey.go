@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/plan/survey"
@@ -34,6 +35,9 @@ func (s *Selection) Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec)
 		spec.FileBuckets = model.FileBucketsKeep
 	}
 	chosen, known, compacted := s.chosen()
+	late := lists.Of(s.files, func(f file) bool { return f.layout.LateCodes })
+	repairs, ofRepairs := repairsOf(s.Partitions, late, compacted.Later)
+	compacted.Repairs, notes = repairs, append(ofRepairs, notes...)
 	if len(chosen) == 0 {
 		for _, bad := range skipped { // the receipt of a job without a plan has notes only
 			notes = append(notes, "left out: "+bad.Error)

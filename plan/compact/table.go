@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table/tableschema"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/clock"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/model/units"
@@ -53,10 +54,6 @@ type partition struct {
 
 // selectTable is Select for a table.
 func selectTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, ref locate.Ref) (_ *Selection, err error) {
-	if spec.Unify {
-		return nil, model.Failf(model.ReasonUser,
-			"unify: %s is a table, whose readers find all its columns in every file: remove the option", ref.Name)
-	}
 	t := &tableSelection{spec: spec, now: clock.Now(ctx)}
 	if t.opened, err = locate.Open(fsys, &spec, ref); err != nil {
 		return nil, err
@@ -140,6 +137,10 @@ func (t *tableSelection) survey(ctx context.Context, fsys vfs.FS, parts []layout
 	r := survey.Request{FS: fsys, Spec: t.spec, Known: map[string]*parquet.File{}}
 	r.Spec.Where = "" // it has selected partitions; all of their rows are kept
 	r.Notes, r.Skipped = t.leftOut()
+	r.Spec.Unify = false // it has selected files; the table determines their columns
+	repairs, ofRepairs := repairsOf(parts, lists.Of(t.files, func(f tableFile) bool { return f.lateCodes }),
+		t.output.Later)
+	r.Compacted.Repairs, r.Notes = repairs, append(ofRepairs, r.Notes...)
 	var entries []*table.File
 	var chosen listing.Listing
 	t.output.Partitions = map[string]table.Partition{}

@@ -51,7 +51,7 @@ func (t *tableSelection) decidePartition(dir string, usable []int) (c layout.Com
 	files := make([]layout.File, len(usable))
 	for at, i := range usable {
 		f := &t.files[i]
-		files[at] = layout.File{Size: f.entry.Bytes, AmbiguousPath: f.entry.AmbiguousPath}
+		files[at] = layout.File{Size: f.entry.Bytes, AmbiguousPath: f.entry.AmbiguousPath, LateCodes: f.lateCodes}
 		if f.deletes == fewDeletes {
 			continue
 		}

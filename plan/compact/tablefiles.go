@@ -33,6 +33,7 @@ type tableFile struct {
 	// stays is why the file cannot be rewritten although it is intact. damage is why it cannot be read.
 	stays, damage error
 	deletes       deleteState
+	lateCodes     bool // known only with --unify
 }
 
 // openedFile is what the footer of a tableFile reports.
@@ -97,6 +98,11 @@ func (t *tableSelection) choose(ctx context.Context, fsys vfs.FS) ([]layout.Comp
 		if f.stays == nil {
 			f.deletes = judgeDeletes(t.snapshot, f.entry)
 			readable = append(readable, f.entry)
+		}
+	}
+	if t.spec.Unify {
+		if err := t.findLateCodes(ctx, fsys); err != nil {
+			return nil, err
 		}
 	}
 	reading, err := source.Reading(t.snapshot, t.output.Fields, readable)

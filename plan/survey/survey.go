@@ -114,6 +114,8 @@ type Compacted struct {
 	Partitions, Files, Later int64
 	// Orders are model.Writing.SortOrders for plain files.
 	Orders []model.SortOrder
+	// Repairs states that a file is rewritten because Spark misreads it.
+	Repairs bool
 }
 
 // Run reads the footers of a listing, and decides the schema and the partitioning of the job. The error names the file,
@@ -249,6 +251,9 @@ func (s *Survey) Tasks(job model.JobID, uuid string, slots int, execution model.
 	j.Skipped = slices.Clip(s.Skipped)
 	j.LaterFiles = s.Compacted.Later + s.LaterFiles
 	j.Conf.SortOrders = s.Compacted.Orders
+	if s.Compacted.Repairs { // released executors would copy the faulty pages
+		j.Conf.Features = append(j.Conf.Features, model.FeaturePageOrder)
+	}
 	if s.Table != nil {
 		err = s.Table.configure(&j.Conf)
 		if s.Schema.Input.Metadata.NeedsMark() { // released executors omit it

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// LateCodesFlags let each file of LateCodesInput have a map task of its own.
-var LateCodesFlags = []string{"--partition-by", "shop", "--execution", "staged", "--split-size", "1MiB"}
+// LateCodesFlags let each file of LateCodesInput have a map task of its own, if the job is staged.
+var LateCodesFlags = []string{"--partition-by", "shop", "--split-size", "1MiB"}
 
 // LateCodesInput returns CSV files by name. For the shop a, releases up to Fifth write a page of codes after a PLAIN
 // page, because its amounts repeat only in the smaller file, which is read later. Those of the shop b always repeat.

@@ -124,7 +124,7 @@ func TestWriteSampleOfMisreadFiles(t *testing.T) {
 		w.put("landing/"+name, content)
 	}
 	for _, out := range [][]string{{"--out", "s3://lake/mart"}, deltaTable("delta"), icebergTable("iceberg")} {
-		w.run(slices.Concat([]string{"repartition", "s3://lake/landing"}, LateCodesFlags, out)...)
+		w.run(slices.Concat([]string{"repartition", "s3://lake/landing", "--execution", "staged"}, LateCodesFlags, out)...)
 	}
 	w.keepMetadata("db.iceberg")
 	w.store(commandSamples, "misread")
