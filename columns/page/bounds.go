@@ -65,13 +65,14 @@ func OrderOf(leaf *schema.Column) Order {
 
 // MinMax returns copies of the smallest and the largest value of vals, which are in PLAIN form, except that booleans
 // take a byte each. Byte arrays (width 0) are returned without their length. Both results are nil if there is no value,
-// if the type has no order, or if one of them is longer than MaxBoundBytes.
+// if the type has no order, or if a decimal or a value of a fixed width is longer than MaxBoundBytes. Of a text or a
+// binary value, at most MaxExactBytes+1 bytes are returned: such a result is only the beginning of a value.
 //
 // nans is the number of floating point values that are NaN. If there is one, both bounds are nil: Spark and DuckDB
 // order NaN above all numbers and skip by the maximum, so a maximum that ignores NaN would hide the row from x > 5. A
 // zero is returned as -0 in the minimum and as +0 in the maximum, as parquet.thrift requires (ColumnOrder).
 func MinMax(o Order, width int, vals []byte) (lo, hi []byte, nans int) {
-	if len(vals) == 0 {
+	if len(vals) == 0 || width > MaxBoundBytes {
 		return nil, nil, 0
 	}
 	switch o {
@@ -94,15 +95,17 @@ func MinMax(o Order, width int, vals []byte) (lo, hi []byte, nans int) {
 		return minMaxNumbers[uint16](o, vals, 0x7c00)
 	case orderDecimal:
 		lo, hi = minMaxFunc(width, vals, compareDecimal)
+		if max(len(lo), len(hi)) > MaxBoundBytes {
+			return nil, nil, 0
+		}
 	default:
-		if !allLong(width, vals) {
+		if width > 0 {
 			lo, hi = minMaxBytes(width, vals)
+		} else {
+			lo, hi = minMaxArrays(vals)
 		}
 	}
-	if lo == nil || len(lo) > MaxBoundBytes || len(hi) > MaxBoundBytes {
-		return nil, nil, 0
-	}
-	lo, hi = pair(lo, hi)
+	lo, hi = pair(lo[:min(len(lo), MaxExactBytes+1)], hi[:min(len(hi), MaxExactBytes+1)])
 	return lo, hi, 0
 }
 
@@ -158,28 +161,6 @@ func minMaxNumbers[T uint16 | uint32 | uint64](o Order, vals []byte, inf T) (lo,
 	return b[:width:width], b[8 : 8+width], 0
 }
 
-// longSample is the number of values at the start that decide whether values are compared at all: if all of them are
-// longer than MaxBoundBytes, the others are assumed to be long too. Comparing texts without using the result takes as
-// long as compressing them.
-const longSample = 32
-
-// PrefixBytes is the length of Prefixes. It determines the bounds that tables record by default: those of Delta have 32
-// characters of up to four bytes.
-const PrefixBytes = 132
-
-// Prefixes are the first PrefixBytes of the least and of the greatest value of a page that has no bounds.
-type Prefixes struct{ Min, Max []byte }
-
-// PrefixesOf returns the prefixes of values as in MinMax; nil unless they are byte arrays in the order of their bytes.
-func PrefixesOf(o Order, width int, vals []byte) *Prefixes {
-	if o != orderBytes || width > 0 || len(vals) == 0 {
-		return nil
-	}
-	lo, hi := minMaxBytes(width, vals)
-	lo, hi = pair(lo[:min(len(lo), PrefixBytes)], hi[:min(len(hi), PrefixBytes)])
-	return &Prefixes{Min: lo, Max: hi}
-}
-
 // minMaxBytes compares byte by byte. The eight bytes after those with which all values begin, as URLs do, decide most
 // comparisons.
 func minMaxBytes(width int, vals []byte) (lo, hi []byte) {
@@ -203,21 +184,6 @@ func minMaxBytes(width int, vals []byte) (lo, hi []byte) {
 		}
 	}
 	return lo, hi
-}
-
-// allLong reports whether the first longSample values are all too long for a bound.
-func allLong(width int, vals []byte) bool {
-	for range longSample {
-		if len(vals) == 0 {
-			return false
-		}
-		var v []byte
-		v, vals = nextPlain(width, vals)
-		if len(v) <= MaxBoundBytes {
-			return false
-		}
-	}
-	return true
 }
 
 func minMaxFunc(width int, vals []byte, compare func(a, b []byte) int) (lo, hi []byte) {
@@ -416,6 +382,14 @@ func (o Order) Numbers(lo, hi []byte) (numberLo, numberHi []byte) {
 		hi = zero
 	}
 	return lo, hi
+}
+
+// BoundBytes returns the length of the longest exact bound of values with this order and a width.
+func (o Order) BoundBytes(width int) int {
+	if o == orderBytes && width == 0 {
+		return MaxExactBytes
+	}
+	return MaxBoundBytes
 }
 
 // Known reports whether the type has an order.

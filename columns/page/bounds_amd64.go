@@ -1,6 +1,7 @@
 package page
 
 import (
+	"bytes"
 	"slices"
 	"unsafe"
 
@@ -35,4 +36,26 @@ func extremes[T uint16 | uint32 | uint64](numbers []T, flip, negative T) (kmin, 
 	}
 	lanes := unsafe.Slice((*T)(unsafe.Pointer(&ends)), int(unsafe.Sizeof(ends)/unsafe.Sizeof(flip)))
 	return slices.Min(lanes[:len(lanes)/2]), slices.Max(lanes[len(lanes)/2:]), size / int(unsafe.Sizeof(flip))
+}
+
+// extremeArrays returns the positions of the least and the greatest byte array before end. The array at end is the
+// first that ends within the last 32 of n bytes. There is at least one array.
+//
+//go:noescape
+func extremeArrays(vals *byte, n int) (lo, hi, end int)
+
+// minMaxArrays is minMaxBytes for byte arrays.
+func minMaxArrays(vals []byte) (lo, hi []byte) {
+	if !vectors {
+		return minMaxBytes(0, vals)
+	}
+	least, greatest, end := extremeArrays(&vals[0], len(vals))
+	lo, hi = minMaxFunc(0, vals[end:], bytes.Compare)
+	if v, _ := nextPlain(0, vals[least:]); bytes.Compare(v, lo) < 0 {
+		lo = v
+	}
+	if v, _ := nextPlain(0, vals[greatest:]); bytes.Compare(v, hi) > 0 {
+		hi = v
+	}
+	return lo, hi
 }

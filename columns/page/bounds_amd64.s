@@ -93,3 +93,69 @@ next:
 	SUBQ    $64, CX
 	JG      next
 	STORE
+
+// COMPARE sets the flags as an unsigned comparison of the array at SI, which has DX bytes, with the array at other. Both
+// begin with their length. It reads up to 32 bytes after the shorter one.
+#define COMPARE(other, next, differ, lengths, end) \
+	MOVL      (other), BX; \
+	CMPL      BX, DX; \
+	CMOVLHI   DX, BX; \
+	XORL      CX, CX; \
+next: \
+	VMOVDQU   4(SI)(CX*1), Y0; \
+	VPCMPEQB  4(other)(CX*1), Y0, Y0; \
+	VPMOVMSKB Y0, AX; \
+	INCL      AX; \
+	JNZ       differ; \
+	ADDL      $32, CX; \
+	CMPL      CX, BX; \
+	JCS       next; \
+lengths: \
+	CMPL      DX, (other); \
+	JMP       end; \
+differ: \
+	BSFL      AX, AX; \
+	ADDL      AX, CX; \
+	CMPL      CX, BX; \
+	JCC       lengths; \
+	MOVBLZX   4(SI)(CX*1), AX; \
+	CMPB      AX, 4(other)(CX*1); \
+end:
+
+// func extremeArrays(vals *byte, n int) (lo, hi, end int)
+TEXT ·extremeArrays(SB), NOSPLIT, $0-40
+	MOVQ vals+0(FP), DI
+	MOVQ n+8(FP), R10
+	LEAQ -32(DI)(R10*1), R10
+	MOVQ DI, SI
+	MOVQ DI, R8 // the least array
+	MOVQ DI, R9 // the greatest array
+
+array:
+	MOVL       (SI), DX
+	LEAQ       4(SI)(DX*1), R11
+	CMPQ       R11, R10
+	JHI        done
+	PREFETCHT0 1024(SI)
+	COMPARE(R8, loNext, loDiffer, loLengths, loEnd)
+	JCC        notLeast
+	MOVQ       SI, R8
+
+notLeast:
+	COMPARE(R9, hiNext, hiDiffer, hiLengths, hiEnd)
+	JLS  notGreatest
+	MOVQ SI, R9
+
+notGreatest:
+	MOVQ R11, SI
+	JMP  array
+
+done:
+	SUBQ DI, R8
+	SUBQ DI, R9
+	SUBQ DI, SI
+	MOVQ R8, lo+16(FP)
+	MOVQ R9, hi+24(FP)
+	MOVQ SI, end+32(FP)
+	VZEROUPPER
+	RET

@@ -28,9 +28,9 @@ type Copied struct {
 	Bytes     []byte
 	HeaderLen int
 	BodyBytes int // before compression
-	// Min and Max are the results of MinMax. If they are nil, Prefixes may be set.
+	// Min and Max are the results of MinMax.
 	Min, Max []byte
-	Prefixes *Prefixes
+	Sketch   *Sketch // nil for byte arrays, whose bounds show well enough whether they repeat
 	NaNs     NaNs
 }
 
@@ -41,7 +41,6 @@ type CopyRules struct {
 	// MaxStored is the compression ratio above which a page is made without compression.
 	MaxStored float64
 	Order     Order
-	Prefixes  bool // pages with long values get Prefixes
 	Buffers   *memory.Buffers
 }
 
@@ -244,8 +243,8 @@ func (c *Copier) add(p Copied, codec Codec, levels, stored []byte, size int, val
 	p.BodyBytes = len(levels) + size
 	p.NaNs.Counted = c.Order.Floating()
 	p.Min, p.Max, p.NaNs.Count = MinMax(c.Order, width, values)
-	if p.Min == nil && c.Prefixes {
-		p.Prefixes = PrefixesOf(c.Order, width, values)
+	if width > 0 {
+		p.Sketch = SketchOf(width, values)
 	}
 	var buf [64]byte
 	header := AppendHeader(buf[:0], &Header{

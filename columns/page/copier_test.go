@@ -245,13 +245,12 @@ func TestBoundsOfCopiedPagesFollowFromTheValues(t *testing.T) {
 		v.Append(0, 0, long((i+50)%100))
 	}
 	c := copierOf(leaf, Snappy)
-	c.Prefixes = true
 	if _, err := copyChunk(t, c, leaf, Snappy, in(t, Snappy), plainPage(v)); err != nil {
 		t.Fatal(err)
 	}
-	p := c.Pages[0].Prefixes
-	if !bytes.Equal(p.Min, long(0)[:PrefixBytes]) || !bytes.Equal(p.Max, long(99)[:PrefixBytes]) {
-		t.Errorf("the prefixes are %s and %s", p.Min, p.Max)
+	p := c.Pages[0]
+	if !bytes.Equal(p.Min, long(0)) || !bytes.Equal(p.Max, long(99)) {
+		t.Errorf("the bounds are %s and %s", p.Min, p.Max)
 	}
 }
 

@@ -33,6 +33,7 @@ type Decoder struct {
 
 	dict    vector.Dictionary
 	hasDict bool
+	uses    int64 // see AllCoded
 
 	body    []byte   // a decompressed page
 	packed  []byte   // values without slots for nulls
@@ -56,12 +57,16 @@ func (d *Decoder) Reset(leaf *schema.Column, codec Codec) {
 	d.leaf = leaf
 	d.codec = codec
 	d.hasDict = false
+	d.uses = 0
 	d.width = vector.Width(leaf)
 	d.boolean = leaf.PhysicalType() == parquet.Types.Boolean
 	d.maxDef, d.maxRep = uint8(leaf.MaxDefinitionLevel()), uint8(leaf.MaxRepetitionLevel())
 	d.parts.left = 0
 	d.long, d.cursors = long{}, cursors{}
 }
+
+// AllCoded states after Reset that the chunk has a number of values, all of which are codes.
+func (d *Decoder) AllCoded(values int64) { d.uses = values }
 
 // ReleaseBuffers releases the memory that the decoder reuses for every page.
 func (d *Decoder) ReleaseBuffers() {
@@ -104,6 +109,7 @@ func (d *Decoder) Dictionary(h *Header, stored []byte) error {
 		return err
 	}
 	d.dict.N = h.NumValues
+	d.dict.Uses = d.uses
 	d.dict.ID = vector.NewID()
 	d.dict.CellsOf = nil
 	d.hasDict = true

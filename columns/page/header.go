@@ -51,15 +51,21 @@ type NaNs struct {
 // None reports whether no value is NaN.
 func (n NaNs) None() bool { return n.Counted && n.Count == 0 }
 
-// Fields of Statistics and DataPageHeader in parquet.thrift.
+// Fields of Statistics, PageHeader and DataPageHeader in parquet.thrift.
 const (
+	statisticsMax      = 5
+	statisticsMin      = 6
+	dataPageHeader     = 5
 	statisticsNaNs     = 9
 	dataPageStatistics = 5
 )
 
 // AppendHeader appends the header of a data page of version 1 or of a dictionary page to b. The header always has a
 // CRC.
-func AppendHeader(b []byte, h *Header) []byte {
+func AppendHeader(b []byte, h *Header) []byte { return AppendBoundedHeader(b, h, nil, nil) }
+
+// AppendBoundedHeader is AppendHeader with the exact bounds of a page of byte arrays, unless they are nil.
+func AppendBoundedHeader(b []byte, h *Header, lo, hi []byte) []byte {
 	w := thrift.Writer{B: b}
 	w.Number(1, thrift.I32, int64(h.Type))
 	w.Number(2, thrift.I32, int64(h.Uncompressed))
@@ -71,12 +77,17 @@ func AppendHeader(b []byte, h *Header) []byte {
 		w.Number(2, thrift.I32, int64(h.Encoding))
 		w.End(outer)
 	} else {
-		outer := w.Begin(5) // data_page_header
+		outer := w.Begin(dataPageHeader)
 		w.Number(1, thrift.I32, int64(h.NumValues))
 		w.Number(2, thrift.I32, int64(h.Encoding))
 		w.Number(3, thrift.I32, int64(parquet.Encodings.RLE)) // definition_level_encoding
 		w.Number(4, thrift.I32, int64(parquet.Encodings.RLE)) // repetition_level_encoding
-		if h.NaNs.Counted {
+		if lo != nil {
+			statistics := w.Begin(dataPageStatistics)
+			w.Bytes(statisticsMax, hi)
+			w.Bytes(statisticsMin, lo)
+			w.End(statistics)
+		} else if h.NaNs.Counted {
 			statistics := w.Begin(dataPageStatistics)
 			w.Number(statisticsNaNs, thrift.I64, int64(h.NaNs.Count))
 			w.End(statistics)
@@ -85,6 +96,33 @@ func AppendHeader(b []byte, h *Header) []byte {
 	}
 	w.End(0)
 	return w.B
+}
+
+// HeaderBounds returns copies of the bounds in a header of AppendBoundedHeader; nil if it has none.
+func HeaderBounds(b []byte) (lo, hi []byte) {
+	r := thrift.Reader{B: b}
+	find := func(last, field int16, kind byte) bool {
+		for id, typ := r.Field(last); typ != thrift.Stop; id, typ = r.Field(id) {
+			if id == field && typ == kind {
+				return true
+			}
+			r.Skip(typ)
+		}
+		return false
+	}
+	if !find(0, dataPageHeader, thrift.Struct) || !find(0, dataPageStatistics, thrift.Struct) ||
+		!find(0, statisticsMax, thrift.Binary) {
+		return nil, nil
+	}
+	hi = r.Bytes()
+	if !find(statisticsMax, statisticsMin, thrift.Binary) {
+		return nil, nil
+	}
+	lo = r.Bytes()
+	if r.Err != nil {
+		return nil, nil
+	}
+	return pair(lo, hi)
 }
 
 // MaxHeaderBytes limits the size of a page header. Only statistics make a header long.

@@ -32,9 +32,10 @@ const (
 	// MaxLevels limits the number of level entries of a page. A run-length code can claim any number of them in a few
 	// bytes.
 	MaxLevels = 1 << 27
-	// MaxBoundBytes is the length of the longest minimum or maximum that is stored. Longer bounds are omitted instead of
-	// shortened, because a shortened bound is not exact.
+	// MaxBoundBytes is the length of the longest minimum or maximum that a piece stores. It is durable.
 	MaxBoundBytes = 64
+	// MaxExactBytes is the length of the longest text that a footer has as an exact bound, as in Arrow C++.
+	MaxExactBytes = 4 << 10
 )
 
 // grow makes room for n more bytes without changing the length. It at least doubles the capacity, so that appending

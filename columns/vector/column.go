@@ -41,6 +41,8 @@ type Dictionary struct {
 	// N is the number of entries. Values has at least one slot even if N is 0, so that code 0 of slots without a value is
 	// always valid.
 	N int
+	// Uses is the number of values of the whole chunk if all of them are codes; 0 if that is not known.
+	Uses int64
 	// ID is unique for every dictionary of this process; see NewID. Results that were computed for its entries can
 	// therefore be reused for the next batch of the same chunk.
 	ID uint64

@@ -72,6 +72,9 @@ func (r *LeafReader) open() (err error) {
 	info := &r.file.groups[r.rg].Leaves[r.leaf]
 	r.dec.Quirks = r.file.meta.quirks
 	r.dec.Reset(r.col, page.Codec(info.Codec))
+	if info.AllDict {
+		r.dec.AllCoded(info.NumValues - max(info.NullCount, 0))
+	}
 	if info.NumValues == 0 {
 		r.src = pageSource{buf: r.src.buf}
 		return nil

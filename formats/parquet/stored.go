@@ -90,7 +90,7 @@ func (r *LeafReader) stored(visit func(p *StoredPage) error) (err error) {
 					return errNotPlainly // the index is wrong, but the pages can still be correct
 				}
 				p.Nulls = index[n].nulls
-				p.Bounds = r.file.bounds(r.rg, r.leaf, index[n].min, index[n].max)
+				p.Bounds = r.pageBounds(&index[n])
 				n++
 			}
 			if count {
@@ -108,6 +108,16 @@ func (r *LeafReader) stored(visit func(p *StoredPage) error) (err error) {
 		}
 	}
 	return nil
+}
+
+// pageBounds returns the bounds of a page. A page index does not state which of its byte arrays are shortened.
+func (r *LeafReader) pageBounds(p *pageFacts) Bounds {
+	b := r.file.bounds(r.rg, r.leaf, p.min, p.max)
+	if b.Min != nil && vector.Width(r.col) == 0 {
+		b.Min, b.Max = page.Shortened(b.Min, b.Max)
+		b.Loose = true
+	}
+	return b
 }
 
 // nans counts the NaN in a page of floating point values. Most writers exclude NaN from the bounds and do not report
@@ -186,14 +196,14 @@ func (f *File) Bounds(rg, leaf int) Bounds {
 	return f.bounds(rg, leaf, info.Min, info.Max)
 }
 
-// bounds returns no bounds if they are longer than page.MaxBoundBytes, or if parquet.thrift defines no meaning for
+// bounds returns no bounds if they are longer than those of Sluice, or if parquet.thrift defines no meaning for
 // them: without a ColumnOrder, and for types that have no order.
 func (f *File) bounds(rg, leaf int, lo, hi []byte) Bounds {
 	info := &f.groups[rg].Leaves[leaf]
 	col := f.meta.schema.Column(leaf)
 	width := vector.Width(col)
 	switch {
-	case lo == nil || hi == nil || len(lo) > page.MaxBoundBytes || len(hi) > page.MaxBoundBytes,
+	case lo == nil || hi == nil || max(len(lo), len(hi)) > page.OrderOf(col).BoundBytes(width),
 		width > 0 && (len(lo) != width || len(hi) != width), !f.meta.ordered, !page.OrderOf(col).Known():
 		return Bounds{}
 	}

@@ -82,24 +82,40 @@ const (
 // pays reports whether the leaf keeps its dictionary: the number of different values stays below a quarter of all
 // values, and the dictionary within its size limit. Numbers must repeat much more often: their codes are not much
 // shorter than the values, and a chunk has only a part of all rows.
-func (e *Encoder) pays() bool {
-	n := int64(e.dict.n)
+//
+// The footer of the source can show that values will repeat although the first ones all differ, as the ids of devices
+// that report in turn.
+func (e *Encoder) pays(source *vector.Dictionary) bool {
+	switch {
+	case e.dict.bytes() > int64(e.o.DictionaryBytes):
+		return false
+	case e.repeats || e.areFew(e.dict.n, e.seen):
+		return true
+	}
+	willRepeat := source != nil && source.Uses >= minUses*int64(source.N)
+	return willRepeat && e.areFew(max(e.dict.n, source.N), e.seen+source.Uses)
+}
+
+// minUses is how often a source must use its entries on average, so that its later values are expected to repeat.
+const minUses = 4
+
+// areFew reports whether a number of entries is small enough for a number of values.
+func (e *Encoder) areFew(entries int, values int64) bool {
+	n := int64(entries)
 	later := int64(2)
 	full := int64(4)
 	if e.width > 0 && e.width <= 8 {
 		later, full = 4, 32
 	}
 	switch {
-	case e.dict.bytes() > int64(e.o.DictionaryBytes):
-		return false
-	case e.seen < earlyValues:
+	case values < earlyValues:
 		return true
-	case e.seen < laterValues:
-		return n*10 <= e.seen*9
-	case e.seen < fullValues:
-		return n*later <= e.seen
+	case values < laterValues:
+		return n*10 <= values*9
+	case values < fullValues:
+		return n*later <= values
 	}
-	return n*full <= e.seen
+	return n*full <= values
 }
 
 // encode finds the codes of a vector's slots. It returns false if the dictionary does not pay any more.
@@ -118,7 +134,7 @@ func (e *Encoder) encode(v *vector.Vector) bool {
 		} else {
 			e.lookUp(v, from, to)
 		}
-		if !e.pays() {
+		if !e.pays(v.Values.Dict) {
 			return false
 		}
 	}

@@ -4,15 +4,17 @@
 // without a footer: a frame with a chunk table, then one column chunk for each leaf, made of Parquet pages of version
 // 1. The bytes are described in docs/internals/shuffle-format.md.
 //
-// An Encoder gathers rows of one leaf into the open chunks of many partitions, and makes pages of them. AppendPiece
-// frames the finished chunks. DecodePiece checks a frame and finds its pages. DecodeChunk converts pages to values.
-// Pages can also be copied from a piece to a Parquet file without decoding them.
+// An Encoder gathers rows of one leaf into the open chunks of many partitions, and makes pages of them. Revise makes
+// a finished chunk smaller where the encoder has decided badly. AppendPiece frames the finished chunks. DecodePiece
+// checks a frame and finds its pages. DecodeChunk converts pages to values. Pages can also be copied from a piece to a
+// Parquet file without decoding them.
 package block
 
 import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -49,11 +51,11 @@ type Page struct {
 	Uncompressed int
 	// Min and Max are the smallest and the largest value in PLAIN form, byte arrays without their length, in the order
 	// of the leaf's type. Both are nil, or neither is. Loose reports that they are bounds that may be shortened values.
-	// Loose bounds are lost if the page is encoded again or stored in a file.
+	// Pieces do not store loose bounds.
 	Min, Max []byte
 	Loose    bool
-	// Prefixes may be set if the values are too long for Min and Max. Pieces do not store them.
-	Prefixes *page.Prefixes
+	// Sketch describes the values of a page without codes. It may be nil, and pieces do not store it.
+	Sketch *page.Sketch
 	// NaNs is counted in the pages of floating point leaves that an Encoder has made.
 	NaNs page.NaNs
 	// Shared reports that Bytes belong to Buffers of the chunk, or to another chunk.
@@ -82,9 +84,12 @@ type Chunk struct {
 	// Levels counts values and nulls in all data pages: num_values of a Parquet footer.
 	Levels int64
 	Nulls  int64
-	// Min and Max cover all data pages; see Page. If a value may be NaN, they have no meaning for a reader.
+	// Min and Max cover all data pages; see Page. Unless they are loose, they have the form of page.MinMax. If a value
+	// may be NaN, they have no meaning for a reader.
 	Min, Max []byte
 	Loose    bool
+	// Final reports that Revise keeps the pages. Pieces do not store it.
+	Final bool
 	// Varied reports that the leaf has too many different values for a dictionary. An encoder that encodes the chunk
 	// again can omit the search for repeated values.
 	Varied bool
@@ -149,6 +154,16 @@ func (c *Chunk) NaNs() page.NaNs {
 		}
 	}
 	return sum
+}
+
+// Borrow returns a chunk that shares the bytes of c. It can be changed and recycled without an effect on c.
+func (c *Chunk) Borrow() Chunk {
+	b := *c
+	b.Pages, b.Buffers = slices.Clone(c.Pages), nil
+	for i := range b.Pages {
+		b.Pages[i].Shared = true
+	}
+	return b
 }
 
 // Recycle returns the bytes of all pages that are not shared to their buffers, and leaves the chunk empty. The chunk
@@ -234,6 +249,9 @@ func decodePages(d *page.Decoder, data dataDecoder, leaf *schema.Column, c *Chun
 			v.Leaf.Path())
 	}
 	d.Reset(leaf, c.Codec)
+	if c.HasDictionary() && c.Pages[len(c.Pages)-1].hasCodes() {
+		d.AllCoded(c.Levels - c.Nulls)
+	}
 	var rows, levels, nulls, slots int64
 	for i := range c.Pages {
 		p := &c.Pages[i]

@@ -241,10 +241,12 @@ func checkChunk(t *rapid.T, leaf *schema.Column, c *Chunk, want *vector.Vector) 
 	if leaf.Name() == "decbytes" { // two values may be equal with different lengths; the statistics may have either
 		return
 	}
-	if lo, hi, ok := slowMinMax(leaf, want); c.Min != nil && (!ok || !bytes.Equal(lo, c.Min) || !bytes.Equal(hi, c.Max)) {
+	lo, hi, ok := slowMinMax(leaf, want)
+	lo, hi = lo[:min(len(lo), page.MaxExactBytes+1)], hi[:min(len(hi), page.MaxExactBytes+1)]
+	if c.Min != nil && (!ok || !bytes.Equal(lo, c.Min) || !bytes.Equal(hi, c.Max)) {
 		t.Fatalf("%s: statistics %x to %x, want %x to %x", leaf.Path(), c.Min, c.Max, lo, hi)
-	} else if c.Min == nil && ok && len(c.DataPages()) == 1 && len(lo) <= page.MaxBoundBytes &&
-		len(hi) <= page.MaxBoundBytes {
+	}
+	if c.Min == nil && ok && vector.Width(leaf) <= page.MaxBoundBytes {
 		t.Fatalf("%s: no statistics, want %x to %x", leaf.Path(), lo, hi)
 	}
 }

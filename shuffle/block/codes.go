@@ -154,10 +154,10 @@ func (e *Encoder) closeCodes(o *Open) error {
 	if len(o.pages) > 0 {
 		return e.uncode(o)
 	}
-	entries, plain := e.localize(o)
+	entries := e.localize(o)
 	width := max(1, bits.Len(uint(max(entries-1, 0))))
 	coded := len(e.s.values) + (o.numValues*width+7)/8 + dictionaryOverhead
-	if coded >= plain {
+	if !e.exceeds(coded) {
 		return e.uncode(o)
 	}
 	codec := e.o.Codec
@@ -185,6 +185,7 @@ func (e *Encoder) closeCodes(o *Open) error {
 	o.codec = codec
 	for i := range pages {
 		o.size += int64(len(pages[i].Bytes))
+		o.long = o.long.take(e.order, &pages[i])
 	}
 	o.pages = pages
 	e.releaseOpen(o)
@@ -200,14 +201,18 @@ func uncompressed(pages []Page) (n int) {
 
 // localize numbers the values that an open chunk uses, in the order of their first use. e.s.codes become the codes of
 // the chunk, e.s.entries the corresponding codes of the shared dictionary, and e.s.values the values. The values are
-// read only once, here, because they are far apart in memory. localize returns the number of entries, and the size of
-// the chunk in PLAIN form.
-func (e *Encoder) localize(o *Open) (entries, plain int) {
+// read only once, here, because they are far apart in memory. localize returns the number of entries.
+func (e *Encoder) localize(o *Open) (entries int) {
 	s := e.workspace()
 	s.codes, s.entries = slices.Grow(s.codes[:0], o.numValues)[:o.numValues], s.entries[:0]
 	if int64(o.numValues) == e.seen { // no other chunk uses the dictionary
-		for i := range s.codes {
-			s.codes[i] = o.code(i)
+		switch o.codeWidth {
+		case 1:
+			copyCodes(s.codes, o.vals)
+		case 2:
+			copyCodes(s.codes, numbers[uint16](o.vals))
+		default:
+			copy(s.codes, numbers[uint32](o.vals))
 		}
 		for c := range e.dict.n {
 			s.entries = append(s.entries, uint32(c))
@@ -225,13 +230,28 @@ func (e *Encoder) localize(o *Open) (entries, plain int) {
 		s.values = append(s.values, e.dict.entry(c)...)
 		s.ends = append(s.ends, uint32(len(s.values)))
 	}
+	return len(s.entries)
+}
+
+func copyCodes[T uint8 | uint16](dst []uint32, src []T) {
+	for i, c := range src[:len(dst)] {
+		dst[i] = uint32(c)
+	}
+}
+
+// exceeds reports after localize whether the values of the chunk take more than a number of bytes in PLAIN form.
+func (e *Encoder) exceeds(bytes int) bool {
 	if e.width > 0 {
-		return len(s.entries), o.numValues * e.width
+		return len(e.s.codes)*e.width > bytes
 	}
-	for _, c := range s.codes {
-		plain += int(s.ends[c+1] - s.ends[c])
+	ends := e.s.ends
+	for _, c := range e.s.codes {
+		bytes -= int(ends[c+1] - ends[c])
+		if bytes < 0 {
+			return true
+		}
 	}
-	return len(s.entries), plain
+	return false
 }
 
 // pick selects the entries of a chunk that shares the dictionary with other chunks, and numbers its codes by them.
@@ -316,11 +336,14 @@ func (e *Encoder) codedPages(o *Open, codec page.Codec) (pages []Page, stored in
 // codedPage makes one data page of codes.
 func (e *Encoder) codedPage(p *Page, o *Open, from, to int, codes []uint32, codec page.Codec) error {
 	b := e.levelRange(e.s.body[:0], &rawPage{def: o.def, rep: o.rep}, from, to, len(codes))
-	highest := uint32(0)
-	for _, c := range codes {
-		highest = max(highest, c)
+	used := uint32(max(len(e.s.entries)-1, 0)) // the bits of all codes
+	if len(codes) < len(e.s.codes) {
+		used = 0
+		for _, c := range codes {
+			used |= c
+		}
 	}
-	width := max(1, bits.Len32(highest))
+	width := max(1, bits.Len32(used))
 	b = page.AppendHybrid(append(b, byte(width)), codes, width)
 	e.s.body = b[:0]
 	return e.seal(e.s, p, page.Data, codec, body{values: b})
@@ -372,6 +395,9 @@ func (e *Encoder) codedBounds(codes []uint32) (lo, hi []byte) {
 		if bit := uint64(1) << (c & 63); e.s.marks[c>>6]&bit == 0 {
 			e.s.marks[c>>6] |= bit
 			used = append(used, e.s.values[e.s.ends[c]:e.s.ends[c+1]]...)
+			if len(used) == len(e.s.values) { // all entries have occurred
+				break
+			}
 		}
 	}
 	e.s.stored = used[:0]

@@ -44,16 +44,12 @@ func (t *trial) accepts(p *page.Copied) bool {
 	return false
 }
 
-// KeepPrefixes gives the PLAIN pages with long values their Prefixes from now on.
-func (e *Encoder) KeepPrefixes() { e.prefixes = true }
-
 // CopyRules returns the rules for the pages of AppendCopied; nil if the leaf or the options permit none.
 func (e *Encoder) CopyRules() *page.CopyRules {
 	if e.maxRep > 0 || e.boolean || e.o.Level != 0 || e.usesDelta() {
 		return nil
 	}
-	return &page.CopyRules{Codec: e.o.Codec, MaxStored: maxStored, Order: e.order, Prefixes: e.prefixes,
-		Buffers: e.o.Buffers}
+	return &page.CopyRules{Codec: e.o.Codec, MaxStored: maxStored, Order: e.order, Buffers: e.o.Buffers}
 }
 
 // usesDelta reports whether pages may have the encoding DELTA_BINARY_PACKED.
@@ -84,11 +80,12 @@ func (s Session) AppendCopied(o *Open, p *page.Copied) (bool, error) {
 	}
 	added := Page{
 		Bytes: p.Bytes, HeaderLen: p.HeaderLen, Encoding: parquet.Encodings.Plain, Rows: p.Rows, Levels: p.Rows,
-		Nulls: p.Nulls, Uncompressed: p.HeaderLen + p.BodyBytes, Min: p.Min, Max: p.Max, Prefixes: p.Prefixes, NaNs: p.NaNs,
+		Nulls: p.Nulls, Uncompressed: p.HeaderLen + p.BodyBytes, Min: p.Min, Max: p.Max, Sketch: p.Sketch, NaNs: p.NaNs,
 	}
 	e.count(p.BodyBytes, &added)
 	e.at += int64(p.Rows)
 	o.codec = codec
+	o.long = o.long.take(e.order, &added)
 	o.pages = append(o.pages, added)
 	o.rows += int64(p.Rows)
 	o.size += int64(len(p.Bytes))

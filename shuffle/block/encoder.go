@@ -32,7 +32,8 @@ type Options struct {
 	// DefaultPageBytes. Every open chunk may hold this much.
 	PageBytes int
 	// SmallBytes is the size below which a whole chunk becomes one uncompressed PLAIN page; 0 means never. Compressing
-	// a few rows is not worth the fixed cost of the codec if a reduce task encodes them again.
+	// a few rows is not worth the fixed cost of the codec if a reduce task encodes them again. It is set for map
+	// outputs, whose pages also get their long bounds; see Chunk.TrimHeaders.
 	SmallBytes int
 	// DictionaryBytes limits the dictionary that all chunks share; 0 means DefaultDictionaryBytes, a negative number
 	// disables dictionaries.
@@ -66,7 +67,7 @@ type Encoder struct {
 	coded    verdict     // about compression of dictionaries and codes
 	numCoded int         // open chunks that hold codes
 	trial    trial       // for copied pages
-	prefixes bool        // see KeepPrefixes
+	repeats  bool        // the values are known to repeat, so only its size limits the dictionary
 
 	// raw and stored are the total sizes of the closed PLAIN pages, before encoding and in the file.
 	raw, stored int64
@@ -97,10 +98,11 @@ const (
 // Open is a column chunk that rows are appended to. There is one for every partition and leaf, so it is small. The zero
 // value is empty.
 type Open struct {
-	pages []Page // closed ones
-	rows  int64  // of the chunk
-	size  int64  // bytes of closed pages
-	away  int64  // of these, bytes in a file; see Evict
+	pages []Page    // closed ones
+	rows  int64     // of the chunk
+	size  int64     // bytes of closed pages
+	away  int64     // of these, bytes in a file; see Evict
+	long  *extremes // of the loose pages
 
 	codec     page.Codec // of the closed pages
 	settled   bool       // codec is decided, although there may be no pages
@@ -187,7 +189,7 @@ func (o *Open) Pages() int { return len(o.pages) }
 
 // Bytes is the memory of an open chunk: closed pages, and the buffers of the open page.
 func (o *Open) Bytes() int64 {
-	return o.size - o.away + int64(cap(o.vals)+cap(o.def)+cap(o.rep))
+	return o.size - o.away + int64(cap(o.vals)+cap(o.def)+cap(o.rep)+o.long.bytes())
 }
 
 // Away is the number of bytes of closed pages that Evict has moved to a file.
@@ -265,10 +267,17 @@ func (e *Encoder) appendVerbatim(o *Open, c *Chunk) error {
 		return err
 	}
 	e.plain = true // no codes may follow these pages
-	for _, p := range c.Pages {
-		p.Shared = true
-		o.pages = append(o.pages, p)
+	added := c.Borrow()
+	if added.Loose {
+		added.Min, added.Max = nil, nil
 	}
+	if err := completeBounds(e.leaf, &added); err != nil {
+		return err
+	}
+	if added.Min != nil {
+		o.long = o.long.with(e.order, added.Min, added.Max)
+	}
+	o.pages = append(o.pages, added.Pages...)
 	o.rows += c.Rows
 	o.size += c.CompressedSize()
 	return nil
@@ -320,7 +329,7 @@ func (e *Encoder) finish(o *Open) (Chunk, error) {
 		}
 	}
 	c := Chunk{Codec: o.codec, Pages: o.pages, Rows: o.rows, Varied: e.plain && !e.boolean && e.o.DictionaryBytes > 0}
-	c.Min, c.Max = boundsOf(e.order, c.Pages)
+	c.Min, c.Max = boundsOf(e.order, c.Pages, o.long)
 	for i := range c.Pages {
 		if p := &c.Pages[i]; !p.Dictionary {
 			c.Levels += int64(p.Levels)
@@ -410,28 +419,4 @@ func (e *Encoder) closePlain(o *Open) error {
 		o.codec = e.plainCodec()
 	}
 	return e.sealPlain(o, o.codec)
-}
-
-// boundsOf returns the minimum and the maximum of all pages. If a page has values but no minimum, there is none for
-// the chunk.
-func boundsOf(order page.Order, pages []Page) (lo, hi []byte) {
-	for i := range pages {
-		p := &pages[i]
-		switch {
-		case p.Dictionary || p.Levels == p.Nulls:
-			continue
-		case p.Min == nil || p.Loose:
-			return nil, nil
-		case lo == nil:
-			lo, hi = p.Min, p.Max
-			continue
-		}
-		if order.Compare(p.Min, lo) < 0 {
-			lo = p.Min
-		}
-		if order.Compare(p.Max, hi) > 0 {
-			hi = p.Max
-		}
-	}
-	return lo, hi
 }

@@ -25,13 +25,18 @@ type measurer struct {
 
 var measurers = sync.Pool{New: func() any { return new(measurer) }}
 
-// Measure calls visit for each data page of a chunk that has a value. The bytes of Measured are valid until visit
-// returns. It uses the statistics of a page if they are complete, so they must be those of an Encoder or of Restate.
-// With prefixes, the first page.PrefixBytes of a value may stand for it.
+// Measure calls visit for a chunk, or for each of its data pages that has a value. The bytes of Measured are valid
+// until visit returns. It uses the statistics if they are complete, so they must be those of an Encoder or of Restate.
+// With prefixes, the first page.MaxExactBytes of a value may stand for it.
 func Measure(leaf *schema.Column, c *Chunk, prefixes bool, visit func(Measured)) error {
+	floating := page.OrderOf(leaf).Floating()
+	longEnough := prefixes || max(len(c.Min), len(c.Max)) <= page.MaxExactBytes
+	if c.Min != nil && !c.Loose && !floating && longEnough {
+		visit(Measured{Min: c.Min, Max: c.Max})
+		return nil
+	}
 	m := measurers.Get().(*measurer) //nolint:errcheck // the pool holds nothing else
 	defer measurers.Put(m)
-	floating := page.OrderOf(leaf).Floating()
 	begun := false
 	pages := c.DataPages()
 	for i := range pages {
@@ -42,9 +47,6 @@ func Measure(leaf *schema.Column, c *Chunk, prefixes bool, visit func(Measured))
 			continue
 		case p.Min != nil && p.Max != nil && !p.Loose && !mayHaveNaNs:
 			visit(Measured{Min: p.Min, Max: p.Max})
-			continue
-		case p.Prefixes != nil && prefixes:
-			visit(Measured{Min: p.Prefixes.Min, Max: p.Prefixes.Max})
 			continue
 		case !begun:
 			begun = true
@@ -71,6 +73,7 @@ func Restate(leaf *schema.Column, c *Chunk) bool {
 		return false
 	}
 	order := page.OrderOf(leaf)
+	var long *extremes
 	pages := c.DataPages()
 	for i := range pages {
 		p := &pages[i]
@@ -80,11 +83,12 @@ func Restate(leaf *schema.Column, c *Chunk) bool {
 		}
 		p.Min, p.Max = nil, nil
 		p.Loose = false
-		if found.NaNs == 0 && max(len(found.Min), len(found.Max)) <= page.MaxBoundBytes {
+		if found.NaNs == 0 && max(len(found.Min), len(found.Max)) <= order.BoundBytes(vector.Width(leaf)) {
 			p.Min, p.Max = bytes.Clone(found.Min), bytes.Clone(found.Max)
+			long = long.take(order, p)
 		}
 	}
-	c.Min, c.Max = boundsOf(order, pages)
+	c.Min, c.Max = boundsOf(order, pages, long)
 	c.Loose = false
 	return true
 }

@@ -117,7 +117,7 @@ func appendTable(b []byte, p *Piece) ([]byte, error) {
 		if c.HasDictionary() {
 			flags |= flagDictionary
 		}
-		stats := c.Min != nil && !c.Loose
+		stats := c.Min != nil && !c.Loose && isShort(c.Min, c.Max)
 		if stats {
 			flags |= flagStats
 		}

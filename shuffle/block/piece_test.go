@@ -70,6 +70,7 @@ func TestAPieceComesBack(t *testing.T) {
 		if err != nil {
 			rt.Fatal(err)
 		}
+		keepStored(p)
 		if !reflect.DeepEqual(got, p) {
 			rt.Fatal("the decoded piece has other chunks")
 		}
@@ -85,6 +86,23 @@ func TestAPieceComesBack(t *testing.T) {
 			}
 		}
 	})
+}
+
+// keepStored removes the sketches and the long bounds of a piece, which its bytes do not have.
+func keepStored(p *Piece) {
+	for i := range p.Chunks {
+		c := &p.Chunks[i]
+		if !isShort(c.Min, c.Max) {
+			c.Min, c.Max = nil, nil
+		}
+		for k := range c.Pages {
+			pg := &c.Pages[k]
+			if pg.Loose {
+				pg.Min, pg.Max = nil, nil
+			}
+			pg.Sketch, pg.Loose = nil, false
+		}
+	}
 }
 
 // smallPiece has a chunk of every kind: codes, several pages, nulls, a small one.

@@ -16,10 +16,15 @@ const maxStored = 0.87
 // judgeBytes is the least size of a page whose ratio decides about later pages.
 const judgeBytes = 4 << 10
 
+// minSketchedBytes is the least size of a page that gets a sketch at once. Smaller pages can be many, and are usually
+// encoded again with their neighbours.
+const minSketchedBytes = DefaultSmallBytes
+
 // rawPage is the open page of a chunk in PLAIN form, before it is closed.
 type rawPage struct {
 	rows, levels, numValues int
 	def, rep, vals          []byte
+	sketched                bool // the page gets a sketch
 }
 
 func (r *rawPage) size() int { return len(r.vals) + len(r.def) + len(r.rep) }
@@ -49,6 +54,8 @@ func (e *Encoder) sealPlain(o *Open, codec page.Codec) error {
 		return fmt.Errorf("column %s: a row has %d bytes and %d entries, more than a page may hold (%d and %d)",
 			e.leaf.Path(), raw, r.levels, page.MaxBytes, page.MaxLevels)
 	}
+	// Numbers take little time, and often have a repeated bound.
+	r.sketched = len(r.vals) >= minSketchedBytes && !e.boolean && (e.width > 0 || isSketched(len(o.pages)))
 	isTrial := codec != page.None && (e.verdict == untried || e.trial.again)
 	if e.crew != nil && !isTrial && e.sealLater(o, r, codec) {
 		return nil
@@ -74,6 +81,7 @@ func (e *Encoder) sealPlain(o *Open, codec page.Codec) error {
 		}
 	}
 	e.count(r.size(), &p)
+	o.long = o.long.take(e.order, &p)
 	o.pages = append(o.pages, p)
 	o.size += int64(len(p.Bytes))
 	e.o.Buffers.Put(o.vals) // the chunk may end soon, and there are many chunks
@@ -103,8 +111,8 @@ func (e *Encoder) plainPage(s *workspace, r *rawPage, codec page.Codec) (Page, b
 	p := Page{Rows: r.rows, Levels: r.levels, Nulls: r.levels - r.numValues, Encoding: parquet.Encodings.Plain}
 	p.NaNs.Counted = e.order.Floating()
 	p.Min, p.Max, p.NaNs.Count = page.MinMax(e.order, e.width, r.vals)
-	if p.Min == nil && e.prefixes {
-		p.Prefixes = page.PrefixesOf(e.order, e.width, r.vals)
+	if r.sketched {
+		p.Sketch = page.SketchOf(e.width, r.vals)
 	}
 	levels := e.levelRange(s.body[:0], r, 0, r.levels, r.numValues)
 	b := body{levels, r.vals}
@@ -157,11 +165,15 @@ func (e *Encoder) seal(s *workspace, p *Page, typ page.Type, codec page.Codec, b
 			page.MaxBytes)
 	}
 	var head [64]byte
-	h := page.AppendHeader(head[:0], &page.Header{
+	var lo, hi []byte
+	if e.statesBounds(p, size) {
+		lo, hi = p.Min, p.Max
+	}
+	h := page.AppendBoundedHeader(head[:0], &page.Header{
 		Type: typ, Uncompressed: size, Compressed: compressed,
 		CRC:       crc32.Update(crc32.ChecksumIEEE(first), crc32.IEEETable, stored),
 		NumValues: p.Levels, Encoding: p.Encoding, NaNs: p.NaNs,
-	})
+	}, lo, hi)
 	p.HeaderLen = len(h)
 	p.Uncompressed = len(h) + size
 	p.Bytes = append(append(append(e.o.Buffers.Get(len(h)+compressed), h...), first...), stored...)
@@ -233,6 +245,7 @@ func (e *Encoder) join() error {
 			continue
 		}
 		e.count(l.raw, &l.page)
+		l.o.long = l.o.long.take(e.order, &l.page)
 		l.o.pages[l.index] = l.page
 		l.o.size += int64(len(l.page.Bytes))
 	}

@@ -2,6 +2,7 @@ package block
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
@@ -124,6 +125,16 @@ func (s Session) CloseFrom(o *Open, bytes int) error { return s.e.closeFrom(o, b
 
 // Finish closes the chunk and leaves o empty. A chunk without rows has no pages.
 func (s Session) Finish(o *Open) (Chunk, error) { return s.e.finish(o) }
+
+// Revise is the function Revise with the options of the encoder. It leaves out chunks with pages in a file, and small
+// ones, which the sink encodes again.
+func (s Session) Revise(c *Chunk) error {
+	isSmall := s.e.o.SmallBytes > 0 && c.UncompressedSize() < DefaultPageBytes/4
+	if isSmall || slices.ContainsFunc(c.Pages, func(p Page) bool { return p.Away > 0 }) {
+		return nil
+	}
+	return Revise(s.e.leaf, s.e.o, s.e.crew, c)
+}
 
 // Reset discards the only open chunk, and everything that the encoder has learned about the leaf.
 func (e *Encoder) Reset(o *Open) {

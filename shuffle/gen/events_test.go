@@ -262,7 +262,7 @@ func plainExtremes(t *testing.T, values arrow.Array) (lo, hi []byte) {
 			hi = x
 		}
 	}
-	if len(lo) > page.MaxBoundBytes || len(hi) > page.MaxBoundBytes {
+	if len(lo) > page.MaxExactBytes || len(hi) > page.MaxExactBytes {
 		return nil, nil
 	}
 	if f, ok := values.(*array.Float64); ok && f.Len() > 0 && math.Float64frombits(binary.LittleEndian.Uint64(lo)) == 0 {

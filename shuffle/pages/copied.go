@@ -5,9 +5,6 @@ import (
 	"github.com/sluice-engine/sluice/columns/vector"
 )
 
-// KeepPrefixes gives the PLAIN pages with long values their page.Prefixes. It must be called before CopyRules.
-func (l *Leaf) KeepPrefixes() { l.enc.KeepPrefixes() }
-
 // CopyRules returns the rules for the pages of Gathering.AppendCopied; nil if there can be none.
 func (l *Leaf) CopyRules() *page.CopyRules { return l.enc.CopyRules() }
 

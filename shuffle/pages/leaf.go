@@ -12,6 +12,7 @@ import (
 type Leaf struct {
 	column    *schema.Column // in the output schema
 	paths     bool           // it holds the paths of rows in shared partitions
+	revises   bool           // see Config.Revise
 	enc       *block.Encoder
 	wait      block.Collected // rows of a sorted job that wait for later runs
 	pieceRows int64
@@ -220,6 +221,9 @@ func (g Gathering) appendSorted(r block.Rows, p *leafPart, rows []uint32, cuts [
 // cut closes the open chunk of a partition.
 func (l *Leaf) cut(s block.Session, p *leafPart) error {
 	c, err := s.Finish(&p.open)
+	if err == nil && l.revises {
+		err = s.Revise(&c)
+	}
 	if err != nil {
 		return err
 	}

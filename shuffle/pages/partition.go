@@ -10,7 +10,7 @@ const (
 	openSize     = 208
 	chunkSize    = 160
 	pageInfoSize = 192
-	prefixesSize = 336
+	sketchSize   = 288
 )
 
 // MaxPartitions returns how many partitions can have chunks of their own in an attempt with this budget, if the output
@@ -29,13 +29,16 @@ func PartitionMemory(partitions int64, leaves int) int64 {
 
 // chunkMemory is the memory of a closed chunk.
 func chunkMemory(c *block.Chunk) int64 {
-	n := chunkSize + int64(len(c.Pages))*pageInfoSize
+	n := chunkSize + int64(len(c.Pages))*pageInfoSize + int64(len(c.Min)+len(c.Max))
 	for i := range c.Pages {
 		if !c.Pages[i].Shared {
 			n += int64(cap(c.Pages[i].Bytes))
 		}
-		if c.Pages[i].Prefixes != nil {
-			n += prefixesSize
+		if c.Pages[i].Loose {
+			n += int64(len(c.Pages[i].Min) + len(c.Pages[i].Max))
+		}
+		if c.Pages[i].Sketch != nil {
+			n += sketchSize
 		}
 	}
 	for _, buf := range c.Buffers {
@@ -45,7 +48,7 @@ func chunkMemory(c *block.Chunk) int64 {
 }
 
 // openMemory is the memory of an open chunk.
-func openMemory(o *block.Open) int64 { return o.Bytes() + int64(o.Pages())*pageInfoSize }
+func openMemory(o *block.Open) int64 { return o.Bytes() + int64(o.Pages())*(pageInfoSize+sketchSize) }
 
 // Partition is one partition of the page store. Different partitions may be used at the same time, but not while rows
 // are gathered.
@@ -88,9 +91,9 @@ func (p Partition) Away() (n int64) {
 func (p Partition) ClosedMemory() (n int64) {
 	for _, l := range p.s.leaves {
 		part := &l.parts[p.id]
-		n += chunkSize + int64(part.open.Pages()+2)*pageInfoSize // codes get a dictionary and a page
+		n += chunkSize + int64(part.open.Pages()+2)*(pageInfoSize+sketchSize) // codes get a dictionary and a page
 		for i := range part.chunks {
-			n += chunkSize + int64(len(part.chunks[i].Pages))*pageInfoSize
+			n += chunkSize + int64(len(part.chunks[i].Pages))*(pageInfoSize+sketchSize)
 		}
 	}
 	return n

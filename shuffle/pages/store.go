@@ -53,6 +53,9 @@ type Config struct {
 	Encoding  block.Options // SmallBytes and PageBytes are set by the store
 	// Sorted reports that the rows of a partition have an order; see Order.
 	Sorted bool
+	// Revise applies block.Revise to each chunk when it is closed, so that pieces have about their size in the output.
+	// That is not worth its time for pieces that are decoded again.
+	Revise bool
 	// Threads is how many leaves close pages at the same time.
 	Threads int
 
@@ -85,6 +88,7 @@ func New(c Config) *Store {
 	s := &Store{threads: c.Threads, rules: c.Rules, encoding: c.Encoding, pieceRows: c.PieceRows, sorted: c.Sorted}
 	for i := range c.Leaves.NumColumns() {
 		s.leaves = append(s.leaves, newLeaf(c.Leaves.Column(i), c.PieceRows, c.Encoding))
+		s.leaves[i].revises = c.Revise
 	}
 	if c.FS != nil {
 		s.files = newPageFiles(&c)

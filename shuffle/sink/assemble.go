@@ -78,12 +78,16 @@ func (w *Writer) coders() *coders {
 	}
 	c := &coders{}
 	for _, leaf := range w.leaves {
-		c.leaves = append(c.leaves, coder{enc: block.NewEncoder(leaf, block.Options{
-			Codec: w.codec, Level: w.cfg.Conf.Spec.CompressionLevel, DictionaryBytes: dictionaryBytes,
-			Delta: w.cfg.Conf.Spec.Delta, Buffers: w.cfg.Buffers,
-		})})
+		c.leaves = append(c.leaves, coder{enc: block.NewEncoder(leaf, w.encoding())})
 	}
 	return c
+}
+
+// encoding returns the options for the pages that the writer makes.
+func (w *Writer) encoding() block.Options {
+	spec := &w.cfg.Conf.Spec
+	return block.Options{Codec: w.codec, Level: spec.CompressionLevel, DictionaryBytes: dictionaryBytes,
+		Delta: spec.Delta, Buffers: w.cfg.Buffers}
 }
 
 // endKey finishes the open file and records the size of the partition.
@@ -313,7 +317,7 @@ func (a *assembler) encodeChunk(p Piece, leaf int) (taken bool, err error) {
 	err = to.enc.Encode(nil, func(s block.Session) (err error) {
 		if verbatim(c) && !a.w.encodesAll() {
 			if taken, err = s.AppendVerbatim(&to.open, c); taken || err != nil {
-				return err
+				return a.corruption(err, p, leaf)
 			}
 		}
 		return a.encodeValues(s, p, leaf)
@@ -366,7 +370,7 @@ func (a *assembler) endGroup() error {
 	if a.groupRows == 0 {
 		return nil
 	}
-	chunks, encoded, err := a.chunks()
+	chunks, err := a.chunks()
 	if err != nil {
 		return err
 	}
@@ -376,7 +380,7 @@ func (a *assembler) endGroup() error {
 				a.key, a.w.leaves[i].Path(), chunks[i].Rows, a.groupRows)
 		}
 	}
-	if err := a.recode(chunks, encoded); err != nil {
+	if err := a.recode(chunks); err != nil {
 		return err
 	}
 	filters, err := a.filters(chunks)
@@ -400,9 +404,7 @@ func (a *assembler) endGroup() error {
 	a.guess = 0
 	a.releaseAll()
 	for i := range chunks {
-		if encoded[i] {
-			chunks[i].Recycle(a.w.cfg.Buffers)
-		}
+		chunks[i].Recycle(a.w.cfg.Buffers)
 	}
 	a.releaseCoders()
 	return nil
@@ -418,35 +420,46 @@ func (a *assembler) learn(chunks []block.Chunk) {
 	}
 }
 
-// chunks returns the chunks of the open row group, and which of them were encoded here.
-func (a *assembler) chunks() (chunks []block.Chunk, encoded []bool, err error) {
-	chunks, encoded = make([]block.Chunk, len(a.w.leaves)), make([]bool, len(a.w.leaves))
-	var rest []int
+// chunks returns the chunks of the open row group. They may share pages with its pieces.
+func (a *assembler) chunks() ([]block.Chunk, error) {
+	chunks := make([]block.Chunk, len(a.w.leaves))
 	for i := range chunks {
 		if a.first != nil && a.whole(&a.first.Chunks[i]) {
-			chunks[i] = a.first.Chunks[i]
-			continue
+			chunks[i] = a.first.Chunks[i].Borrow()
+		} else if a.enc == nil {
+			a.enc = a.w.coders()
 		}
-		rest = append(rest, i)
-		encoded[i] = true
 	}
-	if len(rest) > 0 && a.enc == nil {
-		a.enc = a.w.coders()
-	}
-	err = a.crew.Each(len(rest), func(k int) (err error) {
-		i := rest[k]
-		if a.first != nil {
-			if _, err := a.encodeChunk(*a.first, i); err != nil {
+	return chunks, a.crew.Each(len(chunks), func(i int) (err error) {
+		if chunks[i].Rows == 0 {
+			if chunks[i], err = a.finishChunk(i); err != nil {
 				return err
 			}
 		}
-		c := &a.enc.leaves[i]
-		return c.enc.Encode(nil, func(s block.Session) (err error) {
-			chunks[i], err = s.Finish(&c.open)
-			return err
-		})
+		err = block.Revise(a.w.leaves[i], a.w.encoding(), nil, &chunks[i])
+		if err == nil {
+			err = chunks[i].TrimHeaders()
+		}
+		if a.first != nil {
+			return a.corruption(err, *a.first, i)
+		}
+		return err
 	})
-	return chunks, encoded, err
+}
+
+// finishChunk returns the chunk of a leaf that is encoded here.
+func (a *assembler) finishChunk(leaf int) (chunk block.Chunk, err error) {
+	if a.first != nil {
+		if _, err := a.encodeChunk(*a.first, leaf); err != nil {
+			return chunk, err
+		}
+	}
+	c := &a.enc.leaves[leaf]
+	err = c.enc.Encode(nil, func(s block.Session) (err error) {
+		chunk, err = s.Finish(&c.open)
+		return err
+	})
+	return chunk, err
 }
 
 // planned returns the size that rows have by the plan, within the possible error off of the estimate guess.

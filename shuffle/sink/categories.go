@@ -35,8 +35,8 @@ func (w *Writer) findCategories() (all []category) {
 	return all
 }
 
-// recode replaces the chunks of categories. encoded marks the chunks whose pages belong to the assembler.
-func (a *assembler) recode(chunks []block.Chunk, encoded []bool) error {
+// recode replaces the chunks of categories.
+func (a *assembler) recode(chunks []block.Chunk) error {
 	return a.crew.Each(len(a.w.categories), func(i int) error {
 		c := &a.w.categories[i]
 		old := &chunks[c.leaf]
@@ -47,10 +47,8 @@ func (a *assembler) recode(chunks []block.Chunk, encoded []bool) error {
 		if err != nil {
 			return err
 		}
-		if encoded[c.leaf] {
-			old.Recycle(a.w.cfg.Buffers)
-		}
-		chunks[c.leaf], encoded[c.leaf] = chunk, true
+		old.Recycle(a.w.cfg.Buffers)
+		*old = chunk
 		return nil
 	})
 }

@@ -197,6 +197,7 @@ func (o *outFile) finish(w *Writer) (model.StagedFile, error) {
 // writeFooter writes the page index and the footer.
 func (o *outFile) writeFooter() error {
 	f := &o.footer
+	f.dropPartialBounds()
 	end := f.bytes(o.pos)
 	size := uint32(len(end))
 	end = append(binary.LittleEndian.AppendUint32(end, size), magic...)

@@ -110,6 +110,7 @@ type chunkMeta struct {
 	offsetIndex  int
 	filterAt     int64 // position of its Bloom filter, 0 if it has none
 	filterLength int64
+	stats        statistics
 }
 
 // groupMeta is a row group. It has one chunk for each leaf of the schema.
@@ -120,17 +121,17 @@ type groupMeta struct {
 // addChunk describes the next chunk, whose first page is at pos.
 func (f *footer) addChunk(c *block.Chunk, pos int64) {
 	col := &f.common.columns[len(f.metas)%len(f.common.columns)]
-	f.addMetaData(col, c, pos)
+	stats := f.addMetaData(col, c, pos)
 	columnIndex, offsetIndex := f.index.add(col.order, c, pos)
 	f.metas = append(f.metas,
-		chunkMeta{start: pos, end: len(f.chunks.B), columnIndex: columnIndex, offsetIndex: offsetIndex})
+		chunkMeta{start: pos, end: len(f.chunks.B), columnIndex: columnIndex, offsetIndex: offsetIndex, stats: stats})
 }
 
 // lastMetaData is the last field that addMetaData writes.
 const lastMetaData = 13
 
 // addMetaData begins the ColumnMetaData of a chunk.
-func (f *footer) addMetaData(col *columnFooter, c *block.Chunk, pos int64) {
+func (f *footer) addMetaData(col *columnFooter, c *block.Chunk, pos int64) statistics {
 	m := &f.chunks
 	m.Last = 0
 	m.Number(1, thrift.I32, int64(col.leaf.PhysicalType()))
@@ -150,8 +151,9 @@ func (f *footer) addMetaData(col *columnFooter, c *block.Chunk, pos int64) {
 	} else {
 		m.Number(9, thrift.I64, pos)
 	}
-	addStatistics(m, col, c)
+	stats := addStatistics(m, col, c)
 	addEncodingStats(m, c)
+	return stats
 }
 
 // encodings counts pages by encoding. parquet.thrift has ten encodings, one of which is obsolete.
@@ -208,34 +210,6 @@ func addEncodingStats(m *thrift.Writer, c *block.Chunk) {
 			add(page.Data, int64(e), n)
 		}
 	}
-}
-
-// addStatistics adds the null count, and minimum and maximum if they are known. A chunk of floating point numbers has
-// them only if no value is NaN: Spark and DuckDB order NaN above all numbers, and would skip the chunk because of its
-// maximum.
-func addStatistics(m *thrift.Writer, col *columnFooter, c *block.Chunk) {
-	outer := m.Begin(12)
-	nans := c.NaNs()
-	bounds := c.Min != nil && c.Max != nil && (!col.order.Floating() || nans.None())
-	if bounds && col.signed {
-		m.Bytes(1, c.Max)
-		m.Bytes(2, c.Min)
-	}
-	m.Number(3, thrift.I64, c.Nulls)
-	if bounds {
-		m.Bytes(5, c.Max)
-		m.Bytes(6, c.Min)
-		exact := byte(thrift.True) // long values have no statistics, instead of shortened ones
-		if c.Loose {
-			exact = thrift.False
-		}
-		m.Field(7, exact)
-		m.Field(8, exact)
-	}
-	if col.order.Floating() && nans.Counted {
-		m.Number(9, thrift.I64, int64(nans.Count))
-	}
-	m.End(outer)
 }
 
 // addGroup ends a row group after all of its chunks were added.

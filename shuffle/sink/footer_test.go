@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/apache/arrow-go/v18/parquet"
@@ -40,6 +41,10 @@ func TestArrowGoWritesTheSameFooter(t *testing.T) {
 				m, err := group.ColumnChunk(i)
 				if err != nil {
 					t.Fatal(err)
+				}
+				lacksBounds := func(g []block.Chunk) bool { return g[i].Min == nil && g[i].Nulls < g[i].Levels }
+				if slices.ContainsFunc(groups, lacksBounds) { // a column has bounds in all row groups, or in none
+					chunks[i].Min = nil
 				}
 				checkMetaData(t, m, &chunks[i], pos)
 				pos += chunks[i].CompressedSize()

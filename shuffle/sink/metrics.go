@@ -45,7 +45,7 @@ func (m *leafMetrics) add(c *block.Chunk) error {
 		m.sum.NaNs += int64(nans.Count)
 		return nil
 	}
-	prefixes := m.mode.Length > 0 && m.mode.Length < page.PrefixBytes/utf8.UTFMax
+	prefixes := m.mode.Length > 0 && m.mode.Length < page.MaxExactBytes/utf8.UTFMax
 	return block.Measure(m.leaf, c, prefixes, func(p block.Measured) {
 		m.sum.NaNs += int64(p.NaNs)
 		if p.Min == nil || !m.mode.Bounds {
@@ -74,54 +74,9 @@ func (m *leafMetrics) finish() model.LeafMetrics {
 	switch {
 	case out.Lower == nil:
 	case m.text:
-		out.Lower, out.Upper = cutText(out.Lower, m.mode.Length), textAbove(out.Upper, m.mode.Length)
+		out.Lower, out.Upper = page.CutText(out.Lower, m.mode.Length), page.TextAbove(out.Upper, m.mode.Length)
 	case m.mode.Length > 0:
-		out.Lower, out.Upper = out.Lower[:min(len(out.Lower), m.mode.Length)], bytesAbove(out.Upper, m.mode.Length)
+		out.Lower, out.Upper = out.Lower[:min(len(out.Lower), m.mode.Length)], page.BytesAbove(out.Upper, m.mode.Length)
 	}
 	return out
-}
-
-// cutText returns the first characters of a text; all if length is 0. The result ends before bytes that are not UTF-8,
-// because readers fail on such a bound.
-func cutText(v []byte, length int) []byte {
-	end := 0
-	for n := 0; end < len(v) && (length == 0 || n < length); n++ {
-		r, size := utf8.DecodeRune(v[end:])
-		if r == utf8.RuneError && size == 1 {
-			break
-		}
-		end += size
-	}
-	return v[:end]
-}
-
-// textAbove returns a text like that of cutText that is not below v; nil if there is none.
-func textAbove(v []byte, length int) []byte {
-	cut := cutText(v, length)
-	if len(cut) == len(v) {
-		return v
-	}
-	for len(cut) > 0 {
-		last, size := utf8.DecodeLastRune(cut)
-		cut = cut[:len(cut)-size]
-		for next := last + 1; next <= utf8.MaxRune; next++ {
-			if utf8.ValidRune(next) { // surrogates are not
-				return utf8.AppendRune(bytes.Clone(cut), next)
-			}
-		}
-	}
-	return nil
-}
-
-// bytesAbove returns at most length bytes that are not below v; nil if there are none.
-func bytesAbove(v []byte, length int) []byte {
-	if len(v) <= length {
-		return v
-	}
-	for i := length - 1; i >= 0; i-- {
-		if v[i] < 0xff {
-			return append(bytes.Clone(v[:i]), v[i]+1)
-		}
-	}
-	return nil
 }

@@ -13,8 +13,8 @@ import (
 // written between the last row group and the footer, all indexes of one kind together, because readers load them
 // together.
 //
-// It stays in memory until the end of the file: about 20 bytes for each page, and two bounds of at most
-// page.MaxBoundBytes each. This is less than a thousandth of a full page.
+// It stays in memory until the end of the file: about 20 bytes for each page, and two bounds, of which long
+// ones are shortened. This is about a thousandth of a full page.
 type pageIndex struct{ columns, offsets thrift.Writer }
 
 // Orders of the bounds of pages, BoundaryOrder of parquet.thrift.
@@ -28,8 +28,7 @@ const (
 // returns their lengths.
 //
 // A ColumnIndex needs bounds of every page that has a value. If a page has none (INT96 and INTERVAL, a page with NaN, a
-// minimum or maximum longer than page.MaxBoundBytes), the chunk only has an OffsetIndex. The format allows shortened
-// bounds, but pages do not keep the long values.
+// copied row group without a page index), the chunk only has an OffsetIndex.
 func (x *pageIndex) add(order page.Order, c *block.Chunk, pos int64) (column, offset int) {
 	if c.HasDictionary() {
 		pos += int64(len(c.Pages[0].Bytes))

@@ -209,6 +209,7 @@ func TestPageIndexAgreesWithThePages(t *testing.T) {
 		}
 		path, groups := writeGroups(t, c, o, rng, 3)
 		data, rd := readBack(t, path)
+		missing, unbounded := map[string]int{}, map[string]bool{}
 		for g, chunks := range groups {
 			indexes, err := rd.GetPageIndexReader().RowGroup(g)
 			if err != nil {
@@ -227,13 +228,17 @@ func TestPageIndexAgreesWithThePages(t *testing.T) {
 				}
 				if index == nil {
 					absent++
-					if bounded(leaf, pages) {
-						t.Errorf("seed %d, row group %d, %s: no column index", seed, g, leaf.Path())
-					}
+					missing[leaf.Path()]++
+					unbounded[leaf.Path()] = unbounded[leaf.Path()] || !bounded(leaf, pages)
 					continue
 				}
 				nullPages += checkColumnIndex(t, leaf, index, pages)
 				orders[index.GetBoundaryOrder()]++
+			}
+		}
+		for path, n := range missing {
+			if n != len(groups) || !unbounded[path] {
+				t.Errorf("seed %d, %s: %d row groups have no column index", seed, path, n)
 			}
 		}
 		if err := rd.Close(); err != nil {
@@ -290,6 +295,12 @@ func writeGroups(t *testing.T, c Config, o block.Options, rng *rand.Rand,
 		}
 		if p, err = block.DecodePiece(leaves, frame); err != nil {
 			t.Fatal(err)
+		}
+		for i, leaf := range leaves {
+			p.Chunks[i].Final, p.Chunks[i].Min = true, nil // it keeps its pages, and gets the bounds that pieces lack
+			if err := block.Revise(leaf, o, nil, &p.Chunks[i]); err != nil {
+				t.Fatal(err)
+			}
 		}
 		if err := out.writeGroup(p.Chunks, p.Rows, nil); err != nil {
 			t.Fatal(err)
@@ -350,10 +361,11 @@ func ordered(leaf *schema.Column, x []byte) bool {
 
 // bounded reports whether a chunk must have a column index: all values have an order, and no value is too long.
 func bounded(leaf *schema.Column, pages []*vector.Vector) bool {
+	longest := page.OrderOf(leaf).BoundBytes(vector.Width(leaf))
 	for _, v := range pages {
 		for i := range v.NumLevels() {
 			x := v.Values.At(i)
-			if v.Present(i) && (len(x) > page.MaxBoundBytes || leaf.SortOrder() == schema.SortUNKNOWN || !ordered(leaf, x)) {
+			if v.Present(i) && (len(x) > longest || leaf.SortOrder() == schema.SortUNKNOWN || !ordered(leaf, x)) {
 				return false
 			}
 		}
@@ -379,7 +391,7 @@ func checkColumnIndex(t *testing.T, leaf *schema.Column, index metadata.ColumnIn
 			continue
 		}
 		mins, maxs = append(mins, lo), append(maxs, hi)
-		loSeen, hiSeen := false, false
+		loSeen, hiSeen := len(lo) > page.MaxBoundBytes, len(hi) > page.MaxBoundBytes // long ones may be shortened
 		for k := range v.NumLevels() {
 			x := v.Values.At(k)
 			if !v.Present(k) {

@@ -66,18 +66,12 @@ func (s *fileSorting) write(out *thrift.Writer) {
 	if len(s.columns) == 0 {
 		return
 	}
-	boolean := func(is bool) byte {
-		if is {
-			return thrift.True
-		}
-		return thrift.False
-	}
 	out.List(4, thrift.Struct, len(s.columns))
 	for _, column := range s.columns {
 		outer := out.Begin(0)
 		out.Number(1, thrift.I32, int64(column.Leaf))
-		out.Field(2, boolean(column.Descending))
-		out.Field(3, boolean(!column.NullsLast))
+		out.Field(2, truth(column.Descending))
+		out.Field(3, truth(!column.NullsLast))
 		out.End(outer)
 	}
 }

@@ -61,7 +61,7 @@ func newAttempt(c Config, rules pages.Rules) (*attempt, error) {
 	}
 	store := pages.Config{
 		Leaves: a.out, PieceRows: c.Conf.PieceRows, Rules: rules, Encoding: a.encoding, Sorted: c.Conf.SortsRuns(),
-		Threads: c.Threads,
+		Threads: c.Threads, Revise: keepsPages(&c.Conf),
 	}
 	if rules.AnyCut {
 		store.FS = c.FS
@@ -70,6 +70,11 @@ func newAttempt(c Config, rules pages.Rules) (*attempt, error) {
 	}
 	a.pages = pages.New(store)
 	return a, nil
+}
+
+// keepsPages reports whether the pages of a job's pieces usually become pages of its output.
+func keepsPages(c *model.JobConf) bool {
+	return !c.SortsRuns() && c.Partitioning.Parts == 0 && !c.Partitioning.TwoLevels && !c.RecordOutput()
 }
 
 // dictionaryBytes returns the size limit for the dictionary of a leaf. It is lower if there are many leaves:

@@ -25,11 +25,7 @@ func copiesPages(c *model.JobConf) bool {
 // enableCopying sets the rules of the leaves whose pages can be copied.
 func (m *mapper) enableCopying() {
 	m.copying = true
-	for i, l := range m.leaves {
-		// Map outputs do not store prefixes.
-		if to := m.Conf.ToTable; to != nil && m.files != nil && i < len(to.Metrics) && to.Metrics[i].Bounds {
-			l.KeepPrefixes()
-		}
+	for _, l := range m.leaves {
 		isCategory := slices.ContainsFunc(m.Conf.Categories, func(c model.Category) bool {
 			return slices.Equal(l.Column().ColumnPath(), c.Path)
 		})

@@ -138,7 +138,7 @@ func (m *mapper) copyStored(l *leaf, b *batch, r *leafReader) (c block.Chunk, ok
 	if !ok {
 		return c, false, nil
 	}
-	c = block.Chunk{Rows: int64(b.rows)}
+	c = block.Chunk{Rows: int64(b.rows), Final: true}
 	rd, ok := r.rd.(*parquet.LeafReader)
 	if !ok {
 		rd = new(parquet.LeafReader)

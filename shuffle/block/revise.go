@@ -1,0 +1,314 @@
+package block
+
+import (
+	"math/bits"
+	"slices"
+
+	"github.com/apache/arrow-go/v18/parquet"
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/columns/page"
+	"github.com/sluice-engine/sluice/columns/vector"
+)
+
+// Revise decides about the dictionary, the compression and the size of pages again, for one finished chunk, and
+// completes its bounds. An Encoder decides by the first values of a leaf, for all partitions together, and keeps pages
+// small because each partition has an open one. That is fast and usually right, so Revise encodes pages again only
+// where an estimate shows a gain. The result depends only on the chunk.
+//
+// All pages must be in memory. Replaced ones are returned to o.Buffers, unless they are shared. crew may be nil.
+func Revise(leaf *schema.Column, o Options, crew Crew, c *Chunk) error {
+	if err := completeBounds(leaf, c); err != nil || c.Final {
+		return err
+	}
+	r := reviser{leaf: leaf, o: o, crew: crew, c: c}
+	for _, step := range []func() error{r.addDictionary, r.compress, r.joinPages} {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	c.Final = true
+	return nil
+}
+
+// reviser has the arguments of Revise.
+type reviser struct {
+	leaf *schema.Column
+	o    Options
+	crew Crew
+	c    *Chunk
+}
+
+// Limits of a dictionary that Revise adds. Its hash table takes up to 48 bytes for each entry.
+const (
+	maxRevisedBytes   = 4 << 20
+	maxRevisedEntries = 256 << 10
+)
+
+// maxCodedShare is the estimated size with a dictionary, relative to the size without one, up to which a dictionary is
+// tried. The difference is three times the error of a sketch.
+const maxCodedShare = 0.86
+
+// addDictionary gives codes to the first pages, or to more of them.
+func (r *reviser) addDictionary() error {
+	if r.leaf.PhysicalType() == parquet.Types.Boolean || r.c.Rows == 0 || r.c.Pages[len(r.c.Pages)-1].hasCodes() {
+		return nil
+	}
+	if seemUnique(r.c, vector.Width(r.leaf) == 0) && pagesToCode(r.c.Pages) == 0 {
+		return nil
+	}
+	if err := completeSketches(r.leaf, r.c); err != nil {
+		return err
+	}
+	n := pagesToCode(r.c.Pages)
+	if n == 0 {
+		return nil
+	}
+	pages, n, err := r.encode(r.c.Pages[:n], 0, maxRevisedBytes)
+	if err == nil && r.replace(0, n, pages) {
+		r.c.Varied = !r.c.Pages[len(r.c.Pages)-1].hasCodes()
+	}
+	return err
+}
+
+// pagesToCode returns the number of first pages with which a dictionary saves the most bytes by an estimate; 0 if it
+// saves too few. Pages without a sketch do not count.
+func pagesToCode(pages []Page) (n int) {
+	var all page.Sketch
+	var entries, values, raw, stored, coded, best int64
+	for i := range pages {
+		p := &pages[i]
+		present, size := int64(p.Levels-p.Nulls), int64(len(p.Bytes))
+		if p.Sketch == nil || present == 0 {
+			continue
+		}
+		all.Add(p.Sketch)
+		added := all.Distinct() - entries
+		entries += added
+		values += present
+		raw += int64(p.Uncompressed) * added / present
+		if raw > maxRevisedBytes || entries > maxRevisedEntries {
+			break
+		}
+		if p.Dictionary {
+			continue
+		}
+		width := int64(bits.Len64(uint64(entries)))
+		codes := min(present*width/8, int64(p.Sketch.Runs)*(width+2)) // a run of eight codes or more is stored once
+		if entries*8 <= values {
+			codes = min(codes, size/2) // a codec that finds repeated sequences of values also finds those of codes
+		}
+		stored += size
+		// A value that repeats within its page takes about half the bytes of its first occurrence.
+		coded += codes + min(2*size*added/(present+min(p.Sketch.Distinct(), present)), int64(p.Uncompressed)*added/present)
+		if saved := stored - coded - dictionaryOverhead; saved > best && float64(coded) <= maxCodedShare*float64(stored) {
+			n, best = i+1, saved
+		}
+	}
+	return n
+}
+
+// compress compresses a chunk that an encoder has left uncompressed because of other values of its leaf.
+func (r *reviser) compress() error {
+	if r.c.Codec != page.None || r.o.Codec == page.None {
+		return nil
+	}
+	e := NewEncoder(r.leaf, r.o)
+	s := e.workspace()
+	defer e.free()
+	size, err := r.compressedEstimate(s)
+	if err != nil || float64(size) > maxStored*float64(r.c.CompressedSize()) {
+		return err
+	}
+	for i := range r.c.Pages {
+		p := &r.c.Pages[i]
+		old := *p
+		h, stored, err := p.open()
+		if err != nil {
+			return err
+		}
+		if err := e.seal(s, p, h.Type, r.o.Codec, body{values: stored}); err != nil {
+			return err
+		}
+		p.Shared = false
+		r.release(old)
+	}
+	r.c.Codec = r.o.Codec
+	return nil
+}
+
+// The sample of a page is 1/sampleShare of it, but at least minSampleBytes and sampleValues values. The samples of
+// several pages are compressed together, up to about groupedSampleBytes.
+const (
+	sampleShare        = 16
+	minSampleBytes     = 2 << 10
+	sampleValues       = 3
+	groupedSampleBytes = 64 << 10
+)
+
+// compressedEstimate estimates the size of an uncompressed chunk after compression. Pages of codes are compressed
+// whole: they shrink if a long sequence repeats, and otherwise take little time.
+func (r *reviser) compressedEstimate(s *workspace) (size int64, err error) {
+	pages := r.c.Pages
+	s.body = s.body[:0]
+	sampled := int64(0) // the size of the pages whose samples are in s.body
+	for i := range pages {
+		p := &pages[i]
+		b := p.Bytes[p.HeaderLen:]
+		if !p.hasCodes() {
+			n := min(len(b), max(len(b)/sampleShare, minSampleBytes, len(b)/max(p.Levels-p.Nulls, 1)*sampleValues))
+			b = b[(len(b)-n)/2:][:n]
+		}
+		s.body = append(s.body, b...)
+		sampled += int64(len(p.Bytes))
+		if i+1 < len(pages) && pages[i+1].Encoding == p.Encoding && len(s.body) < groupedSampleBytes {
+			continue
+		}
+		if r.o.Codec == page.Snappy {
+			s.stored = page.CompressSnappy(s.stored[:0], nil, s.body, vector.Width(r.leaf) == 8 && !p.hasCodes())
+		} else if s.stored, err = r.o.Codec.Compress(s.stored[:0], s.body, r.o.Level); err != nil {
+			return 0, err
+		}
+		size += sampled * int64(len(s.stored)) / int64(max(len(s.body), 1))
+		s.body, sampled = s.body[:0], 0
+	}
+	return size, nil
+}
+
+// A codec finds nothing before the first value of a page. So each page stores the parts that all values have in common,
+// such as the menu of web pages. Those parts are at most one value.
+const (
+	// longShare makes values long if one of them is larger than 1/longShare of their compressed page.
+	longShare = 10
+	// Pages of long values are joined until they have joinedValues values and minJoinedBytes, or maxJoinedBytes.
+	joinedValues   = 1024
+	minJoinedBytes = 1 << 20
+	maxJoinedBytes = 8 << 20
+	// maxJoinedShare is the size of two joined pages, relative to their own sizes, up to which their neighbours are
+	// joined, too.
+	maxJoinedShare = 0.98
+)
+
+// numJoinable returns how many of the first pages have long values and fit into one page.
+func numJoinable(pages []Page) int {
+	values, size := 0, 0
+	for i := range pages {
+		p := &pages[i]
+		present := max(min(p.Rows, p.Levels-p.Nulls), 1) // a list counts as one value
+		isLong := !p.Dictionary && p.Encoding == parquet.Encodings.Plain && p.Uncompressed/present*longShare > len(p.Bytes)
+		isFull := size+p.Uncompressed > maxJoinedBytes || (values >= joinedValues && size >= minJoinedBytes)
+		if !isLong || isFull || p.Nulls == p.Levels {
+			return i
+		}
+		values += present
+		size += p.Uncompressed
+	}
+	return len(pages)
+}
+
+// joinPages makes larger pages of long values that have parts in common.
+func (r *reviser) joinPages() error {
+	for i := 0; i < len(r.c.Pages) && r.c.Codec != page.None; {
+		n := max(numJoinable(r.c.Pages[i:]), 1)
+		after := len(r.c.Pages) - i - n
+		if n > 1 {
+			if err := r.join(i, i+n); err != nil {
+				return err
+			}
+		}
+		i = len(r.c.Pages) - after
+	}
+	return nil
+}
+
+// join joins the pages from to to-1, if a trial with two of them shows a gain.
+func (r *reviser) join(from, to int) error {
+	joined := func(pages []Page) ([]Page, error) {
+		size := uncompressed(pages)
+		for i := range pages {
+			size += 2 * pages[i].Levels // an open page has a byte for each level
+		}
+		pages, _, err := r.encode(pages, min(size, 2*maxJoinedBytes), -1)
+		return pages, err
+	}
+	if to-from > 2 {
+		two := r.c.Pages[(from+to)/2-1:][:2]
+		trial, err := joined(two)
+		gains := float64(storedSize(trial)) <= maxJoinedShare*float64(storedSize(two))
+		r.release(trial...)
+		if err != nil || !gains {
+			return err
+		}
+	}
+	pages, err := joined(r.c.Pages[from:to])
+	if err == nil {
+		r.replace(from, to, pages)
+	}
+	return err
+}
+
+// encode makes new pages for the rows of the first n of some pages, in the codec of the chunk. The sizes are those of
+// Options. A dictionary ends before the page that exceeds it, and n is 0 if its values hardly repeat.
+func (r *reviser) encode(pages []Page, pageBytes, dictionaryBytes int) (_ []Page, n int, err error) {
+	e := NewEncoder(r.leaf, Options{Codec: r.c.Codec, Level: r.o.Level, PageBytes: pageBytes,
+		DictionaryBytes: dictionaryBytes, Delta: r.o.Delta, Buffers: r.o.Buffers})
+	e.verdict, e.coded = compress, compress
+	e.repeats = true
+	m := measurers.Get().(*measurer) //nolint:errcheck // the pool holds nothing else
+	defer measurers.Put(m)
+	m.dec.Reset(r.leaf, r.c.Codec)
+	var open Open
+	err = e.Encode(r.crew, func(Session) error {
+		for i := range pages {
+			p, v := &pages[i], &m.vec
+			v.SetLeaf(r.leaf)
+			if err := decodePage(&m.dec, p, v); err != nil {
+				return corruptf("column %s: %w", r.leaf.Path(), err)
+			}
+			if p.Dictionary {
+				continue
+			}
+			v.Rows = p.Rows
+			v.Index()
+			if err := e.load(v); err != nil {
+				return err
+			}
+			if dictionaryBytes > 0 && e.plain {
+				break
+			}
+			if err := e.appendAll(&open); err != nil {
+				return err
+			}
+			n = i + 1
+		}
+		// Codes after the new pages would lose their dictionary.
+		if dictionaryBytes > 0 && (n == 0 || (n < len(pages) && pages[n].hasCodes()) || !e.savesBytes(&open)) {
+			e.discard(&open)
+			n = 0
+		}
+		return e.close(&open)
+	})
+	return open.pages, n, err
+}
+
+// savesBytes reports whether the dictionary of the only open chunk is clearly smaller than its values.
+func (e *Encoder) savesBytes(o *Open) bool {
+	least := int(e.dict.bytes() + e.dict.bytes()/16)
+	return e.dict.plainSize(o, least) > least
+}
+
+// replace puts new pages in the place of the pages from to to-1 if they are smaller, and releases the others.
+func (r *reviser) replace(from, to int, pages []Page) bool {
+	old := r.c.Pages[from:to]
+	if storedSize(pages) >= storedSize(old) {
+		r.release(pages...)
+		return false
+	}
+	r.release(old...)
+	r.c.Pages = slices.Concat(r.c.Pages[:from], pages, r.c.Pages[to:])
+	return true
+}
+
+func (r *reviser) release(pages ...Page) { (&Chunk{Pages: pages}).Recycle(r.o.Buffers) }
+
+func storedSize(pages []Page) int64 { return (&Chunk{Pages: pages}).CompressedSize() }
