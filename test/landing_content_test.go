@@ -116,9 +116,11 @@ func continueAfterGrownFiles(t *testing.T, commit string) {
 	}
 	z.hasRows(8)
 	revise := append([]string{"--as-they-are", rotated}, all...)
-	r := sluice(t, z.job(append([]string{"--coordinator", startVersions(t, old, program)}, revise...)...)...)
-	if r.code == 0 || !strings.Contains(r.stderr, "older version") {
-		t.Errorf("the released coordinator must refuse the option\n%s", r)
+	if commit == released.Fourth { // later releases know the option
+		r := sluice(t, z.job(append([]string{"--coordinator", startVersions(t, old, program)}, revise...)...)...)
+		if r.code == 0 || !strings.Contains(r.stderr, "older version") {
+			t.Errorf("the released coordinator must refuse the option\n%s", r)
+		}
 	}
 	mustSluice(t, z.job(append([]string{"--coordinator", startVersions(t, program, old)}, revise...)...)...)
 	z.hasRows(12)
