@@ -224,3 +224,20 @@ func (p *process) peakMemory() (peak int64) {
 	}
 	return peak
 }
+
+// TestMemoryOfLongBounds measures a job with 16,000 column chunks of documents, each of which has bounds of 8 KiB.
+func TestMemoryOfLongBounds(t *testing.T) {
+	in := t.TempDir()
+	for file := range 20 {
+		writeParquet(t, filepath.Join(in, fmt.Sprintf("%02d.parquet", file)), fmt.Sprintf(
+			`SELECT i %% 2000 AS site, page || 1 AS a, page || 2 AS b, page || 3 AS c, page || 4 AS d
+			FROM (SELECT i, repeat(md5(i::VARCHAR), 1100) AS page FROM range(%d, %d) t(i))`, file*200, file*200+200))
+	}
+	p := start(t, commandDeadline, newJob(t).arguments(in, "--partition-by", "site", "--memory-limit", "256MiB",
+		"--threads", "2", "--no-fsync", "--verify", "content")...)
+	peak := p.peakMemory()
+	p.wait().mustExit(t, 0)
+	if peak == 0 || peak > 256*11/10 {
+		t.Errorf("the job used %d MiB, but its limit is 256", peak)
+	}
+}

@@ -189,8 +189,11 @@ func (o *Open) Pages() int { return len(o.pages) }
 
 // Bytes is the memory of an open chunk: closed pages, and the buffers of the open page.
 func (o *Open) Bytes() int64 {
-	return o.size - o.away + int64(cap(o.vals)+cap(o.def)+cap(o.rep)+o.long.bytes())
+	return o.size - o.away + int64(cap(o.vals)+cap(o.def)+cap(o.rep)) + o.BoundBytes()
 }
+
+// BoundBytes is the memory of the long bounds of the closed pages. It is not released by Evict.
+func (o *Open) BoundBytes() int64 { return int64(o.long.bytes()) }
 
 // Away is the number of bytes of closed pages that Evict has moved to a file.
 func (o *Open) Away() int64 { return o.away }

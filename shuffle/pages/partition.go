@@ -27,18 +27,27 @@ func PartitionMemory(partitions int64, leaves int) int64 {
 	return 2 * partitions * int64(max(leaves, 1)) * smallChunk
 }
 
-// chunkMemory is the memory of a closed chunk.
-func chunkMemory(c *block.Chunk) int64 {
-	n := chunkSize + int64(len(c.Pages))*pageInfoSize + int64(len(c.Min)+len(c.Max))
+// descriptionMemory is the memory of a closed chunk whose pages are in files. Each of its bounds can share its memory
+// with another value.
+func descriptionMemory(c *block.Chunk) int64 {
+	n := chunkSize + int64(len(c.Pages))*pageInfoSize + 2*int64(len(c.Min)+len(c.Max))
 	for i := range c.Pages {
-		if !c.Pages[i].Shared {
-			n += int64(cap(c.Pages[i].Bytes))
-		}
 		if c.Pages[i].Loose {
 			n += int64(len(c.Pages[i].Min) + len(c.Pages[i].Max))
 		}
 		if c.Pages[i].Sketch != nil {
 			n += sketchSize
+		}
+	}
+	return n
+}
+
+// chunkMemory is the memory of a closed chunk.
+func chunkMemory(c *block.Chunk) int64 {
+	n := descriptionMemory(c)
+	for i := range c.Pages {
+		if !c.Pages[i].Shared {
+			n += int64(cap(c.Pages[i].Bytes))
 		}
 	}
 	for _, buf := range c.Buffers {
@@ -92,8 +101,9 @@ func (p Partition) ClosedMemory() (n int64) {
 	for _, l := range p.s.leaves {
 		part := &l.parts[p.id]
 		n += chunkSize + int64(part.open.Pages()+2)*(pageInfoSize+sketchSize) // codes get a dictionary and a page
+		n += part.open.BoundBytes()
 		for i := range part.chunks {
-			n += chunkSize + int64(len(part.chunks[i].Pages))*(pageInfoSize+sketchSize)
+			n += descriptionMemory(&part.chunks[i])
 		}
 	}
 	return n
