@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -61,4 +62,19 @@ func TestExecutorsThatWriteLateCodes(t *testing.T) {
 	says(warning, false, repair...)
 	says(problem, false, "status", out+"/old")
 	compareRows(t, "the repaired output", filesOf(t, out+"/old"), filesOf(t, out+"/mixed"))
+}
+
+// TestOneOfThreeReleasedExecutorsCannotWrite has no newer executor, so that the one without keys gets a task that
+// writes Parquet. It does not classify its failures.
+func TestOneOfThreeReleasedExecutorsCannotWrite(t *testing.T) {
+	t.Parallel()
+	old := released.Program(t, "..", released.Fourth)
+	dir, _ := lake(t)
+	in := events(t, 6000, 6)
+	c := startCluster(t, 0)
+	c.addExecutorOf(old)
+	c.addExecutorOf(old)
+	bad := script(t, fmt.Sprintf(`AWS_ACCESS_KEY_ID= AWS_SECRET_ACCESS_KEY= exec %q "$@"`, old))
+	c.nextToABadExecutor(bad, "no AWS credentials", "repartition", in, "--no-shuffle", "--out", "s3://lake/out")
+	sameRows(t, in, filepath.Join(dir, "out"))
 }

@@ -124,3 +124,19 @@ func (s *sample) wantOneNewFileInOrder(old []string) {
 		s.t.Errorf("%s has late codes: %v (%v)", added[0], late, err)
 	}
 }
+
+// TestAFaultyRowGroupIsNotCopiedUnchanged has a row group that is a whole partition, which a job does not decode.
+func TestAFaultyRowGroupIsNotCopiedUnchanged(t *testing.T) {
+	s := newScene(t, "", "")
+	s.misread("in/day=1/1.parquet")
+	s.wantSaid(s.must("repartition in --partition-by day --out out"), "row groups were copied", true)
+	s.must("verify in out")
+	files, err := filepath.Glob("out/day=1/*.parquet")
+	s.check(err)
+	f, err := parquet.Open(vfs.OS, files[0])
+	s.check(err)
+	defer f.Close()
+	if late, err := f.HasLateCodes(math.MaxInt); late || err != nil {
+		t.Errorf("the output has late codes: %v (%v)", late, err)
+	}
+}
