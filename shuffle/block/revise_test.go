@@ -68,7 +68,7 @@ func TestReviseCorrectsTheFirstDecisions(t *testing.T) {
 			return fmt.Appendf(nil, "%0200d", row)
 		}, 0.15},
 		{"pages with one menu", "string", 60, func(row int) []byte { return slices.Concat(menu, noiseOf(row, 500)) }, 0.2},
-		{"unrelated documents", "string", 20, func(row int) []byte { return fmt.Appendf(nil, "%x", noiseOf(row, 25_000)) }, 1},
+		{"unrelated texts", "string", 20, func(row int) []byte { return fmt.Appendf(nil, "%x", noiseOf(row, 25_000)) }, 1},
 		{"unique ids", "string", 30_000, func(row int) []byte { return noiseOf(row, 36) }, 1},
 		{"texts that differ between the hashed words", "string", 5000, func(row int) []byte {
 			return slices.Concat(menu[:10], noiseOf(row, 8), menu[:100])

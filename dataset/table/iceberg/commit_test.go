@@ -71,6 +71,15 @@ func TestFilesThatStayKeepTheirEntries(t *testing.T) {
 	w.equal("an empty text is a bound", after[0].Stats[0].Lower != nil, true)
 }
 
+func TestAColumnWithNaNHasNoUpperBound(t *testing.T) {
+	w := newWorld(t)
+	c := w.writing(table.Append)
+	c.Added[0].Stats = []table.Stats{{ID: icebergtest.State, Values: 7, NaNs: 1, Lower: []byte("a"), Upper: []byte("z")}}
+	w.mustCommit(c)
+	s := w.read(table.ReadOptions{StatsOf: []string{"state"}}).Files[0].Stats[0]
+	w.equal("the bounds", [][]byte{s.Lower, s.Upper}, [][]byte{[]byte("a"), nil})
+}
+
 func TestNewerEqualityDeletesApplyToTheNewFiles(t *testing.T) {
 	w := newWorld(t)
 	w.other.Upsert(rows(0, 9, "a"), nil)

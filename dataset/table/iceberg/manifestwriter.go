@@ -102,7 +102,7 @@ func detailsOfNew(f *table.NewFile, orderID int) details {
 		if s.Lower != nil {
 			d.lower[s.ID] = s.Lower
 		}
-		if s.Upper != nil {
+		if s.Upper != nil && s.NaNs <= 0 { // Spark orders NaN above all numbers, and Iceberg would skip the file
 			d.upper[s.ID] = s.Upper
 		}
 	}
