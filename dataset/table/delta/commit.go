@@ -270,6 +270,7 @@ func (c *committer) try(ctx context.Context) (r table.Result, done bool, err err
 	for i := range actions {
 		count(&r, &actions[i])
 	}
+	r.Notes = append(r.Notes, c.d.notesOnBounds(c.change.Added)...)
 	// Only a committed version may have a checkpoint, and readers do not need one ("Checkpoints"). So its failure is a
 	// note.
 	if note := c.checkpointAfter(ctx, commitFile{version: version, size: int64(len(content))}); note != "" {

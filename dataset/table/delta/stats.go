@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -11,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/internal/civil"
 	"github.com/sluice-engine/sluice/internal/decimal"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // unknown is a count that the log does not contain.
@@ -140,6 +142,28 @@ func (d *definition) writeStats(f *table.NewFile) (string, error) {
 		columnStats
 	}{f.Rows, statsOfFields(d.fields, byID)})
 	return string(text), err
+}
+
+// notesOnBounds returns a note if new files have floating point values without bounds. One reader takes a missing bound
+// for null, and then skips the file.
+func (d *definition) notesOnBounds(files []table.NewFile) []string {
+	isInfinite := func(v table.Value) bool { return v != nil && finite(floatOf(v)) == nil }
+	var names []string
+	for _, f := range d.fields {
+		isUnbounded := func(s table.Stats) bool {
+			return s.ID == f.ID && (s.NaNs > 0 || isInfinite(s.Lower) || isInfinite(s.Upper))
+		}
+		has := func(file table.NewFile) bool { return slices.ContainsFunc(file.Stats, isUnbounded) }
+		isFloat := f.Type.Kind == table.Float || f.Type.Kind == table.Double
+		if isFloat && f.Metrics.Bounds && slices.ContainsFunc(files, has) {
+			names = append(names, f.Name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{"new files have NaN or an infinity, and so no bounds, in " + model.NameSome(names) +
+		`: the pyarrow engine of deltalake 1.7 skips these files in a filter on such a column; pass engine="datafusion"`}
 }
 
 func statsOfFields(fields []table.Field, byID map[int]*table.Stats) columnStats {

@@ -3,6 +3,7 @@ package delta
 import (
 	"bytes"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -94,7 +95,9 @@ func TestStatisticsOfNewFiles(t *testing.T) {
 			metadataOf(`"k"`, property+`,"delta.columnMapping.mode":"name"`, columns...))
 		c := f.change(table.Append, []byte("v"))
 		c.Added[0].Stats = stats
-		f.apply(c)
+		if notes := f.apply(c).Notes; (len(notes) == 1) != strings.Contains(want, `"c2"`) {
+			t.Errorf("with %s got the notes %q, want one if the column with NaN has statistics", property, notes)
+		}
 		a := f.actionsOf(1)[1].Add
 		if a.Stats != want || a.Partition.get("c9") != "v" {
 			t.Errorf("with %s expected the partition c9=v and\n%s, got %v and\n%s", property, want, a.Partition, a.Stats)
