@@ -140,3 +140,10 @@ func TestAFaultyRowGroupIsNotCopiedUnchanged(t *testing.T) {
 		t.Errorf("the output has late codes: %v (%v)", late, err)
 	}
 }
+
+func TestACompactionNamesTheSuspectsThatItReplaces(t *testing.T) {
+	s := newScene(t, "", "")
+	s.misread("mart/1.parquet")
+	s.misread("mart/2.parquet")
+	s.wantSaid(s.must("compact mart"), "2 files of a release before 0.6.0 that Spark may have misread", true)
+}

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/model/units"
 	"github.com/sluice-engine/sluice/plan/footers"
@@ -68,4 +69,15 @@ func repairsOf(parts []layout.Compaction, late []bool, later int64) (repairs boo
 			"--dry-run shows the reason for each partition", units.Counted(left, "file")))
 	}
 	return chosen > 0, notes
+}
+
+// suspectNotes returns a note if a compaction without --unify replaces suspects, which a status cannot find afterwards.
+// Their page headers are not read, because that would cost a request for each.
+func suspectNotes(spec *model.JobSpec, parts []layout.Compaction, isSuspect func(file int) bool) []string {
+	n := lists.Count(chosenOf(parts), isSuspect)
+	if n == 0 || spec.Unify {
+		return nil
+	}
+	return []string{fmt.Sprintf("the input has %s of a release before 0.6.0 that Spark may have misread: check what Spark has computed from it",
+		units.Counted(n, "file"))}
 }

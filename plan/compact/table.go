@@ -87,6 +87,7 @@ func selectTable(ctx context.Context, fsys vfs.FS, spec model.JobSpec, ref locat
 	}
 	t.keepOrder(parts)
 	t.keepFilters(parts)
+	t.notes = append(t.notes, suspectNotes(&spec, parts, func(i int) bool { return t.files[i].opened.suspect })...)
 	return &Selection{Partitions: parts, table: t}, nil
 }
 

@@ -45,9 +45,10 @@ type openedFile struct {
 	// record and bloomLeaves refer to the current columns of the table. A leaf that it no longer has is -1.
 	record      orderRecord
 	bloomLeaves []int
+	suspect     bool // it may have late codes
 }
 
-// describe sets record and bloomLeaves from a file that is read with the schema of its table.
+// describe sets record, bloomLeaves and suspect from a file that is read with the schema of its table.
 func (o *openedFile) describe(f *unify.File, sc *schema.Schema) {
 	leafOf := func(stored int) int {
 		for leaf := range f.NumLeaves() {
@@ -58,6 +59,7 @@ func (o *openedFile) describe(f *unify.File, sc *schema.Schema) {
 		return -1
 	}
 	o.record = recordOf(f.File, sc, leafOf)
+	o.suspect = f.MayHaveLateCodes()
 	o.bloomLeaves = lists.Of(f.BloomLeaves(), leafOf)
 }
 
