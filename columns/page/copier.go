@@ -3,6 +3,7 @@ package page
 import (
 	"hash/crc32"
 	"sync"
+	"sync/atomic"
 
 	"github.com/apache/arrow-go/v18/parquet"
 
@@ -30,7 +31,7 @@ type Copied struct {
 	BodyBytes int // before compression
 	// Min and Max are the results of MinMax.
 	Min, Max []byte
-	Sketch   *Sketch // nil for byte arrays, whose bounds show well enough whether they repeat
+	Sketch   *Sketch // see CopyRules.Sketches
 	NaNs     NaNs
 }
 
@@ -42,6 +43,8 @@ type CopyRules struct {
 	MaxStored float64
 	Order     Order
 	Buffers   *memory.Buffers
+	// Sketches gives the pages a sketch. It is set when the first page is accepted, because many columns accept none.
+	Sketches atomic.Bool
 }
 
 // Copier decodes the pages of a column chunk, and makes new pages of the stored bytes of two kinds of them:
@@ -243,7 +246,7 @@ func (c *Copier) add(p Copied, codec Codec, levels, stored []byte, size int, val
 	p.BodyBytes = len(levels) + size
 	p.NaNs.Counted = c.Order.Floating()
 	p.Min, p.Max, p.NaNs.Count = MinMax(c.Order, width, values)
-	if width > 0 {
+	if c.Sketches.Load() {
 		p.Sketch = SketchOf(width, values)
 	}
 	var buf [64]byte

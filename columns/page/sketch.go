@@ -20,8 +20,10 @@ const (
 // depends only on the values, and is the same in all processes. The zero value is that of no values.
 type Sketch struct {
 	ranks [numRegisters / 2]uint8 // two registers in each byte
-	// Runs is the number of values that differ from the value before them.
+	// Runs is about the number of values that differ from the value before them.
 	Runs int
+	// shift states that only one of 1<<shift different values was recorded.
+	shift uint8
 }
 
 // registers has a bit for each rank that has occurred in a register.
@@ -43,9 +45,9 @@ func SketchOf(width int, vals []byte) *Sketch {
 	s := new(Sketch)
 	switch width {
 	case 4:
-		s.Runs = addNumbers[uint32](&r, vals)
+		s.Runs, s.shift = addNumbers[uint32](&r, vals), numberShift
 	case 8:
-		s.Runs = addNumbers[uint64](&r, vals)
+		s.Runs, s.shift = addNumbers[uint64](&r, vals), numberShift
 	default:
 		s.Runs = addArrays(&r, width, vals)
 	}
@@ -55,14 +57,25 @@ func SketchOf(width int, vals []byte) *Sketch {
 	return s
 }
 
+// Only a sixteenth of all possible numbers is recorded, which takes a third of the time. That adds an error of 13 % for
+// 1,000 different numbers, and of 4 % for 10,000. Runs are counted at every runStride-th position, which is a prime so
+// that it visits all offsets of runs of one length.
+const (
+	numberShift = 4
+	runStride   = 31
+)
+
 func addNumbers[T uint32 | uint64](r *registers, vals []byte) (runs int) {
-	var last T
-	for _, x := range unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(vals))), len(vals)/int(unsafe.Sizeof(last))) {
-		r.add(uint64(x))
-		if x != last {
-			runs++
+	numbers := unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(vals))), len(vals)/int(unsafe.Sizeof(T(0))))
+	for _, x := range numbers {
+		if uint64(x)*0x9e3779b97f4a7c15>>(64-numberShift) == 1 {
+			r.add(uint64(x))
 		}
-		last = x
+	}
+	for i := 1; i < len(numbers); i += runStride {
+		if numbers[i] != numbers[i-1] {
+			runs += runStride
+		}
 	}
 	return runs
 }
@@ -96,13 +109,14 @@ func addArrays(r *registers, width int, vals []byte) (runs int) {
 	return runs
 }
 
-// Add adds the values of another sketch.
+// Add adds the values of another sketch, which have the same width.
 func (s *Sketch) Add(other *Sketch) {
 	for i := range s.ranks {
 		a, b := uint32(s.ranks[i]), uint32(other.ranks[i]) // the maximum of bytes would need a branch
 		s.ranks[i] = uint8(max(a&0x0f, b&0x0f) | max(a&0xf0, b&0xf0))
 	}
 	s.Runs += other.Runs
+	s.shift = other.shift
 }
 
 // terms has for each byte of ranks the sum of their inverse powers of two, and from bit 32 on how many of them are 0.
@@ -130,5 +144,5 @@ func (s *Sketch) Distinct() int64 {
 	if empty > 0 && n <= 2.5*numRegisters { // few values are counted by the empty registers
 		n = numRegisters * math.Log(numRegisters/float64(empty))
 	}
-	return int64(math.Round(n))
+	return int64(math.Round(n)) << s.shift
 }

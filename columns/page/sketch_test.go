@@ -32,7 +32,7 @@ func TestSketchesCountDifferentValues(t *testing.T) {
 			}
 			s := SketchOf(c.width, halves[0])
 			s.Add(SketchOf(c.width, halves[1]))
-			if share := float64(s.Distinct()) / float64(n); share < 0.86 || share > 1.14 {
+			if off := int(s.Distinct()) - n; max(off, -off) > n*14/100+2<<s.shift {
 				t.Errorf("kind %d: %d values are estimated as %d", kind, n, s.Distinct())
 			}
 		}

@@ -52,6 +52,15 @@ func (d *Decoder) EntryValues() ([]byte, error) {
 	return firstValues(d.width, v.Data, d.dict.N)
 }
 
+// EachPlain calls visit with each value in a result of Values, byte arrays without their length.
+func EachPlain(width int, vals []byte, visit func([]byte)) {
+	for len(vals) > 0 {
+		var v []byte
+		v, vals = nextPlain(width, vals)
+		visit(v)
+	}
+}
+
 // firstValues returns the bytes of the first n values in PLAIN form.
 func firstValues(width int, b []byte, n int) ([]byte, error) {
 	end := uint64(n) * uint64(width)

@@ -49,7 +49,8 @@ func (e *Encoder) CopyRules() *page.CopyRules {
 	if e.maxRep > 0 || e.boolean || e.o.Level != 0 || e.usesDelta() {
 		return nil
 	}
-	return &page.CopyRules{Codec: e.o.Codec, MaxStored: maxStored, Order: e.order, Buffers: e.o.Buffers}
+	e.rules = &page.CopyRules{Codec: e.o.Codec, MaxStored: maxStored, Order: e.order, Buffers: e.o.Buffers}
+	return e.rules
 }
 
 // usesDelta reports whether pages may have the encoding DELTA_BINARY_PACKED.
@@ -82,6 +83,9 @@ func (s Session) AppendCopied(o *Open, p *page.Copied) (bool, error) {
 		Bytes: p.Bytes, HeaderLen: p.HeaderLen, Encoding: parquet.Encodings.Plain, Rows: p.Rows, Levels: p.Rows,
 		Nulls: p.Nulls, Uncompressed: p.HeaderLen + p.BodyBytes, Min: p.Min, Max: p.Max, Sketch: p.Sketch, NaNs: p.NaNs,
 	}
+	if err := e.sketchCopied(&added, codec); err != nil {
+		return false, err
+	}
 	e.count(p.BodyBytes, &added)
 	e.at += int64(p.Rows)
 	o.codec = codec
@@ -90,4 +94,16 @@ func (s Session) AppendCopied(o *Open, p *page.Copied) (bool, error) {
 	o.rows += int64(p.Rows)
 	o.size += int64(len(p.Bytes))
 	return true, nil
+}
+
+// sketchCopied gives a sketch to a page that was copied before the first one was accepted, so that the output does not
+// depend on how far other goroutines have read ahead. The bounds of byte arrays show well enough whether they repeat.
+func (e *Encoder) sketchCopied(p *Page, codec page.Codec) error {
+	if e.width == 0 || p.Sketch != nil {
+		return nil
+	}
+	e.rules.Sketches.Store(true)
+	s := survey{leaf: e.leaf, c: &Chunk{Codec: codec}}
+	defer s.close()
+	return s.sketch(p)
 }

@@ -60,14 +60,15 @@ type Encoder struct {
 	order          page.Order
 	boolean        bool
 
-	dict     *dictionary // nil if there was none yet
-	plain    bool        // permanent: no further values are added to the dictionary
-	seen     int64       // values that were looked up in the dictionary
-	verdict  verdict     // about compression of PLAIN pages
-	coded    verdict     // about compression of dictionaries and codes
-	numCoded int         // open chunks that hold codes
-	trial    trial       // for copied pages
-	repeats  bool        // the values are known to repeat, so only its size limits the dictionary
+	dict     *dictionary     // nil if there was none yet
+	plain    bool            // permanent: no further values are added to the dictionary
+	seen     int64           // values that were looked up in the dictionary
+	verdict  verdict         // about compression of PLAIN pages
+	coded    verdict         // about compression of dictionaries and codes
+	numCoded int             // open chunks that hold codes
+	trial    trial           // for copied pages
+	rules    *page.CopyRules // of copied pages
+	repeats  bool            // the values are known to repeat, so only its size limits the dictionary
 
 	// raw and stored are the total sizes of the closed PLAIN pages, before encoding and in the file.
 	raw, stored int64
@@ -194,6 +195,9 @@ func (o *Open) Bytes() int64 {
 
 // BoundBytes is the memory of the long bounds of the closed pages. It is not released by Evict.
 func (o *Open) BoundBytes() int64 { return int64(o.long.bytes()) }
+
+// ClosedBytes is the size of the closed pages.
+func (o *Open) ClosedBytes() int64 { return o.size }
 
 // Away is the number of bytes of closed pages that Evict has moved to a file.
 func (o *Open) Away() int64 { return o.away }

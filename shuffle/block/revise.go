@@ -1,7 +1,6 @@
 package block
 
 import (
-	"math/bits"
 	"slices"
 
 	"github.com/apache/arrow-go/v18/parquet"
@@ -16,12 +15,12 @@ import (
 // small because each partition has an open one. That is fast and usually right, so Revise encodes pages again only
 // where an estimate shows a gain. The result depends only on the chunk.
 //
-// All pages must be in memory. Replaced ones are returned to o.Buffers, unless they are shared. crew may be nil.
-func Revise(leaf *schema.Column, o Options, crew Crew, c *Chunk) error {
+// All pages must be in memory. Replaced ones are returned to o.Buffers, unless they are shared.
+func Revise(leaf *schema.Column, o Options, c *Chunk) error {
 	if err := completeBounds(leaf, c); err != nil || c.Final {
 		return err
 	}
-	r := reviser{leaf: leaf, o: o, crew: crew, c: c}
+	r := reviser{leaf: leaf, o: o, c: c}
 	for _, step := range []func() error{r.addDictionary, r.compress, r.joinPages} {
 		if err := step(); err != nil {
 			return err
@@ -35,77 +34,23 @@ func Revise(leaf *schema.Column, o Options, crew Crew, c *Chunk) error {
 type reviser struct {
 	leaf *schema.Column
 	o    Options
-	crew Crew
 	c    *Chunk
 }
-
-// Limits of a dictionary that Revise adds. Its hash table takes up to 48 bytes for each entry.
-const (
-	maxRevisedBytes   = 4 << 20
-	maxRevisedEntries = 256 << 10
-)
-
-// maxCodedShare is the estimated size with a dictionary, relative to the size without one, up to which a dictionary is
-// tried. The difference is three times the error of a sketch.
-const maxCodedShare = 0.86
 
 // addDictionary gives codes to the first pages, or to more of them.
 func (r *reviser) addDictionary() error {
 	if r.leaf.PhysicalType() == parquet.Types.Boolean || r.c.Rows == 0 || r.c.Pages[len(r.c.Pages)-1].hasCodes() {
 		return nil
 	}
-	if seemUnique(r.c, vector.Width(r.leaf) == 0) && pagesToCode(r.c.Pages) == 0 {
-		return nil
-	}
-	if err := completeSketches(r.leaf, r.c); err != nil {
+	n, err := pagesToCode(r.leaf, r.c)
+	if err != nil || n == 0 {
 		return err
-	}
-	n := pagesToCode(r.c.Pages)
-	if n == 0 {
-		return nil
 	}
 	pages, n, err := r.encode(r.c.Pages[:n], 0, maxRevisedBytes)
 	if err == nil && r.replace(0, n, pages) {
 		r.c.Varied = !r.c.Pages[len(r.c.Pages)-1].hasCodes()
 	}
 	return err
-}
-
-// pagesToCode returns the number of first pages with which a dictionary saves the most bytes by an estimate; 0 if it
-// saves too few. Pages without a sketch do not count.
-func pagesToCode(pages []Page) (n int) {
-	var all page.Sketch
-	var entries, values, raw, stored, coded, best int64
-	for i := range pages {
-		p := &pages[i]
-		present, size := int64(p.Levels-p.Nulls), int64(len(p.Bytes))
-		if p.Sketch == nil || present == 0 {
-			continue
-		}
-		all.Add(p.Sketch)
-		added := all.Distinct() - entries
-		entries += added
-		values += present
-		raw += int64(p.Uncompressed) * added / present
-		if raw > maxRevisedBytes || entries > maxRevisedEntries {
-			break
-		}
-		if p.Dictionary {
-			continue
-		}
-		width := int64(bits.Len64(uint64(entries)))
-		codes := min(present*width/8, int64(p.Sketch.Runs)*(width+2)) // a run of eight codes or more is stored once
-		if entries*8 <= values {
-			codes = min(codes, size/2) // a codec that finds repeated sequences of values also finds those of codes
-		}
-		stored += size
-		// A value that repeats within its page takes about half the bytes of its first occurrence.
-		coded += codes + min(2*size*added/(present+min(p.Sketch.Distinct(), present)), int64(p.Uncompressed)*added/present)
-		if saved := stored - coded - dictionaryOverhead; saved > best && float64(coded) <= maxCodedShare*float64(stored) {
-			n, best = i+1, saved
-		}
-	}
-	return n
 }
 
 // compress compresses a chunk that an encoder has left uncompressed because of other values of its leaf.
@@ -184,9 +129,10 @@ const (
 	joinedValues   = 1024
 	minJoinedBytes = 1 << 20
 	maxJoinedBytes = 8 << 20
-	// maxJoinedShare is the size of two joined pages, relative to their own sizes, up to which their neighbours are
-	// joined, too.
+	// The size of two joined pages, relative to their own sizes, decides about their neighbours: above maxJoinedShare
+	// they are not joined, and above maxLargeShare only to minJoinedBytes, which gains most and takes less memory.
 	maxJoinedShare = 0.98
+	maxLargeShare  = 0.9
 )
 
 // numJoinable returns how many of the first pages have long values and fit into one page.
@@ -223,24 +169,28 @@ func (r *reviser) joinPages() error {
 
 // join joins the pages from to to-1, if a trial with two of them shows a gain.
 func (r *reviser) join(from, to int) error {
-	joined := func(pages []Page) ([]Page, error) {
+	joined := func(pages []Page, limit int) ([]Page, error) {
 		size := uncompressed(pages)
 		for i := range pages {
 			size += 2 * pages[i].Levels // an open page has a byte for each level
 		}
-		pages, _, err := r.encode(pages, min(size, 2*maxJoinedBytes), -1)
+		pages, _, err := r.encode(pages, min(size, limit), -1)
 		return pages, err
 	}
+	limit := 2 * maxJoinedBytes
 	if to-from > 2 {
 		two := r.c.Pages[(from+to)/2-1:][:2]
-		trial, err := joined(two)
-		gains := float64(storedSize(trial)) <= maxJoinedShare*float64(storedSize(two))
+		trial, err := joined(two, limit)
+		share := float64(storedSize(trial)) / float64(storedSize(two))
 		r.release(trial...)
-		if err != nil || !gains {
+		if err != nil || share > maxJoinedShare {
 			return err
 		}
+		if share > maxLargeShare {
+			limit = max(minJoinedBytes, 2*uncompressed(two))
+		}
 	}
-	pages, err := joined(r.c.Pages[from:to])
+	pages, err := joined(r.c.Pages[from:to], limit)
 	if err == nil {
 		r.replace(from, to, pages)
 	}
@@ -258,7 +208,10 @@ func (r *reviser) encode(pages []Page, pageBytes, dictionaryBytes int) (_ []Page
 	defer measurers.Put(m)
 	m.dec.Reset(r.leaf, r.c.Codec)
 	var open Open
-	err = e.Encode(r.crew, func(Session) error {
+	if pageBytes > 0 { // a large page is not moved while it grows
+		open.vals = r.o.Buffers.Get(pageBytes + wide)
+	}
+	err = e.Encode(nil, func(Session) error {
 		for i := range pages {
 			p, v := &pages[i], &m.vec
 			v.SetLeaf(r.leaf)

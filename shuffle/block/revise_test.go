@@ -79,7 +79,7 @@ func TestReviseCorrectsTheFirstDecisions(t *testing.T) {
 		o := Options{Codec: page.Zstd}
 		before := fill(t, NewEncoder(leaf, o), v)
 		for _, after := range []Chunk{before.Borrow(), throughPiece(t, leaf, before)} {
-			if err := Revise(leaf, o, nil, &after); err != nil {
+			if err := Revise(leaf, o, &after); err != nil {
 				t.Fatal(err)
 			}
 			share := float64(after.CompressedSize()) / float64(before.CompressedSize())
@@ -112,7 +112,7 @@ func TestReviseKeepsRowsAndBounds(t *testing.T) {
 		e.verdict = rapid.SampledFrom([]verdict{untried, store}).Draw(rt, "verdict")
 		own := fill(t, e, v)
 		for _, c := range []Chunk{throughPiece(rt, leaf, own), own} {
-			if err := Revise(leaf, o, &someCrew{rng: rng}, &c); err != nil {
+			if err := Revise(leaf, o, &c); err != nil {
 				rt.Fatal(err)
 			}
 			if err := c.TrimHeaders(); err != nil || !c.CodesFirst() {

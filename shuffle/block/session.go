@@ -133,7 +133,7 @@ func (s Session) Revise(c *Chunk) error {
 	if isSmall || slices.ContainsFunc(c.Pages, func(p Page) bool { return p.Away > 0 }) {
 		return nil
 	}
-	return Revise(s.e.leaf, s.e.o, s.e.crew, c)
+	return Revise(s.e.leaf, s.e.o, c)
 }
 
 // Reset discards the only open chunk, and everything that the encoder has learned about the leaf.

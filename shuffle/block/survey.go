@@ -79,51 +79,33 @@ func completeBounds(leaf *schema.Column, c *Chunk) error {
 	return nil
 }
 
-// completeSketches gives a sketch to each page with values, the dictionary included.
-func completeSketches(leaf *schema.Column, c *Chunk) error {
-	pages, width := c.Pages, vector.Width(leaf)
-	s := survey{leaf: leaf, c: c}
-	defer s.close()
-	for i := range pages {
-		if p := &pages[i]; p.Sketch == nil && !p.hasCodes() && p.Nulls < p.Levels {
-			values, err := s.values(p)
-			if err != nil {
-				return err
-			}
-			p.Sketch = page.SketchOf(width, values)
-		}
+// sketch gives a page its sketch, unless it has one or has no values of its own.
+func (s *survey) sketch(p *Page) error {
+	if p.Sketch != nil || p.hasCodes() || p.Nulls == p.Levels {
+		return nil
 	}
-	return nil
+	values, err := s.values(p)
+	if err == nil {
+		p.Sketch = page.SketchOf(vector.Width(s.leaf), values)
+	}
+	return err
 }
 
-// minUniquePages is the least number of pages whose bounds are a sufficient sample.
-const minUniquePages = 4
-
-// isSketched reports whether a page of texts gets its sketch when it is made, by its index in the chunk. The others are
-// decoded for that only if these sketches or the bounds show repeated values.
-func isSketched(index int) bool { return index < minUniquePages-1 || index%4 == 0 }
-
-// seemUnique reports whether the pages of a chunk seem to have few values in common. Their bounds are the sample, as in
-// MinHash: two pages have the same least value with about the probability with which any of their values is in both.
-// Texts must repeat at both ends, because the empty one is often their only repeated value.
-func seemUnique(c *Chunk, texts bool) bool {
-	if len(c.Pages) < minUniquePages {
-		return false
-	}
-	seen := make(map[string]bool, 2*len(c.Pages))
-	low, high := false, false
+// EachValue calls visit at least once with each value of a chunk, and with all entries of its dictionary. It does not
+// decode pages of codes. Byte arrays are passed without their length, and are valid until visit returns.
+func EachValue(leaf *schema.Column, c *Chunk, visit func([]byte)) error {
+	s := survey{leaf: leaf, c: c}
+	defer s.close()
 	for i := range c.Pages {
-		switch p := &c.Pages[i]; {
-		case p.Dictionary || p.Nulls == p.Levels:
-		case p.Min == nil:
-			return false
-		default:
-			low, high = low || seen[string(p.Min)], high || seen[string(p.Max)]
-			seen[string(p.Min)], seen[string(p.Max)] = true, true
+		p := &c.Pages[i]
+		if p.hasCodes() || p.Nulls == p.Levels {
+			continue
 		}
+		values, err := s.values(p)
+		if err != nil {
+			return err
+		}
+		page.EachPlain(vector.Width(leaf), values, visit)
 	}
-	if texts {
-		return !low || !high
-	}
-	return !low && !high
+	return nil
 }

@@ -46,11 +46,15 @@ type assembler struct {
 	groupSize int64     // estimated encoded size of the open row group
 	guess     int64     // the estimate of its encoders, before ratio is applied
 	packed    []float64 // compression ratio of each leaf in the last row group; 0 if unknown
-	ratio     float64   // size of the partition's last row group divided by its guess; 0 before the first one
-	first     *Piece    // of the open row group, not encoded yet
-	enc       *coders   // of the open row group; nil if nothing is encoded yet
-	kept      []Piece   // pieces whose pages the open row group refers to
-	crew      *parallel.Crew
+	closed    int64     // the part of guess that is in closed pages
+	// ratio is the size of the partition's last row group divided by its guess; 0 before the first one. A ratio below 1
+	// applies only to the open pages.
+	ratio   float64
+	revised atomic.Int64 // the bytes that block.Revise has saved in the open row group
+	first   *Piece       // of the open row group, not encoded yet
+	enc     *coders      // of the open row group; nil if nothing is encoded yet
+	kept    []Piece      // pieces whose pages the open row group refers to
+	crew    *parallel.Crew
 }
 
 // coders encode a row group. They keep their buffers, and the writer uses them again. What they have learned about a
@@ -180,18 +184,7 @@ func (a *assembler) appendWhole(p Piece) (kept bool, err error) {
 		if err := a.encode(p); err != nil {
 			return false, err
 		}
-		off := int64(0)
-		for i := range a.enc.leaves {
-			c := &a.enc.leaves[i]
-			estimate, mayBe := c.enc.EncodedEstimate(&c.open, a.packed[i])
-			size, off = size+estimate, off+mayBe
-		}
-		a.guess = size
-		if a.ratio > 0 {
-			size = int64(float64(size) * a.ratio)
-		} else {
-			size = a.w.planned(a.groupRows+p.Rows, size, off)
-		}
+		size = a.estimate(a.groupRows + p.Rows)
 	}
 	a.groupRows += p.Rows
 	a.keyRows += p.Rows
@@ -396,9 +389,7 @@ func (a *assembler) endGroup() error {
 		return err
 	}
 	a.w.wrote(a.groupRows, a.file.pos-start, 0)
-	if a.guess > 0 {
-		a.ratio = float64(a.file.pos-start) / float64(a.guess)
-	}
+	a.learnRatio(a.file.pos - start + a.revised.Swap(0))
 	a.groupRows = 0
 	a.groupSize = 0
 	a.guess = 0
@@ -436,7 +427,9 @@ func (a *assembler) chunks() ([]block.Chunk, error) {
 				return err
 			}
 		}
-		err = block.Revise(a.w.leaves[i], a.w.encoding(), nil, &chunks[i])
+		before := chunks[i].CompressedSize()
+		err = block.Revise(a.w.leaves[i], a.w.encoding(), &chunks[i])
+		a.revised.Add(before - chunks[i].CompressedSize())
 		if err == nil {
 			err = chunks[i].TrimHeaders()
 		}

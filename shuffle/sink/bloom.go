@@ -12,7 +12,6 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/page"
-	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 )
@@ -88,12 +87,10 @@ func (a *assembler) filters(chunks []block.Chunk) (map[string]metadata.BloomFilt
 		return nil, nil
 	}
 	filters := make(map[string]metadata.BloomFilterBuilder, len(a.w.bloom))
-	var d page.Decoder
-	var batches block.Batches
 	for _, spec := range a.w.bloom {
 		c, leaf := &chunks[spec.Leaf], a.w.leaves[spec.Leaf]
 		b := newFilterBuilder(spec, leaf, c.Levels-c.Nulls)
-		if err := block.DecodeBatches(&d, leaf, c, &batches, decodedRows, b.add); err != nil {
+		if err := block.EachValue(leaf, c, b.addValue); err != nil {
 			return nil, err
 		}
 		filters[a.w.footers.schema.Column(spec.Leaf).Path()] = b.finish()
@@ -112,9 +109,8 @@ type filterBuilder struct {
 	hasher metadata.Hasher
 	values int64 // of the chunk
 
-	hashes     []uint64                    // not in the filter yet
-	filter     metadata.BloomFilterBuilder // nil until its size is decided
-	dictionary bool                        // that of the chunk is added
+	hashes []uint64                    // not in the filter yet
+	filter metadata.BloomFilterBuilder // nil until its size is decided
 }
 
 func newFilterBuilder(spec model.LeafBloom, leaf *schema.Column, values int64) *filterBuilder {
@@ -130,24 +126,6 @@ func newFilterBuilder(spec model.LeafBloom, leaf *schema.Column, values int64) *
 func (b *filterBuilder) begin(values int64) {
 	b.filter = metadata.NewBloomFilterFromNDVAndFPP(uint32(min(values, math.MaxUint32)), b.spec.Rate, b.spec.MaxBytes,
 		memory.DefaultAllocator)
-}
-
-// add adds the next batch of the chunk.
-func (b *filterBuilder) add(v *vector.Vector) error {
-	switch dict := v.Values.Dict; {
-	case dict == nil:
-		for i := range v.NumLevels() {
-			if v.Present(i) {
-				b.addValue(v.Values.At(i))
-			}
-		}
-	case !b.dictionary:
-		b.dictionary = true
-		for k := range dict.N {
-			b.addValue(dict.Values.At(k))
-		}
-	}
-	return nil
 }
 
 func (b *filterBuilder) addValue(value []byte) {

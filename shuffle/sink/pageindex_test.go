@@ -298,7 +298,7 @@ func writeGroups(t *testing.T, c Config, o block.Options, rng *rand.Rand,
 		}
 		for i, leaf := range leaves {
 			p.Chunks[i].Final, p.Chunks[i].Min = true, nil // it keeps its pages, and gets the bounds that pieces lack
-			if err := block.Revise(leaf, o, nil, &p.Chunks[i]); err != nil {
+			if err := block.Revise(leaf, o, &p.Chunks[i]); err != nil {
 				t.Fatal(err)
 			}
 		}

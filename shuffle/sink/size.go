@@ -47,3 +47,35 @@ func (a *assembler) fileBytes() int64 { return a.file.pos + a.groupSize }
 func (a *assembler) encodedRows(rows int64) int64 {
 	return int64(float64(rows) * float64(a.keyBytes+a.fileBytes()) / float64(max(a.keyRows, 1)))
 }
+
+// estimate returns the size of the open row group, whose rows are all in its encoders.
+func (a *assembler) estimate(rows int64) int64 {
+	off := int64(0)
+	a.guess, a.closed = 0, 0
+	for i := range a.enc.leaves {
+		c := &a.enc.leaves[i]
+		estimate, mayBe := c.enc.EncodedEstimate(&c.open, a.packed[i])
+		a.guess += estimate
+		a.closed += c.open.ClosedBytes()
+		off += mayBe
+	}
+	switch {
+	case a.ratio == 0:
+		return a.w.planned(rows, a.guess, off)
+	case a.ratio < 1:
+		return a.closed + int64(float64(a.guess-a.closed)*a.ratio)
+	}
+	return int64(float64(a.guess) * a.ratio)
+}
+
+// learnRatio compares the estimate of a row group with its size before block.Revise. The next row group may gain
+// nothing there, and an estimate that is too low makes a file too large, whereas a high one only adds a row group.
+func (a *assembler) learnRatio(size int64) {
+	switch {
+	case a.guess == 0:
+	case size >= a.guess:
+		a.ratio = float64(size) / float64(a.guess)
+	case size > a.closed:
+		a.ratio = float64(size-a.closed) / float64(a.guess-a.closed)
+	}
+}
