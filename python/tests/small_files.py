@@ -183,17 +183,21 @@ def ordered(values: pa.ChunkedArray) -> list[Any]:
     return (values.cast(pa.int64()) if pa.types.is_timestamp(values.type) else values).drop_null().to_pylist()
 
 
-def check_bounds(values: pa.ChunkedArray, nulls: int, least: bytes | None, greatest: bytes | None) -> None:
+def check_bounds(values: pa.ChunkedArray, nulls: int, least: bytes | None, greatest: bytes | None,
+                 exact_bytes: int = 4096, nan_in_file: bool = False) -> None:
     assert nulls == values.null_count
     present = ordered(values)
     if not present:
         assert not least
     elif least is None or greatest is None:
-        assert any(v != v or (isinstance(v, bytes) and len(v) > 64) for v in present), "bounds are missing"
+        assert nan_in_file, "bounds are missing"
     else:
         low, high = stored(values.type, least), stored(values.type, greatest)
         assert all(v == v for v in present), "bounds hide a NaN"
-        assert (low, high) == (min(present), max(present))
+        assert low <= min(present) and max(present) <= high
+        for bound, value in (low, min(present)), (high, max(present)):
+            is_long = isinstance(value, bytes) and len(value) > exact_bytes
+            assert bound[:64] == value[:64] if is_long else bound == value
         if isinstance(low, float):
             assert low != 0 or math.copysign(1, low) < 0
             assert high != 0 or math.copysign(1, high) > 0
@@ -211,7 +215,8 @@ def check_metadata(file: Path) -> None:
             values = rows[name].cast(COLUMNS[name][0])
             values = pc.struct_field(values, "name") if name == "place" else values
             statistics = chunk[3][12]
-            check_bounds(values, statistics[3], statistics.get(6), statistics.get(5))
+            has_nan = pa.types.is_floating(values.type) and pc.any(pc.is_nan(parquet.read([name])[0])).as_py()
+            check_bounds(values, statistics[3], statistics.get(6), statistics.get(5), nan_in_file=has_nan)
             places = Thrift(data, chunk[4]).struct()[1]
             index = Thrift(data, chunk[6]).struct() if 6 in chunk else None
             assert index or 6 not in statistics
@@ -224,4 +229,4 @@ def check_metadata(file: Path) -> None:
                 assert 4 in header, "the CRC is missing"
                 if index:
                     assert index[1][i] == (index[5][i] == end - start)
-                    check_bounds(values[start:end], index[5][i], index[2][i], index[3][i])
+                    check_bounds(values[start:end], index[5][i], index[2][i], index[3][i], exact_bytes=80)

@@ -108,7 +108,7 @@ def test_an_iceberg_table_has_true_metrics(seed: int, out: Path) -> None:
     catalog = SqlCatalog("test", uri=f"sqlite:///{out}/catalog.db", warehouse=out.as_uri())
     catalog.create_namespace("db")
     appends = list(batches(r, 12))
-    # The bounds of body differ only after the prefixes that pages keep.
+    # The bounds of body differ only after the shortened bounds of pages.
     properties = {"write.metadata.metrics.column.body": "truncate(110)"}
     table = catalog.create_table("db.events", appends[0].schema, properties=properties)
     for rows in appends:
