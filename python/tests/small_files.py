@@ -183,8 +183,14 @@ def ordered(values: pa.ChunkedArray) -> list[Any]:
     return (values.cast(pa.int64()) if pa.types.is_timestamp(values.type) else values).drop_null().to_pylist()
 
 
-def check_bounds(values: pa.ChunkedArray, nulls: int, least: bytes | None, greatest: bytes | None,
-                 exact_bytes: int = 4096, nan_in_file: bool = False) -> None:
+def check_bounds(
+    values: pa.ChunkedArray,
+    nulls: int,
+    least: bytes | None,
+    greatest: bytes | None,
+    exact_bytes: int = 4096,
+    nan_in_file: bool = False,
+) -> None:
     assert nulls == values.null_count
     present = ordered(values)
     if not present:
@@ -194,7 +200,8 @@ def check_bounds(values: pa.ChunkedArray, nulls: int, least: bytes | None, great
     else:
         low, high = stored(values.type, least), stored(values.type, greatest)
         assert all(v == v for v in present), "bounds hide a NaN"
-        assert low <= min(present) and max(present) <= high
+        assert low <= min(present)
+        assert max(present) <= high
         for bound, value in (low, min(present)), (high, max(present)):
             is_long = isinstance(value, bytes) and len(value) > exact_bytes
             assert bound[:64] == value[:64] if is_long else bound == value
