@@ -173,7 +173,7 @@ func (a *assembler) appendWhole(p Piece) (kept bool, err error) {
 	if a.packed == nil {
 		a.packed = make([]float64, len(a.w.leaves))
 	}
-	size := int64(0)
+	var size int64
 	if a.groupRows == 0 && !a.w.encodesAll() {
 		a.first = &p
 		size = p.Size()
