@@ -1,4 +1,4 @@
-"""The readers that run in this process: pyarrow, DuckDB, Polars and DataFusion, each with its defaults."""
+"""The readers that run in this process: pyarrow, DuckDB, Polars and DataFusion."""
 
 from __future__ import annotations
 
@@ -144,6 +144,9 @@ class DataFusion(Library):
 
     def open(self, source: Source) -> Any:
         context = datafusion.SessionContext()
+        # With this filter, DataFusion 55 can miss the minimum if a query also has a maximum and the first batch has only
+        # nulls. That depends on the timing of its threads, and also happens with the same row groups from pyarrow.
+        context.sql("SET datafusion.optimizer.enable_aggregate_dynamic_filter_pushdown = false")
         context.register_parquet("t", source.directory)
         return context
 
