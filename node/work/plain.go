@@ -1,6 +1,7 @@
 package work
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -62,6 +63,10 @@ func (o plainOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Sur
 	}
 	// The listing under the claim is the one that counts: no other job adds a file from here on.
 	r, notes, err := replace.OfFiles(s, p.Old)
+	if err != nil && r.Scope == layout.ScopeAll && model.AsFailure(err, model.ReasonIO).Reason == model.ReasonConflict {
+		// An object that is listed without an ETag can appear to have changed, and another run would not help.
+		err = cmp.Or(o.mayReplace(claim, p.Out, p.Old), err)
+	}
 	if err != nil {
 		return layout.Job{}, err
 	}

@@ -125,9 +125,7 @@ func (p place) filesAmong(objects []storage.Info) ([]layout.OldFile, holdsByPath
 			continue
 		}
 		files = append(files, layout.OldFile{Path: rel, Size: o.Size, ModTime: o.ModTime, ETag: o.ETag})
-		if o.Hold != 0 {
-			holds[rel] = o.Hold
-		}
+		holds.add(rel, o)
 	}
 	return files, holds
 }

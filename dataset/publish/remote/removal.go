@@ -16,8 +16,16 @@ import (
 	"github.com/sluice-engine/sluice/storage"
 )
 
-// holdsByPath has the objects of an output that its listing shows as protected, by their paths below the output.
+// holdsByPath has the objects of an output that a job may not remove, by their paths below the output. An object
+// without a hold is among them if it has no ETag, like a file that was copied directly into the directory of a gateway.
 type holdsByPath map[string]storage.Hold
+
+// add adds an object of a listing, unless a job may remove it. A summary is removed in any version.
+func (h holdsByPath) add(rel string, o storage.Info) {
+	if o.Hold != 0 || (o.ETag == "" && !commit.IsSummary(rel)) {
+		h[rel] = o.Hold
+	}
+}
 
 // MayRemove returns an error if one of some files of the output was protected when the output was claimed.
 func (c *Claim) MayRemove(files []layout.OldFile) error { return c.holds.check(c.Out, files) }
@@ -26,8 +34,13 @@ func (c *Claim) MayRemove(files []layout.OldFile) error { return c.holds.check(c
 func (h holdsByPath) check(out string, removed []layout.OldFile) error {
 	var held []string
 	for _, f := range removed {
-		if h[f.Path] != 0 {
+		switch hold, found := h[f.Path]; {
+		case hold != 0:
 			held = append(held, f.Path)
+		case found:
+			return model.Failf(model.ReasonUser, "the job would remove %s/%s, but the store lists no ETag for it, so a "+
+				"change by another program could be lost: upload such objects again through the store, or choose "+
+				"another --out", strings.TrimSuffix(out, "/"), f.Path)
 		}
 	}
 	if len(held) == 0 {
@@ -76,7 +89,7 @@ func (p place) removeOld(ctx context.Context, old []layout.OldFile) error {
 			defer mu.Unlock()
 			switch {
 			case err == nil:
-			case storage.IsKind(err, storage.Denied, storage.Invalid, storage.Unsupported):
+			case storage.IsKind(err, storage.Denied, storage.Invalid, storage.Unsupported), errors.Is(err, errNoETag):
 				refused[files[i].Path] = err
 			case ctx.Err() != nil || len(outages) == maxOutages:
 				return err
@@ -90,10 +103,7 @@ func (p place) removeOld(ctx context.Context, old []layout.OldFile) error {
 	err := remove(commit.Summaries(old), func(f layout.OldFile) error { return p.removeSummary(ctx, f) })
 	if err == nil && len(outages) == 0 {
 		data := slices.DeleteFunc(slices.Clone(old), func(f layout.OldFile) bool { return commit.IsSummary(f.Path) })
-		err = remove(data, func(f layout.OldFile) error {
-			_, err := p.bucket.DeleteIf(ctx, storage.Info{Key: p.prefix + f.Path, Size: f.Size, ETag: f.ETag})
-			return err
-		})
+		err = remove(data, func(f layout.OldFile) error { return p.removeListed(ctx, f) })
 	}
 	switch {
 	case err != nil:
@@ -105,6 +115,22 @@ func (p place) removeOld(ctx context.Context, old []layout.OldFile) error {
 		return model.Failf(model.ReasonUser, "%w", &undeletedError{paths: paths, first: refused[paths[0]]})
 	}
 	return nil
+}
+
+var errNoETag = errors.New("was listed without an ETag, so you must delete it with another program")
+
+// removeListed removes an old file unless it has changed. Only a release up to 0.5.0 commits the removal of a file
+// without an ETag. Such a publication can end when the user has deleted the file.
+func (p place) removeListed(ctx context.Context, f layout.OldFile) error {
+	key := p.prefix + f.Path
+	if f.ETag != "" {
+		_, err := p.bucket.DeleteIf(ctx, storage.Info{Key: key, Size: f.Size, ETag: f.ETag})
+		return err
+	}
+	if exists, err := p.exists(ctx, key); err != nil || !exists {
+		return err
+	}
+	return fmt.Errorf("%s %w", p.at(key), errNoETag)
 }
 
 // take takes the claim. If a committed job keeps the output because an old file cannot be deleted, the claim is removed

@@ -120,3 +120,26 @@ func TestAJobThatWouldRemoveAProtectedObjectPublishesNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestACommittedRemovalWithoutETagEndsWhenTheObjectIsDeleted(t *testing.T) {
+	w := newWorld(t)
+	w.put(heldKey)
+	j, err := w.begin("job-1", model.ModeCompact)
+	if err != nil {
+		t.Fatal(err)
+	}
+	j.stage("a/uuid-of-job-1.parquet")
+	j.args.Replacement.Files[0].ETag = ""
+	if err := j.do(commit.Record); err != nil {
+		t.Fatal(err)
+	}
+	j.args.Replacement.Files = nil // releases up to 0.5.0 do not check them
+	wantRefusal(t, j.do(all[1:]...), heldKey, "without an ETag")
+	if err := errors.Join(j.claim.Resign(t.Context()), w.store.Delete(t.Context(), heldKey, "")); err != nil {
+		t.Fatal(err)
+	}
+	w.sweep()
+	if data, left := w.data(); len(data) != 1 || len(left) > 0 {
+		t.Errorf("after gc the output has %v and %v, want only the new file", data, left)
+	}
+}
