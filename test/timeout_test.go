@@ -54,7 +54,7 @@ func TestATimeoutEndsAJobWhoseOutputDoesNotAnswer(t *testing.T) {
 	sameRows(t, in, filepath.Join(dir, "out"))
 }
 
-// A job that cannot remove its named files does not state that the output is untouched. The next job removes them.
+// A job that cannot remove its named files does not state that the output is unchanged. The next job removes them.
 func TestAJobWhoseUndoFailsReleasesItsOutput(t *testing.T) {
 	t.Parallel()
 	dir, proxy := lake(t)
@@ -66,7 +66,7 @@ func TestAJobWhoseUndoFailsReleasesItsOutput(t *testing.T) {
 	job := []string{"repartition", in, "-n", "1", "--out", "s3://lake/out", "--verify", "content", "--coordinator",
 		c.address}
 	r := sluice(t, job...)
-	if !strings.Contains(r.stderr, "could not be removed again") || strings.Contains(r.stderr, "untouched") {
+	if !strings.Contains(r.stderr, "could not be removed again") || strings.Contains(r.stderr, "is unchanged") {
 		t.Fatalf("%s\nwant a failure that names the files that are left", r)
 	}
 	proxy.Clear()

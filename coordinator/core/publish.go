@@ -24,7 +24,7 @@ func (c *Core) runPubAction(j *job) {
 			// A table can accept a commit whose answer has failed; only the undo shows that.
 			mayBeCommitted := j.Conf.ToTable != nil && next.Step == commit.Commit && f.Reason.Retryable()
 			if f.Reason != model.ReasonUnknownOutcome && !mayBeCommitted {
-				f.Message = fmt.Sprintf("publish failed at step %s%s: %s", next.Step, untouchedText, f.Message)
+				f.Message = fmt.Sprintf("the new files cannot be published%s: %s", unchangedText, f.Message)
 			}
 			c.stop(j, model.JobFailed, &model.Failure{Reason: f.Reason, Message: f.Message, Stale: f.Stale})
 		case commit.Succeeded:
@@ -49,7 +49,7 @@ func (c *Core) isBrief(j *job, s commit.Step) bool {
 
 // The words with which the failure of a job anticipates the success of its undo.
 const (
-	untouchedText = ", the output is untouched"
+	untouchedText = ", the output is untouched" // in the journals of releases up to 0.5.0
 	unchangedText = ", and the output is unchanged"
 )
 

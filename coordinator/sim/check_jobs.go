@@ -125,7 +125,7 @@ func (c *checker) mayFail(id model.JobID, j *jobState, f *model.Failure) {
 		}
 	case f.Reason == model.ReasonFetchFailed && c.w.numLasting > 0 && strings.Contains(f.Message, " at x"):
 		// The message names an address.
-	case strings.HasPrefix(f.Message, "publish failed") && faults[PublishError]+faults[ExpiredFile] > 0:
+	case strings.Contains(f.Message, "cannot be published") && faults[PublishError]+faults[ExpiredFile] > 0:
 	case j.planned == nil && faults[PlanError] > 0:
 	default:
 		c.fail(6, "job %s fails without a task failure that must end it: %s: %s", id, f.Reason, f.Message)
