@@ -26,6 +26,9 @@ type Replacement struct {
 	Spares bool `json:"spares,omitempty"`
 	// Implicit reports that the new rows select the partitions that go, so that a stray row can replace a partition.
 	Implicit bool `json:"implicit,omitempty"`
+	// Filtered reports that an overwrite of everything selects its new rows by partition columns. The user may have meant
+	// to replace only these partitions.
+	Filtered bool `json:"filtered,omitempty"`
 	// NumListed is the number of all files of the output. It shows what another listing costs.
 	NumListed int `json:"listed,omitempty"`
 }

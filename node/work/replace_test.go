@@ -105,6 +105,26 @@ func TestAPartitionThatShrinksGetsAWarning(t *testing.T) {
 	})
 }
 
+func TestAFilterInPlaceOfReplaceWhereGetsAWarning(t *testing.T) {
+	inAllOutputs(t, func(w *tableWorld, load loader) {
+		all := load(model.ModeOverwrite, "", trips(1, 0, 3)+trips(2, 3, 5))
+		w.run(all)
+		some := all
+		some.Where = "ts >= '2024-02-01'"
+		text := fmt.Sprint(w.removes(some, 2, 5).Warnings)
+		if !strings.Contains(text, "1 partition without new rows (ts_month=2024-01") {
+			w.Errorf("the warnings are %s, want one about January", text)
+		}
+		if r := w.removes(some, 1, 2); len(r.Warnings) > 0 {
+			w.Errorf("a job with rows for all old partitions warns: %q", r.Warnings)
+		}
+		some.Where = "id < 3"
+		if r := w.removes(some, 1, 2); len(r.Warnings) > 0 {
+			w.Errorf("a filter on another column warns: %q", r.Warnings)
+		}
+	})
+}
+
 func TestReplaceWhereRefusesFilesOfAnEarlierSpec(t *testing.T) {
 	w := newIcebergWorld(t)
 	other := w.catalog.Create(t, "db.mart", nil)

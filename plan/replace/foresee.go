@@ -41,7 +41,8 @@ func Foresee(ctx context.Context, fsys vfs.FS, s *survey.Survey, rows int64,
 		f.replacement, notes, err = OfFiles(s, old)
 	}
 	r := &f.replacement
-	if err == nil && (r.Scope == layout.ScopeSelected || (r.Implicit && len(r.Files) > 0)) {
+	mayWarn := (r.Implicit || r.Filtered) && len(r.Files) > 0
+	if err == nil && (r.Scope == layout.ScopeSelected || mayWarn) {
 		f.written, err = countRows()
 	}
 	if err != nil {
@@ -50,6 +51,10 @@ func Foresee(ctx context.Context, fsys vfs.FS, s *survey.Survey, rows int64,
 	isBound := f.written == nil && r.Scope == layout.ScopeWritten
 	if f.written == nil { // all files count
 		r.Scope, r.Implicit = layout.ScopeFiles, false
+		if mayWarn && r.Filtered {
+			notes = append(notes, removal.AdviceOnFilter)
+		}
+		r.Filtered = false
 	}
 	removed, err := f.removal(ctx)
 	if !isBound {

@@ -30,6 +30,7 @@ func rulesOf(s *survey.Survey) (r layout.Replacement) {
 		}
 	case spec.Mode == model.ModeOverwrite:
 		r.Scope, r.Spares = layout.ScopeAll, s.Table == nil
+		r.Filtered = s.FiltersPartitions() && !listing.ReplacesInput(spec)
 		r.DropsKeys = !readsOnlyOutput(spec)
 		r.KeepsRows = readsOnlyOutput(spec) && spec.Where == "" && spec.OnBadFile != model.BadFileSkip &&
 			spec.OnBadRecord != model.BadRecordSkip

@@ -30,7 +30,7 @@ func (s *Survey) selectDropped(ctx context.Context, r *Request) (d Dropped, err 
 	writes := r.Purpose == schemas.ForFiles || r.Purpose == schemas.ForResult
 	switch {
 	case s.Spec.ReplaceWhere != "" && writes:
-		d.Condition, err = s.replaceWhere()
+		d.Condition, err = s.replaceWhere(s.Spec.ReplaceWhere)
 	case !s.Rewrites():
 	case s.Spec.Mode == model.ModeOverwritePartitions:
 		d.Written, err = s.Rows().DirectoriesOfNewRows(ctx, s.Partitioning.Rule.Periods)
@@ -46,8 +46,17 @@ func (s *Survey) selectDropped(ctx context.Context, r *Request) (d Dropped, err 
 	return d, err
 }
 
-// replaceWhere returns the condition of that option.
-func (s *Survey) replaceWhere() (_ *layout.Condition, err error) {
+// FiltersPartitions reports whether the job has a --where that would also be valid as its --replace-where.
+func (s *Survey) FiltersPartitions() bool {
+	if s.Spec.Where == "" || s.Schema == nil {
+		return false
+	}
+	_, err := s.replaceWhere(s.Spec.Where)
+	return err == nil
+}
+
+// replaceWhere returns the condition for a value of that option.
+func (s *Survey) replaceWhere(where string) (_ *layout.Condition, err error) {
 	var columns scope.Columns
 	if s.Table != nil {
 		columns, err = scope.OfTable(s.Table.Snapshot)
@@ -58,7 +67,7 @@ func (s *Survey) replaceWhere() (_ *layout.Condition, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return columns.Condition("replace_where", s.Spec.ReplaceWhere)
+	return columns.Condition("replace_where", where)
 }
 
 // InDropped returns the test whether a plain file of the output is in the partitions of Dropped.

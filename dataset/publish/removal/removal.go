@@ -90,7 +90,29 @@ func Sum(r *layout.Replacement, partitions []Partition, written Written) *model.
 	if warns(r) {
 		sum.Warnings = warnings(r, partitions, written, newRows > carried)
 	}
+	if r.Filtered {
+		sum.Warnings = warningsOnFilter(partitions, written)
+	}
 	return sum
+}
+
+// AdviceOnFilter is for a job with layout.Replacement.Filtered.
+const AdviceOnFilter = "an overwrite replaces the whole dataset, and --where only selects the new rows; to keep the " +
+	"other partitions, give the condition to --replace-where as well"
+
+// warningsOnFilter returns the warning about the partitions that get no rows, if there are any.
+func warningsOnFilter(partitions []Partition, written Written) []string {
+	var emptied []string
+	for _, p := range partitions {
+		if p.Name != "." && written[cmp.Or(p.Key, p.Name)].Rows == 0 {
+			emptied = append(emptied, p.Name)
+		}
+	}
+	if len(emptied) == 0 {
+		return nil
+	}
+	return model.ShortNotes([]string{fmt.Sprintf("the job removes %s without new rows (%s): %s",
+		model.NumberOf(int64(len(emptied)), "partition"), model.NameSome(emptied), AdviceOnFilter)})
 }
 
 // warns reports whether a partition that shrinks gets a warning.

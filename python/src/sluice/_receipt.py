@@ -103,7 +103,7 @@ def receipt_of(fields: Any) -> Receipt:
     """Returns the receipt of a job that has ended, and warns of partitions that have lost most of their rows."""
     receipt = Receipt(fields)
     for text in receipt.get("removed", {}).get("warnings", []):
-        warnings.warn(text.replace("--replace-where", "replace_where"), stacklevel=callers())
+        warnings.warn(text.replace("--replace-where", "replace_where").replace("--where", "where"), stacklevel=callers())
     return receipt
 
 
