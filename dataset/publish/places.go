@@ -227,7 +227,8 @@ func listFiles(fsys vfs.FS, root string) ([]layout.OldFile, error) {
 			if err != nil {
 				return err
 			}
-			files = append(files, layout.OldFile{Path: name, Size: info.Size(), ModTime: info.ModTime().UnixNano()})
+			files = append(files, layout.OldFile{Path: name, Size: info.Size(), ModTime: info.ModTime().UnixNano(),
+				IsLink: info.Mode()&fs.ModeSymlink != 0})
 		}
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/scope"
@@ -122,6 +123,9 @@ func CheckLate(a commit.StepArgs, now []layout.OldFile, added []string) error {
 	}
 	known, own := byPath(a.Replacement.Files), lists.Set(added)
 	for _, f := range now {
+		if f.IsLink && leadsIntoScope(f.Path, inScope, added) {
+			return RefuseLink(a.Conf.Out, f.Path)
+		}
 		// Only a job with the claim adds a marker. One that is not among the old files is kept on purpose.
 		if f.SameVersion(known[f.Path]) || own[f.Path] || IsMarker(f.Path) {
 			continue
@@ -133,6 +137,22 @@ func CheckLate(a commit.StepArgs, now []layout.OldFile, added []string) error {
 		}
 	}
 	return nil
+}
+
+// leadsIntoScope reports whether a symbolic link stays, and stands for a directory in which the job replaces rows. A
+// listing of the output lacks the old files there, so they would stay as well.
+func leadsIntoScope(link string, inScope scope.Test, added []string) bool {
+	if goes, _ := inScope(link); goes || !strings.Contains(path.Base(link), "=") {
+		return false
+	}
+	in, err := inScope(link + "/file")
+	return in || err != nil || slices.ContainsFunc(added, func(f string) bool { return strings.HasPrefix(f, link+"/") })
+}
+
+// RefuseLink returns the failure of a job that would replace the rows to which a symbolic link in its output leads.
+func RefuseLink(out, link string) error {
+	return model.Failf(model.ReasonUser, "the job would replace the rows of %s in %s, which is a symbolic link: put a "+
+		"copy of its target in its place, or write to another output", link, out)
 }
 
 func byPath(files []layout.OldFile) map[string]layout.OldFile {

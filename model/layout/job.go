@@ -58,6 +58,8 @@ type OldFile struct {
 	Size    int64  `json:"size"`
 	ModTime int64  `json:"mod_time"`       // Unix nanoseconds
 	ETag    string `json:"etag,omitempty"` // of an object in an object store
+	// IsLink reports a symbolic link, whose own size and time are above. Only a listing has it.
+	IsLink bool `json:"-"`
 
 	// Fate and Rows are set only in a Replacement. Rows is 0 if the plan has not counted them.
 	Fate Fate  `json:"fate,omitempty"`

@@ -164,6 +164,28 @@ func TestAnOverwriteThroughALinkKeepsTheKeysOfATable(t *testing.T) {
 	}
 }
 
+func TestRowsOfSymbolicLinksAreNotDoubled(t *testing.T) {
+	h := newHistory(t, outputKinds[0], 1)
+	h.other.add(h.arriving(0)...)
+	h.put("elsewhere/a.parquet", h.parquetOf(300))
+	h.must(os.Symlink(h.path("elsewhere/a.parquet"), h.path("mart/part=p0/other-9.parquet")))
+	widening, inPlace := h.loading(model.ModeAppend, "1.5", 1).spec, h.base
+	widening.Widen = true
+	inPlace.Input, inPlace.Mode = []string{inPlace.Out}, model.ModeOverwrite
+	for _, spec := range []model.JobSpec{h.compacting().spec, widening, inPlace} {
+		h.refuses(spec, "other-9.parquet", "symbolic link")
+	}
+	h.must(os.Symlink(h.path("elsewhere"), h.path("mart/part=p1")))
+	linked := h.loading(model.ModeOverwritePartitions, "1", 1).spec
+	for _, linked.ReplaceWhere = range []string{"", "part = 'p1'"} {
+		h.refuses(linked, "part=p1", "symbolic link")
+	}
+	h.run(h.loading(model.ModeOverwritePartitions, "1", 0).spec)
+	if files := h.files("mart/part=p0/"); len(files) != 1 || len(h.files("elsewhere/")) != 1 {
+		t.Errorf("the files are %q, want that an overwrite removes a link and keeps its target", h.files(""))
+	}
+}
+
 func TestAnOverwriteDestroysNoProject(t *testing.T) {
 	everywhere(t, func(w *world) {
 		spec := w.keyed("a", 0, 1)

@@ -53,6 +53,9 @@ func RemovesData(s *survey.Survey) bool { return s.Spec.Mode.Removes() || s.Spec
 func OfFiles(s *survey.Survey, old []layout.OldFile) (r layout.Replacement, notes []string, err error) {
 	r = rulesOf(s)
 	r.NumListed = len(old)
+	if err := checkNoLinkIsRead(s, old); err != nil {
+		return r, nil, err
+	}
 	switch {
 	case s.Nothing != "" && !s.Spec.Again: // it changes only its read list
 	case r.Spares:
@@ -63,6 +66,26 @@ func OfFiles(s *survey.Survey, old []layout.OldFile) (r layout.Replacement, note
 		r.Files, err = selected(s, old)
 	}
 	return r, notes, err
+}
+
+// checkNoLinkIsRead refuses a job that writes the rows of a symbolic link in its output again. The job has seen the
+// version of the target, so the link would stay as a changed file, and readers would find its rows twice.
+func checkNoLinkIsRead(s *survey.Survey, old []layout.OldFile) error {
+	links := map[string]bool{}
+	for _, f := range old {
+		if f.IsLink {
+			links[f.Path] = true
+		}
+	}
+	if len(links) == 0 {
+		return nil
+	}
+	for _, f := range readBelow(s, s.Spec.Out, layout.Carried) {
+		if links[f.Path] {
+			return publish.RefuseLink(s.Spec.Out, f.Path)
+		}
+	}
+	return nil
 }
 
 // selected returns the files that a job writes again, those of the partitions that it drops, and the summaries.
