@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 
 	"github.com/google/uuid"
 
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lazy"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
@@ -21,11 +21,11 @@ import (
 // again. A merge loses such names, so a schedule leaves the files, and any other compaction warns.
 
 // mergedName matches the default names of Sluice, which an earlier compaction may have given.
-var mergedName = regexp.MustCompile(`^(\d+_0_)?part-\d{5,}-[-0-9a-f]{36}(_\d+)?\.c\d{3,}\.`)
+var mergedName = lazy.Regexp(`^(\d+_0_)?part-\d{5,}-[-0-9a-f]{36}(_\d+)?\.c\d{3,}\.`)
 
 // dataNames returns those of the names in a directory that are data. own is the shape of the job's new files.
 func dataNames(dir string, names []string, own nameShape) (data []string) {
-	names = slices.DeleteFunc(slices.Clone(names), mergedName.MatchString)
+	names = slices.DeleteFunc(slices.Clone(names), mergedName().MatchString)
 	shapes := lists.Of(names, shapeOf)
 	counters := map[string]bool{}
 	continued := continuedDates(dir, names)

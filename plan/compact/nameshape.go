@@ -1,15 +1,16 @@
 package compact
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/sluice-engine/sluice/internal/lazy"
 )
 
 // nameShape is a file name without the parts that only make it unique: counters, UUIDs, hashes, and times finer than a
 // minute.
 type nameShape struct {
-	// words is the remaining text, and dates are the dates, months, hours and minutes.
+	// words is the remaining text, and dates are the dates, periods, hours and minutes.
 	words, dates string
 	// isDefault reports that the words are those of a writer's default names, which describe no rows.
 	isDefault bool
@@ -32,30 +33,30 @@ const (
 )
 
 var (
-	nameEndings = regexp.MustCompile(`(?i)([-.](snappy|gz|gzip|zstd|zst|lz4|lz4raw|lz4hadoop|br|brotli|lzo|` +
+	nameEndings = lazy.Regexp(`(?i)([-.](snappy|gz|gzip|zstd|zst|lz4|lz4raw|lz4hadoop|br|brotli|lzo|` +
 		`uncompressed))?(\.(parquet|parq|pq|pqt))?(\.(snappy|gz|gzip|zst|zstd))?$`)
 	// uniqueIDs matches UUIDs, the query ids of Trino, and ULIDs.
-	uniqueIDs = regexp.MustCompile(`(?i)[0-9a-f]{8}([-_][0-9a-f]{4}){3}[-_][0-9a-f]{12}|\d{8}_\d{6}_\d{5}_[a-z0-9]{5}|` +
+	uniqueIDs = lazy.Regexp(`(?i)[0-9a-f]{8}([-_][0-9a-f]{4}){3}[-_][0-9a-f]{12}|\d{8}_\d{6}_\d{5}_[a-z0-9]{5}|` +
 		`01[0-9a-hjkmnp-tv-z]{24}`)
-	nameTokens = regexp.MustCompile(`[\pL\pN]+`)
-	hashToken  = regexp.MustCompile(`^([0-9a-f]{6,}|[0-9A-F]{8,})$`)
+	nameTokens = lazy.Regexp(`[\pL\pN]+`)
+	hashToken  = lazy.Regexp(`^([0-9a-f]{6,}|[0-9A-F]{8,})$`)
 	// randomToken has letters and digits in turn, as base 32 and base 62 have.
-	randomToken = regexp.MustCompile(`^\d*([A-Za-z]+\d+){3,}[A-Za-z]*$`)
-	hexMonth    = regexp.MustCompile(`(?i)^\d{0,4}(feb|dec)\d{0,4}$`)
-	fineTime    = regexp.MustCompile(`(^|\D)(` + dateText + `)(` + hourText + sixtyText + sixtyText + `(?:\.?\d+)?)Z?`)
+	randomToken = lazy.Regexp(`^\d*([A-Za-z]+\d+){3,}[A-Za-z]*$`)
+	hexMonth    = lazy.Regexp(`(?i)^\d{0,4}(feb|dec)\d{0,4}$`)
+	fineTime    = lazy.Regexp(`(^|\D)(` + dateText + `)(` + hourText + sixtyText + sixtyText + `(?:\.?\d+)?)Z?`)
 	// roundTime matches the digits of the times for which schedulers start their runs.
-	roundTime = regexp.MustCompile(`^\d{3}[05]00+$`)
-	calendar  = regexp.MustCompile(`(^|\D)(` + dateText + `(?:` + hourText + `(?:` + sixtyText + `)?|[-_T ]\d)?|` +
+	roundTime = lazy.Regexp(`^\d{3}[05]00+$`)
+	calendar  = lazy.Regexp(`(^|\D)(` + dateText + `(?:` + hourText + `(?:` + sixtyText + `)?|[-_T ]\d)?|` +
 		`[12]\d` + monthText + dayText + `|` +
 		`\d\d?[-_.]\d\d?[-_.]` + yearText + `|` + dayText + dayText + yearText + `|` + monthText + `[-_.]` + yearText + `|` +
 		`\d\d-\d\d-\d\d|` + yearText + `(?:[-_.]?[QWHqwh]\d\d?|(?:[-_.]\d\d?){1,2}|` + monthText + `)?)(\D|$)`)
 	// namedTime matches a part of a time in the form of a partition, such as day=01.
-	namedTime     = regexp.MustCompile(`(?i)(?:^|\PL)(?:year|quarter|month|week|day|hour|minute|[ymdh])=\d+`)
-	nameWords     = regexp.MustCompile(`[^-_.+:()/ \d]+`)
-	separateCount = regexp.MustCompile(`/|(^|[^\pL\d])\d`)
+	namedTime     = lazy.Regexp(`(?i)(?:^|\PL)(?:year|quarter|month|week|day|hour|minute|[ymdh])=\d+`)
+	nameWords     = lazy.Regexp(`[^-_.+:()/ \d]+`)
+	separateCount = lazy.Regexp(`/|(^|[^\pL\d])\d`)
 	// defaultWords matches the words in the names of Sluice, Spark, Hadoop, Hive, Trino, Flink, Glue, Impala, DuckDB,
 	// pyarrow, Polars, Dask, Ray, Daft, Snowflake, Redshift and BigQuery.
-	defaultWords = regexp.MustCompile(`^(|data|copy|bucket|(compacted )?part( tid| r| m)?( c)?( copy)?|` +
+	defaultWords = lazy.Regexp(`^(|data|copy|bucket|(compacted )?part( tid| r| m)?( c)?( copy)?|` +
 		`run( .+)? part( block)? r)$`)
 )
 
@@ -63,10 +64,10 @@ var (
 const minRandomLength = 16
 
 func shapeOf(name string) (s nameShape) {
-	text := uniqueIDs.ReplaceAllString(nameEndings.ReplaceAllString(name, ""), uniqueMark)
-	text = nameTokens.ReplaceAllStringFunc(text, func(token string) string {
-		isHash := hashToken.MatchString(token) && digitsOf(token) != token && !hexMonth.MatchString(token)
-		if isHash || (len(token) >= minRandomLength && randomToken.MatchString(token)) {
+	text := uniqueIDs().ReplaceAllString(nameEndings().ReplaceAllString(name, ""), uniqueMark)
+	text = nameTokens().ReplaceAllStringFunc(text, func(token string) string {
+		isHash := hashToken().MatchString(token) && digitsOf(token) != token && !hexMonth().MatchString(token)
+		if isHash || (len(token) >= minRandomLength && randomToken().MatchString(token)) {
 			return uniqueMark
 		}
 		return token
@@ -78,26 +79,27 @@ func shapeOf(name string) (s nameShape) {
 		}
 		return r
 	}, text)
-	text = fineTime.ReplaceAllStringFunc(text, func(match string) string {
-		parts := fineTime.FindStringSubmatch(match)
+	text = fineTime().ReplaceAllStringFunc(text, func(match string) string {
+		parts := fineTime().FindStringSubmatch(match)
 		switch clock := digitsOf(parts[3]); {
 		case strings.HasPrefix(clock, "0000"): // midnight, or a counter after the date
 			s.dates += parts[2]
-		case roundTime.MatchString(clock):
+		case roundTime().MatchString(clock):
 			s.dates += parts[2] + clock
 		}
 		return parts[1] + uniqueMark
 	})
-	for _, parts := range calendar.FindAllStringSubmatch(text, -1) {
+	for _, parts := range calendar().FindAllStringSubmatch(text, -1) {
 		// Writers put the numbers of their tasks next to a UUID, and one of these can be 2024.
 		if date := parts[2]; !hasID || len(digitsOf(date)) >= len("20240501") || isMonth(date) {
 			s.dates += date
 		}
 	}
-	s.dates += strings.Join(namedTime.FindAllString(text, -1), "")
-	s.words = strings.Join(nameWords.FindAllString(text, -1), " ")
-	s.isSerial = separateCount.MatchString(text)
-	s.isDefault = (hasID || digitsOf(name) != "") && defaultWords.MatchString(s.words)
+	s.dates += strings.Join(namedTime().FindAllString(text, -1), "")
+	s.dates += periodsIn(text)
+	s.words = strings.Join(nameWords().FindAllString(text, -1), " ")
+	s.isSerial = separateCount().MatchString(text)
+	s.isDefault = (hasID || digitsOf(name) != "") && defaultWords().MatchString(s.words)
 	return s
 }
 
