@@ -255,6 +255,12 @@ func TestOneRowDoesNotRewriteAQuietPartition(t *testing.T) {
 		l.deliver(out, 10_000)
 		l.deliver(out, 1)
 		l.pass(2 * time.Hour)
+		l.bucket.Faults = func(r memstore.Request) memstore.Fault {
+			if strings.HasSuffix(r.Key, ".parquet") {
+				t.Errorf("got a request for %s, which each later round would repeat", r.Key)
+			}
+			return memstore.Fault{}
+		}
 		if r := l.round(l.keeper(immediate(out), 0)); r.Tables[0].State != keep.StateGood {
 			t.Errorf("got %+v, want no work", r.Tables[0])
 		}

@@ -18,6 +18,16 @@ type directory struct {
 	newest time.Time
 	// small has the times of the small files in each bucket.
 	small map[string][]time.Time
+	// sizes has the sizes of all files in each bucket.
+	sizes map[string][]int64
+}
+
+// awaitsBytes reports whether the small files of a bucket stay because they are too few for writing a large one again.
+// Each partition with a late row can be in that state for ever.
+func (d *directory) awaitsBytes(bucket string, target int64) bool {
+	files := lists.Of(d.sizes[bucket], func(size int64) layout.File { return layout.File{Size: size} })
+	return layout.CompactQuietPartition("", files, target).Rewrite == 0 &&
+		layout.CompactPartition("", files, target).Rewrite > 0
 }
 
 // due is a directory that a schedule examines.
@@ -35,8 +45,8 @@ func (s *Selection) narrow(found []parquet.Found, now time.Time, spec *model.Job
 	for dir, d := range s.directoriesOf(found, spec) {
 		var crowded time.Time
 		several := false
-		for _, times := range d.small {
-			several = several || len(times) > 1
+		for bucket, times := range d.small {
+			several = several || (len(times) > 1 && !d.awaitsBytes(bucket, int64(spec.TargetFileSize)))
 			crowded = cmp.Or(crowded, crowdedAt(times))
 		}
 		switch quietAt := d.newest.Add(quiet); {
@@ -63,14 +73,18 @@ func (s *Selection) directoriesOf(found []parquet.Found, spec *model.JobSpec) ma
 	for _, f := range found {
 		name, modified := path.Dir(f.RelPath), time.Unix(0, f.ModTime)
 		if dirs[name] == nil {
-			dirs[name] = &directory{small: map[string][]time.Time{}}
+			dirs[name] = &directory{small: map[string][]time.Time{}, sizes: map[string][]int64{}}
 		}
 		d := dirs[name]
 		if modified.After(d.newest) {
 			d.newest = modified
 		}
-		if layout.IsSmall(f.Size, int64(spec.TargetFileSize)) && !s.named[f.RelPath] {
-			bucket := buckets.PathOf(f.RelPath)
+		if s.named[f.RelPath] {
+			continue
+		}
+		bucket := buckets.PathOf(f.RelPath)
+		d.sizes[bucket] = append(d.sizes[bucket], f.Size)
+		if layout.IsSmall(f.Size, int64(spec.TargetFileSize)) {
 			d.small[bucket] = append(d.small[bucket], modified)
 		}
 	}
