@@ -133,6 +133,9 @@ func WouldExpire(e table.Expiry) (notes []string) {
 	if len(e.References) > 0 {
 		notes = append(notes, "these tags and branches would end: "+strings.Join(e.References, ", "))
 	}
+	if e.Snapshots == 0 && e.Files > 0 { // Delta removes files without the commits that name them
+		return append(notes, fmt.Sprintf("%s with %s would expire now", units.Counted(e.Files, "file"), units.Size(e.Bytes)))
+	}
 	snapshots := units.Counted(e.Snapshots, "snapshot")
 	note := fmt.Sprintf("%s would expire now, and %s with %s be removed", snapshots, units.Counted(e.Files, "file"),
 		units.Size(e.Bytes))

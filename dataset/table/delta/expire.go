@@ -38,7 +38,8 @@ func (t *Table) expireOnce(ctx context.Context, o table.ExpireOptions) (out tabl
 		return out, t.refuse("%w; no file is removed", err)
 	}
 	e := &expiry{t: t, before: o.Before, retained: t.now(ctx).Add(-retention), earlier: s.readMark(ctx),
-		old: map[string]bool{}, needed: map[string]bool{}, elsewhere: map[string]bool{}, outside: map[string]bool{}}
+		old: map[string]bool{}, needed: map[string]bool{}, elsewhere: map[string]bool{}, outside: map[string]bool{},
+		removedBy: map[string]int64{}}
 	if e.retained.Before(e.before) {
 		out.Notes = append(out.Notes, fmt.Sprintf("removed files stay as long as the table's %s specifies: %s",
 			retentionProperty, cmp.Or(s.metadata.Configuration.get(retentionProperty), "7 days by default")))
@@ -62,6 +63,9 @@ func (t *Table) expireOnce(ctx context.Context, o table.ExpireOptions) (out tabl
 	out.Notes = append(out.Notes, e.notes...)
 	if removed, err := t.removeCounted(ctx, sizes, o.DryRun, &out); !removed {
 		return out, err
+	}
+	if !o.OnlyDue {
+		out.Notes = append(out.Notes, e.endedVersions(sizes)...)
 	}
 	if e.work >= worthAMark && e.reached > e.earlier.Version {
 		out.Due = true
@@ -87,6 +91,8 @@ type expiry struct {
 	elsewhere map[string]bool
 	// outside is like old, for the files outside of the directory. They stay.
 	outside map[string]bool
+	// removedBy has the last old commit with a remove of each file.
+	removedBy map[string]int64
 	// reached is the last version up to which all removes and change files are old. work counts these commits and their
 	// files.
 	reached int64
@@ -130,6 +136,20 @@ func (e *expiry) find(ctx context.Context, l *listing, s *state) (map[string]int
 	return sizes, cmp.Or(err, damage)
 }
 
+// endedVersions returns a note that names the newest version which needs one of the expired files. Expiry.Snapshots
+// counts that version only when its commit leaves the log, which can be weeks later.
+func (e *expiry) endedVersions(expired map[string]int64) []string {
+	var firstIntact int64
+	for location := range expired {
+		firstIntact = max(firstIntact, e.removedBy[location])
+	}
+	if firstIntact == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("after the expiry, version %d and the earlier versions that list expired files "+
+		"cannot be read", firstIntact-1)}
+}
+
 // readOld reads the commits before e.before, sets e.reached, and returns the commits that follow.
 func (e *expiry) readOld(ctx context.Context, commits []commitFile) (later []commitFile, err error) {
 	e.reached = e.earlier.Version
@@ -140,6 +160,10 @@ func (e *expiry) readOld(ctx context.Context, commits []commitFile) (later []com
 			blocked = blocked || needed
 			if err := e.noteFile(&r.logicalFile, needed); err != nil {
 				return err
+			}
+			locations, _ := e.t.locationsOf(&r.logicalFile) // noteFile has returned the error
+			for _, location := range locations {
+				e.removedBy[location] = c.version
 			}
 		}
 		for _, change := range c.changes {

@@ -66,3 +66,20 @@ func TestExpiryFindsRemovesThatACheckpointLacks(t *testing.T) {
 	_, err = newFixture(t).Expire(t.Context(), table.ExpireOptions{Before: testTime})
 	expectRefusal(t, err, table.ErrNoTable.Error())
 }
+
+func TestExpiryNamesTheLastVersionThatEnds(t *testing.T) {
+	f := newFixture(t, plainProtocol, plainMetadata(""), addOf("a"))
+	f.commit(removeOf("a", daysAgo(30)), addOf("b"))
+	f.commit(removeOf("b", daysAgo(20)), addOf("c"))
+	f.commit(removeOf("c", daysAgo(1)))
+	for _, name := range []string{"a", "b", "c"} {
+		f.write(name, "abc")
+	}
+	for i, dryRun := range []bool{true, false, false} {
+		r, err := f.Expire(t.Context(), table.ExpireOptions{Before: testTime, DryRun: dryRun})
+		f.must(err)
+		if strings.Contains(fmt.Sprint(r.Notes), "version 1 and the earlier") != (i < 2) {
+			t.Errorf("run %d: expected version 1 in a note until its files are removed, got %q", i, r.Notes)
+		}
+	}
+}

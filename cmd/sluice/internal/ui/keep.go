@@ -105,7 +105,11 @@ func workOf(w keep.Work, rewrite, expire string) string {
 			Size(w.BytesRewritten), Count(w.FilesRewritten-w.FilesSaved)))
 	}
 	if w.SnapshotsExpired+w.ExpiredFiles > 0 {
-		text := fmt.Sprintf("%s %s and %s", expire, counted(w.SnapshotsExpired, "snapshot"), counted(w.ExpiredFiles, "file"))
+		text := expire + " "
+		if w.SnapshotsExpired > 0 { // Delta removes files without the commits that name them
+			text += counted(w.SnapshotsExpired, "snapshot") + " and "
+		}
+		text += counted(w.ExpiredFiles, "file")
 		if w.ExpiredBytes > 0 { // the metadata has no sizes of manifest lists
 			text += " with " + Size(w.ExpiredBytes)
 		}
