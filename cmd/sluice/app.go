@@ -30,6 +30,8 @@ type app struct {
 	getenv func(string) string
 	fs     vfs.FS
 
+	oneStream bool // stdout and stderr are the same terminal, pipe or file
+
 	logLevel  string // --log-level
 	logFormat string // --log-format
 	output    string // -o
@@ -54,6 +56,7 @@ func newApp(stdin io.Reader, stdout, stderr io.Writer, getenv func(string) strin
 	if f, ok := stderr.(*os.File); ok {
 		terminal = cwriter.IsTerminal(int(f.Fd()))
 	}
+	oneStream := isSameFile(stdout, stderr)
 	screen, ok := stdout.(*os.File)
 	if ok && cwriter.IsTerminal(int(screen.Fd())) {
 		stdout = &ui.Screen{W: screen}
@@ -62,8 +65,18 @@ func newApp(stdin io.Reader, stdout, stderr io.Writer, getenv func(string) strin
 	}
 	return &app{
 		stdin: stdin, stdout: stdout, screen: screen, stderr: ui.NewConsole(stderr, terminal), getenv: getenv, fs: vfs.OS,
-		interrupted: func() bool { return false }, jobCommands: map[*cobra.Command]*jobFlags{},
+		interrupted: func() bool { return false }, jobCommands: map[*cobra.Command]*jobFlags{}, oneStream: oneStream,
 	}
+}
+
+func isSameFile(a, b io.Writer) bool {
+	stat := func(w io.Writer) (info os.FileInfo) {
+		if f, ok := w.(*os.File); ok {
+			info, _ = f.Stat() // nil is the same as no other file
+		}
+		return info
+	}
+	return os.SameFile(stat(a), stat(b))
 }
 
 // run executes a command line and returns the exit code.

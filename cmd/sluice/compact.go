@@ -176,6 +176,9 @@ func (a *app) warnUncompacted(r model.Receipt) {
 	for _, f := range r.BadFiles {
 		a.stderr.Line("sluice: skipped: %s", f.Error)
 	}
+	if a.oneStream && a.output != outputJSON { // the receipt follows there, with the same notes
+		return
+	}
 	for _, n := range r.Notes {
 		a.stderr.Line("sluice: %s", n)
 	}

@@ -94,3 +94,23 @@ func TestEachWayToCompactMergesAllSchemas(t *testing.T) {
 		}
 	}
 }
+
+func TestACompactionWarnsOnceInOneStream(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "mart")
+	must(t, "gen", "events", "--out", dir, "--rows", "100", "--files", "2")
+	for i, name := range entries(t, dir) {
+		if err := os.Rename(filepath.Join(dir, name), fmt.Sprintf("%s/FY2%d.parquet", dir, i)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	code := newApp(nil, log, log, func(string) string { return "" }).execute(t.Context(), []string{"compact", dir})
+	printed, err := os.ReadFile(log.Name())
+	if err != nil || code != 0 || strings.Count(string(printed), "warning: files with a date") != 1 {
+		t.Errorf("got the exit code %d and %v, want one warning in:\n%s", code, err, printed)
+	}
+}
