@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/azurestore"
+	"github.com/sluice-engine/sluice/storage/connections"
 	"github.com/sluice-engine/sluice/storage/gcsstore"
 	"github.com/sluice-engine/sluice/storage/grant"
 	"github.com/sluice-engine/sluice/storage/openfiles"
@@ -45,9 +46,16 @@ type entry struct {
 	err    error
 }
 
-// New returns an empty set. Its connections take as many descriptors as the files that the process reads.
+// processPool is shared by all sets, because descriptors and the line belong to the process. For example, keep has a
+// set for each table that it examines.
+var processPool = sync.OnceValue(func() *connections.Pool { return connections.NewPool(max(openfiles.Share(), 2)) })
+
+// New returns an empty set. The connections of all sets take as many descriptors as the files that the process reads.
 func New(opt Options) *Set {
 	opt.Config = opt.Config.WithConnections(openfiles.Share())
+	if opt.Backend == nil { // a simulation has several processes in one
+		opt.Config.Connections = processPool()
+	}
 	opt.S3.MaxConnections = opt.Config.MaxInFlight
 	return &Set{opt: opt, buckets: map[string]*entry{}}
 }
