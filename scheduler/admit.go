@@ -96,18 +96,38 @@ func (j *job) runsReaders() bool {
 }
 
 // need returns the expected size of all map outputs of the job, with the replicas that it asks for. The estimate of the
-// plan applies until a task has finished.
+// plan applies until a task has finished, and after that to the stages that have not started.
 func (j *job) need() int64 {
 	if !slices.ContainsFunc(j.stages, func(st *stage) bool { return st.read > 0 }) {
 		return max(j.estimate, j.gaveWayAt) * int64(j.replicas)
 	}
-	var bytes int64
+	bytes := j.laterEstimate()
 	for _, st := range j.stages {
 		if st.kind == model.TaskMap {
 			bytes += st.written + int64(st.growth()*float64(st.weight-st.read))
 		}
 	}
 	return bytes * int64(j.replicas)
+}
+
+// shufflesInput reports whether the tasks write their splits unchanged to map outputs. The estimate of a job with
+// several such stages, as for a join, is the size of all their splits.
+func (s Shape) shufflesInput() bool {
+	return s.Kind == model.TaskMap && len(s.Needs) == 0 && !s.Program.Any()
+}
+
+// laterEstimate returns the part of the estimate that belongs to the stages that have not started.
+func (j *job) laterEstimate() int64 {
+	if !slices.ContainsFunc(j.shapes[len(j.stages):], Shape.shufflesInput) {
+		return 0
+	}
+	bytes := j.estimate
+	for n, st := range j.stages {
+		if j.shapes[n].shufflesInput() {
+			bytes -= st.weight
+		}
+	}
+	return max(bytes, 0)
 }
 
 // growth returns the bytes that the finished tasks of a map stage have written for each byte of their input.

@@ -29,7 +29,8 @@ func (r *room) widen(t *turn, st *stage, tk *task, p place, later []int) place {
 			free += sp.x.threads - sp.threads
 		}
 	}
-	jobs := lists.Count(r.s.jobs, func(j *job) bool { return !j.parked })
+	// Jobs that wait for scratch space use no threads, and they wait for the reduce tasks of others.
+	jobs := 1 + lists.Count(r.s.jobs, func(j *job) bool { return j != t.j && !j.parked && !j.deferred })
 	free = min(free, r.s.Threads()/jobs-t.threads, cmp.Or(t.j.limits.Threads, math.MaxInt)-t.threads)
 	// The result is one thread as soon as the sum reaches the limit, so a long list is not read to its end.
 	waiting := tk.weight
