@@ -131,7 +131,7 @@ func (in *inspection) mayTry(x *executor) bool { return !slices.Contains(in.trie
 // nextInspection returns the oldest inspection for an executor, of the job that runs the fewest; nil if there is none.
 func (c *Core) nextInspection(waiting []*inspection, x *executor, running map[model.JobID]int) (next *inspection) {
 	for _, in := range waiting {
-		limit := cmp.Or(c.jobs[in.Job].Spec.MaxThreads, math.MaxInt)
+		limit := c.jobs[in.Job].maxInspections()
 		if next != nil {
 			limit = min(limit, running[next.Job])
 		}
@@ -140,6 +140,15 @@ func (c *Core) nextInspection(waiting []*inspection, x *executor, running map[mo
 		}
 	}
 	return next
+}
+
+// maxInspections returns how many inspections of a job may run at a time within its limits, at least one.
+func (j *job) maxInspections() int {
+	n := cmp.Or(j.Spec.MaxThreads, math.MaxInt)
+	if j.Spec.MaxMemory > 0 {
+		n = min(n, max(int(j.Spec.MaxMemory/inspectionBytes), 1))
+	}
+	return n
 }
 
 // inspectors returns the executors that run inspections, or may do so when they have registered again, and how many

@@ -84,6 +84,16 @@ func TestInspectionsWaitForExecutorsAfterARestartAndKeepTheLimit(t *testing.T) {
 	e.expect(Received{11, message.Inspected{ID: 1}}, "1: done, 2 to 11")
 }
 
+func TestInspectionsKeepTheMemoryLimitOfTheirJob(t *testing.T) {
+	for _, limit := range []model.Size{inspectionBytes / 2, 2*inspectionBytes - 1} {
+		e := newInspecting(t, model.JobSpec{MaxMemory: limit})
+		e.handle(inspector(11, 4))
+		e.expect(AskInspection{ID: 1, Job: "j"}, "1 to 11")
+		e.expect(AskInspection{ID: 2, Job: "j"}, "")
+		e.expect(Received{11, message.Inspected{ID: 1}}, "1: done, 2 to 11")
+	}
+}
+
 func TestGroupsStayTasksAfterARestart(t *testing.T) {
 	e := newEnv(t, Config{})
 	e.command("submit j")
