@@ -23,7 +23,8 @@ type recordsFile struct {
 	mapping *unify.Mapping
 
 	rd    *recordfile.Reader
-	index int // of the next row group
+	index int   // of the next row group
+	bytes int64 // of the row groups so far
 
 	// begin is the offset of the first record of a text; the first call of Next sets it. The last call sets the offset
 	// after the last record, and the counts.
@@ -130,7 +131,9 @@ func (f *recordsFile) Next(ctx context.Context) (*input.RowGroup, error) {
 		Memory: b.Memory(), Leaves: batch{b}, Release: func() { f.opener.spare.Put(b, 0) },
 	}
 	f.index++ // at most one for each byte, so it stays below the first index of the next range
+	f.bytes += g.Bytes
 	if f.rd.Ended() {
+		g.Bytes += f.chunk.Ranges[0].Length - f.bytes // the plan has read these bytes, for a sample that it has kept
 		return g, cmp.Or(f.closeReader(), io.EOF)
 	}
 	return g, nil
