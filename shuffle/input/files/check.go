@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
 
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/input"
@@ -29,7 +28,7 @@ func (f *recordsFile) readAll() error {
 			err = cmp.Or(f.convert(g), err)
 			g.Release()
 		}
-		if errors.Is(err, io.EOF) {
+		if isEnd(err) {
 			return nil
 		}
 		if err != nil {
