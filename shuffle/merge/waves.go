@@ -87,12 +87,17 @@ func (w *waves) extend(rows int64) (added []*cursor) {
 }
 
 // endsFirst returns the first cursor whose span has the least end among those with further pieces; -1 if there is none.
+// The result is also -1 if that end is shortened so much that it overlaps the next piece. All spans of a sequence can
+// then be equal, and following them would decode the whole sequence.
 func (w *waves) endsFirst() int {
 	at := -1
 	for i, c := range w.cursors {
 		if len(c.pieces) > 0 && (at < 0 || bytes.Compare(c.piece.Span.Max, w.cursors[at].piece.Span.Max) < 0) {
 			at = i
 		}
+	}
+	if at >= 0 && !w.cursors[at].piece.Span.Before(w.cursors[at].pieces[0].Span) {
+		return -1
 	}
 	return at
 }

@@ -78,3 +78,33 @@ func TestAFailedWaveReleasesItsPieces(t *testing.T) {
 		t.Errorf("%d pieces and %d bytes were not released: %v", s.loaded, buffers.InUse(), err)
 	}
 }
+
+// The sequences are like those of scratch files. All their spans are equal, because the keys have a long prefix.
+func TestShortenedSpansDoNotLoadAWholeSequence(t *testing.T) {
+	const pieces, rows, pieceRows = 100, 5, 50
+	s := newSetup(t, rand.New(rand.NewPCG(1, 1)), false, []string{"t"}, 0, 0, 0, block.Options{})
+	held, most := int64(0), int64(0)
+	for i := range 2 * pieces {
+		var numbers []int
+		for k := range rows {
+			numbers, s.rows = append(numbers, len(s.rows)), append(s.rows, row{t: fmt.Sprintf("%100d", i%pieces*rows+k)})
+		}
+		s.add(t, numbers, block.Options{})
+		load := s.pieces[i].Load
+		s.pieces[i].Load = func() (*block.Piece, func(), error) {
+			held += rows
+			most = max(most, held)
+			return load()
+		}
+	}
+	m := s.merger(vfs.OS, t.TempDir(), 1<<30, pieceRows, block.Options{})
+	chains := [][]Piece{s.pieces[:pieces], s.pieces[pieces:]}
+	err := m.run(t.Context(), chains, true, pieceRows, func(_ string, p *block.Piece, release func()) error {
+		held -= p.Rows
+		release()
+		return nil
+	})
+	if err != nil || held != 0 || most > 3*pieceRows {
+		t.Errorf("up to %d rows were in memory, and %d are left: %v", most, held, err)
+	}
+}
