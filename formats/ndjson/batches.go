@@ -1,8 +1,10 @@
 package ndjson
 
 import (
+	"context"
 	"runtime"
 
+	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/internal/parallel"
 )
@@ -25,6 +27,17 @@ type sampleBatch struct {
 
 // threadsOfEach returns the number of goroutines for the sample of each of some files.
 func threadsOfEach(files int) int { return runtime.GOMAXPROCS(0) / max(files, 1) }
+
+// fileInBatches samples a file. It repeats that on one goroutine if the schema could depend on their number.
+func (in *inference) fileInBatches(ctx context.Context, src record.Source) error {
+	empty := *in
+	if err := in.file(ctx, src); err != nil || in.threads < 2 || !in.table.DependsOnDivision() {
+		return err
+	}
+	*in = empty
+	in.threads = 1
+	return in.file(ctx, src)
+}
 
 // addLater is add, but the record may be added as late as by mergeBatches.
 func (in *inference) addLater(text []byte, s *source) error {

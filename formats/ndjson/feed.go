@@ -55,7 +55,7 @@ func (in *inference) sample(ctx context.Context, src record.Source) error {
 			return err
 		}
 	}
-	if err := in.file(ctx, src); err != nil {
+	if err := in.fileInBatches(ctx, src); err != nil {
 		return err
 	}
 	again := inference{options: in.options, limits: in.limits, table: textinfer.Table{Limit: in.table.Limit}}

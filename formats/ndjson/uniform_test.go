@@ -73,4 +73,14 @@ func TestThreadsGiveTheSameSample(t *testing.T) {
 	if got, want := read(3), read(1); !reflect.DeepEqual(got, want) || want.Schema.NumFields() < 20 {
 		t.Errorf("%+v, want\n%+v", got, want)
 	}
+
+	// The values of a map get new fields, in another order than that of their keys.
+	b = nil
+	for row := range 1000 {
+		b = fmt.Appendf(b, `{"id":1,"keys":{"k%d":{"a":1}}}`+"\n", min(row, 220))
+	}
+	b = append(b, `{"id":1,"keys":{"k1":{"b":1},"k220":{"c":1}}}`+"\n"...)
+	if got, want := read(3), read(1); !reflect.DeepEqual(got, want) {
+		t.Errorf("%v, want\n%v", got.Schema, want.Schema)
+	}
 }

@@ -2,7 +2,7 @@
 //
 // A column has a type only if every value of the sample prints back unchanged; otherwise it is text, which loses
 // nothing. The forms of the values are collected as a set, so that the result depends neither on the order of the
-// values nor on how the sample was divided.
+// values nor on how the sample was divided. Only the order of fields does.
 package textinfer
 
 import (
@@ -189,6 +189,19 @@ func (c *Column) collapse() *Column {
 		}
 	}
 	return c.fields.values
+}
+
+// hasStructInMap reports whether a struct of several fields is located in the values of a map.
+func (c *Column) hasStructInMap(inMap bool) bool {
+	if c == nil {
+		return false
+	}
+	for _, field := range c.fields.byName {
+		if field.hasStructInMap(inMap) {
+			return true
+		}
+	}
+	return (inMap && len(c.fields.names) > 1) || c.elem.hasStructInMap(inMap) || c.fields.values.hasStructInMap(true)
 }
 
 // noValue is the note on a column without a value in the sample.

@@ -41,6 +41,10 @@ func (t *Table) Field(name []byte) (*Column, error) {
 // Empty reports whether the table has no column.
 func (t *Table) Empty() bool { return len(t.columns.names) == 0 }
 
+// DependsOnDivision reports whether merged tables can have another order of fields than one table of all their records.
+// The values of a map are merged key by key, and not in the order of the records.
+func (t *Table) DependsOnDivision() bool { return (&Column{fields: t.columns}).hasStructInMap(false) }
+
 // Merge adds what another table has seen.
 func (t *Table) Merge(o *Table) error {
 	for _, n := range o.columns.names {
