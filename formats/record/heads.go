@@ -22,14 +22,28 @@ type HeadKeeper interface{ Heads() *Heads }
 // NewHeads returns Heads with a limit of bytes.
 func NewHeads(bytes int64) *Heads { return &Heads{room: bytes, files: map[string]keptHead{}} }
 
-// HasRoom reports whether a number of bytes is free.
-func (h *Heads) HasRoom(bytes int64) bool {
+// Reserve takes a number of bytes for a state that still grows, and reports whether they were free.
+func (h *Heads) Reserve(bytes int64) bool {
 	if h == nil {
 		return false
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return bytes <= h.room
+	if bytes > h.room {
+		return false
+	}
+	h.room -= bytes
+	return true
+}
+
+// Release returns reserved bytes.
+func (h *Heads) Release(bytes int64) {
+	if h == nil {
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.room += bytes
 }
 
 // Put keeps a state of some bytes, if they are free.

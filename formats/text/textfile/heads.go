@@ -25,6 +25,8 @@ type head struct {
 	at     int            // in that chunk
 	keeps  bool           // text has all that z has returned, and Close keeps it
 	failed error          // follows text
+
+	reserved int64 // bytes of record.Heads; the samples of many files grow at the same time
 }
 
 // openHead returns the text of a gzip file from its beginning. It replaces the source of a kept decoder by that of raw.
@@ -37,15 +39,42 @@ func openHead(raw *chunks) (h *head, err error) {
 		h = &head{raw: raw}
 		h.z, err = gunzip.NewReader(raw)
 	}
-	h.keeps = src.Sampled && src.Heads.HasRoom(gunzip.MemoryBytes+headChunk)
+	h.keeps = err == nil && src.Sampled && h.reserve(h.memory())
 	return h, err
+}
+
+// memory returns the size of the text and the decoder.
+func (h *head) memory() (bytes int64) {
+	if h.z != nil {
+		bytes = gunzip.MemoryBytes
+	}
+	for _, b := range h.text {
+		bytes += int64(cap(b))
+	}
+	return bytes
+}
+
+func (h *head) reserve(bytes int64) bool {
+	ok := h.raw.src.Heads.Reserve(bytes)
+	if ok {
+		h.reserved += bytes
+	}
+	return ok
+}
+
+func (h *head) release() {
+	if h.reserved > 0 {
+		h.raw.src.Heads.Release(h.reserved)
+		h.reserved = 0
+	}
 }
 
 func (h *head) Read(p []byte) (int, error) {
 	if h.chunk == len(h.text) && h.failed == nil {
-		if !h.keeps || h.chunk == maxHeadChunks {
+		h.keeps = h.keeps && h.chunk < maxHeadChunks && h.reserve(headChunk)
+		if !h.keeps {
 			clear(h.text)
-			h.keeps = false
+			h.release()
 			return h.z.Read(p)
 		}
 		h.inflate()
@@ -79,6 +108,7 @@ func (h *head) inflate() {
 
 // Close offers the text and the decoder to the next reader, or releases them.
 func (h *head) Close() (err error) {
+	h.release()
 	keeps := h.keeps && h.raw.err == nil && (h.failed == nil || errors.Is(h.failed, io.EOF))
 	if h.z != nil && (!keeps || h.failed != nil) {
 		err = h.z.Close()
@@ -87,13 +117,7 @@ func (h *head) Close() (err error) {
 	if !keeps {
 		return err
 	}
-	src, size := h.raw.src, int64(0)
-	if h.z != nil {
-		size = gunzip.MemoryBytes
-	}
-	for _, b := range h.text {
-		size += int64(cap(b))
-	}
+	src, size := h.raw.src, h.memory()
 	*h.raw = chunks{at: h.raw.at - int64(len(h.raw.unread))}
 	src.Heads.Put(src, &head{raw: h.raw, z: h.z, text: h.text, failed: h.failed}, size)
 	*h = head{failed: io.ErrClosedPipe}

@@ -56,8 +56,56 @@ func TestASampleIsNotInflatedAgain(t *testing.T) {
 				t.Fatalf("%s, reader %d: %d bytes, %v", name, i, len(got), err)
 			}
 		}
-		if (file.bytes == src.Size) != c.once || !src.Heads.HasRoom(c.room) {
+		if (file.bytes == src.Size) != c.once || !src.Heads.Reserve(c.room) {
 			t.Errorf("%s: %d of %d bytes were read, or a head is left", name, file.bytes, src.Size)
 		}
+	}
+}
+
+// repetitive returns a gzip file of 4 MiB of equal lines.
+func repetitive(t *testing.T) record.Source {
+	t.Helper()
+	var packed bytes.Buffer
+	w, _ := gzip.NewWriterLevel(&packed, 1)
+	if _, err := w.Write(bytes.Repeat([]byte("1234567\n"), 512<<10)); errors.Join(err, w.Close()) != nil {
+		t.Fatal("the text was not compressed")
+	}
+	return record.Source{Name: "x.gz", ReaderAt: bytes.NewReader(packed.Bytes()), Size: int64(packed.Len()), Local: true}
+}
+
+func TestOpenSamplesShareTheRoom(t *testing.T) {
+	const room = 2 << 20
+	src := repetitive(t)
+	src.Sampled, src.Heads = true, record.NewHeads(room)
+	kept := 0
+	for range 4 {
+		h, err := openHead(&chunks{src: src, size: src.Size})
+		if err == nil {
+			_, err = io.CopyN(io.Discard, h, room/2)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = h.Close() })
+		for _, b := range h.text {
+			kept += len(b)
+		}
+	}
+	if kept == 0 || kept > room {
+		t.Errorf("%d bytes are kept in a room of %d", kept, room)
+	}
+}
+
+func TestTextIsLeftOfAWellCompressedFile(t *testing.T) {
+	src := repetitive(t)
+	s, err := OpenRecords(t.Context(), src, src.Whole(), record.Limits{}.WithDefaults(), Form{End: FindLine})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for err == nil && s.Behind() < 1<<20 {
+		_, err = s.Next()
+	}
+	if left := s.Left(); errors.Join(err, s.Close()) != nil || left < 1<<20 {
+		t.Errorf("%d bytes are left, %v", left, err)
 	}
 }

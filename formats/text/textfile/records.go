@@ -306,11 +306,12 @@ func (s *Records) Reject(b *record.BadRecord, policy model.OnBadRecord, seen *re
 	return nil
 }
 
-// Left estimates the bytes of the range that follow.
+// Left estimates the bytes of the range that follow. Of a compressed file, at least as many are expected as were read,
+// because its ratio can be much higher than the usual one.
 func (s *Records) Left() int64 {
 	const ratio = 4 // of a codec
 	if s.stop == math.MaxInt64 {
-		return max(ratio*s.src.Size-s.w.Offset(), 0)
+		return max(ratio*s.src.Size-s.w.Offset(), s.w.Offset())
 	}
 	return max(s.stop-s.w.Offset(), 0)
 }
