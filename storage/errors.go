@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net/http"
 	"slices"
@@ -139,8 +140,13 @@ func (e *Error) Error() string {
 	return redact.URLs(b.String())
 }
 
-// Unwrap returns the cause.
-func (e *Error) Unwrap() error { return e.Err }
+// Unwrap returns the cause, unless that is the end of a connection: readers would take it for the end of their file.
+func (e *Error) Unwrap() error {
+	if errors.Is(e.Err, io.EOF) || errors.Is(e.Err, io.ErrUnexpectedEOF) {
+		return nil
+	}
+	return e.Err
+}
 
 // Is matches the errors of package fs.
 func (e *Error) Is(target error) bool {

@@ -234,7 +234,7 @@ func (s *result) Load(ctx context.Context, want input.Want) ([]*input.RowGroup, 
 		}
 		p := s.parts[len(s.parts)-1]
 		groups, err := p.Load(ctx, want)
-		if err != nil && !errors.Is(err, io.EOF) {
+		if err != nil && !input.IsEnd(err) {
 			return nil, err
 		}
 		p.read = err != nil

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -17,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
+	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/pages"
 )
 
@@ -176,7 +176,7 @@ func (m *mapper) gatherRuns(ctx context.Context, d destination) (err error) {
 	for {
 		first, _, err := m.feed.next(m.last)
 		switch {
-		case errors.Is(err, io.EOF):
+		case input.IsEnd(err):
 			return nil
 		case err != nil:
 			return err

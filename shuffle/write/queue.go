@@ -2,8 +2,6 @@ package write
 
 import (
 	"context"
-	"errors"
-	"io"
 
 	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/partition"
@@ -85,7 +83,7 @@ func (q *queue) fill(ctx context.Context, rows, bytes int64) error {
 // load asks the source once, and reports whether it has returned row groups.
 func (q *queue) load(ctx context.Context, rows, bytes int64) (bool, error) {
 	groups, err := q.source.Load(ctx, input.Want{Rows: rows, Bytes: bytes})
-	if err != nil && !errors.Is(err, io.EOF) {
+	if err != nil && !input.IsEnd(err) {
 		return false, err
 	}
 	for _, g := range groups {

@@ -2,11 +2,10 @@ package write
 
 import (
 	"context"
-	"errors"
-	"io"
 	"math"
 	"slices"
 
+	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/pages"
 )
 
@@ -135,7 +134,7 @@ func (m *mapper) fillRun(r *run) error {
 			r.watermark = least
 		}
 		switch {
-		case errors.Is(err, io.EOF):
+		case input.IsEnd(err):
 			return nil
 		case b == nil || lacksMemory:
 			return err

@@ -159,7 +159,7 @@ func TestRowsOfAStream(t *testing.T) {
 
 func TestAStreamThatFails(t *testing.T) {
 	s := newStream(t, 30, 10_000)
-	s.fail = errors.New("the producer has failed")
+	s.fail = fmt.Errorf("the producer has failed: %w", io.EOF) // which is not the end of the rows
 	c := streamConfig(t, s)
 	if _, err := Fuse(t.Context(), c); !errors.Is(err, s.fail) {
 		t.Errorf("got %v, want %v", err, s.fail)

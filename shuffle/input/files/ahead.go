@@ -269,7 +269,7 @@ func (s *Source) receive(ctx context.Context, want input.Want) (*openFile, *resu
 	if s.guessedWrong(f) {
 		return f, r, errWrongStart
 	}
-	if r.err != nil && !isEnd(r.err) {
+	if r.err != nil && !input.IsEnd(r.err) {
 		return nil, nil, r.err
 	}
 	f.ahead = slices.Delete(f.ahead, 0, 1)

@@ -28,7 +28,7 @@ func (f *recordsFile) readAll() error {
 			err = cmp.Or(f.convert(g), err)
 			g.Release()
 		}
-		if isEnd(err) {
+		if input.IsEnd(err) {
 			return nil
 		}
 		if err != nil {

@@ -158,15 +158,11 @@ func New(c Config) (*Source, error) {
 // most MaxOpen files.
 func (s *Source) Load(ctx context.Context, want input.Want) ([]*input.RowGroup, error) {
 	groups, err := s.load(ctx, want)
-	if errors.Is(err, io.EOF) && !isEnd(err) { // the caller would take it for the end of the input
+	if errors.Is(err, io.EOF) && !input.IsEnd(err) { // the caller would take it for the end of the input
 		err = model.Failf(model.AsFailure(err, model.ReasonIO).Reason, "%s", err.Error())
 	}
 	return groups, err
 }
-
-// isEnd reports whether an error is the end of the rows. An error that only wraps io.EOF is a failure, such as that of
-// a request whose connection was closed.
-func isEnd(err error) bool { return err == io.EOF } //nolint:errorlint // see above
 
 func (s *Source) load(ctx context.Context, want input.Want) ([]*input.RowGroup, error) {
 	if s.ctx == nil {

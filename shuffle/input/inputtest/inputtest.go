@@ -88,7 +88,7 @@ func read(t *testing.T, s input.Source, leaves *schema.Schema, want input.Want, 
 	}
 	for empty, ended := 0, false; !ended; {
 		groups, err := s.Load(t.Context(), want)
-		ended = errors.Is(err, io.EOF)
+		ended = input.IsEnd(err)
 		if err != nil && !ended {
 			t.Fatal(err)
 		}
