@@ -282,13 +282,8 @@ func (e *Encoder) exceeds(bytes int) bool {
 func (e *Encoder) pick(o *Open) {
 	s := e.s
 	if len(s.locals) < e.dict.n {
-		s.locals = make([]uint64, 2*e.dict.n)
-		s.stamp = 0
-	}
-	s.stamp++
-	if s.stamp == 0 { // after 2^32 chunks old stamps would become valid again
-		clear(s.locals)
-		s.stamp = 1
+		s.locals = make([]uint32, e.dict.n+e.dict.n/4)
+		clear(s.locals) // reading memory before writing it costs two page faults
 	}
 	n := o.numValues
 	s.entries = slices.Grow(s.entries, min(n, e.dict.n))
@@ -308,12 +303,15 @@ func localize[T uint8 | uint16 | uint32](s *workspace, codes []T) {
 	entries := s.entries
 	for i, c := range codes {
 		local := locals[c]
-		if uint32(local>>32) != s.stamp {
-			local = uint64(s.stamp)<<32 | uint64(len(entries))
-			locals[c] = local
+		if local == 0 {
 			entries = append(entries, uint32(c))
+			local = uint32(len(entries))
+			locals[c] = local
 		}
-		out[i] = uint32(local)
+		out[i] = local - 1
+	}
+	for _, c := range entries {
+		locals[c] = 0
 	}
 	s.entries = entries
 }
@@ -446,7 +444,7 @@ func (e *Encoder) codedBounds(codes []uint32) (lo, hi []byte) {
 	words := (len(e.s.entries) + 63) / 64
 	e.s.marks = slices.Grow(e.s.marks[:0], words)[:words]
 	clear(e.s.marks)
-	used := e.s.stored[:0]
+	used := resized(e.s.stored, min(len(codes), len(e.s.entries))*(len(e.s.values)/len(e.s.entries)+1))[:0]
 	for _, c := range codes {
 		if bit := uint64(1) << (c & 63); e.s.marks[c>>6]&bit == 0 {
 			e.s.marks[c>>6] |= bit

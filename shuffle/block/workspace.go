@@ -8,14 +8,11 @@ type workspace struct {
 	// For a page that is being made.
 	body, stored []byte
 	codes        []uint32 // of a chunk, by its own dictionary
-	// locals has the code in the chunk by code of the shared dictionary, in the lower 32 bits. It is valid if the upper
-	// ones are stamp.
-	locals  []uint64
-	stamp   uint32
-	entries []uint32 // codes of the shared dictionary, in the order of their first use in the chunk
-	values  []byte   // of entries, in PLAIN form
-	ends    []uint32 // entry i is values[ends[i]:ends[i+1]]
-	marks   []uint64
+	locals       []uint32 // the code + 1 in the chunk, by code of the shared dictionary; all are 0 between chunks
+	entries      []uint32 // codes of the shared dictionary, in the order of their first use in the chunk
+	values       []byte   // of entries, in PLAIN form
+	ends         []uint32 // entry i is values[ends[i]:ends[i+1]]
+	marks        []uint64
 
 	// For a batch, until Encoder.free.
 	slots  []uint32 // codes of its slots
