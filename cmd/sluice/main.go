@@ -13,7 +13,7 @@ import (
 
 func main() {
 	limitProcessors = func(threads int) {
-		if n := max(threads, 2); n < runtime.GOMAXPROCS(0) {
+		if n := numProcessors(threads, cpus, runtime.NumCPU()); n != runtime.GOMAXPROCS(0) {
 			runtime.GOMAXPROCS(n)
 		}
 	}

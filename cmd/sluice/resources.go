@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
-	"runtime"
 	"slices"
 
 	"github.com/spf13/pflag"
@@ -70,8 +69,8 @@ func (r *resources) settle() error {
 	} else if r.MemoryLimit < minMemory {
 		return usagef("--memory-limit %s: want at least %s", r.MemoryLimit, minMemory)
 	}
-	r.wantedThreads = cmp.Or(r.wantedThreads, r.Threads, runtime.GOMAXPROCS(0))
-	r.Threads = cmp.Or(r.Threads, defaultThreads(runtime.GOMAXPROCS(0), r.MemoryLimit))
+	r.wantedThreads = cmp.Or(r.wantedThreads, r.Threads, cpus)
+	r.Threads = cmp.Or(r.Threads, defaultThreads(cpus, r.MemoryLimit))
 	r.Slots = cmp.Or(r.Slots, 1)
 	if r.Threads < 1 || r.Threads > maxThreads {
 		return usagef("--threads %d: want 1 to %d", r.Threads, maxThreads)
@@ -85,16 +84,11 @@ func (r *resources) settle() error {
 	return err
 }
 
-// defaultThreads returns the number of threads of a process. cpus is the number of CPUs that the Go runtime uses: the
-// CPU limit of the container, rounded up, and at least two if the machine has two.
+// defaultThreads returns the number of threads of a process.
 func defaultThreads(cpus int, limit model.Size) int {
 	threads, _ := process.Threads(cpus, int64(limit))
 	return threads
 }
-
-// limitProcessors limits the threads on which the Go runtime computes. Reading text and the rest of a job each use all
-// threads of the job, and together must not use more. It does nothing in tests, whose commands share a process.
-var limitProcessors = func(int) {}
 
 // containerReserve is the least part of a container's memory that Sluice does not use. The program itself, the Go
 // runtime and the kernel took up to 60 MiB that Sluice does not account for, in a container of 256 MiB. A job takes

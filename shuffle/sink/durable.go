@@ -2,7 +2,6 @@ package sink
 
 import (
 	"errors"
-	"sync"
 
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
@@ -42,14 +41,14 @@ func (w *Writer) waits(bytes int64) bool {
 
 // keep syncs a finished file, closes it and adds it to the manifest, in the background. Until then the file keeps the
 // place for writers that its assembler had; see leaveWriters.
-func (w *Writer) keep(f vfs.File, sending *sync.WaitGroup, staged model.StagedFile) {
+func (w *Writer) keep(f vfs.File, sent *sender, staged model.StagedFile) {
 	large := w.finished.Add(staged.Bytes) > cachedBytes
 	synced := w.leaveWriters(staged.Bytes)
 	w.syncs.Go(func() (err error) {
 		defer synced()
 		defer parallel.Recover(&err)
-		sending.Wait()
-		switch {
+		switch err = sent.wait(); {
+		case err != nil:
 		case w.cfg.Conf.Spec.NoFsync:
 			staged.From = 0 // no attempt can continue after it
 		case w.waits(staged.Bytes):
@@ -59,7 +58,7 @@ func (w *Writer) keep(f vfs.File, sending *sync.WaitGroup, staged model.StagedFi
 				err = w.syncEarly(staged.Bytes)
 			}
 		default:
-			if err = f.Sync(); large {
+			if err = f.Sync(); large && !w.ending.Load() {
 				vfs.Uncache(f, staged.Bytes-footerBytes)
 			}
 		}
@@ -73,17 +72,12 @@ func (w *Writer) keep(f vfs.File, sending *sync.WaitGroup, staged model.StagedFi
 	})
 }
 
-// earlyBytes is the total size of small files that are synced together before the end.
-const earlyBytes = 8 << 20
-
-// syncEarly syncs the small files that exist if their total size is large. A disk with a cache may not write anything
-// before a sync, and the attempt would wait for all of it at the end. Other barriers than whole ones write in Add.
+// syncEarly syncs the small files that exist if their total size is large. Other barriers than whole ones write in Add.
 func (w *Writer) syncEarly(bytes int64) error {
-	if !w.barrier.Whole() || w.unsynced.Add(bytes) < earlyBytes || !w.syncing.TryLock() {
+	if !w.barrier.Whole() || !w.early.begin(bytes) {
 		return nil
 	}
-	defer w.syncing.Unlock()
-	w.unsynced.Store(0)
+	defer w.early.end()
 	return w.barrier.Sync()
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"path/filepath"
-	"sync"
 
 	"github.com/apache/arrow-go/v18/parquet/metadata"
 
@@ -48,10 +47,7 @@ type outFile struct {
 	from int64
 	// forget reports that the file is not synced.
 	forget bool
-	// uncached reports that the attempt had written cachedBytes when it began the file.
-	uncached bool
-	// sending is the goroutine that passes a row group to the disk.
-	sending sync.WaitGroup
+	sender sender
 
 	records record.Writer // for other formats
 	metrics *fileMetrics  // for a table
@@ -65,7 +61,7 @@ func (w *Writer) create(final string) (*outFile, error) {
 	}
 	o := &outFile{
 		fs: w.cfg.FS, path: w.names.staged(number), final: final, forget: w.cfg.Conf.Spec.NoFsync,
-		footer: footer{common: w.footers}, uncached: w.finished.Load() > cachedBytes,
+		footer: footer{common: w.footers}, sender: sender{early: &w.early, uncached: w.finished.Load() > cachedBytes},
 	}
 	o.footer.sorted.columns = w.sorting
 	if own := w.names.own; own != nil {
@@ -156,21 +152,8 @@ func (o *outFile) writeGroup(chunks []block.Chunk, rows int64, filters map[strin
 	if err := o.buf.Flush(); err != nil {
 		return err
 	}
-	o.send(start)
+	o.sender.send(o.f, start, o.pos)
 	return nil
-}
-
-// send passes the bytes from start on to the disk, in the background: the call waits while the queue of the disk is
-// full. Only one row group of a file is sent at a time, so a slow disk still slows down the writer.
-func (o *outFile) send(start int64) {
-	f, end := o.f, o.pos
-	o.sending.Wait()
-	o.sending.Go(func() {
-		vfs.WriteBack(f, start, end-start)
-		if o.uncached || end > cachedBytes {
-			vfs.Uncache(f, start)
-		}
-	})
 }
 
 // finish writes the end of the file and passes it on to be synced and added to the manifest; Close waits for that. The
@@ -189,7 +172,7 @@ func (o *outFile) finish(w *Writer) (model.StagedFile, error) {
 	w.bufs.Put(o.buf)
 	staged := model.StagedFile{Staged: o.path, Final: o.final, Rows: o.rows, Bytes: o.pos, From: o.from,
 		Table: o.metrics.finish(), Slot: o.slot}
-	w.keep(o.f, &o.sending, staged)
+	w.keep(o.f, &o.sender, staged)
 	o.f, o.buf = nil, nil
 	return staged, nil
 }
@@ -225,7 +208,7 @@ func (c counted) Write(b []byte) (int, error) {
 func (o *outFile) abort() error {
 	var err error
 	o.dropRecords()
-	o.sending.Wait()
+	_ = o.sender.wait() // the file is removed
 	if o.f != nil {
 		err = o.f.Close()
 		o.f = nil

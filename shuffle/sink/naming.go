@@ -63,8 +63,8 @@ func (n naming) manifest() string {
 // final returns the path of file number count of a partition, relative to the output directory. It is the same in every
 // attempt of a task. For a file that is written in place it is only the model.StagedFile.Slot.
 //
-// The names of two tasks differ: only partitions without a number of their own are divided among tasks, and if several
-// partitions share a directory, their numbers differ.
+// The names of two tasks differ: by the number of the task, or by that of the partition. Tasks that share a numbered
+// partition count in different ranges.
 func (n naming) final(key model.PartitionKey, count int) string {
 	number := n.attempt.Task.Index
 	if n.numbered {

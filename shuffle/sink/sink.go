@@ -81,6 +81,7 @@ type Writer struct {
 	current *lane // lane of key; nil before the first one
 	pending batch // pieces of key that no lane has received yet
 	failed  atomic.Bool
+	ending  atomic.Bool // all bytes are written, so no write can use the memory that the page cache releases
 
 	files    atomic.Int64   // numbers staged files
 	finished atomic.Int64   // bytes of finished files
@@ -92,9 +93,8 @@ type Writer struct {
 	barrierOnce sync.Once
 	barrier     vfs.Barrier // syncs small files together; nil if the file system does not support it
 	barrierErr  error
-	together    atomic.Bool  // small files wait for the barrier
-	unsynced    atomic.Int64 // bytes of small files since the last sync by the barrier
-	syncing     sync.Mutex   // held by the goroutine that syncs before the end
+	together    atomic.Bool // small files wait for the barrier
+	early       earlySyncs
 
 	report  sync.Mutex // guards the totals of Progress, and orders its calls
 	written struct{ rows, bytes, files int64 }
@@ -246,6 +246,7 @@ func (w *Writer) stop() {
 	for _, l := range w.lanes {
 		<-l.done
 	}
+	w.ending.Store(true)
 	w.syncErr = w.syncs.Wait()
 }
 

@@ -418,7 +418,9 @@ func (d *fused) finish(ctx context.Context) (err error) {
 	ids := d.remaining()
 	sortByKey(ids, d.key)
 	if len(d.sealed) == 0 { // segments are read in the order of their keys
-		d.sortLargestFirst(ids)
+		// Large partitions have many finished pages and few open ones. So the disk gets most bytes early, and writes them
+		// while the pages of small partitions are closed.
+		sortLargestFirst(ids, func(id uint32) int64 { return d.pages.Partition(id).Rows() })
 	}
 	spillReader := d.newSpills()
 	// While the partitions of one group are written, the pages of the next group are closed.
@@ -442,12 +444,13 @@ func (d *fused) finish(ctx context.Context) (err error) {
 	return d.removeScratch(spillReader, err)
 }
 
-// sortLargestFirst sorts partitions by their rows in the page store. Large partitions have many finished pages and few
-// open ones. So the disk gets most bytes early, and writes them while the pages of small partitions are closed.
-func (d *fused) sortLargestFirst(ids []uint32) {
-	slices.SortStableFunc(ids, func(a, b uint32) int {
-		return cmp.Compare(d.pages.Partition(b).Rows(), d.pages.Partition(a).Rows())
-	})
+// sortLargestFirst sorts partitions by a size, which takes too long to compute for each comparison.
+func sortLargestFirst(ids []uint32, size func(id uint32) int64) {
+	sizes := make(map[uint32]int64, len(ids))
+	for _, id := range ids {
+		sizes[id] = size(id)
+	}
+	slices.SortStableFunc(ids, func(a, b uint32) int { return cmp.Compare(sizes[b], sizes[a]) })
 }
 
 // removeScratch removes the scratch files, after all rows were written or writing has failed with err.
@@ -469,7 +472,7 @@ func (d *fused) removeScratch(spillReader *spills, err error) error {
 func (d *fused) closeAndWrite(ctx context.Context, ids, closed []uint32, spillReader *spills) error {
 	closing := d.pages.Closing(ids)
 	largest := slices.Clone(closed)
-	slices.SortStableFunc(largest, func(a, b uint32) int { return cmp.Compare(d.size(b), d.size(a)) })
+	sortLargestFirst(largest, d.size)
 	writing := make(chan struct{}, d.concurrentWriters(closed))
 	before := min(cap(writing), len(largest)) // position of the units of work that close chunks
 	return parallel.EachCrew(ctx, d.Threads, len(closing)+len(largest), func(i int, crew *parallel.Crew) error {
@@ -490,6 +493,8 @@ func (d *fused) closeAndWrite(ctx context.Context, ids, closed []uint32, spillRe
 const (
 	finishBytes = 32 << 20
 	finishShare = 4
+	// No computation overlaps the sync of the last group. So the last groups shrink, to 1/lastShare of the others.
+	lastShare = 8
 )
 
 // nextGroup returns the first partitions of ids, which form a group, and the others.
@@ -501,6 +506,9 @@ func (d *fused) nextGroup(ids []uint32) (group, rest []uint32) {
 		p := d.pages.Partition(ids[n])
 		size += p.Memory() + p.ClosedMemory()
 		n++
+		if n >= max(len(ids)/2, d.Threads) && size >= limit/lastShare {
+			break
+		}
 	}
 	n = d.numOpenable(ids[:n])
 	return ids[:n], ids[n:]

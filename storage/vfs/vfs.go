@@ -118,9 +118,13 @@ func SyncDirs(fsys FS, root string, each func(syncDir func(name string) error) e
 const WriteBytes = 64 << 10
 
 // WriteBack asks the system to start writing a part of a file to its disk, and does not wait. A later Sync then takes
-// less time. It has no effect on files that are not those of the operating system.
-func WriteBack(f File, off, n int64) {
-	hint(f, func(fd int) error { return writeBack(fd, off, n) })
+// less time. It has an effect only on files of the operating system, and reports whether f is one.
+func WriteBack(f File, off, n int64) (isLocal bool) {
+	hint(f, func(fd int) error {
+		isLocal = true
+		return writeBack(fd, off, n)
+	})
+	return isLocal
 }
 
 // Uncache asks the system to remove the first n bytes of a file from the page cache, as far as they are on the disk. It
