@@ -52,8 +52,12 @@ func (c *Core) failIfNoDiskFits(j *job) {
 		c.now.Before(j.fullDisks.since.Add(c.cfg.NoExecutorGrace)) || c.sched.WhyIdle(j.ID) == "" {
 		return
 	}
+	smaller := "make the tasks smaller with --split-size"
+	if j.Spec.Mode == model.ModeCompact {
+		smaller = "compact fewer partitions with --where"
+	}
 	c.stopForTask(j.failedTask, j, model.JobFailed, model.Failf(model.ReasonDiskFull,
-		"no disk has enough space: give the executors more (--temp-dir, --temp-limit), or the output's disk, or make the tasks smaller with --split-size; the last failure: %s", j.lastFailed))
+		"no disk has enough space: give the executors more (--temp-dir, --temp-limit), or the output's disk, or %s; the last failure: %s", smaller, j.lastFailed))
 }
 
 // scratchWarnings returns a warning if the map outputs of a plan do not fit on the executors. The job runs all the
