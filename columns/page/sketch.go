@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 	"math/bits"
+	"slices"
 	"unsafe"
 
 	"github.com/zeebo/xxh3"
@@ -67,9 +68,9 @@ const (
 
 func addNumbers[T uint32 | uint64](r *registers, vals []byte) (runs int) {
 	numbers := unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(vals))), len(vals)/int(unsafe.Sizeof(T(0))))
-	for _, x := range numbers {
-		if uint64(x)*0x9e3779b97f4a7c15>>(64-numberShift) == 1 {
-			r.add(uint64(x))
+	for some := range slices.Chunk(numbers, 64) {
+		for chosen := choose(some); chosen != 0; chosen &= chosen - 1 {
+			r.add(uint64(some[len(some)-1-bits.TrailingZeros64(chosen)]))
 		}
 	}
 	for i := 1; i < len(numbers); i += runStride {
@@ -78,6 +79,17 @@ func addNumbers[T uint32 | uint64](r *registers, vals []byte) (runs int) {
 		}
 	}
 	return runs
+}
+
+// choose returns a bit for each number that is recorded, the lowest for the last one. A branch would be mispredicted
+// for each of them.
+func choose[T uint32 | uint64](numbers []T) (chosen uint64) {
+	const step = 1 << (64 - numberShift)
+	for _, x := range numbers {
+		_, isChosen := bits.Sub64(uint64(x)*0x9e3779b97f4a7c15-step, step, 0)
+		chosen, _ = bits.Add64(chosen, chosen, isChosen)
+	}
+	return chosen
 }
 
 // maxSampledBytes is the size up to which only five words of a value are hashed, in a third of the time. They cover 40

@@ -129,14 +129,14 @@ func (r *reviser) compressedEstimate(s *workspace) (size int64, err error) {
 // such as the menu of web pages. Those parts are at most one value.
 const (
 	// longShare makes values long if one of them is larger than 1/longShare of their compressed page.
-	longShare = 10
+	longShare = 6
 	// Pages of long values are joined until they have joinedValues values and minJoinedBytes, or maxJoinedBytes.
 	joinedValues   = 1024
 	minJoinedBytes = 1 << 20
 	maxJoinedBytes = 8 << 20
 	// The size of two joined pages, relative to their own sizes, decides about their neighbours: above maxJoinedShare
 	// they are not joined, and above maxLargeShare only to minJoinedBytes, which gains most and takes less memory.
-	maxJoinedShare = 0.98
+	maxJoinedShare = 0.97
 	maxLargeShare  = 0.9
 )
 
