@@ -137,6 +137,7 @@ func (c *checker) gaveWay(l *core.OutputsLost) {
 		c.fail(24, "job %s gives way, but no older job can lack scratch space", id)
 	}
 	c.w.result.GaveWay++
+	c.w.jobOf(id).begun = false // it holds no scratch, and must be admitted again
 	for _, a := range l.Attempts {
 		for _, on := range c.living(a) {
 			c.released(a, on)
