@@ -222,6 +222,9 @@ func (e *Encoder) gatherFixed(o *Open, rows []uint32) int {
 // numbers returns b as a slice of numbers. b is aligned: buffers and vectors are, and only whole values come before b.
 func numbers[T uint8 | uint16 | uint32 | uint64](b []byte) []T {
 	var one T
+	if len(b) == 0 { // its memory can be smaller than a number
+		return nil
+	}
 	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(b))), len(b)/int(unsafe.Sizeof(one)))
 }
 
