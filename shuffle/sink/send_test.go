@@ -19,7 +19,8 @@ type losingFile struct {
 var errLost = errors.New("a write was lost")
 
 func (f *losingFile) Sync() error {
-	if f.syncs++; f.syncs == 1 {
+	f.syncs++
+	if f.syncs == 1 {
 		return errLost
 	}
 	return nil
@@ -43,7 +44,8 @@ func TestTheErrorOfAnEarlySyncFailsTheAttempt(t *testing.T) {
 	f, s := newLosingFile(t), &sender{early: &w.early}
 	for i := range int64(4) {
 		s.send(f, i*earlyBytes/2, (i+1)*earlyBytes/2)
-		if _ = s.wait(); f.syncs != int(i+1)/2 {
+		_ = s.wait()
+		if f.syncs != int(i+1)/2 {
 			t.Fatalf("%d syncs after %d parts", f.syncs, i+1)
 		}
 	}
