@@ -71,6 +71,10 @@ const (
 	CodeSparkMisreads Code = "spark_misreads"
 	// the key of an append is missing, or its partitions are empty
 	CodeKey Code = "key"
+	// several stored rows of a key are equally new, and any one of them stays
+	CodeTies Code = "ties"
+	// a place that still has the rows which a delete has removed
+	CodeRowsRemain Code = "rows_remain"
 )
 
 // Compaction.

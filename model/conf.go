@@ -40,7 +40,9 @@ func (c *JobConf) UnmarshalJSON(text []byte) error {
 }
 
 // SetSpec sets Spec, without the lists and texts that the plan has already applied, which can be long.
+// Tasks and publishers get the mode of JobSpec.Basic.
 func (c *JobConf) SetSpec(s JobSpec) {
+	s = s.Basic()
 	s.Input = nil
 	s.Select = nil
 	s.HiveTypes = nil

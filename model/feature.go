@@ -74,4 +74,7 @@ const (
 
 	FeatureArrowTypes    Feature = "arrow_types"
 	FeatureUnpaddedDates Feature = "unpadded_dates"
+
+	// FeatureMasks also requires coordinators that know it, because they run and publish the tasks of a layout.Change.
+	FeatureMasks Feature = "masks"
 )

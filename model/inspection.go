@@ -5,6 +5,8 @@ package model
 type Inspection struct {
 	Kind string
 	Conf JobConf
+	// Params is JSON for the kinds that need more than Conf.
+	Params []byte
 	// Items are read independently of each other.
 	Items  []Split
 	Access Access // as in Assignment

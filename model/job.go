@@ -26,15 +26,20 @@ const (
 	ModeIgnore              Mode = "ignore" // the job does nothing and succeeds if the output is not empty
 	// ModeCompact merges the small files of each directory of a dataset, in place.
 	ModeCompact Mode = "compact"
+	// ModeUpsert adds the new rows, and removes the stored rows that they replace; see JobSpec.UniqueBy.
+	ModeUpsert Mode = "upsert"
+	// ModeDelete removes the rows of a dataset that JobSpec.Where or JobSpec.Matching selects, in place.
+	ModeDelete Mode = "delete"
 )
 
-// Modes are the values of --mode. They do not include ModeCompact, for which there is `sluice compact`.
+// Modes are the values of --mode. ModeCompact and ModeDelete have commands of their own.
 var Modes = []string{string(ModeError), string(ModeAppend), string(ModeOverwrite), string(ModeOverwritePartitions),
-	string(ModeIgnore)}
+	string(ModeIgnore), string(ModeUpsert)}
 
 // Removes reports whether the mode removes existing files.
 func (m Mode) Removes() bool {
-	return m == ModeOverwrite || m == ModeOverwritePartitions || m == ModeCompact
+	return m == ModeOverwrite || m == ModeOverwritePartitions || m == ModeCompact || m == ModeUpsert ||
+		m == ModeDelete
 }
 
 // VerifyLevel selects how the new files are checked before they are published.
@@ -225,6 +230,12 @@ type JobSpec struct {
 	// ReplaceWhere limits ModeOverwrite to the partitions for which this condition holds, also those that get no rows. A
 	// row of another partition fails the job. Normalize then changes the mode to ModeOverwritePartitions.
 	ReplaceWhere string `json:"replace_where,omitempty"`
+	// UniqueBy are the columns of a key, of which the output keeps one row. The row with the greatest values of NewestBy
+	// wins, and in a tie the later one. With ModeAppend a stored row always wins.
+	UniqueBy []string `json:"unique_by,omitempty"`
+	NewestBy []string `json:"newest_by,omitempty"`
+	// Matching is a file or a directory with the keys of the rows that ModeDelete removes. Its columns are the key.
+	Matching string `json:"matching,omitempty"`
 	// Refill makes a repeated append add the rows of those partitions of its key that are empty. Without it such a job is
 	// refused.
 	Refill bool `json:"refill,omitempty"`
@@ -312,6 +323,7 @@ type JobSpec struct {
 	Expressions bool `json:"expressions,omitempty"`
 
 	terms *resolvedTerms // nil until Resolved
+	given Mode           // set by Basic
 }
 
 // Waits returns whether the job waits for its output, and how long; 0 means without a limit.
@@ -434,7 +446,7 @@ func (s *JobSpec) GivenTypes() []string {
 // WithoutDamaged returns a job that compacts the partitions without damaged files, after this compaction has failed
 // because of a damaged file. ok is false for any other job or result.
 func (s JobSpec) WithoutDamaged(end JobStatus) (next JobSpec, ok bool) {
-	if s.Mode != ModeCompact || s.OnBadFile == BadFileSkip || s.OnBadFile == BadFileLeave ||
+	if s.Mode != ModeCompact || s.ChangesRows() || s.OnBadFile == BadFileSkip || s.OnBadFile == BadFileLeave ||
 		end.State != JobFailed || end.Failure == nil || end.Failure.Reason != ReasonInput {
 		return s, false
 	}
@@ -445,6 +457,7 @@ func (s JobSpec) WithoutDamaged(end JobStatus) (next JobSpec, ok bool) {
 // Validate returns an error for all invalid values that can be found without reading files. Each of the joined errors
 // is a *SpecError. Call Normalize first.
 func (s *JobSpec) Validate() error {
+	s = new(s.Basic())
 	var errs []error
 	bad := func(field, format string, a ...any) {
 		errs = append(errs, &SpecError{Field: field, Problem: fmt.Sprintf(format, a...)})
@@ -538,6 +551,7 @@ func (s *JobSpec) Validate() error {
 		bad("widen", "the result of a query is not known before it runs: write it to another output, and append that with --widen")
 	}
 	s.validateRefill(bad)
+	s.validateRowChanges(bad)
 	if !slices.Contains(Compressions, s.Compression) {
 		bad("compression", "%q: want one of %s", s.Compression, strings.Join(Compressions, ", "))
 	}
@@ -711,7 +725,7 @@ func (s *JobSpec) ColumnOptions() []ColumnOption {
 	return []ColumnOption{
 		{"partition_by", s.PartitionBy}, {"by", s.By}, {"sort_within", s.SortWithin}, {"range_by", s.RangeBy},
 		{"cluster_by", s.ClusterBy},
-		{"bloom_filter", s.BloomFilter},
+		{"bloom_filter", s.BloomFilter}, {"unique_by", s.UniqueBy}, {"newest_by", s.NewestBy},
 	}
 }
 

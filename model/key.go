@@ -10,7 +10,9 @@ import (
 
 // AppendsOnce reports whether the job is an append that stores its key in the output, so that it adds nothing when it
 // is repeated. A job with New needs no key for that.
-func (s *JobSpec) AppendsOnce() bool { return s.Key != "" && s.Mode == ModeAppend && !s.New }
+func (s *JobSpec) AppendsOnce() bool {
+	return s.Key != "" && s.Mode == ModeAppend && !s.New && !s.Upserts()
+}
 
 // validateRefill checks the option Refill.
 func (s *JobSpec) validateRefill(bad func(field, format string, a ...any)) {

@@ -26,6 +26,8 @@ const (
 	PartitionSparkBucket PartitionerKind = "spark_bucket"
 	// PartitionHiveBucket is PartitionSparkBucket that also finds the buckets of Hive, Trino, Presto and Athena.
 	PartitionHiveBucket PartitionerKind = "hive_bucket"
+	// PartitionFile gives each file one new file in its directory, with the same order, row groups and metadata.
+	PartitionFile PartitionerKind = "file"
 )
 
 // Partitioning describes how rows are assigned to partitions.

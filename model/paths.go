@@ -41,6 +41,7 @@ func (s JobSpec) WithPaths(replace func(key, path string) (string, error)) (JobS
 	s.Out = one("out", s.Out)
 	s.Base = one("base", s.Base)
 	s.Schema = one("schema", s.Schema)
+	s.Matching = one("matching", s.Matching)
 	s.ReadList = one("read_list", s.ReadList)
 	s.AsTheyAre = all("as_they_are", s.AsTheyAre)
 	if s.MovedFrom != NotMoved {

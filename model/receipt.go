@@ -81,6 +81,8 @@ type Receipt struct {
 	Deleted int64 `json:"rows_deleted,omitempty"`
 	// Removed is set for a job that has removed data files.
 	Removed *Removal `json:"removed,omitempty"`
+	// Changes is set for a delete, and for a job with UniqueBy. Filtered does not include the rows that it counts.
+	Changes *RowChanges `json:"changes,omitempty"`
 	// Table is set for a job whose output is a table.
 	Table *TableReceipt `json:"table,omitempty"`
 	// LaterFiles is the number of files that a compaction, or a job with KeepOptions, has left to the next job.

@@ -221,6 +221,8 @@ type PartitionField struct {
 type FileMetrics struct {
 	// Partition is the PartitionKey.Path of the rows. In a compaction it is the directory in SplitChunk.RelPath.
 	Partition string `json:"partition"`
+	// Rewritten reports that the file replaces one of the table; see PartitionFile. Partition is then as in a compaction.
+	Rewritten bool `json:"rewritten,omitempty"`
 	// Values has the value of each of Partitioning.Fields; nil is null.
 	Values [][]byte `json:"values,omitempty"`
 	// Splits are the offsets of the row groups.

@@ -48,6 +48,8 @@ type SplitChunk struct {
 	// Numbers has the number, among all rows of the job, of the first row in each of RowGroups or Ranges. It is set if
 	// the partitioner is shuffled. Rows that the job leaves out have no number.
 	Numbers []int64 `json:"numbers,omitempty"`
+	// Masks has an element for each of RowGroups or Ranges if the job leaves out some of their rows; else it is empty.
+	Masks []Mask `json:"masks,omitempty"`
 	// SortMin is a lower bound of the sort keys in the row groups; nil if it is unknown.
 	SortMin []byte `json:"sort_min,omitempty"`
 	// Hosts are the ids of the hosts that are near the file, the nearest first. It is empty if all hosts are equally
@@ -138,6 +140,8 @@ type Reading struct {
 	Hidden []string `json:"hidden,omitempty"`
 	// DropsRows states that the rows which Where excludes are lost, because the job replaces its input.
 	DropsRows bool `json:"drops_rows,omitempty"`
+	// HashesLost makes tasks hash the rows that masks leave out, too; see WriteOutput.LostHash.
+	HashesLost bool `json:"hashes_lost,omitempty"`
 	// SkipBad makes tasks skip damaged files; see BadFile.
 	SkipBad bool `json:"skip_bad,omitempty"`
 	// InputFormat is the format of the input files; empty means Parquet. RecordSchema is the schema with which files of
@@ -489,6 +493,8 @@ type WriteOutput struct {
 	// SpilledBytes and Work have the meaning that they have in MapOutput.
 	SpilledBytes int64    `json:"spilled_bytes,omitempty"`
 	Work         WorkTime `json:"work,omitzero"`
+	// LostHash is the hash of the rows that masks have left out, with Reading.HashesLost. Filtered includes them.
+	LostHash ContentHash `json:"lost_hash,omitzero"`
 }
 
 // AttemptResult is the result of a finished attempt. Exactly one field is set: Map for map tasks, Write for reduce and

@@ -180,6 +180,11 @@ var additions = []addition{
 	},
 	{version: VersionPageOrder, exclusive: "replace_where"},
 	{
+		version:   VersionPageOrder,
+		exclusive: "unique_by newest_by matching",
+		features:  map[Feature]string{FeatureMasks: "deletes, upserts and --unique-by"},
+	},
+	{
 		version: VersionPageOrder,
 		// It only marks a submission. The version of the job follows from its expressions; see optionsAfter.
 		ignorable: "expressions",
@@ -261,6 +266,9 @@ func (s *JobSpec) optionsAfter(version int) (set []newerOption) {
 		for _, text := range s.expressionOptions() {
 			set = append(set, newerOption{version: VersionPageOrder, exclusive: true, expression: text})
 		}
+	}
+	if s.Deletes() && VersionPageOrder > version {
+		set = append(set, newerOption{version: VersionPageOrder, exclusive: true, expression: "sluice delete"})
 	}
 	if s.FileName.IsPartial() && VersionPageOrder > version { // earlier releases would replace files with the same name
 		set = append(set, newerOption{key: "file_name", version: VersionPageOrder})

@@ -24,6 +24,11 @@ const (
 	Overwrite Mode = "overwrite"
 	// OverwritePartitions does the same for the partitions of Change.Added.
 	OverwritePartitions Mode = "overwrite_partitions"
+	// DeleteRows replaces Change.Removed by files with some of their rows, all together or not at all. It conflicts if one
+	// of them was removed, or has other deletes.
+	DeleteRows Mode = "delete_rows"
+	// Upsert is DeleteRows that also adds rows.
+	Upsert Mode = "upsert"
 )
 
 // Base identifies the state of a table on which a change is based. Only the format interprets it.

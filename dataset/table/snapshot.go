@@ -48,6 +48,9 @@ type Snapshot struct {
 
 	Files   []File
 	Deletes []Delete
+	// ChangeFeed reports that readers take the changes of rows from the commits, so that a commit must not replace a file
+	// by one with some of its rows.
+	ChangeFeed bool
 	// Untidy reports that a compaction has work in the metadata even if it rewrites no file.
 	Untidy bool
 	// LogNote recommends ExpireOptions.CleanLog; "" if the log is short. Both are set only for the mode Compact.

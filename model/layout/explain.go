@@ -76,6 +76,8 @@ type ExplainInput struct {
 type Explanation struct {
 	// Nothing is the reason if the job has no file to read. Only Input, Out and Notes are set then.
 	Nothing string `json:"nothing_to_do,omitempty"`
+	// Changes is that of model.Receipt. It is also set with Nothing.
+	Changes *model.RowChanges `json:"changes,omitempty"`
 
 	Input        []string        `json:"input"`
 	Out          string          `json:"out"`

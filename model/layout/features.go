@@ -15,6 +15,11 @@ func Features(j *Job) []model.Feature {
 	found := featureSet{}
 	found.ofConf(&j.Conf)
 	found.ofSplits(j.Splits)
+	if j.Change != nil {
+		found[model.FeatureMasks] = true
+		found.ofConf(&j.Change.Conf)
+		found.ofSplits(j.Change.Splits)
+	}
 	for i := range j.Stages {
 		s := &j.Stages[i]
 		found.ofConf(&s.Conf)
@@ -113,6 +118,9 @@ func (found featureSet) ofConf(c *model.JobConf) {
 	if p.OwnSlices {
 		found[model.FeatureOwnSlices] = true
 	}
+	if p.Kind == model.PartitionFile || c.HashesLost {
+		found[model.FeatureMasks] = true
+	}
 	if p.Kind == model.PartitionSparkBucket {
 		found[model.FeatureSparkBuckets] = true
 	}
@@ -159,6 +167,9 @@ func (found featureSet) ofSplits(splits []model.Split) {
 			}
 			if splits[i].Chunks[k].Table != nil {
 				found[model.FeatureTables] = true
+			}
+			if len(splits[i].Chunks[k].Masks) > 0 {
+				found[model.FeatureMasks] = true
 			}
 			if splits[i].Chunks[k].Rewritten {
 				found[model.FeatureRewrites] = true

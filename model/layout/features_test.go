@@ -40,6 +40,8 @@ const renames = "it is a part of JobConf.Renames, which needs a feature"
 
 const orders = "it is a part of Partitioning.Orders or JobConf.SortOrders, which need a feature"
 
+const masks = "it is a part of SplitChunk.Masks, which needs a feature"
+
 const categories = "it is a part of JobConf.Categories, which needs a feature"
 
 const leaderChecks = "it changes no rows, and the leader checks the files of every job as well"
@@ -86,6 +88,20 @@ var decisions = map[string]decision{
 	"FileBuckets=ignore":          ignored(planned),
 
 	"JobSpec.RowGroupRows": needs(model.FeatureRowGroupRows),
+
+	"SplitChunk.Masks":     needs(model.FeatureMasks),
+	"JobConf.HashesLost":   needs(model.FeatureMasks),
+	"PartitionerKind=file": needs(model.FeatureMasks),
+	"Mask.Rows":            ignored(masks),
+	"Mask.Lost":            ignored(masks),
+	"Mask.Offset":          ignored(masks),
+	"Mask.Bytes":           ignored(masks),
+	"Mask.CRC":             ignored(masks),
+	"JobSpec.UniqueBy":     ignored(planned),
+	"JobSpec.NewestBy":     ignored(planned),
+	"JobSpec.Matching":     ignored(planned),
+	"Mode=upsert":          ignored(planned),
+	"Mode=delete":          ignored(planned),
 
 	"JobConf.SlicesAll": needs(model.FeatureSlices),
 	"ReduceRange.From":  ignored("only a job with JobConf.SlicesAll has it"),

@@ -21,6 +21,8 @@ type Job struct {
 	Splits []model.Split
 	// Replacement is what the job removes. The files of a table are in the record of the job instead.
 	Replacement Replacement
+	// Change is set for a delete, and for a job with model.JobSpec.UniqueBy. Also with Nothing it has the Rows.
+	Change *Change
 	// Directories are the partition columns of a job that adds files to a dataset, from the outermost to the innermost.
 	Directories []DirectoryColumn
 	// InputFiles, InputRows and InputBytes are totals over the splits.
@@ -64,6 +66,8 @@ type OldFile struct {
 	// Fate and Rows are set only in a Replacement. Rows is 0 if the plan has not counted them.
 	Fate Fate  `json:"fate,omitempty"`
 	Rows int64 `json:"rows,omitempty"`
+	// Lost is the number of Rows that the job removes, in a Replacement with ChangesRows.
+	Lost int64 `json:"lost,omitempty"`
 	// Partition is the key of the partition of a file in a table. Its Path is then its location, and its ETag identifies
 	// its deletes.
 	Partition string `json:"partition,omitempty"`

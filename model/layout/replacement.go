@@ -29,8 +29,28 @@ type Replacement struct {
 	// Filtered reports that an overwrite of everything selects its new rows by partition columns. The user may have meant
 	// to replace only these partitions.
 	Filtered bool `json:"filtered,omitempty"`
+	// ChangesRows reports that the job removes single rows: each of Files is written again without its lost rows, or
+	// dropped if it loses all. A conflict then concerns the whole job, which is planned again.
+	ChangesRows bool `json:"changes_rows,omitempty"`
+	// Watched are files that stay, and on whose rows the job depends. It is a conflict if one changes or disappears. The
+	// journal stores the list in parts.
+	Watched []OldFile `json:"-"`
+	// Keys is set if a further file is a conflict that may have a key of the new rows. Plain files that can have one
+	// when the job is planned are all in Files or Watched.
+	Keys *KeyRange `json:"keys,omitempty"`
+	// Supersedes reports that rows of the input are left out, so that reading the input again could bring them into any
+	// partition.
+	Supersedes bool `json:"supersedes,omitempty"`
 	// NumListed is the number of all files of the output. It shows what another listing costs.
 	NumListed int `json:"listed,omitempty"`
+}
+
+// KeyRange encloses the keys of some rows.
+type KeyRange struct {
+	// Where is a condition (package filter) that holds for every row with one of the keys; "" if none is known.
+	Where string `json:"where,omitempty"`
+	// Schema is an encoded Parquet schema with the columns of the key. It is set for plain files.
+	Schema []byte `json:"schema,omitempty"`
 }
 
 // Scope is the part of an output that has only the rows of the job afterwards. A file that another program adds or

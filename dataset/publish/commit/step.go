@@ -49,8 +49,22 @@ type StepArgs struct {
 	Emptied []string
 	// Description is published with the files; nil if the job leaves that of the output unchanged.
 	Description *layout.DescriptionChange
+	// Rewrite describes the files that the tasks of a layout.Change have written; nil for a job without one. Their
+	// manifests are the last of Manifests. ExpectedRows includes their rows, and ExpectedHash does not.
+	Rewrite *Rewrite
 	// Submitted is when the job was submitted.
 	Submitted time.Time
+}
+
+// Rewrite has the sums of the tasks that write stored files again without some of their rows.
+type Rewrite struct {
+	// Conf and Search are those of layout.Change, with the places of the job.
+	Conf   model.JobConf
+	Search *model.JobConf
+	// Files is the number of the new files.
+	Files int64
+	// Hash and LostHash are those of model.WriteOutput.
+	Hash, LostHash model.ContentHash
 }
 
 // Compacts reports whether the job is a compaction, which neither adds nor removes rows.
@@ -73,6 +87,8 @@ type StepResult struct {
 	Bytes     int64     // of Check
 	ByContent bool      // Check compared the content hash
 	Removed   int64     // of Record: old files that are removed after the commit point
+	// Evidence is set by the Check of a delete.
+	Evidence *model.Evidence `json:",omitempty"`
 	// Removal describes these files. If Commit leaves partitions out, it sets Removed and Removal again.
 	Removal *model.Removal `json:",omitempty"`
 	// Left are the directories of plain files that Commit has left out.

@@ -631,7 +631,9 @@ type JobConf struct {
 	// Each split of the fused job is a task of its own.
 	Grouped bool `protobuf:"varint,1100,opt,name=grouped" json:"grouped,omitempty"`
 	// Several reduce tasks may write a partition also if it is sorted or numbered.
-	SlicesAll     bool `protobuf:"varint,1101,opt,name=slices_all,json=slicesAll" json:"slices_all,omitempty"`
+	SlicesAll bool `protobuf:"varint,1101,opt,name=slices_all,json=slicesAll" json:"slices_all,omitempty"`
+	// Whether tasks also hash the rows that masks leave out.
+	HashesLost    bool `protobuf:"varint,2200,opt,name=hashes_lost,json=hashesLost" json:"hashes_lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1023,6 +1025,13 @@ func (x *JobConf) GetSlicesAll() bool {
 	return false
 }
 
+func (x *JobConf) GetHashesLost() bool {
+	if x != nil {
+		return x.HashesLost
+	}
+	return false
+}
+
 // Category specifies the dictionaries of a leaf that has categories.
 type Category struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1124,7 +1133,9 @@ type Inspection struct {
 	// They are read independently of each other.
 	Items []*Split `protobuf:"bytes,3,rep,name=items" json:"items,omitempty"`
 	// The paths that may be read.
-	Access        *Access `protobuf:"bytes,4,opt,name=access" json:"access,omitempty"`
+	Access *Access `protobuf:"bytes,4,opt,name=access" json:"access,omitempty"`
+	// JSON for the kinds that need more than conf.
+	Params        []byte `protobuf:"bytes,5,opt,name=params" json:"params,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1183,6 +1194,13 @@ func (x *Inspection) GetItems() []*Split {
 func (x *Inspection) GetAccess() *Access {
 	if x != nil {
 		return x.Access
+	}
+	return nil
+}
+
+func (x *Inspection) GetParams() []byte {
+	if x != nil {
+		return x.Params
 	}
 	return nil
 }
@@ -1349,7 +1367,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x06select\x18\x04 \x01(\tR\x06select\"O\n" +
 	"\tReadStage\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x03R\x05stage\x12,\n" +
-	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\xf9\r\n" +
+	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\x9b\x0e\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -1413,20 +1431,23 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"categories\x12\x19\n" +
 	"\agrouped\x18\xcc\b \x01(\bR\agrouped\x12\x1e\n" +
 	"\n" +
-	"slices_all\x18\xcd\b \x01(\bR\tslicesAll\"\x98\x01\n" +
+	"slices_all\x18\xcd\b \x01(\bR\tslicesAll\x12 \n" +
+	"\vhashes_lost\x18\x98\x11 \x01(\bR\n" +
+	"hashesLost\"\x98\x01\n" +
 	"\bCategory\x12\x12\n" +
 	"\x04path\x18\x01 \x03(\tR\x04path\x12\x16\n" +
 	"\x06values\x18\x02 \x03(\fR\x06values\x12\x18\n" +
 	"\aordered\x18\x03 \x01(\bR\aordered\x12\x14\n" +
 	"\x05limit\x18\x04 \x01(\x03R\x05limit\x12\x16\n" +
 	"\x06pandas\x18\x05 \x01(\bR\x06pandas\x12\x18\n" +
-	"\adiffers\x18\x06 \x01(\bR\adiffers\"\xad\x01\n" +
+	"\adiffers\x18\x06 \x01(\bR\adiffers\"\xc5\x01\n" +
 	"\n" +
 	"Inspection\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12,\n" +
 	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\x12,\n" +
 	"\x05items\x18\x03 \x03(\v2\x16.sluice.model.v1.SplitR\x05items\x12/\n" +
-	"\x06access\x18\x04 \x01(\v2\x17.sluice.model.v1.AccessR\x06access\"U\n" +
+	"\x06access\x18\x04 \x01(\v2\x17.sluice.model.v1.AccessR\x06access\x12\x16\n" +
+	"\x06params\x18\x05 \x01(\fR\x06params\"U\n" +
 	"\bFindings\x12\x18\n" +
 	"\aanswers\x18\x01 \x03(\fR\aanswers\x12/\n" +
 	"\x05store\x18\x02 \x01(\v2\x19.sluice.model.v1.StoreUseR\x05store\"B\n" +

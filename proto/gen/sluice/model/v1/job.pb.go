@@ -212,7 +212,13 @@ type JobSpec struct {
 	// Whether an overwrite in place may dissolve directories whose names are no columns.
 	DropDirectoryNames bool `protobuf:"varint,740,opt,name=drop_directory_names,json=dropDirectoryNames" json:"drop_directory_names,omitempty"`
 	// The number of earlier plans of the job that another writer of the table has made stale.
-	Replans       int64 `protobuf:"varint,605,opt,name=replans" json:"replans,omitempty"`
+	Replans int64 `protobuf:"varint,605,opt,name=replans" json:"replans,omitempty"`
+	// The columns of a key, of which the output keeps one row.
+	UniqueBy []string `protobuf:"bytes,2200,rep,name=unique_by,json=uniqueBy" json:"unique_by,omitempty"`
+	// The columns whose greatest values select that row.
+	NewestBy []string `protobuf:"bytes,2201,rep,name=newest_by,json=newestBy" json:"newest_by,omitempty"`
+	// The file or directory with the keys of the rows that a delete removes.
+	Matching      string `protobuf:"bytes,2202,opt,name=matching" json:"matching,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -896,6 +902,27 @@ func (x *JobSpec) GetReplans() int64 {
 		return x.Replans
 	}
 	return 0
+}
+
+func (x *JobSpec) GetUniqueBy() []string {
+	if x != nil {
+		return x.UniqueBy
+	}
+	return nil
+}
+
+func (x *JobSpec) GetNewestBy() []string {
+	if x != nil {
+		return x.NewestBy
+	}
+	return nil
+}
+
+func (x *JobSpec) GetMatching() string {
+	if x != nil {
+		return x.Matching
+	}
+	return ""
 }
 
 // NamedInput is a dataset that programs read.
@@ -2406,7 +2433,9 @@ type Receipt struct {
 	// Number of files that a compaction has left to the next job.
 	LaterFiles int64 `protobuf:"varint,761,opt,name=later_files,json=laterFiles" json:"later_files,omitempty"`
 	// Set for a job that has removed data files.
-	Removed       *Removal `protobuf:"bytes,2160,opt,name=removed" json:"removed,omitempty"`
+	Removed *Removal `protobuf:"bytes,2160,opt,name=removed" json:"removed,omitempty"`
+	// Set for a delete, and for a job with unique_by.
+	Changes       *RowChanges `protobuf:"bytes,2200,opt,name=changes" json:"changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2752,6 +2781,13 @@ func (x *Receipt) GetLaterFiles() int64 {
 func (x *Receipt) GetRemoved() *Removal {
 	if x != nil {
 		return x.Removed
+	}
+	return nil
+}
+
+func (x *Receipt) GetChanges() *RowChanges {
+	if x != nil {
+		return x.Changes
 	}
 	return nil
 }
@@ -3192,11 +3228,202 @@ func (x *ExecutorStatus) GetWhy() string {
 	return ""
 }
 
+// RowChanges counts the rows that a delete, or a job with unique_by, adds and removes.
+type RowChanges struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Rows of the input whose keys the output has lacked.
+	Inserted int64 `protobuf:"varint,1,opt,name=inserted" json:"inserted,omitempty"`
+	// Rows of the input that take the place of a stored row.
+	Replaced int64 `protobuf:"varint,2,opt,name=replaced" json:"replaced,omitempty"`
+	// Rows of the input that are not written, because another row of their key wins.
+	Superseded int64 `protobuf:"varint,3,opt,name=superseded" json:"superseded,omitempty"`
+	// Stored rows that no row replaces.
+	Removed int64 `protobuf:"varint,4,opt,name=removed" json:"removed,omitempty"`
+	// Keys of which a compaction keeps any one of several equally new rows.
+	Ties int64 `protobuf:"varint,5,opt,name=ties" json:"ties,omitempty"`
+	// Stored files that lose some of their rows.
+	RewrittenFiles int64 `protobuf:"varint,6,opt,name=rewritten_files,json=rewrittenFiles" json:"rewritten_files,omitempty"`
+	// Their size.
+	RewrittenBytes int64 `protobuf:"varint,7,opt,name=rewritten_bytes,json=rewrittenBytes" json:"rewritten_bytes,omitempty"`
+	// The rows that they keep.
+	RewrittenRows int64 `protobuf:"varint,8,opt,name=rewritten_rows,json=rewrittenRows" json:"rewritten_rows,omitempty"`
+	// Stored files that lose all rows.
+	DroppedFiles int64 `protobuf:"varint,9,opt,name=dropped_files,json=droppedFiles" json:"dropped_files,omitempty"`
+	// Set for a delete that has committed.
+	Evidence      *Evidence `protobuf:"bytes,10,opt,name=evidence" json:"evidence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RowChanges) Reset() {
+	*x = RowChanges{}
+	mi := &file_sluice_model_v1_job_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RowChanges) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RowChanges) ProtoMessage() {}
+
+func (x *RowChanges) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_job_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RowChanges.ProtoReflect.Descriptor instead.
+func (*RowChanges) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *RowChanges) GetInserted() int64 {
+	if x != nil {
+		return x.Inserted
+	}
+	return 0
+}
+
+func (x *RowChanges) GetReplaced() int64 {
+	if x != nil {
+		return x.Replaced
+	}
+	return 0
+}
+
+func (x *RowChanges) GetSuperseded() int64 {
+	if x != nil {
+		return x.Superseded
+	}
+	return 0
+}
+
+func (x *RowChanges) GetRemoved() int64 {
+	if x != nil {
+		return x.Removed
+	}
+	return 0
+}
+
+func (x *RowChanges) GetTies() int64 {
+	if x != nil {
+		return x.Ties
+	}
+	return 0
+}
+
+func (x *RowChanges) GetRewrittenFiles() int64 {
+	if x != nil {
+		return x.RewrittenFiles
+	}
+	return 0
+}
+
+func (x *RowChanges) GetRewrittenBytes() int64 {
+	if x != nil {
+		return x.RewrittenBytes
+	}
+	return 0
+}
+
+func (x *RowChanges) GetRewrittenRows() int64 {
+	if x != nil {
+		return x.RewrittenRows
+	}
+	return 0
+}
+
+func (x *RowChanges) GetDroppedFiles() int64 {
+	if x != nil {
+		return x.DroppedFiles
+	}
+	return 0
+}
+
+func (x *RowChanges) GetEvidence() *Evidence {
+	if x != nil {
+		return x.Evidence
+	}
+	return nil
+}
+
+// Evidence has the content hashes that a delete has compared before its commit.
+type Evidence struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Of the rewritten files.
+	Before uint64 `protobuf:"fixed64,1,opt,name=before" json:"before,omitempty"`
+	// Of the files that replace them.
+	After uint64 `protobuf:"fixed64,2,opt,name=after" json:"after,omitempty"`
+	// Of the rows that these lack.
+	Removed       uint64 `protobuf:"fixed64,3,opt,name=removed" json:"removed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Evidence) Reset() {
+	*x = Evidence{}
+	mi := &file_sluice_model_v1_job_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Evidence) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Evidence) ProtoMessage() {}
+
+func (x *Evidence) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_job_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
+func (*Evidence) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_job_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *Evidence) GetBefore() uint64 {
+	if x != nil {
+		return x.Before
+	}
+	return 0
+}
+
+func (x *Evidence) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *Evidence) GetRemoved() uint64 {
+	if x != nil {
+		return x.Removed
+	}
+	return 0
+}
+
 var File_sluice_model_v1_job_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xad\x17\n" +
+	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\x86\x18\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -3307,7 +3534,10 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x13assume_safe_writers\x18\xdc\x04 \x01(\bR\x11assumeSafeWriters\x129\n" +
 	"\x18will_regenerate_manifest\x18\xcc\r \x01(\bR\x16willRegenerateManifest\x121\n" +
 	"\x14drop_directory_names\x18\xe4\x05 \x01(\bR\x12dropDirectoryNames\x12\x19\n" +
-	"\areplans\x18\xdd\x04 \x01(\x03R\areplans\"6\n" +
+	"\areplans\x18\xdd\x04 \x01(\x03R\areplans\x12\x1c\n" +
+	"\tunique_by\x18\x98\x11 \x03(\tR\buniqueBy\x12\x1c\n" +
+	"\tnewest_by\x18\x99\x11 \x03(\tR\bnewestBy\x12\x1b\n" +
+	"\bmatching\x18\x9a\x11 \x01(\tR\bmatching\"6\n" +
 	"\n" +
 	"NamedInput\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
@@ -3438,7 +3668,7 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x1a\n" +
 	"\bseverity\x18\x02 \x01(\tR\bseverity\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x18\n" +
-	"\acommand\x18\x04 \x01(\tR\acommand\"\xc1\f\n" +
+	"\acommand\x18\x04 \x01(\tR\acommand\"\xf9\f\n" +
 	"\aReceipt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3492,7 +3722,8 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\x05table\x18\xd9\x04 \x01(\v2\x1d.sluice.model.v1.TableReceiptR\x05table\x12 \n" +
 	"\vlater_files\x18\xf9\x05 \x01(\x03R\n" +
 	"laterFiles\x123\n" +
-	"\aremoved\x18\xf0\x10 \x01(\v2\x18.sluice.model.v1.RemovalR\aremoved\"\x8c\x02\n" +
+	"\aremoved\x18\xf0\x10 \x01(\v2\x18.sluice.model.v1.RemovalR\aremoved\x126\n" +
+	"\achanges\x18\x98\x11 \x01(\v2\x1b.sluice.model.v1.RowChangesR\achanges\"\x8c\x02\n" +
 	"\aRemoval\x127\n" +
 	"\n" +
 	"partitions\x18\x01 \x01(\v2\x17.sluice.model.v1.FigureR\n" +
@@ -3534,7 +3765,26 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"last_heard\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\tlastHeard\x12!\n" +
 	"\fscratch_free\x18\f \x01(\x03R\vscratchFree\x12!\n" +
 	"\fscratch_size\x18\r \x01(\x03R\vscratchSize\x12\x10\n" +
-	"\x03why\x18\x0e \x01(\tR\x03whyBJZAgithub.com/sluice-engine/sluice/proto/gen/sluice/model/v1;modelv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"\x03why\x18\x0e \x01(\tR\x03why\"\xe7\x02\n" +
+	"\n" +
+	"RowChanges\x12\x1a\n" +
+	"\binserted\x18\x01 \x01(\x03R\binserted\x12\x1a\n" +
+	"\breplaced\x18\x02 \x01(\x03R\breplaced\x12\x1e\n" +
+	"\n" +
+	"superseded\x18\x03 \x01(\x03R\n" +
+	"superseded\x12\x18\n" +
+	"\aremoved\x18\x04 \x01(\x03R\aremoved\x12\x12\n" +
+	"\x04ties\x18\x05 \x01(\x03R\x04ties\x12'\n" +
+	"\x0frewritten_files\x18\x06 \x01(\x03R\x0erewrittenFiles\x12'\n" +
+	"\x0frewritten_bytes\x18\a \x01(\x03R\x0erewrittenBytes\x12%\n" +
+	"\x0erewritten_rows\x18\b \x01(\x03R\rrewrittenRows\x12#\n" +
+	"\rdropped_files\x18\t \x01(\x03R\fdroppedFiles\x125\n" +
+	"\bevidence\x18\n" +
+	" \x01(\v2\x19.sluice.model.v1.EvidenceR\bevidence\"R\n" +
+	"\bEvidence\x12\x16\n" +
+	"\x06before\x18\x01 \x01(\x06R\x06before\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\x06R\x05after\x12\x18\n" +
+	"\aremoved\x18\x03 \x01(\x06R\aremovedBJZAgithub.com/sluice-engine/sluice/proto/gen/sluice/model/v1;modelv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_sluice_model_v1_job_proto_rawDescOnce sync.Once
@@ -3548,7 +3798,7 @@ func file_sluice_model_v1_job_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_job_proto_rawDescData
 }
 
-var file_sluice_model_v1_job_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_sluice_model_v1_job_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_sluice_model_v1_job_proto_goTypes = []any{
 	(*JobSpec)(nil),               // 0: sluice.model.v1.JobSpec
 	(*NamedInput)(nil),            // 1: sluice.model.v1.NamedInput
@@ -3568,26 +3818,28 @@ var file_sluice_model_v1_job_proto_goTypes = []any{
 	(*LandingReceipt)(nil),        // 15: sluice.model.v1.LandingReceipt
 	(*SetAside)(nil),              // 16: sluice.model.v1.SetAside
 	(*ExecutorStatus)(nil),        // 17: sluice.model.v1.ExecutorStatus
-	(*TextOptions)(nil),           // 18: sluice.model.v1.TextOptions
-	(*timestamppb.Timestamp)(nil), // 19: google.protobuf.Timestamp
-	(*WorkTime)(nil),              // 20: sluice.model.v1.WorkTime
-	(*Failure)(nil),               // 21: sluice.model.v1.Failure
-	(*FetchCounters)(nil),         // 22: sluice.model.v1.FetchCounters
-	(*ValueSize)(nil),             // 23: sluice.model.v1.ValueSize
-	(*ContentHash)(nil),           // 24: sluice.model.v1.ContentHash
-	(*BadFile)(nil),               // 25: sluice.model.v1.BadFile
-	(*StoreUse)(nil),              // 26: sluice.model.v1.StoreUse
-	(*BadRecords)(nil),            // 27: sluice.model.v1.BadRecords
-	(*TableReceipt)(nil),          // 28: sluice.model.v1.TableReceipt
+	(*RowChanges)(nil),            // 18: sluice.model.v1.RowChanges
+	(*Evidence)(nil),              // 19: sluice.model.v1.Evidence
+	(*TextOptions)(nil),           // 20: sluice.model.v1.TextOptions
+	(*timestamppb.Timestamp)(nil), // 21: google.protobuf.Timestamp
+	(*WorkTime)(nil),              // 22: sluice.model.v1.WorkTime
+	(*Failure)(nil),               // 23: sluice.model.v1.Failure
+	(*FetchCounters)(nil),         // 24: sluice.model.v1.FetchCounters
+	(*ValueSize)(nil),             // 25: sluice.model.v1.ValueSize
+	(*ContentHash)(nil),           // 26: sluice.model.v1.ContentHash
+	(*BadFile)(nil),               // 27: sluice.model.v1.BadFile
+	(*StoreUse)(nil),              // 28: sluice.model.v1.StoreUse
+	(*BadRecords)(nil),            // 29: sluice.model.v1.BadRecords
+	(*TableReceipt)(nil),          // 30: sluice.model.v1.TableReceipt
 }
 var file_sluice_model_v1_job_proto_depIdxs = []int32{
-	18, // 0: sluice.model.v1.JobSpec.text:type_name -> sluice.model.v1.TextOptions
+	20, // 0: sluice.model.v1.JobSpec.text:type_name -> sluice.model.v1.TextOptions
 	1,  // 1: sluice.model.v1.JobSpec.inputs:type_name -> sluice.model.v1.NamedInput
 	2,  // 2: sluice.model.v1.JobSpec.stages:type_name -> sluice.model.v1.StageSpec
-	19, // 3: sluice.model.v1.StageStatus.started:type_name -> google.protobuf.Timestamp
-	19, // 4: sluice.model.v1.StageStatus.finished:type_name -> google.protobuf.Timestamp
+	21, // 3: sluice.model.v1.StageStatus.started:type_name -> google.protobuf.Timestamp
+	21, // 4: sluice.model.v1.StageStatus.finished:type_name -> google.protobuf.Timestamp
 	4,  // 5: sluice.model.v1.StageStatus.task_seconds:type_name -> sluice.model.v1.Quantiles
-	20, // 6: sluice.model.v1.StageStatus.work_seconds:type_name -> sluice.model.v1.WorkTime
+	22, // 6: sluice.model.v1.StageStatus.work_seconds:type_name -> sluice.model.v1.WorkTime
 	7,  // 7: sluice.model.v1.PlanFigures.files_in:type_name -> sluice.model.v1.Figure
 	7,  // 8: sluice.model.v1.PlanFigures.rows_in:type_name -> sluice.model.v1.Figure
 	7,  // 9: sluice.model.v1.PlanFigures.bytes_in:type_name -> sluice.model.v1.Figure
@@ -3595,11 +3847,11 @@ var file_sluice_model_v1_job_proto_depIdxs = []int32{
 	7,  // 11: sluice.model.v1.PlanFigures.shuffle_bytes:type_name -> sluice.model.v1.Figure
 	7,  // 12: sluice.model.v1.PlanFigures.files_out:type_name -> sluice.model.v1.Figure
 	7,  // 13: sluice.model.v1.PlanFigures.bytes_out:type_name -> sluice.model.v1.Figure
-	19, // 14: sluice.model.v1.JobStatus.submitted:type_name -> google.protobuf.Timestamp
-	19, // 15: sluice.model.v1.JobStatus.ended:type_name -> google.protobuf.Timestamp
+	21, // 14: sluice.model.v1.JobStatus.submitted:type_name -> google.protobuf.Timestamp
+	21, // 15: sluice.model.v1.JobStatus.ended:type_name -> google.protobuf.Timestamp
 	0,  // 16: sluice.model.v1.JobStatus.spec:type_name -> sluice.model.v1.JobSpec
 	3,  // 17: sluice.model.v1.JobStatus.stages:type_name -> sluice.model.v1.StageStatus
-	21, // 18: sluice.model.v1.JobStatus.failure:type_name -> sluice.model.v1.Failure
+	23, // 18: sluice.model.v1.JobStatus.failure:type_name -> sluice.model.v1.Failure
 	13, // 19: sluice.model.v1.JobStatus.receipt:type_name -> sluice.model.v1.Receipt
 	8,  // 20: sluice.model.v1.JobStatus.plan:type_name -> sluice.model.v1.PlanFigures
 	5,  // 21: sluice.model.v1.JobStatus.slowest:type_name -> sluice.model.v1.TaskStatus
@@ -3607,37 +3859,39 @@ var file_sluice_model_v1_job_proto_depIdxs = []int32{
 	5,  // 23: sluice.model.v1.JobStatus.failed:type_name -> sluice.model.v1.TaskStatus
 	10, // 24: sluice.model.v1.JobStatus.schedule:type_name -> sluice.model.v1.ScheduleStatus
 	12, // 25: sluice.model.v1.JobStatus.note_details:type_name -> sluice.model.v1.Note
-	19, // 26: sluice.model.v1.ScheduleStatus.next:type_name -> google.protobuf.Timestamp
+	21, // 26: sluice.model.v1.ScheduleStatus.next:type_name -> google.protobuf.Timestamp
 	11, // 27: sluice.model.v1.ScheduleStatus.runs:type_name -> sluice.model.v1.ScheduleRun
 	11, // 28: sluice.model.v1.ScheduleStatus.idle:type_name -> sluice.model.v1.ScheduleRun
-	19, // 29: sluice.model.v1.ScheduleRun.began:type_name -> google.protobuf.Timestamp
-	19, // 30: sluice.model.v1.ScheduleRun.ended:type_name -> google.protobuf.Timestamp
+	21, // 29: sluice.model.v1.ScheduleRun.began:type_name -> google.protobuf.Timestamp
+	21, // 30: sluice.model.v1.ScheduleRun.ended:type_name -> google.protobuf.Timestamp
 	12, // 31: sluice.model.v1.ScheduleRun.note_details:type_name -> sluice.model.v1.Note
-	19, // 32: sluice.model.v1.Receipt.submitted:type_name -> google.protobuf.Timestamp
-	19, // 33: sluice.model.v1.Receipt.started:type_name -> google.protobuf.Timestamp
-	19, // 34: sluice.model.v1.Receipt.ended:type_name -> google.protobuf.Timestamp
-	22, // 35: sluice.model.v1.Receipt.fetch:type_name -> sluice.model.v1.FetchCounters
-	23, // 36: sluice.model.v1.Receipt.hot_keys:type_name -> sluice.model.v1.ValueSize
-	24, // 37: sluice.model.v1.Receipt.hash:type_name -> sluice.model.v1.ContentHash
-	21, // 38: sluice.model.v1.Receipt.failure:type_name -> sluice.model.v1.Failure
-	25, // 39: sluice.model.v1.Receipt.bad_files:type_name -> sluice.model.v1.BadFile
-	26, // 40: sluice.model.v1.Receipt.store:type_name -> sluice.model.v1.StoreUse
-	27, // 41: sluice.model.v1.Receipt.bad_records:type_name -> sluice.model.v1.BadRecords
+	21, // 32: sluice.model.v1.Receipt.submitted:type_name -> google.protobuf.Timestamp
+	21, // 33: sluice.model.v1.Receipt.started:type_name -> google.protobuf.Timestamp
+	21, // 34: sluice.model.v1.Receipt.ended:type_name -> google.protobuf.Timestamp
+	24, // 35: sluice.model.v1.Receipt.fetch:type_name -> sluice.model.v1.FetchCounters
+	25, // 36: sluice.model.v1.Receipt.hot_keys:type_name -> sluice.model.v1.ValueSize
+	26, // 37: sluice.model.v1.Receipt.hash:type_name -> sluice.model.v1.ContentHash
+	23, // 38: sluice.model.v1.Receipt.failure:type_name -> sluice.model.v1.Failure
+	27, // 39: sluice.model.v1.Receipt.bad_files:type_name -> sluice.model.v1.BadFile
+	28, // 40: sluice.model.v1.Receipt.store:type_name -> sluice.model.v1.StoreUse
+	29, // 41: sluice.model.v1.Receipt.bad_records:type_name -> sluice.model.v1.BadRecords
 	12, // 42: sluice.model.v1.Receipt.note_details:type_name -> sluice.model.v1.Note
 	15, // 43: sluice.model.v1.Receipt.landing:type_name -> sluice.model.v1.LandingReceipt
-	28, // 44: sluice.model.v1.Receipt.table:type_name -> sluice.model.v1.TableReceipt
+	30, // 44: sluice.model.v1.Receipt.table:type_name -> sluice.model.v1.TableReceipt
 	14, // 45: sluice.model.v1.Receipt.removed:type_name -> sluice.model.v1.Removal
-	7,  // 46: sluice.model.v1.Removal.partitions:type_name -> sluice.model.v1.Figure
-	7,  // 47: sluice.model.v1.Removal.files:type_name -> sluice.model.v1.Figure
-	7,  // 48: sluice.model.v1.Removal.rows:type_name -> sluice.model.v1.Figure
-	16, // 49: sluice.model.v1.LandingReceipt.set_aside:type_name -> sluice.model.v1.SetAside
-	16, // 50: sluice.model.v1.LandingReceipt.duplicates:type_name -> sluice.model.v1.SetAside
-	19, // 51: sluice.model.v1.ExecutorStatus.last_heard:type_name -> google.protobuf.Timestamp
-	52, // [52:52] is the sub-list for method output_type
-	52, // [52:52] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	18, // 46: sluice.model.v1.Receipt.changes:type_name -> sluice.model.v1.RowChanges
+	7,  // 47: sluice.model.v1.Removal.partitions:type_name -> sluice.model.v1.Figure
+	7,  // 48: sluice.model.v1.Removal.files:type_name -> sluice.model.v1.Figure
+	7,  // 49: sluice.model.v1.Removal.rows:type_name -> sluice.model.v1.Figure
+	16, // 50: sluice.model.v1.LandingReceipt.set_aside:type_name -> sluice.model.v1.SetAside
+	16, // 51: sluice.model.v1.LandingReceipt.duplicates:type_name -> sluice.model.v1.SetAside
+	21, // 52: sluice.model.v1.ExecutorStatus.last_heard:type_name -> google.protobuf.Timestamp
+	19, // 53: sluice.model.v1.RowChanges.evidence:type_name -> sluice.model.v1.Evidence
+	54, // [54:54] is the sub-list for method output_type
+	54, // [54:54] is the sub-list for method input_type
+	54, // [54:54] is the sub-list for extension type_name
+	54, // [54:54] is the sub-list for extension extendee
+	0,  // [0:54] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_job_proto_init() }
@@ -3654,7 +3908,7 @@ func file_sluice_model_v1_job_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_job_proto_rawDesc), len(file_sluice_model_v1_job_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   18,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -58,7 +58,9 @@ type SplitChunk struct {
 	// the job.
 	Numbers []int64 `protobuf:"varint,460,rep,packed,name=numbers" json:"numbers,omitempty"`
 	// Set for a file of a table.
-	Table         *TableFile `protobuf:"bytes,600,opt,name=table" json:"table,omitempty"`
+	Table *TableFile `protobuf:"bytes,600,opt,name=table" json:"table,omitempty"`
+	// The rows that the job leaves out, for each element in row_groups or ranges; empty if it leaves out none.
+	Masks         []*Mask `protobuf:"bytes,2200,rep,name=masks" json:"masks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -212,6 +214,95 @@ func (x *SplitChunk) GetTable() *TableFile {
 	return nil
 }
 
+func (x *SplitChunk) GetMasks() []*Mask {
+	if x != nil {
+		return x.Masks
+	}
+	return nil
+}
+
+// Mask selects the rows that a job leaves out of one row group or range.
+type Mask struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The number of its rows, after the deletes of a table and the condition of the job.
+	Rows int64 `protobuf:"varint,1,opt,name=rows" json:"rows,omitempty"`
+	// The number of those that are left out.
+	Lost int64 `protobuf:"varint,2,opt,name=lost" json:"lost,omitempty"`
+	// The position of their bitmap in the job's file of masks.
+	Offset int64 `protobuf:"varint,3,opt,name=offset" json:"offset,omitempty"`
+	// The size of the bitmap; 0 if no row is lost, or all are.
+	Bytes int64 `protobuf:"varint,4,opt,name=bytes" json:"bytes,omitempty"`
+	// The CRC32C of the bitmap.
+	Crc           uint32 `protobuf:"fixed32,5,opt,name=crc" json:"crc,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Mask) Reset() {
+	*x = Mask{}
+	mi := &file_sluice_model_v1_task_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Mask) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Mask) ProtoMessage() {}
+
+func (x *Mask) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_task_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Mask.ProtoReflect.Descriptor instead.
+func (*Mask) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Mask) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *Mask) GetLost() int64 {
+	if x != nil {
+		return x.Lost
+	}
+	return 0
+}
+
+func (x *Mask) GetOffset() int64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *Mask) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *Mask) GetCrc() uint32 {
+	if x != nil {
+		return x.Crc
+	}
+	return 0
+}
+
 // ByteRange is a part of a file.
 type ByteRange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -225,7 +316,7 @@ type ByteRange struct {
 
 func (x *ByteRange) Reset() {
 	*x = ByteRange{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[1]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -237,7 +328,7 @@ func (x *ByteRange) String() string {
 func (*ByteRange) ProtoMessage() {}
 
 func (x *ByteRange) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[1]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -250,7 +341,7 @@ func (x *ByteRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ByteRange.ProtoReflect.Descriptor instead.
 func (*ByteRange) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{1}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ByteRange) GetOffset() int64 {
@@ -288,7 +379,7 @@ type Split struct {
 
 func (x *Split) Reset() {
 	*x = Split{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[2]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -300,7 +391,7 @@ func (x *Split) String() string {
 func (*Split) ProtoMessage() {}
 
 func (x *Split) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[2]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -313,7 +404,7 @@ func (x *Split) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Split.ProtoReflect.Descriptor instead.
 func (*Split) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{2}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Split) GetIndex() int64 {
@@ -413,7 +504,7 @@ type Partitioning struct {
 
 func (x *Partitioning) Reset() {
 	*x = Partitioning{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[3]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -425,7 +516,7 @@ func (x *Partitioning) String() string {
 func (*Partitioning) ProtoMessage() {}
 
 func (x *Partitioning) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[3]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -438,7 +529,7 @@ func (x *Partitioning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partitioning.ProtoReflect.Descriptor instead.
 func (*Partitioning) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{3}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Partitioning) GetKind() string {
@@ -613,7 +704,7 @@ type Steps struct {
 
 func (x *Steps) Reset() {
 	*x = Steps{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[4]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -625,7 +716,7 @@ func (x *Steps) String() string {
 func (*Steps) ProtoMessage() {}
 
 func (x *Steps) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[4]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -638,7 +729,7 @@ func (x *Steps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Steps.ProtoReflect.Descriptor instead.
 func (*Steps) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{4}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Steps) GetBounds() [][]byte {
@@ -689,7 +780,7 @@ type Dialect struct {
 
 func (x *Dialect) Reset() {
 	*x = Dialect{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[5]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -701,7 +792,7 @@ func (x *Dialect) String() string {
 func (*Dialect) ProtoMessage() {}
 
 func (x *Dialect) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[5]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -714,7 +805,7 @@ func (x *Dialect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dialect.ProtoReflect.Descriptor instead.
 func (*Dialect) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{5}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Dialect) GetEncoding() string {
@@ -852,7 +943,7 @@ type ColumnForm struct {
 
 func (x *ColumnForm) Reset() {
 	*x = ColumnForm{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[6]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -864,7 +955,7 @@ func (x *ColumnForm) String() string {
 func (*ColumnForm) ProtoMessage() {}
 
 func (x *ColumnForm) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[6]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -877,7 +968,7 @@ func (x *ColumnForm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnForm.ProtoReflect.Descriptor instead.
 func (*ColumnForm) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{6}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ColumnForm) GetField() int64 {
@@ -976,7 +1067,7 @@ type TextOptions struct {
 
 func (x *TextOptions) Reset() {
 	*x = TextOptions{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[7]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -988,7 +1079,7 @@ func (x *TextOptions) String() string {
 func (*TextOptions) ProtoMessage() {}
 
 func (x *TextOptions) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[7]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1001,7 +1092,7 @@ func (x *TextOptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextOptions.ProtoReflect.Descriptor instead.
 func (*TextOptions) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{7}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *TextOptions) GetCsvDelimiter() string {
@@ -1168,7 +1259,7 @@ type ReduceRange struct {
 
 func (x *ReduceRange) Reset() {
 	*x = ReduceRange{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1180,7 +1271,7 @@ func (x *ReduceRange) String() string {
 func (*ReduceRange) ProtoMessage() {}
 
 func (x *ReduceRange) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1193,7 +1284,7 @@ func (x *ReduceRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReduceRange.ProtoReflect.Descriptor instead.
 func (*ReduceRange) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{8}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReduceRange) GetLo() uint32 {
@@ -1290,7 +1381,7 @@ type TaskSpec struct {
 
 func (x *TaskSpec) Reset() {
 	*x = TaskSpec{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1302,7 +1393,7 @@ func (x *TaskSpec) String() string {
 func (*TaskSpec) ProtoMessage() {}
 
 func (x *TaskSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1315,7 +1406,7 @@ func (x *TaskSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskSpec.ProtoReflect.Descriptor instead.
 func (*TaskSpec) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{9}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TaskSpec) GetTask() *TaskID {
@@ -1365,7 +1456,7 @@ type Segment struct {
 
 func (x *Segment) Reset() {
 	*x = Segment{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1377,7 +1468,7 @@ func (x *Segment) String() string {
 func (*Segment) ProtoMessage() {}
 
 func (x *Segment) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1390,7 +1481,7 @@ func (x *Segment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Segment.ProtoReflect.Descriptor instead.
 func (*Segment) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{10}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Segment) GetDataPath() string {
@@ -1450,7 +1541,7 @@ type MapSource struct {
 
 func (x *MapSource) Reset() {
 	*x = MapSource{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1462,7 +1553,7 @@ func (x *MapSource) String() string {
 func (*MapSource) ProtoMessage() {}
 
 func (x *MapSource) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1475,7 +1566,7 @@ func (x *MapSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapSource.ProtoReflect.Descriptor instead.
 func (*MapSource) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{11}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *MapSource) GetAttempt() *AttemptID {
@@ -1535,7 +1626,7 @@ type BucketSize struct {
 
 func (x *BucketSize) Reset() {
 	*x = BucketSize{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1547,7 +1638,7 @@ func (x *BucketSize) String() string {
 func (*BucketSize) ProtoMessage() {}
 
 func (x *BucketSize) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1560,7 +1651,7 @@ func (x *BucketSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketSize.ProtoReflect.Descriptor instead.
 func (*BucketSize) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{12}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *BucketSize) GetBucket() uint32 {
@@ -1599,7 +1690,7 @@ type ValueSize struct {
 
 func (x *ValueSize) Reset() {
 	*x = ValueSize{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1611,7 +1702,7 @@ func (x *ValueSize) String() string {
 func (*ValueSize) ProtoMessage() {}
 
 func (x *ValueSize) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1624,7 +1715,7 @@ func (x *ValueSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValueSize.ProtoReflect.Descriptor instead.
 func (*ValueSize) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{13}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ValueSize) GetKey() *PartitionKey {
@@ -1661,7 +1752,7 @@ type ColumnHash struct {
 
 func (x *ColumnHash) Reset() {
 	*x = ColumnHash{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1673,7 +1764,7 @@ func (x *ColumnHash) String() string {
 func (*ColumnHash) ProtoMessage() {}
 
 func (x *ColumnHash) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1686,7 +1777,7 @@ func (x *ColumnHash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnHash.ProtoReflect.Descriptor instead.
 func (*ColumnHash) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{14}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ColumnHash) GetName() string {
@@ -1718,7 +1809,7 @@ type ContentHash struct {
 
 func (x *ContentHash) Reset() {
 	*x = ContentHash{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1730,7 +1821,7 @@ func (x *ContentHash) String() string {
 func (*ContentHash) ProtoMessage() {}
 
 func (x *ContentHash) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1743,7 +1834,7 @@ func (x *ContentHash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContentHash.ProtoReflect.Descriptor instead.
 func (*ContentHash) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{15}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ContentHash) GetRows() int64 {
@@ -1788,7 +1879,7 @@ type BadRecords struct {
 
 func (x *BadRecords) Reset() {
 	*x = BadRecords{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[16]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1800,7 +1891,7 @@ func (x *BadRecords) String() string {
 func (*BadRecords) ProtoMessage() {}
 
 func (x *BadRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[16]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1813,7 +1904,7 @@ func (x *BadRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadRecords.ProtoReflect.Descriptor instead.
 func (*BadRecords) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{16}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *BadRecords) GetSkipped() int64 {
@@ -1875,7 +1966,7 @@ type BadFile struct {
 
 func (x *BadFile) Reset() {
 	*x = BadFile{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[17]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1887,7 +1978,7 @@ func (x *BadFile) String() string {
 func (*BadFile) ProtoMessage() {}
 
 func (x *BadFile) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[17]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1900,7 +1991,7 @@ func (x *BadFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadFile.ProtoReflect.Descriptor instead.
 func (*BadFile) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{17}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *BadFile) GetPath() string {
@@ -1982,7 +2073,7 @@ type MapOutput struct {
 
 func (x *MapOutput) Reset() {
 	*x = MapOutput{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[18]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1994,7 +2085,7 @@ func (x *MapOutput) String() string {
 func (*MapOutput) ProtoMessage() {}
 
 func (x *MapOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[18]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2007,7 +2098,7 @@ func (x *MapOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapOutput.ProtoReflect.Descriptor instead.
 func (*MapOutput) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{18}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *MapOutput) GetAttempt() *AttemptID {
@@ -2172,7 +2263,7 @@ type ManifestRef struct {
 
 func (x *ManifestRef) Reset() {
 	*x = ManifestRef{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[19]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2184,7 +2275,7 @@ func (x *ManifestRef) String() string {
 func (*ManifestRef) ProtoMessage() {}
 
 func (x *ManifestRef) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[19]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2197,7 +2288,7 @@ func (x *ManifestRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ManifestRef.ProtoReflect.Descriptor instead.
 func (*ManifestRef) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{19}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ManifestRef) GetPath() string {
@@ -2236,7 +2327,7 @@ type FetchCounters struct {
 
 func (x *FetchCounters) Reset() {
 	*x = FetchCounters{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[20]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2248,7 +2339,7 @@ func (x *FetchCounters) String() string {
 func (*FetchCounters) ProtoMessage() {}
 
 func (x *FetchCounters) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[20]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2261,7 +2352,7 @@ func (x *FetchCounters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchCounters.ProtoReflect.Descriptor instead.
 func (*FetchCounters) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{20}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FetchCounters) GetLocalBytes() int64 {
@@ -2331,14 +2422,16 @@ type WriteOutput struct {
 	// How the attempt spent its time; absent in earlier versions. It is only shown.
 	Work *WorkTime `protobuf:"bytes,111,opt,name=work" json:"work,omitempty"`
 	// Rows that the deletes of a table excluded. filtered includes them.
-	Deleted       int64 `protobuf:"varint,600,opt,name=deleted" json:"deleted,omitempty"`
+	Deleted int64 `protobuf:"varint,600,opt,name=deleted" json:"deleted,omitempty"`
+	// The hash of the rows that masks have left out.
+	LostHash      *ContentHash `protobuf:"bytes,2200,opt,name=lost_hash,json=lostHash" json:"lost_hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WriteOutput) Reset() {
 	*x = WriteOutput{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[21]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2350,7 +2443,7 @@ func (x *WriteOutput) String() string {
 func (*WriteOutput) ProtoMessage() {}
 
 func (x *WriteOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[21]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2363,7 +2456,7 @@ func (x *WriteOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteOutput.ProtoReflect.Descriptor instead.
 func (*WriteOutput) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{21}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WriteOutput) GetAttempt() *AttemptID {
@@ -2520,6 +2613,13 @@ func (x *WriteOutput) GetDeleted() int64 {
 	return 0
 }
 
+func (x *WriteOutput) GetLostHash() *ContentHash {
+	if x != nil {
+		return x.LostHash
+	}
+	return nil
+}
+
 // WorkTime is how attempts spent their time, in seconds.
 type WorkTime struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2539,7 +2639,7 @@ type WorkTime struct {
 
 func (x *WorkTime) Reset() {
 	*x = WorkTime{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2551,7 +2651,7 @@ func (x *WorkTime) String() string {
 func (*WorkTime) ProtoMessage() {}
 
 func (x *WorkTime) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2564,7 +2664,7 @@ func (x *WorkTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkTime.ProtoReflect.Descriptor instead.
 func (*WorkTime) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{22}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *WorkTime) GetReading() float64 {
@@ -2625,7 +2725,7 @@ type StoreUse struct {
 
 func (x *StoreUse) Reset() {
 	*x = StoreUse{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2637,7 +2737,7 @@ func (x *StoreUse) String() string {
 func (*StoreUse) ProtoMessage() {}
 
 func (x *StoreUse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2650,7 +2750,7 @@ func (x *StoreUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreUse.ProtoReflect.Descriptor instead.
 func (*StoreUse) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{23}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *StoreUse) GetReads() int64 {
@@ -2719,7 +2819,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2731,7 +2831,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2744,7 +2844,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{24}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Progress) GetAttempt() *AttemptID {
@@ -2794,7 +2894,7 @@ type KeySample struct {
 
 func (x *KeySample) Reset() {
 	*x = KeySample{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2806,7 +2906,7 @@ func (x *KeySample) String() string {
 func (*KeySample) ProtoMessage() {}
 
 func (x *KeySample) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2819,7 +2919,7 @@ func (x *KeySample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeySample.ProtoReflect.Descriptor instead.
 func (*KeySample) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{25}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *KeySample) GetPartition() *PartitionKey {
@@ -2861,7 +2961,7 @@ var File_sluice_model_v1_task_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\n" +
-	"\x1asluice/model/v1/task.proto\x12\x0fsluice.model.v1\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\"\xf1\x03\n" +
+	"\x1asluice/model/v1/task.proto\x12\x0fsluice.model.v1\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\"\x9f\x04\n" +
 	"\n" +
 	"SplitChunk\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x19\n" +
@@ -2881,7 +2981,14 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\adialect\x18\xe6\x01 \x01(\x03R\adialect\x12\x1d\n" +
 	"\trewritten\x18\x92\x03 \x01(\bR\trewritten\x12\x19\n" +
 	"\anumbers\x18\xcc\x03 \x03(\x03R\anumbers\x121\n" +
-	"\x05table\x18\xd8\x04 \x01(\v2\x1a.sluice.model.v1.TableFileR\x05table\";\n" +
+	"\x05table\x18\xd8\x04 \x01(\v2\x1a.sluice.model.v1.TableFileR\x05table\x12,\n" +
+	"\x05masks\x18\x98\x11 \x03(\v2\x15.sluice.model.v1.MaskR\x05masks\"n\n" +
+	"\x04Mask\x12\x12\n" +
+	"\x04rows\x18\x01 \x01(\x03R\x04rows\x12\x12\n" +
+	"\x04lost\x18\x02 \x01(\x03R\x04lost\x12\x16\n" +
+	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12\x14\n" +
+	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x10\n" +
+	"\x03crc\x18\x05 \x01(\aR\x03crc\";\n" +
 	"\tByteRange\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x03R\x06offset\x12\x16\n" +
 	"\x06length\x18\x02 \x01(\x03R\x06length\"\xb1\x01\n" +
@@ -3078,7 +3185,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\vlocal_bytes\x18\x01 \x01(\x03R\n" +
 	"localBytes\x12!\n" +
 	"\fremote_bytes\x18\x02 \x01(\x03R\vremoteBytes\x12\x1c\n" +
-	"\trefetches\x18\x03 \x01(\x03R\trefetches\"\xbc\x06\n" +
+	"\trefetches\x18\x03 \x01(\x03R\trefetches\"\xf8\x06\n" +
 	"\vWriteOutput\x124\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1a.sluice.model.v1.AttemptIDR\aattempt\x128\n" +
 	"\bmanifest\x18\x02 \x01(\v2\x1c.sluice.model.v1.ManifestRefR\bmanifest\x12\x17\n" +
@@ -3105,7 +3212,8 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"whole_rows\x18H \x01(\x03R\twholeRows\x12#\n" +
 	"\rspilled_bytes\x18n \x01(\x03R\fspilledBytes\x12-\n" +
 	"\x04work\x18o \x01(\v2\x19.sluice.model.v1.WorkTimeR\x04work\x12\x19\n" +
-	"\adeleted\x18\xd8\x04 \x01(\x03R\adeleted\"\x94\x01\n" +
+	"\adeleted\x18\xd8\x04 \x01(\x03R\adeleted\x12:\n" +
+	"\tlost_hash\x18\x98\x11 \x01(\v2\x1c.sluice.model.v1.ContentHashR\blostHash\"\x94\x01\n" +
 	"\bWorkTime\x12\x18\n" +
 	"\areading\x18\x01 \x01(\x01R\areading\x12\x1c\n" +
 	"\tshuffling\x18\x02 \x01(\x01R\tshuffling\x12\x18\n" +
@@ -3145,86 +3253,89 @@ func file_sluice_model_v1_task_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_task_proto_rawDescData
 }
 
-var file_sluice_model_v1_task_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_sluice_model_v1_task_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_sluice_model_v1_task_proto_goTypes = []any{
 	(*SplitChunk)(nil),     // 0: sluice.model.v1.SplitChunk
-	(*ByteRange)(nil),      // 1: sluice.model.v1.ByteRange
-	(*Split)(nil),          // 2: sluice.model.v1.Split
-	(*Partitioning)(nil),   // 3: sluice.model.v1.Partitioning
-	(*Steps)(nil),          // 4: sluice.model.v1.Steps
-	(*Dialect)(nil),        // 5: sluice.model.v1.Dialect
-	(*ColumnForm)(nil),     // 6: sluice.model.v1.ColumnForm
-	(*TextOptions)(nil),    // 7: sluice.model.v1.TextOptions
-	(*ReduceRange)(nil),    // 8: sluice.model.v1.ReduceRange
-	(*TaskSpec)(nil),       // 9: sluice.model.v1.TaskSpec
-	(*Segment)(nil),        // 10: sluice.model.v1.Segment
-	(*MapSource)(nil),      // 11: sluice.model.v1.MapSource
-	(*BucketSize)(nil),     // 12: sluice.model.v1.BucketSize
-	(*ValueSize)(nil),      // 13: sluice.model.v1.ValueSize
-	(*ColumnHash)(nil),     // 14: sluice.model.v1.ColumnHash
-	(*ContentHash)(nil),    // 15: sluice.model.v1.ContentHash
-	(*BadRecords)(nil),     // 16: sluice.model.v1.BadRecords
-	(*BadFile)(nil),        // 17: sluice.model.v1.BadFile
-	(*MapOutput)(nil),      // 18: sluice.model.v1.MapOutput
-	(*ManifestRef)(nil),    // 19: sluice.model.v1.ManifestRef
-	(*FetchCounters)(nil),  // 20: sluice.model.v1.FetchCounters
-	(*WriteOutput)(nil),    // 21: sluice.model.v1.WriteOutput
-	(*WorkTime)(nil),       // 22: sluice.model.v1.WorkTime
-	(*StoreUse)(nil),       // 23: sluice.model.v1.StoreUse
-	(*Progress)(nil),       // 24: sluice.model.v1.Progress
-	(*KeySample)(nil),      // 25: sluice.model.v1.KeySample
-	(*TableFile)(nil),      // 26: sluice.model.v1.TableFile
-	(*PartitionField)(nil), // 27: sluice.model.v1.PartitionField
-	(*SortOrder)(nil),      // 28: sluice.model.v1.SortOrder
-	(*PartitionKey)(nil),   // 29: sluice.model.v1.PartitionKey
-	(*TaskID)(nil),         // 30: sluice.model.v1.TaskID
-	(*AttemptID)(nil),      // 31: sluice.model.v1.AttemptID
-	(*Incarnation)(nil),    // 32: sluice.model.v1.Incarnation
+	(*Mask)(nil),           // 1: sluice.model.v1.Mask
+	(*ByteRange)(nil),      // 2: sluice.model.v1.ByteRange
+	(*Split)(nil),          // 3: sluice.model.v1.Split
+	(*Partitioning)(nil),   // 4: sluice.model.v1.Partitioning
+	(*Steps)(nil),          // 5: sluice.model.v1.Steps
+	(*Dialect)(nil),        // 6: sluice.model.v1.Dialect
+	(*ColumnForm)(nil),     // 7: sluice.model.v1.ColumnForm
+	(*TextOptions)(nil),    // 8: sluice.model.v1.TextOptions
+	(*ReduceRange)(nil),    // 9: sluice.model.v1.ReduceRange
+	(*TaskSpec)(nil),       // 10: sluice.model.v1.TaskSpec
+	(*Segment)(nil),        // 11: sluice.model.v1.Segment
+	(*MapSource)(nil),      // 12: sluice.model.v1.MapSource
+	(*BucketSize)(nil),     // 13: sluice.model.v1.BucketSize
+	(*ValueSize)(nil),      // 14: sluice.model.v1.ValueSize
+	(*ColumnHash)(nil),     // 15: sluice.model.v1.ColumnHash
+	(*ContentHash)(nil),    // 16: sluice.model.v1.ContentHash
+	(*BadRecords)(nil),     // 17: sluice.model.v1.BadRecords
+	(*BadFile)(nil),        // 18: sluice.model.v1.BadFile
+	(*MapOutput)(nil),      // 19: sluice.model.v1.MapOutput
+	(*ManifestRef)(nil),    // 20: sluice.model.v1.ManifestRef
+	(*FetchCounters)(nil),  // 21: sluice.model.v1.FetchCounters
+	(*WriteOutput)(nil),    // 22: sluice.model.v1.WriteOutput
+	(*WorkTime)(nil),       // 23: sluice.model.v1.WorkTime
+	(*StoreUse)(nil),       // 24: sluice.model.v1.StoreUse
+	(*Progress)(nil),       // 25: sluice.model.v1.Progress
+	(*KeySample)(nil),      // 26: sluice.model.v1.KeySample
+	(*TableFile)(nil),      // 27: sluice.model.v1.TableFile
+	(*PartitionField)(nil), // 28: sluice.model.v1.PartitionField
+	(*SortOrder)(nil),      // 29: sluice.model.v1.SortOrder
+	(*PartitionKey)(nil),   // 30: sluice.model.v1.PartitionKey
+	(*TaskID)(nil),         // 31: sluice.model.v1.TaskID
+	(*AttemptID)(nil),      // 32: sluice.model.v1.AttemptID
+	(*Incarnation)(nil),    // 33: sluice.model.v1.Incarnation
 }
 var file_sluice_model_v1_task_proto_depIdxs = []int32{
-	1,  // 0: sluice.model.v1.SplitChunk.ranges:type_name -> sluice.model.v1.ByteRange
-	26, // 1: sluice.model.v1.SplitChunk.table:type_name -> sluice.model.v1.TableFile
-	0,  // 2: sluice.model.v1.Split.chunks:type_name -> sluice.model.v1.SplitChunk
-	4,  // 3: sluice.model.v1.Partitioning.grid:type_name -> sluice.model.v1.Steps
-	27, // 4: sluice.model.v1.Partitioning.fields:type_name -> sluice.model.v1.PartitionField
-	28, // 5: sluice.model.v1.Partitioning.orders:type_name -> sluice.model.v1.SortOrder
-	6,  // 6: sluice.model.v1.Dialect.columns:type_name -> sluice.model.v1.ColumnForm
-	29, // 7: sluice.model.v1.ReduceRange.except:type_name -> sluice.model.v1.PartitionKey
-	29, // 8: sluice.model.v1.ReduceRange.only:type_name -> sluice.model.v1.PartitionKey
-	30, // 9: sluice.model.v1.TaskSpec.task:type_name -> sluice.model.v1.TaskID
-	2,  // 10: sluice.model.v1.TaskSpec.split:type_name -> sluice.model.v1.Split
-	8,  // 11: sluice.model.v1.TaskSpec.range:type_name -> sluice.model.v1.ReduceRange
-	31, // 12: sluice.model.v1.MapSource.attempt:type_name -> sluice.model.v1.AttemptID
-	32, // 13: sluice.model.v1.MapSource.holder:type_name -> sluice.model.v1.Incarnation
-	10, // 14: sluice.model.v1.MapSource.segments:type_name -> sluice.model.v1.Segment
-	29, // 15: sluice.model.v1.ValueSize.key:type_name -> sluice.model.v1.PartitionKey
-	14, // 16: sluice.model.v1.ContentHash.columns:type_name -> sluice.model.v1.ColumnHash
-	31, // 17: sluice.model.v1.MapOutput.attempt:type_name -> sluice.model.v1.AttemptID
-	10, // 18: sluice.model.v1.MapOutput.segments:type_name -> sluice.model.v1.Segment
-	12, // 19: sluice.model.v1.MapOutput.buckets:type_name -> sluice.model.v1.BucketSize
-	13, // 20: sluice.model.v1.MapOutput.hot:type_name -> sluice.model.v1.ValueSize
-	15, // 21: sluice.model.v1.MapOutput.hash:type_name -> sluice.model.v1.ContentHash
-	17, // 22: sluice.model.v1.MapOutput.bad_files:type_name -> sluice.model.v1.BadFile
-	23, // 23: sluice.model.v1.MapOutput.store:type_name -> sluice.model.v1.StoreUse
-	16, // 24: sluice.model.v1.MapOutput.bad_records:type_name -> sluice.model.v1.BadRecords
-	22, // 25: sluice.model.v1.MapOutput.work:type_name -> sluice.model.v1.WorkTime
-	25, // 26: sluice.model.v1.MapOutput.keys:type_name -> sluice.model.v1.KeySample
-	31, // 27: sluice.model.v1.WriteOutput.attempt:type_name -> sluice.model.v1.AttemptID
-	19, // 28: sluice.model.v1.WriteOutput.manifest:type_name -> sluice.model.v1.ManifestRef
-	15, // 29: sluice.model.v1.WriteOutput.hash:type_name -> sluice.model.v1.ContentHash
-	13, // 30: sluice.model.v1.WriteOutput.hot:type_name -> sluice.model.v1.ValueSize
-	20, // 31: sluice.model.v1.WriteOutput.fetch:type_name -> sluice.model.v1.FetchCounters
-	17, // 32: sluice.model.v1.WriteOutput.bad_files:type_name -> sluice.model.v1.BadFile
-	23, // 33: sluice.model.v1.WriteOutput.store:type_name -> sluice.model.v1.StoreUse
-	16, // 34: sluice.model.v1.WriteOutput.bad_records:type_name -> sluice.model.v1.BadRecords
-	22, // 35: sluice.model.v1.WriteOutput.work:type_name -> sluice.model.v1.WorkTime
-	31, // 36: sluice.model.v1.Progress.attempt:type_name -> sluice.model.v1.AttemptID
-	29, // 37: sluice.model.v1.KeySample.partition:type_name -> sluice.model.v1.PartitionKey
-	38, // [38:38] is the sub-list for method output_type
-	38, // [38:38] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	2,  // 0: sluice.model.v1.SplitChunk.ranges:type_name -> sluice.model.v1.ByteRange
+	27, // 1: sluice.model.v1.SplitChunk.table:type_name -> sluice.model.v1.TableFile
+	1,  // 2: sluice.model.v1.SplitChunk.masks:type_name -> sluice.model.v1.Mask
+	0,  // 3: sluice.model.v1.Split.chunks:type_name -> sluice.model.v1.SplitChunk
+	5,  // 4: sluice.model.v1.Partitioning.grid:type_name -> sluice.model.v1.Steps
+	28, // 5: sluice.model.v1.Partitioning.fields:type_name -> sluice.model.v1.PartitionField
+	29, // 6: sluice.model.v1.Partitioning.orders:type_name -> sluice.model.v1.SortOrder
+	7,  // 7: sluice.model.v1.Dialect.columns:type_name -> sluice.model.v1.ColumnForm
+	30, // 8: sluice.model.v1.ReduceRange.except:type_name -> sluice.model.v1.PartitionKey
+	30, // 9: sluice.model.v1.ReduceRange.only:type_name -> sluice.model.v1.PartitionKey
+	31, // 10: sluice.model.v1.TaskSpec.task:type_name -> sluice.model.v1.TaskID
+	3,  // 11: sluice.model.v1.TaskSpec.split:type_name -> sluice.model.v1.Split
+	9,  // 12: sluice.model.v1.TaskSpec.range:type_name -> sluice.model.v1.ReduceRange
+	32, // 13: sluice.model.v1.MapSource.attempt:type_name -> sluice.model.v1.AttemptID
+	33, // 14: sluice.model.v1.MapSource.holder:type_name -> sluice.model.v1.Incarnation
+	11, // 15: sluice.model.v1.MapSource.segments:type_name -> sluice.model.v1.Segment
+	30, // 16: sluice.model.v1.ValueSize.key:type_name -> sluice.model.v1.PartitionKey
+	15, // 17: sluice.model.v1.ContentHash.columns:type_name -> sluice.model.v1.ColumnHash
+	32, // 18: sluice.model.v1.MapOutput.attempt:type_name -> sluice.model.v1.AttemptID
+	11, // 19: sluice.model.v1.MapOutput.segments:type_name -> sluice.model.v1.Segment
+	13, // 20: sluice.model.v1.MapOutput.buckets:type_name -> sluice.model.v1.BucketSize
+	14, // 21: sluice.model.v1.MapOutput.hot:type_name -> sluice.model.v1.ValueSize
+	16, // 22: sluice.model.v1.MapOutput.hash:type_name -> sluice.model.v1.ContentHash
+	18, // 23: sluice.model.v1.MapOutput.bad_files:type_name -> sluice.model.v1.BadFile
+	24, // 24: sluice.model.v1.MapOutput.store:type_name -> sluice.model.v1.StoreUse
+	17, // 25: sluice.model.v1.MapOutput.bad_records:type_name -> sluice.model.v1.BadRecords
+	23, // 26: sluice.model.v1.MapOutput.work:type_name -> sluice.model.v1.WorkTime
+	26, // 27: sluice.model.v1.MapOutput.keys:type_name -> sluice.model.v1.KeySample
+	32, // 28: sluice.model.v1.WriteOutput.attempt:type_name -> sluice.model.v1.AttemptID
+	20, // 29: sluice.model.v1.WriteOutput.manifest:type_name -> sluice.model.v1.ManifestRef
+	16, // 30: sluice.model.v1.WriteOutput.hash:type_name -> sluice.model.v1.ContentHash
+	14, // 31: sluice.model.v1.WriteOutput.hot:type_name -> sluice.model.v1.ValueSize
+	21, // 32: sluice.model.v1.WriteOutput.fetch:type_name -> sluice.model.v1.FetchCounters
+	18, // 33: sluice.model.v1.WriteOutput.bad_files:type_name -> sluice.model.v1.BadFile
+	24, // 34: sluice.model.v1.WriteOutput.store:type_name -> sluice.model.v1.StoreUse
+	17, // 35: sluice.model.v1.WriteOutput.bad_records:type_name -> sluice.model.v1.BadRecords
+	23, // 36: sluice.model.v1.WriteOutput.work:type_name -> sluice.model.v1.WorkTime
+	16, // 37: sluice.model.v1.WriteOutput.lost_hash:type_name -> sluice.model.v1.ContentHash
+	32, // 38: sluice.model.v1.Progress.attempt:type_name -> sluice.model.v1.AttemptID
+	30, // 39: sluice.model.v1.KeySample.partition:type_name -> sluice.model.v1.PartitionKey
+	40, // [40:40] is the sub-list for method output_type
+	40, // [40:40] is the sub-list for method input_type
+	40, // [40:40] is the sub-list for extension type_name
+	40, // [40:40] is the sub-list for extension extendee
+	0,  // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_task_proto_init() }
@@ -3240,7 +3351,7 @@ func file_sluice_model_v1_task_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_task_proto_rawDesc), len(file_sluice_model_v1_task_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   26,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
