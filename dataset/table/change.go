@@ -31,6 +31,9 @@ const (
 	Upsert Mode = "upsert"
 )
 
+// ChangesRows reports whether the operation removes single rows.
+func (m Mode) ChangesRows() bool { return m == DeleteRows || m == Upsert }
+
 // Base identifies the state of a table on which a change is based. Only the format interprets it.
 type Base struct {
 	// Table is the UUID of the table. New reports that the commit creates the table.
@@ -49,9 +52,16 @@ type Change struct {
 	ID   string `json:"id"`
 	Mode Mode   `json:"mode"`
 	Base Base   `json:"base"`
-	// Removed are the files that Compact replaces. In the other modes the format determines the files itself.
+	// Removed are the files that Compact, DeleteRows and Upsert replace. In the other modes the format determines the
+	// files itself.
 	Removed []Removed `json:"removed,omitempty"`
 	Added   []NewFile `json:"added,omitempty"`
+	// Watched are files that stay, and on whose rows the change depends. It conflicts if one of them was removed, or has
+	// other deletes. Only Append, DeleteRows and Upsert have them.
+	Watched []Removed `json:"watched,omitempty"`
+	// Keys, if set, encloses the keys of the new rows of Append or Upsert. The change conflicts if rows were added that
+	// may have one, according to their partitions and statistics.
+	Keys *layout.KeyRange `json:"keys,omitempty"`
 	// Condition, if set, selects the partitions of OverwritePartitions. They include those of Added.
 	Condition *layout.Condition `json:"condition,omitempty"`
 	// Key is recorded by the commit; "" for none. If the table has it already, nothing is committed: see Result.HasKey.
@@ -68,7 +78,7 @@ type Change struct {
 	Properties map[string]string `json:"properties,omitempty"`
 }
 
-// Removed is a File that a change removes from the table.
+// Removed is a File that a change removes from the table, or watches.
 type Removed struct {
 	Location string `json:"location"`
 	Token    string `json:"token"`
@@ -93,8 +103,12 @@ type NewFile struct {
 	Location string `json:"location"`
 	Bytes    int64  `json:"bytes"`
 	Rows     int64  `json:"rows"`
-	// Partition is that of the replaced files in a compaction. For new rows it has only Spec and Values.
+	// Partition is that of the replaced files in a compaction, and with Rewritten. For new rows it has only Spec and
+	// Values.
 	Partition Partition `json:"partition"`
+	// Rewritten reports that the file has the rows which DeleteRows or Upsert keeps of one of Change.Removed, with their
+	// ids if the table tracks rows.
+	Rewritten bool `json:"rewritten,omitempty"`
 	// Sorted reports that the rows have Snapshot.Order.
 	Sorted bool    `json:"sorted,omitempty"`
 	Splits []int64 `json:"splits,omitempty"` // offsets of the row groups

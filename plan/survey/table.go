@@ -15,6 +15,9 @@ type Table struct {
 	Snapshot *table.Snapshot
 	// Fields are those in the new files.
 	Fields []table.Field
+	// RewrittenFields are those in the files that replace files with lost rows. As in a compaction, they include the
+	// columns of row ids.
+	RewrittenFields []table.Field
 	// Added are the columns that the job adds to the table; all if it creates the table.
 	Added []string
 	// Sorted reports that the job sorts by the order of the table. Orders are the job's model.Writing.SortOrders.

@@ -49,9 +49,11 @@ type Plan struct {
 	Tag string `json:"tag,omitempty"`
 	// Encryption also applies to the files that another process adds to the record.
 	Encryption []model.Encryption `json:"encryption,omitempty"`
-	// Fields are those of the new files.
-	Fields []table.Field `json:"fields"`
-	// Partitions has the partitions of a compaction by model.FileMetrics.Partition. Spec is that of new rows.
+	// Fields are those of the new files, and RewrittenFields those of the files with model.FileMetrics.Rewritten.
+	Fields          []table.Field `json:"fields"`
+	RewrittenFields []table.Field `json:"rewritten_fields,omitempty"`
+	// Partitions has the partitions of a compaction, or of the rewritten files, by model.FileMetrics.Partition. Spec is
+	// that of new rows.
 	Partitions map[string]table.Partition `json:"partitions,omitempty"`
 	Spec       table.Spec                 `json:"spec"`
 	Sorted     bool                       `json:"sorted,omitempty"`

@@ -31,6 +31,19 @@ func Selected(s *table.Snapshot, selector table.Selector) (files []*table.File, 
 	return files, nil
 }
 
+// WithRows returns the values of table.ReadOptions.StatsOf and Select for the files that may have a row for a
+// condition. The selector is nil, which selects all files, if the condition is "".
+func WithRows(where string) (statsOf []string, _ table.Selector, _ error) {
+	if where == "" {
+		return nil, nil, nil
+	}
+	expr, err := filter.Parse(where)
+	if err != nil {
+		return nil, nil, err
+	}
+	return expr.Columns(), withRows(expr), nil
+}
+
 // withRows selects the files that may have a row for a condition.
 func withRows(where *filter.Expr) table.Selector {
 	return func(s *table.Snapshot) (table.Selection, error) {
