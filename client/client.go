@@ -97,7 +97,7 @@ func (o Options) run(ctx context.Context, spec JobSpec) (st JobStatus, err error
 	if err != nil {
 		return st, err
 	}
-	if spec.Mode == ModeCompact || spec.KeepOptions {
+	if mergesFiles := spec.Mode == ModeCompact && !spec.ChangesRows(); mergesFiles || spec.KeepOptions {
 		run := func(ctx context.Context, spec JobSpec) (JobStatus, error) { return embedded.Run(ctx, e, spec, o.Watch) }
 		return series.Run(ctx, spec, run, func(st *JobStatus) { o.report(ctx, h, st) })
 	}

@@ -41,8 +41,8 @@ type Writer struct {
 var ErrWriterClosed = errors.New("the writer is closed")
 
 // NewWriter returns a writer of batches with the given schema. spec describes the output; its Input must be empty. Up
-// to Options.Threads batches are encoded at a time; without a layout only one is, so that the rows keep their
-// order. The caller must call Commit or Abort.
+// to Options.Threads batches are encoded at a time; without a layout, or with UniqueBy, only one is, so that the rows
+// keep their order. The caller must call Commit or Abort.
 func NewWriter(schema *arrow.Schema, spec JobSpec, o Options) (*Writer, error) {
 	began := time.Now()
 	w, err := newWriter(schema, spec, o)
@@ -65,7 +65,10 @@ func newWriter(schema *arrow.Schema, spec JobSpec, o Options) (*Writer, error) {
 	if _, err := o.history(spec); err != nil { // before the rows are written
 		return nil, err
 	}
-	if spec.KeepsOrder() && len(spec.SortWithin) == 0 {
+	if spec.Deletes() {
+		return nil, &SpecError{Field: "mode", Problem: "a writer adds rows: call DeleteMatching with a file of the keys"}
+	}
+	if ordered := spec.KeepsOrder() && len(spec.SortWithin) == 0; ordered || len(spec.UniqueBy) > 0 {
 		e.Threads = 1 // several files would take turns
 	}
 	w := &Writer{o: o, spec: spec, schema: schema, free: make(chan *spool.Batches, e.Threads)}

@@ -169,8 +169,8 @@ func (a *app) newRoot() *cobra.Command {
 		"`FORMAT` of all lines on stderr: text (default), or json for one object per line")
 	section(f, sectionHere, "log-level", "log-format")
 	root.AddCommand(
-		a.newGen(), a.newConvert(), a.newRepartition(), a.newQuery(), a.newRead(), a.newCompact(), a.newKeep(), a.newRun(),
-		a.newResume(), a.newHead(), a.newPlan(), a.newVerify(), a.newStatus(), a.newGC(),
+		a.newGen(), a.newConvert(), a.newRepartition(), a.newQuery(), a.newRead(), a.newCompact(), a.newDelete(),
+		a.newKeep(), a.newRun(), a.newResume(), a.newHead(), a.newPlan(), a.newVerify(), a.newStatus(), a.newGC(),
 		a.newSubmit(), a.newGet(), a.newDescribe(), a.newWait(), a.newLogs(), a.newCancel(), a.newHealth(),
 		a.newCoordinator(), a.newExecutor(), a.newTLS(),
 		a.newUI(), a.newVersion(), a.newHoldRows(), a.newPutRows(), a.newRemoveRows(), a.newOutputColumns(),
@@ -299,6 +299,9 @@ func (a *app) print(v any, text func(io.Writer) error) error {
 func (a *app) noSuchCommand(c *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
+	}
+	if advice := misnamedCommands[args[0]]; advice != "" && !c.HasParent() {
+		return usagef("unknown command %q: %s", args[0], advice)
 	}
 	c.SuggestionsMinimumDistance = 2
 	near := slices.DeleteFunc(c.SuggestionsFor(args[0]), func(name string) bool {

@@ -44,6 +44,9 @@ Rows keep their order: files are merged only with their neighbours in the order 
 columns, or if the files of a partition record a sort order for at least half of the rows, the rows are sorted instead. Columns
 keep their Bloom filters.
 
+With --unique-by the job merges no files. It reads the keys of all files, or of the partitions of --where, and writes those files again that
+have a duplicate. A damaged file then fails the job.
+
 A partition with a damaged file does not change, and the others are compacted; the exit code is 0 and a note names the file.
 With --on-bad-file skip only the damaged file stays unchanged.
 
@@ -56,13 +59,14 @@ stay for earlier snapshots until --expire-snapshots removes them.`,
 		Example: `  sluice compact mart --dry-run
   sluice compact mart --target-file-size 256MiB
   sluice compact mart --where "day >= '2024-05-01' and type <> 'appOpen'"
+  sluice compact mart --unique-by id --newest-by ts
   sluice compact db.events --catalog prod --expire-snapshots 7d`,
 		RunE: func(c *cobra.Command, args []string) error {
-			job, err := j.compaction(c, args[0])
+			job, err := j.inPlace(c, args[0], model.ModeCompact)
 			if err != nil {
 				return err
 			}
-			if cl.coordinator != "" && job.DryRun {
+			if cl.coordinator != "" && job.DryRun && job.mergesFiles() {
 				return usagef("--dry-run reads the files in this process: remove --coordinator")
 			}
 			job.showsCompactions = a.output != outputJSON
@@ -76,16 +80,17 @@ stay for earlier snapshots until --expire-snapshots removes them.`,
 		"`HOW` to treat a damaged file: fail (default) leaves its partition unchanged; leave does the same, and reads all files before the job begins; skip reads them, too, and leaves only that file unchanged", valuesOf(model.BadFileFail, model.BadFileLeave, model.BadFileSkip)...)
 	j.option(c, sectionMain, "sort_within",
 		"sort the rewritten rows of each partition by `COLUMNS`, ascending, nulls first (default the order that the files record)")
+	j.bindUnique(c, "remove duplicates in place of merging files: keep one row for each value of `COLUMNS`",
+		"any one of the rows stays")
 	j.option(c, sectionMain, "unify", "also write the files again that lack a column or a field of the dataset, whose categories differ, or that Spark misreads")
 	j.option(c, sectionMain, "catalog", catalogHelp+"; DIR is the name of a table in it")
 	j.bindExpiry(c, sectionMain, "afterwards")
 	j.bindDeltaCommits(c)
-	j.option(c, sectionAdvanced, "name",
-		"`NAME` of the job in lists, receipts and --metrics-file (default the last part of DIR)")
+	j.option(c, sectionAdvanced, "name", inPlaceNameHelp)
 	j.bindLimits(c)
 	j.bindFiles(c)
 	j.flags.bind(c.Flags())
-	cl.bind(c, "", "`HOST:PORT`: let a cluster do it, and wait (SLUICE_COORDINATOR)")
+	cl.bind(c, "", inPlaceClusterHelp)
 	j.bindExecution(c)
 	j.bindDryRun(c)
 	j.bindRun(a, c, &progress)
@@ -100,14 +105,24 @@ func (j *jobFlags) bindExpiry(c *cobra.Command, group, when string) {
 		"with --expire-snapshots: also remove the commits of a Delta table that are older than its delta.logRetentionDuration, by default 30 days")
 }
 
-// compaction is the job that compacts a directory.
-func (j *jobFlags) compaction(c *cobra.Command, dir string) (job, error) {
+// The help of flags that compact and delete have in common.
+const (
+	inPlaceNameHelp    = "`NAME` of the job in lists, receipts and --metrics-file (default the last part of DIR)"
+	inPlaceClusterHelp = "`HOST:PORT`: let a cluster do it, and wait (SLUICE_COORDINATOR)"
+)
+
+// mergesFiles reports whether the job is a compaction that selects files by their sizes. One with --unique-by is
+// planned and shown as other jobs are.
+func (j *job) mergesFiles() bool { return j.Mode == model.ModeCompact && !j.ChangesRows() }
+
+// inPlace returns the job that compacts a dataset or removes rows from it.
+func (j *jobFlags) inPlace(c *cobra.Command, dir string, mode model.Mode) (job, error) {
 	if name, ok := tableOf(dir, j.flags.Catalog); ok {
 		dir = model.TablePrefix + name
 	} else if err := checkDirectory(dir); err != nil {
 		return job{}, err
 	}
-	out := job{JobSpec: model.JobSpec{Input: []string{dir}, Out: dir, Mode: model.ModeCompact}}
+	out := job{JobSpec: model.JobSpec{Input: []string{dir}, Out: dir, Mode: mode}}
 	j.given(c.Flags(), &out)
 	return j.check(c, out)
 }

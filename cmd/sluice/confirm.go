@@ -164,10 +164,10 @@ func (c *confirmed) reason(ctx context.Context, err error) error {
 
 // readOnce reports whether a job reads its input once and from the beginning to the end. Ranges and hashes without a
 // number of partitions are planned from the rows, and so are wider types; sorting merges fewer runs when it knows the
-// files.
+// files. A search for keys reads the rows before the tasks do.
 func readOnce(s *model.JobSpec, o *embedded.Options) bool {
 	return o.Execution == model.ExecutionFused && len(s.PartitionBy) > 0 && !s.Widen && len(s.Types) == 0 &&
-		len(s.By)+len(s.RangeBy)+len(s.ClusterBy)+len(s.SortWithin)+s.N == 0
+		!s.ChangesRows() && len(s.By)+len(s.RangeBy)+len(s.ClusterBy)+len(s.SortWithin)+s.N == 0
 }
 
 // mayFill reports whether the rows may give a column of the output its first values, and with them another type. That

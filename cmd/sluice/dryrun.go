@@ -20,7 +20,7 @@ func (j *jobFlags) bindDryRun(c *cobra.Command) { j.option(c, sectionHere, "dry_
 // dryRun shows the plan of a job, or returns the error with which the job would be refused. It writes no receipt, no
 // record and no metrics.
 func (a *app) dryRun(ctx context.Context, cl clusterFlags, j job, from arrival) error {
-	if j.Mode == model.ModeCompact {
+	if j.mergesFiles() {
 		return a.foresee(ctx, j)
 	}
 	arrives, err := from.applies(&j)
@@ -62,14 +62,14 @@ func (a *app) explainArriving(ctx context.Context, cl clusterFlags, j job,
 	if err != nil {
 		return e, err
 	}
-	rows := newArrived(s.Path)
+	rows := newArrived(s.Path, &j.JobSpec)
 	o := embedded.Options{Execution: model.ExecutionStaged} // no task reads the rows from the pipe
 	got, c, err := a.receive(ctx, s.Dir, rows, from, &j.JobSpec, &o, nil)
 	if c != nil {
 		defer c.close()
 	}
 	if err == nil {
-		j.InputFormat = got.Format
+		setArrivedFormat(&j.JobSpec, got)
 		e, err = a.explain(ctx, cl, j, false)
 	}
 	e.Input = given

@@ -188,6 +188,9 @@ func unknownFlag(c *cobra.Command, name string) error {
 	if advice := ofRepartition(c, name); advice != "" {
 		return usagef("`%s` has no --%s: %s", c.CommandPath(), name, advice)
 	}
+	if meant := meantFlag(c, name); meant != "" {
+		return usagef("unknown flag --%s: did you mean %s?", name, meant)
+	}
 	var names []string
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden {

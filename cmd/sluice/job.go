@@ -62,13 +62,14 @@ type jobFlags struct {
 	known job    // as far as it was read, also if it is invalid
 }
 
-// bindFile defines -f.
+// bindFile defines -f, and the flag for the key that only `sluice delete` has otherwise.
 func (j *jobFlags) bindFile(c *cobra.Command) {
 	c.Flags().StringVarP(&j.file, "file", "f", "",
 		"read the job from the YAML `FILE`; - is standard input. Flags override its keys")
 	if err := c.MarkFlagFilename("file", "yaml", "yml"); err != nil {
 		panic(err) // the flag is not defined: a mistake in this package
 	}
+	j.option(c, sectionAdvanced, "matching", "for a job file with mode delete: "+matchingHelp)
 }
 
 // defaultKeyEnv is the key of a job that has none. In contrast to the variables of flags, it does not override the job

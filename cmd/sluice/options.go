@@ -90,8 +90,11 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 	j.option(c, sectionMain, "no_shuffle", "keep rows where they are: every map task writes its own files")
 	j.option(c, sectionMain, "sort_within",
 		"sort the rows of each partition by `COLUMNS`: ascending with nulls first, or as 'ts desc' descending with nulls last; the names of its files have the same order")
+	j.bindUnique(c,
+		"keep one row for each value of `COLUMNS`, in all partitions together; an append adds only keys that the output lacks, and --mode upsert also replaces stored rows",
+		"the later row wins")
 	j.option(c, sectionFiles, "mode",
-		"`MODE` for an output that is not empty: error (default), append, overwrite (replace all files), overwrite_partitions (replace the partitions that the job writes) or ignore (do nothing)", model.Modes...)
+		"`MODE` for an output that is not empty: error (default), append, upsert (add rows, and replace those with the same --unique-by), overwrite (replace all files), overwrite_partitions (replace the partitions that the job writes) or ignore (do nothing)", model.Modes...)
 	j.option(c, sectionFiles, "replace_where", replaceWhereHelp)
 	j.option(c, sectionAdvanced, "drop_directory_names",
 		"let an overwrite of the input dissolve directories such as mart/DE, whose names are no columns and are lost")
@@ -168,8 +171,11 @@ func (j *jobFlags) bindInput(c *cobra.Command) {
 	j.bindTables(c)
 	j.option(c, sectionInput, "select", "read only `COLUMNS`, in this order (default all); 'a as b' renames a column, and '*, a as b' keeps all others; other flags use the new names")
 	j.option(c, sectionInput, "where",
-		"read only rows that match `EXPRESSION`, such as \"type = 'x' and ts >= '2024-01-01'\"; operators: =, <>, <, <=, >, >=, in, between, like, ilike, is null, and, or, not; a time is in UTC unless it ends with a zone, such as +02:00")
+		"read only rows that match `EXPRESSION`, such as \"type = 'x' and ts >= '2024-01-01'\"; "+operatorsHelp)
 }
+
+// operatorsHelp ends the description of --where.
+const operatorsHelp = "operators: =, <>, <, <=, >, >=, in, between, like, ilike, is null, and, or, not; a time is in UTC unless it ends with a zone, such as +02:00"
 
 // catalogHelp describes --catalog.
 const catalogHelp = "the Iceberg REST `CATALOG` of the tables: its URI, or a name in .pyiceberg.yaml or in PYICEBERG_CATALOG__* variables"

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -62,6 +61,7 @@ machines. Rows from standard input or of a command are then stored next to DIR, 
   sluice repartition landing --partition-by "day(ts, 'Asia/Tokyo')" --out mart
   sluice repartition 'landing/*.parquet' --by id -n 16 --out d --mode overwrite
   sluice repartition landing --partition-by 'type,day(ts)' --out mart --new
+  sluice repartition landing --out mart --mode upsert --unique-by id
   sluice repartition --input-command 'python score.py' --partition-by day \
       --out scores`,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -168,7 +168,7 @@ func (a *app) runHere(ctx context.Context, j job, from arrival, progress string)
 	if j.IsSchedule() {
 		return a.scheduleHere(ctx, j, from, progress)
 	}
-	if j.Mode == model.ModeCompact || j.KeepOptions {
+	if j.mergesFiles() || j.KeepOptions {
 		return a.compactHere(ctx, j, from, progress)
 	}
 	st, files, err := a.runEmbedded(ctx, j, from, progress)
@@ -253,7 +253,7 @@ func (a *app) runThere(ctx context.Context, f clusterFlags, j job, from arrival,
 				return a.submitAndFollow(ctx, c, spec, each)
 			}, ended)
 		}
-		if !slices.Contains(j.Input, stdinInput) {
+		if !j.readsStdin() {
 			ended = a.reportEnd
 			st, err := run(ctx, j.JobSpec, func(model.JobStatus) {})
 			p.Close()
@@ -305,7 +305,9 @@ func (a *app) present(st model.JobStatus, err error, receiptPath string, files .
 		return err
 	}
 	r := a.ofRepetition(receiptOf(st))
-	a.warnUncompacted(r)
+	if !st.Spec.ChangesRows() {
+		a.warnUncompacted(r)
+	}
 	errs := []error{stateError(st), err}
 	if receiptPath != "" {
 		if st.State != model.JobSucceeded {

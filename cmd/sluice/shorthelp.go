@@ -24,7 +24,9 @@ var (
 		{"merge-schema", "accept input files with different schemas"},
 		{"type", "set the type of a column of the input"},
 		{"new", "append the rows of files that were not read yet"},
-		modeSummary, formatSummary, fileSizeSummary, compressionSummary,
+		uniqueSummary,
+		{"mode", "if DIR has files: error (default), append, upsert, overwrite, overwrite_partitions or ignore"},
+		formatSummary, fileSizeSummary, compressionSummary,
 	}
 	machineSummaries = []flagSummary{
 		{"memory-limit", "use at most SIZE of memory"},
@@ -62,6 +64,7 @@ var (
 	}
 
 	modeSummary        = flagSummary{"mode", "if DIR has files: error (default), append, overwrite, overwrite_partitions or ignore"}
+	uniqueSummary      = flagSummary{"unique-by", "keep one row for each value of COLUMNS"}
 	formatSummary      = flagSummary{"format", "write parquet, csv, ndjson, arrow or delta"}
 	fileSizeSummary    = flagSummary{"target-file-size", "write files of about SIZE (default 512 MiB)"}
 	compressionSummary = flagSummary{"compression", "keep (default), zstd, snappy, gzip, lz4 or none"}
@@ -117,11 +120,21 @@ var commonFlags = map[string][]flagSummary{
 		{"dry-run", "show what would be merged, and change nothing"},
 		{"where", "compact only partitions that match EXPRESSION"},
 		{"sort-within", "sort each partition by COLUMNS, such as 'ts desc'"},
+		uniqueSummary,
+		{"newest-by", "of duplicates, keep the greatest in COLUMNS"},
 		{"catalog", "DIR is the name of an Iceberg table in CATALOG"},
 		{"expire-snapshots", "expire snapshots older than AGE, such as 7d"},
 		{"unify", "also rewrite files that lack a column or are faulty"},
 		{"wait", "begin after another job that writes to DIR"},
 		fileSizeSummary, compressionSummary,
+	}, machineSummaries, []flagSummary{clusterSummary, jsonSummary}),
+	"delete": slices.Concat([]flagSummary{
+		{"where", "remove the rows for which EXPRESSION is true"},
+		{"matching", "remove the rows whose keys are in FILE"},
+		{"dry-run", "count the rows and bytes, and change nothing"},
+		{"catalog", "DIR is the name of an Iceberg table in CATALOG"},
+		{"receipt", "also write the receipt to FILE as JSON"},
+		{"wait", "begin after another job that writes to DIR"},
 	}, machineSummaries, []flagSummary{clusterSummary, jsonSummary}),
 	"keep": slices.Concat([]flagSummary{
 		{"catalog", "the Iceberg CATALOG of the targets table:PATTERN"},

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -70,15 +71,22 @@ func (r *arrival) inputs(args []string) ([]string, error) {
 	return []string{stdinInput}, nil
 }
 
+// readsStdin reports whether standard input has the rows of the job, or the keys of a delete.
+func (j *job) readsStdin() bool {
+	return slices.Contains(j.Input, stdinInput) || j.Matching == stdinInput
+}
+
 // applies reports whether the rows of a job arrive while it runs.
 func (r *arrival) applies(j *job) (bool, error) {
-	if !slices.Contains(j.Input, stdinInput) {
+	if !j.readsStdin() {
 		if r.confirm != 0 {
 			return false, usagef("--confirm-fd is for rows from standard input: the input must be -")
 		}
 		return false, nil
 	}
 	switch {
+	case j.Deletes() && slices.Contains(j.Input, stdinInput):
+		return true, usagef("a delete changes a dataset in place, and - is standard input: name the dataset")
 	case len(j.Input) > 1:
 		return true, usagef("INPUT: - is standard input, and cannot be combined with files")
 	case j.Base != "":
@@ -91,6 +99,7 @@ func (r *arrival) applies(j *job) (bool, error) {
 type arrived struct {
 	name  string
 	files *regexp.Regexp // of the rows in scratch
+	keys  bool           // the rows are the keys of a delete, and not its input
 }
 
 // runArriving runs a job whose rows arrive. An interrupted job can be resumed unless a program confirms its rows: that
@@ -98,19 +107,19 @@ type arrived struct {
 func (a *app) runArriving(ctx context.Context, o embedded.Options, j job, from arrival, p ui.Progress,
 	watch func(model.JobStatus)) (st model.JobStatus, err error) {
 	spec := j.JobSpec
-	spec.Input = nil
+	o.NoResume = o.NoResume || spec.Deletes() // the keys must not stay in scratch after an interruption
 	s, err := embedded.NewSpool(ctx, o.TempDirs, &spec, nil)
 	if err != nil {
 		return st, err
 	}
-	rows := newArrived(s.Path)
+	rows := newArrived(s.Path, &spec)
 	got, c, err := a.receive(ctx, s.Dir, rows, from, &spec, &o, p)
 	if c != nil {
 		ctx = c.lost
 		defer c.close()
 	}
 	if err == nil {
-		spec.InputFormat = got.Format
+		setArrivedFormat(&spec, got)
 		st, err = embedded.Run(ctx, o, spec, s.Watch(watch))
 	}
 	if err == nil && c != nil && st.State == model.JobSucceeded {
@@ -141,7 +150,8 @@ func (a *app) runSending(ctx context.Context, j job, from arrival, p ui.Progress
 	if err != nil {
 		return st, err
 	}
-	rows := newArrived(spec.Input[0])
+	place := cmp.Or(spec.Matching, spec.Input[0])
+	rows := newArrived(place, &spec)
 	o := embedded.Options{Execution: model.ExecutionStaged} // the rows are read by other processes, and may be read twice
 	got, c, err := a.receive(ctx, s.Dir, rows, from, &spec, &o, p)
 	if c != nil {
@@ -149,20 +159,20 @@ func (a *app) runSending(ctx context.Context, j job, from arrival, p ui.Progress
 		defer c.close()
 	}
 	if err == nil {
-		spec.InputFormat = got.Format
+		setArrivedFormat(&spec, got)
 		job := model.JobID("")
 		mark := func(now model.JobStatus) {
 			if now.Job != job {
 				job = now.Job
 				if err := s.Submitted(ctx, job); err != nil {
-					a.stderr.Line("sluice: the rows in %s cannot be marked as input of job %s: %v", spec.Input[0], job, err)
+					a.stderr.Line("sluice: the rows in %s cannot be marked as input of job %s: %v", place, job, err)
 				}
 			}
 		}
 		st, err = run(ctx, spec, mark)
 		// A coordinator before 0.6.0 refuses a job without a layout. Python has written such rows with this option.
 		refused := job == "" && err != nil && model.AsFailure(err, model.ReasonIO).Reason == model.ReasonUser
-		if refused && c != nil && spec.KeepsOrder() && spec.Mode != model.ModeOverwritePartitions {
+		if refused && c != nil && spec.KeepsOrder() && !spec.ChangesRows() && spec.Mode != model.ModeOverwritePartitions {
 			spec.NoShuffle = true
 			st, err = run(ctx, spec, mark)
 		}
@@ -173,8 +183,17 @@ func (a *app) runSending(ctx context.Context, j job, from arrival, p ui.Progress
 }
 
 // newArrived returns the names of rows that are stored in a directory.
-func newArrived(dir string) *arrived {
-	return &arrived{name: "standard input", files: regexp.MustCompile(regexp.QuoteMeta(dir) + `(/[0-9]+[a-z.]+)?`)}
+func newArrived(dir string, spec *model.JobSpec) *arrived {
+	files := regexp.MustCompile(regexp.QuoteMeta(dir) + `(/[0-9]+[a-z.]+)?`)
+	return &arrived{name: "standard input", files: files, keys: spec.Deletes()}
+}
+
+// setArrivedFormat makes a job read its input in the format in which the rows have arrived. The input of a delete is
+// its dataset, and the names of the files with its keys state their format.
+func setArrivedFormat(spec *model.JobSpec, got spool.Copied) {
+	if !spec.Deletes() {
+		spec.InputFormat = got.Format
+	}
 }
 
 // receive stores the rows that arrive. If a program confirms them, the second result is its second channel, which the
@@ -334,6 +353,11 @@ func (r *received) Read(p []byte) (int, error) {
 // rename replaces the names of files in scratch, which mean nothing to the user.
 func (r *arrived) rename(st *model.JobStatus, err error) error {
 	plain := func(s string) string { return r.files.ReplaceAllLiteralString(s, r.name) }
+	if r.keys {
+		st.Spec.Matching = stdinInput
+	} else {
+		st.Spec.Input = []string{stdinInput}
+	}
 	if st.Failure != nil {
 		f := *st.Failure
 		f.Message = plain(f.Message)
@@ -341,7 +365,7 @@ func (r *arrived) rename(st *model.JobStatus, err error) error {
 	}
 	if st.Receipt != nil {
 		all := *st.Receipt
-		all.Input = []string{stdinInput}
+		all.Input = st.Spec.Input
 		all.Failure = st.Failure
 		all.BadRecords.First = lists.Of(all.BadRecords.First, plain)
 		all.SetNotes(lists.Of(all.AllNotes(), func(n model.Note) model.Note {
@@ -350,7 +374,6 @@ func (r *arrived) rename(st *model.JobStatus, err error) error {
 		}))
 		st.Receipt = &all
 	}
-	st.Spec.Input = []string{stdinInput}
 	if f := new(model.Failure); errors.As(err, &f) && plain(err.Error()) != err.Error() {
 		return model.AsFailure(fmt.Errorf("%s", plain(err.Error())), f.Reason)
 	}

@@ -46,6 +46,9 @@ minutes for a cluster that is still starting. Ctrl-C ends the waiting, not the j
 			if slices.Contains(job.Input, stdinInput) {
 				return usagef("input - is standard input, which a cluster cannot read: use `sluice repartition - --coordinator ...`, which sends the rows")
 			}
+			if job.Matching == stdinInput {
+				return usagef("matching - is standard input, which a cluster cannot read: use `sluice delete DIR --matching - --coordinator ...`, which sends the keys")
+			}
 			if err := j.clusterJob(c.Flags(), job); err != nil {
 				return err
 			}

@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// tableOf returns the name of the table in a catalog that the argument of compact or gc names. An argument with a slash
-// is a directory.
+// tableOf returns the name of the table in a catalog that the argument of compact, delete or gc names. An argument with
+// a slash is a directory.
 func tableOf(arg, catalog string) (name string, ok bool) {
 	name, marked := model.TableName(arg)
 	return name, catalog != "" && (marked || !strings.Contains(arg, "/"))
@@ -26,7 +26,7 @@ func markDelta(ctx context.Context, s *model.JobSpec) {
 	lacksLayout := !s.HasLayout() && len(s.Stages) == 0
 	lacksColumns := (s.Mode == model.ModeOverwritePartitions || s.ReplaceWhere != "") && len(s.PartitionBy) == 0
 	needsTable := lacksLayout || lacksColumns
-	writes := s.Out != "" && s.Mode != model.ModeCompact && !s.SingleFile
+	writes := s.Out != "" && s.Basic().Mode != model.ModeCompact && !s.SingleFile
 	writesParquet := s.Format == "" || s.Format == model.FormatParquet
 	if needsTable && writes && writesParquet && work.IsDelta(ctx, vfs.OS, s.Out) {
 		s.Format = model.FormatDelta
@@ -47,7 +47,7 @@ func checkTables(s *model.JobSpec) error {
 	named := slices.DeleteFunc(paths, func(path string) bool { return !strings.HasPrefix(path, model.TablePrefix) })
 	if s.Catalog != "" && s.OutTable == "" && len(named) == 0 {
 		advice := "write an input as table:db.events and an output as --out-table db.events"
-		if s.Mode == model.ModeCompact {
+		if s.Basic().Mode == model.ModeCompact {
 			advice = "give a name such as db.events in place of the directory"
 		}
 		return &model.SpecError{Field: "catalog",
@@ -71,7 +71,7 @@ func checkExpiry(ctx context.Context, s *model.JobSpec) error {
 		"has no snapshots: remove the option, or add --format delta"}
 }
 
-// checkDirectory returns an error if the argument of compact or gc is no directory, and may be the name of a table.
+// checkDirectory returns an error if the argument of a command is no directory, and may be the name of a table.
 func checkDirectory(arg string) error {
 	if strings.Contains(arg, "/") || !strings.Contains(arg, ".") || !isMissing(arg) {
 		return nil

@@ -111,7 +111,7 @@ func (j *jobFlags) described(c *cobra.Command) (out job, ok bool) {
 		return out, len(out.Input) > 0
 	case "convert": // known is empty until the arguments are divided
 		return out, len(out.Input) > 0
-	case "compact":
+	case "compact", "delete":
 		if len(args) == 0 {
 			return out, false
 		}
@@ -120,7 +120,7 @@ func (j *jobFlags) described(c *cobra.Command) (out job, ok bool) {
 			out.Out = model.TablePrefix + name
 			out.Input = []string{out.Out}
 		}
-		out.Mode = model.ModeCompact
+		out.Mode = model.Mode(c.Name())
 	case "query":
 		if len(out.Stages) == 0 {
 			out.Stages = []model.StageSpec{{Name: "result", SQL: strings.Join(args, " "), Exec: valueOf(c, "exec")}}

@@ -60,7 +60,13 @@ var repeated = []string{"as_they_are", "csv_null", "exclude", "type"}
 var ofCompact = []string{"name", "where", "on_bad_file", "sort_within", "target_file_size", "row_group_size",
 	"max_rows_per_file", "compression", "compression_level", "bloom_filter", "delta", "verify", "writers_per_task", "wait",
 	"catalog", "expire_snapshots", "assume_safe_writers", "will_regenerate_manifest", "writer_time_zone", "timeout",
-	"row_group_rows"}
+	"row_group_rows", "unique_by", "newest_by"}
+
+// ofDelete is ofCompact for `sluice delete`.
+var ofDelete = []string{"name", "where", "matching", "input_format", "wait", "catalog", "assume_safe_writers",
+	"will_regenerate_manifest", "writer_time_zone", "timeout", "csv_delimiter", "csv_quote", "csv_escape", "csv_no_header",
+	"csv_null", "csv_one_line", "csv_header", "csv_skip_lines", "csv_comment", "csv_boolean", "csv_trim", "encoding",
+	"decimal", "json_rows", "date_format", "timestamp_format"}
 
 // Job returns the words of the command that runs a job, without the options that have their default. It leaves out the
 // key of the job, with which a cluster would not start it again. It returns nil for a job that needs a job file.
@@ -69,8 +75,9 @@ func Job(s model.JobSpec) []string {
 		return nil
 	}
 	verb, notFlags := "repartition", []string{"key"}
-	if s.Mode == model.ModeCompact {
-		verb = "compact"
+	ofVerb, inPlace := map[model.Mode][]string{model.ModeCompact: ofCompact, model.ModeDelete: ofDelete}[s.Mode]
+	if inPlace {
+		verb = string(s.Mode)
 		notFlags = append(notFlags, "out", "mode")
 	}
 	words := append([]string{"sluice", verb}, s.Input...)
@@ -78,7 +85,7 @@ func Job(s model.JobSpec) []string {
 		if slices.Contains(notFlags, key) {
 			continue
 		}
-		notOfVerb := verb == "compact" && !slices.Contains(ofCompact, key)
+		notOfVerb := inPlace && !slices.Contains(ofVerb, key)
 		if more == nil || notOfVerb {
 			return nil
 		}

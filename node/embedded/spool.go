@@ -25,8 +25,7 @@ type Spool struct {
 }
 
 // NewSpool makes the spool of a job in the first of the temporary directories, and changes the job's spec to read from
-// it. The spec, which has no input yet, and its output are checked first: a job that cannot run loses its rows. log may
-// be nil.
+// it. The spec and its output are checked first: a job that cannot run loses its rows. log may be nil.
 func NewSpool(ctx context.Context, tempDirs []string, spec *model.JobSpec, log *slog.Logger) (s *Spool, err error) {
 	log = cmp.Or(log, slog.New(slog.DiscardHandler))
 	space, err := tempSpace(tempDirs, WriterScratch, log)
@@ -35,8 +34,7 @@ func NewSpool(ctx context.Context, tempDirs []string, spec *model.JobSpec, log *
 	}
 	dir := &spool.Dir{FS: space.FS(), Path: filepath.Join(space.Dirs()[0], publish.SpoolName)}
 	s = &Spool{Dir: dir, space: space, log: log}
-	spec.Input = []string{s.Path}
-	spec.PlainFiles = true // the scratch directory may be located in a table
+	readArrived(spec, s.Path)
 	spec.Normalize()
 	err = spec.Validate()
 	if err == nil && spec.New {
@@ -45,7 +43,7 @@ func NewSpool(ctx context.Context, tempDirs []string, spec *model.JobSpec, log *
 	if err == nil && spec.SingleFile {
 		_, err = newSingleFile(ctx, *spec)
 	} else if err == nil {
-		err = work.CheckOutput(ctx, vfs.OS, spec)
+		err = work.CheckOutput(ctx, vfs.OS, new(spec.Basic()))
 	}
 	if err == nil {
 		err = vfs.OS.MkdirAll(s.Path)
@@ -54,6 +52,16 @@ func NewSpool(ctx context.Context, tempDirs []string, spec *model.JobSpec, log *
 		return nil, errors.Join(err, space.Close())
 	}
 	return s, nil
+}
+
+// readArrived makes the rows in a directory the input of a job, or the keys of a delete.
+func readArrived(spec *model.JobSpec, dir string) {
+	if spec.Deletes() {
+		spec.Matching = dir
+		return
+	}
+	spec.Input = []string{dir}
+	spec.PlainFiles = true // the directory may be located in a table, or next to one
 }
 
 // tempSpace opens scratch space in the first of the temporary directories.

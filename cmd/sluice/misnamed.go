@@ -1,0 +1,46 @@
+package main
+
+import (
+	"slices"
+
+	"github.com/spf13/cobra"
+)
+
+// Other programs have other names for deletes, upserts and keys. These names are not similar to ours, so the search for
+// the nearest name does not find them.
+
+const (
+	upsertAdvice = "`sluice repartition INPUT --out DIR --mode upsert --unique-by COLUMNS` adds new rows and replaces " +
+		"those with the same key"
+	dedupeAdvice = "`sluice compact DIR --unique-by COLUMNS` keeps one row of each key"
+	deleteAdvice = "`sluice delete DIR --where EXPRESSION` removes rows"
+)
+
+// misnamedCommands has the advice for words that are no commands.
+var misnamedCommands = map[string]string{
+	"upsert": upsertAdvice, "merge": upsertAdvice + "; `sluice compact DIR` merges small files", "update": upsertAdvice,
+	"dedupe": dedupeAdvice, "dedup": dedupeAdvice, "deduplicate": dedupeAdvice, "distinct": dedupeAdvice,
+	"unique": dedupeAdvice, "uniq": dedupeAdvice,
+	"remove": deleteAdvice, "erase": deleteAdvice, "forget": deleteAdvice, "purge": deleteAdvice,
+}
+
+// misnamedFlags has the names of other programs for some flags.
+var misnamedFlags = map[string][]string{
+	"unique-by": {"primary-key", "pk", "on", "merge-key", "merge-on", "join-cols", "record-key", "unique-key", "unique",
+		"dedupe", "dedup", "dedupe-by", "dedup-by", "deduplicate", "drop-duplicates", "distinct", "distinct-on"},
+	"newest-by": {"precombine", "precombine-field", "sequence-by", "version-by", "latest-by", "keep-last"},
+	"matching":  {"keys", "ids", "using"},
+}
+
+// meantFlag returns the flag of a command that other programs call by the given name, or "".
+func meantFlag(c *cobra.Command, name string) string {
+	if name == "upsert" && c.Flags().Lookup("replace-where") != nil {
+		return "--mode upsert --unique-by COLUMNS"
+	}
+	for flag, others := range misnamedFlags {
+		if f := c.Flags().Lookup(flag); f != nil && !f.Hidden && slices.Contains(others, name) {
+			return spelling(f)
+		}
+	}
+	return ""
+}
