@@ -46,6 +46,9 @@ type File struct {
 	Rows, Deleted int64
 	IsBound       bool
 	Carried       bool
+	// Lost is the number of the rows that a job with layout.Replacement.ChangesRows removes. Rows less Deleted must then
+	// be exact.
+	Lost int64
 
 	opened, missing bool
 }
@@ -61,7 +64,7 @@ func (f *File) format() model.Format {
 func Count(ctx context.Context, fsys vfs.FS, r *layout.Replacement, files []File, written Written,
 	text model.TextOptions) ([]Partition, error) {
 	c := counter{fsys: fsys, files: files, options: formats.TextOptions(text)}
-	if r.KeepsRows { // the new files have the same number
+	if r.KeepsRows || r.ChangesRows { // the new files have the same number, or the plan has counted them
 		return c.partitions(), nil
 	}
 	if err := c.open(ctx, func(*File) bool { return true }); err != nil || !warns(r) || written == nil {
@@ -160,6 +163,7 @@ func (c *counter) partitions() (all []Partition) {
 func (p *Partition) add(f File, alike Size) {
 	p.Files++
 	p.Bytes += f.Bytes
+	p.Lost += f.Lost
 	switch {
 	case f.Rows == Unknown && (f.opened || alike.Bytes == 0):
 		p.Uncounted++

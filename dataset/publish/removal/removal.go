@@ -27,6 +27,8 @@ type Partition struct {
 	Rows      int64 `json:"rows"`
 	Carried   int64 `json:"carried,omitempty"`
 	Uncounted int64 `json:"uncounted,omitempty"`
+	// Lost is the sum of File.Lost.
+	Lost int64 `json:"lost,omitempty"`
 	// Kind is that of Rows; "" if they are exact.
 	Kind model.FigureKind `json:"kind,omitempty"`
 }
@@ -66,7 +68,7 @@ func Sum(r *layout.Replacement, partitions []Partition, written Written) *model.
 	}
 	exact := model.Figure{Kind: layout.Exact}
 	sum := &model.Removal{Partitions: exact, Files: exact, Rows: exact}
-	var carried, newRows int64
+	var carried, lost, newRows int64
 	for _, p := range partitions {
 		sum.Partitions.Value++
 		sum.Files.Value += p.Files
@@ -74,9 +76,15 @@ func Sum(r *layout.Replacement, partitions []Partition, written Written) *model.
 		sum.Rows.Kind = weaker(sum.Rows.Kind, p.Kind)
 		sum.Uncounted += p.Uncounted
 		carried += p.Carried
+		lost += p.Lost
 		if len(sum.Names) < model.MaxRemovedNames {
 			sum.Names = append(sum.Names, p.Name)
 		}
+	}
+	if r.ChangesRows { // the user has asked for exactly these rows, so a partition that shrinks gets no warning
+		sum.Rewritten = max(sum.Rows.Value-lost, 0)
+		sum.Rows, sum.Uncounted = model.Figure{Value: lost, Kind: layout.Exact}, 0
+		return sum
 	}
 	for _, size := range written {
 		newRows += size.Rows
@@ -177,7 +185,8 @@ func OfFiles(ctx context.Context, fsys vfs.FS, a commit.StepArgs, removed []layo
 			continue
 		}
 		file := File{Path: strings.TrimSuffix(a.Conf.Out, "/") + "/" + f.Path, Bytes: f.Size, ETag: f.ETag,
-			Rows: cmp.Or(f.Rows, Unknown), Carried: f.Fate == layout.Carried, IsBound: f.Fate == layout.Consumed}
+			Rows: cmp.Or(f.Rows, Unknown), Carried: f.Fate == layout.Carried, IsBound: f.Fate == layout.Consumed,
+			Lost: f.Lost}
 		file.Partition, file.Key = scope.PartitionOf(a.Directories, f.Path)
 		files = append(files, file)
 	}
