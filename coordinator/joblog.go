@@ -97,6 +97,10 @@ func describe(e *core.Entry) (model.JobID, string) {
 	case e.JobPlanned != nil:
 		p := e.JobPlanned
 		text := fmt.Sprintf("planned: %d files, %d rows, %s", p.InputFiles, p.InputRows, model.Size(p.InputBytes))
+		if c := p.Change; c != nil {
+			text += fmt.Sprintf("; rows to insert %d, to replace %d, to remove %d; files to rewrite %d", c.Rows.Inserted,
+				c.Rows.Replaced, c.Rows.Removed, c.Rows.RewrittenFiles)
+		}
 		for _, w := range p.Warnings {
 			text += "; warning: " + w
 		}

@@ -196,6 +196,8 @@ func (e AttemptStarted) apply(s *Scheduler, now time.Time) error {
 // only merge map outputs into files.
 func (st *stage) usesSlot() bool { return st.kind != model.TaskReduce || st.program.Any() }
 
+func (st *stage) rewrites() bool { return st.job.shapes[st.id.Stage].Rewrites }
+
 // takeResources reserves the resources of an attempt, or releases them.
 func (st *stage) takeResources(x *executor, t *task, threads int, memory int64, sign int) {
 	x.usedThreads += sign * threads

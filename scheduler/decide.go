@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/sluice-engine/sluice/model"
 )
 
 // Decide proposes what should happen next. It depends on the state only, not on the last event, so a proposal that was
@@ -35,7 +37,7 @@ func (s *Scheduler) Decide(now time.Time) []Action {
 			busy = true
 			continue
 		}
-		if n := len(j.stages); n > 0 && j.stages[n-1].missing == 0 && !j.stages[n-1].told {
+		if n := len(j.stages); n > 0 && j.stages[n-1].missing == 0 && !j.stages[n-1].told && !j.lacksFiles() {
 			j.stages[n-1].told = true
 			out = append(out, StageDone{Stage: j.stages[n-1].id})
 			busy = true
@@ -52,6 +54,12 @@ func (s *Scheduler) Decide(now time.Time) []Action {
 		return append(out, releases...)
 	}
 	return s.place(now, s.copyOutputs(now, out))
+}
+
+// lacksFiles reports whether a started stage has unfinished tasks that write files. After FilesLost, two such stages
+// can end in any order.
+func (j *job) lacksFiles() bool {
+	return slices.ContainsFunc(j.stages, func(st *stage) bool { return st.kind != model.TaskMap && st.missing > 0 })
 }
 
 // Quiet discards the pending Revoke actions.

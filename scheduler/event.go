@@ -25,8 +25,8 @@ type Event interface {
 }
 
 // Shape is a stage of a job before it has tasks. Needs are the numbers of the stages whose outputs its tasks read; they
-// are smaller than the stage's own number. Each stage except the last one writes map outputs, and a later stage reads
-// them.
+// are smaller than the stage's own number. A later stage reads the outputs of each map stage. The other stages write
+// files: they are the last one, and the one before a stage with Rewrites.
 type Shape struct {
 	Kind  model.TaskKind `json:"kind"`
 	Needs []int          `json:"needs,omitempty"`
@@ -35,6 +35,8 @@ type Shape struct {
 	Program Programs `json:"program,omitzero"`
 	// Records states that the files of the job have another format than Parquet.
 	Records bool `json:"records,omitempty"`
+	// Rewrites states that the tasks write stored files again. JobStarted.Demand does not apply to them.
+	Rewrites bool `json:"rewrites,omitempty"`
 }
 
 // WritesParquet reports whether the tasks write Parquet files.
@@ -234,8 +236,8 @@ type LoseOutputs struct {
 	Attempts []model.AttemptID
 }
 
-// StageDone reports that every task of a job's last started stage is committed. It is repeated after a replay, and when
-// a lost output was written again.
+// StageDone reports that every task of a job's last started stage is committed, and every task that writes files in an
+// earlier stage. It is repeated after a replay, and when a lost output was written again.
 type StageDone struct{ Stage model.StageID }
 
 // FailJob proposes that a job fails because of a task. It is repeated until JobEnded.

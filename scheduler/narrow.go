@@ -24,6 +24,7 @@ func (sp *space) grants(t *turn, st *stage, tk *task) (threads int, memory int64
 		return threads, memory, false
 	}
 	need, known := st.job.demand.Of(tk.weight)
+	known = known && !st.rewrites()
 	ranOut := tk.memory > 0 // the estimate was too low
 	if !st.usesSlot() || x.maxSlots == 0 || x.memory == 0 || !known || ranOut || planted.Is(planted.NeverNarrow) {
 		return threads, memory, false

@@ -246,16 +246,17 @@ func (s *Scheduler) discard(st *stage, task int) {
 	st.requeue(task)
 }
 
-// wanted reports for each stage whether its results are needed: it is the last one, or a stage that reads it has
-// unfinished tasks and is wanted itself. So lost outputs of a stage are made again only if an unfinished task depends
-// on them, directly or through other lost outputs. Nothing is wanted of a parked job.
+// wanted reports for each stage whether its results are needed: it is the last one or writes files, or a stage that
+// reads it has unfinished tasks and is wanted itself. So lost outputs of a stage are made again only if an unfinished
+// task depends on them, directly or through other lost outputs. Nothing is wanted of a parked job.
 func (j *job) wanted() []bool {
 	wanted := make([]bool, len(j.shapes))
 	if j.parked || len(wanted) == 0 {
 		return wanted
 	}
 	wanted[len(wanted)-1] = true
-	for i := len(wanted) - 1; i > 0; i-- {
+	for i := len(wanted) - 1; i >= 0; i-- {
+		wanted[i] = wanted[i] || j.shapes[i].Kind != model.TaskMap
 		complete := i < len(j.stages) && j.stages[i].missing == 0
 		if !wanted[i] || complete {
 			continue
@@ -267,7 +268,7 @@ func (j *job) wanted() []bool {
 	return wanted
 }
 
-// Wanted reports whether an unfinished task depends on the results of a stage, or the stage is the last one.
+// Wanted reports whether an unfinished task depends on the results of a stage, or the stage writes files.
 func (s *Scheduler) Wanted(id model.StageID) bool {
 	st, err := s.stage(id)
 	return err == nil && st.job.wanted()[id.Stage]

@@ -122,15 +122,15 @@ func (r *room) someAt(hosts []string) bool {
 }
 
 // asks returns the resources of a task's attempt on an executor. An attempt that uses a slot gets all its threads, the
-// others one thread, unless they are large (see wide.go). A program whose stage has fewer tasks than the executor has
-// slots gets the threads of the others, too. The memory is proportional to the threads. After each attempt that ran out
-// of memory the task gets twice as much, up to all memory of the executor, so that fewer attempts run next to it. The
-// job's limits apply to both.
+// others one thread, unless they are large (see wide.go). A program or a rewrite whose stage has fewer tasks than the
+// executor has slots gets the threads of the others, too. The memory is proportional to the threads. After each attempt
+// that ran out of memory the task gets twice as much, up to all memory of the executor, so that fewer attempts run next
+// to it. The job's limits apply to both.
 func (x *executor) asks(t *turn, st *stage, tk *task) (threads int, memory int64) {
 	threads = 1
 	if st.usesSlot() {
 		threads = x.slotThreads
-		if st.program.Any() {
+		if st.program.Any() || st.rewrites() {
 			threads = max(threads, x.threads/min(x.slots, len(st.tasks)))
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 )
 
 // A repeated submission returns the earlier job instead of a second job that writes the same rows, unless the earlier
@@ -29,6 +30,8 @@ type unsettled struct {
 	Stopping  *JobStopping      `json:"stopping,omitempty"`
 	// Manifests list the files that an undo renames back; there are none after the commit point.
 	Manifests []model.ManifestRef `json:"manifests,omitempty"`
+	// Changes are the counts of a job that changes rows, for its receipt.
+	Changes *model.RowChanges `json:"changes,omitempty"`
 }
 
 // unsettledOf is called while a job ends. It returns nil if no step of the publish remains. A remaining cleanup does
@@ -43,6 +46,9 @@ func unsettledOf(j *job) *unsettled {
 	}
 	if t := j.Conf.ToTable; t != nil {
 		u.Conf.ToTable = &model.TableWriting{Record: t.Record, Encryption: t.Encryption}
+	}
+	if j.Change != nil {
+		u.Changes = &j.Change.Rows
 	}
 	if !j.Pub.Committed() {
 		u.Manifests = j.manifests()
@@ -81,7 +87,10 @@ func (j *job) hasKeyInOutput() bool {
 // hadNoRows reports whether the job has ended because of an input without rows, for which it stores no key.
 func (j *job) hadNoRows() bool {
 	r := j.Receipt
-	return r != nil && r.RowsIn+r.RowsOut == 0 && r.Nothing != j.Spec.AppendedBefore()
+	if r == nil || (r.Changes != nil && r.Changes.Superseded > 0 && j.KeyMarker != "") {
+		return false
+	}
+	return r.RowsIn+r.RowsOut == 0 && r.Nothing != j.Spec.AppendedBefore()
 }
 
 // wroteTable reports whether the job has ended after it began to publish in a table.
@@ -128,6 +137,9 @@ func (r *JobReopened) apply(c *Core, _ *job, _ time.Time) error {
 	j.Failure = nil
 	j.Unsettled = nil
 	j.Undoing = u.Manifests
+	if u.Changes != nil {
+		j.Change = &PlannedChange{Change: layout.Change{Rows: *u.Changes}}
+	}
 	c.endedBytes -= j.EndedBytes
 	j.EndedBytes = 0
 	at, _ := slices.BinarySearchFunc(c.active, j.Seq, func(o *job, seq int) int { return o.Seq - seq })

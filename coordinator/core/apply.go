@@ -123,6 +123,7 @@ func (p *PlanPart) apply(_ *Core, j *job, _ time.Time) error {
 		j.Parts.Splits = append(j.Parts.Splits, s)
 	}
 	j.Parts.Old = append(j.Parts.Old, p.Old...)
+	j.Parts.Watched = append(j.Parts.Watched, p.Watched...)
 	j.Parts.Schema = append(j.Parts.Schema, p.Schema...)
 	return nil
 }
@@ -131,15 +132,19 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	if j.State != model.JobPlanning {
 		return fmt.Errorf("job %s is %s already", j.ID, j.State)
 	}
+	numOfInput := len(j.Parts.Splits) - p.Change.numSplits()
+	if numOfInput < 0 || numOfInput > len(j.Parts.Splits) {
+		return fmt.Errorf("job %s rewrites %d splits of %d", j.ID, p.Change.numSplits(), len(j.Parts.Splits))
+	}
 	j.Conf, j.Filters = p.Conf, p.Filters
 	j.setOptions()
 	j.Conf.InputSchema = j.Parts.Schema
-	j.Planned = p.Stages
-	if len(j.Planned) == 0 {
-		j.Parts.Splits = layout.Fuse(j.Conf, j.Parts.Splits)
+	j.Planned, j.Change = p.Stages, p.Change
+	if all := j.Parts.Splits; len(j.Planned) == 0 {
+		j.Parts.Splits = append(layout.Fuse(j.Conf, all[:numOfInput:numOfInput]), all[numOfInput:]...)
 	}
 	j.Splits.plain = j.Parts.Splits
-	j.Old.plain = j.Parts.Old
+	j.Old.plain, j.Watched.plain = j.Parts.Old, j.Parts.Watched
 	j.Parts = planParts{}
 	j.InFiles = p.InputFiles
 	j.InRows = p.InputRows
@@ -156,7 +161,7 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	j.KeyMarker = p.KeyMarker
 	j.Description = p.Description
 	j.Published.Store = p.Store
-	j.shapes = shapesOf(j.Conf, j.Planned)
+	j.shapes = j.plannedShapes()
 	j.State, j.Running = model.JobRunning, now
 	return c.sched.Apply(now, scheduler.JobStarted{
 		Job: j.ID, Shapes: j.shapes, Pool: j.Spec.Pool, Replicas: j.Spec.Replicas, Demand: p.Demand, Scratch: p.Scratch,
@@ -401,7 +406,12 @@ func (c *Core) publishWhenDone(j *job, now time.Time) error {
 	if n < len(j.shapes) || !j.Stages[n-1].Fixed {
 		return nil
 	}
-	if k := c.sched.Counts(j.stageID(n - 1)); k.Done < k.Tasks || !j.rowsAddUp() {
+	for i, st := range j.Stages {
+		if k := c.sched.Counts(j.stageID(i)); st.Kind != model.TaskMap && k.Done < k.Tasks {
+			return nil
+		}
+	}
+	if j.rowsMismatch() != "" {
 		return nil
 	}
 	c.countTasks(j)
@@ -523,6 +533,7 @@ func (m *PublishMoved) apply(c *Core, j *job, now time.Time) error {
 		j.Published.Rows = m.Result.Rows
 		j.Published.Bytes = m.Result.Bytes
 		j.Published.ByContent = m.Result.ByContent
+		j.Published.Evidence = m.Result.Evidence
 	}
 	if m.Result.Removal != nil {
 		j.Published.Removed, j.Published.Removal = m.Result.Removed, m.Result.Removal
@@ -593,7 +604,8 @@ func (d *JobEnded) apply(c *Core, j *job, now time.Time) error {
 	j.Failure = d.Failure
 	j.Stopping = nil
 	j.Splits, j.Old = longList[model.Split]{}, longList[layout.OldFile]{}
-	j.Replacement = nil
+	j.Replacement, j.Watched = nil, longList[layout.OldFile]{}
+	j.Change = nil
 	j.Conf = model.JobConf{}
 	j.Planned = nil
 	j.List, j.Landing = nil, nil

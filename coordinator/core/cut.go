@@ -22,6 +22,7 @@ const (
 	keyJSON    = 64
 	numberJSON = 21
 	hostJSON   = 3
+	maskJSON   = 160
 
 	// Upper bounds of the size of a bucket, and of a hot value without its path, in the form of packSizes.
 	bucketPacked = 5 + 10 + 10
@@ -48,7 +49,7 @@ func truncate(s string, n int) string {
 func specBytes(s model.JobSpec) int {
 	n := 1024 + textJSON(s.Name) + textJSON(s.Key) + textJSON(s.Out) + textJSON(s.Pool)
 	n += textJSON(s.Catalog) + textJSON(s.OutTable) + textJSON(s.AsOf) + textJSON(s.ExpireSnapshots)
-	n += textJSON(s.WriterTimeZone)
+	n += textJSON(s.WriterTimeZone) + textJSON(s.Matching)
 	for _, in := range s.Inputs {
 		for _, path := range in {
 			n += textJSON(path) + 1
@@ -95,7 +96,7 @@ func dividePlan(job model.JobID, p layout.Job) ([]PlanPart, error) {
 		if len(s.Chunks) == 0 {
 			splits = append(splits, s)
 		}
-		for i, chunks := range divideBySize(s.Chunks, chunkBytes) {
+		for i, chunks := range divideBySize(s.Chunks, maskedChunkBytes) {
 			piece := model.Split{Index: s.Index, Chunks: chunks}
 			if i == 0 {
 				piece.Rows, piece.Bytes = s.Rows, s.Bytes
@@ -117,13 +118,17 @@ func dividePlan(job model.JobID, p layout.Job) ([]PlanPart, error) {
 	for _, list := range divideBySize(p.Replacement.Files, oldBytes) {
 		parts = append(parts, PlanPart{Old: list})
 	}
+	for _, list := range divideBySize(p.Replacement.Watched, oldBytes) {
+		parts = append(parts, PlanPart{Watched: list})
+	}
 	const schemaBytes = partBytes / 4 * 3 // base64
 	for b := p.Conf.InputSchema; len(b) > 0; {
 		n := min(len(b), schemaBytes)
 		parts, b = append(parts, PlanPart{Schema: b[:n]}), b[n:]
 	}
 	if len(parts) > 1 && planBytes(p) <= partBytes { // the usual case: the whole plan fits into one entry
-		parts = []PlanPart{{Splits: splits, Old: p.Replacement.Files, Schema: p.Conf.InputSchema}}
+		parts = []PlanPart{{Splits: splits, Old: p.Replacement.Files, Watched: p.Replacement.Watched,
+			Schema: p.Conf.InputSchema}}
 	}
 	for i := range parts {
 		parts[i].Job, parts[i].Seq = job, i
@@ -137,6 +142,9 @@ func planBytes(p layout.Job) int {
 		n += splitBytes(s)
 	}
 	for _, o := range p.Replacement.Files {
+		n += oldBytes(o)
+	}
+	for _, o := range p.Replacement.Watched {
 		n += oldBytes(o)
 	}
 	return n
@@ -159,13 +167,17 @@ func chunkBytes(c model.SplitChunk) int {
 	return n
 }
 
+// maskedChunkBytes is chunkBytes with the masks. They do not count toward the limit of a chunk, because a file that is
+// written again cannot be divided. Encode stores an entry in parts if they make it too large.
+func maskedChunkBytes(c model.SplitChunk) int { return chunkBytes(c) + maskJSON*len(c.Masks) }
+
 func splitBytes(s model.Split) int {
 	n := splitJSON
 	if s.SliceRows > 0 {
 		n += keyJSON
 	}
 	for _, c := range s.Chunks {
-		n += chunkBytes(c)
+		n += maskedChunkBytes(c)
 	}
 	return n
 }

@@ -37,7 +37,7 @@ const Version = model.VersionPageOrder
 func (e *Entry) versionOf() int {
 	if p := e.JobPlanned; p != nil {
 		if p.Conf.Grouped { // an older coordinator would make one task of all splits
-			return model.FeatureSlices.Version()
+			return max(model.FeatureSlices.Version(), PlanVersion(p.Conf.Features, false))
 		}
 		return max(PlanVersion(p.Conf.Features, len(p.Stages) > 0), keyVersion(p.KeyMarker))
 	}
@@ -178,15 +178,17 @@ type JobReopened struct {
 	Job model.JobID `json:"job"`
 }
 
-// PlanPart contains some of a plan's splits, old files or schema bytes, in order. The first part of a plan has Seq 0;
-// it discards the parts of an earlier plan that was not finished. A split with the same Index as the split before it
-// continues that split.
+// PlanPart contains some of a plan's splits, old files, watched files or schema bytes, in order. The first part of a
+// plan has Seq 0; it discards the parts of an earlier plan that was not finished. A split with the same Index as the
+// split before it continues that split.
 type PlanPart struct {
 	Job    model.JobID      `json:"job"`
 	Seq    int              `json:"seq"`
 	Splits []model.Split    `json:"splits,omitempty"`
 	Old    []layout.OldFile `json:"old,omitempty"`
 	Schema []byte           `json:"schema,omitempty"` // of JobConf.InputSchema
+
+	Watched []layout.OldFile `json:"watched,omitempty"` // of layout.Replacement
 
 	// Record is set in a first part without content; see plandeaths.go. Coordinators of earlier versions accept such a
 	// part and ignore the record, so they can remain members of the cluster. Died marks a record that counts a death.
@@ -228,6 +230,8 @@ type JobPlanned struct {
 	// Replacement lacks its files, which are in the parts. Releases up to 0.5.0 neither write nor read it: they take from
 	// the options what these files mean, and remove the same ones.
 	Replacement *layout.Replacement `json:"replacement,omitempty"`
+	// Change needs model.FeatureMasks. The totals of the input include its splits, which are the last ones in the parts.
+	Change *PlannedChange `json:"change,omitempty"`
 
 	Warnings []string `json:"warnings,omitempty"` // they are also among Notes
 	// NoteDetails are Notes with their codes. Releases up to 0.5.0 neither write nor read them.

@@ -226,6 +226,9 @@ func describe(actions []Action) string {
 		case PublishStep:
 			fmt.Fprintf(&b, "publish %s: %s manifests=%d rows=%d record=%s\n", a.Job, a.Step, len(a.Args.Manifests),
 				a.Args.ExpectedRows, a.Args.Record.Path)
+			if r := a.Args.Rewrite; r != nil {
+				fmt.Fprintf(&b, "  rewrite: files=%d search=%v\n", r.Files, r.Search != nil)
+			}
 		case Submitted:
 			fmt.Fprintf(&b, "submitted %s as %s\n", a.Asked, a.Job)
 		case CancelAnswer:

@@ -51,6 +51,8 @@ type job struct {
 	SizePart sizeParts                `json:"size_part,omitzero"` // of a map output that is not complete
 
 	Replacement *layout.Replacement      `json:"replacement,omitempty"` // see JobPlanned
+	Watched     longList[layout.OldFile] `json:"watched,omitzero"`      // of Replacement
+	Change      *PlannedChange           `json:"change,omitempty"`      // see rewrite.go
 	Directories []layout.DirectoryColumn `json:"directories,omitempty"` // see plan.Job
 
 	// List and Landing are set for a job that reads only new files; see layout.Job.
@@ -78,7 +80,7 @@ type job struct {
 	TraceParent string  `json:"traceparent,omitempty"`
 	Profile     profile `json:"profile,omitzero"`
 
-	shapes          []scheduler.Shape // derived from Conf and Planned
+	shapes          []scheduler.Shape // derived from Conf, Planned and Change
 	followUp        *job              // the job that continues this one
 	allReadVersion  bool              // all coordinators of the cluster can read entries of Version
 	planning        bool              // the plan is in line, or PlanJob has no answer yet
@@ -104,6 +106,8 @@ type planParts struct {
 	Splits []model.Split    `json:"splits,omitempty"`
 	Old    []layout.OldFile `json:"old,omitempty"`
 	Schema []byte           `json:"schema,omitempty"`
+
+	Watched []layout.OldFile `json:"watched,omitempty"`
 }
 
 // sizeParts collects the SizesPart entries of a map output. Seq counts them.
@@ -271,6 +275,9 @@ func (e Planned) handle(c *Core) {
 		j.setNotes(model.ShortNotes(e.Plan.Notes))
 		j.Landing = e.Plan.Landing
 		j.Published.Table = e.Plan.Table
+		if change := e.Plan.Change; change != nil {
+			j.Change = &PlannedChange{Change: layout.Change{Rows: change.Rows}}
+		}
 		if j.RunOf != "" {
 			c.skipRun(j)
 			return
@@ -281,6 +288,7 @@ func (e Planned) handle(c *Core) {
 	arranged, err := arrangeSplits(e.Plan)
 	e.Plan = arranged
 	e.Plan.Conf.Features = layout.Features(&e.Plan)
+	change := appendRewrite(&e.Plan)
 	var parts []PlanPart
 	if err == nil {
 		parts, err = dividePlan(j.ID, e.Plan)
@@ -314,6 +322,7 @@ func (e Planned) handle(c *Core) {
 
 		KeyMarker:   e.Plan.KeyMarker,
 		Replacement: withoutFiles(e.Plan.Replacement),
+		Change:      change,
 		Directories: e.Plan.Directories,
 		Description: e.Plan.Description,
 		Warnings:    warnings.Texts(),
@@ -393,6 +402,9 @@ func (c *Core) failJob(p scheduler.FailJob) {
 	} else if !c.cfg.OneProcess {
 		f.Message = onExecutor(p.On.Executor, f.Message)
 	}
+	if f.Unreached == model.UnreachedRefused {
+		j.replanIfChanged(p.Task, &f)
+	}
 	failed := j.failedTask
 	if failed == nil || failed.Stage != p.Task.Stage || failed.Task != p.Task.Index { // a snapshot lacks failedTask
 		failed = &model.TaskStatus{Stage: p.Task.Stage, Task: p.Task.Index, Executor: p.On.Executor,
@@ -410,7 +422,7 @@ func (c *Core) advance(j *job) {
 	n := j.fixedStages()
 	if n == len(j.shapes) {
 		c.stop(j, model.JobFailed, model.Failf(model.ReasonVerification,
-			"rows do not add up, nothing was published: %s", j.rowsText()))
+			"rows do not add up, nothing was published: %s", j.rowsMismatch()))
 		return
 	}
 	started := &StageStarted{Stage: j.stageID(n), Kind: j.shapes[n].Kind}

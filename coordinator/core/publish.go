@@ -91,6 +91,10 @@ func (c *Core) end(j *job, state model.JobState, f *model.Failure) {
 		again.Ended = c.now
 		again.FilesGone, again.Removed = r.FilesGone, r.Removed
 		again.Table = r.Table
+		if again.Changes == nil && r.Changes != nil { // the undo has found the commit
+			again.Changes = r.Changes
+			again.SetNotes(r.AllNotes())
+		}
 		r = &again
 	}
 	first := c.firstOfChain(j)
@@ -106,16 +110,19 @@ func (c *Core) end(j *job, state model.JobState, f *model.Failure) {
 // replacement returns that of the plan, with its files.
 func (j *job) replacement() layout.Replacement {
 	if j.Replacement == nil {
+		if j.Spec.ChangesRows() && j.Spec.Mode != model.ModeOverwrite { // it has no plan, or was reopened
+			return layout.Replacement{ChangesRows: j.Spec.Mode.Removes()}
+		}
 		return commit.ReplacementOf(&j.Spec, slices.Contains(j.Conf.Features, model.FeatureRewrites), j.Old.all())
 	}
 	r := *j.Replacement
-	r.Files = j.Old.all()
+	r.Files, r.Watched = j.Old.all(), j.Watched.all()
 	return r
 }
 
 // withoutFiles returns a replacement for the journal, which stores its files in parts.
 func withoutFiles(r layout.Replacement) *layout.Replacement {
-	r.Files = nil
+	r.Files, r.Watched = nil, nil
 	return &r
 }
 
@@ -137,7 +144,7 @@ func (c *Core) publishArgs(j *job) commit.StepArgs {
 	j.expectResult(&args)
 	args.List = j.List
 	args.Submitted = j.Submitted
-	if j.KeyMarker != "" && len(j.Stages) > 0 {
+	if j.KeyMarker != "" && len(j.Stages) > 0 && !j.supersedes() {
 		if read, written, _, _ := j.rows(); read+written == 0 {
 			args.KeyMarker = "" // the export may have been empty by mistake, so a repetition must be able to add its rows
 		}

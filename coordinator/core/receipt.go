@@ -57,31 +57,37 @@ func (j *job) sumsOf(n int) inputSums {
 }
 
 // written returns sums over the tasks that write files.
-func (st *stage) written() (rows, bytes, files, values int64) {
+func (st *stage) written() (rows, bytes, files int64) {
 	for i := range st.Tasks {
 		if w := st.Tasks[i].Write; w != nil {
 			rows += w.Rows
 			bytes += w.Bytes
 			files += w.Files
-			values += w.Values
 		}
 	}
-	return rows, bytes, files, values
+	return rows, bytes, files
 }
 
-// rowsAddUp reports whether the finished tasks read, or left out with a bad file, as many rows as the plan expected,
-// and wrote as many as they read and did not filter.
-func (j *job) rowsAddUp() bool {
+// rowsMismatch describes how the numbers of rows of the finished tasks differ; "" if they add up. The tasks must have
+// read, or left out with a bad file, as many rows as the plan expected, and written as many as they did not filter.
+func (j *job) rowsMismatch() string {
 	if len(j.Planned) > 0 {
-		return j.rowMismatch() == ""
+		return j.stageMismatch()
 	}
 	read, written, filtered, bad := j.rows()
-	return (read+bad == j.InRows || j.Conf.RecordInput()) && written == read-filtered
+	if (read+bad == j.rowsOfInput() || j.Conf.RecordInput()) && written == read-filtered {
+		return j.changeMismatch()
+	}
+	s := fmt.Sprintf("%d rows in the input's footers, %d read, %d written", j.rowsOfInput(), read, written)
+	if filtered > 0 || bad > 0 {
+		s += fmt.Sprintf(", filtered %d, in bad files %d", filtered, bad)
+	}
+	return s
 }
 
-// rows returns the numbers of rows that the tasks read, wrote, filtered, and left out with bad files.
+// rows returns the numbers of the input's rows that the tasks read, wrote, filtered, and left out with bad files.
 func (j *job) rows() (read, written, filtered, bad int64) {
-	for n, st := range j.Stages {
+	for n, st := range j.stagesOfInput() {
 		if len(j.shapes[n].Needs) == 0 {
 			in := j.sumsOf(n)
 			read += in.rows
@@ -90,23 +96,10 @@ func (j *job) rows() (read, written, filtered, bad int64) {
 				bad += f.Rows
 			}
 		}
-		w, _, _, _ := st.written()
+		w, _, _ := st.written()
 		written += w
 	}
 	return read, written, filtered, bad
-}
-
-// rowsText describes the numbers of rows of a job for which rowsAddUp is false.
-func (j *job) rowsText() string {
-	if len(j.Planned) > 0 {
-		return j.rowMismatch()
-	}
-	read, written, filtered, bad := j.rows()
-	s := fmt.Sprintf("%d rows in the input's footers, %d read, %d written", j.InRows, read, written)
-	if filtered > 0 || bad > 0 {
-		s += fmt.Sprintf(", filtered %d, in bad files %d", filtered, bad)
-	}
-	return s
 }
 
 // noteRefilledNothing follows the note of the plan that names the empty partitions.
@@ -117,10 +110,10 @@ const noteRefilledNothing = "no rows were written, so the empty partitions of th
 func (j *job) makeReceipt(now time.Time, state model.JobState, f *model.Failure) *model.Receipt {
 	r := &model.Receipt{
 		Job: j.ID, Name: j.Spec.Name, State: state, Input: j.Spec.Input, Out: j.Spec.Out,
-		Partitioning: layout.Layout(j.Spec, j.Conf.Partitioning),
+		Partitioning: layout.Layout(j.Spec.Basic(), j.Conf.Partitioning),
 		Codec:        j.Conf.FileCodec(), Mode: j.Spec.Mode, Submitted: j.Submitted, Started: j.Started, Ended: now,
 		FilesIn: j.InFiles, Nothing: j.whyNothing, Retries: j.Retries, Verified: model.VerifyRows, Failure: f,
-		Store: j.Published.Store, NoFsync: j.Spec.NoFsync, LaterFiles: j.Later,
+		Store: j.Published.Store, NoFsync: j.Spec.NoFsync, LaterFiles: j.Later, Changes: j.changes(),
 	}
 	if j.Pub.Committed() {
 		r.FilesGone, r.Removed = j.Published.Removed, j.Published.Removal
@@ -149,11 +142,14 @@ func (j *job) finalNotes(r *model.Receipt) model.Notes {
 	if j.Spec.Refill && r.State == model.JobSucceeded && r.Nothing == "" && r.RowsIn > 0 && r.RowsOut == 0 {
 		notes = append(notes, model.CodeKey.Warning(noteRefilledNothing))
 	}
-	if j.Pub.Committed() && j.Published.Nothing == "" {
+	if j.hasChanged() {
 		notes = slices.Concat(j.outdatedNotes(), layout.RemovalNotes(r.Removed), notes)
 	}
 	if len(j.Published.Notes) > 0 {
 		notes = model.ShortNotes(slices.Concat(notes, j.Published.Notes))
+	}
+	if !j.hasChanged() { // the rows remain in the output, too
+		notes = slices.DeleteFunc(slices.Clone(notes), func(n model.Note) bool { return n.Code == model.CodeRowsRemain })
 	}
 	return notes
 }
@@ -182,21 +178,31 @@ func (j *job) addLanding(r *model.Receipt) {
 	}
 }
 
-// addWritten adds the results of a stage that writes files. Values of different reduce tasks are
-// different partitions; direct tasks may write files of the same one, so their sum is an upper bound.
-func (j *job) addWritten(r *model.Receipt, st *stage, hot *layout.Sizes) {
-	rows, bytes, files, values := st.written()
-	r.RowsOut += rows
-	r.BytesOut += bytes
-	r.FilesOut += files
-	r.Partitions += values
+// countPartitions adds the partitions of a stage that writes new rows. Values of different reduce tasks are different
+// partitions; direct tasks may write files of the same one, so their sum is an upper bound.
+func (j *job) countPartitions(r *model.Receipt, st *stage, hot *layout.Sizes) {
 	for i := range st.Tasks {
 		w := st.Tasks[i].Write
 		if w == nil {
 			continue
 		}
+		r.Partitions += w.Values
 		if st.Kind == model.TaskDirect || len(j.Planned) > 0 || j.Conf.Partitioning.Parts > 0 {
 			hot.Add(nil, w.Hot)
+		}
+	}
+}
+
+// addWritten adds the results of a stage that writes files.
+func (j *job) addWritten(r *model.Receipt, st *stage) {
+	rows, bytes, files := st.written()
+	r.RowsOut += rows
+	r.BytesOut += bytes
+	r.FilesOut += files
+	for i := range st.Tasks {
+		w := st.Tasks[i].Write
+		if w == nil {
+			continue
 		}
 		if st.Kind == model.TaskReduce && !j.runsProgram(len(j.Stages)-1) { // otherwise countStages has counted them
 			r.Spills += w.Spills

@@ -53,8 +53,11 @@ func (c *Core) failIfNoDiskFits(j *job) {
 		return
 	}
 	smaller := "make the tasks smaller with --split-size"
-	if j.Spec.Mode == model.ModeCompact {
+	switch {
+	case j.Spec.Mode == model.ModeCompact:
 		smaller = "compact fewer partitions with --where"
+	case j.failedTask != nil && j.rewrites(j.failedTask.Stage):
+		smaller = "change the rows of fewer files in one job"
 	}
 	c.stopForTask(j.failedTask, j, model.JobFailed, model.Failf(model.ReasonDiskFull,
 		"no disk has enough space: give the executors more (--temp-dir, --temp-limit), or the output's disk, or %s; the last failure: %s", smaller, j.lastFailed))

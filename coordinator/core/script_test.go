@@ -20,17 +20,18 @@ import (
 //
 // Commands, several to a block:
 //
-//	submit JOB [key=K] [inputs=N] [replicas=N] [pool=P] [max-threads=N] [max-scratch=MIB]
+//	submit JOB [key=K] [inputs=N] [replicas=N] [pool=P] [max-threads=N] [max-scratch=MIB] [mode=M]
 //	plan JOB splits=N [kind=none] [execution=fused]        plan-failed JOB [type=COLUMN=TYPE]
+//	plan JOB splits=N rewrite=N [superseded=N] [search] [nothing]      (see withChange; superseded: in each split)
 //	plan JOB stages=2!|<0!|<1            (2 splits, then stages that read others; ! means that it runs a query)
 //	register X [threads=N] [slots=N] [memory=MIB] [host=H] [prev=N] [leaving] [duckdb] [held=ATTEMPT,...]
-//	           [running=ATTEMPT,...] [follows] [earlier]
+//	           [running=ATTEMPT,...] [follows] [earlier] [masks]
 //	map X ATTEMPT [rows=N] [as=N]        write X ATTEMPT [rows=N] [in=N]     (as: an older incarnation)
-//	fail X ATTEMPT REASON [as=N] [type=COLUMN=TYPE]
+//	fail X ATTEMPT REASON [as=N] [type=COLUMN=TYPE]       (map and write also take masked=N: rows that are left out)
 //	fetch-failed X ATTEMPT source=ATTEMPT holder=X@N [unreachable] [unclassified]
 //	copied X ATTEMPT                     copy-failed X ATTEMPT       stalled X
 //	broken X   beat X [as=N] [disk-full]   suspect X   leaving X   cancel JOB [members=new]
-//	done JOB STEP [committed] [members=new]        step-failed JOB STEP REASON
+//	done JOB STEP [committed] [members=new]        step-failed JOB STEP REASON [stale]
 //	sleep DURATION     until-deadline    restart     jobs     executors     receipt JOB
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, path string) {
@@ -160,6 +161,7 @@ func (e *env) command(line string) string {
 	case "submit":
 		spec := model.JobSpec{Name: "n", Key: a.keys["key"], Out: "/out", Verify: model.VerifyRows,
 			PartitionBy: []string{"type"}}
+		spec.Mode = model.Mode(a.keys["mode"])
 		spec.Pool = a.keys["pool"]
 		spec.Replicas = a.number("replicas", 0)
 		spec.MaxThreads = a.number("max-threads", 0)
@@ -178,6 +180,15 @@ func (e *env) command(line string) string {
 		if graph := a.keys["stages"]; graph != "" {
 			p = a.graph(job(), graph)
 		}
+		if n := a.number("rewrite", -1); n >= 0 {
+			p = withChange(p, n, int64(a.number("superseded", 0)))
+			if a.has("search") {
+				p.Change.Search = &model.JobConf{Reading: model.Reading{Where: "x = 1"}}
+			}
+			if a.has("nothing") {
+				p = layout.Job{Nothing: "no row matches", Change: p.Change}
+			}
+		}
 		return describe(e.handle(Planned{Job: job(), Plan: p}))
 	case "plan-failed":
 		f := model.Failf(model.ReasonInput, "/in/1: not a Parquet file")
@@ -190,8 +201,9 @@ func (e *env) command(line string) string {
 			Record: commit.RecordRef{Path: "/out/_sluice/record"}, Files: 2, Rows: 200, Committed: len(a.words) > 3},
 			AllRead: a.keys["members"] == "new"}))
 	case "step-failed":
-		return describe(e.handle(PublishFailed{Job: job(), Step: commit.Step(a.word(2)),
-			Failure: *model.Failf(model.Reason(a.word(3)), "step went wrong")}))
+		f := model.Failf(model.Reason(a.word(3)), "step went wrong")
+		f.Stale = a.has("stale")
+		return describe(e.handle(PublishFailed{Job: job(), Step: commit.Step(a.word(2)), Failure: *f}))
 	case "sleep":
 		d, err := time.ParseDuration(a.word(1))
 		if err != nil {
@@ -231,6 +243,9 @@ func (e *env) executorCommand(a args) string {
 		if r.Stages && !a.has("outdated") {
 			r.Features = append([]model.Feature{model.FeaturePageOrder}, model.EarlyFeatures...)
 		}
+		if a.has("masks") {
+			r.Features = append(r.Features, model.FeatureMasks)
+		}
 		if a.has("duckdb") {
 			r.DuckDB = "v1.5.0"
 		}
@@ -243,16 +258,20 @@ func (e *env) executorCommand(a args) string {
 		return describe(e.handle(Received{Session: e.session, Message: r}))
 	case "map":
 		o := mapOutput(a.attempt(a.word(2)))
-		o.Rows = int64(a.number("rows", int(o.Rows)))
+		o.Filtered = int64(a.number("masked", 0))
+		o.Buckets[1].Rows -= o.Filtered
+		o.Rows = int64(a.number("rows", int(o.Rows-o.Filtered)))
 		return describe(e.receive(message.MapFinished{Incarnation: on, Output: o}))
 	case "write":
 		id := a.attempt(a.word(2))
 		inRows := int64(0)
-		if id.Task.Stage == 0 {
+		masked := a.number("masked", 0)
+		if id.Task.Stage == 0 || masked > 0 {
 			inRows = splitRows
 		}
-		return describe(e.receive(message.WriteFinished{Incarnation: on,
-			Output: writeOutput(id, int64(a.number("rows", splitRows)), int64(a.number("in", int(inRows))))}))
+		o := writeOutput(id, int64(a.number("rows", splitRows-masked)), int64(a.number("in", int(inRows))))
+		o.Filtered = int64(masked)
+		return describe(e.receive(message.WriteFinished{Incarnation: on, Output: o}))
 	case "fail":
 		f := model.Failf(model.Reason(a.word(3)), "it broke")
 		f.Type = a.keys["type"]
@@ -332,6 +351,9 @@ func (e *env) show(a args) string {
 		fmt.Fprintf(&b, "%s rows=%d/%d files=%d/%d maps=%d writes=%d retries=%d partitions=%d hash=%d/%d hot=%v sizes=%v\n",
 			r.State, r.RowsIn, r.RowsOut, r.FilesIn, r.FilesOut, r.MapTasks, r.Tasks, r.Retries, r.Partitions, r.Hash.Rows,
 			r.Hash.RowSum, r.HotKeys, r.FileSizes)
+		if r.Changes != nil {
+			fmt.Fprintf(&b, "mode=%s filtered=%d %+v\n", r.Mode, r.Filtered, *r.Changes)
+		}
 	}
 	return b.String()
 }

@@ -184,11 +184,14 @@ func (c *Core) restoreJob(j *job) error {
 	if c.jobs[j.ID] != nil {
 		return errors.New("the snapshot contains it twice")
 	}
+	if n := j.Change.numSplits(); n < 0 || n > j.Splits.len() {
+		return fmt.Errorf("it rewrites %d splits of %d", n, j.Splits.len())
+	}
 	if j.Conf.Job != "" {
 		j.setOptions()
 	}
 	if j.State == model.JobRunning || j.State == model.JobPublishing {
-		j.shapes = shapesOf(j.Conf, j.Planned)
+		j.shapes = j.plannedShapes()
 	}
 	if len(j.Stages) > len(j.shapes) {
 		return fmt.Errorf("%d stages of %d", len(j.Stages), len(j.shapes))

@@ -12,13 +12,13 @@ import (
 // In a job with programs the number of rows changes from stage to stage. Each stage must have read all rows of its
 // input, and a stage without a program must have written as many.
 
-// rowMismatch describes the first stage whose numbers of rows do not agree; "" for none.
-func (j *job) rowMismatch() string {
+// stageMismatch describes the first stage whose numbers of rows do not agree; "" for none.
+func (j *job) stageMismatch() string {
 	for n, st := range j.Stages {
 		in := j.sumsOf(n)
 		read, out := in.rows, in.out
 		if st.Kind != model.TaskMap {
-			out, _, _, _ = st.written()
+			out, _, _ = st.written()
 		}
 		s := &j.Planned[n]
 		needs := j.shapes[n].Needs
@@ -45,10 +45,10 @@ func (j *job) rowMismatch() string {
 	return ""
 }
 
-// resultStages returns the stages whose operators got the rows of the output as their input: the last one or, if it
-// only merges a shuffle into files, those that it reads.
+// resultStages returns the stages whose operators got the new rows of the output as their input: the last one before
+// the rewrite or, if it only merges a shuffle into files, those that it reads.
 func (j *job) resultStages() []int {
-	last := len(j.Stages) - 1
+	last := len(j.stagesOfInput()) - 1
 	if last < 0 {
 		return nil
 	}
@@ -60,10 +60,11 @@ func (j *job) resultStages() []int {
 
 // expectResult sets what the published files must contain.
 func (j *job) expectResult(args *commit.StepArgs) {
-	if n := len(j.Stages); n > 0 {
-		args.Conf = j.confOf(len(j.Planned) - 1)
-		args.ExpectedRows, _, _, _ = j.Stages[n-1].written() // as many as were read and not filtered; see rowsAddUp
+	if n := len(j.stagesOfInput()); n > 0 {
+		args.Conf = j.confOf(max(len(j.Planned)-1, 0))
+		args.ExpectedRows, _, _ = j.Stages[n-1].written() // as many as were read and not filtered; see rowsMismatch
 	}
+	j.expectRewrite(args)
 	for _, n := range j.resultStages() {
 		in := j.sumsOf(n)
 		args.ExpectedHash.Add(in.hash)
@@ -99,7 +100,7 @@ func (j *job) countStages(r *model.Receipt) {
 		}
 		r.ShuffleBytes += in.shuffleBytes
 		r.Spills += in.spills
-		r.Filtered += in.filtered - in.deleted
+		r.Filtered += max(in.filtered-in.deleted-j.maskedRows(n), 0)
 		r.Deleted += in.deleted
 		r.Store.Add(in.store)
 		if st.Kind == model.TaskMap {
@@ -107,12 +108,21 @@ func (j *job) countStages(r *model.Receipt) {
 			continue
 		}
 		r.Tasks += len(st.Tasks)
-		j.addWritten(r, st, &hot)
+		j.addWritten(r, st)
+		if j.rewrites(n) {
+			j.countRewrite(r, n, &hot)
+		} else {
+			j.countPartitions(r, st, &hot)
+		}
 	}
+	rewritten := r.Hash.Rows > 0
 	for _, n := range j.resultStages() {
 		in := j.sumsOf(n)
 		r.EmptyText += in.emptyText
 		r.Hash.Add(in.hash)
+	}
+	if rewritten { // the sums of the columns would lack these rows
+		r.Hash.Columns = nil
 	}
 	r.BadFiles = model.ShortBadFiles(r.BadFiles, model.MaxBadFiles)
 	r.HotKeys = layout.LargestValues(hot.Hot())

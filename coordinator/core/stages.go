@@ -14,17 +14,24 @@ import (
 
 // A job without programs has the stages that follow from its configuration: map and reduce tasks, or direct tasks. A
 // job with programs has a list of stages from its plan, each with a configuration of its own. Functions in this file
-// hide the difference from the rest of the core.
+// hide the difference from the rest of the core. A job that changes stored rows has a further stage; see rewrite.go.
 
 // maxStages limits the stages of a job.
 const maxStages = 256
 
-// shapesOf returns the stages of a job. No other function decides which stages a job has; the rest of the core follows
-// their dependencies.
-func shapesOf(c model.JobConf, stages []model.Stage) []scheduler.Shape {
+// plannedShapes returns the stages of a job. No other function decides which stages a job has; the rest of the core
+// follows their dependencies.
+func (j *job) plannedShapes() []scheduler.Shape {
+	c := j.Conf
 	shapes := shapesOfConf(c)
-	if len(stages) > 0 {
-		shapes = shapesOfStages(stages)
+	if len(j.Planned) > 0 {
+		shapes = shapesOfStages(j.Planned)
+	}
+	if n := j.Change.numSplits(); n > 0 {
+		if n == j.Splits.len() { // the job has no new rows
+			shapes = nil
+		}
+		shapes = append(shapes, scheduler.Shape{Kind: model.TaskDirect, Rewrites: true})
 	}
 	for i := range shapes {
 		shapes[i].Program.Features = scheduler.NewFeatures(c.Features)
@@ -62,6 +69,9 @@ func shapesOfStages(stages []model.Stage) []scheduler.Shape {
 
 // confOf returns the configuration of a stage's tasks.
 func (j *job) confOf(n int) model.JobConf {
+	if j.rewrites(n) {
+		return j.placed(j.Change.Conf)
+	}
 	if len(j.Planned) == 0 {
 		return j.Conf
 	}
@@ -77,6 +87,9 @@ func (j *job) confOf(n int) model.JobConf {
 
 // partitioningOf returns how the tasks of a stage partition their rows.
 func (j *job) partitioningOf(n int) model.Partitioning {
+	if j.rewrites(n) {
+		return j.Change.Conf.Partitioning
+	}
 	if len(j.Planned) == 0 {
 		return j.Conf.Partitioning
 	}
@@ -95,8 +108,12 @@ func (j *job) rowsCanVary(n int) bool {
 // splitsOf returns the range of the job's splits that a stage reads. A stage with a program that has no split has one
 // task without a split; see splitOf.
 func (j *job) splitsOf(n int) (from, to int) {
+	all := j.Splits.len()
+	if j.rewrites(n) {
+		return all - j.Change.numSplits(), all
+	}
 	if len(j.Planned) == 0 {
-		return 0, j.Splits.len()
+		return 0, all - j.Change.numSplits()
 	}
 	for _, s := range j.Planned[:n] {
 		from += s.Splits
@@ -111,7 +128,7 @@ func (j *job) splitOf(id model.TaskID) *model.Split {
 		return &model.Split{}
 	}
 	s := j.Splits.item(from + id.Index)
-	if len(j.Planned) == 0 || from == 0 {
+	if from == 0 && !j.rewrites(id.Stage) {
 		return s
 	}
 	own := *s
@@ -131,8 +148,8 @@ func (j *job) splitTasks(n int) []model.Split {
 // arrangeSplits prepares the splits of a plan with stages: all have different numbers, and a stage with one fused task
 // has one split.
 func arrangeSplits(p layout.Job) (layout.Job, error) {
-	if len(p.Stages) == 0 {
-		return p, nil
+	if err := checkChange(&p); err != nil || len(p.Stages) == 0 {
+		return p, err
 	}
 	if err := checkStages(p); err != nil {
 		return p, err

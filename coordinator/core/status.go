@@ -104,6 +104,8 @@ func (c *Core) stageStatuses(j *job) []model.StageStatus {
 		if len(j.Planned) > 0 {
 			s.Name = j.Planned[n].Name
 			j.showKey(&s)
+		} else if j.rewrites(n) {
+			s.Name = rewriteName
 		}
 		for id, p := range j.progress { // sums do not depend on the order
 			if a, ok := c.sched.Attempt(id); ok && id.Task.Stage == n && a.State == scheduler.AttemptRunning {
@@ -124,8 +126,10 @@ func (j *job) rowsGoal(n int) int64 {
 	case len(j.shapes[n].Needs) > 0:
 	case len(j.Planned) > 0:
 		return j.Stages[n].Expected
+	case j.rewrites(n):
+		return j.Change.InputRows
 	default:
-		return j.InRows
+		return j.rowsOfInput()
 	}
 	var rows int64
 	for _, r := range j.Stages[n].Ranges {

@@ -53,6 +53,9 @@ func (c *Core) compare(x *executor, id model.AttemptID, message string, u *sched
 		return
 	}
 	f := &model.Failure{Reason: v.Witness.Reason, Message: v.Witness.Message}
+	if !v.Witness.Outage {
+		j.replanIfChanged(id.Task, f)
+	}
 	switch {
 	case v.Witness.Outage && v.Outage >= c.cfg.NoExecutorGrace:
 		f.Message = fmt.Sprintf("task %s has failed on %s for %v, and --executor-timeout is %v; %s", id.Task,
