@@ -37,7 +37,7 @@ var (
 
 // InTrinoBucket reports whether a file name is one that Trino, Presto or Athena give only in a bucketed table.
 func InTrinoBucket(name string) bool {
-	return uniqueBucketFile.MatchString(name) || namedBucket.MatchString(name)
+	return uniqueBucketFile.MatchString(OriginalName(name)) || namedBucket.MatchString(name)
 }
 
 // MayBeHiveBucket reports whether a file name is one that Hive gives in tables with and without buckets.

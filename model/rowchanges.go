@@ -1,5 +1,7 @@
 package model
 
+import "strings"
+
 // RowChanges counts the rows that a job with UniqueBy, or a delete, adds and removes. All figures are exact, and known
 // before the first task runs.
 type RowChanges struct {
@@ -52,3 +54,18 @@ type Mask struct {
 // MasksFile is the name of the file in JobConf.StagingDir that has the bitmaps of all masks. They take up to one bit
 // for each row, which is too much for a journal.
 const MasksFile = "masks.tmp"
+
+// TableMasksFile is MasksFile in a table. A bucket for tables accepts a dot only in data files.
+const TableMasksFile = "masks"
+
+// MasksPath returns the path of the file with the bitmaps of a job's masks.
+func (c *JobConf) MasksPath() string {
+	name := MasksFile
+	if c.ToTable != nil {
+		name = TableMasksFile
+	}
+	return strings.TrimSuffix(c.StagingDir, "/") + "/" + name
+}
+
+// IsMasksFile reports whether a name in a staging directory is that of JobConf.MasksPath.
+func IsMasksFile(name string) bool { return name == MasksFile || name == TableMasksFile }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/internal/lazy"
+	"github.com/sluice-engine/sluice/model"
 )
 
 const (
@@ -49,7 +50,7 @@ func continuedDates(dir string, names []string) map[string]string {
 	}
 	dates := map[string]string{}
 	for _, name := range names {
-		parts := numberName().FindStringSubmatch(nameEndings().ReplaceAllString(name, ""))
+		parts := numberName().FindStringSubmatch(nameEndings().ReplaceAllString(model.OriginalName(name), ""))
 		if parts == nil {
 			continue
 		}

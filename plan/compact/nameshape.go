@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/internal/lazy"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // nameShape is a file name without the parts that only make it unique: counters, UUIDs, hashes, and times finer than a
@@ -65,6 +66,7 @@ var (
 const minRandomLength = 16
 
 func shapeOf(name string) (s nameShape) {
+	name = model.OriginalName(name)
 	text := uniqueIDs().ReplaceAllString(nameEndings().ReplaceAllString(name, ""), uniqueMark)
 	text = nameTokens().ReplaceAllStringFunc(text, func(token string) string {
 		isHash := hashToken().MatchString(token) && digitsOf(token) != token && !hexMonth().MatchString(token)
