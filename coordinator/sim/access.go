@@ -59,7 +59,7 @@ func (w *World) removeFile(j *simJob) {
 }
 
 // skips reports whether the job skips files that cannot be read. Every second job without programs does.
-func (j *simJob) skips() bool { return j.number%2 == 0 && len(j.stages) == 0 && !j.fused }
+func (j *simJob) skips() bool { return j.number%2 == 0 && len(j.stages) == 0 && !j.fused && !j.changes }
 
 // unreached returns the failure of an attempt that does not reach its input or its output, or nil.
 func (a *attempt) unreached() *model.Failure {

@@ -187,6 +187,9 @@ func (c *checker) hasPendingTask(id model.JobID) bool {
 func (c *checker) narrowAttempt(a *core.AttemptStarted) {
 	x, j := c.w.executor(a.On.Executor), c.w.jobOf(a.Attempt.Task.Job)
 	whole := x.memory / int64(x.threads) * int64(x.threads/x.slots)
+	if a.Memory < whole && j.spec.MaxThreads == 0 && j.rewrites(a.Attempt.Task.Stage) {
+		c.fail(4, "attempt %s, whose demand is not known, starts with %d of %d bytes", a.Attempt, a.Memory, whole)
+	}
 	if a.Memory >= whole || j.spec.MaxThreads > 0 || len(j.stages) > 0 || j.fused || a.Attempt.Task.Stage > 0 {
 		return
 	}

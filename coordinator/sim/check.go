@@ -369,8 +369,12 @@ func (c *checker) taskCommitted(t *core.TaskCommitted) {
 	c.commit(id, t.On)
 	c.reached(id, t.Output.BadFiles)
 	c.written[id.Task] = true
-	if c.each(id.Task.StageID(), func(task model.TaskID) bool { return c.written[task] }) {
-		c.endAll(id.Task.Job, "revoked") // map tasks that run again because of a lost output are not needed any more
+	j := c.w.jobOf(id.Task.Job)
+	if j.rewrites(id.Task.Stage) || !c.each(id.Task.StageID(), func(task model.TaskID) bool { return c.written[task] }) {
+		return
+	}
+	for n := range id.Task.Stage { // map tasks that run again because of a lost output are not needed any more
+		c.endStage(model.StageID{Job: id.Task.Job, Stage: n})
 	}
 }
 

@@ -237,11 +237,13 @@ func (c *checker) output(e *core.JobEnded, j *jobState) {
 		return
 	}
 	var want, got []int
+	read := 0
 	for i, rows := range sj.splits {
 		if i == sj.goneSplit {
 			continue
 		}
-		for _, r := range rows {
+		read += len(rows)
+		for _, r := range sj.masked(rows) {
 			want = append(want, r.id)
 		}
 	}
@@ -256,9 +258,10 @@ func (c *checker) output(e *core.JobEnded, j *jobState) {
 	if !slices.Equal(want, got) {
 		c.fail(1, "job %s wrote the rows %v, want %v", e.Job, got, want)
 	}
-	if r := e.Receipt; r == nil || r.RowsIn != int64(len(want)) || r.RowsOut != r.RowsIn {
-		c.fail(1, "job %s has the receipt %+v, want %d rows", e.Job, r, len(want))
+	if r := e.Receipt; r == nil || r.RowsIn != int64(read) || r.RowsOut != int64(len(want)) {
+		c.fail(1, "job %s has the receipt %+v, want %d rows read and %d written", e.Job, r, read, len(want))
 	}
+	c.changesOf(sj, e.Receipt)
 }
 
 // view checks that readers never see a mixture of old and new files while a job is published.

@@ -171,7 +171,7 @@ func (x *executor) connect() {
 	}
 	r.MaxSlots = x.maxSlots
 	if x.follows { // the others stand for earlier releases
-		r.Features = append([]model.Feature{model.FeaturePageOrder}, model.EarlyFeatures...)
+		r.Features = append([]model.Feature{model.FeaturePageOrder, model.FeatureMasks}, model.EarlyFeatures...)
 	}
 	if x.duckDB {
 		r.DuckDB = "v1.5.0"

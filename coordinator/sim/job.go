@@ -48,6 +48,9 @@ type simJob struct {
 	expands   bool  // the second half of its splits writes twenty times their size
 	begun     bool  // an attempt has started
 
+	changes   bool // see change.go
+	numStored int  // the last splits are stored files
+
 	planNeeds planNeeds
 	planState planState
 }
@@ -97,6 +100,7 @@ func (w *World) newJob(number int) {
 	w.drawKillers(j)
 	w.drawHungFile(j)
 	w.removeFile(j)
+	w.drawChange(j)
 	w.addJob(j, w.drawPlan(j))
 }
 
@@ -216,6 +220,7 @@ func (j *simJob) plan(id model.JobID) layout.Job {
 		p.InputRows += n
 		p.InputBytes += n * rowBytes
 	}
+	j.planChange(&p)
 	if !j.spec.NoShuffle {
 		p.Figures = &model.PlanFigures{ShuffleBytes: &layout.Figure{Value: p.InputBytes * (100 + j.misjudged) / 100}}
 	}
@@ -262,7 +267,7 @@ func (w *World) mapOutput(id model.AttemptID) model.MapOutput {
 		Attempt: id, InRows: read, InBytes: read * rowBytes, Rows: n, Bytes: n * rowBytes,
 		Segments: []model.Segment{{DataPath: "/scratch/" + id.String(), DataBytes: n * rowBytes, IndexBytes: 10,
 			IndexCRC: uint32(crc)}},
-		Hash: model.ContentHash{Rows: n},
+		Hash: model.ContentHash{Rows: n}, Filtered: j.filteredBy(m),
 	}
 	var perBucket [numBuckets]int64
 	perKey := map[model.PartitionKey]int64{}
@@ -295,7 +300,7 @@ func (w *World) writeOutput(id model.AttemptID, direct bool) model.WriteOutput {
 	o := model.WriteOutput{Attempt: id, Manifest: model.ManifestRef{Path: manifestOf(id)}, Files: 1, Rows: n,
 		Bytes: n * rowBytes, Values: 1}
 	if direct || w.jobOf(id.Task.Job).runsProgram(id.Task.Stage) {
-		o.InRows = read
+		o.InRows, o.Filtered = read, w.jobOf(id.Task.Job).filteredBy(m)
 		o.InBytes = read * rowBytes
 		o.Hash = model.ContentHash{Rows: n}
 	}

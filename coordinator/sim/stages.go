@@ -79,7 +79,7 @@ func (j *simJob) needs(stage int) []int {
 	switch {
 	case len(j.stages) > 0:
 		return j.stages[stage].needs
-	case stage == 0:
+	case stage == 0, j.rewrites(stage):
 		return nil
 	}
 	return []int{0}
@@ -111,7 +111,7 @@ func (j *simJob) planStages(p *layout.Job) {
 // others, differently on each attempt.
 func (j *simJob) compute(id model.AttemptID, in []row) []row {
 	if !j.runsProgram(id.Task.Stage) {
-		return in
+		return j.masked(in)
 	}
 	seed := uint64(id.Task.Stage)<<40 | uint64(id.Task.Index)<<20 | uint64(id.Number)
 	var out []row

@@ -17,6 +17,8 @@ type Options struct {
 	Only []Fault
 	// Executors is the number of executors at the start. If it is 0, the seed determines it.
 	Executors int
+	// Changes makes all jobs change rows that can. Otherwise the seed selects some, unless Only is set.
+	Changes bool
 	// LetPanic states that a panic of the tested code ends the program, with its stack trace. Otherwise it is reported
 	// as a violation.
 	LetPanic bool
@@ -31,6 +33,7 @@ type Result struct {
 	Time      time.Duration // simulated time
 	Jobs      int
 	Succeeded int
+	Changes   int // jobs that change rows
 	// Attempts, MapsLost and Copies count journal entries: started attempts, lost map outputs, and copies of map
 	// outputs.
 	Attempts, MapsLost, Copies int
