@@ -22,6 +22,7 @@ const (
 	KindRepartition Kind = "repartition"
 	KindCompact     Kind = "compact"
 	KindQuery       Kind = "query"
+	KindDelete      Kind = "delete"
 )
 
 // Record is what is known about one job: what was planned, what it did, and where its time went. It has quantiles and
@@ -89,9 +90,15 @@ func kindOf(s *model.JobSpec) Kind {
 		return KindQuery
 	case s.Mode == model.ModeCompact:
 		return KindCompact
+	case s.Mode == model.ModeDelete:
+		return KindDelete
 	}
 	return KindRepartition
 }
+
+// Rewrites reports whether a stage of the job writes stored files again without some of their rows. No other stage of a
+// job without programs has a name.
+func (r *Record) Rewrites(s *model.StageStatus) bool { return len(r.Spec.Stages) == 0 && s.Name != "" }
 
 // Summary is the line of a job in a list.
 type Summary struct {
@@ -114,6 +121,8 @@ type Summary struct {
 	Retries   int            `json:"retries,omitempty"`
 	Spills    int            `json:"spills,omitempty"`
 	Error     string         `json:"error,omitempty"` // the beginning of the message of a failed job
+	// Changes is that of the receipt.
+	Changes *model.RowChanges `json:"changes,omitempty"`
 }
 
 // maxSummaryText limits the texts of a summary.
@@ -134,13 +143,18 @@ func (r *Record) Summary() Summary {
 		s.FilesOut = c.FilesOut
 		s.Retries = c.Retries
 		s.Spills = c.Spills
+		s.Changes = c.Changes
 		return s
 	}
 	for i := range r.Stages {
 		switch g := &r.Stages[i]; {
 		case i == 0:
 			s.RowsIn, s.BytesIn = g.Rows, g.Bytes
-		case i == len(r.Stages)-1:
+		case r.Rewrites(g):
+			s.RowsIn += g.Rows
+			s.BytesIn += g.Bytes
+			s.FilesOut += g.Files
+		case i == len(r.Stages)-1, r.Rewrites(&r.Stages[i+1]):
 			s.RowsOut, s.BytesOut = g.Rows, g.Bytes
 			s.FilesOut = g.Files
 		}

@@ -46,7 +46,7 @@ func Run(ctx context.Context, spec model.JobSpec, run RunFunc,
 			ended(&st)
 		}
 		if err != nil || spec.IsSchedule() || !continues(done, &st) {
-			return withEarlier(done, st, spec.Again), err
+			return withEarlier(done, st, &spec), err
 		}
 		done = append(done, st.Receipt)
 		if limit > 0 { // the jobs share the time

@@ -103,3 +103,27 @@ func TestTheJobsOfATableSpanTheirSnapshots(t *testing.T) {
 		t.Errorf("got %+v with the notes %s, want %+v", *st.Receipt.Table, notes, want)
 	}
 }
+
+func TestOnlyAPlainCompactionSucceedsInSpiteOfAConflict(t *testing.T) {
+	for _, spec := range []model.JobSpec{
+		{Mode: model.ModeCompact}, {Mode: model.ModeCompact, UniqueBy: []string{"id"}}, {Mode: model.ModeDelete},
+	} {
+		stale := model.JobStatus{Job: "c", State: model.JobFailed, Spec: model.JobSpec{Replans: model.MaxReplans},
+			Failure: &model.Failure{Reason: model.ReasonConflict, Stale: true}}
+		jobs := []model.JobStatus{merged("a", 8), merged("b", 4), stale}
+		jobs[0].Receipt.Changes = &model.RowChanges{Removed: 1, RewrittenFiles: 2}
+		jobs[1].Receipt.Changes = &model.RowChanges{Removed: 10, RewrittenFiles: 20}
+		st, err := Run(t.Context(), spec, func(context.Context, model.JobSpec) (model.JobStatus, error) {
+			next := jobs[0]
+			jobs = jobs[1:]
+			return next, nil
+		}, nil)
+		failed := st.State == model.JobFailed && st.Failure.Reason == model.ReasonConflict
+		if err != nil || failed != spec.ChangesRows() {
+			t.Errorf("%s by %v has %s: %v", spec.Mode, spec.UniqueBy, st.State, err)
+		}
+		if got := *st.Receipt.Changes; got != (model.RowChanges{Removed: 11, RewrittenFiles: 22}) {
+			t.Errorf("the sum of the changes is %+v", got)
+		}
+	}
+}

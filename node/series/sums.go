@@ -12,8 +12,8 @@ import (
 )
 
 // withEarlier returns the state of the last job of a compaction, with a receipt that includes the jobs before it.
-// again reports that they are jobs with --again instead.
-func withEarlier(done []*model.Receipt, last model.JobStatus, again bool) model.JobStatus {
+// They can also be jobs with --again, or jobs that change rows.
+func withEarlier(done []*model.Receipt, last model.JobStatus, spec *model.JobSpec) model.JobStatus {
 	if len(done) == 0 {
 		return last
 	}
@@ -24,7 +24,7 @@ func withEarlier(done []*model.Receipt, last model.JobStatus, again bool) model.
 	switch {
 	case last.State == model.JobSucceeded && last.Receipt != nil:
 		sum = add(sum, last.Receipt)
-	case !again && last.Failure != nil && last.Failure.Stale:
+	case !spec.Again && !spec.ChangesRows() && last.Failure != nil && last.Failure.Stale:
 		// A partition that a stream keeps changing would otherwise fail every compaction of its dataset.
 		sum.SetNotes(append(sum.AllNotes(), model.CodeOtherWriter.Warningf(
 			"%s are not compacted, because other writers keep "+
@@ -33,7 +33,9 @@ func withEarlier(done []*model.Receipt, last model.JobStatus, again bool) model.
 	default: // the figures of its receipt are those of files that were removed again
 		f := *cmp.Or(last.Failure, &model.Failure{Reason: model.ReasonKilled, Message: string(last.State)})
 		state := fmt.Sprintf("%d files are merged into %d", sum.FilesIn, sum.FilesOut)
-		if again {
+		if spec.ChangesRows() {
+			state = "the rows of only " + model.NumberOf(sum.FilesIn, "file") + " are processed"
+		} else if spec.Again {
 			state = "the partitions have the rows of only " + model.NumberOf(sum.FilesIn, "file") + " until the command is repeated"
 		}
 		f.Message = state + ", but the job for the other files has not succeeded: " + f.Message
@@ -66,6 +68,7 @@ func add(sum model.Receipt, next *model.Receipt) model.Receipt {
 	}
 	sum.Nothing = ""
 	addCounts(&sum, next)
+	sum.Changes = addChanges(sum.Changes, next.Changes)
 	sum.FileSizes = addSizes(sum.FileSizes, next.FileSizes)
 	sum.Hash = addHashes(sum.Hash, next.Hash)
 
@@ -97,6 +100,29 @@ func addCounts(sum, next *model.Receipt) {
 	sum.Tasks += next.Tasks
 	sum.Retries += next.Retries
 	sum.Spills += next.Spills
+}
+
+// addChanges adds the counts of two jobs. Either may be nil.
+func addChanges(a, b *model.RowChanges) *model.RowChanges {
+	if a == nil || b == nil {
+		return cmp.Or(a, b)
+	}
+	sum := *a
+	sum.Inserted += b.Inserted
+	sum.Replaced += b.Replaced
+	sum.Superseded += b.Superseded
+	sum.Removed += b.Removed
+	sum.Ties += b.Ties
+	sum.RewrittenFiles += b.RewrittenFiles
+	sum.RewrittenBytes += b.RewrittenBytes
+	sum.RewrittenRows += b.RewrittenRows
+	sum.DroppedFiles += b.DroppedFiles
+	if x, y := a.Evidence, b.Evidence; x != nil && y != nil {
+		sum.Evidence = &model.Evidence{Before: x.Before + y.Before, After: x.After + y.After, Removed: x.Removed + y.Removed}
+	} else {
+		sum.Evidence = cmp.Or(x, y)
+	}
+	return &sum
 }
 
 // union returns a new list with the elements of a, and those of b that a lacks. Each job reports the same damaged

@@ -139,6 +139,12 @@ func jobAttributes(r *history.Record) (a attributes) {
 		a.text("sluice.table.snapshot_before", c.Table.Before)
 		a.text("sluice.table.snapshot_after", c.Table.After)
 	}
+	if c := s.Changes; c != nil {
+		a.count("sluice.rows_inserted", c.Inserted)
+		a.count("sluice.rows_replaced", c.Replaced)
+		a.count("sluice.rows_superseded", c.Superseded)
+		a.count("sluice.rows_removed", c.Removed)
+	}
 	a.count("sluice.rows_in", s.RowsIn)
 	a.count("sluice.rows_out", s.RowsOut)
 	a.count("sluice.bytes_in", s.BytesIn)

@@ -52,11 +52,14 @@ func (s *server) again(r *history.Record, spec model.JobSpec, purpose string) *c
 	if slices.Contains(spec.Input, "-") {
 		c.warning += "It reads the rows from standard input. "
 	}
-	if r.State == model.JobSucceeded && !spec.New { // which reads no file twice
+	addsOnce := spec.Mode == model.ModeAppend && len(spec.UniqueBy) > 0
+	if r.State == model.JobSucceeded && !spec.New && !addsOnce { // New reads no file twice
 		c.warning += map[model.Mode]string{
 			model.ModeError:  "The output exists now: give another --out, or --mode overwrite.",
 			model.ModeIgnore: "The output exists now: give another --out, or --mode overwrite.",
 			model.ModeAppend: "This job has appended its rows: a second run on the same input can add them again.",
+			model.ModeUpsert: "A second run can replace rows that were written since.",
+			model.ModeDelete: "A second run also removes the matching rows that were added since.",
 		}[spec.Mode]
 	}
 	return &c

@@ -220,6 +220,12 @@ func receiptFacts(r *history.Record) (facts []figure) {
 	add("Compression", c.Codec, c.Codec != "")
 	add("Filtered", units.Counted(c.Filtered, "row"), c.Filtered > 0)
 	add("Deleted", units.Counted(c.Deleted, "row"), c.Deleted > 0)
+	if n := c.Changes; n != nil {
+		add("Rows", changedRows(&r.Spec, n), true)
+		add("Rewritten", units.Counted(n.RewrittenFiles, "file")+" of "+units.Size(n.RewrittenBytes), n.RewrittenFiles > 0)
+		add("Dropped", units.Counted(n.DroppedFiles, "file")+" with all rows", n.DroppedFiles > 0)
+		add("Evidence", "no row of the new files matches, and the content hashes add up", n.Evidence != nil)
+	}
 	if t := c.Table; t != nil {
 		add("Snapshot read", t.Before, t.Before != "")
 		add("Snapshot committed", t.After, t.After != "")
@@ -232,6 +238,16 @@ func receiptFacts(r *history.Record) (facts []figure) {
 	add("Verified", "row counts and content", r.State == model.JobSucceeded && c.Verified == model.VerifyContent)
 	add("Recorded on", r.Host, r.Host != "")
 	return facts
+}
+
+// changedRows describes the counts of a job that changes rows.
+func changedRows(s *model.JobSpec, c *model.RowChanges) string {
+	removed := units.Count(c.Removed) + " removed"
+	if s.Basic().Mode == model.ModeCompact { // it has no new rows
+		return removed
+	}
+	return fmt.Sprintf("%s inserted, %s replaced, %s superseded, %s", units.Count(c.Inserted), units.Count(c.Replaced),
+		units.Count(c.Superseded), removed)
 }
 
 // remarks returns the notes of the receipt, and what the job has left out.

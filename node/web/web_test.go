@@ -259,6 +259,23 @@ func TestARunningJobShowsItsProgress(t *testing.T) {
 	get(t, h, "/").shows(http.StatusOK, "25 % done, about 30 s left in this stage")
 }
 
+func TestAJobThatChangesRowsShowsItsCounts(t *testing.T) {
+	upsert, del := skewed(1, "upsert"), skewed(2, "delete")
+	upsert.Spec.Mode, upsert.Spec.UniqueBy = model.ModeUpsert, []string{"id"}
+	upsert.Receipt.Changes = &model.RowChanges{Inserted: 1, Replaced: 2, Superseded: 3, RewrittenFiles: 5}
+	del.Spec = model.JobSpec{Mode: model.ModeDelete, Input: []string{"/mart"}, Out: "/mart", Matching: "/people.csv"}
+	del.Receipt.Changes = &model.RowChanges{Removed: 1200, DroppedFiles: 2, Evidence: &model.Evidence{}}
+	h := open(t, "", Config{Cluster: &fakeCluster{jobs: []model.JobStatus{upsert, del}}})
+	get(t, h, "/jobs/"+string(upsert.Job)).shows(http.StatusOK, "1 inserted, 2 replaced, 3 superseded, 0 removed",
+		"5 files of").lacks("Evidence")
+	get(t, h, "/jobs/"+string(del.Job)).shows(http.StatusOK, "1,200 removed", "2 files with all rows",
+		"the content hashes add up", "matching: /people.csv").lacks("inserted")
+	r := history.Of(del)
+	if s := r.Summary(); s.Kind != history.KindDelete || s.Changes.Removed != 1200 {
+		t.Errorf("the line of the delete in a history is %+v", s)
+	}
+}
+
 func TestAScheduleShowsItsRuns(t *testing.T) {
 	st, now := running(1, "hourly")
 	run := skewed(2, "hourly")

@@ -71,6 +71,15 @@ type job struct {
 	seconds float64 // from the submission to the end
 }
 
+// inPlace reports whether the job has no input but its output.
+func (j job) inPlace() bool { return j.Spec.Basic().Mode == model.ModeCompact }
+
+// rewroteMost reports whether most new files replace a stored file each, so that no option determines their number.
+func (j job) rewroteMost() bool {
+	c := j.Receipt
+	return c.Changes != nil && 2*c.Changes.RewrittenFiles > c.FilesOut
+}
+
 // Of returns what delayed a job that has succeeded, the largest gain first.
 func Of(r *history.Record) []Finding {
 	if r.State != model.JobSucceeded || r.Receipt == nil {

@@ -53,6 +53,26 @@ func TestAnEvenJobHasNoFinding(t *testing.T) {
 	}
 }
 
+func TestADeleteGetsNoOptionsOfOtherJobs(t *testing.T) {
+	r := skewed(model.JobSpec{Mode: model.ModeDelete, Where: "x = 1"}, 1<<30)
+	r.Stages, r.Ended = r.Stages[1:], at(200)
+	r.Stages[0].Name, r.Stages[0].Kind = "rewrite", model.TaskDirect
+	r.Stages[0].Started, r.Stages[0].Lost = at(50), 100
+	r.Receipt.Codec = "gzip"
+	var all string
+	for _, f := range Of(r) {
+		all += f.Title + ": " + f.Remedy.String() + "\n"
+		if f.Better != nil {
+			t.Errorf("%s: it recommends %+v", f.Title, *f.Better)
+		}
+	}
+	for _, want := range []string{"The search for the rows", "whole stored files", "as evidence"} {
+		if !strings.Contains(all, want) {
+			t.Errorf("the findings lack %q:\n%s", want, all)
+		}
+	}
+}
+
 // largestTask returns the most bytes that the coordinator gives one task of a job with a large partition.
 func largestTask(s *model.JobSpec, bytes int64) int64 {
 	p := s.Partitioning()

@@ -75,6 +75,9 @@ func (j job) compressing() Finding {
 			if len(j.Spec.Stages) > 0 && s.Stage < len(j.Stages)-1 { // these rows are for programs
 				return 0
 			}
+			if j.Rewrites(s) { // its codec is that of the dataset
+				return 0
+			}
 			return s.WorkSeconds.Shuffling + s.WorkSeconds.Writing
 		})
 		part = writingParquet[codec]

@@ -22,9 +22,13 @@ func (j job) planning() Finding {
 	f.Evidence = text("%v of %v passed before the first task could begin. In that time the job planned %v.",
 		units.FloatSeconds(f.Gain), units.FloatSeconds(j.seconds), units.Counted(c.FilesIn, "input file"))
 	switch _, waits := j.Spec.Waits(); {
-	case c.FilesIn >= manyFiles && c.BytesIn/c.FilesIn < smallFile && j.Spec.Mode != model.ModeCompact:
+	case c.FilesIn >= manyFiles && c.BytesIn/c.FilesIn < smallFile && !j.inPlace():
 		f.Title = "Many small input files delayed the start"
 		f.Remedy = text("%v on the input merges its files, so that later jobs open fewer.", literal("sluice compact"))
+	case j.Spec.ChangesRows():
+		f.Title = "The search for the rows to change took long"
+		f.Remedy = text("The plan reads the columns of the key or condition in all files that partitions and bounds do " +
+			"not rule out: a partition column among them, or files that are sorted by them, shorten the search.")
 	case waits:
 		f.Remedy = text("With %v a job begins after other jobs that write to its output: start it when they have ended.",
 			literal("--wait"))
@@ -68,7 +72,7 @@ func (j job) repeated() Finding {
 	if lost > 0 && j.Spec.Replicas < 2 && !j.local() {
 		f.Remedy = text("%v stores each map output on two executors, so that the loss of one repeats no finished task.",
 			literal("--replicas 2"))
-		if j.Spec.Mode != model.ModeCompact { // which has the option only in a job file
+		if !j.inPlace() { // which has the option only in a job file
 			better := j.Spec
 			better.Replicas = 2
 			f.Better = &better
@@ -127,7 +131,9 @@ func (j job) publishing() Finding {
 		better := j.Spec
 		better.Verify = model.VerifyRows
 		f.Better = &better
-	case c.FilesOut >= manyFiles && c.BytesOut/c.FilesOut < smallFile:
+	case j.Spec.Deletes():
+		f.Remedy = text("A delete reads its new files back before the commit, as evidence: no option changes that.")
+	case c.FilesOut >= manyFiles && !j.rewroteMost() && c.BytesOut/c.FilesOut < smallFile:
 		f.Title = "Many small output files delayed the end"
 		f.Remedy = j.fewerFiles()
 	case j.Spec.Format != model.FormatParquet:

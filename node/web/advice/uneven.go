@@ -53,6 +53,11 @@ func (j job) uneven(s *model.StageStatus) Finding {
 		f.Title = "One task was slow without having more data"
 		f.Remedy = text("No option of the job changes that: check the CPUs, the disks and the network of %v.",
 			literal(slow.Executor))
+	case j.Rewrites(s):
+		f.Title = "One task wrote much more than the others"
+		f.Evidence = append(f.Evidence, text(" It had %v of the rows.", share)...)
+		f.Remedy = text("A task writes whole stored files again: a dataset with a smaller %v has more even tasks.",
+			literal("--target-file-size"))
 	case j.readsFiles(s):
 		f.Title = "One task read much more than the others"
 		f.Evidence = append(f.Evidence, text(" It had %v of the rows.", share)...)

@@ -74,8 +74,12 @@ func (l Lane) fraction() float64 {
 func Of(st model.JobStatus) Snapshot {
 	s := Snapshot{What: string(st.Job), State: string(st.State), Detail: Escaped(st.Detail), Ended: st.State.Terminal()}
 	for _, g := range st.Stages {
+		name := string(g.Kind)
+		if st.Spec.ChangesRows() && g.Name != "" { // the rewrite can follow another stage of direct tasks
+			name = g.Name
+		}
 		s.Lanes = append(s.Lanes, Lane{
-			Name: string(g.Kind), Unit: "tasks", Tasks: g.Tasks, Done: g.Done, Running: g.Running,
+			Name: name, Unit: "tasks", Tasks: g.Tasks, Done: g.Done, Running: g.Running,
 			Rows: g.Rows, RowsGoal: g.RowsGoal, Bytes: g.Bytes, Files: g.Files,
 		})
 	}
