@@ -55,7 +55,7 @@ type Kind[T any] struct {
 func (k Kind[T]) Ask(ctx context.Context, conf *model.JobConf, items []model.Split) []*T {
 	answers := make([]*T, len(items))
 	run, ok := ctx.Value(key{}).(Executors)
-	if !ok || len(conf.InputSchema)+len(conf.RecordSchema)+len(conf.ArrowSchema) > maxSchemaBytes {
+	if !ok || isTooLarge(conf) {
 		return answers
 	}
 	var running sync.WaitGroup
@@ -77,6 +77,14 @@ func (k Kind[T]) Ask(ctx context.Context, conf *model.JobConf, items []model.Spl
 	return answers
 }
 
+func isTooLarge(conf *model.JobConf) bool {
+	return len(conf.InputSchema)+len(conf.RecordSchema)+len(conf.ArrowSchema) > maxSchemaBytes
+}
+
+func unsendable(c model.SplitChunk) bool {
+	return !utf8.ValidString(c.Path) || !utf8.ValidString(c.RelPath)
+}
+
 // batches returns the indexes of the items of each inspection.
 func batches(items []model.Split) (all [][]int) {
 	var total int64
@@ -88,7 +96,6 @@ func batches(items []model.Split) (all [][]int) {
 	}
 	limit := min(max(total/numInspections, LocalBytes), maxBytes)
 	size, chunks := limit, 0
-	unsendable := func(c model.SplitChunk) bool { return !utf8.ValidString(c.Path) || !utf8.ValidString(c.RelPath) }
 	for i := range items {
 		if len(items[i].Chunks) == 0 || slices.ContainsFunc(items[i].Chunks, unsendable) {
 			continue

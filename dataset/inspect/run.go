@@ -11,19 +11,19 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// AnyKind is a Kind with any type of answers.
+// AnyKind is a Kind or a Task with any type of answers.
 type AnyKind interface {
 	name() string
-	answer(context.Context, vfs.FS, *model.JobConf, *model.Split) ([]byte, error)
+	answer(context.Context, vfs.FS, *model.Inspection, *model.Split) ([]byte, error)
 }
 
 func (k Kind[T]) name() string { return k.Name }
 
-func (k Kind[T]) answer(ctx context.Context, fsys vfs.FS, conf *model.JobConf, item *model.Split) ([]byte, error) {
+func (k Kind[T]) answer(ctx context.Context, fsys vfs.FS, in *model.Inspection, item *model.Split) ([]byte, error) {
 	if err := checkFiles(fsys, item); err != nil {
 		return nil, model.UnreachedRefused.Mark(err)
 	}
-	answer, err := k.Read(ctx, fsys, conf, item)
+	answer, err := k.Read(ctx, fsys, &in.Conf, item)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func Run(ctx context.Context, fsys vfs.FS, kinds []AnyKind, in model.Inspection)
 	for i, item := range in.Items {
 		var err error
 		item.Chunks = slices.Clone(item.Chunks)
-		answers[i], err = kinds[k].answer(ctx, fsys, &in.Conf, &item)
+		answers[i], err = kinds[k].answer(ctx, fsys, &in, &item)
 		switch {
 		case ctx.Err() != nil:
 			return nil, context.Cause(ctx)
