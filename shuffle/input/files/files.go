@@ -50,6 +50,8 @@ type Config struct {
 	MemoryBytes int64
 	// Uncached removes the row groups of local Parquet files from the page cache after they were read.
 	Uncached bool
+	// Look may be nil.
+	Look Look
 }
 
 // Source returns the row groups of a split in order. What Load returns does not depend on the number of threads or on
@@ -119,7 +121,7 @@ func New(c Config) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.uncached = c.Uncached
+	o.uncached, o.look = c.Uncached, c.Look
 	if o.table != nil {
 		o.deletes = o.table.Deletes(lists.Of(c.Split.Chunks, dataFile),
 			datafile.Options{FS: c.FS, Threads: c.Threads, MemoryBytes: c.MemoryBytes})

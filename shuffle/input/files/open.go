@@ -29,6 +29,7 @@ type opener struct {
 	where     *input.Filter // nil for all rows
 	skipBad   bool
 	uncached  bool // see Config.Uncached
+	look      Look
 	dataset   unify.Dataset
 	asked     *declared.Asked
 	rewritten declared.Columns // of the files of the dataset

@@ -25,6 +25,7 @@ type parquetFile struct {
 	where     *input.Filter
 	rowGroups []int // not returned yet
 	uncached  bool  // see Config.Uncached
+	look      Look
 	// deleted counts the rows of all files that a table has deleted.
 	deleted *atomic.Int64
 }
@@ -83,7 +84,7 @@ func (o *opener) openParquet(c *model.SplitChunk, whole bool) (_ *parquetFile, e
 		where = nil
 	}
 	return &parquetFile{File: as, chunk: c, where: where, rowGroups: c.RowGroups,
-		uncached: o.uncached, deleted: &o.deleted}, nil
+		uncached: o.uncached, look: o.look, deleted: &o.deleted}, nil
 }
 
 // unified returns a file with the columns own that is read with the schema of the job.
@@ -120,7 +121,7 @@ func (f *parquetFile) Next(context.Context) (*input.RowGroup, error) {
 		}
 		group := &parquetGroup{file: f.File, index: index}
 		f.deleted.Add(f.DeletedRows(index))
-		if rows := f.Rows(index); rows > 0 && !f.where.Excludes(rows, group.Stats) {
+		if rows := f.Rows(index); rows > 0 && !f.where.Excludes(rows, group.Stats) && f.wanted(group) {
 			return f.rowGroup(group), end
 		}
 		if end != nil {
@@ -132,7 +133,7 @@ func (f *parquetFile) Next(context.Context) (*input.RowGroup, error) {
 // rowGroup begins to load a row group if its file is remote.
 func (f *parquetFile) rowGroup(leaves *parquetGroup) *input.RowGroup {
 	meta := f.RowGroup(leaves.index)
-	memory, release := f.Pin(leaves.index, nil)
+	memory, release := f.Pin(leaves.index, leaves.needed)
 	if f.uncached && memory == 0 {
 		release = func() { f.Uncache(leaves.index) }
 	}
@@ -181,6 +182,8 @@ type decoded struct{ input.Leaves }
 type parquetGroup struct {
 	file  *unify.File
 	index int
+	// needed is the result of Look; nil for all leaves.
+	needed []int
 }
 
 func (g *parquetGroup) LeafBytes(leaf int) int64 { return g.file.LeafBytes(g.index, leaf) }
