@@ -6,12 +6,13 @@ import (
 	"github.com/sluice-engine/sluice/plan/compact"
 	"github.com/sluice-engine/sluice/plan/footers"
 	"github.com/sluice-engine/sluice/plan/landing"
+	"github.com/sluice-engine/sluice/plan/losers"
 	"github.com/sluice-engine/sluice/plan/measure"
 	"github.com/sluice-engine/sluice/plan/newfiles"
 )
 
 // inspections are all kinds of inspections that executors run.
-var inspections = []inspect.AnyKind{
+var inspections = append([]inspect.AnyKind{
 	footers.RecordEnds, measure.Rows, measure.RowBytes, measure.Keys, landing.Fingerprint, newfiles.Readable,
 	compact.Intact, compact.IntactInTable, verify.WrittenRows, verify.WrittenHash,
-}
+}, losers.Inspections...)

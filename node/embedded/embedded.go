@@ -185,7 +185,7 @@ func (e *embedded) run(ctx context.Context, execution model.Execution, watch fun
 	files := work.New(work.Config{
 		FS: vfs.OS, Stores: e.stores, Threads: e.o.Threads, Execution: execution, DuckDB: e.duckdb,
 		Files: e.o.Files, Memory: e.o.Memory, Warn: func(text string) { e.o.Logger.Warn(text) },
-		Compaction: e.o.Compaction, Cache: e.cache, FewerThreads: e.fewerThreads,
+		Compaction: e.o.Compaction, Cache: e.cache, FewerThreads: e.fewerThreads, Scratch: e.space,
 	})
 	conf := coordinator.Config{Log: log, Work: files, Logger: e.o.Logger, Core: core.Config{OneProcess: true}}
 	if e.o.Metrics != nil {

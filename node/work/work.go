@@ -24,6 +24,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/confine"
+	"github.com/sluice-engine/sluice/storage/scratch"
 	"github.com/sluice-engine/sluice/storage/stores"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -50,6 +51,8 @@ type Config struct {
 	Compaction *compact.Selection
 	// Cache is that of the only job, whose attempts run in this process; else nil.
 	Cache *readfs.Cache
+	// Scratch is the space of this process if it runs the jobs; else nil.
+	Scratch *scratch.Space
 }
 
 // Work plans jobs, claims outputs and publishes. It implements coordinator.Work.

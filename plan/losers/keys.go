@@ -1,0 +1,177 @@
+package losers
+
+import (
+	"encoding/binary"
+	"slices"
+
+	arrow "github.com/apache/arrow-go/v18/parquet"
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/columns/spark"
+	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// column is a column of a key or a version.
+type column struct {
+	*spark.Leaf
+	name  string
+	index int // of the leaf in the schema
+	form  form
+	// emptyIsNull is set only for byte arrays.
+	emptyIsNull bool
+}
+
+// form has the properties of a type on which the bytes of a key depend.
+type form struct {
+	number, floating, decimal bool
+	unsigned64                bool
+	bytes                     bool // a value is its own key
+	scale                     int32
+	ticksPerDay               int64
+}
+
+// columnsOf returns the columns with some names. flag is the option that has named them.
+func columnsOf(sc *schema.Schema, names, emptyIsNull []string, flag string) ([]column, error) {
+	var all []column
+	for _, name := range names {
+		c, err := columnOf(sc, name)
+		if err != nil {
+			return nil, model.Failf(model.ReasonUser, "%s: %w", flag, err)
+		}
+		c.emptyIsNull = c.form.bytes && slices.Contains(emptyIsNull, name)
+		all = append(all, c)
+	}
+	return all, nil
+}
+
+func columnOf(sc *schema.Schema, name string) (c column, err error) {
+	field, err := parquet.Field(sc, name)
+	if err != nil {
+		return c, err
+	}
+	c.name = name
+	c.index = slices.IndexFunc(parquet.Leaves(sc), func(leaf *schema.Column) bool {
+		return len(leaf.ColumnPath()) == 1 && leaf.Name() == name && leaf.MaxRepetitionLevel() == 0
+	})
+	if c.index < 0 {
+		return c, model.Failf(model.ReasonUser, "column %q is nested: choose columns that have one value in each row", name)
+	}
+	if c.Leaf, err = spark.NewLeaf(sc.Column(c.index)); err != nil {
+		return c, err
+	}
+	if c.Sortable() != nil {
+		return c, model.Failf(model.ReasonUser, "column %q is %s, whose values cannot be compared: choose another column",
+			name, parquet.Describe(sc.Root().Field(field)))
+	}
+	c.form = formOf(c.Leaf)
+	return c, nil
+}
+
+func formOf(l *spark.Leaf) form {
+	physical := l.Column().PhysicalType()
+	f := form{number: l.NumberKeyed(), ticksPerDay: l.TicksPerDay(),
+		floating: physical == arrow.Types.Float || physical == arrow.Types.Double}
+	switch t := l.Column().LogicalType().(type) {
+	case schema.Float16LogicalType:
+		f.floating = true
+	case schema.DecimalLogicalType:
+		f.decimal, f.scale = true, t.Scale()
+	case schema.IntLogicalType:
+		f.unsigned64 = !t.IsSigned() && t.BitWidth() == 64
+	}
+	f.bytes = !f.number && !f.decimal && physical != arrow.Types.Int96
+	return f
+}
+
+// values are those of a column in a batch of rows.
+type values struct {
+	*column
+	vec     *vector.Vector
+	numbers []uint64 // the sort keys, if they are numbers
+	// mayBeNull is false if no row of the batch is null.
+	mayBeNull bool
+}
+
+func (v *values) set(vec *vector.Vector) {
+	v.vec, v.mayBeNull = vec, v.emptyIsNull || vec.NumPresent() < vec.Rows
+	if v.form.number {
+		v.numbers = slices.Grow(v.numbers[:0], vec.Rows)[:vec.Rows]
+		v.NumberKeys(v.numbers, &vec.Values, 0)
+	}
+}
+
+func (v *values) isNull(row int) bool {
+	return !v.vec.Present(row) || (v.emptyIsNull && len(v.vec.Values.At(row)) == 0)
+}
+
+// encoder turns the values of some columns into bytes.
+type encoder struct {
+	columns []values
+	buffer  []byte
+}
+
+func newEncoder(columns []column) *encoder {
+	e := &encoder{columns: make([]values, len(columns))}
+	for i := range columns {
+		e.columns[i].column = &columns[i]
+	}
+	return e
+}
+
+// set selects a batch of rows, and returns the vectors that follow those of the columns.
+func (e *encoder) set(vecs []*vector.Vector) []*vector.Vector {
+	for i := range e.columns {
+		e.columns[i].set(vecs[i])
+	}
+	return vecs[len(e.columns):]
+}
+
+// key returns bytes that are equal for two rows if and only if their values are. They are valid until the next call. ok
+// is false if all values are null.
+func (e *encoder) key(row int) (key []byte, ok bool) {
+	key = e.buffer[:0]
+	several := len(e.columns) > 1
+	for i := range e.columns {
+		v := &e.columns[i]
+		if v.mayBeNull && v.isNull(row) {
+			key = append(key, 0)
+			continue
+		}
+		ok = true
+		if several {
+			key = append(key, 1)
+		}
+		switch {
+		case v.form.number:
+			key = binary.LittleEndian.AppendUint64(key, v.numbers[row])
+		case !v.form.bytes:
+			key = v.AppendKey(key, v.vec.Values.At(row), false)
+		case several:
+			value := v.vec.Values.At(row)
+			key = append(binary.AppendUvarint(key, uint64(len(value))), value...)
+		default:
+			return v.vec.Values.At(row), true
+		}
+	}
+	e.buffer = key
+	return key, ok
+}
+
+// version returns bytes whose order is that of the values, with nulls first. They are valid until the next call.
+func (e *encoder) version(row int) []byte {
+	version := e.buffer[:0]
+	for i := range e.columns {
+		switch v := &e.columns[i]; {
+		case v.mayBeNull && v.isNull(row):
+			version = append(version, 0)
+		case v.form.number:
+			version = binary.BigEndian.AppendUint64(append(version, 1), v.numbers[row])
+		default:
+			version = v.AppendKey(append(version, 1), v.vec.Values.At(row), i == len(e.columns)-1)
+		}
+	}
+	e.buffer = version
+	return version
+}

@@ -1,0 +1,92 @@
+package losers
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/RoaringBitmap/roaring/v2"
+
+	"github.com/sluice-engine/sluice/model"
+)
+
+// ledger records the verdicts of all buckets. Its method report may be called concurrently.
+type ledger struct {
+	limit int64
+
+	mu    sync.Mutex // guards the following fields
+	units [numSides][]losses
+	bytes int64
+}
+
+// losses are the lost positions of a unit. They arrive in no order, in which a Roaring bitmap is slow to change. So they
+// are a list at first, and plain bits as soon as the list could become larger than these.
+type losses struct {
+	rows int64
+	list []uint32
+	bits []uint64
+	won  bool
+}
+
+// lossesBudget returns the memory for the positions of lost rows. The rest is for the threads that find them.
+func lossesBudget(o *Options) int64 { return o.MemoryBytes / 4 * 3 }
+
+func tooManyLosers(limit int64) error {
+	return model.Failf(model.ReasonUser, "the positions of the rows that the job leaves out need more than %s of memory: "+
+		"divide the job, or run it in one process with a larger --memory-limit", model.Size(limit))
+}
+
+func (l *ledger) report(verdicts []rowID) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, id := range verdicts {
+		u, at := &l.units[id.side()][id.unit()], id.position()
+		switch {
+		case at == maxUnitRows:
+			u.won = true
+		case u.bits != nil:
+			u.bits[at/64] |= 1 << (at % 64)
+		default:
+			l.bytes -= 4 * int64(cap(u.list))
+			u.add(at)
+			l.bytes += 4*int64(cap(u.list)) + 8*int64(len(u.bits))
+		}
+	}
+	if l.bytes > l.limit {
+		return tooManyLosers(l.limit)
+	}
+	return nil
+}
+
+// add adds a position to the list.
+func (u *losses) add(at uint32) {
+	u.list = append(u.list, at)
+	if int64(len(u.list)) <= u.rows/64 {
+		return
+	}
+	u.bits = make([]uint64, (u.rows+63)/64)
+	for _, at := range u.list {
+		u.bits[at/64] |= 1 << (at % 64)
+	}
+	u.list = nil
+}
+
+// finish returns the units of a side, whether each has a row that has won, and the number of lost rows.
+func (l *ledger) finish(s side) (units []Unit, won []bool, lost int64) {
+	for i := range l.units[s] {
+		u := &l.units[s][i]
+		unit := Unit{Rows: u.rows}
+		if u.bits != nil {
+			unit.Lost = roaring.FromDense(u.bits, true)
+		} else if u.list != nil {
+			slices.Sort(u.list)
+			unit.Lost = roaring.BitmapOf(u.list...)
+		}
+		if unit.Lost != nil {
+			unit.Lost.RunOptimize()
+			lost += int64(unit.Lost.GetCardinality())
+		}
+		u.list, u.bits = nil, nil
+		units, won = append(units, unit), append(won, u.won)
+	}
+	return units, won, lost
+}

@@ -1,0 +1,170 @@
+package losers
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+
+	"github.com/RoaringBitmap/roaring/v2"
+
+	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/dataset/inspect"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/shuffle/input/files"
+	"github.com/sluice-engine/sluice/storage/vfs"
+)
+
+var matchTask = inspect.Task[venue, matched]{Name: "match_rows", Run: matchOnExecutor}
+
+// matched is the answer for an item.
+type matched struct {
+	Rows []int64 `json:"rows"` // of each unit
+	// Lost has a block with a Roaring bitmap for each unit that loses rows. The tag is the unit.
+	Lost parcel `json:"lost"`
+}
+
+// Matches finds the rows for which stored.Conf.Where is true. Their positions are those without this condition. A row
+// group is not read if its statistics exclude all rows, or if constants or exact bounds prove that all match.
+func Matches(ctx context.Context, o Options, stored Rows) (*Result, error) {
+	o = o.withDefaults()
+	m, err := newMatcher(o.FS, stored.Conf, o.MemoryBytes/4/int64(o.Threads))
+	if err != nil {
+		return nil, err
+	}
+	asked := o.asks(ctx, weight(stored.Chunks...))
+	items, err := itemsOf(ctx, &o, stored, asked)
+	if err != nil {
+		return nil, err
+	}
+	s := &store{area: o.Area}
+	var v venue
+	if asked {
+		v = s.venue(ctx, &o)
+	}
+	units := make([]Unit, allUnits(stored.Chunks))
+	local := newTurns(make([]bool, o.Threads))
+	var size, removed atomic.Int64
+	err = parallel.Each(ctx, o.running(asked), len(items), func(i int) error {
+		var answer *matched
+		if asked {
+			answer = matchTask.Ask(ctx, stored.Conf, items[i].Split, &v)
+		}
+		return local.take(ctx, func(bool) (err error) {
+			own, ok := answer.units(ctx, s)
+			if !ok {
+				own, err = m.match(ctx, items[i].Chunks)
+			}
+			copy(units[items[i].first:], own)
+			for _, u := range own {
+				if u.Lost == nil {
+					continue
+				}
+				removed.Add(int64(u.Lost.GetCardinality()))
+				if size.Add(int64(u.Lost.GetSizeInBytes())) > lossesBudget(&o) {
+					return tooManyLosers(lossesBudget(&o))
+				}
+			}
+			return err
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &Result{Stored: chunksOf(stored.Chunks, units, nil), Counts: model.RowChanges{Removed: removed.Load()}}, nil
+}
+
+// units returns false if there is no answer, or its bitmaps cannot be read.
+func (m *matched) units(ctx context.Context, s *store) ([]Unit, bool) {
+	if m == nil {
+		return nil, false
+	}
+	units := make([]Unit, len(m.Rows))
+	for i, n := range m.Rows {
+		units[i].Rows = n
+	}
+	err := s.unpack(ctx, m.Lost, func(unit int, data []byte) error {
+		units[unit].Lost = roaring.New()
+		return units[unit].Lost.UnmarshalBinary(data)
+	})
+	return units, err == nil
+}
+
+// matcher applies a condition. Several goroutines may use it.
+type matcher struct {
+	fs          vfs.FS
+	conf        *model.JobConf // without the condition
+	where       *filter.Filter
+	memoryBytes int64
+}
+
+func newMatcher(fsys vfs.FS, conf *model.JobConf, memoryBytes int64) (*matcher, error) {
+	sc, _, err := parquet.DecodeSchema(conf.InputSchema)
+	if err != nil {
+		return nil, err
+	}
+	m := &matcher{fs: fsys, conf: new(*conf), memoryBytes: memoryBytes}
+	m.conf.Where = ""
+	m.where, err = bind(conf.Where, sc)
+	return m, err
+}
+
+// match returns the units of an item.
+func (m *matcher) match(ctx context.Context, chunks []model.SplitChunk) ([]Unit, error) {
+	units := make([]Unit, allUnits(chunks))
+	r := reader{fs: m.fs, conf: m.conf, memoryBytes: m.memoryBytes, leaves: m.where.Leaves(), fetched: m.where.Leaves()}
+	r.skips = func(unit int, f files.Footer) bool {
+		if f.Rows() < maxUnitRows && m.where.TakesAll(statsOf(m.where, f.ExactStats)) {
+			units[unit].Lost = roaring.New()
+			units[unit].Lost.AddRange(0, uint64(f.Rows()))
+			return true
+		}
+		return !m.where.MayTake(statsOf(m.where, f.Stats))
+	}
+	var selected []uint32
+	r.visit = func(unit int, position int64, vecs []*vector.Vector) error {
+		selected = m.where.Select(vecs, vecs[0].Rows, uint32(position), slices.Grow(selected[:0], vecs[0].Rows))
+		if len(selected) == 0 {
+			return nil
+		}
+		if units[unit].Lost == nil {
+			units[unit].Lost = roaring.New()
+		}
+		units[unit].Lost.AddMany(selected)
+		return nil
+	}
+	if err := r.read(ctx, chunks); err != nil {
+		return nil, err
+	}
+	for i := range units {
+		units[i].Rows = r.rows[i]
+		if units[i].Lost != nil {
+			units[i].Lost.RunOptimize()
+		}
+	}
+	return units, nil
+}
+
+func matchOnExecutor(ctx context.Context, fsys vfs.FS, conf *model.JobConf, item *model.Split,
+	v *venue) (answer matched, err error) {
+	m, err := newMatcher(fsys, conf, v.MemoryBytes/2)
+	if err != nil {
+		return answer, err
+	}
+	units, err := m.match(ctx, item.Chunks)
+	out := v.store(fsys).pack(ctx, v.InlineBytes)
+	for i, u := range units {
+		answer.Rows = append(answer.Rows, u.Rows)
+		if u.Lost != nil && err == nil {
+			var data []byte
+			data, err = u.Lost.ToBytes()
+			out.add(i, data)
+		}
+	}
+	lost, closing := out.finish()
+	answer.Lost = lost
+	return answer, errors.Join(err, closing)
+}

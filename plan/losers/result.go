@@ -1,0 +1,129 @@
+package losers
+
+import (
+	"context"
+	"sync"
+
+	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// Resolve decides all keys.
+func (s *Search) Resolve(ctx context.Context) (*Result, error) {
+	s.closed, s.sieve = true, nil
+	l := &ledger{limit: lossesBudget(&s.o)}
+	for side, rows := range s.rows {
+		l.units[side] = make([]losses, len(rows))
+		for i, n := range rows {
+			l.units[side][i].rows = n
+		}
+	}
+	var t tally
+	if sum(s.rows[builds]) > 0 {
+		var err error
+		if t, err = s.resolveAll(ctx, l); err != nil {
+			return nil, err
+		}
+	}
+	s.scatters = nil
+	return s.result(l, t)
+}
+
+// bucketBytes returns the size of the records of each bucket.
+func (s *Search) bucketBytes() []int64 {
+	sizes := make([]int64, s.hashing.buckets())
+	runs := s.allRuns()
+	for bucket := range sizes {
+		for _, w := range s.scatters {
+			sizes[bucket] += w.bytes(slotOf(bucket, builds)) + w.bytes(slotOf(bucket, probes))
+		}
+		for i := range runs {
+			sizes[bucket] += runs[i].start(slotOf(bucket+1, builds)) - runs[i].start(slotOf(bucket, builds))
+		}
+	}
+	return sizes
+}
+
+// spillAll moves all records to runs, and releases their memory.
+func (s *Search) spillAll(ctx context.Context) error {
+	return parallel.Each(ctx, s.o.Threads, len(s.scatters), func(i int) error {
+		err := s.scatters[i].spill(ctx, 0)
+		s.scatters[i].free = nil
+		return err
+	})
+}
+
+// resolveAll reports the verdicts of all buckets.
+func (s *Search) resolveAll(ctx context.Context, l *ledger) (all tally, err error) {
+	var v venue
+	if s.o.asks(ctx, sum(s.bucketBytes())) {
+		v = s.store.venue(ctx, &s.o)
+	}
+	asked := v.Dir != ""
+	if asked || len(s.allRuns()) > 0 {
+		if err := s.spillAll(ctx); err != nil {
+			return all, err
+		}
+	}
+	runs, sizes := s.allRuns(), s.bucketBytes()
+	threads, memory := s.o.Threads, s.o.MemoryBytes/4/int64(s.o.Threads)
+	limit := min(loadBytesOf(memory), sum(sizes)/int64(itemsPerThread*threads))
+	if asked { // a portion without an answer needs the memory of an inspection here, too
+		threads, memory = min(threads, int(s.o.MemoryBytes/v.MemoryBytes)), v.MemoryBytes
+		limit = loadBytesOf(memory)
+	}
+	resolvers := make([]*resolver, threads)
+	for i := range resolvers {
+		resolvers[i] = newResolver(s.store, s.rule, s.hashing, memory, l.report)
+		resolvers[i].held = s.scatters
+	}
+	local, unpacking := newTurns(resolvers), newTurns(make([]bool, s.o.Threads))
+	portions := portionsOf(sizes, limit)
+	var mu sync.Mutex // guards all
+	err = parallel.Each(ctx, s.o.running(asked), len(portions), func(i int) error {
+		p := portions[i].in(runs)
+		var answer *resolved
+		if asked && len(p.Spans) > 0 {
+			answer = resolveTask.Ask(ctx, s.first.conf, model.Split{Bytes: p.bytes()},
+				&resolveParams{Venue: v, Hashing: s.hashing, Rule: s.rule, Portion: p})
+		}
+		unpack := func(bool) error { return unpackVerdicts(ctx, s.store, answer.Verdicts, l.report) }
+		var err error
+		if answer == nil || unpacking.take(ctx, unpack) != nil { // an error that is not the executor's occurs again
+			answer = new(resolved)
+			err = local.take(ctx, func(r *resolver) (err error) {
+				answer.Tally, err = r.resolve(ctx, p)
+				return err
+			})
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		all.add(answer.Tally)
+		return err
+	})
+	return all, err
+}
+
+// result compares the rows that were read, the tally and the verdicts, which were counted independently.
+func (s *Search) result(l *ledger, t tally) (*Result, error) {
+	var chunks [numSides][]Chunk
+	var lost [numSides]int64
+	for side := range numSides {
+		units, won, n := l.finish(side)
+		chunks[side], lost[side] = chunksOf(s.chunks[side], units, won), n
+	}
+	rows := sum(s.rows[builds])
+	if t.Built != rows || t.LostProbes != lost[probes] || (s.rule != Listed && t.Alone+t.Replacing+lost[builds] != rows) {
+		return nil, model.Failf(model.ReasonInternal, "the search for equal keys has read %d rows and marked %v, but "+
+			"counted %+v", rows, lost, t)
+	}
+	switch s.rule {
+	case Listed:
+		return &Result{Stored: chunks[probes], Counts: model.RowChanges{Removed: lost[probes]}}, nil
+	case StoredOnly:
+		return &Result{Stored: chunks[builds], Counts: model.RowChanges{Removed: lost[builds], Ties: t.Ties}}, nil
+	default:
+		return &Result{New: chunks[builds], Stored: chunks[probes], Counts: model.RowChanges{Inserted: t.Alone,
+			Replaced: t.Replacing, Superseded: lost[builds], Removed: lost[probes] - t.Replacing}}, nil
+	}
+}

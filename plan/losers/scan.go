@@ -1,0 +1,219 @@
+package losers
+
+import (
+	"context"
+	"errors"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/dataset/inspect"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/shuffle/input/files"
+	"github.com/sluice-engine/sluice/storage/vfs"
+)
+
+var scanTask = inspect.Task[scanParams, scanned]{Name: "scatter_keys", Run: scanOnExecutor}
+
+// scanParams describe the scan of an item.
+type scanParams struct {
+	Venue   venue   `json:"venue"`
+	Hashing hashing `json:"hashing"`
+	Rule    Rule    `json:"rule"`
+	Side    side    `json:"side"`
+	// First is the number of the item's first unit in its side.
+	First       int      `json:"first"`
+	By          []string `json:"by"`
+	NewestBy    []string `json:"newest_by,omitempty"`
+	EmptyIsNull []string `json:"empty_is_null,omitempty"`
+
+	// The remaining fields describe the new keys to a scan of stored rows. Each may be unknown.
+	Condition string `json:"condition,omitempty"`
+	NoKeys    bool   `json:"no_keys,omitempty"`
+	Sieve     parcel `json:"sieve,omitzero"`
+}
+
+// scanned is the result for an item.
+type scanned struct {
+	Rows []int64 `json:"rows"` // of each unit
+	// Summaries describe the columns of the key in new rows.
+	Summaries []summary `json:"summaries,omitempty"`
+	// Null is set if the scan has ended at a key that is wholly null.
+	Null *nullKey `json:"null,omitempty"`
+	// Runs are those of an executor.
+	Runs []run `json:"runs,omitempty"`
+}
+
+// nullKey is the place of a key that is wholly null.
+type nullKey struct {
+	Unit     int   `json:"unit"` // in the item
+	Position int64 `json:"position"`
+	// Row is that in a Parquet file, from 1; 0 if it is not known.
+	Row int64 `json:"row,omitempty"`
+}
+
+var errNullKey = errors.New("a key is null")
+
+// scanner turns rows into records. Several goroutines may use it.
+type scanner struct {
+	scanParams
+	fs              vfs.FS
+	conf            *model.JobConf
+	schema          *schema.Schema
+	key, version    []column
+	leaves, fetched []int
+	within          *filter.Filter // of Condition; may be nil
+	sieve           sieve          // may be nil
+}
+
+func keyFlag(r Rule) string {
+	if r == Listed {
+		return "--matching"
+	}
+	return "--unique-by"
+}
+
+func newScanner(fsys vfs.FS, conf *model.JobConf, p scanParams) (_ *scanner, err error) {
+	s := &scanner{scanParams: p, fs: fsys, conf: new(*conf)}
+	if s.schema, _, err = parquet.DecodeSchema(conf.InputSchema); err != nil {
+		return nil, err
+	}
+	if s.key, err = columnsOf(s.schema, p.By, p.EmptyIsNull, keyFlag(p.Rule)); err != nil {
+		return nil, err
+	}
+	if s.version, err = columnsOf(s.schema, p.NewestBy, p.EmptyIsNull, "--newest-by"); err != nil {
+		return nil, err
+	}
+	for _, c := range slices.Concat(s.key, s.version) {
+		s.leaves = append(s.leaves, c.index)
+	}
+	s.fetched = s.leaves
+	if conf.Where != "" {
+		where, err := bind(conf.Where, s.schema)
+		if err != nil {
+			return nil, err
+		}
+		s.fetched = slices.Concat(s.leaves, where.Leaves())
+		// The features of a job can be determined after the search, and its tasks then have this one if it matters.
+		s.conf.Features = append(slices.Clip(conf.Features), model.FeatureTextNumbers)
+	}
+	if p.Condition != "" {
+		if within, err := bind(p.Condition, s.schema); err == nil { // the error would show the values of keys
+			s.within = within
+		}
+	}
+	return s, nil
+}
+
+// summarizes reports whether the rows are new ones.
+func (s *scanner) summarizes() bool { return s.Side == builds && s.Rule != StoredOnly }
+
+// excludes reports whether the footer shows that a stored row group has none of the new keys.
+func (s *scanner) excludes(f files.Footer) bool {
+	if s.conf.Where != "" { // the rows that it selects have to be counted
+		return false
+	}
+	return s.NoKeys || (s.within != nil && !s.within.MayTake(statsOf(s.within, f.Stats)))
+}
+
+// scan adds the records of an item to out. first is the number of its first unit.
+func (s *scanner) scan(ctx context.Context, chunks []model.SplitChunk, first int, out *scatter) (scanned, error) {
+	var result scanned
+	key, version := newEncoder(s.key), newEncoder(s.version)
+	summarizers := newSummarizers(s.key)
+	firstRows := make([]int64, allUnits(chunks)) // from 1
+	r := reader{fs: s.fs, conf: s.conf, memoryBytes: out.limit / 2, leaves: s.leaves, fetched: s.fetched}
+	r.skips = func(unit int, f files.Footer) bool {
+		if position, ok := f.FirstRow(); ok && s.conf.Where == "" {
+			firstRows[unit] = position + 1
+		}
+		return s.excludes(f)
+	}
+	r.visit = func(unit int, position int64, vecs []*vector.Vector) error {
+		version.set(key.set(vecs))
+		row, err := s.scatter(ctx, key, version, firstRowOf(s.Side, first+unit)+rowID(position), out)
+		if errors.Is(err, errNullKey) {
+			result.Null = &nullKey{Unit: unit, Position: position + int64(row)}
+		}
+		for i := 0; s.summarizes() && i < len(summarizers); i++ {
+			summarizers[i].addBatch(&key.columns[i])
+		}
+		return err
+	}
+	err := r.read(ctx, chunks)
+	result.Rows = r.rows
+	if n := result.Null; n != nil {
+		if firstRows[n.Unit] > 0 {
+			n.Row = firstRows[n.Unit] + n.Position
+		}
+		return result, nil
+	}
+	for i := 0; s.summarizes() && i < len(summarizers); i++ {
+		result.Summaries = append(result.Summaries, summarizers[i].summary)
+	}
+	if err != nil && s.Rule == Listed && s.Side == builds {
+		err = withoutValues(err, parquet.ColumnNames(s.schema))
+	}
+	return result, err
+}
+
+// scatter adds the records of a batch, whose first row has an id. It returns the row of an error.
+func (s *scanner) scatter(ctx context.Context, key, version *encoder, id rowID, out *scatter) (int, error) {
+	if s.NoKeys {
+		return 0, nil
+	}
+	for row := range key.columns[0].vec.Rows {
+		k, ok := key.key(row)
+		if !ok && s.Side == builds {
+			return row, errNullKey
+		}
+		hash := s.Hashing.of(k)
+		if !ok || (s.sieve != nil && !s.sieve.mayHave(hash)) {
+			continue
+		}
+		if err := out.add(ctx, s.Hashing.slot(hash, s.Side), id+rowID(row), k, version.version(row)); err != nil {
+			return row, err
+		}
+	}
+	return 0, nil
+}
+
+// withoutValues removes the quoted texts other than names of columns from a failure of reading a list of keys, because
+// the journal and the history store it.
+func withoutValues(err error, columns []string) error {
+	var failure *model.Failure
+	if !errors.As(err, &failure) || (failure.Reason != model.ReasonInput && failure.Reason != model.ReasonUser) {
+		return err
+	}
+	quoted := regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+	message := quoted.ReplaceAllStringFunc(err.Error(), func(text string) string {
+		if name, err := strconv.Unquote(text); err == nil && slices.Contains(columns, name) {
+			return text
+		}
+		return "(a value)"
+	})
+	return &model.Failure{Reason: failure.Reason, Message: message, Code: failure.Code, Type: failure.Type}
+}
+
+func scanOnExecutor(ctx context.Context, fsys vfs.FS, conf *model.JobConf, item *model.Split,
+	p *scanParams) (scanned, error) {
+	s, err := newScanner(fsys, conf, *p)
+	if err != nil {
+		return scanned{}, err
+	}
+	out := newScatter(p.Venue.store(fsys), p.Hashing, p.Venue.MemoryBytes/2)
+	if s.sieve, err = unpackSieve(ctx, out.store, p.Sieve); err != nil {
+		return scanned{}, err
+	}
+	result, err := s.scan(ctx, item.Chunks, p.First, out)
+	if err == nil && result.Null == nil {
+		err = out.spill(ctx, p.Venue.InlineBytes)
+		result.Runs = out.runs
+	}
+	return result, err
+}

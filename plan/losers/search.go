@@ -1,0 +1,299 @@
+package losers
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/sluice-engine/sluice/dataset/inspect"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// sieveShare is the divisor of the budget for the sieve.
+const sieveShare = 8
+
+// Search finds the rows that lose against others with their key. The order of calls is AddNew, AddStored, Resolve and
+// Close. The first two may be repeated or left out. After an error only Close may be called.
+type Search struct {
+	o     Options
+	key   Key
+	rule  Rule
+	store *store
+
+	hashing  hashing
+	scatters []*scatter // one for each thread
+	chunks   [numSides][]model.SplitChunk
+	rows     [numSides][]int64 // of each unit
+	// first is the scanner of the first rows, whose types all others must have.
+	first *scanner
+	// closed reports that no new rows may follow. sieve is then set, unless they are too many.
+	closed bool
+	sieve  sieve
+
+	mu        sync.Mutex // guards the following fields while items run
+	runs      []run      // of executors
+	summaries []summarizer
+}
+
+// Begin returns a search without rows. The caller must call Close.
+func Begin(o Options, k Key, r Rule) *Search {
+	if r == Listed {
+		k.NewestBy = nil
+	}
+	return &Search{o: o.withDefaults(), key: k, rule: r, store: &store{area: o.Area}}
+}
+
+// AddNew reads the keys of new rows. With the rule Listed, its failures contain no values of the rows.
+func (s *Search) AddNew(ctx context.Context, r Rows) error {
+	if s.closed || s.rule == StoredOnly {
+		return model.Failf(model.ReasonInternal, "new rows were added to a search that takes no more")
+	}
+	return s.add(ctx, r, scanParams{Side: builds, NewestBy: s.key.NewestBy})
+}
+
+// Condition returns an expression of package filter that is true for every row with one of the new keys; "" if none is
+// known. It contains values of the keys.
+func (s *Search) Condition() string {
+	if s.summaries == nil {
+		return ""
+	}
+	return conditionOf(s.first.schema, s.summaries)
+}
+
+// AddStored reads the keys of stored rows. It skips row groups whose statistics exclude the new keys.
+func (s *Search) AddStored(ctx context.Context, r Rows) (err error) {
+	if s.rule == StoredOnly {
+		return s.add(ctx, r, scanParams{Side: builds, NewestBy: s.key.NewestBy})
+	}
+	if !s.closed && len(r.Chunks) > 0 {
+		s.closed = true
+		if s.sieve, err = s.sieveOfNew(ctx); err != nil {
+			return err
+		}
+	}
+	p := scanParams{Side: probes, Condition: s.Condition(), NoKeys: sum(s.rows[builds]) == 0}
+	if s.rule == Newest {
+		p.NewestBy = s.key.NewestBy
+	}
+	return s.add(ctx, r, p)
+}
+
+// Close releases the memory of the search, and removes its files unless the area is shared.
+func (s *Search) Close() error {
+	s.scatters, s.sieve = nil, nil
+	return s.store.removeLocal()
+}
+
+func sum(all []int64) (n int64) {
+	for _, v := range all {
+		n += v
+	}
+	return n
+}
+
+// sieveOfNew returns nil if the new rows are too many.
+func (s *Search) sieveOfNew(ctx context.Context) (sieve, error) {
+	limit := s.o.MemoryBytes / sieveShare
+	if inspect.OnCluster(ctx) {
+		limit = min(limit, maxAskedSieveBytes)
+	}
+	found := newSieve(sum(s.rows[builds]), limit)
+	if found == nil {
+		return nil, nil
+	}
+	add := func(_ int, page []byte) error {
+		for len(page) > 0 {
+			var key []byte
+			_, key, _, page = nextRecord(page)
+			found.add(s.hashing.of(key))
+		}
+		return nil
+	}
+	for _, w := range s.scatters {
+		for bucket := range s.hashing.buckets() {
+			if err := w.each(slotOf(bucket, builds), add); err != nil {
+				return nil, err
+			}
+		}
+	}
+	for _, r := range s.allRuns() {
+		if err := s.store.unpack(ctx, r.Parcel, add); err != nil {
+			return nil, err
+		}
+	}
+	return found, nil
+}
+
+func (s *Search) allRuns() []run {
+	all := slices.Clone(s.runs)
+	for _, w := range s.scatters {
+		all = append(all, w.runs...)
+	}
+	return all
+}
+
+// begin chooses the buckets for the first rows. Stored rows that only probe do not enlarge a table.
+func (s *Search) begin(chunks []model.SplitChunk) {
+	memory := s.o.MemoryBytes / 2 / int64(s.o.Threads)
+	s.hashing = hashing{Loss: s.o.hashLoss,
+		BucketBits: bucketBits(inspect.Item(chunks...).Rows, s.o.Threads, min(memory, inspect.TaskBytes/2))}
+	for range s.o.Threads {
+		s.scatters = append(s.scatters, newScatter(s.store, s.hashing, memory))
+	}
+}
+
+// scannerFor completes the parameters of a scan.
+func (s *Search) scannerFor(r Rows, p scanParams) (*scanner, error) {
+	if len(s.key.By) == 0 {
+		return nil, model.Failf(model.ReasonUser, "%s: a key needs at least one column", keyFlag(s.rule))
+	}
+	p.Rule, p.Hashing = s.rule, s.hashing
+	p.By, p.EmptyIsNull = s.key.By, s.key.EmptyIsNull
+	sc, err := newScanner(s.o.FS, r.Conf, p)
+	if err != nil {
+		return nil, err
+	}
+	sc.sieve = s.sieve
+	if s.first == nil {
+		s.first = sc
+	}
+	if s.summaries == nil && sc.summarizes() {
+		s.summaries = newSummarizers(sc.key)
+	}
+	own, others := slices.Concat(sc.key, sc.version), slices.Concat(s.first.key, s.first.version)
+	for i := range min(len(own), len(others)) {
+		if own[i].form != others[i].form {
+			return nil, model.Failf(model.ReasonUser, "column %q is %s in some rows and %s in others, so they cannot be "+
+				"compared: give it one type with --type", own[i].name, parquet.Describe(others[i].Column().SchemaNode()),
+				parquet.Describe(own[i].Column().SchemaNode()))
+		}
+	}
+	return sc, nil
+}
+
+// share prepares a scan for executors, and reports whether they can do it. Without an area they can only answer with
+// the few records that pass a small sieve.
+func (s *Search) share(ctx context.Context, sc *scanner) (bool, error) {
+	sc.Venue = s.store.venue(ctx, &s.o)
+	if sc.sieve == nil || (sc.Venue.Dir == "" && len(sc.sieve)+headerBytes > s.o.inlineBytes) {
+		return sc.Venue.Dir != "", nil
+	}
+	p := s.store.pack(ctx, s.o.inlineBytes)
+	p.add(0, sc.sieve)
+	var err error
+	sc.Sieve, err = p.finish()
+	return true, err
+}
+
+// add scans rows.
+func (s *Search) add(ctx context.Context, r Rows, p scanParams) error {
+	if r.Conf == nil && len(r.Chunks) == 0 {
+		return nil
+	}
+	if s.scatters == nil {
+		s.begin(r.Chunks)
+	}
+	sc, err := s.scannerFor(r, p)
+	asked := err == nil && s.o.asks(ctx, weight(r.Chunks...))
+	if asked {
+		asked, err = s.share(ctx, sc)
+	}
+	if err != nil {
+		return err
+	}
+	items, err := itemsOf(ctx, &s.o, r, asked)
+	if err != nil {
+		return err
+	}
+	before := len(s.rows[p.Side])
+	rows := make([]int64, allUnits(r.Chunks))
+	local := newTurns(s.scatters)
+	err = parallel.Each(ctx, s.o.running(asked), len(items), func(i int) error {
+		found, err := s.scanItem(ctx, sc, items[i].Split, before+items[i].first, asked, local)
+		copy(rows[items[i].first:], found.Rows)
+		if err == nil && found.Null != nil {
+			found.Null.Unit += items[i].first
+			return found.Null
+		}
+		return err
+	})
+	if null, ok := err.(*nullKey); ok { //nolint:errorlint // it is not wrapped
+		return s.refuse(r, rows, null) // all earlier items have ended
+	}
+	s.chunks[p.Side], s.rows[p.Side] = append(s.chunks[p.Side], r.Chunks...), append(s.rows[p.Side], rows...)
+	return err
+}
+
+// scanItem scans an item on an executor, or else in this process.
+func (s *Search) scanItem(ctx context.Context, sc *scanner, item model.Split, first int, asked bool,
+	local turns[*scatter]) (found scanned, err error) {
+	var answer *scanned
+	if asked {
+		p := sc.scanParams
+		p.First = first
+		answer = scanTask.Ask(ctx, sc.conf, item, &p)
+	}
+	err = local.take(ctx, func(w *scatter) (err error) {
+		if answer == nil {
+			found, err = sc.scan(ctx, item.Chunks, first, w)
+			return err
+		}
+		found = *answer
+		for i := 0; i < len(found.Runs) && err == nil; i++ {
+			if p := found.Runs[i].Parcel; p.File == "" {
+				err = s.store.unpack(ctx, p, func(slot int, page []byte) error { return w.addPage(ctx, slot, page) })
+			}
+		}
+		return err
+	})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.runs = append(s.runs, slices.DeleteFunc(found.Runs, func(r run) bool { return r.Parcel.File == "" })...)
+	for i := range found.Summaries {
+		s.summaries[i].merge(found.Summaries[i])
+	}
+	return found, err
+}
+
+// Error lets a null key end the scan. Search.refuse makes the failure for the user.
+func (*nullKey) Error() string { return errNullKey.Error() }
+
+// refuse returns the failure for a null key. rows has those of all units before it.
+func (s *Search) refuse(r Rows, rows []int64, null *nullKey) error {
+	type progress struct{ offset, rows int64 } // of the ranges that follow each other from the beginning of a file
+	read := map[string]progress{}
+	unit := 0
+	var path, place string
+	for _, c := range r.Chunks {
+		for i := 0; i < numUnits(&c) && unit <= null.Unit; i, unit = i+1, unit+1 {
+			path = c.Path
+			if len(c.Ranges) == 0 {
+				place = fmt.Sprintf("row %d of those that the job reads from row group %d", null.Position+1, c.RowGroups[i])
+				continue
+			}
+			place = fmt.Sprintf("row %d of those that the job reads from byte %d on", null.Position+1, c.Ranges[i].Offset)
+			if p := read[path]; p.offset == c.Ranges[i].Offset && r.Conf.Where == "" &&
+				r.Conf.OnBadRecord != model.BadRecordSkip {
+				place = fmt.Sprintf("row %d", p.rows+null.Position+1)
+				read[path] = progress{offset: p.offset + c.Ranges[i].Length, rows: p.rows + rows[unit]}
+			}
+		}
+	}
+	if null.Row > 0 {
+		place = fmt.Sprintf("row %d", null.Row)
+	}
+	advice := "leave such rows out with --where, or add a column to the key"
+	switch s.rule {
+	case Listed:
+		advice = "remove the row from that file, and delete rows without a key with --where"
+	case StoredOnly:
+		advice = "remove such rows with `sluice delete --where`, or add a column to the key"
+	default:
+	}
+	return model.Failf(model.ReasonUser, "%s: %s: the key of %s (%s) is null, so it identifies no row: %s", path, place,
+		keyFlag(s.rule), strings.Join(s.key.By, ", "), advice)
+}
