@@ -24,8 +24,8 @@ const (
 	Overwrite Mode = "overwrite"
 	// OverwritePartitions does the same for the partitions of Change.Added.
 	OverwritePartitions Mode = "overwrite_partitions"
-	// DeleteRows replaces Change.Removed by files with some of their rows, all together or not at all. It conflicts if one
-	// of them was removed, or has other deletes.
+	// DeleteRows replaces Change.Removed by files with some of their rows, all together or not at all. It conflicts if
+	// one of them was removed, or has other deletes. Rows that were added since are no conflict.
 	DeleteRows Mode = "delete_rows"
 	// Upsert is DeleteRows that also adds rows.
 	Upsert Mode = "upsert"
@@ -76,6 +76,12 @@ type Change struct {
 	StartsList bool `json:"starts_list,omitempty"`
 	// Properties are set by the commit. Their names begin with "sluice.".
 	Properties map[string]string `json:"properties,omitempty"`
+}
+
+// DependsOnRows reports whether the change follows from single rows of the table, as a delete, an upsert and an append
+// of unique keys do.
+func (c *Change) DependsOnRows() bool {
+	return c.Mode.ChangesRows() || c.Keys != nil || len(c.Watched) > 0
 }
 
 // Removed is a File that a change removes from the table, or watches.

@@ -68,6 +68,16 @@ type Snapshot struct {
 	Notes    model.Notes
 }
 
+// SpecOf returns the partition spec with an id. It has no fields if the table lacks it.
+func (s *Snapshot) SpecOf(id int) *Spec {
+	for i := range s.Specs {
+		if s.Specs[i].ID == id {
+			return &s.Specs[i]
+		}
+	}
+	return &Spec{ID: id}
+}
+
 // Version is a snapshot of Iceberg, or a version of Delta.
 type Version struct {
 	ID   string // as in Base.Snapshot

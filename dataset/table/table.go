@@ -76,8 +76,9 @@ type ReadOptions struct {
 	// Mode is the operation that the caller is going to commit; "" if it only reads. Read refuses a table that does not
 	// permit the operation.
 	Mode Mode
-	// Replaced reports that the rows which the caller reads are going to replace the table. Read then refuses a doubt
-	// about their values, for which it otherwise has a warning.
+	// Replaced reports that the rows which the caller reads are going to replace the table, or decide which rows an
+	// append adds. Read then refuses a doubt about their values, for which it otherwise has a warning. DeleteRows and
+	// Upsert imply it.
 	Replaced bool
 	// NoFiles leaves out Snapshot.Files and Snapshot.Deletes.
 	NoFiles bool

@@ -70,14 +70,17 @@ func (o tableOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Sur
 		Job: id, Table: t.Ref, DataDir: snapshot.DataDir, Encryption: snapshot.Encryption,
 		Change: table.Change{ID: j.Conf.UUID, Base: snapshot.Base, Properties: s.Table.Properties},
 		Fields: s.Table.Fields, Partitions: s.Table.Partitions, Spec: *source.SpecOf(snapshot, snapshot.Spec),
-		Sorted: s.Table.Sorted, Later: s.Table.Later,
+		Sorted: s.Table.Sorted, Later: s.Table.Later, RewrittenFields: s.Table.RewrittenFields,
+	}
+	if replacement.ChangesRows {
+		p.Specs = snapshot.Specs
 	}
 	if s.Spec.AppendsOnce() {
 		p.Change.Key = s.Spec.KeyHash()
 	}
 	p.Replace(replacement, old)
 	j.Replacement = replacement
-	j.Replacement.Files = nil // the record has what the commit needs of them
+	j.Replacement.Files, j.Replacement.Watched = nil, nil // the record has what the commit needs of them
 	var list *readlist.File
 	if s.Landing != nil {
 		list, j.List = newfiles.NextList(s, id, j.Conf.UUID)
@@ -97,8 +100,14 @@ func (o tableOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Sur
 	j.Conf.Out = snapshot.DataDir
 	j.Conf.StagingDir = prepared.StagingDir
 	j.Conf.ShareToken = prepared.ShareToken
-	j.Conf.ToTable.Record = prepared.Record // the last stage of a query shares the value
-	j.Conf.ToTable.Tag, j.Conf.ToTable.Staged = prepared.Tag, prepared.Staged
+	writings := []*model.TableWriting{j.Conf.ToTable} // the last stage of a query shares the value
+	if j.Change != nil && j.Change.Conf.ToTable != nil {
+		writings = append(writings, j.Change.Conf.ToTable)
+	}
+	for _, w := range writings {
+		w.Record, w.Tag = prepared.Record, prepared.Tag
+		w.Staged = prepared.Staged
+	}
 	return j, nil
 }
 
@@ -190,14 +199,14 @@ func (o tableOutput) afterFailure(_ context.Context, step commit.Step, job model
 }
 
 // checkFiles reads the new files of a table again, and compares them with the input.
-func (o tableOutput) checkFiles(ctx context.Context, files []model.StagedFile,
+func (o tableOutput) checkFiles(ctx context.Context, files []tablejob.Written,
 	a commit.StepArgs) (res commit.StepResult, err error) {
 	fsys := readfs.New(ctx, o.FS, o.Stores)
 	defer func() { err = errors.Join(err, fsys.Close()) }()
-	found := lists.Of(files, func(f model.StagedFile) parquet.Found {
+	found := lists.Of(files, func(f tablejob.Written) parquet.Found {
 		res.Bytes += f.Bytes
 		return parquet.Found{Path: strings.TrimSuffix(a.Conf.Out, "/") + "/" + f.Final, RelPath: path.Base(f.Final),
-			Size: f.Bytes}
+			Size: f.Bytes, Table: f.Rewritten}
 	})
 	if err := readfs.Examine(ctx, fsys, found); err != nil {
 		return res, err

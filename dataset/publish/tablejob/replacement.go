@@ -20,19 +20,27 @@ func (p *Plan) Replace(r layout.Replacement, old []removal.Partition) {
 	p.Replacement, p.Old = r, old
 	c := &p.Change
 	c.DropsKeys, c.Condition = r.DropsKeys, r.Condition
+	c.Watched, c.Keys = lists.Of(r.Watched, fileOfChange), r.Keys
 	switch {
 	case r.Scope == layout.ScopeAll:
 		c.Mode = table.Overwrite
 	case r.Scope != layout.ScopeFiles:
 		c.Mode = table.OverwritePartitions
 	case r.KeepsRows:
-		c.Mode = table.Compact
-		c.Removed = lists.Of(r.Files, func(f layout.OldFile) table.Removed {
-			return table.Removed{Location: f.Path, Token: f.ETag, Partition: f.Partition}
-		})
+		c.Mode, c.Removed = table.Compact, lists.Of(r.Files, fileOfChange)
+	case r.ChangesRows && len(r.Files) > 0:
+		c.Mode, c.Removed = table.DeleteRows, lists.Of(r.Files, fileOfChange)
+		if r.Keys != nil {
+			c.Mode = table.Upsert
+		}
+		p.Kept = keptRows(r.Files)
 	default:
 		c.Mode = table.Append
 	}
+}
+
+func fileOfChange(f layout.OldFile) table.Removed {
+	return table.Removed{Location: f.Path, Token: f.ETag, Partition: f.Partition}
 }
 
 // PartitionName returns the name of a partition in plans, receipts and messages.

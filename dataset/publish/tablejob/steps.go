@@ -20,8 +20,16 @@ import (
 // Publisher carries out the steps of a publication for the job of a claim. Every step can be repeated.
 type Publisher struct {
 	*Claim
-	// Check compares the new files, which are below a.Conf.Out, with the rows that were read.
-	Check func(ctx context.Context, files []model.StagedFile, a commit.StepArgs) (commit.StepResult, error)
+	// Check compares the new files, which are below a.Conf.Out, with the rows that were read. They have the order of
+	// a.Manifests.
+	Check func(ctx context.Context, files []Written, a commit.StepArgs) (commit.StepResult, error)
+}
+
+// Written is a new file of a job.
+type Written struct {
+	model.StagedFile
+	// Rewritten is set for a file that replaces one with lost rows. It lets a model.TableReading read the file.
+	Rewritten *model.TableFile
 }
 
 // Do performs one step.
@@ -69,7 +77,11 @@ func (p Publisher) publish(ctx context.Context, step commit.Step,
 		if err := p.requireFiles(ctx, now.files.Added); err != nil {
 			return res, err
 		}
-		return p.Check(ctx, now.files.Staged, a)
+		written, err := plan.written(now.files)
+		if err != nil {
+			return res, err
+		}
+		return p.Check(ctx, written, a)
 	case commit.Commit:
 		r, err := p.commit(ctx, now)
 		res = resultOf(plan, r, &a.Conf.Spec)
@@ -138,6 +150,9 @@ func (r record) writeFiles(ctx context.Context, plan *Plan, manifests []model.Ma
 	if err := plan.CheckStrays(files.Added); err != nil {
 		return nil, err
 	}
+	if err := plan.checkKept(files.Added); err != nil {
+		return nil, err
+	}
 	return files.Added, r.writeNew(ctx, filesSuffix, files)
 }
 
@@ -147,17 +162,21 @@ func (p *Plan) newFile(f *model.StagedFile) (added table.NewFile, err error) {
 		return added, model.Failf(model.ReasonInternal, "the task that has written %s reports no metrics", f.Final)
 	}
 	added = table.NewFile{Location: strings.TrimSuffix(p.DataDir, "/") + "/" + f.Final, Bytes: f.Bytes, Rows: f.Rows,
-		Sorted: p.Sorted, Splits: f.Table.Splits}
-	if added.Stats, err = tableschema.NewStats(p.Fields, f.Table.Columns); err != nil {
+		Sorted: p.Sorted && !f.Table.Rewritten, Splits: f.Table.Splits, Rewritten: f.Table.Rewritten}
+	fields := p.Fields
+	if added.Rewritten {
+		fields = p.RewrittenFields
+	}
+	if added.Stats, err = tableschema.NewStats(fields, f.Table.Columns); err != nil {
 		return added, err
 	}
-	if p.Change.Mode != table.Compact {
+	if p.Change.Mode != table.Compact && !added.Rewritten {
 		added.Partition, err = tableschema.Partition(&p.Spec, f.Table.Values)
 		return added, err
 	}
 	partition, known := p.Partitions[path.Clean(f.Table.Partition)]
 	if !known {
-		return added, model.Failf(model.ReasonInternal, "%s belongs to no partition of the compaction", f.Final)
+		return added, model.Failf(model.ReasonInternal, "%s belongs to no partition of the plan", f.Final)
 	}
 	added.Partition = partition
 	return added, nil
@@ -249,8 +268,8 @@ func (c *Claim) commit(ctx context.Context, now recorded) (r table.Result, err e
 			return r, model.Failf(model.ReasonIO, "recording that the commit has failed: %s", err.Error())
 		}
 	}
-	// A job that replaces rows must not replace those that it has not seen.
-	repeatable := change.Mode == table.Compact || change.Mode == table.Append
+	// An overwrite must not replace rows that it has not seen.
+	repeatable := change.Mode == table.Compact || change.Mode == table.Append || change.Mode.ChangesRows()
 	switch {
 	case errors.Is(err, table.ErrConflict) && repeatable:
 		return r, stale(err)

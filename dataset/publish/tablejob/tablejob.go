@@ -57,6 +57,10 @@ type Plan struct {
 	Partitions map[string]table.Partition `json:"partitions,omitempty"`
 	Spec       table.Spec                 `json:"spec"`
 	Sorted     bool                       `json:"sorted,omitempty"`
+	// Specs has those of Partitions for a job that removes single rows.
+	Specs []table.Spec `json:"specs,omitempty"`
+	// Kept has the number of rows that such a job writes again, by the keys of their partitions. Replace sets it.
+	Kept map[string]int64 `json:"kept,omitempty"`
 	// Later is model.TableReceipt.LaterFiles.
 	Later int64 `json:"later,omitempty"`
 }

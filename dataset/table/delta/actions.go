@@ -74,6 +74,8 @@ func (c *committer) actions(ctx context.Context) ([]action, error) {
 
 // The operations in commitInfo, with the names of the reference implementation.
 const (
+	deleteOperation   = "DELETE"
+	mergeOperation    = "MERGE"
 	optimizeOperation = "OPTIMIZE"
 	restoreOperation  = "RESTORE"
 	writeOperation    = "WRITE"
@@ -98,7 +100,9 @@ func (c *committer) info(now int64) commitInfo {
 		info.Metrics = map[string]string{"numAddedFiles": files, "numRemovedFiles": removed,
 			"numAddedBytes": strconv.FormatInt(bytes, 10)}
 	case table.Append:
-		info.Parameters["mode"], info.BlindAppend = "Append", true
+		info.Parameters["mode"], info.BlindAppend = "Append", !c.change.DependsOnRows()
+	case table.DeleteRows, table.Upsert:
+		c.describeRows(&info)
 	}
 	if !c.change.Base.New {
 		info.ReadVersion = &c.base
@@ -110,8 +114,9 @@ func (c *committer) info(now int64) commitInfo {
 func (s *state) infoAction(ctx context.Context, d *definition, info commitInfo) (action, error) {
 	info.Engine = "Sluice/" + version.Version
 	if d.rowID != nil {
-		// A compaction copies the ids of rows, and the other operations copy no rows.
-		info.Tags = map[string]string{"delta.rowTracking.preserved": "true"}
+		// Rows that are copied keep their ids. The rows that an upsert updates get new ones, which it must state ("Writer
+		// Requirements for Row Tracking").
+		info.Tags = map[string]string{"delta.rowTracking.preserved": strconv.FormatBool(info.Operation != mergeOperation)}
 	}
 	if d.timesCommits() {
 		// The times must increase even if the clocks of writers differ ("Writer Requirements for In-Commit Timestamps").

@@ -10,8 +10,8 @@ import (
 )
 
 // A writer need not cluster the rows that it adds to a clustered table, but their files must have statistics for all
-// clustering columns (PROTOCOL.md, "Writer Requirements for Clustered Table"). Sluice only appends to such a table: a
-// file that it wrote again would lose its clustering.
+// clustering columns (PROTOCOL.md, "Writer Requirements for Clustered Table"). Sluice neither compacts nor overwrites
+// such a table, because the new files would not be clustered. Deletes and upserts keep the order of the rows that stay.
 
 // clusteringDomain names the clustering columns.
 const clusteringDomain = "delta.clustering"

@@ -42,8 +42,10 @@ type committer struct {
 	adds       []*add
 	// replaced has the files that the change removes; nil if they must be determined again.
 	replaced []*add
-	// scope has the locations of the files of a compaction, or the identities of the partitions to overwrite.
+	// scope has the locations of the removed and the watched files, or the identities of the partitions to overwrite.
 	scope map[string]bool
+	// keys is set for a change with a range of keys.
+	keys *keyTest
 	// selector adds the partitions of a change with a condition to scope, as they are found.
 	selector *scope.Selector
 	// changed has the files of a compaction that other writers have removed or changed, with the conflict for each.
@@ -177,7 +179,10 @@ func (c *committer) begin(ctx context.Context, l *listing) (err error) {
 			return err
 		}
 	}
-	return c.prepareFiles(ctx)
+	if err := c.prepareFiles(ctx); err != nil {
+		return err
+	}
+	return c.prepareRows()
 }
 
 // prepareFiles determines what the change adds, and which files or partitions it replaces.

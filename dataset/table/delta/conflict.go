@@ -96,6 +96,8 @@ func (c *committer) check(version int64, a *action) error {
 		return c.t.conflict("version %d has restored an earlier version", version)
 	case f == nil:
 		return nil
+	case c.change.DependsOnRows():
+		return c.checkRows(version, a)
 	default:
 		affected, err := c.affects(a)
 		switch {
@@ -168,7 +170,12 @@ func (c *committer) inScope(values []table.Value) bool { return c.scope[c.d.iden
 // file with the same path and deletion vector ("Action Reconciliation"), so it must repeat both exactly.
 func (c *committer) findReplaced(ctx context.Context) error {
 	c.replaced = []*add{}
-	if c.change.Mode == table.Append || c.change.Base.New {
+	switch {
+	case c.change.Base.New:
+		return nil
+	case c.change.DependsOnRows():
+		return c.findRemoved(ctx)
+	case c.change.Mode == table.Append:
 		return nil
 	}
 	var local []localFile

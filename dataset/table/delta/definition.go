@@ -115,6 +115,16 @@ func fieldNamed(fields []table.Field, name string) *table.Field {
 	return nil
 }
 
+// columnsNamed returns the columns with some names, each once. It ignores unknown names.
+func (d *definition) columnsNamed(names []string) (columns []table.Field) {
+	for _, name := range names {
+		if f := fieldNamed(d.fields, name); f != nil && fieldNamed(columns, name) == nil {
+			columns = append(columns, *f)
+		}
+	}
+	return columns
+}
+
 // physical returns the name of a field in files, partition values and statistics.
 func physical(f *table.Field) string { return cmp.Or(f.Physical, f.Name) }
 
@@ -172,6 +182,11 @@ func (d *definition) assignsRowIDs() bool {
 	return d.protocol.has(rowTracking) && !d.properties.is(suspendedProperty, "true")
 }
 
+// hasChangeFeed reports whether readers can ask for the rows that each commit has changed.
+func (d *definition) hasChangeFeed() bool {
+	return d.properties.is(changeFeedProperty, "true") || d.properties.is(changeCaptureProperty, "true")
+}
+
 // timesCommits reports whether commits contain their time.
 func (d *definition) timesCommits() bool {
 	return d.protocol.has(inCommitTimestamp) && d.properties.is(timestampsProperty, "true")
@@ -182,16 +197,19 @@ func (d *definition) permits(mode table.Mode) error {
 	if err := d.protocol.checkWriting(clustering); err != nil {
 		return fmt.Errorf("%w; Sluice can only read this table", err)
 	}
-	if mode != table.Append && d.protocol.has(clustering) {
+	if mode != table.Append && !mode.ChangesRows() && d.protocol.has(clustering) {
 		return fmt.Errorf("it has the feature %s, and Sluice does not cluster files; Sluice can read this table and "+
 			"append to it, but compacting and replacing rows need a program such as Spark", clustering)
 	}
-	if mode == table.Compact {
+	if mode == table.Compact || mode.ChangesRows() {
 		tracked := d.protocol.has(rowTracking) && d.properties.is(rowTrackingProperty, "true")
 		if tracked && (d.rowID == nil || d.rowVersion == nil) {
 			return fmt.Errorf("it has rowTracking, but lacks the property %s or %s", rowIDProperty, rowVersionProperty)
 		}
-		return nil
+	}
+	if mode == table.Compact || mode == table.DeleteRows { // their rows have met the rules for new ones
+		_, err := d.clusteringFields()
+		return err
 	}
 	if err := d.checkNewRows(); err != nil {
 		return fmt.Errorf("%w; Sluice can compact and read this table, but new rows need a program such as Spark", err)

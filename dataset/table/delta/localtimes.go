@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/model"
@@ -38,12 +39,13 @@ func (t *Table) refuseSpark(f *localFile) error {
 func (t *Table) checkLocalTimes(ctx context.Context, o table.ReadOptions,
 	all, selected []localFile) (model.Notes, error) {
 	selectsPartitions := o.Mode == table.Compact && o.Select != nil
-	if len(all) == 0 || (o.Mode != "" && o.Mode != table.OverwritePartitions && !selectsPartitions) {
+	usesValues := o.Replaced || o.Mode.ChangesRows()
+	if len(all) == 0 || (o.Mode != "" && o.Mode != table.OverwritePartitions && !selectsPartitions && !usesValues) {
 		return nil, nil
 	}
 	if t.options.Zone != nil {
 		at := slices.IndexFunc(all, func(f localFile) bool { return len(f.readings) > 1 })
-		if at < 0 || o.Mode != "" {
+		if at < 0 || (o.Mode != "" && !usesValues) {
 			return nil, nil
 		}
 		return model.Notes{model.CodeTimeZone.Warningf("%s; its rows get the offset from before that change, as in Spark",
@@ -58,13 +60,17 @@ func (t *Table) checkLocalTimes(ctx context.Context, o table.ReadOptions,
 	// files on which a change depends are all examined: here, or by checkLocalReplaced.
 	found, _ := t.anyOfSpark(ctx, sampleOf(all))
 	err := context.Cause(ctx)
-	if found == nil && o.Replaced {
+	isTested := func(name string) bool { return strings.EqualFold(name, all[0].column) }
+	if o.Mode != "" && slices.ContainsFunc(o.StatsOf, isTested) {
+		selected = all // with another zone, the selection could have other files
+	}
+	if found == nil && usesValues {
 		found, err = t.anyOfSpark(ctx, selected)
 	}
 	switch {
 	case found == nil:
 		return assumed, err
-	case o.Mode == table.OverwritePartitions || o.Replaced:
+	case o.Mode == table.OverwritePartitions || usesValues:
 		return nil, t.refuseSpark(found)
 	}
 	return model.Notes{model.CodeTimeZone.Warningf("%s. They are read as UTC; if that is wrong, %s", found.describeSpark(),

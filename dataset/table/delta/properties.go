@@ -12,6 +12,8 @@ import (
 
 // The properties of a table that Sluice follows. settings.Delta lists all that are known.
 const (
+	changeFeedProperty         = "delta.enableChangeDataFeed"
+	changeCaptureProperty      = "delta.enableChangeDataCapture" // its earlier name
 	checkpointIntervalProperty = "delta.checkpointInterval"
 	checkpointPolicyProperty   = "delta.checkpointPolicy"
 	cleanupProperty            = "delta.enableExpiredLogCleanup"

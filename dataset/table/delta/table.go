@@ -163,7 +163,8 @@ func (t *Table) snapshot(d *definition, base table.Base) *table.Snapshot {
 	s := &table.Snapshot{Format: model.TableDelta, Base: base, Location: t.root, DataDir: t.root, Fields: d.fields,
 		RowID: d.rowID, RowVersion: d.rowVersion, ByID: d.mapping == "id", ByName: d.mapping != "id",
 		PlainNames: true, Specs: []table.Spec{d.spec()}, TargetBytes: d.properties.targetBytes(),
-		Codec: settings.Codec(d.properties.get(codecProperty)), Properties: d.properties.plain()}
+		Codec: settings.Codec(d.properties.get(codecProperty)), Properties: d.properties.plain(),
+		ChangeFeed: d.hasChangeFeed()}
 	if len(d.voids) > 0 {
 		s.Notes = append(s.Notes, model.CodeColumnsDiffer.Note(
 			"columns of the type void have only nulls, and are omitted: "+model.NameSome(d.voids)))
@@ -173,12 +174,7 @@ func (t *Table) snapshot(d *definition, base table.Base) *table.Snapshot {
 
 // readFiles adds the live files to a snapshot.
 func (s *state) readFiles(ctx context.Context, d *definition, o table.ReadOptions, to *table.Snapshot) (err error) {
-	var columns []table.Field
-	for _, name := range o.StatsOf {
-		if f := fieldNamed(d.fields, name); f != nil && fieldNamed(columns, name) == nil {
-			columns = append(columns, *f)
-		}
-	}
+	columns := d.columnsNamed(o.StatsOf)
 	var needs func(*table.File) bool
 	if o.Select != nil {
 		selection, err := o.Select(to)

@@ -142,7 +142,7 @@ func (t *Table) hasFooterOfSpark(ctx context.Context, location string) (is bool,
 	return damage == nil && filemeta.WrittenBySpark(origin), errors.Join(unread, r.Close())
 }
 
-// recordWriters gives the new files of a compaction their writerTag. replaced are the files that it removes.
+// recordWriters gives the files that a change writes again their writerTag. replaced are the files that it removes.
 func (c *committer) recordWriters(ctx context.Context, replaced []localFile) error {
 	found, err := findSpark(ctx, c.t, replaced, func(f *localFile) *localPartition { return f.localPartition })
 	if err != nil {

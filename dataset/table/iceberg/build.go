@@ -33,10 +33,14 @@ func (c *committer) build(ctx context.Context, m *metadata) (*try, error) {
 		return nil, err
 	}
 	var removed []*entry
-	if c.change.Mode != table.Append {
-		if kept, removed, err = c.remove(ctx, m, specs, kept); err != nil {
-			return nil, err
-		}
+	switch {
+	case c.change.DependsOnRows():
+		kept, removed, err = c.changeRows(ctx, m, specs, kept)
+	case c.change.Mode != table.Append:
+		kept, removed, err = c.remove(ctx, m, specs, kept)
+	}
+	if err != nil {
+		return nil, err
 	}
 	added, err := c.addedEntries(specs)
 	if err != nil {

@@ -59,7 +59,8 @@ func (c *committer) checkList(m *metadata) error {
 // checkSchema requires that the new files are valid in the current schema. Files stay valid when columns are added,
 // renamed, promoted or dropped, because readers find them by their ids (specification, "Schema Evolution"). But new
 // rows may have null in a column that is now required. A job that adds columns needs the same schema and last id,
-// because its files contain the ids that it has chosen, and its schema would undo the other change.
+// because its files contain the ids that it has chosen, and its schema would undo the other change. So does a
+// job with a range of keys, which names its columns.
 func (c *committer) checkSchema(m *metadata) error {
 	current, planned := &m.Schemas[0], m.schema(c.state.SchemaID)
 	if c.state.Merged != nil {
@@ -68,7 +69,7 @@ func (c *committer) checkSchema(m *metadata) error {
 		}
 		return nil
 	}
-	if planned == nil {
+	if planned == nil || (c.change.Keys != nil && current.ID != planned.ID) {
 		return c.conflict("its schema was changed")
 	}
 	var invalid func(fields []jsonField) bool
@@ -76,8 +77,8 @@ func (c *committer) checkSchema(m *metadata) error {
 		return slices.ContainsFunc(fields, func(f jsonField) bool {
 			was := pathTo(planned.Fields, f.ID)
 			if was == nil {
-				// A compaction has left out the values of a column that an older schema brings back.
-				restored := c.change.Mode == table.Compact && f.ID <= c.state.LastColumnID
+				// Rewritten files lack the values of a column that an older schema brings back.
+				restored := len(c.change.Removed) > 0 && f.ID <= c.state.LastColumnID
 				return restored || (f.Required && f.Initial == nil)
 			}
 			return (f.Required && !was[len(was)-1].Required) || invalid(f.Type.Fields)
@@ -144,10 +145,7 @@ func (c *committer) selected(ctx context.Context, m *metadata, specs map[int]*sp
 // its data file (specification, "Position Delete Files"), so one that has arrived since would not apply to the new
 // files.
 func (c *committer) compacted(f *files) (removed []*entry, err error) {
-	live := make(map[string]*entry, len(f.data))
-	for _, e := range f.data {
-		live[e.location] = e
-	}
+	live := f.byLocation()
 	var conflict error
 	changed := map[string]bool{}
 	for _, r := range c.rest.Removed {
@@ -177,26 +175,10 @@ func (c *committer) leave(partitions []string) bool {
 }
 
 // checkRowsUnchanged requires that no commit since the base has added or deleted rows in the scope. The job has not
-// seen such rows, and would replace them. A snapshot of the operation replace changes no rows (specification,
-// "Snapshots"). If the walk does not reach the base, the changes in between are unknown, which is a conflict, too.
+// seen such rows, and would replace them.
 func (c *committer) checkRowsUnchanged(ctx context.Context, m *metadata, specs map[int]*spec,
 	mayOverlap func(*entry) bool) error {
-	reached := idOf(m.main)
-	for s := range m.ancestors(m.main) {
-		if reached == c.change.Base.Snapshot {
-			break
-		}
-		reached = parentOf(s)
-		if s.Summary[operationKey] == opReplace && s.ParentSnapshotID != nil {
-			continue
-		}
-		manifests, err := c.manifestsOf(ctx, s)
-		if err != nil {
-			return err
-		}
-		own := slices.DeleteFunc(manifests, func(f ice.ManifestFile) bool {
-			return f.SnapshotID() != s.SnapshotID && f.SnapshotID() != -1 // old lists do not record it
-		})
+	return c.eachChangeOfRows(ctx, m, func(s *snapshot, own []ice.ManifestFile) error {
 		entries, err := c.entriesOf(ctx, specs, own)
 		if err != nil {
 			return err
@@ -207,6 +189,35 @@ func (c *committer) checkRowsUnchanged(ctx context.Context, m *metadata, specs m
 				return c.conflict("the snapshot %d has added or deleted rows that the job would replace", s.SnapshotID)
 			}
 		}
+		return nil
+	})
+}
+
+// eachChangeOfRows calls check for each snapshot since the base that it has not yet accepted, with the manifests that
+// the snapshot has written. A snapshot of the operation replace changes no rows (specification, "Snapshots"). If the
+// walk does not reach the base, the changes in between are unknown, which is a conflict.
+func (c *committer) eachChangeOfRows(ctx context.Context, m *metadata,
+	check func(s *snapshot, own []ice.ManifestFile) error) error {
+	reached := idOf(m.main)
+	for s := range m.ancestors(m.main) {
+		if reached == c.change.Base.Snapshot {
+			break
+		}
+		reached = parentOf(s)
+		if c.harmless[s.SnapshotID] || (s.Summary[operationKey] == opReplace && s.ParentSnapshotID != nil) {
+			continue
+		}
+		manifests, err := c.manifestsOf(ctx, s)
+		if err != nil {
+			return err
+		}
+		own := slices.DeleteFunc(manifests, func(f ice.ManifestFile) bool {
+			return f.SnapshotID() != s.SnapshotID && f.SnapshotID() != -1 // old lists do not record it
+		})
+		if err := check(s, own); err != nil {
+			return err
+		}
+		c.harmless[s.SnapshotID] = true
 	}
 	if reached != c.change.Base.Snapshot {
 		return c.conflict("it was rolled back, or the snapshots since the start of the job have expired")

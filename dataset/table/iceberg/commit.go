@@ -65,7 +65,9 @@ type committer struct {
 	// merges are those that the first try of this call has written, after which hasMerged is set.
 	merges    []merge
 	hasMerged bool
-	notes     model.Notes
+	// harmless has the snapshots of other writers in which an earlier try has found no conflict.
+	harmless map[int64]bool
+	notes    model.Notes
 }
 
 // begin returns the last stored try, or nil.
@@ -73,6 +75,7 @@ func (t *Table) begin(ctx context.Context, change *table.Change, tries table.Tri
 	c := &committer{
 		Table: t, change: change, rest: change, tries: tries, deadline: t.now().Add(patience),
 		snapshotID: 1 + rand.Int64N(math.MaxInt64), reusable: map[string][]ice.ManifestFile{},
+		harmless: map[int64]bool{},
 	}
 	if err := json.Unmarshal(change.Base.State, &c.state); err != nil {
 		return nil, nil, t.unknown("the record of the job %s is damaged: %v", change.ID, err)

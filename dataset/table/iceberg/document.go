@@ -15,6 +15,7 @@ const (
 	// The type of a reference, and the operations of snapshots.
 	branchRef   = "branch"
 	opAppend    = "append"
+	opDelete    = "delete"
 	opOverwrite = "overwrite"
 	opReplace   = "replace"
 	// operationKey is the key of the operation in the summary of a snapshot.

@@ -55,6 +55,15 @@ func (t *Table) filesIn(ctx context.Context, specs map[int]*spec, manifests []ic
 	return f, t.indexPositions(ctx, f)
 }
 
+// byLocation returns the data files by their locations.
+func (f *files) byLocation() map[string]*entry {
+	live := make(map[string]*entry, len(f.data))
+	for _, e := range f.data {
+		live[e.location] = e
+	}
+	return live
+}
+
 func (f *files) indexEquality(specs map[int]*spec) {
 	f.equality = map[string][]int{}
 	for i, d := range f.deletes {

@@ -129,7 +129,7 @@ func (t *Table) readFiles(ctx context.Context, m *metadata, chosen *snapshot, sp
 			Partition: partitions[e.partition], FirstRowID: *cmp.Or(e.firstRowID, new(int64(-1))), Deletes: f.deletesOf(e),
 			Stats: stats[e.location], AddedMs: m.timeOf(e.snapshot),
 		}
-		if o.Mode == table.Compact {
+		if o.Mode == table.Compact || o.Mode == table.Append || o.Mode.ChangesRows() {
 			file.Token = f.token(e, chosen.SequenceNumber)
 		}
 		s.Files = append(s.Files, file)

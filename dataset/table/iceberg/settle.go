@@ -163,7 +163,7 @@ func (c *committer) isRepeatable(m *metadata) bool {
 	_, hasKey := m.findKey(c.change.Key)
 	list, err := m.list()
 	switch {
-	case c.change.Mode == table.Compact, hasKey:
+	case c.change.Mode == table.Compact, c.change.Keys != nil, len(c.change.Removed) > 0, hasKey:
 		return true
 	case c.change.Key != "" && keysComplete:
 		return true

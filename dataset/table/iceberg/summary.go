@@ -57,6 +57,8 @@ func summarize(change *table.Change, parent *snapshot, added, removed []*entry) 
 	switch {
 	case change.Mode == table.Compact:
 		s[operationKey] = opReplace
+	case change.Mode.ChangesRows():
+		s[operationKey] = operationOfRows(added, removed)
 	case change.Mode == table.Append || parent == nil:
 		s[operationKey] = opAppend
 	case change.Mode == table.OverwritePartitions && change.Condition == nil:

@@ -10,7 +10,7 @@ import (
 var Delta = List{Prefixes: []string{"delta."}, Settings: slices.Concat([]Setting{
 	{Names: "delta.appendOnly", Treatment: Refused, When: Replacing, With: on,
 		Effect:  "appends and compactions work",
-		Message: "its property {name} forbids replacing rows; use --mode append"},
+		Message: "its property {name} forbids replacing rows and deleting them; use --mode append, or set it to false"},
 	{Names: "delta.constraints.*", Treatment: Refused, When: NewRows,
 		Effect: "Sluice does not evaluate constraints",
 		Message: "it has the constraint {name} ({value}); Sluice can compact and read this table, but new rows need a " +
@@ -67,7 +67,8 @@ var Delta = List{Prefixes: []string{"delta."}, Settings: slices.Concat([]Setting
 		"delta.checkpoint.writeStatsAsJson", Treatment: Honoured,
 		Effect: "the time and the kind of checkpoints. Each is one file, without sidecars"},
 	{Names: "delta.deletedFileRetentionDuration", Treatment: Honoured, Effect: "limits `--expire-snapshots`"},
-	{Names: "delta.isolationLevel", Treatment: Honoured, Effect: "commits are serializable"},
+	{Names: "delta.isolationLevel", Treatment: Honoured,
+		Effect: "commits are serializable. Rows that are appended during a delete stay, as if they had arrived after it"},
 	{Names: "delta.columnMapping.mode delta.columnMapping.maxColumnId delta.enableRowTracking delta.rowTracking.* " +
 		"delta.rowTrackingSuspended delta.enableInCommitTimestamps delta.inCommitTimestampEnablementVersion " +
 		"delta.inCommitTimestampEnablementTimestamp delta.enableChangeDataFeed delta.enableChangeDataCapture " +

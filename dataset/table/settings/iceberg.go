@@ -39,6 +39,9 @@ var Iceberg = List{Prefixes: []string{"write."}, Settings: slices.Concat([]Setti
 	{Names: "write.distribution-mode", Treatment: Noted,
 		Effect: "the rows of a partition are brought together and sorted by the table's order; `--range-by` gives " +
 			"files ranges that do not overlap"},
+	{Names: "write.delete.* write.merge.*", Treatment: Noted,
+		Effect: "deletes and upserts write data files again, and no delete files. Rows that are appended during a delete " +
+			"stay"},
 	{Names: "commit.retry.* commit.status-check.* compatibility.snapshot-id-inheritance.enabled " +
 		"write.manifest.compression-* write.avro.compression-*", Treatment: Noted,
 		Effect: "Sluice tries a commit for five minutes, and chooses the codec of manifests"},
@@ -61,7 +64,7 @@ var Iceberg = List{Prefixes: []string{"write."}, Settings: slices.Concat([]Setti
 		Effect: "they limit `--expire-snapshots`, which also keeps the latest statistics file"},
 	{Names: "write.metadata.compression-codec write.metadata.previous-versions-max " +
 		"write.metadata.delete-after-commit.enabled", Treatment: Honoured, Effect: "the catalog writes these files"},
-	{Names: "write.delete.* write.update.* write.merge.* write.orc.* write.spark.* write.parquet.shred-variants " +
+	{Names: "write.update.* write.orc.* write.spark.* write.parquet.shred-variants " +
 		"write.parquet.variant-inference-buffer-size write.parquet.row-group-check-*", Treatment: Honoured,
 		Effect: "they concern only statements, formats and writers that Sluice does not have"},
 }, ofFiles)}

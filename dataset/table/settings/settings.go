@@ -37,7 +37,7 @@ const (
 	AllJobs     Occasion = "all jobs"
 	Changes     Occasion = "changes"
 	NewRows     Occasion = "new rows"
-	Replacing   Occasion = "modes that replace rows"
+	Replacing   Occasion = "deletes, and modes that replace rows"
 	Compactions Occasion = "compactions"
 	Keys        Occasion = "`--key`"
 	Partitions  Occasion = "changes of a partitioned table"
@@ -85,8 +85,8 @@ type Job struct {
 func (j *Job) is(o Occasion) bool {
 	changes := j.Mode != ""
 	return map[Occasion]bool{
-		AllJobs: true, Changes: changes, NewRows: changes && j.Mode != table.Compact,
-		Replacing:   j.Mode == table.Overwrite || j.Mode == table.OverwritePartitions,
+		AllJobs: true, Changes: changes, NewRows: changes && j.Mode != table.Compact && j.Mode != table.DeleteRows,
+		Replacing:   j.Mode == table.Overwrite || j.Mode == table.OverwritePartitions || j.Mode.ChangesRows(),
 		Compactions: j.Mode == table.Compact, Keys: j.HasKey, Partitions: changes && j.Partitioned,
 	}[o]
 }

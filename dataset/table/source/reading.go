@@ -41,14 +41,7 @@ func Found(s *table.Snapshot, f *table.File, relPath string) (parquet.Found, err
 }
 
 // SpecOf returns the partition spec with an id. It has no fields if the table lacks it.
-func SpecOf(s *table.Snapshot, id int) *table.Spec {
-	for i := range s.Specs {
-		if s.Specs[i].ID == id {
-			return &s.Specs[i]
-		}
-	}
-	return &table.Spec{ID: id}
-}
+func SpecOf(s *table.Snapshot, id int) *table.Spec { return s.SpecOf(id) }
 
 // Reading returns how tasks read some fields from some files.
 func Reading(s *table.Snapshot, fields []table.Field, files []*table.File) (_ *model.TableReading, err error) {

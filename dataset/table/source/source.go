@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/locate"
+	"github.com/sluice-engine/sluice/dataset/table/prune"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
@@ -71,7 +72,7 @@ func read(ctx context.Context, t *locate.Opened, o Options) (*Files, error) {
 		if err != nil {
 			return nil, err
 		}
-		options.StatsOf, options.Select = where.Columns(), withRows(where)
+		options.StatsOf, options.Select = where.Columns(), prune.WithRows(where)
 		if len(o.Select) > 0 {
 			options.StatsOf, options.Select = renamedSelection(where, o.Where, o.Select)
 		}

@@ -2,18 +2,13 @@ package source
 
 import (
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/dataset/table"
-	"github.com/sluice-engine/sluice/dataset/table/tableschema"
-	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/dataset/table/prune"
 	"github.com/sluice-engine/sluice/model"
 )
-
-// unknown are the statistics that exclude no row.
-var unknown = filter.Stats{Nulls: -1, Rows: math.MaxInt64}
 
 // Selected returns the files of a snapshot that a selector accepts; all if it is nil.
 func Selected(s *table.Snapshot, selector table.Selector) (files []*table.File, err error) {
@@ -41,34 +36,10 @@ func WithRows(where string) (statsOf []string, _ table.Selector, _ error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	return expr.Columns(), withRows(expr), nil
+	return expr.Columns(), prune.WithRows(expr), nil
 }
 
-// withRows selects the files that may have a row for a condition.
-func withRows(where *filter.Expr) table.Selector {
-	return func(s *table.Snapshot) (table.Selection, error) {
-		holds, err := statsTest(where, s.Fields)
-		needs := func(f *table.File) bool {
-			partition := rangeOf(f)
-			return holds(func(leaf *table.Field) filter.Stats {
-				stats := ofPartitions(s, partition, leaf)
-				if stats.Min != nil && slices.Equal(stats.Min, stats.Max) {
-					return stats
-				}
-				if own := ofFile(s, f, leaf); own.Min != nil || stats.Nulls < 0 {
-					return own
-				}
-				return stats
-			})
-		}
-		mayNeed := func(r table.PartitionRange) bool {
-			return holds(func(leaf *table.Field) filter.Stats { return ofPartitions(s, r, leaf) })
-		}
-		return table.Selection{Needs: needs, MayNeed: mayNeed}, err
-	}
-}
-
-// renamedSelection returns the columns whose statistics a condition needs, and withRows, for a job whose terms of
+// renamedSelection returns the columns whose statistics a condition needs, and its selector, for a job whose terms of
 // --select can give columns other names. text is that of the condition.
 func renamedSelection(where *filter.Expr, text string, terms []string) (statsOf []string, _ table.Selector) {
 	storedNames := func(isColumn func(string) bool) map[string]string {
@@ -87,173 +58,9 @@ func renamedSelection(where *filter.Expr, text string, terms []string) (statsOf 
 		if err != nil {
 			return table.Selection{}, err
 		}
-		return withRows(stored)(s)
+		return prune.WithRows(stored)(s)
 	}
 }
 
-// rangeOf returns the range that has only the partition of a file.
-func rangeOf(f *table.File) table.PartitionRange {
-	only := func(v table.Value) table.ValueRange { return table.ValueRange{Lower: v, Upper: v, OnlyNull: v == nil} }
-	return table.PartitionRange{Spec: f.Partition.Spec, Fields: lists.Of(f.Partition.Values, only)}
-}
-
-// InPartitions selects the files of the partitions for which a condition holds; all if it is "". It can use the
-// names of partition fields, and the columns whose values or times they have. A file of a spec without such a field
-// may contain matching rows, so it is selected.
-func InPartitions(where string) table.Selector {
-	if where == "" {
-		return nil
-	}
-	return func(s *table.Snapshot) (table.Selection, error) {
-		mayNeed, err := partitionsTest(s, where)
-		return table.Selection{Needs: func(f *table.File) bool { return mayNeed(rangeOf(f)) }, MayNeed: mayNeed}, err
-	}
-}
-
-func partitionsTest(s *table.Snapshot, where string) (func(table.PartitionRange) bool, error) {
-	expr, err := filter.Parse(where)
-	if err != nil {
-		return nil, err
-	}
-	columns := partitionColumns(s)
-	for _, name := range expr.Columns() {
-		if !slices.ContainsFunc(columns, func(c table.Field) bool { return c.Name == name }) {
-			return nil, notPartitionColumn(name, columns)
-		}
-	}
-	holds, err := statsTest(expr, columns)
-	return func(r table.PartitionRange) bool {
-		return holds(func(column *table.Field) filter.Stats {
-			if column.ID != 0 {
-				return ofPartitions(s, r, column)
-			}
-			for i, p := range SpecOf(s, r.Spec).Fields {
-				if p.Name == column.Name && p.Type == column.Type {
-					return between(p.Type, r.Fields[i])
-				}
-			}
-			return unknown
-		})
-	}, err
-}
-
-// partitionColumns returns the columns of InPartitions. Those that stand for partition fields have no ID.
-func partitionColumns(s *table.Snapshot) (columns []table.Field) {
-	add := func(c table.Field) {
-		if !slices.ContainsFunc(columns, func(other table.Field) bool { return other.Name == c.Name }) {
-			columns = append(columns, c)
-		}
-	}
-	for _, spec := range slices.Backward(s.Specs) {
-		for _, p := range spec.Fields {
-			f, path := table.Find(s.Fields, p.Source)
-			hasRange := p.Transform == identity || slices.Contains(model.TimeUnits, p.Transform)
-			if len(path) == 1 && hasRange {
-				add(table.Field{ID: f.ID, Name: f.Name, Type: f.Type})
-			}
-			if p.Transform != "void" {
-				add(table.Field{Name: p.Name, Type: p.Type})
-			}
-		}
-	}
-	return columns
-}
-
-func notPartitionColumn(name string, columns []table.Field) error {
-	advice := "the table has none: remove --where"
-	if len(columns) > 0 {
-		names := make([]string, len(columns))
-		for i, c := range columns {
-			names[i] = c.Name
-		}
-		advice = "use " + model.NameSome(names)
-	}
-	return model.Failf(model.ReasonUser,
-		"where: a compaction selects whole partitions, and %q is no partition column; %s", name, advice)
-}
-
-// statsOfLeaf returns what is known about the values of a leaf in some rows.
-type statsOfLeaf func(*table.Field) filter.Stats
-
-// statsTest returns the test whether a condition on some fields can hold for rows with some statistics.
-func statsTest(where *filter.Expr, fields []table.Field) (func(statsOfLeaf) bool, error) {
-	sc, err := tableschema.Job(fields)
-	if err != nil {
-		return nil, err
-	}
-	bound, err := where.Bind(sc)
-	if err != nil {
-		return nil, err
-	}
-	leaves, used := table.Leaves(fields), bound.Leaves()
-	stats := make([]filter.Stats, len(used))
-	return func(statsOf statsOfLeaf) bool {
-		for i, leaf := range used {
-			stats[i] = statsOf(leaves[leaf])
-		}
-		return bound.MayTake(stats)
-	}, nil
-}
-
-// ofFile returns what a table records about the values of a leaf in a file.
-func ofFile(s *table.Snapshot, f *table.File, leaf *table.Field) filter.Stats {
-	at := slices.IndexFunc(f.Stats, func(stats table.Stats) bool { return stats.ID == leaf.ID })
-	if at < 0 || f.Rows < 0 {
-		return unknown
-	}
-	recorded := &f.Stats[at]
-	stats := filter.Stats{Nulls: recorded.Nulls, Rows: f.Rows, NoNaN: recorded.NaNs == 0}
-	// Writers differ in whether they count the rows in which the struct of a field is null.
-	if _, path := table.Find(s.Fields, leaf.ID); len(path) > 1 {
-		stats.Nulls = -1
-	}
-	if leaf.Type.Kind != table.UUID { // writers differ in its order
-		stats.Min, stats.Max = plain(leaf.Type, recorded.Lower), plain(leaf.Type, recorded.Upper)
-	}
-	return stats
-}
-
-// ofPartitions returns what a range of partitions shows about the values of a leaf.
-func ofPartitions(s *table.Snapshot, r table.PartitionRange, leaf *table.Field) filter.Stats {
-	stats := unknown
-	for i, p := range SpecOf(s, r.Spec).Fields {
-		values := r.Fields[i]
-		switch {
-		case p.Source != leaf.ID:
-		case p.Transform == identity:
-			return between(leaf.Type, values)
-		case slices.Contains(model.TimeUnits, p.Transform):
-			first, _, hasFirst := timeRange(p.Transform, values.Lower, leaf.Type.Kind)
-			_, last, hasLast := timeRange(p.Transform, values.Upper, leaf.Type.Kind)
-			if hasFirst && hasLast {
-				values.Lower, values.Upper = first, last
-				stats = between(leaf.Type, values)
-			}
-		}
-	}
-	return stats
-}
-
-// between returns the statistics of rows whose values are in a range.
-func between(t table.Type, r table.ValueRange) filter.Stats {
-	switch {
-	case r.OnlyNull:
-		return filter.Stats{Nulls: 1, Rows: 1}
-	case r.Lower == nil || r.Upper == nil:
-		return unknown
-	}
-	stats := filter.Stats{Min: plain(t, r.Lower), Max: plain(t, r.Upper), NoNaN: true, Rows: 2}
-	if r.HasNull {
-		stats.Nulls = 1
-	}
-	return stats
-}
-
-// plain returns a bound for package filter; nil if it is not valid.
-func plain(t table.Type, v table.Value) []byte {
-	bound, err := tableschema.Plain(t, v)
-	if err != nil {
-		return nil
-	}
-	return bound
-}
+// InPartitions selects the files of the partitions for which a condition holds; all if it is "".
+func InPartitions(where string) table.Selector { return prune.InPartitions(where) }

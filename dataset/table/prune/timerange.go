@@ -1,4 +1,4 @@
-package source
+package prune
 
 import (
 	"encoding/binary"

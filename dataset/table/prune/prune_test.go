@@ -1,4 +1,4 @@
-package source
+package prune
 
 import (
 	"encoding/binary"
@@ -46,6 +46,16 @@ func evolved() *table.Snapshot {
 	}
 }
 
+func selected(s *table.Snapshot, selector table.Selector) (files []*table.File, err error) {
+	selection, err := selector(s)
+	for i := 0; err == nil && i < len(s.Files); i++ {
+		if selection.Needs(&s.Files[i]) {
+			files = append(files, &s.Files[i])
+		}
+	}
+	return files, err
+}
+
 func locations(files []*table.File) string {
 	var all []string
 	for _, f := range files {
@@ -71,7 +81,7 @@ func TestFilesWithoutMatchingRowsAreSkipped(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		files, err := Selected(evolved(), withRows(expr))
+		files, err := selected(evolved(), WithRows(expr))
 		if got := locations(files); err != nil || got != want {
 			t.Errorf("%s: got %q, %v; want %q", where, got, err, want)
 		}
@@ -80,18 +90,20 @@ func TestFilesWithoutMatchingRowsAreSkipped(t *testing.T) {
 
 func TestCompactionsSelectPartitions(t *testing.T) {
 	for where, want := range map[string]string{
-		"":                      "old a1 b2 nan null",
-		"kind in ('a', 'c')":    "old a1",
-		"ts_day = '2024-05-02'": "old b2",
-		"ts_day is null":        "old null",
+		"kind in ('a', 'c')":                        "old a1",
+		"ts_day = '2024-05-02'":                     "old b2",
+		"ts_day is null":                            "old null",
 		"ts > '2024-05-01 12:00:00' and kind = 'a'": "old a1",
 	} {
-		files, err := Selected(evolved(), InPartitions(where))
+		files, err := selected(evolved(), InPartitions(where))
 		if got := locations(files); err != nil || got != want {
 			t.Errorf("%s: got %q, %v; want %q", where, got, err, want)
 		}
 	}
-	_, err := Selected(evolved(), InPartitions("amount > 1"))
+	if InPartitions("") != nil {
+		t.Error("got a selector, want none without a condition")
+	}
+	_, err := selected(evolved(), InPartitions("amount > 1"))
 	if err == nil || !strings.Contains(err.Error(), "ts_day") {
 		t.Errorf("got %v, want a refusal that names the partition columns", err)
 	}
