@@ -33,7 +33,7 @@ func (p *Publisher) commit(ctx context.Context, l places, a commit.StepArgs) (re
 	if done {
 		err = l.fs.SyncDir(filepath.Dir(l.commit()))
 	} else {
-		err = l.commitFiles(ctx, a, rec, left)
+		err = l.commitFiles(ctx, a, rec, left, p.MayHoldKeys)
 	}
 	if err != nil || len(left) == 0 {
 		return res, err
@@ -46,7 +46,8 @@ func (p *Publisher) commit(ctx context.Context, l places, a commit.StepArgs) (re
 }
 
 // commitFiles commits the files outside of the directories in left, to which it may add others. rec may be nil.
-func (l places) commitFiles(ctx context.Context, a commit.StepArgs, rec *record, left Left) error {
+func (l places) commitFiles(ctx context.Context, a commit.StepArgs, rec *record, left Left,
+	mayHoldKeys KeysFunc) error {
 	now, err := l.refuseLateFiles(a)
 	if err != nil {
 		return err
@@ -56,7 +57,7 @@ func (l places) commitFiles(ctx context.Context, a commit.StepArgs, rec *record,
 			return err
 		}
 	}
-	if err := l.checkWatched(ctx, a, rec, left); err != nil {
+	if err := l.checkWatched(ctx, a, rec, left, watchedOf(&a.Replacement)); err != nil {
 		return err
 	}
 	if rec != nil {
@@ -67,11 +68,15 @@ func (l places) commitFiles(ctx context.Context, a commit.StepArgs, rec *record,
 			return err
 		}
 	}
-	if err := l.nameFiles(ctx, a.Manifests, left, a.Conf.Spec.NoFsync); err != nil {
+	if err := l.nameFiles(ctx, a.Manifests, left, l.originalsOf(&a.Replacement), a.Conf.Spec.NoFsync); err != nil {
 		return err
 	}
 	// The first check keeps readers from finding removed rows. This one covers the time in which the names were synced.
-	if err := l.checkWatched(ctx, a, rec, left); err != nil {
+	unconfirmed, err := l.checkKeys(ctx, a, mayHoldKeys)
+	if err != nil {
+		return err
+	}
+	if err := l.checkWatched(ctx, a, rec, left, unconfirmed); err != nil {
 		return err
 	}
 	return vfs.WriteFile(l.fs, l.commit(), nil)
@@ -107,8 +112,9 @@ func (l places) prepareOthers(a commit.StepArgs, remove, now []layout.OldFile, l
 }
 
 // nameFiles gives the files their final names, unless they have them already, in the output or in the directory that is
-// exchanged with it. It skips the directories in left, which may be nil.
-func (l places) nameFiles(ctx context.Context, manifests []model.ManifestRef, left Left, forget bool) (err error) {
+// exchanged with it. It skips the directories in left, which may be nil, as may old.
+func (l places) nameFiles(ctx context.Context, manifests []model.ManifestRef, left Left, old originals,
+	forget bool) (err error) {
 	target, err := l.target()
 	if err != nil {
 		return err
@@ -128,7 +134,7 @@ func (l places) nameFiles(ctx context.Context, manifests []model.ManifestRef, le
 			if left.Has(f.Final) {
 				return nil
 			}
-			return l.nameFile(f, dirs.of(f.Final))
+			return l.nameFile(f, dirs.of(f.Final), old.of(f.Final))
 		},
 		func(f model.StagedFile) error {
 			if left.Has(f.Final) {
@@ -146,7 +152,8 @@ func (l places) nameFiles(ctx context.Context, manifests []model.ManifestRef, le
 	return names.sync()
 }
 
-func (l places) nameFile(f model.StagedFile, in madeDir) error {
+// nameFile gives a file its name. If it takes the place of an original, it gets the access of that file.
+func (l places) nameFile(f model.StagedFile, in madeDir, original string) error {
 	final := filepath.Join(in.path, filepath.Base(f.Final))
 	found, err := l.find(f)
 	if err != nil || found.Path == final {
@@ -155,6 +162,12 @@ func (l places) nameFile(f model.StagedFile, in madeDir) error {
 	if in.like != "" {
 		// A process that is not a member of a directory's group may not give a file to this group.
 		if err := l.fs.CopyAccess(found.Path, in.like); err != nil && !errors.Is(err, fs.ErrPermission) {
+			return err
+		}
+	}
+	if original != "" {
+		// The last check reports an original that is missing.
+		if err := notIf(missing, l.fs.CopyAccess(found.Path, original)); err != nil && !cannotBe(err) {
 			return err
 		}
 	}

@@ -28,7 +28,7 @@ func (l places) finish(ctx context.Context) error {
 		if err := l.markNew(rec); err != nil {
 			return err
 		}
-		err := l.finishByExchange(rec.Remove, rec.Compaction)
+		err := l.finishByExchange(rec.Remove, rec.sparesWriters())
 		if !errors.Is(err, errInPlace) {
 			return err
 		}
@@ -48,7 +48,8 @@ func (l places) markNew(rec *record) error {
 	return l.markSuccess(rec, l.next())
 }
 
-// markSuccess creates _SUCCESS, except for a compaction: schedulers take the file as a sign that the rows are complete.
+// markSuccess creates _SUCCESS, unless the job adds no rows: schedulers take the file as a sign that the rows are
+// complete.
 func (l places) markSuccess(rec *record, dir string) error {
 	if rec.Compaction {
 		return l.fs.SyncDir(dir)
@@ -67,13 +68,13 @@ var errInPlace = errors.New("the output cannot be exchanged")
 // finishByExchange exchanges the output and the new output in one step, moves files that were added to the old output
 // after it was listed, and deletes the old output. The file newMark shows which of the two directories is the new one,
 // so the step can be repeated from any point.
-func (l places) finishByExchange(old []layout.OldFile, compacts bool) error {
+func (l places) finishByExchange(old []layout.OldFile, sparesWriters bool) error {
 	pending, err := l.pending()
 	if err != nil {
 		return err
 	}
 	if pending {
-		if err := l.exchange(old, compacts); err != nil {
+		if err := l.exchange(old, sparesWriters); err != nil {
 			if !cannotBe(err) {
 				return err
 			}
@@ -103,7 +104,7 @@ func (l places) finishByExchange(old []layout.OldFile, compacts bool) error {
 func (l places) finishInPlace(ctx context.Context, rec *record) error {
 	late, err := exists(l.fs, l.next())
 	if late {
-		if err := l.nameFiles(ctx, rec.Manifests, nil, false); err != nil {
+		if err := l.nameFiles(ctx, rec.Manifests, nil, nil, false); err != nil {
 			return err
 		}
 		err = removeInUse(l.fs, l.next())

@@ -18,14 +18,15 @@ import (
 
 // An exchange disturbs another program that writes to the directory: its rename of NAME.tmp fails, or the file exists
 // under both names afterwards. Such a file can exist for only a millisecond, so a listing without it proves nothing. A
-// compaction therefore looks for signs of a writer, and publishes file by file where it finds one.
+// compaction, and a job that changes rows, therefore look for signs of a writer, and publish file by file where they
+// find one.
 
 // writerPause is the time after its last file for which a scheduled compaction expects more files of a writer.
 const writerPause = time.Hour
 
-// hasForeignWriter reports whether a compaction must not exchange the directory l.out, in which it replaces old.
+// hasForeignWriter reports whether a job must not exchange the directory l.out, in which it replaces old.
 func (l places) hasForeignWriter(a commit.StepArgs, old []layout.OldFile) (bool, error) {
-	if !a.Compacts() {
+	if !a.SparesWriters() {
 		return false, nil
 	}
 	since := a.Submitted
@@ -128,8 +129,8 @@ func (l places) changedSinceLinks(old []layout.OldFile) (bool, error) {
 }
 
 // exchange exchanges the directory with the new one. If it must stay, cannotBe is true for the error.
-func (l places) exchange(old []layout.OldFile, compacts bool) error {
-	if compacts {
+func (l places) exchange(old []layout.OldFile, sparesWriters bool) error {
+	if sparesWriters {
 		changed, err := l.changedSinceLinks(old)
 		if err != nil {
 			return err

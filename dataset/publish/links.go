@@ -36,7 +36,7 @@ func (l places) keptFiles(a commit.StepArgs, old []layout.OldFile) (kept []layou
 		return nil, errors.ErrUnsupported
 	}
 	replaced := pathSet(old)
-	if l.out == a.Conf.Out && !a.Compacts() {
+	if l.out == a.Conf.Out && !a.SparesWriters() {
 		replaced[successFile] = true
 	}
 	for _, e := range entries {

@@ -39,7 +39,8 @@ func byDir(files []layout.OldFile) map[string][]layout.OldFile {
 // chooseParts prepares the directories that are exchanged: those in which new files replace old ones. In other
 // directories new files get their names next to the old ones.
 func (l places) chooseParts(a commit.StepArgs, remove []layout.OldFile, added []string) error {
-	if l.earlier || len(remove) == 0 || filepath.Dir(l.side) == l.control() {
+	if l.earlier || len(remove) == 0 || filepath.Dir(l.side) == l.control() ||
+		!mayExchangeParts(&a.Replacement, remove, added) {
 		return nil
 	}
 	full := filepath.Join(l.side, "b.tmp")
@@ -123,7 +124,7 @@ func (l places) exchangeParts(rec *record) error {
 			return err
 		}
 		if whole {
-			err = p.finishByExchange(old, rec.Compaction)
+			err = p.finishByExchange(old, rec.sparesWriters())
 		}
 		if !whole || errors.Is(err, errInPlace) {
 			// next is still the new directory: the job's files are moved into the one that is kept.

@@ -37,6 +37,7 @@
 //	steps.go                         the publisher and its steps: record.go, check.go, commit.go, finish.go
 //	parts.go, links.go, foreign.go   the exchange of single directories, unless another program writes there
 //	replacement.go, watch.go         which old files go, and which changes by other programs are conflicts
+//	rewritten.go, otherkeys.go       what differs for a delete, and for a job that compares keys
 //	undo.go                          removes the files of a job that failed or was cancelled
 //	recover.go, gc.go                finish or undo the publication of a dead job
 //	view.go                          what a reader finds while a publication is in progress

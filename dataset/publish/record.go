@@ -29,7 +29,12 @@ type record struct {
 	Remove    []layout.OldFile    `json:"remove"`
 	// Compaction is commit.StepArgs.Compacts, for the process that finishes the publication.
 	Compaction bool `json:"compaction,omitempty"`
+	// ChangesRows is that of layout.Replacement, for the same process.
+	ChangesRows bool `json:"changes_rows,omitempty"`
 }
+
+// sparesWriters is commit.StepArgs.SparesWriters.
+func (r *record) sparesWriters() bool { return r.Compaction || r.ChangesRows }
 
 // writeRecord is step 1: it writes the publish record.
 func (l places) writeRecord(ctx context.Context, a commit.StepArgs, measure MeasureFunc) (commit.StepResult, error) {
@@ -45,13 +50,17 @@ func (l places) writeRecord(ctx context.Context, a commit.StepArgs, measure Meas
 	if err := l.checkNames(a.Conf.Spec.FileName, added); err != nil {
 		return commit.StepResult{}, err
 	}
+	if err := l.refuseLinks(&a.Replacement); err != nil {
+		return commit.StepResult{}, err
+	}
 	var present Markers
 	if AddsMarkers(a, added) {
 		if present, err = l.permitMarkers(a); err != nil {
 			return commit.StepResult{}, err
 		}
 	}
-	r := record{Job: l.job, Side: model.TextOfPath(l.side), Manifests: a.Manifests, Compaction: a.Compacts()}
+	r := record{Job: l.job, Side: model.TextOfPath(l.side), Manifests: a.Manifests, Compaction: a.Compacts(),
+		ChangesRows: a.Replacement.ChangesRows}
 	removed, err := Removed(a, added)
 	if err != nil {
 		return commit.StepResult{}, err

@@ -76,7 +76,8 @@ func Removed(a commit.StepArgs, added []model.StagedFile) (removed []layout.OldF
 func Recorded(removed []layout.OldFile) []layout.OldFile {
 	removed = slices.Clone(removed)
 	for i := range removed {
-		removed[i].Fate, removed[i].Rows = "", 0
+		removed[i].Fate = ""
+		removed[i].Rows, removed[i].Lost = 0, 0
 	}
 	return removed
 }
@@ -163,17 +164,22 @@ func byPath(files []layout.OldFile) map[string]layout.OldFile {
 	return m
 }
 
-// conflict returns the failure of a job after another program has changed a file. A compaction is planned again.
+// conflict returns the failure of a job after another program has changed a file. A compaction is planned again, and so
+// is a job that has searched the stored rows.
 func conflict(a commit.StepArgs, file, how string) error {
 	f := model.Failf(model.ReasonConflict,
 		"%s in the output %s was %s while the job ran: nothing was published; run the job again", file, a.Conf.Out, how)
-	f.Stale = a.Replacement.Partial
+	r := &a.Replacement
+	f.Stale = r.Partial || r.ChangesRows || r.Keys != nil || len(r.Watched) > 0
 	return f
 }
 
-// Watched returns the files that must be unchanged at the commit. Dropped files are among them if the job has no scope
-// in which it would find them under another name.
-func Watched(r *layout.Replacement) []layout.OldFile {
+// Watched returns the files that must be unchanged at the commit.
+func Watched(r *layout.Replacement) []layout.OldFile { return append(watchedOf(r), r.Watched...) }
+
+// watchedOf returns those of the watched files that the job removes. Dropped files are among them if the job has no
+// scope in which it would find them under another name.
+func watchedOf(r *layout.Replacement) []layout.OldFile {
 	return slices.DeleteFunc(slices.Clone(r.Files), func(f layout.OldFile) bool {
 		return f.Fate == layout.Dropped && (r.Scope != layout.ScopeFiles || !IsData(f))
 	})

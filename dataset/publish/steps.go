@@ -23,6 +23,8 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 type Publisher struct {
 	FS      vfs.FS
 	Measure MeasureFunc
+	// MayHoldKeys is needed for a job with layout.Replacement.Keys.
+	MayHoldKeys KeysFunc
 	// CountRows returns the number of rows of a Parquet file, from its footer.
 	CountRows func(ctx context.Context, path string, conf *model.JobConf) (int64, error)
 	// CountRecords returns the number of rows in files of another format, for which all their bytes are read.

@@ -7,16 +7,43 @@ import (
 	"path/filepath"
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// checkWatched is the last check before the commit point. If a file has changed whose rows the job carries over, it
-// returns a conflict, or takes its directory out of the publication and adds it to left.
-func (l places) checkWatched(ctx context.Context, a commit.StepArgs, rec *record, left Left) error {
-	watched := left.Without(Watched(&a.Replacement))
+// checkKeys returns a conflict if the output has got a file that may have a key of the new rows. It returns the watched
+// files that its listing does not show unchanged; all of them for a job without keys, which lists nothing.
+func (l places) checkKeys(ctx context.Context, a commit.StepArgs, mayHoldKeys KeysFunc) ([]layout.OldFile, error) {
+	watched := Watched(&a.Replacement)
+	if a.Replacement.Keys == nil {
+		return watched, nil
+	}
+	added, err := l.added(a.Manifests)
+	if err != nil {
+		return nil, err
+	}
+	// This is the listing of a reader, which follows links, and accepts that other programs remove files meanwhile.
+	found, err := parquet.ListSome(ctx, l.fs, []string{l.out}, nil, func(parquet.Found) bool { return true })
+	if err != nil {
+		return nil, err
+	}
+	now := lists.Of(found.Files, func(f parquet.Found) layout.OldFile {
+		return layout.OldFile{Path: f.RelPath, Size: f.Size, ModTime: f.ModTime}
+	})
+	own := lists.Set(added)
+	file, err := mayHoldKeys.Find(ctx, a, now, func(path string) bool { return own[path] })
+	return Changed(watched, now), cmp.Or(err, ConflictOfKeys(a, file))
+}
+
+// checkWatched is the last check before the commit point. If one of some files has changed on whose rows the job
+// depends, it returns a conflict, or takes its directory out of the publication and adds it to left.
+func (l places) checkWatched(ctx context.Context, a commit.StepArgs, rec *record, left Left,
+	watched []layout.OldFile) error {
+	watched = left.Without(watched)
 	now := make([]layout.OldFile, len(watched))
 	err := parallel.Each(ctx, atOnce, len(watched), func(i int) error {
 		info, err := l.fs.Stat(filepath.Join(l.out, watched[i].Path)) // as the plan has read it

@@ -19,9 +19,16 @@ type Output struct {
 	PartitionBy []string
 }
 
-// OutputOf returns the output of a job.
+// OutputOf returns the output of a job. It has the mode that the user has given, also for model.JobSpec.Basic.
 func OutputOf(s *model.JobSpec) Output {
-	return Output{Dir: s.Out, Mode: s.Mode, PartitionBy: model.DirectoryColumns(s.PartitionBy)}
+	o := Output{Dir: s.Out, Mode: s.Mode, PartitionBy: model.DirectoryColumns(s.PartitionBy)}
+	switch {
+	case s.Upserts():
+		o.Mode = model.ModeUpsert
+	case s.Deletes():
+		o.Mode = model.ModeDelete
+	}
+	return o
 }
 
 // Check refuses an output that is a table, is located in one, or contains one that the job would write to or remove.
@@ -57,7 +64,7 @@ func (o Output) checkContent(ctx context.Context, fsys vfs.FS) error {
 	if storage.IsURL(o.Dir) {
 		return nil
 	}
-	if o.Mode != model.ModeAppend && o.Mode != model.ModeOverwrite && o.Mode != model.ModeOverwritePartitions {
+	if o.Mode == model.ModeCompact || (o.Mode != model.ModeAppend && !o.Mode.Removes()) {
 		return nil // the job writes no files next to others, or, if it compacts, only next to files that it reads
 	}
 	f := newFinder(ctx, fsys)
@@ -97,6 +104,10 @@ func (o Output) refuse(t Table, dirs []string) error {
 			"%s %s: its readers look for the files that its %s contains, and compacting would remove them; %s",
 			o.Dir, belongs(t, dirs), d.list, d.compaction)
 	}
+	if o.Mode == model.ModeDelete {
+		return model.Failf(model.ReasonUser, "%s %s: files that are added or removed without its %s damage it; "+
+			"remove the rows with a program that writes such tables", o.Dir, belongs(t, dirs), d.list)
+	}
 	advice := "choose another --out"
 	if d.access != "" {
 		advice += ", or " + d.access
@@ -132,6 +143,10 @@ func (o Output) CheckBelow(tables []Table) error {
 				"%s contains %s: its readers look for the files that its %s contains, and compacting would remove them; "+
 					"compact the directories next to it one by one, and for the table %s", o.Dir, t, d.list, d.compaction)
 		}
+		if o.Mode == model.ModeDelete {
+			return model.Failf(model.ReasonUser, "%s contains %s: files that are added or removed without its %s "+
+				"damage it; name the datasets in this directory one by one", o.Dir, t, d.list)
+		}
 		return model.Failf(model.ReasonUser,
 			"output %s contains %s, and --mode %s would write to it or remove it: choose another --out", o.Dir, t, o.Mode)
 	}
@@ -142,7 +157,7 @@ func (o Output) CheckBelow(tables []Table) error {
 // input, it is not known which partitions it writes, so all partitions are considered.
 func (o Output) reaches(rel string) bool {
 	switch o.Mode {
-	case model.ModeOverwrite, model.ModeCompact:
+	case model.ModeOverwrite, model.ModeCompact, model.ModeUpsert, model.ModeDelete:
 		return true
 	case model.ModeAppend, model.ModeOverwritePartitions:
 		for i, name := range strings.Split(rel, "/") {

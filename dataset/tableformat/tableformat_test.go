@@ -152,6 +152,7 @@ func TestOutputAboveTables(t *testing.T) {
 		{"", model.ModeAppend, nil, ""},
 		{"", model.ModeAppend, []string{"day"}, ""},
 		{"", model.ModeError, nil, ""},
+		{"plain", model.ModeUpsert, []string{"type"}, "day=2/_delta_log"},
 		{"plain", model.ModeOverwrite, []string{"day"}, "day=2/_delta_log"},
 		{"plain", model.ModeAppend, []string{"day"}, "day=2/_delta_log"},
 		{"plain", model.ModeAppend, []string{"day", "type"}, "day=2/_delta_log"},
@@ -172,6 +173,8 @@ func TestOutputAboveTables(t *testing.T) {
 	check(t, out.CheckBelow(orders))
 	out.Mode = model.ModeOverwritePartitions
 	check(t, out.CheckBelow(orders), "/lake/day=3/orders/_delta_log")
+	deletes := model.JobSpec{Out: "/lake", Mode: model.ModeDelete}.Basic()
+	check(t, tableformat.OutputOf(&deletes).CheckBelow(orders), "/lake/day=3/orders/_delta_log", "one by one")
 }
 
 func TestInput(t *testing.T) {

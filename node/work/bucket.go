@@ -44,7 +44,8 @@ func (b bucket) adopt(ctx context.Context, conf model.JobConf) (claim, error) {
 }
 
 func (b bucket) publisher(model.JobID) (publisher, error) {
-	return &remote.Publisher{Buckets: b.w.Stores, Measure: b.w.measure, Check: b.checkObjects}, nil
+	return &remote.Publisher{Buckets: b.w.Stores, Measure: b.w.measure, MayHoldKeys: b.w.mayHoldKeys,
+		Check: b.checkObjects}, nil
 }
 
 // needsClaim is false for the steps that end a publication: they change only objects of the job, and find out how

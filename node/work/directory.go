@@ -48,7 +48,7 @@ func (d directory) adopt(ctx context.Context, conf model.JobConf) (claim, error)
 
 func (d directory) publisher(model.JobID) (publisher, error) {
 	p := newPublisher(d.w.FS, d.w.Threads)
-	p.Measure = d.w.measure
+	p.Measure, p.MayHoldKeys = d.w.measure, d.w.mayHoldKeys
 	return p, nil
 }
 

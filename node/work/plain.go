@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/dataset/publish"
@@ -16,9 +17,11 @@ import (
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan"
 	"github.com/sluice-engine/sluice/plan/describe"
+	"github.com/sluice-engine/sluice/plan/destination"
 	"github.com/sluice-engine/sluice/plan/newfiles"
 	"github.com/sluice-engine/sluice/plan/replace"
 	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -45,10 +48,26 @@ type place interface {
 	afterFailure(ctx context.Context, step commit.Step, job model.JobID, failure error) error
 }
 
+// planSettled is planAll after the publication of a dead job has been ended. A job that finds no row to remove claims
+// nothing. A delete that is repeated after a crash would therefore succeed, and leave the old files with the rows.
+func (w *Work) planSettled(ctx context.Context, a core.PlanJob, slots int, memory int64) (layout.Job, error) {
+	if o, isPlain := w.outputOf(destination.Named(&a.Spec).Kind).(plainOutput); isPlain {
+		out, err := storage.Absolute(a.Spec.Out)
+		if err == nil {
+			_, err = o.settledMarkers(ctx, a, out)
+		}
+		if err != nil {
+			return layout.Job{}, err
+		}
+	}
+	return w.planAll(ctx, a, slots, memory)
+}
+
 func (o plainOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j layout.Job,
 	last lastStep) (_ layout.Job, err error) {
 	a.UUID = j.Conf.UUID // see plan.UUID
-	claim, p, err := o.prepare(ctx, a, publish.Order{Out: s.Spec.Out, Mode: s.Spec.Mode, Replaces: replace.RemovesData(s)})
+	out := tableformat.OutputOf(&s.Spec)
+	claim, p, err := o.prepare(ctx, a, publish.Order{Out: s.Spec.Out, Mode: out.Mode, Replaces: replace.RemovesData(s)})
 	if err != nil || p.Nothing != "" {
 		return layout.Job{Nothing: p.Nothing}, err
 	}
@@ -58,7 +77,7 @@ func (o plainOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Sur
 		}
 	}()
 	defer parallel.Recover(&err)
-	if err := tableformat.OutputOf(&s.Spec).CheckBelow(p.Tables); err != nil {
+	if err := out.CheckBelow(p.Tables); err != nil {
 		return layout.Job{}, err
 	}
 	if err := plan.CheckFileName(&s.Spec, p.Old); err != nil {
@@ -80,11 +99,22 @@ func (o plainOutput) claimFor(ctx context.Context, a core.PlanJob, s *survey.Sur
 	if err := o.completeClaimed(ctx, s, p, &j, last); err != nil {
 		return layout.Job{}, err
 	}
+	if isOutdated(&j.Replacement, p.Old) {
+		return layout.Job{}, errOutdated
+	}
 	o.keep(a.Job, claim)
 	j.Conf.Out = p.Out
 	j.Conf.StagingDir = p.StagingDir
 	j.Conf.ShareToken = p.ShareToken
 	return j, nil
+}
+
+// isOutdated reports whether the listing under the claim lacks a file in which the plan has searched for rows. The
+// tasks would fail on such a file before the commit could find the conflict.
+func isOutdated(r *layout.Replacement, old []layout.OldFile) bool {
+	hasLinks := slices.ContainsFunc(old, func(f layout.OldFile) bool { return f.IsLink }) // the listing follows none
+	searched := r.ChangesRows || r.Keys != nil
+	return searched && !hasLinks && len(publish.Changed(publish.Watched(r), old)) > 0
 }
 
 // checkRemovals returns an error if a job could not remove the files that it replaces. After the commit it would be too

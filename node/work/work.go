@@ -93,6 +93,8 @@ func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 		planJob = named.planNew
 	case a.Spec.AppendsOnce():
 		planJob = named.planOnce
+	case a.Spec.ChangesRows():
+		planJob = w.planSettled
 	}
 	j, err := untilCurrent(a.Spec.Out, func() (layout.Job, error) { return planJob(ctx, a, slots, memory) })
 	j.Store.Add(tally.Counts().Use())

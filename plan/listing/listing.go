@@ -7,6 +7,7 @@ import (
 	"errors"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
@@ -67,7 +68,7 @@ func find(ctx context.Context, fsys vfs.FS, spec *model.JobSpec,
 		settled = publish.SettledNextToWriters
 	}
 	list := func() ([]parquet.Found, error) {
-		return settled(fsys, spec.Input, func() (found []parquet.Found, err error) {
+		visible, err := settled(fsys, spec.Input, func() (found []parquet.Found, err error) {
 			if all, err = parquet.ListAll(ctx, fsys, spec.Input, excluded.matches); err == nil {
 				inputOf = all.InputOf
 				all, err = excluded.from(all)
@@ -75,6 +76,10 @@ func find(ctx context.Context, fsys vfs.FS, spec *model.JobSpec,
 			all.Files, companionNotes = (&parquet.Companions{Inputs: spec.Input}).Remove(all.Files)
 			return all.Files, err
 		})
+		if err == nil && len(visible) == 0 && len(all.Files) > 0 { // as after a committed delete of all rows
+			err = model.Failf(model.ReasonUser, "input %s %w", strings.Join(spec.Input, ", "), model.ErrNoFiles)
+		}
+		return visible, err
 	}
 	defer func() {
 		leftOut := slices.Concat(filenames.Notes(Paths(all.LeftOut)), companionNotes)

@@ -67,8 +67,11 @@ type Rewrite struct {
 	Hash, LostHash model.ContentHash
 }
 
-// Compacts reports whether the job is a compaction, which neither adds nor removes rows.
+// Compacts reports whether the job adds no rows: it is a compaction or a delete.
 func (a *StepArgs) Compacts() bool { return a.Conf.Spec.Mode == model.ModeCompact }
+
+// SparesWriters reports whether the job replaces single files in directories to which other programs may be writing.
+func (a *StepArgs) SparesWriters() bool { return a.Compacts() || a.Replacement.ChangesRows }
 
 // RecordRef names the publish record. The journal contains it.
 type RecordRef struct {

@@ -25,6 +25,8 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 type Publisher struct {
 	Buckets Buckets
 	Measure publish.MeasureFunc
+	// MayHoldKeys is needed for a job with layout.Replacement.Keys.
+	MayHoldKeys publish.KeysFunc
 	// Check is step 3. It compares the new files with the input, as for local files. Paths in the arguments have the
 	// form of storage.URL.Path. found are the objects in the output.
 	Check func(ctx context.Context, found []storage.Info, a commit.StepArgs) (commit.StepResult, error)
@@ -65,7 +67,7 @@ func (p *Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs)
 		a.Conf.Out = l.at(strings.TrimSuffix(l.prefix, "/")).Path()
 		return p.Check(ctx, found, a)
 	case commit.Commit:
-		if res, err = l.checkLast(ctx, a, p.Measure); err == nil {
+		if res, err = l.checkLast(ctx, a, p.Measure, p.MayHoldKeys); err == nil {
 			err = l.commitJob(ctx)
 		}
 	case commit.Finish:

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
@@ -17,9 +18,9 @@ import (
 )
 
 // checkLast is the last check before the commit point. It returns a conflict if another program has changed what the
-// job replaces, or takes the directories with such changes out of the publication.
-func (p place) checkLast(ctx context.Context, a commit.StepArgs,
-	measure publish.MeasureFunc) (res commit.StepResult, err error) {
+// job replaces or depends on, or takes the directories with such changes out of the publication.
+func (p place) checkLast(ctx context.Context, a commit.StepArgs, measure publish.MeasureFunc,
+	mayHoldKeys publish.KeysFunc) (res commit.StepResult, err error) {
 	r := &a.Replacement
 	watched := publish.Watched(r)
 	// Step 2 has found late files. Since then only the renaming of an old file can have mixed old and new rows.
@@ -31,15 +32,19 @@ func (p place) checkLast(ctx context.Context, a commit.StepArgs,
 		}
 		return p.permitMarkers(ctx, a)
 	}, func() (err error) {
-		if checksScope {
+		if checksScope || r.Keys != nil {
 			now, _, err = p.list(ctx)
 		} else if len(watched) > 0 {
 			now, err = p.find(ctx, lists.Of(watched, func(f layout.OldFile) string { return f.Path }), r.NumListed)
 		}
 		return err
 	})
+	if err != nil {
+		return res, err
+	}
 	changed := publish.Changed(watched, now)
-	if err != nil || (!checksScope && len(changed) == 0) {
+	withKeys, err := mayHoldKeys.Find(ctx, a, now, func(rel string) bool { return strings.Contains(rel, p.uuid) })
+	if err != nil || (!checksScope && len(changed) == 0 && withKeys == "") {
 		return res, err
 	}
 	rec, info, err := p.readRecord(ctx)
@@ -50,7 +55,7 @@ func (p place) checkLast(ctx context.Context, a commit.StepArgs,
 	if err != nil {
 		return res, err
 	}
-	late := publish.CheckLate(a, now, publish.Finals(added))
+	late := cmp.Or(publish.CheckLate(a, now, publish.Finals(added)), publish.ConflictOfKeys(a, withKeys))
 	if late == nil && len(changed) == 0 {
 		return res, nil
 	}
