@@ -57,8 +57,7 @@ func (plainOutput) status(ctx context.Context, fsys vfs.FS, spec *model.JobSpec)
 	found, _, err := compact.List(ctx, fsys, spec)
 	switch {
 	case errors.Is(err, model.ErrNoFiles) && (s.Version > 0 || s.Claimed || s.Description != nil):
-		landing.WarnOfRemoved(s, places, nil)
-		return s, nil
+		return s, landing.WarnOfRemoved(ctx, fsys, s, places, nil)
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, model.Failf(model.ReasonUser, "%s does not exist", spec.Out)
 	case errors.Is(err, model.ErrNoFiles):
@@ -75,7 +74,9 @@ func (plainOutput) status(ctx context.Context, fsys vfs.FS, spec *model.JobSpec)
 		s.Bytes += f.Size
 	}
 	s.Partitions = int64(len(dirs))
-	landing.WarnOfRemoved(s, places, dirs)
+	if err := landing.WarnOfRemoved(ctx, fsys, s, places, dirs); err != nil {
+		return nil, err
+	}
 	s.FileSizes = sizesOf(lists.Of(found, func(f parquet.Found) int64 { return f.Size }))
 	format, ofFormats := formatsOf(spec.Out, found)
 	columns, ofPartitions := partitionProblems(spec.Out, found)

@@ -53,7 +53,7 @@ func (l places) commitFiles(ctx context.Context, a commit.StepArgs, rec *record,
 		return err
 	}
 	if HasMarkers(a) {
-		if _, err := l.permitMarkers(a); err != nil {
+		if err := l.permitMarkers(a); err != nil {
 			return err
 		}
 	}
@@ -68,7 +68,7 @@ func (l places) commitFiles(ctx context.Context, a commit.StepArgs, rec *record,
 			return err
 		}
 	}
-	if err := l.nameFiles(ctx, a.Manifests, left, l.originalsOf(&a.Replacement), a.Conf.Spec.NoFsync); err != nil {
+	if err := l.nameFiles(ctx, a.Manifests, left, l.originalsOf(a), a.Conf.Spec.NoFsync); err != nil {
 		return err
 	}
 	// The first check keeps readers from finding removed rows. This one covers the time in which the names were synced.
@@ -112,7 +112,7 @@ func (l places) prepareOthers(a commit.StepArgs, remove, now []layout.OldFile, l
 }
 
 // nameFiles gives the files their final names, unless they have them already, in the output or in the directory that is
-// exchanged with it. It skips the directories in left, which may be nil, as may old.
+// exchanged with it. It skips the directories in left, which may be nil.
 func (l places) nameFiles(ctx context.Context, manifests []model.ManifestRef, left Left, old originals,
 	forget bool) (err error) {
 	target, err := l.target()

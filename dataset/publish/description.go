@@ -34,7 +34,7 @@ const fewFiles = 1000
 
 var descriptionName = lazy.Regexp(`^` + descriptionPrefix + `(\d{1,18})-(.+?)-(\d{1,9})of(\d{1,9})-([\w-]+)$`)
 
-// DescriptionPart is a marker with a part of a description, or of the partitions of a key.
+// DescriptionPart is a marker with a part of a description, of the partitions of a key, or of Changes.
 type DescriptionPart struct {
 	Path     string
 	number   int64
@@ -73,9 +73,8 @@ func compareParts(a, b DescriptionPart) int {
 	return cmp.Or(compareVersions(a, b), cmp.Compare(a.index, b.index))
 }
 
-// splitDescriptions returns the parts of the description that counts, and those of earlier ones.
-func (m Markers) splitDescriptions() (earlier, newest []DescriptionPart) {
-	all := m.Descriptions
+// splitVersions returns the parts of the version that counts, and those of earlier ones. The parts are in order.
+func splitVersions(all []DescriptionPart) (earlier, newest []DescriptionPart) {
 	i := slices.IndexFunc(all, func(p DescriptionPart) bool { return compareVersions(p, all[len(all)-1]) == 0 })
 	if i < 0 {
 		return nil, nil
@@ -85,7 +84,7 @@ func (m Markers) splitDescriptions() (earlier, newest []DescriptionPart) {
 
 // Description returns the encoded description of the output; nil if it has none. An error means that it is damaged.
 func (m Markers) Description() ([]byte, error) {
-	_, parts := m.splitDescriptions()
+	_, parts := splitVersions(m.Descriptions)
 	return joinParts(parts)
 }
 
@@ -114,10 +113,11 @@ func (m Markers) DescriptionDigest() string {
 	return description.Digest(encoded)
 }
 
-// withoutJob returns the markers without the description of a job. A step that is repeated can find it.
+// withoutJob returns the markers without the description and the Changes of a job. A repeated step can find them.
 func (m Markers) withoutJob(uuid string) Markers {
-	m.Descriptions = slices.DeleteFunc(slices.Clone(m.Descriptions),
-		func(p DescriptionPart) bool { return p.uuid == uuid })
+	isOwn := func(p DescriptionPart) bool { return p.uuid == uuid }
+	m.Descriptions = slices.DeleteFunc(slices.Clone(m.Descriptions), isOwn)
+	m.changes = slices.DeleteFunc(slices.Clone(m.changes), isOwn)
 	return m
 }
 
@@ -144,7 +144,7 @@ func describes(a commit.StepArgs, added []model.StagedFile) bool {
 // describe returns the paths of the markers with the description of a job that adds and removes some files.
 func (m Markers) describe(a commit.StepArgs, added []model.StagedFile, removed []layout.OldFile) ([]string, error) {
 	encoded := a.Description.Next
-	if a.ExpectedRows == 0 {
+	if a.ExpectedRows == keptRows(&a.Replacement) {
 		encoded = a.Description.WithoutRows
 	}
 	d, err := description.Decode(encoded)
@@ -165,7 +165,7 @@ func (m Markers) describe(a commit.StepArgs, added []model.StagedFile, removed [
 		return nil, err
 	}
 	number := int64(1)
-	if _, newest := m.withoutJob(a.Conf.UUID).splitDescriptions(); len(newest) > 0 {
+	if _, newest := splitVersions(m.withoutJob(a.Conf.UUID).Descriptions); len(newest) > 0 {
 		number = newest[0].number + 1
 	}
 	parts := slices.Collect(slices.Chunk([]byte(base64.RawURLEncoding.EncodeToString(encoded)), partLength))
@@ -176,13 +176,21 @@ func (m Markers) describe(a commit.StepArgs, added []model.StagedFile, removed [
 	return paths, nil
 }
 
+// keptRows returns the number of the rows that a job which changes rows writes again; 0 for other jobs.
+func keptRows(r *layout.Replacement) (rows int64) {
+	for i := 0; r.ChangesRows && i < len(r.Files); i++ {
+		rows += r.Files[i].Rows - r.Files[i].Lost
+	}
+	return rows
+}
+
 // isData reports whether a description covers a file of its output.
 func isData(rel string, size int64) bool { return parquet.Visible(rel, size) && !commit.IsSummary(rel) }
 
-// WithoutDescriptions returns the files of an output except its description and the partitions of its keys, and those
-// of outputs in its directories.
+// WithoutDescriptions returns the files of an output except its description, its Changes and the partitions of its
+// keys, and those of outputs in its directories.
 func WithoutDescriptions(files []layout.OldFile) []layout.OldFile {
 	return slices.DeleteFunc(slices.Clone(files), func(f layout.OldFile) bool {
-		return isDescription(path.Base(f.Path)) || IsKeyPartitions(f.Path)
+		return isDescription(path.Base(f.Path)) || IsKeyPartitions(f.Path) || isChangesPart(f.Path)
 	})
 }

@@ -120,16 +120,8 @@ func (m Markers) EmptiedSince(hash string) []string {
 // decodePartitions returns the partitions in the markers of a job, and those of them that it has found without data
 // files. There are none if the markers are incomplete or damaged.
 func decodePartitions(parts []DescriptionPart) (written, emptied []string) {
-	encoded, err := joinParts(parts)
-	if err != nil {
-		return nil, nil
-	}
-	r, err := zlib.NewReader(bytes.NewReader(encoded))
-	if err != nil {
-		return nil, nil
-	}
-	text, err := io.ReadAll(io.LimitReader(r, maxPartitionBytes+1))
-	if err != nil || len(text) > maxPartitionBytes {
+	text, ok := decompress(parts)
+	if !ok {
 		return nil, nil
 	}
 	for line := range strings.SplitSeq(string(text), "\n") {
@@ -140,6 +132,34 @@ func decodePartitions(parts []DescriptionPart) (written, emptied []string) {
 		}
 	}
 	return written, emptied
+}
+
+// compress returns the texts of the markers that store some bytes compressed.
+func compress(text []byte) ([][]byte, error) {
+	var b bytes.Buffer
+	w, err := zlib.NewWriterLevel(&b, zlib.BestCompression)
+	if err != nil {
+		return nil, err
+	}
+	_, err = w.Write(text)
+	if err = errors.Join(err, w.Close()); err != nil {
+		return nil, err
+	}
+	return slices.Collect(slices.Chunk([]byte(base64.RawURLEncoding.EncodeToString(b.Bytes())), partLength)), nil
+}
+
+// decompress is the reverse of compress. ok is false if the markers are incomplete or damaged.
+func decompress(parts []DescriptionPart) (text []byte, ok bool) {
+	encoded, err := joinParts(parts)
+	if err != nil {
+		return nil, false
+	}
+	r, err := zlib.NewReader(bytes.NewReader(encoded))
+	if err != nil {
+		return nil, false
+	}
+	text, err = io.ReadAll(io.LimitReader(r, maxPartitionBytes+1))
+	return text, err == nil && len(text) <= maxPartitionBytes
 }
 
 // partitionMarkers returns the paths of the markers with the partitions of a job that adds some files.
@@ -155,18 +175,9 @@ func partitionMarkers(a commit.StepArgs, added []model.StagedFile) ([]string, er
 	if text == "" || len(text) > maxPartitionBytes {
 		return nil, nil
 	}
-	var b bytes.Buffer
-	w, err := zlib.NewWriterLevel(&b, zlib.BestCompression)
-	if err != nil {
+	parts, err := compress([]byte(text))
+	if err != nil || len(parts) > maxPartitionMarkers {
 		return nil, err
-	}
-	_, err = io.WriteString(w, text)
-	if err = errors.Join(err, w.Close()); err != nil {
-		return nil, err
-	}
-	parts := slices.Collect(slices.Chunk([]byte(base64.RawURLEncoding.EncodeToString(b.Bytes())), partLength))
-	if len(parts) > maxPartitionMarkers {
-		return nil, nil
 	}
 	key, _ := parseKeyMarker(a.KeyMarker)
 	paths := make([]string, len(parts))

@@ -70,11 +70,15 @@ func (m Markers) HasKey(hash string) bool {
 
 // NextKey returns the path of the marker with which a job adds a key to the output.
 func (m Markers) NextKey(hash, uuid string) string {
-	next := KeyMarker{Number: 1, Hash: hash, UUID: uuid}
-	if len(m.Keys) > 0 {
-		next.Number = m.Keys[len(m.Keys)-1].Number + 1
+	return KeyMarker{Number: m.lastKey() + 1, Hash: hash, UUID: uuid}.String()
+}
+
+// lastKey returns the highest number of a key; 0 if there is none.
+func (m Markers) lastKey() int64 {
+	if len(m.Keys) == 0 {
+		return 0
 	}
-	return next.String()
+	return m.Keys[len(m.Keys)-1].Number
 }
 
 // permitKey returns a conflict if another job has committed the key of a marker. It can overtake a job that was

@@ -30,7 +30,7 @@ import (
 //	out/_sluice-read-<list>      the list marker
 //
 // The list marker is outside of the control directory, so that an overwrite by any version removes it. The names are
-// durable. keys.go, keypartitions.go and description.go describe more kinds of markers.
+// durable. keys.go, keypartitions.go, changemarkers.go and description.go describe more kinds of markers.
 const (
 	versionPrefix = controlDir + "/read-"
 	listPrefix    = controlDir + "-read-"
@@ -53,7 +53,8 @@ func IsListMarker(rel string) bool {
 // directories. They describe its rows, so they stay as long as the rows do.
 func IsMarker(rel string) bool {
 	_, inner := InnerMarker(rel)
-	return inner != NoInnerMarker || isKeyMarker(rel) || IsKeyPartitions(rel) || IsListMarker(rel) || isDescription(rel)
+	return inner != NoInnerMarker || isKeyMarker(rel) || IsKeyPartitions(rel) || IsListMarker(rel) ||
+		isDescription(rel) || isChangesPart(rel)
 }
 
 // InnerKind is the kind of a marker of an output that is a directory of another output.
@@ -103,6 +104,8 @@ type Markers struct {
 
 	// partitions are the markers with the partitions of keys, by the UUID of the key and in order.
 	partitions map[string][]DescriptionPart
+	// changes are ordered as Descriptions are.
+	changes []DescriptionPart
 }
 
 // MarkersAmong returns the markers among some paths below an output.
@@ -122,6 +125,9 @@ func MarkersAmong(paths []string) Markers {
 		if part, ok := parsePartitionsPart(rel); ok {
 			m.partitions[part.uuid] = append(m.partitions[part.uuid], part)
 		}
+		if part, ok := parseChangesPart(rel); ok {
+			m.changes = append(m.changes, part)
+		}
 		text, ok := strings.CutPrefix(rel, versionPrefix)
 		number, id, _ := strings.Cut(text, "-")
 		n, err := strconv.ParseInt(number, 10, 64)
@@ -132,6 +138,7 @@ func MarkersAmong(paths []string) Markers {
 	slices.Sort(m.Lists)
 	slices.SortFunc(m.Keys, compareKeys)
 	slices.SortFunc(m.Descriptions, compareParts)
+	slices.SortFunc(m.changes, compareParts)
 	for _, parts := range m.partitions {
 		slices.SortFunc(parts, compareParts)
 	}
@@ -149,9 +156,11 @@ func (m Markers) Newest() layout.ListVersion {
 	return m.Versions[len(m.Versions)-1]
 }
 
-// Same reports whether both have the same markers of a read list.
+// Same reports whether both have the same markers of a read list, and the same Changes.
 func (m Markers) Same(o Markers) bool {
-	return slices.Equal(m.Versions, o.Versions) && slices.Equal(m.Lists, o.Lists)
+	_, own := splitVersions(m.changes)
+	_, others := splitVersions(o.changes)
+	return slices.Equal(m.Versions, o.Versions) && slices.Equal(m.Lists, o.Lists) && slices.Equal(own, others)
 }
 
 // Permit returns a conflict if a job with markers may not commit.
@@ -175,8 +184,9 @@ func (m Markers) permitList(out string, c *layout.ListChange) error {
 
 // Outdated returns the paths of the markers that a committed job with markers makes useless.
 func (m Markers) Outdated(a commit.StepArgs) (paths []string) {
-	earlier, _ := m.splitDescriptions()
-	paths = lists.Of(earlier, func(p DescriptionPart) string { return p.Path })
+	descriptions, _ := splitVersions(m.Descriptions)
+	changes, _ := splitVersions(m.changes)
+	paths = lists.Of(slices.Concat(descriptions, changes), func(p DescriptionPart) string { return p.Path })
 	c := a.List
 	if c == nil {
 		return slices.Concat(paths, m.oldKeys(), m.oldPartitions())
@@ -195,23 +205,18 @@ func (m Markers) Outdated(a commit.StepArgs) (paths []string) {
 	return paths
 }
 
-// AddsMarkers reports whether a job that adds some files publishes markers.
-func AddsMarkers(a commit.StepArgs, added []model.StagedFile) bool {
-	return a.List != nil || a.KeyMarker != "" || describes(a, added)
-}
-
 // MayAddMarkers reports whether a job can publish markers. It is for the time before its files are known, whose number
 // decides whether the description is stored.
 func MayAddMarkers(a commit.StepArgs) bool {
-	return a.List != nil || a.KeyMarker != "" || a.Description != nil
+	return a.List != nil || a.KeyMarker != "" || a.Description != nil || recordsChanges(&a.Replacement)
 }
 
 // HasMarkers reports whether the record of a job lists markers.
 func HasMarkers(a commit.StepArgs) bool { return a.Record.Markers.Path != "" }
 
-// New returns the paths of the markers of a job that adds and removes some files.
-func (m Markers) New(a commit.StepArgs, added []model.StagedFile, removed []layout.OldFile,
-) (paths []string, err error) {
+// New returns the paths of the markers of a job that adds and removes some files, or the conflict of Permit.
+func (m Markers) New(out string, a commit.StepArgs, added []model.StagedFile, removed []layout.OldFile,
+	list ListFunc) (paths []string, err error) {
 	switch c := a.List; {
 	case c != nil && c.Starts():
 		paths = []string{VersionMarker(c.Version), ListMarker(c.List)}
@@ -223,11 +228,22 @@ func (m Markers) New(a commit.StepArgs, added []model.StagedFile, removed []layo
 		}
 		paths = append(paths, a.KeyMarker)
 	}
-	if !describes(a, added) {
-		return paths, nil
+	changes, err := m.changesMarkers(a, added, removed, list)
+	if err != nil {
+		return nil, err
 	}
-	parts, err := m.describe(a, added, removed)
-	return append(paths, parts...), err
+	paths = append(paths, changes...)
+	if describes(a, added) {
+		parts, err := m.describe(a, added, removed)
+		if err != nil {
+			return nil, err
+		}
+		paths = append(paths, parts...)
+	}
+	if len(paths) == 0 {
+		return nil, nil
+	}
+	return paths, m.Permit(out, a)
 }
 
 // MarkerManifest returns the manifest of staged markers, and its reference in a staging directory. The name contains
@@ -293,6 +309,19 @@ func controlPaths(fsys vfs.FS, out string) (paths []string, err error) {
 	return paths, nil
 }
 
+// newMarkers returns the paths of the markers of a job that adds and removes some files.
+func (l places) newMarkers(a commit.StepArgs, added []model.StagedFile, removed []layout.OldFile) ([]string, error) {
+	if !MayAddMarkers(a) {
+		return nil, nil
+	}
+	present, err := controlPaths(l.fs, l.out)
+	if err != nil {
+		return nil, err
+	}
+	list := func() ([]layout.OldFile, error) { return listFiles(l.fs, l.out) }
+	return MarkersAmong(present).New(l.out, a, added, removed, list)
+}
+
 // stageMarkers stages the markers of a job, and returns their manifest.
 func (l places) stageMarkers(paths []string) (model.ManifestRef, error) {
 	var files []model.StagedFile
@@ -310,14 +339,13 @@ func (l places) stageMarkers(paths []string) (model.ManifestRef, error) {
 	return ref, vfs.ReplaceFile(l.fs, ref.Path, b)
 }
 
-// permitMarkers returns the markers of the output, or a conflict if a job with markers may not commit.
-func (l places) permitMarkers(a commit.StepArgs) (Markers, error) {
+// permitMarkers returns a conflict if a job with markers may not commit.
+func (l places) permitMarkers(a commit.StepArgs) error {
 	paths, err := controlPaths(l.fs, l.out)
 	if err != nil {
-		return Markers{}, err
+		return err
 	}
-	m := MarkersAmong(paths)
-	return m, m.Permit(l.out, a)
+	return MarkersAmong(paths).Permit(l.out, a)
 }
 
 // keepMarkers links the markers that the job does not remove into the directory that is exchanged with the output.
@@ -352,6 +380,8 @@ func (m Markers) keptBy(remove []layout.OldFile) (keep []string) {
 		}
 	}
 	keep = append(lists.Of(m.Keys, KeyMarker.String), pathsOfParts(m.partitions)...)
+	_, changes := splitVersions(m.changes)
+	keep = append(keep, lists.Of(changes, func(p DescriptionPart) string { return p.Path })...)
 	keep = slices.DeleteFunc(keep, func(rel string) bool { return removed[rel] })
 	if len(m.Lists) == 0 || len(m.Versions) == 0 || HasListMarker(remove) {
 		return keep

@@ -9,7 +9,7 @@
 //	out/_sluice/claim-<n>            the right to write to the output
 //	out/_sluice/claim-<n>.<owner>    the file name states the job that owns the claim, and the place of its side
 //
-// An output with a read list, keys or a description also has their markers; see markers.go, keys.go and description.go.
+// An output with a read list, keys, a description or changed rows also has their markers; see markers.go.
 //
 // Everything else is in the side of the job, a directory named _sluice-<job>.tmp. The side is outside of the data set
 // that the output belongs to, above all directories such as day=2024-05-01, so that readers of the whole data set do

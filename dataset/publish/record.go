@@ -53,15 +53,13 @@ func (l places) writeRecord(ctx context.Context, a commit.StepArgs, measure Meas
 	if err := l.refuseLinks(&a.Replacement); err != nil {
 		return commit.StepResult{}, err
 	}
-	var present Markers
-	if AddsMarkers(a, added) {
-		if present, err = l.permitMarkers(a); err != nil {
-			return commit.StepResult{}, err
-		}
-	}
 	r := record{Job: l.job, Side: model.TextOfPath(l.side), Manifests: a.Manifests, Compaction: a.Compacts(),
 		ChangesRows: a.Replacement.ChangesRows}
 	removed, err := Removed(a, added)
+	if err != nil {
+		return commit.StepResult{}, err
+	}
+	paths, err := l.newMarkers(a, added, removed)
 	if err != nil {
 		return commit.StepResult{}, err
 	}
@@ -74,12 +72,8 @@ func (l places) writeRecord(ctx context.Context, a commit.StepArgs, measure Meas
 		return commit.StepResult{}, err
 	}
 	var markers model.ManifestRef
-	if AddsMarkers(a, added) {
+	if len(paths) > 0 {
 		// Markers are staged like data files, so that one commit publishes both.
-		paths, err := present.New(a, added, r.Remove)
-		if err != nil {
-			return commit.StepResult{}, err
-		}
 		if markers, err = l.stageMarkers(paths); err != nil {
 			return commit.StepResult{}, err
 		}

@@ -2,28 +2,29 @@ package publish
 
 import (
 	"path/filepath"
+	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
-	"github.com/sluice-engine/sluice/internal/lazy"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 )
 
 // This file has what differs in a directory for a job with layout.Replacement.ChangesRows.
 
-// jobInName matches what a job inserts before the ending of a file that it writes again.
-var jobInName = lazy.Regexp(`\.[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+// originals finds the files that a job writes again. The zero value has none.
+type originals struct {
+	uuid string
+	// paths has the part of the new name before the UUID as its key. The rest can change with the codec.
+	paths map[string]string
+}
 
-// originals has the paths of the files that a job writes again, by their names without the UUIDs of such jobs.
-type originals map[string]string
-
-func (l places) originalsOf(r *layout.Replacement) originals {
-	if !r.ChangesRows {
-		return nil
-	}
-	o := originals{}
-	for _, f := range r.Files {
-		if f.Fate == layout.Carried {
-			o[jobInName().ReplaceAllString(f.Path, "")] = filepath.Join(l.out, f.Path)
+func (l places) originalsOf(a commit.StepArgs) originals {
+	o := originals{uuid: a.Conf.UUID, paths: map[string]string{}}
+	for _, f := range a.Replacement.Files {
+		if a.Replacement.ChangesRows && f.Fate == layout.Carried {
+			dir, name := filepath.Split(f.Path)
+			stem, _, _ := strings.Cut(dir+model.RewrittenName(name, o.uuid, nil), o.uuid)
+			o.paths[stem] = filepath.Join(l.out, f.Path)
 		}
 	}
 	return o
@@ -31,10 +32,8 @@ func (l places) originalsOf(r *layout.Replacement) originals {
 
 // of returns the path of the file whose place a new file takes; "" if it has new rows.
 func (o originals) of(final string) string {
-	if len(o) == 0 {
-		return ""
-	}
-	return o[jobInName().ReplaceAllString(final, "")]
+	stem, _, _ := strings.Cut(final, o.uuid)
+	return o.paths[stem]
 }
 
 // refuseLinks refuses a job that removes rows of a symbolic link. The plan has seen the version of the target, so the

@@ -34,9 +34,8 @@ func (o plainOutput) planOnce(ctx context.Context, a core.PlanJob, slots int, me
 		return layout.Job{}, err
 	}
 	hash := a.Spec.KeyHash()
-	repeated := layout.Job{Nothing: a.Spec.AppendedBefore()}
-	if a.Spec.Refill {
-		repeated.Notes = model.Notes{model.CodeKey.Note(refill.NoteNoneEmpty)}
+	repeated := func(k refill.Key) layout.Job {
+		return layout.Job{Nothing: a.Spec.AppendedBefore(), Notes: k.NotesOnComplete(&a.Spec)}
 	}
 	markers, claimErr := o.settledMarkers(ctx, a, out)
 	if f := new(model.Failure); claimErr != nil && (!errors.As(claimErr, &f) || !f.Busy) {
@@ -44,7 +43,7 @@ func (o plainOutput) planOnce(ctx context.Context, a core.PlanJob, slots int, me
 	}
 	before, err := o.keyAmong(ctx, out, markers, hash)
 	if err == nil && before.Complete() {
-		return repeated, nil
+		return repeated(before), nil
 	}
 	if err = cmp.Or(claimErr, err, before.Refusal(&a.Spec)); err != nil {
 		return layout.Job{}, err
@@ -73,7 +72,7 @@ func (o plainOutput) planOnce(ctx context.Context, a core.PlanJob, slots int, me
 	// If the same job has published in the meantime, the error does not matter.
 	_, now, kerr := o.key(ctx, out, hash)
 	if kerr == nil && now.Complete() {
-		return repeated, nil
+		return repeated(now), nil
 	}
 	return layout.Job{}, err
 }

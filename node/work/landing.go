@@ -100,7 +100,7 @@ func (w *Work) claimNew(ctx context.Context, a core.PlanJob, s *survey.Survey, j
 		}
 		j.Nothing, j.Conf = "", conf
 	}
-	return w.claimFor(ctx, a, s, j, func(claimed vfs.FS, j *layout.Job) error {
+	j, err := w.claimFor(ctx, a, s, j, func(claimed vfs.FS, j *layout.Job) error {
 		now, err := readfs.Markers(ctx, claimed, s.Spec.Out)
 		if err != nil {
 			return err
@@ -113,6 +113,10 @@ func (w *Work) claimNew(ctx context.Context, a core.PlanJob, s *survey.Survey, j
 		j.List.Draft, err = w.lists().WriteDraft(ctx, j.List.Dir, file)
 		return err
 	})
+	if err == nil && j.Change != nil {
+		j.List.OldRows += j.Change.Rows.RewrittenRows
+	}
+	return j, err
 }
 
 func (plainOutput) configureList(*survey.Survey, *model.JobConf) bool { return true }
@@ -163,7 +167,13 @@ func (w *Work) publishStep(ctx context.Context, out output, step commit.Step,
 
 // completeList writes the file of the version of the read list that a job publishes.
 func (w *Work) completeList(ctx context.Context, out output, p publisher, a commit.StepArgs) error {
-	added := func() ([]string, error) { return p.Added(ctx, a) }
+	added := func() ([]string, error) {
+		files, err := p.Added(ctx, a)
+		if err == nil && a.Rewrite != nil { // the last files have rows of earlier runs
+			files = files[:max(int64(len(files))-a.Rewrite.Files, 0)]
+		}
+		return files, err
+	}
 	if err := w.lists().Complete(ctx, a.List, a.ExpectedRows, added, time.Now()); err != nil {
 		return out.explainDraft(&a.Conf, err)
 	}

@@ -25,7 +25,7 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// handPlan describes a job that searches for rows, in place of its plan and its tasks. Paths are below the mart.
+// handPlan describes a job that searches for rows, in place of its plan and its tasks. Paths are below its output.
 type handPlan struct {
 	mode model.Mode
 	// keeps has the ids that stay of each file that loses rows.
@@ -34,6 +34,8 @@ type handPlan struct {
 	adds       map[string][]int
 	watched    []string
 	supersedes bool
+	// out is the directory below the mart that is the output of the job; "" for the mart.
+	out string
 }
 
 // stageByHand claims the mart for a plan, and stages its files. The job is ready to publish.
@@ -41,8 +43,8 @@ func (p *proc) stageByHand(h handPlan) *job {
 	w, ctx := p.w, p.w.Context()
 	w.Helper()
 	j := w.submit(w.compaction())
-	out := p.filesAt(w.path("mart"))
-	c, prepared, err := out.prepare(ctx, j.PlanJob, publish.Order{Out: w.path("mart"), Mode: h.mode})
+	out := path.Join("mart", h.out)
+	c, prepared, err := p.filesAt(w.path(out)).prepare(ctx, j.PlanJob, publish.Order{Out: w.path(out), Mode: h.mode})
 	w.must(err)
 	p.keep(j.Job, c)
 	j.plan = &layout.Job{Conf: withoutTasks(j.PlanJob)}
@@ -61,11 +63,11 @@ func (p *proc) stageByHand(h handPlan) *job {
 	for _, f := range prepared.Old {
 		switch kept, loses := h.keeps[f.Path]; {
 		case loses:
-			f.Fate, f.Rows = layout.Carried, int64(len(columnOf[int64](w, w.get("mart/"+f.Path), "id")))
+			f.Fate, f.Rows = layout.Carried, int64(len(columnOf[int64](w, w.get(out+"/"+f.Path), "id")))
 			f.Lost = f.Rows - int64(len(kept))
 			r.Files = append(r.Files, f)
 			if len(kept) > 0 {
-				files[strings.TrimSuffix(f.Path, ".parquet")+"."+j.UUID+".parquet"] = kept
+				files[path.Join(path.Dir(f.Path), model.RewrittenName(path.Base(f.Path), j.UUID, nil))] = kept
 			}
 		case commit.IsSummary(f.Path):
 			r.Files = append(r.Files, f)

@@ -20,7 +20,8 @@ const (
 
 // Changes reports whether a job that reads no file has to publish a version nevertheless.
 func (r *Run) Changes() bool {
-	marks := r.spec.FromNow && (len(r.New) > 0 || r.List.List == "")
+	// New files count as read without a task if the job marks them, or if all their rows are superseded.
+	marks := len(r.New) > 0 || (r.spec.FromNow && r.List.List == "")
 	if marks || r.spec.Again || len(r.touched)+len(r.unread.skipped) > 0 || r.zones.changed {
 		return true
 	}

@@ -13,6 +13,7 @@
 //	again.go        the files that --again reads; gone.go counts those that it cannot read
 //	revision.go     files that have changed or grown; named.go has the paths of --as-they-are
 //	readings.go     the options with which the runs have read their files
+//	changes.go      the partitions whose rows must not be read again
 //	table.go        the list of a table
 package landing
 
@@ -69,8 +70,9 @@ type Run struct {
 	touched []readlist.Entry // the entries of known files that have another version now
 	covers  readlist.Spans   // see readlist.Header
 	// withdrawn has the entries whose rows the job removes, by Entry.Path.
-	withdrawn map[uint64]readlist.Entry
-	origins   map[string]readlist.Entry // see EntryOf
+	withdrawn   map[uint64]readlist.Entry
+	origins     map[string]readlist.Entry // see EntryOf
+	changedRows *publish.Changes          // nil until ChangedRows
 }
 
 // unread has what a job finds in its input or in its list, and does not read.

@@ -30,6 +30,15 @@ func StatusOf(ctx context.Context, fsys vfs.FS, out, dir string) (_ *status.Outp
 	if list == nil {
 		return s, nil, nil
 	}
+	if len(list.Unfinished) > 0 {
+		changes, err := readfs.Changes(ctx, fsys, out, markers)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, warning := range WarnOfUnfinished(list.Unfinished, changes.Any()) {
+			s.Warn(warning)
+		}
+	}
 	for _, p := range list.Places {
 		if p.HasRows() && p.Dir != readlist.Anywhere {
 			places = append(places, p.Dir)
@@ -39,8 +48,8 @@ func StatusOf(ctx context.Context, fsys vfs.FS, out, dir string) (_ *status.Outp
 }
 
 // WarnOfRemoved adds a warning to a status if some places are not among the directories that have files. Places of
-// another partitioning do not count.
-func WarnOfRemoved(s *status.Output, places []string, present map[string]bool) {
+// another partitioning do not count, nor do those that a delete or an upsert has emptied.
+func WarnOfRemoved(ctx context.Context, fsys vfs.FS, s *status.Output, places []string, present map[string]bool) error {
 	var names []string
 	for dir := range present {
 		names = hive.Names(dir + "/file")
@@ -49,12 +58,39 @@ func WarnOfRemoved(s *status.Output, places []string, present map[string]bool) {
 	removed := slices.DeleteFunc(slices.Clone(places), func(dir string) bool {
 		return present[dir] || (len(present) > 0 && !slices.Equal(hive.Names(dir+"/file"), names))
 	})
-	if len(removed) > 0 && !s.Claimed {
-		s.Warn(model.CodeReadList.Warning(
-			"jobs with --new have written partitions that have no files now, and --new does not " +
-				"read their rows again: " + model.NameSome(removed) + "; unless they were removed on purpose, run the job with " +
-				"--again --keep-options and a --where that selects them"))
+	if len(removed) == 0 || s.Claimed {
+		return nil
 	}
+	markers, err := readfs.Markers(ctx, fsys, s.Out)
+	if err != nil {
+		return err
+	}
+	changes, err := readfs.Changes(ctx, fsys, s.Out, markers)
+	if err != nil {
+		return err
+	}
+	var readable, changed []string
+	concerns := changes.Concerns()
+	for _, dir := range removed {
+		switch p := publish.PartitionOf(dir + "/"); {
+		case changes.Partitions[p].Emptied:
+		case concerns(p):
+			changed = append(changed, dir)
+		default:
+			readable = append(readable, dir)
+		}
+	}
+	const lacking = "jobs with --new have written partitions that have no files now, and --new does not " +
+		"read their rows again: "
+	if len(readable) > 0 {
+		s.Warn(model.CodeReadList.Warning(lacking + model.NameSome(readable) + "; unless they were removed on purpose, " +
+			"run the job with --again --keep-options and a --where that selects them"))
+	}
+	if len(changed) > 0 {
+		s.Warn(model.CodeReadList.Warning(lacking + model.NameSome(changed) + "; if they are needed, restore their " +
+			"files, because reading the input again would undo a delete, an upsert or --unique-by"))
+	}
+	return nil
 }
 
 // Describe returns what a list in a directory reports. list is nil if the output has none.
@@ -95,9 +131,6 @@ func describeList(s *status.Output, list *readlist.List) {
 		if s.LastRead.IsZero() && run.FilesRead > 0 && run.Again == "" {
 			s.LastRead = run.Time
 		}
-	}
-	for _, u := range list.Unfinished {
-		s.Warn(u.Warning())
 	}
 	s.NumSetAside = list.NumSetAside
 	for _, a := range list.SetAside {

@@ -17,6 +17,9 @@ const noFileLeft = "no file of the read list has rows for these partitions, so t
 
 // surveyAgain returns the survey of a job that reads the files of the list again (model.JobSpec.Again).
 func (n *source) surveyAgain(ctx context.Context) (*survey.Survey, error) {
+	if err := n.refuseAllChanged(ctx); err != nil {
+		return nil, err
+	}
 	n.followPartitioning()
 	selection, err := n.selectedRows()
 	if err != nil {
@@ -57,7 +60,11 @@ func (n *source) surveyAgain(ctx context.Context) (*survey.Survey, error) {
 	} else {
 		n.run.Reading = n.recordOf(c.reading, s)
 	}
-	s = s.WithNotes(slices.Concat(c.notes, onRows, n.recordStep(c))...)
+	onStep, err := n.recordStep(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	s = s.WithNotes(slices.Concat(c.notes, onRows, onStep)...)
 	for _, place := range n.run.List.Places {
 		if len(p.names) > 0 && selects.has(place.Dir) && !n.run.Again.Continues {
 			n.run.Again.Replaces = append(n.run.Again.Replaces, place.Dir)

@@ -37,6 +37,7 @@ func (n *source) forOneRun() model.JobSpec {
 	s.New, s.Mode = false, "" // both follow from --again and --from-now
 	s.Again, s.AllowLoss = false, false
 	s.KeepOptions = false
+	s.UniqueBy, s.NewestBy = nil, nil
 	s.Changed, s.Duplicates = "", ""
 	s.Settle, s.OnBadFile = "", ""
 	s.Widen, s.Where = false, ""

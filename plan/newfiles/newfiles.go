@@ -128,7 +128,11 @@ func Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec, in tableformat
 		return nil, err
 	}
 	n.followPartitioning()
-	run.Notes = append(run.Notes, warningsOf(run.List.Unfinished)...)
+	unfinished, err := n.warningsOf(ctx, run.List.Unfinished)
+	if err != nil {
+		return nil, err
+	}
+	run.Notes = append(run.Notes, unfinished...)
 	if s != nil {
 		s = s.WithNotes(run.Notes[notes:]...)
 	} else {

@@ -85,7 +85,11 @@ func partitionerOf(spec *model.JobSpec) string {
 func writerOf(spec *model.JobSpec, toTable bool) (readlist.Writer, error) {
 	text := spec.TextOptions
 	text.Types = nil // a job that continues another one adds some
-	options, err := json.Marshal([]any{spec.ColumnOptions(), spec.Select, spec.Where, spec.HiveTypes, spec.Format,
+	// The hash is stored, and releases up to 0.5.0 do not have these options.
+	columns := slices.DeleteFunc(spec.ColumnOptions(), func(o model.ColumnOption) bool {
+		return len(o.Columns) == 0 && (o.Field == "unique_by" || o.Field == "newest_by")
+	})
+	options, err := json.Marshal([]any{columns, spec.Select, spec.Where, spec.HiveTypes, spec.Format,
 		spec.InputFormat, spec.Schema, text})
 	w := readlist.Writer{Where: spec.Where, Options: fmt.Sprintf("%016x", xxh3.Hash(options))}
 	if !toTable { // a table records its partitions itself
@@ -130,10 +134,21 @@ func CheckZone(ctx context.Context, fsys vfs.FS, s *survey.Survey) error {
 	if err != nil {
 		return err
 	}
-	if file := landing.Contains(fsys, list, s.Spec.Input, s.Files()); file != "" {
-		return model.Failf(model.ReasonUser,
-			"%s is in the landing zone that jobs with --new read for the output %s, so its rows could be added twice: use --new instead of --mode %s, or --again --where to replace partitions",
-			file, s.Spec.Out, s.Spec.Mode)
+	file := landing.Contains(fsys, list, s.Spec.Input, s.Files())
+	if file == "" {
+		return nil
 	}
-	return nil
+	changes, err := readfs.Changes(ctx, fsys, s.Spec.Out, markers)
+	if err != nil {
+		return err
+	}
+	advice := fmt.Sprintf("use --new instead of --mode %s", s.Spec.Mode)
+	switch {
+	case s.Spec.Upserts():
+		advice = "add --new"
+	case !changes.Any() && !s.Spec.ChangesRows():
+		advice += ", or --again --where to replace partitions"
+	}
+	return model.Failf(model.ReasonUser, "%s is in the landing zone that jobs with --new read for the output %s, so its "+
+		"rows could be added twice: %s", file, s.Spec.Out, advice)
 }

@@ -141,6 +141,9 @@ func (n *source) checkAgain(ctx context.Context, p partitions, selects selector)
 			return nil, err
 		}
 	}
+	if err := n.refuseChanged(ctx, p, selects); err != nil {
+		return nil, err
+	}
 	if copies := run.Revised.DescribeCopies(); copies != "" {
 		return nil, model.Failf(model.ReasonUser, "again: %s", copies)
 	}
@@ -158,6 +161,9 @@ func (n *source) checkAgain(ctx context.Context, p partitions, selects selector)
 			return nil, err
 		}
 		gone = run.Gone(p.mayReplace(job.selects))
+	}
+	if err := n.refuseChanged(ctx, p, job.selects); err != nil { // the proposal can select more
+		return nil, err
 	}
 	if job.why == "" {
 		if c, err = n.choose(ctx, p, selects); err != nil {
@@ -233,9 +239,21 @@ func (n *source) adviseOnAltered(ctx context.Context, toTable bool) error {
 		return nil
 	}
 	named := run.NamesOf(run.Altered)
+	if n.spec.ChangesRows() {
+		run.Advise(n.adviceToMark(named))
+		return nil
+	}
 	if toTable {
 		run.Advise("in a table, record it as read, and then replace its rows by a job with --mode overwrite_partitions or " +
 			"overwrite; this command records it: " + n.commandToMark(named))
+		return nil
+	}
+	changes, err := run.ChangedRows(ctx)
+	if err != nil {
+		return err
+	}
+	if changes.Everywhere {
+		run.Advise(n.adviceToMark(named))
 		return nil
 	}
 	if copies := run.Altered.DescribeCopies(); copies != "" {
@@ -260,7 +278,18 @@ func (n *source) adviseOnAltered(ctx context.Context, toTable bool) error {
 	if !maps.EqualFunc(byKey(statedOptions(&n.spec)), byKey(statedOptions(&job.spec)), slices.Equal) {
 		problem += "the command reads it with its earlier options, so add those of this job if its present content needs them; "
 	}
-	run.Advise(problem + job.adviceToReplace(named, p.conditionFor(n.withEarlierRows(present.dirs, p, run.Altered))))
+	where := p.conditionFor(n.withEarlierRows(present.dirs, p, run.Altered))
+	if changes.Any() {
+		selects, err := p.selectorOf(where)
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(changes.Changed(), p.mayReplace(selects)) {
+			run.Advise(n.adviceToMark(named))
+			return nil
+		}
+	}
+	run.Advise(problem + job.adviceToReplace(named, where))
 	return nil
 }
 

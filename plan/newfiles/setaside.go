@@ -183,6 +183,7 @@ func forSomeFiles(r survey.Request) survey.Request {
 	spec.RangeBy, spec.ClusterBy = nil, nil
 	spec.SortWithin, spec.BloomFilter = nil, nil
 	spec.Where, spec.ShuffleRows = "", ""
+	spec.NewestBy = nil // null is oldest; a file without the key is set aside
 	spec.N, spec.NoShuffle = 0, true
 	return r
 }

@@ -159,7 +159,7 @@ func (n *source) followPartitioning() {
 }
 
 // recordStep sets what the list stores about a choice, and returns a warning if rows are missing after the job.
-func (n *source) recordStep(c *choice) (notes model.Notes) {
+func (n *source) recordStep(ctx context.Context, c *choice) (model.Notes, error) {
 	again := &n.run.Again
 	again.Continues, again.Moved = len(n.runsLeft()) > 0, c.moved
 	for _, g := range c.groups {
@@ -169,9 +169,9 @@ func (n *source) recordStep(c *choice) (notes model.Notes) {
 	}
 	again.Unfinished = slices.DeleteFunc(readlist.Restarted(n.run.List.Unfinished),
 		func(u readlist.Unfinished) bool { return u.Where == n.unfinishedKey() })
-	notes = warningsOf(again.Unfinished)
-	if len(c.later) == 0 {
-		return notes
+	notes, err := n.warningsOf(ctx, again.Unfinished)
+	if err != nil || len(c.later) == 0 {
+		return notes, err
 	}
 	again.Later = lists.Set(listing.Paths(filesOf(slices.DeleteFunc(slices.Clone(c.later),
 		func(g *group) bool { return !g.revised }))))
@@ -181,9 +181,5 @@ func (n *source) recordStep(c *choice) (notes model.Notes) {
 	return append(notes, model.CodeFilesLeft.Warningf(
 		"another job has to read %s with other options, so the partitions lack these rows until the next job has "+
 			"ended; if none follows, run: %s", model.NumberOf(int64(len(filesOf(c.later))), "file"),
-		u.Command).Proposing(u.Command))
-}
-
-func warningsOf(all []readlist.Unfinished) model.Notes {
-	return lists.Of(all, readlist.Unfinished.Warning)
+		u.Command).Proposing(u.Command)), nil
 }

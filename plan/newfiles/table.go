@@ -57,6 +57,9 @@ func CheckZoneOfTable(ctx context.Context, fsys vfs.FS, s *survey.Survey) error 
 	if s.Spec.Mode == model.ModeAppend {
 		find, advice = landing.Contains, "use --new instead of --mode append"
 	}
+	if s.Spec.Upserts() {
+		advice = "add --new"
+	}
 	if file := find(fsys, list, s.Spec.Input, s.Files()); file != "" {
 		return model.Failf(model.ReasonUser, "%s is in the landing zone that jobs with --new read for the output %s, so "+
 			"its rows could be added twice: %s", file, s.Spec.Out, advice)

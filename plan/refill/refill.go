@@ -28,10 +28,13 @@ type Key struct {
 	// Stored reports that the output has the key.
 	Stored bool
 	// Empty are the partitions that got rows of the key and have lost them, in order; see publish.PartitionOf. They have
-	// no data file, or had none when another key refilled them.
+	// no data file, or had none when another key refilled them. Those that a delete or an upsert has emptied are not
+	// among them.
 	Empty []string
 
 	refilled      []string // those of Empty that have files of other keys, in order
+	changed       []string // those of Empty that had lost single rows of the key before, in order
+	deleted       []string // the partitions in which a job has removed all rows of the key, in order
 	numPartitions int
 	numOthers     int // other keys with rows in the partitions without files
 }
@@ -96,6 +99,15 @@ func Among(ctx context.Context, fsys vfs.FS, out string, m publish.Markers, hash
 			k.Empty, k.refilled = append(k.Empty, p), append(k.refilled, p)
 		}
 	}
+	if len(k.Empty) == 0 {
+		return k, nil
+	}
+	changes, err := readfs.Changes(ctx, fsys, out, m)
+	if err != nil {
+		return k, err
+	}
+	first := slices.IndexFunc(m.Keys, func(marker publish.KeyMarker) bool { return marker.Hash == hash })
+	k.applyChanges(changes, by, m.Keys[first].Number)
 	if empty := k.WithoutFiles(); len(empty) > 0 {
 		k.numOthers = countOthers(m, hash, empty)
 	}
@@ -193,6 +205,8 @@ func (k Key) Refusal(spec *model.JobSpec) error {
 		return model.Failf(model.ReasonUser,
 			"%s, but %s; this job has other partition columns than that one: use those of the first job, or another key",
 			appended, k.describeEmpty())
+	case len(k.changed) > 0:
+		return k.refuseChanged(appended)
 	case spec.Refill:
 		return nil
 	}

@@ -105,15 +105,18 @@ func (p place) writeRecord(ctx context.Context, a commit.StepArgs,
 	if err == nil {
 		err = publish.CheckDifferentNames(a.Conf.Spec.FileName, files)
 	}
-	present := publish.MarkersAmong(control)
-	if err == nil && publish.AddsMarkers(a, files) {
-		err = present.Permit(p.url.String(), a)
-	}
 	if err != nil {
 		return commit.StepResult{}, err
 	}
 	r := record{Job: p.job, UUID: p.uuid, Manifests: a.Manifests, Compaction: a.Compacts()}
 	removed, err := publish.Removed(a, files)
+	if err != nil {
+		return commit.StepResult{}, err
+	}
+	paths, err := publish.MarkersAmong(control).New(p.url.String(), a, files, removed, func() ([]layout.OldFile, error) {
+		now, _, err := p.list(ctx)
+		return now, err
+	})
 	if err != nil {
 		return commit.StepResult{}, err
 	}
@@ -123,12 +126,8 @@ func (p place) writeRecord(ctx context.Context, a commit.StepArgs,
 	}
 	r.Remove = publish.Recorded(removed)
 	var markers model.ManifestRef
-	if publish.AddsMarkers(a, files) {
-		paths, err := present.New(a, files, r.Remove)
-		if err == nil {
-			markers, err = p.stageMarkers(ctx, a, earlier, paths)
-		}
-		if err != nil {
+	if len(paths) > 0 {
+		if markers, err = p.stageMarkers(ctx, a, earlier, paths); err != nil {
 			return commit.StepResult{}, err
 		}
 	}
