@@ -161,7 +161,7 @@ func collect(ctx context.Context, fsys vfs.FS, out string, s Sweep) ([]Leftover,
 	return []Leftover{*left}, err
 }
 
-// Staged counts the files in the staging directory, except the share token.
+// Staged counts the files in the staging directory, except the share token and the masks.
 func (l places) Staged(context.Context) (files, bytes int64, err error) {
 	entries, err := l.fs.ReadDir(l.stage())
 	if err != nil {
@@ -169,7 +169,7 @@ func (l places) Staged(context.Context) (files, bytes int64, err error) {
 	}
 	for _, e := range entries {
 		info, err := e.Info()
-		if err == nil && info.Mode().IsRegular() && e.Name() != model.ShareTokenFile {
+		if err == nil && info.Mode().IsRegular() && e.Name() != model.ShareTokenFile && !model.IsMasksFile(e.Name()) {
 			files, bytes = files+1, bytes+info.Size()
 		}
 	}

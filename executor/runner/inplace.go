@@ -40,7 +40,7 @@ func (r *attempt) inPlace(ctx context.Context, conf *model.JobConf, split *model
 	for i := range split.Chunks {
 		c := &split.Chunks[i]
 		named := duckdb.Accepts(c.Path) && !strings.ContainsAny(c.Path, "*?[") // DuckDB reads these as patterns
-		if !filepath.IsAbs(c.Path) || !named || len(c.FromPath) > 0 {
+		if !filepath.IsAbs(c.Path) || !named || len(c.FromPath) > 0 || len(c.Masks) > 0 {
 			return false, nil
 		}
 		if chunks[c.Path] == nil {

@@ -99,7 +99,7 @@ type LeafReader interface {
 
 // LeftOut is what a source has not returned.
 type LeftOut struct {
-	Filtered   int64 // rows that do not meet the condition of the job, and Deleted
+	Filtered   int64 // rows that do not meet the condition of the job or that masks leave out, and Deleted
 	Deleted    int64 // rows that a table has deleted
 	BadFiles   []model.BadFile
 	BadRecords model.BadRecords

@@ -108,7 +108,7 @@ func (p place) Staged(ctx context.Context) (files, bytes int64, err error) {
 			files++
 		}
 	}
-	manifests, err := p.bucket.List(ctx, p.stage())
+	manifests, err := p.manifests(ctx)
 	if err != nil {
 		return 0, 0, err
 	}

@@ -91,8 +91,8 @@ func (p place) commit() string   { return p.control() + commitPrefix + string(p.
 func (p place) finished() string { return p.control() + finishedPrefix + string(p.job) }
 func (p place) stage() string    { return p.control() + "stage-" + string(p.job) + "/" }
 
-// parts returns the storage.StageOptions.PartsDir of a job on a table. It is not in stage, where all objects are
-// manifests.
+// parts returns the storage.StageOptions.PartsDir of a job on a table. It is not in stage, where all objects but
+// the masks are manifests.
 func (p place) parts() string { return p.control() + "parts-" + string(p.job) + "/" }
 
 // stagingDir returns the model.JobConf.StagingDir of the job.

@@ -337,9 +337,16 @@ func (p place) tidyAdded(ctx context.Context, files []model.StagedFile) error {
 	return p.tidy(ctx, lists.Of(publish.Finals(files), func(rel string) string { return p.prefix + rel }))
 }
 
+// manifests returns the manifests of all finished tasks.
+func (p place) manifests(ctx context.Context) ([]storage.Info, error) {
+	found, err := p.bucket.List(ctx, p.stage())
+	isMasks := func(o storage.Info) bool { return model.IsMasksFile(strings.TrimPrefix(o.Key, p.stage())) }
+	return slices.DeleteFunc(found, isMasks), err
+}
+
 // abortStaged aborts the uploads of all finished tasks. Not every store lists all of them.
 func (p place) abortStaged(ctx context.Context) error {
-	manifests, err := p.bucket.List(ctx, p.stage())
+	manifests, err := p.manifests(ctx)
 	if err != nil {
 		return err
 	}

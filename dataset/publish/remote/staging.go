@@ -98,7 +98,7 @@ func (s Staging) Abort(ctx context.Context) error {
 func (s Staging) partsAreObjects() bool { return s.place.bucket.Traits().JoinsParts > 0 }
 
 // Remove removes the objects of the job in the control directory. Where listings are forbidden, those are only some
-// manifests. It does not excuse a removal that is forbidden.
+// manifests and the masks. It does not excuse a removal that is forbidden.
 func (s Staging) Remove(ctx context.Context, manifests []model.ManifestRef) error {
 	p := s.place
 	keys := []string{s.probe()}
@@ -115,6 +115,9 @@ func (s Staging) Remove(ctx context.Context, manifests []model.ManifestRef) erro
 		found, err := p.bucket.List(ctx, dir)
 		if err != nil && !storage.IsForbidden(err) {
 			return err
+		}
+		if err != nil && dir == p.stage() {
+			keys = append(keys, dir+model.TableMasksFile)
 		}
 		keys = append(keys, lists.Of(found, func(o storage.Info) string { return o.Key })...)
 	}

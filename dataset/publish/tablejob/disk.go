@@ -154,7 +154,7 @@ func (localStaging) Abort(context.Context) error { return nil }
 func (l localStaging) Count(ctx context.Context) (files, bytes int64, err error) {
 	entries, err := l.store.List(ctx, l.Dir(), "")
 	for _, e := range entries {
-		if e.Name != model.ShareTokenFile {
+		if e.Name != model.ShareTokenFile && !model.IsMasksFile(e.Name) {
 			files++
 			bytes += e.Size
 		}

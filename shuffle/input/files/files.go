@@ -5,6 +5,7 @@
 // converted. Files are opened, and their row groups loaded, in the background and several at a time (ahead.go).
 // Large text files are divided for that (parts.go).
 // The files of a table are read through package datafile, without their deleted rows.
+// Rows that lose against others, or that a delete removes, are left out by masks (masks.go).
 //
 // To add a file format, implement file and add a case to opener.openFormat. If the rows of a format are decoded
 // together, file.Next does it, as in records.go: Next is called for several files at the same time, each on a thread of
@@ -19,7 +20,6 @@ import (
 	"sync"
 
 	"github.com/sluice-engine/sluice/dataset/recordfile"
-	"github.com/sluice-engine/sluice/dataset/table/datafile"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
@@ -92,6 +92,7 @@ type Source struct {
 	miscounted int64 // rows that the condition has dropped after a wrong guess
 	bad        []model.BadFile
 	badRecords model.BadRecords
+	masks      masking
 }
 
 // file is an open file, or the part of it that a split owns. Its leaves are those of the input schema. Errors are
@@ -117,17 +118,16 @@ func Announcement(chunks []model.SplitChunk) vfs.Announcement {
 
 // New returns the source of a split. No file is open before the first Load.
 func New(c Config) (*Source, error) {
-	o, err := newOpener(c.FS, c.Conf)
+	o, err := newOpener(&c)
 	if err != nil {
 		return nil, err
 	}
-	o.uncached, o.look = c.Uncached, c.Look
-	if o.table != nil {
-		o.deletes = o.table.Deletes(lists.Of(c.Split.Chunks, dataFile),
-			datafile.Options{FS: c.FS, Threads: c.Threads, MemoryBytes: c.MemoryBytes})
+	masks, err := newMaskFile(c.FS, c.Conf, c.Split.Chunks)
+	if err != nil {
+		return nil, err
 	}
 	s := &Source{threads: max(c.Threads, 1), maxOpen: c.MaxOpen, opener: o, parts: partsOf(c.Conf, c.Split.Chunks),
-		aheadBytes: c.MemoryBytes / aheadShare, changed: make(chan struct{}, 1)}
+		aheadBytes: c.MemoryBytes / aheadShare, changed: make(chan struct{}, 1), masks: masking{file: masks}}
 	s.maxWhole = int(c.MemoryBytes / wholeShare / parquet.WholeBytes)
 	s.maxSteps = s.threads
 	if len(s.parts) > 0 && s.parts[0].ETag != "" {
@@ -186,7 +186,9 @@ func (s *Source) load(ctx context.Context, want input.Want) ([]*input.RowGroup, 
 		if r == nil || err != nil {
 			return nil, err
 		}
-		s.accept(f, r)
+		if err := s.accept(ctx, f, r); err != nil {
+			return nil, err
+		}
 		switch {
 		case r.group == nil:
 		case s.finished < s.needed:
@@ -199,13 +201,21 @@ func (s *Source) load(ctx context.Context, want input.Want) ([]*input.RowGroup, 
 }
 
 // accept records the next result in the order of the input.
-func (s *Source) accept(f *openFile, r *result) {
+func (s *Source) accept(ctx context.Context, f *openFile, r *result) (err error) {
+	if r.group != nil {
+		s.setFirstRow(f, r.group)
+	}
+	if r.group != nil && len(f.Masks) > 0 {
+		if r.group, err = s.masks.apply(ctx, f.part, r.group); err != nil {
+			return err
+		}
+	}
 	if r.group != nil {
 		s.prepare(f, r.group, r.err != nil)
 	}
 	s.rangeRows += r.rows
 	if r.err == nil {
-		return
+		return nil
 	}
 	s.finished++
 	if f.bad != nil {
@@ -217,8 +227,18 @@ func (s *Source) accept(f *openFile, r *result) {
 		}
 		s.badRecords.Add(recordfile.BadRecords(records.counts))
 	}
-	if s.finished < len(s.parts) && !s.parts[s.finished].continues() {
-		s.rangeRows, s.numbered = 0, 0
+	if s.finished < len(s.parts) && s.parts[s.finished].continues() {
+		return nil
+	}
+	s.rangeRows, s.numbered = 0, 0
+	return s.masks.end(f.part)
+}
+
+// setFirstRow gives a batch of records the number of its first row in the file, for error messages.
+func (s *Source) setFirstRow(f *openFile, g *input.RowGroup) {
+	b, isBatch := g.Leaves.(batch)
+	if isBatch && f.continues() && f.within.Offset == 0 && s.opener.records.Options.OnBad != model.BadRecordSkip {
+		b.SetFirstRow(s.rangeRows)
 	}
 }
 
@@ -237,10 +257,6 @@ func (s *Source) prepare(f *openFile, g *input.RowGroup, last bool) {
 	default:
 		g.Number = f.Numbers[0] + s.numbered
 		s.numbered += g.Rows
-	}
-	b, isBatch := g.Leaves.(batch)
-	if isBatch && f.continues() && f.within.Offset == 0 && s.opener.records.Options.OnBad != model.BadRecordSkip {
-		b.SetFirstRow(s.rangeRows)
 	}
 	f.returned++
 	f.using++
@@ -287,7 +303,7 @@ func (s *Source) Close() error {
 		s.stop()
 	}
 	s.workers.Wait()
-	err := closeAll(s.open)
+	err := errors.Join(closeAll(s.open), s.masks.close())
 	s.open = nil
 	s.at = 0
 	s.opener.spare = parallel.Spares[recordfile.Batch]{}
@@ -302,7 +318,7 @@ const maxBadFiles = 100
 func (s *Source) LeftOut() input.LeftOut {
 	deleted := s.opener.deleted.Load()
 	return input.LeftOut{
-		Filtered: s.opener.where.Dropped() - s.miscounted + deleted, Deleted: deleted,
+		Filtered: s.opener.where.Dropped() - s.miscounted + s.masks.left + deleted, Deleted: deleted,
 		BadFiles: model.ShortBadFiles(s.bad, maxBadFiles), BadRecords: s.badRecords,
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/input"
@@ -48,7 +49,8 @@ type opener struct {
 	spare   parallel.Spares[recordfile.Batch] // released, to be used again
 }
 
-func newOpener(fs vfs.FS, conf *model.JobConf) (*opener, error) {
+func newOpener(c *Config) (*opener, error) {
+	conf := c.Conf
 	reading, kv, err := parquet.DecodeSchema(conf.InputSchema)
 	if err != nil {
 		return nil, err
@@ -56,9 +58,10 @@ func newOpener(fs vfs.FS, conf *model.JobConf) (*opener, error) {
 	if conf.ToTable != nil {
 		kv = nil // the values in a table must not depend on an old calendar
 	}
-	o := &opener{fs: fs, schema: reading, target: filemeta.NewTarget(reading, kv), skipBad: conf.SkipBad,
+	o := &opener{fs: c.FS, schema: reading, target: filemeta.NewTarget(reading, kv), skipBad: conf.SkipBad,
 		asked: declared.NewAsked(conf.Text, conf.Spec.LateTypes), toTable: conf.ToTable,
-		dataset: unify.DatasetOf(conf), derived: conf.Derived, renames: conf.Renames}
+		dataset: unify.DatasetOf(conf), derived: conf.Derived, renames: conf.Renames, uncached: c.Uncached,
+		look: c.Look}
 	if len(conf.Declared) > 0 {
 		if err := json.Unmarshal(conf.Declared, &o.rewritten); err != nil {
 			return nil, model.Failf(model.ReasonInternal, "the declarations in the plan: %w", err)
@@ -69,6 +72,10 @@ func newOpener(fs vfs.FS, conf *model.JobConf) (*opener, error) {
 	}
 	if o.table, err = datafile.New(conf.FromTable, conf.Renames...); err != nil {
 		return nil, err
+	}
+	if o.table != nil {
+		o.deletes = o.table.Deletes(lists.Of(c.Split.Chunks, dataFile),
+			datafile.Options{FS: c.FS, Threads: c.Threads, MemoryBytes: c.MemoryBytes})
 	}
 	o.where, err = input.NewFilter(conf, reading)
 	return o, err

@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/input"
+	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // parquetFile is the row groups of a Parquet file that a split owns.
@@ -28,15 +29,17 @@ type parquetFile struct {
 	look      Look
 	// deleted counts the rows of all files that a table has deleted.
 	deleted *atomic.Int64
+	// hashesLost states that a row group is read even if it loses all rows.
+	hashesLost bool
 }
 
-// openParquet opens the file of a chunk and checks that it is the one that was planned.
-func (o *opener) openParquet(c *model.SplitChunk, whole bool) (_ *parquetFile, err error) {
+// openPlanned opens the file of a chunk and checks that it is the one that was planned.
+func openPlanned(fsys vfs.FS, c *model.SplitChunk, whole bool) (_ *parquet.File, err error) {
 	open := parquet.Open
 	if whole {
 		open = parquet.OpenWhole
 	}
-	f, err := open(o.fs, c.Path)
+	f, err := open(fsys, c.Path)
 	if err != nil {
 		return nil, err
 	}
@@ -59,6 +62,20 @@ func (o *opener) openParquet(c *model.SplitChunk, whole bool) (_ *parquetFile, e
 		return nil, model.Failf(model.ReasonInput, "%s changed while the job was running: it has %d rows, the plan has %d",
 			c.Path, rows, c.Rows)
 	}
+	return f, nil
+}
+
+// openParquet opens the file of a chunk, to be read with the schema of the job.
+func (o *opener) openParquet(c *model.SplitChunk, whole bool) (_ *parquetFile, err error) {
+	f, err := openPlanned(o.fs, c, whole)
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, f.Close())
+		}
+	}()
 	own, declarations := f.Schema(), declared.Columns(nil)
 	if c.Rewritten {
 		own, declarations, err = o.asked.NameBranches(own, o.rewritten)
@@ -133,7 +150,10 @@ func (f *parquetFile) Next(context.Context) (*input.RowGroup, error) {
 // rowGroup begins to load a row group if its file is remote.
 func (f *parquetFile) rowGroup(leaves *parquetGroup) *input.RowGroup {
 	meta := f.RowGroup(leaves.index)
-	memory, release := f.Pin(leaves.index, leaves.needed)
+	memory, release := int64(0), func() {}
+	if f.reads(leaves.index) {
+		memory, release = f.Pin(leaves.index, leaves.needed)
+	}
 	if f.uncached && memory == 0 {
 		release = func() { f.Uncache(leaves.index) }
 	}
@@ -146,6 +166,15 @@ func (f *parquetFile) rowGroup(leaves *parquetGroup) *input.RowGroup {
 		g.Leaves = decoded{leaves}
 	}
 	return g
+}
+
+// reads reports whether any value of a row group is needed.
+func (f *parquetFile) reads(index int) bool {
+	if len(f.chunk.Masks) == 0 || f.where != nil || f.hashesLost {
+		return true
+	}
+	mask := f.chunk.Masks[slices.Index(f.chunk.RowGroups, index)]
+	return mask.Lost < mask.Rows
 }
 
 // skipEmpty passes over row groups without rows.

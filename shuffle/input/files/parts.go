@@ -63,8 +63,8 @@ func partsOf(conf *model.JobConf, chunks []model.SplitChunk) (parts []part) {
 			texts[c.Path] = new(text)
 		}
 		p.text, p.within = texts[c.Path], record.Range(c.Ranges[0])
-		// The plan of a fused job may have cut the file without a scan.
-		follows := p.within.Offset > 0 && p.within.Offset == p.text.planned
+		// The plan of a fused job may have cut the file without a scan, unless the ranges have masks.
+		follows := p.within.Offset > 0 && p.within.Offset == p.text.planned && len(c.Masks) == 0
 		p.guessed = follows && quotes && !fixed && conf.Execution == model.ExecutionFused
 		p.text.planned = p.within.End()
 		p.limits.FixedBatches = fixed

@@ -80,7 +80,8 @@ func (f *recordsFile) follow() { f.file.Follow(record.Range(f.chunk.Ranges[0])) 
 // batchText is about how much text one batch is read from.
 const batchText = 16 << 20
 
-// inBatches divides chunks of files of records into chunks of one range each, of up to batchText bytes.
+// inBatches divides chunks of files of records into chunks of one range each, of up to batchText bytes. Ranges with
+// masks are not joined.
 func inBatches(chunks []model.SplitChunk) (out []model.SplitChunk) {
 	for _, c := range chunks {
 		if c.Rewritten { // a Parquet file
@@ -88,11 +89,14 @@ func inBatches(chunks []model.SplitChunk) (out []model.SplitChunk) {
 			continue
 		}
 		bytes, rows := max(c.Bytes, 1), c.Rows // that are left
-		numbers := c.Numbers
+		numbers, masks := c.Numbers, c.Masks
 		for ranges := c.Ranges; len(ranges) > 0; {
 			r := ranges[0]
 			n := 1
-			for ; n < len(ranges) && ranges[n].Offset == r.Offset+r.Length && r.Length+ranges[n].Length <= batchText; n++ {
+			joins := func(next model.ByteRange) bool {
+				return len(masks) == 0 && next.Offset == r.Offset+r.Length && r.Length+next.Length <= batchText
+			}
+			for ; n < len(ranges) && joins(ranges[n]); n++ {
 				r.Length += ranges[n].Length
 			}
 			ranges = ranges[n:]
@@ -101,6 +105,9 @@ func inBatches(chunks []model.SplitChunk) (out []model.SplitChunk) {
 			part.Bytes = r.Length
 			if len(numbers) > 0 {
 				part.Numbers, numbers = numbers[:1], numbers[n:]
+			}
+			if len(masks) > 0 {
+				part.Masks, masks = masks[:1], masks[1:]
 			}
 			part.Rows = rows
 			if len(ranges) > 0 {

@@ -1,0 +1,134 @@
+package files
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/shuffle/input"
+)
+
+// masked reads a row group without its lost rows. It hides the stored pages and the statistics, which contain them.
+type masked struct {
+	input.Leaves
+	lost      unify.Deleted
+	first     int64 // position of the first row in lost
+	all, kept int64
+	hash      *lostRows // nil unless the lost rows are hashed
+}
+
+func (g *masked) LeafBytes(leaf int) int64 {
+	return input.Share(g.Leaves.LeafBytes(leaf), g.kept, g.all)
+}
+
+func (g *masked) ReadLeaf(leaf int, old input.LeafReader) (_ input.LeafReader, err error) {
+	r, ok := old.(*maskedReader)
+	if !ok {
+		r = &maskedReader{from: old}
+	}
+	r.group, r.position = g, g.first
+	r.left = g.kept
+	r.hashed.begin(g.hash, leaf)
+	r.from, err = g.Leaves.ReadLeaf(leaf, r.from)
+	return r, err
+}
+
+// leastStep is the number of rows that a maskedReader may read at once even if fewer rows are requested.
+const leastStep = 256
+
+// maskedReader returns the rows of a leaf that are not lost.
+type maskedReader struct {
+	group    *masked
+	from     input.LeafReader
+	position int64 // of the row that from returns next
+	left     int64 // rows that Next has yet to return
+
+	kept, lost []uint32 // among the rows of a step
+	out        vector.Vector
+	hashed     lostLeaf
+}
+
+func (r *maskedReader) Next(maxRows int) (*vector.Vector, error) {
+	if r.left == 0 {
+		return nil, io.EOF
+	}
+	want := int(min(int64(maxRows), r.left))
+	r.left -= int64(want)
+	hashesRest := r.left == 0 && r.group.hash != nil // the last rows can be lost
+	end := r.group.first + r.group.all
+	for begun := false; want > 0 || (hashesRest && r.position < end); begun = true {
+		v, err := r.step(want, int(min(int64(max(maxRows, leastStep)), end-r.position)))
+		if err != nil {
+			return nil, err
+		}
+		want -= len(r.kept)
+		if !begun && want == 0 && len(r.lost) == 0 && !hashesRest {
+			return v, nil
+		}
+		if !begun {
+			r.out.SetLeaf(v.Leaf)
+		}
+		if len(r.kept) > 0 {
+			r.out.AppendRows(v, r.kept, 0)
+		}
+	}
+	r.out.Index()
+	return &r.out, nil
+}
+
+// step reads up to limit rows, of which at most want are not lost, and sets kept and lost.
+func (r *maskedReader) step(want, limit int) (*vector.Vector, error) {
+	kept, lost := r.kept[:0], r.lost[:0]
+	n := 0
+	for ; n < limit; n++ {
+		if r.group.lost.Has(r.position + int64(n)) {
+			lost = append(lost, uint32(n))
+			continue
+		}
+		if len(kept) == want {
+			break
+		}
+		kept = append(kept, uint32(n))
+	}
+	r.kept, r.lost = kept, lost
+	v, err := r.from.Next(n)
+	if err != nil {
+		return nil, err
+	}
+	if v.Rows != n {
+		return nil, fmt.Errorf("column %s: the reader returned %d rows instead of %d", v.Leaf.Path(), v.Rows, n)
+	}
+	r.position += int64(n)
+	return v, r.hashed.add(v, lost)
+}
+
+// holder is a reader that can release memory between two calls of Next; see parquet.LeafReader.
+type holder interface {
+	ReleaseBuffers()
+	ReleaseAll()
+	HeldBytes() int64
+}
+
+func (r *maskedReader) ReleaseBuffers() {
+	if from, ok := r.from.(holder); ok {
+		from.ReleaseBuffers()
+	}
+}
+
+func (r *maskedReader) ReleaseAll() {
+	if from, ok := r.from.(holder); ok {
+		from.ReleaseAll()
+	}
+	r.kept, r.lost = nil, nil
+	r.out = vector.Vector{}
+}
+
+func (r *maskedReader) HeldBytes() (n int64) {
+	if from, ok := r.from.(holder); ok {
+		n = from.HeldBytes()
+	}
+	v := &r.out.Values
+	numbers := cap(v.Pos) + cap(v.Codes) + cap(r.kept) + cap(r.lost)
+	return n + int64(cap(r.out.Def)+cap(r.out.Rep)+cap(v.Data)+4*numbers)
+}
