@@ -38,6 +38,9 @@ func hashItem(ctx context.Context, fsys vfs.FS, conf *model.JobConf, item *model
 
 func hashHere(ctx context.Context, fsys vfs.FS, found []parquet.Found, conf *model.JobConf,
 	threads int) (model.ContentHash, error) {
+	if len(found) == 0 { // a job without new rows has no schema
+		return model.ContentHash{}, nil
+	}
 	like, _, err := parquet.JobSchema(conf)
 	if err != nil {
 		return model.ContentHash{}, err
@@ -48,10 +51,14 @@ func hashHere(ctx context.Context, fsys vfs.FS, found []parquet.Found, conf *mod
 // HashWritten is Hash for all files of a job. On a cluster the executors read them, and columns can lack their names.
 func HashWritten(ctx context.Context, fsys vfs.FS, found []parquet.Found, conf *model.JobConf,
 	threads int) (model.ContentHash, error) {
+	kind, here := WrittenHash, hashHere
+	if conf.Partitioning.Kind == model.PartitionFile {
+		kind, here = RewrittenHash, hashRewrittenHere
+	}
 	var sum model.ContentHash
 	var rest []parquet.Found
 	for some := range slices.Chunk(found, hashedAtOnce) {
-		hashes := WrittenHash.Ask(ctx, conf, lists.Of(some, inspect.File))
+		hashes := kind.Ask(ctx, conf, lists.Of(some, inspect.File))
 		rest = append(rest, inspect.Unanswered(some, hashes)...)
 		for _, h := range hashes {
 			if h != nil {
@@ -59,7 +66,7 @@ func HashWritten(ctx context.Context, fsys vfs.FS, found []parquet.Found, conf *
 			}
 		}
 	}
-	own, err := hashHere(ctx, fsys, rest, conf, threads)
+	own, err := here(ctx, fsys, rest, conf, threads)
 	own.Add(sum)
 	return own, err
 }

@@ -132,6 +132,9 @@ func (r *attempt) run(ctx context.Context) (res model.AttemptResult, err error) 
 	case spec.Kind == model.TaskReduce && spec.Range != nil:
 		out, err := r.reduce(ctx)
 		return model.AttemptResult{Write: &out}, err
+	case spec.Kind == model.TaskDirect && spec.Split != nil && r.Conf.Partitioning.Kind == model.PartitionFile:
+		out, err := r.rewrite(ctx)
+		return model.AttemptResult{Write: &out}, err
 	case spec.Kind == model.TaskDirect && spec.Split != nil && r.Conf.Execution == model.ExecutionFused:
 		out, err := r.fuse(ctx)
 		return model.AttemptResult{Write: &out}, err

@@ -165,6 +165,9 @@ func (g Gathering) appendRows(r block.Rows, p *leafPart, rows []uint32) error {
 	return nil
 }
 
+// Cut ends the open chunk of a partition. All leaves must be cut at the same rows.
+func (g Gathering) Cut(id uint32) error { return g.l.cut(g.s, &g.l.parts[id]) }
+
 // AppendChunk adds a finished chunk as a piece of its own.
 func (g Gathering) AppendChunk(id uint32, c block.Chunk) error {
 	p := &g.l.parts[id]

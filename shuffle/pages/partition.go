@@ -1,6 +1,9 @@
 package pages
 
 import (
+	"fmt"
+	"slices"
+
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/order"
 )
@@ -145,6 +148,24 @@ func (p Partition) Widest() (most int64) {
 	return most
 }
 
+// WidestOpen is the size of the largest open chunk, in memory and in files.
+func (p Partition) WidestOpen() (most int64) {
+	for _, l := range p.s.leaves {
+		open := &l.parts[p.id].open
+		most = max(most, open.Bytes()+open.Away())
+	}
+	return most
+}
+
+// ChunkSizes returns the encoded size of each leaf in a closed piece.
+func (p Partition) ChunkSizes(piece int) []int64 {
+	sizes := make([]int64, len(p.s.leaves))
+	for i, l := range p.s.leaves {
+		sizes[i] = l.parts[p.id].chunks[piece].CompressedSize()
+	}
+	return sizes
+}
+
 // Span is the range of the sort keys in a closed piece. The rows of the partition must have an order.
 func (p Partition) Span(piece int) order.Span { return p.s.orders[p.id].spans[piece] }
 
@@ -170,6 +191,19 @@ func (p Partition) Recount() {
 // Load assembles a closed piece, with all pages in memory. It overwrites the chunks of to. The caller owns the bytes,
 // must release them with Store.Recycle, and must then Drop the piece.
 func (p Partition) Load(piece int, to *block.Piece) error { return p.s.load(p.id, piece, to) }
+
+// LoadChunk is Load for one leaf of a piece. Different leaves may be loaded at the same time.
+func (p Partition) LoadChunk(piece, leaf int) (c block.Chunk, err error) {
+	l := p.s.leaves[leaf]
+	c = l.parts[p.id].chunks[piece]
+	c.Pages = slices.Clone(c.Pages) // Drop needs their sizes, and the caller may change them
+	if len(p.s.files) > 0 {
+		if err := p.s.fileOf(leaf, p.id).load(&c); err != nil {
+			return block.Chunk{}, fmt.Errorf("column %s: %w", l.column.Path(), err)
+		}
+	}
+	return c, nil
+}
 
 // Drop removes the first pieces, which must have been loaded.
 func (p Partition) Drop(pieces int) {

@@ -25,21 +25,21 @@ const (
 	maxBloomBytes = 1 << 20
 )
 
-// bloomLeaves returns the filters that the table or the job specifies, for the leaves that can have one.
-func (w *Writer) bloomLeaves() (filters []model.LeafBloom) {
-	conf := &w.cfg.Conf
+// bloomLeaves returns the filters that the table or the job specifies, and those of some more leaves, for the leaves
+// that can have one.
+func (s *shape) bloomLeaves(conf *model.JobConf, more []int) (filters []model.LeafBloom) {
 	var ofTable []model.LeafBloom
 	if conf.ToTable != nil {
 		ofTable = conf.ToTable.BloomFilters
 	}
-	for i, leaf := range w.leaves {
+	for i, leaf := range s.leaves {
 		f := model.LeafBloom{Leaf: i}
 		k := slices.IndexFunc(ofTable, func(f model.LeafBloom) bool { return f.Leaf == i })
 		if k >= 0 {
 			f = ofTable[k]
 		}
-		asked := k >= 0 || slices.Contains(conf.Spec.BloomFilter, leaf.ColumnPath()[0])
-		if asked && bloomable(leaf) && hasOwnPath(w.footers.schema, i) {
+		asked := k >= 0 || slices.Contains(more, i) || slices.Contains(conf.Spec.BloomFilter, leaf.ColumnPath()[0])
+		if asked && bloomable(leaf) && hasOwnPath(s.footers.schema, i) {
 			filters = append(filters, f)
 		}
 	}
@@ -91,17 +91,24 @@ func (a *assembler) filters(chunks []block.Chunk) (map[string]metadata.BloomFilt
 	var mu sync.Mutex
 	return filters, a.crew.Each(len(a.w.bloom), func(i int) error {
 		spec := a.w.bloom[i]
-		c, leaf := &chunks[spec.Leaf], a.w.leaves[spec.Leaf]
-		b := newFilterBuilder(spec, leaf, c.Levels-c.Nulls)
-		if err := block.EachValue(leaf, c, b.addValue); err != nil {
+		filter, err := filterOf(spec, a.w.leaves[spec.Leaf], &chunks[spec.Leaf])
+		if err != nil {
 			return err
 		}
-		filter := b.finish()
 		mu.Lock()
 		defer mu.Unlock()
 		filters[a.w.footers.schema.Column(spec.Leaf).Path()] = filter
 		return nil
 	})
+}
+
+// filterOf makes the filter of a chunk.
+func filterOf(spec model.LeafBloom, leaf *schema.Column, c *block.Chunk) (metadata.BloomFilterBuilder, error) {
+	b := newFilterBuilder(spec, leaf, c.Levels-c.Nulls)
+	if err := block.EachValue(leaf, c, b.addValue); err != nil {
+		return nil, err
+	}
+	return b.finish(), nil
 }
 
 // maxCounted limits the hashes that are kept to count the different values of a chunk. Half as many need a filter of

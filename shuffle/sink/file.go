@@ -126,25 +126,38 @@ func (o *outFile) write(b []byte) error {
 func (o *outFile) writeGroup(chunks []block.Chunk, rows int64, filters map[string]metadata.BloomFilterBuilder) error {
 	start := o.pos
 	for i := range chunks {
-		if !chunks[i].CodesFirst() {
-			return model.Failf(model.ReasonInternal, "%s: column %s has a page of codes after a page without codes",
-				o.final, o.footer.common.columns[i].leaf.Path())
+		if err := o.writeChunk(&chunks[i]); err != nil {
+			return err
 		}
-		o.footer.addChunk(&chunks[i], o.pos)
-		for k := range chunks[i].Pages {
-			if err := o.write(chunks[i].Pages[k].Bytes); err != nil {
-				return err
-			}
-		}
-	}
-	size := o.pos - start
-	if err := o.writeFilters(filters); err != nil {
-		return err
 	}
 	if err := o.footer.sorted.check(o.footer.common.schema, chunks); err != nil {
 		return err
 	}
-	o.footer.addGroup(chunks, rows)
+	return o.endGroup(start, rows, filters)
+}
+
+// writeChunk writes the chunk of the next leaf.
+func (o *outFile) writeChunk(c *block.Chunk) error {
+	if !c.CodesFirst() {
+		return model.Failf(model.ReasonInternal, "%s: column %s has a page of codes after a page without codes",
+			o.final, o.footer.nextColumn().leaf.Path())
+	}
+	o.footer.addChunk(c, o.pos)
+	for k := range c.Pages {
+		if err := o.write(c.Pages[k].Bytes); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// endGroup ends the row group whose chunks were written from a position on.
+func (o *outFile) endGroup(start, rows int64, filters map[string]metadata.BloomFilterBuilder) error {
+	size := o.pos - start
+	if err := o.writeFilters(filters); err != nil {
+		return err
+	}
+	o.footer.addGroup(rows)
 	o.rows += rows
 	if size < writeBackBytes || o.forget {
 		return nil

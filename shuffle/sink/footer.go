@@ -98,6 +98,7 @@ type footer struct {
 	chunks thrift.Writer // ColumnMetaData of each chunk, without its last fields
 	metas  []chunkMeta
 	groups []groupMeta
+	open   groupMeta // the sizes of the chunks after the last row group
 	index  pageIndex
 	sorted fileSorting
 }
@@ -118,9 +119,16 @@ type groupMeta struct {
 	rows, compressed, uncompressed int64
 }
 
+// nextColumn returns the column of the next chunk.
+func (f *footer) nextColumn() *columnFooter {
+	return &f.common.columns[len(f.metas)%len(f.common.columns)]
+}
+
 // addChunk describes the next chunk, whose first page is at pos.
 func (f *footer) addChunk(c *block.Chunk, pos int64) {
-	col := &f.common.columns[len(f.metas)%len(f.common.columns)]
+	col := f.nextColumn()
+	f.open.compressed += c.CompressedSize()
+	f.open.uncompressed += c.UncompressedSize()
 	stats := f.addMetaData(col, c, pos)
 	columnIndex, offsetIndex := f.index.add(col.order, c, pos)
 	f.metas = append(f.metas,
@@ -213,13 +221,10 @@ func addEncodingStats(m *thrift.Writer, c *block.Chunk) {
 }
 
 // addGroup ends a row group after all of its chunks were added.
-func (f *footer) addGroup(chunks []block.Chunk, rows int64) {
-	g := groupMeta{rows: rows}
-	for i := range chunks {
-		g.compressed += chunks[i].CompressedSize()
-		g.uncompressed += chunks[i].UncompressedSize()
-	}
-	f.groups = append(f.groups, g)
+func (f *footer) addGroup(rows int64) {
+	f.open.rows = rows
+	f.groups = append(f.groups, f.open)
+	f.open = groupMeta{}
 }
 
 // bytes returns the footer of a file whose page index begins at pos.
@@ -267,7 +272,9 @@ func (f *footer) bytes(pos int64) []byte {
 		f.sorted.write(&out)
 		out.Number(5, thrift.I64, metas[0].start)
 		out.Number(6, thrift.I64, g.compressed)
-		out.Number(7, thrift.I16, int64(i))
+		if i <= maxRowGroups { // only a Replacement can have more
+			out.Number(7, thrift.I16, int64(i))
+		}
 		out.End(group)
 	}
 	return append(out.B, f.common.rest...)

@@ -18,7 +18,6 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/unify"
@@ -59,18 +58,14 @@ type Config struct {
 //
 // Pieces arrive in one of two ways. Append gets them in the order of partitions and distributes partitions to lanes. A
 // lane processes one partition at a time, in order, so the content of a file does not depend on the number of lanes. A
-// Partition gets its pieces at any time, and processes them in the caller's goroutine.
+// Partition gets its pieces at any time, and processes them in the caller's goroutine. A Replacement gets whole row
+// groups instead.
 type Writer struct {
+	shape
 	cfg     Config
-	codec   page.Codec
-	leaves  []*schema.Column
 	names   naming
-	bloom   []model.LeafBloom // without zero values, except for Values
-	records *records          // for other formats than Parquet; otherwise nil
-	table   *table            // nil unless the files are added to a table
-	place   *inPlace          // nil unless the files are written in place on a disk
-	footers *footers
-	sorting []parquet.SortingColumn
+	records *records // for other formats than Parquet; otherwise nil
+	place   *inPlace // nil unless the files are written in place on a disk
 	// categories are the leaves whose dictionaries the plan specifies.
 	categories []category
 	lanes      []*lane   // started by the first Append
@@ -143,36 +138,28 @@ func (p Piece) release() {
 const batchBytes = 1 << 20
 
 // New returns a writer. Nothing is written before the first row.
-func New(c Config) (*Writer, error) {
-	codec, err := page.ParseCodec(c.Conf.Codec)
-	if err != nil {
-		return nil, err
-	}
-	w := &Writer{cfg: c, codec: codec, names: newNaming(c.Conf, c.Attempt), open: map[*Partition]struct{}{},
-		taken: map[model.PartitionKey]taken{}}
+func New(c Config) (_ *Writer, err error) {
+	w := newWriter(c)
 	if w.records, err = newRecords(&c); err != nil {
 		return nil, err
 	}
-	if w.table, err = newTable(&c); err != nil {
+	if w.shape, err = newShape(&c, nil); err != nil {
 		return nil, err
 	}
-	columns, keyValue := c.Schema, c.KeyValue
-	if w.table != nil {
-		columns, keyValue = w.table.schema, filemeta.ForTable(keyValue)
-	}
-	if w.footers, err = newFooters(columns, keyValue); err != nil {
-		return nil, err
-	}
+	w.categories = w.findCategories()
+	return w, w.findEarlier()
+}
+
+// newWriter returns a writer without a shape.
+func newWriter(c Config) *Writer {
+	w := &Writer{cfg: c, names: newNaming(c.Conf, c.Attempt), open: map[*Partition]struct{}{},
+		taken: map[model.PartitionKey]taken{}}
 	if _, inBucket := c.FS.(Stager); w.names.own != nil && !inBucket {
 		w.place = &inPlace{fs: c.FS}
 	}
 	w.manifest.fs, w.manifest.path = c.FS, w.names.manifest()
-	w.leaves = parquet.Leaves(c.Schema)
-	w.categories = w.findCategories()
-	w.bloom = w.bloomLeaves()
-	w.sorting = sortingColumns(&c)
 	w.writers = make(chan struct{}, cmp.Or(c.Conf.Spec.WritersPerTask, max(c.Threads, 1)+model.DefaultWritersPerTask))
-	return w, w.findEarlier()
+	return w
 }
 
 // Append adds a piece to its partition. Keys must ascend, and the pieces of a key must be in the order of their rows.

@@ -73,11 +73,16 @@ func (t *table) newFile(key model.PartitionKey) (*fileMetrics, error) {
 	if err != nil {
 		return nil, model.Failf(model.ReasonInternal, "%w", err)
 	}
-	m := &fileMetrics{report: model.FileMetrics{Partition: key.Path, Values: values}}
+	return t.metrics(model.FileMetrics{Partition: key.Path, Values: values}), nil
+}
+
+// metrics returns the metrics of a file without rows.
+func (t *table) metrics(report model.FileMetrics) *fileMetrics {
+	m := &fileMetrics{report: report}
 	for i, mode := range t.modes {
 		m.leaves = append(m.leaves, newLeafMetrics(t.schema.Column(i), mode))
 	}
-	return m, nil
+	return m
 }
 
 // measure adds a row group that is written next to the metrics of the open file, if it has any.

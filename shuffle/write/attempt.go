@@ -28,6 +28,7 @@ type attempt struct {
 	crew     *parallel.Crew // has the threads while rows are read
 	// partitions has the keys by their ids, up to the current run. The assigner may be further.
 	partitions []model.PartitionKey
+	replacer   *replacer // nil unless the rows are those of a file that is written again
 }
 
 func newAttempt(c Config, rules pages.Rules) (*attempt, error) {

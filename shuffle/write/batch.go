@@ -17,7 +17,8 @@ type batch struct {
 	size   load
 	sum    load // of all batches up to this one
 	next   atomic.Pointer[batch]
-	// maybePure is set for a whole row group if its footer states that all rows have the same keys.
+	// maybePure is set for a whole row group if its footer states that all rows have the same keys. It is also set for
+	// the parts of a row group that a replacer copies without a hash.
 	maybePure bool
 
 	keyState
@@ -74,6 +75,12 @@ func (m *mapper) nextBatch(q *queue, last *batch) *batch {
 	}
 	if b.maybePure {
 		limit, rowBytes = g.Rows, g.Bytes/g.Rows+1 // it is not decompressed
+	}
+	if d := m.replacer; d != nil {
+		if q.row == 0 {
+			g.copied = d.copies(g)
+		}
+		b.maybePure = g.copied && !d.hashes
 	}
 	if q.row == 0 {
 		b.size.held = g.Memory

@@ -52,11 +52,18 @@ func (m *mapper) gather(ctx context.Context, r *run) error {
 	if err != nil {
 		return err
 	}
+	if m.replacer != nil {
+		if err := m.replacer.writeRun(r); err != nil {
+			return err
+		}
+	}
 	m.inRows += r.rows
 	m.inBytes += r.bytes
 	gathered := r.rows
-	for _, b := range whole {
-		gathered -= int64(b.rows)
+	for _, b := range r.batches {
+		if b.whole || b.group.copied {
+			gathered -= int64(b.rows)
+		}
 	}
 	m.pages.Gathered(gathered)
 	m.endRun(r)
@@ -134,6 +141,9 @@ func (u *leafUnit) run(ctx context.Context) error {
 	return u.leaf.Gather(u.crew, func(g pages.Gathering) error {
 		if u.sorted != nil {
 			return u.gatherSorted(ctx, g)
+		}
+		if u.replacer != nil {
+			return u.gatherReplacing(ctx, g)
 		}
 		if u.copying {
 			return u.gatherCopying(ctx, g)

@@ -109,7 +109,9 @@ func newMapper(a *attempt, files outputFiles) (*mapper, error) {
 		m.leaves = append(m.leaves, l)
 	}
 	m.outputLeaves = slices.Clone(m.leaves)
-	if copiesPages(&a.Conf) {
+	if a.replacer != nil {
+		m.copying = true // it copies whole row groups, so the leaves have no rules
+	} else if copiesPages(&a.Conf) {
 		m.enableCopying()
 	}
 	if m.keys.sorts() {

@@ -33,6 +33,8 @@ type rowGroup struct {
 	leafBytes int64
 	// keys read the key leaves, from one extent to the next.
 	keys []*leafReader
+	// copied reports that a replacer copies the pages, so that the rows are not gathered.
+	copied bool
 }
 
 // extent is a part of a row group.

@@ -1,6 +1,6 @@
 // Package write is the map operator. It reads the rows of a split and sends each row to its partition, one column at a
 // time. Run writes the partitions to map outputs (staged execution). Fuse passes them to a sink while they fill (fused
-// execution).
+// execution). Rewrite writes stored files again without some of their rows.
 //
 // Rows pass these steps in batches, which are parts of row groups:
 //

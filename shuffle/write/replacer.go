@@ -1,0 +1,267 @@
+package write
+
+import (
+	"context"
+	"errors"
+	"io"
+	"math"
+	"time"
+
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/shuffle/block"
+	"github.com/sluice-engine/sluice/shuffle/input/files"
+	"github.com/sluice-engine/sluice/shuffle/pages"
+	"github.com/sluice-engine/sluice/shuffle/resources"
+	"github.com/sluice-engine/sluice/shuffle/sink"
+)
+
+// replacer is the destination of the rows of one file that is written again. They are the only partition of its mapper.
+//
+// A row group that loses rows is one piece of the page store. Its dictionaries and statistics are made of the remaining
+// values, so they contain nothing of the lost ones. The pages of another row group are copied when its turn has come,
+// and its values are decoded only for the hash.
+//
+// The sink needs each column chunk in memory as a whole. A row group with a chunk that is too large for that is divided.
+type replacer struct {
+	*attempt
+	m          *mapper
+	old        *files.Old
+	file       *sink.Replacement
+	categories map[int]keptCategory // by leaf
+
+	keepsCodec bool
+	hashes     bool      // the rows of copied row groups are hashed, too
+	open       *rowGroup // of the rows in the page store
+	spills     int
+}
+
+// onlyPartition is the id of the partition of a replacer.
+const onlyPartition = 0
+
+func newReplacer(c Config, crew *parallel.Crew, w *sink.Writer, old *files.Old, number int) (*replacer, error) {
+	conf := &c.Conf
+	d := &replacer{old: old, hashes: conf.HashesLost || conf.Spec.Verify == model.VerifyContent}
+	use := parquet.CodecUse{}
+	use.Add(old.File.File, old.Chunk.Path)
+	conf.Codec = use.Most()
+	if asked := conf.Spec.Compression; asked != "" && asked != "keep" {
+		conf.Codec = asked
+	}
+	conf.InputSchema = old.Schema
+	conf.Partitioning = model.Partitioning{Kind: model.PartitionNone}
+	conf.PieceRows = math.MaxInt64 / 2 // pieces end with their row groups
+	conf.Verbatim = false
+	var err error
+	if d.attempt, err = newAttempt(c, pages.Fused); err != nil {
+		return nil, err
+	}
+	d.crew, d.replacer = crew, d
+	d.keepsCodec = use[d.encoding.Codec.Parquet()] > 0
+	if d.m, err = newMapper(d.attempt, nil); err != nil {
+		return nil, err
+	}
+	if conf.FromTable == nil {
+		d.categories = keptCategories(old.File.File)
+	}
+	sorting, bloom := d.layout()
+	d.file, err = w.Replace(sink.Old{RelPath: old.Chunk.RelPath, Number: number, Schema: d.out, KeyValue: d.keyValue,
+		Codec: conf.Codec, OtherCodec: !d.keepsCodec, Sorting: sorting, Bloom: bloom})
+	return d, err
+}
+
+// layout returns the order and the leaves with Bloom filters of the old file, as leaves of the new one. The columns of
+// a table can have changed since the file was written.
+func (d *replacer) layout() (sorting []parquet.SortingColumn, bloom []int) {
+	f := d.old.File
+	converted, unchanged := map[int]int{}, map[int]int{} // by stored leaf
+	for leaf := range d.out.NumColumns() {
+		converted[f.Source(leaf)] = leaf
+		if source, ok := f.AsStored(leaf); ok {
+			unchanged[source] = leaf
+		}
+	}
+	for _, column := range f.Sorting() {
+		leaf, ok := unchanged[column.Leaf]
+		if !ok {
+			break
+		}
+		sorting = append(sorting, parquet.SortingColumn{Leaf: leaf, SortOrder: column.SortOrder})
+	}
+	for _, source := range f.BloomLeaves() {
+		if leaf, ok := converted[source]; ok {
+			bloom = append(bloom, leaf)
+		}
+	}
+	return sorting, bloom
+}
+
+// chunkLimit is the size of the largest chunk that is loaded.
+func (d *replacer) chunkLimit() int64 { return d.MemoryBytes / 2 }
+
+// copies reports whether the pages of a row group are copied.
+func (d *replacer) copies(g *rowGroup) bool {
+	if _, untouched := g.Leaves.(storedGroup); !untouched || !d.keepsCodec {
+		return false
+	}
+	for _, leaf := range d.old.File.RowGroup(g.Index).Leaves {
+		if leaf.Compressed > d.chunkLimit() {
+			return false
+		}
+	}
+	return true
+}
+
+// gatherReplacing appends the rows of the row groups that are not copied, each as a piece.
+func (u *leafUnit) gatherReplacing(ctx context.Context, g pages.Gathering) error {
+	return u.each(ctx, func(*batch) error { return nil }, func(b *batch, d *decoded) error {
+		if b.group.copied {
+			return nil
+		}
+		if err := g.AppendAll(onlyPartition, d.vec); err != nil || !b.last() {
+			return err
+		}
+		return g.Cut(onlyPartition)
+	})
+}
+
+// writeRun writes the row groups that end in a run, before they are released.
+func (d *replacer) writeRun(r *run) error {
+	d.open = r.last().group
+	for _, b := range r.batches {
+		var err error
+		switch {
+		case !b.last():
+		case b.group.copied:
+			err = d.writeCopy(b.group)
+		default:
+			err = d.writePiece(b.group)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// writePiece writes the first piece of the page store, which has rows of g.
+func (d *replacer) writePiece(g *rowGroup) error {
+	if err := d.pages.Settle(); err != nil {
+		return err
+	}
+	p := d.pages.Partition(onlyPartition)
+	load := func(leaf int) (block.Chunk, error) {
+		c, err := p.LoadChunk(0, leaf)
+		if err != nil {
+			return c, err
+		}
+		return d.withCategories(g, leaf, c)
+	}
+	if err := d.write(sink.Group{Rows: p.PieceRows(0), Sizes: p.ChunkSizes(0), Load: load}); err != nil {
+		return err
+	}
+	p.Drop(1)
+	return nil
+}
+
+// writeCopy writes a row group that loses no row.
+func (d *replacer) writeCopy(g *rowGroup) error {
+	stored := d.old.File.RowGroup(g.Index).Leaves
+	sizes := make([]int64, len(d.m.leaves))
+	for leaf := range sizes {
+		if source := d.old.File.Source(leaf); source >= 0 {
+			sizes[leaf] = stored[source].Compressed
+		}
+	}
+	all := &batch{extent: extent{group: g, rows: int(g.Rows)}}
+	return d.write(sink.Group{Rows: g.Rows, Sizes: sizes, Load: func(leaf int) (block.Chunk, error) {
+		l := d.m.leaves[leaf]
+		r := d.m.readers.get(l.input)
+		defer d.m.readers.put(r)
+		c, ok, err := d.m.copyStored(l, all, r)
+		if ok || err != nil {
+			c.OwnCategories = d.categories[leaf].Pandas && !stored[leaf].AllDict
+			return c, err
+		}
+		if c, err = d.encodeLeaf(g, l, r); err != nil {
+			return c, err
+		}
+		return d.withCategories(g, leaf, c)
+	}})
+}
+
+// encodeLeaf makes a chunk of a leaf whose pages cannot be copied.
+func (d *replacer) encodeLeaf(g *rowGroup, l *leaf, r *leafReader) (c block.Chunk, err error) {
+	if r.rd, err = g.Leaves.ReadLeaf(l.input, r.rd); err != nil {
+		return c, err
+	}
+	rows := int(min(DefaultBatchRows, batchBytes/g.leafBytes+1))
+	var open block.Open
+	err = block.NewEncoder(l.Column(), d.encoding).Encode(d.crew, func(s block.Session) error {
+		for {
+			v, err := r.rd.Next(rows)
+			if errors.Is(err, io.EOF) {
+				c, err = s.Finish(&open)
+				return err
+			}
+			if err != nil {
+				return err
+			}
+			values, err := s.Rows(v)
+			if err == nil {
+				err = values.AppendAll(&open)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	})
+	return c, err
+}
+
+func (d *replacer) write(g sink.Group) error {
+	defer d.Meter.Part(resources.Writing, time.Now())
+	g.MemoryBytes = d.MemoryBytes / 4
+	return d.file.WriteGroup(d.crew, g)
+}
+
+// freeMemory moves the pages of the open row group to files if it is large, and ends it if that is not sufficient.
+func (d *replacer) freeMemory(ctx context.Context) error {
+	defer d.shrink()
+	p := d.pages.Partition(onlyPartition)
+	small := d.pages.Bytes() <= d.MemoryBytes/overlapShare && d.pages.FileBytes() == 0
+	if small || p.Rows() == 0 {
+		return nil
+	}
+	if err := d.pages.Settle(); err != nil {
+		return err
+	}
+	if d.pages.Bytes() > d.MemoryBytes/2 {
+		d.spills++
+		if err := d.pages.CloseFrom(ctx, earlyPageBytes); err != nil {
+			return err
+		}
+		if err := d.pages.PageOut(ctx); err != nil {
+			return err
+		}
+	}
+	if p.Memory() <= d.MemoryBytes/2 && p.WidestOpen() <= d.chunkLimit() {
+		return nil
+	}
+	if err := d.pages.Close(ctx, []uint32{onlyPartition}); err != nil {
+		return err
+	}
+	return d.writePiece(d.open)
+}
+
+func (d *replacer) finish(context.Context) error {
+	if err := d.pages.RemoveFiles(); err != nil {
+		return err
+	}
+	return d.file.Close(d.crew)
+}
+
+func (d *replacer) abort(context.Context) error {
+	return errors.Join(d.file.Abort(), d.pages.RemoveFiles())
+}
