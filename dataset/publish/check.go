@@ -31,10 +31,13 @@ func (p *Publisher) check(ctx context.Context, l places, a commit.StepArgs) (com
 		rows.Add(n)
 		return nil
 	}, func(f model.StagedFile) error {
-		if a.Verify != model.VerifyContent && !a.Conf.RecordOutput() {
+		if a.Verify != model.VerifyContent && !a.Conf.RecordOutput() && !readsRewritten(&a) {
 			return nil
 		}
 		found, err := l.find(f)
+		if err == nil && a.Rewrite != nil {
+			found.ETag, err = l.etagOf(found.Path)
+		}
 		names = append(names, found)
 		return err
 	})
@@ -51,12 +54,38 @@ func (p *Publisher) check(ctx context.Context, l places, a commit.StepArgs) (com
 	return p.Compare(ctx, commit.StepResult{Files: files.Load(), Rows: rows.Load(), Bytes: bytes.Load()}, names, a)
 }
 
-// Compare completes the step check for new files whose rows have been counted. Only VerifyContent needs the files.
+// etagOf returns the version of an object; "" for a local file.
+func (l places) etagOf(path string) (string, error) {
+	info, err := l.fs.Lstat(path)
+	if object, ok := info.(interface{ ETag() string }); ok {
+		return object.ETag(), err
+	}
+	return "", err
+}
+
+// Compare completes the step check for new files whose rows have been counted. Only VerifyContent and a delete need the
+// files, in the order of the manifests.
 func (p *Publisher) Compare(ctx context.Context, res commit.StepResult, files []parquet.Found,
 	a commit.StepArgs) (commit.StepResult, error) {
 	if res.Rows != a.ExpectedRows {
 		return res, model.Failf(model.ReasonVerification,
 			"%d rows were read, but the %d new files contain %d: nothing was published", a.ExpectedRows, res.Files, res.Rows)
+	}
+	if readsRewritten(&a) {
+		added := int64(len(files)) - a.Rewrite.Files
+		if added < 0 || int64(len(files)) != res.Files {
+			return res, model.Failf(model.ReasonInternal, "the check has %d of %d new files, and %d of them are rewritten",
+				len(files), res.Files, a.Rewrite.Files)
+		}
+		var err error
+		if res.Evidence, err = p.checkRewritten(ctx, files[added:], a); err != nil {
+			return res, err
+		}
+		files = files[:added]
+		if res.Evidence != nil && added == 0 {
+			res.ByContent = true
+			return res, nil
+		}
 	}
 	onlyList := a.List != nil && a.List.Nothing != "" // such a job has no columns
 	if a.Verify == model.VerifyContent && !onlyList {
