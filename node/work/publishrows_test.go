@@ -228,6 +228,9 @@ func (w *world) wantOldOrNew(j *job, at int64, after []int) (committed bool) {
 	if j.ended && j.err == nil && !committed {
 		w.Fatalf("killed at %d: the job has succeeded without its commit", at)
 	}
+	if isRecorded := len(w.files(descriptionPrefix+"changes-")) > 0; isRecorded != committed {
+		w.Fatalf("killed at %d: committed %v, but the changes are recorded: %v", at, committed, isRecorded)
+	}
 	for _, name := range w.files("") {
 		if strings.Contains(name, ".tmp") || (!committed && strings.Contains(name, j.UUID)) {
 			w.Fatalf("killed at %d: %s is left", at, name)

@@ -1,14 +1,18 @@
 package work
 
 import (
+	"cmp"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/landing"
 	"github.com/sluice-engine/sluice/plan/newfiles"
 )
 
@@ -189,7 +193,7 @@ func TestAgainIsPlannedAgainAfterADelete(t *testing.T) {
 	s, planned, err := p.look(ctx, j.PlanJob, 1, 64<<20)
 	w.must(err)
 	w.deleteIDs("", 1)
-	if _, err := p.claimNew(ctx, j.PlanJob, s, planned); err == nil || err.Error() != errOutdated.Error() {
+	if _, err := p.claimNew(ctx, j.PlanJob, s, planned); !errors.Is(err, errOutdated) {
 		t.Errorf("got %v, want %v", err, errOutdated)
 	}
 }
@@ -242,5 +246,36 @@ func TestStatusAcceptsEmptiedPartitions(t *testing.T) {
 		if !strings.Contains(got, "type=t0") || strings.Contains(got, "type=t1") || strings.Contains(got, "--again") {
 			w.Errorf("got the warnings %q, want one about type=t0 that does not recommend --again", got)
 		}
+	})
+}
+
+func TestTheReadListOfAnUpsertCountsOnlyNewRows(t *testing.T) {
+	everywhere(t, func(w *world) {
+		w.fed(byType, 1, 2)
+		w.put("landing/new.json", events(3))
+		p, ctx := w.start(-1), w.Context()
+		j := w.submit(w.spec(byType))
+		s, planned, err := p.look(ctx, j.PlanJob, 1, 64<<20)
+		w.must(err)
+		planned.Change = &layout.Change{Rows: model.RowChanges{RewrittenRows: 2}}
+		planned, err = p.claimNew(ctx, j.PlanJob, s, planned)
+		w.must(err)
+		planned.Replacement.ChangesRows = true
+		j.plan = &planned
+		j.writes = []model.WriteOutput{p.stageFiles(ctx, planned.Conf, map[string][]int{
+			"type=t1/new-" + j.UUID + ".parquet": {3}, "type=t2/rewritten." + j.UUID + ".parquet": {8, 9}})}
+		for _, step := range []commit.Step{commit.Record, commit.Rename, commit.Commit, commit.Finish, commit.Cleanup} {
+			a := j.args()
+			a.Rewrite = &commit.Rewrite{Files: 1}
+			res, err := p.Publish(ctx, step, a)
+			w.must(err)
+			j.record = cmp.Or(res.Record, j.record)
+		}
+		status, places, err := landing.StatusOf(ctx, w.start(-1).reader(), w.path("mart"), "")
+		w.must(err)
+		if run := status.Runs[0]; run.Rows != 1 || run.FilesWritten != 1 || slices.Contains(places, "type=t2") {
+			w.Errorf("got the run %+v in %q, want one row in one file", run, places)
+		}
+		w.refuses(w.spec(byType, again("type = 't0'")), "any partition")
 	})
 }
