@@ -247,7 +247,8 @@ func TestAReopenedJobReportsTheChangesThatItHasCommitted(t *testing.T) {
 	e.handle(PublishDone{Job: "j", Step: commit.Undo, Result: commit.StepResult{Committed: true}})
 	e.handle(PublishDone{Job: "j", Step: commit.Finish})
 	e.handle(PublishDone{Job: "j", Step: commit.Cleanup})
-	if r := e.receipt(); r.State != model.JobSucceeded || r.Changes == nil || r.Changes.Removed != 20 || len(r.Notes) != 1 {
+	r := e.receipt()
+	if r.State != model.JobSucceeded || r.Changes == nil || r.Changes.Removed != 20 || len(r.Notes) != 1 {
 		t.Errorf("the job has %s with %+v and the notes %q", r.State, r.Changes, r.Notes)
 	}
 }

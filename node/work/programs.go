@@ -22,7 +22,7 @@ import (
 // lookAtPrograms plans a job with programs.
 func (w *Work) lookAtPrograms(ctx context.Context, a core.PlanJob, slots int,
 	memory int64) (s *survey.Survey, j layout.Job, err error) {
-	err = w.programs(ctx, a.Spec, slots, func(job *stages.Job) error {
+	err = w.programs(ctx, a.Spec, slots, memory, func(job *stages.Job) error {
 		if w.Memory == 0 {
 			job.Result = job.Result.WithGroupsForAttempts(memory)
 		}
@@ -43,8 +43,9 @@ func (w *Work) lookAtPrograms(ctx context.Context, a core.PlanJob, slots int,
 }
 
 // programs calls f with a job whose queries are bound. DuckDB binds them to files without rows in a temporary
-// directory, which exists until f returns.
-func (w *Work) programs(ctx context.Context, spec model.JobSpec, slots int, f func(*stages.Job) error) (err error) {
+// directory, which exists until f returns. memory is that of a slot; 0 if it is not known.
+func (w *Work) programs(ctx context.Context, spec model.JobSpec, slots int, memory int64,
+	f func(*stages.Job) error) (err error) {
 	taskSize, err := testTaskSize()
 	if err != nil {
 		return err
@@ -72,7 +73,7 @@ func (w *Work) programs(ctx context.Context, spec model.JobSpec, slots int, f fu
 	}
 	alwaysStaged := w.Memory > 0 && w.Execution == model.ExecutionStaged
 	job, err := stages.Look(ctx, stages.Config{
-		FS: input, DuckDB: db, TempDir: dir, Threads: max(w.Threads, slots), Memory: w.Memory,
+		FS: input, DuckDB: db, TempDir: dir, Threads: max(w.Threads, slots), Memory: w.Memory, SlotMemory: memory,
 		Divide: alwaysStaged || taskSize > 0, TaskBytes: int64(taskSize),
 		Now: time.Now().UTC(),
 	}, spec)
@@ -106,7 +107,7 @@ func testTaskSize() (model.Size, error) {
 func PlanQueries(ctx context.Context, c Config, spec model.JobSpec) (q layout.Queries, err error) {
 	c.Stores = process.OpenStores(c.Memory)
 	defer func() { err = errors.Join(err, c.Stores.Close()) }()
-	err = New(c).programs(ctx, spec, 0, func(job *stages.Job) error {
+	err = New(c).programs(ctx, spec, 0, 0, func(job *stages.Job) error {
 		if why := job.Result.Nothing; why != "" {
 			q = layout.Queries{Out: spec.Out}
 			q.AddNotes(model.CodeNothingToDo.Note("nothing to do: " + why))

@@ -56,6 +56,8 @@ type Kind struct {
 	KeyValue  metadata.KeyValueMetadata
 	// LeafBytes are the compressed bytes of each leaf in all files of this kind.
 	LeafBytes []int64
+	// DecodedBytes estimates the memory for the values of each leaf in these files; nil unless they are Parquet.
+	DecodedBytes []int64
 	// Values has an element for each leaf; nil unless the files are Parquet or Avro.
 	Values []LeafValues
 	// Declared has the units and branches of Avro files, and of the files of a dataset that a job writes again; else nil.

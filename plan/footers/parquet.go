@@ -80,6 +80,7 @@ func (r *parquetReader) readFooter(i int, f *parquet.File, found parquet.Found) 
 	}
 	file := FileOf(f, found)
 	leaves := make([]int64, f.Schema().NumColumns())
+	decoded := make([]int64, len(leaves))
 	largest := int64(0)
 	widest := int64(0)
 	codecs := parquet.CodecUse{}
@@ -89,6 +90,7 @@ func (r *parquetReader) readFooter(i int, f *parquet.File, found parquet.Found) 
 		wide := int64(0)
 		for l, leaf := range g.Leaves {
 			leaves[l] += leaf.Compressed
+			decoded[l] += decodedBytes(f, rg, l)
 			wide = max(wide, leaf.Uncompressed)
 		}
 		largest = max(largest, wide)
@@ -114,6 +116,7 @@ func (r *parquetReader) readFooter(i int, f *parquet.File, found parquet.Found) 
 	}
 	for l, n := range leaves {
 		r.in.Kinds[k].LeafBytes[l] += n
+		r.in.Kinds[k].DecodedBytes[l] += decoded[l]
 	}
 	if r.inOutput {
 		r.in.Kinds[k].addLayout(f)
@@ -223,6 +226,7 @@ func (r *parquetReader) kindOf(f *parquet.File, file int) int {
 	}
 	k := Kind{Schema: f.Schema(), FirstFile: file, LeafBytes: make([]int64, f.Schema().NumColumns()),
 		Values: newLeafValues(f.Schema()), KeyValue: f.KeyValue()}
+	k.DecodedBytes = make([]int64, len(k.LeafBytes))
 	k.addStatistics(f)
 	r.in.Kinds = append(r.in.Kinds, k)
 	return len(r.in.Kinds) - 1

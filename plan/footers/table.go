@@ -60,7 +60,8 @@ func readTable(ctx context.Context, o Options, found []parquet.Found) (*Input, e
 	}
 	r.in.Metadata = filemeta.OfTable("the table", sc)
 	leaves := sc.NumColumns()
-	r.in.Kinds = []Kind{{Schema: sc, LeafBytes: make([]int64, leaves), Values: make([]LeafValues, leaves)}}
+	r.in.Kinds = []Kind{{Schema: sc, LeafBytes: make([]int64, leaves), Values: make([]LeafValues, leaves),
+		DecodedBytes: make([]int64, leaves)}}
 	bad, err := o.eachFooter(ctx, found, r.readFooter)
 	if err == nil && len(found) > 0 {
 		err = r.in.leaveOut(found, bad)
@@ -95,6 +96,7 @@ func (r *tableReader) readFooter(i int, stored *parquet.File, found parquet.Foun
 		for leaf := range f.NumLeaves() {
 			if source := f.Source(leaf); source >= 0 {
 				in.Kinds[0].LeafBytes[leaf] += f.RowGroup(rg).Leaves[source].Compressed
+				in.Kinds[0].DecodedBytes[leaf] += decodedBytes(stored, rg, source)
 				widest = max(widest, f.LeafBytes(rg, leaf))
 			}
 		}

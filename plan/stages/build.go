@@ -15,10 +15,10 @@ const (
 	// clusterTaskBytes is how many compressed bytes a task with a program reads on a cluster.
 	clusterTaskBytes = 128 << 20
 	minTaskBytes     = 4 << 20
-	// memoryShare is the part of a process's memory that the compressed tables of a task may have: DuckDB needs several
-	// times their size for a join.
+	// memoryShare is the part of a process's memory that the compressed tables of a task may have at most. Their decoded
+	// size can lower it; see memory.go.
 	memoryShare = 8
-	// wholeShare is the same for a query that one task runs. DuckDB writes to scratch what does not fit.
+	// wholeShare is the same for a query that one task runs.
 	wholeShare = 3
 	// groupBytes is the memory for a group of an aggregation, with a reserve for the buffers of the readers.
 	groupBytes = 1 << 10
@@ -70,6 +70,11 @@ func (j *Job) Plan(ctx context.Context, id model.JobID, uuid string, slots int) 
 		}
 	}
 	b.out.Demand = demandOf(b.out.Stages)
+	for _, s := range j.steps {
+		if s.holdsRows() {
+			b.out.Demand.PerByte = max(b.out.Demand.PerByte, int64(2*s.volume.expansion()))
+		}
+	}
 	return b.out, nil
 }
 
@@ -123,16 +128,20 @@ const (
 
 // oneTaskByTotals returns the reason why one task runs a program, if the sizes of all tables that it may read are
 // enough to decide that.
-func (c *Config) oneTaskByTotals(s *step) string {
+func (j *Job) oneTaskByTotals(s *step) string {
+	c := &j.config
 	var bytes, rows int64
+	var all volume
 	for _, t := range s.tables {
 		bytes, rows = bytes+t.Bytes, rows+t.Rows
+		all.add(j.volumeOf(t, nil))
 	}
 	switch {
 	case s.N == 1 && len(s.By) == 0:
 		return oneTask
 	case s.N > 0 || len(s.By) > 0 || c.Divide:
 	case c.Memory > 0 && rows*leastGroupBytes > c.Memory:
+	case !c.holds(all):
 	case c.Memory > 0 && bytes <= c.Memory/wholeShare:
 		return fitsMemory
 	case bytes <= minTaskBytes:
@@ -168,6 +177,7 @@ func (j *Job) divided(s *step) (bool, string) {
 // oneTaskByColumns returns the reason why the tables that a program reads are small enough for one task, if they are.
 func (c *Config) oneTaskByColumns(s *step) string {
 	switch {
+	case s.holdsRows() && !c.holds(s.volume):
 	case c.Memory > 0 && s.bytes <= c.Memory/wholeShare:
 		return fitsMemory
 	case s.bytes <= minTaskBytes:
@@ -184,19 +194,8 @@ func (j *Job) buckets(s *step) int {
 	if s.N > 0 {
 		return s.N
 	}
-	tasks := int(s.bytes/j.config.taskBytes()) + 1
+	tasks := int(s.bytes/j.config.taskBytes(s)) + 1
 	return min(max(tasks, j.config.Threads)*bucketsPerTask, maxBuckets)
-}
-
-// taskBytes returns how many compressed bytes a task with a program should read.
-func (c *Config) taskBytes() int64 {
-	switch {
-	case c.TaskBytes > 0:
-		return c.TaskBytes
-	case c.Memory == 0:
-		return clusterTaskBytes
-	}
-	return min(max(c.Memory/memoryShare, minTaskBytes), clusterTaskBytes)
 }
 
 // step adds the stages that compute the result of a program, and write it for its readers or to the output.
@@ -215,7 +214,7 @@ func (b *builder) step(s *step) error {
 		if s.Exec == "" {
 			st.Program.SQL = d.Task
 		}
-		st.TaskBytes = b.job.config.taskBytes()
+		st.TaskBytes = b.job.config.taskBytes(s)
 	}
 	if err := b.tables(&st, s, d.Tables, divided, n); err != nil {
 		return err

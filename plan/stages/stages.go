@@ -52,6 +52,8 @@ type Config struct {
 	Threads int
 	// Memory is the memory of a process that runs the whole job; 0 on a cluster.
 	Memory int64
+	// SlotMemory is the least memory of a slot on a cluster; 0 if it is not known.
+	SlotMemory int64
 	// Divide divides every query that can be divided, also if its tables fit into memory.
 	Divide bool
 	// TaskBytes is the size of the tables that a task reads, for tests that divide small data; 0 means that it depends on
@@ -82,7 +84,8 @@ type Job struct {
 	inputs   map[string]*survey.Survey
 	forms    footers.FormsFunc // of the output
 	steps    []*step
-	analysed int // number of programs that were analysed
+	results  map[string]volume // estimates for the results of steps, by the file with their schema
+	analysed int               // number of programs that were analysed
 	// unfitTypes are the failures of the types that do not apply to some input.
 	unfitTypes []*footers.TypeError
 }
@@ -98,6 +101,7 @@ type step struct {
 	later    []model.StageSpec
 	bytes    int64 // of the tables that it reads
 	rows     int64
+	volume   volume // of the same tables
 	// fewGroups states that aggregating in two steps is faster; groups is the estimated number of groups, 0 if it is
 	// unknown.
 	fewGroups bool
@@ -137,7 +141,7 @@ func Look(ctx context.Context, c Config, spec model.JobSpec) (*Job, error) {
 // lookWithTypes is Look with further values of the option type for some inputs.
 func lookWithTypes(ctx context.Context, c Config, spec model.JobSpec, out destination.Output,
 	types map[string][]string) (*Job, error) {
-	j := &Job{config: c, spec: spec, output: out, inputs: map[string]*survey.Survey{}}
+	j := &Job{config: c, spec: spec, output: out, inputs: map[string]*survey.Survey{}, results: map[string]volume{}}
 	j.forms = sync.OnceValues(func() (footers.OutputForms, error) { return plan.FormsOfOutput(ctx, c.FS, spec, out) })
 	var tables []query.Table
 	for _, name := range slices.Sorted(maps.Keys(spec.Inputs)) {
@@ -301,10 +305,15 @@ func (j *Job) examine(ctx context.Context, s *step) error {
 			if t.Name == u.Name {
 				s.bytes += j.usedBytes(t, u.Columns)
 				s.rows += t.Rows
+				s.volume.add(j.volumeOf(t, u.Columns))
 			}
 		}
 	}
-	return j.countGroups(ctx, s)
+	err := j.countGroups(ctx, s)
+	if !s.fewGroups {
+		j.results[s.schema] = s.volume
+	}
+	return err
 }
 
 // table returns the result of a step.
@@ -338,7 +347,7 @@ func (j *Job) divide(ctx context.Context, s *step) error {
 	whole, wholeToDivide := j.config.wholeBytes(s)
 	_, err := query.Analyse(ctx, j.config.DuckDB, s.SQL, s.tables, query.Options{
 		By: s.By, Whole: s.Whole, MaxWhole: whole, FallbackMaxWhole: wholeToDivide, Now: j.config.Now,
-		TempDir: j.config.TempDir, One: j.config.oneTaskByTotals(s), Name: s.Name, Then: then,
+		TempDir: j.config.TempDir, One: j.oneTaskByTotals(s), Name: s.Name, Then: then,
 		Files: resultFiles(s.schema),
 	})
 	return err

@@ -17,7 +17,7 @@ const rowsPerGroup = 8
 
 // countGroups estimates whether a query has few groups: by the values of the key columns in its largest table.
 func (j *Job) countGroups(ctx context.Context, s *step) error {
-	small := s.bytes <= minTaskBytes && !j.config.Divide
+	small := s.bytes <= minTaskBytes && j.config.holds(s.volume) && !j.config.Divide
 	if s.division.Partial == nil || small {
 		return nil
 	}
@@ -56,7 +56,7 @@ func (j *Job) countGroups(ctx context.Context, s *step) error {
 func (b *builder) twoSteps(s *step) error {
 	p := s.division.Partial
 	n := b.job.buckets(s)
-	first := model.Stage{Name: s.Name + " (partial)", Program: b.program(p.Map), TaskBytes: b.job.config.taskBytes()}
+	first := model.Stage{Name: s.Name + " (partial)", Program: b.program(p.Map), TaskBytes: b.job.config.taskBytes(s)}
 	merged := 1
 	if len(p.By) > 0 {
 		merged = n
@@ -72,7 +72,7 @@ func (b *builder) twoSteps(s *step) error {
 	schema := first.Conf.InputSchema
 	from := b.add(first)
 	second := model.Stage{Name: s.Name, Needs: []int{from}, Program: b.program(p.Reduce),
-		TaskBytes: b.job.config.taskBytes()}
+		TaskBytes: b.job.config.taskBytes(s)}
 	second.Program.Reads = []model.ProgramTable{{Name: partial.Name, Schema: schema, Select: partial.Select}}
 	return b.finish(s, second, merged > 1, []query.Table{partial}, p.ReduceResult, p.Last)
 }

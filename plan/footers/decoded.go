@@ -1,0 +1,36 @@
+package footers
+
+import (
+	arrowparquet "github.com/apache/arrow-go/v18/parquet"
+
+	"github.com/sluice-engine/sluice/formats/parquet"
+)
+
+const (
+	// TextValueBytes is the memory that a text takes apart from its bytes.
+	TextValueBytes = 16
+	// unknownTextBytes is the assumed length of the texts of a dictionary whose chunk has no bounds.
+	unknownTextBytes = 64
+)
+
+// decodedBytes estimates the memory for the values of a column chunk. A footer has only the size of the codes if the
+// chunk has a dictionary, so its bounds are taken as a sample of the lengths.
+func decodedBytes(f *parquet.File, rg, leaf int) int64 {
+	info, column := &f.RowGroup(rg).Leaves[leaf], f.Schema().Column(leaf)
+	switch column.PhysicalType() {
+	case arrowparquet.Types.ByteArray:
+	case arrowparquet.Types.FixedLenByteArray:
+		return info.NumValues * int64(column.TypeLength())
+	default:
+		return info.NumValues * int64(column.PhysicalType().ByteSize())
+	}
+	texts := info.Uncompressed
+	if info.HasDict {
+		length := int64(unknownTextBytes)
+		if info.Max != nil {
+			length = int64(len(info.Min)+len(info.Max)) / 2
+		}
+		texts = max(texts, length*(info.NumValues-max(info.NullCount, 0)))
+	}
+	return texts + info.NumValues*TextValueBytes
+}
