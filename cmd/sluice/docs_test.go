@@ -63,9 +63,10 @@ func docsKeys(t *testing.T) string {
 		t.Fatal(err)
 	}
 	withoutFlag := map[string]string{
-		"input":  "the files, directories and patterns to read",
-		"inputs": "in place of `input`, the datasets that `stages` read, by the name of their table",
-		"stages": "the [queries or commands](../queries.md#several-queries) that compute the rows of the output",
+		"input":    "the files, directories and patterns to read",
+		"inputs":   "in place of `input`, the datasets that `stages` read, by the name of their table",
+		"stages":   "the [queries or commands](../queries.md#several-queries) that compute the rows of the output",
+		"matching": "with `mode: delete`, the file with the keys of the [rows to remove](../deleting-and-upserting.md#deleting)",
 	}
 	var b strings.Builder
 	var keys []string

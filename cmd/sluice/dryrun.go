@@ -48,7 +48,7 @@ func (a *app) dryRun(ctx context.Context, cl clusterFlags, j job, from arrival) 
 	if nothing != "" {
 		e = layout.Explanation{Nothing: nothing, Input: j.Input, Out: j.Out}
 	}
-	return a.printPlan(e)
+	return a.printPlan(e, j.Mode)
 }
 
 // explainArriving returns the plan of a job whose rows arrive. They are kept in scratch until it is made.

@@ -135,7 +135,7 @@ func TestMistakesGetOneClearLine(t *testing.T) {
 		{"repartition landing --out mart -n 2 --no-shuffle", 2,
 			"--no-shuffle: cannot be combined with -n, --by, --range-by or --cluster-by, which need a shuffle"},
 		{"repartition landing --out mart -n 2 --mode merge", 2,
-			`--mode: "merge": want one of error, append, overwrite, overwrite_partitions, ignore`},
+			`--mode: "merge": want one of error, append, overwrite, overwrite_partitions, ignore, upsert`},
 		{"repartition landing --out mart -n 2 --compression rar", 2,
 			`--compression: "rar": want one of keep, zstd, snappy, gzip, lz4, none`},
 		{"repartition landing --out hdfs://b/mart -n 2", 2,

@@ -32,8 +32,8 @@ func TestEveryRepartitionFlagIsAKeyOfTheSameName(t *testing.T) {
 			t.Errorf("flag --%s has no key %s", f.Name, keyOf(f.Name))
 		}
 	})
-	// arguments, what only a job file has, and a flag of compact
-	withoutFlag := []string{"input", "inputs", "stages", "expire_snapshots"}
+	// arguments, what only a job file has, and flags of compact and delete
+	withoutFlag := []string{"input", "inputs", "stages", "expire_snapshots", "matching"}
 	for _, k := range keys {
 		if !slices.Contains(withoutFlag, k) && c.Flags().Lookup(flagOf(k)) == nil {
 			t.Errorf("key %s has no flag", k)
@@ -194,7 +194,7 @@ func TestMistakesAreNamedAsTheyWereWritten(t *testing.T) {
 	_, err := resolve(t, nil, "-f", file, "--verify", "all")
 	want := []string{
 		file + ": input: name at least one file, directory or glob to read",
-		file + `: mode: "merge": want one of error, append, overwrite, overwrite_partitions, ignore`,
+		file + `: mode: "merge": want one of error, append, overwrite, overwrite_partitions, ignore, upsert`,
 		file + ": no_shuffle: cannot be combined with -n, --by, --range-by or --cluster-by, which need a shuffle",
 		`--verify: "all": want rows or content`,
 		file + ": out: gs:///x has no bucket; write gs://bucket/key",

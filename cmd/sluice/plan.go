@@ -94,11 +94,11 @@ func (a *app) plan(ctx context.Context, f clusterFlags, j job, exact bool, schem
 	if err != nil {
 		return err
 	}
-	return a.printPlan(e)
+	return a.printPlan(e, j.Mode)
 }
 
-func (a *app) printPlan(e layout.Explanation) error {
-	return a.print(e, func(w io.Writer) error { return ui.Plan(w, e) })
+func (a *app) printPlan(e layout.Explanation, m model.Mode) error {
+	return a.print(e, func(w io.Writer) error { return ui.Plan(w, e, m) })
 }
 
 // explain returns the plan of a job without queries.

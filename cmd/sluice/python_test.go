@@ -91,6 +91,8 @@ func TestPythonOptionsFollowFromTheFlags(t *testing.T) {
 	class("ConvertOptions", "convert", "The options of `convert`.", all)
 	class("QueryKeys", "query", "The options of a query that are keys of a job file, too.", all)
 	class("CompactOptions", "compact", "The options of `compact`.", all)
+	class("DeleteOptions", "delete", "The options of `delete`.",
+		func(f *pflag.Flag) bool { return f.Name != "where" && f.Name != "matching" })
 	class("KeepOptions", "keep", "The options of `keep`, which runs one round.",
 		func(f *pflag.Flag) bool { return f.Name != "every" })
 	b.WriteString("    max_bytes: Size\n    max_time: str\n    older_than: str\n") // no keys of a job

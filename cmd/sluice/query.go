@@ -38,7 +38,7 @@ func (q *queryFlags) bind(c *cobra.Command) {
 		"keep the columns of --partition-by in the files, too: for readers of single files; pandas and pyarrow then need partitioning=None. Delta refuses it, and Iceberg always keeps them")
 	q.option(c, sectionMain, "mode",
 		"`MODE` for an output that is not empty: error (default), append, overwrite, overwrite_partitions or ignore",
-		model.Modes...)
+		valuesOf(model.ModeError, model.ModeAppend, model.ModeOverwrite, model.ModeOverwritePartitions, model.ModeIgnore)...)
 	q.option(c, sectionAdvanced, "replace_where", replaceWhereHelp)
 	q.option(c, sectionAdvanced, "by",
 		"divide the tables by `COLUMNS`, which the query compares or groups by (default found in the query)")

@@ -24,7 +24,6 @@ var (
 		{"merge-schema", "accept input files with different schemas"},
 		{"type", "set the type of a column of the input"},
 		{"new", "append the rows of files that were not read yet"},
-		uniqueSummary,
 		{"mode", "if DIR has files: error (default), append, upsert, overwrite, overwrite_partitions or ignore"},
 		formatSummary, fileSizeSummary, compressionSummary,
 	}
@@ -64,7 +63,6 @@ var (
 	}
 
 	modeSummary        = flagSummary{"mode", "if DIR has files: error (default), append, overwrite, overwrite_partitions or ignore"}
-	uniqueSummary      = flagSummary{"unique-by", "keep one row for each value of COLUMNS"}
 	formatSummary      = flagSummary{"format", "write parquet, csv, ndjson, arrow or delta"}
 	fileSizeSummary    = flagSummary{"target-file-size", "write files of about SIZE (default 512 MiB)"}
 	compressionSummary = flagSummary{"compression", "keep (default), zstd, snappy, gzip, lz4 or none"}
@@ -120,7 +118,7 @@ var commonFlags = map[string][]flagSummary{
 		{"dry-run", "show what would be merged, and change nothing"},
 		{"where", "compact only partitions that match EXPRESSION"},
 		{"sort-within", "sort each partition by COLUMNS, such as 'ts desc'"},
-		uniqueSummary,
+		{"unique-by", "keep one row for each value of COLUMNS"},
 		{"newest-by", "of duplicates, keep the greatest in COLUMNS"},
 		{"catalog", "DIR is the name of an Iceberg table in CATALOG"},
 		{"expire-snapshots", "expire snapshots older than AGE, such as 7d"},

@@ -47,7 +47,7 @@ minutes for a cluster that is still starting. Ctrl-C ends the waiting, not the j
 				return usagef("input - is standard input, which a cluster cannot read: use `sluice repartition - --coordinator ...`, which sends the rows")
 			}
 			if job.Matching == stdinInput {
-				return usagef("matching - is standard input, which a cluster cannot read: use `sluice delete DIR --matching - --coordinator ...`, which sends the keys")
+				return usagef("matching - is standard input, which a cluster cannot read: name a file that all machines reach")
 			}
 			if err := j.clusterJob(c.Flags(), job); err != nil {
 				return err

@@ -85,12 +85,14 @@ class JobOptions(TLSOptions, total=False):
     target_file_size: Size
     widen: bool
     replace_where: str
+    unique_by: Names
+    newest_by: Names
     refill: bool
     max_rows_per_file: int
     row_group_size: Size
     split_size: Size
     open_cost: Size
-    mode: Literal["error", "append", "overwrite", "overwrite_partitions", "ignore"]
+    mode: Literal["error", "append", "overwrite", "overwrite_partitions", "ignore", "upsert"]
     compression: Literal["keep", "zstd", "snappy", "gzip", "lz4", "none"]
     row_group_rows: int
     compression_level: int
@@ -179,6 +181,8 @@ class LayoutOptions(TLSOptions, total=False):
     target_file_size: Size
     widen: bool
     replace_where: str
+    unique_by: Names
+    newest_by: Names
     refill: bool
     max_rows_per_file: int
     row_group_size: Size
@@ -257,10 +261,12 @@ class ConvertOptions(StoreOptions, total=False):
     plain_files: bool
     sort_within: Names
     shuffle_rows: int
+    unique_by: Names
+    newest_by: Names
     row_group_size: Size
     split_size: Size
     open_cost: Size
-    mode: Literal["error", "append", "overwrite", "overwrite_partitions", "ignore"]
+    mode: Literal["error", "append", "overwrite", "overwrite_partitions", "ignore", "upsert"]
     compression: Literal["keep", "zstd", "snappy", "gzip", "lz4", "none"]
     row_group_rows: int
     compression_level: int
@@ -399,6 +405,8 @@ class CompactOptions(TLSOptions, total=False):
     on_bad_file: Literal["fail", "leave", "skip"]
     sort_within: Names
     target_file_size: Size
+    unique_by: Names
+    newest_by: Names
     max_rows_per_file: int
     row_group_size: Size
     compression: Literal["keep", "zstd", "snappy", "gzip", "lz4", "none"]
@@ -411,6 +419,51 @@ class CompactOptions(TLSOptions, total=False):
     writers_per_task: int
     timeout: str
     unify: bool
+    pool: str
+    max_threads: int
+    max_memory: Size
+    max_scratch: Size
+    replicas: int
+    memory_limit: Size
+    temp_dir: Path | Iterable[Path]
+    threads: int
+    slots: int
+    duckdb: Path | None
+    execution: Literal["auto", "fused", "staged"]
+    receipt: Path | None
+    wait: bool | str
+    metrics_file: Path | None
+    history: Path | None
+    history_keep: str
+    dry_run: bool
+
+
+class DeleteOptions(TLSOptions, total=False):
+    """The options of `delete`."""
+
+    name: str
+    catalog: str
+    writer_time_zone: str
+    assume_safe_writers: bool
+    will_regenerate_manifest: bool
+    input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro"]
+    csv_delimiter: str
+    csv_quote: str
+    csv_escape: str
+    csv_no_header: bool
+    csv_null: Names
+    csv_one_line: bool
+    date_format: str
+    timestamp_format: str
+    encoding: str
+    csv_header: bool
+    csv_skip_lines: int
+    csv_comment: str
+    decimal: str
+    csv_boolean: str
+    csv_trim: str
+    json_rows: str
+    timeout: str
     pool: str
     max_threads: int
     max_memory: Size
@@ -507,6 +560,7 @@ PATHS = {
     "base",
     "duckdb",
     "history",
+    "matching",
     "metrics_file",
     "moved_from",
     "read_list",

@@ -10,16 +10,39 @@ import (
 	"github.com/sluice-engine/sluice/model/layout"
 )
 
-// Plan prints the figures of a plan.
-func Plan(w io.Writer, e layout.Explanation) error {
+// Plan prints the figures of the plan of a job with the given mode.
+func Plan(w io.Writer, e layout.Explanation, m model.Mode) error {
 	p := &printer{w: w}
-	p.line("%s -> %s", strings.Join(e.Input, " "), e.Out)
-	if e.Nothing != "" {
-		p.line("nothing to read: %s", e.Nothing)
-		p.removes(e.Removed)
-		p.notes(e.NoteDetails)
-		return p.err
+	searchesOutput := e.Changes != nil && inPlace(m)
+	if searchesOutput {
+		p.line("%s (mode %s)", e.Out, m)
+	} else {
+		p.line("%s -> %s", strings.Join(e.Input, " "), e.Out)
 	}
+	switch {
+	case e.Nothing != "" && e.Changes != nil:
+		p.line("nothing to do: %s", e.Nothing)
+	case e.Nothing != "":
+		p.line("nothing to read: %s", e.Nothing)
+	case !searchesOutput:
+		p.estimates(e)
+	}
+	p.plannedChanges(e.Changes, e.Removed, m)
+	if e.Nothing == "" {
+		p.details(e)
+	}
+	p.notes(e.NoteDetails)
+	for _, warning := range e.Warnings {
+		p.notes(model.Notes{warning.Code.Warning(warning.Text)})
+		if warning.Better != "" {
+			p.line("better:  %s", warning.Better)
+		}
+	}
+	return p.err
+}
+
+// estimates prints the tasks and files for the rows of the input.
+func (p *printer) estimates(e layout.Explanation) {
 	levels := ""
 	if e.TwoLevels {
 		levels = " in two levels"
@@ -50,7 +73,10 @@ func Plan(w io.Writer, e layout.Explanation) error {
 	figure("files out", e.FilesOut, Count, Size(e.FileBytes.Value)+" each on average")
 	figure("bytes out", e.BytesOut, Size, "")
 	p.table(t.Render())
-	p.removes(e.Removed)
+}
+
+// details prints the requests of a plan, and the directories and columns that it has found.
+func (p *printer) details(e layout.Explanation) {
 	if e.Store.Requests() > 0 {
 		p.line("planning sent %s", requests(e.Store))
 	}
@@ -63,14 +89,6 @@ func Plan(w io.Writer, e layout.Explanation) error {
 		}
 		p.table(c.Render())
 	}
-	p.notes(e.NoteDetails)
-	for _, warning := range e.Warnings {
-		p.notes(model.Notes{warning.Code.Warning(warning.Text)})
-		if warning.Better != "" {
-			p.line("better:  %s", warning.Better)
-		}
-	}
-	return p.err
 }
 
 func kind(k layout.Kind) string {

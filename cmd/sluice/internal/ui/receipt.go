@@ -59,6 +59,9 @@ func receipt(w io.Writer, r model.Receipt, brief bool) error {
 		} else {
 			p.line("job %s had nothing to do: %s", r.Job, r.Nothing)
 		}
+		if r.Changes != nil && r.Changes.Superseded > 0 {
+			p.pair("rows", "%s", changedRows(r.Changes, r.Mode))
+		}
 		p.removed(r.Removed)
 		p.setAside(r.Landing)
 		p.commit(r.Table)
@@ -66,6 +69,44 @@ func receipt(w io.Writer, r model.Receipt, brief bool) error {
 		return p.err
 	}
 	p.line("%s\n", head)
+	if r.Changes != nil {
+		p.changes(r)
+	} else {
+		p.totals(r)
+	}
+	writesInput := r.Changes == nil || !inPlace(r.Mode) // else no row is assigned to a partition
+	p.landing(r.Landing)
+	hasLayout := r.Partitioning != "" // the result of a query can have none
+	if hasLayout && writesInput && (!brief || r.Partitions > 1) {
+		p.pair("partitions", "%s, %s", Count(r.Partitions), r.Partitioning)
+	}
+	if !brief {
+		p.pair("tasks", "%s", tasks(r))
+		p.pair("shuffle", "%s", shuffle(r))
+	}
+	if r.EmptyText > 0 {
+		p.pair("note", "%s with an empty text as partition value: readers see null", counted(r.EmptyText, "row"))
+	}
+	p.leftOut(r)
+	if r.Store.Requests() > 0 && !brief {
+		p.pair("object store", "%s", requests(r.Store))
+	}
+	p.output(r)
+	hasEvidence := r.Changes != nil && r.Changes.Evidence != nil
+	if (!brief || r.Verified == model.VerifyContent) && !hasEvidence {
+		p.checks(r)
+	}
+	if !brief && writesInput && r.FilesOut > 1 {
+		p.histogram(r.FileSizes)
+		p.hotKeys(r)
+	}
+	p.notes(r.AllNotes())
+	p.sparkSQL(r)
+	return p.err
+}
+
+// totals prints the rows, bytes and files that a job has read, written and removed.
+func (p *printer) totals(r model.Receipt) {
 	rows := fmt.Sprintf("%s in, %s out", Count(r.RowsIn), Count(r.RowsOut))
 	if r.Filtered > 0 {
 		rows += fmt.Sprintf(", %s filtered", Count(r.Filtered))
@@ -89,33 +130,6 @@ func receipt(w io.Writer, r model.Receipt, brief bool) error {
 	}
 	p.pair("files", "%s", files)
 	p.removed(r.Removed)
-	p.landing(r.Landing)
-	hasLayout := r.Partitioning != "" // the result of a query can have none
-	if hasLayout && (!brief || r.Partitions > 1) {
-		p.pair("partitions", "%s, %s", Count(r.Partitions), r.Partitioning)
-	}
-	if !brief {
-		p.pair("tasks", "%s", tasks(r))
-		p.pair("shuffle", "%s", shuffle(r))
-	}
-	if r.EmptyText > 0 {
-		p.pair("note", "%s with an empty text as partition value: readers see null", counted(r.EmptyText, "row"))
-	}
-	p.leftOut(r)
-	if r.Store.Requests() > 0 && !brief {
-		p.pair("object store", "%s", requests(r.Store))
-	}
-	p.output(r)
-	if !brief || r.Verified == model.VerifyContent {
-		p.checks(r)
-	}
-	if !brief && r.FilesOut > 1 {
-		p.histogram(r.FileSizes)
-		p.hotKeys(r)
-	}
-	p.notes(r.AllNotes())
-	p.sparkSQL(r)
-	return p.err
 }
 
 // output prints where the rows are.
@@ -272,8 +286,10 @@ func contentHash(r model.Receipt) string {
 	if copied > 0 && r.Hash.Rows == 0 {
 		return "not computed: all row groups were copied unchanged (use --verify content)"
 	}
-	s := fmt.Sprintf("%s over %s, %s", r.Hash.RowSum, counted(r.Hash.Rows, "row"),
-		counted(int64(len(r.Hash.Columns)), "column"))
+	s := fmt.Sprintf("%s over %s", r.Hash.RowSum, counted(r.Hash.Rows, "row"))
+	if n := len(r.Hash.Columns); n > 0 { // a job that writes stored files again has no sums of columns
+		s += ", " + counted(int64(n), "column")
+	}
 	if copied > 0 {
 		s += fmt.Sprintf("; without %s in row groups that were copied unchanged", counted(copied, "row"))
 	}

@@ -110,7 +110,7 @@ func TestPlan(t *testing.T) {
 			FileBytes:    layout.Figure{Value: 51 << 10, Kind: layout.Estimate},
 			Warnings: []layout.Warning{{Text: "about 8,000 files", Better: "sluice repartition /lake/landing"},
 				{Text: "another one"}},
-		})
+		}, model.ModeError)
 	})
 }
 
@@ -191,8 +191,8 @@ func TestFormats(t *testing.T) {
 func TestContentHashSaysWhatItIsOver(t *testing.T) {
 	r := model.Receipt{State: model.JobSucceeded, RowsOut: 10, Hash: model.ContentHash{Rows: 10, RowSum: 1}}
 	for hashed, want := range map[int64]string{
-		10: "0000000000000001 over 10 rows, 0 columns",
-		4:  "0000000000000001 over 4 rows, 0 columns; without 6 rows in row groups that were copied unchanged",
+		10: "0000000000000001 over 10 rows",
+		4:  "0000000000000001 over 4 rows; without 6 rows in row groups that were copied unchanged",
 		0:  "not computed: all row groups were copied unchanged (use --verify content)",
 	} {
 		r.Hash.Rows = hashed

@@ -1,0 +1,49 @@
+package main
+
+// The advice about deletes, upserts and duplicates.
+
+// repeatedOrders writes the dataset mart, in which the id 1 has two rows.
+func (s *scene) repeatedOrders() {
+	s.write("orders.csv", "id,version\n1,1\n1,2\n2,1\n")
+	s.must("repartition orders.csv --out mart")
+}
+
+var _ = addAdvice(
+	advice{"the command upsert", "adds new rows and replaces", func(s *scene) {
+		s.repeatedOrders()
+		s.write("new.csv", "id,version\n2,5\n3,1\n")
+		s.told("upsert new.csv mart").follow("INPUT", "new.csv", "DIR", "mart", "COLUMNS", "id")
+		s.wantInMart("version", "1|1", "1|2", "2|5", "3|1")
+	}},
+	advice{"the command merge", "merges small files", func(s *scene) {
+		s.smallFiles()
+		before := s.view("mart")
+		s.told("merge mart").from("; ").follow("DIR", "mart")
+		s.wantSame(before, "mart")
+		s.wantNumFiles("mart", 2)
+	}},
+	advice{"the command dedupe", "` keeps one row of each key", func(s *scene) {
+		s.repeatedOrders()
+		s.told("dedupe mart").follow("DIR", "mart", "COLUMNS", "id")
+		s.wantRows("SELECT id FROM "+s.table("mart"), "1", "2")
+	}},
+	advice{"the command remove", "EXPRESSION` removes rows", func(s *scene) {
+		s.repeatedOrders()
+		s.told("remove mart").follow("DIR", "mart", "EXPRESSION", "'id = 1'")
+		s.wantInMart("version", "2|1")
+	}},
+	advice{"a delete of duplicates", "a delete removes no duplicates", func(s *scene) {
+		s.repeatedOrders()
+		s.write("job.yaml", "{mode: delete, input: [mart], out: mart, where: id = 1, unique_by: [id]}")
+		s.told("run -f job.yaml").followWith("id --newest-by version mart")
+		s.wantInMart("version", "1|2", "2|1")
+	}},
+	advice{"duplicates in the result of a query", "that with sluice repartition --unique-by", func(s *scene) {
+		s.write("orders.csv", "id,version\n1,1\n1,2\n2,1\n")
+		s.write("job.yaml", "{inputs: {o: [orders.csv]}, stages: [{name: all, sql: from o}], out: mart, unique_by: [id]}")
+		message := s.told("run -f job.yaml")
+		s.must("query 'from o' --input o=orders.csv --out result")
+		message.followNamed("id --newest-by version result --out mart")
+		s.wantInMart("version", "1|2", "2|1")
+	}},
+)
