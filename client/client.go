@@ -1,9 +1,12 @@
 // Package client is the Go API of Sluice: it re-partitions, compacts and compares datasets in this process or on a
 // cluster, and publishes Arrow record batches as a partitioned dataset. Programs need no other package of this module.
 //
-// Run, Plan, Compact, Keep, Verify, Status, Collect and Resume work in this process, as the verbs of the program do. A
-// Cluster submits jobs to coordinators and executors that run elsewhere. A Writer makes a dataset of rows that the
-// program itself has.
+// Run, Plan, Compact, Delete, Keep, Verify, Status, Collect and Resume work in this process, as the verbs of the
+// program do. A Cluster submits jobs to coordinators and executors that run elsewhere. A Writer makes a dataset of rows
+// that the program itself has.
+//
+// With JobSpec.UniqueBy a job or a Writer keeps one row of each key, and with ModeUpsert it also replaces stored rows.
+// Receipt.Changes counts the rows.
 //
 // A job that fails returns a *Failure with a Reason; mistakes in a JobSpec are *SpecError. A job that was interrupted
 // after some of its tasks had finished returns a *Suspended, which has the id to pass to Resume. Use errors.As to find

@@ -56,7 +56,7 @@ func ExampleRun_errors() {
 		fmt.Println(err)
 	}
 	// Output:
-	// field mode: "replace": want one of error, append, overwrite, overwrite_partitions, ignore
+	// field mode: "replace": want one of error, append, overwrite, overwrite_partitions, ignore, upsert
 }
 
 // Ask how many files a job would write before it runs.

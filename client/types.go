@@ -454,6 +454,10 @@ const (
 	CodeSparkMisreads Code = model.CodeSparkMisreads
 	// the key of an append is missing, or its partitions are empty
 	CodeKey Code = model.CodeKey
+	// several stored rows of a key are equally new, and any one of them stays
+	CodeTies Code = model.CodeTies
+	// a place that still has the rows which a delete has removed
+	CodeRowsRemain Code = model.CodeRowsRemain
 )
 
 // Compaction.
@@ -602,6 +606,17 @@ const (
 	DuplicatesSkip Duplicates = model.DuplicatesSkip
 	DuplicatesRead Duplicates = model.DuplicatesRead
 )
+
+// Evidence is what a delete has found in its new files before the commit: no row matches, and Before is the sum of
+// After and Removed.
+//
+//	type Evidence struct {
+//		// The content hashes of the rewritten files, of the files that replace them, and of the rows that these lack.
+//		Before  HashSum
+//		After   HashSum
+//		Removed HashSum
+//	}
+type Evidence = model.Evidence
 
 // Execution selects how rows are moved from their split to their file.
 //
@@ -967,6 +982,12 @@ type JobID = model.JobID
 //		// ReplaceWhere limits ModeOverwrite to the partitions for which this condition holds, also those that get no rows. A
 //		// row of another partition fails the job. Normalize then changes the mode to ModeOverwritePartitions.
 //		ReplaceWhere string
+//		// UniqueBy are the columns of a key, of which the output keeps one row. The row with the greatest values of NewestBy
+//		// wins, and in a tie the later one. With ModeAppend a stored row always wins.
+//		UniqueBy []string
+//		NewestBy []string
+//		// Matching is a file or a directory with the keys of the rows that ModeDelete removes. Its columns are the key.
+//		Matching string
 //		// Refill makes a repeated append add the rows of those partitions of its key that are empty. Without it such a job is
 //		// refused.
 //		Refill bool
@@ -1069,8 +1090,18 @@ type JobID = model.JobID
 //	// is repeated. A job with New needs no key for that.
 //	func (s *JobSpec) AppendsOnce() bool
 //
+//	// Basic returns the job on which the plan and the tasks of an upsert or a delete build: an append, or a compaction.
+//	// Upserts and Deletes stay true for the result. Other jobs are returned unchanged.
+//	func (s JobSpec) Basic() JobSpec
+//
+//	// ChangesRows reports whether the job searches for rows to leave out or to remove before its tasks run.
+//	func (s *JobSpec) ChangesRows() bool
+//
 //	// CompactingRun returns the job of a schedule that compacts the output. Its files are like those of ReadingRun.
 //	func (s JobSpec) CompactingRun() JobSpec
+//
+//	// Deletes reports whether the job is a delete, or the result of Basic for one.
+//	func (s *JobSpec) Deletes() bool
 //
 //	// DeltaWithoutFormat reports whether the user has set the encoding Delta and no Format, and so may expect a table.
 //	func (s *JobSpec) DeltaWithoutFormat() bool
@@ -1194,6 +1225,9 @@ type JobID = model.JobID
 //
 //	// Unresolved is the inverse of Resolved.
 //	func (s JobSpec) Unresolved() JobSpec
+//
+//	// Upserts reports whether the job is an upsert, or the result of Basic for one.
+//	func (s *JobSpec) Upserts() bool
 //
 //	// Validate returns an error for all invalid values that can be found without reading files. Each of the joined errors
 //	// is a *SpecError. Call Normalize first.
@@ -1360,6 +1394,10 @@ const (
 	ModeIgnore              Mode = model.ModeIgnore // the job does nothing and succeeds if the output is not empty
 	// ModeCompact merges the small files of each directory of a dataset, in place.
 	ModeCompact Mode = model.ModeCompact
+	// ModeUpsert adds the new rows, and removes the stored rows that they replace; see JobSpec.UniqueBy.
+	ModeUpsert Mode = model.ModeUpsert
+	// ModeDelete removes the rows of a dataset that JobSpec.Where or JobSpec.Matching selects, in place.
+	ModeDelete Mode = model.ModeDelete
 )
 
 // Note is a remark about a job or a dataset. Programs act on its code and its severity, never on its text.
@@ -1593,6 +1631,8 @@ const (
 //		Deleted int64
 //		// Removed is set for a job that has removed data files.
 //		Removed *Removal
+//		// Changes is set for a delete, and for a job with UniqueBy. Filtered does not include the rows that it counts.
+//		Changes *RowChanges
 //		// Table is set for a job whose output is a table.
 //		Table *TableReceipt
 //		// LaterFiles is the number of files that a compaction, or a job with KeepOptions, has left to the next job.
@@ -1632,6 +1672,35 @@ type Receipt = model.Receipt
 //		Warnings []string
 //	}
 type Removal = model.Removal
+
+// RowChanges counts the rows that a job with UniqueBy, or a delete, adds and removes. All figures are exact, and known
+// before the first task runs.
+//
+//	type RowChanges struct {
+//		// Inserted are the rows of the input whose keys the output lacks. Replaced are those that take the place of a stored
+//		// row. Superseded are those that are not written, because another row of their key wins.
+//		Inserted   int64
+//		Replaced   int64
+//		Superseded int64
+//		// Removed are the stored rows that no row replaces.
+//		Removed int64
+//		// Ties is the number of keys of which a compaction keeps any one of several equally new rows.
+//		Ties int64
+//
+//		// RewrittenFiles are the stored files that lose some of their rows, RewrittenBytes is their size, and RewrittenRows
+//		// counts the rows that they keep. DroppedFiles lose all rows, and are not written again.
+//		RewrittenFiles int64
+//		RewrittenBytes int64
+//		RewrittenRows  int64
+//		DroppedFiles   int64
+//
+//		// Evidence is set in the receipt of a delete that has committed.
+//		Evidence *Evidence
+//	}
+//
+//	// RowsOut returns the number of rows in the new files.
+//	func (c *RowChanges) RowsOut() int64
+type RowChanges = model.RowChanges
 
 // ScheduleRun is the result of one run of a schedule.
 //
@@ -2061,6 +2130,8 @@ type Directory = layout.Directory
 //	type Explanation struct {
 //		// Nothing is the reason if the job has no file to read. Only Input, Out and Notes are set then.
 //		Nothing string
+//		// Changes is that of Receipt. It is also set with Nothing.
+//		Changes *RowChanges
 //
 //		Input        []string
 //		Out          string
