@@ -7,6 +7,8 @@ sluice.write_dataset(df, "mart/", partition_by=["day"], mode="overwrite", target
 from importlib.metadata import PackageNotFoundError, version
 
 from sluice._binary import binary
+from sluice._changes import Evidence, RowChanges
+from sluice._delete import delete
 from sluice._errors import ConflictError, DifferenceError, InterruptedJobError, InvalidJobError, SluiceError
 from sluice._notes import SluiceWarning
 from sluice._preview import Preview
@@ -24,16 +26,19 @@ except PackageNotFoundError:  # used from a checkout without being installed
 __all__ = [
     "ConflictError",
     "DifferenceError",
+    "Evidence",
     "InterruptedJobError",
     "InvalidJobError",
     "Preview",
     "Receipt",
+    "RowChanges",
     "SluiceError",
     "SluiceWarning",
     "Writer",
     "binary",
     "compact",
     "convert",
+    "delete",
     "gc",
     "keep",
     "plan",

@@ -16,7 +16,7 @@ from sluice._errors import callers
 from sluice._keys import PATHS, WHOLE, CompactOptions, JobOptions, Names, QueryKeys
 from sluice._paths import Path, text_of
 
-Mode = Literal["error", "append", "overwrite", "overwrite_partitions", "ignore"]
+Mode = Literal["error", "append", "upsert", "overwrite", "overwrite_partitions", "ignore"]
 
 # Precedes the name of a table in a catalog where a job otherwise has a path.
 TABLE_PREFIX = "table:"
@@ -33,7 +33,7 @@ def names_of(options: type) -> list[str]:
     return list(options.__annotations__)
 
 
-# The arguments of pandas, pyarrow and Polars that have another name here.
+# The arguments of pandas, pyarrow, Polars, deltalake and pyiceberg that have another name here.
 _OTHER_NAMES = {
     "partition_cols": "partition_by",
     "partitioning": "partition_by",
@@ -45,6 +45,12 @@ _OTHER_NAMES = {
     "usecols": "columns",
     "filters": "where",
     "max_rows_per_group": "row_group_rows",
+    "subset": "unique_by",
+    "on": "unique_by",
+    "join_cols": "unique_by",
+    "primary_key": "unique_by",
+    "predicate": "where",
+    "delete_filter": "where",
 }
 
 # The similarity from which a name is a misspelling. A part of a longer name, as `limit` of `memory_limit`, is below it.
@@ -152,7 +158,8 @@ _COMMAND_OR_FLAG = re.compile(_COMMAND + r"|(?<![\w-])--([a-z]+(?:-[a-z]+)*)\b")
 
 def as_arguments(message: str) -> str:
     """Replaces the flags in a message of the binary by the names of the arguments, except within commands."""
-    known = {*names_of(JobOptions), *names_of(QueryOptions), *names_of(CompactOptions), "out", "coordinator", "token_file"}
+    known = {*names_of(JobOptions), *names_of(QueryOptions), *names_of(CompactOptions)}
+    known |= {"out", "matching", "coordinator", "token_file"}
 
     def name(m: re.Match[str]) -> str:
         argument = (m[1] or "").replace("-", "_")

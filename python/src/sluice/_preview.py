@@ -10,7 +10,8 @@ from sluice._receipt import Receipt, receipt_of
 
 
 class Preview(Receipt):
-    """What a job with dry_run=True would do. Its items are those of `plan`; a compaction has the item "compactions".
+    """What a job with dry_run=True would do. Its items are those of `plan`; a compaction of small files has
+    the item "compactions".
 
     The properties of a receipt have the figures of the plan, which can be estimates, and 0 where it has none."""
 

@@ -56,7 +56,7 @@ class Process:
         if rows:
             theirs, self._confirm = os.pipe()
             inherited = [theirs]
-            command.append(f"--confirm-fd={theirs}")
+            command.insert(2, f"--confirm-fd={theirs}")  # after the verb, because "--" ends the flags
         try:
             # The process has a session of its own: Ctrl-C in a terminal reaches only Python, which ends the job once.
             self._process = subprocess.Popen(

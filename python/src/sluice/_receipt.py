@@ -5,6 +5,7 @@ from __future__ import annotations
 import html
 from typing import Any
 
+from sluice._changes import RowChanges, changes_of
 from sluice._notes import warn_of
 
 
@@ -46,7 +47,14 @@ class Receipt(dict[str, Any]):
     @property
     def removed_rows(self) -> int:
         """The old rows that the job has removed. `receipt["removed"]` has the details, and marks an estimate."""
-        return int(self["removed"]["rows"]["value"]) if "removed" in self else 0
+        if "removed" in self:
+            return int(self["removed"]["rows"]["value"])
+        return self.changes.replaced + self.changes.removed
+
+    @property
+    def changes(self) -> RowChanges:
+        """The rows that a delete, or a job with unique_by, has added and removed. All are 0 for other jobs."""
+        return changes_of(self.get("changes") or {})
 
     @property
     def notes(self) -> list[str]:
@@ -73,6 +81,9 @@ class Receipt(dict[str, Any]):
         aside += [("duplicate", f"{path}: {why}") for path, why in self.duplicates.items()]
         if self.get("nothing_to_do"):
             return [("output", self.out), ("nothing to do", str(self["nothing_to_do"])), *aside]
+        changes = [("changes", str(self.changes))] if "changes" in self else []
+        if changes and self["mode"] in ("delete", "compact"):
+            return [("output", self.out), *changes, *(("note", n) for n in self.notes)]
         size = self.bytes / max(self.files, 1)
         partitions = "1 partition" if self.partitions == 1 else f"{self.partitions:,} partitions"
         lines = [
@@ -81,8 +92,9 @@ class Receipt(dict[str, Any]):
             ("files", f"{self.files:,} in {partitions}, {readable(size)} on average"),
             ("bytes", f"{readable(self.bytes)} ({self['codec']})"),
             ("layout", f"{self['partitioning'] or 'files of the target size'}, mode {self['mode']}"),
+            *changes,
         ]
-        if self.removed_rows:
+        if self.removed_rows and self["mode"] != "upsert":
             about = {"exact": "", "estimate": "about "}.get(self["removed"]["rows"]["kind"], "at most ")
             lines.append(("removed", f"{about}{self.removed_rows:,} of the old rows"))
         return lines + aside + [("note", n) for n in self.notes]

@@ -44,7 +44,7 @@ _REPLACES = {
 }
 
 # The commands that SLUICE_COORDINATOR sends to a cluster.
-_CLUSTER_VERBS = ("repartition", "convert", "compact", "keep", "query")
+_CLUSTER_VERBS = ("repartition", "convert", "compact", "delete", "keep", "query")
 
 
 def environment(storage: Storage | None, args: Sequence[str]) -> dict[str, str]:

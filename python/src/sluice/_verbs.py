@@ -35,6 +35,8 @@ def repartition(
 
     With new=True it reads only the files that earlier jobs with this output have not read, and appends their rows.
 
+    unique_by keeps one row of each key, and with mode="upsert" new rows replace stored ones; see `write_dataset`.
+
     The input and the output can be Delta tables. With catalog, "table:db.events" is an Iceberg table as the input, and
     out_table="db.events" is one as the output."""
     check("repartition", options, [*names_of(JobOptions), "coordinator", "token_file", "progress", "out"])
@@ -80,6 +82,8 @@ def compact(
     **options: Unpack[CompactOptions],
 ) -> Receipt:
     """Writes the small files of each partition of a data set into fewer ones, in place.
+
+    With unique_by it merges no files, and removes all rows of a key but the greatest in the columns newest_by.
 
     path can be a Delta table. With catalog it is the name of an Iceberg table, such as "db.events"."""
     check("compact", options, [*names_of(CompactOptions), "coordinator", "token_file", "progress"])

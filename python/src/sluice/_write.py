@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import contextlib
 import threading
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from types import TracebackType
 from typing import TYPE_CHECKING, Any
 
 from sluice._errors import SluiceError
-from sluice._keys import LayoutOptions, Names
+from sluice._keys import LayoutOptions, Names, Storage
 from sluice._options import TABLE_PREFIX, Mode, check, cluster, flags, names_of, output
 from sluice._pandas import UNNAMED_INDEX, IndexRule
 from sluice._paths import Path, text_of
@@ -54,18 +54,21 @@ def write_dataset(
     Without a layout the rows keep their order, and an append takes the partition columns from the output. With
     single_file=True, out is one file, whose ending selects the format.
 
+    unique_by names a key, of which the output keeps one row: the greatest in the columns newest_by, and else the later one.
+    With mode="append" stored rows always stay, and with mode="upsert" new rows replace them.
+
     out can be a Delta table, and format="delta" creates one. out_table and catalog name an Iceberg table in place of out.
 
     With coordinator (HOST:PORT) a cluster runs the job. The rows are stored next to the output until the end of the job, so
     the output must be a directory that all executors reach, or a URL.
 
-    Calls with mode="append" from threads of one process take turns at the same output.
+    Calls with mode="append" or "upsert" from threads of one process take turns at the same output.
     """
     check("write_dataset", options, [*names_of(LayoutOptions), *_ARGUMENTS, "data"])
     output("write_dataset", out, options)
     chunks = chunks_of(data)
     # A cluster orders the jobs that wait, and lists them with the reason.
-    takes_turns = mode == "append" and not (coordinator and options.get("wait"))
+    takes_turns = mode in ("append", "upsert") and not (coordinator and options.get("wait"))
     with (
         turn_at(out, options) if takes_turns else contextlib.nullcontext(),
         Writer(
@@ -88,7 +91,7 @@ def write_dataset(
 
 def _has_index(out: Path | None, options: Mapping[str, Any]) -> bool:
     """Reports whether a job adds rows to a data set that has a column for an index without a name."""
-    if options["mode"] not in ("append", "overwrite_partitions") and not options.get("replace_where"):
+    if options["mode"] not in ("append", "upsert", "overwrite_partitions") and not options.get("replace_where"):
         return False
     place = TABLE_PREFIX + options["out_table"] if out is None else text_of(out)
     try:
@@ -124,8 +127,14 @@ class Writer:
         given: dict[str, Any] = {"partition_by": partition_by, "mode": mode, **options}
         command = ["repartition", "-", *output("Writer", out, given), "--output=json", "--progress=json"]
         command += [*cluster(coordinator, token_file), *flags(given)]
-        self._process = Process(command, rows=True, progress=progress, storage=options.get("storage_options"))
-        self._rows = Rows(self._process.stdin, schema, IndexRule(index, lambda: _has_index(out, given)))
+        rule = IndexRule(index, lambda: _has_index(out, given))
+        self._start(command, schema, rule, progress, options.get("storage_options"))
+
+    def _start(
+        self, command: Sequence[str], schema: object, index: IndexRule, progress: Progress, storage: Storage | None
+    ) -> None:
+        self._process = Process(command, rows=True, progress=progress, storage=storage)
+        self._rows = Rows(self._process.stdin, schema, index)
         self._lock = threading.Lock()
         self._ended = False
 
@@ -167,13 +176,17 @@ class Writer:
         self._guard(self._rows.close)
         self._process.confirm(self._rows.rows)
         self.receipt = result_of(self._end(self._process.finish))
+        self._add_to_receipt()
+        return self.receipt
+
+    def _add_to_receipt(self) -> None:
+        """Adds the facts about the rows that the binary does not have."""
         if isinstance(self.receipt, Preview) and "rows_in" in self.receipt:  # the plan estimates them by their size
             self.receipt["rows_in"] = {"value": self._rows.rows, "kind": "exact"}
         if self._rows.notes:
             self.receipt["notes"] = [*self.receipt.get("notes", []), *self._rows.notes]
             details = ({"code": "meaning_lost", "severity": "note", "text": text} for text in self._rows.notes)
             self.receipt["note_details"] = [*self.receipt.get("note_details", []), *details]
-        return self.receipt
 
     def abort(self) -> None:
         """Drops the rows. After the end of the job it does nothing."""

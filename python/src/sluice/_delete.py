@@ -1,0 +1,61 @@
+"""Removing rows from a data set."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from os import PathLike
+from typing import TYPE_CHECKING
+
+from sluice._keys import DeleteOptions, Storage
+from sluice._options import check, cluster, flags, names_of
+from sluice._pandas import IndexRule
+from sluice._paths import Path, text_of
+from sluice._preview import result_of
+from sluice._process import run
+from sluice._progress import Progress
+from sluice._receipt import Receipt
+from sluice._rows import chunks_of
+from sluice._write import Writer
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+
+def delete(
+    path: Path,
+    where: str | None = None,
+    *,
+    matching: object = None,
+    coordinator: str | None = None,
+    token_file: Path | None = None,
+    progress: Progress = None,
+    **options: Unpack[DeleteOptions],
+) -> Receipt:
+    """Removes the rows for which the condition where is true, or whose keys are in matching, in place.
+
+    matching is a file, or rows as for `write_dataset`, such as a DataFrame. Its columns are the key; so is a named index of
+    pandas. `receipt.changes` has the number of removed rows, and the notes name the places that still have them.
+
+    path can be a Delta table. With catalog it is the name of an Iceberg table, such as "db.events"."""
+    check("delete", options, [*names_of(DeleteOptions), "where", "matching", "coordinator", "token_file", "progress"])
+    args = ["delete", "--output=json", "--progress=json", *cluster(coordinator, token_file)]
+    args += flags({"where": where, **options})
+    dataset = ["--", text_of(path)]
+    storage = options.get("storage_options")
+    if matching is None or isinstance(matching, (str, PathLike)):
+        return result_of(run([*args, *flags({"matching": matching}), *dataset], progress=progress, storage=storage))
+    chunks = chunks_of(matching)
+    with _Keys([*args, "--matching=-", *dataset], progress, storage) as keys:
+        for chunk in chunks:
+            keys.write(chunk)
+    return keys.receipt
+
+
+class _Keys(Writer):
+    """Sends the keys of a delete as a writer sends rows, so that the job begins only after all have arrived."""
+
+    def __init__(self, command: Sequence[str], progress: Progress, storage: Storage | None) -> None:
+        self._start(command, None, IndexRule(), progress, storage)
+
+    def _add_to_receipt(self) -> None:
+        """The keys are not written, so that their number and their notes do not describe the output."""

@@ -1,0 +1,91 @@
+# sluice:part python
+"""Deletes, upserts and duplicates."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pandas as pd
+import polars as pl
+import pyarrow as pa
+import pytest
+
+import sluice
+
+ORDERS = pa.table({"id": [1, 1, 2, 3], "version": [1, 2, 1, 1], "shop": ["a", "b", "a", "b"]})
+
+
+def rows(out: Path) -> list[tuple[int, int, str]]:
+    return sorted(pl.read_parquet(out).select("id", "version", "shop").rows())
+
+
+@pytest.fixture
+def orders(out: Path) -> Path:
+    sluice.write_dataset(ORDERS, out, partition_by="shop")
+    return out
+
+
+def test_delete_by_a_condition(orders: Path) -> None:
+    assert sluice.delete(orders, "id = 1", dry_run=True).changes.removed == 2
+    receipt = sluice.delete(orders, where="id = 1")
+    assert rows(orders) == [(2, 1, "a"), (3, 1, "b")]
+    assert receipt.removed_rows == 2
+    assert "2 removed" in repr(receipt)
+    e = receipt.changes.evidence
+    assert e is not None
+    assert int(e.hash_before, 16) == (int(e.hash_after, 16) + int(e.hash_removed, 16)) % 2**64
+
+
+@pytest.mark.parametrize("kind", ["path", "pandas", "polars", "lazy"])
+def test_delete_by_keys(orders: Path, tmp_path: Path, kind: str) -> None:
+    keys = pl.DataFrame({"id": [1, 3, 9]})
+    keys.write_csv(tmp_path / "keys.csv")
+    filtered = pd.DataFrame({"id": [2, 1, 3, 9]}).query("id != 2")  # its index is no part of the key
+    matching = {"path": tmp_path / "keys.csv", "pandas": filtered, "polars": keys, "lazy": keys.lazy()}[kind]
+    assert sluice.delete(orders, matching=matching, temp_dir=tmp_path / "temp").changes.removed == 3
+    assert rows(orders) == [(2, 1, "a")]
+    assert not list((tmp_path / "temp").iterdir())
+
+
+def test_keys_whose_producer_fails_remove_nothing(orders: Path) -> None:
+    def keys() -> Iterator[pa.Table]:
+        yield pa.table({"id": [1]})
+        raise RuntimeError("no further keys")
+
+    with pytest.raises(RuntimeError, match="no further keys"):
+        sluice.delete(orders, matching=keys())
+    assert len(rows(orders)) == 4
+
+
+def test_a_delete_needs_a_condition_or_keys(orders: Path) -> None:
+    with pytest.raises(sluice.InvalidJobError, match="a file of keys with matching"):
+        sluice.delete(orders)
+    with pytest.raises(sluice.InvalidJobError, match="a condition or a file of keys"):
+        sluice.delete(orders, "id = 1", matching=pa.table({"id": [1]}))
+
+
+def test_upsert_of_a_dataframe(orders: Path) -> None:
+    batch = pd.DataFrame({"id": [2, 3, 4], "version": [2, 0, 1], "shop": ["b", "a", "a"]})
+    changes = sluice.write_dataset(batch, orders, mode="upsert", unique_by="id", newest_by=["version"]).changes
+    assert (changes.inserted, changes.replaced, changes.superseded, changes.removed) == (1, 1, 1, 0)
+    assert rows(orders) == [(1, 1, "a"), (1, 2, "b"), (2, 2, "b"), (3, 1, "b"), (4, 1, "a")]
+
+
+def test_the_later_chunk_wins(out: Path) -> None:
+    chunks = (pa.table({"id": [1], "version": [-n], "shop": ["a"]}) for n in range(50))
+    assert sluice.write_dataset(chunks, out, partition_by="shop", unique_by="id").changes.superseded == 49
+    assert rows(out) == [(1, -49, "a")]
+
+
+def test_duplicates_of_a_dataset(orders: Path, tmp_path: Path) -> None:
+    want = [(1, 2, "b"), (2, 1, "a"), (3, 1, "b")]
+    sluice.repartition(orders, tmp_path / "copy", unique_by="id", newest_by="version")
+    assert rows(tmp_path / "copy") == want
+    assert sluice.compact(orders, unique_by="id", newest_by="version", dry_run=True).changes.removed == 1
+    assert sluice.compact(orders, unique_by="id", newest_by="version").changes.removed == 1
+    assert rows(orders) == want
+
+
+def test_other_jobs_have_no_changes(out: Path) -> None:
+    assert sluice.write_dataset(ORDERS, out).changes == sluice.RowChanges()
