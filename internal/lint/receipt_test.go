@@ -14,7 +14,8 @@ func TestTheReferenceHasEachFieldOfAReceipt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, of := range []any{model.Receipt{}, model.LandingReceipt{}, model.TableReceipt{}, model.StoreUse{}} {
+	for _, of := range []any{model.Receipt{}, model.LandingReceipt{}, model.TableReceipt{}, model.StoreUse{},
+		model.RowChanges{}, model.Evidence{}} {
 		for field := range reflect.TypeOf(of).Fields() {
 			if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); !strings.Contains(string(page), "`"+name+"`") {
 				t.Errorf("docs/reference/receipt.md lacks the field %s", name)
