@@ -47,6 +47,13 @@ bench-tables: build bench/.venv-tables/.installed ## Compare the compaction of I
 	bench/.venv-tables/bin/python bench/tables.py --sluice $(BIN)/sluice $(ARGS) \
 	  $(foreach flag,ROWS FILES CODEC PAIRS THREADS PEERS WORK,$(if $(BENCH_$(flag)),--$(shell tr A-Z a-z <<<$(flag)) $(BENCH_$(flag))))
 
+.PHONY: bench-rows bench-keys
+bench-rows: build bench/.venv-rows/.installed ## Compare deletes, upserts and a deduplication with deltalake, deltalite, Polars and DuckDB
+	bench/.venv-rows/bin/python bench/rows.py --sluice $(BIN)/sluice $(ARGS) \
+	  $(foreach flag,ROWS PAIRS WORK,$(if $(BENCH_$(flag)),--$(shell tr A-Z a-z <<<$(flag)) $(BENCH_$(flag))))
+bench-keys: build bench/.venv-rows/.installed ## Check the deduplication of 100,000,000 rows in 512 MiB, also on a cluster; needs 10 GB in BENCH_WORK
+	bench/.venv-rows/bin/python bench/keys.py $(BIN)/sluice $(or $(BENCH_WORK),bench/data) $(ARGS)
+
 .PHONY: bench-layouts
 bench-layouts: build bench/.venv/.installed ## Measure the same queries of DuckDB on several layouts of the events
 	bench/.venv/bin/python bench/layouts.py --sluice $(BIN)/sluice $(ARGS)
@@ -73,7 +80,8 @@ check-duckdb-tests: duckdb-checkout build tool-duckdb bench/.venv/.installed ## 
 bench/.venv/.installed: bench/requirements.txt
 bench/.venv-daft/.installed: bench/requirements-daft.txt
 bench/.venv-tables/.installed: bench/requirements-tables.txt
-bench/.venv/.installed bench/.venv-daft/.installed bench/.venv-tables/.installed: | check-python
+bench/.venv-rows/.installed: bench/requirements-rows.txt
+bench/.venv/.installed bench/.venv-daft/.installed bench/.venv-tables/.installed bench/.venv-rows/.installed: | check-python
 	$(PYTHON3) -m venv $(@D)
 	$(@D)/bin/pip install --quiet --disable-pip-version-check -r $<
 	touch $@
