@@ -194,7 +194,7 @@ func Plan(ctx context.Context, spec JobSpec, exact bool, o Options) (Explanation
 		counters = e.Threads
 	}
 	use, err := work.Reading(ctx, vfs.OS, readingMemory, func(fsys vfs.FS) error {
-		s, err := plan.Look(ctx, fsys, planned)
+		s, err := work.Foresee(ctx, fsys, planned, cmp.Or(e.Memory, readingMemory), o.TempDirs...)
 		if err != nil {
 			return err
 		}

@@ -33,11 +33,11 @@ func Explain(ctx context.Context, fsys vfs.FS, s *survey.Survey, slots, threads 
 			return layout.Explanation{Nothing: s.Spec.AppendedBefore(), Input: s.Spec.Input, Out: s.Spec.Out}, err
 		}
 	}
-	if s.Nothing != "" {
-		e := layout.Explanation{Nothing: s.Nothing, Input: s.Spec.Input, Out: s.Spec.Out}
+	if s.Nothing != "" || s.Schema == nil {
+		e := layout.Explanation{Nothing: s.Nothing, Input: s.Spec.Input, Out: s.Spec.Out, Changes: changesOf(s)}
 		e.AddNotes(s.Notes...)
 		var err error
-		if s.Spec.Again { // it can remove rows without reading any
+		if s.Spec.Again || s.RemovesRows() { // it can remove rows without reading any
 			err = explainRemoval(ctx, fsys, &e, s, layout.ExplainInput{})
 		}
 		return e, err
@@ -65,6 +65,7 @@ func Explain(ctx context.Context, fsys vfs.FS, s *survey.Survey, slots, threads 
 		}
 	}
 	e := layout.Explain(in)
+	e.Changes = changesOf(s)
 	explainRecords(&e, s)
 	e.AddNotes(warnOfEqualNames(&s.Spec, &e)...)
 	if j.Conf.DropsRows {
@@ -76,6 +77,13 @@ func Explain(ctx context.Context, fsys vfs.FS, s *survey.Survey, slots, threads 
 	return e, err
 }
 
+func changesOf(s *survey.Survey) *model.RowChanges {
+	if s.Changed == nil {
+		return nil
+	}
+	return new(s.Changed.Rows)
+}
+
 // maxCountedBytes is the size of an input up to which a plan reads its partition columns without being asked to.
 const maxCountedBytes = 1 << 30
 
@@ -84,9 +92,12 @@ func explainRemoval(ctx context.Context, fsys vfs.FS, e *layout.Explanation, s *
 	in layout.ExplainInput) error {
 	rows := e.RowsIn.Value
 	isBound := e.RowsFiltered == nil && s.Spec.Where != "" && listing.ReplacesInput(&s.Spec)
-	if e.RowsFiltered != nil {
+	switch {
+	case e.Changes != nil:
+		rows, isBound = e.Changes.RowsOut(), false
+	case e.RowsFiltered != nil:
 		rows -= e.RowsFiltered.Value
-	} else if isBound {
+	case isBound:
 		rows = 0 // the filter may drop all
 	}
 	removed, notes, err := replace.Foresee(ctx, fsys, s, rows, func() ([]layout.PartitionRows, error) {

@@ -16,7 +16,7 @@ import (
 func UUID(s *survey.Survey, random string) string {
 	origin := landing.Outside
 	switch {
-	case s.Spec.Mode == model.ModeCompact || s.Rewrites() || s.Spec.Again:
+	case s.Spec.Mode == model.ModeCompact || s.Rewrites() || s.RemovesRows() || s.Spec.Again:
 		origin = landing.SameDirectory
 	case readsOutput(s.Spec.Input, s.Spec.Out):
 		origin = landing.AnyDirectory

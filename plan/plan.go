@@ -18,6 +18,7 @@
 //	widen      gives columns of an output other types, and adds its old files to the input (--widen)
 //	refill     restricts a repeated append to the partitions of its key that are empty (--refill)
 //	stages     plans a job with queries, as several jobs without one
+//	change     completes a survey with the rows that a delete, or a job with a key, leaves out or removes
 //
 // A plan begins with destination.Resolve, which decides whether the output is plain files or a table. What differs
 // between them is a method of output. A further source of files makes a listing.Listing, calls survey.Run, and gets a
@@ -48,6 +49,10 @@ import (
 // Look lists the input of a job, reads every footer, and decides the schema and the partitioning. The error names the
 // file, the column or the flag.
 func Look(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*survey.Survey, error) {
+	if spec = spec.Basic(); spec.Mode == model.ModeCompact && spec.ChangesRows() { // it has no input but its output
+		spec, err := listing.Absolute(spec)
+		return &survey.Survey{Spec: spec}, err
+	}
 	spec, err := WithLayoutOfOutput(ctx, fsys, spec)
 	if err != nil {
 		return nil, err

@@ -109,6 +109,9 @@ func readOutput(ctx context.Context, t *locate.Opened,
 	spec *model.JobSpec) (base *table.Snapshot, nothing string, err error) {
 	onlyEmpty := spec.Mode == model.ModeError || spec.Mode == model.ModeIgnore
 	o := table.ReadOptions{Mode: operationOf(spec.Mode), NoFiles: spec.Mode == model.ModeAppend}
+	if spec.Upserts() {
+		o.Mode = table.Upsert
+	}
 	if onlyEmpty {
 		o.Mode = table.Append // it replaces nothing
 	}

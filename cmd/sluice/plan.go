@@ -132,11 +132,11 @@ func (a *app) explain(ctx context.Context, f clusterFlags, j job, exact bool) (e
 		counters = j.Threads
 	}
 	use, err := work.Reading(ctx, a.fs, int64(j.MemoryLimit), func(fsys vfs.FS) error {
-		s, err := plan.Look(ctx, fsys, spec)
+		s, err := work.Foresee(ctx, fsys, spec, int64(j.MemoryLimit), j.TempDir...)
 		if err != nil {
 			return err
 		}
-		if f.coordinator == "" && s.Nothing == "" {
+		if f.coordinator == "" && s.Nothing == "" && s.Schema != nil {
 			if s, err = s.WithMemoryLimit(ctx, int64(j.MemoryLimit), threads); err != nil {
 				return err
 			}

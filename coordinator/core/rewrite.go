@@ -172,7 +172,8 @@ func (j *job) expectRewrite(args *commit.StepArgs) {
 	}
 	s := j.rewriteSums()
 	args.ExpectedRows += s.written
-	args.Rewrite = &commit.Rewrite{Conf: j.placed(c.Conf), Files: s.files, Hash: s.hash, LostHash: s.lostHash}
+	args.Rewrite = &commit.Rewrite{Conf: j.placed(c.Conf), Files: s.files, Hash: s.hash, LostHash: s.lostHash,
+		Listed: c.Listed}
 	if c.Search != nil {
 		args.Rewrite.Search = new(j.placed(*c.Search))
 	}

@@ -14,6 +14,17 @@ type Change struct {
 	// Search is set for a delete. It states how its condition or its keys are applied to a file, so that the check can
 	// repeat the search in the new files.
 	Search *model.JobConf `json:"search,omitempty"`
+	// Listed is set for a delete by keys.
+	Listed *ListedKeys `json:"listed,omitempty"`
 	// Masks is the content of model.MasksFile, until the output is claimed and the file is written.
 	Masks []byte `json:"-"`
+}
+
+// ListedKeys describes the files with the keys of a delete, and contains none of their values.
+type ListedKeys struct {
+	Conf   model.JobConf      `json:"conf"`
+	Chunks []model.SplitChunk `json:"chunks"`
+	// Columns are those of the key. An empty text equals null in those of EmptyIsNull.
+	Columns     []string `json:"columns"`
+	EmptyIsNull []string `json:"empty_is_null,omitempty"`
 }

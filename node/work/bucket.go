@@ -80,6 +80,6 @@ func (b bucket) checkObjects(ctx context.Context, found []storage.Info, a commit
 		}
 	}
 	fsys.Prefetch(names)
-	res, err := newPublisher(fsys, b.w.Threads).Do(ctx, commit.Check, a)
+	res, err := b.w.newPublisher(fsys).Do(ctx, commit.Check, a)
 	return res, errors.Join(err, fsys.Close())
 }

@@ -47,7 +47,7 @@ func (d directory) adopt(ctx context.Context, conf model.JobConf) (claim, error)
 }
 
 func (d directory) publisher(model.JobID) (publisher, error) {
-	p := newPublisher(d.w.FS, d.w.Threads)
+	p := d.w.newPublisher(d.w.FS)
 	p.Measure, p.MayHoldKeys = d.w.measure, d.w.mayHoldKeys
 	return p, nil
 }
@@ -56,9 +56,10 @@ func (directory) needsClaim(commit.Step) bool { return true }
 
 func (directory) afterFailure(context.Context, commit.Step, model.JobID, error) error { return nil }
 
-func newPublisher(fsys vfs.FS, threads int) *publish.Publisher {
+func (w *Work) newPublisher(fsys vfs.FS) *publish.Publisher {
+	threads := w.Threads
 	return &publish.Publisher{
-		FS: fsys,
+		FS: fsys, Confirm: w.confirm,
 		CountRows: func(ctx context.Context, path string, conf *model.JobConf) (int64, error) {
 			return verify.CountRows(ctx, fsys, path, conf)
 		},
@@ -76,7 +77,7 @@ func (w *Work) tellFiles(step commit.Step, args commit.StepArgs, left publish.Le
 	if step != commit.Commit || w.Files == nil || storage.IsURL(args.Conf.Out) {
 		return nil
 	}
-	files, err := newPublisher(w.FS, w.Threads).Files(args)
+	files, err := w.newPublisher(w.FS).Files(args)
 	if err == nil {
 		w.Files(slices.DeleteFunc(files, func(f model.FileReceipt) bool { return left.Has(f.Path) }))
 	}

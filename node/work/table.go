@@ -238,5 +238,5 @@ func (o tableOutput) checkFiles(ctx context.Context, files []tablejob.Written,
 	res.Files, res.Rows = int64(len(files)), rows.Load()
 	a.Conf.InputSchema = a.Conf.ToTable.FileSchema // the same leaves, with their names in the files
 	a.Conf.Hidden = nil
-	return newPublisher(fsys, o.Threads).Compare(ctx, res, found, a)
+	return o.newPublisher(fsys).Compare(ctx, res, found, a)
 }

@@ -83,6 +83,7 @@ func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 	if err != nil {
 		return layout.Job{}, err
 	}
+	a.Spec = a.Spec.Basic()
 	var tally storage.Tally
 	ctx = storage.WithTally(ctx, &tally)
 	// The first step of the plan resolves the output. Until then the options show where a key or a read list is.
@@ -97,6 +98,9 @@ func (w *Work) plan(ctx context.Context, a core.PlanJob, slots int, memory int64
 		planJob = w.planSettled
 	}
 	j, err := untilCurrent(a.Spec.Out, func() (layout.Job, error) { return planJob(ctx, a, slots, memory) })
+	if err == nil && j.Nothing == a.Spec.AppendedBefore() {
+		j.Notes = append(j.Notes, w.warnOfKey(ctx, a.Spec)...)
+	}
 	j.Store.Add(tally.Counts().Use())
 	return j, err
 }
@@ -158,7 +162,10 @@ func (w *Work) claimFor(ctx context.Context, a core.PlanJob, s *survey.Survey, j
 			return layout.Job{}, err
 		}
 	}
-	return w.surveyed(s).claimFor(ctx, a, s, j, last)
+	if j, err = w.surveyed(s).claimFor(ctx, a, s, j, last); err != nil {
+		return j, err
+	}
+	return w.withMasks(ctx, j)
 }
 
 // planCacheBytes limits the objects that a plan keeps if other processes run the job.
@@ -186,19 +193,26 @@ func (w *Work) lookIn(ctx context.Context, input *readfs.FS, a core.PlanJob, slo
 		look, store = c.Survey, c.Store
 	}
 	marked := ctx
-	if w.Execution == model.ExecutionFused {
+	if w.Execution == model.ExecutionFused && !a.Spec.ChangesRows() { // a search needs exact ranges of text
 		marked = footers.WithFused(ctx)
 	}
 	s, err := look(marked, input, a.Spec)
 	if err == nil && s.Schema != nil && !s.Schema.Input.Suits(s.Partitioning.Rule) {
 		s, err = look(ctx, input, a.Spec)
 	}
+	if err == nil {
+		s, err = w.search(ctx, input, s)
+	}
 	err = errors.Join(err, input.Close())
 	if err != nil {
 		return nil, layout.Job{}, err
 	}
 	if s.Nothing != "" {
-		return s, layout.Job{Nothing: s.Nothing, Notes: s.Notes}, nil
+		return s, idle(s), nil
+	}
+	if s.Schema == nil { // it only removes rows
+		j, err := s.Tasks(a.Job, plan.UUID(s, a.UUID), slots, w.Execution)
+		return s, j, err
 	}
 	if s, err = w.checkMemory(ctx, s); err != nil {
 		return nil, layout.Job{}, err

@@ -108,7 +108,7 @@ func selectAmong(ctx context.Context, fsys vfs.FS, spec model.JobSpec,
 	allQuiet bool) (s *Selection, blocked string, err error) {
 	found, notes, err := List(ctx, fsys, &spec)
 	found, documents := WithoutDocuments(found)
-	s = &Selection{notes: append(notes, documentNotes(documents)...)}
+	s = &Selection{notes: append(notes, DocumentNotes(documents)...)}
 	s.listed = healthOf(found, int64(spec.TargetFileSize))
 	s.named = findDataNames(found, &spec)
 	_, scheduled := spec.QuietTime()

@@ -18,7 +18,8 @@ var (
 	documentNames = lists.Set(strings.Fields("readme license licence notice changelog manifest makefile"))
 )
 
-func isDocument(f parquet.Found) bool {
+// IsDocument reports whether the name of a file is that of a document.
+func IsDocument(f parquet.Found) bool {
 	name := strings.ToLower(path.Base(f.RelPath))
 	return documentEndings[path.Ext(name)] || documentNames[name]
 }
@@ -28,7 +29,7 @@ func isDocument(f parquet.Found) bool {
 func WithoutDocuments(found []parquet.Found) (others []parquet.Found, documents []string) {
 	mayHaveParquet := false
 	for _, f := range found {
-		if isDocument(f) {
+		if IsDocument(f) {
 			documents = append(documents, f.RelPath)
 		} else if _, otherFormat := formats.Of(f.RelPath); !otherFormat {
 			mayHaveParquet = true
@@ -37,10 +38,11 @@ func WithoutDocuments(found []parquet.Found) (others []parquet.Found, documents 
 	if len(documents) == 0 || !mayHaveParquet {
 		return found, nil
 	}
-	return slices.DeleteFunc(slices.Clone(found), isDocument), documents
+	return slices.DeleteFunc(slices.Clone(found), IsDocument), documents
 }
 
-func documentNotes(documents []string) model.Notes {
+// DocumentNotes returns the note about a result of WithoutDocuments.
+func DocumentNotes(documents []string) model.Notes {
 	if len(documents) == 0 {
 		return nil
 	}

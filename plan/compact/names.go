@@ -60,7 +60,7 @@ func findDataNames(found []parquet.Found, spec *model.JobSpec) map[string]bool {
 	dirs := map[string][]string{}
 	fullPaths := map[string]string{} // a date can begin above the dataset
 	for _, f := range found {
-		if _, otherFormat := formats.Of(f.RelPath); !otherFormat && !isDocument(f) {
+		if _, otherFormat := formats.Of(f.RelPath); !otherFormat && !IsDocument(f) {
 			dir, name := path.Split(f.RelPath)
 			dirs[dir] = append(dirs[dir], name)
 			fullPaths[dir] = path.Dir(f.Path)

@@ -3,10 +3,8 @@ package compact
 import (
 	"context"
 	"errors"
-	"path"
 	"runtime"
 	"slices"
-	"strconv"
 	"sync/atomic"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -150,8 +148,7 @@ func (c *chooser) open(ctx context.Context, indexes []int) error {
 		if f.opened != nil {
 			continue
 		}
-		// The name of the file itself could be taken for that of a bucket of Spark.
-		found, err := source.Found(c.snapshot, f.entry, path.Join(f.dir, strconv.Itoa(i)+".parquet"))
+		found, err := source.Found(c.snapshot, f.entry, relPathOf(f.dir, i))
 		if err != nil {
 			return err
 		}

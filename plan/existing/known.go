@@ -39,6 +39,11 @@ func (d *DataSet) Known(name string) (schema.Node, error) {
 	return d.directoryType(text, true)
 }
 
+// DirectoryNames returns the columns that the names of directories make.
+func (d *DataSet) DirectoryNames() []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(d.paths.layouts...))))
+}
+
 // Knows reports whether Known returns a column, also under a name that differs in case.
 func (d *DataSet) Knows(name string) bool {
 	n, _ := d.Known(name) // an error shows a column

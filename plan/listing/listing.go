@@ -28,18 +28,23 @@ type Listing struct {
 
 // List lists the input of a job. in is tableformat.InputOf(spec), or the result of its Examine. outDir is the directory
 // of the output if that has plain files, else "". notes describe the files that are left out; they are set after an
-// error as well. The files are ordered by path; a job that keeps the order of rows has those of each input together, in
-// the order of the inputs.
+// error as well. The files are ordered by path; a job that keeps the order of rows, or in which the later row of a key
+// wins, has those of each input together, in the order of the inputs.
 func List(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, in tableformat.Input,
 	outDir string) (l Listing, notes model.Notes, err error) {
 	found, inputOf, notes, err := find(ctx, fsys, spec, in.List)
-	if spec.KeepsOrder() && outDir != "" {
-		slices.SortStableFunc(found, func(a, b parquet.Found) int { return inputOf[a.Path] - inputOf[b.Path] })
+	if (spec.KeepsOrder() && outDir != "") || len(spec.UniqueBy) > 0 {
+		SortByInput(found, inputOf)
 	}
 	if err == nil {
 		l, err = placeFor(spec, found, outDir)
 	}
 	return l, notes, err
+}
+
+// SortByInput orders files by their inputs, and keeps the order of those of each. inputOf is that of parquet.Listing.
+func SortByInput(found []parquet.Found, inputOf map[string]int) {
+	slices.SortStableFunc(found, func(a, b parquet.Found) int { return inputOf[a.Path] - inputOf[b.Path] })
 }
 
 // Chooser returns the files that a job reads, and notes for the user. list returns all data files of the input.

@@ -28,6 +28,8 @@ type source struct {
 	spec  model.JobSpec
 	run   *landing.Run
 	notes model.Notes
+	// inputOf is that of the listing.
+	inputOf map[string]int
 
 	once      sync.Once // sets output and outputErr, and adds the notes of output
 	output    survey.Output
@@ -67,7 +69,7 @@ func open(ctx context.Context, fsys vfs.FS, spec model.JobSpec, in tableformat.I
 		return nil, all, err
 	}
 	all, notes, err := listing.FindWanted(ctx, fsys, &n.spec, in, n.run.Wanted)
-	n.notes = append(n.notes, notes...)
+	n.notes, n.inputOf = append(n.notes, notes...), all.InputOf
 	return n, all, err
 }
 

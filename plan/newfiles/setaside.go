@@ -44,7 +44,11 @@ type selection struct {
 // run.
 func (n *source) surveyOfFitting(ctx context.Context) (s *survey.Survey, err error) {
 	run := n.run
-	l, err := listing.Place(&n.spec, lists.Of(run.New, func(f landing.File) parquet.Found { return f.Found }))
+	found := lists.Of(run.New, func(f landing.File) parquet.Found { return f.Found })
+	if len(n.spec.UniqueBy) > 0 { // the later row of a key wins
+		listing.SortByInput(found, n.inputOf)
+	}
+	l, err := listing.Place(&n.spec, found)
 	if err != nil {
 		return nil, err
 	}

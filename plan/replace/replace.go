@@ -3,6 +3,7 @@
 package replace
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
@@ -15,9 +16,13 @@ import (
 	"github.com/sluice-engine/sluice/plan/survey"
 )
 
-// rulesOf returns the replacement of a job without its files. It is the same for all kinds of outputs.
+// rulesOf returns the replacement of a job, which has its files only with ChangesRows. It is the same for all kinds of outputs.
 func rulesOf(s *survey.Survey) (r layout.Replacement) {
+	if s.Changed != nil {
+		r = s.Changed.Replacement
+	}
 	switch spec := &s.Spec; {
+	case r.ChangesRows:
 	case spec.Mode == model.ModeCompact:
 		r.Partial, r.KeepsRows = true, true
 	case spec.Mode == model.ModeAppend:
@@ -33,7 +38,7 @@ func rulesOf(s *survey.Survey) (r layout.Replacement) {
 		r.Filtered = s.FiltersPartitions() && !listing.ReplacesInput(spec)
 		r.DropsKeys = !readsOnlyOutput(spec)
 		r.KeepsRows = readsOnlyOutput(spec) && spec.Where == "" && spec.OnBadFile != model.BadFileSkip &&
-			spec.OnBadRecord != model.BadRecordSkip
+			spec.OnBadRecord != model.BadRecordSkip && !r.Supersedes
 	default: // the job needs an empty output, so rows that arrive meanwhile are a conflict
 		r.Scope = layout.ScopeAll
 	}
@@ -46,14 +51,16 @@ func readsOnlyOutput(spec *model.JobSpec) bool {
 }
 
 // RemovesData reports whether a job can remove other files than outdated summaries.
-func RemovesData(s *survey.Survey) bool { return s.Spec.Mode.Removes() || s.Spec.Again || s.Rewrites() }
+func RemovesData(s *survey.Survey) bool {
+	return s.Spec.Mode.Removes() || s.Spec.Again || s.Rewrites() || s.RemovesRows()
+}
 
 // OfFiles returns the replacement of a job whose output has the plain files old, and notes for the user. A job that is
 // going to run holds the claim on the output while these files are listed.
 func OfFiles(s *survey.Survey, old []layout.OldFile) (r layout.Replacement, notes model.Notes, err error) {
 	r = rulesOf(s)
 	r.NumListed = len(old)
-	if err := checkNoLinkIsRead(s, old); err != nil {
+	if err := checkNoLinkIsRead(s, &r, old); err != nil {
 		return r, nil, err
 	}
 	switch {
@@ -63,14 +70,14 @@ func OfFiles(s *survey.Survey, old []layout.OldFile) (r layout.Replacement, note
 	case r.Scope == layout.ScopeAll || r.Scope == layout.ScopeWritten:
 		r.Files = old
 	default:
-		r.Files, err = selected(s, old)
+		r.Files, err = selected(s, r.Files, old)
 	}
 	return r, notes, err
 }
 
 // checkNoLinkIsRead refuses a job that writes the rows of a symbolic link in its output again. The job has seen the
 // version of the target, so the link would stay as a changed file, and readers would find its rows twice.
-func checkNoLinkIsRead(s *survey.Survey, old []layout.OldFile) error {
+func checkNoLinkIsRead(s *survey.Survey, r *layout.Replacement, old []layout.OldFile) error {
 	links := map[string]bool{}
 	for _, f := range old {
 		if f.IsLink {
@@ -80,7 +87,7 @@ func checkNoLinkIsRead(s *survey.Survey, old []layout.OldFile) error {
 	if len(links) == 0 {
 		return nil
 	}
-	for _, f := range readBelow(s, s.Spec.Out, layout.Carried) {
+	for _, f := range slices.Concat(r.Files, readBelow(s, s.Spec.Out, layout.Carried)) {
 		if links[f.Path] {
 			return publish.RefuseLink(s.Spec.Out, f.Path)
 		}
@@ -89,14 +96,15 @@ func checkNoLinkIsRead(s *survey.Survey, old []layout.OldFile) error {
 }
 
 // selected returns the files that a job writes again, those of the partitions that it drops, and the summaries.
-func selected(s *survey.Survey, old []layout.OldFile) ([]layout.OldFile, error) {
+// changed are the files that lose rows.
+func selected(s *survey.Survey, changed, old []layout.OldFile) ([]layout.OldFile, error) {
 	isDropped, err := s.InDropped()
 	if err != nil {
 		return nil, err
 	}
-	var files []layout.OldFile
+	files := slices.Clone(changed)
 	if s.Spec.Mode == model.ModeCompact || s.Rewrites() {
-		files = readBelow(s, s.Spec.Out, layout.Carried)
+		files = append(files, readBelow(s, s.Spec.Out, layout.Carried)...)
 	}
 	// The partitions that keys have recorded are outdated if their directories get other names.
 	moves := s.Rewrites() && len(s.Schema.Dataset.MovedColumns()) > 0

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/scope"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/source"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -17,6 +18,10 @@ import (
 // only if the table does not record the numbers of rows.
 func OfTable(ctx context.Context, fsys vfs.FS, s *survey.Survey) (layout.Replacement, []removal.Partition, error) {
 	r, snapshot := rulesOf(s), s.Table.Snapshot
+	if r.ChangesRows {
+		partitions, err := removal.Count(ctx, fsys, &r, changedFiles(snapshot, r.Files), nil, s.Spec.TextOptions)
+		return r, partitions, err
+	}
 	var selector *scope.Selector
 	var err error
 	if r.Condition != nil {
@@ -74,4 +79,19 @@ func fileOfTable(s *table.Snapshot, f *table.File, dir string, fate layout.Fate)
 		}
 	}
 	return file
+}
+
+// changedFiles describes the files of a table that lose rows.
+func changedFiles(s *table.Snapshot, files []layout.OldFile) []removal.File {
+	names := map[string]string{} // by the keys of partitions
+	for i := range s.Files {
+		if p := s.Files[i].Partition; names[p.Key] == "" {
+			names[p.Key] = tablejob.PartitionName(source.SpecOf(s, p.Spec), p)
+		}
+	}
+	return lists.Of(files, func(f layout.OldFile) removal.File {
+		name := names[f.Partition]
+		return removal.File{Path: f.Path, Bytes: f.Size, Partition: name, Key: name, Rows: f.Rows, Lost: f.Lost,
+			Carried: true}
+	})
 }

@@ -99,6 +99,8 @@ type Survey struct {
 	Compacted Compacted
 	// Unified is the dataset whose columns a compaction with --unify writes; nil for other jobs.
 	Unified *existing.DataSet
+	// Changed is set by package change. A job that only removes rows has no Schema.
+	Changed *Changed
 	// Table is set if the output is a table. With Nothing it is set only for a compaction and for a job with Landing.
 	Table *Table
 
@@ -161,6 +163,9 @@ func run(ctx context.Context, r Request, l listing.Listing, read footersFunc) (*
 	r.Notes = slices.Concat(r.Notes, in.Notes, noteOnDelta(&r))
 	s, err := decideWithCategories(ctx, &r, in)
 	addValues(ctx, &r, l, err)
+	if err == nil {
+		err = checkBatch(ctx, &r, s.Schema)
+	}
 	if err != nil || r.OneOfMany {
 		return s, err
 	}
@@ -168,6 +173,9 @@ func run(ctx context.Context, r Request, l listing.Listing, read footersFunc) (*
 		s.text = &textInput{options: o, listing: l}
 	}
 	warnings, err := dialects.Warnings(ctx, r.FS, &s.Spec, s.Schema)
+	if r.Purpose == schemas.ForFiles {
+		warnings = append(warnings, KeyWarnings(&s.Spec, parquet.ColumnNames(s.Schema.Columns))...)
+	}
 	return s.WithNotes(warnings...), err
 }
 
@@ -250,6 +258,9 @@ func decideSchema(ctx context.Context, r *Request, in *footers.Input,
 
 // Tasks runs the last step; see tasks.Make. slots is the number of map tasks that can run at a time.
 func (s *Survey) Tasks(job model.JobID, uuid string, slots int, execution model.Execution) (layout.Job, error) {
+	if s.Schema == nil {
+		return s.withoutInput(job, uuid), nil
+	}
 	o := tasks.Options{Job: job, UUID: uuid, Slots: slots, Execution: execution}
 	j, err := tasks.Make(&s.Spec, s.Schema, s.Partitioning, o)
 	if err != nil {
@@ -258,6 +269,9 @@ func (s *Survey) Tasks(job model.JobID, uuid string, slots int, execution model.
 	j.Notes = slices.Clip(s.Notes)
 	j.Skipped = slices.Clip(s.Skipped)
 	j.LaterFiles = s.Compacted.Later + s.LaterFiles
+	if s.Changed != nil {
+		s.Changed.addTo(&j)
+	}
 	if s.Compacted.Orders != nil {
 		j.Conf.SortOrders = s.Compacted.Orders
 	}

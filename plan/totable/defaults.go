@@ -138,7 +138,7 @@ func (t *target) withLackedColumns(ctx context.Context, spec *model.JobSpec, s *
 		if errors.Is(err, model.ErrNoRows) {
 			return nil
 		}
-		if err != nil || !showsAllColumns(alone) {
+		if err != nil || !alone.ShowsAllColumns() {
 			return err
 		}
 		for _, name := range defaulted {
@@ -148,9 +148,4 @@ func (t *target) withLackedColumns(ctx context.Context, spec *model.JobSpec, s *
 		}
 		return nil
 	})
-}
-
-// showsAllColumns reports whether the schema of a file has all its columns. In JSON others can follow the sample.
-func showsAllColumns(file *footers.Input) bool {
-	return len(file.Kinds) > 0 && (file.Records.Format != model.FormatNDJSON || file.Records.Sample.Whole)
 }

@@ -58,9 +58,10 @@ type StepArgs struct {
 
 // Rewrite has the sums of the tasks that write stored files again without some of their rows.
 type Rewrite struct {
-	// Conf and Search are those of layout.Change, with the places of the job.
+	// Conf, Search and Listed are those of layout.Change, with the places of the job.
 	Conf   model.JobConf
 	Search *model.JobConf
+	Listed *layout.ListedKeys
 	// Files is the number of the new files.
 	Files int64
 	// Hash and LostHash are those of model.WriteOutput.

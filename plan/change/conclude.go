@@ -1,0 +1,101 @@
+package change
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/listing"
+	"github.com/sluice-engine/sluice/storage"
+)
+
+func (p *planner) note(notes ...model.Note) { p.survey.Notes = append(p.survey.Notes, notes...) }
+
+// concludeInput completes the plan of a job with an input.
+func (p *planner) concludeInput() {
+	c, r := &p.changed.Rows, &p.changed.Replacement
+	// Only a read list lets a later job read the same input again.
+	hasList := p.spec.New || listing.ReplacesInput(p.spec)
+	r.Supersedes = hasList && c.Superseded+c.Replaced+c.Removed > 0
+	recordsInput := p.spec.New || p.spec.AppendsOnce()
+	if p.spec.Mode == model.ModeAppend && c.RowsOut() == 0 && !r.ChangesRows && !recordsInput {
+		p.survey.Nothing = "the input has no rows"
+		if c.Superseded > 0 {
+			p.survey.Nothing = "a stored row wins against each row of the input"
+		}
+	}
+}
+
+// concludeInPlace completes the plan of a job without an input. found are the files that it has searched.
+func (p *planner) concludeInPlace(ctx context.Context, found *stored) error {
+	c := &p.changed.Rows
+	switch {
+	case c.Removed == 0 && p.spec.Deletes():
+		p.survey.Nothing = "no row matches"
+	case c.Removed == 0:
+		p.survey.Nothing = "no key has several rows"
+	case p.spec.Deletes():
+		search := found.conf
+		if search.FromTable != nil { // no delete applies to a new file
+			search.FromTable = new(*search.FromTable)
+			search.FromTable.Equality = nil
+		}
+		p.changed.Search = &search
+		return p.noteRemains(ctx)
+	case c.Ties > 0:
+		why := "which --newest-by could choose among"
+		if len(p.spec.NewestBy) > 0 {
+			why = "with the same greatest " + strings.Join(p.spec.NewestBy, ", ")
+		}
+		p.note(model.CodeTies.Warningf("%s with several rows %s: stored rows have no order, so any one of them stays",
+			model.NumberOf(c.Ties, "key"), why))
+	}
+	return nil
+}
+
+// noteRemains names the places that can still have the rows of a delete.
+func (p *planner) noteRemains(ctx context.Context) error {
+	var places []string
+	hasList := false
+	if t := p.survey.Table; t != nil {
+		places = append(places, fmt.Sprintf("the files and statistics of the table's earlier %s, until they expire",
+			map[model.TableFormat]string{model.TableDelta: "versions", model.TableIceberg: "snapshots"}[t.Snapshot.Format]),
+			"files in its directory that it does not list")
+		hasList = t.Snapshot.List.Number > 0
+	} else {
+		markers, err := readfs.Markers(ctx, p.FS, p.spec.Out)
+		if err != nil {
+			return err
+		}
+		hasList = len(markers.Versions) > 0
+	}
+	if storage.IsURL(p.changed.Replacement.Files[0].Path) || storage.IsURL(p.spec.Out) {
+		places = append(places, "earlier versions of objects, if the bucket keeps them")
+	}
+	if hasList {
+		places = append(places, "the files of the landing zone")
+	} else {
+		places = append(places, "the files from which they were loaded")
+	}
+	p.note(model.CodeRowsRemain.Notef("the removed rows remain in %s; and in backups (docs/deleting-and-upserting.md)",
+		strings.Join(places, "; ")))
+	return nil
+}
+
+// checkCondition refuses a condition whose result would surprise the user, and adds a note about times without a zone.
+func (p *planner) checkCondition(d dataset, where *filter.Expr, columns *schema.Schema) error {
+	bound, err := where.Bind(columns)
+	if err != nil {
+		return err
+	}
+	if names := bound.Zoneless(); len(names) > 0 {
+		p.note(model.CodeTimeZone.Notef("where: the times without a zone that are compared with %s are in UTC",
+			model.NameSome(names)))
+	}
+	return listing.CheckOrdered(bound, d.paths())
+}

@@ -1,0 +1,129 @@
+package change
+
+import (
+	"context"
+	"errors"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"github.com/sluice-engine/sluice/dataset/tableformat"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/existing"
+	"github.com/sluice-engine/sluice/plan/listing"
+	"github.com/sluice-engine/sluice/plan/losers"
+	"github.com/sluice-engine/sluice/plan/schemas"
+	"github.com/sluice-engine/sluice/plan/survey"
+)
+
+// findListed finds the rows whose keys are in the files of the option matching.
+func (p *planner) findListed(ctx context.Context, d dataset) (found stored, _ *losers.Result, err error) {
+	known := namesOf(d.columns())
+	s, err := p.surveyKeys(ctx, d.columns())
+	if err != nil {
+		return found, nil, withoutValues(err, known)
+	}
+	for _, n := range s.Notes {
+		if n.Code == model.CodeFileLeftOut || n.Code == model.CodeTextDialect || n.Code == model.CodeTimeZone {
+			n.Text = hideValues(n.Text, known)
+			p.note(n)
+		}
+	}
+	rows, err := rowsOf(s)
+	if err != nil {
+		return found, nil, err
+	}
+	rows.Conf.Inferred = false // the dataset has determined the types, so no later job reads the keys with others
+	listed := &layout.ListedKeys{Conf: *rows.Conf, Chunks: rows.Chunks, Columns: parquet.ColumnNames(s.Schema.Columns),
+		EmptyIsNull: d.columns().DirectoryNames()}
+	search, err := beginListed(ctx, p.Options, listed)
+	defer func() { err = errors.Join(err, search.Close()) }()
+	if err != nil {
+		return found, nil, err
+	}
+	if found, err = d.find(ctx, s.Schema.Columns, nil, search.Condition()); err != nil {
+		return found, nil, withoutValues(err, known)
+	}
+	if err := search.AddStored(ctx, found.rows()); err != nil {
+		return found, nil, err
+	}
+	result, err := search.Resolve(ctx)
+	p.changed.Listed = listed
+	return found, result, err
+}
+
+// beginListed returns a search that has read some keys. The caller closes it, also after an error.
+func beginListed(ctx context.Context, o losers.Options, l *layout.ListedKeys) (*losers.Search, error) {
+	search := losers.Begin(o, losers.Key{By: l.Columns, EmptyIsNull: l.EmptyIsNull}, losers.Listed)
+	return search, withoutValues(search.AddNew(ctx, losers.Rows{Conf: &l.Conf, Chunks: l.Chunks}), l.Columns)
+}
+
+// surveyKeys examines the files with the keys. They are read as if they were added to the dataset: with its types and
+// the forms of its text.
+func (p *planner) surveyKeys(ctx context.Context, d *existing.DataSet) (*survey.Survey, error) {
+	given := p.spec
+	spec := model.JobSpec{Input: []string{given.Matching}, Mode: model.ModeAppend, NoShuffle: true,
+		InputFormat: given.InputFormat, Schema: given.Schema, TextOptions: given.TextOptions}
+	spec.Normalize()
+	files, notes, err := listing.List(ctx, p.FS, &spec, tableformat.InputOf(&spec), "")
+	if err != nil {
+		return nil, err
+	}
+	all, err := columnsOf(d, "matching", namesOf(d))
+	if err != nil {
+		return nil, err
+	}
+	typed := existing.OfTable(d.Dir, all, d.Description.Forms, nil)
+	typed.Dir = d.Dir
+	fit := func(_ context.Context, _ schemas.Options, own *schemas.Columns) (*schemas.Fit, *survey.Table, error) {
+		names, err := keyColumns(typed, parquet.ColumnNames(own.Schema), given.Matching)
+		if err != nil {
+			return nil, nil, err
+		}
+		key, err := nullable(all, names)
+		return &schemas.Fit{Schema: key, Dataset: typed, Input: own.Input}, nil, err
+	}
+	r := survey.Request{FS: p.FS, Spec: spec, Notes: notes, Output: survey.Output{Dataset: typed, FitTable: fit}}
+	return survey.Run(ctx, r, files)
+}
+
+// keyColumns returns the columns of a dataset for those of a file of keys. Its error does not repeat a name, which is a
+// key if the file has no header.
+func keyColumns(d *existing.DataSet, names []string, file string) (columns []string, err error) {
+	for i, name := range names {
+		column := d.Column(name)
+		if column == nil {
+			return nil, model.Failf(model.ReasonUser, "matching: the name of column %d of %s is not that of a column "+
+				"of %s: give the file a header, and only the columns of the key, out of %s", i+1, file, d.Dir,
+				model.NameSome(parquet.ColumnNames(d.Schema)))
+		}
+		columns = append(columns, column.Name())
+	}
+	return columns, nil
+}
+
+// quoted matches a text in quotes, as which messages show values.
+var quoted = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+
+// hideValues removes the values from a message about a file of keys, because journals and histories store it. The names
+// of some columns stay, and so do single characters, which are delimiters.
+func hideValues(text string, columns []string) string {
+	return quoted.ReplaceAllStringFunc(text, func(match string) string {
+		if value, err := strconv.Unquote(match); err == nil && (len(value) <= 1 || slices.Contains(columns, value)) {
+			return match
+		}
+		return "(not shown)"
+	})
+}
+
+// withoutValues applies hideValues to an error, which may be nil.
+func withoutValues(err error, columns []string) error {
+	if err == nil || errors.Is(err, context.Canceled) {
+		return err
+	}
+	f := *model.AsFailure(err, model.ReasonIO)
+	f.Message, f.Type = hideValues(f.Message, columns), ""
+	return &f
+}

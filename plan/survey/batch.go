@@ -1,0 +1,133 @@
+package survey
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/existing"
+	"github.com/sluice-engine/sluice/plan/footers"
+	"github.com/sluice-engine/sluice/plan/listing"
+	"github.com/sluice-engine/sluice/plan/schemas"
+)
+
+// checkBatch refuses an input file of an upsert that lacks a column of the dataset, because its rows would erase the
+// stored values. Any job with a key needs the columns of this key.
+func checkBatch(ctx context.Context, r *Request, sc *schemas.Schema) error {
+	if len(r.Spec.UniqueBy) == 0 || sc.Dataset == nil || r.Spec.Mode != model.ModeAppend {
+		return nil
+	}
+	needed, in := neededColumns(&r.Spec, sc), sc.Input
+	// The columns of several text files are those that any of them has.
+	alone := !in.HasOwnSchemas() && len(in.Files) > 1
+	return parallel.Each(ctx, footers.FilesAtOnce, len(in.Files), func(i int) error {
+		f, own := &in.Files[i], in.Kinds[in.KindOf[i]].Schema
+		if alone {
+			columns, err := columnsAlone(ctx, r, f)
+			if err != nil {
+				return err
+			}
+			if columns != nil {
+				own = columns
+			}
+		}
+		lacked, err := lackedColumn(&r.Spec, sc, needed, own, f)
+		if err != nil || lacked == nil {
+			return err
+		}
+		return refuseLacked(&r.Spec, f.Path, lacked, isJSON(in))
+	})
+}
+
+// neededColumns returns the columns of the dataset that each input file must have. Writers of JSON leave out nulls, so a
+// user can state with the option type that a column may be missing there.
+func neededColumns(spec *model.JobSpec, sc *schemas.Schema) []string {
+	d, valueless := sc.Dataset, sc.Dataset.EmptyLeaves()
+	optional := slices.Concat(model.DirectoryColumns(sc.Derived), model.DirectoryColumns(sc.TimeParts),
+		[]string{model.RescuedColumn})
+	if isJSON(sc.Input) {
+		optional = append(optional, model.TypedColumns(spec.GivenTypes())...)
+	}
+	return slices.DeleteFunc(parquet.ColumnNames(d.Schema), func(name string) bool {
+		erases := spec.Upserts() && !valueless.All(d.Column(name))
+		return slices.Contains(optional, name) || (!erases && !slices.Contains(spec.UniqueBy, name))
+	})
+}
+
+// columnsAlone returns the columns of one file of records; nil if its beginning does not show them all.
+func columnsAlone(ctx context.Context, r *Request, f *layout.File) (*schema.Schema, error) {
+	found := parquet.Found{Path: f.Path, RelPath: f.RelPath, Size: f.Size, ModTime: f.ModTime, ETag: f.ETag}
+	o := footers.Options{FS: r.FS, Spec: new(r.Spec), Dataset: r.Output.Dataset, OneOfMany: true}
+	in, err := footers.Read(ctx, o, listing.Listing{Files: []parquet.Found{found}})
+	if errors.Is(err, model.ErrNoRows) {
+		return nil, nil
+	}
+	if err != nil || !in.ShowsAllColumns() {
+		return nil, err
+	}
+	return in.Kinds[0].Schema, nil
+}
+
+// lackedColumn returns one of the needed columns that the rows of a file with the columns own lack, or a field of one;
+// nil if there is none.
+func lackedColumn(spec *model.JobSpec, sc *schemas.Schema, needed []string, own *schema.Schema,
+	f *layout.File) (schema.Node, error) {
+	d := sc.Dataset
+	for _, name := range needed {
+		_, _, inPath := hive.Value(f.RelPath, name)
+		isName := func(selected string) bool { return strings.EqualFold(selected, name) }
+		selected := len(spec.Select) == 0 || slices.ContainsFunc(spec.Select, isName)
+		if !selected || (!inPath && parquet.FieldIndex(own.Root(), name) < 0) {
+			return d.Column(name), nil
+		}
+	}
+	if !sc.Input.HasOwnSchemas() { // writers of JSON leave out the fields that are null
+		return nil, nil
+	}
+	m, err := unify.NewMapping(d.Schema, own, "")
+	if err != nil {
+		return nil, err
+	}
+	valueless := d.EmptyLeaves()
+	for leaf, c := range parquet.Leaves(d.Schema) {
+		nested := len(c.ColumnPath()) > 1 && slices.Contains(needed, c.ColumnPath()[0])
+		if nested && m.Source(leaf) < 0 && !valueless[c.SchemaNode()] {
+			return c.SchemaNode(), nil
+		}
+	}
+	return nil, nil
+}
+
+func refuseLacked(spec *model.JobSpec, file string, lacked schema.Node, inJSON bool) error {
+	if slices.Contains(spec.UniqueBy, lacked.Path()) {
+		return model.Failf(model.ReasonUser, "unique_by: %s lacks the column %q of the key: add it", file, lacked.Path())
+	}
+	advice := "add it"
+	if inJSON && len(spec.Select) == 0 {
+		advice += ", or state that it is null in these rows with --type " +
+			layout.Quote(lacked.Name()+"="+existing.TypeName(lacked))
+	}
+	return model.Failf(model.ReasonUser, "the rows of %s lack column %q of %s, and an upsert replaces whole rows, so "+
+		"it would erase its values: %s", file, lacked.Path(), spec.Out, advice)
+}
+
+// KeyWarnings returns a warning if the option key of a job names columns. It identifies a job, and is easily taken for
+// the key of rows.
+func KeyWarnings(spec *model.JobSpec, columns []string) model.Notes {
+	isNoColumn := func(name string) bool { return !slices.Contains(columns, strings.TrimSpace(name)) }
+	if slices.ContainsFunc(strings.Split(spec.Key, ","), isNoColumn) {
+		return nil
+	}
+	return model.Notes{model.CodeKey.Warningf("--key %s is the name of a column, but --key identifies this job, and a "+
+		"later append with the same key adds nothing: the key of the rows is --unique-by %[1]s, with --mode upsert "+
+		"to replace stored rows", layout.Quote(spec.Key))}
+}
