@@ -40,7 +40,7 @@ func columnsOf(sc *schema.Schema, names, emptyIsNull []string, flag string) ([]c
 		if err != nil {
 			return nil, model.Failf(model.ReasonUser, "%s: %w", flag, err)
 		}
-		c.emptyIsNull = c.form.bytes && slices.Contains(emptyIsNull, name)
+		c.emptyIsNull = c.form.bytes && vector.Width(c.Column()) == 0 && slices.Contains(emptyIsNull, name)
 		all = append(all, c)
 	}
 	return all, nil

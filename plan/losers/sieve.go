@@ -7,7 +7,7 @@ import (
 )
 
 // sieve is a Bloom filter of the hashes of the new keys, with which a scan drops most stored rows that have none. The
-// bits of a hash are in one word, so that a test needs one access to memory. Its length is a power of two.
+// bits of a hash are in one word, so that a test needs one access to memory.
 type sieve []byte
 
 const (
@@ -30,10 +30,12 @@ func newSieve(keys, maxBytes int64) sieve {
 	return make(sieve, size)
 }
 
-// place returns the word of a hash, and its bits there.
+// place returns the word of a hash, and its bits there. The highest bits select the word, as they do the bucket, so that
+// adding the keys of a bucket touches little memory.
 func (s sieve) place(hash uint64) (word []byte, mask uint64) {
 	mask = 1<<(hash&63) | 1<<(hash>>6&63) | 1<<(hash>>12&63) | 1<<(hash>>18&63)
-	return s[hash>>24&uint64(len(s)-8):], mask
+	index, _ := bits.Mul64(hash, uint64(len(s)/8))
+	return s[8*index:], mask
 }
 
 func (s sieve) add(hash uint64) {
