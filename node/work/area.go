@@ -23,12 +23,12 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// searchOptions returns the resources for finding the losing rows of a job, whose files fsys opens. The caller must call
-// the function after the search, which removes its temporary files.
+// searchOptions returns the resources for finding the losing rows of a job, whose files fsys opens. The caller must
+// call the function after the search, which removes its temporary files.
 func (w *Work) searchOptions(ctx context.Context, fsys vfs.FS, spec *model.JobSpec) (losers.Options, func() error) {
 	a := &area{create: func() (losers.Place, func() error, error) {
 		if inspect.OnCluster(ctx) {
-			// Without a directory next to the output the coordinator sorts the keys alone, which is only slower.
+			// Without a directory next to the output the coordinator compares the keys alone, which is only slower.
 			if place, remove, ok := w.sharedArea(ctx, spec); ok {
 				return place, remove, nil
 			}
@@ -42,9 +42,9 @@ func (w *Work) searchOptions(ctx context.Context, fsys vfs.FS, spec *model.JobSp
 		a.close
 }
 
-// DryRunSearch returns the resources for finding the losing rows of a job that does not run. It writes only to the first
-// of tempDirs, or to the default, and only if the keys exceed half of the memory limit. The caller must call the function
-// after the search.
+// DryRunSearch returns the resources for finding the losing rows of a job that does not run. It writes only to the
+// first of tempDirs, or to the default, and only if the keys exceed a quarter of the memory limit. The caller must call
+// the function after the search.
 func DryRunSearch(fsys vfs.FS, memory int64, tempDirs ...string) (losers.Options, func() error) {
 	a := &area{create: func() (losers.Place, func() error, error) { return ownArea(tempDirs) }}
 	return losers.Options{FS: fsys, Threads: runtime.GOMAXPROCS(0), MemoryBytes: memory / 2, Area: a.place}, a.close

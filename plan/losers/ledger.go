@@ -18,8 +18,8 @@ type ledger struct {
 	bytes int64
 }
 
-// losses are the lost positions of a unit. They arrive in no order, in which a Roaring bitmap is slow to change. So they
-// are a list at first, and plain bits as soon as the list could become larger than these.
+// losses are the lost positions of a unit. They arrive in no order, in which a Roaring bitmap is slow to change. So
+// they are a list at first, and plain bits as soon as the list could become larger than these.
 type losses struct {
 	rows int64
 	list []uint32

@@ -46,7 +46,8 @@ func (p *portion) bytes() (n int64) {
 	return n
 }
 
-// portionsOf divides buckets with some sizes into portions of at most limit bytes, or of one bucket. They have no spans.
+// portionsOf divides buckets with some sizes into portions of at most limit bytes, or of one bucket. They have no
+// spans.
 func portionsOf(sizes []int64, limit int64) (all []portion) {
 	size := int64(0)
 	for bucket, n := range sizes {

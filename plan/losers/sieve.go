@@ -30,8 +30,8 @@ func newSieve(keys, maxBytes int64) sieve {
 	return make(sieve, size)
 }
 
-// place returns the word of a hash, and its bits there. The highest bits select the word, as they do the bucket, so that
-// adding the keys of a bucket touches little memory.
+// place returns the word of a hash, and its bits there. The highest bits select the word, as they do the bucket, so
+// that adding the keys of a bucket touches little memory.
 func (s sieve) place(hash uint64) (word []byte, mask uint64) {
 	mask = 1<<(hash&63) | 1<<(hash>>6&63) | 1<<(hash>>12&63) | 1<<(hash>>18&63)
 	index, _ := bits.Mul64(hash, uint64(len(s)/8))

@@ -16,8 +16,8 @@ import (
 
 const rangeRows = 100
 
-// textRows returns the rows of a text with three ranges. Its column id has numbers, and repeats after 250 rows. The last
-// id is given, and the plan has not seen it.
+// textRows returns the rows of a text with three ranges. Its column id has numbers, and repeats after 250 rows. The
+// last id is given, and the plan has not seen it.
 func textRows(t *testing.T, format model.Format, last string) losers.Rows {
 	t.Helper()
 	line, content := `{"id":%3s,"text":"a"}`+"\n", ""
