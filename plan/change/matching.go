@@ -21,7 +21,7 @@ import (
 // findListed finds the rows whose keys are in the files of the option matching.
 func (p *planner) findListed(ctx context.Context, d dataset) (found stored, _ *losers.Result, err error) {
 	known := namesOf(d.columns())
-	s, err := p.surveyKeys(ctx, d.columns())
+	s, key, err := p.surveyKeys(ctx, d.columns())
 	if err != nil {
 		return found, nil, withoutValues(err, known)
 	}
@@ -36,14 +36,18 @@ func (p *planner) findListed(ctx context.Context, d dataset) (found stored, _ *l
 		return found, nil, err
 	}
 	rows.Conf.Inferred = false // the dataset has determined the types, so no later job reads the keys with others
-	listed := &layout.ListedKeys{Conf: *rows.Conf, Chunks: rows.Chunks, Columns: parquet.ColumnNames(s.Schema.Columns),
+	listed := &layout.ListedKeys{Conf: *rows.Conf, Chunks: rows.Chunks, Columns: key,
 		EmptyIsNull: d.columns().DirectoryNames()}
 	search, err := beginListed(ctx, p.Options, listed)
 	defer func() { err = errors.Join(err, search.Close()) }()
 	if err != nil {
 		return found, nil, err
 	}
-	if found, err = d.find(ctx, s.Schema.Columns, nil, search.Condition()); err != nil {
+	columns, err := nullable(s.Schema.Columns, key)
+	if err != nil {
+		return found, nil, err
+	}
+	if found, err = d.find(ctx, columns, nil, search.Condition()); err != nil {
 		return found, nil, withoutValues(err, known)
 	}
 	if err := search.AddStored(ctx, found.rows()); err != nil {
@@ -61,19 +65,19 @@ func beginListed(ctx context.Context, o losers.Options, l *layout.ListedKeys) (*
 }
 
 // surveyKeys examines the files with the keys. They are read as if they were added to the dataset: with its types and
-// the forms of its text.
-func (p *planner) surveyKeys(ctx context.Context, d *existing.DataSet) (*survey.Survey, error) {
+// the forms of its text. key has their columns. The survey can have more, which are null: see schemas.Columns.Lacks.
+func (p *planner) surveyKeys(ctx context.Context, d *existing.DataSet) (_ *survey.Survey, key []string, _ error) {
 	given := p.spec
 	spec := model.JobSpec{Input: []string{given.Matching}, Mode: model.ModeAppend, NoShuffle: true,
 		InputFormat: given.InputFormat, Schema: given.Schema, TextOptions: given.TextOptions}
 	spec.Normalize()
 	files, notes, err := listing.List(ctx, p.FS, &spec, tableformat.InputOf(&spec), "")
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	all, err := columnsOf(d, "matching", namesOf(d))
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	typed := existing.OfTable(d.Dir, all, d.Description.Forms, nil)
 	typed.Dir = d.Dir
@@ -82,11 +86,13 @@ func (p *planner) surveyKeys(ctx context.Context, d *existing.DataSet) (*survey.
 		if err != nil {
 			return nil, nil, err
 		}
-		key, err := nullable(all, names)
-		return &schemas.Fit{Schema: key, Dataset: typed, Input: own.Input}, nil, err
+		key = slices.DeleteFunc(slices.Clone(names), own.Lacks)
+		columns, err := nullable(all, names)
+		return &schemas.Fit{Schema: columns, Dataset: typed, Input: own.Input}, nil, err
 	}
 	r := survey.Request{FS: p.FS, Spec: spec, Notes: notes, Output: survey.Output{Dataset: typed, FitTable: fit}}
-	return survey.Run(ctx, r, files)
+	s, err := survey.Run(ctx, r, files)
+	return s, key, err
 }
 
 // keyColumns returns the columns of a dataset for those of a file of keys. Its error does not repeat a name, which is a

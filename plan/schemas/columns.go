@@ -37,6 +37,10 @@ type Columns struct {
 	notes       model.Notes
 }
 
+// Lacks reports whether a column of Schema is only there because an option names it. The options include the types that
+// the dataset has stored.
+func (c *Columns) Lacks(name string) bool { return slices.Contains(c.lacking, name) }
+
 // builder makes Columns.
 type builder struct {
 	Options
