@@ -15,3 +15,17 @@ func TestAStoredTypeAddsNoColumnToTheKeysOfADelete(t *testing.T) {
 		})
 	}
 }
+
+func TestAStoredTypeLetsNoUpsertEraseAColumn(t *testing.T) {
+	s := newScene(t, "", "")
+	s.write("a.csv", storedOrders)
+	s.write("b.ndjson", `{"id": 2, "type": "a"}`+"\n")
+	s.must("repartition a.csv --partition-by type --out mart --type ts=timestamp")
+	const line = "repartition b.ndjson --out mart --mode upsert --unique-by id"
+	got := call{env: s.env}.run(t, s.words(line)...)
+	if got.code != exitUsage {
+		t.Errorf("got the exit code %d, want a refusal of the batch without ts", got.code)
+	}
+	s.wantSaid(got, "would erase its values", true)
+	s.wantChanges(line+" --type ts=timestamp", "", [4]int64{0, 1, 0, 0})
+}

@@ -21,12 +21,13 @@ import (
 )
 
 // checkBatch refuses an input file of an upsert that lacks a column of the dataset, because its rows would erase the
-// stored values. Any job with a key needs the columns of this key.
-func checkBatch(ctx context.Context, r *Request, sc *schemas.Schema) error {
+// stored values. Any job with a key needs the columns of this key. stated are the values of the option type
+// that the job itself has.
+func checkBatch(ctx context.Context, r *Request, sc *schemas.Schema, stated []string) error {
 	if len(r.Spec.UniqueBy) == 0 || sc.Dataset == nil || r.Spec.Mode != model.ModeAppend {
 		return nil
 	}
-	needed, in := neededColumns(&r.Spec, sc), sc.Input
+	needed, in := neededColumns(&r.Spec, sc, stated), sc.Input
 	// The columns of several text files are those that any of them has.
 	alone := !in.HasOwnSchemas() && len(in.Files) > 1
 	return parallel.Each(ctx, footers.FilesAtOnce, len(in.Files), func(i int) error {
@@ -49,13 +50,16 @@ func checkBatch(ctx context.Context, r *Request, sc *schemas.Schema) error {
 }
 
 // neededColumns returns the columns of the dataset that each input file must have. Writers of JSON leave out nulls, so a
-// user can state with the option type that a column may be missing there.
-func neededColumns(spec *model.JobSpec, sc *schemas.Schema) []string {
+// user can state with the option type that a column may be missing there. The option of an earlier job does not count.
+func neededColumns(spec *model.JobSpec, sc *schemas.Schema, stated []string) []string {
 	d, valueless := sc.Dataset, sc.Dataset.EmptyLeaves()
 	optional := slices.Concat(model.DirectoryColumns(sc.Derived), model.DirectoryColumns(sc.TimeParts),
 		[]string{model.RescuedColumn})
 	if isJSON(sc.Input) {
-		optional = append(optional, model.TypedColumns(spec.GivenTypes())...)
+		own := slices.DeleteFunc(spec.GivenTypes(), func(option string) bool {
+			return slices.Contains(d.Description.Forms.Types, option) && !slices.Contains(stated, option)
+		})
+		optional = append(optional, model.TypedColumns(own)...)
 	}
 	return slices.DeleteFunc(parquet.ColumnNames(d.Schema), func(name string) bool {
 		erases := spec.Upserts() && !valueless.All(d.Column(name))

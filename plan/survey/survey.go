@@ -150,6 +150,7 @@ func run(ctx context.Context, r Request, l listing.Listing, read footersFunc) (*
 		QueryForms: r.QueryForms, TablePartitionBy: r.Output.TablePartitionBy,
 		InOrder: r.Purpose == schemas.ForRows,
 	}
+	stated := r.Spec.Types // readResolved adds those that the dataset has stored
 	in, err := r.readResolved(ctx, o, l, read)
 	if err != nil {
 		return nil, err
@@ -164,7 +165,7 @@ func run(ctx context.Context, r Request, l listing.Listing, read footersFunc) (*
 	s, err := decideWithCategories(ctx, &r, in)
 	addValues(ctx, &r, l, err)
 	if err == nil {
-		err = checkBatch(ctx, &r, s.Schema)
+		err = checkBatch(ctx, &r, s.Schema, stated)
 	}
 	if err != nil || r.OneOfMany {
 		return s, err
