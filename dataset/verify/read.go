@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/contenthash"
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -26,6 +27,8 @@ type reader struct {
 	side     int
 	hasher   *contenthash.Hasher
 	progress *progress
+	// spares has readers whose buffers are used again. It may be nil.
+	spares *parallel.Spares[unify.Reader]
 }
 
 // start adds a goroutine for every unit of the data set to the group.
@@ -82,6 +85,11 @@ func (r *reader) rowGroup(ctx context.Context, f *unify.File, file, rg int) erro
 	for left := rows; left > 0; left -= batchRows {
 		batches = append(batches, r.hasher.Batch(int(min(left, batchRows))))
 	}
+	lr := new(unify.Reader)
+	if r.spares != nil {
+		lr = r.spares.Take()
+		defer r.spares.Put(lr, 0)
+	}
 	for i := range r.columns {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -89,7 +97,9 @@ func (r *reader) rowGroup(ctx context.Context, f *unify.File, file, rg int) erro
 		src := r.columns[i].side[r.side]
 		var err error
 		if src.leaf >= 0 {
-			err = addLeaf(f, rg, src, i, batches)
+			if *lr, err = f.ReadLeaf(rg, src.leaf, *lr); err == nil {
+				err = addLeaf(*lr, f, rg, src, i, batches)
+			}
 		} else {
 			err = r.addDir(src, file, i, batches)
 		}
@@ -105,11 +115,7 @@ func (r *reader) rowGroup(ctx context.Context, f *unify.File, file, rg int) erro
 	return nil
 }
 
-func addLeaf(f *unify.File, rg int, src source, i int, batches []*contenthash.Batch) error {
-	lr, err := f.ReadLeaf(rg, src.leaf, nil)
-	if err != nil {
-		return err
-	}
+func addLeaf(lr unify.Reader, f *unify.File, rg int, src source, i int, batches []*contenthash.Batch) error {
 	for _, b := range batches {
 		v, err := lr.Next(batchRows)
 		if err != nil {
@@ -120,7 +126,7 @@ func addLeaf(f *unify.File, rg int, src source, i int, batches []*contenthash.Ba
 		}
 	}
 	// The reader must report the end itself: only then it has checked the chunk to its last page.
-	_, err = lr.Next(batchRows)
+	_, err := lr.Next(batchRows)
 	switch {
 	case errors.Is(err, io.EOF):
 		return nil

@@ -36,9 +36,10 @@ func hashRewrittenHere(ctx context.Context, fsys vfs.FS, found []parquet.Found, 
 		}
 	}
 	defer parquet.Announce(fsys, found, 0)()
+	var spares parallel.Spares[unify.Reader]
 	hashes := make([]model.ContentHash, len(found))
 	err = parallel.EachCrew(ctx, max(threads, 1), len(found), func(i int, crew *parallel.Crew) (err error) {
-		hashes[i], err = hashStored(ctx, crew, fsys, found[i].Path, table)
+		hashes[i], err = hashStored(ctx, crew, fsys, found[i].Path, table, &spares)
 		return err
 	})
 	for _, h := range hashes {
@@ -72,8 +73,8 @@ func leafPaths(sc *schema.Schema) []string {
 }
 
 // hashStored hashes a file. table is nil for a plain file.
-func hashStored(ctx context.Context, crew *parallel.Crew, fsys vfs.FS, path string,
-	table *tableLeaves) (sum model.ContentHash, err error) {
+func hashStored(ctx context.Context, crew *parallel.Crew, fsys vfs.FS, path string, table *tableLeaves,
+	spares *parallel.Spares[unify.Reader]) (sum model.ContentHash, err error) {
 	f, err := parquet.OpenWhole(fsys, path)
 	if err != nil {
 		return sum, err
@@ -82,11 +83,12 @@ func hashStored(ctx context.Context, crew *parallel.Crew, fsys vfs.FS, path stri
 	var names []string
 	if table != nil {
 		if own := leafPaths(f.Schema()); !slices.Equal(own, table.stored) {
-			return sum, model.Failf(model.ReasonVerification, "%s has the columns %v, and the table %v", path, own, table.stored)
+			return sum, model.Failf(model.ReasonVerification, "%s has the columns %v, and the table %v",
+				path, own, table.stored)
 		}
 		names = table.names
 	}
-	r := reader{}
+	r := reader{spares: spares}
 	if r.hasher, err = contenthash.New(names, parquet.Leaves(f.Schema())); err != nil {
 		return sum, err
 	}

@@ -89,8 +89,11 @@ type leaf struct {
 
 func newMapper(a *attempt, files outputFiles) (*mapper, error) {
 	m := &mapper{
-		attempt: a, files: files, last: new(batch), readers: &readers{maxIdle: idleReaders * a.Threads},
+		attempt: a, files: files, last: new(batch), readers: newReaders(a.Threads),
 		pausedReaders: pausedReaders{limit: a.MemoryBytes / pausedShare},
+	}
+	if a.replacer != nil {
+		m.readers = a.replacer.readers
 	}
 	m.heavy.Store(new([]*leafInput))
 	var err error
@@ -122,6 +125,8 @@ func newMapper(a *attempt, files outputFiles) (*mapper, error) {
 
 // idleReaders limits the readers that are kept for later row groups, for each thread.
 const idleReaders = 5
+
+func newReaders(threads int) *readers { return &readers{maxIdle: idleReaders * threads} }
 
 // background starts a task that works ahead of the current run.
 func (m *mapper) background(p parallel.Priority, do func()) {

@@ -29,6 +29,7 @@ type replacer struct {
 	m          *mapper
 	old        *files.Old
 	file       *sink.Replacement
+	readers    *readers
 	categories map[int]keptCategory // by leaf
 
 	keepsCodec bool
@@ -40,9 +41,9 @@ type replacer struct {
 // onlyPartition is the id of the partition of a replacer.
 const onlyPartition = 0
 
-func newReplacer(c Config, crew *parallel.Crew, w *sink.Writer, old *files.Old, number int) (*replacer, error) {
+func (r *rewrite) newReplacer(c Config, crew *parallel.Crew, old *files.Old, number int) (*replacer, error) {
 	conf := &c.Conf
-	d := &replacer{old: old, hashes: conf.HashesLost || conf.Spec.Verify == model.VerifyContent}
+	d := &replacer{old: old, readers: r.readers, hashes: conf.HashesLost || conf.Spec.Verify == model.VerifyContent}
 	use := parquet.CodecUse{}
 	use.Add(old.File.File, old.Chunk.Path)
 	conf.Codec = use.Most()
@@ -66,7 +67,7 @@ func newReplacer(c Config, crew *parallel.Crew, w *sink.Writer, old *files.Old, 
 		d.categories = keptCategories(old.File.File)
 	}
 	sorting, bloom := d.layout()
-	d.file, err = w.Replace(sink.Old{RelPath: old.Chunk.RelPath, Number: number, Schema: d.out, KeyValue: d.keyValue,
+	d.file, err = r.w.Replace(sink.Old{RelPath: old.Chunk.RelPath, Number: number, Schema: d.out, KeyValue: d.keyValue,
 		Codec: conf.Codec, OtherCodec: !d.keepsCodec, Sorting: sorting, Bloom: bloom})
 	return d, err
 }

@@ -27,6 +27,7 @@ const leastFileMemory = 32 << 20
 func Rewrite(ctx context.Context, c Config, old *files.Rewriting) (model.WriteOutput, error) {
 	c.setDefaults()
 	r := &rewrite{Config: c, old: old, memory: semaphore.NewWeighted(c.MemoryBytes), directories: map[string]bool{}}
+	r.readers = newReaders(c.Threads)
 	r.w = sink.NewReplacing(sink.Config{FS: c.FS, Conf: c.Conf, Attempt: c.Attempt, Threads: c.Threads,
 		Progress: c.Written, Buffers: c.Buffers})
 	err := parallel.EachCrew(ctx, c.Threads, old.Len(), func(i int, crew *parallel.Crew) error {
@@ -57,6 +58,8 @@ type rewrite struct {
 	old    *files.Rewriting
 	w      *sink.Writer
 	memory *semaphore.Weighted
+	// readers are shared, because their buffers cost more than the decoding of a small file.
+	readers *readers
 
 	mu          sync.Mutex // guards the following fields, and orders the calls of Progress
 	sum         model.WriteOutput
@@ -83,7 +86,7 @@ func (r *rewrite) file(ctx context.Context, crew *parallel.Crew, number int) (er
 		return errors.Join(err, old.Close())
 	}
 	defer r.memory.Release(c.MemoryBytes)
-	d, err := newReplacer(c, crew, r.w, old, number)
+	d, err := r.newReplacer(c, crew, old, number)
 	if err != nil {
 		return errors.Join(err, old.Close())
 	}

@@ -3,6 +3,7 @@ package files
 import (
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/dataset/unify"
@@ -70,6 +71,7 @@ func (r *maskedReader) Next(maxRows int) (*vector.Vector, error) {
 			r.out.SetLeaf(v.Leaf)
 		}
 		if len(r.kept) > 0 {
+			r.out.Values.Data = slices.Grow(r.out.Values.Data, len(v.Values.Data)) // at once, not value by value
 			r.out.AppendRows(v, r.kept, 0)
 		}
 	}
