@@ -48,8 +48,8 @@ func (p *Publisher) checkRewritten(ctx context.Context, files []parquet.Found,
 	return &model.Evidence{Before: r.Hash.RowSum + r.LostHash.RowSum, After: got.RowSum, Removed: r.LostHash.RowSum}, nil
 }
 
-// withFinalPaths returns files whose RelPath is their path below the output. The files of a table arrive with only their
-// names there, because their directories have no columns.
+// withFinalPaths returns files whose RelPath is their path below the output. The files of a table arrive with only
+// their names there, because their directories have no columns.
 func withFinalPaths(files []parquet.Found, conf *model.JobConf) []parquet.Found {
 	if conf.ToTable == nil {
 		return files

@@ -49,7 +49,7 @@ func TestNaNIsWithinNoBounds(t *testing.T) {
 				t.Fatal(err)
 			}
 			f.addChunk(&chunk, 4)
-			f.addGroup([]block.Chunk{chunk}, chunk.Rows)
+			f.addGroup(chunk.Rows)
 			md, err := metadata.NewFileMetaData(f.bytes(100), nil)
 			if err != nil {
 				t.Fatal(err)

@@ -64,7 +64,7 @@ func TestADisputedFloatRemovesTheOrderOfAllRowGroups(t *testing.T) {
 				t.Fatal(err)
 			}
 			f.addChunk(&chunks[0], 4)
-			f.addGroup(chunks, chunks[0].Rows)
+			f.addGroup(chunks[0].Rows)
 		}
 		md, err := metadata.NewFileMetaData(f.bytes(100), nil)
 		if err != nil {

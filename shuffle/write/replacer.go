@@ -23,7 +23,7 @@ import (
 // values, so they contain nothing of the lost ones. The pages of another row group are copied when its turn has come,
 // and its values are decoded only for the hash.
 //
-// The sink needs each column chunk in memory as a whole. A row group with a chunk that is too large for that is divided.
+// The sink needs each column chunk in memory as a whole. A row group with too large a chunk is divided.
 type replacer struct {
 	*attempt
 	m          *mapper
