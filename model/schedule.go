@@ -150,6 +150,11 @@ func (r *Receipt) Run() ScheduleRun {
 		Job: r.Job, Compaction: r.Mode == ModeCompact, State: r.State, Began: r.Submitted, Ended: r.Ended,
 		FilesIn: r.FilesIn, Rows: r.RowsOut, FilesOut: r.FilesOut, Nothing: shortText(r.Nothing),
 	}
+	if c := r.Changes; c != nil { // the stored files that an upsert writes again are no part of the feed
+		run.FilesIn -= c.RewrittenFiles
+		run.FilesOut -= c.RewrittenFiles
+		run.Rows -= c.RewrittenRows
+	}
 	if r.Nothing != "" {
 		run.Job = ""
 	}

@@ -28,7 +28,24 @@ func Figures(s *survey.Survey, j layout.Job) (*model.PlanFigures, error) {
 	case len(p.PartitionBy) == 0:
 		f.Partitions, f.FilesOut = new(e.Partitions), new(e.FilesOut)
 	}
+	if j.Change != nil {
+		addRewrite(f, j.Change)
+	}
 	return f, nil
+}
+
+// addRewrite adds the stored files that a job writes again to the figures of its new rows, as its receipt does.
+func addRewrite(f *model.PlanFigures, c *layout.Change) {
+	if len(c.Splits) == 0 {
+		return
+	}
+	for _, s := range c.Splits {
+		f.RowsIn.Value += s.Rows
+		f.BytesIn.Value += s.Bytes
+	}
+	f.FilesIn.Value += c.Rows.RewrittenFiles
+	f.BytesOut.Value += c.Rows.RewrittenBytes
+	f.Partitions, f.FilesOut = nil, nil
 }
 
 // DescribeInput sets the format and the codec that more than half of the bytes of some inputs have. The codec of a text

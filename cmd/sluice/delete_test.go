@@ -113,7 +113,7 @@ func TestUpsert(t *testing.T) {
 			s := orderScene(t)
 			s.write("zone/b.csv", batch)
 			if strings.Contains(input, "--new") {
-				input += " --moved-from none"
+				input += ""
 			}
 			s.wantChanges("repartition "+input+" --out mart --mode upsert --unique-by id --newest-by ts", batch,
 				[4]int64{1, 1, 2, 0})

@@ -53,8 +53,8 @@ type Listing struct {
 	Unwanted int64
 	// Missing are the paths that ListSome has left out because they were in their directory, but then not found.
 	Missing []string
-	// InputOf has the index of the first input that contains a file, by its path. Only ListAll sets it, and only for the
-	// inputs after the first.
+	// InputOf has the index of the first input that contains a file, by its path. It is set only for the inputs after
+	// the first.
 	InputOf map[string]int
 }
 
@@ -97,7 +97,7 @@ func ListSome(ctx context.Context, fsys vfs.FS, inputs []string, unwanted func(r
 	l := &lister{ctx: ctx, fsys: fsys, seen: map[string]bool{}, several: len(inputs) > 1, unwanted: unwanted,
 		wanted: wanted}
 	l.expanded = l.several && slices.ContainsFunc(inputs, func(in string) bool { return !isExtra(filepath.Base(in)) })
-	if l.several && wanted == nil {
+	if l.several {
 		l.InputOf = map[string]int{}
 	}
 	for i, in := range inputs {

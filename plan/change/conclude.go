@@ -19,9 +19,9 @@ func (p *planner) note(notes ...model.Note) { p.survey.Notes = append(p.survey.N
 // concludeInput completes the plan of a job with an input.
 func (p *planner) concludeInput() {
 	c, r := &p.changed.Rows, &p.changed.Replacement
-	// Only a read list lets a later job read the same input again.
-	hasList := p.spec.New || listing.ReplacesInput(p.spec)
-	r.Supersedes = hasList && c.Superseded+c.Replaced+c.Removed > 0
+	// Only a read list lets a later job read the same input again. A job with --new also starts one for an output that
+	// has other rows.
+	r.Supersedes = p.spec.New || (listing.ReplacesInput(p.spec) && c.Superseded > 0)
 	recordsInput := p.spec.New || p.spec.AppendsOnce()
 	if p.spec.Mode == model.ModeAppend && c.RowsOut() == 0 && !r.ChangesRows && !recordsInput {
 		p.survey.Nothing = "the input has no rows"
@@ -48,12 +48,12 @@ func (p *planner) concludeInPlace(ctx context.Context, found *stored) error {
 		p.changed.Search = &search
 		return p.noteRemains(ctx)
 	case c.Ties > 0:
-		why := "which --newest-by could choose among"
+		why := "and the job has no --newest-by"
 		if len(p.spec.NewestBy) > 0 {
-			why = "with the same greatest " + strings.Join(p.spec.NewestBy, ", ")
+			why = "with the greatest " + strings.Join(p.spec.NewestBy, ", ")
 		}
-		p.note(model.CodeTies.Warningf("%s with several rows %s: stored rows have no order, so any one of them stays",
-			model.NumberOf(c.Ties, "key"), why))
+		p.note(model.CodeTies.Warningf("ties in %s: several rows are stored %s; stored rows have no order, so any one "+
+			"of them stays", model.NumberOf(c.Ties, "key"), why))
 	}
 	return nil
 }
@@ -63,9 +63,9 @@ func (p *planner) noteRemains(ctx context.Context) error {
 	var places []string
 	hasList := false
 	if t := p.survey.Table; t != nil {
-		places = append(places, fmt.Sprintf("the files and statistics of the table's earlier %s, until they expire",
+		places = append(places, fmt.Sprintf("the files and statistics of the table's earlier %s",
 			map[model.TableFormat]string{model.TableDelta: "versions", model.TableIceberg: "snapshots"}[t.Snapshot.Format]),
-			"files in its directory that it does not list")
+			"files that the table no longer lists or never expires")
 		hasList = t.Snapshot.List.Number > 0
 	} else {
 		markers, err := readfs.Markers(ctx, p.FS, p.spec.Out)
@@ -82,7 +82,8 @@ func (p *planner) noteRemains(ctx context.Context) error {
 	} else {
 		places = append(places, "the files from which they were loaded")
 	}
-	p.note(model.CodeRowsRemain.Notef("the removed rows remain in %s; and in backups (docs/deleting-and-upserting.md)",
+	p.note(model.CodeRowsRemain.Notef("the removed rows can remain in %s; docs/deleting-and-upserting.md "+
+		"shows how to end each",
 		strings.Join(places, "; ")))
 	return nil
 }

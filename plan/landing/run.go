@@ -220,7 +220,7 @@ func (r *Run) mayStart(hasRows func() (bool, error)) error {
 		return model.Failf(model.ReasonUser,
 			"the output %s is a mount point, so its read list %s would be on another disk, which a container may lose: write to a directory below it, or name a lasting place with --read-list", out, r.Dir)
 	}
-	if r.spec.FromNow {
+	if r.spec.FromNow || len(r.spec.UniqueBy) > 0 { // with a key, a row that is read again is not added twice
 		return nil
 	}
 	rows, err := hasRows()

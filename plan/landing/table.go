@@ -84,9 +84,9 @@ func LoadOfTable(ctx context.Context, fsys vfs.FS, out, dir string, s *table.Sna
 }
 
 // mayStartInTable returns an error unless the job may start a list. The rows of a table can come from the same files,
-// by way of any program, so the user must state that they do or do not.
+// by way of any program, so the user must state that they do or do not. A job with a key adds no row twice.
 func mayStartInTable(spec *model.JobSpec, hasRows func() (bool, error)) error {
-	if spec.FromNow || spec.MovedFrom == model.NotMoved {
+	if spec.FromNow || spec.MovedFrom == model.NotMoved || len(spec.UniqueBy) > 0 {
 		return nil
 	}
 	rows, err := hasRows()
