@@ -3,16 +3,15 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
 
-	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -128,19 +127,8 @@ func TestKeysAreReadWithTheTypesOfTheDatasetAndStoredNowhere(t *testing.T) {
 				s.Errorf("%s: got the exit code %d and %s, want an error that names the file", file, r.code, r.stderr)
 			}
 		}
-		records := 0
-		s.check(filepath.WalkDir("history", func(path string, d fs.DirEntry, err error) error {
-			if err != nil || d.IsDir() {
-				return err
-			}
-			text, err := os.ReadFile(path)
-			if records++; strings.Contains(string(text), "secret") || strings.Contains(string(text), "47110815") {
-				s.Errorf("%s has a key: %s", path, text)
-			}
-			return err
-		}))
-		if records == 0 {
-			s.Error("the history has no record")
+		if text := s.contentBelow("history"); strings.Contains(text, "secret") || strings.Contains(text, "47110815") {
+			s.Errorf("the history has a key: %s", text)
 		}
 	}
 }
@@ -202,15 +190,33 @@ func (f interrupting) CreateNew(name string) (vfs.File, error) {
 // nextTo runs a command line during which another writer acts, and returns how often the job was planned again.
 func (s *scene) nextTo(line string, writer func()) (replans int) {
 	s.Helper()
-	s.env["SLUICE_HISTORY"] = s.TempDir()
-	r := call{env: s.env, fs: interrupting{vfs.OS, new(sync.Once), writer}}.run(s.T, s.words(line+" -o json")...)
-	var receipt model.Receipt
-	if err := json.Unmarshal([]byte(r.stdout), &receipt); err != nil || r.code != exitDone {
-		s.Fatalf("sluice %s: exit code %d, %v\n%s", line, r.code, err, r.stderr)
+	history := s.TempDir()
+	r := call{env: s.env, fs: interrupting{vfs.OS, new(sync.Once), writer}}.run(s.T,
+		append(s.words(line), "--history", history)...)
+	if r.code != exitDone {
+		s.Fatalf("sluice %s: exit code %d\n%s", line, r.code, r.stderr)
 	}
-	var status struct{ Spec model.JobSpec }
-	s.check(json.Unmarshal([]byte(s.must("describe job "+string(receipt.Job)+" -o json").stdout), &status))
-	return status.Spec.Replans
+	if m := regexp.MustCompile(`"replans": ?(\d)`).FindStringSubmatch(s.contentBelow(history)); m != nil {
+		return int(m[1][0] - '0')
+	}
+	return 0
+}
+
+// contentBelow returns the content of all files below a directory, which must have some.
+func (s *scene) contentBelow(dir string) (all string) {
+	s.Helper()
+	s.check(filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		all += string(text)
+		return err
+	}))
+	if all == "" {
+		s.Fatalf("%s has no content", dir)
+	}
+	return all
 }
 
 // addsOrders returns a writer that adds rows to a partition of the mart.

@@ -3,6 +3,7 @@ package change
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -46,7 +47,7 @@ func (p *planner) concludeInPlace(ctx context.Context, found *stored) error {
 			search.FromTable.Equality = nil
 		}
 		p.changed.Search = &search
-		return p.noteRemains(ctx)
+		return p.noteRemains(ctx, found.categories)
 	case c.Ties > 0:
 		why := "and the job has no --newest-by"
 		if len(p.spec.NewestBy) > 0 {
@@ -59,7 +60,7 @@ func (p *planner) concludeInPlace(ctx context.Context, found *stored) error {
 }
 
 // noteRemains names the places that can still have the rows of a delete.
-func (p *planner) noteRemains(ctx context.Context) error {
+func (p *planner) noteRemains(ctx context.Context, categories []string) error {
 	var places []string
 	hasList := false
 	if t := p.survey.Table; t != nil {
@@ -85,6 +86,10 @@ func (p *planner) noteRemains(ctx context.Context) error {
 	p.note(model.CodeRowsRemain.Notef("the removed rows can remain in %s; docs/deleting-and-upserting.md "+
 		"shows how to end each",
 		strings.Join(places, "; ")))
+	if len(categories) > 0 {
+		p.note(model.CodeRowsRemain.Notef("the files list all categories of %s, so a removed value of such a column "+
+			"can remain in them", model.NameSome(slices.Compact(slices.Sorted(slices.Values(categories))))))
+	}
 	return nil
 }
 

@@ -44,6 +44,8 @@ type stored struct {
 	// files all have rows, and old has the same files for a replacement, followed by those without rows.
 	files []layout.File
 	old   []layout.OldFile
+	// categories are the columns for which some of the files list the categories of pandas.
+	categories []string
 }
 
 // set sets the files.

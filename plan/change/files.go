@@ -3,10 +3,12 @@ package change
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/dataset/category"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/formats"
@@ -104,6 +106,9 @@ func (d *plainFiles) find(ctx context.Context, columns *schema.Schema, kv keyVal
 	}
 	for i := range in.Files {
 		asStored(&in.Files[i], columns)
+	}
+	for _, k := range in.Kinds {
+		s.categories = slices.AppendSeq(s.categories, maps.Keys(category.Of(k.Schema, k.KeyValue)))
 	}
 	s.set(in.Files, func(f *layout.File) layout.OldFile {
 		return layout.OldFile{Path: f.RelPath, Size: f.Size, ModTime: f.ModTime, ETag: f.ETag}

@@ -358,7 +358,7 @@ func (p *printer) histogram(sizes []int64) {
 }
 
 func (p *printer) hotKeys(r model.Receipt) {
-	if len(r.HotKeys) == 0 {
+	if len(r.HotKeys) == 0 || (r.Changes != nil && r.Changes.RewrittenFiles > 0) { // they lack the rewritten rows
 		return
 	}
 	t := columns("largest partitions", ">rows", ">share", ">size")
