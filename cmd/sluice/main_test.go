@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sluice-engine/sluice/storage/vfs"
 	"go.uber.org/goleak"
 )
 
@@ -35,7 +34,6 @@ type call struct {
 	ctx   context.Context
 	// interrupted makes the app believe that a signal came.
 	interrupted bool
-	fs          vfs.FS
 }
 
 func (c call) run(t *testing.T, args ...string) result {
@@ -46,9 +44,6 @@ func (c call) run(t *testing.T, args ...string) result {
 	var stdout, stderr bytes.Buffer
 	a := newApp(strings.NewReader(c.stdin), &stdout, &stderr, func(name string) string { return c.env[name] })
 	a.interrupted = func() bool { return c.interrupted }
-	if c.fs != nil {
-		a.fs = c.fs
-	}
 	code := a.execute(c.ctx, args)
 	return result{code, stdout.String(), stderr.String()}
 }

@@ -4,6 +4,7 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -11,8 +12,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-
-	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 const upsertOrders = "repartition batch.csv --out mart --mode upsert --unique-by id --newest-by ts"
@@ -173,28 +172,31 @@ func TestADeleteOfAllRowsCanBeRepeated(t *testing.T) {
 	})
 }
 
-// interrupting calls a function when a job creates its first file of rows.
-type interrupting struct {
-	vfs.FS
-	once *sync.Once
+// pausing is a log that calls a function when the first attempt of a job starts, and so delays this attempt.
+type pausing struct {
+	once sync.Once
 	do   func()
+	mu   sync.Mutex
+	text strings.Builder
 }
 
-func (f interrupting) CreateNew(name string) (vfs.File, error) {
-	if strings.Contains(filepath.Base(name), "part-") {
-		f.once.Do(f.do)
+func (p *pausing) Write(b []byte) (int, error) {
+	if strings.Contains(string(b), "attempt starts") {
+		p.once.Do(p.do)
 	}
-	return f.FS.CreateNew(name)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.text.Write(b)
 }
 
-// nextTo runs a command line during which another writer acts, and returns how often the job was planned again.
+// nextTo runs a command line, and another writer after its plan. It returns how often the job was planned again.
 func (s *scene) nextTo(line string, writer func()) (replans int) {
 	s.Helper()
-	history := s.TempDir()
-	r := call{env: s.env, fs: interrupting{vfs.OS, new(sync.Once), writer}}.run(s.T,
-		append(s.words(line), "--history", history)...)
-	if r.code != exitDone {
-		s.Fatalf("sluice %s: exit code %d\n%s", line, r.code, r.stderr)
+	history, log := s.TempDir(), &pausing{do: writer}
+	a := newApp(strings.NewReader(""), io.Discard, log, func(name string) string { return s.env[name] })
+	args := append(s.words(line), "--history", history, "--log-level", "debug")
+	if code := a.execute(s.Context(), args); code != exitDone {
+		s.Fatalf("sluice %s: exit code %d\n%s", line, code, log.text.String())
 	}
 	if m := regexp.MustCompile(`"replans": ?(\d)`).FindStringSubmatch(s.contentBelow(history)); m != nil {
 		return int(m[1][0] - '0')

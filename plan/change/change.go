@@ -189,10 +189,12 @@ func (p *planner) findDuplicates(ctx context.Context, d dataset) (found stored, 
 	return found, result, err
 }
 
-// rowsOf returns the input of a survey as its tasks read it, in the order of its files.
+// rowsOf returns the input of a survey as its tasks read it, in the order of its inputs and their paths.
 func rowsOf(s *survey.Survey) (losers.Rows, error) {
 	j, err := s.Tasks("", "", 1, model.ExecutionStaged)
-	return losers.Rows{Conf: &j.Conf, Chunks: chunksOf(s.Files())}, err
+	chunks := chunksOf(s.Files())
+	slices.SortStableFunc(chunks, func(a, b model.SplitChunk) int { return s.InputOf[a.Path] - s.InputOf[b.Path] })
+	return losers.Rows{Conf: &j.Conf, Chunks: chunks}, err
 }
 
 // emptyIsNull returns the columns in which the output stores an empty text as null, because it names a partition.

@@ -34,17 +34,12 @@ func List(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, in tableformat.
 	outDir string) (l Listing, notes model.Notes, err error) {
 	found, inputOf, notes, err := find(ctx, fsys, spec, in.List)
 	if (spec.KeepsOrder() && outDir != "") || len(spec.UniqueBy) > 0 {
-		SortByInput(found, inputOf)
+		slices.SortStableFunc(found, func(a, b parquet.Found) int { return inputOf[a.Path] - inputOf[b.Path] })
 	}
 	if err == nil {
 		l, err = placeFor(spec, found, outDir)
 	}
 	return l, notes, err
-}
-
-// SortByInput orders files by their inputs, and keeps the order of those of each. inputOf is that of parquet.Listing.
-func SortByInput(found []parquet.Found, inputOf map[string]int) {
-	slices.SortStableFunc(found, func(a, b parquet.Found) int { return inputOf[a.Path] - inputOf[b.Path] })
 }
 
 // Chooser returns the files that a job reads, and notes for the user. list returns all data files of the input.

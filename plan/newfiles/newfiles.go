@@ -28,8 +28,6 @@ type source struct {
 	spec  model.JobSpec
 	run   *landing.Run
 	notes model.Notes
-	// inputOf is that of the listing.
-	inputOf map[string]int
 
 	once      sync.Once // sets output and outputErr, and adds the notes of output
 	output    survey.Output
@@ -69,7 +67,7 @@ func open(ctx context.Context, fsys vfs.FS, spec model.JobSpec, in tableformat.I
 		return nil, all, err
 	}
 	all, notes, err := listing.FindWanted(ctx, fsys, &n.spec, in, n.run.Wanted)
-	n.notes, n.inputOf = append(n.notes, notes...), all.InputOf
+	n.notes = append(n.notes, notes...)
 	return n, all, err
 }
 
@@ -137,6 +135,7 @@ func Survey(ctx context.Context, fsys vfs.FS, spec model.JobSpec, in tableformat
 	run.Notes = append(run.Notes, unfinished...)
 	if s != nil {
 		s = s.WithNotes(run.Notes[notes:]...)
+		s.InputOf = all.InputOf
 	} else {
 		s = &survey.Survey{Nothing: nothingNew(&n.spec, run), Spec: n.spec, Notes: run.Notes, Landing: run}
 	}

@@ -33,7 +33,6 @@ type selection struct {
 	run     *landing.Run
 	files   []parquet.Found // the files that are not set aside, ordered by path
 	placing listing.Placing
-	inputOf map[string]int // of parquet.Listing
 	// optionsWorked reports that an earlier job has read files with the same options.
 	optionsWorked bool
 	// suspectErr is the first error of a file that wrong options can have caused. The job fails with it if no file fits,
@@ -49,7 +48,7 @@ func (n *source) surveyOfFitting(ctx context.Context) (s *survey.Survey, err err
 	if err != nil {
 		return nil, err
 	}
-	c := &selection{request: n.request(), run: run, files: l.Files, placing: l.Placing, inputOf: n.inputOf,
+	c := &selection{request: n.request(), run: run, files: l.Files, placing: l.Placing,
 		optionsWorked: run.Writer.Options == run.List.Writer.Options}
 	if s, err = c.selectBySchemas(ctx); err != nil {
 		return nil, err
@@ -167,10 +166,6 @@ func (c *selection) runSteps(ctx context.Context, r survey.Request, files []parq
 
 // surveyOf returns the survey of the job for some of its files.
 func (c *selection) surveyOf(ctx context.Context, files []parquet.Found) (*survey.Survey, error) {
-	if len(c.request.Spec.UniqueBy) > 0 { // the later row of a key wins
-		files = slices.Clone(files)
-		listing.SortByInput(files, c.inputOf)
-	}
 	return c.runSteps(ctx, c.request, files)
 }
 

@@ -90,6 +90,8 @@ type Survey struct {
 
 	// Landing is the comparison of the input with the read list of the output; nil unless the job reads only new files.
 	Landing *landing.Run
+	// InputOf is that of parquet.Listing for such a job, whose files are ordered by their paths alone.
+	InputOf map[string]int
 	// FormsAgain is set for a job with --again. LaterFiles counts the files that such a job leaves to the next one.
 	FormsAgain *FormsAgain
 	LaterFiles int64
