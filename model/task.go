@@ -252,15 +252,16 @@ func (c *JobConf) RecordOutput() bool { return c.Format != "" && c.Format != For
 
 // KeepsSchema reports whether an output without rows gets a file without rows, so that readers know the columns. With
 // directories for partition columns the file is above them, where readers expect no others, so it is written only to an
-// empty output. A table records its columns itself.
+// empty output. A table records its columns itself. A job whose rows all lose against stored ones adds no file.
 func (c *JobConf) KeepsSchema(p *Partitioning) bool {
-	if c.ToTable != nil {
+	s := &c.Spec
+	meetsStoredRows := len(s.UniqueBy) > 0 && s.Mode == ModeAppend && !c.NewOutput
+	if c.ToTable != nil || meetsStoredRows {
 		return false
 	}
 	if len(p.PartitionBy) == 0 {
 		return true
 	}
-	s := &c.Spec
 	return (s.Format == "" || s.Format == FormatParquet) &&
 		(c.NewOutput || s.Mode == ModeError || s.Mode == ModeOverwrite || s.Mode == ModeIgnore)
 }
