@@ -29,3 +29,35 @@ func TestAStoredTypeLetsNoUpsertEraseAColumn(t *testing.T) {
 	s.wantSaid(got, "would erase its values", true)
 	s.wantChanges(line+" --type ts=timestamp", "", [4]int64{0, 1, 0, 0})
 }
+
+// A plain append gives a column its type with the first values, and reads the old files as input for that.
+func TestTheFirstValuesOfAColumnCostNoStoredRow(t *testing.T) {
+	for mode, c := range map[string]struct {
+		counts [4]int64
+		first  string
+	}{
+		"append": {[4]int64{1, 0, 1, 0}, "1,,a"},
+		"upsert": {[4]int64{1, 1, 0, 0}, "1,9,b"},
+	} {
+		t.Run(mode, func(t *testing.T) {
+			s := newScene(t, "", "")
+			s.write("a.csv", "id,ts,type\n1,,a\n2,,a\n")
+			s.write("b.csv", "id,ts,type\n1,9,b\n3,10,b\n")
+			s.must("convert b.csv b.parquet")
+			s.must("repartition a.csv --out mart")
+			s.must("repartition a.csv --out typed")
+			options := " --unique-by id --mode " + mode
+
+			s.wantChanges("repartition b.csv --out mart"+options, "", c.counts)
+			s.wantOrders("mart", c.first, "2,,a", "3,10,b")
+
+			if got := s.try("repartition b.parquet --out typed" + options); got.code == exitDone {
+				t.Errorf("numbers were added to a column of text: %s", got.stdout)
+			}
+			s.wantOrders("typed", "1,,a", "2,,a")
+			s.must("repartition typed --out typed --mode overwrite --type ts=bigint")
+			s.wantChanges("repartition b.parquet --out typed"+options, "", c.counts)
+			s.wantOrders("typed", c.first, "2,,a", "3,10,b")
+		})
+	}
+}

@@ -49,6 +49,9 @@ func Search(ctx context.Context, s *survey.Survey, o losers.Options) (_ *survey.
 // withInput searches the rows of the input, and the stored rows if the job adds to them.
 func (p *planner) withInput(ctx context.Context) (err error) {
 	s := p.survey
+	if s.Rewrites() { // existing.CannotRewrite prevents it
+		return model.Failf(model.ReasonInternal, "files of %s are among the new rows of a job with a key", p.spec.Out)
+	}
 	key := losers.Key{By: p.spec.UniqueBy, NewestBy: p.spec.NewestBy, EmptyIsNull: emptyIsNull(&s.Partitioning.Rule)}
 	rule := losers.Newest
 	if p.spec.Mode == model.ModeAppend && !p.spec.Upserts() {
