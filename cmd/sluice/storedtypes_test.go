@@ -1,6 +1,10 @@
 package main
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"
+)
 
 // A dataset stores the option --type of a job for times, and later jobs apply it, also to an input without that column.
 
@@ -58,6 +62,19 @@ func TestTheFirstValuesOfAColumnCostNoStoredRow(t *testing.T) {
 			s.must("repartition typed --out typed --mode overwrite --type ts=bigint")
 			s.wantChanges("repartition b.parquet --out typed"+options, "", c.counts)
 			s.wantOrders("typed", c.first, "2,,a", "3,10,b")
+		})
+	}
+}
+
+func TestKeysInTheCalendarOfSpark2AreFound(t *testing.T) {
+	for _, format := range []string{"parquet", "delta"} {
+		t.Run(format, func(t *testing.T) {
+			s := newScene(t, "", duckdbtest.Program(t).Path)
+			const ofSpark2 = " (KV_METADATA {'org.apache.spark.version': '2.4.5'})"
+			s.sql("COPY (SELECT unnest([DATE '1400-01-01', '1500-01-01', '2000-01-01']) AS day) TO 'a.parquet'" + ofSpark2)
+			s.sql("COPY (SELECT DATE '1400-01-01' AS day) TO 'keys.parquet'" + ofSpark2)
+			s.must("repartition a.parquet --out mart --format " + format)
+			s.wantChanges("delete mart --matching keys.parquet", "", [4]int64{0, 0, 0, 1})
 		})
 	}
 }

@@ -36,6 +36,14 @@ func (p *planner) findListed(ctx context.Context, d dataset) (found stored, _ *l
 		return found, nil, err
 	}
 	rows.Conf.Inferred = false // the dataset has determined the types, so no later job reads the keys with others
+	// Without the metadata of their files, old dates are converted to today's calendar, as the stored ones are.
+	own, _, err := parquet.DecodeSchema(rows.Conf.InputSchema)
+	if err == nil {
+		rows.Conf.InputSchema, err = parquet.EncodeSchema(own, nil)
+	}
+	if err != nil {
+		return found, nil, err
+	}
 	listed := &layout.ListedKeys{Conf: *rows.Conf, Chunks: rows.Chunks, Columns: key,
 		EmptyIsNull: d.columns().DirectoryNames()}
 	search, err := beginListed(ctx, p.Options, listed)
