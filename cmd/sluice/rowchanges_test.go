@@ -132,6 +132,15 @@ func TestKeysAreReadWithTheTypesOfTheDatasetAndStoredNowhere(t *testing.T) {
 	}
 }
 
+func TestAKeyWithAnEmptyTextIsFoundInThePartitionOfNull(t *testing.T) {
+	inBothOutputs(t, func(s *scene, _ bool) {
+		s.write("more.ndjson", `{"id":7,"ts":"2025-01-01","type":""}`+"\n")
+		s.write("keys.ndjson", `{"id":7,"type":""}`+"\n")
+		s.must("repartition more.ndjson --out mart --mode append")
+		s.wantChanges("delete mart --matching keys.ndjson", "", [4]int64{0, 0, 0, 1})
+	})
+}
+
 func TestAValueOutsideOfTheSampleGivesAKeyAnotherType(t *testing.T) {
 	s := newScene(t, "", "")
 	var text strings.Builder

@@ -87,6 +87,8 @@ func (d *plainFiles) paths() []string {
 	return lists.Of(d.listed, func(f parquet.Found) string { return f.RelPath })
 }
 
+func (d *plainFiles) emptyIsNull() []string { return d.described.DirectoryNames() }
+
 func (d *plainFiles) find(ctx context.Context, columns *schema.Schema, kv keyValue,
 	where string) (s stored, err error) {
 	if d.listed == nil {

@@ -44,8 +44,7 @@ func (p *planner) findListed(ctx context.Context, d dataset) (found stored, _ *l
 	if err != nil {
 		return found, nil, err
 	}
-	listed := &layout.ListedKeys{Conf: *rows.Conf, Chunks: rows.Chunks, Columns: key,
-		EmptyIsNull: d.columns().DirectoryNames()}
+	listed := &layout.ListedKeys{Conf: *rows.Conf, Chunks: rows.Chunks, Columns: key, EmptyIsNull: d.emptyIsNull()}
 	search, err := beginListed(ctx, p.Options, listed)
 	defer func() { err = errors.Join(err, search.Close()) }()
 	if err != nil {

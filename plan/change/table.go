@@ -78,6 +78,16 @@ func (d *tableFiles) columns() *existing.DataSet { return d.described }
 
 func (d *tableFiles) paths() []string { return nil }
 
+func (d *tableFiles) emptyIsNull() (columns []string) {
+	if s := d.survey.Table.Snapshot; s.Format == model.TableDelta {
+		for _, p := range s.SpecOf(s.Spec).Fields {
+			_, names := table.Find(s.Fields, p.Source)
+			columns = append(columns, names...)
+		}
+	}
+	return columns
+}
+
 func (d *tableFiles) find(ctx context.Context, columns *schema.Schema, _ keyValue, where string) (s stored, err error) {
 	chosen, err := d.choose(ctx, where)
 	if err != nil {
