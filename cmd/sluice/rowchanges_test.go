@@ -141,6 +141,17 @@ func TestAKeyWithAnEmptyTextIsFoundInThePartitionOfNull(t *testing.T) {
 	})
 }
 
+func TestADeleteRemovesNoRowOfAnExcludedFile(t *testing.T) {
+	inBothOutputs(t, func(s *scene, isTable bool) {
+		s.write("job.yaml", "mode: delete\ninput: [mart]\nout: mart\nwhere: id = 1\nexclude: [type=a]\n")
+		if isTable {
+			s.refused("run -f job.yaml", exitUsage, "exclude")
+		} else {
+			s.wantChanges("run -f job.yaml", "", [4]int64{0, 0, 0, 1})
+		}
+	})
+}
+
 func TestAValueOutsideOfTheSampleGivesAKeyAnotherType(t *testing.T) {
 	s := newScene(t, "", "")
 	var text strings.Builder

@@ -99,6 +99,9 @@ func (p *planner) openDataset(ctx context.Context) (dataset, error) {
 	switch {
 	case err != nil:
 		return nil, err
+	case out.Kind == destination.Table && len(p.spec.Exclude) > 0:
+		return nil, model.Failf(model.ReasonUser,
+			"exclude: %s is a table, of which no file is left out by its name: select the rows with where", p.spec.Out)
 	case out.Kind == destination.Table:
 		return p.openTable(ctx)
 	case p.spec.ExpireSnapshots != "":

@@ -41,7 +41,7 @@ func (p *planner) openFiles(ctx context.Context) (_ dataset, err error) {
 	for _, f := range d.listed {
 		if format, other := formats.Of(f.Path); other {
 			return nil, model.Failf(model.ReasonUser, "%s is %s, and rows are removed in place only from Parquet files: "+
-				"write the other rows to a new place with sluice repartition, or leave the file out with --exclude",
+				"write the other rows to a new place with sluice repartition, or move the file out of the dataset",
 				f.Path, format)
 		}
 	}
