@@ -103,6 +103,7 @@ func TestPathsThatAJobNames(t *testing.T) {
 		"input":  func(p string) model.JobSpec { return model.JobSpec{Input: []string{p}} },
 		"inputs": func(p string) model.JobSpec { return model.JobSpec{Inputs: map[string]model.InputPaths{"t": {p}}} },
 		"schema": func(p string) model.JobSpec { return model.JobSpec{Schema: p} },
+		"keys":   func(p string) model.JobSpec { return model.JobSpec{Matching: p} },
 		"out":    func(p string) model.JobSpec { return model.JobSpec{Out: p} },
 		"list":   func(p string) model.JobSpec { return model.JobSpec{ReadList: p} },
 	} {

@@ -69,7 +69,7 @@ func (g *Guard) CheckJob(s model.JobSpec) error {
 		switch key {
 		case "base", "moved_from": // a job reads nothing at these
 			return path, nil
-		case "input", "inputs", "schema", "as_they_are":
+		case "input", "inputs", "schema", "matching", "as_they_are":
 			return path, refuse(path, r.againstReading(routeOf(path)))
 		}
 		return path, refuse(path, r.againstOutput(routeOf(path)))
