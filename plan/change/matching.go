@@ -3,9 +3,7 @@ package change
 import (
 	"context"
 	"errors"
-	"regexp"
 	"slices"
-	"strconv"
 
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -23,11 +21,11 @@ func (p *planner) findListed(ctx context.Context, d dataset) (found stored, _ *l
 	known := namesOf(d.columns())
 	s, key, err := p.surveyKeys(ctx, d.columns())
 	if err != nil {
-		return found, nil, withoutValues(err, known)
+		return found, nil, losers.WithoutValues(err, known)
 	}
 	for _, n := range s.Notes {
 		if n.Code == model.CodeFileLeftOut || n.Code == model.CodeTextDialect || n.Code == model.CodeTimeZone {
-			n.Text = hideValues(n.Text, known)
+			n.Text = losers.HideValues(n.Text, known)
 			p.note(n)
 		}
 	}
@@ -55,7 +53,7 @@ func (p *planner) findListed(ctx context.Context, d dataset) (found stored, _ *l
 		return found, nil, err
 	}
 	if found, err = d.find(ctx, columns, nil, search.Condition()); err != nil {
-		return found, nil, withoutValues(err, known)
+		return found, nil, losers.WithoutValues(err, known)
 	}
 	if err := search.AddStored(ctx, found.rows()); err != nil {
 		return found, nil, err
@@ -68,7 +66,8 @@ func (p *planner) findListed(ctx context.Context, d dataset) (found stored, _ *l
 // beginListed returns a search that has read some keys. The caller closes it, also after an error.
 func beginListed(ctx context.Context, o losers.Options, l *layout.ListedKeys) (*losers.Search, error) {
 	search := losers.Begin(o, losers.Key{By: l.Columns, EmptyIsNull: l.EmptyIsNull}, losers.Listed)
-	return search, withoutValues(search.AddNew(ctx, losers.Rows{Conf: &l.Conf, Chunks: l.Chunks}), l.Columns)
+	err := search.AddNew(ctx, losers.Rows{Conf: &l.Conf, Chunks: l.Chunks})
+	return search, losers.WithoutValues(err, l.Columns)
 }
 
 // surveyKeys examines the files with the keys. They are read as if they were added to the dataset: with its types and
@@ -115,28 +114,4 @@ func keyColumns(d *existing.DataSet, names []string, file string) (columns []str
 		columns = append(columns, column.Name())
 	}
 	return columns, nil
-}
-
-// quoted matches a text in quotes, as which messages show values.
-var quoted = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
-
-// hideValues removes the values from a message about a file of keys, because journals and histories store it. The names
-// of some columns stay, and so do single characters, which are delimiters.
-func hideValues(text string, columns []string) string {
-	return quoted.ReplaceAllStringFunc(text, func(match string) string {
-		if value, err := strconv.Unquote(match); err == nil && (len(value) <= 1 || slices.Contains(columns, value)) {
-			return match
-		}
-		return "(not shown)"
-	})
-}
-
-// withoutValues applies hideValues to an error, which may be nil.
-func withoutValues(err error, columns []string) error {
-	if err == nil || errors.Is(err, context.Canceled) {
-		return err
-	}
-	f := *model.AsFailure(err, model.ReasonIO)
-	f.Message, f.Type = hideValues(f.Message, columns), ""
-	return &f
 }

@@ -3,9 +3,7 @@ package losers
 import (
 	"context"
 	"errors"
-	"regexp"
 	"slices"
-	"strconv"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
@@ -157,7 +155,7 @@ func (s *scanner) scan(ctx context.Context, chunks []model.SplitChunk, first int
 		result.Summaries = append(result.Summaries, summarizers[i].summary)
 	}
 	if err != nil && s.Rule == Listed && s.Side == builds {
-		err = withoutValues(err, parquet.ColumnNames(s.schema))
+		err = WithoutValues(err, parquet.ColumnNames(s.schema))
 	}
 	return result, err
 }
@@ -181,23 +179,6 @@ func (s *scanner) scatter(ctx context.Context, key, version *encoder, id rowID, 
 		}
 	}
 	return 0, nil
-}
-
-// withoutValues removes the quoted texts other than names of columns from a failure of reading a list of keys, because
-// the journal and the history store it.
-func withoutValues(err error, columns []string) error {
-	var failure *model.Failure
-	if !errors.As(err, &failure) || (failure.Reason != model.ReasonInput && failure.Reason != model.ReasonUser) {
-		return err
-	}
-	quoted := regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
-	message := quoted.ReplaceAllStringFunc(err.Error(), func(text string) string {
-		if name, err := strconv.Unquote(text); err == nil && slices.Contains(columns, name) {
-			return text
-		}
-		return "(a value)"
-	})
-	return &model.Failure{Reason: failure.Reason, Message: message, Code: failure.Code, Type: failure.Type}
 }
 
 func scanOnExecutor(ctx context.Context, fsys vfs.FS, conf *model.JobConf, item *model.Split,
