@@ -52,6 +52,9 @@ func TestTheFirstValuesOfAColumnCostNoStoredRow(t *testing.T) {
 			s.must("repartition a.csv --out typed")
 			options := " --unique-by id --mode " + mode
 
+			if got := s.try("repartition b.csv --out mart --newest-by ts" + options); got.code != exitUsage {
+				t.Errorf("got the exit code %d, want a refusal to order numbers as texts", got.code)
+			}
 			s.wantChanges("repartition b.csv --out mart"+options, "", c.counts)
 			s.wantOrders("mart", c.first, "2,,a", "3,10,b")
 
