@@ -8,6 +8,9 @@
 // The scripts check_*_turns.py play the short histories of turns.py, in which another engine changes the files that
 // Sluice has just written. `make table-histories` plays many of them.
 //
+// The package row_histories compares deletes, upserts and jobs with --unique-by with a model in DuckDB, in tables and
+// in plain files. TestRowHistories runs it with the Python of python/.venv, and `make row-histories` with many seeds.
+//
 // TestUnevenData starts Spark and Trino for python/tests/uneven.
 //
 // The directory kit has what the scripts share:

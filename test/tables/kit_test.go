@@ -37,7 +37,14 @@ type kit struct {
 // newKit returns a kit whose processes find none of the user's catalogs, credentials or proxies.
 func newKit(t *testing.T) *kit {
 	t.Helper()
-	k := &kit{T: t, sluice: sluicePath(t), python: installPython(t), work: t.TempDir()}
+	sluicePath(t) // a skipped test installs nothing
+	return newKitWith(t, installPython(t))
+}
+
+// newKitWith is newKit with another Python.
+func newKitWith(t *testing.T, python string) *kit {
+	t.Helper()
+	k := &kit{T: t, sluice: sluicePath(t), python: python, work: t.TempDir()}
 	modules, err := filepath.Abs("kit")
 	must(t, err)
 	k.env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + k.work, "TMPDIR=" + k.work, "LC_ALL=C.UTF-8",
