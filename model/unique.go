@@ -74,7 +74,7 @@ func (s *JobSpec) validateRowChanges(bad func(field, format string, a ...any)) {
 	inPlace := s.Mode == ModeCompact
 	skips := s.OnBadFile != BadFileFail && !s.New // with New, damaged files are set aside before the search
 	for field, set := range map[string]bool{
-		"shuffle_rows": s.ShuffleRows != "", "widen": s.Widen, "again": s.Again, "on_bad_file": skips,
+		"shuffle_rows": s.ShuffleRows != "", "again": s.Again, "on_bad_file": skips,
 		"no_fsync": s.NoFsync && s.Upserts(), "unify": s.Unify && inPlace, "sort_within": len(s.SortWithin) > 0 && inPlace,
 		"compact_after": s.CompactAfter != "" && inPlace, "compact_busy": s.CompactBusy && inPlace,
 		"every": s.Every != "" && inPlace, "select": len(s.Select) > 0 && inPlace,

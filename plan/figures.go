@@ -40,10 +40,10 @@ func addRewrite(f *model.PlanFigures, c *layout.Change) {
 		return
 	}
 	for _, s := range c.Splits {
+		f.FilesIn.Value += int64(len(s.Chunks))
 		f.RowsIn.Value += s.Rows
 		f.BytesIn.Value += s.Bytes
 	}
-	f.FilesIn.Value += c.Rows.RewrittenFiles
 	f.BytesOut.Value += c.Rows.RewrittenBytes
 	f.Partitions, f.FilesOut = nil, nil
 }

@@ -289,3 +289,28 @@ func TestAJobIsPlannedAgainIfTheFileOfAWinnerGoes(t *testing.T) {
 		})
 	}
 }
+
+func TestDoubtfulKeysAndNamesGetWarnings(t *testing.T) {
+	s := newScene(t, "", "")
+	s.write("a.ndjson", `{"id":1,"v":"9"}`+"\n"+`{"id":1,"v":"10"}`+"\n"+`{"id":2,"v":"1"}`+"\n")
+	s.wantSaid(s.must("repartition a.ndjson --out texts --unique-by id --newest-by v"), "9 wins against 10", true)
+
+	s.check(os.MkdirAll("mart/month=01", 0o755))
+	s.must("convert a.ndjson mart/month=01/2024-01-31.parquet")
+	s.write("padded.csv", "month\n1\n")
+	s.wantSaid(s.must("delete mart --matching padded.csv"), "a directory has the value 01", true)
+	s.write("some.csv", "id\n2\n8\n9\n9\n")
+	r := s.must("delete mart --matching some.csv")
+	s.wantSaid(r, "no row has 2 keys", true)
+	s.wantSaid(r, "2024-01-31.parquet, gets a UUID", true)
+}
+
+func TestAnEmptiedDirectoryOfAnotherWriterKeepsItsPartitioning(t *testing.T) {
+	s := newScene(t, "", "")
+	s.write("batch.csv", "id,ts,type\n1,2026-01-01,b\n")
+	s.check(os.MkdirAll("mart/type=a", 0o755))
+	s.must("convert batch.csv mart/type=a/part-0.parquet --select id,ts")
+	s.wantChanges("delete mart --where 'id = 1'", "", [4]int64{0, 0, 0, 1})
+	s.wantChanges(upsertOrders, "", [4]int64{1, 0, 0, 0})
+	s.onlyFile("mart/type=b/*.parquet")
+}

@@ -34,8 +34,8 @@ func TestAStoredTypeLetsNoUpsertEraseAColumn(t *testing.T) {
 	s.wantChanges(line+" --type ts=timestamp", "", [4]int64{0, 1, 0, 0})
 }
 
-// A plain append gives a column its type with the first values, and reads the old files as input for that.
-func TestTheFirstValuesOfAColumnCostNoStoredRow(t *testing.T) {
+// A job gives a column another type by reading the old files as input. Their rows still count as stored ones.
+func TestAnotherTypeOfAColumnCostsNoStoredRow(t *testing.T) {
 	for mode, c := range map[string]struct {
 		counts [4]int64
 		first  string
@@ -43,29 +43,26 @@ func TestTheFirstValuesOfAColumnCostNoStoredRow(t *testing.T) {
 		"append": {[4]int64{1, 0, 1, 0}, "1,,a"},
 		"upsert": {[4]int64{1, 1, 0, 0}, "1,9,b"},
 	} {
-		t.Run(mode, func(t *testing.T) {
-			s := newScene(t, "", "")
-			s.write("a.csv", "id,ts,type\n1,,a\n2,,a\n")
-			s.write("b.csv", "id,ts,type\n1,9,b\n3,10,b\n")
-			s.must("convert b.csv b.parquet")
-			s.must("repartition a.csv --out mart")
-			s.must("repartition a.csv --out typed")
-			options := " --unique-by id --mode " + mode
+		for _, input := range []string{"b.csv", "b.parquet", "zone --new --settle 0s"} {
+			t.Run(mode+" "+input, func(t *testing.T) {
+				s := newScene(t, "", "")
+				s.write("a.csv", "id,ts,type\n1,,a\n2,,a\n2,,a\n7,,c\n")
+				s.write("b.csv", "id,ts,type\n1,9,b\n3,10,b\n")
+				s.write("zone/b.csv", "id,ts,type\n1,9,b\n3,10,b\n")
+				s.must("convert b.csv b.parquet")
+				s.must("repartition a.csv --out mart --partition-by type")
+				options := " --out mart --unique-by id --newest-by ts --mode " + mode
+				r := s.wantChanges("repartition "+input+options, "", c.counts)
+				if n := r.Changes; n.RewrittenFiles != 2 || n.RowsOut() != 5 {
+					t.Errorf("got %+v, want 2 rewritten files and 5 written rows", n)
+				}
+				s.wantOrders("mart", c.first, "2,,a", "2,,a", "3,10,b", "7,,c")
 
-			if got := s.try("repartition b.csv --out mart --newest-by ts" + options); got.code != exitUsage {
-				t.Errorf("got the exit code %d, want a refusal to order numbers as texts", got.code)
-			}
-			s.wantChanges("repartition b.csv --out mart"+options, "", c.counts)
-			s.wantOrders("mart", c.first, "2,,a", "3,10,b")
-
-			if got := s.try("repartition b.parquet --out typed" + options); got.code == exitDone {
-				t.Errorf("numbers were added to a column of text: %s", got.stdout)
-			}
-			s.wantOrders("typed", "1,,a", "2,,a")
-			s.must("repartition typed --out typed --mode overwrite --type ts=bigint")
-			s.wantChanges("repartition b.parquet --out typed"+options, "", c.counts)
-			s.wantOrders("typed", c.first, "2,,a", "3,10,b")
-		})
+				s.write("c.csv", "id,ts,type\n3,10.5,b\n8,1,b\n")
+				s.must("repartition c.csv --out mart --unique-by id --newest-by ts --mode upsert --widen")
+				s.wantOrders("mart", strings.Replace(c.first, "9", "9.0", 1), "2,,a", "2,,a", "3,10.5,b", "7,,c", "8,1.0,b")
+			})
+		}
 	}
 }
 

@@ -155,8 +155,9 @@ func (j *job) changeMismatch() string {
 	case s.read != c.InputRows || s.written != s.read-s.filtered:
 		return fmt.Sprintf("%d rows in the footers of the files to rewrite, %d read, %d left out, %d written",
 			c.InputRows, s.read, s.filtered, s.written)
-	case s.written != c.Rows.RewrittenRows:
-		return fmt.Sprintf("the rewritten files must keep %d rows, and %d were written", c.Rows.RewrittenRows, s.written)
+	case s.written != c.Rows.RewrittenRows-c.WithInput:
+		return fmt.Sprintf("the rewritten files must keep %d rows, and %d were written",
+			c.Rows.RewrittenRows-c.WithInput, s.written)
 	case added+s.written != c.Rows.RowsOut():
 		return fmt.Sprintf("the plan inserts %d rows and replaces %d, and %d rows of the input were written",
 			c.Rows.Inserted, c.Rows.Replaced, added)

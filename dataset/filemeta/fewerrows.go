@@ -1,6 +1,7 @@
 package filemeta
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -68,4 +69,16 @@ func arrowWithFewerRows(value string) string {
 	}
 	md = arrow.NewMetadata(md.Keys(), values)
 	return encodeArrow(arrow.NewSchema(a.schema.Fields(), &md))
+}
+
+// NamedRange returns the name of an index of pandas whose values a file states only as a range; "" if it has none. They
+// are data, which WithFewerRows loses.
+func NamedRange(kv metadata.KeyValueMetadata) string {
+	index, _ := decodeJSON(pairsOf(kv)[keyPandas])["index_columns"].([]any)
+	for _, v := range index {
+		if r, isRange := v.(object); isRange && r["name"] != nil {
+			return fmt.Sprint(r["name"])
+		}
+	}
+	return ""
 }

@@ -11,6 +11,8 @@ type Change struct {
 	// output are those of the job. For plain files Conf has no InputSchema: each file keeps its own.
 	Conf   model.JobConf `json:"conf"`
 	Splits []model.Split `json:"-"`
+	// WithInput is the part of Rows.RewrittenRows that the tasks of the input write, because a column gets another type.
+	WithInput int64 `json:"with_input,omitempty"`
 	// Search is set for a delete. It states how its condition or its keys are applied to a file, so that the check can
 	// repeat the search in the new files.
 	Search *model.JobConf `json:"search,omitempty"`

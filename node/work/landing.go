@@ -114,7 +114,7 @@ func (w *Work) claimNew(ctx context.Context, a core.PlanJob, s *survey.Survey, j
 		return err
 	})
 	if err == nil && j.Change != nil {
-		j.List.OldRows += j.Change.Rows.RewrittenRows
+		j.List.OldRows = j.Change.Rows.RewrittenRows // they include the files that get other types
 	}
 	return j, err
 }

@@ -24,6 +24,8 @@ type planner struct {
 	survey  *survey.Survey
 	spec    *model.JobSpec
 	changed survey.Changed
+	// maskedInput is the number of new rows that have lost.
+	maskedInput int64
 }
 
 // Search returns the survey with its Changed. It returns that of any other job, and one with nothing to do, unchanged.
@@ -49,9 +51,6 @@ func Search(ctx context.Context, s *survey.Survey, o losers.Options) (_ *survey.
 // withInput searches the rows of the input, and the stored rows if the job adds to them.
 func (p *planner) withInput(ctx context.Context) (err error) {
 	s := p.survey
-	if s.Rewrites() { // existing.CannotRewrite prevents it
-		return model.Failf(model.ReasonInternal, "files of %s are among the new rows of a job with a key", p.spec.Out)
-	}
 	key := losers.Key{By: p.spec.UniqueBy, NewestBy: p.spec.NewestBy, EmptyIsNull: emptyIsNull(&s.Partitioning.Rule)}
 	rule := losers.Newest
 	if p.spec.Mode == model.ModeAppend && !p.spec.Upserts() {
@@ -66,10 +65,11 @@ func (p *planner) withInput(ctx context.Context) (err error) {
 	if err := search.AddNew(ctx, input); err != nil {
 		return err
 	}
+	p.warnOfTextVersions(s.Schema.Columns)
 	var d dataset
 	var found stored
 	if p.spec.Mode == model.ModeAppend {
-		if d, found, err = p.addStored(ctx, search); err != nil {
+		if d, found, err = p.addStored(ctx, search, input.Conf); err != nil {
 			return err
 		}
 	}
@@ -89,7 +89,8 @@ func (p *planner) withInput(ctx context.Context) (err error) {
 }
 
 // addStored adds the rows of the output that may have a key of the input to a search.
-func (p *planner) addStored(ctx context.Context, search *losers.Search) (d dataset, found stored, err error) {
+func (p *planner) addStored(ctx context.Context, search *losers.Search,
+	input *model.JobConf) (d dataset, found stored, err error) {
 	s := p.survey
 	columns, err := nullable(s.Schema.Columns, slices.Concat(p.spec.UniqueBy, p.spec.NewestBy))
 	if err != nil {
@@ -110,8 +111,12 @@ func (p *planner) addStored(ctx context.Context, search *losers.Search) (d datas
 	}
 	d = p.datasetOf()
 	if found, err = d.find(ctx, columns, s.Schema.KeyValue, where); err == nil {
+		if s.Rewrites() { // the options of the job can convert their values
+			found.conf.Text, found.conf.Declared, found.conf.Spec = input.Text, input.Declared, input.Spec
+		}
 		err = search.AddStored(ctx, found.rows())
 	}
+	p.warnOfPaddedKeys(d, columns, p.spec.UniqueBy)
 	return d, found, staleIfChanged(err)
 }
 
@@ -147,6 +152,7 @@ func (p *planner) inPlace(ctx context.Context) error {
 	if err := p.replace(ctx, d, &found, result.Stored); err != nil {
 		return err
 	}
+	p.changed.Empties = p.changed.Rows.DroppedFiles == int64(len(d.paths()))
 	return p.concludeInPlace(ctx, &found)
 }
 
@@ -180,6 +186,7 @@ func (p *planner) findDuplicates(ctx context.Context, d dataset) (found stored, 
 	if err != nil {
 		return found, nil, err
 	}
+	p.warnOfTextVersions(columns)
 	if found, err = d.find(ctx, columns, nil, ""); err != nil {
 		return found, nil, err
 	}
@@ -192,10 +199,11 @@ func (p *planner) findDuplicates(ctx context.Context, d dataset) (found stored, 
 	return found, result, err
 }
 
-// rowsOf returns the input of a survey as its tasks read it, in the order of its inputs and their paths.
+// rowsOf returns the input of a survey as its tasks read it, in the order of its inputs and their paths. The files
+// that get other types are not among them: their rows are stored ones.
 func rowsOf(s *survey.Survey) (losers.Rows, error) {
 	j, err := s.Tasks("", "", 1, model.ExecutionStaged)
-	chunks := chunksOf(s.Files())
+	chunks := slices.DeleteFunc(chunksOf(s.Files()), func(c model.SplitChunk) bool { return c.Rewritten })
 	slices.SortStableFunc(chunks, func(a, b model.SplitChunk) int { return s.InputOf[a.Path] - s.InputOf[b.Path] })
 	return losers.Rows{Conf: &j.Conf, Chunks: chunks}, err
 }

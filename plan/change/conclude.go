@@ -9,7 +9,9 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/listing"
 	"github.com/sluice-engine/sluice/storage"
@@ -104,4 +106,35 @@ func (p *planner) checkCondition(d dataset, where *filter.Expr, columns *schema.
 			model.NameSome(names)))
 	}
 	return listing.CheckOrdered(bound, d.paths())
+}
+
+// warnOfTextVersions adds a warning for each column of the option newest_by that is text. Its order is right for
+// times in one zone and numbers of one length, and for no others.
+func (p *planner) warnOfTextVersions(columns *schema.Schema) {
+	for _, name := range p.spec.NewestBy {
+		i := columns.Root().FieldIndexByName(name)
+		if i >= 0 && declared.IsText(columns.Root().Field(i)) {
+			p.note(model.CodeColumnType.Warningf("newest_by: column %q is text, which is compared character by "+
+				"character: 9 wins against 10, and the zones of times do not count; give it its type with --type "+
+				"when the dataset is first written", name))
+		}
+	}
+}
+
+// warnOfPaddedKeys adds a warning for each column of a key whose directories have numbers such as 01. They are text
+// here, and numbers for Spark.
+func (p *planner) warnOfPaddedKeys(d dataset, columns *schema.Schema, key []string) {
+	for _, name := range key {
+		if !declared.IsText(columns.Root().Field(columns.Root().FieldIndexByName(name))) {
+			continue
+		}
+		for _, file := range d.paths() {
+			text, _, _ := hive.Value(file, name)
+			if len(text) > 1 && text[0] == '0' && strings.Trim(text, "0123456789") == "" {
+				p.note(model.CodePathColumn.Warningf("column %q of the key is text, because a directory has the value "+
+					"%s: a key without the zeros at its beginning is another key", name, text))
+				break
+			}
+		}
+	}
 }

@@ -9,11 +9,13 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/category"
+	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compact"
@@ -127,11 +129,31 @@ func asStored(f *layout.File, columns *schema.Schema) {
 	})
 }
 
-func (d *plainFiles) rewriting(_ context.Context, files []layout.File) (model.JobConf, []layout.File, error) {
+func (d *plainFiles) rewriting(ctx context.Context, files []layout.File) (model.JobConf, []layout.File, error) {
+	named := compact.DataNames(d.listed)
+	if i := slices.IndexFunc(files, func(f layout.File) bool { return named[f.RelPath] }); i >= 0 {
+		d.note(model.CodeFileNames.Warningf("a file that is written again, such as %s, gets a UUID in its name: a "+
+			"program that writes it under the old name adds its rows a second time", files[i].RelPath))
+	}
 	for i := range files { // the tasks read each file with its own columns
 		files[i].Rewritten, files[i].FromPath = false, nil
 	}
-	return model.JobConf{}, files, nil
+	return model.JobConf{}, files, parallel.Each(ctx, footers.FilesAtOnce, len(files), func(i int) error {
+		return d.checkIndex(files[i].Path)
+	})
+}
+
+// checkIndex refuses a file whose other rows would get other values of their index.
+func (d *plainFiles) checkIndex(path string) error {
+	f, err := parquet.Open(d.FS, path)
+	if err != nil {
+		return err
+	}
+	if name := filemeta.NamedRange(f.KeyValue()); name != "" {
+		err = model.Failf(model.ReasonUser, "%s has the index %q of pandas as a range, and not as a column, so its "+
+			"other rows would lose their values: write the file again with to_parquet(index=True)", path, name)
+	}
+	return errors.Join(err, f.Close())
 }
 
 // compaction returns the options with which the files of the output are read. Those of the job may be for its input.

@@ -21,7 +21,7 @@ func (p *planner) findListed(ctx context.Context, d dataset) (found stored, _ *l
 	known := namesOf(d.columns())
 	s, key, err := p.surveyKeys(ctx, d.columns())
 	if err != nil {
-		return found, nil, losers.WithoutValues(err, known)
+		return found, nil, ofKeys(err, known)
 	}
 	for _, n := range s.Notes {
 		if n.Code == model.CodeFileLeftOut || n.Code == model.CodeTextDialect || n.Code == model.CodeTimeZone {
@@ -59,15 +59,23 @@ func (p *planner) findListed(ctx context.Context, d dataset) (found stored, _ *l
 		return found, nil, err
 	}
 	result, err := search.Resolve(ctx)
+	if err != nil {
+		return found, nil, err
+	}
 	p.changed.Listed = listed
-	return found, result, err
+	p.warnOfPaddedKeys(d, columns, key)
+	if result.Unmatched > 0 && result.Counts.Removed > 0 {
+		p.note(model.CodeUnusedOption.Notef("matching: no row has %s of %s; keys are compared exactly, with their case "+
+			"and their spaces", model.NumberOf(result.Unmatched, "key"), p.spec.Matching))
+	}
+	return found, result, nil
 }
 
 // beginListed returns a search that has read some keys. The caller closes it, also after an error.
 func beginListed(ctx context.Context, o losers.Options, l *layout.ListedKeys) (*losers.Search, error) {
 	search := losers.Begin(o, losers.Key{By: l.Columns, EmptyIsNull: l.EmptyIsNull}, losers.Listed)
 	err := search.AddNew(ctx, losers.Rows{Conf: &l.Conf, Chunks: l.Chunks})
-	return search, losers.WithoutValues(err, l.Columns)
+	return search, ofKeys(err, l.Columns)
 }
 
 // surveyKeys examines the files with the keys. They are read as if they were added to the dataset: with its types and
@@ -114,4 +122,14 @@ func keyColumns(d *existing.DataSet, names []string, file string) (columns []str
 		columns = append(columns, column.Name())
 	}
 	return columns, nil
+}
+
+// ofKeys returns an error of reading the keys, which may be nil, without their values. The readers recommend options of
+// jobs that write their input, so the message states what applies instead.
+func ofKeys(err error, columns []string) error {
+	err = losers.WithoutValues(err, columns)
+	if f := new(model.Failure); errors.As(err, &f) && f.Reason == model.ReasonInput {
+		f.Message += " (a delete reads all keys with the types of the dataset, so only a corrected file helps)"
+	}
+	return err
 }

@@ -54,22 +54,56 @@ func (p *planner) masksOf(c *losers.Chunk) ([]model.Mask, error) {
 	return masks, nil
 }
 
-// maskInput stores the masks of the input.
+// maskInput stores the masks of the new rows.
 func (p *planner) maskInput(chunks []model.SplitChunk, results []losers.Chunk) error {
 	p.changed.Input = map[survey.Unit]model.Mask{}
 	for i := range results {
-		if _, lost := count(&results[i]); lost == 0 {
+		_, lost := count(&results[i])
+		if lost == 0 {
 			continue
 		}
-		masks, err := p.masksOf(&results[i])
-		if err != nil {
+		p.maskedInput += lost
+		if err := p.mask(&chunks[i], &results[i]); err != nil {
 			return err
-		}
-		for k, unit := range survey.UnitsOf(&chunks[i]) {
-			p.changed.Input[unit] = masks[k]
 		}
 	}
 	return nil
+}
+
+// mask stores the masks of a file that the tasks of the input read.
+func (p *planner) mask(c *model.SplitChunk, result *losers.Chunk) error {
+	masks, err := p.masksOf(result)
+	if err != nil {
+		return err
+	}
+	for k, unit := range survey.UnitsOf(c) {
+		p.changed.Input[unit] = masks[k]
+	}
+	return nil
+}
+
+// countRetyped counts the stored files that the tasks of the input write again because a column gets another type, and
+// returns them by their paths.
+func (p *planner) countRetyped() map[string]*model.SplitChunk {
+	retyped, counts := map[string]*model.SplitChunk{}, &p.changed.Rows
+	for _, c := range chunksOf(p.survey.Files()) {
+		if c.Rewritten {
+			retyped[c.Path] = &c
+			counts.RewrittenFiles++
+			counts.RewrittenBytes += c.FileSize
+			counts.RewrittenRows += c.Rows
+			p.changed.WithInput += c.Rows
+		}
+	}
+	return retyped
+}
+
+// maskRetyped makes such a file lose its rows there, so that it is written only once.
+func (p *planner) maskRetyped(c *model.SplitChunk, result *losers.Chunk) error {
+	_, lost := count(result)
+	p.changed.Rows.RewrittenRows -= lost
+	p.changed.WithInput -= lost
+	return p.mask(c, result)
 }
 
 // watchKeys makes a file a conflict that another writer adds, and that may have a key of the input.
@@ -88,21 +122,28 @@ func (p *planner) replace(ctx context.Context, d dataset, found *stored, results
 	// Among plain files only a complete list shows which are new, and a file can get a key by being replaced.
 	watchesAll := r.Keys != nil && p.survey.Table == nil
 	var rewritten []layout.File
-	masks := map[string][]model.Mask{}
+	masks, retyped := map[string][]model.Mask{}, p.countRetyped()
 	for i, old := range found.old {
 		var result losers.Chunk
+		var ofInput *model.SplitChunk
 		if i < len(results) {
-			result = results[i]
+			result, ofInput = results[i], retyped[found.files[i].Path]
 		}
 		rows, lost := count(&result)
 		if lost == 0 {
-			if watchesAll || result.Decides {
+			if ofInput == nil && (watchesAll || result.Decides) {
 				r.Watched = append(r.Watched, old)
 			}
 			continue
 		}
 		old.Fate, old.Rows, old.Lost = layout.Carried, rows, lost
 		r.Files = append(r.Files, old)
+		if ofInput != nil {
+			if err := p.maskRetyped(ofInput, &result); err != nil {
+				return err
+			}
+			continue
+		}
 		if lost == rows {
 			counts.DroppedFiles++
 			continue
@@ -126,16 +167,14 @@ func (p *planner) replace(ctx context.Context, d dataset, found *stored, results
 
 // checkSums compares the counts of the search with its bitmaps.
 func (p *planner) checkSums() error {
-	var stored, input int64
+	var stored int64
 	for _, f := range p.changed.Replacement.Files {
 		stored += f.Lost
 	}
-	for _, m := range p.changed.Input {
-		input += m.Lost
-	}
-	if c := &p.changed.Rows; stored != c.Replaced+c.Removed || input != c.Superseded {
+	if c := &p.changed.Rows; stored != c.Replaced+c.Removed || p.maskedInput != c.Superseded {
 		return model.Failf(model.ReasonInternal, "the search has marked %d stored and %d new rows, but counts %d "+
-			"replaced, %d removed and %d superseded ones", stored, input, c.Replaced, c.Removed, c.Superseded)
+			"replaced, %d removed and %d superseded ones", stored, p.maskedInput, c.Replaced, c.Removed,
+			c.Superseded)
 	}
 	return nil
 }

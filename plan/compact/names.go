@@ -117,3 +117,8 @@ func (s *Selection) nameNotes() model.Notes {
 	}
 	return nil
 }
+
+// DataNames returns the RelPath of the files whose names are data, also in directories with one file.
+func DataNames(found []parquet.Found) map[string]bool {
+	return findDataNames(found, &model.JobSpec{Unify: true})
+}

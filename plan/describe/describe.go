@@ -50,7 +50,7 @@ func Next(ctx context.Context, fsys vfs.FS, s *survey.Survey) (*layout.Descripti
 	case s.Nothing != "":
 		return nil, nil
 	case d.spec.Mode == model.ModeCompact:
-		return d.descriptionOfCompacted(ctx, fsys, s.Unified)
+		return d.descriptionOfCompacted(ctx, fsys, s.Unified, s.Changed != nil && s.Changed.Empties)
 	case existing.AddsFiles(d.spec):
 		now, err := readfs.Markers(ctx, fsys, d.spec.Out)
 		if err != nil {
@@ -126,11 +126,12 @@ func (d *describer) withGivenPatterns(forms model.Forms) model.Forms {
 }
 
 // descriptionOfCompacted returns the description for a compaction, which changes only the files that it covers.
-// unified is the dataset whose columns the job writes, or nil.
+// unified is the dataset whose columns the job writes, or nil. A job that empties a dataset publishes a first
+// description, so that its partitioning outlasts its files.
 func (d *describer) descriptionOfCompacted(ctx context.Context, fsys vfs.FS,
-	unified *existing.DataSet) (*layout.DescriptionChange, error) {
+	unified *existing.DataSet, empties bool) (*layout.DescriptionChange, error) {
 	stored, err := existing.ReadStored(ctx, fsys, d.spec.Out)
-	if err != nil || stored.Description == nil {
+	if err != nil || (stored.Description == nil && !empties) {
 		return nil, err
 	}
 	dataset, err := existing.Complete(ctx, fsys, d.spec.Out, stored, model.FormatParquet, model.TextOptions{})

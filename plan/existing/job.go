@@ -18,8 +18,6 @@ func CannotRewrite(spec *model.JobSpec, d *DataSet) string {
 		return "only Parquet files are written again"
 	case spec.ShuffleRows != "":
 		return "a job with --shuffle-rows" + writes
-	case len(spec.UniqueBy) > 0: // the rows of these files would be searched as new ones, and lose against themselves
-		return "a job with --unique-by changes no type of an old file"
 	case spec.NoFsync && !spec.Widen:
 		return "a job with --no-fsync" + writes
 	}

@@ -49,11 +49,6 @@ func (r *recordReader) typesOfOutput(ctx context.Context, sc *schema.Schema, rec
 	var valueless existing.Valueless
 	if why := existing.CannotRewrite(r.Spec, r.Dataset); why != "" {
 		for _, name := range filled {
-			if slices.Contains(r.Spec.NewestBy, name) { // as texts, 9 would win against 10
-				return nil, model.Failf(model.ReasonUser, "newest_by: column %q has had no value in %s, and would stay "+
-					"%s, which has another order than its values: write the dataset again with --mode overwrite, and "+
-					"give the column its type with --type", name, r.Spec.Out, existing.TypeName(r.Dataset.Column(name)))
-			}
 			r.in.Notes = append(r.in.Notes, model.CodeColumnType.Notef(
 				"column %s has had no value in %s, and stays %s for its first ones, because %s",
 				name, r.Spec.Out, existing.TypeName(r.Dataset.Column(name)), why))

@@ -71,6 +71,8 @@ type Result struct {
 	New, Stored []Chunk
 	// Counts has only Inserted, Replaced, Superseded, Removed and Ties.
 	Counts model.RowChanges
+	// Unmatched is the number of different keys of the rule Listed that no stored row has.
+	Unmatched int64
 }
 
 // Key names top-level columns of JobConf.InputSchema, which have the same types in new and stored rows.

@@ -119,7 +119,7 @@ func (s *Search) result(l *ledger, t tally) (*Result, error) {
 	}
 	switch s.rule {
 	case Listed:
-		return &Result{Stored: chunks[probes], Counts: model.RowChanges{Removed: lost[probes]}}, nil
+		return &Result{Stored: chunks[probes], Counts: model.RowChanges{Removed: lost[probes]}, Unmatched: t.Alone}, nil
 	case StoredOnly:
 		return &Result{Stored: chunks[builds], Counts: model.RowChanges{Removed: lost[builds], Ties: t.Ties}}, nil
 	default:

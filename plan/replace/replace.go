@@ -104,7 +104,9 @@ func selected(s *survey.Survey, changed, old []layout.OldFile) ([]layout.OldFile
 	}
 	files := slices.Clone(changed)
 	if s.Spec.Mode == model.ModeCompact || s.Rewrites() {
-		files = append(files, readBelow(s, s.Spec.Out, layout.Carried)...)
+		isChanged := lists.Set(lists.Of(changed, func(f layout.OldFile) string { return f.Path }))
+		files = append(files, slices.DeleteFunc(readBelow(s, s.Spec.Out, layout.Carried),
+			func(f layout.OldFile) bool { return isChanged[f.Path] })...)
 	}
 	// The partitions that keys have recorded are outdated if their directories get other names.
 	moves := s.Rewrites() && len(s.Schema.Dataset.MovedColumns()) > 0

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -32,6 +33,9 @@ func checkBatch(ctx context.Context, r *Request, sc *schemas.Schema, stated []st
 	alone := !in.HasOwnSchemas() && len(in.Files) > 1
 	return parallel.Each(ctx, footers.FilesAtOnce, len(in.Files), func(i int) error {
 		f, own := &in.Files[i], in.Kinds[in.KindOf[i]].Schema
+		if f.Rewritten { // it is a file of the dataset
+			return nil
+		}
 		if alone {
 			columns, err := columnsAlone(ctx, r, f)
 			if err != nil {
@@ -41,8 +45,8 @@ func checkBatch(ctx context.Context, r *Request, sc *schemas.Schema, stated []st
 				own = columns
 			}
 		}
-		lacked, err := lackedColumn(&r.Spec, sc, needed, own, f)
-		if err != nil || lacked == nil {
+		lacked, err := lackedColumns(&r.Spec, sc, needed, own, f)
+		if err != nil || len(lacked) == 0 {
 			return err
 		}
 		return refuseLacked(&r.Spec, f.Path, lacked, isJSON(in))
@@ -81,21 +85,21 @@ func columnsAlone(ctx context.Context, r *Request, f *layout.File) (*schema.Sche
 	return in.Kinds[0].Schema, nil
 }
 
-// lackedColumn returns one of the needed columns that the rows of a file with the columns own lack, or a field of one;
-// nil if there is none.
-func lackedColumn(spec *model.JobSpec, sc *schemas.Schema, needed []string, own *schema.Schema,
-	f *layout.File) (schema.Node, error) {
+// lackedColumns returns the needed columns that the rows of a file with the columns own lack, or else the fields of
+// needed columns.
+func lackedColumns(spec *model.JobSpec, sc *schemas.Schema, needed []string, own *schema.Schema,
+	f *layout.File) (lacked []schema.Node, _ error) {
 	d := sc.Dataset
 	for _, name := range needed {
 		_, _, inPath := hive.Value(f.RelPath, name)
 		isName := func(selected string) bool { return strings.EqualFold(selected, name) }
 		selected := len(spec.Select) == 0 || slices.ContainsFunc(spec.Select, isName)
 		if !selected || (!inPath && parquet.FieldIndex(own.Root(), name) < 0) {
-			return d.Column(name), nil
+			lacked = append(lacked, d.Column(name))
 		}
 	}
-	if !sc.Input.HasOwnSchemas() { // writers of JSON leave out the fields that are null
-		return nil, nil
+	if len(lacked) > 0 || !sc.Input.HasOwnSchemas() { // writers of JSON leave out the fields that are null
+		return lacked, nil
 	}
 	m, err := unify.NewMapping(d.Schema, own, "")
 	if err != nil {
@@ -105,23 +109,27 @@ func lackedColumn(spec *model.JobSpec, sc *schemas.Schema, needed []string, own 
 	for leaf, c := range parquet.Leaves(d.Schema) {
 		nested := len(c.ColumnPath()) > 1 && slices.Contains(needed, c.ColumnPath()[0])
 		if nested && m.Source(leaf) < 0 && !valueless[c.SchemaNode()] {
-			return c.SchemaNode(), nil
+			lacked = append(lacked, c.SchemaNode())
 		}
 	}
-	return nil, nil
+	return lacked, nil
 }
 
-func refuseLacked(spec *model.JobSpec, file string, lacked schema.Node, inJSON bool) error {
-	if slices.Contains(spec.UniqueBy, lacked.Path()) {
-		return model.Failf(model.ReasonUser, "unique_by: %s lacks the column %q of the key: add it", file, lacked.Path())
+func refuseLacked(spec *model.JobSpec, file string, lacked []schema.Node, inJSON bool) error {
+	var names, types []string
+	for _, n := range lacked {
+		if slices.Contains(spec.UniqueBy, n.Path()) {
+			return model.Failf(model.ReasonUser, "unique_by: %s lacks the column %q of the key: add it", file, n.Path())
+		}
+		names = append(names, strconv.Quote(n.Path()))
+		types = append(types, "--type "+layout.Quote(n.Name()+"="+existing.TypeName(n)))
 	}
-	advice := "add it"
+	advice := "complete the rows"
 	if inJSON && len(spec.Select) == 0 {
-		advice += ", or state that it is null in these rows with --type " +
-			layout.Quote(lacked.Name()+"="+existing.TypeName(lacked))
+		advice += ", or state that null is meant with " + strings.Join(types, " ")
 	}
-	return model.Failf(model.ReasonUser, "the rows of %s lack column %q of %s, and an upsert replaces whole rows, so "+
-		"it would erase its values: %s", file, lacked.Path(), spec.Out, advice)
+	return model.Failf(model.ReasonUser, "the rows of %s lack column %s of %s, and an upsert replaces whole rows, so "+
+		"it would erase its values: %s", file, model.NameSome(names), spec.Out, advice)
 }
 
 // KeyWarnings returns a warning if the option key of a job names columns. It identifies a job, and is easily taken for

@@ -14,6 +14,8 @@ type Changed struct {
 	Input map[Unit]model.Mask
 	// Replacement has the stored files that lose rows, and what the commit depends on.
 	Replacement layout.Replacement
+	// Empties reports that no plain file remains.
+	Empties bool
 }
 
 // Unit identifies a row group by its number, or a range by its offset.

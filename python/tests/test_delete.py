@@ -89,3 +89,27 @@ def test_duplicates_of_a_dataset(orders: Path, tmp_path: Path) -> None:
 
 def test_other_jobs_have_no_changes(out: Path) -> None:
     assert sluice.write_dataset(ORDERS, out).changes == sluice.RowChanges()
+
+
+def test_a_named_range_index_is_not_lost(out: Path) -> None:
+    out.mkdir(exist_ok=True)
+    frame = pd.DataFrame({"v": list("abc")}, index=pd.RangeIndex(1, 4, name="id"))
+    frame.to_parquet(out / "a.parquet")
+    with pytest.raises(sluice.SluiceError, match="index=True"):
+        sluice.delete(out, "v = 'b'")
+    frame.to_parquet(out / "a.parquet", index=True)
+    with pytest.warns(sluice.SluiceWarning, match="a.parquet"):
+        sluice.delete(out, "v = 'b'")
+    assert list(pd.read_parquet(out).index) == [1, 3]
+
+
+def test_an_upsert_adds_an_ordered_category(out: Path) -> None:
+    def frame(ids: list[int], values: str, categories: str) -> pd.DataFrame:
+        return pd.DataFrame({"id": ids, "c": pd.Categorical(list(values), list(categories), ordered=True)})
+
+    sluice.write_dataset(frame([1, 2, 7, 7], "abab", "ab"), out)
+    changes = sluice.write_dataset(frame([2], "z", "abz"), out, mode="upsert", unique_by="id").changes
+    assert (changes.inserted, changes.replaced, changes.superseded, changes.removed) == (0, 1, 0, 0)
+    found = pd.read_parquet(out)
+    assert sorted(zip(found["id"], found["c"])) == [(1, "a"), (2, "z"), (7, "a"), (7, "b")]
+    assert list(found["c"].cat.categories) == list("abz")
