@@ -18,7 +18,7 @@
 //	widen      gives columns of an output other types, and adds its old files to the input (--widen)
 //	refill     restricts a repeated append to the partitions of its key that are empty (--refill)
 //	stages     plans a job with queries, as several jobs without one
-//	change     completes a survey with the rows that a delete, or a job with a key, leaves out or removes
+//	rowchange  completes a survey with the rows that a delete, or a job with a key, leaves out or removes
 //
 // A plan begins with destination.Resolve, which decides whether the output is plain files or a table. What differs
 // between them is a method of output. A further source of files makes a listing.Listing, calls survey.Run, and gets a

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/sluice-engine/sluice/internal/duckdb/duckdbtest"

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan"
-	"github.com/sluice-engine/sluice/plan/change"
+	"github.com/sluice-engine/sluice/plan/rowchange"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -22,7 +22,7 @@ func (w *Work) search(ctx context.Context, fsys vfs.FS, s *survey.Survey) (*surv
 		return s, nil
 	}
 	o, cleanup := w.searchOptions(ctx, fsys, &s.Spec)
-	s, err := change.Search(ctx, s, o)
+	s, err := rowchange.Search(ctx, s, o)
 	return s, errors.Join(err, cleanup())
 }
 
@@ -35,7 +35,7 @@ func Foresee(ctx context.Context, fsys vfs.FS, spec model.JobSpec, memory int64,
 		return nil, err
 	}
 	o, cleanup := DryRunSearch(fsys, memory, tempDirs...)
-	s, err = change.Search(ctx, s, o)
+	s, err = rowchange.Search(ctx, s, o)
 	return s, errors.Join(err, cleanup())
 }
 
@@ -63,14 +63,14 @@ func (w *Work) withMasks(ctx context.Context, j layout.Job) (layout.Job, error) 
 func (w *Work) confirm(ctx context.Context, files []parquet.Found, a commit.StepArgs) error {
 	fsys := readfs.New(ctx, w.FS, w.Stores)
 	o, cleanup := w.searchOptions(ctx, fsys, &a.Conf.Spec)
-	err := change.Confirm(ctx, o, files, a.Rewrite)
+	err := rowchange.Confirm(ctx, o, files, a.Rewrite)
 	return errors.Join(err, cleanup(), fsys.Close())
 }
 
 // mayHoldKeys is the publish.KeysFunc of directories and buckets.
 func (w *Work) mayHoldKeys(ctx context.Context, a commit.StepArgs, files []layout.OldFile) (string, error) {
 	fsys := readfs.New(ctx, w.FS, w.Stores)
-	file, err := change.FirstWithKeys(ctx, fsys, a.Conf.Out, a.Replacement.Keys, files)
+	file, err := rowchange.FirstWithKeys(ctx, fsys, a.Conf.Out, a.Replacement.Keys, files)
 	return file, errors.Join(err, fsys.Close())
 }
 

@@ -75,7 +75,8 @@ const maxRecordHead = 2*binary.MaxVarintLen32 + 8
 
 // nextRecord returns the first record of a page, and the others.
 func nextRecord(page []byte) (id rowID, key, version, rest []byte) {
-	keyBytes, versionBytes, at := uint64(page[0]), uint64(page[1]), 2
+	keyBytes, versionBytes := uint64(page[0]), uint64(page[1])
+	at := 2
 	if keyBytes|versionBytes >= 0x80 {
 		var n int
 		keyBytes, at = binary.Uvarint(page)

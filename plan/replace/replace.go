@@ -16,7 +16,8 @@ import (
 	"github.com/sluice-engine/sluice/plan/survey"
 )
 
-// rulesOf returns the replacement of a job, which has its files only with ChangesRows. It is the same for all kinds of outputs.
+// rulesOf returns the replacement of a job, which has its files only with ChangesRows. It is the
+// same for all kinds of outputs.
 func rulesOf(s *survey.Survey) (r layout.Replacement) {
 	if s.Changed != nil {
 		r = s.Changed.Replacement

@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-engine/sluice/model/layout"
 )
 
-// Changed has the rows that a job leaves out or removes; see package change.
+// Changed has the rows that a job leaves out or removes; see package rowchange.
 type Changed struct {
 	layout.Change
 	// Input has the masks of the input files that lose rows.

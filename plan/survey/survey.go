@@ -101,7 +101,7 @@ type Survey struct {
 	Compacted Compacted
 	// Unified is the dataset whose columns a compaction with --unify writes; nil for other jobs.
 	Unified *existing.DataSet
-	// Changed is set by package change. A job that only removes rows has no Schema.
+	// Changed is set by package rowchange. A job that only removes rows has no Schema.
 	Changed *Changed
 	// Table is set if the output is a table. With Nothing it is set only for a compaction and for a job with Landing.
 	Table *Table

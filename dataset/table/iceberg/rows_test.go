@@ -155,7 +155,8 @@ func TestTheSnapshotsOfChangedRows(t *testing.T) {
 					w.discard(change)
 					change.Added = nil
 				}
-				old, before, stored := w.read(table.ReadOptions{}).Files, w.other.Metadata(), &memoryTries{}
+				old, before := w.read(table.ReadOptions{}).Files, w.other.Metadata()
+				stored := &memoryTries{}
 				r, err := w.table.Commit(t.Context(), change, stored)
 				w.must(err)
 				gone := len(change.Removed) * deletes / 2

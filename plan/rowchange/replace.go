@@ -1,4 +1,4 @@
-package change
+package rowchange
 
 import (
 	"context"
@@ -136,7 +136,8 @@ func (p *planner) replace(ctx context.Context, d dataset, found *stored, results
 			}
 			continue
 		}
-		old.Fate, old.Rows, old.Lost = layout.Carried, rows, lost
+		old.Fate = layout.Carried
+		old.Rows, old.Lost = rows, lost
 		r.Files = append(r.Files, old)
 		if ofInput != nil {
 			if err := p.maskRetyped(ofInput, &result); err != nil {

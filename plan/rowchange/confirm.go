@@ -1,4 +1,4 @@
-package change
+package rowchange
 
 import (
 	"context"
@@ -57,7 +57,8 @@ func newRows(ctx context.Context, o losers.Options, found []parquet.Found, conf 
 	return losers.Rows{Conf: conf, Chunks: chunksOf(in.Files)}, nil
 }
 
-func repeatListed(ctx context.Context, o losers.Options, r *commit.Rewrite, rows losers.Rows) (_ *losers.Result, err error) {
+func repeatListed(ctx context.Context, o losers.Options, r *commit.Rewrite,
+	rows losers.Rows) (_ *losers.Result, err error) {
 	search, err := beginListed(ctx, o, r.Listed)
 	defer func() { err = errors.Join(err, search.Close()) }()
 	if err != nil {

@@ -1,7 +1,7 @@
-// Package change completes the survey of a delete, or of a job with a key, with the rows that it leaves out or removes.
+// Package rowchange completes the survey of a delete, or of a job with a key, with the rows that it leaves out or removes.
 // Package losers finds these rows. This package chooses the files that the search reads, and derives from its result
 // the masks, the tasks that write files again, and the files on which the commit depends.
-package change
+package rowchange
 
 import (
 	"context"
