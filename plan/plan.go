@@ -49,7 +49,8 @@ import (
 // Look lists the input of a job, reads every footer, and decides the schema and the partitioning. The error names the
 // file, the column or the flag.
 func Look(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (*survey.Survey, error) {
-	if spec = spec.Basic(); spec.Mode == model.ModeCompact && spec.ChangesRows() { // it has no input but its output
+	spec = spec.Basic()
+	if spec.Mode == model.ModeCompact && spec.ChangesRows() { // it has no input but its output
 		spec, err := listing.Absolute(spec)
 		return &survey.Survey{Spec: spec}, err
 	}

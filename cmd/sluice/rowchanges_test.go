@@ -122,7 +122,8 @@ func TestKeysAreReadWithTheTypesOfTheDatasetAndStoredNowhere(t *testing.T) {
 		s.must("convert keys/words.csv keys/words.parquet --history ''")
 		for _, file := range []string{"headless.csv", "words.csv", "words.ndjson", "words.parquet", "ragged.csv"} {
 			r := s.try("delete mart --matching keys/" + file)
-			if s.wantSaid(r, "secret", false); r.code == exitDone || !strings.Contains(r.stderr, file) {
+			s.wantSaid(r, "secret", false)
+			if r.code == exitDone || !strings.Contains(r.stderr, file) {
 				s.Errorf("%s: got the exit code %d and %s, want an error that names the file", file, r.code, r.stderr)
 			}
 		}

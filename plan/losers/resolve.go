@@ -51,7 +51,8 @@ func (p *portion) bytes() (n int64) {
 func portionsOf(sizes []int64, limit int64) (all []portion) {
 	size := int64(0)
 	for bucket, n := range sizes {
-		if size += n; size > limit || bucket == 0 {
+		size += n
+		if size > limit || bucket == 0 {
 			all, size = append(all, portion{From: bucket}), n
 		}
 		all[len(all)-1].To = bucket + 1

@@ -248,7 +248,8 @@ func readBlocks(name string, r io.Reader, left int64, visit visitor) error {
 			return unreadable(name, err)
 		}
 		n := int64(binary.LittleEndian.Uint32(header[4:]))
-		if left -= headerBytes + n; left < 0 {
+		left -= headerBytes + n
+		if left < 0 {
 			return unreadable(name, errDamaged)
 		}
 		data = slices.Grow(data[:0], int(n))[:n]

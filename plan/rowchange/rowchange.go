@@ -1,6 +1,6 @@
-// Package rowchange completes the survey of a delete, or of a job with a key, with the rows that it leaves out or removes.
-// Package losers finds these rows. This package chooses the files that the search reads, and derives from its result
-// the masks, the tasks that write files again, and the files on which the commit depends.
+// Package rowchange completes the survey of a delete, or of a job with a key, with the rows that it leaves out or
+// removes. Package losers finds these rows. This package chooses the files that the search reads, and derives from its
+// result the masks, the tasks that write files again, and the files on which the commit depends.
 package rowchange
 
 import (
@@ -112,7 +112,8 @@ func (p *planner) addStored(ctx context.Context, search *losers.Search,
 	d = p.datasetOf()
 	if found, err = d.find(ctx, columns, s.Schema.KeyValue, where); err == nil {
 		if s.Rewrites() { // the options of the job can convert their values
-			found.conf.Text, found.conf.Declared, found.conf.Spec = input.Text, input.Declared, input.Spec
+			found.conf.Text, found.conf.Declared = input.Text, input.Declared
+			found.conf.Spec = input.Spec
 		}
 		err = search.AddStored(ctx, found.rows())
 	}

@@ -53,8 +53,9 @@ func checkBatch(ctx context.Context, r *Request, sc *schemas.Schema, stated []st
 	})
 }
 
-// neededColumns returns the columns of the dataset that each input file must have. Writers of JSON leave out nulls, so a
-// user can state with the option type that a column may be missing there. The option of an earlier job does not count.
+// neededColumns returns the columns of the dataset that each input file must have. Writers of JSON leave out nulls, so
+// a user can state with the option type that a column may be missing there. The option of an earlier job does not
+// count.
 func neededColumns(spec *model.JobSpec, sc *schemas.Schema, stated []string) []string {
 	d, valueless := sc.Dataset, sc.Dataset.EmptyLeaves()
 	optional := slices.Concat(model.DirectoryColumns(sc.Derived), model.DirectoryColumns(sc.TimeParts),
@@ -74,7 +75,8 @@ func neededColumns(spec *model.JobSpec, sc *schemas.Schema, stated []string) []s
 // columnsAlone returns the columns of one file of records; nil if its beginning does not show them all.
 func columnsAlone(ctx context.Context, r *Request, f *layout.File) (*schema.Schema, error) {
 	found := parquet.Found{Path: f.Path, RelPath: f.RelPath, Size: f.Size, ModTime: f.ModTime, ETag: f.ETag}
-	o := footers.Options{FS: r.FS, Spec: new(r.Spec), Dataset: r.Output.Dataset, OneOfMany: true}
+	o := footers.Options{FS: r.FS, Spec: new(r.Spec), Dataset: r.Output.Dataset, DatasetFooters: r.Output.Footers,
+		OneOfMany: true}
 	in, err := footers.Read(ctx, o, listing.Listing{Files: []parquet.Found{found}})
 	if errors.Is(err, model.ErrNoRows) {
 		return nil, nil

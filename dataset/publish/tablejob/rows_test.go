@@ -133,7 +133,8 @@ func (j *rowJob) wantLive(want string) {
 	for _, f := range s.Files {
 		got = append(got, fmt.Sprintf("%s:%s", filepath.Base(f.Location), f.Partition.Values[0]))
 	}
-	if slices.Sort(got); strings.Join(got, " ") != want {
+	slices.Sort(got)
+	if strings.Join(got, " ") != want {
 		j.Errorf("the table has %v, want %s", got, want)
 	}
 }
@@ -189,7 +190,8 @@ func TestAConflictOfRowsIsPlannedAgain(t *testing.T) {
 		j.write("c", 1, false)
 		j.writeVersion(1, `{"remove":{"path":"c"}}`)
 		_, err := j.publish()
-		if wantReason(t, err, model.ReasonConflict); !model.AsFailure(err, "").Stale {
+		wantReason(t, err, model.ReasonConflict)
+		if !model.AsFailure(err, "").Stale {
 			t.Errorf("got %v, want a stale plan", err)
 		}
 		_, err = j.do(commit.Undo)
