@@ -2,7 +2,7 @@
 
 Prints a table, and exits with 1 unless
 - every result has the newest row of each key, as DuckDB finds it;
-- no process exceeds the memory limit, also with half of the rows under one key, and on three executors of which one is killed;
+- no process exceeds the limit, also with half of the rows under one key, and on three executors of which one is killed;
 - one process takes at most 13 times the CPU time that it takes for a tenth of the rows.
 """
 

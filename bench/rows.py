@@ -1,6 +1,6 @@
 """Compares the CPU time of a deduplication, of upserts and of deletes with that of Polars, DuckDB, deltalake and deltalite.
 
-Each job has two threads and writes Snappy, and Sluice has 512 MiB. The time of Sluice is that of its whole process, and
+Each job has two threads and keeps Snappy, and Sluice has 512 MiB. The time of Sluice is that of its whole process, and
 the time of a peer that of its call. DuckDB compares the keys and versions of each result with the expected ones.
 """
 
@@ -22,7 +22,7 @@ from measure import BenchError, machine, run_process
 from rowjobs import KEY, VERSION, Job, Peer, jobs, make_data
 
 HERE = Path(__file__).resolve().parent
-LIMITS = ["--threads", "2", "--memory-limit", "512MiB", "--compression", "snappy", "--progress", "none"]
+LIMITS = ["--threads", "2", "--memory-limit", "512MiB", "--progress", "none"]
 JOB_SECONDS = 600
 # Runs a command and writes its peak RSS in KiB. The peak of a direct child would be at least that of this process.
 METER = ("import os, subprocess, sys; _, status, used = os.wait4(subprocess.Popen(sys.argv[1:]).pid, 0)\n"

@@ -164,10 +164,10 @@ func TestAgainRefusesAllPartitionsAfterSupersededRows(t *testing.T) {
 		// The job publishes only its read list.
 		p, ctx := w.start(-1), w.Context()
 		j := w.submit(w.spec(byType))
-		s, planned, err := p.look(ctx, j.PlanJob, 1, 64<<20)
+		s, _, err := p.look(ctx, j.PlanJob, 1, 64<<20)
 		w.must(err)
 		s.Nothing = "all rows are superseded"
-		planned, err = p.claimNew(ctx, j.PlanJob, s, layout.Job{})
+		planned, err := p.claimNew(ctx, j.PlanJob, s, layout.Job{})
 		w.must(err)
 		planned.Replacement.Supersedes = true
 		j.plan, j.pub.Begun = &planned, true

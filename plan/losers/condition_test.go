@@ -3,6 +3,7 @@ package losers
 import (
 	"encoding/json"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -35,7 +36,7 @@ func schemaOf(name string, logical schema.LogicalType, physical pq.Type, length 
 
 // randomValue returns any bytes if wild is set, and else a value that real data can have.
 func randomValue(r *rand.Rand, leaf *schema.Column, wild bool) []byte {
-	value := make([]byte, vector.Width(leaf))
+	value := slices.Repeat([]byte{0}, vector.Width(leaf))
 	if len(value) == 0 {
 		parts := []string{"a", "z", "~", "'", `"`, " ", "é", "日", "01", strings.Repeat("p", 62), "\x00", "\xff", "\uffff"}
 		for range r.IntN(4) {

@@ -64,7 +64,7 @@ func (p *planner) concludeInPlace(ctx context.Context, found *stored) error {
 // noteRemains names the places that can still have the rows of a delete.
 func (p *planner) noteRemains(ctx context.Context, categories []string) error {
 	var places []string
-	hasList := false
+	var hasList bool
 	if t := p.survey.Table; t != nil {
 		places = append(places, fmt.Sprintf("the files and statistics of the table's earlier %s",
 			map[model.TableFormat]string{model.TableDelta: "versions", model.TableIceberg: "snapshots"}[t.Snapshot.Format]),

@@ -111,5 +111,5 @@ def test_an_upsert_adds_an_ordered_category(out: Path) -> None:
     changes = sluice.write_dataset(frame([2], "z", "abz"), out, mode="upsert", unique_by="id").changes
     assert (changes.inserted, changes.replaced, changes.superseded, changes.removed) == (0, 1, 0, 0)
     found = pd.read_parquet(out)
-    assert sorted(zip(found["id"], found["c"])) == [(1, "a"), (2, "z"), (7, "a"), (7, "b")]
+    assert sorted(zip(found["id"], found["c"], strict=True)) == [(1, "a"), (2, "z"), (7, "a"), (7, "b")]
     assert list(found["c"].cat.categories) == list("abz")

@@ -157,7 +157,8 @@ func TestTheCommitsOfChangedRows(t *testing.T) {
 				got = append(got, fmt.Sprint(info.Operation, " ", info.BlindAppend, " ",
 					info.Tags["delta.rowTracking.preserved"]))
 			case a.Domain != nil:
-				got = append(got, "mark "+strings.Trim(a.Domain.Configuration, `{"rowIdHighWaterMark":}`))
+				got = append(got, "mark "+strings.TrimSuffix(
+					strings.TrimPrefix(a.Domain.Configuration, `{"rowIdHighWaterMark":`), "}"))
 			case a.Remove != nil:
 				got = append(got, fmt.Sprint("-", a.Remove.Path, " ", *a.Remove.DataChange && a.Remove.Vector != nil))
 			case a.Add != nil:
