@@ -85,7 +85,7 @@ rows.sink_parquet('out/rows.parquet', compression='snappy', mkdir=True)"""
                 "DuckDB": Peer("duckdb", connect, f"db.sql({query!r})")}, unique, 1.2, in_table=False)
 
 
-def upsert(batch: str, bar: float) -> Job:
+def upsert(batch: str, bar: float, key: str = KEY) -> Job:
     def merge(on: str, streamed: bool) -> Peer:
         return Peer("deltalake", DELTALAKE, f"""
 merge = deltalake.DeltaTable('out').merge(pq.read_table('{batch}'), '{on}', 's', 't', writer_properties=snappy,
@@ -98,7 +98,7 @@ merge.when_matched_update_all('s.{VERSION} >= t.{VERSION}').when_not_matched_ins
     peers = {"deltalake": merge(f"t.{KEY} = s.{KEY}", True),
              "deltalake, by partition": merge(f"t.{KEY} = s.{KEY} and t.hour = s.hour", False),
              "deltalite": Peer("deltalite", "import deltalite, pyarrow.dataset, pyarrow.parquet as pq", lite)}
-    return Job(["repartition", batch, "--out", "out", "--mode", "upsert", "--unique-by", KEY, "--newest-by", VERSION],
+    return Job(["repartition", batch, "--out", "out", "--mode", "upsert", "--unique-by", key, "--newest-by", VERSION],
                peers, NEWEST.format(f"read_parquet([{EVENTS}, '{batch}'])"), bar)
 
 
@@ -111,4 +111,5 @@ def jobs() -> dict[str, Job]:
     people = ", ".join(Path("people.csv").read_text().split()[1:])
     old = f"ts < '{CUTOFF}Z'"
     return {"dedupe": deduplication(), "scattered": upsert("scattered.parquet", 2), "recent": upsert("recent.parquet", 1.2),
+            "named": upsert("recent.parquet", 1.2, f"hour,{KEY}"),  # as for deltalite, only this partition is searched
             "people": delete(["--matching", "people.csv"], f"user_id in ({people})"), "old": delete(["--where", old], old)}

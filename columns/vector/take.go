@@ -40,8 +40,8 @@ func (v *Vector) AppendRows(from *Vector, rows []uint32, first uint32) {
 	}
 }
 
-// appendFlat is AppendRows for codes and for values of eight bytes in a leaf that is not repeated. It returns false for
-// other values.
+// appendFlat is AppendRows for codes, byte arrays and values of eight bytes in a leaf that is not repeated. It returns
+// false for other values.
 func (v *Vector) appendFlat(from *Vector, rows []uint32, first uint32) bool {
 	src, dst := &from.Values, &v.Values
 	switch {
@@ -51,6 +51,8 @@ func (v *Vector) appendFlat(from *Vector, rows []uint32, first uint32) bool {
 		for _, row := range rows {
 			dst.Data = binary.LittleEndian.AppendUint64(dst.Data, binary.LittleEndian.Uint64(src.Data[8*int(row-first):]))
 		}
+	case src.Dict == nil && src.Width == 0:
+		dst.appendArrays(from, rows, first)
 	default:
 		return false
 	}
@@ -58,6 +60,29 @@ func (v *Vector) appendFlat(from *Vector, rows []uint32, first uint32) bool {
 		v.Def = appendAt(v.Def, from.Def, rows, first)
 	}
 	return true
+}
+
+// appendArrays appends some slots of byte arrays. Neighbours are copied together.
+func (v *Values) appendArrays(of *Vector, rows []uint32, first uint32) {
+	src, present := &of.Values, of.Leaf.MaxDefinitionLevel()
+	v.Begin()
+	n := len(v.Pos)
+	v.Pos = slices.Grow(v.Pos, len(rows))[:n+len(rows)]
+	var from, to uint32 // the bytes of src that are still to be copied
+	for i, row := range rows {
+		pos := src.Pos[row-first]
+		if pos == 0 || (len(of.Def) > 0 && int16(of.Def[row-first]) != present) { // a null can point to a value
+			v.Pos[n+i] = 0
+			continue
+		}
+		if pos != to {
+			v.Data = append(v.Data, src.Data[from:to]...)
+			from = pos
+		}
+		v.Pos[n+i] = uint32(len(v.Data)) + pos - from
+		to = pos + 4 + binary.LittleEndian.Uint32(src.Data[pos:])
+	}
+	v.Data = append(v.Data, src.Data[from:to]...)
 }
 
 func appendAt[T any](dst, src []T, rows []uint32, first uint32) []T {

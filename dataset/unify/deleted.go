@@ -25,6 +25,16 @@ func (d Deleted) Has(position int64) bool {
 	return word < int64(len(d)) && d[word]&(1<<(position&63)) != 0
 }
 
+// Next returns the first position p in the set with from <= p < to, or else to.
+func (d Deleted) Next(from, to int64) int64 {
+	for ; from < to && from>>6 < int64(len(d)); from = (from | 63) + 1 {
+		if rest := d[from>>6] >> (from & 63); rest != 0 {
+			return min(from+int64(bits.TrailingZeros64(rest)), to)
+		}
+	}
+	return to
+}
+
 // Count returns the number of positions p in the set with from <= p < to.
 func (d Deleted) Count(from, to int64) (n int64) {
 	for to = min(to, 64*int64(len(d))); from < to; {

@@ -141,7 +141,7 @@ func NewJobsClient(conn grpc.ClientConnInterface) *JobsClient {
 func (c *JobsClient) Submit(ctx context.Context, spec model.JobSpec, request string) (model.JobID, error) {
 	// The coordinator sets the defaults again. SubmitExact of an earlier version refuses the field Defaulted.
 	spec = spec.WithoutDefaults()
-	spec.Expressions = spec.HasExpressions()
+	spec.Expressions = spec.HasExpressions() || spec.Deletes() // both have only fields that old versions know
 	if spec.Version(false) > model.VersionFirst {
 		r, err := c.client.SubmitExact(sendOrigin(ctx),
 			&jobsv1.SubmitExactRequest{Spec: wire.Message[modelv1.JobSpec](spec), Request: request})

@@ -81,19 +81,22 @@ func (r *maskedReader) Next(maxRows int) (*vector.Vector, error) {
 
 // step reads up to limit rows, of which at most want are not lost, and sets kept and lost.
 func (r *maskedReader) step(want, limit int) (*vector.Vector, error) {
-	kept, lost := r.kept[:0], r.lost[:0]
-	n := 0
-	for ; n < limit; n++ {
-		if r.group.lost.Has(r.position + int64(n)) {
-			lost = append(lost, uint32(n))
-			continue
+	kept, lost := slices.Grow(r.kept[:0], want)[:want], r.lost[:0]
+	n, numKept := 0, 0
+	for n < limit {
+		next := int(r.group.lost.Next(r.position+int64(n), r.position+int64(limit)) - r.position)
+		run := kept[numKept:min(numKept+next-n, want)]
+		for i := range run {
+			run[i] = uint32(n + i)
 		}
-		if len(kept) == want {
+		n, numKept = n+len(run), numKept+len(run)
+		if n < next || n == limit {
 			break
 		}
-		kept = append(kept, uint32(n))
+		lost = append(lost, uint32(n))
+		n++
 	}
-	r.kept, r.lost = kept, lost
+	r.kept, r.lost = kept[:numKept], lost
 	v, err := r.from.Next(n)
 	if err != nil {
 		return nil, err
