@@ -177,6 +177,8 @@ func TestMistakesWithKeysAreNamed(t *testing.T) {
 		s.refused("delete mart --where 'idd = 1'", exitUsage, `did you mean "id"`)
 		s.refused("compact mart --unique-by id --newest-by tss", exitUsage, "--newest-by", `"tss"`)
 		s.refused("delete marts --where 'id = 1'", exitUsage, "marts")
+		s.must("convert batch.csv one.parquet")
+		s.refused("delete one.parquet --where 'id = 1'", exitUsage, "is one file")
 		for range 2 { // the second job adds nothing
 			s.wantSaid(s.must("repartition landing --out mart --mode append --key id"), "--unique-by id", true)
 		}

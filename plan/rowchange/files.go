@@ -47,6 +47,10 @@ func (p *planner) openFiles(ctx context.Context) (_ dataset, err error) {
 				f.Path, format)
 		}
 	}
+	if len(d.listed) == 1 && d.listed[0].Path == p.spec.Out {
+		return nil, model.Failf(model.ReasonUser, "%s is one file, and rows are removed in place only from a directory "+
+			"or a table: name its directory, or write the other rows to a new file with sluice convert", p.spec.Out)
+	}
 	d.described, err = existing.Look(ctx, p.FS, p.spec.Out, model.FormatParquet, model.TextOptions{})
 	return d, err
 }

@@ -37,13 +37,14 @@ def test_delete_by_a_condition(orders: Path) -> None:
     assert int(e.hash_before, 16) == (int(e.hash_after, 16) + int(e.hash_removed, 16)) % 2**64
 
 
-@pytest.mark.parametrize("kind", ["path", "pandas", "polars", "lazy"])
+@pytest.mark.parametrize("kind", ["path", "pandas", "polars", "lazy", "pandas series", "polars series"])
 def test_delete_by_keys(orders: Path, tmp_path: Path, kind: str) -> None:
     keys = pl.DataFrame({"id": [1, 3, 9]})
     keys.write_csv(tmp_path / "keys.csv")
     filtered = pd.DataFrame({"id": [2, 1, 3, 9]}).query("id != 2")  # its index is no part of the key
-    matching = {"path": tmp_path / "keys.csv", "pandas": filtered, "polars": keys, "lazy": keys.lazy()}[kind]
-    assert sluice.delete(orders, matching=matching, temp_dir=tmp_path / "temp").changes.removed == 3
+    matching = {"path": tmp_path / "keys.csv", "pandas": filtered, "polars": keys, "lazy": keys.lazy()}
+    matching |= {"pandas series": filtered["id"], "polars series": keys["id"]}
+    assert sluice.delete(orders, matching=matching[kind], temp_dir=tmp_path / "temp").changes.removed == 3
     assert rows(orders) == [(2, 1, "a")]
     assert not list((tmp_path / "temp").iterdir())
 
@@ -63,6 +64,8 @@ def test_a_delete_needs_a_condition_or_keys(orders: Path) -> None:
         sluice.delete(orders)
     with pytest.raises(sluice.InvalidJobError, match="a condition or a file of keys"):
         sluice.delete(orders, "id = 1", matching=pa.table({"id": [1]}))
+    with pytest.raises(TypeError, match="a Series without a name"):
+        sluice.delete(orders, matching=pd.Series([1]))
 
 
 def test_upsert_of_a_dataframe(orders: Path) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from os import PathLike
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from sluice._keys import DeleteOptions, Storage
 from sluice._options import check, cluster, flags, names_of
@@ -33,7 +33,7 @@ def delete(
 ) -> Receipt:
     """Removes the rows for which the condition where is true, or whose keys are in matching, in place.
 
-    matching is a file, or rows as for `write_dataset`, such as a DataFrame. Its columns are the key; so is a named index of
+    matching is a file, a Series, or rows as for `write_dataset`. Its columns are the key; so is a named index of
     pandas. `receipt.changes` has the number of removed rows, and the notes name the places that still have them.
 
     path can be a Delta table. With catalog it is the name of an Iceberg table, such as "db.events"."""
@@ -44,11 +44,20 @@ def delete(
     storage = options.get("storage_options")
     if matching is None or isinstance(matching, (str, PathLike)):
         return result_of(run([*args, *flags({"matching": matching}), *dataset], progress=progress, storage=storage))
-    chunks = chunks_of(matching)
+    chunks = chunks_of(_as_rows(matching))
     with _Keys([*args, "--matching=-", *dataset], progress, storage) as keys:
         for chunk in chunks:
             keys.write(chunk)
     return keys.receipt
+
+
+def _as_rows(keys: Any) -> object:
+    """Returns a Series as a DataFrame with one column, and other keys as they are."""
+    if type(keys).__name__ != "Series":
+        return keys
+    if not keys.name:
+        raise TypeError('matching is a Series without a name: name it like the column of the key, as with rename("id")')
+    return keys.to_frame()
 
 
 class _Keys(Writer):
