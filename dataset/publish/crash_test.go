@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -142,6 +143,50 @@ func crashAt(t *testing.T, fsys vfs.FS, dir string, c crashCase, inside bool, fa
 		t.Fatal(err)
 	}
 	return got, crash.Fired()
+}
+
+// TestAJobIsResumedAfterACrashInItsPreparation has a second preparation, which finds the files of the first one.
+func TestAJobIsResumedAfterACrashInItsPreparation(t *testing.T) {
+	for _, c := range crashCases {
+		if c.mode == model.ModeCompact {
+			continue // it is prepared like an append
+		}
+		t.Run(string(c.mode), func(t *testing.T) {
+			t.Parallel()
+			dir := memoryDir(t)
+			for failAt := int64(0); resumeAfterCrash(t, dir, c, failAt); failAt++ {
+			}
+		})
+	}
+}
+
+// resumeAfterCrash stops a preparation at one call and runs the job again. It reports whether that call exists.
+func resumeAfterCrash(t *testing.T, dir string, c crashCase, failAt int64) bool {
+	parent := filepath.Join(dir, strconv.FormatInt(failAt, 10))
+	w := &world{t: t, fs: vfs.OS, out: filepath.Join(parent, "mart"), job: "j1"}
+	if err := os.Mkdir(parent, 0o777); err != nil {
+		t.Fatal(err)
+	}
+	if c.seeded {
+		seed(t, w.out)
+	}
+	crash := &vfs.FaultFS{FS: vfs.OS, FailAt: failAt, Crash: true}
+	first, _, err := Prepare(t.Context(), crash, Order{Job: w.job, Token: "token", Out: w.out, Mode: c.mode})
+	if err == nil {
+		_ = first.Close() // releases the lock, as the end of the process does
+	}
+	withoutWaiting(t, func(t *testing.T) {
+		if err = w.prepare(c.mode); err == nil {
+			err = w.publish()
+		}
+		if err != nil {
+			t.Fatalf("crash at %d: the resumed job: %v", failAt, err)
+		}
+	})
+	if got := strings.ReplaceAll(tree(t, parent), "mart/", ""); got != c.after {
+		t.Fatalf("crash at %d: got:\n%s\nwant:\n%s", failAt, got, c.after)
+	}
+	return crash.Fired()
 }
 
 // seen returns the files that Sluice reads there, one per line.

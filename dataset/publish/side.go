@@ -94,7 +94,7 @@ func (l places) tryStage(up int) error {
 	// Equal device numbers are not sufficient: with bind mounts, quotas and subvolumes, a rename on one device can
 	// fail.
 	from, to := filepath.Join(l.stage(), "try.tmp"), l.tryName()
-	if err := vfs.WriteFile(l.fs, from, nil); err != nil {
+	if err := vfs.WriteFile(l.fs, from, nil); err != nil && !errors.Is(err, fs.ErrExist) { // of a job that is resumed
 		return err
 	}
 	if err := l.fs.Rename(from, to); err != nil {

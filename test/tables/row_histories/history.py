@@ -73,7 +73,7 @@ class History:
         way = self.ways.choices(["fused", "staged", "cluster", "killed"], [5, 2, 1.5, 2])[0]
         if way == "killed" and job.is_repeatable and not job.stdin:
             self.kill(job)
-        elif way == "cluster":
+        elif way == "cluster" and (self.output.takes_stdin_on_cluster or not job.stdin):
             self.complete(job, "--coordinator", self.site.coordinator)
             self.coverage["on a cluster"] += 1
         else:

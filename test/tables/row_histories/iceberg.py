@@ -26,6 +26,7 @@ def catalog(uri: str) -> Catalog:
 class Iceberg(Output):
     num_changes = 56
     keeps_empty_partition = True
+    takes_stdin_on_cluster = False
 
     def __init__(self, site: Site, work: Path, rng: random.Random) -> None:
         super().__init__(site, work, rng)

@@ -69,6 +69,8 @@ class Output:
     num_changes: int
     keeps_empty_partition = False
     is_table = True
+    # A cluster stores the rows from standard input next to the output, which a table in a catalog does not permit.
+    takes_stdin_on_cluster = True
     writers: Sequence[Writer] = ()
 
     def __init__(self, site: Site, work: Path, rng: random.Random) -> None:
