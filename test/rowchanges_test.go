@@ -12,7 +12,8 @@ import (
 
 // keyedRows returns a query for rows with long random keys, so that a search for them is worth the executors' work.
 func keyedRows(from, to, version int) string {
-	return fmt.Sprintf("SELECT md5(i::TEXT) AS id, %d AS version, i %% 3 AS shop FROM range(%d, %d) t(i)", version, from, to)
+	return fmt.Sprintf("SELECT md5(i::TEXT) AS id, %d AS version, i %% 3 AS shop FROM range(%d, %d) t(i)",
+		version, from, to)
 }
 
 // TestRowsChangeOnAClusterAndInABucket has more keys than the coordinator reads itself.
@@ -56,7 +57,8 @@ func TestReleasedProgramsChangeNoRows(t *testing.T) {
 	old, dir := released.Program(t, "..", released.Last), t.TempDir()
 	writeParquet(t, dir+"/batch.parquet", keyedRows(0, 5, 2))
 	writeParquet(t, dir+"/mart/a.parquet", keyedRows(0, 10, 1)+" UNION ALL "+keyedRows(0, 1, 1))
-	for _, c := range []string{startVersions(t, program, old, "--executor-timeout", "3s"), startVersions(t, old, program)} {
+	for _, c := range []string{startVersions(t, program, old, "--executor-timeout", "3s"),
+		startVersions(t, old, program)} {
 		for _, job := range [][]string{
 			{"repartition", dir + "/batch.parquet", "--out", dir + "/mart", "--mode", "upsert", "--unique-by", "id"},
 			{"compact", dir + "/mart", "--unique-by", "id"},

@@ -15,10 +15,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/apache/arrow-go/v18/parquet/file"
+
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/publish/remote"
+	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage"
@@ -54,7 +57,7 @@ func (p *proc) stageByHand(h handPlan) *job {
 	conf.SetSpec(model.JobSpec{Mode: h.mode, Format: model.FormatParquet})
 	r.ChangesRows, r.Supersedes = h.mode != model.ModeAppend, h.supersedes
 	if h.mode != model.ModeDelete {
-		r.Keys = &layout.KeyRange{}
+		r.Keys = w.anyKey()
 	}
 	files := map[string][]int{}
 	for dir, ids := range h.adds {
@@ -80,6 +83,15 @@ func (p *proc) stageByHand(h handPlan) *job {
 	}
 	j.pub.Begun = true
 	return j
+}
+
+// anyKey returns a range that encloses all rows of parquetOf.
+func (w *world) anyKey() *layout.KeyRange {
+	f, err := file.NewParquetReader(strings.NewReader(w.parquetOf(1)))
+	w.must(err)
+	columns, err := parquet.EncodeSchema(f.MetaData().Schema, nil)
+	w.must(err)
+	return &layout.KeyRange{Schema: columns}
 }
 
 // stageFiles does the work of a task.

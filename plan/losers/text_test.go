@@ -97,7 +97,7 @@ func TestAValueOfAnotherTypeIsReportedButNotThatOfAList(t *testing.T) {
 			var f *model.Failure
 			if !errors.As(err, &f) || !strings.Contains(f.Message, "rows."+string(format)) ||
 				strings.Contains(err.Error(), "alice") != (rule == losers.Newest) ||
-				(format == model.FormatCSV && f.Type == "") {
+				(format == model.FormatCSV && (f.Type == "") != (rule == losers.Listed)) { // a list has the dataset's types
 				t.Errorf("%s, rule %d: got %#v", format, rule, err)
 			}
 			t.Log(err)
