@@ -94,7 +94,9 @@ class History:
             assert planned == counts, f"expected the counts {counts} from --dry-run, got {planned}"
         change = self.accept(job, self.read(), receipt)
         if not (change.lost or change.added or job.runs_once or job.rewrites):
-            assert self.output.tree() == files, "expected that no file changes, because no row does"
+            # The job may remove the claim and the records of a killed job, which are in _sluice.
+            changed = sorted({p for p, _ in self.output.tree().items() ^ files.items() if "/_sluice/" not in p})
+            assert not changed, f"expected that no file changes, because no row does: {changed}"
 
     def accept(self, job: Job, after: State, receipt: Json | None) -> model.Change:
         change = checks.check_job(self.output, job, self.state, after, receipt)
