@@ -27,7 +27,10 @@ class Forward(http.server.BaseHTTPRequestHandler):
     server: Relay
 
     def forward(self) -> None:
-        relay, body = self.server, self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        relay, length = self.server, int(self.headers.get("Content-Length", 0))
+        body = self.rfile.read(length)
+        if len(body) < length:  # the process has been killed, and the store would wait for the rest
+            return self.kill()
         point = next(relay.points) if self.command not in ("GET", "HEAD") else -2
         if point == relay.at:
             return self.kill()
