@@ -193,3 +193,21 @@ func TestRowsWithKeysAreNotReadFromThePipe(t *testing.T) {
 		t.Error("a job with a key would read the pipe twice")
 	}
 }
+
+// TestErrorsOfKeysNameOnlyFlagsOfDelete requires that the advice on a bad file of keys can be followed.
+func TestErrorsOfKeysNameOnlyFlagsOfDelete(t *testing.T) {
+	s := orderScene(t)
+	for _, c := range []struct{ file, text, end string }{
+		{"type.csv", "id\n1\nfoo\n", "the column is bigint; correct the record"},
+		{"fields.csv", "id,type\n1,a\n2,b,3,4\n", "has 4 fields instead of 2; correct the record"},
+		{"cut.ndjson", "{\"id\":1}\n{\"id\":\n", "of the line; correct the record"},
+		{"encoding.csv", "id\n\xff\xfe1\n", "other likely encodings are koi8-r, windows-1252"},
+	} {
+		s.write(c.file, c.text)
+		got := call{env: s.env}.run(t, s.words("delete mart --matching "+c.file)...)
+		if got.code == exitDone || !strings.HasSuffix(strings.TrimSpace(got.stderr), c.end) {
+			t.Errorf("%s: got exit code %d and %q, want an error that ends with %q", c.file, got.code, got.stderr, c.end)
+		}
+	}
+	s.wantOrders("mart", strings.Fields(storedOrders)[1:]...)
+}

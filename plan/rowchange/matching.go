@@ -3,6 +3,7 @@ package rowchange
 import (
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 
 	"github.com/sluice-engine/sluice/dataset/tableformat"
@@ -124,12 +125,16 @@ func keyColumns(d *existing.DataSet, names []string, file string) (columns []str
 	return columns, nil
 }
 
-// ofKeys returns an error of reading the keys, which may be nil, without their values. The readers recommend options of
-// jobs that write their input, so the message states what applies instead.
+// adviceForWriters matches the end of a reader's message, from the first clause with an option that a delete lacks. A
+// delete reads all keys with the types of the dataset, and skips none.
+var adviceForWriters = regexp.MustCompile(`[;:,] ([^;:,]* )?--(type|schema|merge-schema|exclude|on-bad-\w+)\b.*$`)
+
+// ofKeys returns an error of reading the keys, which may be nil, without their values and without advice that does not
+// apply.
 func ofKeys(err error, columns []string) error {
 	err = losers.WithoutValues(err, columns)
-	if f := new(model.Failure); errors.As(err, &f) && f.Reason == model.ReasonInput {
-		f.Message += " (a delete reads all keys with the types of the dataset, so only a corrected file helps)"
+	if f := new(model.Failure); errors.As(err, &f) {
+		f.Message = adviceForWriters.ReplaceAllString(f.Message, "")
 	}
 	return err
 }
