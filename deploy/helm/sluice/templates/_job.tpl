@@ -26,7 +26,7 @@
 {{- define "sluice.job.hasHistory" -}}
 {{- $verb := include "sluice.job.verb" . -}}
 {{- $waits := and (eq $verb "submit") (include "sluice.job.has" (list . "^--(wait|watch)(=true)?$")) -}}
-{{- if or $waits (has $verb (list "compact" "keep" "query" "repartition" "resume" "run" "wait")) }}true{{ end -}}
+{{- if or $waits (has $verb (list "compact" "convert" "delete" "keep" "query" "repartition" "resume" "run" "wait")) }}true{{ end -}}
 {{- end }}
 
 {{/*
