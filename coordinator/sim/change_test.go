@@ -1,6 +1,10 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/sluice-engine/sluice/dataset/publish/commit"
+)
 
 // TestJobsThatChangeRows requires that such jobs violate no property, and that they succeed in spite of restarts, of
 // lost executors and of staged files that expire.
@@ -19,6 +23,17 @@ func TestJobsThatChangeRows(t *testing.T) {
 		if 3*succeeded <= changes {
 			t.Errorf("with the faults %v, only %d of %d jobs that change rows have certainly succeeded", faults, succeeded,
 				changes)
+		}
+	}
+}
+
+// TestAPublishWithoutFilesHasOperations is about a job in which all rows lose. publishStep needs an operation.
+func TestAPublishWithoutFilesHasOperations(t *testing.T) {
+	d := newDirectory(0)
+	d.record = &record{}
+	for _, step := range []commit.Step{commit.Rename, commit.Finish, commit.Undo} {
+		if len(d.operations(step, commit.StepArgs{})) == 0 {
+			t.Errorf("the step %s has no operation", step)
 		}
 	}
 }

@@ -153,6 +153,9 @@ func (d *directory) renames() []operation {
 	if d.record == nil {
 		return []operation{func(*commit.StepResult) error { return errMissing }}
 	}
+	if len(d.record.add) == 0 { // a step needs an operation that can fail
+		return one(func() {})
+	}
 	for _, name := range d.record.add {
 		ops = append(ops, func(*commit.StepResult) error {
 			if rows, ok := d.staged[name]; ok {
