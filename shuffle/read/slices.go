@@ -124,7 +124,7 @@ func SampleKeys(ctx context.Context, fsys vfs.FS, conf *model.JobConf,
 		return nil, err
 	}
 	// Tasks with similar rows must not all take the same places. Multiples of the golden ratio are evenly spread.
-	_, start := math.Modf(float64(out.Attempt.Task.Index+1) * math.Phi)
+	_, start := math.Modf(float64(float64(out.Attempt.Task.Index+1) * math.Phi)) // rounded on arm64, too
 	s.next = int64(start * float64(s.distance))
 	for _, seg := range out.Segments {
 		r, err := store.Open(fsys, seg)
