@@ -290,25 +290,23 @@ func shellWord(s string) string {
 // minRead is the smallest read of a sample.
 const minRead = 64 << 10
 
-// add adds the objects of a record. The syntax is checked first, so that an invalid record adds nothing.
+// add adds the objects of a record before the first invalid one, because the reader makes rows of them.
 func (in *inference) add(text []byte, s *source) error {
 	in.b, in.i = text, 0
 	if !utf8.Valid(text) {
 		return nil
 	}
+	valid := 0
 	for more := true; more; more = in.peek() == '{' {
-		_, err := in.skip()
-		if err == nil && in.peek() != '{' {
-			err = in.end()
+		if mistake := in.skipRow(); mistake != nil {
+			if err := in.recordMistake(mistake, s); err != nil {
+				return err
+			}
+			break
 		}
-		if err != nil {
-			return in.recordMistake(err, s)
-		}
+		valid = in.i
 	}
-	if text[0] != '{' {
-		return nil
-	}
-	in.i = 0
+	in.b, in.i = text[:valid], 0
 	for in.peek() == '{' {
 		err := in.object(func(name []byte) error {
 			if len(in.options.Renames) > 0 {

@@ -87,6 +87,8 @@ func TestWhatWasInferredFits(t *testing.T) {
 func FuzzInfer(f *testing.F) {
 	f.Add([]byte(`{"a":1,"b":{"c":[1,"x"]}}` + "\n" + `{"a":"2024-01-01"}`))
 	f.Add([]byte(`{"a":1}` + "\n" + `{"a":"\ud800"}`))
+	f.Add([]byte(`{"a":1}` + "\n" + `{"a":1}{"b":4x}`))
+	f.Add([]byte(`{"a":1}` + "\n" + `{"a":1}{"b":4}{"a":`))
 	f.Add([]byte(`[{"type":"header","comment":"PHPMyAdmin"},{"type":"table","data":[{"id":"1"}]}]`))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		src := recordtest.Source("x", text)

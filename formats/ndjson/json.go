@@ -313,6 +313,14 @@ func (s *scanner) skip() ([]byte, error) {
 	return s.b[start:s.i], nil
 }
 
+// skipRow skips a value of a line. Only an object can follow it.
+func (s *scanner) skipRow() error {
+	if _, err := s.skip(); err != nil || s.peek() == '{' {
+		return err
+	}
+	return s.end()
+}
+
 func (s *scanner) skipTo(depthLeft int) error {
 	k, err := s.next()
 	if err != nil {

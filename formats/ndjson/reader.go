@@ -26,7 +26,8 @@ type Reader struct {
 	rescued record.Rescued
 
 	direct  *direct // reads regular objects; nil until NextColumns
-	checked bool    // the line was checked to be JSON
+	begin   int     // of the object in its line
+	checked bool    // the object was checked to be JSON
 }
 
 // Open begins to read a range of a file with a schema. A compressed file has only the range of the
@@ -115,7 +116,7 @@ func (r *Reader) object(n int) error {
 	r.objectFollows = false
 	r.nulls = 0
 	r.cost = 0
-	r.checked = !first
+	r.begin, r.checked = r.i, false
 	if r.Long {
 		return r.badObject(n, &syntaxError{why: fmt.Sprintf("it is longer than the limit of %d bytes",
 			r.set.limits.RecordBytes)})
@@ -204,17 +205,15 @@ func (r *Reader) repair(n int) {
 	}
 }
 
-// badValue handles a value that does not fit. If the line is not valid JSON, that is the error to report.
+// badValue handles a value that does not fit. If its object is not valid JSON, that is the error to report. Only the
+// first object checks the rest of its line, so that the time stays linear.
 func (r *Reader) badValue(b *record.BadRecord, text []byte) error {
 	if !r.checked {
-		whole := scanner{b: r.b, maxNesting: r.maxNesting, nan: true}
-		for more := true; more; more = whole.peek() == '{' {
-			if _, err := whole.skip(); err != nil {
+		rest := scanner{b: r.b, i: r.begin, maxNesting: r.maxNesting, nan: true}
+		for more := true; more; more = r.begin == 0 && rest.peek() == '{' {
+			if err := rest.skipRow(); err != nil {
 				return err
 			}
-		}
-		if err := whole.end(); err != nil {
-			return err
 		}
 		r.checked = true
 	}
