@@ -205,6 +205,26 @@ func TestBadRecordsAreSkippedOrMadeNullAndCounted(t *testing.T) {
 	}
 }
 
+func TestBadObjectLeavesTheOthersOfItsLine(t *testing.T) {
+	text := `{"a":"x","b":1}{"a":2,"b":2}{"a":"x","b":3} {"a":4,"b":4}` + "\n" + `{"a":5,"b":5}{"a":"x","b":6,"c":`
+	for _, c := range []struct {
+		policy  model.OnBadRecord
+		want    []string
+		skipped int64
+	}{
+		{model.BadRecordSkip, []string{"2|2", "4|4", "5|5"}, 3},
+		{model.BadRecordNull, []string{"-|1", "2|2", "-|3", "4|4", "5|5", "-|6"}, 0},
+	} {
+		for _, l := range []record.Limits{{}, small} {
+			rows, counts, err := read(t, text, "a int, b int", Options{OnBad: c.policy, Limits: l})
+			if err != nil || !slices.Equal(rows, c.want) || counts.SkippedRecords != c.skipped {
+				t.Errorf("%s: got %q, %d skipped, %v; want %q, %d skipped", c.policy, rows, counts.SkippedRecords, err,
+					c.want, c.skipped)
+			}
+		}
+	}
+}
+
 // TestRangesReadEveryRecordOnce cuts random files anywhere.
 func TestRangesReadEveryRecordOnce(t *testing.T) {
 	sc := recordtest.Schema(t, "a string, b int")

@@ -27,7 +27,7 @@ type Reader struct {
 
 	direct  *direct // reads regular objects; nil until NextColumns
 	begin   int     // of the object in its line
-	checked bool    // the object was checked to be JSON
+	checked bool    // the object needs no further check that it is JSON
 }
 
 // Open begins to read a range of a file with a schema. A compressed file has only the range of the
@@ -116,7 +116,9 @@ func (r *Reader) object(n int) error {
 	r.objectFollows = false
 	r.nulls = 0
 	r.cost = 0
-	r.begin, r.checked = r.i, false
+	// A later object that stays a row keeps the values before its damage, so it is not checked in advance.
+	staysRow := r.set.OnBad == model.BadRecordNull || r.set.OnBad == model.BadRecordRescue
+	r.begin, r.checked = r.i, !first && staysRow
 	if r.Long {
 		return r.badObject(n, &syntaxError{why: fmt.Sprintf("it is longer than the limit of %d bytes",
 			r.set.limits.RecordBytes)})
@@ -181,6 +183,9 @@ func (r *Reader) badObject(n int, err error) error {
 	case errors.Is(err, errDrop):
 		r.Dropped = append(r.Dropped, n)
 		r.Seen.SkippedRecords++
+		if syntax == nil {
+			r.skipObject()
+		}
 		return nil
 	case errors.As(err, &null):
 		return r.Reject(null.bad, model.BadRecordFail, &r.Seen)
@@ -193,6 +198,14 @@ func (r *Reader) badObject(n int, err error) error {
 		return fmt.Errorf("line %d: %w", line, err)
 	}
 	return err
+}
+
+// skipObject continues behind an object that is left out, because the next objects of its line are other records.
+func (r *Reader) skipObject() {
+	r.i = r.begin
+	if r.peek() == '{' && r.skipRow() == nil {
+		r.objectFollows = r.peek() == '{'
+	}
 }
 
 // repair completes the row that is the n-th of the batch, with nulls.
