@@ -36,6 +36,7 @@ class History:
         # The jobs that have stored a key or have read the zone.
         self.recorded: list[Job] = []
         self.log: list[str] = []
+        self.was_killed = False
 
     # ---- processes
 
@@ -94,8 +95,10 @@ class History:
             assert planned == counts, f"expected the counts {counts} from --dry-run, got {planned}"
         change = self.accept(job, self.read(), receipt)
         if not (change.lost or change.added or job.runs_once or job.rewrites):
+            found = self.output.tree()
             # The job may remove the claim and the records of a killed job, which are in _sluice.
-            changed = sorted({p for p, _ in self.output.tree().items() ^ files.items() if "/_sluice/" not in p})
+            cleaned = {path for path in files.keys() - found.keys() if self.was_killed and "/_sluice/" in path}
+            changed = sorted({path for path, _ in found.items() ^ files.items()} - cleaned)
             assert not changed, f"expected that no file changes, because no row does: {changed}"
 
     def accept(self, job: Job, after: State, receipt: Json | None) -> model.Change:
@@ -125,6 +128,7 @@ class History:
             self.coverage["kills after the end"] += 1
             self.accept(job, self.read(), None)
             return
+        self.was_killed = True
         # Other readers of plain files can find a state in between.
         self.is_old_or_new(job, "a reader", self.read().rows if output.is_table else self.read_by_sluice())
         if recovery == "resume" and self.resume(scratch):
