@@ -19,6 +19,8 @@ from .outputs import COMMAND_SECONDS, Output, State
 from .plain import Directory
 
 JOB_ID = re.compile(r"\d{8}-\d{6}-[0-9a-f]{8}(?![0-9a-f])")
+# The empty object with the outcome of a killed job, which the next job leaves in a bucket.
+MARKER = re.compile(rf"/_sluice/(commit|finished)-{JOB_ID.pattern}$")
 # The exit codes of Sluice for a job that is refused.
 USAGE, INPUT = 2, 3
 
@@ -95,11 +97,18 @@ class History:
             assert planned == counts, f"expected the counts {counts} from --dry-run, got {planned}"
         change = self.accept(job, self.read(), receipt)
         if not (change.lost or change.added or job.runs_once or job.rewrites):
-            found = self.output.tree()
-            # The job may remove the claim and the records of a killed job, which are in _sluice.
-            cleaned = {path for path in files.keys() - found.keys() if self.was_killed and "/_sluice/" in path}
-            changed = sorted({path for path, _ in found.items() ^ files.items()} - cleaned)
+            changed = sorted(self.changed_since(files))
             assert not changed, f"expected that no file changes, because no row does: {changed}"
+
+    def changed_since(self, files: dict[str, tuple[int, int]]) -> set[str]:
+        """Returns the files that differ from an earlier tree, except for the cleanup after a killed job."""
+        found = self.output.tree()
+        changed = {path for path, _ in found.items() ^ files.items()}
+        if not self.was_killed:
+            return changed
+        records = {path for path in files.keys() - found.keys() if "/_sluice/" in path}
+        markers = {path for path, (size, _) in found.items() if path not in files and size == 0 and MARKER.search(path)}
+        return changed - records - markers
 
     def accept(self, job: Job, after: State, receipt: Json | None) -> model.Change:
         change = checks.check_job(self.output, job, self.state, after, receipt)
