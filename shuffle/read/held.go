@@ -9,12 +9,10 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/merge"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/shuffle/sink"
 	"github.com/sluice-engine/sluice/shuffle/store"
 )
-
-// defaultHeld limits the pieces of a partition if there is no memory limit.
-const defaultHeld = 256 << 20
 
 // held collects the sorted pieces of one partition until all have arrived: in memory, and beyond a limit in files.
 type held struct {
@@ -41,7 +39,7 @@ func (h *held) add(p *fetched) error {
 	h.key = p.key
 	h.memory = append(h.memory, p.Piece)
 	h.bytes += p.Size()
-	if h.bytes <= h.r.limit() {
+	if h.bytes <= h.r.limit(resources.Collecting) {
 		return nil
 	}
 	return h.spill()

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/arrange"
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/merge"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/shuffle/sink"
 )
 
@@ -55,7 +56,7 @@ func (b *bucket) add(ctx context.Context, crew *parallel.Crew, p *fetched) (err 
 	switch {
 	case p.key != b.key:
 		err = b.flush(ctx, crew)
-	case b.bytes+size > b.r.limit() && b.r.Conf.Partitioning.Kind != model.PartitionShuffled:
+	case b.bytes+size > b.r.limit(resources.Collecting) && b.r.Conf.Partitioning.Kind != model.PartitionShuffled:
 		err = b.endRun(crew)
 	}
 	b.key = p.key
@@ -81,7 +82,8 @@ func (b *bucket) endRun(crew *parallel.Crew) error {
 		rows += p.Rows
 		size += p.Size()
 	}
-	pieceRows := max(rows*b.r.limit()/mergedRuns/(merge.Decoded(size)+merge.KeyMemory(rows, b.r.Conf.KeyBytes)), 1)
+	decoded := merge.Decoded(size) + merge.KeyMemory(rows, b.r.Conf.KeyBytes)
+	pieceRows := max(rows*b.r.limit(resources.Merges)/mergedRuns/decoded, 1)
 	return b.arrange(crew, pieceRows, func(p sink.Piece) error { return b.runs.add(&fetched{key: b.key, Piece: p}) })
 }
 

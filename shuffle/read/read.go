@@ -50,7 +50,7 @@ func (c *Config) writers() int {
 func Run(ctx context.Context, c Config) (model.WriteOutput, error) {
 	c.Meter.Enter(resources.Writing)
 	if c.MemoryBytes > 0 {
-		c.Buffers.Shrink(c.MemoryBytes / 2) // the buffers of map tasks have other sizes
+		c.Buffers.Shrink(c.Budget(resources.ReduceBuffers))
 	}
 	in, _, err := parquet.JobSchema(&c.Conf)
 	if err != nil {

@@ -1,6 +1,7 @@
 package read
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -77,7 +78,7 @@ func newReader(c *Config, w *sink.Writer, stream fetch.Stream, out *schema.Schem
 		PieceRows:   c.Conf.PieceRows,
 		KeyBytes:    c.Conf.KeyBytes,
 		Threads:     c.Threads,
-		MemoryBytes: r.limit(), FS: c.FS, Dir: c.Dir, Attempt: c.Attempt,
+		MemoryBytes: r.limit(resources.Merges), FS: c.FS, Dir: c.Dir, Attempt: c.Attempt,
 		NextFile: func() int { r.files++; return r.files - 1 },
 	}
 	r.shared = &held{r: r, leaves: r.sharing}
@@ -104,13 +105,11 @@ func newReader(c *Config, w *sink.Writer, stream fetch.Stream, out *schema.Schem
 	return r, nil
 }
 
-// limit is the memory for pieces that wait, and also for those that are decoded.
-func (r *reader) limit() int64 {
-	if r.MemoryBytes > 0 {
-		return r.MemoryBytes / 4
-	}
-	return defaultHeld
-}
+// defaultMemory is divided if there is no memory limit.
+const defaultMemory = 1 << 30
+
+// limit returns a share of the memory.
+func (r *reader) limit(s resources.Share) int64 { return s.Of(cmp.Or(r.MemoryBytes, defaultMemory)) }
 
 // copy passes every piece of the range to the sink.
 func (r *reader) copy(ctx context.Context, crew *parallel.Crew) error {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/shuffle/input"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // leafInput returns the values of an output leaf, batch after batch. Threads that have nothing else to do decode later
@@ -53,7 +54,7 @@ func (in *leafInput) limit(share float64) bool {
 	if in.m.Threads > 1 && threads >= 0.25 {
 		in.maxGroups = int(threads) + 1
 	}
-	in.maxBytes = int64(share * float64(in.m.MemoryBytes/aheadShare))
+	in.maxBytes = int64(share * float64(in.m.Budget(resources.Ahead)))
 	in.offer()
 	return in.maxGroups > 0
 }

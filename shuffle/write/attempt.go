@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/pages"
 	"github.com/sluice-engine/sluice/shuffle/partition"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // attempt is the state that the mapper shares with the destination of its rows.
@@ -87,9 +88,9 @@ func keepsPages(c *model.JobConf) bool {
 // dictionaries stay in memory until the end.
 func dictionaryBytes(memory int64, leaves int) int {
 	if leaves <= manyLeaves {
-		return int(memory / dictionaryShare)
+		return int(resources.Dictionary.Of(memory))
 	}
-	return int(max(memory/4/int64(leaves), minDictionaryBytes))
+	return int(max(resources.Dictionaries.Of(memory)/int64(leaves), minDictionaryBytes))
 }
 
 // key returns the key of a partition.
@@ -99,4 +100,4 @@ func (a *attempt) key(id uint32) model.PartitionKey { return a.partitions[id] }
 func (a *attempt) shrink() { a.Buffers.Shrink(a.MemoryBytes) }
 
 // mergeBytes limits the decoded pieces of one merge.
-func (a *attempt) mergeBytes() int64 { return a.MemoryBytes / 4 / largeMerges }
+func (a *attempt) mergeBytes() int64 { return a.Budget(resources.Merges) / largeMerges }

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/order"
 	"github.com/sluice-engine/sluice/shuffle/pages"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // batch is an extent with the partitions of its rows. With a leaf, it is the smallest unit of work.
@@ -69,7 +70,7 @@ func (m *mapper) nextBatch(q *queue, last *batch) *batch {
 	b := &batch{number: last.number + 1, maybePure: q.row == 0 && m.maybePure(g)}
 	rowBytes := g.rowBytes + keyCopies*m.Conf.KeyBytes
 	limit := min(int64(m.BatchRows), int64(m.RunRows),
-		max(min(m.WholeBytes/16/rowBytes, batchBytes/g.leafBytes), m.minRowsOfBatch()))
+		max(min(resources.Batch.Of(m.WholeBytes)/rowBytes, batchBytes/g.leafBytes), m.minRowsOfBatch()))
 	if m.copying {
 		limit = min(limit, m.sectionEnd(g, q.row)-q.row)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-engine/sluice/shuffle/pages"
 	"github.com/sluice-engine/sluice/shuffle/partition"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // A batch of a tiny file has one or two rows for most of its partitions, and an open chunk takes as long to find as
@@ -14,9 +15,6 @@ import (
 
 // smallGroupRows is the mean number of rows for each partition below which a batch is small.
 const smallGroupRows = 4
-
-// bundleShare limits the bundles of all threads to 1/bundleShare of the budget.
-const bundleShare = 32
 
 // isSmall reports whether a batch can be in a bundle with others.
 func (b *batch) isSmall() bool { return !b.maybePure && b.rows < smallGroupRows*len(b.partitions) }
@@ -39,7 +37,7 @@ func (m *mapper) groupRun(ctx context.Context, r *run) error {
 
 // bundled returns how many of the first batches form a bundle, at least one. A bundle has the limits of a batch.
 func (m *mapper) bundled(batches []*batch) int {
-	maxBytes := min(batchBytes, m.MemoryBytes/bundleShare/int64(m.Threads))
+	maxBytes := min(batchBytes, m.Budget(resources.Bundles)/int64(m.Threads))
 	rows, bytes := 0, int64(0)
 	for i, b := range batches {
 		rows += b.rows

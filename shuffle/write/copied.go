@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/pages"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // In a compaction without a sort, and in a job with one partition, the rows of a row group stay together and in their
@@ -40,12 +41,9 @@ func (m *mapper) enableCopying() {
 	}
 }
 
-// sectionShare limits the decoded rows of a section to 1/sectionShare of the budget.
-const sectionShare = 16
-
 // sectionRows returns the number of rows of the sections of a row group. The last one may have fewer.
 func (m *mapper) sectionRows(g *rowGroup) int64 {
-	return min(int64(m.RunRows), max(m.WholeBytes/sectionShare/g.rowBytes, minBatchRows))
+	return min(int64(m.RunRows), max(resources.Batch.Of(m.WholeBytes)/g.rowBytes, minBatchRows))
 }
 
 // sectionEnd returns the row after the section that has a row.

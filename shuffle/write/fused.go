@@ -122,12 +122,12 @@ func (d *fused) freeMemory(ctx context.Context) error {
 	if err := d.passFullGroups(ctx); err != nil {
 		return err
 	}
-	if d.usedBytes() > d.MemoryBytes/2 && d.SmallGroups {
+	if d.usedBytes() > d.Budget(resources.Pages) && d.SmallGroups {
 		if err := d.writeSmallGroups(ctx); err != nil {
 			return err
 		}
 	}
-	if d.usedBytes() <= d.MemoryBytes/2 {
+	if d.usedBytes() <= d.Budget(resources.Pages) {
 		return nil
 	}
 	return d.spill(ctx)
@@ -319,7 +319,7 @@ const earlyPageBytes = 32 << 10
 // After that it seals partitions.
 func (d *fused) spill(ctx context.Context) error {
 	d.spills++
-	enough := d.MemoryBytes / 8 * 3
+	enough := d.Budget(resources.AfterPageOut)
 	if err := d.pages.PageOut(ctx); err != nil || d.usedBytes() <= enough {
 		return err
 	}
@@ -359,7 +359,7 @@ func (d *fused) sealLargest(ctx context.Context) error {
 	held := d.usedBytes()
 	var ids, closed []uint32
 	for _, c := range all {
-		if held <= d.MemoryBytes/4 {
+		if held <= d.Budget(resources.AfterSeal) {
 			break
 		}
 		p := d.pages.Partition(c.id)
@@ -490,10 +490,9 @@ func (d *fused) closeAndWrite(ctx context.Context, ids, closed []uint32, spillRe
 }
 
 // At the end partitions are closed and written in groups. A group has about finishBytes for each thread, and at most
-// 1/finishShare of the budget. The next group uses the memory that the pages of one group release.
+// its share of the budget. The next group uses the memory that the pages of one group release.
 const (
 	finishBytes = 32 << 20
-	finishShare = 4
 	// No computation overlaps the sync of the last group. So the last groups shrink, to 1/lastShare of the others.
 	lastShare = 8
 )
@@ -502,7 +501,7 @@ const (
 func (d *fused) nextGroup(ids []uint32) (group, rest []uint32) {
 	n := 0
 	size := int64(0)
-	limit := min(finishBytes*int64(max(d.Threads, 2)), d.MemoryBytes/finishShare)
+	limit := min(finishBytes*int64(max(d.Threads, 2)), d.Budget(resources.Finishing))
 	for n < len(ids) && (n == 0 || size < limit) {
 		p := d.pages.Partition(ids[n])
 		size += p.Memory() + p.ClosedMemory()

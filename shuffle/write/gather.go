@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/pages"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // gather appends every output leaf of the run to the open chunks, with one unit of work for each leaf. Threads without
@@ -19,7 +20,7 @@ func (m *mapper) gather(ctx context.Context, r *run) error {
 	}
 	lowMemory := !m.allRowsFit(r)
 	err := m.pages.Begin(pages.Run{
-		Rows: r.rows, Expected: m.expectedRows(r), Bytes: m.partitionBytes(r), Memory: m.MemoryBytes / 2,
+		Rows: r.rows, Expected: m.expectedRows(r), Bytes: m.partitionBytes(r), Memory: m.Budget(resources.Pages),
 		Plentiful:    m.openPiecesFit(r),
 		Uncompressed: m.partsFit(r),
 		Shared:       func(id uint32) bool { return m.key(id).Shared() },
@@ -274,14 +275,14 @@ func (m *mapper) expectedRows(r *run) int64 {
 // allRowsFit reports whether half of the budget is enough for all rows of the attempt, if they are like those of the
 // run.
 func (m *mapper) allRowsFit(r *run) bool {
-	return float64(r.memory)/float64(r.rows)*float64(m.expectedRows(r)) <= float64(m.MemoryBytes/2)
+	return float64(r.memory)/float64(r.rows)*float64(m.expectedRows(r)) <= float64(m.Budget(resources.Pages))
 }
 
 // openPiecesFit reports whether half of the budget is enough for the open pieces of all partitions, even if nothing is
 // compressed.
 func (m *mapper) openPiecesFit(r *run) bool {
 	rows := min(float64(m.expectedRows(r)), float64(len(m.partitions))*float64(m.Conf.PieceRows))
-	return float64(r.decoded)/float64(r.rows)*rows <= float64(m.WholeBytes/2)
+	return float64(r.decoded)/float64(r.rows)*rows <= float64(resources.Pages.Of(m.WholeBytes))
 }
 
 // progress returns a function that reports one more unit of work of the run as done.

@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/pages"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // destination writes the rows of the page store.
@@ -90,7 +91,7 @@ type leaf struct {
 func newMapper(a *attempt, files outputFiles) (*mapper, error) {
 	m := &mapper{
 		attempt: a, files: files, last: new(batch), readers: newReaders(a.Threads),
-		pausedReaders: pausedReaders{limit: a.MemoryBytes / pausedShare},
+		pausedReaders: pausedReaders{limit: a.Budget(resources.Paused)},
 	}
 	if a.replacer != nil {
 		m.readers = a.replacer.readers
@@ -179,7 +180,7 @@ func (m *mapper) mapAll(ctx context.Context, d destination) error {
 
 func (m *mapper) gatherRuns(ctx context.Context, d destination) (err error) {
 	defer parallel.Recover(&err)
-	m.feed.allow(m.last, load{int64(m.RunRows), m.MemoryBytes / 4, m.heldLimit()})
+	m.feed.allow(m.last, load{int64(m.RunRows), m.Budget(resources.Run), m.heldLimit()})
 	for {
 		first, _, err := m.feed.next(m.last)
 		switch {
@@ -209,7 +210,7 @@ func (m *mapper) freeMemory(ctx context.Context, d destination) error {
 	if m.inRows == 0 {
 		return nil
 	}
-	settles := m.sorter != nil || m.storedRowBytes == 0 || m.pages.Bytes() > m.MemoryBytes/overlapShare
+	settles := m.sorter != nil || m.storedRowBytes == 0 || m.pages.Bytes() > m.Budget(resources.Overlapping)
 	collect := m.pages.Collect
 	if settles {
 		collect = m.pages.Settle

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/merge"
 	"github.com/sluice-engine/sluice/shuffle/order"
 	"github.com/sluice-engine/sluice/shuffle/partition"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/shuffle/sink"
 )
 
@@ -112,9 +113,10 @@ func (d *fused) makeRoomForMerges(ctx context.Context) error {
 	if d.Conf.SortsRuns() {
 		defer d.shrinkForSorts()
 	}
-	d.mergers.spareBytes = max(d.MemoryBytes/2-d.usedBytes(), 0)
+	d.mergers.spareBytes = max(d.Budget(resources.Pages)-d.usedBytes(), 0)
 	overlaps := func(id uint32) bool { return d.pages.Partition(id).Overlaps() }
-	if d.spills == 0 || d.usedBytes() <= d.MemoryBytes/2 || !slices.ContainsFunc(d.pages.Partitions(), overlaps) {
+	fits := d.usedBytes() <= d.Budget(resources.Pages)
+	if d.spills == 0 || fits || !slices.ContainsFunc(d.pages.Partitions(), overlaps) {
 		return nil
 	}
 	defer d.shrink()
@@ -122,7 +124,7 @@ func (d *fused) makeRoomForMerges(ctx context.Context) error {
 }
 
 // shrinkForSorts releases more idle buffers than shrink does, because keys and decoded values are on the heap.
-func (d *fused) shrinkForSorts() { d.Buffers.Shrink(d.MemoryBytes / 8 * 5) }
+func (d *fused) shrinkForSorts() { d.Buffers.Shrink(d.Budget(resources.SortBuffers)) }
 
 // merge merges the pieces of a partition, in memory and spilled, and passes them to the sink.
 func (d *fused) merge(ctx context.Context, crew *parallel.Crew, id uint32, p *sink.Partition,

@@ -13,10 +13,6 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/sink"
 )
 
-// overlapShare is the part of the budget up to which chunks are finished and row groups are written while later runs
-// are gathered. The run takes another such part, and encoding the row groups again at most two.
-const overlapShare = 4
-
 // outbox passes the closed pieces of a partition to the sink while later runs are gathered. After each run a task gets
 // the new pieces, and follows the task of the run before. So the files do not depend on when the tasks run. The pieces
 // stay in the page store until dropWritten.
@@ -34,7 +30,7 @@ type outbox struct {
 
 // overlaps reports whether there is memory for writing and gathering at the same time.
 func (d *fused) overlaps() bool {
-	return d.spills == 0 && d.usedBytes() <= d.MemoryBytes/overlapShare
+	return d.spills == 0 && d.usedBytes() <= d.Budget(resources.Overlapping)
 }
 
 // startWriting is passFullGroups, except that it does not wait. No page may be in a file.

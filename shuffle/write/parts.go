@@ -56,14 +56,15 @@ func newBucketWriter(f *fused) *bucketWriter {
 // their pages are decoded then, so compressing them would only take time.
 func (m *mapper) partsFit(r *run) bool {
 	rowBytes := max(r.decoded/max(r.rows, 1), m.storedRowBytes) + m.Conf.KeyBytes
-	return m.rules.AnyCut && m.Conf.Partitioning.Parts > 0 && rowBytes*m.expectedRows(r) <= m.MemoryBytes/4
+	return m.rules.AnyCut && m.Conf.Partitioning.Parts > 0 &&
+		rowBytes*m.expectedRows(r) <= m.Budget(resources.Uncompressed)
 }
 
 // freeMemory seals all buckets. Unlike pages in files, a segment needs no memory for each page, and is read from its
 // beginning to its end.
 func (d *bucketWriter) freeMemory(ctx context.Context) error {
 	defer d.shrink()
-	if d.pages.Bytes() <= d.MemoryBytes/2 {
+	if d.pages.Bytes() <= d.Budget(resources.Pages) {
 		return nil
 	}
 	d.spills++

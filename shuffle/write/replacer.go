@@ -99,7 +99,7 @@ func (d *replacer) layout() (sorting []parquet.SortingColumn, bloom []int) {
 }
 
 // chunkLimit is the size of the largest chunk that is loaded.
-func (d *replacer) chunkLimit() int64 { return d.MemoryBytes / 2 }
+func (d *replacer) chunkLimit() int64 { return d.Budget(resources.Pages) }
 
 // copies reports whether the pages of a row group are copied.
 func (d *replacer) copies(g *rowGroup) bool {
@@ -223,7 +223,7 @@ func (d *replacer) encodeLeaf(g *rowGroup, l *leaf, r *leafReader) (c block.Chun
 
 func (d *replacer) write(g sink.Group) error {
 	defer d.Meter.Part(resources.Writing, time.Now())
-	g.MemoryBytes = d.MemoryBytes / 4
+	g.MemoryBytes = d.Budget(resources.Finishing)
 	return d.file.WriteGroup(d.crew, g)
 }
 
@@ -231,14 +231,14 @@ func (d *replacer) write(g sink.Group) error {
 func (d *replacer) freeMemory(ctx context.Context) error {
 	defer d.shrink()
 	p := d.pages.Partition(onlyPartition)
-	small := d.pages.Bytes() <= d.MemoryBytes/overlapShare && d.pages.FileBytes() == 0
+	small := d.pages.Bytes() <= d.Budget(resources.Overlapping) && d.pages.FileBytes() == 0
 	if small || p.Rows() == 0 {
 		return nil
 	}
 	if err := d.pages.Settle(); err != nil {
 		return err
 	}
-	if d.pages.Bytes() > d.MemoryBytes/2 {
+	if d.pages.Bytes() > d.Budget(resources.Pages) {
 		d.spills++
 		if err := d.pages.CloseFrom(ctx, earlyPageBytes); err != nil {
 			return err
@@ -247,7 +247,7 @@ func (d *replacer) freeMemory(ctx context.Context) error {
 			return err
 		}
 	}
-	if p.Memory() <= d.MemoryBytes/2 && p.WidestOpen() <= d.chunkLimit() {
+	if p.Memory() <= d.Budget(resources.Pages) && p.WidestOpen() <= d.chunkLimit() {
 		return nil
 	}
 	if err := d.pages.Close(ctx, []uint32{onlyPartition}); err != nil {

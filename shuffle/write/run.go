@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/pages"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // run is the batches between two checks of the memory.
@@ -32,9 +33,9 @@ const maxHeldBytes = 64 << 20
 // heldLimit limits the memory of the row groups of a run.
 func (m *mapper) heldLimit() int64 {
 	if m.decodedGroups && m.sorter != nil {
-		return m.MemoryBytes / 4 // runs must be merged, so there should be few of them
+		return m.Budget(resources.Run) // runs must be merged, so there should be few of them
 	}
-	return min(m.WholeBytes/8, maxHeldBytes)
+	return min(resources.HeldGroups.Of(m.WholeBytes), maxHeldBytes)
 }
 
 // A run of an unsorted job has at most runBytes of values, or partitionRunBytes for each partition. Row groups are
@@ -63,7 +64,7 @@ func (m *mapper) isFull(r *run, times int64) bool {
 // fits reports whether there is memory for more rows. The rest of a row group that was begun always fits, because it is
 // in memory anyway.
 func (m *mapper) fits(r *run) bool {
-	return r.memory < m.MemoryBytes/4 && (r.held < m.heldLimit() || !r.last().last())
+	return r.memory < m.Budget(resources.Run) && (r.held < m.heldLimit() || !r.last().last())
 }
 
 func (r *run) last() *batch { return r.batches[len(r.batches)-1] }
@@ -127,7 +128,9 @@ func (m *mapper) fillRun(r *run) error {
 			return nil
 		}
 		if r.last().next.Load() == nil {
-			m.feed.allow(r.last(), load{times*int64(m.RunRows) - r.rows, m.MemoryBytes/4 - r.memory, m.heldLimit() - r.held})
+			m.feed.allow(r.last(), load{
+				rows: times*int64(m.RunRows) - r.rows, memory: m.Budget(resources.Run) - r.memory, held: m.heldLimit() - r.held,
+			})
 		}
 		b, least, err := m.feed.next(r.last())
 		if sorts {
@@ -153,8 +156,6 @@ func (m *mapper) fillRun(r *run) error {
 }
 
 const (
-	// aheadShare limits the batches after the current run to 1/aheadShare of the budget.
-	aheadShare = 8
 	// These are the rows and the memory of row groups after the current run, for each thread.
 	aheadRows = 64 << 10
 	aheadHeld = 2 << 20
@@ -169,7 +170,7 @@ func (m *mapper) horizon(g *rowGroup) load {
 	threads := int64(m.Threads)
 	l := load{
 		rows:   max(threads*aheadRows, threads/aheadGroupThreads*g.Rows),
-		memory: m.MemoryBytes / aheadShare, held: min(threads*aheadHeld, m.MemoryBytes/aheadShare/2),
+		memory: m.Budget(resources.Ahead), held: min(threads*aheadHeld, m.Budget(resources.HeldAhead)),
 	}
 	if g.Background {
 		l.rows, l.held = max(l.rows, int64(m.RunRows)), m.heldLimit()

@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/pages"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/shuffle/store"
 )
 
@@ -46,14 +47,10 @@ func (s *sealer) sealAll(ctx context.Context, ids []uint32) error {
 	return nil
 }
 
-// sealedShare limits the partitions that are closed together to 1/sealedShare of the budget: closed pages need
-// additional memory until they are written.
-const sealedShare = 16
-
 // closeSome closes the open chunks of the first partitions, up to a part of the budget, but of at least one partition.
-// It returns their number.
+// It returns their number. Closed pages need additional memory until they are written.
 func (s *sealer) closeSome(ctx context.Context, ids []uint32) (n int, err error) {
-	for size := int64(0); n < len(ids) && (n == 0 || size < s.MemoryBytes/sealedShare); n++ {
+	for size := int64(0); n < len(ids) && (n == 0 || size < s.Budget(resources.Closing)); n++ {
 		size += s.pages.Partition(ids[n]).Memory()
 	}
 	return n, s.pages.Close(ctx, ids[:n])

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/partition"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/shuffle/sink"
 	"github.com/sluice-engine/sluice/shuffle/store"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -38,12 +39,8 @@ type spilled struct {
 	store.Entry
 }
 
-const (
-	// spilledPieceBytes is the memory of a value of type spilled, rounded up for its sort keys.
-	spilledPieceBytes = 128
-	// spilledShare is the part of the budget for the pieces of the open partitions.
-	spilledShare = 16
-)
+// spilledPieceBytes is the memory of a value of type spilled, rounded up for its sort keys.
+const spilledPieceBytes = 128
 
 // newSpills returns the reader of the segments that were sealed. No partition is open.
 func (d *fused) newSpills() *spills {
@@ -53,7 +50,7 @@ func (d *fused) newSpills() *spills {
 
 // numOpenable returns how many of the first partitions can be open together: at least one, if there is one.
 func (d *fused) numOpenable(ids []uint32) int {
-	room := d.MemoryBytes / spilledShare / spilledPieceBytes
+	room := d.Budget(resources.SpillIndex) / spilledPieceBytes
 	for n, id := range ids {
 		room -= d.sealer.counts[id].pieces
 		if room < 0 {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/shuffle/pages"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/shuffle/sink"
 )
 
@@ -50,7 +51,7 @@ func TestFewSpilledPiecesAreInMemory(t *testing.T) {
 		for _, r := range spillReader.readers {
 			open += int64(len(r.Entries()))
 		}
-		if open*spilledPieceBytes > d.MemoryBytes/spilledShare {
+		if open*spilledPieceBytes > d.Budget(resources.SpillIndex) {
 			t.Errorf("group %d has %d pieces in memory", groups, open)
 		}
 	}

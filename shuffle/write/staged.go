@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/pages"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/shuffle/store"
 )
 
@@ -38,7 +39,7 @@ type staged struct {
 }
 
 func (d *staged) freeMemory(ctx context.Context) error {
-	if d.pages.Bytes() <= d.MemoryBytes/2 {
+	if d.pages.Bytes() <= d.Budget(resources.Pages) {
 		return nil
 	}
 	d.spills++

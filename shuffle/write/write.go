@@ -40,10 +40,6 @@ const (
 	minBatchRows = 1024
 	// leafBytes is the memory of a leaf in addition to its pages: encoders, footers and readers.
 	leafBytes = 16 << 10
-	// pausedShare limits the memory that readers keep between two runs to 1/pausedShare of the budget.
-	pausedShare = 8
-	// dictionaryShare limits the dictionary of a leaf to 1/dictionaryShare of the budget.
-	dictionaryShare = 16
 	// manyLeaves is the number of leaves from which all dictionaries together get a quarter of the budget.
 	manyLeaves         = 64
 	minDictionaryBytes = 16 << 10

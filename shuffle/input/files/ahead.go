@@ -15,8 +15,7 @@ import (
 // possible, and Load starts others when it has made room.
 
 const (
-	// aheadShare limits the row groups that Load has not returned to 1/aheadShare of the budget.
-	aheadShare = 8
+	// The row groups that Load has not returned have a share of the budget.
 	// pairBytes times the square of the threads is a second limit. A compressed file has one thread, so n threads need
 	// room for n files. Few threads are busy with little memory, which is then used again while it is in the cache.
 	pairBytes = 4 << 20

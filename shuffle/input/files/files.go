@@ -25,14 +25,12 @@ import (
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/input"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
 // DefaultOpen is the number of files that are open at the same time, at most, unless the job sorts.
 const DefaultOpen = 128
-
-// wholeShare limits the files that are in memory as a whole to 1/wholeShare of the budget.
-const wholeShare = 16
 
 // Config describes the files of one attempt.
 type Config struct {
@@ -128,8 +126,8 @@ func New(c Config) (*Source, error) {
 		return nil, err
 	}
 	s := &Source{threads: max(c.Threads, 1), maxOpen: c.MaxOpen, opener: o, parts: partsOf(c.Conf, c.Split.Chunks),
-		aheadBytes: c.MemoryBytes / aheadShare, changed: make(chan struct{}, 1), masks: masking{file: masks}}
-	s.maxWhole = int(c.MemoryBytes / wholeShare / parquet.WholeBytes)
+		aheadBytes: resources.Loaded.Of(c.MemoryBytes), changed: make(chan struct{}, 1), masks: masking{file: masks}}
+	s.maxWhole = int(resources.TinyFiles.Of(c.MemoryBytes) / parquet.WholeBytes)
 	s.maxSteps = s.threads
 	if len(s.parts) > 0 && s.parts[0].ETag != "" {
 		s.remote = o.records == nil

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // Rewriting opens the files of a split with model.PartitionFile, each as a source of its own. The sources share the
@@ -83,7 +84,7 @@ func (r *Rewriting) Open(ctx context.Context, i int) (_ *Old, err error) {
 	}
 	old.Source = &Source{
 		threads: 1, maxSteps: 1, maxOpen: 1, opener: o, parts: []part{*p}, needed: 1, admitted: 1,
-		aheadBytes: r.c.MemoryBytes / aheadShare / int64(max(r.c.Threads, 1)), remote: p.ETag != "",
+		aheadBytes: resources.Loaded.Of(r.c.MemoryBytes) / int64(max(r.c.Threads, 1)), remote: p.ETag != "",
 		changed: make(chan struct{}, 1), masks: masking{file: r.masks, shared: true, hasher: hasher},
 		open: []*openFile{{part: p, file: f, opened: true, unread: p.Rows, nextCost: p.groupBytes()}},
 	}
