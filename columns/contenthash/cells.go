@@ -3,6 +3,7 @@ package contenthash
 import (
 	"slices"
 
+	"github.com/sluice-engine/sluice/columns/kernel"
 	"github.com/sluice-engine/sluice/columns/vector"
 )
 
@@ -10,11 +11,11 @@ import (
 // because the batch may use only a few of its entries.
 const maxUnused = 8
 
-// entries returns the cells of a flat vector's dictionary. They are computed once and kept for the next batches. The
-// result is nil if the rows should be hashed one by one.
+// entries returns the cells of the dictionary of a leaf outside of lists. They are computed once and kept for the next
+// batches. The result is nil if the rows should be hashed one by one.
 func (l *leaf) entries(v *vector.Vector, rows int) []uint64 {
 	d := v.Values.Dict
-	if !l.flat || d == nil || d.N > maxUnused*rows {
+	if l.repeated || d == nil || d.N > maxUnused*rows {
 		return nil
 	}
 	if d.CellsOf != any(l) {
@@ -26,9 +27,9 @@ func (l *leaf) entries(v *vector.Vector, rows int) []uint64 {
 	return d.Cells
 }
 
-// flatCells computes the cells of rows from, from+1, ... of a flat leaf.
+// flatCells computes the cells of rows from, from+1, ... of a leaf outside of lists.
 func (l *leaf) flatCells(v *vector.Vector, from int, cells []uint64) {
-	fill(cells, l.seed)
+	fill(cells, l.starts[len(l.starts)-1])
 	if l.boolean && v.Values.Dict == nil {
 		for i, b := range v.Values.Data[from : from+len(cells)] {
 			cells[i] = l.booleans[b&1]
@@ -36,7 +37,7 @@ func (l *leaf) flatCells(v *vector.Vector, from int, cells []uint64) {
 	} else {
 		l.eval.XXHash64(&v.Values, from, cells)
 	}
-	if l.emptyNull && v.Values.Width == 0 {
+	if l.emptyNull && l.flat && v.Values.Width == 0 {
 		for i := range cells {
 			if len(v.Values.At(from+i)) == 0 {
 				cells[i] = l.seed
@@ -59,9 +60,7 @@ func fill(cells []uint64, cell uint64) {
 
 // codedCells is flatCells for a dictionary-coded vector; entries are the cells of its dictionary.
 func (l *leaf) codedCells(v *vector.Vector, from int, cells, entries []uint64) {
-	for i, c := range v.Values.Codes[from : from+len(cells)] {
-		cells[i] = entries[c]
-	}
+	kernel.Gather(cells, entries, v.Values.Codes[from:from+len(cells)])
 	l.nulls(v, from, cells)
 }
 
@@ -71,15 +70,17 @@ func (l *leaf) nulls(v *vector.Vector, from int, cells []uint64) {
 		return
 	}
 	maxDef := uint8(v.Leaf.MaxDefinitionLevel())
-	seed := l.seed
 	def := v.Def[from : from+len(cells)]
-	if vector.CountPresent(def, maxDef) == len(def) {
-		return
-	}
-	for i, cell := range cells {
-		if def[i] != maxDef { // the store is unconditional to avoid a branch
-			cell = seed
+	switch {
+	case vector.CountPresent(def, maxDef) == len(def):
+	case maxDef == 1:
+		kernel.SetAbsent(cells, def, maxDef, l.starts[0])
+	default:
+		for i, cell := range cells {
+			if absent := l.starts[def[i]]; def[i] != maxDef { // the store is unconditional to avoid a branch
+				cell = absent
+			}
+			cells[i] = cell
 		}
-		cells[i] = cell
 	}
 }

@@ -57,7 +57,10 @@ type leaf struct {
 	seed      uint64 // xxhash64(name): the cell of a null
 	eval      *spark.Leaf
 	flat      bool
+	repeated  bool
 	emptyNull bool
+	// starts has the cell before its value for each definition level, if the leaf is not repeated.
+	starts []uint64
 
 	boolean  bool
 	booleans [2]uint64 // cells of false and true
@@ -85,9 +88,17 @@ func New(names []string, leaves []*schema.Column) (*Hasher, error) {
 			eval: eval,
 			flat: eval.Flat(),
 		}
+		l.repeated = sc.MaxRepetitionLevel() > 0
+		start := l.seed
+		for def := range uint32(sc.MaxDefinitionLevel()) + 1 {
+			if !l.flat {
+				start = spark.XXHashInt(def, l.seed)
+			}
+			l.starts = append(l.starts, start)
+		}
 		l.boolean = sc.PhysicalType() == parquet.Types.Boolean
 		if l.boolean {
-			l.booleans = [2]uint64{l.seed, l.seed}
+			l.booleans = [2]uint64{start, start}
 			eval.XXHash64(&vector.Values{Width: 1, Data: []byte{0, 1}}, 0, l.booleans[:])
 		}
 		h.leaves = append(h.leaves, l)
@@ -168,10 +179,10 @@ func (b *Batch) Add(i int, v *vector.Vector) error {
 		switch {
 		case entries != nil:
 			l.codedCells(v, from, c, entries)
-		case l.flat:
-			l.flatCells(v, from, c)
-		default:
+		case l.repeated:
 			l.nestedCells(v, from, c)
+		default:
+			l.flatCells(v, from, c)
 		}
 		total += b.addRows(from, c)
 	}

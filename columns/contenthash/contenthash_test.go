@@ -116,6 +116,14 @@ func TestNestedHashesNeverChange(t *testing.T) {
 
 // Rows of many lengths, in several stripes, with and without a dictionary.
 func TestLongListsEqualTheirDefinition(t *testing.T) {
+	checkLists(t, func(rng *rand.Rand) int { return rng.IntN(1 << rng.IntN(7)) }, 5)
+	checkLists(t, func(rng *rand.Rand) int { return rng.IntN(1 << (4 + rng.IntN(5))) }, 100)
+	checkLists(t, func(*rand.Rand) int { return 4*tileSteps + 1 }, 5000)
+}
+
+// checkLists draws lists in which one of a number of elements is null.
+func checkLists(t *testing.T, length func(*rand.Rand) int, perNull int) {
+	t.Helper()
 	rng := rand.New(rand.NewPCG(5, 6))
 	for _, typ := range []parquet.Type{parquet.Types.ByteArray, parquet.Types.Int32, parquet.Types.Double,
 		parquet.Types.Boolean, parquet.Types.FixedLenByteArray} {
@@ -125,13 +133,13 @@ func TestLongListsEqualTheirDefinition(t *testing.T) {
 		leaf := schema.NewSchema(root).Column(0)
 		v := vector.New(leaf)
 		for v.Rows = 0; v.Rows < 2*stripeRows+77; v.Rows++ {
-			n := rng.IntN(1 << rng.IntN(7))
+			n := length(rng)
 			if n == 0 {
 				v.Rep, v.Def = append(v.Rep, 0), append(v.Def, uint8(rng.IntN(2)))
 				v.Values.AppendNone()
 			}
 			for k := range n {
-				v.Rep, v.Def = append(v.Rep, uint8(min(k, 1))), append(v.Def, uint8(min(2+rng.IntN(5), 3)))
+				v.Rep, v.Def = append(v.Rep, uint8(min(k, 1))), append(v.Def, uint8(min(2+rng.IntN(perNull), 3)))
 				value := make([]byte, cmp.Or(v.Values.Width, rng.IntN(70)))
 				for i := range value {
 					value[i] = byte(rng.IntN(2))

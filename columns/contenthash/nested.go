@@ -1,13 +1,15 @@
 package contenthash
 
 import (
+	"slices"
 	"sync"
 
+	"github.com/sluice-engine/sluice/columns/kernel"
 	"github.com/sluice-engine/sluice/columns/spark"
 	"github.com/sluice-engine/sluice/columns/vector"
 )
 
-// The cell of a nested row is a chain of hashes, each of which needs the one before it. So the rows of a stripe are
+// The cell of a list is a chain of hashes, each of which needs the one before it. So the rows of a stripe are
 // hashed side by side: first the first level entry of all rows, then the second one of those that have one, and so on.
 
 // chains are the rows of a stripe that have level entries left.
@@ -19,14 +21,15 @@ type chains struct {
 	entries   [stripeRows]uint32 // repetition level * 65536 + definition level
 	slots     [stripeRows]uint32 // of the values; then the positions of byte arrays
 	withValue [stripeRows]uint64
-	source    vector.Dictionary
 	values    vector.Values
 	fixed     []byte
+
+	tile tile
 }
 
 var unusedChains = sync.Pool{New: func() any { return new(chains) }}
 
-// nestedCells computes the cells of rows from, from+1, ... of a leaf in a group or list: at most stripeRows.
+// nestedCells computes the cells of rows from, from+1, ... of a leaf in a list: at most stripeRows.
 func (l *leaf) nestedCells(v *vector.Vector, from int, cells []uint64) {
 	c := unusedChains.Get().(*chains) //nolint:errcheck // the pool holds nothing else
 	for i := range cells {
@@ -34,28 +37,26 @@ func (l *leaf) nestedCells(v *vector.Vector, from int, cells []uint64) {
 		c.rows[i], c.cells[i] = uint16(i), l.seed
 		c.levels[i], c.ends[i] = uint32(level), uint32(end)
 	}
-	for n := len(cells); n > 0; {
+	isLong := int(c.ends[len(cells)-1]-c.levels[0]) > 2*tileSteps*len(cells)
+	for n := len(cells); n > 0; isLong = false {
 		c.hashLevels(v, n)
 		copy(c.withValue[:n], c.cells[:n])
 		l.eval.XXHash64(c.gather(&v.Values, n), 0, c.withValue[:n])
 		n = c.advance(n, uint8(v.Leaf.MaxDefinitionLevel()), cells)
+		if isLong {
+			c.tile.hashMiddles(l, v, c, n)
+		}
 	}
-	c.source, c.values = vector.Dictionary{}, vector.Values{} // the vector can be freed
+	c.values = vector.Values{} // the vector can be freed
 	unusedChains.Put(c)
 }
 
 // hashLevels adds the levels of the next entries to n cells.
 func (c *chains) hashLevels(v *vector.Vector, n int) {
-	maxDef := uint32(v.Leaf.MaxDefinitionLevel())
+	def, rep := v.Def, v.Rep[:len(v.Def)] // a list has both kinds of levels
+	entries := c.entries[:n]
 	for i, level := range c.levels[:n] {
-		entry := maxDef
-		if len(v.Def) > 0 {
-			entry = uint32(v.Def[level])
-		}
-		if len(v.Rep) > 0 {
-			entry |= uint32(v.Rep[level]) << 16
-		}
-		c.entries[i] = entry
+		entries[i] = uint32(rep[level])<<16 | uint32(def[level])
 	}
 	spark.XXHashInts(c.entries[:n], c.cells[:n])
 }
@@ -64,23 +65,18 @@ func (c *chains) hashLevels(v *vector.Vector, n int) {
 func (c *chains) gather(vals *vector.Values, n int) *vector.Values {
 	slots := c.levels[:n]
 	if vals.Dict != nil {
-		for i, level := range slots {
-			c.slots[i] = vals.Codes[level]
-		}
+		kernel.Gather(c.slots[:n], vals.Codes, slots)
 		slots = c.slots[:n]
 		vals = &vals.Dict.Values
 	}
 	if vals.Width == 0 {
-		for i, slot := range slots {
-			c.slots[i] = vals.Pos[slot]
-		}
+		kernel.Gather(c.slots[:n], vals.Pos, slots)
 		c.values = vector.Values{Data: vals.Data, Pos: c.slots[:n]}
 		return &c.values
 	}
-	c.source.Values = *vals
-	coded := vector.Values{Width: vals.Width, Codes: slots, Dict: &c.source}
-	c.values = vector.Values{Width: vals.Width}
-	c.values.Data, c.fixed = coded.Fixed(c.fixed)
+	c.fixed = slices.Grow(c.fixed[:0], n*vals.Width)[:n*vals.Width]
+	kernel.GatherFixed(c.fixed, vals.Data, vals.Width, slots)
+	c.values = vector.Values{Width: vals.Width, Data: c.fixed}
 	return &c.values
 }
 

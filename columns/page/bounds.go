@@ -94,7 +94,7 @@ func MinMax(o Order, width int, vals []byte) (lo, hi []byte, nans int) {
 	case orderFloat16:
 		return minMaxNumbers[uint16](o, vals, 0x7c00)
 	case orderDecimal:
-		lo, hi = minMaxFunc(width, vals, compareDecimal)
+		lo, hi = minMaxDecimals(width, vals)
 		if max(len(lo), len(hi)) > MaxBoundBytes {
 			return nil, nil, 0
 		}
@@ -220,36 +220,6 @@ func prefix(b []byte) uint64 {
 	copy(t[:], b)
 	return binary.BigEndian.Uint64(t[:])
 }
-
-// compareDecimal compares big-endian two's complement numbers, which may differ in length. An empty number is 0.
-func compareDecimal(a, b []byte) int {
-	na, nb := negative(a), negative(b)
-	if na != nb {
-		if na {
-			return -1
-		}
-		return 1
-	}
-	fill := byte(0)
-	if na {
-		fill = 0xff
-	}
-	for n := max(len(a), len(b)); n > 0; n-- {
-		x, y := fill, fill
-		if n <= len(a) {
-			x = a[len(a)-n]
-		}
-		if n <= len(b) {
-			y = b[len(b)-n]
-		}
-		if x != y {
-			return int(x) - int(y)
-		}
-	}
-	return 0
-}
-
-func negative(b []byte) bool { return len(b) > 0 && b[0] >= 0x80 }
 
 // Compare compares two values that are not null: the result is negative if a comes first and 0 if they are equal.
 // Values have the form in which MinMax returns them. NaN comes last, and both zeros are equal. Values of a type without

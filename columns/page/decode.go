@@ -5,11 +5,11 @@ import (
 	"hash/crc32"
 	"math"
 	"slices"
-	"unsafe"
 
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/columns/kernel"
 	"github.com/sluice-engine/sluice/columns/vector"
 )
 
@@ -383,15 +383,11 @@ func (d *Decoder) codes(p *open, out []uint32) error {
 	if err := d.denseCodes(p, dense); err != nil {
 		return err
 	}
-	highest := uint32(0)
-	for _, c := range dense {
-		highest = max(highest, c)
-	}
-	if uint64(highest) >= uint64(d.dict.N) {
+	if highest := kernel.Max(dense); uint64(highest) >= uint64(d.dict.N) {
 		return corruptf("code %d of a dictionary with %d entries", highest, d.dict.N)
 	}
 	if p.def != nil {
-		expand(bytesOf(out), bytesOf(dense), 4, p.def, d.maxDef)
+		expand(kernel.Bytes(out), kernel.Bytes(dense), 4, p.def, d.maxDef)
 	}
 	return nil
 }
@@ -407,11 +403,6 @@ func (d *Decoder) denseCodes(p *open, dense []uint32) error {
 		d.cursors.codes = runs[uint32]{src: src, width: width}
 	}
 	return d.cursors.codes.read(dense)
-}
-
-// bytesOf returns the memory of codes.
-func bytesOf(codes []uint32) []byte {
-	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(codes))), 4*len(codes))
 }
 
 // uncode replaces the codes of a vector by their values.

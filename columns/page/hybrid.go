@@ -3,6 +3,9 @@ package page
 import (
 	"encoding/binary"
 	"math/bits"
+	"slices"
+
+	"github.com/sluice-engine/sluice/columns/kernel"
 )
 
 // The hybrid of run lengths and bit packing ("RLE" in parquet.thrift) encodes levels and dictionary codes. It is a
@@ -17,10 +20,10 @@ func AppendHybrid[T uint8 | uint32](dst []byte, vals []T, width int) []byte {
 	minRun := max(8, 32/width)
 	start := 0 // start of the values that are not written yet; those up to i will be packed
 	for i := 0; i < len(vals); {
-		run := 1
-		for i+run < len(vals) && vals[i+run] == vals[i] {
-			run++
+		if i += kernel.NextRun(vals[i:]); i == len(vals) {
+			break
 		}
+		run := kernel.RunLength(vals[i:])
 		if run < minRun {
 			// A packed run has whole groups, so the next run can begin only at a multiple of eight.
 			i += 8 * ((run + 7) / 8)
@@ -43,6 +46,43 @@ func AppendRun(dst []byte, n int, v uint32, width int) []byte {
 	return dst
 }
 
+// packedSlack is the number of bytes after a packed run that may be overwritten while it is made.
+const packedSlack = 16
+
+// packLevels packs the whole groups of levels, and returns the number of their values. Neighbours are joined three
+// times within a word.
+func packLevels(dst []byte, levels []uint8, width int) (n int) {
+	if width > 8 {
+		return 0
+	}
+	w := uint(width) & 15
+	for at := 0; n+8 <= len(levels); n, at = n+8, at+width {
+		x := binary.LittleEndian.Uint64(levels[n:])
+		x = x&0x00ff00ff00ff00ff | x>>8&0x00ff00ff00ff00ff<<w
+		x = x&0x0000ffff0000ffff | x>>16&0x0000ffff0000ffff<<(2*w)
+		binary.LittleEndian.PutUint64(dst[at:], x&0xffffffff|x>>32<<(4*w))
+	}
+	return n
+}
+
+// unpackLevels reverses packLevels for the groups of which src has a whole word. It returns the number of their values.
+func unpackLevels(dst []uint8, src []byte, width int) (n int) {
+	if width > 8 {
+		return 0
+	}
+	w := uint(width) & 15
+	fours := uint64(1)<<(4*w) - 1
+	twos := (uint64(1)<<(2*w) - 1) * 0x0000000100000001
+	ones := (uint64(1)<<w - 1) * 0x0001000100010001
+	for at := 0; n+8 <= len(dst) && at+8 <= len(src); n, at = n+8, at+width {
+		x := binary.LittleEndian.Uint64(src[at:])
+		x = x&fours | x>>(4*w)&fours<<32
+		x = x&twos | x>>(2*w)&twos<<16
+		binary.LittleEndian.PutUint64(dst[n:], x&ones|x>>w&ones<<8)
+	}
+	return n
+}
+
 // appendPacked encodes vals as one bit-packed run. The last group is padded with zeros.
 func appendPacked[T uint8 | uint32](dst []byte, vals []T, width int) []byte {
 	if len(vals) == 0 {
@@ -52,7 +92,15 @@ func appendPacked[T uint8 | uint32](dst []byte, vals []T, width int) []byte {
 	dst = binary.AppendUvarint(dst, uint64(groups)<<1|1)
 	end := len(dst) + groups*width
 	at := len(dst)
-	dst = grow(dst, groups*width+8)[:end+8]
+	dst = grow(dst, groups*width+packedSlack)[:end+packedSlack]
+	done := 0
+	switch v := any(vals).(type) {
+	case []uint8:
+		done = packLevels(dst[at:], v, width)
+	case []uint32:
+		done = packFirst(dst[at:], v, width)
+	}
+	at, vals = at+done/8*width, vals[done:]
 	// Each step stores eight bytes, and the next one begins at the first of them that is not complete. So no branch
 	// depends on the number of bits.
 	var acc uint64
@@ -166,6 +214,8 @@ func unpack[T uint8 | uint32](dst []T, src []byte, width int) {
 			unpackBits(d, src)
 			return
 		}
+		n := unpackLevels(d, src, width)
+		dst, src = dst[n:], src[n/8*width:]
 	case []uint32:
 		n := unpackFirst(d, src, width)
 		d, dst = d[n:], dst[n:]
@@ -276,10 +326,8 @@ func checkLevels(levels []uint8, maxLevel uint8) error {
 	if maxLevel+1 == 1<<bits.Len8(maxLevel) { // every bit pattern is a valid level
 		return nil
 	}
-	for _, l := range levels {
-		if l > maxLevel {
-			return corruptf("level %d is above the maximum of %d", l, maxLevel)
-		}
+	if kernel.Exceeds(levels, maxLevel) {
+		return corruptf("level %d is above the maximum of %d", slices.Max(levels), maxLevel)
 	}
 	return nil
 }

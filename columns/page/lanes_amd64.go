@@ -24,7 +24,7 @@ func unpack16(dst *uint32, src *byte, n, width int)
 func expandFirst(dst, src []byte, width int, def []uint8, maxDef uint8) (levels, values int) {
 	n := len(def) &^ 15
 	if n == 0 || !lanes {
-		return 0, 0
+		return expandVectors(dst, src, width, def, maxDef)
 	}
 	to, from := unsafe.SliceData(dst[:n*width]), unsafe.SliceData(src)
 	switch width {
@@ -43,7 +43,7 @@ const maxUnpackedWidth = 25
 func unpackFirst(dst []uint32, src []byte, width int) int {
 	n := len(dst) &^ 15
 	if n == 0 || !lanes || width == 0 || width > maxUnpackedWidth {
-		return 0
+		return unpackVectors(dst, src, width)
 	}
 	unpack16(&dst[0], &src[:n/8*width][0], n, width)
 	return n

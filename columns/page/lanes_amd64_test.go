@@ -5,13 +5,16 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/sluice-engine/sluice/columns/kernel"
 )
 
 // withAndWithoutLanes runs a test with the vector instructions of this processor, and without them.
 func withAndWithoutLanes(t *testing.T, test func(rng *rand.Rand)) {
 	t.Helper()
-	defer func(has bool) { lanes = has }(lanes)
-	for _, lanes = range []bool{false, lanes} {
+	defer func(wide, narrow bool) { lanes, vectors = wide, narrow }(lanes, vectors)
+	for _, has := range [][2]bool{{false, false}, {false, vectors}, {lanes, vectors}} {
+		lanes, vectors = has[0], has[1]
 		test(rand.New(rand.NewPCG(1, 2)))
 	}
 }
@@ -51,7 +54,7 @@ func TestExpandFillsSlotsAlsoInPlace(t *testing.T) {
 func TestPackedValuesOfEveryWidthAndNumber(t *testing.T) {
 	withAndWithoutLanes(t, func(rng *rand.Rand) {
 		for width := 1; width <= 32; width++ {
-			for n := 1; n < 70; n++ {
+			for n := 1; n < 400; n += 1 + n/70*13 {
 				vals := make([]uint32, n)
 				want := make([]byte, (n+7)/8*width)
 				for i := range vals {
@@ -60,9 +63,17 @@ func TestPackedValuesOfEveryWidthAndNumber(t *testing.T) {
 						want[(i*width+k)/8] |= byte(vals[i]>>k&1) << ((i*width + k) % 8)
 					}
 				}
-				used := bytes.Repeat([]byte{0xff}, 400)
+				used := bytes.Repeat([]byte{0xff}, 2000)
 				if got := appendPacked(used[:0], vals, width)[1:]; !bytes.Equal(got, want) {
 					t.Fatalf("%d values of %d bits: packed as %x, want %x", n, width, got, want)
+				}
+				if width <= 8 {
+					levels, got := make([]uint8, n), make([]uint8, n)
+					kernel.Narrow(levels, vals, nil, 0)
+					unpack(got, slices.Clip(want[:(n*width+7)/8]), width)
+					if packed := appendPacked(used[:0], levels, width)[1:]; !bytes.Equal(packed, want) || !bytes.Equal(got, levels) {
+						t.Fatalf("levels %v of %d bits: packed as %x, unpacked as %v", levels, width, packed, got)
+					}
 				}
 				got := make([]uint32, n)
 				unpack(got, slices.Clip(want[:(n*width+7)/8]), width)

@@ -6,4 +6,6 @@ package page
 
 func expandFirst(_, _ []byte, _ int, _ []uint8, _ uint8) (levels, values int) { return 0, 0 }
 
+func packFirst([]byte, []uint32, int) int { return 0 }
+
 func unpackFirst([]uint32, []byte, int) int { return 0 }

@@ -7,6 +7,7 @@ import (
 	"unsafe"
 
 	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/internal/decimal"
 )
 
 // XXHash64 hashes slots from, from+1, ... into h, one for each entry. h[i] is the seed before the call and Spark's
@@ -41,6 +42,11 @@ func (l *Leaf) XXHash64(vals *vector.Values, from int, h []uint64) {
 	case l.form == formBytes && plain && vals.Width == 0:
 		xxHashArrays(vals.Data, vals.Pos[from:from+len(h)], h)
 		return
+	case l.form == formBigInt && plain && vals.Width > 8:
+		for i, w := 0, vals.Width; i < len(h); i++ {
+			h[i] = XXHashBytes(decimal.Shortest(vals.Data[(from+i)*w:][:w]), h[i])
+		}
+		return
 	}
 	for i := range h {
 		h[i] = l.xxHash64(vals.At(from+i), h[i])
@@ -52,7 +58,8 @@ func xxHashArrays(data []byte, pos []uint32, h []uint64) {
 	for i := 0; i < len(pos); {
 		i += foldArrays(data, pos[i:], h[i:])
 		for end := min(i+8, len(pos)); i < end; i++ {
-			h[i] = XXHashBytes(vector.PlainAt(data, pos[i]), h[i])
+			array := data[pos[i]:] // with the bytes after it, for xxTail
+			h[i] = XXHashBytes(array[4:4+binary.LittleEndian.Uint32(array)], h[i])
 		}
 	}
 }
@@ -152,6 +159,9 @@ func XXHashBytes(b []byte, seed uint64) uint64 {
 		h = xxWord(h, binary.LittleEndian.Uint64(b))
 		b = b[8:]
 	}
+	if cap(b) >= 8 {
+		return xxFinish(xxTail(h, binary.LittleEndian.Uint64(b[:8]), len(b)))
+	}
 	if len(b) >= 4 {
 		h ^= uint64(binary.LittleEndian.Uint32(b)) * prime1
 		h = bits.RotateLeft64(h, 23)*prime2 + prime3
@@ -162,6 +172,22 @@ func XXHashBytes(b []byte, seed uint64) uint64 {
 		h = bits.RotateLeft64(h, 11) * prime1
 	}
 	return xxFinish(h)
+}
+
+// xxTail adds the first n bytes of a word, at most seven. It computes all steps and selects among them, because
+// branches on the lengths of texts are mispredicted.
+func xxTail(h, word uint64, n int) uint64 {
+	four := bits.RotateLeft64(h^uint64(uint32(word))*prime1, 23)*prime2 + prime3
+	if n&4 != 0 {
+		h = four
+	}
+	word >>= n & 4 * 8
+	var steps [4]uint64
+	steps[0] = h
+	steps[1] = bits.RotateLeft64(h^word&0xff*prime5, 11) * prime1
+	steps[2] = bits.RotateLeft64(steps[1]^word>>8&0xff*prime5, 11) * prime1
+	steps[3] = bits.RotateLeft64(steps[2]^word>>16&0xff*prime5, 11) * prime1
+	return steps[n&3]
 }
 
 func xxRound(acc, v uint64) uint64 {

@@ -14,6 +14,8 @@ import (
 
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/columns/kernel"
 )
 
 // MaxLevel is the highest definition or repetition level that a vector supports.
@@ -96,24 +98,7 @@ func (v *Values) Fixed(buf []byte) (data, scratch []byte) {
 	entries := v.Dict.Values.Data
 	w := v.Width
 	buf = slices.Grow(buf[:0], len(v.Codes)*w)[:len(v.Codes)*w]
-	switch w {
-	case 1:
-		for i, c := range v.Codes {
-			buf[i] = entries[c]
-		}
-	case 4:
-		for i, c := range v.Codes {
-			binary.LittleEndian.PutUint32(buf[i*4:], binary.LittleEndian.Uint32(entries[c*4:]))
-		}
-	case 8:
-		for i, c := range v.Codes {
-			binary.LittleEndian.PutUint64(buf[i*8:], binary.LittleEndian.Uint64(entries[c*8:]))
-		}
-	default:
-		for i, c := range v.Codes {
-			copy(buf[i*w:i*w+w], entries[int(c)*w:])
-		}
-	}
+	kernel.GatherFixed(buf, entries, w, v.Codes)
 	return buf, buf
 }
 
@@ -127,10 +112,7 @@ func (v *Values) Arrays(buf []uint32) (data []byte, pos, scratch []uint32) {
 		buf = make([]uint32, len(v.Codes))
 	}
 	buf = buf[:len(v.Codes)]
-	entries := v.Dict.Values.Pos
-	for i, c := range v.Codes {
-		buf[i] = entries[c]
-	}
+	kernel.Gather(buf, v.Dict.Values.Pos, v.Codes)
 	return v.Dict.Values.Data, buf, buf
 }
 
@@ -264,7 +246,12 @@ func (v *Vector) Slice(dst *Vector, from, to int) {
 	_, last := v.LevelRange(to - 1)
 	v.View(dst, first, last)
 	dst.Rows = to - from
-	dst.Index()
+	if len(v.starts) == 0 {
+		return
+	}
+	for _, start := range v.starts[from : to+1] {
+		dst.starts = append(dst.starts, start-uint32(first))
+	}
 }
 
 // Tail sets dst to a copy of the slots from the given one on. It does not set dst.Rows.
@@ -335,12 +322,7 @@ func (v *Vector) Index() {
 	if v.Leaf.MaxRepetitionLevel() == 0 {
 		return
 	}
-	for i, r := range v.Rep {
-		if r == 0 {
-			v.starts = append(v.starts, uint32(i))
-		}
-	}
-	v.starts = append(v.starts, uint32(len(v.Rep)))
+	v.starts = append(kernel.AppendStarts(v.starts, v.Rep, 0, len(v.Rep)), uint32(len(v.Rep)))
 }
 
 // SetStarts replaces Index if the caller already knows the beginnings of the rows of a repeated leaf and the end of the

@@ -21,19 +21,29 @@ func (v *Vector) AppendRows(from *Vector, rows []uint32, first uint32) {
 	}
 	for _, row := range rows {
 		i, to := from.LevelRange(int(row - first))
+		v.appendSlots(from, i, to)
+	}
+}
+
+// appendSlots appends the slots from i to to-1 of another vector.
+func (v *Vector) appendSlots(from *Vector, i, to int) {
+	src, dst := &from.Values, &v.Values
+	if len(from.Rep) > 0 {
+		v.Rep = append(v.Rep, from.Rep[i:to]...)
+	}
+	if len(from.Def) > 0 {
+		v.Def = append(v.Def, from.Def[i:to]...)
+	}
+	switch {
+	case dst.Dict != nil:
+		dst.Codes = append(dst.Codes, src.Codes[i:to]...)
+	case src.Dict == nil && src.Width > 0:
+		dst.Data = append(dst.Data, src.Data[i*src.Width:to*src.Width]...)
+	default:
 		for ; i < to; i++ {
-			if len(from.Rep) > 0 {
-				v.Rep = append(v.Rep, from.Rep[i])
-			}
-			if len(from.Def) > 0 {
-				v.Def = append(v.Def, from.Def[i])
-			}
-			switch {
-			case dst.Dict != nil:
-				dst.Codes = append(dst.Codes, src.Codes[i])
-			case from.Present(i):
+			if from.Present(i) {
 				dst.Append(src.At(i))
-			default:
+			} else {
 				dst.AppendNone()
 			}
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/columns/kernel"
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/formats/inputerr"
@@ -173,29 +174,31 @@ func (r *LeafReader) decodeFlat(n int) error {
 func (r *LeafReader) decodeRepeated(n int) (slots int, err error) {
 	starts := r.starts[r.turn][:0]
 	defer func() { r.starts[r.turn] = starts }()
-	for ; ; slots++ {
-		for r.taken+slots == len(r.buf.Rep) && r.hasMore() {
+	for len(starts) <= n {
+		if r.taken+slots == len(r.buf.Rep) && !r.hasMore() {
+			break
+		}
+		if r.taken+slots == len(r.buf.Rep) {
 			if err := r.page(stepSlots); err != nil {
 				return 0, err
 			}
 		}
-		rows := r.file.groups[r.rg].Rows
-		end := r.taken+slots == len(r.buf.Rep)
-		switch {
-		case end && len(starts) < n:
-			return 0, fmt.Errorf("it holds %d rows but its row group %d", rows-r.rowsLeft+int64(len(starts)), rows)
-		case !end && r.buf.Rep[r.taken+slots] != 0 && len(starts) == 0:
+		rep := r.buf.Rep[r.taken:]
+		if len(rep) > 0 && rep[0] != 0 {
 			return 0, errors.New("its first row does not begin at repetition level 0")
-		case !end && r.buf.Rep[r.taken+slots] != 0:
-			continue
-		case !end && len(starts) == n && int64(n) == r.rowsLeft:
-			return 0, fmt.Errorf("it holds more rows than its row group, which has %d", rows)
 		}
-		starts = append(starts, uint32(slots))
-		if len(starts) > n {
-			return slots, nil
-		}
+		starts, slots = kernel.AppendStarts(starts, rep, slots, n+1), len(rep)
 	}
+	rows := r.file.groups[r.rg].Rows
+	switch {
+	case len(starts) < n:
+		return 0, fmt.Errorf("it holds %d rows but its row group %d", rows-r.rowsLeft+int64(len(starts)), rows)
+	case len(starts) == n:
+		starts = append(starts, uint32(slots))
+	case int64(n) == r.rowsLeft:
+		return 0, fmt.Errorf("it holds more rows than its row group, which has %d", rows)
+	}
+	return int(starts[n]), nil
 }
 
 // page decodes the next page, or n more slots of a page that is decoded in parts. Slots that were returned before are

@@ -3,8 +3,10 @@
 package decimal
 
 import (
+	"encoding/binary"
 	"math"
 	"math/big"
+	"math/bits"
 	"slices"
 )
 
@@ -23,7 +25,7 @@ func Bytes(n *big.Int) []byte {
 // FromBytes is the inverse of Bytes. It also accepts bytes that only repeat the sign.
 func FromBytes(b []byte) *big.Int {
 	n := new(big.Int).SetBytes(b)
-	if sign(b) != 0 {
+	if Sign(b) != 0 {
 		n.Sub(n, new(big.Int).Lsh(big.NewInt(1), uint(8*len(b))))
 	}
 	return n
@@ -31,15 +33,15 @@ func FromBytes(b []byte) *big.Int {
 
 // Int64 is FromBytes for a number that an int64 can store. Of a larger one it returns the low 64 bits.
 func Int64(b []byte) int64 {
-	n := int64(int8(sign(b)))
+	n := int64(int8(Sign(b)))
 	for _, c := range b {
 		n = n<<8 | int64(c)
 	}
 	return n
 }
 
-// sign returns the byte that can precede a number without changing it.
-func sign(b []byte) byte {
+// Sign returns the byte that can precede a number without changing it.
+func Sign(b []byte) byte {
 	if len(b) == 0 {
 		return 0
 	}
@@ -48,6 +50,14 @@ func sign(b []byte) byte {
 
 // Shortest removes the bytes that only repeat the sign. The result is a part of b.
 func Shortest(b []byte) []byte {
+	for len(b) >= 8 { // most numbers are far below the limit of their type
+		word := int64(binary.BigEndian.Uint64(b))
+		signBits := bits.LeadingZeros64(uint64(word ^ word>>63))
+		if signBits < 64 || len(b) == 8 || b[8]>>7 != b[0]>>7 {
+			return b[(signBits-1)/8:]
+		}
+		b = b[8:]
+	}
 	for len(b) > 1 && int8(b[0]) == int8(b[1])>>7 {
 		b = b[1:]
 	}
@@ -60,7 +70,7 @@ func AppendFixed(dst, b []byte, width int) []byte {
 		return append(dst, b[len(b)-width:]...)
 	}
 	dst = slices.Grow(dst, width)
-	fill := sign(b)
+	fill := Sign(b)
 	for range width - len(b) {
 		dst = append(dst, fill)
 	}

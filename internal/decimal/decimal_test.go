@@ -33,6 +33,22 @@ func TestBytesAreThoseOfJava(t *testing.T) {
 	}
 }
 
+func TestShortestAtEveryBit(t *testing.T) {
+	for bit := range uint(160) {
+		for _, step := range []int64{-1, 0, 1} {
+			n := new(big.Int).Lsh(big.NewInt(1), bit)
+			n.Add(n, big.NewInt(step))
+			for _, want := range [][]byte{Bytes(n), Bytes(new(big.Int).Neg(n))} {
+				for width := len(want); width < 26; width++ {
+					if got := Shortest(AppendFixed(nil, want, width)); !bytes.Equal(got, want) {
+						t.Fatalf("%x in %d bytes became %x", want, width, got)
+					}
+				}
+			}
+		}
+	}
+}
+
 func TestWidthIsThatOfTheGreatestNumber(t *testing.T) {
 	for precision := 1; precision <= 1000; precision++ {
 		greatest := PowerOfTen(precision)

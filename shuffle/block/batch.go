@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/sluice-engine/sluice/columns/kernel"
 	"github.com/sluice-engine/sluice/columns/vector"
 )
 
@@ -157,52 +158,44 @@ func (e *Encoder) recode(v *vector.Vector, from, to int) {
 	if b.mapped != d.ID || b.mapped == 0 {
 		size := d.Values.Len()
 		s.known = slices.Grow(s.known[:0], size)[:size]
-		clear(s.known)
+		forget(s.known)
 		b.mapped = d.ID
 	}
 	known := s.known
 	source := v.Values.Codes[from:to]
 	codes := b.codes[from:to]
-	var def []uint8
-	if b.def != nil {
-		def = b.def[from:to]
-	}
-	if def == nil && recodeKnown(codes, source, known) {
+	kernel.Gather(codes, known, source)
+	if b.def == nil {
 		e.seen += int64(len(source))
+	} else {
+		kernel.ClearAbsent(codes, b.def[from:to], e.maxDef)
+		e.seen += int64(vector.CountPresent(b.def[from:to], e.maxDef))
+	}
+	if kernel.Max(codes) != unknown {
 		return
 	}
-	// The loops have no branch that depends on a slot: nulls and new values are in no order.
-	fresh := slices.Grow(s.fresh[:0], len(source))[:len(source)]
+	// The loops have no branch that depends on a slot: new values are in no order.
+	var missing [earlyValues]uint16
 	n := 0
-	for i, c := range source {
-		isNew := equal(known[c], 0)
-		if def != nil {
-			isNew &= equal(def[i], e.maxDef)
-		}
-		known[c] |= isNew // until its code is known
-		fresh[n] = c
-		n += int(isNew)
+	for i, c := range codes {
+		missing[n%earlyValues] = uint16(i)
+		n += int(equal(c, unknown))
 	}
-	fresh = fresh[:n]
-	s.found = e.dict.codes(s.found[:0], &d.Values, fresh)
-	for i, c := range fresh {
-		known[c] = s.found[i] + 1
+	fresh, numFresh := resized(s.fresh, n), 0
+	for _, i := range missing[:n] {
+		c := source[i]
+		fresh[numFresh] = c
+		numFresh += int(equal(known[c], unknown))
+		known[c] = 0 // until its code is known
 	}
-	s.fresh = fresh
-	if def == nil {
-		for i, c := range source {
-			codes[i] = known[c] - 1
-		}
-		e.seen += int64(len(source))
-		return
+	s.fresh = fresh[:numFresh]
+	s.found = e.dict.codes(s.found[:0], &d.Values, s.fresh)
+	for i, c := range s.fresh {
+		known[c] = s.found[i]
 	}
-	present := uint32(0)
-	for i, c := range source {
-		has := equal(def[i], e.maxDef)
-		codes[i] = (known[c] - 1) & -has
-		present += has
+	for _, i := range missing[:n] {
+		codes[i] = known[source[i]]
 	}
-	e.seen += int64(present)
 }
 
 // equal returns 1 if two numbers are equal, else 0.
@@ -211,18 +204,6 @@ func equal[T uint8 | uint32 | uint64](a, b T) uint32 {
 		return 1
 	}
 	return 0
-}
-
-// recodeKnown maps codes by known, and reports whether it has all of them.
-func recodeKnown(codes, source, known []uint32) bool {
-	codes = codes[:len(source)]
-	least := uint32(1)
-	for i, c := range source {
-		k := known[c]
-		codes[i] = k - 1
-		least = min(least, k)
-	}
-	return least > 0
 }
 
 // lookUp finds the codes of values.
@@ -251,6 +232,8 @@ func (e *Encoder) lookUp(v *vector.Vector, from, to int) {
 			codes[i] = e.dict.code64(binary.LittleEndian.Uint64(data[i*8:]))
 		case 4:
 			codes[i] = e.dict.code32(binary.LittleEndian.Uint32(data[i*4:]))
+		case 16:
+			codes[i] = e.dict.code128((*[16]byte)(data[i*16:]))
 		default:
 			codes[i] = e.dict.code(v.Values.At(i))
 		}
@@ -267,13 +250,9 @@ func (e *Encoder) lookUpArrays(v *vector.Vector, from, to int) {
 		e.seen += int64(to - from)
 		return
 	}
-	s.fresh = s.fresh[:0]
-	for i := from; i < to; i++ {
-		codes[i] = 0
-		if e.batch.def[i] == e.maxDef {
-			s.fresh = append(s.fresh, uint32(i))
-		}
-	}
+	clear(codes[from:to])
+	s.fresh = resized(s.fresh, to-from)
+	s.fresh = s.fresh[:kernel.Narrow(s.fresh, everything(to)[from:], e.batch.def[from:to], e.maxDef)]
 	s.found = e.dict.codes(s.found[:0], &v.Values, s.fresh)
 	for i, slot := range s.fresh {
 		codes[slot] = s.found[i]

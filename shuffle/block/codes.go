@@ -1,11 +1,13 @@
 package block
 
 import (
+	"bytes"
 	"math/bits"
 	"slices"
 
 	"github.com/apache/arrow-go/v18/parquet"
 
+	"github.com/sluice-engine/sluice/columns/kernel"
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/vector"
 )
@@ -44,10 +46,7 @@ func (e *Encoder) gatherCodes(o *Open, rows []uint32) {
 // codes copies the codes of rows that have a value, and returns their number.
 func codes[T uint8 | uint16 | uint32](dst []T, src, rows []uint32, def []uint8, maxDef uint8) (k int) {
 	if len(def) == 0 {
-		dst = dst[:len(rows)]
-		for i, r := range rows {
-			dst[i] = T(src[r])
-		}
+		kernel.GatherCodes(dst, src, rows)
 		return len(rows)
 	}
 	for _, r := range rows {
@@ -62,66 +61,6 @@ func codes[T uint8 | uint16 | uint32](dst []T, src, rows []uint32, def []uint8, 
 // roomForCodes reserves n more bytes and one more code. All codes of a chunk are in one buffer.
 func (e *Encoder) roomForCodes(o *Open, n int) []byte { return e.more(o, o.vals, n+4) }
 
-func (e *Encoder) gatherRepeatedCodes(o *Open, rows []uint32) {
-	v := e.batch.v
-	w := int(o.codeWidth)
-	starts := v.Starts()
-	slots := 0
-	for _, r := range rows {
-		slots += int(starts[r+1] - starts[r])
-	}
-	o.rep = e.more(o, o.rep, slots)
-	if e.maxDef > 0 {
-		o.def = e.more(o, o.def, slots)
-	}
-	at := len(o.vals)
-	o.vals = e.roomForCodes(o, slots*w)
-	dst := o.vals[at : at+slots*w+w]
-	k := 0
-	for i := 0; i < len(rows); i++ {
-		from := starts[rows[i]]
-		for i+1 < len(rows) && rows[i+1] == rows[i]+1 { // consecutive rows are copied together
-			i++
-		}
-		to := starts[rows[i]+1]
-		o.rep = append(o.rep, v.Rep[from:to]...)
-		var def []uint8
-		if e.maxDef > 0 {
-			def = v.Def[from:to]
-			o.def = append(o.def, def...)
-		}
-		src := e.batch.codes[from:to]
-		switch w {
-		case 1:
-			k += slotCodes(dst[k:], src, def, e.maxDef)
-		case 2:
-			k += slotCodes(numbers[uint16](dst)[k:], src, def, e.maxDef)
-		default:
-			k += slotCodes(numbers[uint32](dst)[k:], src, def, e.maxDef)
-		}
-	}
-	o.vals = o.vals[:at+k*w]
-	o.levels += slots
-	o.numValues += k
-}
-
-// slotCodes copies the codes of slots that have a value, and returns their number. dst has room for one more.
-func slotCodes[T uint8 | uint16 | uint32](dst []T, src []uint32, def []uint8, maxDef uint8) (k int) {
-	if def == nil {
-		for i, c := range src {
-			dst[i] = T(c)
-		}
-		return len(src)
-	}
-	for i, c := range src {
-		dst[k] = T(c)
-		if def[i] == maxDef {
-			k++
-		}
-	}
-	return k
-}
-
 // widen changes the width of the codes of an open chunk to width bytes.
 func (e *Encoder) widen(o *Open, width uint8) {
 	if len(o.vals) > 0 {
@@ -129,11 +68,14 @@ func (e *Encoder) widen(o *Open, width uint8) {
 		wider = wider[:o.numValues*int(width)]
 		switch {
 		case width == 2:
-			copyCodes(numbers[uint16](wider), o.vals)
+			pairs := numbers[uint16](wider)
+			for i, c := range o.vals {
+				pairs[i] = uint16(c)
+			}
 		case o.codeWidth == 1:
-			copyCodes(numbers[uint32](wider), o.vals)
+			kernel.Widen(numbers[uint32](wider), o.vals)
 		default:
-			copyCodes(numbers[uint32](wider), numbers[uint16](o.vals))
+			kernel.Widen(numbers[uint32](wider), numbers[uint16](o.vals))
 		}
 		e.o.Buffers.Put(o.vals)
 		o.vals = wider
@@ -222,9 +164,9 @@ func (e *Encoder) localize(o *Open) (entries int) {
 	if int64(o.numValues) == e.seen { // no other chunk uses the dictionary
 		switch o.codeWidth {
 		case 1:
-			copyCodes(s.codes, o.vals)
+			kernel.Widen(s.codes, o.vals)
 		case 2:
-			copyCodes(s.codes, numbers[uint16](o.vals))
+			kernel.Widen(s.codes, numbers[uint16](o.vals))
 		default:
 			copy(s.codes, numbers[uint32](o.vals))
 		}
@@ -237,11 +179,11 @@ func (e *Encoder) localize(o *Open) (entries int) {
 	}
 	s.values = resized(s.values, len(s.entries)*int(e.dict.bytes())/max(e.dict.n, 1))[:0]
 	s.ends = append(resized(s.ends, len(s.entries)+1)[:0], 0)
-	if e.width == 8 {
-		s.values = s.values[:8*len(s.entries)]
-		gather(numbers[uint64](s.values), numbers[uint64](e.dict.vals.Data), s.entries)
+	if w := e.width; w > 0 {
+		s.values = s.values[:w*len(s.entries)]
+		kernel.GatherFixed(s.values, e.dict.vals.Data, w, s.entries)
 		for i := range s.entries {
-			s.ends = append(s.ends, uint32(8*i+8))
+			s.ends = append(s.ends, uint32(w*i+w))
 		}
 		return len(s.entries)
 	}
@@ -255,12 +197,6 @@ func (e *Encoder) localize(o *Open) (entries int) {
 		s.ends = append(s.ends, uint32(len(s.values)))
 	}
 	return len(s.entries)
-}
-
-func copyCodes[To uint16 | uint32, From uint8 | uint16](dst []To, src []From) {
-	for i, c := range src[:len(dst)] {
-		dst[i] = To(c)
-	}
 }
 
 // exceeds reports after localize whether the values of the chunk take more than a number of bytes in PLAIN form.
@@ -283,7 +219,7 @@ func (e *Encoder) pick(o *Open) {
 	s := e.s
 	if len(s.locals) < e.dict.n {
 		s.locals = make([]uint32, e.dict.n+e.dict.n/4)
-		clear(s.locals) // reading memory before writing it costs two page faults
+		forget(s.locals)
 	}
 	n := o.numValues
 	s.entries = slices.Grow(s.entries, min(n, e.dict.n))
@@ -297,21 +233,33 @@ func (e *Encoder) pick(o *Open) {
 	}
 }
 
-func localize[T uint8 | uint16 | uint32](s *workspace, codes []T) {
-	out := s.codes[:len(codes)]
-	locals := s.locals
-	entries := s.entries
-	for i, c := range codes {
-		local := locals[c]
-		if local == 0 {
-			entries = append(entries, uint32(c))
-			local = uint32(len(entries))
-			locals[c] = local
+// localRows is the number of codes that localize tries to translate without searching for new ones.
+const localRows = 64
+
+func localize[T kernel.Code](s *workspace, codes []T) {
+	locals, entries := s.locals, s.entries
+	hadNew := true // the codes before had a new one, so these probably have one too
+	for from := 0; from < len(codes); from += localRows {
+		some := codes[from:min(from+localRows, len(codes))]
+		out := s.codes[from:][:len(some)]
+		if !hadNew {
+			if kernel.Gather(out, locals, some); kernel.Max(out) != unknown {
+				continue
+			}
 		}
-		out[i] = local - 1
+		before := len(entries)
+		for i, c := range some {
+			local := locals[c]
+			if local == unknown {
+				local = uint32(len(entries))
+				locals[c], entries = local, append(entries, uint32(c))
+			}
+			out[i] = local
+		}
+		hadNew = len(entries) > before
 	}
 	for _, c := range entries {
-		locals[c] = 0
+		locals[c] = unknown
 	}
 	s.entries = entries
 }
@@ -381,14 +329,11 @@ func (e *Encoder) fillCoded(p *Page, o *Open, level, code int, hasNaNs bool, cod
 // codedPage makes one data page of codes.
 func (e *Encoder) codedPage(p *Page, o *Open, from, to int, codes []uint32, codec page.Codec) error {
 	b := e.levelRange(e.s.body[:0], &rawPage{def: o.def, rep: o.rep}, from, to, len(codes))
-	used := uint32(max(len(e.s.entries)-1, 0)) // the bits of all codes
+	highest := uint32(max(len(e.s.entries)-1, 0))
 	if len(codes) < len(e.s.codes) {
-		used = 0
-		for _, c := range codes {
-			used |= c
-		}
+		highest = kernel.Max(codes)
 	}
-	width := max(1, bits.Len32(used))
+	width := max(1, bits.Len32(highest))
 	b = page.AppendHybrid(append(b, byte(width)), codes, width)
 	e.s.body = b[:0]
 	return e.seal(e.s, p, page.Data, codec, body{values: b})
@@ -400,16 +345,13 @@ func (e *Encoder) pageEnd(o *Open, from int) (to, rows int) {
 		to = min(from+maxPageRows, o.levels) // a multiple of eight, or the end
 		return to, to - from
 	}
-	for to = from; to < o.levels; to++ {
-		if o.rep[to] != 0 {
-			continue
-		}
-		if to-from >= maxPageRows {
-			break
-		}
-		rows++
+	to = min(from+maxPageRows, o.levels)
+	if rest := bytes.IndexByte(o.rep[to:o.levels], 0); rest >= 0 {
+		to += rest
+	} else {
+		to = o.levels
 	}
-	return to, rows
+	return to, bytes.Count(o.rep[from:to], []byte{0})
 }
 
 // present counts the values at the open levels from to to-1.
@@ -441,18 +383,25 @@ func (e *Encoder) codedBounds(codes []uint32) (lo, hi []byte) {
 		lo, hi, _ = page.MinMax(e.order, e.width, e.s.stored)
 		return lo, hi
 	}
-	words := (len(e.s.entries) + 63) / 64
-	e.s.marks = slices.Grow(e.s.marks[:0], words)[:words]
-	clear(e.s.marks)
-	used := resized(e.s.stored, min(len(codes), len(e.s.entries))*(len(e.s.values)/len(e.s.entries)+1))[:0]
-	for _, c := range codes {
-		if bit := uint64(1) << (c & 63); e.s.marks[c>>6]&bit == 0 {
-			e.s.marks[c>>6] |= bit
-			used = append(used, e.s.values[e.s.ends[c]:e.s.ends[c+1]]...)
-			if len(used) == len(e.s.values) { // all entries have occurred
-				break
-			}
+	// A store for each code needs no branch. The marks are tested rarely, to see whether all entries have occurred.
+	marks := resized(e.s.marks, len(e.s.entries))
+	e.s.marks = marks
+	clear(marks)
+	for some := range slices.Chunk(codes, max(len(marks), 1<<10)) {
+		for _, c := range some {
+			marks[c] = 1
 		}
+		if bytes.IndexByte(marks, 0) < 0 {
+			break
+		}
+	}
+	used := resized(e.s.stored, min(len(codes), len(e.s.entries))*(len(e.s.values)/len(e.s.entries)+1))[:0]
+	for c := 0; c < len(marks); {
+		n := kernel.RunLength(marks[c:])
+		if marks[c] == 1 {
+			used = append(used, e.s.values[e.s.ends[c]:e.s.ends[c+n]]...)
+		}
+		c += n
 	}
 	e.s.stored = used[:0]
 	lo, hi, _ = page.MinMax(e.order, e.width, used)

@@ -92,6 +92,8 @@ func (d *dictionary) code(v []byte) uint32 {
 		return d.code32(binary.LittleEndian.Uint32(v))
 	case 8:
 		return d.code64(binary.LittleEndian.Uint64(v))
+	case 16:
+		return d.code128((*[16]byte)(v))
 	}
 	return d.codeOf(maphash.Bytes(seed, v), v)
 }
@@ -153,6 +155,23 @@ func (d *dictionary) code64(v uint64) uint32 {
 		}
 		if s>>32 == h>>32 {
 			if k := uint32(s) - 1; binary.LittleEndian.Uint64(d.vals.Data[k*8:]) == v {
+				return k
+			}
+		}
+	}
+}
+
+// code128 is code for wide decimals and UUIDs.
+func (d *dictionary) code128(v *[16]byte) uint32 {
+	h := wordsOf(v, 16).hash(16)
+	mask := uint64(len(d.slots) - 1)
+	for i := h >> 32 & mask; ; i = (i + 1) & mask {
+		s := d.slots[i]
+		if s == 0 {
+			return d.add(i, h, v[:])
+		}
+		if s>>32 == h>>32 {
+			if k := uint32(s) - 1; *(*[16]byte)(d.vals.Data[k*16:]) == *v {
 				return k
 			}
 		}

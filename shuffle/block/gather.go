@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math/bits"
 	"unsafe"
+
+	"github.com/sluice-engine/sluice/columns/kernel"
 )
 
 // wide is the size in which short byte arrays are copied. So buffers of values have this many spare bytes at the end.
@@ -193,22 +195,20 @@ func (e *Encoder) gatherFixed(o *Open, rows []uint32) int {
 	switch {
 	case len(def) == 0 && n >= minCopiedRows && e.batch.consecutive(rows):
 		copy(dst, src[int(rows[0])*w:])
-	case w == 8 && len(def) == 0:
-		gather(numbers[uint64](dst), numbers[uint64](src), rows)
+	case len(def) == 0:
+		kernel.GatherFixed(dst, src, w, rows)
+	case w == 16:
+		k = gatherPresent(kernel.Values[[16]byte](dst[:n*w+w]), kernel.Values[[16]byte](src), rows, def, e.maxDef)
 	case w == 8:
 		k = gatherPresent(numbers[uint64](dst[:n*w+w]), numbers[uint64](src), rows, def, e.maxDef)
-	case w == 4 && len(def) == 0:
-		gather(numbers[uint32](dst), numbers[uint32](src), rows)
 	case w == 4:
 		k = gatherPresent(numbers[uint32](dst[:n*w+w]), numbers[uint32](src), rows, def, e.maxDef)
-	case w == 1 && len(def) == 0:
-		gather(dst, src, rows)
 	case w == 1:
 		k = gatherPresent(dst[:n*w+w], src, rows, def, e.maxDef)
 	default:
 		k = 0
 		for _, r := range rows {
-			if len(def) == 0 || def[r] == e.maxDef {
+			if def[r] == e.maxDef {
 				copy(dst[k*w:k*w+w], src[int(r)*w:])
 				k++
 			}
@@ -220,20 +220,9 @@ func (e *Encoder) gatherFixed(o *Open, rows []uint32) int {
 }
 
 // numbers returns b as a slice of numbers. b is aligned: buffers and vectors are, and only whole values come before b.
-func numbers[T uint8 | uint16 | uint32 | uint64](b []byte) []T {
-	var one T
-	if len(b) == 0 { // its memory can be smaller than a number
-		return nil
-	}
-	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(b))), len(b)/int(unsafe.Sizeof(one)))
-}
+func numbers[T uint8 | uint16 | uint32 | uint64](b []byte) []T { return kernel.Values[T](b) }
 
-func gather[T any](dst, src []T, rows []uint32) {
-	dst = dst[:len(rows)]
-	for i, r := range rows {
-		dst[i] = src[r]
-	}
-}
+func gather[T any](dst, src []T, rows []uint32) { kernel.Gather(dst, src, rows) }
 
 // gatherPresent copies rows that have a value, and returns their number. dst needs room for one more value, which is
 // why it is only for widths below wide.
@@ -410,63 +399,4 @@ func fetchSize(data []byte, pos []uint32) int {
 		return 0
 	}
 	return min(len(data)/len(pos)+1, fetchBytes)
-}
-
-// gatherRepeated copies rows of a repeated leaf.
-func (e *Encoder) gatherRepeated(o *Open, rows []uint32) int {
-	v := e.batch.v
-	starts := v.Starts()
-	n := 0
-	for _, r := range rows[:min(len(rows), max(maxPageRows-o.pageRows, 0))] {
-		from, to := int(starts[r]), int(starts[r+1])
-		if size := e.repeatedSize(from, to); o.pageRows+n > 0 && len(o.vals)+len(o.def)+len(o.rep)+size > e.o.PageBytes {
-			break
-		}
-		e.copyLevels(o, from, to)
-		for i := from; i < to; i++ {
-			if len(v.Def) == 0 || v.Def[i] == e.maxDef {
-				e.appendValue(o, i)
-			}
-		}
-		n++
-	}
-	return n
-}
-
-// repeatedSize is the size of slots from to to-1 in a page.
-func (e *Encoder) repeatedSize(from, to int) int {
-	size := 2 * (to - from)
-	if e.width > 0 {
-		return size + (to-from)*e.width
-	}
-	for i := from; i < to; i++ {
-		size += 4
-		if e.batch.def == nil || e.batch.def[i] == e.maxDef { // the content of other slots depends on the source
-			size += int(binary.LittleEndian.Uint32(e.batch.data[e.batch.pos[i]:]))
-		}
-	}
-	return size
-}
-
-// copyLevels copies the levels of slots from to to-1.
-func (e *Encoder) copyLevels(o *Open, from, to int) {
-	v := e.batch.v
-	o.rep = append(e.more(o, o.rep, to-from), v.Rep[from:to]...)
-	if e.maxDef > 0 {
-		o.def = append(e.more(o, o.def, to-from), v.Def[from:to]...)
-	}
-	o.levels += to - from
-}
-
-// appendValue copies the value of a slot.
-func (e *Encoder) appendValue(o *Open, i int) {
-	var b []byte
-	if w := e.width; w > 0 {
-		b = e.batch.data[i*w : i*w+w]
-	} else {
-		p := e.batch.pos[i]
-		b = e.batch.data[p : p+4+binary.LittleEndian.Uint32(e.batch.data[p:])]
-	}
-	o.vals = append(e.room(o, o.vals, len(b)), b...)
-	o.numValues++
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"github.com/sluice-engine/sluice/columns/kernel"
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/vector"
 )
@@ -140,11 +141,11 @@ func (e *Encoder) appendRepeated(o *Open, from *batch, rows []uint32) (rest []ui
 	return rows, nil
 }
 
-// order copies some rows of the batch. It returns false for lists, long values and unusual widths. The result does not
+// order copies some rows of the batch. It returns false for lists, booleans and long values. The result does not
 // depend on whether byte arrays are located, which they are only if their pages were not compressed.
 func (b *batch) order(to *Ordered, rows []uint32) bool {
 	v, width := &to.vec, b.v.Values.Width
-	if len(b.v.Rep) > 0 || (width != 0 && width != 4 && width != 8) {
+	if len(b.v.Rep) > 0 || width == 1 || width > maxOrderedBytes {
 		return false
 	}
 	v.SetLeaf(b.v.Leaf)
@@ -154,14 +155,10 @@ func (b *batch) order(to *Ordered, rows []uint32) bool {
 		gather(v.Def, b.def, rows)
 	}
 	v.Values.Data = resized(v.Values.Data, len(rows)*width)
-	switch width {
-	case 4:
-		gather(numbers[uint32](v.Values.Data), numbers[uint32](b.data), rows)
-	case 8:
-		gather(numbers[uint64](v.Values.Data), numbers[uint64](b.data), rows)
-	default:
+	if width == 0 {
 		return b.orderArrays(to, rows)
 	}
+	kernel.GatherFixed(v.Values.Data, b.data, width, rows)
 	return true
 }
 

@@ -1,0 +1,63 @@
+package kernel
+
+import (
+	"encoding/binary"
+	"math/bits"
+	"unsafe"
+)
+
+// Max returns the highest code, or 0 if there is none.
+func Max(codes []uint32) uint32 {
+	highest, n := maxFirst(codes)
+	for _, c := range codes[n:] {
+		highest = max(highest, c)
+	}
+	return highest
+}
+
+// Widen copies codes to wider ones.
+func Widen[T Code](dst []uint32, src []T) {
+	dst = dst[:len(src)]
+	for i := widenFirst(dst, src); i < len(src); i++ {
+		dst[i] = uint32(src[i])
+	}
+}
+
+// repeated returns a word that is filled with a code.
+func repeated[T Code](c T) uint64 { return uint64(c) * (^uint64(0) / uint64(^T(0))) }
+
+// RunLength returns how many of the first codes equal the first one, which must exist.
+func RunLength[T Code](codes []T) int {
+	b, want := Bytes(codes), repeated(codes[0])
+	size := int(unsafe.Sizeof(codes[0]))
+	at := 0
+	for ; at+8 <= len(b); at += 8 {
+		if differ := binary.LittleEndian.Uint64(b[at:]) ^ want; differ != 0 {
+			return (at + bits.TrailingZeros64(differ)/8) / size
+		}
+	}
+	n := at / size
+	for n < len(codes) && codes[n] == codes[0] {
+		n++
+	}
+	return n
+}
+
+// NextRun returns the first multiple of eight at which eight equal codes begin, or len(codes).
+func NextRun[T Code](codes []T) int {
+	le := binary.LittleEndian
+	for i := 0; i+8 <= len(codes); i += 8 {
+		b, want := Bytes(codes[i:i+8]), repeated(codes[i])
+		differ := le.Uint64(b) ^ want
+		if len(b) > 8 {
+			differ |= le.Uint64(b[8:]) ^ want
+		}
+		if len(b) > 16 {
+			differ |= (le.Uint64(b[16:]) ^ want) | (le.Uint64(b[24:]) ^ want)
+		}
+		if differ == 0 {
+			return i
+		}
+	}
+	return len(codes)
+}

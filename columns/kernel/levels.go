@@ -1,0 +1,124 @@
+package kernel
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+)
+
+const (
+	lowBits  = 0x0101010101010101
+	highBits = 0x8080808080808080
+)
+
+// ClearAbsent sets the codes of the slots without a value to 0.
+func ClearAbsent(codes []uint32, def []uint8, maxDef uint8) {
+	def = def[:len(codes)]
+	for i := clearAbsentFirst(codes, def, maxDef); i < len(codes); i++ {
+		codes[i] &= -uint32(isLevel(def[i], maxDef))
+	}
+}
+
+// SetAbsent sets the words of the slots without a value.
+func SetAbsent(words []uint64, def []uint8, maxDef uint8, to uint64) {
+	def = def[:len(words)]
+	for i := setAbsentFirst(words, def, maxDef, to); i < len(words); i++ {
+		words[i] = to ^ (to^words[i])&-uint64(isLevel(def[i], maxDef))
+	}
+}
+
+// isLevel returns 1 if two levels are equal, else 0. Nulls are in no order, so a branch would be mispredicted.
+func isLevel(a, b uint8) int {
+	if a == b {
+		return 1
+	}
+	return 0
+}
+
+// Narrow copies the codes of the slots with a value, and returns their number. def is nil if all have one. dst needs
+// room for all slots.
+func Narrow[T Code](dst []T, codes []uint32, def []uint8, maxDef uint8) (n int) {
+	dst = dst[:len(codes)]
+	if def == nil {
+		for i, c := range codes {
+			dst[i] = T(c)
+		}
+		return len(codes)
+	}
+	for i, level := range def[:len(codes)] {
+		dst[n] = T(codes[i])
+		n += isLevel(level, maxDef)
+	}
+	return n
+}
+
+// Compact moves the values of the slots that have one to the beginning, and returns their number.
+func Compact(values []byte, width int, def []uint8, maxDef uint8) (n int) {
+	switch width {
+	case 1:
+		return compact(values, def, maxDef)
+	case 4:
+		return compact(Values[[4]byte](values), def, maxDef)
+	case 8:
+		return compact(Values[[8]byte](values), def, maxDef)
+	case 16:
+		return compact(Values[[16]byte](values), def, maxDef)
+	}
+	for i, level := range def {
+		copy(values[n*width:][:width], values[i*width:])
+		n += isLevel(level, maxDef)
+	}
+	return n
+}
+
+func compact[T any](values []T, def []uint8, maxDef uint8) (n int) {
+	values = values[:len(def)]
+	for i, level := range def {
+		values[n] = values[i]
+		n += isLevel(level, maxDef)
+	}
+	return n
+}
+
+// Exceeds reports whether a level is above a maximum.
+func Exceeds(levels []uint8, maximum uint8) bool {
+	if maximum < 0x80 {
+		var above uint64
+		for add := repeated(0x7f - maximum); len(levels) >= 8; levels = levels[8:] {
+			word := binary.LittleEndian.Uint64(levels)
+			above |= (word + add) | word
+		}
+		if above&highBits != 0 {
+			return true
+		}
+	}
+	return slices.ContainsFunc(levels, func(l uint8) bool { return l > maximum })
+}
+
+// AppendStarts appends the positions at which rows begin in the repetition levels rep[from:], until starts has a number
+// of elements.
+func AppendStarts(starts []uint32, rep []uint8, from, most int) []uint32 {
+	i := from
+	for ; i+8 <= len(rep) && len(starts)+8 <= most; i += 8 {
+		levels := (*[8]uint8)(rep[i : i+8])
+		if word := binary.LittleEndian.Uint64(levels[:]); (word-lowBits)&^word&highBits == 0 {
+			continue // inside a long list
+		}
+		starts = slices.Grow(starts, len(levels))
+		found, n := (*[8]uint32)(starts[len(starts):][:8]), 0
+		for k, level := range levels {
+			found[n&7] = uint32(i + k)
+			n += isLevel(level, 0)
+		}
+		starts = starts[:len(starts)+n]
+	}
+	for len(starts) < most {
+		next := bytes.IndexByte(rep[i:], 0)
+		if next < 0 {
+			break
+		}
+		starts = append(starts, uint32(i+next))
+		i += next + 1
+	}
+	return starts
+}

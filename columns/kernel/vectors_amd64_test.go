@@ -1,0 +1,10 @@
+package kernel
+
+import "testing"
+
+func TestTheGoVersionsAgree(t *testing.T) {
+	defer func(has bool) { vectors = has }(vectors)
+	vectors = false
+	TestLoopsOverCodes(t)
+	TestLoopsOverLevels(t)
+}
