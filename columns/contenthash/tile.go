@@ -80,7 +80,8 @@ func (t *tile) load(vals *vector.Values, lists int) vector.Values {
 	switch {
 	case vals.Dict != nil:
 		transpose(slots, vals.Codes, levels)
-		if vals = &vals.Dict.Values; w == 0 {
+		vals = &vals.Dict.Values
+		if w == 0 {
 			kernel.Gather(slots, vals.Pos, slots)
 		} else {
 			kernel.GatherFixed(t.fixed, vals.Data, w, slots)

@@ -11,7 +11,8 @@ import (
 func drawn[T Code](rng *rand.Rand, limit uint64) []T {
 	out, change := make([]T, rng.IntN(100)), rng.Float64()
 	for i := range out {
-		if out[i] = T(rng.Uint64N(limit)); i > 0 && rng.Float64() > change*change {
+		out[i] = T(rng.Uint64N(limit))
+		if i > 0 && rng.Float64() > change*change {
 			out[i] = out[i-1]
 		}
 	}
@@ -23,7 +24,8 @@ func checkCodes[T Code](t *testing.T, rng *rand.Rand) {
 	codes := drawn[T](rng, uint64(^T(0))+1)
 	wide, narrow := make([]uint32, len(codes)), make([]T, len(codes))
 	Widen(wide, codes)
-	if Narrow(narrow, wide, nil, 0); !slices.Equal(narrow, codes) {
+	Narrow(narrow, wide, nil, 0)
+	if !slices.Equal(narrow, codes) {
 		t.Fatalf("%v became %v and %v", codes, wide, narrow)
 	}
 	if got, want := Max(wide), slices.Max(append([]T{0}, codes...)); got != uint32(want) {
@@ -73,7 +75,8 @@ func TestGatherWritesOnlyItsValues(t *testing.T) {
 		for i, index := range indices {
 			copy(want[i*width:][:width], src[int(index)*width:])
 		}
-		if GatherFixed(got, src, width, indices); !bytes.Equal(got, want) {
+		GatherFixed(got, src, width, indices)
+		if !bytes.Equal(got, want) {
 			t.Fatalf("width %d, indices %v: %x, want %x", width, indices, got, want)
 		}
 		codes, table := make([]uint8, len(indices)), make([]uint32, 30)

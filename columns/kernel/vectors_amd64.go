@@ -35,7 +35,8 @@ func first(n int) int {
 }
 
 func maxFirst(codes []uint32) (highest uint32, n int) {
-	if n = first(len(codes)); n > 0 {
+	n = first(len(codes))
+	if n > 0 {
 		highest = max32(&codes[0], n)
 	}
 	return highest, n

@@ -20,7 +20,8 @@ func AppendHybrid[T uint8 | uint32](dst []byte, vals []T, width int) []byte {
 	minRun := max(8, 32/width)
 	start := 0 // start of the values that are not written yet; those up to i will be packed
 	for i := 0; i < len(vals); {
-		if i += kernel.NextRun(vals[i:]); i == len(vals) {
+		i += kernel.NextRun(vals[i:])
+		if i == len(vals) {
 			break
 		}
 		run := kernel.RunLength(vals[i:])

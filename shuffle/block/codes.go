@@ -243,7 +243,8 @@ func localize[T kernel.Code](s *workspace, codes []T) {
 		some := codes[from:min(from+localRows, len(codes))]
 		out := s.codes[from:][:len(some)]
 		if !hadNew {
-			if kernel.Gather(out, locals, some); kernel.Max(out) != unknown {
+			kernel.Gather(out, locals, some)
+			if kernel.Max(out) != unknown {
 				continue
 			}
 		}

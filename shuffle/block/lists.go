@@ -53,7 +53,8 @@ func (e *Encoder) gatherListLevels(o *Open, rows []uint32, slots int) (def []uin
 	o.rep = e.appendRanges(e.more(o, o.rep, slots), v.Rep, 1, rows)
 	o.def = e.appendRanges(e.more(o, o.def, slots), v.Def, 1, rows)
 	o.levels += slots
-	if def = o.def[len(o.def)-slots:]; e.batch.def == nil || vector.CountPresent(def, e.maxDef) == slots {
+	def = o.def[len(o.def)-slots:]
+	if e.batch.def == nil || vector.CountPresent(def, e.maxDef) == slots {
 		return nil
 	}
 	return def
@@ -131,7 +132,8 @@ func (e *Encoder) gatherArrayLists(o *Open, rows []uint32) (n int) {
 			}
 			at, p := len(buf), int(b.pos[i])
 			l := 4 + int(binary.LittleEndian.Uint32(data[p:]))
-			if buf = buf[:at+l]; l <= wide && p+wide <= len(data) {
+			buf = buf[:at+l]
+			if l <= wide && p+wide <= len(data) {
 				copyWide(buf[at:at+wide], data[p:p+wide])
 			} else {
 				copy(buf[at:], data[p:p+l])
