@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"runtime"
-	"runtime/debug"
 	"sync"
 
 	"github.com/andybalholm/brotli"
@@ -15,11 +13,8 @@ import (
 	google "github.com/golang/snappy"
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/s2"
-	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
 
-	"github.com/sluice-engine/sluice/columns/page/fastzstd"
-	"github.com/sluice-engine/sluice/columns/page/lz"
 	"github.com/sluice-engine/sluice/columns/page/snappy"
 )
 
@@ -84,12 +79,7 @@ func (c Codec) Compress(dst, src []byte, level int) ([]byte, error) {
 	case Snappy:
 		return CompressSnappy(dst, nil, src, false), nil
 	case Zstd:
-		if isFastZstd(len(src), level) {
-			return appendFastZstd(dst, src, true), nil
-		}
-		out := zstdEncoders[min(max(level, 1), MaxLevel)-1]().EncodeAll(src, dst)
-		stateSize(out[len(dst):], len(src))
-		return out, nil
+		return CompressZstd(dst, nil, src, ZstdOptions{Level: level}), nil
 	case Gzip:
 		return gzipCompress(dst, src)
 	case LZ4:
@@ -214,87 +204,6 @@ func (c Codec) decompressInto(dst, src []byte) error {
 
 // MaxLevel is the highest level of a codec that has an encoder of its own. Higher ones have the same effect.
 const MaxLevel = 4
-
-// stateSize gives a frame of the library the size of its content, which it lacks below 256 bytes. Some readers take the
-// window of such a frame for its size, and refuse a page that claims less. The size takes the place of the window.
-func stateSize(frame []byte, size int) {
-	if size < 1<<8 && len(frame) > descriptorAt+1 && frame[descriptorAt] == 0 {
-		frame[descriptorAt], frame[descriptorAt+1] = isSingleSegment, byte(size)
-	}
-}
-
-// isFastZstd reports whether package fastzstd compresses a page, which takes little more than half the library's time.
-// The library has the higher levels, and compresses small pages and those of several blocks.
-func isFastZstd(size, level int) bool {
-	return level <= 1 && size >= minFastZstd && size <= fastzstd.MaxBytes
-}
-
-// minFastZstd is the size from which it hardly matters that package lz begins no match in the last 32 bytes.
-const minFastZstd = 2 << 10
-
-// zstdCoder is the memory of appendFastZstd.
-type zstdCoder struct {
-	finder  lz.Finder
-	encoder fastzstd.Encoder
-}
-
-var zstdCoders = sync.Pool{New: func() any { return new(zstdCoder) }}
-
-// appendFastZstd appends a frame with src. Without a search, all bytes are literals.
-func appendFastZstd(dst, src []byte, search bool) []byte {
-	c := zstdCoders.Get().(*zstdCoder) //nolint:errcheck // the pool holds nothing else
-	defer zstdCoders.Put(c)
-	var matches []lz.Match
-	if search {
-		matches = c.finder.Find(src)
-	}
-	return c.encoder.AppendFrame(dst, src, matches)
-}
-
-// zstdEncoders (by level) and zstdDecoder are shared: EncodeAll and DecodeAll may be called concurrently and use as
-// many states as there are processors. The fastest level is the default: on event data the next level takes 1.6 times
-// as long for less than 1 % of the size.
-var zstdEncoders = [MaxLevel]func() *zstd.Encoder{
-	sync.OnceValue(func() *zstd.Encoder { return newZstdEncoder(zstd.SpeedFastest) }),
-	sync.OnceValue(func() *zstd.Encoder { return newZstdEncoder(zstd.SpeedDefault) }),
-	sync.OnceValue(func() *zstd.Encoder { return newZstdEncoder(zstd.SpeedBetterCompression) }),
-	sync.OnceValue(func() *zstd.Encoder { return newZstdEncoder(zstd.SpeedBestCompression) }),
-}
-
-// zstdStates returns how many pages an encoder compresses at a time. A state of the highest level has tables of 34 MiB,
-// so these states take at most a quarter of the heap's limit, and further threads wait.
-func zstdStates(level zstd.EncoderLevel) int {
-	const stateBytes, heapShare = 36 << 20, 4
-	if level < zstd.SpeedBestCompression {
-		return runtime.GOMAXPROCS(0)
-	}
-	return int(min(max(debug.SetMemoryLimit(-1)/heapShare/stateBytes, 1), int64(runtime.GOMAXPROCS(0))))
-}
-
-// zstdWindow is the largest distance of a match. Most pages are smaller. Every encoder state takes twice as much
-// memory.
-const zstdWindow = 1 << 20
-
-// newZstdEncoder sets the window before the level, because the level would otherwise limit blocks to 64 KiB. Literals
-// are always entropy-coded: in values without repetitions, such as ids, the characters use only half of their bits.
-func newZstdEncoder(level zstd.EncoderLevel) *zstd.Encoder {
-	e, err := zstd.NewWriter(nil, zstd.WithWindowSize(zstdWindow), zstd.WithEncoderLevel(level),
-		zstd.WithEncoderConcurrency(zstdStates(level)), zstd.WithEncoderCRC(false),
-		zstd.WithAllLitEntropyCompression(true))
-	if err != nil {
-		panic(err) // only invalid options cause an error
-	}
-	return e
-}
-
-var zstdDecoder = sync.OnceValue(func() *zstd.Decoder {
-	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(runtime.GOMAXPROCS(0)),
-		zstd.WithDecoderMaxMemory(MaxBytes), zstd.WithDecodeAllCapLimit(true))
-	if err != nil {
-		panic(err) // only invalid options cause an error
-	}
-	return d
-})
 
 var (
 	gzipWriters = sync.Pool{New: func() any { return gzip.NewWriter(io.Discard) }}

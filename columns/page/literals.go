@@ -1,8 +1,12 @@
 package page
 
-import "encoding/binary"
+import (
+	"encoding/binary"
 
-// minLiteralBytes is the least size of a page for which CompressArrays considers a frame without matches. Smaller ones
+	"github.com/sluice-engine/sluice/columns/page/fastzstd"
+)
+
+// minLiteralBytes is the least size of a page for which CompressZstd considers a frame without matches. Smaller ones
 // have too few probes.
 const minLiteralBytes = 8 << 10
 
@@ -10,15 +14,12 @@ const minLiteralBytes = 8 << 10
 // values are matches that are worth finding.
 const minLiteralValue = 24
 
-// CompressArrays is Compress for a page with a number of byte arrays in PLAIN form. Random texts, such as UUIDs and
-// hashes, shrink almost only by entropy coding. At the fastest level of zstd they are compressed without a search for
-// matches, which takes less than half the time. Pages of UUIDs are then up to 5 % larger.
-func (c Codec) CompressArrays(dst, src []byte, values, level int) ([]byte, error) {
-	suitable := c == Zstd && isFastZstd(len(src), level) && len(src) >= max(minLiteralBytes, values*minLiteralValue)
-	if suitable && !repeats(src) {
-		return appendFastZstd(dst, src, false), nil
-	}
-	return c.Compress(dst, src, level)
+// areRandomArrays reports whether a block with a number of byte arrays in PLAIN form has random texts, such as UUIDs
+// and hashes. They shrink almost only by entropy coding. Without a search for matches they take less than half the
+// time, and pages of UUIDs are up to 5 % larger.
+func areRandomArrays(src []byte, values int) bool {
+	return values > 0 && len(src) >= max(minLiteralBytes, values*minLiteralValue) && len(src) <= fastzstd.MaxBytes &&
+		!repeats(src)
 }
 
 // The sample of repeats: each of probeParts parts of a page ends with probeBytes bytes, which are searched among every

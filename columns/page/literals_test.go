@@ -51,10 +51,7 @@ func TestArraysWithoutRepeatsSkipTheSearchForMatches(t *testing.T) {
 	} {
 		for _, size := range []int{100, minLiteralBytes + 4100, 50_000, fastzstd.MaxBytes, 2 * fastzstd.MaxBytes} {
 			src, n := arraysPage(size, c.value)
-			got, err := Zstd.CompressArrays([]byte("head"), src, n, 0)
-			if err != nil {
-				t.Fatal(err)
-			}
+			got := CompressZstd([]byte("head"), nil, src, ZstdOptions{Arrays: n})
 			frame, kept := bytes.CutPrefix(got, []byte("head"))
 			back, err := Zstd.Decompress(nil, frame, len(src))
 			if err != nil || !kept || !bytes.Equal(back, src) {
@@ -81,7 +78,7 @@ func BenchmarkCompressUUIDs(b *testing.B) {
 			b.SetBytes(int64(len(src)))
 			var dst []byte
 			for b.Loop() {
-				dst, _ = Zstd.CompressArrays(dst[:0], src, values, 0)
+				dst = CompressZstd(dst[:0], nil, src, ZstdOptions{Arrays: values})
 			}
 			b.ReportMetric(float64(len(dst)), "bytes")
 		})

@@ -1,10 +1,16 @@
 package page
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
+
+	"github.com/sluice-engine/sluice/columns/page/fastzstd"
+	"github.com/sluice-engine/sluice/columns/page/lz"
+	"github.com/sluice-engine/sluice/columns/page/lz/lztest"
 )
 
 // TestZstdPagesAreAsSmallAsTheLibrarys compares package fastzstd with the fastest level of the library.
@@ -39,12 +45,37 @@ func TestZstdPagesAreAsSmallAsTheLibrarys(t *testing.T) {
 		"prices": numbers(func(r *rand.Rand, _ uint64) uint64 { return r.Uint64N(1e7) }),
 		"noise":  numbers(func(r *rand.Rand, _ uint64) uint64 { return r.Uint64() }),
 	} {
-		for _, size := range []int{10_000, 120_000} {
+		for _, size := range []int{10_000, 120_000, 500_000} {
 			src := pageOf(size)
-			own, library := len(appendFastZstd(nil, src, true)), len(zstdEncoders[0]().EncodeAll(src, nil))
+			own, library := len(CompressZstd(nil, nil, src, ZstdOptions{})), len(zstdEncoders[0]().EncodeAll(src, nil))
 			t.Logf("%s, %d bytes: %d, and %d by the library", name, size, own, library)
 			if own > library*103/100 {
 				t.Errorf("%s, %d bytes: the frame has %d, want at most 3 %% more than the library's %d", name, size, own, library)
+			}
+		}
+	}
+}
+
+func TestZstdFramesOfSeveralBlocksAreDecoded(t *testing.T) {
+	r := rand.New(rand.NewPCG(3, 4))
+	// The last part repeats the first one, from the greatest distance.
+	first, _ := lztest.Page(r, 50_000)
+	for _, size := range []int{lz.MaxBytes + 1, 2 * lz.MaxBytes, 700_000, fastzstd.MaxFrameBytes} {
+		for i, search := range []lz.Search{lz.Quick, lz.Short, lz.Thorough} {
+			head, _ := lztest.Page(r, []int{0, maxRawHead, 2 * minFastZstd}[i])
+			src := slices.Clone(first)
+			for len(src) < min(size, 1<<20) {
+				part, _ := lztest.Page(r, lztest.Size(r))
+				src = append(src, part...)
+			}
+			src = append(src, make([]byte, size)...)[:size-len(head)]
+			copy(src[len(src)-len(first):], first)
+			if !ZstdTakesHead(len(head), len(src), 0) {
+				t.Fatalf("a head of %d bytes before %d is refused", len(head), len(src))
+			}
+			got, err := Zstd.Decompress(nil, CompressZstd(nil, head, src, ZstdOptions{Search: search}), size)
+			if err != nil || !bytes.Equal(got, slices.Concat(head, src)) {
+				t.Errorf("%d bytes, search %d: other bytes are decoded, %v", size, search, err)
 			}
 		}
 	}

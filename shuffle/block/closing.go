@@ -1,6 +1,7 @@
 package block
 
 import (
+	"math"
 	"slices"
 
 	"github.com/sluice-engine/sluice/internal/parallel"
@@ -85,6 +86,7 @@ func (e *Encoder) fork(o *Open) (*Encoder, *Open) {
 	own.batch, own.s = batch{}, nil
 	own.crew, own.pending = nil, nil
 	own.dict = nil
+	own.tuning.next = math.MaxInt64 // no later page would gain by a sample
 	if o.coded {
 		own.dict = &dictionary{width: e.width, vals: e.dict.vals, n: e.dict.n}
 	}

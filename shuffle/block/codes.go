@@ -104,6 +104,10 @@ func (e *Encoder) closeCodes(o *Open) error {
 	if e.coded == store || e.uncompressed {
 		codec = page.None
 	}
+	e.s.aligned = e.alignsCodes()
+	if e.s.aligned {
+		codec, e.coded = e.o.Codec, compress
+	}
 	pages, stored, err := e.codedPages(o, codec)
 	if err != nil {
 		return err
@@ -111,7 +115,7 @@ func (e *Encoder) closeCodes(o *Open) error {
 	// The first chunk that is large enough decides whether later ones are compressed.
 	if raw := uncompressed(pages); codec != page.None && e.coded == untried && raw >= judgeBytes {
 		e.coded = compress
-		if float64(stored) > maxStored*float64(raw) {
+		if float64(stored) > maxStored(codec)*float64(raw) {
 			e.coded = store
 			if err := e.decompress(pages, codec); err != nil {
 				return err
@@ -335,9 +339,16 @@ func (e *Encoder) codedPage(p *Page, o *Open, from, to int, codes []uint32, code
 		highest = kernel.Max(codes)
 	}
 	width := max(1, bits.Len32(highest))
+	if e.s.aligned {
+		width = wholeBytes(width)
+	}
+	levels := 0
+	if codec == page.Zstd {
+		levels = len(b)
+	}
 	b = page.AppendHybrid(append(b, byte(width)), codes, width)
 	e.s.body = b[:0]
-	return e.seal(e.s, p, page.Data, codec, body{values: b})
+	return e.seal(e.s, p, page.Data, codec, body{levels: b[:levels], values: b[levels:]})
 }
 
 // pageEnd returns the end of the page that begins at level from, and its number of rows.

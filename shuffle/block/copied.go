@@ -49,7 +49,7 @@ func (e *Encoder) CopyRules() *page.CopyRules {
 	if e.maxRep > 0 || e.boolean || e.o.Level != 0 || e.usesDelta() {
 		return nil
 	}
-	e.rules = &page.CopyRules{Codec: e.o.Codec, MaxStored: maxStored, Order: e.order, Buffers: e.o.Buffers}
+	e.rules = &page.CopyRules{Codec: e.o.Codec, MaxStored: maxStored(e.o.Codec), Order: e.order, Buffers: e.o.Buffers}
 	return e.rules
 }
 

@@ -32,6 +32,8 @@ type Options struct {
 	// PageBytes is the size of values and levels, before encoding, at which a PLAIN page is closed; 0 means
 	// DefaultPageBytes. Every open chunk may hold this much.
 	PageBytes int
+	// LargeBytes replaces PageBytes if it is larger, and if a sample shows that the leaf gains by it.
+	LargeBytes int
 	// SmallBytes is the size below which a whole chunk becomes one uncompressed PLAIN page; 0 means never. Compressing
 	// a few rows is not worth the fixed cost of the codec if a reduce task encodes them again. It is set for map
 	// outputs, whose pages also get their long bounds; see Chunk.TrimHeaders.
@@ -74,6 +76,9 @@ type Encoder struct {
 	postpones bool            // see Postpone
 
 	uncompressed bool // see SetUncompressed
+
+	tuning                 tuning
+	usualBytes, largeBytes int // o.PageBytes is one of them
 
 	// raw and stored are the total sizes of the closed PLAIN pages, before encoding and in the file.
 	raw, stored int64
@@ -136,7 +141,7 @@ func NewEncoder(leaf *schema.Column, o Options) *Encoder {
 		boolean: leaf.PhysicalType() == parquet.Types.Boolean,
 	}
 	e.bitLevels = e.maxDef == 1 && e.maxRep == 0
-	e.SetPageBytes(o.PageBytes)
+	e.SetPageBytes(o.PageBytes, o.LargeBytes)
 	e.reset()
 	return e
 }
@@ -151,15 +156,6 @@ func (e *Encoder) Expect(from, all int64, tight bool) {
 	e.at = from
 	e.all = all
 	e.tight = tight
-}
-
-// SetPageBytes changes the size of pages; see Options.PageBytes. It also applies to open pages.
-func (e *Encoder) SetPageBytes(n int) {
-	if n <= 0 {
-		n = DefaultPageBytes
-	}
-	// A small chunk is one page, so a page must hold it.
-	e.o.PageBytes = min(max(n, e.o.SmallBytes), page.MaxBytes/2)
 }
 
 // SetUncompressed ends or resumes the compression of the chunks that have no page yet. It is for pages that stay in
@@ -184,6 +180,8 @@ func (e *Encoder) reset() {
 	e.verdict = untried
 	e.coded = untried
 	e.trial = trial{}
+	e.tuning = tuning{}
+	e.sizePages()
 	e.batch.mapped = 0
 }
 

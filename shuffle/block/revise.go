@@ -1,6 +1,7 @@
 package block
 
 import (
+	"math"
 	"slices"
 	"sync"
 
@@ -66,7 +67,7 @@ func (r *reviser) compress() error {
 	defer e.free()
 	if r.c.postponed == 0 {
 		size, err := r.compressedEstimate(s)
-		if err != nil || float64(size) > maxStored*float64(r.c.CompressedSize()) {
+		if err != nil || float64(size) > maxStored(r.o.Codec)*float64(r.c.CompressedSize()) {
 			return err
 		}
 	}
@@ -157,8 +158,18 @@ func numJoinable(pages []Page) int {
 	return len(pages)
 }
 
+// areLargeEnough reports whether an encoder has made large pages, whose values are not long on average. The few pages
+// that have a giant value are not worth compressing again.
+func areLargeEnough(c *Chunk) bool {
+	pages, size := int64(len(c.Pages)), c.UncompressedSize()
+	return size >= pages*minJoinedBytes/4 && size/max(c.Rows, 1)*longShare*pages <= c.CompressedSize()
+}
+
 // joinPages makes larger pages of long values that have parts in common.
 func (r *reviser) joinPages() error {
+	if areLargeEnough(r.c) {
+		return nil
+	}
 	for i := 0; i < len(r.c.Pages) && r.c.Codec != page.None; {
 		n := max(numJoinable(r.c.Pages[i:]), 1)
 		after := len(r.c.Pages) - i - n
@@ -211,6 +222,7 @@ func (r *reviser) encode(pages []Page, pageBytes, dictionaryBytes int) (_ []Page
 		DictionaryBytes: dictionaryBytes, Delta: r.o.Delta, Buffers: r.o.Buffers})
 	e.verdict, e.coded = compress, compress
 	e.repeats = true
+	e.tuning = tuning{thorough: pageBytes > 0, next: math.MaxInt64} // only long values are joined
 	var open Open
 	if dictionaryBytes > 0 {
 		e.dict = revisedDictionaries.Get().(*dictionary) //nolint:errcheck // the pool holds nothing else

@@ -12,8 +12,14 @@ import (
 	"github.com/sluice-engine/sluice/internal/parallel"
 )
 
-// maxStored is the compression ratio above which a page is stored uncompressed.
-const maxStored = 0.87
+// maxStored returns the compression ratio above which a page is stored uncompressed. People choose zstd for its size,
+// and its entropy coding quickly saves 4 to 8 % even of random floats.
+func maxStored(codec page.Codec) float64 {
+	if codec == page.Zstd {
+		return 0.97
+	}
+	return 0.87
+}
 
 // judgeBytes is the least size of a page whose ratio decides about later pages.
 const judgeBytes = 4 << 10
@@ -27,6 +33,7 @@ type rawPage struct {
 	rows, levels, numValues int
 	def, rep, vals          []byte
 	sketched                bool // the page gets a sketch
+	thorough                bool // see tuning
 }
 
 func (r *rawPage) size() int { return len(r.vals) + len(r.def) + len(r.rep) }
@@ -59,6 +66,10 @@ func (e *Encoder) sealPlain(o *Open, codec page.Codec) error {
 	// Numbers take little time, and often have a repeated bound.
 	r.sketched = len(r.vals) >= minSketchedBytes && !e.boolean && !e.uncompressed &&
 		(e.width > 0 || isSketched(len(o.pages)))
+	if codec == page.Zstd {
+		e.tune(&r)
+		r.thorough = e.tuning.thorough
+	}
 	isTrial := codec != page.None && (e.verdict == untried || e.trial.again)
 	if len(r.vals) >= minHandedBytes && e.crew.Idle() && !isTrial && e.sealLater(o, r, codec) {
 		return nil
@@ -72,7 +83,7 @@ func (e *Encoder) sealPlain(o *Open, codec page.Codec) error {
 	}
 	if codec != page.None && e.verdict == untried && b.size() >= judgeBytes {
 		e.verdict = compress
-		if float64(len(p.Bytes)) > maxStored*float64(b.size()) {
+		if float64(len(p.Bytes)) > maxStored(codec)*float64(b.size()) {
 			e.verdict = store
 			if len(o.pages) == 0 && !o.settled { // this page too
 				e.o.Buffers.Put(p.Bytes)
@@ -105,7 +116,10 @@ func (e *Encoder) count(raw int, p *Page) {
 
 // body is the uncompressed body of a page: levels, then values. The levels of a PLAIN page are short, and its values
 // are in the open page. With two parts, the values need not be copied for a codec that accepts both.
-type body struct{ levels, values []byte }
+type body struct {
+	levels, values []byte
+	thorough       bool // see tuning
+}
 
 func (b body) size() int { return len(b.levels) + len(b.values) }
 
@@ -118,7 +132,7 @@ func (e *Encoder) plainPage(s *workspace, r *rawPage, codec page.Codec) (Page, b
 		p.Sketch = page.SketchOf(e.width, r.vals)
 	}
 	levels := e.levelRange(s.body[:0], r, 0, r.levels, r.numValues)
-	b := body{levels, r.vals}
+	b := body{levels: levels, values: r.vals, thorough: r.thorough}
 	switch {
 	case e.boolean:
 		b = body{values: page.AppendBools(levels, r.vals)}
@@ -140,23 +154,24 @@ func (e *Encoder) seal(s *workspace, p *Page, typ page.Type, codec page.Codec, b
 	if codec != page.None {
 		first = nil
 	}
-	if len(b.levels) > 0 && codec != page.None && (codec != page.Snappy || len(b.levels) > page.MaxHead) {
+	takesParts := codec == page.None || (codec == page.Snappy && len(b.levels) <= page.MaxHead) ||
+		(codec == page.Zstd && page.ZstdTakesHead(len(b.levels), len(b.values), e.o.Level))
+	if len(b.levels) > 0 && !takesParts {
 		stored = append(b.levels, b.values...)
 		s.body = stored[:0]
-		b = body{values: stored}
+		b.levels, b.values = nil, stored
 	}
 	switch codec {
 	case page.None:
 	case page.Snappy:
 		stored = page.CompressSnappy(s.stored[:0], b.levels, b.values, e.width == 8 && p.Encoding == parquet.Encodings.Plain)
 		s.stored = stored[:0]
+	case page.Zstd:
+		stored = page.CompressZstd(s.stored[:0], b.levels, b.values, e.zstdOptions(p, b.thorough))
+		s.stored = stored[:0]
 	default:
 		var err error
-		if e.width == 0 && p.Encoding == parquet.Encodings.Plain {
-			stored, err = codec.CompressArrays(s.stored[:0], b.values, p.Levels-p.Nulls, e.o.Level)
-		} else {
-			stored, err = codec.Compress(s.stored[:0], b.values, e.o.Level)
-		}
+		stored, err = codec.Compress(s.stored[:0], b.values, e.o.Level)
 		if err != nil {
 			return fmt.Errorf("column %s: compressing a page with %s: %w", e.leaf.Path(), codec, err)
 		}

@@ -90,6 +90,7 @@ func (e *Encoder) differentNumbers() int {
 func (e *Encoder) whole(w Whole, different int) (c Chunk, err error) {
 	o := e.o
 	o.DictionaryBytes = min(o.DictionaryBytes, maxRevisedBytes)
+	o.PageBytes, o.LargeBytes = e.usualBytes, e.largeBytes
 	own := NewEncoder(e.leaf, o)
 	own.Expect(0, int64(len(w.Rows)), false)
 	if e.batch.coded {

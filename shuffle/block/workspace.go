@@ -16,6 +16,7 @@ type workspace struct {
 	values       []byte   // of entries, in PLAIN form
 	ends         []uint32 // entry i is values[ends[i]:ends[i+1]]
 	marks        []uint8  // 1 for each entry that a page uses
+	aligned      bool     // the codes take whole bytes in their pages
 
 	// For a batch, until Encoder.free.
 	slots  []uint32 // codes of its slots

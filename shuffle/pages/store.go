@@ -140,6 +140,7 @@ func (s *Store) Begin(r Run) error {
 		}
 	}
 	size, fits := pageSize(r.Bytes, len(s.leaves), r.Memory, s.rules)
+	large, _ := pageSize(r.Bytes, len(s.leaves), r.Memory, Rules{MinBytes: size, MaxBytes: block.LargePageBytes})
 	expected := r.Expected
 	if !fits { // some pages will be written after the run
 		expected = s.rows + r.Rows
@@ -150,7 +151,7 @@ func (s *Store) Begin(r Run) error {
 		}
 	}
 	for _, l := range s.leaves {
-		l.enc.SetPageBytes(size)
+		l.enc.SetPageBytes(size, large)
 		l.enc.SetUncompressed(r.Uncompressed)
 		l.enc.Postpone(l.revises && r.Plentiful)
 		l.enc.Expect(s.rows, expected, !fits)

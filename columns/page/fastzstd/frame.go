@@ -1,5 +1,5 @@
-// Package fastzstd encodes a page and its matches as a zstd frame with one block. Together with package lz it replaces
-// the fastest level of the library for pages.
+// Package fastzstd encodes a page and its matches as a zstd frame. Together with package lz it replaces the fastest
+// level of the library for pages.
 //
 // The format is RFC 8878; the comments name its sections.
 package fastzstd
@@ -11,8 +11,12 @@ import (
 	"github.com/sluice-engine/sluice/columns/page/lz"
 )
 
-// MaxBytes limits the content of a frame. It is the size of a block.
-const MaxBytes = 128 << 10
+// MaxBytes limits the content of a block.
+const MaxBytes = lz.MaxBytes
+
+// MaxFrameBytes limits the content of a frame. The content is also the window, and decoders may refuse a larger one
+// (3.1.1.1.2).
+const MaxFrameBytes = 8 << 20
 
 // Encoder has the memory for making frames. The zero value is ready. One goroutine at a time uses it.
 type Encoder struct {
@@ -33,32 +37,35 @@ const (
 	blockHeaderBytes = 3
 )
 
-// AppendFrame appends a frame with src, which has at most MaxBytes. matches are those of src, and may be nil. The frame
-// depends only on the arguments.
-func (e *Encoder) AppendFrame(dst, src []byte, matches []lz.Match) []byte {
-	return e.appendFrame(dst, src, matches, fast)
+// AppendBlock appends the next block of a frame, which has at most MaxBytes. Its matches may refer to earlier blocks.
+// It uses neither their tables nor their recent offsets, so it depends only on the arguments.
+func (e *Encoder) AppendBlock(dst, src []byte, matches []lz.Match, isLast bool) []byte {
+	return e.appendBlock(dst, src, matches, isLast, fast)
 }
 
-func (e *Encoder) appendFrame(dst, src []byte, matches []lz.Match, assembly bool) []byte {
+func (e *Encoder) appendBlock(dst, src []byte, matches []lz.Match, isLast, assembly bool) []byte {
 	size := len(src)
 	if size > MaxBytes {
 		panic("fastzstd: the content is larger than a block")
 	}
-	dst = appendFrameHeader(dst, size)
+	var flags uint64
+	if isLast {
+		flags = lastBlock
+	}
 	start := len(dst)
 	dst = appendNumber(dst, 0, blockHeaderBytes)
 	dst = e.appendLiterals(dst, e.split(src, matches), assembly)
 	dst = e.appendSequences(dst, assembly)
 	if n := len(dst) - start - blockHeaderBytes; n < size {
-		appendNumber(dst[:start], lastBlock|compressedBlock|uint64(n)<<3, blockHeaderBytes)
+		appendNumber(dst[:start], flags|compressedBlock|uint64(n)<<3, blockHeaderBytes)
 		return dst
 	}
-	dst = appendNumber(dst[:start], lastBlock|rawBlock|uint64(size)<<3, blockHeaderBytes)
+	dst = appendNumber(dst[:start], flags|rawBlock|uint64(size)<<3, blockHeaderBytes)
 	return append(dst, src...)
 }
 
-// appendFrameHeader appends a header that has only the size of the content, in 1, 2 or 4 bytes.
-func appendFrameHeader(dst []byte, size int) []byte {
+// AppendHeader begins a frame. The header has only the size of the content, in 1, 2 or 4 bytes.
+func AppendHeader(dst []byte, size int) []byte {
 	dst = binary.LittleEndian.AppendUint32(dst, magic)
 	switch {
 	case size < 1<<8:
@@ -118,8 +125,9 @@ const (
 	minHuffman = 17
 	// fourStreams is the number of literals from which they are divided into four streams. One holds no more.
 	fourStreams = 1 << 10
-	// Literals are coded only if that saves 1/(1<<minSavingBits) of them, because it slows down every reader.
-	minSavingBits = 4
+	// Literals are coded only if that saves 1/(1<<minSavingBits) of them, because it slows down every reader. Random
+	// floats save 7 %, and random doubles 4 %.
+	minSavingBits = 5
 )
 
 // appendLiterals appends the section of literals.
@@ -129,7 +137,7 @@ func (e *Encoder) appendLiterals(dst, literals []byte, assembly bool) []byte {
 	case n < minHuffman:
 	case h.count(literals) == 1:
 		return append(appendPlainHeader(dst, equalLiterals, uint64(n)), literals[0])
-	case !h.nearlyRandom(n):
+	case !h.nearlyRandom():
 		coded, ok := e.appendCodedLiterals(dst, literals, assembly)
 		if ok {
 			return coded
@@ -142,7 +150,7 @@ func (e *Encoder) appendLiterals(dst, literals []byte, assembly bool) []byte {
 func (e *Encoder) appendCodedLiterals(dst, literals []byte, assembly bool) (_ []byte, ok bool) {
 	n, h := len(literals), &e.huffman
 	limit := n - n>>minSavingBits
-	if h.build() >= limit {
+	if h.build()*n/h.counted >= limit {
 		return nil, false
 	}
 	// The header has the form, and two sizes of 10, 14 or 18 bits.

@@ -30,12 +30,14 @@ func newChecker(t testing.TB) *checker {
 func (c *checker) check(t *testing.T, src []byte, matches []lz.Match) (size int) {
 	t.Helper()
 	const prefix = "before"
-	frame, kept := bytes.CutPrefix(c.encoder.AppendFrame([]byte(prefix), src, matches), []byte(prefix))
+	frame := c.encoder.AppendBlock(AppendHeader([]byte(prefix), len(src)), src, matches, true)
+	frame, kept := bytes.CutPrefix(frame, []byte(prefix))
 	got, err := c.decoder.DecodeAll(frame, nil)
 	if err != nil || !kept || !bytes.Equal(got, src) {
 		t.Fatalf("%d bytes with %d matches: decoded to %d bytes, %v", len(src), len(matches), len(got), err)
 	}
-	if inGo := new(Encoder).appendFrame(nil, src, matches, false); !bytes.Equal(frame, inGo) {
+	inGo := new(Encoder).appendBlock(AppendHeader(nil, len(src)), src, matches, true, false)
+	if !bytes.Equal(frame, inGo) {
 		t.Fatalf("%d bytes with %d matches: a new encoder makes another frame in Go", len(src), len(matches))
 	}
 	return len(frame)
@@ -121,6 +123,25 @@ func TestBytesThatDoNotShrinkAreStoredRaw(t *testing.T) {
 	}
 }
 
+// TestASampleOfLiteralsMayMislead has literals whose sample has all bytes, with other frequencies than the rest.
+func TestASampleOfLiteralsMayMislead(t *testing.T) {
+	r, c := rand.New(rand.NewPCG(9, 10)), newChecker(t)
+	for _, letters := range []int{1, 256} {
+		src := make([]byte, MaxBytes)
+		for i := range src {
+			switch {
+			case i%samplePeriod >= sampleBytes:
+				src[i] = byte(255 - r.IntN(letters))
+			case i < 256:
+				src[i] = byte(i)
+			}
+		}
+		if size := c.check(t, src, nil); size > len(src)+12 {
+			t.Errorf("%d letters: the frame of %d bytes has %d", letters, len(src), size)
+		}
+	}
+}
+
 func FuzzFrame(f *testing.F) {
 	r := rand.New(rand.NewPCG(5, 6))
 	for size := range 20 {
@@ -130,7 +151,9 @@ func FuzzFrame(f *testing.F) {
 	c, finder := newChecker(f), new(lz.Finder)
 	f.Fuzz(func(t *testing.T, src []byte, seed uint64) {
 		src = src[:min(len(src), MaxBytes)]
-		c.check(t, src, finder.Find(src))
+		for block, matches := range finder.Blocks(src, lz.Search(seed%3)) {
+			c.check(t, block, matches)
+		}
 		r := rand.New(rand.NewPCG(seed, 0))
 		src, matches := lztest.Page(r, lztest.Size(r))
 		c.check(t, src, matches)

@@ -12,6 +12,7 @@ const maxCodeBits = 11
 // huffman is the Huffman code of the literals of one block.
 type huffman struct {
 	counts  [256]uint32
+	counted int // the sum of counts
 	codes   [256]code
 	weights [256]uint8 // 0 for a byte that does not occur; the longest codes have 1, and each bit less adds one
 	highest int        // the highest byte that occurs
@@ -21,10 +22,38 @@ type huffman struct {
 // code is the bits of a byte. The assembly depends on the fields.
 type code struct{ value, length uint16 }
 
-// count counts the bytes of literals, and returns how many different ones there are. It reads eight at a time and has
-// four tables, so that an increment does not wait for the previous one.
+// The sample of at least minSampled literals is the first sampleBytes of every samplePeriod. The period is no multiple
+// of the usual sizes of vectors.
+const (
+	minSampled   = 64 << 10
+	sampleBytes  = 1 << 10
+	samplePeriod = 7*sampleBytes + 8
+)
+
+// count counts the bytes of literals, and returns how many different ones there are. If a sample has all bytes, as it
+// does for floats, the others are not counted: its code fits them too, and is about 0.2 % longer than the best one.
 func (h *huffman) count(literals []byte) (used int) {
-	var t [4][256]uint32
+	var t tally
+	if len(literals) < minSampled {
+		t.add(literals)
+		return h.sum(&t)
+	}
+	for part := range slices.Chunk(literals, samplePeriod) {
+		t.add(part[:min(len(part), sampleBytes)])
+	}
+	if h.sum(&t) == len(h.counts) {
+		return len(h.counts)
+	}
+	for part := range slices.Chunk(literals, samplePeriod) {
+		t.add(part[min(len(part), sampleBytes):])
+	}
+	return h.sum(&t)
+}
+
+// tally counts bytes in four tables, so that an increment does not wait for the previous one.
+type tally [4][256]uint32
+
+func (t *tally) add(literals []byte) {
 	for ; len(literals) >= 8; literals = literals[8:] {
 		low, high := binary.LittleEndian.Uint32(literals), binary.LittleEndian.Uint32(literals[4:])
 		t[0][byte(low)]++
@@ -39,28 +68,35 @@ func (h *huffman) count(literals []byte) (used int) {
 	for _, b := range literals {
 		t[0][b]++
 	}
+}
+
+// sum takes the counts of a tally, and returns how many different bytes it has.
+func (h *huffman) sum(t *tally) (used int) {
+	counted := uint32(0)
 	for b := range h.counts {
 		h.counts[b] = t[0][b] + t[1][b] + t[2][b] + t[3][b]
+		counted += h.counts[b]
 		if h.counts[b] > 0 {
 			used++
 			h.highest = b
 		}
 	}
+	h.counted = int(counted)
 	return used
 }
 
-// nearlyRandom reports whether two of n counted literals are equal less often than with 7.5 random bits. No code then
-// saves half a bit for each.
-func (h *huffman) nearlyRandom(n int) bool {
-	const values = 181 // of 7.5 bits
+// nearlyRandom reports whether two counted literals are equal less often than with 7.75 random bits. No code then
+// saves a quarter of a bit for each.
+func (h *huffman) nearlyRandom() bool {
+	const values = 215 // of 7.75 bits
 	pairs := 0
 	for _, count := range h.counts {
 		pairs += int(count) * (int(count) - 1)
 	}
-	return pairs*values < n*(n-1)
+	return pairs*values < h.counted*(h.counted-1)
 }
 
-// build makes the code for the counts of at least two bytes, and returns the size of the coded literals.
+// build makes the code for the counts of at least two bytes, and returns the coded size of the counted ones.
 func (h *huffman) build() (size int) {
 	var room [256]uint32
 	leaves := room[:0] // each count with its byte, ascending

@@ -91,8 +91,8 @@ func (e *Encoder) code(matches []lz.Match) {
 	}
 }
 
-// maxSequenceBytes limits the bits of a sequence: 26 for the three states, and 49 extra ones.
-const maxSequenceBytes = 10
+// maxSequenceBytes limits the bits of a sequence: 26 for the three states, and 55 extra ones.
+const maxSequenceBytes = 11
 
 // appendSequences appends the section of sequences (3.1.1.3.2).
 func (e *Encoder) appendSequences(dst []byte, assembly bool) []byte {

@@ -1,4 +1,8 @@
 package lz
 
-// FindInGo is Find without assembly.
-func (f *Finder) FindInGo(src []byte) []Match { return f.find(src, false) }
+import "iter"
+
+// BlocksInGo is Blocks without assembly.
+func (f *Finder) BlocksInGo(src []byte, s Search) iter.Seq2[[]byte, []Match] {
+	return f.blocks(src, s, false)
+}

@@ -1,16 +1,17 @@
 // Package lz finds the repeated parts of a page, for the encoder of zstd.
 //
-// The search is the greedy one of zstd's fastest level, so pages get about the same size. In pages of text a match
-// follows every twenty bytes, and mispredicted branches take much of the time. So short matches are extended in both
-// directions without a loop, and they are encoded in a second pass.
+// The searches are the greedy ones of zstd's levels 1 and 3, so pages get about the same sizes. In pages of text a
+// match follows every twenty bytes, and mispredicted branches take much of the time. So short matches are extended in
+// both directions without a loop, and they are encoded in a second pass.
 package lz
 
 import (
 	"encoding/binary"
+	"iter"
 	"math/bits"
 )
 
-// MaxBytes limits the input of Find. It is the size of a block of zstd.
+// MaxBytes is the size of a block of zstd. No match continues in the next block.
 const MaxBytes = 128 << 10
 
 // MinLength is the length of the shortest match.
@@ -19,18 +20,34 @@ const MinLength = 4
 // Match is a number of literals, followed by Length bytes that equal those Offset bytes before them.
 type Match struct{ Literals, Length, Offset uint32 }
 
+// Search is a way to find matches.
+type Search uint8
+
+const (
+	// Quick looks for six equal bytes. In text, shorter matches take more bits than their literals.
+	Quick Search = iota
+	// Short looks for five. That is what rising timestamps share, and doubles with the same decimal fraction: Quick
+	// leaves them up to 30 % larger.
+	Short
+	// Thorough looks for eight bytes first, and then for five. Prose and source code get 5 to 9 % smaller.
+	Thorough
+)
+
 // Finder has the memory of a search. The zero value is ready. One goroutine at a time uses it.
 type Finder struct {
 	table   [1 << maxTableBits]uint32 // the last position of each hash
+	long    [1 << maxTableBits]uint32 // the same for hashes of eight bytes
 	matches [MaxBytes / MinLength]Match
 }
 
 const (
-	// maxTableBits is the size of a hash. With one more bit, some pages are 1 % smaller, and all take longer.
-	maxTableBits = 14
-	// factor makes the hash of six bytes: the multiplication drops the upper two of eight. Shorter matches would take more
-	// bits than their literals.
-	factor = 0x79b97f4a7c15 << 16
+	// A hash has up to blockTableBits for an input of one block, and maxTableBits for a larger one. With one more bit,
+	// some pages are 1 % smaller, and all take longer.
+	blockTableBits = 14
+	maxTableBits   = 16
+	// These factors make the hashes of six and five bytes: the multiplication drops the upper ones of eight.
+	sixBytes  = 0x79b97f4a7c15 << 16
+	fiveBytes = 0xb97f4a7c15 << 24
 	// step is the distance between two probes. It grows by one with every 1<<skipBits literals, so that random bytes take
 	// little time. With a larger step the bytes that timestamps share are missed.
 	step     = 2
@@ -45,25 +62,51 @@ const (
 	after  = stride + 2 // a probe can find a match two bytes after its position
 )
 
-// Find returns the matches of src, which has at most MaxBytes. The bytes after the last match are literals. The result
-// is valid until the next call. It depends only on src, and is the same on all processors.
-func (f *Finder) Find(src []byte) []Match { return f.find(src, fast) }
+// Blocks yields the blocks of src, each with its matches, which may refer to earlier blocks. The bytes after the last
+// match are literals. The matches are valid until the next block. They depend only on the arguments, and are the same
+// on all processors. src has less than 4 GiB.
+func (f *Finder) Blocks(src []byte, s Search) iter.Seq2[[]byte, []Match] {
+	return f.blocks(src, s, fast)
+}
 
-func (f *Finder) find(src []byte, assembly bool) []Match {
-	if len(src) > MaxBytes {
-		panic("lz: the input is larger than MaxBytes")
+func (f *Finder) blocks(src []byte, s Search, assembly bool) iter.Seq2[[]byte, []Match] {
+	return func(yield func([]byte, []Match) bool) {
+		tableBits := min(bits.Len(uint(len(src))), blockTableBits) // a small input clears a small table
+		switch {
+		case s == Thorough:
+			tableBits = shortTableBits
+			clear(f.long[:])
+		case len(src) > MaxBytes:
+			tableBits = maxTableBits
+		}
+		clear(f.table[:1<<tableBits])
+		for from := 0; from < len(src); from += MaxBytes {
+			to := min(from+MaxBytes, len(src))
+			if !yield(src[from:to], f.find(src[:to], from, s, 64-tableBits, assembly)) {
+				return
+			}
+		}
 	}
-	last := len(src) - before - after
-	if last < 1 {
-		return nil
+}
+
+// find returns the matches of src[from:].
+func (f *Finder) find(src []byte, from int, s Search, shift int, assembly bool) []Match {
+	n, end := 0, from-before
+	first, last := max(end, 1), len(src)-before-after
+	factor := uint64(sixBytes)
+	if s == Short {
+		factor = fiveBytes
 	}
-	tableBits := min(bits.Len(uint(len(src))), maxTableBits) // a small input clears a small table
-	clear(f.table[:1<<tableBits])
-	var n, end int
-	if assembly {
-		n, end = searchWide(&src[before], &f.table[0], &f.matches[0], factor, 64-tableBits, last)
-	} else {
-		n, end = f.search(src, 64-tableBits, last)
+	switch {
+	case last < first:
+	case s == Thorough && assembly:
+		n, end = searchTwiceWide(&src[before], f, first, end, last)
+	case s == Thorough:
+		n, end = f.searchTwice(src, first, end, last)
+	case assembly:
+		n, end = searchWide(&src[before], f, factor, shift, first, end, last)
+	default:
+		n, end = f.search(src, factor, shift, first, end, last)
 	}
 	if n > 0 { // the last match may continue in the margin
 		m := &f.matches[n-1]
@@ -77,16 +120,16 @@ func (f *Finder) find(src []byte, assembly bool) []Match {
 func load64(b []byte, at int) uint64 { return binary.LittleEndian.Uint64(b[at : at+8]) }
 func load32(b []byte, at int) uint32 { return binary.LittleEndian.Uint32(b[at : at+4]) }
 
-// search probes the positions up to last. It returns the number of matches, and the position after the last one.
+// search probes the positions from at to last, in a block that begins at end. It returns the number of matches, and the
+// position after the last one.
 //
 // A probe tries two entries of the table, and the offset of the previous match, which is the distance of equal parts in
 // values of one length. After a match, the other one of the last two offsets is tried.
-func (f *Finder) search(src []byte, shift, last int) (n, end int) {
+func (f *Finder) search(src []byte, factor uint64, shift, at, end, last int) (n, _ int) {
 	b := src[before:]
 	slot := func(bytes uint64) *uint32 { return &f.table[(bytes*factor)>>(shift&63)%(1<<maxTableBits)] }
 	offset, other := 1, 1
-	end = -before
-	for at := 1; at <= last; {
+	for at <= last {
 		bytes := load64(b, at)
 		firstSlot, secondSlot := slot(bytes), slot(bytes>>8)
 		first, second := int(*firstSlot), int(*secondSlot)

@@ -2,7 +2,9 @@
 
 package lz
 
-// fast reports that searchWide is not available.
+// fast reports that the assembly is not available.
 const fast = false
 
-func searchWide(*byte, *uint32, *Match, uint64, int, int) (n, end int) { panic("lz: no assembly") }
+func searchWide(*byte, *Finder, uint64, int, int, int, int) (n, end int) { panic("lz: no assembly") }
+
+func searchTwiceWide(*byte, *Finder, int, int, int) (n, end int) { panic("lz: no assembly") }

@@ -3,6 +3,7 @@ package lz_test
 import (
 	"bytes"
 	"fmt"
+	"iter"
 	"math/rand/v2"
 	"runtime/debug"
 	"slices"
@@ -14,12 +15,36 @@ import (
 	"github.com/sluice-engine/sluice/columns/page/lz/lztest"
 )
 
-// check requires that the matches are true, and that assembly and Go find the same.
+// check checks all searches, and returns the least number of bytes that one of them has in matches.
 func check(t *testing.T, f *lz.Finder, src []byte) (matched int) {
 	t.Helper()
-	matches := slices.Clone(f.Find(src))
-	if inGo := f.FindInGo(src); !slices.Equal(matches, inGo) {
-		t.Fatalf("%d bytes: %d matches, and %d other ones in Go", len(src), len(matches), len(inGo))
+	return min(checkSearch(t, f, src, lz.Quick), checkSearch(t, f, src, lz.Short), checkSearch(t, f, src, lz.Thorough))
+}
+
+// joined returns the matches of all blocks as those of one.
+func joined(t *testing.T, blocks iter.Seq2[[]byte, []lz.Match]) (all []lz.Match) {
+	literals := 0
+	for block, matches := range blocks {
+		left := len(block)
+		for _, m := range matches {
+			left -= int(m.Literals + m.Length)
+			m.Literals += uint32(literals)
+			all, literals = append(all, m), 0
+		}
+		if left < 0 {
+			t.Fatalf("a match ends %d bytes after its block", -left)
+		}
+		literals += left
+	}
+	return all
+}
+
+// checkSearch requires that the matches are true, and that assembly and Go find the same.
+func checkSearch(t *testing.T, f *lz.Finder, src []byte, s lz.Search) (matched int) {
+	t.Helper()
+	matches := joined(t, f.Blocks(src, s))
+	if inGo := joined(t, f.BlocksInGo(src, s)); !slices.Equal(matches, inGo) {
+		t.Fatalf("%d bytes, search %d: %d matches, and %d other ones in Go", len(src), s, len(matches), len(inGo))
 	}
 	at := 0
 	for _, m := range matches {
@@ -38,12 +63,12 @@ func check(t *testing.T, f *lz.Finder, src []byte) (matched int) {
 // guarded returns memory for a page between two areas that cannot be read.
 func guarded(t *testing.T) []byte {
 	guard := unix.Getpagesize()
-	all, err := unix.Mmap(-1, 0, lz.MaxBytes+2*guard, unix.PROT_NONE, unix.MAP_ANON|unix.MAP_PRIVATE)
+	all, err := unix.Mmap(-1, 0, 3*lz.MaxBytes+2*guard, unix.PROT_NONE, unix.MAP_ANON|unix.MAP_PRIVATE)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = unix.Munmap(all) })
-	inner := all[guard : guard+lz.MaxBytes]
+	inner := all[guard : guard+3*lz.MaxBytes]
 	if err := unix.Mprotect(inner, unix.PROT_READ|unix.PROT_WRITE); err != nil {
 		t.Fatal(err)
 	}
@@ -54,8 +79,13 @@ func TestMatchesAreTrueAndNoOtherByteIsRead(t *testing.T) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	r, f := rand.New(rand.NewPCG(1, 2)), new(lz.Finder)
 	memory := guarded(t)
-	for range 100 {
+	for i := range 100 {
 		src, _ := lztest.Page(r, lztest.Size(r))
+		if i%4 == 0 && len(src) > 0 { // several blocks, of which the last may be shorter than the margins
+			size := (1+r.IntN(2))*lz.MaxBytes + r.IntN(1<<r.IntN(18))
+			other, _ := lztest.Page(r, lztest.Size(r))
+			src = bytes.Repeat(append(src, other...), size/len(src)+1)[:size]
+		}
 		for _, to := range [][]byte{memory[:len(src)], memory[len(memory)-len(src):]} {
 			copy(to, src)
 			check(t, f, to)
@@ -80,6 +110,18 @@ func TestRepeatedPartsAreFound(t *testing.T) {
 	}
 }
 
+func TestMatchesReachEarlierBlocks(t *testing.T) {
+	r := rand.New(rand.NewPCG(7, 8))
+	var text []byte
+	for len(text) < lz.MaxBytes+1000 {
+		text = fmt.Appendf(text, "number %d, ", r.Uint32())
+	}
+	f := new(lz.Finder)
+	if gain := check(t, f, slices.Concat(text, text)) - check(t, f, text); gain < len(text)*95/100 {
+		t.Errorf("%d bytes of a second copy of %d are in matches, want nearly all", gain, len(text))
+	}
+}
+
 func FuzzFind(f *testing.F) {
 	r := rand.New(rand.NewPCG(5, 6))
 	for size := range 20 {
@@ -88,6 +130,6 @@ func FuzzFind(f *testing.F) {
 	}
 	finder := new(lz.Finder)
 	f.Fuzz(func(t *testing.T, src []byte) {
-		check(t, finder, src[:min(len(src), lz.MaxBytes)])
+		check(t, finder, src)
 	})
 }
