@@ -18,8 +18,8 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// singleFile is the output of a job with SingleFile. An ordinary job writes a Result, whose file is then copied to its
-// place. So the directory of the file gets no claim and no marker.
+// singleFile is the output of a job with SingleFile. An ordinary job writes a Result, whose file is then moved or
+// copied to its place. So the directory of the file gets no claim and no marker.
 type singleFile struct {
 	// spec has the format and the compression of the file. Its Out is absolute, and no link.
 	spec model.JobSpec
@@ -80,6 +80,9 @@ func withoutLinks(path string) string {
 
 func (f *singleFile) replaces() bool { return f.spec.Mode == model.ModeOverwrite }
 
+// isRenamed reports whether the file of the result only needs another name, if its file system allows that.
+func (f *singleFile) isRenamed() bool { return f.delimiter == "" && !storage.IsURL(f.spec.Out) }
+
 // checkPlace refuses a file in a table, and a name that is taken.
 func (f *singleFile) checkPlace(ctx context.Context) error {
 	file := f.spec.Out
@@ -120,6 +123,8 @@ func runToFile(ctx context.Context, o Options, spec model.JobSpec,
 	if err != nil {
 		return st, err
 	}
+	// A file that will be moved goes to the disk while it is written. Otherwise its sync would wait for all of it.
+	job.NoFsync = !f.isRenamed() || !canMove(vfs.OS, filepath.Dir(job.Out), filepath.Dir(f.spec.Out))
 	files := o.Files
 	o.NoResume, o.Files = true, nil
 	st, err = Run(ctx, o, job, func(now model.JobStatus) {
@@ -178,8 +183,14 @@ func (f *singleFile) finish(ctx context.Context, result *Result, st *model.JobSt
 	st.Receipt.State, st.Receipt.Failure = st.State, st.Failure
 }
 
-// write copies or converts the file of a result to its place, and records its size and the requests in the receipt.
+// write moves, copies or converts the file of a result to its place, and records its size and the requests in the
+// receipt.
 func (f *singleFile) write(ctx context.Context, from string, r *model.Receipt) error {
+	if f.isRenamed() && ctx.Err() == nil {
+		if moved, err := moveFile(vfs.OS, from, f.spec.Out, f.replaces()); moved {
+			return err
+		}
+	}
 	write := func(w io.Writer) error {
 		counted := &countingWriter{ctx: ctx, w: w}
 		err := f.content(counted, from)

@@ -3,9 +3,11 @@ package embedded
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"path/filepath"
+	"syscall"
 
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/process"
@@ -18,15 +20,63 @@ import (
 // writeFile calls write with a new file, which gets the name to when it is complete and durable. An existing file with
 // this name is an error, unless it is to be replaced: then the new file has its owner and permissions.
 func writeFile(fsys vfs.FS, to string, replace bool, write func(io.Writer) error) error {
-	dir, name := filepath.Split(to)
-	if err := fsys.MkdirAll(dir); err != nil {
+	if err := fsys.MkdirAll(filepath.Dir(to)); err != nil {
 		return err
 	}
-	tmp := filepath.Join(dir, "."+name+"."+scratch.RandomName()+".tmp")
+	tmp := hiddenName(to)
 	f, err := fsys.CreateNew(tmp)
 	if err != nil {
 		return err
 	}
+	return completeFile(fsys, f, tmp, to, replace, write)
+}
+
+// moveFile is writeFile for a file that exists under another name. moved is false if it cannot be renamed, so that the
+// caller must copy it.
+func moveFile(fsys vfs.FS, from, to string, replace bool) (moved bool, err error) {
+	tmp := hiddenName(to)
+	dir := filepath.Dir(to)
+	if fsys.MkdirAll(dir) != nil || !canMove(fsys, filepath.Dir(from), dir) || fsys.Rename(from, tmp) != nil {
+		return false, nil
+	}
+	f, err := fsys.Open(tmp)
+	if err != nil {
+		return true, errors.Join(err, fsys.Remove(tmp))
+	}
+	return true, completeFile(fsys, f, tmp, to, replace, func(io.Writer) error { return nil })
+}
+
+// canMove reports whether a file of one directory can be renamed to another, and then has the group and the permissions
+// of a file that was created there. The second directory need not exist yet.
+func canMove(fsys vfs.FS, from, to string) bool {
+	describe := func(dir string) (string, error) {
+		info, err := fsys.Stat(dir)
+		if err != nil {
+			return "", err
+		}
+		st, ok := info.Sys().(*syscall.Stat_t)
+		if !ok {
+			return "", errors.ErrUnsupported
+		}
+		inherited, err := fsys.Inherited(dir)
+		return fmt.Sprint(st.Dev, " ", inherited), err
+	}
+	there, err := describe(to)
+	if errors.Is(err, fs.ErrNotExist) && filepath.Dir(to) != to {
+		return canMove(fsys, from, filepath.Dir(to))
+	}
+	here, errHere := describe(from)
+	return err == nil && errHere == nil && here == there
+}
+
+// hiddenName returns an unused name next to a file, which readers of the directory skip.
+func hiddenName(file string) string {
+	dir, name := filepath.Split(file)
+	return filepath.Join(dir, "."+name+"."+scratch.RandomName()+".tmp")
+}
+
+// completeFile calls write with the open file tmp, syncs and closes it, and gives it the name to.
+func completeFile(fsys vfs.FS, f vfs.File, tmp, to string, replace bool, write func(io.Writer) error) (err error) {
 	if replace {
 		err = copyAccess(fsys, tmp, to)
 	}
@@ -42,7 +92,7 @@ func writeFile(fsys vfs.FS, to string, replace bool, write func(io.Writer) error
 	if err != nil {
 		return errors.Join(err, fsys.Remove(tmp))
 	}
-	return fsys.SyncDir(dir)
+	return fsys.SyncDir(filepath.Dir(to))
 }
 
 func copyAccess(fsys vfs.FS, to, from string) error {
