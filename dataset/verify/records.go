@@ -267,6 +267,11 @@ func (r *reader) hash(rows *recordfile.Batch, file int) error {
 // CountRows returns the number of rows of a file that a job wrote. For Parquet it reads the footer, for other formats
 // the whole file.
 func CountRows(ctx context.Context, fsys vfs.FS, path string, conf *model.JobConf) (int64, error) {
+	return countRows(ctx, fsys, path, conf, 1)
+}
+
+// countRows is CountRows with several threads for a file of text.
+func countRows(ctx context.Context, fsys vfs.FS, path string, conf *model.JobConf, threads int) (int64, error) {
 	if !conf.RecordOutput() {
 		f, err := parquet.Open(fsys, path)
 		if err != nil {
@@ -278,6 +283,7 @@ func CountRows(ctx context.Context, fsys vfs.FS, path string, conf *model.JobCon
 	if err != nil {
 		return 0, err
 	}
+	r.Options.CSV.Threads, r.Options.NDJSON.Threads = threads, threads
 	return recordfile.CountRows(ctx, fsys, path, r.Format, r.Lane.Arrow.NumFields() == 1, r.Options)
 }
 

@@ -80,7 +80,7 @@ func CountWritten(ctx context.Context, fsys vfs.FS, found []parquet.Found, conf 
 			sum.Add(*counts[i])
 			return nil
 		}
-		n, err := CountRows(ctx, fsys, found[i].Path, conf)
+		n, err := countRows(ctx, fsys, found[i].Path, conf, 1+runtime.GOMAXPROCS(0)/len(found))
 		sum.Add(n)
 		return err
 	})

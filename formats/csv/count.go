@@ -5,15 +5,23 @@ import (
 	"errors"
 
 	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/formats/text/textfile"
 	"github.com/sluice-engine/sluice/model"
 )
 
-// CountRows counts the records of a file without parsing their fields. If the file has one column, set oneColumn: an
-// empty line then counts as a record.
+// CountRows counts the records of a file of a Writer without parsing their fields. If the file has one column, set
+// oneColumn: an empty line then counts as a record.
 func CountRows(ctx context.Context, src record.Source, oneColumn bool, o Options) (n int64, err error) {
 	set, err := o.check()
 	if err != nil {
 		return 0, model.Failf(model.ReasonUser, "csv: %w", err)
+	}
+	if set.quote == 0 || set.escape == set.quote {
+		n, err := textfile.CountEnds(ctx, src, set.quote, set.limits, set.Threads)
+		if !set.NoHeader {
+			n = max(n-1, 0)
+		}
+		return n, inputFailure(src.Name, err)
 	}
 	s, err := scan(ctx, src, src.Whole(), set)
 	if err != nil {

@@ -60,7 +60,7 @@ type Options struct {
 	Renames model.Renames `json:"-"`
 	// Known are columns of other data, by which Infer recognizes a header, or a file without one.
 	Known []string `json:"-"`
-	// Threads is the number of ranges that Splits scans at a time; 0 means 1.
+	// Threads is the number of ranges that Splits and CountRows scan at a time; 0 means 1.
 	Threads int `json:"-"`
 	// GuessStart permits a range that begins at any byte. The reader guesses which line begins its first record. Its rows
 	// and errors are valid only if Behind returns the same offset after Open as at the end of the range before.

@@ -37,6 +37,8 @@ type Options struct {
 	KnownNested []string `json:"-"`
 	// KnownRows is Rows of the dataset's earlier files. Infer uses it for a file that has such a list.
 	KnownRows string `json:"-"`
+	// Threads is the number of ranges that CountRows reads at a time; 0 means 1.
+	Threads int `json:"-"`
 
 	// IgnoreExtra ignores fields of objects that the schema lacks. Otherwise such a record is bad,
 	// because the values would be lost.

@@ -1,0 +1,81 @@
+package textfile
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+
+	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/internal/parallel"
+)
+
+// countedBytes is the size of the ranges of a local file that are counted at the same time.
+const countedBytes = 8 << 20
+
+// CountEnds counts the line ends of a file that follow an even number of quotes. In a file of a Writer these are the
+// ends of the records, unless another character escapes quotes. quote is 0 for a format without line ends in quotes.
+func CountEnds(ctx context.Context, src record.Source, quote byte, l record.Limits, threads int) (int64, error) {
+	codec, err := Detect(src)
+	if err != nil {
+		return 0, err
+	}
+	ranges := []record.Range{src.Whole()}
+	if src.Local {
+		l.ReadBytes = min(l.ReadBytes, CachedBytes)
+		if codec == None {
+			ranges = record.Cut(src, countedBytes)
+		}
+	}
+	counts := make([]ends, len(ranges))
+	err = parallel.Each(ctx, max(threads, 1), len(ranges), func(i int) error {
+		s, err := Open(src, ranges[i], codec, l)
+		if err != nil {
+			return err
+		}
+		in, size := io.Reader(s), int64(CachedBytes)
+		if codec == None {
+			in, size = io.LimitReader(s, ranges[i].Length), min(int64(l.ReadBytes), ranges[i].Length)
+		}
+		return errors.Join(counts[i].read(ctx, in, make([]byte, size+1), quote), s.Close())
+	})
+	total, parity := int64(0), 0
+	for _, c := range counts {
+		total += c.after[parity]
+		parity ^= c.parity
+	}
+	return total, err
+}
+
+// ends counts the line ends of a range. Whether it begins within quotes is known only when the ranges before it were
+// counted, so both cases are kept.
+type ends struct {
+	after  [2]int64 // by the parity of the quotes before them
+	parity int      // of all quotes
+}
+
+func (e *ends) read(ctx context.Context, in io.Reader, buf []byte, quote byte) error {
+	for ctx.Err() == nil {
+		n, err := in.Read(buf)
+		e.add(buf[:n], quote)
+		if err == io.EOF { //nolint:errorlint // a bare io.EOF is the end
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+func (e *ends) add(text []byte, quote byte) {
+	if quote == 0 || bytes.IndexByte(text, quote) < 0 {
+		e.after[e.parity] += int64(bytes.Count(text, []byte{'\n'}))
+		return
+	}
+	for line := range bytes.Lines(text) {
+		e.parity ^= bytes.Count(line, []byte{quote}) & 1
+		if line[len(line)-1] == '\n' {
+			e.after[e.parity]++
+		}
+	}
+}
