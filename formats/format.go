@@ -15,11 +15,13 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/sluice-engine/sluice/formats/arrowipc"
+	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/csv"
 	"github.com/sluice-engine/sluice/formats/ndjson"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/text/textfile"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
+	"github.com/sluice-engine/sluice/formats/text/textrows"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -223,8 +225,8 @@ func MissingInJSON(ctx context.Context, src record.Source, o Options, names []st
 	return ndjson.Missing(ctx, src, o.ndjson(), names)
 }
 
-// CountRows counts the rows of a file. In a text file it finds only the ends of records. Set oneColumn if the file has
-// one column.
+// CountRows counts the rows of a file of NewWriter. In a text file it finds only the ends of records. Set oneColumn if
+// the file has one column.
 func CountRows(ctx context.Context, f model.Format, src record.Source, oneColumn bool, o Options) (int64, error) {
 	switch f {
 	case model.FormatCSV:
@@ -264,6 +266,21 @@ func NewWriter(f model.Format, w io.Writer, sc *arrow.Schema, o Options, mem mem
 			mem))
 	}
 	return nil, unknown(f)
+}
+
+// TextLayout returns how the lines of a CSV or NDJSON file are printed and compressed apart from its writer.
+func TextLayout(f model.Format, lane *arrowlane.Schema, o Options) (*textrows.Layout, textfile.Compression, error) {
+	c, err := textCompression(o.Compression)
+	if err != nil {
+		return nil, c, model.Failf(model.ReasonUser, "%s: %w", f, err)
+	}
+	var layout *textrows.Layout
+	if f == model.FormatCSV {
+		layout, err = csv.Layout(lane, o.csv(""))
+	} else {
+		layout, err = ndjson.Layout(lane, o.ndjson())
+	}
+	return layout, c, err
 }
 
 func writer[W record.Writer](w W, err error) (record.Writer, error) {

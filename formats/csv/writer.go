@@ -2,8 +2,11 @@ package csv
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"io"
+	"math/bits"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -14,6 +17,8 @@ import (
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
 	"github.com/sluice-engine/sluice/model"
 )
+
+const byteOrderMark = "\ufeff"
 
 // Writer writes batches as a CSV file. Fields are quoted only where they must be. Lists, maps and structures are
 // written as JSON.
@@ -41,7 +46,7 @@ func NewWriter(w io.Writer, sc *arrow.Schema, o Options, c textfile.Compression)
 		return nil, err
 	}
 	if set.ByteOrderMark {
-		out.Buf = append(out.Buf, "\ufeff"...)
+		out.Buf = append(out.Buf, byteOrderMark...)
 	}
 	cw := &Writer{set: set, schema: sc, Writer: out, printers: make([]textvalue.Printer, sc.NumFields())}
 	cw.json, err = ndjson.NewValues(ndjson.Options{DateFormat: o.DateFormat, TimestampFormat: o.TimestampFormat})
@@ -149,74 +154,100 @@ func (w *Writer) cell(a arrow.Array, c, i int, show textvalue.Printer) (err erro
 	if w.value, err = show(w.value, i); err != nil {
 		return err
 	}
-	// Without a header, a space before each value could be read as a part of the delimiters.
-	spaced := c > 0 && w.set.NoHeader && w.text[c] && len(w.value) > 0 && w.value[0] == ' '
-	return w.field(c, w.text[c], spaced && w.set.quote != 0)
+	return w.field(c, w.text[c], w.spaced(w.value, c))
+}
+
+// spaced reports whether a value of column c gets quotes for its first space. Without a header, a space before each
+// value could be read as a part of the delimiters.
+func (w *Writer) spaced(value []byte, c int) bool {
+	return w.set.NoHeader && c > 0 && w.text[c] && len(value) > 0 && value[0] == ' ' && w.set.quote != 0
 }
 
 // field writes w.value as field c, with quotes if it needs them or quote is set.
-func (w *Writer) field(c int, text, quote bool) error {
+func (w *Writer) field(c int, text, quote bool) (err error) {
 	if c > 0 {
 		w.Buf = append(w.Buf, w.set.delimiter)
 	}
-	null := w.set.isNull(w.value)
-	if null && !text {
-		return textvalue.Misfit("would be read as null; choose another text for null")
-	}
-	quote = quote || null
-	for _, b := range w.value {
-		if w.special[b] {
-			quote = true
-			break
-		}
-	}
-	if text && !utf8.Valid(w.value) {
-		return textvalue.Misfit("is not UTF-8")
-	}
-	if text && !quote && w.set.quote != 0 {
-		quote = w.misleading(c)
-	}
-	if c == 0 && w.Rows == 0 && bytes.HasPrefix(w.value, []byte("\ufeff")) {
+	if c == 0 && w.Rows == 0 && bytes.HasPrefix(w.value, []byte(byteOrderMark)) {
 		quote = true // or it would be read as the mark of the file
 	}
-	if !quote {
-		w.Buf = append(w.Buf, w.value...)
-		return nil
-	}
-	return w.quoted()
+	w.Buf, err = w.appendField(w.Buf, w.value, c, text, quote)
+	return err
 }
 
-// misleading reports whether a reader that detects the dialect could take w.value without quotes for something else
+// appendField appends a value of column c, with quotes if it needs them or quote is set. It does not change the writer.
+func (w *Writer) appendField(dst, value []byte, c int, text, quote bool) ([]byte, error) {
+	null := w.set.isNull(value)
+	if null && !text {
+		return dst, textvalue.Misfit("would be read as null; choose another text for null")
+	}
+	if text && !utf8.Valid(value) {
+		return dst, textvalue.Misfit("is not UTF-8")
+	}
+	if quote || null || w.hasSpecial(value) || (text && w.set.quote != 0 && w.misleading(value, c)) {
+		return w.appendQuoted(dst, value)
+	}
+	return append(dst, value...), nil
+}
+
+// searchBytes is the length from which a search with vector instructions for each of a few bytes is faster than a loop.
+const searchBytes = 24
+
+// hasSpecial reports whether a value contains a delimiter, a line end or a quote.
+func (w *Writer) hasSpecial(value []byte) bool {
+	if len(value) < searchBytes {
+		return slices.ContainsFunc(value, func(b byte) bool { return w.special[b] })
+	}
+	return bytes.IndexByte(value, w.set.delimiter) >= 0 || bytes.IndexByte(value, '\n') >= 0 ||
+		bytes.IndexByte(value, '\r') >= 0 || (w.set.quote != 0 && bytes.IndexByte(value, w.set.quote) >= 0)
+}
+
+// misleading reports whether a reader that detects the dialect could take a value without quotes for something else
 // than a text.
-func (w *Writer) misleading(c int) bool {
-	if len(w.value) == 0 {
+func (w *Writer) misleading(value []byte, c int) bool {
+	if len(value) == 0 {
 		return false
 	}
 	switch {
-	case w.value[len(w.value)-1] == '\\': // an escape before the delimiter
+	case value[len(value)-1] == '\\': // an escape before the delimiter
 		return true
-	case string(w.value) == `\N`: // null
+	case string(value) == `\N`: // null
 		return true
-	case c == 0 && w.value[0] == '#': // a comment
+	case c == 0 && value[0] == '#': // a comment
 		return true
 	}
-	return w.set.delimiter == '|' && likeRule(w.value) // a line of a drawn table
+	return w.set.delimiter == '|' && likeRule(value) // a line of a drawn table
 }
 
-func (w *Writer) quoted() error {
-	if w.set.quote == 0 {
-		return textvalue.Misfit("cannot be written without quotes; allow them, or choose another delimiter or text for null")
+func (w *Writer) appendQuoted(dst, value []byte) ([]byte, error) {
+	quote, escape := w.set.quote, w.set.escape
+	if quote == 0 {
+		return dst, textvalue.Misfit(
+			"cannot be written without quotes; allow them, or choose another delimiter or text for null")
 	}
-	if w.set.OneLine && bytes.ContainsAny(w.value, "\n\r") {
-		return textvalue.Misfit("holds a line end, though every record is to be one line")
+	if w.set.OneLine && bytes.ContainsAny(value, "\n\r") {
+		return dst, textvalue.Misfit("holds a line end, though every record is to be one line")
 	}
-	buf := append(w.Buf, w.set.quote)
-	for _, b := range w.value {
-		if b == w.set.quote || b == w.set.escape {
-			buf = append(buf, w.set.escape)
+	dst = append(dst, quote)
+	// Eight bytes are copied at a time, and then the copy is cut at the first one that needs an escape. A subtraction
+	// sets the high bit of that byte; its borrow can only affect later ones.
+	const ones, highBits = 0x0101010101010101, 0x8080808080808080
+	for len(value) >= 8 {
+		word := binary.LittleEndian.Uint64(value)
+		dst = binary.LittleEndian.AppendUint64(dst, word)
+		q, e := word^uint64(quote)*ones, word^uint64(escape)*ones
+		if found := ((q-ones)&^q | (e-ones)&^e) & highBits; found != 0 {
+			n := bits.TrailingZeros64(found) / 8
+			dst, value = append(dst[:len(dst)-8+n], escape, value[n]), value[n+1:]
+		} else {
+			value = value[8:]
 		}
-		buf = append(buf, b)
 	}
-	w.Buf = append(buf, w.set.quote)
-	return nil
+	for _, b := range value {
+		if b == quote || b == escape {
+			dst = append(dst, escape)
+		}
+		dst = append(dst, b)
+	}
+	return append(dst, quote), nil
 }

@@ -192,35 +192,3 @@ func jsonEncoder(show encoder) encoder {
 		return append(dst, compact.Bytes()...), nil
 	}
 }
-
-const hexDigits = "0123456789abcdef"
-
-// AppendString writes a text as a JSON string. It escapes only the characters that JSON requires.
-func AppendString(dst []byte, s string) ([]byte, error) {
-	if !utf8.ValidString(s) {
-		return dst, fmt.Errorf("%q is not UTF-8", record.Shorten([]byte(s)))
-	}
-	dst = append(dst, '"')
-	from := 0
-	for i := 0; i < len(s); i++ {
-		c := s[i]
-		if c >= 0x20 && c != '"' && c != '\\' {
-			continue
-		}
-		dst = append(dst, s[from:i]...)
-		from = i + 1
-		switch c {
-		case '"', '\\':
-			dst = append(dst, '\\', c)
-		case '\n':
-			dst = append(dst, '\\', 'n')
-		case '\r':
-			dst = append(dst, '\\', 'r')
-		case '\t':
-			dst = append(dst, '\\', 't')
-		default:
-			dst = append(dst, '\\', 'u', '0', '0', hexDigits[c>>4], hexDigits[c&15])
-		}
-	}
-	return append(append(dst, s[from:]...), '"'), nil
-}

@@ -68,6 +68,7 @@ func Run(ctx context.Context, c Config) (model.WriteOutput, error) {
 	w, err := sink.New(sink.Config{
 		FS: c.FS, Conf: c.Conf, Schema: out, KeyValue: kv,
 		Attempt: c.Attempt, KeepSchema: c.KeepSchema, Threads: c.writers(), Progress: c.Progress, Buffers: c.Buffers,
+		TextBytes: c.Budget(resources.Text),
 	})
 	if err != nil {
 		return model.WriteOutput{}, err

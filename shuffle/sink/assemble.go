@@ -358,15 +358,6 @@ func (a *assembler) encodeValues(s block.Session, p Piece, leaf int) error {
 // bytes, and each takes about 17 while it is encoded.
 const decodedRows = 128 << 10
 
-// decode appends the values of a piece's chunk to v and indexes it.
-func (a *assembler) decode(d *page.Decoder, p Piece, leaf int, v *vector.Vector) error {
-	err := block.DecodeChunk(d, a.w.leaves[leaf], &p.Chunks[leaf], v)
-	if err == nil {
-		v.Index()
-	}
-	return a.corruption(err, p, leaf)
-}
-
 // corruption adds the origin of a piece's chunk to an error about its bytes.
 func (a *assembler) corruption(err error, p Piece, leaf int) error {
 	if errors.Is(err, block.ErrCorrupt) {

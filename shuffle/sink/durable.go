@@ -58,7 +58,7 @@ func (w *Writer) keep(f vfs.File, sent *sender, staged model.StagedFile) {
 				err = w.syncEarly(staged.Bytes)
 			}
 		default:
-			if err = f.Sync(); large && !w.ending.Load() {
+			if err = f.Sync(); large && !sent.reread && !w.ending.Load() {
 				vfs.Uncache(f, staged.Bytes-footerBytes)
 			}
 		}

@@ -50,6 +50,7 @@ type outFile struct {
 	sender sender
 
 	records record.Writer // for other formats
+	sent    int64         // bytes of records that the sender has got
 	metrics *fileMetrics  // for a table
 }
 
@@ -63,6 +64,7 @@ func (w *Writer) create(final string) (*outFile, error) {
 		fs: w.cfg.FS, path: w.names.staged(number), final: final, forget: w.cfg.Conf.Spec.NoFsync,
 		footer: footer{common: w.footers}, sender: sender{early: &w.early, uncached: w.finished.Load() > cachedBytes},
 	}
+	o.sender.reread = w.records != nil
 	o.footer.sorted.columns = w.sorting
 	if own := w.names.own; own != nil {
 		o.slot, o.final = final, own.final(final, number)

@@ -4,9 +4,7 @@ import (
 	"sync"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
-	"github.com/apache/arrow-go/v18/parquet/schema"
 
-	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/formats"
@@ -22,6 +20,9 @@ const (
 	batchesPerFile = 32
 )
 
+// sentRecordBytes is how much of such a file is sent to the disk at a time, so that its sync has little to wait for.
+const sentRecordBytes = 8 << 20
+
 // records writes the rows of pieces to files of other formats than Parquet. It decodes the pieces. There are no row
 // groups.
 type records struct {
@@ -29,14 +30,8 @@ type records struct {
 	options formats.Options
 	lane    *arrowlane.Schema
 	mem     memory.Allocator
-	idle    sync.Pool // *decoded
-}
-
-// decoded has the leaves of a piece, and a view of some of its rows.
-type decoded struct {
-	dec  []page.Decoder // a dictionary belongs to its decoder
-	vecs []*vector.Vector
-	view []*vector.Vector
+	text    *text     // nil unless the format is CSV or NDJSON
+	idle    sync.Pool // *window
 }
 
 // newRecords returns nil for a job that writes Parquet.
@@ -48,92 +43,103 @@ func newRecords(c *Config) (*records, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &records{
+	r := &records{
 		format: c.Conf.Format, options: formats.OptionsOf(&c.Conf), lane: lane, mem: arrowlane.Allocator(c.Buffers),
-	}, nil
+	}
+	r.text, err = newText(c, r)
+	return r, err
 }
 
-func (r *records) decoded(leaves []*schema.Column) *decoded {
-	if d, ok := r.idle.Get().(*decoded); ok {
-		return d
-	}
-	d := &decoded{dec: make([]page.Decoder, len(leaves))}
-	for _, leaf := range leaves {
-		d.vecs, d.view = append(d.vecs, vector.New(leaf)), append(d.view, vector.New(leaf))
-	}
-	return d
-}
-
-// rows returns a view of some rows.
-func (d *decoded) rows(from, to int) []*vector.Vector {
-	for i, v := range d.vecs {
-		v.Slice(d.view[i], from, to)
-	}
-	return d.view
-}
-
-// appendRecords writes the rows of a piece. A file ends at the batch where its size is nearest to the target.
+// appendRecords writes the rows of a piece.
 func (a *assembler) appendRecords(p Piece) error {
-	d := a.w.records.decoded(a.w.leaves)
-	defer a.w.records.idle.Put(d)
-	err := a.crew.Each(len(d.vecs), func(i int) error {
-		d.vecs[i].Reset()
-		return a.decode(&d.dec[i], p, i, d.vecs[i])
+	r := a.w.records
+	if r.text != nil {
+		return a.appendText(p)
+	}
+	w := r.openWindow(a, p)
+	defer r.closeWindow(w)
+	w.rows = int(p.Rows) // the end of a range would also end a batch of the file
+	err := a.crew.Each(len(p.Chunks), func(i int) error {
+		_, err := w.next(i)
+		return err
 	})
 	if err != nil {
 		return err
 	}
-	for from, rows := 0, int(p.Rows); from < rows; {
-		a.enter()
-		if a.file == nil {
-			if err := a.create(); err != nil {
-				return err
-			}
-		}
-		to := min(from+a.file.batchRows(a.w.cfg.Conf.TargetFileBytes), rows)
-		if most := a.w.cfg.Conf.Spec.MaxRowsPerFile; most > 0 {
-			to = min(to, from+int(most-a.file.rows))
-		}
-		size, err := a.file.writeRecords(a.w.records, d.rows(from, to))
-		if err != nil {
+	rows, err := w.numRows(0)
+	for from, to := 0, 0; from < rows && err == nil; from = to {
+		to = min(from+a.batchRows(), rows)
+		err = a.writeBatch(int64(to-from), func(o *outFile) error { return o.writeRecords(r, w.slice(from, to)) })
+	}
+	return err
+}
+
+// writeBatch lets write add a number of rows to a file. A file ends at the batch where its size is nearest to the
+// target.
+func (a *assembler) writeBatch(rows int64, write func(*outFile) error) error {
+	if a.file != nil && a.tooManyRows(rows) {
+		if err := a.endFile(); err != nil {
 			return err
 		}
-		a.keyRows += int64(to - from)
-		a.w.wrote(int64(to-from), size, 0)
-		from = to
-		maxRows := a.w.cfg.Conf.Spec.MaxRowsPerFile
-		hasAllRows := maxRows > 0 && a.file.rows == maxRows
-		if a.file.pos+size/2 >= a.w.cfg.Conf.TargetFileBytes || hasAllRows {
-			if err := a.endFile(); err != nil {
-				return err
-			}
+	}
+	a.enter()
+	if a.file == nil {
+		if err := a.create(); err != nil {
+			return err
 		}
 	}
-	return nil
+	o := a.file
+	if err := write(o); err != nil {
+		return err
+	}
+	size := o.records.Totals().Bytes - o.pos
+	o.pos += size
+	o.rows += rows
+	a.keyRows += rows
+	a.w.wrote(rows, size, 0)
+	if o.pos+size/2 >= a.w.cfg.Conf.TargetFileBytes || a.tooManyRows(1) {
+		return a.endFile()
+	}
+	return o.sendRecords()
 }
 
 // batchRows is the number of rows that are written at once.
-func (o *outFile) batchRows(target int64) int {
-	if o.rows == 0 || o.pos == 0 {
-		return firstBatchRows
+func (a *assembler) batchRows() int {
+	conf, o := &a.w.cfg.Conf, a.file
+	rows, room := int64(firstBatchRows), conf.Spec.MaxRowsPerFile
+	if o != nil {
+		room -= o.rows
 	}
-	return int(min(max(target/batchesPerFile*o.rows/o.pos, 1), maxBatchRows))
+	if o != nil && o.rows > 0 && o.pos > 0 {
+		rows = min(max(conf.TargetFileBytes/batchesPerFile*o.rows/o.pos, 1), maxBatchRows)
+	}
+	if room > 0 {
+		rows = min(rows, room)
+	}
+	return int(rows)
 }
 
-// writeRecords writes rows and returns the approximate growth of the file.
-func (o *outFile) writeRecords(r *records, rows []*vector.Vector) (int64, error) {
+// writeRecords writes rows as a batch of Arrow.
+func (o *outFile) writeRecords(r *records, rows []*vector.Vector) error {
 	rec, err := r.lane.Assemble(rows, r.mem)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer rec.Release()
-	if err := o.records.Write(rec); err != nil {
-		return 0, err
+	return o.records.Write(rec)
+}
+
+// sendRecords passes the new bytes of the file to the disk, if there are enough.
+func (o *outFile) sendRecords() error {
+	if o.pos-o.sent < sentRecordBytes || o.forget || o.f == nil {
+		return nil
 	}
-	before := o.pos
-	o.rows = o.rows + rec.NumRows()
-	o.pos = o.records.Totals().Bytes
-	return o.pos - before, nil
+	if err := o.buf.Flush(); err != nil {
+		return err
+	}
+	o.sender.send(o.f, o.sent, o.pos)
+	o.sent = o.pos
+	return nil
 }
 
 // endRecords writes the end of the file.

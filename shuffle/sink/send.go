@@ -34,6 +34,8 @@ type sender struct {
 	early *earlySyncs // nil if the file has only its last sync
 	// uncached reports that the attempt had written cachedBytes when it began the file.
 	uncached bool
+	// reread reports that the whole file is read again to count its rows, so that it stays in the page cache.
+	reread bool
 
 	sending, syncing sync.WaitGroup
 	err              error // of an early sync; the system reports a lost write only once
@@ -45,7 +47,7 @@ func (s *sender) send(f vfs.File, start, end int64) {
 	s.sending.Wait()
 	s.sending.Go(func() {
 		isLocal := vfs.WriteBack(f, start, end-start)
-		if s.uncached || end > cachedBytes {
+		if !s.reread && (s.uncached || end > cachedBytes) {
 			vfs.Uncache(f, start)
 		}
 		if isLocal && s.early != nil && s.early.begin(end-start) {

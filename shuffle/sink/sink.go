@@ -70,6 +70,9 @@ type Config struct {
 	Resumable bool
 	// PartitionRows is the number of rows of the only Partition, if it is known. It replaces a missing Piece.Left.
 	PartitionRows int64
+	// TextBytes limits the memory for printing CSV and NDJSON, of all partitions together; 0 means 64 MiB. With less,
+	// fewer threads print at the same time. One piece is always printed, with about 20 MiB.
+	TextBytes int64
 	// Buffers provide the memory of encoded pages; nil means the heap.
 	Buffers *memory.Buffers
 	// Progress, if set, is called with the rows, bytes and files written so far, by one goroutine at a time. It must

@@ -90,7 +90,7 @@ func newFused(a *attempt) (*fused, error) {
 	w, err := sink.New(sink.Config{
 		FS: a.FS, Conf: a.Conf, Schema: a.out, KeyValue: a.keyValue, Attempt: a.Attempt, KeepSchema: a.KeepSchema,
 		Threads: a.Threads, Progress: a.Written, Buffers: a.Buffers, Resumable: len(a.Conf.SortBy) == 0 &&
-			a.Conf.Partitioning.Parts == 0 && !a.Varies, PartitionRows: a.SliceRows,
+			a.Conf.Partitioning.Parts == 0 && !a.Varies, PartitionRows: a.SliceRows, TextBytes: a.Budget(resources.Text),
 	})
 	if err != nil {
 		return nil, err

@@ -58,6 +58,19 @@ func (w *Writer) WriteRows(rec arrow.RecordBatch, column, row func(i int) error)
 	return nil
 }
 
+// WriteBlock writes lines that were printed elsewhere, and compressed with the writer's codec.
+func (w *Writer) WriteBlock(b *Block) error {
+	if w.err != nil {
+		return w.err
+	}
+	if err := w.add(b); err != nil {
+		w.err = model.AsFailure(fmt.Errorf("%s: writing: %w", w.format, err), model.ReasonIO)
+		return w.err
+	}
+	w.Rows += b.Rows
+	return nil
+}
+
 // Totals implements record.Writer.
 func (w *Writer) Totals() record.Totals { return record.Totals{Rows: w.Rows, Bytes: w.Written()} }
 

@@ -1,0 +1,59 @@
+package csv
+
+import (
+	"bytes"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/sluice-engine/sluice/formats/arrowlane"
+	"github.com/sluice-engine/sluice/formats/text/textfile"
+	"github.com/sluice-engine/sluice/formats/text/textrows"
+)
+
+// Layout describes the lines of a Writer to package textrows. The error is a *model.Failure.
+func Layout(lane *arrowlane.Schema, o Options) (*textrows.Layout, error) {
+	w, err := NewWriter(io.Discard, lane.Arrow, o, textfile.None)
+	if err != nil {
+		return nil, err
+	}
+	columns := lane.Parts()
+	styles := make([]textrows.Style, len(columns))
+	plain := w.numbersArePlain()
+	for c := range columns {
+		s := textrows.Style{NoNull: len(w.set.Null) == 0, Plain: plain, Formats: &w.set.formats}
+		if IsNested(columns[c].Field.Type) {
+			s.Parts = w.json.Style(&columns[c]).Parts
+		}
+		if !s.NoNull {
+			s.Null = w.set.Null[0]
+		}
+		if c > 0 {
+			s.Before = string([]byte{w.set.delimiter})
+		}
+		s.Spell = func(dst, value []byte) ([]byte, bool) {
+			if c == 0 && bytes.HasPrefix(value, []byte(byteOrderMark)) { // its quotes depend on the number of the row
+				return dst, false
+			}
+			dst, err := w.appendField(dst, value, c, w.text[c], w.spaced(value, c))
+			return dst, err == nil
+		}
+		styles[c] = s
+	}
+	styles[len(styles)-1].After = "\n"
+	return textrows.New(columns, styles), nil
+}
+
+// numbersArePlain reports whether no number, boolean or time of ISO 8601 can need quotes, or be taken for null.
+func (w *Writer) numbersArePlain() bool {
+	const digits = "0123456789"
+	words := []string{"true", "false", "NaN", "Infinity", "-Infinity"}
+	for _, c := range []byte(digits + "+-.:eTZ" + strings.Join(words, "")) {
+		if w.special[c] {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(w.set.Null, func(null string) bool {
+		return strings.ContainsAny(null, digits) || slices.Contains(words, null)
+	})
+}

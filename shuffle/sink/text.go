@@ -1,0 +1,220 @@
+package sink
+
+import (
+	"cmp"
+	"context"
+	"sync"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/sluice-engine/sluice/formats"
+	"github.com/sluice-engine/sluice/formats/text/textfile"
+	"github.com/sluice-engine/sluice/formats/text/textrows"
+	"github.com/sluice-engine/sluice/model"
+)
+
+// The rows of a text file are printed and compressed in blocks. Where a block ends depends only on the rows, so the
+// files are the same with any number of threads.
+const (
+	// blockBytes is the estimated text of a block. Smaller blocks compress worse.
+	blockBytes = 1 << 20
+	// blockMemory covers a block while it is printed, with its cells and its compressed form, and the block of the
+	// previous round that is written meanwhile.
+	blockMemory = 4 * blockBytes
+	// blocksPerThread is the most blocks of a round. With fewer, threads wait longer for the last block.
+	blocksPerThread = 4
+	// defaultTextBytes is the default of Config.TextBytes.
+	defaultTextBytes = 64 << 20
+)
+
+// text has what the partitions of a writer share for CSV and NDJSON.
+type text struct {
+	layout *textrows.Layout
+	codec  textfile.Compression
+	// Invariant: a piece holds a part of memory for its window and its blocks as long as it is being printed. A piece that
+	// needs more than memoryBytes holds all of it.
+	memory      *semaphore.Weighted
+	memoryBytes int64
+	printers    sync.Pool // *textrows.Printer
+	batches     sync.Pool // *textrows.Batch
+	blocks      sync.Pool // *textBlock
+}
+
+// newText returns nil for a format that is not text.
+func newText(c *Config, r *records) (*text, error) {
+	if r.format != model.FormatCSV && r.format != model.FormatNDJSON {
+		return nil, nil
+	}
+	layout, codec, err := formats.TextLayout(r.format, r.lane, r.options)
+	if err != nil {
+		return nil, err
+	}
+	t := &text{layout: layout, codec: codec, memoryBytes: cmp.Or(c.TextBytes, defaultTextBytes)}
+	t.memory = semaphore.NewWeighted(t.memoryBytes)
+	t.printers.New = func() any { return layout.NewPrinter() }
+	t.batches.New = func() any { return layout.NewBatch() }
+	t.blocks.New = func() any { return new(textBlock) }
+	return t, nil
+}
+
+// textBlock is the text of the rows from to to-1 of a window.
+type textBlock struct {
+	textfile.Block
+	from, to int
+	declined bool // the rows must be written one by one
+}
+
+// blockWriter is the record.Writer of a text file.
+type blockWriter interface {
+	WriteBlock(*textfile.Block) error
+}
+
+// printing writes one piece. In each round, threads print some blocks while one of them writes those of the previous
+// round.
+type printing struct {
+	*text
+	a       *assembler
+	window  *window
+	batch   *textrows.Batch
+	width   int          // the most blocks of a round
+	rows    int          // of the last block
+	passed  int64        // rows of the piece before the window
+	printed []*textBlock // wait to be written
+}
+
+// appendText writes the rows of a piece.
+func (a *assembler) appendText(p Piece) error {
+	t := a.w.records.text
+	w := a.w.records.openWindow(a, p)
+	defer a.w.records.closeWindow(w)
+	batch := t.batches.Get().(*textrows.Batch) //nolint:errcheck // the pool holds nothing else
+	defer t.batches.Put(batch)
+	s := &printing{text: t, a: a, window: w, batch: batch, rows: firstBatchRows}
+	defer t.memory.Release(s.reserve(p))
+	for s.passed < p.Rows {
+		err := a.crew.Each(1+len(p.Chunks), func(i int) error {
+			if i == 0 {
+				return s.writePrinted()
+			}
+			v, err := w.next(i - 1)
+			if err == nil {
+				batch.Set(i-1, v, p.Chunks[i-1].Levels)
+			}
+			return err
+		})
+		if err == nil {
+			err = s.printWindow()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return s.writePrinted()
+}
+
+// reserve waits for the memory of the window and one block, and takes that of further blocks if it is free. It returns
+// the bytes that it has taken.
+func (s *printing) reserve(p Piece) int64 {
+	// The text of numbers is up to four times as long as their decoded form.
+	held := min(s.window.memory()+min(blockMemory, 4*s.window.pieceBytes), s.memoryBytes)
+	if !s.memory.TryAcquire(held) {
+		s.a.leave()                                                                // a piece that has memory may be waiting for this place
+		s.a.crew.Lend(func() { _ = s.memory.Acquire(context.Background(), held) }) // fails only with its context
+	}
+	wanted := min(int64(blocksPerThread*s.a.w.cfg.Threads), 4*s.window.pieceBytes/blockBytes, p.Rows)
+	for s.width = 1; int64(s.width) < wanted && s.memory.TryAcquire(blockMemory); s.width++ {
+		held += blockMemory
+	}
+	return held
+}
+
+// printWindow prints the rows of the window. The blocks of its last round may remain to be written.
+func (s *printing) printWindow() error {
+	rows, err := s.window.numRows(s.passed)
+	for from := 0; from < rows && err == nil; {
+		var round []*textBlock
+		for from < rows && len(round) < s.width {
+			b := s.blocks.Get().(*textBlock) //nolint:errcheck // the pool holds nothing else
+			b.from, b.to = from, s.blockEnd(from, rows)
+			round, from = append(round, b), b.to
+		}
+		err = s.printRound(round)
+	}
+	s.passed += int64(rows)
+	return err
+}
+
+func (s *printing) printRound(round []*textBlock) error {
+	err := s.a.crew.Each(1+len(round), func(i int) error {
+		if i == 0 {
+			return s.writePrinted()
+		}
+		return s.print(round[i-1])
+	})
+	if err != nil {
+		return err
+	}
+	s.printed = round
+	for _, b := range round {
+		if b.declined { // it needs the window, which may be replaced in the next round
+			return s.writePrinted()
+		}
+	}
+	return nil
+}
+
+// blockEnd returns the end of the block that begins at a row of the window, which has some rows.
+func (s *printing) blockEnd(from, rows int) int {
+	conf := &s.a.w.cfg.Conf
+	want := conf.TargetFileBytes / batchesPerFile
+	if s.codec != textfile.None {
+		want *= 4 // about the ratio of a codec
+	}
+	want = max(min(want, blockBytes), 1)
+	most := int64(rows - from)
+	if limit := conf.Spec.MaxRowsPerFile; limit > 0 {
+		most = min(most, limit-(s.passed+int64(from))%limit)
+	}
+	n := min(int64(s.rows), most)
+	size := s.batch.Bytes(from, from+int(n))
+	if size < want/2 && n < most {
+		n = min(n*want/size, most)
+		size = s.batch.Bytes(from, from+int(n))
+	}
+	for size > want+want/2 && n > 1 {
+		n = max(n*want/size, 1)
+		size = s.batch.Bytes(from, from+int(n))
+	}
+	s.rows = int(max(n*want/size, 1))
+	return from + int(n)
+}
+
+func (s *printing) print(b *textBlock) error {
+	p := s.printers.Get().(*textrows.Printer) //nolint:errcheck // the pool holds nothing else
+	defer s.printers.Put(p)
+	text, ok := p.Append(b.Text[:0], s.batch, b.from, b.to)
+	b.Text, b.Rows = text, int64(b.to-b.from)
+	b.declined = !ok
+	if b.declined {
+		return nil
+	}
+	return b.Compress(s.codec)
+}
+
+// writePrinted writes the blocks that wait.
+func (s *printing) writePrinted() error {
+	for _, b := range s.printed {
+		err := s.a.writeBatch(b.Rows, func(o *outFile) error {
+			if b.declined {
+				return o.writeRecords(s.a.w.records, s.window.slice(b.from, b.to))
+			}
+			return o.records.(blockWriter).WriteBlock(&b.Block) //nolint:errcheck // every writer of text is one
+		})
+		if err != nil {
+			return err
+		}
+		s.blocks.Put(b)
+	}
+	s.printed = nil
+	return nil
+}
