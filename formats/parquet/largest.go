@@ -13,33 +13,16 @@ func (f *File) LargestPage(rg, leaf, pages int) (largest int64, err error) {
 	d.Quirks = f.meta.quirks
 	d.Reset(f.meta.schema.Column(leaf), page.Codec(info.Codec))
 	var s pageSource
-	if err := s.open(f, rg, leaf); err != nil {
+	if err := s.openHeaders(f, rg, leaf); err != nil {
 		return 0, inputFailure(f.where(rg, leaf), err)
 	}
 	for ; pages > 0 && s.left() > 0; pages-- {
-		h, n, err := s.header()
-		if err == nil {
-			err = s.check(&h, n)
-		}
+		h, n, err := s.checkedHeader()
 		if err != nil {
 			return 0, inputFailure(f.where(rg, leaf), err)
 		}
 		largest = max(largest, int64(d.PeakBytes(&h)))
-		s.skip(n + h.Compressed)
-		s.pages++
-		if h.Type != page.Dictionary && h.Type != page.Index {
-			s.seen += int64(h.NumValues)
-		}
+		s.skipPage(&h, n)
 	}
 	return largest, nil
-}
-
-// skip advances by n bytes.
-func (s *pageSource) skip(n int) {
-	if s.to-s.from >= n {
-		s.from += n
-		return
-	}
-	s.base += int64(s.from + n)
-	s.from, s.to = 0, 0
 }

@@ -41,6 +41,8 @@ type pageSource struct {
 	pages int
 	empty bool // a data page without values was passed over
 
+	headersOnly bool // most pages are skipped, so the window is small
+
 	// take, if set, allocates every window with room for n bytes. The caller keeps the windows.
 	take func(n int) []byte
 }
@@ -184,8 +186,11 @@ func (s *pageSource) atMost(n int) error {
 	}
 	// The unread part moves to the start of the window, or of a larger window if needed.
 	window := windowBytes
-	if s.take != nil {
+	switch {
+	case s.take != nil:
 		window = takenBytes
+	case s.headersOnly:
+		window = headerWindowBytes
 	}
 	size := min(int64(max(n, window)), s.end-s.base-int64(s.from))
 	switch {

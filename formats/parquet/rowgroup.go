@@ -27,6 +27,7 @@ type storedChunk struct {
 	values, compressed, uncompressed int64
 	data, dictionary                 int64 // offsets of the first data page and of the dictionary page; 0 if there is none
 	index, indexBytes                int64 // of the ColumnIndex
+	unencoded                        int64 // bytes of all texts without their lengths; 0 if it is not stated
 
 	statistics
 	listed  encodingUse // from the list of encodings, which includes those of levels and of the dictionary page
@@ -152,7 +153,20 @@ func (k *storedChunk) metaData(r *thrift.Reader) {
 			k.readStatistics(r)
 		case id == 13 && typ == thrift.List:
 			k.encodingStats(r)
+		case id == 16 && typ == thrift.Struct:
+			k.sizeStatistics(r)
 		default:
+			r.Skip(typ)
+		}
+	}
+}
+
+// sizeStatistics parses a SizeStatistics.
+func (k *storedChunk) sizeStatistics(r *thrift.Reader) {
+	for id, typ := r.Field(0); typ != thrift.Stop; id, typ = r.Field(id) {
+		if id == 1 && typ == thrift.I64 {
+			k.unencoded = r.Number()
+		} else {
 			r.Skip(typ)
 		}
 	}

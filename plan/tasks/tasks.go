@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/listing"
 	"github.com/sluice-engine/sluice/plan/schema/schemas"
+	"github.com/sluice-engine/sluice/plan/tasks/memfit"
 	"github.com/sluice-engine/sluice/plan/tasks/partitioning"
 )
 
@@ -93,7 +94,7 @@ func Conf(job *compiled.Job, sc *schemas.Schema, p partitioning.Result,
 	if conf.Execution != model.ExecutionFused && conf.SortsRuns() { // reduce tasks decode a piece of each map output
 		rowBytes = max(rowBytes, float64(p.KeyBytes))
 	}
-	conf.PieceRows = conf.RowsOfPiece(rowBytes)
+	conf.PieceRows = memfit.PieceRows(&conf, sc.Input, rowBytes, p.AttemptMemory)
 	if job.RowGroupRows > 0 {
 		conf.CutForRows(rowBytes)
 	}

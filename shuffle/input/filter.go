@@ -13,6 +13,7 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -101,7 +102,7 @@ func (s *Selector) Select(ctx context.Context, g *RowGroup) (*RowGroup, error) {
 		return g, nil
 	}
 	some := *g
-	some.Rows, some.Leaves = int64(len(rows)), &selected{Leaves: g.Leaves, all: g.Rows, rows: rows}
+	some.Rows, some.Leaves = int64(len(rows)), &selected{Stepper: Stepper{Leaves: g.Leaves, Rows: g.Rows}, rows: rows}
 	return &some, nil
 }
 
@@ -123,12 +124,16 @@ func (s *Selector) rows(ctx context.Context, g *RowGroup) ([]uint32, error) {
 		}
 	}
 	var rows []uint32
+	all := Stepper{Leaves: g.Leaves, Rows: g.Rows}
 	vecs := make([]*vector.Vector, len(leaves))
 	for at := int64(0); at < g.Rows; {
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
 		n := int(min(filterRows, g.Rows-at))
+		for _, leaf := range leaves {
+			n = all.Step(leaf, at, n)
+		}
 		for i, r := range s.readers {
 			var err error
 			vecs[i], err = r.Next(n)
@@ -149,13 +154,19 @@ func (s *Selector) rows(ctx context.Context, g *RowGroup) ([]uint32, error) {
 
 // selected reads some rows of a row group.
 type selected struct {
-	Leaves
-	all  int64    // rows of the row group
+	Stepper
 	rows []uint32 // ascending
 }
 
 func (g *selected) LeafBytes(leaf int) int64 {
-	return Share(g.Leaves.LeafBytes(leaf), int64(len(g.rows)), g.all)
+	return Share(g.Leaves.LeafBytes(leaf), int64(len(g.rows)), g.Rows)
+}
+
+func (g *selected) Measure(leaf int, limit int64) (parquet.Sizes, error) {
+	return g.MeasureKept(leaf, limit, func(rows int64) int64 {
+		kept, _ := slices.BinarySearch(g.rows, uint32(rows))
+		return int64(kept)
+	})
 }
 
 func (g *selected) ReadLeaf(leaf int, old LeafReader) (_ LeafReader, err error) {
@@ -163,16 +174,19 @@ func (g *selected) ReadLeaf(leaf int, old LeafReader) (_ LeafReader, err error) 
 	if !ok {
 		r = &selectedReader{from: old}
 	}
+	r.group, r.leaf = g, leaf
 	r.left, r.at = g.rows, 0
 	r.from, err = g.Leaves.ReadLeaf(leaf, r.from)
 	return r, err
 }
 
 type selectedReader struct {
-	from LeafReader
-	left []uint32 // rows that have not been returned
-	at   uint32   // the row that from returns next
-	out  vector.Vector
+	group *selected
+	leaf  int
+	from  LeafReader
+	left  []uint32 // rows that have not been returned
+	at    uint32   // the row that from returns next
+	out   vector.Vector
 }
 
 func (r *selectedReader) Next(maxRows int) (*vector.Vector, error) {
@@ -182,7 +196,7 @@ func (r *selectedReader) Next(maxRows int) (*vector.Vector, error) {
 	want := r.left[:min(maxRows, len(r.left))]
 	r.left = r.left[len(want):]
 	for begun := false; len(want) > 0; begun = true {
-		v, err := r.from.Next(int(min(want[len(want)-1]-r.at+1, filterRows)))
+		v, err := r.from.Next(r.group.Step(r.leaf, int64(r.at), int(min(want[len(want)-1]-r.at+1, filterRows))))
 		if err != nil {
 			return nil, err
 		}

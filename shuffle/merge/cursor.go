@@ -97,7 +97,7 @@ func (c *cursor) decode(p *Piece, b *block.Piece) error {
 	if len(c.index) < c.rows {
 		c.index = c.keys.Indices(c.index)
 	}
-	c.bytes = c.measure()
+	c.bytes = max(c.measure(), b.ExpandedSize())
 	return c.check(p)
 }
 

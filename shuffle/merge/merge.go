@@ -69,6 +69,8 @@ type Config struct {
 	KeyBytes int64
 	// MemoryBytes limits the decoded pieces of one merge.
 	MemoryBytes int64
+	// MaxPieceBytes ends a new piece whose rows are far larger than PieceRows assumes; 0 is no limit.
+	MaxPieceBytes int64
 	// Threads limits the new pieces that are made at the same time; 0 means 1. It does not change them.
 	Threads int
 	// SpareBytes is further memory for all but the first of these pieces.
@@ -295,7 +297,11 @@ func (m *Merger) run(ctx context.Context, chains [][]Piece, last bool, pieceRows
 		if len(cursors) == 0 {
 			return out.finish()
 		}
-		if err := out.round(m.take(ready(cursors))); err != nil {
+		err = out.round(m.take(ready(cursors)))
+		if err == nil && out.isOversized() {
+			err = out.finish()
+		}
+		if err != nil {
 			return err
 		}
 	}

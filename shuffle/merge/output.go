@@ -207,7 +207,16 @@ func (l *leaf) cut(s block.Session) error {
 	return nil
 }
 
-// finish ends the last piece.
+// isOversized reports whether the open piece has to end before it has all of its rows.
+func (o *output) isOversized() bool {
+	size := int64(0)
+	for i := range o.leaves {
+		size += o.leaves[i].open.ClosedBytes()
+	}
+	return o.m.MaxPieceBytes > 0 && size > o.m.MaxPieceBytes
+}
+
+// finish ends the open piece.
 func (o *output) finish() error {
 	if o.rows == 0 {
 		return nil

@@ -40,8 +40,10 @@ func (m *Merger) spill(ctx context.Context, chains [][]Piece, bytes int64) (_ *s
 	}
 	pieceRows := int64(max(float64(rows)*float64(bytes)/float64(all), 1))
 	var buf []byte
+	var decoded []int64
 	err = m.run(ctx, chains, false, pieceRows, func(_ string, p *block.Piece, release func()) (err error) {
 		defer release()
+		decoded = append(decoded, DecodedPiece(p))
 		if buf, err = block.AppendPiece(buf[:0], p); err != nil {
 			return err
 		}
@@ -57,17 +59,17 @@ func (m *Merger) spill(ctx context.Context, chains [][]Piece, bytes int64) (_ *s
 	if f.reader, err = store.Open(m.FS, f.seg); err != nil {
 		return f, err
 	}
-	for _, e := range f.reader.Entries() {
-		p := Stored(f.reader, e, m.Leaves, fmt.Sprintf("scratch of attempt %s", m.Attempt))
+	for i, e := range f.reader.Entries() {
+		p := Stored(f.reader, e, decoded[i], m.Leaves, fmt.Sprintf("scratch of attempt %s", m.Attempt))
 		p.Bytes += KeyMemory(p.Rows, m.KeyBytes)
 		f.pieces = append(f.pieces, p)
 	}
 	return f, nil
 }
 
-// Stored returns a piece in a file. what describes the piece in errors.
-func Stored(r *store.Reader, e store.Entry, leaves []*schema.Column, what string) Piece {
-	return Piece{Span: *e.Span, Rows: e.Rows, Bytes: Decoded(e.Length), Load: func() (*block.Piece, func(), error) {
+// Stored returns a piece in a file. decoded is its Bytes, and what describes the piece in errors.
+func Stored(r *store.Reader, e store.Entry, decoded int64, leaves []*schema.Column, what string) Piece {
+	return Piece{Span: *e.Span, Rows: e.Rows, Bytes: decoded, Load: func() (*block.Piece, func(), error) {
 		data, err := r.Read(e, nil)
 		if err != nil {
 			return nil, nil, err
@@ -80,8 +82,11 @@ func Stored(r *store.Reader, e store.Entry, leaves []*schema.Column, what string
 	}}
 }
 
-// Decoded estimates the decoded size of a piece.
-func Decoded(stored int64) int64 { return 4 * stored }
+// Decoded estimates the decoded size of a piece by its stored size and its block.Piece.ExpandedSize.
+func Decoded(stored, expanded int64) int64 { return max(4*stored, expanded) }
+
+// DecodedPiece is Decoded for a piece in memory.
+func DecodedPiece(p *block.Piece) int64 { return Decoded(p.Size(), p.ExpandedSize()) }
 
 // KeyMemory estimates what the long keys of some rows add to Decoded while the rows are sorted; keyBytes is that of
 // model.Writing. A key is in memory as a decoded value, as a sort key, and as a collected value.

@@ -136,12 +136,30 @@ func (p Partition) PieceSize(piece int) (n int64) {
 	return n
 }
 
-// Widest is the size of the closed chunks of the widest leaf, as if nothing were compressed.
+// ExpandedSize is block.Piece.ExpandedSize of a closed piece.
+func (p Partition) ExpandedSize(piece int) (n int64) {
+	for _, l := range p.s.leaves {
+		if !l.paths || p.Shared() {
+			n += l.parts[p.id].chunks[piece].ExpandedSize()
+		}
+	}
+	return n
+}
+
+// ClosedExpanded is the sum of ExpandedSize over all closed pieces.
+func (p Partition) ClosedExpanded() (n int64) {
+	for i := range p.NumPieces() {
+		n += p.ExpandedSize(i)
+	}
+	return n
+}
+
+// Widest is the size of the closed chunks of the widest leaf, when they are decoded.
 func (p Partition) Widest() (most int64) {
 	for _, l := range p.s.leaves {
 		n := int64(0)
 		for i := range l.parts[p.id].chunks {
-			n += l.parts[p.id].chunks[i].UncompressedSize()
+			n += l.parts[p.id].chunks[i].ExpandedSize()
 		}
 		most = max(most, n)
 	}

@@ -279,6 +279,24 @@ func (s *Store) Partitions() []uint32 {
 	return ids
 }
 
+// OpenAbove returns the partitions whose open pieces have closed pages of more than a number of bytes. Before Settle it
+// can return others too.
+func (s *Store) OpenAbove(bytes int64) (ids []uint32) {
+	sizes := make([]int64, len(s.leaves[0].parts))
+	for _, l := range s.leaves {
+		bytes -= 2 * l.enc.PendingBytes() // a page that does not compress grows a little
+		for id := range l.parts {
+			sizes[id] += l.parts[id].open.ClosedBytes()
+		}
+	}
+	for id, size := range sizes {
+		if size > bytes {
+			ids = append(ids, uint32(id))
+		}
+	}
+	return ids
+}
+
 // PageOut moves the bytes of all closed pages to files.
 func (s *Store) PageOut(ctx context.Context) error {
 	freed := make([]atomic.Int64, len(s.leaves))

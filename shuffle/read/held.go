@@ -77,9 +77,10 @@ func (h *held) spill() (err error) {
 		return err
 	}
 	for i, e := range f.reader.Entries() {
+		decoded := merge.DecodedPiece(h.memory[i].Piece)
 		h.memory[i].Release()
 		h.filed = append(h.filed,
-			merge.Stored(f.reader, e, h.leaves,
+			merge.Stored(f.reader, e, decoded, h.leaves,
 				fmt.Sprintf("scratch of attempt %s, from map output %s", h.r.Attempt, h.memory[i].From)))
 	}
 	h.memory, h.bytes = nil, 0
@@ -91,8 +92,8 @@ func (h *held) pieces() []merge.Piece {
 	pieces := h.filed
 	for i := range h.memory {
 		p := &h.memory[i]
-		pieces = append(pieces,
-			merge.Piece{Span: *p.Span, Rows: p.Rows, Bytes: merge.Decoded(p.Size()), Load: func() (*block.Piece, func(), error) {
+		pieces = append(pieces, merge.Piece{Span: *p.Span, Rows: p.Rows, Bytes: merge.DecodedPiece(p.Piece),
+			Load: func() (*block.Piece, func(), error) {
 				release := p.Release
 				p.Release = nil
 				return p.Piece, release, nil

@@ -66,11 +66,11 @@ func (b *bucket) add(ctx context.Context, crew *parallel.Crew, p *fetched) (err 
 }
 
 // decodedBytes is the memory that a piece needs while its rows are put into order: its own, or that of its widest leaf
-// after decompression.
+// after decoding.
 func decodedBytes(p *block.Piece) int64 {
 	size := p.Size()
 	for i := range p.Chunks {
-		size = max(size, p.Chunks[i].UncompressedSize())
+		size = max(size, p.Chunks[i].ExpandedSize())
 	}
 	return size
 }
@@ -80,9 +80,9 @@ func (b *bucket) endRun(crew *parallel.Crew) error {
 	rows, size := int64(0), int64(1)
 	for _, p := range b.pieces {
 		rows += p.Rows
-		size += p.Size()
+		size += merge.DecodedPiece(p.Piece)
 	}
-	decoded := merge.Decoded(size) + merge.KeyMemory(rows, b.r.Conf.KeyBytes)
+	decoded := size + merge.KeyMemory(rows, b.r.Conf.KeyBytes)
 	pieceRows := max(rows*b.r.limit(resources.Merges)/mergedRuns/decoded, 1)
 	return b.arrange(crew, pieceRows, func(p sink.Piece) error { return b.runs.add(&fetched{key: b.key, Piece: p}) })
 }

@@ -69,6 +69,7 @@ func Run(ctx context.Context, c Config) (model.WriteOutput, error) {
 		FS: c.FS, Conf: c.Conf, Schema: out, KeyValue: kv,
 		Attempt: c.Attempt, KeepSchema: c.KeepSchema, Threads: c.writers(), Progress: c.Progress, Buffers: c.Buffers,
 		TextBytes: c.Budget(resources.Text),
+		ListCodes: resources.MaxListCodes(max(c.WholeBytes, c.MemoryBytes)),
 	})
 	if err != nil {
 		return model.WriteOutput{}, err

@@ -74,11 +74,12 @@ func newReader(c *Config, w *sink.Writer, stream fetch.Stream, out *schema.Schem
 	}
 	conf := merge.Config{
 		Leaves: r.leaves, Keyer: keyer,
-		Block:       block.Options{Codec: codec, Level: c.Conf.Spec.CompressionLevel, Buffers: c.Buffers},
-		PieceRows:   c.Conf.PieceRows,
-		KeyBytes:    c.Conf.KeyBytes,
-		Threads:     c.Threads,
-		MemoryBytes: r.limit(resources.Merges), FS: c.FS, Dir: c.Dir, Attempt: c.Attempt,
+		Block:         block.Options{Codec: codec, Level: c.Conf.Spec.CompressionLevel, Buffers: c.Buffers},
+		PieceRows:     c.Conf.PieceRows,
+		KeyBytes:      c.Conf.KeyBytes,
+		Threads:       c.Threads,
+		MaxPieceBytes: resources.MaxPieceBytes(&c.Conf, r.limit(resources.Whole)),
+		MemoryBytes:   r.limit(resources.Merges), FS: c.FS, Dir: c.Dir, Attempt: c.Attempt,
 		NextFile: func() int { r.files++; return r.files - 1 },
 	}
 	r.shared = &held{r: r, leaves: r.sharing}
@@ -97,6 +98,7 @@ func newReader(c *Config, w *sink.Writer, stream fetch.Stream, out *schema.Schem
 	conf.Split = true
 	if c.Conf.Partitioning.TwoLevels { // the sink encodes all rows again
 		conf.Block.Codec = page.None
+		conf.MaxPieceBytes = 0 // the output must not depend on the memory
 		if c.Conf.PieceBytes() >= c.Conf.RowGroupBytes {
 			conf.PieceRows = max(conf.PieceRows/model.PiecesPerUnit, 1)
 		}

@@ -1,5 +1,7 @@
 package resources
 
+import "github.com/sluice-engine/sluice/model"
+
 // Share is a part of the memory of an attempt, in 64ths. All shares are defined here, so that their sum can be seen.
 //
 // Invariant: the shares that are in use at the same time add up to at most Whole + Reserve. Without those that only
@@ -64,6 +66,10 @@ const (
 	Uncompressed Share = 16
 	// Batch is the part of Run for the rows that cannot be divided among runs: a batch, or a section of copied pages.
 	Batch Share = 4
+	// Piece is the part of Finishing from which a piece ends, if it is far larger than planned.
+	Piece Share = 4
+	// Part is the size of the rows that are put into order together: as they are stored, and in their widest leaf.
+	Part Share = 8
 	// HeldGroups is the part of Run, and HeldAhead of Ahead, for the row groups that are in memory as a whole.
 	HeldGroups Share = 8
 	HeldAhead  Share = 4
@@ -81,3 +87,18 @@ func (s Share) Of(bytes int64) int64 {
 
 // Budget returns a share of MemoryBytes.
 func (r *Resources) Budget(s Share) int64 { return s.Of(r.MemoryBytes) }
+
+// MaxPieceBytes returns the size from which a piece ends before it has its planned number of rows.
+func MaxPieceBytes(c *model.JobConf, memory int64) int64 {
+	return max(c.PieceBytes()/2*3, Piece.Of(memory))
+}
+
+// MaxListCodes limits the elements of lists that a column chunk has as codes; the result is 0 if the memory is not
+// known. Each takes about ten bytes while the chunk is made, and a few bits afterwards. The least limit takes about the
+// memory of other row groups, and higher ones leave room for 25 chunks at a time.
+func MaxListCodes(memory int64) int64 {
+	if memory == 0 {
+		return 0
+	}
+	return max(memory/256, 2<<20)
+}

@@ -30,6 +30,7 @@ func TestPartsFitIntoTheirShares(t *testing.T) {
 		"Overlapping": {Overlapping, Pages}, "AfterSeal": {AfterSeal, AfterPageOut}, "AfterPageOut": {AfterPageOut, Pages},
 		"Dictionary": {Dictionary, Dictionaries}, "Dictionaries": {Dictionaries, AfterSeal},
 		"Uncompressed": {Uncompressed, Pages}, "Batch": {Batch, Run}, "HeldGroups": {HeldGroups, Run},
+		"Piece": {Piece, Finishing}, "Part": {Part, Collecting},
 		"HeldAhead": {HeldAhead, Ahead}, "SortBuffers": {SortBuffers, Whole}, "ReduceBuffers": {ReduceBuffers, Whole},
 	} {
 		if ascending[0] > ascending[1] {

@@ -43,6 +43,7 @@ type assembler struct {
 	keyBytes  int64
 	file      *outFile // nil if no file is open
 	groupRows int64
+	listCodes int64     // of the open row group
 	groupSize int64     // estimated encoded size of the open row group
 	guess     int64     // the estimate of its encoders, before ratio is applied
 	packed    []float64 // compression ratio of each leaf in the last row group; 0 if unknown
@@ -151,7 +152,9 @@ func (a *assembler) append(p Piece) (kept bool, err error) {
 
 // appendWhole is append for a piece that is not divided.
 func (a *assembler) appendWhole(p Piece) (kept bool, err error) {
-	if a.w.records == nil && a.groupRows > 0 && a.w.endsBySize() && a.endsBefore(a.w.sizeOf(p)) {
+	codes := p.ListCodes()
+	lacksMemory := a.w.cfg.ListCodes > 0 && codes > 0 && a.listCodes+codes > a.w.cfg.ListCodes
+	if a.w.records == nil && a.groupRows > 0 && a.w.endsBySize() && (lacksMemory || a.endsBefore(a.w.sizeOf(p))) {
 		a.enter()
 		if err := a.endGroup(); err != nil {
 			return false, err
@@ -190,6 +193,7 @@ func (a *assembler) appendWhole(p Piece) (kept bool, err error) {
 		size = a.estimate(a.groupRows + p.Rows)
 	}
 	a.groupRows += p.Rows
+	a.listCodes += codes
 	a.keyRows += p.Rows
 	piece := size - a.groupSize
 	a.groupSize = size
@@ -344,7 +348,8 @@ func (a *assembler) encodeValues(s block.Session, p Piece, leaf int) error {
 	if c.Varied && !a.w.encodesAll() {
 		to.enc.GiveUp()
 	}
-	err := block.DecodeBatches(&d.dec, a.w.leaves[leaf], c, &d.batches, decodedRows, func(v *vector.Vector) error {
+	step := int(max(decodedRows*c.Rows/max(c.Levels, 1), 1)) // a row of a list has many values
+	err := block.DecodeBatches(&d.dec, a.w.leaves[leaf], c, &d.batches, step, func(v *vector.Vector) error {
 		rows, err := s.Rows(v)
 		if err != nil {
 			return err
@@ -399,7 +404,7 @@ func (a *assembler) endGroup() error {
 	}
 	a.w.wrote(a.groupRows, a.file.pos-start, 0)
 	a.learnRatio(a.file.pos - start + a.revised.Swap(0))
-	a.groupRows = 0
+	a.groupRows, a.listCodes = 0, 0
 	a.groupSize = 0
 	a.guess = 0
 	a.releaseAll()

@@ -8,16 +8,17 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/order"
 	"github.com/sluice-engine/sluice/shuffle/pages"
-	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // batch is an extent with the partitions of its rows. With a leaf, it is the smallest unit of work.
 type batch struct {
 	extent
-	number int // in the attempt, from 1
-	size   load
-	sum    load // of all batches up to this one
-	next   atomic.Pointer[batch]
+	number     int // in the attempt, from 1
+	size       load
+	sum        load // of all batches up to this one
+	valueSize  valueSize
+	sectionEnd int64 // the row after its section, if pages are copied
+	next       atomic.Pointer[batch]
 	// maybePure is set for a whole row group if its footer states that all rows have the same keys. It is also set for
 	// the parts of a row group that a replacer copies without a hash.
 	maybePure bool
@@ -65,35 +66,37 @@ const sortBytes = 2*8 + 3*4
 const keyCopies = 3
 
 // nextBatch takes the batch after last from the current row group of the queue.
-func (m *mapper) nextBatch(q *queue, last *batch) *batch {
+func (m *mapper) nextBatch(q *queue, last *batch) (*batch, error) {
 	g := q.current()
 	b := &batch{number: last.number + 1, maybePure: q.row == 0 && m.maybePure(g)}
-	rowBytes := g.rowBytes + keyCopies*m.Conf.KeyBytes
-	limit := min(int64(m.BatchRows), int64(m.RunRows),
-		max(min(resources.Batch.Of(m.WholeBytes)/rowBytes, batchBytes/g.leafBytes), m.minRowsOfBatch()))
-	if m.copying {
-		limit = min(limit, m.sectionEnd(g, q.row)-q.row)
-	}
-	if b.maybePure {
-		limit, rowBytes = g.Rows, g.Bytes/g.Rows+1 // it is not decompressed
-	}
-	if d := m.replacer; d != nil {
-		if q.row == 0 {
-			g.copied = d.copies(g)
-		}
-		b.maybePure = g.copied && !d.hashes
-	}
 	if q.row == 0 {
+		g.copied = m.replacer != nil && m.replacer.copies(g)
+		if err := m.measure(g, b.maybePure || (g.copied && !m.replacer.hashes)); err != nil {
+			return nil, err
+		}
 		b.size.held = g.Memory
 	}
-	b.extent = q.take(int(limit))
-	b.size.rows = int64(b.rows)
-	b.size.memory = b.size.rows * (rowBytes + orderBytes)
+	keyBytes := keyCopies * m.Conf.KeyBytes
+	rows := g.rowsWithin(q.row, int64(min(m.BatchRows, m.RunRows)), func(rows int64, s valueSize) bool {
+		return s.widest.Decoded <= batchBytes && s.all.Expanded+rows*keyBytes <= m.undividedLimit(rows)
+	})
+	if m.copying {
+		b.sectionEnd = m.sectionEnd(g, q.row)
+		rows = min(rows, b.sectionEnd-q.row)
+	}
+	if b.maybePure {
+		rows = g.Rows
+	}
+	b.valueSize = g.sizeOf(q.row, rows)
+	b.size.rows = rows
+	b.size.memory = b.valueSize.all.Decoded + rows*(keyBytes+orderBytes)
+	if b.maybePure { // it is not decompressed
+		b.size.memory = rows * (g.Bytes/g.Rows + 1 + orderBytes)
+	}
+	if d := m.replacer; d != nil {
+		b.maybePure = g.copied && !d.hashes
+	}
+	b.extent = q.take(int(rows))
 	b.sum = last.sum.plus(b.size)
-	return b
-}
-
-// minRowsOfBatch returns minBatchRows, or fewer rows if their keys would be larger than batchBytes.
-func (m *mapper) minRowsOfBatch() int64 {
-	return min(minBatchRows, batchBytes/max(m.Conf.KeyBytes, 1)+1)
+	return b, nil
 }

@@ -41,7 +41,7 @@ func (m *mapper) bundled(batches []*batch) int {
 	rows, bytes := 0, int64(0)
 	for i, b := range batches {
 		rows += b.rows
-		bytes += int64(b.rows) * max(b.group.leafBytes, minSlotBytes)
+		bytes += max(b.valueSize.widest.Decoded, int64(b.rows)*minSlotBytes)
 		if b.grouped || rows > m.BatchRows || bytes > maxBytes {
 			return max(i, 1)
 		}

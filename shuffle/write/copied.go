@@ -8,7 +8,6 @@ import (
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/pages"
-	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // In a compaction without a sort, and in a job with one partition, the rows of a row group stay together and in their
@@ -41,21 +40,18 @@ func (m *mapper) enableCopying() {
 	}
 }
 
-// sectionRows returns the number of rows of the sections of a row group. The last one may have fewer.
-func (m *mapper) sectionRows(g *rowGroup) int64 {
-	return min(int64(m.RunRows), max(resources.Batch.Of(m.WholeBytes)/g.rowBytes, minBatchRows))
-}
-
-// sectionEnd returns the row after the section that has a row.
+// sectionEnd returns the row after the section that has a row. Rows are asked for in their order.
 func (m *mapper) sectionEnd(g *rowGroup, row int64) int64 {
-	n := m.sectionRows(g)
-	return min(row-row%n+n, g.Rows)
+	if row == g.sectionEnd {
+		g.sectionEnd += g.rowsWithin(row, int64(m.RunRows), func(rows int64, s valueSize) bool {
+			return s.all.Expanded <= m.undividedLimit(rows)
+		})
+	}
+	return g.sectionEnd
 }
 
 // inSection reports whether the rows after a batch continue its section.
-func (m *mapper) inSection(b *batch) bool {
-	return m.copying && b.first+int64(b.rows) < m.sectionEnd(b.group, b.first)
-}
+func (b *batch) inSection() bool { return b.first+int64(b.rows) < b.sectionEnd }
 
 // groupWhole makes the rows of a batch one group, which needs no order.
 func (b *batch) groupWhole() {
@@ -67,7 +63,7 @@ func (m *mapper) copier(l *leaf, b *batch) *page.Copier {
 	if l.copyRules == nil {
 		return nil
 	}
-	return &page.Copier{CopyRules: l.copyRules, From: b.first, To: m.sectionEnd(b.group, b.first)}
+	return &page.Copier{CopyRules: l.copyRules, From: b.first, To: b.sectionEnd}
 }
 
 // gatherCopying appends one batch after another: the copied pages that its partition accepts, and the values of the

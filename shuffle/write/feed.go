@@ -47,7 +47,7 @@ func (l load) plus(o load) load { return load{l.rows + o.rows, l.memory + o.memo
 
 // startFeed begins the list after head.
 func startFeed(ctx context.Context, m *mapper, head *batch) *feed {
-	f := &feed{m: m, tail: head, queue: queue{source: m.Source, meter: m.Meter, leaves: m.in.NumColumns()}}
+	f := &feed{m: m, tail: head, queue: queue{source: m.Source, meter: m.Meter}}
 	f.asked.L, f.answered.L = &f.mu, &f.mu
 	ctx, f.cancel = context.WithCancel(ctx)
 	f.done.Go(func() { f.run(ctx) })
@@ -157,7 +157,11 @@ func (f *feed) advance(ctx context.Context, r *request) error {
 			}
 			continue
 		}
-		f.append(f.m.nextBatch(q, f.tail))
+		b, err := f.m.nextBatch(q, f.tail)
+		if err != nil {
+			return err
+		}
+		f.append(b)
 	}
 	return io.EOF
 }

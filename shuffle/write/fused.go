@@ -91,6 +91,7 @@ func newFused(a *attempt) (*fused, error) {
 		FS: a.FS, Conf: a.Conf, Schema: a.out, KeyValue: a.keyValue, Attempt: a.Attempt, KeepSchema: a.KeepSchema,
 		Threads: a.Threads, Progress: a.Written, Buffers: a.Buffers, Resumable: len(a.Conf.SortBy) == 0 &&
 			a.Conf.Partitioning.Parts == 0 && !a.Varies, PartitionRows: a.SliceRows, TextBytes: a.Budget(resources.Text),
+		ListCodes: resources.MaxListCodes(a.WholeBytes),
 	})
 	if err != nil {
 		return nil, err
@@ -398,7 +399,7 @@ func (d *fused) size(id uint32) int64 {
 func (d *fused) concurrentWriters(ids []uint32) int {
 	each := int64(1)
 	for _, id := range ids {
-		each = max(each, d.size(id))
+		each = max(each, d.size(id), d.sealer.counts[id].expanded+d.pages.Partition(id).ClosedExpanded())
 	}
 	if d.Conf.RowGroupBytes > 0 {
 		each = min(each, d.Conf.RowGroupBytes)

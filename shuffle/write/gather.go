@@ -58,6 +58,7 @@ func (m *mapper) gather(ctx context.Context, r *run) error {
 			return err
 		}
 	}
+	m.oversized = m.oversized || m.exceedsPlan(r)
 	m.inRows += r.rows
 	m.inBytes += r.bytes
 	gathered := r.rows

@@ -47,9 +47,9 @@ func (d *bucketWriter) merge(ctx context.Context, crew *parallel.Crew, id uint32
 		}
 		span, inOrder, err := a.Span(p)
 		if inOrder && bytes.Equal(span.Min, span.Max) {
-			pieces = append(pieces, merge.Piece{Span: span, Rows: p.Rows, Bytes: merge.Decoded(p.Size()), Load: load})
+			pieces = append(pieces, merge.Piece{Span: span, Rows: p.Rows, Bytes: merge.DecodedPiece(p), Load: load})
 		} else if err == nil {
-			decoded := merge.Decoded(p.Size()) + merge.KeyMemory(p.Rows, d.Conf.KeyBytes)
+			decoded := merge.DecodedPiece(p) + merge.KeyMemory(p.Rows, d.Conf.KeyBytes)
 			a.PieceRows = max(p.Rows*d.mergeBytes()/mergedRuns/decoded, 1)
 			err = sorted.add(crew, a, key.Bucket, p)
 		}
@@ -73,10 +73,11 @@ func (d *bucketWriter) merge(ctx context.Context, crew *parallel.Crew, id uint32
 // sortedFile is a scratch file with pieces that were sorted one by one.
 type sortedFile struct {
 	*bucketWriter
-	w      *store.Writer // nil before the first piece
-	buf    []byte
-	seg    model.Segment
-	reader *store.Reader
+	w       *store.Writer // nil before the first piece
+	buf     []byte
+	decoded []int64 // size of each piece
+	seg     model.Segment
+	reader  *store.Reader
 }
 
 // add sorts a piece and writes it.
@@ -91,6 +92,7 @@ func (f *sortedFile) add(crew *parallel.Crew, a *arrange.Arranger, bucket uint32
 		if f.buf, err = block.AppendPiece(f.buf[:0], p); err == nil {
 			err = f.w.Append(model.PartitionKey{}, f.buf, p.Rows, p.Span)
 		}
+		f.decoded = append(f.decoded, merge.DecodedPiece(p))
 		a.Recycle(p)
 		if err != nil {
 			return err
@@ -112,9 +114,9 @@ func (f *sortedFile) pieces() (pieces []merge.Piece, err error) {
 	if f.reader, err = store.Open(f.FS, f.seg); err != nil {
 		return nil, err
 	}
-	for _, e := range f.reader.Entries() {
+	for i, e := range f.reader.Entries() {
 		pieces = append(pieces,
-			merge.Stored(f.reader, e, parquet.Leaves(f.out), fmt.Sprintf("scratch of attempt %s", f.Attempt)))
+			merge.Stored(f.reader, e, f.decoded[i], parquet.Leaves(f.out), fmt.Sprintf("scratch of attempt %s", f.Attempt)))
 	}
 	return pieces, nil
 }

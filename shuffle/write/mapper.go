@@ -69,6 +69,7 @@ type mapper struct {
 
 	// storedRowBytes is the memory of a row in the page store. It can be far more than the footers state.
 	storedRowBytes int64
+	oversized      bool // rows have been far larger than the plan expects
 	decodedGroups  bool // the source decodes its row groups as a whole
 
 	partitionRows []int64 // rows by partition id
@@ -209,6 +210,9 @@ func (m *mapper) gatherRuns(ctx context.Context, d destination) (err error) {
 func (m *mapper) freeMemory(ctx context.Context, d destination) error {
 	if m.inRows == 0 {
 		return nil
+	}
+	if err := m.cutOversized(ctx); err != nil {
+		return err
 	}
 	settles := m.sorter != nil || m.storedRowBytes == 0 || m.pages.Bytes() > m.Budget(resources.Overlapping)
 	collect := m.pages.Collect

@@ -69,7 +69,8 @@ func (d *fused) newMerger(shared bool) (*merge.Merger, error) {
 	return merge.New(merge.Config{
 		Leaves: leaves, Keyer: keyer, Split: shared, Block: o, PieceRows: d.Conf.PieceRows,
 		KeyBytes: d.Conf.KeyBytes, MemoryBytes: d.mergeBytes(), FS: d.FS, Dir: d.Dir, Attempt: d.Attempt,
-		NextFile: d.nextFile, Revise: d.isGroup(d.Conf.PieceRows),
+		MaxPieceBytes: resources.MaxPieceBytes(&d.Conf, d.WholeBytes),
+		NextFile:      d.nextFile, Revise: d.isGroup(d.Conf.PieceRows),
 	}), nil
 }
 
@@ -102,8 +103,8 @@ func (m *mapper) mergedRows(r *run) int64 {
 	if !m.rules.AnyCut {
 		return m.Conf.PieceRows
 	}
-	rows := m.mergeBytes() / mergedRuns * r.rows / max(r.memory, 1)
-	least := minMergedChunk * int64(len(m.leaves)) * r.rows / max(r.decoded, 1)
+	rows := m.mergeBytes() / mergedRuns * r.rows / max(r.memory+r.growth, 1)
+	least := minMergedChunk * int64(len(m.leaves)) * r.rows / max(r.expanded, 1)
 	return min(max(rows, min(least, minMergedChunk), 1), m.Conf.PieceRows)
 }
 
@@ -186,21 +187,22 @@ func (d *fused) splitShared(ctx context.Context, crew *parallel.Crew, id uint32,
 
 // sortedPieces returns the pieces of a partition whose rows are sorted.
 func (d *fused) sortedPieces(id uint32, spillReader *spills) []merge.Piece {
-	pieces := spillReader.pieces(d.key(id))
+	sealed := d.sealer.counts[id]
+	pieces := spillReader.pieces(d.key(id), sealed.expanded/max(sealed.rows, 1))
 	held := d.pages.Partition(id)
 	for i := range held.NumPieces() {
 		pieces = append(pieces, merge.Piece{
-			Span: held.Span(i), Rows: held.PieceRows(i), Bytes: merge.Decoded(held.PieceSize(i)),
+			Span: held.Span(i), Rows: held.PieceRows(i), Bytes: merge.Decoded(held.PieceSize(i), held.ExpandedSize(i)),
 			Load: func() (*block.Piece, func(), error) { return d.load(id, i) },
 		})
 	}
 	return pieces
 }
 
-// pieces returns the spilled pieces of an open partition.
-func (s *spills) pieces(key model.PartitionKey) (out []merge.Piece) {
+// pieces returns the spilled pieces of an open partition, whose rows have a mean expanded size.
+func (s *spills) pieces(key model.PartitionKey, rowBytes int64) (out []merge.Piece) {
 	for _, e := range s.partitions[key] {
-		out = append(out, merge.Piece{Span: *e.Span, Rows: e.Rows, Bytes: merge.Decoded(e.Length),
+		out = append(out, merge.Piece{Span: *e.Span, Rows: e.Rows, Bytes: merge.Decoded(e.Length, e.Rows*rowBytes),
 			Load: func() (*block.Piece, func(), error) {
 				p, err := s.read(e)
 				return p.Piece, p.Release, err

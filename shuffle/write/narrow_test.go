@@ -10,7 +10,7 @@ func TestANarrowAttemptWritesTheSameBytes(t *testing.T) {
 	j := landing(t, 12_000, 1, 5)
 	j.Threads, j.MemoryBytes = 8, 1<<30
 	want, _ := mapped(t, j)
-	j.Threads, j.MemoryBytes = 1, 24<<20
+	j.Threads, j.MemoryBytes = 1, 20<<20
 	if got, _ := mapped(t, j); bytes.Equal(got, want) {
 		t.Fatal("the map output does not depend on this memory: want an input for which it does")
 	}

@@ -198,8 +198,9 @@ func (d *bucketWriter) concurrency(ids []uint32) (buckets int, each arrange.Limi
 	bucketBytes, leafBytes := int64(1), int64(1) // bucketBytes includes one leaf
 	for _, id := range ids {
 		rows := d.bucketRows(id)
-		bucketBytes = max(bucketBytes, bucketCopies*(d.size(id)+d.keyBytes(id))+rows*arrangedRowBytes)
-		leafBytes = max(leafBytes, d.widest[id]+d.pages.Partition(id).Widest()+rows*encodedRowBytes)
+		size, widest := d.size(id), d.widest[id]+d.pages.Partition(id).Widest()
+		bucketBytes = max(bucketBytes, bucketCopies*(size+d.keyBytes(id))+max(widest-size, 0)+rows*arrangedRowBytes)
+		leafBytes = max(leafBytes, widest+rows*encodedRowBytes)
 	}
 	room := max(d.MemoryBytes-d.pages.Bytes(), 0)
 	buckets = min(d.Threads, len(ids), max(d.Threads/3+3, len(ids)/4), int(max(room/bucketBytes, 1)))

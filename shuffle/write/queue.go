@@ -3,6 +3,7 @@ package write
 import (
 	"context"
 
+	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/partition"
 	"github.com/sluice-engine/sluice/shuffle/resources"
@@ -12,7 +13,6 @@ import (
 type queue struct {
 	source input.Source
 	meter  *resources.Meter
-	leaves int // number of leaves in the job's schema
 	ended  bool
 
 	next  []*rowGroup // loaded row groups of which no row was returned yet
@@ -28,9 +28,11 @@ type queue struct {
 type rowGroup struct {
 	*input.RowGroup
 	meter *resources.Meter
-	// rowBytes estimates the decoded size of a row, and leafBytes its size in the widest leaf.
-	rowBytes  int64
-	leafBytes int64
+	// even is the size of one row in the leaves whose rows are alike, and uneven has the other leaves.
+	even   valueSize
+	uneven []parquet.Sizes
+	// sectionEnd is the row after the section of the last batch, if pages are copied.
+	sectionEnd int64
 	// keys read the key leaves, from one extent to the next.
 	keys []*leafReader
 	// copied reports that a replacer copies the pages, so that the rows are not gathered.
@@ -96,15 +98,7 @@ func (q *queue) load(ctx context.Context, rows, bytes int64) (bool, error) {
 }
 
 func (q *queue) add(g *input.RowGroup) {
-	r := &rowGroup{RowGroup: g, meter: q.meter}
-	for leaf := range q.leaves {
-		n := g.Leaves.LeafBytes(leaf)
-		r.rowBytes += n
-		r.leafBytes = max(r.leafBytes, n)
-	}
-	r.rowBytes = max(r.rowBytes, g.Memory)/g.Rows + 1
-	r.leafBytes = r.leafBytes/g.Rows + 1
-	q.next = append(q.next, r)
+	q.next = append(q.next, &rowGroup{RowGroup: g, meter: q.meter})
 	q.rows += g.Rows
 	q.after = g.After
 	q.background = q.background || g.Background

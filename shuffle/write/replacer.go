@@ -197,11 +197,13 @@ func (d *replacer) encodeLeaf(g *rowGroup, l *leaf, r *leafReader) (c block.Chun
 	if r.rd, err = g.Leaves.ReadLeaf(l.input, r.rd); err != nil {
 		return c, err
 	}
-	rows := int(min(DefaultBatchRows, batchBytes/g.leafBytes+1))
+	fits := func(_ int64, s valueSize) bool { return s.widest.Decoded <= batchBytes }
 	var open block.Open
 	err = block.NewEncoder(l.Column(), d.encoding).Encode(d.crew, func(s block.Session) error {
-		for {
-			v, err := r.rd.Next(rows)
+		for row := int64(0); ; {
+			rows := max(g.rowsWithin(row, DefaultBatchRows, fits), 1)
+			row += rows
+			v, err := r.rd.Next(int(rows))
 			if errors.Is(err, io.EOF) {
 				c, err = s.Finish(&open)
 				return err

@@ -16,6 +16,8 @@ type run struct {
 	batches []*batch
 	bytes   int64 // in the input files
 	decoded int64 // estimated size of its values
+	// expanded is that size if no value remains a code, and growth is what that adds to the memory of the run.
+	expanded, growth int64
 	// leafBytes is the size of the rows in the widest leaf of each row group: a sorted job collects all rows of a leaf.
 	leafBytes int64
 	// watermark is a lower bound of the sort keys of later rows. It is nil if there are none, or if the job does not sort.
@@ -64,7 +66,7 @@ func (m *mapper) isFull(r *run, times int64) bool {
 // fits reports whether there is memory for more rows. The rest of a row group that was begun always fits, because it is
 // in memory anyway.
 func (m *mapper) fits(r *run) bool {
-	return r.memory < m.Budget(resources.Run) && (r.held < m.heldLimit() || !r.last().last())
+	return r.memory+r.growth < m.Budget(resources.Run) && (r.held < m.heldLimit() || !r.last().last())
 }
 
 func (r *run) last() *batch { return r.batches[len(r.batches)-1] }
@@ -72,16 +74,21 @@ func (r *run) last() *batch { return r.batches[len(r.batches)-1] }
 // add adds a batch to a run.
 func (m *mapper) add(r *run, b *batch) {
 	g, rows := b.group, int64(b.rows)
+	all, widest := b.valueSize.all, b.valueSize.widest
 	r.batches = append(r.batches, b)
 	r.load = r.plus(b.size)
 	if !b.maybePure {
-		r.memory += rows * max(m.storedRowBytes-g.rowBytes, 0)
+		stored := max(rows*m.storedRowBytes, all.Decoded)
+		r.memory += stored - all.Decoded
+		r.growth += max(all.Expanded-stored, 0)
 	}
 	if m.sorter != nil {
-		r.memory += rows * (g.leafBytes + sortBytes)
+		r.memory += widest.Decoded + rows*sortBytes
+		r.growth += widest.Expanded - widest.Decoded
 	}
-	r.decoded += rows * g.rowBytes
-	r.leafBytes += rows * g.leafBytes
+	r.decoded += all.Decoded
+	r.expanded += all.Expanded
+	r.leafBytes += widest.Decoded
 	r.bytes += b.bytes()
 	m.decodedGroups = m.decodedGroups || (g.Memory > 0 && !g.Background)
 }
@@ -121,7 +128,7 @@ func (m *mapper) fillRun(r *run) error {
 	sorts := m.Conf.SortsRuns()
 	times := int64(1)
 	for {
-		mayEnd := !m.inSection(r.last())
+		mayEnd := !r.last().inSection()
 		isFull := mayEnd && m.isFull(r, times)
 		lacksMemory := mayEnd && !m.fits(r)
 		if !sorts && (isFull || lacksMemory) {

@@ -30,7 +30,10 @@ type sealer struct {
 }
 
 // count is the size of a partition.
-type count struct{ pieces, rows int64 }
+type count struct {
+	pieces, rows int64
+	expanded     int64 // see block.Chunk.ExpandedSize
+}
 
 func newSealer(a *attempt) *sealer { return &sealer{attempt: a, counts: map[uint32]count{}, files: 1} }
 
@@ -104,7 +107,10 @@ func (s *sealer) writeAll(ctx context.Context, writers []*store.Writer, ids []ui
 	for _, id := range ids {
 		p := s.pages.Partition(id)
 		before := s.counts[id]
-		s.counts[id] = count{pieces: before.pieces + int64(p.NumPieces()), rows: before.rows + p.ClosedRows()}
+		s.counts[id] = count{
+			pieces: before.pieces + int64(p.NumPieces()), rows: before.rows + p.ClosedRows(),
+			expanded: before.expanded + p.ClosedExpanded(),
+		}
 		if s.closed != nil {
 			s.closed(id, p)
 		}

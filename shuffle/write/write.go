@@ -36,7 +36,8 @@ const (
 	// batchBytes limits the widest leaf of a batch. Its values are read twice, row by row in the order of partitions,
 	// and should stay in the second-level cache.
 	batchBytes = 2 << 20
-	// minBatchRows keeps the fixed cost of a batch small in relation to its rows, also if memory is short.
+	// minBatchRows keeps the fixed cost of a batch small in relation to its rows, also if memory is short. Only large
+	// values make a batch shorter.
 	minBatchRows = 1024
 	// leafBytes is the memory of a leaf in addition to its pages: encoders, footers and readers.
 	leafBytes = 16 << 10

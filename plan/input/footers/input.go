@@ -31,6 +31,7 @@ type Input struct {
 	Rows, Bytes int64
 	// WidestBytes is the sum of the largest decoded column chunks of all row groups.
 	WidestBytes int64
+	Expanded    Expanded
 	// Expansion is the largest ratio of uncompressed to compressed bytes of a Parquet file; 0 if it is not known.
 	Expansion float64
 	// Records describes files of another format; nil if the input is Parquet.

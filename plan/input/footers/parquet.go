@@ -125,6 +125,7 @@ func (r *parquetReader) readFooter(i int, f *parquet.File, found parquet.Found) 
 		addSorted(&r.in.Remarks.Simplified, column)
 	}
 	r.in.WidestBytes += widest
+	r.in.Expanded.add(f)
 	r.in.Expansion = max(r.in.Expansion, expansionOf(f))
 	r.in.count(&file)
 	return nil

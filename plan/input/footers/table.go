@@ -91,6 +91,7 @@ func (r *tableReader) readFooter(i int, stored *parquet.File, found parquet.Foun
 	defer r.mu.Unlock()
 	in := r.in
 	in.Expansion = max(in.Expansion, expansionOf(stored))
+	in.Expanded.add(stored)
 	largest := int64(0)
 	for rg := range f.NumRowGroups() {
 		widest := int64(0)

@@ -5,13 +5,13 @@ import (
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/schema/schemas"
 	"github.com/sluice-engine/sluice/shuffle/pages"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 const (
 	// partBytes is the least size of a part: a row group of the default size, so that it is written unchanged.
 	partBytes = int64(model.DefaultRowGroupSize)
-	// partShare is the part of the memory of an attempt that a part may take, as it is stored.
-	partShare      = 8
+	// leastPartBytes is the limit of a part if memory is very short.
 	leastPartBytes = 1 << 20
 	// partLeafBytes limits the values of the widest column of a part, which are decoded together.
 	partLeafBytes = 32 << 20
@@ -30,12 +30,15 @@ func (r *Result) parts(job *compiled.Job, sc *schemas.Schema, p *model.Partition
 	if p.Kind == model.PartitionRange {
 		maxParts = model.MaxRanges
 	}
+	expanded := int64(0)
 	if r.AttemptMemory > 0 {
 		maxParts = min(maxParts, int64(pages.MaxPartitions(r.AttemptMemory, sc.Columns.NumColumns())))
-		groupBytes = min(groupBytes, max(r.AttemptMemory/partShare, leastPartBytes))
+		limit := max(resources.Part.Of(r.AttemptMemory), leastPartBytes)
+		groupBytes = min(groupBytes, limit)
+		expanded = sc.Input.Expanded.Widest / n / limit
 	}
 	keys := sc.Input.Rows * r.KeyBytes / n / partKeyBytes
-	needed := max(bytes/n/groupBytes, sc.Input.WidestBytes/n/partLeafBytes, keys, sc.Input.Rows/n/partRows)
+	needed := max(bytes/n/groupBytes, sc.Input.WidestBytes/n/partLeafBytes, expanded, keys, sc.Input.Rows/n/partRows)
 	return int(max(min(needed, maxParts/n), 1)), nil
 }
 

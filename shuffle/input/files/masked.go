@@ -7,20 +7,35 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/dataset/unify"
+	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/shuffle/input"
 )
 
 // masked reads a row group without its lost rows. It hides the stored pages and the statistics, which contain them.
 type masked struct {
-	input.Leaves
-	lost      unify.Deleted
-	first     int64 // position of the first row in lost
-	all, kept int64
-	hash      *lostRows // nil unless the lost rows are hashed
+	input.Stepper
+	lost  unify.Deleted
+	first int64 // position of the first row in lost
+	kept  int64
+	hash  *lostRows // nil unless the lost rows are hashed
 }
 
 func (g *masked) LeafBytes(leaf int) int64 {
-	return input.Share(g.Leaves.LeafBytes(leaf), g.kept, g.all)
+	return input.Share(g.Leaves.LeafBytes(leaf), g.kept, g.Rows)
+}
+
+func (g *masked) Measure(leaf int, limit int64) (parquet.Sizes, error) {
+	at, lost := g.first, int64(0) // lost counts the rows before at
+	return g.MeasureKept(leaf, limit, func(rows int64) int64 {
+		if rows == g.Rows {
+			return g.kept
+		}
+		end := g.first + rows
+		for at = g.lost.Next(at, end); at < end; at = g.lost.Next(at+1, end) {
+			lost++
+		}
+		return rows - lost
+	})
 }
 
 func (g *masked) ReadLeaf(leaf int, old input.LeafReader) (_ input.LeafReader, err error) {
@@ -29,7 +44,7 @@ func (g *masked) ReadLeaf(leaf int, old input.LeafReader) (_ input.LeafReader, e
 		r = &maskedReader{from: old}
 	}
 	r.group, r.position = g, g.first
-	r.left = g.kept
+	r.leaf, r.left = leaf, g.kept
 	r.hashed.begin(g.hash, leaf)
 	r.from, err = g.Leaves.ReadLeaf(leaf, r.from)
 	return r, err
@@ -41,6 +56,7 @@ const leastStep = 256
 // maskedReader returns the rows of a leaf that are not lost.
 type maskedReader struct {
 	group    *masked
+	leaf     int
 	from     input.LeafReader
 	position int64 // of the row that from returns next
 	left     int64 // rows that Next has yet to return
@@ -57,9 +73,10 @@ func (r *maskedReader) Next(maxRows int) (*vector.Vector, error) {
 	want := int(min(int64(maxRows), r.left))
 	r.left -= int64(want)
 	hashesRest := r.left == 0 && r.group.hash != nil // the last rows can be lost
-	end := r.group.first + r.group.all
+	end := r.group.first + r.group.Rows
 	for begun := false; want > 0 || (hashesRest && r.position < end); begun = true {
-		v, err := r.step(want, int(min(int64(max(maxRows, leastStep)), end-r.position)))
+		most := max(maxRows, r.group.Step(r.leaf, r.position-r.group.first, leastStep))
+		v, err := r.step(want, int(min(int64(most), end-r.position)))
 		if err != nil {
 			return nil, err
 		}

@@ -52,8 +52,8 @@ func (m *masking) apply(ctx context.Context, p *part, g *input.RowGroup) (_ *inp
 		return g, nil
 	}
 	m.left += lost
-	leaves := &masked{Leaves: g.Leaves, lost: m.lost, first: first, all: g.Rows, kept: g.Rows - lost,
-		hash: m.hasher.begin(lost)}
+	leaves := &masked{Stepper: input.Stepper{Leaves: g.Leaves, Rows: g.Rows}, lost: m.lost, first: first,
+		kept: g.Rows - lost, hash: m.hasher.begin(lost)}
 	if leaves.kept > 0 {
 		some := *g
 		some.Rows, some.Leaves = leaves.kept, leaves

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"slices"
 	"sync/atomic"
 
@@ -163,7 +164,7 @@ func (f *parquetFile) rowGroup(leaves *parquetGroup) *input.RowGroup {
 		Release: release, Replaced: f.Replaced(),
 	}
 	if g.Rows < meta.Rows {
-		g.Leaves = decoded{leaves}
+		g.Leaves = decoded{leaves, g.Rows}
 	}
 	return g
 }
@@ -204,7 +205,17 @@ func (f *parquetFile) check() (err error) {
 }
 
 // decoded hides the stored pages of a row group, because they contain deleted rows.
-type decoded struct{ input.Leaves }
+type decoded struct {
+	input.Leaves
+	kept int64
+}
+
+// Measure does not know which rows are deleted, so it takes all rows to have one size.
+func (g decoded) Measure(leaf int, _ int64) (parquet.Sizes, error) {
+	sizes, err := input.Measure(g.Leaves, g.kept, leaf, math.MaxInt64)
+	sizes.Rows = g.kept
+	return sizes, err
+}
 
 // parquetGroup reads the leaves of a row group. Besides input.Leaves it has the methods that the operator needs to copy
 // pages without decoding them.
@@ -216,6 +227,17 @@ type parquetGroup struct {
 }
 
 func (g *parquetGroup) LeafBytes(leaf int) int64 { return g.file.LeafBytes(g.index, leaf) }
+
+func (g *parquetGroup) Measure(leaf int, limit int64) (sizes parquet.Sizes, err error) {
+	sizes.Rows = g.file.RowGroup(g.index).Rows
+	if source := g.file.Source(leaf); source >= 0 {
+		sizes, err = g.file.Measure(g.index, source, limit)
+	}
+	if n := g.LeafBytes(leaf); len(sizes.Steps) == 0 { // a variant consists of several stored leaves
+		sizes.Size = parquet.Size{Decoded: max(sizes.Decoded, n), Expanded: max(sizes.Expanded, n)}
+	}
+	return sizes, err
+}
 
 func (g *parquetGroup) ReadLeaf(leaf int, old input.LeafReader) (input.LeafReader, error) {
 	return g.file.ReadLeaf(g.index, leaf, old)
