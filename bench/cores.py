@@ -1,4 +1,4 @@
-"""Compares nine jobs with the faster of DuckDB and Polars, on a number of cores.
+"""Compares everyday jobs with the faster of DuckDB and Polars, on a number of cores.
 
 If the machine has these cores, the wall time is measured. Otherwise span.py estimates it. The time of Sluice is that of
 its whole process, and the time of a peer or a DataFrame that of the call.
@@ -19,6 +19,7 @@ from typing import NamedTuple
 
 import duckdb
 
+import chart
 import span
 from corejobs import JOBS, Call, make_data, programs
 from datasets import DataSet, make
@@ -31,6 +32,7 @@ MEAN = 1.5
 class Run(NamedTuple):
     seconds: float
     cpu: float
+    megabytes: float  # of the output
 
 
 def measure(program: Call | list[str], cores: int, estimate: bool) -> Run:
@@ -65,11 +67,19 @@ def measure(program: Call | list[str], cores: int, estimate: bool) -> Run:
         child.communicate(b"\n")
     if child.returncode:
         sys.exit(f"bench: {command} failed: {Path('errors').read_text()[-500:]}")
-    return Run(span.span(samples) if estimate else seconds, cpu)
+    size = sum(path.stat().st_size for path in Path("out").rglob("*") if path.is_file())
+    return Run(span.span(samples) if estimate else seconds, cpu, size / 1e6)
 
 
-def compare(name: str, cores: int, estimate: bool, options: argparse.Namespace) -> float:
-    """Prints a row of the table, and returns the median ratio."""
+def count_rows(suffix: str) -> int:
+    if suffix == "parquet":
+        return int(duckdb.sql("select count(*) from 'out/**/*.parquet'").fetchall()[0][0])
+    with open(f"out/all.{suffix}", "rb") as text:
+        return sum(block.count(b"\n") for block in iter(lambda: text.read(1 << 20), b""))
+
+
+def compare(name: str, cores: int, estimate: bool, options: argparse.Namespace) -> chart.Bar:
+    """Prints a row of the table, and returns its medians."""
     runs: dict[str, list[Run]] = {}
     counts = set()
     for _ in range(options.pairs):
@@ -79,17 +89,18 @@ def compare(name: str, cores: int, estimate: bool, options: argparse.Namespace) 
             if (name, engine) == ("compact", "Sluice"):
                 shutil.copytree(JOBS[name].folder, "out/rows", copy_function=os.link)
             runs.setdefault(engine, []).append(measure(program, cores, estimate))
-            counts.add(duckdb.sql("select count(*) from 'out/**/*.parquet'").fetchall()[0][0])
+            counts.add(count_rows(JOBS[name].to))
     shutil.rmtree("out")
     if len(counts) > 1:
         sys.exit(f"bench: {name}: the outputs have different numbers of rows: {sorted(counts)}")
     ratio = statistics.median(min(p.seconds for p in peers) / ours.seconds
                               for ours, *peers in zip(*runs.values(), strict=True))
-    cells = [f"{statistics.median(r.seconds for r in some):.2f}, {statistics.median(r.cpu for r in some):.1f}"
-             for some in runs.values()]
+    medians = {engine: Run(*map(statistics.median, zip(*some, strict=True))) for engine, some in runs.items()}
+    cells = [f"{m.seconds:.2f}, {m.cpu:.1f}, {m.megabytes:.0f}" for m in medians.values()]
+    peer = min(("DuckDB", "Polars"), key=lambda engine: medians[engine].seconds)
     bar = JOBS[name].bar if cores == 2 else 1
     print(f"| {name} | {' | '.join(cells)} | {ratio:.2f} | {bar}: {'held' if ratio >= bar else 'missed'} |", flush=True)
-    return ratio
+    return chart.Bar(JOBS[name].title, ratio, peer, medians["Sluice"].megabytes / medians[peer].megabytes)
 
 
 def parse_options() -> argparse.Namespace:
@@ -99,6 +110,7 @@ def parse_options() -> argparse.Namespace:
                         help="numbers of cores and threads (default 2,8,32)")
     parser.add_argument("--estimate", action="store_true", help="also if the machine has the cores")
     parser.add_argument("--pairs", type=int, default=3, help="runs of each engine")
+    parser.add_argument("--chart", type=os.path.abspath, help="an SVG file for the ratios on the first number of cores")
     parser.add_argument("--sluice", default=str(HERE.parent / "bin" / "sluice"), type=os.path.abspath)
     parser.add_argument("--work", default=str(HERE / "data"), type=os.path.abspath, help="directory for data and outputs")
     parser.set_defaults(threads=2, timeout=900)  # for making a data set
@@ -122,9 +134,12 @@ def main() -> None:
     os.chdir(work)
     for cores in options.cores:
         estimate = options.estimate or cores > len(os.sched_getaffinity(0))
-        print(f"\n{cores} cores, {'estimated' if estimate else 'measured'}: wall s, CPU s\n\n"
+        print(f"\n{cores} cores, {'estimated' if estimate else 'measured'}: wall s, CPU s, MB written\n\n"
               "| job | Sluice | DuckDB | Polars | faster peer / Sluice | bar |\n|---|---:|---:|---:|---:|---|", flush=True)
-        mean = statistics.geometric_mean([compare(name, cores, estimate, options) for name in options.jobs])
+        bars = [compare(name, cores, estimate, options) for name in options.jobs]
+        if options.chart and cores == options.cores[0]:
+            Path(options.chart).write_text(chart.draw(bars, cores))
+        mean = statistics.geometric_mean(bar.ratio for bar in bars)
         print(f"\ngeometric mean: {mean:.2f}" + f" (bar {MEAN})" * (cores > 2), flush=True)
 
 
