@@ -81,6 +81,7 @@ func (b *batch) hold(v *vector.Vector) {
 // Limits at which the encoder stops using a dictionary. They are loose at the beginning: even in a column with many
 // repeated values, most of the first values are new.
 const (
+	firstValues = 16      // from here on documents are recognized
 	earlyValues = 2 << 10 // from here on at most nine of ten values may be new
 	laterValues = 64 << 10
 	fullValues  = 512 << 10
@@ -96,11 +97,26 @@ func (e *Encoder) pays(source *vector.Dictionary) bool {
 	switch {
 	case e.dict.bytes() > int64(e.o.DictionaryBytes):
 		return false
-	case e.repeats || e.areFew(e.dict.n, e.seen):
+	case e.repeats || (e.areFew(e.dict.n, e.seen) && !e.areDocuments()):
 		return true
 	}
 	willRepeat := source != nil && source.Uses >= minUses*int64(source.N)
 	return willRepeat && e.areFew(max(e.dict.n, source.N), e.seen+source.Uses)
+}
+
+// areDocuments reports whether the first values are long and nearly all different. Before there are enough of them for
+// areFew, they would make a dictionary page of many megabytes, which one thread copies twice and compresses.
+func (e *Encoder) areDocuments() bool {
+	return e.seen >= firstValues && e.dict.bytes() > maxSearchedBytes && e.seen < earlyValues &&
+		int64(e.dict.n)*20 > e.seen*19
+}
+
+// areLong reports whether values are so long on average that areDocuments may hold for them.
+func areLong(v *vector.Values) bool {
+	if v.Dict != nil {
+		v = &v.Dict.Values
+	}
+	return len(v.Data) > v.Len()*(maxSearchedBytes/earlyValues)
 }
 
 // minUses is how often a source must use its entries on average, so that its later values are expected to repeat.
@@ -134,8 +150,12 @@ func (e *Encoder) encode(v *vector.Vector) bool {
 	s := e.workspace()
 	s.slots = slices.Grow(s.slots[:0], n)[:n]
 	e.batch.codes = s.slots
-	for from := 0; from < n; from += earlyValues {
-		to := min(from+earlyValues, n)
+	step := earlyValues
+	if e.seen < earlyValues && areLong(&v.Values) {
+		step = firstValues
+	}
+	for from := 0; from < n; from += step {
+		to := min(from+step, n)
 		if v.Values.Dict != nil {
 			e.recode(v, from, to)
 		} else {

@@ -100,8 +100,8 @@ func pagesToCode(leaf *schema.Column, c *Chunk) (pages int, entries int64, _ err
 // minUniquePages is the least number of pages whose bounds are a sufficient sample.
 const minUniquePages = 4
 
-// isSketched reports whether a page of texts gets its sketch when it is made, by its index in the chunk. The others are
-// decoded for that only if these sketches or the bounds show repeated values.
+// isSketched reports whether a page of texts or embeddings gets its sketch when it is made, by its index in the chunk.
+// The others are decoded for that only if these sketches or the bounds show repeated values.
 func isSketched(index int) bool { return index < minUniquePages-1 || index%4 == 0 }
 
 // seemUnique reports whether the pages of a chunk seem to have few values in common. Their bounds are the sample, as in

@@ -63,9 +63,10 @@ func (e *Encoder) sealPlain(o *Open, codec page.Codec) error {
 		return fmt.Errorf("column %s: a row has %d bytes and %d entries, more than a page may hold (%d and %d)",
 			e.leaf.Path(), raw, r.levels, page.MaxBytes, page.MaxLevels)
 	}
-	// Numbers take little time, and often have a repeated bound.
+	// Numbers take little time, and often have a repeated bound. Those of embeddings are too many, and all differ.
+	isAlwaysSketched := e.width > 0 && (e.maxRep == 0 || e.repeated >= minRepeats)
 	r.sketched = len(r.vals) >= minSketchedBytes && !e.boolean && !e.uncompressed &&
-		(e.width > 0 || isSketched(len(o.pages)))
+		(isAlwaysSketched || isSketched(len(o.pages)))
 	if codec == page.Zstd {
 		e.tune(&r)
 		r.thorough = e.tuning.thorough
@@ -167,7 +168,7 @@ func (e *Encoder) seal(s *workspace, p *Page, typ page.Type, codec page.Codec, b
 		stored = page.CompressSnappy(s.stored[:0], b.levels, b.values, e.width == 8 && p.Encoding == parquet.Encodings.Plain)
 		s.stored = stored[:0]
 	case page.Zstd:
-		stored = page.CompressZstd(s.stored[:0], b.levels, b.values, e.zstdOptions(p, b.thorough))
+		stored = page.CompressZstd(s.stored[:0], b.levels, b.values, e.zstdOptions(p, b))
 		s.stored = stored[:0]
 	default:
 		var err error

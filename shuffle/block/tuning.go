@@ -95,13 +95,13 @@ func (e *Encoder) quickSearch() lz.Search {
 }
 
 // zstdOptions returns the options for a page.
-func (e *Encoder) zstdOptions(p *Page, thorough bool) page.ZstdOptions {
+func (e *Encoder) zstdOptions(p *Page, b body) page.ZstdOptions {
 	o := page.ZstdOptions{Level: e.o.Level}
 	if p.Encoding != parquet.Encodings.Plain {
 		return o
 	}
 	o.Search = e.quickSearch()
-	if thorough {
+	if b.thorough || (p.Dictionary && len(b.values) >= p.Levels*minDocumentValue) {
 		o.Search = lz.Thorough
 	}
 	if e.width == 0 {
