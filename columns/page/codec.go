@@ -97,10 +97,7 @@ const MaxHead = 256
 // would be a fifth larger.
 func CompressSnappy(dst, head, src []byte, numbers bool) []byte {
 	var buf [binary.MaxVarintLen64 + 2 + MaxHead]byte
-	start := binary.AppendUvarint(buf[:0], uint64(len(head)+len(src)))
-	if len(head) > 0 {
-		start = append(append(start, 60<<2, byte(len(head)-1)), head...)
-	}
+	start := appendSnappyStart(buf[:0], head, len(src))
 	// The encoder writes the length of src first. That length is placed so that it ends where start ends, and start then
 	// overwrites it.
 	at := len(dst) + len(start) - len(binary.AppendUvarint(nil, uint64(len(src))))
@@ -116,6 +113,20 @@ func CompressSnappy(dst, head, src []byte, numbers bool) []byte {
 	}
 	copy(dst[len(dst):cap(dst)], start)
 	return dst[:at]
+}
+
+// CompressPrefixed is CompressSnappy for short byte arrays in PLAIN form that begin alike; see snappy.AppendPrefixed.
+func CompressPrefixed(dst, head, src []byte, tail int) []byte {
+	return snappy.AppendPrefixed(appendSnappyStart(dst, head, len(src)), src, tail)
+}
+
+// appendSnappyStart appends the length of a block that has head and further bytes, and head as a literal.
+func appendSnappyStart(dst, head []byte, further int) []byte {
+	dst = binary.AppendUvarint(dst, uint64(len(head)+further))
+	if len(head) == 0 {
+		return dst
+	}
+	return append(append(dst, 60<<2, byte(len(head)-1)), head...)
 }
 
 // Decompress appends the uncompressed form of src, which must be exactly size bytes, to dst. It refuses a size above

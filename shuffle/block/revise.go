@@ -222,7 +222,7 @@ func (r *reviser) encode(pages []Page, pageBytes, dictionaryBytes int) (_ []Page
 		DictionaryBytes: dictionaryBytes, Delta: r.o.Delta, Buffers: r.o.Buffers})
 	e.verdict, e.coded = compress, compress
 	e.repeats = true
-	e.tuning = tuning{thorough: pageBytes > 0, next: math.MaxInt64} // only long values are joined
+	e.tuning = tuning{method: method{thorough: pageBytes > 0}, next: math.MaxInt64} // only long values are joined
 	var open Open
 	if dictionaryBytes > 0 {
 		e.dict = revisedDictionaries.Get().(*dictionary) //nolint:errcheck // the pool holds nothing else

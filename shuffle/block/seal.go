@@ -33,7 +33,7 @@ type rawPage struct {
 	rows, levels, numValues int
 	def, rep, vals          []byte
 	sketched                bool // the page gets a sketch
-	thorough                bool // see tuning
+	method
 }
 
 func (r *rawPage) size() int { return len(r.vals) + len(r.def) + len(r.rep) }
@@ -67,9 +67,9 @@ func (e *Encoder) sealPlain(o *Open, codec page.Codec) error {
 	isAlwaysSketched := e.width > 0 && (e.maxRep == 0 || e.repeated >= minRepeats)
 	r.sketched = len(r.vals) >= minSketchedBytes && !e.boolean && !e.uncompressed &&
 		(isAlwaysSketched || isSketched(len(o.pages)))
-	if codec == page.Zstd {
-		e.tune(&r)
-		r.thorough = e.tuning.thorough
+	if codec != page.None {
+		e.tune(&r, codec)
+		r.method = e.tuning.method
 	}
 	isTrial := codec != page.None && (e.verdict == untried || e.trial.again)
 	if len(r.vals) >= minHandedBytes && e.crew.Idle() && !isTrial && e.sealLater(o, r, codec) {
@@ -119,7 +119,7 @@ func (e *Encoder) count(raw int, p *Page) {
 // are in the open page. With two parts, the values need not be copied for a codec that accepts both.
 type body struct {
 	levels, values []byte
-	thorough       bool // see tuning
+	method
 }
 
 func (b body) size() int { return len(b.levels) + len(b.values) }
@@ -133,7 +133,7 @@ func (e *Encoder) plainPage(s *workspace, r *rawPage, codec page.Codec) (Page, b
 		p.Sketch = page.SketchOf(e.width, r.vals)
 	}
 	levels := e.levelRange(s.body[:0], r, 0, r.levels, r.numValues)
-	b := body{levels: levels, values: r.vals, thorough: r.thorough}
+	b := body{levels: levels, values: r.vals, method: r.method}
 	switch {
 	case e.boolean:
 		b = body{values: page.AppendBools(levels, r.vals)}
@@ -161,11 +161,12 @@ func (e *Encoder) seal(s *workspace, p *Page, typ page.Type, codec page.Codec, b
 		stored = append(b.levels, b.values...)
 		s.body = stored[:0]
 		b.levels, b.values = nil, stored
+		b.tail = 0 // the body no longer begins with a value
 	}
 	switch codec {
 	case page.None:
 	case page.Snappy:
-		stored = page.CompressSnappy(s.stored[:0], b.levels, b.values, e.width == 8 && p.Encoding == parquet.Encodings.Plain)
+		stored = e.compressSnappy(s.stored[:0], p, b)
 		s.stored = stored[:0]
 	case page.Zstd:
 		stored = page.CompressZstd(s.stored[:0], b.levels, b.values, e.zstdOptions(p, b))

@@ -5,10 +5,11 @@ import (
 
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/page/lz"
+	"github.com/sluice-engine/sluice/columns/page/snappy"
 )
 
-// Larger pages and a thorough search make some columns a tenth smaller with zstd, and only slow down the others. An
-// encoder tries both on a sample, and makes the later pages accordingly.
+// Larger pages and a thorough search make some columns a tenth smaller with zstd, and only slow down the others. With
+// Snappy, ids need no search at all. An encoder tries these means on a sample, and makes the later pages accordingly.
 
 // LargePageBytes is the size of the pages that gain by being large. It is the default of other writers.
 const LargePageBytes = 1 << 20
@@ -32,12 +33,26 @@ const (
 	minDocumentValue = 1 << 10
 	// maxDocumentRatio excludes long values that are compressed already, such as photos.
 	maxDocumentRatio = 0.87
+	// maxIDValue is the largest mean size of texts for which prefixes are tried. Longer ones would copy none.
+	maxIDValue = 32
+	// maxPrefixedShare is the size of a sample, relative to that of a search, up to which texts only copy prefixes.
+	maxPrefixedShare = 1.02
+	// maxPrefixedGrowth is how much worse than the sample a page may compress before it is searched, too.
+	maxPrefixedGrowth = 1.1
 )
 
 // tuning is what an encoder has learned from samples. It depends only on the rows and their order.
 type tuning struct {
-	large, thorough bool
-	sealed, next    int64 // the bytes of PLAIN values so far, and at the next sample
+	method
+	large        bool
+	sealed, next int64 // the bytes of PLAIN values so far, and at the next sample
+}
+
+// method is how PLAIN values are compressed. The zero value suits all.
+type method struct {
+	thorough bool    // for zstd
+	tail     uint8   // for page.CompressPrefixed; 0 for a search
+	ratio    float32 // of the sample with this tail
 }
 
 // SetPageBytes changes the size of pages; see Options.PageBytes. It also applies to open pages. Pages that gain by it
@@ -60,19 +75,56 @@ func (e *Encoder) sizePages() {
 }
 
 // tune counts a page that is about to be compressed, and learns from it if a sample is due.
-func (e *Encoder) tune(r *rawPage) {
+func (e *Encoder) tune(r *rawPage, codec page.Codec) {
 	t := &e.tuning
 	t.sealed += int64(len(r.vals))
 	if t.sealed < max(t.next, firstSampled) || len(r.vals) < minTuningBytes || e.boolean || e.usesDelta() {
 		return
 	}
 	t.next = t.sealed * sampledGrowth
-	s, mean := e.workspace(), len(r.vals)/r.numValues
+	sample, mean := r.vals[:min(len(r.vals), DefaultPageBytes)], len(r.vals)/r.numValues
+	switch {
+	case codec == page.Zstd:
+		e.tuneZstd(sample, mean)
+	case codec == page.Snappy && e.width == 0 && mean <= maxIDValue:
+		e.tuneSnappy(sample)
+	}
+}
+
+// tuneSnappy finds the best tail, if one is about as good as a search.
+func (e *Encoder) tuneSnappy(sample []byte) {
+	s := e.workspace()
+	s.stored = page.CompressSnappy(s.stored[:0], nil, sample, false)
+	best := int(maxPrefixedShare * float64(len(s.stored)))
+	e.tuning.method = method{}
+	for tail := 1; tail <= snappy.MaxTail; tail++ {
+		s.stored = page.CompressPrefixed(s.stored[:0], nil, sample, tail)
+		if len(s.stored) < best {
+			best = len(s.stored)
+			e.tuning.method = method{tail: uint8(tail), ratio: float32(best) / float32(len(sample))}
+		}
+	}
+}
+
+// compressSnappy appends the block of a page.
+func (e *Encoder) compressSnappy(dst []byte, p *Page, b body) []byte {
+	if b.tail > 0 && len(b.values) >= minTuningBytes {
+		all := page.CompressPrefixed(dst, b.levels, b.values, int(b.tail))
+		if float32(len(all)-len(dst)) <= maxPrefixedGrowth*b.ratio*float32(b.size()) {
+			return all
+		}
+	}
+	return page.CompressSnappy(dst, b.levels, b.values, e.width == 8 && p.Encoding == parquet.Encodings.Plain)
+}
+
+// tuneZstd decides about large pages and the search. mean is the size of a value.
+func (e *Encoder) tuneZstd(sample []byte, mean int) {
+	s, t := e.workspace(), &e.tuning
 	size := func(b []byte, search lz.Search) float64 {
 		s.stored = page.CompressZstd(s.stored[:0], nil, b, page.ZstdOptions{Search: search})
 		return float64(len(s.stored))
 	}
-	sample, search := r.vals[:min(len(r.vals), DefaultPageBytes)], e.quickSearch()
+	search := e.quickSearch()
 	whole := size(sample, search)
 	switch {
 	case mean >= minDocumentValue:

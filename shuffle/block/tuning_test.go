@@ -62,6 +62,23 @@ func TestKindsOfDataAreSmallWithZstd(t *testing.T) {
 	}
 }
 
+func TestIDsCopyPrefixesUntilTheyChange(t *testing.T) {
+	r, leaf := rand.New(rand.NewPCG(5, 6)), leafNamed(t, "required.string")
+	v := vectorOf(leaf, 90_000, func(row int) []byte {
+		if row < 50_000 {
+			return fmt.Append(nil, "user", r.IntN(500_000))
+		}
+		return fmt.Appendf(nil, "%d@example.com", r.IntN(500_000))
+	})
+	e := NewEncoder(leaf, Options{Codec: page.Snappy, DictionaryBytes: -1})
+	c := fill(t, e, v)
+	searched := len(page.CompressSnappy(nil, nil, v.Values.Data, false))
+	if e.tuning.tail == 0 || c.CompressedSize() > int64(searched)*105/100 {
+		t.Errorf("tail %d: %d bytes, and %d with a search", e.tuning.tail, c.CompressedSize(), searched)
+	}
+	requireValues(t, &c, v)
+}
+
 func requireValues(t *testing.T, c *Chunk, want *vector.Vector) {
 	t.Helper()
 	got := vector.New(want.Leaf)

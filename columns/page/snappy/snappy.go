@@ -1,4 +1,5 @@
-// Package snappy decodes Snappy blocks, as a whole or in parts. It needs at most two thirds of the time of the library.
+// Package snappy decodes Snappy blocks, and encodes those of numbers and ids without a search. The decoder takes a
+// block as a whole or in parts, and needs at most two thirds of the time of the library.
 //
 // In text, elements are about a dozen bytes long, and literals and copies alternate unpredictably. The library has a
 // branch for the two cases, and each misprediction takes longer than the copying. This package computes both cases and
