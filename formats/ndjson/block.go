@@ -1,7 +1,6 @@
 package ndjson
 
 import (
-	"bytes"
 	"encoding/binary"
 	"unicode/utf8"
 
@@ -16,6 +15,12 @@ type block struct {
 	missingRow []textcolumn.Field // a row in which every field is missing
 	gaps       []gap              // nil until an object was found
 	pause      textcolumn.Pause   // of uniform
+	// nested has the trees of the columns that are divided into their leaves while they are found, and nil for the others.
+	// It is empty if there is no such column.
+	nested       []*nested
+	nestedLeaves []*slots // of all trees
+	cost         int64    // of the lists of the object, as in parser
+	ignoreExtra  bool
 }
 
 // cut finds the values of the fields of root in the objects at the beginning of b, at most rows, as long as each object
@@ -29,8 +34,8 @@ func (k *block) cut(root *node, b []byte, owned, rows, maxBytes int) {
 	k.Rows = 0
 	k.Length = 0
 	k.Lines = 0
-	k.List = k.List[:0]
 	k.scan.b = b
+	k.keepRows()
 	if k.missingRow == nil {
 		k.missingRow = make([]textcolumn.Field, k.Width)
 		for i := range k.missingRow {
@@ -50,19 +55,27 @@ func (k *block) cut(root *node, b []byte, owned, rows, maxBytes int) {
 		if end < 0 || end-k.Length > maxBytes {
 			break
 		}
-		if k.gaps == nil && hasVectors {
+		if k.gaps == nil && hasVectors && len(k.nested) == 0 {
 			k.gaps = gapsOf(root, b[k.Length:end])
 		}
 		k.Length = end
 		k.Rows++
 		k.Lines++
 	}
-	k.List = k.List[:k.Rows*k.Width]
+	k.keepRows()
 	if !k.ASCII { // then the texts are valid too
 		k.ASCII = utf8.Valid(b[:k.Length])
 		if !k.ASCII {
 			k.Rows, k.Length = 0, 0
 		}
+	}
+}
+
+// keepRows removes the values after those of the complete objects.
+func (k *block) keepRows() {
+	k.List = k.List[:k.Rows*k.Width]
+	for _, s := range k.nestedLeaves {
+		s.keep(k.Rows)
 	}
 }
 
@@ -77,10 +90,9 @@ func (k *block) object(root *node, i int) int {
 		return -1
 	}
 	i++
+	k.cost = 0
 	for guess := 0; ; guess++ {
-		for i < len(b) && b[i] == ' ' {
-			i++
-		}
+		i = skipSpaces(b, i)
 		column := -1
 		if guess < len(root.fields) {
 			if key := root.fields[guess].key; len(key) > 0 && len(b)-i >= len(key) && string(b[i:i+len(key)]) == key {
@@ -95,23 +107,28 @@ func (k *block) object(root *node, i int) int {
 			}
 			guess = column
 		}
-		for i < len(b) && b[i] == ' ' {
-			i++
-		}
+		i = skipSpaces(b, i)
 		if row[column] != textcolumn.Missing || i >= len(b) {
 			return -1
 		}
-		row[column], i = k.value(root.fields[column], i)
+		if len(k.nested) > 0 && k.nested[column] != nil {
+			row[column], i = textcolumn.Null, k.nestedValue(k.nested[column], i, 0) // the slots have its values
+		} else {
+			row[column], i = k.value(root.fields[column], i)
+		}
 		if i < 0 {
 			return -1
 		}
-		for i < len(b) && b[i] == ' ' {
-			i++
-		}
+		i = skipSpaces(b, i)
 		if i >= len(b) || b[i] != ',' {
 			break
 		}
 		i++
+	}
+	for column, n := range k.nested {
+		if n != nil && row[column] == textcolumn.Missing && !n.appendNull(0) {
+			return -1
+		}
 	}
 	if i+2 < len(b) && b[i] == '}' && b[i+1] == '\r' {
 		i++
@@ -122,7 +139,7 @@ func (k *block) object(root *node, i int) int {
 	return -1
 }
 
-// name reads a name and its colon, and returns the column; -1 if there is none.
+// name reads a name and its colon, and returns the column; -1 if there is none. end is 0 if the name is not regular.
 func (k *block) name(root *node, i int) (column, end int) {
 	b := k.Text
 	if i >= len(b) || b[i] != '"' {
@@ -153,32 +170,14 @@ func (k *block) value(n *node, i int) (f textcolumn.Field, end int) {
 			return f, -1
 		}
 		k.scan.i = i
-		if raw, err := k.scan.skip(); err != nil || k.scan.i == len(b) || bytes.IndexByte(raw, '\n') >= 0 {
+		if !k.skipInLine() || k.scan.i == len(b) {
 			return f, -1
 		}
 		return textcolumn.Plain(i, k.scan.i), k.scan.i
 	}
 	c := b[i]
 	if c == '"' && !n.refusesStrings {
-		for q := k.Marks.Next(i + 1); q < len(b); q = k.Marks.Next(q + 1) {
-			switch b[q] {
-			case '"':
-				return textcolumn.Quoted(i+1, q), q + 1
-			case ',', '}':
-			case '\\':
-				k.scan.i = i
-				text, err := k.scan.string()
-				if err != nil {
-					return f, -1
-				}
-				start := len(k.Room)
-				k.Room = append(k.Room, text...)
-				return textcolumn.Unescaped(start, len(k.Room)), k.scan.i
-			default:
-				return f, -1
-			}
-		}
-		return f, -1
+		return k.quoted(i)
 	}
 	end = min(k.Marks.Next(i), len(b))
 	for end > i && b[end-1] == ' ' {
@@ -195,6 +194,30 @@ func (k *block) value(n *node, i int) (f textcolumn.Field, end int) {
 	case n.shape == number && string(b[i:end]) == "NaN", n.shape == text &&
 		(string(b[i:end]) == "true" || string(b[i:end]) == "false"):
 		return textcolumn.Plain(i, end), end
+	}
+	return f, -1
+}
+
+// quoted is value for a string.
+func (k *block) quoted(i int) (f textcolumn.Field, end int) {
+	b := k.Text
+	for q := k.Marks.Next(i + 1); q < len(b); q = k.Marks.Next(q + 1) {
+		switch b[q] {
+		case '"':
+			return textcolumn.Quoted(i+1, q), q + 1
+		case ',', '}':
+		case '\\':
+			k.scan.i = i
+			text, err := k.scan.string()
+			if err != nil {
+				return f, -1
+			}
+			start := len(k.Room)
+			k.Room = append(k.Room, text...)
+			return textcolumn.Unescaped(start, len(k.Room)), k.scan.i
+		default:
+			return f, -1
+		}
 	}
 	return f, -1
 }

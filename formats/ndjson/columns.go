@@ -2,6 +2,7 @@ package ndjson
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
@@ -14,7 +15,7 @@ import (
 type direct struct {
 	block
 	columns []*textcolumn.Column // for each column of the schema; nil: the column's builder converts the values
-	leaves  []int                // the leaf of each column
+	leaves  []int                // the first leaf of each column
 	single  []*arrow.Schema      // the schema of each column alone
 	slots   []int                // the number of slots of each leaf before the block
 }
@@ -25,13 +26,20 @@ func (r *Reader) prepare(to record.Columns) bool {
 		return false
 	}
 	d := &direct{slots: make([]int, len(to.Leaves)), leaves: make([]int, len(r.root.fields))}
-	for leaf, field := range to.Fields {
+	for leaf, field := range slices.Backward(to.Fields) {
 		d.leaves[field] = leaf
 	}
+	trees := make([]*nested, len(r.root.fields))
 	for i, n := range r.root.fields {
 		var c *textcolumn.Column
 		if n.append != nil && n.shape != rawJSON && !n.rescue {
 			c = textcolumn.New(n.Type, to.Leaves[d.leaves[i]].Leaf, &n.formats)
+		}
+		if n.append == nil && !n.unread && !n.rescue {
+			trees[i] = newNested(n, to.Leaves, d.leaves[i], 0, 0)
+		}
+		if trees[i] != nil {
+			d.nested, d.nestedLeaves = trees, append(d.nestedLeaves, trees[i].leaves...)
 		}
 		n.unparsed = c == nil && !n.unread
 		if c != nil {
@@ -42,6 +50,7 @@ func (r *Reader) prepare(to record.Columns) bool {
 	}
 	d.scan.maxNesting = r.maxNesting
 	d.scan.nan = r.nan
+	d.ignoreExtra = r.set.IgnoreExtra
 	r.direct = d
 	return true
 }
@@ -85,6 +94,10 @@ func (r *Reader) convert(to record.Columns) int {
 		case n.unread:
 		case d.columns[i] != nil:
 			fit = d.columns[i].Append(to.Leaves[d.leaves[i]], &d.Fields, i)
+		case len(d.nested) > 0 && d.nested[i] != nil:
+			for _, s := range d.nested[i].leaves {
+				fit = min(fit, s.appendTo(to.Leaves[s.leaf], &d.block))
+			}
 		default:
 			fit = r.build(to, i)
 		}

@@ -100,6 +100,7 @@ const reservedText = 4 << 20
 func reserve(v *vector.Vector, block, more int) {
 	vals := &v.Values
 	v.Def = grow(v.Def, v.Rows, block, more)
+	v.Rep = grow(v.Rep, v.Rows, block, more)
 	vals.Data = grow(vals.Data, v.Rows, block, more)
 	vals.Pos = grow(vals.Pos, v.Rows, block, more)
 	if v.Rows > laterTexts { // the dictionary probably stays

@@ -38,12 +38,12 @@ func HasNumber(texts [][]byte) bool {
 }
 
 // New returns the converter for an Arrow type and the leaf that stores it, or nil if there is none: then the caller
-// converts the values one by one. formats describe the values.
+// converts the values one by one. formats describe the values. For a leaf of a nested column, a record is a slot, and
+// the caller replaces the levels that Append adds.
 func New(dt arrow.DataType, leaf *schema.Column, formats *textvalue.Formats) *Column {
 	c := &Column{}
 	width := vector.Width(leaf)
-	nested := leaf.MaxRepetitionLevel() > 0 || leaf.MaxDefinitionLevel() > 1
-	if (width != 0 && width != 8) || nested {
+	if width != 0 && width != 8 {
 		return nil
 	}
 	switch dt := dt.(type) {
