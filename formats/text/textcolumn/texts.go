@@ -22,9 +22,16 @@ type texts struct {
 
 // entry is a text of the dictionary. It is free if next is 0.
 type entry struct {
-	hash uint64
+	key  key
+	size uint32
 	next uint32 // its code + 1
 }
+
+// key has all bytes of a text of at most keyBytes, so that such a text is found without reading the dictionary. For a
+// longer text it has a hash.
+type key struct{ first, last uint64 }
+
+const keyBytes = 16
 
 // Limits of a dictionary. They are loose at the beginning: even in a column with many repeated texts, most of the first
 // ones are new.
@@ -155,24 +162,24 @@ func (t *texts) begin(vals *vector.Values) {
 
 // code returns the code of a text, which is added if it is new.
 func (t *texts) code(text []byte) uint32 {
-	h := t.hash(text)
+	k, size := t.keyOf(text), uint32(len(text))
 	mask := uint64(len(t.table) - 1)
-	for i := h & mask; ; i = (i + 1) & mask {
-		e := t.table[i]
+	for i := k.hash(size) & mask; ; i = (i + 1) & mask {
+		e := &t.table[i]
 		if e.next == 0 {
-			return t.add(i, h, text)
+			return t.add(i, k, text)
 		}
-		if e.hash == h && string(t.dict.Values.At(int(e.next-1))) == string(text) {
+		if e.key == k && e.size == size && (size <= keyBytes || string(t.dict.Values.At(int(e.next-1))) == string(text)) {
 			return e.next - 1
 		}
 	}
 }
 
-func (t *texts) add(i, h uint64, text []byte) uint32 {
+func (t *texts) add(i uint64, k key, text []byte) uint32 {
 	code := uint32(t.dict.N)
 	t.dict.N++
 	t.dict.Values.Append(text)
-	t.table[i] = entry{h, code + 1}
+	t.table[i] = entry{k, uint32(len(text)), code + 1}
 	if 2*t.dict.N > len(t.table) {
 		old := t.table
 		t.table = make([]entry, 4*len(old))
@@ -181,7 +188,7 @@ func (t *texts) add(i, h uint64, text []byte) uint32 {
 			if e.next == 0 {
 				continue
 			}
-			i := e.hash & mask
+			i := e.key.hash(e.size) & mask
 			for t.table[i].next != 0 {
 				i = (i + 1) & mask
 			}
@@ -191,22 +198,23 @@ func (t *texts) add(i, h uint64, text []byte) uint32 {
 	return code
 }
 
-// hash returns the hash of a text. Only its lowest bits must be well distributed, because texts are also compared by
-// their bytes.
-func (t *texts) hash(b []byte) uint64 {
-	n := len(b)
-	var first, last uint64
-	switch {
-	case n > 16:
-		return maphash.Bytes(t.seed, b)
+func (t *texts) keyOf(b []byte) key {
+	switch n := len(b); {
+	case n > keyBytes:
+		return key{first: maphash.Bytes(t.seed, b)}
 	case n >= 8:
-		first, last = binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[n-8:])
+		return key{binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[n-8:])}
 	case n >= 4:
-		first, last = uint64(binary.LittleEndian.Uint32(b)), uint64(binary.LittleEndian.Uint32(b[n-4:]))
+		return key{uint64(binary.LittleEndian.Uint32(b)), uint64(binary.LittleEndian.Uint32(b[n-4:]))}
 	case n > 0:
-		first, last = uint64(b[0])|uint64(b[n/2])<<8, uint64(b[n-1])
+		return key{uint64(b[0]) | uint64(b[n/2])<<8, uint64(b[n-1])}
 	}
-	high, low := bits.Mul64(first^0x9e3779b97f4a7c15, last^0xd6e8feb86659fd93^uint64(n)<<56)
+	return key{}
+}
+
+// hash returns the hash of a text of some size. Only its lowest bits must be well distributed.
+func (k key) hash(size uint32) uint64 {
+	high, low := bits.Mul64(k.first^0x9e3779b97f4a7c15, k.last^0xd6e8feb86659fd93^uint64(size)<<56)
 	return high ^ low
 }
 
