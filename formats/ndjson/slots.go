@@ -21,8 +21,8 @@ type slots struct {
 	column *textcolumn.Column // nil for booleans and for values of four bytes
 }
 
-// newNested returns the tree of a nested column whose first leaf has an ordinal. It returns nil if the column has a type
-// that only the builders read, such as a map.
+// newNested returns the tree of a nested column whose first leaf has an ordinal. It returns nil if the column has a
+// type that only the builders read, such as a map.
 func newNested(n *node, leaves []*vector.Vector, first int, def, rep uint8) *nested {
 	if n.Nullable {
 		def++
