@@ -118,8 +118,9 @@ func (s *printing) reserve(p Piece) int64 {
 	// The text of numbers is up to four times as long as their decoded form.
 	held := min(s.window.memory()+min(blockMemory, 4*s.window.pieceBytes), s.memoryBytes)
 	if !s.memory.TryAcquire(held) {
-		s.a.leave()                                                                // a piece that has memory may be waiting for this place
-		s.a.crew.Lend(func() { _ = s.memory.Acquire(context.Background(), held) }) // fails only with its context
+		s.a.leave() // a piece that has memory may be waiting for this place
+		// Acquire fails only if its context ends.
+		s.a.crew.Lend(func() { _ = s.memory.Acquire(context.Background(), held) })
 	}
 	wanted := min(int64(blocksPerThread*s.a.w.cfg.Threads), 4*s.window.pieceBytes/blockBytes, p.Rows)
 	for s.width = 1; int64(s.width) < wanted && s.memory.TryAcquire(blockMemory); s.width++ {

@@ -30,7 +30,7 @@ type entries struct {
 	id      uint64 // of the dictionary
 	printed bool
 	null    span
-	longest int // bytes of a byte array
+	longest int // bytes of a cell; estimated if they are not printed
 }
 
 // NewBatch returns a batch whose leaves must still be set.
@@ -46,33 +46,40 @@ func (b *Batch) Set(i int, v *vector.Vector, uses int64) {
 		return
 	}
 	e.id = d.ID
-	e.longest = 0
-	for _, pos := range d.Values.Pos {
-		e.longest = max(e.longest, int(binary.LittleEndian.Uint32(d.Values.Data[pos:])))
-	}
 	n := b.layout.leaves[i]
 	// An entry that is declined may be one that no row uses. Then the values are printed one by one.
 	e.printed = d.N > 0 && d.N <= maxEntries && int64(d.N)*minUsesPerEntry <= uses &&
 		n.print(&e.cells, &d.Values, nil, new(scratch))
 	e.null = spanOf(0, len(n.style.Before)+len(n.style.Null)+len(n.style.After))
+	e.longest = 0
+	if e.printed {
+		for _, s := range e.spans {
+			e.longest = max(e.longest, int(s.size))
+		}
+		return
+	}
+	for _, pos := range d.Values.Pos {
+		e.longest = max(e.longest, int(binary.LittleEndian.Uint32(d.Values.Data[pos:])))
+	}
+	e.longest += n.valueBytes
 }
 
-// Bytes estimates the text of some rows. The text is often half as long, and longer only through escapes and numbers
+// Bytes estimates the text of some rows. The text can be half as long, and is longer only through escapes and numbers
 // with many digits.
 func (b *Batch) Bytes(from, to int) (size int64) {
 	const short = 32 // it does not pay to add up the lengths of such texts
 	for i := range b.leaves {
-		l := &b.leaves[i]
+		l, n := &b.leaves[i], b.layout.leaves[i]
 		first, end := l.slots(from, to)
-		size += int64(end-first) * int64(b.layout.leaves[i].fixedBytes)
+		each := n.valueBytes
 		switch v := &l.Values; {
+		case v.Dict != nil && l.entries.longest <= n.valueBytes+short:
+			each = max(l.entries.longest, 1)
 		case v.Width > 0:
 		case v.Dict == nil:
 			for _, pos := range v.Pos[first:end] {
 				size += int64(binary.LittleEndian.Uint32(v.Data[pos:]))
 			}
-		case l.entries.longest <= short:
-			size += int64(end-first) * int64(l.entries.longest)
 		default:
 			for slot := first; slot < end; slot++ {
 				if l.Present(slot) {
@@ -80,6 +87,7 @@ func (b *Batch) Bytes(from, to int) (size int64) {
 				}
 			}
 		}
+		size += int64(end-first) * int64(each+n.outerBytes)
 	}
 	return size
 }

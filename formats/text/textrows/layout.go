@@ -53,8 +53,9 @@ type node struct {
 	before, after affix
 	brackets      string // of a list or a map
 	number        number // of a leaf; the zero value if it is printed through Arrow
-	// fixedBytes estimates the text of a slot of a leaf, without the bytes of a byte array.
-	fixedBytes int
+	// Of a leaf: valueBytes estimates a cell, without the bytes of a byte array. outerBytes are the separators of the
+	// nested values that begin with the leaf.
+	valueBytes, outerBytes int
 }
 
 // New returns the layout of some columns, with a style for each. Their types are those of arrowlane.NewText.
@@ -83,10 +84,10 @@ func (l *Layout) nodes(parts []arrowlane.Part, styles []Style, rep, item uint8) 
 			n.number = numberOf(p, s)
 			l.leaves = append(l.leaves, n)
 		}
-		first := l.leaves[p.Leaf]
-		first.fixedBytes += len(s.Before) + len(s.After)
-		if first == n {
-			n.fixedBytes += max(2*vector.Width(p.Column), 4)
+		if around := len(s.Before) + len(s.After); n.children == nil {
+			n.valueBytes = around + max(vector.Width(p.Column)*3/2, 4)
+		} else {
+			l.leaves[p.Leaf].outerBytes += around
 		}
 	}
 	return nodes
