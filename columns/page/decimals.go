@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
+	"math/bits"
 
 	"github.com/sluice-engine/sluice/internal/decimal"
 )
@@ -14,27 +15,47 @@ func minMaxDecimals(width int, vals []byte) (lo, hi []byte) {
 	if width == 0 || width > 16 {
 		return minMaxFunc(width, vals, compareDecimal)
 	}
-	type key struct {
-		high int64
-		low  uint64
+	if width >= 8 {
+		return minMaxWide(width, vals)
 	}
-	var least, most key
+	var least, most int64
 	for at := 0; at < len(vals); at += width {
-		var k key
-		switch v := vals[at:]; {
-		case width >= 8:
-			k = key{int64(binary.BigEndian.Uint64(v)), binary.BigEndian.Uint64(v[width-8:])}
-		case len(v) >= 8:
-			k.high = int64(binary.BigEndian.Uint64(v)) >> (64 - 8*width)
-		default:
-			k.high = int64(prefix(v)) >> (64 - 8*width)
+		key := int64(prefix(vals[at:])) >> ((64 - 8*width) & 63)
+		if at == 0 || key < least {
+			least, lo = key, vals[at:at+width]
 		}
-		if at == 0 || k.high < least.high || (k.high == least.high && k.low < least.low) {
-			least, lo = k, vals[at:at+width]
+		if at == 0 || key > most {
+			most, hi = key, vals[at:at+width]
 		}
-		if at == 0 || k.high > most.high || (k.high == most.high && k.low > most.low) {
-			most, hi = k, vals[at:at+width]
+	}
+	return lo, hi
+}
+
+// minMaxWide is minMaxDecimals for 8 to 16 bytes. One subtraction tells whether a value is within the bounds so far.
+func minMaxWide(width int, vals []byte) (lo, hi []byte) {
+	key := func(v []byte) (high, low uint64) {
+		return binary.BigEndian.Uint64(v) ^ 1<<63, binary.BigEndian.Uint64(v[width-8:])
+	}
+	lo, hi = vals[:width], vals[:width]
+	leastHigh, leastLow := key(lo)
+	var spanHigh, spanLow uint64
+	for ; len(vals) >= width; vals = vals[width:] {
+		high, low := key(vals)
+		low, borrow := bits.Sub64(low, leastLow, 0)
+		high, _ = bits.Sub64(high, leastHigh, borrow)
+		_, borrow = bits.Sub64(spanLow, low, 0)
+		if _, outside := bits.Sub64(spanHigh, high, borrow); outside == 0 {
+			continue
 		}
+		if v := vals[:width]; compareDecimal(v, lo) < 0 {
+			lo = v
+		} else {
+			hi = v
+		}
+		leastHigh, leastLow = key(lo)
+		high, low = key(hi)
+		spanLow, borrow = bits.Sub64(low, leastLow, 0)
+		spanHigh, _ = bits.Sub64(high, leastHigh, borrow)
 	}
 	return lo, hi
 }

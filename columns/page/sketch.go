@@ -49,6 +49,8 @@ func SketchOf(width int, vals []byte) *Sketch {
 		s.Runs, s.shift = addNumbers[uint32](&r, vals), numberShift
 	case 8:
 		s.Runs, s.shift = addNumbers[uint64](&r, vals), numberShift
+	case 16:
+		s.Runs = addWide(&r, vals)
 	default:
 		s.Runs = addArrays(&r, width, vals)
 	}
@@ -90,6 +92,20 @@ func choose[T uint32 | uint64](numbers []T) (chosen uint64) {
 		chosen, _ = bits.Add64(chosen, chosen, isChosen)
 	}
 	return chosen
+}
+
+// addWide records values of 16 bytes, such as wide decimals and UUIDs.
+func addWide(r *registers, vals []byte) (runs int) {
+	var last uint64
+	for ; len(vals) >= 16; vals = vals[16:] {
+		x := bits.RotateLeft64(binary.LittleEndian.Uint64(vals)*0xa0761d6478bd642f, 29) ^ binary.BigEndian.Uint64(vals[8:])
+		if x != last || runs == 0 {
+			r.add(x)
+			runs++
+		}
+		last = x
+	}
+	return runs
 }
 
 // maxSampledBytes is the size up to which only five words of a value are hashed, in a third of the time. They cover 40

@@ -42,10 +42,8 @@ func (l *Leaf) XXHash64(vals *vector.Values, from int, h []uint64) {
 	case l.form == formBytes && plain && vals.Width == 0:
 		xxHashArrays(vals.Data, vals.Pos[from:from+len(h)], h)
 		return
-	case l.form == formBigInt && plain && vals.Width > 8:
-		for i, w := 0, vals.Width; i < len(h); i++ {
-			h[i] = XXHashBytes(decimal.Shortest(vals.Data[(from+i)*w:][:w]), h[i])
-		}
+	case l.form == formBigInt && plain && vals.Width > 8 && vals.Width <= 16:
+		xxHashDecimals(vals.Data[from*vals.Width:], vals.Width, h)
 		return
 	}
 	for i := range h {
@@ -61,6 +59,22 @@ func xxHashArrays(data []byte, pos []uint32, h []uint64) {
 			array := data[pos[i]:] // with the bytes after it, for xxTail
 			h[i] = XXHashBytes(array[4:4+binary.LittleEndian.Uint32(array)], h[i])
 		}
+	}
+}
+
+// xxHashDecimals hashes decimals of 9 to 16 bytes. Most of them need fewer than eight, which fit into one word.
+func xxHashDecimals(data []byte, width int, h []uint64) {
+	for i := range h {
+		b := data[i*width:][:width]
+		low := int64(binary.BigEndian.Uint64(b[width-8:]))
+		sign := low >> 63
+		n := (72 - bits.LeadingZeros64(uint64(low^sign))) / 8
+		if n == 8 || int64(binary.BigEndian.Uint64(b))>>((128-8*width)&63) != sign {
+			h[i] = XXHashBytes(decimal.Shortest(b), h[i])
+			continue
+		}
+		word := bits.ReverseBytes64(uint64(low) << ((64 - 8*n) & 63))
+		h[i] = xxFinish(xxTail(h[i]+prime5+uint64(n), word, n))
 	}
 }
 

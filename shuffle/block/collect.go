@@ -15,6 +15,7 @@ type Collected struct {
 	vec      vector.Vector
 	expected int     // rows
 	pages    windows // have the values if they are located; vec then has only their positions
+	batches  Batches // of chunks with codes, on their way to vec
 }
 
 func (c *Collected) Rows() int { return c.vec.Rows }
@@ -159,7 +160,12 @@ func (e *Encoder) collectChunks(c *Collected, d *page.Decoder, chunks []*Chunk) 
 	if e.plain && cap(c.vec.Values.Data) < int(size) {
 		c.vec.Values.Data = make([]byte, 0, size)
 	}
-	var some vector.Vector
+	add := func(v *vector.Vector) error {
+		if err := e.load(v); err != nil {
+			return err
+		}
+		return e.collect(c)
+	}
 	for _, chunk := range chunks {
 		if e.plain && c.vec.Values.Dict == nil && !chunk.HasDictionary() {
 			if err := DecodeChunk(d, e.leaf, chunk, &c.vec); err != nil {
@@ -167,15 +173,7 @@ func (e *Encoder) collectChunks(c *Collected, d *page.Decoder, chunks []*Chunk) 
 			}
 			continue
 		}
-		some.SetLeaf(e.leaf)
-		if err := DecodeChunk(d, e.leaf, chunk, &some); err != nil {
-			return err
-		}
-		some.Index()
-		if err := e.load(&some); err != nil {
-			return err
-		}
-		if err := e.collect(c); err != nil {
+		if err := DecodeBatches(d, e.leaf, chunk, &c.batches, maxPageRows, add); err != nil {
 			return err
 		}
 	}

@@ -58,8 +58,10 @@ func (f *forecast) add(i int, p *Page) bool {
 		codes = min(codes, size/2) // a codec that finds repeated sequences of values also finds those of codes
 	}
 	f.stored += size
-	// A value that repeats within its page takes about half the bytes of its first occurrence.
-	f.coded += codes + min(2*size*added/(present+min(p.Sketch.Distinct(), present)), addedBytes)
+	// A value that repeats within its page takes about half the bytes of its first occurrence, and much less in a run.
+	distinct := min(p.Sketch.Distinct(), present)
+	runs := min(max(int64(p.Sketch.Runs), distinct), present)
+	f.coded += codes + min(2*size*added/max(runs+(present-runs)/16+distinct, 1), addedBytes)
 	saved := f.stored - f.coded - dictionaryOverhead
 	if saved > f.saved && float64(f.coded) <= maxCodedShare*float64(f.stored) {
 		f.saved, f.pages = saved, i+1

@@ -134,12 +134,32 @@ func (e *Encoder) appendRepeated(o *Open, from *batch, rows []uint32) (rest []ui
 		if err := e.load(&ordered.vec); err != nil || e.plain {
 			return rows, err
 		}
+		if o.rows == 0 && e.repeatsOnlyInShortRuns() {
+			e.plain = true
+			break
+		}
 		if err := e.appendAll(o); err != nil {
 			return nil, err
 		}
 		rows = rows[len(some):]
 	}
 	return rows, nil
+}
+
+// maxShortRun is the mean length of runs up to which zstd is about as fast as a dictionary.
+const maxShortRun = 32
+
+// repeatsOnlyInShortRuns reports whether nearly each run of the first batch has a new value, as in the columns that
+// depend on a sort key. A dictionary would then store the same values as zstd does, and their codes in addition.
+func (e *Encoder) repeatsOnlyInShortRuns() bool {
+	if e.o.Codec != page.Zstd || e.repeats || e.width == 0 {
+		return false
+	}
+	runs := 0
+	for codes := e.batch.codes; len(codes) > 0; runs++ {
+		codes = codes[kernel.RunLength(codes):]
+	}
+	return runs*maxShortRun >= len(e.batch.codes) && runs*2 <= len(e.batch.codes) && e.dict.n*10 >= runs*9
 }
 
 // order copies some rows of the batch. It returns false for lists, booleans and long values. The result does not

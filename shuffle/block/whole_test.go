@@ -1,11 +1,13 @@
 package block
 
 import (
+	"encoding/binary"
 	"math/rand/v2"
 	"reflect"
 	"slices"
 	"testing"
 
+	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/page"
@@ -59,6 +61,34 @@ func checkWholeChunks(t *testing.T, leaf *schema.Column, different int, nulls fl
 		}
 		if err := diff(got, want); err != nil || !chunks[i].CodesFirst() {
 			t.Errorf("column %s, chunk %d: codes after values, or other rows: %v", leaf.Path(), i, err)
+		}
+	}
+}
+
+func TestZstdGetsNoDictionaryForValuesThatRepeatOnlyInShortRuns(t *testing.T) {
+	node := schema.NewFixedLenByteArrayNode("amount", parquet.Repetitions.Required, 16, -1)
+	leaf := schema.NewColumn(node, 0, 0)
+	for _, c := range []struct {
+		codec page.Codec
+		run   int
+		coded bool
+	}{{page.Zstd, 12, false}, {page.Zstd, 500, true}, {page.Snappy, 12, true}} {
+		v := vector.New(leaf)
+		for i := range 4 * lookedUpRows {
+			v.Append(0, 0, binary.BigEndian.AppendUint64(make([]byte, 8), mix(uint64(i/c.run))))
+		}
+		e := NewEncoder(leaf, Options{Codec: c.codec})
+		e.GiveUp()
+		var chunks []Chunk
+		err := e.Encode(nil, func(s Session) error {
+			rows, err := s.Rows(v)
+			if err == nil {
+				chunks, err = rows.Chunks([]Whole{{Rows: rows.All(), Revise: true}})
+			}
+			return err
+		})
+		if err != nil || chunks[0].HasDictionary() != c.coded {
+			t.Errorf("%+v: wrong encoding, or the error %v", c, err)
 		}
 	}
 }
