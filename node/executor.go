@@ -178,7 +178,7 @@ func serveExecutor(ctx context.Context, o ExecutorOptions, lis, web net.Listener
 			up.Store(connected)
 			health.SetReady(connected)
 		},
-		DuckDB: version, Commands: o.AllowExec, Protected: protected, MaxReducing: process.MaxReducing(),
+		DuckDB: version, Commands: o.AllowExec, Protected: protected, MaxReducing: process.MaxReducing(budget),
 	})
 	if err != nil {
 		return errors.Join(err, members.Close())

@@ -281,7 +281,7 @@ func (e *embedded) newExecutor(pipe *transport.Pipe, buffers *memory.Buffers) (*
 			return run(ctx, dir, cmp.Or(e.o.attemptMemory, budget), a, progress)
 		},
 		// The plan of a job with queries needs DuckDB, so it is known to exist before the first attempt.
-		DuckDB: duckdb.Tested, Commands: true, MaxReducing: process.MaxReducing(),
+		DuckDB: duckdb.Tested, Commands: true, MaxReducing: process.MaxReducing(e.o.Memory),
 	})
 	if err == nil {
 		ex.Adopt(e.adopted)

@@ -79,6 +79,13 @@ func AttemptMemory(limit int64) int64 {
 	return max(min(limit/2, (limit-fixed)/3*2), executor.MinMemory)
 }
 
+// reduceMemory is the part of the limit for each reduce attempt that writes. However small its share is, it needs a row
+// group, the pieces of the next one, and the decoders and dictionaries of its widest column.
+const reduceMemory = 80 << 20
+
 // MaxReducing returns how many reduce attempts may write at a time. Each has three open files: an output file, its
 // manifest, and the directory that it syncs. With the files that are read, they take 5/8 of the limit of the process.
-func MaxReducing() int { return max(openfiles.Share()/2, 1) }
+// The memory limit has to have room for them too.
+func MaxReducing(limit int64) int {
+	return int(min(int64(max(openfiles.Share()/2, 1)), max(limit/reduceMemory, 2)))
+}

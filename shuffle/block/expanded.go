@@ -45,3 +45,23 @@ func (p *Piece) ListCodes() (most int64) {
 	}
 	return most
 }
+
+// CodesMemory is the memory of the dictionary and of the codes of the only open chunk. It depends only on the rows.
+func (e *Encoder) CodesMemory(o *Open) int64 {
+	if !o.coded {
+		return e.DictionaryBytes()
+	}
+	return e.DictionaryBytes() + int64(len(o.vals)+len(o.def)+len(o.rep))
+}
+
+// longEntry is the mean size of the entries of a dictionary from which their copies in the chunks are counted early.
+const longEntry = 64
+
+// OwedBytes estimates the memory that an open chunk of codes will need for its own copy of long values. It can happen
+// to the chunks of all partitions at once, when the encoder gives up its dictionary.
+func (e *Encoder) OwedBytes(o *Open) int64 {
+	if !o.coded || e.dict.bytes() < longEntry*int64(e.dict.n) {
+		return 0
+	}
+	return min(int64(o.numValues)*e.dict.bytes()/int64(max(e.dict.n, 1)), e.dict.bytes())
+}

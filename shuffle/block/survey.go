@@ -1,6 +1,8 @@
 package block
 
 import (
+	"encoding/binary"
+
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/page"
@@ -15,7 +17,8 @@ type survey struct {
 	m    *measurer // nil until a page is decoded
 }
 
-// values returns the values of a page; see page.Decoder.Values.
+// values returns the values of a page; see page.Decoder.Values. Codes are only read for their bounds, so a large
+// dictionary of texts is not copied: the result has the least and the greatest value.
 func (s *survey) values(p *Page) (values []byte, err error) {
 	defer func() {
 		if err != nil {
@@ -30,6 +33,13 @@ func (s *survey) values(p *Page) (values []byte, err error) {
 	}
 	if p.Dictionary {
 		return s.m.dec.EntryValues()
+	}
+	if p.hasCodes() && vector.Width(s.leaf) == 0 && s.c.Pages[0].Uncompressed > maxSearchedBytes {
+		found, err := s.m.decode(s.leaf, p)
+		for _, v := range [][]byte{found.Min, found.Max} {
+			values = append(binary.LittleEndian.AppendUint32(values, uint32(len(v))), v...)
+		}
+		return values, err
 	}
 	h, stored, err := p.open()
 	if err != nil {

@@ -69,7 +69,8 @@ type Config struct {
 	KeyBytes int64
 	// MemoryBytes limits the decoded pieces of one merge.
 	MemoryBytes int64
-	// MaxPieceBytes ends a new piece whose rows are far larger than PieceRows assumes; 0 is no limit.
+	// MaxPieceBytes ends a new piece whose rows are far larger than PieceRows assumes. With 0, pieces end by their
+	// rows alone.
 	MaxPieceBytes int64
 	// Threads limits the new pieces that are made at the same time; 0 means 1. It does not change them.
 	Threads int
@@ -300,6 +301,7 @@ func (m *Merger) run(ctx context.Context, chains [][]Piece, last bool, pieceRows
 		err = out.round(m.take(ready(cursors)))
 		if err == nil && out.isOversized() {
 			err = out.finish()
+			resetAll(out.leaves)
 		}
 		if err != nil {
 			return err

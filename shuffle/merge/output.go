@@ -207,13 +207,18 @@ func (l *leaf) cut(s block.Session) error {
 	return nil
 }
 
-// isOversized reports whether the open piece has to end before it has all of its rows.
+// leafDictionaryBytes is what the dictionary of each leaf may take in addition to the limit of all.
+const leafDictionaryBytes = 128 << 10
+
+// isOversized reports whether the open piece has to end before it has all of its rows: because of its pages, or because
+// the dictionaries, which grow from piece to piece, have to be emptied.
 func (o *output) isOversized() bool {
-	size := int64(0)
+	pages, dictionaries := int64(0), int64(0)
 	for i := range o.leaves {
-		size += o.leaves[i].open.ClosedBytes()
+		pages += o.leaves[i].open.ClosedBytes()
+		dictionaries += o.leaves[i].enc.DictionaryBytes() - leafDictionaryBytes
 	}
-	return o.m.MaxPieceBytes > 0 && size > o.m.MaxPieceBytes
+	return o.m.MaxPieceBytes > 0 && (pages > o.m.MaxPieceBytes || dictionaries > o.m.MemoryBytes)
 }
 
 // finish ends the open piece.

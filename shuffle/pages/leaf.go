@@ -313,7 +313,7 @@ func (l *Leaf) closeFrom(bytes int, crew *parallel.Crew) error {
 func (l *Leaf) measure() {
 	open := l.enc.PendingBytes()
 	for i := range l.parts {
-		open += openMemory(&l.parts[i].open)
+		open += openMemory(&l.parts[i].open) + l.enc.OwedBytes(&l.parts[i].open)
 	}
 	l.enc.DropDictionary(&l.wait)
 	l.held = l.closed + open + l.enc.DictionaryBytes() + int64(len(l.parts))*openSize + l.wait.Bytes()

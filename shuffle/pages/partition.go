@@ -79,7 +79,7 @@ func (p Partition) Memory() (n int64) {
 		for i := range part.chunks {
 			n += chunkMemory(&part.chunks[i])
 		}
-		n += openMemory(&part.open)
+		n += openMemory(&part.open) + l.enc.OwedBytes(&part.open)
 	}
 	return n
 }

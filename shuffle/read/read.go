@@ -68,8 +68,8 @@ func Run(ctx context.Context, c Config) (model.WriteOutput, error) {
 	w, err := sink.New(sink.Config{
 		FS: c.FS, Conf: c.Conf, Schema: out, KeyValue: kv,
 		Attempt: c.Attempt, KeepSchema: c.KeepSchema, Threads: c.writers(), Progress: c.Progress, Buffers: c.Buffers,
-		TextBytes: c.Budget(resources.Text),
-		ListCodes: resources.MaxListCodes(max(c.WholeBytes, c.MemoryBytes)),
+		TextBytes:   c.Budget(resources.Text),
+		MemoryBytes: max(c.WholeBytes, c.MemoryBytes),
 	})
 	if err != nil {
 		return model.WriteOutput{}, err
@@ -100,11 +100,17 @@ type counters struct {
 	spilledBytes int64
 }
 
+// leastInFlight keeps the network busy while a piece is written, also if memory is short.
+const leastInFlight = 8 << 20
+
 // copy passes every piece of the range to the sink.
 func (c *Config) copy(ctx context.Context, w *sink.Writer, out *schema.Schema) (n counters, err error) {
 	defer parallel.Recover(&err)
 	o := c.Fetch
 	o.Buffers = c.Buffers
+	if o.MaxBytesInFlight == 0 && c.MemoryBytes > 0 {
+		o.MaxBytesInFlight = min(max(c.Budget(resources.Fetching), leastInFlight), fetch.DefaultMaxBytesInFlight)
+	}
 	// in a sorted job, the rows of a piece depend on the memory of the attempt that sorted them
 	if len(c.Conf.SortBy) == 0 {
 		o.PieceRows = c.Conf.PieceRows

@@ -43,6 +43,8 @@ const (
 	Finishing Share = 16
 	// SpillIndex is for the descriptions of the spilled pieces of these partitions.
 	SpillIndex Share = 4
+	// Fetching is for the pieces that a reduce task has requested and not used yet.
+	Fetching Share = 8
 	// Collecting is for the pieces that wait in a reduce task. Further ones go to files.
 	Collecting Share = 16
 	// Merges is for the decoded pieces of all merges.
@@ -68,6 +70,8 @@ const (
 	Batch Share = 4
 	// Piece is the part of Finishing from which a piece ends, if it is far larger than planned.
 	Piece Share = 4
+	// Codes is the part of Finishing from which the codes and dictionaries of an open row group end it.
+	Codes Share = 4
 	// Part is the size of the rows that are put into order together: as they are stored, and in their widest leaf.
 	Part Share = 8
 	// HeldGroups is the part of Run, and HeldAhead of Ahead, for the row groups that are in memory as a whole.

@@ -17,7 +17,7 @@ func TestSharesAddUp(t *testing.T) {
 		{"gathering while text is printed", Overlapping + Run + Ahead + Paused + Text, source + Bundles},
 		{"spilling after a run", Pages + Run + Ahead + Paused, source + Closing},
 		{"finishing partitions", Pages + Finishing + SpillIndex, Merges + Text},
-		{"merging in a reduce task", 2*Collecting + 2*Merges, Text}, // of a shared partition, and of one of its values
+		{"merging in a reduce task", 2*Collecting + 2*Merges, Fetching + Text}, // for a shared partition and a value
 	} {
 		if phase.all > Whole || phase.all+phase.optional > Whole+Reserve {
 			t.Errorf("%s takes %d + %d shares, want at most %d + %d", phase.name, phase.all, phase.optional, Whole, Reserve)
@@ -30,7 +30,7 @@ func TestPartsFitIntoTheirShares(t *testing.T) {
 		"Overlapping": {Overlapping, Pages}, "AfterSeal": {AfterSeal, AfterPageOut}, "AfterPageOut": {AfterPageOut, Pages},
 		"Dictionary": {Dictionary, Dictionaries}, "Dictionaries": {Dictionaries, AfterSeal},
 		"Uncompressed": {Uncompressed, Pages}, "Batch": {Batch, Run}, "HeldGroups": {HeldGroups, Run},
-		"Piece": {Piece, Finishing}, "Part": {Part, Collecting},
+		"Piece": {Piece, Finishing}, "Codes": {Codes, Finishing}, "Part": {Part, Collecting},
 		"HeldAhead": {HeldAhead, Ahead}, "SortBuffers": {SortBuffers, Whole}, "ReduceBuffers": {ReduceBuffers, Whole},
 	} {
 		if ascending[0] > ascending[1] {

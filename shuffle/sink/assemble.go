@@ -152,9 +152,7 @@ func (a *assembler) append(p Piece) (kept bool, err error) {
 
 // appendWhole is append for a piece that is not divided.
 func (a *assembler) appendWhole(p Piece) (kept bool, err error) {
-	codes := p.ListCodes()
-	lacksMemory := a.w.cfg.ListCodes > 0 && codes > 0 && a.listCodes+codes > a.w.cfg.ListCodes
-	if a.w.records == nil && a.groupRows > 0 && a.w.endsBySize() && (lacksMemory || a.endsBefore(a.w.sizeOf(p))) {
+	if a.w.records == nil && a.groupRows > 0 && a.w.endsBySize() && (a.lacksMemoryFor(p) || a.endsBefore(a.w.sizeOf(p))) {
 		a.enter()
 		if err := a.endGroup(); err != nil {
 			return false, err
@@ -193,7 +191,7 @@ func (a *assembler) appendWhole(p Piece) (kept bool, err error) {
 		size = a.estimate(a.groupRows + p.Rows)
 	}
 	a.groupRows += p.Rows
-	a.listCodes += codes
+	a.listCodes += p.ListCodes()
 	a.keyRows += p.Rows
 	piece := size - a.groupSize
 	a.groupSize = size

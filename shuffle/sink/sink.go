@@ -73,8 +73,8 @@ type Config struct {
 	// TextBytes limits the memory for printing CSV and NDJSON, of all partitions together; 0 means 64 MiB. With less,
 	// fewer threads print at the same time. One piece is always printed, with about 20 MiB.
 	TextBytes int64
-	// ListCodes ends a row group before a leaf has more elements of lists as codes; 0 is no limit.
-	ListCodes int64
+	// MemoryBytes is the memory of the attempt. A row group ends early if its codes take too much of it; 0 is no limit.
+	MemoryBytes int64
 	// Buffers provide the memory of encoded pages; nil means the heap.
 	Buffers *memory.Buffers
 	// Progress, if set, is called with the rows, bytes and files written so far, by one goroutine at a time. It must

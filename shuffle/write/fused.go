@@ -91,7 +91,7 @@ func newFused(a *attempt) (*fused, error) {
 		FS: a.FS, Conf: a.Conf, Schema: a.out, KeyValue: a.keyValue, Attempt: a.Attempt, KeepSchema: a.KeepSchema,
 		Threads: a.Threads, Progress: a.Written, Buffers: a.Buffers, Resumable: len(a.Conf.SortBy) == 0 &&
 			a.Conf.Partitioning.Parts == 0 && !a.Varies, PartitionRows: a.SliceRows, TextBytes: a.Budget(resources.Text),
-		ListCodes: resources.MaxListCodes(a.WholeBytes),
+		MemoryBytes: a.WholeBytes,
 	})
 	if err != nil {
 		return nil, err

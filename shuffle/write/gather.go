@@ -58,7 +58,7 @@ func (m *mapper) gather(ctx context.Context, r *run) error {
 			return err
 		}
 	}
-	m.oversized = m.oversized || m.exceedsPlan(r)
+	m.mostExcess = max(m.mostExcess, m.excess(r))
 	m.inRows += r.rows
 	m.inBytes += r.bytes
 	gathered := r.rows

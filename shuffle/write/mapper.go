@@ -69,8 +69,8 @@ type mapper struct {
 
 	// storedRowBytes is the memory of a row in the page store. It can be far more than the footers state.
 	storedRowBytes int64
-	oversized      bool // rows have been far larger than the plan expects
-	decodedGroups  bool // the source decodes its row groups as a whole
+	mostExcess     float64 // by how many times the rows of a run have exceeded their planned size
+	decodedGroups  bool    // the source decodes its row groups as a whole
 
 	partitionRows []int64 // rows by partition id
 	// done has, by partition id, the number of further rows to leave out because files of an earlier attempt contain them.
