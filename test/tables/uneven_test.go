@@ -36,3 +36,17 @@ func TestUnevenData(t *testing.T) {
 		"--datasets", fmt.Sprint(*numDatasets)}
 	run(t, k.env, python, append(args, strings.Fields(*unevenArgs)...)...)
 }
+
+// TestUnevenMemory checks the memory limit on photos, repeated texts, long lists and decimals.
+func TestUnevenMemory(t *testing.T) {
+	root, err := filepath.Abs(filepath.Join("..", ".."))
+	must(t, err)
+	python := filepath.Join(root, "python", ".venv", "bin", "python")
+	if _, err := os.Stat(python); err != nil {
+		t.Skip("needs Python: make python/.venv/.spark")
+	}
+	work := t.TempDir()
+	env := []string{"PATH=" + os.Getenv("PATH"), "HOME=" + work, "TMPDIR=" + work, "SLUICE_BINARY=" + sluicePath(t),
+		fmt.Sprintf("PYTHONPATH=%[1]s/python/src:%[1]s/python/tests", root)}
+	run(t, env, python, "-m", "uneven.memory")
+}

@@ -6,6 +6,7 @@
     judges.py, jvm.py       the readers that answer them
     structure.py, thrift.py the order of pages, the bounds and the recorded order of rows
     sizes.py                the comparison with pyarrow's writer
+    heavy.py, memory.py     datasets that are large in memory, and the check that jobs on them keep their limit
 
 A seed determines the dataset, the job and the questions. test_uneven.py runs each way once; `make uneven` runs more seeds.
 """
