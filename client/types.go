@@ -130,6 +130,29 @@ type ReadTotals = readlist.Totals
 //	}
 type AsideFile = status.AsideFile
 
+// FileColumn is a column of a SingleFile, or a field of a nested one, in all row groups.
+//
+//	type FileColumn struct {
+//		Path string
+//		// Codec can name several codecs, separated by ", ".
+//		Codec             string
+//		Bytes             int64
+//		UncompressedBytes int64
+//		Nulls             int64 // -1 if the footer does not state them
+//		// Min and Max are nil if the footer has no bounds. Writers shorten those of long texts.
+//		Min *string
+//		Max *string
+//	}
+type FileColumn = status.FileColumn
+
+// FileRowGroup is a row group of a SingleFile.
+//
+//	type FileRowGroup struct {
+//		Rows  int64
+//		Bytes int64
+//	}
+type FileRowGroup = status.FileRowGroup
+
 // FileSizes are bytes of data files.
 //
 //	type FileSizes struct {
@@ -184,6 +207,8 @@ type FileSizes = status.FileSizes
 //		Examined string
 //		// PageOrder is nil for a directory without Parquet files.
 //		PageOrder *PageOrder
+//		// File is nil unless Out is a single file.
+//		File *SingleFile
 //		// Table is nil for plain files.
 //		Table *Table
 //		// Compact has the partitions that a compaction would change; nil for a table that Sluice cannot compact.
@@ -218,6 +243,15 @@ type PageOrder = status.PageOrder
 //		Help string
 //	}
 type Problem = status.Problem
+
+// SingleFile is what the footer of a Parquet file states. It is empty for other formats.
+//
+//	type SingleFile struct {
+//		CreatedBy string
+//		RowGroups []FileRowGroup
+//		Columns   []FileColumn
+//	}
+type SingleFile = status.SingleFile
 
 // Table is what only an Iceberg or Delta table has.
 //

@@ -32,7 +32,7 @@ var notAdvice = []string{
 	// commands that print rows
 	"FILE cannot be standard output", "is a device or a pipe",
 	"a terminal cannot show an Arrow stream", "--input result=DIR` without a coordinator", "`sluice query ... | PROGRAM`",
-	"count(*) as num_rows from t", "`sluice keep --dry-run --catalog",
+	"count(*) as num_rows from t", "`sluice keep --dry-run --catalog", "`sluice head FILE` shows",
 	// statements about a command
 	"it names the rows that `sluice delete` removes", "model/versions.go",
 	"`sluice submit --wait` waits for the end", "kept for sluice resume", "has ended the job in the table",

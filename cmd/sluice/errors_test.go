@@ -198,6 +198,7 @@ func TestMistakesGetOneClearLine(t *testing.T) {
 		{"version now", 2, `version has no arguments, and the command line has "now"`},
 		{"repart", 2, `unknown command "repart": did you mean "repartition"?`},
 		{"ge", 2, "unknown command \"ge\": did you mean \"gc\" or \"gen\" or \"get\"?"},
+		{"cat", 2, "unknown command \"cat\": `sluice head FILE` shows the columns, their types and the first rows"},
 		{"frobnicate", 2, "unknown command \"frobnicate\": `sluice help` lists the commands"},
 		{"gen events --out landing", 4,
 			"--out landing: the directory is not empty: it holds part-00000.parquet; remove what is there or name another directory"},

@@ -14,6 +14,7 @@ const (
 		"those with the same key"
 	dedupeAdvice = "`sluice compact DIR --unique-by COLUMNS` keeps one row of each key"
 	deleteAdvice = "`sluice delete DIR --where EXPRESSION` removes rows"
+	headAdvice   = "`sluice head FILE` shows the columns, their types and the first rows"
 )
 
 // misnamedCommands has the advice for words that are no commands.
@@ -22,6 +23,9 @@ var misnamedCommands = map[string]string{
 	"dedupe": dedupeAdvice, "dedup": dedupeAdvice, "deduplicate": dedupeAdvice, "distinct": dedupeAdvice,
 	"unique": dedupeAdvice, "uniq": dedupeAdvice,
 	"remove": deleteAdvice, "erase": deleteAdvice, "forget": deleteAdvice, "purge": deleteAdvice,
+	"cat": headAdvice, "schema": headAdvice,
+	"count": "`sluice status PATH` shows the number of rows in Parquet files and tables",
+	"split": "use the command repartition, with -n N for a number of files, or with --partition-by COLUMN",
 }
 
 // misnamedFlags has the names of other programs for some flags.

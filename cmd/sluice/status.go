@@ -21,6 +21,8 @@ keeps other programs from reading the files together: conflicting types, several
 files. It also shows which partitions would gain from ` + "`sluice compact`" + `. DIR is a directory or a URL, and with --catalog the
 name of an Iceberg table.
 
+For a single Parquet file, it shows the row groups, and the codec, the size and the bounds of each column.
+
 If jobs with --new write to DIR, it shows what they have read and when, and which files are set aside and why. It fails if
 such a job would refuse the read list.
 
@@ -29,6 +31,7 @@ change its exit code.
 
 The state of a job on a cluster is shown by ` + "`sluice describe`" + `.`,
 		Example: `  sluice status mart
+  sluice status orders.parquet
   sluice status mart --file landing/2026-05-01.csv
   sluice status s3://lake/mart -o json`,
 		RunE: func(c *cobra.Command, args []string) error {

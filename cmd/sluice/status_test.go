@@ -3,6 +3,7 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -42,5 +43,40 @@ func TestStatusDescribesAnyDirectory(t *testing.T) {
 		if s.Table != nil {
 			must(t, "verify", dir, dir, "--as-of", s.Table.Versions[0].ID)
 		}
+	}
+}
+
+func TestStatusOfAFileHasItsRowGroupsAndBounds(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeFile(t, "a.csv", "id,name\n7,x\n-2,\n3,b\n")
+	must(t, "convert", "a.csv", "a.parquet", "--compression", "none")
+	f := decode[client.OutputStatus](t, must(t, "status", "a.parquet", "-o", "json")).File
+	id, name := f.Columns[0], f.Columns[1]
+	got := fmt.Sprintf("%d %s %s..%s %s..%s %d", f.RowGroups[0].Rows, id.Codec, *id.Min, *id.Max, *name.Min, *name.Max,
+		name.Nulls)
+	if want := "3 uncompressed -2..7 b..x 1"; got != want || id.Bytes+name.Bytes != f.RowGroups[0].Bytes {
+		t.Errorf("got %q of %+v, want %q", got, f, want)
+	}
+	for _, file := range []string{"a.parquet", "a.csv"} {
+		if text := must(t, "status", file); strings.Contains(text, "read list") || !strings.Contains(text, "bigint") {
+			t.Errorf("want the types, and no read list, in\n%s", text)
+		}
+	}
+}
+
+func TestNanosecondsBecomeMicrosecondsOrTheErrorNamesAWay(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeFile(t, "a.csv", "local,fine\n2026-01-02T03:04:05.123456,2026-01-02T03:04:05.123456789Z\n")
+	must(t, "convert", "a.csv", "a.parquet", "--type", "local=timestamp_ntz(9)", "--type", "fine=timestamp(9)")
+	for option, advice := range map[string]string{
+		"local=timestamp": "give the type timestamp_ntz", "fine=timestamp": "cast(COLUMN as timestamptz)",
+	} {
+		if r := sluice(t, "convert", "a.parquet", "b.parquet", "--type", option); !strings.Contains(r.stderr, advice) {
+			t.Errorf("%s: got %+v, want %q", option, r, advice)
+		}
+	}
+	must(t, "convert", "a.parquet", "b.parquet", "--type", "local=timestamp_ntz")
+	if text := must(t, "head", "b.parquet"); !strings.Contains(text, "timestamp_ntz\n") {
+		t.Errorf("want microseconds in\n%s", text)
 	}
 }

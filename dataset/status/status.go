@@ -54,12 +54,40 @@ type Output struct {
 	Examined string `json:"examined"`
 	// PageOrder is nil for a directory without Parquet files.
 	PageOrder *PageOrder `json:"page_order,omitempty"`
+	// File is nil unless Out is a single file.
+	File *SingleFile `json:"file,omitempty"`
 	// Table is nil for plain files.
 	Table *Table `json:"table,omitempty"`
 	// Compact has the partitions that a compaction would change; nil for a table that Sluice cannot compact.
 	Compact []layout.Compaction `json:"compact"`
 	// Description has the columns of the output; nil if its files cannot be read together.
 	Description *description.DatasetDescription `json:"description"`
+}
+
+// SingleFile is what the footer of a Parquet file states. It is empty for other formats.
+type SingleFile struct {
+	CreatedBy string         `json:"created_by,omitempty"`
+	RowGroups []FileRowGroup `json:"row_groups,omitempty"`
+	Columns   []FileColumn   `json:"columns,omitempty"`
+}
+
+// FileRowGroup is a row group of a SingleFile.
+type FileRowGroup struct {
+	Rows  int64 `json:"rows"`
+	Bytes int64 `json:"bytes"`
+}
+
+// FileColumn is a column of a SingleFile, or a field of a nested one, in all row groups.
+type FileColumn struct {
+	Path string `json:"path"`
+	// Codec can name several codecs, separated by ", ".
+	Codec             string `json:"codec"`
+	Bytes             int64  `json:"bytes"`
+	UncompressedBytes int64  `json:"uncompressed_bytes"`
+	Nulls             int64  `json:"nulls"` // -1 if the footer does not state them
+	// Min and Max are nil if the footer has no bounds. Writers shorten those of long texts.
+	Min *string `json:"min"`
+	Max *string `json:"max"`
 }
 
 // FileSizes are bytes of data files.

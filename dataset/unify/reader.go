@@ -298,7 +298,21 @@ func describeValue(c *schema.Column, value []byte, row int64) string {
 // CannotHold returns the error for a value that the column's type in the job cannot store. row is the number of the row
 // in the file, from 0; -1 if it is not known.
 func CannotHold(file string, from, to *schema.Column, value []byte, row int64) error {
-	return CannotHoldWith(keepOrLeaveOut(to), file, from, to, value, row)
+	return CannotHoldWith(cutNanoseconds(from, to)+keepOrLeaveOut(to), file, from, to, value, row)
+}
+
+// cutNanoseconds returns the advice for a timestamp with more digits than Spark reads, and "" for other columns.
+func cutNanoseconds(from, to *schema.Column) string {
+	has, isTime := from.LogicalType().(schema.TimestampLogicalType)
+	gets, getsTime := to.LogicalType().(schema.TimestampLogicalType)
+	if !isTime || !getsTime || has.TimeUnit() != schema.TimeUnitNanos || gets.TimeUnit() != schema.TimeUnitMicros {
+		return ""
+	}
+	cast := "timestamp"
+	if has.IsAdjustedToUTC() {
+		cast = "timestamptz"
+	}
+	return fmt.Sprintf("drop the nanoseconds in a query, with cast(COLUMN as %s), or ", cast)
 }
 
 // keepOrLeaveOut returns the advice for a column whose values do not fit one type.

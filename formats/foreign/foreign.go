@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -18,11 +19,14 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("it is %s, which Sluice does not read: %s", e.format, e.advice)
 }
 
+// ErrWorkbook is the Error for a file of Excel.
+var ErrWorkbook error = &Error{"an Excel workbook", "save the sheet as CSV"}
+
 // HeadBytes is how much of a file CheckHead examines.
 const HeadBytes = 1 << 10
 
-// Check returns an *Error for a file of ORC, tar or Snappy, and nil for other files. read fills p with the bytes of the
-// file from off; its error is returned unchanged.
+// Check returns an *Error for a file of ORC, Excel, tar or Snappy, and nil for other files. read fills p with the bytes
+// of the file from off; its error is returned unchanged.
 func Check(name string, size int64, read func(p []byte, off int64) error) error {
 	head := make([]byte, min(size, HeadBytes))
 	if err := read(head, 0); err != nil {
@@ -46,6 +50,9 @@ func CheckHead(name string, head []byte, size int64, read func(p []byte, off int
 				`p.write_table(o.read_table(sys.argv[1]), sys.argv[2])" FILE NEW.parquet`}
 		}
 	}
+	if isWorkbook(ending, head) {
+		return ErrWorkbook
+	}
 	if isTar(name, head) {
 		return &Error{"a tar archive", "unpack it with tar -xf FILE, and read the files in it"}
 	}
@@ -53,6 +60,13 @@ func CheckHead(name string, head []byte, size int64, read func(p []byte, off int
 }
 
 const orcMagic = "ORC"
+
+// isWorkbook reports whether a file has the ending and the container of Excel: zip, or OLE before 2007. The ending
+// alone is not enough, because many programs export CSV as .xls.
+func isWorkbook(ending string, head []byte) bool {
+	return slices.Contains([]string{".xlsx", ".xlsm", ".xlsb", ".xls"}, ending) &&
+		hasPrefix(head, "PK\x03\x04", "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1")
+}
 
 // isTar reports whether a file is a tar archive. Compressed ones are recognized by their names, and with gzip also by
 // their content.

@@ -45,3 +45,19 @@ func TestFormatsAreNamedAndTextIsNot(t *testing.T) {
 		}
 	}
 }
+
+func TestAWorkbookNeedsItsEndingAndItsContainer(t *testing.T) {
+	for _, c := range []struct {
+		name, head string
+		want       error
+	}{
+		{"a.xlsx", "PK\x03\x04", ErrWorkbook},
+		{"A.XLS", "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", ErrWorkbook},
+		{"export.xls", "id\tname\n", nil},
+		{"a.zip", "PK\x03\x04", nil},
+	} {
+		if err := CheckHead(c.name, []byte(c.head), int64(len(c.head)), nil); !errors.Is(err, c.want) {
+			t.Errorf("%s: got %v, want %v", c.name, err, c.want)
+		}
+	}
+}

@@ -100,6 +100,10 @@ func ofFiles(ctx context.Context, fsys vfs.FS, job *compiled.Job) (*status.Outpu
 		return nil, err
 	}
 	s.Problems = append(s.Problems, emptyProblems(all.Empty)...)
+	isFile := len(found) == 1 && found[0].Path == job.Out
+	if isFile {
+		s.File = new(status.SingleFile)
+	}
 	if !strings.Contains(s.Format, string(model.FormatParquet)) {
 		return s, describeRecords(ctx, fsys, s, columns)
 	}
@@ -112,6 +116,11 @@ func ofFiles(ctx context.Context, fsys vfs.FS, job *compiled.Job) (*status.Outpu
 	s.Problems = append(s.Problems, variantProblems(job.Out, in.Files)...)
 	s.Problems = append(s.Problems, schemaProblems(job.Out, in.Files, columns, ofPartitions)...)
 	s.Compact = changed(in.Partitions)
+	if isFile && s.Rows >= 0 { // damage is among the problems
+		if s.File, err = describeParquet(fsys, job.Out); err != nil {
+			return nil, err
+		}
+	}
 	return s, misreadInDirectory(ctx, fsys, s, in.Files)
 }
 

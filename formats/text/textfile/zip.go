@@ -8,6 +8,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/sluice-engine/sluice/formats/foreign"
 	"github.com/sluice-engine/sluice/formats/inputerr"
 	"github.com/sluice-engine/sluice/formats/record"
 )
@@ -24,6 +25,9 @@ func openZip(src record.Source, l record.Limits) (*Stream, error) {
 	}
 	var files []*zip.File
 	for _, f := range z.File {
+		if strings.HasPrefix(f.Name, "xl/") {
+			return nil, foreign.ErrWorkbook
+		}
 		if !f.FileInfo().IsDir() && !strings.HasPrefix(f.Name, "__MACOSX/") && path.Base(f.Name) != ".DS_Store" {
 			files = append(files, f)
 		}
@@ -31,9 +35,6 @@ func openZip(src record.Source, l record.Limits) (*Stream, error) {
 	if len(files) != 1 {
 		return nil, fmt.Errorf(
 			"it is a zip archive of %d files, and only an archive of one file is read; unpack it with unzip", len(files))
-	}
-	if strings.HasPrefix(files[0].Name, "xl/") || strings.EqualFold(path.Ext(src.Name), ".xlsx") {
-		return nil, errors.New("it is an Excel workbook; save the sheet as CSV")
 	}
 	in, err := files[0].Open()
 	if err != nil {

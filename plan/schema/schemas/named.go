@@ -195,6 +195,9 @@ func CheckGiven(job *compiled.Job, want *schema.Schema, in *footers.Input, k *fo
 				where)
 		}
 		option, problem := given[at], "whose values cannot get that type: remove the option, or convert the file"
+		if other := otherKindOfTime(from, want.Column(leaf)); other != "" {
+			problem = "and local times and instants are not converted into each other: give the type " + other
+		}
 		if t, isTime := asked.Time(declared.Path(from.SchemaNode())); isTime && declared.IsNumber(from.SchemaNode()) {
 			d, _ := declared.Find(k.Declared, t.Path)
 			if d.Unit == "" {
@@ -206,6 +209,20 @@ func CheckGiven(job *compiled.Job, want *schema.Schema, in *footers.Input, k *fo
 		return &footers.TypeError{Option: option, Failure: model.Failf(model.ReasonUser, "%s, %s", subject(option), problem)}
 	}
 	return nil
+}
+
+// otherKindOfTime returns the type in microseconds for timestamps that were given the kind with the other meaning:
+// instants for local times, or local times for instants. Otherwise it returns "".
+func otherKindOfTime(from, to *schema.Column) string {
+	has, isTime := from.LogicalType().(schema.TimestampLogicalType)
+	given, getsTime := to.LogicalType().(schema.TimestampLogicalType)
+	switch {
+	case !isTime || !getsTime || has.IsAdjustedToUTC() == given.IsAdjustedToUTC():
+		return ""
+	case has.IsAdjustedToUTC():
+		return "timestamp"
+	}
+	return "timestamp_ntz"
 }
 
 // givenNode returns the column that a value of the option type describes.

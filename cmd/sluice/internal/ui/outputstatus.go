@@ -21,6 +21,11 @@ const shownRows = 10
 func OutputStatus(w io.Writer, s *status.Output) error {
 	p := &printer{w: w}
 	p.line("%s\n", s.Out)
+	if s.File != nil {
+		p.fileStatus(s)
+		p.problems(s)
+		return p.err
+	}
 	content := fmt.Sprintf("%s with %s in %s", counted(s.Files, "file"), Size(s.Bytes), counted(s.Partitions, "partition"))
 	if s.Rows >= 0 {
 		content = counted(s.Rows, "row") + ", " + content
@@ -48,11 +53,15 @@ func OutputStatus(w io.Writer, s *status.Output) error {
 	}
 	p.description(s.Description, s.Table != nil)
 	p.versions(s.Table)
+	p.problems(s)
+	p.toCompact(s)
+	return p.err
+}
+
+func (p *printer) problems(s *status.Output) {
 	for _, problem := range s.Problems {
 		p.line("\nProblem: %s\n  %s", problem.Text, problem.Help)
 	}
-	p.toCompact(s)
-	return p.err
 }
 
 // versions prints the recent versions of a table, which may be nil.
