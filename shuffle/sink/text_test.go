@@ -26,7 +26,8 @@ import (
 // textPiece has a text, a number and some bytes in each row, and returns their lines of CSV.
 func textPiece(t *testing.T, sc *schema.Schema, rows int, text func(row int) (value, field string)) (Piece, []byte) {
 	t.Helper()
-	s, n, b := vector.New(sc.Column(0)), vector.New(sc.Column(1)), vector.New(sc.Column(2))
+	s, n := vector.New(sc.Column(0)), vector.New(sc.Column(1))
+	b := vector.New(sc.Column(2))
 	var lines []byte
 	for i := range rows {
 		value, field := text(i)
