@@ -148,3 +148,17 @@ def test_an_upsert_adds_an_ordered_category(out: Path) -> None:
     found = pd.read_parquet(out)
     assert sorted(zip(found["id"], found["c"], strict=True)) == [(1, "a"), (2, "z"), (7, "a"), (7, "b")]
     assert list(found["c"].cat.categories) == list("abz")
+
+
+@pytest.mark.parametrize("keys", [{"id": [1, 3]}, {"id": {1, 3}}, [{"id": 1}, {"id": 3}]])
+def test_keys_in_lists(orders: Path, keys: object) -> None:
+    assert sluice.delete(orders, matching=keys).changes.removed == 3
+    assert rows(orders) == [(2, 1, "a")]
+
+
+@pytest.mark.parametrize("keys", [[1, 3], {"id": "13"}, [{"id": 1}, {"id": 3, "version": 1}]])
+def test_lists_with_an_unclear_key_are_refused(orders: Path, keys: object) -> None:
+    before = rows(orders)
+    with pytest.raises(TypeError, match="matching"):
+        sluice.delete(orders, matching=keys)
+    assert rows(orders) == before

@@ -56,12 +56,23 @@ def test_a_bucket_with_storage_options(s3, spell, monkeypatch, tmp_path):  # noq
         ({"region": "a", "aws_region": "hidden"}, "given twice"),
         ({"account_name": "a", "endpoint": "hidden"}, "only for S3"),
         ({"endpoint_url": "http://127.0.0.1/hidden", "allow_http": "false"}, "no TLS"),
+        ({"aws_conditional_put": "dynamo:hidden"}, "only as 'etag'"),
+        ({"AWS_S3_LOCKING_PROVIDER": "hidden"}, "not supported"),
+        ({"aws_sse_kms_key_id": "hidden"}, "not supported"),
+        ({"aws_skip_signature": "true"}, "only as 'false'"),
     ],
 )
 def test_other_options_are_refused_without_their_values(out, options, problem):
     with pytest.raises(sluice.InvalidJobError, match=problem) as refusal:
         sluice.write_dataset(TABLE, out, storage_options=options)
     assert "hidden" not in str(refusal.value)
+
+
+def test_keys_that_only_tune_change_nothing_and_addressing_is_passed_on():
+    tuning = {"aws_conditional_put": "etag", "timeout": "60s", "max_retries": 3, "AWS_S3_ALLOW_UNSAFE_RENAME": "true"}
+    assert environment(tuning, ["read"]) == environment(None, ["read"])
+    env = environment({"aws_virtual_hosted_style_request": True, "aws_request_payer": "true"}, ["read"])
+    assert (env["AWS_VIRTUAL_HOSTED_STYLE_REQUEST"], env["AWS_REQUEST_PAYER"]) == ("True", "requester")
 
 
 def test_a_cluster_is_refused(out, monkeypatch):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from os import PathLike
 from typing import TYPE_CHECKING, Any
 
@@ -14,7 +14,7 @@ from sluice._preview import result_of
 from sluice._process import run
 from sluice._progress import Progress
 from sluice._receipt import Receipt
-from sluice._rows import chunks_of
+from sluice._rows import chunks_of, import_pyarrow, is_frame
 from sluice._write import Writer
 
 if TYPE_CHECKING:
@@ -33,9 +33,9 @@ def delete(
 ) -> Receipt:
     """Removes the rows for which the condition where is true, or whose keys are in matching, in place.
 
-    matching is a file, a Series, or rows as for `write_dataset`. Its columns are the key; so is the named index of
-    a DataFrame of pandas, but not that of a Series. `receipt.changes` has the number of removed rows, and the notes name
-    the key and the places that still have the rows.
+    matching is a file, a Series, lists as in {"id": [1, 2]}, a list of dicts, or rows as for `write_dataset`. Its
+    columns are the key; so is the named index of a DataFrame of pandas, but not that of a Series. `receipt.changes` has
+    the number of removed rows, and the notes name the key and the places that still have the rows.
 
     path can be a Delta table. With catalog it is the name of an Iceberg table, such as "db.events"."""
     check("delete", options, [*names_of(DeleteOptions), "where", "matching", "coordinator", "token_file", "progress"])
@@ -53,7 +53,16 @@ def delete(
 
 
 def _as_rows(keys: Any) -> object:
-    """Returns a Series as a DataFrame with one column, and other keys as they are."""
+    """Returns a Series, lists by the names of columns, or a list of dicts as a table, and other keys as they are."""
+    if isinstance(keys, Mapping):
+        return import_pyarrow("keys in lists").table({name: _listed(name, values) for name, values in keys.items()})
+    if isinstance(keys, (list, tuple, set)) and not all(is_frame(key) or hasattr(key, "collect") for key in keys):
+        if not all(isinstance(key, Mapping) for key in keys):
+            raise TypeError('matching is a list that names no column: name the key, as in matching={"id": [1, 2]}')
+        names = list(next(iter(keys)))
+        if any(set(key) != set(names) for key in keys):
+            raise TypeError(f"matching has dicts with different keys: give each of them {names}")
+        return _as_rows({name: [key[name] for key in keys] for name in names})
     if type(keys).__name__ != "Series":
         return keys
     if not keys.name:
@@ -61,6 +70,12 @@ def _as_rows(keys: Any) -> object:
     if hasattr(keys, "reset_index"):  # pandas would add a named index to the key
         keys = keys.reset_index(drop=True)
     return keys.to_frame()
+
+
+def _listed(name: str, values: object) -> list[object]:
+    if isinstance(values, (str, bytes, Mapping)) or not isinstance(values, Iterable):  # "ab" is not ["a", "b"]
+        raise TypeError(f"matching has a {type(values).__name__} for {name!r}: put the values of the key into a list")
+    return list(values)
 
 
 class _Keys(Writer):

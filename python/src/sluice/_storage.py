@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Sequence
 
 from sluice._errors import InvalidJobError
@@ -15,6 +16,8 @@ _SPELLINGS = {
     "AWS_SESSION_TOKEN": "aws_session_token aws_token session_token token",
     "AWS_REGION": "aws_region region aws_default_region default_region",
     "AWS_ENDPOINT_URL": "aws_endpoint_url aws_endpoint endpoint_url endpoint",
+    "AWS_VIRTUAL_HOSTED_STYLE_REQUEST": "aws_virtual_hosted_style_request virtual_hosted_style_request",
+    "AWS_REQUEST_PAYER": "aws_request_payer request_payer",
     "AZURE_STORAGE_ACCOUNT": "azure_storage_account_name account_name",
     "AZURE_STORAGE_KEY": "azure_storage_account_key azure_storage_access_key account_key access_key",
     "AZURE_STORAGE_SAS_TOKEN": "azure_storage_sas_token azure_storage_sas_key sas_token sas_key",
@@ -25,6 +28,24 @@ _VARIABLES = {key: variable for variable, keys in _SPELLINGS.items() for key in 
 
 # Both libraries need this key next to an endpoint without TLS.
 _ALLOW_HTTP = ("aws_allow_http", "allow_http")
+
+# These keys change neither which objects are read or written, nor by whom. Most also exist with the name of a store.
+_TUNING = """timeout connect_timeout read_timeout pool_idle_timeout pool_max_idle_per_host user_agent http1_only
+    http2_only http2_keep_alive_interval http2_keep_alive_timeout http2_keep_alive_while_idle http2_max_frame_size
+    randomize_addresses max_retries retry_timeout retry_timeout_ms retry_init_backoff_ms retry_max_backoff_ms
+    retry_base_multiplier backoff_config.init_backoff backoff_config.max_backoff backoff_config.base file_cache_ttl
+    object_store_concurrency_limit unsigned_payload disable_tagging disable_bulk_delete checksum_algorithm
+    s3_allow_unsafe_rename"""
+
+# The values with which a key asks for what Sluice always does. Other values would change identity or locking.
+_FALSE = ("false", "0")
+_ALWAYS = {
+    "conditional_put": ("etag",),
+    "copy_if_not_exists": ("multipart",),
+    "skip_signature": _FALSE,
+    "allow_invalid_certificates": _FALSE,
+    "use_emulator": _FALSE,
+}
 
 # A variable is incomplete without another one.
 _NEEDS = {
@@ -68,6 +89,8 @@ def _variables(storage: Storage) -> dict[str, str]:
     forbids_http = [key for key in _ALLOW_HTTP if options.pop(key, "true").lower() not in ("true", "1")]
     given: dict[str, str] = {}
     for key in sorted(options, key=lambda k: "default" in k):  # a region has precedence over a default region
+        if _changes_nothing(key, options[key]):
+            continue
         if key not in _VARIABLES:
             usual = ", ".join(keys.split()[0] for keys in _SPELLINGS.values())
             raise InvalidJobError(f"storage_options: the key {key!r} is not supported: the keys are {usual}")
@@ -80,7 +103,16 @@ def _variables(storage: Storage) -> dict[str, str]:
         raise InvalidJobError("storage_options: an endpoint is supported only for S3: name that one aws_endpoint_url")
     if forbids_http and given.get("AWS_ENDPOINT_URL", "").startswith("http:"):
         raise InvalidJobError(f"storage_options: the endpoint has no TLS, and {forbids_http[0]} is not true")
+    if "AWS_REQUEST_PAYER" in given:  # a boolean in both libraries
+        given["AWS_REQUEST_PAYER"] = "" if given["AWS_REQUEST_PAYER"].lower() in _FALSE else "requester"
     return given
+
+
+def _changes_nothing(key: str, value: str) -> bool:
+    name = re.sub("^(aws|azure_storage|azure|google)_", "", key)
+    if name in _ALWAYS and value.lower() not in _ALWAYS[name]:
+        raise InvalidJobError(f"storage_options: {key!r} is supported only as {_ALWAYS[name][0]!r}: remove the key")
+    return name in _ALWAYS or name in _TUNING.split()
 
 
 def _key(variable: str) -> str:
