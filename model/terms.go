@@ -46,7 +46,7 @@ func quoteName(name string) string {
 	if _, parsed, _ := cutAlias("a as " + name); parsed == name {
 		return name
 	}
-	return `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
+	return inQuotes(name)
 }
 
 // trimTerms removes the spaces around the elements of a list that has an expression, as in "a, b desc". In a list of
@@ -60,7 +60,7 @@ func trimTerms(terms []string, isExpression func(string) bool) []string {
 
 func isSelectExpression(term string) bool {
 	_, _, isNamed := cutAlias(term)
-	return isNamed || term == AllColumns
+	return isNamed || term == AllColumns || isExclusion(term)
 }
 
 func isSortExpression(term string) bool {
@@ -98,7 +98,7 @@ func (o SortOrder) Term(column string) string {
 func (s *JobSpec) normalizeTerms() {
 	s.Expressions = false
 	s.PartitionBy = normalizeTimeParts(s.PartitionBy)
-	s.Select = trimTerms(s.Select, isSelectExpression)
+	s.Select = trimTerms(joinExclusion(s.Select), isSelectExpression)
 	s.SortWithin = trimTerms(s.SortWithin, isSortExpression)
 	s.RangeBy = trimTerms(s.RangeBy, isSortExpression)
 }
@@ -129,8 +129,9 @@ func (s *JobSpec) HasExpressions() bool { return len(s.expressionOptions()) > 0 
 
 // resolvedTerms is what the expressions of a job state besides the names of columns. It is not changed after Resolved.
 type resolvedTerms struct {
-	renames Renames
-	orders  map[string]SortOrder // of the columns whose term states one
+	renames  Renames
+	excluded []string
+	orders   map[string]SortOrder // of the columns whose term states one
 }
 
 // Resolved returns the job with the names of the output's columns in place of its terms. Renames and SortOrders then
@@ -153,7 +154,7 @@ func (s JobSpec) Resolved(isColumn func(name string) bool) (_ JobSpec, err error
 	return s, nil
 }
 
-// resolveSelect returns the selected columns; nil for all.
+// resolveSelect returns the selected columns; nil for all that are not excluded.
 func (t *resolvedTerms) resolveSelect(terms []string, isColumn func(string) bool) (names []string, err error) {
 	all, plain := false, ""
 	sources, targets := map[string]bool{}, map[string]bool{}
@@ -164,6 +165,10 @@ func (t *resolvedTerms) resolveSelect(terms []string, isColumn func(string) bool
 		case !isSelectExpression(term) || isColumn(term):
 			from, to = term, term
 			plain = term
+		case isExclusion(term):
+			all = true
+			t.excluded = append(t.excluded, excludedBy(term)...)
+			continue
 		case !isNamed:
 			all = true
 			continue
@@ -179,6 +184,9 @@ func (t *resolvedTerms) resolveSelect(terms []string, isColumn func(string) bool
 		if from != to {
 			t.renames = append(t.renames, Rename{From: from, To: to})
 		}
+	}
+	if i := slices.IndexFunc(t.excluded, func(name string) bool { return sources[name] }); i >= 0 {
+		return nil, fmt.Errorf("column %q is both excluded and selected: remove one of them", t.excluded[i])
 	}
 	switch {
 	case all && plain != "":
@@ -222,7 +230,7 @@ func (s *JobSpec) Renames() Renames {
 
 // WithRenames returns a result of Resolved with other values of Rename.Loose.
 func (s JobSpec) WithRenames(renames Renames) JobSpec {
-	s.terms = &resolvedTerms{renames: renames, orders: s.terms.orders}
+	s.terms = &resolvedTerms{renames: renames, excluded: s.terms.excluded, orders: s.terms.orders}
 	return s
 }
 
@@ -245,8 +253,11 @@ func (s *JobSpec) SortTerms(columns []string) []string {
 // Unresolved is the inverse of Resolved.
 func (s JobSpec) Unresolved() JobSpec {
 	renames := s.Renames()
-	if len(renames) > 0 && len(s.Select) == 0 {
-		s.Select = append([]string{AllColumns}, lists.Of(renames, func(r Rename) string { return r.To })...)
+	renamed := lists.Of(renames, func(r Rename) string { return r.To })
+	if excluded := s.ExcludedColumns(); len(excluded) > 0 {
+		s.Select = append([]string{exclusionOf(excluded)}, renamed...)
+	} else if len(renames) > 0 && len(s.Select) == 0 {
+		s.Select = append([]string{AllColumns}, renamed...)
 	}
 	if len(renames) > 0 {
 		s.Select = lists.Of(s.Select, func(name string) string {

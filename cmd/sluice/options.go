@@ -169,7 +169,7 @@ func (j *jobFlags) bindInput(c *cobra.Command) {
 		"`COLUMN=TYPE` for columns that come from directory names: string, int, bigint, float, double, boolean, date, timestamp or decimal(p,s); default is the first of int, bigint, double, date and timestamp that represents every value exactly, else string")
 	j.bindFileNameColumn(c)
 	j.bindTables(c)
-	j.option(c, sectionInput, "select", "read only `COLUMNS`, in this order (default all); 'a as b' renames a column, and '*, a as b' keeps all others; other flags use the new names")
+	j.option(c, sectionInput, "select", "read only `COLUMNS`, in this order (default all); 'a as b' renames a column, '*, a as b' keeps all others, and '* exclude (a, b)' drops columns; other flags use the new names")
 	j.option(c, sectionInput, "where",
 		"read only rows that match `EXPRESSION`, such as \"type = 'x' and ts >= '2024-01-01'\"; "+operatorsHelp)
 }

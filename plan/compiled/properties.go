@@ -30,6 +30,9 @@ func (j *Job) SortOrders(columns []string) []model.SortOrder { return j.given.So
 // Renames returns the columns that get other names. It is empty before Resolved.
 func (j *Job) Renames() model.Renames { return j.given.Renames() }
 
+// ExcludedColumns returns the columns of the input that Select leaves out by name. It is empty before Resolved.
+func (j *Job) ExcludedColumns() []string { return j.given.ExcludedColumns() }
+
 // HasExpressions reports whether an option has a term such as "a as b".
 func (j *Job) HasExpressions() bool { return j.Spec().HasExpressions() }
 

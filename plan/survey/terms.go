@@ -21,6 +21,7 @@ import (
 type resolution struct {
 	columns map[string]bool // of the input; nil until it has been read
 	loose   model.Renames   // nil until the exact names have shown that the input has the renamed columns
+	kept    []string        // the columns that an exclusion leaves; nil until the input has been read
 }
 
 // resolved returns the job with its terms resolved, as far as they are known.
@@ -34,6 +35,9 @@ func (v *surveyor) resolved() (compiled.Job, error) {
 	}
 	if err == nil && v.terms.loose != nil {
 		job = job.WithRenames(v.terms.loose)
+	}
+	if v.terms.kept != nil {
+		job.Select = v.terms.kept
 	}
 	return v.completed(job), err
 }
@@ -50,10 +54,7 @@ func (v *surveyor) confirmTerms(r *reading) (compiled.Job, error) {
 			return job, cmp.Or(err, errRestart)
 		}
 	}
-	if len(job.Renames()) == 0 {
-		return job, nil
-	}
-	if v.terms.loose == nil {
+	if len(job.Renames()) > 0 && v.terms.loose == nil {
 		for _, renamed := range job.Renames() {
 			if err := r.checkSource(renamed, columns); err != nil {
 				return job, err
@@ -64,6 +65,14 @@ func (v *surveyor) confirmTerms(r *reading) (compiled.Job, error) {
 		if differs {
 			return job, errRestart
 		}
+	}
+	if len(job.ExcludedColumns()) > 0 && v.terms.kept == nil {
+		var err error
+		v.terms.kept, err = r.keptColumns(r.in)
+		return job, cmp.Or(err, errRestart)
+	}
+	if len(job.Renames()) == 0 {
+		return job, nil
 	}
 	return job.WithRenames(v.terms.loose), r.checkRenames(r.in, v.Job.Where)
 }
@@ -157,7 +166,8 @@ func (r *Request) checkRenames(in *footers.Input, where string) error {
 			return err
 		}
 		displaces := slices.Contains(columns, model.Displaced(renamed.To))
-		if displaces && len(r.Job.Select) == 0 {
+		keepsBoth := len(r.Job.Select) == 0 || slices.Contains(r.Job.Select, model.Displaced(renamed.To))
+		if displaces && keepsBoth {
 			return model.Failf(model.ReasonUser, "select: %q gets the name %q, and the input has such a column, too: "+
 				"rename that column as well, or list the columns in place of *", renamed.From, renamed.To)
 		}
