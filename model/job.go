@@ -231,7 +231,8 @@ type JobSpec struct {
 	// row of another partition fails the job. Normalize then changes the mode to ModeOverwritePartitions.
 	ReplaceWhere string `json:"replace_where,omitempty"`
 	// UniqueBy are the columns of a key, of which the output keeps one row. The row with the greatest values of NewestBy
-	// wins, and in a tie the later one. With ModeAppend a stored row always wins.
+	// wins, and in a tie the later one. With ModeAppend a stored row always wins. "*" compares whole rows, and keeps
+	// the first of equal ones.
 	UniqueBy []string `json:"unique_by,omitempty"`
 	NewestBy []string `json:"newest_by,omitempty"`
 	// Matching is a file or a directory with the keys of the rows that ModeDelete removes. Its columns are the key.
@@ -727,10 +728,14 @@ type ColumnOption struct {
 // ColumnOptions returns the options that list the columns that a job uses. Select and Where are not among them: they
 // determine which columns and rows the job has.
 func (s *JobSpec) ColumnOptions() []ColumnOption {
+	key := s.UniqueBy
+	if s.UniqueByAll() {
+		key = nil
+	}
 	return []ColumnOption{
 		{"partition_by", s.PartitionBy}, {"by", s.By}, {"sort_within", s.SortWithin}, {"range_by", s.RangeBy},
 		{"cluster_by", s.ClusterBy},
-		{"bloom_filter", s.BloomFilter}, {"unique_by", s.UniqueBy}, {"newest_by", s.NewestBy},
+		{"bloom_filter", s.BloomFilter}, {"unique_by", key}, {"newest_by", s.NewestBy},
 	}
 }
 

@@ -46,6 +46,9 @@ func (s *JobSpec) Deletes() bool { return s.Mode == ModeDelete || s.given == Mod
 // ChangesRows reports whether the job searches for rows to leave out or to remove before its tasks run.
 func (s *JobSpec) ChangesRows() bool { return len(s.UniqueBy) > 0 || s.Deletes() }
 
+// UniqueByAll reports whether UniqueBy is "*": of rows that are equal in all columns, the first one stays.
+func (s *JobSpec) UniqueByAll() bool { return len(s.UniqueBy) == 1 && s.UniqueBy[0] == AllColumns }
+
 // validateDelete checks the options that select the rows of a delete.
 func (s *JobSpec) validateDelete(bad func(field, format string, a ...any)) {
 	switch {
@@ -72,6 +75,10 @@ func (s *JobSpec) validateUnique(bad func(field, format string, a ...any)) {
 	case len(s.Stages) > 0:
 		bad("unique_by", "the result of a query is not known before it runs: write it to another output, and read "+
 			"that with sluice repartition --unique-by")
+	case s.UniqueByAll() && len(s.NewestBy) > 0:
+		bad("newest_by", "with --unique-by '*' the rows that compete are equal in all columns: remove it")
+	case s.UniqueByAll() && (s.New || s.Mode == ModeAppend || s.Mode == ModeOverwritePartitions):
+		bad("unique_by", "'*' does not compare new rows with stored ones: name the columns that identify a row")
 	case s.Mode == ModeOverwritePartitions:
 		bad("unique_by", "a key can have rows in partitions that the job does not replace: use --mode upsert")
 	}

@@ -79,7 +79,7 @@ stay for earlier snapshots until --expire-snapshots removes them.`,
 		"`HOW` to treat a damaged file: fail (default) leaves its partition unchanged; leave does the same, and reads all files before the job begins; skip reads them, too, and leaves only that file unchanged", valuesOf(model.BadFileFail, model.BadFileLeave, model.BadFileSkip)...)
 	j.option(c, sectionMain, "sort_within",
 		"sort the rewritten rows of each partition by `COLUMNS`, ascending, nulls first (default the order that the files record)")
-	j.bindUnique(c, "remove duplicates in place of merging files: keep one row for each value of `COLUMNS`",
+	j.bindUnique(c, "remove duplicates in place of merging files: keep one row for each value of `COLUMNS`, or with '*' one of equal rows",
 		"any one of the rows stays")
 	j.option(c, sectionMain, "unify", "also write the files again that lack a column or a field of the dataset, whose categories differ, or that Spark misreads")
 	j.option(c, sectionMain, "catalog", catalogHelp+"; DIR is the name of a table in it")

@@ -91,7 +91,7 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 	j.option(c, sectionMain, "sort_within",
 		"sort the rows of each partition by `COLUMNS`: ascending with nulls first, or as 'ts desc' descending with nulls last; the names of its files have the same order")
 	j.bindUnique(c,
-		"keep one row for each value of `COLUMNS`, in all partitions together; an append adds only keys that the output lacks, and --mode upsert also replaces stored rows",
+		"keep one row for each value of `COLUMNS`, in all partitions together; '*' keeps the first of equal rows; an append adds only keys that the output lacks, and --mode upsert also replaces stored rows",
 		"the later row wins")
 	j.option(c, sectionFiles, "mode",
 		"`MODE` for an output that is not empty: error (default), append, upsert (add rows, and replace those with the same --unique-by), overwrite (replace all files), overwrite_partitions (replace the partitions that the job writes) or ignore (do nothing)", model.Modes...)

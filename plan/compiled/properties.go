@@ -33,6 +33,9 @@ func (j *Job) Renames() model.Renames { return j.given.Renames() }
 // ExcludedColumns returns the columns of the input that Select leaves out by name. It is empty before Resolved.
 func (j *Job) ExcludedColumns() []string { return j.given.ExcludedColumns() }
 
+// UniqueByAll reports whether whole rows are compared in place of a key.
+func (j *Job) UniqueByAll() bool { return j.Spec().UniqueByAll() }
+
 // HasExpressions reports whether an option has a term such as "a as b".
 func (j *Job) HasExpressions() bool { return j.Spec().HasExpressions() }
 

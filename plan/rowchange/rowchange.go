@@ -12,6 +12,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compiled"
@@ -53,6 +54,9 @@ func Search(ctx context.Context, fsys vfs.FS, s *survey.Survey, acquire Resource
 func (p *planner) withInput(ctx context.Context) (err error) {
 	s := p.survey
 	key := losers.KeyOf(p.job.Spec(), &s.Partitioning.Rule)
+	if all := lists.Without(parquet.ColumnNames(s.Schema.Columns), s.Schema.TimeParts); p.comparesRows(all) {
+		key.By, key.WholeRows = all, true
+	}
 	rule := losers.Newest
 	if p.job.Rule == compiled.StoredWins {
 		rule = losers.StoredWins
@@ -87,6 +91,11 @@ func (p *planner) withInput(ctx context.Context) (err error) {
 	}
 	p.concludeInput()
 	return nil
+}
+
+// comparesRows reports whether the key is all of some columns. As in other options, a column named * has precedence.
+func (p *planner) comparesRows(columns []string) bool {
+	return p.job.UniqueByAll() && !slices.Contains(columns, model.AllColumns)
 }
 
 // addStored adds the rows of the output that may have a key of the input to a search.
@@ -191,7 +200,11 @@ func (p *planner) findDuplicates(ctx context.Context, d dataset) (found stored, 
 	if _, err := columnsOf(d.columns(), "newest_by", p.job.NewestBy); err != nil {
 		return found, nil, err
 	}
-	columns, err := columnsOf(d.columns(), "unique_by", slices.Concat(p.job.UniqueBy, p.job.NewestBy))
+	key := losers.Key{By: p.job.UniqueBy, NewestBy: p.job.NewestBy}
+	if all := namesOf(d.columns()); p.comparesRows(all) {
+		key.By, key.WholeRows = all, true
+	}
+	columns, err := columnsOf(d.columns(), "unique_by", slices.Concat(key.By, key.NewestBy))
 	if err != nil {
 		return found, nil, err
 	}
@@ -199,7 +212,7 @@ func (p *planner) findDuplicates(ctx context.Context, d dataset) (found stored, 
 	if found, err = d.find(ctx, columns, nil, ""); err != nil {
 		return found, nil, err
 	}
-	search := losers.Begin(p.Options, losers.Key{By: p.job.UniqueBy, NewestBy: p.job.NewestBy}, losers.StoredOnly)
+	search := losers.Begin(p.Options, key, losers.StoredOnly)
 	defer func() { err = errors.Join(err, search.Close()) }()
 	if err := search.AddStored(ctx, found.rows()); err != nil {
 		return found, nil, err

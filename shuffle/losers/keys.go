@@ -97,7 +97,7 @@ type values struct {
 func (v *values) set(vec *vector.Vector) {
 	v.vec, v.mayBeNull = vec, v.emptyIsNull || vec.NumPresent() < vec.Rows
 	if v.form.number {
-		v.numbers = slices.Grow(v.numbers[:0], vec.Rows)[:vec.Rows]
+		v.numbers = slices.Grow(v.numbers[:0], vec.NumLevels())[:vec.NumLevels()]
 		v.NumberKeys(v.numbers, &vec.Values, 0)
 	}
 }

@@ -81,6 +81,9 @@ type Key struct {
 	By, NewestBy []string
 	// EmptyIsNull are the columns in which an empty text equals null, as it does in the name of a partition.
 	EmptyIsNull []string
+	// WholeRows states that By has all columns. They may then be nested and all null, and the first row of a key wins.
+	// It is only for a search with either new or stored rows.
+	WholeRows bool
 }
 
 // Rule decides which rows of a key lose. The numbers are sent to executors.
@@ -99,7 +102,7 @@ const (
 )
 
 // Inspections are the kinds that executors run for this package.
-var Inspections = []inspect.AnyKind{scanTask, resolveTask, matchTask}
+var Inspections = []inspect.AnyKind{scanTask, scanRowsTask, resolveTask, matchTask}
 
 const (
 	// workerBytes is the least budget for each thread, of which there are two at least. A reader of text needs that much.

@@ -19,6 +19,9 @@ import (
 
 var scanTask = inspect.Task[scanParams, scanned]{Name: "scatter_keys", Run: scanOnExecutor}
 
+// scanRowsTask has its own name, so that executors which would ignore WholeRows leave the scan to the coordinator.
+var scanRowsTask = inspect.Task[scanParams, scanned]{Name: "scatter_rows", Run: scanOnExecutor}
+
 // scanParams describe the scan of an item.
 type scanParams struct {
 	Venue   venue   `json:"venue"`
@@ -30,6 +33,7 @@ type scanParams struct {
 	By          []string `json:"by"`
 	NewestBy    []string `json:"newest_by,omitempty"`
 	EmptyIsNull []string `json:"empty_is_null,omitempty"`
+	WholeRows   bool     `json:"whole_rows,omitempty"`
 
 	// The remaining fields describe the new keys to a scan of stored rows. Each may be unknown.
 	Condition string `json:"condition,omitempty"`
@@ -83,7 +87,12 @@ func newScanner(fsys vfs.FS, conf *model.JobConf, p scanParams) (_ *scanner, err
 	if s.schema, _, err = parquet.DecodeSchema(conf.InputSchema); err != nil {
 		return nil, err
 	}
-	if s.key, err = columnsOf(s.schema, p.By, p.EmptyIsNull, keyFlag(p.Rule)); err != nil {
+	if p.WholeRows {
+		s.key, err = leavesOf(s.schema, p.By, p.EmptyIsNull)
+	} else {
+		s.key, err = columnsOf(s.schema, p.By, p.EmptyIsNull, keyFlag(p.Rule))
+	}
+	if err != nil {
 		return nil, err
 	}
 	if s.version, err = columnsOf(s.schema, p.NewestBy, p.EmptyIsNull, "--newest-by"); err != nil {
@@ -110,8 +119,8 @@ func newScanner(fsys vfs.FS, conf *model.JobConf, p scanParams) (_ *scanner, err
 	return s, nil
 }
 
-// summarizes reports whether the rows are new ones.
-func (s *scanner) summarizes() bool { return s.Side == builds && s.Rule != StoredOnly }
+// summarizes reports whether the rows are new ones, which stored rows may follow.
+func (s *scanner) summarizes() bool { return s.Side == builds && s.Rule != StoredOnly && !s.WholeRows }
 
 // excludes reports whether the footer shows that a stored row group has none of the new keys.
 func (s *scanner) excludes(f files.Footer) bool {
@@ -125,7 +134,10 @@ func (s *scanner) excludes(f files.Footer) bool {
 func (s *scanner) scan(ctx context.Context, chunks []model.SplitChunk, first int, out *scatter) (scanned, error) {
 	var result scanned
 	key, version := newEncoder(s.key), newEncoder(s.version)
-	summarizers := newSummarizers(s.key)
+	var summarizers []summarizer
+	if s.summarizes() {
+		summarizers = newSummarizers(s.key)
+	}
 	firstRows := make([]int64, allUnits(chunks)) // from 1
 	r := reader{fs: s.fs, conf: s.conf, memoryBytes: out.limit / 2, leaves: s.leaves, fetched: s.fetched}
 	r.skips = func(unit int, f files.Footer) bool {
@@ -140,7 +152,7 @@ func (s *scanner) scan(ctx context.Context, chunks []model.SplitChunk, first int
 		if errors.Is(err, errNullKey) {
 			result.Null = &nullKey{Unit: unit, Position: position + int64(row)}
 		}
-		for i := 0; s.summarizes() && i < len(summarizers); i++ {
+		for i := range summarizers {
 			summarizers[i].addBatch(&key.columns[i])
 		}
 		return err
@@ -153,7 +165,7 @@ func (s *scanner) scan(ctx context.Context, chunks []model.SplitChunk, first int
 		}
 		return result, nil
 	}
-	for i := 0; s.summarizes() && i < len(summarizers); i++ {
+	for i := range summarizers {
 		result.Summaries = append(result.Summaries, summarizers[i].summary)
 	}
 	if err != nil && s.Rule == Listed && s.Side == builds {
@@ -166,6 +178,9 @@ func (s *scanner) scan(ctx context.Context, chunks []model.SplitChunk, first int
 func (s *scanner) scatter(ctx context.Context, key, version *encoder, id rowID, out *scatter) (int, error) {
 	if s.NoKeys {
 		return 0, nil
+	}
+	if s.WholeRows {
+		return s.scatterRows(ctx, key, id, out)
 	}
 	for row := range key.columns[0].vec.Rows {
 		k, ok := key.key(row)

@@ -153,6 +153,7 @@ func (s *Search) scannerFor(r Rows, p scanParams) (*scanner, error) {
 	}
 	p.Rule, p.Hashing = s.rule, s.hashing
 	p.By, p.EmptyIsNull = s.key.By, s.key.EmptyIsNull
+	p.WholeRows = s.key.WholeRows
 	sc, err := newScanner(s.o.FS, r.Conf, p)
 	if err != nil {
 		return nil, err
@@ -235,7 +236,11 @@ func (s *Search) scanItem(ctx context.Context, sc *scanner, item model.Split, fi
 	if asked {
 		p := sc.scanParams
 		p.First = first
-		answer = scanTask.Ask(ctx, sc.conf, item, &p)
+		task := scanTask
+		if p.WholeRows {
+			task = scanRowsTask
+		}
+		answer = task.Ask(ctx, sc.conf, item, &p)
 	}
 	err = local.take(ctx, func(w *scatter) (err error) {
 		if answer == nil {
