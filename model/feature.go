@@ -65,6 +65,8 @@ const (
 	FeatureInspections Feature = "inspections"
 	// FeatureSlices is optional; see JobConf.SlicesAll. Executors that announce it also follow Split.SliceRows.
 	FeatureSlices Feature = "slices"
+	// FeatureMerges is optional; see Partitioning.Merges.
+	FeatureMerges Feature = "merges"
 	// FeatureOwnNames also requires coordinators that know it, because they refuse two files with the same name.
 	FeatureOwnNames Feature = "own_names"
 

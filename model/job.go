@@ -654,7 +654,7 @@ func (s *JobSpec) validatePartitioner(bad func(field, format string, a ...any)) 
 // validateJoining checks the settings of partitions that are put together.
 func (s *JobSpec) validateJoining(bad func(field, format string, a ...any)) {
 	if !s.Partitioning().Joins() {
-		const alone = "it only works with --by, and without -n and --partition-by, because other partitions are not merged"
+		const alone = "it only works with --by, and without -n and --partition-by"
 		if s.InitialPartitionNum != 0 {
 			bad("initial_partition_num", alone)
 		}

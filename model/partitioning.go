@@ -66,6 +66,9 @@ type Partitioning struct {
 	Rebalance bool `json:"rebalance,omitempty"`
 	// MinBytes is the size below which Coalesce always combines a partition with a neighbour.
 	MinBytes int64 `json:"min_bytes,omitempty"`
+	// Merges makes one partition of all buckets of hash or range in a directory, unless Divided has the directory.
+	Merges  bool           `json:"merges,omitempty"`
+	Divided []DividedValue `json:"divided,omitempty"`
 	// Bounds are sort keys between the partitions of range, ascending. Partition i has the keys above bound i-1 and up
 	// to bound i.
 	Bounds [][]byte `json:"bounds,omitempty"`
@@ -80,6 +83,13 @@ type Partitioning struct {
 	// Seed and Rows determine the order of shuffled: that of the rows' numbers, 0 to Rows-1; see package permutation.
 	Seed Seed  `json:"seed,omitempty"`
 	Rows int64 `json:"rows,omitempty"`
+}
+
+// DividedValue is a directory whose rows fill several files. Neighbouring buckets are merged between its cuts.
+type DividedValue struct {
+	Path []byte `json:"path"`
+	// Cuts are the first buckets of its partitions except the first one, ascending.
+	Cuts []int `json:"cuts"`
 }
 
 // Limits of ranges. The bounds are part of the plan that every task receives. A bound has at most MaxBoundBytes, unless

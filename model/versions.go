@@ -208,6 +208,7 @@ var additions = []addition{
 			FeatureTimeZones:  "the rules of time zones that the coordinator has",
 			FeatureRecomputed: "computed partition columns that the input has, too",
 			FeatureTextCasts:  "deletes that compare text with a number",
+			FeatureMerges:     "partitions of --by and --range-by that are merged in each directory",
 		},
 	},
 }

@@ -104,6 +104,9 @@ func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string) (j 
 	if err == nil && !grouped {
 		j, err = s.Tasks(r.ID, uuid, slots, r.Execution)
 	}
+	if err == nil && !r.NoMerges && r.AllRead(model.FeatureMerges.Version()) == nil {
+		j, err = s.MergeNeighbours(ctx, j)
+	}
 	if err != nil {
 		return j, err
 	}

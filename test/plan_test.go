@@ -43,7 +43,8 @@ func TestPlanWarnsOfEightThousandFiles(t *testing.T) {
 		t.Fatalf("want one warning, got %+v", plan.Warnings)
 	}
 	better := strings.Fields(strings.Split(plan.Warnings[0].Better, "#")[0])
-	if want := "sluice repartition " + in + " --partition-by type --out " + j.out; strings.Join(better, " ") != want {
+	want := "sluice repartition " + in + " --partition-by type --by device_id --out " + j.out
+	if strings.Join(better, " ") != want {
 		t.Errorf("the better command is\n%s, want\n%s", better, want)
 	}
 	j.wroteNothing(t)

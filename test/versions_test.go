@@ -25,6 +25,7 @@ var versionJobs = []versionJob{
 	{"hash", "events", []string{"--by", "id", "-n", "3"}, false, ""},
 	{"wider integers", "wider", []string{"--merge-schema", "--no-shuffle"}, false, ""},
 	{"global sort", "events", []string{"--range-by", "id", "--sort-within", "id", "-n", "2"}, false, ""},
+	{"hash in directories", "events", []string{"--partition-by", "kind", "--by", "id"}, false, ""},
 	{"days", "events", []string{"--partition-by", "day(ts)"}, true, ""},
 	{"scales", "scales", []string{"--merge-schema", "--no-shuffle"}, true, ""},
 	{"names in other case", "names", []string{"--merge-schema", "--no-shuffle"}, true, ""},

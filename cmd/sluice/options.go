@@ -77,7 +77,7 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 	j.option(c, sectionMain, "partition_by",
 		"make a directory name=value for each value of `COLUMNS` and remove them from the files; separate columns by commas, or repeat the flag; of a timestamp, which stays in the files, 'year(ts) as year, month(ts) as month, day(ts) as day' makes year=2024/month=5/day=1, 'date(ts) as dt' makes dt=2024-05-01, and 'day(ts)' makes ts_day=2024-05-01, as do year, month and hour; all are in UTC, unless you write \"day(ts at time zone 'Europe/Berlin')\"")
 	j.option(c, sectionMain, "by",
-		"partition by Spark's hash of `COLUMNS`: into -n partitions, or into --initial-partition-num, of which small neighbours are merged up to the target file size")
+		"partition by Spark's hash of `COLUMNS`: into -n partitions, or into --initial-partition-num, of which small neighbours are merged up to the target file size, in each directory of --partition-by")
 	j.option(c, sectionMain, "range_by",
 		"partition by ranges of `COLUMNS`: -n ranges, or one for each file; with --sort-within on the same columns the whole output is sorted")
 	j.option(c, sectionMain, "cluster_by",

@@ -112,6 +112,8 @@ type PlanJob struct {
 	OwnSlices bool
 	// Slices reports the same for model.FeatureSlices. It also permits model.JobConf.Grouped.
 	Slices bool
+	// NoMerges reports that a live executor lacks model.FeatureMerges.
+	NoMerges bool
 }
 
 // Send asks the shell to send a message on a session. The shell drops a message for a closed session.

@@ -9,7 +9,8 @@ import (
 // A plan uses an optional feature unless a live executor is known to lack it. So a cluster that is scaled to zero plans
 // for executors of the coordinator's version. If only older ones arrive, a follow-up of the job is planned for them.
 
-var optionalFeatures = []model.Feature{model.FeatureSortedParts, model.FeatureOwnSlices, model.FeatureSlices}
+var optionalFeatures = []model.Feature{model.FeatureSortedParts, model.FeatureOwnSlices, model.FeatureSlices,
+	model.FeatureMerges}
 
 // anyLacks reports whether a live executor has registered without a feature.
 func (c *Core) anyLacks(f model.Feature) bool {

@@ -87,7 +87,8 @@ func (c *Core) beginPlan(j *job) {
 		spec.Key = ""
 	}
 	c.emit(PlanJob{Job: j.ID, UUID: j.UUID, Spec: spec, SortedParts: !c.anyLacks(model.FeatureSortedParts),
-		OwnSlices: !c.anyLacks(model.FeatureOwnSlices), Slices: !c.anyLacks(model.FeatureSlices)})
+		OwnSlices: !c.anyLacks(model.FeatureOwnSlices), Slices: !c.anyLacks(model.FeatureSlices),
+		NoMerges: c.anyLacks(model.FeatureMerges)})
 }
 
 // stopPlan ends the planning of a job that is stopped.

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/shell"
@@ -165,6 +166,11 @@ func Explain(in ExplainInput) Explanation {
 			e.Partitions = figure(min(int64(p.N), full+1), Estimate)
 			e.FilesOut = e.Partitions
 		}
+		if p.Merges {
+			more := int64(lists.Sum(p.Divided, func(v model.DividedValue) int { return len(v.Cuts) }))
+			e.Partitions = figure(distinct+more, weaken(kind, more > 0))
+			e.FilesOut = figure(distinct+more, weaken(kind, full > 0))
+		}
 	case model.PartitionShuffled:
 		e.Partitions = figure(int64(p.N), Exact)
 		e.FilesOut = e.Partitions
@@ -209,7 +215,7 @@ func Explain(in ExplainInput) Explanation {
 
 // Layout is JobSpec.Layout with the number of hash partitions that the plan has chosen.
 func Layout(spec model.JobSpec, planned model.Partitioning) string {
-	if planned.Joins() && len(spec.Stages) == 0 {
+	if planned.Coalesce && len(spec.Stages) == 0 {
 		spec.InitialPartitionNum = planned.N
 	}
 	if len(planned.Fields) > 0 || len(spec.PartitionBy) == 0 { // those of the output
@@ -287,7 +293,7 @@ const (
 
 func (e *Explanation) warn(p model.Partitioning, in ExplainInput, distinct, full int64) {
 	better := distinct + full
-	if len(p.PartitionBy) > 0 && p.Kind != model.PartitionValue && e.FilesOut.Value > minFiles &&
+	if len(p.PartitionBy) > 0 && p.Kind != model.PartitionValue && !p.Merges && e.FilesOut.Value > minFiles &&
 		e.FilesOut.Value > tooManyFiles*better {
 		n, what := int64(p.N), "partitions"
 		if p.Kind == model.PartitionNone {
@@ -318,13 +324,14 @@ func (e *Explanation) warn(p model.Partitioning, in ExplainInput, distinct, full
 }
 
 // betterCommand returns the command of a job without the options that cause excess files, and with the number of files
-// that it writes. It returns "" for a bucketed table, which needs these options.
+// that it writes. It returns "" for a bucketed table and for {input}, which need these options, and for a job that
+// has none of them, but runs on older executors.
 func betterCommand(s model.JobSpec, files int64) string {
-	if s.SparkTable != "" {
+	if s.SparkTable != "" || s.FileName.HasInput() || (s.N == 0 && !s.NoShuffle) {
 		return ""
 	}
 	words := append([]string{"sluice", "repartition"}, s.Input...)
-	words = append(words, shell.Options(s, "partition_by")...)
+	words = append(words, shell.Options(s, "partition_by", "by", "range_by", "cluster_by")...)
 	words = append(words, shell.OptionsExcept(s, "partition_by", "by", "range_by", "cluster_by", "n", "no_shuffle")...)
 	return fmt.Sprintf("%s   # about %s files", shell.Join(words...), Count(files))
 }

@@ -35,7 +35,7 @@ func TestExplainWarnsOfThe8000(t *testing.T) {
 		!strings.Contains(e.Warnings[0].Text, "16 partitions x 500 values of type = about 8,000 files") {
 		t.Fatalf("warnings: %+v", e.Warnings)
 	}
-	if got := e.Warnings[0].Better; got != "sluice repartition /lake/landing --partition-by type --out /lake/mart   # about 500 files" {
+	if got := e.Warnings[0].Better; got != "sluice repartition /lake/landing --partition-by type --by device_id --out /lake/mart   # about 500 files" {
 		t.Errorf("better: %s", got)
 	}
 }

@@ -121,6 +121,9 @@ func (found featureSet) ofConf(c *model.JobConf) {
 	if c.SlicesAll {
 		found[model.FeatureSlices] = true
 	}
+	if p.Merges {
+		found[model.FeatureMerges] = true
+	}
 	if p.OwnSlices {
 		found[model.FeatureOwnSlices] = true
 	}

@@ -40,6 +40,8 @@ const renames = "it is a part of JobConf.Renames, which needs a feature"
 
 const orders = "it is a part of Partitioning.Orders or JobConf.SortOrders, which need a feature"
 
+const merges = "it matters only with Partitioning.Merges, which needs a feature"
+
 const masks = "it is a part of SplitChunk.Masks, which needs a feature"
 
 const categories = "it is a part of JobConf.Categories, which needs a feature"
@@ -114,6 +116,10 @@ var decisions = map[string]decision{
 	"Partitioning.TwoLevels": ignored(unsliced),
 	"Partitioning.Own":       ignored(unsliced),
 	"Partitioning.OwnSlices": needs(model.FeatureOwnSlices),
+	"Partitioning.Merges":    needs(model.FeatureMerges),
+	"Partitioning.Divided":   ignored(merges),
+	"DividedValue.Path":      ignored(merges),
+	"DividedValue.Cuts":      ignored(merges),
 	"JobConf.KeyBytes":       ignored("without it, a task can need more memory"),
 	"JobSpec.Defaulted":      ignored(planned),
 

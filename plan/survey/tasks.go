@@ -49,6 +49,12 @@ func (s *Survey) ChooseLevels(ctx context.Context, j layout.Job, canSlice bool) 
 	return j, err
 }
 
+// MergeNeighbours returns the job with as many partitions of hash or range in each directory as its rows fill files.
+func (s *Survey) MergeNeighbours(ctx context.Context, j layout.Job) (_ layout.Job, err error) {
+	j.Conf.Partitioning, err = s.Partitioning.Merged(ctx, s.Rows(), &j.Conf)
+	return j, err
+}
+
 // ClusterSlots returns the slots that Tasks gets on every cluster, so that the files of a job do not depend on the
 // executors that happen to run.
 func (s *Survey) ClusterSlots() int {

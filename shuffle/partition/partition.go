@@ -76,6 +76,7 @@ type Assigner struct {
 	byPath  map[string]uint32 // id by directory of the file, if files are partitioned by directory
 	shared  shared
 	planned planned
+	merges  *merges // nil if each bucket is a partition
 
 	current []uint32
 	next    []uint32
@@ -103,6 +104,9 @@ func New(p model.Partitioning, input *schema.Schema) (*Assigner, error) {
 	if p.TwoLevels {
 		a.limit = plannedNames
 		a.planned = newPlanned(p.Own)
+	}
+	if p.Merges {
+		a.merges = newMerges(p.Divided)
 	}
 	switch p.Kind {
 	case model.PartitionHash, model.PartitionRange, model.PartitionRoundRobin, model.PartitionShuffled:
@@ -331,6 +335,9 @@ func (a *Assigner) AssignPrepared(src Source, vecs []*vector.Vector, rows int, p
 	a.next = slices.Grow(a.next[:0], rows)[:rows]
 	if err := a.numbers(src, vecs, p.numbers, a.next); err != nil {
 		return err
+	}
+	if a.merges != nil {
+		a.merge(a.next, ids)
 	}
 	a.finishPairs(a.next, ids)
 	return nil

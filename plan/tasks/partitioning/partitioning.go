@@ -108,7 +108,7 @@ func (d *decider) rule(ctx context.Context) (model.Partitioning, error) {
 }
 
 // sizedByInput reports whether the number of hash partitions follows from the size of the input. With directories it
-// does not, because each directory gets a file for each partition.
+// follows from the size of the largest one, in a later step.
 func (d *decider) sizedByInput(p model.Partitioning) bool {
 	return p.Joins() && d.job.InitialPartitionNum == 0 && d.purpose == schemas.ForFiles
 }

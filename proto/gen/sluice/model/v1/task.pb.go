@@ -497,7 +497,11 @@ type Partitioning struct {
 	// For new rows of a table: how the values are computed. partition_by then has only their names.
 	Fields []*PartitionField `protobuf:"bytes,600,rep,name=fields" json:"fields,omitempty"`
 	// The order of the ranges of each of by; empty means ascending with nulls first.
-	Orders        []*SortOrder `protobuf:"bytes,310,rep,name=orders" json:"orders,omitempty"`
+	Orders []*SortOrder `protobuf:"bytes,310,rep,name=orders" json:"orders,omitempty"`
+	// Whether all buckets of hash or range in a directory are one partition, unless divided has the directory.
+	Merges bool `protobuf:"varint,620,opt,name=merges" json:"merges,omitempty"`
+	// The directories whose rows fill several files.
+	Divided       []*DividedValue `protobuf:"bytes,621,rep,name=divided" json:"divided,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -693,6 +697,75 @@ func (x *Partitioning) GetOrders() []*SortOrder {
 	return nil
 }
 
+func (x *Partitioning) GetMerges() bool {
+	if x != nil {
+		return x.Merges
+	}
+	return false
+}
+
+func (x *Partitioning) GetDivided() []*DividedValue {
+	if x != nil {
+		return x.Divided
+	}
+	return nil
+}
+
+// DividedValue is a directory in which neighbouring buckets are merged into several partitions.
+type DividedValue struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The path of the directory.
+	Path []byte `protobuf:"bytes,1,opt,name=path" json:"path,omitempty"`
+	// The first bucket of each partition except the first one, ascending.
+	Cuts          []int64 `protobuf:"varint,2,rep,packed,name=cuts" json:"cuts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DividedValue) Reset() {
+	*x = DividedValue{}
+	mi := &file_sluice_model_v1_task_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DividedValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DividedValue) ProtoMessage() {}
+
+func (x *DividedValue) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_task_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DividedValue.ProtoReflect.Descriptor instead.
+func (*DividedValue) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *DividedValue) GetPath() []byte {
+	if x != nil {
+		return x.Path
+	}
+	return nil
+}
+
+func (x *DividedValue) GetCuts() []int64 {
+	if x != nil {
+		return x.Cuts
+	}
+	return nil
+}
+
 // Steps divide the values of a column into ranges. The number of the range is the coordinate of a value on the curve.
 type Steps struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -704,7 +777,7 @@ type Steps struct {
 
 func (x *Steps) Reset() {
 	*x = Steps{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[5]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -716,7 +789,7 @@ func (x *Steps) String() string {
 func (*Steps) ProtoMessage() {}
 
 func (x *Steps) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[5]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -729,7 +802,7 @@ func (x *Steps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Steps.ProtoReflect.Descriptor instead.
 func (*Steps) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{5}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Steps) GetBounds() [][]byte {
@@ -780,7 +853,7 @@ type Dialect struct {
 
 func (x *Dialect) Reset() {
 	*x = Dialect{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[6]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -792,7 +865,7 @@ func (x *Dialect) String() string {
 func (*Dialect) ProtoMessage() {}
 
 func (x *Dialect) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[6]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -805,7 +878,7 @@ func (x *Dialect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dialect.ProtoReflect.Descriptor instead.
 func (*Dialect) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{6}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Dialect) GetEncoding() string {
@@ -943,7 +1016,7 @@ type ColumnForm struct {
 
 func (x *ColumnForm) Reset() {
 	*x = ColumnForm{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[7]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -955,7 +1028,7 @@ func (x *ColumnForm) String() string {
 func (*ColumnForm) ProtoMessage() {}
 
 func (x *ColumnForm) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[7]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -968,7 +1041,7 @@ func (x *ColumnForm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnForm.ProtoReflect.Descriptor instead.
 func (*ColumnForm) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{7}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ColumnForm) GetField() int64 {
@@ -1067,7 +1140,7 @@ type TextOptions struct {
 
 func (x *TextOptions) Reset() {
 	*x = TextOptions{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1079,7 +1152,7 @@ func (x *TextOptions) String() string {
 func (*TextOptions) ProtoMessage() {}
 
 func (x *TextOptions) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1092,7 +1165,7 @@ func (x *TextOptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextOptions.ProtoReflect.Descriptor instead.
 func (*TextOptions) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{8}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *TextOptions) GetCsvDelimiter() string {
@@ -1259,7 +1332,7 @@ type ReduceRange struct {
 
 func (x *ReduceRange) Reset() {
 	*x = ReduceRange{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1271,7 +1344,7 @@ func (x *ReduceRange) String() string {
 func (*ReduceRange) ProtoMessage() {}
 
 func (x *ReduceRange) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1284,7 +1357,7 @@ func (x *ReduceRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReduceRange.ProtoReflect.Descriptor instead.
 func (*ReduceRange) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{9}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReduceRange) GetLo() uint32 {
@@ -1381,7 +1454,7 @@ type TaskSpec struct {
 
 func (x *TaskSpec) Reset() {
 	*x = TaskSpec{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1393,7 +1466,7 @@ func (x *TaskSpec) String() string {
 func (*TaskSpec) ProtoMessage() {}
 
 func (x *TaskSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1406,7 +1479,7 @@ func (x *TaskSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskSpec.ProtoReflect.Descriptor instead.
 func (*TaskSpec) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{10}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TaskSpec) GetTask() *TaskID {
@@ -1456,7 +1529,7 @@ type Segment struct {
 
 func (x *Segment) Reset() {
 	*x = Segment{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1468,7 +1541,7 @@ func (x *Segment) String() string {
 func (*Segment) ProtoMessage() {}
 
 func (x *Segment) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1481,7 +1554,7 @@ func (x *Segment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Segment.ProtoReflect.Descriptor instead.
 func (*Segment) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{11}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Segment) GetDataPath() string {
@@ -1541,7 +1614,7 @@ type MapSource struct {
 
 func (x *MapSource) Reset() {
 	*x = MapSource{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1553,7 +1626,7 @@ func (x *MapSource) String() string {
 func (*MapSource) ProtoMessage() {}
 
 func (x *MapSource) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1566,7 +1639,7 @@ func (x *MapSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapSource.ProtoReflect.Descriptor instead.
 func (*MapSource) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{12}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *MapSource) GetAttempt() *AttemptID {
@@ -1626,7 +1699,7 @@ type BucketSize struct {
 
 func (x *BucketSize) Reset() {
 	*x = BucketSize{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1638,7 +1711,7 @@ func (x *BucketSize) String() string {
 func (*BucketSize) ProtoMessage() {}
 
 func (x *BucketSize) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1651,7 +1724,7 @@ func (x *BucketSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketSize.ProtoReflect.Descriptor instead.
 func (*BucketSize) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{13}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *BucketSize) GetBucket() uint32 {
@@ -1690,7 +1763,7 @@ type ValueSize struct {
 
 func (x *ValueSize) Reset() {
 	*x = ValueSize{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1702,7 +1775,7 @@ func (x *ValueSize) String() string {
 func (*ValueSize) ProtoMessage() {}
 
 func (x *ValueSize) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1715,7 +1788,7 @@ func (x *ValueSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValueSize.ProtoReflect.Descriptor instead.
 func (*ValueSize) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{14}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ValueSize) GetKey() *PartitionKey {
@@ -1752,7 +1825,7 @@ type ColumnHash struct {
 
 func (x *ColumnHash) Reset() {
 	*x = ColumnHash{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1764,7 +1837,7 @@ func (x *ColumnHash) String() string {
 func (*ColumnHash) ProtoMessage() {}
 
 func (x *ColumnHash) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1777,7 +1850,7 @@ func (x *ColumnHash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnHash.ProtoReflect.Descriptor instead.
 func (*ColumnHash) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{15}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ColumnHash) GetName() string {
@@ -1809,7 +1882,7 @@ type ContentHash struct {
 
 func (x *ContentHash) Reset() {
 	*x = ContentHash{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[16]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1821,7 +1894,7 @@ func (x *ContentHash) String() string {
 func (*ContentHash) ProtoMessage() {}
 
 func (x *ContentHash) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[16]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1834,7 +1907,7 @@ func (x *ContentHash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContentHash.ProtoReflect.Descriptor instead.
 func (*ContentHash) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{16}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ContentHash) GetRows() int64 {
@@ -1879,7 +1952,7 @@ type BadRecords struct {
 
 func (x *BadRecords) Reset() {
 	*x = BadRecords{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[17]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1891,7 +1964,7 @@ func (x *BadRecords) String() string {
 func (*BadRecords) ProtoMessage() {}
 
 func (x *BadRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[17]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1904,7 +1977,7 @@ func (x *BadRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadRecords.ProtoReflect.Descriptor instead.
 func (*BadRecords) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{17}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *BadRecords) GetSkipped() int64 {
@@ -1966,7 +2039,7 @@ type BadFile struct {
 
 func (x *BadFile) Reset() {
 	*x = BadFile{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[18]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1978,7 +2051,7 @@ func (x *BadFile) String() string {
 func (*BadFile) ProtoMessage() {}
 
 func (x *BadFile) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[18]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1991,7 +2064,7 @@ func (x *BadFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadFile.ProtoReflect.Descriptor instead.
 func (*BadFile) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{18}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *BadFile) GetPath() string {
@@ -2075,7 +2148,7 @@ type MapOutput struct {
 
 func (x *MapOutput) Reset() {
 	*x = MapOutput{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[19]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2087,7 +2160,7 @@ func (x *MapOutput) String() string {
 func (*MapOutput) ProtoMessage() {}
 
 func (x *MapOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[19]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2100,7 +2173,7 @@ func (x *MapOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapOutput.ProtoReflect.Descriptor instead.
 func (*MapOutput) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{19}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *MapOutput) GetAttempt() *AttemptID {
@@ -2272,7 +2345,7 @@ type ManifestRef struct {
 
 func (x *ManifestRef) Reset() {
 	*x = ManifestRef{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[20]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2284,7 +2357,7 @@ func (x *ManifestRef) String() string {
 func (*ManifestRef) ProtoMessage() {}
 
 func (x *ManifestRef) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[20]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2297,7 +2370,7 @@ func (x *ManifestRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ManifestRef.ProtoReflect.Descriptor instead.
 func (*ManifestRef) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{20}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ManifestRef) GetPath() string {
@@ -2336,7 +2409,7 @@ type FetchCounters struct {
 
 func (x *FetchCounters) Reset() {
 	*x = FetchCounters{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[21]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2348,7 +2421,7 @@ func (x *FetchCounters) String() string {
 func (*FetchCounters) ProtoMessage() {}
 
 func (x *FetchCounters) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[21]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2361,7 +2434,7 @@ func (x *FetchCounters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchCounters.ProtoReflect.Descriptor instead.
 func (*FetchCounters) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{21}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *FetchCounters) GetLocalBytes() int64 {
@@ -2442,7 +2515,7 @@ type WriteOutput struct {
 
 func (x *WriteOutput) Reset() {
 	*x = WriteOutput{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2454,7 +2527,7 @@ func (x *WriteOutput) String() string {
 func (*WriteOutput) ProtoMessage() {}
 
 func (x *WriteOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2467,7 +2540,7 @@ func (x *WriteOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteOutput.ProtoReflect.Descriptor instead.
 func (*WriteOutput) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{22}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *WriteOutput) GetAttempt() *AttemptID {
@@ -2657,7 +2730,7 @@ type WorkTime struct {
 
 func (x *WorkTime) Reset() {
 	*x = WorkTime{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2669,7 +2742,7 @@ func (x *WorkTime) String() string {
 func (*WorkTime) ProtoMessage() {}
 
 func (x *WorkTime) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2682,7 +2755,7 @@ func (x *WorkTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkTime.ProtoReflect.Descriptor instead.
 func (*WorkTime) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{23}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *WorkTime) GetReading() float64 {
@@ -2743,7 +2816,7 @@ type StoreUse struct {
 
 func (x *StoreUse) Reset() {
 	*x = StoreUse{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2755,7 +2828,7 @@ func (x *StoreUse) String() string {
 func (*StoreUse) ProtoMessage() {}
 
 func (x *StoreUse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2768,7 +2841,7 @@ func (x *StoreUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreUse.ProtoReflect.Descriptor instead.
 func (*StoreUse) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{24}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *StoreUse) GetReads() int64 {
@@ -2837,7 +2910,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2849,7 +2922,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2862,7 +2935,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{25}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Progress) GetAttempt() *AttemptID {
@@ -2912,7 +2985,7 @@ type KeySample struct {
 
 func (x *KeySample) Reset() {
 	*x = KeySample{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2924,7 +2997,7 @@ func (x *KeySample) String() string {
 func (*KeySample) ProtoMessage() {}
 
 func (x *KeySample) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2937,7 +3010,7 @@ func (x *KeySample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeySample.ProtoReflect.Descriptor instead.
 func (*KeySample) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{26}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *KeySample) GetPartition() *PartitionKey {
@@ -3017,7 +3090,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x1d\n" +
 	"\n" +
 	"slice_rows\x18\x05 \x01(\x03R\tsliceRows\x12\x14\n" +
-	"\x05slice\x18\x06 \x01(\x03R\x05slice\"\xad\x05\n" +
+	"\x05slice\x18\x06 \x01(\x03R\x05slice\"\x80\x06\n" +
 	"\fPartitioning\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\f\n" +
 	"\x01n\x18\x02 \x01(\x03R\x01n\x12\x0e\n" +
@@ -3046,7 +3119,12 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\n" +
 	"own_slices\x18\xb2\x04 \x01(\bR\townSlices\x128\n" +
 	"\x06fields\x18\xd8\x04 \x03(\v2\x1f.sluice.model.v1.PartitionFieldR\x06fields\x123\n" +
-	"\x06orders\x18\xb6\x02 \x03(\v2\x1a.sluice.model.v1.SortOrderR\x06orders\"\x1f\n" +
+	"\x06orders\x18\xb6\x02 \x03(\v2\x1a.sluice.model.v1.SortOrderR\x06orders\x12\x17\n" +
+	"\x06merges\x18\xec\x04 \x01(\bR\x06merges\x128\n" +
+	"\adivided\x18\xed\x04 \x03(\v2\x1d.sluice.model.v1.DividedValueR\adivided\"6\n" +
+	"\fDividedValue\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\fR\x04path\x12\x12\n" +
+	"\x04cuts\x18\x02 \x03(\x03R\x04cuts\"\x1f\n" +
 	"\x05Steps\x12\x16\n" +
 	"\x06bounds\x18\x01 \x03(\fR\x06bounds\"\xd1\x03\n" +
 	"\aDialect\x12\x1a\n" +
@@ -3273,89 +3351,91 @@ func file_sluice_model_v1_task_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_task_proto_rawDescData
 }
 
-var file_sluice_model_v1_task_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_sluice_model_v1_task_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_sluice_model_v1_task_proto_goTypes = []any{
 	(*SplitChunk)(nil),     // 0: sluice.model.v1.SplitChunk
 	(*Mask)(nil),           // 1: sluice.model.v1.Mask
 	(*ByteRange)(nil),      // 2: sluice.model.v1.ByteRange
 	(*Split)(nil),          // 3: sluice.model.v1.Split
 	(*Partitioning)(nil),   // 4: sluice.model.v1.Partitioning
-	(*Steps)(nil),          // 5: sluice.model.v1.Steps
-	(*Dialect)(nil),        // 6: sluice.model.v1.Dialect
-	(*ColumnForm)(nil),     // 7: sluice.model.v1.ColumnForm
-	(*TextOptions)(nil),    // 8: sluice.model.v1.TextOptions
-	(*ReduceRange)(nil),    // 9: sluice.model.v1.ReduceRange
-	(*TaskSpec)(nil),       // 10: sluice.model.v1.TaskSpec
-	(*Segment)(nil),        // 11: sluice.model.v1.Segment
-	(*MapSource)(nil),      // 12: sluice.model.v1.MapSource
-	(*BucketSize)(nil),     // 13: sluice.model.v1.BucketSize
-	(*ValueSize)(nil),      // 14: sluice.model.v1.ValueSize
-	(*ColumnHash)(nil),     // 15: sluice.model.v1.ColumnHash
-	(*ContentHash)(nil),    // 16: sluice.model.v1.ContentHash
-	(*BadRecords)(nil),     // 17: sluice.model.v1.BadRecords
-	(*BadFile)(nil),        // 18: sluice.model.v1.BadFile
-	(*MapOutput)(nil),      // 19: sluice.model.v1.MapOutput
-	(*ManifestRef)(nil),    // 20: sluice.model.v1.ManifestRef
-	(*FetchCounters)(nil),  // 21: sluice.model.v1.FetchCounters
-	(*WriteOutput)(nil),    // 22: sluice.model.v1.WriteOutput
-	(*WorkTime)(nil),       // 23: sluice.model.v1.WorkTime
-	(*StoreUse)(nil),       // 24: sluice.model.v1.StoreUse
-	(*Progress)(nil),       // 25: sluice.model.v1.Progress
-	(*KeySample)(nil),      // 26: sluice.model.v1.KeySample
-	(*TableFile)(nil),      // 27: sluice.model.v1.TableFile
-	(*PartitionField)(nil), // 28: sluice.model.v1.PartitionField
-	(*SortOrder)(nil),      // 29: sluice.model.v1.SortOrder
-	(*PartitionKey)(nil),   // 30: sluice.model.v1.PartitionKey
-	(*TaskID)(nil),         // 31: sluice.model.v1.TaskID
-	(*AttemptID)(nil),      // 32: sluice.model.v1.AttemptID
-	(*Incarnation)(nil),    // 33: sluice.model.v1.Incarnation
+	(*DividedValue)(nil),   // 5: sluice.model.v1.DividedValue
+	(*Steps)(nil),          // 6: sluice.model.v1.Steps
+	(*Dialect)(nil),        // 7: sluice.model.v1.Dialect
+	(*ColumnForm)(nil),     // 8: sluice.model.v1.ColumnForm
+	(*TextOptions)(nil),    // 9: sluice.model.v1.TextOptions
+	(*ReduceRange)(nil),    // 10: sluice.model.v1.ReduceRange
+	(*TaskSpec)(nil),       // 11: sluice.model.v1.TaskSpec
+	(*Segment)(nil),        // 12: sluice.model.v1.Segment
+	(*MapSource)(nil),      // 13: sluice.model.v1.MapSource
+	(*BucketSize)(nil),     // 14: sluice.model.v1.BucketSize
+	(*ValueSize)(nil),      // 15: sluice.model.v1.ValueSize
+	(*ColumnHash)(nil),     // 16: sluice.model.v1.ColumnHash
+	(*ContentHash)(nil),    // 17: sluice.model.v1.ContentHash
+	(*BadRecords)(nil),     // 18: sluice.model.v1.BadRecords
+	(*BadFile)(nil),        // 19: sluice.model.v1.BadFile
+	(*MapOutput)(nil),      // 20: sluice.model.v1.MapOutput
+	(*ManifestRef)(nil),    // 21: sluice.model.v1.ManifestRef
+	(*FetchCounters)(nil),  // 22: sluice.model.v1.FetchCounters
+	(*WriteOutput)(nil),    // 23: sluice.model.v1.WriteOutput
+	(*WorkTime)(nil),       // 24: sluice.model.v1.WorkTime
+	(*StoreUse)(nil),       // 25: sluice.model.v1.StoreUse
+	(*Progress)(nil),       // 26: sluice.model.v1.Progress
+	(*KeySample)(nil),      // 27: sluice.model.v1.KeySample
+	(*TableFile)(nil),      // 28: sluice.model.v1.TableFile
+	(*PartitionField)(nil), // 29: sluice.model.v1.PartitionField
+	(*SortOrder)(nil),      // 30: sluice.model.v1.SortOrder
+	(*PartitionKey)(nil),   // 31: sluice.model.v1.PartitionKey
+	(*TaskID)(nil),         // 32: sluice.model.v1.TaskID
+	(*AttemptID)(nil),      // 33: sluice.model.v1.AttemptID
+	(*Incarnation)(nil),    // 34: sluice.model.v1.Incarnation
 }
 var file_sluice_model_v1_task_proto_depIdxs = []int32{
 	2,  // 0: sluice.model.v1.SplitChunk.ranges:type_name -> sluice.model.v1.ByteRange
-	27, // 1: sluice.model.v1.SplitChunk.table:type_name -> sluice.model.v1.TableFile
+	28, // 1: sluice.model.v1.SplitChunk.table:type_name -> sluice.model.v1.TableFile
 	1,  // 2: sluice.model.v1.SplitChunk.masks:type_name -> sluice.model.v1.Mask
 	0,  // 3: sluice.model.v1.Split.chunks:type_name -> sluice.model.v1.SplitChunk
-	5,  // 4: sluice.model.v1.Partitioning.grid:type_name -> sluice.model.v1.Steps
-	28, // 5: sluice.model.v1.Partitioning.fields:type_name -> sluice.model.v1.PartitionField
-	29, // 6: sluice.model.v1.Partitioning.orders:type_name -> sluice.model.v1.SortOrder
-	7,  // 7: sluice.model.v1.Dialect.columns:type_name -> sluice.model.v1.ColumnForm
-	30, // 8: sluice.model.v1.ReduceRange.except:type_name -> sluice.model.v1.PartitionKey
-	30, // 9: sluice.model.v1.ReduceRange.only:type_name -> sluice.model.v1.PartitionKey
-	31, // 10: sluice.model.v1.TaskSpec.task:type_name -> sluice.model.v1.TaskID
-	3,  // 11: sluice.model.v1.TaskSpec.split:type_name -> sluice.model.v1.Split
-	9,  // 12: sluice.model.v1.TaskSpec.range:type_name -> sluice.model.v1.ReduceRange
-	32, // 13: sluice.model.v1.MapSource.attempt:type_name -> sluice.model.v1.AttemptID
-	33, // 14: sluice.model.v1.MapSource.holder:type_name -> sluice.model.v1.Incarnation
-	11, // 15: sluice.model.v1.MapSource.segments:type_name -> sluice.model.v1.Segment
-	30, // 16: sluice.model.v1.ValueSize.key:type_name -> sluice.model.v1.PartitionKey
-	15, // 17: sluice.model.v1.ContentHash.columns:type_name -> sluice.model.v1.ColumnHash
-	32, // 18: sluice.model.v1.MapOutput.attempt:type_name -> sluice.model.v1.AttemptID
-	11, // 19: sluice.model.v1.MapOutput.segments:type_name -> sluice.model.v1.Segment
-	13, // 20: sluice.model.v1.MapOutput.buckets:type_name -> sluice.model.v1.BucketSize
-	14, // 21: sluice.model.v1.MapOutput.hot:type_name -> sluice.model.v1.ValueSize
-	16, // 22: sluice.model.v1.MapOutput.hash:type_name -> sluice.model.v1.ContentHash
-	18, // 23: sluice.model.v1.MapOutput.bad_files:type_name -> sluice.model.v1.BadFile
-	24, // 24: sluice.model.v1.MapOutput.store:type_name -> sluice.model.v1.StoreUse
-	17, // 25: sluice.model.v1.MapOutput.bad_records:type_name -> sluice.model.v1.BadRecords
-	23, // 26: sluice.model.v1.MapOutput.work:type_name -> sluice.model.v1.WorkTime
-	26, // 27: sluice.model.v1.MapOutput.keys:type_name -> sluice.model.v1.KeySample
-	32, // 28: sluice.model.v1.WriteOutput.attempt:type_name -> sluice.model.v1.AttemptID
-	20, // 29: sluice.model.v1.WriteOutput.manifest:type_name -> sluice.model.v1.ManifestRef
-	16, // 30: sluice.model.v1.WriteOutput.hash:type_name -> sluice.model.v1.ContentHash
-	14, // 31: sluice.model.v1.WriteOutput.hot:type_name -> sluice.model.v1.ValueSize
-	21, // 32: sluice.model.v1.WriteOutput.fetch:type_name -> sluice.model.v1.FetchCounters
-	18, // 33: sluice.model.v1.WriteOutput.bad_files:type_name -> sluice.model.v1.BadFile
-	24, // 34: sluice.model.v1.WriteOutput.store:type_name -> sluice.model.v1.StoreUse
-	17, // 35: sluice.model.v1.WriteOutput.bad_records:type_name -> sluice.model.v1.BadRecords
-	23, // 36: sluice.model.v1.WriteOutput.work:type_name -> sluice.model.v1.WorkTime
-	16, // 37: sluice.model.v1.WriteOutput.lost_hash:type_name -> sluice.model.v1.ContentHash
-	32, // 38: sluice.model.v1.Progress.attempt:type_name -> sluice.model.v1.AttemptID
-	30, // 39: sluice.model.v1.KeySample.partition:type_name -> sluice.model.v1.PartitionKey
-	40, // [40:40] is the sub-list for method output_type
-	40, // [40:40] is the sub-list for method input_type
-	40, // [40:40] is the sub-list for extension type_name
-	40, // [40:40] is the sub-list for extension extendee
-	0,  // [0:40] is the sub-list for field type_name
+	6,  // 4: sluice.model.v1.Partitioning.grid:type_name -> sluice.model.v1.Steps
+	29, // 5: sluice.model.v1.Partitioning.fields:type_name -> sluice.model.v1.PartitionField
+	30, // 6: sluice.model.v1.Partitioning.orders:type_name -> sluice.model.v1.SortOrder
+	5,  // 7: sluice.model.v1.Partitioning.divided:type_name -> sluice.model.v1.DividedValue
+	8,  // 8: sluice.model.v1.Dialect.columns:type_name -> sluice.model.v1.ColumnForm
+	31, // 9: sluice.model.v1.ReduceRange.except:type_name -> sluice.model.v1.PartitionKey
+	31, // 10: sluice.model.v1.ReduceRange.only:type_name -> sluice.model.v1.PartitionKey
+	32, // 11: sluice.model.v1.TaskSpec.task:type_name -> sluice.model.v1.TaskID
+	3,  // 12: sluice.model.v1.TaskSpec.split:type_name -> sluice.model.v1.Split
+	10, // 13: sluice.model.v1.TaskSpec.range:type_name -> sluice.model.v1.ReduceRange
+	33, // 14: sluice.model.v1.MapSource.attempt:type_name -> sluice.model.v1.AttemptID
+	34, // 15: sluice.model.v1.MapSource.holder:type_name -> sluice.model.v1.Incarnation
+	12, // 16: sluice.model.v1.MapSource.segments:type_name -> sluice.model.v1.Segment
+	31, // 17: sluice.model.v1.ValueSize.key:type_name -> sluice.model.v1.PartitionKey
+	16, // 18: sluice.model.v1.ContentHash.columns:type_name -> sluice.model.v1.ColumnHash
+	33, // 19: sluice.model.v1.MapOutput.attempt:type_name -> sluice.model.v1.AttemptID
+	12, // 20: sluice.model.v1.MapOutput.segments:type_name -> sluice.model.v1.Segment
+	14, // 21: sluice.model.v1.MapOutput.buckets:type_name -> sluice.model.v1.BucketSize
+	15, // 22: sluice.model.v1.MapOutput.hot:type_name -> sluice.model.v1.ValueSize
+	17, // 23: sluice.model.v1.MapOutput.hash:type_name -> sluice.model.v1.ContentHash
+	19, // 24: sluice.model.v1.MapOutput.bad_files:type_name -> sluice.model.v1.BadFile
+	25, // 25: sluice.model.v1.MapOutput.store:type_name -> sluice.model.v1.StoreUse
+	18, // 26: sluice.model.v1.MapOutput.bad_records:type_name -> sluice.model.v1.BadRecords
+	24, // 27: sluice.model.v1.MapOutput.work:type_name -> sluice.model.v1.WorkTime
+	27, // 28: sluice.model.v1.MapOutput.keys:type_name -> sluice.model.v1.KeySample
+	33, // 29: sluice.model.v1.WriteOutput.attempt:type_name -> sluice.model.v1.AttemptID
+	21, // 30: sluice.model.v1.WriteOutput.manifest:type_name -> sluice.model.v1.ManifestRef
+	17, // 31: sluice.model.v1.WriteOutput.hash:type_name -> sluice.model.v1.ContentHash
+	15, // 32: sluice.model.v1.WriteOutput.hot:type_name -> sluice.model.v1.ValueSize
+	22, // 33: sluice.model.v1.WriteOutput.fetch:type_name -> sluice.model.v1.FetchCounters
+	19, // 34: sluice.model.v1.WriteOutput.bad_files:type_name -> sluice.model.v1.BadFile
+	25, // 35: sluice.model.v1.WriteOutput.store:type_name -> sluice.model.v1.StoreUse
+	18, // 36: sluice.model.v1.WriteOutput.bad_records:type_name -> sluice.model.v1.BadRecords
+	24, // 37: sluice.model.v1.WriteOutput.work:type_name -> sluice.model.v1.WorkTime
+	17, // 38: sluice.model.v1.WriteOutput.lost_hash:type_name -> sluice.model.v1.ContentHash
+	33, // 39: sluice.model.v1.Progress.attempt:type_name -> sluice.model.v1.AttemptID
+	31, // 40: sluice.model.v1.KeySample.partition:type_name -> sluice.model.v1.PartitionKey
+	41, // [41:41] is the sub-list for method output_type
+	41, // [41:41] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_task_proto_init() }
@@ -3371,7 +3451,7 @@ func file_sluice_model_v1_task_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_task_proto_rawDesc), len(file_sluice_model_v1_task_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   27,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
