@@ -110,8 +110,8 @@ type Leftover = publish.Leftover
 //	}
 type ReadRun = readlist.Run
 
-// ReadTotals are sums over the runs that have read new files. Rows begins again with those of a run with AllRows, so
-// that it is the number of the rows in an output without partitions, unless other jobs have changed that.
+// ReadTotals are sums over the runs that have read new files. Rows begins again with those of a run with AllRows, so that
+// it is the number of the rows in an output without partitions, unless other jobs have changed that.
 //
 //	type ReadTotals struct {
 //		Runs      int64
@@ -780,17 +780,28 @@ const (
 
 // FileName is a pattern for the names of output files, without the extension. {task} is the number of the partition if
 // partitions are numbered, else the number of the task that wrote the file. {file} is the number of the file among
-// those of the task in a directory, and {uuid} the UUID of the job. Empty means DefaultFileName.
+// those of the task in a directory, and {uuid} the UUID of the job. {value} is the value of the partition column, which
+// then makes no directories, and {input} the name of the input file. Empty means DefaultFileName.
 //
 //	type FileName string
 //
-//	// IsPartial reports whether the pattern lacks one of its three parts, so that two files can get the same name.
+//	// FromData reports whether the pattern has {value} or {input}.
+//	func (p FileName) FromData() bool
+//
+//	// HasInput reports whether each input file gets its own output files.
+//	func (p FileName) HasInput() bool
+//
+//	// HasValue reports whether each value of the partition column gets files in place of a directory.
+//	func (p FileName) HasValue() bool
+//
+//	// IsPartial reports whether the pattern lacks {task}, {file} or {uuid}, so that two files can get the same name, or
+//	// takes names from the data.
 //	func (p FileName) IsPartial() bool
 //
 //	// LacksUUID reports whether other jobs with the pattern write the same names.
 //	func (p FileName) LacksUUID() bool
 //
-//	// Of returns the name of a file.
+//	// Of returns the name of a file. It leaves {value} and {input} as they are.
 //	func (p FileName) Of(task, file int, uuid string) string
 //
 //	// Validate returns an error for an invalid pattern. The files of a partition must be sorted by name. Whether two files
@@ -1021,7 +1032,8 @@ type JobID = model.JobID
 //		// row of another partition fails the job. Normalize then changes the mode to ModeOverwritePartitions.
 //		ReplaceWhere string
 //		// UniqueBy are the columns of a key, of which the output keeps one row. The row with the greatest values of NewestBy
-//		// wins, and in a tie the later one. With ModeAppend a stored row always wins.
+//		// wins, and in a tie the later one. With ModeAppend a stored row always wins. "*" compares whole rows, and keeps
+//		// the first of equal ones.
 //		UniqueBy []string
 //		NewestBy []string
 //		// Matching is a file or a directory with the keys of the rows that ModeDelete removes. Its columns are the key.
@@ -1144,6 +1156,9 @@ type JobID = model.JobID
 //	// DeltaWithoutFormat reports whether the user has set the encoding Delta and no Format, and so may expect a table.
 //	func (s *JobSpec) DeltaWithoutFormat() bool
 //
+//	// ExcludedColumns returns the columns of the input that "* exclude (a, b)" names in a result of Resolved.
+//	func (s *JobSpec) ExcludedColumns() []string
+//
 //	// Expires returns the age from which on the job expires snapshots. ok is false if it expires none.
 //	func (s *JobSpec) Expires() (age time.Duration, ok bool)
 //
@@ -1260,6 +1275,9 @@ type JobID = model.JobID
 //
 //	// TimeLimit returns the time of Timeout; 0 if the job has no limit.
 //	func (s *JobSpec) TimeLimit() time.Duration
+//
+//	// UniqueByAll reports whether UniqueBy is "*": of rows that are equal in all columns, the first one stays.
+//	func (s *JobSpec) UniqueByAll() bool
 //
 //	// Unresolved is the inverse of Resolved.
 //	func (s JobSpec) Unresolved() JobSpec

@@ -29,19 +29,9 @@ import (
 // Avro are read as columns, by their own packages.
 var All = []model.Format{model.FormatCSV, model.FormatNDJSON, model.FormatArrow}
 
-// endings are those of file names, without that of a compression.
-var endings = map[string]model.Format{
-	".csv": model.FormatCSV, ".tsv": model.FormatCSV, ".tab": model.FormatCSV,
-	".ndjson": model.FormatNDJSON, ".jsonl": model.FormatNDJSON, ".json": model.FormatNDJSON,
-	".jsonlines": model.FormatNDJSON,
-	".arrow":     model.FormatArrow, ".arrows": model.FormatArrow, ".ipc": model.FormatArrow,
-	".feather": model.FormatArrow,
-	".avro":    model.FormatAvro,
-}
-
 // Of returns the format of a file by its name: events.csv.gz is CSV.
 func Of(name string) (model.Format, bool) {
-	f, ok := endings[ending(name)]
+	f, ok := model.Endings[ending(name)]
 	return f, ok
 }
 

@@ -69,6 +69,8 @@ const (
 	FeatureMerges Feature = "merges"
 	// FeatureOwnNames also requires coordinators that know it, because they refuse two files with the same name.
 	FeatureOwnNames Feature = "own_names"
+	// FeatureDataNames is needed for {value} and {input}, which other executors would copy into the names.
+	FeatureDataNames Feature = "data_names"
 
 	FeatureNamedParts Feature = "named_parts"
 	FeatureRenames    Feature = "renames"

@@ -11,7 +11,8 @@ import (
 
 // FileName is a pattern for the names of output files, without the extension. {task} is the number of the partition if
 // partitions are numbered, else the number of the task that wrote the file. {file} is the number of the file among
-// those of the task in a directory, and {uuid} the UUID of the job. Empty means DefaultFileName.
+// those of the task in a directory, and {uuid} the UUID of the job. {value} is the value of the partition column, which
+// then makes no directories, and {input} the name of the input file. Empty means DefaultFileName.
 type FileName string
 
 // DefaultFileName is the pattern that Spark uses.
@@ -25,7 +26,7 @@ const maxFileNameText = 150
 func (p FileName) Validate() error {
 	task, file := strings.Index(string(p), "{task}"), strings.Index(string(p), "{file}")
 	text := string(p)
-	for _, part := range []string{"{task}", "{uuid}", "{file}"} {
+	for _, part := range []string{"{task}", "{uuid}", "{file}", ValuePart, InputPart} {
 		if strings.Count(text, part) > 1 {
 			return fmt.Errorf("it may contain %s only once", part)
 		}
@@ -35,8 +36,8 @@ func (p FileName) Validate() error {
 	case file >= 0 && task > file:
 		return errors.New("{task} must come before {file}, so that the files of a partition are sorted by name")
 	case strings.ContainsAny(text, "{}"):
-		return errors.New("the only words in braces are {task}, {uuid} and {file}; " +
-			"the value of a column is in the name of a directory, with --partition-by")
+		return errors.New("the only words in braces are {task}, {uuid}, {file}, {input} and {value}, " +
+			"which is the value of the column in --partition-by")
 	case strings.HasPrefix(string(p), "_") || strings.HasPrefix(string(p), "."):
 		return errors.New("readers ignore files whose names begin with _ or a dot")
 	case strings.Contains(text, "/"):
@@ -55,8 +56,11 @@ func (p FileName) has(part string) bool { return p == "" || strings.Contains(str
 // LacksUUID reports whether other jobs with the pattern write the same names.
 func (p FileName) LacksUUID() bool { return !p.has("{uuid}") }
 
-// IsPartial reports whether the pattern lacks one of its three parts, so that two files can get the same name.
-func (p FileName) IsPartial() bool { return p.LacksUUID() || !p.has("{task}") || !p.has("{file}") }
+// IsPartial reports whether the pattern lacks {task}, {file} or {uuid}, so that two files can get the same name, or
+// takes names from the data.
+func (p FileName) IsPartial() bool {
+	return p.LacksUUID() || !p.has("{task}") || !p.has("{file}") || p.FromData()
+}
 
 // UUIDInTables is the reason why a job that writes a table refuses a partial pattern.
 const UUIDInTables = "the names of a table's files need {task}, {file} and {uuid}, because other writers add files, too"
@@ -70,6 +74,8 @@ func (s *JobSpec) validateFileName(bad func(field, format string, a ...any)) {
 	case err != nil:
 		refuse(err)
 	case !p.IsPartial():
+	case s.problemOfDataNames() != "":
+		refuse(s.problemOfDataNames())
 	case s.NamesOutTable():
 		refuse(UUIDInTables)
 	case s.New || s.Mode == ModeCompact || s.SparkTable != "":
@@ -84,7 +90,7 @@ func (s *JobSpec) validateFileName(bad func(field, format string, a ...any)) {
 	}
 }
 
-// Of returns the name of a file.
+// Of returns the name of a file. It leaves {value} and {input} as they are.
 func (p FileName) Of(task, file int, uuid string) string {
 	return strings.NewReplacer(
 		"{task}", fmt.Sprintf("%05d", task), "{uuid}", uuid, "{file}", fmt.Sprintf("%03d", file),

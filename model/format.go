@@ -24,6 +24,16 @@ var (
 	InputFormats = append(slices.Clip(Formats), FormatAvro)
 )
 
+// Endings are those of the names of files in other formats than Parquet, without that of a compression.
+var Endings = map[string]Format{
+	".csv": FormatCSV, ".tsv": FormatCSV, ".tab": FormatCSV,
+	".ndjson": FormatNDJSON, ".jsonl": FormatNDJSON, ".json": FormatNDJSON,
+	".jsonlines": FormatNDJSON,
+	".arrow":     FormatArrow, ".arrows": FormatArrow, ".ipc": FormatArrow,
+	".feather": FormatArrow,
+	".avro":    FormatAvro,
+}
+
 // compressions are the values of --compression that each format supports.
 var compressions = map[Format][]string{
 	FormatParquet: Compressions,

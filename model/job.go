@@ -368,6 +368,7 @@ func (s *JobSpec) Normalize() {
 		s.Mode = ModeOverwritePartitions
 	}
 	s.normalizeReplaceWhere()
+	s.normalizeDataNames()
 	s.Compression = CodecName(s.Compression)
 	s.OnBadFile = cmp.Or(s.OnBadFile, BadFileFail)
 	s.Verify = cmp.Or(s.Verify, VerifyRows)

@@ -208,6 +208,7 @@ var additions = []addition{
 			FeatureTimeZones:  "the rules of time zones that the coordinator has",
 			FeatureRecomputed: "computed partition columns that the input has, too",
 			FeatureTextCasts:  "deletes that compare text with a number",
+			FeatureDataNames:  "{value} and {input} in the names of files (--file-name)",
 			FeatureMerges:     "partitions of --by and --range-by that are merged in each directory",
 		},
 	},
@@ -283,6 +284,18 @@ func (s *JobSpec) optionsAfter(version int) (set []newerOption) {
 	}
 	if s.FileName.IsPartial() && VersionPageOrder > version { // earlier releases would replace files with the same name
 		set = append(set, newerOption{key: "file_name", version: VersionPageOrder})
+	}
+	for _, o := range []struct {
+		used bool
+		text string
+	}{
+		{slices.ContainsFunc(s.Select, isExclusion), "exclude in --select"},
+		{s.UniqueByAll(), "* in --unique-by"},
+		{s.FileName.FromData(), "{value} and {input} in --file-name"},
+	} {
+		if o.used && VersionVariants > version {
+			set = append(set, newerOption{version: VersionVariants, exclusive: true, expression: o.text})
+		}
 	}
 	return set
 }

@@ -190,8 +190,12 @@ func warnOfEqualNames(job *compiled.Job, e *layout.Explanation) model.Notes {
 	if limit := job.MaxRowsPerFile; limit > 0 {
 		files = max(files, (e.RowsIn.Value+limit-1)/limit)
 	}
+	if job.FileName.HasInput() {
+		names *= max(e.Splits.Value, 1)
+	}
 	missing := "{file}"
 	switch hasTask := strings.Contains(pattern, "{task}"); {
+	case job.FileName.HasInput(): // each task has its own name
 	case hasTask && job.NoShuffle: // each task can write to each directory
 		names *= max(e.Splits.Value, 1)
 	case hasTask:

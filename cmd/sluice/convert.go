@@ -59,8 +59,8 @@ INPUT is that of ` + "`sluice repartition`" + `, which does the same with --sing
 				return usagef("FILE cannot be standard output: `sluice query 'from t' --input t=INPUT` prints rows")
 			}
 			if strings.HasSuffix(j.flags.Out, "/") || placeholder().MatchString(j.flags.Out) {
-				return usagef("%s: convert writes all rows to one file: for a file for each input, call it in a loop of the "+
-					"shell; for several files in a directory, use `sluice repartition INPUT --out DIR`", j.flags.Out)
+				return usagef("%s: convert writes all rows to one file: for several files, use "+
+					"`sluice repartition INPUT --out DIR`, with --file-name '{input}' for a file for each input", j.flags.Out)
 			}
 			args, err := rows.inputs(args)
 			if err != nil {

@@ -104,7 +104,7 @@ func (j *jobFlags) bindSpec(c *cobra.Command) {
 		"do not wait until the files are on the disk: after a power failure some may be empty; not with a mode that removes old files")
 	j.bindFiles(c)
 	j.option(c, sectionFiles, "file_name",
-		fmt.Sprintf("`PATTERN` for the names of output files, with {task}, {file} and {uuid}, such as data-{file}.parquet; only a new or empty directory needs no {uuid} (default %s)", model.DefaultFileName))
+		fmt.Sprintf("`PATTERN` for the names of output files, with {task}, {file} and {uuid}, such as data-{file}.parquet; {value}.csv writes a file for each value of --partition-by, and {input}.parquet one for each input file; only a new or empty directory takes these two, or needs no {uuid} (default %s)", model.DefaultFileName))
 	j.option(c, sectionFiles, "spark_table",
 		"with --by and -n: name the files as Spark names those of a bucketed table, and print the CREATE TABLE statement of the table `NAME`")
 	j.option(c, sectionFiles, "write_partition_columns",

@@ -19,7 +19,7 @@ var (
 		{"range-by", "partition by ranges of COLUMNS"},
 		{"n", "make exactly N partitions"},
 		{"sort-within", "sort each partition by COLUMNS, such as 'ts desc'"},
-		{"select", "read only COLUMNS; '*, a as b' renames a column"},
+		{"select", "read only COLUMNS; also '* exclude (a)', '*, a as b'"},
 		{"where", "read only rows that match EXPRESSION"},
 		{"merge-schema", "accept input files with different schemas"},
 		{"type", "set the type of a column of the input"},
@@ -44,7 +44,7 @@ var (
 		modeSummary, formatSummary, fileSizeSummary, compressionSummary, duckDBSummary,
 	}
 	readingSummaries = []flagSummary{
-		{"select", "read only COLUMNS; '*, a as b' renames a column"},
+		{"select", "read only COLUMNS; also '* exclude (a)', '*, a as b'"},
 		{"where", "read only rows that match EXPRESSION"},
 		{"type", "set the type of a column of the input"},
 		{"exclude", "leave out files that match PATTERN"},
@@ -78,7 +78,7 @@ var (
 // commonFlags has the flags that -h shows for each command whose whole help has more than 60 lines.
 var commonFlags = map[string][]flagSummary{
 	"convert": slices.Concat([]flagSummary{
-		{"select", "read only COLUMNS; '*, a as b' renames a column"},
+		{"select", "read only COLUMNS; also '* exclude (a)', '*, a as b'"},
 		{"where", "read only rows that match EXPRESSION"},
 		{"sort-within", "sort all rows by COLUMNS, such as 'ts desc'"},
 		{"file-name-column", "add a column NAME with the path of the input file"},
@@ -97,7 +97,7 @@ var commonFlags = map[string][]flagSummary{
 	}, machineSummaries),
 	"repartition": slices.Concat(jobSummaries, []flagSummary{
 		{"max-rows-per-file", "write at most N rows to a file"},
-		{"file-name", "PATTERN of names, such as data-{file}.parquet"},
+		{"file-name", "PATTERN of names: {value}.csv, {input}, data-{file}"},
 		dryRunSummary, machineSummaries[0], clusterSummary,
 	}),
 	"run": slices.Concat([]flagSummary{jobFileSummary}, jobSummaries, []flagSummary{dryRunSummary}, machineSummaries),
@@ -118,7 +118,7 @@ var commonFlags = map[string][]flagSummary{
 		{"dry-run", "show what would be merged, and change nothing"},
 		{"where", "compact only partitions that match EXPRESSION"},
 		{"sort-within", "sort each partition by COLUMNS, such as 'ts desc'"},
-		{"unique-by", "keep one row for each value of COLUMNS"},
+		{"unique-by", "keep one row for each value of COLUMNS, or '*'"},
 		{"newest-by", "of duplicates, keep the greatest in COLUMNS"},
 		{"catalog", "DIR is the name of an Iceberg table in CATALOG"},
 		{"expire-snapshots", "expire snapshots older than AGE, such as 7d"},

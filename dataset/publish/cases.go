@@ -17,8 +17,13 @@ import (
 
 // refuseEqualNames refuses partitions whose directories are the same one on the output's file system, because readers
 // would see one value for the rows of both. On macOS and SMB, type=A and type=a are one directory. On macOS so are a
-// name with the character é and one with e and a combining accent.
-func (l places) refuseEqualNames(manifests []model.ManifestRef) error {
+// name with the character é and one with e and a combining accent. If a pattern takes the names of files
+// from the data, one such file would replace the other.
+func (l places) refuseEqualNames(manifests []model.ManifestRef, p model.FileName) error {
+	what, pathOf := "directories", filepath.Dir
+	if p.FromData() {
+		what, pathOf = "names", filepath.Clean
+	}
 	folds, err := l.foldsNames()
 	if err != nil || !folds {
 		return err
@@ -49,9 +54,9 @@ func (l places) refuseEqualNames(manifests []model.ManifestRef) error {
 			return nil
 		}
 		seen[above][folded(name)] = append(similar, name)
-		return l.refuseSimilar(above, name, similar)
+		return l.refuseSimilar(what, above, name, similar)
 	}
-	return eachStaged(l.fs, manifests, func(f model.StagedFile) error { return check(filepath.Dir(f.Final)) })
+	return eachStaged(l.fs, manifests, func(f model.StagedFile) error { return check(pathOf(f.Final)) })
 }
 
 // folded returns the same text for all names that some file system does not distinguish.
@@ -68,7 +73,7 @@ func (l places) foldedNames(dir string) (map[string][]string, error) {
 }
 
 // refuseSimilar refuses a name if the file system does not distinguish it from one of some others in a directory.
-func (l places) refuseSimilar(dir, name string, others []string) error {
+func (l places) refuseSimilar(what, dir, name string, others []string) error {
 	for _, other := range others {
 		same, err := l.sameName(other, name)
 		if err != nil {
@@ -84,8 +89,8 @@ func (l places) refuseSimilar(dir, name string, others []string) error {
 			ignored = "composed and decomposed Unicode characters"
 		}
 		return model.Failf(model.ReasonUser,
-			"output %s: the directories %s and %s are the same on its file system, which does not distinguish %s: nothing was published; choose another --out",
-			l.out, a, b, ignored)
+			"output %s: the %s %s and %s are the same on its file system, which does not distinguish %s: nothing was published; choose another --out",
+			l.out, what, a, b, ignored)
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package publish
 import (
 	"path/filepath"
 
+	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -24,7 +25,8 @@ func (l places) checkNames(p model.FileName, added []model.StagedFile) error {
 	return nil
 }
 
-// CheckDifferentNames returns an error if a pattern has given two files of a job the same name.
+// CheckDifferentNames returns an error if a pattern has given two files of a job the same name, or one a name
+// that is too long.
 func CheckDifferentNames(p model.FileName, added []model.StagedFile) error {
 	if !p.IsPartial() {
 		return nil
@@ -34,6 +36,10 @@ func CheckDifferentNames(p model.FileName, added []model.StagedFile) error {
 		if seen[f.Final] {
 			return model.Failf(model.ReasonUser, "file_name: %q gives two files the name %s, so nothing was published: "+
 				"{file} numbers the files of a task in a directory, and {task} the tasks; add what is missing", p, f.Final)
+		}
+		if name := filepath.Base(f.Final); len(name) > hive.MaxName {
+			return model.Failf(model.ReasonUser, "file_name: %q makes the name %.40s… of %d bytes, and file systems take "+
+				"%d, so nothing was published: choose another pattern", p, name, len(name), hive.MaxName)
 		}
 		seen[f.Final] = true
 	}

@@ -44,7 +44,7 @@ func (p *Publisher) Do(ctx context.Context, step commit.Step, a commit.StepArgs)
 	case commit.Record:
 		res, err = l.writeRecord(ctx, a, p.Measure)
 	case commit.Rename:
-		if err = l.refuseEqualNames(a.Manifests); err == nil {
+		if err = l.refuseEqualNames(a.Manifests, a.Conf.Spec.FileName); err == nil {
 			_, err = l.refuseLateFiles(a)
 		}
 	case commit.Check:

@@ -219,6 +219,14 @@ func (r *attempt) mapping(ctx context.Context, progress func(rows, bytes int64))
 	}, nil
 }
 
+// namingInput returns the file after which {input} names the files of the task, whose split has no other file.
+func (r *attempt) namingInput() string {
+	if !r.Conf.Spec.FileName.HasInput() || r.Spec.Split == nil || len(r.Spec.Split.Chunks) == 0 {
+		return ""
+	}
+	return r.Spec.Split.Chunks[0].Path
+}
+
 // mapSplit writes the map output of the split. If it fails, it removes the scratch directory.
 func (r *attempt) mapSplit(ctx context.Context, progress func(rows, bytes int64)) (model.MapOutput, error) {
 	c, err := r.mapping(ctx, progress)
@@ -269,7 +277,7 @@ func (r *attempt) direct(ctx context.Context) (model.WriteOutput, error) {
 	const here = "here" // the only source is on the disk of this process; the network is not used
 	res, err := read.Run(ctx, read.Config{
 		Conf: r.Conf, Attempt: r.Attempt, Resources: r.resources(filepath.Join(r.dir(), "merge")),
-		Fetch: fetch.Options{FS: r.FS, HostID: here}, KeepSchema: r.keepsSchema(),
+		Fetch: fetch.Options{FS: r.FS, HostID: here}, KeepSchema: r.keepsSchema(), Input: r.namingInput(),
 		Range:    model.ReduceRange{Hi: uint32(r.Conf.Partitioning.NumBuckets()), Rows: out.Rows, Bytes: out.Bytes},
 		Sources:  []model.MapSource{{Attempt: r.Attempt, HostID: here, Segments: out.Segments}},
 		Progress: func(_, _, files int64) { r.progress(rows, bytes, files) },
@@ -317,6 +325,7 @@ func (r *attempt) fuse(ctx context.Context) (model.WriteOutput, error) {
 	// On a cluster an earlier attempt may still run, and remove the files that this one would take over.
 	c.Varies = c.Varies || r.Conf.Grouped
 	c.Written = func(rows, _, files int64) { report(func(p *model.Progress) { now.written, p.Files = rows, files }) }
+	c.Input = r.namingInput()
 	out, err := write.Fuse(ctx, c)
 	if err != nil {
 		return model.WriteOutput{}, errors.Join(err, r.FS.RemoveAll(r.dir()))
@@ -330,6 +339,9 @@ func (r *attempt) fuse(ctx context.Context) (model.WriteOutput, error) {
 // keepsSchema reports whether the task writes a file even if it has no rows. As in Spark, the first task does. If
 // columns became directories, the file is outside of them, and no other task may have rows.
 func (r *attempt) keepsSchema() bool {
+	if r.namingInput() != "" { // an input also gets its file if a condition leaves none of its rows
+		return len(r.Conf.Partitioning.PartitionBy) == 0
+	}
 	hasRows := r.Spec.Range != nil && r.Spec.Range.Rows > 0
 	if r.Spec.Task.Index > 0 || hasRows || !r.Conf.KeepsSchema(&r.Conf.Partitioning) {
 		return false

@@ -93,6 +93,9 @@ func (found featureSet) ofConf(c *model.JobConf) {
 	if c.Spec.FileName.IsPartial() {
 		found[model.FeatureOwnNames] = true
 	}
+	if c.Spec.FileName.FromData() {
+		found[model.FeatureDataNames] = true
+	}
 	if inCloud(c.Out) || inCloud(c.Spec.ReadList) {
 		found[model.FeatureClouds] = true
 	}

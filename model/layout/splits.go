@@ -22,6 +22,8 @@ type Packing struct {
 	Numbered bool
 	// Large makes fewer and larger splits than Spark, up to SplitSize, as a shuffle needs them; see limits.
 	Large bool
+	// PerFile makes one split of each file, whatever its size.
+	PerFile bool
 }
 
 const (
@@ -167,6 +169,9 @@ type RowGroup struct {
 // With Packing.Sorted, files are packed in the order of their smallest sort keys, and files without known keys come
 // first. The reader can then determine early that no smaller key follows.
 func Splits(files []File, p Packing) []model.Split {
+	if p.PerFile {
+		return splitPerFile(files)
+	}
 	maxSplit, last := p.limits(lists.Of(files, func(f File) int64 { return f.Size }))
 	var ranges []Range
 	owned := map[Range][]int{}
@@ -209,6 +214,24 @@ func Splits(files []File, p Packing) []model.Split {
 			s.Bytes += c.Bytes
 		}
 		splits = append(splits, s)
+	}
+	return splits
+}
+
+// splitPerFile returns a split for each file that has rows.
+func splitPerFile(files []File) (splits []model.Split) {
+	for _, f := range files {
+		var groups []int
+		for rg, g := range f.RowGroups {
+			if g.Rows > 0 {
+				groups = append(groups, rg)
+			}
+		}
+		if len(groups) > 0 {
+			c := f.Chunk(groups)
+			splits = append(splits,
+				model.Split{Index: len(splits), Chunks: []model.SplitChunk{c}, Rows: c.Rows, Bytes: c.Bytes})
+		}
 	}
 	return splits
 }

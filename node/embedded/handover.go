@@ -32,6 +32,9 @@ func NewHandover(ctx context.Context, spec *model.JobSpec) (h *Handover, err err
 		return nil, model.Failf(model.ReasonUser, "rows for a cluster are stored next to the output, and the table %s is no "+
 			"directory: run the job without a coordinator, or write the rows to files first", name)
 	}
+	if err := checkArrivedNames(spec); err != nil {
+		return nil, err
+	}
 	if err := work.CheckOutput(ctx, vfs.OS, spec); err != nil {
 		return nil, err
 	}

@@ -36,7 +36,7 @@ func NewSpool(ctx context.Context, tempDirs []string, spec *model.JobSpec, log *
 	s = &Spool{Dir: dir, space: space, log: log}
 	readArrived(spec, s.Path)
 	spec.Normalize()
-	err = spec.Validate()
+	err = cmp.Or(spec.Validate(), checkArrivedNames(spec))
 	if err == nil && spec.New {
 		err = &model.SpecError{Field: "new", Problem: "rows that arrive have no files that could be remembered: use mode append"}
 	}
@@ -62,6 +62,15 @@ func readArrived(spec *model.JobSpec, dir string) {
 	}
 	spec.Input = []string{dir}
 	spec.PlainFiles = true // the directory may be located in a table, or next to one
+}
+
+// checkArrivedNames refuses to name the output after the temporary files in which rows arrive.
+func checkArrivedNames(spec *model.JobSpec) error {
+	if !spec.FileName.HasInput() {
+		return nil
+	}
+	return &model.SpecError{Field: "file_name",
+		Problem: "rows that arrive have no file that {input} could name: remove it"}
 }
 
 // tempSpace opens scratch space in the first of the temporary directories.

@@ -56,6 +56,9 @@ func (p *planner) withInput(ctx context.Context) (err error) {
 	key := losers.KeyOf(p.job.Spec(), &s.Partitioning.Rule)
 	if all := lists.Without(parquet.ColumnNames(s.Schema.Columns), s.Schema.TimeParts); p.comparesRows(all) {
 		key.By, key.WholeRows = all, true
+		if p.job.FileName.HasValue() { // the files have the empty texts, and no directory turns them into null
+			key.EmptyIsNull = nil
+		}
 	}
 	rule := losers.Newest
 	if p.job.Rule == compiled.StoredWins {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
@@ -19,6 +20,10 @@ import (
 
 // unlimitedFile is the target size of files that end after a number of rows only.
 const unlimitedFile = 1 << 50
+
+// namedFile is the target size of files that are named after a value or an input alone, so that a second one would have
+// no name. Unlike unlimitedFile, it can be multiplied by a number of partitions.
+const namedFile = 1 << 40
 
 // maker has the results of the earlier steps.
 type maker struct {
@@ -139,13 +144,17 @@ func (m *maker) packing(slots int, execution model.Execution) layout.Packing {
 	keepsOrder := m.job.KeepsOrder() && kind == model.PartitionRoundRobin // a table can have partitions
 	return layout.Packing{SplitSize: int64(m.job.SplitSize), OpenCost: openCost, Slots: slots,
 		Sorted: len(m.job.SortColumns()) > 0, Ordered: m.job.InPlace() || keepsOrder,
-		Numbered: kind == model.PartitionShuffled, Large: kind != model.PartitionNone}
+		Numbered: kind == model.PartitionShuffled, Large: kind != model.PartitionNone,
+		PerFile: m.job.FileName.HasInput()}
 }
 
 // targetFileBytes returns the size at which files end.
 func (m *maker) targetFileBytes() int64 {
 	if m.partitioning.Rule.Kind == model.PartitionShuffled {
 		return unlimitedFile
+	}
+	if name := m.job.FileName; name.FromData() && !strings.Contains(string(name), "{file}") && m.job.PlansFileSize() {
+		return namedFile
 	}
 	return int64(m.job.TargetFileSize)
 }

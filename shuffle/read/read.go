@@ -24,7 +24,8 @@ type Config struct {
 	Range      model.ReduceRange
 	Sources    []model.MapSource // in order of task index
 	Fetch      fetch.Options
-	KeepSchema bool // see sink.Config
+	KeepSchema bool   // see sink.Config
+	Input      string // see sink.Config
 	// Resources limit the attempt. Dir is used if pieces must be merged that do not fit into memory; all files in it are
 	// removed. Fewer files than Threads are assembled at the same time if MemoryBytes has no room for a row group and the
 	// incoming pieces of each; 0 bytes mean no limit.
@@ -69,7 +70,7 @@ func Run(ctx context.Context, c Config) (model.WriteOutput, error) {
 		FS: c.FS, Conf: c.Conf, Schema: out, KeyValue: kv,
 		Attempt: c.Attempt, KeepSchema: c.KeepSchema, Threads: c.writers(), Progress: c.Progress, Buffers: c.Buffers,
 		TextBytes:   c.Budget(resources.Text),
-		MemoryBytes: max(c.WholeBytes, c.MemoryBytes),
+		MemoryBytes: max(c.WholeBytes, c.MemoryBytes), Input: c.Input,
 	})
 	if err != nil {
 		return model.WriteOutput{}, err

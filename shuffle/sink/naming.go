@@ -17,6 +17,7 @@ type naming struct {
 	attempt model.AttemptID
 	uuid    string
 	pattern model.FileName
+	input   string // see Config.Input
 	ending  string // end of the names, with the codec
 	// numbered reports that the part number is the number of the partition, not the index of the task.
 	numbered bool
@@ -38,11 +39,14 @@ func endingOf(c *model.JobConf) string {
 // that data.parquet is a possible name.
 func endingAfter(p model.FileName, ending string) string {
 	own := filepath.Ext(string(p))
+	stated := model.Endings[strings.ToLower(own)]
 	switch {
 	case !p.IsPartial() || own == "":
 		return ending
 	case own == filepath.Ext(ending):
 		return ""
+	case p.FromData() && stated != "": // {value}.jsonl needs no second ending of its format
+		return strings.TrimPrefix(ending, "."+string(stated))
 	case strings.HasPrefix(ending, own+"."): // data.csv becomes data.csv.gz
 		return ending[len(own):]
 	}
@@ -84,6 +88,9 @@ func (n naming) final(key model.PartitionKey, count int) string {
 	number := n.attempt.Task.Index
 	if n.numbered {
 		number = int(key.Bucket)
+	}
+	if n.pattern.FromData() {
+		return n.fromData(key.Path, number, count)
 	}
 	dir, uuid := key.Path, n.uuid
 	pattern := n.pattern

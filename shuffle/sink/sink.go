@@ -62,6 +62,8 @@ type Config struct {
 	Attempt  model.AttemptID
 	// KeepSchema makes an attempt without rows write a file without rows, so that readers know the columns.
 	KeepSchema bool
+	// Input is the path of the file that all rows come from, if the names of the files have {input}.
+	Input string
 	// Threads is how many files Append assembles at the same time, each of another partition; 0 means 1. Every file
 	// needs memory for up to one row group.
 	Threads int
@@ -182,6 +184,7 @@ func New(c Config) (_ *Writer, err error) {
 func newWriter(c Config) *Writer {
 	w := &Writer{cfg: c, names: newNaming(c.Conf, c.Attempt), open: map[*Partition]struct{}{},
 		taken: map[model.PartitionKey]taken{}}
+	w.names.input = c.Input
 	if _, inBucket := c.FS.(Stager); w.names.own != nil && !inBucket {
 		w.place = &inPlace{fs: c.FS}
 	}

@@ -96,6 +96,14 @@ func dictionaryBytes(memory int64, leaves int) int {
 // key returns the key of a partition.
 func (a *attempt) key(id uint32) model.PartitionKey { return a.partitions[id] }
 
+// emptyText returns the number of empty texts that readers will take for null, because they name a directory.
+func (a *attempt) emptyText() int64 {
+	if a.Conf.Spec.FileName.HasValue() {
+		return 0
+	}
+	return a.assign.EmptyText()
+}
+
 // shrink releases idle buffers if they use more memory than the attempt may.
 func (a *attempt) shrink() { a.Buffers.Shrink(a.MemoryBytes) }
 

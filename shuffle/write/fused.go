@@ -57,7 +57,7 @@ func Fuse(ctx context.Context, c Config) (model.WriteOutput, error) {
 	out.InRows = m.inRows + out.Filtered
 	out.InBytes = m.inBytes
 	out.Hash = m.hash.Sum()
-	out.EmptyText = a.assign.EmptyText()
+	out.EmptyText = a.emptyText()
 	out.Spills, out.Fetch = d.spills, d.counters
 	out.SpilledBytes = a.pages.FileBytes() + d.sealer.bytes()
 	return out, nil
@@ -91,7 +91,7 @@ func newFused(a *attempt) (*fused, error) {
 		FS: a.FS, Conf: a.Conf, Schema: a.out, KeyValue: a.keyValue, Attempt: a.Attempt, KeepSchema: a.KeepSchema,
 		Threads: a.Threads, Progress: a.Written, Buffers: a.Buffers, Resumable: len(a.Conf.SortBy) == 0 &&
 			a.Conf.Partitioning.Parts == 0 && !a.Varies, PartitionRows: a.SliceRows, TextBytes: a.Budget(resources.Text),
-		MemoryBytes: a.WholeBytes,
+		MemoryBytes: a.WholeBytes, Input: a.Input,
 	})
 	if err != nil {
 		return nil, err

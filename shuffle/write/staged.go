@@ -66,7 +66,7 @@ func (d *staged) output(m *mapper) model.MapOutput {
 		Buckets:    buckets,
 		Hot:        hot,
 		Values:     values,
-		EmptyText:  d.assign.EmptyText(),
+		EmptyText:  d.emptyText(),
 		Spills:     d.spills,
 		Hash:       m.hash.Sum(),
 		Filtered:   left.Filtered,

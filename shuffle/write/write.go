@@ -71,8 +71,9 @@ type Config struct {
 	// SliceRows is that of model.Split, for Fuse.
 	SliceRows int64
 
-	// KeepSchema is used by Fuse; see sink.Config.
+	// KeepSchema and Input are used by Fuse; see sink.Config.
 	KeepSchema bool
+	Input      string
 
 	// SmallGroups permits Fuse to write row groups below their target size when memory is short, before it uses scratch
 	// files.

@@ -186,6 +186,10 @@ func (d *describer) describeOutput(before *description.Description, hasRows bool
 	}
 	after.Schema, after.Empty = columns.Schema, columns.Empty
 	after.Meanings = d.meaningsAfter(before, after.Schema)
+	if d.job.FileName.HasValue() { // the output has no directories, so an append must not inherit any
+		after.Unstored, err = d.unstoredAfter(before, after)
+		return after, err
+	}
 	for _, by := range d.job.PartitionBy {
 		f := description.FieldNamed(before.Partitions, model.DirectoryColumn(by))
 		if valued[by] {

@@ -30,20 +30,26 @@ func Listed(ctx context.Context, fsys vfs.FS, s *survey.Survey, p publish.Prepar
 // checkFileName refuses a pattern without a UUID if the output has files, which old lists. A new file could take the
 // name of an old one, and a publication relies on having both at the same time.
 func checkFileName(job *compiled.Job, old []layout.OldFile) error {
-	if !job.FileName.LacksUUID() || job.NeedsEmpty() {
+	if !needsNoFiles(job.FileName) || job.NeedsEmpty() {
 		return nil
 	}
 	old = publish.WithoutDescriptions(old)
 	if len(old) == 0 {
 		return nil
 	}
+	if job.FileName.FromData() {
+		return model.Failf(model.ReasonUser, "file_name: %q needs a new or empty directory, and %s has files, such as %s: "+
+			"choose another --out", job.FileName, job.Out, old[0].Path)
+	}
 	return model.Failf(model.ReasonUser, "file_name: %q has no {uuid}, which only a new or empty directory permits, and "+
 		"%s has files, such as %s: add {uuid}, or choose another --out", job.FileName, job.Out, old[0].Path)
 }
 
+func needsNoFiles(p model.FileName) bool { return p.LacksUUID() || p.FromData() }
+
 // FileName refuses such a pattern before the plan spends time on the input.
 func FileName(ctx context.Context, fsys vfs.FS, job *compiled.Job) error {
-	if !job.FileName.LacksUUID() {
+	if !needsNoFiles(job.FileName) {
 		return nil
 	}
 	old, err := existing.AllFiles(ctx, fsys, job.Out)

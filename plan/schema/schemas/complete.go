@@ -217,7 +217,8 @@ func (c *completion) noteSimplified() {
 
 // noteColumnsInFiles adds a note about readers that cannot read partition columns which the files have, too.
 func (c *completion) noteColumnsInFiles() {
-	if c.Job.WritePartitionColumns && len(c.Job.PartitionBy) > 0 && !footers.IsText(c.Job.Format) {
+	hasDirectories := len(c.Job.PartitionBy) > 0 && !c.Job.FileName.HasValue()
+	if c.Job.WritePartitionColumns && hasDirectories && !footers.IsText(c.Job.Format) {
 		c.note(model.CodeReaderLimit,
 			"%s is in the files and in the names of their directories: DuckDB, Polars and Spark read both; pandas and pyarrow need pd.read_parquet(DIR, partitioning=None)",
 			strings.Join(c.Job.PartitionBy, ", "))
