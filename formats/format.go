@@ -66,6 +66,7 @@ type Options struct {
 	// all.
 	Unread []bool
 	OnBad  model.OnBadRecord
+	Learns record.Learner
 	Limits record.Limits
 	// Within is the range of the plan, if only a part of it is read. All of its records decide which type a column of
 	// JSON needs after a value that does not fit.
@@ -81,6 +82,10 @@ type Options struct {
 	// model.JobSpec.Widen.
 	Wider    bool
 	Inferred bool
+	// Restarts states that the job begins again with the type that a value needs (model.Failure.Type), unless that is one
+	// of the Types which it has already.
+	Restarts bool
+	Types    []string
 	// Fixed are the columns whose type the user has set.
 	Fixed []string
 	// Strict reports whether a column has textvalue.Formats.Strict; nil means that none has.
@@ -120,7 +125,7 @@ func (o Options) csv(name string) csv.Options {
 	c := o.CSV
 	c.MissingNull = o.JoinByName
 	c.IgnoreExtra = o.IgnoreExtra
-	c.OnBad = o.OnBad
+	c.OnBad, c.Learns = o.OnBad, o.Learns
 	c.Limits = o.Limits
 	c.Unread, c.Renames = o.Unread, o.Renames
 	c.Strict, c.Unit = o.Strict, o.Unit
@@ -134,7 +139,7 @@ func (o Options) csv(name string) csv.Options {
 func (o Options) ndjson() ndjson.Options {
 	n := o.NDJSON
 	n.IgnoreExtra = o.IgnoreExtra
-	n.OnBad = o.OnBad
+	n.OnBad, n.Learns = o.OnBad, o.Learns
 	n.Limits = o.Limits
 	n.Unread, n.Renames = o.Unread, o.Renames
 	n.Strict, n.Unit = o.Strict, o.Unit

@@ -408,13 +408,13 @@ func (s JobSpec) NextOf(last JobSpec, end JobStatus) (next JobSpec, ok bool) {
 	return last.checkingFirst(end)
 }
 
-// maxLateTypes bounds the types that are added after a failure, and with it the number of jobs.
-const maxLateTypes = 32
+// MaxLateTypes bounds the types that are added after a failure, and with it the number of jobs.
+const MaxLateTypes = 32
 
 // withType returns the job that reads a column of text with the type that a value needs which was not in the sample. A
 // job that failed has changed nothing, so that it can be repeated. The types that the user has given stay.
 func (s JobSpec) withType(end JobStatus, given []string) (next JobSpec, ok bool) {
-	if end.State != JobFailed || end.Failure == nil || len(s.Types) >= maxLateTypes {
+	if end.State != JobFailed || end.Failure == nil || len(s.Types) >= MaxLateTypes {
 		return s, false
 	}
 	column, _ := CutType(end.Failure.Type)

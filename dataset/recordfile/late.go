@@ -33,8 +33,13 @@ func widerLeaf(has, seen arrow.DataType) arrow.DataType {
 
 // textAt returns a type in which the flat field at a path below the column is text.
 func textAt(dt arrow.DataType, path string) arrow.DataType {
+	return withLeaf(dt, path, func(arrow.DataType) arrow.DataType { return arrow.BinaryTypes.String })
+}
+
+// withLeaf returns a type in which the flat field at a path below the column is changed.
+func withLeaf(dt arrow.DataType, path string, change func(arrow.DataType) arrow.DataType) arrow.DataType {
 	if path == "" && !arrow.IsNested(dt.ID()) {
-		return arrow.BinaryTypes.String
+		return change(dt)
 	}
 	return record.WithFields(dt, func(f arrow.Field) arrow.Field {
 		_, rest, inside := strings.Cut(path, "]") // of an element
@@ -45,7 +50,7 @@ func textAt(dt arrow.DataType, path string) arrow.DataType {
 			inside = inside && f.Name != "key"
 		}
 		if inside {
-			f.Type = textAt(f.Type, rest)
+			f.Type = withLeaf(f.Type, rest, change)
 		}
 		return f
 	})

@@ -86,6 +86,9 @@ func InputOf(conf *model.JobConf) (*Input, error) {
 		in.Options.ToTable = conf.ToTable
 		in.Options.NewColumns = conf.NewColumns
 		in.Options.Wider = conf.Spec.Widen
+		// At the limit the job fails instead of dropping valid values, unless its policy keeps them.
+		in.Options.Restarts = len(conf.Text.Types) < model.MaxLateTypes || conf.OnBadRecord != model.BadRecordRescue
+		in.Options.Types = conf.Text.Types
 	}
 	var as *arrowlane.Columns
 	if in.Format == model.FormatArrow {

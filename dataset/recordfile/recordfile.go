@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -171,16 +172,22 @@ func (f *File) Read(ctx context.Context, r record.Range, lane *arrowlane.Schema,
 	if f.format == model.FormatArrow {
 		sc = nil // the file is read with its own types; the lane converts them to the schema's
 	}
+	out := &Reader{file: f, lane: lane, length: r.Length, output: o.TypesOf, widen: o.Widen, wider: o.Wider,
+		inferred: o.Inferred, unread: o.Unread, fixed: o.Fixed, newColumns: o.NewColumns, toTable: o.ToTable}
+	if o.Restarts {
+		o.Learns = func(bad *record.BadRecord) bool { return out.learns(bad, o.Types) }
+	}
 	rd, err := formats.Open(ctx, f.format, f.Source, r, sc, o, mem)
 	if err != nil {
 		return nil, err
 	}
-	out := &Reader{file: f, lane: lane, length: r.Length, rd: rd, output: o.TypesOf, widen: o.Widen, wider: o.Wider,
-		inferred: o.Inferred, unread: o.Unread, fixed: o.Fixed, newColumns: o.NewColumns, toTable: o.ToTable}
+	out.rd = rd
 	out.leaves, out.source = lane.Parquet, rd
 	out.decode, out.unit = out.shred, o.Unit
 	if f.format == model.FormatNDJSON {
-		out.inferRange = func() (*arrow.Schema, error) { return formats.InferJSON(ctx, f.Source, cmp.Or(o.Within, r), o) }
+		out.inferRange = sync.OnceValues(func() (*arrow.Schema, error) {
+			return formats.InferJSON(ctx, f.Source, cmp.Or(o.Within, r), o)
+		})
 	}
 	if r.Offset > 0 || (f.format != model.FormatArrow && o.OnBad == model.BadRecordSkip) {
 		out.row = -1

@@ -167,17 +167,23 @@ func (r *Reader) neededType(bad *record.BadRecord) string {
 	case !known || column.Type.ID() == arrow.STRING: // the text itself is damaged
 		return ""
 	case column.Name != bad.Column:
-		text := textAt(column.Type, bad.Column[len(column.Name):])
-		if wider := r.lateType(bad, widerLeaf); wider != "" || arrow.TypeEqual(text, column.Type) {
+		if wider := r.lateType(bad, widerLeaf); wider != "" {
 			return wider
 		}
-		return column.Name + "=" + sqltype.Name(text)
+	case arrow.IsNested(column.Type.ID()):
+		return column.Name + "=string"
 	}
-	// Nanoseconds have a shorter range than the times of the sample may need.
-	if wider := widerType(column.Type, bad); wider != nil && !isNano(formOf(bad)) {
-		return column.Name + "=" + sqltype.Name(wider)
+	needed := withLeaf(column.Type, bad.Column[len(column.Name):], func(leaf arrow.DataType) arrow.DataType {
+		// Nanoseconds have a shorter range than the times of the sample may need.
+		if wider := widerType(leaf, bad); wider != nil && !isNano(formOf(bad)) {
+			return wider
+		}
+		return arrow.BinaryTypes.String
+	})
+	if arrow.TypeEqual(needed, column.Type) {
+		return ""
 	}
-	return column.Name + "=string"
+	return column.Name + "=" + sqltype.Name(needed)
 }
 
 // widerType returns a type for both the values of a column and the one that does not fit; nil if there is none.

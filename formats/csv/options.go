@@ -82,6 +82,7 @@ type Options struct {
 	// row.
 	Unread []bool            `json:"-"`
 	OnBad  model.OnBadRecord `json:"-"`
+	Learns record.Learner    `json:"-"`
 	Limits record.Limits     `json:"-"`
 	// Strict reports whether a column has textvalue.Formats.Strict; nil means that none has.
 	Strict func(column string) bool `json:"-"`

@@ -420,7 +420,7 @@ func (r *Reader) bad(b *record.BadRecord, text []byte) error {
 		r.rescued.Add(cmp.Or(b.Column, model.RescuedRecord), text)
 	}
 	b.Text = record.Shorten(text)
-	return r.Reject(b, r.set.OnBad, &r.Seen)
+	return r.Reject(b, r.set.Learns.Policy(b, r.set.OnBad), &r.Seen)
 }
 
 // notNull is the error of a value that should become null where null is not allowed.

@@ -243,7 +243,8 @@ func (r *Reader) applyPolicy(b *record.BadRecord, text []byte) error {
 		}
 		r.rescued.Add(name, text)
 	}
-	if err := r.Reject(b, r.set.OnBad, &r.Seen); err != nil || r.set.OnBad != model.BadRecordSkip {
+	policy := r.set.Learns.Policy(b, r.set.OnBad)
+	if err := r.Reject(b, policy, &r.Seen); err != nil || policy != model.BadRecordSkip {
 		return err
 	}
 	return errDrop

@@ -154,7 +154,7 @@ func (p *parser) duplicate(c *node) error {
 		return err
 	}
 	p.nulls++
-	return p.bad(&record.BadRecord{Column: join(pathOf(p.path), c.Name),
+	return p.bad(&record.BadRecord{Column: join(pathOf(p.path), c.Name), Repeated: true,
 		Problem: "is a second value of the same field"}, raw)
 }
 

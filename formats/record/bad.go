@@ -68,6 +68,8 @@ type BadRecord struct {
 	Damaged bool
 	// Unknown is true for a field that the schema lacks.
 	Unknown bool
+	// Repeated is true for a second value of the same field.
+	Repeated bool
 	// Code is true for a text that is read as a number or a point in time only if the user sets the type of its column.
 	Code bool
 }
@@ -119,4 +121,17 @@ func Shorten(b []byte) string {
 		n--
 	}
 	return fmt.Sprintf("%s... (%d bytes)", b[:n], len(b))
+}
+
+// Learner reports whether a value is valid, and does not fit only because the sample did not show its field or its
+// type. It is called on the goroutine of the reader.
+type Learner func(*BadRecord) bool
+
+// Policy returns the policy for a value that does not fit. A valid value ends the reading under any policy, so that the
+// job can begin again with a type that stores it. l may be nil.
+func (l Learner) Policy(b *BadRecord, given model.OnBadRecord) model.OnBadRecord {
+	if l != nil && given != "" && given != model.BadRecordFail && l(b) {
+		return model.BadRecordFail
+	}
+	return given
 }

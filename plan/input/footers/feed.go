@@ -108,10 +108,11 @@ func (r *recordReader) checkedPartitions() map[string]arrow.DataType {
 
 // followPartitions gives the columns of checkedPartitions their types, so that a value which does not fit is a bad
 // record. Timestamps for dates keep their type, because only the mapping converts midnights.
-func (r *recordReader) followPartitions(seen *textinfer.Result, f *textinfer.Feed) {
+func (r *recordReader) followPartitions(seen *textinfer.Result) {
 	types, fields := r.checkedPartitions(), seen.Schema.Fields()
+	given := model.TypedColumns(r.Job.GivenTypes())
 	for i, c := range fields {
-		if types[c.Name] == nil || f.Given[c.Name] != 0 || slices.Contains(f.Late, c.Name) || c.Type.ID() == arrow.TIMESTAMP {
+		if types[c.Name] == nil || slices.Contains(given, c.Name) || c.Type.ID() == arrow.TIMESTAMP {
 			continue
 		}
 		fields[i].Type = types[c.Name]

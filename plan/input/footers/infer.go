@@ -83,7 +83,7 @@ func (r *recordReader) inferRecords(ctx context.Context, sources []record.Source
 		return err
 	}
 	if IsText(rec.Format) {
-		r.followPartitions(&rec.Sample, &limits.Feed)
+		r.followPartitions(&rec.Sample)
 	}
 	r.in.Notes = append(r.in.Notes, model.CodeInferredType.Notes(rec.Sample.Told())...)
 	rec.Sample.Schema, err = r.keepSpelling(rec, rec.Sample.Schema)
@@ -142,6 +142,9 @@ func (r *recordReader) fixTypes(sc *arrow.Schema, f model.Format, whole bool) (*
 		name, typ := model.CutType(t)
 		if name == "" {
 			return nil, model.Failf(model.ReasonUser, "type: %q: want COLUMN=TYPE, as in qty=double", t)
+		}
+		if slices.Contains(r.Job.LateTypes, t) && r.checkedPartitions()[name] != nil {
+			continue // the directories of the dataset have a type, so the value is a bad record after all
 		}
 		found := sc.FieldIndices(name)
 		dt, err := sqltype.Parse(typ)

@@ -48,6 +48,8 @@ type Config struct {
 	MemoryBytes int64
 	// Uncached removes the row groups of local Parquet files from the page cache after they were read.
 	Uncached bool
+	// InTask states that a failure ends a job, which can begin again with the type that a value of text needs.
+	InTask bool
 	// Look may be nil.
 	Look Look
 }

@@ -71,6 +71,9 @@ func newOpener(c *Config) (*opener, error) {
 	if o.records, err = recordfile.InputOf(conf); err != nil {
 		return nil, err
 	}
+	if o.records != nil && !c.InTask && conf.OnBadRecord == model.BadRecordRescue {
+		o.records.Options.Restarts = false // the text of the value is kept, which is better than a failure
+	}
 	if o.table, err = datafile.New(conf.FromTable, conf.Renames...); err != nil {
 		return nil, err
 	}
