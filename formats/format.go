@@ -100,6 +100,7 @@ func OptionsOf(c *model.JobConf) Options {
 	o.CSV = o.CSV.ForWriting()
 	o.NDJSON.Encoding = ""
 	o.NDJSON.Rows = ""
+	o.NDJSON.ToJSON = c.Format == model.FormatNDJSON
 	o.Compression = c.Compression
 	o.KeepDictionaries = c.Format == model.FormatArrow
 	return o

@@ -165,13 +165,16 @@ func (k *block) name(root *node, i int) (column, end int) {
 // value returns the value of a column that begins at b[i], and its end; -1 if it is not regular.
 func (k *block) value(n *node, i int) (f textcolumn.Field, end int) {
 	b := k.Text
-	if n.unparsed { // its builder reads the JSON
+	if n.unparsed { // its builder reads the JSON, or it is copied
 		if n.rescue {
 			return f, -1
 		}
 		k.scan.i = i
 		if !k.skipInLine() || k.scan.i == len(b) {
 			return f, -1
+		}
+		if b[i] == 'n' {
+			return textcolumn.Null, k.scan.i
 		}
 		return textcolumn.Plain(i, k.scan.i), k.scan.i
 	}

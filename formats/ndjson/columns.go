@@ -35,13 +35,16 @@ func (r *Reader) prepare(to record.Columns) bool {
 		if n.append != nil && n.shape != rawJSON && !n.rescue {
 			c = textcolumn.New(n.Type, to.Leaves[d.leaves[i]].Leaf, &n.formats)
 		}
+		if n.copied && !n.rescue {
+			c = textcolumn.New(arrow.BinaryTypes.String, to.Leaves[d.leaves[i]].Leaf, &n.formats)
+		}
 		if n.append == nil && !n.unread && !n.rescue {
 			trees[i] = newNested(n, to.Leaves, d.leaves[i], 0, 0)
 		}
 		if trees[i] != nil {
 			d.nested, d.nestedLeaves = trees, append(d.nestedLeaves, trees[i].leaves...)
 		}
-		n.unparsed = c == nil && !n.unread
+		n.unparsed = (c == nil || n.copied) && !n.unread
 		if c != nil {
 			c.Nullable = n.Nullable
 		}

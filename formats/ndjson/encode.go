@@ -1,10 +1,7 @@
 package ndjson
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
-	"unicode/utf8"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
@@ -171,24 +168,16 @@ func flatEncoder(a arrow.Array, set *settings) (encoder, error) {
 // jsonEncoder writes JSON unchanged, on one line.
 func jsonEncoder(show encoder) encoder {
 	var text []byte
-	var compact bytes.Buffer
 	return func(dst []byte, i int) (_ []byte, err error) {
 		if text, err = show(text[:0], i); err != nil {
 			return dst, err
 		}
-		if !json.Valid(text) || !utf8.Valid(text) {
+		if line, ok := appendJSON(dst, text); ok {
+			return line, nil
+		}
+		if !isJSON(text) {
 			return dst, fmt.Errorf("%q is no JSON, though its type is", record.Shorten(text))
 		}
-		if !bytes.ContainsAny(text, "\n\r") && string(text) != "null" {
-			return append(dst, text...), nil
-		}
-		if string(bytes.TrimSpace(text)) == "null" {
-			return dst, textvalue.Misfit("is the JSON null, which would be read as a missing value")
-		}
-		compact.Reset()
-		if err := json.Compact(&compact, text); err != nil {
-			return dst, err
-		}
-		return append(dst, compact.Bytes()...), nil
+		return dst, textvalue.Misfit("is the JSON null, which would be read as a missing value")
 	}
 }

@@ -87,7 +87,7 @@ func merge(files []record.Source, samples []*inference, set *settings, all bool)
 	}
 	out := table.Result()
 	sum.Schema, sum.Patterns = out.Schema, out.Patterns
-	sum.Notes = out.Notes
+	sum.Notes, sum.Mixed = out.Notes, out.Mixed
 	sum.Found = append(sum.Found, textinfer.Spellings(sum.Schema)...)
 	sum.BlankFields = out.BlankFields
 	if sum.Schema.NumFields() == 0 {

@@ -1,10 +1,7 @@
 package ndjson
 
 import (
-	"bytes"
-	"encoding/json"
 	"io"
-	"unicode/utf8"
 
 	"github.com/apache/arrow-go/v18/arrow"
 
@@ -70,17 +67,4 @@ func (v Values) Style(p *arrowlane.Part) textrows.Style {
 		}
 	}
 	return s
-}
-
-// appendJSON appends a text of JSON on one line. It returns false for other texts, and for null.
-func appendJSON(dst, text []byte) ([]byte, bool) {
-	if !json.Valid(text) || !utf8.Valid(text) {
-		return dst, false
-	}
-	if !bytes.ContainsAny(text, "\n\r") {
-		return append(dst, text...), string(text) != "null"
-	}
-	compact := bytes.NewBuffer(dst)
-	err := json.Compact(compact, text)
-	return compact.Bytes(), err == nil && string(bytes.TrimSpace(text)) != "null"
 }

@@ -38,6 +38,7 @@ type node struct {
 	refusesStrings bool               // it has numbers, and a number in a string is refused
 	formats        textvalue.Formats  // of append
 	unparsed       bool               // a block passes the JSON of this column to its builder unparsed
+	copied         bool               // it has the JSON of its values, which needs no further check
 	width          int64              // bytes that a value takes even if it is null
 	stored         string             // the name in the file
 	key            string             // the name and the colon as most programs write them; "" if the name needs escapes
@@ -92,6 +93,10 @@ func newNode(f arrow.Field, path string, b array.Builder, set *settings, depth i
 		err = n.children([]arrow.Field{dt.ElemField()}, func(int) array.Builder { return b.ValueBuilder() }, set, depth)
 	default:
 		n.shape = shapeOf(f.Type)
+		if raw, ok := b.(*array.ExtensionBuilder); ok && n.shape == rawJSON && set.ToJSON {
+			n.copied = true
+			b = raw.StorageBuilder() // the scanner has checked the text
+		}
 		n.append, err = textvalue.NewAppender(b, &n.formats)
 		n.refusesStrings = strict && n.shape == number && !arrow.IsDecimal(f.Type.ID()) // programs write decimals as strings
 	}

@@ -43,6 +43,9 @@ type Options struct {
 	// IgnoreExtra ignores fields of objects that the schema lacks. Otherwise such a record is bad,
 	// because the values would be lost.
 	IgnoreExtra bool `json:"-"`
+	// ToJSON states that the rows are written as JSON. Columns of the type json then accept NaN and the infinities, as
+	// columns of numbers do.
+	ToJSON bool `json:"-"`
 	// Unread are the columns of the schema whose fields are not converted, by position. Their values are null in every
 	// row.
 	Unread []bool            `json:"-"`

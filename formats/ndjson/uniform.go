@@ -24,7 +24,7 @@ const (
 	takesNumber
 	takesString
 	takesBool
-	takesRaw // the field is the JSON of the value; see node.unparsed
+	takesRaw // the field is the JSON of the value, unless that is null; see node.unparsed
 )
 
 // gapsOf returns the gaps of objects that have all fields of root, with the spaces and the line end of an example. It

@@ -134,8 +134,6 @@ word:
 	ADDL  $4, AT
 	CMPL  AX, $0x6c6c756e // null
 	JNE   boolean
-	TESTL $const_takesRaw, TAKES
-	JNZ   plain
 	XORL  START, START
 	MOVL  $const_nullField, AX
 	JMP   store

@@ -47,6 +47,8 @@ type Column struct {
 	digits  digits
 	// unpadded is set by a time for which textvalue.Pattern.LacksZeros is true.
 	unpadded bool
+	// jsonNumber is set by a number of JSON. The forms do not show it, because CSV has the same.
+	jsonNumber bool
 }
 
 // fields are the fields of objects, in the order of their first occurrence.
@@ -108,6 +110,7 @@ func (c *Column) AddString(b []byte, f *textvalue.Formats) {
 
 // AddNumber adds a JSON number as it is written.
 func (c *Column) AddNumber(b []byte) {
+	c.jsonNumber = true
 	if last := b[len(b)-1]; last == 'N' || last == 'y' {
 		c.add(textvalue.FormNaN, b, nil)
 		return
@@ -171,6 +174,7 @@ func (f *fields) get(name string, limit int) *Column {
 func (c *Column) Merge(o *Column) {
 	c.seen |= o.seen
 	c.unpadded = c.unpadded || o.unpadded
+	c.jsonNumber = c.jsonNumber || o.jsonNumber
 	if o.example != "" {
 		c.offerExample([]byte(o.example))
 	}

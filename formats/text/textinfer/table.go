@@ -106,6 +106,8 @@ type Result struct {
 	// BlankFields are the fields of objects of which the sample has no value, with their paths, such as items.price. The
 	// elements of a list have the path of the list.
 	BlankFields []string
+	// Mixed has a note for each column of JSON in which values of several kinds become text. Its Text is a sentence.
+	Mixed []Note
 	// Dialects are the different ways in which the files are written, if that is not the default. Dialect is the number of
 	// a file's, from 1, by the name of the file.
 	Dialects []model.Dialect
@@ -220,6 +222,9 @@ func (t *Table) Result() Result {
 		out[i] = arrow.Field{Name: n, Type: dt, Nullable: true}
 		t.columns.byName[n].addBlank(&r, n)
 		r.Patterns.add(n, t.columns.byName[n])
+		if mixed := t.columns.byName[n].mixedNote(n); mixed != "" {
+			r.Mixed = append(r.Mixed, Note{Column: n, Text: mixed})
+		}
 		tell := t.columns.byName[n].zoned()
 		if tell {
 			note = zoneAdvice(n)

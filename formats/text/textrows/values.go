@@ -22,10 +22,16 @@ func (n *node) print(c *cells, v *vector.Values, def []uint8, s *scratch) bool {
 	switch {
 	case n.number.print != nil && n.printNumbers(c, v, def, s):
 		return c.complete()
-	case n.part.Field.Type.ID() == arrow.STRING:
+	case isStoredAsText(n.part.Field.Type):
 		return n.printTexts(c, v, def, s) && c.complete()
 	}
 	return n.printThroughArrow(c, v, def, s) && c.complete()
+}
+
+// isStoredAsText reports whether the stored bytes of a type's values are their text.
+func isStoredAsText(dt arrow.DataType) bool {
+	extension, ok := dt.(arrow.ExtensionType)
+	return dt.ID() == arrow.STRING || (ok && extension.ExtensionName() == "arrow.json")
 }
 
 // printNumbers returns false if a value is too unusual for the node's number.

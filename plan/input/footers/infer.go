@@ -85,6 +85,10 @@ func (r *recordReader) inferRecords(ctx context.Context, sources []record.Source
 	if IsText(rec.Format) {
 		r.followPartitions(&rec.Sample)
 	}
+	if err := r.copyJSON(rec, sources); err != nil {
+		return err
+	}
+	r.noteMixedKinds(&rec.Sample, &limits.Feed)
 	r.in.Notes = append(r.in.Notes, model.CodeInferredType.Notes(rec.Sample.Told())...)
 	rec.Sample.Schema, err = r.keepSpelling(rec, rec.Sample.Schema)
 	return err

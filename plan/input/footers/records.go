@@ -98,6 +98,7 @@ func (r *recordReader) read(ctx context.Context, found []parquet.Found, f model.
 	rec.Options.Renames = r.Job.Renames()
 	rec.Options.Typed = model.TypedColumns(r.Job.Types)
 	rec.SetTypes(given == nil, r.Job.Spec())
+	rec.Options.NDJSON.ToJSON = r.Job.Format == model.FormatNDJSON
 	rec.Options.NDJSON.KnownNested = r.nestedColumns()
 	head := textinfer.HeadBytes(len(found))
 	if f == model.FormatArrow { // only its schema is read

@@ -37,7 +37,10 @@ func (d *describer) columnsAfter(before *description.Description, valued map[str
 	if before.Schema == nil {
 		return own, nil
 	}
-	if footers.IsText(d.job.Format) {
+	switch d.job.Format {
+	case model.FormatNDJSON:
+		return existing.JoinJSON(before.Columns(), own)
+	case model.FormatCSV:
 		return existing.JoinText(before.Columns(), own)
 	}
 	// The job has the types of the dataset, or writes the files with other types again.

@@ -40,6 +40,38 @@ func JoinText(a, b unify.Input) (unify.Input, error) {
 	return both, nil
 }
 
+// JoinJSON is JoinText for the files of an NDJSON dataset and those of a job. A column whose values differ in kind gets
+// the type json, because later jobs would make text of all values of a column with the type string.
+func JoinJSON(stored, job unify.Input) (unify.Input, error) {
+	both, err := JoinText(stored, job)
+	if err != nil {
+		return both, err
+	}
+	for _, n := range unify.Fields(both.Schema) {
+		i, k := parquet.FieldIndex(stored.Schema.Root(), n.Name()), parquet.FieldIndex(job.Schema.Root(), n.Name())
+		if i < 0 || k < 0 || !isString(n) {
+			continue
+		}
+		old, own := stored.Schema.Root().Field(i), job.Schema.Root().Field(k)
+		if isString(old) || (isString(own) && !isJSON(old)) {
+			continue
+		}
+		raw, err := schema.NewPrimitiveNodeLogical(n.Name(), arrowparquet.Repetitions.Optional, schema.JSONLogicalType{},
+			arrowparquet.Types.ByteArray, -1, -1)
+		if err != nil {
+			return both, err
+		}
+		if both.Schema, err = unify.Replace(both.Schema, n.Name(), raw); err != nil {
+			return both, err
+		}
+	}
+	return both, nil
+}
+
+func isString(n schema.Node) bool { return n.LogicalType().Equals(schema.StringLogicalType{}) }
+
+func isJSON(n schema.Node) bool { return n.LogicalType().Equals(schema.JSONLogicalType{}) }
+
 // kindOf returns the kind of a column, "" for structures and lists.
 func kindOf(n schema.Node) hive.Kind {
 	p, ok := n.(*schema.PrimitiveNode)

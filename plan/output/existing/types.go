@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
 	"github.com/sluice-engine/sluice/formats/sqltype"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // Sample describes the columns of a text input.
@@ -45,6 +46,8 @@ func (d *DataSet) Types(s Sample, valueless Valueless) (_ *schema.Schema, filled
 			n, err = d.directoryType(n, blank)
 		case known == nil:
 			n, err = d.unstoredType(n, blank)
+		case d.Format == model.FormatNDJSON && (isJSON(n) || isJSON(known)): // each value keeps its kind
+			n, err = optional(n)
 		case d.Text() && kindOf(n) != "" && kindOf(known) == hive.KindText && !slices.Contains(d.blank, known.Name()):
 			n, err = hive.Node(name, "string") // written as it is read: 7 stays 7, also next to 2.5
 		case d.Text():

@@ -1,0 +1,132 @@
+package footers
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow-go/v18/arrow"
+
+	"github.com/sluice-engine/sluice/dataset/filter"
+	"github.com/sluice-engine/sluice/dataset/hive"
+	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/formats/sqltype"
+	"github.com/sluice-engine/sluice/formats/text/textinfer"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/output/existing"
+)
+
+// copyJSON gives the columns of a job from JSON to JSON the type json, so that each value keeps its kind and its text,
+// whatever the sample has shown. A column keeps its type if the job or the dataset needs it, or if values that do not
+// fit it are bad records.
+func (r *recordReader) copyJSON(rec *Records, sources []record.Source) error {
+	if rec.Format != model.FormatNDJSON || r.Job.Format != model.FormatNDJSON {
+		return nil
+	}
+	raw, err := sqltype.Parse("json")
+	if err != nil {
+		return err
+	}
+	used, err := r.usedFields(sources)
+	if err != nil {
+		return err
+	}
+	isTime := func(dt arrow.DataType) bool { return textinfer.KindOf(dt).IsTime() }
+	hasPatterns := r.Job.DateFormat+r.Job.TimestampFormat != "" ||
+		slices.ContainsFunc(rec.Dialects, func(d model.Dialect) bool { return d.DateFormat+d.TimestampFormat != "" })
+	hasPolicy := r.Job.OnBadRecord != "" && r.Job.OnBadRecord != model.BadRecordFail
+	fields := rec.Sample.Schema.Fields()
+	for i, f := range fields {
+		isUsed := slices.ContainsFunc(used, func(path string) bool { return isInColumn(path, f.Name) })
+		id := f.Type.ID()
+		// Other types would change the text of the good values.
+		isChecked := hasPolicy && (id == arrow.INT64 || id == arrow.DATE32)
+		if isUsed || isChecked || r.datasetDecides(f) || (hasPatterns && HasType(f.Type, isTime)) {
+			continue
+		}
+		if id != arrow.STRING { // a dataset that had stored the type string would make text of later numbers
+			rec.CopiedAsText = append(rec.CopiedAsText, f)
+		}
+		fields[i].Type = raw
+	}
+	rec.Sample.Schema = arrow.NewSchema(fields, nil)
+	return nil
+}
+
+// usedFields returns the paths of the columns and fields that the job compares, selects from a structure, finds in the
+// names of directories, or reads with a type that the user has set.
+func (r *recordReader) usedFields(sources []record.Source) ([]string, error) {
+	job := r.Job
+	used := slices.Concat(job.PartitionBy, job.By, job.RangeBy, job.ClusterBy, job.SortWithin, job.UniqueBy, job.NewestBy,
+		model.TypedColumns(job.GivenTypes()))
+	for _, name := range job.Select {
+		if strings.Contains(name, ".") {
+			used = append(used, name)
+		}
+	}
+	for _, text := range used {
+		if part, ok := model.ParseTimePart(text); ok {
+			used = append(used, part.Column)
+		}
+	}
+	for _, condition := range []string{job.Where, job.ReplaceWhere} {
+		if condition == "" {
+			continue
+		}
+		e, err := filter.Parse(condition)
+		if err != nil {
+			return nil, err
+		}
+		used = append(used, e.Columns()...)
+	}
+	for _, src := range sources {
+		for _, name := range hive.Names(src.Name) {
+			if !slices.Contains(used, name) {
+				used = append(used, name)
+			}
+		}
+	}
+	return used, nil
+}
+
+// isInColumn reports whether an entry of an option names a column, with or without a direction, or one of its fields.
+func isInColumn(entry, column string) bool {
+	if len(entry) < len(column) || !strings.EqualFold(entry[:len(column)], column) {
+		return false
+	}
+	return len(entry) == len(column) || entry[len(column)] == '.' || entry[len(column)] == ' '
+}
+
+// datasetDecides reports whether the dataset has stored a flat type for a column which is also that of the new values:
+// string, or another type if the sample has one, too.
+func (r *recordReader) datasetDecides(f arrow.Field) bool {
+	if r.Dataset == nil || !r.Dataset.Description.HasValue(f.Name) || r.Dataset.Column(f.Name) == nil {
+		return false
+	}
+	stored := existing.TypeName(r.Dataset.Column(f.Name))
+	return stored == "string" || (stored != "json" && textinfer.KindOf(f.Type) != textinfer.KindText)
+}
+
+// noteMixedKinds adds a note for the columns in which JSON values of several kinds become text, unless the user or the
+// dataset has chosen their type.
+func (r *recordReader) noteMixedKinds(seen *textinfer.Result, feed *textinfer.Feed) {
+	const maxNotes = 3
+	var others []string
+	told := 0
+	for _, n := range seen.Mixed {
+		f, _ := seen.Schema.FieldsByName(n.Column)
+		isRead := feed.Read == nil || slices.Contains(feed.Read, n.Column)
+		isChosen := feed.Given[n.Column] != 0 || feed.Stored[n.Column] > textinfer.KindText
+		switch {
+		case len(f) != 1 || f[0].Type.ID() == arrow.EXTENSION || !isRead || isChosen:
+		case told < maxNotes:
+			r.in.Notes = append(r.in.Notes, model.CodeInferredType.Notef("%s", n.Text))
+			told++
+		default:
+			others = append(others, n.Column)
+		}
+	}
+	if len(others) > 0 {
+		r.in.Notes = append(r.in.Notes,
+			model.CodeInferredType.Notef("values of several kinds also become text in %s", model.NameSome(others)))
+	}
+}
