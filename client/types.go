@@ -831,6 +831,8 @@ const (
 	FormatNDJSON  Format = model.FormatNDJSON
 	FormatArrow   Format = model.FormatArrow
 	FormatAvro    Format = model.FormatAvro // only for input
+	// FormatJSONArray is one JSON array of objects. Only a single file has it, and as an input it is FormatNDJSON.
+	FormatJSONArray Format = model.FormatJSONArray
 )
 
 // FormatDelta is the format of an output that is a Delta table. The job creates it if it is missing.

@@ -241,6 +241,16 @@ func CountRows(ctx context.Context, f model.Format, src record.Source, oneColumn
 	return 0, unknown(f)
 }
 
+// WriteJSONArray writes the lines of an uncompressed NDJSON file of NewWriter as one array. compression is that of
+// Options.
+func WriteJSONArray(w io.Writer, lines io.Reader, compression string) error {
+	c, err := textCompression(compression)
+	if err != nil {
+		return model.Failf(model.ReasonUser, "%s: %w", model.FormatJSONArray, err)
+	}
+	return ndjson.WriteArray(w, lines, c)
+}
+
 // NewWriter begins a file. Its name should end in Ending.
 func NewWriter(f model.Format, w io.Writer, sc *arrow.Schema, o Options, mem memory.Allocator) (record.Writer, error) {
 	switch f {

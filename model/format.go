@@ -16,6 +16,8 @@ const (
 	FormatNDJSON  Format = "ndjson"
 	FormatArrow   Format = "arrow"
 	FormatAvro    Format = "avro" // only for input
+	// FormatJSONArray is one JSON array of objects. Only a single file has it, and as an input it is FormatNDJSON.
+	FormatJSONArray Format = "json-array"
 )
 
 // Formats are the formats that jobs write, and InputFormats those that they read, in the order of messages.
@@ -36,11 +38,12 @@ var Endings = map[string]Format{
 
 // compressions are the values of --compression that each format supports.
 var compressions = map[Format][]string{
-	FormatParquet: Compressions,
-	FormatDelta:   Compressions,
-	FormatCSV:     {"keep", "gzip", "zstd", "none"},
-	FormatNDJSON:  {"keep", "gzip", "zstd", "none"},
-	FormatArrow:   {"keep", "lz4", "zstd", "none"},
+	FormatParquet:   Compressions,
+	FormatDelta:     Compressions,
+	FormatCSV:       {"keep", "gzip", "zstd", "none"},
+	FormatNDJSON:    {"keep", "gzip", "zstd", "none"},
+	FormatJSONArray: {"keep", "gzip", "zstd", "none"},
+	FormatArrow:     {"keep", "lz4", "zstd", "none"},
 }
 
 // CodecName returns the value of Compressions for a name in any case, or as Spark, DuckDB and Polars spell it. An
@@ -180,6 +183,8 @@ func (s *JobSpec) validateFormat(bad func(field, format string, a ...any)) {
 	switch {
 	case s.Format == FormatAvro:
 		bad("format", "Avro files are read, and not written: want one of %s", joinFormats(Formats))
+	case s.Format == FormatJSONArray && !s.SingleFile && s.Out != "-":
+		bad("format", "json-array is for one file: add --single-file, or choose ndjson for a directory")
 	case !known:
 		bad("format", "%q: want one of %s", s.Format, joinFormats(Formats))
 	case slices.Contains(Compressions, s.Compression) && !slices.Contains(codecs, s.Compression):

@@ -30,7 +30,7 @@ var notAdvice = []string{
 	"`sluice query` can copy a column", "`sluice query` computes other columns", "compute the column with `sluice query`",
 	"compute a column with `sluice query`",
 	// commands that print rows
-	"FILE cannot be standard output", "is a device or a pipe",
+	"is a device or a pipe",
 	"a terminal cannot show an Arrow stream", "--input result=DIR` without a coordinator", "`sluice query ... | PROGRAM`",
 	"count(*) as num_rows from t", "`sluice keep --dry-run --catalog", "`sluice head FILE` shows",
 	// statements about a command

@@ -37,7 +37,7 @@ func (a *app) newConvert() *cobra.Command {
 		GroupID: groupJobs, Args: cobra.ArbitraryArgs,
 		Long: `Writes the rows of all inputs to one file, in the order of the arguments, and within a directory or a glob in that of the
 paths. The ending of FILE selects the format: .parquet, .csv, .tsv, .jsonl, .ndjson, .json or .arrow. Text can also end in .gz or
-.zst. FILE can be the URL of an object.
+.zst. FILE can be the URL of an object, or - for standard output.
 
 The file gets its name when it is complete, and nothing next to it changes. An existing file is replaced only with --mode overwrite.
 
@@ -55,9 +55,6 @@ INPUT is that of ` + "`sluice repartition`" + `, which does the same with --sing
 				}
 				args = args[:len(args)-1]
 			}
-			if j.flags.Out == stdoutOut {
-				return usagef("FILE cannot be standard output: `sluice query 'from t' --input t=INPUT` prints rows")
-			}
 			if strings.HasSuffix(j.flags.Out, "/") || placeholder().MatchString(j.flags.Out) {
 				return usagef("%s: convert writes all rows to one file: for several files, use "+
 					"`sluice repartition INPUT --out DIR`, with --file-name '{input}' for a file for each input", j.flags.Out)
@@ -66,11 +63,18 @@ INPUT is that of ` + "`sluice repartition`" + `, which does the same with --sing
 			if err != nil {
 				return err
 			}
-			j.known = job{JobSpec: model.JobSpec{Input: args, SingleFile: true}}
+			to, err := a.convertsToStdout(c.Flags(), &j.flags.JobSpec)
+			if err != nil {
+				return err
+			}
+			j.known = job{JobSpec: model.JobSpec{Input: args, SingleFile: to == nil}}
 			j.given(c.Flags(), &j.known)
 			job, err := j.check(c, j.known)
 			if err != nil {
 				return err
+			}
+			if to != nil {
+				return a.runRows(c.Context(), job, rows, to, progress)
 			}
 			return a.runHere(c.Context(), job, rows, progress)
 		},
@@ -88,13 +92,51 @@ INPUT is that of ` + "`sluice repartition`" + `, which does the same with --sing
 	f := c.Flags()
 	f.Lookup("out").Usage = "write to `FILE`; all arguments are then inputs"
 	f.Lookup("mode").Usage = "`MODE` if FILE exists: error (default) or overwrite"
-	f.Lookup("format").Usage = "`FORMAT` of FILE: parquet, csv, ndjson or arrow (default by its ending, else parquet)"
+	f.Lookup("format").Usage = "`FORMAT` of FILE: parquet, csv, ndjson, json-array or arrow (default by its ending, else parquet; csv for -)"
 	f.Lookup("sort-within").Usage = "sort all rows by `COLUMNS`"
 	f.Lookup("shuffle-rows").Usage = "write all rows in a random order, which the whole number `SEED` selects"
 	a.runsJob(c, &j)
 	progressFlag(c, &progress)
 	a.outputFlag(c)
 	return c
+}
+
+// convertsToStdout returns nil if convert writes a file. Otherwise it refuses the flags that need one, and sets the
+// default format.
+func (a *app) convertsToStdout(f *pflag.FlagSet, s *model.JobSpec) (*rowsOut, error) {
+	if s.Out != stdoutOut {
+		return nil, nil
+	}
+	for _, name := range []string{"mode", "dry-run"} {
+		if f.Changed(name) {
+			return nil, usagef("--%s is for a file, and the rows go to standard output: leave it out", name)
+		}
+	}
+	if a.output == outputJSON {
+		return nil, usagef("-o json prints the receipt, and the rows go to standard output: leave it out")
+	}
+	if !f.Changed("format") {
+		if err := f.Set("format", string(model.FormatCSV)); err != nil {
+			return nil, err
+		}
+	}
+	to := &rowsOut{screen: a.screen != nil, format: s.Format}
+	if to.screen {
+		if err := checkShown(s); err != nil {
+			return nil, err
+		}
+		to.screen = false // a terminal gets the text of the file, too
+	}
+	return to, nil
+}
+
+// checkShown refuses a file that is not plain text, which a terminal cannot show.
+func checkShown(s *model.JobSpec) error {
+	codec := model.CodecName(s.Compression)
+	if s.Format == model.FormatParquet || s.Format == model.FormatArrow || (codec != "keep" && codec != "none") {
+		return usagef("a terminal shows only text without compression: name a file in place of -, or connect a program")
+	}
+	return nil
 }
 
 // adoptFlags gives a command some flags of another one. Completions belong to a flag, so they come with it.

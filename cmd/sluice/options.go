@@ -274,8 +274,8 @@ func (j *jobFlags) bindFiles(c *cobra.Command) {
 // bindFormats defines the flags about file formats and text files.
 func (j *jobFlags) bindFormats(c *cobra.Command) {
 	j.bindInputFormats(c)
-	j.option(c, sectionFiles, "format", "`FORMAT` of the output: parquet (default), csv, ndjson, arrow, or delta for a new Delta table",
-		append(valuesOf(model.Formats...), string(model.FormatDelta))...)
+	j.option(c, sectionFiles, "format", "`FORMAT` of the output: parquet (default), csv, ndjson, arrow, json-array for one file, or delta for a new Delta table",
+		append(valuesOf(model.Formats...), string(model.FormatJSONArray), string(model.FormatDelta))...)
 }
 
 // bindInputFormats defines the flags about the formats of input files.

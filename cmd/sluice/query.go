@@ -55,7 +55,7 @@ func (q *queryFlags) bind(c *cobra.Command) {
 		"read all files of a table, such as one of Delta or Iceberg, without its log, and so also deleted rows")
 	q.bindFiles(c)
 	q.bindFormats(c)
-	f.Lookup("format").Usage = "`FORMAT` of the result: csv (default for standard output; a terminal shows a table), parquet (default for --out), ndjson or arrow, which is a stream in a pipe"
+	f.Lookup("format").Usage = "`FORMAT` of the result: csv (default for standard output; a terminal shows a table), parquet (default for --out), ndjson, json-array or arrow, which is a stream in a pipe"
 	q.flags.bind(f)
 	q.bindShare(c)
 	q.bindExecution(c)
@@ -168,7 +168,7 @@ The query runs in this process, or on a cluster with --coordinator.`,
 			}
 			if to != nil {
 				defer keepAfterClosedPipe()()
-				return a.runRows(c.Context(), job, to, progress)
+				return a.runRows(c.Context(), job, arrival{}, to, progress)
 			}
 			return a.runJob(c, &q.jobFlags, cl, job, arrival{}, progress)
 		},

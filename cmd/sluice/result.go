@@ -22,7 +22,7 @@ const stdoutOut = "-"
 // shownRows is the number of rows that a terminal gets without --out -.
 const shownRows = 40
 
-// rowsOut describes standard output as the place for the rows of a query.
+// rowsOut describes standard output as the place for the rows of a job.
 type rowsOut struct {
 	screen bool // standard output is a terminal; the job then writes Arrow, which this process converts
 	all    bool // the terminal gets all rows
@@ -80,12 +80,13 @@ func (to *rowsOut) printed(chosen bool, s *model.JobSpec, set func(name, value s
 		to.format = formatTable
 	default:
 		to.format = s.Format
+		to.screen = s.Format != model.FormatJSONArray // a part of an array is not JSON
 	}
 	return nil
 }
 
-// runRows runs a query in this process and writes its rows. They are complete: nothing is written if the query fails.
-func (a *app) runRows(ctx context.Context, j job, to *rowsOut, progress string) error {
+// runRows runs a job in this process and writes its rows. They are complete: nothing is written if the job fails.
+func (a *app) runRows(ctx context.Context, j job, from arrival, to *rowsOut, progress string) error {
 	given := j.JobSpec
 	if to.screen {
 		j.Format, j.Compression = model.FormatArrow, "none"
@@ -95,7 +96,7 @@ func (a *app) runRows(ctx context.Context, j job, to *rowsOut, progress string) 
 		return err
 	}
 	j.temporary = true
-	st, _, err := a.runEmbedded(ctx, j, arrival{}, progress)
+	st, _, err := a.runEmbedded(ctx, j, from, progress)
 	if err == nil && st.State == model.JobSucceeded {
 		var path string
 		if path, err = result.File(); err == nil {
@@ -119,7 +120,7 @@ func (a *app) deliver(ctx context.Context, to *rowsOut, path string, given *mode
 		case to.format == model.FormatArrow:
 			return streamRows(w, path)
 		}
-		return embedded.CopyFile(w, path)
+		return embedded.CopyResult(w, path, given)
 	})
 }
 

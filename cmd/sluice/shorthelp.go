@@ -89,7 +89,7 @@ var commonFlags = map[string][]flagSummary{
 		{"encoding", "NAME of the input's encoding, such as cp1252"},
 		{"date-format", "PATTERN of dates in text, such as %m/%d/%Y"},
 		{"mode", "if FILE exists: error (default) or overwrite"},
-		{"format", "parquet, csv, ndjson or arrow (default by ending)"},
+		{"format", "parquet, csv, ndjson, json-array, arrow (or by ending)"},
 		compressionSummary,
 		{"compression-level", "N for zstd: 1 (default) to 22"},
 		{"row-group-rows", "write row groups of N rows"},

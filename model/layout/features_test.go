@@ -128,7 +128,8 @@ var decisions = map[string]decision{
 	"OnBadRecord=rescue":      needs(model.FeatureRescue),
 	"JobSpec.LateTypes":       ignored("without it, a type that a job has added accepts the same texts as before"),
 
-	"Format=avro": ignored("no job writes it; for the input see TestAvroInputNeedsItsFeature"),
+	"Format=json-array": ignored("tasks write NDJSON, which the process of the user joins"),
+	"Format=avro":       ignored("no job writes it; for the input see TestAvroInputNeedsItsFeature"),
 
 	"JobConf.Categories": needs(model.FeatureCategories),
 	"Category.Path":      ignored(categories),

@@ -18,6 +18,10 @@ var neutralEnding = regexp.MustCompile(`(?i)^\.?(|tmp|temp|new|part|out|bin|dat|
 // codecsByEnding has the compressions of text files.
 var codecsByEnding = map[string]string{".gz": "gzip", ".gzip": "gzip", ".zst": "zstd", ".zstd": "zstd"}
 
+func isText(f model.Format) bool {
+	return f == model.FormatCSV || f == model.FormatNDJSON || f == model.FormatJSONArray
+}
+
 // applyName sets the format and the compression that the name of a single file states, unless the job has its own.
 // file is spec.Out, or the target if that is a link.
 func applyName(spec *model.JobSpec, file string) error {
@@ -32,7 +36,7 @@ func applyName(spec *model.JobSpec, file string) error {
 		return nil
 	}
 	codec, ok := codecsByEnding[strings.ToLower(filepath.Ext(file))]
-	if isText := spec.Format == model.FormatCSV || spec.Format == model.FormatNDJSON; !ok || !isText {
+	if !ok || !isText(spec.Format) {
 		return model.Failf(model.ReasonUser,
 			"output %s: want a name such as result.csv.gz or result.ndjson.zst for a compressed file", spec.Out)
 	}
@@ -45,7 +49,7 @@ func applyName(spec *model.JobSpec, file string) error {
 // codecMismatch describes a compression of text that contradicts the name of the file, by which other programs select
 // the codec; "" if they agree. given is the name that the user has written, which can be a link to spec.Out.
 func codecMismatch(spec *model.JobSpec, given string) string {
-	if (spec.Format != model.FormatCSV && spec.Format != model.FormatNDJSON) || spec.Compression == "keep" {
+	if !isText(spec.Format) || spec.Compression == "keep" {
 		return ""
 	}
 	plain := textfile.TrimEnding(spec.Out)

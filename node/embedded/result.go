@@ -40,6 +40,9 @@ func writeOneFile(spec *model.JobSpec, dir string) {
 	spec.Mode = model.ModeError
 	spec.TargetFileSize = resultBytes
 	spec.NoFsync = true
+	if spec.Format == model.FormatJSONArray { // CopyResult joins the lines
+		spec.Format, spec.Compression = model.FormatNDJSON, "none"
+	}
 	spec.N = 0 // one partition, in the order of the input
 	if !spec.KeepsOrder() {
 		spec.N = 1

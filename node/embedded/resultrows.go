@@ -23,6 +23,18 @@ func CopyFile(w io.Writer, path string) error {
 	return errors.Join(err, f.Close())
 }
 
+// CopyResult writes the file of a result in the format of its job, as the user has given it.
+func CopyResult(w io.Writer, path string, given *model.JobSpec) error {
+	if given.Format != model.FormatJSONArray {
+		return CopyFile(w, path)
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(formats.WriteJSONArray(w, f, given.Compression), f.Close())
+}
+
 // Rows is the file of a result in the format of Arrow.
 type Rows struct {
 	*ipc.FileReader

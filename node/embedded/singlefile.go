@@ -81,7 +81,12 @@ func withoutLinks(path string) string {
 func (f *singleFile) replaces() bool { return f.spec.Mode == model.ModeOverwrite }
 
 // isRenamed reports whether the file of the result only needs another name, if its file system allows that.
-func (f *singleFile) isRenamed() bool { return f.delimiter == "" && !storage.IsURL(f.spec.Out) }
+func (f *singleFile) isRenamed() bool { return !f.isConverted() && !storage.IsURL(f.spec.Out) }
+
+// isConverted reports whether the file of the result has another format than the output.
+func (f *singleFile) isConverted() bool {
+	return f.delimiter != "" || f.spec.Format == model.FormatJSONArray
+}
 
 // checkPlace refuses a file in a table, and a name that is taken.
 func (f *singleFile) checkPlace(ctx context.Context) error {
@@ -154,7 +159,7 @@ func (f *singleFile) status(st model.JobStatus) model.JobStatus {
 		r.Out, r.Mode = f.spec.Out, f.spec.Mode
 		r.Partitioning, r.HotKeys = "", nil
 		r.NoFsync = false
-		if f.delimiter != "" {
+		if f.isConverted() {
 			r.Codec = strings.Replace(f.spec.Compression, "keep", "none", 1)
 		}
 		st.Receipt = &r
@@ -209,7 +214,7 @@ func (f *singleFile) write(ctx context.Context, from string, r *model.Receipt) e
 
 func (f *singleFile) content(w io.Writer, from string) error {
 	if f.delimiter == "" {
-		return CopyFile(w, from)
+		return CopyResult(w, from, &f.spec)
 	}
 	in, err := OpenRows(from)
 	if err != nil {

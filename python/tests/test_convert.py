@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import gzip
+import json
 import os
 import random
 import subprocess
@@ -481,3 +482,10 @@ def test_a_new_name_that_is_a_type_gets_a_warning(tmp_path, kind):
     (tmp_path / "a.csv").write_text("amount\n1\n")
     with pytest.warns(sluice.SluiceWarning, match="name of a type"):
         assert sluice.read(tmp_path / "a.csv", columns={"amount": kind}).column_names == [kind]
+
+
+def test_a_json_array(tmp_path: Path) -> None:
+    (tmp_path / "in.jsonl").write_text('{"id":1,"rating":4}\n{"id":2,"rating":"not rated"}\n')
+    sluice.convert(tmp_path / "in.jsonl", tmp_path / "out.json", format="json-array")
+    rows = json.loads((tmp_path / "out.json").read_text())
+    assert rows == [{"id": 1, "rating": 4}, {"id": 2, "rating": "not rated"}]

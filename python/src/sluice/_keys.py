@@ -104,7 +104,7 @@ class JobOptions(TLSOptions, total=False):
     spark_table: str
     file_buckets: Literal["keep", "ignore"]
     writers_per_task: int
-    format: Literal["parquet", "csv", "ndjson", "arrow", "delta"]
+    format: Literal["parquet", "csv", "ndjson", "arrow", "json-array", "delta"]
     input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro"]
     schema: Path | None
     on_bad_record: Literal["fail", "skip", "null", "rescue"]
@@ -200,7 +200,7 @@ class LayoutOptions(TLSOptions, total=False):
     spark_table: str
     file_buckets: Literal["keep", "ignore"]
     writers_per_task: int
-    format: Literal["parquet", "csv", "ndjson", "arrow", "delta"]
+    format: Literal["parquet", "csv", "ndjson", "arrow", "json-array", "delta"]
     csv_delimiter: str
     csv_quote: str
     csv_escape: str
@@ -275,7 +275,7 @@ class ConvertOptions(StoreOptions, total=False):
     verify: Literal["rows", "content"]
     bloom_filter: Names
     delta: bool
-    format: Literal["parquet", "csv", "ndjson", "arrow", "delta"]
+    format: Literal["parquet", "csv", "ndjson", "arrow", "json-array", "delta"]
     input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro"]
     schema: Path | None
     on_bad_record: Literal["fail", "skip", "null", "rescue"]
@@ -351,7 +351,7 @@ class QueryKeys(TLSOptions, total=False):
     delta: bool
     file_buckets: Literal["keep", "ignore"]
     writers_per_task: int
-    format: Literal["parquet", "csv", "ndjson", "arrow", "delta"]
+    format: Literal["parquet", "csv", "ndjson", "arrow", "json-array", "delta"]
     input_format: Literal["parquet", "csv", "ndjson", "arrow", "avro"]
     schema: Path | None
     on_bad_record: Literal["fail", "skip", "null", "rescue"]
