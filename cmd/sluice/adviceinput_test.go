@@ -63,7 +63,7 @@ var _ = addAdvice(
 		s.write("zone/old/a.csv", "id;shop;price\n-1;0;1,500\n")
 		const job = "zone --out mart --partition-by shop --decimal , --exclude old --new --settle 0"
 		s.told("plan " + job + " --by id -n 20").from(":  sluice repartition zone ").follow()
-		s.must("repartition " + job) // adds nothing, if the command has kept --new
+		s.must("repartition " + job + " --by id") // adds nothing, if the command has kept --new and --by
 		s.wantData("mart", "id BIGINT, price DOUBLE, shop BIGINT", want...)
 		s.wantNumFiles("mart", 20)
 	}},
