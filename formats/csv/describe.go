@@ -146,10 +146,12 @@ func (s *sample) words() (w []string) {
 // columnWords describe the values of columns, those with equal forms together.
 func (s *sample) columnWords() (w []string) {
 	columns := map[string][]string{}
-	add := func(text, column string) {
+	options := map[string]string{} // those that end a guess
+	add := func(text, column, option string) {
 		if columns[text] == nil {
 			w = append(w, text)
 		}
+		options[text] = option
 		columns[text] = append(columns[text], column)
 	}
 	for _, c := range s.dialect.Columns {
@@ -159,22 +161,22 @@ func (s *sample) columnWords() (w []string) {
 		name := s.names[c.Field]
 		switch {
 		case c.Decimal == ",":
-			add("a decimal comma", name)
+			add("a decimal comma", name, "--decimal")
 		case c.Decimal == ".":
-			add("numbers as in spreadsheets (1,234.50 or (5))", name)
+			add("numbers as in spreadsheets (1,234.50 or (5))", name, "--decimal")
 		case c.Date != "":
-			add("dates as "+c.Date+shortYears(c.Date), name)
+			add("dates as "+c.Date+shortYears(c.Date), name, "--date-format")
 		case c.Timestamp != "":
-			add("times as "+c.Timestamp+shortYears(c.Timestamp), name)
+			add("times as "+c.Timestamp+shortYears(c.Timestamp), name, "--timestamp-format")
 		case c.True != "":
-			add("booleans as "+c.True+"/"+c.False, name)
+			add("booleans as "+c.True+"/"+c.False, name, "--csv-boolean")
 		}
 		for _, n := range c.Null {
-			add(fmt.Sprintf("%q is null", n), name)
+			add(fmt.Sprintf("%q is null", n), name, "--csv-null")
 		}
 	}
 	for i, text := range w {
-		w[i] = text + " in " + quoteAll(columns[text])
+		w[i] = fmt.Sprintf("%s in %s (%s)", text, quoteAll(columns[text]), options[text])
 	}
 	return w
 }

@@ -27,8 +27,9 @@ func (s *sample) newColumns() []textinfer.Texts {
 
 // file returns the sample as package textinfer needs it.
 func (s *sample) file(name string) textinfer.File {
+	delimiter := cmp.Or(s.options.Delimiter, s.dialect.Delimiter, s.delimiterOfName, ",")
 	return textinfer.File{Name: name, Names: s.names, Columns: s.columns, Whole: s.whole,
-		Semicolon: cmp.Or(s.options.Delimiter, s.dialect.Delimiter) == ";"}
+		Semicolon: delimiter == ";", Comma: delimiter == ","}
 }
 
 // newReading begins to decide how the values of files are written.

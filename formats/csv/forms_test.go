@@ -171,6 +171,28 @@ var feeds = map[string][]day{
 		{text: semi("2,5"), options: Options{Decimal: "."}, refused: true, want: "contradicts the option --decimal"},
 		{text: semi("1.500"), options: Options{Decimal: "."}, want: "1.5"},
 	},
+	"a list next to decimal points is text": {{text: "p,v\n12.50,\"1,3\"\n7.25,2\n", want: "1,3 2"}},
+	"a list is a number with the option": {
+		{text: "p,v\n12.50,\"1,3\"\n", options: Options{Decimal: ","}, want: "1.3"},
+	},
+	"a decimal comma alone is no list": {{text: "p,v\n12,\"1,3\"\n", want: "1.3"}},
+	"no list has a leading zero":       {{text: "p,v\n12.50,\"1,3\"\n1,\"1,05\"\n", want: "1.3 1.05"}},
+	"a comma that contradicts the option": {
+		{text: semi("1,3", "2"), options: Options{Decimal: "."}, want: "1,3 2"},
+	},
+	"a point that contradicts the option": {
+		{text: semi("52.50", "2"), options: Options{Decimal: ","}, want: "52.50 2"},
+	},
+	"an address is text":                 {{text: semi("192.168.178.101"), want: "192.168.178.101"}},
+	"an address proves no decimal comma": {{text: "ip,v\n192.168.178.101,1.500\n", want: "1.5"}},
+	"not every large number is an address": {
+		{text: semi("192.168.178.101", "1.300.100.100"), want: "192168178101 1300100100"},
+	},
+	"stored numbers stay numbers": {
+		{text: "p,v\n12,\"1,3\"\n", want: "1.3"},
+		{text: "p,v\n12,\"2,4\"\n", want: "2.4"},
+		{text: "q,v\n12.50,\"2,5\"\n", want: "2.5"},
+	},
 	"a given pattern is remembered": {
 		{text: semi("01|02|2024", "?"), options: Options{DateFormat: "MM|dd|yyyy", Null: []string{"?"}},
 			want: "2024-01-02 (null)"},

@@ -18,6 +18,8 @@ type File struct {
 	Whole bool
 	// Semicolon states that ; is the delimiter, as it is where numbers have a decimal comma.
 	Semicolon bool
+	// Comma states that a comma is the delimiter, so that a decimal comma is unusual.
+	Comma bool
 }
 
 // Options are the options of a job that describe values.
@@ -67,6 +69,7 @@ func NewReading(feed *Feed, o Options, files []File) *Reading {
 		r.columns[c.Name] = &feedColumn{ColumnForms: own, earlier: c.Forms}
 	}
 	for i := range files {
+		r.keepDoubtful(&files[i])
 		zone := r.zone(&files[i])
 		for k := range files[i].Columns {
 			r.observe(&files[i], k, zone)

@@ -28,6 +28,7 @@ type Texts struct {
 	texts        int    // values that are nothing but text
 	text         string // the shortest of them
 	versions     versions
+	doubt        string // the note on a column that stays text although its values can be numbers
 
 	numbers numbers
 	dates   dates
@@ -52,6 +53,8 @@ type numbers struct {
 	differ bool
 	// brackets are set by a number in brackets, signs by one without them. Without the latter, (1) is a text.
 	brackets, signs bool
+	// notAddresses is set by a value that is no IP address, and notLists by one that is no list such as 1,3.
+	notAddresses, notLists bool
 	// grouped is a number in the standard form that can be a whole number with a separator: 1.234.
 	grouped string
 	// separated is a number that can have a separator of thousands.
@@ -230,6 +233,7 @@ func (n *numbers) add(b []byte) bool {
 	}
 	n.notPoint, n.notComma = n.notPoint || !isPoint, n.notComma || !isComma
 	n.brackets, n.signs = n.brackets || b[0] == '(', n.signs || b[0] != '('
+	n.notAddresses, n.notLists = n.notAddresses || !isAddress(b), n.notLists || !isList(b)
 	fitsBoth := isPoint && isComma
 	n.differ = n.differ || (fitsBoth && !bytes.Equal(point, comma))
 	if fitsBoth || n.example == "" {
@@ -339,6 +343,9 @@ func (t *Texts) Resolve(name string, h Hints) (f model.ColumnForm, note string) 
 		if e := &t.expected[i]; e.fits() && e.isIn(h.Spelling) {
 			return t.useExpected(e), ""
 		}
+	}
+	if t.doubt != "" {
+		return f, t.resolveDoubt()
 	}
 	if t.hasPlainText || t.kinds() > 1 {
 		if t.hasPlainText && t.texts > 0 {
