@@ -2071,7 +2071,12 @@ type TaskStatus = model.TaskStatus
 //
 //		// CSVBOM writes a byte order mark at the beginning of CSV files, by which spreadsheets recognize UTF-8.
 //		CSVBOM bool
+//		// CSVOutDelimiter is the delimiter of the CSV files that are written; empty means CSVDelimiter.
+//		CSVOutDelimiter string
 //	}
+//
+//	// OutDelimiter returns the delimiter that the options state for the output; "" if they state none.
+//	func (o TextOptions) OutDelimiter() string
 type TextOptions = model.TextOptions
 
 // Unreached states why an attempt has not reached an input or its output. Such a failure can be one of the executor, so

@@ -98,6 +98,7 @@ type Options struct {
 func OptionsOf(c *model.JobConf) Options {
 	o := TextOptions(c.Text)
 	o.CSV = o.CSV.ForWriting()
+	o.CSV.Delimiter = c.Text.OutDelimiter()
 	o.NDJSON.Encoding = ""
 	o.NDJSON.Rows = ""
 	o.NDJSON.ToJSON = c.Format == model.FormatNDJSON

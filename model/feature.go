@@ -87,6 +87,9 @@ const (
 	FeatureArrowTypes    Feature = "arrow_types"
 	FeatureUnpaddedDates Feature = "unpadded_dates"
 
+	FeatureCopiedCells  Feature = "copied_cells"
+	FeatureOutDelimiter Feature = "out_delimiter"
+
 	// FeatureVariants is needed to read a variant in another form than it is stored. Other executors would lose its
 	// shredded keys.
 	FeatureVariants Feature = "variants"

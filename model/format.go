@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -102,7 +103,12 @@ type TextOptions struct {
 
 	// CSVBOM writes a byte order mark at the beginning of CSV files, by which spreadsheets recognize UTF-8.
 	CSVBOM bool `json:"csv_bom,omitempty"`
+	// CSVOutDelimiter is the delimiter of the CSV files that are written; empty means CSVDelimiter.
+	CSVOutDelimiter string `json:"csv_out_delimiter,omitempty"`
 }
+
+// OutDelimiter returns the delimiter that the options state for the output; "" if they state none.
+func (o TextOptions) OutDelimiter() string { return cmp.Or(o.CSVOutDelimiter, o.CSVDelimiter) }
 
 // JSONRowsNone is the value of TextOptions.JSONRows with which every object is a row.
 const JSONRowsNone = "none"

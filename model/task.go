@@ -150,6 +150,8 @@ type Reading struct {
 	InputFormat  Format `json:"input_format,omitempty"`
 	RecordSchema []byte `json:"record_schema,omitempty"`
 	MissingNull  bool   `json:"missing_null,omitempty"`
+	// SkipsEmptyLines states that an empty line is no row, even in a CSV file with one column.
+	SkipsEmptyLines bool `json:"skips_empty_lines,omitempty"`
 	// Inferred states that the types of text columns come from a sample, so that a later value can need another type.
 	Inferred bool `json:"inferred,omitempty"`
 	// Dialects describe text files that differ from the defaults and the options; see SplitChunk.Dialect.
@@ -200,6 +202,8 @@ type Writing struct {
 	SortOrders []SortOrder `json:"sort_orders,omitempty"`
 	// ToTable is set if the files are added to a table.
 	ToTable *TableWriting `json:"to_table,omitempty"`
+	// Copied are the columns of CSV files that get the cells of the input.
+	Copied []CopiedColumn `json:"copied,omitempty"`
 	// Categories are the leaves of Parquet files whose dictionaries readers depend on.
 	Categories []Category `json:"categories,omitempty"`
 }

@@ -201,6 +201,14 @@ var additions = []addition{
 		options:  "single_file",
 		features: map[Feature]string{FeatureOwnNames: "names of files without {task}, {file} or {uuid} (--file-name)"},
 	},
+	{
+		version: VersionVariants,
+		options: "csv_out_delimiter",
+		features: map[Feature]string{
+			FeatureCopiedCells:  "cells of CSV files that stay as they are in a filter, a sort or an append",
+			FeatureOutDelimiter: "another delimiter in the output than in the input (--csv-out-delimiter)",
+		},
+	},
 	{version: VersionVariants, features: map[Feature]string{FeatureVariants: "variants that become unshredded or JSON"}},
 	{
 		version: VersionVariants,

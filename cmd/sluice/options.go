@@ -274,6 +274,8 @@ func (j *jobFlags) bindFiles(c *cobra.Command) {
 // bindFormats defines the flags about file formats and text files.
 func (j *jobFlags) bindFormats(c *cobra.Command) {
 	j.bindInputFormats(c)
+	j.option(c, sectionText, "csv_out_delimiter",
+		"`CHAR` between the fields of CSV output (default --csv-delimiter, or else a comma)")
 	j.option(c, sectionFiles, "format", "`FORMAT` of the output: parquet (default), csv, ndjson, arrow, json-array for one file, or delta for a new Delta table",
 		append(valuesOf(model.Formats...), string(model.FormatJSONArray), string(model.FormatDelta))...)
 }

@@ -85,6 +85,7 @@ var commonFlags = map[string][]flagSummary{
 		{"merge-schema", "accept input files with different schemas"},
 		{"type", "set the type of a column of the input"},
 		{"csv-delimiter", "CHAR between the fields of CSV (default detected)"},
+		{"csv-out-delimiter", "CHAR between the fields of CSV output"},
 		{"csv-no-header", "read and write CSV without a header"},
 		{"encoding", "NAME of the input's encoding, such as cp1252"},
 		{"date-format", "PATTERN of dates in text, such as %m/%d/%Y"},

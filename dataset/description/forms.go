@@ -30,7 +30,7 @@ func TableProperties(forms model.Forms) (map[string]string, error) {
 
 // WrittenForms returns the forms of the dataset's own text files. Of the options in Forms, only the patterns and the
 // texts for null apply to writing as well. Booleans in given words are copied from CSV to CSV. All other values are
-// written in the standard form.
+// in the standard form, or are cells of CSV input, which show their form as they did there.
 func (d *Description) WrittenForms() model.Forms {
 	given := d.Forms.Given
 	given.Decimal = ""

@@ -79,6 +79,7 @@ func InputOf(conf *model.JobConf) (*Input, error) {
 	in.Options.OnBad = conf.OnBadRecord
 	in.Options.Inferred = conf.Inferred
 	in.Options.NDJSON.ToJSON = conf.Format == model.FormatNDJSON
+	in.Options.CSV.SkipEmptyLines = conf.SkipsEmptyLines
 	types := model.JobSpec{TextOptions: conf.Text, LateTypes: conf.Spec.LateTypes} // older coordinators send no Spec
 	in.SetTypes(conf.Inferred, &types)
 	if conf.Inferred { // otherwise the user has given the types

@@ -284,7 +284,8 @@ func countRows(ctx context.Context, fsys vfs.FS, path string, conf *model.JobCon
 		return 0, err
 	}
 	r.Options.CSV.Threads, r.Options.NDJSON.Threads = threads, threads
-	return recordfile.CountRows(ctx, fsys, path, r.Format, r.Lane.Arrow.NumFields() == 1, r.Options)
+	oneColumn := r.Lane.Arrow.NumFields()-len(conf.Copied) == 1
+	return recordfile.CountRows(ctx, fsys, path, r.Format, oneColumn, r.Options)
 }
 
 // writtenAs describes how to read the files of a job that does not write Parquet.
@@ -298,6 +299,13 @@ func writtenAs(conf *model.JobConf) (*recordfile.Input, error) {
 		return nil, err
 	}
 	r := &recordfile.Input{Format: conf.Format, Options: formats.OptionsOf(conf)}
+	if len(conf.Copied) > 0 { // the files have the spellings of the input
+		r.Options.CSV.Boolean, r.Options.Dialect = conf.Text.CSVBoolean, new(model.Dialect)
+	}
+	for _, c := range conf.Copied {
+		c.Form.Field = out.Root().FieldIndexByName(c.Name)
+		r.Options.Dialect.Columns = append(r.Options.Dialect.Columns, c.Form)
+	}
 	r.Lane, err = recordfile.OutputLane(conf, out)
 	return r, err
 }

@@ -20,7 +20,7 @@ type direct struct {
 // hasBlocks reports whether block.cut finds the fields of the dialect.
 func (s *settings) hasBlocks() bool {
 	return !s.bareEscapes && !s.brackets && !s.drawn && s.LineEnd != twoReturns && s.trim == trimNone &&
-		s.limits.BatchBytes >= textcolumn.BlockBytes
+		!s.SkipEmptyLines && s.limits.BatchBytes >= textcolumn.BlockBytes
 }
 
 // prepare returns false if the records cannot be read block by block.
@@ -94,13 +94,12 @@ func (r *Reader) unread(column int) bool {
 func (r *Reader) convert(to record.Columns) int {
 	d := r.direct
 	for i, c := range r.places {
-		fit := d.Rows
-		switch {
-		case c < 0:
-		case d.columns[c] != nil:
-			fit = d.columns[c].Append(to.Leaves[c], &d.Fields, i)
-		default:
-			fit = r.build(to, i, c)
+		if c < 0 {
+			continue
+		}
+		fit := r.convertField(to, i, c)
+		if cells := r.columns[c].cells; cells > 0 && fit == d.Rows {
+			fit = r.convertField(to, i, cells)
 		}
 		if fit < d.Rows {
 			return fit
@@ -116,6 +115,14 @@ func (r *Reader) convert(to record.Columns) int {
 		}
 	}
 	return d.Rows
+}
+
+// convertField appends field i of all records of the block to column c. The result is that of convert.
+func (r *Reader) convertField(to record.Columns, i, c int) int {
+	if d := r.direct; d.columns[c] != nil {
+		return d.columns[c].Append(to.Leaves[c], &d.Fields, i)
+	}
+	return r.build(to, i, c)
 }
 
 // build converts field i of all records of the block with the builder of column c. The result is that of convert.

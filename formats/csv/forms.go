@@ -76,6 +76,9 @@ func (s *sample) resolve(name string, table *textinfer.Table, out *textinfer.Res
 			c.Form.Decimal = "."
 			c.Spare = false // the column is not written as the option states
 		}
+		spelled := out.Spelled[s.names[i]]
+		spelled.Add(&c, &s.columns[i])
+		out.Spelled[s.names[i]] = spelled
 		if c.Note != "" {
 			out.Notes = append(out.Notes, textinfer.Note{Column: s.names[i], Text: c.Note})
 		}

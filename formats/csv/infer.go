@@ -1,6 +1,7 @@
 package csv
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -54,6 +55,7 @@ type sample struct {
 	limits  textinfer.Limits
 
 	delimiterOfName string // the delimiter that the name of the file states
+	otherDelimiter  string // the delimiter of a file that lacks the one of the options
 	layout          layout
 	found           charset.Found
 	dialect         model.Dialect
@@ -288,6 +290,9 @@ func (s *sample) arrange(text string, whole bool) error {
 	} else {
 		l = sniffKnown(text, whole, g, o.Known)
 	}
+	if g.delimiter {
+		s.otherDelimiter = otherDelimiter(text, whole, g)
+	}
 	s.layout = l
 	s.ambiguity = l.ambiguity
 	if l.delimiter == l.lineEnd() && o.Delimiter == "" {
@@ -350,7 +355,8 @@ func join(files []record.Source, samples []*sample, o Options, all, dialectOnly 
 	reading := newReading(files, samples, o)
 	limit := o.Limits.WithDefaults().Columns
 	table := textinfer.Table{Limit: limit}
-	out := textinfer.Result{Files: len(files), Whole: all, Dialect: make(map[string]int, len(files))}
+	out := textinfer.Result{Files: len(files), Whole: all, Dialect: make(map[string]int, len(files)),
+		Spelled: map[string]textinfer.Spelled{}}
 	first := -1 // the file whose columns all others must have
 	for i, s := range samples {
 		if s.names == nil {
@@ -371,6 +377,7 @@ func join(files []record.Source, samples []*sample, o Options, all, dialectOnly 
 		out.Records = out.Records + s.records
 		out.Bytes = out.Bytes + s.bytes
 		out.Whole = out.Whole && s.whole
+		out.LackedDelimiter = cmp.Or(out.LackedDelimiter, s.describeLacked(files[i].Name))
 		out.AddDialect(files[i].Name, s.dialect)
 	}
 	found := table.Result()

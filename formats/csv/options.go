@@ -67,6 +67,8 @@ type Options struct {
 	GuessStart bool `json:"-"`
 	// Escapes states that the escape also has a meaning outside quotes. For reading.
 	Escapes bool `json:"-"`
+	// SkipEmptyLines states that an empty line is no record, even if the file has one column. For Open.
+	SkipEmptyLines bool `json:"-"`
 	// LineEnd is "\r" for files whose lines end with a carriage return alone, or twoReturns. For reading.
 	LineEnd string `json:"-"`
 	// Columns are the columns whose values are in another form than the options state. For reading.

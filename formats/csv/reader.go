@@ -44,6 +44,9 @@ type column struct {
 	nulls  [][]byte
 	// formats are those of append.
 	formats textvalue.Formats
+	// cells is the column that gets the text of the same field; 0 if there is none. isCells is set in that column.
+	cells   int
+	isCells bool
 }
 
 // Open begins to read a range of a file with a schema. A compressed file has only the range of the
@@ -102,6 +105,7 @@ func (r *Reader) bind(set *settings, file string, sc *arrow.Schema, mem memory.A
 		}
 		r.columns = append(r.columns, column{Field: f, append: a, build: b, isText: isText(f.Type), formats: formats})
 	}
+	r.bindCells(sc)
 	return nil
 }
 
@@ -140,7 +144,7 @@ func (r *Reader) place(header []string) error {
 		for i := range r.columns {
 			if i == r.rescue {
 				r.absent = append(r.absent, i)
-			} else {
+			} else if !r.columns[i].isCells {
 				r.places = append(r.places, i)
 			}
 		}
@@ -167,8 +171,8 @@ func (r *Reader) place(header []string) error {
 	}
 	var missing []string
 	for i, ok := range found {
-		if !ok {
-			r.absent = append(r.absent, i)
+		if !ok && !r.columns[i].isCells {
+			r.addAbsent(i)
 			if i != r.rescue && (!r.set.MissingNull || !r.columns[i].Nullable) {
 				missing = append(missing, r.columns[i].Name)
 			}
@@ -196,7 +200,15 @@ func (r *Reader) countKnown(names []string) (n int) {
 // skipUnread excludes the columns that are not needed from the conversion.
 func (r *Reader) skipUnread(unread []bool) {
 	for i, c := range r.places {
-		if c >= 0 && c < len(unread) && unread[c] {
+		if c < 0 || c >= len(unread) {
+			continue
+		}
+		col := &r.columns[c]
+		if col.cells > 0 && unread[col.cells] {
+			r.absent = append(r.absent, col.cells)
+			col.cells = 0
+		}
+		if unread[c] && col.cells == 0 {
 			r.places[i] = -1
 			r.absent = append(r.absent, c)
 		}
@@ -269,7 +281,8 @@ func (r *Reader) fill(rows int, size int64) (n int, bytes int64, err error) {
 		if !ok {
 			break
 		}
-		emptyLine := len(r.places) != 1 && r.set.blank(r.rec) // with one column, an empty line is a record
+		// With one column, an empty line is a record.
+		emptyLine := (len(r.places) != 1 || r.set.SkipEmptyLines) && r.set.blank(r.rec)
 		if emptyLine || r.Offset < r.headerEnd {
 			continue
 		}
@@ -316,10 +329,10 @@ func (r *Reader) row(n int) error {
 			if !drop && !r.columns[c].Nullable {
 				return r.notNull(i, c)
 			}
-			r.columns[c].build.AppendNull()
+			r.appendNull(c)
 			continue
 		}
-		if why := r.value(&r.fields[i], c); why != nil {
+		if why := r.valueAndCell(&r.fields[i], c); why != nil {
 			bad := &record.BadRecord{Column: r.columns[c].Name, Field: i + 1, Problem: why.Error(),
 				Damaged: errors.Is(why, textvalue.ErrUTF8), Code: textvalue.NeedsType(why)}
 			if err := r.bad(bad, r.fields[i].text); err != nil {
@@ -329,7 +342,7 @@ func (r *Reader) row(n int) error {
 			if !drop && !r.columns[c].Nullable {
 				return r.notNull(i, c)
 			}
-			r.columns[c].build.AppendNull()
+			r.appendNull(c)
 			values++
 		}
 	}

@@ -78,6 +78,12 @@ func (found featureSet) ofConf(c *model.JobConf) {
 	if len(c.Derived) > 0 || (c.ToTable != nil && len(c.ToTable.Derived) > 0) {
 		found[model.FeatureDerived] = true
 	}
+	if len(c.Copied) > 0 {
+		found[model.FeatureCopiedCells] = true
+	}
+	if c.Text.CSVOutDelimiter != "" || c.Spec.CSVOutDelimiter != "" {
+		found[model.FeatureOutDelimiter] = true
+	}
 	if len(c.Renames) > 0 {
 		found[model.FeatureRenames] = true
 	}

@@ -90,6 +90,12 @@ var decisions = map[string]decision{
 	"FileBuckets=keep":            ignored(planned),
 	"FileBuckets=ignore":          ignored(planned),
 
+	"JobConf.Copied":              needs(model.FeatureCopiedCells),
+	"CopiedColumn.Name":           ignored("it is a part of JobConf.Copied, which needs a feature"),
+	"CopiedColumn.Form":           ignored("it is a part of JobConf.Copied, which needs a feature"),
+	"JobConf.SkipsEmptyLines":     ignored("without it, an empty line is a null key, which fails the job"),
+	"TextOptions.CSVOutDelimiter": needs(model.FeatureOutDelimiter),
+
 	"JobSpec.RowGroupRows": needs(model.FeatureRowGroupRows),
 
 	"SplitChunk.Masks":     needs(model.FeatureMasks),

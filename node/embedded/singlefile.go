@@ -1,10 +1,10 @@
 package embedded
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,9 +23,6 @@ import (
 type singleFile struct {
 	// spec has the format and the compression of the file. Its Out is absolute, and no link.
 	spec model.JobSpec
-	// delimiter is that of CSV if the name of the file states it. The option of the job also applies to the input, so
-	// the job writes Arrow, which is converted.
-	delimiter string
 	Effects
 }
 
@@ -51,9 +48,7 @@ func newSingleFile(ctx context.Context, spec model.JobSpec) (*singleFile, error)
 	f := &singleFile{spec: spec}
 	isQuery := len(spec.Stages) > 0 // its options have precedence over the name, as in released versions
 	if spec.Format == model.FormatCSV && (spec.CSVDelimiter == "" || !isQuery) {
-		if named := csv.DelimiterOf(file); named != spec.CSVDelimiter {
-			f.delimiter = named
-		}
+		f.spec.CSVOutDelimiter = cmp.Or(spec.CSVOutDelimiter, csv.DelimiterOf(file))
 	}
 	if problem := codecMismatch(&spec, given); problem != "" {
 		if !isQuery {
@@ -84,9 +79,7 @@ func (f *singleFile) replaces() bool { return f.spec.Mode == model.ModeOverwrite
 func (f *singleFile) isRenamed() bool { return !f.isConverted() && !storage.IsURL(f.spec.Out) }
 
 // isConverted reports whether the file of the result has another format than the output.
-func (f *singleFile) isConverted() bool {
-	return f.delimiter != "" || f.spec.Format == model.FormatJSONArray
-}
+func (f *singleFile) isConverted() bool { return f.spec.Format == model.FormatJSONArray }
 
 // checkPlace refuses a file in a table, and a name that is taken.
 func (f *singleFile) checkPlace(ctx context.Context) error {
@@ -107,15 +100,6 @@ func (f *singleFile) checkPlace(ctx context.Context) error {
 	return errors.Join(work.CheckPlainOutput(ctx, vfs.OS, &around), err)
 }
 
-// job returns the job that writes the temporary file.
-func (f *singleFile) job() model.JobSpec {
-	spec := f.spec
-	if f.delimiter != "" {
-		spec.Format, spec.Compression = model.FormatArrow, "none"
-	}
-	return spec
-}
-
 // runToFile is Run for a job with SingleFile.
 func runToFile(ctx context.Context, o Options, spec model.JobSpec,
 	watch func(model.JobStatus)) (st model.JobStatus, err error) {
@@ -123,7 +107,7 @@ func runToFile(ctx context.Context, o Options, spec model.JobSpec,
 	if err != nil {
 		return st, err
 	}
-	job := f.job()
+	job := f.spec
 	result, err := NewResult(o.TempDirs, &job)
 	if err != nil {
 		return st, err
@@ -198,7 +182,7 @@ func (f *singleFile) write(ctx context.Context, from string, r *model.Receipt) e
 	}
 	write := func(w io.Writer) error {
 		counted := &countingWriter{ctx: ctx, w: w}
-		err := f.content(counted, from)
+		err := CopyResult(counted, from, &f.spec)
 		r.BytesOut = counted.bytes
 		return err
 	}
@@ -210,20 +194,6 @@ func (f *singleFile) write(ctx context.Context, from string, r *model.Receipt) e
 	})
 	r.Store.Add(use)
 	return err
-}
-
-func (f *singleFile) content(w io.Writer, from string) error {
-	if f.delimiter == "" {
-		return CopyResult(w, from, &f.spec)
-	}
-	in, err := OpenRows(from)
-	if err != nil {
-		return err
-	}
-	as := f.spec
-	as.CSVDelimiter = f.delimiter
-	_, err = in.Convert(w, &as, math.MaxInt64)
-	return errors.Join(err, in.Close())
 }
 
 // countingWriter counts bytes, and fails when its context ends.

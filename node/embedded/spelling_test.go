@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// TestTextKeepsItsSpelling copies a CSV file, and sorts it by a column, which is then a number.
+// TestTextKeepsItsSpelling copies a CSV file, and sorts it by a column, whose values are then compared as numbers.
 func TestTextKeepsItsSpelling(t *testing.T) {
 	const text = "id,price,ok\n7,1.50,TRUE\n8,.5,False\n"
 	dir := t.TempDir()
@@ -19,7 +19,7 @@ func TestTextKeepsItsSpelling(t *testing.T) {
 	}
 	for want, spec := range map[string]model.JobSpec{
 		text:                                     {},
-		"id,price,ok\n8,0.5,False\n7,1.5,TRUE\n": {SortWithin: []string{"price"}},
+		"id,price,ok\n8,.5,False\n7,1.50,TRUE\n": {SortWithin: []string{"price"}},
 		"\ufeffid,price,ok\n7,1.50,TRUE\n8,.5,False\n": {TextOptions: model.TextOptions{CSVBOM: true}},
 	} {
 		spec.Input = []string{in}

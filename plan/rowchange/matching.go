@@ -40,6 +40,8 @@ func (p *planner) findListed(ctx context.Context, d dataset) (found stored, _ *l
 		return found, nil, err
 	}
 	rows.Conf.Inferred = false // the dataset has determined the types, so no later job reads the keys with others
+	// Editors leave an empty last line, which would be a null key. Files with more columns never count it as a row.
+	rows.Conf.SkipsEmptyLines = rows.Conf.InputFormat == model.FormatCSV && len(key) == 1
 	// Without the metadata of their files, old dates are converted to today's calendar, as the stored ones are.
 	own, _, err := parquet.DecodeSchema(rows.Conf.InputSchema)
 	if err == nil {

@@ -95,6 +95,9 @@ func Conf(job *compiled.Job, sc *schemas.Schema, p partitioning.Result,
 	if err := errors.Join(m.readAs(&conf, reading), m.writeAs(&conf)); err != nil {
 		return conf, err
 	}
+	if err := m.copyCells(&conf); err != nil {
+		return conf, err
+	}
 	rowBytes := float64(outBytes) / float64(max(sc.Input.Rows, 1))
 	if conf.Execution != model.ExecutionFused && conf.SortsRuns() { // reduce tasks decode a piece of each map output
 		rowBytes = max(rowBytes, float64(p.KeyBytes))

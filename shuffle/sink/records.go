@@ -4,11 +4,13 @@ import (
 	"sync"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
+	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/dataset/recordfile"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
+	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -29,6 +31,8 @@ type records struct {
 	format  model.Format
 	options formats.Options
 	lane    *arrowlane.Schema
+	leaves  []*schema.Column // of the files
+	sources []int            // for each of these the leaf of a piece; nil if it is the same
 	mem     memory.Allocator
 	text    *text     // nil unless the format is CSV or NDJSON
 	idle    sync.Pool // *window
@@ -39,12 +43,17 @@ func newRecords(c *Config) (*records, error) {
 	if !c.Conf.RecordOutput() {
 		return nil, nil
 	}
-	lane, err := recordfile.OutputLane(&c.Conf, c.Schema)
+	columns, sources, err := writtenColumns(c.Schema, c.Conf.Copied)
+	if err != nil {
+		return nil, err
+	}
+	lane, err := recordfile.OutputLane(&c.Conf, columns)
 	if err != nil {
 		return nil, err
 	}
 	r := &records{
 		format: c.Conf.Format, options: formats.OptionsOf(&c.Conf), lane: lane, mem: arrowlane.Allocator(c.Buffers),
+		leaves: parquet.Leaves(columns), sources: sources,
 	}
 	r.text, err = newText(c, r)
 	return r, err
@@ -53,6 +62,7 @@ func newRecords(c *Config) (*records, error) {
 // appendRecords writes the rows of a piece.
 func (a *assembler) appendRecords(p Piece) error {
 	r := a.w.records
+	p = r.written(p)
 	if r.text != nil {
 		return a.appendText(p)
 	}

@@ -42,7 +42,7 @@ func (r *records) openWindow(a *assembler, p Piece) *window {
 		c := &p.Chunks[i]
 		slot := int64(4) // a code, or the position of a byte array
 		if !c.HasDictionary() {
-			slot = max(slot, int64(vector.Width(a.w.leaves[i])))
+			slot = max(slot, int64(vector.Width(r.leaves[i])))
 		}
 		w.pieceBytes += c.Levels*(slot+1) + c.UncompressedSize()
 	}
@@ -72,7 +72,7 @@ var errStopped = errors.New("sink: the window was closed")
 func (w *window) next(leaf int) (_ *vector.Vector, err error) {
 	l := &w.leaves[leaf]
 	decode := func(do func(*vector.Vector) error) error {
-		return block.DecodeBatches(&l.dec, w.a.w.leaves[leaf], &w.piece.Chunks[leaf], &l.batches, w.rows, do)
+		return block.DecodeBatches(&l.dec, w.a.w.records.leaves[leaf], &w.piece.Chunks[leaf], &l.batches, w.rows, do)
 	}
 	l.current = nil
 	if int64(w.rows) == w.piece.Rows {
@@ -111,7 +111,7 @@ func (w *window) numRows(passed int64) (int, error) {
 	for i := range w.leaves {
 		if w.leaves[i].current.Rows != rows || w.piece.Chunks[i].Rows != w.piece.Rows {
 			return 0, model.Failf(model.ReasonCorruption, "map output %s: column %s has other rows than its piece",
-				w.piece.From, w.a.w.leaves[i].Path())
+				w.piece.From, w.a.w.records.leaves[i].Path())
 		}
 	}
 	return rows, nil

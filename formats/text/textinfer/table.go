@@ -114,6 +114,10 @@ type Result struct {
 	Dialect  map[string]int
 	// Converted are the columns of which some file has values that are not in the standard form.
 	Converted map[string]bool
+	// Spelled has an entry for each column of CSV files.
+	Spelled map[string]Spelled
+	// LackedDelimiter describes a CSV file that plainly has another delimiter than the options state; "" if none has.
+	LackedDelimiter string
 	// Ordered are the columns that have an ordered dictionary in some Arrow file.
 	Ordered []string
 	// Wider are the columns of Arrow files whose numbers differ in width, as values of the option type.

@@ -56,6 +56,13 @@ func Warnings(ctx context.Context, fsys vfs.FS, job *compiled.Job, sc *schemas.S
 	if w.kinds, err = recordfile.TextKinds(inFiles); err != nil {
 		return nil, err
 	}
+	if rec := sc.Input.Records; rec != nil {
+		for name := range rec.Sample.Converted {
+			if rec.Copies(name) { // it keeps its spelling as text does, and the files of a dataset have the same one
+				w.kinds[name] = textinfer.KindText
+			}
+		}
+	}
 	files, advice := w.replaced(sc.Input), "to keep the present files, choose another --out"
 	if adds {
 		files, advice = w.kept(ctx, sc.Dataset), "no reader reads both kinds of files with the same options"
@@ -85,9 +92,9 @@ func (w *writing) differences(f *present) (found []string) {
 		add(f.JSON != "" || f.Rows != "", "one row in each line instead of JSON documents")
 		return found
 	}
-	delimiter, was := character(s.CSVDelimiter, ","), character(f.Delimiter, ",")
+	delimiter, was := character(s.OutDelimiter(), ","), character(f.Delimiter, ",")
 	add(delimiter != was && (was != csv.NoDelimiter || len(w.columns) > 1),
-		"the delimiter %q instead of %q (--csv-delimiter)", delimiter, was)
+		"the delimiter %q instead of %q (--csv-out-delimiter)", delimiter, was)
 	add(f.NoHeader && !s.CSVNoHeader, "a header, which the file lacks (--csv-no-header)")
 	add(!f.NoHeader && s.CSVNoHeader, "no header, although the file has one (remove --csv-no-header)")
 	quote := character(s.CSVQuote, `"`)

@@ -21,12 +21,11 @@ func TestTextInAnotherDialectGetsAWarning(t *testing.T) {
 	plantest.Must(t, errors.Join(err, w.Close()))
 	// same are the options that write the dialect of the file.
 	for _, c := range []struct{ name, text, want, same string }{
-		{"a.csv", "id;v\n1;2\n", "--csv-delimiter", "csv_delimiter: ';'"},
-		{"a.tsv", "id\tv\n1\t2\n", "--csv-delimiter", "csv_delimiter: tab"},
+		{"a.csv", "id;v\n1;2\n", "--csv-out-delimiter", "csv_delimiter: ';'"},
+		{"a.tsv", "id\tv\n1\t2\n", "--csv-out-delimiter", "csv_delimiter: tab"},
 		{"a.csv.gz", zipped.String(), "--compression", "compression: gzip"},
 		{"a.csv", "id,v\n1,2\n2,\\N\n", "--csv-null", `csv_null: ['\N']`},
-		{"a.csv", "id,v\n1,13.02.2026\n", "spellings", "date_format: dd.MM.yyyy"},
-		{"a.csv", "id,v\n1,\"1.234,50\"\n", "spellings", ""},
+		{"a.csv", "id;v\n1;2\n", "--csv-out-delimiter", "csv_out_delimiter: ';'"},
 		{"a.csv", "id,v\n1,M\xfcnchen\n", "UTF-8", ""},
 		{"a.json", `[{"id":1,"v":2}]`, "JSON documents", ""},
 	} {
@@ -48,6 +47,26 @@ func TestTextInAnotherDialectGetsAWarning(t *testing.T) {
 				t.Error("the survey lacks the warning")
 			}
 			return notes, err
+		})
+	}
+}
+
+func TestOtherSpellingsGetAWarning(t *testing.T) {
+	const warning = "[warning: ...than out/a.csv has: ...spellings...]"
+	for _, c := range []struct{ value, standard, converts string }{
+		{"13.02.2026", "2026-02-13", "type: [v=date]"},
+		{`"1.234,50"`, "1234.5", "decimal: ','"},
+	} {
+		plantest.Enter(t, plantest.Files{"in/a.csv": "id,v\n1," + c.value + "\n", "out/a.csv": "id,v\n1," + c.value + "\n",
+			"standard/a.csv": "id,v\n1," + c.standard + "\n"})
+		plantest.Cases{
+			{"format: csv, mode: append", "[]"},
+			{"format: csv, mode: overwrite, input: [out]", "[]"},
+			{"format: csv, mode: append, input: [standard]", warning},
+			{"format: csv, mode: append, " + c.converts, warning},
+			{"format: csv, mode: overwrite, input: [out], " + c.converts, warning},
+		}.CheckSurveys(t, func(t *testing.T, s *survey.Survey) (any, error) {
+			return dialects.Warnings(t.Context(), vfs.OS, &s.Job, s.Schema)
 		})
 	}
 }

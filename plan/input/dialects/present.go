@@ -61,11 +61,9 @@ func dialectOf(o formats.Options, path string) (d model.Dialect) {
 // kept returns the dialects of the oldest and the newest file of a dataset. After one job in another dialect, only the
 // oldest file differs. A file that cannot be read is left out, because another program may be writing it.
 func (w *writing) kept(ctx context.Context, d *existing.DataSet) (files []present) {
-	byTime := func(a, b parquet.Found) int { return cmp.Compare(a.ModTime, b.ModTime) }
 	limits := textinfer.Limits{Bytes: sampleBytes, Feed: textinfer.Feed{Known: d.Description.WrittenForms()}}
 	limits.Feed.Known.Given.CSVNull = nil // only the values of a file show how it has nulls
-	ends := []parquet.Found{slices.MinFunc(d.Files, byTime), slices.MaxFunc(d.Files, byTime)}
-	for _, f := range slices.CompactFunc(ends, func(a, b parquet.Found) bool { return a.Path == b.Path }) {
+	for _, f := range d.OldestAndNewest() {
 		src, err := recordfile.Source(w.fs, f.Path, f.Size).WithHead(2 * sampleBytes)
 		if err != nil {
 			continue
@@ -109,7 +107,7 @@ func (s *sampler) read(ctx context.Context, o csv.Options) (out sample) {
 // the dialect of the job.
 func (w *writing) examine(ctx context.Context, s *sampler, columns []string) (p present, ok bool) {
 	seen := s.read(ctx, csv.Options{Header: true})
-	own := character(w.job.CSVDelimiter, ",")
+	own := character(w.job.OutDelimiter(), ",")
 	if s.format == model.FormatCSV && character(dialectOf(seen.options, s.src.Name).Delimiter, ",") != own {
 		if like := s.read(ctx, csv.Options{Header: true, Delimiter: own}); len(seen.fields) <= 1 ||
 			len(like.fields) == len(w.columns) {

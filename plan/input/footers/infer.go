@@ -62,6 +62,12 @@ func (r *recordReader) inferRecords(ctx context.Context, sources []record.Source
 	}
 	rec.Dialects = rec.Sample.Dialects
 	r.in.Notes = append(r.in.Notes, model.CodeTextDialect.Notes(rec.Sample.Found)...)
+	if lacked := rec.Sample.LackedDelimiter; lacked != "" {
+		if r.Job.Format == model.FormatCSV {
+			lacked += "; --csv-out-delimiter sets the delimiter of the output alone"
+		}
+		r.in.Notes = append(r.in.Notes, model.CodeTextDialect.Warningf("%s", lacked))
+	}
 	if len(rec.Sample.Wider) > 0 {
 		r.in.Notes = append(r.in.Notes, unify.WidthNote(rec.Sample.Wider))
 	}
@@ -90,7 +96,7 @@ func (r *recordReader) inferRecords(ctx context.Context, sources []record.Source
 	}
 	r.noteMixedKinds(&rec.Sample, &limits.Feed)
 	r.in.Notes = append(r.in.Notes, model.CodeInferredType.Notes(rec.Sample.Told())...)
-	rec.Sample.Schema, err = r.keepSpelling(rec, rec.Sample.Schema)
+	rec.Sample.Schema, err = r.keepSpelling(ctx, rec, rec.Sample.Schema)
 	return err
 }
 

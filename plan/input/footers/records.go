@@ -2,6 +2,7 @@ package footers
 
 import (
 	"context"
+	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -46,6 +47,8 @@ type Records struct {
 	// CopiedAsText are the columns that the job reads as text although they have another type, with that type. A job
 	// from CSV to CSV does that to keep their spelling, such as 1.50.
 	CopiedAsText []arrow.Field
+	// Copied are the columns that such a job reads with their types, and whose cells it can write nevertheless.
+	Copied []model.CopiedColumn
 	// TypeMatters are the columns that are read in another way with the option type than without it: it has changed the
 	// type of the sample, or it admits local times among points in time.
 	TypeMatters []string
@@ -210,4 +213,9 @@ func (r *recordReader) withRescued(sc *schema.Schema, rec *Records) (*schema.Sch
 		return nil, err
 	}
 	return unify.Add(sc, unify.Fields(column))
+}
+
+// Copies reports whether a column is one of Copied.
+func (r *Records) Copies(column string) bool {
+	return slices.ContainsFunc(r.Copied, func(c model.CopiedColumn) bool { return c.Name == column })
 }

@@ -39,6 +39,7 @@ func statedOptions(s *compiled.Job) readlist.Options {
 		HiveTypes: s.HiveTypes, InputFormat: s.InputFormat, Schema: s.Schema, TextOptions: s.TextOptions}
 	o.Types = s.GivenTypes()
 	o.CSVBOM, o.CSVOneLine = false, false // they change no value
+	o.CSVOutDelimiter = ""
 	if s.OnBadRecord != model.BadRecordFail {
 		o.OnBadRecord = s.OnBadRecord
 	}
@@ -49,6 +50,7 @@ func statedOptions(s *compiled.Job) readlist.Options {
 func withOptions(s compiled.Job, o readlist.Options) compiled.Job {
 	o.Types = slices.Concat(o.Types, lists.Without(s.Types, s.GivenTypes()))
 	o.CSVBOM, o.CSVOneLine = s.CSVBOM, s.CSVOneLine
+	o.CSVOutDelimiter = s.CSVOutDelimiter
 	s.TextOptions, s.InputFormat = o.TextOptions, o.InputFormat
 	s.Select, s.FileNameColumn = o.Select, o.FileNameColumn
 	s.Schema = o.Schema

@@ -3,6 +3,7 @@
 package existing
 
 import (
+	"cmp"
 	"context"
 	"path"
 	"slices"
@@ -114,6 +115,13 @@ func Complete(ctx context.Context, fsys vfs.FS, dir string, stored Stored, want 
 
 // HasFiles reports whether a data set, which may be nil, has data files.
 func (d *DataSet) HasFiles() bool { return d != nil && len(d.Files) > 0 }
+
+// OldestAndNewest returns one or two of the files, of which there must be some.
+func (d *DataSet) OldestAndNewest() []parquet.Found {
+	byTime := func(a, b parquet.Found) int { return cmp.Compare(a.ModTime, b.ModTime) }
+	ends := []parquet.Found{slices.MinFunc(d.Files, byTime), slices.MaxFunc(d.Files, byTime)}
+	return slices.CompactFunc(ends, func(a, b parquet.Found) bool { return a.Path == b.Path })
+}
 
 // With returns the data set with the metadata of one more file.
 func (d *DataSet) With(f filemeta.Existing) *DataSet {

@@ -133,6 +133,7 @@ func (d *DataSet) NotesOnTypes(job *schema.Schema, blank []string) model.Notes {
 func readOptions(text model.TextOptions) formats.Options {
 	o := formats.TextOptions(text)
 	o.CSV = o.CSV.ForWriting()
+	o.CSV.Delimiter = text.OutDelimiter()
 	o.CSV.Header = true
 	o.CSV.Trim = csv.TrimNone
 	o.NDJSON.Rows = model.JSONRowsNone

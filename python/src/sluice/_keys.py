@@ -127,6 +127,7 @@ class JobOptions(TLSOptions, total=False):
     json_rows: str
     max_record_size: Size
     csv_bom: bool
+    csv_out_delimiter: str
     buckets: int
     max_partition_values: int
     timeout: str
@@ -220,6 +221,7 @@ class LayoutOptions(TLSOptions, total=False):
     json_rows: str
     max_record_size: Size
     csv_bom: bool
+    csv_out_delimiter: str
     buckets: int
     max_partition_values: int
     timeout: str
@@ -298,6 +300,7 @@ class ConvertOptions(StoreOptions, total=False):
     json_rows: str
     max_record_size: Size
     csv_bom: bool
+    csv_out_delimiter: str
     timeout: str
     max_threads: int
     max_memory: Size
@@ -374,6 +377,7 @@ class QueryKeys(TLSOptions, total=False):
     json_rows: str
     max_record_size: Size
     csv_bom: bool
+    csv_out_delimiter: str
     timeout: str
     pool: str
     max_threads: int

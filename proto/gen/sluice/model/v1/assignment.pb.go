@@ -635,9 +635,13 @@ type JobConf struct {
 	// Several reduce tasks may write a partition also if it is sorted or numbered.
 	SlicesAll bool `protobuf:"varint,1101,opt,name=slices_all,json=slicesAll" json:"slices_all,omitempty"`
 	// Whether tasks also hash the rows that masks leave out.
-	HashesLost    bool `protobuf:"varint,2200,opt,name=hashes_lost,json=hashesLost" json:"hashes_lost,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	HashesLost bool `protobuf:"varint,2200,opt,name=hashes_lost,json=hashesLost" json:"hashes_lost,omitempty"`
+	// The columns of CSV files that get the cells of the input.
+	Copied []*CopiedColumn `protobuf:"bytes,2510,rep,name=copied" json:"copied,omitempty"`
+	// Whether an empty line is no row, even in a CSV file with one column.
+	SkipsEmptyLines bool `protobuf:"varint,2511,opt,name=skips_empty_lines,json=skipsEmptyLines" json:"skips_empty_lines,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *JobConf) Reset() {
@@ -1041,6 +1045,75 @@ func (x *JobConf) GetHashesLost() bool {
 	return false
 }
 
+func (x *JobConf) GetCopied() []*CopiedColumn {
+	if x != nil {
+		return x.Copied
+	}
+	return nil
+}
+
+func (x *JobConf) GetSkipsEmptyLines() bool {
+	if x != nil {
+		return x.SkipsEmptyLines
+	}
+	return false
+}
+
+// CopiedColumn is a column whose cells are written as they were read, although the job needs its values.
+type CopiedColumn struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of the column.
+	Name string `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
+	// How its cells are spelled.
+	Form          *ColumnForm `protobuf:"bytes,2,opt,name=form" json:"form,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopiedColumn) Reset() {
+	*x = CopiedColumn{}
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopiedColumn) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopiedColumn) ProtoMessage() {}
+
+func (x *CopiedColumn) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopiedColumn.ProtoReflect.Descriptor instead.
+func (*CopiedColumn) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *CopiedColumn) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CopiedColumn) GetForm() *ColumnForm {
+	if x != nil {
+		return x.Form
+	}
+	return nil
+}
+
 // Category specifies the dictionaries of a leaf that has categories.
 type Category struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1062,7 +1135,7 @@ type Category struct {
 
 func (x *Category) Reset() {
 	*x = Category{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[7]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1074,7 +1147,7 @@ func (x *Category) String() string {
 func (*Category) ProtoMessage() {}
 
 func (x *Category) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[7]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1087,7 +1160,7 @@ func (x *Category) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Category.ProtoReflect.Descriptor instead.
 func (*Category) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{7}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Category) GetPath() []string {
@@ -1151,7 +1224,7 @@ type Inspection struct {
 
 func (x *Inspection) Reset() {
 	*x = Inspection{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1163,7 +1236,7 @@ func (x *Inspection) String() string {
 func (*Inspection) ProtoMessage() {}
 
 func (x *Inspection) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1176,7 +1249,7 @@ func (x *Inspection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Inspection.ProtoReflect.Descriptor instead.
 func (*Inspection) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{8}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Inspection) GetKind() string {
@@ -1227,7 +1300,7 @@ type Findings struct {
 
 func (x *Findings) Reset() {
 	*x = Findings{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1239,7 +1312,7 @@ func (x *Findings) String() string {
 func (*Findings) ProtoMessage() {}
 
 func (x *Findings) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1252,7 +1325,7 @@ func (x *Findings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Findings.ProtoReflect.Descriptor instead.
 func (*Findings) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{9}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Findings) GetAnswers() [][]byte {
@@ -1284,7 +1357,7 @@ type Rename struct {
 
 func (x *Rename) Reset() {
 	*x = Rename{}
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1296,7 +1369,7 @@ func (x *Rename) String() string {
 func (*Rename) ProtoMessage() {}
 
 func (x *Rename) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_assignment_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_assignment_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1309,7 +1382,7 @@ func (x *Rename) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rename.ProtoReflect.Descriptor instead.
 func (*Rename) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{10}
+	return file_sluice_model_v1_assignment_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Rename) GetFrom() string {
@@ -1376,7 +1449,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x06select\x18\x04 \x01(\tR\x06select\"O\n" +
 	"\tReadStage\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x03R\x05stage\x12,\n" +
-	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\xbc\x0e\n" +
+	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\xa1\x0f\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -1445,7 +1518,12 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\n" +
 	"slices_all\x18\xcd\b \x01(\bR\tslicesAll\x12 \n" +
 	"\vhashes_lost\x18\x98\x11 \x01(\bR\n" +
-	"hashesLost\"\x98\x01\n" +
+	"hashesLost\x126\n" +
+	"\x06copied\x18\xce\x13 \x03(\v2\x1d.sluice.model.v1.CopiedColumnR\x06copied\x12+\n" +
+	"\x11skips_empty_lines\x18\xcf\x13 \x01(\bR\x0fskipsEmptyLines\"S\n" +
+	"\fCopiedColumn\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
+	"\x04form\x18\x02 \x01(\v2\x1b.sluice.model.v1.ColumnFormR\x04form\"\x98\x01\n" +
 	"\bCategory\x12\x12\n" +
 	"\x04path\x18\x01 \x03(\tR\x04path\x12\x16\n" +
 	"\x06values\x18\x02 \x03(\fR\x06values\x12\x18\n" +
@@ -1480,7 +1558,7 @@ func file_sluice_model_v1_assignment_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_assignment_proto_rawDescData
 }
 
-var file_sluice_model_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_sluice_model_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_sluice_model_v1_assignment_proto_goTypes = []any{
 	(*Assignment)(nil),            // 0: sluice.model.v1.Assignment
 	(*Access)(nil),                // 1: sluice.model.v1.Access
@@ -1489,56 +1567,60 @@ var file_sluice_model_v1_assignment_proto_goTypes = []any{
 	(*WholeTable)(nil),            // 4: sluice.model.v1.WholeTable
 	(*ReadStage)(nil),             // 5: sluice.model.v1.ReadStage
 	(*JobConf)(nil),               // 6: sluice.model.v1.JobConf
-	(*Category)(nil),              // 7: sluice.model.v1.Category
-	(*Inspection)(nil),            // 8: sluice.model.v1.Inspection
-	(*Findings)(nil),              // 9: sluice.model.v1.Findings
-	(*Rename)(nil),                // 10: sluice.model.v1.Rename
-	(*AttemptID)(nil),             // 11: sluice.model.v1.AttemptID
-	(*TaskSpec)(nil),              // 12: sluice.model.v1.TaskSpec
-	(*MapSource)(nil),             // 13: sluice.model.v1.MapSource
-	(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
-	(*Split)(nil),                 // 15: sluice.model.v1.Split
-	(*Partitioning)(nil),          // 16: sluice.model.v1.Partitioning
-	(*TextOptions)(nil),           // 17: sluice.model.v1.TextOptions
-	(*Dialect)(nil),               // 18: sluice.model.v1.Dialect
-	(*JobSpec)(nil),               // 19: sluice.model.v1.JobSpec
-	(*TableReading)(nil),          // 20: sluice.model.v1.TableReading
-	(*TableWriting)(nil),          // 21: sluice.model.v1.TableWriting
-	(*SortOrder)(nil),             // 22: sluice.model.v1.SortOrder
-	(*StoreUse)(nil),              // 23: sluice.model.v1.StoreUse
+	(*CopiedColumn)(nil),          // 7: sluice.model.v1.CopiedColumn
+	(*Category)(nil),              // 8: sluice.model.v1.Category
+	(*Inspection)(nil),            // 9: sluice.model.v1.Inspection
+	(*Findings)(nil),              // 10: sluice.model.v1.Findings
+	(*Rename)(nil),                // 11: sluice.model.v1.Rename
+	(*AttemptID)(nil),             // 12: sluice.model.v1.AttemptID
+	(*TaskSpec)(nil),              // 13: sluice.model.v1.TaskSpec
+	(*MapSource)(nil),             // 14: sluice.model.v1.MapSource
+	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
+	(*Split)(nil),                 // 16: sluice.model.v1.Split
+	(*Partitioning)(nil),          // 17: sluice.model.v1.Partitioning
+	(*TextOptions)(nil),           // 18: sluice.model.v1.TextOptions
+	(*Dialect)(nil),               // 19: sluice.model.v1.Dialect
+	(*JobSpec)(nil),               // 20: sluice.model.v1.JobSpec
+	(*TableReading)(nil),          // 21: sluice.model.v1.TableReading
+	(*TableWriting)(nil),          // 22: sluice.model.v1.TableWriting
+	(*SortOrder)(nil),             // 23: sluice.model.v1.SortOrder
+	(*ColumnForm)(nil),            // 24: sluice.model.v1.ColumnForm
+	(*StoreUse)(nil),              // 25: sluice.model.v1.StoreUse
 }
 var file_sluice_model_v1_assignment_proto_depIdxs = []int32{
-	11, // 0: sluice.model.v1.Assignment.attempt:type_name -> sluice.model.v1.AttemptID
-	12, // 1: sluice.model.v1.Assignment.spec:type_name -> sluice.model.v1.TaskSpec
+	12, // 0: sluice.model.v1.Assignment.attempt:type_name -> sluice.model.v1.AttemptID
+	13, // 1: sluice.model.v1.Assignment.spec:type_name -> sluice.model.v1.TaskSpec
 	6,  // 2: sluice.model.v1.Assignment.conf:type_name -> sluice.model.v1.JobConf
-	13, // 3: sluice.model.v1.Assignment.sources:type_name -> sluice.model.v1.MapSource
+	14, // 3: sluice.model.v1.Assignment.sources:type_name -> sluice.model.v1.MapSource
 	2,  // 4: sluice.model.v1.Assignment.program:type_name -> sluice.model.v1.Program
 	5,  // 5: sluice.model.v1.Assignment.reads:type_name -> sluice.model.v1.ReadStage
 	1,  // 6: sluice.model.v1.Assignment.access:type_name -> sluice.model.v1.Access
 	3,  // 7: sluice.model.v1.Program.reads:type_name -> sluice.model.v1.ProgramTable
 	4,  // 8: sluice.model.v1.Program.tables:type_name -> sluice.model.v1.WholeTable
-	14, // 9: sluice.model.v1.Program.now:type_name -> google.protobuf.Timestamp
+	15, // 9: sluice.model.v1.Program.now:type_name -> google.protobuf.Timestamp
 	6,  // 10: sluice.model.v1.WholeTable.conf:type_name -> sluice.model.v1.JobConf
-	15, // 11: sluice.model.v1.WholeTable.splits:type_name -> sluice.model.v1.Split
+	16, // 11: sluice.model.v1.WholeTable.splits:type_name -> sluice.model.v1.Split
 	6,  // 12: sluice.model.v1.ReadStage.conf:type_name -> sluice.model.v1.JobConf
-	16, // 13: sluice.model.v1.JobConf.partitioning:type_name -> sluice.model.v1.Partitioning
-	17, // 14: sluice.model.v1.JobConf.text:type_name -> sluice.model.v1.TextOptions
-	10, // 15: sluice.model.v1.JobConf.renames:type_name -> sluice.model.v1.Rename
-	18, // 16: sluice.model.v1.JobConf.dialects:type_name -> sluice.model.v1.Dialect
-	19, // 17: sluice.model.v1.JobConf.spec:type_name -> sluice.model.v1.JobSpec
-	20, // 18: sluice.model.v1.JobConf.from_table:type_name -> sluice.model.v1.TableReading
-	21, // 19: sluice.model.v1.JobConf.to_table:type_name -> sluice.model.v1.TableWriting
-	22, // 20: sluice.model.v1.JobConf.sort_orders:type_name -> sluice.model.v1.SortOrder
-	7,  // 21: sluice.model.v1.JobConf.categories:type_name -> sluice.model.v1.Category
-	6,  // 22: sluice.model.v1.Inspection.conf:type_name -> sluice.model.v1.JobConf
-	15, // 23: sluice.model.v1.Inspection.items:type_name -> sluice.model.v1.Split
-	1,  // 24: sluice.model.v1.Inspection.access:type_name -> sluice.model.v1.Access
-	23, // 25: sluice.model.v1.Findings.store:type_name -> sluice.model.v1.StoreUse
-	26, // [26:26] is the sub-list for method output_type
-	26, // [26:26] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	17, // 13: sluice.model.v1.JobConf.partitioning:type_name -> sluice.model.v1.Partitioning
+	18, // 14: sluice.model.v1.JobConf.text:type_name -> sluice.model.v1.TextOptions
+	11, // 15: sluice.model.v1.JobConf.renames:type_name -> sluice.model.v1.Rename
+	19, // 16: sluice.model.v1.JobConf.dialects:type_name -> sluice.model.v1.Dialect
+	20, // 17: sluice.model.v1.JobConf.spec:type_name -> sluice.model.v1.JobSpec
+	21, // 18: sluice.model.v1.JobConf.from_table:type_name -> sluice.model.v1.TableReading
+	22, // 19: sluice.model.v1.JobConf.to_table:type_name -> sluice.model.v1.TableWriting
+	23, // 20: sluice.model.v1.JobConf.sort_orders:type_name -> sluice.model.v1.SortOrder
+	8,  // 21: sluice.model.v1.JobConf.categories:type_name -> sluice.model.v1.Category
+	7,  // 22: sluice.model.v1.JobConf.copied:type_name -> sluice.model.v1.CopiedColumn
+	24, // 23: sluice.model.v1.CopiedColumn.form:type_name -> sluice.model.v1.ColumnForm
+	6,  // 24: sluice.model.v1.Inspection.conf:type_name -> sluice.model.v1.JobConf
+	16, // 25: sluice.model.v1.Inspection.items:type_name -> sluice.model.v1.Split
+	1,  // 26: sluice.model.v1.Inspection.access:type_name -> sluice.model.v1.Access
+	25, // 27: sluice.model.v1.Findings.store:type_name -> sluice.model.v1.StoreUse
+	28, // [28:28] is the sub-list for method output_type
+	28, // [28:28] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_assignment_proto_init() }
@@ -1556,7 +1638,7 @@ func file_sluice_model_v1_assignment_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_assignment_proto_rawDesc), len(file_sluice_model_v1_assignment_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1133,9 +1133,11 @@ type TextOptions struct {
 	// Which spaces around fields are not part of them: leading, both or none.
 	CsvTrim string `protobuf:"bytes,239,opt,name=csv_trim,json=csvTrim" json:"csv_trim,omitempty"`
 	// The field of the objects in JSON files whose list has the rows.
-	JsonRows      string `protobuf:"bytes,240,opt,name=json_rows,json=jsonRows" json:"json_rows,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	JsonRows string `protobuf:"bytes,240,opt,name=json_rows,json=jsonRows" json:"json_rows,omitempty"`
+	// The byte between the fields of CSV files that are written; empty means csv_delimiter.
+	CsvOutDelimiter string `protobuf:"bytes,241,opt,name=csv_out_delimiter,json=csvOutDelimiter" json:"csv_out_delimiter,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *TextOptions) Reset() {
@@ -1297,6 +1299,13 @@ func (x *TextOptions) GetCsvTrim() string {
 func (x *TextOptions) GetJsonRows() string {
 	if x != nil {
 		return x.JsonRows
+	}
+	return ""
+}
+
+func (x *TextOptions) GetCsvOutDelimiter() string {
+	if x != nil {
+		return x.CsvOutDelimiter
 	}
 	return ""
 }
@@ -3156,7 +3165,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x04null\x18\x05 \x03(\tR\x04null\x12\x1b\n" +
 	"\ttrue_word\x18\x06 \x01(\tR\btrueWord\x12\x1d\n" +
 	"\n" +
-	"false_word\x18\a \x01(\tR\tfalseWord\"\xf2\x04\n" +
+	"false_word\x18\a \x01(\tR\tfalseWord\"\x9f\x05\n" +
 	"\vTextOptions\x12#\n" +
 	"\rcsv_delimiter\x18\x01 \x01(\tR\fcsvDelimiter\x12\x1b\n" +
 	"\tcsv_quote\x18\x02 \x01(\tR\bcsvQuote\x12\x1d\n" +
@@ -3182,7 +3191,8 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x0fmax_record_size\x18\xed\x01 \x01(\x03R\rmaxRecordSize\x12\x18\n" +
 	"\acsv_bom\x18\xee\x01 \x01(\bR\x06csvBom\x12\x1a\n" +
 	"\bcsv_trim\x18\xef\x01 \x01(\tR\acsvTrim\x12\x1c\n" +
-	"\tjson_rows\x18\xf0\x01 \x01(\tR\bjsonRows\"\xab\x02\n" +
+	"\tjson_rows\x18\xf0\x01 \x01(\tR\bjsonRows\x12+\n" +
+	"\x11csv_out_delimiter\x18\xf1\x01 \x01(\tR\x0fcsvOutDelimiter\"\xab\x02\n" +
 	"\vReduceRange\x12\x0e\n" +
 	"\x02lo\x18\x01 \x01(\rR\x02lo\x12\x0e\n" +
 	"\x02hi\x18\x02 \x01(\rR\x02hi\x125\n" +
