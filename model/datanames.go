@@ -43,8 +43,12 @@ func (s *JobSpec) normalizeDataNames() {
 	if !s.FileName.FromData() {
 		return
 	}
-	if _, format, compression := s.FileName.stated(); slices.Contains(Formats, format) {
+	ending, format, compression := s.FileName.stated()
+	if slices.Contains(Formats, format) {
 		s.Format, s.Compression = cmp.Or(s.Format, format), cmp.Or(s.Compression, compression)
+	}
+	if s.Format == FormatCSV && (ending == ".tsv" || ending == ".tab") {
+		s.CSVOutDelimiter = cmp.Or(s.CSVOutDelimiter, "\t")
 	}
 	if s.FileName.HasValue() && len(s.PartitionBy) > 0 {
 		s.WritePartitionColumns = true
@@ -65,7 +69,7 @@ func (s *JobSpec) problemOfDataNames() string {
 	store, _, _ := SplitURL(s.Out)
 	changesDataset := s.New || s.AppendsOnce() || s.Upserts() || s.Mode == ModeCompact ||
 		s.Mode == ModeOverwritePartitions
-	ending, format, compression := p.stated()
+	_, format, compression := p.stated()
 	switch {
 	case !p.FromData():
 	case store != "" || s.NamesOutTable() || s.SparkTable != "" || changesDataset:
@@ -83,8 +87,6 @@ func (s *JobSpec) problemOfDataNames() string {
 	case compression != "" && (compression != s.Compression || (s.Format != FormatCSV && s.Format != FormatNDJSON)):
 		return fmt.Sprintf("its ending means text that is compressed with %s, which the job does not write: "+
 			"change one of them", compression)
-	case ending == ".tsv" || ending == ".tab":
-		return "its ending promises tabs, which a name does not select here: end it with .csv"
 	}
 	return ""
 }

@@ -27,6 +27,8 @@ func TestOneFileForEachValue(t *testing.T) {
 		s.must("repartition in.csv --partition-by land --verify content --file-name '" + pattern + "' --out " + out)
 		s.wantRows("FROM '"+out+"/"+want+"'", "1|DE", "3|DE")
 	}
+	s.must("repartition in.csv --partition-by land --file-name '{value}.tsv' --out tabs")
+	s.wantFile("tabs/FR.tsv", "id\tland\n2\tFR\n")
 	s.must("repartition to-DE.parquet --out again")
 	s.wantRows("SELECT count(*), count(land) FROM "+s.table("again"), "8|7")
 
