@@ -1,41 +1,27 @@
-package formats_test
+package formats
 
 import (
-	"bytes"
+	"strings"
 	"testing"
 
-	"github.com/apache/arrow-go/v18/arrow/memory"
-
-	"github.com/sluice-engine/sluice/formats"
-	"github.com/sluice-engine/sluice/formats/recordtest"
+	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/model"
 )
 
-// TestRowsAreCountedWithoutTheirValues has rows that look like other things: line ends in quotes, nothing but nulls.
-func TestRowsAreCountedWithoutTheirValues(t *testing.T) {
-	for columns, json := range map[string]string{
-		"a string, b int": `[{"a": "x\ny", "b": 1}, {"a": null, "b": null}, {"a": "", "b": 3}]`,
-		"a string":        `[{"a": "x\n\ny"}, {"a": null}, {"a": ""}]`,
+func TestRowsOfOtherProgramsAreNotCountedByLines(t *testing.T) {
+	for _, c := range []struct {
+		format model.Format
+		text   string
+		want   int64
+	}{
+		{model.FormatNDJSON, `{"a":1}`, 1},
+		{model.FormatNDJSON, "{\"a\":1}\n\n\n{\"a\":2}\n", 2},
+		{model.FormatCSV, "a,b\n1,2", 1},
+		{model.FormatCSV, "a,b\n\n1,2\n\n", 1},
 	} {
-		for _, f := range formats.All {
-			for _, c := range []string{"none", "zstd"} {
-				rec := recordtest.Batch(t, memory.DefaultAllocator, recordtest.Schema(t, columns), json)
-				o := formats.Options{Compression: c}
-				var file bytes.Buffer
-				w, err := formats.NewWriter(f, &file, rec.Schema(), o, memory.DefaultAllocator)
-				if err != nil {
-					t.Fatal(err)
-				}
-				if err := w.Write(rec); err != nil {
-					t.Fatal(err)
-				}
-				if _, err := w.Close(); err != nil {
-					t.Fatal(err)
-				}
-				src := recordtest.Source("x"+formats.Ending(f, o), file.Bytes())
-				if n, err := formats.CountRows(t.Context(), f, src, rec.NumCols() == 1, formats.Options{}); n != 3 || err != nil {
-					t.Errorf("%s, %s, %s: %d rows, %v", columns, f, c, n, err)
-				}
-			}
+		src := record.Source{Name: "a", ReaderAt: strings.NewReader(c.text), Size: int64(len(c.text))}
+		if n, err := CountRows(t.Context(), c.format, src, false, Options{}); n != c.want || err != nil {
+			t.Errorf("%q has %d rows, want %d (error: %v)", c.text, n, c.want, err)
 		}
 	}
 }

@@ -86,6 +86,8 @@ type Options struct {
 	// of the Types which it has already.
 	Restarts bool
 	Types    []string
+	// Written states that NewWriter has made the file, so that CountRows need only count the ends of its lines.
+	Written bool
 	// Fixed are the columns whose type the user has set.
 	Fixed []string
 	// Strict reports whether a column has textvalue.Formats.Strict; nil means that none has.
@@ -222,13 +224,19 @@ func MissingInJSON(ctx context.Context, src record.Source, o Options, names []st
 	return ndjson.Missing(ctx, src, o.ndjson(), names)
 }
 
-// CountRows counts the rows of a file of NewWriter. In a text file it finds only the ends of records. Set oneColumn if
-// the file has one column.
+// CountRows counts the rows of a file. In a text file it finds only the ends of records. Set oneColumn if the file has
+// one column.
 func CountRows(ctx context.Context, f model.Format, src record.Source, oneColumn bool, o Options) (int64, error) {
 	switch f {
 	case model.FormatCSV:
+		if o.Written {
+			return csv.CountWritten(ctx, src, oneColumn, o.csv(src.Name))
+		}
 		return csv.CountRows(ctx, src, oneColumn, o.csv(src.Name))
 	case model.FormatNDJSON:
+		if o.Written {
+			return ndjson.CountWritten(ctx, src, o.ndjson())
+		}
 		return ndjson.CountRows(ctx, src, o.ndjson())
 	case model.FormatArrow:
 		r, err := arrowipc.Open(ctx, src, src.Whole(), nil, o.arrow(), memory.DefaultAllocator)

@@ -267,10 +267,11 @@ func (r *reader) hash(rows *recordfile.Batch, file int) error {
 // CountRows returns the number of rows of a file that a job wrote. For Parquet it reads the footer, for other formats
 // the whole file.
 func CountRows(ctx context.Context, fsys vfs.FS, path string, conf *model.JobConf) (int64, error) {
-	return countRows(ctx, fsys, path, conf, 1)
+	return countRows(ctx, fsys, path, conf, 0)
 }
 
-// countRows is CountRows with several threads for a file of text.
+// countRows is CountRows. threads count the lines of a text file that the job itself has written; they are 0 if
+// another program may have written it.
 func countRows(ctx context.Context, fsys vfs.FS, path string, conf *model.JobConf, threads int) (int64, error) {
 	if !conf.RecordOutput() {
 		f, err := parquet.Open(fsys, path)
@@ -284,6 +285,7 @@ func countRows(ctx context.Context, fsys vfs.FS, path string, conf *model.JobCon
 		return 0, err
 	}
 	r.Options.CSV.Threads, r.Options.NDJSON.Threads = threads, threads
+	r.Options.Written = threads > 0
 	oneColumn := r.Lane.Arrow.NumFields()-len(conf.Copied) == 1
 	return recordfile.CountRows(ctx, fsys, path, r.Format, oneColumn, r.Options)
 }

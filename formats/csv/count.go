@@ -9,19 +9,12 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// CountRows counts the records of a file of a Writer without parsing their fields. If the file has one column, set
-// oneColumn: an empty line then counts as a record.
+// CountRows counts the records of a file without parsing their fields. If the file has one column, set oneColumn: an
+// empty line then counts as a record.
 func CountRows(ctx context.Context, src record.Source, oneColumn bool, o Options) (n int64, err error) {
 	set, err := o.check()
 	if err != nil {
 		return 0, model.Failf(model.ReasonUser, "csv: %w", err)
-	}
-	if set.quote == 0 || set.escape == set.quote {
-		n, err := textfile.CountEnds(ctx, src, set.quote, set.limits, set.Threads)
-		if !set.NoHeader {
-			n = max(n-1, 0)
-		}
-		return n, inputFailure(src.Name, err)
 	}
 	s, err := scan(ctx, src, src.Whole(), set)
 	if err != nil {
@@ -50,4 +43,17 @@ func inputFailure(file string, err error) error {
 		return nil
 	}
 	return record.InputFailure(file, err)
+}
+
+// CountWritten is CountRows for a file of a Writer, in which each line end outside of quotes ends a record.
+func CountWritten(ctx context.Context, src record.Source, oneColumn bool, o Options) (int64, error) {
+	set, err := o.check()
+	if err != nil || (set.quote != 0 && set.escape != set.quote) {
+		return CountRows(ctx, src, oneColumn, o)
+	}
+	n, err := textfile.CountEnds(ctx, src, set.quote, set.limits, set.Threads)
+	if !set.NoHeader {
+		n = max(n-1, 0)
+	}
+	return n, inputFailure(src.Name, err)
 }
