@@ -44,6 +44,7 @@ The file gets its name when it is complete, and nothing next to it changes. An e
 INPUT is that of ` + "`sluice repartition`" + `, which does the same with --single-file, and writes a directory without it.`,
 		Example: `  sluice convert sales.csv sales.parquet
   sluice convert 'logs/*.jsonl' s3://lake/logs.parquet --compression zstd
+  sluice convert sales.parquet - --format ndjson
   sluice convert mart report.csv.gz --where "day = '2024-05-01'"`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if !c.Flags().Changed("out") {

@@ -85,6 +85,7 @@ var drawnOptions = [][]string{{
 	"--bloom-filter id", "--delta", "--writers-per-task 1", "--input-format csv", "--schema $IN/schema.yaml",
 	"--on-bad-record rescue", "--on-bad-record skip", "--buckets 2 --max-partition-values 1", "--wait --timeout 1h",
 	"--csv-delimiter , --csv-quote ' --csv-escape \\", "--csv-no-header", "--csv-header --csv-one-line --csv-comment #",
+	"--csv-out-delimiter ;",
 	"--csv-null a", "--date-format %d.%m.%Y", "--timestamp-format %Y-%m-%d %H:%M:%S", "--encoding windows-1252",
 	"--csv-skip-lines 1", "--decimal . --csv-boolean yes/no --csv-trim both", "--json-rows none",
 	"--max-record-size 1MiB", "--format csv --csv-bom",
