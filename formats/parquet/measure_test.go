@@ -27,7 +27,11 @@ func textFile(t *testing.T, texts []parquet.ByteArray, rep []int16, options ...p
 	options = append(options, parquet.WithCompression(compress.Codecs.Snappy))
 	var out bytes.Buffer
 	w := file.NewParquetWriter(&out, root, file.WithWriterProps(parquet.NewWriterProperties(options...)))
-	column, err := w.AppendRowGroup().NextColumn()
+	group, err := w.AppendRowGroupChecked()
+	if err != nil {
+		t.Fatal(err)
+	}
+	column, err := group.NextColumn()
 	if err != nil {
 		t.Fatal(err)
 	}

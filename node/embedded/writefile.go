@@ -37,7 +37,7 @@ func moveFile(fsys vfs.FS, from, to string, replace bool) (moved bool, err error
 	tmp := hiddenName(to)
 	dir := filepath.Dir(to)
 	if fsys.MkdirAll(dir) != nil || !canMove(fsys, filepath.Dir(from), dir) || fsys.Rename(from, tmp) != nil {
-		return false, nil
+		return false, nil //nolint:nilerr // the copy reports the error if it has the same cause
 	}
 	f, err := fsys.Open(tmp)
 	if err != nil {

@@ -24,7 +24,7 @@ func (s *valueSize) add(leaf parquet.Size) {
 // measure finds the sizes of the rows of a row group, before its first batch. A row group whose pages will be copied is
 // judged by its footer alone.
 func (m *mapper) measure(g *rowGroup, isCopied bool) error {
-	var leaves input.Leaves = g.Leaves
+	leaves := g.Leaves
 	if isCopied {
 		leaves = struct{ input.Leaves }{leaves}
 	}

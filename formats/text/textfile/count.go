@@ -58,7 +58,7 @@ func (e *ends) read(ctx context.Context, in io.Reader, buf []byte, quote byte) e
 	for ctx.Err() == nil {
 		n, err := in.Read(buf)
 		e.add(buf[:n], quote)
-		if err == io.EOF { //nolint:errorlint // a bare io.EOF is the end
+		if err == io.EOF {
 			return nil
 		} else if err != nil {
 			return err

@@ -19,7 +19,7 @@ var le = binary.LittleEndian
 // number prints the values of a fixed width that most tables consist of, with the same texts as package textvalue.
 type number struct {
 	// print appends the text of a value in PLAIN form. It returns nil for a value that it leaves to package textvalue.
-	print         func(dst, value []byte) []byte
+	appendTo      func(dst, value []byte) []byte
 	before, after affix // with the quotes
 }
 
@@ -31,17 +31,17 @@ func numberOf(p *arrowlane.Part, s *Style) number {
 	n := number{before: newAffix(s.Before + s.Quote), after: newAffix(s.Quote + s.After)}
 	switch t := p.Field.Type.(type) {
 	case *arrow.Decimal128Type:
-		n.print = decimalPrinter(p.Column.PhysicalType(), p.Column.TypeLength(), int(t.Scale))
+		n.appendTo = decimalPrinter(p.Column.PhysicalType(), p.Column.TypeLength(), int(t.Scale))
 	case *arrow.Date32Type:
 		if s.Formats.Date == nil {
-			n.print = printDate
+			n.appendTo = printDate
 		}
 	case *arrow.TimestampType:
 		if s.Formats.Timestamp == nil {
-			n.print = timestampPrinter(p.Column.PhysicalType(), t)
+			n.appendTo = timestampPrinter(p.Column.PhysicalType(), t)
 		}
 	default:
-		n.print = printers[t.ID()]
+		n.appendTo = printers[t.ID()]
 	}
 	return n
 }

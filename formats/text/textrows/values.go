@@ -20,7 +20,7 @@ type scratch struct {
 // print sets c to a cell for each slot of a leaf. def has the definition levels, or is empty if all slots have a value.
 func (n *node) print(c *cells, v *vector.Values, def []uint8, s *scratch) bool {
 	switch {
-	case n.number.print != nil && n.printNumbers(c, v, def, s):
+	case n.number.appendTo != nil && n.printNumbers(c, v, def, s):
 		return c.complete()
 	case isStoredAsText(n.part.Field.Type):
 		return n.printTexts(c, v, def, s) && c.complete()
@@ -48,7 +48,7 @@ func (n *node) printNumbers(c *cells, v *vector.Values, def []uint8, s *scratch)
 			continue
 		}
 		start := len(text)
-		text = n.number.print(n.number.before.appendTo(text), data[i*width:(i+1)*width])
+		text = n.number.appendTo(n.number.before.appendTo(text), data[i*width:(i+1)*width])
 		if text == nil {
 			return false
 		}
