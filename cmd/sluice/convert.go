@@ -45,6 +45,7 @@ INPUT is that of ` + "`sluice repartition`" + `, which does the same with --sing
 		Example: `  sluice convert sales.csv sales.parquet
   sluice convert 'logs/*.jsonl' s3://lake/logs.parquet --compression zstd
   sluice convert sales.parquet - --format ndjson
+  sluice convert raw.csv clean.csv --unique-by '*' --on-bad-record skip
   sluice convert mart report.csv.gz --where "day = '2024-05-01'"`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if !c.Flags().Changed("out") {

@@ -127,7 +127,8 @@ func TestTextIsTheSameWithAnyThreadsAndMemory(t *testing.T) {
 				}
 				src := recordtest.Source(f.Final, file)
 				src.Local = true
-				if n, err := formats.CountRows(t.Context(), model.FormatCSV, src, false, formats.Options{Written: true}); n != f.Rows {
+				written := formats.Options{Written: true}
+				if n, err := formats.CountRows(t.Context(), model.FormatCSV, src, false, written); n != f.Rows {
 					t.Errorf("%s: %d rows of %d were counted: %v", codec, n, f.Rows, err)
 				}
 				files = append(files, file)
