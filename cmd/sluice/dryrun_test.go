@@ -175,7 +175,6 @@ func (o *drawnOutput) compare(line string, counts map[string]int) {
 var shownByRows = regexp.MustCompile(strings.Join([]string{
 	`rows? for partitions that --replace-where does not select`,
 	`: line \d+`,
-	`: its header lacks `, // with --schema, only a task compares the header of its file
 	`has the value .* which does not fit`,
 }, "|"))
 
