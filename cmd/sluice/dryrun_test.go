@@ -45,6 +45,26 @@ func TestADryRunIncludesTheCompactionAfterNewFiles(t *testing.T) {
 	}
 }
 
+func TestADryRunComparesFilesWithTheGivenSchema(t *testing.T) {
+	s := newScene(t, "", "")
+	s.write("in/a.csv", "id,k\n1,a\n")
+	s.write("in/b.csv", "id\n2\n")
+	s.write("wide.csv", "id,k,v\n3,c,x\n")
+	s.must("convert in/a.csv schema.parquet")
+	s.must("convert wide.csv wide.arrow")
+	for input, want := range map[string]string{
+		"in":         `b.csv: its header lacks "k"`,
+		"wide.csv":   `its header names "v"`,
+		"wide.arrow": `it has a column "v"`,
+	} {
+		r := s.try("repartition " + input + " --out mart -n 1 --schema schema.parquet --dry-run")
+		if r.code == 0 || !strings.Contains(r.stderr, want) {
+			t.Errorf("%s: %+v, want a refusal with %s", input, r, want)
+		}
+	}
+	s.must("repartition in --out mart -n 1 --schema schema.parquet --merge-schema --dry-run")
+}
+
 const jobsPerOutput = 10
 
 // The outcomes of which each kind of output needs its share. Otherwise the jobs could agree by all being refused.

@@ -203,6 +203,22 @@ func (f *File) Read(ctx context.Context, r record.Range, lane *arrowlane.Schema,
 	return out, nil
 }
 
+// CheckColumns returns the error of a task that begins to read a file whose columns are not those of the input. It
+// reads no row.
+func (in *Input) CheckColumns(ctx context.Context, src record.Source, dialect int) error {
+	o := in.OptionsOf(dialect)
+	o.Limits.ReadBytes = headerReadBytes
+	f := &File{Source: src, format: in.Format}
+	rd, err := f.Read(ctx, src.Whole(), in.Lane, o, memory.DefaultAllocator)
+	if err != nil {
+		return err
+	}
+	return rd.Close()
+}
+
+// headerReadBytes is small, so that the bytes which were fetched for the sample of a remote file are enough.
+const headerReadBytes = 4 << 10
+
 // sameColumns refuses a file with columns that the schema lacks, or without columns that the schema has.
 func sameColumns(want, got *arrow.Schema, o formats.Options) error {
 	for _, f := range got.Fields() {

@@ -380,6 +380,9 @@ func join(files []record.Source, samples []*sample, o Options, all, dialectOnly 
 		out.LackedDelimiter = cmp.Or(out.LackedDelimiter, s.describeLacked(files[i].Name))
 		out.AddDialect(files[i].Name, s.dialect)
 	}
+	if dialectOnly {
+		out.NewHeader = newHeaders(files, samples)
+	}
 	found := table.Result()
 	own := mergeNotes(out.Notes, nil, found.Schema)
 	own = append(own, keptWords(samples, found.Schema)...)
@@ -392,6 +395,18 @@ func join(files []record.Source, samples []*sample, o Options, all, dialectOnly 
 	}
 	err := finish(&out, reading, samples)
 	return out, err
+}
+
+// newHeaders returns the first file with each list of names.
+func newHeaders(files []record.Source, samples []*sample) map[string]bool {
+	first := map[string]bool{}
+	seen := map[string]bool{}
+	for i, s := range samples {
+		if header := strings.Join(s.names, "\x00"); s.names != nil && !seen[header] {
+			seen[header], first[files[i].Name] = true, true
+		}
+	}
+	return first
 }
 
 // named describes files for a message.

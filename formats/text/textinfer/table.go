@@ -116,6 +116,8 @@ type Result struct {
 	Converted map[string]bool
 	// Spelled has an entry for each column of CSV files.
 	Spelled map[string]Spelled
+	// NewHeader has the CSV files of the sample whose header no earlier file has. It is only set with DialectOnly.
+	NewHeader map[string]bool
 	// LackedDelimiter describes a CSV file that plainly has another delimiter than the options state; "" if none has.
 	LackedDelimiter string
 	// Ordered are the columns that have an ordered dictionary in some Arrow file.

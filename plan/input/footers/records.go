@@ -108,15 +108,9 @@ func (r *recordReader) read(ctx context.Context, found []parquet.Found, f model.
 		head = arrowipc.SchemaBytes
 	}
 	done := parquet.Announce(r.FS, found, head)
-	sc, err := r.recordSchema(ctx, found, sources, rec, given)
+	sc, err := r.findColumns(ctx, found, sources, rec, given)
 	done()
 	if err != nil {
-		return err
-	}
-	if sc, err = r.withRescued(sc, rec); err != nil {
-		return err
-	}
-	if rec.Lane, err = recordfile.NewLane(sc, rec.Arrow); err != nil {
 		return err
 	}
 	r.in.Records = rec
@@ -141,6 +135,30 @@ func (r *recordReader) read(ctx context.Context, found []parquet.Found, f model.
 		r.in.Kinds[0].LeafBytes[i] = r.in.Bytes / textFactor / int64(sc.NumColumns())
 	}
 	return nil
+}
+
+// findColumns returns the schema with which tasks read the files, and sets the lane of rec.
+func (r *recordReader) findColumns(ctx context.Context, found []parquet.Found, sources []record.Source, rec *Records,
+	given *schema.Schema) (*schema.Schema, error) {
+	sc, err := r.recordSchema(ctx, found, sources, rec, given)
+	if err != nil {
+		return nil, err
+	}
+	if sc, err = r.withRescued(sc, rec); err != nil {
+		return nil, err
+	}
+	if rec.Lane, err = recordfile.NewLane(sc, rec.Arrow); err != nil || given == nil {
+		return sc, err
+	}
+	// A given schema may contradict the files. A dry run must find that too, so it is not left to the tasks.
+	for i, src := range sources {
+		if rec.Sample.NewHeader[src.Name] || (i == 0 && rec.Format == model.FormatArrow) {
+			if err := rec.CheckColumns(ctx, src, rec.Sample.Dialect[src.Name]); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return sc, nil
 }
 
 // recordSchema returns the schema that the user has given, or else one that is inferred from a sample.
