@@ -62,19 +62,34 @@ func xxHashArrays(data []byte, pos []uint32, h []uint64) {
 	}
 }
 
-// xxHashDecimals hashes decimals of 9 to 16 bytes. Most of them need fewer than eight, which fit into one word.
+// xxHashDecimals hashes decimals of 9 to 16 bytes. Most of them need fewer than eight. Those are hashed together, as
+// byte arrays.
 func xxHashDecimals(data []byte, width int, h []uint64) {
-	for i := range h {
-		b := data[i*width:][:width]
-		low := int64(binary.BigEndian.Uint64(b[width-8:]))
-		sign := low >> 63
-		n := (72 - bits.LeadingZeros64(uint64(low^sign))) / 8
-		if n == 8 || int64(binary.BigEndian.Uint64(b))>>((128-8*width)&63) != sign {
-			h[i] = XXHashBytes(decimal.Shortest(b), h[i])
-			continue
+	const together, each = 64, 4 + 8
+	var (
+		arrays [together*each + 32]byte // foldArrays reads beyond the last one
+		pos    [together]uint32
+	)
+	for len(h) > 0 {
+		i := 0
+		for most := min(len(h), together); i < most; i++ {
+			b := data[i*width:][:width]
+			low := int64(binary.BigEndian.Uint64(b[width-8:]))
+			sign := low >> 63
+			n := (72 - bits.LeadingZeros64(uint64(low^sign))) / 8
+			if n == 8 || int64(binary.BigEndian.Uint64(b))>>((128-8*width)&63) != sign {
+				break
+			}
+			pos[i] = uint32(i * each)
+			binary.LittleEndian.PutUint32(arrays[i*each:], uint32(n))
+			binary.BigEndian.PutUint64(arrays[i*each+4:], uint64(low)<<((64-8*n)&63))
 		}
-		word := bits.ReverseBytes64(uint64(low) << ((64 - 8*n) & 63))
-		h[i] = xxFinish(xxTail(h[i]+prime5+uint64(n), word, n))
+		xxHashArrays(arrays[:], pos[:i], h[:i])
+		if i < min(len(h), together) {
+			h[i] = XXHashBytes(decimal.Shortest(data[i*width:][:width]), h[i])
+			i++
+		}
+		data, h = data[i*width:], h[i:]
 	}
 }
 

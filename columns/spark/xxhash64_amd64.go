@@ -93,12 +93,17 @@ func stripes8(data *byte, size int, pos *uint32, h *uint64, n int, tails *tail) 
 //go:noescape
 func tails8(h *uint64, n int, tails *tail)
 
-// foldArrays hashes the first byte arrays into h, eight at a time, and returns their number. It reads beyond the end
-// of the arrays, and stops before eight for which the capacity of data is not sufficient.
+// arrays1 hashes n byte arrays within size bytes, at least one, and returns the number of those that it processed.
+//
+//go:noescape
+func arrays1(data *byte, size int, pos *uint32, h *uint64, n int) int
+
+// foldArrays hashes the first byte arrays into h, and returns their number. It reads beyond the end of the arrays, and
+// stops before those for which the capacity of data is not sufficient. pos must not be empty.
 func foldArrays(data []byte, pos []uint32, h []uint64) (done int) {
 	n := len(pos) &^ 7
 	if n == 0 || !lanes {
-		return 0
+		return arrays1(unsafe.SliceData(data), cap(data), &pos[0], &h[:len(pos)][0], len(pos))
 	}
 	h = h[:n]
 	var tails [16]tail // 5 KiB, which stay in the first-level cache

@@ -64,9 +64,13 @@ func TestVectorsHashAsSingleNumbers(t *testing.T) {
 
 // The arrays end before a page that cannot be read, so that a read beyond their memory fails.
 func TestVectorsHashAsSingleArrays(t *testing.T) {
-	if !lanes {
-		t.Skip("the processor has no AVX-512")
+	defer func(has bool) { lanes = has }(lanes)
+	for _, lanes = range []bool{false, lanes} {
+		compareArrays(t)
 	}
+}
+
+func compareArrays(t *testing.T) {
 	const size = 1 << 20
 	memory, err := unix.Mmap(-1, 0, 2*size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
 	if err == nil {
