@@ -104,7 +104,7 @@ func AppendStarts(starts []uint32, rep []uint8, from, most int) []uint32 {
 		if word := binary.LittleEndian.Uint64(levels[:]); (word-lowBits)&^word&highBits == 0 {
 			continue // inside a long list
 		}
-		starts = slices.Grow(starts, len(levels))
+		starts = Grow(starts, len(levels))
 		found, n := (*[8]uint32)(starts[len(starts):][:8]), 0
 		for k, level := range levels {
 			found[n&7] = uint32(i + k)

@@ -254,11 +254,11 @@ func (d *Decoder) roomForLevels(h *Header, stored []byte, v *vector.Vector) (rep
 		return nil, nil, corruptf("%d bytes but the page header states %d", len(stored), h.Compressed)
 	}
 	if d.maxRep > 0 {
-		v.Rep = slices.Grow(v.Rep, n)[:len(v.Rep)+n]
+		v.Rep = kernel.Grow(v.Rep, n)[:len(v.Rep)+n]
 		rep = v.Rep[len(v.Rep)-n:]
 	}
 	if d.maxDef > 0 {
-		v.Def = slices.Grow(v.Def, n)[:len(v.Def)+n]
+		v.Def = kernel.Grow(v.Def, n)[:len(v.Def)+n]
 		def = v.Def[len(v.Def)-n:]
 	}
 	return rep, def, nil
@@ -359,7 +359,7 @@ func (d *Decoder) coded(p *open, v *vector.Vector) error {
 	}
 	if vals.Dict != nil {
 		at := len(vals.Codes)
-		vals.Codes = slices.Grow(vals.Codes, p.n)[:at+p.n]
+		vals.Codes = kernel.Grow(vals.Codes, p.n)[:at+p.n]
 		return d.codes(p, vals.Codes[at:])
 	}
 	// An earlier page was not dictionary-coded, so the codes are replaced by their values.
@@ -429,13 +429,13 @@ func (d *Decoder) appendEntries(v *vector.Vector, codes []uint32) error {
 	if d.width > 0 {
 		coded := vector.Values{Width: d.width, Codes: codes, Dict: &d.dict}
 		d.packed, _ = coded.Fixed(d.packed)
-		vals.Data = append(vals.Data, d.packed...)
+		vals.Data = append(kernel.Grow(vals.Data, len(d.packed)), d.packed...)
 		return nil
 	}
 	base := uint32(len(vals.Data))
-	vals.Data = append(vals.Data, entries.Data...)
+	vals.Data = append(kernel.Grow(vals.Data, len(entries.Data)), entries.Data...)
 	at := len(vals.Pos)
-	vals.Pos = slices.Grow(vals.Pos, len(codes))[:at+len(codes)]
+	vals.Pos = kernel.Grow(vals.Pos, len(codes))[:at+len(codes)]
 	for i, c := range codes {
 		vals.Pos[at+i] = base + entries.Pos[c]
 	}
@@ -450,7 +450,7 @@ func (d *Decoder) spread(p *open, v *vector.Vector, packed []byte) error {
 		return errTooLarge
 	}
 	at := len(v.Values.Data)
-	data := slices.Grow(v.Values.Data, p.n*w)[:at+p.n*w]
+	data := kernel.Grow(v.Values.Data, p.n*w)[:at+p.n*w]
 	v.Values.Data = data
 	out := data[at:]
 	if p.def == nil {
@@ -471,7 +471,7 @@ func (d *Decoder) plain(p *open, v *vector.Vector) error {
 	case d.width == 0:
 		vals := &v.Values
 		at := len(vals.Pos)
-		vals.Pos = slices.Grow(vals.Pos, p.n)[:at+p.n]
+		vals.Pos = kernel.Grow(vals.Pos, p.n)[:at+p.n]
 		end, err := places(vals.Pos[at:], p.def, d.maxDef, vals.Data, p.place)
 		d.seen.record(p.values, end-p.place)
 		return err

@@ -7,6 +7,7 @@ import (
 
 	"github.com/apache/arrow-go/v18/parquet"
 
+	"github.com/sluice-engine/sluice/columns/kernel"
 	"github.com/sluice-engine/sluice/columns/vector"
 )
 
@@ -221,7 +222,7 @@ func (d *Decoder) deltaArrays(p *open, v *vector.Vector, e parquet.Encoding) err
 	}
 	vals := &v.Values
 	at := len(vals.Pos)
-	vals.Pos = slices.Grow(vals.Pos, p.n)[:at+p.n]
+	vals.Pos = kernel.Grow(vals.Pos, p.n)[:at+p.n]
 	clear(vals.Pos[at:]) // position 0 has the empty array, which stands for a missing value
 	k := 0
 	return arrays.join(&vals.Data, prefixes, lengths, 0, func(pos uint32) {

@@ -1,10 +1,9 @@
 package page
 
 import (
-	"slices"
-
 	"github.com/apache/arrow-go/v18/parquet"
 
+	"github.com/sluice-engine/sluice/columns/kernel"
 	"github.com/sluice-engine/sluice/columns/vector"
 )
 
@@ -25,7 +24,7 @@ func (d *Decoder) Locate(h *Header, stored []byte, v *vector.Vector) error {
 		return err
 	}
 	at := len(v.Values.Pos)
-	v.Values.Pos = slices.Grow(v.Values.Pos, h.NumValues)[:at+h.NumValues]
+	v.Values.Pos = kernel.Grow(v.Values.Pos, h.NumValues)[:at+h.NumValues]
 	_, err = places(v.Values.Pos[at:], def, d.maxDef, stored, len(stored)-len(values))
 	return err
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/apache/arrow-go/v18/parquet"
 
+	"github.com/sluice-engine/sluice/columns/kernel"
 	"github.com/sluice-engine/sluice/columns/vector"
 )
 
@@ -46,7 +47,8 @@ func (d *Decoder) isLong(h *Header) bool {
 
 // beginLong decompresses a long page, and finds its levels and values.
 func (d *Decoder) beginLong(h *Header, stored []byte) (err error) {
-	l := long{left: h.NumValues, encoding: h.Encoding}
+	l := long{left: h.NumValues, encoding: h.Encoding, body: d.body[:0]}
+	d.body = nil
 	l.rep.width, l.def.width = bits.Len8(d.maxRep), bits.Len8(d.maxDef)
 	if h.Type == DataV2 {
 		err = d.openLongV2(&l, h, stored)
@@ -83,7 +85,7 @@ func (d *Decoder) openLongV2(l *long, h *Header, stored []byte) error {
 	if h.RepBytes < 0 || h.DefBytes < 0 || end > len(stored) {
 		return corruptf("the levels of a page are longer than the page")
 	}
-	l.body = slices.Clone(stored[:end])
+	l.body = append(l.body, stored[:end]...)
 	if err := d.decompressV2(&l.body, h, stored[end:]); err != nil {
 		return err
 	}
@@ -133,6 +135,7 @@ func (d *Decoder) moreOfLong(v *vector.Vector, n int) (err error) {
 	l.done += p.present
 	l.left -= n
 	if l.left == 0 {
+		d.body = l.body
 		d.long, d.cursors = long{}, cursors{}
 	}
 	return err
@@ -141,7 +144,7 @@ func (d *Decoder) moreOfLong(v *vector.Vector, n int) (err error) {
 // appendLevels appends the next n levels.
 func appendLevels(dst []uint8, levels *runs[uint8], n int, maxLevel uint8) ([]uint8, error) {
 	at := len(dst)
-	dst = slices.Grow(dst, n)[:at+n]
+	dst = kernel.Grow(dst, n)[:at+n]
 	if err := levels.read(dst[at:]); err != nil {
 		return dst, err
 	}
@@ -170,7 +173,7 @@ func (d *Decoder) plainOfLong(p *open, v *vector.Vector) error {
 		}
 		size = min(size, len(l.values)) // Decoder.plain reports what is missing
 		p.place = len(v.Values.Data)
-		v.Values.Data = append(v.Values.Data, l.values[:size]...)
+		v.Values.Data = append(kernel.Grow(v.Values.Data, size), l.values[:size]...)
 	}
 	l.values = l.values[min(size, len(l.values)):]
 	return d.values(parquet.Encodings.Plain, p, v)

@@ -154,7 +154,12 @@ func (t *texts) begin(vals *vector.Values) {
 		t.seed = maphash.MakeSeed()
 	}
 	clear(t.table)
+	last := t.dict
 	t.dict = &vector.Dictionary{ID: vector.NewID()}
+	if last != nil { // it will be about as large, and growing takes five times the memory
+		t.dict.Values.Data = make([]byte, 0, len(last.Values.Data)*9/8)
+		t.dict.Values.Pos = make([]uint32, 0, last.N*9/8)
+	}
 	t.dict.Values.AppendNone() // code 0 is always valid
 	t.dict.N = 1
 	vals.Dict = t.dict
