@@ -57,7 +57,7 @@ func (d *decoded) order(l *leaf, b *batch) {
 		return
 	}
 	d.vec = nil
-	if b.last() {
+	if b.last() && d.reader.dict == nil { // otherwise earlier batches may still need its dictionary
 		d.releaseReader()
 	}
 }
@@ -73,7 +73,8 @@ func (d *decoded) detach(b *batch) *leafReader {
 	if d.vec == nil {
 		return r
 	}
-	if stored, ok := r.rd.(*parquet.LeafReader); ok && stored.Exchange(&d.own) {
+	stored, isStored := r.rd.(*parquet.LeafReader)
+	if isStored && stored.Exchange(&d.own) {
 		d.vec.Slice(&d.view, 0, b.rows)
 		d.vec = &d.view
 	} else {
@@ -81,7 +82,13 @@ func (d *decoded) detach(b *batch) *leafReader {
 		d.vec = &d.own
 	}
 	if dict := d.vec.Values.Dict; dict != nil {
-		if r.dict == nil || r.dict.ID != dict.ID || dict.ID == 0 {
+		switch {
+		case r.dict != nil && r.dict.ID == dict.ID && dict.ID != 0:
+		case isStored:
+			// The entries stay until the reader begins another chunk. That is after the release of the last batch, and
+			// batches are released in order.
+			r.dict = &vector.Dictionary{Values: dict.Values, N: dict.N, Uses: dict.Uses, ID: dict.ID}
+		default:
 			r.dict = dict.Clone()
 		}
 		d.vec.Values.Dict = r.dict

@@ -22,7 +22,7 @@ type leafReader struct {
 	vec  *vector.Vector // the last extent; it belongs to rd
 	// group is the row group that rd has begun and not finished.
 	group *rowGroup
-	// dict is a copy of its dictionary, for values that are used after it has continued.
+	// dict stands for its dictionary in values that are used after it has continued.
 	dict *vector.Dictionary
 }
 
