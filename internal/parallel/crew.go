@@ -87,6 +87,15 @@ func (c *Crew) Offer(do func() error) *Task {
 	if !c.Idle() {
 		return nil
 	}
+	return c.Leave(do)
+}
+
+// Leave is Offer for a caller that will wait for the task, and whose data is in no cache. The task is queued although
+// no thread is idle, because one may become idle a moment later.
+func (c *Crew) Leave(do func() error) *Task {
+	if c == nil || c.threads < 2 {
+		return nil
+	}
 	c.mu.Lock()
 	defer c.unlock()
 	if len(c.queues[Shared]) >= offeredTasks*c.threads {

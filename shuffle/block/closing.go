@@ -30,6 +30,15 @@ const minHandedBytes = 4 << 10
 //
 // A copy of the encoder does the work, whichever thread runs it. So later chunks do not depend on the threads.
 func (s Session) Hand(o *Open, revise bool) (Chunk, *Closing, error) {
+	return s.hand(o, revise, s.e.crew.Offer)
+}
+
+// HandLast is Hand for a caller that appends no more rows, and will wait for the chunk.
+func (s Session) HandLast(o *Open, revise bool) (Chunk, *Closing, error) {
+	return s.hand(o, revise, s.e.crew.Leave)
+}
+
+func (s Session) hand(o *Open, revise bool, offer func(func() error) *parallel.Task) (Chunk, *Closing, error) {
 	e := s.e
 	size := len(o.vals)
 	if o.coded {
@@ -54,7 +63,7 @@ func (s Session) Hand(o *Open, revise bool) (Chunk, *Closing, error) {
 		c.chunk, err = own.complete(open, revise)
 		return err
 	}
-	c.task = e.crew.Offer(do)
+	c.task = offer(do)
 	if c.task != nil {
 		return Chunk{}, c, nil
 	}

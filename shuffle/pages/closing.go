@@ -18,10 +18,10 @@ type closing struct {
 	memory int64 // of the open chunk
 }
 
-// cut closes the open chunk of a partition.
-func (l *Leaf) cut(s block.Session, p *leafPart) error {
+// cut closes the open chunk of a partition, with Hand or HandLast of a session.
+func (l *Leaf) cut(hand func(*block.Open, bool) (block.Chunk, *block.Closing, error), p *leafPart) error {
 	rows, memory := p.open.Rows(), openMemory(&p.open)
-	c, handed, err := s.Hand(&p.open, l.revises)
+	c, handed, err := hand(&p.open, l.revises)
 	if err != nil {
 		return err
 	}

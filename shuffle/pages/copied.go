@@ -28,7 +28,7 @@ func (g Gathering) AppendCopied(id uint32, copied *page.Copied) (bool, error) {
 	}
 	added, err := g.s.AppendCopied(&p.open, copied)
 	if added && int64(copied.Rows) == room {
-		err = g.l.cut(g.s, p)
+		err = g.l.cut(g.s.Hand, p)
 	}
 	return added, err
 }

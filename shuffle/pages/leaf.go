@@ -151,7 +151,7 @@ func (g Gathering) appendRows(r block.Rows, p *leafPart, rows []uint32) error {
 		if err := r.Append(&p.open, rows[:n]); err != nil {
 			return err
 		}
-		if err := g.l.cut(g.s, p); err != nil {
+		if err := g.l.cut(g.s.Hand, p); err != nil {
 			return err
 		}
 		rows = rows[n:]
@@ -160,19 +160,19 @@ func (g Gathering) appendRows(r block.Rows, p *leafPart, rows []uint32) error {
 		return err
 	}
 	if p.over+p.open.Rows() == pieceRows {
-		return g.l.cut(g.s, p)
+		return g.l.cut(g.s.Hand, p)
 	}
 	return nil
 }
 
 // Cut ends the open chunk of a partition. All leaves must be cut at the same rows.
-func (g Gathering) Cut(id uint32) error { return g.l.cut(g.s, &g.l.parts[id]) }
+func (g Gathering) Cut(id uint32) error { return g.l.cut(g.s.Hand, &g.l.parts[id]) }
 
 // AppendChunk adds a finished chunk as a piece of its own.
 func (g Gathering) AppendChunk(id uint32, c block.Chunk) error {
 	p := &g.l.parts[id]
 	if p.open.Rows() > 0 {
-		if err := g.l.cut(g.s, p); err != nil {
+		if err := g.l.cut(g.s.Hand, p); err != nil {
 			return err
 		}
 	}
@@ -267,7 +267,7 @@ func (g Gathering) appendSorted(r block.Rows, p *leafPart, rows []uint32, cuts [
 		if err := r.Append(&p.open, rows[at:cut]); err != nil {
 			return err
 		}
-		if err := g.l.cut(g.s, p); err != nil {
+		if err := g.l.cut(g.s.Hand, p); err != nil {
 			return err
 		}
 		at = cut
@@ -287,7 +287,7 @@ func (l *Leaf) close(ids []uint32, crew *parallel.Crew) error {
 	err := l.enc.Encode(crew, func(s block.Session) error {
 		for _, id := range ids {
 			if p := &l.parts[id]; p.open.Rows() > 0 {
-				if err := l.cut(s, p); err != nil {
+				if err := l.cut(s.HandLast, p); err != nil {
 					return err
 				}
 			}
