@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/text/textfile"
 	"github.com/sluice-engine/sluice/formats/text/textrows"
+	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -62,6 +63,8 @@ type textBlock struct {
 	textfile.Block
 	from, to int
 	declined bool // the rows must be written one by one
+	// compressing is nil if the thread that has printed the block has compressed it too.
+	compressing *parallel.Task
 }
 
 // blockWriter is the record.Writer of a text file.
@@ -69,8 +72,8 @@ type blockWriter interface {
 	WriteBlock(*textfile.Block) error
 }
 
-// printing writes one piece. In each round, threads print some blocks while one of them writes those of the previous
-// round.
+// printing writes one piece. In each round, threads print some blocks while one of them writes those of earlier rounds.
+// A window has few blocks, so their compression continues during later rounds.
 type printing struct {
 	*text
 	a       *assembler
@@ -91,10 +94,11 @@ func (a *assembler) appendText(p Piece) error {
 	defer t.batches.Put(batch)
 	s := &printing{text: t, a: a, window: w, batch: batch, rows: firstBatchRows}
 	defer t.memory.Release(s.reserve(p))
+	defer s.abandon()
 	for s.passed < p.Rows {
 		err := a.crew.Each(1+len(p.Chunks), func(i int) error {
 			if i == 0 {
-				return s.writePrinted()
+				return s.writePrinted(s.width)
 			}
 			v, err := w.next(i - 1)
 			if err == nil {
@@ -109,7 +113,14 @@ func (a *assembler) appendText(p Piece) error {
 			return err
 		}
 	}
-	return s.writePrinted()
+	return s.writePrinted(0)
+}
+
+// abandon waits for the blocks that an error has left, so that no task outlives its piece.
+func (s *printing) abandon() {
+	for _, b := range s.printed {
+		_ = b.compressing.Wait()
+	}
 }
 
 // reserve waits for the memory of the window and one block, and takes that of further blocks if it is free. It returns
@@ -148,17 +159,17 @@ func (s *printing) printWindow() error {
 func (s *printing) printRound(round []*textBlock) error {
 	err := s.a.crew.Each(1+len(round), func(i int) error {
 		if i == 0 {
-			return s.writePrinted()
+			return s.writePrinted(s.width - len(round))
 		}
 		return s.print(round[i-1])
 	})
+	s.printed = append(s.printed, round...)
 	if err != nil {
 		return err
 	}
-	s.printed = round
 	for _, b := range round {
 		if b.declined { // it needs the window, which may be replaced in the next round
-			return s.writePrinted()
+			return s.writePrinted(0)
 		}
 	}
 	return nil
@@ -199,12 +210,23 @@ func (s *printing) print(b *textBlock) error {
 	if b.declined {
 		return nil
 	}
-	return b.Compress(s.codec)
+	compress := func() error { return b.Compress(s.codec) }
+	if s.codec != textfile.None {
+		b.compressing = s.a.crew.Offer(compress)
+	}
+	if b.compressing != nil {
+		return nil
+	}
+	return compress()
 }
 
-// writePrinted writes the blocks that wait.
-func (s *printing) writePrinted() error {
-	for _, b := range s.printed {
+// writePrinted writes the first blocks that are complete, and waits for further ones until at most a number are left.
+func (s *printing) writePrinted(left int) error {
+	for len(s.printed) > left || (len(s.printed) > 0 && s.printed[0].compressing.Ended()) {
+		b := s.printed[0]
+		if err := b.compressing.Wait(); err != nil {
+			return err
+		}
 		err := s.a.writeBatch(b.Rows, func(o *outFile) error {
 			if b.declined {
 				return o.writeRecords(s.a.w.records, s.window.slice(b.from, b.to))
@@ -214,8 +236,8 @@ func (s *printing) writePrinted() error {
 		if err != nil {
 			return err
 		}
+		s.printed, b.compressing = s.printed[1:], nil
 		s.blocks.Put(b)
 	}
-	s.printed = nil
 	return nil
 }

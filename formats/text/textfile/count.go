@@ -25,6 +25,8 @@ func CountEnds(ctx context.Context, src record.Source, quote byte, l record.Limi
 		l.ReadBytes = min(l.ReadBytes, CachedBytes)
 		if codec == None {
 			ranges = record.Cut(src, countedBytes)
+		} else if counts := countSections(ctx, src, codec, quote, threads); counts != nil {
+			return sumEnds(counts), nil
 		}
 	}
 	counts := make([]ends, len(ranges))
@@ -39,12 +41,17 @@ func CountEnds(ctx context.Context, src record.Source, quote byte, l record.Limi
 		}
 		return errors.Join(counts[i].read(ctx, in, make([]byte, size+1), quote), s.Close())
 	})
+	return sumEnds(counts), err
+}
+
+// sumEnds returns the line ends outside of quotes in consecutive ranges.
+func sumEnds(counts []ends) int64 {
 	total, parity := int64(0), 0
 	for _, c := range counts {
 		total += c.after[parity]
 		parity ^= c.parity
 	}
-	return total, err
+	return total
 }
 
 // ends counts the line ends of a range. Whether it begins within quotes is known only when the ranges before it were
