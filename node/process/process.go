@@ -85,7 +85,7 @@ const reduceMemory = 80 << 20
 
 // MaxReducing returns how many reduce attempts may write at a time. Each has three open files: an output file, its
 // manifest, and the directory that it syncs. With the files that are read, they take 5/8 of the limit of the process.
-// The memory limit has to have room for them too.
+// The memory limit has to have room for them too, next to the program.
 func MaxReducing(limit int64) int {
-	return int(min(int64(max(openfiles.Share()/2, 1)), max(limit/reduceMemory, 2)))
+	return int(min(int64(max(openfiles.Share()/2, 1)), max((limit-programBytes)/reduceMemory, 2)))
 }

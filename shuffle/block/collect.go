@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/sluice-engine/sluice/columns/kernel"
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/vector"
 )
@@ -198,6 +199,13 @@ func (e *Encoder) uncollect(v *vector.Vector) {
 	codes := v.Values.Codes
 	vals := vector.Values{Width: e.width, Data: v.Values.Data[:0], Pos: v.Values.Pos[:0], Codes: codes[:0]}
 	own := e.ownDictionary()
+	size := len(codes) * e.width
+	for i, code := range codes {
+		if e.width == 0 && v.Present(i) {
+			size += 4 + len(own.Values.At(int(code)))
+		}
+	}
+	vals.Data = kernel.Grow(vals.Data, size+4) // value by value, it would take five times as much
 	for i, code := range codes {
 		if v.Present(i) {
 			vals.Append(own.Values.At(int(code)))

@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/sluice-engine/sluice/columns/kernel"
 	"github.com/sluice-engine/sluice/columns/vector"
 )
 
@@ -195,9 +196,7 @@ func mix(x uint64) uint64 {
 // add puts a new value in a free slot.
 func (d *dictionary) add(slot, hash uint64, v []byte) uint32 {
 	d.slots[slot] = hash&^(1<<32-1) | uint64(d.n+1)
-	if need := len(v) + 4 + shortBytes; cap(d.vals.Data)-len(d.vals.Data) < need {
-		d.vals.Data = slices.Grow(d.vals.Data, max(need, len(d.vals.Data))) // twice the size, so that it is copied less often
-	}
+	d.vals.Data = kernel.Grow(d.vals.Data, len(v)+4+shortBytes)
 	d.vals.Append(v)
 	d.n++
 	if d.n*2 > len(d.slots) {

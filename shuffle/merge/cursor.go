@@ -77,6 +77,10 @@ func (c *cursor) decode(p *Piece, b *block.Piece) error {
 	err := c.m.crew.Each(len(c.leaves), func(i int) error {
 		d := &c.leaves[i]
 		d.vec.SetLeaf(c.m.Leaves[i])
+		// A buffer that doubles page by page would take up to twice the memory that the merge counts.
+		if size := int(b.Chunks[i].UncompressedSize()); !b.Chunks[i].HasDictionary() && cap(d.vec.Values.Data) < size {
+			d.vec.Values.Data = make([]byte, 0, size+size/16)
+		}
 		if err := block.DecodeChunk(&d.dec, c.m.Leaves[i], &b.Chunks[i], &d.vec); err != nil {
 			return model.Failf(model.ReasonCorruption, "column %s: %w", c.m.Leaves[i].Path(), err)
 		}

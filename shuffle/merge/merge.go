@@ -61,7 +61,7 @@ type Config struct {
 	// Split reports that the last leaf, and the first column of the sort key, is the path of the row's value. Every
 	// value then gets pieces of its own, without that leaf.
 	Split bool
-	// Block describes how sorted rows are encoded.
+	// Block describes how sorted rows are encoded. Its DictionaryBytes follows from MemoryBytes.
 	Block block.Options
 	// PieceRows is the number of rows of the new pieces.
 	PieceRows int64
@@ -100,8 +100,13 @@ type Merger struct {
 	spare []*cursor // of the current merge, without rows
 }
 
+// leastDictionaryBytes is the limit of a leaf's dictionary if memory is short.
+const leastDictionaryBytes = 1 << 20
+
 // New returns a merger.
 func New(c Config) *Merger {
+	// A dictionary exceeds its limit by up to a piece before it is given up, and has room for as much again.
+	c.Block.DictionaryBytes = int(min(max(c.MemoryBytes/8, leastDictionaryBytes), block.DefaultDictionaryBytes))
 	m := &Merger{Config: c}
 	m.leaves = m.newLeaves()
 	return m
@@ -194,6 +199,7 @@ func (m *Merger) stretch(ctx context.Context, pieces []Piece, emit Emit) (err er
 		at = max(at/2, 2)
 	}
 	for len(chains) > at {
+		m.Block.Buffers.Shrink(m.MemoryBytes) // memory is short, and decoded pieces are on the heap
 		first, n := shortest(chains, min(at, len(chains)-at+1))
 		f, err := m.spill(ctx, chains[first:first+n], most)
 		if f != nil {
@@ -276,7 +282,7 @@ func (m *Merger) run(ctx context.Context, chains [][]Piece, last bool, pieceRows
 	}
 	split := last && m.Split
 	w := waves{Merger: m, cursors: cursors, sequences: len(chains), pieceRows: pieceRows, revises: last && m.Revise,
-		emit: emit}
+		emit: emit, rowBytes: widestRows(chains)}
 	if !split && rows > pieceRows && w.width() > 0 {
 		return w.run(ctx)
 	}

@@ -83,7 +83,10 @@ func Stored(r *store.Reader, e store.Entry, decoded int64, leaves []*schema.Colu
 }
 
 // Decoded estimates the decoded size of a piece by its stored size and its block.Piece.ExpandedSize.
-func Decoded(stored, expanded int64) int64 { return max(4*stored, expanded) }
+func Decoded(stored, expanded int64) int64 { return max(decodedFactor*stored, expanded) }
+
+// decodedFactor is how much larger than a stored piece the decoded one is assumed to be.
+const decodedFactor = 4
 
 // DecodedPiece is Decoded for a piece in memory.
 func DecodedPiece(p *block.Piece) int64 { return Decoded(p.Size(), p.ExpandedSize()) }

@@ -19,6 +19,7 @@ type waves struct {
 	cursors   []*cursor // in the order of their sequences, and of their pieces within a sequence
 	sequences int
 	pieceRows int64
+	rowBytes  int64 // the least size of a row in the piece with the largest ones, which need not be decoded yet
 	revises   bool
 	emit      Emit
 
@@ -33,7 +34,7 @@ const rowCopies = 3
 // width returns the number of new pieces for which there are threads and memory, by the size of the decoded pieces. At
 // both ends of a wave, each sequence has a piece whose rows are only partly used.
 func (w *waves) width() int {
-	largest, rowBytes := int64(0), int64(0)
+	largest, rowBytes := int64(0), w.rowBytes
 	for _, c := range w.cursors {
 		largest, rowBytes = max(largest, c.bytes), max(rowBytes, c.bytes/int64(c.rows))
 	}
@@ -43,6 +44,16 @@ func (w *waves) width() int {
 		return 0
 	}
 	return int(min((room+w.SpareBytes)/each, int64(max(w.Threads, 1))))
+}
+
+// widestRows returns a lower bound of the mean size of a row in the piece in which it is highest.
+func widestRows(chains [][]Piece) (bytes int64) {
+	for _, chain := range chains {
+		for _, p := range chain {
+			bytes = max(bytes, p.Bytes/decodedFactor/max(p.Rows, 1))
+		}
+	}
+	return bytes
 }
 
 // run merges all rows. The first piece of each sequence is decoded already.

@@ -64,10 +64,8 @@ func (d *fused) newMerger(shared bool) (*merge.Merger, error) {
 		}
 		leaves = append(leaves, partition.PathLeaf)
 	}
-	o := d.encoding
-	o.DictionaryBytes = block.DefaultDictionaryBytes
 	return merge.New(merge.Config{
-		Leaves: leaves, Keyer: keyer, Split: shared, Block: o, PieceRows: d.Conf.PieceRows,
+		Leaves: leaves, Keyer: keyer, Split: shared, Block: d.encoding, PieceRows: d.Conf.PieceRows,
 		KeyBytes: d.Conf.KeyBytes, MemoryBytes: d.mergeBytes(), FS: d.FS, Dir: d.Dir, Attempt: d.Attempt,
 		MaxPieceBytes: resources.MaxPieceBytes(&d.Conf, d.WholeBytes),
 		NextFile:      d.nextFile, Revise: d.isGroup(d.Conf.PieceRows),

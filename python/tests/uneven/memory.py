@@ -41,6 +41,8 @@ USUAL = {
     "masks": ["partition fused", "partition staged", "sort fused", "partition fused"],
     "amounts": ["sort fused", "partition staged", "partition fused", "sort fused"],
 }
+# Merges of large values run side by side if there are many threads, so these also run with little memory and 32.
+MERGES = {"rare_photos": ["both fused", "both staged"], "passages": ["both staged"]}
 
 # The peak that Linux reports for a process includes that of its parent, so a small process starts each job.
 STARTER = """
@@ -71,6 +73,9 @@ def cases(shape: str, every: bool) -> Iterator[Case]:
     for usual, machine in zip(USUAL[shape], MACHINES, strict=True):
         job, execution = usual.split()
         yield Case(job, execution, *machine)
+    for merge in MERGES.get(shape, []):
+        job, execution = merge.split()
+        yield Case(job, execution, 256, 32)
 
 
 def ids(directory: Path, is_csv: bool = False) -> list[int]:
