@@ -79,7 +79,8 @@ func cutAvro(o Options, found parquet.Found, limits record.Limits) (layout.File,
 	if err != nil {
 		return file, avroHeader{}, err
 	}
-	h := avroHeader{declared: f.Declarations(), empty: f.EmptyLeaves()}
+	own := *f.Declarations() // all files with this schema share them, also in other jobs
+	h := avroHeader{declared: &own, empty: f.EmptyLeaves()}
 	renames := o.Job.Renames().In(parquet.ColumnNames(f.Schema()))
 	h.declared.Columns = declared.Renamed(h.declared.Columns, renames)
 	if h.schema, err = unify.Renamed(f.Schema(), renames); err != nil {
