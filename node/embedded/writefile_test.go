@@ -4,7 +4,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
+	"slices"
 	"testing"
 
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -43,8 +43,10 @@ func TestACompleteFileIsMovedToItsName(t *testing.T) {
 	}
 	expect("third", 0o600)
 
-	if runtime.GOOS != "linux" { // elsewhere files always get the group of their directory
-		return
+	groups, _ := os.Getgroups()
+	becomesOther := func(group int) bool { return group != os.Getegid() && os.Chown(filepath.Dir(to), -1, group) == nil }
+	if !slices.ContainsFunc(append(groups, os.Getegid()+1), becomesOther) {
+		t.Skip("the user cannot give a directory another group")
 	}
 	if err := os.Chmod(filepath.Dir(to), 0o755|fs.ModeSetgid); err != nil {
 		t.Fatal(err)
