@@ -45,11 +45,13 @@ func TestACompleteFileIsMovedToItsName(t *testing.T) {
 
 	groups, _ := os.Getgroups()
 	becomesOther := func(group int) bool { return group != os.Getegid() && os.Chown(filepath.Dir(to), -1, group) == nil }
-	if !slices.ContainsFunc(append(groups, os.Getegid()+1), becomesOther) {
-		t.Skip("the user cannot give a directory another group")
-	}
+	hasOtherGroup := slices.ContainsFunc(append(groups, os.Getegid()+1), becomesOther)
+	before, _ := vfs.OS.Inherited(filepath.Dir(to))
 	if err := os.Chmod(filepath.Dir(to), 0o755|fs.ModeSetgid); err != nil {
 		t.Fatal(err)
+	}
+	if after, _ := vfs.OS.Inherited(filepath.Dir(to)); !hasOtherGroup && after == before {
+		return // files always get the group of their directory here, and the user has only one
 	}
 	if moved, err := move("fourth", true); moved || err != nil {
 		t.Fatalf("a file was moved to a directory whose group it would not get: %v", err)
