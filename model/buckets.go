@@ -37,6 +37,9 @@ var (
 
 // InTrinoBucket reports whether a file name is one that Trino, Presto or Athena give only in a bucketed table.
 func InTrinoBucket(name string) bool {
+	if name == "" || name[0]-'0' > 9 { // the expressions would take a tenth of the plan of a compaction
+		return false
+	}
 	return uniqueBucketFile.MatchString(OriginalName(name)) || namedBucket.MatchString(name)
 }
 

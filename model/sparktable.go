@@ -35,7 +35,9 @@ const uuidText = `[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`
 var bucketFile = regexp.MustCompile(uuidText + `(.*_|_)[0-9]{5,}(\.[^_]*)?$`)
 
 // InSparkBucket reports whether a file name is that of a file in a bucketed Spark table.
-func InSparkBucket(name string) bool { return bucketFile.MatchString(name) }
+func InSparkBucket(name string) bool {
+	return strings.Contains(name, "_") && bucketFile.MatchString(name)
+}
 
 // TakesBucket reports whether Spark finds the bucket in the names of files in the partitions of PartitionSparkBucket.
 func TakesBucket(p FileName) bool {

@@ -7,6 +7,7 @@ package category
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -71,11 +72,14 @@ func (s *Stored) Exceeds(limit int) bool {
 // type of their index.
 func WrittenUnchecked(f *parquet.File) bool {
 	version, own := strings.CutPrefix(f.CreatedBy(), "sluice version ")
-	numbered := version != "" && version[0] >= '0' && version[0] <= '9'
-	return own && (!numbered || metadata.NewAppVersion(f.CreatedBy()).LessThan(firstChecked))
+	var major, minor int
+	if own { // a version without numbers is older than all others
+		_, _ = fmt.Sscanf(version, "%d.%d", &major, &minor)
+	}
+	return own && major == 0 && minor < firstCheckedMinor
 }
 
-var firstChecked = metadata.NewAppVersionExplicit("sluice", 0, 5, 0)
+const firstCheckedMinor = 5
 
 // Depth selects the pages of a leaf that are read.
 type Depth int
