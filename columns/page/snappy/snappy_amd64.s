@@ -22,6 +22,9 @@ TEXT ·decodeElements(SB), NOSPLIT, $0-96
 	MOVBLZX (R9), AX
 	INCQ    R9
 
+	// No jump of the loop touches a boundary of 32 bytes. Skylake and its relatives would decode it again each time.
+	PCALIGN $32
+
 next:
 	CMPQ R8, R10
 	JA   done
@@ -31,12 +34,12 @@ next:
 	MOVQ  R9, DX
 	MOVL  (R9), BX
 	MOVL  (R13)(AX*4), R15
+	MOVL  AX, CX
+	SHRL  $2, CX
 	TESTL R15, R15
 	JS    odd
 
 	// The next tag lies behind the literal, or behind the offset, which has as many bytes as the kind says.
-	MOVL    AX, CX
-	SHRL    $2, CX
 	MOVBLZX 1(R9)(CX*1), DI
 	INCL    CX
 	MOVL    AX, R14
@@ -82,10 +85,8 @@ before:
 	JMP   move
 
 odd:
-	MOVL    AX, CX
 	ANDL    $3, AX
 	JEQ     wrong          // a long literal
-	SHRL    $2, CX
 	INCL    CX
 	MOVBLZX 4(R9), AX
 	ADDQ    $5, R9
