@@ -1,7 +1,6 @@
 package contenthash
 
 import (
-	"encoding/binary"
 	"slices"
 
 	"github.com/sluice-engine/sluice/columns/kernel"
@@ -13,13 +12,14 @@ import (
 // of several such lists, ordered by step, so that a step only hashes. It also reads each cache line once: embeddings
 // are a multiple of 1 KiB apart, and one element of each would evict the others from the cache.
 const (
-	tileSteps = 16
+	tileSteps = kernel.Steps
 	tileLists = 64
 )
 
 type tile struct {
 	chains  [tileLists]uint16 // the index of each list in the chains
 	levels  [tileLists]uint32
+	ends    [tileLists]uint32 // of the whole tiles
 	cells   [tileLists]uint64
 	entries [tileLists]uint32 // all are equal
 	slots   [tileSteps * tileLists]uint32
@@ -33,15 +33,15 @@ func (t *tile) hashMiddles(l *leaf, v *vector.Vector, c *chains, n int) {
 	for i := range t.entries {
 		t.entries[i] = uint32(maxRep)<<16 | uint32(maxDef)
 	}
-	fits := func(chain int) bool {
-		at := c.levels[chain]
-		return c.ends[chain]-at > tileSteps && areAll(v.Rep[at:], maxRep) && areAll(v.Def[at:], maxDef)
-	}
 	for lists, next := 0, 0; ; {
 		for ; lists < tileLists && next < n; next++ {
-			if fits(next) {
-				t.chains[lists] = uint16(next)
-				t.levels[lists], t.cells[lists] = c.levels[next], c.cells[next]
+			at, last := c.levels[next], c.ends[next]-1
+			if last-at < tileSteps || v.Rep[at] != maxRep || v.Def[at] != maxDef {
+				continue
+			}
+			if run := min(kernel.RunLength(v.Rep[at:last]), kernel.RunLength(v.Def[at:last])); run >= tileSteps {
+				t.chains[lists], t.cells[lists] = uint16(next), c.cells[next]
+				t.levels[lists], t.ends[lists] = at, at+uint32(run-run%tileSteps)
 				lists++
 			}
 		}
@@ -55,21 +55,20 @@ func (t *tile) hashMiddles(l *leaf, v *vector.Vector, c *chains, n int) {
 		}
 		kept := 0
 		for i, chain := range t.chains[:lists] {
-			c.levels[chain], c.cells[chain] = t.levels[i]+tileSteps, t.cells[i]
-			if fits(int(chain)) {
-				t.chains[kept] = chain
-				t.levels[kept], t.cells[kept] = c.levels[chain], c.cells[chain]
-				kept++
+			at := t.levels[i] + tileSteps
+			if at == t.ends[i] {
+				c.levels[chain], c.cells[chain] = at, t.cells[i]
+				continue
 			}
+			t.levels[kept] = at
+			if kept < i {
+				t.chains[kept], t.cells[kept] = chain, t.cells[i]
+				t.ends[kept] = t.ends[i]
+			}
+			kept++
 		}
 		lists = kept
 	}
-}
-
-// areAll reports whether the first tileSteps levels equal one level.
-func areAll(levels []uint8, level uint8) bool {
-	want := uint64(level) * 0x0101010101010101
-	return binary.LittleEndian.Uint64(levels) == want && binary.LittleEndian.Uint64(levels[8:]) == want
 }
 
 // load returns the next elements of some lists: the first one of each list, then the second one, and so on.
@@ -79,7 +78,7 @@ func (t *tile) load(vals *vector.Values, lists int) vector.Values {
 	t.fixed = slices.Grow(t.fixed[:0], len(slots)*w)[:len(slots)*w]
 	switch {
 	case vals.Dict != nil:
-		transpose(slots, vals.Codes, levels)
+		kernel.Transpose(slots, vals.Codes, levels)
 		vals = &vals.Dict.Values
 		if w == 0 {
 			kernel.Gather(slots, vals.Pos, slots)
@@ -87,11 +86,11 @@ func (t *tile) load(vals *vector.Values, lists int) vector.Values {
 			kernel.GatherFixed(t.fixed, vals.Data, w, slots)
 		}
 	case w == 0:
-		transpose(slots, vals.Pos, levels)
+		kernel.Transpose(slots, vals.Pos, levels)
 	case w == 4:
-		transpose(kernel.Values[[4]byte](t.fixed), kernel.Values[[4]byte](vals.Data), levels)
+		kernel.Transpose(kernel.Values[uint32](t.fixed), kernel.Values[uint32](vals.Data), levels)
 	case w == 8:
-		transpose(kernel.Values[[8]byte](t.fixed), kernel.Values[[8]byte](vals.Data), levels)
+		kernel.Transpose(kernel.Values[uint64](t.fixed), kernel.Values[uint64](vals.Data), levels)
 	default:
 		for i := range slots {
 			slots[i] = levels[i%lists] + uint32(i/lists)
@@ -102,23 +101,4 @@ func (t *tile) load(vals *vector.Values, lists int) vector.Values {
 		return vector.Values{Data: vals.Data, Pos: slots}
 	}
 	return vector.Values{Width: w, Data: t.fixed}
-}
-
-// transpose copies tileSteps elements from each start. Those of one step become adjacent.
-func transpose[T any](dst, src []T, starts []uint32) {
-	lists, i := len(starts), 0
-	for ; i+4 <= lists; i += 4 {
-		a, b := (*[tileSteps]T)(src[starts[i]:]), (*[tileSteps]T)(src[starts[i+1]:])
-		c, d := (*[tileSteps]T)(src[starts[i+2]:]), (*[tileSteps]T)(src[starts[i+3]:])
-		for step, at := 0, i; step < tileSteps; step, at = step+1, at+lists {
-			to := (*[4]T)(dst[at : at+4])
-			to[0], to[1] = a[step], b[step]
-			to[2], to[3] = c[step], d[step]
-		}
-	}
-	for ; i < lists; i++ {
-		for step, element := range src[starts[i]:][:tileSteps] {
-			dst[step*lists+i] = element
-		}
-	}
 }

@@ -26,6 +26,9 @@ func Widen[T Code](dst []uint32, src []T) {
 // repeated returns a word that is filled with a code.
 func repeated[T Code](c T) uint64 { return uint64(c) * (^uint64(0) / uint64(^T(0))) }
 
+// longRun is the number of bytes from which a run is worth a call of vector instructions.
+const longRun = 24
+
 // RunLength returns how many of the first codes equal the first one, which must exist.
 func RunLength[T Code](codes []T) int {
 	b, want := Bytes(codes), repeated(codes[0])
@@ -34,6 +37,9 @@ func RunLength[T Code](codes []T) int {
 	for ; at+8 <= len(b); at += 8 {
 		if differ := binary.LittleEndian.Uint64(b[at:]) ^ want; differ != 0 {
 			return (at + bits.TrailingZeros64(differ)/8) / size
+		}
+		if at == longRun {
+			at += equalFirst(b[at+8:], want)
 		}
 	}
 	n := at / size

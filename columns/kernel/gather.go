@@ -9,6 +9,9 @@ import "unsafe"
 // Code is an index into a dictionary or a batch, in one of the widths in which it is stored.
 type Code interface{ uint8 | uint16 | uint32 }
 
+// Wide is a value of 16 bytes. The compiler keeps it in registers, while it copies an array through the stack.
+type Wide struct{ First, Second uint64 }
+
 // Gather sets dst[i] to src[indices[i]].
 func Gather[T any, I Code](dst, src []T, indices []I) {
 	dst = dst[:len(indices)]
@@ -47,13 +50,15 @@ func GatherFixed(dst, src []byte, width int, indices []uint32) {
 	case 1:
 		Gather(dst, src, indices)
 	case 4:
-		Gather(Values[[4]byte](dst), Values[[4]byte](src), indices)
+		Gather(Values[uint32](dst), Values[uint32](src), indices)
 	case 8:
-		Gather(Values[[8]byte](dst), Values[[8]byte](src), indices)
+		Gather(Values[uint64](dst), Values[uint64](src), indices)
 	case 12:
 		Gather(Values[[12]byte](dst), Values[[12]byte](src), indices)
 	case 16:
-		Gather(Values[[16]byte](dst), Values[[16]byte](src), indices)
+		to, from := Values[Wide](dst), Values[Wide](src)
+		n := gatherWideFirst(to, from, indices)
+		Gather(to[n:], from, indices[n:])
 	default:
 		gatherAnyWidth(dst[:len(indices)*width], src, width, indices)
 	}
@@ -71,7 +76,7 @@ func gatherAnyWidth(dst, src []byte, width int, indices []uint32) {
 	}
 }
 
-// Values returns the whole values in b. T must be an array of bytes, or b must be aligned for it.
+// Values returns the whole values in b. They need not be aligned: amd64 and arm64 load numbers from any address.
 func Values[T any](b []byte) []T {
 	var one T
 	if len(b) < int(unsafe.Sizeof(one)) { // its memory can be smaller than a value

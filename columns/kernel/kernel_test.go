@@ -70,6 +70,7 @@ func TestGatherWritesOnlyItsValues(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	for range 2000 {
 		width, indices := 1+rng.IntN(20), drawn[uint32](rng, 30)
+		indices = slices.Repeat(indices, 1+rng.IntN(8))
 		src, got := randomBytes(rng, 30*width), randomBytes(rng, (len(indices)+20)*width)
 		want := slices.Clone(got)
 		for i, index := range indices {

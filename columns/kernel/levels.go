@@ -58,11 +58,11 @@ func Compact(values []byte, width int, def []uint8, maxDef uint8) (n int) {
 	case 1:
 		return compact(values, def, maxDef)
 	case 4:
-		return compact(Values[[4]byte](values), def, maxDef)
+		return compact(Values[uint32](values), def, maxDef)
 	case 8:
-		return compact(Values[[8]byte](values), def, maxDef)
+		return compact(Values[uint64](values), def, maxDef)
 	case 16:
-		return compact(Values[[16]byte](values), def, maxDef)
+		return compact(Values[Wide](values), def, maxDef)
 	}
 	for i, level := range def {
 		copy(values[n*width:][:width], values[i*width:])
@@ -98,7 +98,7 @@ func Exceeds(levels []uint8, maximum uint8) bool {
 // AppendStarts appends the positions at which rows begin in the repetition levels rep[from:], until starts has a number
 // of elements.
 func AppendStarts(starts []uint32, rep []uint8, from, most int) []uint32 {
-	i := from
+	starts, i := appendStartsFirst(starts, rep, from, most)
 	for ; i+8 <= len(rep) && len(starts)+8 <= most; i += 8 {
 		levels := (*[8]uint8)(rep[i : i+8])
 		if word := binary.LittleEndian.Uint64(levels[:]); (word-lowBits)&^word&highBits == 0 {

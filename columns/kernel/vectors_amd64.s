@@ -1,4 +1,5 @@
 #include "textflag.h"
+#include "go_asm.h"
 
 // func max32(codes *uint32, n int) uint32
 TEXT ·max32(SB), NOSPLIT, $0-20
@@ -92,4 +93,25 @@ next:
 	SUBQ      $4, CX
 	JG        next
 	VZEROUPPER
+	RET
+
+// func gatherWide(dst, src *Wide, indices *uint32, n int)
+TEXT ·gatherWide(SB), NOSPLIT, $0-32
+	MOVQ dst+0(FP), DI
+	MOVQ src+8(FP), SI
+	MOVQ indices+16(FP), BX
+	MOVQ n+24(FP), CX
+
+next:
+	MOVL       (4*const_gatheredAhead)(BX), DX
+	MOVL       (BX), AX
+	SHLQ       $4, DX
+	SHLQ       $4, AX
+	PREFETCHT0 (SI)(DX*1)
+	VMOVDQU    (SI)(AX*1), X0
+	VMOVDQU    X0, (DI)
+	ADDQ       $4, BX
+	ADDQ       $16, DI
+	DECQ       CX
+	JNE        next
 	RET

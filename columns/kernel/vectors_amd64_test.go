@@ -7,4 +7,5 @@ func TestTheGoVersionsAgree(t *testing.T) {
 	vectors = false
 	TestLoopsOverCodes(t)
 	TestLoopsOverLevels(t)
+	TestLoopsOverLists(t)
 }

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
+	"math"
 	"math/bits"
 
+	"github.com/sluice-engine/sluice/columns/kernel"
 	"github.com/sluice-engine/sluice/internal/decimal"
 )
 
@@ -14,6 +16,11 @@ import (
 func minMaxDecimals(width int, vals []byte) (lo, hi []byte) {
 	if width == 0 || width > 16 {
 		return minMaxFunc(width, vals, compareDecimal)
+	}
+	if width == 16 {
+		if lo, hi = minMaxSmall(kernel.Values[kernel.Wide](vals)); lo != nil {
+			return lo, hi
+		}
 	}
 	if width >= 8 {
 		return minMaxWide(width, vals)
@@ -29,6 +36,24 @@ func minMaxDecimals(width int, vals []byte) (lo, hi []byte) {
 		}
 	}
 	return lo, hi
+}
+
+// minMaxSmall is minMaxDecimals for 16 bytes of which eight suffice, as for all amounts of money. It returns nil for
+// other values.
+func minMaxSmall(vals []kernel.Wide) (lo, hi []byte) {
+	least, most := int64(math.MaxInt64), int64(math.MinInt64)
+	for _, v := range vals {
+		n := int64(bits.ReverseBytes64(v.Second))
+		if int64(v.First) != n>>63 {
+			return nil, nil
+		}
+		least, most = min(least, n), max(most, n)
+	}
+	both := make([]byte, 0, 32)
+	for _, word := range []int64{least >> 63, least, most >> 63, most} {
+		both = binary.BigEndian.AppendUint64(both, uint64(word))
+	}
+	return both[:16:16], both[16:]
 }
 
 // minMaxWide is minMaxDecimals for 8 to 16 bytes. One subtraction tells whether a value is within the bounds so far.

@@ -64,15 +64,20 @@ func SketchOf(width int, vals []byte) *Sketch {
 // 1,000 different numbers, and of 4 % for 10,000. Runs are counted at every runStride-th position, which is a prime so
 // that it visits all offsets of runs of one length.
 const (
-	numberShift = 4
-	runStride   = 31
+	numberShift    = 4
+	runStride      = 31
+	choosingFactor = 0x9e3779b97f4a7c15
 )
 
 func addNumbers[T uint32 | uint64](r *registers, vals []byte) (runs int) {
 	numbers := unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(vals))), len(vals)/int(unsafe.Sizeof(T(0))))
 	for some := range slices.Chunk(numbers, 64) {
-		for chosen := choose(some); chosen != 0; chosen &= chosen - 1 {
-			r.add(uint64(some[len(some)-1-bits.TrailingZeros64(chosen)]))
+		chosen, ok := chooseInVectors(some)
+		if !ok {
+			chosen = choose(some)
+		}
+		for ; chosen != 0; chosen &= chosen - 1 {
+			r.add(uint64(some[bits.TrailingZeros64(chosen)]))
 		}
 	}
 	for i := 1; i < len(numbers); i += runStride {
@@ -83,12 +88,12 @@ func addNumbers[T uint32 | uint64](r *registers, vals []byte) (runs int) {
 	return runs
 }
 
-// choose returns a bit for each number that is recorded, the lowest for the last one. A branch would be mispredicted
+// choose returns a bit for each number that is recorded, the lowest for the first one. A branch would be mispredicted
 // for each of them.
 func choose[T uint32 | uint64](numbers []T) (chosen uint64) {
 	const step = 1 << (64 - numberShift)
-	for _, x := range numbers {
-		_, isChosen := bits.Sub64(uint64(x)*0x9e3779b97f4a7c15-step, step, 0)
+	for _, x := range slices.Backward(numbers) {
+		_, isChosen := bits.Sub64(uint64(x)*choosingFactor-step, step, 0)
 		chosen, _ = bits.Add64(chosen, chosen, isChosen)
 	}
 	return chosen

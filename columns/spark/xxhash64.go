@@ -7,7 +7,6 @@ import (
 	"unsafe"
 
 	"github.com/sluice-engine/sluice/columns/vector"
-	"github.com/sluice-engine/sluice/internal/decimal"
 )
 
 // XXHash64 hashes slots from, from+1, ... into h, one for each entry. h[i] is the seed before the call and Spark's
@@ -42,8 +41,8 @@ func (l *Leaf) XXHash64(vals *vector.Values, from int, h []uint64) {
 	case l.form == formBytes && plain && vals.Width == 0:
 		xxHashArrays(vals.Data, vals.Pos[from:from+len(h)], h)
 		return
-	case l.form == formBigInt && plain && vals.Width > 8 && vals.Width <= 16:
-		xxHashDecimals(vals.Data[from*vals.Width:], vals.Width, h)
+	case l.form == formBigInt && plain && ((vals.Width > 8 && vals.Width <= 16) || l.kind == kindUint64):
+		l.xxHashDecimals(vals.Data[from*vals.Width:], vals.Width, h)
 		return
 	}
 	for i := range h {
@@ -59,37 +58,6 @@ func xxHashArrays(data []byte, pos []uint32, h []uint64) {
 			array := data[pos[i]:] // with the bytes after it, for xxTail
 			h[i] = XXHashBytes(array[4:4+binary.LittleEndian.Uint32(array)], h[i])
 		}
-	}
-}
-
-// xxHashDecimals hashes decimals of 9 to 16 bytes. Most of them need fewer than eight. Those are hashed together, as
-// byte arrays.
-func xxHashDecimals(data []byte, width int, h []uint64) {
-	const together, each = 64, 4 + 8
-	var (
-		arrays [together*each + 32]byte // foldArrays reads beyond the last one
-		pos    [together]uint32
-	)
-	for len(h) > 0 {
-		i := 0
-		for most := min(len(h), together); i < most; i++ {
-			b := data[i*width:][:width]
-			low := int64(binary.BigEndian.Uint64(b[width-8:]))
-			sign := low >> 63
-			n := (72 - bits.LeadingZeros64(uint64(low^sign))) / 8
-			if n == 8 || int64(binary.BigEndian.Uint64(b))>>((128-8*width)&63) != sign {
-				break
-			}
-			pos[i] = uint32(i * each)
-			binary.LittleEndian.PutUint32(arrays[i*each:], uint32(n))
-			binary.BigEndian.PutUint64(arrays[i*each+4:], uint64(low)<<((64-8*n)&63))
-		}
-		xxHashArrays(arrays[:], pos[:i], h[:i])
-		if i < min(len(h), together) {
-			h[i] = XXHashBytes(decimal.Shortest(data[i*width:][:width]), h[i])
-			i++
-		}
-		data, h = data[i*width:], h[i:]
 	}
 }
 

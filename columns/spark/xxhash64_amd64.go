@@ -76,6 +76,21 @@ func foldNumbers(f form, data []byte, h []uint64) int {
 	return n
 }
 
+// small8 hashes n small decimals, a positive multiple of 32.
+//
+//go:noescape
+func small8(vals *int64, h *uint64, n int)
+
+// foldSmall hashes the first of some small decimals into h, and returns their number.
+func foldSmall(numbers []int64, h []uint64) int {
+	n := len(numbers) &^ 31
+	if n == 0 || !lanes || !cpu.X86.HasAVX512CD || !cpu.X86.HasAVX512BW {
+		return 0
+	}
+	small8(&numbers[0], &h[:n][0], n)
+	return n
+}
+
 // tail has the bytes after the last whole stripe of eight byte arrays: at most 31 of each.
 type tail struct {
 	words   [4][8]uint64 //nolint:unused // assembly uses it

@@ -181,6 +181,80 @@ next:
 	INT
 	NEXT(32, 4)
 
+DATA reversed<>+0(SB)/8, $0x0001020304050607
+DATA reversed<>+8(SB)/8, $0x08090A0B0C0D0E0F
+GLOBL reversed<>(SB), RODATA|NOPTR, $16
+
+#define FILL(n, z) \
+	MOVQ         $n, AX; \
+	VPBROADCASTQ AX, z
+
+// SHORTEN sets word to the fewest big-endian bytes of eight numbers and size to their number, and begins their hashes.
+// It then hashes four bytes where there are that many, and leaves the others in word and size.
+#define SHORTEN(at, hash, word, size) \
+	VMOVDQU64 at(SI), word; \
+	VPSRAQ    $63, word, Z4; \
+	VPXORQ    word, Z4, Z4; \
+	VPLZCNTQ  Z4, Z4; \
+	VPSUBQ    Z24, Z4, Z4; \
+	VPSRLQ    $3, Z4, Z4; \
+	VPSUBQ    Z4, Z28, size; \
+	VPSLLQ    $3, Z4, Z4; \
+	VPSLLVQ   Z4, word, word; \
+	VPSHUFB   Z31, word, word; \
+	VPADDQ    at(DI), Z15, hash; \
+	VPADDQ    size, hash, hash; \
+	VPTESTMQ  Z27, size, K1; \
+	VPANDQ    Z30, word, Z4; \
+	VPMULLQ   Z11, Z4, Z4; \
+	VPXORQ    hash, Z4, Z4; \
+	VPROLQ    $23, Z4, Z4; \
+	VPMULLQ   Z12, Z4, Z4; \
+	VPADDQ    Z13, Z4, K1, hash; \
+	VPSRLQ    $32, word, K1, word; \
+	VPANDQ    Z26, size, size
+
+// BYTE8 hashes the next byte of the words whose size is at least a number.
+#define BYTE8(least, hash, word, size) \
+	VPCMPUQ $5, least, size, K1; \
+	VPANDQ  Z29, word, Z4; \
+	VPSRLQ  $8, word, word; \
+	VPMULLQ Z15, Z4, Z4; \
+	VPXORQ  hash, Z4, Z4; \
+	VPROLQ  $11, Z4, Z4; \
+	VPMULLQ Z11, Z4, K1, hash
+
+#define BYTES(least) \
+	BYTE8(least, Z0, Z16, Z20); \
+	BYTE8(least, Z1, Z17, Z21); \
+	BYTE8(least, Z2, Z18, Z22); \
+	BYTE8(least, Z3, Z19, Z23)
+
+// func small8(vals *int64, h *uint64, n int)
+TEXT ·small8(SB), NOSPLIT, $0-24
+	ARGUMENTS
+	PRIMES
+	FILL(0x27D4EB2F165667C5, Z15) // prime5
+	FILL(1, Z24)
+	FILL(2, Z25)
+	FILL(3, Z26)
+	FILL(4, Z27)
+	FILL(8, Z28)
+	FILL(0xff, Z29)
+	FILL(0xffffffff, Z30)
+	VBROADCASTI32X4 reversed<>(SB), Z31
+
+next:
+	SHORTEN(0, Z0, Z16, Z20)
+	SHORTEN(64, Z1, Z17, Z21)
+	SHORTEN(128, Z2, Z18, Z22)
+	SHORTEN(192, Z3, Z19, Z23)
+	BYTES(Z24)
+	BYTES(Z25)
+	BYTES(Z26)
+	FINISH
+	NEXT(32, 8)
+
 // Without AVX-512, two vectors of four numbers: Y0 and Y4 have the numbers, Y1 and Y5 the seeds and then the hashes.
 // Their instructions alternate, because each one needs the result of the one before it.
 

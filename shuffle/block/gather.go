@@ -198,7 +198,8 @@ func (e *Encoder) gatherFixed(o *Open, rows []uint32) int {
 	case len(def) == 0:
 		kernel.GatherFixed(dst, src, w, rows)
 	case w == 16:
-		k = gatherPresent(kernel.Values[[16]byte](dst[:n*w+w]), kernel.Values[[16]byte](src), rows, def, e.maxDef)
+		to, from := kernel.Values[kernel.Wide](dst[:n*w+w]), kernel.Values[kernel.Wide](src)
+		k = gatherPresent(to, from, rows, def, e.maxDef)
 	case w == 8:
 		k = gatherPresent(numbers[uint64](dst[:n*w+w]), numbers[uint64](src), rows, def, e.maxDef)
 	case w == 4:

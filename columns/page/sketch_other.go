@@ -1,0 +1,5 @@
+//go:build !amd64
+
+package page
+
+func chooseInVectors[T uint32 | uint64]([]T) (chosen uint64, ok bool) { return 0, false }
