@@ -27,7 +27,7 @@ func appendAscending(dst, src []byte) ([]byte, bool) {
 	if len(src) < 8*ascendingSample || len(src)%8 != 0 {
 		return nil, false
 	}
-	if !ascends(src) {
+	if !Ascends(src) {
 		return nil, false
 	}
 	sample := src[len(src)/16*8:][:ascendingSample]
@@ -40,8 +40,8 @@ func appendAscending(dst, src []byte) ([]byte, bool) {
 	return all, len(all)-len(dst) <= most*len(src)/ascendingSample
 }
 
-// ascends reports whether a page seems to consist of a few ascending sequences that do not overlap.
-func ascends(src []byte) bool {
+// Ascends reports whether a page of 8-byte numbers seems to consist of a few ascending sequences that do not overlap.
+func Ascends(src []byte) bool {
 	number := func(at int) int64 { return int64(binary.LittleEndian.Uint64(src[at:])) }
 	places := make([]int, 1, 128)
 	jumps := 0

@@ -161,7 +161,7 @@ func (e *Encoder) seal(s *workspace, p *Page, typ page.Type, codec page.Codec, b
 		stored = append(b.levels, b.values...)
 		s.body = stored[:0]
 		b.levels, b.values = nil, stored
-		b.tail = 0 // the body no longer begins with a value
+		b.tail, b.rising = 0, false // the body no longer begins with a value
 	}
 	switch codec {
 	case page.None:
@@ -169,7 +169,7 @@ func (e *Encoder) seal(s *workspace, p *Page, typ page.Type, codec page.Codec, b
 		stored = e.compressSnappy(s.stored[:0], p, b)
 		s.stored = stored[:0]
 	case page.Zstd:
-		stored = page.CompressZstd(s.stored[:0], b.levels, b.values, e.zstdOptions(p, b))
+		stored = e.compressZstd(s.stored[:0], p, b)
 		s.stored = stored[:0]
 	default:
 		var err error

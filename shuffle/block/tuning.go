@@ -51,8 +51,9 @@ type tuning struct {
 // method is how PLAIN values are compressed. The zero value suits all.
 type method struct {
 	thorough bool    // for zstd
+	rising   bool    // for zstd: pages that ascend need no search
 	tail     uint8   // for page.CompressPrefixed; 0 for a search
-	ratio    float32 // of the sample with this tail
+	ratio    float32 // of the sample without a search
 }
 
 // SetPageBytes changes the size of pages; see Options.PageBytes. It also applies to open pages. Pages that gain by it
@@ -110,7 +111,7 @@ func (e *Encoder) tuneSnappy(sample []byte) {
 func (e *Encoder) compressSnappy(dst []byte, p *Page, b body) []byte {
 	if b.tail > 0 && len(b.values) >= minTuningBytes {
 		all := page.CompressPrefixed(dst, b.levels, b.values, int(b.tail))
-		if float32(len(all)-len(dst)) <= maxPrefixedGrowth*b.ratio*float32(b.size()) {
+		if b.isLikeSample(len(all) - len(dst)) {
 			return all
 		}
 	}
@@ -135,7 +136,28 @@ func (e *Encoder) tuneZstd(sample []byte, mean int) {
 		t.large = whole <= maxWholeShare*(size(sample[:half], search)+size(sample[half:], search))
 		t.thorough = mean >= minThoroughValue && size(sample, lz.Thorough) <= maxThoroughShare*whole
 	}
+	t.rising = false
+	if e.width == 8 && e.o.Level <= 1 && page.Ascends(sample) {
+		rising := size(sample, lz.Rising)
+		t.rising, t.ratio = rising <= whole, float32(rising)/float32(len(sample))
+	}
 	e.sizePages()
+}
+
+// compressZstd appends the frame of a page.
+func (e *Encoder) compressZstd(dst []byte, p *Page, b body) []byte {
+	if b.rising && len(b.values) >= minTuningBytes && page.Ascends(b.values) {
+		all := page.CompressZstd(dst, b.levels, b.values, page.ZstdOptions{Search: lz.Rising})
+		if b.isLikeSample(len(all) - len(dst)) {
+			return all
+		}
+	}
+	return page.CompressZstd(dst, b.levels, b.values, e.zstdOptions(p, b))
+}
+
+// isLikeSample reports whether a body has become small enough without a search.
+func (b body) isLikeSample(stored int) bool {
+	return float32(stored) <= maxPrefixedGrowth*b.ratio*float32(b.size())
 }
 
 // quickSearch is the search for PLAIN values unless a thorough one gains.

@@ -54,7 +54,7 @@ func (e *Encoder) appendBlock(dst, src []byte, matches []lz.Match, isLast, assem
 	}
 	start := len(dst)
 	dst = appendNumber(dst, 0, blockHeaderBytes)
-	dst = e.appendLiterals(dst, e.split(src, matches), assembly)
+	dst = e.appendLiterals(dst, e.split(src, matches, assembly), assembly)
 	dst = e.appendSequences(dst, assembly)
 	if n := len(dst) - start - blockHeaderBytes; n < size {
 		appendNumber(dst[:start], flags|compressedBlock|uint64(n)<<3, blockHeaderBytes)
@@ -89,7 +89,7 @@ func appendNumber(dst []byte, n uint64, bytes int) []byte {
 const unit = 48
 
 // split returns the literals, and fills e.sequences and e.counts.
-func (e *Encoder) split(src []byte, matches []lz.Match) []byte {
+func (e *Encoder) split(src []byte, matches []lz.Match, assembly bool) []byte {
 	e.sequences = slices.Grow(e.sequences[:0], len(matches))[:len(matches)]
 	if len(matches) == 0 {
 		return src
@@ -97,6 +97,15 @@ func (e *Encoder) split(src []byte, matches []lz.Match) []byte {
 	e.literals = slices.Grow(e.literals[:0], len(src)+unit)
 	literals := e.literals[:cap(e.literals)]
 	written, read := 0, 0
+	e.counts = [numFields][maxSymbols]uint32{}
+	if assembly {
+		codeWide(&e.sequences[0], matches, &e.counts)
+		inner := max(len(matches)-unit/lz.MinLength, 0) // a unit of src follows these matches
+		written, read = copyLiteralsWide(&literals[0], &src[0], matches[:inner])
+		matches = matches[inner:]
+	} else {
+		e.code(matches)
+	}
 	for _, m := range matches {
 		if m.Literals <= unit && read+unit <= len(src) {
 			to, from := (*[unit]byte)(literals[written:written+unit]), (*[unit]byte)(src[read:read+unit])
@@ -109,7 +118,6 @@ func (e *Encoder) split(src []byte, matches []lz.Match) []byte {
 		written += int(m.Literals)
 		read += int(m.Literals + m.Length)
 	}
-	e.code(matches)
 	return append(literals[:written], src[read:]...)
 }
 

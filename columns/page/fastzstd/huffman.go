@@ -14,9 +14,10 @@ type huffman struct {
 	counts  [256]uint32
 	counted int // the sum of counts
 	codes   [256]code
-	weights [256]uint8 // 0 for a byte that does not occur; the longest codes have 1, and each bit less adds one
-	highest int        // the highest byte that occurs
-	table   table      // for the weights
+	packed  [256]uint16 // the same codes, with their lengths in the highest four bits
+	weights [256]uint8  // 0 for a byte that does not occur; the longest codes have 1, and each bit less adds one
+	highest int         // the highest byte that occurs
+	table   table       // for the weights
 }
 
 // code is the bits of a byte. The assembly depends on the fields.
@@ -105,7 +106,7 @@ func (h *huffman) build() (size int) {
 			leaves = append(leaves, n<<8|uint32(b))
 		}
 	}
-	slices.Sort(leaves)
+	sortByCount(leaves)
 	numCodes := codeLengths(leaves)
 	longest := maxCodeBits
 	for numCodes[longest] == 0 {
@@ -128,10 +129,33 @@ func (h *huffman) build() (size int) {
 		if weight > 0 {
 			length := longest + 1 - int(weight)
 			h.codes[b] = code{value: next[length], length: uint16(length)}
+			h.packed[b] = uint16(length)<<12 | next[length]
 			next[length]++
 		}
 	}
 	return size / 8
+}
+
+// sortByCount sorts leaves that are in the order of their bytes. A count has three digits of six bits, and comparisons
+// would be mispredicted.
+func sortByCount(leaves []uint32) {
+	const digitBits = 6
+	var room [256]uint32
+	for shift := 8; shift < 8+3*digitBits; shift += digitBits {
+		var starts [1<<digitBits + 1]uint16
+		for _, leaf := range leaves {
+			starts[leaf>>shift%(1<<digitBits)+1]++
+		}
+		for digit := range 1 << digitBits {
+			starts[digit+1] += starts[digit]
+		}
+		for _, leaf := range leaves {
+			start := &starts[leaf>>shift%(1<<digitBits)]
+			room[*start] = leaf
+			*start++
+		}
+		copy(leaves, room[:])
+	}
 }
 
 // codeLengths returns how many codes have each length, for ascending counts. The codes use all sequences of bits.
@@ -257,6 +281,9 @@ func (h *huffman) appendStreams(dst, literals []byte, assembly bool) []byte {
 // group is how many literals are coded between two calls of stream.flush.
 const group = 4
 
+// numLanes is how many literals a vector of AVX-512 codes.
+const numLanes = 32
+
 // appendStream appends the codes of literals, the last one first (4.2.2).
 func (h *huffman) appendStream(dst, literals []byte, assembly bool) []byte {
 	dst = slices.Grow(dst, len(literals)*maxCodeBits/8+16)
@@ -265,6 +292,10 @@ func (h *huffman) appendStream(dst, literals []byte, assembly bool) []byte {
 	for _, b := range slices.Backward(literals[whole:]) {
 		w.put(uint32(h.codes[b].value), uint8(h.codes[b].length))
 		w.flush()
+	}
+	if rest := whole % numLanes; assembly && hasLanes && whole >= fourStreams {
+		putCodesInLanes(&w, literals[rest:whole], &h.packed)
+		whole = rest
 	}
 	if assembly {
 		putCodesWide(&w, literals[:whole], &h.codes)

@@ -63,7 +63,6 @@ const (
 // code converts matches to e.sequences, and counts their symbols.
 func (e *Encoder) code(matches []lz.Match) {
 	counts := &e.counts
-	*counts = [numFields][maxSymbols]uint32{}
 	sequences := e.sequences[:len(matches)]
 	var latest, other uint32 // the two most recent offsets; 0 if no match has set them
 	for i := range matches {
