@@ -222,6 +222,8 @@ func (d *Decoder) open(h *Header, stored []byte, v *vector.Vector) (open, error)
 		}
 		p.values = (*body)[start:]
 		p.place = start
+	} else if !arena && d.codec == None && h.Uncompressed == len(stored) { // the values are copied only once
+		p.values, err = d.levelsV1(h, stored, rep, def)
 	} else if err = d.decompress(body, h, stored); err == nil {
 		p.values, err = d.levelsV1(h, (*body)[start:], rep, def)
 		p.place = len(*body) - len(p.values)

@@ -1,7 +1,6 @@
 package page
 
 import (
-	"encoding/binary"
 	"math/bits"
 	"slices"
 
@@ -168,15 +167,38 @@ func (d *Decoder) plainOfLong(p *open, v *vector.Vector) error {
 		l.values = l.values[n/8:]
 		return d.spread(p, v, d.packed[skipped:])
 	case d.width == 0:
-		for i := 0; i < p.present && size+4 <= len(l.values); i++ {
-			size += 4 + int(binary.LittleEndian.Uint32(l.values[size:]))
-		}
-		size = min(size, len(l.values)) // Decoder.plain reports what is missing
-		p.place = len(v.Values.Data)
-		v.Values.Data = append(kernel.Grow(v.Values.Data, size), l.values[:size]...)
+		return d.arraysOfLong(p, &v.Values)
 	}
 	l.values = l.values[min(size, len(l.values)):]
 	return d.values(parquet.Encodings.Plain, p, v)
+}
+
+// arraysOfLong appends the next PLAIN byte arrays of a long page. It walks them once, to find where they begin and how
+// many bytes to copy.
+func (d *Decoder) arraysOfLong(p *open, vals *vector.Values) error {
+	l, at := &d.long, len(vals.Pos)
+	vals.Pos = kernel.Grow(vals.Pos, p.n)[:at+p.n]
+	dense := vals.Pos[at+p.n-p.present:]
+	size, err := places(dense, nil, 0, l.values, 0)
+	if err != nil {
+		return err
+	}
+	if len(vals.Data)+size >= maxVectorBytes {
+		return errTooLarge
+	}
+	base := uint32(len(vals.Data))
+	for i := range dense {
+		dense[i] += base
+	}
+	switch {
+	case p.present == 0:
+		clear(vals.Pos[at:])
+	case p.def != nil:
+		expand(kernel.Bytes(vals.Pos[at:]), kernel.Bytes(dense), 4, p.def, d.maxDef)
+	}
+	vals.Data = append(kernel.Grow(vals.Data, size), l.values[:size]...)
+	l.values = l.values[size:]
+	return nil
 }
 
 // LongBytes returns the memory that the decoder needs to continue a long page, and false if it is in none. The stored

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"hash/maphash"
 	"math/bits"
+	"slices"
+	"unsafe"
 
 	"github.com/sluice-engine/sluice/columns/vector"
 )
@@ -45,61 +47,98 @@ func (w words) hash(n uint32) uint64 {
 // Slots and values of a large dictionary are not in the processor's caches. So each step is done for all arrays before
 // the next step: then no read depends on another one, and the processor waits for all of them together.
 func (d *dictionary) arrayCodes(dst []uint32, src *vector.Values, slots []uint32) []uint32 {
-	var (
-		hashes  [lookAhead]uint64
-		short   [lookAhead]words
-		lengths [lookAhead]uint32
-	)
-	data := src.Data
-	for i, slot := range slots {
-		at := int(src.Pos[slot]) + 4
-		n := binary.LittleEndian.Uint32(data[at-4:])
-		lengths[i] = n
-		if n > shortBytes {
-			hashes[i] = maphash.Bytes(seed, data[at:at+int(n)])
-			continue
+	var room [lookAhead]arrayKey
+	keys := room[:len(slots)]
+	for i := 0; ; i++ {
+		if i == 0 || keys[i-1].length <= shortBytes { // long arrays are seldom alone
+			i += shortKeys(keys[i:], src, slots[i:])
 		}
-		if at+shortBytes <= len(data) {
-			short[i] = wordsOf((*[shortBytes]byte)(data[at:]), n)
-		} else {
-			var last [shortBytes]byte
-			copy(last[:], data[at:])
-			short[i] = wordsOf(&last, n)
+		if i == len(slots) {
+			break
 		}
-		hashes[i] = short[i].hash(n)
+		keys[i] = keyOf(vector.PlainAt(src.Data, src.Pos[slots[i]]))
 	}
 	if ahead := fetchSize(d.vals.Data, d.vals.Pos); ahead > 0 {
 		var found [lookAhead]uint32 // the value that is compared first, or any
-		mask := uint64(len(d.slots) - 1)
-		for i := range slots {
-			found[i] = max(uint32(d.slots[hashes[i]>>32&mask]), 1) - 1
+		table := d.slots
+		for i := range keys {
+			code := uint32(table[int(keys[i].hash)&(len(table)-1)])
+			found[i] = code - 1 + equal(code, 0)
 		}
 		d.touched = fetch(d.vals.Data, d.vals.Pos, found[:len(slots)], ahead)
 	}
-	for i, slot := range slots {
-		if lengths[i] <= shortBytes {
-			if code, ok := d.findShort(hashes[i], short[i], lengths[i]); ok {
-				dst = append(dst, code)
-				continue
-			}
+	dst = slices.Grow(dst, len(slots))[:len(dst)+len(slots)]
+	codes := dst[len(dst)-len(slots):]
+	for i := 0; ; i++ {
+		if i < len(slots) && keys[i].length <= shortBytes {
+			i += d.findShort(codes[i:], keys[i:])
 		}
-		dst = append(dst, d.codeOf(hashes[i], vector.PlainAt(data, src.Pos[slot])))
+		if i == len(slots) {
+			return dst
+		}
+		codes[i] = d.codeOf(uint64(keys[i].hash)<<32, vector.PlainAt(src.Data, src.Pos[slots[i]]))
 	}
-	return dst
 }
 
-// findShort returns the code of a short array of n bytes, if the dictionary has it. It reads beyond the end of values,
-// for which add reserves memory.
-func (d *dictionary) findShort(h uint64, w words, n uint32) (code uint32, ok bool) {
-	mask := uint64(len(d.slots) - 1)
-	for i := h >> 32 & mask; d.slots[i] != 0; i = (i + 1) & mask {
-		if s := d.slots[i]; s>>32 == h>>32 {
-			at := int(d.vals.Pos[uint32(s)-1])
-			entry := d.vals.Data[at : at+4+shortBytes]
-			if binary.LittleEndian.Uint32(entry) == n && wordsOf((*[shortBytes]byte)(entry[4:]), n) == w {
-				return uint32(s) - 1, true
-			}
-		}
+// arrayKey is what a look-up needs of a byte array.
+type arrayKey struct {
+	short        words  // unless the array is longer
+	hash, length uint32 // the upper half of the hash
+}
+
+func keyOf(array []byte) arrayKey {
+	n := uint32(len(array))
+	if n > shortBytes {
+		return arrayKey{hash: uint32(maphash.Bytes(seed, array) >> 32), length: n}
 	}
-	return 0, false
+	var padded [shortBytes]byte
+	copy(padded[:], array)
+	w := wordsOf(&padded, n)
+	return arrayKey{w, uint32(w.hash(n) >> 32), n}
+}
+
+// shortKeys makes the keys of the first slots, as long as their arrays are short, and returns their number. Like
+// findShort it calls nothing, so its variables stay in registers.
+func shortKeys(keys []arrayKey, src *vector.Values, slots []uint32) int {
+	data, pos := unsafe.Pointer(unsafe.SliceData(src.Data)), src.Pos
+	keys, last := keys[:len(slots)], len(src.Data)-len(shortArray{})
+	for i, slot := range slots {
+		if int(pos[slot]) > last {
+			return i
+		}
+		entry := (*shortArray)(unsafe.Add(data, pos[slot]))
+		n := binary.LittleEndian.Uint32(entry[:])
+		if n > shortBytes {
+			return i
+		}
+		w := wordsOf((*[shortBytes]byte)(entry[4:]), n)
+		keys[i] = arrayKey{w, uint32(w.hash(n) >> 32), n}
+	}
+	return len(slots)
+}
+
+// shortArray begins with a short array in PLAIN form.
+type shortArray [4 + shortBytes]byte
+
+// findShort finds the codes of the first keys, as long as they are short and known, and returns their number. It reads
+// beyond the end of values, for which add reserves memory.
+func (d *dictionary) findShort(codes []uint32, keys []arrayKey) int {
+	table, codes := d.slots, codes[:len(keys)]
+	for i := range keys {
+		k := &keys[i]
+		at := int(k.hash) & (len(table) - 1)
+		for uint32(table[at]>>32) != k.hash && table[at] != 0 {
+			at = (at + 1) & (len(table) - 1)
+		}
+		code, n := uint32(table[at])-1, k.length
+		if table[at] == 0 || n > shortBytes {
+			return i
+		}
+		entry := (*shortArray)(unsafe.Add(unsafe.Pointer(unsafe.SliceData(d.vals.Data)), d.vals.Pos[code]))
+		if binary.LittleEndian.Uint32(entry[:]) != n || wordsOf((*[shortBytes]byte)(entry[4:]), n) != k.short {
+			return i
+		}
+		codes[i] = code
+	}
+	return len(keys)
 }
