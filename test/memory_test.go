@@ -260,3 +260,17 @@ func TestMemoryOfLongBounds(t *testing.T) {
 		t.Errorf("the job used %d MiB, but its limit is 256", peak)
 	}
 }
+
+// These pages are small on the disk and can be decoded in parts, but their values cannot.
+func TestThePlanWarnsOfHugeValues(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "values.parquet")
+	if err := judge.Exec(t.Context(),
+		"COPY (SELECT i AS id, repeat(md5(i::VARCHAR), 400000) AS body FROM range(4) t(i)) TO '"+file+"'"); err != nil {
+		t.Fatal(err)
+	}
+	p := mustSluice(t, "plan", file, "--sort-within", "id", "--memory-limit", "256MiB", "--threads", "1")
+	if !strings.Contains(strings.Join(strings.Fields(p.stdout), " "), "with 1 thread, so the job may use more") {
+		t.Errorf("the plan has no note about the memory:\n%s", p.stdout)
+	}
+}

@@ -2,6 +2,13 @@ package parquet
 
 import "github.com/sluice-engine/sluice/columns/page"
 
+// A value of hugeBytes is a batch, a page and a block of text by itself, and each step has a copy of it. A sort or text
+// output then takes as much memory as for a page of hugeCopies times its size.
+const (
+	hugeBytes  = 8 << 20
+	hugeCopies = 5
+)
+
 // LargestPage returns the most memory that a page of a column chunk needs while it is decoded. It reads only the
 // headers of the pages, and at most a number of them.
 func (f *File) LargestPage(rg, leaf, pages int) (largest int64, err error) {
@@ -22,6 +29,9 @@ func (f *File) LargestPage(rg, leaf, pages int) (largest int64, err error) {
 			return 0, inputFailure(f.where(rg, leaf), err)
 		}
 		largest = max(largest, int64(d.PeakBytes(&h)))
+		if value := int64(h.Uncompressed / max(h.NumValues, 1)); value >= hugeBytes {
+			largest = max(largest, hugeCopies*value)
+		}
 		s.skipPage(&h, n)
 	}
 	return largest, nil

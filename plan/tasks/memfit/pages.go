@@ -61,8 +61,8 @@ func noteOnPages(ctx context.Context, rows *sample.Reader, limit int64, threads 
 	}
 	need = (need + memoryStep - 1) / memoryStep * memoryStep
 	return model.Notes{model.CodeMemory.Notef(
-		"%s has a page that takes %s in memory, more than a memory limit of %s allows with %d threads: --memory-limit %dMiB is enough",
-		where, model.Size(largest), model.Size(limit), threads, need>>20)}, nil
+		"%s has a page that takes %s in memory, more than a memory limit of %s allows with %s, so the job may use more: --memory-limit %dMiB is enough",
+		where, model.Size(largest), model.Size(limit), model.NumberOf(int64(threads), "thread"), need>>20)}, nil
 }
 
 // largestPage returns the size and the column of the largest page of a file above a size; 0 if there is none. Unless
