@@ -65,8 +65,8 @@ class Call:
     job: str
 
 
-def make_data(folder: Path, sluice: str) -> None:
-    """Makes the events, or a folder of FOUR_COLUMNS or SHAPES."""
+def make_data(folder: Path, sluice: str, times: int = 1) -> None:
+    """Makes the events, or a folder of SHAPES, or one of FOUR_COLUMNS with a number of times its files."""
     if folder.name == "events":
         subprocess.run([sluice, "gen", "events", "--out", folder, "--rows", "2000000", "--files", "200"], check=True,
                        capture_output=True)
@@ -78,7 +78,7 @@ def make_data(folder: Path, sluice: str) -> None:
         SHAPES[folder.name](partial)
     else:
         suffix, files, rows = FOUR_COLUMNS[folder.name]
-        for i in range(files):
+        for i in range(files * times):
             duckdb.sql(f"copy ({ROWS.format(i * rows, (i + 1) * rows)}) to '{partial}/{i:02}.{suffix}'"
                        + " (format json)" * (suffix == "ndjson"))
     partial.rename(folder)

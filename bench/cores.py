@@ -78,16 +78,20 @@ def count_rows(suffix: str) -> int:
         return sum(block.count(b"\n") for block in iter(lambda: text.read(1 << 20), b""))
 
 
+def empty_output(name: str, engine: str) -> None:
+    shutil.rmtree("out", ignore_errors=True)
+    os.mkdir("out")
+    if (name, engine) == ("compact", "Sluice"):
+        shutil.copytree(JOBS[name].folder, "out/rows", copy_function=os.link)
+
+
 def compare(name: str, cores: int, estimate: bool, options: argparse.Namespace) -> chart.Bar:
     """Prints a row of the table, and returns its medians."""
     runs: dict[str, list[Run]] = {}
     counts = set()
     for _ in range(options.pairs):
         for engine, program in programs(name, options.sluice, cores).items():
-            shutil.rmtree("out", ignore_errors=True)
-            os.mkdir("out")
-            if (name, engine) == ("compact", "Sluice"):
-                shutil.copytree(JOBS[name].folder, "out/rows", copy_function=os.link)
+            empty_output(name, engine)
             runs.setdefault(engine, []).append(measure(program, cores, estimate))
             counts.add(count_rows(JOBS[name].to))
     shutil.rmtree("out")
