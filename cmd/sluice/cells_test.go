@@ -206,3 +206,26 @@ func TestAnEmptyLineIsNoKey(t *testing.T) {
 		must(t, "verify", "users", writeFile(t, "want.csv", "id,name\n2,Li\n,\n"))
 	}
 }
+
+func TestAStrayQuoteCostsOnlyItsLine(t *testing.T) {
+	const first, good = "id,name\n1,\"a,b\"\n", "3,c\n4,d\n5,e\n"
+	for _, last := range []string{"", "6,\"f,g\"\n"} {
+		in := writeFile(t, filepath.Join(t.TempDir(), "in.csv"), first+"2,\"b\n"+good+last)
+		args := []string{"convert", in, "-", "--format", "csv", "--csv-quote", `"`, "--on-bad-record", "skip"}
+		if r := sluice(t, args...); r.code == 0 || !strings.Contains(r.stderr, "--csv-one-line") {
+			t.Errorf("got exit code %d and %s, want a refusal that names --csv-one-line", r.code, r.stderr)
+		}
+		if got := must(t, append(args, "--csv-one-line")...); got != first+good+last {
+			t.Errorf("got %q, want all other lines", got)
+		}
+	}
+}
+
+func TestAStatedHeaderWithOneNameIsNoTitle(t *testing.T) {
+	const rows = "Anna,Rome,red\nLi,Oslo,blue\n"
+	in := writeFile(t, filepath.Join(t.TempDir(), "in.csv"), "name,,\n"+rows)
+	got := must(t, "convert", in, "-", "--format", "csv", "--csv-header")
+	if !strings.HasPrefix(got, "name,") || !strings.HasSuffix(got, "\n"+rows) {
+		t.Errorf("got %q, want the header and both rows", got)
+	}
+}

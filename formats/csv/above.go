@@ -139,7 +139,7 @@ func (d *division) title(first int, g given) (above int, ambiguity error) {
 		if i == first || (!g.noHeader && !d.isHeader(i, width)) {
 			break
 		}
-		if d.isApart(first, i, width) {
+		if d.isApart(first, i, width, g) {
 			return r.line, nil
 		}
 		other := "use --csv-header or --csv-no-header if the table begins in the first line"
@@ -157,11 +157,15 @@ func (d *division) title(first int, g given) (above int, ambiguity error) {
 
 // isApart reports whether the records from first to before i are clearly no part of the table that begins with record
 // i. That is the case if an empty line follows them, if record i has names above values that are not text, or if each
-// of them is a single text and no row of the table has that form.
-func (d *division) isApart(first, i, width int) bool {
+// of them is a single text and no row of the table has that form. With --csv-header, a single text with all delimiters
+// is a header that lacks names.
+func (d *division) isApart(first, i, width int, g given) bool {
 	names, values := d.compare(i, width)
 	if d.records[i-1].used() == 0 || (names && !values) || d.isNumbered(i, width) {
 		return true
+	}
+	if g.header && len(d.records[first].cells) >= width {
+		return false
 	}
 	like := func(r sniffed) bool { return r.used() == 1 && len(r.cells) == len(d.records[first].cells) }
 	return !slices.ContainsFunc(d.records[first:i], func(r sniffed) bool { return r.used() > 1 || r.typed() }) &&

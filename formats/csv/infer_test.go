@@ -131,7 +131,7 @@ func FuzzInfer(f *testing.F) {
 		}
 		o.OnBad = model.BadRecordSkip
 		_, counts, err := readRange(t, src, src.Whole(), in.Schema, o)
-		if err != nil {
+		if err != nil && !sparesGoodLines(err) {
 			t.Fatal(err)
 		}
 		for _, b := range counts.First { // what was in the sample fits

@@ -314,6 +314,10 @@ func (r *Reader) row(n int) error {
 	values := int64(0) // values made null
 	drop := false      // the record is skipped
 	if problem != "" {
+		if skipsLong(r.set.OnBad) && r.swallowsRecords() {
+			problem += ", and the lines after it would be lost with it: --csv-one-line ends every record with its line"
+			return r.Reject(&record.BadRecord{Text: record.Shorten(r.rec), Problem: problem}, model.BadRecordFail, &r.Seen)
+		}
 		if err := r.bad(&record.BadRecord{Problem: problem}, r.rec); err != nil {
 			return err
 		}
@@ -351,6 +355,26 @@ func (r *Reader) row(n int) error {
 		r.count(n, values, drop)
 	}
 	return r.complete(rescued)
+}
+
+// swallowsRecords reports whether most further lines of a bad record are good records, as after a stray quote. The
+// reader cannot continue with them, because the file was divided among tasks by its quotes.
+func (r *Reader) swallowsRecords() bool {
+	var fields []field
+	var scratch []byte
+	good, others := 0, 0
+	_, rest, _ := bytes.Cut(r.rec, []byte{r.set.lineEnd()})
+	for line := range bytes.FieldsFuncSeq(rest, func(c rune) bool { return c == '\n' || c == '\r' }) {
+		var problem string
+		fields, problem = r.set.split(line, fields[:0], &scratch)
+		// The last line of a value with line breaks has a single quote.
+		if problem == "" && len(fields) == len(r.places) && bytes.Count(line, []byte{r.set.quote})%2 == 0 {
+			good++
+		} else {
+			others++
+		}
+	}
+	return good > 0 && good >= others
 }
 
 // complete appends to the columns that the file does not have.

@@ -479,6 +479,11 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
+// sparesGoodLines reports whether an error is the only one that a policy for bad records does not prevent.
+func sparesGoodLines(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "would be lost with it")
+}
+
 func TestRandomBytesNeverPanic(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	sc := recordtest.Schema(t, "a int, b string, c timestamp")
@@ -491,6 +496,9 @@ func TestRandomBytesNeverPanic(t *testing.T) {
 		src := recordtest.Source("x", text)
 		rows, counts, err := readRange(t, src, src.Whole(), sc,
 			Options{NoHeader: true, OnBad: model.BadRecordNull, Limits: small})
+		if sparesGoodLines(err) {
+			continue
+		}
 		if err != nil {
 			t.Fatalf("%q: %v, want no error", text, err)
 		}
