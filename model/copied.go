@@ -2,9 +2,9 @@ package model
 
 import "strings"
 
-// CopiedColumn is a column of a job from CSV to CSV whose cells are written as they were read, although the job needs
-// its values, for example to sort by them. Tasks read its field twice: with its type, and as the text of one more
-// column. That text travels with the row, and is written in place of the value.
+// CopiedColumn is a column of a job from CSV to CSV, or from JSON to JSON, whose cells are written as they were read,
+// although the job needs its values, for example to sort by them. Tasks read its field twice: with its type, and as the
+// text of one more column. That text travels with the row, and is written in place of the value.
 type CopiedColumn struct {
 	Name string `json:"name"`
 	// Form is how the cells are spelled. Its Field has no meaning.

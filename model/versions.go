@@ -205,7 +205,7 @@ var additions = []addition{
 		version: VersionVariants,
 		options: "csv_out_delimiter",
 		features: map[Feature]string{
-			FeatureCopiedCells:  "cells of CSV files that stay as they are in a filter, a sort or an append",
+			FeatureCopiedCells:  "values of CSV and JSON files that stay as they are in a filter, a sort or an append",
 			FeatureOutDelimiter: "another delimiter in the output than in the input (--csv-out-delimiter)",
 		},
 	},

@@ -119,6 +119,37 @@ func checkKinds(t *testing.T, dir string, want []string) {
 	}
 }
 
+func TestComparedJSONKeepsItsValues(t *testing.T) {
+	columns := slices.Concat(jsonValues[:8], [][]string{slices.Concat(jsonValues...)})
+	for seed, values := range columns {
+		rng := rand.New(rand.NewPCG(uint64(seed), 1))
+		values = append(slices.Clone(values), "null")
+		lines := make([]string, 200)
+		for id := range lines {
+			lines[id] = fmt.Sprintf(`{"o":{"b":1.50,"a":%d},"v":%s,"id":%d}`+"\n", id, values[rng.IntN(len(values))], id)
+			if seed%2 == 0 { // flat objects are read in another way
+				lines[id] = fmt.Sprintf(`{"v":%s,"id":%d}`+"\n", values[rng.IntN(len(values))], id)
+			}
+		}
+		dir := t.TempDir()
+		inputs := []string{writeFile(t, filepath.Join(dir, "in.jsonl"), strings.Join(lines, "")),
+			writeFile(t, filepath.Join(dir, "array.json"), "["+strings.Join(lines, ",")+"]")}
+		must(t, "convert", inputs[0], filepath.Join(dir, "unique.jsonl"), "--unique-by", "v,id")
+		checkLines(t, filepath.Join(dir, "unique.jsonl"), lines)
+		for i, options := range [][]string{
+			{"--sort-within", "v", "--verify", "content"}, {"--sort-within", "v desc"},
+			{"--by", "v", "-n", "2", "--execution", "staged"}, {"--range-by", "v", "-n", "2", "--on-bad-record", "null"},
+			{"--where", "v is null or " + []string{"id", "o.a"}[seed%2] + " >= 0"},
+		} {
+			out := filepath.Join(dir, fmt.Sprint("seed", seed, "-", i))
+			for _, in := range inputs {
+				must(t, append([]string{"repartition", in, "--format", "ndjson", "--mode", "append", "--out", out}, options...)...)
+			}
+			checkLines(t, out, slices.Concat(lines, lines))
+		}
+	}
+}
+
 func TestValuesOfSeveralLinesAreCopiedToOne(t *testing.T) {
 	in := writeFile(t, filepath.Join(t.TempDir(), "in.json"), "[{\"a\": [\n 1.50,\n NaN, \"x \\\" \\\\\", \" \"\n]}]")
 	want := `{"a":[1.50,NaN,"x \" \\"," "]}` + "\n"
@@ -132,7 +163,7 @@ func TestANoteNamesValuesThatBecomeText(t *testing.T) {
 	in := writeFile(t, filepath.Join(dir, "in.jsonl"), `{"r":4,"o":{"a":[]}}`+"\n"+`{"r":"none","o":{"a":true}}`+"\n")
 	for options, want := range map[string]int{
 		"a.parquet": 2, "b.parquet --type r=json --type o=json": 0, "c.parquet --type r=string": 1, "d.jsonl": 0,
-		"e.jsonl --sort-within r": 1,
+		"e.jsonl --sort-within r": 0,
 	} {
 		args := strings.Fields(options)
 		args[0] = filepath.Join(dir, args[0])

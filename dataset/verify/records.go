@@ -301,12 +301,12 @@ func writtenAs(conf *model.JobConf) (*recordfile.Input, error) {
 		return nil, err
 	}
 	r := &recordfile.Input{Format: conf.Format, Options: formats.OptionsOf(conf)}
-	if len(conf.Copied) > 0 { // the files have the spellings of the input
+	if len(conf.Copied) > 0 && conf.Format == model.FormatCSV { // the files have the spellings of the input
 		r.Options.CSV.Boolean, r.Options.Dialect = conf.Text.CSVBoolean, new(model.Dialect)
-	}
-	for _, c := range conf.Copied {
-		c.Form.Field = out.Root().FieldIndexByName(c.Name)
-		r.Options.Dialect.Columns = append(r.Options.Dialect.Columns, c.Form)
+		for _, c := range conf.Copied {
+			c.Form.Field = out.Root().FieldIndexByName(c.Name)
+			r.Options.Dialect.Columns = append(r.Options.Dialect.Columns, c.Form)
+		}
 	}
 	r.Lane, err = recordfile.OutputLane(conf, out)
 	return r, err

@@ -21,6 +21,10 @@ type block struct {
 	nestedLeaves []*slots // of all trees
 	cost         int64    // of the lists of the object, as in parser
 	ignoreExtra  bool
+
+	cells   []cells
+	cellsOf []int             // for each column that has cells, their position in cells
+	json    textcolumn.Fields // has a field for each of cells
 }
 
 // cut finds the values of the fields of root in the objects at the beginning of b, at most rows, as long as each object
@@ -29,6 +33,7 @@ func (k *block) cut(root *node, b []byte, owned, rows, maxBytes int) {
 	b = k.Of(b)
 	k.Marks, k.ASCII = textcolumn.Mark(k.Marks, b, [4]byte{'"', '\\', ',', '}'}, 0x1f)
 	k.Text = b
+	k.json = textcolumn.Fields{Text: b, List: k.json.List, Width: len(k.cells), ASCII: true} // checked below
 	k.Room = k.Room[:0]
 	k.Width = len(root.fields)
 	k.Rows = 0
@@ -74,6 +79,7 @@ func (k *block) cut(root *node, b []byte, owned, rows, maxBytes int) {
 // keepRows removes the values after those of the complete objects.
 func (k *block) keepRows() {
 	k.List = k.List[:k.Rows*k.Width]
+	k.json.List = k.json.List[:k.Rows*len(k.cells)]
 	for _, s := range k.nestedLeaves {
 		s.keep(k.Rows)
 	}
@@ -85,6 +91,7 @@ func (k *block) object(root *node, i int) int {
 	b := k.Text
 	at := len(k.List)
 	k.List = append(k.List, k.missingRow...)
+	k.json.List = append(k.json.List, k.missingRow[:len(k.cells)]...)
 	row := k.List[at:]
 	if b[i] != '{' {
 		return -1
@@ -111,6 +118,7 @@ func (k *block) object(root *node, i int) int {
 		if row[column] != textcolumn.Missing || i >= len(b) {
 			return -1
 		}
+		from := i
 		if len(k.nested) > 0 && k.nested[column] != nil {
 			row[column], i = textcolumn.Null, k.nestedValue(k.nested[column], i, 0) // the slots have its values
 		} else {
@@ -118,6 +126,9 @@ func (k *block) object(root *node, i int) int {
 		}
 		if i < 0 {
 			return -1
+		}
+		if root.fields[column].hasCells {
+			k.keepCell(column, from, i)
 		}
 		i = skipSpaces(b, i)
 		if i >= len(b) || b[i] != ',' {

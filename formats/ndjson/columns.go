@@ -25,7 +25,7 @@ func (r *Reader) prepare(to record.Columns) bool {
 	if r.objects != nil || r.set.limits.BatchBytes < textcolumn.BlockBytes || len(to.Fields) != len(to.Leaves) {
 		return false
 	}
-	d := &direct{slots: make([]int, len(to.Leaves)), leaves: make([]int, len(r.root.fields))}
+	d := &direct{slots: make([]int, len(to.Leaves)), leaves: make([]int, len(r.root.fields)+len(r.cells))}
 	for leaf, field := range slices.Backward(to.Fields) {
 		d.leaves[field] = leaf
 	}
@@ -50,6 +50,13 @@ func (r *Reader) prepare(to record.Columns) bool {
 		}
 		d.columns = append(d.columns, c)
 		d.single = append(d.single, arrow.NewSchema([]arrow.Field{n.Field}, nil))
+	}
+	d.cells, d.cellsOf = r.cells, make([]int, len(r.root.fields))
+	for i, c := range r.cells {
+		d.cellsOf[c.of] = i
+		column := textcolumn.New(arrow.BinaryTypes.String, to.Leaves[d.leaves[len(d.columns)]].Leaf, &c.formats)
+		column.Nullable = true
+		d.columns = append(d.columns, column)
 	}
 	d.scan.maxNesting = r.maxNesting
 	d.scan.nan = r.nan
@@ -105,6 +112,15 @@ func (r *Reader) convert(to record.Columns) int {
 			fit = r.build(to, i)
 		}
 		if fit < d.Rows {
+			return fit
+		}
+	}
+	for i, c := range d.cells {
+		if c.unread {
+			continue
+		}
+		column := len(r.root.fields) + i
+		if fit := d.columns[column].Append(to.Leaves[d.leaves[column]], &d.json, i); fit < d.Rows {
 			return fit
 		}
 	}

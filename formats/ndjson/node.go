@@ -39,6 +39,8 @@ type node struct {
 	formats        textvalue.Formats  // of append
 	unparsed       bool               // a block passes the JSON of this column to its builder unparsed
 	copied         bool               // it has the JSON of its values, which needs no further check
+	hasCells       bool               // another column gets the JSON of its values
+	cell           []byte             // that JSON in the current object; nil for null
 	width          int64              // bytes that a value takes even if it is null
 	stored         string             // the name in the file
 	key            string             // the name and the colon as most programs write them; "" if the name needs escapes

@@ -1,6 +1,7 @@
 package ndjson
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +21,8 @@ type Reader struct {
 	*source
 	parser
 	textcolumn.Batches
-	root *node
+	root  *node
+	cells []cells // the columns after the fields of root
 
 	rescue  *node // the column for texts that do not fit; nil if there is none
 	rescued record.Rescued
@@ -61,6 +63,7 @@ func Open(ctx context.Context, src record.Source, r record.Range, sc *arrow.Sche
 	for i, c := range rd.root.fields {
 		c.unread = i < len(o.Unread) && o.Unread[i]
 	}
+	rd.cells = rd.root.takeCells()
 	if rescue >= 0 {
 		rd.rescue = rd.root.fields[rescue]
 		rd.rescue.rescue = true
@@ -100,7 +103,7 @@ func (r *Reader) fill(rows int, limit int64) (n int, size int64, err error) {
 			if err := r.object(n); err != nil {
 				return 0, 0, err
 			}
-			if err := r.appendRescued(); err != nil {
+			if err := cmp.Or(r.appendRescued(), r.appendCells()); err != nil {
 				return 0, 0, err
 			}
 			n++

@@ -83,6 +83,7 @@ func (k *block) uniform(owned, rows int) bool {
 	n, end := uniformLines(&free[0], &k.gaps[0], k.Text, k.Length, owned, min(rows-k.Rows, len(free)/k.Width))
 	k.pause.Record(n > 0)
 	k.List = k.List[:len(k.List)+n*k.Width]
+	k.keepUniformCells(free[:n*k.Width])
 	k.Length = end
 	k.Rows += n
 	k.Lines += n

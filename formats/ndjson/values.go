@@ -75,7 +75,7 @@ func (p *parser) fields(n *node) error {
 				}
 			} else {
 				p.path = append(p.path, step{node: c, index: -1})
-				if err = p.value(c); err != nil {
+				if err = p.valueAndCell(c); err != nil {
 					err = p.withColumn(err)
 				}
 				p.path = p.path[:len(p.path)-1]

@@ -1,6 +1,8 @@
 package sink
 
 import (
+	"slices"
+
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/unify"
@@ -21,10 +23,12 @@ func writtenColumns(pieces *schema.Schema, copied []model.CopiedColumn) (_ *sche
 	}
 	for _, c := range copied {
 		cells := parquet.LeafIndex(pieces, c.Cells())
-		sources[parquet.LeafIndex(files, c.Name)] = cells
+		leaves := files.NumColumns()
 		if files, err = unify.Replace(files, c.Name, pieces.Column(cells).SchemaNode()); err != nil {
 			return nil, nil, err
 		}
+		at := parquet.LeafIndex(files, c.Name)
+		sources = slices.Replace(sources, at, at+1+leaves-files.NumColumns(), cells) // a nested column has several leaves
 	}
 	return files, sources, nil
 }

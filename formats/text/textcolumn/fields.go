@@ -41,6 +41,14 @@ var Missing = Field{1, flagNull}
 // Quoted reports whether the field was quoted.
 func (f Field) Quoted() bool { return f.size&flagQuoted != 0 }
 
+// WithQuotes returns the text of a field in Fields.Text together with its quotes, if it has any.
+func (f Field) WithQuotes() Field {
+	if !f.Quoted() {
+		return f
+	}
+	return Field{f.At - 1, f.size&maxText + 2}
+}
+
 // Null reports whether the field is Null.
 func (f Field) Null() bool { return f.size&flagNull != 0 }
 

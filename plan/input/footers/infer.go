@@ -94,7 +94,7 @@ func (r *recordReader) inferRecords(ctx context.Context, sources []record.Source
 	if err := r.copyJSON(rec, sources); err != nil {
 		return err
 	}
-	r.noteMixedKinds(&rec.Sample, &limits.Feed)
+	r.noteMixedKinds(rec, &limits.Feed)
 	r.in.Notes = append(r.in.Notes, model.CodeInferredType.Notes(rec.Sample.Told())...)
 	rec.Sample.Schema, err = r.keepSpelling(ctx, rec, rec.Sample.Schema)
 	return err

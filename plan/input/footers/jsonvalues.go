@@ -17,7 +17,7 @@ import (
 
 // copyJSON gives the columns of a job from JSON to JSON the type json, so that each value keeps its kind and its text,
 // whatever the sample has shown. A column keeps its type if the job or the dataset needs it, or if values that do not
-// fit it are bad records.
+// fit it are bad records; its JSON then travels next to its values.
 func (r *recordReader) copyJSON(rec *Records, sources []record.Source) error {
 	if rec.Format != model.FormatNDJSON || r.Job.Format != model.FormatNDJSON {
 		return nil
@@ -40,7 +40,11 @@ func (r *recordReader) copyJSON(rec *Records, sources []record.Source) error {
 		id := f.Type.ID()
 		// Other types would change the text of the good values.
 		isChecked := hasPolicy && (id == arrow.INT64 || id == arrow.DATE32)
-		if isUsed || isChecked || r.datasetDecides(f) || (hasPatterns && HasType(f.Type, isTime)) {
+		if hasPatterns && HasType(f.Type, isTime) {
+			continue
+		}
+		if isUsed || isChecked || r.datasetDecides(f) {
+			r.copyTypedJSON(rec, f, raw)
 			continue
 		}
 		if id != arrow.STRING { // a dataset that had stored the type string would make text of later numbers
@@ -50,6 +54,26 @@ func (r *recordReader) copyJSON(rec *Records, sources []record.Source) error {
 	}
 	rec.Sample.Schema = arrow.NewSchema(fields, nil)
 	return nil
+}
+
+// copyTypedJSON makes a column that keeps its type one of Records.Copied, unless the job is to change its values.
+func (r *recordReader) copyTypedJSON(rec *Records, f arrow.Field, raw arrow.DataType) {
+	id, job := f.Type.ID(), r.Job
+	isPart := func(entry string) bool { return entry != f.Name && isInColumn(entry, f.Name) }
+	makesNulls := job.OnBadRecord == model.BadRecordNull || job.OnBadRecord == model.BadRecordRescue
+	switch {
+	case id == arrow.INT64, id == arrow.DATE32, id == arrow.BOOL, id == arrow.EXTENSION: // each value has one spelling
+	case r.hasGivenType(f.Name), r.storedType(f.Name) == "string":
+	case arrow.IsNested(id) && (makesNulls || slices.ContainsFunc(job.Select, isPart)):
+	case slices.ContainsFunc(model.TypedColumns(job.GivenTypes()), isPart):
+	case slices.Contains(job.PartitionBy, f.Name) && !job.WritePartitionColumns && !job.FileName.FromData():
+	default:
+		rec.Copied = append(rec.Copied, model.CopiedColumn{Name: f.Name})
+		if id == arrow.STRING && !slices.Contains(job.PartitionBy, f.Name) { // so later jobs keep the kinds, too
+			f.Type = raw
+			rec.CopiedAsText = append(rec.CopiedAsText, f)
+		}
+	}
 }
 
 // usedFields returns the paths of the columns and fields that the job compares, selects from a structure, finds in the
@@ -99,17 +123,23 @@ func isInColumn(entry, column string) bool {
 // datasetDecides reports whether the dataset has stored a flat type for a column which is also that of the new values:
 // string, or another type if the sample has one, too.
 func (r *recordReader) datasetDecides(f arrow.Field) bool {
-	if r.Dataset == nil || !r.Dataset.Description.HasValue(f.Name) || r.Dataset.Column(f.Name) == nil {
-		return false
+	stored := r.storedType(f.Name)
+	return stored == "string" || (stored != "" && stored != "json" && textinfer.KindOf(f.Type) != textinfer.KindText)
+}
+
+// storedType returns the name of the type that the dataset has stored for a flat column with values, or "".
+func (r *recordReader) storedType(column string) string {
+	if r.Dataset == nil || !r.Dataset.Description.HasValue(column) || r.Dataset.Column(column) == nil {
+		return ""
 	}
-	stored := existing.TypeName(r.Dataset.Column(f.Name))
-	return stored == "string" || (stored != "json" && textinfer.KindOf(f.Type) != textinfer.KindText)
+	return existing.TypeName(r.Dataset.Column(column))
 }
 
 // noteMixedKinds adds a note for the columns in which JSON values of several kinds become text, unless the user or the
 // dataset has chosen their type.
-func (r *recordReader) noteMixedKinds(seen *textinfer.Result, feed *textinfer.Feed) {
+func (r *recordReader) noteMixedKinds(rec *Records, feed *textinfer.Feed) {
 	const maxNotes = 3
+	seen := &rec.Sample
 	var others []string
 	told := 0
 	for _, n := range seen.Mixed {
@@ -118,6 +148,10 @@ func (r *recordReader) noteMixedKinds(seen *textinfer.Result, feed *textinfer.Fe
 		isChosen := feed.Given[n.Column] != 0 || feed.Stored[n.Column] > textinfer.KindText
 		switch {
 		case len(f) != 1 || f[0].Type.ID() == arrow.EXTENSION || !isRead || isChosen:
+		case rec.Copies(n.Column):
+			r.in.Notes = append(r.in.Notes, model.CodeInferredType.Notef(
+				"column %q has values of several kinds, which keep their kind but are compared as text: 10 comes before 9",
+				n.Column))
 		case told < maxNotes:
 			r.in.Notes = append(r.in.Notes, model.CodeInferredType.Notef("%s", n.Text))
 			told++
