@@ -89,6 +89,9 @@ func (r *Request) claimFiles(ctx context.Context, fsys *readfs.FS, p *Plan, befo
 	if r.AllRead(model.VersionMarkers) != nil { // such a coordinator could undo the rows and leave the markers
 		j.Description = nil
 	}
+	if j.Description != nil { // a listing of a bucket shows hidden names too, and would need one more request for them
+		j.Description.Hidden = !storage.IsURL(p.Job.Out) && r.AllRead(model.VersionVariants) == nil
+	}
 	if err := guard.Listed(ctx, fsys, p.Survey, listed); err != nil {
 		return err
 	}

@@ -120,3 +120,31 @@ func TestALaterColumnNeedsNoOption(t *testing.T) {
 			duckRows(t, "VALUES (1, NULL, 'a'), (2, NULL, 'b'), (3, 1.5::DOUBLE, 'a')"))
 	}
 }
+
+// Releases that cannot read a hidden description refuse a file whose values depend on it, or read it rightly.
+//
+//sluice:part versions
+func TestReleasesWriteNoWrongRowNextToAHiddenDescription(t *testing.T) {
+	t.Parallel()
+	for _, commit := range []string{"675f2928", "5bd55cf9", "b5b0e890"} {
+		for _, c := range []struct{ first, second, want string }{
+			{"1.234,50", "1.500", "1500.0"}, {"25/01/2024", "01/02/2024", "2024-02-01"},
+			{"01/25/2024", "01/02/2024", "2024-01-02"}, {"01.25.2024", "01.02.2024", "2024-01-02"},
+		} {
+			m, old := &growingMart{t: t, dir: t.TempDir()}, released.Program(t, "..", commit)
+			appending := func(id, value string) []string {
+				in := filepath.Join(m.dir, id+".csv")
+				if err := os.WriteFile(in, []byte("id\tv\n"+id+"\t"+value+"\n"), 0o666); err != nil {
+					t.Fatal(err)
+				}
+				return []string{"repartition", in, "--no-shuffle", "--out", m.out(), "--mode", "append"}
+			}
+			m.run(program, appending("1", c.first)...)
+			if startProgram(t, old, commandDeadline, appending("2", c.second)...).wait().code != 0 {
+				m.run(program, appending("2", c.second)...)
+			}
+			compareRows(t, commit+" after "+c.first, duckRows(t, "SELECT v::VARCHAR FROM '"+m.out()+"/*.parquet' WHERE id = 2"),
+				duckRows(t, "SELECT '"+c.want+"'"))
+		}
+	}
+}

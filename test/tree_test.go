@@ -56,7 +56,7 @@ func tree(t *testing.T, root string) map[string]int64 {
 // isDescription reports whether a file is a part of the description of a dataset. Each commit replaces these files, so
 // tree leaves them out.
 func isDescription(file fs.FileInfo) bool {
-	return strings.HasPrefix(file.Name(), "_sluice-about-") && file.Size() == 0
+	return strings.HasPrefix(file.Name()[1:], "sluice-about-") && file.Size() == 0
 }
 
 // contents returns a hash of every file below a directory, by path, so that two states of the directory can be

@@ -107,7 +107,7 @@ func TestATableKeepsTheDayOfItsOrigin(t *testing.T) {
 	s.must("repartition lake --out copy --format delta --partition-by ts_day")
 	// Another program converts the directory in place.
 	s.must("repartition with.csv --out other --format delta --partition-by ts_day")
-	markers, err := filepath.Glob("mart/_sluice-about-*")
+	markers, err := filepath.Glob("mart/[._]sluice-about-*")
 	s.check(err)
 	for _, marker := range markers {
 		s.write("other/"+filepath.Base(marker), "")

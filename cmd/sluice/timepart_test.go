@@ -17,7 +17,7 @@ func names(t *testing.T, dir string) []string {
 	}
 	var out []string
 	for _, e := range entries {
-		if e.Name() != "_SUCCESS" && !strings.HasPrefix(e.Name(), "_sluice-about-") {
+		if e.Name() != "_SUCCESS" && !strings.HasPrefix(e.Name()[1:], "sluice-about-") {
 			out = append(out, e.Name())
 		}
 	}

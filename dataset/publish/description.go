@@ -22,7 +22,7 @@ import (
 //	out/_sluice-about-<n>-<uuid>-<i>of<parts>-<text>    the highest n counts; uuid is that of the job
 //
 // Like keys they are outside of the control directory: an overwrite by any version removes them, and a compaction by
-// any version keeps them. The names are durable.
+// any version keeps them. The names are durable. hidden.go describes their form on a disk.
 const descriptionPrefix = controlDir + "-about-"
 
 // partLength is the length of the text in a name. It keeps names below the limit of 255 bytes of most file systems.
@@ -39,7 +39,7 @@ type DescriptionPart struct {
 	Path     string
 	number   int64
 	uuid     string
-	index    int // from 1
+	index    int // from 1; 0 in a head
 	numParts int
 	text     string
 }
@@ -61,8 +61,9 @@ func parseDescriptionPart(rel string) (p DescriptionPart, ok bool) {
 
 // isDescription reports whether a file of an output is a part of its description.
 func isDescription(rel string) bool {
-	_, ok := parseDescriptionPart(rel)
-	return ok
+	_, isVisible := parseDescriptionPart(rel)
+	_, isHidden := parseHiddenPart(rel)
+	return isVisible || isHidden
 }
 
 func compareVersions(a, b DescriptionPart) int {
@@ -85,7 +86,13 @@ func splitVersions(all []DescriptionPart) (earlier, newest []DescriptionPart) {
 // Description returns the encoded description of the output; nil if it has none. An error means that it is damaged.
 func (m Markers) Description() ([]byte, error) {
 	_, parts := splitVersions(m.Descriptions)
-	return joinParts(parts)
+	if len(parts) == 0 || !parts[0].isHead() {
+		return joinParts(parts)
+	}
+	if len(parts) == 1 {
+		return nil, fmt.Errorf("the hidden files %s* are missing, as after a copy with *", HiddenPrefix)
+	}
+	return joinParts(parts[1:])
 }
 
 // joinParts returns the bytes in the names of some markers, which are in order.
@@ -115,8 +122,10 @@ func (m Markers) DescriptionDigest() string {
 
 // withoutJob returns the markers without the description and the Changes of a job. A repeated step can find them.
 func (m Markers) withoutJob(uuid string) Markers {
-	isOwn := func(p DescriptionPart) bool { return p.uuid == uuid }
+	tag := tagOf(uuid)
+	isOwn := func(p DescriptionPart) bool { return p.uuid == uuid || p.uuid == tag }
 	m.Descriptions = slices.DeleteFunc(slices.Clone(m.Descriptions), isOwn)
+	m.leftOver = slices.DeleteFunc(slices.Clone(m.leftOver), isOwn)
 	m.changes = slices.DeleteFunc(slices.Clone(m.changes), isOwn)
 	return m
 }
@@ -164,16 +173,31 @@ func (m Markers) describe(a commit.StepArgs, added []model.StagedFile, removed [
 	if encoded, err = d.Encode(); err != nil {
 		return nil, err
 	}
+	return m.withoutJob(a.Conf.UUID).descriptionMarkers(a, encoded, d.DecidesValues()), nil
+}
+
+// descriptionMarkers returns the paths of the markers for the next description. isBinding states that a job would write
+// wrong values without it.
+func (m Markers) descriptionMarkers(a commit.StepArgs, encoded []byte, isBinding bool) (paths []string) {
 	number := int64(1)
-	if _, newest := splitVersions(m.withoutJob(a.Conf.UUID).Descriptions); len(newest) > 0 {
-		number = newest[0].number + 1
+	for _, p := range slices.Concat(m.Descriptions, m.leftOver) {
+		number = max(number, p.number+1)
+	}
+	// Earlier releases may still write to a dataset with visible parts, and must not be locked out.
+	locksOut := isBinding && !a.Description.Replaces && len(m.Descriptions) > 0 && !m.HasHiddenParts()
+	hides := a.Description.Hidden && !locksOut
+	prefix := descriptionPrefix
+	if hides {
+		prefix = HiddenPrefix
 	}
 	parts := slices.Collect(slices.Chunk([]byte(base64.RawURLEncoding.EncodeToString(encoded)), partLength))
-	paths := make([]string, len(parts))
 	for i, text := range parts {
-		paths[i] = fmt.Sprintf("%s%d-%s-%dof%d-%s", descriptionPrefix, number, a.Conf.UUID, i+1, len(parts), text)
+		paths = append(paths, fmt.Sprintf("%s%d-%s-%dof%d-%s", prefix, number, a.Conf.UUID, i+1, len(parts), text))
 	}
-	return paths, nil
+	if hides {
+		paths = append(paths, headMarker(number, a.Conf.UUID, isBinding))
+	}
+	return paths
 }
 
 // keptRows returns the number of the rows that a job which changes rows writes again; 0 for other jobs.

@@ -1,6 +1,7 @@
 package publish
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"reflect"
@@ -9,7 +10,9 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/dataset/description"
+	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 )
 
 // TestAStoredDescriptionStaysReadable reads the listing of a dataset, with the size of each file. Datasets contain
@@ -53,5 +56,42 @@ func TestAStoredDescriptionStaysReadable(t *testing.T) {
 	}
 	if covered := d.Covered.Covers(data); !slices.Equal(covered, []bool{true, true}) {
 		t.Errorf("of the files %v these are covered: %v, want both", data, covered)
+	}
+}
+
+func TestHiddenPartsCountOnlyNextToTheirHead(t *testing.T) {
+	text := strings.Repeat("text", 100)
+	markers := func(uuid string, isBinding bool, present ...string) []string {
+		a := commit.StepArgs{Description: &layout.DescriptionChange{Hidden: true}}
+		a.Conf.UUID = uuid
+		return MarkersAmong(present).descriptionMarkers(a, []byte(text+uuid), isBinding)
+	}
+	first := markers("first", true)
+	parts := first[:len(first)-1]
+	second, afterRemoval := markers("second", false, first...), markers("second", false, parts...)
+	for name, c := range map[string]struct {
+		paths, outdated []string
+		want            string
+	}{
+		"whole":           {first, nil, text + "first"},
+		"left over":       {parts, nil, ""},
+		"replaced":        {slices.Concat(first, second), first, text + "second"},
+		"after a removal": {slices.Concat(parts, afterRemoval), parts, text + "second"},
+		"half published":  {slices.Concat(first, second[:1]), nil, text + "first"},
+	} {
+		m := MarkersAmong(c.paths)
+		got, err := m.Description()
+		outdated := slices.Sorted(slices.Values(m.Outdated(commit.StepArgs{})))
+		if err != nil || string(got) != c.want || !slices.Equal(outdated, c.outdated) {
+			t.Errorf("%s: got %q, %v, and the outdated %q", name, got, err, outdated)
+		}
+	}
+	// This is how earlier releases read a head.
+	head, _ := joinParts(MarkersAmong(first[len(parts):]).Descriptions)
+	if _, err := description.Decode(head); !errors.Is(err, description.ErrNewer) {
+		t.Errorf("a binding head is read with %v, want the error for a newer version", err)
+	}
+	if shared := markers("third", true, descriptionPrefix+"1-old-1of1-AA"); MarkersAmong(shared).HasHiddenParts() {
+		t.Errorf("%q locks out the release that wrote the description before", shared)
 	}
 }

@@ -45,7 +45,7 @@ func (l places) hasForeignWriter(a commit.StepArgs, old []layout.OldFile) (bool,
 	replaced := pathSet(old)
 	for _, e := range entries {
 		name, path := e.Name(), filepath.Join(l.out, e.Name())
-		if strings.HasPrefix(name, controlDir) || isDeleted(e) {
+		if IsControlPath(name) || isDeleted(e) {
 			continue
 		}
 		if scheduled && !replaced[name] && !belongsToDataset(e) {

@@ -70,7 +70,7 @@ const (
 // InnerMarker returns the directory and the kind of a file that belongs to the read list or the description of an
 // output in a directory, such as day=1/_sluice/read-3-ID.
 func InnerMarker(rel string) (dir string, kind InnerKind) {
-	i := strings.LastIndex(rel, "/"+controlDir)
+	i := max(strings.LastIndex(rel, "/"+controlDir), strings.LastIndex(rel, "/"+HiddenPrefix))
 	switch own := rel[i+1:]; {
 	case i < 0:
 	case IsListMarker(own) || len(MarkersAmong([]string{own}).Versions) > 0:
@@ -106,11 +106,14 @@ type Markers struct {
 	partitions map[string][]DescriptionPart
 	// changes are ordered as Descriptions are.
 	changes []DescriptionPart
+	// leftOver are the hidden parts of descriptions whose heads were removed.
+	leftOver []DescriptionPart
 }
 
 // MarkersAmong returns the markers among some paths below an output.
 func MarkersAmong(paths []string) Markers {
 	m := Markers{partitions: map[string][]DescriptionPart{}}
+	var hidden []DescriptionPart
 	for _, rel := range paths {
 		m.Claimed = m.Claimed || strings.HasPrefix(rel, controlDir+"/claim-")
 		if IsListMarker(rel) {
@@ -121,6 +124,9 @@ func MarkersAmong(paths []string) Markers {
 		}
 		if part, ok := parseDescriptionPart(rel); ok {
 			m.Descriptions = append(m.Descriptions, part)
+		}
+		if part, ok := parseHiddenPart(rel); ok {
+			hidden = append(hidden, part)
 		}
 		if part, ok := parsePartitionsPart(rel); ok {
 			m.partitions[part.uuid] = append(m.partitions[part.uuid], part)
@@ -135,6 +141,7 @@ func MarkersAmong(paths []string) Markers {
 			m.Versions = append(m.Versions, v)
 		}
 	}
+	m.addHidden(hidden)
 	slices.Sort(m.Lists)
 	slices.SortFunc(m.Keys, compareKeys)
 	slices.SortFunc(m.Descriptions, compareParts)
@@ -184,7 +191,7 @@ func (m Markers) permitList(out string, c *layout.ListChange) error {
 
 // Outdated returns the paths of the markers that a committed job with markers makes useless.
 func (m Markers) Outdated(a commit.StepArgs) (paths []string) {
-	descriptions, _ := splitVersions(m.Descriptions)
+	descriptions := m.outdatedDescriptions()
 	changes, _ := splitVersions(m.changes)
 	paths = lists.Of(slices.Concat(descriptions, changes), func(p DescriptionPart) string { return p.Path })
 	c := a.List
@@ -301,7 +308,7 @@ func controlPaths(fsys vfs.FS, out string) (paths []string, err error) {
 			return nil, model.Failf(model.ReasonIO, "listing the output %s: %w", out, err)
 		}
 		for _, e := range entries {
-			if rel := filepath.Join(dir, e.Name()); !e.IsDir() && strings.HasPrefix(rel, controlDir) {
+			if rel := filepath.Join(dir, e.Name()); !e.IsDir() && IsControlPath(rel) {
 				paths = append(paths, rel)
 			}
 		}

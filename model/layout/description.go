@@ -13,4 +13,6 @@ type DescriptionChange struct {
 	Replaces bool `json:"replaces,omitempty"`
 	// Optional states that the description has nothing that the footers of the job's files lack.
 	Optional bool `json:"optional,omitempty"`
+	// Hidden permits hidden files for the description.
+	Hidden bool `json:"hidden,omitempty"`
 }

@@ -57,7 +57,7 @@ func (r *Result) File() (string, error) {
 	}
 	var files []string
 	for _, e := range entries {
-		if !strings.HasPrefix(e.Name(), "_") { // _SUCCESS
+		if !strings.ContainsAny(e.Name()[:1], "_.") { // _SUCCESS and the description
 			files = append(files, e.Name())
 		}
 	}

@@ -3,7 +3,9 @@ package work
 import (
 	"flag"
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -106,12 +108,21 @@ func TestTheDescriptionSurvives(t *testing.T) {
 				w.removeAll("mart/shop=")
 				w.run(w.appending(`{"id":7,"shop":"s02","discount":2}`, as))
 				w.wantColumns("id bigint, discount bigint, shop string")
-				if names := w.files(descriptionPrefix); !strings.Contains(names[0], fmt.Sprintf("-1of%d-", len(names))) {
+				if names := w.descriptionParts(); !strings.Contains(names[0], fmt.Sprintf("-1of%d-", len(names))) {
 					w.Errorf("the mart has the files %q, want those of one description", names)
 				}
 			})
 		})
 	}
+}
+
+// descriptionParts returns the files with the text of the mart's descriptions, and all heads but one.
+func (w *world) descriptionParts() []string {
+	hidden, visible := w.files("mart/.sluice-about-"), w.files(descriptionPrefix)
+	if len(hidden) > 0 && len(visible) > 0 {
+		visible = visible[1:]
+	}
+	return append(hidden, visible...)
 }
 
 func TestANewDatasetGetsANewDescription(t *testing.T) {
@@ -126,9 +137,31 @@ func TestANewDatasetGetsANewDescription(t *testing.T) {
 		}
 		w.removeAll("mart/shop=")
 		w.run(model.JobSpec{Input: []string{w.path("copy")}, Out: w.path("mart"), NoShuffle: true})
-		if names := w.files(descriptionPrefix); len(names) > 0 {
+		if names := w.descriptionParts(); len(names) > 0 {
 			w.Errorf("the description of deleted files is left: %q", names)
 		}
+	})
+}
+
+func TestAHiddenDescriptionIsReadAfterACopy(t *testing.T) {
+	everywhere(t, func(w *world) {
+		disk := w.TempDir()
+		w.run(w.appending(`{"id":1,"shop":"a","discount":1.5}`, func(s *model.JobSpec) { s.Out = disk }))
+		w.must(fs.WalkDir(os.DirFS(disk), ".", func(rel string, e fs.DirEntry, err error) error {
+			if err != nil || e.IsDir() {
+				return err
+			}
+			content, err := os.ReadFile(filepath.Join(disk, rel))
+			w.put("mart/"+rel, string(content))
+			return err
+		}))
+		hidden := w.files("mart/.sluice-about-1-")
+		j := w.run(w.appending(`{"id":2,"shop":"a","discount":2}`))
+		left := w.files("mart/.sluice-about-1-")
+		if len(hidden) == 0 || len(left) > 0 || strings.Contains(fmt.Sprint(j.Notes), "the description of") {
+			w.Errorf("of %q these are left: %q, with the notes %q", hidden, left, j.Notes)
+		}
+		w.wantColumns("id bigint, discount double, shop string")
 	})
 }
 
@@ -168,7 +201,7 @@ func TestATypeThatNoFileHasGivesWayToThatOfAnotherWriter(t *testing.T) {
 func TestADamagedDescriptionIsReportedAndReplaced(t *testing.T) {
 	everywhere(t, func(w *world) {
 		w.run(w.appending(`{"id":1,"shop":"a","discount":1.5}`))
-		w.remove(w.files(descriptionPrefix)[0])
+		w.remove(w.descriptionParts()[0])
 		j := w.run(w.appending(`{"id":2,"shop":"a","discount":2}`))
 		if !strings.Contains(strings.Join(j.Notes.Lines(), "\n"), "the description of") {
 			w.Errorf("the notes are %q, want one about the description", j.Notes)

@@ -56,7 +56,7 @@ func (p place) markersUnderClaim(objects []storage.Info) *publish.Markers {
 		if strings.HasPrefix(rel, controlPrefix+recordPrefix) && o.Size > 0 {
 			return nil
 		}
-		if strings.HasPrefix(rel, storage.ControlDir) {
+		if publish.IsControlPath(rel) {
 			paths = append(paths, rel)
 		}
 	}
@@ -71,6 +71,12 @@ func (p place) controlObjects(ctx context.Context) (s state, paths []string, err
 		paths = append(paths, strings.TrimPrefix(o.Key, p.prefix))
 		if strings.HasPrefix(o.Key, p.control()) && !strings.Contains(strings.TrimPrefix(o.Key, p.control()), "/") {
 			s.add(p.prefix, o)
+		}
+	}
+	if err == nil && publish.MarkersAmong(paths).HasHiddenParts() { // the dataset was copied from a disk
+		objects, err = p.bucket.List(ctx, p.prefix+publish.HiddenPrefix)
+		for _, o := range objects {
+			paths = append(paths, strings.TrimPrefix(o.Key, p.prefix))
 		}
 	}
 	return s, paths, err
