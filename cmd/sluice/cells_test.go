@@ -221,6 +221,14 @@ func TestAStrayQuoteCostsOnlyItsLine(t *testing.T) {
 	}
 }
 
+func TestOneLineJoinsNoLines(t *testing.T) {
+	in := writeFile(t, filepath.Join(t.TempDir(), "in.csv"), "id,name,v\n1,\"a,1\n2,b,2\n3,5\",3\n4,x,4\n")
+	got := must(t, "convert", in, "-", "--format", "csv", "--csv-one-line", "--on-bad-record", "skip", "--select", "id")
+	if got != "id\n2\n3\n4\n" {
+		t.Errorf("got %q, want the lines after the open quote", got)
+	}
+}
+
 func TestAStatedHeaderWithOneNameIsNoTitle(t *testing.T) {
 	const rows = "Anna,Rome,red\nLi,Oslo,blue\n"
 	in := writeFile(t, filepath.Join(t.TempDir(), "in.csv"), "name,,\n"+rows)

@@ -12,6 +12,7 @@ type block struct {
 	textcolumn.Block
 	separators textcolumn.Separators
 	pause      textcolumn.Pause // of divideSimple
+	oneLine    bool             // a line end within quotes makes a record irregular
 }
 
 // cut finds the records at the beginning of b, at most rows, as long as each has width fields, begins before the
@@ -62,7 +63,7 @@ func (k *block) divide(d *dialect, owned, rows, maxBytes int, comment byte) {
 			at := w<<6 + bits.TrailingZeros64(word)
 			c := b[at]
 			if q.open {
-				if !q.next(d, b, at) {
+				if !q.next(d, b, at) || (c == newline && k.oneLine) {
 					return
 				}
 				continue

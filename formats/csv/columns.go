@@ -47,6 +47,7 @@ func (r *Reader) prepare(to []*vector.Vector) bool {
 		d.columns = append(d.columns, column)
 		d.single = append(d.single, arrow.NewSchema([]arrow.Field{c.Field}, nil))
 	}
+	d.oneLine = s.OneLine
 	r.direct = d
 	return true
 }
