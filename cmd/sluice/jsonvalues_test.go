@@ -150,6 +150,15 @@ func TestComparedJSONKeepsItsValues(t *testing.T) {
 	}
 }
 
+func TestAFilterOnMixedKindsWorksOnADayWithOneKind(t *testing.T) {
+	dir := t.TempDir()
+	for _, day := range []string{"{\"v\":4}\n{\"v\":\"n/a\"}\n", "{\"v\":5}\n", "{\"v\":\"6\"}\n"} {
+		must(t, "repartition", writeFile(t, filepath.Join(dir, "in.jsonl"), day), "--format", "ndjson", "--mode", "append",
+			"--where", "v <> 'n/a'", "--out", filepath.Join(dir, "feed"))
+	}
+	checkLines(t, filepath.Join(dir, "feed"), []string{"{\"v\":4}\n", "{\"v\":5}\n", "{\"v\":\"6\"}\n"})
+}
+
 func TestValuesOfSeveralLinesAreCopiedToOne(t *testing.T) {
 	in := writeFile(t, filepath.Join(t.TempDir(), "in.json"), "[{\"a\": [\n 1.50,\n NaN, \"x \\\" \\\\\", \" \"\n]}]")
 	want := `{"a":[1.50,NaN,"x \" \\"," "]}` + "\n"

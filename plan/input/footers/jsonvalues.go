@@ -43,8 +43,11 @@ func (r *recordReader) copyJSON(rec *Records, sources []record.Source) error {
 		if hasPatterns && HasType(f.Type, isTime) {
 			continue
 		}
+		if isUsed && !arrow.IsNested(id) && r.storedType(f.Name) == "json" && !r.hasGivenType(f.Name) {
+			fields[i].Type = arrow.BinaryTypes.String // as in one job for all files, even if these have only numbers
+		}
 		if isUsed || isChecked || r.datasetDecides(f) {
-			r.copyTypedJSON(rec, f, raw)
+			r.copyTypedJSON(rec, fields[i], raw)
 			continue
 		}
 		if id != arrow.STRING { // a dataset that had stored the type string would make text of later numbers
