@@ -18,7 +18,8 @@ func minMaxDecimals(width int, vals []byte) (lo, hi []byte) {
 		return minMaxFunc(width, vals, compareDecimal)
 	}
 	if width == 16 {
-		if lo, hi = minMaxSmall(kernel.Values[kernel.Wide](vals)); lo != nil {
+		lo, hi = minMaxSmall(kernel.Values[kernel.Wide](vals))
+		if lo != nil {
 			return lo, hi
 		}
 	}

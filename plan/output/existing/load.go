@@ -50,7 +50,8 @@ func ReadStored(ctx context.Context, fsys vfs.FS, dir string) (s Stored, err err
 			dir, err)
 	case err != nil:
 		s = Stored{Note: fmt.Sprintf("the description of %s (its files _sluice-about-*) cannot be read: %v; "+
-			"the columns are taken from the data files, and the forms of earlier text input are not known", dir, err)}
+			"the columns are taken from the data files, and the forms of earlier text input are not known, so check that "+
+			"numbers and dates were read as before, or give --decimal and --date-format again", dir, err)}
 	}
 	s.Digest = description.Digest(encoded)
 	return s, nil
