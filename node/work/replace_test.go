@@ -208,7 +208,8 @@ func TestAnOverwriteDestroysNoProject(t *testing.T) {
 			kept = append(kept, "mart/"+name)
 			w.wantNote(w.run(spec), strings.TrimSuffix(name, "/hooks/check.sh"))
 			others := slices.DeleteFunc(w.files("mart/"), func(f string) bool {
-				return strings.HasPrefix(f, "mart/_") || strings.HasPrefix(f, "mart/type=")
+				return strings.HasPrefix(f, "mart/_") || strings.HasPrefix(f, "mart/.sluice-about-") ||
+					strings.HasPrefix(f, "mart/type=")
 			})
 			slices.Sort(kept)
 			if !slices.Equal(others, kept) || len(w.files("mart/type=")) != 2 {
