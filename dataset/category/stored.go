@@ -70,13 +70,16 @@ func (s *Stored) Exceeds(limit int) bool {
 
 // WrittenUnchecked reports whether a file is from a release of Sluice that did not compare its dictionaries with the
 // type of their index.
-func WrittenUnchecked(f *parquet.File) bool {
-	version, own := strings.CutPrefix(f.CreatedBy(), "sluice version ")
-	var major, minor int
-	if own { // a version without numbers is older than all others
-		_, _ = fmt.Sscanf(version, "%d.%d", &major, &minor)
+func WrittenUnchecked(f *parquet.File) bool { return isUnchecked(f.CreatedBy()) }
+
+func isUnchecked(writer string) bool {
+	version, own := strings.CutPrefix(writer, "sluice version ")
+	if !own {
+		return false
 	}
-	return own && major == 0 && minor < firstCheckedMinor
+	var major, minor int
+	_, err := fmt.Sscanf(version, "%d.%d", &major, &minor) // the first releases have only their commit
+	return err != nil || (major == 0 && minor < firstCheckedMinor)
 }
 
 const firstCheckedMinor = 5
