@@ -23,10 +23,14 @@ import chart
 import span
 from corejobs import JOBS, Call, make_data, programs
 from datasets import DataSet, make
+from measure import read_once
 
 HERE = Path(__file__).resolve().parent
 # The goal for more than two cores: no job is slower than its peer, and this is the geometric mean of the ratios.
 MEAN = 1.5
+PEERS = ("DuckDB", "Polars")
+# A peer that takes this many times as long as the other runs only once. The speed of a machine drifts less.
+FAR_SLOWER = 1.5
 
 
 class Run(NamedTuple):
@@ -89,19 +93,24 @@ def compare(name: str, cores: int, estimate: bool, options: argparse.Namespace) 
     """Prints a row of the table, and returns its medians."""
     runs: dict[str, list[Run]] = {}
     counts = set()
+    read_once(Path(JOBS[name].folder))
+    engines = programs(name, options.sluice, cores)
     for _ in range(options.pairs):
-        for engine, program in programs(name, options.sluice, cores).items():
+        for engine, program in engines.items():
             empty_output(name, engine)
             runs.setdefault(engine, []).append(measure(program, cores, estimate))
             counts.add(count_rows(JOBS[name].to))
+        faster, slower = sorted(PEERS, key=lambda engine: runs[engine][0].seconds)
+        if runs[slower][0].seconds > FAR_SLOWER * runs[faster][0].seconds:
+            engines.pop(slower, None)
     shutil.rmtree("out")
     if len(counts) > 1:
         sys.exit(f"bench: {name}: the outputs have different numbers of rows: {sorted(counts)}")
     ratio = statistics.median(min(p.seconds for p in peers) / ours.seconds
-                              for ours, *peers in zip(*runs.values(), strict=True))
+                              for ours, *peers in zip(*(runs[engine] for engine in engines), strict=True))
     medians = {engine: Run(*map(statistics.median, zip(*some, strict=True))) for engine, some in runs.items()}
     cells = [f"{m.seconds:.2f}, {m.cpu:.1f}, {m.megabytes:.0f}" for m in medians.values()]
-    peer = min(("DuckDB", "Polars"), key=lambda engine: medians[engine].seconds)
+    peer = min(PEERS, key=lambda engine: medians[engine].seconds)
     bar = JOBS[name].bar if cores == 2 else 1
     print(f"| {name} | {' | '.join(cells)} | {ratio:.2f} | {bar}: {'held' if ratio >= bar else 'missed'} |", flush=True)
     return chart.Bar(JOBS[name].title, ratio, peer, medians["Sluice"].megabytes / medians[peer].megabytes)
