@@ -105,7 +105,7 @@ func appendFraction(dst []byte, v uint64) []byte {
 func printDouble(dst, value []byte) []byte {
 	v := math.Float64frombits(le.Uint64(value))
 	if size := math.Abs(v); size < 1e9 {
-		if millionths := int64(size*1e6 + 0.5); float64(millionths)/1e6 == size {
+		if millionths := int64(float64(size*1e6) + 0.5); float64(millionths)/1e6 == size {
 			dst = append(dst, '-')[:len(dst)+int(value[7]>>7)]
 			return appendFraction(appendUint(dst, uint64(millionths)/1e6), uint64(millionths)%1e6*100)
 		}
