@@ -34,7 +34,7 @@ func writeText(t *testing.T, path, text string) string {
 func linesBelow(t *testing.T, dir string) (lines []string) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, e os.DirEntry, err error) error {
-		if err != nil || e.IsDir() || e.Name()[0] == '_' {
+		if err != nil || e.IsDir() || e.Name()[0] == '_' || e.Name()[0] == '.' {
 			return err
 		}
 		text, err := os.ReadFile(path)
