@@ -129,7 +129,8 @@ func TestReleasesWriteNoWrongRowNextToAHiddenDescription(t *testing.T) {
 	for _, commit := range []string{"675f2928", "5bd55cf9", "b5b0e890"} {
 		for _, c := range []struct{ first, second, want string }{
 			{"1.234,50", "1.500", "1500.0"}, {"25/01/2024", "01/02/2024", "2024-02-01"},
-			{"01-25-2024", "01-02-2024", "2024-01-02"}, {"01.25.2024", "01.02.2024", "2024-01-02"},
+			{"01-25-2024", "01-02-2024", "2024-01-02"}, {"25.01.2024", "01.02.2024", "2024-02-01"},
+			{"01.25.2024", "01.02.2024", "01.02.2024"}, // no version takes the first one for a date, so the column is text
 		} {
 			m, old := &growingMart{t: t, dir: t.TempDir()}, released.Program(t, "..", commit)
 			appending := func(id, value string) []string {
