@@ -27,6 +27,8 @@ require (
 	github.com/hashicorp/raft-boltdb/v2 v2.3.0 // Raft's log; 2.3.1 needs a package that go-metrics 0.7 lacks
 	github.com/jedib0t/go-pretty/v6 v6.8.3 // tables in the terminal
 	github.com/klauspost/compress v1.20.5 // Snappy, zstd and gzip, twice as fast as arrow-go's codecs
+	github.com/lib/pq v1.12.3 // Iceberg catalogs in PostgreSQL; a fifth of the size of pgx
+	github.com/ncruces/go-sqlite3 v0.37.0 // Iceberg catalogs in SQLite; does next to nothing when a process starts
 	github.com/pierrec/lz4/v4 v4.1.29 // LZ4 in Parquet and Arrow IPC
 	github.com/prometheus/client_golang v1.24.1 // metrics
 	github.com/prometheus/client_model v0.6.3 // the types of metrics
@@ -34,7 +36,7 @@ require (
 	github.com/spf13/cobra v1.10.2 // the command line
 	github.com/spf13/pflag v1.0.10 // its flags
 	github.com/twmb/avro v1.11.0 // parses Avro schemas
-	github.com/twmb/murmur3 v1.1.8 // Iceberg's transform bucket
+	github.com/twmb/murmur3 v1.2.2 // Iceberg's transform bucket
 	github.com/ulikunitz/xz v0.5.18 // Avro blocks in xz; can limit its dictionary
 	github.com/vbauerster/mpb/v8 v8.9.3 // progress bars
 	github.com/zeebo/xxh3 v1.1.0 // hashes partition values and long values, in assembly
@@ -64,6 +66,8 @@ require (
 	github.com/goccy/go-yaml v1.17.1 // indirect
 	github.com/hashicorp/golang-lru/v2 v2.0.7 // indirect
 	github.com/mschoch/smat v0.2.0 // indirect
+	github.com/ncruces/go-sqlite3-wasm/v6 v6.5.35401 // indirect
+	github.com/ncruces/julianday v1.0.0 // indirect
 	github.com/stretchr/objx v0.5.3 // indirect
 	github.com/stretchr/testify v1.12.1 // indirect
 	github.com/substrait-io/substrait v0.87.0 // indirect

@@ -25,6 +25,7 @@ system-%:
 	@.ci/install $*
 
 e2e.gate e2e.e2e e2e.faults python.gate: python/.venv/.tables
+unit.slow: system-postgres
 unit.python e2e.python: system-java python/.venv/.spark
 python.python: system-java wheel python/.venv/.spark
 e2e.tables e2e.keep e2e.iceberg e2e.trino: system-java

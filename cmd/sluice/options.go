@@ -178,7 +178,7 @@ func (j *jobFlags) bindInput(c *cobra.Command) {
 const operatorsHelp = "operators: =, <>, <, <=, >, >=, in, between, like, ilike, is null, and, or, not; a time is in UTC unless it ends with a zone, such as +02:00"
 
 // catalogHelp describes --catalog.
-const catalogHelp = "the Iceberg REST `CATALOG` of the tables: its URI, or a name in .pyiceberg.yaml or in PYICEBERG_CATALOG__* variables"
+const catalogHelp = "the Iceberg `CATALOG` of the tables: a REST or SQLite URI, or a name in .pyiceberg.yaml or in PYICEBERG_CATALOG__* variables"
 
 // asOfHelp describes --as-of.
 const asOfHelp = "read tables as they were at `STATE`: a snapshot, tag or branch of Iceberg, a version of Delta, or a time"

@@ -47,6 +47,8 @@ type description struct {
 	compaction string
 	// access is advice on how a job names a table; "" if jobs cannot read or write it.
 	access string
+	// reading is a further way for a job that only reads the table, or "".
+	reading string
 	// internal are the directories in a table that contain no data files, except hidden ones.
 	internal []string
 }
@@ -58,7 +60,8 @@ var descriptions = [numFormats]description{
 		access:     "give the directory of the table, alone"},
 	Iceberg: {name: "an Iceberg table", log: "metadata", list: "log", internal: []string{"metadata"},
 		compaction: "run `sluice compact NAMESPACE.TABLE --catalog CATALOG`",
-		access:     "give --catalog, and the table as table:NAMESPACE.TABLE"},
+		access:     "give --catalog, and the table as table:NAMESPACE.TABLE",
+		reading:    ", or give the path of its current metadata.json"},
 	Hudi: {name: "a Hudi table", log: ".hoodie", list: "log", compaction: "use Hudi's clustering"},
 	Sink: {name: "the sink of a Spark Structured Streaming query", log: sinkLog, list: "log",
 		compaction: "`sluice repartition` reads it by its log and writes right-sized files to another directory"},

@@ -35,9 +35,22 @@ func (in Input) Examine(ctx context.Context, fsys vfs.FS) (Input, error) {
 	return in, failedSearch(in.finder.around(in.roots()...))
 }
 
-// InDelta reports whether Examine has found a Delta table. A job can read a path as a table if IsDelta holds for it.
-func (in Input) InDelta() bool {
-	return in.finder != nil && slices.ContainsFunc(in.finder.found, func(t Table) bool { return t.Format == Delta })
+// MayBeTable reports whether Examine has found a table that a job may be able to read by its path.
+func (in Input) MayBeTable() bool {
+	isReadable := func(t Table) bool { return t.Format == Delta || t.Format == Iceberg }
+	return in.finder != nil &&
+		(slices.ContainsFunc(in.finder.found, isReadable) || slices.ContainsFunc(in.Paths, IsIcebergFile))
+}
+
+// IsIceberg reports whether an absolute path or a URL is the directory of an Iceberg table. The requests of Examine are
+// not repeated.
+func (in Input) IsIceberg(ctx context.Context, fsys vfs.FS, dir string) (_ bool, err error) {
+	if in.finder == nil {
+		if in, err = (Input{Paths: []string{dir}}).Examine(ctx, fsys); err != nil {
+			return false, err
+		}
+	}
+	return slices.Contains(in.finder.found, Table{strings.TrimSuffix(dir, "/"), Iceberg}), nil
 }
 
 // List returns the files that list finds for the input. It refuses files that belong to a table, except those whose
@@ -149,8 +162,8 @@ func (in Input) refuse(tables []Table) error {
 			d := &descriptions[t.Format]
 			return model.Failf(model.ReasonUser,
 				"input %s %s: only its %s can show which files are current, the others hold deleted or replaced rows; "+
-					"%s, or read all files regardless with --plain-files", in.of(t), t, d.list,
-				cmp.Or(d.access, "read the table with a program that knows the format"))
+					"%s%s, or read all files regardless with --plain-files", in.of(t), t, d.list,
+				cmp.Or(d.access, "read the table with a program that knows the format"), d.reading)
 		}
 	}
 	return nil

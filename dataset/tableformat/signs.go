@@ -55,7 +55,23 @@ func pattern(expr string) func(string) bool {
 // their last version.
 func isIcebergMetadata(name string) bool {
 	return strings.HasSuffix(name, ".metadata.json") || strings.HasSuffix(name, ".metadata.json.gz") ||
-		name == "version-hint.text"
+		name == versionHint
+}
+
+const versionHint = "version-hint.text"
+
+// numberedMetadata matches the names that catalogs give to the metadata files of Iceberg.
+var numberedMetadata = pattern(`^\d{5,}-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\.`)
+
+// IsIcebergFile reports whether a path names a metadata file of an Iceberg table. The suffix alone does not show that,
+// because people also give it to ordinary JSON files.
+func IsIcebergFile(path string) bool {
+	at := strings.LastIndexByte(path, '/') + 1
+	dir, name := path[:at], path[at:]
+	if name == versionHint || !isIcebergMetadata(name) || strings.ContainsAny(name, "*?[") {
+		return false
+	}
+	return strings.HasSuffix(dir, "/metadata/") || numberedMetadata(name)
 }
 
 // shows reports whether a name in the directory of a table, or two names with a '/' between them, are the sign. after

@@ -133,7 +133,7 @@ func (t *targets) list(ctx context.Context, mustMatch bool) (names []string, fai
 }
 
 // find lists the namespaces in which the pattern can match, level by level.
-func (p *pattern) find(ctx context.Context, l *restcatalog.Lister) (names []string, failures []error) {
+func (p *pattern) find(ctx context.Context, l locate.Lister) (names []string, failures []error) {
 	seen := map[string]bool{}
 	for level := [][]string{p.root}; len(level) > 0; {
 		tables, children := make([][]string, len(level)), make([][][]string, len(level))

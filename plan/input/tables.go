@@ -24,7 +24,7 @@ type found struct {
 }
 
 // findInput decides whether the input of a job is a table, and then completes the request. The search that keeps the
-// files of tables out of a listing also finds a Delta table, so plain files need no request for that.
+// files of tables out of a listing also finds a table at a path, so plain files need no request for that.
 func findInput(ctx context.Context, r *survey.Request) (in found, err error) {
 	job := &r.Job
 	in.paths = tableformat.InputOf(job.Spec())
@@ -38,7 +38,7 @@ func findInput(ctx context.Context, r *survey.Request) (in found, err error) {
 		}
 	}
 	var files *source.Files
-	if inCatalog || in.paths.InDelta() {
+	if inCatalog || in.paths.MayBeTable() {
 		o := source.Options{Paths: job.Input, Catalog: job.Catalog, AsOf: job.AsOf, Where: job.Where,
 			WriterTimeZone: job.WriterTimeZone, Replaced: job.Replaces == compiled.ReplaceAll && listing.ReplacesInput(job),
 			Searched: in.paths, Select: job.Select}

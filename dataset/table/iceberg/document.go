@@ -22,8 +22,8 @@ const (
 	operationKey = "operation"
 )
 
-// document is the JSON of the metadata of a table, as far as Sluice uses it. It is never written: a commit sends only
-// its updates.
+// document is the JSON of the metadata of a table, as far as Sluice uses it. It is never written: a commit consists of
+// updates.
 type document struct {
 	Version      int    `json:"format-version"`
 	UUID         string `json:"table-uuid"`

@@ -21,14 +21,19 @@ import (
 // unknownLocation stands for a location that the catalog has yet to choose.
 const unknownLocation = "/location-of-a-new-table"
 
-// foresee returns the snapshot that a table is expected to have after Establish. location may be "".
-func (t *Table) foresee(d restcatalog.Definition, location string) (*table.Snapshot, error) {
+// foreseen returns the least metadata that describes a new table.
+func foreseen(d restcatalog.Definition, id, location string) (json.RawMessage, error) {
 	order, _ := d.Order.(sortOrder) // see translate
-	text, err := json.Marshal(map[string]any{
-		"format-version": json.Number(d.Properties["format-version"]), "table-uuid": "unknown",
-		"location": cmp.Or(location, unknownLocation), "schemas": []any{d.Schema}, "partition-specs": []any{d.Spec},
+	return json.Marshal(map[string]any{
+		"format-version": json.Number(d.Properties["format-version"]), "table-uuid": id, "location": location,
+		"schemas": []any{d.Schema}, "partition-specs": []any{d.Spec},
 		"sort-orders": []any{d.Order}, "default-sort-order-id": order.ID,
 	})
+}
+
+// foresee returns the snapshot that a table is expected to have after Establish. location may be "".
+func (t *Table) foresee(d restcatalog.Definition, location string) (*table.Snapshot, error) {
+	text, err := foreseen(d, "unknown", cmp.Or(location, unknownLocation))
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +47,7 @@ func (t *Table) foresee(d restcatalog.Definition, location string) (*table.Snaps
 	}
 	checker := t
 	if location == "" { // the limits of a cluster are checked when the location is known
-		checker = &Table{name: t.name, catalog: t.catalog, store: &table.Store{}}
+		checker = &Table{name: t.name, client: t.client, store: &table.Store{}}
 	}
 	if err := checker.checkWritable(m, specs, s, table.Append); err != nil {
 		return nil, err
@@ -82,7 +87,7 @@ func (t *Table) Establish(ctx context.Context, planned *table.Snapshot) (*table.
 // metadata of whichever table has the name.
 func (t *Table) create(ctx context.Context, d restcatalog.Definition) (*metadata, error) {
 	for i := 1; ; i++ {
-		created, refusal := t.catalog.Create(ctx, d)
+		created, refusal := t.client.Create(ctx, d)
 		switch status := restcatalog.StatusOf(refusal); {
 		case refusal == nil:
 			return t.parse(created)

@@ -81,7 +81,7 @@ func (t *Table) storeRecord(ctx context.Context, m *metadata, r *expiryRecord) e
 		return err
 	}
 	// A bucket can demand the encryption of the table for all objects.
-	encryption, err := t.catalog.Encryption(m.Properties, dir)
+	encryption, err := t.client.Encryption(m.Properties, dir)
 	if err != nil {
 		return t.refuse("%w", err)
 	}

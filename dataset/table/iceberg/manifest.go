@@ -74,7 +74,7 @@ func keyOf(m ice.ManifestFile) manifestKey {
 
 // readFile returns the content of a file of the metadata.
 func (t *Table) readFile(ctx context.Context, name string) ([]byte, error) {
-	t.catalog.Include(name)
+	t.client.Include(name)
 	data, err := t.store.Read(ctx, name)
 	switch {
 	case err == nil:
@@ -150,7 +150,7 @@ func (t *Table) fetch(ctx context.Context, specs map[int]*spec, m ice.ManifestFi
 func (t *Table) decode(specs map[int]*spec, m ice.ManifestFile, data []byte, visit visitFunc) error {
 	var visitErr error
 	err := decodeManifest(m, data, specs[int(m.PartitionSpecID())], func(e *entry, d func() details) error {
-		t.catalog.Include(e.location)
+		t.client.Include(e.location)
 		visitErr = visit(e, d)
 		return visitErr
 	})

@@ -42,7 +42,10 @@ func (t *Table) parse(text json.RawMessage) (*metadata, error) {
 	for i := range m.Snapshots {
 		m.snapshots[m.Snapshots[i].SnapshotID] = &m.Snapshots[i]
 	}
-	if err := cmp.Or(err, m.complete(), m.check()); err != nil {
+	switch err := cmp.Or(err, m.complete(), m.check()); {
+	case err != nil && t.uri == "":
+		return nil, t.refuse("it is not the metadata of an Iceberg table: %w", err)
+	case err != nil:
 		return nil, t.refuse("the catalog %s has sent invalid metadata: %w", t.uri, err)
 	}
 	if err := settings.Iceberg.Refusal(m.Properties, settings.Job{}); err != nil {
@@ -58,7 +61,7 @@ func (t *Table) parse(text json.RawMessage) (*metadata, error) {
 		m.main = m.snapshots[ref.SnapshotID]
 	}
 	for _, dir := range []string{m.Location, m.dataDir(), m.metadataDir()} {
-		t.catalog.Include(dir)
+		t.client.Include(dir)
 	}
 	return m, nil
 }

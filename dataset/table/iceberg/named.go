@@ -93,7 +93,7 @@ func (t *Table) collect(ctx context.Context, m *metadata, snapshots []*snapshot,
 	for _, f := range statistics {
 		if location, err := table.Canonical(f.Path); err == nil { // no store has an invalid location
 			found.files[location] = f.Bytes
-			t.catalog.Include(location)
+			t.client.Include(location)
 		}
 	}
 	err = parallel.Each(ctx, readers, len(snapshots), func(i int) error {

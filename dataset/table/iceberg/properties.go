@@ -81,7 +81,7 @@ func (t *Table) checkWritable(m *metadata, specs map[int]*spec, s *table.Snapsho
 			return err
 		}
 	}
-	if s.Encryption, err = t.catalog.Encryption(m.Properties, s.Location, s.DataDir, dir); err != nil {
+	if s.Encryption, err = t.client.Encryption(m.Properties, s.Location, s.DataDir, dir); err != nil {
 		return t.refuse("%w", err)
 	}
 	for _, sp := range specs {
@@ -95,6 +95,6 @@ func (t *Table) checkWritable(m *metadata, specs map[int]*spec, s *table.Snapsho
 	if err := settings.Iceberg.Refusal(m.Properties, job); err != nil {
 		return t.refuse("%w", err)
 	}
-	s.SettingNotes = slices.Concat(settings.Iceberg.Notes(m.Properties, job), t.catalog.Notes(m.Location, job))
+	s.SettingNotes = slices.Concat(settings.Iceberg.Notes(m.Properties, job), t.client.Notes(m.Location, job))
 	return nil
 }

@@ -1,4 +1,4 @@
-// Package iceberg reads and changes the metadata of Iceberg tables in a REST catalog.
+// Package iceberg reads and changes the metadata of Iceberg tables.
 //
 // iceberg-go supplies partition specs and writes manifests. The rules are in this package: how manifests are read,
 // which deletes apply to a file, when a change conflicts, what a missing answer means, and what expires.
@@ -44,9 +44,11 @@ const (
 // Table is an Iceberg table. It implements table.Table.
 type Table struct {
 	name    string
-	uri     string
-	catalog *restcatalog.Client
-	store   *table.Store
+	uri     string // of the catalog, for messages; "" for a table that is named by a file
+	catalog catalog
+	// client knows the settings and the credentials for the files. With a REST catalog it is also catalog.
+	client *restcatalog.Client
+	store  *table.Store
 
 	now func() time.Time
 	// sleep returns after a time, or with the error of the context.
@@ -61,34 +63,29 @@ type Table struct {
 	targets   map[string]map[string]bool // the names of the data files in each position delete file
 }
 
-// Open returns a table of a catalog. It sends no request, and the table need not exist.
-func Open(c restcatalog.Config, name string, store *table.Store) (*Table, error) {
-	client, err := restcatalog.New(c, name)
-	if err != nil {
-		return nil, err
-	}
+func newTable(name, uri string, client *restcatalog.Client, store *table.Store) *Table {
 	return &Table{
-		name: name, uri: c.URI, catalog: client, store: store, now: time.Now, sleep: sleep,
+		name: name, uri: uri, client: client, store: store, now: time.Now, sleep: sleep,
 		manifests: map[manifestKey][]*entry{}, targets: map[string]map[string]bool{},
 		reading: semaphore.NewWeighted(manifestBytes),
-	}, nil
+	}
 }
 
 // Close closes the connections to the catalog.
 func (t *Table) Close() error {
-	t.catalog.Close()
+	t.client.Close()
 	return nil
 }
 
 // Grants returns the access to object stores that the catalog and its configuration specify. It covers the directories
 // of the table after any request for it, and other files once the metadata that names them was read. It stays valid
 // after Close.
-func (t *Table) Grants() grant.Source { return t.catalog }
+func (t *Table) Grants() grant.Source { return t.client }
 
 // withCaveat adds the settings of the catalog that have no effect to the result of reading the table. Outside of a
 // cluster the error of a store names them already.
 func (t *Table) withCaveat(m *metadata, s *table.Snapshot, err error) (*table.Snapshot, error) {
-	switch caveat := t.catalog.Caveat(m.Location); {
+	switch caveat := t.client.Caveat(m.Location); {
 	case caveat == "":
 	case err == nil && slices.Contains(s.SettingNotes, model.CodeTableProperty.Note(caveat)):
 	case err == nil:

@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/iceberg"
 	"github.com/sluice-engine/sluice/dataset/tableformat"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -23,7 +25,10 @@ var uniFormNames = map[tableformat.Format]string{tableformat.Iceberg: "iceberg",
 func FindInput(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, searched tableformat.Input,
 	path string) (_ Ref, ok bool, err error) {
 	if name, inCatalog := spec.InCatalog(path); inCatalog {
-		return Ref{model.TableIceberg, name}, true, nil
+		return Ref{Format: model.TableIceberg, Name: name}, true, nil
+	}
+	if tableformat.IsIcebergFile(path) {
+		return icebergAt(path), true, nil
 	}
 	ref := DeltaAt(path)
 	ok, err = searched.IsDeltaToRead(ctx, fsys, path, func(f tableformat.Format) (bool, error) {
@@ -34,7 +39,19 @@ func FindInput(ctx context.Context, fsys vfs.FS, spec *model.JobSpec, searched t
 		enabled, err := uniFormOf(ctx, fsys, spec, ref)
 		return slices.Contains(enabled, name), err
 	})
+	if ok || err != nil {
+		return ref, ok, err
+	}
+	if ok, err = searched.IsIceberg(ctx, fsys, path); !ok || err != nil {
+		return ref, false, err
+	}
+	ref = icebergAt(path)
+	ok, err = iceberg.HasVersionHint(ctx, readfs.TableStore(fsys), ref.Name)
 	return ref, ok, err
+}
+
+func icebergAt(path string) Ref {
+	return Ref{Format: model.TableIceberg, Name: strings.TrimSuffix(path, "/"), byPath: true}
 }
 
 // uniFormOf returns the formats in the current uniFormProperty of a table.

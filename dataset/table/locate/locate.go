@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table/delta"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
+	"github.com/sluice-engine/sluice/dataset/table/iceberg/sqlcatalog"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/confine"
 	"github.com/sluice-engine/sluice/storage/grant"
@@ -23,18 +24,22 @@ type Ref struct {
 	Format model.TableFormat `json:"format"`
 	// Name is the name in the catalog of the job, or the directory of a Delta table.
 	Name string `json:"name"`
+	// byPath reports that Name is the path of an Iceberg table. Only an input can be one, so it is never stored.
+	byPath bool
 }
 
 // Output returns the output of a job that is known to be a table. dir is its location.
 func Output(spec *model.JobSpec, dir string) Ref {
 	if name, inCatalog := spec.InCatalog(spec.Out); inCatalog {
-		return Ref{model.TableIceberg, name}
+		return Ref{Format: model.TableIceberg, Name: name}
 	}
 	return DeltaAt(dir)
 }
 
 // DeltaAt returns the Delta table in a directory, which may not exist yet.
-func DeltaAt(dir string) Ref { return Ref{model.TableDelta, strings.TrimSuffix(dir, "/")} }
+func DeltaAt(dir string) Ref {
+	return Ref{Format: model.TableDelta, Name: strings.TrimSuffix(dir, "/")}
+}
 
 // Opened is a table, which must be closed after each use.
 type Opened struct {
@@ -56,6 +61,10 @@ func Open(fsys vfs.FS, spec *model.JobSpec, ref Ref) (*Opened, error) {
 		o.Table = delta.Open(ref.Name, o.Store, delta.Options{
 			AssumeSafeWriters: spec.AssumeSafeWriters, WillRegenerateManifest: spec.WillRegenerateManifest, Zone: zone,
 		})
+		return o, nil
+	}
+	if ref.byPath {
+		o.Table = iceberg.OpenFile(ref.Name, o.Store)
 		return o, nil
 	}
 	config, err := catalogOf(spec.Catalog, o.Store.Guard)
@@ -99,11 +108,25 @@ func (o *Opened) Establish(ctx context.Context, planned *table.Snapshot) (*table
 	return planned, nil
 }
 
+// Lister lists a catalog. It may be used concurrently, and a missing namespace is empty.
+type Lister interface {
+	// Connect returns an error if the catalog cannot be used at all.
+	Connect(ctx context.Context) error
+	// Namespaces returns the namespaces directly below one, or the top ones for none.
+	Namespaces(ctx context.Context, parent []string) ([][]string, error)
+	// Tables returns the last levels of the names of the tables in a namespace.
+	Tables(ctx context.Context, namespace []string) ([]string, error)
+	Close()
+}
+
 // ListCatalog returns a lister for the catalog of a job. It shares its connection and its token with the tables.
-func ListCatalog(catalog string) (*restcatalog.Lister, error) {
+func ListCatalog(catalog string) (Lister, error) {
 	config, err := catalogOf(catalog, nil)
-	if err != nil {
+	switch {
+	case err != nil:
 		return nil, err
+	case config.IsSQL():
+		return sqlcatalog.Open(config)
 	}
 	return restcatalog.NewLister(config)
 }
@@ -120,7 +143,12 @@ func catalogOf(catalog string, guard *confine.Guard) (restcatalog.Config, error)
 		return config, err
 	}
 	config.OwnCredentials = true
-	if restcatalog.IsURI(catalog) {
+	switch {
+	case !restcatalog.IsURI(catalog):
+	case config.IsSQL(): // SQLite opens its files itself, so no limit of the cluster would apply to them
+		err = model.Failf(model.ReasonUser, "--catalog: a cluster opens no database by its URI: give the name of a "+
+			"catalog that its coordinators have in their configuration")
+	default:
 		config.Allow = guard.CheckCatalog
 		err = guard.CheckCatalog(catalog)
 	}

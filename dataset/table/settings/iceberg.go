@@ -63,7 +63,8 @@ var Iceberg = List{Prefixes: []string{"write."}, Settings: slices.Concat([]Setti
 	{Names: "gc.enabled history.expire.max-snapshot-age-ms history.expire.min-snapshots-to-keep", Treatment: Honoured,
 		Effect: "they limit `--expire-snapshots`, which also keeps the latest statistics file"},
 	{Names: "write.metadata.compression-codec write.metadata.previous-versions-max " +
-		"write.metadata.delete-after-commit.enabled", Treatment: Honoured, Effect: "the catalog writes these files"},
+		"write.metadata.delete-after-commit.enabled", Treatment: Honoured,
+		Effect: "they apply to the metadata files that a REST catalog writes, or Sluice for a SQL catalog"},
 	{Names: "write.update.* write.orc.* write.spark.* write.parquet.shred-variants " +
 		"write.parquet.variant-inference-buffer-size write.parquet.row-group-check-*", Treatment: Honoured,
 		Effect: "they concern only statements, formats and writers that Sluice does not have"},

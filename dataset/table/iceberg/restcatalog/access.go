@@ -141,7 +141,7 @@ func (c *Client) caveat(a *access) string {
 	case len(names) == 0 || handed:
 	case c.config.OwnCredentials:
 		parts = append(parts, strings.Join(names, ", ")+", which is not supported on a cluster")
-	case !c.config.named:
+	case !c.config.isNamed():
 		parts = append(parts, strings.Join(names, ", ")+", which is not supported if --catalog is a URI")
 	}
 	if len(parts) == 0 {

@@ -40,20 +40,38 @@ type Client struct {
 
 // New returns a client. Dots separate the levels of the name, and backticks enclose a level that contains dots.
 func New(c Config, name string) (*Client, error) {
-	levels := SplitName(name)
-	invalid := func(level string) bool { return strings.Trim(level, ".") == "" || strings.Contains(level, "\x1f") }
-	if len(levels) < 2 || slices.ContainsFunc(levels, invalid) {
-		return nil, model.Failf(model.ReasonUser, "%q is not the name of a table in a catalog: write NAMESPACE.TABLE, "+
-			"such as db.events", name)
+	namespace, table, err := ParseName(name)
+	if err != nil {
+		return nil, err
 	}
 	client, err := newClient(c)
 	if err != nil {
 		return nil, err
 	}
-	last := len(levels) - 1
 	client.name = name
-	client.namespace, client.table = levels[:last], levels[last]
+	client.namespace, client.table = namespace, table
 	return client, nil
+}
+
+// Unconnected returns a client for a table that no REST catalog serves. It only applies the user's settings and
+// credentials to the files of the table, and its methods that send a request must not be called.
+func Unconnected(c Config, name string) *Client {
+	return &Client{connection: &connection{}, config: c, name: name, now: time.Now, roots: map[storage.URL]bool{},
+		handed: &handout{session: &session{}, received: time.Now()}}
+}
+
+func (c *Client) isUnconnected() bool { return c.http == nil }
+
+// ParseName returns the levels of the namespace of a table, and its own name.
+func ParseName(name string) (namespace []string, table string, err error) {
+	levels := SplitName(name)
+	invalid := func(level string) bool { return strings.Trim(level, ".") == "" || strings.Contains(level, "\x1f") }
+	if len(levels) < 2 || slices.ContainsFunc(levels, invalid) {
+		return nil, "", model.Failf(model.ReasonUser, "%q is not the name of a table in a catalog: write "+
+			"NAMESPACE.TABLE, such as db.events", name)
+	}
+	last := len(levels) - 1
+	return levels[:last], levels[last], nil
 }
 
 // newClient returns a client without a table.
@@ -93,7 +111,11 @@ func SplitName(name string) []string {
 }
 
 // Close closes the idle connections. A later request opens another one.
-func (c *Client) Close() { c.http.CloseIdleConnections() }
+func (c *Client) Close() {
+	if !c.isUnconnected() {
+		c.http.CloseIdleConnections()
+	}
+}
 
 // call sends a request for a route below the namespace of the table.
 func (c *Client) call(ctx context.Context, action, method, route string, body any) ([]byte, error) {

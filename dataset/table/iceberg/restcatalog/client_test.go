@@ -62,7 +62,7 @@ func TestNamesAreFoundAsByPyiceberg(t *testing.T) {
 	configure(t, `catalog:
   My_Lake: {uri: "https://file", token: 0123, ssl: {cabundle: ca.pem}, warehouse: a}
   aws: {type: glue}
-  database: {uri: "postgresql://user:hunter2@host/db"}
+  database: {uri: "mysql://user:hunter2@host/db"}
   empty: {token: hunter2}`)
 	t.Setenv("PYICEBERG_CATALOG__MY_LAKE__WAREHOUSE", "b")
 	t.Setenv("PYICEBERG_CATALOG__MY_LAKE__REST__SIGV4_ENABLED", "true")

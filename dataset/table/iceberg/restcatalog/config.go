@@ -24,8 +24,10 @@ const (
 
 // Config specifies a catalog. It can contain secrets, so it is never stored or printed.
 type Config struct {
-	// URI is the address of the catalog.
+	// URI is the address of the catalog. For a database on a server it is Name, because the address can have a password.
 	URI string
+	// Name is that of the catalog in the user's configuration; "" if it was given by its URI.
+	Name string
 	// Allow, if set, is called with the URL of each request, and refuses it by an error. A catalog can send its client
 	// to other addresses.
 	Allow func(url string) error
@@ -34,12 +36,36 @@ type Config struct {
 	// Pool, if set, has the connection that the client shares with those of other tables.
 	Pool *Pool
 
-	named      bool // the user's configuration has the catalog, so it is trusted
 	properties map[string]string
 }
 
+// isNamed reports whether the user's configuration has the catalog, so that it is trusted.
+func (c Config) isNamed() bool { return c.Name != "" }
+
 // String returns the URI.
 func (c Config) String() string { return c.URI }
+
+// Property returns a property by its name in pyiceberg, or "".
+func (c Config) Property(name string) string { return c.properties[catalogKey(name)] }
+
+// IsSQL reports whether the catalog is a database. Its address is the property uri.
+func (c Config) IsSQL() bool {
+	return strings.EqualFold(c.properties["type"], "sql") || DatabaseOf(c.properties["uri"]) != ""
+}
+
+// The databases that can be a catalog.
+const (
+	SQLite     = "sqlite"
+	PostgreSQL = "postgresql"
+)
+
+// DatabaseOf returns the kind of the database at a URI; "" for any other. The driver that SQLAlchemy's URIs can name, as
+// in postgresql+psycopg2:, does not matter.
+func DatabaseOf(uri string) string {
+	scheme, _, _ := strings.Cut(strings.ToLower(uri), ":")
+	kind, _, _ := strings.Cut(scheme, "+")
+	return map[string]string{SQLite: SQLite, PostgreSQL: PostgreSQL, "postgres": PostgreSQL}[kind]
+}
 
 // IsURI reports whether the value of --catalog is an address, and not a name.
 func IsURI(catalog string) bool { return strings.Contains(catalog, ":") }
@@ -47,7 +73,14 @@ func IsURI(catalog string) bool { return strings.Contains(catalog, ":") }
 // Resolve returns the configuration for the value of --catalog. A name is looked up as pyiceberg does it. A URI gets no
 // secrets.
 func Resolve(catalog string) (Config, error) {
-	if IsURI(catalog) {
+	switch {
+	case !IsURI(catalog):
+	case DatabaseOf(catalog) == SQLite:
+		return Config{URI: catalog, properties: map[string]string{"uri": catalog}}, nil
+	case DatabaseOf(catalog) == PostgreSQL:
+		return Config{}, model.Failf(model.ReasonUser, "--catalog: the URI of PostgreSQL can have a password, and jobs are "+
+			"visible to others. Put uri and warehouse under a name in ~/%s, and give the name", configFile)
+	default:
 		return Config{URI: catalog}, checkURI(catalog)
 	}
 	catalogs, err := readCatalogs(ConfigFiles(), os.Environ())
@@ -60,18 +93,28 @@ func Resolve(catalog string) (Config, error) {
 		if len(catalogs) > 0 {
 			known = "configured: " + strings.Join(slices.Sorted(maps.Keys(catalogs)), ", ")
 		}
-		return Config{}, model.Failf(model.ReasonUser, "--catalog: %q is unknown (%s). Give the URI of a REST catalog, "+
+		return Config{}, model.Failf(model.ReasonUser, "--catalog: %q is unknown (%s). Give the URI of a catalog, "+
 			"add the name to ~/%s, or set %s", catalog, known, configFile, variable(catalog, "URI"))
 	}
-	if kind := strings.ToLower(properties["type"]); kind != "" && kind != "rest" {
-		return Config{}, model.Failf(model.ReasonUser, "--catalog: %q has the type %s, and only REST catalogs are "+
-			"supported. %s", catalog, kind, restWay(kind))
+	if kind := strings.ToLower(properties["type"]); kind != "" && kind != "rest" && kind != "sql" {
+		return Config{}, model.Failf(model.ReasonUser, "--catalog: %q has the type %s, and only REST and SQL catalogs "+
+			"are supported. %s", catalog, kind, restWay(kind))
 	}
 	if properties["uri"] == "" {
 		return Config{}, model.Failf(model.ReasonUser, "--catalog: %q has no uri. Add it to %s, or set %s", catalog,
 			configFile, variable(catalog, "URI"))
 	}
-	return Config{URI: properties["uri"], named: true, properties: properties}, checkURI(properties["uri"])
+	c := Config{URI: properties["uri"], Name: catalog, properties: properties}
+	switch {
+	case !c.IsSQL():
+		return c, checkURI(c.URI)
+	case DatabaseOf(c.URI) == "":
+		return Config{}, model.Failf(model.ReasonUser, "--catalog: %q is in a database other than SQLite and PostgreSQL, "+
+			"and only those are supported. %s", catalog, restWay("sql"))
+	case DatabaseOf(c.URI) == PostgreSQL:
+		c.URI = catalog
+	}
+	return c, nil
 }
 
 // ConfigFiles returns the files in which names are looked up. The first one that exists counts.
@@ -101,8 +144,8 @@ func checkURI(uri string) error {
 	scheme, _, _ := strings.Cut(strings.ToLower(uri), ":")
 	if scheme != "http" && scheme != "https" {
 		// The rest is not shown: the URI of a database can contain a password.
-		return model.Failf(model.ReasonUser, "--catalog: a URI that begins with %s: is not that of a REST catalog, and "+
-			"only those are supported. %s", scheme, restWay(scheme))
+		return model.Failf(model.ReasonUser, "--catalog: a URI that begins with %s: is not that of a REST catalog or "+
+			"of SQLite, and only those are supported. %s", scheme, restWay(scheme))
 	}
 	u, err := url.Parse(uri)
 	if err != nil || u.Host == "" {

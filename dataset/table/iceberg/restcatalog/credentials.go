@@ -88,7 +88,7 @@ func (c *Client) Grant(u storage.URL) *grant.Grant {
 	}
 	// Without keys the requests are signed with the user's, and only a catalog that the user has configured directs
 	// those.
-	if hasKeys || (c.config.named && u.Scheme == storage.S3) {
+	if hasKeys || (c.config.isNamed() && u.Scheme == storage.S3) {
 		g.Endpoint, g.Region = a.endpoint, a.region
 		g.PathStyle, g.Identity = a.pathStyle, a.identity
 	}
@@ -144,6 +144,12 @@ func (c *Client) keys(ctx context.Context, u storage.URL) (grant.Keys, error) {
 
 // renew asks the catalog for the table again.
 func (c *Client) renew(ctx context.Context) error {
+	if c.isUnconnected() { // the keys are the user's, and only the store knows when they end
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.handed = &handout{session: c.handed.session, received: c.now()}
+		return nil
+	}
 	defer c.Close() // the user of the table may have closed it already
 	m, err := c.Load(ctx)
 	c.mu.Lock()

@@ -30,6 +30,12 @@ type Error struct {
 	exhausted bool
 }
 
+// NewError returns the error of another kind of catalog, with the status that a REST catalog would answer. The status 0
+// states that nothing was sent.
+func NewError(status int, text string) *Error {
+	return &Error{Sent: status != 0, Status: status, text: text}
+}
+
 func (e *Error) Error() string { return e.text }
 
 // Transient reports whether the same request may succeed later.
