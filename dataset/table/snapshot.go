@@ -141,6 +141,8 @@ type File struct {
 	// AmbiguousPath reports that other writers would spell the path differently when they remove the file, so that its
 	// rows would stay in the table. A compaction writes such a file again.
 	AmbiguousPath bool
+	// Clustered reports that another program has clustered the rows, and only it may compact the file.
+	Clustered bool
 	// Format is "parquet", "avro" or "orc".
 	Format string
 	Bytes  int64

@@ -194,12 +194,12 @@ func (d *definition) timesCommits() bool {
 
 // permits returns the reason why the protocol or the schema forbids an operation.
 func (d *definition) permits(mode table.Mode) error {
-	if err := d.protocol.checkWriting(clustering); err != nil {
+	if err := d.protocol.checkWriting(); err != nil {
 		return fmt.Errorf("%w; Sluice can only read this table", err)
 	}
-	if mode != table.Append && !mode.ChangesRows() && d.protocol.has(clustering) {
-		return fmt.Errorf("it has the feature %s, and Sluice does not cluster files; Sluice can read this table and "+
-			"append to it, but compacting and replacing rows need a program such as Spark", clustering)
+	if mode != table.Append && mode != table.Compact && !mode.ChangesRows() && d.protocol.has(clustering) {
+		return fmt.Errorf("it has the feature %s, and Sluice does not cluster files; Sluice can append, delete, upsert and "+
+			"compact, but an overwrite needs a program such as Spark", clustering)
 	}
 	if mode == table.Compact || mode.ChangesRows() {
 		tracked := d.protocol.has(rowTracking) && d.properties.is(rowTrackingProperty, "true")

@@ -76,10 +76,8 @@ func TestClusteringColumnsHaveStatistics(t *testing.T) {
 			t.Errorf("expected %s, got %s", want, actions[len(actions)-1].Add.Stats)
 		}
 	}
-	for _, mode := range []table.Mode{table.Compact, table.Overwrite} {
-		_, err := f.Read(t.Context(), table.ReadOptions{Mode: mode})
-		expectRefusal(t, err, "clustering")
-	}
+	_, err = f.Read(t.Context(), table.ReadOptions{Mode: table.Overwrite})
+	expectRefusal(t, err, "clustering")
 
 	late := f.change(table.Append)
 	f.commit(clusteredBy(`["dropped"]`))

@@ -57,7 +57,7 @@ func featureOfType(name string) string {
 // writerFeatures are the features only for writers that Sluice implements. Those of the second line restrict new rows:
 // see definition.checkNewRows.
 var writerFeatures = []string{"appendOnly", "changeDataFeed", "domainMetadata", inCommitTimestamp, rowTracking,
-	"invariants", "checkConstraints", "generatedColumns", "identityColumns", "allowColumnDefaults"}
+	clustering, "invariants", "checkConstraints", "generatedColumns", "identityColumns", "allowColumnDefaults"}
 
 // impliedFeatures are the features that each writer version below listingWriter adds to those of the version before.
 var impliedFeatures = [listingWriter][]string{
@@ -96,13 +96,12 @@ func (p *protocol) checkReading() error {
 	return unknownFeatures("readers", p.forReaders(), readerFeatures)
 }
 
-// checkWriting returns the reason why Sluice must not change the table, which it may read. also are
-// further features whose rules the change follows.
-func (p *protocol) checkWriting(also ...string) error {
+// checkWriting returns the reason why Sluice must not change the table, which it may read.
+func (p *protocol) checkWriting() error {
 	if p.Writer > listingWriter {
 		return fmt.Errorf("it needs writers of version %d, and Sluice implements version %d", p.Writer, listingWriter)
 	}
-	return unknownFeatures("writers", p.forWriters(), slices.Concat(readerFeatures, writerFeatures, also))
+	return unknownFeatures("writers", p.forWriters(), slices.Concat(readerFeatures, writerFeatures))
 }
 
 func unknownFeatures(role string, needed, known []string) error {

@@ -156,7 +156,7 @@ func (s *state) emptyCommit(ctx context.Context, id string) (action, error) {
 	if err != nil {
 		return action{}, err
 	}
-	if err := d.protocol.checkWriting(clustering); err != nil {
+	if err := d.protocol.checkWriting(); err != nil {
 		return action{}, s.t.refuse("%w", err)
 	}
 	return s.infoAction(ctx, d, commitInfo{Timestamp: s.t.now(ctx).UnixMilli(), Operation: "Empty Commit",

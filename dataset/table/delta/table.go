@@ -232,7 +232,8 @@ func (s *state) readFiles(ctx context.Context, d *definition, o table.ReadOption
 
 func (t *Table) dataFile(a *add, partitions *partitionReader) (f table.File, err error) {
 	f = table.File{Token: a.Vector.id(), Format: "parquet", Bytes: *a.Size, Rows: rowsOf(a), AddedMs: a.Modified,
-		Sequence: orZero(a.CommitVersion), FirstRowID: unknown, AmbiguousPath: hasEscapedTilde(a.Path)}
+		Sequence: orZero(a.CommitVersion), FirstRowID: unknown, AmbiguousPath: hasEscapedTilde(a.Path),
+		Clustered: a.Provider != nil}
 	if a.BaseRowID != nil {
 		f.FirstRowID = *a.BaseRowID
 	}

@@ -3,6 +3,7 @@ package compact
 import (
 	"context"
 	"errors"
+	"fmt"
 	"runtime"
 	"slices"
 	"sync/atomic"
@@ -95,6 +96,9 @@ func (t *tableSelection) choose(ctx context.Context, fsys vfs.FS) ([]layout.Comp
 	for i := range t.files {
 		f := &t.files[i]
 		f.stays = source.CheckFormats(t.snapshot, f.entry)
+		if f.entry.Clustered {
+			f.stays = fmt.Errorf("another program has clustered %s, and only its OPTIMIZE may merge it", f.entry.Location)
+		}
 		if f.stays == nil {
 			f.deletes = judgeDeletes(t.snapshot, f.entry)
 			readable = append(readable, f.entry)
