@@ -25,7 +25,8 @@ type faultyPointer struct {
 func (p *faultyPointer) Swap(ctx context.Context, old, next string) (bool, error) {
 	swap := func() (bool, error) { return p.pointer.Swap(context.WithoutCancel(ctx), old, next) }
 	fault := p.next
-	if p.next = nil; fault == nil {
+	p.next = nil
+	if fault == nil {
 		return swap()
 	}
 	return fault(swap)

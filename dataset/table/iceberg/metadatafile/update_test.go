@@ -98,7 +98,8 @@ func TestTheLogOfFilesKeepsItsLimit(t *testing.T) {
 			"write.metadata.delete-after-commit.enabled": "%v"},
 			"metadata-log": [{"metadata-file": "a"}, {"metadata-file": "b"}, {"metadata-file": "c"}]}`, removes))
 		log := fmt.Sprint(f.root["metadata-log"])
-		if err != nil || fmt.Sprint(obsolete) != want || !strings.HasPrefix(log, "[map[metadata-file:c] map[metadata-file:p") {
+		const lastTwo = "[map[metadata-file:c] map[metadata-file:previous"
+		if err != nil || fmt.Sprint(obsolete) != want || !strings.HasPrefix(log, lastTwo) {
 			t.Errorf("got the log %s, and %v, %v, want c and previous, and %s", log, obsolete, err, want)
 		}
 	}
@@ -110,7 +111,8 @@ func TestACompressedFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if name := f.NextName("s3://a/00009-x.metadata.json"); !regexp.MustCompile(`^00010-.*\.gz\.metadata\.json$`).MatchString(name) {
+	name := f.NextName("s3://a/00009-x.metadata.json")
+	if !regexp.MustCompile(`^00010-.*\.gz\.metadata\.json$`).MatchString(name) {
 		t.Errorf("got the name %s, want version 10 with gzip", name)
 	}
 	content, errWrite := f.Content()

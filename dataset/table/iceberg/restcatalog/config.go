@@ -59,8 +59,8 @@ const (
 	PostgreSQL = "postgresql"
 )
 
-// DatabaseOf returns the kind of the database at a URI; "" for any other. The driver that SQLAlchemy's URIs can name, as
-// in postgresql+psycopg2:, does not matter.
+// DatabaseOf returns the kind of the database at a URI; "" for any other. The driver that SQLAlchemy's URIs can name,
+// as in postgresql+psycopg2:, does not matter.
 func DatabaseOf(uri string) string {
 	scheme, _, _ := strings.Cut(strings.ToLower(uri), ":")
 	kind, _, _ := strings.Cut(scheme, "+")

@@ -3,6 +3,7 @@
 package sqlcatalog
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -25,14 +26,12 @@ func startPostgres(t *testing.T) string {
 	if len(found) == 0 {
 		t.Skip("needs PostgreSQL: make system-postgres")
 	}
-	// The server refuses to run as root, and another user cannot enter t.TempDir.
-	const nobody = 65534
-	dir := must(os.MkdirTemp("", "postgres"))
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	const nobody = 65534 // the server refuses to run as root
+	dir := t.TempDir()
 	attributes := &syscall.SysProcAttr{}
 	if os.Geteuid() == 0 {
 		attributes.Credential = &syscall.Credential{Uid: nobody, Gid: nobody}
-		must(0, os.Chown(dir, nobody, nobody))
+		must(0, errors.Join(os.Chown(dir, nobody, nobody), os.Chmod(filepath.Dir(dir), 0o755)))
 	}
 	run := func(program string, args ...string) {
 		cmd := exec.Command(filepath.Join(filepath.Dir(found[len(found)-1]), program), append(args, "-D", "data")...)

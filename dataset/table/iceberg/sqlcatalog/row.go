@@ -49,7 +49,8 @@ func (r *Row) Current(ctx context.Context) (location string, view bool, err erro
 		if len(rows) == 0 {
 			return err
 		}
-		if view = isView(rows[0]); !view {
+		view = isView(rows[0])
+		if !view {
 			location = rows[0]["metadata_location"]
 		}
 		return nil
