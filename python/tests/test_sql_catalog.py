@@ -92,8 +92,9 @@ def test_simultaneous_appends_lose_no_row(catalog):
             run(f"repartition f{i}.csv --out-table db.t --mode append", **{f"f{i}": f"id,state\n{i},old\n"})
 
     with ThreadPoolExecutor() as pool:
-        writers = [pool.submit(write, list(range(first, 18, 3)))
-                   for first, write in enumerate([by_pyiceberg, by_sluice, by_sluice])]
+        writers = [
+            pool.submit(write, list(range(first, 18, 3))) for first, write in enumerate([by_pyiceberg, by_sluice, by_sluice])
+        ]
         for writer in writers:
             writer.result()
     assert content(catalog) == [(i, "old") for i in range(18)]
