@@ -25,6 +25,9 @@ type listed struct {
 	seen time.Time // of its newest file
 	// publishes reports that the job has recorded its new files.
 	publishes bool
+	// temporary has the locations of its files that were still being written. begun reports that it has any other.
+	temporary []string
+	begun     bool
 }
 
 // recordsIn returns the records in a control directory.
@@ -42,6 +45,11 @@ func recordsIn(ctx context.Context, store *table.Store, dir string) (all []*list
 			byName[name], all = r, append(all, r)
 		}
 		r.publishes = r.publishes || e.Name == name+filesSuffix
+		if strings.HasPrefix(e.Name, table.TempPrefix) {
+			r.temporary = append(r.temporary, dir+"/"+e.Name)
+		} else {
+			r.begun = true
+		}
 		if e.Modified.After(r.seen) {
 			r.seen = e.Modified
 		}
@@ -134,6 +142,14 @@ func (r *listed) collect(ctx context.Context, open Opener, s publish.Sweep) (lef
 	beat, alive, err := r.alive(ctx)
 	if err != nil {
 		return left, err
+	}
+	// The job may be writing its first heartbeat. It repeats that if the temporary file is removed, but it must keep
+	// what it has written since the listing.
+	if !r.begun && beat == (heartbeat{}) {
+		if s.DryRun {
+			return left, nil
+		}
+		return left, storage.SkipForbidden(ctx, r.store.Remove(ctx, r.temporary...))
 	}
 	rest := leftovers{strays: !beat.Tidy}
 	var plan Plan
