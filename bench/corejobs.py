@@ -8,7 +8,7 @@ from pathlib import Path
 
 import duckdb
 
-from shapes import SHAPES
+from shapes import SCALABLE, SHAPES
 
 PACKAGE = Path(__file__).resolve().parent.parent / "python" / "src"
 ROWS = ("select i as id, (hash(i) % 50)::int as k, (hash(i, 1) % 100000) / 100 as amount, "
@@ -65,16 +65,22 @@ class Call:
     job: str
 
 
+def is_scalable(folder: str) -> bool:
+    return folder in ("events", *SCALABLE, *FOUR_COLUMNS)
+
+
 def make_data(folder: Path, sluice: str, times: int = 1) -> None:
-    """Makes the events, or a folder of SHAPES, or one of FOUR_COLUMNS with a number of times its files."""
+    """Makes the events, or a folder of SHAPES or FOUR_COLUMNS. A scalable one gets a number of times its files."""
     if folder.name == "events":
-        subprocess.run([sluice, "gen", "events", "--out", folder, "--rows", "2000000", "--files", "200"], check=True,
-                       capture_output=True)
+        size = ["--rows", str(2_000_000 * times), "--files", str(200 * times)]
+        subprocess.run([sluice, "gen", "events", "--out", folder, *size], check=True, capture_output=True)
         return
     partial = folder.with_suffix(".partial")
     partial.mkdir(exist_ok=True)
     duckdb.sql("set enable_progress_bar = false")
-    if folder.name in SHAPES:
+    if folder.name in SCALABLE:
+        SCALABLE[folder.name](partial, times=times)
+    elif folder.name in SHAPES:
         SHAPES[folder.name](partial)
     else:
         suffix, files, rows = FOUR_COLUMNS[folder.name]

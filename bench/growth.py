@@ -1,7 +1,7 @@
 """Measures how Sluice's CPU time grows with ten times the input, for the jobs of cores.py.
 
-It uses the data that cores.py has made. The larger input has ten links to each file, except for the four columns in
-Parquet: copies of their ids would get a dictionary, which makes it another job.
+It uses the data that cores.py has made. The larger input has new rows, because copies of ids would get a dictionary,
+which makes it another job. Only flights, TPC-H, words and the frame have ten links to each file instead.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ import statistics
 import tempfile
 from pathlib import Path
 
-from corejobs import JOBS, make_data, programs
+from corejobs import JOBS, is_scalable, make_data, programs
 from cores import HERE, empty_output, measure
 
 TIMES = 10
@@ -21,7 +21,7 @@ THREADS = 2
 
 
 def enlarge(folder: Path, larger: Path, sluice: str) -> None:
-    if folder.name == "narrow":
+    if is_scalable(folder.name):
         make_data(larger, sluice, TIMES)
         return
     larger.mkdir()
@@ -37,6 +37,14 @@ def cpu_time(name: str, work: Path, sluice: str) -> float:
     return seconds
 
 
+def compare(name: str, small: Path, large: Path, sluice: str) -> None:
+    """Prints a row of the table."""
+    before, tenfold, after = (cpu_time(name, work, sluice) for work in (small, large, small))
+    once, bar = statistics.mean([before, after]), 14 if JOBS[name].order else 12
+    verdict = "held" if tenfold <= bar * once else "missed"
+    print(f"| {name} | {once:.1f} | {tenfold:.1f} | {tenfold / once:.1f} | {bar}: {verdict} |", flush=True)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("jobs", nargs="*", default=list(JOBS), metavar="JOB", help=f"some of: {', '.join(JOBS)}")
@@ -49,16 +57,14 @@ def main() -> None:
         if name not in JOBS or not (small / JOBS[name].folder).exists():
             parser.error(f"there is no data for {name!r}: run cores.py {name} first")
     print("| job | CPU s | with ten times the input | ratio | bar |\n|---|---:|---:|---:|---|")
-    with tempfile.TemporaryDirectory(dir=options.work) as directory:
-        large = Path(directory)
-        for name in options.jobs:
-            job = JOBS[name]
-            if not (large / job.folder).exists():
-                enlarge(small / job.folder, large / job.folder, options.sluice)
-            before, tenfold, after = (cpu_time(name, work, options.sluice) for work in (small, large, small))
-            once, bar = statistics.mean([before, after]), 14 if job.order else 12
-            verdict = "held" if tenfold <= bar * once else "missed"
-            print(f"| {name} | {once:.1f} | {tenfold:.1f} | {tenfold / once:.1f} | {bar}: {verdict} |", flush=True)
+    # Only one larger input exists at a time, since together they would take tens of gigabytes.
+    for folder in dict.fromkeys(JOBS[name].folder for name in options.jobs):
+        with tempfile.TemporaryDirectory(dir=options.work) as directory:
+            large = Path(directory)
+            enlarge(small / folder, large / folder, options.sluice)
+            for name in options.jobs:
+                if JOBS[name].folder == folder:
+                    compare(name, small, large, options.sluice)
 
 
 if __name__ == "__main__":

@@ -51,28 +51,31 @@ def tpch(folder: Path, table: str, suffix: str) -> None:
         (folder / f"{table}.parquet").unlink()
 
 
-def nested(folder: Path, files: int, suffix: str) -> None:
-    for n in range(files):
+def nested(folder: Path, files: int, suffix: str, times: int = 1) -> None:
+    for n in range(files * times):
         duckdb.sql(f"copy ({NESTED} from range({n * 100_000}, {(n + 1) * 100_000}) t(i)) "
                    f"to '{folder}/{n:02}.{suffix}' (format {suffix.removeprefix('nd')})")
 
 
-def vectors(folder: Path) -> None:
+def vectors(folder: Path, times: int = 1) -> None:
     rng = np.random.default_rng(7)
-    for n in range(20):
+    for n in range(20 * times):
         embeddings = pa.FixedSizeListArray.from_arrays(rng.standard_normal(5000 * 768, dtype=np.float32), 768)
         rows = pa.table({"id": np.arange(5000) + n * 5000, "shard": rng.integers(0, 16, 5000), "vector": embeddings})
         pq.write_table(rows, folder / f"{n:02}.parquet")
 
 
-def documents(folder: Path) -> None:
+def documents(folder: Path, times: int = 1) -> None:
     root = Path(subprocess.check_output(["go", "env", "GOROOT"], text=True).strip())
     paths = sorted((p for p in root.glob("src/**/*.go") if p.is_file()), key=str)
-    for n in range(20):
-        some = paths[n * len(paths) // 20:(n + 1) * len(paths) // 20]
-        rows = pa.table({"path": [str(p.relative_to(root)) for p in some],
+    for n in range(20 * times):
+        version, part = divmod(n, 20)
+        some = paths[part * len(paths) // 20:(part + 1) * len(paths) // 20]
+        # There are no more source files, so later versions differ by a prefix.
+        prefix = f"v{version}/" if version else ""
+        rows = pa.table({"path": [prefix + str(p.relative_to(root)) for p in some],
                          "kind": ["test" if p.name.endswith("_test.go") else "code" for p in some],
-                         "text": [p.read_text(errors="ignore") for p in some]})
+                         "text": [prefix + p.read_text(errors="ignore") for p in some]})
         pq.write_table(rows, folder / f"{n:02}.parquet")
 
 
@@ -84,22 +87,32 @@ def words(folder: Path) -> None:
                    f"to '{folder}/words.parquet'")
 
 
-def decimals(folder: Path) -> None:
+def decimals(folder: Path, times: int = 1) -> None:
     amounts = ", ".join(f"(hash(i, {k}) % 10000000 / 100)::decimal(38, 2) as amount{k}" for k in range(6))
-    for month in range(12):
+    for month in range(12 * times):
         duckdb.sql(f"copy (select {month} as month, hash(i) % 1000000000 as account, {amounts} from range(200000) t(i)) "
                    f"to '{folder}/{month:02}.parquet'")
 
 
-def trades(folder: Path) -> None:
+def trades(folder: Path, times: int = 1) -> None:
     rng, rows = np.random.default_rng(7), 600_000
-    for venue in range(10):
+    for venue in range(10 * times):
         micros = 1_790_000_000_000_000 + np.cumsum(rng.exponential(300_000, rows).astype("int64"))
         table = pa.table({"venue": np.full(rows, venue), "traded": pa.array(micros, pa.timestamp("us")),
                           "price": np.round(500 + np.cumsum(rng.standard_normal(rows)) / 9, 4),
                           "shares": rng.integers(1, 900, rows)})
         pq.write_table(table, folder / f"{venue}.parquet")
 
+
+# The functions that fill a folder, and can write a number of `times` as many rows.
+SCALABLE: dict[str, Callable[..., None]] = {
+    "nested": partial(nested, files=20, suffix="parquet"),
+    "nestedjson": partial(nested, files=8, suffix="ndjson"),
+    "vectors": vectors,
+    "documents": documents,
+    "decimals": decimals,
+    "trades": trades,
+}
 
 # The function that fills each folder.
 SHAPES: dict[str, Callable[[Path], None]] = {
@@ -108,11 +121,6 @@ SHAPES: dict[str, Callable[[Path], None]] = {
     "flightscsv": partial(flights, years=10, suffix="csv"),
     "lineitem": partial(tpch, table="lineitem", suffix="parquet"),
     "orderscsv": partial(tpch, table="orders", suffix="csv"),
-    "nested": partial(nested, files=20, suffix="parquet"),
-    "nestedjson": partial(nested, files=8, suffix="ndjson"),
-    "vectors": vectors,
-    "documents": documents,
     "words": words,
-    "decimals": decimals,
-    "trades": trades,
+    **SCALABLE,
 }
