@@ -119,6 +119,8 @@ const (
 	CodeExpiryUnfinished Code = "expiry_unfinished"
 	// an expiry can remove what a reader still needs
 	CodeExpiryTooEarly Code = "expiry_too_early"
+	// the files that `--remove-orphans` would remove
+	CodeOrphans Code = "orphans"
 	// two tables or directories list the same files
 	CodeSharedFiles Code = "shared_files"
 	// a job has died, and has left files or a claim

@@ -135,6 +135,8 @@ type JobSpec struct {
 	ExpireSnapshots string `json:"expire_snapshots,omitempty"`
 	// CleanLog makes that expiry also remove the old commits and checkpoints of a Delta table.
 	CleanLog bool `json:"clean_log,omitempty"`
+	// RemoveOrphans makes the compaction of a table remove the files that no snapshot needs and that are older than this.
+	RemoveOrphans string `json:"remove_orphans,omitempty"`
 	// JobBytes limits the partitions that one job of a compaction rewrites. It takes at least one, or none if the limit
 	// is negative; 0 means the default. A job file has no such key.
 	JobBytes Size `json:"job_bytes,omitempty"`

@@ -257,6 +257,9 @@ type TableReceipt struct {
 	Expired      int64 `json:"snapshots_expired,omitempty"`
 	ExpiredFiles int64 `json:"expired_files,omitempty"`
 	ExpiredBytes int64 `json:"expired_bytes,omitempty"`
+	// OrphanFiles and OrphanBytes are the files that JobSpec.RemoveOrphans has removed.
+	OrphanFiles int64 `json:"orphan_files,omitempty"`
+	OrphanBytes int64 `json:"orphan_bytes,omitempty"`
 	// LaterFiles is the number of files that a compaction has left to the next job: because of their number
 	// or total size, or because another writer has changed their partitions.
 	LaterFiles int64 `json:"files_left,omitempty"`

@@ -34,13 +34,16 @@ func (s *JobSpec) PlansFileSize() bool {
 }
 
 // Expires returns the age from which on the job expires snapshots. ok is false if it expires none.
-func (s *JobSpec) Expires() (age time.Duration, ok bool) {
+func (s *JobSpec) Expires() (age time.Duration, ok bool) { return ParseAge(s.ExpireSnapshots) }
+
+// ParseAge reads a time with its unit, which can also be d for days.
+func ParseAge(text string) (age time.Duration, ok bool) {
 	const day = 24 * time.Hour
-	if days, inDays := strings.CutSuffix(s.ExpireSnapshots, "d"); inDays {
+	if days, inDays := strings.CutSuffix(text, "d"); inDays {
 		n, err := strconv.ParseUint(days, 10, 64)
 		return time.Duration(n) * day, err == nil && n <= uint64(math.MaxInt64/day)
 	}
-	age, err := time.ParseDuration(s.ExpireSnapshots)
+	age, err := time.ParseDuration(text)
 	return age, err == nil && age >= 0
 }
 
@@ -93,6 +96,13 @@ func (s *JobSpec) validateTables(bad func(field, format string, a ...any)) {
 		bad("expire_snapshots", "%q: want a time with its unit, such as 7d or 12h", s.ExpireSnapshots)
 	case s.Mode != ModeCompact && !s.Compact:
 		bad("expire_snapshots", "it is an option of `sluice compact`, and of --new --compact: remove it")
+	}
+	switch _, ok := ParseAge(s.RemoveOrphans); {
+	case s.RemoveOrphans == "":
+	case !ok:
+		bad("remove_orphans", "%q: want a time with its unit, such as 3d or 36h", s.RemoveOrphans)
+	case s.Mode != ModeCompact || s.ChangesRows():
+		bad("remove_orphans", "it is an option of `sluice keep`, and of `sluice compact` without --unique-by: remove it")
 	}
 	if s.CleanLog && s.ExpireSnapshots == "" {
 		bad("clean_log", "a commit is removed only after its files have expired: add --expire-snapshots, such as 7d")

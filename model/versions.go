@@ -209,6 +209,7 @@ var additions = []addition{
 			FeatureOutDelimiter: "another delimiter in the output than in the input (--csv-out-delimiter)",
 		},
 	},
+	{version: VersionVariants, exclusive: "remove_orphans"},
 	{version: VersionVariants, features: map[Feature]string{FeatureVariants: "variants that become unshredded or JSON"}},
 	{
 		version: VersionVariants,

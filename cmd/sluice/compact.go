@@ -84,6 +84,7 @@ stay for earlier snapshots until --expire-snapshots removes them.`,
 	j.option(c, sectionMain, "unify", "also write the files again that lack a column or a field of the dataset, whose categories differ, or that Spark misreads")
 	j.option(c, sectionMain, "catalog", catalogHelp+"; DIR is the name of a table in it")
 	j.bindExpiry(c, sectionMain, "afterwards")
+	j.option(c, sectionMain, "remove_orphans", orphansHelp)
 	j.bindDeltaCommits(c)
 	j.option(c, sectionAdvanced, "name", inPlaceNameHelp)
 	j.bindLimits(c)
@@ -103,6 +104,9 @@ func (j *jobFlags) bindExpiry(c *cobra.Command, group, when string) {
 	j.option(c, group, "clean_log",
 		"with --expire-snapshots: also remove the commits of a Delta table that are older than its delta.logRetentionDuration, by default 30 days")
 }
+
+const orphansHelp = "remove the data and metadata files in a table's directory that no snapshot needs, and that are " +
+	"older than `AGE`, such as 3d; it must exceed the longest write"
 
 // The help of flags that compact and delete have in common.
 const (

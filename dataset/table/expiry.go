@@ -35,3 +35,20 @@ type Expiry struct {
 	Files, Bytes int64
 	Notes        model.Notes
 }
+
+// Needs is the result of Table.Needs.
+type Needs struct {
+	// Table is Base.Table.
+	Table string
+	// Files has the locations that the metadata names. A value is false for a file that is no longer needed.
+	Files map[string]bool
+	// Retention is how long the table keeps what it has replaced, and RetentionProperty the property that sets it.
+	Retention         time.Duration
+	RetentionProperty string
+	// Writes reports whether the writers of the table give a file such a name, and WritesIn whether they create such a
+	// directory directly in that of the table.
+	Writes, WritesIn func(name string) bool
+	// IsForeign reports whether a file that the table does not name shows another table at the same location. It may be
+	// nil, and called concurrently.
+	IsForeign func(ctx context.Context, location string) (bool, error)
+}

@@ -48,6 +48,7 @@ type Entry struct {
 	Size     int64
 	Modified time.Time
 	ETag     string // "" on a disk
+	IsLink   bool
 }
 
 // Reader is an open file.
@@ -108,6 +109,14 @@ func (s *Store) ListAfter(ctx context.Context, dir, prefix, after string) (_ []E
 	return described(s.files().FilesAfter(ctx, dir, prefix, after))
 }
 
+// Tree returns all files below a directory, with their relative paths as names. It follows no link.
+func (s *Store) Tree(ctx context.Context, dir string) (_ []Entry, err error) {
+	if dir, err = permitted(dir, s.Guard.CheckInput); err != nil {
+		return nil, err
+	}
+	return described(s.files().Tree(ctx, dir))
+}
+
 // described adds sizes and times to the result of a listing, and leaves out the files that were removed since.
 func described(found []smallfile.Entry, listErr error) (files []Entry, _ error) {
 	for _, e := range found {
@@ -118,7 +127,8 @@ func described(found []smallfile.Entry, listErr error) (files []Entry, _ error) 
 		if err != nil {
 			return nil, err
 		}
-		files = append(files, Entry{Name: e.Name, Size: info.Size, Modified: info.Modified, ETag: e.ETag})
+		files = append(files, Entry{Name: e.Name, Size: info.Size, Modified: info.Modified, ETag: e.ETag,
+			IsLink: e.Type&fs.ModeSymlink != 0})
 	}
 	return files, listErr
 }

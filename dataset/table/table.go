@@ -48,6 +48,11 @@ type Table interface {
 	// skip the snapshots that an earlier call has returned.
 	EachListed(ctx context.Context, skip map[int64]bool, visit func(string)) (snapshots map[int64]bool, err error)
 
+	// Needs returns all that decides which files in the directory of the table are orphans. Unlike EachListed, it fails
+	// unless it has read the whole metadata. Files that Delta has removed since a time are needed even after their
+	// retention.
+	Needs(ctx context.Context, since time.Time) (*Needs, error)
+
 	// Stamp returns a text that stays the same as long as the table is unchanged, and an expiry with ExpireOptions.Before
 	// has the same effect. before is zero without an expiry. It reads no manifest and no commit.
 	Stamp(ctx context.Context, before time.Time) (string, error)

@@ -222,6 +222,7 @@ var decisions = map[string]decision{
 	"JobSpec.AsOf":              ignored(planned),
 	"JobSpec.WriterTimeZone":    ignored(planned),
 	"JobSpec.ExpireSnapshots":   ignored(planned),
+	"JobSpec.RemoveOrphans":     ignored(planned),
 	"JobSpec.AssumeSafeWriters": ignored(planned),
 	"JobSpec.Replans":           ignored(planned),
 	"Format=delta":              ignored(planned),

@@ -69,6 +69,9 @@ type finding struct {
 	work compact.Work
 	// tidies and expires report that a job is due even if it rewrites no file.
 	tidies, expires bool
+	// sweeps reports that the round looks for orphans, and lent has the files here that other tables list.
+	sweeps bool
+	lent   []string
 	// unfinished is why the expiry of a job that has succeeded is still due.
 	unfinished model.Note
 

@@ -3,8 +3,9 @@
 // A round finds the tables (targets.go), examines each (examine.go), leaves out what is excluded or belongs to another
 // table (exclude.go, shared.go), and runs the jobs that are due (jobs.go).
 //
-// It changes no table itself, except that it ends dead compactions as gc does. Nothing is stored: when a table is due
-// follows from the times of its commits and files. What a Keeper remembers only saves requests and repeated messages.
+// It changes no table itself, except that it ends dead compactions as gc does, and removes orphan files (orphans.go).
+// Nothing is stored: when a table is due follows from the times of its commits and files. What a Keeper remembers only
+// saves requests and repeated messages.
 //
 // It is internal to Sluice. Programs use package client.
 package keep
@@ -90,6 +91,7 @@ func New(o Options, c Config) (*Keeper, error) {
 	o.OlderThan = max(cmp.Or(o.OlderThan, DefaultOlderThan), 0)
 	k := &Keeper{o: o, c: c, targets: t, memories: map[string]*memory{}}
 	example := k.jobFor("/table", model.TableDelta)
+	example.RemoveOrphans = o.Job.RemoveOrphans
 	return k, example.Validate()
 }
 
@@ -98,6 +100,7 @@ func (k *Keeper) jobFor(name string, format model.TableFormat) model.JobSpec {
 	s := k.o.Job
 	s.Input, s.Out = []string{name}, name
 	s.Mode = model.ModeCompact
+	s.RemoveOrphans = "" // only the round knows what the other tables list
 	s.CompactAfter, s.CompactBusy = cmp.Or(s.CompactAfter, model.DefaultCompactAfter), true
 	if format != model.TableIceberg {
 		s.Catalog = ""
@@ -135,6 +138,7 @@ func (k *Keeper) Round(ctx context.Context) (*Round, error) {
 			return nil, err
 		}
 	}
+	k.scheduleSweeps(ctx, findings)
 	if r.NoteDetails, err = k.spareSharedFiles(ctx, findings); err != nil {
 		return nil, err
 	}

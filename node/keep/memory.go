@@ -20,6 +20,9 @@ type memory struct {
 	// idle is the last finding, if it had nothing to do.
 	idle      *finding
 	inventory inventory
+	// nextSweep is when a round looks for orphans again, and sweepRefusal is why the last one could not.
+	nextSweep    time.Time
+	sweepRefusal error
 	// failed is the finding of the last failure, and failures their number since the last success.
 	failed   *finding
 	failures int
@@ -69,12 +72,14 @@ func (k *Keeper) conclude(ctx context.Context, f *finding) {
 	case f.damage != nil:
 		f.State, f.Reason = StateDamaged, f.damage.Error()
 		f.Due, inReason = true, f.damageNote
+	case m.sweepRefusal != nil: // it gets no pause, which would also stop the compactions
+		f.State, f.Reason = StateRefused, m.sweepRefusal.Error()
 	case f.unfinished.Code != "":
 		f.State, f.Reason = StateDue, f.unfinished.Text
 		f.Due, inReason = true, f.unfinished
 	case f.Due:
 		f.State = StateDue
-	case len(f.Jobs) > 0:
+	case len(f.Jobs) > 0 || f.Work.OrphanFiles > 0:
 		f.State = StateDone
 	default:
 		f.State = StateGood

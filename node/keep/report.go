@@ -78,6 +78,8 @@ type Work struct {
 	SnapshotsExpired int64 `json:"snapshots_expired"`
 	ExpiredFiles     int64 `json:"expired_files"`
 	ExpiredBytes     int64 `json:"expired_bytes"`
+	OrphanFiles      int64 `json:"orphan_files,omitempty"`
+	OrphanBytes      int64 `json:"orphan_bytes,omitempty"`
 }
 
 func (w *Work) add(other Work) {
@@ -87,6 +89,8 @@ func (w *Work) add(other Work) {
 	w.SnapshotsExpired += other.SnapshotsExpired
 	w.ExpiredFiles += other.ExpiredFiles
 	w.ExpiredBytes += other.ExpiredBytes
+	w.OrphanFiles += other.OrphanFiles
+	w.OrphanBytes += other.OrphanBytes
 }
 
 // Round is the result of a round.

@@ -14,13 +14,14 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/locate"
 	"github.com/sluice-engine/sluice/internal/clock"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/input/compact"
 )
 
 // A table can list the files of another table or of a directory: after add_files, register_table or a shallow clone. A
-// round deletes files in two ways, by an expiry and by the compaction of a directory. Before it does so, it reads what
+// round deletes files by an expiry, as orphans, and by the compaction of a directory. Before it does so, it reads what
 // the other tables list, also those that are excluded.
 
 // inventory has the files of a table that another target could delete. Most tables have none.
@@ -85,7 +86,7 @@ func (k *Keeper) spareSharedFiles(ctx context.Context, findings []*finding) (war
 		for _, dir := range f.places {
 			places[dir] = append(places[dir], f)
 		}
-		if f.deletes() {
+		if f.deletes() || f.sweeps {
 			deleting = append(deleting, f)
 		}
 	}
@@ -110,6 +111,9 @@ func (k *Keeper) spareSharedFiles(ctx context.Context, findings []*finding) (war
 			warnings = append(warnings, model.CodeSharedFiles.Warningf(
 				"if %s lists files of another target, they may not be protected, "+
 					"because it cannot be read: %s", f.Name, table.FirstLine(failures[i])))
+			for _, other := range lists.Without(deleting, []*finding{f}) {
+				other.cancelSweep(f.Name + " cannot be read, and may list them")
+			}
 		}
 		k.spareFilesOf(f, places)
 	}
@@ -159,6 +163,9 @@ func (k *Keeper) spareFilesOf(t *finding, places byPlace) {
 	noted := map[*finding]bool{}
 	for _, file := range slices.Sorted(maps.Keys(files)) {
 		for owner, rel := range places.around(file) {
+			if owner.sweeps && !owner.isSame(t) {
+				owner.lent = append(owner.lent, file)
+			}
 			_, listedByBoth := k.memories[owner.Name].inventory.files[file]
 			switch {
 			case owner.isSame(t) || !owner.deletes():
@@ -191,7 +198,7 @@ func (k *Keeper) examineAgain(ctx context.Context, f *finding) {
 	f.Files, f.Bytes = files, bytes
 }
 
-// spareCopies cancels the expiry of tables that are registered under two names. Each would remove files that the
+// spareCopies cancels the removals in tables that are registered under two names. Each would remove files that the
 // snapshots of the other still need.
 func spareCopies(findings []*finding) {
 	names := map[string][]string{}
@@ -199,10 +206,14 @@ func spareCopies(findings []*finding) {
 		names[f.uuid] = append(names[f.uuid], f.Name)
 	}
 	for _, f := range findings {
-		if f.uuid != "" && len(names[f.uuid]) > 1 && f.expires {
-			f.cancelExpiry(model.NameSome(names[f.uuid]) + " have the same UUID, and may share files: drop the copy " +
-				"without its files")
+		if f.uuid == "" || len(names[f.uuid]) == 1 {
+			continue
 		}
+		why := model.NameSome(names[f.uuid]) + " have the same UUID, and may share files: drop the copy without its files"
+		if f.expires {
+			f.cancelExpiry(why)
+		}
+		f.cancelSweep(why)
 	}
 }
 

@@ -59,6 +59,9 @@ func (k *Keeper) takeTurn(ctx context.Context, f *finding, b *budget) {
 	if f.hasWork() && !k.o.DryRun && ctx.Err() == nil {
 		k.work(ctx, f, b)
 	}
+	if f.sweeps && f.err == nil && ctx.Err() == nil {
+		k.sweepOrphans(ctx, f, b)
+	}
 	k.conclude(ctx, f)
 	if k.c.Each != nil {
 		k.c.Each(&f.Table)

@@ -163,6 +163,8 @@ func addTables(a, b *model.TableReceipt) *model.TableReceipt {
 	sum.After = cmp.Or(b.After, a.After)
 	sum.DeleteFiles += b.DeleteFiles
 	sum.Expired += b.Expired
+	sum.OrphanFiles += b.OrphanFiles
+	sum.OrphanBytes += b.OrphanBytes
 	sum.ExpiredFiles += b.ExpiredFiles
 	sum.ExpiredBytes += b.ExpiredBytes
 	sum.LaterFiles = b.LaterFiles

@@ -37,7 +37,7 @@ func (w *Work) openTable(ctx context.Context, p *plan.Plan) (*locate.Opened, err
 	return locate.Open(w.Files(ctx), p.Job.Spec(), output.TableOf(&p.Job).Ref)
 }
 
-// expire expires the snapshots of a table for a job that has no files to write, and so is not published.
+// expire removes old snapshots and orphans for a job that has no files to write, and so is not published.
 func (w *Work) expire(ctx context.Context, p *plan.Plan) (layout.Job, error) {
 	j := p.Tasks
 	t, err := w.openTable(ctx, p)
@@ -47,6 +47,9 @@ func (w *Work) expire(ctx context.Context, p *plan.Plan) (layout.Job, error) {
 	j.Table = &model.TableReceipt{Format: t.Format, Name: t.Name, Before: p.Table.Snapshot.Base.Snapshot}
 	notes, err := tablejob.Expire(ctx, t, p.Job.Spec(), j.Table)
 	j.Notes = append(j.Notes, notes...)
+	if err == nil {
+		err = tablejob.RemoveOrphans(ctx, t, p.Job.RemoveOrphans, j.Table)
+	}
 	return j, errors.Join(err, t.Close())
 }
 

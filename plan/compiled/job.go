@@ -129,6 +129,7 @@ type Target struct {
 	Replaces                     Replacing
 	ReplaceWhere                 string
 	ExpireSnapshots              string
+	RemoveOrphans                string
 	DropDirectoryNames, CleanLog bool
 	// Once makes the output store Name and Key with the rows, so that a repetition adds nothing.
 	Once, Refill bool

@@ -91,6 +91,7 @@ func (j *Job) copyOptions(s *model.JobSpec) {
 	s.Out = j.Out
 	s.OutTable = j.OutTable
 	s.ExpireSnapshots = j.ExpireSnapshots
+	s.RemoveOrphans = j.RemoveOrphans
 	s.CleanLog = j.CleanLog
 	s.DropDirectoryNames = j.DropDirectoryNames
 	s.ReplaceWhere = j.ReplaceWhere

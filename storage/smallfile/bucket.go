@@ -59,11 +59,25 @@ func (b bucket) entries(ctx context.Context, dir string) ([]Entry, error) {
 	return all, err
 }
 
+func (b bucket) tree(ctx context.Context, dir string) (files []Entry, _ error) {
+	objects, err := b.objects.List(ctx, below(dir))
+	for _, o := range objects {
+		if !strings.HasSuffix(o.Key, "/") {
+			files = append(files, entryOf(o, strings.TrimPrefix(o.Key, below(dir))))
+		}
+	}
+	return files, err
+}
+
+func entryOf(o storage.Info, name string) Entry {
+	return Entry{Name: name, ETag: o.ETag, info: func() (Info, error) { return infoOfObject(o), nil }}
+}
+
 // filesAmong returns the objects that are directly in a directory, which is "" or ends with '/'.
 func filesAmong(objects []storage.Info, dir string) (files []Entry) {
 	for _, o := range objects {
 		if name := strings.TrimPrefix(o.Key, dir); name != "" && !strings.Contains(name, "/") {
-			files = append(files, Entry{Name: name, ETag: o.ETag, info: func() (Info, error) { return infoOfObject(o), nil }})
+			files = append(files, entryOf(o, name))
 		}
 	}
 	return files

@@ -85,6 +85,24 @@ func (d disk) entries(_ context.Context, dir string) ([]Entry, error) {
 	return all, ignoreMissing(err)
 }
 
+func (d disk) tree(ctx context.Context, dir string) (files []Entry, _ error) {
+	for todo := []string{""}; len(todo) > 0 && ctx.Err() == nil; todo = todo[1:] {
+		found, err := d.entries(ctx, filepath.Join(dir, todo[0]))
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range found {
+			e.Name = filepath.Join(todo[0], e.Name)
+			if e.Type.IsDir() {
+				todo = append(todo, e.Name)
+			} else {
+				files = append(files, e)
+			}
+		}
+	}
+	return files, context.Cause(ctx)
+}
+
 func (d disk) create(_ context.Context, name string, data []byte) error {
 	return d.put(name, data, func(temp string) error {
 		return errors.Join(d.store.FS.Link(temp, name), ignoreMissing(d.store.FS.Remove(temp)))

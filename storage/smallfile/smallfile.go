@@ -66,6 +66,7 @@ type medium interface {
 	files(ctx context.Context, dir, prefix string) ([]Entry, error)
 	filesAfter(ctx context.Context, dir, prefix, after string) ([]Entry, error)
 	entries(ctx context.Context, dir string) ([]Entry, error)
+	tree(ctx context.Context, dir string) ([]Entry, error)
 	create(ctx context.Context, name string, data []byte) error
 	write(ctx context.Context, name string, data []byte, version string) (string, error)
 	replace(ctx context.Context, name string, data []byte) error
@@ -129,6 +130,15 @@ func (s *Store) Entries(ctx context.Context, dir string) ([]Entry, error) {
 		return nil, err
 	}
 	return m.entries(ctx, name)
+}
+
+// Tree returns all files below a directory, hidden ones too, with their relative paths as names. It follows no link.
+func (s *Store) Tree(ctx context.Context, dir string) ([]Entry, error) {
+	m, name, err := s.locate(ctx, dir)
+	if err != nil {
+		return nil, err
+	}
+	return m.tree(ctx, name)
 }
 
 // Create writes a new file. The error is fs.ErrExist if the name is taken. In a bucket, an object with the same content

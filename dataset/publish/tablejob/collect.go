@@ -60,6 +60,15 @@ func recordsIn(ctx context.Context, store *table.Store, dir string) (all []*list
 // WithoutFilesOfJobs removes from some files in the table at a location those of the jobs that have a record there.
 func WithoutFilesOfJobs(ctx context.Context, store *table.Store, location string,
 	files []parquet.Found) ([]parquet.Found, error) {
+	ids, err := changesOfJobs(ctx, store, location)
+	for _, id := range ids {
+		files = slices.DeleteFunc(files, func(f parquet.Found) bool { return strings.Contains(f.RelPath, id) })
+	}
+	return files, err
+}
+
+// changesOfJobs returns the ids of the changes of the jobs that have a record in the table at a location.
+func changesOfJobs(ctx context.Context, store *table.Store, location string) (ids []string, err error) {
 	all, err := recordsIn(ctx, store, controlDir(location))
 	if err != nil {
 		return nil, err
@@ -70,10 +79,10 @@ func WithoutFilesOfJobs(ctx context.Context, store *table.Store, location string
 			return nil, err
 		}
 		if id := plan.Change.ID; id != "" {
-			files = slices.DeleteFunc(files, func(f parquet.Found) bool { return strings.Contains(f.RelPath, id) })
+			ids = append(ids, id)
 		}
 	}
-	return files, nil
+	return ids, nil
 }
 
 // Opener opens the table that a record names.

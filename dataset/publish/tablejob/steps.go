@@ -309,7 +309,7 @@ func resultOf(plan *Plan, r table.Result, spec *model.JobSpec) commit.StepResult
 	return res
 }
 
-// finish removes the new files that the commit has left out, and expires snapshots if the job asks for that.
+// finish removes the new files that the commit has left out, and the snapshots and orphans that the job asks for.
 func (c *Claim) finish(ctx context.Context, now recorded, spec *model.JobSpec) (commit.StepResult, error) {
 	if now.done == nil {
 		return commit.StepResult{}, nil
@@ -322,7 +322,12 @@ func (c *Claim) finish(ctx context.Context, now recorded, spec *model.JobSpec) (
 	res.Notes = append(res.Notes, notes...)
 	if err != nil && model.AsFailure(err, model.ReasonIO).Reason == model.ReasonUser { // no repetition helps
 		res.Notes = append(res.Notes, model.CodeExpiryUnfinished.Note("no snapshots were expired: "+err.Error()))
-		return res, nil
+	} else if err != nil {
+		return res, err
 	}
-	return res, err
+	// The plan has checked the table, and the job has committed since, so a failure is not that of the job.
+	if err := RemoveOrphans(ctx, c.table, spec.RemoveOrphans, res.Table); err != nil {
+		res.Notes = append(res.Notes, model.CodeCleanupFailed.Warningf("%s", table.FirstLine(err)))
+	}
+	return res, nil
 }

@@ -15,6 +15,8 @@ import (
 type catalog interface {
 	// Load returns nil if the table does not exist.
 	Load(context.Context) (json.RawMessage, error)
+	// LoadedFrom returns the location of the metadata file that Load has returned last; "" if it is not known.
+	LoadedFrom() string
 	IsView(context.Context) bool
 	// Stage returns the metadata that a new table would have, and changes nothing.
 	Stage(context.Context, restcatalog.Definition) (json.RawMessage, error)

@@ -52,7 +52,9 @@ type document struct {
 		SnapshotID  int64 `json:"snapshot-id"`
 		TimestampMs int64 `json:"timestamp-ms"`
 	} `json:"snapshot-log"`
-	MetadataLog []struct{} `json:"metadata-log"`
+	MetadataLog []struct {
+		File string `json:"metadata-file"`
+	} `json:"metadata-log"`
 
 	Statistics          []statisticsFile  `json:"statistics"`
 	PartitionStatistics []statisticsFile  `json:"partition-statistics"`

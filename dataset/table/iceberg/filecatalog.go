@@ -112,3 +112,5 @@ func (t *Table) readMetadata(ctx context.Context, location string) (json.RawMess
 	}
 	return text, nil
 }
+
+func (*fileCatalog) LoadedFrom() string { return "" } // nothing is removed from such a table

@@ -31,14 +31,18 @@ type pointer interface {
 // pointerCatalog does for a pointer what a REST catalog does for its clients: it checks the requirements of a commit,
 // applies the updates, and writes the next metadata file. docs/internals/adr/0241-sql-catalogs.md has the reasons.
 type pointerCatalog struct {
-	table   *Table
-	pointer pointer
+	table      *Table
+	pointer    pointer
+	loadedFrom string
 }
 
 func (c *pointerCatalog) Load(ctx context.Context) (json.RawMessage, error) {
-	text, _, err := c.load(ctx)
+	text, location, err := c.load(ctx)
+	c.loadedFrom = location
 	return text, err
 }
+
+func (c *pointerCatalog) LoadedFrom() string { return c.loadedFrom }
 
 // load returns the current metadata, and the location of its file.
 func (c *pointerCatalog) load(ctx context.Context) (text json.RawMessage, location string, err error) {

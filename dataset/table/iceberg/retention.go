@@ -36,7 +36,7 @@ func (m *metadata) ending(before, now time.Time) (e ending) {
 		return e
 	}
 	limit := before.UnixMilli()
-	if age := m.Properties.GetInt64("history.expire.max-snapshot-age-ms", -1); age >= 0 {
+	if age := m.Properties.GetInt64(snapshotAgeProperty, -1); age >= 0 {
 		limit = min(limit, now.UnixMilli()-age)
 	}
 	e.references = m.oldReferences(now)

@@ -112,6 +112,9 @@ func (s *Selection) Foresee(ctx context.Context, job *compiled.Job) (err error) 
 			"the commit would also remove the delete files that apply to nothing, and merge "+
 				"small manifests"))
 	}
+	if job.RemoveOrphans != "" {
+		s.Foreseen = append(s.Foreseen, t.orphans.Forecast())
+	}
 	o, expires := tablejob.ExpireOptions(ctx, t.opened, t.job.Spec())
 	if !expires {
 		return nil

@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
+	"github.com/sluice-engine/sluice/dataset/publish/tablejob"
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/locate"
+	"github.com/sluice-engine/sluice/dataset/table/orphans"
 	"github.com/sluice-engine/sluice/dataset/table/source"
 	"github.com/sluice-engine/sluice/dataset/table/tableschema"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -43,6 +45,8 @@ type tableSelection struct {
 	work    Work
 	next    time.Time
 	tooBusy int
+	// orphans are only shown. The job looks again when it has committed.
+	orphans orphans.Found
 }
 
 // partition is the files that have one spec and the same partition values.
@@ -66,6 +70,9 @@ func selectTable(ctx context.Context, fsys vfs.FS, job compiled.Job, ref locate.
 		return &Selection{}, nil // the landing zone has had no files yet
 	}
 	if err != nil {
+		return nil, err
+	}
+	if t.orphans, err = tablejob.FindOrphans(ctx, t.opened, job.RemoveOrphans); err != nil {
 		return nil, err
 	}
 	t.output = &survey.Table{Snapshot: t.snapshot, Fields: rewrittenFields(t.snapshot), Opened: t.opened}

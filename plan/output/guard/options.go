@@ -12,6 +12,8 @@ func Options(job *compiled.Job, toTable bool) error {
 	switch {
 	case !toTable && job.InPlace() && job.ExpireSnapshots != "":
 		return refuse("expire_snapshots: %s is no table, so it has no snapshots: remove the option", job.Out)
+	case !toTable && job.RemoveOrphans != "":
+		return refuse("remove_orphans: %s is no table, so all its files count: remove the option", job.Out)
 	case !toTable:
 	case job.From == compiled.StoredRows && len(job.Exclude) > 0:
 		return refuse("exclude: %s is a table, of which no file is left out by its name: select the rows with where", job.Out)

@@ -33,7 +33,8 @@ func Health(w io.Writer, r *keep.Round) error {
 			p.note(k.Name+": ", note)
 		}
 	}
-	p.line("%s; a round would %s", statesOf(r), cmp.Or(workOf(r.Work, "rewrite", "expire"), "change no file"))
+	p.line("%s; a round would %s", statesOf(r),
+		cmp.Or(workOf(r.Work, "rewrite", "expire", "remove"), "change no file"))
 	return p.err
 }
 
@@ -53,8 +54,11 @@ func waited(d time.Duration) string {
 // fault goes to faults.
 func Kept(w, faults io.Writer, t *keep.Table, now time.Time) error {
 	p, stamp := &printer{w: w}, now.Format(time.DateTime)
-	if done := workOf(t.Work, "rewrote", "expired"); done != "" {
-		p.line("%s  %s: %s (job %s)", stamp, t.Name, done, t.Jobs[len(t.Jobs)-1])
+	if done := workOf(t.Work, "rewrote", "expired", "removed"); done != "" {
+		if len(t.Jobs) > 0 { // the removal of orphans needs none
+			done += fmt.Sprintf(" (job %s)", t.Jobs[len(t.Jobs)-1])
+		}
+		p.line("%s  %s: %s", stamp, t.Name, done)
 	}
 	for _, note := range t.NoteDetails {
 		p.note(stamp+"  "+t.Name+": ", note)
@@ -82,7 +86,7 @@ func wordFor(s keep.State) string {
 func KeepRound(w io.Writer, r *keep.Round) error {
 	p := &printer{w: w}
 	p.line("%s  %s; %s", r.Ended.Local().Format(time.DateTime), statesOf(r),
-		cmp.Or(workOf(r.Work, "rewrote", "expired"), "no file was changed"))
+		cmp.Or(workOf(r.Work, "rewrote", "expired", "removed"), "no file was changed"))
 	return p.err
 }
 
@@ -97,8 +101,8 @@ func statesOf(r *keep.Round) string {
 	return strings.TrimSuffix(counted(int64(len(r.Tables)), "table")+": "+strings.Join(parts, ", "), ": ")
 }
 
-// workOf describes work with two verbs; "" if there is none.
-func workOf(w keep.Work, rewrite, expire string) string {
+// workOf describes work with three verbs; "" if there is none.
+func workOf(w keep.Work, rewrite, expire, remove string) string {
 	var parts []string
 	if w.FilesRewritten > 0 {
 		parts = append(parts, fmt.Sprintf("%s %s with %s into %s", rewrite, counted(w.FilesRewritten, "file"),
@@ -114,6 +118,10 @@ func workOf(w keep.Work, rewrite, expire string) string {
 			text += " with " + Size(w.ExpiredBytes)
 		}
 		parts = append(parts, text)
+	}
+	if w.OrphanFiles > 0 {
+		parts = append(parts, fmt.Sprintf("%s %s with %s", remove, counted(w.OrphanFiles, "orphan file"),
+			Size(w.OrphanBytes)))
 	}
 	return strings.Join(parts, ", and ")
 }

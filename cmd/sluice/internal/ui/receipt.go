@@ -177,6 +177,9 @@ func (p *printer) commit(t *model.TableReceipt) {
 		}
 		p.pair("expired", "%s", text)
 	}
+	if t.OrphanFiles > 0 {
+		p.pair("orphans", "%s with %s removed", counted(t.OrphanFiles, "file"), Size(t.OrphanBytes))
+	}
 }
 
 // landing prints what a job that reads only new files has not read.

@@ -32,10 +32,11 @@ type Client struct {
 	sleep     func(context.Context, time.Duration) error
 	renewal   singleflight.Group
 
-	mu     sync.Mutex           // guards the following fields; not held during a request
-	handed *handout             // nil before the first answer about the table
-	roots  map[storage.URL]bool // see Include
-	staged *Definition          // the table that Stage has described, with its location; else nil
+	mu         sync.Mutex // guards the following fields; not held during a request
+	handed     *handout   // nil before the first answer about the table
+	loadedFrom string
+	roots      map[storage.URL]bool // see Include
+	staged     *Definition          // the table that Stage has described, with its location; else nil
 }
 
 // New returns a client. Dots separate the levels of the name, and backticks enclose a level that contains dots.
@@ -151,6 +152,7 @@ func (c *Client) Load(ctx context.Context) (json.RawMessage, error) {
 func (c *Client) accept(body []byte) (json.RawMessage, error) {
 	var answer struct {
 		Metadata json.RawMessage `json:"metadata"`
+		Location string          `json:"metadata-location"`
 		handout
 	}
 	if json.Unmarshal(body, &answer) != nil || len(answer.Metadata) == 0 {
@@ -161,8 +163,15 @@ func (c *Client) accept(body []byte) (json.RawMessage, error) {
 	h.received, h.session = c.now(), c.session.Load()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.handed = &h
+	c.handed, c.loadedFrom = &h, answer.Location
 	return answer.Metadata, nil
+}
+
+// LoadedFrom returns the location of the metadata file that Load has returned last; "" if the catalog names none.
+func (c *Client) LoadedFrom() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.loadedFrom
 }
 
 // IsView reports whether the catalog has a view with the name. It is false if the catalog does not answer that.

@@ -187,6 +187,8 @@ type JobSpec struct {
 	CompactBusy bool `protobuf:"varint,1810,opt,name=compact_busy,json=compactBusy" json:"compact_busy,omitempty"`
 	// Whether an expiry also removes old commits of a Delta table.
 	CleanLog bool `protobuf:"varint,1811,opt,name=clean_log,json=cleanLog" json:"clean_log,omitempty"`
+	// The age from which on a compaction removes the files that no snapshot needs, such as "3d".
+	RemoveOrphans string `protobuf:"bytes,1850,opt,name=remove_orphans,json=removeOrphans" json:"remove_orphans,omitempty"`
 	// The size of the partitions that one job of a compaction rewrites; 0 for the default.
 	JobBytes int64 `protobuf:"varint,1812,opt,name=job_bytes,json=jobBytes" json:"job_bytes,omitempty"`
 	// The condition for the partitions that an overwrite replaces.
@@ -811,6 +813,13 @@ func (x *JobSpec) GetCleanLog() bool {
 		return x.CleanLog
 	}
 	return false
+}
+
+func (x *JobSpec) GetRemoveOrphans() string {
+	if x != nil {
+		return x.RemoveOrphans
+	}
+	return ""
 }
 
 func (x *JobSpec) GetJobBytes() int64 {
@@ -3432,7 +3441,7 @@ var File_sluice_model_v1_job_proto protoreflect.FileDescriptor
 
 const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\x86\x18\n" +
+	"\x19sluice/model/v1/job.proto\x12\x0fsluice.model.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19sluice/model/v1/ids.proto\x1a\x1bsluice/model/v1/table.proto\x1a\x1asluice/model/v1/task.proto\"\xae\x18\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -3529,7 +3538,8 @@ const file_sluice_model_v1_job_proto_rawDesc = "" +
 	"\acompact\x18\x8e\x01 \x01(\bR\acompact\x12$\n" +
 	"\rcompact_after\x18\x8f\x01 \x01(\tR\fcompactAfter\x12\"\n" +
 	"\fcompact_busy\x18\x92\x0e \x01(\bR\vcompactBusy\x12\x1c\n" +
-	"\tclean_log\x18\x93\x0e \x01(\bR\bcleanLog\x12\x1c\n" +
+	"\tclean_log\x18\x93\x0e \x01(\bR\bcleanLog\x12&\n" +
+	"\x0eremove_orphans\x18\xba\x0e \x01(\tR\rremoveOrphans\x12\x1c\n" +
 	"\tjob_bytes\x18\x94\x0e \x01(\x03R\bjobBytes\x12$\n" +
 	"\rreplace_where\x18\xf0\x10 \x01(\tR\freplaceWhere\x12%\n" +
 	"\x0erow_group_rows\x18\xd4\x02 \x01(\x03R\frowGroupRows\x12 \n" +

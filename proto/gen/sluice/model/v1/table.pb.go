@@ -1354,7 +1354,11 @@ type TableReceipt struct {
 	// The size of these files.
 	ExpiredBytes int64 `protobuf:"varint,8,opt,name=expired_bytes,json=expiredBytes" json:"expired_bytes,omitempty"`
 	// Files that a compaction has left to the next job.
-	LaterFiles    int64 `protobuf:"varint,9,opt,name=later_files,json=laterFiles" json:"later_files,omitempty"`
+	LaterFiles int64 `protobuf:"varint,9,opt,name=later_files,json=laterFiles" json:"later_files,omitempty"`
+	// Files that no snapshot needed, and that were removed.
+	OrphanFiles int64 `protobuf:"varint,10,opt,name=orphan_files,json=orphanFiles" json:"orphan_files,omitempty"`
+	// The size of these files.
+	OrphanBytes   int64 `protobuf:"varint,11,opt,name=orphan_bytes,json=orphanBytes" json:"orphan_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1448,6 +1452,20 @@ func (x *TableReceipt) GetExpiredBytes() int64 {
 func (x *TableReceipt) GetLaterFiles() int64 {
 	if x != nil {
 		return x.LaterFiles
+	}
+	return 0
+}
+
+func (x *TableReceipt) GetOrphanFiles() int64 {
+	if x != nil {
+		return x.OrphanFiles
+	}
+	return 0
+}
+
+func (x *TableReceipt) GetOrphanBytes() int64 {
+	if x != nil {
+		return x.OrphanBytes
 	}
 	return 0
 }
@@ -1566,7 +1584,7 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\x0ePartitionField\x12\x16\n" +
 	"\x06source\x18\x01 \x03(\tR\x06source\x12\x1c\n" +
 	"\ttransform\x18\x02 \x01(\tR\ttransform\x12\"\n" +
-	"\rempty_is_null\x18\x03 \x01(\bR\vemptyIsNull\"\x90\x02\n" +
+	"\rempty_is_null\x18\x03 \x01(\bR\vemptyIsNull\"\xd6\x02\n" +
 	"\fTableReceipt\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\tR\x06format\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -1577,7 +1595,10 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\rexpired_files\x18\a \x01(\x03R\fexpiredFiles\x12#\n" +
 	"\rexpired_bytes\x18\b \x01(\x03R\fexpiredBytes\x12\x1f\n" +
 	"\vlater_files\x18\t \x01(\x03R\n" +
-	"laterFilesBJZAgithub.com/sluice-engine/sluice/proto/gen/sluice/model/v1;modelv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"laterFiles\x12!\n" +
+	"\forphan_files\x18\n" +
+	" \x01(\x03R\vorphanFiles\x12!\n" +
+	"\forphan_bytes\x18\v \x01(\x03R\vorphanBytesBJZAgithub.com/sluice-engine/sluice/proto/gen/sluice/model/v1;modelv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_sluice_model_v1_table_proto_rawDescOnce sync.Once

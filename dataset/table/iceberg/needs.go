@@ -1,0 +1,109 @@
+package iceberg
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/dataset/table/iceberg/metadatafile"
+	"github.com/sluice-engine/sluice/internal/lazy"
+)
+
+const (
+	snapshotAgeProperty = "history.expire.max-snapshot-age-ms"
+	defaultSnapshotAge  = 5 * 24 * time.Hour
+)
+
+var (
+	// contentName matches data files, deletes, manifests and statistics.
+	contentName  = lazy.Regexp(`\.(parquet|orc|avro|puffin|stats)$`)
+	metadataName = lazy.Regexp(`\.metadata\.json(\.gz)?$`)
+)
+
+// Needs implements table.Table.
+func (t *Table) Needs(ctx context.Context, _ time.Time) (n *table.Needs, err error) {
+	for range loadTries { // another program may be expiring snapshots
+		if n, err = t.needsOnce(ctx); !errors.Is(err, fs.ErrNotExist) {
+			break
+		}
+	}
+	return n, err
+}
+
+func (t *Table) needsOnce(ctx context.Context) (*table.Needs, error) {
+	m, err := t.loadExisting(ctx)
+	if err != nil {
+		return nil, err
+	}
+	current := t.catalog.LoadedFrom()
+	if !m.permitsRemoval() {
+		return nil, t.refuse("it has gc.enabled=false, so other tables may use its files")
+	}
+	dirs, err := t.ownDirectories(m)
+	if err != nil {
+		return nil, err
+	}
+	named, err := t.namedBy(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	// No store has an invalid location, so such a name protects nothing.
+	_ = named.add(current, 0)
+	for _, earlier := range m.MetadataLog {
+		_ = named.add(earlier.File, 0)
+	}
+	for _, f := range slices.Concat(m.Statistics, m.PartitionStatistics) {
+		_ = named.add(f.Path, 0)
+	}
+	age := m.Properties.GetInt64(snapshotAgeProperty, defaultSnapshotAge.Milliseconds())
+	n := &table.Needs{
+		Table: m.UUID, Files: make(map[string]bool, len(named)), RetentionProperty: snapshotAgeProperty,
+		Retention: time.Duration(min(age, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond,
+		Writes: func(name string) bool { // any metadata file may be the current one if the catalog does not name it
+			return contentName().MatchString(name) || (current != "" && metadataName().MatchString(name))
+		},
+		WritesIn:  func(name string) bool { return slices.Contains(dirs, name) || strings.Contains(name, "=") },
+		IsForeign: func(ctx context.Context, location string) (bool, error) { return t.isForeign(ctx, m, location) },
+	}
+	for location := range named {
+		n.Files[location] = true
+	}
+	return n, nil
+}
+
+// ownDirectories returns the names in the location of a table below which it gets new files. It refuses a table that
+// gets them elsewhere, since tables often share such a directory.
+func (t *Table) ownDirectories(m *metadata) ([]string, error) {
+	dirs := []string{"data", "metadata"}
+	for _, dir := range []string{m.dataDir(), m.metadataDir()} {
+		both := table.NewPlaces(m.Location, dir).Dirs
+		if len(both) < 2 || !strings.HasPrefix(both[1]+"/", both[0]+"/") {
+			return nil, t.refuse("it writes files to %s, outside of its directory %s", dir, m.Location)
+		}
+		name, _, _ := strings.Cut(strings.TrimPrefix(both[1]+"/", both[0]+"/"), "/")
+		dirs = append(dirs, name)
+	}
+	return dirs, nil
+}
+
+// isForeign reports whether a file has the metadata of another table. One that a failed writer has cut has none.
+func (t *Table) isForeign(ctx context.Context, m *metadata, location string) (bool, error) {
+	if !metadataName().MatchString(location) {
+		return false, nil
+	}
+	content, err := t.readFile(ctx, location)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	text, _ := metadatafile.Text(content)
+	var other struct {
+		UUID string `json:"table-uuid"`
+	}
+	return json.Unmarshal(text, &other) == nil && other.UUID != "" && other.UUID != m.UUID, err
+}
