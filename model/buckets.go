@@ -117,6 +117,9 @@ func splitBucket(partition string) (dir, hive, spark string) {
 
 // ReadablePath returns the path of a partition as people read it. That of a bucket is day=2024-05-01, bucket 7.
 func ReadablePath(partition string) string {
+	if dir, section := CutSection(partition); section != "" {
+		return strings.TrimPrefix(dir+", section "+section, ", ")
+	}
 	dir, hive, spark := splitBucket(partition)
 	if hive+spark == "" {
 		return dir

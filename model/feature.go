@@ -67,6 +67,8 @@ const (
 	FeatureSlices Feature = "slices"
 	// FeatureMerges is optional; see Partitioning.Merges.
 	FeatureMerges Feature = "merges"
+	// FeatureCurves is needed for Partitioning.Curves.
+	FeatureCurves Feature = "curves"
 	// FeatureOwnNames also requires coordinators that know it, because they refuse two files with the same name.
 	FeatureOwnNames Feature = "own_names"
 	// FeatureDataNames is needed for {value} and {input}, which other executors would copy into the names.

@@ -717,7 +717,13 @@ func (s *JobSpec) validateCompact(bad func(field, format string, a ...any)) {
 	if len(s.Input) != 1 || s.Input[0] != s.Out {
 		bad("input", "mode %s reads the output: want %q", s.givenMode(), s.Out)
 	}
-	if len(s.PartitionBy)+len(s.By)+len(s.RangeBy)+len(s.ClusterBy) > 0 || s.N != 0 || s.NoShuffle || s.Rebalance {
+	switch n := len(s.ClusterBy); {
+	case n > MaxClusterColumns:
+		bad("cluster_by", "%d columns: want 1 to %d", n, MaxClusterColumns)
+	case n > 0 && s.ChangesRows():
+		bad("cluster_by", "a job that removes rows leaves the others in their files: cluster them in a second compaction")
+	}
+	if len(s.PartitionBy)+len(s.By)+len(s.RangeBy) > 0 || s.N != 0 || s.NoShuffle || s.Rebalance {
 		bad("mode", "%s keeps the partitions that are there: leave out what makes others", s.givenMode())
 	}
 }

@@ -75,6 +75,8 @@ type Partitioning struct {
 	// Grid is set if the ranges are positions on a curve through all columns of By. It contains the bounds of the steps
 	// of each column, and Bounds contains positions.
 	Grid [][][]byte `json:"grid,omitempty"`
+	// Curves divide the directories of a compaction that clusters by the columns By. Any other directory is one partition.
+	Curves []Curve `json:"curves,omitempty"`
 	// Parts is the number of buckets of each partition of range and shuffled, each small enough to be put into order in
 	// memory. Map tasks then leave the rows of a bucket in the order of the input, and the bucket is sorted once, when
 	// all of its rows have arrived. Bounds are the bounds of the buckets. 0 means that a partition is one bucket, of
@@ -183,6 +185,9 @@ func (p Partitioning) String() string {
 		s = "none"
 	case PartitionDirectory, PartitionSparkBucket, PartitionHiveBucket:
 		s = "as it was"
+		if len(p.By) > 0 {
+			s += ", clustered by " + strings.Join(p.By, ", ")
+		}
 	}
 	if len(p.PartitionBy) > 0 {
 		v := "value(" + strings.Join(p.PartitionBy, ", ") + ")"

@@ -218,6 +218,7 @@ var additions = []addition{
 			FeatureRecomputed: "computed partition columns that the input has, too",
 			FeatureTextCasts:  "deletes that compare text with a number",
 			FeatureDataNames:  "{value} and {input} in the names of files (--file-name)",
+			FeatureCurves:     "compactions that cluster by several columns",
 			FeatureMerges:     "partitions of --by and --range-by that are merged in each directory",
 		},
 	},
@@ -299,6 +300,7 @@ func (s *JobSpec) optionsAfter(version int) (set []newerOption) {
 		text string
 	}{
 		{slices.ContainsFunc(s.Select, isExclusion), "exclude in --select"},
+		{s.Mode == ModeCompact && len(s.ClusterBy) > 0, "--cluster-by in a compaction"},
 		{s.UniqueByAll(), "* in --unique-by"},
 		{s.FileName.FromData(), "{value} and {input} in --file-name"},
 	} {

@@ -18,6 +18,7 @@ import (
 // tasks divides the work of a draft.
 func (r *Request) tasks(ctx context.Context, p *Plan) (j layout.Job, err error) {
 	s, uuid := p.WithNotes(p.Changes.Notes...), p.origin().Mark(r.UUID)
+	uuid = compact.MarkClustered(&s.Job, uuid)
 	switch {
 	case s.Nothing != "" || p.Changes.Nothing != "":
 		j = r.withoutRows(s, p.Changes)
@@ -103,6 +104,9 @@ func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string) (j 
 	}
 	if err == nil && !grouped {
 		j, err = s.Tasks(r.ID, uuid, slots, r.Execution)
+	}
+	if err == nil {
+		j, err = s.AddCurves(ctx, j)
 	}
 	if err == nil && !r.NoMerges && r.AllRead(model.FeatureMerges.Version()) == nil {
 		j, err = s.MergeNeighbours(ctx, j)

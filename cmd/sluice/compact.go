@@ -79,6 +79,7 @@ stay for earlier snapshots until --expire-snapshots removes them.`,
 		"`HOW` to treat a damaged file: fail (default) leaves its partition unchanged; leave does the same, and reads all files before the job begins; skip reads them, too, and leaves only that file unchanged", valuesOf(model.BadFileFail, model.BadFileLeave, model.BadFileSkip)...)
 	j.option(c, sectionMain, "sort_within",
 		"sort the rewritten rows of each partition by `COLUMNS`, ascending, nulls first (default the order that the files record)")
+	j.option(c, sectionMain, "cluster_by", reclusterHelp)
 	j.bindUnique(c, "remove duplicates in place of merging files: keep one row for each value of `COLUMNS`, or with '*' one of equal rows",
 		"any one of the rows stays")
 	j.option(c, sectionMain, "unify", "also write the files again that lack a column or a field of the dataset, whose categories differ, or that Spark misreads")
@@ -104,6 +105,9 @@ func (j *jobFlags) bindExpiry(c *cobra.Command, group, when string) {
 	j.option(c, group, "clean_log",
 		"with --expire-snapshots: also remove the commits of a Delta table that are older than its delta.logRetentionDuration, by default 30 days")
 }
+
+const reclusterHelp = "store rows with near values of `COLUMNS` in the same file, and also rewrite the files whose " +
+	"bounds overlap much; one column means a sort (default a Delta table's CLUSTER BY)"
 
 const orphansHelp = "remove the data and metadata files in a table's directory that no snapshot needs, and that are " +
 	"older than `AGE`, such as 3d; it must exceed the longest write"

@@ -63,6 +63,7 @@ command can be killed at any time, and can run twice at once.
 	j.option(c, sectionMain, "expire_snapshots",
 		"expire the snapshots of tables that were replaced more than `AGE` ago, such as 7d, remove the files that only they need, and clean the logs of Delta")
 	j.option(c, sectionMain, "remove_orphans", orphansHelp)
+	j.option(c, sectionMain, "cluster_by", reclusterHelp)
 	j.option(c, sectionMain, "compact_after",
 		"compact a partition when it has got no file for `TIME` (default "+model.DefaultCompactAfter+")")
 	f.StringArrayVar(&k.Exclude, "exclude", nil, "leave out the tables, directories and subdirectories that match `PATTERN`, such as 'sales.tmp_*'; repeatable")

@@ -36,6 +36,8 @@ type Snapshot struct {
 	Specs []Spec
 	Spec  int
 	Order []SortField
+	// ClusterBy has the Field.ID of each column of Delta's CLUSTER BY.
+	ClusterBy []int
 	// TargetBytes is the size of new files, and Codec one of model.Compressions; zero if the table has no preference.
 	TargetBytes int64
 	Codec       string

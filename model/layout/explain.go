@@ -215,6 +215,9 @@ func Explain(in ExplainInput) Explanation {
 
 // Layout is JobSpec.Layout with the number of hash partitions that the plan has chosen.
 func Layout(spec model.JobSpec, planned model.Partitioning) string {
+	if planned.InPlace() && len(planned.By) > 0 { // the columns can be those of the table
+		return planned.String()
+	}
 	if planned.Coalesce && len(spec.Stages) == 0 {
 		spec.InitialPartitionNum = planned.N
 	}

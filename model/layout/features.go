@@ -133,6 +133,9 @@ func (found featureSet) ofConf(c *model.JobConf) {
 	if p.Merges {
 		found[model.FeatureMerges] = true
 	}
+	if len(p.Curves) > 0 {
+		found[model.FeatureCurves] = true
+	}
 	if p.OwnSlices {
 		found[model.FeatureOwnSlices] = true
 	}

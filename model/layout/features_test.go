@@ -40,6 +40,8 @@ const renames = "it is a part of JobConf.Renames, which needs a feature"
 
 const orders = "it is a part of Partitioning.Orders or JobConf.SortOrders, which need a feature"
 
+const curves = "it is a part of Partitioning.Curves, which needs a feature"
+
 const merges = "it matters only with Partitioning.Merges, which needs a feature"
 
 const masks = "it is a part of SplitChunk.Masks, which needs a feature"
@@ -123,6 +125,10 @@ var decisions = map[string]decision{
 	"Partitioning.Own":       ignored(unsliced),
 	"Partitioning.OwnSlices": needs(model.FeatureOwnSlices),
 	"Partitioning.Merges":    needs(model.FeatureMerges),
+	"Partitioning.Curves":    needs(model.FeatureCurves),
+	"Curve.Path":             ignored(curves),
+	"Curve.Grid":             ignored(curves),
+	"Curve.Bounds":           ignored(curves),
 	"Partitioning.Divided":   ignored(merges),
 	"DividedValue.Path":      ignored(merges),
 	"DividedValue.Cuts":      ignored(merges),

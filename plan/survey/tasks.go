@@ -55,6 +55,15 @@ func (s *Survey) MergeNeighbours(ctx context.Context, j layout.Job) (_ layout.Jo
 	return j, err
 }
 
+// AddCurves returns a compaction that clusters by several columns with the curves of its directories.
+func (s *Survey) AddCurves(ctx context.Context, j layout.Job) (_ layout.Job, err error) {
+	if p := &j.Conf.Partitioning; p.InPlace() && len(s.Job.ClusterBy) > 1 {
+		p.Curves, err = s.Partitioning.Curves(ctx, s.Rows(), groups.Sizes(ctx, s.fs, &j))
+		p.By = s.Job.ClusterBy
+	}
+	return j, err
+}
+
 // ClusterSlots returns the slots that Tasks gets on every cluster, so that the files of a job do not depend on the
 // executors that happen to run.
 func (s *Survey) ClusterSlots() int {
@@ -69,7 +78,7 @@ func (s *Survey) ClusterSlots() int {
 // GroupedTasks is Tasks for a compaction on a cluster whose tasks read groups of files, and shuffle nothing. ok is
 // false if the job needs a shuffle.
 func (s *Survey) GroupedTasks(ctx context.Context, id model.JobID, uuid string) (j layout.Job, ok bool, err error) {
-	if !s.Partitioning.Rule.InPlace() || s.Schema.Input.Rows == 0 {
+	if !s.Partitioning.Rule.InPlace() || s.Schema.Input.Rows == 0 || len(s.Job.ClusterBy) > 1 {
 		return j, false, nil
 	}
 	// With so many slots, large files are divided into chunks of about the target size.

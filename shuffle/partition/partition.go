@@ -61,6 +61,7 @@ type Assigner struct {
 	by     []hashColumn
 	ranges *ranges // for range partitioning
 	places *Shuffled
+	curves map[string]*sections // by directory, for a compaction that clusters
 	dirs   []*dirColumn
 
 	keys []model.PartitionKey
@@ -127,6 +128,9 @@ func New(p model.Partitioning, input *schema.Schema) (*Assigner, error) {
 	case model.PartitionNone:
 	case model.PartitionDirectory, model.PartitionSparkBucket, model.PartitionHiveBucket:
 		a.byPath = map[string]uint32{}
+		if err := a.addCurves(&p, input); err != nil {
+			return nil, err
+		}
 	default:
 		return nil, model.Failf(model.ReasonUser, "unknown partitioner %q", p.Kind)
 	}
@@ -243,6 +247,9 @@ func (a *Assigner) placeLeaves() {
 	if a.ranges != nil {
 		a.leaves = append(a.leaves, a.ranges.slots...)
 	}
+	for _, c := range a.curves {
+		a.leaves = append(a.leaves, c.slots...)
+	}
 	for _, d := range a.dirs {
 		a.leaves = append(a.leaves, d.slot)
 	}
@@ -255,9 +262,10 @@ func (a *Assigner) placeLeaves() {
 		}
 	}
 	if a.ranges != nil {
-		for i, leaf := range a.ranges.slots {
-			a.ranges.slots[i], _ = slices.BinarySearch(a.leaves, leaf)
-		}
+		a.ranges.placeAmong(a.leaves)
+	}
+	for _, c := range a.curves {
+		c.placeAmong(a.leaves)
 	}
 	for _, d := range a.dirs {
 		d.slot, _ = slices.BinarySearch(a.leaves, d.slot)
@@ -309,7 +317,7 @@ func (a *Assigner) AssignPrepared(src Source, vecs []*vector.Vector, rows int, p
 	ids = ids[:rows]
 	a.shared.begin(rows)
 	if a.byPath != nil {
-		fill(ids, a.directory(src))
+		a.assignInPlace(src, vecs, p.numbers, ids)
 		return nil
 	}
 	if len(a.dirs) == 0 {
@@ -343,33 +351,23 @@ func (a *Assigner) AssignPrepared(src Source, vecs []*vector.Vector, rows int, p
 	return nil
 }
 
-// directory returns the id of the directory that contains the file of a batch, or of the file's bucket in it.
-func (a *Assigner) directory(src Source) uint32 {
-	dir := a.kind.PathOf(src.RelPath)
-	if dir == "." {
-		dir = "" // the file is not in a directory of its own
-	}
-	id, ok := a.byPath[dir]
-	if !ok {
-		id = a.newKey(model.PartitionKey{Bucket: BucketOf(dir, a.buckets), Path: dir})
-		a.byPath[dir] = id
-	}
-	return id
-}
-
 // Numbers computes the buckets of a batch if they take long and depend on nothing but its rows: those of ranges and of
 // shuffled rows. Otherwise it returns nil. Unlike Assign, it can be called by several goroutines at the same time. keys
 // and out are buffers that are used again.
 func (a *Assigner) Numbers(src Source, vecs []*vector.Vector, rows int, keys *order.Keys,
 	out []uint32) ([]uint32, error) {
-	if a.places == nil && a.ranges == nil {
+	r := a.ranges
+	if c := a.curveOf(src); c != nil {
+		r = c.ranges
+	}
+	if a.places == nil && r == nil {
 		return nil, nil
 	}
 	out = slices.Grow(out[:0], rows)[:rows]
 	if a.places != nil {
 		return out, a.places.numbers(src.Number, out)
 	}
-	a.ranges.find(vecs, keys, out)
+	r.find(vecs, keys, out)
 	return out, nil
 }
 

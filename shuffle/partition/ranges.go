@@ -62,6 +62,13 @@ func newRanges(p model.Partitioning, input *schema.Schema) (*ranges, error) {
 	return r, nil
 }
 
+// placeAmong replaces the leaves in slots by their positions among ordered leaves.
+func (r *ranges) placeAmong(leaves []int) {
+	for i, leaf := range r.slots {
+		r.slots[i], _ = slices.BinarySearch(leaves, leaf)
+	}
+}
+
 func gridColumns(input *schema.Schema, names []string) ([]gridColumn, error) {
 	grid := make([]gridColumn, len(names))
 	for i, name := range names {

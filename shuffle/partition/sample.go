@@ -163,6 +163,7 @@ func (s *Sample) layCurve(p *model.Partitioning) (tooLong bool) {
 		keys := &s.grid[i].keys
 		steps, tooShort := keys.Divide(sorted(keys), 1<<gridBits, s.stepLengths())
 		tooLong = tooLong || tooShort
+		steps = spread(steps)
 		s.grid[i].steps = order.NewBounds(steps)
 		p.Grid = append(p.Grid, steps)
 	}
@@ -179,6 +180,16 @@ func (s *Sample) layCurve(p *model.Partitioning) (tooLong bool) {
 		p.Bounds = append(p.Bounds, key[1:]) // without the mark of a value
 	}
 	return tooLong
+}
+
+// spread repeats the bounds of a column with few values, so that its steps span the grid. In a thin strip along one
+// edge, the curve would divide only the other columns.
+func spread(bounds [][]byte) (steps [][]byte) {
+	const numBounds = 1<<gridBits - 1
+	for i := 0; i < numBounds && len(bounds) > 0; i++ {
+		steps = append(steps, bounds[i*len(bounds)/numBounds])
+	}
+	return steps
 }
 
 // InOrder reports whether the input is nearly in the order of the keys: each row group has a range of keys for itself.

@@ -92,14 +92,17 @@ func (n naming) final(key model.PartitionKey, count int) string {
 	if n.pattern.FromData() {
 		return n.fromData(key.Path, number, count)
 	}
-	dir, uuid := key.Path, n.uuid
-	pattern := n.pattern
+	dir, section := model.CutSection(key.Path)
+	uuid, pattern := n.uuid, n.pattern
 	if n.plain {
 		dir, pattern = plainDirectory(dir), plainPattern(pattern)
 	}
 	if n.table && dir != "" {
 		// Partitions of a table can share a directory: if its name is shortened, or if the file system ignores case.
 		dir, uuid = tableDirectory(dir), fmt.Sprintf("%s-%016x", uuid, xxh3.HashString(key.Path))
+	}
+	if section != "" {
+		uuid += "-" + section
 	}
 	return model.FileIn(dir, pattern, number, count, uuid) + endingAfter(pattern, n.ending)
 }

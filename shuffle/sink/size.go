@@ -9,6 +9,9 @@ import (
 // file is filled to the target size, and the last file gets the remainder.
 func (a *assembler) aim(rest int64) int64 {
 	target := a.w.cfg.Conf.TargetFileBytes
+	if _, section := model.CutSection(a.key.Path); rest <= 0 && section != "" {
+		return layout.LargestFile(target) // the plan has made it for one file, so a remainder would be tiny
+	}
 	if rest <= 0 {
 		return target
 	}

@@ -69,11 +69,12 @@ type fileMetrics struct {
 
 // newFile returns the metrics of a file without rows in a partition.
 func (t *table) newFile(key model.PartitionKey) (*fileMetrics, error) {
-	values, err := t.spec.Values(key.Path)
+	dir, _ := model.CutSection(key.Path)
+	values, err := t.spec.Values(dir)
 	if err != nil {
 		return nil, model.Failf(model.ReasonInternal, "%w", err)
 	}
-	return t.metrics(model.FileMetrics{Partition: key.Path, Values: values}), nil
+	return t.metrics(model.FileMetrics{Partition: dir, Values: values}), nil
 }
 
 // metrics returns the metrics of a file without rows.

@@ -24,7 +24,7 @@ func copiesPages(c *model.JobConf) bool {
 	oneNumber := p.Kind == model.PartitionNone || (p.Kind == model.PartitionRoundRobin && p.N == 1)
 	copiesGroups := c.Verbatim && (p.Kind == model.PartitionNone || p.RowGroups) // see maybePure
 	onePartition := oneNumber && len(p.PartitionBy)+len(p.Fields) == 0 && !c.RecordInput() && !copiesGroups
-	return (p.InPlace() || onePartition) && len(c.SortBy) == 0 && !c.RecordOutput()
+	return (p.InPlace() || onePartition) && len(c.SortBy)+len(p.Curves) == 0 && !c.RecordOutput()
 }
 
 // enableCopying sets the rules of the leaves whose pages can be copied.

@@ -10,8 +10,8 @@ import (
 )
 
 // A writer need not cluster the rows that it adds to a clustered table, but their files must have statistics for all
-// clustering columns (PROTOCOL.md, "Writer Requirements for Clustered Table"). A compaction merges only the
-// files that no program has clustered, and the next OPTIMIZE finds its result unclustered. Sluice does not overwrite
+// clustering columns (PROTOCOL.md, "Writer Requirements for Clustered Table"). A compaction clusters only the
+// files without a provider, and names none itself, so the next OPTIMIZE may cluster them. Sluice does not overwrite
 // such a table, because the new files would not be clustered. Deletes and upserts keep the order of the rows that stay.
 
 // clusteringDomain names the clustering columns.

@@ -71,6 +71,7 @@ const (
 // are not changed either, unless the job skips bad files. Data pages are checked for damage only if the job specifies
 // what happens to bad files.
 func Select(ctx context.Context, fsys vfs.FS, job compiled.Job) (*Selection, error) {
+	job = withClustering(job, job.ClusterBy)
 	out, err := output.Resolve(ctx, fsys, job)
 	_, scheduled := job.QuietTime()
 	switch {
@@ -135,7 +136,7 @@ func selectFiles(ctx context.Context, fsys vfs.FS, job compiled.Job,
 	if scheduled { // a damaged file counts whatever its name is
 		s.files = slices.DeleteFunc(s.files, func(f file) bool { return f.err == nil && s.named[f.found.RelPath] })
 	}
-	if err := s.checkBuckets(&job); err != nil {
+	if err := cmp.Or(s.checkBuckets(&job), s.checkClustering(&job)); err != nil {
 		return nil, "", err
 	}
 	if job.Unify {
@@ -167,8 +168,12 @@ func (s *Selection) choose(ctx context.Context, fsys vfs.FS, job *compiled.Job) 
 			again, blocked, err = s.markConflicts(ctx, fsys, job)
 		}
 	}
-	if job.JobBytes != 0 && len(s.categories.names) == 0 { // the files with categories must change together
-		s.overLimit = limit(s.Partitions, int64(job.JobBytes), math.MaxInt)
+	if len(s.categories.names) > 0 { // the files with categories must change together
+		return blocked, err
+	}
+	s.overLimit = limitCurves(s.Partitions, job)
+	if job.JobBytes != 0 {
+		s.overLimit += limit(s.Partitions, int64(job.JobBytes), math.MaxInt)
 	}
 	return blocked, err
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compiled"
+	"github.com/sluice-engine/sluice/plan/input/clustering"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/listing"
 	"github.com/sluice-engine/sluice/shuffle/order"
@@ -35,10 +36,11 @@ type file struct {
 	schema   *schema.Schema
 	keyValue metadata.KeyValueMetadata
 	footer   *parquet.File // closed; nil beyond maxKept
-	// record, span and bloomLeaves describe what lets readers skip rows.
+	// record, span, bloomLeaves and bounds describe what lets readers skip rows.
 	record      orderRecord
 	span        span
 	bloomLeaves []int
+	bounds      []clustering.Bounds
 	// categories are set by findCategories. unchecked marks a file of a release that could write more categories than
 	// their index holds.
 	categories category.Columns
@@ -65,7 +67,7 @@ func (s *Selection) read(ctx context.Context, fsys vfs.FS, job *compiled.Job, fo
 	err := parallel.Each(ctx, footers.FilesAtOnce, len(found), func(i int) error {
 		f := &s.files[i]
 		f.found = found[i]
-		return f.keepDamage(f.read(fsys, job.SortWithin, &chunks))
+		return f.keepDamage(f.read(fsys, job, &chunks))
 	})
 	if err != nil {
 		return err
@@ -74,9 +76,8 @@ func (s *Selection) read(ctx context.Context, fsys vfs.FS, job *compiled.Job, fo
 	return nil
 }
 
-// read reads the footer of a file. sortBy are the sort terms of the job, and chunks counts the column chunks of all
-// files.
-func (f *file) read(fsys vfs.FS, sortBy []string, chunks *atomic.Int64) (err error) {
+// read reads the footer of a file. chunks counts the column chunks of all files.
+func (f *file) read(fsys vfs.FS, job *compiled.Job, chunks *atomic.Int64) (err error) {
 	footer, err := parquet.Open(fsys, f.found.Path)
 	if err != nil {
 		return err
@@ -93,7 +94,8 @@ func (f *file) read(fsys vfs.FS, sortBy []string, chunks *atomic.Int64) (err err
 	if total <= maxKept {
 		f.footer = footer
 	}
-	switch {
+	f.bounds = boundsOf(footer, job.ClusterBy)
+	switch sortBy := job.SortWithin; {
 	case len(sortBy) > 0:
 		sortBy = lists.Of(sortBy, func(term string) string {
 			if name, _ := model.CutSortOrder(term); f.schema.Root().FieldIndexByName(term) < 0 {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/compiled"
 )
 
 // These limit what one job rewrites in a table: the bytes so that a failure does not cost more, and the files for the
@@ -37,4 +38,20 @@ func dueFirst(parts []layout.Compaction) (due []*layout.Compaction) {
 	}
 	slices.SortStableFunc(due, func(a, b *layout.Compaction) int { return a.Since.Compare(b.Since) })
 	return due
+}
+
+// maxCurves limits the partitions that one job divides along a curve, since each task gets some kilobytes for each.
+const maxCurves = 64
+
+// limitCurves is limit for the number of curves.
+func limitCurves(parts []layout.Compaction, job *compiled.Job) (later int64) {
+	if len(job.ClusterBy) < 2 {
+		return 0
+	}
+	divided := slices.DeleteFunc(dueFirst(parts), func(p *layout.Compaction) bool { return p.After < 2 })
+	for _, p := range divided[min(len(divided), maxCurves):] {
+		later += int64(p.Rewrite)
+		exclude(p, p.Why+", left for the next job")
+	}
+	return later
 }

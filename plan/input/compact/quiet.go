@@ -21,6 +21,8 @@ type directory struct {
 	small map[string][]time.Time
 	// sizes has the sizes of all files in each bucket.
 	sizes map[string][]int64
+	// unclustered counts the files that no compaction has clustered as the job does.
+	unclustered int
 }
 
 // awaitsBytes reports whether the small files of a bucket stay because they are too few for writing a large one again.
@@ -45,7 +47,7 @@ func (s *Selection) narrow(found []parquet.Found, now time.Time, job *compiled.J
 	s.due = map[string]due{}
 	for dir, d := range s.directoriesOf(found, job) {
 		var crowded time.Time
-		several := false
+		several := d.unclustered > 1
 		for bucket, times := range d.small {
 			several = several || (len(times) > 1 && !d.awaitsBytes(bucket, int64(job.TargetFileSize)))
 			crowded = cmp.Or(crowded, crowdedAt(times))
@@ -83,6 +85,9 @@ func (s *Selection) directoriesOf(found []parquet.Found, job *compiled.Job) map[
 		if s.named[f.RelPath] {
 			continue
 		}
+		if len(job.ClusterBy) > 0 && goalOf(job).LayerOf(f.RelPath) == "" {
+			d.unclustered++
+		}
 		bucket := buckets.PathOf(f.RelPath)
 		d.sizes[bucket] = append(d.sizes[bucket], f.Size)
 		if layout.IsSmall(f.Size, int64(job.TargetFileSize)) {
@@ -113,6 +118,9 @@ func (s *Selection) dropUnfinished(now time.Time, job *compiled.Job) {
 
 // decideGroup returns what happens to the directories of files that can be merged with each other.
 func (s *Selection) decideGroup(group []int, job *compiled.Job) (parts []layout.Compaction) {
+	if len(job.ClusterBy) > 0 {
+		return s.clusterGroup(group, job)
+	}
 	target := int64(job.TargetFileSize)
 	compact := layout.Compact
 	if _, scheduled := job.QuietTime(); scheduled {

@@ -23,6 +23,7 @@ func (s *Selection) Survey(ctx context.Context, fsys vfs.FS, job compiled.Job) (
 	if s.table != nil {
 		return s.table.survey(ctx, fsys, s.Partitions)
 	}
+	job = withClustering(job, job.ClusterBy)
 	job.MergeSchema = job.MergeSchema || s.described || s.unified != nil
 	notes, skipped := s.leftOut(&job)
 	if s.buckets == model.PartitionHiveBucket { // the file that shows it need not be among the chosen ones

@@ -65,7 +65,7 @@ func selectTable(ctx context.Context, fsys vfs.FS, job compiled.Job, ref locate.
 	}
 	defer func() { err = errors.Join(err, t.opened.Close()) }()
 	selector := source.InPartitions(job.Partitions)
-	t.snapshot, err = t.opened.Read(ctx, table.ReadOptions{Mode: job.Operation(), Select: selector})
+	err = t.read(ctx, selector)
 	if _, scheduled := job.QuietTime(); scheduled && errors.Is(err, table.ErrNoTable) {
 		return &Selection{}, nil // the landing zone has had no files yet
 	}
@@ -76,8 +76,9 @@ func selectTable(ctx context.Context, fsys vfs.FS, job compiled.Job, ref locate.
 		return nil, err
 	}
 	t.output = &survey.Table{Snapshot: t.snapshot, Fields: rewrittenFields(t.snapshot), Opened: t.opened}
-	t.job, t.notes = t.output.Follow(job)
-	t.notes = slices.Concat(t.followOrder(), t.snapshot.Notes, t.notes, ageNotes(&job))
+	var ofSettings model.Notes
+	t.job, ofSettings = t.output.Follow(t.job)
+	t.notes = slices.Concat(t.followOrder(), t.snapshot.Notes, ofSettings, t.notes, ageNotes(&job))
 	if t.snapshot.LogNote != "" && !job.CleanLog {
 		t.notes = append(t.notes, model.CodeExpiry.Note(t.snapshot.LogNote))
 	}
@@ -89,6 +90,9 @@ func selectTable(ctx context.Context, fsys vfs.FS, job compiled.Job, ref locate.
 		return nil, err
 	}
 	t.group(files)
+	if err := t.findBounds(); err != nil {
+		return nil, err
+	}
 	parts, err := t.choose(ctx, fsys)
 	if err != nil {
 		return nil, err

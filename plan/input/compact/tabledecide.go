@@ -37,6 +37,7 @@ func (t *tableSelection) decide() (parts []layout.Compaction, doubtful []int) {
 	for k := range parts {
 		t.output.Later += t.shorten(&parts[k])
 	}
+	t.output.Later += limitCurves(parts, &t.job)
 	t.output.Later += limit(parts, min(cmp.Or(int64(t.job.JobBytes), maxTableBytes), maxTableBytes), maxTableFiles)
 	return parts, doubtful
 }
@@ -68,6 +69,7 @@ func (t *tableSelection) decidePartition(dir string, usable []int) (c layout.Com
 	} else {
 		c = layout.CompactPartition(dir, files, target)
 	}
+	c = t.cluster(c, usable, files)
 	c.Since = a.newest.Add(quiet)
 	if !busy {
 		return c, counts
@@ -82,7 +84,7 @@ func (t *tableSelection) decidePartition(dir string, usable []int) (c layout.Com
 		exclude(&c, "it has recent files")
 		return c, nil
 	}
-	c = layout.CompactBusyPartition(dir, files, a.deleteFiles, target)
+	c = t.cluster(layout.CompactBusyPartition(dir, files, a.deleteFiles, target), usable, files)
 	c.Since = a.crowded
 	return c, counts
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/input/clustering"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -33,6 +34,7 @@ type tableFile struct {
 	stays, damage error
 	deletes       deleteState
 	lateCodes     bool // known only with --unify
+	bounds        []clustering.Bounds
 }
 
 // openedFile is what the footer of a tableFile reports.

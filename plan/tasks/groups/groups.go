@@ -6,6 +6,7 @@
 package groups
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -74,6 +75,19 @@ func Make(ctx context.Context, fsys vfs.FS, j *layout.Job, deletes bool) []model
 		k.addSlices(parts)
 	}
 	return k.fill(all)
+}
+
+// Sizes estimates the output of those partitions of a compaction that may fill several files, by their paths.
+func Sizes(ctx context.Context, fsys vfs.FS, j *layout.Job) map[string]int64 {
+	_, partitions := partitionsOf(j)
+	isLarge := func(p partition) bool { return lists.Sum(p, inputBytes) > j.Conf.TargetFileBytes }
+	m := measurer{fs: fsys, conf: &j.Conf, large: lists.Filter(partitions, isLarge)}
+	m.estimateSizes(ctx)
+	sizes := map[string]int64{}
+	for _, p := range m.large {
+		sizes[j.Conf.Partitioning.Kind.PathOf(p[0].RelPath)] = cmp.Or(lists.Sum(p, outputBytes), lists.Sum(p, inputBytes))
+	}
+	return sizes
 }
 
 // partitionsOf returns the chunks of a job, in their order and by partition.

@@ -501,7 +501,9 @@ type Partitioning struct {
 	// Whether all buckets of hash or range in a directory are one partition, unless divided has the directory.
 	Merges bool `protobuf:"varint,620,opt,name=merges" json:"merges,omitempty"`
 	// The directories whose rows fill several files.
-	Divided       []*DividedValue `protobuf:"bytes,621,rep,name=divided" json:"divided,omitempty"`
+	Divided []*DividedValue `protobuf:"bytes,621,rep,name=divided" json:"divided,omitempty"`
+	// The directories that a compaction clusters by the columns in by.
+	Curves        []*Curve `protobuf:"bytes,622,rep,name=curves" json:"curves,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -711,6 +713,77 @@ func (x *Partitioning) GetDivided() []*DividedValue {
 	return nil
 }
 
+func (x *Partitioning) GetCurves() []*Curve {
+	if x != nil {
+		return x.Curves
+	}
+	return nil
+}
+
+// Curve divides the rows of a directory into sections of a space-filling curve.
+type Curve struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The path of the directory.
+	Path []byte `protobuf:"bytes,1,opt,name=path" json:"path,omitempty"`
+	// The steps of each column.
+	Grid []*Steps `protobuf:"bytes,2,rep,name=grid" json:"grid,omitempty"`
+	// The positions that separate the sections, ascending.
+	Bounds        [][]byte `protobuf:"bytes,3,rep,name=bounds" json:"bounds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Curve) Reset() {
+	*x = Curve{}
+	mi := &file_sluice_model_v1_task_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Curve) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Curve) ProtoMessage() {}
+
+func (x *Curve) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_model_v1_task_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Curve.ProtoReflect.Descriptor instead.
+func (*Curve) Descriptor() ([]byte, []int) {
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Curve) GetPath() []byte {
+	if x != nil {
+		return x.Path
+	}
+	return nil
+}
+
+func (x *Curve) GetGrid() []*Steps {
+	if x != nil {
+		return x.Grid
+	}
+	return nil
+}
+
+func (x *Curve) GetBounds() [][]byte {
+	if x != nil {
+		return x.Bounds
+	}
+	return nil
+}
+
 // DividedValue is a directory in which neighbouring buckets are merged into several partitions.
 type DividedValue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -724,7 +797,7 @@ type DividedValue struct {
 
 func (x *DividedValue) Reset() {
 	*x = DividedValue{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[5]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -736,7 +809,7 @@ func (x *DividedValue) String() string {
 func (*DividedValue) ProtoMessage() {}
 
 func (x *DividedValue) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[5]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -749,7 +822,7 @@ func (x *DividedValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DividedValue.ProtoReflect.Descriptor instead.
 func (*DividedValue) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{5}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *DividedValue) GetPath() []byte {
@@ -777,7 +850,7 @@ type Steps struct {
 
 func (x *Steps) Reset() {
 	*x = Steps{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[6]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -789,7 +862,7 @@ func (x *Steps) String() string {
 func (*Steps) ProtoMessage() {}
 
 func (x *Steps) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[6]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -802,7 +875,7 @@ func (x *Steps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Steps.ProtoReflect.Descriptor instead.
 func (*Steps) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{6}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Steps) GetBounds() [][]byte {
@@ -853,7 +926,7 @@ type Dialect struct {
 
 func (x *Dialect) Reset() {
 	*x = Dialect{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[7]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -865,7 +938,7 @@ func (x *Dialect) String() string {
 func (*Dialect) ProtoMessage() {}
 
 func (x *Dialect) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[7]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -878,7 +951,7 @@ func (x *Dialect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dialect.ProtoReflect.Descriptor instead.
 func (*Dialect) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{7}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Dialect) GetEncoding() string {
@@ -1016,7 +1089,7 @@ type ColumnForm struct {
 
 func (x *ColumnForm) Reset() {
 	*x = ColumnForm{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1028,7 +1101,7 @@ func (x *ColumnForm) String() string {
 func (*ColumnForm) ProtoMessage() {}
 
 func (x *ColumnForm) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[8]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1041,7 +1114,7 @@ func (x *ColumnForm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnForm.ProtoReflect.Descriptor instead.
 func (*ColumnForm) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{8}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ColumnForm) GetField() int64 {
@@ -1142,7 +1215,7 @@ type TextOptions struct {
 
 func (x *TextOptions) Reset() {
 	*x = TextOptions{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1154,7 +1227,7 @@ func (x *TextOptions) String() string {
 func (*TextOptions) ProtoMessage() {}
 
 func (x *TextOptions) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[9]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1167,7 +1240,7 @@ func (x *TextOptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextOptions.ProtoReflect.Descriptor instead.
 func (*TextOptions) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{9}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TextOptions) GetCsvDelimiter() string {
@@ -1341,7 +1414,7 @@ type ReduceRange struct {
 
 func (x *ReduceRange) Reset() {
 	*x = ReduceRange{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1353,7 +1426,7 @@ func (x *ReduceRange) String() string {
 func (*ReduceRange) ProtoMessage() {}
 
 func (x *ReduceRange) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[10]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1366,7 +1439,7 @@ func (x *ReduceRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReduceRange.ProtoReflect.Descriptor instead.
 func (*ReduceRange) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{10}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ReduceRange) GetLo() uint32 {
@@ -1463,7 +1536,7 @@ type TaskSpec struct {
 
 func (x *TaskSpec) Reset() {
 	*x = TaskSpec{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1475,7 +1548,7 @@ func (x *TaskSpec) String() string {
 func (*TaskSpec) ProtoMessage() {}
 
 func (x *TaskSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[11]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1488,7 +1561,7 @@ func (x *TaskSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskSpec.ProtoReflect.Descriptor instead.
 func (*TaskSpec) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{11}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TaskSpec) GetTask() *TaskID {
@@ -1538,7 +1611,7 @@ type Segment struct {
 
 func (x *Segment) Reset() {
 	*x = Segment{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1550,7 +1623,7 @@ func (x *Segment) String() string {
 func (*Segment) ProtoMessage() {}
 
 func (x *Segment) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[12]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1563,7 +1636,7 @@ func (x *Segment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Segment.ProtoReflect.Descriptor instead.
 func (*Segment) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{12}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Segment) GetDataPath() string {
@@ -1623,7 +1696,7 @@ type MapSource struct {
 
 func (x *MapSource) Reset() {
 	*x = MapSource{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1635,7 +1708,7 @@ func (x *MapSource) String() string {
 func (*MapSource) ProtoMessage() {}
 
 func (x *MapSource) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[13]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1648,7 +1721,7 @@ func (x *MapSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapSource.ProtoReflect.Descriptor instead.
 func (*MapSource) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{13}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *MapSource) GetAttempt() *AttemptID {
@@ -1708,7 +1781,7 @@ type BucketSize struct {
 
 func (x *BucketSize) Reset() {
 	*x = BucketSize{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1720,7 +1793,7 @@ func (x *BucketSize) String() string {
 func (*BucketSize) ProtoMessage() {}
 
 func (x *BucketSize) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[14]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1733,7 +1806,7 @@ func (x *BucketSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketSize.ProtoReflect.Descriptor instead.
 func (*BucketSize) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{14}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *BucketSize) GetBucket() uint32 {
@@ -1772,7 +1845,7 @@ type ValueSize struct {
 
 func (x *ValueSize) Reset() {
 	*x = ValueSize{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1784,7 +1857,7 @@ func (x *ValueSize) String() string {
 func (*ValueSize) ProtoMessage() {}
 
 func (x *ValueSize) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[15]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1797,7 +1870,7 @@ func (x *ValueSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValueSize.ProtoReflect.Descriptor instead.
 func (*ValueSize) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{15}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ValueSize) GetKey() *PartitionKey {
@@ -1834,7 +1907,7 @@ type ColumnHash struct {
 
 func (x *ColumnHash) Reset() {
 	*x = ColumnHash{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[16]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1846,7 +1919,7 @@ func (x *ColumnHash) String() string {
 func (*ColumnHash) ProtoMessage() {}
 
 func (x *ColumnHash) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[16]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1859,7 +1932,7 @@ func (x *ColumnHash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnHash.ProtoReflect.Descriptor instead.
 func (*ColumnHash) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{16}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ColumnHash) GetName() string {
@@ -1891,7 +1964,7 @@ type ContentHash struct {
 
 func (x *ContentHash) Reset() {
 	*x = ContentHash{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[17]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1903,7 +1976,7 @@ func (x *ContentHash) String() string {
 func (*ContentHash) ProtoMessage() {}
 
 func (x *ContentHash) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[17]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1916,7 +1989,7 @@ func (x *ContentHash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContentHash.ProtoReflect.Descriptor instead.
 func (*ContentHash) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{17}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ContentHash) GetRows() int64 {
@@ -1961,7 +2034,7 @@ type BadRecords struct {
 
 func (x *BadRecords) Reset() {
 	*x = BadRecords{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[18]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1973,7 +2046,7 @@ func (x *BadRecords) String() string {
 func (*BadRecords) ProtoMessage() {}
 
 func (x *BadRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[18]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1986,7 +2059,7 @@ func (x *BadRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadRecords.ProtoReflect.Descriptor instead.
 func (*BadRecords) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{18}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *BadRecords) GetSkipped() int64 {
@@ -2048,7 +2121,7 @@ type BadFile struct {
 
 func (x *BadFile) Reset() {
 	*x = BadFile{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[19]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2060,7 +2133,7 @@ func (x *BadFile) String() string {
 func (*BadFile) ProtoMessage() {}
 
 func (x *BadFile) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[19]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2073,7 +2146,7 @@ func (x *BadFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadFile.ProtoReflect.Descriptor instead.
 func (*BadFile) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{19}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *BadFile) GetPath() string {
@@ -2157,7 +2230,7 @@ type MapOutput struct {
 
 func (x *MapOutput) Reset() {
 	*x = MapOutput{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[20]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2169,7 +2242,7 @@ func (x *MapOutput) String() string {
 func (*MapOutput) ProtoMessage() {}
 
 func (x *MapOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[20]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2182,7 +2255,7 @@ func (x *MapOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapOutput.ProtoReflect.Descriptor instead.
 func (*MapOutput) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{20}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *MapOutput) GetAttempt() *AttemptID {
@@ -2354,7 +2427,7 @@ type ManifestRef struct {
 
 func (x *ManifestRef) Reset() {
 	*x = ManifestRef{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[21]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2366,7 +2439,7 @@ func (x *ManifestRef) String() string {
 func (*ManifestRef) ProtoMessage() {}
 
 func (x *ManifestRef) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[21]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2379,7 +2452,7 @@ func (x *ManifestRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ManifestRef.ProtoReflect.Descriptor instead.
 func (*ManifestRef) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{21}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ManifestRef) GetPath() string {
@@ -2418,7 +2491,7 @@ type FetchCounters struct {
 
 func (x *FetchCounters) Reset() {
 	*x = FetchCounters{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2430,7 +2503,7 @@ func (x *FetchCounters) String() string {
 func (*FetchCounters) ProtoMessage() {}
 
 func (x *FetchCounters) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[22]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2443,7 +2516,7 @@ func (x *FetchCounters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchCounters.ProtoReflect.Descriptor instead.
 func (*FetchCounters) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{22}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *FetchCounters) GetLocalBytes() int64 {
@@ -2524,7 +2597,7 @@ type WriteOutput struct {
 
 func (x *WriteOutput) Reset() {
 	*x = WriteOutput{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2536,7 +2609,7 @@ func (x *WriteOutput) String() string {
 func (*WriteOutput) ProtoMessage() {}
 
 func (x *WriteOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[23]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2549,7 +2622,7 @@ func (x *WriteOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteOutput.ProtoReflect.Descriptor instead.
 func (*WriteOutput) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{23}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *WriteOutput) GetAttempt() *AttemptID {
@@ -2739,7 +2812,7 @@ type WorkTime struct {
 
 func (x *WorkTime) Reset() {
 	*x = WorkTime{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2751,7 +2824,7 @@ func (x *WorkTime) String() string {
 func (*WorkTime) ProtoMessage() {}
 
 func (x *WorkTime) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[24]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2764,7 +2837,7 @@ func (x *WorkTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkTime.ProtoReflect.Descriptor instead.
 func (*WorkTime) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{24}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *WorkTime) GetReading() float64 {
@@ -2825,7 +2898,7 @@ type StoreUse struct {
 
 func (x *StoreUse) Reset() {
 	*x = StoreUse{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2837,7 +2910,7 @@ func (x *StoreUse) String() string {
 func (*StoreUse) ProtoMessage() {}
 
 func (x *StoreUse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[25]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2850,7 +2923,7 @@ func (x *StoreUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreUse.ProtoReflect.Descriptor instead.
 func (*StoreUse) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{25}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *StoreUse) GetReads() int64 {
@@ -2919,7 +2992,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2931,7 +3004,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[26]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2944,7 +3017,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{26}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Progress) GetAttempt() *AttemptID {
@@ -2994,7 +3067,7 @@ type KeySample struct {
 
 func (x *KeySample) Reset() {
 	*x = KeySample{}
-	mi := &file_sluice_model_v1_task_proto_msgTypes[27]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3006,7 +3079,7 @@ func (x *KeySample) String() string {
 func (*KeySample) ProtoMessage() {}
 
 func (x *KeySample) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_model_v1_task_proto_msgTypes[27]
+	mi := &file_sluice_model_v1_task_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3019,7 +3092,7 @@ func (x *KeySample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeySample.ProtoReflect.Descriptor instead.
 func (*KeySample) Descriptor() ([]byte, []int) {
-	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{27}
+	return file_sluice_model_v1_task_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *KeySample) GetPartition() *PartitionKey {
@@ -3099,7 +3172,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x1d\n" +
 	"\n" +
 	"slice_rows\x18\x05 \x01(\x03R\tsliceRows\x12\x14\n" +
-	"\x05slice\x18\x06 \x01(\x03R\x05slice\"\x80\x06\n" +
+	"\x05slice\x18\x06 \x01(\x03R\x05slice\"\xb1\x06\n" +
 	"\fPartitioning\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\f\n" +
 	"\x01n\x18\x02 \x01(\x03R\x01n\x12\x0e\n" +
@@ -3130,7 +3203,12 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x06fields\x18\xd8\x04 \x03(\v2\x1f.sluice.model.v1.PartitionFieldR\x06fields\x123\n" +
 	"\x06orders\x18\xb6\x02 \x03(\v2\x1a.sluice.model.v1.SortOrderR\x06orders\x12\x17\n" +
 	"\x06merges\x18\xec\x04 \x01(\bR\x06merges\x128\n" +
-	"\adivided\x18\xed\x04 \x03(\v2\x1d.sluice.model.v1.DividedValueR\adivided\"6\n" +
+	"\adivided\x18\xed\x04 \x03(\v2\x1d.sluice.model.v1.DividedValueR\adivided\x12/\n" +
+	"\x06curves\x18\xee\x04 \x03(\v2\x16.sluice.model.v1.CurveR\x06curves\"_\n" +
+	"\x05Curve\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\fR\x04path\x12*\n" +
+	"\x04grid\x18\x02 \x03(\v2\x16.sluice.model.v1.StepsR\x04grid\x12\x16\n" +
+	"\x06bounds\x18\x03 \x03(\fR\x06bounds\"6\n" +
 	"\fDividedValue\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x12\n" +
 	"\x04cuts\x18\x02 \x03(\x03R\x04cuts\"\x1f\n" +
@@ -3361,91 +3439,94 @@ func file_sluice_model_v1_task_proto_rawDescGZIP() []byte {
 	return file_sluice_model_v1_task_proto_rawDescData
 }
 
-var file_sluice_model_v1_task_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_sluice_model_v1_task_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_sluice_model_v1_task_proto_goTypes = []any{
 	(*SplitChunk)(nil),     // 0: sluice.model.v1.SplitChunk
 	(*Mask)(nil),           // 1: sluice.model.v1.Mask
 	(*ByteRange)(nil),      // 2: sluice.model.v1.ByteRange
 	(*Split)(nil),          // 3: sluice.model.v1.Split
 	(*Partitioning)(nil),   // 4: sluice.model.v1.Partitioning
-	(*DividedValue)(nil),   // 5: sluice.model.v1.DividedValue
-	(*Steps)(nil),          // 6: sluice.model.v1.Steps
-	(*Dialect)(nil),        // 7: sluice.model.v1.Dialect
-	(*ColumnForm)(nil),     // 8: sluice.model.v1.ColumnForm
-	(*TextOptions)(nil),    // 9: sluice.model.v1.TextOptions
-	(*ReduceRange)(nil),    // 10: sluice.model.v1.ReduceRange
-	(*TaskSpec)(nil),       // 11: sluice.model.v1.TaskSpec
-	(*Segment)(nil),        // 12: sluice.model.v1.Segment
-	(*MapSource)(nil),      // 13: sluice.model.v1.MapSource
-	(*BucketSize)(nil),     // 14: sluice.model.v1.BucketSize
-	(*ValueSize)(nil),      // 15: sluice.model.v1.ValueSize
-	(*ColumnHash)(nil),     // 16: sluice.model.v1.ColumnHash
-	(*ContentHash)(nil),    // 17: sluice.model.v1.ContentHash
-	(*BadRecords)(nil),     // 18: sluice.model.v1.BadRecords
-	(*BadFile)(nil),        // 19: sluice.model.v1.BadFile
-	(*MapOutput)(nil),      // 20: sluice.model.v1.MapOutput
-	(*ManifestRef)(nil),    // 21: sluice.model.v1.ManifestRef
-	(*FetchCounters)(nil),  // 22: sluice.model.v1.FetchCounters
-	(*WriteOutput)(nil),    // 23: sluice.model.v1.WriteOutput
-	(*WorkTime)(nil),       // 24: sluice.model.v1.WorkTime
-	(*StoreUse)(nil),       // 25: sluice.model.v1.StoreUse
-	(*Progress)(nil),       // 26: sluice.model.v1.Progress
-	(*KeySample)(nil),      // 27: sluice.model.v1.KeySample
-	(*TableFile)(nil),      // 28: sluice.model.v1.TableFile
-	(*PartitionField)(nil), // 29: sluice.model.v1.PartitionField
-	(*SortOrder)(nil),      // 30: sluice.model.v1.SortOrder
-	(*PartitionKey)(nil),   // 31: sluice.model.v1.PartitionKey
-	(*TaskID)(nil),         // 32: sluice.model.v1.TaskID
-	(*AttemptID)(nil),      // 33: sluice.model.v1.AttemptID
-	(*Incarnation)(nil),    // 34: sluice.model.v1.Incarnation
+	(*Curve)(nil),          // 5: sluice.model.v1.Curve
+	(*DividedValue)(nil),   // 6: sluice.model.v1.DividedValue
+	(*Steps)(nil),          // 7: sluice.model.v1.Steps
+	(*Dialect)(nil),        // 8: sluice.model.v1.Dialect
+	(*ColumnForm)(nil),     // 9: sluice.model.v1.ColumnForm
+	(*TextOptions)(nil),    // 10: sluice.model.v1.TextOptions
+	(*ReduceRange)(nil),    // 11: sluice.model.v1.ReduceRange
+	(*TaskSpec)(nil),       // 12: sluice.model.v1.TaskSpec
+	(*Segment)(nil),        // 13: sluice.model.v1.Segment
+	(*MapSource)(nil),      // 14: sluice.model.v1.MapSource
+	(*BucketSize)(nil),     // 15: sluice.model.v1.BucketSize
+	(*ValueSize)(nil),      // 16: sluice.model.v1.ValueSize
+	(*ColumnHash)(nil),     // 17: sluice.model.v1.ColumnHash
+	(*ContentHash)(nil),    // 18: sluice.model.v1.ContentHash
+	(*BadRecords)(nil),     // 19: sluice.model.v1.BadRecords
+	(*BadFile)(nil),        // 20: sluice.model.v1.BadFile
+	(*MapOutput)(nil),      // 21: sluice.model.v1.MapOutput
+	(*ManifestRef)(nil),    // 22: sluice.model.v1.ManifestRef
+	(*FetchCounters)(nil),  // 23: sluice.model.v1.FetchCounters
+	(*WriteOutput)(nil),    // 24: sluice.model.v1.WriteOutput
+	(*WorkTime)(nil),       // 25: sluice.model.v1.WorkTime
+	(*StoreUse)(nil),       // 26: sluice.model.v1.StoreUse
+	(*Progress)(nil),       // 27: sluice.model.v1.Progress
+	(*KeySample)(nil),      // 28: sluice.model.v1.KeySample
+	(*TableFile)(nil),      // 29: sluice.model.v1.TableFile
+	(*PartitionField)(nil), // 30: sluice.model.v1.PartitionField
+	(*SortOrder)(nil),      // 31: sluice.model.v1.SortOrder
+	(*PartitionKey)(nil),   // 32: sluice.model.v1.PartitionKey
+	(*TaskID)(nil),         // 33: sluice.model.v1.TaskID
+	(*AttemptID)(nil),      // 34: sluice.model.v1.AttemptID
+	(*Incarnation)(nil),    // 35: sluice.model.v1.Incarnation
 }
 var file_sluice_model_v1_task_proto_depIdxs = []int32{
 	2,  // 0: sluice.model.v1.SplitChunk.ranges:type_name -> sluice.model.v1.ByteRange
-	28, // 1: sluice.model.v1.SplitChunk.table:type_name -> sluice.model.v1.TableFile
+	29, // 1: sluice.model.v1.SplitChunk.table:type_name -> sluice.model.v1.TableFile
 	1,  // 2: sluice.model.v1.SplitChunk.masks:type_name -> sluice.model.v1.Mask
 	0,  // 3: sluice.model.v1.Split.chunks:type_name -> sluice.model.v1.SplitChunk
-	6,  // 4: sluice.model.v1.Partitioning.grid:type_name -> sluice.model.v1.Steps
-	29, // 5: sluice.model.v1.Partitioning.fields:type_name -> sluice.model.v1.PartitionField
-	30, // 6: sluice.model.v1.Partitioning.orders:type_name -> sluice.model.v1.SortOrder
-	5,  // 7: sluice.model.v1.Partitioning.divided:type_name -> sluice.model.v1.DividedValue
-	8,  // 8: sluice.model.v1.Dialect.columns:type_name -> sluice.model.v1.ColumnForm
-	31, // 9: sluice.model.v1.ReduceRange.except:type_name -> sluice.model.v1.PartitionKey
-	31, // 10: sluice.model.v1.ReduceRange.only:type_name -> sluice.model.v1.PartitionKey
-	32, // 11: sluice.model.v1.TaskSpec.task:type_name -> sluice.model.v1.TaskID
-	3,  // 12: sluice.model.v1.TaskSpec.split:type_name -> sluice.model.v1.Split
-	10, // 13: sluice.model.v1.TaskSpec.range:type_name -> sluice.model.v1.ReduceRange
-	33, // 14: sluice.model.v1.MapSource.attempt:type_name -> sluice.model.v1.AttemptID
-	34, // 15: sluice.model.v1.MapSource.holder:type_name -> sluice.model.v1.Incarnation
-	12, // 16: sluice.model.v1.MapSource.segments:type_name -> sluice.model.v1.Segment
-	31, // 17: sluice.model.v1.ValueSize.key:type_name -> sluice.model.v1.PartitionKey
-	16, // 18: sluice.model.v1.ContentHash.columns:type_name -> sluice.model.v1.ColumnHash
-	33, // 19: sluice.model.v1.MapOutput.attempt:type_name -> sluice.model.v1.AttemptID
-	12, // 20: sluice.model.v1.MapOutput.segments:type_name -> sluice.model.v1.Segment
-	14, // 21: sluice.model.v1.MapOutput.buckets:type_name -> sluice.model.v1.BucketSize
-	15, // 22: sluice.model.v1.MapOutput.hot:type_name -> sluice.model.v1.ValueSize
-	17, // 23: sluice.model.v1.MapOutput.hash:type_name -> sluice.model.v1.ContentHash
-	19, // 24: sluice.model.v1.MapOutput.bad_files:type_name -> sluice.model.v1.BadFile
-	25, // 25: sluice.model.v1.MapOutput.store:type_name -> sluice.model.v1.StoreUse
-	18, // 26: sluice.model.v1.MapOutput.bad_records:type_name -> sluice.model.v1.BadRecords
-	24, // 27: sluice.model.v1.MapOutput.work:type_name -> sluice.model.v1.WorkTime
-	27, // 28: sluice.model.v1.MapOutput.keys:type_name -> sluice.model.v1.KeySample
-	33, // 29: sluice.model.v1.WriteOutput.attempt:type_name -> sluice.model.v1.AttemptID
-	21, // 30: sluice.model.v1.WriteOutput.manifest:type_name -> sluice.model.v1.ManifestRef
-	17, // 31: sluice.model.v1.WriteOutput.hash:type_name -> sluice.model.v1.ContentHash
-	15, // 32: sluice.model.v1.WriteOutput.hot:type_name -> sluice.model.v1.ValueSize
-	22, // 33: sluice.model.v1.WriteOutput.fetch:type_name -> sluice.model.v1.FetchCounters
-	19, // 34: sluice.model.v1.WriteOutput.bad_files:type_name -> sluice.model.v1.BadFile
-	25, // 35: sluice.model.v1.WriteOutput.store:type_name -> sluice.model.v1.StoreUse
-	18, // 36: sluice.model.v1.WriteOutput.bad_records:type_name -> sluice.model.v1.BadRecords
-	24, // 37: sluice.model.v1.WriteOutput.work:type_name -> sluice.model.v1.WorkTime
-	17, // 38: sluice.model.v1.WriteOutput.lost_hash:type_name -> sluice.model.v1.ContentHash
-	33, // 39: sluice.model.v1.Progress.attempt:type_name -> sluice.model.v1.AttemptID
-	31, // 40: sluice.model.v1.KeySample.partition:type_name -> sluice.model.v1.PartitionKey
-	41, // [41:41] is the sub-list for method output_type
-	41, // [41:41] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	7,  // 4: sluice.model.v1.Partitioning.grid:type_name -> sluice.model.v1.Steps
+	30, // 5: sluice.model.v1.Partitioning.fields:type_name -> sluice.model.v1.PartitionField
+	31, // 6: sluice.model.v1.Partitioning.orders:type_name -> sluice.model.v1.SortOrder
+	6,  // 7: sluice.model.v1.Partitioning.divided:type_name -> sluice.model.v1.DividedValue
+	5,  // 8: sluice.model.v1.Partitioning.curves:type_name -> sluice.model.v1.Curve
+	7,  // 9: sluice.model.v1.Curve.grid:type_name -> sluice.model.v1.Steps
+	9,  // 10: sluice.model.v1.Dialect.columns:type_name -> sluice.model.v1.ColumnForm
+	32, // 11: sluice.model.v1.ReduceRange.except:type_name -> sluice.model.v1.PartitionKey
+	32, // 12: sluice.model.v1.ReduceRange.only:type_name -> sluice.model.v1.PartitionKey
+	33, // 13: sluice.model.v1.TaskSpec.task:type_name -> sluice.model.v1.TaskID
+	3,  // 14: sluice.model.v1.TaskSpec.split:type_name -> sluice.model.v1.Split
+	11, // 15: sluice.model.v1.TaskSpec.range:type_name -> sluice.model.v1.ReduceRange
+	34, // 16: sluice.model.v1.MapSource.attempt:type_name -> sluice.model.v1.AttemptID
+	35, // 17: sluice.model.v1.MapSource.holder:type_name -> sluice.model.v1.Incarnation
+	13, // 18: sluice.model.v1.MapSource.segments:type_name -> sluice.model.v1.Segment
+	32, // 19: sluice.model.v1.ValueSize.key:type_name -> sluice.model.v1.PartitionKey
+	17, // 20: sluice.model.v1.ContentHash.columns:type_name -> sluice.model.v1.ColumnHash
+	34, // 21: sluice.model.v1.MapOutput.attempt:type_name -> sluice.model.v1.AttemptID
+	13, // 22: sluice.model.v1.MapOutput.segments:type_name -> sluice.model.v1.Segment
+	15, // 23: sluice.model.v1.MapOutput.buckets:type_name -> sluice.model.v1.BucketSize
+	16, // 24: sluice.model.v1.MapOutput.hot:type_name -> sluice.model.v1.ValueSize
+	18, // 25: sluice.model.v1.MapOutput.hash:type_name -> sluice.model.v1.ContentHash
+	20, // 26: sluice.model.v1.MapOutput.bad_files:type_name -> sluice.model.v1.BadFile
+	26, // 27: sluice.model.v1.MapOutput.store:type_name -> sluice.model.v1.StoreUse
+	19, // 28: sluice.model.v1.MapOutput.bad_records:type_name -> sluice.model.v1.BadRecords
+	25, // 29: sluice.model.v1.MapOutput.work:type_name -> sluice.model.v1.WorkTime
+	28, // 30: sluice.model.v1.MapOutput.keys:type_name -> sluice.model.v1.KeySample
+	34, // 31: sluice.model.v1.WriteOutput.attempt:type_name -> sluice.model.v1.AttemptID
+	22, // 32: sluice.model.v1.WriteOutput.manifest:type_name -> sluice.model.v1.ManifestRef
+	18, // 33: sluice.model.v1.WriteOutput.hash:type_name -> sluice.model.v1.ContentHash
+	16, // 34: sluice.model.v1.WriteOutput.hot:type_name -> sluice.model.v1.ValueSize
+	23, // 35: sluice.model.v1.WriteOutput.fetch:type_name -> sluice.model.v1.FetchCounters
+	20, // 36: sluice.model.v1.WriteOutput.bad_files:type_name -> sluice.model.v1.BadFile
+	26, // 37: sluice.model.v1.WriteOutput.store:type_name -> sluice.model.v1.StoreUse
+	19, // 38: sluice.model.v1.WriteOutput.bad_records:type_name -> sluice.model.v1.BadRecords
+	25, // 39: sluice.model.v1.WriteOutput.work:type_name -> sluice.model.v1.WorkTime
+	18, // 40: sluice.model.v1.WriteOutput.lost_hash:type_name -> sluice.model.v1.ContentHash
+	34, // 41: sluice.model.v1.Progress.attempt:type_name -> sluice.model.v1.AttemptID
+	32, // 42: sluice.model.v1.KeySample.partition:type_name -> sluice.model.v1.PartitionKey
+	43, // [43:43] is the sub-list for method output_type
+	43, // [43:43] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_sluice_model_v1_task_proto_init() }
@@ -3461,7 +3542,7 @@ func file_sluice_model_v1_task_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_model_v1_task_proto_rawDesc), len(file_sluice_model_v1_task_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   28,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
