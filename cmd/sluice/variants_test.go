@@ -86,6 +86,28 @@ func TestVariantsKeepTheirValues(t *testing.T) {
 	}
 }
 
+func TestVariantsInTables(t *testing.T) {
+	s := newScene(t, "", duckdbtest.Program(t).Path)
+	for i, shredding := range shreddings {
+		s.variants(fmt.Sprintf("in/%d.parquet", i), i, shredding)
+	}
+	const values = "SELECT id, variant_normalize(v)::JSON FROM "
+	for name, out := range map[string]string{
+		"delta":                               "--out delta --format delta",
+		"table:db.t --catalog sqlite:///c.db": "--out-table db.t --catalog sqlite:///c.db",
+	} {
+		for i := range shreddings {
+			s.must(fmt.Sprintf("repartition in/%d.parquet --mode append --verify content %s", i, out))
+		}
+		s.must("compact " + name)
+		s.must("repartition in/0.parquet --mode upsert --unique-by id " + out)
+		s.must("verify in " + name)
+		s.must("delete --where id=3 " + name)
+		s.must("repartition --out copy --mode overwrite " + name)
+		s.wantLines(name, s.sql(values+s.table("copy")), s.sql(values+s.table("in")+" WHERE id <> 3"))
+	}
+}
+
 func TestVariantsAsText(t *testing.T) {
 	s := newScene(t, "", duckdbtest.Program(t).Path)
 	s.parquet("in.parquet", `SELECT {a: true, b: -2::TINYINT, c: -300::SMALLINT, d: -1.50, e: -100::DECIMAL(30, 2),

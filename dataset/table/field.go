@@ -25,6 +25,7 @@ const (
 	UUID          Kind = "uuid"
 	Fixed         Kind = "fixed"
 	Binary        Kind = "binary"
+	Variant       Kind = "variant"
 	Struct        Kind = "struct"
 	List          Kind = "list"
 	Map           Kind = "map"
@@ -85,10 +86,14 @@ func Find(fields []Field, id int) (f *Field, path []string) {
 	return nil, nil
 }
 
-// Leaves returns the fields that contain no others, in the order of the leaves of a Parquet file.
+// Leaves returns the fields that contain no others, in the order of the leaves of a Parquet file. A variant occurs
+// twice, for its metadata and its value.
 func Leaves(fields []Field) (leaves []*Field) {
 	for i := range fields {
 		if len(fields[i].Fields) == 0 {
+			leaves = append(leaves, &fields[i])
+		}
+		if fields[i].Type.Kind == Variant {
 			leaves = append(leaves, &fields[i])
 		}
 		leaves = append(leaves, Leaves(fields[i].Fields)...)

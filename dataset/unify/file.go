@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/dataset/filter"
 	pq "github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 )
 
 // File is a Parquet file that is read with another schema.
@@ -108,6 +109,9 @@ func (f *File) NumLeaves() int { return f.leafCount }
 
 // LeafBytes estimates the decoded size of a leaf in a row group.
 func (f *File) LeafBytes(rg, leaf int) int64 {
+	if f.table != nil {
+		return lists.Sum(f.Mapping.Sources(leaf), func(source int) int64 { return f.table.LeafBytes(rg, source) })
+	}
 	if v := f.variantOf(leaf); v != nil {
 		return f.variantBytes(rg, v)
 	}
@@ -177,11 +181,12 @@ func (f *File) Stats(rg, leaf int) filter.Stats {
 // nulls returns the number of nulls that are read from a leaf whose source has a number of them; -1 if it is not known.
 func (f *File) nulls(rg, leaf int, stored int64) int64 {
 	switch {
+	case f.variantOf(leaf) != nil:
 	case f.table != nil:
 		return f.table.nulls(rg, f.Mapping.Source(leaf), stored)
 	case f.leaves != nil && f.leaves[leaf].inherited != nil:
 		return 0
-	case f.leaves != nil && f.leaves[leaf].isNull != nil, f.variantOf(leaf) != nil:
+	case f.leaves != nil && f.leaves[leaf].isNull != nil:
 	case stored == 0 || f.DeletedRows(rg) == 0:
 		return stored
 	}

@@ -178,6 +178,8 @@ func (m *tableMapper) node(want schema.Node, f *model.TableField, file schema.No
 	switch {
 	case !isGroup:
 		return m.value(want, file, l)
+	case pq.IsVariant(want):
+		return m.storedVariant(group, stored, l)
 	case !isList(want) && !isMap(want):
 		return m.structure(group, f.Fields, stored, l)
 	case stored.NumFields() != 1 || stored.Field(0).RepetitionType() != parquet.Repetitions.Repeated:
@@ -186,6 +188,17 @@ func (m *tableMapper) node(want schema.Node, f *model.TableField, file schema.No
 		return m.list(group, f, stored.Field(0), isElement(stored.Field(0)), l)
 	}
 	return m.entries(group, f, stored.Field(0), l)
+}
+
+// storedVariant maps a variant of the table. Spark 4.0 and Databricks store it as a group without a logical type.
+func (m *tableMapper) storedVariant(want, file *schema.GroupNode, l levels) error {
+	if !pq.HasVariantMetadata(file) {
+		return otherType(want, file)
+	}
+	if !m.variant(want, file, l) {
+		m.fields(want, file, l, false)
+	}
+	return nil
 }
 
 func isList(n schema.Node) bool {

@@ -33,10 +33,7 @@ func (m *merger) variants(a, b *schema.GroupNode, rep parquet.Repetition) (schem
 }
 
 func unshredded(n schema.Node, rep parquet.Repetition) (schema.Node, error) {
-	return schema.NewGroupNodeLogical(n.Name(), rep, schema.FieldList{
-		schema.NewByteArrayNode(variant.Metadata, parquet.Repetitions.Required, -1),
-		schema.NewByteArrayNode(variant.Value, parquet.Repetitions.Required, -1),
-	}, n.LogicalType(), n.FieldID())
+	return variant.Unshredded(n.Name(), rep, n.FieldID())
 }
 
 // Variants returns the variants in a node, at any depth.
@@ -175,17 +172,24 @@ func (m *Mapping) variantOf(leaf int) *variantSource {
 }
 
 // Sources returns all leaves of the file whose values a leaf has: its Source, or the leaves of a variant.
-func (m *Mapping) Sources(leaf int) []int { return m.sources(leaf, m.Source(leaf)) }
-
-// Sources is Mapping.Sources for the stored leaves.
-func (f *File) Sources(leaf int) []int { return f.sources(leaf, f.Source(leaf)) }
-
-func (m *Mapping) sources(leaf, source int) []int {
+func (m *Mapping) Sources(leaf int) []int {
 	if v := m.variantOf(leaf); v != nil {
 		return v.leaves
 	}
-	if source < 0 {
-		return nil
+	if source := m.Source(leaf); source >= 0 {
+		return []int{source}
 	}
-	return []int{source}
+	return nil
+}
+
+// Sources is Mapping.Sources for the stored leaves.
+func (f *File) Sources(leaf int) (stored []int) {
+	if f.table == nil {
+		return f.Mapping.Sources(leaf)
+	}
+	for _, source := range f.Mapping.Sources(leaf) {
+		stored = append(stored, f.table.Sources(source)...)
+	}
+	slices.Sort(stored)
+	return slices.Compact(stored)
 }

@@ -128,9 +128,12 @@ func LeafIndex(sc *schema.Schema, name string) int {
 // IsVariant reports whether a node is a group of the type VARIANT, with the metadata that each variant needs.
 func IsVariant(n schema.Node) bool {
 	g, isGroup := n.(*schema.GroupNode)
-	if _, annotated := n.LogicalType().(schema.VariantLogicalType); !annotated || !isGroup {
-		return false
-	}
+	_, annotated := n.LogicalType().(schema.VariantLogicalType)
+	return annotated && isGroup && HasVariantMetadata(g)
+}
+
+// HasVariantMetadata reports whether a group has the field that each variant needs.
+func HasVariantMetadata(g *schema.GroupNode) bool {
 	i := g.FieldIndexByName("metadata")
 	return i >= 0 && physical(g.Field(i)) == "BYTE_ARRAY"
 }

@@ -141,3 +141,11 @@ func (l *layout) typed(p *part, n schema.Node) (err error) {
 	slices.SortFunc(p.fields, func(a, b *part) int { return bytes.Compare(a.key, b.key) })
 	return nil
 }
+
+// Unshredded returns the node of a variant that has only metadata and a value.
+func Unshredded(name string, repetition parquet.Repetition, fieldID int32) (schema.Node, error) {
+	return schema.NewGroupNodeLogical(name, repetition, schema.FieldList{
+		schema.NewByteArrayNode(Metadata, parquet.Repetitions.Required, -1),
+		schema.NewByteArrayNode(Value, parquet.Repetitions.Required, -1),
+	}, schema.VariantLogicalType{}, fieldID)
+}

@@ -49,6 +49,7 @@ func (m *maker) features() ([]model.Feature, error) {
 		model.FeatureTypeMetadata:  converts || (dropsColumns && filemeta.Refines(reading, m.schema.KeyValue)),
 		model.FeatureTextNumbers:   where != nil && where.ComparesTextNumbers(),
 		model.FeatureConditions:    where != nil && where.IsExtended(),
+		model.FeatureVariants:      in.Table != nil && len(unify.Variants(in.Table.Schema().Root())) > 0,
 		model.FeatureSortOrders:    m.job.SortOrders(m.job.SortColumns()) != nil,
 	} {
 		if needed {

@@ -106,9 +106,13 @@ type extender struct {
 	mapped bool
 	lastID int
 	added  int // number of new fields
-	// needsNtz reports that a new field is a timestamp without a zone, and needsInvariants that one is required.
-	needsNtz, needsInvariants bool
+	// features are those that the types of new fields need. needsInvariants reports that a new field is required.
+	features        []string
+	needsInvariants bool
 }
+
+// featuresOfKinds has the kinds that need a feature of the protocol.
+var featuresOfKinds = map[table.Kind][]string{table.Timestamp: {timestampNtz}, table.Variant: {variantType}}
 
 // extend returns the protocol and the metadata for a schema with more fields. It changes d.schema.
 func (d *definition) extend(fields []table.Field) (redefinition, error) {
@@ -125,10 +129,13 @@ func (d *definition) extend(fields []table.Field) (redefinition, error) {
 	if e.mapped {
 		r.Metadata.Configuration[maxIDProperty] = new(strconv.Itoa(e.lastID))
 	}
-	if e.needsNtz && !d.protocol.has(timestampNtz) {
-		r.Protocol = d.protocol.with(timestampNtz)
+	for _, feature := range e.features {
+		if r.Protocol.has(feature) || r.Protocol.has(feature+"-preview") {
+			continue
+		}
+		r.Protocol = r.Protocol.with(feature)
 		if isNew := d.metadata.Schema == ""; isNew && !e.needsInvariants {
-			r.Protocol.WriterFeatures = []string{timestampNtz}
+			r.Protocol.WriterFeatures = r.Protocol.ReaderFeatures
 		}
 	}
 	return r, err
@@ -183,7 +190,7 @@ func (e *extender) extend(d *dataType, f *table.Field, prefix string) error {
 	for name, kind := range primitiveKinds {
 		if kind == f.Type.Kind {
 			d.primitive = name
-			e.needsNtz = e.needsNtz || kind == table.Timestamp
+			e.features = append(e.features, featuresOfKinds[kind]...)
 			return nil
 		}
 	}

@@ -169,6 +169,8 @@ func (d *definition) selectStats() {
 
 func metricsOf(kind table.Kind, length int) model.MetricsMode {
 	switch kind {
+	case table.Variant:
+		return model.MetricsMode{}
 	case table.Binary: // Spark has no bounds for booleans either, but a filter of deltalake skips a file without them
 		return model.MetricsMode{Counts: true}
 	case table.String:

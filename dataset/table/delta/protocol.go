@@ -24,6 +24,7 @@ const (
 const (
 	columnMapping     = "columnMapping"
 	timestampNtz      = "timestampNtz"
+	variantType       = "variantType"
 	rowTracking       = "rowTracking"
 	inCommitTimestamp = "inCommitTimestamp"
 	clustering        = "clustering"
@@ -32,13 +33,12 @@ const (
 // readerFeatures are the features for readers and writers that Sluice implements. A preview has the same rules as its
 // feature.
 var readerFeatures = []string{columnMapping, "deletionVectors", timestampNtz, "typeWidening", "typeWidening-preview",
-	"v2Checkpoint", "vacuumProtocolCheck"}
+	"v2Checkpoint", "vacuumProtocolCheck", variantType, "variantType-preview", "variantShredding",
+	"variantShredding-preview"}
 
 // typeFeatures are features for readers and writers that only permit types, with the names of these types. They have no
-// rules for a table without such a field (PROTOCOL.md, "Variant Data Type" and "Variant Shredding"), and the schema of
-// any other table is refused. deltalake lists variantType in tables that never had such a column.
+// rules for a table without such a field, and the schema of any other table is refused.
 var typeFeatures = map[string][]string{
-	"variantType": {"variant"}, "variantType-preview": nil, "variantShredding": nil, "variantShredding-preview": nil,
 	"geospatial": {"geometry", "geography"}, "geospatial-dev": nil,
 	"timestampNanos": {"timestamp_nanos", "timestamp_nanos_ntz"},
 }

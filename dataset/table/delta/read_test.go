@@ -68,7 +68,7 @@ func TestDamagedLogsAreRefused(t *testing.T) {
 		"vector":       {second, strings.Replace(addOf("b", vectorOf(1)), "^-", "~~", 1), "deletion vector"},
 		"checkpoint":   {"_delta_log/" + versionName(0, checkpointEnding), "PAR1", "0000.checkpoint.parquet"},
 		"lost line":    {"_delta_log/" + versionName(0, checksumEnding), `{"numFiles":2}`, "0000.crc states 2"},
-		"variant":      {second, metadataOf("", "", column("v", "variant")), `"variant"`},
+		"geometry":     {second, metadataOf("", "", column("v", "geometry")), `"geometry"`},
 		"narrowed": {second, metadataOf("", "", column("n", "integer",
 			`"delta.typeChanges":[{"fromType":"long","toType":"integer"}]`)), "from long to integer"},
 		"no physical name": {second, protocolWith(`"columnMapping"`, `"columnMapping"`) + "\n" +
@@ -120,8 +120,8 @@ func TestOnlyPermittedOperationsAreAccepted(t *testing.T) {
 	}{
 		{legacy, plainMetadata(`"delta.appendOnly":"false"`), 5, ""},
 		{protocolWith(`"variantType","variantShredding"`, `"variantType","variantShredding"`), plainMetadata(""), 5, ""},
-		{protocolWith(`"variantType"`, `"variantType"`), metadataOf("", "", column("s", structOf(column("v", "variant")))), 0,
-			`"s.v" has the type "variant" of the feature variantType`},
+		{protocolWith(`"geospatial"`, `"geospatial"`), metadataOf("", "", column("s", structOf(column("v", "geometry")))), 0,
+			`"s.v" has the type "geometry" of the feature geospatial`},
 		{protocolWith(`"catalogManaged"`, `"catalogManaged"`), plainMetadata(""), 0, "catalogManaged"},
 		{`{"protocol":{"minReaderVersion":4,"minWriterVersion":7}}`, plainMetadata(""), 0, "version 4"},
 		{`{"protocol":{"minReaderVersion":1,"minWriterVersion":8}}`, plainMetadata(""), 1, "version 8"},

@@ -87,7 +87,7 @@ func (f *structField) id() int {
 var primitiveKinds = map[string]table.Kind{
 	"boolean": table.Boolean, "byte": table.Byte, "short": table.Short, "integer": table.Int, "long": table.Long,
 	"float": table.Float, "double": table.Double, "date": table.Date, "timestamp": table.TimestampTZ,
-	"timestamp_ntz": table.Timestamp, "string": table.String, "binary": table.Binary,
+	"timestamp_ntz": table.Timestamp, "string": table.String, "binary": table.Binary, "variant": table.Variant,
 }
 
 // void is the type of a column that has only nulls. Data files do not contain it.

@@ -62,7 +62,7 @@ func (d *definition) readStats(a *add, rows int64, columns []table.Field) (out [
 			if f.Type.Kind == table.Struct {
 				visit(f.Fields, lower, upper, counts.member(name))
 			}
-			if len(f.Fields) > 0 {
+			if len(f.Fields) > 0 || f.Type.Kind == table.Variant {
 				continue
 			}
 			s := table.Stats{ID: f.ID, Bytes: unknown, Values: rows, Nulls: unknown, NaNs: unknown}

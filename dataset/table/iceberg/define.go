@@ -71,9 +71,8 @@ func newFields(defined []table.Field, old []jsonField, last *int, version int) (
 			fields[i] = old[k]
 			continue
 		}
-		nanoseconds := f.Type.Kind == table.TimestampNS || f.Type.Kind == table.TimestampTZNS
-		if _, ok := parseType(typeName(f.Type)); !ok || (nanoseconds && version < 3) {
-			// The plan gives new columns only types of the table's version.
+		isOfVersion3 := slices.Contains([]table.Kind{table.TimestampNS, table.TimestampTZNS, table.Variant}, f.Type.Kind)
+		if _, ok := parseType(typeName(f.Type)); !ok || (isOfVersion3 && version < 3) {
 			return nil, fmt.Errorf("the new column %s has the type %s, which format version %d lacks", f.Name,
 				f.Type.Kind, version)
 		}
@@ -128,7 +127,10 @@ func (t *Table) stage(ctx context.Context, d table.Definition) (*table.Snapshot,
 
 // translate converts the definition of a new table for the catalog.
 func translate(d table.Definition) (out restcatalog.Definition, err error) {
-	const version = 2
+	version := 2 // more engines read it
+	if slices.ContainsFunc(table.Leaves(d.Fields), func(f *table.Field) bool { return f.Type.Kind == table.Variant }) {
+		version = 3
+	}
 	fields, err := newFields(d.Fields, nil, new(0), version)
 	if err != nil {
 		return out, err

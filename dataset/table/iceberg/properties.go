@@ -13,11 +13,11 @@ import (
 	"github.com/sluice-engine/sluice/model"
 )
 
-// eachPlainLeaf calls visit for the leaves that are not in a list or a map. The path is valid during the call.
+// eachPlainLeaf calls visit for the leaves outside of lists, maps and variants. The path is valid during the call.
 func eachPlainLeaf(fields []table.Field, parent []string, visit func(f *table.Field, path []string)) {
 	for i := range fields {
 		switch f := &fields[i]; f.Type.Kind {
-		case table.List, table.Map:
+		case table.List, table.Map, table.Variant:
 		case table.Struct:
 			eachPlainLeaf(f.Fields, append(parent, f.Name), visit)
 		default:

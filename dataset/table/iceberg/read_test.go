@@ -113,7 +113,7 @@ func TestUnsupportedTablesAreRefused(t *testing.T) {
 			m["partition-specs"] = json.RawMessage(
 				`[{"spec-id": 0, "fields": [{"source-id": 1, "field-id": 1000, "name": "z", "transform": "zorder"}]}]`)
 		},
-		"v has the type variant": withColumns(`{"id": 1, "name": "v", "required": false, "type": "variant"}`),
+		"v has the type geometry": withColumns(`{"id": 1, "name": "v", "required": false, "type": "geometry"}`),
 		"l.element has the type tensor": withColumns(`{"id": 1, "name": "l", "required": false,
 			"type": {"type": "list", "element-id": 2, "element-required": true, "element": "tensor"}}`),
 	} {

@@ -31,6 +31,10 @@ func fieldsOf(g *schema.GroupNode, format model.TableFormat) ([]table.Field, err
 func FieldOf(n schema.Node, format model.TableFormat) (f table.Field, err error) {
 	f.Name = n.Name()
 	known := n.RepetitionType() != arrowparquet.Repetitions.Repeated
+	if known && parquet.IsVariant(n) {
+		f.Type.Kind = table.Variant
+		return f, nil
+	}
 	if g, nested := n.(*schema.GroupNode); nested && known {
 		f.Type.Kind, g = kindOfGroup(g)
 		if f.Type.Kind != "" {

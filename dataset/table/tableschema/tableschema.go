@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/formats/variant"
 	"github.com/sluice-engine/sluice/internal/decimal"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -88,6 +89,8 @@ func (names naming) node(f *table.Field, name string, id int32) (schema.Node, er
 		return collection(schema.ListLogicalType{}, "list", "element")
 	case table.Map:
 		return collection(schema.MapLogicalType{}, "key_value", "key", "value")
+	case table.Variant:
+		return variant.Unshredded(name, repetition, id)
 	case table.Struct:
 		nodes, err := names.nodes(f.Fields)
 		if err != nil {

@@ -63,6 +63,9 @@ func (e *editor) apply(u object) error {
 		e.root["table-uuid"] = u["uuid"]
 	case "upgrade-format-version":
 		e.root["format-version"] = u["format-version"]
+		if numberAt(u, "format-version") >= 3 { // Java's library requires the key, also in a table without rows
+			e.root["next-row-id"] = number(numberAt(e.root, "next-row-id"))
+		}
 	case "set-location":
 		e.root["location"] = u["location"]
 	case "set-properties":
