@@ -37,6 +37,8 @@ const (
 	CodeTimeUnit Code = "time_unit"
 	// the zone in which times are read
 	CodeTimeZone Code = "time_zone"
+	// the time for which `now()` or `current_date` stands in a condition
+	CodeNow Code = "now"
 	// metadata of a column is lost, such as the order of categories or a coordinate system
 	CodeMeaningLost Code = "meaning_lost"
 	// some programs need an option to read the output, or cannot read a column

@@ -69,6 +69,8 @@ const (
 	FeatureMerges Feature = "merges"
 	// FeatureCurves is needed for Partitioning.Curves.
 	FeatureCurves Feature = "curves"
+	// FeatureNow is needed for a condition for which HasFixedTime holds.
+	FeatureNow Feature = "now"
 	// FeatureOwnNames also requires coordinators that know it, because they refuse two files with the same name.
 	FeatureOwnNames Feature = "own_names"
 	// FeatureDataNames is needed for {value} and {input}, which other executors would copy into the names.

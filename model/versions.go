@@ -219,6 +219,7 @@ var additions = []addition{
 			FeatureTextCasts:  "deletes that compare text with a number",
 			FeatureDataNames:  "{value} and {input} in the names of files (--file-name)",
 			FeatureCurves:     "compactions that cluster by several columns",
+			FeatureNow:        "now() and current_date in conditions",
 			FeatureMerges:     "partitions of --by and --range-by that are merged in each directory",
 		},
 	},
@@ -301,6 +302,7 @@ func (s *JobSpec) optionsAfter(version int) (set []newerOption) {
 	}{
 		{slices.ContainsFunc(s.Select, isExclusion), "exclude in --select"},
 		{s.Mode == ModeCompact && len(s.ClusterBy) > 0, "--cluster-by in a compaction"},
+		{ReadsClock(s.Where) || ReadsClock(s.ReplaceWhere), "now() and current_date in conditions"},
 		{s.UniqueByAll(), "* in --unique-by"},
 		{s.FileName.FromData(), "{value} and {input} in --file-name"},
 	} {

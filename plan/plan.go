@@ -26,11 +26,13 @@ import (
 	"context"
 	"errors"
 	"os"
+	"time"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/publish/removal"
 	"github.com/sluice-engine/sluice/dataset/table"
+	"github.com/sluice-engine/sluice/internal/clock"
 	"github.com/sluice-engine/sluice/internal/duckdb"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
@@ -78,6 +80,8 @@ type Request struct {
 	// ID and UUID identify the job and its files.
 	ID   model.JobID
 	UUID string
+	// Submitted is the time of now() in conditions, so that all plans of a job agree; zero means the current time.
+	Submitted time.Time
 	// Slots is the number of tasks that can run at a time, and SlotMemory the least memory of one; 0 if it is not known.
 	Slots      int
 	SlotMemory int64
@@ -120,7 +124,7 @@ var errOutdated = errors.New("the output has changed")
 // Prepare plans a normalized job. If another job has the output, the error is a conflict with Busy set. After an error
 // nothing of the job is left.
 func Prepare(ctx context.Context, spec model.JobSpec, r Request) (p *Plan, err error) {
-	job, err := compiled.From(spec)
+	job, err := compiled.At(spec, cmp.Or(r.Submitted, clock.Now(ctx)))
 	if err != nil {
 		return nil, err
 	}
@@ -203,6 +207,7 @@ func (r *Request) draft(ctx context.Context, job compiled.Job, before history) (
 	} else if p.Survey, err = r.survey(ctx, fsys, job, before.key); err != nil {
 		return nil, err
 	}
+	p.Survey = p.WithNotes(p.Job.NotesOnTime()...)
 	if p.Changes, err = rowchange.Search(ctx, fsys, p.Survey, r.Search); err != nil {
 		return nil, err
 	}

@@ -175,7 +175,7 @@ func (j *jobFlags) bindInput(c *cobra.Command) {
 }
 
 // operatorsHelp ends the description of --where.
-const operatorsHelp = "operators: =, <>, <, <=, >, >=, in, between, like, ilike, is null, and, or, not; a time is in UTC unless it ends with a zone, such as +02:00"
+const operatorsHelp = "operators: =, <>, <, <=, >, >=, in, between, like, ilike, is null, and, or, not; a time is in UTC unless it ends with a zone, such as +02:00; now() - interval '30 days' and current_date are fixed once for the job"
 
 // catalogHelp describes --catalog.
 const catalogHelp = "the Iceberg `CATALOG` of the tables: a REST or SQLite URI, or a name in .pyiceberg.yaml or in PYICEBERG_CATALOG__* variables"

@@ -4,6 +4,8 @@
 package core
 
 import (
+	"time"
+
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
@@ -106,6 +108,8 @@ type PlanJob struct {
 	Job  model.JobID
 	UUID string
 	Spec model.JobSpec
+	// Submitted stays the same when the job is planned again.
+	Submitted time.Time
 	// SortedParts reports that no live executor is known to lack model.FeatureSortedParts.
 	SortedParts bool
 	// OwnSlices reports the same for model.FeatureOwnSlices.

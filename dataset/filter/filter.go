@@ -99,6 +99,14 @@ func (f *Filter) newTest(sc *schema.Schema, n *node) (*test, error) {
 	}
 	f.extended = f.extended || n.kind == kindLike
 	for _, value := range n.values {
+		if value.isTime {
+			key, err := keyOfTime(l, name, value.text)
+			if err != nil {
+				return nil, err
+			}
+			t.keys = append(t.keys, key)
+			continue
+		}
 		if value.number && isText(col) {
 			if x, ok := parseNumber([]byte(value.text)); ok {
 				t.numbers = append(t.numbers, x)

@@ -10,6 +10,7 @@ package filter
 import (
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -67,7 +68,7 @@ type token struct {
 	kind tokenKind
 	text string
 	at   int // offset in the expression, in bytes
-	end  int // the offset after it; set only for Expr.names
+	end  int // the offset after it; set only for names and times
 }
 
 type parser struct {
@@ -76,15 +77,20 @@ type parser struct {
 	next  token
 	depth int
 	names []token // see Expr
+	taken int     // the offset after the last token before next
+	// now is zero outside of FixTimes, and times has the terms that it replaces, with their values.
+	now   time.Time
+	times []token
 }
 
 // Parse parses an expression. The error is a *model.Failure of ReasonUser that contains the position.
-func Parse(text string) (e *Expr, err error) {
-	if len(text) > MaxText {
-		return nil, model.Failf(model.ReasonUser, "where: the expression has %d bytes, but at most %d are allowed", len(text),
-			MaxText)
+func Parse(text string) (*Expr, error) { return (&parser{text: text}).parse() }
+
+func (p *parser) parse() (e *Expr, err error) {
+	if len(p.text) > MaxText {
+		return nil, model.Failf(model.ReasonUser, "where: the expression has %d bytes, but at most %d are allowed",
+			len(p.text), MaxText)
 	}
-	p := &parser{text: text}
 	defer func() {
 		if m, ok := recover().(mistake); ok {
 			e = nil
@@ -112,6 +118,7 @@ func (p *parser) fail(why string) {
 
 // advance reads the next token.
 func (p *parser) advance() {
+	p.taken = p.at
 	for p.at < len(p.text) && strings.IndexByte(" \t\r\n", p.text[p.at]) >= 0 {
 		p.at++
 	}
@@ -247,7 +254,7 @@ var flipped = map[string]string{"=": "=", "<>": "<>", "<": ">", "<=": ">=", ">":
 
 // comparison parses a condition on one column.
 func (p *parser) comparison() *node {
-	if p.isValue() {
+	if p.isValue() || p.beginsWithTime() {
 		value := p.value()
 		op := p.operator()
 		return compare(p.column(), flipped[op], value)
@@ -295,6 +302,7 @@ func negate(n *node, negative bool) *node {
 type literal struct {
 	text   string
 	number bool // without quotes
+	isTime bool // a value of FixTimes
 }
 
 func compare(path []string, op string, value literal) *node {
@@ -345,6 +353,9 @@ func (p *parser) isValue() bool {
 
 // value reads 'text', 1.5 or true. DATE or TIMESTAMP may precede a text.
 func (p *parser) value() literal {
+	if value, ok := p.time(); ok {
+		return value
+	}
 	if p.next.kind == tokenWord &&
 		(strings.EqualFold(p.next.text, "date") || strings.EqualFold(p.next.text, "timestamp")) {
 		p.advance()
@@ -363,7 +374,7 @@ func (p *parser) value() literal {
 		}
 	}
 	p.advance()
-	return literal{text, number}
+	return literal{text: text, number: number}
 }
 
 func (p *parser) column() []string {

@@ -19,8 +19,10 @@ func Features(j *Job) []model.Feature {
 		found[model.FeatureMasks] = true
 		found.ofConf(&j.Change.Conf)
 		found.ofSplits(j.Change.Splits)
-		if s := j.Change.Search; s != nil && slices.Contains(s.Features, model.FeatureTextCasts) {
-			found[model.FeatureTextCasts] = true // the check of the new files repeats the search
+		for _, f := range []model.Feature{model.FeatureTextCasts, model.FeatureNow} {
+			if s := j.Change.Search; s != nil && slices.Contains(s.Features, f) {
+				found[f] = true // the check of the new files repeats the search
+			}
 		}
 	}
 	for i := range j.Stages {
@@ -77,6 +79,9 @@ func (found featureSet) ofConf(c *model.JobConf) {
 	}
 	if len(c.Derived) > 0 || (c.ToTable != nil && len(c.ToTable.Derived) > 0) {
 		found[model.FeatureDerived] = true
+	}
+	if model.HasFixedTime(c.Where) {
+		found[model.FeatureNow] = true
 	}
 	if len(c.Copied) > 0 {
 		found[model.FeatureCopiedCells] = true

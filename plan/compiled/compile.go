@@ -1,20 +1,48 @@
 package compiled
 
 import (
+	"cmp"
+	"errors"
 	"reflect"
+	"slices"
 	"sync"
+	"time"
 
+	"github.com/sluice-engine/sluice/dataset/filter"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 )
 
 // From compiles a normalized job. The result has absolute paths.
-func From(spec model.JobSpec) (Job, error) {
+func From(spec model.JobSpec) (Job, error) { return At(spec, time.Now()) }
+
+// At is From with the time for which now() stands in the conditions of the job.
+func At(spec model.JobSpec, now time.Time) (Job, error) {
 	spec, err := spec.WithPaths(func(_, path string) (string, error) { return storage.Absolute(path) })
 	if err != nil {
 		return Job{}, model.AsFailure(err, model.ReasonUser)
 	}
+	where, errWhere := filter.FixTimes(spec.Where, now)
+	replaced, errReplaced := filter.FixTimes(spec.ReplaceWhere, now)
+	if err := errors.Join(errWhere, errReplaced); err != nil {
+		return Job{}, err
+	}
+	if spec.New && where != spec.Where {
+		return Job{}, model.Failf(model.ReasonUser, "where: --new reads each file once, so its rows must not depend on "+
+			"the time of the job: write a date in place of now() or current_date")
+	}
+	spec.Where, spec.ReplaceWhere = where, replaced
 	return compile(spec), nil
+}
+
+// NotesOnTime shows the conditions in which At has fixed a time.
+func (j *Job) NotesOnTime() (notes model.Notes) {
+	for _, where := range slices.Compact([]string{cmp.Or(j.Where, j.Partitions), j.ReplaceWhere}) {
+		if model.HasFixedTime(where) {
+			notes = append(notes, model.CodeNow.Note("for this job, the condition is "+where))
+		}
+	}
+	return notes
 }
 
 // replacing has the meaning of each mode.
