@@ -159,6 +159,9 @@ func (c *Cluster) submit(ctx context.Context, spec JobSpec, request string) (Job
 	if spec.SingleFile {
 		return "", model.SingleFileOnCluster
 	}
+	if err := model.RefuseWebOnCluster(&spec); err != nil {
+		return "", err
+	}
 	if err := c.protectDelta(ctx, &spec); err != nil {
 		return "", err
 	}

@@ -363,6 +363,7 @@ func (s *JobSpec) Normalize() {
 	setDefault(s, "target_file_size", &s.TargetFileSize, DefaultTargetFileSize)
 	setDefault(s, "split_size", &s.SplitSize, DefaultSplitSize)
 	setDefault(s, "open_cost", &s.OpenCost, DefaultOpenCost)
+	s.nameWebFiles()
 	s.normalizeLanding()
 	s.normalizeTerms()
 	s.Mode = cmp.Or(s.Mode, ModeError)
@@ -474,6 +475,7 @@ func (s *JobSpec) Validate() error {
 	if s.Out == "" && !s.SingleFile {
 		bad("out", "name the directory to write")
 	}
+	s.validateWeb(bad)
 	s.validateSecrets(bad)
 	s.validateTimeout(bad)
 	if _, ok := s.Waits(); !ok && s.Wait != "" {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/internal/redact"
+	"github.com/sluice-engine/sluice/internal/weburl"
 )
 
 // WithPaths returns the job with each path replaced by the result of replace, which receives the key of the option as
@@ -54,7 +55,7 @@ func (s JobSpec) WithPaths(replace func(key, path string) (string, error)) (JobS
 // the secret, because all text after the bucket is the key, and every user who may list jobs could read it.
 func (s *JobSpec) validateSecrets(bad func(field, format string, a ...any)) {
 	_, _ = s.WithPaths(func(key, path string) (string, error) { // other checks report empty paths
-		remote := strings.Contains(path, "://") && !strings.HasPrefix(path, "file://")
+		remote := strings.Contains(path, "://") && !strings.HasPrefix(path, "file://") && !weburl.Is(path)
 		signed := remote && strings.ContainsAny(path, "?@")
 		connection := strings.Contains(path, ";AccountKey=")
 		if shown := redact.URLs(path); shown != path && (signed || connection) {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-engine/sluice/internal/weburl"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -18,13 +19,15 @@ const (
 	S3    = model.SchemeS3
 	GCS   = model.SchemeGCS
 	Azure = model.SchemeAzure
+	HTTP  = "http"
+	HTTPS = "https"
 	file  = "file"
 )
 
 // URL identifies an object, or a prefix of objects. It has no escape sequences: everything after the bucket is the key,
 // byte for byte, including '%', '?' and '#'.
 type URL struct {
-	Scheme string // S3, GCS or Azure
+	Scheme string // S3, GCS or Azure; or HTTP or HTTPS, whose Bucket is the host
 	Bucket string // for Azure the container, followed by @host unless it is in the configured Account
 	Key    string // without the leading '/'; may be empty
 }
@@ -71,7 +74,7 @@ func LocalPath(path string) (local string, ok bool, err error) {
 
 // knownSchemes are the schemes that programs for data lakes use.
 var knownSchemes = []string{S3, "s3a", "s3n", GCS, "gcs", Azure, "az", "azure", "abfs", "abfss", "wasb", "wasbs",
-	"adl", "hdfs", "dbfs", "oss", "r2", "http", "https", file}
+	"adl", "hdfs", "dbfs", "oss", "r2", HTTP, HTTPS, file}
 
 // refuseCleanedURL returns an error for a URL that a program has treated as a local path: normpath makes s3:/lake of
 // s3://lake, and abspath puts the current directory before that. A job would create a directory named "s3:". Such a
@@ -131,6 +134,9 @@ func ParseURL(s string) (URL, error) {
 	if !found {
 		return URL{}, model.Failf(model.ReasonUser, "%s is not a URL: it has no scheme, such as s3://", s)
 	}
+	if weburl.Is(s) {
+		return parseWeb(s)
+	}
 	var u URL
 	u.Scheme, u.Bucket, u.Key = model.SplitURL(s)
 	if u.Scheme == "" {
@@ -148,6 +154,18 @@ func ParseURL(s string) (URL, error) {
 			len(u.Key), maxKeyBytes)
 	}
 	return u, nil
+}
+
+// parseWeb accepts only inputs that the user has named, and the places around them where a plan looks for tables. So
+// the metadata of a table cannot send Sluice to a server.
+func parseWeb(s string) (URL, error) {
+	scheme, rest, _ := strings.Cut(s, "://")
+	host, key, _ := strings.Cut(rest, "/")
+	if !weburl.HasHost(scheme, host) {
+		return URL{}, model.Failf(model.ReasonUser, "an http(s) URL can only be an input file of a job; use s3, gs, "+
+			"azblob, az, abfss, wasbs or file")
+	}
+	return URL{Scheme: scheme, Bucket: host, Key: key}, nil
 }
 
 // normalizeBucket removes the host of the configured Azure account, or returns what is wrong with the bucket. The text
@@ -203,7 +221,7 @@ func FromPath(path string) (URL, bool) {
 		u, err := ParseURL(path)
 		return u, err == nil
 	}
-	for _, scheme := range []string{S3, GCS, Azure} {
+	for _, scheme := range []string{S3, GCS, Azure, HTTP, HTTPS} {
 		if rest, ok := strings.CutPrefix(path, "/"+scheme+":/"); ok {
 			u := URL{Scheme: scheme}
 			u.Bucket, u.Key, _ = strings.Cut(rest, "/")

@@ -89,7 +89,7 @@ func (a *app) run(args []string) int {
 
 // execute is run without the handling of signals.
 func (a *app) execute(ctx context.Context, args []string) int {
-	a.args = args
+	a.args, a.stderr.Secrets = args, secretsIn(args)
 	root := a.newRoot()
 	root.SetArgs(commentsFirst(args))
 	began := time.Now()

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-engine/sluice/client"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/redact"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/history"
@@ -47,7 +48,7 @@ func (o historyOptions) checked(spec model.JobSpec) (h report.History, err error
 // reportHere prepares the reports of a job that runs in this process; see reportEnd.
 func (a *app) reportHere(o historyOptions, spec model.JobSpec) (err error) {
 	a.history, err = o.checked(spec)
-	a.history.Command = append([]string{"sluice"}, redact.Arguments(a.args)...)
+	a.history.Command = append([]string{"sluice"}, redact.Arguments(lists.Of(a.args, secretsIn(a.args).Replace))...)
 	return err
 }
 

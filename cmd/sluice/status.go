@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-engine/sluice/client"
 	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
+	"github.com/sluice-engine/sluice/internal/weburl"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -35,7 +36,7 @@ The state of a job on a cluster is shown by ` + "`sluice describe`" + `.`,
   sluice status mart --file landing/2026-05-01.csv
   sluice status s3://lake/mart -o json`,
 		RunE: func(c *cobra.Command, args []string) error {
-			dir, err := inHome(args[0])
+			dir, err := inHome(weburl.Name(args[0]))
 			if err == nil {
 				o.ReadList, err = inHome(o.ReadList)
 			}

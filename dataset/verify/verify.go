@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/contenthash"
 	"github.com/sluice-engine/sluice/dataset/filemeta"
 	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/internal/weburl"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -103,6 +104,7 @@ func Compare(ctx context.Context, fsys vfs.FS, a, b string, opt Options) (*Resul
 	if opt.Threads <= 0 {
 		opt.Threads = runtime.GOMAXPROCS(0)
 	}
+	a, b = weburl.Name(a), weburl.Name(b)
 	sides, err := openBoth(ctx, fsys, [2]string{a, b}, opt)
 	if err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-engine/sluice/coordinator"
 	"github.com/sluice-engine/sluice/internal/redact"
+	"github.com/sluice-engine/sluice/internal/weburl"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/process"
 	"github.com/sluice-engine/sluice/proto/transport"
@@ -24,7 +25,7 @@ func Unstarted(ctx context.Context, spec model.JobSpec, began time.Time, err err
 		state, failure = model.JobCancelled, model.Failf(model.ReasonKilled, "cancelled: interrupted")
 	}
 	// A URL with a signature is one reason why a job is refused. The default name is a part of such a URL.
-	spec, _ = spec.WithPaths(func(_, path string) (string, error) { return redact.URLs(path), nil })
+	spec, _ = spec.WithPaths(func(_, path string) (string, error) { return redact.URLs(weburl.Name(path)), nil })
 	spec.Name = redact.URLs(spec.Name)
 	unnamed := spec.Name == "" && spec.Out == ""
 	spec.Normalize()

@@ -60,6 +60,9 @@ func (g *Guard) CheckJob(s model.JobSpec) error {
 	if g == nil {
 		return nil
 	}
+	if err := model.RefuseWebOnCluster(&s); err != nil {
+		return err
+	}
 	r := g.refresh()
 	_, err := s.WithPaths(func(key, path string) (string, error) {
 		path, err := storage.Absolute(path)

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/sluice-engine/sluice/internal/weburl"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/scratch"
@@ -153,6 +154,8 @@ func (r *rules) inOwn(name string) bool {
 // whyNotUse is for every use of a path.
 func (r *rules) whyNotUse(hops route) string {
 	switch {
+	case weburl.Is(hops[0]):
+		return "a cluster reads no http(s) URL"
 	case r.inOwn(hops.end()):
 		return whyOwn
 	case slices.ContainsFunc(hops, r.isSecret):

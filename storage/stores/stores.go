@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/sluice-engine/sluice/internal/weburl"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/azurestore"
@@ -17,6 +18,7 @@ import (
 	"github.com/sluice-engine/sluice/storage/grant"
 	"github.com/sluice-engine/sluice/storage/openfiles"
 	"github.com/sluice-engine/sluice/storage/s3store"
+	"github.com/sluice-engine/sluice/storage/webstore"
 )
 
 // Options are the options for opening buckets.
@@ -87,6 +89,9 @@ func (s *Set) grantFor(u storage.URL) (best *grant.Grant) {
 // ReasonUser and is not cached.
 func (s *Set) Bucket(ctx context.Context, u storage.URL) (*storage.Bucket, error) {
 	name := u.Scheme + "://" + u.Bucket
+	if weburl.Is(name) && weburl.Of(u.String()) != "" {
+		name = u.String() // each file is a store
+	}
 	g := s.grantFor(u)
 	if g != nil {
 		name += " " + g.Name
@@ -125,6 +130,12 @@ func (s *Set) open(ctx context.Context, u storage.URL, g *grant.Grant, e *entry)
 	switch {
 	case s.opt.Backend != nil:
 		backend = s.opt.Backend
+	case weburl.Is(u.String()):
+		var store *webstore.Store
+		store, e.err = webstore.Open(ctx, u, s.opt.Config)
+		if e.err == nil {
+			backend, e.close = store, store.Close
+		}
 	case u.Scheme == storage.S3:
 		backend, e.err = s3store.Open(ctx, u.Bucket, withGrant(s.opt.S3, g))
 	case u.Scheme == storage.GCS && g != nil && g.Keys != nil:

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,6 +18,8 @@ import (
 type Console struct {
 	// Now is the clock of progress and rates.
 	Now func() time.Time
+	// Secrets, which may be nil, replaces texts that must not be printed. It is set before the first line.
+	Secrets *strings.Replacer
 
 	out         io.Writer
 	terminal    bool
@@ -50,7 +53,11 @@ func (c *Console) Write(b []byte) (int, error) {
 
 // write removes the secrets of URLs: standard error is often kept as a log.
 func (c *Console) write(b []byte) (int, error) {
-	text := redact.URLs(string(b))
+	text := string(b)
+	if c.Secrets != nil {
+		text = c.Secrets.Replace(text)
+	}
+	text = redact.URLs(text)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.above != nil {
