@@ -454,6 +454,8 @@ const (
 	CodeTimeUnit Code = model.CodeTimeUnit
 	// the zone in which times are read
 	CodeTimeZone Code = model.CodeTimeZone
+	// the time for which `now()` or `current_date` stands in a condition
+	CodeNow Code = model.CodeNow
 	// metadata of a column is lost, such as the order of categories or a coordinate system
 	CodeMeaningLost Code = model.CodeMeaningLost
 	// some programs need an option to read the output, or cannot read a column
@@ -536,6 +538,8 @@ const (
 	CodeExpiryUnfinished Code = model.CodeExpiryUnfinished
 	// an expiry can remove what a reader still needs
 	CodeExpiryTooEarly Code = model.CodeExpiryTooEarly
+	// the files that `--remove-orphans` would remove
+	CodeOrphans Code = model.CodeOrphans
 	// two tables or directories list the same files
 	CodeSharedFiles Code = model.CodeSharedFiles
 	// a job has died, and has left files or a claim
@@ -938,6 +942,8 @@ type JobID = model.JobID
 //		ExpireSnapshots string
 //		// CleanLog makes that expiry also remove the old commits and checkpoints of a Delta table.
 //		CleanLog bool
+//		// RemoveOrphans makes the compaction of a table remove the files that no snapshot needs and that are older than this.
+//		RemoveOrphans string
 //		// JobBytes limits the partitions that one job of a compaction rewrites. It takes at least one, or none if the limit
 //		// is negative; 0 means the default. A job file has no such key.
 //		JobBytes Size
@@ -1986,6 +1992,9 @@ const (
 //		Expired      int64
 //		ExpiredFiles int64
 //		ExpiredBytes int64
+//		// OrphanFiles and OrphanBytes are the files that JobSpec.RemoveOrphans has removed.
+//		OrphanFiles int64
+//		OrphanBytes int64
 //		// LaterFiles is the number of files that a compaction has left to the next job: because of their number
 //		// or total size, or because another writer has changed their partitions.
 //		LaterFiles int64
@@ -2412,6 +2421,8 @@ type KeptTable = keep.Table
 //		SnapshotsExpired int64
 //		ExpiredFiles     int64
 //		ExpiredBytes     int64
+//		OrphanFiles      int64
+//		OrphanBytes      int64
 //	}
 type KeepWork = keep.Work
 

@@ -407,10 +407,12 @@ class CompactOptions(TLSOptions, total=False):
     writer_time_zone: str
     expire_snapshots: str
     clean_log: bool
+    remove_orphans: str
     assume_safe_writers: bool
     will_regenerate_manifest: bool
     where: str
     on_bad_file: Literal["fail", "leave", "skip"]
+    cluster_by: Names
     sort_within: Names
     target_file_size: Size
     unique_by: Names
@@ -498,10 +500,12 @@ class KeepOptions(TLSOptions, total=False):
 
     catalog: str
     expire_snapshots: str
+    remove_orphans: str
     assume_safe_writers: bool
     will_regenerate_manifest: bool
     exclude: Names
     on_bad_file: Literal["fail", "skip"]
+    cluster_by: Names
     target_file_size: Size
     verify: Literal["rows", "content"]
     file_buckets: Literal["keep", "ignore"]
