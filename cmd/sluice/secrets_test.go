@@ -69,7 +69,7 @@ func TestSignaturesAreWrittenNowhere(t *testing.T) {
 		"repartition in --out out --token SECRET" + job:                          "--token-file",
 		"repartition --input-command SLUICE_TOKEN=SECRET;false --out out" + job:  "exit status 1",
 		"gc s3://AKIA:SECRET@lake/out":                                           "not a bucket name",
-		"repartition " + url + "/account/lake/in?sig=SECRET --out out" + job:     "has a signature",
+		"repartition " + url + "/account/lake/in?sig=SECRET --out out" + job:     "403",
 		"repartition s3://lake/in --out out --where url='/a?sig=SECRET'" + job:   "403",
 		"verify gs://lake/in?access_token=SECRET s3://lake/out?Signature=SECRET": "=REDACTED",
 		"read azblob://lake/in?sig=SECRET":                                       "sig=REDACTED",
