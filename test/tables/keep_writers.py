@@ -252,6 +252,11 @@ class BySpark(Delta):
         listed = ", ".join(f"'{key}' = '{value}'" for key, value in properties.items())
         kit.run(f"CREATE TABLE {self.in_sql} ({COLUMNS}) USING delta PARTITIONED BY (part) TBLPROPERTIES ({listed})")
 
+    def step(self, rng: random.Random, operation: str | None = None) -> None:
+        # Spark caches the files of the log between statements, and here a pause can be longer than the log's retention.
+        kit.forget_delta_logs()
+        super().step(rng, operation)
+
     def append(self, rows: Rows) -> None:
         kit.run(f"INSERT INTO {self.in_sql} VALUES {as_values(rows)}")
 
