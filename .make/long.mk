@@ -58,10 +58,13 @@ TABLES    ?=
 table-histories: build test-modules system-java ## Let other engines write after Sluice in HISTORIES (100) histories of each format, or of TABLES=Delta or Iceberg
 	$(IN_E2E) && go test -count=1 -timeout 6h -run '^TestTurnsOn$(TABLES)' -v ./tables -turn-histories $(HISTORIES) -seed $(SEED)
 
+# Further outputs are sqlite and postgres: Iceberg tables in these catalogs.
 OUTPUTS ?= directory bucket delta iceberg spark-delta spark-iceberg
+OUTPUTS_NEED = $(if $(findstring postgres,$(OUTPUTS)),system-postgres) \
+  $(foreach kind,spark sqlite postgres,$(if $(findstring $(kind),$(OUTPUTS)),system-java python/.venv/.spark))
 
 .PHONY: row-histories
-row-histories: build test-modules tool-versitygw python/.venv/.tables $(if $(findstring spark,$(OUTPUTS)),system-java python/.venv/.spark) ## Compare HISTORIES (100) histories of deletes and upserts with a model, for each of OUTPUTS
+row-histories: build test-modules tool-versitygw python/.venv/.tables $(OUTPUTS_NEED) ## Compare HISTORIES (100) histories of deletes and upserts with a model, for each of OUTPUTS
 	$(IN_E2E) && go test -count=1 -timeout 6h -run '^TestRowHistories$$' -v $(GOTESTFLAGS) ./tables \
 	  -row-histories $(HISTORIES) -row-outputs '$(OUTPUTS)' -seed $(SEED)
 

@@ -25,11 +25,11 @@ system-%:
 	@.ci/install $*
 
 e2e.gate e2e.e2e e2e.faults python.gate: python/.venv/.tables
-unit.slow: system-postgres
+unit.slow e2e.catalogs: system-postgres
 unit.python e2e.python: system-java python/.venv/.spark
 python.python: system-java wheel python/.venv/.spark
 e2e.tables e2e.keep e2e.iceberg e2e.trino: system-java
-e2e.uneven: system-java python/.venv/.spark python/.venv/.tables
+e2e.uneven e2e.catalogs: system-java python/.venv/.spark python/.venv/.tables
 e2e.delta: system-java tool-minio
 e2e.delta e2e.iceberg: python/.venv/.spark python/.venv/.tables
 e2e.clouds: system-java system-node python/.venv/.spark test/azurite/node_modules/.installed

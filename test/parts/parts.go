@@ -42,6 +42,8 @@ var parts = []part{
 		steps: []string{"unit.keep e2e.keep"}},
 	{name: "iceberg", subject: "Iceberg next to its Java library and pyiceberg",
 		steps: []string{"e2e.iceberg"}},
+	{name: "catalogs", subject: "catalogs in SQLite and PostgreSQL, shared with pyiceberg and Spark",
+		steps: []string{"e2e.catalogs"}},
 	{name: "delta", subject: "Delta next to Spark and deltalake",
 		steps: []string{"e2e.delta"}},
 	{name: "trino", subject: "a directory, a bucketed table, Delta and Iceberg next to Trino",

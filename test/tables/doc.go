@@ -10,6 +10,7 @@
 //
 // The package row_histories compares deletes, upserts and jobs with --unique-by with a model in DuckDB, in tables and
 // in plain files. TestRowHistories runs it with the Python of python/.venv, and `make row-histories` with many seeds.
+// In catalogs in SQLite and PostgreSQL, it also kills jobs while pyiceberg commits.
 //
 // TestUnevenData starts Spark and Trino for python/tests/uneven. TestUnevenMemory runs its check of the memory limit.
 //

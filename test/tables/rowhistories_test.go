@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/icebergtest"
+	"github.com/sluice-engine/sluice/internal/postgrestest"
 	"github.com/sluice-engine/sluice/storage/s3test"
 	"github.com/sluice-engine/sluice/test/programs"
 )
@@ -23,7 +24,7 @@ const sparkShare = 50
 var (
 	numRowHistories = flag.Int("row-histories", 4, "the number of histories of TestRowHistories for each output")
 	rowOutputs      = flag.String("row-outputs", outputsWithoutJava,
-		"the outputs of TestRowHistories; spark-delta and spark-iceberg get a share of the histories")
+		"the outputs of TestRowHistories; also sqlite, postgres, and with fewer histories spark-delta and spark-iceberg")
 )
 
 // TestRowHistories compares histories of deletes, upserts, appends and compactions with a model in DuckDB. With the
@@ -49,10 +50,17 @@ func TestRowHistoriesWithSparkOnDelta(t *testing.T) { playRows(t, "spark-delta",
 //sluice:part iceberg
 func TestRowHistoriesWithSparkOnIceberg(t *testing.T) { playRows(t, "spark-iceberg", 1, 0, 10) }
 
-func usesSpark(output string) bool { return strings.HasPrefix(output, "spark-") }
+// TestRowHistoriesInSQLCatalogs adds pyiceberg's simultaneous commits, and a kill at each step of each kind of job.
+//
+//sluice:part catalogs
+func TestRowHistoriesInSQLCatalogs(t *testing.T) { playRows(t, "sqlite postgres", 1, 20, 0) }
+
+func isMadeBySpark(output string) bool { return strings.HasPrefix(output, "spark-") }
+func isInDatabase(output string) bool  { return output == "sqlite" || output == "postgres" }
+func usesSpark(output string) bool     { return isMadeBySpark(output) || isInDatabase(output) }
 
 // playRows starts the servers, and runs the package row_histories for each of some outputs, which are separated by
-// spaces or commas. An output with Spark gets numWithSpark histories, and any other n.
+// spaces or commas. An output that Spark makes gets numWithSpark histories, and any other n.
 func playRows(t *testing.T, list string, seed uint64, n, numWithSpark int) {
 	outputs := strings.Fields(strings.ReplaceAll(list, ",", " "))
 	k := newRowKit(t, slices.ContainsFunc(outputs, usesSpark))
@@ -65,6 +73,11 @@ func playRows(t *testing.T, list string, seed uint64, n, numWithSpark int) {
 		tables := t.TempDir()
 		k.startCatalog(tables)
 		allowed = append(allowed, tables, k.catalog)
+	}
+	for _, output := range outputs {
+		if isInDatabase(output) {
+			k.configureSQLCatalog(output, warehouse)
+		}
 	}
 	killable := filepath.Join(t.TempDir(), "sluice-killable")
 	must(t, programs.Build(filepath.Join("..", ".."), killable, "crashpoints"))
@@ -79,12 +92,27 @@ func playRows(t *testing.T, list string, seed uint64, n, numWithSpark int) {
 			if usesSpark(output) {
 				spark.Lock()
 				defer spark.Unlock()
+			}
+			switch {
+			case isMadeBySpark(output):
 				uri, histories = k.catalog, numWithSpark
+			case isInDatabase(output):
+				uri = output
 			}
 			run(t, k.env, k.python, append([]string{"-m", "row_histories", output, "--catalog", uri,
 				"--seed", fmt.Sprint(seed), "--histories", fmt.Sprint(histories)}, site...)...)
 		})
 	}
+}
+
+// configureSQLCatalog gives later processes the catalog "sqlite" or "postgres".
+func (k *kit) configureSQLCatalog(name, warehouse string) {
+	uri := "sqlite:///" + filepath.Join(k.work, "sqlite.db")
+	if name == "postgres" {
+		uri = "postgresql+psycopg2://me:hunter2%2F@" + postgrestest.Start(k.T) + "/postgres"
+	}
+	prefix := "PYICEBERG_CATALOG__" + strings.ToUpper(name)
+	k.env = append(k.env, prefix+"__URI="+uri, prefix+"__WAREHOUSE=file://"+warehouse)
 }
 
 // newRowKit returns a kit with the Python of the package's tests, which has DuckDB, and which the gate installs.

@@ -12,7 +12,8 @@
       <artifact name="iceberg-core" type="test-jar" ext="jar" m:classifier="tests"/>
     </dependency>
     <dependency org="org.eclipse.jetty.ee10" name="jetty-ee10-servlet" rev="12.1.12" conf="catalog->default"/>
-    <dependency org="org.xerial" name="sqlite-jdbc" rev="3.53.2.1" conf="catalog->default" transitive="false"/>
+    <dependency org="org.xerial" name="sqlite-jdbc" rev="3.53.2.1" conf="catalog,spark->default" transitive="false"/>
+    <dependency org="org.postgresql" name="postgresql" rev="42.7.15" conf="spark->default" transitive="false"/>
     <dependency org="org.apache.iceberg" name="iceberg-spark-runtime-4.1_2.13" rev="1.12.0" conf="spark->default" transitive="false"/>
     <dependency org="io.delta" name="delta-spark_4.1_2.13" rev="4.4.1" conf="spark->default"/>
     <exclude org="org.apache.hadoop" conf="spark"/>

@@ -5,5 +5,6 @@ model.py      which rows a job removes and adds
 jobs.py       the random commands, each with its meaning
 checks.py     what must hold after a job
 history.py    runs the jobs in one process, on a cluster, or with a kill, and lets other programs write in between
-outputs.py    what a history requires of an output; plain.py, delta.py, iceberg.py and spark.py implement it
+races.py      kills jobs while pyiceberg commits
+outputs.py    what a history requires of an output; plain.py, delta.py, iceberg.py, sql.py and spark.py implement it
 """

@@ -12,7 +12,8 @@ from pathlib import Path
 from .history import History
 from .outputs import Output, Site
 
-KINDS = ["directory", "bucket", "delta", "iceberg", "spark-delta", "spark-iceberg"]
+DATABASES = ["sqlite", "postgres"]
+KINDS = ["directory", "bucket", "delta", "iceberg", *DATABASES, "spark-delta", "spark-iceberg"]
 
 
 def new_output(kind: str, site: Site, work: Path, seed: int, rng: random.Random) -> Output:
@@ -29,6 +30,10 @@ def new_output(kind: str, site: Site, work: Path, seed: int, rng: random.Random)
         from .iceberg import Iceberg
 
         return Iceberg(site, work, rng)
+    if kind in DATABASES:
+        from .sql import SqlIceberg
+
+        return SqlIceberg(site, work, rng)
     from .spark import SparkDelta, SparkIceberg
 
     return (SparkDelta if kind == "spark-delta" else SparkIceberg)(site, work, rng, has_row_ids=seed % 2 == 1)
@@ -46,6 +51,10 @@ def play(kind: str, site: Site, seed: int, coverage: collections.Counter[str]) -
             history.play_feed()
         else:
             history.play(others=0.35)
+        if kind in DATABASES:
+            from .races import finish
+
+            finish(history)
     except Exception:  # a long run reports all its failures
         repetition = f"make row-histories OUTPUTS={kind} SEED={seed} HISTORIES=1"
         print(f"`{repetition}` has failed after:", *history.log, traceback.format_exc(), sep="\n")
@@ -66,6 +75,11 @@ def main() -> None:
     coverage: collections.Counter[str] = collections.Counter()
     seeds = range(options.seed, options.seed + options.histories)
     failed = [seed for seed in seeds if not play(options.kind, site, seed, coverage)]
+    if options.kind in DATABASES and len(seeds) > 1:  # not when one failed history is repeated
+        from .races import VERBS, sweep
+
+        for verb in VERBS:
+            sweep(site, verb, coverage)
     print(f"{options.kind}:", ", ".join(f"{n} {what}" for what, n in sorted(coverage.items())))
     if failed:
         sys.exit(f"{len(failed)} of {len(seeds)} histories have failed, with the seeds {failed}")

@@ -19,8 +19,8 @@ warnings.filterwarnings("ignore", "Merge on read is not yet supported")  # pyice
 
 
 @functools.cache
-def catalog(uri: str) -> Catalog:
-    return load_catalog("kit", uri=uri)
+def catalog(uri_or_name: str) -> Catalog:
+    return load_catalog("kit", uri=uri_or_name) if ":" in uri_or_name else load_catalog(uri_or_name)
 
 
 class Iceberg(Output):
