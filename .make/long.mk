@@ -58,6 +58,10 @@ TABLES    ?=
 table-histories: build test-modules system-java ## Let other engines write after Sluice in HISTORIES (100) histories of each format, or of TABLES=Delta or Iceberg
 	$(IN_E2E) && go test -count=1 -timeout 6h -run '^TestTurnsOn$(TABLES)' -v ./tables -turn-histories $(HISTORIES) -seed $(SEED)
 
+.PHONY: orphan-histories
+orphan-histories: build test-modules system-java ## Compare the removal of orphans with Spark's in HISTORIES (100) histories of each format
+	$(IN_E2E) && go test -count=1 -timeout 6h -run '^TestOrphans' -v ./tables -orphan-histories $(HISTORIES) -seed $(SEED)
+
 # Further outputs are sqlite and postgres: Iceberg tables in these catalogs.
 OUTPUTS ?= directory bucket delta iceberg spark-delta spark-iceberg
 OUTPUTS_NEED = $(if $(findstring postgres,$(OUTPUTS)),system-postgres) \

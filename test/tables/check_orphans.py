@@ -18,6 +18,7 @@ from delta_common import sluice
 
 BINARY = sys.argv[1]
 LONG_AGO = time.time() - 10 * 86400
+VALUES = ["a b", "50%", "x/y", None]
 ROWS = "SELECT id, element_at(array('a b', '50%', 'x/y', NULL), int(id % 4) + 1) AS p FROM range({}, {})"
 
 
@@ -41,6 +42,9 @@ class Iceberg:
 
     def kept(self):
         return [s["snapshot-id"] for s in kit.load(self.short)["metadata"]["snapshots"]]
+
+    def current(self):
+        return kit.load(self.short)["metadata"]["current-snapshot-id"]
 
     def orphans(self):
         rows = kit.sql(f"CALL ice.system.remove_orphan_files(table => 'kit.{self.short}', dry_run => true)")
@@ -70,6 +74,9 @@ class Delta:
     def kept(self):
         return range(self.first, len(list(self.dir.glob("_delta_log/*.json"))))
 
+    def current(self):
+        return self.kept()[-1]
+
     def orphans(self):
         return [row["path"] for row in kit.sql(f"VACUUM {self.name} DRY RUN")]
 
@@ -80,7 +87,17 @@ def files(table):
 
 def contents(table, versions):
     each = (f"SELECT {v} AS v, id, p FROM {table.name} VERSION AS OF {v}" for v in versions)
-    return sorted(map(str, kit.sql(" UNION ALL ".join(each))))
+    return sorted((row["v"], row["id"], row.get("p")) for row in kit.sql(" UNION ALL ".join(each)))
+
+
+def change(table, ids, step, rng):
+    """Makes a commit, and returns the ids that the table has afterwards."""
+    mode, new = rng.choice(["INTO", "OVERWRITE"]), range(40 * step, 40 * step + 40)
+    if rng.choice([False, True]):
+        kit.run(f"DELETE FROM {table.name} WHERE id % 7 = {step}")
+        return [i for i in ids if i % 7 != step]
+    kit.run(f"INSERT {mode} {table.name} {ROWS.format(new.start, new.stop)}")
+    return [*ids, *new] if mode == "INTO" else new
 
 
 def play(kind, seed):
@@ -89,9 +106,11 @@ def play(kind, seed):
     properties = ", ".join(f"'{key}' = '{value}'" for key, value in table.properties.items())
     layout = rng.choice(["", "PARTITIONED BY (p)"])
     kit.run(f"CREATE TABLE {table.name} USING {kind.__name__} {layout} TBLPROPERTIES ({properties}) AS {ROWS.format(0, 40)}")
+    ids = range(40)
+    ids_of = {table.current(): ids}
     for step in range(1, 4):
-        insert = f"INSERT {rng.choice(['INTO', 'OVERWRITE'])} {table.name} {ROWS.format(40 * step, 40 * step + 40)}"
-        kit.run(rng.choice([insert, f"DELETE FROM {table.name} WHERE id % 7 = {step}"]))
+        ids = change(table, ids, step, rng)
+        ids_of[table.current()] = ids
     table.forget(rng)
     example = rng.choice(sorted(path for path in files(table) if path.suffix == ".parquet"))
     shutil.copy(example, example.with_name("failed.parquet"))
@@ -101,7 +120,6 @@ def play(kind, seed):
     shutil.copy(example, example.with_name("young.parquet"))
 
     before, versions = files(table), table.kept()
-    want = contents(table, versions)
     named = [Path(name.removeprefix("file:")) for name in table.orphans()]
     theirs = {path if path.exists() else Path(unquote(str(path))) for path in named} & before
     with ThreadPoolExecutor() as pool:
@@ -112,12 +130,16 @@ def play(kind, seed):
     # The writer's commit moves one more metadata file out of the log.
     assert gone >= theirs, (seed, theirs - gone)
     assert [path.suffix for path in gone - theirs] in ([], [".json"]), (seed, gone - theirs)
-    assert contents(table, versions) == want, seed
-    assert len(kit.sql(f"SELECT p FROM {table.name} WHERE id >= 1000")) == 40, seed
+    versions = [*versions, table.current()]
+    ids_of[versions[-1]] = [*ids, *range(1000, 1040)]
+    assert contents(table, versions) == sorted((v, i, VALUES[i % 4]) for v in versions for i in ids_of[v]), seed
     print(f"{kind.__name__} {seed}: {len(gone)} of {len(before)} files were orphans")
 
 
 kit.run("SET spark.sql.sources.parallelPartitionDiscovery.parallelism = 1")  # VACUUM would run 10,000 tasks
+# These save CPU time on tiny tables.
+kit.run("SET spark.sql.codegen.factoryMode = NO_CODEGEN")
+kit.run("SET spark.sql.constraintPropagation.enabled = false")
 for number in range(int(sys.argv[3])):
     play(Iceberg, int(sys.argv[2]) + number)
     play(Delta, int(sys.argv[2]) + number)

@@ -6,14 +6,22 @@ import (
 	"testing"
 )
 
-var numOrphanHistories = flag.Int("orphan-histories", 2, "the number of histories of TestUpkeepNextToSpark, by format")
+var numOrphanHistories = flag.Int("orphan-histories", 2, "the number of histories of TestOrphansNextToSpark, by format")
 
-// TestUpkeepNextToSpark lets Spark judge tables with variants and with CLUSTER BY, and the removal of orphans.
+// TestUpkeepNextToSpark lets Spark judge tables with variants and with CLUSTER BY.
 //
 //sluice:part tables
 func TestUpkeepNextToSpark(t *testing.T) {
 	k := newKit(t)
 	k.startCatalog(t.TempDir())
 	k.script("check_upkeep.py", k.sluice)
+}
+
+// TestOrphansNextToSpark compares the removed orphans with those that Spark finds.
+//
+//sluice:part tables
+func TestOrphansNextToSpark(t *testing.T) {
+	k := newKit(t)
+	k.startCatalog(t.TempDir())
 	k.script("check_orphans.py", k.sluice, fmt.Sprint(*firstSeed), fmt.Sprint(*numOrphanHistories))
 }
