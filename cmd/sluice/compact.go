@@ -145,7 +145,9 @@ func (a *app) showCompactions(ctx context.Context, j job, dry bool) (*compact.Se
 	if err != nil {
 		return nil, err
 	}
-	return c, a.print(c.Partitions, func(w io.Writer) error { return ui.Compactions(w, c.Partitions) })
+	return c, a.print(c.Partitions, func(w io.Writer) error {
+		return ui.Compactions(w, c.Partitions, j.RemoveOrphans != "")
+	})
 }
 
 // foresee prints what a compaction would do, and its notes.

@@ -74,6 +74,7 @@ def test_what_the_expiry_of_pyiceberg_leaves(catalog):
     done = receipt("compact db.t --catalog lake --remove-orphans 3d")["table"]
     assert done["orphan_files"] == len(before - files()) == report["work"]["orphan_files"]
     assert f"{done['orphan_files']} orphan files" in said
+    assert "nothing to do" not in said
     assert sum(name.endswith(".parquet") for name in before - files()) == 2
     assert sum(name.endswith(".metadata.json") for name in files()) == 3
     assert others | {"data/young.parquet"} <= files()
@@ -89,7 +90,7 @@ def test_tombstones_protect_their_files(properties, age, gone):
     plant("_p=failed/0.parquet")
     before = aged()
     Path("link").symlink_to("db/t")
-    run(f"compact link --remove-orphans {age}")
+    assert "nothing to do" not in run(f"compact link --remove-orphans {age}")
     assert len(before - files()) == gone
     assert DeltaTable("db/t").to_pyarrow_table(engine="datafusion").cast(ROWS.schema).sort_by("id") == ROWS
 
@@ -121,6 +122,41 @@ def with_property(key, value):
     return lambda catalog: catalog.load_table("db.t").transaction().set_properties({key: value}).commit_transaction()
 
 
+def renamed_without_metadata(catalog):
+    catalog.rename_table("db.t", "db.old")
+    for path in Path("db/t/metadata").glob("*.json"):
+        path.rename(path.name)
+    iceberg(catalog)
+
+
+def dropped(catalog):
+    catalog.drop_table("db.t")
+    iceberg(catalog)
+
+
+def registered(name, database, commits):
+    def change(catalog):
+        other = SqlCatalog(name, uri=f"sqlite:///{database}")
+        other.create_namespace_if_not_exists("db")
+        copy = other.register_table("db.copy", catalog.load_table("db.t").metadata_location)
+        for _ in range(commits):
+            copy.append(ROWS)
+        other.close()
+
+    return change
+
+
+def test_a_failed_commit_is_no_other_table(catalog):
+    iceberg(catalog)
+    catalog.create_table("db.t2", ROWS.schema)
+    needed = files()
+    registered("lake", "catalog.db", commits=1)(catalog)
+    catalog.drop_table("db.copy")
+    aged()
+    run("compact db.t --catalog lake --remove-orphans 1d")
+    assert files() == needed
+
+
 @pytest.mark.parametrize(
     ("change", "said"),
     [
@@ -128,6 +164,11 @@ def with_property(key, value):
         (with_property("write.data.path", "/elsewhere"), "outside"),
         (lambda _: write_deltalake("db/t/data/inner", ROWS), "another table"),
         (lambda c: c.create_table("db.twin", ROWS.schema, c.load_table("db.t").location()), "another table"),
+        (renamed_without_metadata, "another table, db.old,"),
+        (dropped, "Only if no catalog has that table"),
+        (registered("lake", "catalog.db", commits=1), "another table, db.copy,"),
+        (registered("test", "catalog.db", commits=0), "another table, test.db.copy,"),
+        (registered("lake", "elsewhere.db", commits=2), "registered elsewhere"),
         (lambda _: min(Path("db/t/data").iterdir()).rename("db/t/data/renamed.parquet"), "is missing"),
         (lambda _: plant("export/0.parquet"), "another dataset"),
         (lambda _: plant("data/export/0.parquet", "data/export/_SUCCESS"), "another dataset"),

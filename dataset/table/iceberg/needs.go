@@ -2,7 +2,6 @@ package iceberg
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"math"
@@ -11,7 +10,6 @@ import (
 	"time"
 
 	"github.com/sluice-engine/sluice/dataset/table"
-	"github.com/sluice-engine/sluice/dataset/table/iceberg/metadatafile"
 	"github.com/sluice-engine/sluice/internal/lazy"
 )
 
@@ -49,6 +47,9 @@ func (t *Table) needsOnce(ctx context.Context) (*table.Needs, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := t.checkNeighbors(ctx, m); err != nil {
+		return nil, err
+	}
 	named, err := t.namedBy(ctx, m)
 	if err != nil {
 		return nil, err
@@ -68,8 +69,10 @@ func (t *Table) needsOnce(ctx context.Context) (*table.Needs, error) {
 		Writes: func(name string) bool { // any metadata file may be the current one if the catalog does not name it
 			return contentName().MatchString(name) || (current != "" && metadataName().MatchString(name))
 		},
-		WritesIn:  func(name string) bool { return slices.Contains(dirs, name) || strings.Contains(name, "=") },
-		IsForeign: func(ctx context.Context, location string) (bool, error) { return t.isForeign(ctx, m, location) },
+		WritesIn: func(name string) bool { return slices.Contains(dirs, name) || strings.Contains(name, "=") },
+		IsForeign: func(ctx context.Context, location string) (bool, error) {
+			return t.isForeign(ctx, m, current, location)
+		},
 	}
 	for location := range named {
 		n.Files[location] = true
@@ -90,20 +93,4 @@ func (t *Table) ownDirectories(m *metadata) ([]string, error) {
 		dirs = append(dirs, name)
 	}
 	return dirs, nil
-}
-
-// isForeign reports whether a file has the metadata of another table. One that a failed writer has cut has none.
-func (t *Table) isForeign(ctx context.Context, m *metadata, location string) (bool, error) {
-	if !metadataName().MatchString(location) {
-		return false, nil
-	}
-	content, err := t.readFile(ctx, location)
-	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
-	}
-	text, _ := metadatafile.Text(content)
-	var other struct {
-		UUID string `json:"table-uuid"`
-	}
-	return json.Unmarshal(text, &other) == nil && other.UUID != "" && other.UUID != m.UUID, err
 }

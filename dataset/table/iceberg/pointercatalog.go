@@ -26,6 +26,8 @@ type pointer interface {
 	Swap(ctx context.Context, old, next string) (swapped bool, err error)
 	// NewLocation returns the directory for a new table.
 	NewLocation(context.Context) (string, error)
+	// Others returns the current locations of all other tables in the database, by their names.
+	Others(context.Context) (map[string]string, error)
 }
 
 // pointerCatalog does for a pointer what a REST catalog does for its clients: it checks the requirements of a commit,

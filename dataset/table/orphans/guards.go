@@ -65,7 +65,9 @@ func (d *directory) checkAlone(ctx context.Context, unneeded []table.Entry) erro
 	return parallel.Each(ctx, readers, len(unneeded), func(i int) error {
 		foreign, err := d.needs.IsForeign(ctx, d.locate(unneeded[i].Name))
 		if foreign {
-			return d.refuse("table, or a dropped one", unneeded[i].Name)
+			return model.Failf(model.ReasonUser, "%s in the table %s is metadata of another table, which may have been "+
+				"renamed, registered elsewhere or dropped: leave out the option. Only if no catalog has that table any "+
+				"more, delete its metadata files; all its data is then removed as orphans", unneeded[i].Name, d.root)
 		}
 		return err
 	})
@@ -84,6 +86,6 @@ func (d *directory) usedDirectories() map[string]bool {
 }
 
 func (d *directory) refuse(what, example string) error {
-	return model.Failf(model.ReasonUser, "%s in the table %s seems to belong to another %s: move that out of the "+
-		"directory first, or its files would be lost", example, d.root, what)
+	return model.Failf(model.ReasonUser, "%s in the table %s seems to belong to another %s: move the whole %s "+
+		"out of the directory first, and not just this file, or its data would be lost", example, d.root, what, what)
 }

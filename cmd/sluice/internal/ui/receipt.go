@@ -54,7 +54,7 @@ func receipt(w io.Writer, r model.Receipt, brief bool) error {
 		head += fmt.Sprintf(", %s rows/s", Count(rate))
 	}
 	if r.Nothing != "" {
-		if r.Landing != nil && r.Landing.Marked+r.FilesGone > 0 {
+		if (r.Landing != nil && r.Landing.Marked+r.FilesGone > 0) || (r.Table != nil && r.Table.OrphanFiles > 0) {
 			p.line("job %s: %s", r.Job, r.Nothing)
 		} else {
 			p.line("job %s had nothing to do: %s", r.Job, r.Nothing)

@@ -16,7 +16,7 @@ const maxPartitionLines = 20
 
 // Compactions prints what a compaction does with the partitions, and the reasons. Of many partitions it lists those
 // with the most rewritten files, and has one line for the other ones that change, and one for those that do not.
-func Compactions(w io.Writer, parts []layout.Compaction) error {
+func Compactions(w io.Writer, parts []layout.Compaction, removesOrphans bool) error {
 	lines, total := parts, sumOf(parts)
 	if len(parts) > maxPartitionLines {
 		lines = summarized(parts)
@@ -34,10 +34,13 @@ func Compactions(w io.Writer, parts []layout.Compaction) error {
 	if len(parts) > maxPartitionLines {
 		p.line("(--dry-run -o json lists each partition)")
 	}
-	if total.Rewrite == 0 {
-		p.line("\nnothing to do")
-	} else {
+	switch {
+	case total.Rewrite > 0:
 		p.line("\n%s into about %s", counted(int64(total.Rewrite), "file"), Count(int64(total.After)))
+	case removesOrphans:
+		p.line("\nnothing to rewrite")
+	default:
+		p.line("\nnothing to do")
 	}
 	if total.RewriteRows > 0 {
 		changed := lists.Count(parts, func(c layout.Compaction) bool { return c.Rewrite > 0 })

@@ -58,6 +58,26 @@ func (r *Row) Current(ctx context.Context) (location string, view bool, err erro
 	return location, view, err
 }
 
+// Others returns the locations of the metadata files in all other rows, by the names of their tables. Those of other
+// catalogs begin with the catalog's name.
+func (r *Row) Others(ctx context.Context) (map[string]string, error) {
+	others := map[string]string{}
+	err := r.catalog.use(ctx, "list the tables", false, func(ctx context.Context, conn connection, catalog string) error {
+		rows, err := conn.query(ctx,
+			"SELECT catalog_name, table_namespace, table_name, metadata_location FROM iceberg_tables")
+		for _, row := range rows {
+			switch name := row["table_namespace"] + "." + row["table_name"]; {
+			case row["catalog_name"] != catalog:
+				others[row["catalog_name"]+"."+name] = row["metadata_location"]
+			case name != r.name():
+				others[name] = row["metadata_location"]
+			}
+		}
+		return err
+	})
+	return others, err
+}
+
 // Swap sets the location if it still is old, by one statement. If old is "", it adds the row unless the name is taken.
 func (r *Row) Swap(ctx context.Context, old, next string) (swapped bool, err error) {
 	var changed int64
