@@ -15,6 +15,7 @@ from pathlib import Path
 
 from corejobs import JOBS, is_scalable, make_data, programs
 from cores import HERE, empty_output, measure
+from measure import read_once
 
 TIMES = 10
 THREADS = 2
@@ -31,6 +32,7 @@ def enlarge(folder: Path, larger: Path, sluice: str) -> None:
 
 def cpu_time(name: str, work: Path, sluice: str) -> float:
     os.chdir(work)
+    read_once(Path(JOBS[name].folder))
     empty_output(name, "Sluice")
     seconds = measure(programs(name, sluice, THREADS)["Sluice"], THREADS, estimate=False).cpu
     shutil.rmtree("out")
