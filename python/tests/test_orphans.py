@@ -184,6 +184,26 @@ def test_refusals(catalog, change, said):
     assert files() == before
 
 
+def test_the_advice_for_a_renamed_table_keeps_both_tables(catalog):
+    iceberg(catalog)
+    catalog.rename_table("db.t", "db.old")
+    old = files()
+    iceberg(catalog)
+    before = aged()
+    removal = "compact db.t --catalog lake --remove-orphans 1d"
+    assert "copy that table to another location and drop it" in run(removal, code=2)
+    catalog.create_table("db.moved", ROWS.schema).append(catalog.load_table("db.old").scan().to_arrow())
+    catalog.drop_table("db.old")
+    assert "delete its metadata files" in run(removal, code=2)
+    for name in old:
+        if name.endswith(".metadata.json"):
+            Path("db/t", name).unlink()
+    run(removal)
+    assert files() == before - old
+    for name in ["db.t", "db.moved"]:
+        assert catalog.load_table(name).scan().to_arrow().to_pylist() == ROWS.to_pylist()
+
+
 def test_a_short_age_and_lost_metadata(catalog):
     table = iceberg(catalog)
     [manifest] = Path("db/t/metadata").glob("*-m0.avro")
