@@ -48,7 +48,7 @@ type Needs struct {
 	// Writes reports whether the writers of the table give a file such a name, and WritesIn whether they create such a
 	// directory directly in that of the table.
 	Writes, WritesIn func(name string) bool
-	// IsForeign reports whether a file that the table does not name shows another table at the same location. It may be
-	// nil, and called concurrently.
-	IsForeign func(ctx context.Context, location string) (bool, error)
+	// Foreign returns "" unless a file that the table does not name shows another table at the same location. Then it
+	// describes the files that show this table, for a message. It may be nil, and called concurrently.
+	Foreign func(ctx context.Context, location string) (string, error)
 }

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import time
 from pathlib import Path
@@ -191,17 +192,42 @@ def test_the_advice_for_a_renamed_table_keeps_both_tables(catalog):
     iceberg(catalog)
     before = aged()
     removal = "compact db.t --catalog lake --remove-orphans 1d"
-    assert "copy that table to another location and drop it" in run(removal, code=2)
-    catalog.create_table("db.moved", ROWS.schema).append(catalog.load_table("db.old").scan().to_arrow())
+    advice = run(removal, code=2).split("`")[1].removeprefix("sluice ")
+    run(advice.replace("OLD", "db.old").replace("NEW", "db.moved").replace("CATALOG", "lake"))
     catalog.drop_table("db.old")
-    assert "delete its metadata files" in run(removal, code=2)
-    for name in old:
-        if name.endswith(".metadata.json"):
-            Path("db/t", name).unlink()
+    uuid = re.search("delete the metadata files with the table-uuid (.*?);", run(removal, code=2))[1]
+    for path in Path("db/t/metadata").glob("*.json"):
+        if uuid in path.read_text():
+            path.unlink()
     run(removal)
     assert files() == before - old
     for name in ["db.t", "db.moved"]:
         assert catalog.load_table(name).scan().to_arrow().to_pylist() == ROWS.to_pylist()
+
+
+@pytest.mark.parametrize("verb", ["compact ", "keep --compact-after 0s table:"])
+@pytest.mark.parametrize(("ours", "theirs"), [("db.t", "db.copy"), ("db.copy", "db.t")])
+def test_an_expiry_spares_a_registered_copy(catalog, verb, ours, theirs):
+    iceberg(catalog)
+    registered("lake", "catalog.db", commits=0)(catalog)
+    catalog.load_table(ours).overwrite(ROWS.slice(1))
+    expiry = f"{verb}{ours} --catalog lake --expire-snapshots 1ms"
+    said = run(expiry)
+    assert catalog.load_table(theirs).scan().to_arrow().to_pylist() == ROWS.to_pylist()
+    assert f"another table, {theirs}, is registered" in said
+    catalog.drop_table(theirs)
+    run(expiry)
+    assert len(catalog.load_table(ours).snapshots()) == 1
+
+
+def test_a_renamed_table_prevents_no_expiry(catalog):
+    iceberg(catalog)
+    catalog.rename_table("db.t", "db.old")
+    old = files()
+    iceberg(catalog).overwrite(ROWS)
+    run("compact db.t --catalog lake --expire-snapshots 0s")
+    assert len(catalog.load_table("db.t").snapshots()) == 1
+    assert old <= files()
 
 
 def test_a_short_age_and_lost_metadata(catalog):

@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // maxExpiring limits the snapshots in one request, because a catalog applies their updates one by one.
@@ -42,6 +43,14 @@ func (t *Table) Expire(ctx context.Context, o table.ExpireOptions) (table.Expiry
 	result.Due = !end.isEmpty() || slices.ContainsFunc(records, func(r *expiryRecord) bool { return r.hasWork(m) })
 	if !result.Due {
 		return result, nil
+	}
+	twin, err := t.twin(ctx, m)
+	if err != nil {
+		return result, err
+	}
+	if twin != "" {
+		return table.Expiry{Notes: model.Notes{model.CodeExpiry.Notef("no snapshot is expired and no file is removed: "+
+			"another table, %s, is registered with the same files. %s", twin, howToSeparate)}}, nil
 	}
 	if len(end.snapshots) > 0 {
 		result.Oldest = time.UnixMilli(m.replacedAt()[end.snapshots[0].SnapshotID])

@@ -70,8 +70,8 @@ func (t *Table) needsOnce(ctx context.Context) (*table.Needs, error) {
 			return contentName().MatchString(name) || (current != "" && metadataName().MatchString(name))
 		},
 		WritesIn: func(name string) bool { return slices.Contains(dirs, name) || strings.Contains(name, "=") },
-		IsForeign: func(ctx context.Context, location string) (bool, error) {
-			return t.isForeign(ctx, m, current, location)
+		Foreign: func(ctx context.Context, location string) (string, error) {
+			return t.foreign(ctx, m, current, location)
 		},
 	}
 	for location := range named {

@@ -26,7 +26,7 @@ type pointer interface {
 	Swap(ctx context.Context, old, next string) (swapped bool, err error)
 	// NewLocation returns the directory for a new table.
 	NewLocation(context.Context) (string, error)
-	// Others returns the current locations of all other tables in the database, by their names.
+	// Others returns the names of all other tables in the database, by their current locations.
 	Others(context.Context) (map[string]string, error)
 }
 

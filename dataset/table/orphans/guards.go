@@ -59,15 +59,16 @@ func (d *directory) checkAlone(ctx context.Context, unneeded []table.Entry) erro
 			return d.refuse("dataset", f.Name)
 		}
 	}
-	if d.needs.IsForeign == nil {
+	if d.needs.Foreign == nil {
 		return nil
 	}
 	return parallel.Each(ctx, readers, len(unneeded), func(i int) error {
-		foreign, err := d.needs.IsForeign(ctx, d.locate(unneeded[i].Name))
-		if foreign {
+		foreign, err := d.needs.Foreign(ctx, d.locate(unneeded[i].Name))
+		if foreign != "" {
 			return model.Failf(model.ReasonUser, "%s in the table %s is metadata of another table, which may have been "+
-				"renamed, registered elsewhere or dropped: leave out the option. Only if no catalog has that table any "+
-				"more, delete its metadata files; all its data is then removed as orphans", unneeded[i].Name, d.root)
+				"renamed, registered elsewhere or dropped: leave out --remove-orphans, and if it is a registered copy, also "+
+				"--expire-snapshots. Only if no catalog has that table any more, delete %s; all its data is then "+
+				"removed as orphans", unneeded[i].Name, d.root, foreign)
 		}
 		return err
 	})

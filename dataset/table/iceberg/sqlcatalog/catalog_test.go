@@ -82,13 +82,13 @@ func testDatabase(t *testing.T, c restcatalog.Config) {
 	equal(t, "namespaces", must(catalog.Namespaces(ctx, nil)), "[[a] [db]]")
 	equal(t, "nested namespaces", must(catalog.Namespaces(ctx, []string{"a"})), "[[a b]]")
 	equal(t, "tables", must(catalog.Tables(ctx, []string{"db"})), "[t]")
-	equal(t, "other rows", must(row("db.t").Others(ctx)), "map[a.b.old:o db.view:v other.db.foreign:f]")
+	equal(t, "other rows", must(row("db.t").Others(ctx)), "map[f:other.db.foreign o:a.b.old v:db.view]")
 
 	execute(t, c, "DELETE FROM iceberg_tables", "ALTER TABLE iceberg_tables DROP COLUMN iceberg_type")
 	equal(t, "swaps in the first schema",
 		[]bool{must(row("db.t").Swap(ctx, "", "0")), must(row("db.t").Swap(ctx, "0", "1"))}, "[true true]")
 	equal(t, "a table in the first schema", current("db.t"), "1 false <nil>\n")
-	equal(t, "other rows in the first schema", must(row("db.new").Others(ctx)), "map[db.t:1]")
+	equal(t, "other rows in the first schema", must(row("db.new").Others(ctx)), "map[1:db.t]")
 }
 
 func TestAURIStandsForTheOnlyCatalog(t *testing.T) {

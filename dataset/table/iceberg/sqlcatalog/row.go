@@ -58,7 +58,7 @@ func (r *Row) Current(ctx context.Context) (location string, view bool, err erro
 	return location, view, err
 }
 
-// Others returns the locations of the metadata files in all other rows, by the names of their tables. Those of other
+// Others returns the names of the tables in all other rows, by the locations of their metadata files. Those of other
 // catalogs begin with the catalog's name.
 func (r *Row) Others(ctx context.Context) (map[string]string, error) {
 	others := map[string]string{}
@@ -68,9 +68,9 @@ func (r *Row) Others(ctx context.Context) (map[string]string, error) {
 		for _, row := range rows {
 			switch name := row["table_namespace"] + "." + row["table_name"]; {
 			case row["catalog_name"] != catalog:
-				others[row["catalog_name"]+"."+name] = row["metadata_location"]
+				others[row["metadata_location"]] = row["catalog_name"] + "." + name
 			case name != r.name():
-				others[name] = row["metadata_location"]
+				others[row["metadata_location"]] = name
 			}
 		}
 		return err
