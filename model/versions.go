@@ -24,7 +24,8 @@ const (
 	VersionTables       = 13 // the fourth release
 	VersionRepairs      = 14 // the fifth release
 	VersionPageOrder    = 15 // the sixth release
-	VersionVariants     = 16
+	VersionVariants     = 16 // the seventh release
+	VersionScale        = 17
 )
 
 // addition lists what a version has added to jobs and plans.

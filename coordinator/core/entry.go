@@ -28,11 +28,12 @@ import (
 //	14 the options and features of 0.5.0
 //	15 the options and features of 0.6.0
 //	16 the options and features of 0.7.0
+//	17 the options and features of 0.8.0
 //
 // An entry has the lowest version that can represent it, so that coordinators which support only version 2 can remain
 // members of the cluster while no job needs more. If such a coordinator continued a newer job, it would send the tasks
 // without the fields that it does not support. Package model lists the options and features of each version.
-const Version = model.VersionVariants
+const Version = model.VersionScale
 
 // versionOf returns the version that an entry needs.
 func (e *Entry) versionOf() int {

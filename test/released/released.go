@@ -32,6 +32,9 @@ const Fifth = "5bd55cf9"
 // Sixth is the commit of release 0.6.0, the first with deletes and upserts.
 const Sixth = "b5b0e890"
 
+// Seventh is the commit of release 0.7.0, the first with SQL catalogs.
+const Seventh = "3e04a460"
+
 // Last is the commit of the newest release.
 const Last = Sixth
 
