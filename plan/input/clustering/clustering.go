@@ -71,6 +71,23 @@ func Choose(bySize layout.Compaction, files []File, target int64) layout.Compact
 	return out
 }
 
+// ChooseSettled is Choose for a partition that keeps getting files, and in which none is due for its size. It leaves
+// out the recent files. Those of a layer are no new rows, and take part whatever their age.
+func ChooseSettled(idle layout.Compaction, files []File, isRecent func(int) bool, target int64) layout.Compaction {
+	var settled []int
+	for i := range files {
+		if files[i].Layer != "" || !isRecent(i) {
+			settled = append(settled, i)
+		}
+	}
+	c := Choose(idle, lists.Of(settled, func(i int) File { return files[i] }), target)
+	if c.Rewrite == 0 {
+		return idle
+	}
+	c.Chosen = lists.Of(c.Chosen, func(at int) int { return settled[at] })
+	return c
+}
+
 // choice has the files that are written again so far.
 type choice struct {
 	files   []File

@@ -2,6 +2,7 @@ package compact
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -38,9 +39,14 @@ func MarkClustered(job *compiled.Job, uuid string) string {
 	return goalOf(job).Mark(uuid)
 }
 
+// ClusterError is why an output cannot be clustered by the columns of a job.
+type ClusterError struct{ error }
+
+func (e ClusterError) Unwrap() error { return e.error }
+
 func cannotCluster(cause error) error {
 	return model.Failf(model.ReasonUser, "cluster_by: %w; name columns that are stored in the files, and no partition "+
-		"columns", cause)
+		"columns", ClusterError{cause})
 }
 
 // boundsOf returns the bounds of the clustering columns in a file. A column that it lacks has only nulls.
@@ -57,8 +63,8 @@ func (s *Selection) checkClustering(job *compiled.Job) (err error) {
 		return nil
 	}
 	if s.buckets != model.PartitionDirectory {
-		return model.Failf(model.ReasonUser, "cluster_by: the names of the files in %s show buckets, whose rows must stay "+
-			"apart: remove the option", job.Out)
+		cause := fmt.Errorf("the names of the files in %s show buckets, whose rows must stay apart", job.Out)
+		return model.Failf(model.ReasonUser, "cluster_by: %w: remove the option", ClusterError{cause})
 	}
 	for _, f := range s.readable() {
 		if _, err = order.NewKeyer(f.schema, job.ClusterBy); err == nil {
@@ -93,10 +99,17 @@ func (s *Selection) clusterGroup(group []int, job *compiled.Job) (parts []layout
 		default:
 			c = layout.CompactPartition(dir, files, goal.TargetBytes)
 		}
-		c = clustering.Choose(c, lists.Of(own, func(i int) clustering.File {
+		candidates := lists.Of(own, func(i int) clustering.File {
 			f := &s.files[i]
 			return clustering.File{File: f.layout, Rows: f.record.rows, Layer: goal.LayerOf(f.found.RelPath), Bounds: f.bounds}
-		}), goal.TargetBytes)
+		})
+		if due.settled.IsZero() {
+			c = clustering.Choose(c, candidates, goal.TargetBytes)
+		} else {
+			exclude(&c, "it has recent files")
+			isRecent := func(at int) bool { return s.files[own[at]].found.ModTime > due.settled.UnixNano() }
+			c = clustering.ChooseSettled(c, candidates, isRecent, goal.TargetBytes)
+		}
 		c.Chosen, c.Since = lists.Of(c.Chosen, func(at int) int { return own[at] }), due.since
 		parts = append(parts, c)
 	}

@@ -21,8 +21,8 @@ type directory struct {
 	small map[string][]time.Time
 	// sizes has the sizes of all files in each bucket.
 	sizes map[string][]int64
-	// unclustered counts the files that no compaction has clustered as the job does.
-	unclustered int
+	// unclustered has the times of the files that no compaction has clustered as the job does.
+	unclustered []time.Time
 }
 
 // awaitsBytes reports whether the small files of a bucket stay because they are too few for writing a large one again.
@@ -37,17 +37,20 @@ func (d *directory) awaitsBytes(bucket string, target int64) bool {
 type due struct {
 	busy  bool
 	since time.Time
+	// settled is set in a busy directory that is only clustered. The files after that time are left out.
+	settled time.Time
 }
 
 // narrow returns the files of the directories that a schedule may compact: quiet ones with several small files, and
-// busy ones with many. The listing shows both, so the footers of other directories are not read in each run. With
-// allQuiet, quiet ones need no small files.
+// busy ones with many, or with older files to cluster. The listing shows all that, so the footers of other directories
+// are not read in each run. With allQuiet, quiet ones need no small files.
 func (s *Selection) narrow(found []parquet.Found, now time.Time, job *compiled.Job, allQuiet bool) []parquet.Found {
 	quiet, _ := job.QuietTime()
 	s.due = map[string]due{}
 	for dir, d := range s.directoriesOf(found, job) {
 		var crowded time.Time
-		several := d.unclustered > 1
+		several := len(d.unclustered) > 1
+		slices.SortFunc(d.unclustered, time.Time.Compare)
 		for bucket, times := range d.small {
 			several = several || (len(times) > 1 && !d.awaitsBytes(bucket, int64(job.TargetFileSize)))
 			crowded = cmp.Or(crowded, crowdedAt(times))
@@ -57,10 +60,11 @@ func (s *Selection) narrow(found []parquet.Found, now time.Time, job *compiled.J
 			if several || allQuiet {
 				s.due[dir] = due{since: quietAt}
 			}
-		case crowded.IsZero():
-		case job.CompactBusy:
+		case !crowded.IsZero() && job.CompactBusy:
 			s.due[dir] = due{busy: true, since: crowded}
-		default:
+		case len(d.unclustered) > 1 && now.Sub(d.unclustered[1]) >= quiet:
+			s.due[dir] = due{busy: true, since: d.unclustered[1].Add(quiet), settled: now.Add(-quiet)}
+		case !crowded.IsZero():
 			s.tooBusy++
 		}
 	}
@@ -86,7 +90,7 @@ func (s *Selection) directoriesOf(found []parquet.Found, job *compiled.Job) map[
 			continue
 		}
 		if len(job.ClusterBy) > 0 && goalOf(job).LayerOf(f.RelPath) == "" {
-			d.unclustered++
+			d.unclustered = append(d.unclustered, modified)
 		}
 		bucket := buckets.PathOf(f.RelPath)
 		d.sizes[bucket] = append(d.sizes[bucket], f.Size)

@@ -6,9 +6,11 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/tableschema"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/input/clustering"
@@ -81,6 +83,33 @@ func (t *tableSelection) cluster(c layout.Compaction, usable []int, sized []layo
 	if len(t.job.ClusterBy) == 0 {
 		return c
 	}
+	return clustering.Choose(c, t.forClustering(usable, sized), int64(t.job.TargetFileSize))
+}
+
+// clusterSettled is cluster for a partition that would otherwise wait for a pause, which a stream never makes.
+func (t *tableSelection) clusterSettled(c layout.Compaction, usable []int, sized []layout.File) layout.Compaction {
+	if len(t.job.ClusterBy) == 0 {
+		return c
+	}
+	quiet, _ := t.job.QuietTime()
+	settledAt := lists.Of(usable, func(i int) time.Time { return t.addedAt(&t.files[i]).Add(quiet) })
+	isRecent := func(at int) bool { return settledAt[at].After(t.now) }
+	files := t.forClustering(usable, sized)
+	for at := range files {
+		if files[at].Layer == "" && isRecent(at) {
+			t.expectAt(settledAt[at])
+		}
+	}
+	c = clustering.ChooseSettled(c, files, isRecent, int64(t.job.TargetFileSize))
+	for _, at := range c.Chosen {
+		if files[at].Layer == "" && settledAt[at].Before(c.Since) {
+			c.Since = settledAt[at]
+		}
+	}
+	return c
+}
+
+func (t *tableSelection) forClustering(usable []int, sized []layout.File) []clustering.File {
 	goal := goalOf(&t.job)
 	lacksRows := slices.ContainsFunc(usable, func(i int) bool { return t.files[i].entry.Rows < 0 })
 	files := make([]clustering.File, len(usable))
@@ -92,5 +121,5 @@ func (t *tableSelection) cluster(c layout.Compaction, usable []int, sized []layo
 			files[at].Rows = f.entry.Bytes
 		}
 	}
-	return clustering.Choose(c, files, goal.TargetBytes)
+	return files
 }

@@ -82,7 +82,7 @@ func (t *tableSelection) decidePartition(dir string, usable []int) (c layout.Com
 			t.tooBusy++
 		}
 		exclude(&c, "it has recent files")
-		return c, nil
+		return t.clusterSettled(c, usable, files), nil
 	}
 	c = t.cluster(layout.CompactBusyPartition(dir, files, a.deleteFiles, target), usable, files)
 	c.Since = a.crowded
