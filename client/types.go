@@ -1981,6 +1981,8 @@ const (
 //	type TableReceipt struct {
 //		Format TableFormat
 //		Name   string // in the catalog, or the directory
+//		// Location is the directory that the metadata of the table names.
+//		Location string
 //		// Before is the snapshot or version that the job has read, and After the one that it has committed; "" for none. They
 //		// are texts because many readers of JSON lose digits of numbers above 2^53.
 //		Before string
@@ -2204,6 +2206,8 @@ type Directory = layout.Directory
 //		Nothing string
 //		// Changes is that of Receipt. It is also set with Nothing.
 //		Changes *RowChanges
+//		// Location is the directory of the output if that is an existing table.
+//		Location string
 //
 //		Input        []string
 //		Out          string
@@ -2381,7 +2385,9 @@ const (
 //		// Name is a directory, or like "table:db.events".
 //		Name string
 //		// Format is "iceberg", "delta" or "directory"; "" if it is not known.
-//		Format    string
+//		Format string
+//		// Location is the directory that the metadata of a table names.
+//		Location  string
 //		KeepState KeepState
 //		// Reason explains the state, if that is necessary.
 //		Reason string
@@ -2402,6 +2408,9 @@ const (
 //		// Work is what the jobs have done, or in a dry run would do.
 //		KeepWork KeepWork
 //		Jobs     []JobID
+//		// ExpiredPaths and OrphanPaths are the files that would be removed. Only a dry run lists them.
+//		ExpiredPaths []string
+//		OrphanPaths  []string
 //		// Notes are those that the process has not reported for the table before.
 //		Notes []string
 //		// NoteDetails are the same notes with their codes.

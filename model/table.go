@@ -246,6 +246,8 @@ type LeafMetrics struct {
 type TableReceipt struct {
 	Format TableFormat `json:"format"`
 	Name   string      `json:"name"` // in the catalog, or the directory
+	// Location is the directory that the metadata of the table names.
+	Location string `json:"location,omitempty"`
 	// Before is the snapshot or version that the job has read, and After the one that it has committed; "" for none. They
 	// are texts because many readers of JSON lose digits of numbers above 2^53.
 	Before string `json:"snapshot_before,omitempty"`

@@ -33,6 +33,9 @@ func (p *Plan) Explain(ctx context.Context, threads int, exact bool) (e layout.E
 	} else if e, err = p.explainTasks(ctx, &in, exact); err != nil {
 		return e, err
 	}
+	if p.Table != nil && p.Table.Snapshot != nil && !p.Table.Snapshot.Base.New { // a catalog places a new table
+		e.Location = p.Table.Snapshot.Location
+	}
 	if p.Changes.Change != nil {
 		e.Changes = new(p.Changes.Rows)
 	}

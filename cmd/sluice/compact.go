@@ -7,7 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-engine/sluice/cmd/sluice/internal/ui"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/node/process"
 	"github.com/sluice-engine/sluice/node/series"
 	"github.com/sluice-engine/sluice/plan/input/compact"
@@ -145,9 +147,31 @@ func (a *app) showCompactions(ctx context.Context, j job, dry bool) (*compact.Se
 	if err != nil {
 		return nil, err
 	}
-	return c, a.print(c.Partitions, func(w io.Writer) error {
-		return ui.Compactions(w, c.Partitions, j.RemoveOrphans != "")
+	return c, a.print(listedCompactions(c), func(w io.Writer) error {
+		removes := j.RemoveOrphans != "" || (c.Upkeep != nil && len(c.Upkeep.ExpiredPaths) > 0)
+		if err := ui.Compactions(w, c.Partitions, removes); err != nil || c.Upkeep == nil {
+			return err
+		}
+		return ui.TableLocation(w, c.Upkeep.Location)
 	})
+}
+
+// listedCompactions returns the JSON of a dry run. Programs expect a list of partitions, so the first one carries what
+// concerns the whole table. A table without partitions gets one if it would lose files.
+func listedCompactions(c *compact.Selection) any {
+	if c.Upkeep == nil || len(c.Partitions)+len(c.Upkeep.ExpiredPaths)+len(c.Upkeep.OrphanPaths) == 0 {
+		return c.Partitions
+	}
+	type partition struct {
+		layout.Compaction
+		Table *compact.Upkeep `json:"table,omitempty"`
+	}
+	listed := lists.Of(c.Partitions, func(p layout.Compaction) partition { return partition{Compaction: p} })
+	if len(listed) == 0 {
+		listed = []partition{{Compaction: layout.Compaction{Dir: ".", Why: "no files"}}}
+	}
+	listed[0].Table = c.Upkeep
+	return listed
 }
 
 // foresee prints what a compaction would do, and its notes.

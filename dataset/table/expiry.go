@@ -2,6 +2,8 @@ package table
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/sluice-engine/sluice/model"
@@ -15,6 +17,8 @@ type ExpireOptions struct {
 	CleanLog bool
 	// InUse returns Base.Snapshot of each unfinished job of Sluice on the table. It may be nil.
 	InUse func(context.Context) ([]string, error)
+	// Protector is asked only if there is something to remove.
+	Protector Protector
 	// DryRun changes nothing. With OnlyDue, the result need not count the files either.
 	DryRun, OnlyDue bool
 }
@@ -33,7 +37,18 @@ type Expiry struct {
 	References []string
 	// Files and Bytes count all removed files, also those of the metadata.
 	Files, Bytes int64
-	Notes        model.Notes
+	// Locations are those of these files.
+	Locations []string
+	Notes     model.Notes
+}
+
+// Count adds removed files, which are given with their sizes.
+func (e *Expiry) Count(sizes map[string]int64) {
+	for _, location := range slices.Sorted(maps.Keys(sizes)) {
+		e.Files++
+		e.Bytes += sizes[location]
+		e.Locations = append(e.Locations, location)
+	}
 }
 
 // Needs is the result of Table.Needs.
@@ -46,9 +61,6 @@ type Needs struct {
 	Retention         time.Duration
 	RetentionProperty string
 	// Writes reports whether the writers of the table give a file such a name, and WritesIn whether they create such a
-	// directory directly in that of the table.
+	// directory. It gets the path below the table, and judges only its last name.
 	Writes, WritesIn func(name string) bool
-	// Foreign returns "" unless a file that the table does not name shows another table at the same location. Then it
-	// describes the files that show this table, for a message. It may be nil, and called concurrently.
-	Foreign func(ctx context.Context, location string) (string, error)
 }

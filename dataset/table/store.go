@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/google/uuid"
@@ -98,6 +99,15 @@ func (s *Store) List(ctx context.Context, dir, prefix string) (_ []Entry, err er
 		return nil, err
 	}
 	return described(s.files().Files(ctx, dir, prefix))
+}
+
+// ListVisible is List for a search that must also work without the right to list, and then finds nothing.
+func (s *Store) ListVisible(ctx context.Context, dir, prefix string) ([]Entry, error) {
+	found, err := s.List(ctx, dir, prefix)
+	if storage.IsForbidden(err) || errors.Is(err, syscall.ENOTDIR) {
+		return nil, nil
+	}
+	return found, err
 }
 
 // ListAfter is List for the names after one. The error is errors.ErrUnsupported in a store that cannot begin a listing

@@ -41,7 +41,7 @@ type Table interface {
 	Resolve(ctx context.Context, c *Change, tries Tries) (r Result, committed bool, err error)
 
 	// Expire expires old snapshots, as far as the table permits it, and removes the files that only they name, within
-	// the Places of the table. It also finishes the work of an earlier call that was interrupted.
+	// the Places of the table and unless they are Protected. It also finishes the work of an interrupted call.
 	Expire(ctx context.Context, o ExpireOptions) (Expiry, error)
 
 	// EachListed calls visit, not concurrently, with the location of each file that a snapshot of the table lists. It may

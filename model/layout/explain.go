@@ -79,6 +79,8 @@ type Explanation struct {
 	Nothing string `json:"nothing_to_do,omitempty"`
 	// Changes is that of model.Receipt. It is also set with Nothing.
 	Changes *model.RowChanges `json:"changes,omitempty"`
+	// Location is the directory of the output if that is an existing table.
+	Location string `json:"location,omitempty"`
 
 	Input        []string        `json:"input"`
 	Out          string          `json:"out"`

@@ -280,7 +280,7 @@ func (e *examination) table(ctx context.Context, ref locate.Ref) (err error) {
 	if ref.Format == model.TableIceberg {
 		e.uuid = s.Base.Table
 	}
-	e.places = table.NewPlaces(s.Location, s.DataDir).Dirs
+	e.Location, e.places = s.Location, table.NewPlaces(s.Location, s.DataDir).Dirs
 	e.optedOut = e.optedOut || strings.EqualFold(strings.TrimSpace(s.Properties[OptOutProperty]), "false")
 	if e.optedOut {
 		return nil
@@ -305,6 +305,12 @@ func (e *examination) selectFiles(ctx context.Context) error {
 		return err
 	}
 	selection, err := compact.Select(ctx, e.fsys, job)
+	if cause, ok := errors.AsType[compact.ClusterError](err); ok && len(e.job.ClusterBy) > 0 {
+		// One option serves all targets of a round, whose columns differ.
+		e.NoteDetails = append(e.NoteDetails, model.CodeRowOrder.Warningf("it is kept without --cluster-by: %v", cause))
+		e.job.ClusterBy = nil
+		return e.selectFiles(ctx)
+	}
 	if err != nil {
 		return err
 	}
@@ -352,6 +358,7 @@ func (e *examination) foreseeExpiry(ctx context.Context, t *locate.Opened) error
 	}
 	if e.o.DryRun {
 		e.Work.add(Work{SnapshotsExpired: expiry.Snapshots, ExpiredFiles: expiry.Files, ExpiredBytes: expiry.Bytes})
+		e.ExpiredPaths = expiry.Locations
 		if len(expiry.References) > 0 {
 			e.NoteDetails = append(e.NoteDetails, compact.WouldExpire(expiry)[0])
 		}

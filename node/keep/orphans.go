@@ -47,7 +47,9 @@ func (k *Keeper) sweepOrphans(ctx context.Context, f *finding, b *budget) {
 		if err != nil {
 			return err
 		}
-		if found, err = tablejob.FindOrphans(ctx, t, k.o.Job.RemoveOrphans, f.lent...); err == nil && !k.o.DryRun {
+		job := f.job
+		job.RemoveOrphans = k.o.Job.RemoveOrphans
+		if found, err = tablejob.FindOrphans(ctx, t, &job, f.lent...); err == nil && !k.o.DryRun {
 			err = found.Remove(ctx, t.Store)
 		}
 		return errors.Join(err, t.Close())
@@ -58,6 +60,7 @@ func (k *Keeper) sweepOrphans(ctx context.Context, f *finding, b *budget) {
 	}
 	age, _ := model.ParseAge(k.o.Job.RemoveOrphans) // New has checked it
 	m.nextSweep, m.sweepRefusal = now.Add(age/sweepsPerAge), err
+	f.NoteDetails = append(f.NoteDetails, found.Notes...)
 	if err != nil || len(found.Locations) == 0 {
 		return
 	}
@@ -65,6 +68,7 @@ func (k *Keeper) sweepOrphans(ctx context.Context, f *finding, b *budget) {
 	if k.o.DryRun {
 		m.nextSweep = time.Time{} // they are still there in the next report
 		f.dueAt(now)
+		f.OrphanPaths = found.Locations
 		f.NoteDetails = append(f.NoteDetails, found.Forecast())
 	}
 }

@@ -41,7 +41,9 @@ type Table struct {
 	Name string `json:"name"`
 	// Format is "iceberg", "delta" or "directory"; "" if it is not known.
 	Format string `json:"format"`
-	State  State  `json:"state"`
+	// Location is the directory that the metadata of a table names.
+	Location string `json:"location,omitempty"`
+	State    State  `json:"state"`
 	// Reason explains the state, if that is necessary.
 	Reason string `json:"reason,omitempty"`
 	// Due reports that work is left, as far as that is known; DueSince is when the oldest of it became due.
@@ -61,6 +63,9 @@ type Table struct {
 	// Work is what the jobs have done, or in a dry run would do.
 	Work Work          `json:"work"`
 	Jobs []model.JobID `json:"jobs,omitempty"`
+	// ExpiredPaths and OrphanPaths are the files that would be removed. Only a dry run lists them.
+	ExpiredPaths []string `json:"expired_paths,omitempty"`
+	OrphanPaths  []string `json:"orphan_paths,omitempty"`
 	// Notes are those that the process has not reported for the table before.
 	Notes []string `json:"notes,omitempty"`
 	// NoteDetails are the same notes with their codes.

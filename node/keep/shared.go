@@ -181,8 +181,9 @@ func (k *Keeper) spareFilesOf(t *finding, places byPlace) {
 				}
 				noted[owner] = true
 			case files[file] || listedByBoth: // two tables can have their own files in one directory
-				owner.cancelExpiry(fmt.Sprintf("%s lists files of this table, such as %s: drop that table without its "+
-					"files, or write its rows again and expire its snapshots", t.Name, file))
+				owner.cancelExpiry(fmt.Sprintf("%s lists files of this table, such as %s: to separate the two, write "+
+					"the rows of the one that has borrowed the files to a new table, and drop the borrower without its files",
+					t.Name, file))
 			}
 		}
 	}
@@ -209,7 +210,8 @@ func spareCopies(findings []*finding) {
 		if f.uuid == "" || len(names[f.uuid]) == 1 {
 			continue
 		}
-		why := model.NameSome(names[f.uuid]) + " have the same UUID, and may share files: drop the copy without its files"
+		why := model.NameSome(names[f.uuid]) + " have the same UUID, and may share files: find out which one " +
+			"was registered later, and drop that copy without its files"
 		if f.expires {
 			f.cancelExpiry(why)
 		}
@@ -221,6 +223,6 @@ func (f *finding) cancelExpiry(why string) {
 	f.expires = false
 	f.Due = f.hasWork()
 	f.Work.SnapshotsExpired, f.Work.ExpiredFiles = 0, 0
-	f.Work.ExpiredBytes = 0
+	f.Work.ExpiredBytes, f.ExpiredPaths = 0, nil
 	f.NoteDetails = append(f.NoteDetails, model.CodeSharedFiles.Note("no snapshot is expired, because "+why))
 }

@@ -114,9 +114,10 @@ func (c *claimer) beginInTable(ctx context.Context, p *plan.Plan, j *layout.Job)
 	}
 	to := p.Changes.Table
 	record := &tablejob.Plan{
-		Job: c.job.Job, Table: t.Ref, DataDir: snapshot.DataDir, Encryption: snapshot.Encryption,
-		Change: table.Change{ID: j.Conf.UUID, Base: snapshot.Base, Properties: to.Properties},
-		Fields: to.Fields, Partitions: to.Partitions, Spec: *source.SpecOf(snapshot, snapshot.Spec),
+		Job: c.job.Job, Table: t.Ref, Location: snapshot.Location, DataDir: snapshot.DataDir,
+		Encryption: snapshot.Encryption,
+		Change:     table.Change{ID: j.Conf.UUID, Base: snapshot.Base, Properties: to.Properties},
+		Fields:     to.Fields, Partitions: to.Partitions, Spec: *source.SpecOf(snapshot, snapshot.Spec),
 		Sorted: to.Sorted, Later: to.Later, RewrittenFields: to.RewrittenFields,
 	}
 	if j.Replacement.ChangesRows {

@@ -44,11 +44,13 @@ func (w *Work) expire(ctx context.Context, p *plan.Plan) (layout.Job, error) {
 	if err != nil {
 		return j, err
 	}
-	j.Table = &model.TableReceipt{Format: t.Format, Name: t.Name, Before: p.Table.Snapshot.Base.Snapshot}
+	j.Table = &model.TableReceipt{Format: t.Format, Name: t.Name, Before: p.Table.Snapshot.Base.Snapshot,
+		Location: p.Table.Snapshot.Location}
 	notes, err := tablejob.Expire(ctx, t, p.Job.Spec(), j.Table)
 	j.Notes = append(j.Notes, notes...)
 	if err == nil {
-		err = tablejob.RemoveOrphans(ctx, t, p.Job.RemoveOrphans, j.Table)
+		notes, err = tablejob.RemoveOrphans(ctx, t, p.Job.Spec(), j.Table)
+		j.Notes = append(j.Notes, notes...)
 	}
 	return j, errors.Join(err, t.Close())
 }

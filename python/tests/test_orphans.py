@@ -1,5 +1,5 @@
 # sluice:part gate
-"""--remove-orphans on tables that pyiceberg and deltalake have written."""
+"""--remove-orphans and --expire-snapshots on tables that pyiceberg and deltalake have written."""
 
 from __future__ import annotations
 
@@ -14,8 +14,11 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 from commands import receipt, run
-from deltalake import DeltaTable, write_deltalake
+from deltalake import DeltaTable, convert_to_deltalake, write_deltalake
 from pyiceberg.catalog.sql import SqlCatalog
+from pyiceberg.table import StaticTable
+
+import sluice
 
 ROWS = pa.table({"id": [1, 2, 3, 4], "_p": ["a b", "50%/x", "é+", "a=b:c"]})
 NO_RETENTION = {"delta.deletedFileRetentionDuration": "interval 0 seconds"}
@@ -143,6 +146,7 @@ def registered(name, database, commits):
         for _ in range(commits):
             copy.append(ROWS)
         other.close()
+        return copy
 
     return change
 
@@ -164,15 +168,10 @@ def test_a_failed_commit_is_no_other_table(catalog):
         (with_property("gc.enabled", "false"), "gc.enabled"),
         (with_property("write.data.path", "/elsewhere"), "outside"),
         (lambda _: write_deltalake("db/t/data/inner", ROWS), "another table"),
-        (lambda c: c.create_table("db.twin", ROWS.schema, c.load_table("db.t").location()), "another table"),
         (renamed_without_metadata, "another table, db.old,"),
-        (dropped, "Only if no catalog has that table"),
         (registered("lake", "catalog.db", commits=1), "another table, db.copy,"),
         (registered("test", "catalog.db", commits=0), "another table, test.db.copy,"),
-        (registered("lake", "elsewhere.db", commits=2), "registered elsewhere"),
         (lambda _: min(Path("db/t/data").iterdir()).rename("db/t/data/renamed.parquet"), "is missing"),
-        (lambda _: plant("export/0.parquet"), "another dataset"),
-        (lambda _: plant("data/export/0.parquet", "data/export/_SUCCESS"), "another dataset"),
     ],
 )
 def test_refusals(catalog, change, said):
@@ -192,10 +191,10 @@ def test_the_advice_for_a_renamed_table_keeps_both_tables(catalog):
     iceberg(catalog)
     before = aged()
     removal = "compact db.t --catalog lake --remove-orphans 1d"
-    advice = run(removal, code=2).split("`")[1].removeprefix("sluice ")
-    run(advice.replace("OLD", "db.old").replace("NEW", "db.moved").replace("CATALOG", "lake"))
+    assert "another table, db.old," in run(removal)
+    run("repartition table:db.old --out table:db.moved --catalog lake")
     catalog.drop_table("db.old")
-    uuid = re.search("delete the metadata files with the table-uuid (.*?);", run(removal, code=2))[1]
+    uuid = re.search("delete the metadata files with the table-uuid (.*?);", run(removal))[1]
     for path in Path("db/t/metadata").glob("*.json"):
         if uuid in path.read_text():
             path.unlink()
@@ -215,9 +214,13 @@ def test_an_expiry_spares_a_registered_copy(catalog, verb, ours, theirs):
     said = run(expiry)
     assert catalog.load_table(theirs).scan().to_arrow().to_pylist() == ROWS.to_pylist()
     assert f"another table, {theirs}, is registered" in said
+    advice = said.split("`")[1].removeprefix("sluice ")
+    assert "cannot tell which of the two is the original" in said
+    run(advice.replace("COPY", theirs).replace("NEW", "db.moved").replace("CATALOG", "lake"))
     catalog.drop_table(theirs)
     run(expiry)
     assert len(catalog.load_table(ours).snapshots()) == 1
+    assert len(catalog.load_table("db.moved").scan().to_arrow()) == len(ROWS)
 
 
 def test_a_renamed_table_prevents_no_expiry(catalog):
@@ -239,3 +242,141 @@ def test_a_short_age_and_lost_metadata(catalog):
     before = aged()
     assert manifest.name in run("compact db.t --catalog lake --remove-orphans 1d", code=2)
     assert files() == before
+
+
+UPKEEP = "--catalog lake --expire-snapshots 0s --remove-orphans 1d"
+SHORT_LOG = {"write.metadata.previous-versions-max": "2"}
+DELETES_METADATA = {**SHORT_LOG, "write.metadata.delete-after-commit.enabled": "true"}
+
+
+def history(location):
+    table = StaticTable.from_metadata(str(location))
+    return [len(table.scan(snapshot_id=s.snapshot_id).to_arrow()) for s in table.snapshots()]
+
+
+def with_metadata(text):
+    return lambda _: Path("db/t/metadata/00000-other.metadata.json").write_text(text)
+
+
+@pytest.mark.parametrize(
+    ("change", "said"),
+    [
+        (lambda c: c.create_table("db.twin", ROWS.schema, c.load_table("db.t").location()), "another table, db.twin,"),
+        (dropped, "Only if no catalog has that table"),
+        (registered("lake", "elsewhere.db", commits=2), "registered elsewhere"),
+        (with_metadata('{"view-uuid": "v"}'), "the view"),
+        (with_metadata('{"table-uu'), "does not understand"),
+        (lambda _: write_deltalake("db/t", ROWS), "Delta log"),
+        (lambda _: plant("export/0.parquet"), "another dataset"),
+        (lambda _: plant("data/backup-20261201/0.parquet"), "another dataset"),
+        (lambda _: plant("data/run=1/0.parquet", "data/run=1/_SUCCESS"), "another dataset"),
+    ],
+)
+def test_what_belongs_to_others_stays_and_the_rest_goes(catalog, change, said):
+    iceberg(catalog)
+    change(catalog)
+    for verb in ["compact db.t", "keep table:db.t"]:
+        plant("data/failed.parquet")
+        before = aged()
+        for dry in ["--dry-run", ""]:
+            assert said in run(f"{verb} {UPKEEP} {dry}")
+        assert before - files() == {"data/failed.parquet"}
+
+
+@pytest.mark.parametrize("properties", [{}, SHORT_LOG, DELETES_METADATA])
+def test_an_idle_copy_stays_readable_for_many_rounds(catalog, properties):
+    iceberg(catalog, **properties)
+    copy = registered("lake", "elsewhere.db", commits=2)(catalog)
+    for _ in range(4):
+        for _ in range(3):
+            catalog.load_table("db.t").overwrite(ROWS)
+        aged()
+        run(f"compact db.t {UPKEEP}")
+        assert history(copy.metadata_location) == [4, 8, 12]
+        assert len(list(Path("db/t/data").iterdir())) == 4
+    while named := re.search(r"has committed\s+(\S+)", run(f"compact db.t {UPKEEP}")):
+        Path(named[1]).unlink()
+    assert len(list(Path("db/t/data").iterdir())) == 1
+
+
+def test_earlier_versions_and_failed_commits_prevent_no_expiry(catalog):
+    table = iceberg(catalog, **SHORT_LOG)
+    registered("lake", "elsewhere.db", commits=1)(catalog)
+    for number in range(8):
+        if number == 4:  # leaves a gap between the first versions and the log
+            table.transaction().set_properties(DELETES_METADATA).commit_transaction()
+        table.overwrite(ROWS)
+    assert "leaves" not in run("compact db.t --catalog lake --expire-snapshots 0s")
+    assert len(list(Path("db/t/data").iterdir())) == 2
+
+
+def test_the_hinted_version_outlasts_commits_and_expiries(catalog):
+    table = iceberg(catalog, **DELETES_METADATA)
+    Path("db/t/metadata/version-hint.text").write_text(Path(table.metadata_location).name)
+    pq.write_table(ROWS, "new.parquet")
+    for _ in range(3):
+        run("repartition new.parquet --out table:db.t --catalog lake --mode overwrite")
+    aged()
+    assert "version-hint.text" in run(f"compact db.t {UPKEEP}")
+    assert history(Path("db/t").resolve()) == [4]
+    assert len(list(Path("db/t/data").iterdir())) == 2
+
+
+def test_two_formats_share_a_file(catalog):
+    plant("shared.parquet")
+    convert_to_deltalake("db/t", configuration=NO_RETENTION)
+    table = catalog.create_table("db.t", ROWS.schema)
+    table.add_files([str(Path("db/t/shared.parquet").resolve())])
+    for _ in range(2):
+        table.overwrite(ROWS)
+    before = aged()
+    assert "also an Iceberg table" in run("compact db/t --expire-snapshots 0s", code=2)
+    assert "the expiry leaves 1 file" in run(f"compact db.t {UPKEEP}")
+    assert sum(name.endswith(".parquet") for name in before - files()) == 1
+    assert "shared.parquet" in files()
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        lambda _: plant(".hoodie/hoodie.properties"),
+        lambda _: plant("_delta_log/00000000000000000000.json"),
+        with_metadata('{"format-version": 9, "table-uuid": "u", "snapshots": [{}]}'),
+    ],
+)
+def test_a_table_that_is_not_understood_protects_all(catalog, change):
+    iceberg(catalog).overwrite(ROWS)
+    change(catalog)
+    before = aged()
+    assert "no file is removed" in run("compact db.t --catalog lake --expire-snapshots 0s")
+    run(f"compact db.t {UPKEEP}", code=2)
+    with pytest.warns(Warning, match="cannot tell which files"):
+        preview = sluice.compact("db.t", catalog="lake", expire_snapshots="0s", dry_run=True)
+    assert dict(preview["table"]) == {"location": str(Path("db/t").resolve())}
+    assert files() == before
+
+
+@pytest.mark.parametrize("verb", ["compact", "keep"])
+def test_orphans_leave_the_history_of_the_expiry_and_backups(verb):
+    for _ in range(2):
+        write_deltalake("db/t", ROWS, partition_by="_p", mode="overwrite", configuration=NO_RETENTION)
+    failed = {"failed.parquet", "p-a-b-12ab34cd/0.parquet"}
+    plant(*failed, "backup-20261201/0.parquet", "prod-20261201/0.parquet", "_p=x/old/0.parquet")
+    before = aged()
+    run(f"{verb} db/t --expire-snapshots 21d --remove-orphans 0s")
+    assert before - files() == failed
+
+
+def test_dry_runs_and_receipts_show_the_location_and_the_files(catalog):
+    iceberg(catalog).overwrite(ROWS)
+    plant("data/failed.parquet")
+    before, location = aged(), str(Path("db/t").resolve())
+    for line in [f"compact db.t {UPKEEP}", f"keep table:db.t {UPKEEP}", "delete db.t --catalog lake --where id=1"]:
+        assert f"is in {location}\n" in run(line + " --dry-run")
+    [partition] = receipt(f"compact db.t {UPKEEP} --dry-run")
+    [report] = receipt(f"keep table:db.t {UPKEEP} --dry-run")["tables"]
+    assert location in run(f"compact db.t {UPKEEP}")
+    for shown in [partition["table"], report]:
+        assert shown["location"] == location
+        assert {*shown["expired_paths"], *shown["orphan_paths"]} == {f"{location}/{name}" for name in before - files()}
+    assert receipt("delete db.t --catalog lake --where id=1")["table"]["location"] == location

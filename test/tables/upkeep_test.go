@@ -17,7 +17,8 @@ func TestUpkeepNextToSpark(t *testing.T) {
 	k.script("check_upkeep.py", k.sluice)
 }
 
-// TestOrphansNextToSpark compares the removed orphans with those that Spark finds.
+// TestOrphansNextToSpark compares the removed orphans with those that Spark finds. Then it expires snapshots and
+// removes orphans next to a second table.
 //
 //sluice:part tables
 func TestOrphansNextToSpark(t *testing.T) {

@@ -5,13 +5,15 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/locate"
+	"github.com/sluice-engine/sluice/dataset/table/protect"
 	"github.com/sluice-engine/sluice/internal/clock"
 	"github.com/sluice-engine/sluice/model"
 )
 
 // ExpireOptions returns the expiry that the options of a job select. ok is false if they select none.
 func ExpireOptions(ctx context.Context, t *locate.Opened, spec *model.JobSpec) (o table.ExpireOptions, ok bool) {
-	o = table.ExpireOptions{Before: spec.ExpiresBefore(clock.Now(ctx)), CleanLog: spec.CleanLog}
+	o = table.ExpireOptions{Before: spec.ExpiresBefore(clock.Now(ctx)), CleanLog: spec.CleanLog,
+		Protector: protect.Files(t.Table, t.Store)}
 	if t.Format == model.TableDelta {
 		o.InUse = func(ctx context.Context) ([]string, error) { return basesOfJobs(ctx, t.Store, t.Name) }
 	}

@@ -326,7 +326,9 @@ func (c *Claim) finish(ctx context.Context, now recorded, spec *model.JobSpec) (
 		return res, err
 	}
 	// The plan has checked the table, and the job has committed since, so a failure is not that of the job.
-	if err := RemoveOrphans(ctx, c.table, spec.RemoveOrphans, res.Table); err != nil {
+	notes, err = RemoveOrphans(ctx, c.table, spec, res.Table)
+	res.Notes = append(res.Notes, notes...)
+	if err != nil {
 		res.Notes = append(res.Notes, model.CodeCleanupFailed.Warningf("%s", table.FirstLine(err)))
 	}
 	return res, nil

@@ -39,6 +39,8 @@ import (
 type Plan struct {
 	Job   model.JobID `json:"job"`
 	Table locate.Ref  `json:"table"`
+	// Location is the directory of the table. Plans up to 0.7.0 lack it.
+	Location string `json:"location,omitempty"`
 	// Change has no new files yet.
 	Change  table.Change `json:"change"`
 	DataDir string       `json:"data_dir"`
@@ -68,7 +70,7 @@ type Plan struct {
 // receipt returns what is known about the table before the commit.
 func (p *Plan) receipt() *model.TableReceipt {
 	return &model.TableReceipt{Format: p.Table.Format, Name: p.Table.Name, Before: p.Change.Base.Snapshot,
-		LaterFiles: p.Later}
+		Location: p.Location, LaterFiles: p.Later}
 }
 
 // createsDelta reports whether the job writes a directory that is no table before the commit.

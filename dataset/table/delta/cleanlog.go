@@ -82,8 +82,7 @@ func (s *state) cleanLog(ctx context.Context, l *listing, e *expiry, o table.Exp
 		}
 	}
 	for _, name := range names {
-		out.Files++
-		out.Bytes += sizes[name]
+		out.Count(map[string]int64{s.t.inLog(name): sizes[name]})
 	}
 	out.Snapshots = int64(len(commits))
 	if len(commits) > 0 {

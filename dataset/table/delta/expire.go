@@ -56,9 +56,12 @@ func (t *Table) expireOnce(ctx context.Context, o table.ExpireOptions) (out tabl
 	if pending := l.after(e.earlier.Version, s.version); len(pending) > 0 {
 		out.Oldest = pending[0].modified
 	}
-	sizes, err := e.find(ctx, l, s)
+	sizes, err := e.find(ctx, l, s, o.Protector)
 	if err != nil {
 		return out, err
+	}
+	if e.protected.All.Code != "" {
+		return e.protected.NoExpiry(), nil
 	}
 	out.Notes = append(out.Notes, e.notes...)
 	if removed, err := t.removeCounted(ctx, sizes, o.DryRun, &out); !removed {
@@ -96,13 +99,14 @@ type expiry struct {
 	removedBy map[string]int64
 	// reached is the last version up to which all removes and change files are old. work counts these commits and their
 	// files.
-	reached int64
-	work    int
-	notes   model.Notes
+	reached   int64
+	work      int
+	protected table.Protected
+	notes     model.Notes
 }
 
-// find returns the sizes of the expired files that still exist.
-func (e *expiry) find(ctx context.Context, l *listing, s *state) (map[string]int64, error) {
+// find returns the sizes of the expired files that still exist, and are not protected.
+func (e *expiry) find(ctx context.Context, l *listing, s *state, protector table.Protector) (map[string]int64, error) {
 	// A checkpoint lacks old tombstones and all change files, so the commits count, too.
 	later, err := e.readOld(ctx, l.after(e.earlier.Version, s.version))
 	if err != nil {
@@ -130,10 +134,14 @@ func (e *expiry) find(ctx context.Context, l *listing, s *state) (map[string]int
 	if err := e.readYounger(ctx, later); err != nil {
 		return nil, err
 	}
+	if e.protected, err = protector.Find(ctx, table.Search{Dir: e.t.root, Since: e.before}); err != nil {
+		return nil, err
+	}
 	// A RESTORE may have added files again meanwhile.
 	var damage error
 	err = s.applyLater(ctx, func(_ commitFile, a *action) { damage = cmp.Or(damage, e.noteFile(a.file(), true)) })
 	maps.DeleteFunc(sizes, func(location string, _ int64) bool { return !e.expired(location) })
+	e.notes = append(e.notes, e.protected.Spare("the expiry", sizes)...)
 	return sizes, cmp.Or(err, damage)
 }
 
@@ -282,10 +290,7 @@ func (t *Table) removeCounted(ctx context.Context, sizes map[string]int64, dryRu
 			return false, err
 		}
 	}
-	for _, size := range sizes {
-		out.Files++
-		out.Bytes += size
-	}
+	out.Count(sizes)
 	return true, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -15,8 +16,13 @@ import (
 var (
 	// writtenName matches data files, deletion vectors, and the data files of Trino, which have no ending.
 	writtenName = lazy.Regexp(`\.parquet$|^deletion_vector_.*\.bin$|^\d{8}_\d{6}_\d{5}_[a-z0-9]{5}[-_][-0-9a-f]{36}$`)
-	// writtenDirectory matches partitions, also as Sluice simplifies them, and the directory of change files.
-	writtenDirectory = lazy.Regexp(`=|-[0-9a-f]{8}$|^_change_data$`)
+	// writtenDirectory matches the paths of partitions, also with the number that tells two of them apart, and the
+	// directory of change files.
+	writtenDirectory = lazy.Regexp(`=[^/]*$|/\d{1,3}$|^_change_data$`)
+	// simplifiedPartition matches COLUMN-VALUE-HASH, which Sluice writes in place of a name that needs escapes.
+	simplifiedPartition = lazy.Regexp(`-[0-9a-f]{8}$`)
+	endsWithDate        = lazy.Regexp(`-20\d\d[01]\d[0-3]\d$`)
+	signs               = lazy.Regexp(`[^A-Za-z0-9]+`)
 )
 
 // Needs implements table.Table.
@@ -46,17 +52,22 @@ func (t *Table) needsOnce(ctx context.Context, since time.Time) (*table.Needs, e
 		return nil, err
 	}
 	n := &table.Needs{Table: s.metadata.ID, Retention: retention, RetentionProperty: retentionProperty,
-		Writes: writtenName().MatchString, WritesIn: properties.writesIn}
+		Writes: writtenName().MatchString, WritesIn: s.writesIn}
 	n.Files, err = s.namedFiles(ctx, l.after(noVersion, s.version), since)
 	return n, err
 }
 
 // writesIn reports whether writers create a directory in that of the table.
-func (t texts) writesIn(name string) bool {
+func (s *state) writesIn(dir string) bool {
+	t, name := s.metadata.Configuration, path.Base(dir)
 	isMapped := !strings.EqualFold(cmp.Or(t.get("delta.columnMapping.mode"), "none"), "none")
 	hasRandomPrefixes := isMapped || t.is("delta.randomizeFilePrefixes", "true")
 	isPrefix := hasRandomPrefixes && int64(len(name)) == t.number("delta.randomPrefixLength", 2)
-	return isPrefix || writtenDirectory().MatchString(name)
+	beginsWithColumn := slices.ContainsFunc(s.metadata.PartitionColumns, func(column string) bool {
+		return strings.HasPrefix(signs().ReplaceAllString(name, ""), signs().ReplaceAllString(column, ""))
+	})
+	isSimplified := beginsWithColumn && simplifiedPartition().MatchString(name) && !endsWithDate().MatchString(name)
+	return isPrefix || isSimplified || writtenDirectory().MatchString(dir)
 }
 
 // namedFiles returns table.Needs.Files. A checkpoint lacks old tombstones and all change files, so the commits count,

@@ -52,9 +52,7 @@ type document struct {
 		SnapshotID  int64 `json:"snapshot-id"`
 		TimestampMs int64 `json:"timestamp-ms"`
 	} `json:"snapshot-log"`
-	MetadataLog []struct {
-		File string `json:"metadata-file"`
-	} `json:"metadata-log"`
+	MetadataLog []logEntry `json:"metadata-log"`
 
 	Statistics          []statisticsFile  `json:"statistics"`
 	PartitionStatistics []statisticsFile  `json:"partition-statistics"`

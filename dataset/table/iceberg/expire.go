@@ -44,13 +44,12 @@ func (t *Table) Expire(ctx context.Context, o table.ExpireOptions) (table.Expiry
 	if !result.Due {
 		return result, nil
 	}
-	twin, err := t.twin(ctx, m)
+	protected, err := m.protected(ctx, o)
 	if err != nil {
 		return result, err
 	}
-	if twin != "" {
-		return table.Expiry{Notes: model.Notes{model.CodeExpiry.Notef("no snapshot is expired and no file is removed: "+
-			"another table, %s, is registered with the same files. %s", twin, howToSeparate)}}, nil
+	if protected.All.Code != "" {
+		return protected.NoExpiry(), nil
 	}
 	if len(end.snapshots) > 0 {
 		result.Oldest = time.UnixMilli(m.replacedAt()[end.snapshots[0].SnapshotID])
@@ -67,14 +66,26 @@ func (t *Table) Expire(ctx context.Context, o table.ExpireOptions) (table.Expiry
 		if current, err = t.removeSnapshots(ctx, m, o.Before); err != nil {
 			return result, err
 		}
+		// Only now does it show whether version-hint.text stays behind the table.
+		if protected, err = current.protected(ctx, o); err != nil {
+			return result, err
+		}
 	}
 	describeEnd(&result, end, current)
 	if o.OnlyDue {
 		return result, nil
 	}
 	own.isSettled = true
-	err = t.removeUnneeded(ctx, current, append(records, own), o.DryRun, &result)
+	err = t.removeUnneeded(ctx, current, append(records, own), protected, o.DryRun, &result)
 	return result, err
+}
+
+func (m *metadata) protected(ctx context.Context, o table.ExpireOptions) (table.Protected, error) {
+	dir, err := table.Canonical(m.Location)
+	if err != nil {
+		return table.Protected{}, err
+	}
+	return o.Protector.Find(ctx, table.Search{Dir: dir, Since: o.Before})
 }
 
 // Stamp implements table.Table. It takes one request.
@@ -197,15 +208,20 @@ func (m *metadata) expiryRequest(end ending) (r restcatalog.Commit, err error) {
 }
 
 // removeUnneeded removes the files of the recorded snapshots that the table no longer has, unless another snapshot
-// needs them. Then it removes the records.
-func (t *Table) removeUnneeded(ctx context.Context, current *metadata, records []*expiryRecord, dryRun bool,
-	result *table.Expiry) error {
+// needs them or they are protected. Then it removes the records.
+func (t *Table) removeUnneeded(ctx context.Context, current *metadata, records []*expiryRecord,
+	protected table.Protected, dryRun bool, result *table.Expiry) error {
+	if protected.All.Code != "" {
+		result.Notes = append(result.Notes, model.CodeExpiryUnfinished.Note("expired files stay: "+protected.All.Text))
+		return nil
+	}
 	unused, err := t.onlyIn(ctx, current, records)
 	if err != nil {
 		return err
 	}
 	own := table.NewPlaces(current.Location, current.dataDir(), current.metadataDir())
 	result.Notes = append(result.Notes, table.SpareOutside(own, unused.files, unused.manifests, unused.lists)...)
+	result.Notes = append(result.Notes, protected.Spare("the expiry", unused.files, unused.manifests, unused.lists)...)
 	// A file is removed before the one that names it, so that the next expiry finds what an interrupted one has left.
 	for _, files := range []names{unused.files, unused.manifests, unused.lists} {
 		if !dryRun {
@@ -214,10 +230,7 @@ func (t *Table) removeUnneeded(ctx context.Context, current *metadata, records [
 				return err
 			}
 		}
-		for _, size := range files {
-			result.Files++
-			result.Bytes += size
-		}
+		result.Count(files)
 	}
 	if dryRun {
 		return nil

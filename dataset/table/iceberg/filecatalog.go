@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"path"
 	"strconv"
 	"strings"
 
@@ -16,6 +17,8 @@ import (
 
 // versionHint is the file in the directory of a table that names its last version.
 const versionHint = "/metadata/version-hint.text"
+
+var errNoSuchVersion = errors.New("no metadata file has that version")
 
 // HasVersionHint reports whether the directory of a table shows which of its metadata files is current. The highest
 // number does not show that: it can belong to a commit that the catalog has refused.
@@ -40,7 +43,7 @@ type fileCatalog struct{ table *Table }
 func (c *fileCatalog) Load(ctx context.Context) (_ json.RawMessage, err error) {
 	location := c.table.name
 	if !tableformat.IsIcebergFile(location) {
-		if location, err = c.hinted(ctx); err != nil {
+		if location, err = c.hinted(ctx, location); err != nil {
 			return nil, err
 		}
 	}
@@ -48,8 +51,8 @@ func (c *fileCatalog) Load(ctx context.Context) (_ json.RawMessage, err error) {
 }
 
 // hinted returns the current metadata file. Hadoop's tables have a number in their hint, and other writers a name.
-func (c *fileCatalog) hinted(ctx context.Context) (location string, err error) {
-	content, err := c.table.readFile(ctx, c.table.name+versionHint)
+func (c *fileCatalog) hinted(ctx context.Context, dir string) (location string, err error) {
+	content, err := c.table.readFile(ctx, dir+versionHint)
 	if err != nil {
 		return "", err
 	}
@@ -57,7 +60,7 @@ func (c *fileCatalog) hinted(ctx context.Context) (location string, err error) {
 	if version, invalid := strconv.Atoi(hint); invalid == nil {
 		// The hint is written after the commit, so a crash leaves it behind the table.
 		for ; ; version++ {
-			next, err := c.firstOf(ctx, metadatafile.NamesOf("v"+strconv.Itoa(version)))
+			next, err := c.firstOf(ctx, dir, metadatafile.NamesOf("v"+strconv.Itoa(version)))
 			if err != nil {
 				return "", err
 			}
@@ -68,19 +71,32 @@ func (c *fileCatalog) hinted(ctx context.Context) (location string, err error) {
 		}
 	}
 	if location == "" && hint != "" && !strings.Contains(hint, "/") {
-		location, err = c.firstOf(ctx, append(metadatafile.NamesOf(hint), hint))
+		location, err = c.firstOf(ctx, dir, append(metadatafile.NamesOf(hint), hint))
 	}
 	if location == "" && err == nil {
-		err = c.table.refuse("its version-hint.text has %.80q, and no metadata file has that version: give the path of "+
-			"the current metadata.json", hint)
+		err = c.table.refuse("its version-hint.text has %.80q, and %w: give the path of the current metadata.json",
+			hint, errNoSuchVersion)
+	}
+	return location, err
+}
+
+// hintedIn returns the metadata file that a reader of a directory opens; "" if no hint leads to one.
+func (t *Table) hintedIn(ctx context.Context, dir string) (string, error) {
+	found, err := t.store.ListVisible(ctx, dir+path.Dir(versionHint), path.Base(versionHint))
+	if len(found) == 0 {
+		return "", err
+	}
+	location, err := (&fileCatalog{table: t}).hinted(ctx, dir)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errNoSuchVersion) {
+		return "", nil
 	}
 	return location, err
 }
 
 // firstOf returns the location of the first of some metadata files that exists, or "".
-func (c *fileCatalog) firstOf(ctx context.Context, names []string) (string, error) {
+func (c *fileCatalog) firstOf(ctx context.Context, dir string, names []string) (string, error) {
 	for _, name := range names {
-		location := c.table.name + "/metadata/" + name
+		location := dir + "/metadata/" + name
 		if found, err := isStored(ctx, c.table.store, location); found || err != nil {
 			return location, err
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"math"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -22,6 +23,10 @@ var (
 	// contentName matches data files, deletes, manifests and statistics.
 	contentName  = lazy.Regexp(`\.(parquet|orc|avro|puffin|stats)$`)
 	metadataName = lazy.Regexp(`\.metadata\.json(\.gz)?$`)
+	// spreadName matches the bits of a hash, the UUID of a query, and the number that tells two partitions apart.
+	spreadName = lazy.Regexp(`^([01]+|\d{1,3}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$`)
+	// oldHashName matches the hashes of Iceberg before 1.7: four bytes in hexadecimal or in base64.
+	oldHashName = lazy.Regexp(`^([0-9a-f]{8}|[\w-]{5}[AQgw])$`)
 )
 
 // Needs implements table.Table.
@@ -47,9 +52,6 @@ func (t *Table) needsOnce(ctx context.Context) (*table.Needs, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := t.checkNeighbors(ctx, m); err != nil {
-		return nil, err
-	}
 	named, err := t.namedBy(ctx, m)
 	if err != nil {
 		return nil, err
@@ -69,10 +71,7 @@ func (t *Table) needsOnce(ctx context.Context) (*table.Needs, error) {
 		Writes: func(name string) bool { // any metadata file may be the current one if the catalog does not name it
 			return contentName().MatchString(name) || (current != "" && metadataName().MatchString(name))
 		},
-		WritesIn: func(name string) bool { return slices.Contains(dirs, name) || strings.Contains(name, "=") },
-		Foreign: func(ctx context.Context, location string) (string, error) {
-			return t.foreign(ctx, m, current, location)
-		},
+		WritesIn: func(dir string) bool { return slices.Contains(dirs, dir) || m.spreadsFilesTo(dir) },
 	}
 	for location := range named {
 		n.Files[location] = true
@@ -80,7 +79,14 @@ func (t *Table) needsOnce(ctx context.Context) (*table.Needs, error) {
 	return n, nil
 }
 
-// ownDirectories returns the names in the location of a table below which it gets new files. It refuses a table that
+// spreadsFilesTo reports whether a path in the table ends with a directory that writers make up for new files.
+func (m *metadata) spreadsFilesTo(dir string) bool {
+	parent, name := path.Split(dir)
+	isOldHash := m.Properties.GetBool("write.object-storage.enabled", false) && oldHashName().MatchString(name)
+	return strings.Contains(name, "=") || (parent != "" && (isOldHash || spreadName().MatchString(name)))
+}
+
+// ownDirectories returns the paths in the location of a table below which it gets new files. It refuses a table that
 // gets them elsewhere, since tables often share such a directory.
 func (t *Table) ownDirectories(m *metadata) ([]string, error) {
 	dirs := []string{"data", "metadata"}
@@ -89,8 +95,9 @@ func (t *Table) ownDirectories(m *metadata) ([]string, error) {
 		if len(both) < 2 || !strings.HasPrefix(both[1]+"/", both[0]+"/") {
 			return nil, t.refuse("it writes files to %s, outside of its directory %s", dir, m.Location)
 		}
-		name, _, _ := strings.Cut(strings.TrimPrefix(both[1]+"/", both[0]+"/"), "/")
-		dirs = append(dirs, name)
+		for own := path.Clean(strings.TrimPrefix(both[1]+"/", both[0]+"/")); path.Dir(own) != own; own = path.Dir(own) {
+			dirs = append(dirs, own)
+		}
 	}
 	return dirs, nil
 }

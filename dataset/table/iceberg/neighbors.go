@@ -2,124 +2,269 @@ package iceberg
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"io/fs"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/sluice-engine/sluice/dataset/table"
-	"github.com/sluice-engine/sluice/dataset/table/iceberg/metadatafile"
+	"github.com/sluice-engine/sluice/model"
 )
 
-// A renamed table keeps its directory, which the next table of the old name gets too. A registered copy also keeps the
-// UUID. In both cases the files of one table look like the orphans of the other.
+// A renamed or dropped table keeps its directory, which the next table of the old name gets too. A registered copy also
+// keeps the UUID, and shares files with the original.
 
-// A neighbor is another table whose current metadata file is in the directory of this one.
-type neighbor struct{ name, location string }
+// howToSeparate follows the name of a table with the same UUID. Either of the two can be the original.
+const howToSeparate = "Sluice cannot tell which of the two is the original. To separate them, write the rows of the " +
+	"one that you know to be the copy to a new table with `sluice repartition table:COPY --out table:NEW --catalog " +
+	"CATALOG`, then drop the copy without purging"
 
-// neighbors returns those that the database of a SQL catalog lists. A REST catalog would have to load all its tables to
-// tell.
-func (t *Table) neighbors(ctx context.Context, m *metadata) (found []neighbor, _ error) {
-	c, ok := t.catalog.(*pointerCatalog)
+// neighborhood finds the Iceberg tables and views in a directory, and protects their files.
+type neighborhood struct {
+	versions
+	protected *table.Protected
+	// hinted is the location of the version in version-hint.text, or "".
+	hinted string
+	// own and ownLine are those of the table that is going to lose files; nil if that is a Delta table.
+	own     *metadata
+	ownLine *line
+	// collected has the manifest lists and manifests whose files are protected already.
+	collected names
+}
+
+// ProtectAll adds the files that any Iceberg metadata in a directory needs.
+func ProtectAll(ctx context.Context, store *table.Store, s table.Search, p *table.Protected) (err error) {
+	t := OpenFile(s.Dir, store)
+	defer func() { err = errors.Join(err, t.Close()) }()
+	n, err := t.listNeighborhood(ctx, s, p, s.Dir+"/metadata")
+	if err != nil {
+		return err
+	}
+	return n.protectFound(ctx)
+}
+
+// ProtectOthers is ProtectAll without the table itself, its earlier versions and its failed commits.
+func (t *Table) ProtectOthers(ctx context.Context, s table.Search, p *table.Protected) error {
+	m, err := t.loadExisting(ctx)
+	if err != nil {
+		return err
+	}
+	dir, err := table.Canonical(m.metadataDir())
+	if err != nil {
+		return err
+	}
+	n, err := t.listNeighborhood(ctx, s, p, s.Dir+"/metadata", dir)
+	if err != nil {
+		return err
+	}
+	// The metadata must be newer than the listing, or the table's latest commits would look like those of a copy.
+	if n.own, err = t.loadExisting(ctx); err != nil {
+		return err
+	}
+	current := &versionFile{location: t.catalog.LoadedFrom(), UpdatedMs: n.own.LastUpdated, Log: n.own.MetadataLog}
+	if n.ownLine, err = n.trace(ctx, current); err != nil {
+		return err
+	}
+	if _, isSQL := t.catalog.(*pointerCatalog); !isSQL && path.Base(n.hinted) == path.Base(current.location) {
+		n.hinted = "" // a server may move the hint with each commit; otherwise it counts after the next one
+	}
+	if err := n.protectRegistered(ctx, s.Dir); err != nil || p.All.Code != "" {
+		return err
+	}
+	return n.protectFound(ctx)
+}
+
+func (t *Table) listNeighborhood(ctx context.Context, s table.Search, p *table.Protected,
+	dirs ...string) (_ *neighborhood, err error) {
+	n := &neighborhood{protected: p, collected: names{}, versions: versions{t: t, locations: map[string]string{},
+		numbered: map[int][]string{}, placed: map[string]bool{}, trustsNumbers: len(s.Listed) == 0}}
+	for _, dir := range slices.Compact(dirs) {
+		found, err := t.store.ListVisible(ctx, dir, "")
+		if err != nil {
+			return nil, err
+		}
+		for _, f := range found {
+			n.add(dir + "/" + f.Name)
+		}
+	}
+	for _, location := range s.Listed {
+		n.add(location)
+	}
+	if len(n.locations) > 0 {
+		n.hinted, err = t.hintedIn(ctx, s.Dir)
+	}
+	return n, err
+}
+
+// protectRegistered protects the tables in a directory that the database of a SQL catalog lists. A REST catalog would
+// have to load all its tables to tell.
+func (n *neighborhood) protectRegistered(ctx context.Context, dir string) error {
+	c, ok := n.t.catalog.(*pointerCatalog)
 	if !ok {
-		return nil, nil
+		return nil
 	}
 	others, err := c.pointer.Others(ctx)
 	if err != nil {
-		return nil, err
-	}
-	dir := strings.TrimSuffix(table.RealPath(m.Location), "/") + "/"
-	// Comparing the last name first saves resolving the links of every table.
-	last := "/" + path.Base(m.Location) + "/"
-	for _, location := range slices.Sorted(maps.Keys(others)) {
-		if strings.Contains(location, last) && strings.HasPrefix(table.RealPath(location), dir) {
-			found = append(found, neighbor{others[location], location})
-		}
-	}
-	return found, nil
-}
-
-// howToSeparate follows the name of a neighbor.
-const howToSeparate = "To separate them, write that table's rows to a new one with `sluice repartition table:OLD " +
-	"--out table:NEW --catalog CATALOG`, then drop it without purging. A copy of its directory would still use the " +
-	"files here"
-
-// checkNeighbors refuses a table that has a neighbor.
-func (t *Table) checkNeighbors(ctx context.Context, m *metadata) error {
-	found, err := t.neighbors(ctx, m)
-	if len(found) == 0 {
 		return err
 	}
-	return t.refuse("another table, %s, has its files in the same directory: leave out --remove-orphans. %s",
-		found[0].name, howToSeparate)
-}
-
-// twin returns the name of a neighbor that has the same UUID and so shares snapshots, or "".
-func (t *Table) twin(ctx context.Context, m *metadata) (string, error) {
-	found, err := t.neighbors(ctx, m)
-	for _, n := range found {
-		other, err := t.ancestryOf(ctx, n.location)
+	places := table.NewPlaces(dir)
+	for _, spelled := range slices.Sorted(maps.Keys(others)) {
+		// Comparing the last name first saves resolving the links of every table.
+		location, err := table.Canonical(spelled)
+		if err != nil || !strings.Contains(location, "/"+path.Base(dir)+"/") || !places.Contain(location) {
+			continue
+		}
+		v, err := n.read(ctx, location)
+		switch name := "another table, " + others[spelled]; {
+		case err != nil:
+		case v.text == nil:
+			err = model.Failf(model.ReasonUser, "%s, has the metadata file %s, which is missing or damaged", name, location)
+		case v.UUID == n.own.UUID:
+			n.protected.All = model.CodeExpiry.Notef("%s, is registered with the same files. %s", name, howToSeparate)
+		default:
+			err = n.protect(ctx, v, &table.Owner{Name: name + ", which has the same directory"})
+		}
 		if err != nil {
-			return "", err
-		}
-		if other.UUID != "" && other.UUID == m.UUID {
-			return n.name, nil
+			return err
 		}
 	}
-	return "", err
+	return nil
 }
 
-// foreign implements table.Needs.Foreign.
-func (t *Table) foreign(ctx context.Context, m *metadata, current, location string) (string, error) {
-	if !metadataName().MatchString(location) {
-		return "", nil
+// protectFound protects what the files in the directory show.
+func (n *neighborhood) protectFound(ctx context.Context) error {
+	if n.hinted != "" {
+		v, err := n.read(ctx, n.hinted)
+		if err != nil {
+			return err
+		}
+		if err := n.protect(ctx, v, &table.Owner{Name: "the version in version-hint.text, " + n.hinted}); err != nil {
+			return err
+		}
 	}
-	other, err := t.ancestryOf(ctx, location)
+	for _, name := range n.newestFirst() {
+		if n.placed[name] {
+			continue
+		}
+		v, err := n.read(ctx, n.locations[name])
+		if err != nil {
+			return err
+		}
+		if owner := n.ownerOf(ctx, v); owner != nil {
+			err = n.protectWithParent(ctx, v, owner)
+		} else {
+			_, err = n.trace(ctx, v)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ownerOf describes the newest version of a line. It returns nil if that is a version of the table itself.
+func (n *neighborhood) ownerOf(ctx context.Context, v *versionFile) *table.Owner {
 	switch {
-	case other.UUID == "":
-	case other.UUID != m.UUID:
-		return "the metadata files with the table-uuid " + other.UUID, nil
-	case other.forksFrom(m, current):
-		return "this file", nil
+	case v.ViewUUID != "":
+		return &table.Owner{Name: "the view with the view-uuid " + v.ViewUUID}
+	case v.UUID == "":
+		return &table.Owner{Name: "metadata that Sluice does not understand, " + v.location}
+	case n.own == nil || v.UUID != n.own.UUID:
+		return &table.Owner{Name: "another table in " + strings.TrimSuffix(v.location, path.Base(v.location)) +
+			", which may have been dropped, renamed or converted",
+			Release: "Only if no catalog has that table any more, delete the metadata files with the table-uuid " + v.UUID}
+	case v.UpdatedMs == n.own.LastUpdated && n.t.catalog.LoadedFrom() == "": // the current file
+	case n.ownLine.isLeftBy(v) || n.hasOutlived(ctx, v):
+		return &table.Owner{Name: "another table with the same UUID, which is registered elsewhere and has committed " +
+			v.location}
 	}
-	return "", err
+	return nil
 }
 
-// ancestryOf reads a metadata file. The result is empty if the file is gone, or if a failed writer has cut it.
-func (t *Table) ancestryOf(ctx context.Context, location string) (a ancestry, _ error) {
-	content, err := t.readFile(ctx, location)
-	if errors.Is(err, fs.ErrNotExist) {
-		return a, nil
+// hasOutlived recognizes an idle copy of a table whose writers delete old metadata files, and with them the point at
+// which the two have parted. As a version of the table, v and its parent would be gone too, and its snapshot would
+// either be in the table or have lost its files.
+func (n *neighborhood) hasOutlived(ctx context.Context, v *versionFile) bool {
+	deletes := strings.EqualFold(fmt.Sprint(v.Properties["write.metadata.delete-after-commit.enabled"]), "true")
+	if !deletes || n.parentOutside(v) == "" {
+		return false
 	}
-	if text, _ := metadatafile.Text(content); json.Unmarshal(text, &a) != nil {
-		a = ancestry{}
+	m, err := n.t.parse(v.text)
+	if err != nil || m.main == nil || n.own.snapshots[m.main.SnapshotID] != nil {
+		return false
 	}
-	return a, err
+	exists, err := isStored(ctx, n.t.store, m.main.ManifestList)
+	return exists || err != nil
 }
 
-// ancestry is the part of a metadata file that tells which table it belongs to.
-type ancestry struct {
-	UUID string `json:"table-uuid"`
-	Log  []struct {
-		File string `json:"metadata-file"`
-	} `json:"metadata-log"`
+// parentOutside returns the location of the version before v; "" if it is gone, or is one of the table itself.
+func (n *neighborhood) parentOutside(v *versionFile) string {
+	if len(v.Log) == 0 {
+		return ""
+	}
+	parent := path.Base(v.Log[len(v.Log)-1].File)
+	if n.own != nil && n.ownLine.has(parent) {
+		return ""
+	}
+	return n.locations[parent]
 }
 
-// forksFrom reports whether the log continues a version of m with one that m does not know. Writers only build on
-// committed versions, so another catalog entry has committed that one. The first commit of a fork is not recognized,
-// because a failed commit leaves the same file.
-func (a *ancestry) forksFrom(m *metadata, current string) bool {
-	known := map[string]bool{path.Base(current): true}
-	for _, earlier := range m.MetadataLog {
-		known[path.Base(earlier.File)] = true
+// protectWithParent is protect for a version that may be a failed commit of its table, whose parent is then current.
+func (n *neighborhood) protectWithParent(ctx context.Context, v *versionFile, owner *table.Owner) error {
+	if err := n.protect(ctx, v, owner); err != nil || n.parentOutside(v) == "" {
+		return err
 	}
-	for i := 1; i < len(a.Log); i++ {
-		if known[path.Base(a.Log[i-1].File)] && !known[path.Base(a.Log[i].File)] {
-			return true
+	parent, err := n.read(ctx, n.parentOutside(v))
+	if err != nil {
+		return err
+	}
+	return n.protectSnapshots(ctx, parent, owner)
+}
+
+// protect protects a version, its earlier metadata files, and the files of its snapshots.
+func (n *neighborhood) protect(ctx context.Context, v *versionFile, owner *table.Owner) error {
+	l, err := n.trace(ctx, v)
+	if err != nil {
+		return err
+	}
+	kept := slices.Collect(maps.Keys(l.replacedMs))
+	if n.own != nil && v.UUID == n.own.UUID && !n.ownLine.has(v.location) {
+		// Without these files of the table, the next search would take an idle copy for an earlier version.
+		n.protected.Files.Add(owner, n.ownLine.links...)
+		kept = append(kept, n.numbered[numberIn(path.Base(v.location))]...)
+	}
+	for _, name := range kept {
+		if location := n.locations[name]; location != "" {
+			n.protected.Files.Add(owner, location)
 		}
 	}
-	return false
+	return n.protectSnapshots(ctx, v, owner)
+}
+
+// protectSnapshots skips missing files: the other table may have been purged in part, or may be expiring snapshots.
+func (n *neighborhood) protectSnapshots(ctx context.Context, v *versionFile, owner *table.Owner) error {
+	if len(v.Snapshots) == 0 {
+		return nil
+	}
+	other := newTable(v.location, "", n.t.client, n.t.store) // so that errors name that file
+	m, err := other.parse(v.text)
+	if err != nil {
+		return err
+	}
+	unread := slices.DeleteFunc(slices.Collect(maps.Values(m.snapshots)), func(s *snapshot) bool {
+		list, err := table.Canonical(s.ManifestList)
+		return err == nil && n.collected.has(list)
+	})
+	found, err := other.collect(ctx, m, unread, slices.Concat(m.Statistics, m.PartitionStatistics), n.collected)
+	if err != nil {
+		return err
+	}
+	maps.Copy(n.collected, found.lists)
+	maps.Copy(n.collected, found.manifests)
+	for _, some := range []names{found.files, found.manifests, found.lists} {
+		n.protected.Files.Add(owner, slices.Collect(maps.Keys(some))...)
+	}
+	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/google/uuid"
 
@@ -165,6 +166,13 @@ func (c *pointerCatalog) write(ctx context.Context, commit restcatalog.Commit) (
 	next = nextFile{location: m.metadataDir() + "/" + file.NextName(previous), previous: previous}
 	// A table that was registered from a copy of its metadata still names the files of the original.
 	next.obsolete = slices.DeleteFunc(obsolete, func(name string) bool { return !isIn(m.metadataDir(), name) })
+	if len(next.obsolete) > 0 {
+		// Readers of the directory still open the hinted version. In doubt the files stay, which harms nobody.
+		hinted, err := c.table.hintedIn(ctx, strings.TrimSuffix(m.Location, "/"))
+		next.obsolete = slices.DeleteFunc(next.obsolete, func(name string) bool {
+			return err != nil || path.Base(name) == path.Base(hinted)
+		})
+	}
 	return next, c.store(ctx, m, next.location, file)
 }
 

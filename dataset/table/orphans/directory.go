@@ -1,12 +1,9 @@
 package orphans
 
 import (
-	"net/url"
 	"path"
 	"slices"
 	"strings"
-
-	"golang.org/x/text/unicode/norm"
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/internal/lists"
@@ -19,13 +16,15 @@ type directory struct {
 	root   string        // without symbolic links
 	files  []table.Entry // with names relative to root
 	needs  *table.Needs
-	places *table.Places
+	// needed has the files that stay without a note.
+	needed *table.FileSet
 	// partitionedBy has the names of the fields of all partition specs.
 	partitionedBy []string
 }
 
 func directoryOf(s *table.Snapshot) *directory {
-	d := &directory{format: s.Format, root: strings.TrimSuffix(table.RealPath(s.Location), "/"), places: table.NewPlaces()}
+	d := &directory{format: s.Format, root: strings.TrimSuffix(table.RealPath(s.Location), "/")}
+	d.needed = table.NewFileSet(d.root)
 	for _, spec := range s.Specs {
 		for _, f := range spec.Fields {
 			d.partitionedBy = append(d.partitionedBy, f.Name)
@@ -36,40 +35,23 @@ func directoryOf(s *table.Snapshot) *directory {
 
 func (d *directory) locate(name string) string { return d.root + "/" + name }
 
-// relative returns the loose path of a location in the directory.
-func (d *directory) relative(location string) (name string, inside bool) {
-	return strings.CutPrefix(loose(d.places.Real(location)), loose(d.root)+"/")
-}
-
 // unneeded returns the data and metadata files that neither the table nor spared names, whatever their age.
 func (d *directory) unneeded(spared []string) []table.Entry {
-	paths, names := map[string]bool{}, map[string]bool{}
-	keep := func(location string) {
-		if name, inside := d.relative(location); inside {
-			paths[name] = true
-			return
-		}
-		// A mount, a link or another name of the bucket can lead back into the directory.
-		names[path.Base(loose(location))] = true
-		names[path.Base(loose(table.RealPath(location)))] = true
-	}
+	owner := &table.Owner{}
 	for location, needed := range d.needs.Files {
 		if needed {
-			keep(location)
+			d.needed.Add(owner, location)
 		}
 	}
-	for _, location := range spared {
-		keep(location)
-	}
+	d.needed.Add(owner, spared...)
 	for _, f := range d.files {
 		if f.IsLink {
-			keep(table.RealPath(d.locate(f.Name)))
+			d.needed.Add(owner, table.RealPath(d.locate(f.Name)))
 		}
 	}
 	return lists.Filter(d.files, func(f table.Entry) bool {
-		name := loose(f.Name)
-		return !f.IsLink && !d.isHidden(f.Name) && d.needs.Writes(path.Base(f.Name)) && !paths[name] &&
-			!names[path.Base(name)]
+		return !f.IsLink && !d.isHidden(f.Name) && d.needs.Writes(path.Base(f.Name)) &&
+			d.needed.OwnerOf(d.locate(f.Name)) == nil
 	})
 }
 
@@ -85,20 +67,4 @@ func (d *directory) isOwnHidden(name string) bool {
 	column, _, isPartition := strings.Cut(name, "=")
 	return (isPartition && slices.Contains(d.partitionedBy, column)) ||
 		(d.format == model.TableDelta && name == "_change_data")
-}
-
-// loose returns the same text for all spellings of a path, and for a few different paths, whose orphans then stay.
-// Writers differ in how often they escape and whether they join slashes, and file systems in case and accents.
-func loose(name string) string {
-	parts := strings.Split(name, "/")
-	for i := range parts {
-		for strings.Contains(parts[i], "%") {
-			decoded, err := url.PathUnescape(parts[i])
-			if err != nil {
-				break
-			}
-			parts[i] = decoded
-		}
-	}
-	return strings.ToLower(norm.NFC.String(strings.ReplaceAll(path.Clean(strings.Join(parts, "/")), "+", " ")))
 }

@@ -27,6 +27,9 @@ const leastAge = 24 * time.Hour
 // Options are the options of Find.
 type Options struct {
 	Age time.Duration
+	// History is the time from which on the job's expiry keeps the versions of the table; zero without an expiry.
+	History   time.Time
+	Protector table.Protector
 	// Running returns the ids of the changes that jobs of Sluice may still commit. The names of their files contain them.
 	Running func(context.Context, *table.Snapshot) ([]string, error)
 	// Spared are the locations of files that other tables list.
@@ -38,6 +41,8 @@ type Found struct {
 	// Locations are ordered.
 	Locations []string
 	Bytes     int64
+	// Notes say for whom other files stay.
+	Notes model.Notes
 	// checksums are the hidden files that Hadoop has written next to them.
 	checksums []string
 }
@@ -68,7 +73,11 @@ func find(ctx context.Context, t table.Table, store *table.Store, o Options) (fo
 	if err != nil {
 		return found, err
 	}
-	switch d.needs, err = t.Needs(ctx, before); {
+	since := before
+	if !o.History.IsZero() && o.History.Before(since) {
+		since = o.History
+	}
+	switch d.needs, err = t.Needs(ctx, since); {
 	case err != nil:
 		return found, err
 	case d.needs.Table != s.Base.Table:
@@ -77,27 +86,44 @@ func find(ctx context.Context, t table.Table, store *table.Store, o Options) (fo
 		return found, model.Failf(model.ReasonUser, "the age %v is less than a day, so a running writer could lose its "+
 			"files: give 1d or more, or lower the table's %s", o.Age, d.needs.RetentionProperty)
 	}
-	unneeded := d.unneeded(o.Spared)
-	if err := d.checkAlone(ctx, unneeded); err != nil {
+	if err := d.checkNoInnerTable(); err != nil {
 		return found, err
 	}
+	unneeded := d.unneeded(o.Spared)
+	protected, err := o.Protector.Find(ctx, table.Search{Dir: s.Location, Since: since,
+		Listed: lists.Of(unneeded, func(f table.Entry) string { return d.locate(f.Name) })})
+	if err != nil {
+		return found, err
+	}
+	if protected.All.Code != "" {
+		return found, model.Failf(model.ReasonUser, "%s", protected.All.Text)
+	}
+	d.protectFolders(unneeded, protected.Files)
 	sizes := map[string]int64{}
 	for _, f := range unneeded {
 		isRunning := slices.ContainsFunc(running, func(id string) bool { return strings.Contains(f.Name, id) })
 		if f.Modified.Before(before) && !isRunning {
-			sizes[f.Name] = f.Size
-			found.Bytes += f.Size
+			sizes[d.locate(f.Name)] = f.Size
 		}
 	}
-	found.Locations = lists.Of(slices.Sorted(maps.Keys(sizes)), d.locate)
+	notes := protected.Spare("--remove-orphans", sizes)
+	return d.found(sizes, notes), nil
+}
+
+// found returns the result for some orphans, which are given with their sizes.
+func (d *directory) found(sizes map[string]int64, notes model.Notes) Found {
+	found := Found{Locations: slices.Sorted(maps.Keys(sizes)), Notes: notes}
+	for _, size := range sizes {
+		found.Bytes += size
+	}
 	for _, f := range d.files {
 		dir, name := path.Split(f.Name)
 		of := strings.TrimSuffix(strings.TrimPrefix(name, "."), ".crc")
-		if _, goes := sizes[dir+of]; goes && name == "."+of+".crc" {
+		if _, goes := sizes[d.locate(dir+of)]; goes && name == "."+of+".crc" {
 			found.checksums = append(found.checksums, d.locate(f.Name))
 		}
 	}
-	return found, nil
+	return found
 }
 
 // Remove removes the files. Their directories stay, because a writer may be about to use them.

@@ -39,6 +39,8 @@ type Selection struct {
 	Cache *readfs.Cache
 	// Foreseen are the notes of a compaction that does not run. Foresee sets them.
 	Foreseen model.Notes
+	// Upkeep is nil unless Foresee has found a table.
+	Upkeep *Upkeep
 
 	table     *tableSelection       // nil unless the output is a table; the following fields are not used then
 	files     []file                // of the selected partitions

@@ -93,7 +93,17 @@ func (s *Selection) Health(job *compiled.Job) Health {
 const NoteOfTidying = "no data file is rewritten: the commit removes delete files that apply to nothing, and merges " +
 	"small manifests"
 
-// Foresee sets Foreseen and the rows of the partitions, for a compaction that does not run.
+// Upkeep is what a dry run shows about a table as a whole.
+type Upkeep struct {
+	Location string `json:"location"`
+	// ExpiredPaths and OrphanPaths are the files that the job would remove.
+	ExpiredPaths []string `json:"expired_paths,omitempty"`
+	OrphanPaths  []string `json:"orphan_paths,omitempty"`
+	// Notes say what stays, and why.
+	Notes model.Notes `json:"note_details,omitempty"`
+}
+
+// Foresee sets Foreseen, Upkeep and the rows of the partitions, for a compaction that does not run.
 func (s *Selection) Foresee(ctx context.Context, job *compiled.Job) (err error) {
 	t, recordAt := s.table, s.recordAt
 	if t != nil {
@@ -112,6 +122,8 @@ func (s *Selection) Foresee(ctx context.Context, job *compiled.Job) (err error) 
 			"the commit would also remove the delete files that apply to nothing, and merge "+
 				"small manifests"))
 	}
+	s.Upkeep = &Upkeep{Location: t.snapshot.Location, OrphanPaths: t.orphans.Locations, Notes: t.orphans.Notes}
+	s.Foreseen = append(s.Foreseen, t.orphans.Notes...)
 	if job.RemoveOrphans != "" {
 		s.Foreseen = append(s.Foreseen, t.orphans.Forecast())
 	}
@@ -122,6 +134,7 @@ func (s *Selection) Foresee(ctx context.Context, job *compiled.Job) (err error) 
 	defer func() { err = errors.Join(err, t.opened.Close()) }()
 	o.DryRun = true
 	e, err := t.opened.Expire(ctx, o)
+	s.Upkeep.ExpiredPaths, s.Upkeep.Notes = e.Locations, slices.Concat(s.Upkeep.Notes, e.Notes)
 	s.Foreseen = slices.Concat(s.Foreseen, e.Notes, WouldExpire(e))
 	return err
 }

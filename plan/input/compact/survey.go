@@ -19,7 +19,9 @@ import (
 // Survey runs the steps of a plan on the chosen files. It does not read the footers again that are still in memory. It
 // can be called once: s forgets its files, so that the memory is free while the job runs.
 func (s *Selection) Survey(ctx context.Context, fsys vfs.FS, job compiled.Job) (*survey.Survey, error) {
-	defer func() { *s = Selection{Partitions: s.Partitions, Store: s.Store, Foreseen: s.Foreseen} }()
+	defer func() {
+		*s = Selection{Partitions: s.Partitions, Store: s.Store, Foreseen: s.Foreseen, Upkeep: s.Upkeep}
+	}()
 	if s.table != nil {
 		return s.table.survey(ctx, fsys, s.Partitions)
 	}

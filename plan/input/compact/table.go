@@ -72,7 +72,7 @@ func selectTable(ctx context.Context, fsys vfs.FS, job compiled.Job, ref locate.
 	if err != nil {
 		return nil, err
 	}
-	if t.orphans, err = tablejob.FindOrphans(ctx, t.opened, job.RemoveOrphans); err != nil {
+	if t.orphans, err = tablejob.FindOrphans(ctx, t.opened, job.Spec()); err != nil {
 		return nil, err
 	}
 	t.output = &survey.Table{Snapshot: t.snapshot, Fields: rewrittenFields(t.snapshot), Opened: t.opened}

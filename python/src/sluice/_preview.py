@@ -11,7 +11,7 @@ from sluice._receipt import Receipt, receipt_of
 
 class Preview(Receipt):
     """What a job with dry_run=True would do. Its items are those of `plan`; a compaction of small files has
-    the item "compactions".
+    the item "compactions", and for a table also "table", with its location and the files that would go.
 
     The properties of a receipt have the figures of the plan, which can be estimates, and 0 where it has none."""
 

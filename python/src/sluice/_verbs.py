@@ -9,7 +9,7 @@ from sluice._keys import CompactOptions, ConvertOptions, JobOptions, KeepOptions
 from sluice._notes import warn_of
 from sluice._options import check, cluster, flags, names_of, output
 from sluice._paths import Path, text_of, texts_of
-from sluice._preview import Preview, result_of
+from sluice._preview import result_of
 from sluice._process import run as call
 from sluice._progress import Progress
 from sluice._query import find_duckdb
@@ -59,7 +59,12 @@ def convert(
 
 def _result(printed: Any, out: str) -> Receipt:
     """Returns the result of a job that may be a compaction, whose dry run prints a list."""
-    return result_of(printed) if isinstance(printed, Mapping) else Preview(out=out, compactions=printed or [])
+    if isinstance(printed, Mapping):
+        return result_of(printed)
+    preview: dict[str, Any] = {"out": out, "compactions": printed or []}
+    if printed and (table := printed[0].pop("table", None)):
+        preview.update(note_details=table.pop("note_details", []), table=table)
+    return result_of(preview)
 
 
 def plan(

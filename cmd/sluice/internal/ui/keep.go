@@ -26,6 +26,9 @@ func Health(w io.Writer, r *keep.Round) error {
 	p := &printer{w: w}
 	p.line("%s\n", t.Render())
 	for _, k := range r.Tables {
+		if k.Location != "" && k.Location != k.Name {
+			p.line("%s is in %s", k.Name, k.Location)
+		}
 		if k.Reason != "" {
 			p.line("%s: %s", k.Name, k.Reason)
 		}
@@ -57,6 +60,9 @@ func Kept(w, faults io.Writer, t *keep.Table, now time.Time) error {
 	if done := workOf(t.Work, "rewrote", "expired", "removed"); done != "" {
 		if len(t.Jobs) > 0 { // the removal of orphans needs none
 			done += fmt.Sprintf(" (job %s)", t.Jobs[len(t.Jobs)-1])
+		}
+		if t.Location != "" && t.Location != t.Name {
+			done += " in " + t.Location
 		}
 		p.line("%s  %s: %s", stamp, t.Name, done)
 	}

@@ -19,6 +19,9 @@ func Plan(w io.Writer, e layout.Explanation, m model.Mode) error {
 	} else {
 		p.line("%s -> %s", strings.Join(e.Input, " "), e.Out)
 	}
+	if _, inCatalog := model.TableName(e.Out); inCatalog && e.Location != "" {
+		p.line("the table is in %s", e.Location)
+	}
 	switch {
 	case e.Nothing != "" && e.Changes != nil:
 		p.line("nothing to do: %s", e.Nothing)

@@ -158,6 +158,9 @@ func (p *printer) commit(t *model.TableReceipt) {
 	if t == nil {
 		return
 	}
+	if t.Location != "" && t.Location != t.Name {
+		p.pair("location", "%s", t.Location)
+	}
 	if t.After != "" {
 		label := map[model.TableFormat]string{model.TableIceberg: "snapshot", model.TableDelta: "version"}[t.Format]
 		text := t.After

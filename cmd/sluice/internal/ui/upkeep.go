@@ -16,7 +16,7 @@ const maxPartitionLines = 20
 
 // Compactions prints what a compaction does with the partitions, and the reasons. Of many partitions it lists those
 // with the most rewritten files, and has one line for the other ones that change, and one for those that do not.
-func Compactions(w io.Writer, parts []layout.Compaction, removesOrphans bool) error {
+func Compactions(w io.Writer, parts []layout.Compaction, removesFiles bool) error {
 	lines, total := parts, sumOf(parts)
 	if len(parts) > maxPartitionLines {
 		lines = summarized(parts)
@@ -37,7 +37,7 @@ func Compactions(w io.Writer, parts []layout.Compaction, removesOrphans bool) er
 	switch {
 	case total.Rewrite > 0:
 		p.line("\n%s into about %s", counted(int64(total.Rewrite), "file"), Count(int64(total.After)))
-	case removesOrphans:
+	case removesFiles:
 		p.line("\nnothing to rewrite")
 	default:
 		p.line("\nnothing to do")
@@ -47,6 +47,13 @@ func Compactions(w io.Writer, parts []layout.Compaction, removesOrphans bool) er
 		p.line("they have %s in %s; a compaction removes no row that readers find", counted(total.RewriteRows, "row"),
 			counted(int64(changed), "partition"))
 	}
+	return p.err
+}
+
+// TableLocation prints where the table of a dry run has its files.
+func TableLocation(w io.Writer, location string) error {
+	p := &printer{w: w}
+	p.line("the table is in %s", location)
 	return p.err
 }
 

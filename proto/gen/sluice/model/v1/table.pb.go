@@ -1358,7 +1358,9 @@ type TableReceipt struct {
 	// Files that no snapshot needed, and that were removed.
 	OrphanFiles int64 `protobuf:"varint,10,opt,name=orphan_files,json=orphanFiles" json:"orphan_files,omitempty"`
 	// The size of these files.
-	OrphanBytes   int64 `protobuf:"varint,11,opt,name=orphan_bytes,json=orphanBytes" json:"orphan_bytes,omitempty"`
+	OrphanBytes int64 `protobuf:"varint,11,opt,name=orphan_bytes,json=orphanBytes" json:"orphan_bytes,omitempty"`
+	// The directory that the metadata of the table names.
+	Location      string `protobuf:"bytes,12,opt,name=location" json:"location,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1468,6 +1470,13 @@ func (x *TableReceipt) GetOrphanBytes() int64 {
 		return x.OrphanBytes
 	}
 	return 0
+}
+
+func (x *TableReceipt) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
 }
 
 var File_sluice_model_v1_table_proto protoreflect.FileDescriptor
@@ -1584,7 +1593,7 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\x0ePartitionField\x12\x16\n" +
 	"\x06source\x18\x01 \x03(\tR\x06source\x12\x1c\n" +
 	"\ttransform\x18\x02 \x01(\tR\ttransform\x12\"\n" +
-	"\rempty_is_null\x18\x03 \x01(\bR\vemptyIsNull\"\xd6\x02\n" +
+	"\rempty_is_null\x18\x03 \x01(\bR\vemptyIsNull\"\xf2\x02\n" +
 	"\fTableReceipt\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\tR\x06format\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -1598,7 +1607,8 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"laterFiles\x12!\n" +
 	"\forphan_files\x18\n" +
 	" \x01(\x03R\vorphanFiles\x12!\n" +
-	"\forphan_bytes\x18\v \x01(\x03R\vorphanBytesBJZAgithub.com/sluice-engine/sluice/proto/gen/sluice/model/v1;modelv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"\forphan_bytes\x18\v \x01(\x03R\vorphanBytes\x12\x1a\n" +
+	"\blocation\x18\f \x01(\tR\blocationBJZAgithub.com/sluice-engine/sluice/proto/gen/sluice/model/v1;modelv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_sluice_model_v1_table_proto_rawDescOnce sync.Once
