@@ -67,6 +67,8 @@ const (
 	FeatureSlices Feature = "slices"
 	// FeatureMerges is optional; see Partitioning.Merges.
 	FeatureMerges Feature = "merges"
+	// FeatureBands is optional; see Partitioning.Band.
+	FeatureBands Feature = "bands"
 	// FeatureCurves is needed for Partitioning.Curves.
 	FeatureCurves Feature = "curves"
 	// FeatureNow is needed for a condition for which HasFixedTime holds.

@@ -114,8 +114,8 @@ func (k PartitionKey) Compare(o PartitionKey) int {
 	return strings.Compare(k.Path, o.Path)
 }
 
-// Shared reports whether it is the key of many values of a bucket; see SharedPath.
-func (k PartitionKey) Shared() bool { return k.Path == SharedPath }
+// Shared reports whether it is the key of many partitions; see SharedPath and BandPath.
+func (k PartitionKey) Shared() bool { return k.Path == SharedPath || k.Path == BandPath }
 
 func (k PartitionKey) String() string {
 	if k.Shared() {

@@ -57,6 +57,9 @@ type Partitioning struct {
 	Own       [][]byte `json:"own,omitempty"`
 	// OwnSlices states that all executors of the job follow Own, so that these values can be sliced.
 	OwnSlices bool `json:"own_slices,omitempty"`
+	// Band is the number of neighbouring buckets whose partitions share pages in a staged job, except those in Own; 0
+	// means that there are no bands. A reduce task separates them, on scratch if they do not fit into its memory.
+	Band int `json:"band,omitempty"`
 	// KeepColumns says that the columns of PartitionBy stay in the files, too.
 	KeepColumns bool `json:"keep_columns,omitempty"`
 	// RowGroups says that round_robin puts all rows of a row group into one partition, so that its pages can be copied.
@@ -144,8 +147,8 @@ func (p Partitioning) WithParts(parts int) Partitioning {
 }
 
 // Joins reports whether each reduce task writes one partition, which consists of one or several buckets or of a part of
-// a bucket.
-func (p Partitioning) Joins() bool { return p.Coalesce && len(p.PartitionBy) == 0 }
+// a bucket. With bands, a task combines the small partitions of each band by itself.
+func (p Partitioning) Joins() bool { return p.Coalesce && len(p.PartitionBy) == 0 && p.Band == 0 }
 
 // NumBuckets returns the number of buckets. PartitionKey.Bucket is always smaller.
 func (p Partitioning) NumBuckets() int {

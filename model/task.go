@@ -118,6 +118,10 @@ type JobConf struct {
 	Grouped bool `json:"grouped,omitempty"`
 	// SlicesAll lets several reduce tasks write a partition also if it is sorted or numbered; see Slices.
 	SlicesAll bool `json:"slices_all,omitempty"`
+	// SortedBytes and LargestBytes estimate the size of all partitions and of the largest one, if map tasks sort and
+	// have SlicesAll. They determine how finely these tasks sample their keys and cut their pieces; 0 is unknown.
+	SortedBytes  int64 `json:"sorted_bytes,omitempty"`
+	LargestBytes int64 `json:"largest_bytes,omitempty"`
 	// Features are the features that the tasks need from an executor.
 	Features []Feature `json:"features,omitempty"`
 
@@ -319,7 +323,7 @@ type ReduceRange struct {
 // partition of its bucket, which the first slice reads.
 func (r *ReduceRange) Contains(k PartitionKey) bool {
 	if r.Only != nil {
-		sharesBucket := r.Slice == 0 && k.Shared() && k.Bucket == r.Only.Bucket
+		sharesBucket := r.Slice == 0 && k.Path == SharedPath && k.Bucket == r.Only.Bucket
 		return k == *r.Only || sharesBucket
 	}
 	if k.Bucket < r.Lo || k.Bucket >= r.Hi {

@@ -224,6 +224,7 @@ var additions = []addition{
 			FeatureMerges:     "partitions of --by and --range-by that are merged in each directory",
 		},
 	},
+	{version: VersionScale, features: map[Feature]string{FeatureBands: "many partitions that share their shuffle blocks"}},
 }
 
 // Features are all features that this version knows, with a description for messages.

@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/input/listing"
 	"github.com/sluice-engine/sluice/plan/output/replace"
 	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/plan/tasks/partitioning"
 )
 
 // Explain returns the figures of a plan without queries. threads is the number of threads of all executors. With exact
@@ -52,6 +53,9 @@ func (p *Plan) explainTasks(ctx context.Context, in *layout.ExplainInput,
 		return e, err
 	}
 	if in.OutBytes, err = p.Schema.OutBytes(&p.Job); err != nil {
+		return e, err
+	}
+	if in.ShuffleBytes, err = partitioning.ShuffleBytes(ctx, p.Rows(), &p.Tasks, p.request.SlotMemory); err != nil {
 		return e, err
 	}
 	if exact {

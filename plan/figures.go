@@ -1,20 +1,33 @@
 package plan
 
 import (
+	"context"
+
 	"github.com/sluice-engine/sluice/formats/text/textfile"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/plan/tasks/partitioning"
 )
+
+// leastTriedBytes is the size of an input from which a job encodes a sample to predict its scratch space. A smaller job
+// would notice the time, and hardly fills a disk. A dry run always does it.
+const leastTriedBytes = 1 << 30
 
 // figures returns those figures of Explain for which nothing must be read. If the job has partition columns, these do
 // not include its partitions and files.
-func figures(s *survey.Survey, j layout.Job) (*model.PlanFigures, error) {
+func figures(ctx context.Context, s *survey.Survey, j layout.Job, memory int64) (*model.PlanFigures, error) {
 	outBytes, err := s.Schema.OutBytes(&s.Job)
 	if err != nil {
 		return nil, err
 	}
-	e := layout.Explain(layout.ExplainInput{Spec: *s.Job.Spec(), Job: j, OutBytes: outBytes, Threads: 1})
+	in := layout.ExplainInput{Spec: *s.Job.Spec(), Job: j, OutBytes: outBytes, Threads: 1}
+	if j.InputBytes >= leastTriedBytes {
+		if in.ShuffleBytes, err = partitioning.ShuffleBytes(ctx, s.Rows(), &j, memory); err != nil {
+			return nil, err
+		}
+	}
+	e := layout.Explain(in)
 	if s.Schema.Input.Records != nil {
 		e.RowsIn.Kind = layout.Estimate
 	}

@@ -87,8 +87,8 @@ type Request struct {
 	SlotMemory int64
 	// SortedParts, OwnSlices and Slices report that no executor lacks the model.Feature of that name.
 	SortedParts, OwnSlices, Slices bool
-	// NoMerges reports that an executor lacks model.FeatureMerges.
-	NoMerges bool
+	// NoMerges and NoBands report that an executor lacks the model.Feature of that name.
+	NoMerges, NoBands bool
 	// Search is needed only by jobs that change single rows.
 	Search rowchange.Resources
 	// Compaction is a choice of files that the caller has made and shown already, or nil.

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/input/listing"
 	"github.com/sluice-engine/sluice/plan/rowchange"
 	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/plan/tasks/partitioning"
 )
 
 // tasks divides the work of a draft.
@@ -38,7 +39,7 @@ func (r *Request) tasks(ctx context.Context, p *Plan) (j layout.Job, err error) 
 			return j, err
 		}
 		j = p.Changes.AddTo(j)
-		j.Figures, err = figures(s, j)
+		j.Figures, err = figures(ctx, s, j, r.SlotMemory)
 		if r.Compaction != nil {
 			j.Store = r.Compaction.Store
 		}
@@ -90,6 +91,9 @@ func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string) (j 
 			return j, err
 		}
 	}
+	staged := r.Execution != model.ExecutionFused
+	s.Partitioning.Bands = staged && !r.NoBands && r.AllRead(model.FeatureBands.Version()) == nil
+	s.Partitioning.Slots = r.Slots
 	s = s.WithAttemptMemory(r.SlotMemory, r.Execution)
 	for i := known; r.Warn != nil && i < len(s.Notes); i++ {
 		r.Warn(s.Notes[i].Text)
@@ -114,7 +118,12 @@ func (r *Request) divide(ctx context.Context, s *survey.Survey, uuid string) (j 
 	if err != nil {
 		return j, err
 	}
-	return s.ChooseLevels(ctx, j, r.OwnSlices && r.AllRead(model.FeatureOwnSlices.Version()) == nil)
+	j, err = s.ChooseLevels(ctx, j, r.OwnSlices && r.AllRead(model.FeatureOwnSlices.Version()) == nil)
+	if err == nil && r.Slices {
+		j.AllowSlices()
+		j.Conf.SortedBytes, j.Conf.LargestBytes, err = partitioning.SortedSizes(ctx, s.Rows(), &j.Conf)
+	}
+	return j, err
 }
 
 // origin returns whether the new files have rows that were in other files of the output. Their UUID shows that.

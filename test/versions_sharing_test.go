@@ -67,3 +67,18 @@ func TestSlicesOnAClusterThatIsScaledToZero(t *testing.T) {
 		sameRows(t, in, out)
 	}
 }
+
+// TestBandsOnlyOnCurrentExecutors requires the same of a job whose partitions share their shuffle blocks.
+func TestBandsOnlyOnCurrentExecutors(t *testing.T) {
+	t.Parallel()
+	in := events(t, 10_000, 2)
+	for _, added := range []string{program, released.Program(t, "..", released.Seventh)} {
+		c, out := startCluster(t, 0), newJob(t).out
+		p := start(t, commandDeadline, "repartition", in, "--by", "event_id", "-n", "500", "--no-fsync", "--out", out,
+			"--coordinator", c.address)
+		c.waitForJob("map tasks", func(s jobStatus) bool { return s.stage("map").Tasks > 0 })
+		c.addExecutorOf(added)
+		p.wait().mustExit(t, 0)
+		sameRows(t, in, out)
+	}
+}

@@ -137,7 +137,7 @@ func (a *app) explain(ctx context.Context, f clusterFlags, j job, exact bool) (e
 	if e, err = d.Explain(ctx, spec); err != nil {
 		return e, err
 	}
-	if text := layout.ScratchWarning(e.ShuffleBytes, j.Replicas, executors); text != "" {
+	if text := layout.ScratchWarning(e.ShuffleBytes, e.Bands, j.Replicas, executors); text != "" {
 		e.Warnings = append(e.Warnings, layout.Warning{Code: model.CodeScratch, Text: text})
 	}
 	if j.SingleFile {

@@ -118,6 +118,8 @@ type PlanJob struct {
 	Slices bool
 	// NoMerges reports that a live executor lacks model.FeatureMerges.
 	NoMerges bool
+	// NoBands reports the same for model.FeatureBands.
+	NoBands bool
 }
 
 // Send asks the shell to send a message on a session. The shell drops a message for a closed session.

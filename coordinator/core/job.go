@@ -461,7 +461,7 @@ func (c *Core) advance(j *job) {
 func (j *job) sharesValues(needs []int) bool {
 	for _, n := range needs {
 		p := j.partitioningOf(n)
-		if p.OwnSlices { // the plan has decided it for all attempts
+		if p.OwnSlices || p.Band > 0 { // the plan has decided it for all attempts
 			continue
 		}
 		limit := int64(p.MaxValues)
@@ -498,7 +498,8 @@ func (c *Core) reduceInput(j *job, n int) layout.ReduceInput {
 		return in
 	}
 	in.Hot = sizes.Hot()
-	in.Parts = conf.Partitioning.Parts
+	in.Parts, in.Band = conf.Partitioning.Parts, conf.Partitioning.Band
+	in.CutByKeys = layout.CutsByKeys(&conf)
 	in.Slices = conf.Slices() && !j.sharesValues(needs)
 	in.Sorted, in.Keys = conf.SortsRuns(), j.Stages[needs[0]].keySamples()
 	in.Join = conf.Partitioning.Joins()

@@ -10,7 +10,7 @@ import (
 // for executors of the coordinator's version. If only older ones arrive, a follow-up of the job is planned for them.
 
 var optionalFeatures = []model.Feature{model.FeatureSortedParts, model.FeatureOwnSlices, model.FeatureSlices,
-	model.FeatureMerges}
+	model.FeatureMerges, model.FeatureBands}
 
 // anyLacks reports whether a live executor has registered without a feature.
 func (c *Core) anyLacks(f model.Feature) bool {

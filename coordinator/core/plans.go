@@ -88,7 +88,8 @@ func (c *Core) beginPlan(j *job) {
 	}
 	c.emit(PlanJob{Job: j.ID, UUID: j.UUID, Spec: spec, SortedParts: !c.anyLacks(model.FeatureSortedParts),
 		OwnSlices: !c.anyLacks(model.FeatureOwnSlices), Slices: !c.anyLacks(model.FeatureSlices),
-		NoMerges: c.anyLacks(model.FeatureMerges), Submitted: c.firstOfChain(j).Submitted})
+		NoMerges: c.anyLacks(model.FeatureMerges), NoBands: c.anyLacks(model.FeatureBands),
+		Submitted: c.firstOfChain(j).Submitted})
 }
 
 // stopPlan ends the planning of a job that is stopped.

@@ -207,7 +207,7 @@ func (j *job) countPartitions(r *model.Receipt, st *stage, hot *layout.Sizes) {
 			continue
 		}
 		r.Partitions += w.Values
-		if st.Kind == model.TaskDirect || len(j.Planned) > 0 || j.Conf.Partitioning.Parts > 0 {
+		if st.Kind == model.TaskDirect || len(j.Planned) > 0 || !j.Conf.Partitioning.MapsPartitions() {
 			hot.Add(nil, w.Hot)
 		}
 	}

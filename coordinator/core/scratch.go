@@ -80,7 +80,8 @@ func (c *Core) runsSince(j *job, at time.Time) bool {
 // scratchWarnings returns a warning if the map outputs of a plan do not fit on the executors. The job runs all the
 // same: the size is an estimate, other jobs release space, and executors can join.
 func (c *Core) scratchWarnings(j *job, p *layout.Job) model.Notes {
-	if w := layout.ScratchWarning(p.ScratchBytes(), j.Spec.Replicas, c.Executors()); w != "" {
+	bands := p.Conf.Partitioning.NumBands()
+	if w := layout.ScratchWarning(p.ScratchBytes(), bands, j.Spec.Replicas, c.Executors()); w != "" {
 		return model.Notes{model.CodeScratch.Warning(w)}
 	}
 	return nil

@@ -84,7 +84,7 @@ func (j *job) countStages(r *model.Receipt) {
 			r.BadRecords.Add(in.badRecords)
 		}
 		if len(j.Planned) == 0 {
-			if j.Conf.Partitioning.Parts == 0 { // otherwise map tasks report parts of partitions
+			if j.Conf.Partitioning.MapsPartitions() {
 				hot.Add(nil, st.Sizes.Hot())
 			}
 		} else if p := j.Planned[n].Program; p != nil && len(p.Reads) > 0 && st.Fixed {

@@ -161,14 +161,19 @@ func (j *job) sources() []model.MapSource {
 func (j *job) ranges() []model.ReduceRange {
 	if j.planned {
 		var sizes layout.Sizes
+		keys := map[model.PartitionKey][]model.KeySample{}
 		for _, m := range j.maps {
 			sizes.Add(m.Buckets, m.Hot)
+			for _, s := range m.Keys {
+				keys[s.Partition] = append(keys[s.Partition], s)
+			}
 		}
 		return layout.Reduce(layout.ReduceInput{
 			NumBuckets: j.conf.Partitioning.NumBuckets(), Buckets: sizes.Buckets(), Hot: sizes.Hot(),
 			TargetFileBytes: j.conf.TargetFileBytes, Threads: j.threads, Slices: j.conf.Slices(),
 			Parts: j.conf.Partitioning.Parts, Join: j.conf.Partitioning.Joins(), Rebalance: j.conf.Partitioning.Rebalance,
-			MinBytes: j.conf.Partitioning.MinBytes, MaxTaskBytes: j.taskBytes,
+			MinBytes: j.conf.Partitioning.MinBytes, MaxTaskBytes: j.taskBytes, Band: j.conf.Partitioning.Band,
+			Sorted: j.conf.SortsRuns(), Keys: keys, CutByKeys: layout.CutsByKeys(&j.conf),
 		})
 	}
 	n := uint32(j.conf.Partitioning.NumBuckets())

@@ -2,10 +2,10 @@ package layout
 
 import "github.com/sluice-engine/sluice/model"
 
-// coalesce combines neighbouring partitions while their sum is at most target, as Spark's CoalesceShufflePartitions
+// Coalesce combines neighbouring partitions while their sum is at most target, as Spark's CoalesceShufflePartitions
 // does, and returns the bounds of each group. A group smaller than minSize is added to a neighbour even if the
 // neighbour then exceeds the target. Groups without bytes are omitted.
-func coalesce(sizes []int64, target, minSize int64) (groups [][2]int) {
+func Coalesce(sizes []int64, target, minSize int64) (groups [][2]int) {
 	from := 0
 	sum := int64(0)
 	last := int64(0) // last is the size of the previous group
@@ -75,7 +75,7 @@ func (p *ReduceInput) parts(bytes int64) int64 {
 // joinSmall makes the tasks of the buckets in [from, to). The tasks cover the range without gaps, as those of Reduce
 // do.
 func (p *ReduceInput) joinSmall(ranges []model.ReduceRange, bytes, rows []int64, from, to int) []model.ReduceRange {
-	groups := coalesce(bytes[from:to], p.TargetFileBytes, p.MinBytes)
+	groups := Coalesce(bytes[from:to], p.TargetFileBytes, p.MinBytes)
 	for i, g := range groups {
 		r := model.ReduceRange{Lo: uint32(from), Hi: uint32(to), Joined: true}
 		if i > 0 {

@@ -37,7 +37,7 @@ func TestCoalesceIsSparks(t *testing.T) {
 			total += s
 		}
 		target := max(min(c.Advisory, (total+c.MinPartitions-1)/c.MinPartitions), c.MinSize)
-		got := coalesce(c.Sizes, target, c.MinSize)
+		got := Coalesce(c.Sizes, target, c.MinSize)
 		// Spark keeps partitions as they are when nothing is put together, and one when all are empty.
 		if len(c.Groups) > 0 && total > 0 && !slices.Equal(got, c.Groups) {
 			t.Errorf("case %d: got %v, want %v", i, got, c.Groups)

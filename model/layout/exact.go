@@ -44,7 +44,7 @@ func directories(in ExplainInput) []Directory {
 // joined returns the partitions that are written: those of the partitioner, combined and divided if the job does so.
 func joined(in ExplainInput, perRow float64) []PartitionRows {
 	p := in.Job.Conf.Partitioning
-	if !p.Joins() {
+	if !p.Coalesce || len(p.PartitionBy) > 0 {
 		return in.Partitions
 	}
 	r := ReduceInput{NumBuckets: p.N, TargetFileBytes: in.Job.Conf.TargetFileBytes, Join: true, Rebalance: p.Rebalance,
@@ -67,7 +67,7 @@ func (e *Explanation) exactly(in ExplainInput) {
 	}
 	e.Directories = directories(in)
 	e.Partitions, e.FilesOut = Figure{Kind: Exact}, Figure{Kind: Estimate}
-	if in.Job.Conf.Partitioning.Joins() {
+	if p := in.Job.Conf.Partitioning; p.Coalesce && len(p.PartitionBy) == 0 {
 		e.Partitions.Kind = Estimate
 	}
 	for _, d := range e.Directories {

@@ -68,7 +68,9 @@ type ExplainInput struct {
 	Values []ColumnValues
 	// OutBytes are the compressed bytes, in the input, of the columns that are written.
 	OutBytes int64
-	Threads  int // of all executors together
+	// ShuffleBytes is the size of the map outputs by a trial; 0 means that it is taken to be OutBytes.
+	ShuffleBytes int64
+	Threads      int // of all executors together
 	// Partitions are all partitions of the job, by path and bucket, if its rows were counted; else nil.
 	Partitions []PartitionRows
 }
@@ -87,6 +89,7 @@ type Explanation struct {
 	Partitioning string          `json:"partitioning"`
 	Execution    model.Execution `json:"execution"`            // how rows are moved to their files
 	TwoLevels    bool            `json:"two_levels,omitempty"` // see model.Partitioning
+	Bands        int             `json:"bands,omitempty"`      // groups of partitions that are shuffled together
 	Codec        string          `json:"codec"`
 	FilesIn      Figure          `json:"files_in"`
 	RowsIn       Figure          `json:"rows_in"`
@@ -138,7 +141,7 @@ func Explain(in ExplainInput) Explanation {
 	p := in.Job.Conf.Partitioning
 	e := Explanation{
 		Input: in.Spec.Input, Out: in.Spec.Out, Partitioning: Layout(in.Spec, p), Execution: model.ExecutionStaged,
-		Codec: in.Job.Conf.FileCodec(), Values: in.Values, TwoLevels: p.TwoLevels,
+		Codec: in.Job.Conf.FileCodec(), Values: in.Values, TwoLevels: p.TwoLevels || p.Band > 0, Bands: p.NumBands(),
 		FilesIn: figure(in.Job.InputFiles, Exact), RowsIn: figure(in.Job.InputRows, Exact),
 		BytesIn: figure(in.Job.InputBytes, Exact),
 		Splits:  figure(int64(len(in.Job.Splits)), Exact),
@@ -164,7 +167,7 @@ func Explain(in ExplainInput) Explanation {
 		if limit := in.Spec.MaxRowsPerFile; limit > 0 && in.Spec.KeepsOrder() {
 			e.FilesOut.Value = max(e.FilesOut.Value, (in.Job.InputRows+limit-1)/limit)
 		}
-		if p.Joins() {
+		if p.Coalesce && len(p.PartitionBy) == 0 {
 			e.Partitions = figure(min(int64(p.N), full+1), Estimate)
 			e.FilesOut = e.Partitions
 		}
@@ -253,12 +256,12 @@ func (e *Explanation) shuffle(p model.Partitioning, in ExplainInput) {
 		e.WriteTasks = e.Splits
 		return
 	}
-	e.ShuffleBytes = figure(in.OutBytes, Estimate)
+	e.ShuffleBytes = figure(cmp.Or(in.ShuffleBytes, in.OutBytes), Estimate)
 	r := ReduceInput{Buckets: []model.BucketSize{{Bytes: in.OutBytes}}, TargetFileBytes: in.Job.Conf.TargetFileBytes,
 		Threads: in.Threads}
 	tasks := in.OutBytes/r.TaskBytes() + 1
-	if p.TwoLevels {
-		tasks = min(tasks, int64(p.Buckets+len(p.Own)))
+	if e.TwoLevels {
+		tasks = min(tasks, int64(cmp.Or(p.NumBands(), p.Buckets)+len(p.Own)))
 	}
 	e.WriteTasks = figure(max(min(tasks, e.Partitions.Value), 1), Estimate)
 }
@@ -312,7 +315,7 @@ func (e *Explanation) warn(p model.Partitioning, in ExplainInput, distinct, full
 			Better: betterCommand(*cmp.Or(in.Given, &in.Spec), better),
 		})
 	}
-	if p.MaxValues > 0 && !p.TwoLevels && distinct > int64(p.MaxValues) {
+	if p.MaxValues > 0 && !e.TwoLevels && distinct > int64(p.MaxValues) {
 		e.Warnings = append(e.Warnings, Warning{
 			Code: model.CodeMemory,
 			Text: fmt.Sprintf("%s values of %s exceed --max-partition-values %s: the rows of the further values are buffered together and separated later, which keeps to the memory limit and takes more time",

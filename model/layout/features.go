@@ -135,6 +135,9 @@ func (found featureSet) ofConf(c *model.JobConf) {
 	if c.SlicesAll {
 		found[model.FeatureSlices] = true
 	}
+	if p.Band > 0 {
+		found[model.FeatureBands] = true
+	}
 	if p.Merges {
 		found[model.FeatureMerges] = true
 	}

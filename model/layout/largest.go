@@ -20,7 +20,8 @@ func (s *Sizes) LargestHot(n int) (values []model.ValueSize) {
 }
 
 // Largest returns the n partitions with the most bytes, largest first, and the rows of all partitions. The sizes of
-// numbered partitions are exact, and their keys have the number as the bucket. The others are those of Hot.
+// numbered partitions are exact unless they share bands, and their keys have the number as the bucket. The others are
+// those of Hot.
 func (s *Sizes) Largest(p model.Partitioning, n int) (values []model.ValueSize, rows int64) {
 	var sums []model.ValueSize
 	for _, b := range s.Buckets() {
@@ -31,7 +32,7 @@ func (s *Sizes) Largest(p model.Partitioning, n int) (values []model.ValueSize, 
 		sums[len(sums)-1].Rows += b.Rows
 		sums[len(sums)-1].Bytes += b.Bytes
 	}
-	if !p.Numbered() || len(p.PartitionBy) > 0 {
+	if !p.Numbered() || len(p.PartitionBy) > 0 || p.Band > max(p.Parts, 1) {
 		var whole Sizes
 		for _, v := range s.hot {
 			v.Key.Bucket = p.PartitionOf(v.Key.Bucket)

@@ -50,11 +50,11 @@ func InitialPartitions(bytes, targetFile int64, columns int, sorted bool) int {
 	return int(max(min(math.Ceil(files), float64(most)), model.DefaultInitialPartitionNum))
 }
 
-// Sharing describes the map stage of a job that partitions by value.
+// Sharing describes the map stage of a job.
 type Sharing struct {
 	Bytes   int64 // of all map outputs
 	Columns int
-	// Segments is the number of map outputs and their spills, and Values the mean number of values in one.
+	// Segments is the number of map outputs and their spills, and Values the mean number of partitions in one.
 	Segments, Values int64
 	TargetFileBytes  int64
 }
@@ -72,18 +72,31 @@ const (
 	maxOwnBytes = 32 << 10
 )
 
-// Buckets returns the number of buckets for a shuffle in two levels, or 0 if every value should have its own pages.
+// Buckets returns the number of buckets for values that are separated in memory, which executors of all versions can
+// do. It is 0 if every value should have its own pages, or if the job is so large that it needs Bands.
 func (s Sharing) Buckets() int {
-	chunks := s.Segments * s.Values * int64(s.Columns)
-	if chunks < fewChunks || s.Bytes/chunks >= smallChunk {
+	if !s.hasSmallChunks() {
 		return 0
 	}
-	n := min(s.Bytes/smallBucket, manyBuckets, s.Bytes/s.Segments/int64(s.Columns)/smallChunk, s.Values/leastSharing)
-	n = max(n, s.Bytes/largeBucket, 1)
+	n := s.inMemory()
 	if n > model.DefaultBuckets || n*leastSharing > s.Values {
 		return 0
 	}
 	return int(n)
+}
+
+func (s Sharing) hasSmallChunks() bool {
+	chunks := s.Segments * s.Values * int64(s.Columns)
+	return chunks >= fewChunks && s.Bytes/chunks < smallChunk
+}
+
+// withLargeChunks returns the number of partitions up to which chunks are not small.
+func (s Sharing) withLargeChunks() int64 { return s.Bytes / s.Segments / int64(s.Columns) / smallChunk }
+
+// inMemory returns a number of buckets of which each can be separated in memory.
+func (s Sharing) inMemory() int64 {
+	n := min(s.Bytes/smallBucket, manyBuckets, s.withLargeChunks(), s.Values/leastSharing)
+	return max(n, s.Bytes/largeBucket, 1)
 }
 
 // MayHaveLargeValues reports whether the sizes of values matter: not if all of them fit into one bucket and one file.
@@ -93,11 +106,16 @@ func (s Sharing) MayHaveLargeValues() bool { return s.Bytes > min(largeBucket, s
 // that fill a file or half a bucket. sizes has the estimated bytes of values. sliced reports that a value may be large
 // enough for several tasks.
 func (s Sharing) Own(sizes map[string]int64) (paths [][]byte, sliced bool) {
-	least := min(2*smallChunk*int64(s.Columns)*s.Segments, s.TargetFileBytes, largeBucket/2)
+	paths = largest(sizes, min(2*smallChunk*int64(s.Columns)*s.Segments, s.TargetFileBytes, largeBucket/2))
+	fillsSlice := func(path []byte) bool { return sizes[string(path)] >= sliceFiles*s.TargetFileBytes }
+	return paths, slices.ContainsFunc(paths, fillsSlice)
+}
+
+// largest returns the paths with at least some bytes, ascending. If there are too many, it returns the largest ones.
+func largest(sizes map[string]int64, least int64) (paths [][]byte) {
 	for path, n := range sizes {
 		if n >= least {
 			paths = append(paths, []byte(path))
-			sliced = sliced || n >= sliceFiles*s.TargetFileBytes
 		}
 	}
 	slices.SortFunc(paths, func(a, b []byte) int {
@@ -109,7 +127,7 @@ func (s Sharing) Own(sizes map[string]int64) (paths [][]byte, sliced bool) {
 	}
 	paths = paths[:n]
 	slices.SortFunc(paths, bytes.Compare)
-	return paths, sliced
+	return paths
 }
 
 // ExpectedValues estimates the number of different values in a number of rows from a sample of them, which has the rows

@@ -96,6 +96,10 @@ type ReduceInput struct {
 	Join, Rebalance bool
 	// Parts is the number of buckets of a partition, if it has several; see model.Partitioning.Parts.
 	Parts int
+	// Band is that of model.Partitioning. No task reads a part of a band.
+	Band int
+	// CutByKeys states that map tasks have cut the pieces of large sorted partitions; see SlicedRows.
+	CutByKeys bool
 	// MinBytes is the size below which Join always adds a bucket to a neighbour.
 	MinBytes int64
 }
@@ -135,8 +139,8 @@ func Reduce(p ReduceInput) []model.ReduceRange {
 	hot := hotTasks(p.Hot, taskBytes)
 	var ranges []model.ReduceRange
 	full := true
-	for _, b := range p.Buckets {
-		rest := without(b, hot)
+	for _, b := range p.inBands() {
+		rest := without(b, uint32(max(p.Band, 1)), hot)
 		if rest.Rows <= 0 {
 			continue
 		}
@@ -173,6 +177,7 @@ func (p ReduceInput) whole() []model.ReduceRange {
 	summed := p
 	summed.Buckets, summed.Hot = sums, nil
 	summed.NumBuckets, summed.Parts = p.NumBuckets/p.Parts, 0
+	summed.Band = p.Band / p.Parts
 	var ranges []model.ReduceRange
 	for _, r := range Reduce(summed) {
 		r.Lo *= parts
@@ -214,9 +219,9 @@ func appendSlices(ranges []model.ReduceRange, v model.ValueSize, n int64) []mode
 	return ranges
 }
 
-// without returns the bucket without its hot values.
-func without(b model.BucketSize, hot []model.ValueSize) model.BucketSize {
-	for _, v := range hot[firstIn(hot, b.Bucket):firstIn(hot, b.Bucket+1)] {
+// without returns a band of a width without its hot values.
+func without(b model.BucketSize, width uint32, hot []model.ValueSize) model.BucketSize {
+	for _, v := range hot[firstIn(hot, b.Bucket):firstIn(hot, b.Bucket+width)] {
 		b.Rows -= v.Rows
 		b.Bytes -= v.Bytes
 	}

@@ -31,9 +31,10 @@ func (j *Job) ScratchBytes() Figure {
 }
 
 // ScratchWarning returns a warning if the free scratch space of all executors is less than the map outputs of a job
-// need, with their copies. It returns "" if there is no executor, or if one does not report its space.
-func ScratchWarning(outputs Figure, replicas int, executors []model.ExecutorStatus) string {
-	var free, n int64
+// need, with their copies. Each slot needs room for one of the job's bands next to them. It returns "" if there is no
+// executor, or if one does not report its space.
+func ScratchWarning(outputs Figure, bands, replicas int, executors []model.ExecutorStatus) string {
+	var free, slots, n int64
 	for _, x := range executors {
 		if x.State == "lost" || x.State == "leaving" {
 			continue
@@ -42,10 +43,15 @@ func ScratchWarning(outputs Figure, replicas int, executors []model.ExecutorStat
 			return ""
 		}
 		free += cmp.Or(x.ScratchShare, x.ScratchFree)
+		slots += int64(max(x.Slots, 1))
 		n++
 	}
 	copies := min(int64(max(replicas, 1)), n)
-	if outputs.Value*copies <= free {
+	var separated int64
+	if bands > 0 && outputs.Value/int64(bands) > largeBucket {
+		separated = outputs.Value / int64(bands) * min(slots, int64(bands))
+	}
+	if outputs.Value*copies+separated <= free {
 		return ""
 	}
 	need := "about "
@@ -55,6 +61,9 @@ func ScratchWarning(outputs Figure, replicas int, executors []model.ExecutorStat
 	need += model.Size(outputs.Value * copies).String()
 	if copies > 1 {
 		need += " with their copies"
+	}
+	if separated > 0 {
+		need += fmt.Sprintf(", its reduce tasks up to %s more", model.Size(separated))
 	}
 	return fmt.Sprintf("the scratch space may not hold this job: its map outputs need %s, and %s are free on %s; "+
 		"give the executors more space (--temp-dir, --temp-limit), start more of them, or read less input at a time",

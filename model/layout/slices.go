@@ -2,6 +2,7 @@ package layout
 
 import (
 	"bytes"
+	"math"
 	"slices"
 	"sort"
 
@@ -18,13 +19,42 @@ const (
 	sliceSamples = 96
 	// maxReaders limits the mean number of slices that fetch and decode the same piece.
 	maxReaders = 3
+	// maxCutReaders replaces it if the pieces were cut for the slices.
+	maxCutReaders = 1.8
+	// piecesPerSlice is how many pieces a sorted run has for each slice. A bound between two slices lies in only one of
+	// them, so a row is fetched 1.5 times on average, wherever the bounds are.
+	piecesPerSlice = 2
+	// fewPieces is the number of pieces of a run that cost too little to matter, however small they are.
+	fewPieces = 128
 	// maxSamples limits the samples of a map output, which the journal contains.
 	maxSamples = 256
 )
 
-// SampleDistance returns the bytes between two samples of the sort keys in a map output of a size.
-func SampleDistance(outputBytes, target int64) int64 {
-	return max(SliceBytes(target)/(sliceSamples*4/3), outputBytes/maxSamples)
+// SampleDistance returns the bytes between two samples of the sort keys in a map output of a size. The coordinator
+// keeps all samples, so they are farther apart in a large job.
+func SampleDistance(outputBytes int64, c *model.JobConf) int64 {
+	return max(sortedSliceBytes(c)/(sliceSamples*4/3), outputBytes/maxSamples)
+}
+
+// sortedSliceBytes returns the size of a slice of a sorted partition. A large job needs no more slices than bands.
+func sortedSliceBytes(c *model.JobConf) int64 {
+	return max(SliceBytes(c.TargetFileBytes), min(c.SortedBytes/usualBands, largestBand))
+}
+
+// CutsByKeys reports whether a sorted partition is expected to fill several slices.
+func CutsByKeys(c *model.JobConf) bool { return c.SlicesAll && c.LargestBytes >= 2*sortedSliceBytes(c) }
+
+// SlicedRows returns the most rows of a piece for a partition that has some of the rows of a sorted run. If they were
+// one piece, it would have keys of every slice, and all tasks of the partition would fetch it. The run has runRows,
+// which take columnBytes in a column on average.
+func SlicedRows(c *model.JobConf, rows, runRows, columnBytes int64) int64 {
+	share, slice := float64(rows)/float64(runRows), float64(sortedSliceBytes(c))
+	numSlices := min(share*float64(c.SortedBytes), float64(c.LargestBytes)) / slice
+	pieces := min(piecesPerSlice*numSlices, share*float64(max(fewPieces, columnBytes/smallChunk)))
+	if numSlices < 1.5 || pieces < piecesPerSlice {
+		return math.MaxInt64
+	}
+	return int64(math.Ceil(float64(rows) / pieces))
 }
 
 // SliceBytes returns the least size of a slice whose size is estimated.
@@ -117,13 +147,17 @@ func (p *ReduceInput) sliceByKeys(v model.ValueSize) []model.ReduceRange {
 		least = max(least, sliceSamples*s.Bytes)
 	}
 	whole := model.ReduceRange{Lo: v.Key.Bucket, Hi: v.Key.Bucket + 1, Only: &v.Key, Rows: v.Rows, Bytes: v.Bytes}
+	readers := float64(maxReaders)
+	if p.CutByKeys {
+		readers = maxCutReaders
+	}
 	for ; ; least += least / 4 {
 		ends := EvenRuns(sizes, least)
 		if len(ends) == 1 {
 			return []model.ReduceRange{whole}
 		}
 		bounds := lists.Of(ends[:len(ends)-1], func(end int) []byte { return keys[end] })
-		if numReads(samples, bounds) > maxReaders*len(samples) {
+		if float64(numReads(samples, bounds)) > readers*float64(len(samples)) {
 			continue
 		}
 		ranges := appendSlices(nil, v, int64(len(ends)))

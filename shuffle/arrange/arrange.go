@@ -1,5 +1,5 @@
 // Package arrange puts the rows of a bucket into their order when all of them have arrived (model.Partitioning.Parts):
-// by their sort keys, or in a random order.
+// by their sort keys, or in a random order. It also puts the rows of a band into the order of their partitions.
 //
 // The rows are decoded and gathered leaf by leaf. The new pieces are about as large as a row group, so that they can be
 // written unchanged.
@@ -24,6 +24,7 @@ import (
 // Arranger arranges one bucket after another, and keeps its buffers. One goroutine at a time uses it.
 type Arranger struct {
 	shuffled  *partition.Shuffled // nil if rows are sorted
+	separates bool                // it is a result of NewSeparator
 	keyer     *order.Keyer
 	keyLeaves []decoded
 	keys      order.Keys
@@ -101,22 +102,35 @@ func (a *Arranger) Arrange(crew *parallel.Crew, bucket uint32, pieces []*block.P
 		return nil, err
 	}
 	n := int(max((int64(rows)+a.PieceRows/2)/a.PieceRows, 1))
+	out := a.emptyPieces(0, rows, n, a.shuffled == nil)
+	if err := a.fillAll(crew, pieces, out); err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// emptyPieces divides a number of the arranged rows, from start on, evenly among n pieces without pages.
+func (a *Arranger) emptyPieces(start, rows, n int, sorted bool) []*block.Piece {
 	out := make([]*block.Piece, n)
 	for i := range out {
-		from, to := rows*i/n, rows*(i+1)/n
+		from, to := start+rows*i/n, start+rows*(i+1)/n
 		out[i] = &block.Piece{Rows: int64(to - from), Chunks: make([]block.Chunk, len(a.leaves))}
-		if a.shuffled == nil {
+		if sorted {
 			out[i].Span = a.span(from, to)
 		}
 	}
+	return out
+}
+
+// fillAll makes the pages of new pieces. If it fails, it releases them.
+func (a *Arranger) fillAll(crew *parallel.Crew, pieces, out []*block.Piece) error {
 	err := a.gatherAll(crew, pieces, out)
 	if err != nil {
 		for _, p := range out {
 			a.Recycle(p)
 		}
-		return nil, err
 	}
-	return out, nil
+	return err
 }
 
 // Recycle releases the memory of a new piece.

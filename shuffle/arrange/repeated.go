@@ -18,7 +18,7 @@ const (
 
 // repeatedKeys returns order.Sorter.Repeats if a leaf is made from the keys, and otherwise nil.
 func (a *Arranger) repeatedKeys(leaf int) []bool {
-	if a.shuffled != nil || !a.keyer.OneText() || a.keyer.Leaves()[0] != leaf {
+	if a.shuffled != nil || a.separates || !a.keyer.OneText() || a.keyer.Leaves()[0] != leaf {
 		return nil
 	}
 	if a.leaves[leaf].enc.Leaf().MaxDefinitionLevel() > 1 { // a key does not store the level of a null

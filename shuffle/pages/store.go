@@ -115,6 +115,13 @@ func (s *Store) AddPaths(column *schema.Column, waiting *vector.Vector) (*Leaf, 
 	})
 }
 
+// AddLabels adds a last leaf that the pieces of all partitions have. It is called before the first run.
+func (s *Store) AddLabels(column *schema.Column) *Leaf {
+	l := newLeaf(column, s.pieceRows, s.encoding)
+	s.leaves = append(s.leaves, l)
+	return l
+}
+
 // Run describes the rows that are gathered next.
 type Run struct {
 	Rows int64

@@ -77,6 +77,7 @@ type Assigner struct {
 	byPath  map[string]uint32 // id by directory of the file, if files are partitioned by directory
 	shared  shared
 	planned planned
+	bands   *bands  // nil if the partitioning has none
 	merges  *merges // nil if each bucket is a partition
 
 	current []uint32
@@ -105,6 +106,10 @@ func New(p model.Partitioning, input *schema.Schema) (*Assigner, error) {
 	if p.TwoLevels {
 		a.limit = plannedNames
 		a.planned = newPlanned(p.Own)
+	}
+	if p.Band > 0 {
+		a.limit = plannedNames
+		a.bands = newBands(p)
 	}
 	if p.Merges {
 		a.merges = newMerges(p.Divided)
@@ -167,7 +172,7 @@ func New(p model.Partitioning, input *schema.Schema) (*Assigner, error) {
 	if len(a.dirs) > 1 {
 		a.tuples = make([]tuples, len(a.dirs)-1)
 	}
-	if len(a.dirs) == 0 {
+	if len(a.dirs) == 0 && a.bands == nil {
 		a.plainID = make([]uint32, max(a.n, 1))
 	}
 	return a, nil
@@ -324,7 +329,11 @@ func (a *Assigner) AssignPrepared(src Source, vecs []*vector.Vector, rows int, p
 		if err := a.numbers(src, vecs, p.numbers, ids); err != nil {
 			return err
 		}
-		a.finishNumbers(ids)
+		if a.bands != nil {
+			a.bandNumbers(ids)
+		} else {
+			a.finishNumbers(ids)
+		}
 		return nil
 	}
 	if err := a.assignPaths(vecs, p, ids); err != nil {
@@ -335,7 +344,9 @@ func (a *Assigner) AssignPrepared(src Source, vecs []*vector.Vector, rows int, p
 		return nil
 	}
 	if a.kind == model.PartitionValue {
-		if !a.pathsAreIDs() {
+		if a.bands != nil {
+			a.bandPaths(nil, ids)
+		} else if !a.pathsAreIDs() {
 			a.finishValues(ids)
 		}
 		return nil
@@ -347,7 +358,11 @@ func (a *Assigner) AssignPrepared(src Source, vecs []*vector.Vector, rows int, p
 	if a.merges != nil {
 		a.merge(a.next, ids)
 	}
-	a.finishPairs(a.next, ids)
+	if a.bands != nil {
+		a.bandPaths(a.next, ids)
+	} else {
+		a.finishPairs(a.next, ids)
+	}
 	return nil
 }
 

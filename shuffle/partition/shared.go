@@ -64,6 +64,17 @@ func (s *shared) begin(rows int) {
 // noPath is the path number of rows without a path.
 const noPath = math.MaxUint32
 
+// textOf returns the path of a number, which may be a temporary one.
+func (a *Assigner) textOf(path uint32) string {
+	switch {
+	case path == noPath:
+		return ""
+	case path < temporary:
+		return a.path(path)
+	}
+	return a.join(len(a.dirs)-1, path)
+}
+
 // entry returns the index of a path in the batch's dictionary. number is the partition number, if the path does not
 // determine it.
 func (a *Assigner) entry(path uint32, number *uint32) uint32 {
@@ -84,14 +95,7 @@ func (a *Assigner) entry(path uint32, number *uint32) uint32 {
 	}
 	e, ok := s.entries[entry]
 	if !ok {
-		var text string
-		switch {
-		case path == noPath:
-		case path < temporary:
-			text = a.path(path)
-		default:
-			text = a.join(len(a.dirs)-1, path)
-		}
+		text := a.textOf(path)
 		var bucket uint32
 		if number != nil {
 			bucket = *number
@@ -135,5 +139,6 @@ func (a *Assigner) sharedID(bucket uint32) uint32 {
 }
 
 // Paths returns a vector of PathLeaf for the last batch: the path of every row in a shared partition, and "" for the
-// other rows. It is nil if there are no shared partitions in the batch. It belongs to the caller.
+// other rows. It is nil if there are no shared partitions in the batch. It belongs to the caller. With bands it has
+// the labels of the rows.
 func (a *Assigner) Paths() *vector.Vector { return a.shared.vec }

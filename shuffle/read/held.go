@@ -1,7 +1,6 @@
 package read
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -11,7 +10,6 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/merge"
 	"github.com/sluice-engine/sluice/shuffle/resources"
 	"github.com/sluice-engine/sluice/shuffle/sink"
-	"github.com/sluice-engine/sluice/shuffle/store"
 )
 
 // held collects the sorted pieces of one partition until all have arrived: in memory, and beyond a limit in files.
@@ -24,12 +22,6 @@ type held struct {
 	bytes  int64 // of them
 	files  []*file
 	filed  []merge.Piece
-}
-
-// file has pieces that do not fit into memory.
-type file struct {
-	seg    model.Segment
-	reader *store.Reader
 }
 
 func (h *held) any() bool { return len(h.memory)+len(h.files) > 0 }
@@ -46,36 +38,12 @@ func (h *held) add(p *fetched) error {
 }
 
 // spill writes the pieces in memory to a file.
-func (h *held) spill() (err error) {
-	w, err := store.NewWriter(h.r.FS, h.r.Dir, h.r.Attempt, h.r.files)
-	h.r.files++
+func (h *held) spill() error {
+	f, err := h.r.spill(blocksOf(h.memory))
 	if err != nil {
 		return err
 	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, w.Abort())
-		}
-	}()
-	var buf []byte
-	for _, p := range h.memory {
-		if buf, err = block.AppendPiece(buf[:0], p.Piece); err != nil {
-			return err
-		}
-		if err := w.Append(model.PartitionKey{}, buf, p.Rows, p.Span); err != nil {
-			return err
-		}
-	}
-	f := &file{}
-	if f.seg, err = w.Seal(); err != nil {
-		return err
-	}
 	h.files = append(h.files, f)
-	h.r.counters.spills++
-	h.r.counters.spilledBytes += f.seg.DataBytes
-	if f.reader, err = store.Open(h.r.FS, f.seg); err != nil {
-		return err
-	}
 	for i, e := range f.reader.Entries() {
 		decoded := merge.DecodedPiece(h.memory[i].Piece)
 		h.memory[i].Release()
@@ -109,16 +77,10 @@ func (h *held) clear() error {
 			p.Release()
 		}
 	}
-	var errs []error
-	for _, f := range h.files {
-		if f.reader != nil {
-			errs = append(errs, f.reader.Close())
-		}
-		errs = append(errs, store.Remove(h.r.FS, f.seg))
-	}
+	files := h.files
 	h.memory = nil
 	h.filed = nil
 	h.files = nil
 	h.bytes = 0
-	return errors.Join(errs...)
+	return removeFiles(h.r.FS, files)
 }

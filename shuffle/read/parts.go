@@ -1,11 +1,13 @@
 package read
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/shuffle/arrange"
@@ -59,7 +61,7 @@ func (b *bucket) add(ctx context.Context, crew *parallel.Crew, p *fetched) (err 
 	case b.bytes+size > b.r.limit(resources.Collecting) && b.r.Conf.Partitioning.Kind != model.PartitionShuffled:
 		err = b.endRun(crew)
 	}
-	b.key = p.key
+	b.key, b.left = p.key, cmp.Or(b.left, p.Left)
 	b.pieces = append(b.pieces, p.Piece)
 	b.bytes += size
 	return err
@@ -75,16 +77,26 @@ func decodedBytes(p *block.Piece) int64 {
 	return size
 }
 
-// endRun sorts the collected rows into a run. Its pieces are small, because a merge decodes one of each run.
-func (b *bucket) endRun(crew *parallel.Crew) error {
+// mergedRows returns the rows of a piece in the sorted run that is made of some pieces. They are few, because a merge
+// decodes one piece of each run.
+func (r *reader) mergedRows(pieces []sink.Piece) int64 {
 	rows, size := int64(0), int64(1)
-	for _, p := range b.pieces {
+	for _, p := range pieces {
 		rows += p.Rows
 		size += merge.DecodedPiece(p.Piece)
 	}
-	decoded := size + merge.KeyMemory(rows, b.r.Conf.KeyBytes)
-	pieceRows := max(rows*b.r.limit(resources.Merges)/mergedRuns/decoded, 1)
-	return b.arrange(crew, pieceRows, func(p sink.Piece) error { return b.runs.add(&fetched{key: b.key, Piece: p}) })
+	decoded := size + merge.KeyMemory(rows, r.Conf.KeyBytes)
+	return max(rows*r.limit(resources.Merges)/mergedRuns/decoded, 1)
+}
+
+func blocksOf(pieces []sink.Piece) []*block.Piece {
+	return lists.Of(pieces, func(p sink.Piece) *block.Piece { return p.Piece })
+}
+
+// endRun sorts the collected rows into a run.
+func (b *bucket) endRun(crew *parallel.Crew) error {
+	hold := func(p sink.Piece) error { return b.runs.add(&fetched{key: b.key, Piece: p}) }
+	return b.arrange(crew, b.r.mergedRows(b.pieces), hold)
 }
 
 // flush passes the rows on.
@@ -103,12 +115,8 @@ func (b *bucket) flush(ctx context.Context, crew *parallel.Crew) error {
 
 // arrange puts the collected rows into order, and passes them to a function that owns its piece.
 func (b *bucket) arrange(crew *parallel.Crew, pieceRows int64, to func(sink.Piece) error) error {
-	loaded := make([]*block.Piece, len(b.pieces))
-	for i := range b.pieces {
-		loaded[i] = b.pieces[i].Piece
-	}
 	b.arranger.PieceRows = pieceRows
-	pieces, err := b.arranger.Arrange(crew, b.key.Bucket, loaded)
+	pieces, err := b.arranger.Arrange(crew, b.key.Bucket, blocksOf(b.pieces))
 	b.release()
 	for _, p := range pieces {
 		if err != nil {

@@ -35,6 +35,7 @@ type reader struct {
 
 	shared    *held // of the current bucket
 	separator *merge.Merger
+	band      *band // nil unless the job has bands
 	value     *held // of the current value, in a sorted job
 	sorter    *merge.Merger
 	keys      keyReader // for a slice of a sorted partition
@@ -88,6 +89,11 @@ func newReader(c *Config, w *sink.Writer, stream fetch.Stream, out *schema.Schem
 			return nil, err
 		}
 	}
+	if c.Conf.Partitioning.Band > 0 {
+		if r.band, err = newBand(r, out, conf.Block); err != nil {
+			return nil, err
+		}
+	}
 	if c.Conf.SortsRuns() {
 		r.sorter = merge.New(conf)
 		r.keys = keyReader{leaves: r.leaves, keyer: keyer}
@@ -126,6 +132,12 @@ func (r *reader) copy(ctx context.Context, crew *parallel.Crew) error {
 			}
 			continue // pieces of the bucket may have been read in the meantime
 		}
+		if r.band != nil && r.band.any() && (p == nil || p.key != r.band.key) {
+			if err := r.band.flush(ctx, crew); err != nil {
+				return err
+			}
+			continue
+		}
 		if p == nil {
 			return r.flush(ctx, crew)
 		}
@@ -133,6 +145,8 @@ func (r *reader) copy(ctx context.Context, crew *parallel.Crew) error {
 		switch {
 		case !p.key.Shared():
 			err = r.give(ctx, crew, p)
+		case r.band != nil:
+			err = r.band.add(crew, p)
 		case r.Range.Only != nil && r.Conf.Partitioning.OwnSlices: // the value has no rows in shared pages
 			p.Release()
 		default:
@@ -145,8 +159,7 @@ func (r *reader) copy(ctx context.Context, crew *parallel.Crew) error {
 	}
 }
 
-// separate passes the values of the shared partition to the sink. Before each of them it passes the pieces of the
-// stream that belong before it.
+// separate passes the values of the shared partition to the sink.
 func (r *reader) separate(ctx context.Context, crew *parallel.Crew) error {
 	key := r.shared.key
 	pieces := r.shared.pieces()
@@ -156,22 +169,28 @@ func (r *reader) separate(ctx context.Context, crew *parallel.Crew) error {
 			release()
 			return nil
 		}
-		for {
-			own, err := r.peek(ctx)
-			if err == nil && own != nil && own.key.Compare(key) <= 0 {
-				r.head = nil
-				err = r.give(ctx, crew, own)
-			} else if err == nil {
-				break
-			}
-			if err != nil {
-				release()
-				return err
-			}
-		}
-		return r.give(ctx, crew, &fetched{key: key, Piece: sink.Piece{Piece: p, From: r.Attempt, Release: release}})
+		return r.giveInOrder(ctx, crew, &fetched{key: key, Piece: sink.Piece{Piece: p, From: r.Attempt, Release: release}})
 	})
 	return errors.Join(err, r.shared.clear())
+}
+
+// giveInOrder is give for a piece that was separated from others. First it passes on the pieces of the stream that
+// belong before it.
+func (r *reader) giveInOrder(ctx context.Context, crew *parallel.Crew, p *fetched) error {
+	for {
+		own, err := r.peek(ctx)
+		if err == nil && (own == nil || own.key.Compare(p.key) > 0) {
+			return r.give(ctx, crew, p)
+		}
+		if err == nil {
+			r.head = nil
+			err = r.give(ctx, crew, own)
+		}
+		if err != nil {
+			p.Release()
+			return err
+		}
+	}
 }
 
 // give passes on a piece of a value, and owns it.
@@ -180,7 +199,7 @@ func (r *reader) give(ctx context.Context, crew *parallel.Crew, p *fetched) erro
 		return r.bucket.add(ctx, crew, p)
 	}
 	if r.value == nil {
-		p.Left = r.left
+		p.Left = cmp.Or(p.Left, r.left)
 		r.left = max(r.left-p.Rows, 0)
 		return r.w.Append(p.key, p.Piece)
 	}
@@ -236,7 +255,7 @@ func (r *reader) peek(ctx context.Context) (*fetched, error) {
 	}
 	p.From = r.Sources[item.Source].Attempt
 	leaves := r.leaves
-	if p.key.Shared() {
+	if p.key.Shared() || r.band != nil {
 		leaves = r.sharing
 	}
 	p.Piece.Piece, err = block.DecodeVerified(leaves, item.Data, item.Checksum)
@@ -244,8 +263,11 @@ func (r *reader) peek(ctx context.Context) (*fetched, error) {
 	case err != nil:
 	case p.Rows != item.Rows:
 		err = errRows
+	case p.key.Path == model.BandPath:
 	case p.Span == nil && (r.value != nil || p.key.Shared()):
 		err = errNoKeys
+	case r.band != nil: // a partition with pages of its own needs no labels
+		p.Chunks = p.Chunks[:len(r.leaves)]
 	}
 	if err != nil {
 		r.Buffers.Put(item.Data)
@@ -273,6 +295,9 @@ func (r *reader) close() error {
 	}
 	if r.bucket != nil {
 		err = errors.Join(err, r.bucket.clear())
+	}
+	if r.band != nil {
+		err = errors.Join(err, r.band.clear())
 	}
 	if r.head != nil {
 		r.head.Release()

@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/order"
+	"github.com/sluice-engine/sluice/shuffle/partition"
 	"github.com/sluice-engine/sluice/shuffle/sink"
 	"github.com/sluice-engine/sluice/shuffle/store"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -119,7 +120,10 @@ func SampleKeys(ctx context.Context, fsys vfs.FS, conf *model.JobConf,
 		return nil, err
 	}
 	s := sampler{keyReader: keyReader{leaves: parquet.Leaves(sc)},
-		distance: layout.SampleDistance(out.Bytes, conf.TargetFileBytes)}
+		distance: layout.SampleDistance(out.Bytes, conf)}
+	if conf.Partitioning.Band > 0 {
+		s.leaves = append(s.leaves, partition.PathLeaf)
+	}
 	if s.keyer, err = order.ForJob(sc, conf); err != nil {
 		return nil, err
 	}

@@ -81,7 +81,7 @@ func newAttempt(c Config, rules pages.Rules) (*attempt, error) {
 
 // keepsPages reports whether the pages of a job's pieces usually become pages of its output.
 func keepsPages(c *model.JobConf) bool {
-	return !c.SortsRuns() && c.Partitioning.Parts == 0 && !c.Partitioning.TwoLevels && !c.RecordOutput()
+	return !c.SortsRuns() && c.Partitioning.MapsPartitions() && !c.Partitioning.TwoLevels && !c.RecordOutput()
 }
 
 // dictionaryBytes returns the size limit for the dictionary of a leaf. It is lower if there are many leaves:

@@ -23,12 +23,13 @@ func (m *mapper) gather(ctx context.Context, r *run) error {
 		Rows: r.rows, Expected: m.expectedRows(r), Bytes: m.partitionBytes(r), Memory: m.Budget(resources.Pages),
 		Plentiful:    m.openPiecesFit(r),
 		Uncompressed: m.partsFit(r),
-		Shared:       func(id uint32) bool { return m.key(id).Shared() },
+		Shared:       func(id uint32) bool { return m.key(id).Shared() && !m.hasBands() },
 	})
 	if err != nil {
 		return err
 	}
 	if m.sorter != nil {
+		m.sorter.partitions, m.sorter.slicedRows = m.partitions, m.slicedRows(r)
 		if r.sorted, err = m.sorter.arrange(ctx, m.crew, r.batches, m.pages.Orders(), r.watermark, m.Conf.PieceRows,
 			m.mergedRows(r), m.done); err != nil {
 			return err

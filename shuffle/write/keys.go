@@ -213,7 +213,7 @@ func (k *keyStage) assign(b *batch) (err error) {
 	}
 	k.prepared.Put(b.prepared, 0)
 	b.partitions, b.paths = assign.Keys(), assign.Paths()
-	if b.paths != nil && k.shared == nil {
+	if b.paths != nil && k.shared == nil && !k.m.hasBands() {
 		k.sharing.Store(true)
 		if k.shared, err = sharedKeyer(k.keyer); err != nil {
 			return err
@@ -227,7 +227,7 @@ func (k *keyStage) assign(b *batch) (err error) {
 // group is the last step of a batch.
 func (k *keyStage) group(b *batch) {
 	switch {
-	case b.paths != nil:
+	case b.paths != nil && b.sharing:
 		b.sharedKeys.Reset()
 		k.shared.Append(&b.sharedKeys, append([]*vector.Vector{b.paths}, k.sortVectors(b)...))
 	case b.sharing || k.keyer != nil:

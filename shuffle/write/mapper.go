@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/input"
 	"github.com/sluice-engine/sluice/shuffle/pages"
+	"github.com/sluice-engine/sluice/shuffle/partition"
 	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
@@ -114,6 +115,9 @@ func newMapper(a *attempt, files outputFiles) (*mapper, error) {
 		m.leaves = append(m.leaves, l)
 	}
 	m.outputLeaves = slices.Clone(m.leaves)
+	if a.hasBands() {
+		m.leaves = append(m.leaves, &leaf{Leaf: a.pages.AddLabels(partition.PathLeaf), input: pathInput, key: -1})
+	}
 	if a.replacer != nil {
 		m.copying = true // it copies whole row groups, so the leaves have no rules
 	} else if copiesPages(&a.Conf) {

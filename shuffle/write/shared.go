@@ -29,6 +29,10 @@ func (a *attempt) initAssigner(leaves int) (err error) {
 	return err
 }
 
+// hasBands reports whether every piece has the labels of its rows. To the page store a band is an ordinary partition:
+// its rows stay in the order of the input, and the reduce task does all sorting.
+func (a *attempt) hasBands() bool { return a.Conf.Partitioning.Band > 0 }
+
 // pathInput is the input leaf of the paths of rows in shared partitions. It is not read: the assigner returns the
 // paths.
 const pathInput = -1

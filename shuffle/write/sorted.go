@@ -2,10 +2,12 @@ package write
 
 import (
 	"context"
+	"math"
 	"sync"
 
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/shuffle/order"
 	"github.com/sluice-engine/sluice/shuffle/pages"
 	"github.com/sluice-engine/sluice/shuffle/partition"
@@ -24,6 +26,10 @@ type sorter struct {
 	shared bool         // rows can be in shared partitions
 	final  bool         // pieces that do not overlap usually become row groups of the output
 
+	// These describe the current run.
+	partitions []model.PartitionKey // by id
+	slicedRows func(rows int, overlaps bool) int64
+
 	// Waiting rows of earlier runs, in the order of their partitions and keys.
 	ids  []uint32
 	keys order.Keys
@@ -36,6 +42,22 @@ type sorter struct {
 	sharedKey order.Keys // key of each row in a shared partition; empty for other rows
 	order     []uint32   // indices of the rows, grouped by partition
 	starts    []uint32   // by partition: where its rows begin in order
+}
+
+// byKeys reports whether the rows of a partition are sorted by the keys of the job.
+func (s *sorter) byKeys(id int) bool { return s.keyer != nil && s.partitions[id].Path != model.BandPath }
+
+// slicedRows returns the function that limits the pieces of a partition with some rows of a run, so that the tasks
+// which write its slices fetch little else. Runs that follow each other in order have narrow ranges of keys anyway.
+func (m *mapper) slicedRows(r *run) func(rows int, overlaps bool) int64 {
+	cuts, isAlone := layout.CutsByKeys(&m.Conf), m.inRows == 0 && r.watermark == nil
+	runRows := r.rows + int64(len(m.sorter.ids))
+	return func(rows int, overlaps bool) int64 {
+		if !cuts || (!overlaps && !isAlone) {
+			return math.MaxInt64
+		}
+		return layout.SlicedRows(&m.Conf, int64(rows), runRows, r.bytes/int64(len(m.leaves)))
+	}
 }
 
 // ready reports whether at least half of the rows of a run need not wait. A nil watermark is above all keys.
@@ -138,7 +160,7 @@ func (s *sorter) arrange(ctx context.Context, crew *parallel.Crew, batches []*ba
 			appendGroup(r, rows, pages.SortedGroup{ID: uint32(id), Cuts: p.Add(&s.sharedKey, rows, mergedRows), Shared: true})
 			continue
 		}
-		if s.keyer == nil {
+		if !s.byKeys(id) {
 			if len(done) > 0 {
 				left := min(done[id], int64(n))
 				done[id] -= left
@@ -171,7 +193,7 @@ func (s *sorter) arrange(ctx context.Context, crew *parallel.Crew, batches []*ba
 		if p.Overlaps() {
 			maxRows = mergedRows
 		}
-		cuts := p.Add(&s.allKey, rows[:n], maxRows)
+		cuts := p.Add(&s.allKey, rows[:n], min(maxRows, s.slicedRows(n, p.Overlaps())))
 		if watermark == nil {
 			cuts = p.End(cuts, n)
 		}
@@ -204,7 +226,7 @@ func (s *sorter) sortAll(ctx context.Context, crew *parallel.Crew, parts []pages
 			switch rows := s.order[s.starts[id]:s.starts[id+1]]; {
 			case parts[id].Shared():
 				sort.SortWith(crew, &s.sharedKey, rows)
-			case s.keyer != nil:
+			case s.byKeys(id):
 				sort.SortWith(crew, &s.allKey, rows)
 			}
 		}

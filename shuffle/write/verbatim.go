@@ -48,7 +48,7 @@ func (m *mapper) maybePure(g *rowGroup) bool {
 	conf := &m.Conf
 	size := g.Bytes
 	stored, ok := g.Leaves.(storedGroup)
-	if !ok || !conf.Verbatim || m.keys.sorts() || m.resumes() || conf.Spec.MaxRowsPerFile > 0 {
+	if !ok || !conf.Verbatim || m.keys.sorts() || m.resumes() || m.hasBands() || conf.Spec.MaxRowsPerFile > 0 {
 		return false
 	}
 	tooSmall := size < conf.RowGroupBytes*minStoredThirds/3 && !g.Alone

@@ -65,9 +65,9 @@ import (
 func main() {
 	var c config
 	flag.IntVar(&c.executors, "executors", 1000, "executors")
-	flag.IntVar(&c.maps, "maps", 10_000, "map tasks")
+	flag.IntVar(&c.maps, "maps", 222_000, "map tasks")
 	flag.IntVar(&c.reduces, "reduces", 10_000, "partitions, each with its own reduce task")
-	flag.IntVar(&c.chunks, "chunks", 80, "input files for each map task")
+	flag.IntVar(&c.chunks, "chunks", 4, "input files for each map task")
 	flag.IntVar(&c.columns, "columns", 20, "leaf columns")
 	flag.IntVar(&c.replicas, "replicas", 1, "copies of each map output")
 	profile := flag.String("cpuprofile", "", "write a CPU profile to this file")
@@ -403,8 +403,8 @@ func (cl *cluster) messages() {
 
 const rowBytes = 100
 
-// bucketBytes is the size of one partition in one map output. With 10,000 map and 10,000 reduce tasks this is 100 TB.
-const bucketBytes = 1 << 20
+// bucketBytes is the size of one partition in one map output. With 222,000 map and 10,000 reduce tasks this is 100 TB.
+const bucketBytes = 45_000
 
 func (cl *cluster) spec() model.JobSpec {
 	return model.JobSpec{Name: "events", Key: "2026-01-01", Input: []string{"/lake/landing"}, Out: "/lake/mart",

@@ -33,6 +33,9 @@ type Result struct {
 	// SortedParts permits a staged job to have model.FeatureSortedParts. Without it, map tasks sort and reduce tasks
 	// merge, which all versions can do.
 	SortedParts bool
+	// Bands permits a staged job to have model.FeatureBands, and Slots is the number of tasks that can run at a time.
+	Bands bool
+	Slots int
 	// Notes are lines for the user.
 	Notes model.Notes
 }

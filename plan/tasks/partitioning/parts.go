@@ -1,6 +1,8 @@
 package partitioning
 
 import (
+	"math"
+
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/schema/schemas"
@@ -32,7 +34,9 @@ func (r *Result) parts(job *compiled.Job, sc *schemas.Schema, p *model.Partition
 	}
 	expanded := int64(0)
 	if r.AttemptMemory > 0 {
-		maxParts = min(maxParts, int64(pages.MaxPartitions(r.AttemptMemory, sc.Columns.NumColumns())))
+		if !r.Bands {
+			maxParts = min(maxParts, r.fitting(sc))
+		}
 		limit := max(resources.Part.Of(r.AttemptMemory), leastPartBytes)
 		groupBytes = min(groupBytes, limit)
 		expanded = sc.Input.Expanded.Widest / n / limit
@@ -40,6 +44,14 @@ func (r *Result) parts(job *compiled.Job, sc *schemas.Schema, p *model.Partition
 	keys := sc.Input.Rows * r.KeyBytes / n / partKeyBytes
 	needed := max(bytes/n/groupBytes, sc.Input.WidestBytes/n/partLeafBytes, expanded, keys, sc.Input.Rows/n/partRows)
 	return int(max(min(needed, maxParts/n), 1)), nil
+}
+
+// fitting returns the number of partitions for whose open pages an attempt has memory.
+func (r *Result) fitting(sc *schemas.Schema) int64 {
+	if r.AttemptMemory == 0 {
+		return math.MaxInt64
+	}
+	return int64(pages.MaxPartitions(r.AttemptMemory, sc.Columns.NumColumns()))
 }
 
 // partRows is about the most rows of a part. A row takes about 50 bytes while its part is put into order, however few

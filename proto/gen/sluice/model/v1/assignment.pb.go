@@ -634,6 +634,10 @@ type JobConf struct {
 	Grouped bool `protobuf:"varint,1100,opt,name=grouped" json:"grouped,omitempty"`
 	// Several reduce tasks may write a partition also if it is sorted or numbered.
 	SlicesAll bool `protobuf:"varint,1101,opt,name=slices_all,json=slicesAll" json:"slices_all,omitempty"`
+	// The estimated size of all partitions, if map tasks sort and have slices_all; 0 is unknown.
+	SortedBytes int64 `protobuf:"varint,1110,opt,name=sorted_bytes,json=sortedBytes" json:"sorted_bytes,omitempty"`
+	// The estimated size of the largest of these partitions; 0 is unknown.
+	LargestBytes int64 `protobuf:"varint,1111,opt,name=largest_bytes,json=largestBytes" json:"largest_bytes,omitempty"`
 	// Whether tasks also hash the rows that masks leave out.
 	HashesLost bool `protobuf:"varint,2200,opt,name=hashes_lost,json=hashesLost" json:"hashes_lost,omitempty"`
 	// The columns of CSV files that get the cells of the input.
@@ -1036,6 +1040,20 @@ func (x *JobConf) GetSlicesAll() bool {
 		return x.SlicesAll
 	}
 	return false
+}
+
+func (x *JobConf) GetSortedBytes() int64 {
+	if x != nil {
+		return x.SortedBytes
+	}
+	return 0
+}
+
+func (x *JobConf) GetLargestBytes() int64 {
+	if x != nil {
+		return x.LargestBytes
+	}
+	return 0
 }
 
 func (x *JobConf) GetHashesLost() bool {
@@ -1449,7 +1467,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x06select\x18\x04 \x01(\tR\x06select\"O\n" +
 	"\tReadStage\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x03R\x05stage\x12,\n" +
-	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\xa1\x0f\n" +
+	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\xeb\x0f\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -1516,7 +1534,9 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"categories\x12\x19\n" +
 	"\agrouped\x18\xcc\b \x01(\bR\agrouped\x12\x1e\n" +
 	"\n" +
-	"slices_all\x18\xcd\b \x01(\bR\tslicesAll\x12 \n" +
+	"slices_all\x18\xcd\b \x01(\bR\tslicesAll\x12\"\n" +
+	"\fsorted_bytes\x18\xd6\b \x01(\x03R\vsortedBytes\x12$\n" +
+	"\rlargest_bytes\x18\xd7\b \x01(\x03R\flargestBytes\x12 \n" +
 	"\vhashes_lost\x18\x98\x11 \x01(\bR\n" +
 	"hashesLost\x126\n" +
 	"\x06copied\x18\xce\x13 \x03(\v2\x1d.sluice.model.v1.CopiedColumnR\x06copied\x12+\n" +

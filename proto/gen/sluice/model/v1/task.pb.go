@@ -503,7 +503,9 @@ type Partitioning struct {
 	// The directories whose rows fill several files.
 	Divided []*DividedValue `protobuf:"bytes,621,rep,name=divided" json:"divided,omitempty"`
 	// The directories that a compaction clusters by the columns in by.
-	Curves        []*Curve `protobuf:"bytes,622,rep,name=curves" json:"curves,omitempty"`
+	Curves []*Curve `protobuf:"bytes,622,rep,name=curves" json:"curves,omitempty"`
+	// Number of neighbouring buckets whose partitions share pages, except those in own; 0 means that none do.
+	Band          int64 `protobuf:"varint,623,opt,name=band" json:"band,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -718,6 +720,13 @@ func (x *Partitioning) GetCurves() []*Curve {
 		return x.Curves
 	}
 	return nil
+}
+
+func (x *Partitioning) GetBand() int64 {
+	if x != nil {
+		return x.Band
+	}
+	return 0
 }
 
 // Curve divides the rows of a directory into sections of a space-filling curve.
@@ -3172,7 +3181,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x1d\n" +
 	"\n" +
 	"slice_rows\x18\x05 \x01(\x03R\tsliceRows\x12\x14\n" +
-	"\x05slice\x18\x06 \x01(\x03R\x05slice\"\xb1\x06\n" +
+	"\x05slice\x18\x06 \x01(\x03R\x05slice\"\xc6\x06\n" +
 	"\fPartitioning\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\f\n" +
 	"\x01n\x18\x02 \x01(\x03R\x01n\x12\x0e\n" +
@@ -3204,7 +3213,8 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x06orders\x18\xb6\x02 \x03(\v2\x1a.sluice.model.v1.SortOrderR\x06orders\x12\x17\n" +
 	"\x06merges\x18\xec\x04 \x01(\bR\x06merges\x128\n" +
 	"\adivided\x18\xed\x04 \x03(\v2\x1d.sluice.model.v1.DividedValueR\adivided\x12/\n" +
-	"\x06curves\x18\xee\x04 \x03(\v2\x16.sluice.model.v1.CurveR\x06curves\"_\n" +
+	"\x06curves\x18\xee\x04 \x03(\v2\x16.sluice.model.v1.CurveR\x06curves\x12\x13\n" +
+	"\x04band\x18\xef\x04 \x01(\x03R\x04band\"_\n" +
 	"\x05Curve\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12*\n" +
 	"\x04grid\x18\x02 \x03(\v2\x16.sluice.model.v1.StepsR\x04grid\x12\x16\n" +
