@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-engine/sluice/dataset/publish/removal"
 	"github.com/sluice-engine/sluice/formats/sqltype"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
@@ -81,7 +82,7 @@ func (p *Plan) ExplainQueries(ctx context.Context) (layout.Queries, error) {
 		return q, nil
 	}
 	q := p.queries.Explain(p.Tasks)
-	removed, notes, err := p.forecast(ctx, 0, func() ([]layout.PartitionRows, error) { return nil, nil })
+	removed, notes, err := p.forecast(ctx, removal.Unknown, func() ([]layout.PartitionRows, error) { return nil, nil })
 	q.Removed = removed
 	q.AddNotes(notes...)
 	return q, errors.Join(err, p.fs.Close())
@@ -109,7 +110,9 @@ func (p *Plan) explainRemoval(ctx context.Context, e *layout.Explanation, in lay
 	case e.RowsFiltered != nil:
 		rows -= e.RowsFiltered.Value
 	case isBound:
-		rows = 0 // the filter may drop all
+		rows = removal.Unknown // the filter may drop all
+	case p.Job.Replaces == compiled.ReplaceAll && len(p.Tasks.Replacement.Files) > 0 && !listing.ReplacesInput(&p.Job):
+		rows = NewRows(ctx, p.Survey)
 	}
 	removed, notes, err := p.forecast(ctx, rows, func() ([]layout.PartitionRows, error) {
 		if in.Partitions != nil || in.Job.InputBytes > maxCountedBytes {

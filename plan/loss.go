@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/sluice-engine/sluice/dataset/publish/removal"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
@@ -45,6 +46,27 @@ func LossOf(ctx context.Context, fsys vfs.FS, spec model.JobSpec) (loss Loss, er
 		loss.DroppedRows, loss.Rows, err = countDropped(ctx, s)
 	}
 	return loss, err
+}
+
+// maxCountedRecords is the size up to which a plan reads files without footers only to count their rows.
+const maxCountedRecords = 32 << 20
+
+// NewRows returns about how many rows a job takes from its input, or more; removal.Unknown if a plan cannot tell.
+func NewRows(ctx context.Context, s *survey.Survey) int64 {
+	if s.Schema == nil {
+		return removal.Unknown
+	}
+	in := s.Schema.Input
+	if (s.Job.Where != "" && in.Bytes <= maxCountedBytes) || (in.Records != nil && in.Bytes <= maxCountedRecords) {
+		// An error is no refusal: the job may well continue with another type.
+		if dropped, all, err := countDropped(ctx, s); err == nil {
+			return all - dropped
+		}
+	}
+	if in.Records != nil && !in.IsText() { // no sample has shown the size of a row
+		return removal.Unknown
+	}
+	return in.Rows
 }
 
 // explainDropped adds to the plan of an overwrite in place how many rows its condition drops. It reads the columns of

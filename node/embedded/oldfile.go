@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/listing"
+	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/filenames"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -149,7 +150,27 @@ func (f *singleFile) measureOld(ctx context.Context, fsys vfs.FS, isInput bool) 
 		kept.Add(old.Key, partitions[0].Carried, 0)
 	}
 	f.Removed = removal.Sum(&whole, partitions, kept)
+	if !isInput {
+		f.replaced = partitions
+	}
 	return err
+}
+
+// warnOfShrinking warns if the new file is far smaller than the one that it replaces.
+func (f *singleFile) warnOfShrinking(now removal.Size) {
+	f.Notes = slices.Concat(removal.WarningsOnTotal(f.replaced, now), f.Notes)
+}
+
+// foreseeShrinking is warnOfShrinking for a plan. It ignores errors, which the plan reports.
+func (f *singleFile) foreseeShrinking(ctx context.Context, fsys vfs.FS) {
+	if len(f.replaced) == 0 || len(f.spec.Stages) > 0 {
+		return
+	}
+	if s, err := plan.Look(ctx, f.planned(), survey.Request{FS: fsys}); err == nil {
+		if rows := plan.NewRows(ctx, s); rows != removal.Unknown {
+			f.warnOfShrinking(removal.Size{Rows: rows})
+		}
+	}
 }
 
 // warnOfLoss warns of the columns and rows that the job drops from a file that is its own input.

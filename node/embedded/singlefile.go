@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-engine/sluice/dataset/publish/removal"
 	"github.com/sluice-engine/sluice/formats/csv"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/node/work"
@@ -24,6 +25,8 @@ type singleFile struct {
 	// spec has the format and the compression of the file. Its Out is absolute, and no link.
 	spec model.JobSpec
 	Effects
+	// replaced describes the old file, unless the job reads it: Notes then say what it loses.
+	replaced []removal.Partition
 }
 
 // newSingleFile returns the output of a job, or an error if the job could not write it. It changes nothing.
@@ -162,6 +165,7 @@ func (f *singleFile) finish(ctx context.Context, result *Result, st *model.JobSt
 		if f.Removed != nil {
 			st.Receipt.FilesGone = 1
 		}
+		f.warnOfShrinking(removal.Size{Rows: st.Receipt.RowsOut, Bytes: st.Receipt.BytesOut})
 		st.Receipt.SetNotes(slices.Concat(f.Notes, st.Receipt.AllNotes()))
 		return
 	}
@@ -222,7 +226,11 @@ func ForPlan(ctx context.Context, spec model.JobSpec) (model.JobSpec, Effects, e
 	if err != nil {
 		return spec, Effects{}, err
 	}
-	return f.planned(), f.Effects, nil
+	_, err = work.Reading(ctx, vfs.OS, work.CollectMemory, func(fsys vfs.FS) error {
+		f.foreseeShrinking(ctx, fsys)
+		return ctx.Err()
+	})
+	return f.planned(), f.Effects, err
 }
 
 // planned returns a job that is only planned, whose output does not exist.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -68,7 +69,7 @@ func Sum(r *layout.Replacement, partitions []Partition, written Written) *model.
 	}
 	exact := model.Figure{Kind: layout.Exact}
 	sum := &model.Removal{Partitions: exact, Files: exact, Rows: exact}
-	var carried, lost, newRows int64
+	var carried, lost int64
 	for _, p := range partitions {
 		sum.Partitions.Value++
 		sum.Files.Value += p.Files
@@ -86,22 +87,52 @@ func Sum(r *layout.Replacement, partitions []Partition, written Written) *model.
 		sum.Rows, sum.Uncounted = model.Figure{Value: lost, Kind: layout.Exact}, 0
 		return sum
 	}
+	var now Size
 	for _, size := range written {
-		newRows += size.Rows
+		now.Rows += size.Rows
+		now.Bytes += size.Bytes
 	}
-	sum.Rewritten = min(carried, newRows) // a filter has dropped the others
+	sum.Rewritten = min(carried, now.Rows) // a filter has dropped the others
 	sum.Rows.Value -= sum.Rewritten
 	if r.KeepsRows {
-		sum.Rewritten, sum.Rows = newRows, exact
+		sum.Rewritten, sum.Rows = now.Rows, exact
 		sum.Uncounted = 0
 	}
 	if warns(r) {
-		sum.Warnings = warnings(r, partitions, written, newRows > carried)
+		sum.Warnings = warnings(r, partitions, written, now.Rows > carried)
 	}
 	if r.Filtered {
 		sum.Warnings = warningsOnFilter(partitions, written)
 	}
+	if r.Scope == layout.ScopeAll && !r.KeepsRows && len(sum.Warnings) == 0 {
+		sum.Warnings = WarningsOnTotal(partitions, now).Texts()
+	}
 	return sum
+}
+
+// longRowBytes is more than almost any row takes. It gives a lower bound for the rows of a file that was not counted.
+const longRowBytes = 16 << 10
+
+// WarningsOnTotal returns a warning if a job that replaces a whole output leaves less than a tenth of it. Single
+// partitions do not count, because the job may choose other ones. now.Bytes is 0 unless the formats are the same.
+func WarningsOnTotal(partitions []Partition, now Size) model.Notes {
+	all := Partition{Name: "the output"}
+	for _, p := range partitions {
+		all.Rows += p.Rows
+		all.Bytes += p.Bytes
+		all.Uncounted += p.Uncounted
+		all.Kind = weaker(all.Kind, p.Kind)
+	}
+	// Rows come first, because a plan knows no bytes and should say the same.
+	text := cmp.Or(all.shrinking(Written{all.Name: {Rows: now.Rows}}), all.shrinking(Written{all.Name: now}))
+	if text == "" && all.Uncounted > 0 && now.Bytes == 0 && now.Rows*shrinkFactor < all.Bytes/longRowBytes {
+		text = fmt.Sprintf("%s from %d bytes to %s", all.Name, all.Bytes, model.NumberOf(now.Rows, "row"))
+	}
+	if text == "" {
+		return nil
+	}
+	return model.Notes{model.CodeDataRemoved.Warningf("the job shrinks %s, which is less than a tenth: --mode "+
+		"overwrite replaces all rows, so check that the input is complete", text)}
 }
 
 // AdviceOnFilter is for a job with layout.Replacement.Filtered.
@@ -196,6 +227,9 @@ func OfFiles(ctx context.Context, fsys vfs.FS, a commit.StepArgs, removed []layo
 	written := Written{}
 	for _, f := range added {
 		_, key := scope.PartitionOf(a.Directories, f.Final)
+		if a.Replacement.Scope == layout.ScopeAll && path.Ext(f.Final) != path.Ext(files[0].Path) {
+			f.Bytes = 0 // another format or codec can store the same rows in a tenth of the bytes
+		}
 		written.Add(key, f.Rows, f.Bytes)
 	}
 	partitions, err := Count(ctx, fsys, &a.Replacement, files, written, a.Conf.Spec.TextOptions)

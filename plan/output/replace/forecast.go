@@ -21,12 +21,12 @@ import (
 // Forecast counts what a replacement would remove, and returns notes about that. partitions has the rows that a table
 // loses; nil for plain files.
 //
-// rows is the number of rows that the job writes, or more. countRows returns them by partition, or nil if they cannot
-// be counted before the job; it is called only if the partitions matter.
+// rows is the number of rows that the job writes, or more, or removal.Unknown. countRows returns them by partition, or
+// nil if they cannot be counted before the job; it is called only if the partitions matter.
 func Forecast(ctx context.Context, fsys vfs.FS, s Findings, replacement layout.Replacement,
 	partitions []removal.Partition,
 	rows int64, countRows func() ([]layout.PartitionRows, error)) (_ *model.Removal, notes model.Notes, err error) {
-	f := forecast{survey: s, fsys: fsys, replacement: replacement, partitions: partitions, rows: rows}
+	f := forecast{survey: s, fsys: fsys, replacement: replacement, partitions: partitions, rows: max(rows, 0)}
 	r := &f.replacement
 	mayWarn := (r.Implicit || r.Filtered) && len(r.Files) > 0
 	if r.Scope == layout.ScopeSelected || mayWarn {
@@ -36,7 +36,9 @@ func Forecast(ctx context.Context, fsys vfs.FS, s Findings, replacement layout.R
 	}
 	isBound := f.written == nil && r.Scope == layout.ScopeWritten
 	if f.written == nil { // all files count
-		r.Scope, r.Implicit = layout.ScopeFiles, false
+		if r.Scope != layout.ScopeAll || rows == removal.Unknown { // otherwise the total suffices for a warning
+			r.Scope, r.Implicit = layout.ScopeFiles, false
+		}
 		if mayWarn && r.Filtered {
 			notes = append(notes, model.CodeDataRemoved.Note(removal.AdviceOnFilter))
 		}
