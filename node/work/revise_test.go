@@ -4,6 +4,7 @@ package work
 
 import (
 	"fmt"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -219,14 +220,67 @@ func TestCorrectionsOfMovedAndCopiedFiles(t *testing.T) {
 	w.run(w.spec())
 	w.put("landing/done/a.json", events(4))
 	w.put("landing/sub/b.json", events(5))
-	j := w.run(w.spec(w.adviceOfNew(w.spec())))
-	if !strings.Contains(strings.Join(j.Notes.Lines(), "\n"), "copy.json") {
-		t.Errorf("no note names the copy whose rows stay: %q", j.Notes)
-	}
-	w.wantSettled(3, 4, 5)
+	correction := w.spec(w.adviceOfNew(w.spec()))
+	w.refuses(correction, "copy.json")
 	w.remove("landing/copy.json")
-	w.run(w.spec(asTheyAre(w, "copy.json"), again(everyPartition)))
+	w.run(correction)
 	w.wantSettled(4, 5)
+}
+
+func TestACopyNeverStandsInForANamedFile(t *testing.T) {
+	// Only a job that finds both files can tell the last two from the original.
+	for name, isFound := range map[string]bool{"a-resent.json": false, "again/a.json": true, "a.1.json": true} {
+		everywhere(t, func(w *world) {
+			w.filled().put("landing/"+name, events(1, 2))
+			if isFound {
+				w.run(w.spec())
+			}
+			w.put("landing/a.json", events(7, 2))
+			correction := w.spec(w.adviceOfNew(w.spec()))
+			w.refuses(correction, name)
+			w.remove("landing/a.json")
+			w.refuses(correction, name)
+			w.remove("landing/" + name)
+			w.run(correction)
+			w.wantSettled(3)
+		})
+	}
+}
+
+func TestTheOriginalStandsInForANamedFile(t *testing.T) {
+	for _, name := range []string{"done/a.json", "a.1.json", "a-20240501.json", "a.json.gz"} {
+		everywhere(t, func(w *world) {
+			content := events(1, 2)
+			if strings.HasSuffix(name, ".gz") {
+				content = w.gzipped(content)
+			}
+			w.filled().put("landing/"+name, content)
+			w.remove("landing/a.json")
+			w.run(w.spec())
+			w.put("landing/a.json", events(7))
+			w.run(w.spec(w.adviceOfNew(w.spec())))
+			w.wantSettled(1, 2, 3, 7)
+		})
+	}
+	w := newWorld(t, false).filled()
+	w.must(os.Rename(w.path("landing/a.json"), w.path("landing/any.json")))
+	w.put("landing/a.json", events(7))
+	w.run(w.spec(w.adviceOfNew(w.spec())))
+	w.wantSettled(1, 2, 3, 7)
+}
+
+func TestTheCorrectionOfACopyNamesTheOriginal(t *testing.T) {
+	w := newWorld(t, false).filled()
+	w.put("landing/copy.json", events(3))
+	w.run(w.spec())
+	w.put("landing/copy.json", events(9))
+	j := w.run(w.spec(w.adviceOfNew(w.spec())))
+	if !strings.Contains(strings.Join(j.Notes.Lines(), "\n"), "b.json") {
+		t.Errorf("no note names the file whose rows stay: %q", j.Notes)
+	}
+	w.remove("landing/sub/b.json")
+	w.run(w.spec(asTheyAre(w, "sub/b.json"), again(everyPartition)))
+	w.wantSettled(1, 2, 9)
 }
 
 func TestCorrectionsOfFilesWithoutAKnownRun(t *testing.T) {

@@ -139,6 +139,8 @@ type Aside struct {
 	Version uint32    `json:"version"` // VersionHash
 	// Waits reports that only the other files of its job were in its way, so that the next job may read it.
 	Waits bool `json:"waits,omitempty"`
+	// IsCopy reports that a duplicate was found next to its original, so it is not that file after a move.
+	IsCopy bool `json:"is_copy,omitempty"`
 }
 
 // eachPath calls do for the paths in a header.

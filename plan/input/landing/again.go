@@ -1,6 +1,7 @@
 package landing
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -18,7 +19,8 @@ func (c *comparison) listAgain(f parquet.Found, e readlist.Entry) {
 		c.run.setOrigin(f.Path, e)
 		c.addRun(e)
 	case e.State != readlist.NoRows:
-		c.substitutes = append(c.substitutes, File{Found: f, sum: e.Sum, values: e.Values})
+		c.substitutes = append(c.substitutes, substitute{skippedAs: e.State,
+			File: File{Found: f, sum: e.Sum, values: e.Values, node: e.Node, size: e.Size}})
 	}
 }
 
@@ -60,12 +62,16 @@ func (c *comparison) selectListed(ctx context.Context, files []File) error {
 		case f.altered():
 			c.addAltered(f)
 		}
-		c.substitutes = append(c.substitutes, *f.File)
+		c.substitutes = append(c.substitutes, substitute{File: *f.File})
 	}
 	if err := c.findMovedHeaders(ctx); err != nil {
 		return err
 	}
-	standIns := c.accountForMissing(taken)
+	standIns, err := c.accountForMissing(taken)
+	if err != nil {
+		return err
+	}
+	c.warnOfOriginals(taken)
 	if err := c.take(ctx, taken, standIns); err != nil {
 		return err
 	}
@@ -101,12 +107,12 @@ func (c *comparison) findMovedHeaders(ctx context.Context) error {
 // that it takes has grown from it. Otherwise a file with the same rows stands in for it, if there is one: it was moved
 // or compressed. Otherwise the job replaces its rows if it names the file, and else the file is gone. The result has
 // the paths of the files that stand in.
-func (c *comparison) accountForMissing(taken []candidate) (standIns map[string]bool) {
+func (c *comparison) accountForMissing(taken []candidate) (standIns map[string]bool, _ error) {
 	r := c.run
-	isNamed := c.namedEntries(taken)
-	substitutes := map[rowsKey][]parquet.Found{}
+	nameOf := c.namedEntries(taken)
+	substitutes := map[rowsKey][]substitute{}
 	for _, f := range c.substitutes {
-		substitutes[f.rowsKey()] = append(substitutes[f.rowsKey()], f.Found)
+		substitutes[f.rowsKey()] = append(substitutes[f.rowsKey()], f)
 	}
 	standIns = map[string]bool{}
 	var kept []string
@@ -117,18 +123,24 @@ func (c *comparison) accountForMissing(taken []candidate) (standIns map[string]b
 		switch others := substitutes[key]; {
 		case c.found[e.Path] || grown:
 		case !e.State.HasRows():
-			if c.named.removed[e.Path] && !e.IsWithdrawn() {
+			if c.named.removed[e.Path] != "" && !e.IsWithdrawn() {
 				r.withdraw(e)
 			}
 		case examined && !hasRows: // it was only a header
 			r.withdraw(e)
 		case e.Sum != 0 && len(others) > 0:
-			c.listAgain(others[0], e)
-			substitutes[key], standIns[others[0].Path] = others[1:], true
-			if isNamed(e) {
-				kept = append(kept, others[0].Path)
+			i := 0
+			if name := nameOf(e); name != "" {
+				i = slices.IndexFunc(others, func(s substitute) bool { return r.isOriginal(s, e, name) })
+				if i < 0 {
+					return nil, refuseCopies(name, others)
+				}
+				kept = append(kept, others[i].Path)
 			}
-		case isNamed(e):
+			others[0], others[i] = others[i], others[0]
+			c.listAgain(others[0].Found, e)
+			substitutes[key], standIns[others[0].Path] = others[1:], true
+		case nameOf(e) != "":
 			r.Revised.replace(e)
 		default:
 			r.unread.gone = append(r.unread.gone, e)
@@ -143,32 +155,32 @@ func (c *comparison) accountForMissing(taken []candidate) (standIns map[string]b
 			"the earlier rows of a named file stay, because another file of the input has them; "+
 				"to remove them, delete that file and name it with --as-they-are: "+model.NameSome(kept)))
 	}
-	return standIns
+	return standIns, nil
 }
 
-// namedEntries returns a function that reports whether an entry is the last version of a named file. If that version
-// was a duplicate, the entry of its original counts. The versions before the last one do not: they are other files, as
-// --changed read has stated.
-func (c *comparison) namedEntries(taken []candidate) func(readlist.Entry) bool {
-	paths, copies := map[uint64]bool{}, map[rowsKey]bool{}
-	add := func(e readlist.Entry) {
-		paths[e.Path] = true
+// namedEntries returns a function that returns the named file of which an entry is the last version, or "". If that
+// version was a duplicate, the entry of its original counts. The versions before the last one do not: they are other
+// files, as --changed read has stated.
+func (c *comparison) namedEntries(taken []candidate) func(readlist.Entry) string {
+	paths, copies := map[uint64]string{}, map[rowsKey]string{}
+	add := func(e readlist.Entry, name string) {
+		paths[e.Path] = name
 		if e.State == readlist.Duplicate {
-			copies[rowsKey{e.Sum, e.Values}] = true
+			copies[rowsKey{e.Sum, e.Values}] = name
+		}
+	}
+	for path, name := range c.named.removed {
+		if e, ok := c.run.List.Find(path); ok {
+			add(e, name)
 		}
 	}
 	for _, f := range taken {
 		if f.listed {
-			add(f.entry)
+			add(f.entry, f.Path)
 		}
 	}
-	for path := range c.named.removed {
-		if e, ok := c.run.List.Find(path); ok {
-			add(e)
-		}
-	}
-	return func(e readlist.Entry) bool {
-		return paths[e.Path] || copies[rowsKey{e.Sum, e.Values}] || copies[rowsKey{sum: e.Sum}]
+	return func(e readlist.Entry) string {
+		return cmp.Or(paths[e.Path], copies[rowsKey{e.Sum, e.Values}], copies[rowsKey{sum: e.Sum}])
 	}
 }
 

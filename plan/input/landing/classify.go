@@ -189,6 +189,7 @@ func (c *comparison) skip(f candidate) bool {
 	if !isCopy || f.rows != withRows || c.run.job.Duplicates == model.DuplicatesRead || c.ofOtherZone(f.File, first) {
 		return false
 	}
+	f.resent = c.run.upsertsEqualFiles()
 	if c.isDeliveredAgain(f) {
 		return false
 	}
@@ -275,7 +276,8 @@ func (r *Run) duplicates() (all []readlist.Aside) {
 		}
 		of := cmp.Or(f.original.path, "a file that was read at "+formatTime(time.Unix(int64(f.original.time), 0)))
 		all = append(all, readlist.Aside{Path: f.Path, Since: r.now.UTC(), Version: versionOf(f.Found),
-			Why: "it has the content of " + of + ": if its rows are new nevertheless, --duplicates read reads it"})
+			IsCopy: f.original.path != "" || r.present.has(f.original.entry),
+			Why:    "it has the content of " + of + ": if its rows are new nevertheless, --duplicates read reads it"})
 	}
 	slices.SortFunc(all, func(a, b readlist.Aside) int { return strings.Compare(a.Path, b.Path) })
 	return all

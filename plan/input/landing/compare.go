@@ -43,7 +43,10 @@ func versionOf(f parquet.Found) uint32 { return readlist.VersionHash(f.Size, f.M
 // Wanted reports whether Compare needs a file of the listing: it does not need most of those that were read. RelPath is
 // not used. Wanted may be called concurrently.
 func (r *Run) Wanted(f parquet.Found) bool {
-	_, unchanged := r.unchanged(f)
+	e, unchanged := r.unchanged(f)
+	if unchanged {
+		r.present.add(e.Path)
+	}
 	return r.job.Again || len(r.job.AsTheyAre) > 0 || !unchanged
 }
 
@@ -136,7 +139,7 @@ type comparison struct {
 	originals   originals
 	equal       map[rowsKey]*equalFiles // for a job with --file-name-column
 	named       named
-	substitutes []File // for a job that reads again: files that were not read, and can stand in for those that were
+	substitutes []substitute // for a job that reads again
 }
 
 // toOpen returns the files whose content decides what the job does with them.
@@ -169,6 +172,7 @@ func (c *comparison) recordKnown(f File, e readlist.Entry) {
 		return // two inputs are the same directory
 	}
 	c.run.unread.known++
+	c.run.present.add(e.Path)
 	version := versionOf(f.Found)
 	if c.run.job.Again || version != e.Version {
 		c.found[e.Path] = true

@@ -39,6 +39,8 @@ type File struct {
 	size  uint32
 	// equalTo is a file with the same content, if this one is no duplicate of it because of --file-name-column.
 	equalTo string
+	// resent reports that an upsert may read the file although another one had its content.
+	resent bool
 
 	compressed bool
 	maybeBlank bool // its beginning suggests that it has no rows

@@ -25,8 +25,9 @@ func (f *File) fileKey() fileKey { return fileKey{f.content, versionOf(f.Found),
 
 // original is a file whose rows or whose inode a new file has. It is an entry of the list, or a file of the same job.
 type original struct {
-	path string // of a file of the same job
-	time uint32 // of an entry
+	path  string // of a file of the same job
+	time  uint32 // of an entry
+	entry uint64 // its Path
 }
 
 // originals has what the list and the job contain of the new files.
@@ -84,7 +85,7 @@ func (c *comparison) findOriginals(ctx context.Context, files []File) error {
 			o.bySizeAndEnd[e.Content] = o.bySizeAndEnd[e.Content] || e.State == readlist.Earlier
 		}
 		if o.sums[e.Sum] && e.State.HasRows() {
-			o.addRows(rowsKey{e.Sum, e.Values}, original{time: e.Time})
+			o.addRows(rowsKey{e.Sum, e.Values}, original{time: e.Time, entry: e.Path})
 			repeated[e.Sum] = true
 		}
 	}

@@ -15,12 +15,12 @@ import (
 type named struct {
 	zones *zones
 	paths map[string]string // the paths as the job has them, by each of their spellings
-	// removed has the entries of the named files that no longer exist, by Entry.Path.
-	removed map[uint64]bool
+	// removed has the named files that no longer exist, by Entry.Path.
+	removed map[uint64]string
 }
 
 func newNamed(z *zones, paths []string) named {
-	n := named{zones: z, paths: map[string]string{}, removed: map[uint64]bool{}}
+	n := named{zones: z, paths: map[string]string{}, removed: map[uint64]string{}}
 	for _, p := range paths {
 		for _, spelling := range spellings(p) {
 			n.paths[spelling] = p
@@ -100,7 +100,7 @@ func (c *comparison) findRemoved(listed []parquet.Found, examined []File) error 
 		known := false
 		for _, spelling := range spellings(p)[:2] { // a link is not the file that it has led to
 			if e, ok := r.zones.find(r.List, spelling); ok {
-				known, c.named.removed[e.Path] = true, true
+				known, c.named.removed[e.Path] = true, p
 			}
 		}
 		if !known {

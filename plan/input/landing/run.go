@@ -11,6 +11,7 @@
 //	grown.go        files that begin with the content of an entry; prefixes.go computes the hashes
 //	snapshots.go    equal files that are no duplicates; inplace.go finds out whether the file of an entry exists
 //	again.go        the files that --again reads; gone.go counts those that it cannot read
+//	standins.go     which files can take the place of one that was read
 //	revision.go     files that have changed or grown; named.go has the paths of --as-they-are
 //	readings.go     the options with which the runs have read their files
 //	changes.go      the partitions whose rows must not be read again
@@ -68,6 +69,7 @@ type Run struct {
 	now     time.Time
 	zones   *zones
 	unread  unread
+	present entrySet         // the entries whose files the listing has shown with their content
 	touched []readlist.Entry // the entries of known files that have another version now
 	covers  readlist.Spans   // the earlier runs whose files the job reads
 	// withdrawn has the entries whose rows the job removes, by Entry.Path.

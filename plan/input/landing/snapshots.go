@@ -34,6 +34,17 @@ func (r *Run) upsertsEqualFiles() bool {
 	return r.job.Rule == compiled.NewestWins && r.job.Duplicates == ""
 }
 
+// Resent returns the paths of the files with known content that an upsert reads without being told to.
+func (r *Run) Resent() map[string]bool {
+	paths := map[string]bool{}
+	for i := range r.New {
+		if r.New[i].resent {
+			paths[r.New[i].Path] = true
+		}
+	}
+	return paths
+}
+
 // readsEqualFiles reports whether a file with known content can be new.
 func (r *Run) readsEqualFiles() bool { return r.job.FileNameColumn != "" || r.upsertsEqualFiles() }
 
