@@ -492,6 +492,8 @@ const (
 	CodeKey Code = model.CodeKey
 	// several stored rows of a key are equally new, and any one of them stays
 	CodeTies Code = model.CodeTies
+	// in an upsert without --newest-by, rows of an older file win against those of a newer one
+	CodeOlderRowsWin Code = model.CodeOlderRowsWin
 	// the columns by which a delete with --matching selects rows
 	CodeMatchingKey Code = model.CodeMatchingKey
 	// a place that still has the rows which a delete has removed

@@ -75,6 +75,8 @@ const (
 	CodeKey Code = "key"
 	// several stored rows of a key are equally new, and any one of them stays
 	CodeTies Code = "ties"
+	// in an upsert without --newest-by, rows of an older file win against those of a newer one
+	CodeOlderRowsWin Code = "older_rows_win"
 	// the columns by which a delete with --matching selects rows
 	CodeMatchingKey Code = "matching_key"
 	// a place that still has the rows which a delete has removed

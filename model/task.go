@@ -202,6 +202,8 @@ type Writing struct {
 	Verbatim bool `json:"verbatim,omitempty"`
 	// NewOutput is set if the job adds files to an output that has no data files yet.
 	NewOutput bool `json:"new_output,omitempty"`
+	// EmptyDir is the partition that gets the file of an output without rows. If it is "", the file is at the top.
+	EmptyDir string `json:"empty_dir,omitempty"`
 	// SortOrders has an element for each of SortBy if one of them has another order than ascending with nulls first.
 	SortOrders []SortOrder `json:"sort_orders,omitempty"`
 	// ToTable is set if the files are added to a table.
@@ -263,7 +265,7 @@ func (c *JobConf) Slices() bool {
 func (c *JobConf) RecordOutput() bool { return c.Format != "" && c.Format != FormatParquet }
 
 // KeepsSchema reports whether an output without rows gets a file without rows, so that readers know the columns. With
-// directories for partition columns the file is above them, where readers expect no others, so it is written only to an
+// directories for partition columns the file needs a partition that no row has, so it is written only to an
 // empty output. A table records its columns itself. A job whose rows all lose against stored ones adds no file.
 func (c *JobConf) KeepsSchema(p *Partitioning) bool {
 	s := &c.Spec

@@ -106,7 +106,21 @@ func (r *Request) claimFiles(ctx context.Context, fsys *readfs.FS, p *Plan, befo
 			j.Splits = []model.Split{{}} // one task, which reads nothing
 		}
 	}
+	if err := r.placeEmptyFile(j, listed.Old); err != nil {
+		return err
+	}
 	return r.confirmHistory(ctx, fsys, p, before)
+}
+
+// placeEmptyFile chooses the partition that gets a file if the job leaves its output without rows.
+func (r *Request) placeEmptyFile(j *layout.Job, old []layout.OldFile) (err error) {
+	if r.AllRead(model.VersionScale) == nil { // older coordinators would take the file for one with rows
+		j.Conf.EmptyDir, err = replace.EmptyDir(&j.Conf, old)
+	}
+	if n := len(j.Stages); n > 0 {
+		j.Stages[n-1].Conf.EmptyDir = j.Conf.EmptyDir
+	}
+	return err
 }
 
 // list returns the files of an output, under the claim if the job runs. Otherwise Out is "" if they are not known.

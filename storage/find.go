@@ -326,6 +326,15 @@ func (b *Bucket) Level(ctx context.Context, prefix string) (all Page, err error)
 	return all, nil
 }
 
+// FirstEntries returns as many objects and directories of a directory as one request shows.
+func (b *Bucket) FirstEntries(ctx context.Context, dir string) (Page, error) {
+	p, err := b.page(ctx, ListRequest{Prefix: asDirectory(dir), Delimiter: "/"})
+	if err != nil {
+		return Page{}, failure(err)
+	}
+	return p, nil
+}
+
 // asDirectory returns the prefix of all keys below a directory.
 func asDirectory(key string) string {
 	if key == "" || strings.HasSuffix(key, "/") {

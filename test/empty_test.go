@@ -40,8 +40,8 @@ func TestNoRowsKeepTheirColumns(t *testing.T) {
 	}
 }
 
-// TestNoRowsKeepTheirPartitionColumns checks that an output without rows is readable although it has no directory for
-// its columns, and that the file for that does not stay between directories.
+// TestNoRowsKeepTheirPartitionColumns checks that an output without rows is readable with all its columns, and that
+// the file for that goes when rows arrive.
 func TestNoRowsKeepTheirPartitionColumns(t *testing.T) {
 	t.Parallel()
 	in := filepath.Join(t.TempDir(), "in")
@@ -51,7 +51,7 @@ func TestNoRowsKeepTheirPartitionColumns(t *testing.T) {
 			j := newJob(t)
 			flags := append([]string{"--partition-by", "kind"}, flags...)
 			j.mustRepartition(t, in, append([]string{"--where", "id < 0"}, flags...)...)
-			empty, err := filepath.Glob(j.out + "/*.parquet")
+			empty, err := filepath.Glob(j.out + "/kind=0/empty-*.parquet")
 			wantsOneFile := !slices.Contains(flags, "--no-shuffle")
 			if err != nil || (wantsOneFile && len(empty) != 1) {
 				t.Fatalf("got the files %q, %v; want one without rows", empty, err)
@@ -66,8 +66,8 @@ func TestNoRowsKeepTheirPartitionColumns(t *testing.T) {
 			for range 2 {
 				j.mustRepartition(t, in, append([]string{"--mode", "append"}, flags...)...)
 			}
-			if left, err := filepath.Glob(j.out + "/*.parquet"); err != nil || len(left) > 0 {
-				t.Errorf("got %v, %v; want no file above the partitions", left, err)
+			if left, err := filepath.Glob(j.out + "/*/empty-*"); err != nil || len(left) > 0 {
+				t.Errorf("got %v, %v; want no file without rows", left, err)
 			}
 			if got := duckRows(t,
 				"SELECT count(*)::VARCHAR FROM read_parquet('"+j.out+"/**/*.parquet', hive_partitioning = true)"); got[0] != "18" {
@@ -89,7 +89,7 @@ func TestAddingNoRowsToANewOutputKeepsTheColumns(t *testing.T) {
 			write := func(where string, empty, inside int) {
 				t.Helper()
 				j.mustRepartition(t, in, "--partition-by", "kind", "--mode", mode, "--where", where)
-				for pattern, want := range map[string]int{"/empty-*.parquet": empty, "/kind=*/*.parquet": inside} {
+				for pattern, want := range map[string]int{"/*/empty-*.parquet": empty, "/kind=*/part-*": inside} {
 					if got, err := filepath.Glob(j.out + pattern); err != nil || len(got) != want {
 						t.Errorf("%s: %d files, want %d (%v)", pattern, len(got), want, err)
 					}

@@ -124,9 +124,9 @@ func TestAStatedTypePermitsAMissingColumnInEachFormat(t *testing.T) {
 
 func TestADatasetKeepsItsColumnsWithoutItsLastRows(t *testing.T) {
 	const deleteAll = "delete mart --where 'id > 0'"
-	for _, c := range []struct{ layout, job string }{
-		{"", deleteAll}, {"--partition-by type", deleteAll},
-		{"--partition-by type",
+	for _, c := range []struct{ layout, dir, job string }{
+		{"", "", deleteAll}, {"--partition-by type", "type=empty", deleteAll},
+		{"--partition-by type", "type=empty",
 			`repartition a.csv --where 'id < 0' --out mart --mode overwrite --replace-where "type = 'x'"`},
 	} {
 		s := newScene(t, "", "")
@@ -135,13 +135,34 @@ func TestADatasetKeepsItsColumnsWithoutItsLastRows(t *testing.T) {
 		s.must("repartition a.csv --out mart " + c.layout)
 		for range 2 {
 			s.must(c.job)
-			s.onlyFile("mart/empty-*.parquet")
+			s.onlyFile(path.Join("mart", c.dir, "empty-*.parquet"))
 			s.wantOrders("mart")
 		}
 		s.must("repartition b.csv --out mart --mode append")
 		s.wantOrders("mart", "2,3.0,1.50")
 		if files := s.files("mart"); len(files) != 1 {
 			t.Errorf("got the files %q, want only that of the new row", files)
+		}
+	}
+}
+
+func TestTheEmptyFileIsInAPartitionThatNamesNobody(t *testing.T) {
+	for by, dir := range map[string]string{
+		"name": "name=empty", "id": "id=-1", "n,ok": "n=0/ok=false", "zip": "zip=00", "'day(ts)'": "ts_day=1970-01-01",
+		"'hour(ts)'": "ts_hour=1970-01-01-00", "born --type born=string": "born=1970-01-01",
+		"name --write-partition-columns": "name=empty",
+	} {
+		s := newScene(t, "", "")
+		s.write("a.csv", "id,name,n,ok,zip,born,ts\n0,anna,7,true,01067,1990-05-01,2024-05-01T10:00:00Z\n")
+		load := "repartition a.csv --out mart --verify content --partition-by " + by
+		s.must(load)
+		for _, job := range []string{"delete mart --where 'id = 0'", load + " --mode overwrite --where 'id = 1'"} {
+			s.must(job)
+			s.onlyFile("mart/" + dir + "/empty-*.parquet")
+			s.must(load)
+			if _, err := os.Stat("mart/" + dir); err == nil {
+				t.Errorf("%s is left after the next load", dir)
+			}
 		}
 	}
 }

@@ -32,6 +32,7 @@ func scopeOf(a commit.StepArgs, added []string) (scope.Test, error) {
 	case layout.ScopeFiles:
 		return scope.None, nil
 	case layout.ScopeWritten:
+		added = slices.DeleteFunc(slices.Clone(added), commit.IsEmptyFile)
 		return scope.Written(a.Directories, a.Conf.Out, added, pathsOf(r.Files)), nil
 	case layout.ScopeSelected:
 		return scope.Of(r.Condition)
@@ -45,7 +46,9 @@ func scopeOf(a commit.StepArgs, added []string) (scope.Test, error) {
 // Summaries are first, because readers open the files that a summary names.
 func Removed(a commit.StepArgs, added []model.StagedFile) (removed []layout.OldFile, err error) {
 	names := slices.DeleteFunc(Finals(added), IsMarker) // they are in no partition
-	if err := cmp.Or(scope.CheckTypes(a.Directories, a.Conf.Out, names), checkStrays(&a.Replacement, added)); err != nil {
+	filled := lists.Filter(added, func(f model.StagedFile) bool { return !commit.IsEmptyFile(f.Final) })
+	err = cmp.Or(scope.CheckTypes(a.Directories, a.Conf.Out, Finals(filled)), checkStrays(&a.Replacement, filled))
+	if err != nil {
 		return nil, err
 	}
 	inScope, err := scopeOf(a, names)
@@ -59,6 +62,8 @@ func Removed(a commit.StepArgs, added []model.StagedFile) (removed []layout.OldF
 			continue
 		}
 		switch in, err := inScope(f.Path); {
+		case commit.IsEmptyFile(f.Path) && a.Replacement.Scope != layout.ScopeAll: // its partition says nothing
+			otherSummaries = append(otherSummaries, f)
 		case err != nil:
 			return nil, err
 		case commit.IsSummary(f.Path) && in:

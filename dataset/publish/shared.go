@@ -20,12 +20,12 @@ import (
 const NothingToIgnore = "the output is not empty, and the mode is ignore"
 
 // Admit decides whether the mode of a job permits an output that contains the files old. nothing is the reason why the
-// job has nothing to do, or "". An output with only a description, whose data files were deleted, is empty.
+// job has nothing to do, or "".
 func Admit(mode model.Mode, out string, old []layout.OldFile) (nothing string, err error) {
 	if mode != model.ModeError && mode != model.ModeIgnore {
 		return "", nil
 	}
-	old = WithoutDescriptions(old)
+	old = Content(old)
 	switch {
 	case len(old) > 0 && mode == model.ModeError:
 		return "", model.Failf(model.ReasonConflict,

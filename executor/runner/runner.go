@@ -337,7 +337,7 @@ func (r *attempt) fuse(ctx context.Context) (model.WriteOutput, error) {
 }
 
 // keepsSchema reports whether the task writes a file even if it has no rows. As in Spark, the first task does. If
-// columns became directories, the file is outside of them, and no other task may have rows.
+// columns became directories, the file stands for the whole output, and no other task may have rows.
 func (r *attempt) keepsSchema() bool {
 	if r.namingInput() != "" { // an input also gets its file if a condition leaves none of its rows
 		return len(r.Conf.Partitioning.PartitionBy) == 0

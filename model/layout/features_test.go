@@ -62,6 +62,7 @@ var decisions = map[string]decision{
 	"JobConf.Derived":     needs(model.FeatureDerived),
 	"JobConf.Recomputed":  needs(model.FeatureRecomputed),
 	"JobConf.Dialects":    ignored(formats),
+	"JobConf.EmptyDir":    ignored("without it, the file without rows is at the top, where jobs recognize it, too"),
 	"JobConf.Features":    ignored("it is the list of the features"),
 	"JobConf.Inferred":    ignored("it decides whether a job that failed is repeated with another type"),
 	"JobConf.NewColumns":  ignored("it decides whether a job that failed is repeated with another type"),

@@ -157,7 +157,7 @@ func TestAKeyWithoutRowsKeepsTheFileWithTheColumns(t *testing.T) {
 			spec.Where = "id = 0"
 			w.run(spec)
 			w.addsNothing(spec)
-			if files := w.files("mart/empty-"); len(files) != 1 {
+			if files := w.files("mart/type=empty/empty-"); len(files) != 1 {
 				w.Fatalf("after the key %s the mart has the files %q, want one with the columns", key, w.files("mart"))
 			}
 		}

@@ -320,6 +320,44 @@ func TestANewPartitionEndsTheEmptyFileAboveIt(t *testing.T) {
 	})
 }
 
+func TestANewPartitionEndsTheEmptyPartition(t *testing.T) {
+	everywhere(t, func(w *world) {
+		for _, mode := range []model.Mode{model.ModeError, model.ModeOverwrite, model.ModeAppend} {
+			w.put("mart/day=0/type=empty/"+commit.EmptyFile("00000000-0000-0000-0000-000000000000"), "columns")
+			day := w.fromElsewhere(mode, 1)
+			day.Out = w.path("mart/day=1")
+			w.run(day)
+			if left := w.files("mart/day=0"); len(left) > 0 {
+				w.Errorf("%s: %q is left", mode, left)
+			}
+		}
+	})
+}
+
+func TestAnOutputWithTheEmptyFileAtItsTopIsEmpty(t *testing.T) {
+	everywhere(t, func(w *world) {
+		w.put("mart/"+commit.EmptyFile("00000000-0000-0000-0000-000000000000"), "columns")
+		w.put("mart/_SUCCESS", "")
+		w.run(w.fromElsewhere(model.ModeError, 1))
+		w.wantIDs(1)
+		if len(w.files("mart/empty-")) != 0 || len(w.files("mart/_SUCCESS")) != 1 {
+			w.Errorf("got the files %q", w.files("mart"))
+		}
+	})
+}
+
+func TestALoadIntoAnEmptiedOutputKeepsItsKeys(t *testing.T) {
+	everywhere(t, func(w *world) {
+		monday := w.keyed("monday", 1)
+		w.run(monday)
+		w.deleteIDs("", 1)
+		w.put("mart/type=empty/"+commit.EmptyFile("00000000-0000-0000-0000-000000000000"), "columns")
+		w.run(w.fromElsewhere(model.ModeError, 2))
+		w.run(monday)
+		w.wantIDs(2)
+	})
+}
+
 func TestAnOverwriteNamesDataOfAnotherFormat(t *testing.T) {
 	w := newWorld(t, false)
 	w.put("mart/metrics.json", "{}")

@@ -133,9 +133,11 @@ func allFiles(ctx context.Context, r *survey.Request, in found, dir string,
 	if err == nil {
 		s, err = survey.Run(ctx, fitted, files)
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
+	}
+	s.InputOf = files.InputOf
+	switch {
 	case to != nil:
 		return s, guard.ZoneOfTable(ctx, r.FS, s)
 	case in.ofTable != nil: // it is none of the files that the job replaces

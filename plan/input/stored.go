@@ -44,7 +44,8 @@ func storedRows(ctx context.Context, r survey.Request, out output.Output) (s *su
 		}
 		if f.Path == dir {
 			return nil, model.Failf(model.ReasonUser, "%s is one file, and rows are removed in place only from a directory "+
-				"or a table: name its directory, or write the other rows to a new file with sluice convert", dir)
+				"or a table: name its directory if all files there belong to one dataset, or write the other rows to "+
+				"a new file with sluice convert", dir)
 		}
 	}
 	s.Dataset, err = existing.Look(ctx, r.FS, dir, model.FormatParquet, model.TextOptions{})

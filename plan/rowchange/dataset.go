@@ -35,6 +35,8 @@ type dataset interface {
 	// find opens the files that may have a row for a condition; all if it is "". They are read as some columns, whose
 	// values have the meaning that kv states.
 	find(ctx context.Context, columns *schema.Schema, kv keyValue, where string) (stored, error)
+	// withColumns returns the rows of a result of find with other columns.
+	withColumns(found *stored, columns *schema.Schema) (losers.Rows, error)
 	// rewriting returns the configuration of the tasks that write some results of find again, and these files as the
 	// tasks read them, in any order.
 	rewriting(ctx context.Context, files []layout.File) (model.JobConf, []layout.File, error)

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/spark"
@@ -14,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/dataset/scope"
 	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
@@ -22,7 +24,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/input/listing"
 	"github.com/sluice-engine/sluice/plan/output"
 	"github.com/sluice-engine/sluice/plan/output/existing"
-	"github.com/sluice-engine/sluice/plan/output/guard"
+	"github.com/sluice-engine/sluice/shuffle/losers"
 )
 
 // plainFiles is a dataset in a directory or a bucket.
@@ -55,9 +57,6 @@ func (d *plainFiles) find(ctx context.Context, columns *schema.Schema, kv keyVal
 	if err != nil {
 		return s, err
 	}
-	if err := guard.OneTable(d.job, in); err != nil {
-		return s, err
-	}
 	for i := range in.Files {
 		scope.AsStored(&in.Files[i], columns)
 	}
@@ -73,6 +72,16 @@ func (d *plainFiles) find(ctx context.Context, columns *schema.Schema, kv keyVal
 	})
 	s.conf, err = encoded(columns, kv)
 	return s, err
+}
+
+func (d *plainFiles) withColumns(found *stored, columns *schema.Schema) (_ losers.Rows, err error) {
+	s := stored{conf: found.conf, files: slices.Clone(found.files)}
+	for i := range s.files {
+		s.files[i].FromPath = nil
+		scope.AsStored(&s.files[i], columns)
+	}
+	s.conf.InputSchema, err = parquet.EncodeSchema(columns, d.survey.Schema.KeyValue)
+	return s.rows(), err
 }
 
 func (d *plainFiles) rewriting(ctx context.Context, files []layout.File) (model.JobConf, []layout.File, error) {
@@ -114,6 +123,9 @@ func emptyFileOf(d *existing.DataSet) (_ *EmptyFile, err error) {
 	}
 	kv, _ := d.DescribeRecords(columns, nil, none, nil) // files whose metadata disagree do not prevent a delete
 	e := &EmptyFile{PartitionBy: d.Description.PartitionNames()}
+	e.KeepColumns = slices.ContainsFunc(e.PartitionBy, func(name string) bool { return d.Column(name) != nil })
+	kv = filemeta.WithPartitions(kv, lists.Filter(d.Description.Partitions,
+		func(f arrow.Field) bool { return f.Type.ID() != arrow.NULL }))
 	e.Schema, err = parquet.EncodeSchema(columns, filemeta.WithFewerRows(kv))
 	return e, err
 }

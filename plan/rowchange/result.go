@@ -33,6 +33,8 @@ type EmptyFile struct {
 	// Schema is encoded, and includes the columns of PartitionBy.
 	Schema      []byte
 	PartitionBy []string
+	// KeepColumns reports that the files of the dataset contain these columns, too.
+	KeepColumns bool
 }
 
 // part identifies a row group by its number, or a range by its offset.
@@ -61,7 +63,7 @@ func (r *Result) AddTo(j layout.Job) layout.Job {
 	j.Change.Conf.Job, j.Change.Conf.UUID = j.Conf.Job, j.Conf.UUID
 	if e := r.Empty; e != nil {
 		j.Conf.InputSchema, j.Conf.Codec = e.Schema, "snappy"
-		j.Conf.Partitioning.PartitionBy, j.Conf.Partitioning.KeepColumns = e.PartitionBy, true
+		j.Conf.Partitioning.PartitionBy, j.Conf.Partitioning.KeepColumns = e.PartitionBy, e.KeepColumns
 	}
 	j.Splits = slices.Clone(j.Splits)
 	for i := range j.Splits {

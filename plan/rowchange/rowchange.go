@@ -74,6 +74,7 @@ func (p *planner) withInput(ctx context.Context) (err error) {
 		return err
 	}
 	p.warnOfTextVersions(s.Schema.Columns)
+	p.compareFileTimes(search, input.Chunks)
 	var d dataset
 	var found stored
 	if p.job.Replaces == compiled.ReplaceNothing {
@@ -86,6 +87,11 @@ func (p *planner) withInput(ctx context.Context) (err error) {
 		return err
 	}
 	p.result.Rows = result.Counts
+	p.warnOfOlderWinners(input.Chunks, result.Overruled)
+	p.warnOfResent(input.Chunks, result)
+	if err := p.warnOfErased(ctx, key, input, d, &found, result); err != nil {
+		return err
+	}
 	if err := p.maskInput(input.Chunks, result.New); err != nil {
 		return err
 	}

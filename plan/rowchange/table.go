@@ -21,6 +21,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/input/listing"
 	"github.com/sluice-engine/sluice/plan/output"
 	"github.com/sluice-engine/sluice/plan/output/existing"
+	"github.com/sluice-engine/sluice/shuffle/losers"
 )
 
 // tableFiles is a dataset that is a table.
@@ -66,10 +67,7 @@ func (d *tableFiles) find(ctx context.Context, columns *schema.Schema, _ keyValu
 	if s.conf, err = encoded(columns, nil); err != nil {
 		return s, err
 	}
-	names := parquet.ColumnNames(columns)
-	fields := slices.DeleteFunc(slices.Clone(d.snapshot.Fields), func(f table.Field) bool {
-		return !slices.Contains(names, f.Name)
-	})
+	fields := d.fieldsOf(columns)
 	s.declared = spark.DeclaredTypes{}
 	for _, f := range fields {
 		s.declared[f.Name] = f.Padded
@@ -87,6 +85,21 @@ func (d *tableFiles) find(ctx context.Context, columns *schema.Schema, _ keyValu
 		return layout.OldFile{Path: f.Path, Size: entry.Bytes, ETag: entry.Token, Partition: entry.Partition.Key}
 	})
 	return s, nil
+}
+
+// fieldsOf returns the fields of the table for some columns.
+func (d *tableFiles) fieldsOf(columns *schema.Schema) []table.Field {
+	names := parquet.ColumnNames(columns)
+	return lists.Filter(d.snapshot.Fields, func(f table.Field) bool { return slices.Contains(names, f.Name) })
+}
+
+func (d *tableFiles) withColumns(found *stored, columns *schema.Schema) (_ losers.Rows, err error) {
+	s := stored{files: found.files}
+	if s.conf, err = encoded(columns, nil); err == nil {
+		entries := lists.Of(s.files, func(f layout.File) *table.File { return d.entries[f.Path] })
+		s.conf.FromTable, err = source.Reading(d.snapshot, d.fieldsOf(columns), entries)
+	}
+	return s.rows(), err
 }
 
 // choose reads the files of the table that may have a row for a condition, and sets snapshot.

@@ -13,7 +13,6 @@ import (
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
-	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
@@ -24,10 +23,44 @@ import (
 	"github.com/sluice-engine/sluice/plan/schema/schemas"
 )
 
+// Lacked has the columns of the output that input files of an upsert lack in whole or in part, by their names.
+type Lacked map[string]*LackedColumn
+
+// LackedColumn has the paths of the missing fields or of the whole column, and those of the files that lack any.
+type LackedColumn struct {
+	Fields []string
+	Files  map[string]bool
+}
+
+func (l Lacked) add(file string, field schema.Node) {
+	name := declared.Top(field).Name()
+	if l[name] == nil {
+		l[name] = &LackedColumn{Files: map[string]bool{}}
+	}
+	c := l[name]
+	c.Files[file] = true
+	if !slices.Contains(c.Fields, field.Path()) {
+		c.Fields = append(c.Fields, field.Path())
+	}
+}
+
+func (l Lacked) notes() model.Notes {
+	var fields []string
+	for _, c := range l {
+		fields = append(fields, c.Fields...)
+	}
+	if len(fields) == 0 {
+		return nil
+	}
+	slices.Sort(fields)
+	return model.Notes{model.CodeColumnsDiffer.Notef("input files lack %s, which the stated type permits: the rows "+
+		"that they replace lose these values", model.NameSome(fields))}
+}
+
 // checkBatch refuses an input file of an upsert that lacks a column of the dataset, because its rows would erase the
-// stored values. If the job permits that, a note names the column. Any job with a key needs the columns of this key.
-// stated are the values of the option type that the job itself has.
-func checkBatch(ctx context.Context, r *Request, sc *schemas.Schema, stated []string) (model.Notes, error) {
+// stored values. It returns the columns for which the job permits that. Any job with a key needs the columns of
+// this key. stated are the values of the option type that the job itself has.
+func checkBatch(ctx context.Context, r *Request, sc *schemas.Schema, stated []string) (Lacked, error) {
 	if len(r.Job.UniqueBy) == 0 || sc.Dataset == nil || r.Job.Replaces != compiled.ReplaceNothing {
 		return nil, nil
 	}
@@ -47,9 +80,11 @@ func checkBatch(ctx context.Context, r *Request, sc *schemas.Schema, stated []st
 	}
 	permitted := permittedColumns(&r.Job, sc, stated)
 	isPermitted := func(n schema.Node) bool { return slices.Contains(permitted, declared.Top(n).Name()) }
-	var erased []string
+	erased := Lacked{}
 	for i := range lacked {
-		erased = append(erased, lists.Of(lacked[i], schema.Node.Path)...)
+		for _, n := range lacked[i] {
+			erased.add(files[i].Path, n)
+		}
 		if refused := slices.DeleteFunc(lacked[i], isPermitted); len(refused) > 0 {
 			return nil, refuseLacked(&r.Job, files[i].Path, refused)
 		}
@@ -57,9 +92,7 @@ func checkBatch(ctx context.Context, r *Request, sc *schemas.Schema, stated []st
 	if len(erased) == 0 || r.Job.Rule != compiled.NewestWins {
 		return nil, nil
 	}
-	slices.Sort(erased)
-	return model.Notes{model.CodeColumnsDiffer.Notef("input files lack %s, which the stated type permits: the rows "+
-		"that they replace lose these values", model.NameSome(slices.Compact(erased)))}, nil
+	return erased, nil
 }
 
 // neededColumns returns the columns of the dataset that each input file should have.

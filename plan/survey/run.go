@@ -103,7 +103,7 @@ func (v *surveyor) steps(ctx context.Context) (s *Survey, err error) {
 	if s, err = v.withCategories(ctx, s); err != nil {
 		return nil, err
 	}
-	notes, err := checkBatch(ctx, r, s.Schema, v.Job.Types)
+	lacked, err := checkBatch(ctx, r, s.Schema, v.Job.Types)
 	if err != nil || r.OneOfMany {
 		return s, err
 	}
@@ -111,7 +111,8 @@ func (v *surveyor) steps(ctx context.Context) (s *Survey, err error) {
 	if err != nil {
 		return nil, err
 	}
-	s = s.WithNotes(append(notes, warnings...)...)
+	s = s.WithNotes(append(lacked.notes(), warnings...)...)
+	s.Lacked = lacked
 	s.around = v.around
 	if r.Purpose == schemas.ForQuery && in.IsText() {
 		s.text = &textInput{options: v.read.options, listing: v.files}

@@ -93,9 +93,11 @@ type Survey struct {
 
 	// Landing is the comparison of the input with the read list of the output; nil unless the job reads only new files.
 	Landing *landing.Run
-	// InputOf has the index of the input that contains each file of such a job. Its files are ordered by their paths
+	// InputOf has the index of the input that contains each file. The files of a landing zone are ordered by their paths
 	// alone, but the row of a later input must win a tie.
 	InputOf map[string]int
+	// Lacked is set for an upsert.
+	Lacked Lacked
 	// FormsAgain is set for a job with --again. LaterFiles counts the files that such a job leaves to the next one.
 	FormsAgain *FormsAgain
 	LaterFiles int64

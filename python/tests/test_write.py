@@ -258,7 +258,7 @@ def test_an_empty_frame_has_its_schema(out: Path) -> None:
 def test_an_empty_frame_with_partitions_is_readable(out: Path) -> None:
     frame = pl.DataFrame(schema={"id": pl.Int64, "day": pl.Date})
     sluice.write_dataset(frame, out, partition_by="day")
-    (file,) = out.glob("*.parquet")
+    (file,) = out.glob("*/*.parquet")
     assert pl.read_parquet(out).schema == frame.schema
     assert pq.read_table(out).schema.names == ["id", "day"]
     assert duckdb.sql(f"FROM read_parquet('{out}/**/*.parquet')").columns == ["id", "day"]
@@ -268,6 +268,26 @@ def test_an_empty_frame_with_partitions_is_readable(out: Path) -> None:
     assert pl.read_parquet(out).rows() == full.rows()
     sluice.write_dataset(frame, out, partition_by="day", mode="append")
     assert pl.read_parquet(out).rows() == full.rows()
+
+
+@pytest.mark.parametrize("values", [("anna", "ben"), (0, 7), ("2024-05-01", "2024-05-02"), (1.5, 2.5)])
+def test_pandas_continues_an_emptied_dataset(out: Path, values: tuple[object, object]) -> None:
+    pd.DataFrame({"id": [1], "by": values[:1]}).to_parquet(out, partition_cols=["by"])
+    query = f"FROM '{out}/**/*.parquet'"
+    types = duckdb.sql(query).types, pl.read_parquet(out).schema
+    sluice.delete(out, where="id = 1")
+    assert not (out / f"by={values[0]}").exists()
+    assert list(pd.read_parquet(out)) == ["id", "by"]
+    pd.DataFrame({"id": [2], "by": values[1:]}).to_parquet(out, partition_cols=["by"])
+    assert (duckdb.sql(query).types, pl.read_parquet(out).schema) == types
+    for rows in duckdb.sql(query).fetchall(), pl.read_parquet(out).rows(), pd.read_parquet(out).values:
+        assert [(number, str(by)) for number, by in rows] == [(2, str(values[1]))]
+
+
+def test_an_empty_frame_that_replaces_rows_warns(out: Path) -> None:
+    sluice.write_dataset(FRAME, out)
+    with pytest.warns(sluice.SluiceWarning, match="less than a tenth"):
+        sluice.write_dataset(FRAME.head(0), out, mode="overwrite")
 
 
 def test_an_empty_frame_with_days_has_their_column(out: Path) -> None:

@@ -16,6 +16,8 @@ type tally struct {
 	// LostProbes is the number of the other records that lose.
 	LostProbes int64 `json:"lost_probes"`
 	Ties       int64 `json:"ties"`
+
+	Overruled Overruled `json:"overruled,omitzero"`
 }
 
 func (t *tally) add(o tally) {
@@ -24,6 +26,7 @@ func (t *tally) add(o tally) {
 	t.Replacing += o.Replacing
 	t.LostProbes += o.LostProbes
 	t.Ties += o.Ties
+	t.Overruled.add(o.Overruled)
 }
 
 // pages visits the records of one side of a bucket. It can be called again.
@@ -49,6 +52,7 @@ type judge struct {
 	rule       Rule
 	hashing    hashing
 	tableBytes int64
+	times      *chunkTimes // nil if no row can be overruled
 	// report receives verdicts: the rows that lose, and with the position maxUnitRows the units of rows that have won. It
 	// can receive a verdict several times.
 	report func([]rowID) error
@@ -78,6 +82,9 @@ func (j *judge) decide(ctx context.Context, bucket pages, s share) (all tally, e
 			all.add(t)
 		}
 		return all, nil
+	}
+	if err == nil && j.times != nil && j.tally.Built > int64(len(j.table.entries)) {
+		err = bucket(builds, j.countOverruled)
 	}
 	if err == nil && len(j.table.entries) > 0 {
 		err = bucket(probes, j.probe)

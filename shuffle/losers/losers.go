@@ -74,6 +74,8 @@ type Result struct {
 	Counts model.RowChanges
 	// Unmatched is the number of different keys of the rule Listed that no stored row has.
 	Unmatched int64
+	// Overruled is set after Search.CompareTimes.
+	Overruled Overruled
 }
 
 // Key names top-level columns of JobConf.InputSchema, which have the same types in new and stored rows.
@@ -102,7 +104,7 @@ const (
 )
 
 // Inspections are the kinds that executors run for this package.
-var Inspections = []inspect.AnyKind{scanTask, scanRowsTask, resolveTask, matchTask}
+var Inspections = []inspect.AnyKind{scanTask, scanRowsTask, resolveTask, resolveTimedTask, matchTask}
 
 const (
 	// workerBytes is the least budget for each thread, of which there are two at least. A reader of text needs that much.

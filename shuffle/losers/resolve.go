@@ -153,6 +153,8 @@ type resolveParams struct {
 	Hashing hashing  `json:"hashing"`
 	Rule    Rule     `json:"rule"`
 	Portion *portion `json:"portion"`
+
+	Times *chunkTimes `json:"times,omitempty"`
 }
 
 // resolved is the answer for a portion.
@@ -176,7 +178,7 @@ func resolveOnExecutor(ctx context.Context, fsys vfs.FS, _ *model.JobConf, _ *mo
 		out.add(0, block)
 		return out.err
 	})
-	r.reads = sharedReads
+	r.reads, r.times = sharedReads, p.Times
 	t, err := r.resolve(ctx, p.Portion)
 	verdicts, closing := out.finish()
 	return resolved{Tally: t, Verdicts: verdicts}, errors.Join(err, closing)

@@ -75,7 +75,11 @@ func (s *Search) resolveAll(ctx context.Context, l *ledger) (all tally, err erro
 	resolvers := make([]*resolver, threads)
 	for i := range resolvers {
 		resolvers[i] = newResolver(s.store, s.rule, s.hashing, memory, l.report)
-		resolvers[i].held = s.scatters
+		resolvers[i].held, resolvers[i].times = s.scatters, s.times
+	}
+	task := resolveTask
+	if s.times != nil {
+		task = resolveTimedTask
 	}
 	local, unpacking := newTurns(resolvers), newTurns(make([]bool, s.o.Threads))
 	portions := portionsOf(sizes, limit)
@@ -84,8 +88,8 @@ func (s *Search) resolveAll(ctx context.Context, l *ledger) (all tally, err erro
 		p := portions[i].in(runs)
 		var answer *resolved
 		if asked && len(p.Spans) > 0 {
-			answer = resolveTask.Ask(ctx, s.first.conf, model.Split{Bytes: p.bytes()},
-				&resolveParams{Venue: v, Hashing: s.hashing, Rule: s.rule, Portion: p})
+			answer = task.Ask(ctx, s.first.conf, model.Split{Bytes: p.bytes()},
+				&resolveParams{Venue: v, Hashing: s.hashing, Rule: s.rule, Portion: p, Times: s.times})
 		}
 		unpack := func(bool) error { return unpackVerdicts(ctx, s.store, answer.Verdicts, l.report) }
 		var err error
@@ -124,6 +128,7 @@ func (s *Search) result(l *ledger, t tally) (*Result, error) {
 		return &Result{Stored: chunks[builds], Counts: model.RowChanges{Removed: lost[builds], Ties: t.Ties}}, nil
 	default:
 		return &Result{New: chunks[builds], Stored: chunks[probes], Counts: model.RowChanges{Inserted: t.Alone,
-			Replaced: t.Replacing, Superseded: lost[builds], Removed: lost[probes] - t.Replacing}}, nil
+			Replaced: t.Replacing, Superseded: lost[builds], Removed: lost[probes] - t.Replacing},
+			Overruled: t.Overruled}, nil
 	}
 }

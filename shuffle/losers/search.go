@@ -23,6 +23,7 @@ type Search struct {
 	key   Key
 	rule  Rule
 	store *store
+	times *chunkTimes // nil if no row can be overruled
 
 	hashing  hashing
 	scatters []*scatter // one for each thread

@@ -307,13 +307,15 @@ func (w *Writer) Close() (model.WriteOutput, error) {
 	}, nil
 }
 
-// emptyFile stages a file without rows. If columns became directories, it has these columns, too, and a name by which
-// the next job that adds files recognizes and removes it. So has the file that a delete of all rows leaves.
+// emptyFile stages a file without rows. If columns became directories, or a delete has removed all rows, it has a name
+// by which the next job that adds files recognizes and removes it. Outside of a partition it has all columns.
 func (w *Writer) emptyFile() error {
 	name := w.names.final(model.PartitionKey{}, 0)
 	columns := w.footers
 	emptied := w.cfg.Conf.Spec.Mode == model.ModeCompact && w.cfg.Conf.NewOutput
-	if len(w.cfg.Conf.Partitioning.PartitionBy) > 0 || emptied {
+	if dir := w.cfg.Conf.EmptyDir; dir != "" {
+		name = dir + "/" + commit.EmptyFile(w.cfg.Conf.UUID)
+	} else if len(w.cfg.Conf.Partitioning.PartitionBy) > 0 || emptied {
 		all, _, err := parquet.JobSchema(&w.cfg.Conf)
 		if err != nil {
 			return err

@@ -17,16 +17,17 @@ var SummaryFiles = []string{"_metadata", "_common_metadata"}
 // EmptyPrefix begins the results of EmptyFile.
 const EmptyPrefix = "empty-"
 
-// emptyFile matches the results of EmptyFile, also above an output that is a partition.
-var emptyFile = regexp.MustCompile(`^(\.\./)*empty-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\.parquet$`)
+// emptyFile matches the results of EmptyFile in a partition or at the top, also of a dataset above the output.
+var emptyFile = regexp.MustCompile(`^(\.\./)*([^/]+=[^/]*/)*empty-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\.parquet$`)
 
-// EmptyFile returns the name of the only file of an output without rows, if the output has directories for partition
-// columns. The file has all columns. As soon as there are directories, readers such as DuckDB refuse a file next to
-// them, so it is removed like a summary.
+// EmptyFile returns the name of the file that shows the columns of an output without rows. As soon as other files do
+// that, it is removed like a summary.
 func EmptyFile(uuid string) string { return EmptyPrefix + uuid + ".parquet" }
 
 // IsEmptyFile reports whether a file of an output is the one that EmptyFile names.
-func IsEmptyFile(file string) bool { return emptyFile.MatchString(file) }
+func IsEmptyFile(file string) bool {
+	return strings.Contains(file, EmptyPrefix) && emptyFile.MatchString(file)
+}
 
 // IsSummary reports whether a file becomes outdated when files are added to the output.
 func IsSummary(file string) bool {
@@ -45,7 +46,7 @@ func Summaries(files []layout.OldFile) []layout.OldFile {
 }
 
 // Outdated returns the summaries that no longer fit when files of an output were added or removed. A summary above the
-// output, whose path begins with "..", covers all of it.
+// output, whose path begins with "..", covers all of it, and so does an empty file.
 func Outdated(summaries []layout.OldFile, added []string, removed []layout.OldFile) []layout.OldFile {
 	if len(summaries) == 0 || len(added)+len(removed) == 0 {
 		return nil
@@ -63,6 +64,6 @@ func Outdated(summaries []layout.OldFile, added []string, removed []layout.OldFi
 		change(f.Path)
 	}
 	return slices.DeleteFunc(slices.Clone(summaries), func(f layout.OldFile) bool {
-		return !changed[path.Dir(f.Path)] && !strings.HasPrefix(f.Path, "../")
+		return !changed[path.Dir(f.Path)] && !strings.HasPrefix(f.Path, "../") && !IsEmptyFile(f.Path)
 	})
 }

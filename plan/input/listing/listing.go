@@ -25,6 +25,8 @@ type Listing struct {
 	// Files have a RelPath whose name=value directories are columns.
 	Files   []parquet.Found
 	Placing Placing
+	// InputOf has the index of the input that contains each file, by path. Only List sets it.
+	InputOf map[string]int
 }
 
 // List lists the input of a job. in keeps the files of tables out of the listing. outDir is the directory of the
@@ -39,6 +41,7 @@ func List(ctx context.Context, fsys vfs.FS, job *compiled.Job, in tableformat.In
 	}
 	if err == nil {
 		l, err = placeFor(job, found, outDir)
+		l.InputOf = inputOf
 	}
 	return l, notes, err
 }

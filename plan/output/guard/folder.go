@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
 	"github.com/sluice-engine/sluice/formats/parquet"
@@ -13,7 +14,6 @@ import (
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compiled"
-	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/output/existing"
 	"github.com/sluice-engine/sluice/storage/filenames"
 	"github.com/sluice-engine/sluice/storage/vfs"
@@ -27,7 +27,7 @@ var valueName = lazy.Regexp(`(?i)^(\d[thz]?|[-+_.: ]|%3a|[qw]\d|jan(uary)?|feb(r
 	`july?|aug(ust)?|sep(tember)?|oct(ober)?|(nov|dec)(ember)?)+$`)
 
 // OneDataset refuses the output of a job by key or condition if it is a pattern, or a folder of datasets. files
-// are its data files. A dataset whose directories all have the names of values costs no request.
+// are its data files. A dataset whose directories and files differ only in numbers and dates costs no request.
 func OneDataset(ctx context.Context, fsys vfs.FS, job *compiled.Job, files []parquet.Found) error {
 	if !job.ChangesRows() && !job.Again && job.Replaces != compiled.ReplacePartitions {
 		return nil
@@ -35,6 +35,14 @@ func OneDataset(ctx context.Context, fsys vfs.FS, job *compiled.Job, files []par
 	if err := NoPattern(ctx, fsys, job.Out); err != nil {
 		return err
 	}
+	if err := checkMembers(ctx, fsys, job, files); err != nil {
+		return err
+	}
+	return checkTableFiles(ctx, fsys, job, files)
+}
+
+// checkMembers refuses a folder with a directory for each dataset.
+func checkMembers(ctx context.Context, fsys vfs.FS, job *compiled.Job, files []parquet.Found) error {
 	f := folder{}
 	if job.AddsFiles() {
 		f[""] = nil // the new rows get there
@@ -53,36 +61,6 @@ func OneDataset(ctx context.Context, fsys vfs.FS, job *compiled.Job, files []par
 	return model.Failf(model.ReasonUser, "%s is a folder of datasets, because %s, and a key or a condition would "+
 		"select rows in all of them: name one dataset, such as %s/%s", job.Out, why, strings.TrimSuffix(job.Out, "/"),
 		f.directory(name))
-}
-
-// OneTable refuses to remove duplicates from a folder with a file for each table, such as orders.parquet and
-// customers.parquet. The columns of one dataset change with time, too, but then most of them stay.
-func OneTable(job *compiled.Job, in *footers.Input) error {
-	if !job.InPlace() || job.Rule != compiled.OnePerKey {
-		return nil
-	}
-	var paths []string
-	var columns [][]string
-	seen := map[int]bool{}
-	for i := range in.Files {
-		file, kind := in.Files[i].RelPath, in.KindOf[i]
-		if seen[kind] || strings.Contains(file, "/") {
-			continue
-		}
-		seen[kind] = true
-		own := lists.Of(lists.Without(parquet.ColumnNames(in.Kinds[kind].Schema), job.UniqueBy), strings.ToLower)
-		for k, other := range columns {
-			if 2*len(lists.Without(own, other)) > len(own) && 2*len(lists.Without(other, own)) > len(other) {
-				return model.Failf(model.ReasonUser, "%s is a folder of datasets, because most columns of %s and %s differ, "+
-					"and the rows of one would count as duplicates of the other: give each a directory of its own",
-					job.Out, paths[k], file)
-			}
-		}
-		if !slices.ContainsFunc(columns, func(other []string) bool { return slices.Equal(own, other) }) {
-			paths, columns = append(paths, file), append(columns, own)
-		}
-	}
-	return nil
 }
 
 // folder has the data files of an output by memberOf.
@@ -105,12 +83,23 @@ func (f folder) directory(name string) string {
 	return dir
 }
 
+// isNumbered reports whether the names of all members differ only in digits, as batch1 and batch2 do.
+func (f folder) isNumbered() bool {
+	names := map[string]bool{}
+	for name := range f {
+		names[strings.Join(strings.FieldsFunc(name, unicode.IsDigit), "")] = true
+	}
+	return len(names) == 1
+}
+
 // separate returns a member that is a dataset of its own, and what shows that; "" if all are one dataset.
 func (f folder) separate(ctx context.Context, fsys vfs.FS, job *compiled.Job) (name, why string, _ error) {
 	old, err := existing.AllFiles(ctx, fsys, job.Out)
 	if err != nil {
 		return "", "", err
 	}
+	// A delete judges each row alone, so it is right for all loads of one kind. Their keys may repeat, though.
+	areLoads := job.Rule == compiled.RemoveMatches && f.isNumbered()
 	hasMarkers := false // the output itself
 	for _, file := range old {
 		base := path.Base(file.Path)
@@ -118,7 +107,7 @@ func (f folder) separate(ctx context.Context, fsys vfs.FS, job *compiled.Job) (n
 			continue
 		}
 		name := memberOf(file.Path)
-		if name != "" && f[name] != nil {
+		if name != "" && f[name] != nil && !areLoads {
 			return name, f.directory(name) + " has its own _SUCCESS or markers", nil
 		}
 		hasMarkers = hasMarkers || name == ""

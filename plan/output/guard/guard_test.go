@@ -125,6 +125,9 @@ func TestOneDataset(t *testing.T) {
 		"names of values":    {"2026/jan/day=1", "2026-02-01/day=1", other, "2026/jan/_SUCCESS", ""},
 		"partitions":         {"day=1", "day=2", other, "day=2/_SUCCESS", ""},
 		"an appended column": {"old/day=1", "day=1", "id bigint, v string, w int; 1,a,2", "day=1/_SUCCESS", ""},
+		"numbered tables":    {"t1/day=1", "t2/day=1", other, "t2/_SUCCESS", selecting},
+		"numbered loads": {"load9/day=1", "load10/day=1", rows, "load9/_SUCCESS",
+			"insert upsert new-upsert partitions replace-where deduplicate"},
 		"next to the new rows": {"orders/day=1", "orders/day=2", rows, "orders/_SUCCESS",
 			"insert upsert new-upsert partitions replace-where"},
 	} {
@@ -133,6 +136,29 @@ func TestOneDataset(t *testing.T) {
 			if c.marker != "" {
 				plantest.Write(t, plantest.Files{"out/" + c.marker: ""})
 			}
+			wantRefused(t, "user: out is a folder of datasets...", c.refused, planning(t, ""))
+		})
+	}
+}
+
+func TestAFileForEachTable(t *testing.T) {
+	const audit = ",created_at,updated_at"
+	for name, c := range map[string]struct{ a, ofA, b, ofB, refused string }{
+		"tables":          {"customers", "email,town", "orders", "item,pieces", selecting},
+		"narrow tables":   {"customers", "email", "orders", "item", selecting},
+		"audit columns":   {"a", "email,town" + audit, "b", "item,pieces" + audit, selecting},
+		"in partitions":   {"day=1/customers", "email", "day=1/orders", "item", selecting},
+		"gained":          {"north", "v", "south", "v,w,x,y", ""},
+		"renamed":         {"north", "v,email" + audit, "south", "v,mail" + audit, ""},
+		"the only value":  {"old", "ts,amount", "new", "ts,total", ""},
+		"drifting events": {"events-jan", "url,agent", "events-02", "sum,currency", "deduplicate"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			file := func(columns string) string {
+				return "id bigint, " + strings.ReplaceAll(columns, ",", " string, ") + " string; 1,a" +
+					strings.Repeat(",a", strings.Count(columns, ","))
+			}
+			enter(t, plantest.Files{"out/" + c.a + ".parquet": file(c.ofA), "out/" + c.b + ".parquet": file(c.ofB)})
 			wantRefused(t, "user: out is a folder of datasets...", c.refused, planning(t, ""))
 		})
 	}

@@ -33,7 +33,7 @@ func checkFileName(job *compiled.Job, old []layout.OldFile) error {
 	if !needsNoFiles(job.FileName) || job.NeedsEmpty() {
 		return nil
 	}
-	old = publish.WithoutDescriptions(old)
+	old = publish.Content(old)
 	if len(old) == 0 {
 		return nil
 	}

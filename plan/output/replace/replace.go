@@ -77,6 +77,8 @@ func OfFiles(s Findings, old []layout.OldFile) (r layout.Replacement, notes mode
 	case s.Nothing != "" && !s.Job.Again: // it changes only its read list
 	case r.Spares:
 		r.Files, notes, err = overwritten(s, old, r.DropsKeys)
+	case s.Job.NeedsEmpty():
+		r.Files = publish.WithoutHistory(old)
 	case r.Scope == layout.ScopeAll || r.Scope == layout.ScopeWritten:
 		r.Files = old
 	default:
@@ -125,6 +127,10 @@ func selected(s Findings, changed, old []layout.OldFile) ([]layout.OldFile, erro
 	// The partitions that keys have recorded are outdated if their directories get other names.
 	moves := s.Rewrites() && len(s.Schema.Dataset.MovedColumns()) > 0
 	for _, f := range old {
+		if commit.IsEmptyFile(f.Path) { // its partition says nothing
+			files = append(files, f)
+			continue
+		}
 		dropped, err := isDropped(f.Path)
 		if err != nil {
 			return nil, err

@@ -55,7 +55,8 @@ class Directory(Output):
                 table = parquet.read(use_threads=False)
             if file.name.startswith("empty-"):
                 assert not len(table), f"expected no rows in {file}"
-                assert set(Row._fields) <= set(table.column_names), f"expected all columns in {file}"
+                columns = {*table.column_names, *(directory.partition("=")[0] for directory in directories)}
+                assert set(Row._fields) <= columns, f"expected all columns in {file}"
                 state.empty_files.append(file)
                 continue
             partition = urllib.parse.unquote("/".join(directories))

@@ -620,6 +620,8 @@ type JobConf struct {
 	Spec *JobSpec `protobuf:"bytes,200,opt,name=spec" json:"spec,omitempty"`
 	// Whether the job adds files to an output that has no data files yet.
 	NewOutput bool `protobuf:"varint,432,opt,name=new_output,json=newOutput" json:"new_output,omitempty"`
+	// The partition that gets the file of an output without rows.
+	EmptyDir string `protobuf:"bytes,2740,opt,name=empty_dir,json=emptyDir" json:"empty_dir,omitempty"`
 	// The features that the tasks need from an executor, values of model.Feature.
 	Features []string `protobuf:"bytes,440,rep,name=features" json:"features,omitempty"`
 	// Set if the input files are those of a table.
@@ -991,6 +993,13 @@ func (x *JobConf) GetNewOutput() bool {
 		return x.NewOutput
 	}
 	return false
+}
+
+func (x *JobConf) GetEmptyDir() string {
+	if x != nil {
+		return x.EmptyDir
+	}
+	return ""
 }
 
 func (x *JobConf) GetFeatures() []string {
@@ -1467,7 +1476,7 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\x06select\x18\x04 \x01(\tR\x06select\"O\n" +
 	"\tReadStage\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x03R\x05stage\x12,\n" +
-	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\xeb\x0f\n" +
+	"\x04conf\x18\x02 \x01(\v2\x18.sluice.model.v1.JobConfR\x04conf\"\x89\x10\n" +
 	"\aJobConf\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12!\n" +
@@ -1522,7 +1531,8 @@ const file_sluice_model_v1_assignment_proto_rawDesc = "" +
 	"\binferred\x18\xe7\x01 \x01(\bR\binferred\x12-\n" +
 	"\x04spec\x18\xc8\x01 \x01(\v2\x18.sluice.model.v1.JobSpecR\x04spec\x12\x1e\n" +
 	"\n" +
-	"new_output\x18\xb0\x03 \x01(\bR\tnewOutput\x12\x1b\n" +
+	"new_output\x18\xb0\x03 \x01(\bR\tnewOutput\x12\x1c\n" +
+	"\tempty_dir\x18\xb4\x15 \x01(\tR\bemptyDir\x12\x1b\n" +
 	"\bfeatures\x18\xb8\x03 \x03(\tR\bfeatures\x12=\n" +
 	"\n" +
 	"from_table\x18\xd8\x04 \x01(\v2\x1d.sluice.model.v1.TableReadingR\tfromTable\x129\n" +

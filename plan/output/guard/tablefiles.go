@@ -1,0 +1,136 @@
+package guard
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+	"unicode"
+
+	arrowparquet "github.com/apache/arrow-go/v18/parquet"
+	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/sluice-engine/sluice/dataset/filemeta"
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lazy"
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/compiled"
+	"github.com/sluice-engine/sluice/plan/input/listing"
+	"github.com/sluice-engine/sluice/plan/output/existing"
+	"github.com/sluice-engine/sluice/storage/vfs"
+)
+
+// maxSubjects limits the footers that are read of a dataset in which each file has another name.
+const maxSubjects = 64
+
+var (
+	// randomPart matches a UUID, a hash, or the id of a query of Trino in the name of a file.
+	randomPart = lazy.Regexp(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{16,}|\d{8}_\d{6}_\d{5}_\w{5}`)
+	// plainWord matches the words in names of files that say nothing about their rows.
+	plainWord = lazy.Regexp(`^(part|data|file|batch|chunk|tid|old|new|before|after|first|second|` +
+		`(mon|tues|wednes|thurs|fri|satur|sun)day|parquet|parq|pq|csv|(nd)?json|arrow|snappy|zstd?|gz|gzip|lz|raw)$`)
+	// timeName matches the names of columns with times, which exports often store as text or numbers.
+	timeName = lazy.Regexp(`(^|_)(ts|dt|time|timestamp|date|datetime)$|_(at|on)$|` +
+		`(created|updated|modified|inserted|loaded|synced)(at|on|date|time)?$|^last_?update$`)
+)
+
+// checkTableFiles refuses a folder with a file for each table, such as orders.parquet and customers.parquet.
+func checkTableFiles(ctx context.Context, fsys vfs.FS, job *compiled.Job, files []parquet.Found) error {
+	var named, others []parquet.Found
+	seen := map[string]bool{}
+	for _, f := range files {
+		if subject := subjectOf(f.RelPath); !seen[subject] {
+			seen[subject], named = true, append(named, f)
+		} else if isDeduplicated(job, f.RelPath) {
+			others = append(others, f)
+		}
+	}
+	if len(named)+len(others) < 2 {
+		return nil
+	}
+	kinds, err := existing.Schemas(ctx, fsys, slices.Concat(listing.SpreadWithEnds(named, maxSubjects), others), job)
+	if err != nil {
+		return err
+	}
+	tables := lists.Of(kinds, tableFileOf)
+	for i, b := range tables {
+		for _, a := range tables[:i] {
+			if areTwoTables(job, a, b) {
+				return model.Failf(model.ReasonUser, "%s is a folder of datasets, because most columns of %s and %s "+
+					"differ, and a key or a condition would select rows in both: give each a directory of its own",
+					job.Out, a.path, b.path)
+			}
+		}
+	}
+	return nil
+}
+
+// subjectOf returns the words in the name of a file that can name a table: orders for orders-2024-may.parquet.
+func subjectOf(file string) string {
+	name := strings.ToLower(path.Base(file))
+	if strings.HasPrefix(name, "part-") { // most files of large datasets, which are spared the patterns
+		return ""
+	}
+	name = randomPart().ReplaceAllString(name, " ")
+	words := strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) })
+	return strings.Join(slices.DeleteFunc(words, func(word string) bool {
+		return plainWord().MatchString(word) || valueName().MatchString(word)
+	}), " ")
+}
+
+// isDeduplicated reports whether a job lets the rows of a file at the top of its output compete with other stored rows.
+// The user has named none of the rows that go then, so similar names do not excuse different columns.
+func isDeduplicated(job *compiled.Job, file string) bool {
+	return job.InPlace() && job.Rule == compiled.OnePerKey && !strings.Contains(file, "/")
+}
+
+// tableFile describes a file that may be a table. The names of its columns are in lower case.
+type tableFile struct {
+	path, subject  string
+	columns, times []string
+}
+
+func tableFileOf(f filemeta.Existing) tableFile {
+	t := tableFile{path: f.Name, subject: subjectOf(f.Name)}
+	for i, name := range parquet.ColumnNames(f.Schema) {
+		name = strings.ToLower(name)
+		t.columns = append(t.columns, name)
+		if isTime(f.Schema.Root().Field(i)) || timeName().MatchString(name) {
+			t.times = append(t.times, name)
+		}
+	}
+	return t
+}
+
+func isTime(n schema.Node) bool {
+	switch n.LogicalType().(type) {
+	case schema.TimestampLogicalType, schema.DateLogicalType, schema.TimeLogicalType:
+		return true
+	}
+	leaf, ok := n.(*schema.PrimitiveNode)
+	return ok && leaf.PhysicalType() == arrowparquet.Types.Int96
+}
+
+// areTwoTables reports whether each of two files has more columns of its own than both share. The columns of one
+// dataset change with time, too, but then most of them stay. A key and times prove nothing, because most tables have
+// an id and a created_at.
+func areTwoTables(job *compiled.Job, a, b tableFile) bool {
+	key := lists.Of(job.UniqueBy, strings.ToLower)
+	ofA, ofB := lists.Without(a.columns, key), lists.Without(b.columns, key)
+	shared := lists.Without(ofA, lists.Without(ofA, ofB))
+	numOwn := min(len(ofA), len(ofB)) - len(shared)
+	if isDeduplicated(job, a.path) && isDeduplicated(job, b.path) && numOwn > len(shared) {
+		return true
+	}
+	// One other column is a renamed one, unless both files are named like tables.
+	isRenamed := numOwn == 1 && min(len(a.subject), len(b.subject)) <= 1
+	if a.subject == b.subject || isRenamed {
+		return false
+	}
+	numShared := len(lists.Without(shared, slices.Concat(a.times, b.times)))
+	if len(key) == 0 { // one of them is taken for the key
+		numShared = max(numShared-1, 0)
+	}
+	return numOwn > numShared
+}

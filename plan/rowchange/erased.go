@@ -1,0 +1,102 @@
+package rowchange
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/shuffle/losers"
+)
+
+// warnOfErased warns if an upsert replaces stored values by null because an input file lacks their column. The option
+// that permits this also fixes the type of the column, so it may be in the command for that reason alone.
+func (p *planner) warnOfErased(ctx context.Context, key losers.Key, input losers.Rows, d dataset, found *stored,
+	result *losers.Result) error {
+	if len(p.survey.Lacked) == 0 || result.Counts.Replaced == 0 {
+		return nil
+	}
+	var winning []model.SplitChunk
+	for i := range result.New {
+		if rows, lost := result.New[i].Count(); lost < rows && result.New[i].Decides {
+			winning = append(winning, input.Chunks[i])
+		}
+	}
+	var erased, files []string
+	for _, name := range slices.Sorted(maps.Keys(p.survey.Lacked)) {
+		column := p.survey.Lacked[name]
+		lacking := lists.Filter(winning, func(c model.SplitChunk) bool { return column.Files[c.Path] })
+		if len(lacking) == 0 {
+			continue
+		}
+		replaced, loses := result.Stored, false
+		var err error
+		if len(lacking) < len(winning) {
+			replaced, err = p.replacedBy(ctx, key, losers.Rows{Conf: input.Conf, Chunks: lacking}, found)
+		}
+		if err == nil {
+			loses, err = p.losesValues(ctx, d, name, column, found, replaced)
+		}
+		if err != nil {
+			return staleIfChanged(err)
+		}
+		if loses {
+			erased = append(erased, column.Fields...)
+			files = append(files, lists.Of(lacking, func(c model.SplitChunk) string { return c.Path })...)
+		}
+	}
+	if len(erased) > 0 {
+		slices.Sort(files)
+		p.note(model.CodeDataRemoved.Warningf("the upsert erases stored values of %s, because a column whose type you "+
+			"state with --type or --schema may be missing; without that option it refuses such files: %s",
+			model.NameSome(erased), model.NameSome(slices.Compact(files))))
+	}
+	return nil
+}
+
+// replacedBy returns the stored rows that lose against a part of the input.
+func (p *planner) replacedBy(ctx context.Context, key losers.Key, part losers.Rows,
+	found *stored) (_ []losers.Chunk, err error) {
+	search := losers.Begin(p.Options, key, losers.Newest)
+	defer func() { err = errors.Join(err, search.Close()) }()
+	if err := search.AddNew(ctx, part); err != nil {
+		return nil, err
+	}
+	if err := search.AddStored(ctx, found.rows()); err != nil {
+		return nil, err
+	}
+	result, err := search.Resolve(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return result.Stored, nil
+}
+
+// losesValues reports whether a replaced row has a value in the lacked fields of a column. replaced has an element for
+// each of the files that were found.
+func (p *planner) losesValues(ctx context.Context, d dataset, name string, column *survey.LackedColumn, found *stored,
+	replaced []losers.Chunk) (bool, error) {
+	columns, err := columnsOf(d.columns(), "type", []string{name})
+	if err == nil {
+		columns, err = nullable(columns, []string{name})
+	}
+	if err != nil {
+		return false, err
+	}
+	var leaves []int
+	for leaf, c := range parquet.Leaves(columns) {
+		if slices.ContainsFunc(column.Fields, func(f string) bool { return strings.HasPrefix(c.Path()+".", f+".") }) {
+			leaves = append(leaves, leaf)
+		}
+	}
+	rows, err := d.withColumns(found, columns)
+	if err != nil {
+		return false, err
+	}
+	return losers.LoseValues(ctx, p.Options, rows, replaced, leaves)
+}
