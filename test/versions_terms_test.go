@@ -44,3 +44,16 @@ func TestExpressionsWithTheFifthRelease(t *testing.T) {
 		})
 	}
 }
+
+// TestANestedOptionOnAReleasedCoordinator submits an option inside of a message that the coordinator knows.
+func TestANestedOptionOnAReleasedCoordinator(t *testing.T) {
+	t.Parallel()
+	in := versionInputs(t) + "/rows"
+	for commit, code := range map[string]int{released.Sixth: 2, released.Seventh: 0} {
+		r := sluice(t, "repartition", in, "--out", t.TempDir()+"/out", "--format", "csv", "--csv-out-delimiter", ";",
+			"--coordinator", startVersions(t, released.Program(t, "..", commit), program))
+		if r.code != code || (code != 0 && !strings.Contains(r.stderr, "does not know --csv-out-delimiter")) {
+			t.Errorf("%s: want exit code %d, and the option's name in a refusal\n%s", commit, code, r)
+		}
+	}
+}

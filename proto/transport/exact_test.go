@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/sluice-engine/sluice/model"
 	jobsv1 "github.com/sluice-engine/sluice/proto/gen/sluice/jobs/v1"
@@ -72,5 +73,38 @@ func TestDefaultsAreNotSubmitted(t *testing.T) {
 	got.Normalize()
 	if !got.PlansSharing() || got.PlansSplits() {
 		t.Errorf("the defaulted keys are %q, want all except open_cost", got.Defaulted)
+	}
+}
+
+func TestANestedOptionOfALaterVersionIsRefused(t *testing.T) {
+	text, stage := &modelv1.TextOptions{}, &modelv1.StageSpec{}
+	for nested, spec := range map[proto.Message]*modelv1.JobSpec{
+		text: {Text: text}, stage: {Stages: []*modelv1.StageSpec{stage, {}}},
+	} {
+		nested.ProtoReflect().SetUnknown(protowire.AppendVarint(protowire.AppendTag(nil, 9999, protowire.VarintType), 1))
+		_, err := (&jobsServer{backend: &fakeJobs{}}).SubmitExact(t.Context(), &jobsv1.SubmitExactRequest{Spec: spec})
+		if status.Code(err) != codes.InvalidArgument {
+			t.Errorf("an unknown option in %T: %v", nested, err)
+		}
+	}
+}
+
+func TestANestedOptionShowsAtTheTop(t *testing.T) {
+	spec := model.JobSpec{TextOptions: model.TextOptions{CSVOutDelimiter: ";"}}
+	message := exactSpec(&spec).ProtoReflect()
+	if number, _, _ := protowire.ConsumeField(message.GetUnknown()); number != 1850 {
+		t.Errorf("got the field %d, want 1850, for which 0.6.0 refuses the job", number)
+	}
+	if _, err := jobsClient(t, &fakeJobs{}).Submit(t.Context(), spec, ""); err != nil {
+		t.Error(err)
+	}
+	nested := 0
+	for i := range message.Descriptor().Fields().Len() {
+		if m := message.Descriptor().Fields().Get(i).Message(); m != nil {
+			nested += m.Fields().Len()
+		}
+	}
+	if nested != 30 {
+		t.Errorf("there are %d nested options, and 0.7.0 ignores all but 30: let exactSpec show new ones at the top", nested)
 	}
 }

@@ -61,7 +61,7 @@ const unknownOption = "the job has an option that the coordinator does not know,
 
 func (s *jobsServer) SubmitExact(ctx context.Context,
 	r *jobsv1.SubmitExactRequest) (*jobsv1.SubmitExactResponse, error) {
-	if len(r.GetSpec().ProtoReflect().GetUnknown()) > 0 {
+	if hasUnknown(r.GetSpec().ProtoReflect()) {
 		return nil, toStatus(model.Failf(model.ReasonUser, unknownOption))
 	}
 	answer, err := s.Submit(ctx, &jobsv1.SubmitRequest{Spec: r.GetSpec(), Request: r.GetRequest()})
@@ -143,7 +143,7 @@ func (c *JobsClient) Submit(ctx context.Context, spec model.JobSpec, request str
 	spec.Expressions = spec.HasExpressions() || spec.Deletes() // both have only fields that old versions know
 	if spec.Version(false) > model.VersionFirst {
 		r, err := c.client.SubmitExact(sendOrigin(ctx),
-			&jobsv1.SubmitExactRequest{Spec: wire.Message[modelv1.JobSpec](spec), Request: request})
+			&jobsv1.SubmitExactRequest{Spec: exactSpec(&spec), Request: request})
 		if status.Convert(err).Message() == unknownOption {
 			return "", model.Failf(model.ReasonUser, "%s; it probably does not know %s", unknownOption,
 				strings.Join(spec.OptionsAfter(spec.Version(false)-1), ", "))
