@@ -14,15 +14,21 @@ import (
 const Mark = "REDACTED"
 
 var (
-	// parameter matches the query parameters that grant access: the signatures of Azure, S3 and Google, and tokens. The
-	// separator may be escaped for JSON or XML. The value ends before punctuation that a message puts after a URL.
+	// parameter matches the query parameters that grant access: the signatures of Azure, S3 and Google, tokens and
+	// passwords. The separator may be escaped for JSON or XML. The value ends before punctuation that a message puts
+	// after a URL.
 	parameter = regexp.MustCompile(`(?i)((?:\?|(?:&|\\u0026)(?:amp;)?)` +
-		`(?:sig|(?:x-amz-|x-goog-)?signature|x-amz-security-token|access_token|token|upload_id)=)` +
+		`(?:sig|(?:x-amz-|x-goog-)?signature|upload_id|credential|pass|pwd|` +
+		`[\w.-]*(?:token|passw(?:or)?d|secret|(?:api|access|account|secret)[_-]?key))=)` +
 		`[^\s&"'<>\\]*[^\s&"'<>\\:;,.)\]]`)
 	// password matches the password of a URL. bucketPassword also allows '/', which secret keys contain: the name of a
 	// bucket has no port that could be taken for such a password.
 	password       = regexp.MustCompile(`(://[^\s/:@"]*:)[^\s/"]+@`)
 	bucketPassword = regexp.MustCompile(`(?i)(\b(?:s3[an]?|gc?s|az|azure|azblob|abfss?|wasbs?)://[^\s/:@"]*:)[^\s@"]+@`)
+	// databasePassword allows '/' as SQLAlchemy does. keyword matches a password in a connection string of libpq or JDBC.
+	databasePassword = regexp.MustCompile(`(?i)(\b(?:postgres(?:ql)?|mysql)(?:\+\w+)?://[^\s/:"]*:)[^\s"]+@`)
+	keyword          = regexp.MustCompile(`((?:\b(?:host|port|dbname|user|sslmode)=[^\s"]+ +|;)password=)` +
+		`(?:'[^'"\\]*'|[^\s"'\\;]+)`)
 	// accountKey matches the key in a connection string of Azure, which users give in the place of a URL. A directory
 	// of a partition column with this name has no semicolon before it.
 	accountKey = regexp.MustCompile(`(;AccountKey=)[A-Za-z0-9+/]+=*`)
@@ -80,11 +86,35 @@ func URLs(text string) string {
 	if strings.Contains(text, "@") {
 		text = password.ReplaceAllString(text, "${1}"+Mark+"@")
 		text = bucketPassword.ReplaceAllString(text, "${1}"+Mark+"@")
+		text = databasePassword.ReplaceAllString(text, "${1}"+Mark+"@")
+	}
+	if strings.Contains(text, "password=") {
+		text = keyword.ReplaceAllString(text, "${1}"+Mark)
 	}
 	if strings.Contains(text, ";AccountKey=") {
 		text = accountKey.ReplaceAllString(text, "${1}"+Mark)
 	}
 	return text
+}
+
+// Address returns one URI without its login and its parameters. Since it knows where the URI ends, a secret can have
+// any name and any character.
+func Address(uri string) string {
+	scheme, rest, found := strings.Cut(uri, "://")
+	if !found {
+		return URLs(uri)
+	}
+	at, query := strings.LastIndexByte(rest, '@'), strings.IndexAny(rest, "?#")
+	if query >= 0 && query < at { // either sign can be a part of the secret
+		return scheme + "://" + Mark
+	}
+	if query >= 0 {
+		rest = rest[:query+1] + Mark
+	}
+	if at >= 0 {
+		rest = Mark + rest[at:]
+	}
+	return scheme + "://" + rest
 }
 
 // Command returns a command of the shell without the values of variables, flags and headers whose names show that they
@@ -98,6 +128,8 @@ func Arguments(args []string) []string {
 		shown[i] = Command(arg)
 		if i > 0 && wholeFlag.MatchString(args[i-1]) {
 			shown[i] = Mark
+		} else if (i > 0 && args[i-1] == "--catalog") || strings.HasPrefix(arg, "--catalog=") {
+			shown[i] = Address(arg)
 		}
 	}
 	return shown

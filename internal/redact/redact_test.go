@@ -22,6 +22,9 @@ func TestURLs(t *testing.T) {
 		"<Url>/a?b=c&amp;sig=…</Url>",
 		`["azblob://lake/in?sv=1\u0026amp;sig=…"]`,
 		"s3a://AKIA:…@bucket/key",
+		"postgresql://h/db?password=…&sslpassword=… https://h/?client_secret=…&api_key=…&credential=…",
+		"postgresql+psycopg2://me:…@h/db",
+		`"host=h password=… dbname=d"`,
 		// Without secrets.
 		"/lake/AccountKey=7/a.csv",
 		"s3://lake/token=abc/sig=1/a@b:c.csv http://127.0.0.1:9000/lake/a@b abfss://lake@account.example/a?design=1",

@@ -26,7 +26,7 @@ func Unstarted(ctx context.Context, spec model.JobSpec, began time.Time, err err
 	}
 	// A URL with a signature is one reason why a job is refused. The default name is a part of such a URL.
 	spec, _ = spec.WithPaths(func(_, path string) (string, error) { return redact.URLs(weburl.Name(path)), nil })
-	spec.Name = redact.URLs(spec.Name)
+	spec.Name, spec.Catalog = redact.URLs(spec.Name), redact.Address(spec.Catalog)
 	unnamed := spec.Name == "" && spec.Out == ""
 	spec.Normalize()
 	if unnamed {
