@@ -13,6 +13,8 @@ const (
 	CodeFileLeftOut Code = "file_left_out"
 	// a file cannot be read, and is left out
 	CodeFileDamaged Code = "file_damaged"
+	// a web server has a further page of an input, which is not read
+	CodeNextPage Code = "next_page"
 	// how text files are divided into records and fields
 	CodeTextDialect Code = "text_dialect"
 	// a type or a form that was chosen from a sample of text

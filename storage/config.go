@@ -13,6 +13,9 @@ type Config struct {
 	// MaxTries is how often a request is sent before it fails. If it is too small, an ordinary overload of the store
 	// fails a job; if it is too large, a job notices late that the store is unavailable.
 	MaxTries int
+	// TakesTurns does not count a throttled try if another read has succeeded since the last one. It is for a server
+	// that allows so few requests that most of them lose against the others.
+	TakesTurns bool
 	// FirstPause is the pause before the second try. The pause doubles with every try, up to MaxPause, and is shortened
 	// by a random part of up to one half.
 	FirstPause, MaxPause time.Duration

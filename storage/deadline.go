@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"context"
 	"sync"
 	"time"
 
@@ -49,6 +50,19 @@ type watch struct {
 	advances int64        // Bucket.advances at the last look
 	used     allowance
 	stopped  bool
+	lifted   bool
+}
+
+type watchKey struct{}
+
+// LiftTimeLimit removes the time limit of the try with this context. It is for a Backend that has to fetch more than
+// it was asked for, and ends a stalled transfer itself.
+func LiftTimeLimit(ctx context.Context) {
+	if w, ok := ctx.Value(watchKey{}).(*watch); ok {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.lifted = true
+	}
 }
 
 func (w *watch) period() time.Duration {
@@ -84,6 +98,11 @@ func (w *watch) look() {
 		return
 	}
 	w.timer.Reset(w.period())
+	// Neither a long download nor the wait for a turn at a slow server means that the attempt hangs.
+	if w.lifted || (w.moved == nil && w.b.cfg.TakesTurns) {
+		w.calls.Advance()
+		return
+	}
 	if w.moved == nil {
 		if n := w.b.advances.Load(); n != w.advances {
 			w.advances = n

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/sluice-engine/sluice/internal/redact"
 	"github.com/sluice-engine/sluice/model"
@@ -113,6 +114,8 @@ type Error struct {
 	// Renewed reports that the store has refused the credentials, and that the next try has others. The request is then
 	// repeated once.
 	Renewed bool
+	// RetryAfter is the pause that a server asks for with an error of kind Throttled.
+	RetryAfter time.Duration
 }
 
 func (e *Error) Error() string {

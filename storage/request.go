@@ -3,9 +3,11 @@ package storage
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sluice-engine/sluice/internal/meter"
@@ -34,9 +36,13 @@ func (b *Bucket) do(ctx context.Context, op Op, key string, bytes int64, try fun
 	defer meter.Remote(ctx, read)()
 	pause := b.cfg.FirstPause
 	renewed := false
+	maxTries, reads := b.cfg.MaxTries, b.governors.reads.Load()
 	for n := 1; ; n++ {
 		err := b.once(ctx, op, key, n, bytes, try)
 		if err == nil {
+			if op == OpGet && b.cfg.TakesTurns {
+				b.governors.reads.Add(1)
+			}
 			return nil
 		}
 		if ctx.Err() != nil {
@@ -44,9 +50,18 @@ func (b *Bucket) do(ctx context.Context, op Op, key string, bytes int64, try fun
 		}
 		e := b.complain(op, key, err)
 		e.Tries = n
+		if e.RetryAfter > maxRetryAfter {
+			e.Advice = fmt.Sprintf("the server asks for a pause of %v (Retry-After), and Sluice waits at most %v: "+
+				"run the job again later", e.RetryAfter.Round(time.Second), maxRetryAfter)
+			return e
+		}
+		if now := b.governors.reads.Load(); e.Kind == Throttled && now != reads {
+			maxTries, reads = maxTries+1, now
+			pause = b.cfg.FirstPause
+		}
 		if e.Renewed && !renewed {
 			renewed = true
-		} else if !e.Kind.retryable() || n >= b.cfg.MaxTries {
+		} else if !e.Kind.retryable() || n >= maxTries {
 			return e
 		}
 		if err := wait(ctx, pause); err != nil {
@@ -55,6 +70,18 @@ func (b *Bucket) do(ctx context.Context, op Op, key string, bytes int64, try fun
 		pause = min(2*pause, b.cfg.MaxPause)
 		b.count(ctx, func(c *counters) { c.retries.Add(1) })
 	}
+}
+
+// Send repeats a read of the caller like a request of the bucket, within the same limits. The error is an *Error, or
+// that of ctx.
+func (b *Bucket) Send(ctx context.Context, key string, try func(context.Context) error) error {
+	return b.do(ctx, OpGet, key, 0, try)
+}
+
+// ShareLimits makes the bucket use the adaptive limits of another one on the same server. It must be called before the
+// first request.
+func (b *Bucket) ShareLimits(other *Bucket) {
+	b.governors, b.cfg.TakesTurns = other.governors, other.cfg.TakesTurns
 }
 
 // controlBytes is the size up to which a put is no transfer.
@@ -99,11 +126,14 @@ func (b *Bucket) once(ctx context.Context, op Op, key string, n int, bytes int64
 		}
 		defer func() { b.transfers.Release(turn, ofLine) }()
 	}
-	err = b.transmit(tctx, op, w, try)
+	err = b.transmit(context.WithValue(tctx, watchKey{}, w), op, w, try)
 	switch {
 	case err != nil && (ctx.Err() != nil || asError(err).Kind == Unavailable):
 	case err != nil && IsKind(asError(err), Throttled, Timeout):
 		b.count(ctx, func(c *counters) { c.overloads.Add(1) })
+		if pause := asError(err).RetryAfter; pause > 0 && pause <= maxRetryAfter {
+			gov.Pause(pause)
+		}
 		if asError(err).Kind == Timeout && isTransfer(op, bytes) {
 			ofLine = govern.Overload
 		} else {
@@ -185,6 +215,8 @@ func sleep(ctx context.Context, d time.Duration) error {
 // governors are the adaptive limits of a bucket, one for each prefix.
 type governors struct {
 	cfg Config
+	// reads counts the successful reads, if cfg.TakesTurns is set.
+	reads atomic.Int64
 
 	mu       sync.Mutex // guards the maps; not held while waiting
 	prefixes map[string]*govern.Governor

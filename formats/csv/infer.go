@@ -227,7 +227,9 @@ func (s *sample) sniff(src record.Source) error {
 	o := &s.options
 	encoding := o.Encoding
 	if encoding == "" {
-		s.found = charset.Find(b, whole)
+		if s.found, err = charset.FindDeclared(src.Charset, b, whole, text); err != nil {
+			return err
+		}
 		if s.found.Name == "" {
 			others := ""
 			if more := s.found.Likely[1:]; len(more) > 0 {

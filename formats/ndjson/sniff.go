@@ -49,7 +49,10 @@ func sniff(src record.Source, o Options) (f form, err error) {
 	encoding := o.Encoding
 	if encoding == "" {
 		// Bytes that are no text make single records bad. Only a whole file in another encoding is refused.
-		found := charset.Find(b, whole)
+		found, err := charset.FindDeclared(src.Charset, b, whole, text)
+		if err != nil {
+			return f, err
+		}
 		encoding, f.encodingGuessed = found.Name, found.Guess
 	}
 	cs, err := charset.New(encoding)

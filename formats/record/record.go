@@ -20,6 +20,8 @@ type Source struct {
 	Size int64
 	// Local states that a read is no request to a store, so that many small reads cost little.
 	Local bool
+	// Charset is the encoding that the server of the file has declared, or "".
+	Charset string
 	// Lines may be set for a text of which several ranges are read.
 	Lines *Lines
 	// Heads may be set together with ModTime, in Unix nanoseconds. Sampled states that readers leave what they have

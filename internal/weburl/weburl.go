@@ -5,6 +5,7 @@
 package weburl
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"sync"
@@ -26,7 +27,8 @@ func Is(path string) bool {
 }
 
 // Name returns the name of an input, such as https://REDACTED-1@host/a.csv for https://host/a.csv?sig=x. A URL without
-// a query or a user is its own name, and so is any other path.
+// a query or a user is its own name, and so is any other path. A URL that ends like a directory gets a fragment, as
+// in https://host/export/#export, which makes it the name of a file and is not sent to the server.
 func Name(path string) string {
 	if !Is(path) {
 		return path
@@ -43,6 +45,10 @@ func Name(path string) string {
 		host, key, _ := strings.Cut(rest, "/")
 		if at := strings.LastIndexByte(host, '@'); at >= 0 || hasQuery {
 			host = fmt.Sprintf("%s-%d@%s", redact.Mark, len(urls)+1, host[at+1:])
+		}
+		if key == "" || strings.HasSuffix(key, "/") {
+			dir := strings.TrimRight(key, "/")
+			key += "#" + cmp.Or(dir[strings.LastIndexByte(dir, '/')+1:], "index")
 		}
 		scheme = strings.ToLower(scheme)
 		hosts[[2]string{scheme, host}] = true

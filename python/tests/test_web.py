@@ -6,6 +6,7 @@ from __future__ import annotations
 import http.server
 import re
 import threading
+import time
 from pathlib import Path
 
 import numpy as np
@@ -28,13 +29,24 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if query != "key=hunter2":
             return self.send_error(403, explain=self.path)
         data = whole = Path(name).read_bytes()
+        is_first = len(self.server.paths) == 1
         asked = how not in ("whole", "cut") and re.fullmatch(r"bytes=(\d+)-(\d+)", self.headers.get("Range", ""))
-        self.send_response(206 if asked else 200)
+        if asked and how.isdigit():
+            return self.send_error(int(how))
+        if how == "once" and not is_first:
+            asked = None
+        self.send_response(429 if how == "busy" and is_first else 206 if asked else 200)
         if asked:
-            data = whole[int(asked[1]) : int(asked[2]) + 1]
-            self.send_header("Content-Range", f"bytes {asked[1]}-{asked[2]}/{len(whole)}")
-        if how != "unversioned":
+            start = int(asked[1])
+            data = whole[start : int(asked[2]) + 1][: 100 if how == "capped" else None]
+            self.send_header("Content-Range", f"bytes {start}-{start + len(data) - 1}/{len(whole)}")
+        if how == "weak":
+            data = data[::-1] if asked else data
+            self.send_header("ETag", 'W/"0"')
+        elif how != "unversioned":
             self.send_header("ETag", f'"{len(self.server.paths) if how == "changing" else 0}"')
+        for header in self.server.headers.get(name, {}).items():
+            self.send_header(*header)
         self.send_header("Content-Length", str(len(data)))
         self.end_headers()
         self.server.sent += len(data)
@@ -48,12 +60,13 @@ def server(tmp_path, monkeypatch):
     ROWS.to_pandas().to_csv("a.csv", index=False)
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
         server.paths, server.sent, server.url = [], 0, f"http://127.0.0.1:{server.server_port}"
+        server.headers = {}
         threading.Thread(target=server.serve_forever, args=[0.01]).start()
         yield server
         server.shutdown()
 
 
-@pytest.mark.parametrize("name", ["a.parquet", "a.csv"])
+@pytest.mark.parametrize("name", ["a.parquet", "a.csv", "a.csv/"])
 @pytest.mark.parametrize("how", ["ranges", "whole", "unversioned"])
 def test_the_rows_arrive_and_the_signature_stays_secret(server, how, name):
     url = f"{server.url}/{how}/{name}?key=hunter2"
@@ -91,3 +104,56 @@ def test_failures(server, line, code, expected):
     assert expected in said
     assert "hunter2" not in said
     assert not Path("out").exists()
+
+
+@pytest.mark.parametrize("how", ["weak", "once", "capped", "400", "416", "500", "501"])
+def test_a_file_is_downloaded_once_if_ranges_do_not_work(server, how):
+    rows = pa.table({"noise": np.random.default_rng(1).random(300_000)})
+    pq.write_table(rows, "large.parquet")
+    run(f"convert {server.url}/{how}/large.parquet?key=hunter2 copy.parquet")
+    assert pq.read_table("copy.parquet") == rows
+    answers = 2 if how == "once" else 1  # two ranges are under way together, and one answer is closed unread
+    assert server.sent < answers * Path("large.parquet").stat().st_size + 1000
+
+
+def test_retry_after(server):
+    line = f"convert {server.url}/busy/a.csv?key=hunter2 copy.parquet"
+    server.headers["a.csv"] = {"Retry-After": "3600"}
+    assert "1h0m0s (Retry-After)" in run(line, 1)
+    server.paths, server.headers["a.csv"] = [], {"Retry-After": "1"}
+    start = time.monotonic()
+    run(line)
+    assert time.monotonic() - start >= 1
+
+
+@pytest.mark.parametrize(("name", "head", "line"), [("b.csv", "id,city\n", "1,%s\n"), ("b.json", "", '{"city":"%s"}\n')])
+@pytest.mark.parametrize(
+    ("encoding", "options", "before"),
+    [
+        ("cp1250", "", 1),
+        ("cp1250", "", 700_000),
+        ("utf-8", "", 1),
+        ("utf-8", "", 700_000),
+        ("utf-16", "", 1),
+        ("cp852", "--encoding cp852", 1),
+    ],
+)
+def test_the_charset_applies_unless_something_else_decides(server, name, head, line, encoding, options, before):
+    Path(name).write_bytes((head + line % "Pardubice" * before + line % "Plzeň").encode(encoding))
+    server.headers[name] = {"Content-Type": 'text/plain; Charset="Windows-1250"'}
+    run(f"convert {server.url}/ranges/{name}?key=hunter2 copy.parquet {options}")
+    assert pq.read_table("copy.parquet")["city"][-1].as_py() == "Plzeň"
+
+
+def test_a_next_page_that_is_no_input_gets_a_warning(server, duckdb_program):
+    Path("b.csv").write_text("id,text\n1,last\n")
+    server.headers["a.csv"] = {"Link": '<a.csv>; rel=first, <b.csv?key=hunter2>; rel="next last"'}
+    server.headers["b.csv"] = {"Link": '<a.csv?next=1>; rel="prev"'}
+    first, second = (f"{server.url}/whole/{name}?key=hunter2" for name in server.headers)
+    for line in ["convert {} c.csv", "repartition {} --out o --dry-run", "head {}", "query 'from t' --input t={}"]:
+        said = run(line.format(first))
+        assert re.search("warning: .* only one page", said), line
+        assert "hunter2" not in said
+    with pytest.warns(Warning, match="only one page"):
+        sluice.read(first)
+    assert "only one page" not in run(f"repartition {first} {second} --out both")

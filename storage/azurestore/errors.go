@@ -59,6 +59,7 @@ func classify(err error) error {
 	}
 	e := &storage.Error{Kind: storage.KindOfStatus(answer.StatusCode), Status: answer.StatusCode, Code: answer.ErrorCode,
 		Err: errors.New(cmp.Or(explanation(answer.RawResponse), http.StatusText(answer.StatusCode)))}
+	e.Renewed = e.Status == http.StatusUnauthorized // the SDK has dropped the token of the identity
 	if known, ok := codes[e.Code]; ok {
 		e.Kind, e.Advice = known.kind, known.advice
 	} else if e.Kind == storage.Denied {

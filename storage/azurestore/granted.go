@@ -1,13 +1,16 @@
 package azurestore
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/runtime"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
+	"github.com/sluice-engine/sluice/storage"
 	"github.com/sluice-engine/sluice/storage/grant"
 )
 
@@ -35,7 +38,7 @@ func (s settings) openGranted(name string, opt container.ClientOptions, g *grant
 	return container.NewClientWithNoCredential(address, &opt)
 }
 
-// signature adds the current SAS token of a grant to each request.
+// signature adds the current SAS token of a grant to each request, and has one renewed that may have expired.
 type signature struct{ grant *grant.Grant }
 
 func (s signature) Do(req *policy.Request) (*http.Response, error) {
@@ -45,5 +48,15 @@ func (s signature) Do(req *policy.Request) (*http.Response, error) {
 	}
 	u := req.Raw().URL
 	u.RawQuery = strings.TrimPrefix(u.RawQuery+"&"+strings.TrimPrefix(keys.Token, "?"), "&")
-	return req.Next()
+	resp, err := req.Next()
+	if err != nil || s.grant.Refused == nil || resp.Header.Get("X-Ms-Error-Code") != "AuthenticationFailed" {
+		return resp, err
+	}
+	defer resp.Body.Close() //nolint:errcheck // the request has failed already
+	s.grant.Refused(keys.Token)
+	err = classify(runtime.NewResponseError(resp))
+	if e, ok := errors.AsType[*storage.Error](err); ok {
+		e.Renewed = true
+	}
+	return nil, err
 }

@@ -1,13 +1,16 @@
 package azurestore
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/sluice-engine/sluice/storage"
+	"github.com/sluice-engine/sluice/storage/grant"
 )
 
 func TestTheExplanationOfAnErrorIsShown(t *testing.T) {
@@ -64,6 +67,37 @@ func TestAPublicContainerNeedsNoCredentials(t *testing.T) {
 		_, _, err = b.Get(t.Context(), "private")
 		if !storage.IsKind(err, storage.Denied) || !strings.Contains(err.Error(), "no Azure credentials") {
 			t.Errorf("%s: got %v, want a refusal that names the missing credentials", protocol, err)
+		}
+	}
+}
+
+func TestARequestWithAnExpiredTokenIsRepeated(t *testing.T) {
+	var f fake
+	f.Put("a", []byte("rows"))
+	var expired atomic.Bool
+	serve(t, func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.URL.Query().Get("sig") != "new":
+			refuse(w, http.StatusForbidden, "AuthenticationFailed")
+		case expired.Swap(false):
+			refuse(w, http.StatusUnauthorized, "InvalidAuthenticationInfo")
+		default:
+			f.ServeHTTP(w, r)
+		}
+	})
+	token := "sig=old"
+	store, err := Open("lake", 1, &grant.Grant{
+		Keys:    func(context.Context) (grant.Keys, error) { return grant.Keys{Token: token}, nil },
+		Refused: func(string) { token = "sig=new" },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := bucket(t, store)
+	for _, status := range []int{http.StatusForbidden, http.StatusUnauthorized} {
+		expired.Store(status == http.StatusUnauthorized)
+		if got, _, err := b.Get(t.Context(), "a"); err != nil || string(got) != "rows" {
+			t.Errorf("after %d: got %q, %v; want the blob", status, got, err)
 		}
 	}
 }

@@ -165,7 +165,7 @@ func (s *Store) explain(e *storage.Error, header http.Header) *storage.Error {
 		e.Advice = "this is not public, and there are " + noCredentials
 		return e
 	}
-	if e.Status != http.StatusUnauthorized {
+	if e.Status != http.StatusUnauthorized && e.Code != "ExpiredToken" {
 		return e
 	}
 	e.Renewed = true

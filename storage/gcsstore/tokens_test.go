@@ -26,6 +26,10 @@ func TestASingle401IsRepeatedWithANewToken(t *testing.T) {
 		requests.Add(1)
 		body, _ := io.ReadAll(r.Body)
 		if r.Header.Get("Authorization") != fmt.Sprint("Bearer t", valid.Load()) || !strings.Contains(string(body), "rows") {
+			if valid.Load() == 3 { // as the XML API can answer
+				http.Error(w, "<Error><Code>ExpiredToken</Code></Error>", http.StatusBadRequest)
+				return
+			}
 			w.WriteHeader(http.StatusUnauthorized)
 		}
 		_, _ = fmt.Fprint(w, `{"name":"a","size":"4","generation":"1"}`)

@@ -205,8 +205,22 @@ func (g *Governor) cut() {
 	}
 	g.limit = max(g.limit/2, float64(g.cfg.Min))
 	g.peak = g.inFlight
-	g.until = time.Now().Add(g.pause/2 + rand.N(g.pause/2+1))
+	g.hold(g.pause/2 + rand.N(g.pause/2+1))
 	g.pause = min(2*g.pause, g.cfg.MaxPause)
+}
+
+// Pause lets no request begin for a time that the store has asked for.
+func (g *Governor) Pause(d time.Duration) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.hold(d)
+}
+
+// hold never shortens a pause.
+func (g *Governor) hold(d time.Duration) {
+	if end := time.Now().Add(d); end.After(g.until) {
+		g.until = end
+	}
 }
 
 // State is a snapshot of a governor.

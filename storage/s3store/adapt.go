@@ -18,8 +18,8 @@ import (
 func (s *Store) api() *s3.Client { return s.client.Load() }
 
 // fail classifies an error. If the store's answer allows the next try to avoid the error, it is retryable.
-func (s *Store) fail(err error) error {
-	err = classify(err)
+func (s *Store) fail(cause error) error {
+	err := classify(cause)
 	var e *storage.Error
 	if !errors.As(err, &e) {
 		return err
@@ -27,6 +27,8 @@ func (s *Store) fail(err error) error {
 	adapted := s.moveTo(e.Region) || (e.Code == hostStyleOnly && s.useHostStyle())
 	if adapted {
 		e.Kind, e.Advice = storage.Unavailable, ""
+	} else {
+		s.renewAfter(e, cause)
 	}
 	if e.Kind == storage.Denied && s.search.source != nil {
 		s.refusedUnsigned(e)

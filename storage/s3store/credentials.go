@@ -3,6 +3,7 @@ package s3store
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -25,8 +26,6 @@ const (
 		"machine a role"
 	// searchPause is the least time between two searches for the role of the machine. Each can take seconds.
 	searchPause = 30 * time.Second
-	// roleMargin is the time before the end of a role's session at which the next one begins.
-	roleMargin = 2 * time.Minute
 )
 
 // granted implements aws.CredentialsProvider.
@@ -59,19 +58,31 @@ func retrieve(ctx context.Context, p aws.CredentialsProvider) error {
 
 // findCredentials returns the source of the keys for all requests. It asks the source immediately, so that a wrong
 // configuration is reported once and clearly.
-func (s *Store) findCredentials(ctx context.Context, cfg aws.Config, opt Options) (aws.CredentialsProvider, error) {
-	source, problem := cfg.Credentials, noCredentials
+func (s *Store) findCredentials(ctx context.Context, cfg aws.Config, opt Options,
+	configure configurer) (aws.CredentialsProvider, error) {
+	problem := noCredentials
 	switch {
 	case opt.Role != "":
-		source, problem = assumeRole(cfg, opt.Identity), "the role "+opt.Role+" (s3.role-arn) cannot be assumed"
-	case opt.Keys != nil || isAnonymous(source):
-		return source, nil
+		problem = "the role " + opt.Role + " (s3.role-arn) cannot be assumed"
+	case opt.Keys != nil: // a grant knows when to renew its keys
+		cache := aws.NewCredentialsCache(granted(opt.Keys))
+		s.refused = func(token string) {
+			if opt.Refused != nil {
+				opt.Refused(token)
+			}
+			cache.Invalidate()
+		}
+		return cache, nil
+	case isAnonymous(cfg.Credentials):
+		return cfg.Credentials, nil
 	case opt.Profile != "":
 		problem = "the profile " + opt.Profile + " (s3.profile-name) has no AWS credentials"
 	}
-	err := retrieve(ctx, source)
+	source := &session{load: sourceOf(cfg, opt.Identity).Retrieve}
+	_, err := source.reload(ctx)
+	source.load, s.refused = configure.again(cfg, opt.Identity), source.refused
 	// The role of the machine is the last source, which the SDK chooses if nothing is configured.
-	unconfigured := opt.Profile == "" && aws.IsCredentialsProvider(source, (*ec2rolecreds.Provider)(nil))
+	unconfigured := opt.Profile == "" && opt.Role == "" && usesMachineRole(cfg)
 	switch {
 	case err == nil:
 		return source, nil
@@ -85,13 +96,36 @@ func (s *Store) findCredentials(ctx context.Context, cfg aws.Config, opt Options
 	return aws.AnonymousCredentials{}, nil
 }
 
-// assumeRole returns the source of the keys of a role.
-func assumeRole(cfg aws.Config, id grant.Identity) aws.CredentialsProvider {
+func usesMachineRole(cfg aws.Config) bool {
+	return aws.IsCredentialsProvider(cfg.Credentials, (*ec2rolecreds.Provider)(nil))
+}
+
+// configurer reads the variables and the files of AWS.
+type configurer func(context.Context) (aws.Config, error)
+
+// again returns a source that reads the configuration each time, since a login can have replaced the keys in a file.
+func (c configurer) again(first aws.Config, id grant.Identity) aws.CredentialsProviderFunc {
+	return func(ctx context.Context) (aws.Credentials, error) {
+		cfg, err := c(ctx)
+		if err != nil {
+			return aws.Credentials{}, err
+		}
+		if usesMachineRole(cfg) && !usesMachineRole(first) { // a file is empty while it is written
+			return aws.Credentials{}, errors.New("the AWS configuration no longer has credentials")
+		}
+		return sourceOf(cfg, id).Retrieve(ctx)
+	}
+}
+
+// sourceOf returns the source of the keys of an identity.
+func sourceOf(cfg aws.Config, id grant.Identity) aws.CredentialsProvider {
+	if id.Role == "" {
+		return cfg.Credentials
+	}
 	client := sts.NewFromConfig(cfg, func(o *sts.Options) { o.Region = cmp.Or(o.Region, defaultRegion) })
-	role := stscreds.NewAssumeRoleProvider(client, id.Role, func(o *stscreds.AssumeRoleOptions) {
+	return stscreds.NewAssumeRoleProvider(client, id.Role, func(o *stscreds.AssumeRoleOptions) {
 		o.RoleSessionName = cmp.Or(id.Session, "sluice")
 	})
-	return aws.NewCredentialsCache(role, func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = roleMargin })
 }
 
 // refusedUnsigned handles the refusal of a request that may have been sent without a signature.

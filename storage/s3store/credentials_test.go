@@ -26,7 +26,11 @@ func withoutKeys(t *testing.T, handler http.HandlerFunc) (*Store, *storage.Bucke
 		t.Setenv("AWS_"+name, "")
 	}
 	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
-	store, err := Open(t.Context(), "lake", Options{})
+	return openLake(t, Options{})
+}
+
+func openLake(t *testing.T, opt Options) (*Store, *storage.Bucket) {
+	store, err := Open(t.Context(), "lake", opt)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -39,6 +39,8 @@ type Options struct {
 	PathStyle *bool
 	// Keys, if set, replaces the search for credentials. See grant.Grant.
 	Keys func(context.Context) (grant.Keys, error)
+	// Refused is that of the same grant.
+	Refused func(token string)
 	// MaxConnections is the number of connections that are kept open: storage.Config.MaxInFlight.
 	MaxConnections int
 	// PageSize is the number of objects in a page of a listing; 0 stands for the store's default.
@@ -68,6 +70,9 @@ type Store struct {
 	pageSize  *int32
 	checksums bool // parts are sent with a CRC32C
 	search    search
+	// refused makes the next request get other keys than those with a token; nil for anonymous access.
+	refused func(token string)
+	doubted atomic.Pointer[doubt]
 }
 
 var _ storage.WritableBackend = (*Store)(nil)
@@ -91,13 +96,14 @@ func Open(ctx context.Context, bucket string, opt Options) (*Store, error) {
 	case opt.Anonymous:
 		loads = append(loads, config.WithCredentialsProvider(aws.AnonymousCredentials{}))
 	}
-	cfg, err := config.LoadDefaultConfig(ctx, loads...)
+	configure := func(ctx context.Context) (aws.Config, error) { return config.LoadDefaultConfig(ctx, loads...) }
+	cfg, err := configure(ctx)
 	if err != nil {
 		return nil, model.Failf(model.ReasonUser, "s3://%s: the AWS configuration cannot be read: %w", bucket,
 			redact.Error(err))
 	}
 	s := &Store{bucket: &bucket, checksums: cfg.RequestChecksumCalculation != aws.RequestChecksumCalculationWhenRequired}
-	if cfg.Credentials, err = s.findCredentials(ctx, cfg, opt); err != nil {
+	if cfg.Credentials, err = s.findCredentials(ctx, cfg, opt, configure); err != nil {
 		return nil, err
 	}
 	client := s3.NewFromConfig(cfg, func(o *s3.Options) {

@@ -35,6 +35,7 @@ type Options struct {
 // Set has the open buckets of a process. It may be used concurrently.
 type Set struct {
 	opt Options
+	web webstore.Hosts
 
 	mu      sync.Mutex // guards the following fields; not held while a bucket is opened or a source is called
 	buckets map[string]*entry
@@ -132,7 +133,7 @@ func (s *Set) open(ctx context.Context, u storage.URL, g *grant.Grant, e *entry)
 		backend = s.opt.Backend
 	case weburl.Is(u.String()):
 		var store *webstore.Store
-		store, e.err = webstore.Open(ctx, u, s.opt.Config)
+		store, e.err = s.web.Open(ctx, u, s.opt.Config)
 		if e.err == nil {
 			backend, e.close = store, store.Close
 		}
@@ -158,6 +159,9 @@ func (s *Set) open(ctx context.Context, u storage.URL, g *grant.Grant, e *entry)
 		e.bucket, e.err = storage.New(u.Scheme, u.Bucket, backend, s.opt.Config, s.opt.Memory)
 		if e.err == nil {
 			e.bucket.SetCaveat(caveat)
+			if file, ok := backend.(*webstore.Store); ok {
+				file.Limit(e.bucket)
+			}
 		}
 		return
 	}
@@ -175,7 +179,7 @@ func withGrant(opt s3store.Options, g *grant.Grant) s3store.Options {
 		opt.Endpoint = cmp.Or(g.Endpoint, opt.Endpoint)
 		opt.Region = cmp.Or(g.Region, opt.Region)
 		opt.PathStyle = cmp.Or(g.PathStyle, opt.PathStyle)
-		opt.Keys = g.Keys
+		opt.Keys, opt.Refused = g.Keys, g.Refused
 		opt.Identity = cmp.Or(g.Identity, opt.Identity)
 	}
 	return opt

@@ -11,79 +11,122 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/sluice-engine/sluice/internal/weburl"
 	"github.com/sluice-engine/sluice/storage"
 )
 
-const (
-	// maxTries is low, since each try can download the whole file.
-	maxTries = 3
-	// maxSilence is how long a server may take for its first or its next bytes. An export is often computed first.
-	maxSilence = 2 * time.Minute
-)
+// maxSilence is how long a server may take for its first or its next bytes. An export is often computed first.
+const maxSilence = 2 * time.Minute
 
 func isTemporary(err error) bool {
 	return storage.IsKind(err, storage.Unavailable, storage.Throttled, storage.Timeout)
 }
 
-// examine sets the size and the version of the file, and downloads it if necessary.
-func (s *Store) examine(ctx context.Context, c storage.Config) error {
-	for try := 1; ; try++ {
-		err := s.examineOnce(ctx)
-		if try == maxTries || !isTemporary(err) {
-			return err
-		}
-		select {
-		case <-time.After(c.FirstPause << try):
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
-}
-
-func (s *Store) examineOnce(ctx context.Context) error {
+// examine sets the size and the version of the file with a name, and downloads it if necessary.
+func (s *Store) examine(ctx context.Context, name string) error {
+	storage.LiftTimeLimit(ctx)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	silence := time.AfterFunc(maxSilence, func() { cancel(context.DeadlineExceeded) })
 	defer silence.Stop()
 	first := storage.Range{Bytes: 1}
-	answer, err := s.send(ctx, first)
-	isEmpty := storage.IsKind(err, storage.Changed) // the range is beyond its end
-	hasRanges := err == nil && answer.StatusCode == http.StatusPartialContent
-	if hasRanges {
-		s.info, err = s.describe(answer, first)
-		if errors.Join(err, answer.Body.Close()) == nil && s.info.ETag != "" {
-			return nil
-		}
-	}
-	if hasRanges || isEmpty {
-		answer, err = s.send(ctx, storage.Range{Bytes: -1})
-	}
+	answer, err := s.sendRange(ctx, first)
 	if err != nil {
 		return err
 	}
-	if answer.ContentLength < 0 && len(answer.TransferEncoding) == 0 {
-		err = &storage.Error{Kind: storage.Unsupported, Advice: "download it first",
-			Err: errors.New("the server marks no end of the file, so a broken connection would lose rows unnoticed")}
-	} else {
-		err = s.download(watched{answer.Body, silence})
+	if answer != nil && answer.StatusCode == http.StatusPartialContent {
+		var exact bool
+		s.info, exact = s.describe(answer, first)
+		if exact && s.info.ETag != "" {
+			weburl.SetContent(name, contentOf(answer))
+			return answer.Body.Close()
+		}
 	}
-	return errors.Join(err, answer.Body.Close())
+	d, err := s.download(ctx, answer, silence)
+	if err != nil {
+		return err
+	}
+	s.info.Size, s.info.ETag = d.size, d.hash
+	s.copy.Store(d.file)
+	weburl.SetContent(name, d.content)
+	return nil
 }
 
-// download copies the file to one without a name, which even a killed process does not leave behind.
-func (s *Store) download(body io.Reader) error {
-	f, err := os.CreateTemp("", "sluice-download-")
+// copyOnce makes the copy of a file whose ranges have stopped working, unless it exists. It closes the last answer,
+// which may be nil. cancel ends ctx, and the request of that answer.
+func (s *Store) copyOnce(ctx context.Context, cancel context.CancelCauseFunc, last *http.Response) error {
+	if last != nil {
+		defer last.Body.Close() //nolint:errcheck // the body is only read
+	}
+	storage.LiftTimeLimit(ctx)
+	if err := s.downloading.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer s.downloading.Release(1)
+	if s.copy.Load() != nil {
+		return nil
+	}
+	silence := time.AfterFunc(maxSilence, func() { cancel(context.DeadlineExceeded) })
+	defer silence.Stop()
+	d, err := s.download(ctx, last, silence)
 	if err != nil {
+		return err
+	}
+	if d.version != s.info.ETag || d.size != s.info.Size { // the job may have read ranges already
+		return errors.Join(&storage.Error{Kind: storage.Precondition}, d.file.Close())
+	}
+	s.copy.Store(d.file)
+	return nil
+}
+
+// downloaded is a local file without a name, which even a killed process does not leave behind.
+type downloaded struct {
+	file          *os.File
+	size          int64
+	hash, version string
+	content       weburl.Content
+}
+
+// download copies the file. It uses the answer to a range if that has the whole file, and closes it in any case. The
+// answer may be nil.
+func (s *Store) download(ctx context.Context, answer *http.Response, silence *time.Timer) (d downloaded, err error) {
+	s.wholeOnly.Store(true)
+	// A server can send only the range, and still report 200. One byte is what the first request asks for.
+	if answer != nil && (answer.StatusCode != http.StatusOK || answer.Header.Get("Content-Range") != "" ||
+		answer.ContentLength == 1) {
+		_ = answer.Body.Close() // its bytes are not needed
+		answer = nil
+	}
+	if answer == nil {
+		if answer, err = s.send(ctx, storage.Range{Bytes: -1}); err != nil {
+			return d, err
+		}
+	}
+	defer answer.Body.Close() //nolint:errcheck // the body is only read
+	if answer.ContentLength < 0 && len(answer.TransferEncoding) == 0 {
+		return d, &storage.Error{Kind: storage.Unsupported, Advice: "download it first",
+			Err: errors.New("the server marks no end of the file, so a broken connection would lose rows unnoticed")}
+	}
+	d.version, d.content = s.versionOf(answer), contentOf(answer)
+	err = d.fill(watched{answer.Body, silence})
+	if err != nil && !isTemporary(err) { // another download would not help
+		err = &storage.Error{Kind: storage.Full, Err: err, Advice: "set TMPDIR to a directory with room for the file"}
+	}
+	return d, err
+}
+
+func (d *downloaded) fill(content io.Reader) (err error) {
+	if d.file, err = os.CreateTemp("", "sluice-download-"); err != nil {
 		return err
 	}
 	hash := xxh3.New()
-	if err = os.Remove(f.Name()); err == nil {
-		s.info.Size, err = io.Copy(io.MultiWriter(f, hash), body)
+	if err = os.Remove(d.file.Name()); err == nil {
+		d.size, err = io.Copy(io.MultiWriter(d.file, hash), content)
 	}
 	if err != nil {
-		return errors.Join(err, f.Close())
+		return errors.Join(err, d.file.Close())
 	}
-	s.copy, s.info.ETag = f, fmt.Sprintf("%x", hash.Sum64())
+	d.hash = fmt.Sprintf("%x", hash.Sum64())
 	return nil
 }
 

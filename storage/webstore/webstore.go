@@ -13,9 +13,9 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"strings"
+	"sync/atomic"
 
-	"github.com/zeebo/xxh3"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/sluice-engine/sluice/internal/weburl"
 	"github.com/sluice-engine/sluice/model"
@@ -23,38 +23,35 @@ import (
 	"github.com/sluice-engine/sluice/storage/internal/request"
 )
 
-const (
-	// maxConnections is about what a browser opens, since a web server is no object store.
-	maxConnections = 8
-	maxRedirects   = 10
-)
-
 // Store is a storage.Backend with at most one object.
 type Store struct {
-	url    string // with its secrets; "" if the store is empty
-	client *http.Client
-	info   storage.Info
-	copy   *os.File // nil if the server is asked for ranges
+	url  string // with its secrets; "" if the store is empty
+	host *host
+	info storage.Info
+	copy atomic.Pointer[os.File] // nil while the server is asked for ranges
+	// wholeOnly is set when ranges have turned out not to work. The holder of downloading then makes the copy.
+	wholeOnly   atomic.Bool
+	downloading *semaphore.Weighted
+	// failedRanges counts the requests for a range in a row that have ended with an error of the server.
+	failedRanges atomic.Int64
 }
 
 // Open finds out how a file can be read. The store is empty unless u is a result of weburl.Name.
-func Open(ctx context.Context, u storage.URL, c storage.Config) (*Store, error) {
-	s := &Store{url: weburl.Of(u.String()), client: request.NewClient(maxConnections), info: storage.Info{Key: u.Key}}
-	s.client.CheckRedirect = func(r *http.Request, via []*http.Request) error {
-		r.Header.Del("Referer") // it has the signature
-		if len(via) >= maxRedirects {
-			return http.ErrUseLastResponse
-		}
-		return nil
+func (h *Hosts) Open(ctx context.Context, u storage.URL, c storage.Config) (*Store, error) {
+	server, err := h.of(u, c)
+	if err != nil {
+		return nil, err
 	}
+	s := &Store{url: weburl.Of(u.String()), host: server, info: storage.Info{Key: u.Key},
+		downloading: semaphore.NewWeighted(1)}
 	if s.url == "" {
 		return s, nil
 	}
-	err := s.examine(ctx, c)
+	err = server.requests.Send(ctx, u.Key, func(ctx context.Context) error { return s.examine(ctx, u.String()) })
 	if e, ok := errors.AsType[*storage.Error](err); ok {
 		e.Where = u.String()
 		reason := model.ReasonUser
-		if isTemporary(e) {
+		if isTemporary(e) || e.Kind == storage.Full {
 			reason = model.ReasonIO
 		}
 		err = model.Failf(reason, "%s", e.Error()) // callers would take a missing file for a directory, and list it
@@ -75,7 +72,7 @@ func (s *Store) send(ctx context.Context, r storage.Range) (*http.Response, erro
 	if r.Bytes >= 0 {
 		req.Header.Set("Range", fmt.Sprintf("bytes=%d-%d", r.Offset, r.End()-1))
 	}
-	answer, err := s.client.Do(req)
+	answer, err := s.host.client.Do(req)
 	if err != nil {
 		return nil, request.Unanswered(err, "the URL", "SSL_CERT_FILE")
 	}
@@ -84,27 +81,35 @@ func (s *Store) send(ctx context.Context, r storage.Range) (*http.Response, erro
 		return answer, nil
 	}
 	_ = answer.Body.Close() // its text is not shown, since it can repeat the signature
-	return nil, &storage.Error{Kind: storage.KindOfStatus(status), Status: status,
+	e := &storage.Error{Kind: storage.KindOfStatus(status), Status: status,
 		Err: errors.New(http.StatusText(status)), Advice: "check that the URL is right, and still valid"}
+	// Some servers report their rate limit with 403.
+	if pause, stated := storage.RetryAfter(answer.Header); stated && (isTemporary(e) || status == http.StatusForbidden) {
+		e.Kind, e.RetryAfter = storage.Throttled, pause
+	}
+	if isTemporary(e) {
+		e.Advice = "the server is busy or out of order: run the job again later"
+	}
+	return nil, e
 }
 
-// describe returns what the answer to a range states about the file. ETag is "" if it has no version.
-func (s *Store) describe(answer *http.Response, r storage.Range) (info storage.Info, err error) {
-	info.Key = s.info.Key
-	if version := cmp.Or(answer.Header.Get("ETag"), answer.Header.Get("Last-Modified")); version != "" {
-		info.ETag = fmt.Sprintf("%x", xxh3.HashString(version+s.query()))
-	}
-	if modified, err := http.ParseTime(answer.Header.Get("Last-Modified")); err == nil {
-		info.ModTime = modified.UnixNano()
-	}
-	info.Size, err = request.ObjectSize(r, answer.Header.Get("Content-Range"), answer.ContentLength)
-	return info, err
-}
+// maxFailedRanges is the number of errors such as 500 after which the header Range counts as their cause.
+const maxFailedRanges = 3
 
-// query is a part of the version, since it can select the file, and the name of the URL lacks it.
-func (s *Store) query() string {
-	_, query, _ := strings.Cut(s.url, "?")
-	return query
+// sendRange is send for a range. Both results are nil if the server may only answer without one.
+func (s *Store) sendRange(ctx context.Context, r storage.Range) (*http.Response, error) {
+	if s.wholeOnly.Load() {
+		return nil, nil
+	}
+	answer, err := s.send(ctx, r)
+	switch e, failed := errors.AsType[*storage.Error](err); {
+	case !failed:
+		s.failedRanges.Store(0)
+	case e.Status == 0 || e.Status == http.StatusUnauthorized || e.Kind == storage.NotFound || e.Kind == storage.Throttled:
+	case !isTemporary(e) || s.failedRanges.Add(1) >= maxFailedRanges:
+		return nil, nil
+	}
+	return answer, err
 }
 
 // Head implements storage.Backend.
@@ -127,21 +132,34 @@ func (s *Store) Get(ctx context.Context, key string, r storage.Range,
 	case r.Bytes < 0:
 		r = storage.Range{Bytes: info.Size}
 	}
-	if s.copy != nil {
-		return io.NopCloser(io.NewSectionReader(s.copy, r.Offset, r.Bytes)), info, nil
+	ctx, cancel := context.WithCancelCause(ctx)
+	answer, err := s.sendRange(ctx, r)
+	if answer != nil {
+		if now, exact := s.describe(answer, r); exact && now.ETag == info.ETag {
+			return body{answer.Body, cancel}, now, nil
+		} else if exact { // many servers ignore If-Match
+			err = errors.Join(&storage.Error{Kind: storage.Precondition}, answer.Body.Close())
+		}
 	}
-	answer, err := s.send(ctx, r)
+	defer cancel(nil)
+	if err == nil {
+		err = s.copyOnce(ctx, cancel, answer)
+	}
 	if err != nil {
 		return nil, info, err
 	}
-	now, err := s.describe(answer, r)
-	if err == nil && now.ETag != info.ETag { // many servers ignore If-Match
-		err = &storage.Error{Kind: storage.Precondition}
-	}
-	if err != nil {
-		return nil, info, errors.Join(err, answer.Body.Close())
-	}
-	return answer.Body, now, nil
+	return io.NopCloser(io.NewSectionReader(s.copy.Load(), r.Offset, r.Bytes)), info, nil
+}
+
+// body releases the context of its request when it is closed.
+type body struct {
+	io.ReadCloser
+	cancel context.CancelCauseFunc
+}
+
+func (b body) Close() error {
+	defer b.cancel(nil)
+	return b.ReadCloser.Close()
 }
 
 // List implements storage.Backend. A web server has no directories.
@@ -154,9 +172,9 @@ func (*Store) ListsFrom() bool { return true }
 
 // Close releases the connections and the copy.
 func (s *Store) Close() error {
-	s.client.CloseIdleConnections()
-	if s.copy == nil {
-		return nil
+	s.host.client.CloseIdleConnections()
+	if f := s.copy.Load(); f != nil {
+		return f.Close()
 	}
-	return s.copy.Close()
+	return nil
 }

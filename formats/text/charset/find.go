@@ -27,24 +27,36 @@ type Found struct {
 // those of a Western European language, and stand where such letters stand. In other encodings the same bytes are other
 // letters, so that a wrong choice would change texts without an error.
 func Find(b []byte, whole bool) Found {
-	switch {
-	case bytes.HasPrefix(b, []byte("\xef\xbb\xbf")):
-		return Found{Name: UTF8}
-	case bytes.HasPrefix(b, []byte("\xff\xfe")):
-		return Found{Name: utf16le}
-	case bytes.HasPrefix(b, []byte("\xfe\xff")):
-		return Found{Name: utf16be}
-	}
-	if name := findUTF16(b); name != "" {
+	if name := findUnicode(b, whole); name != "" {
 		return Found{Name: name}
 	}
 	if !whole {
 		b = trimRune(b)
 	}
-	if ASCII(b) || utf8.Valid(b) || isDamagedUTF8(b) {
-		return Found{Name: UTF8}
-	}
 	return findLegacy(b)
+}
+
+// findUnicode returns "" for a text that is neither UTF-8 nor UTF-16.
+func findUnicode(b []byte, whole bool) string {
+	switch {
+	case bytes.HasPrefix(b, []byte("\xef\xbb\xbf")):
+		return UTF8
+	case bytes.HasPrefix(b, []byte("\xff\xfe")):
+		return utf16le
+	case bytes.HasPrefix(b, []byte("\xfe\xff")):
+		return utf16be
+	}
+	if name := findUTF16(b); name != "" || !isUTF8(b, whole) {
+		return name
+	}
+	return UTF8
+}
+
+func isUTF8(b []byte, whole bool) bool {
+	if !whole {
+		b = trimRune(b)
+	}
+	return ASCII(b) || utf8.Valid(b) || isDamagedUTF8(b)
 }
 
 // isDamagedUTF8 reports whether a text is UTF-8 with some wrong bytes, such as a name that was added in another

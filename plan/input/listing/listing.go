@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
+	"github.com/sluice-engine/sluice/internal/weburl"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/compiled"
 	"github.com/sluice-engine/sluice/storage/filenames"
@@ -87,7 +88,8 @@ func find(ctx context.Context, fsys vfs.FS, job *compiled.Job,
 	}
 	defer func() {
 		leftOut := slices.Concat(filenames.Notes(Paths(all.LeftOut)), companionNotes)
-		notes = slices.Concat(noteEmpty(all.Empty), model.CodeFileLeftOut.Notes(leftOut), excluded.notes(), notes)
+		notes = slices.Concat(noteEmpty(all.Empty), model.CodeFileLeftOut.Notes(leftOut), excluded.notes(), notes,
+			notePages(job.Input))
 	}()
 	found, notes, err = choose(ctx, fsys, list)
 	return found, inputOf, notes, err
@@ -140,6 +142,15 @@ func LacksRows(ctx context.Context, fsys vfs.FS, job *compiled.Job, failure erro
 		named, _ := formats.Of(f.Path)
 		return named != model.FormatNDJSON
 	})
+}
+
+// notePages warns of the inputs that are only a part of what their server has.
+func notePages(inputs []string) (notes model.Notes) {
+	for _, name := range weburl.Continued(inputs) {
+		notes = append(notes, model.CodeNextPage.Warningf(`%s is only one page: its server names another one `+
+			`(Link: rel="next"), whose rows are not read. Give the URL of each page, or of a complete export`, name))
+	}
+	return notes
 }
 
 // noteEmpty returns a note about the files of 0 bytes, which an interrupted writer leaves.

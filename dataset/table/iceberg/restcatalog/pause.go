@@ -4,11 +4,10 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/sluice-engine/sluice/internal/meter"
+	"github.com/sluice-engine/sluice/storage"
 )
 
 const (
@@ -26,19 +25,9 @@ type pause struct {
 
 // noteOverload marks an error whose answer asks the client to wait (RFC 9110, section 10.2.3).
 func (e *Error) noteOverload(answer *http.Response) {
-	value := strings.TrimSpace(answer.Header.Get("Retry-After"))
-	seconds, errNumber := strconv.ParseUint(value, 10, 32)
-	date, errDate := http.ParseTime(value)
-	stated := errNumber == nil || errDate == nil
+	var stated bool
+	e.retryAfter, stated = storage.RetryAfter(answer.Header)
 	e.overloaded = answer.StatusCode == http.StatusTooManyRequests || (stated && answer.StatusCode >= 500)
-	e.retryAfter = time.Duration(seconds) * time.Second
-	if errDate != nil {
-		return
-	}
-	e.retryAfter = time.Until(date)
-	if now, err := http.ParseTime(answer.Header.Get("Date")); err == nil { // the clocks can differ
-		e.retryAfter = date.Sub(now)
-	}
 }
 
 // beginPause delays all requests to the catalog after it has refused one. refusals counts the earlier refusals of that
