@@ -123,6 +123,9 @@ func (t *Table) readMetadata(ctx context.Context, location string) (json.RawMess
 		return nil, err
 	}
 	text, err := metadatafile.Text(content)
+	if errors.Is(err, metadatafile.ErrTooLarge) {
+		return nil, t.refuse("its metadata file %s is too large: %w", location, err)
+	}
 	if err != nil {
 		return nil, t.refuse("its metadata file %s is damaged: %w", location, err)
 	}

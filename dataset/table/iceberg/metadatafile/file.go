@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"path"
 	"strconv"
 	"strings"
@@ -23,9 +22,14 @@ const (
 	suffix = ".metadata.json"
 	// gzipMagic begins a compressed file. Writers differ in where they put .gz in its name.
 	gzipMagic = "\x1f\x8b"
-	// maxBytes limits the text of a compressed file to the size that a plain one may have.
-	maxBytes = math.MaxInt32
+	// maxBytes limits the text of a compressed file, which can be a thousand times its size. A snapshot takes about 1 KiB,
+	// and every commit writes the whole text again.
+	maxBytes = 256 << 20
 )
+
+// ErrTooLarge is the error for a compressed file whose text exceeds the limit.
+var ErrTooLarge = errors.New("its text is larger than 256 MiB, the limit for compressed metadata: if the table " +
+	"really has so much, expire its snapshots with another program")
 
 // File is the metadata of a table. The zero value describes a table that does not exist yet.
 type File struct {
@@ -41,10 +45,16 @@ func Text(content []byte) (json.RawMessage, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := io.ReadAll(io.LimitReader(r, maxBytes))
-	if err == nil && len(text) == maxBytes {
-		err = errors.New("its text has more than 2 GiB")
+	// Counting first takes no memory. The size in the trailer can be wrong.
+	size, err := io.Copy(io.Discard, io.LimitReader(r, maxBytes+1))
+	if size > maxBytes {
+		return nil, ErrTooLarge
 	}
+	if err := errors.Join(err, r.Reset(bytes.NewReader(content))); err != nil {
+		return nil, err
+	}
+	text := make([]byte, size)
+	_, err = io.ReadFull(r, text)
 	return text, err
 }
 
@@ -62,6 +72,9 @@ func (f *File) Content() ([]byte, error) {
 	text, err := f.Text()
 	if err != nil || !f.isCompressed() {
 		return text, err
+	}
+	if len(text) > maxBytes {
+		return nil, ErrTooLarge
 	}
 	var content bytes.Buffer
 	w := gzip.NewWriter(&content)
