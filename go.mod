@@ -25,9 +25,9 @@ require (
 	github.com/hashicorp/memberlist v0.7.0 // gossip between the processes of a cluster
 	github.com/hashicorp/raft v1.8.0 // the replicated journal
 	github.com/hashicorp/raft-boltdb/v2 v2.3.0 // Raft's log; 2.3.1 needs a package that go-metrics 0.7 lacks
+	github.com/jackc/pgx/v5 v5.14.1 // Iceberg catalogs in PostgreSQL, by pgconn alone; lib/pq lacks channel binding
 	github.com/jedib0t/go-pretty/v6 v6.8.3 // tables in the terminal
 	github.com/klauspost/compress v1.20.5 // Snappy, zstd and gzip, twice as fast as arrow-go's codecs
-	github.com/lib/pq v1.12.3 // Iceberg catalogs in PostgreSQL; a fifth of the size of pgx
 	github.com/ncruces/go-sqlite3 v0.37.0 // Iceberg catalogs in SQLite; does next to nothing when a process starts
 	github.com/pierrec/lz4/v4 v4.1.29 // LZ4 in Parquet and Arrow IPC
 	github.com/prometheus/client_golang v1.24.1 // metrics
@@ -65,6 +65,8 @@ require (
 	github.com/go-logr/stdr v1.2.2 // indirect
 	github.com/goccy/go-yaml v1.17.1 // indirect
 	github.com/hashicorp/golang-lru/v2 v2.0.7 // indirect
+	github.com/jackc/pgpassfile v1.0.0 // indirect
+	github.com/jackc/pgservicefile v0.0.0-20240606120523-5a60cdf6a761 // indirect
 	github.com/mschoch/smat v0.2.0 // indirect
 	github.com/ncruces/go-sqlite3-wasm/v6 v6.5.35401 // indirect
 	github.com/ncruces/julianday v1.0.0 // indirect

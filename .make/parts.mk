@@ -26,6 +26,7 @@ system-%:
 
 e2e.gate e2e.e2e e2e.faults python.gate: python/.venv/.tables
 unit.slow e2e.catalogs: system-postgres
+unit.slow: system-pgbouncer
 unit.python e2e.python: system-java python/.venv/.spark
 python.python: system-java wheel python/.venv/.spark
 e2e.tables e2e.keep e2e.iceberg e2e.trino: system-java

@@ -430,6 +430,8 @@ const (
 	CodeFileLeftOut Code = model.CodeFileLeftOut
 	// a file cannot be read, and is left out
 	CodeFileDamaged Code = model.CodeFileDamaged
+	// a web server has a further page of an input, which is not read
+	CodeNextPage Code = model.CodeNextPage
 	// how text files are divided into records and fields
 	CodeTextDialect Code = model.CodeTextDialect
 	// a type or a form that was chosen from a sample of text
@@ -2002,6 +2004,10 @@ const (
 //		// LaterFiles is the number of files that a compaction has left to the next job: because of their number
 //		// or total size, or because another writer has changed their partitions.
 //		LaterFiles int64
+//		// CreatedIn is the location of the table if the job has created it. CreatedCatalog is set if the job has also created
+//		// its SQL catalog, and has the form "NAME in DATABASE".
+//		CreatedIn      string
+//		CreatedCatalog string
 //	}
 type TableReceipt = model.TableReceipt
 

@@ -265,6 +265,10 @@ type TableReceipt struct {
 	// LaterFiles is the number of files that a compaction has left to the next job: because of their number
 	// or total size, or because another writer has changed their partitions.
 	LaterFiles int64 `json:"files_left,omitempty"`
+	// CreatedIn is the location of the table if the job has created it. CreatedCatalog is set if the job has also created
+	// its SQL catalog, and has the form "NAME in DATABASE".
+	CreatedIn      string `json:"created_in,omitempty"`
+	CreatedCatalog string `json:"created_catalog,omitempty"`
 }
 
 // Encryption returns how the objects that the job writes in a table are encrypted; nil for other outputs.

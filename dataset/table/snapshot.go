@@ -45,6 +45,8 @@ type Snapshot struct {
 	// SettingNotes name the settings that the commit does not follow. They are set only for a caller that is going to
 	// commit.
 	SettingNotes model.Notes
+	// NewCatalog names the catalog that the commit of a new table creates, and its database; "" for none.
+	NewCatalog string
 	// Encryption applies to all new objects. It is set only for a caller that is going to commit.
 	Encryption []model.Encryption
 

@@ -23,15 +23,33 @@ import (
 )
 
 // Canonical returns the one spelling of a location that Sluice uses: a clean absolute path, or the normalized URL of an
-// object. It decodes no escapes. The error is of ReasonUser.
+// object. It decodes no escapes. As in pyiceberg, a relative path begins in the current directory. The error is of
+// ReasonUser.
 func Canonical(location string) (string, error) {
-	if rest, ok := strings.CutPrefix(location, "file:/"); ok && !strings.HasPrefix(rest, "/") {
-		location = "/" + rest // as Hadoop writes it
-	}
-	if !storage.IsURL(location) && !filepath.IsAbs(location) {
-		return "", model.Failf(model.ReasonUser, "the table names the location %q, which is not absolute", location)
+	location = withoutFileScheme(location)
+	if location == "" {
+		return "", model.Failf(model.ReasonUser, "the table names an empty location")
 	}
 	return storage.Absolute(location)
+}
+
+// IsRelative reports whether a location depends on the current directory, as file://./warehouse does.
+func IsRelative(location string) bool {
+	location = withoutFileScheme(location)
+	return location != "" && !storage.IsURL(location) && !filepath.IsAbs(location)
+}
+
+// withoutFileScheme returns the path in a file URL. Hadoop writes only one slash, and pyiceberg takes a host for the
+// first directory.
+func withoutFileScheme(location string) string {
+	rest, ok := strings.CutPrefix(location, "file:")
+	if !ok {
+		return location
+	}
+	if strings.HasPrefix(rest, "//localhost/") {
+		return strings.TrimPrefix(rest, "//localhost")
+	}
+	return strings.TrimPrefix(rest, "//")
 }
 
 // Store reads and writes the files of tables, on a disk or in a bucket. Its methods accept all spellings that Canonical

@@ -167,6 +167,7 @@ func addTables(a, b *model.TableReceipt) *model.TableReceipt {
 	sum.OrphanBytes += b.OrphanBytes
 	sum.ExpiredFiles += b.ExpiredFiles
 	sum.ExpiredBytes += b.ExpiredBytes
+	sum.CreatedIn, sum.CreatedCatalog = cmp.Or(a.CreatedIn, b.CreatedIn), cmp.Or(a.CreatedCatalog, b.CreatedCatalog)
 	sum.LaterFiles = b.LaterFiles
 	return &sum
 }

@@ -120,6 +120,9 @@ func (c *claimer) beginInTable(ctx context.Context, p *plan.Plan, j *layout.Job)
 		Fields:     to.Fields, Partitions: to.Partitions, Spec: *source.SpecOf(snapshot, snapshot.Spec),
 		Sorted: to.Sorted, Later: to.Later, RewrittenFields: to.RewrittenFields,
 	}
+	if to.Snapshot.Base.New {
+		record.CreatedIn, record.CreatedCatalog = snapshot.Location, snapshot.NewCatalog
+	}
 	if j.Replacement.ChangesRows {
 		record.Specs = snapshot.Specs
 	}

@@ -6,7 +6,9 @@ from __future__ import annotations
 import os
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
+import commands
 import pyarrow as pa
 import pytest
 from pyiceberg.catalog.sql import SqlCatalog
@@ -98,3 +100,72 @@ def test_simultaneous_appends_lose_no_row(catalog):
         for writer in writers:
             writer.result()
     assert content(catalog) == [(i, "old") for i in range(18)]
+
+
+APPEND = "repartition a.csv --out-table db.t --mode append"
+
+
+def test_no_second_table_arises_in_the_directory_of_the_first(catalog, tmp_path, monkeypatch):
+    run(APPEND, a="id\n1\n")
+    before = sorted(tmp_path.rglob("*"))
+    monkeypatch.setenv("PYICEBERG_CATALOG__OTHER__WAREHOUSE", "warehouse")
+    for file, names in {"catalog.db": ['"lake"', '"other"'], "missing.db": []}.items():
+        monkeypatch.setenv("PYICEBERG_CATALOG__OTHER__URI", f"sqlite:///{file}")
+        for options in ["", "--dry-run"]:
+            said = commands.run(f"{APPEND} --catalog other {options}", 2)
+            assert all(name in said for name in [*names, f"{tmp_path}/{file}", "warehouse/db/t"]), said
+    assert sorted(tmp_path.rglob("*")) == before
+
+    catalog.drop_table("db.t")
+    run(APPEND, a="id\n2\n")
+    catalog.rename_table("db.t", "db.old")
+    run(APPEND, a="id\n3\n")
+    assert (content(catalog, "db.old"), content(catalog)) == ([(2,)], [(3,)])
+
+
+def test_the_receipt_says_what_was_created(catalog, tmp_path):
+    def created(line):
+        table = commands.receipt(line)["table"]
+        return table.get("created_in"), table.get("created_catalog")
+
+    assert f"the table in {tmp_path}/warehouse/db/t" in run(APPEND, a="id\n1\n")
+    assert created(f"{APPEND} --catalog lake") == (None, None)
+    assert created("repartition a.csv --out-table db.u --catalog lake") == (f"{tmp_path}/warehouse/db/u", None)
+    assert created(f"{APPEND} --catalog sqlite:///new/c.db") == (f"{tmp_path}/new/db/t", f"default in {tmp_path}/new/c.db")
+    assert created("repartition a.csv --out d --format delta") == (f"{tmp_path}/d", None)
+
+
+@pytest.mark.parametrize("warehouse", ["file://./lake", "file://lake", "lake"])
+def test_a_relative_warehouse(catalog, tmp_path, monkeypatch, warehouse):
+    monkeypatch.setenv("PYICEBERG_CATALOG__LAKE__WAREHOUSE", warehouse)
+    catalog.properties["warehouse"] = warehouse
+    catalog.create_table("db.t", rows([0]).schema).append(rows([1, 2]))
+    run(APPEND, a="id,state\n3,old\n")
+    run("delete db.t --where id=1")
+    orphan = Path("lake/db/t/data/00000-0-0b5e7c1e-58d8-4d0c-9a35-0f6d3b1c2a47.parquet")
+    orphan.write_text("left behind")
+    for path in Path("lake").rglob("*"):
+        os.utime(path, (1e9, 1e9))
+    run("compact db.t --expire-snapshots 0s --remove-orphans 3d")
+    assert len(list(orphan.parent.glob("*.parquet"))) == 1
+    run("repartition table:db.t --out-table db.new")
+    assert content(catalog) == content(catalog, "db.new") == [(2, "old"), (3, "old")]
+    monkeypatch.chdir("lake")
+    assert "The path is relative" in commands.run("compact table:db.t --catalog lake", 2)
+
+
+@pytest.mark.parametrize(
+    "uri",
+    [
+        "postgresql://127.0.0.1/db?password=hunter2",
+        "postgresql://me:a/b hunter2@127.0.0.1/db",
+        "http://127.0.0.1/?any=hunter2",
+        "host=127.0.0.1 password=hunter2",
+    ],
+)
+def test_a_refused_catalog_leaves_no_password(catalog, uri):
+    Path("a.csv").write_text("id\n1\n")
+    said = commands.run(f"{APPEND} --catalog '{uri}' --history history --receipt receipt.json --output json", 2)
+    assert "hunter2" not in said
+    assert list(Path("history").rglob("*.json*"))
+    assert not [path for path in Path().rglob("*") if path.is_file() and b"hunter2" in path.read_bytes()]

@@ -301,6 +301,7 @@ func resultOf(plan *Plan, r table.Result, spec *model.JobSpec) commit.StepResult
 		return res
 	}
 	res.Table.After, res.Table.DeleteFiles = r.Snapshot, r.DeleteFiles
+	res.Table.CreatedIn, res.Table.CreatedCatalog = plan.CreatedIn, plan.CreatedCatalog
 	if len(r.Left) > 0 {
 		files, note := plan.describeLeft(r.Left)
 		res.Table.LaterFiles += files

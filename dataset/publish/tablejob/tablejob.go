@@ -65,6 +65,9 @@ type Plan struct {
 	Kept map[string]int64 `json:"kept,omitempty"`
 	// Later is model.TableReceipt.LaterFiles.
 	Later int64 `json:"later,omitempty"`
+	// CreatedIn and CreatedCatalog are those of model.TableReceipt, once the job has committed.
+	CreatedIn      string `json:"created_in,omitempty"`
+	CreatedCatalog string `json:"created_catalog,omitempty"`
 }
 
 // receipt returns what is known about the table before the commit.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/internal/lazy"
+	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 )
 
@@ -27,6 +28,9 @@ func locate(dir, spelled string) (string, error) {
 	if u, remote := storage.FromPath(dir); remote && strings.HasPrefix(decoded, "/") {
 		u.Key = decoded[1:] // a path without a scheme is in the table's file system
 		return u.String(), nil
+	}
+	if table.IsRelative(decoded) { // no reader of Delta looks in the current directory
+		return "", model.Failf(model.ReasonUser, "the table names the location %q, which is not absolute", decoded)
 	}
 	return table.Canonical(decoded)
 }

@@ -119,6 +119,11 @@ func (t *Table) stage(ctx context.Context, d table.Definition) (*table.Snapshot,
 	if err := t.checkWritable(m, specs, s, table.Append); err != nil {
 		return nil, err
 	}
+	if c, ok := t.catalog.(*pointerCatalog); ok {
+		if s.NewCatalog, err = c.admit(ctx, m); err != nil {
+			return nil, err
+		}
+	}
 	st := m.stateAt(nil, &m.Schemas[0])
 	st.Staged, s.Base.New = m.text, true
 	s.Base.State, err = json.Marshal(st)

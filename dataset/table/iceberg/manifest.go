@@ -8,6 +8,7 @@ import (
 
 	ice "github.com/apache/iceberg-go"
 
+	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
@@ -79,6 +80,9 @@ func (t *Table) readFile(ctx context.Context, name string) ([]byte, error) {
 	switch {
 	case err == nil:
 		return data, nil
+	case errors.Is(err, fs.ErrNotExist) && table.IsRelative(name):
+		return nil, t.refuse("the file %s of its metadata is missing: %w. The path is relative, so run Sluice in the "+
+			"same directory as the program that has written the table", name, fs.ErrNotExist)
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, t.refuse("the file %s of its metadata is missing: %w", name, fs.ErrNotExist)
 	case errors.Is(err, fs.ErrPermission):

@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/table"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/metadatafile"
 	"github.com/sluice-engine/sluice/dataset/table/iceberg/restcatalog"
+	"github.com/sluice-engine/sluice/dataset/table/iceberg/sqlcatalog"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/storage"
 )
@@ -25,6 +26,9 @@ type pointer interface {
 	Current(context.Context) (location string, isView bool, err error)
 	// Swap sets the location if it still is old, which is "" for a new table. It sends its statement only once.
 	Swap(ctx context.Context, old, next string) (swapped bool, err error)
+	// Survey describes the database, and SetUp creates it if it is missing.
+	Survey(context.Context) (sqlcatalog.Survey, error)
+	SetUp(context.Context) error
 	// NewLocation returns the directory for a new table.
 	NewLocation(context.Context) (string, error)
 	// Others returns the names of all other tables in the database, by their current locations.
@@ -78,6 +82,12 @@ func (c *pointerCatalog) Stage(ctx context.Context, d restcatalog.Definition) (j
 	location, err := c.pointer.NewLocation(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if table.IsRelative(location) { // a process in another directory may have to finish the job
+		if location, err = table.Canonical(location); err != nil {
+			return nil, err
+		}
+		location = "file://" + location
 	}
 	text, err := foreseen(d, uuid.NewString(), location)
 	if err != nil {
@@ -162,6 +172,11 @@ func (c *pointerCatalog) write(ctx context.Context, commit restcatalog.Commit) (
 	}
 	if m, err = c.table.parse(text); err != nil {
 		return next, err
+	}
+	if previous == "" { // after a crash, metadata without a database would look like the table of another one
+		if err := c.pointer.SetUp(ctx); err != nil {
+			return next, err
+		}
 	}
 	next = nextFile{location: m.metadataDir() + "/" + file.NextName(previous), previous: previous}
 	// A table that was registered from a copy of its metadata still names the files of the original.

@@ -72,6 +72,9 @@ func parseMetrics(text string) (_ model.MetricsMode, ok bool) {
 // checkWritable refuses, before any row is written, a table to which no commit can succeed. It also sets the options
 // for new files.
 func (t *Table) checkWritable(m *metadata, specs map[int]*spec, s *table.Snapshot, mode table.Mode) error {
+	if err := t.checkRelative(m); err != nil {
+		return err
+	}
 	dir, err := table.Canonical(m.metadataDir())
 	if err != nil {
 		return err

@@ -172,6 +172,12 @@ func (p *printer) commit(t *model.TableReceipt) {
 		}
 		p.pair(label, "%s", text)
 	}
+	if t.CreatedCatalog != "" {
+		p.pair("created", "the catalog %s", t.CreatedCatalog)
+	}
+	if t.CreatedIn != "" {
+		p.pair("created", "the table in %s", t.CreatedIn)
+	}
 	if t.Expired+t.ExpiredFiles > 0 {
 		text := fmt.Sprintf("%s with %s removed", counted(t.ExpiredFiles, "file"), Size(t.ExpiredBytes))
 		if t.Expired > 0 { // Delta removes files without the commits that name them

@@ -38,6 +38,8 @@ type database interface {
 	open(ctx context.Context, create bool) (connection, error)
 	// statusOf classifies an error of open or of a connection.
 	statusOf(error) int
+	// place names the database in messages, without secrets.
+	place() string
 }
 
 // errNoDatabase is the error of open for a file that does not exist. Such a catalog is empty.
@@ -94,6 +96,9 @@ func (c *Catalog) use(ctx context.Context, action string, create bool,
 // errSeveral reports that a URI does not identify a catalog.
 var errSeveral = errors.New("the database has several catalogs")
 
+// defaultName is the name of a new catalog that is given by its URI.
+const defaultName = "default"
+
 // nameIn returns the value of catalog_name. A URI stands for the only catalog in its database.
 func (c *Catalog) nameIn(ctx context.Context, conn connection) (string, error) {
 	if c.config.Name != "" {
@@ -108,7 +113,7 @@ func (c *Catalog) nameIn(ctx context.Context, conn connection) (string, error) {
 	case len(names) == 1:
 		return names[0], nil
 	}
-	return "default", err
+	return defaultName, err
 }
 
 func (c *Catalog) failure(action string, err error) error {
@@ -117,7 +122,7 @@ func (c *Catalog) failure(action string, err error) error {
 		status = c.db.statusOf(err)
 	}
 	return model.Failf(model.ReasonUser, "catalog %s: cannot %s: %w", c.config.URI, action,
-		restcatalog.NewError(status, err.Error()))
+		restcatalog.NewError(status, strings.ReplaceAll(err.Error(), "\n\t", " "))) // the driver has a line for each try
 }
 
 // Connect returns an error if the database cannot be used.

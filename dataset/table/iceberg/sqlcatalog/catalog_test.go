@@ -58,6 +58,11 @@ func testDatabase(t *testing.T, c restcatalog.Config) {
 	current := func(name string) string { return fmt.Sprintln(row(name).Current(ctx)) }
 	equal(t, "a table of an empty database", current("db.t"), " false <nil>\n")
 	equal(t, "its place", must(row("db.t").NewLocation(ctx)), "s3://lake/db/t")
+	survey := func() string {
+		s := must(row("db.t").Survey(ctx))
+		return fmt.Sprint(s.Missing, s.HasCatalog, s.Foreign)
+	}
+	equal(t, "the survey of an empty database", survey(), "true false []")
 	equal(t, "the first table", must(row("db.t").Swap(ctx, "", "0")), true)
 	equal(t, "a taken name", must(row("db.t").Swap(ctx, "", "other")), false)
 
@@ -79,6 +84,7 @@ func testDatabase(t *testing.T, c restcatalog.Config) {
 	equal(t, "rows", []string{current("db.t"), current("db.view"), current("a.b.old"), current("db.foreign")},
 		[]string{"1 false <nil>\n", " true <nil>\n", "o false <nil>\n", " false <nil>\n"})
 	equal(t, "a place in a namespace", must(row("a.b.new").NewLocation(ctx)), "/elsewhere/new")
+	equal(t, "the survey", survey(), "false true [{other db.foreign f}]")
 	equal(t, "namespaces", must(catalog.Namespaces(ctx, nil)), "[[a] [db]]")
 	equal(t, "nested namespaces", must(catalog.Namespaces(ctx, []string{"a"})), "[[a b]]")
 	equal(t, "tables", must(catalog.Tables(ctx, []string{"db"})), "[t]")
@@ -118,8 +124,8 @@ func TestAFileThatIsNoDatabase(t *testing.T) {
 
 func TestNoErrorHasAPassword(t *testing.T) {
 	for _, uri := range []string{
-		"postgresql://me:hunter2@127.0.0.1:port/db", "postgresql://hunter2:12/34@127.0.0.1/db",
-		"postgresql://hunter2:12#34@127.0.0.1/db", "postgresql://hunter2:12?34@127.0.0.1/db",
+		"postgresql://me:hunter2@127.0.0.1:port/db", "postgresql://me:a@hunter2/34@127.0.0.1/db",
+		"postgresql://me:a@hunter2?34@127.0.0.1/db",
 		"postgresql://me:hunter2@127.0.0.1/db?sslmode=hunter2", "postgresql:me:hunter2", "sqlite://", "sqlite:///:memory:",
 	} {
 		if _, err := Open(configured(t, uri)); err == nil || strings.Contains(err.Error(), "hunter2") {

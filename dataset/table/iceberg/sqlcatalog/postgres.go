@@ -1,76 +1,32 @@
 package sqlcatalog
 
 import (
+	"cmp"
 	"context"
-	"database/sql"
 	"errors"
-	"net"
+	"fmt"
 	"net/http"
-	"net/url"
-	"os"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/lib/pq"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/sluice-engine/sluice/internal/lists"
 )
 
 // postgres is a server. Its configuration has the password, so it is never printed.
-type postgres struct{ config pq.Config }
+type postgres struct{ config *pgconn.Config }
 
-// parsePostgres accepts SQLAlchemy's URIs. Its errors do not quote the URI, as those of the libraries would.
-func parsePostgres(uri string) (*postgres, error) {
-	invalid := errors.New("its uri is invalid. Write postgresql://USER:PASSWORD@HOST:PORT/DATABASE, with escapes such " +
-		"as %2F for the special characters of the password, and only libpq's usual parameters")
-	u, err := url.Parse(uri)
-	// After an unescaped / ? or # a part of the password would be taken for the host, which errors name.
-	if err != nil || u.Opaque != "" || strings.Contains(u.Path, "@") || u.Fragment != "" ||
-		(u.Path == "" && strings.Contains(u.RawQuery, "@")) {
-		return nil, invalid
-	}
-	u.Scheme = "postgresql"
-	if query := u.Query(); !query.Has("sslmode") && os.Getenv("PGSSLMODE") == "" {
-		query.Set("sslmode", "prefer") // the default of libpq, and so of pyiceberg
-		u.RawQuery = query.Encode()
-	}
-	config, err := pq.NewConfig(u.String())
-	if err != nil {
-		return nil, invalid
-	}
-	return &postgres{config}, nil
+func (p *postgres) place() string {
+	return fmt.Sprintf("%s on %s:%d", cmp.Or(p.config.Database, p.config.User), p.config.Host, p.config.Port)
 }
 
 func (p *postgres) open(ctx context.Context, _ bool) (connection, error) {
-	connector, err := pq.NewConnectorConfig(p.config.Clone())
+	conn, err := pgconn.ConnectConfig(ctx, p.config)
 	if err != nil {
 		return nil, err
 	}
-	connector.Dialer(dialer{ctx})
-	db := sql.OpenDB(connector)
-	// A pool would repeat a statement whose connection breaks, and then report a successful swap as a conflict.
-	conn, err := db.Conn(ctx)
-	if err != nil {
-		return nil, errors.Join(err, db.Close())
-	}
-	return postgresConnection{db, conn}, nil
-}
-
-// dialer closes its connections when a context ends. The driver only asks the server to cancel the statement, and waits
-// for good if the network has lost the connection.
-type dialer struct{ ctx context.Context }
-
-func (d dialer) Dial(network, address string) (net.Conn, error) {
-	return d.DialTimeout(network, address, 0)
-}
-
-func (d dialer) DialTimeout(network, address string, timeout time.Duration) (net.Conn, error) {
-	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(d.ctx, network, address)
-	if err == nil {
-		context.AfterFunc(d.ctx, func() { _ = conn.Close() }) // usually it is closed already
-	}
-	return conn, err
+	return postgresConnection{conn, func() error { return conn.Close(ctx) }}, nil
 }
 
 // Codes of errors, or their beginnings, from appendix A of PostgreSQL's manual.
@@ -98,53 +54,45 @@ func (*postgres) statusOf(err error) int {
 }
 
 func hasCode(err error, prefixes ...string) bool {
-	refusal, ok := errors.AsType[*pq.Error](err)
-	return ok && slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(string(refusal.Code), p) })
+	refusal, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(refusal.Code, p) })
 }
 
 type postgresConnection struct {
-	db   *sql.DB
-	conn *sql.Conn
+	conn *pgconn.PgConn
+	end  func() error
 }
 
-func (c postgresConnection) Close() error { return errors.Join(c.conn.Close(), c.db.Close()) }
+func (c postgresConnection) Close() error { return c.end() }
 
-func (c postgresConnection) query(ctx context.Context, statement string, args ...string) (found []record, err error) {
-	rows, err := c.conn.QueryContext(ctx, statement, lists.Of(args, asArgument)...)
-	if hasCode(err, codeMissingTable) {
+// run sends a statement and its arguments in one exchange. Between two exchanges, a pooler such as PgBouncer can give
+// the server's connection to another program, whose statement would then get the arguments.
+func (c postgresConnection) run(ctx context.Context, statement string, args []string) *pgconn.Result {
+	values := lists.Of(args, func(text string) []byte { return []byte(text) })
+	return c.conn.ExecParams(ctx, statement, values, nil, nil, nil).Read()
+}
+
+func (c postgresConnection) query(ctx context.Context, statement string, args ...string) ([]record, error) {
+	result := c.run(ctx, statement, args)
+	if hasCode(result.Err, codeMissingTable) {
 		return nil, nil
 	}
-	if err != nil {
-		return nil, err
+	if result.Err != nil {
+		return nil, result.Err
 	}
-	defer func() { err = errors.Join(err, rows.Close()) }()
-	names, err := rows.Columns()
-	if err != nil {
-		return nil, err
-	}
-	values, places := make([]sql.NullString, len(names)), make([]any, len(names))
-	for i := range values {
-		places[i] = &values[i]
-	}
-	for rows.Next() {
-		if err := rows.Scan(places...); err != nil {
-			return nil, err
-		}
+	return lists.Of(result.Rows, func(values [][]byte) record {
 		r := record{}
-		for i, name := range names {
-			r[name] = values[i].String
+		for i, field := range result.FieldDescriptions {
+			r[field.Name] = string(values[i])
 		}
-		found = append(found, r)
-	}
-	return found, rows.Err()
+		return r
+	}), nil
 }
 
 func (c postgresConnection) exec(ctx context.Context, statement string, args ...string) (int64, error) {
-	result, err := c.conn.ExecContext(ctx, statement, lists.Of(args, asArgument)...)
-	if err != nil {
-		return 0, err
+	result := c.run(ctx, statement, args)
+	if result.Err != nil { // the commit can fail after the statement has counted its rows
+		return 0, result.Err
 	}
-	return result.RowsAffected()
+	return result.CommandTag.RowsAffected(), nil
 }
-
-func asArgument(text string) any { return text }

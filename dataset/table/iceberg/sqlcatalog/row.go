@@ -95,22 +95,42 @@ func (r *Row) Swap(ctx context.Context, old, next string) (swapped bool, err err
 	return changed > 0, err
 }
 
-// insert needs no row for the namespace: for all clients it exists as long as it has a table.
-func (r *Row) insert(ctx context.Context, conn connection, catalog, location string) (int64, error) {
-	// The join gives a row of nulls if the table exists, which shows its columns.
-	shape, err := conn.query(ctx, "SELECT t.* FROM (SELECT 1) one LEFT JOIN iceberg_tables t ON 1 = 0")
+// shapeQuery gives a row of nulls if iceberg_tables exists, which shows its columns.
+const shapeQuery = "SELECT t.* FROM (SELECT 1) one LEFT JOIN iceberg_tables t ON 1 = 0"
+
+// SetUp creates the database and the tables of a catalog, unless they exist.
+func (r *Row) SetUp(ctx context.Context) error {
+	return r.catalog.use(ctx, "create "+r.name(), true, func(ctx context.Context, conn connection, _ string) error {
+		_, err := r.setUp(ctx, conn)
+		return err
+	})
+}
+
+// setUp reports whether iceberg_tables has the column iceberg_type.
+func (r *Row) setUp(ctx context.Context, conn connection) (typed bool, _ error) {
+	shape, err := conn.query(ctx, shapeQuery)
 	if err != nil {
-		return 0, err
+		return false, err
 	}
-	typed := true
 	if len(shape) > 0 {
 		_, typed = shape[0]["iceberg_type"]
-	} else if !strings.EqualFold(r.catalog.config.Property("init_catalog_tables"), "false") {
+		return typed, nil
+	}
+	if !strings.EqualFold(r.catalog.config.Property("init_catalog_tables"), "false") {
 		for _, definition := range definitions {
 			if _, err := conn.exec(ctx, definition); err != nil {
-				return 0, err
+				return false, err
 			}
 		}
+	}
+	return true, nil
+}
+
+// insert needs no row for the namespace: for all clients it exists as long as it has a table.
+func (r *Row) insert(ctx context.Context, conn connection, catalog, location string) (int64, error) {
+	typed, err := r.setUp(ctx, conn)
+	if err != nil {
+		return 0, err
 	}
 	columns, values := "catalog_name, table_namespace, table_name, metadata_location", "$1, $2, $3, $4"
 	if typed {

@@ -33,6 +33,8 @@ func parseSQLite(uri string) (sqliteFile, error) {
 // directory returns the location of the directory that contains the database.
 func (f sqliteFile) directory() string { return "file://" + filepath.Dir(string(f)) }
 
+func (f sqliteFile) place() string { return string(f) }
+
 func (f sqliteFile) open(ctx context.Context, create bool) (connection, error) {
 	flags := sqlite3.OPEN_READWRITE // a protected file is opened for reading
 	if create {

@@ -1360,9 +1360,13 @@ type TableReceipt struct {
 	// The size of these files.
 	OrphanBytes int64 `protobuf:"varint,11,opt,name=orphan_bytes,json=orphanBytes" json:"orphan_bytes,omitempty"`
 	// The directory that the metadata of the table names.
-	Location      string `protobuf:"bytes,12,opt,name=location" json:"location,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Location string `protobuf:"bytes,12,opt,name=location" json:"location,omitempty"`
+	// The location of the table, if the job has created it.
+	CreatedIn string `protobuf:"bytes,13,opt,name=created_in,json=createdIn" json:"created_in,omitempty"`
+	// The name and the database of a SQL catalog that the job has created.
+	CreatedCatalog string `protobuf:"bytes,14,opt,name=created_catalog,json=createdCatalog" json:"created_catalog,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *TableReceipt) Reset() {
@@ -1475,6 +1479,20 @@ func (x *TableReceipt) GetOrphanBytes() int64 {
 func (x *TableReceipt) GetLocation() string {
 	if x != nil {
 		return x.Location
+	}
+	return ""
+}
+
+func (x *TableReceipt) GetCreatedIn() string {
+	if x != nil {
+		return x.CreatedIn
+	}
+	return ""
+}
+
+func (x *TableReceipt) GetCreatedCatalog() string {
+	if x != nil {
+		return x.CreatedCatalog
 	}
 	return ""
 }
@@ -1593,7 +1611,7 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\x0ePartitionField\x12\x16\n" +
 	"\x06source\x18\x01 \x03(\tR\x06source\x12\x1c\n" +
 	"\ttransform\x18\x02 \x01(\tR\ttransform\x12\"\n" +
-	"\rempty_is_null\x18\x03 \x01(\bR\vemptyIsNull\"\xf2\x02\n" +
+	"\rempty_is_null\x18\x03 \x01(\bR\vemptyIsNull\"\xba\x03\n" +
 	"\fTableReceipt\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\tR\x06format\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -1608,7 +1626,10 @@ const file_sluice_model_v1_table_proto_rawDesc = "" +
 	"\forphan_files\x18\n" +
 	" \x01(\x03R\vorphanFiles\x12!\n" +
 	"\forphan_bytes\x18\v \x01(\x03R\vorphanBytes\x12\x1a\n" +
-	"\blocation\x18\f \x01(\tR\blocationBJZAgithub.com/sluice-engine/sluice/proto/gen/sluice/model/v1;modelv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"\blocation\x18\f \x01(\tR\blocation\x12\x1d\n" +
+	"\n" +
+	"created_in\x18\r \x01(\tR\tcreatedIn\x12'\n" +
+	"\x0fcreated_catalog\x18\x0e \x01(\tR\x0ecreatedCatalogBJZAgithub.com/sluice-engine/sluice/proto/gen/sluice/model/v1;modelv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_sluice_model_v1_table_proto_rawDescOnce sync.Once
