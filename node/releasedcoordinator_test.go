@@ -43,6 +43,12 @@ func TestJournalOfTheSixthReleaseContinues(t *testing.T) {
 		map[string]int64{"rescue": 3, "slices": 2000, "avro": 3, "clouds": 1, "tables": 3, "timeout": 1, "unique": 2})
 }
 
+//sluice:part gate
+func TestJournalOfTheSeventhReleaseContinues(t *testing.T) {
+	continueJournal(t, "3e04a460", model.VersionVariants, map[string]int64{
+		"rescue": 3, "slices": 2000, "avro": 3, "clouds": 1, "tables": 3, "timeout": 1, "unique": 2, "cells": 3})
+}
+
 // continueJournal opens the journal of a release, whose jobs have written some rows, and runs another job.
 func continueJournal(t *testing.T, commit string, newest int, rows map[string]int64) {
 	expectNoRequests(t)

@@ -126,7 +126,7 @@ func TestALaterColumnNeedsNoOption(t *testing.T) {
 //sluice:part versions
 func TestReleasesWriteNoWrongRowNextToAHiddenDescription(t *testing.T) {
 	t.Parallel()
-	for _, commit := range []string{"675f2928", "5bd55cf9", "b5b0e890"} {
+	for _, commit := range released.Since(released.Fourth) {
 		for _, c := range []struct{ first, second, want string }{
 			{"1.234,50", "1.500", "1500.0"}, {"25/01/2024", "01/02/2024", "2024-02-01"},
 			{"01-25-2024", "01-02-2024", "2024-01-02"}, {"25.01.2024", "01.02.2024", "2024-02-01"},

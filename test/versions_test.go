@@ -233,6 +233,7 @@ func TestEachReleasedCoordinatorAppliesOrRefusesAnOption(t *testing.T) {
 		{2, "events", []string{"--shuffle-rows", "42", "-n", "2"}},
 		{2, "events", []string{"--file-name-column", "source", "--no-shuffle"}},
 		{5, "hive", []string{"--replace-where", "k is not null", "--mode", "overwrite", "--partition-by", "k"}},
+		{6, "rows", []string{"--csv-out-delimiter", ";", "--format", "csv", "--no-shuffle"}},
 	}
 	for release, commit := range released.All {
 		t.Run(commit, func(t *testing.T) {

@@ -28,7 +28,7 @@ import (
 )
 
 // sampledReleases are the commits whose samples are in testdata/released.
-var sampledReleases = []string{"675f2928", "5bd55cf9", "b5b0e890"}
+var sampledReleases = []string{"675f2928", "5bd55cf9", "b5b0e890", "3e04a460"}
 
 // sampleRows are the rows of the samples and those that the tests add, by id.
 var sampleRows = map[int]string{
@@ -76,6 +76,7 @@ type sample struct {
 	t       *testing.T
 	lake    *storage.Bucket
 	objects fs.FS
+	disk    string // has the outputs that are not in the bucket
 }
 
 func openSample(t *testing.T, archive string, out sampleOutput) *sample {
@@ -83,7 +84,7 @@ func openSample(t *testing.T, archive string, out sampleOutput) *sample {
 	server.Bucket(t, "lake")
 	s3test.Env(t, server.URL)
 	t.Setenv("PYICEBERG_CATALOG__PROD__URI", catalog.URI)
-	s := &sample{sampleOutput: out, t: t, objects: os.DirFS(filepath.Join(server.Dir, "lake"))}
+	s := &sample{sampleOutput: out, t: t, objects: os.DirFS(filepath.Join(server.Dir, "lake")), disk: t.TempDir()}
 	set := stores.New(stores.Options{Config: storage.Default()})
 	t.Cleanup(func() { s.check(set.Close()) })
 	var err error
@@ -107,6 +108,8 @@ func openSample(t *testing.T, archive string, out sampleOutput) *sample {
 		switch token := header.PAXRecords["SLUICE.token"]; {
 		case place == "catalog":
 			s.check(catalog.Register(name, content))
+		case place == "disk":
+			writeFile(t, filepath.Join(s.disk, name), string(content))
 		case strings.HasSuffix(name, "_alive"):
 			s.put(name, s.onThisHost(content))
 		case token != "":
@@ -324,5 +327,22 @@ func TestRowsThatAReleaseHasDeletedDoNotComeBack(t *testing.T) {
 			t.Errorf("exit code %d and %q, want that the partition is not read again", r.code, r.stderr)
 		}
 		s.wantRows(1, 3)
+	}
+}
+
+func TestHiddenDescriptionsOfReleasesApply(t *testing.T) {
+	for _, commit := range sampledReleases[3:] {
+		s := openSample(t, "directories-"+commit, sampleOutput{})
+		s.put("tuesday.csv", sixthRow)
+		for name, ids := range map[string][]int{"mart": {1, 2, 3, 6}, "emptied": {6}} {
+			dir := filepath.Join(s.disk, name)
+			if hidden, err := filepath.Glob(dir + "/" + publish.HiddenPrefix + "*"); len(hidden) == 0 {
+				t.Fatalf("%s has no hidden description (%v)", name, err)
+			}
+			s.write, s.read = []string{"--out", dir, "--mode", "append"}, []string{dir}
+			s.add(0, "landing", "--key", "first")
+			s.add(1, "tuesday.csv")
+			s.wantRows(ids...)
+		}
 	}
 }

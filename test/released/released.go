@@ -36,10 +36,10 @@ const Sixth = "b5b0e890"
 const Seventh = "3e04a460"
 
 // Last is the commit of the newest release.
-const Last = Sixth
+const Last = Seventh
 
 // All are the commits of all releases, oldest first.
-var All = []string{First, Second, Third, Fourth, Fifth, Sixth}
+var All = []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh}
 
 // Before returns the releases that are older than a release.
 func Before(commit string) []string { return slices.Clone(All[:slices.Index(All, commit)]) }

@@ -71,6 +71,19 @@ func TestWriteSampleOfADataset(t *testing.T) {
 	w.store(commandSamples, "dataset")
 }
 
+// TestWriteSampleOfDirectories writes two datasets on a disk, where descriptions are hidden files. The second one has
+// lost all its rows, so an empty file keeps its columns.
+func TestWriteSampleOfDirectories(t *testing.T) {
+	w := newWorkshop(t)
+	w.putFeed()
+	for _, name := range []string{"mart", "emptied"} {
+		w.run("repartition", "s3://lake/landing", "--partition-by", "shop", "--mode", "append", "--key", "first",
+			"--out", filepath.Join(w.dir, "disk", name))
+	}
+	w.run("delete", filepath.Join(w.dir, "disk", "emptied"), "--where", "id > 0")
+	w.store(commandSamples, "directories")
+}
+
 func TestWriteSampleOfTables(t *testing.T) {
 	w := newWorkshop(t)
 	w.putFeed()
@@ -178,7 +191,7 @@ func TestWriteSampleOfKilledExpiries(t *testing.T) {
 	w.store(commandSamples, "expiries")
 }
 
-// TestWriteSampleOfAJournal runs a job for each of the versions 9 to 15 of entries. Add a job for each new version.
+// TestWriteSampleOfAJournal runs a job for each of the versions 9 to 16 of entries. Add a job for each new version.
 func TestWriteSampleOfAJournal(t *testing.T) {
 	w := newWorkshop(t)
 	w.serveGoogle()
@@ -205,6 +218,7 @@ func TestWriteSampleOfAJournal(t *testing.T) {
 		"--name tables s3://lake/landing --out-table db.events --catalog prod --partition-by shop --new",
 		"--name timeout s3://lake/monday.csv --out s3://lake/limited --no-shuffle --timeout 1h",
 		"--name unique s3://lake/landing --out s3://lake/unique --unique-by shop",
+		"--name cells s3://lake/landing --out s3://lake/cells --format csv --csv-out-delimiter ; --sort-within price",
 	} {
 		w.run(append([]string{"repartition", "--coordinator", address}, strings.Fields(job)...)...)
 	}
