@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -93,6 +94,22 @@ func (s *JobSpec) validateFileName(bad func(field, format string, a ...any)) {
 // Of returns the name of a file. It leaves {value} and {input} as they are.
 func (p FileName) Of(task, file int, uuid string) string {
 	return strings.NewReplacer(
-		"{task}", fmt.Sprintf("%05d", task), "{uuid}", uuid, "{file}", fmt.Sprintf("%03d", file),
+		"{task}", fmt.Sprintf("%05d", task), "{uuid}", uuid, "{file}", p.counter(file),
 	).Replace(string(cmp.Or(p, DefaultFileName)))
+}
+
+// LateCounter matches {file} from the 1,001st file on. Its group has the digits.
+const LateCounter = `z?(999\d{5,})`
+
+// counter returns {file}. Names must sort by their number, so 999 is followed by 999, the number of digits and the
+// number: 99941000. Earlier releases recognize Sluice's files only if {file} consists of digits.
+func (p FileName) counter(file int) string {
+	if file < 1000 {
+		return fmt.Sprintf("%03d", file)
+	}
+	late := fmt.Sprintf("999%d%d", len(strconv.Itoa(file)), file)
+	if _, rest, _ := strings.Cut(string(p), "{file}"); rest >= "0" { // no digits sort after 999_ or 999a
+		return "z" + late
+	}
+	return late
 }

@@ -64,3 +64,19 @@ func TestOutputsThatNeedTheUUID(t *testing.T) {
 		}
 	}
 }
+
+func TestNamesSortByTheirNumber(t *testing.T) {
+	for _, p := range []FileName{"", BucketFileName, "{file}", "a-{file}-b", "{file}_a", "{file}{uuid}", "0001{file}é"} {
+		last := ""
+		for _, file := range []int{0, 99, 100, 101, 999, 1000, 1001, 9999, 10_000, 99_999, 100_000, 1_000_000} {
+			name := p.Of(7, file, "fb6f7c5e") + ".parquet"
+			if name <= last {
+				t.Errorf("%s sorts before %s", name, last)
+			}
+			last = name
+		}
+	}
+	if got := FileName("a-{file}").Of(0, 999, ""); got != "a-999" {
+		t.Errorf("got %s, want a-999", got)
+	}
+}

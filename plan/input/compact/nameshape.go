@@ -40,8 +40,9 @@ var (
 	// can look like a ULID.
 	uniqueIDs = lazy.Regexp(`(?i)[0-9a-f]{8}([-_][0-9a-f]{4}){3}[-_][0-9a-f]{12}|\d{8}_\d{6}_\d{5}_[a-z0-9]{5}|` +
 		`[0-9a-f]{27,}|01[0-9a-hjkmnp-tv-z]{24}`)
-	nameTokens = lazy.Regexp(`[\pL\pN]+`)
-	hashToken  = lazy.Regexp(`^([0-9a-f]{6,}|[0-9A-F]{8,})$`)
+	lateCounter = lazy.Regexp(model.LateCounter)
+	nameTokens  = lazy.Regexp(`[\pL\pN]+`)
+	hashToken   = lazy.Regexp(`^([0-9a-f]{6,}|[0-9A-F]{8,})$`)
 	// randomToken has letters and digits in turn, as base 32 and base 62 have.
 	randomToken = lazy.Regexp(`^\d*([A-Za-z]+\d+){3,}[A-Za-z]*$`)
 	hexMonth    = lazy.Regexp(`(?i)^\d{0,4}(feb|dec)\d{0,4}$`)
@@ -66,7 +67,7 @@ var (
 const minRandomLength = 16
 
 func shapeOf(name string) (s nameShape) {
-	name = model.OriginalName(name)
+	name = lateCounter().ReplaceAllString(model.OriginalName(name), "$1")
 	text := uniqueIDs().ReplaceAllString(nameEndings().ReplaceAllString(name, ""), uniqueMark)
 	text = nameTokens().ReplaceAllStringFunc(text, func(token string) string {
 		isHash := hashToken().MatchString(token) && digitsOf(token) != token && !hexMonth().MatchString(token)
