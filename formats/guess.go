@@ -43,6 +43,9 @@ func Guess(src record.Source) (model.Format, error) {
 		return model.FormatAvro, nil
 	}
 	codec, err := textfile.Detect(src)
+	if errors.Is(err, foreign.ErrHTML) {
+		return model.FormatCSV, nil // it is text, and that reader refuses it
+	}
 	if errors.As(err, new(*foreign.Error)) {
 		return model.FormatParquet, nil // its reader names the format, and a job can skip the file
 	}

@@ -63,4 +63,8 @@ type ColumnForm struct {
 	Null      []string `json:"null,omitempty"`                 // words that mean null, in a column that is not text
 	True      string   `json:"true,omitempty" wire:"TrueWord"` // words for true and false
 	False     string   `json:"false,omitempty" wire:"FalseWord"`
+	// WatchOnes and WatchTens state that the numbers may turn out to be versions, if a value such as 3.1 or such as 3.10
+	// follows the sample. An executor that ignores them reads both as one number.
+	WatchOnes bool `json:"watch_ones,omitempty"`
+	WatchTens bool `json:"watch_tens,omitempty"`
 }

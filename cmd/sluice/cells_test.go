@@ -118,6 +118,12 @@ func TestCSVToCSVWritesTheCellsThatItRead(t *testing.T) {
 			job = append(job, "--where", "price > 20")
 			want = slices.DeleteFunc(want, func(row map[string]string) bool { return priceIn(row) <= 20 })
 		}
+		if from != to && slices.Contains(names, "euros") {
+			standard := map[string]string{"1.234,50": "1234.5", "7,00": "7.0", "80": "80.0", "-0,10": "-0.1"}
+			for _, row := range want {
+				row["euros"] = standard[row["euros"]]
+			}
+		}
 		said := must(t, job...)
 		if seed%6 == 4 {
 			said += must(t, job...)

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-engine/sluice/dataset/unify"
 	"github.com/sluice-engine/sluice/formats"
 	"github.com/sluice-engine/sluice/formats/arrowlane"
+	"github.com/sluice-engine/sluice/formats/csv"
 	"github.com/sluice-engine/sluice/formats/declared"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/formats/record"
@@ -142,4 +143,5 @@ func (in *Input) SetTypes(inferred bool, spec *model.JobSpec) {
 	in.Options.Unit = declared.AskedBy(spec).Step
 	fixed := lists.Set(in.Options.Fixed)
 	in.Options.Strict = func(column string) bool { return inferred && !fixed[column] }
+	in.Options.CSV.Versions = &csv.VersionChecks{}
 }

@@ -67,6 +67,9 @@ func (r *Reader) typesOf(err error) error {
 	if known && bad.Code {
 		advice += ", or convert them with --type " + layout.Quote(column.Name+"="+sqltype.Name(column.Type))
 	}
+	if bad.Version {
+		return model.Failf(model.ReasonInput, "%w; the column has numbers in %s: %s", bad, r.output, advice)
+	}
 	f := model.Failf(model.ReasonInput,
 		"%w; the types are those of the files in %s: correct the record, or %s, or %s",
 		bad, r.output, record.RescueAdvice, advice)
@@ -153,6 +156,10 @@ func (r *Reader) needsType(err error, bad *record.BadRecord) error {
 	if column, _ := model.CutType(needed); slices.Contains(r.fixed, column) {
 		f = model.Failf(model.ReasonInput, "%w; correct the record, or use --type %s, or %s", bad, quote.Always(needed),
 			record.RescueAdvice)
+	}
+	if bad.Version {
+		f = model.Failf(model.ReasonInput, "%w; use --type %s, or --type %s if they are one number", bad,
+			quote.Always(needed), quote.Always(bad.Column+"=double"))
 	}
 	f.Type = needed // the job does not begin again if the user has set the type
 	return f

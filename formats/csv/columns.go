@@ -94,6 +94,9 @@ func (r *Reader) unread(column int) bool {
 // value of the next record does not fit.
 func (r *Reader) convert(to record.Columns) int {
 	d := r.direct
+	if rows := r.beforeSuspect(); rows < d.Rows {
+		return rows
+	}
 	for i, c := range r.places {
 		if c < 0 {
 			continue

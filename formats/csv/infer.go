@@ -14,6 +14,7 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 
+	"github.com/sluice-engine/sluice/formats/foreign"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/text/charset"
 	"github.com/sluice-engine/sluice/formats/text/textfile"
@@ -223,6 +224,9 @@ func (s *sample) sniff(src record.Source) error {
 		return err
 	}
 	b = b[:n]
+	if foreign.IsHTML(b) { // it may be compressed, or begin with a long comment
+		return foreign.ErrHTML
+	}
 	whole := n < sniffBytes
 	o := &s.options
 	encoding := o.Encoding

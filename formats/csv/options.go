@@ -2,6 +2,7 @@
 package csv
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path"
@@ -88,6 +89,8 @@ type Options struct {
 	Limits record.Limits     `json:"-"`
 	// Strict reports whether a column has textvalue.Formats.Strict; nil means that none has.
 	Strict func(column string) bool `json:"-"`
+	// Versions is shared by the readers of a task; it may be nil.
+	Versions *VersionChecks `json:"-"`
 	// Unit returns textvalue.Formats.Unit for the path of a column or field; nil means that none has one.
 	Unit func(path string) time.Duration `json:"-"`
 }
@@ -257,11 +260,17 @@ func (o Options) With(d *model.Dialect) Options {
 	return o
 }
 
+// Character returns the character that an option names.
+func Character(option, otherwise string) string {
+	if option == `\t` || option == "tab" {
+		return "\t"
+	}
+	return cmp.Or(option, otherwise)
+}
+
 // oneByte reads an option that must be one ASCII character other than a line end.
 func oneByte(name, s string, otherwise byte) (byte, error) {
-	if s == `\t` || s == "tab" {
-		s = "\t"
-	}
+	s = Character(s, "")
 	switch {
 	case s == "":
 		return otherwise, nil

@@ -29,6 +29,7 @@ type Reader struct {
 	headerEnd int64    // offset of the end of the header
 	rescue    int      // the column for texts that do not fit, or -1; it is one of absent
 	rescued   record.Rescued
+	watched   []watched
 
 	direct  *direct // reads regular records; nil until NextColumns
 	fields  []field
@@ -72,6 +73,7 @@ func Open(ctx context.Context, src record.Source, r record.Range, sc *arrow.Sche
 	if err != nil {
 		return nil, errors.Join(record.InputFailure(src.Name, err), rd.Close())
 	}
+	rd.watchVersions(ctx, r)
 	if o.GuessStart && r.Offset > 0 {
 		rd.guessStart(len(rd.places))
 	}
@@ -323,6 +325,8 @@ func (r *Reader) row(n int) error {
 		}
 		values = 1
 		drop = r.set.OnBad == model.BadRecordSkip
+	} else if err := r.checkVersions(); err != nil {
+		return err
 	}
 	for i := range r.places {
 		c := r.places[i]

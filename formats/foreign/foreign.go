@@ -25,8 +25,8 @@ var ErrWorkbook error = &Error{"an Excel workbook", "save the sheet as CSV"}
 // HeadBytes is how much of a file CheckHead examines.
 const HeadBytes = 1 << 10
 
-// Check returns an *Error for a file of ORC, Excel, tar or Snappy, and nil for other files. read fills p with the bytes
-// of the file from off; its error is returned unchanged.
+// Check returns an *Error for a file of ORC, Excel, tar, HTML or Snappy, and nil for other files. read fills p with the
+// bytes of the file from off; its error is returned unchanged.
 func Check(name string, size int64, read func(p []byte, off int64) error) error {
 	head := make([]byte, min(size, HeadBytes))
 	if err := read(head, 0); err != nil {
@@ -55,6 +55,9 @@ func CheckHead(name string, head []byte, size int64, read func(p []byte, off int
 	}
 	if isTar(name, head) {
 		return &Error{"a tar archive", "unpack it with tar -xf FILE, and read the files in it"}
+	}
+	if IsHTML(head) {
+		return ErrHTML
 	}
 	return checkSnappy(ending, head, size)
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/sluice-engine/sluice/formats/foreign"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/text/charset"
 	"github.com/sluice-engine/sluice/formats/text/textfile"
@@ -45,6 +46,9 @@ func sniff(src record.Source, o Options) (f form, err error) {
 		return f, err
 	}
 	b = b[:n]
+	if foreign.IsHTML(b) { // it may be compressed, or begin with a long comment
+		return f, foreign.ErrHTML
+	}
 	whole := n < sniffBytes
 	encoding := o.Encoding
 	if encoding == "" {

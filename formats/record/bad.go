@@ -72,6 +72,8 @@ type BadRecord struct {
 	Repeated bool
 	// Code is true for a text that is read as a number or a point in time only if the user sets the type of its column.
 	Code bool
+	// Version is true for a Code that shows a column to have version numbers. No policy for bad records applies to it.
+	Version bool
 }
 
 func (b *BadRecord) Error() string {

@@ -36,6 +36,9 @@ const (
 	formats  = "it matters for other formats than Parquet only, and these need a feature themselves"
 )
 
+// A feature would keep released executors from most large CSV files, although few of these have versions.
+const watched = "without it, a late version such as 3.10 is a number, as it is in the executor's own release"
+
 const renames = "it is a part of JobConf.Renames, which needs a feature"
 
 const orders = "it is a part of Partitioning.Orders or JobConf.SortOrders, which need a feature"
@@ -139,6 +142,8 @@ var decisions = map[string]decision{
 	"JobConf.KeyBytes":       ignored("without it, a task can need more memory"),
 	"JobSpec.Defaulted":      ignored(planned),
 
+	"ColumnForm.WatchOnes":    ignored(watched),
+	"ColumnForm.WatchTens":    ignored(watched),
 	"Dialect.DateFormat":      needs(model.FeatureFeedForms),
 	"Dialect.TimestampFormat": needs(model.FeatureFeedForms),
 	"OnBadRecord=rescue":      needs(model.FeatureRescue),

@@ -50,6 +50,8 @@ type feedColumn struct {
 	boolean        string           // a file with true or false, next to which one word such as WAHR is a boolean, too
 	clock          bool             // a file has a date with a time of day
 	text           bool             // a file has values that are text in every spelling
+	fractions      bool             // a file has a number with a point
+	versions       Versions         // of all files
 }
 
 // proof is the first file of the job that proves a spelling of a column.
@@ -104,6 +106,8 @@ func (r *Reading) observe(f *File, i int, zone string) {
 	if !t.isText() && t.seen&anyBoolean != 0 {
 		c.boolean = cmp.Or(c.boolean, f.Name)
 	}
+	c.fractions = c.fractions || t.seen&form(textvalue.FormFloat) != 0
+	c.versions.addFile(&t.versions)
 	c.clock = c.clock || t.dates.clock || t.seen&form(textvalue.FormLocal) != 0
 	want := r.kind(name)
 	for _, k := range spelledKinds {
@@ -257,7 +261,10 @@ func (r *Reading) resolve(f *File, t *Texts, q question) (out Resolved, err erro
 		q.fit = nil
 		r.record(q, answer{basis: model.BasisOpen})
 	}
-	versions := !t.isText() && h.Decimal != "," && t.versions.found() != ""
+	if want == 0 && t.versions.all != 0 && c.versions.Found() {
+		t.versions = c.versions
+	}
+	versions := !t.isText() && h.Decimal != "," && t.versions.Found()
 	out.Form, out.Note = t.Resolve(q.column, h)
 	if versions && t.isString() && want == KindNumber && r.feed.Given[q.column] == 0 {
 		return out, r.errVersions(q.column, out.Note)
@@ -325,6 +332,9 @@ func (r *Reading) complete(to *model.ColumnForm, f *File, t *Texts, q question, 
 	}
 	if to.Decimal == "" {
 		to.Decimal = r.spareDecimal(t, q, chosen.Decimal)
+	}
+	if !f.Whole {
+		r.watchVersions(to, t, q.column)
 	}
 	const iso = seen(1<<textvalue.FormDate | 1<<textvalue.FormLocal | 1<<textvalue.FormUTC)
 	if usual, _ := r.after.usual(q.column, q.zone, KindDate); to.Date+to.Timestamp == "" && t.seen&iso == 0 {

@@ -27,7 +27,7 @@ type Texts struct {
 	values       int
 	texts        int    // values that are nothing but text
 	text         string // the shortest of them
-	versions     versions
+	versions     Versions
 	doubt        string // the note on a column that stays text although its values can be numbers
 
 	numbers numbers
@@ -106,7 +106,7 @@ func (t *Texts) Add(b []byte, f *textvalue.Formats) {
 // float records a number in the standard form with a point or an exponent.
 func (t *Texts) float(b []byte) {
 	b = bytes.TrimSpace(b)
-	t.versions.add(b)
+	t.versions.Add(b)
 	if !isGrouped(b) {
 		t.numbers.notComma = true
 	} else if t.numbers.grouped == "" {
@@ -277,53 +277,6 @@ func (n *numbers) decimal() byte {
 	return 0
 }
 
-// versions finds version numbers among numbers with a point: 1.9 and 1.10 are different versions, and 1.1 is another
-// one.
-type versions struct {
-	majors      map[string]byte // 1: with one digit after the point; 2: with two, the last of which is 0
-	notVersions bool            // a number has a form that versions do not have
-}
-
-// maxMajors bounds the different whole parts that are kept. A column with more is one of numbers.
-const maxMajors = 1000
-
-func (v *versions) add(b []byte) {
-	i := bytes.IndexByte(b, '.')
-	if v.notVersions || i < 1 || i > 4 {
-		return
-	}
-	minor := b[i+1:]
-	switch {
-	case len(minor) > 2, len(minor) == 2 && (minor[0] == '0' || minor[0] >= '4'), b[0] == '-':
-		v.notVersions, v.majors = true, nil
-	case len(minor) == 1 && minor[0] != '0':
-		v.keep(string(b[:i]), 1)
-	case len(minor) == 2 && minor[1] == '0':
-		v.keep(string(b[:i]), 2)
-	}
-}
-
-func (v *versions) keep(major string, what byte) {
-	if v.majors == nil {
-		v.majors = map[string]byte{}
-	}
-	v.majors[major] |= what
-	if len(v.majors) > maxMajors {
-		v.notVersions, v.majors = true, nil
-	}
-}
-
-// found returns the whole part of which there are versions; "" if there are none.
-func (v *versions) found() string {
-	least := ""
-	for major, what := range v.majors {
-		if what == 3 && (least == "" || major < least) {
-			least = major
-		}
-	}
-	return least
-}
-
 // Hints are what other columns, files and jobs show of the way in which values are written. They decide where a column
 // alone is ambiguous.
 type Hints struct {
@@ -363,11 +316,9 @@ func (t *Texts) Resolve(name string, h Hints) (f model.ColumnForm, note string) 
 		f.Date, f.Timestamp, note = t.date(name, h)
 	case t.bools.seen != 0 || t.bools.given:
 		f.True, f.False, note = t.boolean(h)
-	case t.versions.found() != "":
-		major := t.versions.found()
+	case t.versions.Found():
 		t.seen |= form(textvalue.FormText)
-		return f, fmt.Sprintf("%s.10 and %s.1 differ, as in version numbers; if they are one number, use --type %s=double",
-			major, major, quote.Word(name))
+		return f, fmt.Sprintf("%s; if they are one number, use --type %s=double", t.versions.Reason(), quote.Word(name))
 	}
 	if t.seen&form(textvalue.FormText) == 0 && (t.seen != 0 || h.Typed) {
 		f.Null = t.nulls

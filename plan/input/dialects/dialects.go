@@ -3,7 +3,6 @@
 package dialects
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -92,14 +91,14 @@ func (w *writing) differences(f *present) (found []string) {
 		add(f.JSON != "" || f.Rows != "", "one row in each line instead of JSON documents")
 		return found
 	}
-	delimiter, was := character(s.OutDelimiter(), ","), character(f.Delimiter, ",")
+	delimiter, was := csv.Character(s.OutDelimiter(), ","), csv.Character(f.Delimiter, ",")
 	add(delimiter != was && (was != csv.NoDelimiter || len(w.columns) > 1),
 		"the delimiter %q instead of %q (--csv-out-delimiter)", delimiter, was)
 	add(f.NoHeader && !s.CSVNoHeader, "a header, which the file lacks (--csv-no-header)")
 	add(!f.NoHeader && s.CSVNoHeader, "no header, although the file has one (remove --csv-no-header)")
-	quote := character(s.CSVQuote, `"`)
+	quote := csv.Character(s.CSVQuote, `"`)
 	add(f.Quote != "" && f.Quote != quote, "the quote %s instead of %s (--csv-quote)", quote, f.Quote)
-	escape := character(s.CSVEscape, quote)
+	escape := csv.Character(s.CSVEscape, quote)
 	add(f.Escape != "" && f.Escape != f.Quote && f.Escape != escape, "the escape %s instead of %s (--csv-escape)", escape,
 		f.Escape)
 	null := firstOf(s.CSVNull)
@@ -110,14 +109,6 @@ func (w *writing) differences(f *present) (found []string) {
 	add(f.LineEnd != "", "line feeds instead of %q at the ends of lines", f.LineEnd)
 	add(len(f.spelled) > 0, "other spellings of the numbers, dates, booleans or nulls in %s", model.NameSome(f.spelled))
 	return found
-}
-
-// character returns the character that an option names.
-func character(option, otherwise string) string {
-	if option == `\t` || option == "tab" {
-		return "\t"
-	}
-	return cmp.Or(option, otherwise)
 }
 
 func isUTF8(encoding string) bool {

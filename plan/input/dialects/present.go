@@ -107,8 +107,8 @@ func (s *sampler) read(ctx context.Context, o csv.Options) (out sample) {
 // the dialect of the job.
 func (w *writing) examine(ctx context.Context, s *sampler, columns []string) (p present, ok bool) {
 	seen := s.read(ctx, csv.Options{Header: true})
-	own := character(w.job.OutDelimiter(), ",")
-	if s.format == model.FormatCSV && character(dialectOf(seen.options, s.src.Name).Delimiter, ",") != own {
+	own := csv.Character(w.job.OutDelimiter(), ",")
+	if s.format == model.FormatCSV && csv.Character(dialectOf(seen.options, s.src.Name).Delimiter, ",") != own {
 		if like := s.read(ctx, csv.Options{Header: true, Delimiter: own}); len(seen.fields) <= 1 ||
 			len(like.fields) == len(w.columns) {
 			seen = like

@@ -96,7 +96,7 @@ func (r *recordReader) inferRecords(ctx context.Context, sources []record.Source
 	}
 	r.noteMixedKinds(rec, &limits.Feed)
 	r.in.Notes = append(r.in.Notes, model.CodeInferredType.Notes(rec.Sample.Told())...)
-	rec.Sample.Schema, err = r.keepSpelling(ctx, rec, rec.Sample.Schema)
+	rec.Sample.Schema, err = r.keepSpelling(ctx, rec, sources)
 	return err
 }
 

@@ -24,8 +24,10 @@ import (
 
 // keepSpelling makes a job from CSV to CSV write the cells that it has read: 1.50 stays 1.50. A column is read as text,
 // unless the job or its dataset needs its type; it is then one of Records.Copied. The exceptions are the columns for
-// which the user has given a type or a format, and those that would have several spellings in the output.
-func (r *recordReader) keepSpelling(ctx context.Context, rec *Records, sc *arrow.Schema) (*arrow.Schema, error) {
+// which the user has given a type or a format, those that would have several spellings in the output, and numbers with
+// a decimal comma that lose their delimiter.
+func (r *recordReader) keepSpelling(ctx context.Context, rec *Records, sources []record.Source) (*arrow.Schema, error) {
+	sc := rec.Sample.Schema
 	if rec.Format != model.FormatCSV || r.Job.Format != model.FormatCSV {
 		return sc, nil
 	}
@@ -42,6 +44,7 @@ func (r *recordReader) keepSpelling(ctx context.Context, rec *Records, sc *arrow
 	if err != nil {
 		return nil, err
 	}
+	change := r.delimiterChange(rec, sources)
 	fields := sc.Fields()
 	for i, f := range fields {
 		hasType := slices.Contains(typed, f.Name) || (r.Dataset != nil && r.Dataset.Description.HasValue(f.Name))
@@ -51,6 +54,8 @@ func (r *recordReader) keepSpelling(ctx context.Context, rec *Records, sc *arrow
 		case r.hasPattern(f.Type) && (hasType || converted):
 		case converted && r.Job.Decimal != "" && textinfer.KindOf(f.Type) == textinfer.KindNumber:
 		case (converted || spelled.HasNulls()) && r.spellingsDiffer(f.Name, spelled, present[f.Name]):
+		case change.from != "" && spelled.Form.Decimal == "," && textinfer.KindOf(f.Type) == textinfer.KindNumber:
+			change.standard = append(change.standard, f.Name)
 		case hasType:
 			rec.Copied = append(rec.Copied, model.CopiedColumn{Name: f.Name, Form: spelled.Form})
 		default:
@@ -60,6 +65,7 @@ func (r *recordReader) keepSpelling(ctx context.Context, rec *Records, sc *arrow
 			fields[i].Type = arrow.BinaryTypes.String
 		}
 	}
+	r.noteDelimiterChange(change, rec)
 	meta := sc.Metadata()
 	return arrow.NewSchema(fields, &meta), nil
 }
@@ -89,11 +95,16 @@ func (r *recordReader) spellingsDiffer(column string, input, present textinfer.S
 	default:
 		return false
 	}
-	if len(r.Job.Select) == 0 || slices.Contains(r.Job.Select, column) {
+	if r.selects(column) {
 		r.in.Notes = append(r.in.Notes, model.CodeTextDialect.Notef(
 			"column %q is written in the standard form, because %s", column, why))
 	}
 	return true
+}
+
+// selects reports whether the job writes a column of its input.
+func (r *recordReader) selects(column string) bool {
+	return len(r.Job.Select) == 0 || slices.Contains(r.Job.Select, column)
 }
 
 // presentSampleBytes is the text of a file of the output from which its spellings are found.

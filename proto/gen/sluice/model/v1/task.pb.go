@@ -1091,7 +1091,11 @@ type ColumnForm struct {
 	// Word for true.
 	TrueWord string `protobuf:"bytes,6,opt,name=true_word,json=trueWord" json:"true_word,omitempty"`
 	// Word for false.
-	FalseWord     string `protobuf:"bytes,7,opt,name=false_word,json=falseWord" json:"false_word,omitempty"`
+	FalseWord string `protobuf:"bytes,7,opt,name=false_word,json=falseWord" json:"false_word,omitempty"`
+	// A value such as 3.1 after the sample can show that the numbers are versions.
+	WatchOnes bool `protobuf:"varint,8,opt,name=watch_ones,json=watchOnes" json:"watch_ones,omitempty"`
+	// The same for a value such as 3.10.
+	WatchTens     bool `protobuf:"varint,9,opt,name=watch_tens,json=watchTens" json:"watch_tens,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1173,6 +1177,20 @@ func (x *ColumnForm) GetFalseWord() string {
 		return x.FalseWord
 	}
 	return ""
+}
+
+func (x *ColumnForm) GetWatchOnes() bool {
+	if x != nil {
+		return x.WatchOnes
+	}
+	return false
+}
+
+func (x *ColumnForm) GetWatchTens() bool {
+	if x != nil {
+		return x.WatchTens
+	}
+	return false
 }
 
 // TextOptions are the options for reading and writing text files. A zero value means the default.
@@ -3243,7 +3261,7 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\tno_header\x18\x0e \x01(\bR\bnoHeader\x12 \n" +
 	"\vdate_format\x18\xd6\x03 \x01(\tR\n" +
 	"dateFormat\x12*\n" +
-	"\x10timestamp_format\x18\xd7\x03 \x01(\tR\x0ftimestampFormat\"\xbe\x01\n" +
+	"\x10timestamp_format\x18\xd7\x03 \x01(\tR\x0ftimestampFormat\"\xfc\x01\n" +
 	"\n" +
 	"ColumnForm\x12\x14\n" +
 	"\x05field\x18\x01 \x01(\x03R\x05field\x12\x18\n" +
@@ -3253,7 +3271,11 @@ const file_sluice_model_v1_task_proto_rawDesc = "" +
 	"\x04null\x18\x05 \x03(\tR\x04null\x12\x1b\n" +
 	"\ttrue_word\x18\x06 \x01(\tR\btrueWord\x12\x1d\n" +
 	"\n" +
-	"false_word\x18\a \x01(\tR\tfalseWord\"\x9f\x05\n" +
+	"false_word\x18\a \x01(\tR\tfalseWord\x12\x1d\n" +
+	"\n" +
+	"watch_ones\x18\b \x01(\bR\twatchOnes\x12\x1d\n" +
+	"\n" +
+	"watch_tens\x18\t \x01(\bR\twatchTens\"\x9f\x05\n" +
 	"\vTextOptions\x12#\n" +
 	"\rcsv_delimiter\x18\x01 \x01(\tR\fcsvDelimiter\x12\x1b\n" +
 	"\tcsv_quote\x18\x02 \x01(\tR\bcsvQuote\x12\x1d\n" +
