@@ -24,7 +24,7 @@ install-gate: check-python modules
 system-%:
 	@.ci/install $*
 
-e2e.gate e2e.e2e e2e.faults python.gate: python/.venv/.tables
+e2e.gate e2e.e2e e2e.faults e2e.versions python.gate: python/.venv/.tables
 unit.slow e2e.catalogs: system-postgres
 unit.slow: system-pgbouncer
 unit.python e2e.python: system-java python/.venv/.spark

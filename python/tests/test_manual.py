@@ -17,19 +17,17 @@ import sys
 from pathlib import Path
 
 import pytest
+from manual import CODE, commands_in, pages_in
 from test_cluster import s3  # noqa: F401
 
 from sluice._binary import binary
 
 ROOT = Path(__file__).parents[2]
-CODE = re.compile(r"^```(console|python)\n(.*?)^```", re.MULTILINE | re.DOTALL)
 # Ids, times and rates differ in each run, and sizes with the versions of the codecs.
 VARYING = re.compile(r"\d{8}-\d{6}-[0-9a-f]{8}|[\d.,]+ (?:[KM]?i?B|m?s|rows/s)\b")
 
 GUIDES = [ROOT / "README.md", ROOT / "docs" / "tutorial.md", *(ROOT / "docs" / "guides").glob("*.md")]
-PAGES = [ROOT / "README.md", *sorted(p for p in (ROOT / "docs").rglob("*.md") if "adr" not in p.parts)]
-# A command continues after a backslash, and to the end of a here-document.
-STEP = re.compile(r"([^\n]*<<'EOF'.*?\nEOF|(?:\\\n|[^\n])*)\n?(.*)", re.DOTALL)
+PAGES = pages_in(ROOT)
 
 
 def comparable(text: str) -> str:
@@ -63,8 +61,7 @@ def test_the_examples_of_a_page(page: Path, tmp_path: Path, s3: dict[str, str]) 
         if language == "python":
             run(sys.executable, "-c", code)
             continue
-        for step in ("\n" + code).split("\n$ ")[1:]:
-            command, shown = STEP.findall(step)[0]
+        for command, shown in commands_in(code):
             pattern = re.sub(r"(?m)^…\\\n", r"(?:.*\\n)*", re.escape(comparable(shown))).replace("…", ".*")
             printed = run("sh", "-ec", command, fails=shown.startswith("sluice: "))
             assert re.fullmatch(pattern, comparable(printed)), f"{command} prints\n{printed}\nand the page shows\n{shown}"
