@@ -31,9 +31,10 @@ SINCE = {
             difference="warnings: '' became 'data_removed'",
         ),
         Change(
-            "the file of an emptied dataset lies in a partition, so its partition column comes from the directory",
-            sign=r'"mode": "overwrite",[^{]*"rows_out": 0,',
-            difference=r"duckdb\.\w+ \S+\.(names|columns\.shop\.type):|json\.0\.content_hash\.columns\.\d+\.name:",
+            "the file of an empty dataset lies in a partition, so its partition column comes from the directory",
+            sign=r'"rows_out": 0,[^{]*"files_out": 1,',
+            difference=r"duckdb\.\w+ \S+\.(names|columns\.(shop|created_day)\.type):"
+            r"|json\.0\.content_hash\.columns\.\d+\.name:",
         ),
     ],
 }
