@@ -23,7 +23,7 @@ func TestWaitsAreReportedAndLocationsFollowed(t *testing.T) {
 		r.ex.c.Fetches = r.ex.fetches
 		r.ex.c.Run = func(ctx context.Context, _ string, _ int64, a model.Assignment,
 			_ func(model.Progress)) (model.AttemptResult, error) {
-			dial := func(_ context.Context, addr string) (grpc.ClientConnInterface, error) {
+			dial := func(_ context.Context, addr string, _ int) (grpc.ClientConnInterface, error) {
 				return nil, errors.New("no route to " + addr)
 			}
 			s, err := fetch.Open(ctx, fetch.Options{HostID: "h", Dial: dial, Tracker: r.ex.fetches}, *a.Spec.Range, a.Sources)

@@ -105,7 +105,7 @@ func (o Attempts) Run() executor.RunFunc {
 		}
 		blocks := fetch.Options{FS: o.Indexes, HostID: o.HostID, Remote: o.Remote}
 		if o.Pool != nil {
-			blocks.Dial, blocks.Forget = o.Pool.Dial, o.Pool.Forget
+			blocks.Dial, blocks.Forget = o.Pool.DialWindow, o.Pool.Forget
 			blocks.Received = o.Pool.Received
 			blocks.Tracker = o.Fetches
 		}

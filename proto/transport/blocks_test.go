@@ -36,7 +36,8 @@ func TestBlocksOverOurConnections(t *testing.T) {
 	sources := []model.MapSource{{Attempt: attempt, Addr: addr, Segments: []model.Segment{seg}}}
 	read := func(token string) (string, error) {
 		pool := NewPool(DialOptions{Tokens: NewTokens(token)})
-		s, err := fetch.Open(t.Context(), fetch.Options{FS: vfs.OS, Dial: pool.Dial}, model.ReduceRange{Hi: 1}, sources)
+		s, err := fetch.Open(t.Context(), fetch.Options{FS: vfs.OS, Dial: pool.DialWindow}, model.ReduceRange{Hi: 1},
+			sources)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -93,7 +94,7 @@ func TestMovedExecutor(t *testing.T) {
 	defer pool.Close()
 	forgotten := 0
 	o := fetch.Options{
-		FS: vfs.OS, Dial: func(ctx context.Context, _ string) (grpc.ClientConnInterface, error) {
+		FS: vfs.OS, Dial: func(ctx context.Context, _ string, _ int) (grpc.ClientConnInterface, error) {
 			return pool.Dial(ctx, addrs[forgotten])
 		},
 		Forget: func(conn grpc.ClientConnInterface) {

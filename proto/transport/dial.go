@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -42,7 +43,8 @@ type DialOptions struct {
 	// Rotate is the index, modulo the number of addresses, of the address that is tried first.
 	Rotate int
 
-	received *atomic.Int64 // counts the bytes that arrive; may be nil
+	received    *atomic.Int64 // counts the bytes that arrive; may be nil
+	windowBytes int           // of each stream; 0 is streamWindowBytes
 }
 
 // Dial creates a connection to HOST:PORT, or to the first server that answers if addr is a list with commas or a name
@@ -64,16 +66,18 @@ func Dial(addr string, o DialOptions) (*grpc.ClientConn, error) {
 	if o.received != nil {
 		creds = countingCredentials{creds, o.received}
 	}
+	window := cmp.Or(o.windowBytes, streamWindowBytes)
+	buffer := min(window/4, socketBufferBytes) // small windows are for processes with many connections
 	opts := []grpc.DialOption{
 		grpc.WithTransportCredentials(creds),
 		grpc.WithResolvers(allResolver{target: addr, rotate: o.Rotate, resolve: o.endpoints}),
 		grpc.WithNoProxy(),
 		grpc.WithDisableServiceConfig(),
 		grpc.WithIdleTimeout(idleTimeout),
-		grpc.WithReadBufferSize(socketBufferBytes),
-		grpc.WithWriteBufferSize(socketBufferBytes),
+		grpc.WithReadBufferSize(buffer),
+		grpc.WithWriteBufferSize(buffer),
 		experimental.WithBufferPool(&receiveBuffers),
-		grpc.WithInitialWindowSize(streamWindowBytes),
+		grpc.WithInitialWindowSize(int32(window)),
 		grpc.WithInitialConnWindowSize(connWindowBytes),
 		grpc.WithDefaultCallOptions(
 			grpc.MaxCallRecvMsgSize(o.MaxMessageBytes),
@@ -102,38 +106,50 @@ func Dial(addr string, o DialOptions) (*grpc.ClientConn, error) {
 	return grpc.NewClient("sluice:///sluice", opts...)
 }
 
-// Pool keeps one connection for each address. Reduce tasks use it to fetch blocks, because they call every executor
-// many times. It may be used concurrently.
+// poolKey identifies a connection. gRPC gives all streams of a connection the same window.
+type poolKey struct {
+	addr        string
+	windowBytes int
+}
+
+// Pool keeps one connection for each address and window. Reduce tasks use it to fetch blocks, because they call every
+// executor many times. It may be used concurrently.
 type Pool struct {
 	o  DialOptions
 	mu sync.Mutex // guards the maps; never held during I/O
 	// conns is nil after Close.
-	conns    map[string]*grpc.ClientConn
+	conns    map[poolKey]*grpc.ClientConn
 	received map[string]*atomic.Int64
 }
 
 // NewPool creates an empty pool. The caller closes it after its last RPC has ended.
 func NewPool(o DialOptions) *Pool {
-	return &Pool{o: o, conns: map[string]*grpc.ClientConn{}, received: map[string]*atomic.Int64{}}
+	return &Pool{o: o, conns: map[poolKey]*grpc.ClientConn{}, received: map[string]*atomic.Int64{}}
 }
 
-// Dial returns the connection to addr, which the pool owns. It can be used as fetch.Options.Dial.
-func (p *Pool) Dial(_ context.Context, addr string) (grpc.ClientConnInterface, error) {
+// Dial returns the connection to addr, which the pool owns.
+func (p *Pool) Dial(ctx context.Context, addr string) (grpc.ClientConnInterface, error) {
+	return p.DialWindow(ctx, addr, streamWindowBytes)
+}
+
+// DialWindow is Dial with a flow-control window for each stream. It can be used as fetch.Options.Dial.
+func (p *Pool) DialWindow(_ context.Context, addr string, windowBytes int) (grpc.ClientConnInterface, error) {
+	key := poolKey{addr: addr, windowBytes: windowBytes}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.conns == nil {
 		return nil, errors.New("the connection pool is closed")
 	}
-	if c, ok := p.conns[addr]; ok {
+	if c, ok := p.conns[key]; ok {
 		return c, nil
 	}
 	o := p.o
-	o.received = p.counter(addr)
+	o.received, o.windowBytes = p.counter(addr), windowBytes
 	c, err := Dial(addr, o)
 	if err != nil {
 		return nil, err
 	}
-	p.conns[addr] = c
+	p.conns[key] = c
 	return c, nil
 }
 
@@ -158,9 +174,9 @@ func (p *Pool) counter(addr string) *atomic.Int64 {
 func (p *Pool) Forget(conn grpc.ClientConnInterface) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for addr, c := range p.conns {
+	for key, c := range p.conns {
 		if c == conn {
-			delete(p.conns, addr)
+			delete(p.conns, key)
 			_ = c.Close() // the only error is that it is closed
 		}
 	}

@@ -50,7 +50,7 @@ type Stream interface {
 
 // Defaults of Options.
 const (
-	DefaultMaxBytesInFlight = 48 << 20
+	DefaultMaxBytesInFlight = 64 << 20
 	DefaultMaxPieceBytes    = 1 << 30
 	DefaultRetryFor         = 15 * time.Second
 	DefaultMaxSilence       = time.Minute
@@ -66,7 +66,8 @@ type Options struct {
 	// opened and have the index that the source names.
 	HostID string
 	// Dial returns the connection to a block server; the stream does not close it. Required if a source is not local.
-	Dial func(ctx context.Context, addr string) (grpc.ClientConnInterface, error)
+	// Each call on the connection has a flow-control window of windowBytes.
+	Dial func(ctx context.Context, addr string, windowBytes int) (grpc.ClientConnInterface, error)
 	// Forget closes a connection to an address that belongs to another executor now, so that the next Dial resolves the
 	// address again. nil means that addresses do not change.
 	Forget func(conn grpc.ClientConnInterface)
@@ -75,9 +76,9 @@ type Options struct {
 	Received func(addr string) *atomic.Int64
 	// Tracker is that of the executor; nil means that there is no coordinator.
 	Tracker *Tracker
-	// MaxBytesInFlight limits the pieces that are in memory before Next returns them; 0 is 48 MiB. The next piece may
-	// exceed it. If it is too small, a fetch waits for the network between two pieces. The windows of gRPC (1 MiB for
-	// each stream) and 1 MiB of small pieces for each holder on this host come in addition.
+	// MaxBytesInFlight limits the windows of all holders, and the pieces that are in memory before Next returns them; 0 is
+	// 64 MiB. The next piece may exceed it, and a holder takes at least 80 KiB. If it is too small, a fetch waits for the
+	// network between two pieces.
 	MaxBytesInFlight int64
 	// MaxPieceBytes is the largest size of a piece that is accepted; 0 is 1 GiB.
 	MaxPieceBytes int64

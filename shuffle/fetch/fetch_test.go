@@ -157,7 +157,7 @@ func TestBytesInFlightAreLimited(t *testing.T) {
 	c.serve(vfs.OS, nil)
 	o := c.options()
 	o.Remote = true
-	o.MaxBytesInFlight = 350_000
+	o.MaxBytesInFlight = 350_000 + 8*windowFor(8, 0).memory()
 	s, err := Open(t.Context(), o, everything(), c.sources)
 	if err != nil {
 		t.Fatal(err)
@@ -462,7 +462,7 @@ func TestErrorsThatMappingAgainCannotCure(t *testing.T) {
 func TestServerRefusesBadRequests(t *testing.T) {
 	c := newCluster(t, ordinary, 14)
 	c.serve(vfs.OS, nil)
-	conn, err := c.dial(t.Context(), c.sources[0].Addr)
+	conn, err := c.dial(t.Context(), c.sources[0].Addr, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -160,7 +160,7 @@ func listen(t testing.TB, register func(grpc.ServiceRegistrar), opts ...grpc.Ser
 	return srv, lis.Addr().String()
 }
 
-func (c *cluster) dial(_ context.Context, addr string) (grpc.ClientConnInterface, error) {
+func (c *cluster) dial(_ context.Context, addr string, _ int) (grpc.ClientConnInterface, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.dials++

@@ -49,6 +49,14 @@ func newFlight(limit int64, buffers *memory.Buffers) *flight {
 	return f
 }
 
+// setLimit changes the limit. Pieces that exceed it stay.
+func (f *flight) setLimit(limit int64) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.max = limit
+	f.cond.Broadcast()
+}
+
 // reserve waits until the n bytes of a piece may be held, or ctx ends.
 func (f *flight) reserve(ctx context.Context, s *share, at position, n int64) error {
 	if err := ctx.Err(); err != nil {

@@ -58,6 +58,7 @@ func (s *stream) connect(indexes []int, watches map[route]*watch) error {
 		}
 		byRoute[r].sources = append(byRoute[r].sources, src)
 	}
+	s.divideBudget(added)
 	// Reduce tasks start at the same time. In a fixed order all of them would call the same executor first.
 	rand.Shuffle(len(added), func(i, j int) { added[i], added[j] = added[j], added[i] })
 	for _, h := range added {
@@ -82,7 +83,7 @@ func (s *stream) start(h *merging) {
 			h.watch = s.o.Tracker.watch(about, h.route.addr, s.o.Received(h.route.addr))
 		}
 	}
-	p := part{o: &s.o, sources: h.sources, want: s.want, flight: s.flight, watch: h.watch}
+	p := part{o: &s.o, sources: h.sources, want: s.want, window: h.window, flight: s.flight, watch: h.watch}
 	p.want.got = map[int]*totals{}
 	for _, src := range h.sources {
 		got := s.got[src.index]

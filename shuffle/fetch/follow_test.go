@@ -417,11 +417,11 @@ func TestReadersDoNotBlockEachOtherAtEarlierHolders(t *testing.T) {
 		for _, first := range []string{"holder-0", "holder-1"} {
 			o := n.options()
 			dial := o.Dial
-			o.Dial = func(ctx context.Context, addr string) (grpc.ClientConnInterface, error) {
+			o.Dial = func(ctx context.Context, addr string, window int) (grpc.ClientConnInterface, error) {
 				if addr != first && !split.Load() {
 					return nil, refusals()["streams of an earlier version"]
 				}
-				return dial(ctx, addr)
+				return dial(ctx, addr, window)
 			}
 			readers = append(readers, n.read(o, everything(), nil))
 			<-time.After(700 * time.Millisecond)

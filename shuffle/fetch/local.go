@@ -13,9 +13,8 @@ import (
 )
 
 const (
-	// A batch has one piece of any size, and further ones up to these limits. Passing it on takes as long as reading
-	// 30 KiB.
-	maxBatchBytes  = 1 << 20
+	// A batch has one piece of any size, and further ones up to this limit and the holder's window. Passing it on takes
+	// as long as reading 30 KiB.
 	maxBatchPieces = 1024
 	// abandonAfter is the time after which Close no longer waits for a disk.
 	abandonAfter = 10 * time.Second
@@ -220,7 +219,7 @@ func (l *local) read(b *batch) error {
 			return err
 		}
 		bytes += c.entries[0].Length
-		if len(b.pieces) > 0 && bytes > maxBatchBytes {
+		if len(b.pieces) > 0 && bytes > int64(l.window.bytes) {
 			return nil
 		}
 		p, err := l.piece(c)

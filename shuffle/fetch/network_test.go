@@ -154,7 +154,7 @@ func (c *faultyConn) Close() error {
 // options have the default deadlines. Nothing is read ahead.
 func (n *network) options() Options {
 	return Options{FS: vfs.OS, HostID: testHost, Remote: true, PieceRows: 1, MaxBytesInFlight: 1, Tracker: n.tracker,
-		Dial: func(_ context.Context, addr string) (grpc.ClientConnInterface, error) {
+		Dial: func(_ context.Context, addr string, _ int) (grpc.ClientConnInterface, error) {
 			return n.links[addr].client, nil
 		},
 		Received: func(addr string) *atomic.Int64 { return &n.links[addr].received }}

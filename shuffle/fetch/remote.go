@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -196,7 +197,7 @@ func (r *remote) once() (err error) {
 	ctx, cancel := context.WithCancel(r.ctx)
 	defer cancel() // ends the RPC in any state
 	r.watch.call()
-	conn, err := r.o.Dial(ctx, r.sources[0].Addr)
+	conn, err := r.o.Dial(ctx, r.sources[0].Addr, r.window.bytes)
 	if err != nil {
 		return err
 	}
@@ -219,7 +220,8 @@ func (r *remote) once() (err error) {
 		req.Start = &blocksv1.Position{Key: wire.Message[modelv1.PartitionKey](p.key), Source: uint32(p.source),
 			Segment: uint32(p.segment), Seq: uint32(p.seq)}
 	}
-	ctx = metadata.AppendToOutgoingContext(ctx, repeatsWhenBusy, "1", takesNotices, "1")
+	ctx = metadata.AppendToOutgoingContext(ctx, repeatsWhenBusy, "1", takesNotices, "1",
+		takesMessages, strconv.Itoa(r.window.messageBytes))
 	stream, err := blocksv1.NewBlockServiceClient(conn).Fetch(ctx, req,
 		grpc.CallContentSubtype(codecName), grpc.MaxCallRecvMsgSize(maxFrame))
 	if err != nil {

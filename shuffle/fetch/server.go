@@ -138,7 +138,7 @@ func (s *Server) serve(ctx context.Context, req *blocksv1.FetchRequest, out *out
 	defer s.streams.Add(-1)
 	reading := turn{queue: s.reading}
 	defer reading.end()
-	w := frameWriter{limit: s.messageBytes()}
+	w := frameWriter{limit: min(s.messageBytes(), wantedMessageBytes(ctx))}
 	defer w.discard()
 	w.send = func(data mem.BufferSlice) error {
 		s.steps.Add(1) // a large piece takes many reads
@@ -242,6 +242,7 @@ func (s *Server) stream(ctx context.Context, m *merged, w *frameWriter, req *blo
 		}
 		return model.AttemptID{}
 	}
+	wanted := wantedMessageBytes(ctx)
 	for {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -252,7 +253,7 @@ func (s *Server) stream(ctx context.Context, m *merged, w *frameWriter, req *blo
 		}
 		at := c.at()
 		e := c.entries[0]
-		w.limit = s.messageBytes()
+		w.limit = min(s.messageBytes(), wanted)
 		var unread *readError
 		if err := w.piece(at, e, c.reader); errors.As(err, &unread) {
 			return sourceStatus(codes.DataLoss, attempt(at.source), unread.error)

@@ -40,6 +40,7 @@ type part struct {
 	o       *Options
 	sources []requested // ascending by index
 	want    expected
+	window  window
 	flight  *flight
 	watch   *watch
 }
@@ -98,6 +99,7 @@ type stream struct {
 type merging struct {
 	holder
 	route   route
+	window  window
 	sources []requested
 	watch   *watch
 	at      position

@@ -110,7 +110,7 @@ func (c *Config) copy(ctx context.Context, w *sink.Writer, out *schema.Schema) (
 	o := c.Fetch
 	o.Buffers = c.Buffers
 	if o.MaxBytesInFlight == 0 && c.MemoryBytes > 0 {
-		o.MaxBytesInFlight = min(max(c.Budget(resources.Fetching), leastInFlight), fetch.DefaultMaxBytesInFlight)
+		o.MaxBytesInFlight = max(c.Budget(resources.Fetching), leastInFlight)
 	}
 	// in a sorted job, the rows of a piece depend on the memory of the attempt that sorted them
 	if len(c.Conf.SortBy) == 0 {

@@ -43,7 +43,7 @@ const (
 	Finishing Share = 16
 	// SpillIndex is for the descriptions of the spilled pieces of these partitions.
 	SpillIndex Share = 4
-	// Fetching is for the pieces that a reduce task has requested and not used yet.
+	// Fetching is for the pieces that a reduce task has requested and not used yet, and the windows of its streams.
 	Fetching Share = 8
 	// Collecting is for the pieces that wait in a reduce task. Further ones go to files.
 	Collecting Share = 16
