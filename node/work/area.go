@@ -37,8 +37,9 @@ func (w *Work) searchOptions(ctx context.Context, fsys vfs.FS, spec *model.JobSp
 		}
 		return scratchArea(w.Scratch)
 	}}
-	return losers.Options{FS: fsys, Threads: w.Threads, MemoryBytes: cmp.Or(w.Memory/2, core.PlanBytes), Area: a.place},
-		a.close
+	// On a coordinator, keys go to the disk early, so that many plans can run at a time.
+	return losers.Options{FS: fsys, Threads: w.Threads, MemoryBytes: cmp.Or(w.Memory/2, core.PlanBytes), Area: a.place,
+		LossBytes: w.LossBytes}, a.close
 }
 
 // dryRunSearch returns the resources for finding the losing rows of a job that does not run. It writes only to the

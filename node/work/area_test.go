@@ -45,7 +45,10 @@ func TestTheAreaOfASearchExistsOnlyWhileItIsUsed(t *testing.T) {
 	cluster := inspect.With(t.Context(), func(context.Context, model.Inspection) model.Findings {
 		return model.Findings{}
 	})
-	o, cleanup := New(Config{Site: plan.Site{FS: vfs.OS}}).searchOptions(cluster, vfs.OS, spec)
+	o, cleanup := New(Config{Site: plan.Site{FS: vfs.OS}, LossBytes: 1 << 30}).searchOptions(cluster, vfs.OS, spec)
+	if o.LossBytes != 1<<30 {
+		t.Errorf("on a cluster: got %d bytes for the positions of rows", o.LossBytes)
+	}
 	if place := useArea(t, root, o, cleanup); !place.Shared || !publish.IsRows(strings.TrimPrefix(place.Dir, root+"/")) {
 		t.Errorf("on a cluster: got %+v", place)
 	}

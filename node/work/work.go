@@ -32,6 +32,8 @@ type Config struct {
 	Compaction *compact.Selection
 	// Scratch is the space of this process if it runs the jobs; else nil.
 	Scratch *scratch.Space
+	// LossBytes is the memory for the positions of the rows that a job removes; 0 is three eighths of Memory.
+	LossBytes int64
 }
 
 // Work plans jobs, claims outputs and publishes. It implements coordinator.Work.

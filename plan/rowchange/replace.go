@@ -17,6 +17,13 @@ import (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
+// beginMasks takes the counts of a search, and makes room for its bitmaps. They can take over a third of the memory,
+// and a buffer that grows would hold them several times.
+func (p *planner) beginMasks(r *losers.Result) {
+	p.result.Rows = r.Counts
+	p.result.Masks = slices.Grow(p.result.Masks, r.BitmapBytes())
+}
+
 // masksOf returns the masks of a chunk, and moves their bitmaps to the content of the file of masks.
 func (p *planner) masksOf(c *losers.Chunk) ([]model.Mask, error) {
 	masks := make([]model.Mask, len(c.Units))

@@ -86,7 +86,7 @@ func (p *planner) withInput(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	p.result.Rows = result.Counts
+	p.beginMasks(result)
 	p.warnOfOlderWinners(input.Chunks, result.Overruled)
 	p.warnOfResent(input.Chunks, result)
 	if err := p.warnOfErased(ctx, key, input, d, &found, result); err != nil {
@@ -168,7 +168,7 @@ func (p *planner) inPlace(ctx context.Context) (err error) {
 	if err != nil {
 		return staleIfChanged(err)
 	}
-	p.result.Rows = result.Counts
+	p.beginMasks(result)
 	if err := p.replace(ctx, d, &found, result.Stored); err != nil {
 		return err
 	}

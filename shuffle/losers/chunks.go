@@ -41,3 +41,17 @@ func (u Unit) NumLost() int64 {
 	}
 	return int64(u.Lost.GetCardinality())
 }
+
+// BitmapBytes returns the size of all bitmaps when they are serialized.
+func (r *Result) BitmapBytes() (n int) {
+	for _, chunks := range [][]Chunk{r.New, r.Stored} {
+		for _, c := range chunks {
+			for _, u := range c.Units {
+				if u.Lost != nil {
+					n += int(u.Lost.GetSerializedSizeInBytes())
+				}
+			}
+		}
+	}
+	return n
+}

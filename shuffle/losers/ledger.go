@@ -27,12 +27,9 @@ type losses struct {
 	won  bool
 }
 
-// lossesBudget returns the memory for the positions of lost rows. The rest is for the threads that find them.
-func lossesBudget(o *Options) int64 { return o.MemoryBytes / 4 * 3 }
-
 func tooManyLosers(limit int64) error {
 	return model.Failf(model.ReasonUser, "the positions of the rows that the job leaves out need more than %s of memory: "+
-		"divide the job, or run it in one process with a larger --memory-limit", model.Size(limit))
+		"divide the job, or give a larger --memory-limit (on a cluster, to the coordinators)", model.Size(limit))
 }
 
 func (l *ledger) report(verdicts []rowID) error {

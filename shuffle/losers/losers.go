@@ -32,6 +32,8 @@ type Options struct {
 	Threads int
 	// MemoryBytes is the budget; 0 means inspect.TaskBytes. With less, records are written to the Area earlier.
 	MemoryBytes int64
+	// LossBytes limits the positions of lost rows, which stay in memory; 0 means three quarters of MemoryBytes.
+	LossBytes int64
 	// Area may be nil. A search that does not fit into the memory then fails.
 	Area Area
 
@@ -118,6 +120,7 @@ func (o Options) withDefaults() Options {
 	if o.MemoryBytes <= 0 {
 		o.MemoryBytes = inspect.TaskBytes
 	}
+	o.LossBytes = cmp.Or(o.LossBytes, o.MemoryBytes/4*3)
 	o.localBytes = cmp.Or(o.localBytes, inspect.LocalBytes)
 	o.inlineBytes = cmp.Or(o.inlineBytes, maxInlineBytes)
 	o.Threads = min(max(o.Threads, 1), int(max(o.MemoryBytes/workerBytes, 2)))

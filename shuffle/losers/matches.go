@@ -65,8 +65,8 @@ func Matches(ctx context.Context, o Options, stored Rows) (*Result, error) {
 					continue
 				}
 				removed.Add(int64(u.Lost.GetCardinality()))
-				if size.Add(int64(u.Lost.GetSizeInBytes())) > lossesBudget(&o) {
-					return tooManyLosers(lossesBudget(&o))
+				if size.Add(int64(u.Lost.GetSizeInBytes())) > o.LossBytes {
+					return tooManyLosers(o.LossBytes)
 				}
 			}
 			return err

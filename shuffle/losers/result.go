@@ -11,7 +11,7 @@ import (
 // Resolve decides all keys.
 func (s *Search) Resolve(ctx context.Context) (*Result, error) {
 	s.closed, s.sieve = true, nil
-	l := &ledger{limit: lossesBudget(&s.o)}
+	l := &ledger{limit: s.o.LossBytes}
 	for side, rows := range s.rows {
 		l.units[side] = make([]losses, len(rows))
 		for i, n := range rows {

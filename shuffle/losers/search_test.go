@@ -168,6 +168,16 @@ func TestLosersAboveTheBudgetAreRefused(t *testing.T) {
 	r.Conf.Where = "id = 1"
 	_, err = Matches(t.Context(), o, r)
 	wantFailure(t, err, model.ReasonUser, "positions", "--memory-limit")
+
+	o.LossBytes = 16 << 10
+	if got, err := Matches(t.Context(), o, r); err != nil || got.Counts.Removed != 30_000 ||
+		got.BitmapBytes() != len(must(got.Stored[0].Units[0].Lost.ToBytes())) {
+		t.Errorf("a condition with more memory for the positions: %+v, %v", got, err)
+	}
+	r.Conf.Where = ""
+	if _, _, err := search(t.Context(), o, byID, Newest, r, Rows{}); err != nil {
+		t.Errorf("a key with more memory for the positions: %v", err)
+	}
 }
 
 func TestATableStaysWithinItsMemory(t *testing.T) {
