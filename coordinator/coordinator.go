@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"slices"
 	"sync"
@@ -29,7 +30,7 @@ type Log interface {
 	Append(entries ...[]byte) error
 	// Replay passes the content of the journal to the callbacks: the snapshot of a Machine, if there is one, to
 	// restore, then each entry after it to fn.
-	Replay(restore func(snapshot []byte) error, fn func(index uint64, entry []byte) error) error
+	Replay(restore func(snapshot io.WriterTo) error, fn func(index uint64, entry []byte) error) error
 	// Lost is closed when another server may write to the journal. The coordinator must then stop all its work.
 	Lost() <-chan struct{}
 	// Verify returns nil if no other server could write to the journal at the time of the call. Any goroutine may call
@@ -104,6 +105,10 @@ const inboxSize = 1024
 // maxBatch limits the events whose journal entries are made durable together.
 const maxBatch = 256
 
+// maxAppendBytes is the size at which encoded entries are appended before further ones are encoded. Those of one plan
+// can have hundreds of megabytes.
+const maxAppendBytes = 8 << 20
+
 // ErrStopped is returned for calls after the coordinator's event loop has ended.
 var ErrStopped = errors.New("the coordinator has stopped")
 
@@ -159,9 +164,14 @@ func New(c Config) (*Coordinator, error) {
 	co.work, co.stopWork = context.WithCancel(context.Background())
 	m := NewMachine(c.Core)
 	n := 0
-	restore := func(snapshot []byte) error {
+	restore := func(snapshot io.WriterTo) (err error) {
 		n++
-		return m.Restore(snapshot)
+		im, ok := snapshot.(*machineImage)
+		if !ok {
+			return errMachine
+		}
+		m.core, err = im.core.Core(c.Core)
+		return err
 	}
 	apply := func(_ uint64, b []byte) error {
 		n++
@@ -307,19 +317,35 @@ func (co *Coordinator) batch(first request, more int) error {
 	return nil
 }
 
-// perform makes the entries among the actions durable, then carries out the other actions in order.
-func (co *Coordinator) perform(actions []core.Action) error {
+// appendEntries makes the entries among some actions durable.
+func (co *Coordinator) appendEntries(actions []core.Action) error {
 	var entries [][]byte
+	bytes := 0
 	for _, a := range actions {
-		if ap, ok := a.(core.Append); ok {
-			parts, err := core.Encode(ap.Entry)
-			if err != nil {
+		ap, ok := a.(core.Append)
+		if !ok {
+			continue
+		}
+		if bytes >= maxAppendBytes {
+			if err := co.c.Log.Append(entries...); err != nil {
 				return err
 			}
-			entries = append(entries, parts...)
+			entries, bytes = nil, 0
+		}
+		parts, err := core.Encode(ap.Entry)
+		if err != nil {
+			return err
+		}
+		for _, p := range parts {
+			entries, bytes = append(entries, p), bytes+len(p)
 		}
 	}
-	if err := co.c.Log.Append(entries...); err != nil {
+	return co.c.Log.Append(entries...)
+}
+
+// perform makes the entries among the actions durable, then carries out the other actions in order.
+func (co *Coordinator) perform(actions []core.Action) error {
+	if err := co.appendEntries(actions); err != nil {
 		return err
 	}
 	co.reportEnded(actions)

@@ -1,11 +1,13 @@
 package coordinator
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 
 	"github.com/sluice-engine/sluice/coordinator/core"
 	"github.com/sluice-engine/sluice/model"
@@ -18,7 +20,8 @@ const machineMagic = "SLUMACH1"
 
 // Machine is the replicated state of the coordinators, which every server of a cluster keeps (see journal.Machine). It
 // contains a core that only applies journal entries and makes no decisions, and the log of each job. The server that
-// leads starts its Coordinator from a snapshot of its Machine, and still applies all entries to the Machine.
+// leads starts its Coordinator from an image of its Machine, and still applies all entries to the Machine. The two
+// cores share the lists of files.
 type Machine struct {
 	cfg  core.Config
 	core *core.Core
@@ -49,8 +52,8 @@ func (m *Machine) Apply(entry []byte) error {
 }
 
 // Snapshot implements journal.Machine.
-func (m *Machine) Snapshot() ([]byte, error) {
-	state, err := m.core.Snapshot()
+func (m *Machine) Snapshot() (io.WriterTo, error) {
+	state, err := m.core.Image()
 	if err != nil {
 		return nil, err
 	}
@@ -58,10 +61,25 @@ func (m *Machine) Snapshot() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := append(make([]byte, 0, len(machineMagic)+4+len(log)+len(state)), machineMagic...)
-	b = binary.BigEndian.AppendUint32(b, uint32(len(log)))
 	m.core.Quiet()
-	return append(append(b, log...), state...), nil
+	return &machineImage{log: log, core: state}, nil
+}
+
+// machineImage is the state of a Machine at one moment.
+type machineImage struct {
+	log  []byte
+	core *core.Image
+}
+
+// WriteTo writes the snapshot.
+func (im *machineImage) WriteTo(w io.Writer) (int64, error) {
+	head := binary.BigEndian.AppendUint32([]byte(machineMagic), uint32(len(im.log)))
+	n, err := w.Write(append(head, im.log...))
+	if err != nil {
+		return int64(n), err
+	}
+	more, err := im.core.WriteTo(w)
+	return int64(n) + more, err
 }
 
 // errMachine is returned for a snapshot that cannot be read.
@@ -78,11 +96,12 @@ func (m *Machine) Restore(snapshot []byte) error {
 	if uint64(n) > uint64(len(rest)) {
 		return fmt.Errorf("%w: the length of its job log is %d bytes, but only %d bytes follow", errMachine, n, len(rest))
 	}
+	log := bytes.Clone(rest[:n]) // so that the memory of the snapshot is free as soon as it is unpacked
 	c, err := core.Restore(m.cfg, rest[n:])
 	if err != nil {
 		return err
 	}
-	if err := m.log.load(rest[:n]); err != nil {
+	if err := m.log.load(log); err != nil {
 		return fmt.Errorf("%w: %w", errMachine, err)
 	}
 	m.core = c

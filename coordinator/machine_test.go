@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -79,6 +80,15 @@ func (h *history) submit(i int) []message.ToExecutor {
 	return h.handle(core.Submit{Job: model.JobID(fmt.Sprintf("job-%d", i)), UUID: "u", Spec: spec})
 }
 
+func snapshotOf(m *Machine) ([]byte, error) {
+	var b bytes.Buffer
+	image, err := m.Snapshot()
+	if err == nil {
+		_, err = image.WriteTo(&b)
+	}
+	return b.Bytes(), err
+}
+
 func TestAMachineHoldsWhatTheEntriesSay(t *testing.T) {
 	h := newHistory(t)
 	h.handle(core.Received{Session: 1,
@@ -86,7 +96,7 @@ func TestAMachineHoldsWhatTheEntriesSay(t *testing.T) {
 	on := model.Incarnation{Executor: "a", Number: 1}
 	h.run(h.submit(1), on, 99)
 	h.run(h.submit(2), on, 2) // its map tasks are done
-	b, err := h.machine.Snapshot()
+	b, err := snapshotOf(h.machine)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +140,7 @@ func TestEntriesOfANewerVersionAreRefused(t *testing.T) {
 			t.Errorf("the entry %s was accepted", bad)
 		}
 	}
-	good, err := m.Snapshot()
+	good, err := snapshotOf(m)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -137,6 +137,8 @@ const (
 const (
 	// the memory limit is low for this job, or changes its plan
 	CodeMemory Code = "memory"
+	// the coordinator has too little memory for the files and tasks of the job
+	CodeCoordinatorMemory Code = "coordinator_memory"
 	// scratch space is short, or map outputs were lost
 	CodeScratch Code = "scratch"
 	// work that could be divided runs in one task or one process

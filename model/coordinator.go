@@ -6,6 +6,8 @@ type CoordinatorStatus struct {
 	State   string `json:"state"`
 	Addr    string `json:"addr"`
 	Version string `json:"version,omitempty"`
+	// Memory limits the size of jobs, in bytes. It is set only for the coordinator that answers.
+	Memory int64 `json:"memory,omitempty"`
 }
 
 // The states of a coordinator.

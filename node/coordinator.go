@@ -81,6 +81,7 @@ type CoordinatorOptions struct {
 // server is one coordinator process.
 type server struct {
 	o       CoordinatorOptions
+	memory  int64 // the bytes that limit the size of jobs
 	lis     net.Listener
 	addr    string // host:port under which others reach it
 	peers   *peers
@@ -125,8 +126,8 @@ func RunCoordinator(ctx context.Context, o CoordinatorOptions) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, closeListener(web)) }()
-	o.Memory = settleMemory(o.Memory)
 	s := &server{o: o, lis: lis, web: web}
+	s.o.Memory, s.memory = settleMemory(o.Memory)
 	s.dial = transport.DialOptions{Tokens: o.Tokens, TLS: o.TLS, Locate: s.locator.locate}
 	if s.ip, err = reachableIP(lis, o.Advertise); err != nil {
 		return err
@@ -294,7 +295,8 @@ func unlessStopped(ctx context.Context, err error) error {
 // coreConfig returns the configuration for the replicated state and for the leading coordinator, whose limits must be
 // the same.
 func (s *server) coreConfig() core.Config {
-	return core.Config{NoExecutorGrace: s.o.ExecutorTimeout, PlanMemory: planMemory(s.o.Memory), Stopped: s.stopped}
+	return core.Config{NoExecutorGrace: s.o.ExecutorTimeout, PlanMemory: planMemory(s.o.Memory), Memory: s.memory,
+		Stopped: s.stopped}
 }
 
 // coordinatorMemory limits the memory for reading footers from object stores.
@@ -306,6 +308,7 @@ func (s *server) leadTerm(ctx context.Context, term *journal.Term) (err error) {
 	files := work.New(work.Config{
 		Site: plan.Site{FS: vfs.OS, Stores: set, Guard: s.guard, Threads: runtime.GOMAXPROCS(0),
 			Execution: model.ExecutionStaged, DuckDB: (&process.DuckDB{Path: s.o.DuckDB}).Find, NoneOlder: s.noneOlder},
+		LossBytes: planMemory(s.memory),
 	})
 	co, err := coordinator.New(coordinator.Config{
 		Core: s.coreConfig(), Log: term, Work: files, Logger: s.o.Logger, AllRead: s.allRead, Observe: s.jobs.Observe,

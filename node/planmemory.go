@@ -18,10 +18,16 @@ const garbagePercent = 50
 
 // settleMemory returns the memory of the process, and makes the garbage collector keep to it. stated is 0 for none. An
 // assumed limit is not given to the collector, which would run all the time if the state were larger.
-func settleMemory(stated int64) int64 {
-	limit := stated
-	if found, err := memory.Find(); limit == 0 && err == nil && found.Cgroup {
-		limit = found.Bytes
+//
+// Plans wait for each other to stay within planned, and jobs fail to stay within most. The two differ only without a
+// known limit: a cautious assumption must not fail a job for which the machine has room.
+func settleMemory(stated int64) (planned, most int64) {
+	limit, unlimited := stated, int64(assumedMemory)
+	if found, err := memory.Find(); limit == 0 && err == nil {
+		unlimited = max(unlimited, found.Bytes/2)
+		if found.Cgroup {
+			limit = found.Bytes
+		}
 	}
 	if limit > 0 && os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(limit / 4 * 3) // the rest is for the program, the pages of the journal, and DuckDB
@@ -29,7 +35,7 @@ func settleMemory(stated int64) int64 {
 	if limit == 0 {
 		collector.SetPercent(garbagePercent, 0)
 	}
-	return cmp.Or(limit, assumedMemory)
+	return cmp.Or(limit, assumedMemory), cmp.Or(limit, unlimited)
 }
 
 // planMemory returns the size of the heap up to which several plans run at a time. Garbage can double it.

@@ -11,7 +11,13 @@ import (
 
 // coordinators returns all known coordinators.
 func (s *server) coordinators() []model.CoordinatorStatus {
-	return coordinatorStatus(s.log.Servers(), s.members.Coordinators(), s.log.Leader().ID)
+	all := coordinatorStatus(s.log.Servers(), s.members.Coordinators(), s.log.Leader().ID)
+	for i := range all {
+		if all[i].ID == s.id.server {
+			all[i].Memory = s.memory
+		}
+	}
+	return all
 }
 
 // coordinatorStatus combines the members of the cluster with the coordinators that gossip reports.

@@ -123,9 +123,12 @@ func (a *app) explain(ctx context.Context, f clusterFlags, j job, exact bool) (e
 		return e, err
 	}
 	var executors []model.ExecutorStatus
+	var coordinators []model.CoordinatorStatus
 	if f.coordinator != "" {
 		err := a.withCluster(f, func(c *client.Cluster) (err error) {
-			executors, err = c.Executors(ctx)
+			if executors, err = c.Executors(ctx); err == nil {
+				coordinators, err = c.Coordinators(ctx)
+			}
 			return err
 		})
 		if err != nil {
@@ -140,6 +143,7 @@ func (a *app) explain(ctx context.Context, f clusterFlags, j job, exact bool) (e
 	if text := layout.ScratchWarning(e.ShuffleBytes, e.Bands, j.Replicas, executors); text != "" {
 		e.Warnings = append(e.Warnings, layout.Warning{Code: model.CodeScratch, Text: text})
 	}
+	e.WarnOfState(coordinators)
 	if j.SingleFile {
 		e.Out, e.Partitioning = j.Out, oneFile
 		e.Removed = effects.Removed

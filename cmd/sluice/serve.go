@@ -73,7 +73,7 @@ Clients and executors must send the token. Without a token and without --tls-ca 
 	f.DurationVar(&o.ExecutorTimeout, "executor-timeout", core.DefaultNoExecutorGrace,
 		"fail a job after `TIME` without any executor in the cluster, without a byte of the map outputs that it waits for, or without an answer from its input or output (default 1m0s)")
 	f.Var((*model.Size)(&o.Memory), "memory-limit",
-		"this process has `SIZE` of memory; jobs wait for their plan while other plans use three eighths of it (default the limit of the container; without one, plans assume 512MiB)")
+		"this process has `SIZE` of memory; jobs wait for their plan while other plans use three eighths of it, and fail if they do not fit into the quarter that running jobs share (default the limit of the container; without one, 512MiB for plans and half of the machine for running jobs)")
 	f.StringArrayVar(&o.Allow, "allow", nil,
 		"let jobs use only paths and URLs below `PREFIX`, after symbolic links are resolved, and the catalog with this URI; may be repeated (default all paths but the secrets of the cluster, and no URI)")
 	h.bindHistory(c, "", "each job that ends")

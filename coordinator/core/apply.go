@@ -1,10 +1,8 @@
 package core
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -102,7 +100,7 @@ func (s *JobSubmitted) apply(c *Core, _ *job, now time.Time) error {
 	return nil
 }
 
-func (p *PlanPart) apply(_ *Core, j *job, _ time.Time) error {
+func (p *PlanPart) apply(c *Core, j *job, _ time.Time) error {
 	if p.Seq == 0 {
 		j.Parts = planParts{}
 	}
@@ -112,19 +110,8 @@ func (p *PlanPart) apply(_ *Core, j *job, _ time.Time) error {
 	if err := checkSeq("the plan", &j.Parts.Seq, p.Seq); err != nil {
 		return err
 	}
-	for _, s := range p.Splits {
-		if n := len(j.Parts.Splits); n > 0 && j.Parts.Splits[n-1].Index == s.Index {
-			last := &j.Parts.Splits[n-1]
-			last.Chunks = append(last.Chunks[:len(last.Chunks):len(last.Chunks)], s.Chunks...)
-			last.Rows += s.Rows
-			last.Bytes += s.Bytes
-			continue
-		}
-		j.Parts.Splits = append(j.Parts.Splits, s)
-	}
-	j.Parts.Old = append(j.Parts.Old, p.Old...)
-	j.Parts.Watched = append(j.Parts.Watched, p.Watched...)
-	j.Parts.Schema = append(j.Parts.Schema, p.Schema...)
+	j.Parts.add(p)
+	c.packParts(&j.Parts, false)
 	return nil
 }
 
@@ -132,19 +119,21 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	if j.State != model.JobPlanning {
 		return fmt.Errorf("job %s is %s already", j.ID, j.State)
 	}
-	numOfInput := len(j.Parts.Splits) - p.Change.numSplits()
-	if numOfInput < 0 || numOfInput > len(j.Parts.Splits) {
-		return fmt.Errorf("job %s rewrites %d splits of %d", j.ID, p.Change.numSplits(), len(j.Parts.Splits))
+	numOfInput := j.Parts.Splits.len() - p.Change.numSplits()
+	if numOfInput < 0 || numOfInput > j.Parts.Splits.len() {
+		return fmt.Errorf("job %s rewrites %d splits of %d", j.ID, p.Change.numSplits(), j.Parts.Splits.len())
 	}
 	j.Conf, j.Filters = p.Conf, p.Filters
 	j.setOptions()
 	j.Conf.InputSchema = j.Parts.Schema
 	j.Planned, j.Change = p.Stages, p.Change
-	if all := j.Parts.Splits; len(j.Planned) == 0 {
-		j.Parts.Splits = append(layout.Fuse(j.Conf, all[:numOfInput:numOfInput]), all[numOfInput:]...)
+	if len(j.Planned) == 0 {
+		j.Parts.fuse(j.Conf, numOfInput)
 	}
-	j.Splits.plain = j.Parts.Splits
-	j.Old.plain, j.Watched.plain = j.Parts.Old, j.Parts.Watched
+	j.outlines = extendOutlines(j.Parts.outlines, &j.Parts.Splits.longList, j.Parts.Splits.len())
+	c.packParts(&j.Parts, true)
+	j.Splits = j.Parts.Splits.longList
+	j.Old, j.Watched = j.Parts.Old.longList, j.Parts.Watched.longList
 	j.Parts = planParts{}
 	j.InFiles = p.InputFiles
 	j.InRows = p.InputRows
@@ -209,9 +198,9 @@ func (s *StageStarted) apply(c *Core, j *job, now time.Time) error {
 	} else {
 		splits := j.splitTasks(s.Stage.Stage)
 		for i := range splits {
-			started.Weights = append(started.Weights, splits[i].Bytes)
+			started.Weights = append(started.Weights, splits[i].bytes)
 			if len(j.Planned) > 0 {
-				st.Expected += splits[i].Rows
+				st.Expected += splits[i].rows
 			}
 		}
 		started.Hosts = splitHosts(splits)
@@ -609,7 +598,7 @@ func (d *JobEnded) apply(c *Core, j *job, now time.Time) error {
 	j.Stopping = nil
 	j.Splits, j.Old = longList[model.Split]{}, longList[layout.OldFile]{}
 	j.Replacement, j.Watched = nil, longList[layout.OldFile]{}
-	j.Change = nil
+	j.Change, j.outlines = nil, nil
 	j.Conf = model.JobConf{}
 	j.Planned = nil
 	j.List, j.Landing = nil, nil
@@ -634,30 +623,3 @@ func (d *JobEnded) apply(c *Core, j *job, now time.Time) error {
 	c.forgetBeyondLimits()
 	return nil
 }
-
-// splitHosts returns for each split the hosts that store its input, those with the most bytes first. It returns nil if
-// no split has such hosts.
-func splitHosts(splits []model.Split) [][]string {
-	var out [][]string
-	for i, s := range splits {
-		near := map[string]int64{}
-		for _, c := range s.Chunks {
-			for _, h := range c.Hosts {
-				near[h] += c.Bytes
-			}
-		}
-		if len(near) == 0 {
-			continue
-		}
-		if out == nil {
-			out = make([][]string, len(splits))
-		}
-		hosts := slices.Sorted(maps.Keys(near))
-		slices.SortStableFunc(hosts, func(a, b string) int { return cmp.Compare(near[b], near[a]) })
-		out[i] = hosts[:min(len(hosts), maxSplitHosts)]
-	}
-	return out
-}
-
-// maxSplitHosts is the number of hosts that a task may prefer.
-const maxSplitHosts = 3

@@ -39,6 +39,9 @@ type Config struct {
 	// small, jobs wait for their plans while processors are idle. If it is too large, many jobs at once kill the process.
 	// Default 0, for a process with one job: plans do not wait, and its deaths are not counted.
 	PlanMemory int64
+	// Memory is that of the process in bytes, a part of which limits the state of running jobs; see memory.go. If it is
+	// too small, large jobs fail. If it is too large, they kill the process. Default 0: no limit.
+	Memory int64
 	// Stopped is when this server last stopped or lost the lead without dying; zero if it never has.
 	Stopped time.Time
 	// Scheduler configures the placement of attempts.

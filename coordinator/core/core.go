@@ -47,6 +47,8 @@ type Core struct {
 	heap     int64  // of the last PlansMeasured
 	resigned bool
 
+	footprint footprint // see memory.go
+
 	actions      []Action        // the actions that the current call of Handle or Recovered returns
 	changed      []*job          // jobs whose watchers are notified at the end of that call
 	forgetAt     time.Time       // when the next ended job is removed; zero if that must be computed
@@ -103,6 +105,7 @@ func (c *Core) Recovered(now time.Time) []Action {
 		j.changed = false
 	}
 	c.changed = c.changed[:0]
+	c.inheritState()
 	c.skew = max(0, c.now.Sub(now))
 	c.now = now.Add(c.skew).UTC()
 	for _, x := range c.executorList {
@@ -171,6 +174,7 @@ func (c *Core) collectActions() []Action {
 	c.watchTimeouts()
 	c.watchExecutors()
 	c.watchScratch()
+	c.watchMemory()
 	c.watchEvictions()
 	c.watchHangs()
 	for {
@@ -260,6 +264,7 @@ func (c *Core) append(e Entry) {
 	if err := c.Apply(e); err != nil {
 		panic(fmt.Sprintf("core: an entry of its own making does not apply: %v", err))
 	}
+	c.noteGrowth(&e)
 	c.emit(Append{Entry: e})
 }
 

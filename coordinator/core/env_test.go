@@ -150,7 +150,7 @@ func firstDifference(a, b string) string {
 func (e *env) restart() []Action {
 	e.t.Helper()
 	e.checkReplay()
-	e.core, e.twin = e.replay(), e.restored()
+	e.core, e.twin = e.replay(), coreOf(e.t, e.cfg, imageOf(e.t, e.restored()))
 	e.sessions = map[model.ExecutorID]uint64{}
 	actions := e.core.Recovered(e.now)
 	if other := e.twin.Recovered(e.now); describe(actions) != describe(other) {

@@ -33,13 +33,16 @@ func (c *Core) mayForget(j *job) bool {
 	return j.State.Terminal() && (before == nil || before.State.Terminal())
 }
 
-// jsonBytes returns the size of a value as JSON. An entry contains the value, so it can be encoded.
-func jsonBytes(v any) int {
+// jsonBytes returns the size of a value as JSON.
+func jsonBytes(v any) int { return len(mustEncode(v)) }
+
+// mustEncode returns a value as JSON. An entry contains the value, so it can be encoded.
+func mustEncode(v any) []byte {
 	text, err := json.Marshal(v)
 	if err != nil {
 		panic(fmt.Sprintf("core: a value of an entry cannot be encoded: %v", err))
 	}
-	return len(text)
+	return text
 }
 
 // forget removes an ended job.

@@ -83,6 +83,7 @@ type job struct {
 	Evictions evictions `json:"evictions,omitzero"`
 
 	shapes          []scheduler.Shape // derived from Conf, Planned and Change
+	outlines        []outline         // of the first Splits
 	followUp        *job              // the job that continues this one
 	allReadVersion  bool              // all coordinators of the cluster can read entries of Version
 	planning        bool              // the plan is in line, or PlanJob has no answer yet
@@ -101,16 +102,6 @@ type job struct {
 	noProgramsSince time.Time         // since when no executor runs a program of the job; zero while one does
 	lostInARow      int               // map outputs, since a stage has started or a task has written files
 	fetches         fetches
-}
-
-// planParts collects the PlanPart entries of a plan. Seq counts them.
-type planParts struct {
-	Seq    int              `json:"seq,omitempty"`
-	Splits []model.Split    `json:"splits,omitempty"`
-	Old    []layout.OldFile `json:"old,omitempty"`
-	Schema []byte           `json:"schema,omitempty"`
-
-	Watched []layout.OldFile `json:"watched,omitempty"`
 }
 
 // sizeParts collects the SizesPart entries of a map output. Seq counts them.
@@ -306,6 +297,10 @@ func (e Planned) handle(c *Core) {
 	if err == nil {
 		parts, err = dividePlan(j.ID, e.Plan)
 	}
+	var warnings model.Notes
+	if err == nil {
+		warnings, err = c.admit(&e.Plan, parts)
+	}
 	if err != nil {
 		j.unusedConf = e.Plan.Conf
 		c.stop(j, model.JobFailed, model.AsFailure(err, model.ReasonUser))
@@ -316,7 +311,7 @@ func (e Planned) handle(c *Core) {
 	}
 	conf := e.Plan.Conf
 	conf.InputSchema = nil
-	warnings := c.scratchWarnings(j, &e.Plan)
+	warnings = append(warnings, c.scratchWarnings(j, &e.Plan)...)
 	notes := model.ShortNotes(slices.Concat(warnings, e.Plan.Notes))
 	c.append(Entry{JobPlanned: &JobPlanned{
 		Job: j.ID, Conf: conf, Stages: e.Plan.Stages,

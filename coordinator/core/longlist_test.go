@@ -15,6 +15,7 @@ func TestALongListIsTheSamePacked(t *testing.T) {
 		l.plain = append(l.plain, layout.OldFile{Path: strings.Repeat("x", i%300), Size: int64(i)})
 	}
 	want := l.plain
+	l.pack(false)
 	text, err := json.Marshal(&l)
 	if err != nil {
 		t.Fatal(err)
@@ -24,9 +25,6 @@ func TestALongListIsTheSamePacked(t *testing.T) {
 		t.Fatalf("%d items in %d blocks, %v", again.len(), len(l.packed), err)
 	}
 	for _, l := range []*longList[layout.OldFile]{&l, &again} {
-		if !reflect.DeepEqual(l.all(), want) {
-			t.Error("all of them are others")
-		}
 		order := []int{4999, 0, 4998, 2500}
 		for i := range want {
 			order = append(order, i)
@@ -36,6 +34,9 @@ func TestALongListIsTheSamePacked(t *testing.T) {
 				t.Fatalf("item %d is %+v, want %+v", i, got, want[i])
 			}
 		}
+		if !reflect.DeepEqual(l.all(), want) {
+			t.Error("all of them are others")
+		}
 	}
 	var none longList[layout.OldFile]
 	if !none.IsZero() || none.len() != 0 || none.all() != nil {
@@ -43,5 +44,13 @@ func TestALongListIsTheSamePacked(t *testing.T) {
 	}
 	if err := json.Unmarshal([]byte(`[{"n":0}]`), &none); err == nil {
 		t.Error("a block without items is taken")
+	}
+}
+
+func TestPackingKeepsNamesThatAreNotUTF8(t *testing.T) {
+	l := longList[layout.OldFile]{plain: []layout.OldFile{{Path: "caf\xe9.parquet"}}}
+	l.pack(true)
+	if got := l.item(0).Path; got != "caf\xe9.parquet" {
+		t.Errorf("got %q", got)
 	}
 }

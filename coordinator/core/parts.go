@@ -26,9 +26,6 @@ type incompleteEntry struct {
 // partJSON is the size of the JSON in one part; base64 makes it a third larger.
 const partJSON = partBytes / 4 * 3
 
-// maxEntryJSON limits an entry as a whole, so that a damaged journal cannot take all memory.
-const maxEntryJSON = 1 << 30
-
 // Encode returns an entry as JSON, in parts of at most MaxEntryBytes that have to be appended to the journal together.
 func Encode(e Entry) ([][]byte, error) {
 	text, err := json.Marshal(e)
@@ -65,7 +62,7 @@ func (c *Core) Whole(e Entry) (whole Entry, ok bool, err error) {
 	if p.Seq == 0 {
 		c.partialEntry = incompleteEntry{}
 	}
-	if p.Seq != c.partialEntry.seq || len(c.partialEntry.text)+len(p.JSON) > maxEntryJSON {
+	if p.Seq != c.partialEntry.seq {
 		return e, false, fmt.Errorf("journal entry_part: part %d of an entry follows %d parts of %d bytes", p.Seq,
 			c.partialEntry.seq, len(c.partialEntry.text))
 	}

@@ -148,7 +148,8 @@ func TestLongListsOfAChangeSurviveARestart(t *testing.T) {
 		if !slices.Equal(j.replacement().Watched, p.Replacement.Watched) {
 			t.Error("the watched files differ")
 		}
-		if fused := j.splitTasks(0); len(fused) != 1 || len(fused[0].Chunks) != 3 || len(j.splitTasks(1)) != files {
+		if fused := j.splitTasks(0); len(fused) != 1 || len(j.Splits.item(0).Chunks) != 3 ||
+			len(j.splitTasks(1)) != files {
 			t.Fatalf("%d tasks for the input and %d for the rewrite, want 1 and %d", len(fused), len(j.splitTasks(1)), files)
 		}
 		for i, want := range p.Change.Splits {

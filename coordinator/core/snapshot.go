@@ -1,39 +1,20 @@
 package core
 
 import (
-	"encoding/binary"
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"maps"
 	"slices"
 	"time"
-
-	"github.com/klauspost/compress/s2"
 
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/scheduler"
 )
 
-// A snapshot contains the durable state and replaces the entries before it: eight bytes of magic, the CRC32C of the
-// rest (little-endian), then JSON in s2. Fields may be added, but never renamed or given another meaning. Version has
-// the same meaning as for entries.
-
-// snapshotMagic also identifies the encoding of the rest.
-const snapshotMagic = "SLUSNAP2"
-
-const snapshotHeader = len(snapshotMagic) + 4
-
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
-// MaxSnapshotBytes limits a snapshot, packed and unpacked.
-const (
-	MaxSnapshotBytes    = 256 << 20
-	maxSnapshotUnpacked = 4 << 30
-	maxRatio            = 1 << 10 // limits the compression ratio of data that is larger than smallUnpacked
-	smallUnpacked       = 64 << 20
-)
+// A snapshot contains the durable state as JSON in a frame, and replaces the entries before it. Fields may be added,
+// but never renamed or given another meaning. Version has the same meaning as for entries.
 
 var errSnapshot = errors.New("not a snapshot of a coordinator, or a damaged one")
 
@@ -57,21 +38,15 @@ type executorSnapshot struct {
 	Lost   bool             `json:"lost,omitempty"`
 }
 
-// Snapshot returns the durable state. It may be called at any time between events. The state includes the entries that
-// Handle asked the shell to append, so the snapshot may be stored only after they are durable.
+// Snapshot returns the bytes of Image.
 func (c *Core) Snapshot() ([]byte, error) {
-	b, err := json.Marshal(c.durable())
+	im, err := c.Image()
 	if err != nil {
-		return nil, fmt.Errorf("snapshot: %w", err)
+		return nil, err
 	}
-	packed := s2.Encode(nil, b)
-	out := append(make([]byte, 0, snapshotHeader+len(packed)), snapshotMagic...)
-	out = binary.LittleEndian.AppendUint32(out, crc32.Checksum(packed, castagnoli))
-	out = append(out, packed...)
-	if len(out) > MaxSnapshotBytes {
-		return nil, fmt.Errorf("snapshot of %s: the limit is %s", model.Size(len(out)), model.Size(MaxSnapshotBytes))
-	}
-	return out, nil
+	var b bytes.Buffer
+	_, err = im.WriteTo(&b)
+	return b.Bytes(), err
 }
 
 // durable returns the content of a snapshot.
@@ -106,33 +81,6 @@ func (c *Core) snapshotVersion() int {
 	return version
 }
 
-// unpackSnapshot checks a snapshot's frame and returns the JSON in it.
-func unpackSnapshot(b []byte) ([]byte, error) {
-	if len(b) < snapshotHeader || len(b) > MaxSnapshotBytes || string(b[:len(snapshotMagic)]) != snapshotMagic {
-		return nil, errSnapshot
-	}
-	sum := binary.LittleEndian.Uint32(b[len(snapshotMagic):])
-	b = b[snapshotHeader:]
-	if crc32.Checksum(b, castagnoli) != sum {
-		return nil, fmt.Errorf("%w: bad checksum", errSnapshot)
-	}
-	return unpackS2(b)
-}
-
-// unpackS2 checks the declared unpacked size before it allocates memory.
-func unpackS2(b []byte) ([]byte, error) {
-	n, err := s2.DecodedLen(b)
-	implausible := n > smallUnpacked && n/maxRatio > len(b)
-	if err != nil || n > maxSnapshotUnpacked || implausible {
-		return nil, fmt.Errorf("%w: %d bytes unpack to %d", errSnapshot, len(b), n)
-	}
-	text, err := s2.Decode(nil, b)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errSnapshot, err)
-	}
-	return text, nil
-}
-
 // Restore returns a core with the state of a snapshot. Apply the later entries next, then call Recovered. The error for
 // a snapshot of a newer version is ErrVersion.
 func Restore(cfg Config, b []byte) (*Core, error) {
@@ -144,6 +92,11 @@ func Restore(cfg Config, b []byte) (*Core, error) {
 	if err := json.Unmarshal(text, &s); err != nil {
 		return nil, fmt.Errorf("%w: %w", errSnapshot, err)
 	}
+	return s.core(cfg)
+}
+
+// core returns a core that owns the content of the snapshot.
+func (s *snapshot) core(cfg Config) (_ *Core, err error) {
 	if s.Version < model.VersionFirst || s.Version > Version {
 		return nil, fmt.Errorf("%w: the snapshot has version %d, this sluice knows versions %d to %d", ErrVersion, s.Version,
 			model.VersionFirst, Version)

@@ -136,13 +136,14 @@ func (j *job) splitOf(id model.TaskID) *model.Split {
 	return &own
 }
 
-// splitTasks returns the splits of a stage's tasks.
-func (j *job) splitTasks(n int) []model.Split {
+// splitTasks describes the splits of a stage's tasks.
+func (j *job) splitTasks(n int) []outline {
 	from, to := j.splitsOf(n)
 	if from == to && j.runsProgram(n) {
-		return []model.Split{{}} // the program still runs: an aggregate over no rows has one row
+		return []outline{{}} // the program still runs: an aggregate over no rows has one row
 	}
-	return j.Splits.all()[from:to]
+	j.outlines = extendOutlines(j.outlines, &j.Splits, to)
+	return j.outlines[from:to]
 }
 
 // arrangeSplits prepares the splits of a plan with stages: all have different numbers, and a stage with one fused task

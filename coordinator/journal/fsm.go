@@ -15,14 +15,16 @@ type Machine interface {
 	// Apply applies one committed entry. The bytes are only valid during the call. After an error this server cannot
 	// continue: its data is damaged, or its version is older than that of the entry.
 	Apply(entry []byte) error
-	// Snapshot returns the whole state. It must be fast, because no entry is applied during the call.
-	Snapshot() ([]byte, error)
+	// Snapshot returns the whole state. It must be fast, because no entry is applied during the call. The result
+	// is written while further entries are applied, which must not change it.
+	Snapshot() (io.WriterTo, error)
 	// Restore replaces the state by a snapshot.
 	Restore(snapshot []byte) error
 }
 
-// MaxSnapshotBytes limits a snapshot. Larger ones are refused before they are read.
-const MaxSnapshotBytes = 1 << 30
+// logPerSnapshot is how many times the size of the last snapshot the log grows before the next one. So the cost of
+// snapshots follows the entries, and not the size of the state.
+const logPerSnapshot = 2
 
 // fsm adapts a Machine to raft. Raft cannot refuse a committed entry, so the first error is final: no further entry is
 // applied, no snapshot is taken, and the server must stop.
@@ -34,6 +36,7 @@ type fsm struct {
 
 	limit int64
 	bytes atomic.Int64  // size of the entries applied since the last snapshot
+	last  atomic.Int64  // size of that snapshot
 	grown chan struct{} // capacity 1; receives when a snapshot is due
 }
 
@@ -66,7 +69,7 @@ func (f *fsm) Apply(l *raft.Log) any {
 		f.fail(fmt.Errorf("journal: entry %d: %w", l.Index, err))
 		return f.broken
 	}
-	f.bytes.Add(int64(len(l.Data)))
+	f.bytes.Add(max(int64(len(l.Data)), f.limit/snapshotEveryEntries))
 	if f.isLarge() {
 		select {
 		case f.grown <- struct{}{}:
@@ -77,40 +80,35 @@ func (f *fsm) Apply(l *raft.Log) any {
 }
 
 // isLarge reports whether a snapshot is due.
-func (f *fsm) isLarge() bool { return f.bytes.Load() > f.limit }
+func (f *fsm) isLarge() bool { return f.bytes.Load() > max(f.limit, logPerSnapshot*f.last.Load()) }
 
 // Snapshot implements raft.FSM.
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
-	b, err := f.state()
+	f.bytes.Store(0) // also if it fails, or each further entry would cause another try
+	state, err := f.state()
 	if err != nil {
 		return nil, err
 	}
-	return &snapshot{bytes: b, covered: f.bytes.Load(), done: func(n int64) { f.bytes.Add(-n) }}, nil
+	return &snapshot{state: state, size: &f.last}, nil
 }
 
-// state returns the machine's state as bytes.
-func (f *fsm) state() ([]byte, error) {
+// state returns the machine's state.
+func (f *fsm) state() (io.WriterTo, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.broken != nil {
 		return nil, f.broken
 	}
-	b, err := f.machine.Snapshot()
-	if err == nil && len(b) > MaxSnapshotBytes {
-		err = fmt.Errorf("journal: a snapshot of %d bytes is above the limit of %d", len(b), MaxSnapshotBytes)
-	}
-	return b, err
+	return f.machine.Snapshot()
 }
 
 // Restore implements raft.FSM. Raft has checked the checksum of a snapshot from disk.
 func (f *fsm) Restore(r io.ReadCloser) error {
-	b, err := io.ReadAll(io.LimitReader(r, MaxSnapshotBytes+1))
+	b, err := io.ReadAll(r)
 	if cerr := r.Close(); err == nil {
 		err = cerr
 	}
-	if err == nil && len(b) > MaxSnapshotBytes {
-		err = fmt.Errorf("it has more than %d bytes", MaxSnapshotBytes)
-	}
+	f.last.Store(int64(len(b)))
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err == nil {
@@ -125,14 +123,14 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 }
 
 type snapshot struct {
-	bytes   []byte
-	covered int64 // size of the entries that the snapshot replaces
-	done    func(covered int64)
+	state io.WriterTo
+	size  *atomic.Int64 // is set when it has been written
 }
 
 // Persist implements raft.FSMSnapshot.
 func (s *snapshot) Persist(to raft.SnapshotSink) error {
-	if _, err := to.Write(s.bytes); err != nil {
+	n, err := s.state.WriteTo(to)
+	if err != nil {
 		if cerr := to.Cancel(); cerr != nil {
 			err = fmt.Errorf("%w; and cancelling it: %w", err, cerr)
 		}
@@ -141,9 +139,9 @@ func (s *snapshot) Persist(to raft.SnapshotSink) error {
 	if err := to.Close(); err != nil {
 		return err
 	}
-	s.done(s.covered)
+	s.size.Store(n)
 	return nil
 }
 
 // Release implements raft.FSMSnapshot.
-func (s *snapshot) Release() { s.bytes = nil }
+func (s *snapshot) Release() { s.state = nil }

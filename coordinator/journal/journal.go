@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"io"
 	"os"
 	"path/filepath"
 	"time"
@@ -119,7 +120,7 @@ func (j *Journal) Append(entries ...[]byte) error {
 
 // Replay calls fn for every entry in order. The bytes are only valid during the call. It ends with an error if an entry
 // is missing or has a wrong checksum, or if fn returns one. A Journal has no snapshots to restore.
-func (j *Journal) Replay(_ func(snapshot []byte) error, fn func(index uint64, entry []byte) error) error {
+func (j *Journal) Replay(_ func(snapshot io.WriterTo) error, fn func(index uint64, entry []byte) error) error {
 	return j.db.View(func(tx *bolt.Tx) error {
 		want := uint64(1)
 		c := tx.Bucket(bucketEntries).Cursor()

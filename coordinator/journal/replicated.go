@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -66,7 +67,7 @@ type ReplicatedConfig struct {
 	Timing    Timing
 	// SnapshotBytes is the size of new entries after which a snapshot is taken and old entries are removed. The default
 	// is 32 MiB. If it is smaller, snapshots are more frequent. If it is larger, the log takes more disk space, and a
-	// restart replays more of it.
+	// restart replays more of it. A large state raises it to twice the size of its snapshot.
 	SnapshotBytes int64
 	Log           *slog.Logger
 }
@@ -75,11 +76,12 @@ type ReplicatedConfig struct {
 // server that was unavailable for a short time needs no snapshot, and two snapshots.
 const (
 	defaultSnapshotBytes = 32 << 20
-	snapshotEveryEntries = 16 << 10
+	snapshotEveryEntries = 16 << 10 // commands of any size count as SnapshotBytes
 	trailingCommands     = 64
 	keptSnapshots        = 2
 	cachedCommands       = 64
-	maxAppendCommands    = 16 // commands in one message between servers
+	// maxAppendCommands limits a message between servers. During a replay, raft has 128 times as many commands in memory.
+	maxAppendCommands = 8
 )
 
 // Replicated is a journal on one, three or five servers: a raft log in a bbolt file, with snapshots. All servers apply
@@ -172,7 +174,7 @@ func (r *Replicated) raftConfig() *raft.Config {
 	conf.MaxAppendEntries = maxAppendCommands
 	conf.BatchApplyCh = true
 	conf.TrailingLogs = trailingCommands
-	conf.SnapshotThreshold = snapshotEveryEntries
+	conf.SnapshotThreshold = math.MaxUint64 // raft would count entries, whatever a snapshot costs
 	conf.NoLegacyTelemetry = true
 	conf.Logger = newLogger(r.c.Log)
 	return conf

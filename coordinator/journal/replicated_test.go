@@ -34,7 +34,11 @@ func (w *words) Apply(e []byte) error {
 	return nil
 }
 
-func (w *words) Snapshot() ([]byte, error) { return []byte(strings.Join(w.all, " ")), nil }
+func (w *words) Snapshot() (io.WriterTo, error) {
+	return bytes.NewBufferString(strings.Join(w.all, " ")), nil
+}
+
+func wordsOf(snapshot io.WriterTo) []string { return strings.Fields(fmt.Sprint(snapshot)) }
 
 func (w *words) Restore(b []byte) error {
 	if bytes.HasPrefix(b, []byte("!")) {
@@ -189,7 +193,7 @@ func (g *group) append(id string, term *Term, entries ...string) (string, *Term)
 func replayed(t *testing.T, term *Term) []string {
 	t.Helper()
 	var got []string
-	if err := term.Replay(func(s []byte) error { got = strings.Fields(string(s)); return nil }, nil); err != nil {
+	if err := term.Replay(func(s io.WriterTo) error { got = wordsOf(s); return nil }, nil); err != nil {
 		t.Fatal(err)
 	}
 	return got
@@ -203,7 +207,7 @@ func (g *group) eventually(id string, want []string) {
 	defer again.Stop()
 	for {
 		b, err := g.open[id].fsm.state()
-		if err == nil && slices.Equal(strings.Fields(string(b)), want) {
+		if err == nil && slices.Equal(wordsOf(b), want) {
 			return
 		}
 		select {
@@ -408,5 +412,33 @@ func TestServersComeAndGo(t *testing.T) {
 	}
 	if got := g.open[id].Servers(); !slices.Equal(got, []Server{{"a", "a"}, {"b", "b:2"}}) {
 		t.Errorf("servers %+v", got)
+	}
+}
+
+func TestSnapshotsCostAShareOfTheLog(t *testing.T) {
+	commands, err := encodeCommands([][]byte{bytes.Repeat([]byte("x"), 1000)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := newFSM(&words{}, 4000)
+	const entries = 1000
+	var written int64
+	for range entries {
+		f.Apply(&raft.Log{Data: commands[0]})
+		if !f.isLarge() {
+			continue
+		}
+		s, err := f.Snapshot()
+		if err == nil {
+			err = s.Persist(&raft.DiscardSnapshotSink{})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		written += f.last.Load()
+	}
+	// This is the worst case, in which every byte of the log stays in the state.
+	if log := int64(entries * len(commands[0])); written < log/3 || written > log*3/2 {
+		t.Errorf("%d bytes of snapshots for %d bytes of entries", written, log)
 	}
 }

@@ -2,6 +2,7 @@ package journal
 
 import (
 	"fmt"
+	"io"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -55,13 +56,13 @@ func (t *Term) Append(entries ...[]byte) error {
 	return errs[0] // the following errors are consequences of the first one
 }
 
-// Replay restores the state of the journal. It must be called before the first Append.
-func (t *Term) Replay(restore func(snapshot []byte) error, _ func(index uint64, entry []byte) error) error {
-	b, err := t.r.fsm.state()
+// Replay passes the result of Machine.Snapshot to restore. It must be called before the first Append.
+func (t *Term) Replay(restore func(snapshot io.WriterTo) error, _ func(index uint64, entry []byte) error) error {
+	state, err := t.r.fsm.state()
 	if err != nil {
 		return err
 	}
-	if err := restore(b); err != nil {
+	if err := restore(state); err != nil {
 		return fmt.Errorf("journal %s: %w", t.r.c.Dir, err)
 	}
 	return nil

@@ -52,7 +52,7 @@ type coordinator struct {
 var epoch = time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC)
 
 func newCluster(w *World) *cluster {
-	cl := &cluster{w: w, cfg: core.Config{PlanMemory: planMemory}}
+	cl := &cluster{w: w, cfg: core.Config{PlanMemory: planMemory, Memory: planMemory / 3 * 8}}
 	if !w.profile.enabled[RepeatedSubmit] && w.rng.chance(300) {
 		cl.cfg.KeepJobs = 40 * time.Second
 	}

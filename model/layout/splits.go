@@ -270,11 +270,16 @@ func (f File) sortMin(rowGroups []int) []byte {
 	return least
 }
 
+// Fuses reports whether one task reads all splits of a job.
+func Fuses(conf *model.JobConf) bool {
+	independent := conf.Partitioning.Kind == model.PartitionNone || conf.Grouped
+	return conf.Execution == model.ExecutionFused && !independent
+}
+
 // Fuse makes the splits of a job's tasks from the planned splits. A fused job has one task that reads all splits in
 // their order. If the job shuffles nothing, its tasks stay independent.
 func Fuse(conf model.JobConf, splits []model.Split) []model.Split {
-	independent := conf.Partitioning.Kind == model.PartitionNone || conf.Grouped
-	if conf.Execution != model.ExecutionFused || independent || len(splits) < 2 {
+	if !Fuses(&conf) || len(splits) < 2 {
 		return splits
 	}
 	var all model.Split

@@ -27,7 +27,7 @@ func AfterFailure(r *history.Record) Text {
 		return text("Give another %v, or a %v that states what happens to the data in the output.", literal("--out"),
 			literal("--mode"))
 	case model.ReasonOutOfMemory:
-		if r.Plan == nil && len(r.Stages) == 0 && !j.local() {
+		if r.Failure.Code == model.CodeCoordinatorMemory || (r.Plan == nil && len(r.Stages) == 0 && !j.local()) {
 			return text("Give the coordinators more memory, or the job fewer files.")
 		}
 		return text("Give %v a larger %v, or fewer %v.", j.processes(), literal("--memory-limit"), literal("--threads"))

@@ -764,7 +764,9 @@ type CoordinatorStatus struct {
 	// The address for the other processes, host:port.
 	Addr string `protobuf:"bytes,3,opt,name=addr" json:"addr,omitempty"`
 	// The version of its program; empty if it does not report one.
-	Version       string `protobuf:"bytes,4,opt,name=version" json:"version,omitempty"`
+	Version string `protobuf:"bytes,4,opt,name=version" json:"version,omitempty"`
+	// The memory that limits the size of jobs, in bytes. It is set only for the coordinator that answers.
+	Memory        int64 `protobuf:"varint,5,opt,name=memory" json:"memory,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -825,6 +827,13 @@ func (x *CoordinatorStatus) GetVersion() string {
 		return x.Version
 	}
 	return ""
+}
+
+func (x *CoordinatorStatus) GetMemory() int64 {
+	if x != nil {
+		return x.Memory
+	}
+	return 0
 }
 
 // LogsRequest selects a job.
@@ -1019,12 +1028,13 @@ const file_sluice_jobs_v1_jobs_proto_rawDesc = "" +
 	"\texecutors\x18\x01 \x03(\v2\x1f.sluice.model.v1.ExecutorStatusR\texecutors\"\x19\n" +
 	"\x17ListCoordinatorsRequest\"a\n" +
 	"\x18ListCoordinatorsResponse\x12E\n" +
-	"\fcoordinators\x18\x01 \x03(\v2!.sluice.jobs.v1.CoordinatorStatusR\fcoordinators\"g\n" +
+	"\fcoordinators\x18\x01 \x03(\v2!.sluice.jobs.v1.CoordinatorStatusR\fcoordinators\"\x7f\n" +
 	"\x11CoordinatorStatus\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x12\n" +
 	"\x04addr\x18\x03 \x01(\tR\x04addr\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\tR\aversion\"7\n" +
+	"\aversion\x18\x04 \x01(\tR\aversion\x12\x16\n" +
+	"\x06memory\x18\x05 \x01(\x03R\x06memory\"7\n" +
 	"\vLogsRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
 	"\x06follow\x18\x02 \x01(\bR\x06follow\"=\n" +
