@@ -53,9 +53,12 @@ func (co *Coordinator) plan(a core.PlanJob) {
 			return co.c.Work.Plan(ctx, a, slots, memory)
 		})
 		inspector.report("plan", &p.Store, &p.Notes)
-		answer := core.Event(core.Planned{Job: a.Job, Plan: p})
+		var answer core.Event
 		if err != nil {
 			answer = core.PlanFailed{Job: a.Job, Failure: *model.AsFailure(err, model.ReasonInternal)}
+		} else {
+			mayPack := !co.c.Core.OneProcess && (co.c.AllRead == nil || co.c.AllRead(model.VersionScale) == nil)
+			answer = core.Planned{Job: a.Job, Plan: p}.Prepared(mayPack)
 		}
 		co.enqueueThen(answer, func(*core.Core) { delete(co.plans, a.Job) })
 	})

@@ -119,6 +119,7 @@ func (p *JobPlanned) apply(c *Core, j *job, now time.Time) error {
 	if j.State != model.JobPlanning {
 		return fmt.Errorf("job %s is %s already", j.ID, j.State)
 	}
+	j.Parts.takePacked()
 	numOfInput := j.Parts.Splits.len() - p.Change.numSplits()
 	if numOfInput < 0 || numOfInput > j.Parts.Splits.len() {
 		return fmt.Errorf("job %s rewrites %d splits of %d", j.ID, p.Change.numSplits(), j.Parts.Splits.len())
@@ -198,9 +199,9 @@ func (s *StageStarted) apply(c *Core, j *job, now time.Time) error {
 	} else {
 		splits := j.splitTasks(s.Stage.Stage)
 		for i := range splits {
-			started.Weights = append(started.Weights, splits[i].bytes)
+			started.Weights = append(started.Weights, splits[i].Bytes)
 			if len(j.Planned) > 0 {
-				st.Expected += splits[i].rows
+				st.Expected += splits[i].Rows
 			}
 		}
 		started.Hosts = splitHosts(splits)

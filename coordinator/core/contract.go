@@ -40,6 +40,8 @@ type Submit struct {
 type Planned struct {
 	Job  model.JobID
 	Plan layout.Job
+
+	prepared *preparedPlan // see Prepared
 }
 
 // PlanFailed answers PlanJob if the job cannot be planned.

@@ -28,7 +28,7 @@ import (
 //	14 the options and features of 0.5.0
 //	15 the options and features of 0.6.0
 //	16 the options and features of 0.7.0
-//	17 the options and features of 0.8.0
+//	17 the options and features of 0.8.0; plans with PackedLists
 //
 // An entry has the lowest version that can represent it, so that coordinators which support only version 2 can remain
 // members of the cluster while no job needs more. If such a coordinator continued a newer job, it would send the tasks
@@ -42,6 +42,9 @@ func (e *Entry) versionOf() int {
 			return max(model.FeatureSlices.Version(), PlanVersion(p.Conf.Features, false))
 		}
 		return max(PlanVersion(p.Conf.Features, len(p.Stages) > 0), keyVersion(p.KeyMarker))
+	}
+	if p := e.PlanPart; p != nil && p.Packed != nil {
+		return model.VersionScale
 	}
 	if e.needsSchedules() {
 		return model.VersionSchedules
@@ -191,6 +194,8 @@ type PlanPart struct {
 	Schema []byte           `json:"schema,omitempty"` // of JobConf.InputSchema
 
 	Watched []layout.OldFile `json:"watched,omitempty"` // of layout.Replacement
+	// Packed replaces Splits, Old and Watched in all parts of a large plan.
+	Packed *PackedLists `json:"packed,omitempty"`
 
 	// Record is set in a first part without content; see plandeaths.go. Coordinators of earlier versions accept such a
 	// part and ignore the record, so they can remain members of the cluster. Died marks a record that counts a death.

@@ -43,19 +43,28 @@ func planOfFiles(job model.JobID, splits, files int) layout.Job {
 
 // A follower takes snapshots between any two parts of a plan, and writes them while it applies the next ones.
 func TestAnImageInTheMiddleOfAPlan(t *testing.T) {
+	t.Run("plain", func(t *testing.T) { testImagesOfAPlan(t, 8000, false) })
+	t.Run("packed", func(t *testing.T) { testImagesOfAPlan(t, 20_000, true) })
+}
+
+func testImagesOfAPlan(t *testing.T, files int, packed bool) {
 	e := newEnv(t, Config{})
 	e.command("submit j")
-	p := planOfFiles("j", 4, 8000) // each split needs two parts
+	p := planOfFiles("j", 4, files) // each split needs several parts
+	p.Splits[1].Chunks[0].Hosts = []string{"near"}
+	p.Replacement.Watched = []layout.OldFile{{Path: "watched"}}
 	for _, c := range p.Splits[0].Chunks {
 		p.Replacement.Files = append(p.Replacement.Files, layout.OldFile{Path: c.Path})
 	}
-	e.handle(Planned{Job: "j", Plan: p})
+	e.handle(Planned{Job: "j", Plan: p}.Prepared(packed))
+	version := 0
 	follower, restarted := New(Config{}), New(Config{})
 	for i, text := range e.journal {
 		var entry Entry
 		if err := json.Unmarshal(text, &entry); err != nil {
 			t.Fatal(err)
 		}
+		version = max(version, entry.Version)
 		before := imageOf(t, follower)
 		var b bytes.Buffer
 		err := follower.Apply(entry)
@@ -71,6 +80,14 @@ func TestAnImageInTheMiddleOfAPlan(t *testing.T) {
 		if err != nil || dumpOf(t, restarted) != dumpOf(t, follower) {
 			t.Fatalf("the state differs after a snapshot before entry %d: %v", i, err)
 		}
+	}
+	if (version == model.VersionScale) != packed {
+		t.Errorf("the entries have version %d", version)
+	}
+	plain := newEnv(t, Config{})
+	plain.submitPlan(p)
+	if dumpOf(t, plain.core) != dumpOf(t, follower) {
+		t.Error("the state depends on the form of the entries")
 	}
 	leader := e.core.jobs["j"]
 	for _, c := range []*Core{follower, restarted, coreOf(t, Config{}, imageOf(t, follower))} {

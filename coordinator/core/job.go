@@ -284,19 +284,9 @@ func (e Planned) handle(c *Core) {
 		c.end(j, model.JobSucceeded, nil)
 		return
 	}
-	arranged, err := arrangeSplits(e.Plan)
-	e.Plan = arranged
-	e.Plan.Conf.Features = layout.Features(&e.Plan)
-	for i := range e.Plan.Stages { // without the feature, an executor takes a stage for one of release 0.6.0
-		if conf := &e.Plan.Stages[i].Conf; slices.Contains(e.Plan.Conf.Features, model.FeatureTimeZones) {
-			conf.Features = append(slices.Clip(conf.Features), model.FeatureTimeZones)
-		}
-	}
-	change := appendRewrite(&e.Plan)
-	var parts []PlanPart
-	if err == nil {
-		parts, err = dividePlan(j.ID, e.Plan)
-	}
+	prepared := e.Prepared(false).prepared
+	e.Plan = prepared.plan
+	parts, err := prepared.parts, prepared.err
 	var warnings model.Notes
 	if err == nil {
 		warnings, err = c.admit(&e.Plan, parts)
@@ -330,7 +320,7 @@ func (e Planned) handle(c *Core) {
 
 		KeyMarker:   e.Plan.KeyMarker,
 		Replacement: withoutFiles(e.Plan.Replacement),
-		Change:      change,
+		Change:      prepared.change,
 		Directories: e.Plan.Directories,
 		Description: e.Plan.Description,
 		Warnings:    warnings.Texts(),

@@ -40,7 +40,7 @@ type storedBlock struct {
 }
 
 // blockJSON is the size of the JSON in a block. Tasks start in the order of their sizes, so each one unpacks a block,
-// which takes about half a millisecond.
+// which takes about a millisecond.
 const blockJSON = 32 << 10
 
 func (l *longList[T]) numPacked() int {
@@ -109,8 +109,26 @@ func (l *longList[T]) pack(complete bool) {
 }
 
 func (l *longList[T]) addBlock(b storedBlock) {
-	n := l.numPacked()
-	l.packed = append(l.packed, block[T]{from: n, to: n + b.Items, data: unique.Make(string(b.JSON))})
+	l.addBlocks(block[T]{to: b.Items, data: unique.Make(string(b.JSON))})
+}
+
+// addBlocks appends the blocks of another list.
+func (l *longList[T]) addBlocks(blocks ...block[T]) {
+	for _, b := range blocks {
+		n := l.numPacked()
+		b.from, b.to = n, n+b.to-b.from
+		l.packed = append(l.packed, b)
+	}
+}
+
+// divide returns the blocks in lists that fit into an entry each.
+func (l *longList[T]) divide() []longList[T] {
+	groups := divideBySize(l.packed, func(b block[T]) int { return keyJSON + base64JSON(len(b.data.Value())) })
+	parts := make([]longList[T], len(groups))
+	for i, blocks := range groups {
+		parts[i].addBlocks(blocks...)
+	}
+	return parts
 }
 
 // packedBytes returns the memory of the blocks.

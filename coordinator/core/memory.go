@@ -111,6 +111,14 @@ func tooLargef(format string, args ...any) *model.Failure {
 
 // packedEstimate returns about the size of the lists of a plan after they are packed.
 func packedEstimate(parts []PlanPart) (bytes int64) {
+	for i := range parts {
+		if p := parts[i].Packed; p != nil {
+			bytes += p.Splits.packedBytes() + p.Old.packedBytes() + p.Watched.packedBytes()
+		}
+	}
+	if bytes > 0 {
+		return bytes
+	}
 	step := len(parts)/sampledParts + 1
 	for i := 0; i < len(parts); i += step {
 		part := parts[i]

@@ -14,7 +14,7 @@ var oneMiB = Config{Memory: 4 * mib}
 
 func (e *env) submitPlan(p layout.Job) []Action {
 	e.command("submit " + string(p.Conf.Job))
-	return e.handle(Planned{Job: p.Conf.Job, Plan: p})
+	return e.handle(Planned{Job: p.Conf.Job, Plan: p}.Prepared(e.cfg.Memory > 0))
 }
 
 func (e *env) wantLive(ids ...model.JobID) {
@@ -37,7 +37,7 @@ func (e *env) wantOutOfMemory(id model.JobID, text string) {
 
 func TestPlansAreAdmittedWhileTheyFit(t *testing.T) {
 	e := newEnv(t, oneMiB)
-	e.submitPlan(planOfFiles("huge", 10, 20_000))
+	e.submitPlan(planOfFiles("huge", 10, 25_000))
 	e.wantOutOfMemory("huge", "less input")
 	if len(e.journal) != 2 {
 		t.Errorf("%d entries, want none for the refused plan", len(e.journal))
@@ -70,7 +70,7 @@ func TestJobsOfALargerCoordinatorContinue(t *testing.T) {
 func TestAJobThatOutgrowsTheMemoryFailsAlone(t *testing.T) {
 	e := newEnv(t, oneMiB)
 	e.command("register a threads=4 slots=4")
-	actions := e.submitPlan(testPlan("tasks", model.PartitionHash, 450))
+	actions := e.submitPlan(testPlan("tasks", model.PartitionHash, 600))
 	if w := e.core.jobs["tasks"].Warnings; len(w) != 1 || !strings.Contains(w[0], "--memory-limit") {
 		t.Errorf("got the warnings %q", w)
 	}
@@ -83,6 +83,7 @@ func TestAJobThatOutgrowsTheMemoryFailsAlone(t *testing.T) {
 			actions = append(actions, e.receive(report)...)
 		}
 	}
+	t.Log(e.core.footprint, e.core.jobs["tasks"].stateBytes(), e.core.jobs["files"].stateBytes(), e.core.jobs["tasks"].Stages[0].Rows)
 	e.wantOutOfMemory("tasks", "outgrown")
 	e.wantLive("files")
 	e.checkReplay()

@@ -16,6 +16,8 @@ type planParts struct {
 	Old     arrivingList[layout.OldFile] `json:"old,omitzero"`
 	Schema  []byte                       `json:"schema,omitempty"`
 	Watched arrivingList[layout.OldFile] `json:"watched,omitzero"`
+	// Packed replaces the three lists if they arrive in blocks.
+	Packed PackedLists `json:"packed,omitzero"`
 
 	// outlines describe the first splits. They are made before the splits are packed, because unpacking a million files
 	// again would stop the coordinator for seconds. A snapshot does not contain them.
@@ -24,6 +26,9 @@ type planParts struct {
 
 // add appends the content of a part.
 func (p *planParts) add(part *PlanPart) {
+	if part.Packed != nil {
+		p.Packed.add(part.Packed)
+	}
 	for _, s := range part.Splits {
 		if n := len(p.Splits.plain); n > 0 && p.Splits.plain[n-1].Index == s.Index {
 			last := &p.Splits.plain[n-1]
@@ -40,6 +45,14 @@ func (p *planParts) add(part *PlanPart) {
 	p.Schema = append(p.Schema, part.Schema...)
 }
 
+// takePacked moves the blocks that have arrived to the lists.
+func (p *planParts) takePacked() {
+	if !p.Packed.IsZero() {
+		p.Splits.longList, p.outlines = p.Packed.Splits, p.Packed.Outlines
+		p.Old.longList, p.Watched.longList = p.Packed.Old, p.Packed.Watched
+	}
+}
+
 // fuse joins the first splits if the job reads them in one task.
 func (p *planParts) fuse(conf model.JobConf, numOfInput int) {
 	if !layout.Fuses(&conf) {
@@ -52,9 +65,12 @@ func (p *planParts) fuse(conf model.JobConf, numOfInput int) {
 
 // packParts packs the lists of a plan. In one process that would only take time: its tasks need all splits at once.
 func (c *Core) packParts(p *planParts, complete bool) {
-	if c.cfg.OneProcess {
-		return
+	if !c.cfg.OneProcess {
+		p.pack(complete)
 	}
+}
+
+func (p *planParts) pack(complete bool) {
 	p.Splits.pack(complete)
 	p.Old.pack(complete)
 	p.Watched.pack(complete)
@@ -66,6 +82,7 @@ func (p *planParts) clone() planParts {
 	own.Splits.longList = p.Splits.clone()
 	own.Old.longList = p.Old.clone()
 	own.Watched.longList = p.Watched.clone()
+	own.Packed.add(&p.Packed)
 	return own
 }
 
@@ -75,13 +92,14 @@ func (p *planParts) IsZero() bool { return p.Seq == 0 }
 // encode writes the parts as JSON.
 func (p *planParts) encode(w textWriter) {
 	w.object(mustEncode(&planParts{Seq: p.Seq, Schema: p.Schema}),
-		member{"splits", &p.Splits}, member{"old", &p.Old}, member{"watched", &p.Watched})
+		member{"splits", &p.Splits}, member{"old", &p.Old}, member{"watched", &p.Watched}, member{"packed", &p.Packed})
 }
 
-// outline is what the start of a stage needs of a split.
+// outline is what the start of a stage needs of a split. The JSON is durable.
 type outline struct {
-	rows, bytes int64
-	hosts       []string // that store its input, those with the most bytes first
+	Rows  int64    `json:"r"`
+	Bytes int64    `json:"b"`
+	Hosts []string `json:"h,omitempty"` // that store its input, those with the most bytes first
 }
 
 // maxSplitHosts is the number of hosts that a task may prefer.
@@ -99,7 +117,7 @@ func extendOutlines(outlines []outline, splits *longList[model.Split], n int) []
 		}
 		hosts := slices.Sorted(maps.Keys(near))
 		slices.SortStableFunc(hosts, func(a, b string) int { return cmp.Compare(near[b], near[a]) })
-		outlines = append(outlines, outline{rows: s.Rows, bytes: s.Bytes, hosts: hosts[:min(len(hosts), maxSplitHosts)]})
+		outlines = append(outlines, outline{Rows: s.Rows, Bytes: s.Bytes, Hosts: hosts[:min(len(hosts), maxSplitHosts)]})
 	}
 	return outlines
 }
@@ -107,13 +125,13 @@ func extendOutlines(outlines []outline, splits *longList[model.Split], n int) []
 // splitHosts returns the hosts of each split, or nil if no split has any.
 func splitHosts(splits []outline) (hosts [][]string) {
 	for i, s := range splits {
-		if len(s.hosts) == 0 {
+		if len(s.Hosts) == 0 {
 			continue
 		}
 		if hosts == nil {
 			hosts = make([][]string, len(splits))
 		}
-		hosts[i] = s.hosts
+		hosts[i] = s.Hosts
 	}
 	return hosts
 }

@@ -74,6 +74,9 @@ func (c *Core) snapshotVersion() int {
 	for _, j := range c.active {
 		version = max(version, PlanVersion(j.Conf.Features, len(j.Planned) > 0), specVersion(&j.Spec, j.Continues),
 			keyVersion(j.KeyMarker))
+		if !j.Parts.Packed.IsZero() {
+			version = max(version, model.VersionScale)
+		}
 	}
 	if c.activeSchedules() > 0 {
 		version = max(version, model.VersionSchedules)
