@@ -554,6 +554,8 @@ const (
 const (
 	// the memory limit is low for this job, or changes its plan
 	CodeMemory Code = model.CodeMemory
+	// the coordinator has too little memory for the files and tasks of the job
+	CodeCoordinatorMemory Code = model.CodeCoordinatorMemory
 	// scratch space is short, or map outputs were lost
 	CodeScratch Code = model.CodeScratch
 	// work that could be divided runs in one task or one process
@@ -619,6 +621,8 @@ type ContentHash = model.ContentHash
 //		State   string
 //		Addr    string
 //		Version string
+//		// Memory limits the size of jobs, in bytes. It is set only for the coordinator that answers.
+//		Memory int64
 //	}
 type CoordinatorStatus = model.CoordinatorStatus
 
@@ -2250,6 +2254,9 @@ type Directory = layout.Directory
 //
 //	// AddNotes adds notes to the plan.
 //	func (e *Explanation) AddNotes(notes ...Note)
+//
+//	// WarnOfState adds a warning if a coordinator that states its memory cannot hold the job.
+//	func (e *Explanation) WarnOfState(coordinators []CoordinatorStatus)
 type Explanation = layout.Explanation
 
 // InputColumn describes a column of the input.

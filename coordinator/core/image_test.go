@@ -33,7 +33,7 @@ func coreOf(t failer, cfg Config, im *Image) *Core {
 
 // planOfFiles returns a plan whose splits have further files, with names that cannot be compressed.
 func planOfFiles(job model.JobID, splits, files int) layout.Job {
-	p := testPlan(job, model.PartitionHash, splits)
+	p := testPlan(job, model.PartitionValue, splits)
 	for i := range files {
 		s := &p.Splits[i%splits]
 		s.Chunks = append(s.Chunks, model.SplitChunk{Path: fmt.Sprintf("/in/%x", sha256.Sum256(fmt.Append(nil, i)))})

@@ -240,8 +240,11 @@ func (b *block[T]) items() (items []T) {
 	if b.exact != nil {
 		return b.exact
 	}
-	if err := json.Unmarshal(b.text(), &items); err != nil || len(items) != b.to-b.from {
-		panic(fmt.Sprintf("core: a block of its own making has %d of %d items: %v", len(items), b.to-b.from, err))
+	if err := json.Unmarshal(b.text(), &items); err != nil {
+		panic(fmt.Sprintf("core: a block of its own making cannot be decoded: %v", err))
+	}
+	if len(items) != b.to-b.from {
+		panic(fmt.Sprintf("core: a block of its own making has %d of %d items", len(items), b.to-b.from))
 	}
 	return items
 }

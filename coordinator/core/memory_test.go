@@ -60,7 +60,7 @@ func TestJobsOfALargerCoordinatorContinue(t *testing.T) {
 	e.cfg = oneMiB
 	e.restart()
 	for _, id := range []model.JobID{"a", "b", "c", "d"} {
-		e.submitPlan(testPlan(id, model.PartitionHash, 4))
+		e.submitPlan(testPlan(id, model.PartitionValue, 4))
 		e.wantLive("large", id)
 	}
 	e.submitPlan(planOfFiles("medium", 10, 1000))
@@ -70,7 +70,7 @@ func TestJobsOfALargerCoordinatorContinue(t *testing.T) {
 func TestAJobThatOutgrowsTheMemoryFailsAlone(t *testing.T) {
 	e := newEnv(t, oneMiB)
 	e.command("register a threads=4 slots=4")
-	actions := e.submitPlan(testPlan("tasks", model.PartitionHash, 600))
+	actions := e.submitPlan(testPlan("tasks", model.PartitionValue, 600))
 	if w := e.core.jobs["tasks"].Warnings; len(w) != 1 || !strings.Contains(w[0], "--memory-limit") {
 		t.Errorf("got the warnings %q", w)
 	}
@@ -83,7 +83,6 @@ func TestAJobThatOutgrowsTheMemoryFailsAlone(t *testing.T) {
 			actions = append(actions, e.receive(report)...)
 		}
 	}
-	t.Log(e.core.footprint, e.core.jobs["tasks"].stateBytes(), e.core.jobs["files"].stateBytes(), e.core.jobs["tasks"].Stages[0].Rows)
 	e.wantOutOfMemory("tasks", "outgrown")
 	e.wantLive("files")
 	e.checkReplay()

@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-engine/sluice/model/layout"
 )
 
-// maxPlainParts is the number of parts up to which a plan is stored in the form that all releases read. That is about
-// 10,000 files.
+// maxPlainParts is the number of parts with lists up to which a plan is stored in the form that all releases read. That
+// is about 10,000 files.
 const maxPlainParts = 16
 
 // PackedLists are blocks of the lists of a plan. Coordinators take them from the journal without unpacking them, which
@@ -62,7 +62,7 @@ func (e Planned) Prepared(mayPack bool) Planned {
 	if err == nil {
 		parts, err = dividePlan(e.Job, p)
 	}
-	if mayPack && len(parts) > maxPlainParts {
+	if mayPack && len(parts) > maxPlainParts && parts[maxPlainParts].Schema == nil { // the lists come first
 		parts = packPlan(parts)
 	}
 	e.prepared = &preparedPlan{plan: p, change: change, parts: parts, err: err}

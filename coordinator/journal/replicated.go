@@ -157,10 +157,24 @@ func openStores(c ReplicatedConfig) (*raftboltdb.BoltStore, raft.SnapshotStore, 
 		return nil, nil, fmt.Errorf("journal %s: %w", path, err)
 	}
 	snaps, err := raft.NewFileSnapshotStoreWithLogger(c.Dir, keptSnapshots, newLogger(c.Log))
+	if err == nil {
+		err = removeUnfinished(filepath.Join(c.Dir, "snapshots"))
+	}
 	if err != nil {
 		return nil, nil, errors.Join(fmt.Errorf("journal %s: %w", c.Dir, err), store.Close())
 	}
 	return store, snaps, nil
+}
+
+// removeUnfinished removes the snapshots that a killed process was writing, which raft would keep for ever.
+func removeUnfinished(dir string) error {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if filepath.Ext(e.Name()) == ".tmp" {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, e.Name())))
+		}
+	}
+	return err
 }
 
 func (r *Replicated) raftConfig() *raft.Config {

@@ -325,7 +325,14 @@ func TestTheLogStaysSmall(t *testing.T) {
 	if err != nil || len(snaps) > keptSnapshots {
 		t.Errorf("%d snapshots, %v", len(snaps), err)
 	}
+	unfinished := filepath.Join(g.dir, "a", "snapshots", "1-2-3.tmp")
+	if err := os.Mkdir(unfinished, 0o777); err != nil {
+		t.Fatal(err)
+	}
 	g.start("a")
+	if _, err := os.Stat(unfinished); err == nil {
+		t.Error("an unfinished snapshot is left after a restart")
+	}
 	_, term = g.lead()
 	if got := replayed(t, term); len(got) != 4*trailingCommands {
 		t.Errorf("replayed %d entries", len(got))
