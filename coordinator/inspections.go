@@ -50,11 +50,13 @@ func (in *inspector) run(ctx context.Context, task model.Inspection) model.Findi
 	if co.c.Guard != nil {
 		task.Access = co.c.Guard.Access()
 	}
-	var bytes int64
-	for i := range task.Items {
-		bytes += task.Items[i].Bytes
+	bytes, waits := int64(0), false
+	if !inspect.IsOptional(ctx) {
+		for i := range task.Items {
+			bytes += task.Items[i].Bytes
+		}
+		waits = in.asked.Add(bytes) > maxOwnBytes || inspect.IsRequired(ctx)
 	}
-	waits := in.asked.Add(bytes) > maxOwnBytes || inspect.IsRequired(ctx)
 	id, answer := co.lastInspection.Add(1), make(chan core.InspectionEnded, 1)
 	co.enqueueThen(core.AskInspection{ID: id, Job: in.job, Inspection: task, Waits: waits},
 		func(*core.Core) { co.inspections[id] = answer })
@@ -63,6 +65,9 @@ func (in *inspector) run(ctx context.Context, task model.Inspection) model.Findi
 		return model.Findings{}
 	case ended := <-answer:
 		in.record(bytes, ended)
+		for _, answer := range ended.Findings.Answers { // the memory of a plan is estimated from what it has read
+			meter.Local(ctx, int64(len(answer)))()
+		}
 		return ended.Findings
 	}
 }
@@ -74,7 +79,7 @@ func (in *inspector) record(bytes int64, ended core.InspectionEnded) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.store.Add(ended.Findings.Store)
-	if ended.Why != "" {
+	if ended.Why != "" && bytes > 0 {
 		in.why = cmp.Or(in.why, ended.Why)
 		in.unread += bytes
 	}

@@ -214,6 +214,14 @@ func Infer(ctx context.Context, f model.Format, files []record.Source, o Options
 	return textinfer.Result{}, unknown(f)
 }
 
+// Sample returns the sample of a CSV or JSON file for textinfer.Others.
+func Sample(ctx context.Context, f model.Format, src record.Source, o Options, l textinfer.Limits) ([]byte, error) {
+	if f == model.FormatCSV {
+		return csv.Sample(ctx, src, o.csv(""), l)
+	}
+	return ndjson.Sample(ctx, src, o.ndjson(), l)
+}
+
 // InferJSON finds the schema of all objects in a range of a JSON file.
 func InferJSON(ctx context.Context, src record.Source, r record.Range, o Options) (*arrow.Schema, error) {
 	return ndjson.InferRange(ctx, src, r, o.ndjson())

@@ -63,6 +63,8 @@ const (
 	FeatureNestedCSV Feature = "nested_csv"
 	// FeatureInspections is announced by executors that run an Inspection. No plan has it.
 	FeatureInspections Feature = "inspections"
+	// FeatureSamples is announced by executors that read footers and samples for a plan. No plan has it.
+	FeatureSamples Feature = "samples"
 	// FeatureSlices is optional; see JobConf.SlicesAll. Executors that announce it also follow Split.SliceRows.
 	FeatureSlices Feature = "slices"
 	// FeatureMerges is optional; see Partitioning.Merges.

@@ -225,6 +225,7 @@ var additions = []addition{
 		},
 	},
 	{version: VersionScale, features: map[Feature]string{FeatureBands: "many partitions that share their shuffle blocks"}},
+	{version: VersionScale, features: map[Feature]string{FeatureSamples: "reading footers and samples for a plan"}},
 }
 
 // Features are all features that this version knows, with a description for messages.

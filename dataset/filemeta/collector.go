@@ -55,12 +55,12 @@ type other struct {
 const maxKnown = 64
 
 // Add adds the metadata of an open file. number is the position of the file in the input. kind is equal for files with
-// the same schema.
+// the same schema. Whatever it takes from the file must be part of its likeness.
 func (c *Collector) Add(number, kind int, f *parquet.File) {
 	d := c.describe(f.KeyValue())
 	old := oldLeaves(f)
 	rows := f.NumRows() > 0
-	key := fmt.Sprint(kind, rows, old, d.key)
+	key := groupKey(kind, rows, old, d.key)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.groups == nil {

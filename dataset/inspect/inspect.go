@@ -1,5 +1,5 @@
 // Package inspect lets the executors of a cluster read files for the plan or the check of a job, so that the
-// coordinator reads only metadata and samples.
+// coordinator reads little.
 //
 // The package that needs an answer defines a Kind and calls Ask. Package node lists the kinds that executors run.
 package inspect

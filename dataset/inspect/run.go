@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// AnyKind is a Kind or a Task with any type of answers.
+// AnyKind is a Kind, a Task or a Series with any type of answers.
 type AnyKind interface {
 	name() string
 	answer(context.Context, vfs.FS, *model.Inspection, *model.Split) ([]byte, error)

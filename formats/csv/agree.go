@@ -2,12 +2,12 @@ package csv
 
 import (
 	"context"
-	"runtime"
 	"slices"
 	"strings"
 
 	"github.com/sluice-engine/sluice/formats/record"
-	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/formats/text/textinfer"
+	"github.com/sluice-engine/sluice/model"
 )
 
 // All files of an input are read in one way. A file with few rows or none shows little of its layout, so the columns
@@ -19,48 +19,80 @@ func (s *sample) lacksHeader() bool {
 	return s.names != nil && s.ambiguity == nil && s.dialect.NoHeader
 }
 
-// agree reads the samples that differ from the leading sample again, with its columns as Options.Known. Then it refuses
-// a file that is still ambiguous.
-func agree(ctx context.Context, files []record.Source, samples []*sample) error {
-	lead := leading(samples)
-	if lead != nil {
+// overview is what a pass over all samples shows.
+type overview struct {
+	options Options
+	reading *textinfer.Reading
+	// lead is the first sample with the longest header, or else the first one without a header; nil if there is neither.
+	lead *sample
+	// varies states that some sample may differ from the leading one.
+	varies bool
+	// with and without are the first files with and without a header. example is the dataExample of the latter.
+	with, without, example string
+	ambiguity              error // of the first ambiguous file
+}
+
+// observe returns what all files prove about their values. Samples that differ from the leading one are read again,
+// with its columns as Options.Known. A file that is still ambiguous then is refused.
+func observe(ctx context.Context, samples *textinfer.Samples[sample], o Options) (*textinfer.Reading, error) {
+	v := &overview{options: o, reading: newReading(o, samples.Limits)}
+	err := samples.Each(ctx, v.add)
+	if lead := v.lead; err == nil && lead != nil && v.varies {
 		// A numeric name is no evidence: the first row of a file without a header can have that number by chance.
 		names := slices.DeleteFunc(slices.Clone(lead.names), func(n string) bool { return kindOf([]byte(n)) == kindNumber })
-		known := slices.Concat(lead.options.Known, names)
-		err := parallel.Each(ctx, runtime.GOMAXPROCS(0), len(files), func(i int) error {
-			if !samples[i].differs(lead) {
-				return nil
+		led := o
+		led.Known = slices.Concat(o.Known, names)
+		samples.Revise = func(ctx context.Context, src record.Source, s *sample) (*sample, error) {
+			if !s.differs(lead) {
+				return s, nil
 			}
-			samples[i] = &sample{options: lead.options, limits: lead.limits}
-			samples[i].options.Known = known
-			if err := samples[i].read(ctx, files[i]); err != nil {
-				return record.InputFailure(files[i].Name, err)
-			}
-			return nil
-		})
-		if err != nil {
-			return err
+			return takeSample(ctx, src, led, samples.Limits)
 		}
+		v = &overview{options: o, reading: newReading(o, samples.Limits)}
+		err = samples.Each(ctx, v.add)
 	}
-	for i, s := range samples {
-		if s.ambiguity != nil {
-			return record.InputFailure(files[i].Name, s.ambiguity)
+	if err != nil {
+		return nil, err
+	}
+	v.reading.Conclude()
+	return v.reading, v.refusal()
+}
+
+// add adds the sample of the next file.
+func (v *overview) add(file string, s *sample) error {
+	s.options = v.options
+	if s.ambiguity != nil {
+		if v.ambiguity == nil {
+			v.ambiguity = record.InputFailure(file, s.ambiguity)
 		}
+		v.varies = true
+		return nil
 	}
+	if s.names == nil {
+		return nil
+	}
+	v.reading.Observe(new(s.file(file)))
+	if s.hasHeader() && v.with == "" {
+		v.with = file
+	} else if s.lacksHeader() && v.without == "" {
+		v.without, v.example = file, s.dataExample
+	}
+	if v.lead == nil || (s.hasHeader() && (v.lead.lacksHeader() || len(s.names) > len(v.lead.names))) {
+		v.varies = v.varies || v.lead != nil // the earlier samples were compared with another one
+		v.lead = s
+	}
+	v.varies = v.varies || s.differs(v.lead)
 	return nil
 }
 
-// leading returns the sample with the longest header, or else one without a header; nil if there is neither.
-func leading(samples []*sample) (lead *sample) {
-	for _, s := range samples {
-		if s.hasHeader() && (lead == nil || len(s.names) > len(lead.names)) {
-			lead = s
-		}
+// refusal returns an error if a file is ambiguous, or if only some files have a header.
+func (v *overview) refusal() error {
+	if v.ambiguity != nil || v.with == "" || v.without == "" {
+		return v.ambiguity
 	}
-	if i := slices.IndexFunc(samples, (*sample).lacksHeader); lead == nil && i >= 0 {
-		return samples[i]
-	}
-	return lead
+	return record.InputFailure(v.without, model.Failf(model.ReasonInput,
+		"its first line looks like data, as %q is like the values below it, but %s has a header: use --csv-header if both have one, --csv-no-header if none has one, or leave files out with --exclude",
+		v.example, v.with))
 }
 
 // differs reports whether the columns of the leading sample can change how the file is read.

@@ -6,35 +6,41 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/model"
 )
 
-// describe returns the differences between the layout of the files and the defaults, one line for each layout.
-func describe(files []record.Source, samples []*sample) []string {
-	type group struct {
-		text  string
-		first string
-		files int
+// layouts counts the files whose layouts differ from the defaults.
+type layouts struct {
+	groups []*layoutGroup
+	byText map[string]*layoutGroup
+}
+
+type layoutGroup struct {
+	text  string
+	first string
+	files int
+}
+
+func (l *layouts) add(file string, s *sample) {
+	text := strings.Join(s.words(), ", ")
+	if text == "" {
+		return
 	}
-	var groups []*group
-	byText := map[string]*group{}
-	for i, s := range samples {
-		text := strings.Join(s.words(), ", ")
-		if text == "" {
-			continue
-		}
-		g := byText[text]
-		if g == nil {
-			g = &group{text: text, first: files[i].Name}
-			byText[text] = g
-			groups = append(groups, g)
-		}
-		g.files++
+	if l.byText == nil {
+		l.byText = map[string]*layoutGroup{}
 	}
-	slices.SortStableFunc(groups, func(a, b *group) int { return cmp.Compare(b.files, a.files) })
+	if l.byText[text] == nil {
+		l.byText[text] = &layoutGroup{text: text, first: file}
+		l.groups = append(l.groups, l.byText[text])
+	}
+	l.byText[text].files++
+}
+
+// describe returns one line for each layout.
+func (l *layouts) describe() []string {
+	slices.SortStableFunc(l.groups, func(a, b *layoutGroup) int { return cmp.Compare(b.files, a.files) })
 	var out []string
-	for _, g := range groups {
+	for _, g := range l.groups {
 		if g.files == 1 {
 			out = append(out, fmt.Sprintf("%s: %s", g.first, g.text))
 		} else {

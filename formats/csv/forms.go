@@ -8,7 +8,6 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 
-	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -33,35 +32,11 @@ func (s *sample) file(name string) textinfer.File {
 }
 
 // newReading begins to decide how the values of files are written.
-func newReading(files []record.Source, samples []*sample, o Options) *textinfer.Reading {
-	var limits textinfer.Limits
-	all := make([]textinfer.File, len(samples))
-	for i, s := range samples {
-		limits = s.limits // the same for all
-		all[i] = s.file(files[i].Name)
-	}
+func newReading(o Options, limits textinfer.Limits) *textinfer.Reading {
 	given := textinfer.Options{LastYear: int64(limits.Year) + 1, GivenForms: model.GivenForms{
 		Decimal: o.Decimal, DateFormat: o.DateFormat, TimestampFormat: o.TimestampFormat, CSVNull: o.Null}}
 	given.True, given.False, _ = strings.Cut(o.Boolean, "/")
-	return textinfer.NewReading(&limits.Feed, given, all)
-}
-
-// finish sets the forms of a result.
-func finish(out *textinfer.Result, reading *textinfer.Reading, samples []*sample) error {
-	forms, notes, err := reading.Forms()
-	if err != nil {
-		return err
-	}
-	for _, s := range samples {
-		if s.dialect.NoHeader || s.options.NoHeader {
-			forms.Header = model.HeaderNo
-		} else if s.names != nil {
-			forms.Header = model.HeaderYes
-		}
-	}
-	out.Forms = forms
-	out.Found = append(out.Found, notes...)
-	return nil
+	return textinfer.NewReading(&limits.Feed, given)
 }
 
 // resolve decides how the values of the file's columns are written, and adds their types to the table.

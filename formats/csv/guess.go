@@ -304,15 +304,3 @@ func (s *sample) decideHeader() error {
 	}
 	return nil
 }
-
-// sameHead refuses files of which only some have a header.
-func sameHead(files []record.Source, samples []*sample) error {
-	with := slices.IndexFunc(samples, (*sample).hasHeader)
-	without := slices.IndexFunc(samples, (*sample).lacksHeader)
-	if with < 0 || without < 0 {
-		return nil
-	}
-	return record.InputFailure(files[without].Name, model.Failf(model.ReasonInput,
-		"its first line looks like data, as %q is like the values below it, but %s has a header: use --csv-header if both have one, --csv-no-header if none has one, or leave files out with --exclude",
-		samples[without].dataExample, files[with].Name))
-}

@@ -1,26 +1,20 @@
 package csv
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"runtime"
-	"slices"
 	"strings"
 	"unicode/utf8"
-
-	"github.com/apache/arrow-go/v18/arrow"
 
 	"github.com/sluice-engine/sluice/formats/foreign"
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/text/charset"
 	"github.com/sluice-engine/sluice/formats/text/textfile"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
-	"github.com/sluice-engine/sluice/internal/parallel"
-	"github.com/sluice-engine/sluice/internal/quote"
+	"github.com/sluice-engine/sluice/internal/packed"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -32,22 +26,41 @@ func Infer(ctx context.Context, files []record.Source, o Options, l textinfer.Li
 		return textinfer.Result{}, model.Failf(model.ReasonUser, "csv: %w", err)
 	}
 	picked, l := l.Share(files)
-	samples := make([]*sample, len(picked))
-	err := parallel.Each(ctx, runtime.GOMAXPROCS(0), len(picked), func(i int) error {
-		s := &sample{options: o, limits: l}
-		if err := s.read(ctx, picked[i]); err != nil {
-			return record.InputFailure(picked[i].Name, err)
-		}
-		samples[i] = s
-		return nil
-	})
+	samples := &textinfer.Samples[sample]{Files: picked, Limits: l, Room: keptBytes,
+		Read: func(ctx context.Context, src record.Source) (*sample, error) { return takeSample(ctx, src, o, l) }}
+	reading, err := observe(ctx, samples, o)
 	if err != nil {
 		return textinfer.Result{}, err
 	}
-	if err := agree(ctx, picked, samples); err != nil {
+	j := newJoiner(o, reading, len(picked) == len(files), l.DialectOnly)
+	if err := samples.Each(ctx, j.add); err != nil {
 		return textinfer.Result{}, err
 	}
-	return join(picked, samples, o, len(picked) == len(files), l.DialectOnly)
+	return j.result(picked)
+}
+
+// keptBytes limits the samples that wait until all files have shown how they write their values. It suffices for about
+// 30,000 files of twenty columns.
+const keptBytes = 48 << 20
+
+// Sample returns the sample of a file for textinfer.Others.
+func Sample(ctx context.Context, src record.Source, o Options, l textinfer.Limits) ([]byte, error) {
+	s, err := takeSample(ctx, src, o, l)
+	if err != nil {
+		return nil, err
+	}
+	return packed.Pack(s)
+}
+
+// takeSample returns the sample of a file without what only its reading needs, and without the options, which are the
+// same for all files.
+func takeSample(ctx context.Context, src record.Source, o Options, l textinfer.Limits) (*sample, error) {
+	s := &sample{options: o, limits: l}
+	err := s.read(ctx, src)
+	s.options, s.limits = Options{}, textinfer.Limits{}
+	s.evidence, s.series = nil, series{}
+	s.nonASCII = nil
+	return s, err
 }
 
 // sample is the result of reading the beginning of a file.
@@ -218,7 +231,7 @@ func (s *sample) sniff(src record.Source) error {
 		return err
 	}
 	defer func() { err = errors.Join(err, text.Close()) }()
-	b := make([]byte, sniffBytes)
+	b := make([]byte, textfile.Room(src, codec, sniffBytes))
 	n, err := io.ReadFull(text, b)
 	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 		return err
@@ -351,155 +364,4 @@ func (s *sample) placeNames(n int) []string {
 		names[i] = s.options.Renames.Of(fmt.Sprintf("_c%d", i))
 	}
 	return names
-}
-
-// join makes one schema of the samples of all files.
-func join(files []record.Source, samples []*sample, o Options, all, dialectOnly bool) (textinfer.Result, error) {
-	if err := sameHead(files, samples); err != nil {
-		return textinfer.Result{}, err
-	}
-	reading := newReading(files, samples, o)
-	limit := o.Limits.WithDefaults().Columns
-	table := textinfer.Table{Limit: limit}
-	out := textinfer.Result{Files: len(files), Whole: all, Dialect: make(map[string]int, len(files)),
-		Spelled: map[string]textinfer.Spelled{}}
-	first := -1 // the file whose columns all others must have
-	for i, s := range samples {
-		if s.names == nil {
-			continue
-		}
-		if first < 0 {
-			first = i
-		}
-		if dialectOnly {
-			o.MissingNull = true
-		}
-		if err := s.sameColumns(files[first].Name, samples[first].names, o); err != nil {
-			return out, record.InputFailure(files[i].Name, err)
-		}
-		if err := s.resolve(files[i].Name, &table, &out, reading); err != nil {
-			return out, record.InputFailure(files[i].Name, err)
-		}
-		out.Records = out.Records + s.records
-		out.Bytes = out.Bytes + s.bytes
-		out.Whole = out.Whole && s.whole
-		out.LackedDelimiter = cmp.Or(out.LackedDelimiter, s.describeLacked(files[i].Name))
-		out.AddDialect(files[i].Name, s.dialect)
-	}
-	if dialectOnly {
-		out.NewHeader = newHeaders(files, samples)
-	}
-	found := table.Result()
-	own := mergeNotes(out.Notes, nil, found.Schema)
-	own = append(own, keptWords(samples, found.Schema)...)
-	out.Schema, out.Patterns = found.Schema, found.Patterns
-	out.Notes = mergeNotes(own, found.Notes, found.Schema)
-	out.Found = append(describe(files, samples), textinfer.Spellings(out.Schema)...)
-	if out.Schema.NumFields() == 0 && !dialectOnly {
-		return out, model.Failf(model.ReasonInput,
-			"no column was found in %s: there is no text; check the export, or name the columns with --schema", named(files))
-	}
-	err := finish(&out, reading, samples)
-	return out, err
-}
-
-// newHeaders returns the first file with each list of names.
-func newHeaders(files []record.Source, samples []*sample) map[string]bool {
-	first := map[string]bool{}
-	seen := map[string]bool{}
-	for i, s := range samples {
-		if header := strings.Join(s.names, "\x00"); s.names != nil && !seen[header] {
-			seen[header], first[files[i].Name] = true, true
-		}
-	}
-	return first
-}
-
-// named describes files for a message.
-func named(files []record.Source) string {
-	switch len(files) {
-	case 0:
-		return "no file"
-	case 1:
-		return files[0].Name
-	}
-	return fmt.Sprintf("%s and %d more files", files[0].Name, len(files)-1)
-}
-
-// mergeNotes adds the notes about ambiguous values to those about columns of text, which they replace.
-func mergeNotes(own, found []textinfer.Note, sc *arrow.Schema) []textinfer.Note {
-	seen := map[string]bool{}
-	var out []textinfer.Note
-	for _, n := range own {
-		fields, _ := sc.FieldsByName(n.Column)
-		if !seen[n.Column] && len(fields) == 1 && fields[0].Type.ID() == arrow.STRING {
-			seen[n.Column] = true
-			n.Tell = true
-			out = append(out, n)
-		}
-	}
-	for _, n := range found {
-		if !seen[n.Column] {
-			out = append(out, n)
-		}
-	}
-	return out
-}
-
-// keptWords returns notes about columns of text with a word that means null in other columns of the same file.
-func keptWords(samples []*sample, sc *arrow.Schema) (notes []textinfer.Note) {
-	noted := map[string]bool{}
-	for _, s := range samples {
-		null := map[string]bool{}
-		nulled := map[int]bool{} // columns whose words are null, because other files have a type for them
-		for _, c := range s.dialect.Columns {
-			if slices.Contains(s.spareColumns, c.Field) {
-				nulled[c.Field] = len(c.Null) > 0
-				continue
-			}
-			for _, w := range c.Null {
-				null[w] = true
-			}
-		}
-		for i := range s.columns {
-			fields, _ := sc.FieldsByName(s.names[i])
-			if len(fields) != 1 || fields[0].Type.ID() != arrow.STRING || noted[s.names[i]] || nulled[i] {
-				continue
-			}
-			for _, w := range s.columns[i].NullWords() {
-				if w == `\N` && s.hasBackslashN {
-					continue // it is null in all columns
-				}
-				if null[w] || strings.EqualFold(strings.Trim(w, "()"), "null") {
-					noted[s.names[i]] = true
-					notes = append(notes,
-						textinfer.Note{Column: s.names[i],
-							Text: fmt.Sprintf("%q in it is kept as it is; --csv-null '' --csv-null %s reads it as null in all columns", w,
-								quote.Always(w))})
-					break
-				}
-			}
-		}
-	}
-	return notes
-}
-
-// sameColumns refuses a file whose columns differ from those of the first one, unless they are joined by name.
-func (s *sample) sameColumns(file string, want []string, o Options) error {
-	if o.MissingNull {
-		return nil
-	}
-	has := make(map[string]bool, len(want))
-	for _, n := range want {
-		has[n] = true
-	}
-	same := len(s.names) == len(want)
-	for _, n := range s.names {
-		same = same && has[n]
-	}
-	if same {
-		return nil
-	}
-	return fmt.Errorf("its columns are %s, but those of %s are %s; join them by name with --merge-schema, or give a schema with --schema, or leave files out with --exclude",
-		quoteAll(s.names), file, quoteAll(want))
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/sluice-engine/sluice/formats/record"
-	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -58,7 +57,8 @@ func (in *inference) sample(ctx context.Context, src record.Source) error {
 	if err := in.fileInBatches(ctx, src); err != nil {
 		return err
 	}
-	again := inference{options: in.options, limits: in.limits, table: textinfer.Table{Limit: in.table.Limit}}
+	again := inference{options: in.options, limits: in.limits}
+	again.table.Limit = in.table.Limit
 	again.rowsOfOtherFiles, again.frameIsRow = in.rowsOfOtherFiles, in.frameIsRow
 	if in.listless && in.dialect.Rows == "" && known.JSONRows != "" { // a page without rows
 		again.rowsOfOtherFiles = known.JSONRows
@@ -79,27 +79,30 @@ func (in *inference) sample(ctx context.Context, src record.Source) error {
 	return err
 }
 
-// formsOf returns the forms of earlier jobs and of the samples. It refuses a page of results if earlier files that can
-// be such pages were read as one row each.
-func formsOf(forms model.Forms, o Options, files []record.Source, samples []*inference) (model.Forms, error) {
+// earlierForms returns the forms of earlier jobs, as the options change them.
+func (s *sampler) earlierForms() model.Forms {
+	forms, o := s.limits.Feed.Known, &s.options
 	forms.Given = forms.Given.With(model.GivenForms{DateFormat: o.DateFormat, TimestampFormat: o.TimestampFormat})
 	if o.Rows != "" {
 		forms.OpenRows = ""
 	}
-	open := forms.OpenRows
-	for i, in := range samples {
-		switch {
-		case in.dialect.JSON == model.JSONTables:
-		case in.dialect.Rows != "":
-			forms.JSONRows = in.dialect.Rows
-		case in.page && in.rows == open:
-			return forms, record.InputFailure(files[i].Name, fmt.Errorf(
-				"it is a page of results, so that one job for all files would read the objects of the list %q as rows, but "+
-					"each earlier file is one row of the dataset: --json-rows none reads this file in the same way; "+
-					"for the objects as rows, write a new dataset from all files", open))
-		case in.fits && o.Rows == "" && !slices.Contains(o.Known, in.rows):
-			forms.OpenRows = cmp.Or(in.rows, forms.OpenRows)
-		}
+	return forms
+}
+
+// addForms adds the forms of a file. It refuses a page of results if earlier files that can be such pages were read as
+// one row each.
+func (s *sampler) addForms(forms *model.Forms, f *findings) error {
+	switch {
+	case f.dialect.JSON == model.JSONTables:
+	case f.dialect.Rows != "":
+		forms.JSONRows = f.dialect.Rows
+	case f.page && f.rows == s.earlierForms().OpenRows:
+		return fmt.Errorf(
+			"it is a page of results, so that one job for all files would read the objects of the list %q as rows, but "+
+				"each earlier file is one row of the dataset: --json-rows none reads this file in the same way; "+
+				"for the objects as rows, write a new dataset from all files", f.rows)
+	case f.fits && s.options.Rows == "" && !slices.Contains(s.options.Known, f.rows):
+		forms.OpenRows = cmp.Or(f.rows, forms.OpenRows)
 	}
-	return forms, nil
+	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -15,7 +14,6 @@ import (
 	"github.com/sluice-engine/sluice/formats/text/textfile"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/internal/lists"
-	"github.com/sluice-engine/sluice/internal/parallel"
 )
 
 // frame detects whether an object is a whole DataFrame, as to_json of pandas writes it without orient="records".
@@ -91,46 +89,34 @@ func isWhole(s string) bool {
 	return s != "" && strings.Trim(s, "0123456789") == ""
 }
 
-// decideFrames samples the files whose only object resembles a DataFrame, or refuses them. The object is a row if
-// the dataset or another file has one of its fields as a nested column. It is also one if the file is a line of JSON
-// lines, because pandas ends only records with a line feed.
-func decideFrames(ctx context.Context, files []record.Source, samples []*inference) error {
-	if !slices.ContainsFunc(samples, (*inference).mayBeFrame) {
-		return nil
-	}
-	nested := lists.Set(samples[0].options.KnownNested)
-	for i, in := range samples {
-		if in.mayBeFrame() && in.oneLine && namesLines(files[i].Name) {
-			maps.Copy(nested, lists.Set(in.frameFields))
-			continue
+// nestedColumns returns the nested columns of the dataset and of all files. These include the fields of a file that
+// resembles a DataFrame but is a line of JSON lines, because pandas ends only records with a line feed.
+func (s *sampler) nestedColumns(ctx context.Context, samples *textinfer.Samples[findings]) (map[string]bool, error) {
+	nested := lists.Set(s.options.KnownNested)
+	return nested, samples.Each(ctx, func(file string, f *findings) error {
+		if f.mayBeFrame && f.oneLine && namesLines(file) {
+			maps.Copy(nested, lists.Set(f.frameFields))
 		}
-		for _, f := range in.table.Result().Schema.Fields() {
-			if _, is := f.Type.(arrow.NestedType); is {
-				nested[f.Name] = true
+		for _, field := range f.table.Result().Schema.Fields() {
+			if _, is := field.Type.(arrow.NestedType); is {
+				nested[field.Name] = true
 			}
-		}
-	}
-	return parallel.Each(ctx, runtime.GOMAXPROCS(0), len(files), func(i int) error {
-		in := samples[i]
-		if !in.mayBeFrame() {
-			return nil
-		}
-		err := errFrame(in.frame)
-		if slices.ContainsFunc(in.frameFields, func(name string) bool { return nested[name] }) {
-			samples[i] = &inference{options: in.options, limits: in.limits, table: textinfer.Table{Limit: in.table.Limit},
-				frameIsRow: true}
-			err = samples[i].sample(ctx, files[i])
-		}
-		if err != nil {
-			return record.InputFailure(files[i].Name, err)
 		}
 		return nil
 	})
 }
 
-// mayBeFrame reports whether decideFrames has to decide what the file is. Its sample is empty until then.
-func (in *inference) mayBeFrame() bool {
-	return in.frame != "" && !in.frameIsRow && in.rowsOfOtherFiles == "" && !in.limits.DialectOnly
+// decideFrame samples a file whose only object resembles a DataFrame, or refuses it. The object is a row if one of its
+// fields is a nested column. Other files are unchanged.
+func (s *sampler) decideFrame(ctx context.Context, src record.Source, f *findings,
+	nested map[string]bool) (*findings, error) {
+	if !f.mayBeFrame {
+		return f, nil
+	}
+	if !slices.ContainsFunc(f.frameFields, func(name string) bool { return nested[name] }) {
+		return nil, errFrame(f.frame)
+	}
+	return s.readAs(ctx, src, &inference{findings: findings{frameIsRow: true}})
 }
 
 // namesLines reports whether the name of a file states that it has JSON lines.

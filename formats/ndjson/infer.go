@@ -6,17 +6,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"strings"
 	"unicode/utf8"
-
-	"github.com/apache/arrow-go/v18/arrow"
 
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/text/charset"
 	"github.com/sluice-engine/sluice/formats/text/textfile"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
-	"github.com/sluice-engine/sluice/internal/parallel"
+	"github.com/sluice-engine/sluice/internal/packed"
 	"github.com/sluice-engine/sluice/internal/quote"
 	"github.com/sluice-engine/sluice/model"
 )
@@ -24,145 +21,98 @@ import (
 // Infer finds the columns and types of files from a sample: the fields of all objects, in the order of their first
 // occurrence. Lines that are not objects are left to the policy for bad records.
 func Infer(ctx context.Context, files []record.Source, o Options, l textinfer.Limits) (textinfer.Result, error) {
-	set, err := o.check()
-	if err != nil {
+	if _, err := o.check(); err != nil {
 		return textinfer.Result{}, model.Failf(model.ReasonUser, "ndjson: %w", err)
 	}
 	picked, l := l.Share(files)
-	samples := make([]*inference, len(picked))
-	err = parallel.Each(ctx, runtime.GOMAXPROCS(0), len(picked), func(i int) error {
-		in := &inference{options: o, limits: l, table: textinfer.Table{Limit: set.limits.Columns}}
-		in.threads = threadsOfEach(len(picked))
-		if err := in.sample(ctx, picked[i]); err != nil {
-			return record.InputFailure(picked[i].Name, err)
-		}
-		samples[i] = in
-		return nil
-	})
-	if err != nil {
-		return textinfer.Result{}, err
+	s := &sampler{options: o, limits: l, threads: threadsOfEach(len(picked))}
+	samples := &textinfer.Samples[findings]{Files: picked, Limits: l, Read: s.read, Room: keptBytes}
+	m := s.newMerger(len(picked) == len(files))
+	err := samples.Each(ctx, m.add)
+	var nested map[string]bool
+	if err == nil && m.hasFrames {
+		nested, err = s.nestedColumns(ctx, samples)
 	}
-	if err := decideFrames(ctx, picked, samples); err != nil {
-		return textinfer.Result{}, err
-	}
-	if err := agree(ctx, picked, samples); err != nil {
-		return textinfer.Result{}, err
-	}
-	forms, err := formsOf(l.Feed.Known, o, picked, samples)
-	if err != nil {
-		return textinfer.Result{}, err
-	}
-	out, err := merge(picked, samples, set, len(picked) == len(files))
-	out.Forms = forms
-	if l.DialectOnly {
-		err = nil
-	}
-	return out, err
-}
-
-// merge makes one schema of the samples of all files.
-func merge(files []record.Source, samples []*inference, set *settings, all bool) (textinfer.Result, error) {
-	table := textinfer.Table{Limit: set.limits.Columns}
-	sum := textinfer.Result{Files: len(files), Whole: all}
-	named := map[string]int{}
-	for i, in := range samples {
-		if err := table.Merge(&in.table); err != nil {
-			return sum, record.InputFailure(files[i].Name, err)
-		}
-		sum.Records = sum.Records + in.records
-		sum.Bytes = sum.Bytes + in.bytes
-		sum.Whole = sum.Whole && in.whole
-		sum.AddDialect(files[i].Name, in.dialect)
-		if w := in.words(); w != "" {
-			named[w]++
-			if named[w] == 1 {
-				sum.Found = append(sum.Found, files[i].Name+": "+w)
+	if pages := m.pages; err == nil && (m.hasFrames || pages.areMixed()) {
+		samples.Revise = func(ctx context.Context, src record.Source, f *findings) (*findings, error) {
+			f, err := s.decideFrame(ctx, src, f, nested)
+			if err != nil {
+				return nil, err
 			}
+			return s.agree(ctx, src, f, &pages)
 		}
+		m = s.newMerger(len(picked) == len(files))
+		err = samples.Each(ctx, m.add)
 	}
-	for i, text := range sum.Found {
-		if name, w, _ := strings.Cut(text, ": "); named[w] > 1 {
-			sum.Found[i] = fmt.Sprintf("%d files such as %s: %s", named[w], name, w)
-		}
+	if err != nil {
+		return textinfer.Result{}, err
 	}
-	out := table.Result()
-	sum.Schema, sum.Patterns = out.Schema, out.Patterns
-	sum.Notes, sum.Mixed = out.Notes, out.Mixed
-	sum.Found = append(sum.Found, textinfer.Spellings(sum.Schema)...)
-	sum.BlankFields = out.BlankFields
-	if sum.Schema.NumFields() == 0 {
-		return sum, errNoColumns(files, samples, sum.Whole && sum.Records == 0)
-	}
-	if n := leaves(sum.Schema.Fields()); n > set.limits.Columns {
-		return sum, model.Failf(model.ReasonInput,
-			"the objects of %s have %d different fields in all, more than the limit of %d; give a schema with --schema, with map<string,...> where names are data",
-			files[0].Name, n, set.limits.Columns)
-	}
-	return sum, nil
+	return m.result()
 }
 
-// errNoColumns is the error of a sample without any column. empty states that the files have no records.
-func errNoColumns(files []record.Source, samples []*inference, empty bool) error {
-	for i, in := range samples {
-		if long := (*textfile.TooLong)(nil); errors.As(in.mistake, &long) {
-			return model.Failf(model.ReasonInput, "%s: line %d: %w", files[i].Name, in.line, long)
-		}
-		if in.mistake != nil {
-			return model.Failf(model.ReasonInput, "%s: no object with a field was found; line %d %w", files[i].Name, in.line,
-				in.mistake)
-		}
+// keptBytes limits the samples that are kept for a second pass, which only pages of results and DataFrames need.
+const keptBytes = 4 << 20
+
+// Sample returns the sample of a file for textinfer.Others.
+func Sample(ctx context.Context, src record.Source, o Options, l textinfer.Limits) ([]byte, error) {
+	f, err := (&sampler{options: o, limits: l}).read(ctx, src)
+	if err != nil {
+		return nil, err
 	}
-	for i, in := range samples {
-		if in.likelyEncodings != nil {
-			return model.Failf(model.ReasonInput,
-				"%s: it is neither UTF-8 nor UTF-16; name its encoding with --encoding, such as %s", files[i].Name,
-				strings.Join(in.likelyEncodings, ", "))
-		}
-		if in.firstBytes != nil {
-			return model.Failf(model.ReasonInput,
-				"%s: no object with a field was found; it begins with %q, where JSON objects are expected", files[i].Name,
-				in.firstBytes)
-		}
-	}
-	cause := model.ErrNoRows
-	if !empty {
-		cause = errors.New("their objects are empty")
-	}
-	return model.Failf(model.ReasonInput,
-		"no object with a field was found in the sample of %d files: %w; check the export, or name the columns with --schema",
-		len(files), cause)
+	return packed.Pack(f)
 }
 
-// leaves counts the columns that hold values, nested ones too.
-func leaves(fields []arrow.Field) (n int) {
-	for _, f := range fields {
-		if nested, ok := f.Type.(arrow.NestedType); ok {
-			n += leaves(nested.Fields())
-		} else {
-			n++
-		}
-	}
-	return n
+// sampler takes the samples of a job's files.
+type sampler struct {
+	options Options
+	limits  textinfer.Limits
+	threads int // for each file
 }
 
-// inference is the sample of a file.
+func (s *sampler) maxColumns() int { return s.options.Limits.WithDefaults().Columns }
+
+// read takes the sample of a file, regardless of the other files.
+func (s *sampler) read(ctx context.Context, src record.Source) (*findings, error) {
+	return s.readAs(ctx, src, &inference{threads: s.threads})
+}
+
+// readAs takes the sample of a file. in has what the other files have shown.
+func (s *sampler) readAs(ctx context.Context, src record.Source, in *inference) (*findings, error) {
+	in.options, in.limits = s.options, s.limits
+	in.table.Limit = s.maxColumns()
+	err := in.sample(ctx, src)
+	f := in.findings // a copy, which does not refer to the buffers
+	if !f.table.Empty() {
+		f.mistake, f.firstBytes = nil, nil
+	}
+	return &f, err
+}
+
+// inference takes the sample of a file.
 type inference struct {
 	scanner
 	set              *settings
 	options          Options
 	limits           textinfer.Limits
-	table            textinfer.Table
 	rowsOfOtherFiles string // the field that has the rows, if other files show it
-	frameIsRow       bool   // see decideFrames
 	earlier          patterns
 	threads          int // for sampleBatches
 	sampleBatches
+	findings
+}
 
+// findings are what the sample of a file shows.
+type findings struct {
 	form
+	table   textinfer.Table
 	records int64
 	bytes   int64
 	whole   bool
+	// mayBeFrame states that the other files decide whether this one is a DataFrame. Until then the table is empty.
+	// frameIsRow states that it is none.
+	mayBeFrame, frameIsRow bool
 
+	// The other fields explain why a table is empty.
 	firstBytes      []byte   // the beginning of the first record
 	likelyEncodings []string // its encodings, if it is not Unicode
 	mistake         error    // the first syntax error, or a record that is too long
@@ -170,37 +120,37 @@ type inference struct {
 }
 
 // words describe the dialect.
-func (in *inference) words() string {
+func (f *findings) words(o *Options) string {
 	var w []string
 	switch {
-	case in.encodingGuessed:
+	case f.encodingGuessed:
 		w = append(w, fmt.Sprintf("read as %s because of its letters (--encoding names another encoding)",
-			in.dialect.Encoding))
-	case in.dialect.Encoding != "" && in.options.Encoding == "":
-		w = append(w, "encoding "+strings.ToUpper(in.dialect.Encoding))
+			f.dialect.Encoding))
+	case f.dialect.Encoding != "" && o.Encoding == "":
+		w = append(w, "encoding "+strings.ToUpper(f.dialect.Encoding))
 	}
 	switch {
-	case in.dialect.JSON == model.JSONTables:
+	case f.dialect.JSON == model.JSONTables:
 		w = append(w, "the rows are those of a table that phpMyAdmin has exported (--json-rows none reads the array around them)")
-	case in.dialect.Rows != "" && in.options.Rows == "":
+	case f.dialect.Rows != "" && o.Rows == "":
 		of := "its object"
-		if in.pages {
+		if f.pages {
 			of = "each object"
 		}
 		w = append(w, fmt.Sprintf(
 			"the rows are the list %q of %s, whose other fields are left out (--json-rows none reads the object as one row)",
-			in.dialect.Rows, of))
-	case in.dialect.Rows != "":
-	case in.frameIsRow:
+			f.dialect.Rows, of))
+	case f.dialect.Rows != "":
+	case f.frameIsRow:
 		w = append(w, `its only object is one row (if it is a whole DataFrame of pandas, write it with to_json(orient="records", lines=True))`)
-	case in.rows != "" && !in.pages:
+	case f.rows != "" && !f.pages:
 		w = append(w, fmt.Sprintf("its only object is one row (--json-rows %s reads the objects of the list %q as rows)",
-			quote.Word(in.rows), in.rows))
-	case in.dialect.JSON == model.JSONArray && in.noBrackets:
+			quote.Word(f.rows), f.rows))
+	case f.dialect.JSON == model.JSONArray && f.noBrackets:
 		w = append(w, "objects with commas between them")
-	case in.dialect.JSON == model.JSONArray:
+	case f.dialect.JSON == model.JSONArray:
 		w = append(w, "an array of objects")
-	case in.dialect.JSON == model.JSONValues:
+	case f.dialect.JSON == model.JSONValues:
 		w = append(w, "objects that are not one in each line")
 	}
 	return strings.Join(w, ", ")
@@ -217,7 +167,8 @@ func (in *inference) file(ctx context.Context, src record.Source) (err error) {
 	if in.rowsOfOtherFiles != "" {
 		in.dialect.JSON, in.dialect.Rows = model.JSONArray, in.rowsOfOtherFiles
 	}
-	if in.mayBeFrame() {
+	in.mayBeFrame = in.frame != "" && !in.frameIsRow && in.rowsOfOtherFiles == "" && !in.limits.DialectOnly
+	if in.mayBeFrame {
 		return nil
 	}
 	o := in.options.With(&in.dialect)

@@ -40,7 +40,7 @@ func sniff(src record.Source, o Options) (f form, err error) {
 		return f, err
 	}
 	defer func() { err = errors.Join(err, text.Close()) }()
-	b := make([]byte, sniffBytes)
+	b := make([]byte, textfile.Room(src, codec, sniffBytes))
 	n, err := io.ReadFull(text, b)
 	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 		return f, err

@@ -174,7 +174,14 @@ func Splits(files []File, p Packing) []model.Split {
 	}
 	maxSplit, last := p.limits(lists.Of(files, func(f File) int64 { return f.Size }))
 	var ranges []Range
-	owned := map[Range][]int{}
+	// Most files are one range. A map would take four times the memory for them.
+	ofFile, ofPart := make([][]int, len(files)), map[Range][]int{}
+	owned := func(r Range) []int {
+		if groups := ofFile[r.File]; groups != nil {
+			return groups
+		}
+		return ofPart[r]
+	}
 	for i, f := range files {
 		cut := CutFile(i, f.Size, maxSplit)
 		for rg, g := range f.RowGroups {
@@ -183,28 +190,32 @@ func Splits(files []File, p Packing) []model.Split {
 			}
 			n := int((g.Start + g.Bytes/2) / max(maxSplit, 1))
 			r := cut[min(n, len(cut)-1)]
-			if len(owned[r]) == 0 {
+			if len(owned(r)) == 0 {
 				ranges = append(ranges, r)
 			}
-			owned[r] = append(owned[r], rg)
+			if len(cut) == 1 {
+				ofFile[i] = append(ofFile[i], rg)
+			} else {
+				ofPart[r] = append(ofPart[r], rg)
+			}
 		}
 	}
 	switch {
 	case p.Sorted:
 		slices.SortStableFunc(ranges, func(a, b Range) int {
-			return bytes.Compare(files[a.File].sortMin(owned[a]), files[b.File].sortMin(owned[b]))
+			return bytes.Compare(files[a.File].sortMin(owned(a)), files[b.File].sortMin(owned(b)))
 		})
 	case !p.Ordered && !p.Numbered:
 		longestFirst(ranges)
 	}
 	var splits []model.Split
 	for i, bin := range nextFit(ranges, maxSplit, last, p.OpenCost) {
-		s := model.Split{Index: i}
+		s := model.Split{Index: i, Chunks: make([]model.SplitChunk, 0, len(bin))}
 		for _, r := range bin {
-			s.Chunks = append(s.Chunks, files[r.File].Chunk(owned[r]))
+			s.Chunks = append(s.Chunks, files[r.File].Chunk(owned(r)))
 			if p.Numbered {
 				c := &s.Chunks[len(s.Chunks)-1]
-				for _, rg := range owned[r] {
+				for _, rg := range owned(r) {
 					c.Numbers = append(c.Numbers, files[r.File].RowGroups[rg].Number)
 				}
 			}

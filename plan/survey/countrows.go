@@ -17,18 +17,24 @@ import (
 // countedBytes is the size of the row groups that one item of an inspection counts.
 const countedBytes = 32 << 20
 
+// readingConf returns the configuration with which executors read rows for the plan.
+func readingConf(job *compiled.Job, sc *schemas.Schema) (model.JobConf, error) {
+	unpartitioned := partitioning.Result{Rule: model.Partitioning{Kind: model.PartitionNone}}
+	conf, err := tasks.Conf(job, sc, unpartitioned, model.ExecutionStaged)
+	conf.SkipBad = false
+	return conf, err
+}
+
 // askForRows returns a partitioning.Counter that asks the executors of a cluster.
 func askForRows(job *compiled.Job, sc *schemas.Schema) partitioning.Counter {
 	return func(ctx context.Context) map[sample.RowGroup]int64 {
 		if !inspect.OnCluster(ctx) {
 			return nil
 		}
-		unpartitioned := partitioning.Result{Rule: model.Partitioning{Kind: model.PartitionNone}}
-		conf, err := tasks.Conf(job, sc, unpartitioned, model.ExecutionStaged)
+		conf, err := readingConf(job, sc)
 		if err != nil {
 			return nil // the error occurs again when the tasks are made
 		}
-		conf.SkipBad = false
 		items, firsts := countedItems(sc.Input.Files)
 		counted := map[sample.RowGroup]int64{}
 		for i, counts := range measure.Rows.Ask(ctx, &conf, items) {

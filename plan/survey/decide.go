@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/input/footers"
+	"github.com/sluice-engine/sluice/plan/input/sample"
 	"github.com/sluice-engine/sluice/plan/schema/schemas"
 	"github.com/sluice-engine/sluice/plan/schema/widen"
 	"github.com/sluice-engine/sluice/plan/tasks/partitioning"
@@ -35,6 +36,7 @@ func decide(ctx context.Context, r *Request, in *footers.Input, recoded widen.Re
 	if s.Schema, err = schemas.Complete(o, own, fit); err != nil {
 		return nil, err
 	}
+	ctx = sample.WithConf(ctx, readingConf)
 	s.Partitioning, err = partitioning.Decide(ctx, r.FS, &s.Job, r.Purpose, s.Schema, askForRows(&s.Job, s.Schema))
 	if err != nil {
 		return nil, err

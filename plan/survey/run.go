@@ -79,6 +79,7 @@ func Run(ctx context.Context, r Request, l listing.Listing) (*Survey, error) {
 			s.Unplanned = len(l.Files) - len(v.files.Files)
 			return s, nil
 		default:
+			s.footers = nil // only queries plan the same files again, and a sorted job has its own copy of them
 			return s.WithComparison(ctx)
 		}
 	}

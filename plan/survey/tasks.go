@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/input/sample"
 	"github.com/sluice-engine/sluice/plan/tasks"
 	"github.com/sluice-engine/sluice/plan/tasks/groups"
 )
@@ -58,7 +59,7 @@ func (s *Survey) MergeNeighbours(ctx context.Context, j layout.Job) (_ layout.Jo
 // AddCurves returns a compaction that clusters by several columns with the curves of its directories.
 func (s *Survey) AddCurves(ctx context.Context, j layout.Job) (_ layout.Job, err error) {
 	if p := &j.Conf.Partitioning; p.InPlace() && len(s.Job.ClusterBy) > 1 {
-		p.Curves, err = s.Partitioning.Curves(ctx, s.Rows(), groups.Sizes(ctx, s.fs, &j))
+		p.Curves, err = s.Partitioning.Curves(sample.WithConf(ctx, readingConf), s.Rows(), groups.Sizes(ctx, s.fs, &j))
 		p.By = s.Job.ClusterBy
 	}
 	return j, err

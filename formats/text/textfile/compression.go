@@ -145,3 +145,12 @@ func refuseUTF16(src record.Source) error {
 	}
 	return nil
 }
+
+// Room returns the size of a buffer for the first n bytes of a file's text. It is smaller for a tiny file, because
+// clearing the buffer would take longer than reading the file.
+func Room(src record.Source, c Compression, n int64) int64 {
+	if c == None {
+		return min(src.Size, n)
+	}
+	return n
+}

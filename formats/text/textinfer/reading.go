@@ -2,6 +2,7 @@ package textinfer
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
 
@@ -30,7 +31,8 @@ type Options struct {
 	LastYear int64
 }
 
-// Reading decides how the values of a job's CSV files are read. Call Resolve for each file, and then Forms.
+// Reading decides how the values of a job's CSV files are read. Call Observe for all files, then Conclude, then
+// Resolve for each file, and then Forms.
 type Reading struct {
 	feed    *Feed
 	options Options
@@ -63,24 +65,27 @@ type proof struct {
 
 func byName(c model.ColumnForms, name string) int { return strings.Compare(c.Name, name) }
 
-// NewReading collects what the files prove.
-func NewReading(feed *Feed, o Options, files []File) *Reading {
+// NewReading returns a reading without files.
+func NewReading(feed *Feed, o Options) *Reading {
 	r := &Reading{feed: feed, options: o, columns: map[string]*feedColumn{}, before: newEvidence(&feed.Known)}
 	for _, c := range feed.Known.Columns {
 		own := model.ColumnForms{Name: c.Name, Forms: slices.Clone(c.Forms), Null: slices.Clone(c.Null)}
 		r.columns[c.Name] = &feedColumn{ColumnForms: own, earlier: c.Forms}
 	}
-	for i := range files {
-		r.keepDoubtful(&files[i])
-		zone := r.zone(&files[i])
-		for k := range files[i].Columns {
-			r.observe(&files[i], k, zone)
-		}
-	}
-	forms := r.forms()
-	r.after = newEvidence(&forms)
 	return r
 }
+
+// Observe collects what a file proves.
+func (r *Reading) Observe(f *File) {
+	r.keepDoubtful(f)
+	zone := r.zone(f)
+	for i := range f.Columns {
+		r.observe(f, i, zone)
+	}
+}
+
+// Conclude ends the observation.
+func (r *Reading) Conclude() { r.after = newEvidence(new(r.forms())) }
 
 func (r *Reading) zone(f *File) string {
 	if r.feed.Zone == nil {
@@ -196,6 +201,10 @@ type Resolved struct {
 // Resolve decides how the columns of a file are read. Afterwards each of them has the type of its values. The error
 // refuses the file.
 func (r *Reading) Resolve(f *File) ([]Resolved, error) {
+	if slices.ContainsFunc(f.Names, func(name string) bool { return r.columns[name] == nil }) {
+		return nil, errors.New("its columns have changed while the job was planned; run the job again")
+	}
+	r.keepDoubtful(f) // it can be another copy of the sample than the observed one
 	q := question{zone: r.zone(f)}
 	patterned := false // an option's pattern fits a column
 	for i, name := range f.Names {

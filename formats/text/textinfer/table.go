@@ -265,6 +265,8 @@ type Limits struct {
 	Year int
 	// Feed is what earlier jobs have read.
 	Feed Feed
+	// Others is nil if this process reads all samples.
+	Others Others
 }
 
 // The text that is read for a sample: in all, and the least and the most of one file.
@@ -297,7 +299,7 @@ func (l Limits) ReadBytes(src record.Source) int64 {
 func (l Limits) Share(all []record.Source) ([]record.Source, Limits) {
 	picked := all
 	if l.Files > 0 {
-		picked = l.Pick(all)
+		picked, l.Others = l.Pick(all), nil
 	}
 	if l.Year == 0 {
 		l.Year = time.Now().Year()

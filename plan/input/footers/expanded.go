@@ -30,3 +30,10 @@ func (e *Expanded) add(f *parquet.File) {
 		e.ListCodes += codes
 	}
 }
+
+// join adds other files.
+func (e *Expanded) join(other Expanded) {
+	e.Bytes += other.Bytes
+	e.Widest += other.Widest
+	e.ListCodes += other.ListCodes
+}

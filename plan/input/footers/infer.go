@@ -46,7 +46,7 @@ func (r *recordReader) inferRecords(ctx context.Context, sources []record.Source
 	if given != nil && rec.Format == model.FormatArrow {
 		return nil
 	}
-	limits := textinfer.Limits{DialectOnly: given != nil}
+	limits := textinfer.Limits{DialectOnly: given != nil, Others: r.others}
 	if r.Job.From == compiled.NewFiles && r.Dataset != nil && rec.Format == model.FormatNDJSON {
 		limits.Bytes = textinfer.MaxFileBytes // a file has the same fields as in a job of its own
 	}

@@ -40,12 +40,13 @@ func newLeafValues(sc *schema.Schema) []LeafValues {
 	return values
 }
 
-// addStatistics adds the statistics of a file.
-func (k *Kind) addStatistics(f *parquet.File) {
-	for leaf := range k.Values {
-		v := &k.Values[leaf]
-		_, null := k.Schema.Column(leaf).LogicalType().(schema.NullLogicalType) // it may lack statistics
-		if null || (!v.onlyEmptyObjects && !v.isInt64) {
+// valuesOf returns what the statistics of one file show. Its bounds have no path.
+func valuesOf(f *parquet.File) []LeafValues {
+	values := newLeafValues(f.Schema())
+	for leaf := range values {
+		v := &values[leaf]
+		_, null := f.Schema().Column(leaf).LogicalType().(schema.NullLogicalType) // it may lack statistics
+		if null {
 			continue
 		}
 		for rg := range f.NumRowGroups() {
@@ -54,9 +55,19 @@ func (k *Kind) addStatistics(f *parquet.File) {
 			v.Empty = v.Empty && empty
 			v.onlyEmptyObjects = v.onlyEmptyObjects && (empty || unify.AreEmptyObjects(info.Min, info.Max))
 			if v.isInt64 && len(info.Min) == 8 && len(info.Max) == 8 {
-				v.include(binary.LittleEndian.Uint64(info.Min), binary.LittleEndian.Uint64(info.Max), f.Name())
+				v.include(binary.LittleEndian.Uint64(info.Min), binary.LittleEndian.Uint64(info.Max), "")
 			}
 		}
+	}
+	return values
+}
+
+// add adds the values of the file path.
+func (v *LeafValues) add(own *LeafValues, path string) {
+	v.Empty = v.Empty && own.Empty
+	v.onlyEmptyObjects = v.onlyEmptyObjects && own.onlyEmptyObjects
+	if own.least != nil {
+		v.include(own.least.value, own.greatest.value, path)
 	}
 }
 

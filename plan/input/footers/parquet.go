@@ -11,27 +11,33 @@ import (
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compiled"
 )
 
 // parquetReader reads the footers of several files at a time.
 type parquetReader struct {
 	Options
-	partitions  partitionValues
+	question    footerQuestion
 	directories directoryCheck
 
-	mu sync.Mutex // guards in, except its Metadata
-	in *Input
+	mu         sync.Mutex // guards the following fields, except in.Metadata
+	in         *Input
+	partitions partitionValues
+	examples   map[likeness]int // the first file of each likeness that this process has read
 }
 
 // readParquet reads the footers of all files. If the job skips bad files, it leaves out the files that cannot be read.
-func readParquet(ctx context.Context, o Options, found []parquet.Found) (*Input, error) {
-	r := &parquetReader{Options: o, in: newInput(len(found))}
-	if !o.inOutput {
-		r.partitions = newPartitionValues(o.Job, len(found))
+func readParquet(ctx context.Context, o Options, found []parquet.Found) (_ *Input, err error) {
+	r := &parquetReader{Options: o, question: o.footerQuestion(), in: newInput(len(found)),
+		partitions: partitionValues{only: map[string]*constantGroup{}}, examples: map[likeness]int{}}
+	r.directories.skip = r.question.skipDirectories
+	var bad []error
+	if len(o.Known) == 0 && areMany(ctx, found) {
+		bad, err = r.askForFooters(ctx, found)
+	} else {
+		bad, err = o.eachFooter(ctx, found, r.readFooter)
 	}
-	r.directories.skip = o.inOutput || o.Job.Prefer == model.PreferFile || o.Job.InPlace()
-	bad, err := o.eachFooter(ctx, found, r.readFooter)
 	if err != nil {
 		return nil, err
 	}
@@ -39,18 +45,25 @@ func readParquet(ctx context.Context, o Options, found []parquet.Found) (*Input,
 	return r.in, r.in.leaveOut(found, bad)
 }
 
-// eachFooter calls do for several files at a time. It returns the error of each file that the job skips.
+// eachFooter is eachFile for a function that needs the footers.
 func (o *Options) eachFooter(ctx context.Context, found []parquet.Found,
 	do func(i int, f *parquet.File, found parquet.Found) error) ([]error, error) {
-	bad := make([]error, len(found))
-	skips := o.Job.OnBadFile == model.BadFileSkip && !o.inOutput
 	unknown := found
 	if len(o.Known) > 0 {
 		unknown = slices.DeleteFunc(slices.Clone(found), func(f parquet.Found) bool { return o.Known[f.Path] != nil })
 	}
 	defer parquet.Announce(o.FS, unknown, 0)()
-	return bad, parallel.Each(ctx, FilesAtOnce, len(found), func(i int) error {
-		err := o.withFooter(found[i].Path, func(f *parquet.File) error { return do(i, f, found[i]) })
+	return o.eachFile(ctx, len(found), func(i int) error {
+		return o.withFooter(found[i].Path, func(f *parquet.File) error { return do(i, f, found[i]) })
+	})
+}
+
+// eachFile calls do for several files at a time. It returns the error of each file that the job skips.
+func (o *Options) eachFile(ctx context.Context, files int, do func(i int) error) ([]error, error) {
+	bad := make([]error, files)
+	skips := o.Job.OnBadFile == model.BadFileSkip && !o.inOutput
+	return bad, parallel.Each(ctx, FilesAtOnce, files, func(i int) error {
+		err := do(i)
 		if skips && IsDamage(err) {
 			bad[i], err = err, nil
 		}
@@ -72,63 +85,52 @@ func (o *Options) withFooter(path string, do func(*parquet.File) error) error {
 
 // readFooter records what the footer of file i reports.
 func (r *parquetReader) readFooter(i int, f *parquet.File, found parquet.Found) (err error) {
-	if !r.inOutput {
-		if f, err = filemeta.Renamed(f, r.Job.Renames()); err != nil {
-			return err
-		}
+	if f, err = filemeta.Renamed(f, r.question.renames); err != nil {
+		return err
 	}
-	file := scope.FileOf(f, found)
-	leaves := make([]int64, f.Schema().NumColumns())
-	decoded := make([]int64, len(leaves))
-	largest := int64(0)
-	widest := int64(0)
-	codecs := parquet.CodecUse{}
-	codecs.Add(f, found.Path)
-	for rg := range f.NumRowGroups() {
-		g := f.RowGroup(rg)
-		wide := int64(0)
-		for l, leaf := range g.Leaves {
-			leaves[l] += leaf.Compressed
-			decoded[l] += f.DecodedBytes(rg, l)
-			wide = max(wide, leaf.Uncompressed)
-		}
-		largest = max(largest, wide)
-		widest += wide
-	}
-	mins := firstValues(f, r.Job)
-	r.partitions.add(i, f, found.RelPath)
-	differing := r.directories.differing(f, found.RelPath)
-	k := func() int {
-		r.mu.Lock()
-		defer r.mu.Unlock() // also after a panic, or the other readers would wait for ever
-		r.addOverlaps(&file, differing)
-		return r.kindOf(f, i)
-	}()
-	r.in.Metadata.Add(i, k, f)
+	kind := r.addSchema(f, i)
+	r.in.Metadata.Add(i, kind, f)
+	r.addFigures(i, kind, scope.FileOf(f, found), r.question.figuresOf(f, found, &r.directories))
+	return nil
+}
+
+// addSchema records what a file has in common with others, and returns its kind.
+func (r *parquetReader) addSchema(f *parquet.File, i int) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.in.Files[i] = file
-	r.in.KindOf[i] = k
-	r.in.MinValues[i] = mins
-	if largest > LargeChunk {
-		r.in.Remarks.LargeFiles = append(r.in.Remarks.LargeFiles, found.Path)
-	}
-	for l, n := range leaves {
-		r.in.Kinds[k].LeafBytes[l] += n
-		r.in.Kinds[k].DecodedBytes[l] += decoded[l]
-	}
+	kind := r.kindOf(f, i)
 	if r.inOutput {
-		r.in.Kinds[k].addLayout(f)
+		r.in.Kinds[kind].addLayout(f)
 	}
-	r.in.Codecs.AddAll(codecs)
 	for _, column := range f.Simplified() {
 		addSorted(&r.in.Remarks.Simplified, column)
 	}
-	r.in.WidestBytes += widest
-	r.in.Expanded.add(f)
-	r.in.Expansion = max(r.in.Expansion, expansionOf(f))
-	r.in.count(&file)
-	return nil
+	return kind
+}
+
+// addFigures records file i.
+func (r *parquetReader) addFigures(i, kind int, file layout.File, own *figures) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	in, k := r.in, &r.in.Kinds[kind]
+	r.addOverlaps(&file, own.overlaps)
+	r.partitions.add(i, own.spans)
+	in.Files[i] = file
+	in.KindOf[i] = kind
+	in.MinValues[i] = own.firstValues
+	if own.hasLargeChunk {
+		in.Remarks.LargeFiles = append(in.Remarks.LargeFiles, file.Path)
+	}
+	for leaf := range k.Values {
+		k.LeafBytes[leaf] += own.leafBytes[leaf]
+		k.DecodedBytes[leaf] += own.decodedBytes[leaf]
+		k.Values[leaf].add(&own.values[leaf], file.Path)
+	}
+	in.Codecs.AddAll(own.codecs)
+	in.WidestBytes += own.widestBytes
+	in.Expanded.join(own.expanded)
+	in.Expansion = max(in.Expansion, own.expansion)
+	in.count(&file)
 }
 
 // expansionOf returns the ratio of the uncompressed to the compressed bytes of a file.
@@ -147,23 +149,6 @@ func expansionOf(f *parquet.File) float64 {
 func descends(job *compiled.Job) bool {
 	orders := job.SortOrders(job.SortColumns())
 	return len(orders) > 0 && orders[0].Descending
-}
-
-// firstValues returns parquet.File.FirstValue of the first sort column for each row group of a file.
-func firstValues(f *parquet.File, job *compiled.Job) [][]byte {
-	sortBy := job.SortColumns()
-	if len(sortBy) == 0 {
-		return nil
-	}
-	leaf := parquet.LeafIndex(f.Schema(), sortBy[0])
-	if leaf < 0 {
-		return nil
-	}
-	out := make([][]byte, f.NumRowGroups())
-	for rg := range out {
-		out[rg] = slices.Clone(f.FirstValue(rg, leaf, descends(job)))
-	}
-	return out
 }
 
 // leaveOut removes the files that have an error in bad.
@@ -203,13 +188,11 @@ func (r *parquetReader) kindOf(f *parquet.File, file int) int {
 			k.Schema, k.FirstFile = f.Schema(), file
 			k.KeyValue = f.KeyValue()
 		}
-		k.addStatistics(f)
 		return i
 	}
 	k := Kind{Schema: f.Schema(), FirstFile: file, LeafBytes: make([]int64, f.Schema().NumColumns()),
 		Values: newLeafValues(f.Schema()), KeyValue: f.KeyValue()}
 	k.DecodedBytes = make([]int64, len(k.LeafBytes))
-	k.addStatistics(f)
 	r.in.Kinds = append(r.in.Kinds, k)
 	return len(r.in.Kinds) - 1
 }

@@ -1,10 +1,11 @@
 // Package footers reads what each file of a listing reports about itself. That is the footer of a Parquet file, and a
 // sample of the records of a file in another format.
 //
-//	parquet.go   Parquet files; leafvalues.go, overlap.go and wholepartitions.go evaluate their statistics
+//	parquet.go   Parquet files; figures.go, leafvalues.go, overlap.go and wholepartitions.go evaluate their statistics
 //	table.go     the data files of a table
 //	avro.go      the headers of Avro files
 //	records.go   other formats; infer.go, feed.go and textcolumns.go determine the types of text
+//	many.go      so many files that executors read them
 //	like.go      text that is read like another dataset
 //	dataset.go   the footers of the dataset to which a job adds files
 package footers

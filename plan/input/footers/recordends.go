@@ -98,9 +98,27 @@ func tiles(ranges []record.Range, size int64) bool {
 	return end == size
 }
 
+// knownRanges returns the ranges of a file if it need not be opened for them; else nil.
+func (r *recordReader) knownRanges(path string, size int64) []record.Range {
+	if cuts := record.Cut(record.Source{Size: size}, r.rangeBytes()); len(cuts) == 1 && r.in.IsText() {
+		return cuts
+	}
+	return r.inspected[path]
+}
+
+// uncut returns the files without knownRanges.
+func (r *recordReader) uncut(found []parquet.Found) (rest []parquet.Found) {
+	for _, f := range found {
+		if r.knownRanges(f.Path, f.Size) == nil {
+			rest = append(rest, f)
+		}
+	}
+	return rest
+}
+
 // rangesOf returns the ranges of a file.
 func (r *recordReader) rangesOf(ctx context.Context, src record.Source, o formats.Options) ([]record.Range, error) {
-	if cuts, ok := r.inspected[src.Name]; ok {
+	if cuts := r.knownRanges(src.Name, src.Size); cuts != nil {
 		return cuts, nil
 	}
 	return formats.Splits(ctx, r.in.Records.Format, src, r.rangeBytes(), o)

@@ -67,6 +67,8 @@ type recordReader struct {
 	Options
 	in    *Input
 	bytes int64 // of all files
+	// others is set if executors take the samples of text.
+	others textinfer.Others
 	// inspected has the ranges that executors have found, by path.
 	inspected map[string][]record.Range
 }
@@ -107,7 +109,12 @@ func (r *recordReader) read(ctx context.Context, found []parquet.Found, f model.
 	if f == model.FormatArrow { // only its schema is read
 		head = arrowipc.SchemaBytes
 	}
-	done := parquet.Announce(r.FS, found, head)
+	done := func() {}
+	if IsText(f) && areMany(ctx, found) {
+		r.others = r.askForSamples(ctx, found, rec)
+	} else {
+		done = parquet.Announce(r.FS, found, head)
+	}
 	sc, err := r.findColumns(ctx, found, sources, rec, given)
 	done()
 	if err != nil {
@@ -119,7 +126,7 @@ func (r *recordReader) read(ctx context.Context, found []parquet.Found, f model.
 	}
 	r.in.Kinds = []Kind{{Schema: sc, LeafBytes: make([]int64, sc.NumColumns())}}
 	r.inspected = r.askForRanges(ctx, found)
-	defer parquet.Announce(r.FS, found, formats.GuessBytes)()
+	defer parquet.Announce(r.FS, r.uncut(found), formats.GuessBytes)()
 	err = parallel.Each(ctx, FilesAtOnce, len(found), func(i int) (err error) {
 		r.in.Files[i], err = r.cutRecords(ctx, found[i], sources[i])
 		return err

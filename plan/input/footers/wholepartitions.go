@@ -17,8 +17,15 @@ import (
 // because no other rows exist that they could be joined with. The decision uses statistics only. If they are imprecise,
 // a file of the output is smaller than it could be, but never wrong.
 type partitionValues struct {
-	columns []string   // the partition columns; none if the job does not need this decision
-	spans   [][][]span // by file, row group and column
+	// only has the constant row group of each partition; nil if the partition has several.
+	only  map[string]*constantGroup
+	mixed []span // by column: the range of the values in row groups with more than one value
+}
+
+// constantGroup is a row group with rows of one partition.
+type constantGroup struct {
+	file, index int
+	spans       []span
 }
 
 // span describes the values of a column in a row group.
@@ -28,22 +35,25 @@ type span struct {
 	constant bool       // all rows have this value, or all rows are null
 }
 
-func newPartitionValues(job *compiled.Job, files int) partitionValues {
+// spannedColumns returns the partition columns of a job; none if it does not need this decision.
+func spannedColumns(job *compiled.Job) []string {
 	if len(job.PartitionBy) == 0 || job.Partitioning().Kind != model.PartitionValue || len(job.SortColumns()) > 0 {
-		return partitionValues{}
+		return nil
 	}
-	return partitionValues{columns: job.PartitionBy, spans: make([][][]span, files)}
+	return job.PartitionBy
 }
 
-// add reads the statistics of file i. It may be called concurrently for different files.
-func (p *partitionValues) add(i int, f *parquet.File, relPath string) {
-	if len(p.columns) == 0 {
-		return
-	}
-	p.spans[i] = make([][]span, f.NumRowGroups())
-	for rg := range p.spans[i] {
-		for _, name := range p.columns {
-			p.spans[i][rg] = append(p.spans[i][rg], spanOf(f, rg, name, relPath))
+// add adds the spans of a file, by row group and column.
+func (p *partitionValues) add(file int, groups [][]span) {
+	for rg, g := range groups {
+		key, constant := keyOf(g)
+		switch _, known := p.only[key]; {
+		case !constant:
+			p.mixed = union(p.mixed, g)
+		case known:
+			p.only[key] = nil
+		default:
+			p.only[key] = &constantGroup{file: file, index: rg, spans: g}
 		}
 	}
 }
@@ -65,22 +75,9 @@ func spanOf(f *parquet.File, rg int, name, relPath string) span {
 
 // mark sets layout.RowGroup.Alone for the row groups that are a whole partition.
 func (p *partitionValues) mark(files []layout.File) {
-	groupsOfPartition := map[string]int{}
-	var mixed []span // by column: the range of the values in row groups with more than one value
-	for _, groups := range p.spans {
-		for _, g := range groups {
-			if key, constant := keyOf(g); constant {
-				groupsOfPartition[key]++
-			} else {
-				mixed = union(mixed, g)
-			}
-		}
-	}
-	for i, groups := range p.spans {
-		for rg, g := range groups {
-			key, constant := keyOf(g)
-			inMixed := constant && mixed != nil && mayContain(mixed, g)
-			files[i].RowGroups[rg].Alone = constant && groupsOfPartition[key] == 1 && !inMixed
+	for _, g := range p.only {
+		if g != nil {
+			files[g.file].RowGroups[g.index].Alone = p.mixed == nil || !mayContain(p.mixed, g.spans)
 		}
 	}
 }

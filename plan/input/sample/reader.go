@@ -171,7 +171,7 @@ func (r *Reader) eachParquetBatch(ctx context.Context, c *model.SplitChunk, leav
 				return err
 			}
 		}
-		rows, most := as.Rows(rg), r.rowsOfBatch(as, rg, all)
+		rows, most := as.Rows(rg), r.rowsOfBatch(as.Rows(rg), all, func(leaf int) int64 { return as.LeafBytes(rg, leaf) })
 		for b.FirstRow = 0; b.FirstRow < rows; b.FirstRow += int64(b.Rows) {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
@@ -199,14 +199,14 @@ func (r *Reader) eachParquetBatch(ctx context.Context, c *model.SplitChunk, leav
 }
 
 // rowsOfBatch returns the number of rows of a row group that are read at a time.
-func (r *Reader) rowsOfBatch(f *unify.File, rg int, leaves []int) int64 {
+func (r *Reader) rowsOfBatch(rows int64, leaves []int, leafBytes func(leaf int) int64) int64 {
 	most := min(footers.BatchRows, BatchKeyBytes/max(r.KeyBytes, 1)+1)
 	if !r.SmallBatches {
 		return most
 	}
-	bytes := 1 + lists.Sum(leaves, func(leaf int) int64 { return max(f.LeafBytes(rg, leaf), 0) })
+	bytes := 1 + lists.Sum(leaves, func(leaf int) int64 { return max(leafBytes(leaf), 0) })
 	// All long values of a chunk can be within one usual batch.
-	return max(min(most, min(f.Rows(rg), footers.BatchRows)*smallBatchBytes/bytes), 1)
+	return max(min(most, min(rows, footers.BatchRows)*smallBatchBytes/bytes), 1)
 }
 
 // filterLeaves returns the job's filter, nil if it has none, and the given leaves followed by those that the filter

@@ -59,7 +59,7 @@ func Join(o Options, in *footers.Input) (*Columns, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &builder{Options: o, out: Columns{Input: in.Clone(), Schema: merged, Declared: declarations,
+	b := &builder{Options: o, out: Columns{Input: new(*in), Schema: merged, Declared: declarations,
 		notes: slices.Concat(notes, adopted)}}
 	for _, apply := range []func() error{
 		b.checkFileNameColumn, b.printVariants, b.addKnown, b.addTimeParts, b.addDirectories, b.applyGivenTypes,

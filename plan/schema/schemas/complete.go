@@ -68,8 +68,8 @@ func Complete(o Options, own *Columns, fit *Fit) (*Schema, error) {
 			return nil, err
 		}
 	}
-	// The metadata and the sort keys are computed in a copy of the input.
-	in := c.out.Input.Clone()
+	// The metadata are computed in a copy of the input. It shares the files, of which there can be a million.
+	in := new(*c.out.Input)
 	in.Metadata = in.Metadata.Clone()
 	if in.Records != nil {
 		in.Records = new(*in.Records)
@@ -99,7 +99,7 @@ func Complete(o Options, own *Columns, fit *Fit) (*Schema, error) {
 			return nil, err
 		}
 	}
-	return &c.out, nil
+	return new(c.out), nil // a pointer into c would keep the input of the earlier steps in memory
 }
 
 func (c *completion) note(code model.Code, format string, a ...any) {
@@ -298,6 +298,7 @@ func (c *completion) setSortMins() error {
 		return err
 	}
 	leaf := keyer.Leaves()[0]
+	c.out.Input.Files = slices.Clone(c.out.Input.Files)
 	for i := range c.out.Input.Files {
 		m, err := c.out.Mapping(i)
 		if err != nil {
@@ -317,5 +318,6 @@ func (c *completion) setSortMins() error {
 		}
 		c.out.Input.Files[i].RowGroups = groups
 	}
+	c.out.Input.MinValues = make([][][]byte, len(c.out.Input.Files)) // later steps need only the keys
 	return nil
 }

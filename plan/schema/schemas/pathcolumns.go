@@ -92,6 +92,7 @@ func (b *builder) usePathValue(name string, found hive.Found) error {
 		typeOfPaths = found.Node
 	}
 	if typeOfPaths != nil || b.out.Input.Records != nil {
+		b.out.Input = b.out.Input.Clone()
 		for i := range b.out.Input.Files {
 			f := &b.out.Input.Files[i]
 			if _, _, ok := hive.Value(f.RelPath, name); ok && !slices.Contains(f.FromPath, name) {

@@ -3,14 +3,12 @@ package partitioning
 import (
 	"context"
 	"errors"
-	"math"
 	"math/rand/v2"
 	"runtime"
 	"runtime/debug"
 	"sync"
 
 	"github.com/sluice-engine/sluice/internal/lists"
-	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/plan/input/sample"
 	"github.com/sluice-engine/sluice/shuffle/partition"
@@ -120,13 +118,14 @@ func (s *keySampler) small(ctx context.Context) (*partition.Sample, error) {
 	reader := s.rows
 	reader.SmallBatches, reader.FirstRows = true, true
 	probes := s.rows.Draw(max(probesPerRange*s.p.N, cells), 0, 1)
-	err = s.each(ctx, probes, keys.Leaves(), func(g sample.Drawn) error {
-		return reader.EachBatch(ctx, g.RowGroup, keys.Leaves(), func(_ int, b *sample.Batch) error {
-			if !profile.Fits(b.Vectors, sample.Spread(b.Selected, probedRows)) {
+	pick := sample.Pick{Leaves: keys.Leaves(), Spread: probedRows}
+	err = sample.Picks.Each(ctx, &reader, s.readers(pick.Leaves), probes, pick, func(int) func(*sample.Picked) error {
+		return func(p *sample.Picked) error {
+			if !profile.Fits(p.Batch(s.schema.Columns, pick.Leaves)) {
 				return errOtherKeys
 			}
-			return sample.ErrEnough
-		})
+			return nil
+		}
 	})
 	if errors.Is(err, errOtherKeys) {
 		return nil, nil
@@ -144,40 +143,26 @@ func (s *keySampler) read(ctx context.Context, groups []sample.Drawn, share floa
 	var mu sync.Mutex // guards keys
 	reader := s.rows
 	reader.SmallBatches = true
-	return keys, s.each(ctx, groups, keys.Leaves(), func(g sample.Drawn) error {
-		halving := rand.NewPCG(^uint64(g.File), uint64(g.Index))
-		random := rand.New(rand.NewPCG(uint64(g.File), uint64(g.Index)))
-		// The gaps between the taken rows have a geometric distribution, so the other rows need no random number.
-		rate := -math.Log1p(-min(share/g.Chance, 1))
-		gap := func() int { return int(random.ExpFloat64() / rate) }
-		next := gap()
-		return reader.EachBatch(ctx, g.RowGroup, keys.Leaves(), func(_ int, b *sample.Batch) error {
-			rows := b.Selected[:0]
-			for ; next < len(b.Selected); next += 1 + gap() {
-				rows = append(rows, b.Selected[next])
-			}
-			next -= len(b.Selected)
+	pick := sample.Pick{Leaves: keys.Leaves(), Share: share}
+	err = sample.Picks.Each(ctx, &reader, s.readers(pick.Leaves), groups, pick, func(i int) func(*sample.Picked) error {
+		halving := rand.NewPCG(^uint64(groups[i].File), uint64(groups[i].Index))
+		return func(p *sample.Picked) error {
+			vecs, rows := p.Batch(s.schema.Columns, pick.Leaves)
 			mu.Lock()
 			defer mu.Unlock()
-			keys.Add(b.Vectors, rows, halving)
+			keys.Add(vecs, rows, halving)
 			return nil
-		})
+		}
 	})
+	return keys, err
 }
 
-// each calls read for several row groups at a time. It continues after damaged files that the job leaves out.
-func (s *keySampler) each(ctx context.Context, groups []sample.Drawn, leaves []int,
-	read func(sample.Drawn) error) error {
-	readers := s.rows.Goroutines(max(affordableReaders(), rangeReaders))
+// readers returns the number of row groups of which this process reads some leaves at a time.
+func (s *keySampler) readers(leaves []int) int {
 	if s.out.KeyBytes > 0 || s.rows.HasLargeTexts(leaves) { // each reader has a page of keys, and their dictionary
-		readers = longKeyReaders
+		return longKeyReaders
 	}
-	return parallel.Each(ctx, readers, len(groups), func(i int) error {
-		if err := read(groups[i]); !errors.Is(err, sample.ErrEnough) && !s.rows.Skips(err) {
-			return err
-		}
-		return nil
-	})
+	return s.rows.Goroutines(max(affordableReaders(), rangeReaders))
 }
 
 // affordableReaders returns the number of readers for which the process has cores and memory.

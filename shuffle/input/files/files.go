@@ -50,6 +50,8 @@ type Config struct {
 	Uncached bool
 	// InTask states that a failure ends a job, which can begin again with the type that a value of text needs.
 	InTask bool
+	// WholeRanges reads each chunk of records, which must have one range, in the batches of a plan's samples.
+	WholeRanges bool
 	// Look may be nil.
 	Look Look
 }
@@ -129,6 +131,9 @@ func New(c Config) (*Source, error) {
 	}
 	s := &Source{threads: max(c.Threads, 1), maxOpen: c.MaxOpen, opener: o, parts: partsOf(c.Conf, c.Split.Chunks),
 		aheadBytes: resources.Loaded.Of(c.MemoryBytes), changed: make(chan struct{}, 1), masks: masking{file: masks}}
+	if c.WholeRanges {
+		s.parts = lists.Of(c.Split.Chunks, func(c model.SplitChunk) part { return part{SplitChunk: c} })
+	}
 	s.maxWhole = int(resources.TinyFiles.Of(c.MemoryBytes) / parquet.WholeBytes)
 	s.maxSteps = s.threads
 	if len(s.parts) > 0 && s.parts[0].ETag != "" {
