@@ -85,8 +85,11 @@ uneven-sizes: $(UNEVEN_NEEDS) ## Only compare the sizes of these files with pyar
 	SLUICE_BINARY=$(abspath $(SLUICE)) SLUICE_DUCKDB=$(BIN)/duckdb PYTHONPATH=python/src:python/tests \
 	  $(PYTHON) -m uneven --sizes-only --datasets $(DATASETS) --seed $(SEED) $(ARGS)
 
-.PHONY: scale
-scale: ## Measure the coordinator with 1,000 simulated executors (go doc ./coordinator/sim/scale)
+.PHONY: scale scale-sim
+scale: build tool-duckdb $(if $(ARGS),,scale-sim) ## Check real clusters with 10 TB and a million files; ARGS="sort --size 0.1" selects; needs 50 GB in BENCH_WORK
+	$(PYTHON3) bench/scale.py $(BIN)/sluice $(or $(BENCH_WORK),bench/data) $(ARGS)
+
+scale-sim: ## Measure the coordinator with 1,000 simulated executors (go doc ./coordinator/sim/scale)
 	go run ./coordinator/sim/scale $(ARGS)
 
 SWEEP ?= 300

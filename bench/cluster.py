@@ -38,6 +38,7 @@ class Cluster:
         self.directory = directory
         # Fewer threads than executors means one thread each: more than cores, but no executor without.
         self.threads = max(1, threads // EXECUTORS)
+        self.executors = EXECUTORS
         self.executor_flags = executor_flags
         self.memory = memory
         self.processes: list[subprocess.Popen[bytes]] = []
@@ -55,12 +56,12 @@ class Cluster:
             self.directory.mkdir(parents=True)
             self._start("coordinator", "--listen", self.address, "--data-dir", str(self.directory / "coordinator"))
             self._wait_for("a healthy coordinator", lambda: self._ask("health", self.address) is not None)
-            for number in range(EXECUTORS):
+            for number in range(self.executors):
                 scratch = self.scratch(number)
                 scratch.mkdir()
                 self._start("executor", "--coordinator", self.address, "--temp-dir", str(scratch), "--threads",
                             str(self.threads), "--memory-limit", self.memory, *self.executor_flags)
-            self._wait_for(f"{EXECUTORS} executors", self._all_registered)
+            self._wait_for(f"{self.executors} executors", self._all_registered)
         except BaseException:
             self._stop()
             raise
@@ -100,7 +101,7 @@ class Cluster:
 
     def _all_registered(self) -> bool:
         found = self._ask("get", "executors", "--coordinator", self.address, "-o", "json")
-        return found is not None and [e["state"] for e in json.loads(found)] == ["alive"] * EXECUTORS
+        return found is not None and [e["state"] for e in json.loads(found)] == ["alive"] * self.executors
 
     def _stop(self) -> None:
         # Executors first: the coordinator has to see them leave.
