@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/internal/packed"
+	"github.com/sluice-engine/sluice/internal/weburl"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/storage"
@@ -38,9 +39,12 @@ const (
 )
 
 // areMany reports whether executors should read files. Without an ETag, they could see another version of an object.
+// Only this process knows the encoding that a web server has stated.
 func areMany(ctx context.Context, found []parquet.Found) bool {
-	return len(found) >= ManyFiles && inspect.OnCluster(ctx) &&
-		!slices.ContainsFunc(found, func(f parquet.Found) bool { return f.ETag == "" && storage.IsURL(f.Path) })
+	staysHere := func(f parquet.Found) bool {
+		return storage.IsURL(f.Path) && (f.ETag == "" || weburl.Charset(f.Path) != "")
+	}
+	return len(found) >= ManyFiles && inspect.OnCluster(ctx) && !slices.ContainsFunc(found, staysHere)
 }
 
 // requestFor returns the request of a question for all files. headBytes is that of vfs.Announcement.
