@@ -2,7 +2,6 @@ package work
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/sluice-engine/sluice/dataset/publish/commit"
@@ -62,7 +61,7 @@ func (w *Work) completeList(ctx context.Context, out target, p publisher, a comm
 		if err == nil && a.Rewrite != nil { // the last files have rows of earlier runs
 			files = files[:max(int64(len(files))-a.Rewrite.Files, 0)]
 		}
-		return slices.DeleteFunc(files, commit.IsEmptyFile), err
+		return files, err
 	}
 	if err := w.lists().Complete(ctx, a.List, a.ExpectedRows, added, time.Now()); err != nil {
 		return out.explainDraft(&a.Conf, err)

@@ -13,6 +13,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/publish/readfs"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
@@ -99,6 +100,7 @@ func (s Store) Complete(ctx context.Context, c *layout.ListChange, rows int64, a
 	}
 	run.FilesWritten = int64(len(files))
 	run.Time = now.UTC()
+	files = slices.DeleteFunc(files, commit.IsEmptyFile) // its partition is made up
 	f.Places = append(f.Places, placesOf(files, f.Covers)...)
 	f.Places = append(f.Places, emptiedPlaces(f.Replaces, files, f.Version.Number)...)
 	f.Covers, f.Replaces = nil, nil
