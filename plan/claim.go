@@ -100,6 +100,7 @@ func (r *Request) claimFiles(ctx context.Context, fsys *readfs.FS, p *Plan, befo
 		return err
 	}
 	j.Notes = append(j.Notes, notes...)
+	j.Notes = append(j.Notes, replace.LostPartitioning(&p.Job, listed.Old)...)
 	if replace.Empties(p.Findings, &j.Replacement, listed.Old) {
 		j.Conf.NewOutput = true
 		if p.Changes.Empty != nil {

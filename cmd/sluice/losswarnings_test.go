@@ -122,3 +122,24 @@ func TestAnUpsertWarnsIfItErasesAList(t *testing.T) {
 		s.wantWarning(job, "erases stored values of tags", id == 3)
 	}
 }
+
+func TestALoadWarnsIfAnEmptiedDatasetLosesItsPartitions(t *testing.T) {
+	for _, option := range []string{"", " --partition-by k", " --mode append"} {
+		s := newScene(t, "", "")
+		s.write("a.csv", "id,k\n1,x\n")
+		s.must("repartition a.csv --out mart --partition-by k")
+		s.must("delete mart --where 'id > 0'")
+		s.wantWarning("repartition a.csv --out mart"+option, "was partitioned by k", option == "")
+	}
+}
+
+func TestFilesThatMayBeTwoTablesGetAWarning(t *testing.T) {
+	for _, job := range []string{"delete export --where 'id = 1'", "compact export --unique-by id"} {
+		for _, name := range []string{"products", "customers_legacy"} {
+			s := newScene(t, "", "")
+			s.asParquet("export/customers.parquet", "id,name,email\n1,a,b\n2,a,b\n")
+			s.asParquet("export/"+name+".parquet", "id,name,price\n1,a,3\n3,a,3\n")
+			s.wantWarning(job, "two tables", name == "products")
+		}
+	}
+}

@@ -91,6 +91,8 @@ func TestGermanNumbersFollowTheDelimiter(t *testing.T) {
 		{stock, "out.csv --select day,month", "13.02.2026,2024.10\n", ""},
 		{"id;v\n1;1.50\n", "out.csv", "1,1.50\n", ""},
 		{"id;v\n1;1.200\n", "out.csv", "1,1.200\n", warned},
+		{stock + "15.02.2026;k.A.;1,00;2024.12\n", "out.csv", ",1.200,", warned},
+		{stock + "15.02.2026;k.A.;1,00;2024.12\n", "out.csv --csv-null k.A.", ",1200,", converted},
 		{"id;v\n1;1.200\n", "out.csv --decimal ,", "1,1200\n", ""},
 		{strings.Replace(longLog(";0,5;", "850", "1.200"), "0,5", "price", 1), "out.csv", "\n1200,0.5,", converted},
 	} {

@@ -52,7 +52,9 @@ func Dataset(ctx context.Context, fsys vfs.FS, job *compiled.Job) (o survey.Outp
 		return o, err
 	}
 	// This precedes the comparison with the input, whose advice would be wrong for a folder of datasets.
-	return o, guard.OneDataset(ctx, fsys, job, files)
+	warnings, err := guard.OneDataset(ctx, fsys, job, files)
+	o.Notes = append(o.Notes, warnings...)
+	return o, err
 }
 
 // Searched returns the plain files in which a job searches for stored rows, and notes about those that it leaves out.

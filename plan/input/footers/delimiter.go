@@ -44,6 +44,12 @@ func (r *recordReader) noteDelimiterChange(c delimiterChange, rec *Records) {
 			"the numbers in %s get the standard form, such as 1234.5, because the delimiter changes from %q to %q; "+
 				"%s keeps the cells as they are", model.NameSome(names), c.from, c.to, option))
 	}
+	if names := r.numbersAmongText(rec); c.from != "" && len(names) > 0 {
+		r.in.Notes = append(r.in.Notes, model.CodeTextDialect.Warningf(
+			"the numbers in %s stand among text and are copied, but the delimiter changes from %q to %q, so readers may "+
+				"take 1.200 for 1.2; if that text means a missing value, name it with --csv-null, or keep the delimiter with %s",
+			model.NameSome(names), c.from, c.to, option))
+	}
 	if c.from != ";" {
 		return
 	}
@@ -62,4 +68,15 @@ func (r *recordReader) noteDelimiterChange(c delimiterChange, rec *Records) {
 				"may take 1.200 for 1.2; --decimal , or --decimal . converts them, and %s keeps the delimiter",
 			model.NameSome(open), c.from, c.to, option))
 	}
+}
+
+// numbersAmongText returns the columns of text in which most values are numbers with a decimal comma.
+func (r *recordReader) numbersAmongText(rec *Records) (names []string) {
+	for _, f := range rec.Sample.Schema.Fields() {
+		isText := f.Type.ID() == arrow.STRING && !r.hasGivenType(f.Name)
+		if isText && r.selects(f.Name) && rec.Sample.Spelled[f.Name].Form.Decimal == "," {
+			names = append(names, f.Name)
+		}
+	}
+	return names
 }

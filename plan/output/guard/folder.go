@@ -28,15 +28,16 @@ var valueName = lazy.Regexp(`(?i)^(\d[thz]?|[-+_.: ]|%3a|[qw]\d|jan(uary)?|feb(r
 
 // OneDataset refuses the output of a job by key or condition if it is a pattern, or a folder of datasets. files
 // are its data files. A dataset whose directories and files differ only in numbers and dates costs no request.
-func OneDataset(ctx context.Context, fsys vfs.FS, job *compiled.Job, files []parquet.Found) error {
+// It returns a warning if the files may or may not be one dataset.
+func OneDataset(ctx context.Context, fsys vfs.FS, job *compiled.Job, files []parquet.Found) (model.Notes, error) {
 	if !job.ChangesRows() && !job.Again && job.Replaces != compiled.ReplacePartitions {
-		return nil
+		return nil, nil
 	}
 	if err := NoPattern(ctx, fsys, job.Out); err != nil {
-		return err
+		return nil, err
 	}
 	if err := checkMembers(ctx, fsys, job, files); err != nil {
-		return err
+		return nil, err
 	}
 	return checkTableFiles(ctx, fsys, job, files)
 }

@@ -29,6 +29,7 @@ var (
 	randomPart = lazy.Regexp(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{16,}|\d{8}_\d{6}_\d{5}_\w{5}`)
 	// plainWord matches the words in names of files that say nothing about their rows.
 	plainWord = lazy.Regexp(`^(part|data|file|batch|chunk|tid|old|new|before|after|first|second|` +
+		`legacy|current|latest|previous|backfill|` +
 		`(mon|tues|wednes|thurs|fri|satur|sun)day|parquet|parq|pq|csv|(nd)?json|arrow|snappy|zstd?|gz|gzip|lz|raw)$`)
 	// timeName matches the names of columns with times, which exports often store as text or numbers.
 	timeName = lazy.Regexp(`(^|_)(ts|dt|time|timestamp|date|datetime)$|_(at|on)$|` +
@@ -36,7 +37,7 @@ var (
 )
 
 // checkTableFiles refuses a folder with a file for each table, such as orders.parquet and customers.parquet.
-func checkTableFiles(ctx context.Context, fsys vfs.FS, job *compiled.Job, files []parquet.Found) error {
+func checkTableFiles(ctx context.Context, fsys vfs.FS, job *compiled.Job, files []parquet.Found) (model.Notes, error) {
 	var named, others []parquet.Found
 	seen := map[string]bool{}
 	for _, f := range files {
@@ -47,23 +48,30 @@ func checkTableFiles(ctx context.Context, fsys vfs.FS, job *compiled.Job, files 
 		}
 	}
 	if len(named)+len(others) < 2 {
-		return nil
+		return nil, nil
 	}
 	kinds, err := existing.Schemas(ctx, fsys, slices.Concat(listing.SpreadWithEnds(named, maxSubjects), others), job)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	tables := lists.Of(kinds, tableFileOf)
+	var warnings model.Notes
 	for i, b := range tables {
 		for _, a := range tables[:i] {
-			if areTwoTables(job, a, b) {
-				return model.Failf(model.ReasonUser, "%s is a folder of datasets, because most columns of %s and %s "+
+			likely, possibly := areTwoTables(job, a, b)
+			if possibly && warnings == nil {
+				warnings = model.Notes{model.CodeDataRemoved.Warningf("%s and %s each have columns that the other "+
+					"lacks, and the job selects rows in both; if they are two tables, give each a directory of its own",
+					a.path, b.path)}
+			}
+			if likely {
+				return nil, model.Failf(model.ReasonUser, "%s is a folder of datasets, because most columns of %s and %s "+
 					"differ, and a key or a condition would select rows in both: give each a directory of its own",
 					job.Out, a.path, b.path)
 			}
 		}
 	}
-	return nil
+	return warnings, nil
 }
 
 // subjectOf returns the words in the name of a file that can name a table: orders for orders-2024-may.parquet.
@@ -114,23 +122,24 @@ func isTime(n schema.Node) bool {
 
 // areTwoTables reports whether each of two files has more columns of its own than both share. The columns of one
 // dataset change with time, too, but then most of them stay. A key and times prove nothing, because most tables have
-// an id and a created_at.
-func areTwoTables(job *compiled.Job, a, b tableFile) bool {
+// an id and a created_at. If both numbers are equal, files that are named like tables are possibly two.
+func areTwoTables(job *compiled.Job, a, b tableFile) (likely, possibly bool) {
 	key := lists.Of(job.UniqueBy, strings.ToLower)
 	ofA, ofB := lists.Without(a.columns, key), lists.Without(b.columns, key)
 	shared := lists.Without(ofA, lists.Without(ofA, ofB))
 	numOwn := min(len(ofA), len(ofB)) - len(shared)
 	if isDeduplicated(job, a.path) && isDeduplicated(job, b.path) && numOwn > len(shared) {
-		return true
+		return true, true
 	}
 	// One other column is a renamed one, unless both files are named like tables.
-	isRenamed := numOwn == 1 && min(len(a.subject), len(b.subject)) <= 1
+	areNamed := min(len(a.subject), len(b.subject)) > 1
+	isRenamed := numOwn == 1 && !areNamed
 	if a.subject == b.subject || isRenamed {
-		return false
+		return false, false
 	}
 	numShared := len(lists.Without(shared, slices.Concat(a.times, b.times)))
 	if len(key) == 0 { // one of them is taken for the key
 		numShared = max(numShared-1, 0)
 	}
-	return numOwn > numShared
+	return numOwn > numShared, areNamed && numOwn >= max(numShared, 1)
 }

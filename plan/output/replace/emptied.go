@@ -10,11 +10,13 @@ import (
 
 	"github.com/sluice-engine/sluice/dataset/hive"
 	"github.com/sluice-engine/sluice/dataset/publish"
+	"github.com/sluice-engine/sluice/dataset/publish/commit"
 	"github.com/sluice-engine/sluice/dataset/scope"
 	"github.com/sluice-engine/sluice/formats/parquet"
 	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
+	"github.com/sluice-engine/sluice/plan/compiled"
 )
 
 // Empties reports whether a delete or --replace-where removes all data files of an output. A job without rows then
@@ -57,6 +59,21 @@ func EmptyDir(conf *model.JobConf, old []layout.OldFile) (dir string, _ error) {
 		dir = path.Join(dir, own)
 	}
 	return dir, nil
+}
+
+// LostPartitioning returns a warning if a job without partitions loads an emptied dataset that had some. If other
+// programs continue to add partitions, Spark reads only those.
+func LostPartitioning(job *compiled.Job, old []layout.OldFile) model.Notes {
+	if !job.NeedsEmpty() || len(job.PartitionBy) > 0 {
+		return nil
+	}
+	for _, f := range old {
+		if column, _, ok := strings.Cut(f.Path, "="); ok && commit.IsEmptyFile(f.Path) && !strings.HasPrefix(column, "../") {
+			return model.Notes{model.CodePartitioning.Warningf("%s was partitioned by %s before it was emptied, and this "+
+				"job writes no partitions; --partition-by keeps them", job.Out, column)}
+		}
+	}
+	return nil
 }
 
 // valuesOf returns the values that the directories of some files give to a column.
