@@ -105,7 +105,7 @@ class Delta:
             self.verbs = [[*KEEP, "--exclude", other.dir]]
             return other
         listed = kit.spark().table(self.name).inputFiles()
-        other = borrower(self, seed, rng, [Path(unquote(name.removeprefix("file:"))) for name in listed])
+        other = borrower(self, seed, rng, [local(name) for name in listed])
         # Sluice now changes the directory only as the Iceberg table.
         sluice(BINARY, "compact", *self.ours, "--expire-snapshots", self.expiry, codes=(2,))
         self.verbs, self.ours = [["keep", "--compact-after", "1000h"]], other.ours
@@ -140,6 +140,12 @@ def borrower(table, seed, rng, paths):
     append.commit()
     kit.run(f"INSERT {rng.choice(['INTO', 'OVERWRITE'])} {other.name} {ROWS.format(2000, 2040)}")
     return other
+
+
+def local(name):
+    """Returns the file that Spark names. It escapes only some of its paths."""
+    path = Path(name.removeprefix("file:"))
+    return path if path.exists() else Path(unquote(str(path)))
 
 
 def files(table):
@@ -181,8 +187,7 @@ def play(kind, seed):
     shutil.copy(example, example.with_name("young.parquet"))
 
     before, versions = files(table), table.kept()
-    named = [Path(name.removeprefix("file:")) for name in table.orphans()]
-    theirs = {path if path.exists() else Path(unquote(str(path))) for path in named} & before
+    theirs = {local(name) for name in table.orphans()} & before
     with ThreadPoolExecutor() as pool:
         removal = pool.submit(sluice, BINARY, "keep", *table.ours, "--remove-orphans", "3d", "--compact-after", "1000h")
         kit.run(f"INSERT INTO {table.name} {ROWS.format(1000, 1040)}")
