@@ -1,25 +1,13 @@
 // Command scale measures the core of the coordinator with a large cluster: CPU time, memory, and the sizes of messages,
 // the journal and a snapshot. The executors are simulated. They report results without doing any work.
 //
-// # Measured
-//
-// `make scale` simulates 100 TB in 800,000 files: 10,000 map tasks and 10,000 reduce tasks on 1,000 executors with 8
-// threads. The times are CPU time of the core's only thread, on 2 virtual cores of an AMD EPYC.
-//
-//	submit and plan                     0.16 s    243 MiB of log
-//	all map outputs are reported        4.3 s     782 MiB
-//	the reduce tasks are planned        0.32 s    2.4 MiB
-//	5,000 reduce tasks are reported     0.25 s    8.5 MiB
-//	the heartbeats of 10 s              0.27 s
-//	a snapshot of 60 MiB                1.1 s     the first one takes 3.7 s, because it packs the plan
-//	a new leader restores it            2.6 s
-//
-// The live heap is 464 MiB. A snapshot follows every 32 MiB of entries, so the log takes about 48 MiB on disk. A new
-// leader needs 4 to 6 s after its election. The largest message has 140 KiB, and the largest entry 198 KiB.
+// `make scale-sim` simulates 100 TB in 888,000 files: 222,000 map tasks and 10,000 reduce tasks on 1,000 executors with
+// 8 threads. It has no planner, no Raft and no real executors, so it shows only a part of what a coordinator needs.
 //
 // # Calculated
 //
-// These figures assume files of 125 MB, the default options, and 1 GiB for each attempt.
+// These figures assume files of 125 MB, the default options, 1 GiB for each attempt, and no bands. At 10 TB, bands turn
+// 10,000 partitions into about 1,000 reduce tasks, with blocks that are ten times as large.
 // `go test ./model/layout -run TenTerabytes` checks the numbers of tasks.
 //
 //	                                             10 TB, 100 executors    100 TB, 1,000 executors
@@ -33,9 +21,8 @@
 // # The first limits
 //
 //   - Blocks of 45 kB are random reads, so the scratch disk should be an SSD. With -n 2000 they have 225 kB.
-//   - The reports grow with map tasks times partitions. At 100 TB the coordinator would take snapshots all the time,
-//     unless --split-size 10GiB reduces the map tasks to about 12,000.
-//   - The plan of some millions of files exceeds 256 MiB, above which the coordinator takes no snapshot.
+//   - The reports grow with map tasks times partitions. At 100 TB, --split-size 10GiB reduces the map tasks to about
+//     12,000.
 //
 // The number of executors is no limit: the heartbeats of 10,000 would take a third of a core. Partition values cost
 // a quarter of a millisecond for each file: one process with --memory-limit 1GiB --threads 2 writes 20 million narrow
