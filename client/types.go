@@ -1554,7 +1554,7 @@ const (
 //	// Compare orders keys by bucket, then path.
 //	func (k PartitionKey) Compare(o PartitionKey) int
 //
-//	// Shared reports whether it is the key of many values of a bucket; see SharedPath.
+//	// Shared reports whether it is the key of many partitions; see SharedPath and BandPath.
 //	func (k PartitionKey) Shared() bool
 //
 //	func (k PartitionKey) String() string
@@ -2226,6 +2226,7 @@ type Directory = layout.Directory
 //		Partitioning string
 //		Execution    Execution // how rows are moved to their files
 //		TwoLevels    bool            // see model.Partitioning
+//		Bands        int             // groups of partitions that are shuffled together
 //		Codec        string
 //		FilesIn      Figure
 //		RowsIn       Figure

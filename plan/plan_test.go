@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/compiled"
+	"github.com/sluice-engine/sluice/plan/schema/schemas"
 	"github.com/sluice-engine/sluice/plan/survey"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
@@ -69,6 +70,13 @@ func look(t *testing.T, spec model.JobSpec) (*survey.Survey, error) {
 	return Look(context.Background(), spec, survey.Request{FS: vfs.OS})
 }
 
+// lookForQuery returns a survey that keeps its footers for further ones.
+func lookForQuery(t *testing.T, spec model.JobSpec) (*survey.Survey, error) {
+	t.Helper()
+	spec.Normalize()
+	return Look(t.Context(), spec, survey.Request{FS: vfs.OS, Purpose: schemas.ForQuery})
+}
+
 // The second survey of an input reads the files of the first one.
 func TestSurveyWithJob(t *testing.T) {
 	in := t.TempDir()
@@ -78,7 +86,7 @@ func TestSurveyWithJob(t *testing.T) {
 	write("a.parquet", "x", "y")
 	write("b.parquet", "x")
 	spec := model.JobSpec{Input: []string{in}, Out: in + "-out", PartitionBy: []string{"type"}}
-	first, err := look(t, spec)
+	first, err := lookForQuery(t, spec)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -242,7 +250,7 @@ func TestLaterStepsChangeNoEarlierValue(t *testing.T) {
 	in := t.TempDir()
 	twoColumns(t, filepath.Join(in, "a.parquet"), arrow.PrimitiveTypes.Int64, []string{"x", "y"})
 	twoColumns(t, filepath.Join(in, "b.parquet"), arrow.PrimitiveTypes.Int64, []string{"z"})
-	s, err := look(t, model.JobSpec{Input: []string{in}, Out: in + "-out", N: 2, ShuffleRows: "1"})
+	s, err := lookForQuery(t, model.JobSpec{Input: []string{in}, Out: in + "-out", N: 2, ShuffleRows: "1"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ func (j *job) idsByPartition(t *testing.T) map[string][]int64 {
 
 // With bands every row is in the same partition, and at the same place, as without them: in memory and on scratch.
 func TestBandsKeepEachRowInItsPlace(t *testing.T) {
-	files, want := oneGroup(t, 4, 120)
+	files, want := typesFiles(t, 1, 4, 100, 20)
 	id := []string{"id"}
 	for name, spec := range map[string]model.JobSpec{
 		"hash":            {By: id, N: 40},
@@ -59,7 +59,7 @@ func TestBandsKeepEachRowInItsPlace(t *testing.T) {
 			}
 			plain := plan()
 			plain.runAll(t)
-			for _, memory := range []int64{64 << 20, 30_000} {
+			for _, memory := range []int64{64 << 20, 100_000} {
 				j := plan()
 				p := layout.WithBands(j.conf.Partitioning, 2)
 				if p.Parts == 0 {
@@ -147,8 +147,8 @@ func TestSlicesAfterTinyMapTasksFetchLittleElse(t *testing.T) {
 	if _, err := gen.Events(t.Context(), gen.Options{Dir: in, Rows: 100_000, Files: 50, Types: 3, Seed: 1}); err != nil {
 		t.Fatal(err)
 	}
-	j, planned := surveyed(t, model.JobSpec{Input: []string{in}, N: 1, SortWithin: []string{"device_id"}, SplitSize: 4 << 20,
-		TargetFileSize: 1 << 20, NoFsync: true}, 2, model.ExecutionStaged)
+	j, planned := surveyed(t, model.JobSpec{Input: []string{in}, N: 1, SortWithin: []string{"device_id"},
+		SplitSize: 4 << 20, TargetFileSize: 1 << 20, NoFsync: true}, 2, model.ExecutionStaged)
 	j.conf.SlicesAll, j.conf.PieceRows = true, 2000
 	j.conf.SortedBytes, j.conf.LargestBytes = planned.BytesIn.Value, planned.BytesIn.Value
 	j.runAll(t)

@@ -13,7 +13,7 @@ import (
 
 // WithJob returns a survey of the same files with other options, such as other columns or another partitioning. It
 // reads no footer again, so all stages of a job read the same rows, and options that determine how files are read must
-// be equal.
+// be equal. A survey for schemas.ForFiles has released its footers, and cannot be the receiver.
 func (s *Survey) WithJob(ctx context.Context, job compiled.Job) (*Survey, error) {
 	job.JSONRows = cmp.Or(job.JSONRows, s.footers.JSONRows())
 	job.CSVTrim, job.Types = s.Job.CSVTrim, s.Job.Types

@@ -45,7 +45,9 @@ type sorter struct {
 }
 
 // byKeys reports whether the rows of a partition are sorted by the keys of the job.
-func (s *sorter) byKeys(id int) bool { return s.keyer != nil && s.partitions[id].Path != model.BandPath }
+func (s *sorter) byKeys(id int) bool {
+	return s.keyer != nil && s.partitions[id].Path != model.BandPath
+}
 
 // slicedRows returns the function that limits the pieces of a partition with some rows of a run, so that the tasks
 // which write its slices fetch little else. Runs that follow each other in order have narrow ranges of keys anyway.

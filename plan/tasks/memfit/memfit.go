@@ -79,9 +79,9 @@ func noteOnColumns(sc *schemas.Schema, limit int64) model.Notes {
 
 // Partitions returns a partitioning that is adapted to the memory of an attempt, which must have room for an open chunk
 // of each partition and column; 0 means that it is unknown. It lowers the number of values with partitions of their
-// own, and a number of hash partitions that has grown with the input. Without bands, the numbered partitions of a staged
-// job cannot share chunks, so it returns a note if there are too many of them. A fused attempt limits its partitions
-// by itself.
+// own, and a number of hash partitions that has grown with the input. Without bands, the numbered partitions of a
+// staged job cannot share chunks, so it returns a note if there are too many of them. A fused attempt limits its
+// partitions by itself.
 func Partitions(sc *schemas.Schema, r partitioning.Result, memory int64,
 	execution model.Execution) (_ partitioning.Result, notes model.Notes) {
 	if memory == 0 {
