@@ -104,7 +104,8 @@ func Sum(r *layout.Replacement, partitions []Partition, written Written) *model.
 	if r.Filtered {
 		sum.Warnings = warningsOnFilter(partitions, written)
 	}
-	if r.Scope == layout.ScopeAll && !r.KeepsRows && len(sum.Warnings) == 0 {
+	// A job that reads the rows which it replaces has its own note on those that it drops.
+	if r.Scope == layout.ScopeAll && !r.KeepsRows && carried == 0 && len(sum.Warnings) == 0 {
 		sum.Warnings = WarningsOnTotal(partitions, now).Texts()
 	}
 	return sum
