@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/input/measure"
 	"github.com/sluice-engine/sluice/plan/input/newfiles"
 	"github.com/sluice-engine/sluice/plan/input/sample"
+	"github.com/sluice-engine/sluice/plan/tasks/partitioning"
 	"github.com/sluice-engine/sluice/shuffle/losers"
 )
 
@@ -16,5 +17,5 @@ import (
 var inspections = append([]inspect.AnyKind{
 	footers.RecordEnds, measure.Rows, measure.RowBytes, measure.Keys, landing.Fingerprint, newfiles.Readable,
 	compact.Intact, compact.IntactInTable, verify.WrittenRows, verify.WrittenHash, verify.RewrittenHash, losers.Keyed,
-	footers.Footers, footers.TextSamples, sample.Picks,
+	footers.Footers, footers.TextSamples, sample.Picks, partitioning.KeyCounts,
 }, losers.Inspections...)

@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-engine/sluice/plan/input/footers"
 	"github.com/sluice-engine/sluice/plan/input/sample"
 	"github.com/sluice-engine/sluice/plan/survey"
+	"github.com/sluice-engine/sluice/plan/tasks/partitioning"
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
@@ -42,9 +43,11 @@ func planned(ctx context.Context, t *testing.T, options string) (found []any, op
 	}
 	j, err := s.Tasks("j", "u", 1, model.ExecutionStaged)
 	plantest.Must(t, err)
+	j, err = s.MergeNeighbours(ctx, j)
+	plantest.Must(t, err)
 	in := s.Schema.Input
 	summary := fmt.Sprint(plantest.Columns(s.Schema.Columns), "; ", len(j.Conf.Partitioning.Bounds), " bounds, ",
-		len(j.Skipped), " skipped")
+		len(j.Skipped), " skipped, ", len(j.Conf.Partitioning.Divided), " divided")
 	return []any{summary, j.Conf, j.Notes, j, s.Schema.LeafBytes, in.Expanded, in.WidestBytes, in.Remarks},
 		fsys.opened.Load()
 }
@@ -52,7 +55,7 @@ func planned(ctx context.Context, t *testing.T, options string) (found []any, op
 // executors answer all inspections but the tenth.
 func executors(t *testing.T) context.Context {
 	var asked atomic.Int64
-	kinds := []inspect.AnyKind{footers.Footers, footers.TextSamples, sample.Picks}
+	kinds := []inspect.AnyKind{footers.Footers, footers.TextSamples, sample.Picks, partitioning.KeyCounts}
 	return inspect.With(t.Context(), func(ctx context.Context, in model.Inspection) (found model.Findings) {
 		if asked.Add(1) != 10 {
 			found.Answers, _ = inspect.Run(ctx, vfs.OS, kinds, in)
@@ -77,6 +80,8 @@ func TestAPlanDoesNotDependOnWhoReadsTheFiles(t *testing.T) {
 		}, "x double; 0 bounds, 1 skipped"},
 		{"range_by: [k, id], sort_within: [k], n: 3, where: day > 1, select: [k, id]", "in/a.parquet",
 			plantest.Files{"in/a.parquet": columns + "1,a,1; 2,(null),2; 3,c,2; 4,d,2"}, "2 bounds"},
+		{"partition_by: [k], by: [id], target_file_size: 64KiB", "in/b.parquet",
+			plantest.Files{"in/b.parquet": columns + "1,a,1; 2,a,2; 3,b,2", "in/rare.parquet": columns + "4,c,1"}, "2 divided"},
 		{"range_by: [id], n: 2", "in/a.csv", plantest.Files{"in/a.csv": "id;day\n1;03/04/2024\n2;NA\n",
 			"in/z.csv": "id;day\n3;23/04/2024\n"}, "day date; 1 bounds"},
 		{"by: [id]", "in/a.json", plantest.Files{"in/a.json": `{"items":[{"id":1}],"next_page_token":"x"}`,

@@ -52,7 +52,7 @@ func (s *Survey) ChooseLevels(ctx context.Context, j layout.Job, canSlice bool) 
 
 // MergeNeighbours returns the job with as many partitions of hash or range in each directory as its rows fill files.
 func (s *Survey) MergeNeighbours(ctx context.Context, j layout.Job) (_ layout.Job, err error) {
-	j.Conf.Partitioning, err = s.Partitioning.Merged(ctx, s.Rows(), &j.Conf)
+	j.Conf.Partitioning, err = s.Partitioning.Merged(sample.WithConf(ctx, readingConf), s.Rows(), &j.Conf)
 	return j, err
 }
 

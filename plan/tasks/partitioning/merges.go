@@ -1,12 +1,13 @@
 package partitioning
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"math"
 	"slices"
+	"sync"
 
-	"github.com/sluice-engine/sluice/internal/parallel"
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/plan/input/sample"
@@ -52,8 +53,8 @@ func (r *Result) Merged(ctx context.Context, rows *sample.Reader, conf *model.Jo
 	files := map[string]int{}
 	for path, buckets := range sizes {
 		size := 0.0
-		for _, bucket := range slices.Sorted(maps.Keys(buckets)) { // the order of a sum changes its last digits
-			size += buckets[bucket]
+		for _, bytes := range buckets {
+			size += bytes
 		}
 		if layout.NumFiles(int64(size), target) > 1 {
 			files[path] = int(math.Ceil(size / (mergedFill * float64(target))))
@@ -105,38 +106,44 @@ func bucketSizes(ctx context.Context, rows *sample.Reader, p model.Partitioning,
 	p.MaxValues = mergeKeys
 	files, inputRows := bytes/target+1, float64(max(rows.Schema.Input.Rows, 1))
 	groups := rows.Draw(max(mergeGroups, mergeGroupsPerFile*int(files)), mergeRows/inputRows, 0)
+	var mu sync.Mutex // guards sizes
 	sizes := map[string]map[uint32]float64{}
-	for some := range slices.Chunk(groups, countedGroups) { // the counts of all would take too much memory
-		counts := make([]map[model.PartitionKey]int64, len(some))
-		err := parallel.Each(ctx, rows.Goroutines(valueReaders), len(some), func(i int) (err error) {
-			counts[i], err = countKeys(ctx, rows, p, some[i].RowGroup, some[i].Rows/files/minorShare)
-			return err
-		})
-		if err != nil {
-			return nil, err
-		}
-		for i := range counts {
-			for key, n := range counts[i] {
+	receiver := func(i int) func(*keyCounts) error {
+		return func(counts *keyCounts) error {
+			mu.Lock()
+			defer mu.Unlock()
+			for key, n := range *counts {
 				if sizes[key.Path] == nil {
 					sizes[key.Path] = map[uint32]float64{}
 				}
-				sizes[key.Path][key.Bucket] += float64(n) / some[i].Chance * float64(bytes) / inputRows
+				// Sums of sixteenths are exact, so the order in which the answers arrive does not matter.
+				sizes[key.Path][key.Bucket] += math.Round(16*float64(n)/groups[i].Chance*float64(bytes)/inputRows) / 16
 			}
+			return nil
 		}
 	}
-	return sizes, nil
+	err := KeyCounts.Each(ctx, rows, rows.Goroutines(valueReaders), groups, keyCounting{p, files}, receiver)
+	return sizes, cmp.Or(err, context.Cause(ctx))
 }
 
-// countKeys counts the rows of each partition in a row group, for the values that have at least some rows in it.
-func countKeys(ctx context.Context, rows *sample.Reader, p model.Partitioning, group sample.RowGroup,
-	least int64) (map[model.PartitionKey]int64, error) {
-	assign, err := partition.New(p, rows.Schema.Columns)
+// KeyCounts counts the rows of each partition in a row group, for the values that have at least some rows in it.
+var KeyCounts = sample.NewQuestion("key_counts", countKeys)
+
+type keyCounting struct {
+	rule  model.Partitioning
+	files int64 // of the whole output
+}
+
+type keyCounts = map[model.PartitionKey]int64
+
+func countKeys(g *sample.Group, c *keyCounting, emit func(*keyCounts) error) error {
+	assign, err := partition.New(c.rule, g.Columns)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	var ids []uint32
 	var byID []int64
-	_ = rows.EachBatch(ctx, group, assign.Leaves(), func(_ int, b *sample.Batch) error {
+	_ = g.EachBatch(assign.Leaves(), func(b *sample.Batch) error {
 		ids = slices.Grow(ids[:0], b.Rows)[:b.Rows]
 		if err := assign.Assign(partition.Source{}, b.Vectors, b.Rows, ids); err != nil {
 			return err
@@ -147,14 +154,14 @@ func countKeys(ctx context.Context, rows *sample.Reader, p model.Partitioning, g
 		}
 		return nil
 	})
-	counts, byPath := map[model.PartitionKey]int64{}, map[string]int64{}
+	counts, byPath := keyCounts{}, map[string]int64{}
 	for id, n := range byID {
 		key := assign.Key(uint32(id))
 		counts[key] = n
 		byPath[key.Path] += n
 	}
 	maps.DeleteFunc(counts, func(key model.PartitionKey, n int64) bool {
-		return n == 0 || key.Shared() || byPath[key.Path] < least
+		return n == 0 || key.Shared() || byPath[key.Path] < g.Rows/c.files/minorShare
 	})
-	return counts, context.Cause(ctx)
+	return emit(&counts)
 }
