@@ -23,6 +23,9 @@ const (
 	heldPerRead = 16
 	// collectEvery is the least time between two collections of garbage that only serve the measurement.
 	collectEvery = 500 * time.Millisecond
+	// collectRarely replaces it until a plan begins or ends. A large plan waits for executors for minutes, and each
+	// collection of its files takes a core half a second.
+	collectRarely = 10 * time.Second
 	// abandonAfter is how long a cancelled plan may take to return. A read of a local file cannot be interrupted.
 	abandonAfter = 2 * time.Second
 )
@@ -98,7 +101,24 @@ type measurer struct {
 	ticker    *time.Ticker // nil while there is no plan
 	last      core.PlansMeasured
 	outdated  bool // plans have changed since the last collection of garbage that the measurer has caused
+	others    bool // and one has begun or ended
 	collected time.Time
+}
+
+// collects takes note of a measurement, and reports whether the garbage should be collected for the next one.
+func (m *measurer) collects(plans []core.PlanUse, matters bool, now time.Time) bool {
+	m.outdated = m.outdated || !slices.Equal(plans, m.last.Plans)
+	m.others = m.others || !slices.EqualFunc(plans, m.last.Plans, func(a, b core.PlanUse) bool { return a.Job == b.Job })
+	pause := collectRarely
+	if m.others {
+		pause = collectEvery
+	}
+	if !matters || !m.outdated || now.Sub(m.collected) < pause {
+		return false
+	}
+	m.outdated, m.others = false, false
+	m.collected = now
+	return true
 }
 
 // nextMeasurement returns a channel that is ready when the plans must be measured; nil if there is nothing to measure.
@@ -130,16 +150,13 @@ func (co *Coordinator) measurePlans() core.Event {
 		now.Plans = append(now.Plans,
 			core.PlanUse{Job: job, Activity: activities[activity], Bytes: read * heldPerRead / measureStep * measureStep})
 	}
-	changed := !slices.Equal(now.Plans, m.last.Plans)
-	m.outdated = m.outdated || changed
 	// Only a collection updates the size of the heap, and plans that wait cause none. Without one, the memory of a
 	// finished plan would keep the others in line.
 	matters := !computes && now.Heap > co.c.Core.PlanMemory/4
-	if matters && m.outdated && time.Since(m.collected) >= collectEvery {
-		m.outdated, m.collected = false, time.Now()
+	if m.collects(now.Plans, matters, time.Now()) {
 		co.workers.Go(runtime.GC)
 	}
-	if !changed && now.Heap == m.last.Heap {
+	if slices.Equal(now.Plans, m.last.Plans) && now.Heap == m.last.Heap {
 		return nil
 	}
 	m.last = now

@@ -22,6 +22,11 @@ func NewFeatures(fs []model.Feature) Features {
 	return Features(set.String())
 }
 
+// Has reports whether f contains a feature.
+func (f Features) Has(one model.Feature) bool {
+	return strings.Contains(string(f), " "+string(one)+" ")
+}
+
 // Covers reports whether f contains all features of need.
 func (f Features) Covers(need Features) bool {
 	return f == need || len(need.without(f, 1)) == 0

@@ -9,7 +9,6 @@ import (
 	"github.com/sluice-engine/sluice/model"
 	"github.com/sluice-engine/sluice/model/layout"
 	"github.com/sluice-engine/sluice/model/message"
-	"github.com/sluice-engine/sluice/scheduler"
 )
 
 // An inspection reads files for a plan or a check; see model.Inspection. It takes a thread that no attempt uses. An
@@ -194,5 +193,5 @@ func (c *Core) inspectors() (able []*executor, room map[*executor]int) {
 
 // lacks reports whether a live executor has registered without a feature.
 func (x *executor) lacks(f model.Feature) bool {
-	return x.alive && x.registered && !x.programs.Features.Covers(scheduler.NewFeatures([]model.Feature{f}))
+	return x.alive && x.registered && !x.programs.Features.Has(f)
 }
