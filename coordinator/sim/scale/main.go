@@ -30,6 +30,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -113,9 +114,10 @@ type work struct {
 }
 
 type traffic struct {
-	count   int
-	bytes   int64
-	largest int
+	count    int
+	bytes    int64
+	largest  int
+	byLength map[int]int // bytes
 }
 
 const threads = 8
@@ -199,9 +201,7 @@ func cpuTime() time.Duration {
 // handle passes an event to the core and carries out the actions that the core returns.
 func (cl *cluster) handle(e core.Event) {
 	if r, ok := e.(core.Received); ok {
-		if n, err := transport.EncodedBytes(r.Message); err == nil {
-			cl.count(r.Message, n)
-		}
+		cl.count(r.Message)
 	}
 	began := cpuTime()
 	actions := cl.core.Handle(cl.now, e)
@@ -231,11 +231,7 @@ func (cl *cluster) perform(actions []core.Action) {
 }
 
 func (cl *cluster) deliver(s core.Send) {
-	n, err := transport.EncodedBytes(s.Message)
-	if err != nil && cl.err == nil {
-		cl.err = err
-	}
-	cl.count(s.Message, n)
+	cl.count(s.Message)
 	x := cl.on[s.Session]
 	if x == nil {
 		return
@@ -248,12 +244,28 @@ func (cl *cluster) deliver(s core.Send) {
 	}
 }
 
-func (cl *cluster) count(m any, n int) {
+// count adds a message to the traffic. Of those with equally long lists, it encodes only the first: they have nearly
+// the same size, and encoding them all would take most of the time.
+func (cl *cluster) count(m any) {
 	name := fmt.Sprintf("%T", m)
 	t := cl.sent[name]
 	if t == nil {
-		t = &traffic{}
+		t = &traffic{byLength: map[int]int{}}
 		cl.sent[name] = t
+	}
+	length := 0
+	switch m := m.(type) {
+	case message.MapFinished:
+		length = len(m.Output.Buckets)
+	case message.Sources:
+		length = len(m.Outputs)
+	}
+	n := t.byLength[length]
+	if n == 0 || length == 0 {
+		var err error
+		n, err = transport.EncodedBytes(m)
+		cl.err = cmp.Or(cl.err, err)
+		t.byLength[length] = n
 	}
 	t.count++
 	t.bytes += int64(n)
@@ -457,8 +469,9 @@ func (cl *cluster) mapOutput(id model.AttemptID) model.MapOutput {
 			DataBytes: int64(cl.reduces) * bucketBytes, IndexBytes: 1 << 20, IndexCRC: uint32(noise(id.Task.Index))}},
 		Hash: cl.hash(cl.rows() + int64(id.Task.Index)),
 	}
-	for b := range cl.reduces {
-		o.Buckets = append(o.Buckets, model.BucketSize{Bucket: uint32(b), Rows: bucketBytes / rowBytes, Bytes: bucketBytes})
+	o.Buckets = make([]model.BucketSize, cl.reduces)
+	for b := range o.Buckets {
+		o.Buckets[b] = model.BucketSize{Bucket: uint32(b), Rows: bucketBytes / rowBytes, Bytes: bucketBytes}
 	}
 	return o
 }
