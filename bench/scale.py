@@ -40,6 +40,9 @@ JOBS: dict[str, dict[str, object]] = {
     "json": {"by": [KEY]},
 }
 TINY_ROWS = 10
+PARTITIONS = 10_000
+# The plan looks at so many rows of a row group.
+SAMPLED_ROWS = 16_384
 # One executor runs the map tasks one after another, so that its CPU time and its scratch belong to whole tasks.
 MAP_MIB = 1536
 MAP_SCRATCH = 20 * GB
@@ -142,7 +145,7 @@ def million_files(job: str, s: Scenario) -> None:
 
 
 def whole_job(s: Scenario, title: str, keys: dict[str, object], size: int, kill: bool = False) -> tuple[Status, float]:
-    """Returns the receipt of a job on `size` bytes, and its CPU time. The kill follows the first reduce task."""
+    """Returns the last status of a job on `size` bytes, and its CPU time. The kill follows the first reduce task."""
     with ScaleCluster(s.options.sluice, s.directory / "cluster", executors=3, threads=1, mib=WHOLE_MIB,
                       scratch=1.5 * size + GB) as cluster:
         began = time.monotonic()
@@ -150,16 +153,16 @@ def whole_job(s: Scenario, title: str, keys: dict[str, object], size: int, kill:
         if kill:
             cluster.until(lambda j: done(j, 1), pause=0.2)
             cluster.kill_an_executor()
-        receipt = cluster.until(lambda j: j["state"] == "succeeded")["receipt"]
+        job = cluster.until(lambda j: j["state"] == "succeeded")
         cpu = cpu_seconds(cluster.pids)
         s.show(f"{title}: {size / GB:.1f} GB, s", time.monotonic() - began)
     if not kill:
         s.show(f"{title}: CPU s", cpu)
-    elif not receipt["retries"]:
+    elif not job["receipt"]["retries"]:
         raise BenchError("the kill came too late to repeat a task: use a larger --size")
-    s.show(f"{title}: GB of map outputs", receipt["shuffle_bytes"] / GB)
+    s.show(f"{title}: GB of map outputs", job["receipt"]["shuffle_bytes"] / GB)
     s.show_memory(title, cluster, WHOLE_MIB)
-    return receipt, cpu
+    return job, cpu
 
 
 def rows_of(directory: Path) -> str:
@@ -175,29 +178,49 @@ def check_rows(s: Scenario, expected: str) -> None:
         raise BenchError(f"the number and the hash of the rows are {found} instead of {expected}")
 
 
+def check_partitions(s: Scenario, key: str, expected: str) -> None:
+    check_rows(s, expected)
+    partition = "regexp_extract(parse_filename(filename), '^part-([0-9]+)', 1)::int"
+    divided = f"select 1 from {rows_of(s.out)} group by {key} having min({partition}) < max({partition})"
+    s.show("keys in several partitions", int(s.sql(f"select count(*) from ({divided})")), 0)
+
+
 def partitions(s: Scenario) -> None:
     links, cpu = s.events(), []
     links.grow(size=12 * GB * s.options.size)
     expected = digest(s, links.directory)
-    for n, kill in (200, False), (10_000, False), (10_000, True):
+    for n, kill in (200, False), (PARTITIONS, False), (PARTITIONS, True):
         title = f"{n:,} partitions{', one executor killed' if kill else ''}"
         cpu.append(whole_job(s, title, {"input": [links.directory], "by": [KEY], "n": n}, links.size, kill)[1])
-        check_rows(s, expected)
-        partition = "regexp_extract(parse_filename(filename), '^part-([0-9]+)', 1)::int"
-        divided = f"select 1 from {rows_of(s.out)} group by {KEY} having min({partition}) < max({partition})"
-        s.show(f"{title}: keys in several partitions", int(s.sql(f"select count(*) from ({divided})")), 0)
+        check_partitions(s, KEY, expected)
         shutil.rmtree(s.out)
     s.show("CPU time, 10,000 to 200 partitions", cpu[1] / cpu[0], PARTITIONS_GROWTH)
 
 
+def keys_of_one_band(s: Scenario) -> str:
+    """Returns numbers that the hash assigns to the first ten partitions, as a list in SQL."""
+    numbers, hashed = s.directory / "numbers.parquet", s.directory / "hashed"
+    s.sql(f"copy (select range as k from range({10 * PARTITIONS})) to '{numbers}'")
+    run(s.options.sluice, "repartition", numbers, "--by", "k", "-n", PARTITIONS, "--out", hashed)
+    return s.sql(f"select list(k order by k) from '{hashed}/part-0000*.parquet'").strip('"')
+
+
 def reduce(s: Scenario) -> None:
-    links = s.events()
-    links.grow(size=10 * GB * s.options.size)
-    # With a limit of rows, however high, the partition is not divided among several tasks.
-    keys: dict[str, object] = {"input": [links.directory], "by": [KEY], "n": 1, "max_rows_per_file": 10**9}
-    receipt, _ = whole_job(s, "one partition", keys, links.size)
-    s.show("reduce tasks", receipt["write_tasks"], 1)
-    check_rows(s, digest(s, links.directory))
+    """At 10 TB, a reduce task separates ten partitions of 1 GB. The plan never makes such a band of a small input, unless
+    its sample misses the skew. So the rows that it reads have even keys, and all others belong to one band."""
+    links, keys = s.events(), keys_of_one_band(s)
+    k = f"if(file_row_number < {SAMPLED_ROWS}, file_row_number, {keys}[1 + file_row_number % len({keys})])"
+    for file in links.originals:
+        s.sql(f"copy (select *, {k} as k from '{file}') to '{file}.new' (format parquet, row_group_size 10_000_000)")
+        os.replace(f"{file}.new", file)
+    links.grow(size=11 * GB * s.options.size)
+    job, _ = whole_job(s, "one large band", {"input": [links.directory], "by": ["k"], "n": PARTITIONS}, links.size)
+    largest = links.size * job["slowest_tasks"][0]["rows"] / job["rows_total"]
+    s.show("the slowest task, GB of input", largest / GB)
+    s.show("GB that reduce tasks have spilled", job["stages"][1].get("spilled_bytes", 0) / GB)
+    check_partitions(s, "k", digest(s, links.directory))
+    if largest < 10 * GB * s.options.size:
+        raise BenchError("no reduce task has got the large band")
 
 
 def delete(s: Scenario) -> None:
@@ -233,7 +256,7 @@ def measure(name: str, options: argparse.Namespace) -> list[str]:
             SCENARIOS[name](s)
         except BenchError as error:
             s.missed.append(str(error))
-            print(f"| {name} | FAILED | | |", flush=True)
+            print(f"| {name} | FAILED: {error} | | |", flush=True)
         finally:
             signal.alarm(0)
     s.show("the whole scenario, s", time.monotonic() - began, SCENARIO_SECONDS)
@@ -249,7 +272,7 @@ def main() -> None:
     parser.add_argument("--terabytes", type=lambda text: [float(t) for t in text.split(",")], default="0.1,1,10",
                         help="the sizes of the linked inputs (default 0.1,1,10)")
     parser.add_argument("--file-megabytes", type=float, default=125, help="the size of each linked file (default 125)")
-    parser.add_argument("--tasks", type=int, default=6, help="the map tasks that are measured (default 6)")
+    parser.add_argument("--tasks", type=int, default=4, help="the map tasks that are measured (default 4)")
     parser.add_argument("--keys", type=json.loads, default={}, help='more keys for each job file, such as {"n": 2000}')
     parser.add_argument("--duckdb", default=Path(__file__).resolve().parent.parent / "bin" / "duckdb", help="the program")
     options = parser.parse_intermixed_args()

@@ -35,6 +35,21 @@ def make_events(sluice: str, directory: Path, form: str, rows: int) -> list[Path
     return sorted(data_files(directory))
 
 
+def pad_to_one_size(files: list[Path]) -> None:
+    """A plan orders files by size, and would otherwise give a map task only links to the same file."""
+    largest = max(file.stat().st_size for file in files)
+    for file in files:
+        padding = b" " * (largest - file.stat().st_size)
+        with open(file, "r+b") as content:
+            content.seek(-8, os.SEEK_END)
+            # Readers skip what stands before the footer, or before the last line break.
+            tail = 8 + int.from_bytes(content.read(4), "little") if file.suffix == ".parquet" else 1
+            start = content.seek(-tail, os.SEEK_END)
+            end = content.read()
+            content.seek(start)
+            content.write(padding + end)
+
+
 @dataclass
 class Links:
     """A directory that grows by links to the same files."""
@@ -45,12 +60,14 @@ class Links:
     size: int = 0
 
     def grow(self, *, files: float = 0, size: float = 0) -> None:
-        sizes = [original.stat().st_size for original in self.originals]
+        if self.files == 0:
+            pad_to_one_size(self.originals)
+        each = self.originals[0].stat().st_size
         while self.files < files or self.size < size:
             parent = f"{self.directory}/{self.files // FILES_PER_DIRECTORY:04}"
             if self.files % FILES_PER_DIRECTORY == 0:
                 os.makedirs(parent)
-            turn = self.files % len(sizes)
+            turn = self.files % len(self.originals)
             os.link(self.originals[turn], f"{parent}/part-{self.files:07}{self.originals[turn].suffix}")
             self.files += 1
-            self.size += sizes[turn]
+            self.size += each
