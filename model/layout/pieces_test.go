@@ -125,3 +125,12 @@ func TestPlansOfTenTerabytes(t *testing.T) {
 		}
 	}
 }
+
+func TestSplitsOfTextGrowInALargeJob(t *testing.T) {
+	for bytes, want := range map[int64]int64{100 << 30: 128 << 20, 1 << 40: 256 << 20, 10 << 40: 512 << 20} {
+		p := Packing{SplitSize: int64(model.DefaultSplitSize), Slots: ShuffleSlots(bytes, true), Large: true}
+		if got, _ := p.limits([]int64{bytes}); got != want {
+			t.Errorf("%d bytes have splits of %d, want %d", bytes, got, want)
+		}
+	}
+}

@@ -31,14 +31,16 @@ const (
 	// than smallSplit. Six can be divided evenly among one, two, three and six executors.
 	largeSplits = 6
 	smallSplit  = 128 << 20
+	// manySplits keep a thousand slots busy. More of them would only make smaller pieces, and more reports.
+	manySplits = 4 * usualBands
 )
 
 // ShuffleSlots returns the number of slots for which the input of a shuffle is packed on every cluster. The bytes of
 // the output depend on the splits, so the splits must not depend on the executors. Text and Arrow files take longer to
-// read than Parquet files of their size, so their splits stay small.
+// read than Parquet files of their size, so their splits stay small until there are many.
 func ShuffleSlots(inputBytes int64, records bool) int {
 	if records {
-		return int(max(largeSplits, inputBytes/smallSplit))
+		return int(min(max(largeSplits, inputBytes/smallSplit), manySplits))
 	}
 	return largeSplits
 }
