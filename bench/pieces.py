@@ -121,8 +121,8 @@ def serving(sluice: str, work: Path) -> None:
 def thousands(sluice: str, work: Path) -> None:
     """5,000 map outputs and 2,000 reduce tasks at a time, with 1,024 open files. No task may run twice."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (1024, 1024))
-    # With -n, partitions of less than 4 MiB would share their tasks.
-    options = ["--initial-partition-num", "2000", "--split-size", "64KiB", "--target-file-size", "64KiB"]
+    # With -n, partitions of less than 4 MiB would share their tasks. With smaller files, they would share bands.
+    options = ["--initial-partition-num", "2000", "--split-size", "64KiB", "--target-file-size", "256KiB"]
     source = events(sluice, work, 5000, 500)
     receipt = served(sluice, source, options, "--threads", "667", "--memory-limit", "64GiB").receipt
     if (receipt["map_tasks"], receipt["write_tasks"]) != (5000, 2000):

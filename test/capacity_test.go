@@ -30,8 +30,8 @@ func TestManyReadersRunOnce(t *testing.T) {
 	c.waitForExecutors(3)
 	j := newJob(t)
 	job := start(t, commandDeadline, "repartition", in, "--out", j.out, "--coordinator", c.address, "--by", "event_id",
-		"--no-fsync", "--initial-partition-num", fmt.Sprint(reduces), "--split-size", "64KiB", "--target-file-size", "64KiB",
-		"-o", "json")
+		"--no-fsync", "--initial-partition-num", fmt.Sprint(reduces), "--split-size", "64KiB", "-o", "json",
+		"--target-file-size", "256KiB") // with smaller files, the partitions would share bands
 	c.waitForJob("the reduce tasks", func(s jobStatus) bool { return s.stage("reduce").Tasks > 0 })
 	for until := time.Now().Add(15 * time.Second); job.running() && time.Now().Before(until); {
 		for _, e := range c.executors {

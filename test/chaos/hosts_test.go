@@ -81,9 +81,9 @@ func (r *run) prepareHosts(s scenario) {
 
 var withCopies = []string{"replicas: 2"}
 
-// manyTasks describes a job with 1,500 reduce tasks.
+// manyTasks describes a job with 1,500 reduce tasks. Without rebalance, such small partitions would share bands.
 var manyTasks = []string{"partition_by: []", "by: [event_id]", "initial_partition_num: 1500", "split_size: 4MiB",
-	"target_file_size: 64KiB"}
+	"target_file_size: 64KiB", "rebalance: true"}
 
 var onHosts = []scenario{
 	{name: "hosts: scratch disk hangs", executors: 3, hosts: &hosts{more: 30 * time.Second}, fault: hangReads},
