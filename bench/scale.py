@@ -41,8 +41,8 @@ JOBS: dict[str, dict[str, object]] = {
 }
 TINY_ROWS = 10
 PARTITIONS = 10_000
-# The plan looks at so many rows of a row group.
-SAMPLED_ROWS = 16_384
+# Of 64 row groups or more, the plan looks at no more rows of each than these.
+SAMPLED_ROWS = 65_536
 # One executor runs the map tasks one after another, so that its CPU time and its scratch belong to whole tasks.
 MAP_MIB = 1536
 MAP_SCRATCH = 20 * GB
@@ -213,7 +213,7 @@ def reduce(s: Scenario) -> None:
     for file in links.originals:
         s.sql(f"copy (select *, {k} as k from '{file}') to '{file}.new' (format parquet, row_group_size 10_000_000)")
         os.replace(f"{file}.new", file)
-    links.grow(size=11 * GB * s.options.size)
+    links.grow(size=11.3 * GB * s.options.size)
     job, _ = whole_job(s, "one large band", {"input": [links.directory], "by": ["k"], "n": PARTITIONS}, links.size)
     largest = links.size * job["slowest_tasks"][0]["rows"] / job["rows_total"]
     s.show("the slowest task, GB of input", largest / GB)
