@@ -272,7 +272,7 @@ def main() -> None:
     parser.add_argument("--terabytes", type=lambda text: [float(t) for t in text.split(",")], default="0.1,1,10",
                         help="the sizes of the linked inputs (default 0.1,1,10)")
     parser.add_argument("--file-megabytes", type=float, default=125, help="the size of each linked file (default 125)")
-    parser.add_argument("--tasks", type=int, default=4, help="the map tasks that are measured (default 4)")
+    parser.add_argument("--tasks", type=int, default=6, help="the map tasks that are measured (default 6)")
     parser.add_argument("--keys", type=json.loads, default={}, help='more keys for each job file, such as {"n": 2000}')
     parser.add_argument("--duckdb", default=Path(__file__).resolve().parent.parent / "bin" / "duckdb", help="the program")
     options = parser.parse_intermixed_args()
