@@ -7,14 +7,24 @@ ARGS ?=
 
 SCENARIO ?= events-s
 
+# Daft and Ray are large, so they are only installed if they may be among the peers.
+DAFT = $(if $(if $(BENCH_PEERS),$(findstring daft,$(BENCH_PEERS))$(findstring ray,$(BENCH_PEERS)),all),bench/.venv-daft/.installed)
+
 # Variables that are not set have the default of the scenario or of the runner.
-BENCH = bench/.venv/bin/python bench/run.py \
-  $(foreach flag,ROWS FILES PAIRS CODEC THREADS PEERS WORK,\
-    $(if $(BENCH_$(flag)),--$(shell tr A-Z a-z <<<$(flag)) $(BENCH_$(flag))))
+bench-flags = $(foreach flag,$(1),$(if $(BENCH_$(flag)),--$(shell tr A-Z a-z <<<$(flag)) $(BENCH_$(flag))))
 
 .PHONY: bench
-bench: build bench/.venv/.installed bench/.venv-daft/.installed ## Compare speed and memory with other engines: SCENARIO=NAME, or all (hours, 100 GB)
-	$(BENCH) $(SCENARIO)
+bench: build bench/.venv/.installed $(DAFT) ## Compare speed and memory with other engines: SCENARIO=NAME, or all (hours, 100 GB)
+	bench/.venv/bin/python bench/run.py $(call bench-flags,ROWS FILES PAIRS CODEC THREADS PEERS WORK) $(SCENARIO) $(ARGS)
+
+.PHONY: bench-drawn bench-cores bench-page
+bench-drawn: build tool-duckdb bench/.venv/.installed ## Compare 40 jobs that are drawn from SEED (1) with DuckDB and Polars
+	SLUICE_DUCKDB=$(BIN)/duckdb bench/.venv/bin/python bench/drawn.py --sluice $(BIN)/sluice --seed $(SEED) \
+	  $(call bench-flags,PAIRS THREADS PEERS WORK) $(ARGS)
+bench-cores: build bench/.venv/.installed ## Compare 23 everyday jobs with DuckDB and Polars, or with BENCH_PEERS=commit:REVISION
+	bench/.venv/bin/python bench/cores.py --sluice $(BIN)/sluice $(call bench-flags,PAIRS THREADS PEERS WORK) $(ARGS)
+bench-page: ## Write the saved results of bench-cores and of bench-drawn with SEED into the docs
+	$(PYTHON3) bench/page.py --seed $(SEED) $(call bench-flags,WORK) $(ARGS)
 
 .PHONY: roundtrip
 roundtrip: build bench/.venv/.installed ## Check that DuckDB, Polars, pandas, pyarrow and Spark read and filter every type in Sluice's files
@@ -39,8 +49,8 @@ bench-pieces: build ## Measure shuffles with small pieces, and with thousands of
 	$(PYTHON3) bench/pieces.py $(BIN)/sluice bench/data $(ARGS)
 
 .PHONY: bench-hashing
-bench-hashing: build bench/.venv/.installed bench/.venv-daft/.installed ## Compare a cluster with Daft, Ray Data and Spark on lineitem of scale 10; needs 20 GB in BENCH_WORK
-	bench/.venv/bin/python bench/hashing.py --sluice $(BIN)/sluice --work $(or $(BENCH_WORK),bench/data) $(ARGS)
+bench-hashing: build bench/.venv/.installed $(DAFT) ## Compare a cluster with Daft, Ray Data and Spark on lineitem of scale 10; needs 20 GB in BENCH_WORK
+	bench/.venv/bin/python bench/hashing.py --sluice $(BIN)/sluice $(call bench-flags,PAIRS PEERS WORK) $(ARGS)
 
 .PHONY: bench-spot
 bench-spot: build ## Check that jobs end on slow links while executors are killed or get SIGTERM; needs root
@@ -53,12 +63,12 @@ bench-size: build ## Check 12 GB on three executors with 1 GiB each, one of them
 .PHONY: bench-tables
 bench-tables: build bench/.venv-tables/.installed ## Compare the compaction of Iceberg and Delta tables with Spark, iceberg-go and deltalake
 	bench/.venv-tables/bin/python bench/tables.py --sluice $(BIN)/sluice $(ARGS) \
-	  $(foreach flag,ROWS FILES CODEC PAIRS THREADS PEERS WORK,$(if $(BENCH_$(flag)),--$(shell tr A-Z a-z <<<$(flag)) $(BENCH_$(flag))))
+	  $(call bench-flags,ROWS FILES CODEC PAIRS THREADS PEERS WORK)
 
 .PHONY: bench-rows bench-keys
 bench-rows: build bench/.venv-rows/.installed ## Compare deletes, upserts and a deduplication with deltalake, deltalite, Polars and DuckDB
 	bench/.venv-rows/bin/python bench/rows.py --sluice $(BIN)/sluice $(ARGS) \
-	  $(foreach flag,ROWS PAIRS WORK,$(if $(BENCH_$(flag)),--$(shell tr A-Z a-z <<<$(flag)) $(BENCH_$(flag))))
+	  $(call bench-flags,ROWS PAIRS WORK)
 bench-keys: build bench/.venv-rows/.installed ## Check the deduplication of 100,000,000 rows in 512 MiB, also on a cluster; needs 10 GB in BENCH_WORK
 	bench/.venv-rows/bin/python bench/keys.py $(BIN)/sluice $(or $(BENCH_WORK),bench/data) $(ARGS)
 
@@ -69,7 +79,7 @@ bench-layouts: build bench/.venv/.installed ## Measure the same queries of DuckD
 .PHONY: bench-compaction
 bench-compaction: build bench/.venv/.installed ## Compare the compaction of 1,000 small files with deltalake; files of Spark need Java
 	bench/.venv/bin/python bench/compaction.py --sluice $(BIN)/sluice $(ARGS) \
-	  $(foreach flag,ROWS FILES CODEC PAIRS THREADS PEERS WORK,$(if $(BENCH_$(flag)),--$(shell tr A-Z a-z <<<$(flag)) $(BENCH_$(flag))))
+	  $(call bench-flags,ROWS FILES CODEC PAIRS THREADS PEERS WORK)
 
 .PHONY: bench-tpch
 bench-tpch: build tool-duckdb bench/.venv/.installed ## Compare the answers to the 22 queries of TPC-H at scale factor 1 with DuckDB's

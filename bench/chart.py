@@ -22,7 +22,8 @@ def draw(bars: list[Bar], cores: int) -> str:
         'font-family="sans-serif" font-size="13">',
         "<title>Speed of Sluice relative to the faster peer; the figures are from docs/benchmarks.md</title>",
         f'<rect width="{WIDTH}" height="{bottom + 25}" fill="#fff"/>',
-        f'<text x="10" y="20" font-weight="bold">Times as fast as the faster of DuckDB and Polars, on {cores} cores</text>',
+        '<text x="10" y="20" font-weight="bold">Tuned jobs: times as fast as the faster of DuckDB and Polars, '
+        f'on {cores} cores</text>',
     ]
     for i, bar in enumerate(sorted(bars, key=lambda bar: -bar.ratio)):
         top, length = 34 + ROW * i, round(unit * bar.ratio)

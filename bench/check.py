@@ -1,23 +1,26 @@
-"""Checks a directory of Parquet files, in a process that is not measured.
+"""Checks a directory of data files, in a process that is not measured.
 
-    check.py rows DIR
+    check.py rows DIR [SUFFIX]
+    check.py values DIR SUFFIX TYPES ORDER
     check.py content DIR LIKE [KEY]
     check.py order DIR COLUMN
     check.py describe DIR
 
 Each prints one JSON document.
 
-`rows` counts by the footers. `content` adds a hash of the rows as a multiset: DuckDB's
+`rows` counts by the footers, or the lines of text. `content` adds a hash of the rows as a multiset: DuckDB's
 hash of all columns of a row, summed over the rows, so neither order nor files count. The
 columns, their order and their types are those of the files in LIKE, whatever a writer
 made of them; KEY is the column that may be in the directory names only. `order` counts
 the files that are not sorted by COLUMN (nulls first), and the pairs of neighbouring files
 of one directory, in order of name, that overlap on it. `describe` prints what the scan
-scenario filters by: see there.
+scenario filters by: see there. `values` is `content` for any format, with the columns and
+their types as JSON. If ORDER names columns, it also hashes the sequence of their values.
 """
 
 from __future__ import annotations
 
+import gzip
 import json
 import sys
 from collections.abc import Callable
@@ -32,14 +35,23 @@ def connect() -> Any:
     import duckdb
 
     # Small enough to leave the input in the page cache.
-    return duckdb.connect(config={"memory_limit": "4GB", "preserve_insertion_order": "false"})
+    connection = duckdb.connect(config={"memory_limit": "4GB", "preserve_insertion_order": "false"})
+    return connection.execute("SET enable_progress_bar = false")
 
 
 def quoted(name: str) -> str:
     return '"' + name.replace('"', '""') + '"'
 
 
-def rows(directory: str) -> Answer:
+def lines(path: Path) -> int:
+    with gzip.open(path) if path.suffix == ".gz" else open(path, "rb") as text:
+        return sum(block.count(b"\n") for block in iter(lambda: text.read(1 << 20), b""))
+
+
+def rows(directory: str, suffix: str = "parquet") -> Answer:
+    if suffix != "parquet":
+        headers = int(suffix.startswith("csv"))
+        return {"rows": sum(lines(path) - headers for path in Path(directory).rglob(f"*.{suffix}"))}
     # hive_partitioning off: the rows are in the files, whatever the directories say.
     (count,) = connect().execute(
         f"SELECT count(*) FROM read_parquet('{directory}/**/*.parquet', hive_partitioning = false)"
@@ -59,6 +71,25 @@ def content(directory: str, like: str, key: str | None = None) -> Answer:
         f"SELECT count(*), sum(hash({cells}))::VARCHAR FROM read_parquet('{directory}/**/*.parquet', {hive})"
     ).fetchone()
     return {"rows": count, "hash": total}
+
+
+def values(directory: str, suffix: str, types: str, ordered_by: str) -> Answer:
+    files, columns = f"'{directory}/**/*.{suffix}'", json.loads(types)
+    if suffix == "parquet":
+        source = f"read_parquet({files})"
+    elif suffix == "ndjson":
+        source = f"read_ndjson({files}, columns = {columns})"
+    else:
+        source = f"""read_csv({files}, header = true, all_varchar = true, delim = ',', quote = '"', escape = '"',
+                              sample_size = 1)"""
+    cells = ", ".join(f"CAST({quoted(name)} AS {kind})" for name, kind in columns.items())
+    connection = connect()
+    count, total = connection.execute(f"SELECT count(*), sum(hash({cells}))::VARCHAR FROM {source}").fetchone()
+    answer = {"rows": count, "hash": total}
+    if ordered_by:
+        (answer["order"],) = connection.execute(
+            f"SELECT sum(hash(file_row_number, {ordered_by}))::VARCHAR FROM {source}").fetchone()
+    return answer
 
 
 def order(directory: str, column: str) -> Answer:
@@ -94,5 +125,6 @@ def describe(directory: str) -> Answer:
 
 if __name__ == "__main__":
     verb, *arguments = sys.argv[1:]
-    verbs: dict[str, Callable[..., Answer]] = {"rows": rows, "content": content, "order": order, "describe": describe}
+    verbs: dict[str, Callable[..., Answer]] = {
+        "rows": rows, "content": content, "values": values, "order": order, "describe": describe}
     print(json.dumps(verbs[verb](*arguments)))

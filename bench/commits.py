@@ -1,4 +1,4 @@
-"""Builds another commit of Sluice, which is the peer `commit:REVISION`."""
+"""Other builds of Sluice as peers: `commit:REVISION` and `binary:PATH`."""
 
 from __future__ import annotations
 
@@ -7,22 +7,37 @@ import os
 import subprocess
 import sys
 import tempfile
+from collections.abc import Collection
 from pathlib import Path
 
 from measure import BenchError
 
 ROOT = Path(__file__).resolve().parent.parent
 PREFIX = "commit:"
-HELP = f"{PREFIX}REVISION is another commit of Sluice"
+BINARY = "binary:"
+HELP = f"{PREFIX}REVISION and {BINARY}PATH are other builds of Sluice"
 
 
-def is_commit(peer: str) -> bool:
-    return peer.startswith(PREFIX)
+def is_build(peer: str) -> bool:
+    return peer.startswith((PREFIX, BINARY))
+
+
+def builds(peers: Collection[str], engines: Collection[str]) -> dict[str, str]:
+    """Returns the binary of each build among the peers. The other peers must be among the engines."""
+    for peer in peers:
+        if not is_build(peer) and peer not in engines:
+            raise BenchError(f"no peer is called {peer!r}: choose among {', '.join(engines)}; {HELP}")
+    return {peer: program(peer) for peer in peers if is_build(peer)}
 
 
 @functools.cache
 def program(peer: str) -> str:
-    """Returns the binary of a peer. It is built once, by the Makefile of its commit, and stored in bin/commits."""
+    """Returns the binary of a peer. A commit is built once, by its own Makefile, and stored in bin/commits."""
+    if peer.startswith(BINARY):
+        path = os.path.abspath(peer.removeprefix(BINARY))
+        if not os.path.isfile(path) or not os.access(path, os.X_OK):
+            raise BenchError(f"{path} is not a program: check the path after {BINARY}")
+        return path
     revision = peer.removeprefix(PREFIX)
     found = subprocess.run(["git", "rev-parse", "--verify", "--quiet", "--end-of-options", f"{revision}^{{commit}}"],
                            cwd=ROOT, stdout=subprocess.PIPE, text=True)

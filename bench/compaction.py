@@ -9,15 +9,14 @@ import argparse
 import os
 import shutil
 import subprocess
-import sys
-from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 import commits
-from contest import Bar, Outcome, Run
+import harness
+from bars import Bar, judge
 from datasets import DataSet, make
-from measure import BenchError, Usage, machine, pin_to_cores, read_once, run_prepared, run_process
+from measure import BenchError, Usage, pin_to_cores, read_once, run_prepared, run_process
 from tables import printed, script
 
 LOG = "_delta_log"
@@ -42,11 +41,6 @@ SCENARIOS = {
     "spark": Scenario(EVENTS, "spark"),
     "lineitem": Scenario(DataSet("lineitem", 6_000_000, 100), "duckdb"),
 }
-
-
-@dataclass
-class ScannedRun(Run):
-    scan: float = 0.0  # seconds in which DuckDB reads all values of the result
 
 
 class Table:
@@ -77,37 +71,30 @@ class Table:
                             "--compression", self.codec, "--threads", str(options.threads), "--temp-dir",
                             str(self.scratch), "--progress", "none"], self.log, options.timeout)
 
-    def run(self, name: str, pair: tuple[str, str]) -> ScannedRun:
+    def prepare(self, name: str) -> None:
         shutil.rmtree(self.copy, ignore_errors=True)
         # Writers change _last_checkpoint in place, which would change the original through the link.
         left_out = LOG if self.scenario.plain and name != "deltalake" else "_last_checkpoint"
         shutil.copytree(self.dir, self.copy, copy_function=os.link, ignore=shutil.ignore_patterns(left_out))
-        os.sync()
-        usage = self.compact(name)
+
+    def check(self, name: str, _first: bool) -> harness.Output:
         found = printed(script("compactiondata.py", "content", self.copy, self.options.threads, self.options.scans))
         shutil.rmtree(self.copy)
-        if found["content"] != self.before["content"] or found["files"] >= self.before["files"]:
-            raise BenchError(f"{name} has left {found}, and the table had {self.before}")
-        print(f"  {name:9} {usage.wall:6.2f} s wall {usage.cpu:6.2f} s CPU {usage.rss:6.0f} MB", file=sys.stderr)
-        return ScannedRun(name, pair, usage.wall, usage.cpu, usage.rss, found["files"], found["bytes"] / 1e6,
-                          scan=found["seconds"])
+        if found["files"] >= self.before["files"]:
+            raise BenchError(f"{name} has not reduced the number of files")
+        return harness.Output({"content": found["content"]}, found["files"], found["bytes"] / 1e6,
+                              {"scan": found["seconds"]})
 
 
-def report(name: str, table: Table, outcome: Outcome) -> Iterator[str]:
-    metrics = ("wall", "cpu", "rss", "size", "scan")
+def compare(name: str, table: Table, peers: list[str], report: harness.Report) -> None:
     before = table.before
-    files = f"{before['files']:,} files of {table.scenario.writer}"
-    yield f"\n## {name}: {files}, {before['bytes'] / 1e6:.0f} MB, {table.codec}\n"
-    yield "| | wall s | CPU s | peak RSS MB | MB out | DuckDB's scan s |\n|---|---:|---:|---:|---:|---:|"
-    for contestant in dict.fromkeys(run.name for run in outcome.runs):
-        wall, cpu, rss, size, scan = (outcome.typical(contestant, metric) for metric in metrics)
-        yield f"| {contestant} | {wall:.2f} | {cpu:.2f} | {rss:.0f} | {size:.1f} | {scan:.3f} |"
-    for pair in outcome.compared():
-        yield f"| {pair[1]} / sluice | " + " | ".join(f"{outcome.median(pair, metric):.3f}" for metric in metrics) + " |"
-    bar = Bar("wall", "deltalake", at_least=BARS[table.codec])
-    if table.scenario.has_bar and (judged := bar.pair(outcome)):
-        value = bar.measured(outcome, judged)
-        yield f"\n- {bar}: {value:.2f}, {'held' if bar.holds(value) else 'MISSED'}"
+    result = harness.compare(["sluice", *peers], table.options.pairs, prepare=table.prepare, run=table.compact,
+                             check=table.check, expected={"content": before["content"]})
+    report.add(f"compaction, {name}: {before['files']:,} files of {table.scenario.writer}, "
+               f"{before['bytes'] / 1e6:.0f} MB, {table.codec}", result)
+    report.say(harness.table(["", "DuckDB's scan s"], ([each, result.median(each, "scan")] for each in result.runs)))
+    if table.scenario.has_bar:
+        report.say(judge([Bar("wall", "deltalake", BARS[table.codec])], result, ()))
 
 
 def main() -> None:
@@ -127,24 +114,15 @@ def main() -> None:
     if unknown := set(options.scenarios) - SCENARIOS.keys():
         parser.error(f"no scenario {min(unknown)}: choose among {', '.join(SCENARIOS)}")
     peers = options.peers.split(",")
-    for peer in peers:
-        if commits.is_commit(peer):
-            commits.program(peer)
-        elif peer != "deltalake":
-            parser.error(f"no peer is called {peer!r}: there is deltalake, and {commits.HELP}")
+    commits.builds(peers, ["deltalake"])
     options.work = options.work.absolute()
     pin_to_cores(options.threads)
-    print(f"{machine()}; {options.threads} threads, medians of {options.pairs} pairs")
-    pairs = [("sluice", peer) for peer in peers]
+    report = harness.Report("compaction", options.work, options.sluice)
     for name in options.scenarios or SCENARIOS:
         for codec in [options.codec] if options.codec else BARS:
-            table = Table(SCENARIOS[name], codec, options)
-            runs: list[Run] = [table.run(each, pair) for pair in pairs for _ in range(options.pairs) for each in pair]
-            print(*report(name, table, Outcome(codec, runs)), sep="\n", flush=True)
+            compare(name, Table(SCENARIOS[name], codec, options), peers, report)
+    report.save()
 
 
 if __name__ == "__main__":
-    try:
-        main()
-    except BenchError as failed:
-        sys.exit(str(failed))
+    harness.start(main)

@@ -21,7 +21,7 @@ from typing import Any
 
 import commits
 from cluster import Cluster
-from measure import BenchError, ProcessFailed, Span, Usage, run_call, run_prepared, run_process
+from measure import BenchError, ProcessFailed, Span, Unsupported, Usage, run_call, run_prepared, run_process
 
 HERE = Path(__file__).resolve().parent
 
@@ -31,10 +31,6 @@ DAFT_PYTHON = str(DAFT / "bin" / "python")
 
 # Pulls every block over gRPC, also from executors of the same host.
 REMOTE_BLOCKS = "--remote-blocks"
-
-
-class Unsupported(BenchError):
-    """This build of Sluice refuses the command line."""
 
 
 @dataclass(frozen=True)

@@ -1,21 +1,17 @@
-"""The jobs of cores.py: their data, and the programs of Sluice, DuckDB and Polars."""
+"""The jobs of cores.py: the programs of Sluice, DuckDB and Polars."""
 
 from __future__ import annotations
 
-import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
-import duckdb
-
-from shapes import SCALABLE, SHAPES
+from everyday import duckdb_call, polars_call
+from measure import Call, Program
 
 PACKAGE = Path(__file__).resolve().parent.parent / "python" / "src"
-ROWS = ("select i as id, (hash(i) % 50)::int as k, (hash(i, 1) % 100000) / 100 as amount, "
-        "'user' || hash(i, 2) % 500000 as name from range({}, {}) t(i)")
-# folder: the suffix, the files, the rows of each
-FOUR_COLUMNS = {"narrow": ("parquet", 40, 500_000), "csv": ("csv", 1, 10**7), "gzip": ("csv.gz", 16, 500_000),
-                "ndjson": ("ndjson", 1, 6 * 10**6)}
+# Sluice and DuckDB find the dates in CSV by themselves. Polars is told, so that it needs no larger sample.
+DATES = {"flightscsv": "{'time_hour': pl.Datetime}", "orderscsv": "{'o_orderdate': pl.Date}"}
+FRAME = "import polars as pl, pyarrow; frame = pl.read_parquet('floats/*.parquet').rechunk(); "
 
 
 @dataclass(frozen=True)
@@ -57,42 +53,14 @@ JOBS = {
 }
 
 
-@dataclass(frozen=True)
-class Call:
-    """Python code, of which only the job is measured."""
-
-    start: str
-    job: str
-
-
-def is_scalable(folder: str) -> bool:
-    return folder in ("events", *SCALABLE, *FOUR_COLUMNS)
-
-
-def make_data(folder: Path, sluice: str, times: int = 1) -> None:
-    """Makes the events, or a folder of SHAPES or FOUR_COLUMNS. A scalable one gets a number of times its files."""
-    if folder.name == "events":
-        size = ["--rows", str(2_000_000 * times), "--files", str(200 * times)]
-        subprocess.run([sluice, "gen", "events", "--out", folder, *size], check=True, capture_output=True)
-        return
-    partial = folder.with_suffix(".partial")
-    partial.mkdir(exist_ok=True)
-    duckdb.sql("set enable_progress_bar = false")
-    if folder.name in SCALABLE:
-        SCALABLE[folder.name](partial, times=times)
-    elif folder.name in SHAPES:
-        SHAPES[folder.name](partial)
-    else:
-        suffix, files, rows = FOUR_COLUMNS[folder.name]
-        for i in range(files * times):
-            duckdb.sql(f"copy ({ROWS.format(i * rows, (i + 1) * rows)}) to '{partial}/{i:02}.{suffix}'"
-                       + " (format json)" * (suffix == "ndjson"))
-    partial.rename(folder)
-
-
-def command(name: str, sluice: str, threads: int) -> list[str]:
-    """Returns the command of Sluice. A compaction finds its input in out/rows."""
+def program(name: str, sluice: str, threads: int) -> Program:
+    """Returns the program of Sluice. A compaction finds its input in out/rows."""
     job = JOBS[name]
+    if name == "frame":
+        return Call(f"{FRAME}import os, sys; os.environ['SLUICE_BINARY'] = {sluice!r}; "
+                    f"sys.path.insert(0, {str(PACKAGE)!r}); import sluice",
+                    "sluice.write_dataset(frame, 'out/rows', partition_by=['day'], "
+                    f"compression='{job.codec}', threads={threads})")
     common = ["--threads", str(threads), *["--compression", job.codec] * (job.to == "parquet")]
     if name == "compact":
         return [sluice, "compact", "out/rows", *common]
@@ -107,20 +75,14 @@ def command(name: str, sluice: str, threads: int) -> list[str]:
     return [sluice, "repartition", job.folder, *layout, "--out", "out/rows", "--format", job.to, *common]
 
 
-def programs(name: str, sluice: str, threads: int) -> dict[str, Call | list[str]]:
-    """Returns the program of each engine. It writes to the directory out."""
+def calls(name: str) -> dict[str, Call]:
+    """Returns the calls of the peers."""
     job = JOBS[name]
     files = f"{job.folder}/*.{job.suffix}"
-    ours: Call | list[str] = command(name, sluice, threads)
-    # Sluice and DuckDB find the dates in CSV by themselves.
-    dates = ", try_parse_dates=True, infer_schema_length=10000" * (job.suffix == "csv" and job.folder in SHAPES)
+    dates = f", schema_overrides={DATES[job.folder]}" if job.folder in DATES else ""
     start, table, frame = "", f"'{files}'", f"pl.scan_{job.suffix.split('.')[0]}('{files}'{dates})"
     if name == "frame":
-        start = f"import polars as pl, pyarrow; frame = pl.read_parquet('{files}').rechunk(); "
-        table, frame = "frame", "frame.lazy()"
-        ours = Call(f"{start}import sys; sys.path.insert(0, {str(PACKAGE)!r}); import sluice",
-                    "sluice.write_dataset(frame, 'out/rows', partition_by=['day'], "
-                    f"compression='{job.codec}', threads={threads})")
+        start, table, frame = FRAME, "frame", "frame.lazy()"
     query = f"from {table}" + (f" order by {job.order}" if job.order else "")
     options = f"format {job.to.removeprefix('nd')}" + f", compression {job.codec}" * (job.to == "parquet")
     options += f", partition_by {job.partition}" if job.partition else ""
@@ -128,10 +90,9 @@ def programs(name: str, sluice: str, threads: int) -> dict[str, Call | list[str]
     path = "out/rows" if job.partition else f"out/all.{job.to}"
     target = f"pl.PartitionBy('{path}', key='{job.partition}', include_key=False)" if job.partition else f"'{path}'"
     target += f", compression='{job.codec}'" * (job.to == "parquet")
-    return {
-        "Sluice": ours,
-        "DuckDB": Call(f"{start}import duckdb; c = duckdb.connect(config={{'threads': {threads}}}); "
-                       "c.execute('set enable_progress_bar = false')",
-                       f"c.execute(\"copy ({query}) to '{path}' ({options})\")"),
-        "Polars": Call(f"{start}import polars as pl", f"{frame}.sink_{job.to}({target}, mkdir=True)"),
-    }
+    sink = f".sink_{job.to}({target}, mkdir=True)"
+    found = {"DuckDB": duckdb_call(f"({query}) to '{path}' ({options})", start), "Polars": polars_call(frame + sink, start)}
+    if job.partition and name != "frame":
+        # With many small files or many partitions, this is faster than streaming.
+        found["Polars, in memory"] = polars_call(f"{frame}.collect().rechunk().lazy(){sink}")
+    return found

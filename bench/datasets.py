@@ -109,7 +109,9 @@ def describe(dataset: DataSet, path: Path, manifest: Path, options: Namespace) -
 def check(verb: str, *arguments: object) -> Any:
     """What check.py answers."""
     answer = subprocess.run([sys.executable, str(HERE / "check.py"), verb, *map(str, arguments)],
-                            check=True, stdout=subprocess.PIPE, text=True)
+                            capture_output=True, text=True)
+    if answer.returncode:
+        raise BenchError(f"{arguments[0]} cannot be checked: {answer.stderr[-1000:]}")
     return json.loads(answer.stdout)
 
 

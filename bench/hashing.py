@@ -11,20 +11,22 @@ import argparse
 import json
 import os
 import shutil
-import statistics
 import subprocess
 import sys
 from pathlib import Path
 
 import duckdb
 
+import commits
+import harness
+from bars import FASTEST, Bar, judge
 from cluster import EXECUTORS, Cluster
-from measure import BenchError, ProcessFailed, Span, Usage, inventory, machine, read_once, run_prepared, run_process
+from measure import Span, Usage, inventory, read_once, run_prepared, run_process
 
 HERE = Path(__file__).resolve().parent
 KEY = "l_orderkey"
 FILES = 200
-BAR = 2
+BAR = Bar("wall", FASTEST, 2)
 # The plans of peers.py, and their environments.
 PEERS = {"daft-flight": ".venv-daft", "ray-data": ".venv-daft", "ray-data-disk": ".venv-daft", "spark-hash": ".venv"}
 
@@ -50,9 +52,9 @@ def digest(directory: Path) -> object:
     return duckdb.sql(f"select {figures} from {files}").fetchall()
 
 
-def run_sluice(options: argparse.Namespace, source: Path, run: Path) -> Usage:
-    with Cluster(options.sluice, run / "cluster", EXECUTORS, ["--remote-blocks"]) as cluster, Span(cluster.pids) as span:
-        client = run_process([options.sluice, "repartition", str(source), "--by", KEY, "-n", str(FILES), "--compression",
+def run_sluice(sluice: str, options: argparse.Namespace, source: Path, run: Path) -> Usage:
+    with Cluster(sluice, run / "cluster", EXECUTORS, ["--remote-blocks"]) as cluster, Span(cluster.pids) as span:
+        client = run_process([sluice, "repartition", str(source), "--by", KEY, "-n", str(FILES), "--compression",
                               "snappy", "--out", str(run / "out"), "--coordinator", cluster.address],
                              run / "log", options.timeout)
     # The client's peak is left out: it would be reported as at least that of this process.
@@ -66,59 +68,46 @@ def run_peer(name: str, options: argparse.Namespace, source: Path, run: Path) ->
                         run / "log", options.timeout)
 
 
-def measure(name: str, options: argparse.Namespace, source: Path, expected: object) -> Usage:
-    run = Path(options.work, f"hashing-{os.getpid()}")
-    run.mkdir()
-    try:
+def compare(builds: dict[str, str], peers: list[str], source: Path, options: argparse.Namespace) -> harness.Result:
+    work = Path(options.work, f"hashing-{os.getpid()}")
+
+    def prepare(_name: str) -> None:
+        shutil.rmtree(work, ignore_errors=True)
+        work.mkdir()
         read_once(source)
-        os.sync()
-        used = run_sluice(options, source, run) if name == "sluice" else run_peer(name, options, source, run)
-        if digest(run / "out") != expected:
-            raise BenchError(f"the result of {name} has other rows than the input, or an order in several files")
-        files, megabytes = inventory(run / "out")
-        print(f"{name}: {used.wall:.1f} s, {used.cpu:.1f} CPU s, {files} files with {megabytes:.0f} MB", flush=True)
-        return used
+
+    def run(name: str) -> Usage:
+        return run_sluice(builds[name], options, source, work) if name in builds else run_peer(name, options, source, work)
+
+    def check(_name: str, _first: bool) -> harness.Output:
+        return harness.Output({"digest": digest(work / "out")}, *inventory(work / "out"))
+
+    try:
+        return harness.compare([*builds, *peers], options.pairs, prepare=prepare, run=run, check=check,
+                               expected={"digest": digest(source)}, peers=peers)
     finally:
-        shutil.rmtree(run)
-
-
-def report(runs: dict[str, list[Usage]]) -> None:
-    def ratio(name: str, figure: str) -> float:
-        pairs = zip(runs["sluice"], runs[name], strict=True)
-        return statistics.median(getattr(theirs, figure) / getattr(ours, figure) for ours, theirs in pairs)
-
-    print(f"\n{machine()}\n\n| | wall s | CPU s | peak RSS MB | ratio: wall time | CPU time |\n"
-          "|---|---:|---:|---:|---:|---:|")
-    for name, own in runs.items():
-        print(f"| {name} | {statistics.median(u.wall for u in own):.1f} | {statistics.median(u.cpu for u in own):.1f} | "
-              f"{max(u.rss for u in own):.0f} | {ratio(name, 'wall'):.2f} | {ratio(name, 'cpu'):.2f} |")
-    if ratios := [ratio(name, "wall") for name in runs if name != "sluice"]:
-        print(f"\n{BAR} times as fast as the fastest peer: {'held' if min(ratios) >= BAR else 'missed'} ({min(ratios):.2f})")
+        shutil.rmtree(work, ignore_errors=True)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--scale", default="10")
     parser.add_argument("--pairs", type=int, default=3, help="runs of each engine")
-    parser.add_argument("--peers", nargs="*", choices=list(PEERS), default=list(PEERS))
+    parser.add_argument("--peers", default=list(PEERS), type=lambda text: list(filter(None, text.split(","))),
+                        help=f"separated by commas; default {','.join(PEERS)}; {commits.HELP}")
     parser.add_argument("--timeout", type=float, default=900, help="seconds after which a run has failed")
     parser.add_argument("--sluice", default=str(HERE.parent / "bin" / "sluice"), type=os.path.abspath)
     parser.add_argument("--work", default=str(HERE / "data"), type=os.path.abspath, help="directory for data and outputs")
     options = parser.parse_args()
+    builds = {"sluice": options.sluice, **commits.builds(options.peers, PEERS)}
+    peers = [peer for peer in options.peers if peer in PEERS]
+    report = harness.Report("hashing", options.work, options.sluice)
     source = make_lineitem(Path(options.work, f"lineitem-scale-{options.scale}"), options.scale)
-    expected = digest(source)
-    runs: dict[str, list[Usage]] = {name: [] for name in ["sluice", *options.peers]}
-    for _ in range(options.pairs):
-        for name in list(runs):
-            try:
-                runs[name].append(measure(name, options, source, expected))
-            except BenchError as error:
-                if name == "sluice" or not isinstance(error, ProcessFailed):
-                    sys.exit(f"bench: {error}")
-                print(f"{name} has failed, and is left out: {error}", flush=True)
-                del runs[name]
-    report(runs)
+    result = compare(builds, peers, source, options)
+    report.add(f"a cluster hashes `lineitem` of scale {options.scale} into {FILES} files", result)
+    report.say(judge([BAR], result, [("sluice", peer) for peer in peers]))
+    report.save()
 
 
 if __name__ == "__main__":
-    main()
+    harness.start(main)

@@ -5,12 +5,13 @@ and time of each file, which is the least that the job has to do.
 """
 
 import argparse
+import itertools
 import os
 import shutil
-import statistics
 from pathlib import Path
 
-from measure import Usage, run_process
+import harness
+from measure import BenchError, run_process
 
 ORIGINALS = 1000
 TIMEOUT = 3600
@@ -31,27 +32,29 @@ def fill(work: Path, known: int, directories: int) -> None:
         os.link(f"{work}/originals/{i % ORIGINALS}", f"{work}/landing/{i * directories // known:04}/events-{i:09}.json")
 
 
-def report(name: str, runs: list[Usage]) -> None:
-    wall, cpu = statistics.median(u.wall for u in runs), statistics.median(u.cpu for u in runs)
-    print(f"| {name} | {wall:.1f} | {cpu:.1f} | {max(u.rss for u in runs) * 1e6 / 2**20:.0f} |", flush=True)
-
-
 def measure(sluice: str, work: Path, known: int, new: int, directories: int, pairs: int) -> None:
     fill(work, known, directories)
     log, landing = work / "log", str(work / "landing")
     job = [sluice, "repartition", landing, "--partition-by", "type,day(ts)", "--out", str(work / "mart"), "--new"]
-    print(f"\n| {known:,} known files, directories: {directories:,} | wall s | CPU s | peak RSS MiB |\n|---|---:|---:|---:|")
-    report("`--from-now`, once", [run_process([*job, "--from-now"], log, TIMEOUT)])
-    listings, jobs = [], []
-    for pair in range(pairs):
-        for i in range(known + pair * new, known + (pair + 1) * new):
+    once = run_process([*job, "--from-now"], log, TIMEOUT)
+    commands = {"find": ["find", landing, "-size", "+1G", "-newer", str(log)], "--new": [*job, "--settle", "0"]}
+    numbers = itertools.count(known)
+
+    def deliver(name: str) -> None:
+        for i in itertools.islice(numbers, new if name == "--new" else 0):
             (work / "landing" / f"{i % directories:04}" / f"events-{i:09}.json").write_text(event(i))
-        listings.append(run_process(["find", landing, "-size", "+1G", "-newer", str(log)], log, TIMEOUT))
-        jobs.append(run_process([*job, "--settle", "0"], log, TIMEOUT))
-        if f"{new:,} in, {new:,} out" not in log.read_text():
-            raise SystemExit(f"the job has not read {new} rows:\n{log.read_text()}")
-    report("`find`, with size and time", listings)
-    report(f"`--new`, {new} new files", jobs)
+
+    def check(name: str, _first: bool) -> harness.Output:
+        if name == "--new" and f"{new:,} in, {new:,} out" not in log.read_text():
+            raise BenchError(f"the job has not read {new} rows:\n{log.read_text()}")
+        return harness.Output({})
+
+    result = harness.compare(commands, pairs, prepare=deliver, check=check,
+                             run=lambda name: run_process(commands[name], log, TIMEOUT))
+    rows = [["`--from-now`, once", once.wall, once.cpu, once.rss],
+            *([f"`{name}`", *(result.median(name, metric) for metric in ("wall", "cpu", "rss"))] for name in commands)]
+    title = f"{known:,} known files and {new:,} new ones, directories: {directories:,}"
+    print("\n" + harness.table([title, "wall s", "CPU s", "peak RSS MB"], rows))
     print(f"\nThe list has {sum(f.stat().st_size for f in (work / '_mart.read-list').iterdir()):,} bytes.")
 
 
@@ -73,4 +76,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    harness.start(main)

@@ -27,6 +27,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+HERE = Path(__file__).resolve().parent
 # Seconds between two looks at the memory of living processes. A look at five of them
 # costs 0.2 ms, which is less than half a percent of one core.
 SAMPLE_SECONDS = 0.05
@@ -38,6 +39,10 @@ CALL_TIMES = "times of the call: "
 
 class BenchError(Exception):
     """A run failed or had a wrong result, so there is nothing to compare."""
+
+
+class Unsupported(BenchError):
+    """A program cannot run the job here, as when a build of Sluice refuses the command line."""
 
 
 class ProcessFailed(BenchError):
@@ -107,6 +112,25 @@ def run_call(arguments: list[str], log_path: Path, timeout: float) -> Usage:
         raise BenchError(f"{shlex.join(arguments)} has timed {len(lines)} calls instead of one")
     wall, cpu = json.loads(lines[0].removeprefix(CALL_TIMES))
     return Usage(wall, cpu, whole.rss)
+
+
+@dataclass(frozen=True)
+class Call:
+    """Python code, of which only the job is measured."""
+
+    start: str
+    job: str
+
+
+Program = Call | list[str]
+
+
+def run_program(program: Program, log_path: Path, timeout: float) -> Usage:
+    if isinstance(program, list):
+        return run_process(program, log_path, timeout)
+    code = [program.start, f"import sys; sys.path.append({str(HERE)!r}); import measure; sys.path.pop()",
+            f"with measure.timed_call(): {program.job}"]
+    return run_call([sys.executable, "-c", "\n".join(code)], log_path, timeout)
 
 
 class Span:
@@ -260,7 +284,7 @@ def machine() -> str:
                 model = line.split(":", 1)[1].strip()
                 break
     memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30
-    return f"{model}, {os.cpu_count()} cores, {memory:.0f} GiB, {platform.system()} {platform.release()}"
+    return f"{model}, {os.cpu_count()} cores, {memory:.0f} GiB, {platform.system()}"
 
 
 def own_rss() -> float:

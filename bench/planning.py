@@ -7,15 +7,15 @@ from __future__ import annotations
 
 import argparse
 import os
+import re
 import shutil
-import statistics
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
 import commits
-from measure import BenchError, run_process
+import harness
+from measure import run_process
 
 HERE = Path(__file__).resolve().parent
 # The most CPU time of the working tree, relative to the other commit.
@@ -39,21 +39,23 @@ def make_data(sluice: str, files: int) -> None:
         subprocess.run([sluice, *line.split()], check=True, stdout=subprocess.DEVNULL)
 
 
-def cpu_time(sluice: str, line: str) -> float:
-    if not Path("mart").exists():
-        shutil.copytree("stored", "mart", copy_function=os.link)
-    seconds = run_process([sluice, *line.split()], Path("log"), timeout=600).cpu
-    if "--dry-run" not in line:
-        for output in ("new", "mart"):
-            shutil.rmtree(output, ignore_errors=True)
-    return seconds
+def compare(title: str, line: str, builds: dict[str, str], pairs: int) -> list[object]:
+    """Returns a row of the table."""
+    def prepare(_name: str) -> None:
+        if not Path("mart").exists():
+            shutil.copytree("stored", "mart", copy_function=os.link)
 
+    def check(_name: str, _first: bool) -> harness.Output:
+        if "--dry-run" not in line:
+            for output in ("new", "mart"):
+                shutil.rmtree(output, ignore_errors=True)
+        return harness.Output({"rows": re.findall(r"rows +([\d,]+ in, [\d,]+ out)", Path("log").read_text())})
 
-def compare(title: str, line: str, ours: str, theirs: str, pairs: int) -> None:
-    times = [(cpu_time(ours, line), cpu_time(theirs, line)) for _ in range(pairs)]
-    ratio = statistics.median(new / old for new, old in times)
-    new, old = map(statistics.median, zip(*times, strict=True))
-    print(f"| {title} | {new:.2f} | {old:.2f} | {ratio:.2f} | {'held' if ratio <= BAR else 'missed'} |", flush=True)
+    result = harness.compare(builds, pairs, prepare=prepare, check=check,
+                             run=lambda name: run_process([builds[name], *line.split()], Path("log"), timeout=600))
+    ours, theirs = builds
+    ratio = result.ratio(ours, theirs, "cpu")
+    return [title, result.median(ours, "cpu"), result.median(theirs, "cpu"), ratio, harness.verdict(ratio <= BAR)]
 
 
 def main() -> None:
@@ -63,19 +65,15 @@ def main() -> None:
     parser.add_argument("--pairs", type=int, default=5)
     parser.add_argument("--sluice", default=str(HERE.parent / "bin" / "sluice"), type=os.path.abspath)
     options = parser.parse_args()
-    try:
-        theirs = commits.program(options.peer)
-        with tempfile.TemporaryDirectory() as work:
-            os.chdir(work)
-            # The older program writes the data, because both can read that.
-            make_data(theirs, options.files)
-            print(f"| command | CPU s | {options.peer} | ratio | bar {BAR} |\n|---|---:|---:|---:|---|")
-            for name, line in JOBS.items():
-                compare(f"{name}, dry run", f"{line} --dry-run", options.sluice, theirs, options.pairs)
-                compare(name, line, options.sluice, theirs, options.pairs)
-    except BenchError as error:
-        sys.exit(f"bench: {error}")
+    builds = {"sluice": options.sluice, options.peer: commits.program(options.peer)}
+    with tempfile.TemporaryDirectory() as work:
+        os.chdir(work)
+        # The older program writes the data, because both can read that.
+        make_data(builds[options.peer], options.files)
+        rows = [compare(name + flag, line + flag, builds, options.pairs)
+                for name, line in JOBS.items() for flag in (" --dry-run", "")]
+    print(harness.table(["command", "CPU s", options.peer, "ratio", f"bar {BAR}"], rows))
 
 
 if __name__ == "__main__":
-    main()
+    harness.start(main)

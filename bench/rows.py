@@ -10,15 +10,15 @@ import argparse
 import importlib.util
 import os
 import shutil
-import statistics
 import sys
+from collections.abc import Iterator
 from pathlib import Path
-from typing import NamedTuple
 
 import deltalake
 import duckdb
 
-from measure import BenchError, machine, run_process
+import harness
+from measure import Usage, run_process
 from rowjobs import KEY, VERSION, Job, Peer, jobs, make_data
 
 HERE = Path(__file__).resolve().parent
@@ -29,52 +29,46 @@ METER = ("import os, subprocess, sys; _, status, used = os.wait4(subprocess.Pope
          "open('used', 'w').write(f'{used.ru_utime + used.ru_stime} {used.ru_maxrss}'); sys.exit(status != 0)")
 
 
-class Run(NamedTuple):
-    cpu: float
-    mebibytes: float
-
-
 def digest(rows: str) -> object:
     return duckdb.sql(f"select count(*), sum(hash({KEY}, {VERSION})) from ({rows})").fetchall()
 
 
-def measure(job: Job, program: Peer | list[str], expected: object) -> Run:
+def prepare(job: Job) -> None:
     shutil.rmtree("out", ignore_errors=True)
     if job.in_table:
         shutil.copytree("delta", "out", copy_function=os.link)
     Path("start").write_text("0")
+
+
+def measure(program: Peer | list[str]) -> Usage:
     command = program if isinstance(program, list) else [sys.executable, "-c", "\n".join(
         ["import os, time", program.start, "open('start', 'w').write(str(time.process_time()))", program.job])]
-    os.sync()
-    run_process([sys.executable, "-S", "-c", METER, *command], Path("log"), JOB_SECONDS)
-    files = deltalake.DeltaTable("out").file_uris() if job.in_table else list(map(str, Path("out").rglob("*.parquet")))
-    if digest(f"from read_parquet({files})") != expected:
-        raise BenchError(f"the result of {command} has other rows than expected")
+    whole = run_process([sys.executable, "-S", "-c", METER, *command], Path("log"), JOB_SECONDS)
     cpu, kibibytes = map(float, Path("used").read_text().split())
-    return Run(cpu - float(Path("start").read_text()), kibibytes / 1024)
+    return Usage(whole.wall, cpu - float(Path("start").read_text()), kibibytes * 1024 / 1e6)
 
 
-def compare(name: str, job: Job, options: argparse.Namespace) -> None:
-    """Prints a row of the table for each peer."""
+def check(job: Job) -> harness.Output:
+    files = deltalake.DeltaTable("out").file_uris() if job.in_table else list(map(str, Path("out").rglob("*.parquet")))
+    return harness.Output({"digest": digest(f"from read_parquet({files})")})
+
+
+def compare(name: str, job: Job, options: argparse.Namespace) -> Iterator[list[object]]:
+    """Yields a row of the table for each peer."""
     peers = {engine: peer for engine, peer in job.peers.items() if importlib.util.find_spec(peer.module)}
     programs: dict[str, Peer | list[str]] = {"Sluice": [options.sluice, *job.sluice, *LIMITS], **peers}
-    expected = digest(job.expected)
-    runs: dict[str, list[Run]] = {engine: [] for engine in programs}
-    for _ in range(options.pairs):
-        for engine, program in programs.items():
-            runs[engine].append(measure(job, program, expected))
+    result = harness.compare(programs, options.pairs, prepare=lambda _: prepare(job), check=lambda *_: check(job),
+                             run=lambda engine: measure(programs[engine]), expected={"digest": digest(job.expected)})
 
     def cell(engine: str) -> str:
-        return f"{statistics.median(r.cpu for r in runs[engine]):.2f}, {max(r.mebibytes for r in runs[engine]):.0f}"
+        return f"{result.median(engine, 'cpu'):.2f}, {max(run.rss for run in result.runs[engine]):.0f}"
 
     for engine in job.peers:
         if engine not in peers:
-            print(f"| {name} | {cell('Sluice')} | {engine} | not installed | | |", flush=True)
+            yield [name, engine, cell("Sluice"), "not installed", "", ""]
             continue
-        ratio = statistics.median(theirs.cpu / ours.cpu for ours, theirs in zip(runs["Sluice"], runs[engine], strict=True))
-        bar = 1 if engine == "deltalite" else job.bar
-        print(f"| {name} | {cell('Sluice')} | {engine} | {cell(engine)} | {ratio:.2f} | "
-              f"{bar}: {'held' if ratio >= bar else 'missed'} |", flush=True)
+        ratio, bar = result.ratio(engine, "Sluice", "cpu"), 1 if engine == "deltalite" else job.bar
+        yield [name, engine, cell("Sluice"), cell(engine), ratio, f"{bar}: {harness.verdict(ratio >= bar)}"]
 
 
 def main() -> None:
@@ -96,16 +90,14 @@ def main() -> None:
     known = jobs()
     if unknown := set(options.jobs) - set(known):
         parser.error(f"no job is called {unknown.pop()!r}; there are {', '.join(known)}")
-    print(f"{machine()}\n\n| job | Sluice: CPU s, MiB | peer | its CPU s, MiB | peer / Sluice | bar |\n"
-          "|---|---:|---|---:|---:|---|", flush=True)
+    report = harness.Report("rows", options.work, options.sluice)
     try:
-        for name in options.jobs or known:
-            compare(name, known[name], options)
-    except BenchError as error:
-        sys.exit(f"bench: {error}")
+        rows = [row for name in options.jobs or known for row in compare(name, known[name], options)]
     finally:
         shutil.rmtree("out", ignore_errors=True)
+    report.say(harness.table(["job", "peer", "Sluice: CPU s, MB", "peer: the same", "peer / Sluice", "bar"], rows, 2))
+    report.save()
 
 
 if __name__ == "__main__":
-    main()
+    harness.start(main)

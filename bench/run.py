@@ -1,13 +1,7 @@
 """Runs Sluice and its peers on the same jobs, pair by pair, and prints the ratios.
 
-A pair is one run of Sluice and, right after it, one of the peer: same files, same
-codec, same number of threads; the whole process of Sluice, the call of a peer. What changes on
-the machine while the benchmark runs (clock, neighbours, disk) touches both halves
-of a pair, so the ratio within a pair is the figure to trust; the table of medians
-is for orientation. bench/README.md says what is and is not compared.
-
-scenarios.py holds what is run, contestants.py by whom, contest.py how in pairs,
-measure.py how it is measured, datasets.py on which data, report.py what is printed.
+scenarios.py holds what is run, contestants.py by whom, and datasets.py on which data.
+bench/README.md says what is and is not compared.
 """
 
 from __future__ import annotations
@@ -21,27 +15,24 @@ from dataclasses import replace
 from pathlib import Path
 
 import commits
-import report
 from contest import Scenario, compare
 from contestants import CONTESTANTS, add_commit
 from datasets import make
-from measure import BenchError, pin_to_cores, read_once
+from harness import Report
+from measure import BenchError, own_rss, pin_to_cores, read_once
 from scenarios import SCENARIOS
 
 HERE = Path(__file__).resolve().parent
 # This scenario has no data set and no pairs. It runs in another process, because its libraries take much memory.
 ROUND_TRIPS = "round-trips"
-# This one has several data sets, and estimates the times if the machine has fewer cores than threads.
-CORES = "cores"
-NAMES = (*SCENARIOS, ROUND_TRIPS, CORES)
+NAMES = (*SCENARIOS, ROUND_TRIPS)
 
 
 def main() -> None:
     # Ends as Ctrl-C does, so that the processes of a cluster or a peer do not stay behind.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("bench: terminated"))
     options = parse_options()
-    if options.scenarios != [CORES]:
-        pin_to_cores(options.threads)
+    pin_to_cores(options.threads)
     Path(options.work).mkdir(parents=True, exist_ok=True)
     with open(Path(options.work, "lock"), "w") as lock:
         try:
@@ -58,9 +49,6 @@ def run_scenarios(options: argparse.Namespace) -> None:
             if name == ROUND_TRIPS:
                 subprocess.run([sys.executable, HERE / "trips.py", "--sluice", options.sluice, "--work", options.work,
                                 "--timeout", str(options.timeout)], check=True)
-            elif name == CORES:
-                subprocess.run([sys.executable, HERE / "cores.py", "--sluice", options.sluice, "--work", options.work,
-                                "--cores", str(options.threads), "--pairs", str(options.pairs)], check=True)
             else:
                 run_scenario(adapted(SCENARIOS[name], options), options)
         except (BenchError, subprocess.SubprocessError) as error:
@@ -87,8 +75,8 @@ def parse_options() -> argparse.Namespace:
     options = parser.parse_args()
     options.work = str(Path(options.work).resolve())
     if options.scenarios == ["all"]:
-        options.scenarios = [name for name in NAMES if name != CORES or not options.rows]  # its data has one size
-    engines = [peer for peer in options.peers or () if not commits.is_commit(peer)]
+        options.scenarios = list(NAMES)
+    engines = [peer for peer in options.peers or () if not commits.is_build(peer)]
     for kind, names, known in (("scenario", options.scenarios, NAMES), ("peer", engines, CONTESTANTS)):
         for name in names:
             if name not in known or (kind == "peer" and name == "sluice"):
@@ -107,7 +95,7 @@ def adapted(scenario: Scenario, options: argparse.Namespace) -> Scenario:
     if options.peers and scenario.pairs:
         chosen = tuple(pair for pair in scenario.pairs if pair[1] in options.peers)
         ours = dict.fromkeys(name for pair in scenario.pairs for name in pair if not CONTESTANTS[name].package)
-        chosen += tuple((base, add_commit(base, peer)) for peer in filter(commits.is_commit, options.peers) for base in ours)
+        chosen += tuple((base, add_commit(base, peer)) for peer in filter(commits.is_build, options.peers) for base in ours)
         if not chosen:
             raise BenchError(f"none of {', '.join(options.peers)} is in this scenario")
         scenario = replace(scenario, pairs=chosen)
@@ -116,15 +104,15 @@ def adapted(scenario: Scenario, options: argparse.Namespace) -> Scenario:
 
 def run_scenario(scenario: Scenario, options: argparse.Namespace) -> None:
     made = make(scenario.data, options)
-    print(f"{scenario.name}: {scenario.about}")
-    print(f"input: {made.rows:,} rows, {made.files} files, {made.size:,.0f} MB", flush=True)
-    outcomes = []
+    report = Report(scenario.name, options.work, options.sluice)
+    report.say(f"{scenario.name}: {made.rows:,} rows in {made.files} files ({made.size:,.0f} MB), {scenario.job}; "
+               f"{options.threads} threads, medians of {options.pairs} pairs.")
     for codec in scenario.codecs:
-        print(f"{codec}, {options.threads} threads", flush=True)
         # The outputs of the codec before may have pushed it out of the page cache.
         read_once(made.path)
-        outcomes.append((scenario.run or compare)(scenario, codec, made, options))
-    report.save(scenario, made, outcomes, options)
+        (scenario.run or compare)(scenario, codec, made, options, report)
+    report.say(f"Peak RSS cannot read below {own_rss():.0f} MB, the benchmark's own.")
+    report.save()
 
 
 if __name__ == "__main__":

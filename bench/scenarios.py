@@ -12,9 +12,11 @@ import contest
 import floor
 import scaling
 import scan
-from contest import FASTEST, Bar, Limit, Outcome, Pair, Scenario
+from bars import FASTEST, Bar, Limit
+from contest import Pair, Scenario
 from contestants import Job
 from datasets import DataSet, Made, make
+from harness import Report
 
 # The event landing data: 500 types, a quarter of all rows of one of them, files in order of time.
 EVENTS_S = DataSet("events", 2_000_000, 200)
@@ -99,10 +101,10 @@ def large_sort_job() -> Scenario:
 
 def query_job(name: str, about: str, data: DataSet, sql: str, other: DataSet | None = None) -> Scenario:
     """Spark's time is at least four times Sluice's, and Sluice's at most 1.3 times that of DuckDB alone."""
-    def run(scenario: Scenario, codec: str, made: Made, options: Namespace) -> Outcome:
+    def run(scenario: Scenario, codec: str, made: Made, options: Namespace, report: Report) -> None:
         keys = make(other.resized(made.rows // (data.rows // other.rows), None), options) if other else None
         job = replace(scenario.job, other=str(keys.path) if keys else "")
-        return contest.compare(replace(scenario, job=job), codec, made, options)
+        contest.compare(replace(scenario, job=job), codec, made, options, report)
 
     base = "sluice-query"
     return Scenario(
@@ -145,7 +147,7 @@ LIST = (
            DataSet("narrow", 10_000_000, 200), Job(partition_by="device"), PARTITIONING, Bar("wall", FASTEST, 1.5)),
     Scenario("scaling", "CPU per row of the event job as data grows, in memory and with a limit at which it spills",
              DataSet("repeated", 5 * EVENTS_M.rows, 5 * EVENTS_M.files, EVENTS_M), BY_TYPE,
-             run=scaling.scale, markdown=scaling.markdown),
+             run=scaling.scale),
     snappy("pure", "the event job on row groups of one type each, which can be copied as they are",
            DataSet("pure", EVENTS_M.rows, 500, EVENTS_M), BY_TYPE, against("duckdb"), Bar("cpu", "duckdb", 20)),
     snappy("cluster", "the event job on a coordinator and three executors on loopback", EVENTS_S, BY_TYPE,
@@ -173,9 +175,9 @@ LIST = (
               "select rows.key, rows.amount, rows.moment, keys.name from rows join keys on rows.key = keys.key",
               DataSet("keys", 1_000_000, 4)),
     Scenario("scan", "how fast others read the event job's output, Sluice's against DuckDB's", EVENTS_S, BY_TYPE,
-             codecs=("snappy", "zstd"), run=scan.compare, markdown=scan.markdown),
+             codecs=("snappy", "zstd"), run=scan.compare),
 )
 # The floor below each scenario in which Sluice partitions against all peers.
 FLOORS = tuple(Scenario(f"floor-{above.name}", f"what no plan can leave out of {above.name}", above.data, above.job,
-                        run=floor.compare, markdown=floor.markdown) for above in LIST if above.pairs == PARTITIONING)
+                        run=floor.compare) for above in LIST if above.pairs == PARTITIONING)
 SCENARIOS = {scenario.name: scenario for scenario in LIST + FLOORS}

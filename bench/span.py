@@ -15,6 +15,7 @@ import ctypes
 import json
 import os
 import platform
+import select
 import struct
 import subprocess
 import sys
@@ -22,6 +23,8 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
+
+from measure import ProcessFailed, Program, Usage
 
 SCHED_SETATTR = {"x86_64": 314, "aarch64": 274}
 
@@ -102,6 +105,28 @@ def span(samples: list[Sample]) -> float:
 
 def busy(samples: list[Sample]) -> float | None:
     return round(cpu(samples) / span(samples), 1) if samples else None
+
+
+def estimate(cores: int, program: Program) -> Usage:
+    """Runs a program on one core. The wall time is its span, and the memory is not measured."""
+    command = program if isinstance(program, list) else [sys.executable, "-u", "-c", "\n".join(
+        [program.start, "print(); input()", program.job, "print(); input()"])]
+    with open("log", "w") as log, subprocess.Popen(
+        command, bufsize=0, preexec_fn=share_one_core, stdin=subprocess.PIPE, stderr=log,
+        stdout=subprocess.DEVNULL if isinstance(program, list) else subprocess.PIPE,
+    ) as child:
+        answers = child.stdout
+        if answers and child.stdin and answers.readline():
+            child.stdin.write(b"\n")
+
+        def ended() -> bool:
+            return bool(select.select([answers], [], [], 0)[0]) if answers else child.poll() is not None
+
+        samples = sample(child.pid, cores, ended)
+        child.communicate(b"\n")
+    if child.returncode:
+        raise ProcessFailed(child.returncode, command, cpu(samples), Path("log").read_text()[-2000:])
+    return Usage(span(samples), cpu(samples), 0)
 
 
 def main(cores: int, command: list[str]) -> None:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import argparse
 import json
-import os
 import shutil
 import subprocess
 import sys
@@ -18,8 +17,9 @@ from pathlib import Path
 from typing import Any
 
 import commits
-from contest import FASTEST, METRICS, Bar, Limit, Outcome, PeerFailed, Run
-from measure import BenchError, ProcessFailed, Usage, machine, pin_to_cores, read_once, run_prepared, run_process
+import harness
+from bars import FASTEST, Bar, Limit, judge
+from measure import BenchError, Usage, pin_to_cores, read_once, run_prepared, run_process
 
 HERE = Path(__file__).resolve().parent
 
@@ -131,60 +131,28 @@ class Table:
         command = script("tablepeers.py", "deltalake", self.options.threads, self.dir, self.scenario.shape.codec)
         return run_prepared(command, self.log, self.options.timeout)
 
-    def run(self, name: str, pair: tuple[str, str]) -> Run:
-        """One contestant once. A failure or wrong rows of a peer are a result, and those of Sluice end the benchmark."""
+    def run(self, name: str) -> Usage:
         plans: dict[str, Callable[[], Usage]] = {
             "sluice": self.sluice, "iceberg-go": self.iceberg_go, "spark": self.spark, "deltalake": self.deltalake}
-        failure = BenchError if name == "sluice" else PeerFailed
-        os.sync()
-        try:
-            usage = self.sluice(commits.program(name)) if commits.is_commit(name) else plans[name]()
-            found = printed(script("tabledata.py", "content", self.dir))
-        except ProcessFailed as error:
-            kept = self.log.replace(self.log.with_name(f"{name}.log"))
-            raise failure(f"{name}: exit {error.code}: {error.last_line()}; see {kept}") from error
-        finally:
-            self.restore()
-        if not self.content.items() <= found.items():
-            raise failure(f"{name} has left {found} in the data files, and the table had {self.content}")
+        return self.sluice(commits.program(name)) if commits.is_build(name) else plans[name]()
+
+    def check(self, name: str, _first: bool) -> harness.Output:
+        found = printed(script("tabledata.py", "content", self.dir))
         if found["files"] >= self.scenario.shape.files:
-            raise failure(f"{name} has not reduced the number of files")
-        print(f"  {name:11} {usage.wall:7.2f} s wall {usage.cpu:7.2f} s CPU {usage.rss:7.0f} MB", file=sys.stderr)
-        return Run(name, pair, usage.wall, usage.cpu, usage.rss, found["files"], found["bytes"] / 1e6)
+            raise BenchError(f"{name} has not reduced the number of files")
+        return harness.Output({fact: found.get(fact) for fact in self.content}, found["files"], found["bytes"] / 1e6)
 
 
-def compare(table: Table, peers: list[str], pairs: int) -> Outcome:
-    """Without peers, Sluice runs alone."""
-    outcome = Outcome(table.scenario.shape.codec)
-    for peer in peers or [""]:
-        pair = ("sluice", peer)
-        try:
-            for _ in range(pairs):
-                outcome.runs += [table.run(name, pair) for name in pair if name]
-        except PeerFailed as error:
-            outcome.missing[pair] = str(error)
-    return outcome
-
-
-def report(name: str, scenario: Scenario, outcome: Outcome) -> Iterator[str]:
-    shape = scenario.shape
+def compare(name: str, table: Table, peers: list[str], builds: list[str], report: harness.Report) -> None:
+    try:
+        result = harness.compare(["sluice", *builds, *peers], table.options.pairs, prepare=lambda _: table.restore(),
+                                 run=table.run, check=table.check, expected=table.content, peers=peers + builds)
+    finally:
+        table.restore()
+    shape = table.scenario.shape
     changes = f", then {shape.changes:,} keys in {shape.commits} commits" if shape.commits else ""
-    yield f"\n## {name}: {shape.rows:,} rows in {shape.files:,} files{changes}, {shape.codec}\n"
-    yield "| | wall s | CPU s | peak RSS MB | files | MB out |\n|---|---:|---:|---:|---:|---:|"
-    for contestant in dict.fromkeys(run.name for run in outcome.runs):
-        wall, cpu, rss, files, size = (outcome.typical(contestant, m) for m in ("wall", "cpu", "rss", "files", "size"))
-        yield f"| {contestant} | {wall:.2f} | {cpu:.2f} | {rss:.0f} | {files:.0f} | {size:.0f} |"
-    yield ""
-    yield from (f"- failed: {why}" for why in outcome.missing.values())
-    for ours, peer in outcome.compared():
-        if commits.is_commit(peer):
-            ratios = (f"{text} {outcome.median((ours, peer), metric):.3f}" for metric, text in METRICS.items())
-            yield f"- {peer} / {ours}: {', '.join(ratios)}"
-    has_peers = any(peer for _, peer in outcome.compared())
-    for bar in scenario.bars:
-        if (has_peers or isinstance(bar, Limit)) and (pair := bar.pair(outcome)):
-            value = bar.measured(outcome, pair)
-            yield f"- {bar}: {value:.2f}, {'held' if bar.holds(value) else 'MISSED'}"
+    report.add(f"compaction, {name}: {shape.rows:,} rows in {shape.files:,} files{changes}, {shape.codec}", result)
+    report.say(judge(table.scenario.bars, result, [("sluice", peer) for peer in peers]))
 
 
 def main() -> None:
@@ -207,21 +175,18 @@ def main() -> None:
         parser.error(f"no scenario {min(unknown)}: choose among {', '.join(known)}")
     options.work = options.work.absolute() / "tables"
     options.work.mkdir(parents=True, exist_ok=True)
-    others = list(filter(commits.is_commit, (options.peers or "").split(",")))
+    others = list(filter(commits.is_build, (options.peers or "").split(",")))
     for peer in others:
         commits.program(peer)
     pin_to_cores(options.threads)
-    print(f"{machine()}; {options.threads} threads, medians of {options.pairs} pairs")
+    report = harness.Report("tables", options.work.parent, options.sluice)
     with serve(options.work) as catalog:
         for name in options.scenarios or known:
             scenario = known[name]
             peers = [peer for peer in scenario.peers if options.peers is None or peer in options.peers.split(",")]
-            outcome = compare(Table(scenario, options, catalog), peers + others, options.pairs)
-            print(*report(name, scenario, outcome), sep="\n", flush=True)
+            compare(name, Table(scenario, options, catalog), peers, others, report)
+    report.save()
 
 
 if __name__ == "__main__":
-    try:
-        main()
-    except BenchError as failed:
-        sys.exit(str(failed))
+    harness.start(main)
