@@ -205,13 +205,10 @@ func (f *File) Pin(rg int, leaves []int) (bytes int64, release func()) {
 	}
 	var sources []int
 	for _, leaf := range leaves {
-		for _, source := range f.Sources(leaf) {
-			if !slices.Contains(sources, source) {
-				sources = append(sources, source)
-			}
-		}
+		sources = append(sources, f.Sources(leaf)...)
 	}
-	return f.File.Pin(rg, sources)
+	slices.Sort(sources)
+	return f.File.Pin(rg, slices.Compact(sources))
 }
 
 // Reader reads a leaf of a row group; see parquet.LeafReader.

@@ -53,24 +53,23 @@ func UniqueNames(fields []arrow.Field) []string {
 	return out
 }
 
-// column is the field that has a name in the Parquet schema. nth is how many fields before it have the same name in
-// Arrow.
-func (c *Columns) column(name string) (i, nth int) {
+// place is the index of a field, and how many fields before it have the same name in Arrow.
+type place struct{ index, nth int }
+
+// places returns the first field for each name in the Parquet schema. c may be nil.
+func (c *Columns) places() map[string]place {
 	if c == nil {
-		return -1, 0
+		return nil
 	}
-	for i := range c.names {
-		if c.names[i] != name {
-			continue
+	places, seen := make(map[string]place, len(c.names)), make(map[string]int, len(c.names))
+	for i, name := range c.names {
+		inArrow := c.Schema.Field(i).Name
+		if _, ok := places[name]; !ok {
+			places[name] = place{i, seen[inArrow]}
 		}
-		for _, f := range c.Schema.Fields()[:i] {
-			if f.Name == c.Schema.Field(i).Name {
-				nth++
-			}
-		}
-		return i, nth
+		seen[inArrow]++
 	}
-	return -1, 0
+	return places
 }
 
 // Encode writes the columns as an Arrow stream with a record batch without rows, which holds the dictionaries: the form

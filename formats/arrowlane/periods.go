@@ -17,9 +17,10 @@ func NewText(sc *schema.Schema, known *Columns) (*Schema, error) {
 	}
 	fields := s.Arrow.Fields()
 	found := false
+	places := known.places()
 	for i := range fields {
-		if at, _ := known.column(sc.Root().Field(i).Name()); at >= 0 {
-			found = withPeriods(&fields[i], known.Schema.Field(at)) || found
+		if at, ok := places[sc.Root().Field(i).Name()]; ok {
+			found = withPeriods(&fields[i], known.Schema.Field(at.index)) || found
 		}
 	}
 	if !found {

@@ -20,7 +20,8 @@ type Schema struct {
 	Parquet *schema.Schema
 	Arrow   *arrow.Schema
 
-	fields []*node
+	fields  []*node
+	fieldOf []int // by leaf
 }
 
 type kind uint8
@@ -69,26 +70,27 @@ func NewAs(sc *schema.Schema, as *Columns) (*Schema, error) {
 	t := &tree{schema: sc}
 	root := sc.Root()
 	fields := make([]arrow.Field, root.NumFields())
+	places, seen := as.places(), map[string]int{}
 	for i := range fields {
 		var like *arrow.Field
-		at, nth := as.column(root.Field(i).Name())
-		if at >= 0 {
-			f := as.Schema.Field(at)
-			like = &f
+		name := root.Field(i).Name()
+		at, ok := places[name]
+		if ok {
+			like = new(as.Schema.Field(at.index))
 		} else {
-			for j := range i {
-				if root.Field(j).Name() == root.Field(i).Name() {
-					nth++
-				}
-			}
+			at.nth = seen[name]
+			seen[name]++
 		}
-		n, err := t.field(root.Field(i), root.Field(i).Name(), levels{}, like)
+		n, err := t.field(root.Field(i), name, levels{}, like)
 		if err != nil {
 			return nil, err
 		}
-		n.nth = nth
+		n.nth = at.nth
+		for len(s.fieldOf) < t.next {
+			s.fieldOf = append(s.fieldOf, i)
+		}
 		if like != nil {
-			if err := n.encodeAs(like.Type, as.Dictionaries[at]); err != nil {
+			if err := n.encodeAs(like.Type, as.Dictionaries[at.index]); err != nil {
 				return nil, err
 			}
 		}
@@ -269,13 +271,4 @@ func (n *node) errType(got arrow.DataType) error {
 }
 
 // Field returns the index of the top-level field that has a leaf.
-func (s *Schema) Field(leaf int) int {
-	root := s.Parquet.Root()
-	column := s.Parquet.ColumnRoot(leaf)
-	for i := range root.NumFields() {
-		if root.Field(i) == column {
-			return i
-		}
-	}
-	return -1 // not reached: every leaf has a field
-}
+func (s *Schema) Field(leaf int) int { return s.fieldOf[leaf] }

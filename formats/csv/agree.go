@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-engine/sluice/formats/record"
 	"github.com/sluice-engine/sluice/formats/text/textinfer"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -111,6 +112,7 @@ func (l layout) knownHeader(text string, known []string) int {
 	}
 	lines := strings.SplitN(text, string(l.lineEnd()), maxAbove+1)
 	lines = lines[:min(len(lines), maxAbove)]
+	isKnown := lists.Set(known)
 	for _, l.delimiter = range delimiters {
 		maxValues := 0 // the largest number of values in a line above
 		for i, line := range lines {
@@ -119,7 +121,7 @@ func (l layout) knownHeader(text string, known []string) int {
 			if len(fields) <= maxValues || strings.HasPrefix(line, "#") {
 				continue
 			}
-			unknown := slices.ContainsFunc(fields, func(f field) bool { return !slices.Contains(known, string(f.name(false))) })
+			unknown := slices.ContainsFunc(fields, func(f field) bool { return !isKnown[string(f.name(false))] })
 			switch {
 			case unknown || len(fields) == 1:
 				maxValues = len(fields)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -256,9 +257,10 @@ func (s *sample) guess() (is firstRole, example string) {
 // not show it.
 func (s *sample) roleByKnownColumns() firstRole {
 	header, places := 0, 0
+	known := lists.Set(s.options.Known)
 	for i, name := range s.placeNames(len(s.names)) {
-		header += countIf(slices.Contains(s.options.Known, s.names[i]))
-		places += countIf(slices.Contains(s.options.Known, name))
+		header += countIf(known[s.names[i]])
+		places += countIf(known[name])
 	}
 	switch {
 	case header > places:
