@@ -2,6 +2,7 @@ package filter
 
 import (
 	"bytes"
+	"encoding/binary"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/sluice-engine/sluice/columns/spark"
 	"github.com/sluice-engine/sluice/columns/vector"
 	pq "github.com/sluice-engine/sluice/formats/parquet"
+	"github.com/sluice-engine/sluice/internal/lists"
 	"github.com/sluice-engine/sluice/model"
 )
 
@@ -28,6 +30,8 @@ type test struct {
 	slot int // of the leaf in Filter.leaves
 	leaf *spark.Leaf
 	keys [][]byte // sort keys of the values in the expression, ascending
+	// numberKeys are the same keys as numbers, if all of them are numbers.
+	numberKeys []uint64
 	// numbers are the values that texts are compared with as numbers.
 	numbers []number
 	// floating reports that the leaf can contain NaN, which is greater than all numbers and not included in statistics.
@@ -120,6 +124,10 @@ func (f *Filter) newTest(sc *schema.Schema, n *node) (*test, error) {
 		t.keys = append(t.keys, l.AppendKey(nil, v, true))
 	}
 	slices.SortFunc(t.keys, bytes.Compare)
+	isBetweenDays := func(key []byte) bool { return len(key) > spark.NumberKeyBytes }
+	if l.NumberKeyed() && vector.Width(col) > 0 && !slices.ContainsFunc(t.keys, isBetweenDays) {
+		t.numberKeys = lists.Of(t.keys, binary.BigEndian.Uint64)
+	}
 	return t, nil
 }
 
@@ -207,104 +215,6 @@ func (f *Filter) ComparesTextNumbers() bool {
 
 // Leaves returns the leaves of the schema that Select needs.
 func (f *Filter) Leaves() []int { return slices.Clone(f.leaves) }
-
-// truth is the result of an expression for a row.
-type truth uint8
-
-const (
-	no truth = iota
-	unknown
-	yes
-)
-
-func truthOf(holds bool) truth {
-	if holds {
-		return yes
-	}
-	return no
-}
-
-// Select appends the numbers of the rows that pass the filter, starting at first. vecs are the vectors of Leaves, in
-// that order, each with that number of rows.
-func (f *Filter) Select(vecs []*vector.Vector, rows int, first uint32, dst []uint32) []uint32 {
-	for i, t := range f.root.rows(vecs, rows) {
-		if t == yes {
-			dst = append(dst, first+uint32(i))
-		}
-	}
-	return dst
-}
-
-// rows returns the result of the node for each row. As in SQL it is yes, no or unknown; AND is the minimum of its
-// operands, OR the maximum.
-func (n *node) rows(vecs []*vector.Vector, rows int) []truth {
-	if n.test != nil {
-		return n.ask(vecs[n.test.slot], rows)
-	}
-	out := n.parts[0].rows(vecs, rows)
-	if n.kind == kindNot {
-		for i := range out {
-			out[i] = yes - out[i]
-		}
-		return out
-	}
-	for i, t := range n.parts[1].rows(vecs, rows) {
-		if n.kind == kindAnd {
-			out[i] = min(out[i], t)
-		} else {
-			out[i] = max(out[i], t)
-		}
-	}
-	return out
-}
-
-// ask compares every row with the node's values. The entries of a dictionary are compared once each.
-func (n *node) ask(v *vector.Vector, rows int) []truth {
-	out := make([]truth, rows)
-	if n.kind == kindIsNull {
-		for i := range out {
-			if !v.Present(i) {
-				out[i] = yes
-			}
-		}
-		return out
-	}
-	var buf []byte
-	values := &v.Values
-	answer := func(i int) truth {
-		if n.like != nil {
-			return truthOf(n.like.matches(values.At(i)))
-		}
-		asNumber := no
-		if len(n.test.numbers) > 0 {
-			asNumber = n.holdsNumber(values.At(i))
-			if asNumber == yes || len(n.test.keys) == 0 {
-				return asNumber
-			}
-		}
-		buf = n.test.leaf.AppendKey(buf[:0], values.At(i), true)
-		return max(asNumber, truthOf(n.holds(buf)))
-	}
-	var entries []truth
-	if d := v.Values.Dict; d != nil && d.N <= rows {
-		values = &d.Values
-		entries = make([]truth, d.N)
-		for i := range entries {
-			entries[i] = answer(i)
-		}
-	}
-	for i := range out {
-		switch {
-		case !v.Present(i):
-			out[i] = unknown
-		case entries != nil:
-			out[i] = entries[v.Values.Codes[i]]
-		default:
-			out[i] = answer(i)
-		}
-	}
-	return out
-}
 
 // holds compares the sort key of a value.
 func (n *node) holds(key []byte) bool {
