@@ -131,12 +131,12 @@ func TestMemoryOfNarrowRows(t *testing.T) {
 }
 
 // TestRecommendedMemoryLimitIsSufficient checks that the memory limit in the message is sufficient. A page of 100 MB
-// does not fit into 256 MiB, except with Snappy, whose pages can be decoded in parts.
+// does not fit into 256 MiB with LZ4, whose pages are not decoded in parts.
 func TestRecommendedMemoryLimitIsSufficient(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "pages.parquet")
 	if err := judge.Exec(t.Context(),
-		fmt.Sprintf("COPY (SELECT i AS id, repeat(md5(i::VARCHAR), 128) AS body FROM range(40000) t(i)) TO '%s' (FORMAT parquet, COMPRESSION zstd)", file)); err != nil {
+		fmt.Sprintf("COPY (SELECT i AS id, repeat(md5(i::VARCHAR), 128) AS body FROM range(40000) t(i)) TO '%s' (FORMAT parquet, COMPRESSION lz4)", file)); err != nil {
 		t.Fatal(err)
 	}
 	j := newJob(t)

@@ -132,8 +132,8 @@ func appendSnappyStart(dst, head []byte, further int) []byte {
 // Decompress appends the uncompressed form of src, which must be exactly size bytes, to dst. It refuses a size above
 // MaxBytes, or above what src can expand to, before it allocates memory.
 func (c Codec) Decompress(dst, src []byte, size int) ([]byte, error) {
-	if size < 0 || size > MaxBytes || uint64(size) > c.maxExpanded(len(src)) {
-		return nil, corruptf("%d bytes of %s claim to hold %d bytes", len(src), c, size)
+	if err := c.checkSize(len(src), size); err != nil {
+		return nil, err
 	}
 	n := len(dst)
 	dst = grow(dst, size)[:n+size]
@@ -141,6 +141,14 @@ func (c Codec) Decompress(dst, src []byte, size int) ([]byte, error) {
 		return nil, corruptf("%s: %w", c, err)
 	}
 	return dst, nil
+}
+
+// checkSize refuses a size that n compressed bytes cannot have after decompression.
+func (c Codec) checkSize(n, size int) error {
+	if size < 0 || size > MaxBytes || uint64(size) > c.maxExpanded(n) {
+		return corruptf("%d bytes of %s claim to hold %d bytes", n, c, size)
+	}
+	return nil
 }
 
 // maxExpanded returns the largest size to which n compressed bytes can expand.

@@ -95,6 +95,13 @@ func (c *Copier) Close() {
 // Undecided reports whether further pages must be decoded to know if the dictionary becomes a page.
 func (c *Copier) Undecided() bool { return c != nil && c.dict.values != nil }
 
+// Pass states that a page is decoded without the copier.
+func (c *Copier) Pass() {
+	if c != nil {
+		c.dict = candidate{}
+	}
+}
+
 // takes reports whether the codec and the size of a page are suitable.
 func (c *Copier) takes(d *Decoder, h *Header) bool {
 	if c == nil || (d.codec != c.Codec && d.codec != None) {
@@ -130,7 +137,7 @@ func (c *Copier) Begin(d *Decoder, h *Header, stored []byte, v *vector.Vector, n
 	dict := c.dict
 	c.dict = candidate{}
 	end := first + int64(h.NumValues)
-	suitable := h.Type == Data && first >= c.From && end <= c.To && !d.isLong(h) && !d.inParts(h)
+	suitable := h.Type == Data && first >= c.From && end <= c.To && !d.isLong(h) && !d.IsLarge(h)
 	isCoded := h.Encoding == parquet.Encodings.RLEDict || h.Encoding == parquet.Encodings.PlainDict
 	hasUsualLevels := d.maxDef == 0 || h.DefEncoding == parquet.Encodings.RLE
 	switch {

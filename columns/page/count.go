@@ -53,3 +53,27 @@ func (d *Decoder) levels(h *Header, stored []byte, rep, def []uint8) error {
 	_, err := d.levelsV1(h, d.body, rep, def)
 	return err
 }
+
+// Repetitions calls visit with the repetition levels of a data page of a repeated leaf, at most n at a time. It
+// decompresses as little of the page as the codec permits. ok is false if the levels have a deprecated encoding.
+func (d *Decoder) Repetitions(h *Header, stored Stored, n int, visit func(rep []uint8)) (ok bool, err error) {
+	if !d.hasRuns(h) {
+		return false, nil
+	}
+	l, err := d.newLong(h)
+	if err != nil {
+		return false, err
+	}
+	if h.Type == DataV2 {
+		err = l.readLevelsV2(h, stored)
+	} else if err = d.openLargeV1(&l, h, stored); err == nil {
+		l.stream.close()
+	}
+	for ; l.left > 0 && err == nil; l.left -= n {
+		if d.packed, err = appendLevels(d.packed[:0], &l.rep, min(n, l.left), d.maxRep); err == nil {
+			visit(d.packed)
+		}
+	}
+	d.body = l.body
+	return err == nil, err
+}

@@ -38,7 +38,7 @@ type Decoder struct {
 	body    []byte   // a decompressed page
 	packed  []byte   // values without slots for nulls
 	numbers []uint32 // codes or lengths without slots for nulls
-	parts   parts
+	indices []uint32 // of the values that are picked
 	long    long
 	cursors cursors
 	seen    seen
@@ -61,7 +61,6 @@ func (d *Decoder) Reset(leaf *schema.Column, codec Codec) {
 	d.width = vector.Width(leaf)
 	d.boolean = leaf.PhysicalType() == parquet.Types.Boolean
 	d.maxDef, d.maxRep = uint8(leaf.MaxDefinitionLevel()), uint8(leaf.MaxRepetitionLevel())
-	d.parts.left = 0
 	d.long, d.cursors = long{}, cursors{}
 }
 
@@ -72,20 +71,28 @@ func (d *Decoder) AllCoded(values int64) { d.uses = values }
 func (d *Decoder) ReleaseBuffers() {
 	d.body = nil
 	d.packed = nil
-	d.numbers = nil
+	d.numbers, d.indices = nil, nil
 }
 
 // HeldBytes returns approximately how much memory the decoder keeps between pages.
 func (d *Decoder) HeldBytes() int64 {
 	v := &d.dict.Values
 	return int64(cap(d.body)+cap(d.packed)+4*cap(d.numbers)+cap(v.Data)+4*cap(v.Pos)) +
-		int64(cap(d.parts.tail)+cap(d.parts.def)+cap(d.long.body))
+		int64(4*cap(d.indices)+cap(d.long.body)+d.long.stream.heldBytes())
 }
 
 // CheckCRC compares the stored body of a page with the CRC in its header, if there is one.
 func CheckCRC(h *Header, stored []byte) error {
-	if h.HasCRC && crc32.ChecksumIEEE(stored) != h.CRC {
-		return corruptf("the page's CRC is wrong: %08x stored, %08x computed", h.CRC, crc32.ChecksumIEEE(stored))
+	if !h.HasCRC {
+		return nil
+	}
+	return CompareCRC(h, crc32.ChecksumIEEE(stored))
+}
+
+// CompareCRC compares the CRC of the stored body of a page with the one in its header.
+func CompareCRC(h *Header, computed uint32) error {
+	if computed != h.CRC {
+		return corruptf("the page's CRC is wrong: %08x stored, %08x computed", h.CRC, computed)
 	}
 	return nil
 }
@@ -163,7 +170,7 @@ func (d *Decoder) values(e parquet.Encoding, p *open, v *vector.Vector) error {
 	case parquet.Encodings.Plain:
 		return d.plain(p, v)
 	case parquet.Encodings.RLEDict, parquet.Encodings.PlainDict:
-		return d.coded(p, v)
+		return d.appendCodes(v, p.n, func(out []uint32) error { return d.codes(p, out) })
 	}
 	d.uncode(v)
 	switch e {
@@ -350,8 +357,8 @@ func (d *Decoder) levelsV2(h *Header, body []byte, rep, def []uint8) error {
 	return nil
 }
 
-// coded appends a page of dictionary codes.
-func (d *Decoder) coded(p *open, v *vector.Vector) error {
+// appendCodes appends n slots, whose dictionary codes come from decode.
+func (d *Decoder) appendCodes(v *vector.Vector, n int, decode func(out []uint32) error) error {
 	if !d.hasDict {
 		return corruptf("dictionary codes without a dictionary")
 	}
@@ -361,12 +368,12 @@ func (d *Decoder) coded(p *open, v *vector.Vector) error {
 	}
 	if vals.Dict != nil {
 		at := len(vals.Codes)
-		vals.Codes = kernel.Grow(vals.Codes, p.n)[:at+p.n]
-		return d.codes(p, vals.Codes[at:])
+		vals.Codes = kernel.Grow(vals.Codes, n)[:at+n]
+		return decode(vals.Codes[at:])
 	}
 	// An earlier page was not dictionary-coded, so the codes are replaced by their values.
-	d.numbers = slices.Grow(d.numbers[:0], p.n)[:p.n]
-	if err := d.codes(p, d.numbers); err != nil {
+	d.numbers = slices.Grow(d.numbers[:0], n)[:n]
+	if err := decode(d.numbers); err != nil {
 		return err
 	}
 	return d.appendEntries(v, d.numbers)
@@ -374,17 +381,19 @@ func (d *Decoder) coded(p *open, v *vector.Vector) error {
 
 // codes decodes a page of codes into out, one slot per level. Slots without a value get code 0.
 func (d *Decoder) codes(p *open, out []uint32) error {
+	if err := d.denseCodes(p, out[p.n-p.present:p.n]); err != nil {
+		return err
+	}
+	return d.spreadCodes(p, out)
+}
+
+// spreadCodes checks the codes at the end of out, and moves them to the slots with a value.
+func (d *Decoder) spreadCodes(p *open, out []uint32) error {
 	if p.present == 0 {
 		clear(out)
 		return nil
 	}
-	if len(p.values) == 0 {
-		return corruptf("the width of dictionary codes is missing")
-	}
 	dense := out[p.n-p.present : p.n]
-	if err := d.denseCodes(p, dense); err != nil {
-		return err
-	}
 	if highest := kernel.Max(dense); uint64(highest) >= uint64(d.dict.N) {
 		return corruptf("code %d of a dictionary with %d entries", highest, d.dict.N)
 	}
@@ -394,8 +403,16 @@ func (d *Decoder) codes(p *open, out []uint32) error {
 	return nil
 }
 
+var errNoWidth = corruptf("the width of dictionary codes is missing")
+
 // denseCodes decodes the codes of the slots with a value.
 func (d *Decoder) denseCodes(p *open, dense []uint32) error {
+	switch {
+	case len(dense) == 0:
+		return nil
+	case len(p.values) == 0:
+		return errNoWidth
+	}
 	src, width := p.values[1:], int(p.values[0])
 	if !p.partial {
 		_, err := DecodeHybrid(dense, src, width)

@@ -150,6 +150,10 @@ func DecodeHybrid[T uint8 | uint32](dst []T, src []byte, width int) (int, error)
 	}
 	pos := 0
 	for len(dst) > 0 {
+		if codes, ok := any(dst).([]uint32); ok {
+			n, read := decodeShortRuns(codes, src[pos:], width)
+			dst, pos = dst[n:], pos+read
+		}
 		head, n := binary.Uvarint(src[pos:])
 		if n <= 0 {
 			return 0, corruptf("a run of codes is truncated")

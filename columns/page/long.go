@@ -17,15 +17,17 @@ import (
 // longLevels is the number of slots from which a page is long: two batches of a map task. Tests change it.
 var longLevels = 256 << 10
 
-// long is the state of a long page.
+// long is the state of a page whose slots are decoded when they are needed.
 type long struct {
 	left     int // slots that were not decoded yet
 	encoding parquet.Encoding
 	body     []byte // the decompressed page
 	rep, def runs[uint8]
 	values   []byte // the end of body; in the encoding PLAIN without the values that were decoded
-	// total is the number of slots with a value, and done the number of those that were decoded.
+	// total is the number of slots with a value, if the encoding needs it, and done the number of decoded values.
 	total, done int
+	// stream has the values of a large page. body then has only the levels, and values the bytes that were read ahead.
+	stream *stream
 }
 
 // cursors are the positions in the values of a page, in the encodings in which a value has no fixed place.
@@ -36,19 +38,36 @@ type cursors struct {
 	arrays   deltaBytes
 }
 
-// isLong reports whether a page is decoded as a long one. A page with many bytes for each slot needs less memory if it
-// is decompressed in parts.
-func (d *Decoder) isLong(h *Header) bool {
+// isLong reports whether a page has too many slots to decode them at once.
+func (d *Decoder) isLong(h *Header) bool { return h.NumValues >= longLevels && d.hasRuns(h) }
+
+// hasRuns reports whether a page has slots whose levels can be decoded some at a time.
+func (d *Decoder) hasRuns(h *Header) bool {
 	rle := parquet.Encodings.RLE
-	inRuns := h.Type == DataV2 || ((d.maxRep == 0 || h.RepEncoding == rle) && (d.maxDef == 0 || h.DefEncoding == rle))
-	return h.Type != Dictionary && h.NumValues >= longLevels && inRuns && (!d.inParts(h) || h.Uncompressed < h.NumValues)
+	inRuns := (d.maxRep == 0 || h.RepEncoding == rle) && (d.maxDef == 0 || h.DefEncoding == rle)
+	return h.NumValues > 0 && (h.Type == DataV2 || (h.Type == Data && inRuns))
 }
 
-// beginLong decompresses a long page, and finds its levels and values.
-func (d *Decoder) beginLong(h *Header, stored []byte) (err error) {
+// newLong returns the state at the beginning of a page, which takes over the decoder's buffer.
+func (d *Decoder) newLong(h *Header) (long, error) {
+	if h.NumValues > MaxLevels || h.Uncompressed > MaxBytes {
+		return long{}, corruptf("a page of %d values and %d bytes is above the limits", h.NumValues, h.Uncompressed)
+	}
 	l := long{left: h.NumValues, encoding: h.Encoding, body: d.body[:0]}
 	d.body = nil
 	l.rep.width, l.def.width = bits.Len8(d.maxRep), bits.Len8(d.maxDef)
+	return l, nil
+}
+
+// Open decompresses a page that is long, or for which Picks is true, and decodes no slot yet.
+func (d *Decoder) Open(h *Header, stored []byte) error {
+	if len(stored) != h.Compressed {
+		return corruptf("%d bytes but the page header states %d", len(stored), h.Compressed)
+	}
+	l, err := d.newLong(h)
+	if err != nil {
+		return err
+	}
 	if h.Type == DataV2 {
 		err = d.openLongV2(&l, h, stored)
 	} else {
@@ -58,7 +77,7 @@ func (d *Decoder) beginLong(h *Header, stored []byte) (err error) {
 		return err
 	}
 	l.total = l.left
-	if d.maxDef > 0 {
+	if d.maxDef > 0 && !d.picks(l.encoding) {
 		if l.total, err = countLevel(l.def, l.left, d.maxDef); err != nil {
 			return err
 		}
@@ -104,9 +123,16 @@ func countLevel(levels runs[uint8], n int, level uint8) (count int, err error) {
 	return count, err
 }
 
-// moreOfLong appends the next n slots of a long page.
-func (d *Decoder) moreOfLong(v *vector.Vector, n int) (err error) {
+// Left returns how many slots of the open page were not decoded yet.
+func (d *Decoder) Left() int { return d.long.left }
+
+// More appends the next slots of the open page: n of them, or fewer if the page ends or they are large.
+func (d *Decoder) More(v *vector.Vector, n int) (err error) {
 	l := &d.long
+	n = min(n, l.left)
+	if d.InLarge() {
+		n = min(n, maxPartBytes/l.slotBytes()+1)
+	}
 	p := open{n: n, present: n, values: l.values, place: -1, before: l.done, total: l.total, partial: true}
 	if d.maxRep > 0 {
 		if v.Rep, err = appendLevels(v.Rep, &l.rep, n, d.maxRep); err != nil {
@@ -126,17 +152,40 @@ func (d *Decoder) moreOfLong(v *vector.Vector, n int) (err error) {
 	if v.Values.Dict == nil && v.Values.Len() == 0 {
 		v.Values.Begin()
 	}
-	if l.encoding == parquet.Encodings.Plain {
+	switch {
+	case d.InLarge():
+		err = d.plainOfLarge(&p, v)
+	case l.encoding == parquet.Encodings.Plain:
 		err = d.plainOfLong(&p, v)
-	} else {
+	default:
 		err = d.values(l.encoding, &p, v)
 	}
-	l.done += p.present
-	l.left -= n
-	if l.left == 0 {
-		d.body = l.body
-		d.long, d.cursors = long{}, cursors{}
+	if err != nil {
+		return err
 	}
+	return d.advance(n, p.present)
+}
+
+// advance counts slots of the open page, and their values, as decoded.
+func (d *Decoder) advance(slots, values int) error {
+	d.long.done += values
+	if slots == d.long.left {
+		return d.Leave()
+	}
+	d.long.left -= slots
+	return nil
+}
+
+// Leave ends the open page, if there is one, without decoding its remaining slots.
+func (d *Decoder) Leave() (err error) {
+	if d.Left() == 0 {
+		return nil
+	}
+	if d.InLarge() {
+		err = d.long.stream.finish()
+	}
+	d.body = d.long.body
+	d.long, d.cursors = long{}, cursors{}
 	return err
 }
 
@@ -201,9 +250,8 @@ func (d *Decoder) arraysOfLong(p *open, vals *vector.Values) error {
 	return nil
 }
 
-// LongBytes returns the memory that the decoder needs to continue a long page, and false if it is in none. The stored
-// page is not needed for it.
+// LongBytes returns the memory that the decoder needs to continue a long page, and false if it is in none.
 func (d *Decoder) LongBytes() (int, bool) {
 	entries := &d.dict.Values
-	return cap(d.long.body) + cap(entries.Data) + 4*cap(entries.Pos), d.long.left > 0
+	return cap(d.long.body) + d.long.stream.heldBytes() + cap(entries.Data) + 4*cap(entries.Pos), d.long.left > 0
 }

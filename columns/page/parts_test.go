@@ -3,9 +3,12 @@ package page
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"testing"
+	"testing/iotest"
 
 	"github.com/apache/arrow-go/v18/parquet"
 	"github.com/apache/arrow-go/v18/parquet/schema"
@@ -133,4 +136,40 @@ func FuzzParts(f *testing.F) {
 			t.Fatal(fmt.Errorf("in parts: %w", err))
 		}
 	})
+}
+
+// TestLargePagesOfAnyKind also damages the pages. The result and the errors must be those of the whole page.
+func TestLargePagesOfAnyKind(t *testing.T) {
+	inParts(t)
+	rng := rand.New(rand.NewPCG(1, 2))
+	for _, typ := range allTypes {
+		for i := range 24 {
+			leaf := leafOf(typ, 3, []string{"required", "optional", "list"}[i%3])
+			codec := []Codec{None, Snappy, Zstd, Gzip}[i/6]
+			h, stored := encode(randomVector(rng, leaf, 1+rng.IntN(200)), parquet.Encodings.Plain, 1+i%2, codec, nil)
+			d := decoderWith(t, leaf, codec, nil)
+			for range 4 {
+				compareWithWhole(t, rng, d, &h, stored)
+				stored[rng.IntN(len(stored))] ^= 1 << rng.IntN(8)
+			}
+		}
+	}
+}
+
+func TestAFailedReadOfALargePageIsNoDamage(t *testing.T) {
+	failure := errors.New("the disk is gone")
+	leaf := leafOf(parquet.Types.Int64, 0, "optional")
+	for _, codec := range []Codec{None, Snappy, Zstd, Gzip} {
+		h, stored := encode(randomVector(rand.New(rand.NewPCG(1, 2)), leaf, 1000), parquet.Encodings.Plain, 1, codec, nil)
+		d := decoderWith(t, leaf, codec, nil)
+		err := d.OpenLarge(&h, func(from int) io.Reader {
+			return io.MultiReader(bytes.NewReader(stored[from:len(stored)/2]), iotest.ErrReader(failure))
+		})
+		if err == nil {
+			err = d.More(vector.New(leaf), 1000)
+		}
+		if !errors.Is(err, failure) || errors.Is(err, ErrCorrupt) {
+			t.Errorf("%s: %v, want the error of the reader", codec, err)
+		}
+	}
 }

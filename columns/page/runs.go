@@ -1,6 +1,11 @@
 package page
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"unsafe"
+
+	"github.com/sluice-engine/sluice/columns/kernel"
+)
 
 // runs decodes the hybrid of run lengths and bit packing, some values at a time. It accepts what DecodeHybrid accepts.
 type runs[T uint8 | uint32] struct {
@@ -31,6 +36,11 @@ func (r *runs[T]) read(dst []T) error {
 		case r.groups > 0:
 			n, err = r.unpack(dst)
 		default:
+			if codes, ok := any(dst).([]uint32); ok {
+				var read int
+				n, read = decodeShortRuns(codes, r.src, r.width)
+				r.src = r.src[read:]
+			}
 			err = r.nextRun()
 		}
 		if err != nil {
@@ -93,4 +103,44 @@ func (r *runs[T]) unpack(dst []T) (int, error) {
 	r.groups -= uint64(groups)
 	r.src = r.src[min(groups*r.width, len(r.src)):]
 	return n, nil
+}
+
+// runStep is the number of codes that decodeShortRuns writes at a time.
+const runStep = 32
+
+// decodeShortRuns decodes the first runs, as long as they are valid, have a header of one byte, and end well before dst
+// and src do. It returns the numbers of their codes and bytes. Rows that belong together give runs of a dozen codes. A
+// loop of that length would end with a mispredicted branch, so more is written, and overwritten by the next run.
+func decodeShortRuns(dst []uint32, src []byte, width int) (n, read int) {
+	valueBytes := (width + 7) / 8
+	mask := uint32(uint64(1)<<(8*valueBytes) - 1)
+	for width <= 32 && read+5 <= len(src) && src[read] >= 2 && src[read] < 0x80 {
+		count, body := int(src[read]>>1), src[read+1:]
+		if src[read]&1 == 1 {
+			written := (8*count + runStep - 1) &^ (runStep - 1)
+			if n+written >= len(dst) || written/8*width > len(body) {
+				break
+			}
+			if done := unpackFirst(dst[n:n+written], body, width); done < 8*count {
+				unpack(dst[n+done:n+8*count], body[done/8*width:], width)
+			}
+			n, read = n+8*count, read+1+count*width
+			continue
+		}
+		value := uint64(binary.LittleEndian.Uint32(body) & mask)
+		if n+2*runStep > len(dst) || value>>(width&63) != 0 {
+			break
+		}
+		pair := value | value<<32
+		four := kernel.Wide{First: pair, Second: pair}
+		for i := n; i < n+count; i += runStep {
+			to := (*[runStep / 4]kernel.Wide)(unsafe.Pointer(&dst[i]))
+			to[0], to[1] = four, four
+			to[2], to[3] = four, four
+			to[4], to[5] = four, four
+			to[6], to[7] = four, four
+		}
+		n, read = n+count, read+1+valueBytes
+	}
+	return n, read
 }

@@ -42,7 +42,10 @@ func unpackVectors(dst []uint32, src []byte, width int) int {
 	if !vectors || width == 0 || width > maxUnpackedWidth {
 		return 0
 	}
-	n := min(len(dst)/8, max(len(src)-32, 0)/width) * 8
+	n := len(dst) &^ 7
+	if n/8*width > len(src)-32 { // a division takes longer than a short run
+		n = max(len(src)-32, 0) / width * 8
+	}
 	if n > 0 {
 		unpack8(&dst[0], &src[0], n, width, &unpackings[width])
 	}

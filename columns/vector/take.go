@@ -3,6 +3,8 @@ package vector
 import (
 	"encoding/binary"
 	"slices"
+
+	"github.com/sluice-engine/sluice/columns/kernel"
 )
 
 // AppendRows appends rows of another vector of the same leaf; rows are relative to first. from must be indexed. The
@@ -50,23 +52,36 @@ func (v *Vector) appendSlots(from *Vector, i, to int) {
 	}
 }
 
-// appendFlat is AppendRows for codes, byte arrays and values of eight bytes in a leaf that is not repeated. It returns
-// false for other values.
+// countedLevels is about how many levels can be searched for a null in the time that it takes to look up one.
+const countedLevels = 16
+
+// appendFlat is AppendRows for codes, byte arrays and values of the usual widths in a leaf that is not repeated. It
+// returns false for other values.
 func (v *Vector) appendFlat(from *Vector, rows []uint32, first uint32) bool {
 	src, dst := &from.Values, &v.Values
 	switch {
 	case dst.Dict != nil:
 		dst.Codes = appendAt(dst.Codes, src.Codes, rows, first)
-	case src.Dict == nil && src.Width == 8:
-		for _, row := range rows {
-			dst.Data = binary.LittleEndian.AppendUint64(dst.Data, binary.LittleEndian.Uint64(src.Data[8*int(row-first):]))
-		}
-	case src.Dict == nil && src.Width == 0:
+	case src.Dict != nil:
+		return false
+	case src.Width == 1:
+		dst.Data = appendAt(dst.Data, src.Data, rows, first)
+	case src.Width == 4:
+		dst.Data = appendFixed[uint32](dst.Data, src, rows, first)
+	case src.Width == 8:
+		dst.Data = appendFixed[uint64](dst.Data, src, rows, first)
+	case src.Width == 16:
+		dst.Data = appendFixed[kernel.Wide](dst.Data, src, rows, first)
+	case src.Width == 0:
 		dst.appendArrays(from, rows, first)
 	default:
 		return false
 	}
-	if len(from.Def) > 0 {
+	switch n := len(from.Def); {
+	case n == 0:
+	case len(rows) <= n && n <= countedLevels*len(rows) && from.NumPresent() == n:
+		v.Def = append(kernel.Grow(v.Def, len(rows)), from.Def[:len(rows)]...)
+	default:
 		v.Def = appendAt(v.Def, from.Def, rows, first)
 	}
 	return true
@@ -97,11 +112,30 @@ func (v *Values) appendArrays(of *Vector, rows []uint32, first uint32) {
 
 func appendAt[T any](dst, src []T, rows []uint32, first uint32) []T {
 	n := len(dst)
-	dst = slices.Grow(dst, len(rows))[:n+len(rows)]
-	for i, row := range rows {
-		dst[n+i] = src[row-first]
-	}
+	dst = kernel.Grow(dst, len(rows))[:n+len(rows)]
+	gather(dst[n:], src, rows, first)
 	return dst
+}
+
+// appendFixed is appendAt for values that have the size of T.
+func appendFixed[T any](dst []byte, src *Values, rows []uint32, first uint32) []byte {
+	n, size := len(dst), len(rows)*src.Width
+	dst = kernel.Grow(dst, size)[:n+size]
+	gather(kernel.Values[T](dst[n:]), kernel.Values[T](src.Data), rows, first)
+	return dst
+}
+
+func gather[T any](dst, src []T, rows []uint32, first uint32) {
+	dst = dst[:len(rows)]
+	i := 0
+	for ; i+4 <= len(rows); i += 4 {
+		to, at := (*[4]T)(dst[i:i+4]), (*[4]uint32)(rows[i:i+4])
+		to[0], to[1] = src[at[0]-first], src[at[1]-first]
+		to[2], to[3] = src[at[2]-first], src[at[3]-first]
+	}
+	for ; i < len(rows); i++ {
+		dst[i] = src[rows[i]-first]
+	}
 }
 
 // decode replaces the codes by the values of the dictionary.

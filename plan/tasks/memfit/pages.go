@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-engine/sluice/storage/vfs"
 )
 
-// A page is decoded as a whole, whatever the memory limit is. So a file can need more memory than a job may use. Its
-// footer and the headers of its pages show how much.
+// Some pages are decoded as a whole, whatever the memory limit is. So a file can need more memory than a job may use.
+// Its footer and the headers of its pages show how much.
 
 const (
 	// pageCopies is the number of copies of a page that are in memory until it is encoded again: the decoded page, the
