@@ -12,19 +12,10 @@ func (s *pageSource) openHeaders(f *File, rg, leaf int) error {
 	return err
 }
 
-// checkedHeader returns the header of the next page and its size, without advancing.
-func (s *pageSource) checkedHeader() (page.Header, int, error) {
-	h, n, err := s.header()
-	if err == nil {
-		err = s.check(&h, n)
-	}
-	return h, n, err
-}
-
 // skipPage advances past the next page, whose header has n bytes.
 func (s *pageSource) skipPage(h *page.Header, n int) {
 	s.pages++
-	if h.Type != page.Dictionary && h.Type != page.Index {
+	if h.Type != page.Dictionary {
 		s.seen += int64(h.NumValues)
 	}
 	n += h.Compressed

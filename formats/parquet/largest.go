@@ -24,7 +24,7 @@ func (f *File) LargestPage(rg, leaf, pages int) (largest int64, err error) {
 		return 0, inputFailure(f.where(rg, leaf), err)
 	}
 	for ; pages > 0 && s.left() > 0; pages-- {
-		h, n, err := s.checkedHeader()
+		h, n, err := s.peek()
 		if err != nil {
 			return 0, inputFailure(f.where(rg, leaf), err)
 		}

@@ -29,14 +29,15 @@ type LeafReader struct {
 	taken     int
 	// views are the two vectors that Next returns alternately. starts are the positions where their rows begin, if the
 	// leaf is repeated.
-	views  [2]vector.Vector
+	views  *[2]vector.Vector
 	starts [2][]uint32
 	turn   int
 	err    error // every later call returns it again
 
-	places []pagePlace // of the pages in buf; see Park
-	parked parked
-	copier *page.Copier // during NextCopying; otherwise nil
+	places  []pagePlace // of the pages in buf; see Park
+	parked  parked
+	skipped bool         // Select has passed over a page
+	copier  *page.Copier // during NextCopying; otherwise nil
 }
 
 // ReadLeaf opens column chunk leaf of row group rg in a new reader.
@@ -60,7 +61,7 @@ func (r *LeafReader) Open(f *File, rg, leaf int) error {
 	r.err = nil
 	r.taken = 0
 	r.places = r.places[:0]
-	r.parked = parked{}
+	r.parked, r.skipped = parked{}, false
 	r.buf.SetLeaf(r.col)
 	if err := r.open(); err != nil {
 		r.err = inputFailure(f.where(rg, leaf), err)
@@ -123,6 +124,9 @@ func (r *LeafReader) next(maxRows int) (err error) {
 		}
 	}
 	n := int(min(int64(maxRows), r.rowsLeft))
+	if r.views == nil {
+		r.views = new([2]vector.Vector)
+	}
 	r.turn ^= 1
 	view := &r.views[r.turn]
 	slots := n
@@ -201,28 +205,49 @@ func (r *LeafReader) decodeRepeated(n int) (slots int, err error) {
 	return int(starts[n]), nil
 }
 
-// page decodes the next page, or n more slots of a page that is decoded in parts. Slots that were returned before are
-// not moved: the others are copied to the second buffer.
+// page decodes the next page, or up to n more slots of a page that is decoded in parts. Slots that were returned
+// before are not moved: the others are copied to the second buffer.
 func (r *LeafReader) page(n int) error {
 	if r.taken > 0 {
 		r.continueIn(&r.kept)
 	}
-	var err error
 	if r.dec.Left() > 0 {
-		err = r.dec.More(&r.buf, n)
-	} else {
-		r.places = append(r.places, r.place())
-		var h page.Header
-		var body []byte
-		if h, body, err = r.src.next(); err != nil {
-			return err
-		}
-		if h.Type == page.Dictionary {
-			err = r.copier.Dictionary(&r.dec, &h, body, r.src.hasAll())
-		} else {
-			err = r.copier.Begin(&r.dec, &h, body, &r.buf, n, r.src.seen-int64(h.NumValues))
-		}
+		return r.inPage(r.dec.More(&r.buf, n))
 	}
+	r.places = append(r.places, r.place())
+	h, size, err := r.src.peek()
+	if err != nil {
+		return err
+	}
+	if r.dec.IsLarge(&h) {
+		return r.beginLarge(&h, size, n)
+	}
+	body, err := r.src.body(&h, size)
+	switch {
+	case err != nil:
+		return err
+	case h.Type == page.Dictionary:
+		return r.inPage(r.copier.Dictionary(&r.dec, &h, body, r.src.hasAll()))
+	}
+	return r.inPage(r.copier.Begin(&r.dec, &h, body, &r.buf, n, r.src.seen-int64(h.NumValues)))
+}
+
+// beginLarge decodes up to n slots of the next page, which the decoder reads from the file as it needs it.
+func (r *LeafReader) beginLarge(h *page.Header, size, n int) error {
+	stored, err := r.src.checkedBody(h, size)
+	if err != nil {
+		return err
+	}
+	r.src.skipPage(h, size)
+	r.copier.Pass()
+	if err := r.dec.OpenLarge(h, stored); err != nil {
+		return r.inPage(err)
+	}
+	return r.inPage(r.dec.More(&r.buf, n))
+}
+
+// inPage adds the number of the current page to an error, which may be nil.
+func (r *LeafReader) inPage(err error) error {
 	if err != nil {
 		return fmt.Errorf("page %d: %w", r.src.pages-1, err)
 	}
@@ -233,7 +258,7 @@ func (r *LeafReader) page(n int) error {
 // slots of that vector then stay valid as long as spare does; its dictionary does not. Exchange returns false, and does
 // nothing, if it would copy more slots than the vector has.
 func (r *LeafReader) Exchange(spare *vector.Vector) bool {
-	if r.buf.NumLevels()-r.taken > r.views[r.turn].NumLevels() {
+	if r.views == nil || r.buf.NumLevels()-r.taken > r.views[r.turn].NumLevels() {
 		return false
 	}
 	r.continueIn(spare)
@@ -251,6 +276,9 @@ func (r *LeafReader) continueIn(other *vector.Vector) {
 // ReleaseBuffers releases the memory that is only needed for decoding, until another page is decoded. Returned vectors
 // remain valid.
 func (r *LeafReader) ReleaseBuffers() {
+	if r.dec.InLarge() { // to begin such a page again takes so long that as many as possible should stay open
+		r.keepOnlyUnread()
+	}
 	r.src.rest()
 	r.dec.ReleaseBuffers()
 	r.kept = vector.Vector{}

@@ -1,10 +1,13 @@
 package parquet
 
 import (
+	"bytes"
 	"encoding/binary"
+	"math/rand/v2"
 	"testing"
 
 	arrowparquet "github.com/apache/arrow-go/v18/parquet"
+	"github.com/apache/arrow-go/v18/parquet/compress"
 	"github.com/apache/arrow-go/v18/parquet/schema"
 
 	"github.com/sluice-engine/sluice/columns/vector"
@@ -50,6 +53,34 @@ func TestALongPageTakesTheMemoryOfABatch(t *testing.T) {
 			if err != nil {
 				t.Errorf("%s, a value in %d rows: %v", node.Name(), every, err)
 			}
+		}
+	}
+}
+
+func TestALargePageIsNotInMemoryInAPause(t *testing.T) {
+	texts := make([]arrowparquet.ByteArray, 8000)
+	random := rand.NewChaCha8([32]byte{})
+	for i := range texts {
+		texts[i] = make([]byte, 1000)
+		_, _ = random.Read(texts[i])
+	}
+	f := textFile(t, texts, nil, arrowparquet.WithDictionaryDefault(false), arrowparquet.WithDataPageSize(1<<30),
+		arrowparquet.WithCompressionFor("text", compress.Codecs.Gzip))
+	r, err := f.ReadLeaf(0, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for at := 0; at < 6000; at += 2000 {
+		got, err := r.Next(2000)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.ReleaseBuffers()
+		if !bytes.Equal(got.Values.At(1999), texts[at+1999]) {
+			t.Errorf("row %d differs", at+1999)
+		}
+		if held := r.HeldBytes(); held > 1<<20 {
+			t.Errorf("the reader holds %d bytes at row %d", held, at)
 		}
 	}
 }

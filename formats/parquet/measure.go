@@ -3,8 +3,6 @@ package parquet
 import (
 	"errors"
 
-	"github.com/apache/arrow-go/v18/parquet"
-
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/formats/inputerr"
@@ -68,27 +66,28 @@ func (f *File) sizeWith(rg, leaf int, length int64) Size {
 	return s
 }
 
-// Measure returns the sizes of a column chunk. Texts outside of lists that take more than limit bytes are measured page
-// by page. Damaged pages give an estimate and no error, because the reader of the chunk reports them.
+// Measure returns the sizes of a column chunk. Texts and lists that take more than limit bytes are measured page by
+// page. Damaged pages give an estimate and no error, because the reader of the chunk reports them.
 func (f *File) Measure(rg, leaf int, limit int64) (Sizes, error) {
 	s := Sizes{Rows: f.groups[rg].Rows, Size: f.FooterSize(rg, leaf)}
 	column := f.meta.schema.Column(leaf)
-	if vector.Width(column) > 0 || s.Rows == 0 {
+	isText, isList := vector.Width(column) == 0, column.MaxRepetitionLevel() > 0
+	if (!isText && !isList) || s.Rows == 0 {
 		return s, nil
 	}
 	var err error
-	if f.hidesLengths(rg, leaf) {
+	if isText && f.hidesLengths(rg, leaf) {
 		var length int64
 		if length, err = f.meanEntry(rg, leaf); err == nil {
 			s.Size = f.sizeWith(rg, leaf, length)
 		}
 	}
-	if err == nil && s.Expanded > limit && column.MaxRepetitionLevel() == 0 {
+	if err == nil && s.Expanded > limit {
 		var exact Sizes
 		exact, err = f.measurePages(rg, leaf)
 		// The headers of pages do not show how far texts grow whose common prefixes are stored once.
 		hasPrefixes := !f.groups[rg].Leaves[leaf].HasDict && 2*exact.Decoded < s.Decoded
-		if err == nil && !hasPrefixes {
+		if err == nil && !hasPrefixes && exact.Rows == s.Rows {
 			s = exact
 		}
 	}
@@ -114,15 +113,15 @@ func (f *File) meanEntry(rg, leaf int) (int64, error) {
 	if err := s.openHeaders(f, rg, leaf); err != nil {
 		return 0, err
 	}
-	h, _, err := s.checkedHeader()
+	h, _, err := s.peek()
 	if err != nil || h.Type != page.Dictionary {
 		return 0, err
 	}
 	return int64(h.Uncompressed/max(h.NumValues, 1) - lengthBytes), nil
 }
 
-// measurePages returns a step for each page of a chunk of texts that is not repeated. It reads only the headers, unless
-// a dictionary has long texts: then it decodes their codes, which takes little time in relation to the texts.
+// measurePages returns the steps of a chunk of texts or lists. Of lists it reads the levels. Of texts it reads only the
+// headers, unless a dictionary has long texts: then it decodes their codes, which takes comparatively little time.
 func (f *File) measurePages(rg, leaf int) (sizes Sizes, err error) {
 	defer inputerr.RecoverInto(&err, "measuring the column")
 	var s pageSource
@@ -133,15 +132,24 @@ func (f *File) measurePages(rg, leaf int) (sizes Sizes, err error) {
 	d.Reset(s.leaf, page.Codec(f.groups[rg].Leaves[leaf].Codec))
 	entry := int64(0) // mean size
 	for s.left() > 0 {
-		h, n, err := s.checkedHeader()
+		h, n, err := s.peek()
 		if err != nil {
 			return sizes, err
 		}
 		if h.Type == page.Dictionary {
 			entry = int64(h.Uncompressed / max(h.NumValues, 1))
 		}
-		isData := h.Type != page.Dictionary && h.Type != page.Index && h.NumValues > 0
-		hasCodes := isData && (h.Encoding == parquet.Encodings.RLEDict || h.Encoding == parquet.Encodings.PlainDict)
+		isData := h.Type != page.Dictionary
+		if s.leaf.MaxRepetitionLevel() > 0 {
+			slot := slotSize(&h, int64(vector.Width(s.leaf)), entry)
+			slots := int(stepBytes/slot.Expanded) + 1
+			if _, err := d.Repetitions(&h, s.storedBody(&h, n), slots, sizes.listAdder(slot)); err != nil {
+				return sizes, err
+			}
+			s.skipPage(&h, n)
+			continue
+		}
+		hasCodes := isData && h.HasCodes()
 		if entry >= longBytes && (hasCodes || h.Type == page.Dictionary) {
 			if err := sizes.addCodes(&s, &d); err != nil {
 				return sizes, err
@@ -158,6 +166,30 @@ func (f *File) measurePages(rg, leaf int) (sizes Sizes, err error) {
 		}
 	}
 	return sizes, nil
+}
+
+// slotSize returns the mean size of a slot in a page of lists. width is that of the values, and entry the mean size in
+// the dictionary.
+func slotSize(h *page.Header, width, entry int64) Size {
+	switch {
+	case h.HasCodes():
+		return Size{levelBytes + lengthBytes, levelBytes + max(entry, lengthBytes)}
+	case width == 0:
+		width = int64(h.Uncompressed/max(h.NumValues, 1)) + 1
+	}
+	size := levelBytes + max(width, lengthBytes)
+	return Size{size, size}
+}
+
+// listAdder returns a function that adds a step for the repetition levels of some slots.
+func (s *Sizes) listAdder(slot Size) func(rep []uint8) {
+	return func(rep []uint8) {
+		rows, slots := int64(countRows(rep)), int64(len(rep))
+		if rows == 0 && len(s.Steps) > 0 { // the last row continues, so its step is replaced
+			s.Steps = s.Steps[:len(s.Steps)-1]
+		}
+		s.add(rows, Size{slots * slot.Decoded, slots * slot.Expanded})
+	}
 }
 
 // addCodes decodes the next page, which is a dictionary or has codes, and adds the steps of its rows.

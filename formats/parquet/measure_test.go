@@ -117,3 +117,19 @@ func TestEqualElementsOfListsCountEachTime(t *testing.T) {
 	s := measured(t, textFile(t, texts, rep), 0)
 	wantAbout(t, "one list", s.Between(3, 4).Decoded, 10_000*(lengthBytes+levelBytes))
 }
+
+func TestLongListsThatLieTogetherAreFound(t *testing.T) {
+	texts, rep := make([]parquet.ByteArray, 500_000), make([]int16, 500_000)
+	for i := range texts {
+		texts[i] = []byte("abc")
+		if i >= 100_000 { // four long lists follow the short ones
+			rep[i] = int16(min(i%100_000, 1))
+		}
+	}
+	for _, version := range []parquet.DataPageVersion{parquet.DataPageV1, parquet.DataPageV2} {
+		s := measured(t, textFile(t, texts, rep, parquet.WithDataPageVersion(version),
+			parquet.WithDictionaryDefault(version == parquet.DataPageV1)), 0)
+		wantAbout(t, "the last two lists", s.Between(100_002, 100_004).Decoded, s.Decoded*2/5)
+		wantAbout(t, "the first rows", s.Between(0, 50_000).Decoded, s.Decoded/10)
+	}
+}

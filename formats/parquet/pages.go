@@ -82,45 +82,65 @@ func (s *pageSource) hasAll() bool { return s.base+int64(s.to) == s.end }
 // left returns the number of level entries in the pages that were not read yet.
 func (s *pageSource) left() int64 { return s.values - s.seen }
 
-// next returns the next page and its stored body. The body is valid until the next call, unless the caller keeps the
-// windows. There must be level entries left. Data pages without values, which pyarrow sometimes writes, are passed
-// over.
+// next returns the next page and its stored body. There must be level entries left.
 func (s *pageSource) next() (page.Header, []byte, error) {
+	h, n, err := s.peek()
+	if err != nil {
+		return h, nil, err
+	}
+	body, err := s.body(&h, n)
+	return h, body, err
+}
+
+// peek returns the header of the next page and its size, without advancing past it. It passes over data pages without
+// values, which pyarrow sometimes writes, and over index pages, which the format defines and no writer uses.
+func (s *pageSource) peek() (page.Header, int, error) {
 	for {
 		h, n, err := s.header()
 		if err != nil {
-			return h, nil, err
+			return h, 0, err
 		}
 		if err := s.check(&h, n); err != nil {
-			return h, nil, fmt.Errorf("page %d: %w", s.pages, err)
+			return h, 0, fmt.Errorf("page %d: %w", s.pages, err)
+		}
+		if h.Type == page.Dictionary || (h.Type != page.Index && h.NumValues > 0) {
+			return h, n, nil
 		}
 		if err := s.need(n + h.Compressed); err != nil {
-			return h, nil, err
+			return h, 0, err
 		}
-		body := s.buf[s.from+n : s.from+n+h.Compressed]
-		s.last, s.from = s.from, s.from+n+h.Compressed
-		if h.Type == page.Index {
-			continue // the format defines index pages, but no writer uses them
-		}
-		if h.Type != page.Dictionary && h.NumValues == 0 {
-			s.empty = true
-			continue
-		}
-		if err := page.CheckCRC(&h, body); err != nil {
-			return h, nil, fmt.Errorf("page %d: %w; the file is damaged", s.pages, err)
-		}
-		s.pages++
-		if h.Type != page.Dictionary {
-			s.seen += int64(h.NumValues)
-		}
-		return h, body, nil
+		s.from += n + h.Compressed
+		s.empty = s.empty || h.Type != page.Index
 	}
+}
+
+// body advances past the next page, whose header has n bytes, and returns its stored body. That is valid until the next
+// page is read, unless the caller keeps the windows.
+func (s *pageSource) body(h *page.Header, n int) ([]byte, error) {
+	if err := s.need(n + h.Compressed); err != nil {
+		return nil, err
+	}
+	body := s.buf[s.from+n : s.from+n+h.Compressed]
+	if err := page.CheckCRC(h, body); err != nil {
+		return nil, s.damaged(err)
+	}
+	s.last = s.from
+	s.skipPage(h, n)
+	return body, nil
+}
+
+// damaged explains a wrong CRC of the next page. The error may be nil.
+func (s *pageSource) damaged(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("page %d: %w; the file is damaged", s.pages, err)
 }
 
 // header parses the header at the start of the unread part of the window.
 func (s *pageSource) header() (h page.Header, n int, err error) {
 	// Nearly all headers are short; only statistics make a header long.
-	for want := 64; ; want *= 16 {
+	for want := headerWindowBytes; ; want *= 16 {
 		want = min(want, page.MaxHeaderBytes)
 		if err := s.atMost(want); err != nil {
 			return h, 0, err

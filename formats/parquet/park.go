@@ -53,18 +53,24 @@ func (r *LeafReader) ReleaseAll() {
 		r.forget(r.taken)
 		p.place = r.places[0]
 	}
-	*r = LeafReader{file: r.file, rg: r.rg, leaf: r.leaf, col: r.col, rowsLeft: r.rowsLeft, parked: p}
+	*r = LeafReader{file: r.file, rg: r.rg, leaf: r.leaf, col: r.col, rowsLeft: r.rowsLeft, parked: p,
+		skipped: r.skipped}
 }
 
 // keepOnlyPage releases all memory except that of the current page, and of its slots that were not returned yet.
 func (r *LeafReader) keepOnlyPage() {
+	r.keepOnlyUnread()
+	r.src.goTo(r.place())
+	r.ReleaseBuffers()
+}
+
+// keepOnlyUnread leaves the slots that were returned to those who still use them.
+func (r *LeafReader) keepOnlyUnread() {
 	var rest vector.Vector
 	r.buf.Tail(&rest, r.taken)
 	r.forget(r.taken)
 	r.buf, r.taken = rest, 0
-	r.views, r.starts = [2]vector.Vector{}, [2][]uint32{}
-	r.src.goTo(r.place())
-	r.ReleaseBuffers()
+	r.views, r.starts = nil, [2][]uint32{}
 }
 
 // place returns the position of the next page.
@@ -88,11 +94,15 @@ func (r *LeafReader) unpark() error {
 		return err
 	}
 	if p.pages > 0 { // the first page may be a dictionary
-		h, body, err := r.src.next()
+		h, size, err := r.src.peek()
 		if err != nil {
 			return err
 		}
 		if h.Type == page.Dictionary {
+			body, err := r.src.body(&h, size)
+			if err != nil {
+				return err
+			}
 			if err := r.dec.Dictionary(&h, body); err != nil {
 				return fmt.Errorf("page 0: %w", err)
 			}
@@ -100,8 +110,8 @@ func (r *LeafReader) unpark() error {
 		r.src.goTo(p)
 	}
 	for r.buf.NumLevels() < begun {
-		r.taken = r.buf.NumLevels() // the next step drops these slots
-		begun -= r.taken
+		begun -= r.buf.NumLevels()
+		r.dropDecoded()
 		if !r.hasMore() {
 			return fmt.Errorf("page %d ends %d values too early", p.pages, begun)
 		}

@@ -76,6 +76,7 @@ func (f *Filter) Excludes(rows int64, stats func(leaf int) filter.Stats) bool {
 type Selector struct {
 	filter  *Filter
 	readers []LeafReader
+	where   *filter.Evaluator
 }
 
 // Selector returns a new selector. That of a nil Filter selects all rows.
@@ -115,7 +116,7 @@ func (s *Selector) rows(ctx context.Context, g *RowGroup) ([]uint32, error) {
 	}
 	leaves := s.filter.where.Leaves()
 	if s.readers == nil {
-		s.readers = make([]LeafReader, len(leaves))
+		s.readers, s.where = make([]LeafReader, len(leaves)), s.filter.where.Evaluator()
 	}
 	for i, leaf := range leaves {
 		var err error
@@ -146,7 +147,7 @@ func (s *Selector) rows(ctx context.Context, g *RowGroup) ([]uint32, error) {
 				return nil, err
 			}
 		}
-		rows = s.filter.where.Select(vecs, n, uint32(at), rows)
+		rows = s.where.Select(vecs, n, uint32(at), rows)
 		at += int64(n)
 	}
 	return rows, nil
@@ -195,6 +196,9 @@ func (r *selectedReader) Next(maxRows int) (*vector.Vector, error) {
 	}
 	want := r.left[:min(maxRows, len(r.left))]
 	r.left = r.left[len(want):]
+	if stored, ok := r.from.(*parquet.LeafReader); ok {
+		return &r.out, stored.Select(&r.out, want, len(r.left) == 0)
+	}
 	for begun := false; len(want) > 0; begun = true {
 		v, err := r.from.Next(r.group.Step(r.leaf, int64(r.at), int(min(want[len(want)-1]-r.at+1, filterRows))))
 		if err != nil {
@@ -206,14 +210,32 @@ func (r *selectedReader) Next(maxRows int) (*vector.Vector, error) {
 		if !begun {
 			r.out.SetLeaf(v.Leaf)
 		}
-		n := 0
 		end := r.at + uint32(v.Rows)
-		for n < len(want) && want[n] < end {
-			n++
-		}
+		n, _ := slices.BinarySearch(want, end)
 		r.out.AppendRows(v, want[:n], r.at)
 		r.at, want = end, want[n:]
 	}
 	r.out.Index()
 	return &r.out, nil
+}
+
+func (r *selectedReader) ReleaseBuffers() {
+	if from, ok := r.from.(Holder); ok {
+		from.ReleaseBuffers()
+	}
+}
+
+func (r *selectedReader) ReleaseAll() {
+	if from, ok := r.from.(Holder); ok {
+		from.ReleaseAll()
+	}
+	r.out = vector.Vector{}
+}
+
+func (r *selectedReader) HeldBytes() (n int64) {
+	if from, ok := r.from.(Holder); ok {
+		n = from.HeldBytes()
+	}
+	v := &r.out.Values
+	return n + int64(cap(r.out.Def)+cap(r.out.Rep)+cap(v.Data)+4*(cap(v.Pos)+cap(v.Codes)))
 }

@@ -100,6 +100,13 @@ type LeafReader interface {
 	Next(maxRows int) (*vector.Vector, error)
 }
 
+// Holder is a LeafReader that can release memory between two calls of Next; see parquet.LeafReader.
+type Holder interface {
+	ReleaseBuffers()
+	ReleaseAll()
+	HeldBytes() int64
+}
+
 // LeftOut is what a source has not returned.
 type LeftOut struct {
 	Filtered   int64 // rows that do not meet the condition of the job or that masks leave out, and Deleted

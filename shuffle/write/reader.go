@@ -26,17 +26,11 @@ type leafReader struct {
 	dict *vector.Dictionary
 }
 
-// bufferReleaser is a reader that can release memory between two extents of a row group; see parquet.LeafReader.
-type bufferReleaser interface {
-	ReleaseBuffers()
-	ReleaseAll()
-	HeldBytes() int64
-}
-
 // releaseBuffers releases memory that only decoding needs, until the next run continues in the row group.
 func (r *leafReader) releaseBuffers() {
-	if rd, ok := r.rd.(bufferReleaser); ok {
+	if rd, ok := r.rd.(input.Holder); ok {
 		rd.ReleaseBuffers()
+		r.vec = nil
 	}
 }
 
@@ -50,7 +44,7 @@ type pausedReaders struct {
 // keep lets a reader keep its memory if the limit allows it. Otherwise the reader decodes a page again when it
 // continues.
 func (w *pausedReaders) keep(r *leafReader) {
-	rd, ok := r.rd.(bufferReleaser)
+	rd, ok := r.rd.(input.Holder)
 	if !ok {
 		return
 	}

@@ -125,21 +125,14 @@ func (r *maskedReader) step(want, limit int) (*vector.Vector, error) {
 	return v, r.hashed.add(v, lost)
 }
 
-// holder is a reader that can release memory between two calls of Next; see parquet.LeafReader.
-type holder interface {
-	ReleaseBuffers()
-	ReleaseAll()
-	HeldBytes() int64
-}
-
 func (r *maskedReader) ReleaseBuffers() {
-	if from, ok := r.from.(holder); ok {
+	if from, ok := r.from.(input.Holder); ok {
 		from.ReleaseBuffers()
 	}
 }
 
 func (r *maskedReader) ReleaseAll() {
-	if from, ok := r.from.(holder); ok {
+	if from, ok := r.from.(input.Holder); ok {
 		from.ReleaseAll()
 	}
 	r.kept, r.lost = nil, nil
@@ -147,7 +140,7 @@ func (r *maskedReader) ReleaseAll() {
 }
 
 func (r *maskedReader) HeldBytes() (n int64) {
-	if from, ok := r.from.(holder); ok {
+	if from, ok := r.from.(input.Holder); ok {
 		n = from.HeldBytes()
 	}
 	v := &r.out.Values
