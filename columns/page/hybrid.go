@@ -174,7 +174,11 @@ func DecodeHybrid[T uint8 | uint32](dst []T, src []byte, width int) (int, error)
 			}
 			pos += size
 			run := dst[:min(count, uint64(len(dst)))]
-			fill(run, T(v))
+			if len(run) <= shortRun && len(dst) >= shortRun {
+				fillShort((*[shortRun]T)(dst), T(v))
+			} else {
+				fill(run, T(v))
+			}
 			dst = dst[len(run):]
 			continue
 		}
@@ -188,6 +192,20 @@ func DecodeHybrid[T uint8 | uint32](dst []T, src []byte, width int) (int, error)
 		dst = dst[k:]
 	}
 	return pos, nil
+}
+
+// shortRun is the number of values that are stored for any shorter run. The next runs overwrite the rest, which takes
+// less time than a loop whose end the processor cannot predict.
+const shortRun = 32
+
+func fillShort[T uint8 | uint32](s *[shortRun]T, v T) {
+	word := uint64(v) * (^uint64(0) / uint64(^T(0)))
+	words := kernel.Values[[4]uint64](kernel.Bytes(s[:]))
+	for i := range words {
+		w := &words[i]
+		w[0], w[1] = word, word
+		w[2], w[3] = word, word
+	}
 }
 
 // fill sets all elements of s to v. A long run is filled by copies of its beginning, which use vector instructions.
@@ -245,7 +263,7 @@ func unpack[T uint8 | uint32](dst []T, src []byte, width int) {
 	}
 	i, bit := 0, 0
 	// This loop reads eight bytes at a time, as long as src has eight.
-	if fast := len(src) - 8; fast >= 0 {
+	if fast := len(src) - 8; fast >= 0 && len(dst) > 0 {
 		for end := min(len(dst), fast*8/max(width, 1)+1); i < end; i++ {
 			dst[i] = T(binary.LittleEndian.Uint64(src[bit>>3:]) >> (bit & 7) & mask)
 			bit += width

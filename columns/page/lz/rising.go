@@ -1,6 +1,9 @@
 package lz
 
-import "math/bits"
+import (
+	"encoding/binary"
+	"math/bits"
+)
 
 // findRising returns the matches of src[from:] for Rising. from is a multiple of eight.
 func (f *Finder) findRising(src []byte, from int) []Match {
@@ -18,6 +21,14 @@ func (f *Finder) findRising(src []byte, from int) []Match {
 		default:
 			f.matches[n] = Match{Literals: uint32(literals), Length: uint32(length), Offset: size}
 			n++
+		}
+		// The rest of a run of equal numbers lengthens the match.
+		first, number := at, binary.LittleEndian.Uint64(src[at:at+size])
+		for at+2*size <= len(src) && binary.LittleEndian.Uint64(src[at+size:at+2*size]) == number {
+			at += size
+		}
+		if at > first {
+			f.matches[n-1].Length += uint32(at - first)
 		}
 		end = at + size
 	}
