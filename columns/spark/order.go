@@ -6,6 +6,7 @@ import (
 
 	"github.com/apache/arrow-go/v18/parquet"
 
+	"github.com/sluice-engine/sluice/columns/kernel"
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/internal/civil"
 	"github.com/sluice-engine/sluice/model"
@@ -63,13 +64,29 @@ func (l *Leaf) NumberKey(b []byte) uint64 {
 func (l *Leaf) NumberKeys(keys []uint64, vals *vector.Values, first int) {
 	const sign = 1 << 63
 	physical := l.column.PhysicalType()
-	switch coded := vals.Dict != nil; {
-	case !coded && physical == parquet.Types.Int64 && l.kind != kindUint64:
-		data := vals.Data[8*first:]
-		for i := range keys {
-			keys[i] = binary.LittleEndian.Uint64(data[8*i:]) ^ sign
+	isLong := physical == parquet.Types.Int64 && l.kind != kindUint64
+	switch {
+	case isLong || l.kind == kindDouble:
+		if vals.Dict != nil {
+			kernel.Gather(keys, kernel.Values[uint64](vals.Dict.Values.Data), vals.Codes[first:][:len(keys)])
+		} else {
+			copy(keys, kernel.Values[uint64](vals.Data)[first:][:len(keys)])
 		}
-	case !coded && (l.kind == kindInt32 || l.kind == kindDate):
+		if isLong {
+			for i := range keys {
+				keys[i] ^= sign
+			}
+			return
+		}
+		for i, bits := range keys {
+			keys[i] = floatKey(math.Float64frombits(bits))
+		}
+	case vals.Dict != nil && (l.kind == kindInt32 || l.kind == kindDate):
+		entries := kernel.Values[int32](vals.Dict.Values.Data)
+		for i, c := range vals.Codes[first:][:len(keys)] {
+			keys[i] = uint64(entries[c]) ^ sign
+		}
+	case l.kind == kindInt32 || l.kind == kindDate:
 		data := vals.Data[4*first:]
 		for i := range keys {
 			keys[i] = uint64(int32(binary.LittleEndian.Uint32(data[4*i:]))) ^ sign

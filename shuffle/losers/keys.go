@@ -92,6 +92,13 @@ type values struct {
 	numbers []uint64 // the sort keys, if they are numbers
 	// mayBeNull is false if no row of the batch is null.
 	mayBeNull bool
+
+	// The remaining fields are only set for whole rows.
+	shape           shape
+	def             []uint8 // nil if all rows have a value
+	maxDef          uint8
+	data            []byte // of byte arrays
+	places, scratch []uint32
 }
 
 func (v *values) set(vec *vector.Vector) {
