@@ -21,14 +21,14 @@ const (
 )
 
 // alignsCodes reports after localize whether the codes of a chunk take whole bytes.
-func (e *Encoder) alignsCodes() bool {
+func (e *Encoder) alignsCodes(o *Open) bool {
 	s := e.s
 	width := bits.Len(uint(max(len(s.entries)-1, 0)))
 	// Codes of one, two or four bits do not cross the end of a byte.
-	if e.o.Codec != page.Zstd || e.uncompressed || len(s.codes) < minAlignedCodes || width%8 == 0 || 8%width == 0 {
+	if e.o.Codec != page.Zstd || e.uncompressed || o.numValues < minAlignedCodes || width%8 == 0 || 8%width == 0 {
 		return false
 	}
-	sample := s.codes[len(s.codes)/2:][:min(len(s.codes)/alignedShare, maxAlignedSample)]
+	sample := s.codesAt(o, o.numValues/2, min(o.numValues/alignedShare, maxAlignedSample))
 	size := func(width int) float64 {
 		s.body = page.AppendHybrid(s.body[:0], sample, width)
 		s.stored = page.CompressZstd(s.stored[:0], nil, s.body, page.ZstdOptions{})

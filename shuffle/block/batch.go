@@ -95,13 +95,13 @@ const (
 // that report in turn.
 func (e *Encoder) pays(source *vector.Dictionary) bool {
 	switch {
-	case e.dict.bytes() > int64(e.o.DictionaryBytes):
+	case e.dict.bytes() > int64(e.o.DictionaryBytes), e.sole.onlyRuns:
 		return false
 	case e.repeats || (e.areFew(e.dict.n, e.seen) && !e.areDocuments()):
 		return true
 	}
 	willRepeat := source != nil && source.Uses >= minUses*int64(source.N)
-	return willRepeat && e.areFew(max(e.dict.n, source.N), e.seen+source.Uses)
+	return (willRepeat && e.areFew(max(e.dict.n, source.N), e.seen+source.Uses)) || e.stretch()
 }
 
 // areDocuments reports whether the first values are long and nearly all different. Before there are enough of them for
@@ -126,9 +126,8 @@ const minUses = 4
 func (e *Encoder) areFew(entries int, values int64) bool {
 	n := int64(entries)
 	later := int64(2)
-	full := int64(4)
 	if e.width > 0 && e.width <= 8 {
-		later, full = 4, 32
+		later = 4
 	}
 	switch {
 	case values < earlyValues:
@@ -138,7 +137,15 @@ func (e *Encoder) areFew(entries int, values int64) bool {
 	case values < fullValues:
 		return n*later <= values
 	}
-	return n*full <= values
+	return n*e.fullUses() <= values
+}
+
+// fullUses is how often the entries must be used on average from fullValues on.
+func (e *Encoder) fullUses() int64 {
+	if e.width > 0 && e.width <= 8 {
+		return 32
+	}
+	return 4
 }
 
 // encode finds the codes of a vector's slots. It returns false if the dictionary does not pay any more.
@@ -161,6 +168,7 @@ func (e *Encoder) encode(v *vector.Vector) bool {
 		} else {
 			e.lookUp(v, from, to)
 		}
+		e.countRuns(from, to)
 		if !e.pays(v.Values.Dict) {
 			e.repeated = e.seen - int64(e.dict.n)
 			return false
@@ -196,11 +204,7 @@ func (e *Encoder) recode(v *vector.Vector, from, to int) {
 	}
 	// The loops have no branch that depends on a slot: new values are in no order.
 	var missing [earlyValues]uint16
-	n := 0
-	for i, c := range codes {
-		missing[n%earlyValues] = uint16(i)
-		n += int(equal(c, unknown))
-	}
+	n := findUnknown(&missing, codes)
 	fresh, numFresh := resized(s.fresh, n), 0
 	for _, i := range missing[:n] {
 		c := source[i]
@@ -216,6 +220,31 @@ func (e *Encoder) recode(v *vector.Vector, from, to int) {
 	for _, i := range missing[:n] {
 		codes[i] = known[source[i]]
 	}
+}
+
+// findUnknown stores the indices of the unknown codes, and returns their number. Usually there are few, so it first
+// finds the groups of eight that have one. No other code has the highest bit.
+func findUnknown(indices *[earlyValues]uint16, codes []uint32) int {
+	var groups [earlyValues / 8]uint16
+	var numGroups, n uint32
+	pairs := numbers[uint64](kernel.Bytes(codes))
+	for i := 0; i+4 <= len(pairs); i += 4 {
+		p := (*[4]uint64)(pairs[i : i+4])
+		all := p[0] | p[1] | p[2] | p[3]
+		groups[numGroups%uint32(len(groups))] = uint16(2 * i)
+		numGroups += uint32(all|all>>32) >> 31
+	}
+	for _, first := range groups[:numGroups] {
+		for i, c := range (*[8]uint32)(codes[first:]) {
+			indices[n%earlyValues] = first + uint16(i)
+			n += c >> 31
+		}
+	}
+	for i := len(codes) &^ 7; i < len(codes); i++ {
+		indices[n%earlyValues] = uint16(i)
+		n += codes[i] >> 31
+	}
+	return int(n)
 }
 
 // equal returns 1 if two numbers are equal, else 0.

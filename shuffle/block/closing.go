@@ -40,11 +40,7 @@ func (s Session) HandLast(o *Open, revise bool) (Chunk, *Closing, error) {
 
 func (s Session) hand(o *Open, revise bool, offer func(func() error) *parallel.Task) (Chunk, *Closing, error) {
 	e := s.e
-	size := len(o.vals)
-	if o.coded {
-		size = e.dict.plainSize(o, minHandedBytes)
-	}
-	if isSmall := len(o.pages) == 0 && size < minHandedBytes; isSmall || e.learnsFrom(o) {
+	if isSmall := len(o.pages) == 0 && e.isBelow(o, minHandedBytes); isSmall || e.learnsFrom(o) {
 		if err := e.close(o); err != nil {
 			return Chunk{}, nil, err
 		}
@@ -71,10 +67,10 @@ func (s Session) hand(o *Open, revise bool, offer func(func() error) *parallel.T
 	return c.chunk, nil, err
 }
 
-// learnsFrom reports whether the open page of a chunk may decide about the compression of later pages.
+// learnsFrom reports whether the open page of a chunk may decide how later pages are encoded.
 func (e *Encoder) learnsFrom(o *Open) bool {
 	if o.coded {
-		return e.compresses() && e.coded == untried
+		return (e.compresses() && e.coded == untried) || e.doubts(o)
 	}
 	return e.compresses() && e.verdict == untried
 }
@@ -97,7 +93,7 @@ func (e *Encoder) fork(o *Open) (*Encoder, *Open) {
 	own.dict = nil
 	own.tuning.next = math.MaxInt64 // no later page would gain by a sample
 	if o.coded {
-		own.dict = &dictionary{width: e.width, vals: e.dict.vals, n: e.dict.n}
+		own.dict = e.dict.view()
 	}
 	e.pending = slices.DeleteFunc(e.pending, func(l *later) bool {
 		if l.o != o {

@@ -28,11 +28,13 @@ func (e *Encoder) gatherCodes(o *Open, rows []uint32) {
 		at, n := len(o.vals), len(rows)
 		o.vals = e.roomForCodes(o, n*w)
 		dst := o.vals[at : at+n*w+w]
-		var k int
-		switch w {
-		case 1:
+		k := n
+		switch {
+		case e.batch.def == nil && n >= minNarrowedRows && e.batch.consecutive(rows):
+			narrow(dst, e.batch.codes[rows[0]:][:n], w)
+		case w == 1:
 			k = codes(dst, e.batch.codes, rows, e.batch.def, e.maxDef)
-		case 2:
+		case w == 2:
 			k = codes(numbers[uint16](dst), e.batch.codes, rows, e.batch.def, e.maxDef)
 		default:
 			k = codes(numbers[uint32](dst), e.batch.codes, rows, e.batch.def, e.maxDef)
@@ -41,6 +43,35 @@ func (e *Encoder) gatherCodes(o *Open, rows []uint32) {
 		e.gatherLevels(o, rows, k)
 	}
 	o.pageRows += len(rows)
+}
+
+// minNarrowedRows is the least number of rows that are tested for being consecutive.
+const minNarrowedRows = 64
+
+// narrow copies codes that fit into width bytes. It joins eight of them at a time within words.
+func narrow(dst []byte, codes []uint32, width int) {
+	if width == 4 {
+		copy(dst, kernel.Bytes(codes))
+		return
+	}
+	pairs, words := numbers[uint64](kernel.Bytes(codes)), numbers[uint64](dst)
+	groups := len(codes) / 8
+	if width == 1 {
+		for i := range words[:groups] {
+			p := (*[4]uint64)(pairs[4*i : 4*i+4])
+			low, high := p[0]|p[1]<<16, p[2]|p[3]<<16
+			words[i] = uint64(uint32(low|low>>24)) | (high|high>>24)<<32
+		}
+	} else {
+		for i := range groups {
+			p, to := (*[4]uint64)(pairs[4*i:4*i+4]), (*[2]uint64)(words[2*i:2*i+2])
+			to[0] = uint64(uint32(p[0]|p[0]>>16)) | (p[1]|p[1]>>16)<<32
+			to[1] = uint64(uint32(p[2]|p[2]>>16)) | (p[3]|p[3]>>16)<<32
+		}
+	}
+	for i := 8 * groups; i < len(codes); i++ {
+		copy(dst[i*width:][:width], kernel.Bytes(codes[i:]))
+	}
 }
 
 // codes copies the codes of rows that have a value, and returns their number.
@@ -59,7 +90,19 @@ func codes[T uint8 | uint16 | uint32](dst []T, src, rows []uint32, def []uint8, 
 }
 
 // roomForCodes reserves n more bytes and one more code. All codes of a chunk are in one buffer.
-func (e *Encoder) roomForCodes(o *Open, n int) []byte { return e.more(o, o.vals, n+4) }
+func (e *Encoder) roomForCodes(o *Open, n int) []byte {
+	need := len(o.vals) + n + 4
+	all := int(e.sole.Rows)*int(o.codeWidth) + 4
+	if need > cap(o.vals) && need <= all && all <= reservedGrowth*need && int64(all) <= e.sole.Memory {
+		codes := append(e.o.Buffers.Get(all), o.vals...)
+		e.o.Buffers.Put(o.vals)
+		return codes
+	}
+	return e.more(o, o.vals, n+4)
+}
+
+// A sole chunk with 1/reservedGrowth of its codes gets the memory for all of them, so that they are not moved again.
+const reservedGrowth = 16
 
 // widen changes the width of the codes of an open chunk to width bytes.
 func (e *Encoder) widen(o *Open, width uint8) {
@@ -97,14 +140,25 @@ func (e *Encoder) closeCodes(o *Open) error {
 	entries := e.localize(o)
 	width := max(1, bits.Len(uint(max(entries-1, 0))))
 	coded := len(e.s.values) + (o.numValues*width+7)/8 + dictionaryOverhead
-	if !e.exceeds(coded) {
+	if !e.exceeds(o, coded) {
 		return e.uncode(o)
 	}
 	codec := e.o.Codec
 	if e.coded == store || e.uncompressed {
 		codec = page.None
 	}
-	e.s.aligned = e.alignsCodes()
+	e.s.aligned = e.alignsCodes(o)
+	if e.doubts(o) {
+		e.sole.judged = true
+		smaller, err := e.codesAreSmaller(o, width)
+		if err != nil {
+			return err
+		}
+		if !smaller {
+			e.plain = true
+			return e.uncode(o)
+		}
+	}
 	if e.s.aligned {
 		codec, e.coded = e.o.Codec, compress
 	}
@@ -159,21 +213,14 @@ func uncompressed(pages []Page) (n int) {
 	return n
 }
 
-// localize numbers the values that an open chunk uses, in the order of their first use. e.s.codes become the codes of
-// the chunk, e.s.entries the corresponding codes of the shared dictionary, and e.s.values the values. The values are
+// localize numbers the values that an open chunk uses, in the order of their first use. codesAt then has the codes
+// of the chunk, e.s.entries their codes in the shared dictionary, and e.s.values the values. The values are
 // read only once, here, because they are far apart in memory. localize returns the number of entries.
 func (e *Encoder) localize(o *Open) (entries int) {
 	s := e.workspace()
-	s.codes, s.entries = resized(s.codes, o.numValues), s.entries[:0]
-	if int64(o.numValues) == e.seen { // no other chunk uses the dictionary
-		switch o.codeWidth {
-		case 1:
-			kernel.Widen(s.codes, o.vals)
-		case 2:
-			kernel.Widen(s.codes, numbers[uint16](o.vals))
-		default:
-			copy(s.codes, numbers[uint32](o.vals))
-		}
+	s.entries = s.entries[:0]
+	s.inPlace = int64(o.numValues) == e.seen // no other chunk uses the dictionary
+	if s.inPlace {
 		s.entries = slices.Grow(s.entries, e.dict.n)
 		for c := range e.dict.n {
 			s.entries = append(s.entries, uint32(c))
@@ -203,10 +250,32 @@ func (e *Encoder) localize(o *Open) (entries int) {
 	return len(s.entries)
 }
 
+// codesAt returns n codes of a chunk after localize. They are valid until the next call.
+func (s *workspace) codesAt(o *Open, from, n int) []uint32 {
+	if !s.inPlace {
+		return s.codes[from:][:n]
+	}
+	s.widened = resized(s.widened, n)
+	o.copyCodes(s.widened, from)
+	return s.widened
+}
+
+// copyCodes fills dst with the open codes from an index on.
+func (o *Open) copyCodes(dst []uint32, from int) {
+	switch o.codeWidth {
+	case 1:
+		kernel.Widen(dst, o.vals[from:][:len(dst)])
+	case 2:
+		kernel.Widen(dst, numbers[uint16](o.vals)[from:][:len(dst)])
+	default:
+		copy(dst, numbers[uint32](o.vals)[from:][:len(dst)])
+	}
+}
+
 // exceeds reports after localize whether the values of the chunk take more than a number of bytes in PLAIN form.
-func (e *Encoder) exceeds(bytes int) bool {
-	if e.width > 0 {
-		return len(e.s.codes)*e.width > bytes
+func (e *Encoder) exceeds(o *Open, bytes int) bool {
+	if e.width > 0 || e.s.inPlace {
+		return e.dict.plainSize(o, bytes) > bytes
 	}
 	ends := e.s.ends
 	for _, c := range e.s.codes {
@@ -226,6 +295,7 @@ func (e *Encoder) pick(o *Open) {
 		forget(s.locals)
 	}
 	n := o.numValues
+	s.codes = resized(s.codes, n)
 	s.entries = slices.Grow(s.entries, min(n, e.dict.n))
 	switch o.codeWidth {
 	case 1:
@@ -314,11 +384,12 @@ func (s *workspace) swapBuffers(other *workspace) {
 	s.body, other.body = other.body, s.body
 	s.stored, other.stored = other.stored, s.stored
 	s.marks, other.marks = other.marks, s.marks
+	s.widened, other.widened = other.widened, s.widened
 }
 
 // fillCoded completes a page that has its counts and the bounds of its chunk. It begins at a level and at a code.
 func (e *Encoder) fillCoded(p *Page, o *Open, level, code int, hasNaNs bool, codec page.Codec) error {
-	codes := e.s.codes[code:][:p.Levels-p.Nulls]
+	codes := e.s.codesAt(o, code, p.Levels-p.Nulls)
 	if len(codes) == 0 {
 		p.Min, p.Max = nil, nil
 	} else if p.Levels < o.levels {
@@ -335,7 +406,7 @@ func (e *Encoder) fillCoded(p *Page, o *Open, level, code int, hasNaNs bool, cod
 func (e *Encoder) codedPage(p *Page, o *Open, from, to int, codes []uint32, codec page.Codec) error {
 	b := e.levelRange(e.s.body[:0], &rawPage{def: o.def, rep: o.rep}, from, to, len(codes))
 	highest := uint32(max(len(e.s.entries)-1, 0))
-	if len(codes) < len(e.s.codes) {
+	if len(codes) < o.numValues {
 		highest = kernel.Max(codes)
 	}
 	width := max(1, bits.Len32(highest))
@@ -384,12 +455,9 @@ func (e *Encoder) present(o *Open, from, to int) (n int) {
 	return n
 }
 
-// maxMarkedNumbers is the size of a dictionary above which all values of a page take less time than the different ones.
-const maxMarkedNumbers = 4 << 10
-
 // codedBounds returns the minimum and the maximum of the values of some codes of the chunk.
 func (e *Encoder) codedBounds(codes []uint32) (lo, hi []byte) {
-	if e.width == 8 && len(e.s.entries) > maxMarkedNumbers {
+	if e.width == 8 && len(e.s.entries) > len(codes)/2 { // all values take less time than the different ones
 		e.s.stored = resized(e.s.stored, 8*len(codes))
 		gather(numbers[uint64](e.s.stored), numbers[uint64](e.s.values), codes)
 		lo, hi, _ = page.MinMax(e.order, e.width, e.s.stored)
@@ -400,24 +468,55 @@ func (e *Encoder) codedBounds(codes []uint32) (lo, hi []byte) {
 	e.s.marks = marks
 	clear(marks)
 	for some := range slices.Chunk(codes, max(len(marks), 1<<10)) {
-		for _, c := range some {
-			marks[c] = 1
-		}
+		mark(marks, some)
 		if bytes.IndexByte(marks, 0) < 0 {
 			break
 		}
 	}
-	used := resized(e.s.stored, min(len(codes), len(e.s.entries))*(len(e.s.values)/len(e.s.entries)+1))[:0]
-	for c := 0; c < len(marks); {
-		n := kernel.RunLength(marks[c:])
-		if marks[c] == 1 {
-			used = append(used, e.s.values[e.s.ends[c]:e.s.ends[c+n]]...)
+	s := e.s
+	switch e.width {
+	case 4:
+		s.stored = markedNumbers[uint32](s.stored, s.values, marks)
+	case 8:
+		s.stored = markedNumbers[uint64](s.stored, s.values, marks)
+	default:
+		s.stored = resized(s.stored, min(len(codes), len(marks))*(len(s.values)/len(marks)+1))[:0]
+		for c := 0; c < len(marks); {
+			n := kernel.RunLength(marks[c:])
+			if marks[c] == 1 {
+				s.stored = append(s.stored, s.values[s.ends[c]:s.ends[c+n]]...)
+			}
+			c += n
 		}
-		c += n
 	}
-	e.s.stored = used[:0]
-	lo, hi, _ = page.MinMax(e.order, e.width, used)
+	lo, hi, _ = page.MinMax(e.order, e.width, s.stored)
 	return lo, hi
+}
+
+// mark sets the marks of some codes to 1.
+func mark(marks []uint8, codes []uint32) {
+	i := 0
+	for ; i+8 <= len(codes); i += 8 {
+		c := (*[8]uint32)(codes[i : i+8])
+		marks[c[0]], marks[c[1]] = 1, 1
+		marks[c[2]], marks[c[3]] = 1, 1
+		marks[c[4]], marks[c[5]] = 1, 1
+		marks[c[6]], marks[c[7]] = 1, 1
+	}
+	for _, c := range codes[i:] {
+		marks[c] = 1
+	}
+}
+
+// markedNumbers returns the values whose mark is 1, in the memory of buf if it is large enough.
+func markedNumbers[T uint32 | uint64](buf, values []byte, marks []uint8) []byte {
+	buf = resized(buf, len(values))
+	used, n := numbers[T](buf), 0
+	for i, v := range numbers[T](values)[:len(marks)] {
+		used[n] = v
+		n += int(marks[i])
+	}
+	return buf[:len(kernel.Bytes(used[:n]))]
 }
 
 // codedNaNs counts the codes of the chunk whose value is NaN.
@@ -483,11 +582,14 @@ func (e *Encoder) appendCoded(o, coded *Open) error {
 		e.levelsOf(v, coded, from, to)
 		v.Rows, v.Values.Dict = rows, dict
 		v.Values.Codes = slices.Grow(v.Values.Codes, to-from)[:to-from]
-		for i := range v.Values.Codes {
+		present := v.NumPresent()
+		coded.copyCodes(v.Values.Codes[:present], k)
+		k += present
+		for i := to - from - 1; i >= present; i-- { // the codes move to the slots with a value
 			v.Values.Codes[i] = 0
-			if len(v.Def) == 0 || v.Def[i] == e.maxDef {
-				v.Values.Codes[i] = coded.code(k)
-				k++
+			if v.Def[i] == e.maxDef {
+				present--
+				v.Values.Codes[i] = v.Values.Codes[present]
 			}
 		}
 		v.Index()
@@ -507,8 +609,9 @@ func (e *Encoder) levelsOf(v *vector.Vector, o *Open, from, to int) {
 	v.Reset()
 	switch {
 	case e.bitLevels && o.numValues == o.levels:
-		for range to - from {
-			v.Def = append(v.Def, 1)
+		v.Def = append(v.Def, 1)
+		for len(v.Def) < to-from {
+			v.Def = append(v.Def, v.Def[:min(len(v.Def), to-from-len(v.Def))]...)
 		}
 	case e.bitLevels:
 		for i := from; i < to; i++ {

@@ -22,6 +22,8 @@ type dictionary struct {
 	spare []uint64      // the former slots, before the table was doubled
 	vals  vector.Values // the values by code
 	n     int
+	// shortest and longest are lengths of values, if there are any.
+	shortest, longest int
 	// touched prevents the compiler from removing the reads of fetch.
 	touched byte
 }
@@ -53,6 +55,11 @@ func (d *dictionary) renew(width, entries int) {
 	d.width, d.n = width, 0
 	d.vals = vector.Values{Width: width, Data: resized(d.vals.Data, entries*width*9/8)[:0], Pos: d.vals.Pos[:0]}
 	d.vals.Begin()
+}
+
+// view returns a dictionary with the same entries, in which nothing can be looked up.
+func (d *dictionary) view() *dictionary {
+	return &dictionary{width: d.width, vals: d.vals, n: d.n, shortest: d.shortest, longest: d.longest}
 }
 
 // bytes is the size of the values in PLAIN form.
@@ -117,6 +124,12 @@ func (d *dictionary) codeOf(h uint64, v []byte) uint32 {
 
 // codes appends the numbers of some slots of src. The result is that of one look-up after another.
 func (d *dictionary) codes(dst []uint32, src *vector.Values, slots []uint32) []uint32 {
+	if d.width == 8 {
+		return chosenCodes(d, dst, numbers[uint64](src.Data), slots, d.code64)
+	}
+	if d.width == 4 {
+		return chosenCodes(d, dst, numbers[uint32](src.Data), slots, d.code32)
+	}
 	if d.width > 0 {
 		for _, i := range slots {
 			dst = append(dst, d.code(src.At(int(i))))
@@ -198,6 +211,10 @@ func (d *dictionary) add(slot, hash uint64, v []byte) uint32 {
 	d.slots[slot] = hash&^(1<<32-1) | uint64(d.n+1)
 	d.vals.Data = kernel.Grow(d.vals.Data, len(v)+4+shortBytes)
 	d.vals.Append(v)
+	if d.n == 0 {
+		d.shortest, d.longest = len(v), len(v)
+	}
+	d.shortest, d.longest = min(d.shortest, len(v)), max(d.longest, len(v))
 	d.n++
 	if d.n*2 > len(d.slots) {
 		d.rehash()
@@ -230,12 +247,35 @@ func (d *dictionary) rehash() {
 
 // plainSize returns the size of an open chunk's values in PLAIN form. If it is above limit, the result is only known to
 // be above limit too.
-func (d *dictionary) plainSize(o *Open, limit int) (n int) {
+func (d *dictionary) plainSize(o *Open, limit int) int {
 	if d.width > 0 {
 		return o.numValues * d.width
 	}
-	for i := 0; i < o.numValues && n <= limit; i++ {
-		n += len(d.entry(o.code(i)))
+	if least := o.numValues * (4 + d.shortest); least > limit || d.shortest == d.longest {
+		return least
+	}
+	switch o.codeWidth {
+	case 1:
+		return arraysSize(&d.vals, o.vals[:o.numValues], limit)
+	case 2:
+		return arraysSize(&d.vals, numbers[uint16](o.vals)[:o.numValues], limit)
+	}
+	return arraysSize(&d.vals, numbers[uint32](o.vals)[:o.numValues], limit)
+}
+
+// arraysSize is plainSize for byte arrays. They are adjacent, so their positions show their sizes, and the arrays
+// themselves need not be fetched from memory.
+func arraysSize[T kernel.Code](entries *vector.Values, codes []T, limit int) (n int) {
+	pos := entries.Pos
+	for _, c := range codes {
+		end := len(entries.Data)
+		if next := int(c) + 1; next < len(pos) {
+			end = int(pos[next])
+		}
+		n += end - int(pos[c])
+		if n > limit {
+			break
+		}
 	}
 	return n
 }

@@ -78,6 +78,7 @@ type Encoder struct {
 	uncompressed bool // see SetUncompressed
 
 	tuning                 tuning
+	sole                   soleState
 	usualBytes, largeBytes int // o.PageBytes is one of them
 
 	// raw and stored are the total sizes of the closed PLAIN pages, before encoding and in the file.
@@ -181,6 +182,7 @@ func (e *Encoder) reset() {
 	e.coded = untried
 	e.trial = trial{}
 	e.tuning = tuning{}
+	e.sole = soleState{}
 	e.sizePages()
 	e.batch.mapped = 0
 }
@@ -400,11 +402,18 @@ func (e *Encoder) small(o *Open) bool {
 	if len(o.pages) > 0 || e.o.SmallBytes == 0 {
 		return false
 	}
-	size := len(o.vals)
-	if o.coded {
-		size = e.dict.plainSize(o, e.o.SmallBytes)
+	return e.isBelow(o, e.o.SmallBytes-o.levels*int(min(e.maxDef, 1)+min(e.maxRep, 1)))
+}
+
+// isBelow reports whether the open values of a chunk take less than a number of bytes in PLAIN form.
+func (e *Encoder) isBelow(o *Open, bytes int) bool {
+	switch {
+	case !o.coded:
+		return len(o.vals) < bytes
+	case e.width == 0 && o.numValues*(4+e.dict.longest) < bytes:
+		return true
 	}
-	return size+o.levels*int(min(e.maxDef, 1)+min(e.maxRep, 1)) < e.o.SmallBytes
+	return e.dict.plainSize(o, bytes) < bytes
 }
 
 // closeSmall makes one uncompressed page.

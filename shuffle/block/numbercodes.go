@@ -1,5 +1,7 @@
 package block
 
+import "slices"
+
 // numberCodes finds the codes of numbers. The result is that of one look-up after another.
 //
 // The first loop has no branch that depends on a value, so the processor waits for many slots and entries together. It
@@ -29,4 +31,17 @@ func numberCodes[T uint32 | uint64](d *dictionary, codes []uint32, values []T, c
 		}
 		values, codes = values[len(some):], codes[len(some):]
 	}
+}
+
+// chosenCodes appends the codes of the numbers in some slots.
+func chosenCodes[T uint32 | uint64](d *dictionary, dst []uint32, all []T, slots []uint32,
+	code func(T) uint32) []uint32 {
+	var values [64]T
+	for some := range slices.Chunk(slots, len(values)) {
+		gather(values[:], all, some)
+		at := len(dst)
+		dst = slices.Grow(dst, len(some))[:at+len(some)]
+		numberCodes(d, dst[at:], values[:len(some)], code)
+	}
+	return dst
 }

@@ -19,7 +19,7 @@ import (
 //
 // All pages must be in memory. Replaced ones are returned to o.Buffers, unless they are shared.
 func Revise(leaf *schema.Column, o Options, c *Chunk) error {
-	if err := completeBounds(leaf, c); err != nil || c.Final {
+	if err := completeBounds(leaf, c); err != nil || c.Final || c.revised {
 		return err
 	}
 	r := reviser{leaf: leaf, o: o, c: c}
@@ -31,6 +31,17 @@ func Revise(leaf *schema.Column, o Options, c *Chunk) error {
 	c.Final = true
 	return nil
 }
+
+// MarkRevised states that the map task of a decoded piece has revised its chunks, so that Revise does not decode their
+// pages to reach the same decisions again.
+func (p *Piece) MarkRevised() {
+	for i := range p.Chunks {
+		p.Chunks[i].revised = !p.Chunks[i].isTooSmallToRevise()
+	}
+}
+
+// isTooSmallToRevise reports whether a chunk of a map output is left to the sink, which usually joins it with others.
+func (c *Chunk) isTooSmallToRevise() bool { return c.UncompressedSize() < DefaultPageBytes/4 }
 
 // reviser has the arguments of Revise.
 type reviser struct {

@@ -150,7 +150,7 @@ func (s Session) Finish(o *Open) (Chunk, error) { return s.e.finish(o) }
 // Revise is the function Revise with the options of the encoder. It leaves out chunks with pages in a file, and small
 // ones, which the sink encodes again.
 func (s Session) Revise(c *Chunk) error {
-	isSmall := s.e.o.SmallBytes > 0 && c.UncompressedSize() < DefaultPageBytes/4
+	isSmall := s.e.o.SmallBytes > 0 && c.isTooSmallToRevise()
 	if isSmall || slices.ContainsFunc(c.Pages, func(p Page) bool { return p.Away > 0 }) {
 		return nil
 	}

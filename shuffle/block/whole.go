@@ -94,7 +94,7 @@ func (e *Encoder) whole(w Whole, different int) (c Chunk, err error) {
 	own := NewEncoder(e.leaf, o)
 	own.Expect(0, int64(len(w.Rows)), false)
 	if e.batch.coded {
-		own.dict = &dictionary{width: e.width, vals: e.dict.vals, n: e.dict.n}
+		own.dict = e.dict.view()
 		own.seen = -1 // the chunk uses only some entries
 	} else {
 		own.repeats = different > 0

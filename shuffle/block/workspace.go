@@ -11,6 +11,8 @@ type workspace struct {
 	// For a page that is being made.
 	body, stored []byte
 	codes        []uint32 // of a chunk, by its own dictionary
+	inPlace      bool     // the open chunk has these codes already, and codes is not used
+	widened      []uint32 // some of them
 	locals       []uint32 // the code in the chunk, by code of the shared dictionary; all are unknown between chunks
 	entries      []uint32 // codes of the shared dictionary, in the order of their first use in the chunk
 	values       []byte   // of entries, in PLAIN form

@@ -3,18 +3,46 @@ package pages
 import (
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/shuffle/block"
 )
 
 // CopyRules returns the rules for the pages of Gathering.AppendCopied; nil if there can be none.
 func (l *Leaf) CopyRules() *page.CopyRules { return l.enc.CopyRules() }
 
-// AppendAll appends all rows of v to one partition.
+// ExpectSole describes the chunks that AppendAll fills, as long as all rows belong to the first partition.
+func (l *Leaf) ExpectSole(s block.Sole) { l.sole = s }
+
+// cachedRows is how many codes are translated at a time, so that the result is still in the processor's cache when it
+// is appended. The first batch of a piece stays whole: if it ends the dictionary, none of its rows get codes.
+const cachedRows = 8 << 10
+
+// AppendAll appends all rows of v to one partition. The encoder gets the rows of each piece separately, so that the
+// piece can begin a new dictionary.
 func (g Gathering) AppendAll(id uint32, v *vector.Vector) error {
-	r, err := g.s.Rows(v)
-	if err != nil {
-		return err
+	l, p := g.l, &g.l.parts[id]
+	if id > 0 || l.wait.Rows() > 0 {
+		l.sole = block.Sole{}
 	}
-	return g.appendRows(r, &g.l.parts[id], r.All())
+	var view vector.Vector
+	for from := 0; from < v.Rows; {
+		part, rows := v, int(min(int64(v.Rows-from), l.pieceRows-p.over-p.open.Rows()))
+		if v.Values.Dict != nil && p.open.Rows() > 0 && (v.Values.Width > 0 || !l.enc.Plain()) {
+			rows = min(rows, cachedRows)
+		}
+		if rows < v.Rows {
+			part = &view
+			v.Slice(part, from, from+rows)
+		}
+		r, err := g.s.SoleRows(part, l.sole)
+		if err != nil {
+			return err
+		}
+		if err := g.appendRows(r, p, r.All()); err != nil {
+			return err
+		}
+		from += rows
+	}
+	return nil
 }
 
 // AppendCopied adds a page to a partition, which then owns its bytes. If the result is false, the caller must append

@@ -19,6 +19,7 @@ type Leaf struct {
 	enc       *block.Encoder
 	wait      block.Collected // rows of a sorted job that wait for later runs
 	pieceRows int64
+	sole      block.Sole // see ExpectSole
 	parts     []leafPart // by partition id
 	held      int64      // bytes in chunks, open pages and the dictionary, at the time of the last measure
 	closed    int64      // bytes in chunks

@@ -274,6 +274,9 @@ func (r *reader) peek(ctx context.Context) (*fetched, error) {
 		return nil, model.Failf(model.ReasonCorruption, "map output %s: partition %s, piece %d of segment %d: %w",
 			p.From, item.Key, item.Seq, item.Segment, err)
 	}
+	if sink.KeepsPages(&r.Conf) {
+		p.MarkRevised()
+	}
 	p.Release = func() {
 		r.Buffers.Put(item.Data)
 		item.Data = nil // the piece has another owner now; after a panic it could be released again

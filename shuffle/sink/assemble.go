@@ -196,7 +196,7 @@ func (a *assembler) appendWhole(p Piece) (kept bool, err error) {
 	piece := size - a.groupSize
 	a.groupSize = size
 	endsGroup := size+piece/2 >= a.w.cfg.Conf.RowGroupBytes || a.groupRows+p.Rows/2 >= model.MaxRowGroupRows ||
-		a.w.isOrderedGroup(p.Rows, piece)
+		a.w.isOrderedGroup(p.Rows, piece) || a.w.standsAlone(a.first)
 	endsGroup = endsGroup && a.w.endsBySize()
 	rest := p.Left - p.Rows
 	a.full = a.ends(a.file.pos+size, piece, rest)
@@ -221,11 +221,40 @@ func (a *assembler) appendWhole(p Piece) (kept bool, err error) {
 func (w *Writer) isOrderedGroup(rows, size int64) bool {
 	c := &w.cfg.Conf
 	isOrdered := len(c.SortBy) > 0 || c.Partitioning.Parts > 0
-	isStated := c.Spec.RowGroupSize != 0 || (c.ToTable != nil && c.ToTable.StatedGroupBytes)
-	if !isOrdered || isStated || c.PieceRows <= 0 || w.encodesAll() {
+	if !isOrdered || w.statesGroupSize() || c.PieceRows <= 0 || w.encodesAll() {
 		return false
 	}
 	return rows*c.PieceBytes()/c.PieceRows >= c.RowGroupBytes/2 && size >= c.RowGroupBytes/4
+}
+
+// standsAlone reports whether the only piece of a row group ends it, because it has its planned rows and was only
+// compressed better than the input. To join it with the next one, its codes would be decoded and encoded again. That is
+// done if the piece is very small, if common dictionaries could save 2 %, or if the size of row groups is the point.
+func (w *Writer) standsAlone(p *Piece) bool {
+	c := &w.cfg.Conf
+	if p == nil || p.Rows != c.PieceRows || w.statesGroupSize() || c.Partitioning.InPlace() {
+		return false
+	}
+	size, entries := p.Size(), int64(0)
+	for i := range p.Chunks {
+		if p.Chunks[i].HasDictionary() {
+			entries += int64(p.Chunks[i].Pages[0].Size())
+		}
+	}
+	saved := entries - entries*size/max(c.RowGroupBytes, 1)
+	return c.PieceBytes() == c.RowGroupBytes && size >= c.RowGroupBytes/3 && entries > 0 && saved <= size/50
+}
+
+// statesGroupSize reports whether the job or its table specifies the size of row groups.
+func (w *Writer) statesGroupSize() bool {
+	c := &w.cfg.Conf
+	return c.Spec.RowGroupSize != 0 || (c.ToTable != nil && c.ToTable.StatedGroupBytes)
+}
+
+// KeepsPages reports whether the pages of a job's pieces usually become pages of its output. Map tasks then
+// revise them.
+func KeepsPages(c *model.JobConf) bool {
+	return !c.SortsRuns() && c.Partitioning.MapsPartitions() && !c.Partitioning.TwoLevels && !c.RecordOutput()
 }
 
 // encodesAll reports whether only the rows of pieces are used, and not their pages. In a shuffle with two levels, the
@@ -343,8 +372,8 @@ func (a *assembler) encodeValues(s block.Session, p Piece, leaf int) error {
 	c, to := &p.Chunks[leaf], &a.enc.leaves[leaf]
 	d := decoders.Get().(*decoder) //nolint:errcheck // the pool holds nothing else
 	defer decoders.Put(d)
-	if c.Varied && !a.w.encodesAll() {
-		to.enc.GiveUp()
+	if !a.w.encodesAll() {
+		to.enc.Follow(c, a.w.dictionaryMemory())
 	}
 	step := int(max(decodedRows*c.Rows/max(c.Levels, 1), 1)) // a row of a list has many values
 	err := block.DecodeBatches(&d.dec, a.w.leaves[leaf], c, &d.batches, step, func(v *vector.Vector) error {

@@ -30,3 +30,8 @@ func (a *assembler) lacksMemoryFor(p Piece) bool {
 
 // leastCodesBytes keeps the limit from ending row groups whose target size is small.
 const leastCodesBytes = 16 << 20
+
+// dictionaryMemory returns what each leaf may take for a large dictionary that it keeps from its pieces.
+func (w *Writer) dictionaryMemory() int64 {
+	return max(resources.Codes.Of(w.cfg.MemoryBytes), leastCodesBytes) / int64(len(w.leaves))
+}

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-engine/sluice/shuffle/pages"
 	"github.com/sluice-engine/sluice/shuffle/partition"
 	"github.com/sluice-engine/sluice/shuffle/resources"
+	"github.com/sluice-engine/sluice/shuffle/sink"
 )
 
 // attempt is the state that the mapper shares with the destination of its rows.
@@ -68,7 +69,7 @@ func newAttempt(c Config, rules pages.Rules) (*attempt, error) {
 	}
 	store := pages.Config{
 		Leaves: a.out, PieceRows: c.Conf.PieceRows, Rules: rules, Encoding: a.encoding, Sorted: c.Conf.SortsRuns(),
-		Threads: c.Threads, Revise: keepsPages(&c.Conf),
+		Threads: c.Threads, Revise: sink.KeepsPages(&c.Conf),
 	}
 	if rules.AnyCut {
 		store.FS = c.FS
@@ -77,11 +78,6 @@ func newAttempt(c Config, rules pages.Rules) (*attempt, error) {
 	}
 	a.pages = pages.New(store)
 	return a, nil
-}
-
-// keepsPages reports whether the pages of a job's pieces usually become pages of its output.
-func keepsPages(c *model.JobConf) bool {
-	return !c.SortsRuns() && c.Partitioning.MapsPartitions() && !c.Partitioning.TwoLevels && !c.RecordOutput()
 }
 
 // dictionaryBytes returns the size limit for the dictionary of a leaf. It is lower if there are many leaves:

@@ -1,13 +1,16 @@
 package write
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
 	"github.com/sluice-engine/sluice/columns/page"
 	"github.com/sluice-engine/sluice/columns/vector"
 	"github.com/sluice-engine/sluice/model"
+	"github.com/sluice-engine/sluice/shuffle/block"
 	"github.com/sluice-engine/sluice/shuffle/pages"
+	"github.com/sluice-engine/sluice/shuffle/resources"
 )
 
 // In a compaction without a sort, and in a job with one partition, the rows of a row group stay together and in their
@@ -31,6 +34,10 @@ func copiesPages(c *model.JobConf) bool {
 func (m *mapper) enableCopying() {
 	m.copying = true
 	for _, l := range m.leaves {
+		l.ExpectSole(block.Sole{
+			Rows:   min(m.Conf.PieceRows, cmp.Or(m.Rows, m.Conf.PieceRows)),
+			Memory: resources.Dictionaries.Of(m.WholeBytes) / int64(len(m.leaves)),
+		})
 		isCategory := slices.ContainsFunc(m.Conf.Categories, func(c model.Category) bool {
 			return slices.Equal(l.Column().ColumnPath(), c.Path)
 		})

@@ -202,8 +202,12 @@ func (k *keyStage) fail(err error) {
 // assign assigns a partition to every row of a batch, and starts its last step.
 func (k *keyStage) assign(b *batch) (err error) {
 	assign := k.m.assign
-	b.ids = slices.Grow(b.ids[:0], b.rows)[:b.rows]
-	if err := assign.AssignPrepared(b.source(), k.vectors(b), b.rows, b.prepared, b.ids); err != nil {
+	rows := b.rows
+	if p := &k.m.Conf.Partitioning; k.m.copying && k.assigned == 0 && !p.InPlace() && !k.sorts() {
+		rows = min(rows, 1) // there is only one partition
+	}
+	b.ids = slices.Grow(b.ids[:0], rows)[:rows]
+	if err := assign.AssignPrepared(b.source(), k.vectors(b), rows, b.prepared, b.ids); err != nil {
 		var bad *partition.RowError
 		if errors.As(err, &bad) {
 			return model.Failf(model.ReasonUser, "%s: row group %d, row %d: %w", b.group.Path, b.group.Index,
