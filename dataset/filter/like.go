@@ -93,6 +93,13 @@ func (p *pattern) matches(value []byte) bool {
 			case own.text != nil && bytes.HasPrefix(value, own.text):
 				value = value[len(own.text):]
 				continue
+			case own.text != nil && i == retry: // the % takes all characters up to the next place of the text
+				at := bytes.Index(value, own.text)
+				if at < 0 {
+					return false
+				}
+				rest, value = value[at:], value[at+len(own.text):]
+				continue
 			}
 		}
 		if retry < 0 || len(rest) == 0 {
