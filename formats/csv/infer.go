@@ -175,7 +175,8 @@ func (s *sample) rows(sc *scanner, set *settings) error {
 	var k block
 	retry := int64(0) // offset from which the next block is tried
 	for n := int64(0); ; n++ {
-		if s.records >= comparedRecords && sc.Behind() >= retry && set.hasBlocks() {
+		isCompared := s.evidence != nil && s.records < comparedRecords
+		if s.records > 0 && !isCompared && sc.Behind() >= retry && set.hasBlocks() {
 			added := s.addBlock(&k, sc, s.limits.Records-n)
 			n += added
 			if added == 0 || k.Length < len(k.Text)/2 {

@@ -71,7 +71,7 @@ func (l *layout) findLog(b []byte, whole bool, g given) *division {
 		}
 		for k := range r.cells {
 			c := &r.cells[k]
-			good, cells = good+c.quality(' '), cells+1
+			good, cells = good+c.quality([]byte(partingBytes)), cells+1
 			spaced = spaced || (c.quoted && strings.Contains(c.text, " "))
 			if c.quoted || kindOf([]byte(c.text)) != kindText {
 				typed[k]++

@@ -204,17 +204,26 @@ func (l *layout) divide(b []byte, whole bool) *division {
 			if problem != "" {
 				d.problems++
 			}
-			r := sniffed{line: line, text: rec, cells: make([]cell, len(fields))}
-			for i, f := range fields {
-				r.cells[i] = cell{string(f.text), f.quoted}
-			}
-			d.records = append(d.records, r)
+			d.records = append(d.records, sniffed{line: line, text: rec, cells: cellsOf(fields, len(rec))})
 		}
 		b = b[n:]
 		line += lines
 	}
 	d.computeScore()
 	return d
+}
+
+// cellsOf copies the fields of a record with a number of bytes. Their texts share one allocation.
+func cellsOf(fields []field, size int) []cell {
+	var all strings.Builder
+	all.Grow(size)
+	cells := make([]cell, len(fields))
+	for i, f := range fields {
+		start := all.Len()
+		all.Write(f.text)
+		cells[i] = cell{all.String()[start:], f.quoted}
+	}
+	return cells
 }
 
 // computeScore sets fields, firstFits and score from the records.
@@ -247,8 +256,14 @@ func (d *division) computeScore() {
 			padded := len(r.cells) < d.fields && d.isPadding(len(r.cells))
 			d.firstFits = len(r.cells) == d.fields || padded
 		}
+		others := make([]byte, 0, len(partingBytes))
+		for _, x := range []byte(partingBytes) {
+			if x != d.delimiter && (d.escape != d.quote || bytes.IndexByte(r.text, x) >= 0) { // an escape can stand for it
+				others = append(others, x)
+			}
+		}
 		for _, c := range r.cells {
-			good += c.quality(d.delimiter)
+			good += c.quality(others)
 			cells++
 		}
 	}
@@ -271,8 +286,12 @@ func (d *division) isPadding(n int) bool {
 	return true
 }
 
-// quality is 1 for a field that looks like a value, and 0 for one that looks like a part of a line.
-func (c *cell) quality(delimiter byte) float64 {
+// partingBytes are the delimiters that make a field look like a part of a line.
+const partingBytes = ";\t|,\x01"
+
+// quality is 1 for a field that looks like a value, and 0 for one that looks like a part of a line, because it has
+// one of some other delimiters.
+func (c *cell) quality(others []byte) float64 {
 	if c.quoted || c.text == "" {
 		return 1
 	}
@@ -280,9 +299,9 @@ func (c *cell) quality(delimiter byte) float64 {
 	if c.text[0] == ' ' {
 		q = 0.5
 	}
-	for _, x := range []byte{';', '\t', '|', ',', 0x01} {
+	for _, x := range others {
 		i := strings.IndexByte(c.text, x)
-		if x == delimiter || i < 0 || (x == ',' && isCommaInValue(c.text, i)) {
+		if i < 0 || (x == ',' && isCommaInValue(c.text, i)) {
 			continue
 		}
 		return 0

@@ -34,7 +34,7 @@ type Window struct {
 func NewWindow(in io.Reader, offset, size int64, l record.Limits) *Window {
 	step := int(min(int64(l.ReadBytes), max(size, 64)+1))
 	w := &Window{in: in, offset: offset, step: step, maxBytes: l.RecordBytes}
-	if step == CachedBytes {
+	if step == CachedBytes || (step < CachedBytes && step >= CachedBytes/4 && !l.FixedBatches) {
 		w.buf = buffers.Get().(*[CachedBytes]byte)[:] //nolint:errcheck // the pool has one type
 	} else {
 		w.buf = make([]byte, step)

@@ -108,7 +108,7 @@ func (d *dates) mixesWithISO() bool { return d.seen && d.iso && !d.isoOnly && d.
 // add adds a date or a timestamp and reports whether it is one. With a pattern in f no other form is looked for.
 func (d *dates) add(b []byte, f *textvalue.Formats) bool {
 	hasPattern := f != nil && (f.Date != nil || f.Timestamp != nil)
-	if len(b) < len("1.1.24") || hasPattern || !hasDigit(b) {
+	if len(b) < len("1.1.24") || hasPattern || !mayBeDate(b) {
 		return false
 	}
 	fits := uint32(0)
@@ -143,7 +143,11 @@ func (d *dates) add(b []byte, f *textvalue.Formats) bool {
 	return true
 }
 
-func hasDigit(b []byte) bool { return b[0]-'0' <= 9 || b[len(b)-1]-'0' <= 9 }
+// mayBeDate spares most texts the comparison with all forms: those that end with no digit begin with one, and have a
+// time of day.
+func mayBeDate(b []byte) bool {
+	return b[len(b)-1]-'0' <= 9 || (b[0]-'0' <= 9 && bytes.IndexByte(b, ':') >= 0)
+}
 
 // likely returns the forms that fit all values and are plausible. lastYear is that of Hints.
 func (d *dates) likely(lastYear int64) (found []dateForm) {
@@ -280,6 +284,9 @@ func (w *bools) add(b []byte, f *textvalue.Formats) bool {
 	if f != nil && f.True != "" && (strings.EqualFold(string(b), f.True) || strings.EqualFold(string(b), f.False)) {
 		w.given = true
 		return true
+	}
+	if !mayBeWord(b) {
+		return false
 	}
 	found := uint32(0)
 	for i, pair := range boolWords {

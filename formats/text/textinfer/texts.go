@@ -179,6 +179,21 @@ var isNullWord = func() map[string]bool {
 	return m
 }()
 
+// wordLengths has a bit for the length of each word for null, true or false, by its first byte in lower case.
+var wordLengths = func() (lengths [256]uint32) {
+	words := slices.Clone(nullWords)
+	for _, pair := range boolWords {
+		words = append(words, pair[:]...)
+	}
+	for _, w := range words {
+		lengths[w[0]|0x20] |= 1 << len(w)
+	}
+	return lengths
+}()
+
+// mayBeWord spares most texts the comparison with these words.
+func mayBeWord(b []byte) bool { return len(b) > 0 && wordLengths[b[0]|0x20]>>len(b)&1 != 0 }
+
 // MeansNull reports whether a text is null in a column of another type: it is blank, or a word such as NA.
 func MeansNull(text string) bool {
 	text = strings.TrimSpace(text)
@@ -190,7 +205,7 @@ const maxNullText = len("(null)")
 
 // null adds a word for null and reports whether it is one.
 func (t *Texts) null(b []byte) bool {
-	if !isNullWord[string(b)] {
+	if !mayBeWord(b) || !isNullWord[string(b)] {
 		return false
 	}
 	if !slices.Contains(t.nulls, string(b)) {

@@ -100,6 +100,8 @@ func ClassifyNumber(b []byte) Form {
 		return FormText
 	case n < len(digits):
 		return classifyFraction(b, digits)
+	case n <= 15: // a double keeps any 15 digits
+		return FormInt
 	}
 	v, err := strconv.ParseInt(unsafeString(b), 10, 64)
 	switch {
