@@ -41,9 +41,12 @@ func isRule(line []byte) bool {
 	return ruleLine().Match(line) || footLine().Match(line)
 }
 
+// ruleCharacters are those of the line below the header.
+const ruleCharacters = "-=:"
+
 // likeRule reports whether a text alone in its columns could make a line of dashes.
 func likeRule(text []byte) bool {
-	return len(text) > 1 && len(bytes.Trim(text, "-=:")) == 0
+	return len(text) > 1 && len(bytes.Trim(text, ruleCharacters)) == 0
 }
 
 // isDrawn reports whether a text begins with the header of a drawn table and a line of dashes. The error is for tables

@@ -21,7 +21,7 @@ func Layout(lane *arrowlane.Schema, o Options) (*textrows.Layout, error) {
 	styles := make([]textrows.Style, len(columns))
 	plain := w.numbersArePlain()
 	for c := range columns {
-		s := textrows.Style{NoNull: len(w.set.Null) == 0, Plain: plain, Formats: &w.set.formats}
+		s := textrows.Style{NoNull: len(w.set.Null) == 0, Plain: plain, Formats: &w.set.formats, Unusual: w.unusual(c)}
 		if IsNested(columns[c].Field.Type) {
 			s.Parts = w.json.Style(&columns[c]).Parts
 		}
@@ -42,6 +42,24 @@ func Layout(lane *arrowlane.Schema, o Options) (*textrows.Layout, error) {
 	}
 	styles[len(styles)-1].After = "\n"
 	return textrows.New(columns, styles), nil
+}
+
+// unusual describes the texts of a column that may need quotes.
+func (w *Writer) unusual(column int) *textrows.Unusual {
+	u := &textrows.Unusual{Bytes: [4]byte{w.set.delimiter, w.set.quote, '\\'}, Low: '\r'}
+	if column == 0 {
+		u.First += "#" + byteOrderMark[:1]
+	}
+	if w.set.NoHeader {
+		u.First += " "
+	}
+	if w.set.delimiter == '|' {
+		u.First += ruleCharacters
+	}
+	for _, null := range w.set.Null {
+		u.First += null[:min(len(null), 1)]
+	}
+	return u
 }
 
 // numbersArePlain reports whether no number, boolean or time of ISO 8601 can need quotes, or be taken for null.

@@ -27,6 +27,9 @@ func Layout(lane *arrowlane.Schema, o Options) (*textrows.Layout, error) {
 	return textrows.New(columns, styles), nil
 }
 
+// escapedTexts describes the strings that JSON writes with an escape.
+var escapedTexts = &textrows.Unusual{Bytes: [4]byte{'"', '\\'}, Low: ' ' - 1}
+
 // members returns the styles of the members of an object, with its braces.
 func (v Values) members(parts []arrowlane.Part) []textrows.Style {
 	styles := make([]textrows.Style, len(parts))
@@ -49,7 +52,7 @@ func (v Values) Style(p *arrowlane.Part) textrows.Style {
 		s.Parts = v.members(p.Parts)
 	case *arrow.MapType:
 		key := textrows.Style{Before: ",", NoNull: p.Parts[0].Parts[0].Field.Type.ID() == arrow.NULL,
-			Spell: appendString, Plain: true, Quote: `"`, Formats: s.Formats}
+			Spell: appendString, Plain: true, Quote: `"`, Unusual: escapedTexts, Formats: s.Formats}
 		value := v.Style(&p.Parts[0].Parts[1])
 		value.Before = ":"
 		s.Parts = []textrows.Style{{Parts: []textrows.Style{key, value}}}
@@ -64,6 +67,7 @@ func (v Values) Style(p *arrowlane.Part) textrows.Style {
 			s.Spell = appendJSON
 		default:
 			s.Spell, s.Quote = appendString, `"`
+			s.Unusual = escapedTexts
 		}
 	}
 	return s

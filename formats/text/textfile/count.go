@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"github.com/sluice-engine/sluice/formats/record"
+	"github.com/sluice-engine/sluice/formats/text/textcolumn"
 	"github.com/sluice-engine/sluice/internal/parallel"
 )
 
@@ -62,9 +63,10 @@ type ends struct {
 }
 
 func (e *ends) read(ctx context.Context, in io.Reader, buf []byte, quote byte) error {
+	var marks textcolumn.Separators
 	for ctx.Err() == nil {
 		n, err := in.Read(buf)
-		e.add(buf[:n], quote)
+		e.add(buf[:n], quote, &marks)
 		if err == io.EOF {
 			return nil
 		} else if err != nil {
@@ -74,15 +76,15 @@ func (e *ends) read(ctx context.Context, in io.Reader, buf []byte, quote byte) e
 	return ctx.Err()
 }
 
-func (e *ends) add(text []byte, quote byte) {
+func (e *ends) add(text []byte, quote byte, marks *textcolumn.Separators) {
 	if quote == 0 || bytes.IndexByte(text, quote) < 0 {
 		e.after[e.parity] += int64(bytes.Count(text, []byte{'\n'}))
 		return
 	}
-	for line := range bytes.Lines(text) {
-		e.parity ^= bytes.Count(line, []byte{quote}) & 1
-		if line[len(line)-1] == '\n' {
-			e.after[e.parity]++
-		}
-	}
+	marks.Find(text, [3]byte{'\n', '\n', quote})
+	marks.Ends.RemoveQuoted(marks.Quotes)
+	even := marks.Ends.Count()
+	e.after[e.parity] += int64(even)
+	e.after[e.parity^1] += int64(marks.Lines - even)
+	e.parity ^= marks.Quotes.Count() & 1
 }

@@ -3,6 +3,7 @@ package textrows
 import (
 	"math"
 	"slices"
+	"unsafe"
 )
 
 // shortBytes is the length up to which a text is copied with two moves of a fixed size. That takes a third of the time
@@ -41,6 +42,58 @@ func moveShort(to, from *[shortBytes]byte) {
 	*(*[16]byte)(to[16:]) = *(*[16]byte)(from[16:])
 }
 
+const (
+	moveBytes = shortBytes / 2
+	// maxMovedBytes is the length up to which moveAll is faster than a call. It is a multiple of shortBytes.
+	maxMovedBytes = 4 * shortBytes
+)
+
+func address(b []byte) unsafe.Pointer { return unsafe.Pointer(unsafe.SliceData(b)) }
+
+// move copies the moveBytes at an offset.
+func move(to, from unsafe.Pointer, at int) {
+	*(*[moveBytes]byte)(unsafe.Add(to, at)) = *(*[moveBytes]byte)(unsafe.Add(from, at))
+}
+
+// moveAll copies n bytes, and up to shortBytes after them.
+func moveAll(to, from unsafe.Pointer, n int) {
+	*(*[moveBytes]byte)(to) = *(*[moveBytes]byte)(from)
+	move(to, from, moveBytes)
+	for at := shortBytes; at < n; at += moveBytes {
+		move(to, from, at)
+	}
+}
+
+// appendRows appends all cells of some columns, row by row.
+func appendRows(dst []byte, columns []cells) []byte {
+	for row, rows := 0, len(columns[0].spans); row < rows; row++ {
+		dst, row = moveRows(dst, columns, row)
+		if row < rows {
+			dst = appendAcross(dst, columns, row)
+		}
+	}
+	return dst
+}
+
+// moveRows appends rows from a row on as long as dst has room, and returns the next one. The loop calls nothing, so its
+// variables stay in registers.
+func moveRows(dst []byte, columns []cells, row int) ([]byte, int) {
+	to, at := address(dst), len(dst)
+	for ; row < len(columns[0].spans); row++ {
+		start := at
+		for c := range columns {
+			column := &columns[c]
+			s := column.spans[row]
+			if at+int(s.size)+shortBytes > cap(dst) {
+				return dst[:start], row
+			}
+			moveAll(unsafe.Add(to, at), unsafe.Add(address(column.text), s.from), int(s.size))
+			at += int(s.size)
+		}
+	}
+	return dst[:at], row
+}
+
 // appendAcross appends cell i of each of some columns.
 func appendAcross(dst []byte, columns []cells, i int) []byte {
 	for c := range columns {
@@ -60,13 +113,13 @@ func appendAcross(dst []byte, columns []cells, i int) []byte {
 // appendAll appends the cells of some spans.
 func appendAll(dst, text []byte, spans []span) []byte {
 	for _, s := range spans {
-		from, n := int(s.from), len(dst)
-		if s.size > shortBytes || n+shortBytes > cap(dst) {
-			dst = append(dst, text[from:from+int(s.size)]...)
+		n, size := len(dst), int(s.size)
+		if size > maxMovedBytes || n+size+shortBytes > cap(dst) {
+			dst = append(dst, text[s.from:][:size]...)
 			continue
 		}
-		moveShort((*[shortBytes]byte)(dst[n:n+shortBytes]), (*[shortBytes]byte)(text[from:from+shortBytes]))
-		dst = dst[:n+int(s.size)]
+		moveAll(unsafe.Add(address(dst), n), unsafe.Add(address(text), s.from), size)
+		dst = dst[:n+size]
 	}
 	return dst
 }

@@ -28,6 +28,8 @@ type Style struct {
 	// Plain states that Spell only puts Quote around numbers, booleans and times of ISO 8601, so that they need no call.
 	Plain bool
 	Quote string
+	// Unusual is nil if any stored text may need a call of Spell.
+	Unusual *Unusual
 	// Formats has the patterns of dates and timestamps.
 	Formats *textvalue.Formats
 	// Parts has a style for each of arrowlane.Part.Parts.
@@ -51,8 +53,9 @@ type node struct {
 	// definition level at least item. Both come from the nearest enclosing list.
 	rep, item     uint8
 	before, after affix
-	brackets      string // of a list or a map
-	number        number // of a leaf; the zero value if it is printed through Arrow
+	brackets      string  // of a list or a map
+	number        number  // of a leaf; the zero value if it is printed through Arrow
+	copier        *copier // of a leaf of texts; may be nil
 	// Of a leaf: valueBytes estimates a cell, without the bytes of a byte array. outerBytes are the separators of the
 	// nested values that begin with the leaf.
 	valueBytes, outerBytes int
@@ -82,6 +85,9 @@ func (l *Layout) nodes(parts []arrowlane.Part, styles []Style, rep, item uint8) 
 			n.children, n.brackets = l.nodes(p.Parts, s.Parts, p.Rep, p.Item), "[]"
 		default:
 			n.number = numberOf(p, s)
+			if isStoredAsText(p.Field.Type) {
+				n.copier = newCopier(s)
+			}
 			l.leaves = append(l.leaves, n)
 		}
 		if around := len(s.Before) + len(s.After); n.children == nil {

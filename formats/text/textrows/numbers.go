@@ -2,15 +2,14 @@ package textrows
 
 import (
 	"encoding/binary"
-	"math"
 	"math/bits"
 	"strconv"
+	"unsafe"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/parquet"
 
 	"github.com/sluice-engine/sluice/formats/arrowlane"
-	"github.com/sluice-engine/sluice/formats/text/textvalue"
 	"github.com/sluice-engine/sluice/internal/decimal"
 )
 
@@ -21,6 +20,7 @@ type number struct {
 	// print appends the text of a value in PLAIN form. It returns nil for a value that it leaves to package textvalue.
 	appendTo      func(dst, value []byte) []byte
 	before, after affix // with the quotes
+	signed        bool  // the values are signed integers of their full width
 }
 
 // numberOf returns the zero value for a leaf that has no such printer.
@@ -42,6 +42,7 @@ func numberOf(p *arrowlane.Part, s *Style) number {
 		}
 	default:
 		n.appendTo = printers[t.ID()]
+		n.signed = t.ID() == arrow.INT32 || t.ID() == arrow.INT64
 	}
 	return n
 }
@@ -57,9 +58,7 @@ var printers = map[arrow.Type]func(dst, v []byte) []byte{
 	arrow.UINT32:  func(dst, v []byte) []byte { return appendUint(dst, uint64(le.Uint32(v))) },
 	arrow.UINT64:  func(dst, v []byte) []byte { return appendUint(dst, le.Uint64(v)) },
 	arrow.FLOAT64: printDouble,
-	arrow.FLOAT32: func(dst, v []byte) []byte {
-		return textvalue.AppendFloat(dst, float64(math.Float32frombits(le.Uint32(v))), 32)
-	},
+	arrow.FLOAT32: printFloat,
 }
 
 // zeros converts the result of eightDigits to characters.
@@ -94,23 +93,46 @@ func appendInt(dst []byte, v int64) []byte {
 	return appendUint(append(dst, '-')[:len(dst)-int(sign)], uint64((v^sign)-sign))
 }
 
+// appendSmall appends the cells of the first signed integers of data, as long as they have at most eight digits and
+// text has room. It sets their spans, and returns their number. The loop calls nothing, so its variables stay in
+// registers.
+func (n *number) appendSmall(text []byte, spans []span, data []byte, width int) (_ []byte, count int) {
+	to, at := address(text), len(text)
+	last := cap(text) - len(n.before) - len("-12345678") - len(n.after) - shortBytes
+	for ; count < len(spans) && at <= last; count++ {
+		var v int64
+		if width == 4 {
+			v = int64(int32(le.Uint32(data[4*count : 4*count+4])))
+		} else {
+			v = int64(le.Uint64(data[8*count : 8*count+8]))
+		}
+		sign := v >> 63
+		size := uint64((v ^ sign) - sign)
+		if size >= 1e8 {
+			break
+		}
+		start := at
+		moveAll(unsafe.Add(to, at), address(n.before), len(n.before))
+		at += len(n.before)
+		*(*byte)(unsafe.Add(to, at)) = '-'
+		at -= int(sign)
+		digits := eightDigits(size)
+		skipped := uint(bits.TrailingZeros64(digits|1<<56)) & 56
+		le.PutUint64((*[8]byte)(unsafe.Add(to, at))[:], (digits|zeros)>>skipped)
+		at += 8 - int(skipped/8)
+		if len(n.after) > 0 {
+			moveAll(unsafe.Add(to, at), address(n.after), len(n.after))
+			at += len(n.after)
+		}
+		spans[count] = spanOf(start, at)
+	}
+	return text[:at], count
+}
+
 // appendFraction appends a point and the eight digits of a fraction, without the zeros after the first digit.
 func appendFraction(dst []byte, v uint64) []byte {
 	digits := eightDigits(v)
 	return appendFirst(append(dst, '.'), digits|zeros, 8-bits.LeadingZeros64(digits|1)/8)
-}
-
-// printDouble has a shortcut for prices and measurements, which have at most six decimals. If a number of up to 15
-// digits is read back as the double, no other number of that length is, so it is the shortest text.
-func printDouble(dst, value []byte) []byte {
-	v := math.Float64frombits(le.Uint64(value))
-	if size := math.Abs(v); size < 1e9 {
-		if millionths := int64(float64(size*1e6) + 0.5); float64(millionths)/1e6 == size {
-			dst = append(dst, '-')[:len(dst)+int(value[7]>>7)]
-			return appendFraction(appendUint(dst, uint64(millionths)/1e6), uint64(millionths)%1e6*100)
-		}
-	}
-	return textvalue.AppendFloat(dst, v, 64)
 }
 
 // decimalPrinter returns nil for decimals in byte arrays of varying length, or of more than 16 bytes.

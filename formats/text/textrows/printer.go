@@ -48,9 +48,7 @@ func (p *Printer) Append(dst []byte, b *Batch, from, to int) ([]byte, bool) {
 		if !ok || len(columns[0].spans) != rows {
 			return dst, false
 		}
-		for row := range rows {
-			dst = appendAcross(dst, columns, row)
-		}
+		dst = appendRows(dst, columns)
 	}
 	return dst, true
 }

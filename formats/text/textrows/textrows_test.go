@@ -88,7 +88,11 @@ func TestColumnsArePrintedAsCellByCell(t *testing.T) {
 			for i, v := range leaves {
 				b.Set(i, v, int64(v.NumLevels()))
 			}
-			got, ok := layout.NewPrinter().Append(nil, b, from, numRows)
+			p := layout.NewPrinter()
+			got, ok := p.Append(nil, b, from, numRows)
+			if seed%2 == 1 { // the fastest loops need the room of an earlier call
+				got, ok = p.Append(got[:0], b, from, numRows)
+			}
 			switch {
 			case wantErr != nil && ok:
 				t.Fatalf("seed %d, %s: rows were printed that the writer refuses: %v", seed, f, wantErr)

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/sluice-engine/sluice/columns/vector"
+	"github.com/sluice-engine/sluice/formats/text/textcolumn"
 	"github.com/sluice-engine/sluice/formats/text/textvalue"
 )
 
@@ -15,6 +16,8 @@ type scratch struct {
 	text      []byte
 	decoded   []byte
 	positions []uint32
+	marks     textcolumn.Marks
+	unusual   []int // slots whose texts need a call of Spell
 }
 
 // print sets c to a cell for each slot of a leaf. def has the definition levels, or is empty if all slots have a value.
@@ -42,7 +45,16 @@ func (n *node) printNumbers(c *cells, v *vector.Values, def []uint8, s *scratch)
 	width := v.Width
 	spans := slices.Grow(c.spans, len(data)/width)[:len(data)/width]
 	text := c.text
-	for i := range spans {
+	small := 0
+	if n.number.signed && 2*vector.CountPresent(def, n.part.Def) >= len(def) { // it also prints the slots of nulls
+		text, small = n.number.appendSmall(text, spans, data, width)
+	}
+	for i, level := range def[:min(small, len(def))] {
+		if level != n.part.Def {
+			spans[i] = null
+		}
+	}
+	for i := small; i < len(spans); i++ {
 		if len(def) > 0 && def[i] != n.part.Def {
 			spans[i] = null
 			continue
@@ -58,20 +70,6 @@ func (n *node) printNumbers(c *cells, v *vector.Values, def []uint8, s *scratch)
 		spans[i] = spanOf(start, len(text))
 	}
 	c.text, c.spans = text, spans
-	return true
-}
-
-func (n *node) printTexts(c *cells, v *vector.Values, def []uint8, s *scratch) bool {
-	data, positions, buf := v.Arrays(s.positions)
-	s.positions = buf
-	null := c.begin(n.style)
-	for i, pos := range positions {
-		if len(def) > 0 && def[i] != n.part.Def {
-			c.spans = append(c.spans, null)
-		} else if !n.add(c, vector.PlainAt(data, pos)) {
-			return false
-		}
-	}
 	return true
 }
 
@@ -100,6 +98,13 @@ func (n *node) printThroughArrow(c *cells, v *vector.Values, def []uint8, s *scr
 
 // add adds the cell of a value with a text.
 func (n *node) add(c *cells, value []byte) bool {
+	cell, ok := n.spell(c, value)
+	c.spans = append(c.spans, cell)
+	return ok
+}
+
+// spell appends the text of such a cell, and returns its span.
+func (n *node) spell(c *cells, value []byte) (span, bool) {
 	start := len(c.text)
 	text, ok := n.before.appendTo(c.text), true
 	if n.style.Spell == nil {
@@ -110,6 +115,6 @@ func (n *node) add(c *cells, value []byte) bool {
 	if len(n.after) > 0 {
 		text = n.after.appendTo(text)
 	}
-	c.text, c.spans = text, append(c.spans, spanOf(start, len(text)))
-	return ok
+	c.text = text
+	return spanOf(start, len(text)), ok
 }
